@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "common/base/buffer.h"
+#include "common/base/text.h"
 #include "common/os/file.h"
 #include "frontend/kvctl/import_rdb.h"
 #include "frontend/redis/protocol/resp_inline.h"
@@ -158,14 +159,11 @@ aof_files_find(const char *path, struct aof_files *out, struct error *err)
 	rest = buffer_slice(&text);
 	err->code = STATUS_OK;
 	while (rest.size > 0 && err->code == STATUS_OK) {
-		const uint8_t *feed = memchr(rest.data, '\n', rest.size);
-		size_t size =
-		    feed == NULL ? rest.size : (size_t)(feed - rest.data);
+		struct slice line;
 
-		if (size > 0 && rest.data[0] != '#')
-			(void)!take_line(out, slice_of(rest.data, size), err);
-		size += feed != NULL;
-		rest = slice_of(rest.data + size, rest.size - size);
+		(void)text_cut(&rest, '\n', &line);
+		if (line.size > 0 && line.data[0] != '#')
+			(void)!take_line(out, line, err);
 	}
 	buffer_deinit(&text);
 	return err->code;

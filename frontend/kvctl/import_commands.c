@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 
+#include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/codec/decimal.h"
 #include "common/codec/json_text.h"
@@ -240,8 +241,7 @@ take_write(struct import_commands *commands, const struct command *command,
 static void
 finish(struct import_commands *commands, struct import_text *text)
 {
-	text->rest = slice_of(
-	    text->rest.data + commands->size, text->rest.size - commands->size);
+	text->rest = text_behind(text->rest, commands->size);
 	commands->next = 0;
 }
 
@@ -362,26 +362,17 @@ measure(struct slice text, size_t *size, struct error *err)
 		  "WINDOWS-1252 -t UTF-8, or write bytes as \"\\xff\"");
 }
 
-size_t
-import_remark_size(struct slice text)
-{
-	const uint8_t *end;
-
-	if (text.size == 0 || text.data[0] != '#')
-		return 0;
-	end = memchr(text.data, '\n', text.size);
-	return end == NULL ? text.size : (size_t)(end - text.data) + 1;
-}
-
 /* As "#TS:1797847205", by which Redis can note the time in its AOF. */
 static enum import_found
 pass_over_remark(struct import_text *text)
 {
-	size_t size = import_remark_size(text->rest);
+	struct slice rest = text->rest;
+	struct slice remark;
 
-	if (size == text->rest.size && !text->is_whole)
+	(void)text_cut(&rest, '\n', &remark);
+	if (rest.size == 0 && !text->is_whole)
 		return IMPORT_MORE;
-	text->rest = slice_of(text->rest.data + size, text->rest.size - size);
+	text->rest = rest;
 	return IMPORT_NOTHING;
 }
 

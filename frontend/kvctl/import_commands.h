@@ -30,9 +30,6 @@ void import_commands_deinit(struct import_commands *commands);
 /* command_set_find(), in any case. */
 int import_command_find(struct slice name);
 
-/* The size of the line if it is a remark, which begins with #; else 0. */
-size_t import_remark_size(struct slice text);
-
 /* What the commands so far have left to be written; false: nothing. */
 bool import_commands_end(
     struct import_commands *commands, struct frame_request *out);

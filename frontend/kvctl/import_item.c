@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/codec/base64.h"
 #include "common/codec/decimal.h"
@@ -80,13 +81,13 @@ import_set_deadline(struct frame_request *request, uint64_t deadline_ms)
 static bool
 take_integer(struct slice text, int64_t *out)
 {
-	const uint8_t *point = memchr(text.data, '.', text.size);
-	size_t size = point == NULL ? text.size : (size_t)(point - text.data);
+	struct slice whole;
 
-	for (size_t i = size + 1; i < text.size; i++)
+	(void)text_cut(&text, '.', &whole);
+	for (size_t i = 0; i < text.size; i++)
 		if (text.data[i] != '0')
 			return false;
-	return decimal_parse(slice_of(text.data, size), out);
+	return decimal_parse(whole, out);
 }
 
 static enum status

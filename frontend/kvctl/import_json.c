@@ -1,5 +1,6 @@
 #include "frontend/kvctl/import_json.h"
 
+#include "common/base/text.h"
 #include "common/codec/json_text.h"
 #include "frontend/kvctl/import_elements.h"
 #include "frontend/protocol/frame_request.h"
@@ -32,12 +33,6 @@ import_json_deinit(struct import_json *json)
 {
 	json_decref(json->texts);
 	import_entry_deinit(&json->entry);
-}
-
-static struct slice
-behind(struct slice text, size_t size)
-{
-	return slice_of(text.data + size, text.size - size);
 }
 
 /* Up to the closing quote, or to the end of the line; 0: neither is there. */
@@ -95,8 +90,8 @@ take_apart(struct import_json *json, struct slice text, size_t *size,
 
 	json->count = 0;
 	for (*size = 0; *size == 0 || depth > 0;) {
-		size_t at = *size + import_blanks(behind(text, *size));
-		struct slice token = behind(text, at);
+		size_t at = *size + import_blanks(text_behind(text, *size));
+		struct slice token = text_behind(text, at);
 		struct slice *last = &json->tokens[json->count];
 		uint8_t byte = token.size > 0 ? token.data[0] : 0;
 		bool is_end = byte == '}' || byte == ']';
@@ -154,7 +149,7 @@ check_values(const struct import_json *json, struct error *err)
 {
 	for (unsigned i = 1; i < json->count; i += 2) {
 		struct slice name = inside(json->tokens[i - 1]);
-		struct slice first = behind(json->tokens[i], 1);
+		struct slice first = text_behind(json->tokens[i], 1);
 		int size = (int)(name.size < 40 ? name.size : 40);
 		const char *text = (const char *)name.data;
 		bool is_list = json->tokens[i].data[0] == '[';
@@ -162,7 +157,7 @@ check_values(const struct import_json *json, struct error *err)
 		if ((!is_list && json->tokens[i].data[0] != '{') ||
 		    (!json->in_map && has_elements(import_field_find(name))))
 			continue;
-		first = behind(first, import_blanks(first));
+		first = text_behind(first, import_blanks(first));
 		if (slice_equal(name, slice_of_string("kvs")) ||
 		    slice_starts_with(first, slice_of_string("\"cluster_id\"")))
 			return error_set(err, STATUS_INVALID, OF_ETCD);
@@ -338,14 +333,13 @@ read_pair(
 static enum import_found
 pass_over_line(const struct import_json *json, struct import_text *text)
 {
-	const uint8_t *end = memchr(text->rest.data, '\n', text->rest.size);
-	struct slice next = behind(text->rest,
-	    end == NULL ? text->rest.size
-			: (size_t)(end - text->rest.data) + 1);
+	struct slice next = text->rest;
+	struct slice line;
 
 	if (json->in_list || json->in_map)
 		return IMPORT_BROKEN;
-	next = behind(next, import_blanks(next));
+	(void)text_cut(&next, '\n', &line);
+	next = text_behind(next, import_blanks(next));
 	if (next.size == 0 && !text->is_whole)
 		return IMPORT_MORE;
 	if (next.size > 0 && next.data[0] != '{')
@@ -358,10 +352,10 @@ pass_over_line(const struct import_json *json, struct import_text *text)
 static struct slice
 first_name(struct slice text)
 {
-	text = behind(text, import_blanks(text));
+	text = text_behind(text, import_blanks(text));
 	if (text.size == 0 || text.data[0] != '{')
 		return SLICE_EMPTY;
-	text = behind(text, 1 + import_blanks(behind(text, 1)));
+	text = text_behind(text, 1 + import_blanks(text_behind(text, 1)));
 	return text.size > 0 && text.data[0] == '"'
 	    ? slice_of(text.data, string_size(text))
 	    : SLICE_EMPTY;
@@ -375,7 +369,7 @@ static enum import_found
 refuse_row(const struct import_json *json, const struct import_text *text,
     size_t size, struct error *err)
 {
-	struct slice rest = behind(text->rest, size);
+	struct slice rest = text_behind(text->rest, size);
 	struct slice name = json->tokens[0];
 	struct slice next = first_name(rest);
 
@@ -414,12 +408,12 @@ take_object(struct import_json *json, struct import_text *text,
 		    ? IMPORT_NOTHING
 		    : refuse_row(json, text, size, err);
 		json->in_map = found == IMPORT_NOTHING;
-		text->rest = behind(text->rest, json->in_map);
+		text->rest = text_behind(text->rest, json->in_map);
 		return found;
 	}
 	if (is_long)
 		return import_cut(text, err);
-	text->rest = behind(text->rest, size);
+	text->rest = text_behind(text->rest, size);
 	json_decref(json->texts);
 	json->texts = NULL;
 	*out = (struct frame_request){.opcode = FRAME_OPCODE_PUT};
@@ -439,7 +433,7 @@ take_between(struct import_text *text)
 	    memchr(" \t\r\n,", text->rest.data[size], 5) != NULL)
 		if (text->rest.data[size++] == '\n')
 			break;
-	text->rest = behind(text->rest, size);
+	text->rest = text_behind(text->rest, size);
 	return size > 0;
 }
 
@@ -460,7 +454,7 @@ import_json_next(struct import_json *json, struct import_text *text,
 			json->in_map = false;
 		else
 			json->in_list = !json->in_list;
-		text->rest = behind(text->rest, 1);
+		text->rest = text_behind(text->rest, 1);
 		return IMPORT_NOTHING;
 	}
 	if (json->in_map || byte == '{') {

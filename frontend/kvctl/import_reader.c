@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/codec/utf16.h"
 #include "frontend/kvctl/import_commands.h"
 #include "frontend/kvctl/import_csv.h"
@@ -178,24 +179,22 @@ import_reader_has_commands(const struct import_reader *reader)
 static bool
 begins_with_command(struct slice line)
 {
-	const uint8_t *end = memchr(line.data, ' ', line.size);
+	struct slice name;
 
-	return end != NULL &&
-	    import_command_find(
-		slice_of(line.data, (size_t)(end - line.data))) >= 0;
+	return text_cut(&line, ' ', &name) && import_command_find(name) >= 0;
 }
 
 /* What the text is, whose first byte is no blank; UNKNOWN: a table or none. */
 static enum import_form
 guess_form(struct slice text)
 {
-	size_t size;
+	struct slice remark;
 
 	if (text.data[0] == '{' || text.data[0] == '[')
 		return IMPORT_FORM_JSON;
 	/* Commands may have remarks above them, and tables a title. */
-	while ((size = import_remark_size(text)) > 0)
-		text = slice_of(text.data + size, text.size - size);
+	while (text.size > 0 && text.data[0] == '#')
+		(void)text_cut(&text, '\n', &remark);
 	if (text.size == 0)
 		return IMPORT_FORM_CSV;
 	if (text.size > 1 && text.data[0] == '*' && isdigit(text.data[1]))
@@ -207,12 +206,10 @@ guess_form(struct slice text)
 static uint64_t
 count_lines(struct slice text)
 {
-	const uint8_t *end = text.data + text.size;
+	struct slice line;
 	uint64_t count = 0;
 
-	for (const uint8_t *at = text.data;
-	     at < end && (at = memchr(at, '\n', (size_t)(end - at))) != NULL;
-	     at++)
+	while (text_cut(&text, '\n', &line))
 		count++;
 	return count;
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/codec/append.h"
 #include "common/codec/checksum.h"
@@ -115,16 +116,13 @@ begin(struct import_rows *rows, uint8_t database, enum value_type type,
 static bool
 parse_id(struct slice text, struct stream_id *out)
 {
-	const uint8_t *line = memchr(text.data, '-', text.size);
-	size_t size = line == NULL ? text.size : (size_t)(line - text.data);
+	struct slice first;
+	bool has_number = text_cut(&text, '-', &first);
 	int64_t ms;
 	int64_t number = 0;
 
-	if (!decimal_parse(slice_of(text.data, size), &ms) || ms < 0 ||
-	    (line != NULL &&
-		!decimal_parse(
-		    slice_of(line + 1, text.size - size - 1), &number)) ||
-	    number < 0)
+	if (!decimal_parse(first, &ms) || ms < 0 ||
+	    (has_number && !decimal_parse(text, &number)) || number < 0)
 		return false;
 	*out = (struct stream_id){(uint64_t)ms, (uint64_t)number};
 	return true;

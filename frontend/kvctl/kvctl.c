@@ -1,12 +1,12 @@
 #include "common/base/buffer.h"
 #include "common/base/status.h"
+#include "common/base/text.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/kvctl.h"
 #include "frontend/kvctl/verbs.h"
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 enum exit_code
@@ -88,50 +88,27 @@ kvctl_has_key(const struct kvctl *kvctl, struct slice key)
 	    (end.size == 0 || slice_compare(key, end) < 0);
 }
 
-/* The value of a hexadecimal digit, or -1. */
-static int
-digit_value(char digit)
-{
-	static const char digits[] = "0123456789abcdef0123456789ABCDEF";
-	const char *place = digit == '\0' ? NULL : strchr(digits, digit);
-
-	return place == NULL ? -1 : (int)((place - digits) % 16);
-}
-
 /*
  * Appends what `text` stands for, as output_escaped() writes it: \t, \n, \r,
  * \\ and \xHH. STATUS_INVALID for any other backslash.
  */
 static enum status
-key_text_decode(const char *text, struct buffer *out, struct error *err)
+key_text_decode(struct slice text, struct buffer *out, struct error *err)
 {
-	static const char names[] = "tnr\\";
-	static const char bytes[] = "\t\n\r\\";
+	struct slice plain;
 
-	while (*text != '\0') {
-		const char *name;
+	while (text_cut(&text, '\\', &plain)) {
+		int byte = text_take_escape(&text, "tnr\\");
 
-		if (*text != '\\') {
-			buffer_append_byte(out, (uint8_t)*text++);
-			continue;
-		}
-		name = text[1] == '\0' ? NULL : strchr(names, text[1]);
-		if (name != NULL) {
-			buffer_append_byte(out, (uint8_t)bytes[name - names]);
-			text += 2;
-		} else if (text[1] == 'x' && digit_value(text[2]) >= 0 &&
-		    digit_value(text[3]) >= 0) {
-			buffer_append_byte(out,
-			    (uint8_t)(digit_value(text[2]) * 16 +
-				digit_value(text[3])));
-			text += 4;
-		} else {
+		if (byte < 0)
 			return error_set(err, STATUS_INVALID,
 			    "with --escaped a backslash stands in \\\\, \\t, "
-			    "\\n, \\r and \\xHH alone, not in %.20s",
-			    text);
-		}
+			    "\\n, \\r and \\xHH alone, not in \\%.19s",
+			    (const char *)text.data);
+		buffer_append_slice(out, plain);
+		buffer_append_byte(out, (uint8_t)byte);
 	}
+	buffer_append_slice(out, plain);
 	return STATUS_OK;
 }
 
@@ -140,7 +117,7 @@ kvctl_take_key(const struct kvctl *kvctl, const char *text, struct buffer *out,
     struct error *err)
 {
 	if (arguments_has(kvctl->arguments, OPTION_ESCAPED))
-		return key_text_decode(text, out, err);
+		return key_text_decode(slice_of_string(text), out, err);
 	buffer_append_slice(out, slice_of_string(text));
 	return STATUS_OK;
 }

@@ -162,16 +162,3 @@ top_model_next(struct top_model *model, uint64_t now_ns)
 		top_counts_clear(model->counts[i]);
 	forget_silent(model);
 }
-
-struct slice
-top_name_part(struct slice *name)
-{
-	const uint8_t *end =
-	    name->size > 0 ? memchr(name->data, '\0', name->size) : NULL;
-	size_t size = end != NULL ? (size_t)(end - name->data) : name->size;
-	struct slice part = slice_of(name->data, size);
-
-	size += end != NULL;
-	*name = slice_of(name->data + size, name->size - size);
-	return part;
-}

@@ -74,7 +74,4 @@ void top_model_end(struct top_model *model, uint64_t now_ns);
 /* The next one begins. Workers that were silent for long are forgotten. */
 void top_model_next(struct top_model *model, uint64_t now_ns);
 
-/* Takes the next part of a client's name. */
-struct slice top_name_part(struct slice *name);
-
 #endif

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/text.h"
 #include "frontend/kvctl/amount_text.h"
 #include "frontend/kvctl/output.h"
 #include "frontend/kvctl/top_model.h"
@@ -191,9 +192,12 @@ set_key_name(json_t *object, struct slice name)
 static void
 put_client_name(struct page *page, struct slice name)
 {
-	struct slice user = top_name_part(&name);
+	struct slice user;
+	struct slice client;
 
-	put(page, top_name_part(&name));
+	(void)text_cut(&name, '\0', &user);
+	(void)text_cut(&name, '\0', &client);
+	put(page, client);
 	print(page, " ");
 	put(page, name);
 	print(page, " ");
@@ -203,8 +207,12 @@ put_client_name(struct page *page, struct slice name)
 static void
 set_client_name(json_t *object, struct slice name)
 {
-	output_set(object, "user", top_name_part(&name));
-	output_set(object, "client", top_name_part(&name));
+	struct slice part;
+
+	(void)text_cut(&name, '\0', &part);
+	output_set(object, "user", part);
+	(void)text_cut(&name, '\0', &part);
+	output_set(object, "client", part);
 	output_set(object, "protocol", name);
 }
 

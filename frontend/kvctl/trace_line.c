@@ -2,19 +2,14 @@
 
 #include <string.h>
 
+#include "common/base/text.h"
 #include "common/codec/decimal.h"
 
 /* Takes what is there up to a blank or the end. */
 static bool
 take_word(struct slice *line, struct slice *word)
 {
-	const uint8_t *end =
-	    line->size > 0 ? memchr(line->data, ' ', line->size) : NULL;
-	size_t size = end != NULL ? (size_t)(end - line->data) : line->size;
-
-	*word = slice_of(line->data, size);
-	size += end != NULL;
-	*line = slice_of(line->data + size, line->size - size);
+	(void)text_cut(line, ' ', word);
 	return word->size > 0;
 }
 
@@ -58,37 +53,6 @@ take_character(struct slice *line, char character)
 	return true;
 }
 
-static int
-digit(uint8_t byte)
-{
-	const char *digits = "0123456789abcdef";
-	const char *found = byte != 0 ? strchr(digits, byte) : NULL;
-
-	return found != NULL ? (int)(found - digits) : -1;
-}
-
-/* What a backslash and the bytes behind it stand for; -1: nothing. */
-static int
-take_escape(struct slice *line)
-{
-	static const char letters[] = "abtnr\"\\";
-	static const char escapes[] = "\a\b\t\n\r\"\\";
-	uint8_t byte = line->size > 0 ? line->data[0] : 0;
-	const char *letter = byte != 0 ? strchr(letters, byte) : NULL;
-	size_t size = letter != NULL ? 1 : 3;
-	int value;
-
-	if (letter != NULL)
-		value = (uint8_t)escapes[letter - letters];
-	else if (line->size < 3 || byte != 'x' || digit(line->data[1]) < 0 ||
-	    digit(line->data[2]) < 0)
-		return -1;
-	else
-		value = 16 * digit(line->data[1]) + digit(line->data[2]);
-	*line = slice_of(line->data + size, line->size - size);
-	return value;
-}
-
 /* Takes a text in quotes; `memory` has room for it already. */
 static bool
 take_quoted(struct slice *line, struct buffer *memory, struct slice *text)
@@ -102,7 +66,7 @@ take_quoted(struct slice *line, struct buffer *memory, struct slice *text)
 		byte = line->data[0];
 		*line = slice_of(line->data + 1, line->size - 1);
 		if (byte == '\\')
-			byte = take_escape(line);
+			byte = text_take_escape(line, "abtnr\"\\");
 		if (byte < 0)
 			return false;
 		buffer_append_byte(memory, (uint8_t)byte);

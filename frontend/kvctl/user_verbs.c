@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/codec/decimal.h"
 #include "common/command/key_space.h"
@@ -56,11 +57,12 @@ struct change {
 static void
 add_rules(struct buffer *rules, const char *words)
 {
-	while (words[0] != '\0') {
-		size_t size = strcspn(words, " ");
+	struct slice rest = slice_of_string(words);
+	struct slice word;
 
-		sized_append(rules, slice_of(words, size));
-		words += size + (words[size] == ' ');
+	while (rest.size > 0) {
+		(void)text_cut(&rest, ' ', &word);
+		sized_append(rules, word);
 	}
 }
 
@@ -439,17 +441,14 @@ static void
 name_secret(
     struct slice secret, char name[SECRET_NAME_DIGITS + 1], char day[DAY_BYTES])
 {
-	const uint8_t *end = memchr(secret.data, '@', secret.size);
+	struct slice hash;
 	int64_t end_s;
 	struct tm date;
 	time_t time;
 
 	secret_name(secret, name);
 	day[0] = '\0';
-	if (end == NULL ||
-	    !decimal_parse(slice_of(end + 1,
-			       (size_t)(secret.data + secret.size - end - 1)),
-		&end_s))
+	if (!text_cut(&secret, '@', &hash) || !decimal_parse(secret, &end_s))
 		return;
 	time = (time_t)end_s;
 	strftime(day, DAY_BYTES, "%Y-%m-%d", gmtime_r(&time, &date));

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "frontend/client/failover.h"
 #include "frontend/migration/import_mark.h"
 #include "frontend/migration/redis_client.h"
@@ -57,12 +58,9 @@ static bool
 is_passing(struct slice text)
 {
 	static const char *const codes[] = {"LOADING ", "TRYAGAIN ", "MISCONF ",
-	    "CLUSTERDOWN ", "UNKNOWN ", "BUSY "};
+	    "CLUSTERDOWN ", "UNKNOWN ", "BUSY ", NULL};
 
-	for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++)
-		if (slice_starts_with(text, slice_of_string(codes[i])))
-			return true;
-	return false;
+	return text_starts_with_any(text, codes);
 }
 
 static enum status

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/text.h"
 #include "common/codec/decimal.h"
 
 #define NAME "kvctl"
@@ -60,14 +61,7 @@ export_place_encode(const struct export_place *place, struct buffer *out)
 static bool
 take_word(struct slice *text, struct slice *word)
 {
-	const uint8_t *end =
-	    text->size > 0 ? memchr(text->data, ' ', text->size) : NULL;
-
-	if (end == NULL)
-		return false;
-	*word = slice_of(text->data, (size_t)(end - text->data));
-	*text = slice_of(end + 1, text->size - word->size - 1);
-	return word->size > 0;
+	return text_cut(text, ' ', word) && word->size > 0;
 }
 
 static bool

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/slice.h"
+#include "common/base/text.h"
 #include "common/codec/decimal.h"
 
 #define PORT "6379"
@@ -35,39 +36,25 @@ redis_address_is_url(const char *text)
 	return behind_scheme(text, &is_tls) != NULL;
 }
 
-static int
-hex_digit(uint8_t byte)
-{
-	if (byte >= '0' && byte <= '9')
-		return byte - '0';
-	byte |= 0x20;
-	return byte >= 'a' && byte <= 'f' ? byte - 'a' + 10 : -1;
-}
-
 /* Appends a part of the URL, decoded, with a NUL behind unless it is empty. */
 static enum status
 take_part(struct slice part, struct buffer *out, struct error *err)
 {
-	for (size_t i = 0; i < part.size; i++) {
-		int high = -1;
-		int low = -1;
+	struct slice plain;
 
-		if (part.data[i] != '%') {
-			buffer_append_byte(out, part.data[i]);
-			continue;
-		}
-		if (i + 2 < part.size) {
-			high = hex_digit(part.data[i + 1]);
-			low = hex_digit(part.data[i + 2]);
-		}
-		if (high < 0 || low < 0 || high + low == 0)
+	while (text_cut(&part, '%', &plain)) {
+		int byte = text_hex_byte(part);
+
+		if (byte <= 0)
 			return error_set(err, STATUS_INVALID,
 			    "the URL's user or password has a %% without two "
 			    "hexadecimal digits; a %% itself is written %%25");
-		buffer_append_byte(out, (uint8_t)(high << 4 | low));
-		i += 2;
+		buffer_append_slice(out, plain);
+		buffer_append_byte(out, (uint8_t)byte);
+		part = text_behind(part, 2);
 	}
-	if (part.size > 0)
+	buffer_append_slice(out, plain);
+	if (buffer_size(out) > 0)
 		buffer_append_byte(out, '\0');
 	return STATUS_OK;
 }
@@ -76,16 +63,13 @@ take_part(struct slice part, struct buffer *out, struct error *err)
 static enum status
 take_login(struct slice login, struct redis_address *address, struct error *err)
 {
-	const uint8_t *colon =
-	    login.size > 0 ? memchr(login.data, ':', login.size) : NULL;
-	size_t user_size = colon != NULL ? (size_t)(colon - login.data) : 0;
-	size_t skipped = colon != NULL ? user_size + 1 : 0;
+	struct slice user;
 
-	if (take_part(slice_of(login.data, user_size), &address->user, err) !=
-	    STATUS_OK)
+	if (!text_cut(&login, ':', &user))
+		return take_part(user, &address->password, err);
+	if (take_part(user, &address->user, err) != STATUS_OK)
 		return err->code;
-	return take_part(slice_of(login.data + skipped, login.size - skipped),
-	    &address->password, err);
+	return take_part(login, &address->password, err);
 }
 
 static enum status

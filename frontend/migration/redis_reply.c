@@ -1,6 +1,7 @@
 #include "frontend/migration/redis_reply.h"
 
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/codec/decimal.h"
 
 #define LINE_BYTES_MAX (64u << 10)
@@ -16,24 +17,6 @@ add_item(struct redis_reply_reader *reader)
 	}
 	reader->items[reader->count] = (struct redis_reply){.span = 1};
 	return &reader->items[reader->count++];
-}
-
-/* Takes a line without its end; false if it is not all there. */
-static bool
-take_line(struct slice bytes, size_t *position, struct slice *line)
-{
-	const uint8_t *start = bytes.data + *position;
-	const uint8_t *end = bytes.size > *position
-	    ? memchr(start, '\n', bytes.size - *position)
-	    : NULL;
-
-	if (end == NULL)
-		return false;
-	*line = slice_of(start, (size_t)(end - start));
-	if (line->size > 0 && start[line->size - 1] == '\r')
-		line->size--;
-	*position += (size_t)(end - start) + 1;
-	return true;
 }
 
 static enum status
@@ -81,16 +64,15 @@ read_item(struct redis_reply_reader *reader, struct slice bytes, bool *is_there,
     struct error *err)
 {
 	static const char marks[] = "+-:$*";
-	size_t position = reader->position;
+	struct slice rest = text_behind(bytes, reader->position);
 	struct redis_reply *item;
 	struct slice line;
 	const char *mark;
 
-	*is_there = take_line(bytes, &position, &line);
+	*is_there = text_cut_line(&rest, &line);
 	if (!*is_there)
-		return bytes.size - position > LINE_BYTES_MAX
-		    ? no_reply(slice_of(bytes.data + position, 60), err)
-		    : STATUS_OK;
+		return line.size > LINE_BYTES_MAX ? no_reply(line, err)
+						  : STATUS_OK;
 	mark = line.size > 0 && line.data[0] != '\0'
 	    ? strchr(marks, line.data[0])
 	    : NULL;
@@ -109,19 +91,18 @@ read_item(struct redis_reply_reader *reader, struct slice bytes, bool *is_there,
 	if (item->type == REDIS_REPLY_TEXT) {
 		size_t size = (size_t)item->integer;
 
-		if (bytes.size - position < 2 ||
-		    bytes.size - position - 2 < size) {
+		if (rest.size < 2 || rest.size - 2 < size) {
 			*is_there = false;
 			reader->count--;
 			return STATUS_OK;
 		}
-		item->text = slice_of(bytes.data + position, size);
-		position += size + 2;
+		item->text = slice_of(rest.data, size);
+		rest = text_behind(rest, size + 2);
 	}
 	/* The bytes may move until the rest has come. */
 	if (item->type < REDIS_REPLY_INTEGER || item->type == REDIS_REPLY_TEXT)
 		item->integer = item->text.data - bytes.data;
-	reader->position = position;
+	reader->position = bytes.size - rest.size;
 	if (item->type == REDIS_REPLY_ARRAY)
 		return open_array(reader, line, item, err);
 	close_arrays(reader);

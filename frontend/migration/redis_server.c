@@ -5,31 +5,23 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/text.h"
 #include "frontend/migration/redis_client.h"
-#include "frontend/migration/redis_info.h"
 #include "frontend/protocol/frame_request.h"
 
 #define SCAN_COUNT "1000"
 
-/* Whether the server may do later what it refuses now. */
-static bool
-is_passing(struct slice text)
-{
-	static const char *const words[] = {"LOADING", "OOM", "MISCONF",
-	    "BUSY ", "READONLY", "MASTERDOWN", "TRYAGAIN", "NOREPLICAS",
-	    "CLUSTERDOWN", "ERR max number of clients"};
-
-	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
-		if (slice_starts_with(text, slice_of_string(words[i])))
-			return true;
-	return false;
-}
-
 enum status
 redis_server_refuse(struct slice text, struct error *err)
 {
+	/* The server may do later what it refuses so. */
+	static const char *const passing[] = {"LOADING", "OOM", "MISCONF",
+	    "BUSY ", "READONLY", "MASTERDOWN", "TRYAGAIN", "NOREPLICAS",
+	    "CLUSTERDOWN", "ERR max number of clients", NULL};
+
 	return error_set(err,
-	    is_passing(text) ? STATUS_UNAVAILABLE : STATUS_INVALID,
+	    text_starts_with_any(text, passing) ? STATUS_UNAVAILABLE
+						: STATUS_INVALID,
 	    "the Redis answers: %.*s", (int)text.size, (const char *)text.data);
 }
 
@@ -48,6 +40,21 @@ redis_server_receive(struct redis_client *client,
 	return (*out)->type == REDIS_REPLY_ERROR
 	    ? redis_server_refuse((*out)->text, err)
 	    : STATUS_OK;
+}
+
+struct slice
+redis_info_find(struct slice text, const char *name)
+{
+	while (text.size > 0) {
+		struct slice line;
+		struct slice first;
+
+		(void)text_cut_line(&text, &line);
+		if (text_cut(&line, ':', &first) &&
+		    slice_equal(first, slice_of_string(name)))
+			return line;
+	}
+	return SLICE_EMPTY;
 }
 
 static enum status
@@ -104,9 +111,10 @@ redis_server_databases(
 	if (ask(client, "INFO keyspace", &reply, err) != STATUS_OK)
 		return err->code;
 	rest = reply->text;
-	while (redis_info_next(&rest, &line)) {
+	while (rest.size > 0) {
 		unsigned long number;
 
+		(void)text_cut_line(&rest, &line);
 		if (!slice_starts_with(line, slice_of_string("db")))
 			continue;
 		number = strtoul((const char *)line.data + 2, NULL, 10);

@@ -29,6 +29,9 @@ redis_server_refuse(struct slice text, struct error *err) MUST_CHECK;
 enum status redis_server_receive(struct redis_client *client,
     const struct redis_reply **out, struct error *err) MUST_CHECK;
 
+/* What stands behind a name in a reply to INFO; empty: it is not there. */
+struct slice redis_info_find(struct slice text, const char *name);
+
 /* Takes a text of a section of INFO, such as "redis_version" of "server". */
 #define REDIS_SERVER_TEXT_BYTES 64
 enum status redis_server_tell(struct redis_client *client, const char *section,

@@ -5,9 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/text.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_client.h"
-#include "frontend/migration/redis_info.h"
+#include "frontend/migration/redis_server.h"
 
 #define ANSWER_MS 10000
 #define LINE_BYTES_MAX 120
@@ -129,14 +130,13 @@ redis_source_commands(struct redis_source *source,
 	if (demand(source, "INFO commandstats", &reply, err) != STATUS_OK)
 		return err->code;
 	rest = reply->text;
-	while (redis_info_next(&rest, &line)) {
-		const uint8_t *colon =
-		    line.size > 0 ? memchr(line.data, ':', line.size) : NULL;
+	while (rest.size > 0) {
+		struct slice name;
 
-		if (colon != NULL && slice_starts_with(line, mark))
-			on_name(context,
-			    slice_of(line.data + mark.size,
-				(size_t)(colon - line.data) - mark.size));
+		(void)text_cut_line(&rest, &line);
+		if (text_cut(&line, ':', &name) &&
+		    slice_starts_with(name, mark))
+			on_name(context, text_behind(name, mark.size));
 	}
 	return STATUS_OK;
 }

@@ -8,6 +8,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/codec/decimal.h"
 #include "common/os/clock.h"
 #include "frontend/migration/redis_client.h"
@@ -245,24 +246,17 @@ follow(struct replica_link *link, struct error *err)
 
 /* -- The link -- */
 
-/* What a source that is busy with itself says for a while. */
-static bool
-is_passing(const char *line)
-{
-	static const char *const words[] = {
-	    "-LOADING", "-NOMASTERLINK", "-BUSY", "-MASTERDOWN"};
-
-	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
-		if (strncmp(line, words[i], strlen(words[i])) == 0)
-			return true;
-	return strstr(line, "Can't SYNC while not connected") != NULL;
-}
-
 static enum status
 refuse(const char *line, struct error *err)
 {
-	return error_set(err,
-	    is_passing(line) ? STATUS_UNAVAILABLE : STATUS_INVALID,
+	/* What a source that is busy with itself says for a while. */
+	static const char *const passing[] = {
+	    "-LOADING", "-NOMASTERLINK", "-BUSY", "-MASTERDOWN", NULL};
+	bool is_passing =
+	    text_starts_with_any(slice_of_string(line), passing) ||
+	    strstr(line, "Can't SYNC while not connected") != NULL;
+
+	return error_set(err, is_passing ? STATUS_UNAVAILABLE : STATUS_INVALID,
 	    "the source refuses to be copied: %.150s", line + 1);
 }
 

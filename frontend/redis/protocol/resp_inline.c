@@ -1,51 +1,23 @@
 #include "frontend/redis/protocol/resp_inline.h"
 
+#include "common/base/text.h"
+
 static bool
 is_blank(uint8_t byte)
 {
 	return byte == ' ' || (byte >= '\t' && byte <= '\r');
 }
 
-/* The value of a hexadecimal digit, 16 for any other byte. */
-static unsigned
-hex_digit(uint8_t byte)
-{
-	if (byte >= '0' && byte <= '9')
-		return byte - (unsigned)'0';
-	byte |= 0x20;
-	return byte >= 'a' && byte <= 'f' ? byte - (unsigned)'a' + 10 : 16;
-}
-
 /* Reads the escape behind a backslash at `from`; returns what follows it. */
 static uint8_t *
 unescape(uint8_t *from, const uint8_t *end, uint8_t *byte)
 {
-	if (end - from >= 4 && from[1] == 'x' && hex_digit(from[2]) < 16 &&
-	    hex_digit(from[3]) < 16) {
-		*byte = (uint8_t)(hex_digit(from[2]) * 16 + hex_digit(from[3]));
-		return from + 4;
-	}
-	switch (from[1]) {
-	case 'n':
-		*byte = '\n';
-		break;
-	case 'r':
-		*byte = '\r';
-		break;
-	case 't':
-		*byte = '\t';
-		break;
-	case 'b':
-		*byte = '\b';
-		break;
-	case 'a':
-		*byte = '\a';
-		break;
-	default:
-		*byte = from[1];
-		break;
-	}
-	return from + 2;
+	struct slice rest = slice_of(from + 1, (size_t)(end - from) - 1);
+	int meant = text_take_escape(&rest, "abtnr");
+
+	/* Any other byte stands for itself. */
+	*byte = meant >= 0 ? (uint8_t)meant : from[1];
+	return meant >= 0 ? from + (rest.data - from) : from + 2;
 }
 
 /*

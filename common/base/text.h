@@ -1,0 +1,91 @@
+/*
+ * text - takes texts apart: into lines and words, and what escapes stand for.
+ *
+ * Ownership  Parts are borrowed from the text.
+ * Threads    Pure.
+ */
+#ifndef COMMON_BASE_TEXT_H
+#define COMMON_BASE_TEXT_H
+
+#include <ctype.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/slice.h"
+
+/* What follows the first `size` bytes, which it has. */
+static inline struct slice
+text_behind(struct slice text, size_t size)
+{
+	return slice_of(text.data + size, text.size - size);
+}
+
+/*
+ * Takes off what stands before the first `end`, and that byte. False if there
+ * is none: then all that is left is taken.
+ */
+static inline bool
+text_cut(struct slice *text, char end, struct slice *part)
+{
+	const uint8_t *at =
+	    text->size > 0 ? memchr(text->data, end, text->size) : NULL;
+
+	*part = at != NULL ? slice_of(text->data, (size_t)(at - text->data))
+			   : *text;
+	*text = text_behind(*text, part->size + (at != NULL));
+	return at != NULL;
+}
+
+/* The same for a line, which ends with "\n" or "\r\n". */
+static inline bool
+text_cut_line(struct slice *text, struct slice *line)
+{
+	bool is_whole = text_cut(text, '\n', line);
+
+	line->size -= line->size > 0 && line->data[line->size - 1] == '\r';
+	return is_whole;
+}
+
+/* The list ends with NULL. */
+static inline bool
+text_starts_with_any(struct slice text, const char *const *beginnings)
+{
+	for (; *beginnings != NULL; beginnings++)
+		if (slice_starts_with(text, slice_of_string(*beginnings)))
+			return true;
+	return false;
+}
+
+/* The byte that two hexadecimal digits at its beginning are; else -1. */
+static inline int
+text_hex_byte(struct slice text)
+{
+	char digits[3] = "";
+
+	if (text.size < 2 || !isxdigit(text.data[0]) || !isxdigit(text.data[1]))
+		return -1;
+	memcpy(digits, text.data, 2);
+	return (int)strtol(digits, NULL, 16);
+}
+
+/*
+ * Takes what stands behind a backslash, xHH or one of `letters` as C has them,
+ * and returns the byte that it means; -1, and nothing is taken, for all else.
+ */
+static inline int
+text_take_escape(struct slice *text, const char *letters)
+{
+	static const char names[] = "abtnr";
+	int first = text->size > 0 ? text->data[0] : 0;
+	const char *name = strchr(names, first);
+	int byte = first == 'x' ? text_hex_byte(text_behind(*text, 1)) : -1;
+
+	if (first != 0 && strchr(letters, first) != NULL)
+		byte = name != NULL ? "\a\b\t\n\r"[name - names] : first;
+	if (byte >= 0)
+		*text = text_behind(*text, first == 'x' ? 3 : 1);
+	return byte;
+}
+
+#endif
