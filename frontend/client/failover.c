@@ -60,7 +60,8 @@ failover_init(struct failover *failover, const char *endpoints)
 void
 failover_init_like(struct failover *failover, const struct failover *other)
 {
-	*failover = (struct failover){.endpoint_count = other->endpoint_count};
+	*failover = (struct failover){
+	    .options = other->options, .endpoint_count = other->endpoint_count};
 	failover->endpoints =
 	    mem_new_array(other->endpoint_count, sizeof(*failover->endpoints));
 	for (size_t i = 0; i < other->endpoint_count; i++)

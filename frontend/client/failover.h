@@ -30,7 +30,7 @@ struct failover {
  * fill in: `timeout_ms` is for a whole call.
  */
 void failover_init(struct failover *failover, const char *endpoints);
-/* For the endpoints of another one, too; the options are to be filled in. */
+/* With the endpoints and the options of another one. */
 void
 failover_init_like(struct failover *failover, const struct failover *other);
 void failover_deinit(struct failover *failover);
@@ -45,5 +45,13 @@ void failover_leave(struct failover *failover);
 enum status
 failover_call(struct failover *failover, const struct frame_request *request,
     struct frame_reply *out, struct error *err) MUST_CHECK;
+
+/* Whether the node may do later what has failed so, or another one of them. */
+static inline bool
+failover_is_passing(enum status status)
+{
+	return status == STATUS_UNAVAILABLE || status == STATUS_TIMEOUT ||
+	    status == STATUS_UNKNOWN || status == STATUS_BUSY;
+}
 
 #endif

@@ -9,6 +9,7 @@
 #include "common/command/limits.h"
 #include "common/os/clock.h"
 #include "config/value.h"
+#include "frontend/client/failover.h"
 #include "frontend/kvctl/amount_text.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/node_client.h"
@@ -110,20 +111,13 @@ show(struct export_run *run)
 	run->is_line_open = true;
 }
 
-static bool
-is_passing(enum status status)
-{
-	return status == STATUS_UNAVAILABLE || status == STATUS_TIMEOUT ||
-	    status == STATUS_BUSY || status == STATUS_UNKNOWN;
-}
-
 /* Whether it is worth while to go on; says so when it begins to wait. */
 static bool
 waits(struct export_run *run, const struct error *err)
 {
 	uint64_t now_ms = clock_ms();
 
-	if (!run->has_begun || !is_passing(err->code))
+	if (!run->has_begun || !failover_is_passing(err->code))
 		return false;
 	if (run->failed_ms == 0) {
 		run->failed_ms = now_ms;

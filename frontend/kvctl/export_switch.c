@@ -70,7 +70,7 @@ step(struct switching *switching, struct error *err)
 	if (hold(switching, err) != STATUS_OK ||
 	    export_run_step(switching->run, &is_current, err) != STATUS_OK)
 		return err->code;
-	return switch_is_interrupted()
+	return kvctl_is_interrupted()
 	    ? error_set(err, STATUS_SHUTDOWN, "interrupted")
 	    : STATUS_OK;
 }
@@ -124,7 +124,7 @@ stand_still(struct switching *switching, struct error *err)
 			    STATUS_OK)
 				return err->code;
 			redis_export_figures(switching->run->export, &figures);
-		} while (!switch_is_interrupted() &&
+		} while (!kvctl_is_interrupted() &&
 		    (figures.is_copying ||
 			(figures.behind_ms > BEHIND_MS && now_ms() < calm_ms)));
 		status = hold(switching, err);
@@ -169,7 +169,7 @@ export_switch(struct export_run *run)
 	struct error err;
 	enum status status;
 
-	switch_catch_signals();
+	kvctl_catch_signals();
 	status = stand_still(&switching, &err);
 	if (status == STATUS_OK)
 		status = await_clients(&switching, &err);

@@ -1,6 +1,6 @@
 /*
  * follow - what a node tells of its requests, line by line, over a connection
- * that speaks the Redis protocol; and that connection, for the largest keys.
+ * that speaks the Redis protocol.
  *
  * When the worker ends to which it is connected, another one goes on, behind a
  * TRACE_LINE_GAP.
@@ -19,9 +19,9 @@
 #include "common/base/status.h"
 #include "frontend/kvctl/kvctl.h"
 #include "frontend/kvctl/trace_line.h"
+#include "frontend/migration/redis_client.h"
 
 struct follow;
-struct redis_link;
 
 /*
  * Begins to follow what up to FOLLOW_WORDS_MAX words say, as trace_follow()
@@ -38,26 +38,11 @@ void follow_close(struct follow *follow);
 enum status follow_next(struct follow *follow, uint64_t deadline_ns,
     struct trace_line *out, struct error *err) MUST_CHECK;
 
-/* -- The connection, with which nothing can be done after a failure but
- * TIMEOUT. What was taken is borrowed until the next call. -- */
-
 /*
  * Connects to the node that node_client_ask() asks, logs in likewise, and sends
  * one command.
  */
-enum status
-redis_link_open(const struct kvctl *kvctl, const struct slice *words,
-    size_t count, struct redis_link **out, struct error *err) MUST_CHECK;
-
-/* NULL is allowed. */
-void redis_link_close(struct redis_link *link);
-
-/* Takes a line, without its end; one that begins with '-' is a failure. */
-enum status redis_link_take(struct redis_link *link, uint64_t deadline_ns,
-    struct slice *line, struct error *err) MUST_CHECK;
-
-/* Takes a text whose size the last line had. */
-enum status redis_link_take_text(struct redis_link *link, size_t size,
-    uint64_t deadline_ns, struct slice *text, struct error *err) MUST_CHECK;
+enum status follow_ask(const struct kvctl *kvctl, const struct slice *words,
+    size_t count, struct redis_client **out, struct error *err) MUST_CHECK;
 
 #endif

@@ -23,13 +23,8 @@
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_server.h"
 #include "frontend/migration/stream_applier.h"
-#include "frontend/redis/protocol/resp_parser.h"
 
 #define READ_BYTES (256u << 10)
-
-/* What a node takes. */
-#define ARGUMENT_BYTES_MAX (64u << 20)
-#define REQUEST_BYTES_MAX (65u << 20)
 
 #define DATABASES_MAX 256
 
@@ -38,17 +33,13 @@ struct aof_import {
 	const struct aof_files *files;
 	struct failover nodes;
 	struct batch_writer *writer;
-	bool has_mark;
 	struct import_mark mark;
 	struct stream_applier *applier;
 	struct progress progress;
 	bool is_waiting; /* for the node, and it was said */
 
-	/* The commands that are being read. */
-	struct resp_parser parser;
-	struct buffer bytes;
-	uint64_t position; /* of the first of them */
-	bool is_between; /* the last command is complete */
+	uint64_t keys; /* of the base */
+	struct buffer bytes; /* that are read, and no whole command */
 };
 
 static bool
@@ -79,28 +70,6 @@ name_copy(const struct aof_files *files, struct copy_name *out)
 	    (uint64_t)info.st_dev, (uint64_t)info.st_ino);
 }
 
-/* Writes another mark, in one transaction with a command if there is one. */
-static enum status
-write_mark(struct aof_import *import, const struct import_mark *mark,
-    const char *command, struct error *err)
-{
-	const struct marked_commands commands = {
-	    .bytes = command == NULL ? SLICE_EMPTY : slice_of_string(command),
-	    .count = command != NULL,
-	    .before = import->has_mark ? &import->mark : NULL,
-	    .after = mark,
-	};
-	struct refusal refusal;
-	enum status status =
-	    batch_writer_write(import->writer, &commands, &refusal, err);
-
-	if (status != STATUS_OK)
-		return status;
-	import->mark = *mark;
-	import->has_mark = true;
-	return STATUS_OK;
-}
-
 /* Finds the last database of the node that has keys; -1: none has any. */
 static enum status
 find_last(struct aof_import *import, int *out, struct error *err)
@@ -123,17 +92,14 @@ static enum status
 begin(struct aof_import *import, struct error *err)
 {
 	struct import_mark mark = {.phase = IMPORT_COPYING};
-	struct buffer text = {0};
+	struct slice text;
 	int last = -1;
 
 	name_copy(import->files, &mark.copy);
 	if (batch_writer_take_mark(import->writer, &text, err) != STATUS_OK)
 		return err->code;
-	import->has_mark = buffer_size(&text) > 0 &&
-	    import_mark_read(buffer_slice(&text), &import->mark) &&
-	    copy_name_equal(&import->mark.copy, &mark.copy);
-	buffer_deinit(&text);
-	if (import->has_mark)
+	if (text.size > 0 && import_mark_read(text, &import->mark) &&
+	    copy_name_equal(&import->mark.copy, &mark.copy))
 		return STATUS_OK;
 	if (find_last(import, &last, err) != STATUS_OK)
 		return err->code;
@@ -142,8 +108,9 @@ begin(struct aof_import *import, struct error *err)
 		return error_set(err, STATUS_INVALID,
 		    "the node has keys, which the commands of the AOF would "
 		    "change: --replace deletes them all");
-	return write_mark(
-	    import, &mark, last >= 0 ? "*1\r\n$8\r\nFLUSHALL\r\n" : NULL, err);
+	import->mark = mark;
+	return batch_writer_mark(
+	    import->writer, &mark, last >= 0 ? "FLUSHALL" : NULL, err);
 }
 
 /* -- The base -- */
@@ -160,7 +127,6 @@ write_base(struct aof_import *import)
 	    .later_ms = DEADLINE_HOLD_MS,
 	    .keeps_expired = true,
 	};
-	struct import_mark mark = import->mark;
 	struct import_counts counts = {.is_whole = true};
 	struct error err;
 
@@ -173,68 +139,16 @@ write_base(struct aof_import *import)
 	if (!counts.is_whole)
 		return kvctl_say(EXIT_REFUSED,
 		    "the base of the AOF could not be written as a whole");
-	import->progress.keys = counts.written;
-	mark.phase = IMPORT_FOLLOWING;
-	mark.horizon_ms = DEADLINE_HORIZON_NONE;
-	return write_mark(import, &mark, NULL, &err) == STATUS_OK
+	import->keys = counts.written;
+	import->mark.phase = IMPORT_FOLLOWING;
+	import->mark.horizon_ms = DEADLINE_HORIZON_NONE;
+	return batch_writer_mark(import->writer, &import->mark, NULL, &err) ==
+		STATUS_OK
 	    ? EXIT_DONE
 	    : kvctl_fail(&err);
 }
 
 /* -- The commands -- */
-
-/* Passes over a line "#TS:1700000000", with which Redis notes the time. */
-static bool
-skip_remark(struct aof_import *import)
-{
-	struct slice bytes = buffer_slice(&import->bytes);
-	const uint8_t *end = memchr(bytes.data, '\n', bytes.size);
-	size_t size = end == NULL ? 0 : (size_t)(end + 1 - bytes.data);
-
-	buffer_consume(&import->bytes, size);
-	import->position += size;
-	return size > 0;
-}
-
-/* Does the commands that are whole. */
-static enum status
-do_commands(struct aof_import *import, struct error *err)
-{
-	while (buffer_size(&import->bytes) > 0) {
-		struct slice bytes = buffer_slice(&import->bytes);
-		enum resp_parsed parsed;
-		size_t consumed;
-		size_t wanted;
-
-		if (import->is_between && bytes.data[0] == '#') {
-			if (!skip_remark(import))
-				return STATUS_OK;
-			continue;
-		}
-		parsed = resp_parser_next(&import->parser, bytes.data,
-		    bytes.size, &consumed, &wanted, err);
-		import->position += consumed;
-		import->is_between = parsed == RESP_PARSED_COMMAND;
-		if (parsed == RESP_PARSED_ERROR)
-			return error_wrap(err, "the file is damaged");
-		if (import->is_between) {
-			const struct stream_command command = {
-			    .words = import->parser.arguments,
-			    .count = import->parser.count,
-			    .position = import->position,
-			    .received_ms = clock_wall_ms(&clock_system)};
-
-			if (stream_applier_add(
-				import->applier, &command, err) != STATUS_OK)
-				return err->code;
-			import->progress.keys++;
-		}
-		buffer_consume(&import->bytes, consumed);
-		if (!import->is_between)
-			return STATUS_OK;
-	}
-	return STATUS_OK;
-}
 
 /* Does those of a file from `offset` on. */
 static enum status
@@ -242,6 +156,7 @@ do_file(struct aof_import *import, const struct aof_file *file, uint64_t offset,
     struct error *err)
 {
 	char path[PATH_BYTES_MAX];
+	struct stream_counts counts;
 	ssize_t got = 1;
 	int fd;
 
@@ -259,8 +174,11 @@ do_file(struct aof_import *import, const struct aof_file *file, uint64_t offset,
 			break;
 		buffer_commit(&import->bytes, (size_t)got);
 		import->progress.bytes += (uint64_t)got;
+		stream_applier_count(import->applier, &counts);
+		import->progress.keys = import->keys + counts.taken;
 		progress_show(&import->progress);
-		if (do_commands(import, err) != STATUS_OK)
+		if (stream_applier_take(import->applier, &import->bytes,
+			clock_wall_ms(&clock_system), err) != STATUS_OK)
 			(void)error_wrap(err, "%s, byte %" PRIu64, path,
 			    file->start + offset + import->progress.bytes);
 	}
@@ -273,14 +191,13 @@ do_files(struct aof_import *import, struct error *err)
 {
 	const struct stream_applier_options options = {.writer = import->writer,
 	    .scope = {.database = -1},
+	    .damage = "the file is damaged",
+	    .has_remarks = true,
 	    .skipped = import->kvctl->arguments->options[OPTION_SKIP]};
 	uint64_t done = import->mark.position;
+	struct stream_counts counts;
 
 	import->applier = stream_applier_create(&options, &import->mark);
-	import->position = done;
-	import->is_between = true;
-	resp_parser_init(
-	    &import->parser, ARGUMENT_BYTES_MAX, REQUEST_BYTES_MAX);
 	import->progress.bytes_all = aof_files_size(import->files) - done;
 	for (unsigned i = 0; i < import->files->count; i++) {
 		const struct aof_file *file = &import->files->parts[i];
@@ -289,7 +206,8 @@ do_files(struct aof_import *import, struct error *err)
 			done -= file->size;
 			continue;
 		}
-		if (!import->is_between || buffer_size(&import->bytes) > 0)
+		stream_applier_count(import->applier, &counts);
+		if (counts.is_in_command || buffer_size(&import->bytes) > 0)
 			return error_set(err, STATUS_CORRUPT,
 			    "%s ends in the middle of a command",
 			    import->files->parts[i - 1].name);
@@ -306,29 +224,24 @@ do_files(struct aof_import *import, struct error *err)
 static enum status
 finish(struct aof_import *import, struct error *err)
 {
-	const struct slice words[] = {
-	    slice_of_string("DEL"), slice_of_string(IMPORT_MARK_PREFIX "aof")};
+	struct deadline_pass pass = {
+	    .nodes = &import->nodes, .writer = import->writer};
 	const struct redis_reply *reply;
 	struct redis_client *client;
-	struct deadline_pass pass;
-	enum status status;
 	int last = -1;
 
 	if (find_last(import, &last, err) != STATUS_OK)
 		return err->code;
-	deadline_pass_init(
-	    &pass, &import->nodes, 0, (uint8_t)(last < 0 ? 0 : last), NULL, 0);
-	status = deadline_pass_run(&pass, import->writer, err);
-	deadline_pass_deinit(&pass);
-	if (status != STATUS_OK ||
+	pass.last_database = (uint8_t)(last < 0 ? 0 : last);
+	if (deadline_pass_run(&pass, err) != STATUS_OK ||
 	    batch_writer_connection(import->writer, &client, err) != STATUS_OK)
 		return err->code;
-	redis_client_send(client, words, 2);
-	return redis_client_receive(client, &reply, err);
+	return redis_client_ask(
+	    client, "DEL " IMPORT_MARK_PREFIX "aof", &reply, err);
 }
 
 static void
-print_summary(const struct aof_import *import, uint64_t keys)
+print_summary(const struct aof_import *import)
 {
 	uint64_t cut = buffer_size(&import->bytes);
 	struct stream_counts counts;
@@ -338,7 +251,7 @@ print_summary(const struct aof_import *import, uint64_t keys)
 	stream_applier_describe_left_out(
 	    import->applier, left_out, sizeof(left_out));
 	printf("%" PRIu64 " keys and %" PRIu64 " commands written (%.1f s)\n",
-	    keys, counts.commands, progress_seconds(&import->progress));
+	    import->keys, counts.commands, progress_seconds(&import->progress));
 	if (left_out[0] != '\0')
 		printf("left out: %s\n", left_out);
 	if (cut > 0)
@@ -353,7 +266,6 @@ run(struct aof_import *import)
 	enum exit_code code = EXIT_DONE;
 	enum status status;
 	struct error err;
-	uint64_t keys;
 
 	if (begin(import, &err) != STATUS_OK)
 		return kvctl_fail(&err);
@@ -361,13 +273,12 @@ run(struct aof_import *import)
 		code = write_base(import);
 	if (code != EXIT_DONE)
 		return code;
-	keys = import->progress.keys;
 	status = do_files(import, &err);
 	if (status == STATUS_OK)
 		status = finish(import, &err);
 	progress_clear(&import->progress);
 	if (status == STATUS_OK) {
-		print_summary(import, keys);
+		print_summary(import);
 		return EXIT_DONE;
 	}
 	(void)kvctl_say(
@@ -440,11 +351,9 @@ import_aof(const struct kvctl *kvctl, const char *path, uint64_t rdb_bytes)
 	if (code != EXIT_DONE)
 		return code;
 	failover_init_like(&import.nodes, node_client_nodes(*kvctl->node));
-	import.nodes.options = *node_client_options(*kvctl->node);
 	import.writer = batch_writer_create(&options);
 	code = run(&import);
 	stream_applier_close(import.applier);
-	resp_parser_deinit(&import.parser);
 	buffer_deinit(&import.bytes);
 	batch_writer_close(import.writer);
 	failover_deinit(&import.nodes);

@@ -117,26 +117,22 @@ claim(struct live_import *live, struct error *err)
 			? "; redis://HOST/0 takes database 0 alone"
 			: "");
 	return used[0] != '\0' ? live_import_restart(live, &mark, err)
-			       : live_import_write_mark(live, &mark, err);
+			       : live_import_write_mark(live, &mark, NULL, err);
 }
 
 static enum status
 take_mark(struct live_import *live, struct error *err)
 {
-	struct buffer text = {0};
+	struct slice text;
 
 	if (batch_writer_take_mark(live->writer, &text, err) != STATUS_OK)
 		return err->code;
-	live->has_mark = buffer_size(&text) > 0;
-	if (live->has_mark &&
-	    !import_mark_read(buffer_slice(&text), &live->mark))
-		(void)error_set(err, STATUS_VERSION,
-		    "key %s of the node is not of this release's imports",
-		    live->mark_key);
-	else
-		err->code = STATUS_OK;
-	buffer_deinit(&text);
-	return err->code;
+	live->has_mark = text.size > 0;
+	if (!live->has_mark || import_mark_read(text, &live->mark))
+		return STATUS_OK;
+	return error_set(err, STATUS_VERSION,
+	    "key %s of the node is not of this release's imports",
+	    live->mark_key);
 }
 
 /* -- The source -- */
@@ -309,14 +305,13 @@ prepare(struct live_import *live, struct error *err)
 	};
 
 	failover_init_like(&live->nodes, node_client_nodes(*live->kvctl->node));
-	live->nodes.options = *node_client_options(*live->kvctl->node);
 	live->writer = batch_writer_create(&options);
 	if (spool_open(file_system_real(), live->folder, &live->spool, err) !=
 		STATUS_OK ||
 	    take_mark(live, err) != STATUS_OK ||
 	    count_databases(live, err) != STATUS_OK)
 		return err->code;
-	if (live->has_mark && live->mark.phase == IMPORT_SWITCHED)
+	if (live->mark.phase == IMPORT_SWITCHED)
 		return STATUS_OK;
 	if (survey(live, err) != STATUS_OK)
 		return err->code;
@@ -339,7 +334,7 @@ run(struct live_import *live)
 		return code;
 	if (prepare(live, &err) != STATUS_OK)
 		return kvctl_fail(&err);
-	if (live->has_mark && live->mark.phase == IMPORT_SWITCHED)
+	if (live->mark.phase == IMPORT_SWITCHED)
 		return live_import_finish(live);
 	status = live_import_begin(live, &err);
 	if (status == STATUS_OK) {

@@ -9,6 +9,7 @@
 #include "common/os/clock.h"
 #include "common/types/elements.h"
 #include "frontend/client/client.h"
+#include "frontend/client/failover.h"
 #include "frontend/kvctl/import_elements.h"
 #include "frontend/kvctl/node_client.h"
 #include "frontend/protocol/frame_format.h"
@@ -284,8 +285,7 @@ wait_for_node(
 	while (node_client_waits(
 	    status, &reply, sender->trouble_ms + sender->patience_ms));
 	/* Whoever may only write is refused, and has his answer, too. */
-	return is_passing(status) || status == STATUS_TIMEOUT ? err->code
-							      : STATUS_OK;
+	return failover_is_passing(status) ? err->code : STATUS_OK;
 }
 
 /* Receiving */

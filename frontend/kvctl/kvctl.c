@@ -5,6 +5,7 @@
 #include "frontend/kvctl/kvctl.h"
 #include "frontend/kvctl/verbs.h"
 
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -71,6 +72,30 @@ kvctl_misuse(const struct kvctl *kvctl, const char *format, ...)
 	return kvctl_say(EXIT_MISUSED, "%s; kvctl %s%s%s --help", text,
 	    words[0], words[1] != NULL ? " " : "",
 	    words[1] != NULL ? words[1] : "");
+}
+
+static volatile sig_atomic_t was_signalled;
+
+static void
+on_signal(int number)
+{
+	was_signalled = number;
+}
+
+void
+kvctl_catch_signals(void)
+{
+	struct sigaction action = {.sa_handler = on_signal};
+
+	sigaction(SIGINT, &action, NULL);
+	sigaction(SIGTERM, &action, NULL);
+	sigaction(SIGHUP, &action, NULL);
+}
+
+bool
+kvctl_is_interrupted(void)
+{
+	return was_signalled != 0;
 }
 
 struct slice

@@ -81,6 +81,10 @@ enum exit_code kvctl_refuse(const struct error *err);
 /* The code for a key that is not there; people are told in words, too. */
 enum exit_code kvctl_not_found(void);
 
+/* Has signals that would end the program be told by the next function. */
+void kvctl_catch_signals(void);
+bool kvctl_is_interrupted(void);
+
 /*
  * Why the node takes no writes, "" if it does; adds to its `status` what
  * storaged says of the store. Borrowed.

@@ -6,6 +6,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
+#include "common/codec/append.h"
 #include "common/codec/checksum.h"
 #include "frontend/kvctl/live_compare_chunks.h"
 #include "frontend/kvctl/live_import.h"
@@ -37,71 +38,44 @@ live_compare_parse(const char *text, unsigned *per_myriad, struct error *err)
 	return STATUS_OK;
 }
 
-/* Keys that are looked at together; each is owned. */
-struct key_page {
-	struct slice *keys;
-	uint32_t count;
-	uint32_t capacity;
-};
-
-static void
-page_add(struct key_page *page, struct slice key)
-{
-	if (page->count == page->capacity) {
-		page->capacity = page->capacity == 0 ? 256 : page->capacity * 2;
-		page->keys = mem_resize(
-		    page->keys, page->capacity * sizeof(page->keys[0]));
-	}
-	page->keys[page->count++] =
-	    slice_of(mem_dup(key.data, key.size), key.size);
-}
-
-static void
-page_clear(struct key_page *page)
-{
-	while (page->count > 0)
-		mem_free((void *)(uintptr_t)page->keys[--page->count].data);
-}
-
 /*
- * Compares the keys of a page; of those that only the node may have, `missing`,
+ * Compares the keys of a page, which sized_append() has made; of those that only the node may have, `missing`,
  * the ones that the source has not.
  */
 static enum status
-compare_page(struct comparison *comparison, struct key_page *page, bool missing,
+compare_page(struct comparison *comparison, struct buffer *page, bool missing,
     struct error *err)
 {
 	struct redis_client *client = comparison->source;
-	struct compared_key *found =
-	    mem_new_array(page->count + 1, sizeof(found[0]));
+	struct slice rest = buffer_slice(page);
+	struct compared_key *found;
+	struct slice key;
+	uint32_t count = 0;
 	enum status status = STATUS_OK;
 
-	for (uint32_t i = 0; i < page->count; i++) {
-		const struct slice type[] = {
-		    slice_of_string("TYPE"), page->keys[i]};
-		const struct slice usage[] = {slice_of_string("MEMORY"),
-		    slice_of_string("USAGE"), page->keys[i]};
-
-		redis_client_send(client, type, 2);
-		redis_client_send(client, usage, 3);
+	for (; sized_take(&rest, &key); count++) {
+		redis_client_send_on(client, key, "TYPE @");
+		redis_client_send_on(client, key, "MEMORY USAGE @");
 	}
-	for (uint32_t i = 0; i < 2 * page->count && status == STATUS_OK; i++) {
-		struct compared_key *key = &found[i / 2];
+	found = mem_new_array(count + 1, sizeof(found[0]));
+	for (uint32_t i = 0; i < 2 * count && status == STATUS_OK; i++) {
 		const struct redis_reply *reply;
 
 		status = redis_client_receive(client, &reply, err);
 		if (status == STATUS_OK && i % 2 == 0)
-			key->kind = value_kind_of(reply->text);
+			found[i / 2].kind = value_kind_of(reply->text);
 		else if (status == STATUS_OK &&
 		    reply->type == REDIS_REPLY_INTEGER)
-			key->value = (uint64_t)reply->integer;
+			found[i / 2].value = (uint64_t)reply->integer;
 	}
-	for (uint32_t i = 0; i < page->count && status == STATUS_OK; i++)
+	rest = buffer_slice(page);
+	for (uint32_t i = 0; status == STATUS_OK && sized_take(&rest, &key);
+	     i++)
 		if (missing == (found[i].kind == KIND_NONE))
-			status = comparison_add(comparison, page->keys[i],
-			    found[i].kind, found[i].value, err);
+			status = comparison_add(comparison, key, found[i].kind,
+			    found[i].value, err);
 	mem_free(found);
-	page_clear(page);
+	buffer_clear(page, SIZE_MAX);
 	/* The stream goes on, also where no key has to be compared. */
 	for (int i = 0; i < PIECES_PER_PAGE && status == STATUS_OK; i++)
 		status = live_import_step(comparison->live, 0, err);
@@ -120,7 +94,7 @@ is_chosen(const struct live_import *live, struct slice key)
 /* Those that the source has. */
 static enum status
 compare_source(
-    struct comparison *comparison, struct key_page *page, struct error *err)
+    struct comparison *comparison, struct buffer *page, struct error *err)
 {
 	char line[80] = "SCAN 0 COUNT " PAGE_KEYS;
 	bool is_end = false;
@@ -145,7 +119,7 @@ compare_source(
 		reply = redis_reply_first(keys);
 		for (uint32_t i = 0; i < keys->count; i++) {
 			if (is_chosen(comparison->live, reply->text))
-				page_add(page, reply->text);
+				sized_append(page, reply->text);
 			reply = redis_reply_next(reply);
 		}
 		if (compare_page(comparison, page, false, err) != STATUS_OK)
@@ -157,7 +131,7 @@ compare_source(
 /* Those that the node has, and maybe alone. */
 static enum status
 compare_node(
-    struct comparison *comparison, struct key_page *page, struct error *err)
+    struct comparison *comparison, struct buffer *page, struct error *err)
 {
 	struct live_import *live = comparison->live;
 	const struct key_range *range = &live->scope.keys;
@@ -187,7 +161,7 @@ compare_node(
 			if (is_chosen(live, entry.key) &&
 			    !slice_equal(
 				entry.key, slice_of_string(live->mark_key)))
-				page_add(page, entry.key);
+				sized_append(page, entry.key);
 		buffer_clear(&next, SIZE_MAX);
 		buffer_append_slice(&next, reply.next);
 		status = compare_page(comparison, page, true, err);
@@ -198,7 +172,7 @@ compare_node(
 
 static enum status
 compare_databases(
-    struct comparison *comparison, struct key_page *page, struct error *err)
+    struct comparison *comparison, struct buffer *page, struct error *err)
 {
 	const struct live_import *live = comparison->live;
 	int first = live->scope.database < 0 ? 0 : live->scope.database;
@@ -206,11 +180,11 @@ compare_databases(
 
 	for (int database = first; database <= last; database++) {
 		const struct redis_reply *reply;
-		char line[32];
 
 		comparison->database = database;
-		snprintf(line, sizeof(line), "SELECT %d", database);
-		if (redis_client_ask(comparison->source, line, &reply, err) !=
+		redis_client_send_line(
+		    comparison->source, "SELECT %d", database);
+		if (redis_client_receive(comparison->source, &reply, err) !=
 		    STATUS_OK)
 			return err->code;
 		/* The source may have fewer of them. */
@@ -259,7 +233,7 @@ live_compare(struct live_import *live)
 	    .has_moments = strtol(live->facts.version, NULL, 10) >= 7,
 	    .chunks = mem_new_array(CHUNKS, sizeof(struct compared_chunk)),
 	};
-	struct key_page page = {0};
+	struct buffer page = {0};
 	enum exit_code code;
 	struct error err;
 
@@ -272,7 +246,6 @@ live_compare(struct live_import *live)
 		code = kvctl_fail(&err);
 	live->comparison = NULL;
 	comparison_deinit(&comparison);
-	page_clear(&page);
-	mem_free(page.keys);
+	buffer_deinit(&page);
 	return code;
 }

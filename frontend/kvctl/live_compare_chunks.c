@@ -95,14 +95,12 @@ read_node(struct comparison *comparison, const struct compared_chunk *chunk,
 {
 	struct live_import *live = comparison->live;
 	struct redis_client *client;
-	char line[32];
 
 	if (batch_writer_connection(live->writer, &client, err) != STATUS_OK)
 		return err->code;
-	snprintf(line, sizeof(line), "SELECT %d",
+	redis_client_send_line(client, "SELECT %d",
 	    live->scope.database < 0 ? comparison->database
 				     : live->scope.target);
-	redis_client_send_line(client, line);
 	send_reads(chunk, client, true);
 	redis_client_send_line(client, "EXEC");
 	return take_reads(client, 2 * chunk->count + 3, out, err);
@@ -178,16 +176,14 @@ read_source(struct comparison *comparison, struct compared_chunk *chunk,
 {
 	struct redis_client *client = comparison->source;
 	const struct redis_reply *at;
-	char line[sizeof("PUBLISH " LIVE_COMPARE_CHANNEL " ") + MESSAGE_BYTES];
 	char message[MESSAGE_BYTES];
 
 	chunk->number = ++comparison->number;
 	chunk->copy = comparison->live->reader.copy;
 	write_message(chunk->number, message);
-	snprintf(
-	    line, sizeof(line), "PUBLISH " LIVE_COMPARE_CHANNEL " %s", message);
 	send_reads(chunk, client, comparison->has_moments);
-	redis_client_send_line(client, line);
+	redis_client_send_line(
+	    client, "PUBLISH " LIVE_COMPARE_CHANNEL " %s", message);
 	redis_client_send_line(client, "EXEC");
 	if (take_reads(client, 2 * chunk->count + 3, &at, err) != STATUS_OK)
 		return err->code;

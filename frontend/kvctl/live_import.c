@@ -17,10 +17,6 @@
 #include "frontend/protocol/frame_request.h"
 #include "frontend/redis/protocol/rdb.h"
 
-/* What a node takes: longer ones are refused by it, too. */
-#define ARGUMENT_BYTES_MAX (64u << 20)
-#define REQUEST_BYTES_MAX (65u << 20)
-
 #define TURN_MS 200
 /* Pieces of the stream between two steps over the keys. */
 #define PIECES_PER_STEP 100
@@ -30,41 +26,14 @@
 
 /* -- The mark -- */
 
-/* Writes another mark, and with it a command without words if there is one. */
-static enum status
-write_mark(struct live_import *live, const struct import_mark *mark,
+enum status
+live_import_write_mark(struct live_import *live, const struct import_mark *mark,
     const char *command, struct error *err)
 {
-	struct buffer bytes = {0};
-	struct marked_commands commands = {
-	    .first_database = live->scope.target,
-	    .last_database = live->scope.target,
-	    .before = live->has_mark ? &live->mark : NULL,
-	    .after = mark,
-	};
-	struct refusal refusal;
-	enum status status;
-
-	if (command != NULL) {
-		buffer_printf(
-		    &bytes, "*1\r\n$%zu\r\n%s\r\n", strlen(command), command);
-		commands.count = 1;
-	}
-	commands.bytes = buffer_slice(&bytes);
-	status = batch_writer_write(live->writer, &commands, &refusal, err);
-	buffer_deinit(&bytes);
-	if (status != STATUS_OK)
-		return status;
+	if (batch_writer_mark(live->writer, mark, command, err) != STATUS_OK)
+		return err->code;
 	live->mark = *mark;
-	live->has_mark = true;
 	return STATUS_OK;
-}
-
-enum status
-live_import_write_mark(
-    struct live_import *live, const struct import_mark *mark, struct error *err)
-{
-	return write_mark(live, mark, NULL, err);
 }
 
 /* Deletes the keys of the range, which can be done any number of times. */
@@ -84,10 +53,7 @@ delete_range(void *context, struct error *err)
 
 		while (failover_call(&live->nodes, &request, &reply, err) !=
 		    STATUS_OK)
-			if (err->code != STATUS_UNAVAILABLE &&
-			    err->code != STATUS_TIMEOUT &&
-			    err->code != STATUS_UNKNOWN &&
-			    err->code != STATUS_BUSY)
+			if (!failover_is_passing(err->code))
 				return err->code;
 	}
 	return STATUS_OK;
@@ -100,13 +66,13 @@ live_import_restart(
 	const struct import_mark none = {.phase = IMPORT_COPYING};
 
 	if (key_range_is_all(&live->scope.keys))
-		return write_mark(live, mark,
+		return live_import_write_mark(live, mark,
 		    live->scope.database < 0 ? "FLUSHALL" : "FLUSHDB", err);
 	/* Nobody goes on with what is half deleted. */
-	if (write_mark(live, &none, NULL, err) != STATUS_OK ||
+	if (live_import_write_mark(live, &none, NULL, err) != STATUS_OK ||
 	    delete_range(live, err) != STATUS_OK)
 		return err->code;
-	return write_mark(live, mark, NULL, err);
+	return live_import_write_mark(live, mark, NULL, err);
 }
 
 /* -- The copy -- */
@@ -193,7 +159,7 @@ write_copy(
 	memcpy(mark.id, copy->id, sizeof(mark.id));
 	mark.position = copy->offset;
 	mark.horizon_ms = DEADLINE_HORIZON_NONE;
-	if (write_mark(live, &mark, NULL, err) != STATUS_OK)
+	if (live_import_write_mark(live, &mark, NULL, err) != STATUS_OK)
 		return err->code;
 	return spool_drop_copy(live->spool, copy, err);
 }
@@ -244,6 +210,7 @@ enter_stream(struct live_import *live)
 	    .writer = live->writer,
 	    .scope = live->scope,
 	    .skipped = live->kvctl->arguments->options[OPTION_SKIP],
+	    .damage = "the stream of the source",
 	    .channel = LIVE_COMPARE_CHANNEL,
 	    .on_message = live_compare_on_message,
 	    .on_refusal = on_refusal,
@@ -252,12 +219,10 @@ enter_stream(struct live_import *live)
 	};
 
 	live->applier = stream_applier_create(&options, &live->mark);
-	live->position = live->mark.position;
 	live->received_ms = clock_wall_ms(&clock_system);
 	live->dropped = live->mark.position;
 	spool_reader_init(
 	    &live->reader, live->spool, &live->mark.copy, live->mark.position);
-	resp_parser_init(&live->parser, ARGUMENT_BYTES_MAX, REQUEST_BYTES_MAX);
 }
 
 void
@@ -275,7 +240,6 @@ live_import_leave_stream(struct live_import *live)
 	stream_applier_close(live->applier);
 	live->applier = NULL;
 	spool_reader_deinit(&live->reader);
-	resp_parser_deinit(&live->parser);
 	buffer_deinit(&live->bytes);
 }
 
@@ -307,38 +271,6 @@ settle(struct live_import *live, struct error *err)
 		if (status != STATUS_OK && status != STATUS_CONFLICT)
 			return status;
 		live_import_show(live);
-	}
-}
-
-/* Hands over the commands that are whole. */
-static enum status
-take_commands(struct live_import *live, struct error *err)
-{
-	for (;;) {
-		struct slice bytes = buffer_slice(&live->bytes);
-		size_t consumed;
-		size_t wanted;
-		enum resp_parsed parsed = resp_parser_next(&live->parser,
-		    bytes.data, bytes.size, &consumed, &wanted, err);
-
-		live->position += consumed;
-		if (parsed == RESP_PARSED_ERROR)
-			return error_wrap(err, "the stream of the source");
-		if (parsed == RESP_PARSED_COMMAND) {
-			const struct stream_command command = {
-			    .words = live->parser.arguments,
-			    .count = live->parser.count,
-			    .position = live->position,
-			    .received_ms = live->received_ms,
-			};
-
-			if (stream_applier_add(live->applier, &command, err) !=
-			    STATUS_OK)
-				return err->code;
-		}
-		buffer_consume(&live->bytes, consumed);
-		if (parsed == RESP_PARSED_MORE)
-			return STATUS_OK;
 	}
 }
 
@@ -384,7 +316,8 @@ step(struct live_import *live, uint64_t timeout_ms, struct error *err)
 		if (live->gate.closed_ms == 0)
 			pace_keep(
 			    &live->pace, buffer_size(&live->bytes) - before);
-		return take_commands(live, err);
+		return stream_applier_take(
+		    live->applier, &live->bytes, live->received_ms, err);
 	}
 	return catch_up(live, timeout_ms, err);
 }
@@ -404,25 +337,35 @@ live_import_step(
 
 /* -- Deadlines -- */
 
-/* Goes over all keys, unless the source begins anew. */
+/* Goes on with the stream; CONFLICT: the source has begun anew. */
 static enum status
-pass_over(struct live_import *live, struct deadline_pass *pass,
-    const struct copy_name *copy, struct error *err)
+take_pieces(void *context, struct error *err)
 {
-	while (!pass->is_done && copy_name_equal(copy, &live->reader.copy)) {
-		struct redis_client *client;
+	struct live_import *live = context;
+	struct copy_name copy = live->reader.copy;
 
-		for (int i = 0; i < PIECES_PER_STEP; i++)
-			if (live_import_step(live, 0, err) != STATUS_OK)
-				return err->code;
-		if (batch_writer_connection(live->writer, &client, err) !=
-		    STATUS_OK)
+	for (int i = 0; i < PIECES_PER_STEP; i++)
+		if (live_import_step(live, 0, err) != STATUS_OK)
 			return err->code;
-		/* A step that failed is made again, which does no harm. */
-		if (deadline_pass_step(pass, client, err) != STATUS_OK)
-			batch_writer_disconnect(live->writer);
-	}
-	return STATUS_OK;
+	return copy_name_equal(&copy, &live->reader.copy)
+	    ? STATUS_OK
+	    : error_set(err, STATUS_CONFLICT, "there is another copy");
+}
+
+enum status
+live_import_pass(
+    struct live_import *live, uint64_t horizon_ms, struct error *err)
+{
+	const struct deadline_pass pass = {.nodes = &live->nodes,
+	    .writer = live->writer,
+	    .first_database = live->first_database,
+	    .last_database = live->last_database,
+	    .range = live->scope.keys,
+	    .horizon_ms = horizon_ms,
+	    .on_page = live->applier != NULL ? take_pieces : NULL,
+	    .context = live};
+
+	return deadline_pass_run(&pass, err);
 }
 
 enum status
@@ -430,27 +373,21 @@ live_import_set_horizon(
     struct live_import *live, uint64_t horizon_ms, struct error *err)
 {
 	enum status status;
-	struct copy_name copy;
 
 	do {
 		uint64_t before_ms =
 		    stream_applier_mark(live->applier)->horizon_ms;
-		struct deadline_pass pass;
 
-		copy = live->reader.copy;
 		/* Until all keys are gone over, the sooner of both is true. */
 		stream_applier_set_horizon(live->applier, horizon_ms,
 		    before_ms < horizon_ms ? before_ms : horizon_ms);
 		status = stream_applier_flush(live->applier, err);
 		if (status != STATUS_OK)
 			return status;
-		deadline_pass_init(&pass, &live->nodes, live->first_database,
-		    live->last_database, &live->scope.keys, horizon_ms);
-		status = pass_over(live, &pass, &copy, err);
-		deadline_pass_deinit(&pass);
-		if (status != STATUS_OK)
-			return status;
-	} while (!copy_name_equal(&copy, &live->reader.copy));
+		status = live_import_pass(live, horizon_ms, err);
+	} while (status == STATUS_CONFLICT);
+	if (status != STATUS_OK)
+		return status;
 	stream_applier_set_horizon(live->applier, horizon_ms, horizon_ms);
 	return stream_applier_flush(live->applier, err);
 }

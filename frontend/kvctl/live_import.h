@@ -24,7 +24,6 @@
 #include "frontend/migration/spool_reader.h"
 #include "frontend/migration/stream_applier.h"
 #include "frontend/migration/write_gate.h"
-#include "frontend/redis/protocol/resp_parser.h"
 #include "storaged/backup/pace.h"
 
 struct batch_writer;
@@ -47,7 +46,7 @@ struct live_import {
 
 	struct failover nodes; /* for what is written by the binary protocol */
 	struct batch_writer *writer;
-	bool has_mark;
+	bool has_mark; /* there was one when it began */
 	struct import_mark mark; /* of the node, until a stream is applied */
 
 	char folder[PATH_BYTES_MAX];
@@ -59,17 +58,14 @@ struct live_import {
 	/* Behind the copy: */
 	struct stream_applier *applier; /* NULL: there is none yet */
 	struct spool_reader reader;
-	struct resp_parser parser;
 	struct buffer bytes;
-	uint64_t position; /* of the first of them */
-	uint64_t received_ms; /* when the last of them came */
+	uint64_t received_ms; /* when the last of these came */
 	uint64_t dropped; /* the spool has nothing before */
 
 	struct comparison *comparison; /* that runs, or NULL */
 	struct write_gate gate; /* of the source, for the switch */
 	bool is_deciding; /* that the switch is done */
 	/* Of the monotonic clock: */
-	uint64_t renewed_ms;
 	uint64_t patience_ms; /* until when something may take */
 	uint64_t shown_ms;
 	bool is_shown; /* in the terminal's current line */
@@ -96,9 +92,14 @@ enum status live_import_set_horizon(struct live_import *live,
 enum status live_import_step(struct live_import *live, uint64_t timeout_ms,
     struct error *err) MUST_CHECK;
 
-/* Writes another mark. */
-enum status live_import_write_mark(struct live_import *live,
-    const struct import_mark *mark, struct error *err) MUST_CHECK;
+/* Goes over all keys once (deadline_pass.h), beside the stream if one runs. */
+enum status live_import_pass(struct live_import *live, uint64_t horizon_ms,
+    struct error *err) MUST_CHECK;
+
+/* Writes another mark, as batch_writer_mark() does. */
+enum status
+live_import_write_mark(struct live_import *live, const struct import_mark *mark,
+    const char *command, struct error *err) MUST_CHECK;
 
 /* Deletes all that is imported, and writes a mark for what follows. */
 enum status live_import_restart(struct live_import *live,

@@ -20,7 +20,6 @@
 #include "frontend/kvctl/switch_answer.h"
 #include "frontend/migration/batch_writer.h"
 #include "frontend/migration/deadline.h"
-#include "frontend/migration/deadline_pass.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_export.h"
 #include "frontend/migration/replica_link.h"
@@ -48,7 +47,7 @@ bool
 live_import_may_wait(const struct live_import *live)
 {
 	return live->gate.closed_ms == 0 || live->is_deciding ||
-	    (!switch_is_interrupted() && now_ms() < live->patience_ms);
+	    (!kvctl_is_interrupted() && now_ms() < live->patience_ms);
 }
 
 /* -- Holding -- */
@@ -83,7 +82,7 @@ take_rest(struct live_import *live, struct error *err)
 			if (counts.position >= offset)
 				return STATUS_OK;
 		}
-		if (switch_is_interrupted())
+		if (kvctl_is_interrupted())
 			return error_set(err, STATUS_SHUTDOWN, "interrupted");
 		if (now_ms() > live->patience_ms)
 			return error_set(err, STATUS_TIMEOUT,
@@ -104,7 +103,7 @@ stand_still(struct live_import *live, struct error *err)
 			if (live_import_step(live, TURN_MS, err) != STATUS_OK)
 				return err->code;
 			live_import_measure(live, &lag);
-		} while (lag.ms > REST_MS / 4 && !switch_is_interrupted());
+		} while (lag.ms > REST_MS / 4 && !kvctl_is_interrupted());
 		if (write_gate_hold(&live->gate, err) != STATUS_OK)
 			return err->code;
 		status = take_rest(live, err);
@@ -139,7 +138,7 @@ await_clients(struct live_import *live, struct error *err)
 		    live_import_step(live, TURN_MS, err) != STATUS_OK)
 			return err->code;
 		answer = switch_question_answer(&question);
-		if (switch_is_interrupted() ||
+		if (kvctl_is_interrupted() ||
 		    clock_wall_ms(&clock_system) + MARGIN_MS > safe_ms)
 			answer = SWITCH_ANSWER_BACK;
 	}
@@ -170,30 +169,14 @@ decide(struct live_import *live, struct error *err)
 	mark.phase = IMPORT_SWITCHED;
 	/* Whether it holds must be known, however long that takes. */
 	live->is_deciding = true;
-	return live_import_write_mark(live, &mark, err);
+	return live_import_write_mark(live, &mark, NULL, err);
 }
 
 /* -- Behind it -- */
 
 static enum status
-true_deadlines(struct live_import *live, struct error *err)
-{
-	struct deadline_pass pass;
-	enum status status;
-
-	deadline_pass_init(&pass, &live->nodes, live->first_database,
-	    live->last_database, &live->scope.keys, 0);
-	status = deadline_pass_run(&pass, live->writer, err);
-	deadline_pass_deinit(&pass);
-	return status;
-}
-
-static enum status
 remove_mark(struct live_import *live, struct error *err)
 {
-	/* The place of the way back has come from the source, too. */
-	const struct slice words[] = {slice_of_string("DEL"),
-	    slice_of_string(live->mark_key), slice_of_string(EXPORT_KEY)};
 	const struct redis_reply *reply;
 	struct redis_client *client;
 
@@ -201,7 +184,9 @@ remove_mark(struct live_import *live, struct error *err)
 		if (batch_writer_connection(live->writer, &client, err) !=
 		    STATUS_OK)
 			return err->code;
-		redis_client_send(client, words, 3);
+		/* The place of the way back has come from the source, too. */
+		redis_client_send_on(client, slice_of_string(live->mark_key),
+		    "DEL @ " EXPORT_KEY);
 		if (redis_client_receive(client, &reply, err) == STATUS_OK &&
 		    reply->type == REDIS_REPLY_INTEGER)
 			return STATUS_OK;
@@ -215,7 +200,7 @@ live_import_finish(struct live_import *live)
 {
 	struct error err;
 
-	if (true_deadlines(live, &err) != STATUS_OK ||
+	if (live_import_pass(live, 0, &err) != STATUS_OK ||
 	    remove_mark(live, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	if (spool_remove(live->spool, &err) != STATUS_OK)
@@ -237,7 +222,7 @@ go_back(struct live_import *live, const struct error *failure)
 	reopen(live);
 	live_import_say(
 	    live, "back, and the source goes on: %s", failure->text);
-	if (switch_is_interrupted())
+	if (kvctl_is_interrupted())
 		return kvctl_say(EXIT_REFUSED,
 		    "the same command goes on with the import, for an hour "
 		    "without copying everything anew");
@@ -279,7 +264,7 @@ live_import_switch(struct live_import *live)
 		clock_wall_ms(&clock_system) + HORIZON_MS, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	prepare_way_back(live);
-	switch_catch_signals();
+	kvctl_catch_signals();
 	if (stand_still(live, &err) != STATUS_OK ||
 	    await_clients(live, &err) != STATUS_OK)
 		return go_back(live, &err);

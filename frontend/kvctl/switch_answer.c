@@ -1,7 +1,6 @@
 #include "frontend/kvctl/switch_answer.h"
 
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <strings.h>
 #include <sys/wait.h>
@@ -10,30 +9,6 @@
 #include "frontend/kvctl/arguments.h"
 
 #define ANSWER_BYTES_MAX 100
-
-static volatile sig_atomic_t was_signalled;
-
-static void
-on_signal(int number)
-{
-	was_signalled = number;
-}
-
-void
-switch_catch_signals(void)
-{
-	struct sigaction action = {.sa_handler = on_signal};
-
-	sigaction(SIGINT, &action, NULL);
-	sigaction(SIGTERM, &action, NULL);
-	sigaction(SIGHUP, &action, NULL);
-}
-
-bool
-switch_is_interrupted(void)
-{
-	return was_signalled != 0;
-}
 
 void
 switch_question_ask(struct switch_question *question, const struct kvctl *kvctl)

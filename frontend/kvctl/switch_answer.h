@@ -30,8 +30,4 @@ void switch_question_ask(
 enum switch_answer
 switch_question_answer(const struct switch_question *question);
 
-/* Has signals that would end the program be told by the next function. */
-void switch_catch_signals(void);
-bool switch_is_interrupted(void);
-
 #endif

@@ -1,6 +1,5 @@
 /* kvctl top: what a node is busy with, refreshed in place. */
 #include <poll.h>
-#include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -9,7 +8,6 @@
 #include <unistd.h>
 
 #include "common/base/slice.h"
-#include "common/codec/decimal.h"
 #include "common/os/clock.h"
 #include "config/value.h"
 #include "frontend/client/client.h"
@@ -39,14 +37,6 @@
 
 #define KEY_ESCAPE 27
 
-static volatile sig_atomic_t was_signalled;
-
-static void
-on_signal(int number)
-{
-	was_signalled = number;
-}
-
 struct top {
 	const struct kvctl *kvctl;
 	struct follow *follow;
@@ -58,7 +48,8 @@ struct top {
 	bool has_keys;
 	struct termios before;
 	struct top_model model;
-	struct redis_link *link; /* by which largest keys are asked; or NULL */
+	struct redis_client
+	    *link; /* by which largest keys are asked; or NULL */
 	uint64_t asked_ns;
 	uint64_t interval_ns;
 	uint64_t reports; /* that are still to be made */
@@ -71,13 +62,10 @@ struct top {
 static void
 open_terminal(struct top *top)
 {
-	struct sigaction action = {.sa_handler = on_signal};
 	struct termios now;
 
 	top->has_terminal = true;
-	sigaction(SIGINT, &action, NULL);
-	sigaction(SIGTERM, &action, NULL);
-	sigaction(SIGHUP, &action, NULL);
+	kvctl_catch_signals();
 	if (isatty(STDIN_FILENO) &&
 	    tcgetattr(STDIN_FILENO, &top->before) == 0) {
 		top->has_keys = true;
@@ -114,7 +102,7 @@ is_ended(const struct top *top)
 		if (key == 'q' || key == 'Q' || key == KEY_ESCAPE)
 			return true;
 	}
-	return was_signalled != 0;
+	return kvctl_is_interrupted();
 }
 
 static void
@@ -148,75 +136,49 @@ ask_largest(struct top *top)
 	struct error ignored;
 
 	top->asked_ns = now_ns();
-	redis_link_close(top->link);
-	(void)!redis_link_open(top->kvctl, words, 2, &top->link, &ignored);
-}
-
-/* Takes the next number, or the next text: then the number is its size. */
-static bool
-take_item(
-    struct top *top, uint64_t deadline_ns, int64_t *number, struct slice *text)
-{
-	struct slice line;
-	struct error ignored;
-
-	return redis_link_take(top->link, deadline_ns, &line, &ignored) ==
-	    STATUS_OK &&
-	    line.size > 1 &&
-	    decimal_parse(slice_of(line.data + 1, line.size - 1), number) &&
-	    *number >= 0 &&
-	    (line.data[0] != '$' ||
-		redis_link_take_text(top->link, (size_t)*number, deadline_ns,
-		    text, &ignored) == STATUS_OK);
+	redis_client_close(top->link);
+	(void)!follow_ask(top->kvctl, words, 2, &top->link, &ignored);
 }
 
 /* An array of the database, the key and its size. */
-static bool
-take_large(struct top *top, uint64_t deadline_ns, struct top_large *out)
+static void
+take_large(const struct redis_reply *array, struct top_large *out)
 {
-	struct slice key = SLICE_EMPTY;
-	int64_t number;
-	int64_t database;
+	const struct redis_reply *database = redis_reply_first(array);
+	const struct redis_reply *key = redis_reply_next(database);
 
-	if (!take_item(top, deadline_ns, &number, &key) ||
-	    !take_item(top, deadline_ns, &database, &key) ||
-	    !take_item(top, deadline_ns, &number, &key))
-		return false;
+	out->database = (unsigned)database->integer;
 	buffer_clear(&out->key, SIZE_MAX);
-	buffer_append_slice(&out->key, key);
-	if (!take_item(top, deadline_ns, &number, &key))
-		return false;
-	out->database = (unsigned)database;
-	out->bytes = (uint64_t)number;
-	return true;
+	buffer_append_slice(&out->key, key->text);
+	out->bytes = (uint64_t)redis_reply_next(key)->integer;
 }
 
-/* Takes the answer if it is there by then; its parts come together. */
+/* Takes the answer if it is there by then. */
 static void
 take_largest(struct top *top, uint64_t deadline_ns)
 {
 	struct top_model *model = &top->model;
-	uint64_t end_ns = now_ns() + top->kvctl->timeout_ms * 1000000;
+	const struct redis_reply *reply;
 	struct error err;
-	struct slice line;
 	enum status status;
-	int64_t count = 0;
 
 	if (top->link == NULL)
 		return;
-	status = redis_link_take(top->link, deadline_ns, &line, &err);
+	status = redis_client_await(top->link, deadline_ns, &reply, &err);
 	if (status == STATUS_TIMEOUT)
 		return;
-	if (status == STATUS_OK && line.size > 1 &&
-	    decimal_parse(slice_of(line.data + 1, line.size - 1), &count)) {
+	if (status == STATUS_OK && reply->type == REDIS_REPLY_ARRAY) {
+		const struct redis_reply *at = redis_reply_first(reply);
+		size_t count = 0;
+
+		for (; count < reply->count && count < TOP_LARGEST_MAX &&
+		     at->count == 3;
+		     at = redis_reply_next(at))
+			take_large(at, &model->largest[count++]);
 		model->has_largest = true;
-		model->largest_count = 0;
-		while (count-- > 0 && model->largest_count < TOP_LARGEST_MAX &&
-		    take_large(
-			top, end_ns, &model->largest[model->largest_count]))
-			model->largest_count++;
+		model->largest_count = count;
 	}
-	redis_link_close(top->link);
+	redis_client_close(top->link);
 	top->link = NULL;
 }
 
@@ -367,7 +329,7 @@ kvctl_top(const struct kvctl *kvctl)
 	ask_largest(&top);
 	status = run(&top, &err);
 	close_terminal(&top);
-	redis_link_close(top.link);
+	redis_client_close(top.link);
 	follow_close(top.follow);
 	top_model_deinit(&top.model);
 	buffer_deinit(&top.page);

@@ -144,7 +144,7 @@ trace_line_parse(
 	*out = (struct trace_line){.kind = TRACE_LINE_OTHER};
 	buffer_clear(memory, SIZE_MAX);
 	(void)buffer_reserve(memory, line.size + 1);
-	if (!take_character(&line, '+') || !take_word(&line, &word))
+	if (!take_word(&line, &word))
 		return;
 	if (slice_equal(word, slice_of_string("request")) &&
 	    take_request(&line, memory, out))

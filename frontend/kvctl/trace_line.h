@@ -57,7 +57,7 @@ struct trace_line {
 	uint64_t lost;
 };
 
-/* Whatever makes no sense is OTHER. */
+/* Takes it without its "+" and its end. Whatever makes no sense is OTHER. */
 void trace_line_parse(
     struct slice line, struct buffer *memory, struct trace_line *out);
 

@@ -246,7 +246,6 @@ kvctl_watch(const struct kvctl *kvctl)
 		return code;
 	nodes = node_client_nodes(*kvctl->node);
 	failover_init_like(&watch.values, nodes);
-	watch.values.options = nodes->options;
 	event_reader_init(&watch.reader, nodes,
 	    buffer_slice(&kvctl->keys.prefix),
 	    slice_of_string(after != NULL ? after : ""));

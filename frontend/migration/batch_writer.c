@@ -8,10 +8,12 @@
 #include "common/base/text.h"
 #include "frontend/client/failover.h"
 #include "frontend/migration/import_mark.h"
+#include "frontend/migration/node_link.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
+#include "frontend/redis/protocol/resp_writer.h"
 
 /* A transaction of 64 MiB may take some time. */
 #define ANSWER_MS 60000
@@ -22,6 +24,8 @@
 struct batch_writer {
 	struct batch_writer_options options;
 	struct redis_client *client; /* NULL: not connected */
+	struct buffer mark; /* the last one that was written; empty: none */
+	struct buffer next; /* the one that is being written */
 	bool is_mark_known; /* to be that of the last transaction */
 	bool is_lent; /* others may have selected another database */
 };
@@ -50,6 +54,8 @@ batch_writer_close(struct batch_writer *writer)
 	if (writer == NULL)
 		return;
 	batch_writer_disconnect(writer);
+	buffer_deinit(&writer->mark);
+	buffer_deinit(&writer->next);
 	mem_free(writer);
 }
 
@@ -64,11 +70,11 @@ is_passing(struct slice text)
 }
 
 static enum status
-fail(const struct redis_reply *reply, struct error *err)
+fail(struct slice text, struct error *err)
 {
 	return error_set(err,
-	    is_passing(reply->text) ? STATUS_UNAVAILABLE : STATUS_INVALID,
-	    "%.*s", (int)reply->text.size, (const char *)reply->text.data);
+	    is_passing(text) ? STATUS_UNAVAILABLE : STATUS_INVALID, "%.*s",
+	    (int)text.size, (const char *)text.data);
 }
 
 /* Sends what is queued, and takes `count` replies that must be good. */
@@ -81,65 +87,39 @@ expect(struct redis_client *client, int count, struct error *err)
 		if (redis_client_receive(client, &reply, err) != STATUS_OK)
 			return err->code;
 		if (reply->type == REDIS_REPLY_ERROR)
-			return fail(reply, err);
+			return fail(reply->text, err);
 	}
 	return STATUS_OK;
 }
 
-static void
-select_database(struct redis_client *client, int database)
-{
-	char line[32];
-
-	snprintf(line, sizeof(line), "SELECT %d", database);
-	redis_client_send_line(client, line);
-}
-
-/* Logs in, and sees to it that reads have what was acknowledged. */
-static enum status
-prepare(struct batch_writer *writer, struct error *err)
-{
-	const struct client_options *options = &writer->options.nodes->options;
-	int count = 2;
-
-	if (options->secret != NULL) {
-		const struct slice login[] = {slice_of_string("AUTH"),
-		    client_user_of(options), slice_of_string(options->secret)};
-
-		redis_client_send(writer->client, login, 3);
-		count++;
-	}
-	redis_client_send_line(writer->client, "CLIENT CONSISTENCY quorum");
-	select_database(writer->client, writer->options.mark_database);
-	return expect(writer->client, count, err);
-}
-
-static enum status
-take_back(struct batch_writer *writer, struct error *err)
-{
-	if (!writer->is_lent)
-		return STATUS_OK;
-	select_database(writer->client, writer->options.mark_database);
-	writer->is_lent = false;
-	return expect(writer->client, 1, err);
-}
-
+/* With the mark's database selected; reads have what was acknowledged. */
 static enum status
 connect_once(struct batch_writer *writer, struct error *err)
 {
 	struct frame_request ping = {.opcode = FRAME_OPCODE_PING};
-	struct failover *nodes = writer->options.nodes;
-	struct connection *connection;
+	struct client_options options;
 	struct frame_reply reply;
+	bool is_new = writer->client == NULL;
 
-	if (writer->client != NULL)
-		return take_back(writer, err);
-	/* That finds one which is there. */
-	if (failover_call(nodes, &ping, &reply, err) != STATUS_OK ||
-	    client_connect(&nodes->options, &connection, err) != STATUS_OK)
-		return err->code;
-	writer->client = redis_client_of(connection, ANSWER_MS);
-	if (prepare(writer, err) == STATUS_OK)
+	if (!is_new && !writer->is_lent)
+		return STATUS_OK;
+	if (is_new) {
+		/* That finds one which is there. */
+		if (failover_call(writer->options.nodes, &ping, &reply, err) !=
+		    STATUS_OK)
+			return err->code;
+		options = writer->options.nodes->options;
+		options.timeout_ms = ANSWER_MS;
+		if (node_link_open(&options, fail, &writer->client, err) !=
+		    STATUS_OK)
+			return err->code;
+		redis_client_send_line(
+		    writer->client, "CLIENT CONSISTENCY quorum");
+	}
+	writer->is_lent = false;
+	redis_client_send_line(
+	    writer->client, "SELECT %d", writer->options.mark_database);
+	if (expect(writer->client, is_new ? 2 : 1, err) == STATUS_OK)
 		return STATUS_OK;
 	batch_writer_disconnect(writer);
 	return err->code;
@@ -149,8 +129,7 @@ connect_once(struct batch_writer *writer, struct error *err)
 static bool
 waits(struct batch_writer *writer, const struct error *err)
 {
-	if (err->code != STATUS_UNAVAILABLE && err->code != STATUS_TIMEOUT &&
-	    err->code != STATUS_UNKNOWN && err->code != STATUS_BUSY)
+	if (!failover_is_passing(err->code))
 		return false;
 	batch_writer_disconnect(writer);
 	if (writer->options.nodes->endpoint_count > 1)
@@ -175,19 +154,17 @@ static enum status
 watch(struct batch_writer *writer, struct buffer *mark, struct error *err)
 {
 	struct slice key = slice_of_string(writer->options.mark_key);
-	const struct slice watch_words[] = {slice_of_string("WATCH"), key};
-	const struct slice get_words[] = {slice_of_string("GET"), key};
 	const struct redis_reply *reply;
 
 	if (connect_once(writer, err) != STATUS_OK)
 		return err->code;
-	redis_client_send(writer->client, watch_words, 2);
-	redis_client_send(writer->client, get_words, 2);
+	redis_client_send_on(writer->client, key, "WATCH @");
+	redis_client_send_on(writer->client, key, "GET @");
 	if (expect(writer->client, 1, err) != STATUS_OK ||
 	    redis_client_receive(writer->client, &reply, err) != STATUS_OK)
 		return err->code;
 	if (reply->type == REDIS_REPLY_ERROR)
-		return fail(reply, err);
+		return fail(reply->text, err);
 	if (reply->type == REDIS_REPLY_TEXT)
 		buffer_append_slice(mark, reply->text);
 	return STATUS_OK;
@@ -195,49 +172,35 @@ watch(struct batch_writer *writer, struct buffer *mark, struct error *err)
 
 /* -- One transaction -- */
 
-/* Marked commands, with the marks as texts. */
-struct transaction {
-	struct slice bytes;
-	uint32_t count;
-	int first_database;
-	int last_database;
-	struct slice before; /* empty: there is none */
-	struct slice after;
-};
-
 /*
  * Queues what writes the mark; returns how many commands that are. It is copied
  * to where it belongs, since no SELECT may stand beside some of the others.
  */
 static uint32_t
-send_mark(struct batch_writer *writer, int database, struct slice mark)
+send_mark(struct batch_writer *writer, int database)
 {
 	struct slice key = slice_of_string(writer->options.mark_key);
-	char number[12];
-	const struct slice set[] = {slice_of_string("SET"), key, mark};
-	const struct slice del[] = {slice_of_string("DEL"), key};
-	struct slice copy[] = {slice_of_string("COPY"), key, key,
-	    slice_of_string("DB"), SLICE_EMPTY, slice_of_string("REPLACE")};
+	const struct slice set[] = {
+	    slice_of_string("SET"), key, buffer_slice(&writer->next)};
 
 	redis_client_send(writer->client, set, 3);
 	if (database == writer->options.mark_database)
 		return 1;
-	snprintf(number, sizeof(number), "%d", writer->options.mark_database);
-	copy[4] = slice_of_string(number);
-	redis_client_send(writer->client, copy, 6);
-	redis_client_send(writer->client, del, 2);
+	redis_client_send_on(writer->client, key, "COPY @ @ DB %d REPLACE",
+	    writer->options.mark_database);
+	redis_client_send_on(writer->client, key, "DEL @");
 	return 3;
 }
 
 /* Sends all up to EXEC; *queued: how many commands are in it. */
 static enum status
 send_transaction(struct batch_writer *writer,
-    const struct transaction *commands, uint32_t *queued, struct error *err)
+    const struct marked_commands *commands, uint32_t *queued, struct error *err)
 {
 	struct redis_client *client = writer->client;
 	struct slice rest = commands->bytes;
 
-	select_database(client, commands->first_database);
+	redis_client_send_line(client, "SELECT %d", commands->first_database);
 	redis_client_send_line(client, "MULTI");
 	while (rest.size > 0) {
 		size_t size = rest.size < PART_BYTES ? rest.size : PART_BYTES;
@@ -248,10 +211,10 @@ send_transaction(struct batch_writer *writer,
 		    redis_client_flush(client, err) != STATUS_OK)
 			return err->code;
 	}
-	*queued = commands->count +
-	    send_mark(writer, commands->last_database, commands->after);
+	*queued = commands->count + send_mark(writer, commands->last_database);
 	redis_client_send_line(client, "EXEC");
-	select_database(client, writer->options.mark_database);
+	redis_client_send_line(
+	    client, "SELECT %d", writer->options.mark_database);
 	return STATUS_OK;
 }
 
@@ -281,7 +244,7 @@ take_queued(struct batch_writer *writer, uint32_t count,
 		    refusal->text[0] != '\0')
 			continue;
 		if (is_passing(reply->text))
-			return fail(reply, err);
+			return fail(reply->text, err);
 		refuse(refusal, false, i, reply);
 	}
 	return STATUS_OK;
@@ -300,7 +263,7 @@ take_outcome(struct batch_writer *writer, struct refusal *refusal,
 	*is_done = reply->type == REDIS_REPLY_ARRAY;
 	if (reply->type == REDIS_REPLY_ERROR) {
 		if (is_passing(reply->text))
-			return fail(reply, err);
+			return fail(reply->text, err);
 		if (refusal->text[0] == '\0')
 			refuse(refusal, false, UINT32_MAX, reply);
 		return error_set(err, STATUS_INVALID, "%s", refusal->text);
@@ -319,8 +282,8 @@ take_outcome(struct batch_writer *writer, struct refusal *refusal,
 
 /* Runs it, with so many replies due before; see take_outcome(). */
 static enum status
-run(struct batch_writer *writer, const struct transaction *commands, int due,
-    struct refusal *refusal, bool *is_done, struct error *err)
+run(struct batch_writer *writer, const struct marked_commands *commands,
+    int due, struct refusal *refusal, bool *is_done, struct error *err)
 {
 	uint32_t queued = 0;
 	enum status status;
@@ -341,24 +304,24 @@ run(struct batch_writer *writer, const struct transaction *commands, int due,
 
 /* Runs it, if the mark is the one before it; else finds out why it is not. */
 static enum status
-try_write(struct batch_writer *writer, const struct transaction *commands,
+try_write(struct batch_writer *writer, const struct marked_commands *commands,
     struct refusal *refusal, bool *is_done, struct error *err)
 {
 	const struct slice key = slice_of_string(writer->options.mark_key);
-	const struct slice watch_words[] = {slice_of_string("WATCH"), key};
 	struct buffer mark = {0};
 	enum status status = connect_once(writer, err);
 
 	if (status != STATUS_OK)
 		return status;
 	if (writer->is_mark_known) {
-		redis_client_send(writer->client, watch_words, 2);
+		redis_client_send_on(writer->client, key, "WATCH @");
 		return run(writer, commands, 1, refusal, is_done, err);
 	}
 	status = watch(writer, &mark, err);
-	*is_done = slice_equal(buffer_slice(&mark), commands->after);
+	*is_done =
+	    slice_equal(buffer_slice(&mark), buffer_slice(&writer->next));
 	if (status == STATUS_OK && !*is_done &&
-	    !slice_equal(buffer_slice(&mark), commands->before))
+	    !slice_equal(buffer_slice(&mark), buffer_slice(&writer->mark)))
 		status = error_set(err, STATUS_CONFLICT,
 		    "somebody else writes this import, too");
 	buffer_deinit(&mark);
@@ -372,66 +335,82 @@ batch_writer_write(struct batch_writer *writer,
     const struct marked_commands *commands, struct refusal *refusal,
     struct error *err)
 {
-	struct buffer texts[2] = {{0}};
-	struct transaction transaction = {
-	    .bytes = commands->bytes,
-	    .count = commands->count,
-	    .first_database = commands->first_database,
-	    .last_database = commands->last_database,
-	};
 	enum status status = STATUS_OK;
 	bool is_done;
 
-	if (commands->before != NULL)
-		import_mark_write(commands->before, &texts[0]);
-	import_mark_write(commands->after, &texts[1]);
-	transaction.before = buffer_slice(&texts[0]);
-	transaction.after = buffer_slice(&texts[1]);
+	refusal->is_written = false;
+	buffer_clear(&writer->next, SIZE_MAX);
+	import_mark_write(commands->after, &writer->next);
 	is_done = commands->count == 0 &&
-	    slice_equal(transaction.before, transaction.after);
+	    slice_equal(
+		buffer_slice(&writer->mark), buffer_slice(&writer->next));
 	while (!is_done && status == STATUS_OK) {
-		if (try_write(writer, &transaction, refusal, &is_done, err) ==
+		if (try_write(writer, commands, refusal, &is_done, err) ==
 		    STATUS_OK)
 			continue;
 		is_done = false;
 		if (!waits(writer, err))
 			status = err->code;
 	}
-	buffer_deinit(&texts[0]);
-	buffer_deinit(&texts[1]);
+	if (status == STATUS_OK ||
+	    (status == STATUS_INVALID && refusal->is_written)) {
+		buffer_clear(&writer->mark, SIZE_MAX);
+		buffer_append_slice(&writer->mark, buffer_slice(&writer->next));
+	}
+	return status;
+}
+
+enum status
+batch_writer_mark(struct batch_writer *writer, const struct import_mark *mark,
+    const char *command, struct error *err)
+{
+	struct slice word = slice_of_string(command != NULL ? command : "");
+	struct marked_commands commands = {.count = command != NULL,
+	    .first_database = writer->options.mark_database,
+	    .last_database = writer->options.mark_database,
+	    .after = mark};
+	struct buffer bytes = {0};
+	struct refusal refusal;
+	enum status status;
+
+	if (command != NULL)
+		resp_write_command(&bytes, &word, 1);
+	commands.bytes = buffer_slice(&bytes);
+	status = batch_writer_write(writer, &commands, &refusal, err);
+	buffer_deinit(&bytes);
 	return status;
 }
 
 /* Writes the mark that there is; *is_done is false if it has changed. */
 static enum status
-renew_mark(struct batch_writer *writer, struct buffer *mark, bool *is_done,
-    struct error *err)
+renew_mark(struct batch_writer *writer, bool *is_done, struct error *err)
 {
-	struct transaction none = {
+	struct marked_commands none = {
 	    .first_database = writer->options.mark_database,
 	    .last_database = writer->options.mark_database,
 	};
 	struct refusal refusal;
 
-	buffer_clear(mark, SIZE_MAX);
-	if (watch(writer, mark, err) != STATUS_OK)
+	buffer_clear(&writer->next, SIZE_MAX);
+	if (watch(writer, &writer->next, err) != STATUS_OK)
 		return err->code;
-	*is_done = buffer_size(mark) == 0;
+	*is_done = buffer_size(&writer->next) == 0;
 	if (*is_done)
 		return STATUS_OK;
-	none.after = buffer_slice(mark);
 	return run(writer, &none, 0, &refusal, is_done, err);
 }
 
 enum status
 batch_writer_take_mark(
-    struct batch_writer *writer, struct buffer *out, struct error *err)
+    struct batch_writer *writer, struct slice *out, struct error *err)
 {
 	bool is_done = false;
 
 	while (!is_done)
-		if (renew_mark(writer, out, &is_done, err) != STATUS_OK &&
+		if (renew_mark(writer, &is_done, err) != STATUS_OK &&
 		    !waits(writer, err))
 			return err->code;
+	buffer_append_slice(&writer->mark, buffer_slice(&writer->next));
+	*out = buffer_slice(&writer->mark);
 	return STATUS_OK;
 }

@@ -39,20 +39,19 @@ batch_writer_create(const struct batch_writer_options *options);
 void batch_writer_close(struct batch_writer *writer);
 
 /*
- * Appends the text of the mark; nothing if there is none. It is written anew,
- * so that nothing holds any more that somebody has sent before and did not live
- * to see done.
+ * The text of the mark, borrowed until the next write; empty if there is none.
+ * It is written anew, so that nothing holds any more that somebody has sent
+ * before and did not live to see done. To be called before anything is written.
  */
 enum status batch_writer_take_mark(struct batch_writer *writer,
-    struct buffer *out, struct error *err) MUST_CHECK;
+    struct slice *out, struct error *err) MUST_CHECK;
 
-/* Commands, as they are sent, and the marks before them and behind. */
+/* Commands, as they are sent, and the mark behind them. */
 struct marked_commands {
 	struct slice bytes;
 	uint32_t count;
 	int first_database; /* in which they begin ... */
 	int last_database; /* ... and end */
-	const struct import_mark *before; /* NULL: there is none */
 	const struct import_mark *after;
 };
 
@@ -71,6 +70,11 @@ struct refusal {
 enum status batch_writer_write(struct batch_writer *writer,
     const struct marked_commands *commands, struct refusal *refusal,
     struct error *err) MUST_CHECK;
+
+/* The same with a mark alone, or with one command that has no other words. */
+enum status
+batch_writer_mark(struct batch_writer *writer, const struct import_mark *mark,
+    const char *command, struct error *err) MUST_CHECK;
 
 /*
  * A connection to the node for other commands, with the mark's database

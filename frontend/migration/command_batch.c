@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "frontend/redis/protocol/resp_parser.h"
+#include "frontend/redis/protocol/resp_writer.h"
 
 /* So much is kept for the next commands. */
 #define BYTES_KEPT (2u << 20)
@@ -22,12 +23,7 @@ void
 command_batch_add(
     struct command_batch *batch, const struct slice *words, size_t count)
 {
-	buffer_printf(&batch->bytes, "*%zu\r\n", count);
-	for (size_t i = 0; i < count; i++) {
-		buffer_printf(&batch->bytes, "$%zu\r\n", words[i].size);
-		buffer_append_slice(&batch->bytes, words[i]);
-		buffer_append(&batch->bytes, "\r\n", 2);
-	}
+	resp_write_command(&batch->bytes, words, count);
 	batch->commands++;
 }
 

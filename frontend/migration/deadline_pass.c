@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/base/buffer.h"
 #include "frontend/client/failover.h"
 #include "frontend/migration/batch_writer.h"
 #include "frontend/migration/deadline.h"
@@ -32,31 +33,6 @@ static const char script[] =
     "changed = changed + 1 end end end "
     "return changed";
 
-void
-deadline_pass_init(struct deadline_pass *pass, struct failover *nodes,
-    uint8_t first_database, uint8_t last_database,
-    const struct key_range *range, uint64_t horizon_ms)
-{
-	static const struct key_range all;
-
-	if (range == NULL)
-		range = &all;
-	*pass = (struct deadline_pass){
-	    .nodes = nodes,
-	    .database = first_database,
-	    .last_database = last_database,
-	    .range = range,
-	    .horizon_ms = horizon_ms,
-	};
-	buffer_append_slice(&pass->next, range->start);
-}
-
-void
-deadline_pass_deinit(struct deadline_pass *pass)
-{
-	buffer_deinit(&pass->next);
-}
-
 static bool
 is_wrong(const struct deadline_pass *pass, uint64_t deadline_ms)
 {
@@ -67,7 +43,7 @@ is_wrong(const struct deadline_pass *pass, uint64_t deadline_ms)
 
 /* Has the node look at these keys once more, and change them. */
 static enum status
-change(struct deadline_pass *pass, struct redis_client *client,
+change(const struct deadline_pass *pass, struct redis_client *client,
     const struct slice *keys, size_t count, struct error *err)
 {
 	struct slice words[SCRIPT_KEYS + 5] = {
@@ -88,17 +64,15 @@ change(struct deadline_pass *pass, struct redis_client *client,
 	redis_client_send(client, words, count + 5);
 	if (redis_client_receive(client, &reply, err) != STATUS_OK)
 		return err->code;
-	if (reply->type == REDIS_REPLY_INTEGER) {
-		pass->changed += (uint64_t)reply->integer;
+	if (reply->type == REDIS_REPLY_INTEGER)
 		return STATUS_OK;
-	}
 	return error_set(err, STATUS_UNAVAILABLE,
 	    "the node does not correct deadlines: %.*s", (int)reply->text.size,
 	    (const char *)reply->text.data);
 }
 
 static enum status
-change_page(struct deadline_pass *pass, struct redis_client *client,
+change_page(const struct deadline_pass *pass, struct redis_client *client,
     struct slice list, struct error *err)
 {
 	struct slice keys[SCRIPT_KEYS];
@@ -117,62 +91,57 @@ change_page(struct deadline_pass *pass, struct redis_client *client,
 	return count == 0 ? STATUS_OK : change(pass, client, keys, count, err);
 }
 
+/* Does the page that the request names, which *page is then. */
 static enum status
-select_database(
-    struct deadline_pass *pass, struct redis_client *client, struct error *err)
+do_page(const struct deadline_pass *pass, struct redis_client *client,
+    const struct frame_request *request, struct frame_reply *page,
+    struct error *err)
 {
 	const struct redis_reply *reply;
-	char line[32];
 
-	snprintf(line, sizeof(line), "SELECT %u", pass->database);
-	return redis_client_ask(client, line, &reply, err);
+	if (failover_call(pass->nodes, request, page, err) != STATUS_OK)
+		return err->code;
+	redis_client_send_line(client, "SELECT %u", request->database);
+	if (redis_client_receive(client, &reply, err) != STATUS_OK)
+		return err->code;
+	return change_page(pass, client, page->list, err);
 }
 
 enum status
-deadline_pass_step(
-    struct deadline_pass *pass, struct redis_client *client, struct error *err)
+deadline_pass_run(const struct deadline_pass *pass, struct error *err)
 {
 	struct frame_request request = {
 	    .opcode = FRAME_OPCODE_SCAN,
 	    .flags = FRAME_KEYS_ONLY | FRAME_WITH_DEADLINES |
 		frame_consistency_flag(CONSISTENCY_QUORUM),
-	    .database = pass->database,
-	    .start = buffer_slice(&pass->next),
-	    .end = pass->range->end,
+	    .start = pass->range.start,
+	    .end = pass->range.end,
 	    .count_max = PAGE_KEYS,
 	};
-	struct frame_reply reply;
+	unsigned database = pass->first_database;
+	struct buffer next = {0};
 
-	if (failover_call(pass->nodes, &request, &reply, err) != STATUS_OK ||
-	    select_database(pass, client, err) != STATUS_OK ||
-	    change_page(pass, client, reply.list, err) != STATUS_OK)
-		return err->code;
-	pass->keys += reply.count;
-	buffer_clear(&pass->next, SIZE_MAX);
-	if (reply.more)
-		buffer_append_slice(&pass->next, reply.next);
-	if (reply.more)
-		return STATUS_OK;
-	buffer_append_slice(&pass->next, pass->range->start);
-	if (pass->database == pass->last_database)
-		pass->is_done = true;
-	else
-		pass->database++;
-	return STATUS_OK;
-}
-
-enum status
-deadline_pass_run(
-    struct deadline_pass *pass, struct batch_writer *writer, struct error *err)
-{
-	while (!pass->is_done) {
+	while (database <= pass->last_database) {
 		struct redis_client *client;
+		struct frame_reply page;
 
-		if (batch_writer_connection(writer, &client, err) != STATUS_OK)
-			return err->code;
-		/* A step that failed is made again, which does no harm. */
-		if (deadline_pass_step(pass, client, err) != STATUS_OK)
-			batch_writer_disconnect(writer);
+		if ((pass->on_page != NULL &&
+			pass->on_page(pass->context, err) != STATUS_OK) ||
+		    batch_writer_connection(pass->writer, &client, err) !=
+			STATUS_OK)
+			break;
+		request.database = (uint8_t)database;
+		/* A page that failed is done again, which does no harm. */
+		if (do_page(pass, client, &request, &page, err) != STATUS_OK) {
+			batch_writer_disconnect(pass->writer);
+			continue;
+		}
+		buffer_clear(&next, SIZE_MAX);
+		buffer_append_slice(
+		    &next, page.more ? page.next : pass->range.start);
+		request.start = buffer_slice(&next);
+		database += !page.more;
 	}
-	return STATUS_OK;
+	buffer_deinit(&next);
+	return database > pass->last_database ? STATUS_OK : err->code;
 }

@@ -11,29 +11,30 @@
 #include "frontend/migration/redis_server.h"
 
 static enum status
-connect_node(struct node_hold *hold, size_t index, struct error *err)
+tell(struct redis_client *client, const char *line, struct error *err)
 {
-	struct client_options options = hold->nodes->options;
-
-	options.endpoint = hold->nodes->endpoints[index];
-	return node_link_open(&options, &hold->clients[index], err);
+	redis_client_send_line(client, "%s", line);
+	return redis_server_expect(client, 1, err);
 }
 
 /* Has each node do it; one whose connection was lost, by another one. */
 static enum status
 tell_all(struct node_hold *hold, const char *line, struct error *err)
 {
+	struct client_options options = hold->nodes->options;
+
 	if (hold->clients == NULL)
 		hold->clients = mem_new_array(
 		    hold->nodes->endpoint_count, sizeof(hold->clients[0]));
 	for (size_t i = 0; i < hold->nodes->endpoint_count; i++) {
 		if (hold->clients[i] != NULL &&
-		    node_link_tell(hold->clients[i], line, err) == STATUS_OK)
+		    tell(hold->clients[i], line, err) == STATUS_OK)
 			continue;
 		redis_client_close(hold->clients[i]);
-		hold->clients[i] = NULL;
-		if (connect_node(hold, i, err) != STATUS_OK ||
-		    node_link_tell(hold->clients[i], line, err) != STATUS_OK)
+		options.endpoint = hold->nodes->endpoints[i];
+		if (node_link_open(&options, redis_server_refuse,
+			&hold->clients[i], err) != STATUS_OK ||
+		    tell(hold->clients[i], line, err) != STATUS_OK)
 			return error_wrap(err, "writes at %s cannot be held",
 			    hold->nodes->endpoints[i]);
 	}
@@ -61,9 +62,9 @@ node_hold_sequence(struct node_hold *hold, uint64_t *out, struct error *err)
 	char text[REDIS_SERVER_TEXT_BYTES];
 
 	/* Behind a read the node shows what was acknowledged anywhere. */
-	if (node_link_tell(hold->clients[0], "CLIENT CONSISTENCY quorum",
-		err) != STATUS_OK ||
-	    node_link_tell(hold->clients[0], "EXISTS a", err) != STATUS_OK ||
+	if (tell(hold->clients[0], "CLIENT CONSISTENCY quorum", err) !=
+		STATUS_OK ||
+	    tell(hold->clients[0], "EXISTS a", err) != STATUS_OK ||
 	    redis_server_tell(hold->clients[0], "replication",
 		"master_repl_offset", text, err) != STATUS_OK)
 		return err->code;

@@ -1,13 +1,18 @@
 #include "frontend/migration/redis_client.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/os/clock.h"
 #include "frontend/client/connection.h"
 #include "frontend/migration/redis_address.h"
+#include "frontend/redis/protocol/resp_writer.h"
 
+#define LINE_BYTES_MAX 256
 #define LINE_WORDS_MAX 16
 
 struct redis_client {
@@ -97,25 +102,27 @@ void
 redis_client_send(
     struct redis_client *client, const struct slice *words, size_t count)
 {
-	buffer_printf(&client->output, "*%zu\r\n", count);
-	for (size_t i = 0; i < count; i++) {
-		buffer_printf(&client->output, "$%zu\r\n", words[i].size);
-		buffer_append_slice(&client->output, words[i]);
-		buffer_append(&client->output, "\r\n", 2);
-	}
+	resp_write_command(&client->output, words, count);
 }
 
 void
-redis_client_send_line(struct redis_client *client, const char *line)
+redis_client_send_on(
+    struct redis_client *client, struct slice key, const char *format, ...)
 {
+	char line[LINE_BYTES_MAX];
 	struct slice words[LINE_WORDS_MAX];
+	struct slice rest;
+	va_list arguments;
 	size_t count = 0;
 
-	while (count < LINE_WORDS_MAX && line[0] != '\0') {
-		size_t size = strcspn(line, " ");
-
-		words[count++] = slice_of(line, size);
-		line += size + (line[size] != '\0');
+	va_start(arguments, format);
+	vsnprintf(line, sizeof(line), format, arguments);
+	va_end(arguments);
+	rest = slice_of_string(line);
+	for (; count < LINE_WORDS_MAX && rest.size > 0; count++) {
+		(void)text_cut(&rest, ' ', &words[count]);
+		if (slice_equal(words[count], slice_of_string("@")))
+			words[count] = key;
 	}
 	redis_client_send(client, words, count);
 }
@@ -171,7 +178,13 @@ enum status
 redis_client_receive(struct redis_client *client,
     const struct redis_reply **out, struct error *err)
 {
-	uint64_t deadline_ns = deadline_of(client);
+	return redis_client_await(client, deadline_of(client), out, err);
+}
+
+enum status
+redis_client_await(struct redis_client *client, uint64_t deadline_ns,
+    const struct redis_reply **out, struct error *err)
+{
 	size_t size;
 
 	for (;;) {
@@ -192,6 +205,6 @@ enum status
 redis_client_ask(struct redis_client *client, const char *line,
     const struct redis_reply **out, struct error *err)
 {
-	redis_client_send_line(client, line);
+	redis_client_send_line(client, "%s", line);
 	return redis_client_receive(client, out, err);
 }

@@ -49,8 +49,16 @@ void redis_client_close(struct redis_client *client);
 void redis_client_send(
     struct redis_client *client, const struct slice *words, size_t count);
 
-/* The same for words with blanks between, such as "CONFIG GET maxmemory". */
-void redis_client_send_line(struct redis_client *client, const char *line);
+/*
+ * The same for a line of words with blanks between, such as "SELECT %d". Each
+ * word "@" in it stands for the key.
+ */
+void redis_client_send_on(struct redis_client *client, struct slice key,
+    const char *format, ...) PRINTF_LIKE(3, 4);
+
+/* Without a key. */
+#define redis_client_send_line(client, ...) \
+	redis_client_send_on(client, SLICE_EMPTY, __VA_ARGS__)
 
 /* Queues commands that are written as they are sent. */
 void
@@ -65,6 +73,11 @@ redis_client_flush(struct redis_client *client, struct error *err) MUST_CHECK;
 
 /* Waits for the next reply. */
 enum status redis_client_receive(struct redis_client *client,
+    const struct redis_reply **out, struct error *err) MUST_CHECK;
+
+/* The same until `deadline_ns` of the monotonic clock: TIMEOUT is no failure. */
+enum status
+redis_client_await(struct redis_client *client, uint64_t deadline_ns,
     const struct redis_reply **out, struct error *err) MUST_CHECK;
 
 /* Sends a line, and waits for its reply; no other reply is awaited. */

@@ -39,8 +39,6 @@ redis_export_create(const struct redis_export_options *options)
 	export->options = *options;
 	failover_init_like(&export->told_by, options->nodes);
 	failover_init_like(&export->read_from, options->nodes);
-	export->told_by.options = export->read_from.options =
-	    options->nodes->options;
 	buffer_printf(&export->place_key, EXPORT_KEY);
 	if (options->prefix.size > 0) {
 		buffer_append_byte(&export->place_key, ':');

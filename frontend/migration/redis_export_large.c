@@ -47,40 +47,22 @@ target_database(const struct redis_export *export)
 	return redis_export_database(export, export->large.key.database);
 }
 
-/* Asks the node something about the key. */
-static enum status
-ask(struct export_large *large, const char *command, const char *more,
-    const struct redis_reply **reply, struct error *err)
-{
-	struct slice words[8] = {slice_of_string(command), large->key.key};
-	size_t count = 2;
-
-	while (*more != '\0' && count < 8) {
-		size_t size = strcspn(more, " ");
-
-		words[count++] = slice_of(more, size);
-		more += size + (more[size] != '\0');
-	}
-	redis_client_send(large->node, words, count);
-	return redis_server_receive(large->node, reply, err);
-}
-
 enum status
 redis_export_large_begin(struct redis_export *export,
     const struct changed_key *key, struct error *err)
 {
 	struct export_large *large = &export->large;
 	const struct redis_reply *reply;
-	char line[24];
 
 	*large = (struct export_large){.key = *key, .cursor = "0"};
-	snprintf(line, sizeof(line), "SELECT %u", key->database);
-	if (node_link_open(&export->read_from.options, &large->node, err) !=
-		STATUS_OK ||
-	    node_link_tell(large->node, "CLIENT CONSISTENCY quorum", err) !=
-		STATUS_OK ||
-	    node_link_tell(large->node, line, err) != STATUS_OK ||
-	    ask(large, "TYPE", "", &reply, err) != STATUS_OK)
+	if (node_link_open(&export->read_from.options, redis_server_refuse,
+		&large->node, err) != STATUS_OK)
+		return err->code;
+	redis_client_send_line(large->node, "CLIENT CONSISTENCY quorum");
+	redis_client_send_line(large->node, "SELECT %u", key->database);
+	redis_client_send_on(large->node, key->key, "TYPE @");
+	if (redis_server_expect(large->node, 2, err) != STATUS_OK ||
+	    redis_server_receive(large->node, &reply, err) != STATUS_OK)
 		return err->code;
 	for (size_t i = 0; i < sizeof(ways) / sizeof(ways[0]); i++)
 		if (redis_reply_is(reply, ways[i].type))
@@ -160,18 +142,17 @@ copy_part(struct redis_export *export, struct error *err)
 	bool is_stream = large->way->is_stream;
 	const struct redis_reply *reply;
 	const struct redis_reply *cursor;
-	char more[96];
 
 	if (is_list)
-		snprintf(more, sizeof(more), "%" PRIu64 " %" PRIu64,
-		    large->count, large->count + PART_ELEMENTS - 1);
-	else if (is_stream)
-		snprintf(more, sizeof(more), "%s + COUNT %d",
-		    large->count == 0 ? "-" : large->cursor, PART_ELEMENTS);
+		redis_client_send_on(large->node, large->key.key,
+		    "%s @ %" PRIu64 " %" PRIu64, large->way->read, large->count,
+		    large->count + PART_ELEMENTS - 1);
 	else
-		snprintf(more, sizeof(more), "%s COUNT %d", large->cursor,
-		    PART_ELEMENTS);
-	if (ask(large, large->way->read, more, &reply, err) != STATUS_OK)
+		redis_client_send_on(large->node, large->key.key,
+		    "%s @ %s%s COUNT %d", large->way->read,
+		    is_stream && large->count == 0 ? "-" : large->cursor,
+		    is_stream ? " +" : "", PART_ELEMENTS);
+	if (redis_server_receive(large->node, &reply, err) != STATUS_OK)
 		return err->code;
 	if (is_stream)
 		put_entries(export, reply);
@@ -194,12 +175,10 @@ static enum status
 put_last_id(struct redis_export *export, struct error *err)
 {
 	struct export_large *large = &export->large;
-	struct slice words[] = {slice_of_string("XINFO"),
-	    slice_of_string("STREAM"), large->key.key};
 	const struct redis_reply *reply;
 	const struct redis_reply *fact;
 
-	redis_client_send(large->node, words, 3);
+	redis_client_send_on(large->node, large->key.key, "XINFO STREAM @");
 	if (redis_server_receive(large->node, &reply, err) != STATUS_OK)
 		return err->code;
 	fact = redis_reply_first(reply);
@@ -238,7 +217,8 @@ finish(struct redis_export *export, struct error *err)
 	if (large->way->is_stream && put_last_id(export, err) != STATUS_OK)
 		return err->code;
 	redis_target_do(export->target, target_database(export), rename, 3);
-	if (ask(large, "PEXPIRETIME", "", &reply, err) != STATUS_OK)
+	redis_client_send_on(large->node, large->key.key, "PEXPIRETIME @");
+	if (redis_server_receive(large->node, &reply, err) != STATUS_OK)
 		return err->code;
 	if (reply->integer > 0) {
 		expire[2].size = decimal_format(reply->integer, digits);

@@ -31,7 +31,7 @@
  * Keys that are asked for at a time. Their values wait in the memory of the
  * server, so there are fewer where these are large.
  */
-#define DEPTH_MIN 64u
+#define DEPTH_FIRST 64u
 #define DEPTH_MAX 1000u
 #define ROUND_BYTES (8u << 20)
 
@@ -95,16 +95,6 @@ add_entry(struct scan *scan, struct slice key, int64_t ttl_ms,
 							: write_out(scan, err);
 }
 
-static void
-ask_for(struct scan *scan, struct slice key)
-{
-	struct slice ttl[] = {slice_of_string("PTTL"), key};
-	struct slice value[] = {slice_of_string("DUMP"), key};
-
-	redis_client_send(scan->client, ttl, 2);
-	redis_client_send(scan->client, value, 2);
-}
-
 /* Takes the keys of a page off the list, many at a time. */
 static enum status
 copy_page(struct scan *scan, struct slice keys, struct error *err)
@@ -119,7 +109,8 @@ copy_page(struct scan *scan, struct slice keys, struct error *err)
 
 		while (
 		    count < scan->depth && frame_list_next_key(&keys, &key)) {
-			ask_for(scan, key);
+			redis_client_send_on(scan->client, key, "PTTL @");
+			redis_client_send_on(scan->client, key, "DUMP @");
 			count++;
 		}
 		for (uint32_t i = 0; i < count; i++) {
@@ -303,8 +294,10 @@ redis_scan_copy(const struct redis_scan_options *options,
     struct redis_scan_counts *out, struct error *err)
 {
 	struct file_system *fs = file_system_real();
-	struct scan scan = {
-	    .options = options, .version = 6, .depth = 64, .counts = out};
+	struct scan scan = {.options = options,
+	    .version = 6,
+	    .depth = DEPTH_FIRST,
+	    .counts = out};
 	char part[PATH_BYTES_MAX];
 	enum status status;
 

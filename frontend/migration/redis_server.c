@@ -42,6 +42,18 @@ redis_server_receive(struct redis_client *client,
 	    : STATUS_OK;
 }
 
+enum status
+redis_server_expect(
+    struct redis_client *client, unsigned count, struct error *err)
+{
+	const struct redis_reply *reply;
+
+	for (; count > 0; count--)
+		if (redis_server_receive(client, &reply, err) != STATUS_OK)
+			return err->code;
+	return STATUS_OK;
+}
+
 struct slice
 redis_info_find(struct slice text, const char *name)
 {
@@ -57,24 +69,15 @@ redis_info_find(struct slice text, const char *name)
 	return SLICE_EMPTY;
 }
 
-static enum status
-ask(struct redis_client *client, const char *line,
-    const struct redis_reply **out, struct error *err)
-{
-	redis_client_send_line(client, line);
-	return redis_server_receive(client, out, err);
-}
-
 enum status
 redis_server_tell(struct redis_client *client, const char *section,
     const char *name, char out[REDIS_SERVER_TEXT_BYTES], struct error *err)
 {
 	const struct redis_reply *reply;
 	struct slice text;
-	char command[32];
 
-	snprintf(command, sizeof(command), "INFO %s", section);
-	if (ask(client, command, &reply, err) != STATUS_OK)
+	redis_client_send_line(client, "INFO %s", section);
+	if (redis_server_receive(client, &reply, err) != STATUS_OK)
 		return err->code;
 	text = redis_info_find(reply->text, name);
 	if (text.size == 0)
@@ -108,7 +111,8 @@ redis_server_databases(
 	struct slice rest;
 
 	*out = (struct redis_databases){0};
-	if (ask(client, "INFO keyspace", &reply, err) != STATUS_OK)
+	redis_client_send_line(client, "INFO keyspace");
+	if (redis_server_receive(client, &reply, err) != STATUS_OK)
 		return err->code;
 	rest = reply->text;
 	while (rest.size > 0) {
@@ -130,11 +134,8 @@ enum status
 redis_server_select(
     struct redis_client *client, unsigned database, struct error *err)
 {
-	const struct redis_reply *reply;
-	char line[24];
-
-	snprintf(line, sizeof(line), "SELECT %u", database);
-	return ask(client, line, &reply, err);
+	redis_client_send_line(client, "SELECT %u", database);
+	return redis_server_expect(client, 1, err);
 }
 
 /* Appends a pattern that all keys with this prefix match, and no others. */
@@ -159,13 +160,9 @@ redis_server_scan(struct redis_client *client, struct slice prefix,
 	const struct redis_reply *reply;
 	const struct redis_reply *key;
 
-	snprintf(digits, sizeof(digits), "%" PRIu64, *cursor);
 	append_pattern(&pattern, prefix);
-	redis_client_send(client,
-	    (struct slice[]){slice_of_string("SCAN"), slice_of_string(digits),
-		slice_of_string("MATCH"), buffer_slice(&pattern),
-		slice_of_string("COUNT"), slice_of_string(SCAN_COUNT)},
-	    6);
+	redis_client_send_on(client, buffer_slice(&pattern),
+	    "SCAN %" PRIu64 " MATCH @ COUNT " SCAN_COUNT, *cursor);
 	buffer_deinit(&pattern);
 	if (redis_server_receive(client, &reply, err) != STATUS_OK)
 		return err->code;

@@ -29,6 +29,10 @@ redis_server_refuse(struct slice text, struct error *err) MUST_CHECK;
 enum status redis_server_receive(struct redis_client *client,
     const struct redis_reply **out, struct error *err) MUST_CHECK;
 
+/* The same for so many replies, of which nothing is needed. */
+enum status redis_server_expect(
+    struct redis_client *client, unsigned count, struct error *err) MUST_CHECK;
+
 /* What stands behind a name in a reply to INFO; empty: it is not there. */
 struct slice redis_info_find(struct slice text, const char *name);
 

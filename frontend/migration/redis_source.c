@@ -1,6 +1,7 @@
 #include "frontend/migration/redis_source.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,8 @@
 #define LINE_BYTES_MAX 120
 /* No Redis has as many replicas. */
 #define REPLICAS_NONE_HAS 1000000
+/* Redis before 5.0 knows the older word, and later ones still do. */
+#define SET_REPLICAS "CONFIG SET min-slaves-to-write %" PRIu64
 
 void
 redis_source_deinit(struct redis_source *source)
@@ -51,6 +54,20 @@ demand(struct redis_source *source, const char *line,
 	return error_set(err, STATUS_INVALID, "%s refuses %s: %.*s",
 	    source->address->endpoint, line, (int)(*out)->text.size,
 	    (const char *)(*out)->text.data);
+}
+
+/* The same where nothing of the reply is needed. */
+static enum status PRINTF_LIKE(3, 4) tell(
+    struct redis_source *source, struct error *err, const char *format, ...)
+{
+	const struct redis_reply *reply;
+	char line[LINE_BYTES_MAX];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(line, sizeof(line), format, arguments);
+	va_end(arguments);
+	return demand(source, line, &reply, err);
 }
 
 static uint64_t
@@ -157,12 +174,8 @@ enum status
 redis_source_set_backlog(
     struct redis_source *source, uint64_t bytes, struct error *err)
 {
-	const struct redis_reply *reply;
-	char line[LINE_BYTES_MAX];
-
-	snprintf(
-	    line, sizeof(line), "CONFIG SET repl-backlog-size %" PRIu64, bytes);
-	return demand(source, line, &reply, err);
+	return tell(
+	    source, err, "CONFIG SET repl-backlog-size %" PRIu64, bytes);
 }
 
 enum status
@@ -184,28 +197,13 @@ redis_source_hold(struct redis_source *source, uint64_t ms, struct error *err)
 enum status
 redis_source_release(struct redis_source *source, struct error *err)
 {
-	const struct redis_reply *reply;
-
-	return demand(source, "CLIENT UNPAUSE", &reply, err);
-}
-
-static enum status
-set_replicas(struct redis_source *source, uint64_t count, struct error *err)
-{
-	const struct redis_reply *reply;
-	char line[LINE_BYTES_MAX];
-
-	/* Redis before 5.0 knows the older word, and later ones still do. */
-	snprintf(line, sizeof(line), "CONFIG SET min-slaves-to-write %" PRIu64,
-	    count);
-	return demand(source, line, &reply, err);
+	return tell(source, err, "CLIENT UNPAUSE");
 }
 
 enum status
 redis_source_refuse_writes(
     struct redis_source *source, uint64_t *former, struct error *err)
 {
-	const struct redis_reply *reply;
 	uint64_t seconds;
 
 	*former = 0;
@@ -215,15 +213,14 @@ redis_source_refuse_writes(
 	/* Without a time by which they count as there, none are asked for. */
 	if (get_setting(source, "min-slaves-max-lag", &seconds) &&
 	    seconds == 0 &&
-	    demand(source, "CONFIG SET min-slaves-max-lag 10", &reply, err) !=
-		STATUS_OK)
+	    tell(source, err, "CONFIG SET min-slaves-max-lag 10") != STATUS_OK)
 		return err->code;
-	return set_replicas(source, REPLICAS_NONE_HAS, err);
+	return tell(source, err, SET_REPLICAS, (uint64_t)REPLICAS_NONE_HAS);
 }
 
 enum status
 redis_source_take_writes(
     struct redis_source *source, uint64_t former, struct error *err)
 {
-	return set_replicas(source, former, err);
+	return tell(source, err, SET_REPLICAS, former);
 }

@@ -257,15 +257,12 @@ static void
 send_watch(struct redis_target *target)
 {
 	struct slice key = buffer_slice(&target->mark_key);
-	char line[24];
 
-	snprintf(line, sizeof(line), "SELECT %u", target->mark_database);
-	redis_client_send_line(target->client, line);
+	redis_client_send_line(
+	    target->client, "SELECT %u", target->mark_database);
 	target->database = target->mark_database;
-	redis_client_send(
-	    target->client, (struct slice[]){slice_of_string("WATCH"), key}, 2);
-	redis_client_send(
-	    target->client, (struct slice[]){slice_of_string("GET"), key}, 2);
+	redis_client_send_on(target->client, key, "WATCH @");
+	redis_client_send_on(target->client, key, "GET @");
 }
 
 static enum status
@@ -273,10 +270,9 @@ receive_watch(struct redis_target *target, struct error *err)
 {
 	const struct redis_reply *reply;
 
-	for (int i = 0; i < 3; i++)
-		if (redis_server_receive(target->client, &reply, err) !=
-		    STATUS_OK)
-			return err->code;
+	if (redis_server_expect(target->client, 2, err) != STATUS_OK ||
+	    redis_server_receive(target->client, &reply, err) != STATUS_OK)
+		return err->code;
 	if (reply->type == REDIS_REPLY_NIL)
 		return buffer_size(&target->mark) == 0
 		    ? STATUS_OK
@@ -381,10 +377,8 @@ redis_target_read_mark(struct redis_target *target, struct buffer *out,
 
 	if (enter(target, target->mark_database, err) != STATUS_OK)
 		return err->code;
-	redis_client_send(target->client,
-	    (struct slice[]){
-		slice_of_string("GET"), buffer_slice(&target->mark_key)},
-	    2);
+	redis_client_send_on(
+	    target->client, buffer_slice(&target->mark_key), "GET @");
 	if (redis_server_receive(target->client, &reply, err) != STATUS_OK)
 		return err->code;
 	*found = reply->type == REDIS_REPLY_TEXT;
@@ -402,7 +396,6 @@ redis_target_write_mark(
 	struct slice words[] = {
 	    slice_of_string(text.size > 0 ? "SET" : "DEL"), key, text};
 	size_t count = text.size > 0 ? 3 : 2;
-	const struct redis_reply *reply;
 
 	buffer_clear(&target->mark, SIZE_MAX);
 	buffer_append_slice(&target->mark, text);
@@ -414,7 +407,7 @@ redis_target_write_mark(
 	if (enter(target, target->mark_database, err) != STATUS_OK)
 		return err->code;
 	redis_client_send(target->client, words, count);
-	if (redis_server_receive(target->client, &reply, err) != STATUS_OK)
+	if (redis_server_expect(target->client, 1, err) != STATUS_OK)
 		return err->code;
 	send_watch(target);
 	target->is_guarded = true;
@@ -463,10 +456,8 @@ redis_target_leave_movable(struct redis_target *target, unsigned database,
 	enum status status = enter(target, database, err);
 
 	while (status == STATUS_OK && frame_list_next_key(&asked, &key)) {
-		redis_client_send(target->client,
-		    (struct slice[]){slice_of_string("TYPE"), key}, 2);
-		redis_client_send(target->client,
-		    (struct slice[]){slice_of_string("STRLEN"), key}, 2);
+		redis_client_send_on(target->client, key, "TYPE @");
+		redis_client_send_on(target->client, key, "STRLEN @");
 	}
 	while (status == STATUS_OK && frame_list_next_key(&rest, &key)) {
 		bool is_left = false;

@@ -74,7 +74,6 @@ count_copy(struct replica_link *link, uint64_t bytes, uint64_t bytes_all)
 	pthread_mutex_lock(&link->mutex);
 	link->state.copy_bytes = bytes;
 	link->state.copy_bytes_all = bytes_all;
-	link->state.copies += bytes == 0;
 	pthread_mutex_unlock(&link->mutex);
 }
 
@@ -213,13 +212,10 @@ take_copy(
 static void
 acknowledge(struct replica_link *link, uint64_t position)
 {
-	char line[LINE_BYTES_MAX];
-
 	if (now_ms() < link->acknowledged_ms + ACKNOWLEDGE_MS)
 		return;
 	link->acknowledged_ms = now_ms();
-	snprintf(line, sizeof(line), "REPLCONF ACK %" PRIu64, position);
-	redis_client_send_line(link->client, line);
+	redis_client_send_line(link->client, "REPLCONF ACK %" PRIu64, position);
 }
 
 static enum status
@@ -278,14 +274,15 @@ synchronize(struct replica_link *link, struct error *err)
 {
 	struct copy_name copy;
 	struct spool_extent extent;
-	char line[LINE_BYTES_MAX] = "PSYNC ? -1";
+	char line[LINE_BYTES_MAX];
 	char id[REPLICATION_ID_BYTES + 1];
 
 	spool_look(link->spool, &extent);
 	if (extent.id[0] != '\0')
-		snprintf(line, sizeof(line), "PSYNC %s %" PRIu64, extent.id,
-		    extent.end + 1);
-	redis_client_send_line(link->client, line);
+		redis_client_send_line(link->client, "PSYNC %s %" PRIu64,
+		    extent.id, extent.end + 1);
+	else
+		redis_client_send_line(link->client, "PSYNC ? -1");
 	if (take_line(link, line, err) != STATUS_OK)
 		return err->code;
 	if (sscanf(line, "+FULLRESYNC %40s %" SCNu64, copy.id, &copy.offset) ==

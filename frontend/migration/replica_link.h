@@ -35,7 +35,6 @@ struct replica_state {
 	uint64_t since_ms; /* of the monotonic clock */
 	uint64_t copy_bytes; /* that have come ... */
 	uint64_t copy_bytes_all; /* ... of so many; 0: unknown */
-	uint64_t copies; /* begun by this link */
 	struct error failure;
 };
 

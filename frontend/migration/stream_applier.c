@@ -7,12 +7,14 @@
 #include <strings.h>
 
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/codec/decimal.h"
 #include "frontend/migration/batch_writer.h"
 #include "frontend/migration/command_batch.h"
 #include "frontend/migration/deadline.h"
 #include "frontend/migration/import_mark.h"
+#include "frontend/redis/protocol/resp_parser.h"
 
 /* A batch is written when it has as much. */
 #define BATCH_BYTES (1u << 20)
@@ -24,6 +26,9 @@
 /* Kinds of commands that are passed over and told of by name. */
 #define LEFT_OUT_MAX 16
 #define NAME_BYTES_MAX 24
+/* What a node takes: longer ones are refused by it, too. */
+#define ARGUMENT_BYTES_MAX (64u << 20)
+#define REQUEST_BYTES_MAX (65u << 20)
 
 struct left_out {
 	char name[NAME_BYTES_MAX];
@@ -40,6 +45,8 @@ struct stream_applier {
 	uint64_t horizon_ms;
 	struct command_batch batch;
 	struct node_command made;
+	struct resp_parser parser;
+	uint64_t parsed; /* the position of the next bytes */
 	/* The source, at this place of the stream. */
 	uint64_t position;
 	int database;
@@ -63,7 +70,9 @@ stream_applier_create(const struct stream_applier_options *options,
 	memcpy(applier->id, mark->id, sizeof(applier->id));
 	applier->safe_ms = mark->horizon_ms;
 	applier->horizon_ms = mark->horizon_ms;
-	applier->position = mark->position;
+	applier->position = applier->parsed = mark->position;
+	resp_parser_init(
+	    &applier->parser, ARGUMENT_BYTES_MAX, REQUEST_BYTES_MAX);
 	applier->database = mark->database;
 	applier->batch_database = mark->database;
 	applier->batch.start = (struct batch_cut){
@@ -82,6 +91,7 @@ stream_applier_close(struct stream_applier *applier)
 	command_batch_deinit(&applier->batch);
 	buffer_deinit(&applier->message);
 	node_command_deinit(&applier->made);
+	resp_parser_deinit(&applier->parser);
 	mem_free(applier);
 }
 
@@ -152,7 +162,6 @@ write_part(struct stream_applier *applier, uint32_t cut,
 	    .count = end->commands,
 	    .first_database = target_of(applier, applier->batch.start.selected),
 	    .last_database = target_of(applier, end->selected),
-	    .before = &applier->mark,
 	    .after = &after,
 	};
 	enum status status;
@@ -161,7 +170,6 @@ write_part(struct stream_applier *applier, uint32_t cut,
 	after.horizon_ms = applier->safe_ms;
 	after.position = end->position;
 	after.database = end->database;
-	refusal->is_written = false;
 	status = batch_writer_write(
 	    applier->options.writer, &commands, refusal, err);
 	if (status != STATUS_OK &&
@@ -281,7 +289,6 @@ leave_out(struct stream_applier *applier, struct slice name)
 			break;
 		}
 	}
-	applier->counts.skipped++;
 }
 
 void
@@ -476,9 +483,9 @@ tell_message(struct stream_applier *applier, struct error *err)
 	    applier->options.context, buffer_slice(&applier->message), err);
 }
 
-enum status
-stream_applier_add(struct stream_applier *applier,
-    const struct stream_command *command, struct error *err)
+static enum status
+add(struct stream_applier *applier, const struct stream_command *command,
+    struct error *err)
 {
 	struct command_batch *batch = &applier->batch;
 
@@ -494,5 +501,47 @@ stream_applier_add(struct stream_applier *applier,
 	if (buffer_size(&batch->bytes) >= BATCH_BYTES ||
 	    batch->commands >= BATCH_COMMANDS)
 		return stream_applier_flush(applier, err);
+	return STATUS_OK;
+}
+
+enum status
+stream_applier_take(struct stream_applier *applier, struct buffer *bytes,
+    uint64_t received_ms, struct error *err)
+{
+	struct resp_parser *parser = &applier->parser;
+	struct stream_counts *counts = &applier->counts;
+
+	while (buffer_size(bytes) > 0) {
+		struct slice rest = buffer_slice(bytes);
+		struct slice remark;
+		enum resp_parsed parsed;
+		size_t consumed;
+		size_t wanted;
+
+		if (applier->options.has_remarks && !counts->is_in_command &&
+		    rest.data[0] == '#') {
+			if (!text_cut(&rest, '\n', &remark))
+				break;
+			applier->parsed += remark.size + 1;
+			buffer_consume(bytes, remark.size + 1);
+			continue;
+		}
+		parsed = resp_parser_next(
+		    parser, rest.data, rest.size, &consumed, &wanted, err);
+		if (parsed == RESP_PARSED_ERROR)
+			return error_wrap(err, "%s", applier->options.damage);
+		applier->parsed += consumed;
+		counts->is_in_command = parsed == RESP_PARSED_MORE;
+		if (!counts->is_in_command &&
+		    add(applier,
+			&(struct stream_command){parser->arguments,
+			    parser->count, applier->parsed, received_ms},
+			err) != STATUS_OK)
+			return err->code;
+		buffer_consume(bytes, consumed);
+		if (counts->is_in_command)
+			break;
+		counts->taken++;
+	}
 	return STATUS_OK;
 }

@@ -19,6 +19,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
 #include "frontend/migration/node_command.h"
@@ -31,6 +32,8 @@ struct stream_applier_options {
 	struct batch_writer *writer;
 	struct import_scope scope;
 	const char *skipped; /* names with commas between; NULL: none */
+	const char *damage; /* is said before what is no command */
+	bool has_remarks; /* lines "#TS:1700000000", as in an AOF */
 	/* A PUBLISH on this channel is the caller's; NULL: none is. */
 	const char *channel;
 	/* All before it is written. */
@@ -64,9 +67,12 @@ void stream_applier_set_horizon(
 /* The stream goes on under this id. */
 void stream_applier_set_id(struct stream_applier *applier, const char *id);
 
-/* Takes a command, and writes those that wait when they are many. */
-enum status stream_applier_add(struct stream_applier *applier,
-    const struct stream_command *command, struct error *err) MUST_CHECK;
+/*
+ * Takes the commands that are whole off the front of what has come at
+ * `received_ms`, and writes those that wait when they are many.
+ */
+enum status stream_applier_take(struct stream_applier *applier,
+    struct buffer *bytes, uint64_t received_ms, struct error *err) MUST_CHECK;
 
 /* Writes what waits, but for an unfinished MULTI. */
 enum status stream_applier_flush(
@@ -76,7 +82,8 @@ struct stream_counts {
 	uint64_t position; /* all before it is written */
 	uint64_t safe_position; /* and the node's mark says so */
 	uint64_t commands; /* written */
-	uint64_t skipped;
+	uint64_t taken;
+	bool is_in_command; /* the last one is not complete */
 };
 
 void stream_applier_count(

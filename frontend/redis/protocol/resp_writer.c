@@ -187,3 +187,11 @@ resp_write_push(struct buffer *out, unsigned protocol, size_t count)
 {
 	write_line(out, protocol < 3 ? '*' : '>', (int64_t)count);
 }
+
+void
+resp_write_command(struct buffer *out, const struct slice *words, size_t count)
+{
+	resp_write_array(out, count);
+	for (size_t i = 0; i < count; i++)
+		resp_write_bulk(out, words[i]);
+}

@@ -48,4 +48,8 @@ void resp_write_set(struct buffer *out, unsigned protocol, size_t count);
 /* What is no reply: by RESP2 an array. */
 void resp_write_push(struct buffer *out, unsigned protocol, size_t count);
 
+/* What a client sends: an array of texts. */
+void
+resp_write_command(struct buffer *out, const struct slice *words, size_t count);
+
 #endif

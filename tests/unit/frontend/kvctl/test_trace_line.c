@@ -17,7 +17,7 @@ request_has_all_its_parts(void)
 
 	trace_line_parse(
 	    slice_of_string(
-		"+request 1339518083.107000 tcp-1 redis 12 3 456 error "
+		"request 1339518083.107000 tcp-1 redis 12 3 456 error "
 		"\"an\\x6ea b\" [7 [::1]:60866] \"SET\" * \"k\\n\\\"\" "
 		"\"v\\x00\"~100 \"px\" ~2"),
 	    &memory, &line);
@@ -49,7 +49,7 @@ others_are_told_apart(void)
 	struct trace_line line;
 
 	trace_line_parse(
-	    slice_of_string("+worker 1.500000 http-0 10 15 20 30 40 50"),
+	    slice_of_string("worker 1.500000 http-0 10 15 20 30 40 50"),
 	    &memory, &line);
 	CU_ASSERT_EQUAL_FATAL(line.kind, TRACE_LINE_WORKER);
 	CU_ASSERT_EQUAL(line.time_ms, 1500);
@@ -59,7 +59,7 @@ others_are_told_apart(void)
 	CU_ASSERT_EQUAL(line.clients, 30);
 	CU_ASSERT_EQUAL(line.writes, 40);
 	CU_ASSERT_EQUAL(line.oldest_us, 50);
-	trace_line_parse(slice_of_string("+lost 17"), &memory, &line);
+	trace_line_parse(slice_of_string("lost 17"), &memory, &line);
 	CU_ASSERT_EQUAL(line.kind, TRACE_LINE_LOST);
 	CU_ASSERT_EQUAL(line.lost, 17);
 	buffer_deinit(&memory);
@@ -70,22 +70,22 @@ static void
 what_makes_no_sense_is_left_out(void)
 {
 	static const char whole[] =
-	    "+request 1.000000 tcp-0 http 1 1 1 ok \"u\" [0 a:1] \"get\" * "
+	    "request 1.000000 tcp-0 http 1 1 1 ok \"u\" [0 a:1] \"get\" * "
 	    "\"k\"~5";
 	struct buffer memory = {0};
 	struct trace_line line;
 
-	for (size_t size = 0; size < strlen("+request 1.000000 tcp-0 http 1 1 "
+	for (size_t size = 0; size < strlen("request 1.000000 tcp-0 http 1 1 "
 					    "1 ok \"u\" [0 a:1] \"get");
 	     size++) {
 		trace_line_parse(slice_of(whole, size), &memory, &line);
 		CU_ASSERT_EQUAL(line.kind, TRACE_LINE_OTHER);
 	}
 	trace_line_parse(
-	    slice_of_string("+soon 1.000000 what ever"), &memory, &line);
+	    slice_of_string("soon 1.000000 what ever"), &memory, &line);
 	CU_ASSERT_EQUAL(line.kind, TRACE_LINE_OTHER);
 	trace_line_parse(
-	    slice_of_string("+request 1.000000 tcp-0 http 1 1 1 ok \"\\q\" [0 "
+	    slice_of_string("request 1.000000 tcp-0 http 1 1 1 ok \"\\q\" [0 "
 			    "a:1] \"get\""),
 	    &memory, &line);
 	CU_ASSERT_EQUAL(line.kind, TRACE_LINE_OTHER);
