@@ -11,12 +11,12 @@
 
 #include "common/base/buffer.h"
 #include "common/os/clock.h"
+#include "common/os/file_tree.h"
 #include "frontend/kvctl/control.h"
 #include "frontend/kvctl/field.h"
 #include "frontend/kvctl/kvctl.h"
 #include "frontend/kvctl/sink.h"
 #include "storaged/backup/backup_folder.h"
-#include "common/os/file_tree.h"
 
 #define NOTE_NAME "backup"
 #define CHECKPOINT_NAME "backup.checkpoint"
@@ -64,20 +64,6 @@ open_note(const char *data, int *out, struct error *err)
 	return err->code;
 }
 
-static enum status
-make_checkpoint(const struct kvctl *kvctl, const struct backup_source *source,
-    struct error *err)
-{
-	struct buffer reply = {0};
-	enum status status = file_tree_remove(source->checkpoint, err);
-
-	if (status == STATUS_OK)
-		status = sink_ask(kvctl, kvctl->timeout_ms, IPC_CHECKPOINT,
-		    slice_of_string(source->checkpoint), &reply, err);
-	buffer_deinit(&reply);
-	return status;
-}
-
 enum status
 backup_source_open(
     const struct kvctl *kvctl, struct backup_source *out, struct error *err)
@@ -89,7 +75,9 @@ backup_source_open(
 		return err->code;
 	path_join(out->checkpoint, data, CHECKPOINT_NAME);
 	out->made_ms = clock_wall_ms(&clock_system);
-	if (make_checkpoint(kvctl, out, err) == STATUS_OK)
+	if (file_tree_remove(out->checkpoint, err) == STATUS_OK &&
+	    sink_ask(kvctl, kvctl->timeout_ms, IPC_CHECKPOINT,
+		slice_of_string(out->checkpoint), NULL, err) == STATUS_OK)
 		return STATUS_OK;
 	close(out->note);
 	return err->code;

@@ -6,17 +6,17 @@
 
 #include "common/base/buffer.h"
 #include "common/codec/name_set.h"
+#include "frontend/kvctl/control.h"
 #include "frontend/kvctl/field.h"
 #include "frontend/kvctl/kvctl.h"
-#include "frontend/kvctl/control.h"
 #include "frontend/kvctl/sink.h"
 
 /* The node answers in time by itself; this is for the way. */
 #define MARGIN_MS 2000
 
 static enum status
-ask(const struct kvctl *kvctl, struct cluster_request *request,
-    struct buffer *reply, struct error *err)
+ask(const struct kvctl *kvctl, struct cluster_request *request, json_t **answer,
+    struct error *err)
 {
 	struct buffer payload = {0};
 	enum status status;
@@ -26,7 +26,7 @@ ask(const struct kvctl *kvctl, struct cluster_request *request,
 	    : UINT32_MAX;
 	cluster_request_encode(request, &payload);
 	status = sink_ask(kvctl, kvctl->timeout_ms + MARGIN_MS, IPC_CLUSTER,
-	    buffer_slice(&payload), reply, err);
+	    buffer_slice(&payload), answer, err);
 	buffer_deinit(&payload);
 	return status;
 }
@@ -35,16 +35,11 @@ static json_t *
 ask_object(const struct kvctl *kvctl, struct cluster_request *request,
     struct error *err)
 {
-	struct buffer reply = {0};
-	json_t *object = NULL;
+	json_t *object;
 
-	if (ask(kvctl, request, &reply, err) == STATUS_OK) {
-		object = field_parse(&reply);
-		if (object == NULL)
-			(void)error_set(err, STATUS_CORRUPT,
-			    "the node's answer is no JSON object");
-	}
-	buffer_deinit(&reply);
+	if (ask(kvctl, request, &object, err) == STATUS_OK && object == NULL)
+		(void)error_set(
+		    err, STATUS_CORRUPT, "the node's answer is no JSON object");
 	return object;
 }
 
@@ -98,10 +93,9 @@ cluster_find_successor(const json_t *status, struct error *err)
 
 	json_array_foreach(json_object_get(status, "members"), i, member)
 	{
-		if (strcmp(field_text(member, "role"), "voter") == 0 &&
+		if (field_is(member, "role", "voter") &&
 		    field_is_true(member, "up") &&
-		    strcmp(field_text(member, "name"),
-			field_text(status, "leader")) != 0 &&
+		    !field_is(member, "name", field_text(status, "leader")) &&
 		    (best == NULL ||
 			field_number(member, "match_index") >
 			    field_number(best, "match_index")))
@@ -145,11 +139,7 @@ cluster_ask(const struct kvctl *kvctl, enum cluster_verb verb,
     const json_t *node, const char *address, struct error *err)
 {
 	struct cluster_request request = request_on(verb, node);
-	struct buffer ignored = {0};
-	enum status status;
 
 	snprintf(request.address, sizeof(request.address), "%s", address);
-	status = ask(kvctl, &request, &ignored, err);
-	buffer_deinit(&ignored);
-	return status;
+	return ask(kvctl, &request, NULL, err);
 }

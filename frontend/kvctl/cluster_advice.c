@@ -19,12 +19,6 @@ struct voters {
 	size_t needed; /* to have a write: the majority, or more if so set */
 };
 
-static bool
-is(const json_t *object, const char *name, const char *text)
-{
-	return strcmp(field_text(object, name), text) == 0;
-}
-
 static struct voters
 count_voters(const json_t *status)
 {
@@ -35,13 +29,13 @@ count_voters(const json_t *status)
 
 	json_array_foreach(members, i, member)
 	{
-		if (!is(member, "role", "voter"))
+		if (!field_is(member, "role", "voter"))
 			continue;
 		voters.count++;
 		voters.up += field_is_true(member, "up");
 		voters.with_room += field_is_true(member, "up") &&
-		    !is(member, "space", "soft") &&
-		    !is(member, "space", "hard");
+		    !field_is(member, "space", "soft") &&
+		    !field_is(member, "space", "hard");
 	}
 	voters.majority = voters.count / 2 + 1;
 	voters.needed = (size_t)field_number(status, "quorum_size");
@@ -54,7 +48,7 @@ static void
 advise_on_quorum(
     const json_t *status, const struct voters *voters, struct buffer *out)
 {
-	if (is(status, "leader", "")) {
+	if (field_is(status, "leader", "")) {
 		buffer_printf(out,
 		    "no node leads, so nothing can be written: %zu of the %zu "
 		    "voters are up as %s sees it, and %zu are needed\n",
@@ -84,8 +78,10 @@ advise_on_room(const struct voters *voters, struct buffer *out)
 static bool
 is_unsound(const json_t *member)
 {
-	return is(member, "data", "wrong") || is(member, "health", "unsound") ||
-	    is(member, "health", "waiting") || is(member, "health", "healing");
+	return field_is(member, "data", "wrong") ||
+	    field_is(member, "health", "unsound") ||
+	    field_is(member, "health", "waiting") ||
+	    field_is(member, "health", "healing");
 }
 
 static void
@@ -99,14 +95,14 @@ advise_on_data(const json_t *members, struct buffer *out)
 		if (is_unsound(member))
 			buffer_printf(out, "%s %s: %s\n",
 			    field_text(member, "name"),
-			    is(member, "data", "wrong")
+			    field_is(member, "data", "wrong")
 				? "holds other data than the majority"
 				: "has damaged tables",
-			    is(member, "health", "healing")
+			    field_is(member, "health", "healing")
 				? "it is copying what others hold"
 				: "it will copy what others hold by itself; if "
 				  "it does not, its log says why");
-		else if (is(member, "data", "unclear"))
+		else if (field_is(member, "data", "unclear"))
 			buffer_printf(out,
 			    "%s does not hold the same data as others, and no "
 			    "majority tells who is right: compare what kvctl "
@@ -127,12 +123,12 @@ advise_on_disk(const json_t *member, struct buffer *out)
 		    "until then what is asked of that node gets no answer in "
 		    "time, and the others go on without it\n",
 		    field_text(member, "name"), (long long)(wait_ms / 1000));
-	if (is(member, "space", "soft"))
+	if (field_is(member, "space", "soft"))
 		buffer_printf(out,
 		    "the disk of %s is short of space: free some there, or "
 		    "delete keys\n",
 		    field_text(member, "name"));
-	else if (is(member, "space", "hard"))
+	else if (field_is(member, "space", "hard"))
 		buffer_printf(out,
 		    "the disk of %s is full: free space there; until then that "
 		    "node takes no writes and may stay behind, and it goes on "
@@ -152,7 +148,7 @@ cluster_is_refused(const json_t *status, const json_t *member, long long now_s)
 	/* A node that has never spoken to it does not know when it ends. */
 	json_array_foreach(json_object_get(status, "troubles"), i, trouble)
 	{
-		if (is(trouble, "peer", field_text(member, "name")) &&
+		if (field_is(trouble, "peer", field_text(member, "name")) &&
 		    strstr(field_text(trouble, "text"), "no TLS") != NULL)
 			return true;
 	}
@@ -192,7 +188,8 @@ advise_on_members(const json_t *status, long long now_s, struct buffer *out)
 			advise_on_older(member, out);
 			continue;
 		}
-		if (!field_is_true(member, "up") && is(status, "leader", ""))
+		if (!field_is_true(member, "up") &&
+		    field_is(status, "leader", ""))
 			buffer_printf(
 			    out, "%s does not answer: start it\n", name);
 		else if (!field_is_true(member, "up"))
@@ -200,9 +197,9 @@ advise_on_members(const json_t *status, long long now_s, struct buffer *out)
 			    "%s does not answer: start it; or, if its disk is "
 			    "lost: kvctl cluster remove %s\n",
 			    name, name);
-		else if (!is(member, "version", "") &&
-		    !is(first, "version", "") &&
-		    !is(member, "version", field_text(first, "version")))
+		else if (!field_is(member, "version", "") &&
+		    !field_is(first, "version", "") &&
+		    !field_is(member, "version", field_text(first, "version")))
 			buffer_printf(out,
 			    "%s runs version %s, and %s %s: install the same "
 			    "one\n",
@@ -227,7 +224,7 @@ advise_on_growth(const json_t *status, struct buffer *out)
 	{
 		long long match = field_number(node, "match_index");
 
-		if (is(node, "role", "standby") && match > 0 &&
+		if (field_is(node, "role", "standby") && match > 0 &&
 		    match + 1 >= first && match + CLUSTER_LAG_MAX >= last)
 			buffer_printf(out,
 			    "%s is up to date, and does not vote: kvctl "
@@ -265,7 +262,7 @@ advise_on_peers(const json_t *status, struct buffer *out)
 
 		/* That a member is away is told already, not why. */
 		if (member == NULL || field_is_true(member, "up") ||
-		    !is(trouble, "text", "has not answered"))
+		    !field_is(trouble, "text", "has not answered"))
 			buffer_printf(out, "%s says of %s: it %s\n",
 			    field_text(status, "node"),
 			    field_text(trouble, "peer"),
@@ -314,13 +311,14 @@ cluster_advice(const json_t *status, long long now_s, struct buffer *out)
 		    field_text(status, "node"));
 		return;
 	}
-	if (is(status, "role", "forming") && is(status, "data", "own"))
+	if (field_is(status, "role", "forming") &&
+	    field_is(status, "data", "own"))
 		buffer_printf(out,
 		    "%s has data, and is in no cluster yet: kvctl cluster "
 		    "found makes it the first member of one, and kvctl cluster "
 		    "add, here, takes the others in\n",
 		    field_text(status, "node"));
-	else if (is(status, "role", "forming"))
+	else if (field_is(status, "role", "forming"))
 		buffer_printf(out,
 		    "%s is in no cluster yet: it forms one when all the nodes "
 		    "that it was told of answer and agree; into one that is "
@@ -333,7 +331,7 @@ cluster_advice(const json_t *status, long long now_s, struct buffer *out)
 	advise_on_certificates(members, now_s, out);
 	advise_on_growth(status, out);
 	advise_on_data(members, out);
-	if (is(status, "store", "away"))
+	if (field_is(status, "store", "away"))
 		buffer_printf(out,
 		    "the storaged of %s is away: kvctl worker list there\n",
 		    field_text(status, "node"));
@@ -345,6 +343,7 @@ cluster_takes_writes(const json_t *status)
 {
 	struct voters voters = count_voters(status);
 
-	return !field_is_true(status, "removed") && !is(status, "leader", "") &&
+	return !field_is_true(status, "removed") &&
+	    !field_is(status, "leader", "") &&
 	    voters.with_room >= voters.needed;
 }

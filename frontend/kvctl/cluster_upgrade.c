@@ -32,8 +32,7 @@ judge_member(const json_t *status, const json_t *member, const json_t *awaited,
 {
 	const char *name = field_text(member, "name");
 	const char *health = field_text(member, "health");
-	bool is_awaited =
-	    awaited != NULL && strcmp(field_text(awaited, "name"), name) == 0;
+	bool is_awaited = awaited != NULL && field_is(awaited, "name", name);
 
 	if (is_awaited && !field_is_true(member, "up"))
 		return error_set(err, STATUS_BUSY,
@@ -44,8 +43,7 @@ judge_member(const json_t *status, const json_t *member, const json_t *awaited,
 		    "cluster remove %s",
 		    name, name);
 	if (is_awaited &&
-	    strcmp(field_text(awaited, "incarnation"),
-		field_text(member, "incarnation")) == 0)
+	    field_is(awaited, "incarnation", field_text(member, "incarnation")))
 		return error_set(err, STATUS_BUSY,
 		    "%s has not been restarted: kvctl worker list, there",
 		    name);
@@ -65,7 +63,7 @@ judge(const json_t *status, const json_t *awaited, struct error *err)
 	const json_t *member;
 	size_t i;
 
-	if (strcmp(field_text(status, "role"), "leader") != 0)
+	if (!field_is(status, "role", "leader"))
 		return error_set(
 		    err, STATUS_BUSY, "no node leads: kvctl cluster status");
 	json_array_foreach(json_object_get(status, "members"), i, member)
@@ -191,7 +189,7 @@ list_members(const json_t *status, const json_t *members[])
 
 	json_array_foreach(json_object_get(status, "members"), i, member)
 	{
-		if (strcmp(field_text(member, "name"), leader) == 0)
+		if (field_is(member, "name", leader))
 			last = member;
 		else if (count + 1 < MEMBERS_MAX)
 			members[count++] = member;
@@ -210,8 +208,7 @@ restart_member(const struct kvctl *kvctl, const json_t *status,
 	const json_t *successor;
 
 	/* Alone it has nobody to hand over to. */
-	if (strcmp(field_text(status, "leader"), field_text(member, "name")) ==
-		0 &&
+	if (field_is(status, "leader", field_text(member, "name")) &&
 	    json_array_size(json_object_get(status, "members")) > 1) {
 		successor = cluster_find_successor(status, err);
 		if (successor == NULL ||

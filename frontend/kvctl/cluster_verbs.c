@@ -29,17 +29,15 @@ state_word(const json_t *status, const json_t *member, long long now_s)
 		return "older";
 	if (!field_is_true(member, "up"))
 		return "away";
-	return strcmp(field_text(member, "name"),
-		   field_text(status, "leader")) == 0
-	    ? "leads"
-	    : "up";
+	return field_is(member, "name", field_text(status, "leader")) ? "leads"
+								      : "up";
 }
 
 static void
 print_member(const json_t *status, const json_t *member, long long now_s)
 {
 	const char *name = field_text(member, "name");
-	bool is_known = strcmp(field_text(status, "role"), "leader") == 0 ||
+	bool is_known = field_is(status, "role", "leader") ||
 	    json_is_true(json_object_get(member, "self"));
 	long long match = field_number(member, "match_index");
 	long long lag = field_number(status, "last_index") - match;
@@ -294,7 +292,7 @@ cluster_check_data(
 	struct buffer text = {0};
 	const char *name = field_text(stranger, "name");
 
-	if (strcmp(field_text(stranger, "data"), "other") != 0)
+	if (!field_is(stranger, "data", "other"))
 		return STATUS_OK;
 	buffer_printf(&text, "%s has data of its own, written until ", name);
 	print_time(stranger, "written_ms", &text);
@@ -335,29 +333,6 @@ check_peers(const json_t *status, struct error *err)
 	return STATUS_OK;
 }
 
-/* What is in tables before need not be written while clients wait. */
-static enum status
-flush(const struct kvctl *kvctl, struct error *err)
-{
-	struct buffer ignored = {0};
-	enum status status = sink_ask(
-	    kvctl, kvctl->timeout_ms, IPC_FLUSH, SLICE_EMPTY, &ignored, err);
-
-	buffer_deinit(&ignored);
-	return status;
-}
-
-static enum status
-ask_supervisor(const struct kvctl *kvctl, struct error *err)
-{
-	json_t *answer;
-
-	if (control_ask(kvctl, "cluster found", &answer, err) != STATUS_OK)
-		return err->code;
-	json_decref(answer);
-	return STATUS_OK;
-}
-
 /* Until it leads itself, or the time is over. */
 static enum status
 await_leader(const struct kvctl *kvctl, json_t **out, struct error *err)
@@ -385,9 +360,14 @@ kvctl_cluster_found(const struct kvctl *kvctl)
 	    status == NULL ? STATUS_OK : check_peers(status, &err);
 
 	json_decref(status);
-	if (checked != STATUS_OK || flush(kvctl, &err) != STATUS_OK ||
-	    ask_supervisor(kvctl, &err) != STATUS_OK ||
-	    await_leader(kvctl, &status, &err) != STATUS_OK)
+	/* What is in tables before need not be written while clients wait. */
+	if (checked != STATUS_OK ||
+	    sink_ask(kvctl, kvctl->timeout_ms, IPC_FLUSH, SLICE_EMPTY, NULL,
+		&err) != STATUS_OK ||
+	    control_ask(kvctl, "cluster found", &status, &err) != STATUS_OK)
+		return kvctl_fail(&err);
+	json_decref(status);
+	if (await_leader(kvctl, &status, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	if (!kvctl->is_json)
 		printf("%s is a cluster of one, with all its data; kvctl "

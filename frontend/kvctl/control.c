@@ -134,7 +134,7 @@ control_ask(const struct kvctl *kvctl, const char *request, json_t **answer,
 
 	*answer = NULL;
 	if (status == STATUS_OK) {
-		*answer = field_parse(&line);
+		*answer = field_parse(buffer_slice(&line));
 		if (*answer == NULL)
 			status = error_set(err, STATUS_CORRUPT,
 			    "the supervisor's answer is no JSON object");

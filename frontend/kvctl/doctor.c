@@ -254,7 +254,7 @@ look_at_node(struct doctor *doctor, const struct kvctl *kvctl, json_t *answer)
 
 	if (trouble[0] != '\0')
 		add(doctor->faults, "writes: %s", trouble);
-	else if (strcmp(field_text(answer, "state"), "ready") != 0)
+	else if (!field_is(answer, "state", "ready"))
 		add(doctor->faults, "the node is %s: kvctl status",
 		    field_text(answer, "state"));
 	if (field_number(scrub, "damaged_tables") > 0)
@@ -266,8 +266,7 @@ look_at_node(struct doctor *doctor, const struct kvctl *kvctl, json_t *answer)
 	look_at(doctor, "server", "", (pid_t)field_number(answer, "pid"));
 	json_array_foreach(json_object_get(answer, "workers"), i, worker)
 	{
-		bool is_ready =
-		    strcmp(field_text(worker, "state"), "ready") == 0;
+		bool is_ready = field_is(worker, "state", "ready");
 
 		look_at(doctor, field_text(worker, "name"),
 		    is_ready ? field_text(worker, "role") : "",

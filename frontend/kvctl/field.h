@@ -8,15 +8,16 @@
 #include <stdbool.h>
 
 #include <jansson.h>
+#include <string.h>
 
-#include "common/base/buffer.h"
+#include "common/base/slice.h"
 
 /* The object that `text` is, for the caller to release; NULL: it is none. */
 static inline json_t *
-field_parse(const struct buffer *text)
+field_parse(struct slice text)
 {
-	json_t *object = json_loadb(
-	    (const char *)text->data + text->start, buffer_size(text), 0, NULL);
+	json_t *object =
+	    json_loadb((const char *)text.data, text.size, 0, NULL);
 
 	if (json_is_object(object))
 		return object;
@@ -30,6 +31,12 @@ field_text(const json_t *object, const char *name)
 	const char *text = json_string_value(json_object_get(object, name));
 
 	return text != NULL ? text : "";
+}
+
+static inline bool
+field_is(const json_t *object, const char *name, const char *text)
+{
+	return strcmp(field_text(object, name), text) == 0;
 }
 
 static inline long long

@@ -94,19 +94,14 @@ static const struct {
 static const char *
 ask_store(const struct kvctl *kvctl, json_t *answer)
 {
-	struct buffer reply = {0};
 	struct error err;
-	json_t *store = NULL;
-	const char *word = "";
+	json_t *store;
 
-	if (sink_ask(kvctl, STORE_TIMEOUT_MS, IPC_STATUS, SLICE_EMPTY, &reply,
-		&err) == STATUS_OK)
-		store = field_parse(&reply);
-	else if (err.code == STATUS_UNKNOWN)
-		word = "silent";
-	buffer_deinit(&reply);
+	if (sink_ask(kvctl, STORE_TIMEOUT_MS, IPC_STATUS, SLICE_EMPTY, &store,
+		&err) != STATUS_OK)
+		return err.code == STATUS_UNKNOWN ? "silent" : "";
 	if (store == NULL)
-		return word;
+		return "";
 	json_object_set_new(answer, "store", store);
 	return field_text(store, "writes");
 }
@@ -119,7 +114,7 @@ has_worker(const json_t *answer, const char *role)
 
 	json_array_foreach(json_object_get(answer, "workers"), i, worker)
 	{
-		if (strcmp(field_text(worker, "role"), role) == 0)
+		if (field_is(worker, "role", role))
 			return true;
 	}
 	return false;
@@ -174,8 +169,7 @@ look_closer(const struct kvctl *kvctl, json_t *answer)
 	if (which == WRITES)
 		return which;
 	json_object_set_new(answer, "writes", json_string(writes[which].word));
-	if (!writes[which].are_taken &&
-	    strcmp(field_text(answer, "state"), "ready") == 0)
+	if (!writes[which].are_taken && field_is(answer, "state", "ready"))
 		json_object_set_new(answer, "state", json_string("degraded"));
 	return which;
 }
@@ -282,7 +276,7 @@ kvctl_status(const struct kvctl *kvctl)
 	if (code != EXIT_DONE)
 		return code;
 	which = look_closer(kvctl, answer);
-	if (strcmp(field_text(answer, "state"), "ready") != 0)
+	if (!field_is(answer, "state", "ready"))
 		code = EXIT_REFUSED;
 	if (kvctl->is_json) {
 		print_json(answer);

@@ -10,6 +10,7 @@
 #include "common/base/mem.h"
 #include "common/os/path.h"
 #include "frontend/kvctl/control.h"
+#include "frontend/kvctl/field.h"
 
 /* It connects within milliseconds, or there is nobody. */
 #define CONNECT_MS 3000
@@ -58,19 +59,19 @@ message_new(enum ipc_type type, struct slice payload)
 }
 
 static enum status
-take_reply(nng_msg *message, struct buffer *reply, struct error *err)
+take_reply(nng_msg *message, json_t **answer, struct error *err)
 {
 	struct slice bytes =
 	    slice_of(nng_msg_body(message), nng_msg_len(message));
-	struct ipc_message answer;
+	struct ipc_message reply;
 
-	if (ipc_reply_decode(bytes, &answer, err) != STATUS_OK)
+	if (ipc_reply_decode(bytes, &reply, err) != STATUS_OK)
 		return err->code;
-	if (answer.status != STATUS_OK)
-		return error_set(err, answer.status, "%.*s",
-		    (int)answer.payload.size,
-		    (const char *)answer.payload.data);
-	buffer_append_slice(reply, answer.payload);
+	if (reply.status != STATUS_OK)
+		return error_set(err, reply.status, "%.*s",
+		    (int)reply.payload.size, (const char *)reply.payload.data);
+	if (answer != NULL)
+		*answer = field_parse(reply.payload);
 	return STATUS_OK;
 }
 
@@ -95,8 +96,8 @@ aio_new(uint64_t timeout_ms)
 
 /* Sends the request and waits; the aio has the time limit. */
 static enum status
-exchange(nng_socket socket, nng_aio *aio, nng_msg *request,
-    struct buffer *reply, struct error *err)
+exchange(nng_socket socket, nng_aio *aio, nng_msg *request, json_t **answer,
+    struct error *err)
 {
 	enum status status;
 
@@ -110,7 +111,7 @@ exchange(nng_socket socket, nng_aio *aio, nng_msg *request,
 	nng_aio_wait(aio);
 	switch (nng_aio_result(aio)) {
 	case 0:
-		status = take_reply(nng_aio_get_msg(aio), reply, err);
+		status = take_reply(nng_aio_get_msg(aio), answer, err);
 		nng_msg_free(nng_aio_get_msg(aio));
 		return status;
 	case NNG_ETIMEDOUT:
@@ -128,7 +129,7 @@ exchange(nng_socket socket, nng_aio *aio, nng_msg *request,
  */
 static enum status
 ask(const char *path, uint64_t timeout_ms, nng_msg *request, bool may_ask_again,
-    struct buffer *reply, struct error *err)
+    json_t **answer, struct error *err)
 {
 	nng_socket socket;
 	nng_aio *aio = aio_new(timeout_ms);
@@ -149,7 +150,7 @@ ask(const char *path, uint64_t timeout_ms, nng_msg *request, bool may_ask_again,
 	status = connect_to(socket, path,
 	    timeout_ms < CONNECT_MS ? timeout_ms : CONNECT_MS, &dialer, err);
 	if (status == STATUS_OK) {
-		status = exchange(socket, aio, request, reply, err);
+		status = exchange(socket, aio, request, answer, err);
 		nng_dialer_close(dialer);
 	} else {
 		nng_msg_free(request);
@@ -180,11 +181,13 @@ check_cluster(const char *runtime, struct error *err)
 
 enum status
 sink_ask(const struct kvctl *kvctl, uint64_t timeout_ms, enum ipc_type type,
-    struct slice payload, struct buffer *reply, struct error *err)
+    struct slice payload, json_t **answer, struct error *err)
 {
 	char runtime[PATH_BYTES_MAX];
 	char path[PATH_BYTES_MAX];
 
+	if (answer != NULL)
+		*answer = NULL;
 	if (control_find_runtime(kvctl, runtime, err) != STATUS_OK)
 		return err->code;
 	path_join(path, runtime, "sink-0.sock");
@@ -194,5 +197,5 @@ sink_ask(const struct kvctl *kvctl, uint64_t timeout_ms, enum ipc_type type,
 		return err->code;
 	/* Those two can be asked again, whatever became of them. */
 	return ask(path, timeout_ms, message_new(type, payload),
-	    type == IPC_STATUS || type == IPC_CLUSTER, reply, err);
+	    type == IPC_STATUS || type == IPC_CLUSTER, answer, err);
 }

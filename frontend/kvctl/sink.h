@@ -7,9 +7,9 @@
 #ifndef FRONTEND_KVCTL_SINK_H
 #define FRONTEND_KVCTL_SINK_H
 
+#include <jansson.h>
 #include <stdint.h>
 
-#include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
 #include "common/ipc/message.h"
@@ -17,11 +17,12 @@
 struct kvctl;
 
 /*
- * Sends one request and appends the payload of its reply. UNAVAILABLE when
- * nobody is there; UNKNOWN when the request went out and no answer came.
+ * Sends one request. *answer, unless that is NULL, is the JSON object of its
+ * reply, for the caller to release; NULL if it is none. UNAVAILABLE when nobody
+ * is there; UNKNOWN when the request went out and no answer came.
  */
 enum status
 sink_ask(const struct kvctl *kvctl, uint64_t timeout_ms, enum ipc_type type,
-    struct slice payload, struct buffer *reply, struct error *err) MUST_CHECK;
+    struct slice payload, json_t **answer, struct error *err) MUST_CHECK;
 
 #endif

@@ -69,8 +69,8 @@ can_be_moved(const char *data, const char *parent, const char *target)
  * that cannot be, storaged says what is wrong.
  */
 static enum status
-make_checkpoint(const struct kvctl *kvctl, const char *target,
-    struct buffer *reply, struct error *err)
+make_checkpoint(const struct kvctl *kvctl, const char *target, json_t **answer,
+    struct error *err)
 {
 	struct file_system *fs = file_system_real();
 	char parent[PATH_BYTES_MAX];
@@ -88,7 +88,7 @@ make_checkpoint(const struct kvctl *kvctl, const char *target,
 		    (int)getpid());
 	json_decref(node);
 	if (sink_ask(kvctl, kvctl->timeout_ms, IPC_CHECKPOINT,
-		slice_of_string(is_moved ? made : target), reply,
+		slice_of_string(is_moved ? made : target), answer,
 		err) != STATUS_OK)
 		return err->code;
 	if (!is_moved)
@@ -102,19 +102,16 @@ enum exit_code
 kvctl_checkpoint(const struct kvctl *kvctl)
 {
 	char target[PATH_BYTES_MAX];
-	struct buffer reply = {0};
 	struct error err;
-	json_t *made;
+	json_t *made = NULL;
 	enum exit_code code = resolve(kvctl->words[0], target);
 
 	if (code != EXIT_DONE)
 		return code;
-	if (make_checkpoint(kvctl, target, &reply, &err) != STATUS_OK) {
-		buffer_deinit(&reply);
+	if (make_checkpoint(kvctl, target, &made, &err) != STATUS_OK) {
+		json_decref(made);
 		return kvctl_fail(&err);
 	}
-	made = field_parse(&reply);
-	buffer_deinit(&reply);
 	if (!kvctl->is_json)
 		printf("%s: %lld tables, %lld bytes, up to sequence %lld\n",
 		    target, field_number(made, "tables"),
@@ -129,12 +126,10 @@ kvctl_checkpoint(const struct kvctl *kvctl)
 static enum exit_code
 ask(const struct kvctl *kvctl, enum ipc_type type)
 {
-	struct buffer none = {0};
 	struct error err;
 	enum status status =
-	    sink_ask(kvctl, kvctl->timeout_ms, type, SLICE_EMPTY, &none, &err);
+	    sink_ask(kvctl, kvctl->timeout_ms, type, SLICE_EMPTY, NULL, &err);
 
-	buffer_deinit(&none);
 	return status == STATUS_OK ? EXIT_DONE : kvctl_fail(&err);
 }
 
