@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/nearest.h"
+#include "config/value.h"
 
 static const struct {
 	const char *name; /* with two dashes */
@@ -151,4 +152,17 @@ arguments_parse(int argc, char **argv, struct arguments *out, struct error *err)
 		argv[out->word_count++] = argv[i];
 	}
 	return STATUS_OK;
+}
+
+enum status
+arguments_number(const struct arguments *arguments, enum option option,
+    uint64_t *out, struct error *err)
+{
+	const char *text = arguments->options[option];
+
+	if (text == NULL ||
+	    (option == OPTION_RATE ? value_parse_size : value_parse_count)(
+		text, out, err) == STATUS_OK)
+		return STATUS_OK;
+	return error_wrap(err, "%s", rows[option].name);
 }

@@ -12,6 +12,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "common/base/status.h"
 
@@ -37,6 +38,13 @@ bool option_has_value(enum option option);
 
 /* The one that `text`, without its dashes, names up to `size`; else COUNT. */
 enum option option_find(const char *text, size_t size);
+
+/*
+ * Parses the number that an option has, if it is given: a size of --rate, else
+ * a count. The failure names the option.
+ */
+enum status arguments_number(const struct arguments *arguments,
+    enum option option, uint64_t *out, struct error *err) MUST_CHECK;
 
 static inline bool
 arguments_has(const struct arguments *arguments, enum option option)

@@ -9,9 +9,10 @@
 #include <jansson.h>
 
 #include "common/os/clock.h"
+#include "common/os/file_tree.h"
 #include "common/os/owner.h"
-#include "common/store/store_mark.h"
 #include "common/store/store_layout.h"
+#include "common/store/store_mark.h"
 #include "config/value.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/backup_archive.h"
@@ -23,7 +24,6 @@
 #include "storaged/backup/backup_folder.h"
 #include "storaged/backup/backup_order.h"
 #include "storaged/backup/backup_stream.h"
-#include "common/os/file_tree.h"
 
 static enum status
 check_path(const char *path, struct error *err)
@@ -33,19 +33,6 @@ check_path(const char *path, struct error *err)
 	if (size == 0 || size > BACKUP_FOLDER_BYTES_MAX)
 		return error_set(err, STATUS_INVALID,
 		    "\"%.100s\": no path, or too long", path);
-	return STATUS_OK;
-}
-
-static enum status
-take_rate(const struct kvctl *kvctl, struct pace *pace, struct error *err)
-{
-	const char *text = kvctl->arguments->options[OPTION_RATE];
-
-	*pace = (struct pace){0};
-	if (text == NULL)
-		return STATUS_OK;
-	if (value_parse_size(text, &pace->bytes_per_s, err) != STATUS_OK)
-		return error_wrap(err, "--rate");
 	return STATUS_OK;
 }
 
@@ -168,7 +155,7 @@ kvctl_backup_create(const struct kvctl *kvctl)
 {
 	bool is_stream = strcmp(kvctl->words[0], "-") == 0;
 	struct backup_source source;
-	struct pace pace;
+	struct pace pace = {0};
 	struct error err;
 	enum status status;
 
@@ -177,7 +164,8 @@ kvctl_backup_create(const struct kvctl *kvctl)
 		    "an archive is nothing for a terminal: kvctl backup create "
 		    "- > store.tar");
 	if (check_path(kvctl->words[0], &err) != STATUS_OK ||
-	    take_rate(kvctl, &pace, &err) != STATUS_OK)
+	    arguments_number(kvctl->arguments, OPTION_RATE, &pace.bytes_per_s,
+		&err) != STATUS_OK)
 		return kvctl_refuse(&err);
 	if (backup_source_open(kvctl, &source, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
@@ -334,14 +322,14 @@ enum exit_code
 kvctl_backup_prune(const struct kvctl *kvctl)
 {
 	const char *folder = kvctl->words[0];
-	const char *text = kvctl->arguments->options[OPTION_KEEP];
 	struct backup_list list;
 	struct error err;
 	enum status status;
-	uint64_t keep;
+	uint64_t keep = 0;
 	bool has_left;
 
-	if (text == NULL || value_parse_count(text, &keep, &err) != STATUS_OK ||
+	if (arguments_number(kvctl->arguments, OPTION_KEEP, &keep, &err) !=
+		STATUS_OK ||
 	    keep == 0)
 		return kvctl_say(EXIT_MISUSED,
 		    "--keep says how many of the newest stay, 1 at least");
@@ -437,7 +425,8 @@ kvctl_backup_restore(const struct kvctl *kvctl)
 
 	if (!has_moment && arguments_has(kvctl->arguments, OPTION_ARCHIVE))
 		return kvctl_say(EXIT_MISUSED, "--archive goes with --until");
-	if (take_rate(kvctl, &copy.pace, &err) != STATUS_OK ||
+	if (arguments_number(kvctl->arguments, OPTION_RATE,
+		&copy.pace.bytes_per_s, &err) != STATUS_OK ||
 	    check_path(kvctl->words[0], &err) != STATUS_OK ||
 	    check_empty(target, &err) != STATUS_OK ||
 	    (!has_moment &&

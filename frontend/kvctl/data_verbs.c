@@ -63,14 +63,6 @@ data_take_keys(const struct kvctl *kvctl,
 	return code;
 }
 
-void
-data_note_missing(struct slice key)
-{
-	fputs("kvctl: not found: ", stderr);
-	output_escaped_to(stderr, key);
-	fputc('\n', stderr);
-}
-
 static enum exit_code
 take_ttl(const char *text, uint64_t *ttl_ms)
 {
@@ -232,14 +224,7 @@ print_value(const struct frame_entry *entry, void (*print)(struct slice bytes))
 {
 	struct buffer text = {0};
 
-	if (entry->type == VALUE_STRING) {
-		print(entry->value);
-		return;
-	}
-	buffer_append_byte(&text, '{');
-	value_json_append(&text, (enum value_type)entry->type, entry->value);
-	buffer_append_byte(&text, '}');
-	print(buffer_slice(&text));
+	print(output_value((enum value_type)entry->type, entry->value, &text));
 	buffer_deinit(&text);
 }
 
@@ -278,7 +263,7 @@ print_values(const struct kvctl *kvctl, struct frame_reply *reply,
 			print_entry(kvctl, &entry, true);
 			continue;
 		}
-		data_note_missing(entry.key);
+		kvctl_say_bytes("not found: ", entry.key);
 		code = EXIT_NOT_FOUND;
 	}
 	return code;
@@ -451,11 +436,8 @@ kvctl_scan(const struct kvctl *kvctl)
 	code = print_scan(kvctl, &scan, limit);
 	node_scan_deinit(&scan);
 	/* No line must not be taken for no keys. */
-	if (code == EXIT_UNREACHABLE && prefix.size > 0) {
-		fputs(
-		    "kvctl: not all keys are listed that begin with ", stderr);
-		output_escaped_to(stderr, prefix);
-		fputc('\n', stderr);
-	}
+	if (code == EXIT_UNREACHABLE && prefix.size > 0)
+		kvctl_say_bytes(
+		    "not all keys are listed that begin with ", prefix);
 	return code;
 }

@@ -18,7 +18,4 @@ data_take_condition(const struct kvctl *kvctl, struct frame_request *request);
 enum exit_code data_take_keys(const struct kvctl *kvctl,
     void (*add)(struct buffer *list, struct slice key), struct buffer *list);
 
-/* Says that this one of several keys is not there. */
-void data_note_missing(struct slice key);
-
 #endif

@@ -12,6 +12,7 @@
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/kvctl.h"
 #include "frontend/kvctl/output.h"
+#include "frontend/kvctl/progress.h"
 #include "storaged/inspect/data_folder.h"
 #include "storaged/inspect/db_check.h"
 #include "storaged/inspect/db_repair.h"
@@ -23,16 +24,7 @@ struct output {
 	bool is_json;
 	json_t *findings;
 	uint64_t next_ms; /* when progress is shown again */
-	bool has_progress; /* on the terminal's current line */
 };
-
-static void
-clear_progress(struct output *output)
-{
-	if (output->has_progress)
-		fprintf(stderr, "\r\033[K");
-	output->has_progress = false;
-}
 
 static void
 print_line(const char *word, const char *text)
@@ -47,7 +39,7 @@ on_finding(void *context, bool is_damage, const char *text)
 {
 	struct output *output = context;
 
-	clear_progress(output);
+	progress_clear();
 	if (!output->is_json) {
 		print_line(is_damage ? "damaged" : "note", text);
 		return;
@@ -65,7 +57,7 @@ on_progress(void *context, uint64_t done, uint64_t total)
 	if (!isatty(STDERR_FILENO) || now_ms < output->next_ms || total == 0)
 		return;
 	output->next_ms = now_ms + PROGRESS_MS;
-	output->has_progress = true;
+	(void)progress_take_line();
 	fprintf(stderr, "\r%3u %% of %.1f MB\033[K",
 	    (unsigned)(100 * ((double)done / (double)total)),
 	    (double)total / 1e6);
@@ -124,7 +116,7 @@ kvctl_db_check(const struct kvctl *kvctl)
 		output.findings = json_array();
 	status = db_check_run(folder, &options, &report, &err);
 	data_folder_close(folder);
-	clear_progress(&output);
+	progress_clear();
 	if (status != STATUS_OK) {
 		json_decref(output.findings);
 		return kvctl_fail(&err);

@@ -99,7 +99,7 @@ delete_keys(const struct kvctl *kvctl)
 			    line, "deleted", json_boolean(result.affected));
 			output_json(line);
 		} else if (!result.affected) {
-			data_note_missing(command.key);
+			kvctl_say_bytes("not found: ", command.key);
 		}
 	}
 	buffer_deinit(&list);
@@ -225,7 +225,7 @@ delete_all(struct sweep *sweep, struct error *err)
 			status = delete_groups(sweep, err);
 		progress_show(&sweep->progress);
 	}
-	progress_clear(&sweep->progress);
+	progress_clear();
 	return status;
 }
 

@@ -1,7 +1,6 @@
 #include "frontend/kvctl/export_redis.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -14,6 +13,7 @@
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/node_client.h"
 #include "frontend/kvctl/output.h"
+#include "frontend/kvctl/progress.h"
 #include "frontend/kvctl/redis_login.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_export.h"
@@ -36,34 +36,13 @@ clock_ms(void)
 }
 
 static void
-clear_line(struct export_run *run)
-{
-	if (run->is_line_open)
-		fprintf(stderr, "\r\033[K");
-	run->is_line_open = false;
-}
-
-void
-export_run_say(struct export_run *run, const char *format, ...)
-{
-	va_list arguments;
-
-	clear_line(run);
-	va_start(arguments, format);
-	fputs("kvctl: ", stderr);
-	vfprintf(stderr, format, arguments);
-	fputc('\n', stderr);
-	va_end(arguments);
-}
-
-static void
 on_refused(void *context, const struct redis_refusal *refusal)
 {
 	struct export_run *run = context;
 
 	if (run->named++ >= NAMED_MAX)
 		return;
-	clear_line(run);
+	progress_clear();
 	fprintf(stderr, "kvctl: left out, database %u: ", refusal->database);
 	output_escaped_to(stderr, refusal->key);
 	fprintf(stderr, ": %.*s\n", (int)refusal->text.size,
@@ -94,8 +73,8 @@ show(struct export_run *run)
 	redis_export_figures(run->export, &figures);
 	if (run->follows && run->was_copying && !figures.is_copying &&
 	    !run->kvctl->is_json)
-		export_run_say(
-		    run, "the Redis has all keys; what changes follows");
+		(void)kvctl_say(
+		    EXIT_DONE, "the Redis has all keys; what changes follows");
 	run->was_copying = figures.is_copying;
 	if (clock_ms() - run->shown_ms < SHOW_MS)
 		return;
@@ -108,7 +87,7 @@ show(struct export_run *run)
 	fprintf(stderr, "\r%s%s keys sent, %.1f s behind\033[K",
 	    figures.is_copying ? "copying: " : "", count,
 	    (double)figures.behind_ms / 1000);
-	run->is_line_open = true;
+	(void)progress_take_line();
 }
 
 /* Whether it is worth while to go on; says so when it begins to wait. */
@@ -121,8 +100,8 @@ waits(struct export_run *run, const struct error *err)
 		return false;
 	if (run->failed_ms == 0) {
 		run->failed_ms = now_ms;
-		export_run_say(
-		    run, "%s; it goes on when that is over", err->text);
+		(void)kvctl_say(
+		    EXIT_DONE, "%s; it goes on when that is over", err->text);
 	}
 	if (!run->follows && now_ms - run->failed_ms > run->kvctl->timeout_ms)
 		return false;
@@ -131,9 +110,8 @@ waits(struct export_run *run, const struct error *err)
 }
 
 static enum exit_code
-fail(struct export_run *run, const struct error *err)
+fail(const struct error *err)
 {
-	clear_line(run);
 	if (err->code != STATUS_CONFLICT)
 		return kvctl_fail(err);
 	return kvctl_say(EXIT_REFUSED,
@@ -150,8 +128,8 @@ finish(struct export_run *run)
 	struct error err;
 
 	if (redis_export_save(run->export, &err) != STATUS_OK)
-		return fail(run, &err);
-	clear_line(run);
+		return fail(&err);
+	progress_clear();
 	redis_export_figures(run->export, &figures);
 	if (run->kvctl->is_json)
 		output_json(json_pack("{s:I, s:I, s:I}", "written",
@@ -186,7 +164,7 @@ is_opened(struct export_run *run, const struct error *failure)
 
 	redis_source_deinit(&source);
 	if (is_opened)
-		export_run_say(run,
+		(void)kvctl_say(EXIT_DONE,
 		    "the Redis has refused writes since its clients went to "
 		    "the node; from now on it takes them again, from anybody");
 	return is_opened;
@@ -199,7 +177,7 @@ export_run_step(struct export_run *run, bool *is_current, struct error *err)
 
 	if (status == STATUS_OK) {
 		if (run->failed_ms != 0)
-			export_run_say(run, "it goes on");
+			(void)kvctl_say(EXIT_DONE, "it goes on");
 		run->has_begun = true;
 		run->failed_ms = 0;
 	} else if (!is_opened(run, err) && !waits(run, err)) {
@@ -219,7 +197,7 @@ work(struct export_run *run)
 	run->started_ms = run->shown_ms = clock_ms();
 	while (!is_current || (run->follows && !switches))
 		if (export_run_step(run, &is_current, &err) != STATUS_OK)
-			return fail(run, &err);
+			return fail(&err);
 	return switches ? export_switch(run) : finish(run);
 }
 
@@ -229,7 +207,6 @@ take_options(const struct kvctl *kvctl, const struct redis_address *address,
     struct redis_export_options *out, struct error *err)
 {
 	const struct arguments *arguments = kvctl->arguments;
-	const char *rate = arguments->options[OPTION_RATE];
 
 	if (arguments_has(arguments, OPTION_START) ||
 	    arguments_has(arguments, OPTION_END) ||
@@ -254,10 +231,7 @@ take_options(const struct kvctl *kvctl, const struct redis_address *address,
 		return error_set(err, STATUS_INVALID,
 		    "there is no database %u: they go from 0 to %u",
 		    out->target_database, DATABASE_MAX);
-	if (rate != NULL &&
-	    value_parse_size(rate, &out->bytes_per_s, err) != STATUS_OK)
-		return error_wrap(err, "--rate");
-	return STATUS_OK;
+	return arguments_number(arguments, OPTION_RATE, &out->bytes_per_s, err);
 }
 
 enum exit_code
@@ -284,7 +258,7 @@ export_redis_run(const struct kvctl *kvctl)
 	/* It also finds out as whom the node lets him in. */
 	code = node_client_ask(kvctl, &hello, &reply);
 	if (code == EXIT_DONE) {
-		options.nodes = node_client_nodes(*kvctl->node);
+		options.nodes = node_client_nodes(kvctl);
 		run.export = redis_export_create(&options);
 		code = work(&run);
 		redis_export_close(run.export);

@@ -27,7 +27,6 @@ struct export_run {
 	uint64_t shown_ms;
 	uint64_t failed_ms; /* since when nothing could be done; or 0 */
 	bool has_begun;
-	bool is_line_open; /* the terminal's last line is the figures */
 	bool was_copying;
 	unsigned named; /* of the refused values */
 };
@@ -38,10 +37,6 @@ struct export_run {
  */
 enum status export_run_step(
     struct export_run *run, bool *is_current, struct error *err) MUST_CHECK;
-
-/* Writes a line about what has happened. */
-void export_run_say(struct export_run *run, const char *format, ...)
-    PRINTF_LIKE(2, 3);
 
 /* Has clients go to the Redis when it has everything. */
 enum exit_code export_switch(struct export_run *run);

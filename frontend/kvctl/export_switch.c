@@ -55,7 +55,7 @@ release(struct switching *switching)
 
 	if (switching->held_ms != 0 &&
 	    node_hold_end(&switching->hold, &err) != STATUS_OK)
-		export_run_say(switching->run,
+		(void)kvctl_say(EXIT_DONE,
 		    "writes at the node go on within %d s by themselves: %s",
 		    HOLD_MS / 1000, err.text);
 	switching->held_ms = 0;
@@ -140,32 +140,27 @@ stand_still(struct switching *switching, struct error *err)
 static enum status
 await_clients(struct switching *switching, struct error *err)
 {
-	enum switch_answer answer = SWITCH_ANSWER_NONE;
 	struct switch_question question;
 
-	export_run_say(switching->run,
+	(void)kvctl_say(EXIT_DONE,
 	    "now: the Redis has everything, and writes at the node wait");
 	switch_question_ask(&question, switching->run->kvctl);
 	if (question.command == NULL && !question.is_answered)
-		export_run_say(switching->run,
+		(void)kvctl_say(EXIT_DONE,
 		    "lead your clients to the Redis, then type go; or back");
-	while (answer == SWITCH_ANSWER_NONE) {
-		if (step(switching, err) != STATUS_OK)
+	do {
+		if (step(switching, err) != STATUS_OK ||
+		    switch_question_look(&question, false, err) != STATUS_OK)
 			return err->code;
-		answer = switch_question_answer(&question);
-	}
-	return answer == SWITCH_ANSWER_GO
-	    ? STATUS_OK
-	    : error_set(err, STATUS_SHUTDOWN, "%s",
-		  question.command != NULL ? "the command failed"
-					   : "the answer was not go");
+	} while (!question.is_answered);
+	return STATUS_OK;
 }
 
 enum exit_code
 export_switch(struct export_run *run)
 {
-	struct switching switching = {.run = run,
-	    .hold = {.nodes = node_client_nodes(*run->kvctl->node)}};
+	struct switching switching = {
+	    .run = run, .hold = {.nodes = node_client_nodes(run->kvctl)}};
 	struct error err;
 	enum status status;
 
@@ -178,7 +173,7 @@ export_switch(struct export_run *run)
 	if (status == STATUS_OK)
 		status = redis_export_forget(run->export, &err);
 	if (status == STATUS_OK)
-		export_run_say(run,
+		(void)kvctl_say(EXIT_DONE,
 		    "switched: writes waited for %" PRIu64
 		    " ms. Stop the node: what is still written there from now "
 		    "on does not reach the Redis",

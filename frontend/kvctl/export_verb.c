@@ -354,7 +354,7 @@ fail(const struct export *export, const struct error *err)
 static enum exit_code
 finish(struct export *export, enum status status, struct error *err)
 {
-	progress_clear(&export->progress);
+	progress_clear();
 	if (status != STATUS_OK)
 		return fail(export, err);
 	if (complete_target(&export->target, err) != STATUS_OK) {

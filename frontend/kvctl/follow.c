@@ -6,7 +6,7 @@
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
 #include "common/os/clock.h"
-#include "frontend/client/client.h"
+#include "frontend/client/failover.h"
 #include "frontend/kvctl/node_client.h"
 #include "frontend/migration/node_link.h"
 #include "frontend/protocol/frame_reply.h"
@@ -42,7 +42,7 @@ enum status
 follow_ask(const struct kvctl *kvctl, const struct slice *words, size_t count,
     struct redis_client **out, struct error *err)
 {
-	if (node_link_open(node_client_options(*kvctl->node), take_error, out,
+	if (node_link_open(&node_client_nodes(kvctl)->options, take_error, out,
 		err) != STATUS_OK)
 		return err->code;
 	redis_client_send(*out, words, count);

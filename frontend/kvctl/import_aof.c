@@ -276,7 +276,7 @@ run(struct aof_import *import)
 	status = do_files(import, &err);
 	if (status == STATUS_OK)
 		status = finish(import, &err);
-	progress_clear(&import->progress);
+	progress_clear();
 	if (status == STATUS_OK) {
 		print_summary(import);
 		return EXIT_DONE;
@@ -284,22 +284,6 @@ run(struct aof_import *import)
 	(void)kvctl_say(
 	    EXIT_DONE, "the import is not complete; the same command goes on");
 	return kvctl_fail(&err);
-}
-
-/* What says which entries of a file are written does not hold for commands. */
-static enum exit_code
-check_options(const struct arguments *arguments)
-{
-	static const enum option others[] = {OPTION_PREFIX, OPTION_START,
-	    OPTION_END, OPTION_CONTINUE, OPTION_IF_ABSENT, OPTION_DB};
-
-	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-		if (arguments_has(arguments, others[i]))
-			return kvctl_say(EXIT_MISUSED,
-			    "%s does not go with an AOF, whose commands are "
-			    "done from the first to the last one",
-			    option_name(others[i]));
-	return EXIT_DONE;
 }
 
 bool
@@ -338,7 +322,13 @@ import_aof(const struct kvctl *kvctl, const char *path, uint64_t rdb_bytes)
 	    .mark_key = IMPORT_MARK_PREFIX "aof",
 	    .on_wait = on_wait,
 	    .context = &import};
-	enum exit_code code = check_options(kvctl->arguments);
+	/* What says which entries are written does not hold for commands. */
+	static const enum option others[] = {OPTION_PREFIX, OPTION_START,
+	    OPTION_END, OPTION_CONTINUE, OPTION_IF_ABSENT, OPTION_DB,
+	    OPTION_COUNT};
+	enum exit_code code = kvctl_exclude(kvctl, others,
+	    "does not go with an AOF, whose commands are done from the first "
+	    "to the last one");
 	struct error err;
 
 	if (code == EXIT_DONE &&
@@ -350,7 +340,7 @@ import_aof(const struct kvctl *kvctl, const char *path, uint64_t rdb_bytes)
 		code = node_client_open(kvctl);
 	if (code != EXIT_DONE)
 		return code;
-	failover_init_like(&import.nodes, node_client_nodes(*kvctl->node));
+	failover_init_like(&import.nodes, node_client_nodes(kvctl));
 	import.writer = batch_writer_create(&options);
 	code = run(&import);
 	stream_applier_close(import.applier);

@@ -33,7 +33,7 @@ on_wait(void *context, const struct error *err)
 
 	if (!live->is_waiting)
 		live_import_say(
-		    live, "waiting for the node, to go on: %s", err->text);
+		    "waiting for the node, to go on: %s", err->text);
 	live->is_waiting = true;
 	live_import_show(live);
 	return live_import_may_wait(live);
@@ -149,7 +149,7 @@ say_backlog(struct live_import *live)
 	if (bytes < BACKLOG_BYTES &&
 	    redis_source_set_backlog(&live->source, BACKLOG_BYTES, &err) ==
 		STATUS_OK) {
-		live_import_say(live,
+		live_import_say(
 		    "its repl-backlog-size is %.0f MB from now on, and was "
 		    "%.1f",
 		    (double)BACKLOG_BYTES / 1e6, (double)bytes / 1e6);
@@ -159,7 +159,7 @@ say_backlog(struct live_import *live)
 		snprintf(seconds, sizeof(seconds),
 		    ", some %" PRIu64 " s of what its clients send now",
 		    bytes / per_s);
-	live_import_say(live,
+	live_import_say(
 	    "a break of the link may last for %.1f MB of changes%s; else all "
 	    "is copied anew",
 	    (double)bytes / 1e6, seconds);
@@ -176,7 +176,7 @@ survey(struct live_import *live, struct error *err)
 	    directory_space(file_system_real(), live->folder, &space, err) !=
 		STATUS_OK)
 		return err->code;
-	live_import_say(live,
+	live_import_say(
 	    "%s is a Redis %s with %" PRIu64
 	    " keys in %.1f MB of memory. What comes from it waits in %s, which "
 	    "takes about as much (%.1f MB are free)",
@@ -184,7 +184,7 @@ survey(struct live_import *live, struct error *err)
 	    (double)facts->used_bytes / 1e6, live->folder,
 	    (double)space.free_bytes / 1e6);
 	if (facts->refuses_writes)
-		live_import_say(live,
+		live_import_say(
 		    "it refuses writes since a switch was begun; --switch ends "
 		    "that, or CONFIG SET min-replicas-to-write 0 there takes "
 		    "it "
@@ -194,21 +194,6 @@ survey(struct live_import *live, struct error *err)
 }
 
 /* -- Options -- */
-
-/* What says which entries of a file are written does not hold for a stream. */
-static enum exit_code
-check_options(const struct arguments *arguments)
-{
-	static const enum option others[] = {
-	    OPTION_CONTINUE, OPTION_IF_ABSENT, OPTION_FORMAT, OPTION_PARTIAL};
-
-	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-		if (arguments_has(arguments, others[i]))
-			return kvctl_say(EXIT_MISUSED,
-			    "%s is for files, and not for a running Redis",
-			    option_name(others[i]));
-	return EXIT_DONE;
-}
 
 /* What is imported, where it goes, and the key that has how far that is. */
 static enum exit_code
@@ -243,20 +228,16 @@ take_scope(struct live_import *live)
 static enum status
 take_numbers(struct live_import *live, struct error *err)
 {
-	const char *const *options = live->kvctl->arguments->options;
+	const struct arguments *arguments = live->kvctl->arguments;
+	const char *share = arguments->options[OPTION_COMPARE];
 
-	if (options[OPTION_MAX_ERRORS] != NULL &&
-	    value_parse_count(options[OPTION_MAX_ERRORS], &live->errors_max,
+	if (arguments_number(arguments, OPTION_MAX_ERRORS, &live->errors_max,
+		err) != STATUS_OK ||
+	    arguments_number(arguments, OPTION_RATE, &live->pace.bytes_per_s,
 		err) != STATUS_OK)
-		return error_wrap(err, "--max-errors");
-	if (options[OPTION_RATE] != NULL &&
-	    value_parse_size(options[OPTION_RATE], &live->pace.bytes_per_s,
-		err) != STATUS_OK)
-		return error_wrap(err, "--rate");
-	if (options[OPTION_COMPARE] != NULL)
-		return live_compare_parse(
-		    options[OPTION_COMPARE], &live->compared, err);
-	return STATUS_OK;
+		return err->code;
+	return share != NULL ? live_compare_parse(share, &live->compared, err)
+			     : STATUS_OK;
 }
 
 static enum exit_code
@@ -283,7 +264,7 @@ take_options(struct live_import *live, const char *url)
 static void
 deinit(struct live_import *live)
 {
-	live_import_clear(live);
+	progress_clear();
 	replica_link_stop(live->link);
 	live_import_leave_stream(live);
 	spool_close(live->spool);
@@ -304,7 +285,7 @@ prepare(struct live_import *live, struct error *err)
 	    .context = live,
 	};
 
-	failover_init_like(&live->nodes, node_client_nodes(*live->kvctl->node));
+	failover_init_like(&live->nodes, node_client_nodes(live->kvctl));
 	live->writer = batch_writer_create(&options);
 	if (spool_open(file_system_real(), live->folder, &live->spool, err) !=
 		STATUS_OK ||
@@ -338,7 +319,7 @@ run(struct live_import *live)
 		return live_import_finish(live);
 	status = live_import_begin(live, &err);
 	if (status == STATUS_OK) {
-		live_import_say(live, "following %s", live->address.endpoint);
+		live_import_say("following %s", live->address.endpoint);
 		if (live->compared > 0)
 			code = live_compare(live);
 		if (live->compared > 0 &&
@@ -352,7 +333,6 @@ run(struct live_import *live)
 		status = live_import_step(live, TURN_MS, &err);
 		live->is_waiting = false;
 	}
-	live_import_clear(live);
 	return kvctl_fail(&err);
 }
 
@@ -360,7 +340,11 @@ enum exit_code
 kvctl_import_redis(const struct kvctl *kvctl, const char *url)
 {
 	struct live_import live = {.kvctl = kvctl};
-	enum exit_code code = check_options(kvctl->arguments);
+	/* What says which entries are written does not hold for a stream. */
+	static const enum option others[] = {OPTION_CONTINUE, OPTION_IF_ABSENT,
+	    OPTION_FORMAT, OPTION_PARTIAL, OPTION_COUNT};
+	enum exit_code code = kvctl_exclude(
+	    kvctl, others, "is for files, and not for a running Redis");
 
 	if (code == EXIT_DONE)
 		code = take_options(&live, url);

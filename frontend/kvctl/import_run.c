@@ -80,7 +80,7 @@ tell_wrong(struct import *import, uint64_t line, const struct error *err)
 	/* A trial counts on, but that many tell enough. */
 	if (import->counts->wrong - 1 > import->options->errors_max)
 		return;
-	progress_clear(&import->progress);
+	progress_clear();
 	fprintf(stderr, "kvctl: %s, %s %" PRIu64 ": ",
 	    strcmp(path, "-") == 0 ? "standard input" : path,
 	    import_reader_contents(import->reader) != NULL ? "byte" : "line",
@@ -118,7 +118,7 @@ on_wait(void *context, const struct error *err)
 	if (import->is_waiting)
 		return;
 	import->is_waiting = true;
-	progress_clear(&import->progress);
+	progress_clear();
 	fprintf(stderr, "kvctl: waiting for the node, to go on: ");
 	print_plain(err->text);
 	putc('\n', stderr);
@@ -408,7 +408,7 @@ finish(struct import *import, enum status status, const struct error *err)
 
 	if (contents != NULL && import->options->contents != NULL)
 		*import->options->contents = *contents;
-	progress_clear(&import->progress);
+	progress_clear();
 	counts->seconds = progress_seconds(&import->progress);
 	counts->can_go_on = !counts->is_read && has_position;
 	if (counts->can_go_on)

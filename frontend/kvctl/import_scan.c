@@ -78,7 +78,7 @@ copy(const struct kvctl *kvctl, const struct redis_address *address,
 	    "changes at %s from now on may be missed\n",
 	    address->endpoint);
 	status = redis_scan_copy(&options, &counts, err);
-	progress_clear(&progress);
+	progress_clear();
 	if (status == STATUS_OK && counts.is_part)
 		fprintf(stderr,
 		    "kvctl: %s is a node of a Redis Cluster, and has only a "

@@ -9,11 +9,11 @@
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/import_aof.h"
 #include "frontend/kvctl/import_contents.h"
-#include "frontend/kvctl/import_redis.h"
 #include "frontend/kvctl/import_rdb.h"
+#include "frontend/kvctl/import_redis.h"
 #include "frontend/kvctl/import_run.h"
-#include "frontend/kvctl/node_client.h"
 #include "frontend/kvctl/import_scan.h"
+#include "frontend/kvctl/node_client.h"
 #include "frontend/kvctl/output.h"
 #include "frontend/migration/redis_address.h"
 
@@ -121,22 +121,6 @@ read_first(struct import_options *options, uint64_t *commands_at)
 	return EXIT_DONE;
 }
 
-/* A file has no clients, and does not change. */
-static enum exit_code
-refuse_live_options(const struct arguments *arguments)
-{
-	static const enum option others[] = {
-	    OPTION_SWITCH, OPTION_COMPARE, OPTION_EXEC, OPTION_RATE};
-
-	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-		if (arguments_has(arguments, others[i]))
-			return kvctl_say(EXIT_MISUSED,
-			    "%s is for a running Redis that is followed: "
-			    "redis://HOST",
-			    option_name(others[i]));
-	return EXIT_DONE;
-}
-
 /* Writes what the file has, which may be an AOF, too, and says that. */
 static enum exit_code
 write_file(struct import_options *options, struct import_counts *counts)
@@ -203,6 +187,9 @@ import_file(struct import_options *options)
 enum exit_code
 kvctl_import(const struct kvctl *kvctl)
 {
+	/* A file has no clients, and does not change. */
+	static const enum option live[] = {OPTION_SWITCH, OPTION_COMPARE,
+	    OPTION_EXEC, OPTION_RATE, OPTION_COUNT};
 	struct import_contents contents = {0};
 	struct import_options options = {
 	    .kvctl = kvctl, .path = "-", .contents = &contents};
@@ -216,7 +203,8 @@ kvctl_import(const struct kvctl *kvctl)
 	is_url = redis_address_is_url(options.path);
 	if (is_url && !arguments_has(kvctl->arguments, OPTION_SCAN))
 		return kvctl_import_redis(kvctl, options.path);
-	code = refuse_live_options(kvctl->arguments);
+	code = kvctl_exclude(kvctl, live,
+	    "is for a running Redis that is followed: redis://HOST");
 	if (code != EXIT_DONE)
 		return code;
 	if (import_aof_is(kvctl, options.path)) {

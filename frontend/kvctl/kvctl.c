@@ -3,6 +3,8 @@
 #include "common/base/text.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/kvctl.h"
+#include "frontend/kvctl/output.h"
+#include "frontend/kvctl/progress.h"
 #include "frontend/kvctl/verbs.h"
 
 #include <signal.h>
@@ -15,12 +17,22 @@ kvctl_say(enum exit_code code, const char *format, ...)
 {
 	va_list arguments;
 
+	progress_clear();
 	fputs("kvctl: ", stderr);
 	va_start(arguments, format);
 	vfprintf(stderr, format, arguments);
 	va_end(arguments);
 	fputc('\n', stderr);
 	return code;
+}
+
+void
+kvctl_say_bytes(const char *text, struct slice bytes)
+{
+	progress_clear();
+	fprintf(stderr, "kvctl: %s", text);
+	output_escaped_to(stderr, bytes);
+	fputc('\n', stderr);
 }
 
 static enum exit_code
@@ -72,6 +84,17 @@ kvctl_misuse(const struct kvctl *kvctl, const char *format, ...)
 	return kvctl_say(EXIT_MISUSED, "%s; kvctl %s%s%s --help", text,
 	    words[0], words[1] != NULL ? " " : "",
 	    words[1] != NULL ? words[1] : "");
+}
+
+enum exit_code
+kvctl_exclude(
+    const struct kvctl *kvctl, const enum option *options, const char *why)
+{
+	for (; *options != OPTION_COUNT; options++)
+		if (arguments_has(kvctl->arguments, *options))
+			return kvctl_say(
+			    EXIT_MISUSED, "%s %s", option_name(*options), why);
+	return EXIT_DONE;
 }
 
 static volatile sig_atomic_t was_signalled;

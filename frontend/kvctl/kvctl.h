@@ -13,9 +13,9 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
+#include "frontend/kvctl/arguments.h"
 #include "frontend/protocol/consistency.h"
 
-struct arguments;
 struct node_client;
 struct verb;
 
@@ -70,6 +70,16 @@ kvctl_say(enum exit_code code, const char *format, ...) PRINTF_LIKE(2, 3);
 
 /* The same with an error; the exit code for its status. */
 enum exit_code kvctl_fail(const struct error *err);
+
+/* Writes a line with bytes of others behind the text, escaped. */
+void kvctl_say_bytes(const char *text, struct slice bytes);
+
+/*
+ * MISUSED, after it has said why, if one of the options is given; their list
+ * ends with OPTION_COUNT.
+ */
+enum exit_code kvctl_exclude(
+    const struct kvctl *kvctl, const enum option *options, const char *why);
 
 /* Writes what is wrong with the words, and where the verb's help is. */
 enum exit_code kvctl_misuse(const struct kvctl *kvctl, const char *format, ...)

@@ -211,12 +211,11 @@ report(const struct comparison *comparison)
 			    value_kind_name((enum value_kind)i));
 		count += comparison->keys[i];
 	}
-	live_import_say(comparison->live,
-	    "compared %" PRIu64 " keys (%.*s): %" PRIu64 " differ", count,
-	    (int)buffer_size(&text), (const char *)buffer_slice(&text).data,
-	    comparison->different);
+	live_import_say("compared %" PRIu64 " keys (%.*s): %" PRIu64 " differ",
+	    count, (int)buffer_size(&text),
+	    (const char *)buffer_slice(&text).data, comparison->different);
 	if (comparison->sizes > 0)
-		live_import_say(comparison->live,
+		live_import_say(
 		    "of %" PRIu64
 		    " values over %u MB only the number of elements was "
 		    "compared",

@@ -75,7 +75,7 @@ name_difference(struct comparison *comparison, const struct compared_key *key,
 {
 	if (comparison->different++ >= NAMED_MAX)
 		return;
-	live_import_clear(comparison->live);
+	progress_clear();
 	fputs("kvctl: key ", stderr);
 	output_escaped_to(stderr, key->key);
 	fprintf(stderr, " of database %d ", comparison->database);

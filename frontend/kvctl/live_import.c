@@ -153,7 +153,7 @@ write_copy(
 		return error_set(err, STATUS_INVALID,
 		    "the copy could not be written as a whole; the same "
 		    "command goes on with it");
-	live_import_say(live, "the copy is written: %llu keys in %.1f s",
+	live_import_say("the copy is written: %llu keys in %.1f s",
 	    (unsigned long long)counts.written, counts.seconds);
 	mark.phase = IMPORT_FOLLOWING;
 	memcpy(mark.id, copy->id, sizeof(mark.id));
@@ -176,7 +176,7 @@ take_copy(struct live_import *live, const struct spool_extent *extent,
 	enum status status = STATUS_OK;
 
 	if (!is_begun && live->mark.copy.id[0] != '\0')
-		live_import_say(live,
+		live_import_say(
 		    "the source had to begin anew: the copy of before goes");
 	if (!is_begun)
 		status = live_import_restart(live, &mark, err);
@@ -193,13 +193,13 @@ on_refusal(void *context, const struct error *err)
 	struct live_import *live = context;
 
 	if (live->refused >= live->errors_max) {
-		live_import_say(live,
+		live_import_say(
 		    "--max-errors says how many single commands may be left "
 		    "out");
 		return false;
 	}
 	live->refused++;
-	live_import_say(live, "left out: %s", err->text);
+	live_import_say("left out: %s", err->text);
 	return true;
 }
 
@@ -235,7 +235,7 @@ live_import_leave_stream(struct live_import *live)
 	stream_applier_describe_left_out(
 	    live->applier, left_out, sizeof(left_out));
 	if (left_out[0] != '\0')
-		live_import_say(live, "commands left out: %s", left_out);
+		live_import_say("commands left out: %s", left_out);
 	live->mark = *stream_applier_mark(live->applier);
 	stream_applier_close(live->applier);
 	live->applier = NULL;
@@ -424,7 +424,7 @@ check_horizon(struct live_import *live, struct error *err)
 	    live->mark.horizon_ms == DEADLINE_HORIZON_NONE ||
 	    clock_wall_ms(&clock_system) < live->mark.horizon_ms)
 		return STATUS_OK;
-	live_import_say(live,
+	live_import_say(
 	    "the switch that was begun is too long ago: everything is copied "
 	    "anew");
 	if (live_import_restart(live, &none, err) != STATUS_OK)

@@ -68,7 +68,6 @@ struct live_import {
 	/* Of the monotonic clock: */
 	uint64_t patience_ms; /* until when something may take */
 	uint64_t shown_ms;
-	bool is_shown; /* in the terminal's current line */
 	bool is_waiting; /* for the node, and it was said */
 };
 
@@ -130,10 +129,8 @@ void live_import_measure(const struct live_import *live, struct live_lag *out);
 
 /* Shows now and then how far it has come. */
 void live_import_show(struct live_import *live);
-void live_import_clear(struct live_import *live);
 
 /* Writes a line about what has happened. */
-void live_import_say(struct live_import *live, const char *format, ...)
-    PRINTF_LIKE(2, 3);
+void live_import_say(const char *format, ...) PRINTF_LIKE(1, 2);
 
 #endif

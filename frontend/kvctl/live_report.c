@@ -15,15 +15,7 @@
 #define SHOW_JSON_MS 1000
 
 void
-live_import_clear(struct live_import *live)
-{
-	if (live->is_shown)
-		fprintf(stderr, "\r\033[K");
-	live->is_shown = false;
-}
-
-void
-live_import_say(struct live_import *live, const char *format, ...)
+live_import_say(const char *format, ...)
 {
 	char text[ERROR_TEXT_BYTES_MAX];
 	va_list arguments;
@@ -31,11 +23,8 @@ live_import_say(struct live_import *live, const char *format, ...)
 	va_start(arguments, format);
 	vsnprintf(text, sizeof(text), format, arguments);
 	va_end(arguments);
-	live_import_clear(live);
-	fputs("kvctl: ", stderr);
 	/* Some of it may come from the other side. */
-	output_escaped_to(stderr, slice_of_string(text));
-	fputc('\n', stderr);
+	kvctl_say_bytes("", slice_of_string(text));
 }
 
 void
@@ -118,7 +107,8 @@ show_text(const struct live_import *live, const struct live_lag *lag,
 		    &text, "%" PRIu64 " keys are written", live->applied.keys);
 	}
 	describe_link(state, &text);
-	fputs(live->is_shown ? "\r" : "", stderr);
+	fputs(
+	    isatty(STDERR_FILENO) && progress_take_line() ? "\r" : "", stderr);
 	output_escaped_to(stderr, buffer_slice(&text));
 	fputs(isatty(STDERR_FILENO) ? "\033[K" : "\n", stderr);
 	buffer_deinit(&text);
@@ -146,5 +136,4 @@ live_import_show(struct live_import *live)
 		return;
 	}
 	show_text(live, &lag, &state);
-	live->is_shown = is_terminal;
 }

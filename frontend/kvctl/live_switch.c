@@ -58,7 +58,7 @@ reopen(struct live_import *live)
 	struct error err;
 
 	if (write_gate_open(&live->gate, &err) != STATUS_OK)
-		live_import_say(live,
+		live_import_say(
 		    "the source could not be told to go on: %s. CONFIG SET "
 		    "min-replicas-to-write %" PRIu64 " there does it",
 		    err.text, live->gate.former);
@@ -120,16 +120,15 @@ stand_still(struct live_import *live, struct error *err)
 static enum status
 await_clients(struct live_import *live, struct error *err)
 {
-	enum switch_answer answer = SWITCH_ANSWER_NONE;
 	struct switch_question question;
 
 	switch_question_ask(&question, live->kvctl);
-	live_import_say(live,
+	live_import_say(
 	    "now: the node has everything, and writes at the source wait%s",
 	    question.command == NULL && !question.is_answered
 		? ". Lead your clients to the node, then type go; or back"
 		: "");
-	while (answer == SWITCH_ANSWER_NONE) {
+	do {
 		uint64_t safe_ms =
 		    stream_applier_mark(live->applier)->horizon_ms;
 
@@ -137,16 +136,13 @@ await_clients(struct live_import *live, struct error *err)
 		if (write_gate_hold(&live->gate, err) != STATUS_OK ||
 		    live_import_step(live, TURN_MS, err) != STATUS_OK)
 			return err->code;
-		answer = switch_question_answer(&question);
-		if (kvctl_is_interrupted() ||
-		    clock_wall_ms(&clock_system) + MARGIN_MS > safe_ms)
-			answer = SWITCH_ANSWER_BACK;
-	}
-	return answer == SWITCH_ANSWER_GO
-	    ? STATUS_OK
-	    : error_set(err, STATUS_SHUTDOWN, "%s",
-		  question.command != NULL ? "the command failed"
-					   : "the answer was not go");
+		if (switch_question_look(&question,
+			kvctl_is_interrupted() ||
+			    clock_wall_ms(&clock_system) + MARGIN_MS > safe_ms,
+			err) != STATUS_OK)
+			return err->code;
+	} while (!question.is_answered);
+	return STATUS_OK;
 }
 
 /* -- The decision -- */
@@ -204,9 +200,9 @@ live_import_finish(struct live_import *live)
 	    remove_mark(live, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	if (spool_remove(live->spool, &err) != STATUS_OK)
-		live_import_say(live, "%s", err.text);
+		live_import_say("%s", err.text);
 	live->spool = NULL;
-	live_import_say(live,
+	live_import_say(
 	    "done: keys end at their own time again, and nothing is taken from "
 	    "%s any more",
 	    live->address.endpoint);
@@ -220,8 +216,7 @@ go_back(struct live_import *live, const struct error *failure)
 	struct error err;
 
 	reopen(live);
-	live_import_say(
-	    live, "back, and the source goes on: %s", failure->text);
+	live_import_say("back, and the source goes on: %s", failure->text);
 	if (kvctl_is_interrupted())
 		return kvctl_say(EXIT_REFUSED,
 		    "the same command goes on with the import, for an hour "
@@ -239,13 +234,13 @@ static void
 prepare_way_back(struct live_import *live)
 {
 	const struct redis_export_options options = {.address = &live->address,
-	    .nodes = node_client_nodes(*live->kvctl->node),
+	    .nodes = node_client_nodes(live->kvctl),
 	    .database = live->scope.database < 0 ? -1 : live->scope.target,
 	    .target_database = (unsigned)live->scope.database};
 	struct error err;
 
 	if (redis_export_prepare(&options, &err) != STATUS_OK)
-		live_import_say(live,
+		live_import_say(
 		    "there will be no way back by kvctl export: %s", err.text);
 }
 
@@ -272,9 +267,8 @@ live_import_switch(struct live_import *live)
 	if (decide(live, &err) != STATUS_OK)
 		return go_back(live, &err);
 	if (write_gate_let_go(&live->gate, &err) != STATUS_OK)
-		live_import_say(live, "%s", err.text);
-	live_import_say(live,
-	    "switched: writes waited for %" PRIu64 " ms, and %s %s",
+		live_import_say("%s", err.text);
+	live_import_say("switched: writes waited for %" PRIu64 " ms, and %s %s",
 	    now_ms() - begun_ms, live->address.endpoint,
 	    live->gate.is_long
 		? "has them wait for an hour: stop it by then"

@@ -58,12 +58,6 @@ find_endpoint(
 		  "the node serves HTTP alone: -tcp-addr is off");
 }
 
-const struct client_options *
-node_client_options(const struct node_client *node)
-{
-	return &node->nodes.options;
-}
-
 /* As failover_call(); where nobody is there, it says what would help. */
 static enum status
 ask(struct node_client *node, const struct frame_request *request,
@@ -92,9 +86,9 @@ ask(struct node_client *node, const struct frame_request *request,
 }
 
 struct failover *
-node_client_nodes(struct node_client *node)
+node_client_nodes(const struct kvctl *kvctl)
 {
-	return &node->nodes;
+	return &(*kvctl->node)->nodes;
 }
 
 /*
@@ -391,9 +385,7 @@ node_scan_leave_out(
 	if (node_client_call(*kvctl->node, &request, out, &err) != STATUS_OK ||
 	    !frame_reply_next_entry(&out->list, &entry))
 		return false;
-	fputs("kvctl: left out, as too large for a reply: ", stderr);
-	output_escaped_to(stderr, entry.key);
-	fputc('\n', stderr);
+	kvctl_say_bytes("left out, as too large for a reply: ", entry.key);
 	buffer_clear(&scan->next, SIZE_MAX);
 	buffer_append_slice(&scan->next, out->next);
 	return true;

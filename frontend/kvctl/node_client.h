@@ -14,7 +14,6 @@
 #include "frontend/protocol/frame_request.h"
 
 struct client;
-struct client_options;
 struct failover;
 struct node_client;
 struct frame_reply;
@@ -66,12 +65,11 @@ bool node_scan_leave_out(
 bool node_client_waits(
     enum status status, const struct frame_reply *reply, uint64_t end_ms);
 
-/* How it is connected, to do the same again; borrowed until it closes. */
-const struct client_options *
-node_client_options(const struct node_client *node);
-
-/* Its endpoints, for other connections to them; borrowed likewise. */
-struct failover *node_client_nodes(struct node_client *node);
+/*
+ * The endpoints of *kvctl->node and how it is connected, for other connections
+ * to them; borrowed until it closes.
+ */
+struct failover *node_client_nodes(const struct kvctl *kvctl);
 
 /*
  * The connection itself, for requests in a pipeline (frontend/client/client.h);

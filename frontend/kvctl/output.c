@@ -141,14 +141,23 @@ output_set_value(json_t *object, enum value_type type, struct slice value)
 		output_set(object, "value", value);
 		return;
 	}
-	buffer_append_byte(&text, '{');
-	value_json_append(&text, type, value);
-	buffer_append_byte(&text, '}');
-	members = json_loadb((const char *)buffer_slice(&text).data,
-	    buffer_size(&text), JSON_ALLOW_NUL, NULL);
+	value = output_value(type, value, &text);
+	members = json_loadb(
+	    (const char *)value.data, value.size, JSON_ALLOW_NUL, NULL);
 	buffer_deinit(&text);
 	CHECK(members != NULL && json_object_update(object, members) == 0);
 	json_decref(members);
+}
+
+struct slice
+output_value(enum value_type type, struct slice value, struct buffer *memory)
+{
+	if (type == VALUE_STRING)
+		return value;
+	buffer_append_byte(memory, '{');
+	value_json_append(memory, type, value);
+	buffer_append_byte(memory, '}');
+	return buffer_slice(memory);
 }
 
 void

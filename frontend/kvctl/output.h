@@ -33,6 +33,13 @@ void output_set(json_t *object, const char *name, struct slice bytes);
 /* Sets the member that value_json.h has for it. */
 void output_set_value(json_t *object, enum value_type type, struct slice value);
 
+/*
+ * A value as text: a string as it is, elements as JSON, for which `memory` is
+ * appended to.
+ */
+struct slice
+output_value(enum value_type type, struct slice value, struct buffer *memory);
+
 void output_set_number(json_t *object, const char *name, uint64_t number);
 
 /* Prints the object in one line and releases it. */

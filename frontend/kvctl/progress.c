@@ -8,6 +8,8 @@
 
 #define SHOW_MS 200
 
+static bool is_line_taken;
+
 double
 progress_seconds(const struct progress *progress)
 {
@@ -28,7 +30,7 @@ progress_show(struct progress *progress)
 	if (now_ms < progress->next_ms || !isatty(STDERR_FILENO))
 		return;
 	progress->next_ms = now_ms + SHOW_MS;
-	progress->is_shown = true;
+	(void)progress_take_line();
 	fprintf(stderr, "\r%" PRIu64 " keys", progress->keys);
 	if (progress->bytes > 0)
 		fprintf(stderr, ", %.1f MB", (double)progress->bytes / 1e6);
@@ -40,10 +42,19 @@ progress_show(struct progress *progress)
 	fprintf(stderr, "\033[K");
 }
 
-void
-progress_clear(struct progress *progress)
+bool
+progress_take_line(void)
 {
-	if (progress->is_shown)
+	bool was_taken = is_line_taken;
+
+	is_line_taken = true;
+	return was_taken;
+}
+
+void
+progress_clear(void)
+{
+	if (is_line_taken)
 		fprintf(stderr, "\r\033[K");
-	progress->is_shown = false;
+	is_line_taken = false;
 }

@@ -15,12 +15,17 @@ struct progress {
 	uint64_t bytes; /* 0: they are not counted */
 	uint64_t bytes_all;
 	uint64_t next_ms; /* when it is shown again */
-	bool is_shown;
 };
 
 /* Shows it now and then. */
 void progress_show(struct progress *progress);
-void progress_clear(struct progress *progress);
+/*
+ * Standard error has one current line, whoever writes there. The first says
+ * that it has something now, and returns whether it had; the second empties it
+ * if so, as kvctl_say() does, too.
+ */
+bool progress_take_line(void);
+void progress_clear(void);
 double progress_seconds(const struct progress *progress);
 
 #endif

@@ -38,13 +38,10 @@ check_commands(const struct redis_address *address, struct error *err)
 	enum status status =
 	    redis_source_commands(&source, name_command, &names, err);
 
-	if (status == STATUS_OK && buffer_size(&names) > 0) {
-		fputs("kvctl: its clients have used commands that a node does "
-		      "not have: ",
-		    stderr);
-		output_escaped_to(stderr, buffer_slice(&names));
-		fputc('\n', stderr);
-	}
+	if (status == STATUS_OK && buffer_size(&names) > 0)
+		kvctl_say_bytes("its clients have used commands that a node "
+				"does not have: ",
+		    buffer_slice(&names));
 	buffer_deinit(&names);
 	redis_source_deinit(&source);
 	return status;

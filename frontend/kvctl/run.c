@@ -107,10 +107,9 @@ prepare(struct kvctl *kvctl)
 		    "--timeout takes a time such as 500ms, 10s or 10, not %s; "
 		    "kvctl --help",
 		    options[OPTION_TIMEOUT]);
-	if (options[OPTION_DB] != NULL &&
-	    (value_parse_count(options[OPTION_DB], &number, &err) !=
-		    STATUS_OK ||
-		number > UINT8_MAX))
+	if (arguments_number(kvctl->arguments, OPTION_DB, &number, &err) !=
+		STATUS_OK ||
+	    number > UINT8_MAX)
 		return kvctl_say(EXIT_MISUSED,
 		    "--db takes the number of a database, not %s; kvctl --help",
 		    options[OPTION_DB]);

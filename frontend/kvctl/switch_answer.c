@@ -27,40 +27,28 @@ switch_question_ask(struct switch_question *question, const struct kvctl *kvctl)
 	_exit(127);
 }
 
-/* -1 is the command that could not be begun. */
-static enum switch_answer
-command_answer(pid_t pid)
-{
-	int outcome;
-
-	if (pid < 0)
-		return SWITCH_ANSWER_BACK;
-	if (waitpid(pid, &outcome, WNOHANG) == 0)
-		return SWITCH_ANSWER_NONE;
-	return WIFEXITED(outcome) && WEXITSTATUS(outcome) == 0
-	    ? SWITCH_ANSWER_GO
-	    : SWITCH_ANSWER_BACK;
-}
-
-static enum switch_answer
-typed_answer(void)
+enum status
+switch_question_look(
+    struct switch_question *question, bool gives_up, struct error *err)
 {
 	struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+	bool has_command = question->command != NULL;
+	bool is_there = true;
 	char line[ANSWER_BYTES_MAX];
+	int outcome = -1; /* of a command that could not be begun */
 
-	if (poll(&input, 1, 0) <= 0)
-		return SWITCH_ANSWER_NONE;
-	if (fgets(line, sizeof(line), stdin) == NULL)
-		return SWITCH_ANSWER_BACK;
-	return strncasecmp(line, "go", 2) == 0 ? SWITCH_ANSWER_GO
-					       : SWITCH_ANSWER_BACK;
-}
-
-enum switch_answer
-switch_question_answer(const struct switch_question *question)
-{
-	if (question->is_answered)
-		return SWITCH_ANSWER_GO;
-	return question->command != NULL ? command_answer(question->pid)
-					 : typed_answer();
+	if (has_command) {
+		is_there = question->pid < 0 ||
+		    waitpid(question->pid, &outcome, WNOHANG) != 0;
+		question->is_answered = outcome == 0;
+	} else if (!question->is_answered) {
+		is_there = poll(&input, 1, 0) > 0;
+		question->is_answered = is_there &&
+		    fgets(line, sizeof(line), stdin) != NULL &&
+		    strncasecmp(line, "go", 2) == 0;
+	}
+	if (!gives_up && (question->is_answered || !is_there))
+		return STATUS_OK;
+	return error_set(err, STATUS_SHUTDOWN, "%s",
+	    has_command ? "the command failed" : "the answer was not go");
 }

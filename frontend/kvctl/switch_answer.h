@@ -10,24 +10,21 @@
 
 #include "frontend/kvctl/kvctl.h"
 
-enum switch_answer {
-	SWITCH_ANSWER_NONE, /* as yet */
-	SWITCH_ANSWER_GO,
-	SWITCH_ANSWER_BACK,
-};
-
 struct switch_question {
 	const char *command; /* NULL: somebody types it */
 	pid_t pid;
-	bool is_answered; /* by --yes */
+	bool is_answered; /* with go: at first by --yes */
 };
 
 /* Runs the command, if there is one. */
 void switch_question_ask(
     struct switch_question *question, const struct kvctl *kvctl);
 
-/* Looks for the answer, and does not wait. */
-enum switch_answer
-switch_question_answer(const struct switch_question *question);
+/*
+ * Looks for the answer, and does not wait: OK if there is none yet, or it is
+ * go. SHUTDOWN: it is back, or the caller `gives_up`.
+ */
+enum status switch_question_look(struct switch_question *question,
+    bool gives_up, struct error *err) MUST_CHECK;
 
 #endif

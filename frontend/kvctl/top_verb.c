@@ -10,7 +10,7 @@
 #include "common/base/slice.h"
 #include "common/os/clock.h"
 #include "config/value.h"
-#include "frontend/client/client.h"
+#include "frontend/client/failover.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/follow.h"
 #include "frontend/kvctl/node_client.h"
@@ -193,8 +193,8 @@ draw(struct top *top)
 
 	time_text_format(clock_wall_ms(&clock_system), time);
 	snprintf(head, sizeof(head), "%s  %s  %.1f s%s", time,
-	    node_client_options(*top->kvctl->node)->endpoint,
-	    top->model.seconds, top->has_terminal ? "  (q ends)" : "");
+	    node_client_nodes(top->kvctl)->options.endpoint, top->model.seconds,
+	    top->has_terminal ? "  (q ends)" : "");
 	if (top->has_terminal) {
 		read_size(&top->columns, &top->rows);
 		/* Writing to the last place of all would scroll. */
@@ -298,10 +298,9 @@ take_options(struct top *top)
 		return false;
 	}
 	top->interval_ns = interval_ms * 1000000;
-	if (options[OPTION_TIMES] != NULL &&
-	    value_parse_count(options[OPTION_TIMES], &top->reports, &err) !=
-		STATUS_OK) {
-		fprintf(stderr, "kvctl: --count: %s\n", err.text);
+	if (arguments_number(top->kvctl->arguments, OPTION_TIMES, &top->reports,
+		&err) != STATUS_OK) {
+		fprintf(stderr, "kvctl: %s\n", err.text);
 		return false;
 	}
 	return true;

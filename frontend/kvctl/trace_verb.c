@@ -196,9 +196,9 @@ kvctl_trace(const struct kvctl *kvctl)
 		    "--slower takes a time such as 100ms, 500us or 2, "
 		    "not \"%s\"",
 		    options[OPTION_SLOWER]);
-	if (options[OPTION_TIMES] != NULL &&
-	    value_parse_count(options[OPTION_TIMES], &lines, &err) != STATUS_OK)
-		return kvctl_say(EXIT_MISUSED, "--count: %s", err.text);
+	if (arguments_number(kvctl->arguments, OPTION_TIMES, &lines, &err) !=
+	    STATUS_OK)
+		return kvctl_say(EXIT_MISUSED, "%s", err.text);
 	code = follow_open(kvctl, words, word_count, &follow);
 	if (code != EXIT_DONE)
 		return code;

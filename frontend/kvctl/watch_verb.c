@@ -123,16 +123,10 @@ print_line(const struct frame_event *event, struct slice value)
 static void
 show(const struct watch *watch, const struct frame_event *event)
 {
-	struct slice value = event->value;
 	struct buffer elements = {0};
+	struct slice value =
+	    output_value((enum value_type)event->type, event->value, &elements);
 
-	if (event->type != VALUE_STRING) {
-		buffer_append_byte(&elements, '{');
-		value_json_append(
-		    &elements, (enum value_type)event->type, value);
-		buffer_append_byte(&elements, '}');
-		value = buffer_slice(&elements);
-	}
 	if (watch->command != NULL)
 		watch_command_run(watch->command, words[event->kind], event,
 		    event->has_value ? value : SLICE_EMPTY);
@@ -233,10 +227,9 @@ kvctl_watch(const struct kvctl *kvctl)
 	struct error err;
 	enum exit_code code;
 
-	if (options[OPTION_TIMES] != NULL &&
-	    value_parse_count(options[OPTION_TIMES], &watch.left, &err) !=
-		STATUS_OK)
-		return kvctl_say(EXIT_MISUSED, "--count: %s", err.text);
+	if (arguments_number(
+		kvctl->arguments, OPTION_TIMES, &watch.left, &err) != STATUS_OK)
+		return kvctl_say(EXIT_MISUSED, "%s", err.text);
 	if (watch.command != NULL && kvctl->is_json)
 		return kvctl_misuse(
 		    kvctl, "with --exec nothing is printed, and so no json");
@@ -244,7 +237,7 @@ kvctl_watch(const struct kvctl *kvctl)
 	code = node_client_ask(kvctl, &hello, &reply);
 	if (code != EXIT_DONE)
 		return code;
-	nodes = node_client_nodes(*kvctl->node);
+	nodes = node_client_nodes(kvctl);
 	failover_init_like(&watch.values, nodes);
 	event_reader_init(&watch.reader, nodes,
 	    buffer_slice(&kvctl->keys.prefix),
