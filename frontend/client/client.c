@@ -31,7 +31,7 @@ struct client {
 	struct flight last; /* whose reply was received last */
 	struct error failure; /* OK while the connection is good */
 	bool is_refused; /* that is why: nothing without a reply was applied */
-	enum frame_status refusal; /* what the server has said then */
+	enum frame_status refusal; /* what it has said then; else UNAVAILABLE */
 };
 
 enum status
@@ -108,6 +108,7 @@ client_open(const struct client_options *options, struct client **out,
 	    : CLIENT_TIMEOUT_MS_DEFAULT;
 	client->database = options->database;
 	client->next_id = 1;
+	client->refusal = FRAME_STATUS_UNAVAILABLE;
 	if (options->secret != NULL)
 		status = client_log_in(
 		    client, options->user, options->secret, &reply, err);
@@ -217,7 +218,7 @@ client_is_connected(struct client *client)
 	end_loan(client);
 	/* What comes unasked is the end, or TLS's own. */
 	while (client->failure.code == STATUS_OK &&
-	    connection_has_input(client->connection))
+	    connection_await_input(client->connection, 0))
 		(void)!move(client, deadline_ns(client), &ignored);
 	return client->failure.code == STATUS_OK &&
 	    buffer_size(&client->input) == 0;
@@ -244,9 +245,7 @@ fail_flight(struct client *client, struct frame_reply *out, struct error *err)
 
 	buffer_consume(&client->flights, sizeof(flight));
 	*out = (struct frame_reply){.id = flight.id, .opcode = flight.opcode};
-	out->failure.status = client->refusal != FRAME_STATUS_OK
-	    ? client->refusal
-	    : FRAME_STATUS_UNAVAILABLE;
+	out->failure.status = client->refusal;
 	error_copy(err, &client->failure);
 	if (flight.end <= sent && !client->is_refused &&
 	    frame_opcode_is_write(flight.opcode)) {
@@ -425,9 +424,7 @@ client_receive_event(struct client *client, uint64_t until_ns,
 		(void)!move(client, deadline_ns(client), err);
 	}
 	*out = (struct frame_reply){.opcode = FRAME_OPCODE_WATCH};
-	out->failure.status = client->refusal != FRAME_STATUS_OK
-	    ? client->refusal
-	    : FRAME_STATUS_UNAVAILABLE;
+	out->failure.status = client->refusal;
 	return error_copy(err, &client->failure);
 }
 

@@ -208,12 +208,6 @@ connection_close(struct connection *connection)
 }
 
 bool
-connection_has_input(const struct connection *connection)
-{
-	return connection_await_input(connection, 0);
-}
-
-bool
 connection_await_input(
     const struct connection *connection, uint64_t deadline_ns)
 {

@@ -29,10 +29,10 @@ enum status connection_open(const char *endpoint, const struct tls_files *tls,
 /* NULL is allowed. */
 void connection_close(struct connection *connection);
 
-/* Whether connection_move() would receive something, or learn of the end. */
-bool connection_has_input(const struct connection *connection);
-
-/* The same, once that is so; false if it is not until `deadline_ns`. */
+/*
+ * Whether connection_move() would receive something, or learn of the end, by
+ * `deadline_ns`; 0: now.
+ */
 bool connection_await_input(
     const struct connection *connection, uint64_t deadline_ns);
 

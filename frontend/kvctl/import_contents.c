@@ -25,31 +25,18 @@ import_contents_add_module(struct import_contents *contents, const char *name)
 	module->keys++;
 }
 
-/* What does not come along besides modules' keys, in their words. */
-struct loss {
-	uint64_t count;
+static const struct {
 	const char *name; /* for programs */
 	const char *text;
+} losses[IMPORT_LOSSES] = {
+    [LOST_FUNCTIONS] = {"function_libraries",
+	"libraries of functions (FUNCTION LOAD)"},
+    [LOST_MODULE_DATA] = {"module_data", "modules' own data beside keys"},
+    [LOST_GROUPS] = {"consumer_groups",
+	"consumer groups of streams; the streams do"},
+    [LOST_TIMED_FIELDS] = {"timed_fields",
+	"times to live of single hash fields; the fields do, and stay"},
 };
-
-#define LOSSES 4
-
-static void
-list_losses(const struct import_contents *contents, struct loss out[LOSSES])
-{
-	const struct loss losses[LOSSES] = {
-	    {contents->functions, "function_libraries",
-		"libraries of functions (FUNCTION LOAD)"},
-	    {contents->module_data, "module_data",
-		"modules' own data beside keys"},
-	    {contents->groups, "consumer_groups",
-		"consumer groups of streams; the streams do"},
-	    {contents->timed_fields, "timed_fields",
-		"times to live of single hash fields; the fields do, and stay"},
-	};
-
-	memcpy(out, losses, sizeof(losses));
-}
 
 static uint64_t
 count_keys(const struct import_contents *contents, unsigned database)
@@ -84,16 +71,14 @@ import_contents_print_losses(const struct import_contents *contents, FILE *file)
 	const struct import_module *module = contents->modules;
 	const char *title = "does not come along:\n";
 	unsigned database = DATABASE_MAX;
-	struct loss losses[LOSSES];
 
 	for (; module->keys > 0; module++, title = "")
 		fprintf(file, "%s%10" PRIu64 " keys of the module %s\n", title,
 		    module->keys, module->name);
-	list_losses(contents, losses);
-	for (unsigned i = 0; i < LOSSES; i++) {
-		if (losses[i].count == 0)
+	for (unsigned i = 0; i < IMPORT_LOSSES; i++) {
+		if (contents->lost[i] == 0)
 			continue;
-		fprintf(file, "%s%10" PRIu64 " %s\n", title, losses[i].count,
+		fprintf(file, "%s%10" PRIu64 " %s\n", title, contents->lost[i],
 		    losses[i].text);
 		title = "";
 	}
@@ -130,7 +115,6 @@ import_contents_json(const struct import_contents *contents)
 	json_t *keys = json_object();
 	json_t *lost = json_object();
 	json_t *modules = json_object();
-	struct loss losses[LOSSES];
 
 	for (unsigned database = 0; database <= DATABASE_MAX; database++) {
 		json_t *types = json_object();
@@ -149,9 +133,8 @@ import_contents_json(const struct import_contents *contents)
 	     module->keys > 0; module++)
 		output_set_number(modules, module->name, module->keys);
 	json_object_set_new(lost, "modules", modules);
-	list_losses(contents, losses);
-	for (unsigned i = 0; i < LOSSES; i++)
-		output_set_number(lost, losses[i].name, losses[i].count);
+	for (unsigned i = 0; i < IMPORT_LOSSES; i++)
+		output_set_number(lost, losses[i].name, contents->lost[i]);
 	return json_pack("{s:i, s:o, s:o}", "rdb_version",
 	    (int)contents->version, "keys", keys, "left_out", lost);
 }

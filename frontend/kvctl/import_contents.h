@@ -18,11 +18,21 @@
 #define IMPORT_MODULES_MAX 16u
 #define IMPORT_WRITER_BYTES 80
 
+/* What does not come along, besides the keys of modules. */
+enum import_loss {
+	LOST_FUNCTIONS, /* libraries */
+	LOST_MODULE_DATA, /* that is no key's */
+	LOST_GROUPS, /* of consumers of streams */
+	LOST_TIMED_FIELDS, /* of hashes, which do not end here */
+	IMPORT_LOSSES
+};
+
 struct import_contents {
 	unsigned version; /* of the format */
 	char writer[IMPORT_WRITER_BYTES]; /* "redis-ver 7.0.15", or "" */
 	uint64_t size; /* of the RDB part ... */
 	bool has_commands; /* ... which is followed by others, as in an AOF */
+	int stream_database; /* of a replica's copy: what is selected behind it */
 	uint64_t keys[DATABASE_MAX + 1][IMPORT_TYPES];
 
 	/* Keys and others that do not come along. */
@@ -30,11 +40,7 @@ struct import_contents {
 		char name[RDB_MODULE_NAME_BYTES];
 		uint64_t keys;
 	} modules[IMPORT_MODULES_MAX + 1]; /* up to one without keys */
-	uint64_t module_data; /* that is no key's */
-	uint64_t functions; /* libraries */
-	/* What is missing of keys that do. */
-	uint64_t groups; /* of consumers of streams */
-	uint64_t timed_fields; /* of hashes, which do not end here */
+	uint64_t lost[IMPORT_LOSSES];
 };
 
 void

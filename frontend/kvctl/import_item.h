@@ -31,6 +31,17 @@ enum import_found {
 	IMPORT_BROKEN, /* the same, and what follows cannot be understood */
 };
 
+/* Where a reader is, behind what it has found last. */
+struct import_place {
+	/* Where that begins: a line from 1 on, or of an RDB file a byte. */
+	uint64_t line;
+	uint64_t read_bytes; /* of the file, so far */
+	/* A value may take several writes. */
+	bool goes_on; /* it is of the same key as that before it */
+	bool has_more; /* more of this key will be found */
+	bool is_command; /* which means more than that there is an entry */
+};
+
 /* IMPORT_MORE, or IMPORT_BROKEN if the text ends in the middle of an item. */
 enum import_found import_cut(const struct import_text *text, struct error *err);
 

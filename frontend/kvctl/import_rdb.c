@@ -82,22 +82,12 @@ import_rdb_close(struct import_rdb *rdb)
 	mem_free(rdb);
 }
 
-bool
-import_rdb_goes_on(const struct import_rdb *rdb)
+struct import_place
+import_rdb_place(const struct import_rdb *rdb)
 {
-	return rdb->goes_on;
-}
-
-bool
-import_rdb_has_more(const struct import_rdb *rdb)
-{
-	return rdb->has_more;
-}
-
-uint64_t
-import_rdb_offset(const struct import_rdb *rdb)
-{
-	return rdb->file.offset;
+	return (struct import_place){.line = rdb->file.offset,
+	    .goes_on = rdb->goes_on,
+	    .has_more = rdb->has_more};
 }
 
 const struct import_contents *
@@ -109,8 +99,9 @@ import_rdb_contents(struct import_rdb *rdb)
 	contents->version = rdb->file.version;
 	snprintf(contents->writer, sizeof(contents->writer), "%.*s",
 	    (int)writer.size, (const char *)writer.data);
-	contents->functions = rdb->file.functions;
-	contents->module_data = rdb->file.module_data;
+	contents->stream_database = (int)rdb->file.stream_database;
+	contents->lost[LOST_FUNCTIONS] = rdb->file.functions;
+	contents->lost[LOST_MODULE_DATA] = rdb->file.module_data;
 	return contents;
 }
 
@@ -207,15 +198,6 @@ take_value(struct import_rdb *rdb, struct error *err)
 	return IMPORT_WRONG;
 }
 
-static void
-count_losses(struct import_rdb *rdb)
-{
-	const struct rdb_value *value = &rdb->file.value;
-
-	rdb->contents.groups += value->groups;
-	rdb->contents.timed_fields += value->timed_fields;
-}
-
 static struct frame_request
 make_request(const struct import_rdb *rdb)
 {
@@ -254,8 +236,12 @@ import_rdb_next(
 	*out = make_request(rdb);
 	if (found == IMPORT_ITEM) {
 		rdb->has_more = !rdb->file.value.is_over;
-		if (!rdb->has_more)
-			count_losses(rdb);
+		if (!rdb->has_more) {
+			rdb->contents.lost[LOST_GROUPS] +=
+			    rdb->file.value.groups;
+			rdb->contents.lost[LOST_TIMED_FIELDS] +=
+			    rdb->file.value.timed_fields;
+		}
 		return IMPORT_ITEM;
 	}
 	name_key(rdb, err);

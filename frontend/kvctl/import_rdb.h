@@ -41,14 +41,8 @@ void import_rdb_close(struct import_rdb *rdb);
 enum import_found import_rdb_next(
     struct import_rdb *rdb, struct frame_request *out, struct error *err);
 
-/* Whether what was found last belongs to the same key as that before it. */
-bool import_rdb_goes_on(const struct import_rdb *rdb);
-
-/* Whether more of this key will be found. */
-bool import_rdb_has_more(const struct import_rdb *rdb);
-
-/* Where the key that was found last begins, or the damage. */
-uint64_t import_rdb_offset(const struct import_rdb *rdb);
+/* Its line is where the key begins that was found last, or the damage. */
+struct import_place import_rdb_place(const struct import_rdb *rdb);
 
 /* What the file has, as far as it was read. */
 const struct import_contents *import_rdb_contents(struct import_rdb *rdb);

@@ -138,41 +138,22 @@ import_reader_close(struct import_reader *reader)
 	mem_free(reader);
 }
 
-uint64_t
-import_reader_bytes(const struct import_reader *reader)
+struct import_place
+import_reader_place(const struct import_reader *reader)
 {
-	return reader->read_bytes;
-}
+	struct import_place place = {.line = reader->line};
 
-uint64_t
-import_reader_line(const struct import_reader *reader)
-{
-	return reader->rdb != NULL ? import_rdb_offset(reader->rdb)
-				   : reader->line;
-}
-
-bool
-import_reader_goes_on(const struct import_reader *reader)
-{
-	return reader->rdb != NULL && import_rdb_goes_on(reader->rdb);
-}
-
-bool
-import_reader_has_more(const struct import_reader *reader)
-{
-	return reader->rdb != NULL && import_rdb_has_more(reader->rdb);
+	if (reader->rdb != NULL)
+		place = import_rdb_place(reader->rdb);
+	place.read_bytes = reader->read_bytes;
+	place.is_command = reader->form == IMPORT_FORM_COMMANDS;
+	return place;
 }
 
 const struct import_contents *
 import_reader_contents(const struct import_reader *reader)
 {
 	return reader->rdb != NULL ? import_rdb_contents(reader->rdb) : NULL;
-}
-
-bool
-import_reader_has_commands(const struct import_reader *reader)
-{
-	return reader->form == IMPORT_FORM_COMMANDS;
 }
 
 /* Whether the line begins with the name of a command, and a blank. */

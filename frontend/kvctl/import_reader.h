@@ -45,27 +45,11 @@ void import_reader_close(struct import_reader *reader);
 enum import_found import_reader_next(
     struct import_reader *reader, struct frame_request *out, struct error *err);
 
-/*
- * A value may take several writes: whether what was found last goes on with
- * that before it, and whether more of it will be found.
- */
-bool import_reader_goes_on(const struct import_reader *reader);
-bool import_reader_has_more(const struct import_reader *reader);
-
 /* What an RDB file has, as far as it was read; NULL: it is none. */
 const struct import_contents *
 import_reader_contents(const struct import_reader *reader);
 
-/* Of the file that were read so far. */
-uint64_t import_reader_bytes(const struct import_reader *reader);
-
-/*
- * Where the last one begins: in which line, from 1 on, or of an RDB file at
- * which byte.
- */
-uint64_t import_reader_line(const struct import_reader *reader);
-
-/* Whether it was a command, which means more than that there is an entry. */
-bool import_reader_has_commands(const struct import_reader *reader);
+/* Where it is. */
+struct import_place import_reader_place(const struct import_reader *reader);
 
 #endif

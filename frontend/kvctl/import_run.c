@@ -44,6 +44,7 @@ struct import {
 	int database; /* of all entries, as the file has it; or NO_DATABASE */
 
 	struct import_reader *reader;
+	struct import_place place;
 	struct import_sender *sender; /* NULL in a trial */
 
 	struct position position;
@@ -243,8 +244,7 @@ set_condition(const struct import *import, struct frame_request *request,
 static bool
 has_expired(const struct import *import, const struct frame_request *request)
 {
-	return !import->options->keeps_expired &&
-	    !import_reader_has_commands(import->reader) &&
+	return !import->options->keeps_expired && !import->place.is_command &&
 	    (request->flags & FRAME_TTL_IS_DEADLINE) != 0 &&
 	    request->ttl_ms <= clock_wall_ms(&clock_system);
 }
@@ -262,16 +262,13 @@ is_wanted(struct import *import, struct frame_request *request, uint64_t number)
 		return false;
 	if (set_database(import, request, &err) != STATUS_OK ||
 	    set_condition(import, request, &err) != STATUS_OK) {
-		tell_wrong(import, import_reader_line(import->reader), &err);
+		tell_wrong(import, import->place.line, &err);
 		return false;
 	}
 	if (has_expired(import, request)) {
 		import->counts->expired += !is_done;
 		return false;
 	}
-	if (options->on_key != NULL)
-		options->on_key(options->context, request->database,
-		    request->key, request->ttl_ms);
 	import->progress.keys += !is_done;
 	return !is_done;
 }
@@ -281,9 +278,9 @@ static enum status
 send_item(struct import *import, const struct frame_request *request,
     uint64_t number, struct error *err)
 {
-	uint64_t line = import_reader_line(import->reader);
+	uint64_t line = import->place.line;
 
-	if (import_reader_has_more(import->reader))
+	if (import->place.has_more)
 		number = PART;
 	/* Behind the first one it is known whether there may be others. */
 	if (++import->parts == 2 &&
@@ -311,7 +308,7 @@ static enum status
 take_item(struct import *import, struct frame_request *request, uint64_t number,
     struct error *err)
 {
-	if (!import_reader_goes_on(import->reader)) {
+	if (!import->place.goes_on) {
 		import->parts = 0;
 		import->is_left_out = !is_wanted(import, request, number);
 	} else if (set_database(import, request, err) != STATUS_OK) {
@@ -323,7 +320,7 @@ take_item(struct import *import, struct frame_request *request, uint64_t number,
 		import_set_deadline(request, later(import, request->ttl_ms));
 	if (import->sender != NULL)
 		return send_item(import, request, number, err);
-	import->counts->written += !import_reader_has_more(import->reader);
+	import->counts->written += !import->place.has_more;
 	return STATUS_OK;
 }
 
@@ -334,7 +331,7 @@ look_around(struct import *import)
 	const struct import_options *options = import->options;
 	uint64_t now_ms = clock_monotonic_ms(&clock_system);
 
-	import->progress.bytes = import_reader_bytes(import->reader);
+	import->progress.bytes = import->place.read_bytes;
 	if (options->on_progress != NULL)
 		options->on_progress(options->context, &import->progress);
 	else
@@ -361,12 +358,12 @@ take_all(struct import *import, struct error *err)
 		found = import_reader_next(import->reader, &request, err);
 		if (found == IMPORT_NOTHING)
 			break;
-		number += !import_reader_goes_on(import->reader);
+		import->place = import_reader_place(import->reader);
+		number += !import->place.goes_on;
 		if (found != IMPORT_ITEM && import->options->is_known)
 			import->counts->wrong++;
 		else if (found != IMPORT_ITEM)
-			tell_wrong(
-			    import, import_reader_line(import->reader), err);
+			tell_wrong(import, import->place.line, err);
 		else if (take_item(import, &request, number, err) != STATUS_OK)
 			return err->code;
 		if (found == IMPORT_BROKEN ||

@@ -42,13 +42,6 @@ struct import_options {
 	bool keeps_expired; /* those whose time is over, too */
 
 	void *context;
-	/*
-	 * Each key of the file with the deadline that stands there, or 0,
-	 * before it is written. A run that goes on tells those again that were
-	 * written before, from the first one on. NULL: nobody wants to know.
-	 */
-	void (*on_key)(void *context, uint8_t database, struct slice key,
-	    uint64_t deadline_ms);
 	/* What an RDB file has, of which version 0 is none; NULL likewise. */
 	struct import_contents *contents;
 	/* Now and then. NULL: it is shown in the terminal's current line. */

@@ -253,6 +253,24 @@ send_again(struct import_sender *sender)
 		send_write(sender, &write.request);
 }
 
+/* Asks what is newest of the write's key, while the node wants time for that. */
+static enum status
+ask_for_key(struct import_sender *sender, const struct write *write,
+    uint64_t since_ms, struct frame_reply *reply, struct error *err)
+{
+	const struct frame_request question = {.opcode = FRAME_OPCODE_STAT,
+	    .flags = FRAME_CONSISTENCY_QUORUM,
+	    .database = write->request.database,
+	    .key = write->request.key};
+	enum status status;
+
+	do
+		status = node_client_call(sender->node, &question, reply, err);
+	while (
+	    node_client_waits(status, reply, since_ms + sender->patience_ms));
+	return status;
+}
+
 /*
  * Asks for the first write's key until somebody knows what is newest: who does
  * takes writes. A lost connection is replaced by that, where there are several
@@ -264,8 +282,6 @@ wait_for_node(
 {
 	struct slice writes = buffer_slice(&sender->writes);
 	uint64_t now_ms = clock_monotonic_ms(&clock_system);
-	struct frame_request question = {
-	    .opcode = FRAME_OPCODE_STAT, .flags = FRAME_CONSISTENCY_QUORUM};
 	struct frame_reply reply;
 	struct write first;
 	enum status status;
@@ -277,13 +293,8 @@ wait_for_node(
 	if (now_ms - sender->trouble_ms > sender->patience_ms)
 		return err->code;
 	CHECK(next_write(&writes, &first));
-	question.database = first.request.database;
-	question.key = first.request.key;
 	usleep((pause_ms > PAUSE_MS ? pause_ms : PAUSE_MS) * 1000);
-	do
-		status = node_client_call(sender->node, &question, &reply, err);
-	while (node_client_waits(
-	    status, &reply, sender->trouble_ms + sender->patience_ms));
+	status = ask_for_key(sender, &first, sender->trouble_ms, &reply, err);
 	/* Whoever may only write is refused, and has his answer, too. */
 	return failover_is_passing(status) ? err->code : STATUS_OK;
 }
@@ -424,20 +435,13 @@ is_once(const struct frame_request *request)
 static enum status
 add_once(struct import_sender *sender, struct write *write, struct error *err)
 {
-	struct frame_request question = {.opcode = FRAME_OPCODE_STAT,
-	    .flags = FRAME_CONSISTENCY_QUORUM,
-	    .database = write->request.database,
-	    .key = write->request.key};
 	struct frame_reply reply;
 	enum status status;
-	uint64_t end_ms;
 
 	if (import_sender_finish(sender, err) != STATUS_OK)
 		return err->code;
-	end_ms = clock_monotonic_ms(&clock_system) + sender->patience_ms;
-	do
-		status = node_client_call(sender->node, &question, &reply, err);
-	while (node_client_waits(status, &reply, end_ms));
+	status = ask_for_key(
+	    sender, write, clock_monotonic_ms(&clock_system), &reply, err);
 	if (status == STATUS_NOT_FOUND) {
 		error_set(err, STATUS_INVALID,
 		    "the key was deleted, or its time has come, while it was "

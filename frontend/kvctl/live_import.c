@@ -6,6 +6,7 @@
 #include "common/os/file.h"
 #include "common/os/file_system.h"
 #include "frontend/kvctl/arguments.h"
+#include "frontend/kvctl/import_contents.h"
 #include "frontend/kvctl/import_run.h"
 #include "frontend/kvctl/live_compare.h"
 #include "frontend/migration/batch_writer.h"
@@ -20,9 +21,6 @@
 #define TURN_MS 200
 /* Pieces of the stream between two steps over the keys. */
 #define PIECES_PER_STEP 100
-/* Where the copy of a replica says what its stream has selected. */
-#define DATABASE_FIELD "repl-stream-db"
-#define HEADER_BYTES 4096
 
 /* -- The mark -- */
 
@@ -77,40 +75,6 @@ live_import_restart(
 
 /* -- The copy -- */
 
-/* The database that is selected where the stream begins. */
-static enum status
-find_database(const char *path, int *out, struct error *err)
-{
-	const struct slice name = slice_of_string(DATABASE_FIELD);
-	uint8_t header[HEADER_BYTES];
-	struct buffer text = {0};
-	const uint8_t *found;
-	struct file *file;
-	int64_t number;
-	size_t size;
-
-	*out = 0;
-	if (file_open(file_system_real(), path, &file, err) != STATUS_OK)
-		return err->code;
-	if (file_read_at(file, 0, header, sizeof(header), &size, err) ==
-	    STATUS_OK) {
-		found = memmem(header, size, name.data, name.size);
-		if (found != NULL) {
-			struct rdb rdb = {0};
-
-			found += name.size;
-			rdb.rest =
-			    slice_of(found, size - (size_t)(found - header));
-			if (rdb_take_string(&rdb, DECIMAL_BYTES_MAX, &text) &&
-			    decimal_parse(buffer_slice(&text), &number))
-				*out = (int)number;
-		}
-	}
-	buffer_deinit(&text);
-	file_close(file);
-	return STATUS_OK;
-}
-
 static void
 on_progress(void *context, const struct progress *progress)
 {
@@ -127,6 +91,7 @@ write_copy(
     struct live_import *live, const struct copy_name *copy, struct error *err)
 {
 	char path[PATH_BYTES_MAX];
+	struct import_contents contents = {0};
 	struct import_options options = {
 	    .kvctl = live->kvctl,
 	    .path = path,
@@ -136,6 +101,7 @@ write_copy(
 	    .keeps_expired = true,
 	    .has_database = live->scope.database >= 0,
 	    .database = (uint8_t)live->scope.database,
+	    .contents = &contents,
 	    .context = live,
 	    .on_progress = on_progress,
 	};
@@ -145,8 +111,6 @@ write_copy(
 
 	live->applied = (struct progress){0};
 	spool_copy_path(live->spool, copy, path);
-	if (find_database(path, &mark.database, err) != STATUS_OK)
-		return err->code;
 	code = import_run(&options, &counts);
 	if (code != EXIT_DONE &&
 	    (!counts.is_whole || counts.wrong > live->errors_max))
@@ -158,6 +122,7 @@ write_copy(
 	mark.phase = IMPORT_FOLLOWING;
 	memcpy(mark.id, copy->id, sizeof(mark.id));
 	mark.position = copy->offset;
+	mark.database = contents.stream_database;
 	mark.horizon_ms = DEADLINE_HORIZON_NONE;
 	if (live_import_write_mark(live, &mark, NULL, err) != STATUS_OK)
 		return err->code;

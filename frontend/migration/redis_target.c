@@ -12,6 +12,7 @@
 #include "common/types/packed.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_server.h"
+#include "frontend/migration/value_digest.h"
 #include "frontend/protocol/frame_request.h"
 #include "frontend/redis/protocol/dump_stream.h"
 #include "frontend/redis/protocol/rdb_types.h"
@@ -416,27 +417,17 @@ redis_target_write_mark(
 
 /* Keys */
 
-static bool
-is_movable(const struct redis_reply *type)
-{
-	static const char *const types[] = {
-	    "string", "list", "set", "zset", "hash", "stream"};
-
-	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
-		if (redis_reply_is(type, types[i]))
-			return true;
-	return false;
-}
-
 /* Takes the replies about one key. */
 static enum status
 receive_kind(struct redis_target *target, bool *is_left, struct error *err)
 {
 	const struct redis_reply *reply;
+	enum value_kind kind;
 
 	if (redis_server_receive(target->client, &reply, err) != STATUS_OK)
 		return err->code;
-	*is_left = is_movable(reply);
+	kind = value_kind_of(reply->text);
+	*is_left = kind != KIND_NONE && kind != KIND_OTHER;
 	/* An error, and no length, but for strings. */
 	if (redis_server_receive(target->client, &reply, err) != STATUS_OK &&
 	    reply == NULL)

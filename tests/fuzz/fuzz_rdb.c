@@ -58,10 +58,10 @@ run(struct slice file, size_t step, struct buffer *seen)
 	do {
 		struct frame_request request;
 		struct error err;
-		bool had_more = import_rdb_has_more(rdb);
+		bool had_more = import_rdb_place(rdb).has_more;
 
 		found = import_rdb_next(rdb, &request, &err);
-		CHECK(import_rdb_goes_on(rdb) == had_more);
+		CHECK(import_rdb_place(rdb).goes_on == had_more);
 		buffer_append_byte(seen, (uint8_t)found);
 		if (found != IMPORT_ITEM)
 			continue;

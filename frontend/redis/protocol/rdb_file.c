@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/codec/decimal.h"
 #include "common/codec/integer.h"
 #include "frontend/redis/protocol/rdb_types.h"
 
@@ -167,14 +168,9 @@ skip_module(struct rdb *rdb)
 static bool
 skip_module_data(struct rdb_file *file)
 {
-	uint64_t number;
-
-	/* Whose it is, and whether it stands before the keys. */
-	for (int i = 0; i < 3; i++)
-		if (!rdb_take_size(&file->rdb, &number))
-			return false;
 	file->module_data++;
-	return skip_module(&file->rdb);
+	/* Whose it is, and whether it stands before the keys. */
+	return rdb_skip_sizes(&file->rdb, 3) && skip_module(&file->rdb);
 }
 
 static bool
@@ -193,7 +189,7 @@ skip_key_data(struct rdb_file *file)
 	return is_right;
 }
 
-/* Keeps who has written the file. */
+/* Keeps who has written the file, and where a stream goes on behind it. */
 static bool
 take_remark(struct rdb_file *file)
 {
@@ -209,6 +205,13 @@ take_remark(struct rdb_file *file)
 		    rdb_take_string(&file->rdb, REMARK_BYTES_MAX, &remark);
 		buffer_clear(&file->writer, SIZE_MAX);
 		buffer_append_slice(&file->writer, buffer_slice(&remark));
+	} else if (is_right &&
+	    slice_equal(name, slice_of_string("repl-stream-db"))) {
+		buffer_clear(&remark, SIZE_MAX);
+		is_right =
+		    rdb_take_string(&file->rdb, REMARK_BYTES_MAX, &remark);
+		(void)decimal_parse(
+		    buffer_slice(&remark), &file->stream_database);
 	} else if (is_right) {
 		is_right = rdb_skip_string(&file->rdb);
 	}

@@ -34,6 +34,7 @@ struct rdb_file {
 	struct rdb rdb;
 	unsigned version; /* 0: the beginning was not read */
 	struct buffer writer; /* "redis-ver 7.0.15", if the file says so */
+	int64_t stream_database; /* that is selected behind a replica's copy */
 
 	/* The key at hand. */
 	uint64_t offset; /* where it begins */

@@ -287,7 +287,6 @@ next_element(struct rdb_value *value, struct rdb *rdb)
 		if (found != RDB_ITEM)
 			return found;
 		value->timed_fields += end_ms > value->now_ms;
-		value->expired_fields += end_ms > 0 && end_ms <= value->now_ms;
 	} while (end_ms > 0 && end_ms <= value->now_ms);
 	size = element_size(value->type, &value->element);
 	if (size + ORDERED_HEAD_BYTES_MAX > ELEMENT_BYTES_MAX)

@@ -30,7 +30,6 @@ struct rdb_value {
 	enum value_type type;
 	bool is_over; /* all of it was read */
 	bool is_empty; /* and there was nothing: Redis has no such key */
-	uint64_t expired_fields;
 	uint64_t timed_fields; /* they are there, but have no end here */
 	uint64_t groups; /* of consumers */
 

@@ -113,14 +113,14 @@ a_large_value_comes_in_parts_that_go_on_with_each_other(void)
 	do {
 		CU_ASSERT_EQUAL_FATAL(
 		    import_rdb_next(rdb, &request, &err), IMPORT_ITEM);
-		CU_ASSERT_EQUAL(import_rdb_goes_on(rdb), parts > 0);
+		CU_ASSERT_EQUAL(import_rdb_place(rdb).goes_on, parts > 0);
 		check_part(request.value, parts == 0, &next);
 		parts++;
-	} while (import_rdb_has_more(rdb));
+	} while (import_rdb_place(rdb).has_more);
 	CU_ASSERT_TRUE(parts > 1);
 	CU_ASSERT_EQUAL(next, ELEMENTS);
 	CU_ASSERT_EQUAL(import_rdb_next(rdb, &request, &err), IMPORT_ITEM);
-	CU_ASSERT_FALSE(import_rdb_goes_on(rdb));
+	CU_ASSERT_FALSE(import_rdb_place(rdb).goes_on);
 	CU_ASSERT_TRUE(slice_equal(request.key, slice_of_string("a")));
 	CU_ASSERT_EQUAL(import_rdb_next(rdb, &request, &err), IMPORT_NOTHING);
 	import_rdb_close(rdb);
@@ -140,7 +140,7 @@ read_to_failure(struct import_rdb *rdb, struct error *err)
 		found = import_rdb_next(rdb, &request, err);
 	} while (found == IMPORT_ITEM);
 	CU_ASSERT_EQUAL(last, FRAME_OPCODE_DELETE);
-	CU_ASSERT_TRUE(import_rdb_goes_on(rdb));
+	CU_ASSERT_TRUE(import_rdb_place(rdb).goes_on);
 	CU_ASSERT_PTR_NOT_NULL(strstr(err->text, "key list: "));
 	return found;
 }
@@ -160,7 +160,7 @@ a_file_that_ends_in_a_value_leaves_nothing_of_it(void)
 	rdb = import_rdb_create(read_slice, &rest, NOW_MS);
 	CU_ASSERT_EQUAL(read_to_failure(rdb, &err), IMPORT_BROKEN);
 	CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "the file ends here"));
-	CU_ASSERT_EQUAL(import_rdb_offset(rdb), buffer_size(&file) - 100);
+	CU_ASSERT_EQUAL(import_rdb_place(rdb).line, buffer_size(&file) - 100);
 	import_rdb_close(rdb);
 	buffer_deinit(&file);
 }
@@ -208,7 +208,7 @@ a_value_that_has_to_be_one_write_is_one_or_wrong(void)
 	for (int i = 0; i < 2; i++) {
 		CU_ASSERT_EQUAL(
 		    import_rdb_next(rdb, &request, &err), IMPORT_ITEM);
-		CU_ASSERT_FALSE(import_rdb_has_more(rdb));
+		CU_ASSERT_FALSE(import_rdb_place(rdb).has_more);
 	}
 	CU_ASSERT_EQUAL(import_rdb_next(rdb, &request, &err), IMPORT_WRONG);
 	import_rdb_close(rdb);

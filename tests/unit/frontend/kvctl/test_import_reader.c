@@ -24,7 +24,7 @@ append_found(struct buffer *out, const struct import_reader *reader,
     enum import_found found, const struct frame_request *request,
     const struct error *err)
 {
-	buffer_printf(out, "%" PRIu64 " ", import_reader_line(reader));
+	buffer_printf(out, "%" PRIu64 " ", import_reader_place(reader).line);
 	if (found != IMPORT_ITEM) {
 		buffer_printf(out, "%s: %.16s",
 		    found == IMPORT_WRONG ? "wrong" : "broken", err->text);
