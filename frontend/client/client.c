@@ -2,9 +2,9 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/os/clock.h"
 #include "common/tls/tls.h"
 #include "frontend/client/connection.h"
+#include "frontend/client/moment.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
@@ -177,12 +177,6 @@ end_loan(struct client *client)
 		buffer_clear(&client->input, BUFFER_KEPT_BYTES);
 }
 
-static uint64_t
-deadline_ns(const struct client *client)
-{
-	return clock_monotonic_ns(&clock_system) + client->timeout_ms * 1000000;
-}
-
 /* Moves bytes once; a failure is for good. */
 static enum status
 move(struct client *client, uint64_t until_ns, struct error *err)
@@ -200,7 +194,8 @@ client_flush(struct client *client, struct error *err)
 	if (client->failure.code != STATUS_OK)
 		return error_copy(err, &client->failure);
 	while (buffer_size(&client->output) > 0) {
-		enum status status = move(client, deadline_ns(client), err);
+		enum status status =
+		    move(client, moment_ns_after(client->timeout_ms), err);
 
 		if (status != STATUS_OK)
 			return status;
@@ -219,7 +214,8 @@ client_is_connected(struct client *client)
 	/* What comes unasked is the end, or TLS's own. */
 	while (client->failure.code == STATUS_OK &&
 	    connection_await_input(client->connection, 0))
-		(void)!move(client, deadline_ns(client), &ignored);
+		(void)!move(
+		    client, moment_ns_after(client->timeout_ms), &ignored);
 	return client->failure.code == STATUS_OK &&
 	    buffer_size(&client->input) == 0;
 }
@@ -385,7 +381,7 @@ enum status
 client_receive(
     struct client *client, struct frame_reply *out, struct error *err)
 {
-	uint64_t until_ns = deadline_ns(client);
+	uint64_t until_ns = moment_ns_after(client->timeout_ms);
 	enum frame_taken taken = FRAME_PARTIAL;
 
 	CHECK(client_in_flight(client) > 0);
@@ -421,7 +417,7 @@ client_receive_event(struct client *client, uint64_t until_ns,
 		if (!connection_await_input(client->connection, until_ns))
 			return error_set(
 			    err, STATUS_TIMEOUT, "nothing has changed");
-		(void)!move(client, deadline_ns(client), err);
+		(void)!move(client, moment_ns_after(client->timeout_ms), err);
 	}
 	*out = (struct frame_reply){.opcode = FRAME_OPCODE_WATCH};
 	out->failure.status = client->refusal;

@@ -13,9 +13,9 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/os/clock.h"
 #include "common/os/host.h"
 #include "common/tls/tls.h"
+#include "frontend/client/moment.h"
 
 #define ENDPOINT_BYTES_MAX 300
 #define RECEIVE_BYTES (64u << 10)
@@ -40,7 +40,7 @@ wait_for(int fd, short events, uint64_t deadline_ns)
 	struct pollfd poll_fd = {.fd = fd, .events = events};
 
 	for (;;) {
-		uint64_t now_ns = clock_monotonic_ns(&clock_system);
+		uint64_t now_ns = moment_ns();
 		uint64_t left_ns =
 		    deadline_ns > now_ns ? deadline_ns - now_ns : 0;
 		/* Rounded up, or the last millisecond would be spun away. */
@@ -168,8 +168,7 @@ enum status
 connection_open(const char *endpoint, const struct tls_files *tls,
     uint64_t timeout_ms, struct connection **out, struct error *err)
 {
-	uint64_t deadline_ns =
-	    clock_monotonic_ns(&clock_system) + timeout_ms * 1000000;
+	uint64_t deadline_ns = moment_ns_after(timeout_ms);
 	bool is_path = endpoint[0] == '/';
 	int fd = -1;
 	enum status status = is_path

@@ -3,8 +3,8 @@
 #include <poll.h>
 #include <string.h>
 
-#include "common/os/clock.h"
 #include "frontend/client/failover.h"
+#include "frontend/client/moment.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_request.h"
 
@@ -67,7 +67,7 @@ begin(struct event_reader *reader, struct frame_reply *reply, struct error *err)
 	    .flags = reader->flags,
 	    .value = buffer_slice(&reader->place),
 	    .start = buffer_slice(&reader->prefix)};
-	uint64_t now_ns = clock_monotonic_ns(&clock_system);
+	uint64_t now_ns = moment_ns();
 
 	if (reader->begun_ns != 0 && now_ns - reader->begun_ns < SHORT_NS)
 		poll(NULL, 0, PAUSE_MS);
@@ -78,7 +78,7 @@ begin(struct event_reader *reader, struct frame_reply *reply, struct error *err)
 		return err->code;
 	}
 	reader->is_begun = true;
-	reader->begun_ns = clock_monotonic_ns(&clock_system);
+	reader->begun_ns = moment_ns();
 	return STATUS_OK;
 }
 
@@ -92,8 +92,7 @@ receive(struct event_reader *reader, uint64_t deadline_ns,
 	    deadline_ns < end_ns ? deadline_ns : end_ns, reply, err);
 
 	if (status == STATUS_OK ||
-	    (status == STATUS_TIMEOUT &&
-		clock_monotonic_ns(&clock_system) < end_ns))
+	    (status == STATUS_TIMEOUT && moment_ns() < end_ns))
 		return status;
 	reader->is_begun = false;
 	failover_disconnect(reader->nodes);
@@ -130,7 +129,7 @@ event_reader_next(struct event_reader *reader, uint64_t deadline_ns,
 		if (status != STATUS_OK)
 			return status;
 		reader->rest = reply.list;
-		reader->heard_ns = clock_monotonic_ns(&clock_system);
+		reader->heard_ns = moment_ns();
 	}
 	return STATUS_OK;
 }

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "common/base/mem.h"
-#include "common/os/clock.h"
+#include "frontend/client/moment.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
@@ -96,7 +96,7 @@ failover_leave(struct failover *failover)
 static uint64_t
 share_ms(const struct failover *failover, uint64_t until_ms)
 {
-	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	uint64_t now_ms = moment_ms();
 	uint64_t left_ms = until_ms > now_ms ? until_ms - now_ms : 1;
 	uint64_t share_ms =
 	    failover->options.timeout_ms / failover->endpoint_count + 1;
@@ -157,8 +157,7 @@ enum status
 failover_call(struct failover *failover, const struct frame_request *request,
     struct frame_reply *out, struct error *err)
 {
-	uint64_t until_ms =
-	    clock_monotonic_ms(&clock_system) + failover->options.timeout_ms;
+	uint64_t until_ms = moment_ms() + failover->options.timeout_ms;
 	int pause_ms = PAUSE_MS_MIN;
 
 	for (size_t tries = 1;; tries++) {
@@ -177,8 +176,7 @@ failover_call(struct failover *failover, const struct frame_request *request,
 		failover->endpoint_index =
 		    (failover->endpoint_index + 1) % failover->endpoint_count;
 		if ((is_round && !failover->has_answered) ||
-		    clock_monotonic_ms(&clock_system) + (uint64_t)pause_ms >=
-			until_ms)
+		    moment_ms() + (uint64_t)pause_ms >= until_ms)
 			return status;
 		if (!is_round)
 			continue;

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "common/base/version.h"
-#include "common/os/clock.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/cluster.h"
 #include "frontend/kvctl/field.h"
@@ -101,7 +101,7 @@ judge_workers(
 static json_t *
 await_all(const struct kvctl *kvctl, const json_t *awaited, struct error *err)
 {
-	uint64_t end_ms = clock_monotonic_ms(&clock_system) + kvctl->timeout_ms;
+	uint64_t end_ms = moment_ms() + kvctl->timeout_ms;
 
 	for (;;) {
 		json_t *status = cluster_ask_status(kvctl, err);
@@ -114,8 +114,7 @@ await_all(const struct kvctl *kvctl, const json_t *awaited, struct error *err)
 		if (found == STATUS_OK)
 			return status;
 		json_decref(status);
-		if (found != STATUS_BUSY ||
-		    clock_monotonic_ms(&clock_system) >= end_ms)
+		if (found != STATUS_BUSY || moment_ms() >= end_ms)
 			return NULL;
 		usleep(CLUSTER_POLL_US);
 	}

@@ -5,6 +5,7 @@
 
 #include "common/base/buffer.h"
 #include "common/os/clock.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/cluster.h"
 #include "frontend/kvctl/cluster_advice.h"
@@ -212,7 +213,7 @@ await_stranger(const struct kvctl *kvctl, const char *name, json_t **status,
 static enum status
 promote_later(const struct kvctl *kvctl, const json_t *node, struct error *err)
 {
-	uint64_t end_ms = clock_monotonic_ms(&clock_system) + kvctl->timeout_ms;
+	uint64_t end_ms = moment_ms() + kvctl->timeout_ms;
 
 	for (;;) {
 		enum status status =
@@ -220,7 +221,7 @@ promote_later(const struct kvctl *kvctl, const json_t *node, struct error *err)
 
 		if (status != STATUS_CONFLICT)
 			return status;
-		if (clock_monotonic_ms(&clock_system) >= end_ms)
+		if (moment_ms() >= end_ms)
 			return error_wrap(err,
 			    "it was added, and does not vote yet: kvctl "
 			    "cluster promote, later");
@@ -337,9 +338,9 @@ check_peers(const json_t *status, struct error *err)
 static enum status
 await_leader(const struct kvctl *kvctl, json_t **out, struct error *err)
 {
-	uint64_t end_ms = clock_monotonic_ms(&clock_system) + kvctl->timeout_ms;
+	uint64_t end_ms = moment_ms() + kvctl->timeout_ms;
 
-	while (clock_monotonic_ms(&clock_system) < end_ms) {
+	while (moment_ms() < end_ms) {
 		*out = cluster_ask_status(kvctl, err);
 		if (*out != NULL && field_text(*out, "leader")[0] != '\0')
 			return STATUS_OK;

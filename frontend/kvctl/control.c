@@ -7,10 +7,10 @@
 #include <unistd.h>
 
 #include "common/base/buffer.h"
-#include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
 #include "frontend/client/connection.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/field.h"
 #include "frontend/kvctl/kvctl.h"
 
@@ -98,8 +98,7 @@ static enum status
 ask(const struct kvctl *kvctl, const char *request, struct buffer *answer,
     struct error *err)
 {
-	uint64_t end_ns =
-	    clock_monotonic_ns(&clock_system) + kvctl->timeout_ms * 1000000;
+	uint64_t end_ns = moment_ns_after(kvctl->timeout_ms);
 	char runtime[PATH_BYTES_MAX];
 	struct connection *connection;
 	struct buffer line = {0};

@@ -7,8 +7,8 @@
 #include <jansson.h>
 
 #include "common/base/check.h"
-#include "common/os/clock.h"
 #include "common/os/owner.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/kvctl.h"
 #include "frontend/kvctl/output.h"
@@ -52,7 +52,7 @@ static void
 on_progress(void *context, uint64_t done, uint64_t total)
 {
 	struct output *output = context;
-	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	uint64_t now_ms = moment_ms();
 
 	if (!isatty(STDERR_FILENO) || now_ms < output->next_ms || total == 0)
 		return;

@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "common/base/buffer.h"
-#include "common/os/clock.h"
 #include "frontend/client/client.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/data_verbs.h"
 #include "frontend/kvctl/node_client.h"
@@ -178,8 +178,7 @@ take_result(struct sweep *sweep, struct group *group, uint64_t end_ms,
 static enum status
 delete_groups(struct sweep *sweep, struct error *err)
 {
-	uint64_t end_ms =
-	    clock_monotonic_ms(&clock_system) + sweep->kvctl->timeout_ms;
+	uint64_t end_ms = moment_ms() + sweep->kvctl->timeout_ms;
 	enum status failure = STATUS_OK;
 	size_t sent;
 
@@ -218,7 +217,7 @@ delete_all(struct sweep *sweep, struct error *err)
 	enum status status = STATUS_OK;
 	bool more = true;
 
-	sweep->progress.started_ms = clock_monotonic_ms(&clock_system);
+	sweep->progress.started_ms = moment_ms();
 	while (more && status == STATUS_OK) {
 		status = gather(sweep, &more, err);
 		if (status == STATUS_OK)

@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "common/command/limits.h"
-#include "common/os/clock.h"
 #include "config/value.h"
 #include "frontend/client/failover.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/amount_text.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/node_client.h"
@@ -28,12 +28,6 @@
 
 /* Refused values that are named; the others are counted. */
 #define NAMED_MAX 20u
-
-static uint64_t
-clock_ms(void)
-{
-	return clock_monotonic_ms(&clock_system);
-}
 
 static void
 on_refused(void *context, const struct redis_refusal *refusal)
@@ -76,9 +70,9 @@ show(struct export_run *run)
 		(void)kvctl_say(
 		    EXIT_DONE, "the Redis has all keys; what changes follows");
 	run->was_copying = figures.is_copying;
-	if (clock_ms() - run->shown_ms < SHOW_MS)
+	if (moment_ms() - run->shown_ms < SHOW_MS)
 		return;
-	run->shown_ms = clock_ms();
+	run->shown_ms = moment_ms();
 	if (run->kvctl->is_json && run->follows)
 		print_figures(&figures);
 	if (run->kvctl->is_json || !isatty(STDERR_FILENO))
@@ -94,7 +88,7 @@ show(struct export_run *run)
 static bool
 waits(struct export_run *run, const struct error *err)
 {
-	uint64_t now_ms = clock_ms();
+	uint64_t now_ms = moment_ms();
 
 	if (!run->has_begun || !failover_is_passing(err->code))
 		return false;
@@ -140,7 +134,7 @@ finish(struct export_run *run)
 		printf("%" PRIu64 " keys written, %" PRIu64
 		       " deleted (%.1f s)\n",
 		    figures.written, figures.deleted,
-		    (double)(clock_ms() - run->started_ms) / 1000);
+		    (double)(moment_ms() - run->started_ms) / 1000);
 	return figures.refused == 0
 	    ? EXIT_DONE
 	    : kvctl_say(EXIT_REFUSED, "%" PRIu64 " values are left out",
@@ -194,7 +188,7 @@ work(struct export_run *run)
 	bool is_current = false;
 	struct error err;
 
-	run->started_ms = run->shown_ms = clock_ms();
+	run->started_ms = run->shown_ms = moment_ms();
 	while (!is_current || (run->follows && !switches))
 		if (export_run_step(run, &is_current, &err) != STATUS_OK)
 			return fail(&err);

@@ -4,7 +4,7 @@
  */
 #include <inttypes.h>
 
-#include "common/os/clock.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/export_redis.h"
 #include "frontend/kvctl/node_client.h"
 #include "frontend/kvctl/switch_answer.h"
@@ -30,19 +30,13 @@ struct switching {
 	uint64_t renewed_ms;
 };
 
-static uint64_t
-now_ms(void)
-{
-	return clock_monotonic_ms(&clock_system);
-}
-
 static enum status
 hold(struct switching *switching, struct error *err)
 {
 	if (switching->held_ms != 0 &&
-	    now_ms() < switching->renewed_ms + RENEW_MS)
+	    moment_ms() < switching->renewed_ms + RENEW_MS)
 		return STATUS_OK;
-	switching->renewed_ms = now_ms();
+	switching->renewed_ms = moment_ms();
 	if (switching->held_ms == 0)
 		switching->held_ms = switching->renewed_ms;
 	return node_hold_begin(&switching->hold, HOLD_MS, err);
@@ -83,7 +77,7 @@ static enum status
 take_rest(struct switching *switching, struct error *err)
 {
 	struct redis_export_figures figures = {0};
-	uint64_t end_ms = now_ms() + REST_MS;
+	uint64_t end_ms = moment_ms() + REST_MS;
 	uint64_t wanted;
 	uint64_t sequence = 0;
 
@@ -95,7 +89,7 @@ take_rest(struct switching *switching, struct error *err)
 		while (figures.sequence < sequence || figures.is_copying) {
 			if (step(switching, err) != STATUS_OK)
 				return err->code;
-			if (now_ms() > end_ms)
+			if (moment_ms() > end_ms)
 				return error_set(err, STATUS_TIMEOUT,
 				    "the rest takes longer than %d ms",
 				    REST_MS);
@@ -117,7 +111,7 @@ stand_still(struct switching *switching, struct error *err)
 	bool is_current;
 
 	for (int i = 0; i < TRIES_MAX && status == STATUS_TIMEOUT; i++) {
-		uint64_t calm_ms = now_ms() + CALM_MS;
+		uint64_t calm_ms = moment_ms() + CALM_MS;
 
 		do {
 			if (export_run_step(switching->run, &is_current, err) !=
@@ -126,7 +120,8 @@ stand_still(struct switching *switching, struct error *err)
 			redis_export_figures(switching->run->export, &figures);
 		} while (!kvctl_is_interrupted() &&
 		    (figures.is_copying ||
-			(figures.behind_ms > BEHIND_MS && now_ms() < calm_ms)));
+			(figures.behind_ms > BEHIND_MS &&
+			    moment_ms() < calm_ms)));
 		status = hold(switching, err);
 		if (status == STATUS_OK)
 			status = take_rest(switching, err);
@@ -177,7 +172,7 @@ export_switch(struct export_run *run)
 		    "switched: writes waited for %" PRIu64
 		    " ms. Stop the node: what is still written there from now "
 		    "on does not reach the Redis",
-		    now_ms() - switching.held_ms);
+		    moment_ms() - switching.held_ms);
 	else
 		release(&switching);
 	node_hold_deinit(&switching.hold);

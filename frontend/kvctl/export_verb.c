@@ -15,6 +15,7 @@
 #include "common/os/file.h"
 #include "common/os/path.h"
 #include "common/types/value_json.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/amount_text.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/export_redis.h"
@@ -395,7 +396,7 @@ run(struct export *export)
 	buffer_deinit(&last_line);
 	if (status != STATUS_OK)
 		return kvctl_refuse(&err);
-	export->progress.started_ms = clock_monotonic_ms(&clock_system);
+	export->progress.started_ms = moment_ms();
 	status = export_databases(export, &err);
 	return finish(export, status, &err);
 }

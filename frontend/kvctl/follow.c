@@ -5,8 +5,8 @@
 
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
-#include "common/os/clock.h"
 #include "frontend/client/failover.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/node_client.h"
 #include "frontend/migration/node_link.h"
 #include "frontend/protocol/frame_reply.h"
@@ -24,12 +24,6 @@ struct follow {
 	uint64_t retry_ns;
 	struct buffer memory;
 };
-
-static uint64_t
-now_ns(void)
-{
-	return clock_monotonic_ns(&clock_system);
-}
 
 static enum status
 take_error(struct slice text, struct error *err)
@@ -126,7 +120,7 @@ begin_again(struct follow *follow, uint64_t deadline_ns, struct error *err)
 {
 	uint64_t until_ns =
 	    follow->retry_ns < deadline_ns ? follow->retry_ns : deadline_ns;
-	uint64_t now = now_ns();
+	uint64_t now = moment_ns();
 
 	if (now < until_ns)
 		usleep((useconds_t)((until_ns - now) / 1000));
@@ -134,8 +128,8 @@ begin_again(struct follow *follow, uint64_t deadline_ns, struct error *err)
 		return error_set(err, STATUS_TIMEOUT, "the node is away");
 	if (begin(follow, err) == STATUS_OK)
 		return STATUS_OK;
-	follow->retry_ns = now_ns() + RETRY_NS;
-	if (now_ns() - follow->lost_ns > follow->kvctl->timeout_ms * 1000000)
+	follow->retry_ns = moment_ns() + RETRY_NS;
+	if (moment_ns() - follow->lost_ns > follow->kvctl->timeout_ms * 1000000)
 		return err->code;
 	return error_set(err, STATUS_TIMEOUT, "the node is away");
 }
@@ -159,7 +153,7 @@ follow_next(struct follow *follow, uint64_t deadline_ns, struct trace_line *out,
 		return status;
 	redis_client_close(follow->link);
 	follow->link = NULL;
-	follow->lost_ns = follow->retry_ns = now_ns();
+	follow->lost_ns = follow->retry_ns = moment_ns();
 	*out = (struct trace_line){.kind = TRACE_LINE_GAP};
 	return STATUS_OK;
 }

@@ -11,6 +11,7 @@
 #include "common/os/clock.h"
 #include "config/value.h"
 #include "frontend/client/failover.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/aof_files.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/import_run.h"
@@ -317,7 +318,7 @@ import_aof(const struct kvctl *kvctl, const char *path, uint64_t rdb_bytes)
 	struct aof_files files = {0};
 	struct aof_import import = {.kvctl = kvctl,
 	    .files = &files,
-	    .progress.started_ms = clock_monotonic_ms(&clock_system)};
+	    .progress.started_ms = moment_ms()};
 	const struct batch_writer_options options = {.nodes = &import.nodes,
 	    .mark_key = IMPORT_MARK_PREFIX "aof",
 	    .on_wait = on_wait,

@@ -10,6 +10,7 @@
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/import_contents.h"
 #include "frontend/kvctl/import_sender.h"
@@ -144,7 +145,7 @@ take_position(struct import *import, struct error *err)
 		    (uint64_t)info.st_mtim.tv_nsec;
 	}
 	import->progress.bytes_all = position->size_bytes;
-	import->progress.started_ms = clock_monotonic_ms(&clock_system);
+	import->progress.started_ms = moment_ms();
 	if (snprintf(import->position_path, PATH_BYTES_MAX, "%s.position",
 		path) >= PATH_BYTES_MAX)
 		import->position_path[0] = '\0';
@@ -329,7 +330,7 @@ static void
 look_around(struct import *import)
 {
 	const struct import_options *options = import->options;
-	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	uint64_t now_ms = moment_ms();
 
 	import->progress.bytes = import->place.read_bytes;
 	if (options->on_progress != NULL)

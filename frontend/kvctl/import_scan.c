@@ -6,7 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/os/clock.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/progress.h"
 #include "frontend/kvctl/redis_login.h"
@@ -49,8 +49,7 @@ static enum status
 copy(const struct kvctl *kvctl, const struct redis_address *address,
     struct import_scan *out, struct error *err)
 {
-	struct progress progress = {
-	    .started_ms = clock_monotonic_ms(&clock_system)};
+	struct progress progress = {.started_ms = moment_ms()};
 	const struct redis_scan_options options = {.address = address,
 	    .timeout_ms = kvctl->timeout_ms,
 	    .path = out->path,

@@ -6,10 +6,10 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/append.h"
-#include "common/os/clock.h"
 #include "common/types/elements.h"
 #include "frontend/client/client.h"
 #include "frontend/client/failover.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/import_elements.h"
 #include "frontend/kvctl/node_client.h"
 #include "frontend/protocol/frame_format.h"
@@ -281,7 +281,7 @@ wait_for_node(
     struct import_sender *sender, uint32_t pause_ms, struct error *err)
 {
 	struct slice writes = buffer_slice(&sender->writes);
-	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	uint64_t now_ms = moment_ms();
 	struct frame_reply reply;
 	struct write first;
 	enum status status;
@@ -440,8 +440,7 @@ add_once(struct import_sender *sender, struct write *write, struct error *err)
 
 	if (import_sender_finish(sender, err) != STATUS_OK)
 		return err->code;
-	status = ask_for_key(
-	    sender, write, clock_monotonic_ms(&clock_system), &reply, err);
+	status = ask_for_key(sender, write, moment_ms(), &reply, err);
 	if (status == STATUS_NOT_FOUND) {
 		error_set(err, STATUS_INVALID,
 		    "the key was deleted, or its time has come, while it was "

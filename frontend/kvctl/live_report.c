@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/os/clock.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/live_import.h"
 #include "frontend/kvctl/output.h"
 #include "frontend/migration/replica_link.h"
@@ -49,8 +50,7 @@ live_import_measure(const struct live_import *live, struct live_lag *out)
 static void
 describe_link(const struct replica_state *state, struct buffer *out)
 {
-	uint64_t seconds =
-	    (clock_monotonic_ms(&clock_system) - state->since_ms) / 1000;
+	uint64_t seconds = (moment_ms() - state->since_ms) / 1000;
 
 	if (state->phase == REPLICA_CONNECTING &&
 	    state->failure.text[0] != '\0')
@@ -117,7 +117,7 @@ show_text(const struct live_import *live, const struct live_lag *lag,
 void
 live_import_show(struct live_import *live)
 {
-	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	uint64_t now_ms = moment_ms();
 	bool is_terminal = isatty(STDERR_FILENO) && !live->kvctl->is_json;
 	uint64_t pause_ms = live->kvctl->is_json ? SHOW_JSON_MS
 	    : is_terminal                        ? SHOW_MS

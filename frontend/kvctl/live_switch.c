@@ -14,6 +14,7 @@
 #include <stdio.h>
 
 #include "common/os/clock.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/live_import.h"
 #include "frontend/kvctl/node_client.h"
@@ -37,17 +38,11 @@
 #define TRIES_MAX 20
 #define TURN_MS 20
 
-static uint64_t
-now_ms(void)
-{
-	return clock_monotonic_ms(&clock_system);
-}
-
 bool
 live_import_may_wait(const struct live_import *live)
 {
 	return live->gate.closed_ms == 0 || live->is_deciding ||
-	    (!kvctl_is_interrupted() && now_ms() < live->patience_ms);
+	    (!kvctl_is_interrupted() && moment_ms() < live->patience_ms);
 }
 
 /* -- Holding -- */
@@ -71,7 +66,7 @@ take_rest(struct live_import *live, struct error *err)
 	struct stream_counts counts;
 	uint64_t offset;
 
-	live->patience_ms = now_ms() + REST_MS;
+	live->patience_ms = moment_ms() + REST_MS;
 	if (redis_source_offset(&live->source, &offset, err) != STATUS_OK)
 		return err->code;
 	for (;;) {
@@ -84,7 +79,7 @@ take_rest(struct live_import *live, struct error *err)
 		}
 		if (kvctl_is_interrupted())
 			return error_set(err, STATUS_SHUTDOWN, "interrupted");
-		if (now_ms() > live->patience_ms)
+		if (moment_ms() > live->patience_ms)
 			return error_set(err, STATUS_TIMEOUT,
 			    "the rest takes longer than %d ms", REST_MS);
 	}
@@ -132,7 +127,7 @@ await_clients(struct live_import *live, struct error *err)
 		uint64_t safe_ms =
 		    stream_applier_mark(live->applier)->horizon_ms;
 
-		live->patience_ms = now_ms() + REST_MS;
+		live->patience_ms = moment_ms() + REST_MS;
 		if (write_gate_hold(&live->gate, err) != STATUS_OK ||
 		    live_import_step(live, TURN_MS, err) != STATUS_OK)
 			return err->code;
@@ -269,7 +264,7 @@ live_import_switch(struct live_import *live)
 	if (write_gate_let_go(&live->gate, &err) != STATUS_OK)
 		live_import_say("%s", err.text);
 	live_import_say("switched: writes waited for %" PRIu64 " ms, and %s %s",
-	    now_ms() - begun_ms, live->address.endpoint,
+	    moment_ms() - begun_ms, live->address.endpoint,
 	    live->gate.is_long
 		? "has them wait for an hour: stop it by then"
 		: "refuses them from now on (min-replicas-to-write)");

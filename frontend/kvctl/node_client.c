@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "common/base/mem.h"
-#include "common/os/clock.h"
 #include "frontend/client/failover.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/client_config.h"
 #include "frontend/kvctl/control.h"
@@ -317,7 +317,7 @@ node_client_waits(
 {
 	uint32_t pause_ms = reply->failure.retry_after_ms;
 
-	if (status != STATUS_BUSY || clock_monotonic_ms(&clock_system) > end_ms)
+	if (status != STATUS_BUSY || moment_ms() > end_ms)
 		return false;
 	/* Earlier releases did not say when to ask again. */
 	usleep((pause_ms > 0 ? pause_ms : PAUSE_MS) * 1000);
@@ -353,7 +353,7 @@ enum status
 node_scan_next(struct node_scan *scan, const struct kvctl *kvctl,
     struct frame_reply *out, struct error *err)
 {
-	uint64_t end_ms = clock_monotonic_ms(&clock_system) + kvctl->timeout_ms;
+	uint64_t end_ms = moment_ms() + kvctl->timeout_ms;
 	enum status status;
 
 	*moving_bound(&scan->request) = buffer_slice(&scan->next);

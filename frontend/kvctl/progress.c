@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "common/os/clock.h"
+#include "frontend/client/moment.h"
 
 #define SHOW_MS 200
 
@@ -13,15 +13,13 @@ static bool is_line_taken;
 double
 progress_seconds(const struct progress *progress)
 {
-	return (double)(clock_monotonic_ms(&clock_system) -
-		   progress->started_ms) /
-	    1000;
+	return (double)(moment_ms() - progress->started_ms) / 1000;
 }
 
 void
 progress_show(struct progress *progress)
 {
-	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	uint64_t now_ms = moment_ms();
 	double seconds = progress_seconds(progress);
 
 	/* What is done at once needs none. */

@@ -11,6 +11,7 @@
 #include "common/os/clock.h"
 #include "config/value.h"
 #include "frontend/client/failover.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/follow.h"
 #include "frontend/kvctl/node_client.h"
@@ -120,12 +121,6 @@ read_size(size_t *columns, size_t *rows)
 		*rows = size.ws_row;
 }
 
-static uint64_t
-now_ns(void)
-{
-	return clock_monotonic_ns(&clock_system);
-}
-
 /* The largest keys */
 
 static void
@@ -135,7 +130,7 @@ ask_largest(struct top *top)
 	    slice_of_string("memory"), slice_of_string("largest")};
 	struct error ignored;
 
-	top->asked_ns = now_ns();
+	top->asked_ns = moment_ns();
 	redis_client_close(top->link);
 	(void)!follow_ask(top->kvctl, words, 2, &top->link, &ignored);
 }
@@ -216,7 +211,7 @@ report(struct top *top)
 {
 	/* A report that stands alone is whole. */
 	if (!top->has_terminal && !top->model.has_largest)
-		take_largest(top, now_ns() + top->kvctl->timeout_ms * 1000000);
+		take_largest(top, moment_ns_after(top->kvctl->timeout_ms));
 	if (!top->kvctl->is_json) {
 		draw(top);
 		return;
@@ -233,13 +228,13 @@ glance(struct top *top)
 	size_t rows;
 
 	take_largest(top, 0);
-	if (top->link == NULL && now_ns() - top->asked_ns > LARGEST_NS)
+	if (top->link == NULL && moment_ns() - top->asked_ns > LARGEST_NS)
 		ask_largest(top);
 	if (!top->has_terminal)
 		return true;
 	read_size(&columns, &rows);
 	if (top->columns != columns || top->rows != rows) {
-		top_model_end(&top->model, now_ns());
+		top_model_end(&top->model, moment_ns());
 		draw(top);
 	}
 	return !is_ended(top);
@@ -248,12 +243,12 @@ glance(struct top *top)
 static enum status
 run(struct top *top, struct error *err)
 {
-	uint64_t end_ns = now_ns() + top->interval_ns;
+	uint64_t end_ns = moment_ns() + top->interval_ns;
 	uint64_t glance_ns = 0;
 	struct trace_line line;
 
 	while (top->reports > 0 && !ferror(stdout)) {
-		uint64_t now = now_ns();
+		uint64_t now = moment_ns();
 		enum status status;
 
 		if (now >= end_ns) {
@@ -324,7 +319,7 @@ kvctl_top(const struct kvctl *kvctl)
 		open_terminal(&top);
 	if (!arguments_has(kvctl->arguments, OPTION_TIMES))
 		top.reports = top.has_terminal ? UINT64_MAX : 1;
-	top_model_init(&top.model, now_ns());
+	top_model_init(&top.model, moment_ns());
 	ask_largest(&top);
 	status = run(&top, &err);
 	close_terminal(&top);

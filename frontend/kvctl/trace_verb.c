@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/os/clock.h"
 #include "config/value.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/amount_text.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/follow.h"
@@ -142,8 +142,7 @@ next(struct follow *follow, struct trace_line *line, struct error *err)
 	if (status != STATUS_TIMEOUT)
 		return status;
 	fflush(stdout);
-	return follow_next(
-	    follow, clock_monotonic_ns(&clock_system) + WAIT_NS, line, err);
+	return follow_next(follow, moment_ns() + WAIT_NS, line, err);
 }
 
 static enum exit_code

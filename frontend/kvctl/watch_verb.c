@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "common/os/clock.h"
 #include "common/types/value_json.h"
 #include "config/value.h"
 #include "frontend/client/event_reader.h"
 #include "frontend/client/failover.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/node_client.h"
 #include "frontend/kvctl/output.h"
@@ -171,8 +171,8 @@ next(struct watch *watch, struct frame_event *event, struct error *err)
 	if (status != STATUS_TIMEOUT)
 		return status;
 	fflush(stdout);
-	return event_reader_next(&watch->reader,
-	    clock_monotonic_ns(&clock_system) + WAIT_NS, event, &ignored, err);
+	return event_reader_next(
+	    &watch->reader, moment_ns() + WAIT_NS, event, &ignored, err);
 }
 
 /* Whether the other end of a pipe has been closed. */

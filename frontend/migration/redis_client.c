@@ -7,8 +7,8 @@
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
-#include "common/os/clock.h"
 #include "frontend/client/connection.h"
+#include "frontend/client/moment.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
@@ -23,13 +23,6 @@ struct redis_client {
 	size_t taken; /* of the input: the last reply, still borrowed */
 	struct redis_reply_reader reader;
 };
-
-static uint64_t
-deadline_of(const struct redis_client *client)
-{
-	return clock_monotonic_ns(&clock_system) +
-	    client->timeout_ms * UINT64_C(1000000);
-}
 
 struct redis_client *
 redis_client_of(struct connection *connection, uint64_t timeout_ms)
@@ -166,7 +159,7 @@ redis_client_move(
 enum status
 redis_client_flush(struct redis_client *client, struct error *err)
 {
-	uint64_t deadline_ns = deadline_of(client);
+	uint64_t deadline_ns = moment_ns_after(client->timeout_ms);
 
 	while (redis_client_queued(client) > 0)
 		if (redis_client_move(client, deadline_ns, err) != STATUS_OK)
@@ -178,7 +171,8 @@ enum status
 redis_client_receive(struct redis_client *client,
     const struct redis_reply **out, struct error *err)
 {
-	return redis_client_await(client, deadline_of(client), out, err);
+	return redis_client_await(
+	    client, moment_ns_after(client->timeout_ms), out, err);
 }
 
 enum status

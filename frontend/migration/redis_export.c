@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "common/base/mem.h"
-#include "common/os/clock.h"
 #include "common/os/random.h"
+#include "frontend/client/moment.h"
 #include "frontend/migration/redis_export_private.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
@@ -21,12 +21,6 @@
 
 #define WAIT_MS 100
 #define SAVE_MS 200
-
-static uint64_t
-clock_ms(void)
-{
-	return clock_monotonic_ms(&clock_system);
-}
 
 struct redis_export *
 redis_export_create(const struct redis_export_options *options)
@@ -106,7 +100,7 @@ redis_export_figures(
 {
 	*out = export->figures;
 	out->behind_ms =
-	    export->reached_ms == 0 ? 0 : clock_ms() - export->reached_ms;
+	    export->reached_ms == 0 ? 0 : moment_ms() - export->reached_ms;
 	out->sequence = export_place_sequence(&export->reached);
 	out->is_copying = !export->has_begun || export->reached.deletes ||
 	    export->reached.since != EXPORT_NOT;
@@ -187,8 +181,7 @@ take_events(struct redis_export *export, uint64_t wait_ms, struct error *err)
 	uint64_t deadline_ns = 0;
 
 	if (wait_ms > 0)
-		deadline_ns = clock_monotonic_ns(&clock_system) +
-		    wait_ms * UINT64_C(1000000);
+		deadline_ns = moment_ns_after(wait_ms);
 	for (unsigned i = 0; i < EVENTS_MAX &&
 	     change_set_bytes(&export->changes) < CHANGES_BYTES_MAX;
 	     i++) {
@@ -198,7 +191,7 @@ take_events(struct redis_export *export, uint64_t wait_ms, struct error *err)
 		    &export->reader, deadline_ns, &event, &failure, err);
 
 		if (status == STATUS_TIMEOUT) {
-			export->now_ms = clock_ms();
+			export->now_ms = moment_ms();
 			return STATUS_OK;
 		}
 		if (status != STATUS_OK)
@@ -258,7 +251,7 @@ put_value(struct redis_export *export, const struct changed_key *key,
 static void
 count_bytes(struct redis_export *export, uint64_t bytes)
 {
-	uint64_t now_ms = clock_ms();
+	uint64_t now_ms = moment_ms();
 
 	if (export->options.bytes_per_s == 0)
 		return;
@@ -346,7 +339,7 @@ turn(struct redis_export *export, bool *is_current, struct error *err)
 		reach(export, &export->then, export->then_ms);
 	export->is_sending = false;
 	change_set_clear(&export->sending);
-	if (clock_ms() - export->saved_ms >= SAVE_MS &&
+	if (moment_ms() - export->saved_ms >= SAVE_MS &&
 	    redis_export_save(export, err) != STATUS_OK)
 		return err->code;
 	if (export->now.since != EXPORT_NOT &&
@@ -371,7 +364,7 @@ turn(struct redis_export *export, bool *is_current, struct error *err)
 static enum status
 run(struct redis_export *export, bool *is_current, struct error *err)
 {
-	uint64_t now_ms = clock_ms();
+	uint64_t now_ms = moment_ms();
 	uint64_t wait_ms =
 	    export->allowed_ms > now_ms ? export->allowed_ms - now_ms : 0;
 

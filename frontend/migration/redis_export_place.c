@@ -1,7 +1,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/os/clock.h"
+#include "frontend/client/moment.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_export_private.h"
 #include "frontend/protocol/frame_format.h"
@@ -41,7 +41,7 @@ redis_export_save(struct redis_export *export, struct error *err)
 	if (export->target == NULL)
 		return error_set(err, STATUS_UNAVAILABLE,
 		    "the connection to the Redis is lost");
-	export->saved_ms = clock_monotonic_ms(&clock_system);
+	export->saved_ms = moment_ms();
 	export_place_encode(&export->reached, &text);
 	status = slice_equal(buffer_slice(&text), buffer_slice(&export->saved))
 	    ? redis_target_check(export->target, err)
@@ -181,9 +181,8 @@ redis_export_begin(struct redis_export *export, struct error *err)
 		export->reader.database = (uint8_t)options->database;
 	/* The first one says whether it knows the place. */
 	if (event_reader_next(&export->reader,
-		clock_monotonic_ns(&clock_system) +
-		    options->nodes->options.timeout_ms * UINT64_C(1000000),
-		&event, &failure, err) != STATUS_OK ||
+		moment_ns_after(options->nodes->options.timeout_ms), &event,
+		&failure, err) != STATUS_OK ||
 	    redis_export_take(export, &event, err) != STATUS_OK)
 		return err->code;
 	snprintf(

@@ -8,6 +8,7 @@
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
+#include "frontend/client/moment.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_export.h"
@@ -170,11 +171,9 @@ connect_server(struct scan *scan, struct error *err)
 static bool
 is_connected_again(struct scan *scan, unsigned database, struct error *err)
 {
-	uint64_t end_ms =
-	    clock_monotonic_ms(&clock_system) + scan->options->timeout_ms;
+	uint64_t end_ms = moment_ms() + scan->options->timeout_ms;
 
-	while (err->code == STATUS_UNAVAILABLE &&
-	    clock_monotonic_ms(&clock_system) < end_ms) {
+	while (err->code == STATUS_UNAVAILABLE && moment_ms() < end_ms) {
 		poll(NULL, 0, RETRY_MS);
 		if (connect_server(scan, err) == STATUS_OK &&
 		    redis_server_select(scan->client, database, err) ==

@@ -11,6 +11,7 @@
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
 #include "common/os/clock.h"
+#include "frontend/client/moment.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/spool.h"
 #include "frontend/migration/spool_piece.h"
@@ -39,12 +40,6 @@ struct replica_link {
 	uint64_t acknowledged_ms;
 };
 
-static uint64_t
-now_ms(void)
-{
-	return clock_monotonic_ms(&clock_system);
-}
-
 void
 replica_link_look(struct replica_link *link, struct replica_state *out)
 {
@@ -61,7 +56,7 @@ enter(struct replica_link *link, enum replica_phase phase,
 
 	pthread_mutex_lock(&link->mutex);
 	if (state->phase != phase)
-		state->since_ms = now_ms();
+		state->since_ms = moment_ms();
 	state->phase = phase;
 	if (failure != NULL)
 		state->failure = *failure;
@@ -84,19 +79,19 @@ fill(struct replica_link *link, struct error *err)
 	size_t before = redis_client_input(link->client).size;
 
 	for (;;) {
-		uint64_t end_ns = (now_ms() + TURN_MS) * UINT64_C(1000000);
+		uint64_t end_ns = (moment_ms() + TURN_MS) * UINT64_C(1000000);
 		enum status status =
 		    redis_client_move(link->client, end_ns, err);
 
 		if (atomic_load(&link->is_stopping))
 			return error_set(err, STATUS_SHUTDOWN, "stopped");
 		if (redis_client_input(link->client).size > before) {
-			link->heard_ms = now_ms();
+			link->heard_ms = moment_ms();
 			return STATUS_OK;
 		}
 		if (status != STATUS_OK && status != STATUS_TIMEOUT)
 			return status;
-		if (now_ms() - link->heard_ms > SILENCE_MS)
+		if (moment_ms() - link->heard_ms > SILENCE_MS)
 			return error_set(err, STATUS_UNAVAILABLE,
 			    "the source has been silent for %d s",
 			    SILENCE_MS / 1000);
@@ -212,9 +207,9 @@ take_copy(
 static void
 acknowledge(struct replica_link *link, uint64_t position)
 {
-	if (now_ms() < link->acknowledged_ms + ACKNOWLEDGE_MS)
+	if (moment_ms() < link->acknowledged_ms + ACKNOWLEDGE_MS)
 		return;
-	link->acknowledged_ms = now_ms();
+	link->acknowledged_ms = moment_ms();
 	redis_client_send_line(link->client, "REPLCONF ACK %" PRIu64, position);
 }
 
@@ -302,7 +297,7 @@ run_once(struct replica_link *link, struct error *err)
 	if (redis_client_open(link->source, ANSWER_MS, &link->client, err) !=
 	    STATUS_OK)
 		return err->code;
-	link->heard_ms = now_ms();
+	link->heard_ms = moment_ms();
 	link->acknowledged_ms = 0;
 	if (introduce(link, err) == STATUS_OK &&
 	    synchronize(link, err) == STATUS_OK)
@@ -363,7 +358,7 @@ replica_link_start(const struct redis_address *source, struct spool *spool)
 
 	link->source = source;
 	link->spool = spool;
-	link->state.since_ms = now_ms();
+	link->state.since_ms = moment_ms();
 	pthread_mutex_init(&link->mutex, NULL);
 	CHECK(pthread_create(&link->thread, NULL, run, link) == 0);
 	return link;

@@ -1,6 +1,6 @@
 #include "frontend/migration/write_gate.h"
 
-#include "common/os/clock.h"
+#include "frontend/client/moment.h"
 #include "frontend/migration/redis_source.h"
 
 #define RENEW_MS 1000
@@ -21,7 +21,7 @@ refuse(struct write_gate *gate, struct error *err)
 enum status
 write_gate_hold(struct write_gate *gate, struct error *err)
 {
-	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	uint64_t now_ms = moment_ms();
 	enum status status;
 
 	if (gate->is_refusing ||

@@ -1,0 +1,31 @@
+/*
+ * moment - the monotonic time of the system, for programs that block and wait
+ * by it: clients have no other clock.
+ */
+#ifndef FRONTEND_CLIENT_MOMENT_H
+#define FRONTEND_CLIENT_MOMENT_H
+
+#include <stdint.h>
+
+#include "common/os/clock.h"
+
+static inline uint64_t
+moment_ms(void)
+{
+	return clock_monotonic_ms(&clock_system);
+}
+
+static inline uint64_t
+moment_ns(void)
+{
+	return clock_monotonic_ns(&clock_system);
+}
+
+/* The deadline for what may take so long from now on. */
+static inline uint64_t
+moment_ns_after(uint64_t timeout_ms)
+{
+	return moment_ns() + timeout_ms * 1000000;
+}
+
+#endif
