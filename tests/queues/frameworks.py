@@ -17,6 +17,8 @@ class Framework:
     width: int
     # How many times slower it is than the others: it gets fewer jobs.
     slowness: int = 1
+    # Long enough to put in a job.
+    put_ms: float = 1
     # Run at the end; %(taken)d is how many jobs were in hand at faults.
     check: tuple = None
     # Whether a job that a worker has taken is lost with the worker, or with
@@ -36,11 +38,12 @@ FRAMEWORKS = {
                            ("node", "bee_queue.js", "work"), 10),
     "Sidekiq": Framework(
         ("ruby", "use_sidekiq.rb"),
-        ("sidekiq", "-r", "./use_sidekiq.rb", "-c", "10"), 10, may_lose=True),
+        ("sidekiq", "-r", "./use_sidekiq.rb", "-c", "10"), 10, put_ms=2,
+        may_lose=True),
     "RQ": Framework(
         (sys.executable, "use_rq.py"),
         ("rq", "worker", "--url", "redis://%(server)s/0", "--with-scheduler",
-         "--quiet", "mail"), 1, slowness=10, may_lose=True),
+         "--quiet", "mail"), 1, slowness=10, put_ms=4, may_lose=True),
     "Celery": Framework(
         (sys.executable, "use_celery.py", "produce"),
         (sys.executable, "-W", "ignore", "-m", "celery", "--quiet", "--app",
@@ -48,9 +51,9 @@ FRAMEWORKS = {
          "--concurrency", "4", "--loglevel", "WARNING", "--hostname",
          "worker%(worker)d@localhost"), 16,
         check=(sys.executable, "use_celery.py", "check", "%(taken)d"),
-        slowness=5, may_lose=True, restart_s=20),
+        slowness=5, put_ms=4, may_lose=True, restart_s=20),
     "Laravel": Framework((*PHP, "laravel.php", "produce"),
-                         (*PHP, "laravel.php", "work"), 1),
+                         (*PHP, "laravel.php", "work"), 1, put_ms=3),
     "Symfony's lock": Framework(
         None, (*PHP, "symfony_lock.php", "work", "%(worker)d", "%(workers)d"),
         1),

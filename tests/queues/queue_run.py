@@ -24,7 +24,7 @@ SILENCE_S = 2 * PATIENCE
 RUSH_S = 8
 
 
-def plan(count, begin):
+def mixed(count, begin):
     """A line for each job: its number, size, and when it is due, in ms."""
     for number in range(count):
         size, due = 20 + number % 100, 0
@@ -39,26 +39,35 @@ def plan(count, begin):
         yield "%d %d %d\n" % (number, size, due * 1000)
 
 
+def at_once(count, due):
+    """The same of small jobs that are all due at one moment."""
+    for number in range(count):
+        yield "%d %d %d\n" % (number, 20 + number % 100, due * 1000)
+
+
 def digest_of(number, size):
     text = (b"%d," % number * (size // 2 + 1))[:size]
     return hashlib.md5(text).hexdigest()
 
 
 class Run:
-    def __init__(self, test, framework, server, count):
+    def __init__(self, test, framework, server, plan):
         self.test = test
         self.framework = framework
         self.server = server
         self.folder = tempfile.mkdtemp(prefix="kvstore-test-")
         test.addCleanup(shutil.rmtree, self.folder, True)
-        self.count = count
+        lines = list(plan)
+        self.count = len(lines)
+        self.seen = set()  # numbers of the jobs that are done
+        self.offsets = {}  # up to where each file of them is read
         self.kills = 0  # of workers
         self.cuts = 0  # of all connections, by faults of the server
         self.complaint = ""  # of the framework's own check
         self.producer = None
         self.workers = [None] * WORKERS
         with open(self.path("jobs"), "w") as jobs:
-            jobs.writelines(plan(count, int(time.time())))
+            jobs.writelines(lines)
         test.addCleanup(self.end)
 
     def path(self, name):
@@ -121,6 +130,18 @@ class Run:
         return collections.Counter(
             int(line[0]) for line in self.lines("done.*"))
 
+    def progress(self):
+        """How many are done, by the lines that have come since."""
+        for path in glob.glob(self.path("done.*")):
+            with open(path, "rb") as file:
+                file.seek(self.offsets.get(path, 0))
+                for line in file:
+                    if not line.endswith(b"\n"):
+                        break
+                    self.seen.add(int(line.split()[0]))
+                    self.offsets[path] = file.tell()
+        return len(self.seen)
+
     def run(self, disturb=lambda done: None):
         """Returns when all is done, or nothing has been for long; `disturb` is
         called all the while with how many are done."""
@@ -138,7 +159,7 @@ class Run:
                 restarted = time.monotonic()
             disturb(done)
             time.sleep(0.2)
-            now = len(self.done())
+            now = self.progress()
             if now > done:
                 done, last = now, time.monotonic()
             code = self.producer.poll() if self.producer else 0

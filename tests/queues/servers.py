@@ -84,7 +84,8 @@ class Redis(Servers):
         self.test = test
         self.lag_s = lag_s
         self.master = RedisServer(test)
-        self.forwarder = Forwarder(test, [self.master.address])
+        self.addresses = [self.master.address]
+        self.forwarder = Forwarder(test, self.addresses)
         self.address = self.forwarder.address
         self.replica = None
 
