@@ -69,10 +69,18 @@ packed_find(
     const struct packed *packed, struct slice member, struct element *out)
 {
 	struct packed rest = *packed;
+	struct element element;
 
-	while (packed_next(&rest, out))
-		if (slice_equal(out->member, member))
+	/* Members mostly differ at their ends. */
+	while (packed_next(&rest, &element))
+		if (element.member.size == member.size &&
+		    (member.size == 0 ||
+			element.member.data[member.size - 1] ==
+			    member.data[member.size - 1]) &&
+		    slice_equal(element.member, member)) {
+			*out = element;
 			return true;
+		}
 	return false;
 }
 

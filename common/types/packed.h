@@ -15,8 +15,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "common/base/slice.h"
+#include "common/codec/integer.h"
 #include "common/types/value_type.h"
 
 /* Of a packed value. Part of the rules by which commands are applied. */
@@ -38,6 +40,26 @@ struct element {
 	struct slice member;
 	struct slice value;
 };
+
+/* The value of an element of a sorted set. */
+static inline double
+score_load(struct slice value)
+{
+	uint64_t bits = u64_load(value.data);
+	double score;
+
+	memcpy(&score, &bits, sizeof(score));
+	return score;
+}
+
+static inline void
+score_store(uint8_t bytes[SCORE_BYTES], double score)
+{
+	uint64_t bits;
+
+	memcpy(&bits, &score, sizeof(bits));
+	u64_store(bytes, bits);
+}
 
 /* An opened value; also a place in it, before the elements that are left. */
 struct packed {

@@ -2,51 +2,6 @@
 
 #include "common/types/ordered_change.h"
 
-bool
-sorted_set_is_before(const void *place, const struct element *element)
-{
-	return sorted_set_compare(element, place) < 0;
-}
-
-bool
-sorted_set_is_passed(const void *place, const struct element *element)
-{
-	return sorted_set_compare(element, place) <= 0;
-}
-
-/* Ranges by member are for sets whose scores are all the same. */
-static bool
-member_is_before(const void *place, const struct element *element)
-{
-	const struct element *bound = place;
-
-	return slice_compare(element->member, bound->member) < 0;
-}
-
-static bool
-member_is_passed(const void *place, const struct element *element)
-{
-	const struct element *bound = place;
-
-	return slice_compare(element->member, bound->member) <= 0;
-}
-
-static bool
-score_is_before(const void *place, const struct element *element)
-{
-	const struct element *bound = place;
-
-	return score_load(element->value) < score_load(bound->value);
-}
-
-static bool
-score_is_passed(const void *place, const struct element *element)
-{
-	const struct element *bound = place;
-
-	return score_load(element->value) <= score_load(bound->value);
-}
-
 static void
 find_ranks(uint64_t count, const struct sorted_set_range *range,
     struct tree_range *out)
@@ -68,11 +23,13 @@ sorted_set_find_range(const struct tree *tree,
     struct error *err)
 {
 	uint32_t flags = range->flags;
-	bool is_by_score = (flags & ZSET_BY_SCORE) != 0;
-	tree_is_before *is_before =
-	    is_by_score ? score_is_before : member_is_before;
-	tree_is_before *is_passed =
-	    is_by_score ? score_is_passed : member_is_passed;
+	/* Ranges by member are for sets whose scores are all the same. */
+	enum tree_order order =
+	    (flags & ZSET_BY_SCORE) != 0 ? TREE_BY_SCORE : TREE_BY_MEMBER;
+	const struct tree_target first = {
+	    range->from, order, (flags & ZSET_WITHOUT_FIRST) != 0};
+	const struct tree_target last = {
+	    range->to, order, (flags & ZSET_WITHOUT_LAST) == 0};
 	struct tree_place from = {0};
 	struct tree_place end = {.rank = tree->count};
 
@@ -82,13 +39,9 @@ sorted_set_find_range(const struct tree *tree,
 		return STATUS_OK;
 	}
 	if (((flags & ZSET_FROM_START) == 0 &&
-		tree_find(tree,
-		    (flags & ZSET_WITHOUT_FIRST) != 0 ? is_passed : is_before,
-		    &range->from, &from, err) != STATUS_OK) ||
+		tree_find(tree, &first, &from, err) != STATUS_OK) ||
 	    ((flags & ZSET_TO_END) == 0 &&
-		tree_find(tree,
-		    (flags & ZSET_WITHOUT_LAST) != 0 ? is_before : is_passed,
-		    &range->to, &end, err) != STATUS_OK))
+		tree_find(tree, &last, &end, err) != STATUS_OK))
 		return err->code;
 	if (from.rank < end.rank)
 		*out = (struct tree_range){.from = from.rank, .end = end.rank};

@@ -7,33 +7,11 @@
 #ifndef COMMON_TYPES_SORTED_SET_H
 #define COMMON_TYPES_SORTED_SET_H
 
-#include <string.h>
-
 #include "common/base/attributes.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
-#include "common/codec/integer.h"
 #include "common/types/packed.h"
 #include "common/types/tree.h"
-
-static inline double
-score_load(struct slice value)
-{
-	uint64_t bits = u64_load(value.data);
-	double score;
-
-	memcpy(&score, &bits, sizeof(score));
-	return score;
-}
-
-static inline void
-score_store(uint8_t bytes[SCORE_BYTES], double score)
-{
-	uint64_t bits;
-
-	memcpy(&bits, &score, sizeof(bits));
-	u64_store(bytes, bits);
-}
 
 /* <0, 0 or >0 */
 static inline int
@@ -44,15 +22,6 @@ sorted_set_compare(const struct element *a, const struct element *b)
 
 	return x < y ? -1 : x > y ? 1 : slice_compare(a->member, b->member);
 }
-
-/* tree_is_before: whether an element stands before that at `place`. */
-bool sorted_set_is_before(const void *place, const struct element *element);
-
-/*
- * The same for who inserts that at `place`, which is not there; or who wants
- * what is behind it.
- */
-bool sorted_set_is_passed(const void *place, const struct element *element);
 
 /* A range, as a CUT has it: by rank, or by the scores or members of places. */
 struct sorted_set_range {

@@ -125,21 +125,18 @@ stream_state_find(
 
 /* Entries */
 
-static bool
-is_before(const void *place, const struct element *element)
-{
-	return memcmp(element->member.data, place, STREAM_ID_BYTES) < 0;
-}
-
 enum status
 stream_rank(const struct tree *tree, struct stream_id id, uint64_t *rank,
     struct error *err)
 {
 	uint8_t bytes[STREAM_ID_BYTES];
+	const struct tree_target target = {
+	    .element.member = slice_of(bytes, sizeof(bytes)),
+	    .order = TREE_BY_MEMBER};
 	struct tree_place place;
 
 	stream_id_store(bytes, id);
-	if (tree_find(tree, is_before, bytes, &place, err) != STATUS_OK)
+	if (tree_find(tree, &target, &place, err) != STATUS_OK)
 		return err->code;
 	*rank = place.rank;
 	return STATUS_OK;

@@ -1,5 +1,6 @@
 #include "common/types/tree.h"
 
+#include "common/base/attributes.h"
 #include "common/base/buffer.h"
 #include "common/codec/integer.h"
 
@@ -93,51 +94,88 @@ open_child(const struct tree *tree, const struct tree_child *child,
 
 /* Finding */
 
-/* Counts the elements before the place in a leaf. */
-static enum status
-find_in_leaf(const struct tree *tree, struct slice elements,
-    tree_is_before *is_before, const void *place, struct tree_place *out,
-    struct error *err)
+/* A search asks this of some fifty elements: so it is no function to call. */
+static inline bool
+is_before(const struct tree_target *target, const struct element *element)
+{
+	int order = 0;
+
+	if ((target->order & TREE_BY_SCORE) != 0) {
+		double score = score_load(element->value);
+		double wanted = score_load(target->element.value);
+
+		if (LIKELY(score != wanted))
+			return score < wanted;
+	}
+	if ((target->order & TREE_BY_MEMBER) != 0)
+		order = slice_compare(element->member, target->element.member);
+	return order < 0 || (order == 0 && target->is_behind);
+}
+
+/* Adds the elements before the target in a leaf to *rank. */
+static inline bool
+pass_elements(enum value_type type, struct slice row,
+    const struct tree_target *target, uint64_t *rank)
 {
 	struct element element;
 
-	out->first = out->rank;
-	out->goes_right = true;
-	for (; elements.size > 0; out->rank++) {
-		if (!element_take(&elements, tree->type, &element))
-			return fail(err);
-		if (!is_before(place, &element))
-			return STATUS_OK;
-		out->goes_right = false;
+	for (; row.size > 0; ++*rank) {
+		if (!element_take(&row, type, &element))
+			return false;
+		if (!is_before(target, &element))
+			break;
 	}
-	return STATUS_OK;
+	return true;
+}
+
+/* The same for the children before the one that has it, which is *out. */
+static inline bool
+pass_children(enum value_type type, struct slice row,
+    const struct tree_target *target, uint64_t *rank, struct tree_child *out)
+{
+	struct tree_child next;
+
+	if (!tree_child_take(&row, type, out))
+		return false;
+	while (row.size > 0) {
+		if (!tree_child_take(&row, type, &next))
+			return false;
+		if (!is_before(target, &next.bound))
+			break;
+		*rank += out->count;
+		out->number = next.number;
+		out->count = next.count;
+	}
+	return true;
 }
 
 enum status
-tree_find(const struct tree *tree, tree_is_before *is_before, const void *place,
+tree_find(const struct tree *tree, const struct tree_target *target,
     struct tree_place *out, struct error *err)
 {
+	/* Where the type is a constant, an element is passed in a few steps. */
+	bool is_set = tree->type == VALUE_SORTED_SET;
 	struct slice row = tree->root;
+	uint64_t rank = 0;
 
-	*out = (struct tree_place){0};
 	for (uint32_t level = tree->level; level > 0; level--) {
 		struct tree_child child;
-		struct tree_child next;
 
-		if (!tree_child_take(&row, tree->type, &child))
+		if (is_set ? !pass_children(
+				 VALUE_SORTED_SET, row, target, &rank, &child)
+			   : !pass_children(
+				 tree->type, row, target, &rank, &child))
 			return fail(err);
-		while (row.size > 0) {
-			if (!tree_child_take(&row, tree->type, &next))
-				return fail(err);
-			if (!is_before(place, &next.bound))
-				break;
-			out->rank += child.count;
-			child = next;
-		}
 		if (open_child(tree, &child, level - 1, &row, err) != STATUS_OK)
 			return err->code;
 	}
-	return find_in_leaf(tree, row, is_before, place, out, err);
+	out->first = rank;
+	if (is_set ? !pass_elements(VALUE_SORTED_SET, row, target, &rank)
+		   : !pass_elements(tree->type, row, target, &rank))
+		return fail(err);
+	out->rank = rank;
+	out->goes_right = rank == out->first;
+	return STATUS_OK;
 }
 
 /*

@@ -63,10 +63,19 @@ struct tree {
 /* The tree of a value that is in one piece. */
 struct tree tree_of_packed(const struct packed *packed);
 
-/*
- * Whether an element stands before some place. If it does, so do all before it.
- */
-typedef bool tree_is_before(const void *place, const struct element *element);
+/* What of elements is compared. The ids of a stream are members. */
+enum tree_order {
+	TREE_BY_SCORE = 1,
+	TREE_BY_MEMBER = 2,
+	TREE_BY_BOTH = 3, /* by member where scores are equal */
+};
+
+/* A place among elements: before those that equal one, or behind them. */
+struct tree_target {
+	struct element element;
+	enum tree_order order;
+	bool is_behind;
+};
 
 struct tree_place {
 	uint64_t rank; /* how many elements are before it */
@@ -75,8 +84,8 @@ struct tree_place {
 	bool goes_right;
 };
 
-enum status tree_find(const struct tree *tree, tree_is_before *is_before,
-    const void *place, struct tree_place *out, struct error *err) MUST_CHECK;
+enum status tree_find(const struct tree *tree, const struct tree_target *target,
+    struct tree_place *out, struct error *err) MUST_CHECK;
 
 /* The element of a rank below the tree's count. */
 enum status tree_at(const struct tree *tree, uint64_t rank, struct element *out,

@@ -175,11 +175,12 @@ find_run(struct ordered *value, struct edits edits, bool is_known,
 	*out = (struct run){.first = edits.list};
 	for (; out->count < edits.count; out->count++) {
 		const struct edit *edit = &edits.list[out->count];
+		const struct tree_target target = {
+		    edit->element, TREE_BY_BOTH, true};
 		struct tree_place place = *next;
 
 		if ((!is_known || out->count > 0) &&
-		    tree_find(&value->tree, sorted_set_is_passed,
-			&edit->element, &place, err) != STATUS_OK)
+		    tree_find(&value->tree, &target, &place, err) != STATUS_OK)
 			return err->code;
 		*next = place;
 		if (out->count == 0) {

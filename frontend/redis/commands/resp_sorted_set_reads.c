@@ -56,22 +56,22 @@ write_rank(struct resp_call *call, bool is_backwards)
 	struct tree_place place;
 	struct resp_ordered set;
 	uint8_t bytes[SCORE_BYTES];
-	struct element element = {
-	    call->arguments[2], slice_of(bytes, sizeof(bytes))};
+	const struct tree_target target = {
+	    {call->arguments[2], slice_of(bytes, sizeof(bytes))}, TREE_BY_BOTH,
+	    false};
 	struct error err;
 	double score = 0;
 	bool found;
 
 	if (!resp_open_ordered(call, 1, VALUE_SORTED_SET, &set) ||
-	    !resp_find_score(call, 1, &set, element.member, &score, &found))
+	    !resp_find_score(call, 1, &set, call->arguments[2], &score, &found))
 		return resp_unread(call);
 	if (!found) {
 		resp_write_null(call->out, resp_protocol(call));
 		return ANSWER_REPLIED;
 	}
 	score_store(bytes, score);
-	if (tree_find(&set.tree, sorted_set_is_before, &element, &place,
-		&err) != STATUS_OK) {
+	if (tree_find(&set.tree, &target, &place, &err) != STATUS_OK) {
 		(void)resp_ordered_fail(call, 1, &err);
 		return resp_unread(call);
 	}

@@ -317,8 +317,8 @@ change_sorted_set(struct trial *trial, bool grows)
 	    sorted_set_compare(&model->elements[rank], &wanted) == 0;
 	CU_ASSERT_EQUAL_FATAL(
 	    tree_find(&trial->tree,
-		is_there ? sorted_set_is_before : sorted_set_is_passed, &wanted,
-		&place, &err),
+		&(struct tree_target){wanted, TREE_BY_BOTH, !is_there}, &place,
+		&err),
 	    STATUS_OK);
 	CU_ASSERT_EQUAL_FATAL(place.rank, rank);
 	if (is_there)
