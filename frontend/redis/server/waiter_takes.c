@@ -20,8 +20,11 @@
 /* What the store takes no write for now is sent again after that time. */
 #define RETRY_MS 20u
 
-/* So long elements are left to others who have waited for longer. */
-#define LEAVE_MS 9u
+/*
+ * So long elements are left to others who have waited for longer: time for the
+ * push and their pop. If they take none, one of ours has it within 10 ms.
+ */
+#define LEAVE_MS 7u
 
 /* Keys that one commit is looked at for; the news tells of the others. */
 #define PUSHED_MAX 64u
@@ -195,15 +198,17 @@ claim(struct waiters *waiters, struct wait_key *key)
 static void
 serve(struct waiters *waiters, struct wait_key *key)
 {
+	uint64_t now_ms = loop_now_ms(waiters->front->loop);
 	const struct wait_place *place;
 	enum value_type type;
 	struct error ignored;
 	uint64_t count;
 
-	if (key->left_until_ms > loop_now_ms(waiters->front->loop)) {
+	if (key->left_until_ms > now_ms) {
 		wait_table_note(&waiters->table, key);
 		if (!loop_timer_is_running(waiters->later))
-			loop_timer_start(waiters->later, LEAVE_MS);
+			loop_timer_start(
+			    waiters->later, key->left_until_ms - now_ms);
 		return;
 	}
 	if (look(waiters, key, &type, &count, &ignored) != STATUS_OK) {
