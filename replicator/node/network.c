@@ -287,12 +287,6 @@ on_message(void *context, const struct transport_message *message)
 }
 
 static void
-on_batch_end(void *context)
-{
-	/* The end of the turn, which comes next, does what is due. */
-}
-
-static void
 on_link(void *context, size_t peer, bool is_up)
 {
 	struct replicator *replicator = context;
@@ -471,17 +465,12 @@ listen(struct replicator *replicator, struct error *err)
 	    .incarnation = replicator->incarnation,
 	    .queue_messages_max = QUEUE_MESSAGES_MAX,
 	    .queue_bytes_max = QUEUE_BYTES_MAX,
-	    .handlers = {on_message, on_batch_end, on_link, replicator},
+	    .handlers = {on_message, on_link, replicator},
+	    .filter = replicator->options.filter,
 	};
-	const struct replicator_options *mine = &replicator->options;
 
-	if (tcp_transport_create(replicator->loop, &options,
-		&replicator->transport, err) != STATUS_OK)
-		return err->code;
-	if (mine->wrap != NULL)
-		replicator->transport =
-		    mine->wrap(mine->handlers.context, replicator->transport);
-	return STATUS_OK;
+	return tcp_transport_create(
+	    replicator->loop, &options, &replicator->transport, err);
 }
 
 static enum status

@@ -115,7 +115,7 @@ struct replicator_options {
 	struct lease_page *lease_page;
 	struct replicator_handlers handlers;
 	/* Puts a network of the tests' in front of the real one; or NULL. */
-	struct transport *(*wrap)(void *context, struct transport *transport);
+	struct transport_filter *filter;
 };
 
 enum replicator_role {

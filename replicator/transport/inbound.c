@@ -24,7 +24,7 @@
 #define QUIET_TICKS_MAX 4
 
 struct inbound {
-	struct tcp_transport *transport;
+	struct transport *transport;
 	struct connection *connection;
 	char host[INET6_ADDRSTRLEN]; /* of the other side; "": not known */
 	uint64_t answered_bytes; /* what had come when it was last answered */
@@ -49,7 +49,7 @@ on_closed(
     void *context, struct connection *connection, const struct error *reason)
 {
 	struct inbound *inbound = context;
-	struct tcp_transport *transport = inbound->transport;
+	struct transport *transport = inbound->transport;
 	uint64_t suppressed;
 
 	if (reason->code != STATUS_IO) {
@@ -76,7 +76,7 @@ static void
 inbound_refuse(struct inbound *inbound, const struct envelope *envelope,
     enum refusal refusal)
 {
-	struct tcp_transport *transport = inbound->transport;
+	struct transport *transport = inbound->transport;
 	struct buffer body = {0};
 	uint64_t suppressed;
 
@@ -196,7 +196,7 @@ inbound_host(const struct inbound *inbound)
 }
 
 void
-inbound_create(struct tcp_transport *transport, int fd)
+inbound_create(struct transport *transport, int fd)
 {
 	struct inbound *inbound;
 	struct connection_options options =
@@ -277,15 +277,6 @@ inbound_send(struct inbound *inbound, uint64_t id, enum envelope_kind kind,
     struct slice body)
 {
 	transport_say(inbound->transport, inbound->connection, id, kind, body);
-}
-
-void
-inbound_answer(
-    struct inbound *inbound, enum envelope_kind kind, struct slice body)
-{
-	if (transport_fits(inbound->transport, kind, body))
-		transport_say(
-		    inbound->transport, inbound->connection, 0, kind, body);
 }
 
 void

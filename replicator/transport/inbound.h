@@ -12,16 +12,12 @@
 #include "replicator/protocol/envelope.h"
 
 struct inbound;
-struct tcp_transport;
+struct transport;
 
 LIST_HEAD(inbound_list, inbound);
 
 /* Takes the socket. It frees itself when the connection ends. */
-void inbound_create(struct tcp_transport *transport, int fd);
-
-/* Over the connection; to whoever is at its other end. */
-void inbound_answer(
-    struct inbound *inbound, enum envelope_kind kind, struct slice body);
+void inbound_create(struct transport *transport, int fd);
 
 /* Four times a second. */
 void inbound_tick_all(struct inbound_list *inbounds);
@@ -34,7 +30,7 @@ void inbound_tick_all(struct inbound_list *inbounds);
 struct inbound *inbound_find(const struct inbound_list *inbounds, uint64_t id,
     const char *name, bool is_behind);
 
-/* To that member. */
+/* To that member; 0: to whoever is at its other end. The body fits. */
 void inbound_send(struct inbound *inbound, uint64_t id, enum envelope_kind kind,
     struct slice body);
 

@@ -58,7 +58,7 @@ static const bool moves[4][4] = {
 };
 
 struct outbound {
-	struct tcp_transport *transport;
+	struct transport *transport;
 	/*
 	 * A peer has two, as soon as something is to go behind what is large.
 	 * The owner knows the first alone.
@@ -115,7 +115,7 @@ outbound_ping(struct outbound *outbound)
 static void
 tell_link(struct outbound *outbound, bool is_up)
 {
-	struct tcp_transport *transport = outbound->transport;
+	struct transport *transport = outbound->transport;
 	bool was_inside = transport->is_inside;
 
 	if (outbound->first != NULL)
@@ -133,7 +133,7 @@ tell_link(struct outbound *outbound, bool is_up)
 static void
 outbound_lost(struct outbound *outbound, const char *reason)
 {
-	struct tcp_transport *transport = outbound->transport;
+	struct transport *transport = outbound->transport;
 	bool was_up = outbound->state == OUTBOUND_UP;
 	uint64_t suppressed;
 
@@ -221,7 +221,7 @@ static void
 on_pong(struct outbound *outbound, const struct envelope *envelope,
     struct slice body)
 {
-	struct tcp_transport *transport = outbound->transport;
+	struct transport *transport = outbound->transport;
 	uint64_t sent_ns = body.size == 8 ? u64_load(body.data) : 0;
 	uint64_t now_ns = loop_now_ns(transport->loop);
 	uint64_t suppressed;
@@ -274,7 +274,7 @@ static void
 on_connected(void *context, unsigned ready)
 {
 	struct outbound *outbound = context;
-	struct tcp_transport *transport = outbound->transport;
+	struct transport *transport = outbound->transport;
 	struct connection_options options =
 	    transport_connection_options(transport);
 	int fd = take_dialed(outbound);
@@ -420,9 +420,8 @@ outbound_tick(struct outbound *outbound)
 }
 
 enum status
-outbound_create(struct tcp_transport *transport, size_t number,
-    const char *name, const char *address, struct outbound **out,
-    struct error *err)
+outbound_create(struct transport *transport, size_t number, const char *name,
+    const char *address, struct outbound **out, struct error *err)
 {
 	struct outbound *outbound = mem_new(sizeof(*outbound));
 
@@ -516,7 +515,7 @@ void
 outbound_send(struct outbound *outbound, enum envelope_kind kind,
     struct slice body, bool is_behind)
 {
-	struct tcp_transport *transport = outbound->transport;
+	struct transport *transport = outbound->transport;
 	struct inbound *back;
 
 	if (!transport_fits(transport, kind, body)) {

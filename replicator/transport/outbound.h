@@ -9,13 +9,12 @@
 
 #include "replicator/transport/transport.h"
 
-struct tcp_transport;
 struct outbound;
 
 /* INVALID for an address that is none. */
-enum status outbound_create(struct tcp_transport *transport, size_t number,
-    const char *name, const char *address, struct outbound **out,
-    struct error *err) MUST_CHECK;
+enum status
+outbound_create(struct transport *transport, size_t number, const char *name,
+    const char *address, struct outbound **out, struct error *err) MUST_CHECK;
 
 /* Also in a handler. */
 void outbound_remove(struct outbound *outbound);

@@ -25,18 +25,9 @@
 
 #define WARN_INTERVAL_MS 10000
 
-static const struct transport_ops tcp_transport_ops;
-
-static struct tcp_transport *
-self_of(struct transport *transport)
-{
-	CHECK(transport->ops == &tcp_transport_ops);
-	return (struct tcp_transport *)transport;
-}
-
 bool
 transport_fits(
-    struct tcp_transport *transport, enum envelope_kind kind, struct slice body)
+    struct transport *transport, enum envelope_kind kind, struct slice body)
 {
 	uint64_t suppressed;
 
@@ -51,7 +42,7 @@ transport_fits(
 }
 
 void
-transport_say(struct tcp_transport *transport, struct connection *connection,
+transport_say(struct transport *transport, struct connection *connection,
     uint64_t receiver, enum envelope_kind kind, struct slice body)
 {
 	struct envelope envelope = transport->self;
@@ -63,7 +54,7 @@ transport_say(struct tcp_transport *transport, struct connection *connection,
 }
 
 static void
-hand_over(struct tcp_transport *transport, const struct envelope *envelope,
+hand_over(struct transport *transport, const struct envelope *envelope,
     struct slice body, struct outbound *outbound, struct inbound *inbound)
 {
 	struct transport_message message = {envelope, body,
@@ -75,22 +66,20 @@ hand_over(struct tcp_transport *transport, const struct envelope *envelope,
 	transport->is_inside = true;
 	transport->handlers.on_message(transport->handlers.context, &message);
 	transport->is_inside = false;
-	loop_defer(transport->loop, &transport->batch_end);
 	transport->current_outbound = NULL;
 	transport->current_inbound = NULL;
 }
 
 /* Whether it is from a member of this cluster to this server; else why not. */
 static bool
-check_member(struct tcp_transport *transport, const struct envelope *envelope,
+check_member(struct transport *transport, const struct envelope *envelope,
     enum refusal *refusal)
 {
-	static const uint8_t zeroes[CLUSTER_ID_BYTES];
 	const struct envelope *self = &transport->self;
 
 	if (memcmp(envelope->cluster_id, self->cluster_id, CLUSTER_ID_BYTES) !=
 		0 ||
-	    memcmp(envelope->cluster_id, zeroes, CLUSTER_ID_BYTES) == 0) {
+	    !cluster_id_is_set(envelope->cluster_id)) {
 		transport->counts.wrong_cluster++;
 		*refusal = REFUSAL_WRONG_CLUSTER;
 		return false;
@@ -104,7 +93,7 @@ check_member(struct tcp_transport *transport, const struct envelope *envelope,
 }
 
 bool
-transport_take(struct tcp_transport *transport, const struct envelope *envelope,
+transport_take(struct transport *transport, const struct envelope *envelope,
     struct slice body, struct outbound *outbound, struct inbound *inbound,
     enum refusal *refusal)
 {
@@ -124,28 +113,17 @@ transport_take(struct tcp_transport *transport, const struct envelope *envelope,
 }
 
 struct connection_options
-transport_connection_options(struct tcp_transport *transport)
+transport_connection_options(struct transport *transport)
 {
 	return (struct connection_options){.loop = transport->loop,
 	    .queue_messages_max = transport->queue_messages_max,
 	    .queue_bytes_max = transport->queue_bytes_max};
 }
 
-/* The turn has brought all that there was. */
-static void
-on_batch_end(void *context)
-{
-	struct tcp_transport *transport = context;
-
-	transport->is_inside = true;
-	transport->handlers.on_batch_end(transport->handlers.context);
-	transport->is_inside = false;
-}
-
 static void
 on_acceptable(void *context, unsigned ready)
 {
-	struct tcp_transport *transport = context;
+	struct transport *transport = context;
 	int fd = accept4(
 	    transport->listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
@@ -159,7 +137,7 @@ on_acceptable(void *context, unsigned ready)
 
 /* What is wrong with the certificates in use, as far as it can be told here. */
 static void
-log_doubt(const struct tcp_transport *transport)
+log_doubt(const struct transport *transport)
 {
 	const char *doubt = tls_doubt(transport->tls);
 
@@ -169,7 +147,7 @@ log_doubt(const struct tcp_transport *transport)
 }
 
 static void
-refresh_certificates(struct tcp_transport *transport)
+refresh_certificates(struct transport *transport)
 {
 	struct error err;
 	bool is_new;
@@ -190,7 +168,7 @@ refresh_certificates(struct tcp_transport *transport)
 static void
 on_tick(void *context)
 {
-	struct tcp_transport *transport = context;
+	struct transport *transport = context;
 
 	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
 		if (transport->peers[i] != NULL)
@@ -205,7 +183,7 @@ on_tick(void *context)
 }
 
 static enum status
-transport_open(struct tcp_transport *transport,
+transport_open(struct transport *transport,
     const struct tcp_transport_options *options, struct error *err)
 {
 	struct endpoint endpoint;
@@ -232,47 +210,42 @@ tcp_transport_create(struct loop *loop,
     const struct tcp_transport_options *options, struct transport **out,
     struct error *err)
 {
-	struct tcp_transport *transport = mem_new(sizeof(*transport));
+	struct transport *transport = mem_new(sizeof(*transport));
 
 	CHECK(options->incarnation != 0);
 	CHECK(options->queue_messages_max > 0 && options->queue_bytes_max > 0);
 	CHECK(options->handlers.on_message != NULL &&
-	    options->handlers.on_batch_end != NULL &&
 	    options->handlers.on_link != NULL);
 	*out = NULL;
-	transport->transport.ops = &tcp_transport_ops;
 	transport->loop = loop;
 	transport->handlers = options->handlers;
+	transport->filter = options->filter;
 	transport->may_be_clear = options->tls != NULL && options->may_be_clear;
 	transport->self.incarnation = options->incarnation;
 	transport->queue_messages_max = options->queue_messages_max;
 	transport->queue_bytes_max = options->queue_bytes_max;
 	transport->limiter.interval_ms = WARN_INTERVAL_MS;
 	transport->size_limiter.interval_ms = WARN_INTERVAL_MS;
-	transport->batch_end.run = on_batch_end;
-	transport->batch_end.context = transport;
 	transport->listener = -1;
 	LIST_INIT(&transport->inbounds);
 	transport->tick = loop_timer_create(loop, on_tick, transport);
 	loop_timer_start(transport->tick, TICK_MS);
 	if (transport_open(transport, options, err) != STATUS_OK) {
-		transport_close(&transport->transport);
+		transport_close(transport);
 		return error_wrap(err, "address %s", options->listen);
 	}
-	*out = &transport->transport;
+	*out = transport;
 	return STATUS_OK;
 }
 
 uint16_t
 tcp_transport_port(const struct transport *transport)
 {
-	const struct tcp_transport *self =
-	    (const struct tcp_transport *)transport;
 	struct sockaddr_in6 address = {0};
 	socklen_t size = sizeof(address);
 
-	CHECK(getsockname(self->listener, (struct sockaddr *)&address, &size) ==
-	    0);
+	CHECK(getsockname(transport->listener, (struct sockaddr *)&address,
+		  &size) == 0);
 	/* Both families have the port at the same place. */
 	return ntohs(address.sin6_port);
 }
@@ -281,108 +254,115 @@ void
 tcp_transport_counts(
     const struct transport *transport, struct tcp_transport_counts *out)
 {
-	*out = ((const struct tcp_transport *)transport)->counts;
+	*out = transport->counts;
 }
 
-static void
-set_self(struct transport *base, const uint8_t cluster_id[CLUSTER_ID_BYTES],
-    uint64_t id)
+void
+transport_set_self(struct transport *transport,
+    const uint8_t cluster_id[CLUSTER_ID_BYTES], uint64_t id)
 {
-	struct tcp_transport *transport = self_of(base);
-
 	memcpy(transport->self.cluster_id, cluster_id, CLUSTER_ID_BYTES);
 	transport->self.sender = id;
 }
 
 static struct outbound *
-peer_at(const struct tcp_transport *transport, size_t number)
+peer_at(const struct transport *transport, size_t peer)
 {
-	CHECK(number < TRANSPORT_PEERS_MAX);
-	CHECK(transport->peers[number] != NULL);
-	return transport->peers[number];
+	CHECK(peer < TRANSPORT_PEERS_MAX);
+	CHECK(transport->peers[peer] != NULL);
+	return transport->peers[peer];
 }
 
-static enum status
-add_peer(struct transport *base, const char *name, const char *address,
-    size_t *number, struct error *err)
+enum status
+transport_add_peer(struct transport *transport, const char *name,
+    const char *address, size_t *peer, struct error *err)
 {
-	struct tcp_transport *transport = self_of(base);
-
-	for (*number = 0; *number < TRANSPORT_PEERS_MAX; ++*number) {
-		if (transport->peers[*number] == NULL)
-			return outbound_create(transport, *number, name,
-			    address, &transport->peers[*number], err);
+	for (*peer = 0; *peer < TRANSPORT_PEERS_MAX; ++*peer) {
+		if (transport->peers[*peer] == NULL)
+			return outbound_create(transport, *peer, name, address,
+			    &transport->peers[*peer], err);
 	}
 	return error_set(
 	    err, STATUS_INVALID, "more than %d peers", TRANSPORT_PEERS_MAX);
 }
 
-static void
-remove_peer(struct transport *base, size_t number)
+void
+transport_remove_peer(struct transport *transport, size_t peer)
 {
-	struct tcp_transport *transport = self_of(base);
-	struct outbound *outbound = peer_at(transport, number);
+	struct outbound *outbound = peer_at(transport, peer);
 
-	transport->peers[number] = NULL;
+	if (transport->filter != NULL)
+		transport->filter->forget(transport->filter, peer);
+	transport->peers[peer] = NULL;
 	if (transport->current_outbound == outbound)
 		transport->current_outbound = NULL;
 	outbound_remove(outbound);
 }
 
-static enum status
-set_peer_address(struct transport *base, size_t number, const char *address,
-    struct error *err)
+enum status
+transport_set_peer_address(struct transport *transport, size_t peer,
+    const char *address, struct error *err)
 {
-	return outbound_set_address(
-	    peer_at(self_of(base), number), address, err);
+	return outbound_set_address(peer_at(transport, peer), address, err);
 }
 
-static void
-set_peer_id(struct transport *base, size_t number, uint64_t id)
+void
+transport_set_peer_id(struct transport *transport, size_t peer, uint64_t id)
 {
-	outbound_set_id(peer_at(self_of(base), number), id);
+	outbound_set_id(peer_at(transport, peer), id);
 }
 
-static void
-send_to_peer(struct transport *base, size_t number, enum envelope_kind kind,
-    struct slice body)
+static bool
+is_filtered(struct transport *transport, size_t peer, enum transport_way way,
+    enum envelope_kind kind, struct slice body)
 {
-	outbound_send(peer_at(self_of(base), number), kind, body,
-	    kind != ENVELOPE_FRAME && body.size > SMALL_BYTES_MAX);
+	struct transport_filter *filter = transport->filter;
+
+	return filter != NULL &&
+	    filter->takes(filter, transport, peer, way, kind, body);
 }
 
-static void
-send_behind(struct transport *base, size_t number, enum envelope_kind kind,
-    struct slice body)
+void
+transport_send(struct transport *transport, size_t peer,
+    enum envelope_kind kind, struct slice body)
 {
-	outbound_send(peer_at(self_of(base), number), kind, body, true);
+	if (!is_filtered(transport, peer, TRANSPORT_SEND, kind, body))
+		outbound_send(peer_at(transport, peer), kind, body,
+		    kind != ENVELOPE_FRAME && body.size > SMALL_BYTES_MAX);
 }
 
-static void
-answer(struct transport *base, enum envelope_kind kind, struct slice body)
+void
+transport_send_behind(struct transport *transport, size_t peer,
+    enum envelope_kind kind, struct slice body)
 {
-	struct tcp_transport *transport = self_of(base);
+	if (!is_filtered(transport, peer, TRANSPORT_BEHIND, kind, body))
+		outbound_send(peer_at(transport, peer), kind, body, true);
+}
 
-	if (transport->current_inbound != NULL)
-		inbound_answer(transport->current_inbound, kind, body);
-	else if (transport->current_outbound != NULL)
+void
+transport_answer(
+    struct transport *transport, enum envelope_kind kind, struct slice body)
+{
+	if (is_filtered(
+		transport, TRANSPORT_NO_PEER, TRANSPORT_ANSWER, kind, body))
+		return;
+	if (transport->current_outbound != NULL)
 		outbound_send(transport->current_outbound, kind, body, false);
+	else if (transport->current_inbound != NULL &&
+	    transport_fits(transport, kind, body))
+		inbound_send(transport->current_inbound, 0, kind, body);
 }
 
-static void
-peer_status(const struct transport *base, size_t number,
+void
+transport_peer_status(const struct transport *transport, size_t peer,
     struct transport_peer_status *out)
 {
-	outbound_status(
-	    peer_at((const struct tcp_transport *)base, number), out);
+	outbound_status(peer_at(transport, peer), out);
 }
 
-static uint64_t
-receiving(const struct transport *base, uint64_t from)
+uint64_t
+transport_receiving(const struct transport *transport, uint64_t from)
 {
-	const struct tcp_transport *transport =
-	    (const struct tcp_transport *)base;
-
 	uint64_t most = inbound_receiving(&transport->inbounds, from);
 
 	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
@@ -396,7 +376,7 @@ receiving(const struct transport *base, uint64_t from)
 }
 
 bool
-transport_is_dialed(const struct tcp_transport *transport, uint64_t id)
+transport_is_dialed(const struct transport *transport, uint64_t id)
 {
 	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
 		if (transport->peers[i] != NULL &&
@@ -407,7 +387,7 @@ transport_is_dialed(const struct tcp_transport *transport, uint64_t id)
 }
 
 uint64_t
-transport_partial(const struct tcp_transport *transport,
+transport_partial(const struct transport *transport,
     const struct connection *connection, uint64_t from)
 {
 	const struct envelope *self = &transport->self;
@@ -421,24 +401,21 @@ transport_partial(const struct tcp_transport *transport,
 	    : 0;
 }
 
-static uint64_t
-certificate_end_s(const struct transport *base)
+uint64_t
+transport_certificate_end_s(const struct transport *transport)
 {
-	const struct tcp_transport *transport =
-	    (const struct tcp_transport *)base;
-
 	return transport->tls == NULL ? 0 : tls_end_s(transport->tls);
 }
 
-static void
-close_transport(struct transport *base)
+void
+transport_close(struct transport *transport)
 {
-	struct tcp_transport *transport = self_of(base);
-
+	if (transport == NULL)
+		return;
 	CHECK(!transport->is_inside);
 	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
 		if (transport->peers[i] != NULL)
-			outbound_remove(transport->peers[i]);
+			transport_remove_peer(transport, i);
 	}
 	inbound_close_all(&transport->inbounds);
 	loop_watch_close(transport->acceptable);
@@ -446,21 +423,5 @@ close_transport(struct transport *base)
 		close(transport->listener);
 	tls_close(transport->tls);
 	loop_timer_close(transport->tick);
-	loop_task_cancel(transport->loop, &transport->batch_end);
 	mem_free(transport);
 }
-
-static const struct transport_ops tcp_transport_ops = {
-    .set_self = set_self,
-    .add_peer = add_peer,
-    .remove_peer = remove_peer,
-    .set_peer_address = set_peer_address,
-    .set_peer_id = set_peer_id,
-    .send = send_to_peer,
-    .send_behind = send_behind,
-    .answer = answer,
-    .peer_status = peer_status,
-    .receiving = receiving,
-    .certificate_end_s = certificate_end_s,
-    .close = close_transport,
-};

@@ -27,6 +27,7 @@ struct tcp_transport_options {
 	size_t queue_messages_max; /* for each peer */
 	size_t queue_bytes_max; /* the same; and one message over it */
 	struct transport_handlers handlers;
+	struct transport_filter *filter; /* borrowed; or NULL */
 };
 
 /*

@@ -12,10 +12,10 @@
 #include "replicator/transport/tcp_transport.h"
 #include "replicator/transport/outbound.h"
 
-struct tcp_transport {
-	struct transport transport; /* first: found by it */
+struct transport {
 	struct loop *loop;
 	struct transport_handlers handlers;
+	struct transport_filter *filter;
 	struct tls *tls; /* NULL: plain */
 	bool may_be_clear;
 	struct envelope self; /* of what is sent */
@@ -35,16 +35,14 @@ struct tcp_transport {
 	struct inbound *current_inbound;
 	struct outbound *current_outbound;
 	bool is_inside;
-	struct loop_task batch_end; /* deferred: something was handed over */
 };
 
 /* Whether others would take a body of this size; it is logged if not. */
-bool transport_fits(struct tcp_transport *transport, enum envelope_kind kind,
-    struct slice body);
+bool transport_fits(
+    struct transport *transport, enum envelope_kind kind, struct slice body);
 
 /* Sends over a connection, as this server; a body that fits. */
-void
-transport_say(struct tcp_transport *transport, struct connection *connection,
+void transport_say(struct transport *transport, struct connection *connection,
     uint64_t receiver, enum envelope_kind kind, struct slice body);
 
 /*
@@ -52,19 +50,19 @@ transport_say(struct tcp_transport *transport, struct connection *connection,
  * why, if members alone may say it, and it is from none of this cluster, or
  * to another server.
  */
-bool transport_take(struct tcp_transport *transport,
+bool transport_take(struct transport *transport,
     const struct envelope *envelope, struct slice body,
     struct outbound *outbound, struct inbound *inbound, enum refusal *refusal);
 
 /* Whether a connection stands that was dialed to this server. */
-bool transport_is_dialed(const struct tcp_transport *transport, uint64_t id);
+bool transport_is_dialed(const struct transport *transport, uint64_t id);
 
 /* transport_receiving(), of one connection. */
-uint64_t transport_partial(const struct tcp_transport *transport,
+uint64_t transport_partial(const struct transport *transport,
     const struct connection *connection, uint64_t from);
 
 /* What all connections have in common. */
 struct connection_options
-transport_connection_options(struct tcp_transport *transport);
+transport_connection_options(struct transport *transport);
 
 #endif

@@ -2,8 +2,8 @@
  * transport - carries envelopes between nodes, and knows nothing of what they
  * are about.
  *
- * What it offers is a table of functions, so that a test can put a network
- * between nodes that loses and delays. tcp_transport.h makes the real one.
+ * tcp_transport.h makes one. A test can put a filter behind its owner, and so a
+ * network between nodes that loses and delays.
  *
  * A node sends to a peer over connections that it dialed itself: one for what
  * is small, so that nothing large delays it, and one for the rest. Where the
@@ -50,8 +50,6 @@ struct transport_handlers {
 	 */
 	void (*on_message)(
 	    void *context, const struct transport_message *message);
-	/* All that had arrived was handed over. */
-	void (*on_batch_end)(void *context);
 	/*
 	 * A peer has answered, or does so no more. At first it does not. It is
 	 * up once more, without having been down, when it is reached another
@@ -72,138 +70,79 @@ struct transport_peer_status {
 	size_t queued_bytes; /* that the kernel has not taken */
 };
 
-struct transport_ops {
-	void (*set_self)(struct transport *transport,
-	    const uint8_t cluster_id[CLUSTER_ID_BYTES], uint64_t id);
-	enum status (*add_peer)(struct transport *transport, const char *name,
-	    const char *address, size_t *peer, struct error *err);
-	void (*remove_peer)(struct transport *transport, size_t peer);
-	enum status (*set_peer_address)(struct transport *transport,
-	    size_t peer, const char *address, struct error *err);
-	void (*set_peer_id)(
-	    struct transport *transport, size_t peer, uint64_t id);
-	void (*send)(struct transport *transport, size_t peer,
-	    enum envelope_kind kind, struct slice body);
-	void (*send_behind)(struct transport *transport, size_t peer,
-	    enum envelope_kind kind, struct slice body);
-	void (*answer)(struct transport *transport, enum envelope_kind kind,
-	    struct slice body);
-	void (*peer_status)(const struct transport *transport, size_t peer,
-	    struct transport_peer_status *out);
-	uint64_t (*receiving)(const struct transport *transport, uint64_t from);
-	uint64_t (*certificate_end_s)(const struct transport *transport);
-	void (*close)(struct transport *transport);
+enum transport_way {
+	TRANSPORT_SEND,
+	TRANSPORT_BEHIND,
+	TRANSPORT_ANSWER, /* to TRANSPORT_NO_PEER */
 };
 
-struct transport {
-	const struct transport_ops *ops;
+/* Sees what the owner sends, before the transport does. */
+struct transport_filter {
+	/* True: it is the filter's, to be dropped or to be sent again. */
+	bool (*takes)(struct transport_filter *filter,
+	    struct transport *transport, size_t peer, enum transport_way way,
+	    enum envelope_kind kind, struct slice body);
+	/* The peer is removed, or the transport closed. */
+	void (*forget)(struct transport_filter *filter, size_t peer);
 };
 
 /* Who this server is; stands in all that is sent from now on. */
-static inline void
-transport_set_self(struct transport *transport,
-    const uint8_t cluster_id[CLUSTER_ID_BYTES], uint64_t id)
-{
-	transport->ops->set_self(transport, cluster_id, id);
-}
+void transport_set_self(struct transport *transport,
+    const uint8_t cluster_id[CLUSTER_ID_BYTES], uint64_t id);
 
 /*
  * Dials `address` ("host:port") from now on, again and again. `name` is what
  * its certificate must be for. INVALID: no address, or too many peers.
  */
-static inline enum status MUST_CHECK
-transport_add_peer(struct transport *transport, const char *name,
-    const char *address, size_t *peer, struct error *err)
-{
-	return transport->ops->add_peer(transport, name, address, peer, err);
-}
+enum status transport_add_peer(struct transport *transport, const char *name,
+    const char *address, size_t *peer, struct error *err) MUST_CHECK;
 
 /* Its number may be given to another. */
-static inline void
-transport_remove_peer(struct transport *transport, size_t peer)
-{
-	transport->ops->remove_peer(transport, peer);
-}
+void transport_remove_peer(struct transport *transport, size_t peer);
 
 /* Another address than before ends the connection to it. */
-static inline enum status MUST_CHECK
-transport_set_peer_address(struct transport *transport, size_t peer,
-    const char *address, struct error *err)
-{
-	return transport->ops->set_peer_address(transport, peer, address, err);
-}
+enum status transport_set_peer_address(struct transport *transport, size_t peer,
+    const char *address, struct error *err) MUST_CHECK;
 
 /* Who is meant by what is sent to it; at first 0, whoever hears it. */
-static inline void
-transport_set_peer_id(struct transport *transport, size_t peer, uint64_t id)
-{
-	transport->ops->set_peer_id(transport, peer, id);
-}
+void
+transport_set_peer_id(struct transport *transport, size_t peer, uint64_t id);
 
 /*
  * Sends by the end of the loop's turn, or drops; a body over its kind's bound,
  * too, which is an error in the log. Order is kept among FRAMEs, and among
  * small ones of the other kinds.
  */
-static inline void
-transport_send(struct transport *transport, size_t peer,
-    enum envelope_kind kind, struct slice body)
-{
-	transport->ops->send(transport, peer, kind, body);
-}
+void transport_send(struct transport *transport, size_t peer,
+    enum envelope_kind kind, struct slice body);
 
 /*
  * The same, behind all that was sent so: large FRAMEs, and what must not get
  * there before them. What transport_send() sends overtakes it.
  */
-static inline void
-transport_send_behind(struct transport *transport, size_t peer,
-    enum envelope_kind kind, struct slice body)
-{
-	transport->ops->send_behind(transport, peer, kind, body);
-}
+void transport_send_behind(struct transport *transport, size_t peer,
+    enum envelope_kind kind, struct slice body);
 
 /* Answers the message that on_message() is being called with, or drops. */
-static inline void
-transport_answer(
-    struct transport *transport, enum envelope_kind kind, struct slice body)
-{
-	transport->ops->answer(transport, kind, body);
-}
+void transport_answer(
+    struct transport *transport, enum envelope_kind kind, struct slice body);
 
-static inline void
-transport_peer_status(const struct transport *transport, size_t peer,
-    struct transport_peer_status *out)
-{
-	transport->ops->peer_status(transport, peer, out);
-}
+void transport_peer_status(const struct transport *transport, size_t peer,
+    struct transport_peer_status *out);
 
 /*
  * Whether a FRAME of this cluster's server `from` is on its way, and part of it
  * here: a number that grows as more comes, else 0.
  */
-static inline uint64_t
-transport_receiving(const struct transport *transport, uint64_t from)
-{
-	return transport->ops->receiving(transport, from);
-}
+uint64_t transport_receiving(const struct transport *transport, uint64_t from);
 
 /*
  * When peers will refuse this node's certificate, in seconds since 1970; 0: it
  * has none.
  */
-static inline uint64_t
-transport_certificate_end_s(const struct transport *transport)
-{
-	return transport->ops->certificate_end_s(transport);
-}
+uint64_t transport_certificate_end_s(const struct transport *transport);
 
 /* Not from inside a handler. NULL is allowed. */
-static inline void
-transport_close(struct transport *transport)
-{
-	if (transport != NULL)
-		transport->ops->close(transport);
-}
+void transport_close(struct transport *transport);
 
 #endif

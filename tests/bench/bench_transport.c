@@ -240,6 +240,7 @@ struct side {
 	unsigned ways; /* that are open, of there and back */
 	unsigned phase;
 	uint64_t count;
+	struct loop_task batch_end; /* behind all that a turn has brought */
 };
 
 static void
@@ -265,6 +266,7 @@ on_message(void *context, const struct transport_message *message)
 {
 	struct side *side = context;
 
+	loop_defer(side->loop, &side->batch_end);
 	if (message->envelope->kind != ENVELOPE_FRAME)
 		return;
 	if (side->measure != NULL && side->ways < 2)
@@ -317,10 +319,12 @@ side_open(struct side *side, uint64_t id)
 	    .incarnation = id,
 	    .queue_messages_max = 2 * WINDOW,
 	    .queue_bytes_max = (size_t)256 << 20,
-	    .handlers = {on_message, on_batch_end, on_link, side}};
+	    .handlers = {on_message, on_link, side}};
 	struct error err;
 
 	side->loop = loop_create();
+	side->batch_end =
+	    (struct loop_task){.run = on_batch_end, .context = side};
 	CHECK(tcp_transport_create(
 		  side->loop, &options, &side->transport, &err) == STATUS_OK);
 	transport_set_self(
@@ -365,6 +369,7 @@ transport_measure(struct measure *measure)
 	side_dial(&side, child_port, 2);
 	loop_run(side.loop);
 	end_child(child);
+	loop_task_cancel(side.loop, &side.batch_end);
 	transport_close(side.transport);
 	loop_close(side.loop);
 }

@@ -10,7 +10,6 @@
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
-#include "tests/support/transport/lossy_transport.h"
 #include "tests/support/transport/node.h"
 
 #define DATA_BYTES_MAX 16384
@@ -113,10 +112,9 @@ on_failure(void *context, const struct error *err)
 	member->failure = *err;
 }
 
-static struct transport *
-wrap(void *context, struct transport *transport)
+static struct transport_filter *
+make_network(struct member *member)
 {
-	struct member *member = context;
 	struct lossy_transport_options options = {
 	    .seed = rng_next(&member->cluster->rng),
 	    .loss_percent = member->cluster->loss_percent,
@@ -124,9 +122,8 @@ wrap(void *context, struct transport *transport)
 	    .delay_max_ms = member->cluster->loss_percent,
 	};
 
-	member->network =
-	    lossy_transport_create(member->cluster->loop, &options, transport);
-	return member->network;
+	return lossy_transport_init(
+	    &member->network, member->cluster->loop, &options);
 }
 
 /* A node */
@@ -156,7 +153,7 @@ member_open(struct member *member, struct error *err)
 	    .submit_timeout_ms = member->cluster->submit_timeout_ms,
 	    .read_timeout_ms = member->cluster->submit_timeout_ms,
 	    .handlers = {on_change, on_message, on_behind, on_failure, member},
-	    .wrap = wrap,
+	    .filter = make_network(member),
 	};
 
 	if (member->list[0] != '\0')
@@ -601,7 +598,7 @@ cluster_cut(struct cluster *cluster, struct member *member, bool is_cut)
 			if (from->replicator != NULL &&
 			    (member == NULL || i == member->number ||
 				to == member->number))
-				lossy_transport_cut(from->network, j, is_cut);
+				from->network.is_cut[j] = is_cut;
 		}
 	}
 }

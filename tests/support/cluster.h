@@ -13,6 +13,7 @@
 #include "replicator/node/replicator.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
+#include "tests/support/transport/lossy_transport.h"
 
 #define WAITING_BYTES_MAX ((size_t)32 << 20) /* for a member's disk */
 #define MEMBERS 3
@@ -39,7 +40,7 @@ struct member {
 	char list[200]; /* of the others */
 	struct file_system *fs; /* borrowed */
 	struct replicator *replicator; /* NULL: down */
-	struct transport *network;
+	struct lossy_transport network;
 	uint64_t applied; /* as whoever applies keeps it */
 	uint64_t adopted; /* up to there it came from another member */
 	unsigned skips; /* times that it did */

@@ -8,6 +8,9 @@
 #ifndef TESTS_SUPPORT_TRANSPORT_LOSSY_TRANSPORT_H
 #define TESTS_SUPPORT_TRANSPORT_LOSSY_TRANSPORT_H
 
+#include <sys/queue.h>
+
+#include "common/base/rng.h"
 #include "replicator/transport/transport.h"
 
 struct loop;
@@ -19,14 +22,20 @@ struct lossy_transport_options {
 	unsigned delay_max_ms; /* of what is not an answer */
 };
 
-/* Takes `inner`, and closes it when it is closed itself. */
-struct transport *lossy_transport_create(struct loop *loop,
-    const struct lossy_transport_options *options, struct transport *inner);
+/* Holds nothing once the transport is closed. */
+struct lossy_transport {
+	struct transport_filter filter; /* first: found by it */
+	struct lossy_transport_options options;
+	struct loop *loop;
+	struct rng rng;
+	bool is_cut[TRANSPORT_PEERS_MAX]; /* what is sent to the peer is lost */
+	uint64_t lost; /* so far */
+	bool is_sending; /* itself */
+	LIST_HEAD(, delayed) delayed;
+};
 
-/* What is sent to the peer is lost from now on, or no longer. */
-void lossy_transport_cut(struct transport *transport, size_t peer, bool is_cut);
-
-/* How much was lost so far. */
-uint64_t lossy_transport_lost(const struct transport *transport);
+/* Returns what is to stand in the options of the transport. */
+struct transport_filter *lossy_transport_init(struct lossy_transport *lossy,
+    struct loop *loop, const struct lossy_transport_options *options);
 
 #endif

@@ -13,6 +13,7 @@ on_message(void *context, const struct transport_message *message)
 	struct node *node = context;
 	struct error err;
 
+	loop_defer(node->loop, &node->batch_end);
 	switch (message->envelope->kind) {
 	case ENVELOPE_FRAME:
 		node->frames++;
@@ -74,10 +75,12 @@ node_open(struct node *node, struct loop *loop, uint64_t id, const char *listen,
 	    .incarnation = id + 1000,
 	    .queue_messages_max = queue_messages_max,
 	    .queue_bytes_max = (size_t)1 << 20,
-	    .handlers = {on_message, on_batch_end, on_link, node}};
+	    .handlers = {on_message, on_link, node}};
 	enum status status;
 
-	*node = (struct node){.loop = loop, .id = id};
+	*node = (struct node){.loop = loop,
+	    .id = id,
+	    .batch_end = {.run = on_batch_end, .context = node}};
 	status = tcp_transport_create(loop, &options, &node->transport, err);
 	if (status != STATUS_OK)
 		return status;
@@ -102,6 +105,7 @@ void
 node_deinit(struct node *node)
 {
 	transport_close(node->transport);
+	loop_task_cancel(node->loop, &node->batch_end);
 	node->transport = NULL;
 	buffer_deinit(&node->last);
 }

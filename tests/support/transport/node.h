@@ -26,7 +26,8 @@ struct node {
 	unsigned backward; /* of these: over a connection that it dialed */
 	unsigned hellos;
 	unsigned answers; /* HELLOs over the connection to a peer */
-	unsigned batches;
+	unsigned batches; /* turns of the loop that brought something */
+	struct loop_task batch_end;
 	unsigned refusals;
 	enum refusal refusal;
 	size_t up; /* links */

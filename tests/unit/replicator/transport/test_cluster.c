@@ -18,6 +18,7 @@
 struct member {
 	struct loop *loop;
 	struct transport *transport;
+	struct lossy_transport network;
 	struct bootstrap *bootstrap;
 	struct loop_timer *tick;
 	struct peers peers;
@@ -106,11 +107,6 @@ on_message(void *context, const struct transport_message *message)
 }
 
 static void
-on_batch_end(void *context)
-{
-}
-
-static void
 on_link(void *context, size_t peer, bool is_up)
 {
 }
@@ -134,8 +130,7 @@ member_listen(struct member *member, struct loop *loop, size_t index,
 	struct tcp_transport_options real = {.listen = "127.0.0.1:0",
 	    .queue_messages_max = 4096,
 	    .queue_bytes_max = 1 << 20,
-	    .handlers = {on_message, on_batch_end, on_link, member}};
-	struct transport *transport;
+	    .handlers = {on_message, on_link, member}};
 	struct error err;
 
 	options.seed += index;
@@ -144,10 +139,11 @@ member_listen(struct member *member, struct loop *loop, size_t index,
 	member->name[0] = (char)('a' + index);
 	member->incarnation = rng_next(&member->rng) | 1;
 	real.incarnation = member->incarnation;
-	ASSERT_OK(tcp_transport_create(loop, &real, &transport, &err), &err);
+	real.filter = lossy_transport_init(&member->network, loop, &options);
+	ASSERT_OK(
+	    tcp_transport_create(loop, &real, &member->transport, &err), &err);
 	snprintf(member->address, sizeof(member->address), "127.0.0.1:%u",
-	    tcp_transport_port(transport));
-	member->transport = lossy_transport_create(loop, &options, transport);
+	    tcp_transport_port(member->transport));
 }
 
 static void
@@ -296,14 +292,14 @@ cluster_waits_for_one_that_is_cut_off(void)
 
 	cluster_start(&cluster, &good);
 	/* From a to b. */
-	lossy_transport_cut(cluster.members[0].transport, 0, true);
+	cluster.members[0].network.is_cut[0] = true;
 	node_loop_pass(cluster.loop, 700);
 	CU_ASSERT_FALSE(cluster.members[0].disk.is_formed);
-	CU_ASSERT_TRUE(lossy_transport_lost(cluster.members[0].transport) > 0);
+	CU_ASSERT_TRUE(cluster.members[0].network.lost > 0);
 	bootstrap_trouble(cluster.members[0].bootstrap, 0, &trouble);
 	CU_ASSERT_TRUE(slice_equal(
 	    buffer_slice(&trouble), slice_of_string("has not answered")));
-	lossy_transport_cut(cluster.members[0].transport, 0, false);
+	cluster.members[0].network.is_cut[0] = false;
 	CU_ASSERT_TRUE(
 	    node_loop_await(cluster.loop, is_formed, &cluster, 60000));
 	check_one_charter(&cluster);
