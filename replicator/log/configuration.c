@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "common/base/check.h"
-#include "common/codec/integer.h"
+#include "common/codec/append.h"
 #include "common/codec/name_set.h"
 
 #define ENCODING_VERSION 1
@@ -12,8 +12,8 @@
 /* What follows a member's name and its NUL. */
 #define ROLE_BYTES 1
 
-struct server *
-configuration_find(struct configuration *configuration, uint64_t id)
+const struct server *
+configuration_find(const struct configuration *configuration, uint64_t id)
 {
 	for (size_t i = 0; i < configuration->count; i++) {
 		if (configuration->servers[i].id == id)
@@ -36,11 +36,9 @@ configuration_find_name(
 bool
 configuration_has_voter(const struct configuration *configuration, uint64_t id)
 {
-	for (size_t i = 0; i < configuration->count; i++) {
-		if (configuration->servers[i].id == id)
-			return configuration->servers[i].role == SERVER_VOTER;
-	}
-	return false;
+	const struct server *server = configuration_find(configuration, id);
+
+	return server != NULL && server->role == SERVER_VOTER;
 }
 
 size_t
@@ -78,16 +76,13 @@ configuration_encode(
     const struct configuration *configuration, struct buffer *out)
 {
 	size_t begun = buffer_size(out);
-	uint8_t number[sizeof(uint64_t)];
 
 	buffer_append_byte(out, ENCODING_VERSION);
-	u64_store(number, configuration->count);
-	buffer_append(out, number, sizeof(number));
+	u64_append(out, configuration->count);
 	for (size_t i = 0; i < configuration->count; i++) {
 		const struct server *server = &configuration->servers[i];
 
-		u64_store(number, server->id);
-		buffer_append(out, number, sizeof(number));
+		u64_append(out, server->id);
 		buffer_append(out, server->name, strlen(server->name) + 1);
 		buffer_append_byte(out, (uint8_t)server->role);
 	}
@@ -109,11 +104,8 @@ take_server(struct slice *bytes, struct configuration *out, struct error *err)
 	const uint8_t *end;
 	size_t name_size;
 
-	if (bytes->size < sizeof(uint64_t))
+	if (!u64_take(bytes, &server->id))
 		return bad(err, "ends within a member");
-	server->id = u64_load(bytes->data);
-	*bytes = slice_of(
-	    bytes->data + sizeof(uint64_t), bytes->size - sizeof(uint64_t));
 	end = memchr(bytes->data, 0, bytes->size);
 	name_size = end == NULL ? 0 : (size_t)(end - bytes->data);
 	if (end == NULL || name_size + 1 + ROLE_BYTES > bytes->size)

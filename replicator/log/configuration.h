@@ -40,8 +40,8 @@ struct configuration {
 };
 
 /* The member with this id; NULL if there is none. */
-struct server *
-configuration_find(struct configuration *configuration, uint64_t id);
+const struct server *
+configuration_find(const struct configuration *configuration, uint64_t id);
 
 /* The member of this name; NULL if there is none. */
 const struct server *configuration_find_name(

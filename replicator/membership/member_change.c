@@ -63,14 +63,15 @@ plan_promote(const struct change_view *view,
     const struct cluster_request *request, struct configuration *next,
     struct error *err)
 {
-	struct server *server = configuration_find(next, request->id);
-	size_t place = (size_t)(server - next->servers);
+	const struct server *server = configuration_find(next, request->id);
+	size_t place;
 
 	if (server == NULL)
 		return refuse(error_set(err, STATUS_NOT_FOUND,
 		    "%s is no member of the cluster", request->name));
 	if (server->role == SERVER_VOTER)
 		return settled(view);
+	place = (size_t)(server - next->servers);
 	if (!view->members[place].is_up)
 		return refuse(error_set(err, STATUS_CONFLICT,
 		    "%s does not answer, and would be missed in votes",
@@ -81,7 +82,7 @@ plan_promote(const struct change_view *view,
 		    " of %" PRIu64,
 		    server->name, view->members[place].match_index,
 		    view->last_index));
-	server->role = SERVER_VOTER;
+	next->servers[place].role = SERVER_VOTER;
 	return CHANGE_MEMBERS;
 }
 
@@ -130,7 +131,8 @@ plan_remove(const struct change_view *view,
     const struct cluster_request *request, struct configuration *next,
     struct error *err)
 {
-	struct server *server = configuration_find(next, request->id);
+	const struct server *server = configuration_find(next, request->id);
+	size_t place;
 
 	/* Who asked may have heard of this one's predecessor last. */
 	if (server == NULL &&
@@ -144,9 +146,10 @@ plan_remove(const struct change_view *view,
 		return refuse(err->code);
 	if (server->id == view->self)
 		return CHANGE_LEADER;
+	place = (size_t)(server - next->servers);
 	next->count--;
-	memmove(server, server + 1,
-	    (size_t)(next->servers + next->count - server) * sizeof(*server));
+	memmove(&next->servers[place], server + 1,
+	    (next->count - place) * sizeof(*server));
 	return CHANGE_MEMBERS;
 }
 

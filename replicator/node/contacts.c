@@ -90,46 +90,17 @@ contacts_find(const struct replicator *replicator, uint64_t id)
 
 void
 contacts_send(struct replicator *replicator, uint64_t to,
-    enum envelope_kind kind, struct slice body)
+    enum envelope_kind kind, struct slice body, bool is_behind)
 {
 	size_t number = contacts_find(replicator, to);
-
-	if (number < TRANSPORT_PEERS_MAX)
-		transport_send(replicator->transport, number, kind, body);
-}
-
-void
-contacts_send_behind(struct replicator *replicator, uint64_t to,
-    enum envelope_kind kind, struct slice body)
-{
-	size_t number = contacts_find(replicator, to);
-
-	if (number < TRANSPORT_PEERS_MAX)
-		transport_send_behind(
-		    replicator->transport, number, kind, body);
-}
-
-size_t
-contacts_waiting(const struct replicator *replicator, uint64_t to)
-{
-	size_t number = contacts_find(replicator, to);
-	struct transport_peer_status status;
 
 	if (number == TRANSPORT_PEERS_MAX)
-		return 0;
-	transport_peer_status(replicator->transport, number, &status);
-	return status.queued_bytes;
-}
-
-void
-contacts_send_all(
-    struct replicator *replicator, enum envelope_kind kind, struct slice body)
-{
-	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
-		if (replicator->contacts[i].is_used &&
-		    replicator->contacts[i].id != 0)
-			transport_send(replicator->transport, i, kind, body);
-	}
+		return;
+	if (is_behind)
+		transport_send_behind(
+		    replicator->transport, number, kind, body);
+	else
+		transport_send(replicator->transport, number, kind, body);
 }
 
 static enum status

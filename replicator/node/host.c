@@ -118,17 +118,22 @@ send_frame(void *context, uint64_t to, struct slice frame, bool is_behind)
 
 	if (!elections_pass(&replicator->elections, frame))
 		return;
-	if (is_behind)
-		contacts_send_behind(replicator, to, ENVELOPE_FRAME, frame);
-	else
-		contacts_send(replicator, to, ENVELOPE_FRAME, frame);
+	contacts_send(replicator, to, ENVELOPE_FRAME, frame, is_behind);
 	entry_log_give_back(replicator->log);
 }
 
+/* Bytes of what was sent to it that are still here. */
 static size_t
 waiting(void *context, uint64_t to)
 {
-	return contacts_waiting(context, to);
+	const struct replicator *replicator = context;
+	size_t number = contacts_find(replicator, to);
+	struct transport_peer_status status;
+
+	if (number == TRANSPORT_PEERS_MAX)
+		return 0;
+	transport_peer_status(replicator->transport, number, &status);
+	return status.queued_bytes;
 }
 
 /* Before anything is said that others could conclude more from. */

@@ -13,14 +13,7 @@ replicator_configuration(const struct replicator *replicator)
 const struct server *
 network_member(const struct replicator *replicator, uint64_t id)
 {
-	const struct configuration *configuration =
-	    core_configuration(replicator->core);
-
-	for (size_t i = 0; i < configuration->count; i++) {
-		if (configuration->servers[i].id == id)
-			return &configuration->servers[i];
-	}
-	return NULL;
+	return configuration_find(core_configuration(replicator->core), id);
 }
 
 const struct hello *
@@ -38,13 +31,11 @@ replicator_member(
     struct replicator *replicator, size_t place, struct replicator_member *out)
 {
 	static const struct hello unheard;
-	const struct configuration *configuration;
+	const struct configuration *configuration =
+	    replicator_configuration(replicator);
 	size_t peer;
 
-	if (replicator->core == NULL)
-		return false;
-	configuration = core_configuration(replicator->core);
-	if (place >= configuration->count)
+	if (configuration == NULL || place >= configuration->count)
 		return false;
 	*out = (struct replicator_member){
 	    .server = &configuration->servers[place], .hello = &unheard};
@@ -134,9 +125,8 @@ replicator_has_turn(struct replicator *replicator)
 bool
 replicator_wall_ms(const struct replicator *replicator, uint64_t *out)
 {
-	const struct configuration *configuration = replicator->core == NULL
-	    ? NULL
-	    : core_configuration(replicator->core);
+	const struct configuration *configuration =
+	    replicator_configuration(replicator);
 	uint64_t self = bootstrap_replica(replicator->bootstrap)->id;
 	uint64_t now_ms = replicator_now_ms(replicator);
 	uint64_t clocks_ms[1 + CONFIGURATION_SERVERS_MAX];

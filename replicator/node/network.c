@@ -105,8 +105,12 @@ network_tell_quorum(struct replicator *replicator)
 	uint8_t body[8];
 
 	u64_store(body, replicator->quorum_index);
-	contacts_send_all(
-	    replicator, ENVELOPE_QUORUM, slice_of(body, sizeof(body)));
+	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
+		if (replicator->contacts[i].is_used &&
+		    replicator->contacts[i].id != 0)
+			transport_send(replicator->transport, i,
+			    ENVELOPE_QUORUM, slice_of(body, sizeof(body)));
+	}
 }
 
 /* What was listed and who the members are: flags are a hint, the log rules. */

@@ -59,7 +59,8 @@ send_read(void *context, uint64_t to, const struct read_message *message)
 	struct buffer body = {0};
 
 	read_message_encode(message, &body);
-	contacts_send(replicator, to, ENVELOPE_READ, buffer_slice(&body));
+	contacts_send(
+	    replicator, to, ENVELOPE_READ, buffer_slice(&body), false);
 	buffer_deinit(&body);
 }
 
@@ -592,18 +593,14 @@ replicator_send(struct replicator *replicator, uint64_t to,
 	if (replicator->failure.code != STATUS_OK)
 		return;
 	/* These stay in order, however large they are. */
-	if (kind == ENVELOPE_PUBSUB)
-		contacts_send_behind(replicator, to, kind, body);
-	else
-		contacts_send(replicator, to, kind, body);
+	contacts_send(replicator, to, kind, body, kind == ENVELOPE_PUBSUB);
 }
 
 static void
 describe_core(
     const struct replicator *replicator, struct replicator_status *out)
 {
-	const struct configuration *configuration =
-	    core_configuration(replicator->core);
+	const struct server *server;
 	size_t majority;
 	size_t leader;
 
@@ -624,10 +621,9 @@ describe_core(
 	out->is_log_full = entry_log_is_full(replicator->log);
 	out->quorum_size = quorum_of(replicator, &majority);
 	out->quorum_index = replicator->quorum_index;
-	for (size_t i = 0; i < configuration->count; i++) {
-		if (configuration->servers[i].id == out->leader)
-			out->leader_name = configuration->servers[i].name;
-	}
+	server = network_member(replicator, out->leader);
+	if (server != NULL)
+		out->leader_name = server->name;
 }
 
 void

@@ -230,15 +230,9 @@ network_member(const struct replicator *replicator, uint64_t id);
 size_t contacts_find(const struct replicator *replicator, uint64_t id);
 /* It answers, and is who it is taken for. */
 bool contacts_is_up(const struct replicator *replicator, size_t number);
+/* `is_behind`: in order with what is large, see transport_send_behind(). */
 void contacts_send(struct replicator *replicator, uint64_t to,
-    enum envelope_kind kind, struct slice body);
-/* In order with what is large: see transport_send_behind(). */
-void contacts_send_behind(struct replicator *replicator, uint64_t to,
-    enum envelope_kind kind, struct slice body);
-/* Bytes of what was sent to it that are still here. */
-size_t contacts_waiting(const struct replicator *replicator, uint64_t to);
-void contacts_send_all(
-    struct replicator *replicator, enum envelope_kind kind, struct slice body);
+    enum envelope_kind kind, struct slice body, bool is_behind);
 enum status contacts_add_listed(struct replicator *replicator, const char *name,
     const char *address, size_t *number, struct error *err) MUST_CHECK;
 /* Where members were reached before this start; after those listed. */
