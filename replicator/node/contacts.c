@@ -11,7 +11,9 @@
 #include <string.h>
 
 #include "common/base/check.h"
-#include "replicator/node/address_file.h"
+#include "common/codec/sealed.h"
+#include "common/os/file.h"
+#include "common/os/small_file.h"
 #include "replicator/node/replicator_private.h"
 
 /* How often members are told of each other, in ticks. */
@@ -238,14 +240,35 @@ replicator_meet(struct replicator *replicator, uint64_t id, const char *name,
 
 /* Where they were */
 
+/* A hint for the next start, which is not synced: replicator/FORMAT.md. */
+#define ADDRESSES_NAME "addresses"
+
+static enum status
+load_addresses(
+    const struct replicator *replicator, struct roster *out, struct error *err)
+{
+	struct buffer bytes = {0};
+	enum status status = small_file_read(replicator->options.fs,
+	    replicator->directory, ADDRESSES_NAME,
+	    envelope_body_bytes_max(ENVELOPE_ROSTER) + sizeof(uint64_t), &bytes,
+	    err);
+	struct slice content = buffer_slice(&bytes);
+
+	if (status == STATUS_OK)
+		status = sealed_check(&content)
+		    ? roster_decode(content, out, err)
+		    : error_set(err, STATUS_CORRUPT, "damaged");
+	buffer_deinit(&bytes);
+	return status;
+}
+
 void
 contacts_recall(struct replicator *replicator)
 {
 	struct roster roster;
 	struct error err;
 
-	if (address_file_load(replicator->options.fs, replicator->directory,
-		&roster, &err) != STATUS_OK) {
+	if (load_addresses(replicator, &roster, &err) != STATUS_OK) {
 		if (err.code != STATUS_NOT_FOUND)
 			log_event(LOG_WARN, "addresses_lost", "error=\"%s\"",
 			    err.text);
@@ -292,6 +315,7 @@ save_addresses(struct replicator *replicator)
 {
 	struct roster roster = {.index = 1};
 	struct buffer bytes = {0};
+	char path[PATH_BYTES_MAX];
 	struct error err;
 
 	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
@@ -311,11 +335,13 @@ save_addresses(struct replicator *replicator)
 		roster.count++;
 	}
 	roster_encode(&roster, &bytes);
+	sealed_end(&bytes, 0);
+	path_join(path, replicator->directory, ADDRESSES_NAME);
 	if (roster.count > 0 &&
 	    !slice_equal(buffer_slice(&bytes),
 		buffer_slice(&replicator->saved_addresses))) {
-		if (address_file_save(replicator->options.fs,
-			replicator->directory, &roster, &err) != STATUS_OK)
+		if (file_put(replicator->options.fs, path, buffer_slice(&bytes),
+			&err) != STATUS_OK)
 			log_event(LOG_WARN, "addresses_not_saved",
 			    "error=\"%s\"", err.text);
 		/* A hint is not worth another try. */

@@ -16,7 +16,7 @@
 #include <stdio.h>
 
 #include "common/codec/checksum.h"
-#include "common/os/file.h"
+#include "common/os/small_file.h"
 #include "common/os/time_note.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
@@ -24,7 +24,6 @@
 
 /* The file has the index as text: replicator/FORMAT.md. */
 #define NAME "diverged"
-#define FILE_BYTES_MAX 32
 
 #define DIGEST_BYTES_MAX 4096u
 
@@ -143,8 +142,7 @@ enum status
 divergence_note(
     struct replicator *replicator, uint64_t index, struct error *err)
 {
-	char path[PATH_BYTES_MAX];
-	char text[FILE_BYTES_MAX];
+	struct buffer text = {0};
 
 	replicator->diverged_index = index;
 	replicator->has_begun_anew = false;
@@ -154,10 +152,9 @@ divergence_note(
 	    "acknowledged are on this node alone. Its store is kept in "
 	    "%s/" NAME "-%" PRIu64 ", and replaced by what the others have\"",
 	    index, replicator->directory, index);
-	snprintf(text, sizeof(text), "%" PRIu64 "\n", index);
-	path_join(path, replicator->directory, NAME);
-	return file_replace(
-	    replicator->options.fs, path, slice_of_string(text), err);
+	buffer_printf(&text, "%" PRIu64 "\n", index);
+	return small_file_replace(
+	    replicator->options.fs, replicator->directory, NAME, &text, err);
 }
 
 enum status

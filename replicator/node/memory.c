@@ -1,14 +1,10 @@
 /* memory - what members remember of each other's disks: see vote_guard.h. */
 #include <inttypes.h>
-#include <stdio.h>
 
-#include "common/os/file.h"
+#include "common/os/small_file.h"
 #include "common/os/time_note.h"
 #include "replicator/bootstrap/recovery.h"
 #include "replicator/node/replicator_private.h"
-
-/* Of LOST_NAME: the index up to which it once had the log, as text. */
-#define LOST_BYTES_MAX 32
 
 uint64_t
 memory_held(const struct replicator *replicator)
@@ -91,8 +87,7 @@ enum status
 memory_compare(
     struct replicator *replicator, const struct hello *hello, struct error *err)
 {
-	char path[PATH_BYTES_MAX];
-	char text[LOST_BYTES_MAX];
+	struct buffer text = {0};
 
 	if (!replicator_takes_part(replicator) ||
 	    !elections_has_lost(&replicator->elections, hello->known_index))
@@ -102,8 +97,8 @@ memory_compare(
 	loop_timer_stop(replicator->alarm);
 	tell_loss(replicator);
 	replicator_wake(replicator);
-	snprintf(text, sizeof(text), "%" PRIu64 "\n", replicator->lost_index);
-	path_join(path, replicator->directory, LOST_NAME);
-	return file_replace(
-	    replicator->options.fs, path, slice_of_string(text), err);
+	/* The index up to which it once had the log. */
+	buffer_printf(&text, "%" PRIu64 "\n", replicator->lost_index);
+	return small_file_replace(replicator->options.fs, replicator->directory,
+	    LOST_NAME, &text, err);
 }

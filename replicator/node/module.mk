@@ -1,4 +1,4 @@
-$(call library,replicator/node,address_file.c agreed_clock.c contacts.c\
+$(call library,replicator/node,agreed_clock.c contacts.c\
     divergence.c elections.c\
     host.c leadership.c members.c memory.c network.c read_barrier.c releases.c\
     replicator.c submissions.c transfer_target.c truncation.c vote_guard.c,\

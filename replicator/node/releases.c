@@ -8,6 +8,7 @@
 #include "common/codec/append.h"
 #include "common/codec/sealed.h"
 #include "common/os/file.h"
+#include "common/os/small_file.h"
 #include "replicator/node/replicator_private.h"
 
 #define NAME "releases"
@@ -92,12 +93,10 @@ recall(struct replicator *replicator)
 {
 	struct server_set saved[VERSION_COUNT] = {0};
 	struct buffer bytes = {0};
-	char path[PATH_BYTES_MAX];
 	struct error ignored;
 
-	path_join(path, replicator->directory, NAME);
-	if (file_read_whole(replicator->options.fs, path, FILE_BYTES_MAX,
-		&bytes, &ignored) == STATUS_OK &&
+	if (small_file_read(replicator->options.fs, replicator->directory, NAME,
+		FILE_BYTES_MAX, &bytes, &ignored) == STATUS_OK &&
 	    decode(buffer_slice(&bytes), saved)) {
 		for (unsigned i = 0; i < VERSION_COUNT; i++)
 			for (size_t j = 0; j < saved[i].count; j++)

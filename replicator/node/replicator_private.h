@@ -55,7 +55,7 @@ struct replicator {
 	struct contact contacts[TRANSPORT_PEERS_MAX];
 	struct stranger strangers[STRANGERS_MAX];
 	unsigned tick_count;
-	struct buffer saved_addresses; /* what address_file.h has */
+	struct buffer saved_addresses; /* what the file "addresses" has */
 	struct server_set takers[HELLO_BATCH_VERSION - 1]; /* see releases.c */
 	bool knows_releases; /* the file's, too */
 	struct log_limiter limiter; /* of frames that make no sense */
