@@ -7,7 +7,7 @@
 #include "replicator/audit/verdict.h"
 #include "replicator/node/replicator.h"
 #include "replicator/repair/audit.h"
-#include "replicator/snapshots/snapshots.h"
+#include "replicator/snapshots/fetcher.h"
 #include "replicator/writes/writes.h"
 
 /* In the order of the numbers. */
@@ -140,11 +140,11 @@ describe_troubles(struct replicator *replicator, struct buffer *json)
 
 /* Of tables that are copied from another node, since the log is too short. */
 static void
-describe_copy(const struct snapshots *snapshots, struct buffer *json)
+describe_copy(const struct fetcher *fetcher, struct buffer *json)
 {
 	struct fetcher_progress copy;
 
-	snapshots_progress(snapshots, &copy);
+	fetcher_progress(fetcher, &copy);
 	buffer_printf(json, ",\"copy\":{\"state\":\"%s\"", copy.state);
 	json_member_number(json, "index", copy.index);
 	json_member_number(json, "bytes", copy.bytes);
@@ -184,7 +184,7 @@ node_report(const struct node_parts *parts, const uint64_t *lags_ms,
 	json_member_text(
 	    json, "data", status.hello->data != 0 ? "own" : "none");
 	json_member_number(json, "written_ms", status.written_ms);
-	describe_copy(parts->snapshots, json);
+	describe_copy(parts->fetcher, json);
 	buffer_printf(json, ",\"removed\":%s,\"members\":[",
 	    status.is_removed && status.lost_index == 0 ? "true" : "false");
 	describe_members(parts, lags_ms, json);

@@ -15,7 +15,7 @@
 #include "replicator/membership/node_report.h"
 #include "replicator/node/agreed_clock.h"
 #include "replicator/node/replicator.h"
-#include "replicator/snapshots/snapshots.h"
+#include "replicator/snapshots/fetcher.h"
 #include "replicator/writes/writes.h"
 
 #define MEASURE_MS 200
@@ -132,11 +132,11 @@ measure_peers(struct node_status *status, const struct replicator_status *node)
 }
 
 static void
-measure_copy(const struct snapshots *snapshots)
+measure_copy(const struct fetcher *fetcher)
 {
 	struct fetcher_progress copy;
 
-	snapshots_progress(snapshots, &copy);
+	fetcher_progress(fetcher, &copy);
 	metrics_set(METRIC_COPY_BYTES, 0, 0, copy.bytes);
 	metrics_set(METRIC_COPY_DONE_BYTES, 0, 0, copy.bytes_here);
 }
@@ -169,7 +169,7 @@ measure(struct node_status *status)
 	metrics_set(
 	    METRIC_LOG_DISK_WAIT, 0, 0, node.hello->disk_wait_ms * NS_PER_MS);
 	metrics_set(METRIC_LOG_FULL, 0, 0, node.is_log_full);
-	measure_copy(parts->snapshots);
+	measure_copy(parts->fetcher);
 	measure_clock(status);
 	measure_peers(status, &node);
 	if (node.leader != 0 && node.leader != status->leader) {

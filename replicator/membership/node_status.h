@@ -18,7 +18,7 @@ struct audit;
 struct loop;
 struct node_status;
 struct replicator;
-struct snapshots;
+struct fetcher;
 struct writes;
 
 /* Of the node, whom it asks. */
@@ -28,7 +28,7 @@ struct node_parts {
 	struct replicator *replicator;
 	const struct applier *applier;
 	const struct writes *writes;
-	const struct snapshots *snapshots;
+	const struct fetcher *fetcher;
 	const struct audit *audit;
 };
 

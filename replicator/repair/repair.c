@@ -9,7 +9,7 @@
 #include "replicator/node/replicator.h"
 #include "replicator/repair/audit.h"
 #include "replicator/apply/applier.h"
-#include "replicator/snapshots/snapshots.h"
+#include "replicator/snapshots/fetcher.h"
 #include "replicator/repair/repair_turn.h"
 
 #define TICK_MS 250
@@ -86,10 +86,10 @@ begin(struct repair *repair, uint64_t now_ms)
 {
 	struct fetcher_progress progress;
 
-	snapshots_progress(repair->options.snapshots, &progress);
+	fetcher_progress(repair->options.fetcher, &progress);
 	if (!replicator_has_turn(repair->options.replicator))
 		return;
-	if (!snapshots_replace_store(repair->options.snapshots)) {
+	if (!fetcher_heal(repair->options.fetcher)) {
 		repair->health = STORE_UNSOUND;
 		repair->rested_ms = now_ms + BUSY_MS;
 		return;
@@ -107,7 +107,7 @@ watch(struct repair *repair, uint64_t now_ms)
 	struct fetcher_progress progress;
 	bool is_healed;
 
-	snapshots_progress(repair->options.snapshots, &progress);
+	fetcher_progress(repair->options.fetcher, &progress);
 	if (progress.is_healing)
 		return;
 	repair->rest_ms = repair->rest_ms == 0 ? REST_MS : 2 * repair->rest_ms;

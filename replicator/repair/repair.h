@@ -22,13 +22,13 @@ struct applier;
 struct repair;
 struct loop;
 struct replicator;
-struct snapshots;
+struct fetcher;
 
 struct repair_options {
 	struct replicator *replicator;
 	const struct applier *applier;
 	const struct audit *audit;
-	struct snapshots *snapshots;
+	struct fetcher *fetcher;
 };
 
 struct repair *

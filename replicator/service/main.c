@@ -88,7 +88,7 @@ struct service {
 	struct reads *reads;
 	struct ipc_server *server;
 	struct admin_requests *admin_requests;
-	struct snapshots *snapshots;
+	struct snapshots snapshots;
 	struct audit *audit;
 	struct repair *repair;
 	struct relay *relay;
@@ -156,8 +156,10 @@ on_message(
 		writes_receive(service->writes, body);
 		break;
 	case ENVELOPE_FETCH:
+		sender_receive(service->snapshots.sender, from, body);
+		break;
 	case ENVELOPE_PIECE:
-		snapshots_receive(service->snapshots, from, kind, body);
+		fetcher_receive(service->snapshots.fetcher, from, body);
 		break;
 	case ENVELOPE_DIGEST:
 		audit_receive(service->audit, from, body);
@@ -209,7 +211,7 @@ on_behind(void *context, uint64_t index)
 {
 	struct service *service = context;
 
-	snapshots_on_behind(service->snapshots, index);
+	fetcher_want(service->snapshots.fetcher, index);
 }
 
 static void
@@ -361,7 +363,7 @@ start_repair(struct service *service)
 	    .replicator = service->replicator,
 	    .applier = service->applier,
 	    .audit = service->audit,
-	    .snapshots = service->snapshots,
+	    .fetcher = service->snapshots.fetcher,
 	};
 
 	return repair_create(worker_loop(service->worker), &options);
@@ -371,18 +373,17 @@ static enum status
 start_snapshots(
     struct service *service, const uint8_t *store_id, struct error *err)
 {
-	struct snapshots_options options = {
-	    .storaged = text(service, "storaged"),
+	service->snapshots.parts = (struct snapshot_parts){
 	    .data_directory = text(service, "data_dir"),
-	    .store_id = store_id,
 	    .bytes_per_s = number_or(
 		service, "shipping_bytes_per_s", SHIPPING_BYTES_PER_S),
 	    .replicator = service->replicator,
 	    .applier = service->applier,
 	};
 
-	return snapshots_create(
-	    worker_loop(service->worker), &options, &service->snapshots, err);
+	memcpy(service->snapshots.parts.store_id, store_id, STORE_ID_BYTES);
+	return snapshots_start(&service->snapshots,
+	    worker_loop(service->worker), text(service, "storaged"), err);
 }
 
 static void
@@ -395,7 +396,7 @@ start_admin(struct service *service)
 	    .replicator = service->replicator,
 	    .applier = service->applier,
 	    .writes = service->writes,
-	    .snapshots = service->snapshots,
+	    .fetcher = service->snapshots.fetcher,
 	    .audit = service->audit,
 	};
 	struct admin_actions actions = {
@@ -614,7 +615,7 @@ on_close(void *context)
 	store_requests_close(service->slow);
 	store_requests_close(service->quick);
 	repair_close(service->repair);
-	snapshots_close(service->snapshots);
+	snapshots_stop(&service->snapshots);
 	applier_close(service->applier);
 	reads_mute(service->reads);
 	ipc_server_close(service->server);
