@@ -259,11 +259,9 @@ serve(struct admin_requests *requests, uint64_t from, struct slice body)
 	struct buffer content = {0};
 	struct buffer bytes = {0};
 	struct slice payload;
-	struct error ignored;
 
 	/* It was whole when it was sent: another version's, then. */
-	if (manage_decode(body, &managed.number, &payload, &ignored) !=
-	    STATUS_OK)
+	if (!manage_decode(body, &managed.number, &payload))
 		return;
 	managed.status = act(requests, payload, &content);
 	managed.content = buffer_slice(&content);
@@ -279,13 +277,12 @@ admin_requests_receive(struct admin_requests *requests, uint64_t from,
     enum envelope_kind kind, struct slice body)
 {
 	struct managed managed;
-	struct error ignored;
 
 	if (kind == ENVELOPE_MANAGE) {
 		serve(requests, from, body);
 		return;
 	}
-	if (managed_decode(body, &managed, &ignored) != STATUS_OK)
+	if (!managed_decode(body, &managed))
 		return;
 	for (size_t i = 0; i < ADMIN_REQUESTS_MAX; i++) {
 		struct admin_request *request = &requests->requests[i];

@@ -152,10 +152,9 @@ take_read(
 {
 	struct read_barrier_view view = replicator_view(replicator);
 	struct read_message read;
-	struct error ignored;
 
 	/* It was whole when it was sent: another version's, then. */
-	if (read_message_decode(message->body, &read, &ignored) != STATUS_OK)
+	if (!read_message_decode(message->body, &read))
 		return;
 	if (read.step == READ_ASK || read.step == READ_ASK_LEASED)
 		host_note_waiting(replicator, message->envelope->sender);
@@ -170,10 +169,9 @@ take_forward(
 {
 	const struct replicator_handlers *handlers =
 	    &replicator->options.handlers;
-	struct error ignored;
 
 	if (replicator->role != REPLICATOR_LEADER ||
-	    forward_check(message->body, &ignored) != STATUS_OK)
+	    !forward_check(message->body))
 		return;
 	host_note_waiting(replicator, message->envelope->sender);
 	handlers->on_message(handlers->context, message->envelope->sender,

@@ -57,13 +57,7 @@ envelope_body_bytes_max(enum envelope_kind kind)
 bool
 envelope_kind_exists(enum envelope_kind kind)
 {
-	switch (kind) {
-#define ENVELOPE(name, number, body_max) case ENVELOPE_##name:
-#include "replicator/protocol/envelope.def"
-#undef ENVELOPE
-		return true;
-	}
-	return false;
+	return envelope_kind_name(kind)[0] != '?';
 }
 
 void

@@ -15,22 +15,16 @@ forward_add(struct buffer *body, struct slice batch)
 	return true;
 }
 
-enum status
-forward_check(struct slice body, struct error *err)
+bool
+forward_check(struct slice body)
 {
-	size_t count = 0;
+	struct slice batch;
 
-	while (body.size > 0) {
-		struct slice batch;
-
+	do {
 		if (!sized_take(&body, &batch) || batch.size == 0)
-			return error_set(
-			    err, STATUS_CORRUPT, "malformed FORWARD");
-		count++;
-	}
-	return count > 0
-	    ? STATUS_OK
-	    : error_set(err, STATUS_CORRUPT, "a FORWARD of nothing");
+			return false;
+	} while (body.size > 0);
+	return true;
 }
 
 bool

@@ -12,15 +12,15 @@
 
 #include <stdbool.h>
 
+#include "common/base/attributes.h"
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
-#include "common/base/status.h"
 
 /* Appends a batch to the body; false, and nothing is done, if it is full. */
 bool forward_add(struct buffer *body, struct slice batch);
 
-/* STATUS_CORRUPT for bytes that are no such body. */
-enum status forward_check(struct slice body, struct error *err) MUST_CHECK;
+/* False for bytes that are no such body. */
+bool forward_check(struct slice body) MUST_CHECK;
 
 /* Takes a batch off the front of a body that was checked; false at its end. */
 bool forward_take(struct slice *body, struct slice *batch);

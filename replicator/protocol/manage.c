@@ -12,14 +12,11 @@ manage_encode(uint64_t number, struct slice request, struct buffer *out)
 	buffer_append_slice(out, request);
 }
 
-enum status
-manage_decode(struct slice body, uint64_t *number, struct slice *request,
-    struct error *err)
+bool
+manage_decode(struct slice body, uint64_t *number, struct slice *request)
 {
-	if (!u64_take(&body, number) || *number == 0 || body.size == 0)
-		return error_set(err, STATUS_CORRUPT, "malformed MANAGE");
 	*request = body;
-	return STATUS_OK;
+	return u64_take(request, number) && *number != 0 && request->size > 0;
 }
 
 void
@@ -37,17 +34,17 @@ managed_encode(const struct managed *managed, struct buffer *out)
 	buffer_append_slice(out, content);
 }
 
-enum status
-managed_decode(struct slice body, struct managed *out, struct error *err)
+bool
+managed_decode(struct slice body, struct managed *out)
 {
 	uint32_t status;
 	uint32_t zero;
 
 	if (!u64_take(&body, &out->number) || !u32_take(&body, &status) ||
-	    !u32_take(&body, &zero) || out->number == 0 || zero != 0 ||
-	    status_name((enum status)status)[0] == '?')
-		return error_set(err, STATUS_CORRUPT, "malformed MANAGED");
+	    !u32_take(&body, &zero))
+		return false;
 	out->status = (enum status)status;
 	out->content = body;
-	return STATUS_OK;
+	return out->number != 0 && zero == 0 &&
+	    status_name(out->status)[0] != '?';
 }

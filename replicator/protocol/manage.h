@@ -11,6 +11,7 @@
 #ifndef REPLICATOR_PROTOCOL_MANAGE_H
 #define REPLICATOR_PROTOCOL_MANAGE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/base/buffer.h"
@@ -20,9 +21,9 @@
 /* Appends the body of a MANAGE. */
 void manage_encode(uint64_t number, struct slice request, struct buffer *out);
 
-/* STATUS_CORRUPT for bytes that are no such body. */
-enum status manage_decode(struct slice body, uint64_t *number,
-    struct slice *request, struct error *err) MUST_CHECK;
+/* False for bytes that are no such body. */
+bool manage_decode(
+    struct slice body, uint64_t *number, struct slice *request) MUST_CHECK;
 
 struct managed {
 	uint64_t number; /* of the MANAGE */
@@ -33,8 +34,7 @@ struct managed {
 /* Appends the body of a MANAGED, with as much of the content as it takes. */
 void managed_encode(const struct managed *managed, struct buffer *out);
 
-/* STATUS_CORRUPT for bytes that are no such body. */
-enum status managed_decode(
-    struct slice body, struct managed *out, struct error *err) MUST_CHECK;
+/* False for bytes that are no such body. */
+bool managed_decode(struct slice body, struct managed *out) MUST_CHECK;
 
 #endif

@@ -21,39 +21,26 @@ fetch_message_encode(const struct fetch_message *message, struct buffer *out)
 	u64_append(out, message->offset);
 }
 
-/* Each part has the fields that it needs, and no others. */
-static bool
-fetch_is_whole(const struct fetch_message *message)
+bool
+fetch_message_decode(struct slice body, struct fetch_message *out)
 {
-	return message->number != 0 &&
-	    (message->index != 0) == (message->part == PIECE_LISTING) &&
-	    (message->table != 0) == (message->part == PIECE_TABLE) &&
-	    (message->checkpoint != 0 ||
-		(message->part == PIECE_LISTING && message->offset == 0));
-}
-
-enum status
-fetch_message_decode(
-    struct slice body, struct fetch_message *out, struct error *err)
-{
-	uint32_t part;
-
 	if (body.size != FETCH_BYTES || u32_load(body.data + 4) != 0)
-		return error_set(
-		    err, STATUS_CORRUPT, "a FETCH has another form");
-	part = u32_load(body.data);
+		return false;
 	*out = (struct fetch_message){
-	    .part = (enum piece_part)part,
+	    .part = (enum piece_part)u32_load(body.data),
 	    .number = u64_load(body.data + 8),
 	    .checkpoint = u64_load(body.data + 16),
 	    .index = u64_load(body.data + 24),
 	    .table = u64_load(body.data + 32),
 	    .offset = u64_load(body.data + 40),
 	};
-	if (part < PIECE_LISTING || part > PIECE_TABLE || !fetch_is_whole(out))
-		return error_set(
-		    err, STATUS_CORRUPT, "a FETCH asks for no part");
-	return STATUS_OK;
+	/* Each part has the fields that it needs, and no others. */
+	return out->part >= PIECE_LISTING && out->part <= PIECE_TABLE &&
+	    out->number != 0 &&
+	    (out->index != 0) == (out->part == PIECE_LISTING) &&
+	    (out->table != 0) == (out->part == PIECE_TABLE) &&
+	    (out->checkpoint != 0 ||
+		(out->part == PIECE_LISTING && out->offset == 0));
 }
 
 void
@@ -83,18 +70,13 @@ piece_is_whole(const struct piece_message *message)
 	    message->bytes.size <= PIECE_BYTES_MAX;
 }
 
-enum status
-piece_message_decode(
-    struct slice body, struct piece_message *out, struct error *err)
+bool
+piece_message_decode(struct slice body, struct piece_message *out)
 {
-	uint32_t answer;
-
 	if (body.size < PIECE_HEAD_BYTES || u32_load(body.data + 4) != 0)
-		return error_set(
-		    err, STATUS_CORRUPT, "a PIECE has another form");
-	answer = u32_load(body.data);
+		return false;
 	*out = (struct piece_message){
-	    .answer = (enum piece_answer)answer,
+	    .answer = (enum piece_answer)u32_load(body.data),
 	    .number = u64_load(body.data + 8),
 	    .checkpoint = u64_load(body.data + 16),
 	    .size = u64_load(body.data + 24),
@@ -102,7 +84,5 @@ piece_message_decode(
 	    .bytes = slice_of(
 		body.data + PIECE_HEAD_BYTES, body.size - PIECE_HEAD_BYTES),
 	};
-	if (answer > PIECE_UNABLE || !piece_is_whole(out))
-		return error_set(err, STATUS_CORRUPT, "a PIECE is of no part");
-	return STATUS_OK;
+	return out->answer <= PIECE_UNABLE && piece_is_whole(out);
 }

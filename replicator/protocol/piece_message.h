@@ -10,11 +10,12 @@
 #ifndef REPLICATOR_PROTOCOL_PIECE_MESSAGE_H
 #define REPLICATOR_PROTOCOL_PIECE_MESSAGE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
+#include "common/base/attributes.h"
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
-#include "common/base/status.h"
 
 #define PIECE_BYTES_MAX ((size_t)1 << 20)
 
@@ -58,10 +59,10 @@ fetch_message_encode(const struct fetch_message *message, struct buffer *out);
 void
 piece_message_encode(const struct piece_message *message, struct buffer *out);
 
-/* STATUS_CORRUPT for bytes that are no such body. */
-enum status fetch_message_decode(
-    struct slice body, struct fetch_message *out, struct error *err) MUST_CHECK;
-enum status piece_message_decode(
-    struct slice body, struct piece_message *out, struct error *err) MUST_CHECK;
+/* False for bytes that are no such body. */
+bool
+fetch_message_decode(struct slice body, struct fetch_message *out) MUST_CHECK;
+bool
+piece_message_decode(struct slice body, struct piece_message *out) MUST_CHECK;
 
 #endif

@@ -33,9 +33,8 @@ is_whole(const struct pubsub_message *message)
 		    message->changes == 0 && message->events.size == 0));
 }
 
-enum status
-pubsub_message_decode(
-    struct slice body, struct pubsub_message *out, struct error *err)
+bool
+pubsub_message_decode(struct slice body, struct pubsub_message *out)
 {
 	uint32_t step;
 	uint32_t zero;
@@ -46,12 +45,8 @@ pubsub_message_decode(
 	    !u64_take(&body, &out->changes) ||
 	    !u32_take(&body, &out->message_count) ||
 	    !u32_take(&body, &out->change_count))
-		return error_set(
-		    err, STATUS_CORRUPT, "a PUBSUB has another form");
+		return false;
 	out->step = (enum pubsub_step)step;
 	out->events = body;
-	if (!is_whole(out))
-		return error_set(
-		    err, STATUS_CORRUPT, "a PUBSUB has fields of another step");
-	return STATUS_OK;
+	return is_whole(out);
 }

@@ -10,11 +10,12 @@
 #ifndef REPLICATOR_PROTOCOL_PUBSUB_MESSAGE_H
 #define REPLICATOR_PROTOCOL_PUBSUB_MESSAGE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
+#include "common/base/attributes.h"
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
-#include "common/base/status.h"
 
 enum pubsub_step {
 	PUBSUB_EVENTS = 1, /* messages, and changes of subscriptions */
@@ -38,8 +39,8 @@ struct pubsub_message {
 void
 pubsub_message_encode(const struct pubsub_message *message, struct buffer *out);
 
-/* STATUS_CORRUPT for bytes that are no such body. */
-enum status pubsub_message_decode(struct slice body, struct pubsub_message *out,
-    struct error *err) MUST_CHECK;
+/* False for bytes that are no such body. */
+bool
+pubsub_message_decode(struct slice body, struct pubsub_message *out) MUST_CHECK;
 
 #endif

@@ -9,10 +9,11 @@
 #ifndef REPLICATOR_PROTOCOL_READ_MESSAGE_H
 #define REPLICATOR_PROTOCOL_READ_MESSAGE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
+#include "common/base/attributes.h"
 #include "common/base/buffer.h"
-#include "common/base/status.h"
 
 enum read_step {
 	READ_ASK = 1, /* to the leader: up to where? */
@@ -33,8 +34,8 @@ struct read_message {
 void
 read_message_encode(const struct read_message *message, struct buffer *out);
 
-/* STATUS_CORRUPT for bytes that are no such body. */
-enum status read_message_decode(
-    struct slice body, struct read_message *out, struct error *err) MUST_CHECK;
+/* False for bytes that are no such body. */
+bool
+read_message_decode(struct slice body, struct read_message *out) MUST_CHECK;
 
 #endif

@@ -386,10 +386,9 @@ void
 relay_receive(struct relay *relay, uint64_t from, struct slice body)
 {
 	struct pubsub_message message;
-	struct error ignored;
 	struct speaker *speaker;
 
-	if (pubsub_message_decode(body, &message, &ignored) != STATUS_OK)
+	if (!pubsub_message_decode(body, &message))
 		return;
 	if (message.step == PUBSUB_ASK) {
 		answer(relay, from);

@@ -561,10 +561,9 @@ void
 fetcher_receive(struct fetcher *fetcher, uint64_t from, struct slice body)
 {
 	struct piece_message piece;
-	struct error ignored;
 
-	if (piece_message_decode(body, &piece, &ignored) != STATUS_OK ||
-	    from != fetcher->source || piece.number != fetcher->question.number)
+	if (!piece_message_decode(body, &piece) || from != fetcher->source ||
+	    piece.number != fetcher->question.number)
 		return;
 	switch (piece.answer) {
 	case PIECE_HERE:

@@ -485,10 +485,9 @@ void
 sender_receive(struct sender *sender, uint64_t from, struct slice body)
 {
 	struct fetch_message question;
-	struct error ignored;
 
 	/* It was whole when it was sent: another version's, then. */
-	if (fetch_message_decode(body, &question, &ignored) != STATUS_OK)
+	if (!fetch_message_decode(body, &question))
 		return;
 	if (sender->state == SENDER_READY)
 		loop_timer_start(sender->idle, IDLE_MS);

@@ -29,17 +29,16 @@ try_others(struct slice input)
 	struct fetch_message fetch;
 	struct piece_message piece;
 	struct pubsub_message pubsub;
-	struct error err;
 
-	if (fetch_message_decode(input, &fetch, &err) == STATUS_OK) {
+	if (fetch_message_decode(input, &fetch)) {
 		fetch_message_encode(&fetch, &again);
 		compare(&again, input, ENVELOPE_FETCH);
 	}
-	if (piece_message_decode(input, &piece, &err) == STATUS_OK) {
+	if (piece_message_decode(input, &piece)) {
 		piece_message_encode(&piece, &again);
 		compare(&again, input, ENVELOPE_PIECE);
 	}
-	if (pubsub_message_decode(input, &pubsub, &err) == STATUS_OK) {
+	if (pubsub_message_decode(input, &pubsub)) {
 		pubsub_message_encode(&pubsub, &again);
 		compare(&again, input, ENVELOPE_PUBSUB);
 	}
@@ -89,7 +88,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		refusal_encode(refusal, &again);
 		compare(&again, input, ENVELOPE_REFUSE);
 	}
-	if (read_message_decode(input, &read, &err) == STATUS_OK) {
+	if (read_message_decode(input, &read)) {
 		read_message_encode(&read, &again);
 		compare(&again, input, ENVELOPE_READ);
 	}
@@ -97,18 +96,18 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		digest_message_encode(&digest, &again);
 		compare(&again, input, ENVELOPE_DIGEST);
 	}
-	if (manage_decode(input, &number, &request, &err) == STATUS_OK) {
+	if (manage_decode(input, &number, &request)) {
 		manage_encode(number, request, &again);
 		CHECK(slice_equal(buffer_slice(&again), input));
 		buffer_clear(&again, SIZE_MAX);
 	}
 	/* Of an answer that is too long the end is left out. */
-	if (managed_decode(input, &managed, &err) == STATUS_OK) {
+	if (managed_decode(input, &managed)) {
 		managed_encode(&managed, &again);
 		CHECK(slice_starts_with(input, buffer_slice(&again)));
 		buffer_clear(&again, SIZE_MAX);
 	}
-	if (forward_check(input, &err) == STATUS_OK) {
+	if (forward_check(input)) {
 		struct slice rest = input;
 		struct slice batch;
 

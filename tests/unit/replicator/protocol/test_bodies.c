@@ -221,12 +221,11 @@ reads_are_as_agreed(void)
 	    .step = READ_CONFIRM, .term = 5, .number = 7};
 	struct read_message out;
 	struct buffer body = {0};
-	struct error err;
 
 	read_message_encode(&confirm, &body);
 	CU_ASSERT_TRUE(slice_equal(
 	    buffer_slice(&body), slice_of(golden, sizeof(golden) - 1)));
-	ASSERT_OK(read_message_decode(buffer_slice(&body), &out, &err), &err);
+	CU_ASSERT_TRUE_FATAL(read_message_decode(buffer_slice(&body), &out));
 	CU_ASSERT_EQUAL(out.step, READ_CONFIRM);
 	CU_ASSERT_EQUAL(out.term, 5);
 	CU_ASSERT_EQUAL(out.number, 7);
@@ -248,14 +247,11 @@ reads_with_fields_of_another_step_are_refused(void)
 	};
 	struct read_message out;
 	struct buffer body = {0};
-	struct error err;
 
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
 		buffer_clear(&body, SIZE_MAX);
 		read_message_encode(&wrong[i], &body);
-		CU_ASSERT_EQUAL(
-		    read_message_decode(buffer_slice(&body), &out, &err),
-		    STATUS_CORRUPT);
+		CU_ASSERT_FALSE(read_message_decode(buffer_slice(&body), &out));
 	}
 	buffer_deinit(&body);
 }
@@ -386,12 +382,11 @@ forwarded_batches_are_as_agreed(void)
 	struct slice rest = body;
 	struct buffer bytes = {0};
 	struct slice batch;
-	struct error err;
 
 	CU_ASSERT_TRUE(forward_add(&bytes, slice_of_string("one")));
 	CU_ASSERT_TRUE(forward_add(&bytes, slice_of_string("of")));
 	CU_ASSERT_TRUE(slice_equal(buffer_slice(&bytes), body));
-	ASSERT_OK(forward_check(body, &err), &err);
+	CU_ASSERT_TRUE_FATAL(forward_check(body));
 	CU_ASSERT_TRUE(forward_take(&rest, &batch));
 	CU_ASSERT_TRUE(slice_equal(batch, slice_of_string("one")));
 	CU_ASSERT_TRUE(forward_take(&rest, &batch));
@@ -399,10 +394,9 @@ forwarded_batches_are_as_agreed(void)
 	CU_ASSERT_FALSE(forward_take(&rest, &batch));
 	/* Cut anywhere but behind the first batch, it is none. */
 	for (size_t size = 0; size < body.size; size++)
-		CU_ASSERT_EQUAL(forward_check(slice_of(golden, size), &err),
-		    size == 7 ? STATUS_OK : STATUS_CORRUPT);
-	CU_ASSERT_EQUAL(
-	    forward_check(slice_of("\0\0\0\0", 4), &err), STATUS_CORRUPT);
+		CU_ASSERT_EQUAL(
+		    forward_check(slice_of(golden, size)), size == 7);
+	CU_ASSERT_FALSE(forward_check(slice_of("\0\0\0\0", 4)));
 	/* One that would make it too large is not taken. */
 	CU_ASSERT_FALSE(
 	    forward_add(&bytes, slice_of(golden, ENVELOPE_BODY_BYTES_MAX)));
@@ -505,17 +499,15 @@ what_is_managed_is_as_agreed(void)
 	struct buffer much = {0};
 	struct slice request;
 	uint64_t number;
-	struct error err;
 
 	managed_encode(&managed, &body);
 	CU_ASSERT_TRUE(slice_equal(
 	    buffer_slice(&body), slice_of(golden, sizeof(golden) - 1)));
-	ASSERT_OK(managed_decode(buffer_slice(&body), &out, &err), &err);
+	CU_ASSERT_TRUE_FATAL(managed_decode(buffer_slice(&body), &out));
 	CU_ASSERT_EQUAL(out.number, 7);
 	CU_ASSERT_EQUAL(out.status, STATUS_BUSY);
 	CU_ASSERT_TRUE(slice_equal(out.content, managed.content));
-	CU_ASSERT_EQUAL(
-	    managed_decode(slice_of(golden, 15), &out, &err), STATUS_CORRUPT);
+	CU_ASSERT_FALSE(managed_decode(slice_of(golden, 15), &out));
 	/* What is too long for an envelope is cut. */
 	memset(buffer_reserve(&much, 70000), 'x', 70000);
 	buffer_commit(&much, 70000);
@@ -526,13 +518,11 @@ what_is_managed_is_as_agreed(void)
 	    buffer_size(&body), envelope_body_bytes_max(ENVELOPE_MANAGED));
 	buffer_clear(&body, SIZE_MAX);
 	manage_encode(9, slice_of_string("do"), &body);
-	ASSERT_OK(
-	    manage_decode(buffer_slice(&body), &number, &request, &err), &err);
+	CU_ASSERT_TRUE_FATAL(
+	    manage_decode(buffer_slice(&body), &number, &request));
 	CU_ASSERT_EQUAL(number, 9);
 	CU_ASSERT_TRUE(slice_equal(request, slice_of_string("do")));
-	CU_ASSERT_EQUAL(
-	    manage_decode(slice_of(golden, 8), &number, &request, &err),
-	    STATUS_CORRUPT);
+	CU_ASSERT_FALSE(manage_decode(slice_of(golden, 8), &number, &request));
 	buffer_deinit(&much);
 	buffer_deinit(&body);
 }
@@ -587,11 +577,10 @@ events_of_channels_are_as_agreed(void)
 	struct pubsub_message out;
 	struct buffer body = {0};
 	char wrong[sizeof(golden)];
-	struct error err;
 
 	pubsub_message_encode(&message, &body);
 	CU_ASSERT_TRUE(slice_equal(buffer_slice(&body), bytes));
-	ASSERT_OK(pubsub_message_decode(bytes, &out, &err), &err);
+	CU_ASSERT_TRUE_FATAL(pubsub_message_decode(bytes, &out));
 	CU_ASSERT_EQUAL(out.index, 9);
 	CU_ASSERT_EQUAL(out.messages, 5);
 	CU_ASSERT_EQUAL(out.changes, 6);
@@ -602,12 +591,10 @@ events_of_channels_are_as_agreed(void)
 	for (int i = 0; i < 4; i++) {
 		memcpy(wrong, golden, sizeof(wrong));
 		wrong[i < 3 ? 0 : 8] = (char)(i < 3 ? i + 2 : 0);
-		CU_ASSERT_EQUAL(pubsub_message_decode(
-				    slice_of(wrong, bytes.size), &out, &err),
-		    STATUS_CORRUPT);
+		CU_ASSERT_FALSE(
+		    pubsub_message_decode(slice_of(wrong, bytes.size), &out));
 	}
-	CU_ASSERT_EQUAL(pubsub_message_decode(slice_of(golden, 47), &out, &err),
-	    STATUS_CORRUPT);
+	CU_ASSERT_FALSE(pubsub_message_decode(slice_of(golden, 47), &out));
 	buffer_deinit(&body);
 }
 

@@ -17,14 +17,13 @@ fetches_are_as_agreed(void)
 	    .offset = 256};
 	struct fetch_message out;
 	struct buffer body = {0};
-	struct error err;
 
 	fetch_message_encode(&fetch, &body);
 	CU_ASSERT_TRUE(slice_equal(
 	    buffer_slice(&body), slice_of(golden, sizeof(golden) - 1)));
 	CU_ASSERT_TRUE(
 	    buffer_size(&body) <= envelope_body_bytes_max(ENVELOPE_FETCH));
-	ASSERT_OK(fetch_message_decode(buffer_slice(&body), &out, &err), &err);
+	CU_ASSERT_TRUE_FATAL(fetch_message_decode(buffer_slice(&body), &out));
 	CU_ASSERT_EQUAL(out.part, PIECE_TABLE);
 	CU_ASSERT_EQUAL(out.number, 7);
 	CU_ASSERT_EQUAL(out.checkpoint, 5);
@@ -32,9 +31,8 @@ fetches_are_as_agreed(void)
 	CU_ASSERT_EQUAL(out.table, 9);
 	CU_ASSERT_EQUAL(out.offset, 256);
 	for (size_t size = 0; size < buffer_size(&body); size++)
-		CU_ASSERT_EQUAL(
-		    fetch_message_decode(slice_of(golden, size), &out, &err),
-		    STATUS_CORRUPT);
+		CU_ASSERT_FALSE(
+		    fetch_message_decode(slice_of(golden, size), &out));
 	buffer_deinit(&body);
 }
 
@@ -54,14 +52,12 @@ fetches_with_fields_of_another_part_are_refused(void)
 	};
 	struct fetch_message out;
 	struct buffer body = {0};
-	struct error err;
 
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
 		buffer_clear(&body, SIZE_MAX);
 		fetch_message_encode(&wrong[i], &body);
-		CU_ASSERT_EQUAL(
-		    fetch_message_decode(buffer_slice(&body), &out, &err),
-		    STATUS_CORRUPT);
+		CU_ASSERT_FALSE(
+		    fetch_message_decode(buffer_slice(&body), &out));
 	}
 	buffer_deinit(&body);
 }
@@ -79,12 +75,11 @@ pieces_are_as_agreed(void)
 	    .bytes = slice_of_string("end")};
 	struct piece_message out;
 	struct buffer body = {0};
-	struct error err;
 
 	piece_message_encode(&piece, &body);
 	CU_ASSERT_TRUE(slice_equal(
 	    buffer_slice(&body), slice_of(golden, sizeof(golden) - 1)));
-	ASSERT_OK(piece_message_decode(buffer_slice(&body), &out, &err), &err);
+	CU_ASSERT_TRUE_FATAL(piece_message_decode(buffer_slice(&body), &out));
 	CU_ASSERT_EQUAL(out.answer, PIECE_HERE);
 	CU_ASSERT_EQUAL(out.number, 7);
 	CU_ASSERT_EQUAL(out.checkpoint, 5);
@@ -99,11 +94,9 @@ check_is_refused(const struct piece_message *piece)
 {
 	struct piece_message out;
 	struct buffer body = {0};
-	struct error err;
 
 	piece_message_encode(piece, &body);
-	CU_ASSERT_EQUAL(piece_message_decode(buffer_slice(&body), &out, &err),
-	    STATUS_CORRUPT);
+	CU_ASSERT_FALSE(piece_message_decode(buffer_slice(&body), &out));
 	buffer_deinit(&body);
 }
 
@@ -141,16 +134,14 @@ pieces_have_a_largest_size(void)
 	uint8_t *bytes = mem_new(PIECE_BYTES_MAX);
 	struct piece_message out;
 	struct buffer body = {0};
-	struct error err;
 
 	piece.bytes = slice_of(bytes, PIECE_BYTES_MAX);
 	piece_message_encode(&piece, &body);
 	CU_ASSERT_EQUAL(
 	    buffer_size(&body), envelope_body_bytes_max(ENVELOPE_PIECE));
-	ASSERT_OK(piece_message_decode(buffer_slice(&body), &out, &err), &err);
+	CU_ASSERT_TRUE_FATAL(piece_message_decode(buffer_slice(&body), &out));
 	buffer_append_byte(&body, 0);
-	CU_ASSERT_EQUAL(piece_message_decode(buffer_slice(&body), &out, &err),
-	    STATUS_CORRUPT);
+	CU_ASSERT_FALSE(piece_message_decode(buffer_slice(&body), &out));
 	buffer_deinit(&body);
 	mem_free(bytes);
 }
