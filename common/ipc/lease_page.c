@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/base/check.h"
-#include "common/base/mem.h"
 #include "common/codec/integer.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
@@ -14,7 +13,8 @@
 #define LEASE_PAGE_MAGIC 0x00646e617473766bu /* "kvstand" */
 #define LEASE_PAGE_VERSION 1u
 
-struct page {
+/* Mapped; read-only for readers. */
+struct lease_page {
 	uint8_t header[64];
 	_Atomic uint64_t settled_index;
 	_Atomic uint64_t commit_index;
@@ -23,10 +23,6 @@ struct page {
 };
 
 _Static_assert(sizeof(_Atomic uint64_t) == 8, "layout");
-
-struct lease_page {
-	struct page *page; /* mapped; read-only for readers */
-};
 
 static enum status
 check_header(const uint8_t *header, const char *path, struct error *err)
@@ -42,46 +38,34 @@ check_header(const uint8_t *header, const char *path, struct error *err)
 }
 
 static enum status
-map_page(struct file *file, bool writable, struct page **out, struct error *err)
-{
-	const char *path = file_path(file);
-	uint64_t size;
-	void *mapping;
-
-	if (file_size(file, &size, err) != STATUS_OK)
-		return err->code;
-	if (size != LEASE_PAGE_BYTES)
-		return error_set(err, STATUS_CORRUPT, "%s: %llu bytes", path,
-		    (unsigned long long)size);
-	if (file_map(file, LEASE_PAGE_BYTES, writable, &mapping, err) !=
-	    STATUS_OK)
-		return err->code;
-	*out = mapping;
-	if (check_header((*out)->header, path, err) == STATUS_OK)
-		return STATUS_OK;
-	file_unmap(mapping, LEASE_PAGE_BYTES);
-	return err->code;
-}
-
-static enum status
 open_page(
     const char *path, bool writable, struct lease_page **out, struct error *err)
 {
 	struct file_system *fs = file_system_real();
 	struct file *file;
-	struct page *page = NULL;
+	void *mapping = NULL;
+	uint64_t size;
 	enum status status = writable ? file_open_writable(fs, path, &file, err)
 				      : file_open(fs, path, &file, err);
 
 	if (status != STATUS_OK)
 		return status;
-	status = map_page(file, writable, &page, err);
+	status = file_size(file, &size, err);
+	if (status == STATUS_OK && size != LEASE_PAGE_BYTES)
+		status = error_set(err, STATUS_CORRUPT, "%s: %llu bytes", path,
+		    (unsigned long long)size);
+	if (status == STATUS_OK)
+		status =
+		    file_map(file, LEASE_PAGE_BYTES, writable, &mapping, err);
 	file_close(file);
 	if (status != STATUS_OK)
 		return status;
-	*out = mem_new(sizeof(**out));
-	(*out)->page = page;
-	return STATUS_OK;
+	status = check_header(mapping, path, err);
+	if (status == STATUS_OK)
+		*out = mapping;
+	else
+		lease_page_close(mapping);
+	return status;
 }
 
 static enum status
@@ -128,68 +112,61 @@ lease_page_open(const char *folder, struct lease_page **out, struct error *err)
 void
 lease_page_close(struct lease_page *lease_page)
 {
-	if (lease_page == NULL)
-		return;
-	file_unmap(lease_page->page, LEASE_PAGE_BYTES);
-	mem_free(lease_page);
+	if (lease_page != NULL)
+		file_unmap(lease_page, LEASE_PAGE_BYTES);
 }
 
 uint64_t
 lease_page_settled_index(const struct lease_page *lease_page)
 {
 	return atomic_load_explicit(
-	    &lease_page->page->settled_index, memory_order_acquire);
+	    &lease_page->settled_index, memory_order_acquire);
 }
 
 void
 lease_page_settle(struct lease_page *lease_page, uint64_t index)
 {
 	atomic_store_explicit(
-	    &lease_page->page->settled_index, index, memory_order_release);
+	    &lease_page->settled_index, index, memory_order_release);
 }
 
 void
 lease_page_update(
     struct lease_page *lease_page, uint64_t commit_index, uint64_t lease_ms)
 {
-	struct page *page = lease_page->page;
-
 	/* An end of the lease is seen first, and all before this returns. */
 	if (lease_ms == 0)
-		atomic_store(&page->lease_ms, 0);
-	atomic_store(&page->commit_index, commit_index);
-	atomic_store(&page->lease_ms, lease_ms);
+		atomic_store(&lease_page->lease_ms, 0);
+	atomic_store(&lease_page->commit_index, commit_index);
+	atomic_store(&lease_page->lease_ms, lease_ms);
 }
 
 uint64_t
 lease_page_history(const struct lease_page *lease_page)
 {
-	return atomic_load_explicit(
-	    &lease_page->page->history, memory_order_relaxed);
+	return atomic_load_explicit(&lease_page->history, memory_order_relaxed);
 }
 
 void
 lease_page_set_history(struct lease_page *lease_page, uint64_t history)
 {
 	atomic_store_explicit(
-	    &lease_page->page->history, history, memory_order_relaxed);
+	    &lease_page->history, history, memory_order_relaxed);
 }
 
 uint64_t
 lease_page_leased_index(
     const struct lease_page *lease_page, const struct clock *clock)
 {
-	struct page *page = lease_page->page;
-
 	/* It may be extended meanwhile, though hardly twice in a row. */
 	for (int attempt = 0; attempt < 3; attempt++) {
-		uint64_t lease_ms = atomic_load(&page->lease_ms);
+		uint64_t lease_ms = atomic_load(&lease_page->lease_ms);
 		uint64_t index;
 
 		if (lease_ms <= clock_monotonic_ms(clock))
 			return 0;
-		index = atomic_load(&page->commit_index);
-		if (atomic_load(&page->lease_ms) == lease_ms)
+		index = atomic_load(&lease_page->commit_index);
+		if (atomic_load(&lease_page->lease_ms) == lease_ms)
 			return index;
 	}
 	return 0;

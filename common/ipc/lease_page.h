@@ -43,7 +43,7 @@ enum status lease_page_create(
 enum status lease_page_open(
     const char *folder, struct lease_page **out, struct error *err) MUST_CHECK;
 
-/* Unmaps and frees; the file stays. NULL is allowed. */
+/* Unmaps; the file stays. NULL is allowed. */
 void lease_page_close(struct lease_page *lease_page);
 
 /*
