@@ -240,7 +240,12 @@ replicator_meet(struct replicator *replicator, uint64_t id, const char *name,
 
 /* Where they were */
 
-/* A hint for the next start, which is not synced: replicator/FORMAT.md. */
+/*
+ * What a node is told of its peers may be ahead of them: where all are to get
+ * another port, the first one that has it finds nobody at the new ones. So a
+ * file (replicator/FORMAT.md) has where they were last reached. It is a hint:
+ * nobody waits for the disk, and one that is damaged counts as none.
+ */
 #define ADDRESSES_NAME "addresses"
 
 static enum status
