@@ -114,7 +114,7 @@ static enum status
 await_log(const struct shard_config *config, const struct tree *tree,
     const struct recovery_point *point, struct error *err)
 {
-	struct store_files segments;
+	struct number_list segments;
 	enum status status = store_files_read(
 	    config->journal_directory, STORE_SEGMENT, &segments, err);
 
@@ -123,7 +123,7 @@ await_log(const struct shard_config *config, const struct tree *tree,
 		    "%s/%016" PRIx64 ".log: the store has a journal of its own,"
 		    " and what it holds is not in the replicated log",
 		    config->journal_directory, segments.numbers[0]);
-	store_files_deinit(&segments);
+	number_list_deinit(&segments);
 	if (status != STATUS_OK)
 		return status;
 	if (point->applied_index == 0 && point->applied_batches == 0 &&

@@ -122,14 +122,14 @@ static enum status
 read_synced(struct journal_directory *directory,
     const struct journal_options *options, struct error *err)
 {
-	struct store_files notes;
+	struct number_list notes;
 
 	if (store_files_read(options->directory, STORE_SEGMENT_SYNCED, &notes,
 		err) != STATUS_OK)
 		return err->code;
 	if (notes.count > 0)
 		directory->synced = notes.numbers[notes.count - 1];
-	store_files_deinit(&notes);
+	number_list_deinit(&notes);
 	return STATUS_OK;
 }
 
@@ -137,7 +137,7 @@ enum status
 journal_directory_read(struct journal_directory *directory,
     const struct journal_options *options, struct error *err)
 {
-	struct store_files segments;
+	struct number_list segments;
 	enum status status =
 	    store_files_read(options->directory, STORE_SEGMENT, &segments, err);
 
@@ -153,7 +153,7 @@ journal_directory_read(struct journal_directory *directory,
 		    path, options->directory, STORE_SEGMENT, file->number);
 		status = read_header(file, path, options, err);
 	}
-	store_files_deinit(&segments);
+	number_list_deinit(&segments);
 	return status == STATUS_OK &&
 		read_synced(directory, options, err) == STATUS_OK
 	    ? read_next(directory, options, err)
@@ -164,7 +164,7 @@ enum status
 journal_directory_clear(const struct journal_options *options,
     enum store_file kind, struct error *err)
 {
-	struct store_files files;
+	struct number_list files;
 	enum status status =
 	    store_files_read(options->directory, kind, &files, err);
 
@@ -175,7 +175,7 @@ journal_directory_clear(const struct journal_options *options,
 		    path, options->directory, kind, files.numbers[i]);
 		status = path_remove(options->fs, path, err);
 	}
-	store_files_deinit(&files);
+	number_list_deinit(&files);
 	return status;
 }
 

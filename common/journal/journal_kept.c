@@ -62,7 +62,7 @@ make_room(const struct journal_options *options)
 	uint64_t bytes = options->segment_bytes;
 	enum status status = STATUS_OK;
 	char path[PATH_BYTES_MAX];
-	struct store_files kept;
+	struct number_list kept;
 	struct error ignored;
 	size_t first;
 
@@ -84,7 +84,7 @@ make_room(const struct journal_options *options)
 		    kept.numbers[i]);
 		status = path_remove(options->fs, path, &ignored);
 	}
-	store_files_deinit(&kept);
+	number_list_deinit(&kept);
 	return status == STATUS_OK &&
 	    options->segment_bytes <= options->kept_bytes_max;
 }

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "common/base/check.h"
-#include "common/base/mem.h"
 #include "common/os/file.h"
 
 #define NAME_BYTES_MAX 40
@@ -61,34 +60,9 @@ store_file_is(const char *name, enum store_file kind, uint64_t *number)
 	return strcmp(name, again) == 0;
 }
 
-static int
-compare_numbers(const void *a, const void *b)
-{
-	const uint64_t *x = a;
-	const uint64_t *y = b;
-
-	return (*x > *y) - (*x < *y);
-}
-
-void
-store_files_add(struct store_files *files, uint64_t number)
-{
-	files->numbers = mem_resize(
-	    files->numbers, (files->count + 1) * sizeof(*files->numbers));
-	files->numbers[files->count++] = number;
-}
-
-void
-store_files_sort(struct store_files *files)
-{
-	if (files->count > 0)
-		qsort(files->numbers, files->count, sizeof(*files->numbers),
-		    compare_numbers);
-}
-
 struct listing {
 	enum store_file kind;
-	struct store_files *files;
+	struct number_list *files;
 };
 
 static enum status
@@ -98,33 +72,26 @@ add_name(void *context, const char *name, struct error *err)
 	uint64_t number;
 
 	if (store_file_is(name, listing->kind, &number))
-		store_files_add(listing->files, number);
+		number_list_add(listing->files, number);
 	return STATUS_OK;
 }
 
 enum status
 store_files_read(const char *folder, enum store_file kind,
-    struct store_files *out, struct error *err)
+    struct number_list *out, struct error *err)
 {
 	struct listing listing = {kind, out};
 
-	*out = (struct store_files){0};
+	*out = (struct number_list){0};
 	/* One that may not be looked into is no empty one. */
 	if (access(folder, F_OK) != 0 && errno == ENOENT)
 		return STATUS_OK;
 	if (directory_list(folder, add_name, &listing, err) != STATUS_OK) {
-		store_files_deinit(out);
+		number_list_deinit(out);
 		return err->code;
 	}
-	store_files_sort(out);
+	number_list_sort(out);
 	return STATUS_OK;
-}
-
-void
-store_files_deinit(struct store_files *files)
-{
-	mem_free(files->numbers);
-	*files = (struct store_files){0};
 }
 
 bool

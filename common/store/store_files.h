@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/base/number_list.h"
 #include "common/base/status.h"
 #include "common/os/path.h"
 
@@ -35,20 +36,9 @@ void store_file_path(char out[PATH_BYTES_MAX], const char *folder,
 /* Whether it is the name of one of that kind; then *number is its number. */
 bool store_file_is(const char *name, enum store_file kind, uint64_t *number);
 
-/* Ascending. Zeroed: none. */
-struct store_files {
-	uint64_t *numbers;
-	size_t count;
-};
-
-/* Those of that kind in a folder; one that is not there has none. */
+/* Those of that kind in a folder, ascending; one that is not there has none. */
 enum status store_files_read(const char *folder, enum store_file kind,
-    struct store_files *out, struct error *err) MUST_CHECK;
-void store_files_deinit(struct store_files *files);
-
-/* Others may be gathered, too; they ascend once they are sorted. */
-void store_files_add(struct store_files *files, uint64_t number);
-void store_files_sort(struct store_files *files);
+    struct number_list *out, struct error *err) MUST_CHECK;
 
 /*
  * Reads `size` bytes at the beginning of a file, or at its end; false where

@@ -50,7 +50,7 @@ own_data_read(const char *directory, struct own_data *out, struct error *err)
 {
 	struct buffer store = {0};
 	char path[PATH_BYTES_MAX];
-	struct store_files files;
+	struct number_list files;
 	enum status status;
 
 	*out = (struct own_data){
@@ -59,13 +59,13 @@ own_data_read(const char *directory, struct own_data *out, struct error *err)
 	if (store_files_read(path, STORE_SEGMENT, &files, err) != STATUS_OK)
 		return err->code;
 	out->is_served = files.count > 0;
-	store_files_deinit(&files);
+	number_list_deinit(&files);
 	store_path(path, directory, STORE_ONLY_SHARD, STORE_TABLES);
 	status = store_files_read(path, STORE_TABLE, &files, err);
 	out->exists = out->is_served || files.count > 0;
 	for (size_t i = 0; i < files.count && status == STATUS_OK; i++)
 		status = add_table(path, files.numbers[i], &out->digest, err);
-	store_files_deinit(&files);
+	number_list_deinit(&files);
 	if (status != STATUS_OK || !out->exists)
 		return status;
 	status = small_file_read(file_system_real(), directory,

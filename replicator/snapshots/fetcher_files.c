@@ -51,14 +51,14 @@ source_path(const struct fetcher_files *work, char out[PATH_BYTES_MAX])
 uint64_t
 fetcher_files_find_source(const struct fetcher_files *work)
 {
-	struct store_files sources;
+	struct number_list sources;
 	struct error ignored;
 	uint64_t source;
 
 	(void)!store_files_read(
 	    work->folder, STORE_COPY_SOURCE, &sources, &ignored);
 	source = sources.count == 0 ? 0 : sources.numbers[0];
-	store_files_deinit(&sources);
+	number_list_deinit(&sources);
 	return source;
 }
 

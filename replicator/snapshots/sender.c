@@ -167,7 +167,7 @@ list_tables(struct sender *sender, struct error *err)
 {
 	struct listing *listing = &sender->listing;
 	char folder[PATH_BYTES_MAX];
-	struct store_files tables;
+	struct number_list tables;
 	enum status status;
 
 	store_path(folder, sender->folder, STORE_ONLY_SHARD, STORE_TABLES);
@@ -179,7 +179,7 @@ list_tables(struct sender *sender, struct error *err)
 		status = list_table(sender, &listing->tables[i], err);
 	}
 	listing->count = tables.count;
-	store_files_deinit(&tables);
+	number_list_deinit(&tables);
 	return status;
 }
 

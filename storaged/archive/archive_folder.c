@@ -50,7 +50,7 @@ static enum status
 prune_timeline(const struct pruning *pruning, size_t *count, struct error *err)
 {
 	const char *timeline = pruning->timeline->path;
-	struct store_files segments;
+	struct number_list segments;
 
 	if (store_files_read(timeline, STORE_SEGMENT, &segments, err) !=
 	    STATUS_OK)
@@ -69,7 +69,7 @@ prune_timeline(const struct pruning *pruning, size_t *count, struct error *err)
 			break;
 		++*count;
 	}
-	store_files_deinit(&segments);
+	number_list_deinit(&segments);
 	return err->code;
 }
 

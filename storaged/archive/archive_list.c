@@ -23,7 +23,7 @@ archive_origin_read(
     const char *timeline, struct archive_origin *out, struct error *err)
 {
 	struct journal_segment_header header;
-	struct store_files segments;
+	struct number_list segments;
 	bool found = false;
 
 	if (store_files_read(timeline, STORE_SEGMENT, &segments, err) !=
@@ -36,7 +36,7 @@ archive_origin_read(
 		    path, timeline, STORE_SEGMENT, segments.numbers[i]);
 		found = data_folder_read_segment(path, &header);
 	}
-	store_files_deinit(&segments);
+	number_list_deinit(&segments);
 	if (!found)
 		return error_set(err, STATUS_NOT_FOUND,
 		    "%s has no segment of a journal", timeline);

@@ -308,7 +308,7 @@ watch(struct timeline *timeline, const struct timeline_writer *writer,
 static enum status
 find_old_gap(const struct timeline *timeline, struct error *err)
 {
-	struct store_files segments;
+	struct number_list segments;
 	bool has_gap;
 
 	if (store_files_read(timeline->path, STORE_SEGMENT, &segments, err) !=
@@ -317,7 +317,7 @@ find_old_gap(const struct timeline *timeline, struct error *err)
 	has_gap = segments.count > 0 &&
 	    segments.numbers[segments.count - 1] - segments.numbers[0] >=
 		segments.count;
-	store_files_deinit(&segments);
+	number_list_deinit(&segments);
 	return has_gap ? timeline_gaps_add(timeline->options.fs, timeline->path,
 			     clock_wall_ms(timeline->options.clock) / 1000, err)
 		       : STATUS_OK;

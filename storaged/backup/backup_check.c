@@ -28,7 +28,7 @@ enum status
 backup_check(const char *path, struct error *err)
 {
 	struct data_folder *folder;
-	struct store_files tables;
+	struct number_list tables;
 	enum status status = data_folder_open(path, &folder, err);
 
 	if (status != STATUS_OK)
@@ -37,7 +37,7 @@ backup_check(const char *path, struct error *err)
 	    folder->tables_directory, STORE_TABLE, &tables, err);
 	for (size_t i = 0; i < tables.count && status == STATUS_OK; i++)
 		status = check_table(folder, tables.numbers[i], err);
-	store_files_deinit(&tables);
+	number_list_deinit(&tables);
 	data_folder_close(folder);
 	return status;
 }

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "common/base/array.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/os/bus_guard.h"
@@ -154,11 +155,8 @@ finish_table(struct rewrite *rewrite, struct error *err)
 	table_builder_close(rewrite->builder);
 	rewrite->builder = NULL;
 	result->written_bytes += summary.size_bytes;
-	if (result->count == result->capacity) {
-		result->capacity = result->capacity * 2 + 8;
-		result->tables = mem_resize(
-		    result->tables, result->capacity * sizeof(*result->tables));
-	}
+	result->tables =
+	    array_grow(result->tables, result->count, sizeof(*result->tables));
 	result->tables[result->count++] = table_file_create(
 	    &summary, rewrite->options->compression, rewrite->options->level);
 	return STATUS_OK;

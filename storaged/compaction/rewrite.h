@@ -58,7 +58,6 @@ struct rewrite_options {
 struct rewrite_result {
 	struct table_file **tables;
 	size_t count;
-	size_t capacity;
 	uint64_t expired_entries; /* dropped, or made tombstones */
 	uint64_t dropped_tombstones;
 	uint64_t written_bytes;

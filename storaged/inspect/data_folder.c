@@ -100,7 +100,7 @@ search_id(struct data_folder *folder)
 	bool found = false;
 
 	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-		struct store_files files;
+		struct number_list files;
 		struct error ignored;
 
 		(void)!store_files_read(
@@ -112,7 +112,7 @@ search_id(struct data_folder *folder)
 			    files.numbers[k]);
 			found = places[i].id_of(path, folder->store_id);
 		}
-		store_files_deinit(&files);
+		number_list_deinit(&files);
 	}
 }
 

@@ -96,7 +96,7 @@ static enum status
 find_intact_manifest(struct repair *repair, struct error *err)
 {
 	const struct data_folder *folder = repair->folder;
-	struct store_files manifests;
+	struct number_list manifests;
 	struct error found;
 
 	if (store_files_read(folder->shard_directory, STORE_MANIFEST,
@@ -123,7 +123,7 @@ find_intact_manifest(struct repair *repair, struct error *err)
 		catalog_deinit(&repair->catalog);
 		(void)data_folder_is_foreign(&found, err);
 	}
-	store_files_deinit(&manifests);
+	number_list_deinit(&manifests);
 	return err->code;
 }
 
@@ -300,6 +300,6 @@ db_repair_run(struct data_folder *folder,
 	if (status == STATUS_OK && options->apply && out->damage_count > 0)
 		status = apply(&repair, err);
 	catalog_deinit(&repair.catalog);
-	store_files_deinit(&repair.replaced);
+	number_list_deinit(&repair.replaced);
 	return status;
 }

@@ -3,10 +3,9 @@
 #include <endian.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "common/base/buffer.h"
-#include "common/base/mem.h"
+#include "common/base/number_list.h"
 #include "common/codec/integer.h"
 #include "common/command/key_space.h"
 #include "common/types/packed.h"
@@ -14,60 +13,17 @@
 #include "storaged/inspect/offline_store.h"
 #include "storaged/inspect/offline_tree.h"
 
-/* Numbers of values, which are sorted once all are there. */
-struct versions {
-	uint64_t *numbers;
-	size_t count;
-	size_t capacity;
-};
-
 struct large_check {
 	const struct offline_store *store;
 	large_check_callback *on_finding;
 	void *context;
 	unsigned database; /* under way */
-	struct versions listed; /* they will be looked at */
-	struct versions owned; /* they have a key */
+	struct number_list listed; /* they will be looked at */
+	struct number_list owned; /* they have a key */
 	struct large_finding garbage; /* what the version under way may be */
 	struct buffer owner; /* of that version, as it is stored */
 	struct error failure; /* of a look within a scan */
 };
-
-static void
-versions_add(struct versions *versions, uint64_t version)
-{
-	if (versions->count == versions->capacity) {
-		versions->capacity = 2 * versions->capacity + 64;
-		versions->numbers = mem_resize(versions->numbers,
-		    versions->capacity * sizeof(*versions->numbers));
-	}
-	versions->numbers[versions->count++] = version;
-}
-
-static int
-compare_versions(const void *a, const void *b)
-{
-	const uint64_t *x = a;
-	const uint64_t *y = b;
-
-	return *x < *y ? -1 : *x > *y;
-}
-
-static void
-versions_sort(struct versions *versions)
-{
-	if (versions->count > 0)
-		qsort(versions->numbers, versions->count,
-		    sizeof(*versions->numbers), compare_versions);
-}
-
-static bool
-versions_have(const struct versions *versions, uint64_t version)
-{
-	return versions->count > 0 &&
-	    bsearch(&version, versions->numbers, versions->count,
-		sizeof(version), compare_versions) != NULL;
-}
 
 /* Heads */
 
@@ -206,7 +162,7 @@ on_entry(void *context, const struct entry *entry)
 	if (entry->type == VALUE_STRING ||
 	    !large_open(entry->value, &found.head))
 		return true;
-	versions_add(&check->owned, found.head.version);
+	number_list_add(&check->owned, found.head.version);
 	if (find_owner(check, &found, &is_noted, &check->failure) !=
 		STATUS_OK ||
 	    count_elements(check, &found, &check->failure) != STATUS_OK)
@@ -223,7 +179,7 @@ on_entry(void *context, const struct entry *entry)
 		report(check, &found, LARGE_ELEMENTS);
 	if (!is_noted)
 		report(check, &found, LARGE_UNOWNED);
-	if (!versions_have(&check->listed, found.head.version))
+	if (!number_list_has(&check->listed, found.head.version))
 		report(check, &found, LARGE_UNLISTED);
 	return true;
 }
@@ -255,7 +211,7 @@ on_due(void *context, const struct entry *entry)
 	uint64_t due_ms;
 
 	if (large_due_take(entry->key, &due_ms, &version))
-		versions_add(&check->listed, version);
+		number_list_add(&check->listed, version);
 	return true;
 }
 
@@ -269,8 +225,8 @@ end_version(struct large_check *check)
 	int database = key_space_database(spaces, owner);
 
 	if (garbage->count > 0 &&
-	    !versions_have(&check->owned, garbage->head.version) &&
-	    !versions_have(&check->listed, garbage->head.version)) {
+	    !number_list_has(&check->owned, garbage->head.version) &&
+	    !number_list_has(&check->listed, garbage->head.version)) {
 		garbage->database = database < 0 ? 0 : (unsigned)database;
 		garbage->key =
 		    key_space_strip(spaces, garbage->database, owner);
@@ -330,17 +286,17 @@ large_check_run(const struct offline_store *store,
 	    .store = store, .on_finding = on_finding, .context = context};
 	enum status status = scan_beside(&check, true, err);
 
-	versions_sort(&check.listed);
+	number_list_sort(&check.listed);
 	for (; status == STATUS_OK && check.database <= SYSTEM_DATABASE;
 	     check.database++)
 		status = check_heads(&check, err);
-	versions_sort(&check.owned);
+	number_list_sort(&check.owned);
 	if (status == STATUS_OK)
 		status = scan_beside(&check, false, err);
 	if (status == STATUS_OK)
 		end_version(&check);
-	mem_free(check.listed.numbers);
-	mem_free(check.owned.numbers);
+	number_list_deinit(&check.listed);
+	number_list_deinit(&check.owned);
 	buffer_deinit(&check.owner);
 	return status;
 }

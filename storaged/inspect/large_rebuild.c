@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
 #include "common/command/key_space.h"
@@ -25,9 +26,7 @@ struct rebuild {
 	struct arena *memory;
 	struct found *found;
 	size_t count;
-	size_t capacity;
 	struct rebuilt *out;
-	size_t entry_capacity;
 };
 
 /* Elements that are left */
@@ -35,11 +34,8 @@ struct rebuild {
 static void
 add_found(struct rebuild *rebuild, const struct element *element, bool is_hash)
 {
-	if (rebuild->count == rebuild->capacity) {
-		rebuild->capacity = 2 * rebuild->capacity + 256;
-		rebuild->found = mem_resize(rebuild->found,
-		    rebuild->capacity * sizeof(*rebuild->found));
-	}
+	rebuild->found =
+	    array_grow(rebuild->found, rebuild->count, sizeof(*rebuild->found));
 	rebuild->found[rebuild->count++] =
 	    (struct found){{arena_dup(rebuild->memory, element->member),
 			       arena_dup(rebuild->memory, element->value)},
@@ -138,15 +134,8 @@ add_entry(struct rebuild *rebuild, struct large_key key)
 {
 	struct rebuilt *out = rebuild->out;
 
-	if (out->count == rebuild->entry_capacity) {
-		struct rebuilt_entry *old = out->entries;
-
-		rebuild->entry_capacity = 2 * rebuild->entry_capacity + 64;
-		out->entries = arena_new(rebuild->memory,
-		    rebuild->entry_capacity * sizeof(*out->entries));
-		if (out->count > 0)
-			memcpy(out->entries, old, out->count * sizeof(*old));
-	}
+	out->entries =
+	    array_grow(out->entries, out->count, sizeof(*out->entries));
 	out->entries[out->count] =
 	    (struct rebuilt_entry){.key = key, .type = rebuild->head->type};
 	return &out->entries[out->count++];

@@ -31,7 +31,7 @@ struct rebuilt {
 	size_t count;
 };
 
-/* What it makes is in `memory`. */
+/* What it makes is in `memory`; out->entries are to be freed, in any case. */
 enum status
 large_rebuild(const struct offline_store *store, const struct large *head,
     struct arena *memory, struct rebuilt *out, struct error *err) MUST_CHECK;

@@ -255,7 +255,7 @@ static enum status
 find_first_sequence(
     const char *journal, uint64_t *first_sequence, struct error *err)
 {
-	struct store_files segments;
+	struct number_list segments;
 
 	*first_sequence = UINT64_MAX;
 	if (store_files_read(journal, STORE_SEGMENT, &segments, err) !=
@@ -271,7 +271,7 @@ find_first_sequence(
 		    header.first_sequence < *first_sequence)
 			*first_sequence = header.first_sequence;
 	}
-	store_files_deinit(&segments);
+	number_list_deinit(&segments);
 	return STATUS_OK;
 }
 

@@ -7,6 +7,7 @@
  */
 #include <stdlib.h>
 
+#include "common/base/array.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
@@ -29,7 +30,6 @@
 struct entry_list {
 	struct entry *entries;
 	size_t count;
-	size_t capacity;
 };
 
 struct corrections {
@@ -57,11 +57,8 @@ place(struct corrections *corrections, unsigned database, struct slice key)
 static void
 list_add(struct entry_list *list, const struct entry *entry)
 {
-	if (list->count == list->capacity) {
-		list->capacity = 2 * list->capacity + 64;
-		list->entries = mem_resize(
-		    list->entries, list->capacity * sizeof(*list->entries));
-	}
+	list->entries =
+	    array_grow(list->entries, list->count, sizeof(*list->entries));
 	list->entries[list->count++] = *entry;
 }
 
@@ -149,8 +146,10 @@ correct_order(struct corrections *corrections)
 	struct rebuilt rebuilt;
 
 	if (large_rebuild(corrections->store, &finding->head, memory, &rebuilt,
-		&corrections->failure) != STATUS_OK)
+		&corrections->failure) != STATUS_OK) {
+		mem_free(rebuilt.entries);
 		return;
+	}
 	for (size_t i = 0; i < rebuilt.count; i++) {
 		const struct rebuilt_entry *entry = &rebuilt.entries[i];
 
@@ -164,6 +163,7 @@ correct_order(struct corrections *corrections)
 				.type = entry->type},
 			    entry->value);
 	}
+	mem_free(rebuilt.entries);
 	/* No command may go by where elements were. */
 	rebuilt.head.past.middle =
 	    corrections->repair->catalog.recovery.sequence;
@@ -389,13 +389,13 @@ static enum status
 correct_tables(const struct corrections *corrections, struct error *err)
 {
 	struct repair *repair = corrections->repair;
-	struct store_files tables = {0};
+	struct number_list tables = {0};
 	struct catalog_cursor cursor = {0};
 	const struct table_file *table;
 	enum status status = STATUS_OK;
 
 	while ((table = catalog_next(&repair->catalog, &cursor)) != NULL)
-		store_files_add(&tables, table->summary.number);
+		number_list_add(&tables, table->summary.number);
 	for (size_t i = 0; status == STATUS_OK && i < tables.count; i++) {
 		struct table_file *instead;
 
@@ -409,7 +409,7 @@ correct_tables(const struct corrections *corrections, struct error *err)
 		catalog_add(&repair->catalog, instead);
 		repair_replace_table(repair, tables.numbers[i]);
 	}
-	store_files_deinit(&tables);
+	number_list_deinit(&tables);
 	return status;
 }
 

@@ -23,7 +23,7 @@ struct repair {
 	bool manifest_changes; /* a new one has to be written */
 	uint64_t manifest_number; /* the greatest in use */
 	_Atomic uint64_t next_number; /* for new tables */
-	struct store_files replaced; /* tables to be moved away */
+	struct number_list replaced; /* tables to be moved away */
 	char lost_folder[PATH_BYTES_MAX]; /* lost+found-N */
 	/* The journal: */
 	bool journal_begins; /* it has no segment yet, and is to have one */

@@ -25,7 +25,7 @@
 void
 repair_replace_table(struct repair *repair, uint64_t number)
 {
-	store_files_add(&repair->replaced, number);
+	number_list_add(&repair->replaced, number);
 	repair->manifest_changes = true;
 }
 
@@ -385,7 +385,7 @@ make_disjoint(struct repair *repair, struct error *err)
 enum status
 repair_gather_tables(struct repair *repair, struct error *err)
 {
-	struct store_files tables;
+	struct number_list tables;
 	enum status status = store_files_read(
 	    repair->folder->tables_directory, STORE_TABLE, &tables, err);
 	size_t count = tables.count;
@@ -395,7 +395,7 @@ repair_gather_tables(struct repair *repair, struct error *err)
 	    (count > 0 ? tables.numbers[count - 1] : 0) + NUMBERS_UNKNOWN);
 	for (size_t i = 0; status == STATUS_OK && i < count; i++)
 		status = gather_table(repair, tables.numbers[i], err);
-	store_files_deinit(&tables);
+	number_list_deinit(&tables);
 	if (status == STATUS_OK) {
 		repair_say(repair, DB_REPAIR_DO,
 		    "make a manifest from the %zu tables that are there",

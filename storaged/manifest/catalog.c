@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/lsm/view/view.h"
@@ -94,11 +95,8 @@ catalog_add(struct catalog *catalog, struct table_file *table)
 	CHECK(table->level < LEVEL_COUNT);
 	level = &catalog->levels[table->level];
 	place = place_of(level, table);
-	if (level->count == level->capacity) {
-		level->capacity = level->capacity * 2 + 8;
-		level->tables = mem_resize(
-		    level->tables, level->capacity * sizeof(*level->tables));
-	}
+	level->tables =
+	    array_grow(level->tables, level->count, sizeof(*level->tables));
 	memmove(level->tables + place + 1, level->tables + place,
 	    (level->count - place) * sizeof(*level->tables));
 	level->tables[place] = table;

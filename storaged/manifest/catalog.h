@@ -26,7 +26,6 @@ struct view_description;
 struct level {
 	struct table_file **tables;
 	size_t count;
-	size_t capacity;
 	uint64_t bytes;
 };
 

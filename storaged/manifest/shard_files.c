@@ -56,7 +56,7 @@ find_traces(
 	*found = false;
 	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
 		char folder[PATH_BYTES_MAX];
-		struct store_files files;
+		struct number_list files;
 
 		path_join(folder, options->shard_directory, places[i].folder);
 		if (store_files_read(folder, places[i].kind, &files, err) !=
@@ -65,7 +65,7 @@ find_traces(
 		for (size_t k = 0; k < files.count && !*found; k++)
 			*found = places[i].kind != STORE_MANIFEST ||
 			    tells_of_tables(options, files.numbers[k]);
-		store_files_deinit(&files);
+		number_list_deinit(&files);
 	}
 	return STATUS_OK;
 }

@@ -42,24 +42,21 @@ take(struct quarantine *quarantine, const char *from, uint64_t wall_ms,
 /* Takes those of a kind in `directory` but for some, which ascend. */
 static enum status
 take_others(struct quarantine *quarantine, const char *directory,
-    enum store_file kind, const struct store_files *kept, uint64_t wall_ms,
+    enum store_file kind, const struct number_list *kept, uint64_t wall_ms,
     struct error *err)
 {
-	struct store_files files;
+	struct number_list files;
 	enum status status = store_files_read(directory, kind, &files, err);
-	size_t k = 0;
 
 	for (size_t i = 0; i < files.count && status == STATUS_OK; i++) {
 		char path[PATH_BYTES_MAX];
 
-		while (k < kept->count && kept->numbers[k] < files.numbers[i])
-			k++;
-		if (k < kept->count && kept->numbers[k] == files.numbers[i])
+		if (number_list_has(kept, files.numbers[i]))
 			continue;
 		store_file_path(path, directory, kind, files.numbers[i]);
 		status = take(quarantine, path, wall_ms, err);
 	}
-	store_files_deinit(&files);
+	number_list_deinit(&files);
 	return status;
 }
 
@@ -67,19 +64,19 @@ enum status
 quarantine_take_tables(struct quarantine *quarantine,
     const struct catalog *catalog, uint64_t wall_ms, struct error *err)
 {
-	struct store_files kept = {0};
+	struct number_list kept = {0};
 	struct catalog_cursor cursor = {0};
 	const struct table_file *table;
 	char tables[PATH_BYTES_MAX];
 	enum status status;
 
 	while ((table = catalog_next(catalog, &cursor)) != NULL)
-		store_files_add(&kept, table->summary.number);
-	store_files_sort(&kept);
+		number_list_add(&kept, table->summary.number);
+	number_list_sort(&kept);
 	path_join(tables, quarantine->shard_directory, STORE_TABLES);
 	status =
 	    take_others(quarantine, tables, STORE_TABLE, &kept, wall_ms, err);
-	store_files_deinit(&kept);
+	number_list_deinit(&kept);
 	return status;
 }
 
@@ -87,7 +84,7 @@ enum status
 quarantine_take_manifests(struct quarantine *quarantine, uint64_t number,
     uint64_t wall_ms, struct error *err)
 {
-	const struct store_files kept = {&number, 1};
+	const struct number_list kept = {&number, 1};
 
 	return take_others(quarantine, quarantine->shard_directory,
 	    STORE_MANIFEST, &kept, wall_ms, err);

@@ -50,9 +50,7 @@ removal_add_table(struct removal *removal, uint64_t number)
 		removal_add(removal, NULL, path);
 		return;
 	}
-	removal->held = mem_resize(
-	    removal->held, (removal->held_count + 1) * sizeof(*removal->held));
-	removal->held[removal->held_count++] = number;
+	number_list_add(&removal->held, number);
 }
 
 void
@@ -65,15 +63,13 @@ void
 removal_release_tables(struct removal *removal)
 {
 	removal->holds_tables = false;
-	for (size_t i = 0; i < removal->held_count; i++)
-		removal_add_table(removal, removal->held[i]);
+	for (size_t i = 0; i < removal->held.count; i++)
+		removal_add_table(removal, removal->held.numbers[i]);
 	removal_deinit(removal);
 }
 
 void
 removal_deinit(struct removal *removal)
 {
-	mem_free(removal->held);
-	removal->held = NULL;
-	removal->held_count = 0;
+	number_list_deinit(&removal->held);
 }

@@ -17,6 +17,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/base/number_list.h"
+
 struct executor;
 struct file_system;
 struct memtable_writer;
@@ -27,8 +29,7 @@ struct removal {
 	struct file_system *fs;
 	const char *shard_directory;
 	bool holds_tables;
-	uint64_t *held; /* numbers of tables, to be removed later */
-	size_t held_count;
+	struct number_list held; /* tables, to be removed later */
 };
 
 /* Frees; what is held stays on disk. */

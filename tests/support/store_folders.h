@@ -30,7 +30,7 @@ void store_folders_identify(
 
 void store_folder_make(const char *path);
 
-struct store_files {
+struct number_list {
 	char paths[STORE_FILES_MAX][PATH_BYTES_MAX];
 	size_t count;
 };
@@ -41,10 +41,10 @@ extern const char *const store_folder_names[STORE_FOLDER_COUNT];
 
 /* Adds the files in the folder `below` of `data`; folders are among them. */
 void store_files_list(
-    struct store_files *files, const char *data, const char *below);
+    struct number_list *files, const char *data, const char *below);
 
 /* Adds those of all its folders. */
-void store_files_list_all(struct store_files *files, const char *data);
+void store_files_list_all(struct number_list *files, const char *data);
 
 /* The size of what lies there; 0 for a folder. */
 uint64_t store_file_size(const char *path);

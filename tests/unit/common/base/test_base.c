@@ -2,8 +2,10 @@
 #include <stdio.h>
 
 #include "common/base/arena.h"
+#include "common/base/array.h"
 #include "common/base/buffer.h"
 #include "common/base/nearest.h"
+#include "common/base/number_list.h"
 #include "common/base/rng.h"
 #include "common/base/status.h"
 #include "common/base/steps.h"
@@ -141,6 +143,42 @@ a_slip_is_near_and_another_word_is_not(void)
 	CU_ASSERT_PTR_NULL(too_long.best);
 }
 
+static void
+an_array_keeps_its_elements_while_it_grows_and_shrinks(void)
+{
+	uint32_t *elements = NULL;
+	size_t count = 0;
+
+	for (size_t end = 1; end < 300; end++) {
+		for (count /= 3; count < end; count++) {
+			elements =
+			    array_grow(elements, count, sizeof(*elements));
+			elements[count] = (uint32_t)count;
+		}
+		for (size_t i = 0; i < count; i++)
+			CU_ASSERT_EQUAL(elements[i], i);
+	}
+	mem_free(elements);
+}
+
+static void
+numbers_are_found_once_they_are_sorted(void)
+{
+	struct number_list list = {0};
+
+	number_list_sort(&list);
+	CU_ASSERT_FALSE(number_list_has(&list, 0));
+	number_list_add(&list, UINT64_MAX);
+	for (uint64_t i = 0; i < 100; i++)
+		number_list_add(&list, i * 37 % 100 * 2);
+	number_list_sort(&list);
+	for (uint64_t i = 0; i < 200; i++)
+		CU_ASSERT_EQUAL(number_list_has(&list, i), i % 2 == 0);
+	CU_ASSERT_EQUAL(list.numbers[100], UINT64_MAX);
+	number_list_deinit(&list);
+	CU_ASSERT_EQUAL(list.count, 0);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -151,6 +189,8 @@ main(int argc, char **argv)
 	    SUITE_CASE(slices_are_ordered_as_bytes),
 	    SUITE_CASE(buffer_content_survives_growing_and_consuming),
 	    SUITE_CASE(arena_pieces_do_not_overlap),
+	    SUITE_CASE(an_array_keeps_its_elements_while_it_grows_and_shrinks),
+	    SUITE_CASE(numbers_are_found_once_they_are_sorted),
 	    SUITE_CASE(a_slip_is_near_and_another_word_is_not),
 	    SUITE_CASE(steps_follow_one_another_without_a_gap),
 	};

@@ -40,7 +40,7 @@ static void
 files_of_a_kind_come_in_order(void)
 {
 	struct scratch scratch;
-	struct store_files files;
+	struct number_list files;
 	char path[PATH_BYTES_MAX];
 	struct error err;
 
@@ -54,7 +54,7 @@ files_of_a_kind_come_in_order(void)
 	CU_ASSERT_EQUAL_FATAL(files.count, 2);
 	CU_ASSERT_EQUAL(files.numbers[0], 2);
 	CU_ASSERT_EQUAL(files.numbers[1], 16);
-	store_files_deinit(&files);
+	number_list_deinit(&files);
 	path_join(path, scratch.path, "missing");
 	ASSERT_OK(store_files_read(path, STORE_SEGMENT, &files, &err), &err);
 	CU_ASSERT_EQUAL(files.count, 0);

@@ -87,8 +87,9 @@ tend(struct stage *stage, uint64_t wall_ms)
 {
 	unsigned count = 0;
 
-	struct removal removal = {
-	    stage->executor, stage->quarantine.fs, NULL, false, NULL, 0};
+	struct removal removal = {.executor = stage->executor,
+	    .fs = stage->quarantine.fs,
+	    .shard_directory = NULL};
 
 	quarantine_tend(&stage->quarantine, &removal, wall_ms);
 	ASSERT_OK(directory_list(scratch_path(&stage->scratch, QUARANTINE_NAME),

@@ -1,0 +1,24 @@
+/*
+ * array - arrays on the heap that grow at their end, and need to know nothing
+ * but their count: there is room up to the next power of two.
+ *
+ * Ownership  The caller's, for mem_free(). It begins as NULL, and gets its room
+ *            here alone; its count may go down at any time.
+ */
+#ifndef COMMON_BASE_ARRAY_H
+#define COMMON_BASE_ARRAY_H
+
+#include <stddef.h>
+
+#include "common/base/mem.h"
+
+/* The `count` elements of `size` bytes, where there is room for one more. */
+static inline void *
+array_grow(void *elements, size_t count, size_t size)
+{
+	if ((count & (count - 1)) != 0)
+		return elements;
+	return mem_resize(elements, (count == 0 ? 1 : 2 * count) * size);
+}
+
+#endif
