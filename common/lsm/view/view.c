@@ -171,24 +171,6 @@ view_newest_range(
 	return STATUS_OK;
 }
 
-struct view_size
-view_level_size(const struct view *view, unsigned level)
-{
-	struct view_size size = {0};
-
-	CHECK(level < VIEW_LEVELS_MAX);
-	size.table_count = view->levels[level].count;
-	for (size_t i = 0; i < view->levels[level].count; i++) {
-		const struct table_summary *summary =
-		    view->levels[level].tables[i].summary;
-
-		size.table_bytes += summary->size_bytes;
-		size.entry_count += summary->entry_count;
-		size.tombstone_count += summary->tombstone_count;
-	}
-	return size;
-}
-
 /* How many of the table's entries lie before the bounds, and between them. */
 static enum status
 count_between(const struct table_slot *slot, struct slice start,

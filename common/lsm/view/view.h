@@ -131,17 +131,6 @@ enum status view_ranges(struct view *view, uint64_t sequence_max,
 enum status view_newest_range(struct view *view, uint64_t sequence_max,
     uint64_t *out, struct error *err) MUST_CHECK;
 
-/* How much the tables of a view hold, versions and tombstones included. */
-struct view_size {
-	uint64_t table_count;
-	uint64_t table_bytes;
-	uint64_t entry_count;
-	uint64_t tombstone_count;
-};
-
-/* Sums up one level; a level without tables is all zeroes. */
-struct view_size view_level_size(const struct view *view, unsigned level);
-
 /*
  * About how many keys there are from `start` up to, not including, `end`
  * (empty: no bound): entries less tombstones over all tables. Must be guarded.
