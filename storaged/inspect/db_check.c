@@ -253,7 +253,8 @@ check_large_values(struct check *check)
 	    check->foreign.code != STATUS_OK ||
 	    check->version < LARGE_VERSION_MIN)
 		return;
-	if (offline_store_open(check->folder, &store, &err) != STATUS_OK ||
+	if (offline_store_open(check->folder, NULL, &store, &err) !=
+		STATUS_OK ||
 	    large_check_run(store, on_large_finding, check, &err) != STATUS_OK)
 		find_error(check, &err);
 	offline_store_close(store);

@@ -98,19 +98,11 @@ struct parts {
 };
 
 static bool
-on_leaf(void *context, const struct packed *elements)
+show_part(void *context, const struct offline_part *part)
 {
 	const struct parts *parts = context;
 
-	return parts->on_part(parts->context, elements);
-}
-
-static bool
-on_bucket(void *context, const struct offline_bucket *bucket)
-{
-	const struct parts *parts = context;
-
-	return parts->on_part(parts->context, &bucket->elements);
+	return parts->on_part(parts->context, &part->elements);
 }
 
 bool
@@ -122,10 +114,10 @@ db_dump_elements(struct dump_elements *elements,
 
 	if (value_type_is_ordered(elements->large.type))
 		return offline_tree_read(elements->store, &elements->large,
-			   on_leaf, &parts, &ignored,
+			   show_part, &parts, &ignored,
 			   &elements->failure) == STATUS_OK;
 	return offline_store_buckets(elements->store, &elements->large,
-		   on_bucket, &parts, &elements->failure) == STATUS_OK;
+		   show_part, &parts, &elements->failure) == STATUS_OK;
 }
 
 static bool
@@ -163,14 +155,11 @@ static enum status
 dump_live(struct dump *dump, struct error *err)
 {
 	int wanted = dump->options->database;
+	unsigned last = wanted == DB_DUMP_ALL ? DATABASE_MAX : (unsigned)wanted;
 	enum status status = STATUS_OK;
 
-	if (wanted != DB_DUMP_ALL) {
-		dump->database = (unsigned)wanted;
-		return dump_database(dump, err);
-	}
-	for (dump->database = 0; status == STATUS_OK && !dump->ended &&
-	     dump->database <= DATABASE_MAX;
+	for (dump->database = wanted == DB_DUMP_ALL ? 0 : last;
+	     status == STATUS_OK && !dump->ended && dump->database <= last;
 	     dump->database++)
 		status = dump_database(dump, err);
 	return status;
@@ -317,7 +306,7 @@ db_dump_run(struct data_folder *folder, const struct db_dump_options *options,
     struct error *err)
 {
 	struct dump dump = {.options = options, .folder = folder};
-	enum status status = offline_store_open(folder, &dump.store, err);
+	enum status status = offline_store_open(folder, NULL, &dump.store, err);
 
 	if (status != STATUS_OK)
 		return status;

@@ -36,13 +36,7 @@ large_belongs(
 }
 
 static bool
-pass_leaf(void *context, const struct packed *elements)
-{
-	return true;
-}
-
-static bool
-digest_bucket(void *context, const struct offline_bucket *bucket)
+digest_bucket(void *context, const struct offline_part *bucket)
 {
 	uint64_t *digest = context;
 	struct packed rest = bucket->elements;
@@ -61,8 +55,8 @@ count_tree(const struct large_check *check, struct large_finding *found,
 	struct offline_tree tree;
 	uint64_t digest = 0;
 
-	if (offline_tree_read(check->store, &found->head, pass_leaf, NULL,
-		&tree, err) != STATUS_OK)
+	if (offline_tree_read(check->store, &found->head, NULL, NULL, &tree,
+		err) != STATUS_OK)
 		return err->code;
 	found->count = tree.count;
 	found->bytes = tree.bytes;
@@ -77,7 +71,7 @@ count_tree(const struct large_check *check, struct large_finding *found,
 }
 
 static bool
-count_bucket(void *context, const struct offline_bucket *bucket)
+count_bucket(void *context, const struct offline_part *bucket)
 {
 	struct large_finding *found = context;
 	struct packed rest = bucket->elements;
@@ -94,41 +88,21 @@ count_bucket(void *context, const struct offline_bucket *bucket)
 	return true;
 }
 
-struct owner_look {
-	struct slice key; /* as it is stored */
-	bool is_noted;
-};
-
-static bool
-on_owner(void *context, const struct entry *entry)
-{
-	struct owner_look *look = context;
-
-	look->is_noted = slice_equal(entry->value, look->key);
-	return false;
-}
-
 /* Whether the key is noted beside the buckets. */
 static enum status
 find_owner(const struct large_check *check, const struct large_finding *found,
     bool *is_noted, struct error *err)
 {
-	struct large_key start = large_owner_key(found->head.version);
-	struct large_key end = large_bucket_key(found->head.version, 0);
 	struct arena memory = {0};
-	struct owner_look look = {0};
-	const struct offline_scan scan = {
-	    .database = ELEMENTS_DATABASE,
-	    .range = {large_key_slice(&start), large_key_slice(&end)},
-	    .on_entry = on_owner,
-	    .context = &look,
-	};
-	enum status status = STATUS_OK;
+	struct buffer owner = {0};
+	struct slice key; /* as it is stored */
+	enum status status = offline_store_get(
+	    check->store, large_owner_key(found->head.version), &owner, err);
 
-	if (key_space_place(offline_store_spaces(check->store), found->database,
-		found->key, &memory, &look.key))
-		status = offline_store_scan(check->store, &scan, err);
-	*is_noted = look.is_noted;
+	*is_noted = key_space_place(offline_store_spaces(check->store),
+			found->database, found->key, &memory, &key) &&
+	    slice_equal(buffer_slice(&owner), key);
+	buffer_deinit(&owner);
 	arena_deinit(&memory);
 	return status;
 }

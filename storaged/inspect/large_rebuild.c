@@ -18,6 +18,7 @@
 struct found {
 	struct element element;
 	bool is_in_hash;
+	uint32_t bucket; /* where it is to be */
 };
 
 struct rebuild {
@@ -39,13 +40,13 @@ add_found(struct rebuild *rebuild, const struct element *element, bool is_hash)
 	rebuild->found[rebuild->count++] =
 	    (struct found){{arena_dup(rebuild->memory, element->member),
 			       arena_dup(rebuild->memory, element->value)},
-		is_hash};
+		is_hash, 0};
 }
 
 static bool
-on_leaf(void *context, const struct packed *elements)
+on_leaf(void *context, const struct offline_part *leaf)
 {
-	struct packed rest = *elements;
+	struct packed rest = leaf->elements;
 	struct element element;
 
 	while (packed_next(&rest, &element))
@@ -54,7 +55,7 @@ on_leaf(void *context, const struct packed *elements)
 }
 
 static bool
-on_bucket(void *context, const struct offline_bucket *bucket)
+on_bucket(void *context, const struct offline_part *bucket)
 {
 	struct packed rest = bucket->elements;
 	struct element element;
@@ -279,22 +280,17 @@ make_tree(struct rebuild *rebuild, size_t known, struct error *err)
 
 /* The hash of a sorted set */
 
-struct place {
-	uint32_t bucket;
-	const struct element *element;
-};
-
 static int
 compare_buckets(const void *a, const void *b)
 {
-	const struct place *x = a;
-	const struct place *y = b;
+	const struct found *x = a;
+	const struct found *y = b;
 
 	return x->bucket < y->bucket ? -1 : x->bucket > y->bucket;
 }
 
 static void
-make_bucket(struct rebuild *rebuild, size_t known, const struct place *places,
+make_bucket(struct rebuild *rebuild, size_t known, const struct found *found,
     size_t count)
 {
 	struct rebuilt_entry *entry;
@@ -302,42 +298,37 @@ make_bucket(struct rebuild *rebuild, size_t known, const struct place *places,
 	uint8_t *bytes;
 
 	for (size_t i = 0; i < count; i++)
-		size += element_size(VALUE_HASH, places[i].element);
+		size += element_size(VALUE_HASH, &found[i].element);
 	bytes = arena_new(rebuild->memory, PACKED_HEAD_BYTES_MAX + size);
 	bytes += PACKED_HEAD_BYTES_MAX;
 	size = 0;
 	for (size_t i = 0; i < count; i++)
 		size +=
-		    element_store(bytes + size, VALUE_HASH, places[i].element);
+		    element_store(bytes + size, VALUE_HASH, &found[i].element);
 	entry = entry_for(rebuild, known,
-	    large_bucket_key(rebuild->head->version, places[0].bucket));
+	    large_bucket_key(rebuild->head->version, found[0].bucket));
 	entry->type = VALUE_HASH;
 	entry->value = packed_finish(bytes, size, VALUE_HASH, (uint32_t)count);
 }
 
+/* Afterwards the elements are in their order no more. */
 static void
 make_hash(struct rebuild *rebuild, size_t known)
 {
 	struct large *head = &rebuild->out->head;
-	struct place *places = mem_new_array(rebuild->count, sizeof(*places));
+	struct found *found = rebuild->found;
 
 	head->buckets = large_buckets(head->count, head->bytes);
-	for (size_t i = 0; i < rebuild->count; i++) {
-		const struct element *element = &rebuild->found[i].element;
-
-		places[i] =
-		    (struct place){large_bucket(head->buckets,
-				       large_hash(head->seed, element->member)),
-			element};
-	}
-	qsort(places, rebuild->count, sizeof(*places), compare_buckets);
+	for (size_t i = 0; i < rebuild->count; i++)
+		found[i].bucket = large_bucket(head->buckets,
+		    large_hash(head->seed, found[i].element.member));
+	qsort(found, rebuild->count, sizeof(*found), compare_buckets);
 	for (size_t i = 0, end; i < rebuild->count; i = end) {
 		for (end = i; end < rebuild->count &&
-		     places[end].bucket == places[i].bucket;)
+		     found[end].bucket == found[i].bucket;)
 			end++;
-		make_bucket(rebuild, known, places + i, end - i);
+		make_bucket(rebuild, known, found + i, end - i);
 	}
-	mem_free(places);
 }
 
 static enum status
@@ -355,9 +346,11 @@ make_value(struct rebuild *rebuild, struct error *err)
 			&rebuild->found[i].element);
 	if (head->count == 0)
 		return STATUS_OK;
+	if (make_tree(rebuild, known, err) != STATUS_OK)
+		return err->code;
 	if (is_sorted_set)
 		make_hash(rebuild, known);
-	return make_tree(rebuild, known, err);
+	return STATUS_OK;
 }
 
 enum status

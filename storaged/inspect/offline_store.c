@@ -237,8 +237,9 @@ load(struct offline_store *store, struct error *err)
 	    &recovery, err);
 }
 
-static struct offline_store *
-create(struct data_folder *folder)
+enum status
+offline_store_open(struct data_folder *folder, const struct catalog *tables,
+    struct offline_store **out, struct error *err)
 {
 	struct offline_store *store = mem_new(sizeof(*store));
 
@@ -253,33 +254,16 @@ create(struct data_folder *folder)
 	    .put = store_put,
 	    .delete_range = store_delete_range,
 	};
-	return store;
-}
-
-enum status
-offline_store_open(
-    struct data_folder *folder, struct offline_store **out, struct error *err)
-{
-	*out = create(folder);
-	if (load(*out, err) == STATUS_OK)
-		return STATUS_OK;
-	offline_store_close(*out);
+	if (tables != NULL)
+		catalog_copy(&store->catalog, tables);
 	*out = NULL;
-	return err->code;
-}
-
-enum status
-offline_store_open_tables(struct data_folder *folder,
-    const struct catalog *catalog, struct offline_store **out,
-    struct error *err)
-{
-	*out = create(folder);
-	catalog_copy(&(*out)->catalog, catalog);
-	if (load_tables(*out, err) == STATUS_OK)
-		return STATUS_OK;
-	offline_store_close(*out);
-	*out = NULL;
-	return err->code;
+	if ((tables != NULL ? load_tables(store, err) : load(store, err)) !=
+	    STATUS_OK) {
+		offline_store_close(store);
+		return err->code;
+	}
+	*out = store;
+	return STATUS_OK;
 }
 
 void
@@ -294,12 +278,6 @@ offline_store_close(struct offline_store *store)
 	apply_close(store->apply);
 	catalog_deinit(&store->catalog);
 	mem_free(store);
-}
-
-struct view *
-offline_store_view(const struct offline_store *store)
-{
-	return store->view;
 }
 
 const struct catalog *
@@ -378,9 +356,32 @@ offline_store_scan(const struct offline_store *store,
 	return status;
 }
 
+static bool
+copy_value(void *context, const struct entry *entry)
+{
+	buffer_append_slice(context, entry->value);
+	return false;
+}
+
+enum status
+offline_store_get(const struct offline_store *store, struct large_key key,
+    struct buffer *value, struct error *err)
+{
+	uint8_t end[LARGE_KEY_BYTES_MAX + 1] = {0};
+	const struct offline_scan scan = {
+	    .database = ELEMENTS_DATABASE,
+	    .range = {large_key_slice(&key), slice_of(end, key.size + 1u)},
+	    .on_entry = copy_value,
+	    .context = value,
+	};
+
+	memcpy(end, key.bytes, key.size);
+	return offline_store_scan(store, &scan, err);
+}
+
 struct bucket_scan {
 	const struct large *large;
-	bool (*on_bucket)(void *context, const struct offline_bucket *bucket);
+	offline_on_part *on_bucket;
 	void *context;
 	bool is_damaged;
 };
@@ -389,7 +390,7 @@ static bool
 on_bucket_entry(void *context, const struct entry *entry)
 {
 	struct bucket_scan *scan = context;
-	struct offline_bucket bucket = {.sequence = entry->sequence};
+	struct offline_part bucket = {.sequence = entry->sequence};
 	enum value_type type = scan->large->type == VALUE_SORTED_SET
 	    ? VALUE_HASH
 	    : scan->large->type;
@@ -405,9 +406,8 @@ on_bucket_entry(void *context, const struct entry *entry)
 
 enum status
 offline_store_buckets(const struct offline_store *store,
-    const struct large *large,
-    bool (*on_bucket)(void *context, const struct offline_bucket *bucket),
-    void *context, struct error *err)
+    const struct large *large, offline_on_part *on_bucket, void *context,
+    struct error *err)
 {
 	struct large_key start = large_bucket_key(large->version, 0);
 	struct large_key end = large_owner_key(large->version + 1);

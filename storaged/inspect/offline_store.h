@@ -17,31 +17,27 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/base/buffer.h"
 #include "common/base/status.h"
 #include "common/command/key_space.h"
+#include "common/types/large.h"
 #include "common/types/packed.h"
 
 struct catalog;
 struct data_folder;
 struct entry;
-struct large;
 struct memtable_reader;
 struct offline_store;
-struct view;
 
-enum status offline_store_open(struct data_folder *folder,
+/* With `tables`, of these alone and without the journal; else of all. */
+enum status
+offline_store_open(struct data_folder *folder, const struct catalog *tables,
     struct offline_store **out, struct error *err) MUST_CHECK;
-
-/* The same of these tables alone, without the journal. */
-enum status offline_store_open_tables(struct data_folder *folder,
-    const struct catalog *catalog, struct offline_store **out,
-    struct error *err) MUST_CHECK;
 
 /* NULL is allowed. */
 void offline_store_close(struct offline_store *store);
 
 /* All of these are borrowed until the close. */
-struct view *offline_store_view(const struct offline_store *store);
 const struct catalog *offline_store_catalog(const struct offline_store *store);
 size_t offline_store_memtable_count(const struct offline_store *store);
 
@@ -64,11 +60,19 @@ struct offline_scan {
 enum status offline_store_scan(const struct offline_store *store,
     const struct offline_scan *scan, struct error *err) MUST_CHECK;
 
-struct offline_bucket {
+/* Appends the value of a key in ELEMENTS_DATABASE; nothing if it has none. */
+enum status offline_store_get(const struct offline_store *store,
+    struct large_key key, struct buffer *value, struct error *err) MUST_CHECK;
+
+/* A bucket; or a leaf of a tree, of which the elements alone are told. */
+struct offline_part {
 	uint32_t number;
 	uint64_t sequence; /* of its entry */
 	struct packed elements;
 };
+
+/* False: no more are to be shown. */
+typedef bool offline_on_part(void *context, const struct offline_part *part);
 
 /*
  * Shows the buckets of a large value, but for empty ones, in order, until
@@ -76,8 +80,7 @@ struct offline_bucket {
  * CORRUPT if one cannot be read.
  */
 enum status offline_store_buckets(const struct offline_store *store,
-    const struct large *large,
-    bool (*on_bucket)(void *context, const struct offline_bucket *bucket),
-    void *context, struct error *err) MUST_CHECK;
+    const struct large *large, offline_on_part *on_bucket, void *context,
+    struct error *err) MUST_CHECK;
 
 #endif

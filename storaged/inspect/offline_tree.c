@@ -1,14 +1,11 @@
 #include "storaged/inspect/offline_tree.h"
 
-#include <string.h>
-
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/command/key_space.h"
 #include "common/lsm/record/entry.h"
 #include "common/types/sorted_set.h"
-#include "storaged/inspect/offline_store.h"
 
 /* Of a tree that is not damaged. */
 #define LEVEL_MAX 64u
@@ -23,7 +20,7 @@ struct numbers {
 struct walk {
 	const struct offline_store *store;
 	const struct large *large;
-	offline_leaf_callback *on_leaf;
+	offline_on_part *on_leaf;
 	void *context;
 	struct offline_tree *found;
 	struct numbers seen;
@@ -45,9 +42,9 @@ offline_tree_digest(const struct element *element)
 	return checksum64(element->member, checksum64(element->value, 0));
 }
 
-int
-offline_tree_compare(
-    enum value_type type, const struct element *a, const struct element *b)
+/* The order in which elements of a sorted set or a stream stand. */
+static int
+compare(enum value_type type, const struct element *a, const struct element *b)
 {
 	return type == VALUE_SORTED_SET ? sorted_set_compare(a, b)
 					: slice_compare(a->member, b->member);
@@ -88,44 +85,6 @@ numbers_add(struct numbers *numbers, uint32_t number)
 	return true;
 }
 
-/* Nodes */
-
-struct look {
-	struct buffer *node;
-	bool is_there;
-};
-
-static bool
-on_node(void *context, const struct entry *entry)
-{
-	struct look *look = context;
-
-	look->is_there = true;
-	buffer_append_slice(look->node, entry->value);
-	return false;
-}
-
-static enum status
-find_node(const struct walk *walk, uint32_t number, struct buffer *node,
-    bool *is_there, struct error *err)
-{
-	struct large_key key = large_node_key(walk->large->version, number);
-	uint8_t end[LARGE_KEY_BYTES_MAX + 1] = {0};
-	struct look look = {.node = node};
-	const struct offline_scan scan = {
-	    .database = ELEMENTS_DATABASE,
-	    .range = {large_key_slice(&key), slice_of(end, key.size + 1u)},
-	    .on_entry = on_node,
-	    .context = &look,
-	};
-	enum status status;
-
-	memcpy(end, key.bytes, key.size);
-	status = offline_store_scan(walk->store, &scan, err);
-	*is_there = look.is_there;
-	return status;
-}
-
 /* Elements */
 
 /* Whether the next element may stand there. */
@@ -136,10 +95,9 @@ is_in_order(const struct walk *walk, const struct element *element)
 
 	return type == VALUE_LIST ||
 	    ((!walk->has_last ||
-		 offline_tree_compare(type, &walk->last_element, element) <
-		     0) &&
+		 compare(type, &walk->last_element, element) < 0) &&
 		(!walk->has_bound ||
-		    offline_tree_compare(type, &walk->bound, element) <= 0));
+		    compare(type, &walk->bound, element) <= 0));
 }
 
 /* The last element is kept, since its node goes. */
@@ -180,7 +138,9 @@ read_leaf(struct walk *walk, struct packed leaf)
 		found->digest += offline_tree_digest(&element);
 		keep_last(walk, &element);
 	}
-	walk->is_over = !walk->on_leaf(walk->context, &leaf);
+	walk->is_over = walk->on_leaf != NULL &&
+	    !walk->on_leaf(
+		walk->context, &(struct offline_part){.elements = leaf});
 	return is_right && rest.elements.size == 0;
 }
 
@@ -217,8 +177,10 @@ read_child(struct walk *walk, const struct tree_child *child, uint32_t level,
 	enum status status = STATUS_OK;
 
 	if (numbers_add(&walk->seen, child->number))
-		status = find_node(walk, child->number, &node, &is_right, err);
-	if (status == STATUS_OK && is_right)
+		status = offline_store_get(walk->store,
+		    large_node_key(walk->large->version, child->number), &node,
+		    err);
+	if (status == STATUS_OK && buffer_size(&node) > 0)
 		status =
 		    read_node(walk, buffer_slice(&node), level, &is_right, err);
 	buffer_deinit(&node);
@@ -244,8 +206,8 @@ read_row(struct walk *walk, struct slice row, uint32_t level, struct error *err)
 		/* The first one's means nothing. */
 		if (!is_first && walk->large->type != VALUE_LIST) {
 			if (walk->has_last &&
-			    offline_tree_compare(walk->large->type,
-				&walk->last_element, &child.bound) >= 0)
+			    compare(walk->large->type, &walk->last_element,
+				&child.bound) >= 0)
 				walk->found->damaged_nodes++;
 			walk->bound = child.bound;
 			walk->has_bound = true;
@@ -269,7 +231,7 @@ read_loose(struct walk *walk, struct slice row)
 
 enum status
 offline_tree_read(const struct offline_store *store, const struct large *large,
-    offline_leaf_callback *on_leaf, void *context, struct offline_tree *out,
+    offline_on_part *on_leaf, void *context, struct offline_tree *out,
     struct error *err)
 {
 	struct walk walk = {.store = store,

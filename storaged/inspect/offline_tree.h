@@ -14,8 +14,7 @@
 #include "common/base/status.h"
 #include "common/types/large.h"
 #include "common/types/packed.h"
-
-struct offline_store;
+#include "storaged/inspect/offline_store.h"
 
 /* What was found, and how much is wrong with it. */
 struct offline_tree {
@@ -29,19 +28,12 @@ struct offline_tree {
 	uint64_t damaged_nodes;
 };
 
-/* Is shown the elements of a leaf, in a row; false ends it. */
-typedef bool
-offline_leaf_callback(void *context, const struct packed *elements);
-
+/* Shows `on_leaf`, unless it is NULL, the elements of each leaf. */
 enum status offline_tree_read(const struct offline_store *store,
-    const struct large *large, offline_leaf_callback *on_leaf, void *context,
+    const struct large *large, offline_on_part *on_leaf, void *context,
     struct offline_tree *out, struct error *err) MUST_CHECK;
 
 /* What the element adds to a digest. */
 uint64_t offline_tree_digest(const struct element *element);
-
-/* The order in which elements of a sorted set or a stream stand. */
-int offline_tree_compare(
-    enum value_type type, const struct element *a, const struct element *b);
 
 #endif

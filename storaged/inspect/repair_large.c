@@ -106,7 +106,7 @@ add_due(struct corrections *corrections, uint64_t version, uint64_t later_ms)
 
 /* Leaves out the elements that do not belong there. */
 static bool
-correct_bucket(void *context, const struct offline_bucket *bucket)
+correct_bucket(void *context, const struct offline_part *bucket)
 {
 	struct corrections *corrections = context;
 	const struct large *head = &corrections->finding.head;
@@ -458,8 +458,8 @@ repair_store(struct repair *repair, struct error *err)
 {
 	struct corrections corrections = {.repair = repair};
 	struct offline_store *store;
-	enum status status = offline_store_open_tables(
-	    repair->folder, &repair->catalog, &store, err);
+	enum status status =
+	    offline_store_open(repair->folder, &repair->catalog, &store, err);
 
 	corrections.store = store;
 	if (status == STATUS_OK)
