@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "common/base/mem.h"
+#include "common/codec/append.h"
 #include "common/codec/checksum.h"
-#include "common/codec/integer.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
 #include "common/journal/journal.h"
@@ -280,13 +280,12 @@ static void
 encode_state(const struct survey *survey, const struct store_format *format,
     struct buffer *out)
 {
-	uint8_t bytes[8] = {0};
 	size_t place;
 	uint32_t count = 0;
 
 	store_format_encode(format, survey->clock_ms, out);
 	place = buffer_size(out);
-	buffer_append(out, bytes, 4);
+	u32_append(out, 0);
 	for (size_t i = 0; i < survey->writer_count; i++) {
 		const struct survey_writer *writer = &survey->writers[i];
 
@@ -294,11 +293,9 @@ encode_state(const struct survey *survey, const struct store_format *format,
 			continue;
 		count++;
 		buffer_append(out, writer->id, WRITER_ID_BYTES);
-		u64_store(bytes, writer->last);
-		buffer_append(out, bytes, 8);
-		buffer_append(out, bytes, 8);
-		u64_store(bytes, survey->clock_ms);
-		buffer_append(out, bytes, 8);
+		u64_append(out, writer->last);
+		u64_append(out, writer->last);
+		u64_append(out, survey->clock_ms);
 	}
 	u32_store(out->data + out->start + place, count);
 }

@@ -76,17 +76,23 @@ change(struct corrections *corrections, unsigned database, struct entry entry,
 	list_add(&corrections->changed, &entry);
 }
 
+/* Beside the heads: in the place of the entry of that sequence; 0: anew. */
 static void
-add(struct corrections *corrections, struct large_key key, enum value_type type,
-    struct slice value)
+put(struct corrections *corrections, struct large_key key, uint64_t sequence,
+    enum value_type type, struct slice value)
 {
-	const struct entry entry = {
-	    .key = place(corrections, ELEMENTS_DATABASE, large_key_slice(&key)),
-	    .value = arena_dup(&corrections->memory, value),
-	    .sequence = corrections->repair->catalog.recovery.sequence,
+	struct entry entry = {.key = large_key_slice(&key),
+	    .sequence = sequence,
 	    .kind = ENTRY_PUT,
 	    .type = type};
 
+	if (sequence != 0) {
+		change(corrections, ELEMENTS_DATABASE, entry, value);
+		return;
+	}
+	entry.key = place(corrections, ELEMENTS_DATABASE, entry.key);
+	entry.value = arena_dup(&corrections->memory, value);
+	entry.sequence = corrections->repair->catalog.recovery.sequence;
 	list_add(&corrections->added, &entry);
 }
 
@@ -98,10 +104,10 @@ add_due(struct corrections *corrections, uint64_t version, uint64_t later_ms)
 	uint8_t bytes[sizeof(later_ms)];
 
 	u64_store(bytes, later_ms);
-	add(corrections,
+	put(corrections,
 	    large_due_key(
 		large_due_ms(clock_ms + LOOK_MS, later_ms > 0), version),
-	    VALUE_STRING, slice_of(bytes, sizeof(bytes)));
+	    0, VALUE_STRING, slice_of(bytes, sizeof(bytes)));
 }
 
 /* Leaves out the elements that do not belong there. */
@@ -125,11 +131,7 @@ correct_bucket(void *context, const struct offline_part *bucket)
 		count++;
 	}
 	if (count < bucket->elements.count)
-		change(corrections, ELEMENTS_DATABASE,
-		    (struct entry){.key = large_key_slice(&key),
-			.sequence = bucket->sequence,
-			.kind = ENTRY_PUT,
-			.type = head->type},
+		put(corrections, key, bucket->sequence, head->type,
 		    packed_finish(bytes + PACKED_HEAD_BYTES_MAX, size,
 			head->type, count));
 	mem_free(bytes);
@@ -153,15 +155,8 @@ correct_order(struct corrections *corrections)
 	for (size_t i = 0; i < rebuilt.count; i++) {
 		const struct rebuilt_entry *entry = &rebuilt.entries[i];
 
-		if (entry->sequence == 0)
-			add(corrections, entry->key, entry->type, entry->value);
-		else
-			change(corrections, ELEMENTS_DATABASE,
-			    (struct entry){.key = large_key_slice(&entry->key),
-				.sequence = entry->sequence,
-				.kind = ENTRY_PUT,
-				.type = entry->type},
-			    entry->value);
+		put(corrections, entry->key, entry->sequence, entry->type,
+		    entry->value);
 	}
 	mem_free(rebuilt.entries);
 	/* No command may go by where elements were. */
@@ -211,7 +206,7 @@ on_finding(void *context, const struct large_finding *finding)
 		correct_elements(corrections);
 		return;
 	case LARGE_UNOWNED:
-		add(corrections, large_owner_key(version), VALUE_STRING,
+		put(corrections, large_owner_key(version), 0, VALUE_STRING,
 		    place(corrections, finding->database, finding->key));
 		return;
 	case LARGE_UNLISTED:
@@ -362,54 +357,30 @@ make_table(struct correction *correction, enum compression compression,
 	return status;
 }
 
-/* *out stays NULL if the table has no such entry. */
+/* A table that has no such entry is kept. */
 static enum status
-correct_table(const struct corrections *corrections,
-    const struct table_file *table, struct table_file **out, struct error *err)
+correct_table(void *context, const struct table_file *table, bool *keep,
+    struct table_file **instead, struct error *err)
 {
+	const struct corrections *corrections = context;
 	struct correction correction = {.corrections = corrections};
 	enum status status;
 
-	*out = NULL;
 	if (data_folder_open_table(corrections->repair->folder,
 		table->summary.number, NULL, &correction.reader,
 		err) != STATUS_OK)
 		return err->code;
 	correction.iterator = table_iterator_create(correction.reader);
 	status = bus_guard_run(look_for_any, &correction, err);
-	if (status == STATUS_OK && correction.has_any)
+	*keep = !correction.has_any;
+	if (status == STATUS_OK && correction.has_any) {
+		repair_replace_table(
+		    corrections->repair, table->summary.number);
 		status = make_table(&correction, table->compression,
-		    table->level, copy_corrected, out, err);
+		    table->level, copy_corrected, instead, err);
+	}
 	iterator_close(correction.iterator);
 	table_reader_close(correction.reader);
-	return status;
-}
-
-static enum status
-correct_tables(const struct corrections *corrections, struct error *err)
-{
-	struct repair *repair = corrections->repair;
-	struct number_list tables = {0};
-	struct catalog_cursor cursor = {0};
-	const struct table_file *table;
-	enum status status = STATUS_OK;
-
-	while ((table = catalog_next(&repair->catalog, &cursor)) != NULL)
-		number_list_add(&tables, table->summary.number);
-	for (size_t i = 0; status == STATUS_OK && i < tables.count; i++) {
-		struct table_file *instead;
-
-		status = correct_table(corrections,
-		    catalog_find(&repair->catalog, tables.numbers[i]), &instead,
-		    err);
-		if (status != STATUS_OK || instead == NULL)
-			continue;
-		table_file_close(
-		    catalog_remove(&repair->catalog, tables.numbers[i]));
-		catalog_add(&repair->catalog, instead);
-		repair_replace_table(repair, tables.numbers[i]);
-	}
-	number_list_deinit(&tables);
 	return status;
 }
 
@@ -468,7 +439,8 @@ repair_store(struct repair *repair, struct error *err)
 		say_findings(&corrections);
 	if (status == STATUS_OK && repair->options->apply &&
 	    corrections.changed.count > 0)
-		status = correct_tables(&corrections, err);
+		status = repair_sift_tables(
+		    repair, correct_table, &corrections, err);
 	if (status == STATUS_OK && repair->options->apply)
 		status = add_table(&corrections, err);
 	offline_store_close(store);

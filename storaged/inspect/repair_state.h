@@ -38,6 +38,17 @@ void repair_say(struct repair *repair, enum db_repair_word word,
 /* Has the table moved away in the end: another is in its place. */
 void repair_replace_table(struct repair *repair, uint64_t number);
 
+/*
+ * Sets *keep; for a table that is not kept *instead, which is NULL, may be set
+ * to one that takes its place.
+ */
+typedef enum status repair_judge(void *context, const struct table_file *table,
+    bool *keep, struct table_file **instead, struct error *err);
+
+/* Has each table of the catalog judged. After a failure some are missing. */
+enum status repair_sift_tables(struct repair *repair, repair_judge *judge,
+    void *context, struct error *err) MUST_CHECK;
+
 /* Salvages the tables of the catalog that are damaged or missing. */
 enum status repair_tables(struct repair *repair, struct error *err) MUST_CHECK;
 

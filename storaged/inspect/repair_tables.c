@@ -185,16 +185,16 @@ say_missing(struct repair *repair, const struct table_file *table)
 
 /* Looks at one table of the catalog; *keep says whether it stays as it is. */
 static enum status
-judge_table(struct repair *repair, const struct table_file *table, bool *keep,
+judge_table(void *context, const struct table_file *table, bool *keep,
     struct table_file **instead, struct error *err)
 {
+	struct repair *repair = context;
 	uint64_t number = table->summary.number;
 	struct table_reader *reader;
 	char path[PATH_BYTES_MAX];
 	struct error found;
 
 	*keep = false;
-	*instead = NULL;
 	store_table_path(path, repair->folder->shard_directory, number);
 	if (!path_exists(path)) {
 		say_missing(repair, table);
@@ -223,35 +223,42 @@ judge_table(struct repair *repair, const struct table_file *table, bool *keep,
 }
 
 enum status
-repair_tables(struct repair *repair, struct error *err)
+repair_sift_tables(struct repair *repair, repair_judge *judge, void *context,
+    struct error *err)
 {
 	struct catalog old = repair->catalog;
+	struct catalog_cursor cursor = {0};
+	struct table_file *table;
 	enum status status = STATUS_OK;
 
-	atomic_init(&repair->next_number, old.number_ceiling);
 	repair->catalog = (struct catalog){.recovery = old.recovery,
 	    .number_ceiling = old.number_ceiling,
 	    .was_open = old.was_open};
-	old.recovery.writers = (struct buffer){0};
-	for (unsigned i = 0; i < LEVEL_COUNT; i++) {
-		for (size_t t = 0; t < old.levels[i].count; t++) {
-			struct table_file *table = old.levels[i].tables[t];
-			struct table_file *instead = NULL;
-			bool keep = false;
+	while ((table = catalog_next(&old, &cursor)) != NULL) {
+		struct table_file *instead = NULL;
+		bool keep = false;
 
-			old.levels[i].tables[t] = NULL;
-			if (status == STATUS_OK)
-				status = judge_table(
-				    repair, table, &keep, &instead, err);
-			if (instead != NULL)
-				catalog_add(&repair->catalog, instead);
-			if (keep)
-				catalog_add(&repair->catalog, table);
-			else
-				table_file_close(table);
-		}
+		if (status == STATUS_OK)
+			status = judge(context, table, &keep, &instead, err);
+		if (instead != NULL)
+			catalog_add(&repair->catalog, instead);
+		if (keep)
+			catalog_add(&repair->catalog, table);
+		else
+			table_file_close(table);
 	}
-	catalog_deinit(&old);
+	for (unsigned i = 0; i < LEVEL_COUNT; i++)
+		mem_free(old.levels[i].tables);
+	return status;
+}
+
+enum status
+repair_tables(struct repair *repair, struct error *err)
+{
+	enum status status;
+
+	atomic_init(&repair->next_number, repair->catalog.number_ceiling);
+	status = repair_sift_tables(repair, judge_table, repair, err);
 	repair->catalog.number_ceiling =
 	    atomic_load(&repair->next_number) + NUMBERS_UNKNOWN;
 	return status;
