@@ -8,6 +8,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/check.h"
+#include "common/codec/append.h"
 #include "common/command/stamp.h"
 #include "common/journal/journal.h"
 #include "common/os/owner.h"
@@ -70,29 +71,20 @@ append(struct run *run, uint64_t first_sequence, const struct batch *batch,
 	return journal_commit(run->journal, false, err);
 }
 
-static void
-hold(struct run *run, struct slice bytes)
-{
-	buffer_append(&run->held, &bytes.size, sizeof(bytes.size));
-	buffer_append_slice(&run->held, bytes);
-}
-
 static enum status
 append_held(struct run *run, struct error *err)
 {
-	while (buffer_size(&run->held) > 0) {
-		struct batch batch;
-		size_t size;
+	struct slice rest = buffer_slice(&run->held);
+	struct slice bytes;
+	struct batch batch;
 
-		memcpy(&size, buffer_slice(&run->held).data, sizeof(size));
-		buffer_consume(&run->held, sizeof(size));
-		if (batch_decode(slice_of(buffer_slice(&run->held).data, size),
-			&batch, err) != STATUS_OK ||
+	while (sized_take(&rest, &bytes)) {
+		if (batch_decode(bytes, &batch, err) != STATUS_OK ||
 		    append(run, journal_last_sequence(run->journal) + 1, &batch,
 			err) != STATUS_OK)
 			return err->code;
-		buffer_consume(&run->held, size);
 	}
+	buffer_clear(&run->held, SIZE_MAX);
 	return STATUS_OK;
 }
 
@@ -113,7 +105,7 @@ hold_start(struct run *run, const struct batch *batch)
 	}
 	batch_builder_discard_group(&builder);
 	if (builder.end.group_count > 0)
-		hold(run,
+		sized_append(&run->held,
 		    batch_builder_finish(
 			&builder, &batch->origin, batch->stamp_ms));
 	batch_builder_deinit(&builder);
@@ -140,7 +132,7 @@ on_batch(void *context, uint64_t first_sequence, const struct batch *batch,
 		restore->next_ms = run->time_ms;
 	if (run->time_ms == restore->until_ms) {
 		if (batch->range_count == 0) {
-			hold(run, batch->bytes);
+			sized_append(&run->held, batch->bytes);
 			return STATUS_OK;
 		}
 		hold_start(run, batch);
