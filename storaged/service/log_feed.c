@@ -12,8 +12,8 @@ on_result(void *context, enum status status, struct slice content)
 }
 
 enum status
-log_feed_apply(struct engine *engine, struct slice payload,
-    struct buffer *reply, struct error *wrong, struct error *err)
+log_feed_apply(
+    struct engine *engine, struct engine_request *apply, struct error *err)
 {
 	struct apply_reply_builder builder;
 	struct engine_results results = {&builder, on_result};
@@ -24,8 +24,9 @@ log_feed_apply(struct engine *engine, struct slice payload,
 	struct apply_entry entry;
 	enum status status = STATUS_OK;
 
-	*wrong = (struct error){0};
-	if (apply_request_decode(payload, &request, wrong) != STATUS_OK)
+	apply->status = apply_request_decode(
+	    slice_of(apply->batch, apply->batch_size), &request, &apply->error);
+	if (apply->status != STATUS_OK)
 		return STATUS_OK;
 	apply_reply_start(&builder, request.wants_answers);
 	while (status == STATUS_OK && refusal.code == STATUS_OK &&
@@ -43,7 +44,7 @@ log_feed_apply(struct engine *engine, struct slice payload,
 	engine_log_state(engine, &state);
 	progress = (struct apply_progress){state.applied_index,
 	    state.durable_index, state.space, state.is_damaged};
-	apply_reply_finish(&builder, &progress, &refusal, reply);
+	apply_reply_finish(&builder, &progress, &refusal, &apply->reply);
 	return status;
 }
 

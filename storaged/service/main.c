@@ -15,7 +15,7 @@
  *     message            handler
  *     WRITE              add_write, answered by write_group
  *     STATUS             add_status
- *     APPLY              add_write, answered by apply_group
+ *     APPLY              add_write, answered by write_group
  *     STATE              log_feed_state
  *     ADOPT              adopt
  *     FLUSH, COMPACT     flush

@@ -64,32 +64,6 @@ reply_error(struct ipc_request *request, const struct error *err)
 	ipc_request_reply(request, err->code, slice_of_string(err->text));
 }
 
-/* The same for entries of a replicated log. */
-static void
-apply_group(struct service *service, size_t count)
-{
-	for (size_t i = 0; i < count; i++) {
-		struct engine_request *request = &service->requests[i];
-		struct error wrong;
-		struct error err;
-
-		if (log_feed_apply(service->engine,
-			slice_of(request->batch, request->batch_size),
-			&request->reply, &wrong, &err) != STATUS_OK) {
-			worker_fail(service->worker, &err);
-			return;
-		}
-		if (wrong.code == STATUS_OK)
-			ipc_request_reply(service->writes[i], STATUS_OK,
-			    buffer_slice(&request->reply));
-		else
-			reply_error(service->writes[i], &wrong);
-		buffer_clear(&request->reply, 1 << 20);
-	}
-	if (engine_is_due(service->engine))
-		tick(service);
-}
-
 static void
 write_group(struct service *service)
 {
@@ -99,18 +73,22 @@ write_group(struct service *service)
 	service->write_count = 0;
 	if (count == 0)
 		return;
-	if (service->replicated) {
-		apply_group(service, count);
-		return;
-	}
-	if (engine_write(service->engine, service->requests, count, &err) !=
-	    STATUS_OK) {
+	if (!service->replicated &&
+	    engine_write(service->engine, service->requests, count, &err) !=
+		STATUS_OK) {
 		worker_fail(service->worker, &err);
 		return;
 	}
 	for (size_t i = 0; i < count; i++) {
 		struct engine_request *request = &service->requests[i];
 
+		/* Those of a replicated log are answered one by one. */
+		if (service->replicated &&
+		    log_feed_apply(service->engine, request, &err) !=
+			STATUS_OK) {
+			worker_fail(service->worker, &err);
+			return;
+		}
 		if (request->status == STATUS_OK)
 			ipc_request_reply(service->writes[i], STATUS_OK,
 			    buffer_slice(&request->reply));
