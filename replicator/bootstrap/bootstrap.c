@@ -19,9 +19,7 @@ struct peer_state {
 	bool is_formed;
 	bool has_refused;
 	enum refusal refusal;
-	uint64_t id;
-	uint64_t incarnation;
-	uint8_t cluster_id[CLUSTER_ID_BYTES];
+	struct envelope envelope; /* of its last HELLO */
 	struct hello hello;
 	/* Another name than the one it is listed under; "" if not. */
 	char other_name[NODE_NAME_BYTES_MAX + 1];
@@ -239,8 +237,9 @@ settings_agree(
 static bool
 is_ready(const struct bootstrap *bootstrap, const struct peer_state *state)
 {
-	return state->is_heard && !state->is_formed && state->id != 0 &&
-	    state->id != bootstrap->replica.id &&
+	return state->is_heard && !state->is_formed &&
+	    state->envelope.sender != 0 &&
+	    state->envelope.sender != bootstrap->replica.id &&
 	    state->other_name[0] == '\0' &&
 	    state->hello.echo_incarnation == bootstrap->incarnation &&
 	    state->hello.echo + FRESH_TICKS >= bootstrap->own.number &&
@@ -260,7 +259,8 @@ all_are_ready(const struct bootstrap *bootstrap)
 		if (!is_ready(bootstrap, state))
 			return false;
 		for (size_t j = 0; j < i; j++) {
-			if (bootstrap->peers[j].state.id == state->id)
+			if (bootstrap->peers[j].state.envelope.sender ==
+			    state->envelope.sender)
 				return false;
 		}
 	}
@@ -272,7 +272,7 @@ id_of(const struct bootstrap *bootstrap, const char *name)
 {
 	for (size_t i = 0; i < bootstrap->peer_count; i++) {
 		if (strcmp(bootstrap->peers[i].name, name) == 0)
-			return bootstrap->peers[i].state.id;
+			return bootstrap->peers[i].state.envelope.sender;
 	}
 	return bootstrap->replica.id;
 }
@@ -383,18 +383,18 @@ note_hello(struct bootstrap *bootstrap, size_t peer,
 	struct peer_state *state = &bootstrap->peers[peer].state;
 
 	/* One that was overtaken says what is no longer so. */
-	if (state->is_heard && state->incarnation == envelope->incarnation &&
+	if (state->is_heard &&
+	    state->envelope.incarnation == envelope->incarnation &&
 	    state->hello.number > hello->number)
 		return;
-	if (!state->is_heard || state->incarnation != envelope->incarnation ||
-	    memcmp(state->cluster_id, envelope->cluster_id, CLUSTER_ID_BYTES) !=
-		0)
+	if (!state->is_heard ||
+	    state->envelope.incarnation != envelope->incarnation ||
+	    memcmp(state->envelope.cluster_id, envelope->cluster_id,
+		CLUSTER_ID_BYTES) != 0)
 		state->has_refused = false;
 	state->is_heard = true;
 	state->is_formed = cluster_id_is_set(envelope->cluster_id);
-	memcpy(state->cluster_id, envelope->cluster_id, CLUSTER_ID_BYTES);
-	state->id = envelope->sender;
-	state->incarnation = envelope->incarnation;
+	state->envelope = *envelope;
 	state->hello = *hello;
 	state->other_name[0] = '\0';
 	if (node_name_equal(bootstrap->peers[peer].name, hello->name))
@@ -619,7 +619,7 @@ bootstrap_trouble(
 	else if (state->other_name[0] != '\0')
 		buffer_printf(out, "calls itself %s; list it as %s=host:port",
 		    state->other_name, state->other_name);
-	else if (state->id == bootstrap->replica.id)
+	else if (state->envelope.sender == bootstrap->replica.id)
 		buffer_printf(out,
 		    "has this server's id: one of the two data directories "
 		    "is a copy");
@@ -637,8 +637,8 @@ bootstrap_trouble(
 	else if (!bootstrap->replica.is_formed)
 		print_disagreement(bootstrap, state, out);
 	else if (state->is_formed &&
-	    memcmp(state->cluster_id, charter->cluster_id, CLUSTER_ID_BYTES) !=
-		0)
+	    memcmp(state->envelope.cluster_id, charter->cluster_id,
+		CLUSTER_ID_BYTES) != 0)
 		buffer_printf(out, "belongs to another cluster");
 	else if (!state->is_formed && state->has_refused)
 		buffer_printf(out, "%s", refusal_text(state->refusal));

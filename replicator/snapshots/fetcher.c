@@ -94,8 +94,7 @@ struct fetcher {
 	uint64_t bytes; /* of the checkpoint */
 	uint64_t bytes_here;
 	uint64_t copied_bytes;
-	/* The store is replaced, since it is damaged or wrong: */
-	bool is_healing;
+	/* While the store is replaced (work.is_healing): */
 	bool is_held;
 	unsigned copy_count; /* begun */
 	uint64_t missing_bytes; /* of the last one, when it began */
@@ -201,7 +200,6 @@ static void
 end_healing(struct fetcher *fetcher)
 {
 	release(fetcher);
-	fetcher->is_healing = false;
 	fetcher->work.is_healing = false;
 }
 
@@ -213,7 +211,7 @@ go_on(struct fetcher *fetcher)
 		end_healing(fetcher);
 		fetcher->failure_count = 0;
 	}
-	if (fetcher->is_healing || fetcher->wanted_index != 0) {
+	if (fetcher->work.is_healing || fetcher->wanted_index != 0) {
 		check_store(fetcher);
 		return;
 	}
@@ -266,14 +264,14 @@ reach(struct fetcher *fetcher, const struct apply_state *state)
 	    "index=%" PRIu64 " applied=%" PRIu64 " copied_bytes=%" PRIu64
 	    " healed=%d",
 	    fetcher->wanted_index, state->applied_index, fetcher->copied_bytes,
-	    fetcher->is_healing);
+	    fetcher->work.is_healing);
 	fetcher->wanted_index = 0;
 	fetcher->least_index = 0;
 	fetcher->attempt = 0;
 	fetcher->failure_count = 0;
 	clear(fetcher, true);
 	applier_skip(fetcher->parts.applier, state);
-	fetcher->healed_count += fetcher->is_healing;
+	fetcher->healed_count += fetcher->work.is_healing;
 	end_healing(fetcher);
 }
 
@@ -294,7 +292,7 @@ on_checked(struct fetcher *fetcher, struct slice reply)
 		return;
 	}
 	fetcher->work.disk_floor_bytes = state.disk_floor_bytes;
-	if (fetcher->is_healing && !is_taken) {
+	if (fetcher->work.is_healing && !is_taken) {
 		/* The store takes nothing that is not ahead of it. */
 		if (fetcher->least_index <= state.applied_index)
 			fetcher->least_index = state.applied_index + 1;
@@ -483,7 +481,7 @@ copy_next(struct fetcher *fetcher)
 	    fetcher->wanted_index) {
 		/* The others have gone on: the rest is little. */
 		ask_listing(fetcher);
-	} else if (fetcher->is_healing && !fetcher->is_held) {
+	} else if (fetcher->work.is_healing && !fetcher->is_held) {
 		hold(fetcher);
 	} else {
 		fetcher->state = FETCHER_SEALING;
@@ -579,7 +577,7 @@ fetcher_receive(struct fetcher *fetcher, uint64_t from, struct slice body)
 		ask_listing(fetcher);
 		break;
 	case PIECE_UNABLE:
-		ask_later(fetcher, fetcher->is_healing ? UNABLES_MAX : 1,
+		ask_later(fetcher, fetcher->work.is_healing ? UNABLES_MAX : 1,
 		    "it has not got it itself");
 		break;
 	}
@@ -602,7 +600,7 @@ end_clearing(struct fetcher *fetcher)
 	fetcher->state = FETCHER_IDLE;
 	fetcher->bytes = 0;
 	fetcher->bytes_here = 0;
-	if (fetcher->wanted_index != 0 || fetcher->is_healing) {
+	if (fetcher->wanted_index != 0 || fetcher->work.is_healing) {
 		fetcher->state = FETCHER_RESTING;
 		loop_timer_start(fetcher->timer, REST_MS);
 	}
@@ -742,7 +740,6 @@ fetcher_heal(struct fetcher *fetcher)
 {
 	if (fetcher->state != FETCHER_IDLE)
 		return false;
-	fetcher->is_healing = true;
 	fetcher->work.is_healing = true;
 	fetcher->copy_count = 0;
 	fetcher->failure_count = 0;
@@ -761,7 +758,7 @@ fetcher_progress(const struct fetcher *fetcher, struct fetcher_progress *out)
 	    .bytes = fetcher->bytes,
 	    .bytes_here = fetcher->bytes_here,
 	    .copied_bytes = fetcher->copied_bytes,
-	    .is_healing = fetcher->is_healing,
+	    .is_healing = fetcher->work.is_healing,
 	    .healed_count = fetcher->healed_count,
 	};
 }

@@ -77,6 +77,7 @@ struct sender {
 	enum sender_state state;
 	uint64_t id;
 	char folder[PATH_BYTES_MAX]; /* the checkpoint */
+	char shard[PATH_BYTES_MAX]; /* in it */
 	struct store_call call;
 	struct executor_job list;
 	struct listing listing; /* the job's while it runs */
@@ -150,12 +151,10 @@ give_up(struct sender *sender, const struct error *err)
 static enum status
 list_table(struct sender *sender, struct listed_table *table, struct error *err)
 {
-	char shard[PATH_BYTES_MAX];
 	char path[PATH_BYTES_MAX];
 	struct stat info;
 
-	store_path(shard, sender->folder, STORE_ONLY_SHARD, "");
-	store_table_path(path, shard, table->number);
+	store_table_path(path, sender->shard, table->number);
 	if (stat(path, &info) != 0)
 		return error_set_errno(err, errno, "%s", path);
 	table->size = (uint64_t)info.st_size;
@@ -188,12 +187,11 @@ list_manifest(struct sender *sender, struct error *err)
 {
 	struct listing *listing = &sender->listing;
 	struct buffer bytes = {0};
-	char shard[PATH_BYTES_MAX];
 	char path[PATH_BYTES_MAX];
 	enum status status;
 
-	store_path(shard, sender->folder, STORE_ONLY_SHARD, "");
-	store_file_path(path, shard, STORE_MANIFEST, STORE_FIRST_MANIFEST);
+	store_file_path(
+	    path, sender->shard, STORE_MANIFEST, STORE_FIRST_MANIFEST);
 	status = file_read_whole(
 	    file_system_real(), path, MANIFEST_BYTES_MAX, &bytes, err);
 	listing->manifest_size = buffer_size(&bytes);
@@ -265,6 +263,7 @@ make_checkpoint(struct sender *sender)
 	} while (sender->id == 0);
 	snprintf(name, sizeof(name), "%016" PRIx64, sender->id);
 	path_join(sender->folder, sender->directory, name);
+	store_path(sender->shard, sender->folder, STORE_ONLY_SHARD, "");
 	sender->state = SENDER_MAKING;
 	sender->call.payload = slice_of_string(sender->folder);
 	store_requests_call(sender->parts.store, &sender->call);
@@ -456,7 +455,6 @@ read_piece(
     struct sender *sender, uint64_t to, const struct fetch_message *question)
 {
 	struct reading *reading = find_reading(sender, to);
-	char shard[PATH_BYTES_MAX];
 
 	if (reading == NULL ||
 	    is_on_its_way(sender, reading, to, question->number))
@@ -472,12 +470,11 @@ read_piece(
 	    .bytes_per_s = sender->parts.bytes_per_s,
 	    .bytes = mem_new(PIECE_BYTES_MAX),
 	};
-	store_path(shard, sender->folder, STORE_ONLY_SHARD, "");
 	if (question->part == PIECE_MANIFEST)
-		store_file_path(
-		    reading->path, shard, STORE_MANIFEST, STORE_FIRST_MANIFEST);
+		store_file_path(reading->path, sender->shard, STORE_MANIFEST,
+		    STORE_FIRST_MANIFEST);
 	else
-		store_table_path(reading->path, shard, question->table);
+		store_table_path(reading->path, sender->shard, question->table);
 	submit(sender, &reading->job);
 }
 
