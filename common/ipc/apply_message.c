@@ -176,13 +176,6 @@ apply_reply_end_entry(struct apply_reply_builder *builder)
 }
 
 void
-apply_reply_drop_entry(struct apply_reply_builder *builder)
-{
-	builder->answers.end = builder->answers.start + builder->entry_start;
-	begin_entry(builder);
-}
-
-void
 apply_reply_finish(struct apply_reply_builder *builder,
     const struct apply_progress *progress, const struct error *refusal,
     struct buffer *out)

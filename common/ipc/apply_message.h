@@ -92,9 +92,8 @@ bool apply_reply_is_full(const struct apply_reply_builder *builder);
 void apply_reply_answer(struct apply_reply_builder *builder, enum status status,
     struct slice content);
 
-/* The entry is applied; or it was refused, and nothing is said of it. */
+/* The entry is applied. Of one that is not ended, the last, nothing is said. */
 void apply_reply_end_entry(struct apply_reply_builder *builder);
-void apply_reply_drop_entry(struct apply_reply_builder *builder);
 
 /* How far the log is, behind what was answered. */
 struct apply_progress {

@@ -38,8 +38,6 @@ log_feed_apply(
 		status = engine_apply(engine, &next, &results, &refusal, err);
 		if (status == STATUS_OK && refusal.code == STATUS_OK)
 			apply_reply_end_entry(&builder);
-		else
-			apply_reply_drop_entry(&builder);
 	}
 	engine_log_state(engine, &state);
 	progress = (struct apply_progress){state.applied_index,

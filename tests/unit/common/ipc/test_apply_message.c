@@ -33,7 +33,6 @@ build_reply(struct buffer *out)
 	apply_reply_end_entry(&builder);
 	apply_reply_end_entry(&builder);
 	apply_reply_answer(&builder, STATUS_OK, slice_of("forgotten", 9));
-	apply_reply_drop_entry(&builder);
 	error_set(&refusal, STATUS_BUSY, "later");
 	apply_reply_finish(&builder, &progress, &refusal, out);
 }
