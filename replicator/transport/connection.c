@@ -318,21 +318,12 @@ connection_received_bytes(const struct connection *connection)
 	return connection->received_bytes;
 }
 
-uint64_t
-connection_sent(const struct connection *connection)
+void
+connection_add_counts(
+    const struct connection *connection, struct transport_peer_status *out)
 {
-	return connection->sent_count;
-}
-
-uint64_t
-connection_dropped(const struct connection *connection)
-{
-	return connection->dropped_count;
-}
-
-size_t
-connection_queued_bytes(const struct connection *connection)
-{
-	return buffer_size(&connection->queue) +
-	    buffer_size(&connection->sending);
+	out->sent += connection->sent_count;
+	out->dropped += connection->dropped_count;
+	out->queued_bytes +=
+	    buffer_size(&connection->queue) + buffer_size(&connection->sending);
 }

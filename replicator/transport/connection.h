@@ -18,6 +18,7 @@
 
 #include "common/base/status.h"
 #include "replicator/protocol/envelope.h"
+#include "replicator/transport/transport.h"
 
 struct connection;
 struct loop;
@@ -60,10 +61,10 @@ void connection_close(struct connection *connection);
 /* The head of what is being received and is not whole; NULL: nothing is. */
 const struct envelope *connection_partial(const struct connection *connection);
 
-/* Bytes that came, messages that went and were dropped, bytes that wait. */
 uint64_t connection_received_bytes(const struct connection *connection);
-uint64_t connection_sent(const struct connection *connection);
-uint64_t connection_dropped(const struct connection *connection);
-size_t connection_queued_bytes(const struct connection *connection);
+
+/* Adds the messages that went and were dropped, and the bytes that wait. */
+void connection_add_counts(
+    const struct connection *connection, struct transport_peer_status *out);
 
 #endif

@@ -121,7 +121,7 @@ on_pong(struct inbound *inbound)
 		return;
 	inbound->is_two_way = true;
 	connection_widen(
-	    inbound->connection, inbound->transport->queue_messages_max);
+	    inbound->connection, inbound->transport->common.queue_messages_max);
 }
 
 static void
@@ -199,8 +199,7 @@ void
 inbound_create(struct transport *transport, int fd)
 {
 	struct inbound *inbound;
-	struct connection_options options =
-	    transport_connection_options(transport);
+	struct connection_options options = transport->common;
 
 	if (transport->inbound_count == INBOUND_MAX) {
 		transport->counts.refused++;

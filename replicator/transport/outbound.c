@@ -85,9 +85,8 @@ struct outbound {
 	char failure[ERROR_TEXT_BYTES_MAX]; /* why it was lost last */
 	unsigned silent_ticks; /* since it last gave a sign of life */
 	uint64_t noted_bytes; /* what had come at the last tick */
-	uint64_t dropped; /* while not up, and of former connections */
-	uint64_t sent; /* over former connections */
-	uint64_t links;
+	/* Links; what went over former connections, or was dropped. */
+	struct transport_peer_status past;
 	uint64_t round_trip_ns;
 	struct log_limiter lost_limiter;
 	struct log_limiter up_limiter;
@@ -160,8 +159,7 @@ outbound_lost(struct outbound *outbound, const char *reason)
 static void
 outbound_let_go(struct outbound *outbound)
 {
-	outbound->sent += connection_sent(outbound->connection);
-	outbound->dropped += connection_dropped(outbound->connection);
+	connection_add_counts(outbound->connection, &outbound->past);
 	outbound->connection = NULL;
 }
 
@@ -237,7 +235,7 @@ on_pong(struct outbound *outbound, const struct envelope *envelope,
 		return;
 	outbound_move(outbound, OUTBOUND_UP);
 	outbound->retry_ms = RETRY_MS_MIN;
-	outbound->links++;
+	outbound->past.links++;
 	outbound->is_reached_back = false;
 	if (outbound->first == NULL &&
 	    log_limiter_pass(
@@ -275,8 +273,7 @@ on_connected(void *context, unsigned ready)
 {
 	struct outbound *outbound = context;
 	struct transport *transport = outbound->transport;
-	struct connection_options options =
-	    transport_connection_options(transport);
+	struct connection_options options = transport->common;
 	int fd = take_dialed(outbound);
 	int errnum = 0;
 	socklen_t size = sizeof(errnum);
@@ -519,7 +516,7 @@ outbound_send(struct outbound *outbound, enum envelope_kind kind,
 	struct inbound *back;
 
 	if (!transport_fits(transport, kind, body)) {
-		outbound->dropped++;
+		outbound->past.dropped++;
 		return;
 	}
 	/* It may stand while the first is dialed anew. */
@@ -535,7 +532,7 @@ outbound_send(struct outbound *outbound, enum envelope_kind kind,
 		return;
 	}
 	if (outbound->state != OUTBOUND_UP) {
-		outbound->dropped++;
+		outbound->past.dropped++;
 		return;
 	}
 	if (is_behind && outbound->first == NULL && outbound->second == NULL)
@@ -567,14 +564,11 @@ outbound_receiving(const struct outbound *outbound, uint64_t from)
 static void
 add_counts(const struct outbound *outbound, struct transport_peer_status *out)
 {
-	out->links += outbound->links;
-	out->sent += outbound->sent;
-	out->dropped += outbound->dropped;
-	if (outbound->connection == NULL)
-		return;
-	out->sent += connection_sent(outbound->connection);
-	out->dropped += connection_dropped(outbound->connection);
-	out->queued_bytes += connection_queued_bytes(outbound->connection);
+	out->links += outbound->past.links;
+	out->sent += outbound->past.sent;
+	out->dropped += outbound->past.dropped;
+	if (outbound->connection != NULL)
+		connection_add_counts(outbound->connection, out);
 }
 
 void

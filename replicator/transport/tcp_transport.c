@@ -112,14 +112,6 @@ transport_take(struct transport *transport, const struct envelope *envelope,
 	return true;
 }
 
-struct connection_options
-transport_connection_options(struct transport *transport)
-{
-	return (struct connection_options){.loop = transport->loop,
-	    .queue_messages_max = transport->queue_messages_max,
-	    .queue_bytes_max = transport->queue_bytes_max};
-}
-
 static void
 on_acceptable(void *context, unsigned ready)
 {
@@ -222,8 +214,9 @@ tcp_transport_create(struct loop *loop,
 	transport->filter = options->filter;
 	transport->may_be_clear = options->tls != NULL && options->may_be_clear;
 	transport->self.incarnation = options->incarnation;
-	transport->queue_messages_max = options->queue_messages_max;
-	transport->queue_bytes_max = options->queue_bytes_max;
+	transport->common.loop = loop;
+	transport->common.queue_messages_max = options->queue_messages_max;
+	transport->common.queue_bytes_max = options->queue_bytes_max;
 	transport->limiter.interval_ms = WARN_INTERVAL_MS;
 	transport->size_limiter.interval_ms = WARN_INTERVAL_MS;
 	transport->listener = -1;

@@ -19,8 +19,7 @@ struct transport {
 	struct tls *tls; /* NULL: plain */
 	bool may_be_clear;
 	struct envelope self; /* of what is sent */
-	size_t queue_messages_max;
-	size_t queue_bytes_max;
+	struct connection_options common; /* to all connections */
 	int listener;
 	struct loop_watch *acceptable; /* of the listener */
 	struct loop_timer *tick;
@@ -60,9 +59,5 @@ bool transport_is_dialed(const struct transport *transport, uint64_t id);
 /* transport_receiving(), of one connection. */
 uint64_t transport_partial(const struct transport *transport,
     const struct connection *connection, uint64_t from);
-
-/* What all connections have in common. */
-struct connection_options
-transport_connection_options(struct transport *transport);
 
 #endif
