@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "replicator/core/core_private.h"
@@ -115,13 +116,8 @@ static void
 push_configuration(struct core *core, uint64_t index,
     const struct configuration *configuration)
 {
-	if (core->configuration_count == core->configuration_capacity) {
-		core->configuration_capacity =
-		    core->configuration_capacity * 2 + 4;
-		core->configurations = mem_resize(core->configurations,
-		    core->configuration_capacity *
-			sizeof(*core->configurations));
-	}
+	core->configurations = array_grow(core->configurations,
+	    core->configuration_count, sizeof(*core->configurations));
 	core->configurations[core->configuration_count++] =
 	    (struct dated_configuration){index, *configuration};
 }

@@ -95,7 +95,6 @@ struct core {
 	/* Of the log and the snapshot, ascending; at most one uncommitted. */
 	struct dated_configuration *configurations;
 	size_t configuration_count;
-	size_t configuration_capacity;
 	uint64_t applied_configuration_index;
 
 	/* In the order of append(). */

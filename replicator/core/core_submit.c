@@ -56,13 +56,9 @@ voter_changes(const struct configuration *from, const struct configuration *to)
 {
 	size_t changes = 0;
 
-	for (size_t i = 0; i < to->count; i++) {
-		const struct server *before =
-		    configuration_find(from, to->servers[i].id);
-		bool was = before != NULL && before->role == SERVER_VOTER;
-
-		changes += was != (to->servers[i].role == SERVER_VOTER);
-	}
+	for (size_t i = 0; i < to->count; i++)
+		changes += configuration_has_voter(from, to->servers[i].id) !=
+		    (to->servers[i].role == SERVER_VOTER);
 	for (size_t i = 0; i < from->count; i++) {
 		if (from->servers[i].role == SERVER_VOTER &&
 		    configuration_find(to, from->servers[i].id) == NULL)

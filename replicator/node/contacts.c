@@ -453,18 +453,20 @@ replicator_stranger(const struct replicator *replicator, size_t place)
 }
 
 static void
-make_roster(const struct replicator *replicator, struct roster *out)
+encode_roster(const struct replicator *replicator, struct buffer *body)
 {
 	const struct configuration *configuration =
 	    core_configuration(replicator->core);
 	uint64_t self = bootstrap_replica(replicator->bootstrap)->id;
+	struct roster roster;
 
-	out->index = core_configuration_index(replicator->core);
-	out->is_committed = out->index <= core_commit_index(replicator->core);
-	out->count = configuration->count;
+	roster.index = core_configuration_index(replicator->core);
+	roster.is_committed =
+	    roster.index <= core_commit_index(replicator->core);
+	roster.count = configuration->count;
 	for (size_t i = 0; i < configuration->count; i++) {
 		const struct server *server = &configuration->servers[i];
-		struct roster_member *member = &out->members[i];
+		struct roster_member *member = &roster.members[i];
 		size_t number = contacts_find(replicator, server->id);
 
 		*member = (struct roster_member){.id = server->id};
@@ -483,14 +485,6 @@ make_roster(const struct replicator *replicator, struct roster *out)
 				    sizeof(member->address));
 		}
 	}
-}
-
-static void
-encode_roster(const struct replicator *replicator, struct buffer *body)
-{
-	struct roster roster;
-
-	make_roster(replicator, &roster);
 	roster_encode(&roster, body);
 }
 

@@ -72,21 +72,18 @@ divergence_begin(struct replicator *replicator)
 
 /* Voters whose logs have other entries than this one. */
 static size_t
-count_others(const struct replicator *replicator, size_t *voters)
+count_others(const struct replicator *replicator)
 {
 	const struct configuration *configuration =
 	    core_configuration(replicator->core);
 	size_t others = 0;
 
-	*voters = 0;
 	for (size_t i = 0; i < configuration->count; i++) {
 		const struct server *server = &configuration->servers[i];
 		size_t number = contacts_find(replicator, server->id);
 
-		if (server->role != SERVER_VOTER)
-			continue;
-		++*voters;
-		others += number != TRANSPORT_PEERS_MAX &&
+		others += server->role == SERVER_VOTER &&
+		    number != TRANSPORT_PEERS_MAX &&
 		    replicator->contacts[number].differs;
 	}
 	return others;
@@ -96,7 +93,6 @@ void
 divergence_on_append(struct replicator *replicator, uint64_t index)
 {
 	uint64_t term;
-	size_t voters;
 
 	/* What stood there is cut off. */
 	for (size_t i = 0; i < MARKS_KNOWN; i++)
@@ -110,7 +106,7 @@ divergence_on_append(struct replicator *replicator, uint64_t index)
 		return;
 	replicator->followed_term = term;
 	/* What is in question is not to be forgotten. */
-	if (count_others(replicator, &voters) == 0)
+	if (count_others(replicator) == 0)
 		replicator->end = mark_at(replicator, index - 1);
 }
 
@@ -162,7 +158,6 @@ divergence_hear(struct replicator *replicator, struct contact *contact,
     const struct hello *hello, bool answers, struct error *err)
 {
 	uint64_t newest_index = 0;
-	size_t voters;
 
 	if (contact->differs || replicator->diverged_index != 0 ||
 	    hello->diverged_index != 0)
@@ -176,7 +171,8 @@ divergence_hear(struct replicator *replicator, struct contact *contact,
 	    "peer=%s text=\"it has other entries of the same term: a node came "
 	    "back with an older copy of its disk while another was away\"",
 	    contact->name);
-	return 2 * count_others(replicator, &voters) <= voters
+	return 2 * count_others(replicator) <=
+		configuration_voter_count(core_configuration(replicator->core))
 	    ? STATUS_OK
 	    : divergence_note(replicator, replicator->end.index, err);
 }

@@ -115,7 +115,7 @@ replicator_close(struct replicator *replicator)
 	if (replicator == NULL)
 		return;
 	loop_task_cancel(replicator->loop, &replicator->settle);
-	submissions_end(&replicator->submissions);
+	submissions_expire(&replicator->submissions, UINT64_MAX);
 	read_barrier_end(&replicator->barrier);
 	network_stop(replicator);
 	host_stop(replicator);
@@ -442,7 +442,7 @@ tell_failure(struct replicator *replicator)
 	    &replicator->options.handlers;
 
 	loop_timer_stop(replicator->alarm);
-	submissions_end(&replicator->submissions);
+	submissions_expire(&replicator->submissions, UINT64_MAX);
 	read_barrier_end(&replicator->barrier);
 	if (replicator->has_told_failure)
 		return;
@@ -455,7 +455,7 @@ static void
 stand_aside(struct replicator *replicator)
 {
 	read_barrier_end(&replicator->barrier);
-	submissions_end(&replicator->submissions);
+	submissions_expire(&replicator->submissions, UINT64_MAX);
 	if (replicator->core != NULL)
 		tell_role(replicator);
 }

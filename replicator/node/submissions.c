@@ -87,10 +87,3 @@ submissions_due_ms(const struct submissions *submissions)
 		due_ms = orphan->due_ms;
 	return due_ms;
 }
-
-void
-submissions_end(struct submissions *submissions)
-{
-	expire(submissions, &submissions->orphans, UINT64_MAX);
-	expire(submissions, &submissions->proposed, UINT64_MAX);
-}

@@ -69,7 +69,4 @@ void submissions_expire(struct submissions *submissions, uint64_t now_ms);
 /* When submissions_expire() is next to be called; UINT64_MAX: never. */
 uint64_t submissions_due_ms(const struct submissions *submissions);
 
-/* Answers all with UNKNOWN. */
-void submissions_end(struct submissions *submissions);
-
 #endif

@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
+#include "common/ipc/adopt_message.h"
 #include "common/ipc/apply_message.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
@@ -403,7 +404,9 @@ begin_copying(struct fetcher *fetcher)
 	    fetcher->source, listing->applied_index, listing->count, missing,
 	    fetcher->bytes, fetcher->bytes_here);
 	buffer_clear(&fetcher->payload, SIZE_MAX);
-	fetcher_files_reserve(&fetcher->work, missing, &fetcher->payload);
+	adopt_request_start(&(struct adopt_request){.step = ADOPT_RESERVE,
+				.table_count = (uint32_t)missing},
+	    &fetcher->payload);
 	call_store(fetcher, IPC_ADOPT, FETCHER_NUMBERING);
 }
 

@@ -379,33 +379,19 @@ fetcher_run_clear(struct executor_job *job)
 
 /* What storaged is asked */
 
-static void
-start_request(const struct fetcher_files *work, enum adopt_step step,
-    size_t count, struct buffer *out)
+void
+fetcher_files_take(const struct fetcher_files *work, struct buffer *out)
 {
 	const struct listing *listing = &work->listing;
 	struct adopt_request request = {
-	    .step = step,
-	    .table_count = (uint32_t)count,
+	    .step = ADOPT_TAKE,
+	    .table_count = (uint32_t)listing->count,
 	    .applied_index = listing->applied_index,
 	    .applied_term = listing->applied_term,
 	};
 
 	memcpy(request.source_id, listing->store_id, STORE_ID_BYTES);
 	adopt_request_start(&request, out);
-}
-
-void
-fetcher_files_reserve(
-    const struct fetcher_files *work, size_t count, struct buffer *out)
-{
-	start_request(work, ADOPT_RESERVE, count, out);
-}
-
-void
-fetcher_files_take(const struct fetcher_files *work, struct buffer *out)
-{
-	start_request(work, ADOPT_TAKE, work->listing.count, out);
 	for (size_t i = 0; i < work->listing.count; i++) {
 		struct adopt_table table = {
 		    .source_number = work->listing.tables[i].number,

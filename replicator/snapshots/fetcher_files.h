@@ -41,9 +41,7 @@ void fetcher_files_deinit(struct fetcher_files *work);
 /* Whose copy an earlier start has left; 0: there is none. */
 uint64_t fetcher_files_find_source(const struct fetcher_files *work);
 
-/* Append the body of an ADOPT: for numbers, and for what is whole. */
-void fetcher_files_reserve(
-    const struct fetcher_files *work, size_t count, struct buffer *out);
+/* Appends the body of an ADOPT for what is whole. */
 void fetcher_files_take(const struct fetcher_files *work, struct buffer *out);
 
 /* Each is the job's run(). */

@@ -147,7 +147,7 @@ end_answers_all(void)
 	submissions_orphan(&stage.submissions);
 	for (size_t i = 2; i < COUNT; i++)
 		add(&stage, i, 1 + i, 2, 1);
-	submissions_end(&stage.submissions);
+	submissions_expire(&stage.submissions, UINT64_MAX);
 	expect(&stage, 0, COUNT, STATUS_UNKNOWN);
 	CU_ASSERT_EQUAL(stage.submissions.bytes, 0);
 }
