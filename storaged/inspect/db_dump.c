@@ -142,13 +142,10 @@ dump_database(struct dump *dump, struct error *err)
 		stamp_start_alone(clock_ms, dump->options->now_ms, 0).last_ms,
 	    .on_entry = on_live_entry,
 	    .context = dump,
+	    .failure = &dump->elements.failure,
 	};
 
-	if (offline_store_scan(dump->store, &scan, err) != STATUS_OK)
-		return err->code;
-	return dump->elements.failure.code == STATUS_OK
-	    ? STATUS_OK
-	    : error_copy(err, &dump->elements.failure);
+	return offline_store_scan(dump->store, &scan, err);
 }
 
 static enum status
@@ -287,11 +284,12 @@ dump_raw(struct dump *dump, struct error *err)
 	const struct catalog *catalog = offline_store_catalog(dump->store);
 	struct catalog_cursor cursor = {0};
 	const struct table_file *table;
+	struct memtable_reader *memtable;
 
-	for (size_t i = 0;
-	     i < offline_store_memtable_count(dump->store) && !dump->ended; i++)
-		if (dump_memtable(dump, offline_store_memtable(dump->store, i),
-			err) != STATUS_OK)
+	for (size_t i = 0; !dump->ended &&
+	     (memtable = offline_store_memtable(dump->store, i)) != NULL;
+	     i++)
+		if (dump_memtable(dump, memtable, err) != STATUS_OK)
 			return err->code;
 	while (
 	    !dump->ended && (table = catalog_next(catalog, &cursor)) != NULL) {

@@ -166,13 +166,10 @@ check_heads(struct large_check *check, struct error *err)
 	    .now_ms = offline_store_clock_ms(check->store),
 	    .on_entry = on_entry,
 	    .context = check,
+	    .failure = &check->failure,
 	};
 
-	if (offline_store_scan(check->store, &scan, err) != STATUS_OK)
-		return err->code;
-	return check->failure.code == STATUS_OK
-	    ? STATUS_OK
-	    : error_copy(err, &check->failure);
+	return offline_store_scan(check->store, &scan, err);
 }
 
 /* What is beside them */

@@ -286,15 +286,11 @@ offline_store_catalog(const struct offline_store *store)
 	return &store->catalog;
 }
 
-size_t
-offline_store_memtable_count(const struct offline_store *store)
-{
-	return store->memtable_count;
-}
-
 struct memtable_reader *
 offline_store_memtable(const struct offline_store *store, size_t index)
 {
+	if (index >= store->memtable_count)
+		return NULL;
 	return memtable_writer_reader(
 	    store->memtables[store->memtable_count - 1 - index]);
 }
@@ -353,6 +349,9 @@ offline_store_scan(const struct offline_store *store,
 		&scan->range, &memory, &range))
 		status = scan_range(store, scan, &range, err);
 	arena_deinit(&memory);
+	if (status == STATUS_OK && scan->failure != NULL &&
+	    scan->failure->code != STATUS_OK)
+		return error_copy(err, scan->failure);
 	return status;
 }
 
@@ -383,7 +382,7 @@ struct bucket_scan {
 	const struct large *large;
 	offline_on_part *on_bucket;
 	void *context;
-	bool is_damaged;
+	struct error failure;
 };
 
 static bool
@@ -394,14 +393,17 @@ on_bucket_entry(void *context, const struct entry *entry)
 	enum value_type type = scan->large->type == VALUE_SORTED_SET
 	    ? VALUE_HASH
 	    : scan->large->type;
+	bool is_named = large_bucket_take(entry->key, &bucket.number);
 
-	scan->is_damaged = !large_bucket_take(entry->key, &bucket.number);
 	/* Among them are the nodes of a tree. */
-	if (!scan->is_damaged && bucket.number % 2 != 0)
+	if (is_named && bucket.number % 2 != 0)
 		return true;
-	scan->is_damaged |= !packed_open(entry->value, &bucket.elements) ||
-	    bucket.elements.type != type;
-	return !scan->is_damaged && scan->on_bucket(scan->context, &bucket);
+	if (is_named && packed_open(entry->value, &bucket.elements) &&
+	    bucket.elements.type == type)
+		return scan->on_bucket(scan->context, &bucket);
+	error_set(&scan->failure, STATUS_CORRUPT,
+	    "some elements of the value cannot be read");
+	return false;
 }
 
 enum status
@@ -411,18 +413,14 @@ offline_store_buckets(const struct offline_store *store,
 {
 	struct large_key start = large_bucket_key(large->version, 0);
 	struct large_key end = large_owner_key(large->version + 1);
-	struct bucket_scan buckets = {large, on_bucket, context, false};
+	struct bucket_scan buckets = {large, on_bucket, context, {0}};
 	const struct offline_scan scan = {
 	    .database = ELEMENTS_DATABASE,
 	    .range = {large_key_slice(&start), large_key_slice(&end)},
 	    .on_entry = on_bucket_entry,
 	    .context = &buckets,
+	    .failure = &buckets.failure,
 	};
 
-	if (offline_store_scan(store, &scan, err) != STATUS_OK)
-		return err->code;
-	return buckets.is_damaged
-	    ? error_set(err, STATUS_CORRUPT,
-		  "some elements of the value cannot be read")
-	    : STATUS_OK;
+	return offline_store_scan(store, &scan, err);
 }

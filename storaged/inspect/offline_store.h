@@ -39,9 +39,8 @@ void offline_store_close(struct offline_store *store);
 
 /* All of these are borrowed until the close. */
 const struct catalog *offline_store_catalog(const struct offline_store *store);
-size_t offline_store_memtable_count(const struct offline_store *store);
 
-/* Newest first. */
+/* Newest first; NULL behind the last one. */
 struct memtable_reader *
 offline_store_memtable(const struct offline_store *store, size_t index);
 
@@ -56,7 +55,10 @@ struct offline_scan {
 	/* Gets the live entries, in order, with such keys; false ends it. */
 	bool (*on_entry)(void *context, const struct entry *entry);
 	void *context;
+	/* Or NULL; where on_entry() notes one, the scan fails with it. */
+	const struct error *failure;
 };
+
 enum status offline_store_scan(const struct offline_store *store,
     const struct offline_scan *scan, struct error *err) MUST_CHECK;
 
