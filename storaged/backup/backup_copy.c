@@ -100,8 +100,8 @@ send_file(struct backup_copy *copy, struct file *from, uint64_t size,
 {
 	struct target to = {.copy = copy};
 
-	return backup_stream_begin_file(copy->stream, name, size, err) ==
-		    STATUS_OK &&
+	return backup_stream_begin(copy->stream, BACKUP_STREAM_FILE, name, size,
+		   err) == STATUS_OK &&
 		file_pass(from, 0, size, on_piece, &to, err) == STATUS_OK
 	    ? backup_stream_end_file(copy->stream, size, err)
 	    : err->code;
@@ -142,7 +142,8 @@ on_folder(void *context, const char *name, struct error *err)
 	char target[PATH_BYTES_MAX];
 
 	if (copy->stream != NULL)
-		return backup_stream_add_folder(copy->stream, name, err);
+		return backup_stream_begin(
+		    copy->stream, BACKUP_STREAM_FOLDER, name, 0, err);
 	target_path(copy, name, target);
 	return directory_create(file_system_real(), target, FOLDER_MODE, err) ==
 		STATUS_OK

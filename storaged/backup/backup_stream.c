@@ -65,11 +65,12 @@ set_size(struct header *header, uint64_t size)
 		header->size[11 - i] = (char)(size >> (8 * i));
 }
 
-static enum status
-write_header(const struct backup_stream *stream, const char *name,
-    uint64_t size, char type, struct error *err)
+enum status
+backup_stream_begin(const struct backup_stream *stream,
+    enum backup_stream_type type, const char *name, uint64_t size,
+    struct error *err)
 {
-	struct header header = {.type = type,
+	struct header header = {.type = (char)type,
 	    .magic = "ustar\0"
 		     "0"};
 	const uint8_t *bytes = (const uint8_t *)&header;
@@ -82,7 +83,7 @@ write_header(const struct backup_stream *stream, const char *name,
 		    err, STATUS_INVALID, "%.80s...: too long a name", name);
 	header.magic[7] = '0';
 	snprintf(header.mode, sizeof(header.mode), "%07o",
-	    type == '5' ? 0750u : 0640u);
+	    type == BACKUP_STREAM_FOLDER ? 0750u : 0640u);
 	snprintf(header.uid, sizeof(header.uid), "%07o", 0u);
 	snprintf(header.gid, sizeof(header.gid), "%07o", 0u);
 	snprintf(
@@ -95,20 +96,6 @@ write_header(const struct backup_stream *stream, const char *name,
 	snprintf(header.checksum, sizeof(header.checksum), "%06o", sum);
 	return backup_stream_write(
 	    stream, slice_of(&header, sizeof(header)), err);
-}
-
-enum status
-backup_stream_add_folder(
-    const struct backup_stream *stream, const char *name, struct error *err)
-{
-	return write_header(stream, name, 0, '5', err);
-}
-
-enum status
-backup_stream_begin_file(const struct backup_stream *stream, const char *name,
-    uint64_t size, struct error *err)
-{
-	return write_header(stream, name, size, '0', err);
 }
 
 static const uint8_t zeroes[2 * BLOCK_BYTES];

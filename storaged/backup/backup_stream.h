@@ -20,12 +20,16 @@ struct backup_stream {
 	int fd; /* where it is written */
 };
 
-enum status backup_stream_add_folder(const struct backup_stream *stream,
-    const char *name, struct error *err) MUST_CHECK;
+/* As tar calls them. */
+enum backup_stream_type {
+	BACKUP_STREAM_FILE = '0',
+	BACKUP_STREAM_FOLDER = '5', /* of size 0 */
+};
 
-/* A file: its `size` bytes are to be written next, and then it ends. */
-enum status backup_stream_begin_file(const struct backup_stream *stream,
-    const char *name, uint64_t size, struct error *err) MUST_CHECK;
+/* Of a file `size` bytes are to be written next, and then it ends. */
+enum status backup_stream_begin(const struct backup_stream *stream,
+    enum backup_stream_type type, const char *name, uint64_t size,
+    struct error *err) MUST_CHECK;
 enum status backup_stream_write(const struct backup_stream *stream,
     struct slice bytes, struct error *err) MUST_CHECK;
 enum status backup_stream_end_file(const struct backup_stream *stream,
