@@ -78,12 +78,6 @@ id_of_segment(const char *path, uint8_t id[STORE_ID_BYTES])
 	return true;
 }
 
-static bool
-id_of_manifest(const char *path, uint8_t id[STORE_ID_BYTES])
-{
-	return manifest_read_id(file_system_real(), path, id);
-}
-
 /* Tables, segments and manifests carry the id in bytes with a checksum. */
 static void
 search_id(struct data_folder *folder)
@@ -95,7 +89,7 @@ search_id(struct data_folder *folder)
 	} places[] = {
 	    {folder->tables_directory, STORE_TABLE, id_of_table},
 	    {folder->journal_directory, STORE_SEGMENT, id_of_segment},
-	    {folder->shard_directory, STORE_MANIFEST, id_of_manifest},
+	    {folder->shard_directory, STORE_MANIFEST, manifest_read_id},
 	};
 	bool found = false;
 

@@ -3,23 +3,15 @@
 #include <inttypes.h>
 
 #include "common/base/check.h"
-#include "common/codec/integer.h"
+#include "common/codec/append.h"
 #include "storaged/manifest/manifest_format.h"
 
 #define TABLE_FIXED_FIELDS 13
 
 static void
-put_varint(struct buffer *out, uint64_t value)
-{
-	uint8_t bytes[VARINT_BYTES_MAX];
-
-	buffer_append(out, bytes, varint_store(bytes, value));
-}
-
-static void
 put_bytes(struct buffer *out, struct slice bytes)
 {
-	put_varint(out, bytes.size);
+	varint_append(out, bytes.size);
 	buffer_append_slice(out, bytes);
 }
 
@@ -57,14 +49,14 @@ encode_table(const struct table_file *table, struct buffer *out)
 
 	buffer_append_byte(out, EDIT_ADD_TABLE);
 	for (size_t i = 0; i < TABLE_FIXED_FIELDS; i++)
-		put_varint(out, fields[i]);
+		varint_append(out, fields[i]);
 	put_bytes(out, buffer_slice(&summary->first_key));
 	put_bytes(out, buffer_slice(&summary->last_key));
-	put_varint(out, summary->deadlines.count);
+	varint_append(out, summary->deadlines.count);
 	for (size_t i = 0; i < summary->deadlines.count; i++) {
-		put_varint(out, summary->deadlines.steps[i].deadline_ms);
-		put_varint(out, summary->deadlines.steps[i].entry_count);
-		put_varint(out, summary->deadlines.steps[i].raw_bytes);
+		varint_append(out, summary->deadlines.steps[i].deadline_ms);
+		varint_append(out, summary->deadlines.steps[i].entry_count);
+		varint_append(out, summary->deadlines.steps[i].raw_bytes);
 	}
 }
 
@@ -75,8 +67,8 @@ encode_log_place(const struct recovery_point *point, struct buffer *out)
 	if (point->applied_term == 0 && point->applied_batches == 0)
 		return;
 	buffer_append_byte(out, EDIT_LOG_PLACE);
-	put_varint(out, point->applied_term);
-	put_varint(out, point->applied_batches);
+	varint_append(out, point->applied_term);
+	varint_append(out, point->applied_batches);
 }
 
 void
@@ -85,21 +77,21 @@ edit_encode(const struct edit *edit, struct buffer *out)
 	/* Removals first: a table that changes its level is both. */
 	for (size_t i = 0; i < edit->removed_count; i++) {
 		buffer_append_byte(out, EDIT_REMOVE_TABLE);
-		put_varint(out, edit->removed[i]);
+		varint_append(out, edit->removed[i]);
 	}
 	for (size_t i = 0; i < edit->added_count; i++)
 		encode_table(edit->added[i], out);
 	if (edit->recovery != NULL) {
 		buffer_append_byte(out, EDIT_RECOVERY);
-		put_varint(out, edit->recovery->sequence);
-		put_varint(out, edit->recovery->clock_ms);
-		put_varint(out, edit->recovery->applied_index);
+		varint_append(out, edit->recovery->sequence);
+		varint_append(out, edit->recovery->clock_ms);
+		varint_append(out, edit->recovery->applied_index);
 		put_bytes(out, buffer_slice(&edit->recovery->writers));
 		encode_log_place(edit->recovery, out);
 	}
 	if (edit->number_ceiling != 0) {
 		buffer_append_byte(out, EDIT_NUMBER_CEILING);
-		put_varint(out, edit->number_ceiling);
+		varint_append(out, edit->number_ceiling);
 	}
 }
 

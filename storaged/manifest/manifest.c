@@ -218,26 +218,18 @@ read_current(struct file_system *fs, const char *directory, uint64_t *number,
 }
 
 bool
-manifest_read_id(struct file_system *fs, const char *path,
-    uint8_t store_id[MANIFEST_STORE_ID_BYTES])
+manifest_read_id(const char *path, uint8_t store_id[MANIFEST_STORE_ID_BYTES])
 {
 	uint8_t header[MANIFEST_HEADER_BYTES];
 	struct error ignored;
-	struct file *file;
-	size_t got = 0;
-	bool is_intact;
+	uint64_t size;
 
-	if (file_open(fs, path, &file, &ignored) != STATUS_OK)
-		return false;
-	is_intact = file_read_at(file, 0, header, sizeof(header), &got,
-			&ignored) == STATUS_OK &&
-	    got == sizeof(header) &&
+	if (!store_file_edge(path, false, header, sizeof(header), &size) ||
 	    header_verify(header, header + 24, u64_load(header + 16),
-		&ignored) == STATUS_OK;
-	file_close(file);
-	if (is_intact)
-		memcpy(store_id, header + 24, MANIFEST_STORE_ID_BYTES);
-	return is_intact;
+		&ignored) != STATUS_OK)
+		return false;
+	memcpy(store_id, header + 24, MANIFEST_STORE_ID_BYTES);
+	return true;
 }
 
 enum status
@@ -534,9 +526,8 @@ manifest_open(struct file_system *fs, const char *directory,
 	if (status != STATUS_OK && status != STATUS_NOT_FOUND)
 		return status;
 	manifest = manifest_new(fs, directory, store_id);
-	if (begin(manifest, number + 1, catalog, err) != STATUS_OK ||
-	    directory_list(directory, remove_other, manifest, err) !=
-		STATUS_OK) {
+	manifest->number = number;
+	if (manifest_renew(manifest, catalog, err) != STATUS_OK) {
 		manifest_close(manifest);
 		return err->code;
 	}

@@ -56,8 +56,8 @@ enum status manifest_read_numbered(struct file_system *fs,
     struct catalog *catalog, struct error *err) MUST_CHECK;
 
 /* The store's id in the header of the manifest at `path`; false: not intact. */
-bool manifest_read_id(struct file_system *fs, const char *path,
-    uint8_t store_id[MANIFEST_STORE_ID_BYTES]);
+bool
+manifest_read_id(const char *path, uint8_t store_id[MANIFEST_STORE_ID_BYTES]);
 
 /*
  * Writes manifest `number` with everything in `catalog`, and makes it current,
