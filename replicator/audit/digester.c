@@ -28,8 +28,6 @@ enum digester_state {
 /* One job at a time is under way, but for a last idle one before PINNING. */
 struct digester {
 	struct digester_options options;
-	char *runtime_directory;
-	char *data_directory;
 	struct executor *executor;
 	struct loop_watch *watch; /* of its descriptor */
 	struct loop_timer *idle;
@@ -50,8 +48,8 @@ static struct view_reader *
 open_reader(const struct digester *digester)
 {
 	struct view_reader_options options = {
-	    .runtime_directory = digester->runtime_directory,
-	    .data_directory = digester->data_directory,
+	    .runtime_directory = digester->options.runtime_directory,
+	    .data_directory = digester->options.data_directory,
 	    .clock = &clock_system,
 	    .cache_bytes = CACHE_BYTES,
 	    .goes_by_store_clock = true,
@@ -155,9 +153,6 @@ digester_create(struct loop *loop, const struct digester_options *options)
 	struct digester *digester = mem_new(sizeof(*digester));
 
 	digester->options = *options;
-	digester->runtime_directory =
-	    mem_dup_string(options->runtime_directory);
-	digester->data_directory = mem_dup_string(options->data_directory);
 	digester->pin_job = (struct executor_job){.name = "pin view",
 	    .run = run_pin,
 	    .on_done = on_pinned,
@@ -211,7 +206,5 @@ digester_close(struct digester *digester)
 	view_reader_close(digester->reader);
 	range_digest_deinit(&digester->answer.range);
 	buffer_deinit(&digester->start);
-	mem_free(digester->runtime_directory);
-	mem_free(digester->data_directory);
 	mem_free(digester);
 }

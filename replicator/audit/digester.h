@@ -9,7 +9,7 @@
  *   FREE --asked--> PINNING --refreshed--> READING --read--> FREE
  *
  * Failure    An answer says what is wrong; nothing here ends the process.
- * Ownership  The options' strings are copied.
+ * Ownership  The options' strings are borrowed.
  * Threads    Calls and callbacks on the loop's thread.
  * Limits     One range at a time.
  */

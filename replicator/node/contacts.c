@@ -43,22 +43,16 @@ number_of(const struct replicator *replicator, const struct contact *contact)
 	return (size_t)(contact - replicator->contacts);
 }
 
-static bool
-is_up(const struct replicator *replicator, const struct contact *contact)
-{
-	struct transport_peer_status status;
-
-	transport_peer_status(
-	    replicator->transport, number_of(replicator, contact), &status);
-	/* Another server may answer where this one was. */
-	return status.is_up && contact->hello_ms != 0 &&
-	    contact->hello_ms + HELLO_MS_MAX > replicator_now_ms(replicator);
-}
-
 bool
 contacts_is_up(const struct replicator *replicator, size_t number)
 {
-	return is_up(replicator, &replicator->contacts[number]);
+	const struct contact *contact = &replicator->contacts[number];
+	struct transport_peer_status status;
+
+	transport_peer_status(replicator->transport, number, &status);
+	/* Another server may answer where this one was. */
+	return status.is_up && contact->hello_ms != 0 &&
+	    contact->hello_ms + HELLO_MS_MAX > replicator_now_ms(replicator);
 }
 
 static void
@@ -296,11 +290,11 @@ contacts_recall(struct replicator *replicator)
 static bool
 is_dialed(const struct replicator *replicator, const struct contact *contact)
 {
+	size_t number = number_of(replicator, contact);
 	struct transport_peer_status status;
 
-	transport_peer_status(
-	    replicator->transport, number_of(replicator, contact), &status);
-	return status.is_dialed && is_up(replicator, contact);
+	transport_peer_status(replicator->transport, number, &status);
+	return status.is_dialed && contacts_is_up(replicator, number);
 }
 
 /* Notes where a member answers, if it was dialed there. */
@@ -478,7 +472,7 @@ encode_roster(const struct replicator *replicator, struct buffer *body)
 			const struct contact *contact =
 			    &replicator->contacts[number];
 
-			if (is_up(replicator, contact))
+			if (contacts_is_up(replicator, number))
 				memcpy(member->address,
 				    contact->heard[0] != '\0' ? contact->heard
 							      : contact->listed,
@@ -627,7 +621,7 @@ note_member(struct replicator *replicator, const struct roster *roster,
 	}
 	/* What it says itself, or where it answers, is better. */
 	if (contact != NULL && contact->id == member->id &&
-	    !is_up(replicator, contact))
+	    !contacts_is_up(replicator, number_of(replicator, contact)))
 		note_address(replicator, contact, member->address);
 }
 
