@@ -92,15 +92,12 @@ struct fetcher {
 	struct buffer gathered; /* of the listing or the manifest */
 	bool has_manifest;
 	uint64_t next_number; /* given out by the store */
-	uint64_t bytes; /* of the checkpoint */
-	uint64_t bytes_here;
-	uint64_t copied_bytes;
+	struct fetcher_progress progress; /* its counts */
 	/* While the store is replaced (work.is_healing): */
 	bool is_held;
 	unsigned copy_count; /* begun */
 	uint64_t missing_bytes; /* of the last one, when it began */
 	unsigned failure_count; /* in a row */
-	uint64_t healed_count;
 	struct log_limiter limiter;
 };
 
@@ -264,15 +261,15 @@ reach(struct fetcher *fetcher, const struct apply_state *state)
 	log_event(LOG_INFO, "copy_taken",
 	    "index=%" PRIu64 " applied=%" PRIu64 " copied_bytes=%" PRIu64
 	    " healed=%d",
-	    fetcher->wanted_index, state->applied_index, fetcher->copied_bytes,
-	    fetcher->work.is_healing);
+	    fetcher->wanted_index, state->applied_index,
+	    fetcher->progress.copied_bytes, fetcher->work.is_healing);
 	fetcher->wanted_index = 0;
 	fetcher->least_index = 0;
 	fetcher->attempt = 0;
 	fetcher->failure_count = 0;
 	clear(fetcher, true);
 	applier_skip(fetcher->parts.applier, state);
-	fetcher->healed_count += fetcher->work.is_healing;
+	fetcher->progress.healed_count += fetcher->work.is_healing;
 	end_healing(fetcher);
 }
 
@@ -394,15 +391,17 @@ begin_copying(struct fetcher *fetcher)
 	const struct listing *listing = &fetcher->work.listing;
 	size_t missing = inventory_missing(&fetcher->work.inventory);
 
-	fetcher->bytes = listing_bytes(listing);
-	fetcher->bytes_here = inventory_bytes_here(&fetcher->work.inventory);
-	fetcher->missing_bytes = fetcher->bytes - fetcher->bytes_here;
+	fetcher->progress.bytes = listing_bytes(listing);
+	fetcher->progress.bytes_here =
+	    inventory_bytes_here(&fetcher->work.inventory);
+	fetcher->missing_bytes =
+	    fetcher->progress.bytes - fetcher->progress.bytes_here;
 	fetcher->copy_count++;
 	log_event(LOG_INFO, "copy_begins",
 	    "source=%016" PRIx64 " index=%" PRIu64
 	    " tables=%zu missing=%zu bytes=%" PRIu64 " here=%" PRIu64,
 	    fetcher->source, listing->applied_index, listing->count, missing,
-	    fetcher->bytes, fetcher->bytes_here);
+	    fetcher->progress.bytes, fetcher->progress.bytes_here);
 	buffer_clear(&fetcher->payload, SIZE_MAX);
 	adopt_request_start(&(struct adopt_request){.step = ADOPT_RESERVE,
 				.table_count = (uint32_t)missing},
@@ -539,8 +538,8 @@ take_piece(struct fetcher *fetcher, const struct piece_message *piece)
 	}
 	loop_timer_stop(fetcher->timer);
 	fetcher->question.number = 0;
-	fetcher->copied_bytes += piece->bytes.size;
-	fetcher->bytes_here += piece->bytes.size;
+	fetcher->progress.copied_bytes += piece->bytes.size;
+	fetcher->progress.bytes_here += piece->bytes.size;
 	if (fetcher->state == FETCHER_LISTING)
 		take_listing(fetcher, piece);
 	else
@@ -601,8 +600,8 @@ static void
 end_clearing(struct fetcher *fetcher)
 {
 	fetcher->state = FETCHER_IDLE;
-	fetcher->bytes = 0;
-	fetcher->bytes_here = 0;
+	fetcher->progress.bytes = 0;
+	fetcher->progress.bytes_here = 0;
 	if (fetcher->wanted_index != 0 || fetcher->work.is_healing) {
 		fetcher->state = FETCHER_RESTING;
 		loop_timer_start(fetcher->timer, REST_MS);
@@ -753,17 +752,12 @@ fetcher_heal(struct fetcher *fetcher)
 void
 fetcher_progress(const struct fetcher *fetcher, struct fetcher_progress *out)
 {
-	*out = (struct fetcher_progress){
-	    .state = words[fetcher->state],
-	    .index = fetcher->wanted_index > fetcher->least_index
-		? fetcher->wanted_index
-		: fetcher->least_index,
-	    .bytes = fetcher->bytes,
-	    .bytes_here = fetcher->bytes_here,
-	    .copied_bytes = fetcher->copied_bytes,
-	    .is_healing = fetcher->work.is_healing,
-	    .healed_count = fetcher->healed_count,
-	};
+	*out = fetcher->progress;
+	out->state = words[fetcher->state];
+	out->index = fetcher->wanted_index > fetcher->least_index
+	    ? fetcher->wanted_index
+	    : fetcher->least_index;
+	out->is_healing = fetcher->work.is_healing;
 }
 
 void
