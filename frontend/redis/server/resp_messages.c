@@ -51,8 +51,7 @@ may_hear(struct resp_subscriber *subscriber)
 	for (unsigned kind = 0; kind < SUBSCRIPTION_KINDS; kind++)
 		TAILQ_FOREACH(
 		    hearing, &subscriber->hearings[kind], of_subscriber)
-			if (!resp_access_hears(user,
-				buffer_slice(&hearing->topic->name),
+			if (!resp_access_hears(user, hearing->topic->named.name,
 				kind == SUBSCRIPTION_PATTERN))
 				return false;
 	subscriber->rights = identity->changes;
@@ -159,13 +158,13 @@ static void
 write_message(struct buffer *out, unsigned protocol, const struct topic *topic,
     const struct message *message)
 {
-	bool has_pattern = topic->kind == SUBSCRIPTION_PATTERN;
+	bool has_pattern = topic->named.space == SUBSCRIPTION_PATTERN;
 
 	buffer_clear(out, WEIGH_BYTES);
 	resp_write_push(out, protocol, 3 + has_pattern);
-	resp_write_bulk_string(out, words[topic->kind].message);
+	resp_write_bulk_string(out, words[topic->named.space].message);
 	if (has_pattern)
-		resp_write_bulk(out, buffer_slice(&topic->name));
+		resp_write_bulk(out, topic->named.name);
 	resp_write_bulk(out, message->channel);
 	resp_write_bulk(out, message->text);
 }
@@ -210,7 +209,7 @@ resp_on_message(void *context, const struct message *message)
 	if (message->is_sharded)
 		return;
 	TAILQ_FOREACH(topic, &subscribers->patterns, link)
-		if (glob_matches(buffer_slice(&topic->name), message->channel))
+		if (glob_matches(topic->named.name, message->channel))
 			tell_topic(server, topic, message);
 }
 
@@ -386,7 +385,7 @@ end_first(struct resp *resp, enum subscription kind, struct buffer *name)
 	if (first == NULL)
 		return false;
 	buffer_clear(name, 0);
-	buffer_append_slice(name, buffer_slice(&first->topic->name));
+	buffer_append_slice(name, first->topic->named.name);
 	end(resp, kind, buffer_slice(name));
 	return true;
 }

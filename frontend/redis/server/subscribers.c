@@ -2,16 +2,11 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/codec/checksum.h"
-
-#define BUCKETS_MIN 64
 
 void
 subscribers_init(struct subscribers *subscribers)
 {
-	*subscribers = (struct subscribers){.bucket_count = BUCKETS_MIN};
-	subscribers->buckets =
-	    mem_new_array(BUCKETS_MIN, sizeof(*subscribers->buckets));
+	*subscribers = (struct subscribers){0};
 	TAILQ_INIT(&subscribers->patterns);
 	TAILQ_INIT(&subscribers->all);
 }
@@ -19,8 +14,8 @@ subscribers_init(struct subscribers *subscribers)
 void
 subscribers_deinit(struct subscribers *subscribers)
 {
-	CHECK(subscribers->topic_count == 0);
-	mem_free(subscribers->buckets);
+	CHECK(subscribers->topics.count == 0);
+	name_table_deinit(&subscribers->topics);
 }
 
 struct resp_subscriber *
@@ -48,89 +43,32 @@ resp_subscriber_close(
 	mem_free(subscriber);
 }
 
-static struct topic **
-bucket_of(const struct subscribers *subscribers, enum subscription kind,
-    struct slice name)
-{
-	return &subscribers->buckets[(hash64(name) + kind) %
-	    subscribers->bucket_count];
-}
-
 struct topic *
 subscribers_find(const struct subscribers *subscribers, enum subscription kind,
     struct slice name)
 {
-	struct topic *topic = *bucket_of(subscribers, kind, name);
-
-	while (topic != NULL &&
-	    (topic->kind != kind ||
-		!slice_equal(buffer_slice(&topic->name), name)))
-		topic = topic->next;
-	return topic;
-}
-
-/* Puts it into its bucket. */
-static void
-place(struct subscribers *subscribers, struct topic *topic)
-{
-	struct topic **bucket =
-	    bucket_of(subscribers, topic->kind, buffer_slice(&topic->name));
-
-	topic->next = *bucket;
-	*bucket = topic;
-}
-
-/* As many buckets as topics, so that few share one. */
-static void
-grow(struct subscribers *subscribers)
-{
-	struct topic **old = subscribers->buckets;
-	size_t old_count = subscribers->bucket_count;
-
-	subscribers->bucket_count *= 2;
-	subscribers->buckets = mem_new_array(
-	    subscribers->bucket_count, sizeof(*subscribers->buckets));
-	for (size_t i = 0; i < old_count; i++)
-		while (old[i] != NULL) {
-			struct topic *topic = old[i];
-
-			old[i] = topic->next;
-			place(subscribers, topic);
-		}
-	mem_free(old);
+	return name_table_find(&subscribers->topics, kind, name);
 }
 
 static struct topic *
 topic_create(
     struct subscribers *subscribers, enum subscription kind, struct slice name)
 {
-	struct topic *topic = mem_new(sizeof(*topic));
+	struct topic *topic =
+	    name_table_add(&subscribers->topics, kind, name, sizeof(*topic));
 
-	topic->kind = kind;
-	buffer_append_slice(&topic->name, name);
 	TAILQ_INIT(&topic->hearings);
 	if (kind == SUBSCRIPTION_PATTERN)
 		TAILQ_INSERT_TAIL(&subscribers->patterns, topic, link);
-	if (subscribers->topic_count++ == subscribers->bucket_count)
-		grow(subscribers);
-	place(subscribers, topic);
 	return topic;
 }
 
 static void
 topic_close(struct subscribers *subscribers, struct topic *topic)
 {
-	struct topic **at =
-	    bucket_of(subscribers, topic->kind, buffer_slice(&topic->name));
-
-	while (*at != topic)
-		at = &(*at)->next;
-	*at = topic->next;
-	subscribers->topic_count--;
-	if (topic->kind == SUBSCRIPTION_PATTERN)
+	if (topic->named.space == SUBSCRIPTION_PATTERN)
 		TAILQ_REMOVE(&subscribers->patterns, topic, link);
-	buffer_deinit(&topic->name);
-	mem_free(topic);
+	name_table_remove(&subscribers->topics, &topic->named);
 }
 
 /* NULL: he does not hear it. Of two lists, the shorter one tells. */
@@ -139,9 +77,9 @@ hearing_of(const struct resp_subscriber *subscriber, const struct topic *topic)
 {
 	struct hearing *hearing;
 
-	if (subscriber->counts[topic->kind] < topic->count) {
-		TAILQ_FOREACH(
-		    hearing, &subscriber->hearings[topic->kind], of_subscriber)
+	if (subscriber->counts[topic->named.space] < topic->count) {
+		TAILQ_FOREACH(hearing,
+		    &subscriber->hearings[topic->named.space], of_subscriber)
 			if (hearing->topic == topic)
 				return hearing;
 		return NULL;

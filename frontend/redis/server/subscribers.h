@@ -16,6 +16,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
+#include "common/codec/name_table.h"
 #include "frontend/core/messages.h"
 
 struct resp;
@@ -33,11 +34,9 @@ TAILQ_HEAD(hearings, hearing);
 
 /* A channel or a pattern that has subscribers, the oldest one first. */
 struct topic {
-	enum subscription kind;
-	struct buffer name;
+	struct named named; /* its space is an enum subscription */
 	struct hearings hearings;
 	uint32_t count;
-	struct topic *next; /* in its bucket */
 	TAILQ_ENTRY(topic) link; /* patterns */
 };
 
@@ -55,9 +54,7 @@ struct resp_subscriber {
 };
 
 struct subscribers {
-	struct topic **buckets;
-	size_t bucket_count;
-	size_t topic_count;
+	struct name_table topics;
 	struct topics patterns;
 	TAILQ_HEAD(, resp_subscriber) all;
 };

@@ -329,8 +329,9 @@ check_feed(struct trackers *trackers)
 static void
 tell_figures(const struct trackers *trackers)
 {
-	const uint64_t figures[] = {trackers->count, trackers->table.key_count,
-	    trackers->table.note_count, trackers->table.prefix_count};
+	const uint64_t figures[] = {trackers->count,
+	    trackers->table.names.count, trackers->table.note_count,
+	    trackers->table.prefix_count};
 
 	for (unsigned i = 0; i < sizeof(figures) / sizeof(figures[0]); i++)
 		metrics_set(

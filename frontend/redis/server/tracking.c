@@ -4,9 +4,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/codec/checksum.h"
 
-#define BUCKETS_MIN 64
 /* Keys or notes that are dealt with in one turn. */
 #define STEPS_MAX 2048
 
@@ -30,16 +28,12 @@ struct key_notes {
 };
 
 struct tracked_key {
-	struct tracked_key *next; /* in its bucket */
+	struct named named;
 	struct key_note_list notes;
 	size_t count;
 	TAILQ_ENTRY(tracked_key) link;
 	uint64_t deadline_ns;
 	size_t place; /* in the heap */
-	uint64_t hash;
-	uint32_t size;
-	uint8_t database;
-	uint8_t bytes[];
 };
 
 void
@@ -48,10 +42,7 @@ tracking_init(
 {
 	*tracking = (struct tracking){.on_stale = on_stale,
 	    .context = context,
-	    .bytes_max = TRACKING_BYTES_MAX,
-	    .bucket_count = BUCKETS_MIN};
-	tracking->buckets =
-	    mem_new_array(BUCKETS_MIN, sizeof(*tracking->buckets));
+	    .bytes_max = TRACKING_BYTES_MAX};
 	TAILQ_INIT(&tracking->keys);
 	TAILQ_INIT(&tracking->prefixes);
 	TAILQ_INIT(&tracking->left);
@@ -62,79 +53,22 @@ tracking_deinit(struct tracking *tracking)
 {
 	while (!tracking_tidy(tracking))
 		continue;
-	CHECK(tracking->key_count == 0);
+	CHECK(tracking->names.count == 0);
 	CHECK(tracking->prefix_count == 0);
 	timer_heap_deinit(&tracking->deadlines);
-	mem_free(tracking->buckets);
+	name_table_deinit(&tracking->names);
 }
 
 /* Keys */
 
-static struct slice
-name_of(const struct tracked_key *key)
-{
-	return slice_of(key->bytes, key->size);
-}
-
-/* Where the link to the key is, or would be. */
-static struct tracked_key **
-find(const struct tracking *tracking, unsigned database, struct slice name,
-    uint64_t hash)
-{
-	struct tracked_key **at =
-	    &tracking->buckets[hash % tracking->bucket_count];
-
-	while (*at != NULL &&
-	    ((*at)->hash != hash || (*at)->database != database ||
-		!slice_equal(name_of(*at), name)))
-		at = &(*at)->next;
-	return at;
-}
-
-static uint64_t
-hash_of(unsigned database, struct slice name)
-{
-	return hash64(name) + database;
-}
-
-/* As many buckets as keys, so that few share one. */
-static void
-grow(struct tracking *tracking)
-{
-	struct tracked_key *key;
-
-	mem_free(tracking->buckets);
-	tracking->bucket_count *= 2;
-	tracking->buckets =
-	    mem_new_array(tracking->bucket_count, sizeof(*tracking->buckets));
-	TAILQ_FOREACH(key, &tracking->keys, link) {
-		struct tracked_key **bucket =
-		    &tracking->buckets[key->hash % tracking->bucket_count];
-
-		key->next = *bucket;
-		*bucket = key;
-	}
-}
-
 static struct tracked_key *
-key_create(struct tracking *tracking, unsigned database, struct slice name,
-    uint64_t hash)
+key_create(struct tracking *tracking, unsigned database, struct slice name)
 {
-	struct tracked_key *key = mem_new(sizeof(*key) + name.size);
-	struct tracked_key **bucket;
+	struct tracked_key *key =
+	    name_table_add(&tracking->names, database, name, sizeof(*key));
 
-	if (tracking->key_count == tracking->bucket_count)
-		grow(tracking);
-	key->hash = hash;
-	key->database = (uint8_t)database;
-	key->size = (uint32_t)name.size;
-	memcpy(key->bytes, name.data, name.size);
 	TAILQ_INIT(&key->notes);
-	bucket = &tracking->buckets[hash % tracking->bucket_count];
-	key->next = *bucket;
-	*bucket = key;
 	TAILQ_INSERT_TAIL(&tracking->keys, key, link);
-	tracking->key_count++;
 	tracking->bytes += sizeof(*key) + name.size;
 	return key;
 }
@@ -154,20 +88,15 @@ note_close(struct tracking *tracking, struct key_note *note)
 static void
 key_close(struct tracking *tracking, struct tracked_key *key)
 {
-	struct tracked_key **at =
-	    find(tracking, key->database, name_of(key), key->hash);
 	struct key_note *note;
 
 	while ((note = TAILQ_FIRST(&key->notes)) != NULL)
 		note_close(tracking, note);
-	CHECK(*at == key);
-	*at = key->next;
 	if (key->place != 0)
 		timer_heap_remove(&tracking->deadlines, &key->place);
 	TAILQ_REMOVE(&tracking->keys, key, link);
-	tracking->key_count--;
-	tracking->bytes -= sizeof(*key) + key->size;
-	mem_free(key);
+	tracking->bytes -= sizeof(*key) + key->named.name.size;
+	name_table_remove(&tracking->names, &key->named);
 }
 
 /* Tells all who have read it. */
@@ -179,7 +108,8 @@ end_key(struct tracking *tracking, struct tracked_key *key)
 	TAILQ_FOREACH(note, &key->notes, of_key)
 		if (note->notes->client != NULL)
 			tracking->on_stale(tracking->context,
-			    note->notes->client, key->database, name_of(key));
+			    note->notes->client, key->named.space,
+			    key->named.name);
 	key_close(tracking, key);
 }
 
@@ -201,9 +131,9 @@ change_key(
 		if (note->sequence >= sequence)
 			continue;
 		if (client != NULL &&
-		    !tracked_client_follows(client, name_of(key)))
+		    !tracked_client_follows(client, key->named.name))
 			tracking->on_stale(tracking->context, client,
-			    key->database, name_of(key));
+			    key->named.space, key->named.name);
 		note_close(tracking, note);
 	}
 	if (key->count == 0)
@@ -297,13 +227,13 @@ tracking_note(struct tracking *tracking, struct tracked_client *client,
     unsigned database, struct slice name, uint64_t sequence,
     uint64_t deadline_ns)
 {
-	uint64_t hash = hash_of(database, name);
-	struct tracked_key *key = *find(tracking, database, name, hash);
+	struct tracked_key *key =
+	    name_table_find(&tracking->names, database, name);
 	struct key_notes *notes = notes_of(client);
 	struct key_note *note;
 
 	if (key == NULL) {
-		key = key_create(tracking, database, name, hash);
+		key = key_create(tracking, database, name);
 	} else {
 		TAILQ_REMOVE(&tracking->keys, key, link);
 		TAILQ_INSERT_TAIL(&tracking->keys, key, link);
@@ -382,7 +312,7 @@ tracking_change(struct tracking *tracking, unsigned database, struct slice name,
     uint64_t sequence)
 {
 	struct tracked_key *key =
-	    *find(tracking, database, name, hash_of(database, name));
+	    name_table_find(&tracking->names, database, name);
 	const struct tracked_prefix *prefix;
 	const struct prefix_use *use;
 

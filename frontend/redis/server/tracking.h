@@ -22,6 +22,7 @@
 #include <sys/queue.h>
 
 #include "common/base/slice.h"
+#include "common/codec/name_table.h"
 #include "common/loop/timer_heap.h"
 
 /* Some 300,000 keys of 40 bytes. */
@@ -67,13 +68,11 @@ struct tracking {
 	tracking_on_stale *on_stale;
 	void *context;
 	size_t bytes_max;
-	struct tracked_key **buckets;
-	size_t bucket_count;
+	struct name_table names; /* of keys, by database */
 	TAILQ_HEAD(, tracked_key) keys; /* what was read last is the last */
 	TAILQ_HEAD(, tracked_prefix) prefixes;
 	TAILQ_HEAD(, key_notes) left; /* nobody's: to be freed, bit by bit */
 	struct timer_heap deadlines;
-	size_t key_count;
 	size_t note_count;
 	size_t prefix_count;
 	size_t bytes;

@@ -13,13 +13,14 @@
 #include <sys/queue.h>
 
 #include "common/base/slice.h"
+#include "common/codec/name_table.h"
 
 struct waiter;
 
 struct wait_key {
+	struct named named;
 	uint8_t database;
 	struct slice name;
-	uint64_t hash;
 	TAILQ_HEAD(, wait_place) places; /* the first came first */
 	/* Takes under way that were sent for what it has. */
 	uint32_t sent;
@@ -29,7 +30,6 @@ struct wait_key {
 	/* What it has is left to others until then, and ... */
 	uint64_t left_until_ms;
 	uint64_t claimed_ms; /* ... some were asked to leave this worker some */
-	struct wait_key *next; /* in its bucket */
 };
 
 /* One of the keys that somebody waits for. */
@@ -40,8 +40,7 @@ struct wait_place {
 };
 
 struct wait_table {
-	struct wait_key **buckets;
-	size_t bucket_count;
+	struct name_table keys;
 	size_t key_count;
 	TAILQ_HEAD(, wait_key) due; /* in the order in which they became it */
 };

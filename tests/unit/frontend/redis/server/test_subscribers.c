@@ -85,7 +85,7 @@ many_come_and_go(void)
 	}
 	for (size_t i = 0; i < CLIENTS; i++)
 		resp_subscriber_close(&subscribers, clients[i]);
-	CU_ASSERT_EQUAL(subscribers.topic_count, 0);
+	CU_ASSERT_EQUAL(subscribers.topics.count, 0);
 	CU_ASSERT_TRUE(TAILQ_EMPTY(&subscribers.patterns));
 	subscribers_deinit(&subscribers);
 }

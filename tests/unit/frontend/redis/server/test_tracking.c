@@ -59,7 +59,7 @@ who_has_read_a_key_is_told_once(void)
 	tracking_note(&tracking, &clients[0], 0, text("a"), 0, 0);
 	tracking_note(&tracking, &clients[1], 0, text("a"), 0, 0);
 	tracking_note(&tracking, &clients[2], 1, text("a"), 0, 0);
-	CU_ASSERT_EQUAL(tracking.key_count, 2);
+	CU_ASSERT_EQUAL(tracking.names.count, 2);
 	CU_ASSERT_EQUAL(tracking.note_count, 3);
 	tracking_change(&tracking, 0, text("b"), 1);
 	CU_ASSERT_EQUAL(told[0], 0);
@@ -87,7 +87,7 @@ who_has_seen_the_change_is_not_told(void)
 	tracking_change(&tracking, 0, text("a"), 8);
 	CU_ASSERT_EQUAL(told[0], 1);
 	CU_ASSERT_EQUAL(told[1], 1);
-	CU_ASSERT_EQUAL(tracking.key_count, 0);
+	CU_ASSERT_EQUAL(tracking.names.count, 0);
 	end(&tracking);
 }
 
@@ -138,7 +138,7 @@ keys_expire_in_the_order_of_their_deadlines(void)
 	CU_ASSERT_EQUAL(tracking_deadline_ns(&tracking), 30);
 	CU_ASSERT_TRUE(tracking_expire(&tracking, UINT64_MAX - 1));
 	CU_ASSERT_EQUAL(told[0], 2);
-	CU_ASSERT_EQUAL(tracking.key_count, 1);
+	CU_ASSERT_EQUAL(tracking.names.count, 1);
 	end(&tracking);
 }
 
@@ -157,7 +157,7 @@ what_was_read_longest_ago_is_stale_when_there_is_no_room(void)
 		CU_ASSERT_TRUE(tracking.bytes <= 10000);
 	}
 	CU_ASSERT_EQUAL(told[1], 1);
-	CU_ASSERT_EQUAL(told[0], 1000 - tracking.key_count);
+	CU_ASSERT_EQUAL(told[0], 1000 - tracking.names.count);
 	told_nobody();
 	tracking_change(&tracking, 0, text("0"), 1);
 	CU_ASSERT_EQUAL(told[0], 0);
@@ -183,7 +183,7 @@ who_has_forgotten_all_is_told_of_what_he_reads_then(void)
 	tracking_change(&tracking, 0, text("b"), 1);
 	CU_ASSERT_EQUAL(told[0], 1);
 	CU_ASSERT_TRUE(tracking_tidy(&tracking));
-	CU_ASSERT_EQUAL(tracking.key_count, 0);
+	CU_ASSERT_EQUAL(tracking.names.count, 0);
 	CU_ASSERT_EQUAL(tracking.bytes, 0);
 	end(&tracking);
 }
