@@ -1,14 +1,13 @@
 $(call library,frontend/redis,resp_exec.c resp_protocol.c cluster/cluster_map.c \
     cluster/cluster_replies.c cluster/cluster_route.c cluster/resp_cluster.c commands/glob.c \
     commands/key_slot.c commands/resp_slots.c \
-    commands/resp_access.c commands/resp_acl.c commands/resp_bits.c \
+    commands/resp_access.c commands/resp_acl.c commands/resp_algebra.c commands/resp_bits.c \
     commands/resp_commands.c commands/resp_connection.c \
     commands/resp_elements.c commands/geo.c commands/resp_geo.c \
     commands/resp_geo_search.c commands/resp_hashes.c commands/resp_hyperloglog.c \
     commands/resp_introspection.c commands/resp_list_search.c commands/resp_lists.c \
-    commands/resp_ordered.c commands/resp_reads.c commands/resp_set_algebra.c \
+    commands/resp_ordered.c commands/resp_reads.c \
     commands/resp_sets.c commands/resp_sort.c commands/resp_sorted_set.c \
-    commands/resp_sorted_set_algebra.c \
     commands/resp_sorted_set_reads.c commands/resp_sorted_sets.c \
     commands/resp_stream_info.c \
     commands/resp_stream_writes.c commands/resp_streams.c \

@@ -41,21 +41,39 @@ resp_lower(struct slice text, char *out, size_t size)
 	out[i] = '\0';
 }
 
-enum answer
-resp_refuse(struct resp_call *call, const char *format, ...)
+static PRINTF_LIKE(2, 0) void write_refusal(
+    struct resp_call *call, const char *format, va_list arguments)
 {
 	char text[512];
-	va_list arguments;
 
-	va_start(arguments, format);
 	vsnprintf(text, sizeof(text), format, arguments);
-	va_end(arguments);
 	/* Those at its end Redis leaves out; of others it makes blanks. */
 	for (size_t size = strlen(text);
 	     size > 0 && (text[size - 1] == '\r' || text[size - 1] == '\n');)
 		text[--size] = '\0';
 	resp_write_error(call->out, "%s", text);
+}
+
+enum answer
+resp_refuse(struct resp_call *call, const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	write_refusal(call, format, arguments);
+	va_end(arguments);
 	return ANSWER_REPLIED;
+}
+
+bool
+resp_reject(struct resp_call *call, const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	write_refusal(call, format, arguments);
+	va_end(arguments);
+	return false;
 }
 
 bool

@@ -68,8 +68,7 @@ resp_open_value(struct resp_call *call, uint32_t index, enum value_type type,
 		out->count = out->packed.count;
 		return true;
 	}
-	resp_write_error(call->out,
-	    "ERR the value is damaged, or written by a later release");
+	resp_write_error(call->out, RESP_ERROR_DAMAGED);
 	return false;
 }
 
@@ -114,6 +113,21 @@ resp_open(struct resp_call *call, uint32_t index, enum value_type type,
 	return !value.is_large ||
 	    (resp_look_up_whole(call, index, &entry, &found) &&
 		packed_open(entry.value, out));
+}
+
+bool
+resp_open_any(struct resp_call *call, uint32_t index, unsigned types,
+    struct arena *memory, struct packed *out)
+{
+	struct tcp_entry entry;
+	bool found;
+
+	if (!resp_look_up_whole(call, index, &entry, &found))
+		return false;
+	if (found && (types >> entry.type & 1) == 0)
+		return resp_reject(call, RESP_ERROR_TYPE);
+	return !found || packed_open(arena_dup(memory, entry.value), out) ||
+	    resp_reject(call, RESP_ERROR_DAMAGED);
 }
 
 bool

@@ -42,6 +42,13 @@ bool resp_look_up_whole(
 bool resp_open(struct resp_call *call, uint32_t index, enum value_type type,
     struct packed *out);
 
+/*
+ * The same for a value of any of these types, a bit for each, which is copied
+ * into `memory`. `out` stays as it is if there is none.
+ */
+bool resp_open_any(struct resp_call *call, uint32_t index, unsigned types,
+    struct arena *memory, struct packed *out);
+
 /* Finds an element of the value that was opened last; false likewise. */
 bool resp_find(struct resp_call *call, uint32_t index,
     const struct resp_value *value, struct slice member, struct element *out,

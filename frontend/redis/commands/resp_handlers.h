@@ -182,8 +182,14 @@ resp_log_in(struct resp_call *call, struct slice name, struct slice secret);
 enum answer
 resp_refuse(struct resp_call *call, const char *format, ...) PRINTF_LIKE(2, 3);
 
+/* Writes an error for what takes arguments, or looks at keys: false. */
+bool
+resp_reject(struct resp_call *call, const char *format, ...) PRINTF_LIKE(2, 3);
+
 #define RESP_ERROR_TYPE \
 	"WRONGTYPE Operation against a key holding the wrong kind of value"
+#define RESP_ERROR_DAMAGED \
+	"ERR the value is damaged, or written by a later release"
 #define RESP_ERROR_SAME_KEY "ERR source and destination objects are the same"
 #define RESP_ERROR_SYNTAX "ERR syntax error"
 #define RESP_ERROR_INTEGER "ERR value is not an integer or out of range"

@@ -47,8 +47,7 @@ resp_open_ordered(struct resp_call *call, uint32_t index, enum value_type type,
 		out->tree = tree_of_packed(&packed);
 		return true;
 	}
-	resp_write_error(call->out,
-	    "ERR the value is damaged, or written by a later release");
+	resp_write_error(call->out, RESP_ERROR_DAMAGED);
 	return false;
 }
 

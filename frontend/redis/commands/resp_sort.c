@@ -78,24 +78,12 @@ static bool
 take_elements(struct resp_call *call, struct sorting *out)
 {
 	struct packed packed = {0};
-	struct tcp_entry entry;
 	struct element element;
-	bool found;
 
-	if (!resp_look_up_whole(call, 1, &entry, &found))
+	if (!resp_open_any(call, 1,
+		1u << VALUE_LIST | 1u << VALUE_SET | 1u << VALUE_SORTED_SET,
+		&out->memory, &packed))
 		return false;
-	if (!found)
-		return true;
-	if (entry.type == VALUE_STRING || entry.type == VALUE_HASH ||
-	    entry.type == VALUE_STREAM) {
-		resp_write_error(call->out, RESP_ERROR_TYPE);
-		return false;
-	}
-	if (!packed_open(arena_dup(&out->memory, entry.value), &packed)) {
-		resp_write_error(call->out,
-		    "ERR the value is damaged, or written by a later release");
-		return false;
-	}
 	out->type = packed.type;
 	out->items = arena_new(
 	    &out->memory, (packed.count + (size_t)1) * sizeof(*out->items));

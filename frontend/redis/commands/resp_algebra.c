@@ -1,9 +1,15 @@
 /*
- * ZUNION, ZINTER and ZDIFF, what ZINTERCARD counts, and what they store.
+ * Unions, intersections and differences of sets and of sorted sets, what they
+ * count, and what they store.
  *
- * A set is a source, too: each of its members has the score 1. All sources are
- * read before one is gone over, from one state of the store. Scores are added
- * in the order of Redis, the smallest source first: so they have its digits.
+ * All sources are read before one is gone over, from one state of the store,
+ * and each is gone over once. Those that store read, too: so the workers for
+ * scripts run them, which have what they write take effect if everything is as
+ * it was read.
+ *
+ * A set is a source of sorted sets, too: each of its members has the score 1.
+ * Scores are added in the order of Redis, the smallest source first: so they
+ * have its digits.
  */
 #include <math.h>
 #include <stdlib.h>
@@ -14,7 +20,6 @@
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/resp_sorted_set.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_store.h"
 
 /*
  * So much is gone over at once. Where clients wait for each other a large value
@@ -35,12 +40,16 @@ struct source {
 };
 
 struct scored {
-	struct slice member;
 	double score;
+	uint32_t number; /* of its member */
 	uint32_t hits; /* in how many sources it was found */
 };
 
 struct algebra {
+	bool is_sorted;
+	bool has_weights; /* they may be named, and an aggregate */
+	bool stores;
+	bool counts;
 	struct arena memory;
 	struct source *sources;
 	uint32_t count;
@@ -52,14 +61,6 @@ struct algebra {
 	uint32_t found; /* how many are in it: the first ones */
 };
 
-/* One of the three, and what options it has. */
-struct operation {
-	void (*run)(struct algebra *algebra);
-	bool has_weights;
-	bool stores;
-	bool counts;
-};
-
 /* Sources */
 
 /* False as resp_look_up_whole(). */
@@ -68,55 +69,33 @@ take_source(struct resp_call *call, uint32_t index, struct algebra *algebra)
 {
 	uint32_t number = algebra->count++;
 	struct source *source = &algebra->sources[number];
-	struct tcp_entry entry;
-	bool found;
+	struct packed *set = &source->elements;
+	struct arena *memory = &algebra->memory;
 
 	*source = (struct source){.weight = 1, .number = number};
-	if (!resp_look_up_whole(call, index, &entry, &found))
-		return false;
-	if (!found)
-		return true;
-	if (entry.type != VALUE_SET && entry.type != VALUE_SORTED_SET) {
-		resp_write_error(call->out, RESP_ERROR_TYPE);
-		return false;
+	if (algebra->is_sorted) {
+		if (!resp_open_any(call, index,
+			1u << VALUE_SET | 1u << VALUE_SORTED_SET, memory, set))
+			return false;
+	} else {
+		if (!resp_open(call, index, VALUE_SET, set))
+			return false;
+		/* It is borrowed until the next look. */
+		set->elements = arena_dup(memory, set->elements);
 	}
-	/* It is borrowed until the next look. */
-	if (!packed_open(
-		arena_dup(&algebra->memory, entry.value), &source->elements)) {
-		resp_write_error(call->out,
-		    "ERR the value is damaged, or written by a later release");
-		return false;
-	}
-	if (algebra->memory.size_bytes <= SOURCES_BYTES_MAX)
-		return true;
-	resp_write_error(call->out,
-	    "ERR the sets have over %u bytes together; ask for fewer",
-	    SOURCES_BYTES_MAX);
-	return false;
+	return memory->size_bytes <= SOURCES_BYTES_MAX ||
+	    resp_reject(call,
+		"ERR the sets have over %u bytes together; ask for fewer",
+		SOURCES_BYTES_MAX);
 }
 
-/* Reads the keys behind the argument that says how many there are. */
 static bool
-take_sources(struct resp_call *call, uint32_t index, struct algebra *out)
+take_sources(
+    struct resp_call *call, uint32_t first, uint32_t count, struct algebra *out)
 {
-	int64_t keys;
-
-	if (!resp_take_integer(call, index, &keys))
-		return false;
-	if (keys < 1) {
-		resp_write_error(call->out,
-		    "ERR at least 1 input key is needed for '%s' command",
-		    call->command->name);
-		return false;
-	}
-	if (keys > call->count - index - 1) {
-		resp_write_error(call->out, RESP_ERROR_SYNTAX);
-		return false;
-	}
-	out->sources =
-	    arena_new(&out->memory, (size_t)keys * sizeof(*out->sources));
-	for (uint32_t i = 0; i < (uint32_t)keys; i++)
-		if (!take_source(call, index + 1 + i, out))
+	out->sources = arena_new(&out->memory, count * sizeof(*out->sources));
+	for (uint32_t i = 0; i < count; i++)
+		if (!take_source(call, first + i, out))
 			return false;
 	return true;
 }
@@ -161,46 +140,73 @@ take_limit(struct resp_call *call, uint32_t index, int64_t *limit)
 
 /* Takes an option at *index, and moves it behind its arguments. */
 static bool
-take_option(struct resp_call *call, const struct operation *operation,
-    uint32_t *index, struct algebra *algebra)
+take_option(struct resp_call *call, uint32_t *index, struct algebra *algebra)
 {
 	struct slice word = call->arguments[*index];
 	uint32_t left = call->count - *index - 1;
 	uint32_t first = *index + 1;
 
-	if (operation->has_weights && left >= algebra->count &&
+	if (algebra->has_weights && left >= algebra->count &&
 	    resp_is_word(word, "weights")) {
 		*index = first + algebra->count;
 		return take_weights(call, first, algebra);
 	}
 	*index = first + 1;
-	if (operation->has_weights && left >= 1 &&
+	if (algebra->has_weights && left >= 1 &&
 	    resp_is_word(word, "aggregate"))
 		return take_aggregate(call, first, &algebra->aggregate);
-	if (operation->counts && left >= 1 && resp_is_word(word, "limit"))
+	if (algebra->counts && left >= 1 && resp_is_word(word, "limit"))
 		return take_limit(call, first, &algebra->limit);
 	*index = first;
-	algebra->has_scores = !operation->stores && !operation->counts &&
+	algebra->has_scores = !algebra->stores && !algebra->counts &&
 	    resp_is_word(word, "withscores");
 	if (!algebra->has_scores)
 		resp_write_error(call->out, RESP_ERROR_SYNTAX);
 	return algebra->has_scores;
 }
 
-/* Reads all that the call names; false as resp_look_up_whole(). */
+/* Reads all that a command on sorted sets names; false as take_source(). */
 static bool
-take(struct resp_call *call, const struct operation *operation,
-    struct algebra *out)
+take_sorted(struct resp_call *call, struct algebra *out)
 {
-	uint32_t keys = operation->stores ? 2 : 1;
-	uint32_t index;
+	uint32_t first = out->stores ? 3 : 2;
+	int64_t keys;
 
-	if (!take_sources(call, keys, out))
+	if (!resp_take_integer(call, first - 1, &keys))
 		return false;
-	for (index = keys + 1 + out->count; index < call->count;)
-		if (!take_option(call, operation, &index, out))
+	if (keys < 1)
+		return resp_reject(call,
+		    "ERR at least 1 input key is needed for '%s' command",
+		    call->command->name);
+	if (keys > call->count - first)
+		return resp_reject(call, RESP_ERROR_SYNTAX);
+	if (!take_sources(call, first, (uint32_t)keys, out))
+		return false;
+	for (uint32_t index = first + out->count; index < call->count;)
+		if (!take_option(call, &index, out))
 			return false;
 	return true;
+}
+
+/* The same for sets, where options are looked at before keys. */
+static bool
+take_sets(struct resp_call *call, struct algebra *out)
+{
+	uint32_t first = out->stores ? 2 : 1;
+	int64_t keys;
+
+	if (!out->counts)
+		return take_sources(call, first, call->count - first, out);
+	if (!decimal_parse(call->arguments[1], &keys) || keys < 1)
+		return resp_reject(
+		    call, "ERR numkeys should be greater than 0");
+	if (keys > call->count - 2)
+		return resp_reject(call,
+		    "ERR Number of keys can't be greater than number of args");
+	for (uint32_t index = 2 + (uint32_t)keys; index < call->count;)
+		if (!take_option(call, &index, out))
+			return false;
+	return take_sources(call, 2, (uint32_t)keys, out);
 }
 
 /* Combining */
@@ -277,13 +283,14 @@ add_source(struct algebra *algebra, const struct source *source)
 	while (packed_next(&rest, &element)) {
 		double weighed = weigh(source, &element);
 		double score = isnan(weighed) ? 0 : weighed;
-		struct scored *scored = &algebra->scored[members_add(
-		    &algebra->members, element.member, &is_new)];
+		uint32_t number =
+		    members_add(&algebra->members, element.member, &is_new);
+		struct scored *scored = &algebra->scored[number];
 
-		*scored = (struct scored){element.member,
-		    is_new ? score
-			   : combine(algebra->aggregate, scored->score, score),
-		    1};
+		if (!is_new)
+			score =
+			    combine(algebra->aggregate, scored->score, score);
+		*scored = (struct scored){score, number, 1};
 	}
 }
 
@@ -292,7 +299,8 @@ unite(struct algebra *algebra)
 {
 	uint32_t members_max = 0;
 
-	sort_sources(algebra);
+	if (algebra->is_sorted)
+		sort_sources(algebra);
 	for (uint32_t i = 0; i < algebra->count; i++)
 		members_max += algebra->sources[i].elements.count;
 	begin(algebra, members_max);
@@ -301,7 +309,7 @@ unite(struct algebra *algebra)
 	finish(algebra, 1);
 }
 
-/* Counts a hit for each member that all sources before had. */
+/* Counts a hit for each of its members that had so many before. */
 static void
 hit(struct algebra *algebra, const struct source *source, uint32_t before)
 {
@@ -337,151 +345,136 @@ subtract(struct algebra *algebra)
 {
 	begin(algebra, algebra->sources[0].elements.count);
 	add_source(algebra, &algebra->sources[0]);
-	for (uint32_t i = 1; i < algebra->count; i++) {
-		struct packed rest = algebra->sources[i].elements;
-		struct element element;
-
-		while (packed_next(&rest, &element)) {
-			uint32_t number =
-			    members_find(&algebra->members, element.member);
-
-			if (number != MEMBER_NONE)
-				algebra->scored[number].hits = 0;
-		}
-	}
+	for (uint32_t i = 1; i < algebra->count; i++)
+		hit(algebra, &algebra->sources[i], 1);
 	finish(algebra, 1);
 }
 
 /* Outcomes */
 
 static int
-compare_scored(const void *a, const void *b)
+compare_scored(const void *a, const void *b, void *context)
 {
+	const struct slice *members = context;
 	const struct scored *x = a;
 	const struct scored *y = b;
 
-	return x->score < y->score ? -1
-	    : x->score > y->score  ? 1
-				   : slice_compare(x->member, y->member);
+	if (x->score != y->score)
+		return x->score < y->score ? -1 : 1;
+	return slice_compare(members[x->number], members[y->number]);
 }
 
-static void
-sort_outcome(struct algebra *algebra)
+static struct slice
+member_at(const struct algebra *algebra, uint32_t rank)
 {
-	qsort(algebra->scored, algebra->found, sizeof(*algebra->scored),
-	    compare_scored);
+	return algebra->members.list[algebra->scored[rank].number];
 }
 
-static void
-write_outcome(struct resp_call *call, struct algebra *algebra)
+static enum answer
+show(struct resp_call *call, const struct algebra *algebra)
 {
 	bool has_pairs = algebra->has_scores && call->session->is_resp3;
 
-	sort_outcome(algebra);
-	resp_write_array(call->out,
-	    algebra->has_scores && !has_pairs ? 2 * (size_t)algebra->found
-					      : algebra->found);
+	if (algebra->counts) {
+		resp_write_integer(call->out,
+		    algebra->limit > 0 && algebra->limit < algebra->found
+			? algebra->limit
+			: algebra->found);
+		return ANSWER_REPLIED;
+	}
+	if (!algebra->is_sorted)
+		resp_write_set(call->out, resp_protocol(call), algebra->found);
+	else
+		resp_write_array(call->out,
+		    algebra->has_scores && !has_pairs
+			? 2 * (size_t)algebra->found
+			: algebra->found);
 	for (uint32_t i = 0; i < algebra->found; i++) {
 		if (has_pairs)
 			resp_write_array(call->out, 2);
-		resp_write_bulk(call->out, algebra->scored[i].member);
+		resp_write_bulk(call->out, member_at(algebra, i));
 		if (algebra->has_scores)
 			resp_write_double(call->out, resp_protocol(call),
 			    algebra->scored[i].score);
 	}
+	return ANSWER_REPLIED;
+}
+
+/* Queues the outcome as the value of argument 1. */
+static enum answer
+store(struct resp_call *call, const struct algebra *algebra)
+{
+	const struct command target = {
+	    .database = call->database, .key = call->arguments[1]};
+	struct packed outcome = {
+	    resp_value_type(call->command), algebra->found, SLICE_EMPTY};
+	struct buffer row = {0};
+	enum answer answer;
+
+	for (uint32_t i = 0; i < algebra->found; i++)
+		if (algebra->is_sorted)
+			resp_add_scored(&row, member_at(algebra, i),
+			    algebra->scored[i].score);
+		else
+			ordered_add(&row, VALUE_SET, member_at(algebra, i),
+			    SLICE_EMPTY);
+	outcome.elements = buffer_slice(&row);
+	answer = resp_queue_whole(call, target, outcome, PENDING_COUNT);
+	buffer_deinit(&row);
+	return answer;
 }
 
 static enum answer
-show(struct resp_call *call, const struct operation *operation)
+run(struct resp_call *call, void (*operate)(struct algebra *algebra))
 {
-	struct algebra algebra = {0};
-	bool is_read = take(call, operation, &algebra);
-
-	if (is_read)
-		operation->run(&algebra);
-	if (is_read && operation->counts)
-		resp_write_integer(call->out,
-		    algebra.limit > 0 && algebra.limit < algebra.found
-			? algebra.limit
-			: algebra.found);
-	else if (is_read)
-		write_outcome(call, &algebra);
-	arena_deinit(&algebra.memory);
-	return is_read ? ANSWER_REPLIED : resp_unread(call);
-}
-
-enum answer
-resp_run_zunion(struct resp_call *call)
-{
-	return show(
-	    call, &(struct operation){.run = unite, .has_weights = true});
-}
-
-enum answer
-resp_run_zinter(struct resp_call *call)
-{
-	return show(
-	    call, &(struct operation){.run = intersect, .has_weights = true});
-}
-
-enum answer
-resp_run_zdiff(struct resp_call *call)
-{
-	return show(call, &(struct operation){.run = subtract});
-}
-
-enum answer
-resp_run_zintercard(struct resp_call *call)
-{
-	return show(
-	    call, &(struct operation){.run = intersect, .counts = true});
-}
-
-static enum answer
-store(struct resp_call *call, struct operation operation)
-{
+	const struct resp_command *command = call->command;
 	struct batch_builder *batch = call->batch;
-	struct algebra algebra = {0};
-	enum answer answer = ANSWER_REPLIED;
+	struct algebra algebra = {
+	    .is_sorted = resp_value_type(command) == VALUE_SORTED_SET,
+	    .stores = (command->flags & CMD_DERIVES) != 0,
+	    .counts = strstr(command->name, "card") != NULL};
+	enum answer answer;
 	bool is_read;
 
-	operation.stores = true;
-	if (!resp_check_key(call, 1))
+	algebra.has_weights = operate != subtract && !algebra.counts;
+	if (algebra.stores && !resp_check_key(call, 1))
 		return ANSWER_REPLIED;
 	/* What the script has written so far the store shows, too. */
-	call->batch = NULL;
-	is_read = take(call, &operation, &algebra);
+	if (algebra.stores)
+		call->batch = NULL;
+	is_read = algebra.is_sorted ? take_sorted(call, &algebra)
+				    : take_sets(call, &algebra);
 	call->batch = batch;
 	if (is_read) {
-		struct buffer elements = {0};
-
-		operation.run(&algebra);
-		sort_outcome(&algebra);
-		for (uint32_t i = 0; i < algebra.found; i++)
-			resp_add_scored(&elements, algebra.scored[i].member,
-			    algebra.scored[i].score);
-		answer = resp_store_scored(call, 1, &elements, algebra.found);
+		operate(&algebra);
+		if (algebra.is_sorted && !algebra.counts)
+			qsort_r(algebra.scored, algebra.found,
+			    sizeof(*algebra.scored), compare_scored,
+			    algebra.members.list);
+		answer = algebra.stores ? store(call, &algebra)
+					: show(call, &algebra);
+	} else {
+		answer = algebra.stores ? ANSWER_REPLIED : resp_unread(call);
 	}
 	arena_deinit(&algebra.memory);
 	return answer;
 }
 
+/* SUNION, ZUNION, and those that store it; the two below likewise. */
 enum answer
-resp_run_zunionstore(struct resp_call *call)
+resp_run_union(struct resp_call *call)
 {
-	return store(
-	    call, (struct operation){.run = unite, .has_weights = true});
+	return run(call, unite);
 }
 
 enum answer
-resp_run_zinterstore(struct resp_call *call)
+resp_run_inter(struct resp_call *call)
 {
-	return store(
-	    call, (struct operation){.run = intersect, .has_weights = true});
+	return run(call, intersect);
 }
 
 enum answer
-resp_run_zdiffstore(struct resp_call *call)
+resp_run_diff(struct resp_call *call)
 {
-	return store(call, (struct operation){.run = subtract});
+	return run(call, subtract);
 }
