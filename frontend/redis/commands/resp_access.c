@@ -95,7 +95,7 @@ may_run_whole(const struct resp_call *call, const struct user *user)
 static bool
 has_patterns(const struct resp_call *call, const struct resp_command *command)
 {
-	if (command->run != resp_run_sort && command->run != resp_run_sort_ro)
+	if (command->run != resp_run_sort)
 		return false;
 	for (uint32_t i = 2; i + 1 < call->count; i++)
 		if ((resp_is_word(call->arguments[i], "by") ||
@@ -142,13 +142,12 @@ judge_channels(
 	resp_handler *run = call->command->run;
 	uint32_t end = run == resp_run_publish ? 2 : call->count;
 
-	if (run != resp_run_publish && run != resp_run_subscribe &&
-	    run != resp_run_psubscribe && run != resp_run_ssubscribe)
+	if (run != resp_run_publish && run != resp_run_subscribe)
 		return ACCESS_GRANTED;
 	for (uint32_t i = 1; i < end; i++) {
 		*object = call->arguments[i];
 		if (!resp_access_hears(
-			user, *object, run == resp_run_psubscribe))
+			user, *object, resp_is_called(call, "psubscribe")))
 			return ACCESS_NO_CHANNEL;
 	}
 	return ACCESS_GRANTED;
@@ -211,10 +210,9 @@ refuse(struct resp_call *call, const struct resp_command *command,
 {
 	if (access == ACCESS_NO_COMMAND)
 		resp_write_error(call->out,
-		    "NOPERM this user has no permissions to run the '%s%s%s' "
+		    "NOPERM this user has no permissions to run the '%s' "
 		    "command",
-		    command->container != NULL ? command->container : "",
-		    command->container != NULL ? "|" : "", command->name);
+		    command_set_name(resp_number(command)));
 	else if (access == ACCESS_NO_DATABASE)
 		resp_write_error(call->out,
 		    "NOPERM this user has no permissions to use that database");

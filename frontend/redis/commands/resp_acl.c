@@ -136,7 +136,7 @@ list_user(struct resp_call *call, struct slice name, const struct user *user)
 	struct tcp_task *task = call->task;
 	struct buffer text = {0};
 
-	if (call->command->run == resp_run_acl_list) {
+	if (resp_is_called(call, "list")) {
 		buffer_printf(&text, "user %.*s ", (int)name.size,
 		    (const char *)name.data);
 		user_describe(user, ' ', &text);
@@ -165,6 +165,7 @@ on_user(void *visitor, const struct tcp_entry *entry)
 	user_close(user);
 }
 
+/* ACL USERS, ACL LIST */
 enum answer
 resp_run_acl_users(struct resp_call *call)
 {
@@ -200,12 +201,6 @@ resp_run_acl_users(struct resp_call *call)
 	resp_write_array(call->out, task->count);
 	buffer_append_slice(call->out, buffer_slice(&task->gathered));
 	return ANSWER_REPLIED;
-}
-
-enum answer
-resp_run_acl_list(struct resp_call *call)
-{
-	return resp_run_acl_users(call);
 }
 
 static void

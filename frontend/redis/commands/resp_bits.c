@@ -196,9 +196,9 @@ read_fields(struct resp_call *call, struct slice list)
 	return ANSWER_REPLIED;
 }
 
-/* One that writes nothing is a read, whatever it is called. */
-static enum answer
-run_fields(struct resp_call *call, bool may_write)
+/* BITFIELD, BITFIELD_RO: one that writes nothing is a read. */
+enum answer
+resp_run_bitfield(struct resp_call *call)
 {
 	struct buffer list = {0};
 	enum answer answer = ANSWER_REPLIED;
@@ -206,7 +206,7 @@ run_fields(struct resp_call *call, bool may_write)
 
 	if (!take_fields(call, &list, &writes))
 		answer = ANSWER_REPLIED;
-	else if (writes && !may_write)
+	else if (writes && call->command->class == REQUEST_READ)
 		answer = resp_refuse(
 		    call, "ERR BITFIELD_RO only supports the GET subcommand");
 	else if (writes && resp_check_key(call, 1))
@@ -217,18 +217,6 @@ run_fields(struct resp_call *call, bool may_write)
 		answer = read_fields(call, buffer_slice(&list));
 	buffer_deinit(&list);
 	return answer;
-}
-
-enum answer
-resp_run_bitfield(struct resp_call *call)
-{
-	return run_fields(call, true);
-}
-
-enum answer
-resp_run_bitfield_ro(struct resp_call *call)
-{
-	return run_fields(call, false);
 }
 
 enum answer

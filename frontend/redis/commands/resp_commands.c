@@ -8,6 +8,7 @@
 #include "common/command/bit_field.h"
 #include "common/command/key_space.h"
 #include "common/command/reply.h"
+#include "frontend/access/command_set.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
@@ -152,30 +153,52 @@ check_arity(struct resp_call *call)
 	if (command->run == resp_run_exec)
 		call->session->is_watching = false;
 	resp_write_error(call->out,
-	    "%s wrong number of arguments for '%s%s%s' command",
+	    "%s wrong number of arguments for '%s' command",
 	    command->run == resp_run_exec ? EXEC_ABORTED : "ERR",
-	    command->container != NULL ? command->container : "",
-	    command->container != NULL ? "|" : "", command->name);
+	    command_set_name(resp_number(command)));
 	return false;
+}
+
+static const char *
+upper(const char *name, char out[NAME_BYTES_MAX])
+{
+	size_t i;
+
+	for (i = 0; name[i] != '\0'; i++)
+		out[i] = (char)toupper(name[i]);
+	out[i] = '\0';
+	return out;
+}
+
+enum answer
+resp_refuse_count(struct resp_call *call)
+{
+	const struct resp_command *command = call->command;
+	char container[NAME_BYTES_MAX];
+
+	if (command->container == NULL)
+		return resp_refuse(call,
+		    "ERR wrong number of arguments for '%s' command",
+		    command->name);
+	return resp_refuse(call,
+	    "ERR unknown subcommand or wrong number of arguments for '%.*s'. "
+	    "Try %s HELP.",
+	    (int)call->arguments[1].size, (const char *)call->arguments[1].data,
+	    upper(command->container, container));
 }
 
 /* It has no such subcommand. */
 enum answer
 resp_run_container(struct resp_call *call)
 {
-	const char *container = call->command->name;
 	struct slice name = call->arguments[1];
-	char upper[NAME_BYTES_MAX];
-	size_t i;
+	char container[NAME_BYTES_MAX];
 
-	for (i = 0; container[i] != '\0'; i++)
-		upper[i] = (char)(container[i] & ~0x20);
-	upper[i] = '\0';
 	return resp_refuse(call, "ERR unknown subcommand '%.*s'. Try %s HELP.",
 	    (int)(name.size < ERROR_ARGUMENT_BYTES_MAX
 		    ? name.size
 		    : ERROR_ARGUMENT_BYTES_MAX),
-	    (const char *)name.data, upper);
+	    (const char *)name.data, upper(call->command->name, container));
 }
 
 enum answer

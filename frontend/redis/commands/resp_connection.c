@@ -16,8 +16,7 @@ enum answer
 resp_run_ping(struct resp_call *call)
 {
 	if (call->count > 2)
-		return resp_refuse(
-		    call, "ERR wrong number of arguments for 'ping' command");
+		return resp_refuse_count(call);
 	/* By RESP2 whoever has subscribed expects messages alone. */
 	if (call->session->is_subscriber && !call->session->is_resp3) {
 		resp_write_array(call->out, 2);

@@ -170,17 +170,6 @@ resp_write_elements(
 		write_element(call, &element, parts);
 }
 
-enum answer
-resp_run_count(struct resp_call *call, enum value_type type)
-{
-	struct resp_value value;
-
-	if (!resp_open_value(call, 1, type, &value))
-		return resp_unread(call);
-	resp_write_integer(call->out, (int64_t)value.count);
-	return ANSWER_REPLIED;
-}
-
 /* Each is in a bucket of its own; the disk is asked for all at once. */
 static enum answer
 run_each_apart(struct resp_call *call, const struct resp_value *value,
@@ -647,34 +636,36 @@ queue_parts(
 
 enum answer
 resp_queue_elements(
-    struct resp_call *call, struct slice list, enum pending_form form)
+    struct resp_call *call, struct buffer *list, enum pending_form form)
 {
 	struct command command =
-	    resp_elements_command(call, call->arguments[1], list);
+	    resp_elements_command(call, call->arguments[1], buffer_slice(list));
 	struct elements_cut cut;
+	enum answer answer;
 
 	if (!resp_check_key(call, 1))
-		return ANSWER_REPLIED;
-	if (LIKELY(elements_fit(list)))
-		return resp_queue(call, &command, 1, form);
-	return elements_cut(list, &cut) ? queue_parts(call, &cut, form)
-					: resp_refuse_list(call);
+		answer = ANSWER_REPLIED;
+	else if (LIKELY(elements_fit(command.value)))
+		answer = resp_queue(call, &command, 1, form);
+	else if (elements_cut(command.value, &cut))
+		answer = queue_parts(call, &cut, form);
+	else
+		answer = resp_refuse_list(call);
+	buffer_deinit(list);
+	return answer;
 }
 
 enum answer
-resp_queue_named(struct resp_call *call, enum elements_op op,
-    enum value_type type, uint32_t step, enum pending_form form)
+resp_queue_named(struct resp_call *call, enum elements_op op, uint32_t step,
+    enum pending_form form)
 {
 	struct buffer list = {0};
-	enum answer answer;
 
-	elements_begin(&list, op, type);
+	elements_begin(&list, op, resp_value_type(call->command));
 	for (uint32_t i = 2; i < call->count; i += step)
 		elements_add(&list, call->arguments[i],
 		    step == 2 ? call->arguments[i + 1] : SLICE_EMPTY);
-	answer = resp_queue_elements(call, buffer_slice(&list), form);
-	buffer_deinit(&list);
-	return answer;
+	return resp_queue_elements(call, &list, form);
 }
 
 void

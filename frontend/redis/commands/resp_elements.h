@@ -66,9 +66,6 @@ enum element_parts {
 void resp_write_elements(
     struct resp_call *call, struct packed packed, unsigned parts);
 
-/* HLEN and SCARD. */
-enum answer resp_run_count(struct resp_call *call, enum value_type type);
-
 /* Replies to each argument from 2 on what the value has for it, or NULL. */
 enum answer resp_run_each(struct resp_call *call, enum value_type type,
     void (*write)(struct resp_call *call, const struct slice *value));
@@ -98,16 +95,16 @@ enum answer resp_refuse_list(struct resp_call *call);
 /* False after it has done so. */
 bool resp_check_list(struct resp_call *call, struct slice list);
 
-/* Queues the list for the key of argument 1, if it is not too long. */
+/* Queues the list for the key of argument 1 unless it is too long; frees it. */
 enum answer resp_queue_elements(
-    struct resp_call *call, struct slice list, enum pending_form form);
+    struct resp_call *call, struct buffer *list, enum pending_form form);
 
 /*
  * The same for an operation on the members that arguments 2 and up name, each
  * with its value behind it if `step` is 2.
  */
 enum answer resp_queue_named(struct resp_call *call, enum elements_op op,
-    enum value_type type, uint32_t step, enum pending_form form);
+    uint32_t step, enum pending_form form);
 
 /* The ELEMENTS of that list for a key. */
 struct command resp_elements_command(

@@ -88,8 +88,6 @@ resp_run_geoadd(struct resp_call *call)
 	struct ordered_change change = {
 	    .type = VALUE_SORTED_SET, .op = ORDERED_PUT};
 	struct buffer list = {0};
-	enum answer answer = ANSWER_REPLIED;
-	bool is_valid = true;
 	uint32_t first = 2;
 
 	for (; first < call->count; first++)
@@ -106,19 +104,17 @@ resp_run_geoadd(struct resp_call *call)
 		(ZSET_IF_ABSENT | ZSET_IF_PRESENT))
 		return resp_refuse(call, RESP_ERROR_SYNTAX);
 	ordered_begin(&list, &change);
-	for (uint32_t i = first; i < call->count && is_valid; i += 3) {
+	for (uint32_t i = first; i < call->count; i += 3) {
 		struct geo_place place = {0};
 
-		is_valid = resp_take_place(call, i, &place);
-		if (is_valid)
-			resp_add_scored(
-			    &list, call->arguments[i + 2], geo_score(place));
+		if (!resp_take_place(call, i, &place)) {
+			buffer_deinit(&list);
+			return ANSWER_REPLIED;
+		}
+		resp_add_scored(
+		    &list, call->arguments[i + 2], geo_score(place));
 	}
-	if (is_valid)
-		answer = resp_queue_elements(
-		    call, buffer_slice(&list), PENDING_INTEGER);
-	buffer_deinit(&list);
-	return answer;
+	return resp_queue_elements(call, &list, PENDING_INTEGER);
 }
 
 enum answer
@@ -190,10 +186,8 @@ write_position(struct resp_call *call, const struct geo_place *place)
 {
 	if (place != NULL)
 		resp_write_place(call, *place);
-	else if (call->session->is_resp3)
-		resp_write_null(call->out, 3);
 	else
-		buffer_append(call->out, "*-1\r\n", 5);
+		resp_write_null_array(call->out, resp_protocol(call));
 }
 
 enum answer

@@ -9,13 +9,11 @@
 #include "frontend/redis/commands/resp_sorted_set.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
-/* Which command it is. */
+/* Which command it is; of each one writes, and one only reads. */
 enum form {
-	FORM_RADIUS = 1, /* around a place */
-	FORM_RADIUS_BY_MEMBER = 2,
-	FORM_SEARCH = 4,
-	FORM_STORES = 8, /* always */
-	FORM_MAY_STORE = 16,
+	FORM_RADIUS, /* around a place */
+	FORM_RADIUS_BY_MEMBER,
+	FORM_SEARCH,
 };
 
 struct near {
@@ -28,7 +26,7 @@ struct near {
 
 struct search {
 	struct resp_call *call;
-	unsigned form;
+	enum form form;
 	uint32_t key; /* the argument */
 	struct resp_ordered set;
 	struct geo_area area;
@@ -153,8 +151,7 @@ take_search_option(struct search *search, uint32_t *index)
 		*index += 3;
 		return take_box(search, first);
 	}
-	if (resp_is_word(word, "storedist") &&
-	    (search->form & FORM_STORES) != 0) {
+	if (resp_is_word(word, "storedist") && search->stores) {
 		search->stores_distances = true;
 		return true;
 	}
@@ -190,10 +187,10 @@ take_option(struct search *search, uint32_t *index)
 		search->order = -1;
 	else if (resp_is_word(word, "count") && has_more)
 		return take_count(search, ++*index);
-	else if ((search->form & FORM_SEARCH) != 0)
+	else if (search->form == FORM_SEARCH)
 		return take_search_option(search, index);
 	else if ((is_by_distance || resp_is_word(word, "store")) && has_more &&
-	    (search->form & FORM_MAY_STORE) != 0) {
+	    search->call->command->class == REQUEST_WRITE) {
 		search->stores = true;
 		search->stores_distances = is_by_distance;
 		++*index;
@@ -207,7 +204,7 @@ static bool
 check_options(struct search *search)
 {
 	const char *name = search->call->command->name;
-	bool is_search = (search->form & FORM_SEARCH) != 0;
+	bool is_search = search->form == FORM_SEARCH;
 
 	if (search->stores &&
 	    (search->has_distances || search->has_hashes || search->has_places))
@@ -243,12 +240,12 @@ take_call(struct search *search)
 	if (!resp_open_ordered(
 		call, search->key, VALUE_SORTED_SET, &search->set))
 		return false;
-	if ((search->form & FORM_RADIUS) != 0) {
+	if (search->form == FORM_RADIUS) {
 		if (!resp_take_place(call, 2, &search->area.middle) ||
 		    !take_radius(search, 4))
 			return false;
 		index = 6;
-	} else if ((search->form & FORM_RADIUS_BY_MEMBER) != 0) {
+	} else if (search->form == FORM_RADIUS_BY_MEMBER) {
 		if (search->set.tree.count > 0 &&
 		    (!take_member(search, 2) || !take_radius(search, 3)))
 			return false;
@@ -289,24 +286,15 @@ look_at(void *context, uint64_t rank, const struct element *element)
 }
 
 static int
-compare(const void *a, const void *b)
+compare(const void *a, const void *b, void *context)
 {
+	const struct search *search = context;
 	const struct near *x = a;
 	const struct near *y = b;
 
 	if (x->distance != y->distance)
-		return x->distance < y->distance ? -1 : 1;
-	return x->number < y->number ? -1 : x->number > y->number;
-}
-
-static int
-compare_backwards(const void *a, const void *b)
-{
-	const struct near *x = a;
-	const struct near *y = b;
-
-	if (x->distance != y->distance)
-		return x->distance > y->distance ? -1 : 1;
+		return x->distance < y->distance ? -search->order
+						 : search->order;
 	return x->number < y->number ? -1 : x->number > y->number;
 }
 
@@ -343,9 +331,8 @@ find(struct search *search)
 	if (search->order == 0 && search->count > 0 && !search->takes_any)
 		search->order = 1;
 	if (search->order != 0 && search->found_count > 0)
-		qsort(search->found, search->found_count,
-		    sizeof(*search->found),
-		    search->order > 0 ? compare : compare_backwards);
+		qsort_r(search->found, search->found_count,
+		    sizeof(*search->found), compare, search);
 	if (search->count > 0 && search->found_count > search->count)
 		search->found_count = (uint32_t)search->count;
 	return true;
@@ -384,7 +371,7 @@ store(const struct search *search)
 	struct resp_call *call = search->call;
 	struct resp_keys keys =
 	    resp_keys_find(call->command, call->arguments, call->count);
-	uint32_t target = (search->form & FORM_SEARCH) != 0 ? 1 : keys.other;
+	uint32_t target = search->form == FORM_SEARCH ? 1 : keys.other;
 	struct buffer row = {0};
 
 	if (!resp_check_key(call, target))
@@ -398,13 +385,15 @@ store(const struct search *search)
 }
 
 static enum answer
-run(struct resp_call *call, unsigned form)
+run(struct resp_call *call, enum form form)
 {
+	bool stores =
+	    form == FORM_SEARCH && call->command->class == REQUEST_WRITE;
 	struct batch_builder *batch = call->batch;
 	struct search search = {.call = call,
 	    .form = form,
-	    .key = (form & FORM_STORES) != 0 ? 2 : 1,
-	    .stores = (form & FORM_STORES) != 0,
+	    .key = stores ? 2 : 1,
+	    .stores = stores,
 	    .unit = 1};
 	enum answer answer = ANSWER_REPLIED;
 	bool is_read;
@@ -431,31 +420,13 @@ resp_run_geosearch(struct resp_call *call)
 }
 
 enum answer
-resp_run_geosearchstore(struct resp_call *call)
-{
-	return run(call, FORM_SEARCH | FORM_STORES);
-}
-
-enum answer
 resp_run_georadius(struct resp_call *call)
-{
-	return run(call, FORM_RADIUS | FORM_MAY_STORE);
-}
-
-enum answer
-resp_run_georadius_ro(struct resp_call *call)
 {
 	return run(call, FORM_RADIUS);
 }
 
 enum answer
 resp_run_georadiusbymember(struct resp_call *call)
-{
-	return run(call, FORM_RADIUS_BY_MEMBER | FORM_MAY_STORE);
-}
-
-enum answer
-resp_run_georadiusbymember_ro(struct resp_call *call)
 {
 	return run(call, FORM_RADIUS_BY_MEMBER);
 }

@@ -56,6 +56,13 @@ resp_protocol(const struct resp_call *call)
 	return call->session->is_resp3 ? 3 : 2;
 }
 
+/* Whether it is this one of the commands that share a function. */
+static inline bool
+resp_is_called(const struct resp_call *call, const char *name)
+{
+	return strcmp(call->command->name, name) == 0;
+}
+
 /* True if the argument is this lower-case word, in any case. */
 bool resp_is_word(struct slice argument, const char *word);
 
@@ -182,7 +189,10 @@ resp_log_in(struct resp_call *call, struct slice name, struct slice secret);
 enum answer
 resp_refuse(struct resp_call *call, const char *format, ...) PRINTF_LIKE(2, 3);
 
-/* Writes an error for what takes arguments, or looks at keys: false. */
+/* The same for a number of arguments that the arity does not rule out. */
+enum answer resp_refuse_count(struct resp_call *call);
+
+/* As resp_refuse(), for what takes arguments or looks at keys: false. */
 bool
 resp_reject(struct resp_call *call, const char *format, ...) PRINTF_LIKE(2, 3);
 

@@ -1,5 +1,7 @@
-/* The commands of the Redis protocol on hashes. */
-#include <string.h>
+/*
+ * The commands of the Redis protocol on hashes, and with them those that do the
+ * same on sets.
+ */
 
 #include "common/codec/decimal.h"
 #include "common/codec/extended.h"
@@ -12,7 +14,8 @@ look_at(struct resp_call *call, struct element *field, bool *found)
 {
 	struct resp_value hash;
 
-	return resp_open_value(call, 1, VALUE_HASH, &hash) &&
+	return resp_open_value(
+		   call, 1, resp_value_type(call->command), &hash) &&
 	    resp_find(call, 1, &hash, call->arguments[2], field, found);
 }
 
@@ -37,6 +40,7 @@ resp_run_hget(struct resp_call *call)
 	return ANSWER_REPLIED;
 }
 
+/* HEXISTS, SISMEMBER */
 enum answer
 resp_run_hexists(struct resp_call *call)
 {
@@ -67,10 +71,16 @@ resp_run_hmget(struct resp_call *call)
 	return resp_run_each(call, VALUE_HASH, write_value);
 }
 
+/* HLEN, SCARD */
 enum answer
 resp_run_hlen(struct resp_call *call)
 {
-	return resp_run_count(call, VALUE_HASH);
+	struct resp_value value;
+
+	if (!resp_open_value(call, 1, resp_value_type(call->command), &value))
+		return resp_unread(call);
+	resp_write_integer(call->out, (int64_t)value.count);
+	return ANSWER_REPLIED;
 }
 
 enum answer
@@ -85,28 +95,18 @@ resp_run_hgetall(struct resp_call *call)
 	return ANSWER_REPLIED;
 }
 
-static enum answer
-write_parts(struct resp_call *call, unsigned parts)
+/* HKEYS, HVALS */
+enum answer
+resp_run_hkeys(struct resp_call *call)
 {
 	struct packed hash;
 
 	if (!resp_open(call, 1, VALUE_HASH, &hash))
 		return resp_unread(call);
 	resp_write_array(call->out, hash.count);
-	resp_write_elements(call, hash, parts);
+	resp_write_elements(call, hash,
+	    resp_is_called(call, "hkeys") ? PART_MEMBER : PART_VALUE);
 	return ANSWER_REPLIED;
-}
-
-enum answer
-resp_run_hkeys(struct resp_call *call)
-{
-	return write_parts(call, PART_MEMBER);
-}
-
-enum answer
-resp_run_hvals(struct resp_call *call)
-{
-	return write_parts(call, PART_VALUE);
 }
 
 enum answer
@@ -115,39 +115,39 @@ resp_run_hscan(struct resp_call *call)
 	return resp_scan_elements(call, VALUE_HASH, PART_MEMBER | PART_VALUE);
 }
 
+/* HRANDFIELD, SRANDMEMBER */
 enum answer
 resp_run_hrandfield(struct resp_call *call)
 {
-	return call->count == 2
-	    ? resp_run_random(call, VALUE_HASH)
-	    : resp_run_randoms(call, VALUE_HASH, PART_MEMBER);
+	enum value_type type = resp_value_type(call->command);
+
+	if (type == VALUE_SET && call->count > 3)
+		return resp_refuse(call, RESP_ERROR_SYNTAX);
+	return call->count == 2 ? resp_run_random(call, type)
+				: resp_run_randoms(call, type, PART_MEMBER);
 }
 
 /* HSET, HMSET */
 enum answer
 resp_run_hset(struct resp_call *call)
 {
-	const char *name = call->command->name;
-
 	if (call->count % 2 != 0)
-		return resp_refuse(call,
-		    "ERR wrong number of arguments for '%s' command", name);
-	return resp_queue_named(call, ELEMENTS_PUT, VALUE_HASH, 2,
-	    strcmp(name, "hset") == 0 ? PENDING_COUNT : PENDING_OK);
+		return resp_refuse_count(call);
+	return resp_queue_named(call, ELEMENTS_PUT, 2,
+	    resp_is_called(call, "hset") ? PENDING_COUNT : PENDING_OK);
 }
 
 enum answer
 resp_run_hsetnx(struct resp_call *call)
 {
-	return resp_queue_named(
-	    call, ELEMENTS_PUT_NEW, VALUE_HASH, 2, PENDING_COUNT);
+	return resp_queue_named(call, ELEMENTS_PUT_NEW, 2, PENDING_COUNT);
 }
 
+/* HDEL, SREM */
 enum answer
 resp_run_hdel(struct resp_call *call)
 {
-	return resp_queue_named(
-	    call, ELEMENTS_REMOVE, VALUE_HASH, 1, PENDING_COUNT);
+	return resp_queue_named(call, ELEMENTS_REMOVE, 1, PENDING_COUNT);
 }
 
 enum answer
@@ -156,7 +156,7 @@ resp_run_hincrby(struct resp_call *call)
 	int64_t number;
 
 	return resp_take_integer(call, 3, &number)
-	    ? resp_queue_named(call, ELEMENTS_ADD, VALUE_HASH, 2, PENDING_SUM)
+	    ? resp_queue_named(call, ELEMENTS_ADD, 2, PENDING_SUM)
 	    : ANSWER_REPLIED;
 }
 
@@ -169,6 +169,5 @@ resp_run_hincrbyfloat(struct resp_call *call)
 		return resp_refuse(call, RESP_ERROR_FLOAT);
 	if (number.is_infinite)
 		return resp_refuse(call, "ERR value is NaN or Infinity");
-	return resp_queue_named(
-	    call, ELEMENTS_ADD_FLOAT, VALUE_HASH, 2, PENDING_SUM_FLOAT);
+	return resp_queue_named(call, ELEMENTS_ADD_FLOAT, 2, PENDING_SUM_FLOAT);
 }

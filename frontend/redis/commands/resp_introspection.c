@@ -189,8 +189,7 @@ write_named_keys(struct resp_call *call, const struct resp_command *row)
 {
 	unsigned uses = resp_keys_uses(row, true);
 	unsigned others = resp_keys_uses(row, false);
-	bool is_sort =
-	    row->run == resp_run_sort || row->run == resp_run_sort_ro;
+	bool is_sort = row->run == resp_run_sort;
 
 	resp_write_set(call->out, resp_protocol(call),
 	    (row->flags & CMD_WRITE) == 0 || (uses & USE_OW) != 0 ? 2 : 3);
@@ -243,22 +242,10 @@ write_key_specs(struct resp_call *call, const struct resp_command *row)
 }
 
 static void
-write_name(struct resp_call *call, const struct resp_command *row)
-{
-	struct buffer name = {0};
-
-	if (row->container != NULL)
-		buffer_printf(&name, "%s|", row->container);
-	buffer_printf(&name, "%s", row->name);
-	resp_write_bulk(call->out, buffer_slice(&name));
-	buffer_deinit(&name);
-}
-
-static void
 write_facts(struct resp_call *call, const struct resp_command *row)
 {
 	resp_write_array(call->out, 10);
-	write_name(call, row);
+	resp_write_bulk_string(call->out, command_set_name(resp_number(row)));
 	resp_write_integer(call->out, row->arity);
 	write_flags(call, row);
 	resp_write_integer(call->out, row->first_key);
@@ -314,18 +301,12 @@ find(struct slice name)
 	    row->name, slice_of(bar + 1, name.size - size - 1));
 }
 
-static void
-write_all(struct resp_call *call)
+enum answer
+resp_run_command(struct resp_call *call)
 {
 	resp_write_array(call->out, RESP_SUBCOMMANDS);
 	for (size_t i = 0; i < RESP_SUBCOMMANDS; i++)
 		write_command(call, &resp_commands[i]);
-}
-
-enum answer
-resp_run_command(struct resp_call *call)
-{
-	write_all(call);
 	return ANSWER_REPLIED;
 }
 
@@ -339,10 +320,8 @@ resp_run_command_count(struct resp_call *call)
 enum answer
 resp_run_command_info(struct resp_call *call)
 {
-	if (call->count == 2) {
-		write_all(call);
-		return ANSWER_REPLIED;
-	}
+	if (call->count == 2)
+		return resp_run_command(call);
 	resp_write_array(call->out, call->count - 2);
 	for (uint32_t i = 2; i < call->count; i++) {
 		const struct resp_command *row = find(call->arguments[i]);
@@ -359,9 +338,9 @@ static void
 write_docs(struct resp_call *call, const struct resp_command *row)
 {
 	const struct resp_command *sub = NULL;
-	size_t subcommands = subcommand_count(row);
+	size_t subcommands = row->container == NULL ? subcommand_count(row) : 0;
 
-	write_name(call, row);
+	resp_write_bulk_string(call->out, command_set_name(resp_number(row)));
 	resp_write_map(call->out, resp_protocol(call), 3 + (subcommands > 0));
 	resp_write_pair(call->out, "summary", row->summary);
 	resp_write_pair(call->out, "since", row->since);
@@ -370,13 +349,8 @@ write_docs(struct resp_call *call, const struct resp_command *row)
 		return;
 	resp_write_bulk_string(call->out, "subcommands");
 	resp_write_map(call->out, resp_protocol(call), subcommands);
-	while ((sub = resp_subcommand_next(row, sub)) != NULL) {
-		write_name(call, sub);
-		resp_write_map(call->out, resp_protocol(call), 3);
-		resp_write_pair(call->out, "summary", sub->summary);
-		resp_write_pair(call->out, "since", sub->since);
-		resp_write_pair(call->out, "group", sub->group);
-	}
+	while ((sub = resp_subcommand_next(row, sub)) != NULL)
+		write_docs(call, sub);
 }
 
 enum answer
@@ -441,9 +415,11 @@ resp_run_command_list(struct resp_call *call)
 	return ANSWER_REPLIED;
 }
 
-static enum answer
-write_keys(const struct resp_call *call, bool with_uses)
+/* COMMAND GETKEYS, COMMAND GETKEYSANDFLAGS */
+enum answer
+resp_run_command_getkeys(struct resp_call *call)
 {
+	bool with_uses = resp_is_called(call, "getkeysandflags");
 	struct resp_call named = *call;
 	const struct resp_command *row;
 	struct resp_keys keys;
@@ -474,16 +450,4 @@ write_keys(const struct resp_call *call, bool with_uses)
 				row, named.arguments, named.count, i));
 	}
 	return ANSWER_REPLIED;
-}
-
-enum answer
-resp_run_command_getkeys(struct resp_call *call)
-{
-	return write_keys(call, false);
-}
-
-enum answer
-resp_run_command_getkeysandflags(struct resp_call *call)
-{
-	return write_keys(call, true);
 }

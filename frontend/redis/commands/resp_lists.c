@@ -187,60 +187,17 @@ resp_run_lpos(struct resp_call *call)
 
 /* Writing */
 
-static enum answer
-push(struct resp_call *call, uint32_t flags)
+/* LPUSH, RPUSH, LPUSHX, RPUSHX */
+enum answer
+resp_run_push(struct resp_call *call)
 {
-	const struct ordered_change change = {
-	    .type = VALUE_LIST, .op = ORDERED_PUT, .flags = flags};
+	const char *name = call->command->name;
+	const struct ordered_change change = {.type = VALUE_LIST,
+	    .op = ORDERED_PUT,
+	    .flags = (name[0] == 'r' ? LIST_RIGHT : 0u) |
+		(name[strlen("lpush")] == 'x' ? LIST_IF_PRESENT : 0u)};
 
 	return resp_queue_change_of(call, &change, 2, PENDING_LENGTH);
-}
-
-enum answer
-resp_run_lpush(struct resp_call *call)
-{
-	return push(call, 0);
-}
-
-enum answer
-resp_run_rpush(struct resp_call *call)
-{
-	return push(call, LIST_RIGHT);
-}
-
-enum answer
-resp_run_lpushx(struct resp_call *call)
-{
-	return push(call, LIST_IF_PRESENT);
-}
-
-enum answer
-resp_run_rpushx(struct resp_call *call)
-{
-	return push(call, LIST_RIGHT | LIST_IF_PRESENT);
-}
-
-static enum answer
-pop(struct resp_call *call, uint32_t flags)
-{
-	if (call->count > 3)
-		return resp_refuse(call,
-		    "ERR wrong number of arguments for '%s' command",
-		    call->command->name);
-	return resp_queue_pop(
-	    call, VALUE_LIST, flags, PENDING_TAKEN, PENDING_TAKEN_SOME);
-}
-
-enum answer
-resp_run_lpop(struct resp_call *call)
-{
-	return pop(call, 0);
-}
-
-enum answer
-resp_run_rpop(struct resp_call *call)
-{
-	return pop(call, TAKE_LAST);
 }
 
 /* What is wrong with an index counts only where there is a list. */
@@ -302,17 +259,6 @@ resp_run_linsert(struct resp_call *call)
 	return resp_queue_search(call, &change, 3, 1);
 }
 
-/* Takes an argument that is LEFT or RIGHT; false after writing the error. */
-static bool
-take_side(struct resp_call *call, uint32_t index, bool *is_right)
-{
-	*is_right = resp_is_word(call->arguments[index], "right");
-	if (*is_right || resp_is_word(call->arguments[index], "left"))
-		return true;
-	resp_write_error(call->out, RESP_ERROR_SYNTAX);
-	return false;
-}
-
 /* An element goes from one end of a list to one of another, or of the same. */
 static enum answer
 move(struct resp_call *call, bool from_right, bool to_right)
@@ -356,7 +302,8 @@ resp_run_lmove(struct resp_call *call)
 	bool from_right;
 	bool to_right;
 
-	return take_side(call, 3, &from_right) && take_side(call, 4, &to_right)
+	return resp_take_end(call, 3, &from_right) &&
+		resp_take_end(call, 4, &to_right)
 	    ? move(call, from_right, to_right)
 	    : ANSWER_REPLIED;
 }
@@ -365,47 +312,4 @@ enum answer
 resp_run_rpoplpush(struct resp_call *call)
 {
 	return move(call, true, false);
-}
-
-bool
-resp_take_count(struct resp_call *call, uint32_t index, int64_t *count)
-{
-	if (index == call->count)
-		return true;
-	if (index + 1 == call->count ||
-	    !resp_is_word(call->arguments[index], "count")) {
-		resp_write_error(call->out, RESP_ERROR_SYNTAX);
-		return false;
-	}
-	if (!decimal_parse(call->arguments[index + 1], count) || *count <= 0) {
-		resp_write_error(
-		    call->out, "ERR count should be greater than 0");
-		return false;
-	}
-	if (index + 2 == call->count)
-		return true;
-	resp_write_error(call->out, RESP_ERROR_SYNTAX);
-	return false;
-}
-
-enum answer
-resp_run_lmpop(struct resp_call *call)
-{
-	struct ordered_change change = {
-	    .type = VALUE_LIST, .op = ORDERED_TAKE, .first = 1};
-	uint32_t side;
-	int64_t keys;
-	bool is_right;
-
-	if (!decimal_parse(call->arguments[1], &keys) || keys <= 0)
-		return resp_refuse(
-		    call, "ERR numkeys should be greater than 0");
-	if (keys > call->count - 3)
-		return resp_refuse(call, RESP_ERROR_SYNTAX);
-	side = 2 + (uint32_t)keys;
-	if (!take_side(call, side, &is_right) ||
-	    !resp_take_count(call, side + 1, &change.first))
-		return ANSWER_REPLIED;
-	change.flags |= is_right ? TAKE_LAST : 0u;
-	return resp_queue_take(call, &change, 2, side, PENDING_TAKEN_FROM);
 }

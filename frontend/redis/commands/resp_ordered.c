@@ -95,16 +95,6 @@ resp_span_range(struct resp_span span, uint64_t count)
 
 /* Writing */
 
-static enum answer
-queue_list(struct resp_call *call, struct buffer *list, enum pending_form form)
-{
-	enum answer answer =
-	    resp_queue_elements(call, buffer_slice(list), form);
-
-	buffer_deinit(list);
-	return answer;
-}
-
 enum answer
 resp_queue_change(struct resp_call *call, const struct ordered_change *change,
     enum pending_form form)
@@ -113,23 +103,7 @@ resp_queue_change(struct resp_call *call, const struct ordered_change *change,
 
 	ordered_begin(&list, change);
 	buffer_append_slice(&list, change->elements);
-	return queue_list(call, &list, form);
-}
-
-enum answer
-resp_queue_pop(struct resp_call *call, enum value_type type, uint32_t flags,
-    enum pending_form one, enum pending_form some)
-{
-	struct ordered_change change = {
-	    .type = type, .op = ORDERED_TAKE, .flags = flags, .first = 1};
-
-	if (call->count < 3)
-		return resp_queue_change(call, &change, one);
-	if (!decimal_parse(call->arguments[2], &change.first) ||
-	    change.first < 0)
-		return resp_refuse(
-		    call, "ERR value is out of range, must be positive");
-	return resp_queue_change(call, &change, some);
+	return resp_queue_elements(call, &list, form);
 }
 
 enum answer
@@ -142,11 +116,15 @@ resp_queue_change_of(struct resp_call *call,
 	for (uint32_t i = first; i < call->count; i++)
 		ordered_add(
 		    &list, change->type, call->arguments[i], SLICE_EMPTY);
-	return queue_list(call, &list, form);
+	return resp_queue_elements(call, &list, form);
 }
 
-enum answer
-resp_queue_take(struct resp_call *call, const struct ordered_change *change,
+/*
+ * Queues a TAKE for each key in the arguments from `first` up to `end`: so
+ * the first that has elements gives some.
+ */
+static enum answer
+queue_take(struct resp_call *call, const struct ordered_change *change,
     uint32_t first, uint32_t end, enum pending_form form)
 {
 	struct buffer list = {0};
@@ -168,6 +146,95 @@ resp_queue_take(struct resp_call *call, const struct ordered_change *change,
 	}
 	buffer_deinit(&list);
 	return resp_queued(call, has_room, form);
+}
+
+/* One element, from the end that the name says: RPOP, BZPOPMAX and so on. */
+static struct ordered_change
+taking_of(const struct resp_command *command)
+{
+	bool is_last = strstr(command->name, "rpop") != NULL ||
+	    strstr(command->name, "max") != NULL;
+
+	return (struct ordered_change){.type = resp_value_type(command),
+	    .op = ORDERED_TAKE,
+	    .flags = is_last ? TAKE_LAST : 0u,
+	    .first = 1};
+}
+
+/* LPOP, RPOP, ZPOPMIN, ZPOPMAX */
+enum answer
+resp_run_pop(struct resp_call *call)
+{
+	struct ordered_change change = taking_of(call->command);
+	bool is_list = change.type == VALUE_LIST;
+
+	if (call->count > 3)
+		return is_list ? resp_refuse_count(call)
+			       : resp_refuse(call, RESP_ERROR_SYNTAX);
+	if (call->count < 3)
+		return resp_queue_change(call, &change,
+		    is_list ? PENDING_TAKEN : PENDING_TAKEN_PAIR);
+	if (!decimal_parse(call->arguments[2], &change.first) ||
+	    change.first < 0)
+		return resp_refuse(
+		    call, "ERR value is out of range, must be positive");
+	return resp_queue_change(
+	    call, &change, is_list ? PENDING_TAKEN_SOME : PENDING_TAKEN_PAIRS);
+}
+
+enum answer
+resp_pop_first(struct resp_call *call)
+{
+	const struct ordered_change change = taking_of(call->command);
+
+	return queue_take(call, &change, 1, call->count, PENDING_TAKEN_ONE);
+}
+
+bool
+resp_take_end(struct resp_call *call, uint32_t index, bool *is_last)
+{
+	bool is_list = resp_value_type(call->command) == VALUE_LIST;
+	struct slice word = call->arguments[index];
+
+	*is_last = resp_is_word(word, is_list ? "right" : "max");
+	return *is_last || resp_is_word(word, is_list ? "left" : "min") ||
+	    resp_reject(call, RESP_ERROR_SYNTAX);
+}
+
+/* Takes the COUNT that may end the call; false after writing the error. */
+static bool
+take_count(struct resp_call *call, uint32_t index, int64_t *count)
+{
+	if (index == call->count)
+		return true;
+	if (index + 1 == call->count ||
+	    !resp_is_word(call->arguments[index], "count"))
+		return resp_reject(call, RESP_ERROR_SYNTAX);
+	if (!decimal_parse(call->arguments[index + 1], count) || *count <= 0)
+		return resp_reject(call, "ERR count should be greater than 0");
+	return index + 2 == call->count || resp_reject(call, RESP_ERROR_SYNTAX);
+}
+
+/* LMPOP, ZMPOP */
+enum answer
+resp_run_mpop(struct resp_call *call)
+{
+	struct ordered_change change = taking_of(call->command);
+	uint32_t end;
+	int64_t keys;
+	bool is_last;
+
+	if (!decimal_parse(call->arguments[1], &keys) || keys <= 0)
+		return resp_refuse(
+		    call, "ERR numkeys should be greater than 0");
+	if (keys > call->count - 3)
+		return resp_refuse(call, RESP_ERROR_SYNTAX);
+	end = 2 + (uint32_t)keys;
+	if (!resp_take_end(call, end, &is_last) ||
+	    !take_count(call, end + 1, &change.first))
+		return ANSWER_REPLIED;
+	change.flags = is_last ? TAKE_LAST : 0u;
+	return queue_take(call, &change, 2, end, PENDING_TAKEN_FROM);
 }
 
 /* What was taken */

@@ -57,13 +57,6 @@ enum answer resp_queue_change(struct resp_call *call,
     const struct ordered_change *change, enum pending_form form);
 
 /*
- * Queues the taking of one element from an end, or of as many as argument 2
- * says, where there is one.
- */
-enum answer resp_queue_pop(struct resp_call *call, enum value_type type,
-    uint32_t flags, enum pending_form one, enum pending_form some);
-
-/*
  * As resp_queue_change(), with the arguments from `first` on as elements,
  * without values.
  */
@@ -71,15 +64,13 @@ enum answer resp_queue_change_of(struct resp_call *call,
     const struct ordered_change *change, uint32_t first,
     enum pending_form form);
 
-/*
- * Queues a TAKE for each key in the arguments from `first` up to `end`: so
- * the first that has elements gives some.
- */
-enum answer
-resp_queue_take(struct resp_call *call, const struct ordered_change *change,
-    uint32_t first, uint32_t end, enum pending_form form);
+/* BLPOP and its like, without the timeout and without waiting. */
+enum answer resp_pop_first(struct resp_call *call);
 
-/* Takes the COUNT that may end such a call; false after writing the error. */
-bool resp_take_count(struct resp_call *call, uint32_t index, int64_t *count);
+/*
+ * Takes an argument that is LEFT or RIGHT, of sorted sets MIN or MAX; false
+ * after writing the error.
+ */
+bool resp_take_end(struct resp_call *call, uint32_t index, bool *is_last);
 
 #endif

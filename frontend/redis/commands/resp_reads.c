@@ -142,68 +142,27 @@ resp_run_type(struct resp_call *call)
 	return ANSWER_REPLIED;
 }
 
-/* -2 for an absent key, -1 for one that never expires. */
-static enum answer
-write_ttl(struct resp_call *call, bool in_seconds)
-{
-	struct tcp_entry entry;
-	bool found;
-
-	if (!resp_look_up(call, 1, &entry, &found))
-		return resp_unread(call);
-	if (!found)
-		resp_write_integer(call->out, -2);
-	else if (entry.ttl_ms == 0)
-		resp_write_integer(call->out, -1);
-	else
-		resp_write_integer(call->out,
-		    (int64_t)(in_seconds ? (entry.ttl_ms + 500) / 1000
-					 : entry.ttl_ms));
-	return ANSWER_REPLIED;
-}
-
+/*
+ * TTL, PTTL, EXPIRETIME, PEXPIRETIME: -2 for an absent key, -1 for one that
+ * never expires.
+ */
 enum answer
 resp_run_ttl(struct resp_call *call)
 {
-	return write_ttl(call, true);
-}
-
-enum answer
-resp_run_pttl(struct resp_call *call)
-{
-	return write_ttl(call, false);
-}
-
-static enum answer
-write_deadline(struct resp_call *call, bool in_seconds)
-{
-	struct tcp_entry entry;
-	int64_t deadline_ms;
+	const char *name = call->command->name;
+	struct tcp_entry entry = {0};
+	uint64_t ms;
 	bool found;
 
 	if (!resp_look_up(call, 1, &entry, &found))
 		return resp_unread(call);
-	deadline_ms = found ? (int64_t)entry.deadline_ms : 0;
-	if (deadline_ms == 0)
+	ms = strstr(name, "ttl") != NULL ? entry.ttl_ms : entry.deadline_ms;
+	if (!found || ms == 0)
 		resp_write_integer(call->out, found ? -1 : -2);
 	else
 		resp_write_integer(call->out,
-		    in_seconds
-			? deadline_ms / 1000 + (deadline_ms % 1000 >= 500)
-			: deadline_ms);
+		    (int64_t)(name[0] == 'p' ? ms : (ms + 500) / 1000));
 	return ANSWER_REPLIED;
-}
-
-enum answer
-resp_run_expiretime(struct resp_call *call)
-{
-	return write_deadline(call, true);
-}
-
-enum answer
-resp_run_pexpiretime(struct resp_call *call)
-{
-	return write_deadline(call, false);
 }
 
 /* Drops what the task gathered and refuses the call. */

@@ -1,4 +1,4 @@
-/* The commands of the Redis protocol on single sets. */
+/* The commands on single sets, but for those that resp_hashes.c has. */
 #include "common/base/buffer.h"
 #include "common/codec/decimal.h"
 #include "common/os/random.h"
@@ -20,12 +20,6 @@ write_membership(struct resp_call *call, uint32_t index)
 	return ANSWER_REPLIED;
 }
 
-enum answer
-resp_run_sismember(struct resp_call *call)
-{
-	return write_membership(call, 2);
-}
-
 static void
 write_presence(struct resp_call *call, const struct slice *value)
 {
@@ -36,12 +30,6 @@ enum answer
 resp_run_smismember(struct resp_call *call)
 {
 	return resp_run_each(call, VALUE_SET, write_presence);
-}
-
-enum answer
-resp_run_scard(struct resp_call *call)
-{
-	return resp_run_count(call, VALUE_SET);
 }
 
 enum answer
@@ -63,27 +51,9 @@ resp_run_sscan(struct resp_call *call)
 }
 
 enum answer
-resp_run_srandmember(struct resp_call *call)
-{
-	if (call->count > 3)
-		return resp_refuse(call, RESP_ERROR_SYNTAX);
-	return call->count == 2
-	    ? resp_run_random(call, VALUE_SET)
-	    : resp_run_randoms(call, VALUE_SET, PART_MEMBER);
-}
-
-enum answer
 resp_run_sadd(struct resp_call *call)
 {
-	return resp_queue_named(
-	    call, ELEMENTS_PUT, VALUE_SET, 1, PENDING_COUNT);
-}
-
-enum answer
-resp_run_srem(struct resp_call *call)
-{
-	return resp_queue_named(
-	    call, ELEMENTS_REMOVE, VALUE_SET, 1, PENDING_COUNT);
+	return resp_queue_named(call, ELEMENTS_PUT, 1, PENDING_COUNT);
 }
 
 /* What it takes is decided here, by a number that goes with it. */
@@ -91,7 +61,6 @@ enum answer
 resp_run_spop(struct resp_call *call)
 {
 	struct buffer list = {0};
-	enum answer answer;
 	int64_t count = 1;
 	uint64_t random;
 
@@ -104,10 +73,8 @@ resp_run_spop(struct resp_call *call)
 	random_fill(&random, sizeof(random));
 	elements_pop(&list, VALUE_SET,
 	    count < UINT32_MAX ? (uint32_t)count : UINT32_MAX, random);
-	answer = resp_queue_elements(call, buffer_slice(&list),
+	return resp_queue_elements(call, &list,
 	    call->count == 2 ? PENDING_POPPED : PENDING_POPPED_SOME);
-	buffer_deinit(&list);
-	return answer;
 }
 
 /*

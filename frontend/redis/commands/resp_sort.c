@@ -396,9 +396,3 @@ resp_run_sort(struct resp_call *call)
 	arena_deinit(&sorting.memory);
 	return answer;
 }
-
-enum answer
-resp_run_sort_ro(struct resp_call *call)
-{
-	return resp_run_sort(call);
-}

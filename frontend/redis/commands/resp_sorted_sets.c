@@ -1,5 +1,4 @@
 /* The commands of the Redis protocol that change a sorted set. */
-#include "common/codec/decimal.h"
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/resp_sorted_set.h"
 #include "frontend/redis/protocol/resp_writer.h"
@@ -51,17 +50,17 @@ find_conflict(uint32_t flags, uint32_t pairs)
 	return NULL;
 }
 
-static enum answer
-add(struct resp_call *call, uint32_t flags)
+/* ZADD, ZINCRBY */
+enum answer
+resp_run_zadd(struct resp_call *call)
 {
+	uint32_t flags = resp_is_called(call, "zincrby") ? ZSET_ADD : 0;
 	uint32_t first = take_flags(call, &flags);
 	uint32_t pairs = (call->count - first) / 2;
 	const struct ordered_change change = {
 	    .type = VALUE_SORTED_SET, .op = ORDERED_PUT, .flags = flags};
-	enum answer answer = ANSWER_REPLIED;
 	struct buffer list = {0};
 	const char *conflict;
-	bool is_valid = true;
 
 	if (pairs == 0 || (call->count - first) % 2 != 0)
 		return resp_refuse(call, RESP_ERROR_SYNTAX);
@@ -69,29 +68,17 @@ add(struct resp_call *call, uint32_t flags)
 	if (conflict != NULL)
 		return resp_refuse(call, "%s", conflict);
 	ordered_begin(&list, &change);
-	for (uint32_t i = first; i < call->count && is_valid; i += 2) {
+	for (uint32_t i = first; i < call->count; i += 2) {
 		double score = 0;
 
-		is_valid = resp_take_score(call, i, &score);
+		if (!resp_take_score(call, i, &score)) {
+			buffer_deinit(&list);
+			return ANSWER_REPLIED;
+		}
 		resp_add_scored(&list, call->arguments[i + 1], score);
 	}
-	if (is_valid)
-		answer = resp_queue_elements(call, buffer_slice(&list),
-		    (flags & ZSET_ADD) != 0 ? PENDING_SCORE : PENDING_INTEGER);
-	buffer_deinit(&list);
-	return answer;
-}
-
-enum answer
-resp_run_zadd(struct resp_call *call)
-{
-	return add(call, 0);
-}
-
-enum answer
-resp_run_zincrby(struct resp_call *call)
-{
-	return add(call, ZSET_ADD);
+	return resp_queue_elements(call, &list,
+	    (flags & ZSET_ADD) != 0 ? PENDING_SCORE : PENDING_INTEGER);
 }
 
 /* Removing */
@@ -102,25 +89,25 @@ resp_run_zrem(struct resp_call *call)
 	const struct ordered_change change = {
 	    .type = VALUE_SORTED_SET, .op = ORDERED_REMOVE};
 	struct buffer list = {0};
-	enum answer answer;
 
 	ordered_begin(&list, &change);
 	for (uint32_t i = 2; i < call->count; i++)
 		resp_add_scored(&list, call->arguments[i], 0);
-	answer =
-	    resp_queue_elements(call, buffer_slice(&list), PENDING_INTEGER);
-	buffer_deinit(&list);
-	return answer;
+	return resp_queue_elements(call, &list, PENDING_INTEGER);
 }
 
-static enum answer
-remove_range(struct resp_call *call, enum range_kind kind)
+/* ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX */
+enum answer
+resp_run_zremrange(struct resp_call *call)
 {
+	enum range_kind kind = resp_is_called(call, "zremrangebyrank")
+	    ? RANGE_BY_RANK
+	    : resp_is_called(call, "zremrangebylex") ? RANGE_BY_MEMBER
+						     : RANGE_BY_SCORE;
 	struct resp_range range = {0};
 	struct ordered_change change = {
 	    .type = VALUE_SORTED_SET, .op = ORDERED_CUT};
 	struct buffer list = {0};
-	enum answer answer;
 
 	if (!resp_take_bounds(call, 2, 3, kind, &range))
 		return ANSWER_REPLIED;
@@ -134,72 +121,5 @@ remove_range(struct resp_call *call, enum range_kind kind)
 		ordered_add(&list, VALUE_SORTED_SET, range.range.to.member,
 		    range.range.to.value);
 	}
-	answer =
-	    resp_queue_elements(call, buffer_slice(&list), PENDING_INTEGER);
-	buffer_deinit(&list);
-	return answer;
-}
-
-enum answer
-resp_run_zremrangebyrank(struct resp_call *call)
-{
-	return remove_range(call, RANGE_BY_RANK);
-}
-
-enum answer
-resp_run_zremrangebyscore(struct resp_call *call)
-{
-	return remove_range(call, RANGE_BY_SCORE);
-}
-
-enum answer
-resp_run_zremrangebylex(struct resp_call *call)
-{
-	return remove_range(call, RANGE_BY_MEMBER);
-}
-
-static enum answer
-pop(struct resp_call *call, uint32_t flags)
-{
-	if (call->count > 3)
-		return resp_refuse(call, RESP_ERROR_SYNTAX);
-	return resp_queue_pop(call, VALUE_SORTED_SET, flags, PENDING_TAKEN_PAIR,
-	    PENDING_TAKEN_PAIRS);
-}
-
-enum answer
-resp_run_zpopmin(struct resp_call *call)
-{
-	return pop(call, 0);
-}
-
-enum answer
-resp_run_zpopmax(struct resp_call *call)
-{
-	return pop(call, TAKE_LAST);
-}
-
-enum answer
-resp_run_zmpop(struct resp_call *call)
-{
-	struct ordered_change change = {.type = VALUE_SORTED_SET,
-	    .op = ORDERED_TAKE,
-	    .flags = TAKE_ONCE,
-	    .first = 1};
-	uint32_t side;
-	int64_t keys;
-
-	if (!decimal_parse(call->arguments[1], &keys) || keys <= 0)
-		return resp_refuse(
-		    call, "ERR numkeys should be greater than 0");
-	if (keys > call->count - 3)
-		return resp_refuse(call, RESP_ERROR_SYNTAX);
-	side = 2 + (uint32_t)keys;
-	if (resp_is_word(call->arguments[side], "max"))
-		change.flags |= TAKE_LAST;
-	else if (!resp_is_word(call->arguments[side], "min"))
-		return resp_refuse(call, RESP_ERROR_SYNTAX);
-	return resp_take_count(call, side + 1, &change.first)
-	    ? resp_queue_take(call, &change, 2, side, PENDING_TAKEN_FROM)
-	    : ANSWER_REPLIED;
+	return resp_queue_elements(call, &list, PENDING_INTEGER);
 }

@@ -41,12 +41,7 @@ take_form(struct resp_call *call, struct stream_info *info)
 		return true;
 	if (call->count != 6 || !info->is_full ||
 	    !resp_is_word(call->arguments[4], "count"))
-		return resp_refuse(call,
-			   "ERR unknown subcommand or wrong number of "
-			   "arguments for '%.*s'. Try XINFO HELP.",
-			   (int)call->arguments[1].size,
-			   (const char *)call->arguments[1].data) !=
-		    ANSWER_REPLIED;
+		return resp_refuse_count(call) != ANSWER_REPLIED;
 	if (!resp_take_integer(call, 5, &info->count))
 		return false;
 	if (info->count < 0)

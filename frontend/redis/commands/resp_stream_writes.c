@@ -174,17 +174,14 @@ queue(
 	    .first = limit->count,
 	    .second = limit->removed_max};
 	struct buffer list = {0};
-	enum answer answer;
 
 	ordered_begin(&list, &change);
 	if (options->is_add)
 		append_id(&list, options->id, fields);
 	if ((limit->flags & STREAM_BY_ID) != 0)
 		append_id(&list, limit->id, SLICE_EMPTY);
-	answer = resp_queue_elements(call, buffer_slice(&list),
-	    options->is_add ? PENDING_STREAM_ID : PENDING_INTEGER);
-	buffer_deinit(&list);
-	return answer;
+	return resp_queue_elements(
+	    call, &list, options->is_add ? PENDING_STREAM_ID : PENDING_INTEGER);
 }
 
 enum answer
@@ -198,9 +195,7 @@ resp_run_xadd(struct resp_call *call)
 		return ANSWER_REPLIED;
 	if (call->count < options.end + 2 ||
 	    (call->count - options.end) % 2 != 0)
-		return resp_refuse(call,
-		    "ERR wrong number of arguments for '%s' command",
-		    call->command->name);
+		return resp_refuse_count(call);
 	if ((options.flags & (STREAM_ANY_ID | STREAM_ANY_NUMBER)) == 0 &&
 	    stream_id_is_zero(options.id))
 		return resp_refuse(call,
@@ -245,21 +240,17 @@ resp_run_xdel(struct resp_call *call)
 	const struct ordered_change change = {
 	    .type = VALUE_STREAM, .op = ORDERED_REMOVE};
 	struct buffer list = {0};
-	enum answer answer;
 	struct stream_id id;
-	uint32_t i = 2;
 
 	ordered_begin(&list, &change);
-	while (i < call->count &&
-	    resp_parse_stream_id(call->arguments[i], 0, &id)) {
+	for (uint32_t i = 2; i < call->count; i++) {
+		if (!resp_parse_stream_id(call->arguments[i], 0, &id)) {
+			buffer_deinit(&list);
+			return refuse_id(call);
+		}
 		append_id(&list, id, SLICE_EMPTY);
-		i++;
 	}
-	answer = i < call->count
-	    ? refuse_id(call)
-	    : resp_queue_elements(call, buffer_slice(&list), PENDING_INTEGER);
-	buffer_deinit(&list);
-	return answer;
+	return resp_queue_elements(call, &list, PENDING_INTEGER);
 }
 
 /* Takes "ENTRIESADDED count" and "MAXDELETEDID id". */
@@ -304,7 +295,6 @@ resp_run_xsetid(struct resp_call *call)
 	uint8_t bytes[STREAM_ID_BYTES];
 	struct buffer list = {0};
 	struct stream_id last;
-	enum answer answer;
 
 	if (!resp_take_stream_id(call, 2, 0, &last) ||
 	    !take_state(call, last, &change.first, &deleted))
@@ -314,9 +304,7 @@ resp_run_xsetid(struct resp_call *call)
 	append_id(&list, last,
 	    stream_id_is_zero(deleted) ? SLICE_EMPTY
 				       : slice_of(bytes, sizeof(bytes)));
-	answer = resp_queue_elements(call, buffer_slice(&list), PENDING_OK);
-	buffer_deinit(&list);
-	return answer;
+	return resp_queue_elements(call, &list, PENDING_OK);
 }
 
 /* Results */

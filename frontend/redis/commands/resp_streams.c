@@ -177,9 +177,11 @@ find_range(const struct tree *tree, struct stream_id first,
 	return STATUS_OK;
 }
 
-static enum answer
-run_range(struct resp_call *call, bool is_backwards)
+/* XRANGE, XREVRANGE */
+enum answer
+resp_run_xrange(struct resp_call *call)
 {
+	bool is_backwards = resp_is_called(call, "xrevrange");
 	struct tree_range range = {.is_backwards = is_backwards};
 	struct resp_ordered stream;
 	struct stream_id first = {0};
@@ -213,18 +215,6 @@ run_range(struct resp_call *call, bool is_backwards)
 		write_entries(call, 1, buffer_size(call->out), &stream, &range)
 	    ? ANSWER_REPLIED
 	    : resp_unread(call);
-}
-
-enum answer
-resp_run_xrange(struct resp_call *call)
-{
-	return run_range(call, false);
-}
-
-enum answer
-resp_run_xrevrange(struct resp_call *call)
-{
-	return run_range(call, true);
 }
 
 /* Reading behind ids */

@@ -369,9 +369,7 @@ resp_transaction_has_keys(
 static bool
 tells_deadline(const struct resp_command *command)
 {
-	return command->run == resp_run_ttl || command->run == resp_run_pttl ||
-	    command->run == resp_run_expiretime ||
-	    command->run == resp_run_pexpiretime;
+	return command->run == resp_run_ttl;
 }
 
 /* Whether it is about the elements of values. */

@@ -382,13 +382,10 @@ queue_each(struct resp_call *call, enum command_op op, uint32_t step,
 enum answer
 resp_run_mset(struct resp_call *call)
 {
-	const char *name = call->command->name;
-
 	if (call->count % 2 == 0)
-		return resp_refuse(call,
-		    "ERR wrong number of arguments for '%s' command", name);
+		return resp_refuse_count(call);
 	return queue_each(call, COMMAND_PUT, 2,
-	    strcmp(name, "msetnx") == 0 ? PENDING_APPLIED : PENDING_OK);
+	    resp_is_called(call, "msetnx") ? PENDING_APPLIED : PENDING_OK);
 }
 
 enum answer
@@ -490,7 +487,7 @@ resp_run_flushdb(struct resp_call *call)
 	    (call->count == 2 && !resp_is_word(call->arguments[1], "async") &&
 		!resp_is_word(call->arguments[1], "sync")))
 		return resp_refuse(call, RESP_ERROR_SYNTAX);
-	if (strcmp(call->command->name, "flushdb") == 0) {
+	if (resp_is_called(call, "flushdb")) {
 		command.database = call->database;
 		command.key = key_space_start(call->database);
 	}
@@ -584,7 +581,7 @@ resp_run_rename(struct resp_call *call)
 {
 	struct slice key = call->arguments[1];
 	bool is_same = slice_equal(key, call->arguments[2]);
-	bool is_new = strcmp(call->command->name, "renamenx") == 0;
+	bool is_new = resp_is_called(call, "renamenx");
 	uint32_t condition = is_new ? COMMAND_IF_ABSENT : 0;
 	struct command commands[] = {
 	    on_key(call, COMMAND_CHECK, SLICE_EMPTY),

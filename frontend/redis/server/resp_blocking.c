@@ -71,54 +71,12 @@ take_or_wait(struct resp_call *call, resp_handler *take, uint32_t first,
 	return may_wait(call) ? waiters_enter(call, &mark, ms) : answer;
 }
 
-static enum answer
-take_one(struct resp_call *call, enum value_type type, uint32_t flags)
-{
-	const struct ordered_change change = {.type = type,
-	    .op = ORDERED_TAKE,
-	    .flags = TAKE_ONCE | flags,
-	    .first = 1};
-
-	return resp_queue_take(
-	    call, &change, 1, call->count, PENDING_TAKEN_ONE);
-}
-
-static enum answer
-take_first(struct resp_call *call)
-{
-	return take_one(call, VALUE_LIST, 0);
-}
-
-static enum answer
-take_last(struct resp_call *call)
-{
-	return take_one(call, VALUE_LIST, TAKE_LAST);
-}
-
-static enum answer
-take_least(struct resp_call *call)
-{
-	return take_one(call, VALUE_SORTED_SET, 0);
-}
-
-static enum answer
-take_greatest(struct resp_call *call)
-{
-	return take_one(call, VALUE_SORTED_SET, TAKE_LAST);
-}
-
+/* BLPOP, BRPOP, BZPOPMIN, BZPOPMAX */
 enum answer
-resp_run_blpop(struct resp_call *call)
+resp_run_bpop(struct resp_call *call)
 {
 	return take_or_wait(
-	    call, take_first, 0, call->count - 1, call->count - 1);
-}
-
-enum answer
-resp_run_brpop(struct resp_call *call)
-{
-	return take_or_wait(
-	    call, take_last, 0, call->count - 1, call->count - 1);
+	    call, resp_pop_first, 0, call->count - 1, call->count - 1);
 }
 
 enum answer
@@ -133,30 +91,11 @@ resp_run_brpoplpush(struct resp_call *call)
 	return take_or_wait(call, resp_run_rpoplpush, 0, 3, 3);
 }
 
+/* BLMPOP, BZMPOP */
 enum answer
-resp_run_blmpop(struct resp_call *call)
+resp_run_bmpop(struct resp_call *call)
 {
-	return take_or_wait(call, resp_run_lmpop, 1, call->count, 1);
-}
-
-enum answer
-resp_run_bzpopmin(struct resp_call *call)
-{
-	return take_or_wait(
-	    call, take_least, 0, call->count - 1, call->count - 1);
-}
-
-enum answer
-resp_run_bzpopmax(struct resp_call *call)
-{
-	return take_or_wait(
-	    call, take_greatest, 0, call->count - 1, call->count - 1);
-}
-
-enum answer
-resp_run_bzmpop(struct resp_call *call)
-{
-	return take_or_wait(call, resp_run_zmpop, 1, call->count, 1);
+	return take_or_wait(call, resp_run_mpop, 1, call->count, 1);
 }
 
 enum answer

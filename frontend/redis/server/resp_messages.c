@@ -1,6 +1,7 @@
 #include "frontend/redis/server/resp_messages.h"
 
 #include "common/loop/loop.h"
+#include "frontend/access/command_set.h"
 #include "frontend/core/identity.h"
 #include "frontend/core/messages.h"
 #include "frontend/redis/commands/glob.h"
@@ -322,9 +323,22 @@ tell_of_subscription(
 	notices_subscribed(resp->tcp->resp->notices, kind, name, begins);
 }
 
-static enum answer
-subscribe(struct resp_call *call, enum subscription kind)
+/* Which kind a command that begins or ends subscriptions is about. */
+static enum subscription
+kind_of(const struct resp_call *call)
 {
+	unsigned kind = 0;
+
+	while (!resp_is_called(call, words[kind].begins) &&
+	    !resp_is_called(call, words[kind].ends))
+		kind++;
+	return (enum subscription)kind;
+}
+
+enum answer
+resp_run_subscribe(struct resp_call *call)
+{
+	enum subscription kind = kind_of(call);
 	struct resp *resp = resp_of(call);
 	struct resp_server *server = resp->tcp->resp;
 
@@ -345,24 +359,6 @@ subscribe(struct resp_call *call, enum subscription kind)
 	}
 	change_protocol(resp);
 	return ANSWER_DONE;
-}
-
-enum answer
-resp_run_subscribe(struct resp_call *call)
-{
-	return subscribe(call, SUBSCRIPTION_CHANNEL);
-}
-
-enum answer
-resp_run_psubscribe(struct resp_call *call)
-{
-	return subscribe(call, SUBSCRIPTION_PATTERN);
-}
-
-enum answer
-resp_run_ssubscribe(struct resp_call *call)
-{
-	return subscribe(call, SUBSCRIPTION_SHARDED);
 }
 
 static void
@@ -390,9 +386,10 @@ end_first(struct resp *resp, enum subscription kind, struct buffer *name)
 	return true;
 }
 
-static enum answer
-unsubscribe(struct resp_call *call, enum subscription kind)
+enum answer
+resp_run_unsubscribe(struct resp_call *call)
 {
+	enum subscription kind = kind_of(call);
 	struct resp *resp = resp_of(call);
 	struct buffer first = {0};
 	struct slice name;
@@ -413,24 +410,6 @@ unsubscribe(struct resp_call *call, enum subscription kind)
 	if (resp->subscriber != NULL)
 		change_protocol(resp);
 	return ANSWER_DONE;
-}
-
-enum answer
-resp_run_unsubscribe(struct resp_call *call)
-{
-	return unsubscribe(call, SUBSCRIPTION_CHANNEL);
-}
-
-enum answer
-resp_run_punsubscribe(struct resp_call *call)
-{
-	return unsubscribe(call, SUBSCRIPTION_PATTERN);
-}
-
-enum answer
-resp_run_sunsubscribe(struct resp_call *call)
-{
-	return unsubscribe(call, SUBSCRIPTION_SHARDED);
 }
 
 static void
@@ -472,23 +451,25 @@ resp_messages_allow(struct resp_call *call)
 		(CMD_PUBSUB | CMD_NOSCRIPT))
 		return true;
 	(void)resp_refuse(call,
-	    "%s Can't execute '%s%s%s': only (P|S)SUBSCRIBE / "
+	    "%s Can't execute '%s': only (P|S)SUBSCRIBE / "
 	    "(P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this "
 	    "context",
 	    command->run == resp_run_exec
 		? "EXECABORT Transaction discarded because of:"
 		: "ERR",
-	    command->container != NULL ? command->container : "",
-	    command->container != NULL ? "|" : "", command->name);
+	    command_set_name(resp_number(command)));
 	return false;
 }
 
 /* PUBSUB: what there is on all nodes */
 
 /* Names that match, and have subscribers. */
-static enum answer
-list_names(struct resp_call *call, enum subscription kind)
+enum answer
+resp_run_pubsub_channels(struct resp_call *call)
 {
+	enum subscription kind = resp_is_called(call, "channels")
+	    ? SUBSCRIPTION_CHANNEL
+	    : SUBSCRIPTION_SHARDED;
 	const struct messages *messages = resp_of(call)->tcp->front->messages;
 	struct buffer names = {0};
 	struct slice name;
@@ -512,20 +493,11 @@ list_names(struct resp_call *call, enum subscription kind)
 }
 
 enum answer
-resp_run_pubsub_channels(struct resp_call *call)
+resp_run_pubsub_numsub(struct resp_call *call)
 {
-	return list_names(call, SUBSCRIPTION_CHANNEL);
-}
-
-enum answer
-resp_run_pubsub_shardchannels(struct resp_call *call)
-{
-	return list_names(call, SUBSCRIPTION_SHARDED);
-}
-
-static enum answer
-count_subscribers(struct resp_call *call, enum subscription kind)
-{
+	enum subscription kind = resp_is_called(call, "numsub")
+	    ? SUBSCRIPTION_CHANNEL
+	    : SUBSCRIPTION_SHARDED;
 	const struct messages *messages = resp_of(call)->tcp->front->messages;
 
 	resp_write_array(call->out, 2 * ((size_t)call->count - 2));
@@ -536,18 +508,6 @@ count_subscribers(struct resp_call *call, enum subscription kind)
 			messages, kind, call->arguments[i], true));
 	}
 	return ANSWER_REPLIED;
-}
-
-enum answer
-resp_run_pubsub_numsub(struct resp_call *call)
-{
-	return count_subscribers(call, SUBSCRIPTION_CHANNEL);
-}
-
-enum answer
-resp_run_pubsub_shardnumsub(struct resp_call *call)
-{
-	return count_subscribers(call, SUBSCRIPTION_SHARDED);
 }
 
 uint64_t

@@ -96,13 +96,17 @@ monitor_end(struct resp *resp)
 	resp_listen(resp);
 }
 
-/* Asks all workers for their lines, and begins when all have answered. */
-static enum answer
-follow(struct resp_call *call, const struct slice *arguments, uint32_t count)
+/*
+ * MONITOR, CLIENT TRACE: asks all workers for their lines, and begins when all
+ * have answered.
+ */
+enum answer
+resp_run_monitor(struct resp_call *call)
 {
+	uint32_t count = call->count > 2 ? call->count - 2 : 0;
 	struct resp *resp = resp_of(call);
 	const struct bus_request request = {.word = "trace",
-	    .arguments = arguments,
+	    .arguments = count > 0 ? &call->arguments[2] : NULL,
 	    .count = count,
 	    .session = resp->session,
 	    .on_event = on_event};
@@ -130,16 +134,4 @@ follow(struct resp_call *call, const struct slice *arguments, uint32_t count)
 	resp_listen(resp);
 	resp_write_simple(call->out, "OK");
 	return ANSWER_REPLIED;
-}
-
-enum answer
-resp_run_monitor(struct resp_call *call)
-{
-	return follow(call, NULL, 0);
-}
-
-enum answer
-resp_run_client_trace(struct resp_call *call)
-{
-	return follow(call, &call->arguments[2], call->count - 2);
 }

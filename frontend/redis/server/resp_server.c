@@ -1,6 +1,5 @@
 #include "frontend/redis/server/resp_server.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -110,22 +109,6 @@ resp_forget(struct resp *resp)
 	monitor_end(resp);
 	resp_messages_end(resp);
 	tracker_end(resp);
-}
-
-enum answer
-resp_refuse_count(struct resp_call *call)
-{
-	struct slice name = call->arguments[1];
-	char container[METRICS_ROW_NAME_BYTES];
-	size_t i;
-
-	for (i = 0; call->command->container[i] != '\0'; i++)
-		container[i] = (char)toupper(call->command->container[i]);
-	container[i] = '\0';
-	return resp_refuse(call,
-	    "ERR unknown subcommand or wrong number of arguments for '%.*s'. "
-	    "Try %s HELP.",
-	    (int)name.size, (const char *)name.data, container);
 }
 
 /* Questions */

@@ -109,9 +109,6 @@ enum answer resp_server_tell(struct resp_call *call, resp_part *part,
 /* RESET: the connection is as it began, for all that is kept here. */
 void resp_forget(struct resp *resp);
 
-/* Too many arguments for a subcommand, as Redis says it. */
-enum answer resp_refuse_count(struct resp_call *call);
-
 /* As struct front_role has it. */
 bool resp_server_answer(void *context, const struct slice *words,
     uint32_t count, uint64_t *place, struct buffer *part);
