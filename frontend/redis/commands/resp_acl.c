@@ -121,9 +121,8 @@ read_user(struct resp_call *call, struct slice name, struct user **out,
 	*sequence = entry.sequence;
 	if (user_decode(entry.value, out, &err) == STATUS_OK)
 		return true;
-	resp_write_error(call->out, "ERR user '%.*s': %s", (int)name.size,
+	return resp_reject(call, "ERR user '%.*s': %s", (int)name.size,
 	    (const char *)name.data, err.text);
-	return false;
 }
 
 /* Users that one run of ACL LIST or USERS decodes. */

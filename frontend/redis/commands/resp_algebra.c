@@ -107,11 +107,9 @@ take_weights(struct resp_call *call, uint32_t first, struct algebra *algebra)
 {
 	for (uint32_t i = 0; i < algebra->count; i++)
 		if (!resp_parse_score(call->arguments[first + i],
-			&algebra->sources[i].weight)) {
-			resp_write_error(
-			    call->out, "ERR weight value is not a float");
-			return false;
-		}
+			&algebra->sources[i].weight))
+			return resp_reject(
+			    call, "ERR weight value is not a float");
 	return true;
 }
 
@@ -125,8 +123,7 @@ take_aggregate(struct resp_call *call, uint32_t index, enum aggregate *out)
 					 : AGGREGATE_SUM;
 	if (*out != AGGREGATE_SUM || resp_is_word(word, "sum"))
 		return true;
-	resp_write_error(call->out, RESP_ERROR_SYNTAX);
-	return false;
+	return resp_reject(call, RESP_ERROR_SYNTAX);
 }
 
 static bool
@@ -134,8 +131,7 @@ take_limit(struct resp_call *call, uint32_t index, int64_t *limit)
 {
 	if (decimal_parse(call->arguments[index], limit) && *limit >= 0)
 		return true;
-	resp_write_error(call->out, "ERR LIMIT can't be negative");
-	return false;
+	return resp_reject(call, "ERR LIMIT can't be negative");
 }
 
 /* Takes an option at *index, and moves it behind its arguments. */

@@ -35,8 +35,7 @@ take_offset(struct resp_call *call, uint32_t index, unsigned width,
 		*offset = (uint64_t)number * unit;
 		return true;
 	}
-	resp_write_error(call->out, ERROR_OFFSET);
-	return false;
+	return resp_reject(call, ERROR_OFFSET);
 }
 
 /* How many bits the largest value has. */
@@ -107,8 +106,7 @@ take_width(struct resp_call *call, uint32_t index, struct bit_field *field)
 		field->width = (unsigned)width;
 		return true;
 	}
-	resp_write_error(call->out, ERROR_WIDTH);
-	return false;
+	return resp_reject(call, ERROR_WIDTH);
 }
 
 static bool
@@ -123,8 +121,7 @@ take_overflow(struct resp_call *call, uint32_t index, struct bit_field *field)
 			field->overflow = (enum bit_field_overflow)i;
 			return true;
 		}
-	resp_write_error(call->out, "ERR Invalid OVERFLOW type specified");
-	return false;
+	return resp_reject(call, "ERR Invalid OVERFLOW type specified");
 }
 
 /*
@@ -155,8 +152,7 @@ take_fields(struct resp_call *call, struct buffer *list, bool *writes)
 		} else if (left >= 3 && resp_is_word(word, "incrby")) {
 			field.op = BIT_FIELD_ADD;
 		} else {
-			resp_write_error(call->out, RESP_ERROR_SYNTAX);
-			return false;
+			return resp_reject(call, RESP_ERROR_SYNTAX);
 		}
 		if (!take_width(call, i + 1, &field) ||
 		    !take_offset(call, i + 2, field.width, BIT_FIELD_OFFSETS,
@@ -172,8 +168,7 @@ take_fields(struct resp_call *call, struct buffer *list, bool *writes)
 	}
 	if (!*writes || end <= value_bits(call))
 		return true;
-	resp_write_error(call->out, ERROR_OFFSET);
-	return false;
+	return resp_reject(call, ERROR_OFFSET);
 }
 
 static enum answer
@@ -269,8 +264,7 @@ take_unit(struct resp_call *call, uint32_t index, int64_t *unit)
 	if (resp_is_word(call->arguments[index], "bit"))
 		*unit = 1;
 	else if (!resp_is_word(call->arguments[index], "byte")) {
-		resp_write_error(call->out, RESP_ERROR_SYNTAX);
-		return false;
+		return resp_reject(call, RESP_ERROR_SYNTAX);
 	}
 	return true;
 }
@@ -292,10 +286,8 @@ take_part(
 	*out = (struct part){.end = (int64_t)bytes * 8};
 	if (call->count == index)
 		return true;
-	if (call->count > index + 3) {
-		resp_write_error(call->out, RESP_ERROR_SYNTAX);
-		return false;
-	}
+	if (call->count > index + 3)
+		return resp_reject(call, RESP_ERROR_SYNTAX);
 	out->has_end = call->count > index + 1;
 	if (!resp_take_integer(call, index, &out->start) ||
 	    (is_count && !resp_take_integer(call, index + 1, &last)))

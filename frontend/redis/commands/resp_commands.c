@@ -82,8 +82,7 @@ resp_take_integer(struct resp_call *call, uint32_t index, int64_t *value)
 {
 	if (decimal_parse(call->arguments[index], value))
 		return true;
-	resp_write_error(call->out, RESP_ERROR_INTEGER);
-	return false;
+	return resp_reject(call, RESP_ERROR_INTEGER);
 }
 
 bool
@@ -97,8 +96,7 @@ resp_take_database(struct resp_call *call, uint32_t index, uint8_t *database)
 		*database = (uint8_t)number;
 		return true;
 	}
-	resp_write_error(call->out, "ERR DB index is out of range");
-	return false;
+	return resp_reject(call, "ERR DB index is out of range");
 }
 
 bool
@@ -108,10 +106,9 @@ resp_check_key(struct resp_call *call, uint32_t index)
 
 	if (LIKELY(size >= 1 && size <= call->server->key_bytes_max))
 		return true;
-	resp_write_error(call->out,
+	return resp_reject(call,
 	    "ERR the key has %zu bytes; a key has 1 to %zu", size,
 	    call->server->key_bytes_max);
-	return false;
 }
 
 static enum answer
@@ -152,11 +149,10 @@ check_arity(struct resp_call *call)
 	/* Such an EXEC discards, even where there is nothing. */
 	if (command->run == resp_run_exec)
 		call->session->is_watching = false;
-	resp_write_error(call->out,
+	return resp_reject(call,
 	    "%s wrong number of arguments for '%s' command",
 	    command->run == resp_run_exec ? EXEC_ABORTED : "ERR",
 	    command_set_name(resp_number(command)));
-	return false;
 }
 
 static const char *

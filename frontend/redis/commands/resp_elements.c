@@ -51,10 +51,8 @@ resp_open_value(struct resp_call *call, uint32_t index, enum value_type type,
 		return false;
 	if (!found)
 		return true;
-	if (entry.type != type) {
-		resp_write_error(call->out, RESP_ERROR_TYPE);
-		return false;
-	}
+	if (entry.type != type)
+		return resp_reject(call, RESP_ERROR_TYPE);
 	out->is_large = tcp_elements_open(call->store, &entry, &out->buckets);
 	if (out->is_large) {
 		out->count = out->buckets.large.count;
@@ -68,8 +66,7 @@ resp_open_value(struct resp_call *call, uint32_t index, enum value_type type,
 		out->count = out->packed.count;
 		return true;
 	}
-	resp_write_error(call->out, RESP_ERROR_DAMAGED);
-	return false;
+	return resp_reject(call, RESP_ERROR_DAMAGED);
 }
 
 /* Puts the whole value in the place of its head; false likewise. */

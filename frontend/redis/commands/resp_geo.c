@@ -19,9 +19,8 @@ resp_take_place(struct resp_call *call, uint32_t index, struct geo_place *out)
 	if (fabs(out->longitude) <= GEO_LONGITUDE_MAX &&
 	    fabs(out->latitude) <= GEO_LATITUDE_MAX)
 		return true;
-	resp_write_error(call->out, "ERR invalid longitude,latitude pair %f,%f",
+	return resp_reject(call, "ERR invalid longitude,latitude pair %f,%f",
 	    out->longitude, out->latitude);
-	return false;
 }
 
 bool
@@ -37,9 +36,8 @@ resp_take_unit(struct resp_call *call, uint32_t index, double *out)
 			*out = units[i].metres;
 			return true;
 		}
-	resp_write_error(call->out,
-	    "ERR unsupported unit provided. please use M, KM, FT, MI");
-	return false;
+	return resp_reject(
+	    call, "ERR unsupported unit provided. please use M, KM, FT, MI");
 }
 
 void

@@ -50,13 +50,6 @@ struct search {
 
 /* Options */
 
-static bool
-refuse(struct search *search, const char *text)
-{
-	resp_write_error(search->call->out, "%s", text);
-	return false;
-}
-
 /* The place of a member; an absent key says nothing yet. */
 static bool
 take_member(struct search *search, uint32_t index)
@@ -72,7 +65,8 @@ take_member(struct search *search, uint32_t index)
 		return false;
 	search->area.middle = geo_place_of(score);
 	return found ||
-	    refuse(search, "ERR could not decode requested zset member");
+	    resp_reject(
+		search->call, "ERR could not decode requested zset member");
 }
 
 /* A length in the unit that is told behind all. */
@@ -82,8 +76,7 @@ take_length(
 {
 	if (resp_parse_score(search->call->arguments[index], out))
 		return true;
-	resp_write_error(search->call->out, "ERR need numeric %s", name);
-	return false;
+	return resp_reject(search->call, "ERR need numeric %s", name);
 }
 
 static bool
@@ -94,7 +87,8 @@ take_radius(struct search *search, uint32_t index)
 	if (!take_length(search, index, "radius", &radius))
 		return false;
 	if (radius < 0)
-		return refuse(search, "ERR radius cannot be negative");
+		return resp_reject(
+		    search->call, "ERR radius cannot be negative");
 	if (!resp_take_unit(search->call, index + 1, &search->unit))
 		return false;
 	search->area.radius = radius * search->unit;
@@ -112,7 +106,8 @@ take_box(struct search *search, uint32_t index)
 	    !take_length(search, index + 1, "height", &height))
 		return false;
 	if (width < 0 || height < 0)
-		return refuse(search, "ERR height or width cannot be negative");
+		return resp_reject(
+		    search->call, "ERR height or width cannot be negative");
 	if (!resp_take_unit(search->call, index + 2, &search->unit))
 		return false;
 	search->area.is_box = search->has_shape = true;
@@ -155,7 +150,7 @@ take_search_option(struct search *search, uint32_t *index)
 		search->stores_distances = true;
 		return true;
 	}
-	return refuse(search, RESP_ERROR_SYNTAX);
+	return resp_reject(search->call, RESP_ERROR_SYNTAX);
 }
 
 static bool
@@ -163,7 +158,8 @@ take_count(struct search *search, uint32_t index)
 {
 	if (!resp_take_integer(search->call, index, &search->count))
 		return false;
-	return search->count > 0 || refuse(search, "ERR COUNT must be > 0");
+	return search->count > 0 ||
+	    resp_reject(search->call, "ERR COUNT must be > 0");
 }
 
 static bool
@@ -195,7 +191,7 @@ take_option(struct search *search, uint32_t *index)
 		search->stores_distances = is_by_distance;
 		++*index;
 	} else {
-		return refuse(search, RESP_ERROR_SYNTAX);
+		return resp_reject(search->call, RESP_ERROR_SYNTAX);
 	}
 	return true;
 }
@@ -208,26 +204,24 @@ check_options(struct search *search)
 
 	if (search->stores &&
 	    (search->has_distances || search->has_hashes || search->has_places))
-		resp_write_error(search->call->out,
+		return resp_reject(search->call,
 		    "ERR %s is not compatible with WITHDIST, WITHHASH and "
 		    "WITHCOORD options",
 		    is_search ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS");
-	else if (is_search && !search->has_middle)
-		resp_write_error(search->call->out,
+	if (is_search && !search->has_middle)
+		return resp_reject(search->call,
 		    "ERR exactly one of FROMMEMBER or FROMLONLAT can be "
 		    "specified for %s",
 		    name);
-	else if (is_search && !search->has_shape)
-		resp_write_error(search->call->out,
+	if (is_search && !search->has_shape)
+		return resp_reject(search->call,
 		    "ERR exactly one of BYRADIUS and BYBOX can be specified "
 		    "for %s",
 		    name);
-	else if (search->takes_any && search->count == 0)
-		resp_write_error(search->call->out,
+	if (search->takes_any && search->count == 0)
+		return resp_reject(search->call,
 		    "ERR the ANY argument requires COUNT argument");
-	else
-		return true;
-	return false;
+	return true;
 }
 
 /* False as resp_open_ordered(). */

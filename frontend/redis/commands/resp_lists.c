@@ -107,28 +107,24 @@ take_search(struct resp_call *call, struct search *search)
 
 		if (i + 1 == call->count ||
 		    (!is_rank && !is_count && !resp_is_word(word, "maxlen")))
-			return resp_refuse(call, RESP_ERROR_SYNTAX) !=
-			    ANSWER_REPLIED;
+			return resp_reject(call, RESP_ERROR_SYNTAX);
 		if (!is_rank &&
 		    (!decimal_parse(call->arguments[i + 1], number) ||
 			*number < 0))
-			return resp_refuse(call, "ERR %s can't be negative",
-				   is_count ? "COUNT" : "MAXLEN") !=
-			    ANSWER_REPLIED;
+			return resp_reject(call, "ERR %s can't be negative",
+			    is_count ? "COUNT" : "MAXLEN");
 		if (is_rank && !resp_take_integer(call, i + 1, number))
 			return false;
 		if (is_rank && *number == 0)
-			return resp_refuse(call,
-				   "ERR RANK can't be zero: use 1 to start "
-				   "from "
-				   "the first match, 2 from the second ... or "
-				   "use negative to start from the end of the "
-				   "list") != ANSWER_REPLIED;
+			return resp_reject(call,
+			    "ERR RANK can't be zero: use 1 to start from the "
+			    "first match, 2 from the second ... or use "
+			    "negative to start from the end of the list");
 		if (is_rank && *number == INT64_MIN)
-			return resp_refuse(call,
-				   "ERR value is out of range, value must "
-				   "between %" PRId64 " and %" PRId64,
-				   -INT64_MAX, INT64_MAX) != ANSWER_REPLIED;
+			return resp_reject(call,
+			    "ERR value is out of range, value must "
+			    "between %" PRId64 " and %" PRId64,
+			    -INT64_MAX, INT64_MAX);
 	}
 	return true;
 }

@@ -28,10 +28,8 @@ resp_open_ordered(struct resp_call *call, uint32_t index, enum value_type type,
 	*out = (struct resp_ordered){0};
 	if (!resp_look_up(call, index, &entry, &found))
 		return false;
-	if (found && entry.type != type) {
-		resp_write_error(call->out, RESP_ERROR_TYPE);
-		return false;
-	}
+	if (found && entry.type != type)
+		return resp_reject(call, RESP_ERROR_TYPE);
 	if (found)
 		entry.value = arena_dup(&call->task->memory, entry.value);
 	out->is_large =
@@ -47,8 +45,7 @@ resp_open_ordered(struct resp_call *call, uint32_t index, enum value_type type,
 		out->tree = tree_of_packed(&packed);
 		return true;
 	}
-	resp_write_error(call->out, RESP_ERROR_DAMAGED);
-	return false;
+	return resp_reject(call, RESP_ERROR_DAMAGED);
 }
 
 bool

@@ -90,8 +90,7 @@ check_string(struct resp_call *call, const struct tcp_entry *entry, bool found)
 {
 	if (LIKELY(!found || entry->type == VALUE_STRING))
 		return true;
-	resp_write_error(call->out, RESP_ERROR_TYPE);
-	return false;
+	return resp_reject(call, RESP_ERROR_TYPE);
 }
 
 bool
@@ -361,8 +360,7 @@ resp_take_cursor(
 	    .type = SCAN_ANY_TYPE};
 	if (parse_cursor(call->arguments[index], &out->cursor))
 		return true;
-	resp_write_error(call->out, "ERR invalid cursor");
-	return false;
+	return resp_reject(call, "ERR invalid cursor");
 }
 
 /* Takes a type; of others than these there are no keys. */
@@ -401,8 +399,7 @@ resp_take_scan_options(
 			take_type(call->arguments[i + 1], options);
 			continue;
 		}
-		resp_write_error(call->out, RESP_ERROR_SYNTAX);
-		return false;
+		return resp_reject(call, RESP_ERROR_SYNTAX);
 	}
 	return true;
 }

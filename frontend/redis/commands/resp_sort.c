@@ -66,8 +66,7 @@ take_option(struct resp_call *call, uint32_t *index, struct sorting *out)
 	} else if (resp_is_word(word, "get") && left >= 1) {
 		out->gets[out->get_count++] = call->arguments[++*index];
 	} else {
-		resp_write_error(call->out, RESP_ERROR_SYNTAX);
-		return false;
+		return resp_reject(call, RESP_ERROR_SYNTAX);
 	}
 	return true;
 }

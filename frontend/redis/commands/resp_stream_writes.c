@@ -43,7 +43,7 @@ take_threshold(struct resp_call *call, uint32_t *at, struct limit *limit)
 	uint32_t i = *at + 1;
 
 	if ((limit->flags & (STREAM_BY_COUNT | STREAM_BY_ID)) != 0)
-		return resp_refuse(call, ERROR_TWO_LIMITS) != ANSWER_REPLIED;
+		return resp_reject(call, ERROR_TWO_LIMITS);
 	limit->flags = is_count ? STREAM_BY_COUNT : STREAM_BY_ID;
 	if (i + 1 < call->count && resp_is_word(call->arguments[i], "~")) {
 		limit->flags |= STREAM_ROUGHLY;
@@ -58,8 +58,7 @@ take_threshold(struct resp_call *call, uint32_t *at, struct limit *limit)
 	if (!resp_take_integer(call, i, &limit->count))
 		return false;
 	return limit->count >= 0 ||
-	    resp_refuse(call, "ERR The MAXLEN argument must be >= 0.") !=
-	    ANSWER_REPLIED;
+	    resp_reject(call, "ERR The MAXLEN argument must be >= 0.");
 }
 
 /* Takes "LIMIT count". */
@@ -70,8 +69,7 @@ take_removed_max(struct resp_call *call, uint32_t *at, struct limit *limit)
 		return false;
 	*at += 2;
 	return limit->removed_max >= 0 ||
-	    resp_refuse(call, "ERR The LIMIT argument must be >= 0.") !=
-	    ANSWER_REPLIED;
+	    resp_reject(call, "ERR The LIMIT argument must be >= 0.");
 }
 
 /* Takes the id of an XADD: an id, *, or a time with * behind it. */
@@ -90,7 +88,7 @@ take_new_id(struct resp_call *call, uint32_t index, struct options *options)
 		text.size -= 2;
 	}
 	return resp_parse_stream_id(text, 0, &options->id) ||
-	    resp_refuse(call, RESP_ERROR_STREAM_ID) != ANSWER_REPLIED;
+	    resp_reject(call, RESP_ERROR_STREAM_ID);
 }
 
 /* Whether the options fit each other; false after it has written an error. */
@@ -113,8 +111,7 @@ check_limit(struct resp_call *call, struct options *options)
 			"special ~ option";
 	if (limit->removed_max < 0)
 		limit->removed_max = is_rough ? TRIMMED_MAX : 0;
-	return error == NULL ||
-	    resp_refuse(call, "%s", error) != ANSWER_REPLIED;
+	return error == NULL || resp_reject(call, "%s", error);
 }
 
 /* Takes what stands behind the key, of an XADD up to its id. */
@@ -137,8 +134,7 @@ take_options(struct resp_call *call, struct options *options)
 		} else if (has_more && resp_is_word(word, "limit")) {
 			is_right = take_removed_max(call, &i, &options->limit);
 		} else if (!options->is_add) {
-			is_right = resp_refuse(call, RESP_ERROR_SYNTAX) !=
-			    ANSWER_REPLIED;
+			is_right = resp_reject(call, RESP_ERROR_SYNTAX);
 		} else if (resp_is_word(word, "nomkstream")) {
 			is_right = true;
 			options->flags |= STREAM_IF_PRESENT;
@@ -266,21 +262,19 @@ take_state(struct resp_call *call, struct stream_id last, int64_t *added,
 			if (!resp_take_integer(call, i + 1, added))
 				return false;
 			if (*added < 0)
-				return resp_refuse(call,
-					   "ERR entries_added must be "
-					   "positive") != ANSWER_REPLIED;
+				return resp_reject(call,
+				    "ERR entries_added must be "
+				    "positive");
 		} else if (has_more && resp_is_word(word, "maxdeletedid")) {
 			if (!resp_take_stream_id(call, i + 1, 0, deleted))
 				return false;
 			if (stream_id_compare(last, *deleted) < 0)
-				return resp_refuse(call,
-					   "ERR The ID specified in XSETID is "
-					   "smaller than the provided "
-					   "max_deleted_entry_id") !=
-				    ANSWER_REPLIED;
+				return resp_reject(call,
+				    "ERR The ID specified in XSETID is "
+				    "smaller than the provided "
+				    "max_deleted_entry_id");
 		} else {
-			return resp_refuse(call, RESP_ERROR_SYNTAX) !=
-			    ANSWER_REPLIED;
+			return resp_reject(call, RESP_ERROR_SYNTAX);
 		}
 	}
 	return true;

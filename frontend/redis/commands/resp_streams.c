@@ -44,7 +44,7 @@ resp_take_stream_id(struct resp_call *call, uint32_t index, uint64_t number,
     struct stream_id *out)
 {
 	return resp_parse_stream_id(call->arguments[index], number, out) ||
-	    resp_refuse(call, RESP_ERROR_STREAM_ID) != ANSWER_REPLIED;
+	    resp_reject(call, RESP_ERROR_STREAM_ID);
 }
 
 /* Writes the digits before `end`; returns where they begin. */
@@ -148,13 +148,12 @@ take_bound(
 	if (is_without)
 		text = slice_of(text.data + 1, text.size - 1);
 	if (!resp_parse_stream_id(text, is_end ? UINT64_MAX : 0, out))
-		return resp_refuse(call, RESP_ERROR_STREAM_ID) !=
-		    ANSWER_REPLIED;
+		return resp_reject(call, RESP_ERROR_STREAM_ID);
 	if (!is_without ||
 	    (is_end ? stream_id_previous(out) : stream_id_next(out)))
 		return true;
-	return resp_refuse(call, "ERR invalid %s ID for the interval",
-		   is_end ? "end" : "start") != ANSWER_REPLIED;
+	return resp_reject(call, "ERR invalid %s ID for the interval",
+	    is_end ? "end" : "start");
 }
 
 /* The ranks of entries from one id up to another, this one included. */
@@ -223,11 +222,9 @@ static bool
 take_timeout(struct resp_call *call, uint32_t index, int64_t *out)
 {
 	if (!decimal_parse(call->arguments[index], out))
-		return resp_refuse(call,
-			   "ERR timeout is not an integer or out of range") !=
-		    ANSWER_REPLIED;
-	return *out >= 0 ||
-	    resp_refuse(call, "ERR timeout is negative") != ANSWER_REPLIED;
+		return resp_reject(
+		    call, "ERR timeout is not an integer or out of range");
+	return *out >= 0 || resp_reject(call, "ERR timeout is negative");
 }
 
 static bool
@@ -237,9 +234,9 @@ take_streams(struct resp_call *call, struct resp_stream_read *out)
 
 	out->streams = left / 2;
 	return left % 2 == 0 ||
-	    resp_refuse(call,
+	    resp_reject(call,
 		"ERR Unbalanced XREAD list of streams: for each stream key an "
-		"ID or '$' must be specified.") != ANSWER_REPLIED;
+		"ID or '$' must be specified.");
 }
 
 bool
@@ -255,12 +252,11 @@ resp_take_stream_read(struct resp_call *call, struct resp_stream_read *out)
 			return take_streams(call, out);
 		if (has_more && resp_is_word(word, "block")) {
 			if (call->is_script)
-				return resp_refuse(call,
-					   "ERR %.*s command is not allowed "
-					   "with BLOCK option from scripts",
-					   (int)call->arguments[0].size,
-					   (const char *)call->arguments[0]
-					       .data) != ANSWER_REPLIED;
+				return resp_reject(call,
+				    "ERR %.*s command is not allowed "
+				    "with BLOCK option from scripts",
+				    (int)call->arguments[0].size,
+				    (const char *)call->arguments[0].data);
 			if (!take_timeout(call, i + 1, &out->block_ms))
 				return false;
 		} else if (has_more && resp_is_word(word, "count")) {
@@ -269,17 +265,15 @@ resp_take_stream_read(struct resp_call *call, struct resp_stream_read *out)
 		} else if ((i + 2 < call->count &&
 			       resp_is_word(word, "group")) ||
 		    resp_is_word(word, "noack")) {
-			return resp_refuse(call,
-				   "ERR The %s option is only supported by "
-				   "XREADGROUP. You called XREAD instead.",
-				   resp_is_word(word, "group")
-				       ? "GROUP"
-				       : "NOACK") != ANSWER_REPLIED;
+			return resp_reject(call,
+			    "ERR The %s option is only supported by "
+			    "XREADGROUP. You called XREAD instead.",
+			    resp_is_word(word, "group") ? "GROUP" : "NOACK");
 		} else {
 			break;
 		}
 	}
-	return resp_refuse(call, RESP_ERROR_SYNTAX) != ANSWER_REPLIED;
+	return resp_reject(call, RESP_ERROR_SYNTAX);
 }
 
 /* Finds what the stream at argument `index` has behind the id at another. */
@@ -303,10 +297,10 @@ find_news(struct resp_call *call, uint32_t index, uint32_t id,
 		return true;
 	}
 	if (resp_is_word(text, ">"))
-		return resp_refuse(call,
-			   "ERR The > ID can be specified only when calling "
-			   "XREADGROUP using the GROUP <group> <consumer> "
-			   "option.") != ANSWER_REPLIED;
+		return resp_reject(call,
+		    "ERR The > ID can be specified only when calling "
+		    "XREADGROUP using the GROUP <group> <consumer> "
+		    "option.");
 	if (!resp_take_stream_id(call, id, 0, &out->behind))
 		return false;
 	first = out->behind;

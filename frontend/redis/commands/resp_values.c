@@ -185,16 +185,14 @@ take_lcs_options(struct resp_call *call, struct lcs *lcs)
 			if (!resp_take_integer(call, ++i, &lcs->match_min))
 				return false;
 		} else {
-			resp_write_error(call->out, RESP_ERROR_SYNTAX);
-			return false;
+			return resp_reject(call, RESP_ERROR_SYNTAX);
 		}
 	}
 	if (!lcs->wants_length || !lcs->wants_places)
 		return true;
-	resp_write_error(call->out,
+	return resp_reject(call,
 	    "ERR If you want both the length and indexes, please just use "
 	    "IDX.");
-	return false;
 }
 
 /* Its table is as large as a value may be, which bounds its time, too. */
@@ -449,10 +447,9 @@ take_usage(struct resp_call *call, uint32_t index, bool is_frequency)
 		return false;
 	if (number >= 0 && (!is_frequency || number <= 255))
 		return true;
-	resp_write_error(call->out, "%s",
+	return resp_reject(call, "%s",
 	    is_frequency ? "ERR Invalid FREQ value, must be >= 0 and <= 255"
 			 : "ERR Invalid IDLETIME value, must be >= 0");
-	return false;
 }
 
 /* Takes the options of RESTORE; false after it has written the error. */
@@ -482,8 +479,7 @@ take_restore_options(
 			if (!take_usage(call, ++i, true))
 				return false;
 		} else {
-			resp_write_error(call->out, RESP_ERROR_SYNTAX);
-			return false;
+			return resp_reject(call, RESP_ERROR_SYNTAX);
 		}
 	}
 	return true;

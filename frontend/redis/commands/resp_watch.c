@@ -88,12 +88,10 @@ watch_key(struct resp_call *call, uint32_t index)
 	if (watches->count == WATCHED_KEYS_MAX ||
 	    buffer_size(&watches->items) - watches->count * WATCH_BYTES +
 		    key.size >
-		WATCHED_BYTES_MAX) {
-		resp_write_error(call->out,
+		WATCHED_BYTES_MAX)
+		return resp_reject(call,
 		    "ERR at most %u keys of %u bytes in all are watched",
 		    WATCHED_KEYS_MAX, WATCHED_BYTES_MAX);
-		return false;
-	}
 	if (look_up(call->store, call->database, key, &sequence, &err) !=
 	    STATUS_OK) {
 		resp_read_fail(&err, call->out);

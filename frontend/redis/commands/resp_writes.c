@@ -55,10 +55,9 @@ resp_check_value(struct resp_call *call, struct slice value)
 {
 	if (LIKELY(value.size <= call->server->value_bytes_max))
 		return true;
-	resp_write_error(call->out,
+	return resp_reject(call,
 	    "ERR string exceeds maximum allowed size (%zu bytes)",
 	    call->server->value_bytes_max);
-	return false;
 }
 
 /* What is done to the key that the command names first. */
@@ -120,12 +119,10 @@ take_expiry(struct resp_call *call, uint32_t index,
 	if (!resp_take_integer(call, index, &value))
 		return false;
 	if (value > max / unit ||
-	    (may_be_past ? value < INT64_MIN / unit : value <= 0)) {
-		resp_write_error(call->out,
+	    (may_be_past ? value < INT64_MIN / unit : value <= 0))
+		return resp_reject(call,
 		    "ERR invalid expire time in '%s' command",
 		    call->command->name);
-		return false;
-	}
 	command->flags |= form->kind;
 	command->expiry_ms = value * unit;
 	return true;
@@ -429,27 +426,22 @@ take_expire_conditions(struct resp_call *call, uint32_t *flags)
 
 		while (k < 4 && !resp_is_word(word, conditions[k].word))
 			k++;
-		if (k == 4) {
-			resp_refuse(call, "ERR Unsupported option %.*s",
+		if (k == 4)
+			return resp_reject(call, "ERR Unsupported option %.*s",
 			    (int)(word.size < 128 ? word.size : 128),
 			    (const char *)word.data);
-			return false;
-		}
 		*flags |= conditions[k].flag;
 	}
 	if ((*flags & COMMAND_EXPIRE_IF_NONE) &&
-	    *flags != COMMAND_EXPIRE_IF_NONE) {
-		resp_write_error(call->out,
+	    *flags != COMMAND_EXPIRE_IF_NONE)
+		return resp_reject(call,
 		    "ERR NX and XX, GT or LT options at the same time are not "
 		    "compatible");
-		return false;
-	}
 	if ((*flags & COMMAND_EXPIRE_IF_GREATER) &&
 	    (*flags & COMMAND_EXPIRE_IF_LESS)) {
-		resp_write_error(call->out,
+		return resp_reject(call,
 		    "ERR GT and LT options at the same time are not "
 		    "compatible");
-		return false;
 	}
 	return true;
 }

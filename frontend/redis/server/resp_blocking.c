@@ -22,19 +22,15 @@ take_timeout(struct resp_call *call, uint32_t index, uint64_t *ms)
 	struct extended number;
 	long double value;
 
-	if (!extended_parse(call->arguments[index], &number)) {
-		resp_write_error(
-		    call->out, "ERR timeout is not a float or out of range");
-		return false;
-	}
+	if (!extended_parse(call->arguments[index], &number))
+		return resp_reject(
+		    call, "ERR timeout is not a float or out of range");
 	value =
 	    ceill(ldexpl((long double)number.mantissa, number.exponent) * 1000);
 	/* So Redis says it, too, of what is too much. */
 	if (number.is_infinite || (number.is_negative && value > 0) ||
-	    value >= 0x1p63L) {
-		resp_write_error(call->out, "ERR timeout is negative");
-		return false;
-	}
+	    value >= 0x1p63L)
+		return resp_reject(call, "ERR timeout is negative");
 	*ms = (uint64_t)value;
 	return true;
 }
@@ -57,7 +53,7 @@ take_or_wait(struct resp_call *call, resp_handler *take, uint32_t first,
 	struct batch_mark mark = batch_builder_mark(call->batch);
 	struct resp_call taking = *call;
 	enum answer answer;
-	uint64_t ms;
+	uint64_t ms = 0;
 
 	taking.arguments += first;
 	taking.count = end - first;

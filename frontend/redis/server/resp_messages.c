@@ -450,7 +450,7 @@ resp_messages_allow(struct resp_call *call)
 	    (command->flags & (CMD_PUBSUB | CMD_NOSCRIPT)) ==
 		(CMD_PUBSUB | CMD_NOSCRIPT))
 		return true;
-	(void)resp_refuse(call,
+	return resp_reject(call,
 	    "%s Can't execute '%s': only (P|S)SUBSCRIBE / "
 	    "(P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this "
 	    "context",
@@ -458,7 +458,6 @@ resp_messages_allow(struct resp_call *call)
 		? "EXECABORT Transaction discarded because of:"
 		: "ERR",
 	    command_set_name(resp_number(command)));
-	return false;
 }
 
 /* PUBSUB: what there is on all nodes */

@@ -48,12 +48,10 @@ take_options(struct resp_call *call, struct tracking_options *out)
 		bool has_value = i + 1 < call->count;
 
 		if (resp_is_word(word, "redirect") && has_value) {
-			if (out->has_redirect) {
-				resp_write_error(call->out,
+			if (out->has_redirect)
+				return resp_reject(call,
 				    "ERR A client can only redirect to a "
 				    "single other client");
-				return false;
-			}
 			out->has_redirect = true;
 			if (!resp_take_integer(call, ++i, &out->redirect))
 				return false;
@@ -69,8 +67,7 @@ take_options(struct resp_call *call, struct tracking_options *out)
 		} else if (resp_is_word(word, "noloop")) {
 			out->is_noloop = true;
 		} else {
-			resp_write_error(call->out, RESP_ERROR_SYNTAX);
-			return false;
+			return resp_reject(call, RESP_ERROR_SYNTAX);
 		}
 	}
 	return true;
