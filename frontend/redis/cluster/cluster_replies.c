@@ -4,6 +4,7 @@
 
 #include "frontend/redis/cluster/cluster_map.h"
 #include "frontend/redis/commands/key_slot.h"
+#include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
 void
@@ -74,14 +75,13 @@ cluster_reply_shards(
 
 		resp_write_map(out, protocol, 7);
 		resp_write_pair(out, "id", node->id);
-		resp_write_bulk_string(out, "port");
-		resp_write_integer(out, node->port);
+		resp_write_number(out, "port", node->port);
 		resp_write_pair(out, "ip", node->host);
 		resp_write_pair(out, "endpoint", node->host);
 		resp_write_pair(
 		    out, "role", i == map->leader ? "master" : "replica");
-		resp_write_bulk_string(out, "replication-offset");
-		resp_write_integer(out, (int64_t)map->sequence);
+		resp_write_number(
+		    out, "replication-offset", (int64_t)map->sequence);
 		resp_write_pair(out, "health", "online");
 	}
 }

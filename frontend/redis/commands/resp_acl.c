@@ -187,10 +187,8 @@ resp_run_acl_users(struct resp_call *call)
 	status = call->store->scan(call->store->context, &range, on_user, call,
 	    &task->resume, &is_end, &err);
 	buffer_deinit(&start);
-	if (status != STATUS_OK) {
-		resp_read_fail(&err, call->out);
-		return ANSWER_REPLIED;
-	}
+	if (status != STATUS_OK)
+		return resp_reply_failure(call, &err);
 	if (!is_end)
 		return ANSWER_AGAIN;
 	user = create_default(call);
@@ -416,18 +414,11 @@ resp_run_acl_cat(struct resp_call *call)
 				count++;
 			}
 	}
-	if (count > 0 ||
-	    command_is_category(call->arguments[call->count - 1])) {
-		resp_write_array(call->out, count);
-		buffer_append_slice(call->out, buffer_slice(&items));
-	} else {
-		resp_write_error(call->out, "ERR Unknown category '%.*s'",
-		    (int)(call->arguments[2].size < 64 ? call->arguments[2].size
-						       : 64),
-		    (const char *)call->arguments[2].data);
-	}
-	buffer_deinit(&items);
-	return ANSWER_REPLIED;
+	if (count > 0 || command_is_category(call->arguments[call->count - 1]))
+		return resp_reply_items(call, count, &items);
+	return resp_refuse(call, "ERR Unknown category '%.*s'",
+	    (int)(call->arguments[2].size < 64 ? call->arguments[2].size : 64),
+	    (const char *)call->arguments[2].data);
 }
 
 enum answer

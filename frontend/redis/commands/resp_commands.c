@@ -42,6 +42,37 @@ resp_lower(struct slice text, char *out, size_t size)
 	out[i] = '\0';
 }
 
+void
+resp_write_number(struct buffer *out, const char *name, int64_t number)
+{
+	resp_write_bulk_string(out, name);
+	resp_write_integer(out, number);
+}
+
+enum answer
+resp_reply_items(struct resp_call *call, size_t count, struct buffer *items)
+{
+	resp_write_array(call->out, count);
+	buffer_append_slice(call->out, buffer_slice(items));
+	buffer_deinit(items);
+	return ANSWER_REPLIED;
+}
+
+enum answer
+resp_reply_text(struct resp_call *call, struct buffer *text)
+{
+	resp_write_verbatim(call->out, resp_protocol(call), buffer_slice(text));
+	buffer_deinit(text);
+	return ANSWER_REPLIED;
+}
+
+enum answer
+resp_reply_failure(struct resp_call *call, const struct error *err)
+{
+	resp_read_fail(err, call->out);
+	return ANSWER_REPLIED;
+}
+
 static PRINTF_LIKE(2, 0) void write_refusal(
     struct resp_call *call, const char *format, va_list arguments)
 {
@@ -83,6 +114,15 @@ resp_take_integer(struct resp_call *call, uint32_t index, int64_t *value)
 	if (decimal_parse(call->arguments[index], value))
 		return true;
 	return resp_reject(call, RESP_ERROR_INTEGER);
+}
+
+bool
+resp_take_timeout(struct resp_call *call, uint32_t index, int64_t *ms)
+{
+	if (!decimal_parse(call->arguments[index], ms))
+		return resp_reject(
+		    call, "ERR timeout is not an integer or out of range");
+	return *ms >= 0 || resp_reject(call, "ERR timeout is negative");
 }
 
 bool

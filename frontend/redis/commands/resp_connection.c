@@ -93,10 +93,8 @@ write_greeting(struct resp_call *call)
 	resp_write_map(call->out, resp_protocol(call), 7);
 	resp_write_pair(call->out, "server", "redis");
 	resp_write_pair(call->out, "version", RESP_REDIS_VERSION);
-	resp_write_bulk_string(call->out, "proto");
-	resp_write_integer(call->out, (int64_t)resp_protocol(call));
-	resp_write_bulk_string(call->out, "id");
-	resp_write_integer(call->out, (int64_t)call->session->id);
+	resp_write_number(call->out, "proto", (int64_t)resp_protocol(call));
+	resp_write_number(call->out, "id", (int64_t)call->session->id);
 	resp_write_pair(call->out, "mode",
 	    call->session->is_cluster ? "cluster" : "standalone");
 	resp_write_pair(call->out, "role", "master");

@@ -13,6 +13,7 @@
 #include "common/types/ordered_change.h"
 #include "common/types/sorted_set.h"
 #include "frontend/redis/commands/glob.h"
+#include "frontend/redis/commands/resp_ordered.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/tcp_elements.h"
 #include "frontend/tcp/tcp_store.h"
@@ -27,17 +28,6 @@
 #define HERE_BYTES_MAX (256u << 10)
 
 /* Reading */
-
-/* What could not be read is on the disk, or the error is written. False. */
-static bool
-fail(struct resp_call *call, uint32_t index, const struct error *err)
-{
-	if (err->code == STATUS_COLD)
-		call->cold = index;
-	else
-		resp_read_fail(err, call->out);
-	return false;
-}
 
 bool
 resp_open_value(struct resp_call *call, uint32_t index, enum value_type type,
@@ -85,7 +75,7 @@ complete(struct resp_call *call, uint32_t index, struct tcp_entry *entry)
 	}
 	return tcp_elements_complete(call->store, entry, RESP_REPLY_BYTES_MAX,
 		   &call->task->whole, &err) == STATUS_OK ||
-	    fail(call, index, &err);
+	    resp_ordered_fail(call, index, &err);
 }
 
 bool
@@ -140,7 +130,7 @@ resp_find(struct resp_call *call, uint32_t index,
 	}
 	return buckets_find(&value->buckets, member, out, found, &err) ==
 	    STATUS_OK ||
-	    fail(call, index, &err);
+	    resp_ordered_fail(call, index, &err);
 }
 
 static void
@@ -293,7 +283,7 @@ scan_buckets(
 
 		if (buckets_open(&value->buckets, bucket, &rest, &err) !=
 		    STATUS_OK)
-			return fail(page->call, 1, &err);
+			return resp_ordered_fail(page->call, 1, &err);
 		for (; packed_next(&rest, &element); seen++)
 			if (large_hash(large->seed, element.member) >= from)
 				scan_element(page, &element);
@@ -346,6 +336,9 @@ resp_scan_elements(struct resp_call *call, enum value_type type, unsigned parts)
 
 /* At random */
 
+#define ERROR_TOO_MANY \
+	"ERR the reply would have over %u bytes; ask for fewer elements"
+
 static struct rng
 rng_new(void)
 {
@@ -353,6 +346,18 @@ rng_new(void)
 
 	random_fill(&rng, sizeof(rng));
 	return rng;
+}
+
+static bool
+pick_packed(struct packed packed, struct rng *rng, struct element *out)
+{
+	uint64_t passed = packed.count == 0 ? 0 : rng_below(rng, packed.count);
+	bool found;
+
+	do
+		found = packed_next(&packed, out);
+	while (found && passed-- > 0);
+	return found;
 }
 
 /*
@@ -370,31 +375,15 @@ pick(struct resp_call *call, const struct resp_value *value, struct rng *rng,
 
 	*found = false;
 	for (unsigned i = 0; i < TCP_STEPS_MAX && !*found; i++) {
-		uint64_t passed;
 		struct packed rest;
 
 		if (buckets_open(&value->buckets, bucket, &rest, &err) !=
 		    STATUS_OK)
-			return fail(call, 1, &err);
-		passed = rest.count == 0 ? 0 : rng_below(rng, rest.count);
-		do
-			*found = packed_next(&rest, out);
-		while (*found && passed-- > 0);
+			return resp_ordered_fail(call, 1, &err);
+		*found = pick_packed(rest, rng, out);
 		bucket = (uint32_t)large_bucket_end(large->buckets, bucket);
 	}
 	return true;
-}
-
-static bool
-pick_packed(struct packed packed, struct rng *rng, struct element *out)
-{
-	uint64_t passed = packed.count == 0 ? 0 : rng_below(rng, packed.count);
-	bool found;
-
-	do
-		found = packed_next(&packed, out);
-	while (found && passed-- > 0);
-	return found;
 }
 
 enum answer
@@ -478,9 +467,7 @@ write_any(struct resp_call *call, struct packed packed, uint64_t count,
 	if (count == 0)
 		return ANSWER_REPLIED;
 	call->out->end = call->out->start + mark;
-	return resp_refuse(call,
-	    "ERR the reply would have over %u bytes; ask for fewer elements",
-	    RESP_REPLY_BYTES_MAX);
+	return resp_refuse(call, ERROR_TOO_MANY, RESP_REPLY_BYTES_MAX);
 }
 
 /*
@@ -504,29 +491,24 @@ write_picked(struct resp_call *call, const struct resp_value *value,
 	while (written < count && is_read && found &&
 	    buffer_size(&picked) <= RESP_REPLY_BYTES_MAX) {
 		struct element element;
-		bool is_new = true;
+		bool is_new;
 
 		is_read = pick(call, value, &rng, &element, &found);
 		if (!is_read || !found)
 			break;
 		if (are_different &&
-		    members_find(&members, element.member) == MEMBER_NONE)
+		    members_find(&members, element.member) != MEMBER_NONE)
+			continue;
+		if (are_different)
 			(void)members_add(&members,
 			    arena_dup(&memory, element.member), &is_new);
-		else
-			is_new = !are_different;
-		if (!is_new)
-			continue;
 		call->out = &picked;
 		write_random(call, &element, parts);
 		call->out = out;
 		written++;
 	}
 	if (is_read && buffer_size(&picked) > RESP_REPLY_BYTES_MAX) {
-		resp_write_error(out,
-		    "ERR the reply would have over %u bytes; ask for fewer "
-		    "elements",
-		    RESP_REPLY_BYTES_MAX);
+		resp_write_error(out, ERROR_TOO_MANY, RESP_REPLY_BYTES_MAX);
 	} else if (is_read) {
 		write_randoms_header(call, written, parts);
 		buffer_append_slice(out, buffer_slice(&picked));

@@ -72,6 +72,9 @@ void resp_lower(struct slice text, char *out, size_t size);
 /* Parses an integer argument; false after it has written the error. */
 bool resp_take_integer(struct resp_call *call, uint32_t index, int64_t *value);
 
+/* The same for milliseconds that something may take. */
+bool resp_take_timeout(struct resp_call *call, uint32_t index, int64_t *ms);
+
 /* The same for the number of a database. */
 bool
 resp_take_database(struct resp_call *call, uint32_t index, uint8_t *database);
@@ -184,6 +187,19 @@ void resp_write_reason(
 /* Makes the client this user; DONE, or what is to be returned. */
 enum answer
 resp_log_in(struct resp_call *call, struct slice name, struct slice secret);
+
+/* Writes a name, and a number behind it. */
+void resp_write_number(struct buffer *out, const char *name, int64_t number);
+
+/* Ends the call with an array of so many items, which are freed. */
+enum answer
+resp_reply_items(struct resp_call *call, size_t count, struct buffer *items);
+
+/* Ends the call with a text for people, which is freed. */
+enum answer resp_reply_text(struct resp_call *call, struct buffer *text);
+
+/* Ends the call with the error for a read that failed. */
+enum answer resp_reply_failure(struct resp_call *call, const struct error *err);
 
 /* Writes an error and ends the call. */
 enum answer

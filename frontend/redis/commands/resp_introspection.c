@@ -91,13 +91,6 @@ write_uses(struct resp_call *call, unsigned uses)
 	write_bits(call, uses, words, sizeof(words) / sizeof(words[0]));
 }
 
-static void
-write_number(struct resp_call *call, const char *name, int64_t value)
-{
-	resp_write_bulk_string(call->out, name);
-	resp_write_integer(call->out, value);
-}
-
 /* Begins what is told of keys that are used alike: how the first is found. */
 static void
 begin_key_spec(struct resp_call *call, unsigned uses, const char *type)
@@ -131,9 +124,9 @@ static void
 write_others(struct resp_call *call, int last, int step, int limit)
 {
 	begin_find_keys(call, "range", 3);
-	write_number(call, "lastkey", last);
-	write_number(call, "keystep", step);
-	write_number(call, "limit", limit);
+	resp_write_number(call->out, "lastkey", last);
+	resp_write_number(call->out, "keystep", step);
+	resp_write_number(call->out, "limit", limit);
 }
 
 static void
@@ -142,7 +135,7 @@ write_key_range(
 {
 	begin_key_spec(call, uses, "index");
 	resp_write_map(call->out, resp_protocol(call), 1);
-	write_number(call, "index", first);
+	resp_write_number(call->out, "index", first);
 	write_others(call, last, step, 0);
 }
 
@@ -152,11 +145,11 @@ write_key_count(struct resp_call *call, unsigned uses, int index)
 {
 	begin_key_spec(call, uses, "index");
 	resp_write_map(call->out, resp_protocol(call), 1);
-	write_number(call, "index", index);
+	resp_write_number(call->out, "index", index);
 	begin_find_keys(call, "keynum", 3);
-	write_number(call, "keynumidx", 0);
-	write_number(call, "firstkey", 1);
-	write_number(call, "keystep", 1);
+	resp_write_number(call->out, "keynumidx", 0);
+	resp_write_number(call->out, "firstkey", 1);
+	resp_write_number(call->out, "keystep", 1);
 }
 
 /* Behind a word; behind STREAMS half of the arguments. */
@@ -167,7 +160,7 @@ write_key_word(
 	begin_key_spec(call, uses, "keyword");
 	resp_write_map(call->out, resp_protocol(call), 2);
 	resp_write_pair(call->out, "keyword", word);
-	write_number(call, "startfrom", first);
+	resp_write_number(call->out, "startfrom", first);
 	if (first == 1)
 		write_others(call, -1, 1, 2);
 	else
@@ -245,8 +238,8 @@ static void
 write_facts(struct resp_call *call, const struct resp_command *row)
 {
 	resp_write_array(call->out, 10);
-	resp_write_bulk_string(call->out, command_set_name(resp_number(row)));
-	resp_write_integer(call->out, row->arity);
+	resp_write_number(
+	    call->out, command_set_name(resp_number(row)), row->arity);
 	write_flags(call, row);
 	resp_write_integer(call->out, row->first_key);
 	resp_write_integer(call->out, row->last_key);

@@ -15,13 +15,6 @@
 
 #define SCAN_COUNT_DEFAULT 10
 
-static enum answer
-fail(struct resp_call *call, const struct error *err)
-{
-	resp_read_fail(err, call->out);
-	return ANSWER_REPLIED;
-}
-
 enum answer
 resp_unread(struct resp_call *call)
 {
@@ -321,7 +314,7 @@ resp_run_keys(struct resp_call *call)
 
 	if (resp_scan_some(call, pattern, gather_key, &visit, &is_end, &err) !=
 	    STATUS_OK)
-		return fail(call, &err);
+		return resp_reply_failure(call, &err);
 	if (buffer_size(&call->task->gathered) > RESP_REPLY_BYTES_MAX)
 		return refuse_large(call);
 	if (!is_end)
@@ -455,7 +448,7 @@ resp_run_scan(struct resp_call *call)
 	    .task = task};
 	if (resp_scan_some(call, options.pattern, offer_key, &visit, &is_end,
 		&err) != STATUS_OK)
-		return fail(call, &err);
+		return resp_reply_failure(call, &err);
 	if (!is_end)
 		return ANSWER_AGAIN;
 	write_selection(call, task->selection);
@@ -473,7 +466,7 @@ resp_run_dbsize(struct resp_call *call)
 	if (status == STATUS_BUSY)
 		return ANSWER_AGAIN;
 	if (status != STATUS_OK)
-		return fail(call, &err);
+		return resp_reply_failure(call, &err);
 	resp_write_integer(call->out, (int64_t)count.keys);
 	return ANSWER_REPLIED;
 }
@@ -536,7 +529,7 @@ resp_run_randomkey(struct resp_call *call)
 	    &task->resume, &is_end, &err);
 	buffer_deinit(&start);
 	if (status != STATUS_OK)
-		return fail(call, &err);
+		return resp_reply_failure(call, &err);
 	if (task->next > task->count) {
 		resp_write_bulk(call->out, buffer_slice(&task->gathered));
 		return ANSWER_REPLIED;

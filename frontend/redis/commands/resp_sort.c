@@ -9,6 +9,7 @@
 
 #include "common/base/arena.h"
 #include "frontend/redis/commands/resp_elements.h"
+#include "frontend/redis/commands/resp_ordered.h"
 #include "frontend/redis/commands/resp_sorted_set.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/tcp_elements.h"
@@ -205,16 +206,6 @@ look_up(struct resp_call *call, struct sorting *sorting, struct slice pattern,
 	return STATUS_OK;
 }
 
-static bool
-fail(struct resp_call *call, const struct error *err)
-{
-	if (err->code == STATUS_COLD)
-		call->cold = 1;
-	else
-		resp_read_fail(err, call->out);
-	return false;
-}
-
 /* Sorting */
 
 /* Finds by what each is sorted; false after writing the error. */
@@ -231,7 +222,7 @@ weigh(struct resp_call *call, struct sorting *sorting)
 		if (sorting->by.size > 0 &&
 		    look_up(call, sorting, sorting->by, item->element,
 			&item->weight, &err) != STATUS_OK)
-			return fail(call, &err);
+			return resp_ordered_fail(call, 1, &err);
 		if (sorting->is_alpha || item->weight.data == NULL)
 			continue;
 		is_valid &= resp_parse_number(item->weight, &item->number) &&
@@ -327,7 +318,7 @@ go_over(struct resp_call *call, struct sorting *sorting,
 		for (uint32_t j = 0; j < sorting->get_count; j++) {
 			if (look_up(call, sorting, sorting->gets[j], word,
 				&value, &err) != STATUS_OK)
-				return fail(call, &err);
+				return resp_ordered_fail(call, 1, &err);
 			show(call, out, &value);
 		}
 	}

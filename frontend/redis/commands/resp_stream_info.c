@@ -17,13 +17,6 @@ struct stream_info {
 };
 
 static void
-write_number(struct resp_call *call, const char *name, uint64_t value)
-{
-	resp_write_bulk_string(call->out, name);
-	resp_write_integer(call->out, (int64_t)value);
-}
-
-static void
 write_id(struct resp_call *call, const char *name, struct stream_id id)
 {
 	resp_write_bulk_string(call->out, name);
@@ -52,16 +45,17 @@ take_form(struct resp_call *call, struct stream_info *info)
 static void
 write_state(struct resp_call *call, const struct stream_info *info)
 {
-	uint64_t count = stream_count(&info->stream.tree);
-	uint64_t nodes = (count + NODE_ENTRIES - 1) / NODE_ENTRIES;
+	int64_t count = (int64_t)stream_count(&info->stream.tree);
+	int64_t nodes = (count + NODE_ENTRIES - 1) / NODE_ENTRIES;
 
 	resp_write_map(call->out, resp_protocol(call), info->is_full ? 9 : 10);
-	write_number(call, "length", count);
-	write_number(call, "radix-tree-keys", nodes);
-	write_number(call, "radix-tree-nodes", nodes + 1);
+	resp_write_number(call->out, "length", count);
+	resp_write_number(call->out, "radix-tree-keys", nodes);
+	resp_write_number(call->out, "radix-tree-nodes", nodes + 1);
 	write_id(call, "last-generated-id", info->state.last);
 	write_id(call, "max-deleted-entry-id", info->state.deleted);
-	write_number(call, "entries-added", info->state.added);
+	resp_write_number(
+	    call->out, "entries-added", (int64_t)info->state.added);
 	write_id(call, "recorded-first-entry-id", info->first);
 }
 
@@ -90,7 +84,7 @@ write_info(
 
 	write_state(call, info);
 	if (!info->is_full) {
-		write_number(call, "groups", 0);
+		resp_write_number(call->out, "groups", 0);
 		return write_edge(call, "first-entry", info, 0, err) &&
 		    write_edge(call, "last-entry", info, count - 1, err);
 	}

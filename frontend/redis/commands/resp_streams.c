@@ -219,15 +219,6 @@ resp_run_xrange(struct resp_call *call)
 /* Reading behind ids */
 
 static bool
-take_timeout(struct resp_call *call, uint32_t index, int64_t *out)
-{
-	if (!decimal_parse(call->arguments[index], out))
-		return resp_reject(
-		    call, "ERR timeout is not an integer or out of range");
-	return *out >= 0 || resp_reject(call, "ERR timeout is negative");
-}
-
-static bool
 take_streams(struct resp_call *call, struct resp_stream_read *out)
 {
 	uint32_t left = call->count - out->first;
@@ -257,7 +248,7 @@ resp_take_stream_read(struct resp_call *call, struct resp_stream_read *out)
 				    "with BLOCK option from scripts",
 				    (int)call->arguments[0].size,
 				    (const char *)call->arguments[0].data);
-			if (!take_timeout(call, i + 1, &out->block_ms))
+			if (!resp_take_timeout(call, i + 1, &out->block_ms))
 				return false;
 		} else if (has_more && resp_is_word(word, "count")) {
 			if (!resp_take_integer(call, i + 1, &out->count))

@@ -513,11 +513,7 @@ resp_transaction_encode(struct resp_transaction *transaction,
 void
 resp_transaction_write_null(struct buffer *out, unsigned protocol)
 {
-	/* RESP2 has a null of its own for arrays. */
-	if (protocol < 3)
-		buffer_append(out, "*-1\r\n", 5);
-	else
-		resp_write_null(out, protocol);
+	resp_write_null_array(out, protocol);
 }
 
 bool

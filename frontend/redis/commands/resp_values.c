@@ -144,8 +144,8 @@ write_places(struct resp_call *call, const struct lcs *lcs)
 	resp_write_bulk_string(out, "matches");
 	resp_write_array(out, count);
 	buffer_append_slice(out, buffer_slice(&places));
-	resp_write_bulk_string(out, "len");
-	resp_write_integer(out, *length_at(lcs, lcs->a.size, lcs->b.size));
+	resp_write_number(
+	    out, "len", *length_at(lcs, lcs->a.size, lcs->b.size));
 	buffer_deinit(&places);
 }
 

@@ -127,12 +127,10 @@ hearers_add(struct hearers *hearers, uint64_t number)
 	struct session *session;
 
 	TAILQ_FOREACH(session, &hearers->front->sessions, link) {
-		struct resp *resp = session->protocol_state;
+		struct resp *resp = resp_state(session);
 
 		if (session->stream == NULL ||
-		    stream_is_ending(session->stream) ||
-		    session->protocol == NULL ||
-		    session->protocol->metric != METRIC_PROTOCOL_RESP ||
+		    stream_is_ending(session->stream) || resp == NULL ||
 		    resp->client.id != number)
 			continue;
 		if (!resp->hears_for_others)

@@ -72,8 +72,7 @@ write_refusal(
 	snprintf(age, sizeof(age), "%" PRIu64 ".%03" PRIu64, age_ms / 1000,
 	    age_ms % 1000);
 	resp_write_map(call->out, resp_protocol(call), 7);
-	resp_write_bulk_string(call->out, "count");
-	resp_write_integer(call->out, (int64_t)refusal->count);
+	resp_write_number(call->out, "count", (int64_t)refusal->count);
 	resp_write_pair(call->out, "reason", reasons[refusal->access]);
 	resp_write_pair(call->out, "context", contexts[refusal->context]);
 	resp_write_bulk_string(call->out, "object");

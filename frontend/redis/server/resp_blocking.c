@@ -136,11 +136,9 @@ resp_part_unblock(struct resp_server *server, const struct slice *arguments,
 	if (count != 2 || !decimal_parse(arguments[0], &id))
 		return;
 	TAILQ_FOREACH(session, &server->tcp->front->sessions, link) {
-		struct resp *resp = session->protocol_state;
+		struct resp *resp = resp_state(session);
 
-		if (session->protocol == NULL ||
-		    session->protocol->metric != METRIC_PROTOCOL_RESP ||
-		    resp->client.id != (uint64_t)id)
+		if (resp == NULL || resp->client.id != (uint64_t)id)
 			continue;
 		if (waiters_unblock(resp, resp_is_word(arguments[1], "error")))
 			buffer_append_byte(out, '1');

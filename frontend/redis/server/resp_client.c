@@ -41,16 +41,6 @@ number_of(const struct resp_server *server, const struct session *session)
 	return resp_server_number(server, stream_number(session->stream));
 }
 
-/* NULL if it does not speak this protocol. */
-static const struct resp *
-resp_state(const struct session *session)
-{
-	return session->protocol != NULL &&
-		session->protocol->metric == METRIC_PROTOCOL_RESP
-	    ? session->protocol_state
-	    : NULL;
-}
-
 static void
 print_flags(
     const struct session *session, const char *peer, char out[FLAGS_BYTES])
@@ -297,10 +287,7 @@ resp_run_client_info(struct resp_call *call)
 	struct buffer line = {0};
 
 	describe(resp_server_of(call), resp_of(call)->session, &line);
-	resp_write_verbatim(
-	    call->out, resp_protocol(call), buffer_slice(&line));
-	buffer_deinit(&line);
-	return ANSWER_REPLIED;
+	return resp_reply_text(call, &line);
 }
 
 /* Takes pairs of an option and its value, or says what is wrong with them. */

@@ -34,11 +34,8 @@ resp_run_client_pause(struct resp_call *call)
 
 	if (call->count > 4)
 		return resp_refuse_count(call);
-	if (!decimal_parse(words[0], &ms))
-		return resp_refuse(
-		    call, "ERR timeout is not an integer or out of range");
-	if (ms < 0)
-		return resp_refuse(call, "ERR timeout is negative");
+	if (!resp_take_timeout(call, 2, &ms))
+		return ANSWER_REPLIED;
 	if (call->count == 4)
 		words[1] = call->arguments[3];
 	if (!resp_is_word(words[1], "write") && !resp_is_word(words[1], "all"))

@@ -370,8 +370,5 @@ resp_run_info(struct resp_call *call)
 		    sections[i].title);
 		sections[i].tell(&telling);
 	}
-	resp_write_verbatim(
-	    call->out, resp_protocol(call), buffer_slice(&telling.text));
-	buffer_deinit(&telling.text);
-	return ANSWER_REPLIED;
+	return resp_reply_text(call, &telling.text);
 }

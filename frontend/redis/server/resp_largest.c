@@ -55,10 +55,8 @@ resp_run_memory_largest(struct resp_call *call)
 	if ((task->largest == NULL &&
 		view_reader_largest(resp_of(call)->tcp->front->reader,
 		    &task->largest, &err) != STATUS_OK) ||
-	    view_largest_run(task->largest, &is_done, &err) != STATUS_OK) {
-		resp_read_fail(&err, call->out);
-		return ANSWER_REPLIED;
-	}
+	    view_largest_run(task->largest, &is_done, &err) != STATUS_OK)
+		return resp_reply_failure(call, &err);
 	if (!is_done)
 		return ANSWER_AGAIN;
 	write_found(call, task->largest);

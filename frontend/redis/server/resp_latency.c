@@ -225,18 +225,13 @@ resp_run_latency_graph(struct resp_call *call)
 	if (!ask(call, &answers))
 		return ANSWER_WAITS;
 	history = history_of(answers, event);
-	if (history.count == 0) {
-		resp_write_error(call->out,
+	if (history.count == 0)
+		return resp_refuse(call,
 		    "ERR No samples available for event '%.*s'",
 		    (int)(name.size < 128 ? name.size : 128),
 		    (const char *)name.data);
-	} else {
-		draw(&text, names[event], &history);
-		resp_write_verbatim(
-		    call->out, resp_protocol(call), buffer_slice(&text));
-	}
-	buffer_deinit(&text);
-	return ANSWER_REPLIED;
+	draw(&text, names[event], &history);
+	return resp_reply_text(call, &text);
 }
 
 static void
@@ -286,8 +281,5 @@ resp_run_latency_doctor(struct resp_call *call)
 		buffer_printf(&text,
 		    "Nothing has taken %" PRIu64 " ms or more.\n",
 		    threshold_ms);
-	resp_write_verbatim(
-	    call->out, resp_protocol(call), buffer_slice(&text));
-	buffer_deinit(&text);
-	return ANSWER_REPLIED;
+	return resp_reply_text(call, &text);
 }

@@ -29,8 +29,7 @@ write_histogram(struct resp_call *call, const struct metrics_row *row)
 	}
 	resp_write_bulk_string(call->out, row->name);
 	resp_write_map(call->out, protocol, 2);
-	resp_write_bulk_string(call->out, "calls");
-	resp_write_integer(call->out, (int64_t)seen);
+	resp_write_number(call->out, "calls", (int64_t)seen);
 	resp_write_bulk_string(call->out, "histogram_usec");
 	resp_write_map(call->out, protocol, count);
 	buffer_append_slice(call->out, buffer_slice(&pairs));

@@ -485,10 +485,7 @@ resp_run_pubsub_channels(struct resp_call *call)
 		resp_write_bulk(&names, name);
 		count++;
 	}
-	resp_write_array(call->out, count);
-	buffer_append_slice(call->out, buffer_slice(&names));
-	buffer_deinit(&names);
-	return ANSWER_REPLIED;
+	return resp_reply_items(call, count, &names);
 }
 
 enum answer

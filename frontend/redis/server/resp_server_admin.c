@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/codec/decimal.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/metrics/metrics_series.h"
 #include "common/os/clock.h"
@@ -85,9 +84,8 @@ resp_run_role(struct resp_call *call)
 	const struct front *front = resp_of(call)->tcp->front;
 
 	resp_write_array(call->out, 3);
-	resp_write_bulk_string(call->out, "master");
-	resp_write_integer(
-	    call->out, (int64_t)view_reader_sequence(front->reader));
+	resp_write_number(
+	    call->out, "master", (int64_t)view_reader_sequence(front->reader));
 	resp_write_array(call->out, 0);
 	return ANSWER_REPLIED;
 }
@@ -139,13 +137,9 @@ resp_run_wait(struct resp_call *call)
 	int64_t wanted;
 	int64_t ms;
 
-	if (!resp_take_integer(call, 1, &wanted))
+	if (!resp_take_integer(call, 1, &wanted) ||
+	    !resp_take_timeout(call, 2, &ms))
 		return ANSWER_REPLIED;
-	if (!decimal_parse(call->arguments[2], &ms))
-		return resp_refuse(
-		    call, "ERR timeout is not an integer or out of range");
-	if (ms < 0)
-		return resp_refuse(call, "ERR timeout is negative");
 	if (call->identity->session == NULL ||
 	    resp_of(call)->tcp->front->reads == NULL) {
 		/* It stands alone. */
@@ -188,10 +182,7 @@ resp_run_memory_malloc_stats(struct resp_call *call)
 	    "free: %zu\nin mappings of their own: %zu\n",
 	    heap.arena + heap.hblkhd, heap.uordblks + heap.hblkhd,
 	    heap.fordblks, heap.hblkhd);
-	resp_write_verbatim(
-	    call->out, resp_protocol(call), buffer_slice(&text));
-	buffer_deinit(&text);
-	return ANSWER_REPLIED;
+	return resp_reply_text(call, &text);
 }
 
 enum answer
@@ -214,9 +205,8 @@ resp_run_memory_stats(struct resp_call *call)
 	resp_figures_refresh(figures);
 	resp_write_map(call->out, resp_protocol(call), count);
 	for (size_t i = 0; i < count; i++) {
-		resp_write_bulk_string(call->out, lines[i].name);
-		resp_write_integer(
-		    call->out, (int64_t)figures->usage[lines[i].usage]);
+		resp_write_number(call->out, lines[i].name,
+		    (int64_t)figures->usage[lines[i].usage]);
 	}
 	return ANSWER_REPLIED;
 }
@@ -242,10 +232,7 @@ resp_run_memory_doctor(struct resp_call *call)
 		    "The workers hold %" PRIu64
 		    " MiB for clients and caches: all is well.\n",
 		    heap >> 20);
-	resp_write_verbatim(
-	    call->out, resp_protocol(call), buffer_slice(&text));
-	buffer_deinit(&text);
-	return ANSWER_REPLIED;
+	return resp_reply_text(call, &text);
 }
 
 /* A line that begins with a word in upper case. */

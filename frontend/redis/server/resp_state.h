@@ -81,6 +81,16 @@ resp_listen(struct resp *resp)
 	    is_listener || resp->hears_for_others || resp->feed != NULL);
 }
 
+/* NULL if it does not speak this protocol. */
+static inline struct resp *
+resp_state(const struct session *session)
+{
+	return session->protocol != NULL &&
+		session->protocol->metric == METRIC_PROTOCOL_RESP
+	    ? session->protocol_state
+	    : NULL;
+}
+
 /* The session of a call. */
 static inline struct resp *
 resp_of(const struct resp_call *call)

@@ -323,8 +323,7 @@ resp_run_client_trackinginfo(struct resp_call *call)
 	resp_write_bulk_string(call->out, "flags");
 	resp_write_set(call->out, protocol, count);
 	buffer_append_slice(call->out, buffer_slice(&parts));
-	resp_write_bulk_string(call->out, "redirect");
-	resp_write_integer(call->out, redirect_of(tracker));
+	resp_write_number(call->out, "redirect", redirect_of(tracker));
 	resp_write_bulk_string(call->out, "prefixes");
 	buffer_clear(&parts, 4096);
 	count = 0;
@@ -333,8 +332,5 @@ resp_run_client_trackinginfo(struct resp_call *call)
 			resp_write_bulk(&parts, tracked_prefix_name(use));
 			count++;
 		}
-	resp_write_array(call->out, count);
-	buffer_append_slice(call->out, buffer_slice(&parts));
-	buffer_deinit(&parts);
-	return ANSWER_REPLIED;
+	return resp_reply_items(call, count, &parts);
 }
