@@ -105,7 +105,6 @@ exec_writes(struct resp *resp, struct request *request)
 	uint32_t groups;
 	struct error err;
 
-	tcp_update(resp->tcp);
 	if (encode(resp, request, &err) != STATUS_OK) {
 		batch_builder_rewind(request->batch, &request->begun);
 		/* There may be room where nothing is before it. */

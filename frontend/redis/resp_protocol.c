@@ -301,8 +301,6 @@ run(struct resp *resp, struct session *session, struct request *request)
 		    tcp_ahead_resp);
 		return resp_run_get(call);
 	}
-	if (request->class != REQUEST_WRITE)
-		tcp_update(resp->tcp);
 	if (UNLIKELY(call->command->run == resp_run_reset))
 		resp_forget(resp);
 	return resp_call_run(call);

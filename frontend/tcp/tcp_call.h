@@ -84,9 +84,6 @@ struct tcp_server {
 	size_t value_bytes_max;
 	size_t payload_bytes_max;
 	uint64_t uptime_ms;
-	uint64_t connections;
-	uint64_t connections_accepted;
-	uint64_t commands_processed;
 };
 
 #endif

@@ -10,9 +10,6 @@ tcp_update(struct tcp_shared *tcp)
 {
 	const struct front *front = tcp->front;
 
-	tcp->server.connections = net_stream_count(front->net);
-	tcp->server.connections_accepted = front->accepted_count;
-	tcp->server.commands_processed = front->tally.total;
 	tcp->server.uptime_ms = loop_now_ms(front->loop) - front->started_ms;
 }
 
