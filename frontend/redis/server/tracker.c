@@ -331,7 +331,7 @@ tell_figures(const struct trackers *trackers)
 {
 	const uint64_t figures[] = {trackers->count,
 	    trackers->table.names.count, trackers->table.note_count,
-	    trackers->table.prefix_count};
+	    trackers->table.prefixes.count};
 
 	for (unsigned i = 0; i < sizeof(figures) / sizeof(figures[0]); i++)
 		metrics_set(

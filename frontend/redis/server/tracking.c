@@ -1,7 +1,5 @@
 #include "frontend/redis/server/tracking.h"
 
-#include <string.h>
-
 #include "common/base/check.h"
 #include "common/base/mem.h"
 
@@ -44,7 +42,6 @@ tracking_init(
 	    .context = context,
 	    .bytes_max = TRACKING_BYTES_MAX};
 	TAILQ_INIT(&tracking->keys);
-	TAILQ_INIT(&tracking->prefixes);
 	TAILQ_INIT(&tracking->left);
 }
 
@@ -54,9 +51,10 @@ tracking_deinit(struct tracking *tracking)
 	while (!tracking_tidy(tracking))
 		continue;
 	CHECK(tracking->names.count == 0);
-	CHECK(tracking->prefix_count == 0);
+	CHECK(tracking->prefixes.count == 0);
 	timer_heap_deinit(&tracking->deadlines);
 	name_table_deinit(&tracking->names);
+	name_table_deinit(&tracking->prefixes);
 }
 
 /* Keys */
@@ -171,11 +169,8 @@ tracking_leave(struct tracking *tracking, struct tracked_client *client)
 		TAILQ_REMOVE(&client->prefixes, use, of_client);
 		TAILQ_REMOVE(&prefix->uses, use, of_prefix);
 		mem_free(use);
-		if (!TAILQ_EMPTY(&prefix->uses))
-			continue;
-		TAILQ_REMOVE(&tracking->prefixes, prefix, link);
-		tracking->prefix_count--;
-		mem_free(prefix);
+		if (TAILQ_EMPTY(&prefix->uses))
+			name_table_remove(&tracking->prefixes, &prefix->named);
 	}
 }
 
@@ -258,30 +253,6 @@ tracking_note(struct tracking *tracking, struct tracked_client *client,
 
 /* Prefixes */
 
-static struct slice
-prefix_name(const struct tracked_prefix *prefix)
-{
-	return slice_of(prefix->bytes, prefix->size);
-}
-
-static struct tracked_prefix *
-find_prefix(struct tracking *tracking, struct slice name)
-{
-	struct tracked_prefix *prefix;
-
-	TAILQ_FOREACH(prefix, &tracking->prefixes, link)
-		if (slice_equal(prefix_name(prefix), name))
-			return prefix;
-	prefix = mem_new(sizeof(*prefix) + name.size);
-	TAILQ_INIT(&prefix->uses);
-	prefix->size = name.size;
-	if (name.size > 0)
-		memcpy(prefix->bytes, name.data, name.size);
-	TAILQ_INSERT_TAIL(&tracking->prefixes, prefix, link);
-	tracking->prefix_count++;
-	return prefix;
-}
-
 void
 tracking_follow(
     struct tracking *tracking, struct tracked_client *client, struct slice name)
@@ -289,7 +260,12 @@ tracking_follow(
 	struct prefix_use *use = mem_new(sizeof(*use));
 
 	use->client = client;
-	use->prefix = find_prefix(tracking, name);
+	use->prefix = name_table_find(&tracking->prefixes, 0, name);
+	if (use->prefix == NULL) {
+		use->prefix = name_table_add(
+		    &tracking->prefixes, 0, name, sizeof(*use->prefix));
+		TAILQ_INIT(&use->prefix->uses);
+	}
 	TAILQ_INSERT_TAIL(&use->prefix->uses, use, of_prefix);
 	TAILQ_INSERT_TAIL(&client->prefixes, use, of_client);
 }
@@ -313,16 +289,18 @@ tracking_change(struct tracking *tracking, unsigned database, struct slice name,
 {
 	struct tracked_key *key =
 	    name_table_find(&tracking->names, database, name);
-	const struct tracked_prefix *prefix;
 	const struct prefix_use *use;
 
 	if (key != NULL)
 		change_key(tracking, key, sequence);
-	TAILQ_FOREACH(prefix, &tracking->prefixes, link)
-		if (slice_starts_with(name, prefix_name(prefix)))
+	for (size_t i = 0; i < tracking->prefixes.count; i++) {
+		const struct tracked_prefix *prefix = tracking->prefixes.all[i];
+
+		if (slice_starts_with(name, prefix->named.name))
 			TAILQ_FOREACH(use, &prefix->uses, of_prefix)
 				tracking->on_stale(tracking->context,
 				    use->client, database, name);
+	}
 }
 
 bool

@@ -48,16 +48,14 @@ struct tracked_client {
 };
 
 struct tracked_prefix {
+	struct named named;
 	struct prefix_uses uses;
-	TAILQ_ENTRY(tracked_prefix) link;
-	size_t size;
-	uint8_t bytes[];
 };
 
 static inline struct slice
 tracked_prefix_name(const struct prefix_use *use)
 {
-	return slice_of(use->prefix->bytes, use->prefix->size);
+	return use->prefix->named.name;
 }
 
 /* The client is to forget the key. Changes nothing here. */
@@ -70,11 +68,10 @@ struct tracking {
 	size_t bytes_max;
 	struct name_table names; /* of keys, by database */
 	TAILQ_HEAD(, tracked_key) keys; /* what was read last is the last */
-	TAILQ_HEAD(, tracked_prefix) prefixes;
+	struct name_table prefixes;
 	TAILQ_HEAD(, key_notes) left; /* nobody's: to be freed, bit by bit */
 	struct timer_heap deadlines;
 	size_t note_count;
-	size_t prefix_count;
 	size_t bytes;
 };
 

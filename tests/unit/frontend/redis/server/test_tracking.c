@@ -100,7 +100,7 @@ who_follows_a_prefix_is_told_of_each_change(void)
 	tracking_follow(&tracking, &clients[0], text("user:"));
 	tracking_follow(&tracking, &clients[0], text("news:"));
 	tracking_follow(&tracking, &clients[1], SLICE_EMPTY);
-	CU_ASSERT_EQUAL(tracking.prefix_count, 3);
+	CU_ASSERT_EQUAL(tracking.prefixes.count, 3);
 	/* It is no second reason to tell him. */
 	tracking_note(&tracking, &clients[0], 0, text("user:1"), 0, 5);
 	tracking_change(&tracking, 0, text("user:1"), 1);
@@ -109,7 +109,7 @@ who_follows_a_prefix_is_told_of_each_change(void)
 	CU_ASSERT_EQUAL(told[0], 2);
 	CU_ASSERT_EQUAL(told[1], 3);
 	tracking_leave(&tracking, &clients[1]);
-	CU_ASSERT_EQUAL(tracking.prefix_count, 2);
+	CU_ASSERT_EQUAL(tracking.prefixes.count, 2);
 	tracking_change(&tracking, 0, text("other"), 1);
 	CU_ASSERT_EQUAL(told[1], 3);
 	end(&tracking);
