@@ -329,6 +329,7 @@ write_applied(const struct resp_pending *pending, struct reply_cursor *cursor,
 {
 	enum pending_form form = (enum pending_form)pending->form;
 	struct results results;
+	int64_t sum = 0;
 
 	take_results(form, cursor, &results);
 	switch (form) {
@@ -370,10 +371,15 @@ write_applied(const struct resp_pending *pending, struct reply_cursor *cursor,
 		resp_write_integer(out, results.last.integer);
 		break;
 	case PENDING_SUM:
+		(void)decimal_parse(results.last.old, &sum);
+		resp_write_integer(out, sum);
+		break;
 	case PENDING_SUM_FLOAT:
+		resp_write_bulk(out, results.last.old);
+		break;
 	case PENDING_POPPED:
 	case PENDING_POPPED_SOME:
-		resp_write_result(pending, &results.last, out);
+		resp_write_popped(pending, results.last.old, out);
 		break;
 	case PENDING_SCRIPT:
 	case PENDING_WAITED:

@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "common/base/rng.h"
-#include "common/codec/decimal.h"
 #include "common/codec/integer.h"
 #include "common/command/batch.h"
 #include "common/command/reply.h"
@@ -666,9 +665,8 @@ resp_elements_read(const struct resp_call *call, struct buffer *list)
 		list->end = list->start + 1;
 }
 
-/* What SPOP has taken: all, or the one. */
-static void
-write_popped(
+void
+resp_write_popped(
     const struct resp_pending *pending, struct slice reply, struct buffer *out)
 {
 	unsigned protocol = pending->is_resp3 ? 3 : 2;
@@ -682,30 +680,6 @@ write_popped(
 		resp_write_null(out, protocol);
 	while (packed_next(&popped, &element))
 		resp_write_bulk(out, element.member);
-}
-
-void
-resp_write_result(const struct resp_pending *pending,
-    const struct reply_command *result, struct buffer *out)
-{
-	struct slice reply = result->old;
-	int64_t sum = 0;
-
-	switch ((enum pending_form)pending->form) {
-	case PENDING_SUM:
-		(void)decimal_parse(reply, &sum);
-		resp_write_integer(out, sum);
-		break;
-	case PENDING_SUM_FLOAT:
-		resp_write_bulk(out, reply);
-		break;
-	case PENDING_POPPED:
-	case PENDING_POPPED_SOME:
-		write_popped(pending, reply, out);
-		break;
-	default:
-		break;
-	}
 }
 
 int64_t

@@ -30,7 +30,7 @@ enum pending_form {
 	PENDING_UNCHANGED, /* OK, or that somebody else was faster */
 	PENDING_COUNT, /* how many elements came or went, in all */
 	PENDING_LENGTH, /* the last command's integer */
-	/* What the last command tells, an ELEMENTS: resp_elements.h. */
+	/* What the last command tells, an ELEMENTS. */
 	PENDING_SUM,
 	PENDING_SUM_FLOAT,
 	PENDING_POPPED, /* one or null */
@@ -168,9 +168,9 @@ resp_queued(struct resp_call *call, bool has_room, enum pending_form form);
 /* How many elements it says have come or gone. */
 int64_t resp_count_of(const struct reply_command *result);
 
-/* Writes what an ELEMENTS has come to: forms behind PENDING_COUNT. */
-void resp_write_result(const struct resp_pending *pending,
-    const struct reply_command *result, struct buffer *out);
+/* Writes what SPOP has taken: all, or the one. */
+void resp_write_popped(
+    const struct resp_pending *pending, struct slice reply, struct buffer *out);
 
 /* Writes what a TAKE or an XADD has come to: forms from PENDING_TAKEN on. */
 void resp_write_taken(const struct resp_pending *pending,
