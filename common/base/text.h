@@ -47,6 +47,29 @@ text_cut_line(struct slice *text, struct slice *line)
 	return is_whole;
 }
 
+/* Takes off `beginning`; false if the text has another one. */
+static inline bool
+text_take(struct slice *text, const char *beginning)
+{
+	if (!slice_starts_with(*text, slice_of_string(beginning)))
+		return false;
+	*text = text_behind(*text, strlen(beginning));
+	return true;
+}
+
+/* Without the blanks and tabs at both ends. */
+static inline struct slice
+text_trim(struct slice text)
+{
+	while (text.size > 0 && (text.data[0] == ' ' || text.data[0] == '\t'))
+		text = text_behind(text, 1);
+	while (text.size > 0 &&
+	    (text.data[text.size - 1] == ' ' ||
+		text.data[text.size - 1] == '\t'))
+		text.size--;
+	return text;
+}
+
 /* The list ends with NULL. */
 static inline bool
 text_starts_with_any(struct slice text, const char *const *beginnings)

@@ -19,7 +19,6 @@
 static bool
 find_manifest(const char *path, char out[PATH_BYTES_MAX])
 {
-	size_t size = strlen(path);
 	char pattern[PATH_BYTES_MAX];
 	struct stat info;
 	glob_t found;
@@ -29,8 +28,9 @@ find_manifest(const char *path, char out[PATH_BYTES_MAX])
 		return false;
 	if (!S_ISDIR(info.st_mode)) {
 		snprintf(out, PATH_BYTES_MAX, "%s", path);
-		return size > strlen(MANIFEST) && size < PATH_BYTES_MAX &&
-		    strcmp(path + size - strlen(MANIFEST), MANIFEST) == 0;
+		return strlen(path) > strlen(MANIFEST) &&
+		    strlen(path) < PATH_BYTES_MAX &&
+		    path_ends_with(path, MANIFEST);
 	}
 	if (snprintf(pattern, sizeof(pattern), "%s/*" MANIFEST, path) >=
 		(int)sizeof(pattern) ||

@@ -1,5 +1,6 @@
 #include "frontend/kvctl/import_csv.h"
 
+#include "common/base/text.h"
 #include "common/codec/json_text.h"
 #include "frontend/protocol/frame_request.h"
 
@@ -29,17 +30,6 @@ is_blank(uint8_t byte)
 	return byte == ' ' || byte == '\t';
 }
 
-/* Without the blanks around it. */
-static struct slice
-trim(struct slice text)
-{
-	while (text.size > 0 && is_blank(text.data[0]))
-		text = slice_of(text.data + 1, text.size - 1);
-	while (text.size > 0 && is_blank(text.data[text.size - 1]))
-		text.size--;
-	return text;
-}
-
 /* Adds the field that ends here: its bytes begin at `start`. */
 static void
 end_field(struct import_csv *csv, size_t start, bool is_quoted)
@@ -49,7 +39,7 @@ end_field(struct import_csv *csv, size_t start, bool is_quoted)
 
 	if (csv->count < IMPORT_COLUMNS_MAX)
 		csv->fields[csv->count++] =
-		    csv->trims && !is_quoted ? trim(field) : field;
+		    csv->trims && !is_quoted ? text_trim(field) : field;
 }
 
 /* Takes a row off the text, with its line end, unless it is cut. */
@@ -99,8 +89,8 @@ take_row(struct import_csv *csv, struct slice *text, char delimiter,
 			    "inside of a field is written twice");
 			row = ROW_WRONG;
 		} else if (byte == '"' &&
-		    trim(slice_of(csv->bytes.data + start,
-			     buffer_size(&csv->bytes) - start))
+		    text_trim(slice_of(csv->bytes.data + start,
+				  buffer_size(&csv->bytes) - start))
 			    .size == 0) {
 			csv->bytes.end = start;
 			state = QUOTED;
@@ -118,7 +108,7 @@ is_header(struct import_csv *csv)
 	unsigned found = 0;
 
 	for (unsigned i = 0; i < csv->count; i++) {
-		csv->columns[i] = import_field_find(trim(csv->fields[i]));
+		csv->columns[i] = import_field_find(text_trim(csv->fields[i]));
 		found |= 1u << csv->columns[i];
 	}
 	return (found >> IMPORT_KEY & 1) != 0 &&
@@ -134,7 +124,8 @@ set_columns(struct import_csv *csv, char delimiter, struct error *err)
 		struct slice name = csv->fields[i];
 
 		csv->trims |= i > 0 && name.size > 0 && name.data[0] == ' ';
-		if (csv->columns[i] != IMPORT_UNKNOWN || trim(name).size == 0)
+		if (csv->columns[i] != IMPORT_UNKNOWN ||
+		    text_trim(name).size == 0)
 			continue;
 		error_set(err, STATUS_INVALID,
 		    "there is no column \"%.*s\": an entry has key, value, "
@@ -194,7 +185,7 @@ read_row(struct import_csv *csv, struct frame_request *out, struct error *err)
 
 		has_value |= field == IMPORT_VALUE;
 		if (!is_bytes)
-			text = trim(text);
+			text = text_trim(text);
 		if (!is_bytes && text.size == 0)
 			continue;
 		if (field == IMPORT_UNKNOWN)
@@ -242,7 +233,7 @@ import_csv_next(struct import_csv *csv, struct import_text *text,
 		return IMPORT_WRONG;
 	/* Spreadsheets save empty rows as delimiters alone. */
 	if (buffer_size(&csv->bytes) == 0 ||
-	    (csv->count == 1 && trim(csv->fields[0]).size == 0))
+	    (csv->count == 1 && text_trim(csv->fields[0]).size == 0))
 		return IMPORT_NOTHING;
 	return read_row(csv, out, err) == STATUS_OK ? IMPORT_ITEM
 						    : IMPORT_WRONG;

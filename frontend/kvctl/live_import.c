@@ -245,7 +245,7 @@ catch_up(struct live_import *live, uint64_t timeout_ms, struct error *err)
 {
 	struct replica_state state;
 	struct spool_extent extent;
-	struct stream_counts counts;
+	uint64_t marked;
 
 	/* What is not here yet comes later than now. */
 	live->received_ms = clock_wall_ms(&clock_system);
@@ -253,11 +253,11 @@ catch_up(struct live_import *live, uint64_t timeout_ms, struct error *err)
 	stream_applier_set_id(live->applier, extent.id);
 	if (stream_applier_flush(live->applier, err) != STATUS_OK)
 		return err->code;
-	stream_applier_count(live->applier, &counts);
-	if (counts.safe_position - live->dropped >= SPOOL_SEGMENT_BYTES) {
-		live->dropped = counts.safe_position;
-		if (spool_drop_until(live->spool, &live->reader.copy,
-			counts.safe_position, err) != STATUS_OK)
+	marked = stream_applier_mark(live->applier)->position;
+	if (marked - live->dropped >= SPOOL_SEGMENT_BYTES) {
+		live->dropped = marked;
+		if (spool_drop_until(live->spool, &live->reader.copy, marked,
+			err) != STATUS_OK)
 			return err->code;
 	}
 	replica_link_look(live->link, &state);

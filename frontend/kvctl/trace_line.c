@@ -44,15 +44,6 @@ take_time(struct slice *line, uint64_t *time_ms)
 	return true;
 }
 
-static bool
-take_character(struct slice *line, char character)
-{
-	if (line->size == 0 || line->data[0] != (uint8_t)character)
-		return false;
-	*line = slice_of(line->data + 1, line->size - 1);
-	return true;
-}
-
 /* Takes a text in quotes; `memory` has room for it already. */
 static bool
 take_quoted(struct slice *line, struct buffer *memory, struct slice *text)
@@ -60,7 +51,7 @@ take_quoted(struct slice *line, struct buffer *memory, struct slice *text)
 	size_t begin = buffer_size(memory);
 	int byte;
 
-	if (!take_character(line, '"'))
+	if (!text_take(line, "\""))
 		return false;
 	while (line->size > 0 && line->data[0] != '"') {
 		byte = line->data[0];
@@ -73,7 +64,7 @@ take_quoted(struct slice *line, struct buffer *memory, struct slice *text)
 	}
 	*text = slice_of(
 	    buffer_slice(memory).data + begin, buffer_size(memory) - begin);
-	return take_character(line, '"');
+	return text_take(line, "\"");
 }
 
 static bool
@@ -82,19 +73,18 @@ take_words(struct slice *line, struct buffer *memory, struct trace_line *out)
 	while (line->size > 0 && out->word_count < TRACE_LINE_WORDS_MAX) {
 		struct trace_line_word *word = &out->words[out->word_count];
 
-		if (take_character(line, '~'))
+		if (text_take(line, "~"))
 			return take_number(line, &out->words_left_out);
-		if (take_character(line, '*'))
-			word->is_key = take_character(line, ' ');
+		if (text_take(line, "*"))
+			word->is_key = text_take(line, " ");
 		if (!take_quoted(line, memory, &word->text))
 			return false;
-		if (take_character(line, '~') &&
-		    !take_number(line, &word->left_out))
+		if (text_take(line, "~") && !take_number(line, &word->left_out))
 			return false;
-		(void)take_character(line, ' ');
+		(void)text_take(line, " ");
 		out->word_count++;
 	}
-	if (take_character(line, '~'))
+	if (text_take(line, "~"))
 		return take_number(line, &out->words_left_out);
 	return out->word_count > 0;
 }
@@ -109,9 +99,8 @@ take_request(struct slice *line, struct buffer *memory, struct trace_line *out)
 	    !take_number(line, &out->elapsed_us) ||
 	    !take_number(line, &out->requests) ||
 	    !take_number(line, &out->bytes) || !take_word(line, &out->result) ||
-	    !take_quoted(line, memory, &out->user) ||
-	    !take_character(line, ' ') || !take_character(line, '[') ||
-	    !take_number(line, &out->database))
+	    !take_quoted(line, memory, &out->user) || !text_take(line, " ") ||
+	    !text_take(line, "[") || !take_number(line, &out->database))
 		return false;
 	out->is_error = !slice_equal(out->result, slice_of_string("ok"));
 	/* An address may have such a bracket itself. */

@@ -502,14 +502,13 @@ print_user(
 static void
 print_page(const struct kvctl *kvctl, struct frame_reply *reply)
 {
-	size_t prefix = strlen(USER_KEY_PREFIX);
 	struct frame_entry entry;
 	struct user *user;
 	struct error err;
 
 	while (frame_reply_next_entry(&reply->list, &entry)) {
 		struct slice name =
-		    slice_of(entry.key.data + prefix, entry.key.size - prefix);
+		    text_behind(entry.key, strlen(USER_KEY_PREFIX));
 
 		if (user_decode(entry.value, &user, &err) != STATUS_OK) {
 			fprintf(stderr, "kvctl: user %.*s: %s\n",

@@ -1,4 +1,5 @@
 #include "common/base/arena.h"
+#include "common/base/array.h"
 #include "common/base/mem.h"
 #include "common/command/limits.h"
 #include "frontend/library/request.h"
@@ -17,7 +18,6 @@ struct item {
 struct kvstore_batch {
 	struct item *items;
 	size_t count;
-	size_t capacity;
 	struct arena requests; /* their keys and values */
 	struct arena results; /* values and errors */
 };
@@ -49,11 +49,8 @@ kvstore_batch_clear(struct kvstore_batch *batch)
 static void
 add(struct kvstore_batch *batch, struct frame_request request)
 {
-	if (batch->count == batch->capacity) {
-		batch->capacity = 2 * batch->capacity + 16;
-		batch->items = mem_resize(
-		    batch->items, batch->capacity * sizeof(*batch->items));
-	}
+	batch->items =
+	    array_grow(batch->items, batch->count, sizeof(*batch->items));
 	request.key = arena_dup(&batch->requests, request.key);
 	request.value = arena_dup(&batch->requests, request.value);
 	request.start = arena_dup(&batch->requests, request.start);

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "frontend/redis/protocol/resp_parser.h"
@@ -32,12 +33,7 @@ command_batch_cut(struct command_batch *batch, const struct batch_cut *place)
 {
 	struct batch_cut *cut;
 
-	if (batch->cut_count == batch->cut_capacity) {
-		batch->cut_capacity =
-		    batch->cut_capacity == 0 ? 64 : batch->cut_capacity * 2;
-		batch->cuts = mem_resize(
-		    batch->cuts, batch->cut_capacity * sizeof(batch->cuts[0]));
-	}
+	batch->cuts = array_grow(batch->cuts, batch->cut_count, sizeof(*cut));
 	cut = &batch->cuts[batch->cut_count++];
 	*cut = *place;
 	cut->bytes = buffer_size(&batch->bytes);

@@ -28,7 +28,6 @@ struct command_batch {
 	struct batch_cut start;
 	struct batch_cut *cuts;
 	uint32_t cut_count;
-	uint32_t cut_capacity;
 };
 
 void command_batch_deinit(struct command_batch *batch);

@@ -135,9 +135,7 @@ redis_client_queued(const struct redis_client *client)
 struct slice
 redis_client_input(const struct redis_client *client)
 {
-	struct slice all = buffer_slice(&client->input);
-
-	return slice_of(all.data + client->taken, all.size - client->taken);
+	return text_behind(buffer_slice(&client->input), client->taken);
 }
 
 void

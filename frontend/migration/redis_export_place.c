@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/text.h"
 #include "frontend/client/moment.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_export_private.h"
@@ -110,8 +111,7 @@ refuse_circle(struct redis_export *export, struct error *err)
 		    : err->code;
 	while (frame_reply_next_entry(&reply.list, &entry)) {
 		struct slice name =
-		    slice_of(entry.key.data + strlen(IMPORT_MARK_PREFIX),
-			entry.key.size - strlen(IMPORT_MARK_PREFIX));
+		    text_behind(entry.key, strlen(IMPORT_MARK_PREFIX));
 
 		if (import_mark_read(entry.value, &mark) &&
 		    mark.phase != IMPORT_SWITCHED &&

@@ -1,5 +1,6 @@
 #include "frontend/migration/redis_reply.h"
 
+#include "common/base/array.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
@@ -9,12 +10,8 @@
 static struct redis_reply *
 add_item(struct redis_reply_reader *reader)
 {
-	if (reader->count == reader->capacity) {
-		reader->capacity =
-		    reader->capacity == 0 ? 16 : reader->capacity * 2;
-		reader->items = mem_resize(
-		    reader->items, reader->capacity * sizeof(reader->items[0]));
-	}
+	reader->items =
+	    array_grow(reader->items, reader->count, sizeof(*reader->items));
 	reader->items[reader->count] = (struct redis_reply){.span = 1};
 	return &reader->items[reader->count++];
 }

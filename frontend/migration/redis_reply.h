@@ -66,7 +66,6 @@ redis_reply_is(const struct redis_reply *reply, const char *text)
 struct redis_reply_reader {
 	struct redis_reply *items;
 	uint32_t count;
-	uint32_t capacity;
 	size_t position; /* of bytes that are done with */
 	bool is_done; /* the last call returned a reply */
 	/* The arrays that are not complete, from the outermost on. */

@@ -139,7 +139,6 @@ redis_source_commands(struct redis_source *source,
     void (*on_name)(void *context, struct slice name), void *context,
     struct error *err)
 {
-	const struct slice mark = slice_of_string("cmdstat_");
 	const struct redis_reply *reply;
 	struct slice line;
 	struct slice rest;
@@ -151,9 +150,8 @@ redis_source_commands(struct redis_source *source,
 		struct slice name;
 
 		(void)text_cut_line(&rest, &line);
-		if (text_cut(&line, ':', &name) &&
-		    slice_starts_with(name, mark))
-			on_name(context, text_behind(name, mark.size));
+		if (text_cut(&line, ':', &name) && text_take(&name, "cmdstat_"))
+			on_name(context, name);
 	}
 	return STATUS_OK;
 }

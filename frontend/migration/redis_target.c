@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/base/array.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/append.h"
@@ -43,7 +44,6 @@ struct redis_target {
 		struct slice key; /* empty: it is no write of one */
 	} * awaited;
 	uint32_t awaited_count;
-	uint32_t awaited_capacity;
 	struct buffer dump;
 };
 
@@ -138,11 +138,8 @@ static void
 queue(struct redis_target *target, struct slice key, const struct slice *words,
     size_t count)
 {
-	if (target->awaited_count == target->awaited_capacity) {
-		target->awaited_capacity = target->awaited_capacity * 2 + 64;
-		target->awaited = mem_resize(target->awaited,
-		    target->awaited_capacity * sizeof(target->awaited[0]));
-	}
+	target->awaited = array_grow(
+	    target->awaited, target->awaited_count, sizeof(*target->awaited));
 	if (target->awaited_count == 0)
 		redis_client_send_line(target->client, "MULTI");
 	target->awaited[target->awaited_count++] =

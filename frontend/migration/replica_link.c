@@ -107,19 +107,18 @@ take_line(
 {
 	for (;;) {
 		struct slice input = redis_client_input(link->client);
-		const uint8_t *end = input.size > 0
-		    ? memchr(input.data, '\n', input.size)
-		    : NULL;
-		size_t size = end != NULL ? (size_t)(end - input.data) : 0;
+		struct slice rest = input;
+		struct slice line;
+		bool is_whole = text_cut(&rest, '\n', &line);
 
-		if (size > 0) {
+		if (is_whole && line.size > 0) {
 			snprintf(out, LINE_BYTES_MAX, "%.*s",
 			    (int)strcspn((const char *)input.data, "\r\n"),
 			    (const char *)input.data);
-			redis_client_take(link->client, size + 1);
+			redis_client_take(link->client, line.size + 1);
 			return STATUS_OK;
 		}
-		if (end != NULL)
+		if (is_whole)
 			redis_client_take(link->client, 1);
 		else if (input.size > LINE_BYTES_MAX)
 			return error_set(err, STATUS_INVALID,

@@ -121,7 +121,6 @@ stream_applier_count(
     const struct stream_applier *applier, struct stream_counts *out)
 {
 	*out = applier->counts;
-	out->safe_position = applier->mark.position;
 	out->position = applier->batch.cut_count > 0 || applier->is_in_multi
 	    ? applier->mark.position
 	    : applier->position;

@@ -80,7 +80,6 @@ enum status stream_applier_flush(
 
 struct stream_counts {
 	uint64_t position; /* all before it is written */
-	uint64_t safe_position; /* and the node's mark says so */
 	uint64_t commands; /* written */
 	uint64_t taken;
 	bool is_in_command; /* the last one is not complete */
