@@ -237,8 +237,6 @@ look_at_folder(struct doctor *doctor, const char *path)
 		add(doctor->notes,
 		    "everybody may list the data directory: chmod o-rwx %.200s",
 		    path);
-	else
-		return;
 }
 
 static void

@@ -173,14 +173,6 @@ print_entry(void *context, const struct db_dump_entry *entry)
 	return is_done && ferror(stdout) == 0;
 }
 
-static struct slice
-slice_option(const struct kvctl *kvctl, enum option option)
-{
-	const char *text = kvctl->arguments->options[option];
-
-	return text == NULL ? SLICE_EMPTY : slice_of_string(text);
-}
-
 enum exit_code
 kvctl_db_dump(const struct kvctl *kvctl)
 {
@@ -189,9 +181,9 @@ kvctl_db_dump(const struct kvctl *kvctl)
 	    .database = arguments_has(kvctl->arguments, OPTION_DB)
 		? kvctl->database
 		: DB_DUMP_ALL,
-	    .prefix = slice_option(kvctl, OPTION_PREFIX),
-	    .start = slice_option(kvctl, OPTION_START),
-	    .end = slice_option(kvctl, OPTION_END),
+	    .prefix = buffer_slice(&kvctl->keys.prefix),
+	    .start = buffer_slice(&kvctl->keys.start),
+	    .end = buffer_slice(&kvctl->keys.end),
 	    .raw = arguments_has(kvctl->arguments, OPTION_RAW),
 	    .now_ms = clock_wall_ms(&clock_system),
 	    .on_entry = print_entry,

@@ -84,7 +84,7 @@ import_form_parse(const char *word, enum import_form *out)
 
 enum status
 import_reader_open(const char *path, enum import_form form, uint64_t now_ms,
-    struct import_reader **out, struct error *err)
+    bool is_at_once, struct import_reader **out, struct error *err)
 {
 	int fd = strcmp(path, "-") == 0 ? STDIN_FILENO
 					: open(path, O_RDONLY | O_CLOEXEC);
@@ -109,17 +109,12 @@ import_reader_open(const char *path, enum import_form form, uint64_t now_ms,
 	reader->form = form;
 	reader->next_line = 1;
 	reader->now_ms = now_ms;
+	reader->is_at_once = is_at_once;
 	reader->json.entry.now_ms = now_ms;
 	reader->csv.entry.now_ms = now_ms;
 	import_commands_init(&reader->commands, now_ms);
 	*out = reader;
 	return STATUS_OK;
-}
-
-void
-import_reader_take_whole(struct import_reader *reader)
-{
-	reader->is_at_once = true;
 }
 
 void

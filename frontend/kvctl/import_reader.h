@@ -28,12 +28,13 @@ enum import_form {
 /* Takes one of IMPORT_FORM_WORDS; false for any other. */
 bool import_form_parse(const char *word, enum import_form *out);
 
-/* "-" is standard input. Times to live count from `now_ms` on. */
-enum status import_reader_open(const char *path, enum import_form form,
-    uint64_t now_ms, struct import_reader **out, struct error *err) MUST_CHECK;
-
-/* Each value comes as one write: import_rdb_take_whole(). */
-void import_reader_take_whole(struct import_reader *reader);
+/*
+ * "-" is standard input. Times to live count from `now_ms` on. `is_at_once`:
+ * each value comes as one write (import_rdb_take_whole()).
+ */
+enum status
+import_reader_open(const char *path, enum import_form form, uint64_t now_ms,
+    bool is_at_once, struct import_reader **out, struct error *err) MUST_CHECK;
 
 /* NULL is allowed. */
 void import_reader_close(struct import_reader *reader);

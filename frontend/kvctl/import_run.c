@@ -430,10 +430,8 @@ run(struct import *import)
 	    import_reader_open(options->path, options->form,
 		/* No field of a hash has expired at that time. */
 		options->keeps_expired ? 0 : import->position.started_ms,
-		&import->reader, &err) != STATUS_OK)
+		options->only_absent, &import->reader, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
-	if (options->only_absent)
-		import_reader_take_whole(import->reader);
 	if (!options->is_trial)
 		code = open_node(import);
 	if (code != EXIT_DONE)

@@ -105,28 +105,36 @@ kvstore_version(void)
 }
 
 enum kvstore_status
+store_check(struct kvstore *store, unsigned database,
+    const struct frame_request *request)
+{
+	const struct client_options *options = &store->nodes.options;
+	enum kvstore_status status = KVSTORE_INVALID;
+	const char *why = "";
+
+	if (database > UINT8_MAX)
+		why = "no database has such a number";
+	else if (options->user != NULL && options->secret == NULL)
+		why = "a user needs a secret";
+	else
+		status =
+		    request != NULL ? request_check(request, &why) : KVSTORE_OK;
+	return store_set_result(store, status, why);
+}
+
+enum kvstore_status
 store_call(struct kvstore *store, const struct frame_request *request,
     struct frame_reply *reply)
 {
-	const struct client_options *options = &store->nodes.options;
 	struct frame_request sent;
-	const char *why;
 
-	if (store->database > UINT8_MAX)
-		return store_set_result(
-		    store, KVSTORE_INVALID, "no database has such a number");
-	if (options->user != NULL && options->secret == NULL)
-		return store_set_result(
-		    store, KVSTORE_INVALID, "a user needs a secret");
+	if (store_check(store, store->database, request) != KVSTORE_OK)
+		return store->result.status;
 	if (request != NULL) {
-		if (request_check(request, &why) != KVSTORE_OK)
-			return store_set_result(
-			    store, request_check(request, &why), why);
 		sent = *request;
 		sent.database = (uint8_t)store->database;
 		request = &sent;
 	}
-	store_set_result(store, KVSTORE_OK, "");
 	if (failover_call(&store->nodes, request, reply, &store->err) !=
 	    STATUS_OK)
 		return request_take_failure(&reply->failure, &store->result);

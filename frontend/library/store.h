@@ -33,6 +33,13 @@ struct kvstore {
 enum kvstore_status store_call(struct kvstore *store,
     const struct frame_request *request, struct frame_reply *reply);
 
+/*
+ * Whether the request, which may be NULL, can be sent for this database as the
+ * settings are; if not, that is the store's result.
+ */
+enum kvstore_status store_check(struct kvstore *store, unsigned database,
+    const struct frame_request *request);
+
 /* Makes this the result, which is else empty; returns the status. */
 enum kvstore_status store_set_result(
     struct kvstore *store, enum kvstore_status status, const char *text);

@@ -35,24 +35,6 @@ kvstore_watch(
 	return watcher;
 }
 
-/* OK, or what is wrong with what was asked for: it is never sent. */
-static enum kvstore_status
-check(const struct kvstore_watcher *watcher, const char **why)
-{
-	const struct client_options *options = &watcher->store->nodes.options;
-	const struct frame_request request = {
-	    .start = buffer_slice(&watcher->reader.prefix),
-	    .value = buffer_slice(&watcher->reader.place)};
-
-	if (watcher->database > UINT8_MAX)
-		*why = "no database has such a number";
-	else if (options->user != NULL && options->secret == NULL)
-		*why = "a user needs a secret";
-	else
-		return request_check(&request, why);
-	return KVSTORE_INVALID;
-}
-
 static void
 keep_event(struct kvstore_watcher *watcher, const struct frame_event *event)
 {
@@ -95,13 +77,14 @@ kvstore_watch_next(struct kvstore_watcher *watcher,
 	struct frame_failure failure = {0};
 	struct frame_event next;
 	struct error err;
-	const char *why;
-	enum kvstore_status wrong = check(watcher, &why);
+	const struct frame_request request = {
+	    .start = buffer_slice(&watcher->reader.prefix),
+	    .value = buffer_slice(&watcher->reader.place)};
 	enum status status;
 
 	*event = NULL;
-	if (wrong != KVSTORE_OK)
-		return store_set_result(store, wrong, why);
+	if (store_check(store, watcher->database, &request) != KVSTORE_OK)
+		return store->result.status;
 	if (timeout_ms > WAIT_MS_MAX)
 		timeout_ms = WAIT_MS_MAX;
 	/* What was set since is for the next connection. */

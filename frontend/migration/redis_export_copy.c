@@ -1,3 +1,4 @@
+#include "frontend/migration/key_range.h"
 #include "frontend/migration/redis_export_private.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
@@ -133,8 +134,7 @@ is_swept(const struct redis_export *export, const struct changed_range *range,
 	return key.size > 0 && key.size <= bytes_max &&
 	    redis_export_is_data(key) &&
 	    slice_starts_with(key, export->options.prefix) &&
-	    slice_compare(key, range->start) >= 0 &&
-	    (range->end.size == 0 || slice_compare(key, range->end) < 0);
+	    key_range_has(&(struct key_range){range->start, range->end}, key);
 }
 
 /* Of the keys that the target has those go which the node has not. */

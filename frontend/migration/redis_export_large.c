@@ -79,26 +79,33 @@ redis_export_large_end(struct export_large *large)
 	*large = (struct export_large){0};
 }
 
-/* Writes elements as they were read, but scores before their members. */
+/*
+ * Writes elements as they were read, but scores before their members; those of
+ * a stream's entry behind its id.
+ */
 static void
-put_elements(struct redis_export *export, const struct redis_reply *elements)
+put_elements(struct redis_export *export, const struct redis_reply *id,
+    const struct redis_reply *elements)
 {
-	struct export_large *large = &export->large;
+	const struct export_way *way = export->large.way;
 	struct slice *words =
-	    mem_new_array(elements->count + 2, sizeof(*words));
+	    mem_new_array(elements->count + 3, sizeof(*words));
 	const struct redis_reply *element = redis_reply_first(elements);
+	size_t first = 2;
 
-	words[0] = slice_of_string(large->way->write);
+	words[0] = slice_of_string(way->write);
 	words[1] = part_key();
+	if (id != NULL)
+		words[first++] = id->text;
 	for (uint32_t i = 0; i < elements->count; i++) {
-		words[2 + (large->way->has_scores ? i ^ 1 : i)] = element->text;
+		words[first + (way->has_scores ? i ^ 1 : i)] = element->text;
 		element = redis_reply_next(element);
 	}
 	if (elements->count > 0)
 		redis_target_do(export->target, target_database(export), words,
-		    elements->count + 2);
+		    first + elements->count);
 	mem_free(words);
-	large->count += elements->count;
+	export->large.count += id != NULL ? 1 : elements->count;
 }
 
 /* Each entry is its id and an array of its fields. */
@@ -110,27 +117,13 @@ put_entries(struct redis_export *export, const struct redis_reply *entries)
 
 	for (uint32_t i = 0; i < entries->count; i++) {
 		const struct redis_reply *id = redis_reply_first(entry);
-		const struct redis_reply *fields = redis_reply_next(id);
-		const struct redis_reply *field = redis_reply_first(fields);
-		struct slice *words =
-		    mem_new_array(fields->count + 3, sizeof(*words));
 
-		words[0] = slice_of_string(large->way->write);
-		words[1] = part_key();
-		words[2] = id->text;
-		for (uint32_t j = 0; j < fields->count; j++) {
-			words[3 + j] = field->text;
-			field = redis_reply_next(field);
-		}
-		redis_target_do(export->target, target_database(export), words,
-		    fields->count + 3);
-		mem_free(words);
+		put_elements(export, id, redis_reply_next(id));
 		/* The next part begins behind this one. */
 		snprintf(large->cursor, sizeof(large->cursor), "(%.*s",
 		    (int)id->text.size, (const char *)id->text.data);
 		entry = redis_reply_next(entry);
 	}
-	large->count += entries->count;
 }
 
 /* Reads a part and queues it; large->is_read once it was the last one. */
@@ -157,7 +150,7 @@ copy_part(struct redis_export *export, struct error *err)
 	if (is_stream)
 		put_entries(export, reply);
 	else if (is_list)
-		put_elements(export, reply);
+		put_elements(export, NULL, reply);
 	if (is_list || is_stream) {
 		large->is_read = reply->count < PART_ELEMENTS;
 		return STATUS_OK;
@@ -166,7 +159,7 @@ copy_part(struct redis_export *export, struct error *err)
 	snprintf(large->cursor, sizeof(large->cursor), "%.*s",
 	    (int)cursor->text.size, (const char *)cursor->text.data);
 	large->is_read = strcmp(large->cursor, "0") == 0;
-	put_elements(export, redis_reply_next(cursor));
+	put_elements(export, NULL, redis_reply_next(cursor));
 	return STATUS_OK;
 }
 

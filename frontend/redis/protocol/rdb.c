@@ -5,6 +5,7 @@
 #include "common/codec/decimal.h"
 #include "common/codec/integer.h"
 #include "frontend/redis/protocol/rdb_input.h"
+#include "frontend/redis/protocol/redis_pack.h"
 
 /* The two highest bits of a size say how it is written. */
 #define SIZE_KIND 0xc0u
@@ -237,17 +238,11 @@ static bool
 take_integer(struct rdb *rdb, size_t size, struct buffer *out)
 {
 	char text[DECIMAL_BYTES_MAX];
-	struct slice taken;
-	uint32_t number = 0;
-	int32_t value;
+	int64_t value;
 
-	if (!rdb_take_bytes(rdb, size, &taken))
+	if (!has_bytes(rdb, size) ||
+	    !redis_pack_take_integer(&rdb->rest, size, &value))
 		return false;
-	for (size_t i = size; i-- > 0;)
-		number = number << 8 | taken.data[i];
-	value = size == 1 ? (int8_t)number
-	    : size == 2   ? (int16_t)number
-			  : (int32_t)number;
 	buffer_append(out, text, decimal_format(value, text));
 	return true;
 }

@@ -52,9 +52,8 @@ redis_pack_is_end(const struct redis_pack *pack)
 	    : pack->rest.size == 1 && pack->rest.data[0] == END;
 }
 
-/* Takes a signed integer of so many bytes, the lowest first. */
-static bool
-take_integer(struct slice *rest, size_t bytes, int64_t *out)
+bool
+redis_pack_take_integer(struct slice *rest, size_t bytes, int64_t *out)
 {
 	unsigned shift = 64 - 8 * (unsigned)bytes;
 	struct slice taken;
@@ -185,14 +184,6 @@ own_size_bytes(size_t size)
 	return bytes;
 }
 
-static bool
-skip_own_size(struct slice *rest, size_t size)
-{
-	struct slice skipped;
-
-	return bytes_take(rest, own_size_bytes(size), &skipped);
-}
-
 bool
 redis_pack_next(
     struct redis_pack *pack, char number[DECIMAL_BYTES_MAX], struct slice *out)
@@ -200,6 +191,7 @@ redis_pack_next(
 	struct slice *rest = &pack->rest;
 	size_t before = rest->size;
 	struct shape shape = {.integer_bytes = pack->width};
+	struct slice own_size;
 	bool is_string;
 
 	if (pack->kind == PACK_ZIPMAP)
@@ -211,12 +203,13 @@ redis_pack_next(
 	if (is_string ? shape.size > rest->size ||
 		    !bytes_take(rest, (size_t)shape.size, out)
 		      : !shape.is_here &&
-		    !take_integer(rest, shape.integer_bytes, &shape.number))
+		    !redis_pack_take_integer(
+			rest, shape.integer_bytes, &shape.number))
 		return false;
 	if (!is_string)
 		*out = slice_of(number, decimal_format(shape.number, number));
 	return pack->kind != PACK_LISTPACK ||
-	    skip_own_size(rest, before - rest->size);
+	    bytes_take(rest, own_size_bytes(before - rest->size), &own_size);
 }
 
 /* Writing */

@@ -36,6 +36,9 @@ bool redis_pack_open(
 bool redis_pack_next(
     struct redis_pack *pack, char number[DECIMAL_BYTES_MAX], struct slice *out);
 
+/* Takes a signed integer of 1 to 8 bytes, the lowest first. */
+bool redis_pack_take_integer(struct slice *rest, size_t bytes, int64_t *out);
+
 /* Whether all elements were taken, and nothing is wrong. */
 bool redis_pack_is_end(const struct redis_pack *pack);
 

@@ -58,7 +58,7 @@ read_file(struct slice bytes, struct buffer *out)
 	path_join(path, scratch.path, "file");
 	ASSERT_OK(file_put(file_system_real(), path, bytes, &err), &err);
 	ASSERT_OK(import_reader_open(
-		      path, IMPORT_FORM_UNKNOWN, NOW_MS, &reader, &err),
+		      path, IMPORT_FORM_UNKNOWN, NOW_MS, false, &reader, &err),
 	    &err);
 	do {
 		struct frame_request request;
