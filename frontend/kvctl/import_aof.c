@@ -34,7 +34,7 @@ struct aof_import {
 	const struct aof_files *files;
 	struct failover nodes;
 	struct batch_writer *writer;
-	struct import_mark mark;
+	const struct import_mark *mark; /* the writer's */
 	struct stream_applier *applier;
 	struct progress progress;
 	bool is_waiting; /* for the node, and it was said */
@@ -93,14 +93,12 @@ static enum status
 begin(struct aof_import *import, struct error *err)
 {
 	struct import_mark mark = {.phase = IMPORT_COPYING};
-	struct slice text;
 	int last = -1;
 
 	name_copy(import->files, &mark.copy);
-	if (batch_writer_take_mark(import->writer, &text, err) != STATUS_OK)
+	if (batch_writer_take_mark(import->writer, err) != STATUS_OK)
 		return err->code;
-	if (text.size > 0 && import_mark_read(text, &import->mark) &&
-	    copy_name_equal(&import->mark.copy, &mark.copy))
+	if (copy_name_equal(&import->mark->copy, &mark.copy))
 		return STATUS_OK;
 	if (find_last(import, &last, err) != STATUS_OK)
 		return err->code;
@@ -109,7 +107,6 @@ begin(struct aof_import *import, struct error *err)
 		return error_set(err, STATUS_INVALID,
 		    "the node has keys, which the commands of the AOF would "
 		    "change: --replace deletes them all");
-	import->mark = mark;
 	return batch_writer_mark(
 	    import->writer, &mark, last >= 0 ? "FLUSHALL" : NULL, err);
 }
@@ -128,6 +125,7 @@ write_base(struct aof_import *import)
 	    .later_ms = DEADLINE_HOLD_MS,
 	    .keeps_expired = true,
 	};
+	struct import_mark mark = *import->mark;
 	struct import_counts counts = {.is_whole = true};
 	struct error err;
 
@@ -141,10 +139,9 @@ write_base(struct aof_import *import)
 		return kvctl_say(EXIT_REFUSED,
 		    "the base of the AOF could not be written as a whole");
 	import->keys = counts.written;
-	import->mark.phase = IMPORT_FOLLOWING;
-	import->mark.horizon_ms = DEADLINE_HORIZON_NONE;
-	return batch_writer_mark(import->writer, &import->mark, NULL, &err) ==
-		STATUS_OK
+	mark.phase = IMPORT_FOLLOWING;
+	mark.horizon_ms = DEADLINE_HORIZON_NONE;
+	return batch_writer_mark(import->writer, &mark, NULL, &err) == STATUS_OK
 	    ? EXIT_DONE
 	    : kvctl_fail(&err);
 }
@@ -195,10 +192,10 @@ do_files(struct aof_import *import, struct error *err)
 	    .damage = "the file is damaged",
 	    .has_remarks = true,
 	    .skipped = import->kvctl->arguments->options[OPTION_SKIP]};
-	uint64_t done = import->mark.position;
+	uint64_t done = import->mark->position;
 	struct stream_counts counts;
 
-	import->applier = stream_applier_create(&options, &import->mark);
+	import->applier = stream_applier_create(&options);
 	import->progress.bytes_all = aof_files_size(import->files) - done;
 	for (unsigned i = 0; i < import->files->count; i++) {
 		const struct aof_file *file = &import->files->parts[i];
@@ -270,7 +267,7 @@ run(struct aof_import *import)
 
 	if (begin(import, &err) != STATUS_OK)
 		return kvctl_fail(&err);
-	if (import->mark.phase == IMPORT_COPYING)
+	if (import->mark->phase == IMPORT_COPYING)
 		code = write_base(import);
 	if (code != EXIT_DONE)
 		return code;
@@ -343,6 +340,7 @@ import_aof(const struct kvctl *kvctl, const char *path, uint64_t rdb_bytes)
 		return code;
 	failover_init_like(&import.nodes, node_client_nodes(kvctl));
 	import.writer = batch_writer_create(&options);
+	import.mark = batch_writer_last(import.writer);
 	code = run(&import);
 	stream_applier_close(import.applier);
 	buffer_deinit(&import.bytes);

@@ -116,23 +116,9 @@ claim(struct live_import *live, struct error *err)
 		    live->scope.database < 0
 			? "; redis://HOST/0 takes database 0 alone"
 			: "");
-	return used[0] != '\0' ? live_import_restart(live, &mark, err)
-			       : live_import_write_mark(live, &mark, NULL, err);
-}
-
-static enum status
-take_mark(struct live_import *live, struct error *err)
-{
-	struct slice text;
-
-	if (batch_writer_take_mark(live->writer, &text, err) != STATUS_OK)
-		return err->code;
-	live->has_mark = text.size > 0;
-	if (!live->has_mark || import_mark_read(text, &live->mark))
-		return STATUS_OK;
-	return error_set(err, STATUS_VERSION,
-	    "key %s of the node is not of this release's imports",
-	    live->mark_key);
+	return used[0] != '\0'
+	    ? live_import_restart(live, &mark, err)
+	    : batch_writer_mark(live->writer, &mark, NULL, err);
 }
 
 /* -- The source -- */
@@ -287,16 +273,22 @@ prepare(struct live_import *live, struct error *err)
 
 	failover_init_like(&live->nodes, node_client_nodes(live->kvctl));
 	live->writer = batch_writer_create(&options);
+	live->mark = batch_writer_last(live->writer);
 	if (spool_open(file_system_real(), live->folder, &live->spool, err) !=
 		STATUS_OK ||
-	    take_mark(live, err) != STATUS_OK ||
-	    count_databases(live, err) != STATUS_OK)
+	    batch_writer_take_mark(live->writer, err) != STATUS_OK)
 		return err->code;
-	if (live->mark.phase == IMPORT_SWITCHED)
+	if (live->mark->phase == IMPORT_FOREIGN)
+		return error_set(err, STATUS_VERSION,
+		    "key %s of the node is not of this release's imports",
+		    live->mark_key);
+	if (count_databases(live, err) != STATUS_OK)
+		return err->code;
+	if (live->mark->phase == IMPORT_SWITCHED)
 		return STATUS_OK;
 	if (survey(live, err) != STATUS_OK)
 		return err->code;
-	return live->has_mark ? STATUS_OK : claim(live, err);
+	return live->mark->phase != IMPORT_NONE ? STATUS_OK : claim(live, err);
 }
 
 static enum exit_code
@@ -315,7 +307,7 @@ run(struct live_import *live)
 		return code;
 	if (prepare(live, &err) != STATUS_OK)
 		return kvctl_fail(&err);
-	if (live->mark.phase == IMPORT_SWITCHED)
+	if (live->mark->phase == IMPORT_SWITCHED)
 		return live_import_finish(live);
 	status = live_import_begin(live, &err);
 	if (status == STATUS_OK) {

@@ -24,16 +24,6 @@
 
 /* -- The mark -- */
 
-enum status
-live_import_write_mark(struct live_import *live, const struct import_mark *mark,
-    const char *command, struct error *err)
-{
-	if (batch_writer_mark(live->writer, mark, command, err) != STATUS_OK)
-		return err->code;
-	live->mark = *mark;
-	return STATUS_OK;
-}
-
 /* Deletes the keys of the range, which can be done any number of times. */
 static enum status
 delete_range(void *context, struct error *err)
@@ -64,13 +54,13 @@ live_import_restart(
 	const struct import_mark none = {.phase = IMPORT_COPYING};
 
 	if (key_range_is_all(&live->scope.keys))
-		return live_import_write_mark(live, mark,
+		return batch_writer_mark(live->writer, mark,
 		    live->scope.database < 0 ? "FLUSHALL" : "FLUSHDB", err);
 	/* Nobody goes on with what is half deleted. */
-	if (live_import_write_mark(live, &none, NULL, err) != STATUS_OK ||
+	if (batch_writer_mark(live->writer, &none, NULL, err) != STATUS_OK ||
 	    delete_range(live, err) != STATUS_OK)
 		return err->code;
-	return live_import_write_mark(live, mark, NULL, err);
+	return batch_writer_mark(live->writer, mark, NULL, err);
 }
 
 /* -- The copy -- */
@@ -105,7 +95,7 @@ write_copy(
 	    .context = live,
 	    .on_progress = on_progress,
 	};
-	struct import_mark mark = live->mark;
+	struct import_mark mark = *live->mark;
 	struct import_counts counts;
 	enum exit_code code;
 
@@ -124,7 +114,7 @@ write_copy(
 	mark.position = copy->offset;
 	mark.database = contents.stream_database;
 	mark.horizon_ms = DEADLINE_HORIZON_NONE;
-	if (live_import_write_mark(live, &mark, NULL, err) != STATUS_OK)
+	if (batch_writer_mark(live->writer, &mark, NULL, err) != STATUS_OK)
 		return err->code;
 	return spool_drop_copy(live->spool, copy, err);
 }
@@ -136,11 +126,11 @@ take_copy(struct live_import *live, const struct spool_extent *extent,
 {
 	const struct import_mark mark = {
 	    .phase = IMPORT_COPYING, .copy = extent->copy};
-	bool is_begun = live->mark.phase == IMPORT_COPYING &&
-	    copy_name_equal(&live->mark.copy, &extent->copy);
+	bool is_begun = live->mark->phase == IMPORT_COPYING &&
+	    copy_name_equal(&live->mark->copy, &extent->copy);
 	enum status status = STATUS_OK;
 
-	if (!is_begun && live->mark.copy.id[0] != '\0')
+	if (!is_begun && live->mark->copy.id[0] != '\0')
 		live_import_say(
 		    "the source had to begin anew: the copy of before goes");
 	if (!is_begun)
@@ -183,11 +173,11 @@ enter_stream(struct live_import *live)
 	    .context = live,
 	};
 
-	live->applier = stream_applier_create(&options, &live->mark);
+	live->applier = stream_applier_create(&options);
 	live->received_ms = clock_wall_ms(&clock_system);
-	live->dropped = live->mark.position;
-	spool_reader_init(
-	    &live->reader, live->spool, &live->mark.copy, live->mark.position);
+	live->dropped = live->mark->position;
+	spool_reader_init(&live->reader, live->spool, &live->mark->copy,
+	    live->mark->position);
 }
 
 void
@@ -201,7 +191,6 @@ live_import_leave_stream(struct live_import *live)
 	    live->applier, left_out, sizeof(left_out));
 	if (left_out[0] != '\0')
 		live_import_say("commands left out: %s", left_out);
-	live->mark = *stream_applier_mark(live->applier);
 	stream_applier_close(live->applier);
 	live->applier = NULL;
 	spool_reader_deinit(&live->reader);
@@ -221,9 +210,9 @@ settle(struct live_import *live, struct error *err)
 		if (state.phase == REPLICA_FAILED)
 			return error_copy(err, &state.failure);
 		spool_look(live->spool, &extent);
-		if (live->mark.phase == IMPORT_FOLLOWING &&
+		if (live->mark->phase == IMPORT_FOLLOWING &&
 		    extent.id[0] != '\0' &&
-		    copy_name_equal(&live->mark.copy, &extent.copy)) {
+		    copy_name_equal(&live->mark->copy, &extent.copy)) {
 			enter_stream(live);
 			return STATUS_OK;
 		}
@@ -245,7 +234,6 @@ catch_up(struct live_import *live, uint64_t timeout_ms, struct error *err)
 {
 	struct replica_state state;
 	struct spool_extent extent;
-	uint64_t marked;
 
 	/* What is not here yet comes later than now. */
 	live->received_ms = clock_wall_ms(&clock_system);
@@ -253,11 +241,10 @@ catch_up(struct live_import *live, uint64_t timeout_ms, struct error *err)
 	stream_applier_set_id(live->applier, extent.id);
 	if (stream_applier_flush(live->applier, err) != STATUS_OK)
 		return err->code;
-	marked = stream_applier_mark(live->applier)->position;
-	if (marked - live->dropped >= SPOOL_SEGMENT_BYTES) {
-		live->dropped = marked;
-		if (spool_drop_until(live->spool, &live->reader.copy, marked,
-			err) != STATUS_OK)
+	if (live->mark->position - live->dropped >= SPOOL_SEGMENT_BYTES) {
+		live->dropped = live->mark->position;
+		if (spool_drop_until(live->spool, &live->reader.copy,
+			live->mark->position, err) != STATUS_OK)
 			return err->code;
 	}
 	replica_link_look(live->link, &state);
@@ -340,8 +327,7 @@ live_import_set_horizon(
 	enum status status;
 
 	do {
-		uint64_t before_ms =
-		    stream_applier_mark(live->applier)->horizon_ms;
+		uint64_t before_ms = live->mark->horizon_ms;
 
 		/* Until all keys are gone over, the sooner of both is true. */
 		stream_applier_set_horizon(live->applier, horizon_ms,
@@ -363,7 +349,7 @@ live_import_set_horizon(
 static enum status
 fit_spool(struct live_import *live, struct error *err)
 {
-	const struct import_mark *mark = &live->mark;
+	const struct import_mark *mark = live->mark;
 	struct spool_extent extent;
 
 	spool_look(live->spool, &extent);
@@ -385,9 +371,9 @@ check_horizon(struct live_import *live, struct error *err)
 {
 	const struct import_mark none = {.phase = IMPORT_COPYING};
 
-	if (live->mark.phase != IMPORT_FOLLOWING ||
-	    live->mark.horizon_ms == DEADLINE_HORIZON_NONE ||
-	    clock_wall_ms(&clock_system) < live->mark.horizon_ms)
+	if (live->mark->phase != IMPORT_FOLLOWING ||
+	    live->mark->horizon_ms == DEADLINE_HORIZON_NONE ||
+	    clock_wall_ms(&clock_system) < live->mark->horizon_ms)
 		return STATUS_OK;
 	live_import_say(
 	    "the switch that was begun is too long ago: everything is copied "
@@ -406,7 +392,7 @@ live_import_begin(struct live_import *live, struct error *err)
 	live->link = replica_link_start(&live->address, live->spool);
 	if (settle(live, err) != STATUS_OK)
 		return err->code;
-	return live->mark.horizon_ms == DEADLINE_HORIZON_NONE
+	return live->mark->horizon_ms == DEADLINE_HORIZON_NONE
 	    ? STATUS_OK
 	    : live_import_set_horizon(live, DEADLINE_HORIZON_NONE, err);
 }

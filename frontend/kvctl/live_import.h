@@ -46,8 +46,7 @@ struct live_import {
 
 	struct failover nodes; /* for what is written by the binary protocol */
 	struct batch_writer *writer;
-	bool has_mark; /* there was one when it began */
-	struct import_mark mark; /* of the node, until a stream is applied */
+	const struct import_mark *mark; /* the writer's */
 
 	char folder[PATH_BYTES_MAX];
 	struct spool *spool;
@@ -94,11 +93,6 @@ enum status live_import_step(struct live_import *live, uint64_t timeout_ms,
 /* Goes over all keys once (deadline_pass.h), beside the stream if one runs. */
 enum status live_import_pass(struct live_import *live, uint64_t horizon_ms,
     struct error *err) MUST_CHECK;
-
-/* Writes another mark, as batch_writer_mark() does. */
-enum status
-live_import_write_mark(struct live_import *live, const struct import_mark *mark,
-    const char *command, struct error *err) MUST_CHECK;
 
 /* Deletes all that is imported, and writes a mark for what follows. */
 enum status live_import_restart(struct live_import *live,

@@ -124,8 +124,6 @@ await_clients(struct live_import *live, struct error *err)
 		? ". Lead your clients to the node, then type go; or back"
 		: "");
 	do {
-		uint64_t safe_ms =
-		    stream_applier_mark(live->applier)->horizon_ms;
 
 		live->patience_ms = moment_ms() + REST_MS;
 		if (write_gate_hold(&live->gate, err) != STATUS_OK ||
@@ -133,7 +131,8 @@ await_clients(struct live_import *live, struct error *err)
 			return err->code;
 		if (switch_question_look(&question,
 			kvctl_is_interrupted() ||
-			    clock_wall_ms(&clock_system) + MARGIN_MS > safe_ms,
+			    clock_wall_ms(&clock_system) + MARGIN_MS >
+				live->mark->horizon_ms,
 			err) != STATUS_OK)
 			return err->code;
 	} while (!question.is_answered);
@@ -156,11 +155,11 @@ decide(struct live_import *live, struct error *err)
 	    stream_applier_flush(live->applier, err) != STATUS_OK)
 		return err->code;
 	live_import_leave_stream(live);
-	mark = live->mark;
+	mark = *live->mark;
 	mark.phase = IMPORT_SWITCHED;
 	/* Whether it holds must be known, however long that takes. */
 	live->is_deciding = true;
-	return live_import_write_mark(live, &mark, NULL, err);
+	return batch_writer_mark(live->writer, &mark, NULL, err);
 }
 
 /* -- Behind it -- */

@@ -24,7 +24,8 @@
 struct batch_writer {
 	struct batch_writer_options options;
 	struct redis_client *client; /* NULL: not connected */
-	struct buffer mark; /* the last one that was written; empty: none */
+	struct import_mark last; /* that was written ... */
+	struct buffer mark; /* ... and its text; empty: there is none */
 	struct buffer next; /* the one that is being written */
 	bool is_mark_known; /* to be that of the last transaction */
 	bool is_lent; /* others may have selected another database */
@@ -354,6 +355,7 @@ batch_writer_write(struct batch_writer *writer,
 	}
 	if (status == STATUS_OK ||
 	    (status == STATUS_INVALID && refusal->is_written)) {
+		writer->last = *commands->after;
 		buffer_clear(&writer->mark, SIZE_MAX);
 		buffer_append_slice(&writer->mark, buffer_slice(&writer->next));
 	}
@@ -401,8 +403,7 @@ renew_mark(struct batch_writer *writer, bool *is_done, struct error *err)
 }
 
 enum status
-batch_writer_take_mark(
-    struct batch_writer *writer, struct slice *out, struct error *err)
+batch_writer_take_mark(struct batch_writer *writer, struct error *err)
 {
 	bool is_done = false;
 
@@ -411,6 +412,15 @@ batch_writer_take_mark(
 		    !waits(writer, err))
 			return err->code;
 	buffer_append_slice(&writer->mark, buffer_slice(&writer->next));
-	*out = buffer_slice(&writer->mark);
+	if (buffer_size(&writer->mark) == 0)
+		writer->last.phase = IMPORT_NONE;
+	else if (!import_mark_read(buffer_slice(&writer->mark), &writer->last))
+		writer->last = (struct import_mark){.phase = IMPORT_FOREIGN};
 	return STATUS_OK;
+}
+
+const struct import_mark *
+batch_writer_last(const struct batch_writer *writer)
+{
+	return &writer->last;
 }

@@ -39,12 +39,15 @@ batch_writer_create(const struct batch_writer_options *options);
 void batch_writer_close(struct batch_writer *writer);
 
 /*
- * The text of the mark, borrowed until the next write; empty if there is none.
- * It is written anew, so that nothing holds any more that somebody has sent
- * before and did not live to see done. To be called before anything is written.
+ * Reads the mark, before anything is written. It is written anew, so that
+ * nothing holds any more that somebody has sent before and did not live to see
+ * done.
  */
-enum status batch_writer_take_mark(struct batch_writer *writer,
-    struct slice *out, struct error *err) MUST_CHECK;
+enum status batch_writer_take_mark(
+    struct batch_writer *writer, struct error *err) MUST_CHECK;
+
+/* The mark that the node has: it changes with each write, until it closes. */
+const struct import_mark *batch_writer_last(const struct batch_writer *writer);
 
 /* Commands, as they are sent, and the mark behind them. */
 struct marked_commands {

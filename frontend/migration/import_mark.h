@@ -20,6 +20,9 @@ enum import_phase {
 	IMPORT_COPYING, /* the copy is not all there */
 	IMPORT_FOLLOWING,
 	IMPORT_SWITCHED, /* nothing is taken from the source any more */
+	/* These two are never written. */
+	IMPORT_NONE, /* there is no mark */
+	IMPORT_FOREIGN, /* what is there is none of this release's */
 };
 
 struct import_mark {

@@ -37,7 +37,7 @@ struct left_out {
 
 struct stream_applier {
 	struct stream_applier_options options;
-	struct import_mark mark; /* the node's */
+	const struct import_mark *mark; /* the node's */
 	/* Of the next one: */
 	char id[REPLICATION_ID_BYTES + 1];
 	uint64_t safe_ms;
@@ -60,13 +60,13 @@ struct stream_applier {
 };
 
 struct stream_applier *
-stream_applier_create(const struct stream_applier_options *options,
-    const struct import_mark *mark)
+stream_applier_create(const struct stream_applier_options *options)
 {
+	const struct import_mark *mark = batch_writer_last(options->writer);
 	struct stream_applier *applier = mem_new(sizeof(*applier));
 
 	applier->options = *options;
-	applier->mark = *mark;
+	applier->mark = mark;
 	memcpy(applier->id, mark->id, sizeof(applier->id));
 	applier->safe_ms = mark->horizon_ms;
 	applier->horizon_ms = mark->horizon_ms;
@@ -110,19 +110,13 @@ stream_applier_set_id(struct stream_applier *applier, const char *id)
 	snprintf(applier->id, sizeof(applier->id), "%s", id);
 }
 
-const struct import_mark *
-stream_applier_mark(const struct stream_applier *applier)
-{
-	return &applier->mark;
-}
-
 void
 stream_applier_count(
     const struct stream_applier *applier, struct stream_counts *out)
 {
 	*out = applier->counts;
 	out->position = applier->batch.cut_count > 0 || applier->is_in_multi
-	    ? applier->mark.position
+	    ? applier->mark->position
 	    : applier->position;
 }
 
@@ -155,7 +149,7 @@ write_part(struct stream_applier *applier, uint32_t cut,
     struct refusal *refusal, struct error *err)
 {
 	const struct batch_cut *end = &applier->batch.cuts[cut];
-	struct import_mark after = applier->mark;
+	struct import_mark after = *applier->mark;
 	const struct marked_commands commands = {
 	    .bytes = command_batch_part(&applier->batch, cut),
 	    .count = end->commands,
@@ -174,7 +168,6 @@ write_part(struct stream_applier *applier, uint32_t cut,
 	if (status != STATUS_OK &&
 	    (status != STATUS_INVALID || !refusal->is_written))
 		return status;
-	applier->mark = after;
 	applier->is_mark_due = false;
 	applier->counts.commands += end->commands;
 	return status;
@@ -263,7 +256,7 @@ stream_applier_flush(struct stream_applier *applier, struct error *err)
 
 	if (!applier->is_in_multi && batch->cut_count == 0 &&
 	    (applier->is_mark_due ||
-		applier->position - applier->mark.position > UNMARKED_BYTES))
+		applier->position - applier->mark->position > UNMARKED_BYTES))
 		cut_at(applier, applier->position);
 	while (batch->cut_count > 0)
 		if (write_some(applier, err) != STATUS_OK)

@@ -25,7 +25,6 @@
 #include "frontend/migration/node_command.h"
 
 struct batch_writer;
-struct import_mark;
 struct stream_applier;
 
 struct stream_applier_options {
@@ -49,10 +48,9 @@ struct stream_applier_options {
 	void *context;
 };
 
-/* Goes on behind the mark, which the node has. */
+/* Goes on behind the writer's mark. */
 struct stream_applier *
-stream_applier_create(const struct stream_applier_options *options,
-    const struct import_mark *mark);
+stream_applier_create(const struct stream_applier_options *options);
 
 /* NULL is allowed. What was not written comes again. */
 void stream_applier_close(struct stream_applier *applier);
@@ -87,10 +85,6 @@ struct stream_counts {
 
 void stream_applier_count(
     const struct stream_applier *applier, struct stream_counts *out);
-
-/* The mark that the node has now. */
-const struct import_mark *
-stream_applier_mark(const struct stream_applier *applier);
 
 /* What was passed over, by name: "FUNCTION 2, PUBLISH 17"; "" if nothing. */
 void stream_applier_describe_left_out(
