@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "common/base/slice.h"
+#include "common/codec/name_table.h"
 
 #define TOP_NAMES_MAX 65536u
 
@@ -22,13 +23,13 @@
 #define TOP_REQUEST_BYTES 1024u
 
 struct top_count {
-	struct slice name;
+	struct named named;
 	uint64_t requests;
 	uint64_t errors;
 	uint64_t bytes;
 	uint64_t waited_us; /* all of them together */
 	uint64_t longest_us;
-	uint32_t *steps; /* how many took how long; NULL: not kept */
+	uint32_t steps[]; /* how many took how long, if they are kept */
 };
 
 /* Some requests alike. */
@@ -39,29 +40,22 @@ struct top_sample {
 	bool is_error;
 };
 
-struct top_counts;
-
-struct top_counts *top_counts_create(bool has_steps);
-
-/* NULL is allowed. */
-void top_counts_close(struct top_counts *counts);
-
-void top_counts_clear(struct top_counts *counts);
+/* Zeroed: none. name_table_deinit() empties it. */
+struct top_counts {
+	struct name_table table; /* of struct top_count; none is removed */
+	bool has_steps;
+};
 
 void top_counts_add(struct top_counts *counts, struct slice name,
     const struct top_sample *sample);
 
 /*
- * Sorts them, and returns how many there are: those first that had the most
- * traffic, where each request counts as TOP_REQUEST_BYTES more, or that clients
- * have waited for most. Borrowed until one is added.
+ * Sorts them: those first that had the most traffic, where each request counts
+ * as TOP_REQUEST_BYTES more, or that clients have waited for most.
  */
-size_t
-top_counts_by_traffic(struct top_counts *counts, const struct top_count **out);
-size_t
-top_counts_by_time(struct top_counts *counts, const struct top_count **out);
+void top_counts_sort(struct top_counts *counts, bool is_by_traffic);
 
-/* Which time so many of a thousand requests did not exceed. */
+/* Which time so many of a thousand requests did not exceed; needs steps. */
 uint64_t
 top_count_quantile(const struct top_count *count, unsigned thousandths);
 

@@ -12,15 +12,14 @@ void
 top_model_init(struct top_model *model, uint64_t now_ns)
 {
 	*model = (struct top_model){.begun_ns = now_ns};
-	for (int i = 0; i < TOP_TABLES; i++)
-		model->counts[i] = top_counts_create(i == TOP_COMMANDS);
+	model->counts[TOP_COMMANDS].has_steps = true;
 }
 
 void
 top_model_deinit(struct top_model *model)
 {
 	for (int i = 0; i < TOP_TABLES; i++)
-		top_counts_close(model->counts[i]);
+		name_table_deinit(&model->counts[i].table);
 	for (size_t i = 0; i < TOP_LARGEST_MAX; i++)
 		buffer_deinit(&model->largest[i].key);
 }
@@ -45,8 +44,8 @@ add_request(struct top_model *model, const struct trace_line *line)
 		    &name, byte >= 'A' && byte <= 'Z' ? byte | 0x20 : byte);
 	}
 	top_counts_add(
-	    model->counts[TOP_COMMANDS], buffer_slice(&name), &sample);
-	top_counts_add(model->counts[TOP_USERS], line->user, &sample);
+	    &model->counts[TOP_COMMANDS], buffer_slice(&name), &sample);
+	top_counts_add(&model->counts[TOP_USERS], line->user, &sample);
 	buffer_clear(&name, SIZE_MAX);
 	buffer_append_slice(&name, line->user);
 	buffer_append_byte(&name, '\0');
@@ -54,7 +53,7 @@ add_request(struct top_model *model, const struct trace_line *line)
 	buffer_append_byte(&name, '\0');
 	buffer_append_slice(&name, line->protocol);
 	top_counts_add(
-	    model->counts[TOP_CLIENTS], buffer_slice(&name), &sample);
+	    &model->counts[TOP_CLIENTS], buffer_slice(&name), &sample);
 	for (uint32_t i = 1; i < line->word_count; i++) {
 		if (!line->words[i].is_key)
 			continue;
@@ -62,7 +61,7 @@ add_request(struct top_model *model, const struct trace_line *line)
 		buffer_append_byte(&name, (uint8_t)line->database);
 		buffer_append_slice(&name, line->words[i].text);
 		top_counts_add(
-		    model->counts[TOP_KEYS], buffer_slice(&name), &sample);
+		    &model->counts[TOP_KEYS], buffer_slice(&name), &sample);
 	}
 	buffer_deinit(&name);
 }
@@ -159,6 +158,6 @@ top_model_next(struct top_model *model, uint64_t now_ns)
 	model->begun_ns = now_ns;
 	model->requests = model->errors = model->bytes = model->lost = 0;
 	for (int i = 0; i < TOP_TABLES; i++)
-		top_counts_clear(model->counts[i]);
+		name_table_deinit(&model->counts[i].table);
 	forget_silent(model);
 }

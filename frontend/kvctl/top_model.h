@@ -55,7 +55,7 @@ struct top_model {
 	uint64_t errors;
 	uint64_t bytes;
 	uint64_t lost;
-	struct top_counts *counts[TOP_TABLES];
+	struct top_counts counts[TOP_TABLES];
 	struct top_worker workers[TOP_WORKERS_MAX];
 	size_t worker_count;
 	bool has_largest;

@@ -220,7 +220,6 @@ set_client_name(json_t *object, struct slice name)
 static const struct table {
 	const char *word;
 	const char *heading;
-	size_t (*sort)(struct top_counts *counts, const struct top_count **out);
 	void (*put_name)(struct page *page, struct slice name);
 	void (*set_name)(json_t *object, struct slice name);
 	const char *member; /* without set_name(), it is the name */
@@ -228,14 +227,14 @@ static const struct table {
     [TOP_COMMANDS] = {"commands",
 	"     PER S   ERRORS     BYTES/S     MEDIAN        P99    SLOWEST  "
 	"COMMAND",
-	top_counts_by_time, put, NULL, "command"},
+	put, NULL, "command"},
     [TOP_CLIENTS] = {"clients",
 	"     PER S   ERRORS     BYTES/S  CLIENT, PROTOCOL, USER",
-	top_counts_by_time, put_client_name, set_client_name, NULL},
-    [TOP_USERS] = {"users", "     PER S   ERRORS     BYTES/S  USER",
-	top_counts_by_time, put, NULL, "user"},
+	put_client_name, set_client_name, NULL},
+    [TOP_USERS] = {"users", "     PER S   ERRORS     BYTES/S  USER", put, NULL,
+	"user"},
     [TOP_KEYS] = {"keys", "     PER S   ERRORS     BYTES/S  HOTTEST KEY",
-	top_counts_by_traffic, put_key_name, set_key_name, NULL},
+	put_key_name, set_key_name, NULL},
 };
 
 static void
@@ -251,27 +250,34 @@ put_times(struct page *page, const struct top_count *count)
 	}
 }
 
+static const struct name_table *
+sorted(struct top_model *model, enum top_table which)
+{
+	top_counts_sort(&model->counts[which], which == TOP_KEYS);
+	return &model->counts[which].table;
+}
+
 static void
 put_table(struct page *page, enum top_table which)
 {
 	const struct table *table = &tables[which];
-	const struct top_count *all;
-	size_t count = table->sort(page->model->counts[which], &all);
+	const struct name_table *all = sorted(page->model, which);
 
 	put_heading(page, table->heading);
-	for (size_t i = 0; i < count && i < page->section_rows; i++) {
+	for (size_t i = 0; i < all->count && i < page->section_rows; i++) {
+		const struct top_count *count = all->all[i];
 		char requests[AMOUNT_TEXT_BYTES];
 		char errors[AMOUNT_TEXT_BYTES];
 		char bytes[AMOUNT_TEXT_BYTES];
 
-		write_rate(page, all[i].requests, requests);
-		write_rate(page, all[i].errors, errors);
-		amount_text_size(per_second(page, all[i].bytes), bytes);
+		write_rate(page, count->requests, requests);
+		write_rate(page, count->errors, errors);
+		amount_text_size(per_second(page, count->bytes), bytes);
 		print(page, "%10s %8s %11s", requests, errors, bytes);
 		if (which == TOP_COMMANDS)
-			put_times(page, &all[i]);
+			put_times(page, count);
 		print(page, "  ");
-		table->put_name(page, all[i].name);
+		table->put_name(page, count->named.name);
 		end_line(page);
 	}
 }
@@ -304,9 +310,7 @@ top_report_text(
     struct top_model *model, const struct top_page *options, struct buffer *out)
 {
 	struct page page = {.model = model, .options = options, .out = out};
-	const struct top_count *users;
-	bool has_users =
-	    top_counts_by_time(model->counts[TOP_USERS], &users) > 1;
+	bool has_users = model->counts[TOP_USERS].table.count > 1;
 	size_t sections = has_users ? 5 : 4;
 	size_t taken = 3 + sections * (options->rows >= ROWS_LOOSE ? 2 : 1);
 
@@ -333,27 +337,27 @@ static json_t *
 json_of(struct top_model *model, enum top_table which)
 {
 	const struct table *table = &tables[which];
-	const struct top_count *all;
-	size_t count = table->sort(model->counts[which], &all);
+	const struct name_table *all = sorted(model, which);
 	json_t *array = json_array();
 
-	for (size_t i = 0; i < count && i < JSON_ROWS_MAX; i++) {
+	for (size_t i = 0; i < all->count && i < JSON_ROWS_MAX; i++) {
+		const struct top_count *count = all->all[i];
 		json_t *object = json_object();
 
-		output_set_number(object, "requests", all[i].requests);
-		output_set_number(object, "errors", all[i].errors);
-		output_set_number(object, "bytes", all[i].bytes);
-		output_set_number(object, "waited_us", all[i].waited_us);
-		output_set_number(object, "longest_us", all[i].longest_us);
+		output_set_number(object, "requests", count->requests);
+		output_set_number(object, "errors", count->errors);
+		output_set_number(object, "bytes", count->bytes);
+		output_set_number(object, "waited_us", count->waited_us);
+		output_set_number(object, "longest_us", count->longest_us);
 		if (table->set_name != NULL)
-			table->set_name(object, all[i].name);
+			table->set_name(object, count->named.name);
 		else
-			output_set(object, table->member, all[i].name);
+			output_set(object, table->member, count->named.name);
 		if (which == TOP_COMMANDS) {
 			output_set_number(object, "median_us",
-			    top_count_quantile(&all[i], 500));
+			    top_count_quantile(count, 500));
 			output_set_number(
-			    object, "p99_us", top_count_quantile(&all[i], 990));
+			    object, "p99_us", top_count_quantile(count, 990));
 		}
 		json_array_append_new(array, object);
 	}

@@ -2,60 +2,24 @@
 
 #include <stdlib.h>
 
+#include "common/base/array.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/codec/checksum.h"
-
-#define KEYS_MIN 64u
-
-/* The slot that has the key, or is free for it. */
-static uint32_t *
-find_slot(const struct change_set *set, uint8_t database, struct slice key)
-{
-	uint32_t mask = set->slot_count - 1;
-	uint32_t at = (uint32_t)checksum64(key, database) & mask;
-
-	while (set->slots[at] != 0) {
-		const struct changed_key *other =
-		    &set->keys[set->slots[at] - 1];
-
-		if (other->database == database && slice_equal(other->key, key))
-			break;
-		at = (at + 1) & mask;
-	}
-	return &set->slots[at];
-}
-
-/* Half of the slots stay free. */
-static void
-grow(struct change_set *set)
-{
-	set->key_capacity =
-	    set->key_capacity == 0 ? KEYS_MIN : set->key_capacity * 2;
-	set->keys =
-	    mem_resize(set->keys, set->key_capacity * sizeof(set->keys[0]));
-	mem_free(set->slots);
-	set->slot_count = set->key_capacity * 2;
-	set->slots = mem_new_array(set->slot_count, sizeof(set->slots[0]));
-	for (uint32_t i = 0; i < set->key_count; i++)
-		*find_slot(set, set->keys[i].database, set->keys[i].key) =
-		    i + 1;
-}
 
 void
 change_set_add_key(struct change_set *set, uint8_t database, struct slice key)
 {
-	uint32_t *slot;
+	const struct named *named;
 
 	CHECK(!set->is_sorted);
-	if (set->key_count == set->key_capacity)
-		grow(set);
-	slot = find_slot(set, database, key);
-	if (*slot != 0)
+	if (name_table_find(&set->names, database, key) != NULL)
 		return;
+	named = name_table_add(&set->names, database, key, sizeof(*named));
+	/* With its place in the table's list, and in a chain. */
+	set->name_bytes += sizeof(*named) + key.size + 2 * sizeof(named);
+	set->keys = array_grow(set->keys, set->key_count, sizeof(set->keys[0]));
 	set->keys[set->key_count++] =
-	    (struct changed_key){database, arena_dup(&set->memory, key)};
-	*slot = set->key_count;
+	    (struct changed_key){database, named->name};
 }
 
 void
@@ -99,9 +63,8 @@ change_set_sort(struct change_set *set)
 size_t
 change_set_bytes(const struct change_set *set)
 {
-	return set->memory.size_bytes +
-	    set->key_capacity * sizeof(set->keys[0]) +
-	    set->slot_count * sizeof(set->slots[0]) +
+	return set->memory.size_bytes + set->name_bytes +
+	    set->names.count * sizeof(set->keys[0]) +
 	    set->range_count * sizeof(set->ranges[0]);
 }
 
@@ -109,7 +72,7 @@ void
 change_set_clear(struct change_set *set)
 {
 	mem_free(set->keys);
-	mem_free(set->slots);
+	name_table_deinit(&set->names);
 	mem_free(set->ranges);
 	arena_deinit(&set->memory);
 	*set = (struct change_set){0};

@@ -13,6 +13,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/slice.h"
+#include "common/codec/name_table.h"
 
 struct changed_key {
 	uint8_t database;
@@ -34,12 +35,10 @@ struct change_set {
 	/* Somebody goes over the first of them: the same ones count anew. */
 	uint32_t range_begun;
 	/* The rest is its own. */
-	uint32_t key_capacity;
-	uint32_t
-	    *slots; /* by the key's hash, its place in `keys` and one more */
-	uint32_t slot_count;
+	struct name_table names; /* of the keys, by databases */
+	size_t name_bytes;
 	bool is_sorted;
-	struct arena memory;
+	struct arena memory; /* of the ranges */
 };
 
 void

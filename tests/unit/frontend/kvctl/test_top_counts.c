@@ -17,7 +17,7 @@ add(struct top_counts *counts, const char *name, uint64_t requests,
 static void
 expect(const struct top_count *count, const char *name, uint64_t requests)
 {
-	CU_ASSERT_TRUE(slice_equal(count->name, slice_of_string(name)));
+	CU_ASSERT_TRUE(slice_equal(count->named.name, slice_of_string(name)));
 	CU_ASSERT_EQUAL(count->requests, requests);
 	CU_ASSERT_EQUAL(count->bytes, 2 * requests);
 }
@@ -25,31 +25,33 @@ expect(const struct top_count *count, const char *name, uint64_t requests)
 static void
 names_are_sorted_by_what_is_asked(void)
 {
-	struct top_counts *counts = top_counts_create(false);
-	const struct top_count *all;
+	struct top_counts *counts = &(struct top_counts){.has_steps = false};
 
 	add(counts, "get", 1000, 10);
 	add(counts, "keys", 2, 500000);
-	CU_ASSERT_EQUAL_FATAL(top_counts_by_traffic(counts, &all), 2);
-	expect(&all[0], "get", 1000);
-	CU_ASSERT_EQUAL_FATAL(top_counts_by_time(counts, &all), 2);
-	expect(&all[0], "keys", 2);
+	top_counts_sort(counts, true);
+	CU_ASSERT_EQUAL_FATAL(counts->table.count, 2);
+	expect(counts->table.all[0], "get", 1000);
+	top_counts_sort(counts, false);
+	CU_ASSERT_EQUAL_FATAL(counts->table.count, 2);
+	expect(counts->table.all[0], "keys", 2);
 	/* They are found where they stand now. */
 	add(counts, "get", 1, 10);
 	add(counts, "keys", 1, 10);
-	CU_ASSERT_EQUAL_FATAL(top_counts_by_traffic(counts, &all), 2);
-	expect(&all[0], "get", 1001);
-	expect(&all[1], "keys", 3);
-	top_counts_clear(counts);
-	CU_ASSERT_EQUAL(top_counts_by_traffic(counts, &all), 0);
-	top_counts_close(counts);
+	top_counts_sort(counts, true);
+	CU_ASSERT_EQUAL_FATAL(counts->table.count, 2);
+	expect(counts->table.all[0], "get", 1001);
+	expect(counts->table.all[1], "keys", 3);
+	name_table_deinit(&counts->table);
+	top_counts_sort(counts, true);
+	CU_ASSERT_EQUAL(counts->table.count, 0);
+	name_table_deinit(&counts->table);
 }
 
 static void
 names_beyond_the_limit_are_left_out(void)
 {
-	struct top_counts *counts = top_counts_create(false);
-	const struct top_count *all;
+	struct top_counts *counts = &(struct top_counts){.has_steps = false};
 	char name[16];
 
 	for (unsigned i = 0; i < TOP_NAMES_MAX + 10; i++) {
@@ -57,31 +59,33 @@ names_beyond_the_limit_are_left_out(void)
 		add(counts, name, 1, 1);
 	}
 	add(counts, "5", 1, 1);
-	CU_ASSERT_EQUAL(top_counts_by_traffic(counts, &all), TOP_NAMES_MAX);
-	expect(&all[0], "5", 2);
-	top_counts_close(counts);
+	top_counts_sort(counts, true);
+	CU_ASSERT_EQUAL(counts->table.count, TOP_NAMES_MAX);
+	expect(counts->table.all[0], "5", 2);
+	name_table_deinit(&counts->table);
 }
 
 static void
 quantiles_are_right_to_an_eighth(void)
 {
-	struct top_counts *counts = top_counts_create(true);
-	const struct top_count *all;
+	struct top_counts *counts = &(struct top_counts){.has_steps = true};
 
 	for (unsigned i = 1; i <= 10000; i++)
 		add(counts, "get", 1, i);
-	CU_ASSERT_EQUAL_FATAL(top_counts_by_time(counts, &all), 1);
+	top_counts_sort(counts, false);
+	CU_ASSERT_EQUAL_FATAL(counts->table.count, 1);
 	for (unsigned thousandths = 100; thousandths < 1000;
 	     thousandths += 100) {
-		uint64_t found = top_count_quantile(&all[0], thousandths);
+		uint64_t found =
+		    top_count_quantile(counts->table.all[0], thousandths);
 
 		CU_ASSERT(found >= 10 * thousandths);
 		CU_ASSERT(found <= 10 * thousandths * 9 / 8);
 	}
-	CU_ASSERT_EQUAL(top_count_quantile(&all[0], 1000), 10000);
+	CU_ASSERT_EQUAL(top_count_quantile(counts->table.all[0], 1000), 10000);
 	add(counts, "get", 1, UINT64_C(1) << 40);
-	CU_ASSERT_EQUAL(top_count_quantile(&all[0], 1), 11);
-	top_counts_close(counts);
+	CU_ASSERT_EQUAL(top_count_quantile(counts->table.all[0], 1), 11);
+	name_table_deinit(&counts->table);
 }
 
 static void
