@@ -9,7 +9,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/base/buffer.h"
 #include "common/os/clock.h"
 #include "common/os/file_tree.h"
 #include "frontend/kvctl/control.h"

@@ -8,12 +8,10 @@
 
 #include <jansson.h>
 
-#include "common/os/clock.h"
 #include "common/os/file_tree.h"
 #include "common/os/owner.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
-#include "config/value.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/backup_archive.h"
 #include "frontend/kvctl/backup_source.h"

@@ -2,11 +2,9 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/buffer.h"
 #include "common/codec/name_set.h"
-#include "frontend/kvctl/control.h"
 #include "frontend/kvctl/field.h"
 #include "frontend/kvctl/kvctl.h"
 #include "frontend/kvctl/sink.h"

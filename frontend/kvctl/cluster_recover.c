@@ -3,7 +3,6 @@
 
 #include <jansson.h>
 
-#include "common/base/check.h"
 #include "common/os/file_system.h"
 #include "common/os/owner.h"
 #include "frontend/kvctl/arguments.h"

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "common/base/buffer.h"
-#include "common/types/value_json.h"
 #include "config/value.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/data_verbs.h"

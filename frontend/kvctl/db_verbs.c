@@ -1,7 +1,6 @@
 /* The verbs of kvctl that read a data directory by themselves. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include <jansson.h>

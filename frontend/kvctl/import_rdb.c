@@ -7,7 +7,6 @@
 #include "common/base/mem.h"
 #include "common/command/limits.h"
 #include "common/types/elements.h"
-#include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_request.h"
 
 /* As import_elements.c has it. */

@@ -1,7 +1,5 @@
 #include "frontend/kvctl/import_rows.h"
 
-#include <string.h>
-
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/word.h"
@@ -11,7 +9,6 @@
 #include "common/codec/real.h"
 #include "common/types/elements.h"
 #include "common/types/sorted_set.h"
-#include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_request.h"
 
 static const struct {

@@ -1,7 +1,6 @@
 #include "frontend/kvctl/import_scan.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>

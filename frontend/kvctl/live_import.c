@@ -3,8 +3,6 @@
 #include <string.h>
 
 #include "common/os/clock.h"
-#include "common/os/file.h"
-#include "common/os/file_system.h"
 #include "frontend/kvctl/arguments.h"
 #include "frontend/kvctl/import_contents.h"
 #include "frontend/kvctl/import_run.h"
@@ -13,10 +11,8 @@
 #include "frontend/migration/deadline.h"
 #include "frontend/migration/deadline_pass.h"
 #include "frontend/migration/replica_link.h"
-#include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
-#include "frontend/redis/protocol/rdb.h"
 
 #define TURN_MS 200
 /* Pieces of the stream between two steps over the keys. */

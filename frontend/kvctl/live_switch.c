@@ -11,7 +11,6 @@
  */
 #include <inttypes.h>
 #include <poll.h>
-#include <stdio.h>
 
 #include "common/os/clock.h"
 #include "frontend/client/moment.h"

@@ -12,7 +12,6 @@
 #include "frontend/kvctl/client_config.h"
 #include "frontend/kvctl/control.h"
 #include "frontend/kvctl/field.h"
-#include "frontend/kvctl/output.h"
 #include "frontend/kvctl/secret_file.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"

@@ -4,7 +4,6 @@
 
 #include <jansson.h>
 
-#include "common/base/buffer.h"
 #include "common/os/archive_state.h"
 #include "common/os/clock.h"
 #include "frontend/kvctl/arguments.h"

@@ -6,7 +6,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/base/buffer.h"
 #include "common/os/path.h"
 #include "frontend/kvctl/control.h"
 #include "frontend/kvctl/field.h"

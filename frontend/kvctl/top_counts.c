@@ -2,9 +2,7 @@
 
 #include <stdlib.h>
 
-#include "common/base/mem.h"
 #include "common/base/steps.h"
-#include "common/codec/checksum.h"
 
 void
 top_counts_add(struct top_counts *counts, struct slice name,

@@ -1,7 +1,6 @@
 #include "frontend/kvctl/top_model.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "frontend/kvctl/trace_line.h"
 

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "common/types/value_json.h"
-#include "config/value.h"
 #include "frontend/client/event_reader.h"
 #include "frontend/client/failover.h"
 #include "frontend/client/moment.h"

@@ -2,7 +2,6 @@
 
 #include <poll.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -10,7 +9,6 @@
 #include "frontend/migration/import_mark.h"
 #include "frontend/migration/node_link.h"
 #include "frontend/migration/redis_client.h"
-#include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 #include "frontend/redis/protocol/resp_writer.h"

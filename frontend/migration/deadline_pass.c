@@ -7,7 +7,6 @@
 #include "frontend/client/failover.h"
 #include "frontend/migration/batch_writer.h"
 #include "frontend/migration/deadline.h"
-#include "frontend/migration/key_range.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"

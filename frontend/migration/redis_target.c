@@ -1,6 +1,5 @@
 #include "frontend/migration/redis_target.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/base/array.h"

@@ -12,7 +12,6 @@
 #include "common/codec/decimal.h"
 #include "frontend/migration/batch_writer.h"
 #include "frontend/migration/command_batch.h"
-#include "frontend/migration/deadline.h"
 #include "frontend/migration/import_mark.h"
 #include "frontend/redis/protocol/resp_parser.h"
 
