@@ -18,6 +18,7 @@
 
 /* How often a node is looked for that has just been started. */
 #define STRANGER_ROUNDS 25
+#define TIME_BYTES 32
 
 /* Status */
 
@@ -32,6 +33,19 @@ state_word(const json_t *status, const json_t *member, long long now_s)
 		return "away";
 	return field_is(member, "name", field_text(status, "leader")) ? "leads"
 								      : "up";
+}
+
+/* A moment for people; borrowed from `memory`. */
+static const char *
+time_of(long long time_ms, char memory[TIME_BYTES])
+{
+	struct buffer text = {0};
+
+	own_data_print_time((uint64_t)time_ms, &text);
+	snprintf(memory, TIME_BYTES, "%.*s", (int)buffer_size(&text),
+	    (const char *)buffer_slice(&text).data);
+	buffer_deinit(&text);
+	return memory;
 }
 
 static void
@@ -65,7 +79,7 @@ print_certificates(const json_t *members)
 	const json_t *member;
 	const char *name = "";
 	long long first_s = 0;
-	struct buffer text = {0};
+	char time[TIME_BYTES];
 	size_t i;
 
 	json_array_foreach(members, i, member)
@@ -77,12 +91,9 @@ print_certificates(const json_t *members)
 		first_s = end_s;
 		name = field_text(member, "name");
 	}
-	if (first_s == 0)
-		return;
-	own_data_print_time((uint64_t)first_s * 1000, &text);
-	printf("certified  until %.*s (%s)\n", (int)buffer_size(&text),
-	    (const char *)buffer_slice(&text).data, name);
-	buffer_deinit(&text);
+	if (first_s != 0)
+		printf("certified  until %s (%s)\n",
+		    time_of(first_s * 1000, time), name);
 }
 
 static void
@@ -270,49 +281,29 @@ kvctl_cluster_transfer(const struct kvctl *kvctl)
 
 /* A node with data becomes the first of a cluster. */
 
-static void
-print_time(const json_t *object, const char *name, struct buffer *out)
-{
-	own_data_print_time((uint64_t)field_number(object, name), out);
-}
-
-static enum status
-refuse(struct buffer *text, struct error *err)
-{
-	enum status status = error_set(err, STATUS_CONFLICT, "%.*s",
-	    (int)buffer_size(text), (const char *)buffer_slice(text).data);
-
-	buffer_deinit(text);
-	return status;
-}
-
 enum status
 cluster_check_data(
     const json_t *status, const json_t *stranger, struct error *err)
 {
-	struct buffer text = {0};
 	const char *name = field_text(stranger, "name");
+	long long founded_ms = field_number(status, "written_ms");
+	char times[2][TIME_BYTES];
 
 	if (!field_is(stranger, "data", "other"))
 		return STATUS_OK;
-	buffer_printf(&text, "%s has data of its own, written until ", name);
-	print_time(stranger, "written_ms", &text);
-	if (field_number(status, "written_ms") > 0) {
-		buffer_printf(
-		    &text, "; the cluster was founded with those of ");
-		print_time(status, "written_ms", &text);
-	}
-	buffer_printf(&text,
-	    ": if they are not needed, start %s with another, empty -data-dir",
-	    name);
-	return refuse(&text, err);
+	return error_set(err, STATUS_CONFLICT,
+	    "%s has data of its own, written until %s%s%s: if they are not "
+	    "needed, start %s with another, empty -data-dir",
+	    name, time_of(field_number(stranger, "written_ms"), times[0]),
+	    founded_ms > 0 ? "; the cluster was founded with those of " : "",
+	    founded_ms > 0 ? time_of(founded_ms, times[1]) : "", name);
 }
 
 /* Copies that differ are not to be chosen from by whoever comes first. */
 static enum status
 check_peers(const json_t *status, struct error *err)
 {
-	struct buffer text = {0};
+	char times[2][TIME_BYTES];
 	const json_t *peer;
 	size_t i;
 
@@ -320,16 +311,14 @@ check_peers(const json_t *status, struct error *err)
 	{
 		if (json_object_get(peer, "other_data_ms") == NULL)
 			continue;
-		buffer_printf(&text, "%s has other data, written until ",
-		    field_text(peer, "peer"));
-		print_time(peer, "other_data_ms", &text);
-		buffer_printf(&text, ", and %s has some written until ",
-		    field_text(status, "node"));
-		print_time(status, "written_ms", &text);
-		buffer_printf(&text,
-		    ": stop the one whose data are not to be the cluster's, or "
-		    "start it with another, empty -data-dir");
-		return refuse(&text, err);
+		return error_set(err, STATUS_CONFLICT,
+		    "%s has other data, written until %s, and %s has some "
+		    "written until %s: stop the one whose data are not to be "
+		    "the cluster's, or start it with another, empty -data-dir",
+		    field_text(peer, "peer"),
+		    time_of(field_number(peer, "other_data_ms"), times[0]),
+		    field_text(status, "node"),
+		    time_of(field_number(status, "written_ms"), times[1]));
 	}
 	return STATUS_OK;
 }

@@ -20,8 +20,7 @@
 
 /* What the callbacks of a verb share. */
 struct output {
-	bool is_json;
-	json_t *findings;
+	json_t *findings; /* NULL: they are printed as lines */
 	uint64_t next_ms; /* when progress is shown again */
 };
 
@@ -39,7 +38,7 @@ on_finding(void *context, bool is_damage, const char *text)
 	struct output *output = context;
 
 	progress_clear();
-	if (!output->is_json) {
+	if (output->findings == NULL) {
 		print_line(is_damage ? "damaged" : "note", text);
 		return;
 	}
@@ -98,7 +97,7 @@ print_report_json(const struct db_check_report *report, json_t *findings)
 enum exit_code
 kvctl_db_check(const struct kvctl *kvctl)
 {
-	struct output output = {.is_json = kvctl->is_json};
+	struct output output = {0};
 	struct db_check_options options = {
 	    .on_finding = on_finding,
 	    .on_progress = on_progress,
@@ -139,7 +138,7 @@ on_repair_line(void *context, enum db_repair_word word, const char *text)
 {
 	struct output *output = context;
 
-	if (!output->is_json) {
+	if (output->findings == NULL) {
 		print_line(repair_words[word], text);
 		return;
 	}
@@ -169,7 +168,7 @@ print_repair(const struct kvctl *kvctl, const struct db_repair_report *report,
 enum exit_code
 kvctl_db_repair(const struct kvctl *kvctl)
 {
-	struct output output = {.is_json = kvctl->is_json};
+	struct output output = {0};
 	struct db_repair_options options = {
 	    .apply = arguments_has(kvctl->arguments, OPTION_APPLY),
 	    .on_line = on_repair_line,

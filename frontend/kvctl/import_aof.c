@@ -234,8 +234,8 @@ finish(struct aof_import *import, struct error *err)
 	if (deadline_pass_run(&pass, err) != STATUS_OK ||
 	    batch_writer_connection(import->writer, &client, err) != STATUS_OK)
 		return err->code;
-	return redis_client_ask(
-	    client, "DEL " IMPORT_MARK_PREFIX "aof", &reply, err);
+	redis_client_send_line(client, "DEL " IMPORT_MARK_PREFIX "aof");
+	return redis_client_receive(client, &reply, err);
 }
 
 static void

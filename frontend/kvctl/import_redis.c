@@ -79,9 +79,10 @@ count_databases(struct live_import *live, struct error *err)
 	live->last_database = (uint8_t)live->scope.target;
 	if (live->scope.database >= 0)
 		return STATUS_OK;
-	if (batch_writer_connection(live->writer, &client, err) != STATUS_OK ||
-	    redis_client_ask(client, "CONFIG GET databases", &reply, err) !=
-		STATUS_OK)
+	if (batch_writer_connection(live->writer, &client, err) != STATUS_OK)
+		return err->code;
+	redis_client_send_line(client, "CONFIG GET databases");
+	if (redis_client_receive(client, &reply, err) != STATUS_OK)
 		return err->code;
 	if (reply->type != REDIS_REPLY_ARRAY || reply->count != 2 ||
 	    !decimal_parse(

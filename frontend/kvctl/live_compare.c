@@ -103,7 +103,8 @@ compare_source(
 		const struct redis_reply *reply;
 		const struct redis_reply *keys;
 
-		if (redis_client_ask(comparison->source, line, &reply, err) !=
+		redis_client_send_line(comparison->source, "%s", line);
+		if (redis_client_receive(comparison->source, &reply, err) !=
 		    STATUS_OK)
 			return err->code;
 		if (reply->type != REDIS_REPLY_ARRAY || reply->count != 2)

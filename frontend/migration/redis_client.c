@@ -191,11 +191,3 @@ redis_client_await(struct redis_client *client, uint64_t deadline_ns,
 			return err->code;
 	}
 }
-
-enum status
-redis_client_ask(struct redis_client *client, const char *line,
-    const struct redis_reply **out, struct error *err)
-{
-	redis_client_send_line(client, "%s", line);
-	return redis_client_receive(client, out, err);
-}

@@ -80,10 +80,6 @@ enum status
 redis_client_await(struct redis_client *client, uint64_t deadline_ns,
     const struct redis_reply **out, struct error *err) MUST_CHECK;
 
-/* Sends a line, and waits for its reply; no other reply is awaited. */
-enum status redis_client_ask(struct redis_client *client, const char *line,
-    const struct redis_reply **out, struct error *err) MUST_CHECK;
-
 /* -- For what is no reply: what comes behind PSYNC. -- */
 
 /* What has come and was not taken; borrowed. */

@@ -35,7 +35,8 @@ ask(struct redis_source *source, const char *line,
 	    redis_client_open(
 		source->address, ANSWER_MS, &source->client, err) != STATUS_OK)
 		return err->code;
-	if (redis_client_ask(source->client, line, out, err) == STATUS_OK)
+	redis_client_send_line(source->client, "%s", line);
+	if (redis_client_receive(source->client, out, err) == STATUS_OK)
 		return STATUS_OK;
 	redis_source_deinit(source);
 	return was_connected ? ask(source, line, out, err) : err->code;
