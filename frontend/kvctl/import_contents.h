@@ -32,7 +32,7 @@ struct import_contents {
 	char writer[IMPORT_WRITER_BYTES]; /* "redis-ver 7.0.15", or "" */
 	uint64_t size; /* of the RDB part ... */
 	bool has_commands; /* ... which is followed by others, as in an AOF */
-	int stream_database; /* of a replica's copy: what is selected behind it */
+	int stream_database; /* that is selected behind a replica's copy */
 	uint64_t keys[DATABASE_MAX + 1][IMPORT_TYPES];
 
 	/* Keys and others that do not come along. */

@@ -253,7 +253,7 @@ send_again(struct import_sender *sender)
 		send_write(sender, &write.request);
 }
 
-/* Asks what is newest of the write's key, while the node wants time for that. */
+/* Asks what is newest of the write's key, again while the node is busy. */
 static enum status
 ask_for_key(struct import_sender *sender, const struct write *write,
     uint64_t since_ms, struct frame_reply *reply, struct error *err)

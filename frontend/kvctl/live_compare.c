@@ -39,8 +39,8 @@ live_compare_parse(const char *text, unsigned *per_myriad, struct error *err)
 }
 
 /*
- * Compares the keys of a page, which sized_append() has made; of those that only the node may have, `missing`,
- * the ones that the source has not.
+ * Compares the keys of a page, which sized_append() has made; of those that
+ * only the node may have, `missing`, the ones that the source has not.
  */
 static enum status
 compare_page(struct comparison *comparison, struct buffer *page, bool missing,

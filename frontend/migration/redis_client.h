@@ -75,7 +75,7 @@ redis_client_flush(struct redis_client *client, struct error *err) MUST_CHECK;
 enum status redis_client_receive(struct redis_client *client,
     const struct redis_reply **out, struct error *err) MUST_CHECK;
 
-/* The same until `deadline_ns` of the monotonic clock: TIMEOUT is no failure. */
+/* The same until `deadline_ns` of moment.h; TIMEOUT is no failure then. */
 enum status
 redis_client_await(struct redis_client *client, uint64_t deadline_ns,
     const struct redis_reply **out, struct error *err) MUST_CHECK;
