@@ -60,10 +60,24 @@ escapes_are_taken_whole_or_not_at_all(void)
 	}
 }
 
+static void
+a_beginning_is_taken_and_blanks_are_trimmed(void)
+{
+	struct slice text = slice_of_string("db= \t1 2\t ");
+
+	CU_ASSERT_FALSE(text_take(&text, "dB="));
+	CU_ASSERT_TRUE(text_take(&text, "db="));
+	CU_ASSERT_EQUAL(text.size, 7);
+	CU_ASSERT_TRUE(slice_equal(text_trim(text), slice_of_string("1 2")));
+	CU_ASSERT_EQUAL(text_trim(slice_of_string(" \t")).size, 0);
+	CU_ASSERT_EQUAL(text_trim(SLICE_EMPTY).size, 0);
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
+	    SUITE_CASE(a_beginning_is_taken_and_blanks_are_trimmed),
 	    SUITE_CASE(the_last_part_is_taken_without_an_end),
 	    SUITE_CASE(lines_end_in_both_ways),
 	    SUITE_CASE(any_beginning_of_a_list_counts),

@@ -215,6 +215,30 @@ a_value_that_has_to_be_one_write_is_one_or_wrong(void)
 	buffer_deinit(&file);
 }
 
+static void
+the_copy_of_a_replica_tells_the_database_of_its_stream(void)
+{
+	struct buffer file = {0};
+	struct frame_request request;
+	struct import_rdb *rdb;
+	struct slice rest;
+	struct error err;
+
+	begin_file(&file);
+	buffer_append(&file, "\xfa", 1);
+	rdb_append_bytes(&file, slice_of_string("repl-stream-db"));
+	rdb_append_string(&file, slice_of_string("5"));
+	add_string(&file, "a", "1");
+	end_file(&file);
+	rest = buffer_slice(&file);
+	rdb = import_rdb_create(read_slice, &rest, NOW_MS);
+	CU_ASSERT_EQUAL(import_rdb_next(rdb, &request, &err), IMPORT_ITEM);
+	CU_ASSERT_EQUAL(request.database, 0);
+	CU_ASSERT_EQUAL(import_rdb_contents(rdb)->stream_database, 5);
+	import_rdb_close(rdb);
+	buffer_deinit(&file);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -224,6 +248,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(
 		an_element_that_is_too_large_leaves_nothing_of_its_value),
 	    SUITE_CASE(a_value_that_has_to_be_one_write_is_one_or_wrong),
+	    SUITE_CASE(the_copy_of_a_replica_tells_the_database_of_its_stream),
 	};
 
 	return suite_run("import_rdb", cases, SUITE_COUNT(cases), argc, argv);
