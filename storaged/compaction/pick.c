@@ -53,10 +53,10 @@ add_overlapping(struct pick *pick, const struct catalog *catalog)
 		for (size_t i = 0; i < upper_count; i++) {
 			const struct table_file *input = pick->inputs[i];
 
-			reaches_first |= !table_file_ends_before(
-			    table, table_file_first_key(input));
-			last_reaches |= !table_file_ends_before(
-			    input, table_file_first_key(table));
+			reaches_first |= !table_summary_ends_before(
+			    &table->summary, table_file_first_key(input));
+			last_reaches |= !table_summary_ends_before(
+			    &input->summary, table_file_first_key(table));
 		}
 		if (reaches_first && last_reaches)
 			compaction_pick_add(pick, table);

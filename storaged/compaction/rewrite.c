@@ -38,10 +38,12 @@ older_may_hold(struct older_tables *older, struct slice key)
 		size_t *cursor = &older->cursors[run];
 
 		while (*cursor < older->counts[run] &&
-		    table_file_ends_before(older->runs[run][*cursor], key))
+		    table_summary_ends_before(
+			&older->runs[run][*cursor]->summary, key))
 			(*cursor)++;
 		if (*cursor < older->counts[run] &&
-		    table_file_may_hold(older->runs[run][*cursor], key))
+		    table_summary_may_hold(
+			&older->runs[run][*cursor]->summary, key))
 			return true;
 	}
 	return false;
@@ -57,7 +59,8 @@ older_may_overlap(
 		for (size_t t = 0; t < older->counts[run]; t++) {
 			const struct table_file *table = older->runs[run][t];
 
-			if (!table_file_ends_before(table, range->start) &&
+			if (!table_summary_ends_before(
+				&table->summary, range->start) &&
 			    (range->end.size == 0 ||
 				slice_compare(table_file_first_key(table),
 				    range->end) < 0))

@@ -113,7 +113,8 @@ level_first_behind(const struct level *level, struct slice key)
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 
-		if (table_file_ends_before(level->tables[middle], key))
+		if (table_summary_ends_before(
+			&level->tables[middle]->summary, key))
 			low = middle + 1;
 		else
 			high = middle;

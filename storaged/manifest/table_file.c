@@ -41,26 +41,9 @@ table_file_last_key(const struct table_file *table)
 }
 
 bool
-table_file_ends_before(const struct table_file *table, struct slice key)
-{
-	int order;
-
-	if (table->summary.last_unbounded)
-		return false;
-	order = slice_compare(table_file_last_key(table), key);
-	return order < 0 || (order == 0 && table->summary.last_is_exclusive);
-}
-
-bool
-table_file_may_hold(const struct table_file *table, struct slice key)
-{
-	return slice_compare(table_file_first_key(table), key) <= 0 &&
-	    !table_file_ends_before(table, key);
-}
-
-bool
 table_file_overlaps(const struct table_file *a, const struct table_file *b)
 {
-	return !table_file_ends_before(a, table_file_first_key(b)) &&
-	    !table_file_ends_before(b, table_file_first_key(a));
+	return !table_summary_ends_before(
+		   &a->summary, table_file_first_key(b)) &&
+	    !table_summary_ends_before(&b->summary, table_file_first_key(a));
 }

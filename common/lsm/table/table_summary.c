@@ -1,7 +1,7 @@
 #include "common/lsm/table/table_summary.h"
 
 #include "common/base/check.h"
-#include "common/codec/integer.h"
+#include "common/codec/append.h"
 #include "common/lsm/table/table_format.h"
 
 #define FLAG_EVERY_ENTRY_EXPIRES 0x01u
@@ -9,7 +9,6 @@
 #define FLAG_LAST_IS_EXCLUSIVE 0x04u
 #define FLAGS_ALL 0x07u
 #define NUMBER_COUNT 9
-#define STEP_BYTES 24
 
 /* The numbers in the order in which they are stored. */
 static void
@@ -27,18 +26,22 @@ numbers_of(struct table_summary *summary, uint64_t *numbers[NUMBER_COUNT])
 }
 
 bool
-table_summary_may_hold(const struct table_summary *summary, struct slice key)
+table_summary_ends_before(const struct table_summary *summary, struct slice key)
 {
 	int order;
 
-	if (summary->entry_count == 0 && summary->range_count == 0)
-		return false;
-	if (slice_compare(key, buffer_slice(&summary->first_key)) < 0)
-		return false;
 	if (summary->last_unbounded)
-		return true;
-	order = slice_compare(key, buffer_slice(&summary->last_key));
-	return order < 0 || (order == 0 && !summary->last_is_exclusive);
+		return false;
+	order = slice_compare(buffer_slice(&summary->last_key), key);
+	return order < 0 || (order == 0 && summary->last_is_exclusive);
+}
+
+bool
+table_summary_may_hold(const struct table_summary *summary, struct slice key)
+{
+	return (summary->entry_count > 0 || summary->range_count > 0) &&
+	    slice_compare(buffer_slice(&summary->first_key), key) <= 0 &&
+	    !table_summary_ends_before(summary, key);
 }
 
 void
@@ -81,12 +84,9 @@ static void
 encode_steps(const struct deadline_steps *steps, struct buffer *out)
 {
 	for (size_t i = 0; i < steps->count; i++) {
-		uint8_t *place = buffer_reserve(out, STEP_BYTES);
-
-		u64_store(place, steps->steps[i].deadline_ms);
-		u64_store(place + 8, steps->steps[i].entry_count);
-		u64_store(place + 16, steps->steps[i].raw_bytes);
-		buffer_commit(out, STEP_BYTES);
+		u64_append(out, steps->steps[i].deadline_ms);
+		u64_append(out, steps->steps[i].entry_count);
+		u64_append(out, steps->steps[i].raw_bytes);
 	}
 }
 
@@ -115,27 +115,22 @@ table_summary_encode(const struct table_summary *summary, struct buffer *out)
 	size_t first_size = buffer_size(&summary->first_key);
 	size_t last_size = buffer_size(&summary->last_key);
 	uint32_t flags = 0;
-	uint8_t *place;
 
 	CHECK(first_size <= TABLE_KEY_BYTES_MAX);
 	CHECK(last_size <= TABLE_KEY_BYTES_MAX);
 	numbers_of(&copy, numbers);
-	for (unsigned i = 0; i < NUMBER_COUNT; i++) {
-		u64_store(buffer_reserve(out, 8), *numbers[i]);
-		buffer_commit(out, 8);
-	}
+	for (unsigned i = 0; i < NUMBER_COUNT; i++)
+		u64_append(out, *numbers[i]);
 	if (summary->every_entry_expires)
 		flags |= FLAG_EVERY_ENTRY_EXPIRES;
 	if (summary->last_unbounded)
 		flags |= FLAG_LAST_UNBOUNDED;
 	if (summary->last_is_exclusive)
 		flags |= FLAG_LAST_IS_EXCLUSIVE;
-	place = buffer_reserve(out, 16);
-	u32_store(place, flags);
-	u32_store(place + 4, (uint32_t)first_size);
-	u32_store(place + 8, (uint32_t)last_size);
-	u32_store(place + 12, (uint32_t)summary->deadlines.count);
-	buffer_commit(out, 16);
+	u32_append(out, flags);
+	u32_append(out, (uint32_t)first_size);
+	u32_append(out, (uint32_t)last_size);
+	u32_append(out, (uint32_t)summary->deadlines.count);
 	encode_steps(&summary->deadlines, out);
 	buffer_append_slice(out, buffer_slice(&summary->first_key));
 	buffer_append_slice(out, buffer_slice(&summary->last_key));

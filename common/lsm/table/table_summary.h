@@ -44,6 +44,10 @@ struct table_summary {
 	struct buffer last_key;
 };
 
+/* True if all that the table concerns lies before `key`. */
+bool table_summary_ends_before(
+    const struct table_summary *summary, struct slice key);
+
 /* True if an entry or a range of the table may concern `key`. */
 bool
 table_summary_may_hold(const struct table_summary *summary, struct slice key);

@@ -425,17 +425,6 @@ open_tables(
 	return STATUS_OK;
 }
 
-/* True if two tables of a deep level stand in the order of their keys. */
-static bool
-in_order(const struct table_summary *a, const struct table_summary *b)
-{
-	int order = slice_compare(
-	    buffer_slice(&a->last_key), buffer_slice(&b->first_key));
-
-	return !a->last_unbounded &&
-	    (order < 0 || (order == 0 && a->last_is_exclusive));
-}
-
 static enum status
 arrange_tables(struct view *view, struct error *err)
 {
@@ -457,8 +446,8 @@ arrange_tables(struct view *view, struct error *err)
 			run->tables = &view->tables[i];
 		/* The description knows only cut keys, so it cannot tell. */
 		else if (level > 0 &&
-		    !in_order(
-			view->tables[i - 1].summary, view->tables[i].summary))
+		    !table_summary_ends_before(view->tables[i - 1].summary,
+			buffer_slice(&view->tables[i].summary->first_key)))
 			return error_set(err, STATUS_CORRUPT,
 			    "level %u: table %llx does not lie behind %llx",
 			    level,
