@@ -319,19 +319,14 @@ retire_at(struct file_system *fs, const char *path)
 {
 	struct control old = {0};
 	struct error ignored;
-	uint64_t size;
-	void *mapping;
 
 	if (file_open_writable(fs, path, &old.file, &ignored) != STATUS_OK)
 		return;
-	if (file_size(old.file, &size, &ignored) == STATUS_OK &&
-	    size == CONTROL_BYTES &&
-	    file_map(old.file, CONTROL_BYTES, true, &mapping, &ignored) ==
-		STATUS_OK) {
-		old.block = mapping;
+	/* It is mapped, whatever its header says. */
+	(void)!map_block(&old, true, 0, &ignored);
+	if (old.block != NULL)
 		control_retire(&old);
-		file_unmap(mapping, CONTROL_BYTES);
-	}
+	file_unmap(old.block, CONTROL_BYTES);
 	file_close(old.file);
 }
 

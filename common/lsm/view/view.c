@@ -270,6 +270,7 @@ view_table_of(const struct table_summary *summary, unsigned level)
 	    .has_ranges = summary->range_count > 0};
 }
 
+/* Nothing may be added to the copy: its arrays have no room to spare. */
 static void
 description_copy(
     struct view_description *into, const struct view_description *from)
@@ -277,10 +278,8 @@ description_copy(
 	*into = *from;
 	into->memtables =
 	    mem_dup(from->memtables, from->memtable_count * sizeof(uint64_t));
-	into->memtable_capacity = from->memtable_count;
 	into->tables = mem_dup(
 	    from->tables, from->table_count * sizeof(struct view_table));
-	into->table_capacity = from->table_count;
 }
 
 /* The memtable of this number, retained; NULL if `previous` has none. */

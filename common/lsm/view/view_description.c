@@ -2,14 +2,13 @@
 
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
 #include "common/os/file.h"
 #include "common/store/store_files.h"
-
-#define LIST_CAPACITY_MIN 8
 
 static void table_encode(const struct view_table *table, uint8_t *bytes);
 static bool table_decode(const uint8_t *bytes, struct view_table *out);
@@ -29,12 +28,8 @@ view_description_add_memtable(
 	CHECK(number > 0);
 	CHECK(count < VIEW_MEMTABLES_MAX);
 	CHECK(count == 0 || number < description->memtables[count - 1]);
-	if (count == description->memtable_capacity) {
-		description->memtable_capacity =
-		    count == 0 ? LIST_CAPACITY_MIN : count * 2;
-		description->memtables = mem_resize(description->memtables,
-		    description->memtable_capacity * sizeof(uint64_t));
-	}
+	description->memtables = array_grow(
+	    description->memtables, count, sizeof(*description->memtables));
 	description->memtables[description->memtable_count++] = number;
 }
 
@@ -49,12 +44,8 @@ view_description_add_table(
 	CHECK(count < VIEW_TABLES_MAX);
 	CHECK(count == 0 ||
 	    table_may_follow(&description->tables[count - 1], table));
-	if (count == description->table_capacity) {
-		description->table_capacity =
-		    count == 0 ? LIST_CAPACITY_MIN : count * 2;
-		description->tables = mem_resize(description->tables,
-		    description->table_capacity * sizeof(*table));
-	}
+	description->tables = array_grow(
+	    description->tables, count, sizeof(*description->tables));
 	description->tables[description->table_count++] = *table;
 }
 
@@ -305,9 +296,7 @@ header_decode(
 	if (out->number == 0 || memtable_count > VIEW_MEMTABLES_MAX ||
 	    table_count > VIEW_TABLES_MAX ||
 	    u64_load(bytes.data + 80) != bytes.size ||
-	    bytes.size !=
-		VIEW_HEADER_BYTES + memtable_count * VIEW_MEMTABLE_BYTES +
-		    table_count * VIEW_TABLE_BYTES + VIEW_CHECKSUM_BYTES)
+	    bytes.size != view_description_size(memtable_count, table_count))
 		return error_set(
 		    err, STATUS_CORRUPT, "counts disagree with the size");
 	return STATUS_OK;

@@ -50,7 +50,6 @@ struct view_description {
 	/* Newest first: numbers, from 1, fall. */
 	uint64_t *memtables;
 	size_t memtable_count;
-	size_t memtable_capacity;
 	/*
 	 * Levels ascend. Level 0 newest first; in each deeper one the keys of
 	 * a table, those of its range tombstones included, all lie before
@@ -58,7 +57,6 @@ struct view_description {
 	 */
 	struct view_table *tables;
 	size_t table_count;
-	size_t table_capacity;
 };
 
 /* Appends the number of a memtable older than those listed before. */
