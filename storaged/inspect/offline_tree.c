@@ -1,8 +1,8 @@
 #include "storaged/inspect/offline_tree.h"
 
 #include "common/base/buffer.h"
-#include "common/base/mem.h"
 #include "common/codec/checksum.h"
+#include "common/codec/name_table.h"
 #include "common/command/key_space.h"
 #include "common/lsm/record/entry.h"
 #include "common/types/sorted_set.h"
@@ -10,20 +10,13 @@
 /* Of a tree that is not damaged. */
 #define LEVEL_MAX 64u
 
-/* Numbers of nodes, each once: a table with open addressing. */
-struct numbers {
-	uint32_t *slots; /* 1 + the number; 0: free */
-	size_t capacity; /* a power of two */
-	size_t count;
-};
-
 struct walk {
 	const struct offline_store *store;
 	const struct large *large;
 	offline_on_part *on_leaf;
 	void *context;
 	struct offline_tree *found;
-	struct numbers seen;
+	struct name_table seen; /* numbers of nodes */
 	/*
 	 * Of ordered elements: none may stand before the last one, or the
 	 * bound.
@@ -50,38 +43,15 @@ compare(enum value_type type, const struct element *a, const struct element *b)
 					: slice_compare(a->member, b->member);
 }
 
-static bool numbers_add(struct numbers *numbers, uint32_t number);
-
-static void
-numbers_grow(struct numbers *numbers)
-{
-	struct numbers larger = {
-	    .capacity = numbers->capacity == 0 ? 64 : 2 * numbers->capacity};
-
-	larger.slots = mem_new_array(larger.capacity, sizeof(*larger.slots));
-	for (size_t i = 0; i < numbers->capacity; i++)
-		if (numbers->slots[i] != 0)
-			(void)numbers_add(&larger, numbers->slots[i] - 1);
-	mem_free(numbers->slots);
-	*numbers = larger;
-}
-
-/* False if it is there. */
+/* Whether the walk comes to this node for the first time. */
 static bool
-numbers_add(struct numbers *numbers, uint32_t number)
+is_new(struct walk *walk, uint32_t number)
 {
-	size_t slot;
+	struct slice name = slice_of(&number, sizeof(number));
 
-	if (2 * numbers->count >= numbers->capacity)
-		numbers_grow(numbers);
-	slot = number * 0x9e3779b1u & (numbers->capacity - 1);
-	while (numbers->slots[slot] != 0) {
-		if (numbers->slots[slot] == number + 1)
-			return false;
-		slot = (slot + 1) & (numbers->capacity - 1);
-	}
-	numbers->slots[slot] = number + 1;
-	numbers->count++;
+	if (name_table_find(&walk->seen, 0, name) != NULL)
+		return false;
+	(void)name_table_add(&walk->seen, 0, name, sizeof(struct named));
 	return true;
 }
 
@@ -176,7 +146,7 @@ read_child(struct walk *walk, const struct tree_child *child, uint32_t level,
 	bool is_right = false;
 	enum status status = STATUS_OK;
 
-	if (numbers_add(&walk->seen, child->number))
+	if (is_new(walk, child->number))
 		status = offline_store_get(walk->store,
 		    large_node_key(walk->large->version, child->number), &node,
 		    err);
@@ -251,7 +221,7 @@ offline_tree_read(const struct offline_store *store, const struct large *large,
 		status = read_row(&walk, large->root, large->level, err);
 	if (status == STATUS_OK)
 		read_loose(&walk, large->last.row);
-	mem_free(walk.seen.slots);
+	name_table_deinit(&walk.seen);
 	buffer_deinit(&walk.last);
 	return status;
 }
