@@ -8,7 +8,7 @@
 #include "common/os/path.h"
 #include "supervisor/control_socket.h"
 #include "supervisor/node.h"
-#include "supervisor/report.h"
+#include "supervisor/requests.h"
 #include "supervisor/runtime_directory.h"
 
 static enum status
@@ -17,7 +17,7 @@ renew(struct supervisor *supervisor, const char *socket_path, struct error *err)
 	struct control_socket *control;
 
 	if (runtime_directory_renew(supervisor->runtime, err) != STATUS_OK ||
-	    control_socket_open(socket_path, report_on_request, supervisor,
+	    control_socket_open(socket_path, requests_answer, supervisor,
 		&control, err) != STATUS_OK)
 		return err->code;
 	/* Its name is the new one's by now. */
