@@ -56,185 +56,187 @@ plan_stop_step(enum worker_role role)
 	return roles[role].stop_step;
 }
 
+/* A plan that is being made, and the worker who is told things now. */
+struct draft {
+	const struct config *config;
+	const struct plan_facts *facts;
+	struct plan *plan;
+	struct worker_plan *worker;
+	struct buffer *settings; /* his */
+};
+
+static bool
+is(const struct draft *draft, enum config_key key, const char *word)
+{
+	return config_is(draft->config, key, word);
+}
+
 static void
-add_fd(struct worker_plan *worker, const char *key, enum plan_fd_kind kind,
+add_fd(struct draft *draft, const char *key, enum plan_fd_kind kind,
     unsigned which)
 {
-	CHECK(worker->fd_count < PLAN_FDS_MAX);
-	settings_add(
-	    &worker->settings, key, "%zu", CONTROL_FD + 1 + worker->fd_count);
-	worker->fds[worker->fd_count++] = (struct plan_fd){kind, which};
+	CHECK(draft->worker->fd_count < PLAN_FDS_MAX);
+	settings_add(draft->settings, key, "%zu",
+	    CONTROL_FD + 1 + draft->worker->fd_count);
+	draft->worker->fds[draft->worker->fd_count++] =
+	    (struct plan_fd){kind, which};
 }
 
 static void
-add_number(struct worker_plan *worker, const char *key,
-    const struct config *config, enum config_key from)
+add_number(struct draft *draft, const char *key, enum config_key from)
 {
-	settings_add(
-	    &worker->settings, key, "%" PRIu64, config_number(config, from));
+	settings_add(draft->settings, key, "%" PRIu64,
+	    config_number(draft->config, from));
 }
 
 static void
-add_text(struct worker_plan *worker, const char *key,
-    const struct config *config, enum config_key from)
+add_text(struct draft *draft, const char *key, enum config_key from)
 {
-	settings_add(&worker->settings, key, "%s", config_text(config, from));
+	settings_add(
+	    draft->settings, key, "%s", config_text(draft->config, from));
 }
 
 /* A text that may be "none" is empty then. */
 static void
-add_optional(struct worker_plan *worker, const char *key,
-    const struct config *config, enum config_key from)
+add_optional(struct draft *draft, const char *key, enum config_key from)
 {
-	settings_add(&worker->settings, key, "%s",
-	    config_is(config, from, "none") ? "" : config_text(config, from));
+	settings_add(draft->settings, key, "%s",
+	    is(draft, from, "none") ? "" : config_text(draft->config, from));
 }
 
 /* The path of a file; of a copy where the worker's user may not read it. */
 static void
-add_file(struct worker_plan *worker, const char *key,
-    const struct config *config, const struct plan_facts *facts,
-    enum config_key from)
+add_file(struct draft *draft, const char *key, enum config_key from)
 {
 	char name[64];
 
-	if (facts->copied_ns[from] == 0) {
-		add_optional(worker, key, config, from);
+	if (draft->facts->copied_ns[from] == 0) {
+		add_optional(draft, key, from);
 		return;
 	}
-	settings_add(&worker->settings, key, "/proc/self/fd/%zu",
-	    CONTROL_FD + 1 + worker->fd_count);
+	settings_add(draft->settings, key, "/proc/self/fd/%zu",
+	    CONTROL_FD + 1 + draft->worker->fd_count);
 	snprintf(name, sizeof(name), "%s_fd", key);
-	add_fd(worker, name, PLAN_FD_FILE, from);
+	add_fd(draft, name, PLAN_FD_FILE, from);
 	/* Only so that another one makes a difference. */
 	snprintf(name, sizeof(name), "%s_ns", key);
 	settings_add(
-	    &worker->settings, name, "%" PRIu64, facts->copied_ns[from]);
+	    draft->settings, name, "%" PRIu64, draft->facts->copied_ns[from]);
 }
 
 /* A number that is 0 where there is no limit. */
 static void
-add_limit(struct worker_plan *worker, const char *key,
-    const struct config *config, enum config_key from)
+add_limit(struct draft *draft, const char *key, enum config_key from)
 {
-	if (config_number(config, from) > 0)
-		add_number(worker, key, config, from);
+	if (config_number(draft->config, from) > 0)
+		add_number(draft, key, from);
 }
 
 static void
-add_limits(struct worker_plan *worker, const struct config *config)
+add_limits(struct draft *draft)
 {
-	add_limit(
-	    worker, "address_connections", config, CONFIG_ADDRESS_CONNECTIONS);
-	add_limit(worker, "client_requests", config, CONFIG_CLIENT_REQUESTS);
-	add_limit(worker, "client_bytes", config, CONFIG_CLIENT_BYTES);
-	add_number(worker, "databases", config, CONFIG_DATABASES);
-	add_number(worker, "key_bytes_max", config, CONFIG_KEY_SIZE_MAX);
-	add_number(worker, "value_bytes_max", config, CONFIG_VALUE_SIZE_MAX);
-	add_number(worker, "batch_bytes_max", config, CONFIG_BATCH_SIZE_MAX);
+	add_limit(draft, "address_connections", CONFIG_ADDRESS_CONNECTIONS);
+	add_limit(draft, "client_requests", CONFIG_CLIENT_REQUESTS);
+	add_limit(draft, "client_bytes", CONFIG_CLIENT_BYTES);
+	add_number(draft, "databases", CONFIG_DATABASES);
+	add_number(draft, "key_bytes_max", CONFIG_KEY_SIZE_MAX);
+	add_number(draft, "value_bytes_max", CONFIG_VALUE_SIZE_MAX);
+	add_number(draft, "batch_bytes_max", CONFIG_BATCH_SIZE_MAX);
 }
 
 /* A host name may have two addresses, and a socket at each. */
 static void
-add_listener(struct worker_plan *worker, const char *key, unsigned listener,
-    const struct plan_facts *facts)
+add_listener(struct draft *draft, const char *key, unsigned listener)
 {
 	char second[32];
 
-	add_fd(worker, key, PLAN_FD_LISTENER, listener);
+	add_fd(draft, key, PLAN_FD_LISTENER, listener);
 	snprintf(second, sizeof(second), "%s_2", key);
-	if (facts->has_listener_2[listener])
-		add_fd(worker, second, PLAN_FD_LISTENER_2, listener);
+	if (draft->facts->has_listener_2[listener])
+		add_fd(draft, second, PLAN_FD_LISTENER_2, listener);
 }
 
 static bool
-has_port(const struct config *config, enum worker_role role)
+has_port(const struct draft *draft, unsigned listener)
 {
-	return !config_address(config, roles[role].address).is_off;
+	return !config_address(draft->config, roles[listener].address).is_off;
 }
 
 static bool
-has_socket(const struct config *config)
+has_socket(const struct draft *draft)
 {
-	return !config_is(config, CONFIG_TCP_SOCKET, "off");
+	return !is(draft, CONFIG_TCP_SOCKET, "off");
 }
 
 /* Whether there are workers of this role, which clients connect to. */
 static bool
-is_served(const struct config *config, enum worker_role role)
+is_served(const struct draft *draft, enum worker_role role)
 {
-	return has_port(config, role) ||
-	    (role == WORKER_TCP && has_socket(config));
+	return has_port(draft, role) ||
+	    (role == WORKER_TCP && has_socket(draft));
 }
 
 static void
-add_door(struct worker_plan *worker, const struct config *config,
-    const struct plan_facts *facts, enum config_key idle_timeout)
+add_door(struct draft *draft, enum config_key idle_timeout)
 {
-	if (has_port(config, worker->role))
-		add_listener(worker, "listen_fd", worker->role, facts);
-	add_text(worker, "access", config, CONFIG_ACCESS);
+	if (has_port(draft, draft->worker->role))
+		add_listener(draft, "listen_fd", draft->worker->role);
+	add_text(draft, "access", CONFIG_ACCESS);
 	/* A worker that is not told answers to any name. */
-	if (worker->role != WORKER_TCP &&
-	    config_is(config, CONFIG_ACCESS, "local"))
-		add_optional(
-		    worker, "allowed_hosts", config, CONFIG_HTTP_ALLOWED_HOSTS);
-	if (!config_is(config, CONFIG_PORT_TLS_CERTIFICATE, "none")) {
-		add_file(worker, "tls_certificate", config, facts,
-		    CONFIG_PORT_TLS_CERTIFICATE);
-		add_file(worker, "tls_key", config, facts, CONFIG_PORT_TLS_KEY);
-		add_file(worker, "tls_authority", config, facts,
-		    CONFIG_PORT_TLS_AUTHORITY);
-		add_text(
-		    worker, "tls_required", config, CONFIG_PORT_TLS_REQUIRED);
+	if (draft->worker->role != WORKER_TCP &&
+	    is(draft, CONFIG_ACCESS, "local"))
+		add_optional(draft, "allowed_hosts", CONFIG_HTTP_ALLOWED_HOSTS);
+	if (!is(draft, CONFIG_PORT_TLS_CERTIFICATE, "none")) {
+		add_file(draft, "tls_certificate", CONFIG_PORT_TLS_CERTIFICATE);
+		add_file(draft, "tls_key", CONFIG_PORT_TLS_KEY);
+		add_file(draft, "tls_authority", CONFIG_PORT_TLS_AUTHORITY);
+		add_text(draft, "tls_required", CONFIG_PORT_TLS_REQUIRED);
 	}
-	add_number(worker, "connections_max", config, CONFIG_CONNECTIONS_MAX);
-	add_number(worker, "idle_timeout_ms", config, idle_timeout);
-	add_number(
-	    worker, "request_timeout_ms", config, CONFIG_REQUEST_TIMEOUT);
+	add_number(draft, "connections_max", CONFIG_CONNECTIONS_MAX);
+	add_number(draft, "idle_timeout_ms", idle_timeout);
+	add_number(draft, "request_timeout_ms", CONFIG_REQUEST_TIMEOUT);
 }
 
 /* Whether writes go into a log that is replicated. */
 static bool
-is_replicated(const struct config *config, const struct plan_facts *facts)
+is_replicated(const struct draft *draft)
 {
-	return cluster_is_wanted(config) && facts->standing != PLAN_ALONE;
+	return cluster_is_wanted(draft->config) &&
+	    draft->facts->standing != PLAN_ALONE;
 }
 
-/* Where writes go: to storaged, or in a cluster to the replicator. */
+/*
+ * A socket in the runtime directory. Writes go to sink-0, which is storaged's,
+ * or in a cluster the replicator's.
+ */
 static void
-add_sink(struct worker_plan *worker, const struct plan_facts *facts)
+add_socket(struct draft *draft, const char *key, const char *name)
 {
-	settings_add(
-	    &worker->settings, "sink", "%s/sink-0.sock", facts->runtime_path);
-}
-
-/* Where storaged is when the replicator has the sink. */
-static void
-add_storaged_path(
-    struct worker_plan *worker, const char *key, const struct plan_facts *facts)
-{
-	settings_add(
-	    &worker->settings, key, "%s/storaged-0.sock", facts->runtime_path);
+	settings_add(draft->settings, key, "%s/%s.sock",
+	    draft->facts->runtime_path, name);
 }
 
 /* How much of the journal is kept for the archive, where there is one. */
 static void
-add_backlog(struct worker_plan *worker, const struct config *config)
+add_backlog(struct draft *draft)
 {
-	if (!config_is(config, CONFIG_ARCHIVE, "none"))
-		add_number(worker, "archive_backlog_bytes", config,
-		    CONFIG_ARCHIVE_BACKLOG);
+	if (!is(draft, CONFIG_ARCHIVE, "none"))
+		add_number(
+		    draft, "archive_backlog_bytes", CONFIG_ARCHIVE_BACKLOG);
 }
 
-static struct worker_plan *
-add_worker(struct plan *plan, enum worker_role role, unsigned index,
-    const struct config *config, const struct plan_facts *facts)
+/* Begins the next one, with what all are told. */
+static void
+add_worker(struct draft *draft, enum worker_role role, unsigned index)
 {
+	const struct plan_facts *facts = draft->facts;
+	struct plan *plan = draft->plan;
 	struct worker_plan *worker = &plan->workers[plan->worker_count];
 	struct buffer *settings = &worker->settings;
 
 	CHECK(plan->worker_count < PLAN_WORKERS_MAX);
+	draft->worker = worker;
+	draft->settings = settings;
 	worker->role = role;
 	worker->program = roles[role].program;
 	if (role == WORKER_EXPORTER || role == WORKER_ARCHIVER)
@@ -252,175 +254,148 @@ add_worker(struct plan *plan, enum worker_role role, unsigned index,
 	settings_add(settings, "heartbeat_ms", "%" PRIu64, facts->heartbeat_ms);
 	/* Two steps may need their full time: the frontends', storaged's. */
 	settings_add(settings, "stop_ms", "%" PRIu64,
-	    config_number(config, CONFIG_STOP_TIMEOUT) / 2);
-	add_text(worker, "log_level", config, CONFIG_LOG_LEVEL);
-	add_fd(worker, "lock_fd", PLAN_FD_LOCK, 0);
-	add_fd(worker, "metrics_fd", PLAN_FD_METRICS,
-	    (unsigned)plan->worker_count);
+	    config_number(draft->config, CONFIG_STOP_TIMEOUT) / 2);
+	add_text(draft, "log_level", CONFIG_LOG_LEVEL);
+	add_fd(draft, "lock_fd", PLAN_FD_LOCK, 0);
+	add_fd(
+	    draft, "metrics_fd", PLAN_FD_METRICS, (unsigned)plan->worker_count);
 	plan->worker_count++;
-	return worker;
 }
 
 static void
-add_storaged(struct plan *plan, const struct config *config,
-    const struct plan_facts *facts)
+add_storaged(struct draft *draft)
 {
-	struct worker_plan *worker =
-	    add_worker(plan, WORKER_STORAGED, 0, config, facts);
-
-	settings_add(&worker->settings, "shard", "0");
-	if (is_replicated(config, facts)) {
-		settings_add(&worker->settings, "replicated", "1");
-		if (facts->standing == PLAN_FORMING)
-			settings_add(&worker->settings, "forming", "1");
-		add_storaged_path(worker, "sink", facts);
-	} else {
-		add_sink(worker, facts);
+	add_worker(draft, WORKER_STORAGED, 0);
+	settings_add(draft->settings, "shard", "0");
+	if (is_replicated(draft)) {
+		settings_add(draft->settings, "replicated", "1");
+		if (draft->facts->standing == PLAN_FORMING)
+			settings_add(draft->settings, "forming", "1");
 	}
-	add_number(worker, "cache_bytes", config, CONFIG_CACHE_SIZE);
-	add_number(worker, "max_mem_bytes", config, CONFIG_MAX_MEM_SIZE);
-	add_text(worker, "journal_sync", config, CONFIG_JOURNAL_SYNC);
-	add_number(worker, "journal_sync_interval_ms", config,
-	    CONFIG_JOURNAL_SYNC_INTERVAL);
-	add_number(worker, "journal_segment_bytes", config,
-	    CONFIG_JOURNAL_SEGMENT_SIZE);
-	add_text(worker, "compression", config, CONFIG_COMPRESSION);
-	add_number(worker, "scrub_bytes_per_s", config, CONFIG_SCRUB_RATE);
-	add_number(worker, "scrub_interval_ms", config, CONFIG_SCRUB_INTERVAL);
-	add_number(worker, "feed_bytes", config, CONFIG_WATCH_HISTORY);
-	add_number(worker, "disk_soft_bytes", config, CONFIG_DISK_SOFT_LIMIT);
-	add_number(worker, "disk_hard_bytes", config, CONFIG_DISK_HARD_LIMIT);
-	add_number(worker, "disk_reserve_bytes", config, CONFIG_DISK_RESERVE);
-	add_backlog(worker, config);
+	add_socket(
+	    draft, "sink", is_replicated(draft) ? "storaged-0" : "sink-0");
+	add_number(draft, "cache_bytes", CONFIG_CACHE_SIZE);
+	add_number(draft, "max_mem_bytes", CONFIG_MAX_MEM_SIZE);
+	add_text(draft, "journal_sync", CONFIG_JOURNAL_SYNC);
+	add_number(
+	    draft, "journal_sync_interval_ms", CONFIG_JOURNAL_SYNC_INTERVAL);
+	add_number(draft, "journal_segment_bytes", CONFIG_JOURNAL_SEGMENT_SIZE);
+	add_text(draft, "compression", CONFIG_COMPRESSION);
+	add_number(draft, "scrub_bytes_per_s", CONFIG_SCRUB_RATE);
+	add_number(draft, "scrub_interval_ms", CONFIG_SCRUB_INTERVAL);
+	add_number(draft, "feed_bytes", CONFIG_WATCH_HISTORY);
+	add_number(draft, "disk_soft_bytes", CONFIG_DISK_SOFT_LIMIT);
+	add_number(draft, "disk_hard_bytes", CONFIG_DISK_HARD_LIMIT);
+	add_number(draft, "disk_reserve_bytes", CONFIG_DISK_RESERVE);
+	add_backlog(draft);
 }
 
 /* Of settings that were checked. */
 static void
-add_peers(struct worker_plan *worker, const struct config *config,
-    const struct plan_facts *facts)
+add_peers(struct draft *draft)
 {
-	const char *text = config_text(config, CONFIG_PEERS);
+	const char *text = config_text(draft->config, CONFIG_PEERS);
 	struct buffer list = {0};
 	struct peers peers = {0};
 	struct error err;
 
-	if (!config_is(config, CONFIG_PEERS, "none"))
-		CHECK(peers_parse(text, facts->node_id, &peers, &err) ==
+	if (!is(draft, CONFIG_PEERS, "none"))
+		CHECK(peers_parse(text, draft->facts->node_id, &peers, &err) ==
 		    STATUS_OK);
 	peers_print(&peers, &list);
 	buffer_append_byte(&list, '\0');
-	settings_add(&worker->settings, "peers", "%s", (char *)list.data);
+	settings_add(draft->settings, "peers", "%s", (char *)list.data);
 	buffer_deinit(&list);
 }
 
 static void
-add_replicator(struct plan *plan, const struct config *config,
-    const struct plan_facts *facts)
+add_replicator(struct draft *draft)
 {
-	struct worker_plan *worker;
+	bool is_alone = draft->facts->standing == PLAN_ALONE;
 
-	if (!cluster_is_wanted(config))
+	if (!cluster_is_wanted(draft->config))
 		return;
-	worker = add_worker(plan, WORKER_REPLICATOR, 0, config, facts);
-	if (facts->standing == PLAN_ALONE) {
-		settings_add(&worker->settings, "sink", "%s/replicator-0.sock",
-		    facts->runtime_path);
-		settings_add(&worker->settings, "storaged", "%s/sink-0.sock",
-		    facts->runtime_path);
-	} else {
-		add_sink(worker, facts);
-		add_storaged_path(worker, "storaged", facts);
-	}
-	settings_add(
-	    &worker->settings, "server_version", "%s", KVSTORE_VERSION);
-	add_text(worker, "replication_addr", config, CONFIG_REPLICATION_ADDR);
-	if (facts->cluster_address != NULL)
-		settings_add(&worker->settings, "cluster_addr", "%s",
-		    facts->cluster_address);
-	add_peers(worker, config, facts);
-	settings_add(&worker->settings, "quorum_size", "%" PRIu64,
-	    cluster_quorum_size(config));
-	add_number(
-	    worker, "election_timeout_ms", config, CONFIG_ELECTION_TIMEOUT);
-	add_number(worker, "leader_heartbeat_ms", config, CONFIG_HEARTBEAT);
-	add_number(worker, "write_timeout_ms", config, CONFIG_WRITE_TIMEOUT);
-	add_number(worker, "journal_segment_bytes", config,
-	    CONFIG_JOURNAL_SEGMENT_SIZE);
-	add_number(worker, "audit_bytes_per_s", config, CONFIG_AUDIT_RATE);
-	add_number(worker, "audit_interval_ms", config, CONFIG_AUDIT_INTERVAL);
-	add_file(
-	    worker, "tls_certificate", config, facts, CONFIG_TLS_CERTIFICATE);
-	add_file(worker, "tls_key", config, facts, CONFIG_TLS_KEY);
-	add_file(worker, "tls_authority", config, facts, CONFIG_TLS_AUTHORITY);
-	add_text(worker, "tls_required", config, CONFIG_TLS_REQUIRED);
-	if (is_served(config, WORKER_TCP))
-		add_number(worker, "scripts", config, CONFIG_SCRIPT_WORKERS);
-	add_backlog(worker, config);
+	add_worker(draft, WORKER_REPLICATOR, 0);
+	add_socket(draft, "sink", is_alone ? "replicator-0" : "sink-0");
+	add_socket(draft, "storaged", is_alone ? "sink-0" : "storaged-0");
+	settings_add(draft->settings, "server_version", "%s", KVSTORE_VERSION);
+	add_text(draft, "replication_addr", CONFIG_REPLICATION_ADDR);
+	if (draft->facts->cluster_address != NULL)
+		settings_add(draft->settings, "cluster_addr", "%s",
+		    draft->facts->cluster_address);
+	add_peers(draft);
+	settings_add(draft->settings, "quorum_size", "%" PRIu64,
+	    cluster_quorum_size(draft->config));
+	add_number(draft, "election_timeout_ms", CONFIG_ELECTION_TIMEOUT);
+	add_number(draft, "leader_heartbeat_ms", CONFIG_HEARTBEAT);
+	add_number(draft, "write_timeout_ms", CONFIG_WRITE_TIMEOUT);
+	add_number(draft, "journal_segment_bytes", CONFIG_JOURNAL_SEGMENT_SIZE);
+	add_number(draft, "audit_bytes_per_s", CONFIG_AUDIT_RATE);
+	add_number(draft, "audit_interval_ms", CONFIG_AUDIT_INTERVAL);
+	add_file(draft, "tls_certificate", CONFIG_TLS_CERTIFICATE);
+	add_file(draft, "tls_key", CONFIG_TLS_KEY);
+	add_file(draft, "tls_authority", CONFIG_TLS_AUTHORITY);
+	add_text(draft, "tls_required", CONFIG_TLS_REQUIRED);
+	if (is_served(draft, WORKER_TCP))
+		add_number(draft, "scripts", CONFIG_SCRIPT_WORKERS);
+	add_backlog(draft);
 }
 
 static void
-add_archiver(struct plan *plan, const struct config *config,
-    const struct plan_facts *facts)
+add_archiver(struct draft *draft)
 {
-	const char *archive = config_text(config, CONFIG_ARCHIVE);
+	const char *archive = config_text(draft->config, CONFIG_ARCHIVE);
 	size_t size = strlen(archive);
-	struct worker_plan *worker;
 
-	if (config_is(config, CONFIG_ARCHIVE, "none"))
+	if (is(draft, CONFIG_ARCHIVE, "none"))
 		return;
 	/* The folder around it is what stands before the last slash. */
 	while (size > 1 && archive[size - 1] == '/')
 		size--;
-	worker = add_worker(plan, WORKER_ARCHIVER, 0, config, facts);
-	settings_add(&worker->settings, "journal", "%s/%s", facts->data_path,
-	    is_replicated(config, facts) ? STORE_LOG_JOURNAL
-					 : STORE_ONLY_SHARD_NAME
-		"/" STORE_JOURNAL);
-	settings_add(&worker->settings, "archive", "%.*s", (int)size, archive);
-	add_number(
-	    worker, "archive_interval_ms", config, CONFIG_ARCHIVE_INTERVAL);
+	add_worker(draft, WORKER_ARCHIVER, 0);
+	settings_add(draft->settings, "journal", "%s/%s",
+	    draft->facts->data_path,
+	    is_replicated(draft) ? STORE_LOG_JOURNAL
+				 : STORE_ONLY_SHARD_NAME "/" STORE_JOURNAL);
+	settings_add(draft->settings, "archive", "%.*s", (int)size, archive);
+	add_number(draft, "archive_interval_ms", CONFIG_ARCHIVE_INTERVAL);
 }
 
 static void
-add_scripts(struct plan *plan, const struct config *config,
-    const struct plan_facts *facts)
+add_scripts(struct draft *draft)
 {
-	uint64_t count = config_number(config, CONFIG_SCRIPT_WORKERS);
+	uint64_t count = config_number(draft->config, CONFIG_SCRIPT_WORKERS);
 
-	if (!is_served(config, WORKER_TCP))
+	if (!is_served(draft, WORKER_TCP))
 		return;
 	for (unsigned i = 0; i < count; i++) {
-		struct worker_plan *worker =
-		    add_worker(plan, WORKER_SCRIPT, i, config, facts);
-
-		add_number(worker, "cache_bytes", config, CONFIG_CACHE_SIZE);
-		add_number(
-		    worker, "script_timeout_ms", config, CONFIG_SCRIPT_TIMEOUT);
-		add_limits(worker, config);
-		if (is_replicated(config, facts))
-			settings_add(&worker->settings, "replicated", "1");
+		add_worker(draft, WORKER_SCRIPT, i);
+		add_number(draft, "cache_bytes", CONFIG_CACHE_SIZE);
+		add_number(draft, "script_timeout_ms", CONFIG_SCRIPT_TIMEOUT);
+		add_limits(draft);
+		if (is_replicated(draft))
+			settings_add(draft->settings, "replicated", "1");
 	}
 }
 
 /* All know that he is being made, and one makes him. */
 static void
-add_first_user(struct worker_plan *worker, unsigned index,
-    const struct config *config, const struct plan_facts *facts)
+add_first_user(struct draft *draft, unsigned index)
 {
-	bool has_file = !config_is(config, CONFIG_PASSWORD_FILE, "none");
+	bool has_file = !is(draft, CONFIG_PASSWORD_FILE, "none");
 
-	if (!config_is(config, CONFIG_ACCESS, "users") ||
-	    (!has_file && config_is(config, CONFIG_PASSWORD, "none")))
+	if (!is(draft, CONFIG_ACCESS, "users") ||
+	    (!has_file && is(draft, CONFIG_PASSWORD, "none")))
 		return;
-	add_text(worker, "first_user", config, CONFIG_FIRST_USER);
+	add_text(draft, "first_user", CONFIG_FIRST_USER);
 	if (index > 0 ||
-	    (worker->role == WORKER_HTTP && is_served(config, WORKER_TCP)))
+	    (draft->worker->role == WORKER_HTTP &&
+		is_served(draft, WORKER_TCP)))
 		return;
 	if (has_file)
-		add_file(worker, "first_password_file", config, facts,
-		    CONFIG_PASSWORD_FILE);
+		add_file(draft, "first_password_file", CONFIG_PASSWORD_FILE);
 	else
-		add_text(worker, "first_password", config, CONFIG_PASSWORD);
+		add_text(draft, "first_password", CONFIG_PASSWORD);
 }
 
 /*
@@ -428,71 +403,64 @@ add_first_user(struct worker_plan *worker, unsigned index,
  * port, for storaged and for what else the host does.
  */
 static uint64_t
-count_workers(const struct config *config, enum config_key key,
-    const struct plan_facts *facts)
+count_workers(const struct draft *draft, enum config_key key)
 {
-	unsigned half = facts->processors / 2;
+	unsigned half = draft->facts->processors / 2;
 
-	if (!config_is(config, key, "auto"))
-		return config_number(config, key);
+	if (!is(draft, key, "auto"))
+		return config_number(draft->config, key);
 	return half < 1 ? 1 : half > WORKERS_AUTO_MAX ? WORKERS_AUTO_MAX : half;
 }
 
 /* What only those need who speak the Redis protocol. */
 static void
-add_redis(struct worker_plan *worker, const struct config *config,
-    const struct plan_facts *facts)
+add_redis(struct draft *draft)
 {
-	if (!config_address(config, CONFIG_TCP_CLUSTER_ADDR).is_off)
-		add_listener(worker, "cluster_fd", LISTENER_CLUSTER, facts);
-	if (has_socket(config)) {
-		add_listener(worker, "socket_fd", LISTENER_SOCKET, facts);
-		add_text(worker, "socket", config, CONFIG_TCP_SOCKET);
-		add_text(worker, "socket_mode", config, CONFIG_TCP_SOCKET_MODE);
+	if (has_port(draft, LISTENER_CLUSTER))
+		add_listener(draft, "cluster_fd", LISTENER_CLUSTER);
+	if (has_socket(draft)) {
+		add_listener(draft, "socket_fd", LISTENER_SOCKET);
+		add_text(draft, "socket", CONFIG_TCP_SOCKET);
+		add_text(draft, "socket_mode", CONFIG_TCP_SOCKET_MODE);
 	}
-	add_number(worker, "scripts", config, CONFIG_SCRIPT_WORKERS);
-	add_text(worker, "cross_slot", config, CONFIG_CROSS_SLOT);
-	if (!is_replicated(config, facts))
-		add_text(worker, "journal_sync", config, CONFIG_JOURNAL_SYNC);
+	add_number(draft, "scripts", CONFIG_SCRIPT_WORKERS);
+	add_text(draft, "cross_slot", CONFIG_CROSS_SLOT);
+	if (!is_replicated(draft))
+		add_text(draft, "journal_sync", CONFIG_JOURNAL_SYNC);
 }
 
 static void
-add_frontends(struct plan *plan, enum worker_role role,
-    const struct config *config, const struct plan_facts *facts)
+add_frontends(struct draft *draft, enum worker_role role)
 {
 	bool is_http = role == WORKER_HTTP;
 	uint64_t count = count_workers(
-	    config, is_http ? CONFIG_HTTP_WORKERS : CONFIG_TCP_WORKERS, facts);
+	    draft, is_http ? CONFIG_HTTP_WORKERS : CONFIG_TCP_WORKERS);
 
-	if (!is_served(config, role))
+	if (!is_served(draft, role))
 		return;
 	for (unsigned i = 0; i < count; i++) {
-		struct worker_plan *worker =
-		    add_worker(plan, role, i, config, facts);
-
-		add_door(worker, config, facts,
+		add_worker(draft, role, i);
+		add_door(draft,
 		    is_http ? CONFIG_HTTP_IDLE_TIMEOUT
 			    : CONFIG_TCP_IDLE_TIMEOUT);
 		if (count > 1)
 			settings_add(
-			    &worker->settings, "workers", "%" PRIu64, count);
-		if (i >= WORKERS_PER_PROCESSOR * facts->processors)
-			settings_add(&worker->settings, "spare", "1");
-		add_sink(worker, facts);
-		add_first_user(worker, i, config, facts);
-		if (i == 0 && (!is_http || !is_served(config, WORKER_TCP)))
-			settings_add(&worker->settings, "janitor", "1");
-		add_number(worker, "cache_bytes", config, CONFIG_CACHE_SIZE);
-		add_limits(worker, config);
-		add_number(
-		    worker, "park_bytes_max", config, CONFIG_PARK_SIZE_MAX);
-		add_number(
-		    worker, "park_timeout_ms", config, CONFIG_PARK_TIMEOUT);
+			    draft->settings, "workers", "%" PRIu64, count);
+		if (i >= WORKERS_PER_PROCESSOR * draft->facts->processors)
+			settings_add(draft->settings, "spare", "1");
+		add_socket(draft, "sink", "sink-0");
+		add_first_user(draft, i);
+		if (i == 0 && (!is_http || !is_served(draft, WORKER_TCP)))
+			settings_add(draft->settings, "janitor", "1");
+		add_number(draft, "cache_bytes", CONFIG_CACHE_SIZE);
+		add_limits(draft);
+		add_number(draft, "park_bytes_max", CONFIG_PARK_SIZE_MAX);
+		add_number(draft, "park_timeout_ms", CONFIG_PARK_TIMEOUT);
 		if (!is_http)
-			add_redis(worker, config, facts);
-		if (is_replicated(config, facts))
-			add_text(worker, "read_consistency", config,
-			    CONFIG_READ_CONSISTENCY);
+			add_redis(draft);
+		if (is_replicated(draft))
+			add_text(
+			    draft, "read_consistency", CONFIG_READ_CONSISTENCY);
 	}
 }
 
@@ -501,75 +469,74 @@ add_frontends(struct plan *plan, enum worker_role role,
  * exporter ends where there are more roles than it knows.
  */
 static void
-add_segments(struct plan *plan, struct worker_plan *worker)
+add_segments(struct draft *draft)
 {
 	size_t count = 0;
 
 	for (int is_newer = 0; is_newer < 2; is_newer++) {
-		for (unsigned i = 0; i < plan->worker_count; i++) {
-			enum worker_role role = plan->workers[i].role;
+		for (unsigned i = 0; i < draft->plan->worker_count; i++) {
+			enum worker_role role = draft->plan->workers[i].role;
 			char key[32];
 
 			if ((role == WORKER_ARCHIVER ||
 				role == WORKER_SCRIPT) != is_newer)
 				continue;
 			snprintf(key, sizeof(key), "segment_%zu_fd", count++);
-			add_fd(worker, key, PLAN_FD_METRICS, i);
+			add_fd(draft, key, PLAN_FD_METRICS, i);
 		}
-		settings_add(&worker->settings,
+		settings_add(draft->settings,
 		    is_newer ? "all_segments" : "segments", "%zu", count);
 	}
 }
 
 static void
-add_exporter(struct plan *plan, const struct config *config,
-    const struct plan_facts *facts)
+add_exporter(struct draft *draft)
 {
-	struct worker_plan *worker;
-
-	if (!is_served(config, WORKER_EXPORTER))
+	if (!is_served(draft, WORKER_EXPORTER))
 		return;
-	worker = add_worker(plan, WORKER_EXPORTER, 0, config, facts);
-	add_door(worker, config, facts, CONFIG_HTTP_IDLE_TIMEOUT);
-	add_text(worker, "metrics_access", config, CONFIG_METRICS_ACCESS);
-	if (config_is(config, CONFIG_METRICS_ACCESS, "token"))
-		add_file(worker, "token_file", config, facts,
-		    CONFIG_METRICS_TOKEN_FILE);
-	add_segments(plan, worker);
+	add_worker(draft, WORKER_EXPORTER, 0);
+	add_door(draft, CONFIG_HTTP_IDLE_TIMEOUT);
+	add_text(draft, "metrics_access", CONFIG_METRICS_ACCESS);
+	if (is(draft, CONFIG_METRICS_ACCESS, "token"))
+		add_file(draft, "token_file", CONFIG_METRICS_TOKEN_FILE);
+	add_segments(draft);
 }
 
 /* Who serves the Redis protocol tells what all those count who do so. */
 static void
-add_siblings(struct plan *plan, struct worker_plan *worker)
+add_siblings(struct draft *draft, struct worker_plan *worker)
 {
 	size_t count = 0;
 
-	for (unsigned i = 0; i < plan->worker_count; i++) {
+	draft->worker = worker;
+	draft->settings = &worker->settings;
+	for (unsigned i = 0; i < draft->plan->worker_count; i++) {
 		char key[32];
 
-		if (plan->workers[i].role != WORKER_TCP)
+		if (draft->plan->workers[i].role != WORKER_TCP)
 			continue;
 		snprintf(key, sizeof(key), "segment_%zu_fd", count++);
-		add_fd(worker, key, PLAN_FD_METRICS, i);
+		add_fd(draft, key, PLAN_FD_METRICS, i);
 	}
-	settings_add(&worker->settings, "segments", "%zu", count);
+	settings_add(draft->settings, "segments", "%zu", count);
 }
 
 struct plan *
 plan_create(const struct config *config, const struct plan_facts *facts)
 {
 	struct plan *plan = mem_new(sizeof(*plan));
+	struct draft draft = {.config = config, .facts = facts, .plan = plan};
 
-	add_storaged(plan, config, facts);
-	add_replicator(plan, config, facts);
-	add_archiver(plan, config, facts);
-	add_scripts(plan, config, facts);
-	add_frontends(plan, WORKER_HTTP, config, facts);
-	add_frontends(plan, WORKER_TCP, config, facts);
+	add_storaged(&draft);
+	add_replicator(&draft);
+	add_archiver(&draft);
+	add_scripts(&draft);
+	add_frontends(&draft, WORKER_HTTP);
+	add_frontends(&draft, WORKER_TCP);
 	for (unsigned i = 0; i < plan->worker_count; i++)
 		if (plan->workers[i].role == WORKER_TCP)
-			add_siblings(plan, &plan->workers[i]);
-	add_exporter(plan, config, facts);
+			add_siblings(&draft, &plan->workers[i]);
+	add_exporter(&draft);
 	return plan;
 }
 
