@@ -28,9 +28,6 @@ struct control_socket {
 	uint64_t turn;
 	struct client *asking; /* whose request is being answered; or NULL */
 	struct client clients[CONTROL_SOCKET_CLIENTS_MAX];
-	/* Which client each polled descriptor behind the first belongs to. */
-	struct client *polled[CONTROL_SOCKET_CLIENTS_MAX];
-	size_t polled_count;
 };
 
 static void
@@ -92,24 +89,18 @@ make_place(struct control_socket *control)
 	return oldest;
 }
 
-size_t
+void
 control_socket_prepare_poll(struct control_socket *control, struct pollfd *fds)
 {
-	size_t count = 0;
-
-	fds[count++] = (struct pollfd){.fd = control->fd, .events = POLLIN};
-	control->polled_count = 0;
+	fds[0] = (struct pollfd){.fd = control->fd, .events = POLLIN};
 	control->turn++;
+	/* poll(2) passes over the -1 of a free place. */
 	for (size_t i = 0; i < CONTROL_SOCKET_CLIENTS_MAX; i++) {
-		struct client *client = &control->clients[i];
+		const struct client *client = &control->clients[i];
 
-		if (client->fd < 0)
-			continue;
-		control->polled[control->polled_count++] = client;
-		fds[count++] = (struct pollfd){.fd = client->fd,
+		fds[1 + i] = (struct pollfd){.fd = client->fd,
 		    .events = buffer_size(&client->out) > 0 ? POLLOUT : POLLIN};
 	}
-	return count;
 }
 
 /* Answers the requests that are complete; false if the client is to go. */
@@ -192,8 +183,8 @@ accept_client(struct control_socket *control)
 void
 control_socket_on_poll(struct control_socket *control, const struct pollfd *fds)
 {
-	for (size_t i = 0; i < control->polled_count; i++) {
-		struct client *client = control->polled[i];
+	for (size_t i = 0; i < CONTROL_SOCKET_CLIENTS_MAX; i++) {
+		struct client *client = &control->clients[i];
 		short events = fds[1 + i].revents;
 
 		if (events == 0)

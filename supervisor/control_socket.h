@@ -30,8 +30,8 @@ enum status
 control_socket_open(const char *path, control_socket_on_request *on_request,
     void *context, struct control_socket **out, struct error *err) MUST_CHECK;
 
-/* Fills in what to poll for; returns how many of `fds` that were. */
-size_t
+/* Fills in what to poll for. */
+void
 control_socket_prepare_poll(struct control_socket *control, struct pollfd *fds);
 
 /* Serves what poll(2) found in the same `fds`. */

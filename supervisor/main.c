@@ -171,9 +171,9 @@ main(int argc, char **argv)
 
 	streams_open();
 	limit_waiting();
-	reexec_open(&reexec, argv);
+	reexec_open(&reexec, argc, argv);
 	config_init(&config);
-	exit_code = reexec_load(&reexec, &config, argc, &arguments, &err);
+	exit_code = reexec_load(&reexec, &config, &arguments, &err);
 	if (exit_code != EXIT_SUCCESS) {
 		fail(exit_code, &err);
 		(void)reexec_return(&reexec, err.text);

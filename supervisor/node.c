@@ -227,6 +227,18 @@ supervisor_restart(struct supervisor *supervisor, struct child *child)
 }
 
 void
+supervisor_restart_roles(struct supervisor *supervisor, enum worker_role first,
+    enum worker_role last)
+{
+	for (size_t i = 0; i < supervisor->child_count; i++) {
+		struct child *child = &supervisor->children[i];
+
+		if (child->plan->role >= first && child->plan->role <= last)
+			supervisor_restart(supervisor, child);
+	}
+}
+
+void
 supervisor_raise_limits(const struct config *config)
 {
 	rlim_t wanted = (rlim_t)(config_number(config, CONFIG_CONNECTIONS_MAX) +

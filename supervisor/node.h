@@ -113,4 +113,8 @@ void supervisor_kill_all(struct supervisor *supervisor);
  */
 void supervisor_restart(struct supervisor *supervisor, struct child *child);
 
+/* The same for all workers whose role is one from `first` to `last`. */
+void supervisor_restart_roles(struct supervisor *supervisor,
+    enum worker_role first, enum worker_role last);
+
 #endif

@@ -86,13 +86,14 @@ name_file(struct reexec *reexec, int file)
 }
 
 void
-reexec_open(struct reexec *reexec, char **arguments)
+reexec_open(struct reexec *reexec, int count, char **arguments)
 {
 	const char *file = getenv(VARIABLE);
 	struct buffer text = {0};
 	struct error err;
 
-	*reexec = (struct reexec){.arguments = arguments, .next = -1};
+	*reexec = (struct reexec){
+	    .arguments = arguments, .argument_count = count, .next = -1};
 	keep_environment(reexec);
 	name_file(reexec, file == NULL ? -1 : (int)strtol(file, NULL, 10));
 	(void)unsetenv(VARIABLE);
@@ -142,7 +143,7 @@ read_settings(const struct reexec *reexec, struct config *out)
 }
 
 int
-reexec_load(struct reexec *reexec, struct config *config, int argc,
+reexec_load(struct reexec *reexec, struct config *config,
     struct arguments *arguments, struct error *err)
 {
 	bool waits[CONFIG_KEY_COUNT];
@@ -155,8 +156,8 @@ reexec_load(struct reexec *reexec, struct config *config, int argc,
 		*arguments = (struct arguments){.action = ARGUMENTS_RUN};
 		return EXIT_SUCCESS;
 	}
-	exit_code =
-	    configuration_load(config, argc, reexec->arguments, arguments, err);
+	exit_code = configuration_load(
+	    config, reexec->argument_count, reexec->arguments, arguments, err);
 	if (reexec->left == NULL || exit_code != EXIT_SUCCESS)
 		return exit_code;
 	read_settings(reexec, &before);
@@ -396,7 +397,7 @@ judge(const struct supervisor *supervisor, int next, int out, int complaints)
 {
 	const struct reexec *reexec = supervisor->reexec;
 	char path[PATH_BYTES_MAX];
-	size_t count = 0;
+	size_t count = (size_t)reexec->argument_count;
 	char **arguments;
 	sigset_t none;
 
@@ -404,8 +405,6 @@ judge(const struct supervisor *supervisor, int next, int out, int complaints)
 	read_right_pass_on();
 	sigemptyset(&none);
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
-	while (reexec->arguments[count] != NULL)
-		count++;
 	arguments = mem_new((count + 2) * sizeof(char *));
 	memcpy(arguments, reexec->arguments, count * sizeof(char *));
 	arguments[count] = "-check-config";

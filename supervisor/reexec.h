@@ -32,6 +32,7 @@ struct supervisor;
 
 struct reexec {
 	char **arguments; /* main's, borrowed */
+	int argument_count;
 	char **environment; /* as it was at the start, behind `variable` */
 	char variable[32]; /* says which descriptor is `file` */
 	int file; /* what was left to this program, or is to the next */
@@ -42,14 +43,14 @@ struct reexec {
 };
 
 /* Takes what the program before this one has left, if there was one. */
-void reexec_open(struct reexec *reexec, char **arguments);
+void reexec_open(struct reexec *reexec, int count, char **arguments);
 void reexec_close(struct reexec *reexec);
 
 /*
  * As configuration_load(); what a server cannot change while it runs is as it
  * was, and all of it where the former program goes on.
  */
-int reexec_load(struct reexec *reexec, struct config *config, int argc,
+int reexec_load(struct reexec *reexec, struct config *config,
     struct arguments *arguments, struct error *err);
 
 /* A copy of a descriptor that was left; -1 if there is none. */

@@ -82,27 +82,17 @@ run(struct reload *reload, bool is_dry)
 	    buffer_slice(reload->answer));
 }
 
-static int
-count_arguments(char *const *argv)
-{
-	int argc = 0;
-
-	while (argv[argc] != NULL)
-		argc++;
-	return argc;
-}
-
 /* False, and why: then nothing has changed. */
 static bool
 read_configuration(struct reload *reload, struct error *err)
 {
-	char **argv = reload->supervisor->log.arguments;
+	const struct reexec *reexec = reload->supervisor->reexec;
 	struct arguments arguments;
 	int exit_code;
 
 	read_right_use(true);
-	exit_code = configuration_load(
-	    reload->next, count_arguments(argv), argv, &arguments, err);
+	exit_code = configuration_load(reload->next, reexec->argument_count,
+	    reexec->arguments, &arguments, err);
 	read_right_use(false);
 	return exit_code == EXIT_SUCCESS &&
 	    changes_keep_fixed(reload->supervisor->config, reload->next,
@@ -124,8 +114,9 @@ check_is_open(void *context, const char *path, struct error *err)
 static bool
 is_irreplaceable(const struct supervisor *supervisor)
 {
-	char **argv = supervisor->log.arguments;
-	const char *file = configuration_file(count_arguments(argv), argv);
+	const struct reexec *reexec = supervisor->reexec;
+	const char *file =
+	    configuration_file(reexec->argument_count, reexec->arguments);
 	uint64_t copied_ns[CONFIG_KEY_COUNT];
 	struct error unsaid;
 

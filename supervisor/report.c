@@ -287,41 +287,35 @@ append_own_examples(struct buffer *out, const struct supervisor *supervisor)
 void
 report_banner(const struct supervisor *supervisor, struct buffer *out)
 {
-	char http[LISTEN_TEXT_BYTES_MAX] = "";
-	char tcp[LISTEN_TEXT_BYTES_MAX] = "";
-	char cluster[LISTEN_TEXT_BYTES_MAX];
-	char metrics[LISTEN_TEXT_BYTES_MAX];
-	char path[LISTEN_TEXT_BYTES_MAX];
+	static const struct {
+		unsigned listener;
+		const char *title;
+		bool is_http;
+	} lines[] = {
+	    {WORKER_HTTP, "HTTP", true},
+	    {WORKER_TCP, "Redis and binary", false},
+	    {LISTENER_CLUSTER, "Redis Cluster", false},
+	    {LISTENER_SOCKET, "UNIX socket", false},
+	    {WORKER_EXPORTER, "metrics, status", true},
+	};
+	char names[LISTENER_COUNT][LISTEN_TEXT_BYTES_MAX] = {""};
+	const char *http = names[WORKER_HTTP];
+	const char *tcp = names[WORKER_TCP];
 	const struct config *config = trial_config(supervisor);
 	bool has_tls = !config_is(config, CONFIG_PORT_TLS_CERTIFICATE, "none");
-	const char *scheme = has_tls ? "https" : "http";
+	const char *scheme = has_tls ? "https://" : "http://";
 	bool is_simple = !has_tls && !config_is(config, CONFIG_ACCESS, "users");
 
 	buffer_printf(out, "\nkvstore %s serves %s\n", KVSTORE_VERSION,
 	    data_directory_path(supervisor->data));
-	if (supervisor->listeners[WORKER_HTTP][0] >= 0) {
-		reachable_name(supervisor->listeners[WORKER_HTTP][0], http);
-		buffer_printf(
-		    out, "  HTTP             %s://%s\n", scheme, http);
-	}
-	if (supervisor->listeners[WORKER_TCP][0] >= 0) {
-		reachable_name(supervisor->listeners[WORKER_TCP][0], tcp);
-		buffer_printf(out, "  Redis and binary %s\n", tcp);
-	}
-	if (supervisor->listeners[LISTENER_CLUSTER][0] >= 0) {
-		reachable_name(
-		    supervisor->listeners[LISTENER_CLUSTER][0], cluster);
-		buffer_printf(out, "  Redis Cluster    %s\n", cluster);
-	}
-	if (supervisor->listeners[LISTENER_SOCKET][0] >= 0) {
-		listen_name(supervisor->listeners[LISTENER_SOCKET][0], path);
-		buffer_printf(out, "  UNIX socket      %s\n", path);
-	}
-	if (supervisor->listeners[WORKER_EXPORTER][0] >= 0) {
-		reachable_name(
-		    supervisor->listeners[WORKER_EXPORTER][0], metrics);
-		buffer_printf(
-		    out, "  metrics, status  %s://%s\n", scheme, metrics);
+	for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+		unsigned which = lines[i].listener;
+
+		if (supervisor->listeners[which][0] < 0)
+			continue;
+		reachable_name(supervisor->listeners[which][0], names[which]);
+		buffer_printf(out, "  %-16s %s%s\n", lines[i].title,
+		    lines[i].is_http ? scheme : "", names[which]);
 	}
 	if (tcp[0] != '\0' || (is_simple && http[0] != '\0'))
 		buffer_printf(out, "Try, in another shell:\n");

@@ -50,12 +50,7 @@ found(struct supervisor *supervisor, struct buffer *answer)
 	    "text=\"this node becomes a cluster of one, as asked\"");
 	supervisor_change_standing(supervisor, PLAN_FORMING);
 	supervisor->is_bootstrapping = true;
-	for (size_t i = 0; i < supervisor->child_count; i++) {
-		struct child *child = &supervisor->children[i];
-
-		if (child->plan->role < WORKER_HTTP)
-			supervisor_restart(supervisor, child);
-	}
+	supervisor_restart_roles(supervisor, WORKER_STORAGED, WORKER_SCRIPT);
 	buffer_printf(answer, "{\"ok\":true}");
 }
 

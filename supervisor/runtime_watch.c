@@ -26,18 +26,6 @@ renew(struct supervisor *supervisor, const char *socket_path, struct error *err)
 	return STATUS_OK;
 }
 
-static void
-restart_owners(struct supervisor *supervisor)
-{
-	for (size_t i = 0; i < supervisor->child_count; i++) {
-		struct child *child = &supervisor->children[i];
-
-		if (child->plan->role == WORKER_STORAGED ||
-		    child->plan->role == WORKER_REPLICATOR)
-			supervisor_restart(supervisor, child);
-	}
-}
-
 void
 runtime_watch(struct supervisor *supervisor)
 {
@@ -64,5 +52,6 @@ runtime_watch(struct supervisor *supervisor)
 	    " in /dev/shm logind does so when the user logs out: see RemoveIPC"
 	    " in logind.conf(5)\"",
 	    folder);
-	restart_owners(supervisor);
+	supervisor_restart_roles(
+	    supervisor, WORKER_STORAGED, WORKER_REPLICATOR);
 }

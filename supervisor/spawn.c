@@ -18,9 +18,7 @@
 static void
 child_fail(int report, int errnum)
 {
-	ssize_t ignored = write(report, &errnum, sizeof(errnum));
-
-	(void)ignored;
+	(void)!write(report, &errnum, sizeof(errnum));
 	_exit(127);
 }
 

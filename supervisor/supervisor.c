@@ -174,26 +174,15 @@ announce_ready(struct supervisor *supervisor)
 	buffer_deinit(&text);
 }
 
-/* They go on with the requests that they have while others take their place. */
-static void
-restart_frontends(struct supervisor *supervisor)
-{
-	supervisor->is_bootstrapping = false;
-	for (size_t i = 0; i < supervisor->child_count; i++) {
-		struct child *child = &supervisor->children[i];
-
-		if (child->plan->role == WORKER_HTTP ||
-		    child->plan->role == WORKER_TCP)
-			supervisor_restart(supervisor, child);
-	}
-}
-
 static void
 on_child_ready(struct supervisor *supervisor, const struct child *child)
 {
 	if (supervisor->is_bootstrapping &&
-	    child->plan->role == WORKER_REPLICATOR)
-		restart_frontends(supervisor);
+	    child->plan->role == WORKER_REPLICATOR) {
+		supervisor->is_bootstrapping = false;
+		/* They go on with their requests until they are replaced. */
+		supervisor_restart_roles(supervisor, WORKER_HTTP, WORKER_TCP);
+	}
 	if (child->former != NULL)
 		child_stop(child->former, false, now(),
 		    supervisor_patience_end_ms(supervisor));
@@ -280,12 +269,11 @@ static void
 turn(struct supervisor *supervisor, int timeout_ms)
 {
 	struct pollfd fds[1 + CONTROL_SOCKET_POLL_MAX + 2 * PLAN_WORKERS_MAX];
-	struct pollfd *child_fds;
-	size_t count = 1;
+	size_t count = 1 + CONTROL_SOCKET_POLL_MAX;
+	const struct pollfd *child_fds = fds + count;
 
 	fds[0] = (struct pollfd){.fd = supervisor->signal_fd, .events = POLLIN};
-	count += control_socket_prepare_poll(supervisor->control, fds + 1);
-	child_fds = fds + count;
+	control_socket_prepare_poll(supervisor->control, fds + 1);
 	for (size_t i = 0; i < supervisor->process_count; i++)
 		fds[count++] = (struct pollfd){
 		    .fd = supervisor->children[i].control_fd, .events = POLLIN};
