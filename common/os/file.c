@@ -3,9 +3,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "common/base/check.h"
@@ -28,6 +30,7 @@ struct file {
 	struct file_system *fs; /* borrowed */
 	int fd;
 	char *path;
+	bool is_direct; /* it is read past the page cache */
 };
 
 static enum status
@@ -128,7 +131,9 @@ file_read_at(struct file *file, uint64_t offset, void *bytes, size_t size,
     size_t *got, struct error *err)
 {
 	*got = 0;
-	while (*got < size) {
+	/* A direct read that stopped within a page has met the end. */
+	while (*got < size &&
+	    (!file->is_direct || *got % FILE_DIRECT_ALIGN == 0)) {
 		ssize_t count =
 		    file->fs->pread(file->fs, file->fd, (uint8_t *)bytes + *got,
 			size - *got, (off_t)(offset + *got));
@@ -143,6 +148,38 @@ file_read_at(struct file *file, uint64_t offset, void *bytes, size_t size,
 		*got += (size_t)count;
 	}
 	return STATUS_OK;
+}
+
+enum status
+file_read_direct(struct file *file, uint64_t offset, void *bytes, size_t size,
+    size_t *got, struct error *err)
+{
+	struct iovec vector = {bytes, size};
+	bool lets_go;
+
+	CHECK(offset % FILE_DIRECT_ALIGN == 0);
+	CHECK(size % FILE_DIRECT_ALIGN == 0);
+	CHECK((uintptr_t)bytes % FILE_DIRECT_ALIGN == 0);
+	if (!file->is_direct)
+		file->is_direct = fcntl(file->fd, F_SETFL, O_DIRECT) == 0;
+	/* Unless the cache has all of it already. */
+	lets_go = !file->is_direct &&
+	    preadv2(file->fd, &vector, 1, (off_t)offset, RWF_NOWAIT) !=
+		(ssize_t)size;
+	if (file_read_at(file, offset, bytes, size, got, err) != STATUS_OK)
+		return err->code;
+	if (lets_go)
+		file_forget_pages(file, offset, size);
+	return STATUS_OK;
+}
+
+void *
+file_direct_memory(size_t size)
+{
+	void *bytes = NULL;
+
+	CHECK(posix_memalign(&bytes, FILE_DIRECT_ALIGN, size) == 0);
+	return memset(bytes, 0, size);
 }
 
 enum status

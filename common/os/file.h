@@ -22,6 +22,8 @@
 #include "common/base/status.h"
 #include "common/os/file_system.h"
 
+#define FILE_DIRECT_ALIGN 4096
+
 struct file;
 
 /* Opens a file that exists, to read. STATUS_NOT_FOUND where there is none. */
@@ -64,6 +66,19 @@ enum status file_size(
 /* Reads up to `size` bytes; *got is less only at the end of the file. */
 enum status file_read_at(struct file *file, uint64_t offset, void *bytes,
     size_t size, size_t *got, struct error *err) MUST_CHECK;
+
+/*
+ * The same from the disk, past the page cache: what that holds may be sound
+ * while the disk no longer is, and reading everything through it would push out
+ * what readers need. Where a file system cannot do that (a tmpfs), what was not
+ * in the cache before is let go again. Offset, size and address are multiples
+ * of FILE_DIRECT_ALIGN. From then on the file is read so alone, by one thread.
+ */
+enum status file_read_direct(struct file *file, uint64_t offset, void *bytes,
+    size_t size, size_t *got, struct error *err) MUST_CHECK;
+
+/* Memory for it, zeroed; freed with mem_free(). */
+void *file_direct_memory(size_t size);
 
 /* Writes all of `bytes`. */
 enum status file_write_at(struct file *file, uint64_t offset,

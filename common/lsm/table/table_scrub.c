@@ -9,7 +9,7 @@
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
 #include "common/lsm/table/table_footer.h"
-#include "common/os/direct_file.h"
+#include "common/os/file.h"
 
 #define WINDOW_BYTES ((uint64_t)256 << 10)
 
@@ -19,7 +19,7 @@ struct table_scrub {
 	uint64_t number;
 	uint8_t store_id[TABLE_STORE_ID_BYTES];
 	uint64_t size_bytes;
-	struct direct_file *file; /* NULL: not begun */
+	struct file *file; /* NULL: not begun */
 	struct table_footer footer;
 	/* Of all pieces but the blocks', by section; then of those. */
 	struct buffer checksums;
@@ -50,8 +50,8 @@ table_scrub_close(struct table_scrub *scrub)
 {
 	if (scrub == NULL)
 		return;
-	direct_file_close(scrub->file);
-	direct_file_free(scrub->window);
+	file_close(scrub->file);
+	mem_free(scrub->window);
 	buffer_deinit(&scrub->checksums);
 	mem_free(scrub->path);
 	mem_free(scrub);
@@ -77,7 +77,7 @@ static enum status
 look(struct table_scrub *scrub, uint64_t offset, uint64_t size,
     struct slice *out, struct error *err)
 {
-	uint64_t first = offset / DIRECT_FILE_ALIGN * DIRECT_FILE_ALIGN;
+	uint64_t first = offset / FILE_DIRECT_ALIGN * FILE_DIRECT_ALIGN;
 	uint64_t wanted = offset + size - first;
 	size_t got;
 
@@ -85,15 +85,15 @@ look(struct table_scrub *scrub, uint64_t offset, uint64_t size,
 	    offset + size > scrub->window_offset + scrub->window_size) {
 		if (wanted < WINDOW_BYTES)
 			wanted = WINDOW_BYTES;
-		wanted = (wanted + DIRECT_FILE_ALIGN - 1) / DIRECT_FILE_ALIGN *
-		    DIRECT_FILE_ALIGN;
+		wanted = (wanted + FILE_DIRECT_ALIGN - 1) / FILE_DIRECT_ALIGN *
+		    FILE_DIRECT_ALIGN;
 		if (wanted > scrub->window_capacity) {
-			direct_file_free(scrub->window);
-			scrub->window = direct_file_allocate((size_t)wanted);
+			mem_free(scrub->window);
+			scrub->window = file_direct_memory((size_t)wanted);
 			scrub->window_capacity = wanted;
 		}
 		scrub->window_size = 0;
-		if (direct_file_read(scrub->file, first, scrub->window,
+		if (file_read_direct(scrub->file, first, scrub->window,
 			(size_t)wanted, &got, err) != STATUS_OK)
 			return err->code;
 		scrub->window_offset = first;
@@ -207,8 +207,7 @@ read_page_sums(struct table_scrub *scrub, struct error *err)
 static enum status
 begin(struct table_scrub *scrub, struct error *err)
 {
-	if (direct_file_open(scrub->fs, scrub->path, &scrub->file, err) !=
-		STATUS_OK ||
+	if (file_open(scrub->fs, scrub->path, &scrub->file, err) != STATUS_OK ||
 	    read_footer(scrub, err) != STATUS_OK ||
 	    read_tail(scrub, err) != STATUS_OK)
 		return err->code;

@@ -2,7 +2,7 @@
  * table_scrub - reads a table from the disk and checks every checksum in it,
  * a part at a time.
  *
- * It goes past the page cache (common/os/direct_file): it must see what the
+ * It goes past the page cache (file_read_direct()): it must see what the
  * disk has, and must not push out what readers use. That the entries fit the
  * indexes is table_reader_verify()'s to prove; here the question is whether
  * the bytes are still those that were written.
