@@ -133,14 +133,9 @@ owner_give(const char *folder, const char *source, struct error *err)
 		return error_set_errno(err, errno, "%s", around);
 	if (info.st_uid == 0 && source != NULL && stat(source, &info) != 0)
 		return error_set_errno(err, errno, "%s", source);
-	return owner_set(folder, info.st_uid, info.st_gid, err);
-}
-
-enum status
-owner_set(const char *path, uid_t user, gid_t group, struct error *err)
-{
-	if (lchown(path, user, group) == 0 || errno == EPERM ||
+	/* On a file system that has no owners nothing happens. */
+	if (lchown(folder, info.st_uid, info.st_gid) == 0 || errno == EPERM ||
 	    errno == EINVAL || errno == EOPNOTSUPP || errno == ENOSYS)
 		return STATUS_OK;
-	return error_set_errno(err, errno, "chown %s", path);
+	return error_set_errno(err, errno, "chown %s", folder);
 }

@@ -29,8 +29,4 @@ enum status owner_become(const char *folder, struct error *err) MUST_CHECK;
 enum status owner_give(
     const char *folder, const char *source, struct error *err) MUST_CHECK;
 
-/* For root. On a file system that has no owners nothing happens. */
-enum status owner_set(
-    const char *path, uid_t user, gid_t group, struct error *err) MUST_CHECK;
-
 #endif

@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/os/small_file.h"
+
 /* DATA/copy/shard-0/tables, and one more. */
 #define DEPTH_MAX 5
 
@@ -21,15 +23,10 @@ struct giving {
 static bool
 has_protected_links(void)
 {
-	char digit = '0';
-	int fd = open("/proc/sys/fs/protected_hardlinks", O_RDONLY | O_CLOEXEC);
+	char digit[2];
 
-	if (fd < 0)
-		return false;
-	if (read(fd, &digit, 1) != 1)
-		digit = '0';
-	close(fd);
-	return digit == '1';
+	small_file_text("/proc/sys/fs", "protected_hardlinks", digit, 2);
+	return digit[0] == '1';
 }
 
 /* As a server makes it: for its user, and its group to read. */

@@ -1,53 +1,31 @@
 #include "common/os/processors.h"
 
 #include <sched.h>
-#include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/os/path.h"
+#include "common/os/small_file.h"
 
-/* What a group may use of each period, both in microseconds. */
-struct quota {
-	long long used;
-	long long period;
-};
-
-static bool
-read_number(const char *folder, const char *name, long long *out)
+/* The processors that a group may use; 0: "max", or -1 in version 1. */
+static long long
+read_quota(const char *folder)
 {
-	char path[PATH_BYTES_MAX];
-	FILE *file;
-	bool found;
+	/* Of each period it may use so much, both in microseconds. */
+	long long used = 0;
+	long long period = 0;
+	char text[64];
 
-	path_join(path, folder, name);
-	file = fopen(path, "re");
-	if (file == NULL)
-		return false;
-	found = fscanf(file, "%lld", out) == 1;
-	fclose(file);
-	return found;
-}
-
-/* False if the group has none: "max", or -1 in version 1. */
-static bool
-read_quota(const char *folder, struct quota *out)
-{
-	char path[PATH_BYTES_MAX];
-	FILE *file;
-	bool found;
-
-	path_join(path, folder, "cpu.max");
-	file = fopen(path, "re");
-	if (file != NULL) {
-		found =
-		    fscanf(file, "%lld %lld", &out->used, &out->period) == 2;
-		fclose(file);
-	} else {
-		found = read_number(folder, "cpu.cfs_quota_us", &out->used) &&
-		    read_number(folder, "cpu.cfs_period_us", &out->period);
+	small_file_text(folder, "cpu.max", text, sizeof(text));
+	if (sscanf(text, "%lld %lld", &used, &period) == EOF) {
+		small_file_text(folder, "cpu.cfs_quota_us", text, sizeof(text));
+		used = strtoll(text, NULL, 10);
+		small_file_text(
+		    folder, "cpu.cfs_period_us", text, sizeof(text));
+		period = strtoll(text, NULL, 10);
 	}
-	return found && out->used > 0 && out->period > 0;
+	return used > 0 && period > 0 ? (used + period - 1) / period : 0;
 }
 
 /* Takes the quotas of a group and those above it into account. */
@@ -56,17 +34,13 @@ lower(const char *root, char *group, unsigned *least)
 {
 	for (;;) {
 		char folder[PATH_BYTES_MAX];
-		struct quota quota;
+		long long count;
 		char *last;
 
 		path_join(folder, root, group);
-		if (read_quota(folder, &quota)) {
-			long long count =
-			    (quota.used + quota.period - 1) / quota.period;
-
-			if (*least == 0 || count < *least)
-				*least = (unsigned)count;
-		}
+		count = read_quota(folder);
+		if (count > 0 && (*least == 0 || count < *least))
+			*least = (unsigned)count;
 		last = strrchr(group, '/');
 		if (last == NULL)
 			return;

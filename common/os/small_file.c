@@ -1,5 +1,8 @@
 #include "common/os/small_file.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include "common/os/file.h"
 #include "common/os/path.h"
 
@@ -24,4 +27,19 @@ small_file_replace(struct file_system *fs, const char *folder, const char *name,
 	status = file_replace(fs, path, buffer_slice(bytes), err);
 	buffer_deinit(bytes);
 	return status;
+}
+
+void
+small_file_text(const char *folder, const char *name, char *out, size_t size)
+{
+	char path[PATH_BYTES_MAX];
+	ssize_t got;
+	int fd;
+
+	path_join(path, folder, name);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	got = fd < 0 ? 0 : read(fd, out, size - 1);
+	out[got < 0 ? 0 : got] = '\0';
+	if (fd >= 0)
+		close(fd);
 }

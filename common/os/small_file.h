@@ -19,4 +19,11 @@ small_file_read(struct file_system *fs, const char *folder, const char *name,
 enum status small_file_replace(struct file_system *fs, const char *folder,
     const char *name, struct buffer *bytes, struct error *err) MUST_CHECK;
 
+/*
+ * The beginning of a file that tells no size, as those of /proc, with a zero
+ * behind it; "" where it cannot be read.
+ */
+void
+small_file_text(const char *folder, const char *name, char *out, size_t size);
+
 #endif

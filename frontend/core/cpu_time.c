@@ -1,10 +1,10 @@
 #include "frontend/core/cpu_time.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/resource.h>
-#include <unistd.h>
+
+#include "common/os/small_file.h"
 
 static uint64_t
 microseconds(struct timeval time)
@@ -24,15 +24,11 @@ cpu_time_used_us(void)
 uint64_t
 cpu_time_delayed_us(void)
 {
-	int fd = open("/proc/thread-self/schedstat", O_RDONLY | O_CLOEXEC);
-	char text[128] = "";
-	uint64_t delayed_ns = 0;
+	char text[128];
+	uint64_t delayed_ns;
 
-	if (fd < 0)
-		return 0;
-	if (read(fd, text, sizeof(text) - 1) <= 0 ||
-	    sscanf(text, "%*u %" SCNu64, &delayed_ns) != 1)
-		delayed_ns = 0;
-	close(fd);
-	return delayed_ns / 1000;
+	small_file_text("/proc/thread-self", "schedstat", text, sizeof(text));
+	return sscanf(text, "%*u %" SCNu64, &delayed_ns) == 1
+	    ? delayed_ns / 1000
+	    : 0;
 }

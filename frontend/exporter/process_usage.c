@@ -1,6 +1,5 @@
 #include "frontend/exporter/process_usage.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/os/path.h"
+#include "common/os/small_file.h"
 
 #define STAT_BYTES_MAX 1024
 #define NS_PER_SECOND UINT64_C(1000000000)
@@ -93,20 +93,12 @@ read_descriptors(uint32_t pid, struct process_usage *out)
 void
 process_usage_read(uint32_t pid, struct process_usage *out)
 {
-	char path[32];
+	char folder[32];
 	char text[STAT_BYTES_MAX];
-	ssize_t size;
-	int fd;
 
-	*out = (struct process_usage){0};
-	snprintf(path, sizeof(path), "/proc/%" PRIu32 "/stat", pid);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return;
-	size = read(fd, text, sizeof(text) - 1);
-	close(fd);
-	if (size > 0 &&
-	    process_usage_parse(slice_of(text, (size_t)size),
+	snprintf(folder, sizeof(folder), "/proc/%" PRIu32, pid);
+	small_file_text(folder, "stat", text, sizeof(text));
+	if (process_usage_parse(slice_of_string(text),
 		(uint64_t)sysconf(_SC_CLK_TCK), (uint64_t)sysconf(_SC_PAGESIZE),
 		out))
 		read_descriptors(pid, out);

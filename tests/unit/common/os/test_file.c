@@ -3,7 +3,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/base/mem.h"
 #include "common/os/file.h"
+#include "common/os/small_file.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
 
@@ -196,6 +198,47 @@ new_mapping_is_zeroes_whose_space_is_reserved(void)
 	scratch_deinit(&scratch);
 }
 
+static void
+direct_read_ends_within_a_page(void)
+{
+	enum {
+		SIZE = FILE_DIRECT_ALIGN + 3,
+		ROOM = 4 * FILE_DIRECT_ALIGN
+	};
+	struct file_system *fs = file_system_real();
+	uint8_t *bytes = file_direct_memory(ROOM);
+	struct scratch scratch;
+	struct file *file;
+	struct error err;
+	size_t got;
+
+	scratch_init(&scratch);
+	memset(bytes, 'a', SIZE);
+	ASSERT_OK(file_replace(fs, scratch_path(&scratch, "a"),
+		      slice_of(bytes, SIZE), &err),
+	    &err);
+	memset(bytes, 0, ROOM);
+	ASSERT_OK(
+	    file_open(fs, scratch_path(&scratch, "a"), &file, &err), &err);
+	ASSERT_OK(file_read_direct(file, 0, bytes, ROOM, &got, &err), &err);
+	CU_ASSERT_EQUAL(got, SIZE);
+	CU_ASSERT_EQUAL(bytes[SIZE - 1], 'a');
+	file_close(file);
+	mem_free(bytes);
+	scratch_deinit(&scratch);
+}
+
+static void
+text_of_a_file_without_a_size_is_its_beginning(void)
+{
+	char text[6];
+
+	small_file_text("/proc/self", "status", text, sizeof(text));
+	CU_ASSERT_STRING_EQUAL(text, "Name:");
+	small_file_text("/proc/self", "nothing", text, sizeof(text));
+	CU_ASSERT_STRING_EQUAL(text, "");
+}
+
 int
 main(int argc, char **argv)
 {
@@ -208,6 +251,8 @@ main(int argc, char **argv)
 	    SUITE_CASE(second_lock_is_busy_until_the_first_is_closed),
 	    SUITE_CASE(pages_left_come_back_with_what_was_written),
 	    SUITE_CASE(new_mapping_is_zeroes_whose_space_is_reserved),
+	    SUITE_CASE(direct_read_ends_within_a_page),
+	    SUITE_CASE(text_of_a_file_without_a_size_is_its_beginning),
 	};
 
 	return suite_run("file", cases, SUITE_COUNT(cases), argc, argv);
