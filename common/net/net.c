@@ -121,18 +121,6 @@ net_sent_bytes(const struct net *net)
 }
 
 void
-net_each(struct net *net, void (*visit)(struct stream *stream, void *context),
-    void *context)
-{
-	struct stream *stream;
-
-	TAILQ_FOREACH(stream, &net->streams, link) {
-		if (stream->state == STREAM_OPEN)
-			visit(stream, context);
-	}
-}
-
-void
 net_queue(struct net *net, struct stream *stream)
 {
 	if (!loop_timer_is_running(net->sweep_timer))

@@ -62,7 +62,7 @@ struct stream {
 	struct buffer kept;
 	struct buffer output;
 	/* If it is encrypted (cipher.c): */
-	void *cipher; /* its session; NULL: it is plain */
+	struct tls_session *cipher; /* NULL: it is plain */
 	struct buffer sealed; /* output on its way out */
 	bool has_begun; /* the first byte has told */
 	bool is_ready;

@@ -662,12 +662,6 @@ stream_is_ending(const struct stream *stream)
 	return stream->state != STREAM_OPEN;
 }
 
-void *
-stream_context(const struct stream *stream)
-{
-	return stream->context;
-}
-
 uint64_t
 stream_number(const struct stream *stream)
 {

@@ -39,6 +39,7 @@ struct net;
 struct listener;
 struct sockaddr_storage;
 struct stream;
+struct tls_session;
 
 /*
  * So many descriptors of the process are left to others than connections: to
@@ -55,24 +56,25 @@ struct stream;
  */
 struct stream_cipher {
 	/* Begins one whose first byte this is; NULL: it is plain. */
-	void *(*begin)(void *context, uint8_t first);
+	struct tls_session *(*begin)(void *context, uint8_t first);
 	/* Whether both sides have agreed. */
-	bool (*is_ready)(const void *session);
+	bool (*is_ready)(const struct tls_session *session);
 	/* Whether the other side has said that it sends no more. */
-	bool (*has_ended)(const void *session);
+	bool (*has_ended)(const struct tls_session *session);
 	/*
 	 * Takes what came; appends what it says to `plain`, and what is to be
 	 * sent because of that to `out`. False: it ends.
 	 */
-	bool (*decrypt)(void *session, struct slice bytes, struct buffer *plain,
-	    struct buffer *out);
+	bool (*decrypt)(struct tls_session *session, struct slice bytes,
+	    struct buffer *plain, struct buffer *out);
 	/* False: it ends. */
-	bool (*encrypt)(void *session, struct slice plain, struct buffer *out);
+	bool (*encrypt)(struct tls_session *session, struct slice plain,
+	    struct buffer *out);
 	/* Writes the name that the other side has proved to have, or "". */
-	void (*name)(const void *session, char *out, size_t size);
+	void (*name)(const struct tls_session *session, char *out, size_t size);
 	/* The last words. */
-	void (*finish)(void *session, struct buffer *out);
-	void (*close)(void *session);
+	void (*finish)(struct tls_session *session, struct buffer *out);
+	void (*close)(struct tls_session *session);
 };
 
 struct net_options {
@@ -168,10 +170,6 @@ uint64_t net_refused_count(const struct net *net);
 uint64_t net_received_bytes(const struct net *net);
 uint64_t net_sent_bytes(const struct net *net);
 
-/* Calls `visit` for each open stream, which may finish or close any. */
-void net_each(struct net *net,
-    void (*visit)(struct stream *stream, void *context), void *context);
-
 /* Closes what is open, each with its on_closed. NULL is allowed. */
 void net_close(struct net *net);
 
@@ -247,8 +245,6 @@ void stream_close(struct stream *stream);
 
 /* Once either of the two was called, or the connection is gone. */
 bool stream_is_ending(const struct stream *stream);
-
-void *stream_context(const struct stream *stream);
 
 /* A number that no other stream of this process had or will have. */
 uint64_t stream_number(const struct stream *stream);

@@ -27,10 +27,8 @@ struct file_mark {
 	uint64_t device;
 	uint64_t inode;
 	int64_t size;
-	int64_t written_s;
-	int64_t written_ns;
-	int64_t changed_s;
-	int64_t changed_ns;
+	struct timespec written;
+	struct timespec changed;
 };
 
 struct tls {
@@ -61,10 +59,8 @@ mark_files(const struct tls *tls, struct file_mark marks[3])
 			    .device = stat_of.st_dev,
 			    .inode = stat_of.st_ino,
 			    .size = stat_of.st_size,
-			    .written_s = stat_of.st_mtim.tv_sec,
-			    .written_ns = stat_of.st_mtim.tv_nsec,
-			    .changed_s = stat_of.st_ctim.tv_sec,
-			    .changed_ns = stat_of.st_ctim.tv_nsec,
+			    .written = stat_of.st_mtim,
+			    .changed = stat_of.st_ctim,
 			};
 	}
 }

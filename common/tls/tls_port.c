@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/base/mem.h"
 #include "common/log/log.h"
 #include "common/net/stream.h"
 #include "common/tls/tls.h"
@@ -13,33 +12,16 @@
 /* The first byte of TLS: a handshake. */
 #define HANDSHAKE 0x16u
 
-struct tls_port {
-	struct tls *tls;
-};
-
-static void *
+static struct tls_session *
 begin(void *context, uint8_t first)
 {
-	const struct tls_port *port = context;
 
-	return first == HANDSHAKE ? tls_session_create(port->tls, NULL) : NULL;
+	return first == HANDSHAKE ? tls_session_create(context, NULL) : NULL;
 }
 
 static bool
-is_ready(const void *session)
-{
-	return tls_session_is_ready(session);
-}
-
-static bool
-has_ended(const void *session)
-{
-	return tls_session_has_ended(session);
-}
-
-static bool
-decrypt(
-    void *session, struct slice bytes, struct buffer *plain, struct buffer *out)
+decrypt(struct tls_session *session, struct slice bytes, struct buffer *plain,
+    struct buffer *out)
 {
 	struct error unsaid;
 
@@ -48,7 +30,7 @@ decrypt(
 }
 
 static bool
-encrypt(void *session, struct slice plain, struct buffer *out)
+encrypt(struct tls_session *session, struct slice plain, struct buffer *out)
 {
 	struct error unsaid;
 	bool is_taken;
@@ -59,7 +41,7 @@ encrypt(void *session, struct slice plain, struct buffer *out)
 }
 
 static void
-name(const void *session, char *out, size_t size)
+name(const struct tls_session *session, char *out, size_t size)
 {
 	char name[TLS_NAME_BYTES_MAX];
 
@@ -67,34 +49,22 @@ name(const void *session, char *out, size_t size)
 	snprintf(out, size, "%s", strlen(name) < size ? name : "");
 }
 
-static void
-finish(void *session, struct buffer *out)
-{
-	tls_session_finish(session, out);
-}
-
-static void
-end(void *session)
-{
-	tls_session_close(session);
-}
-
 static const struct stream_cipher cipher = {
     .begin = begin,
-    .is_ready = is_ready,
-    .has_ended = has_ended,
+    .is_ready = tls_session_is_ready,
+    .has_ended = tls_session_has_ended,
     .decrypt = decrypt,
     .encrypt = encrypt,
     .name = name,
-    .finish = finish,
-    .close = end,
+    .finish = tls_session_finish,
+    .close = tls_session_close,
 };
 
 /* What is wrong with what is in use, as far as it can be told here. */
 static void
-log_doubt(const struct tls_port *port)
+log_doubt(const struct tls *tls)
 {
-	const char *doubt = tls_doubt(port->tls);
+	const char *doubt = tls_doubt(tls);
 
 	if (doubt != NULL)
 		log_event(LOG_WARN, "certificate_doubtful",
@@ -102,55 +72,35 @@ log_doubt(const struct tls_port *port)
 }
 
 enum status
-tls_port_open(const struct tls_files *files, struct net_options *options,
-    struct tls_port **out, struct error *err)
-{
-	struct tls_port *port = mem_new(sizeof(*port));
-
-	*out = NULL;
-	if (tls_open(files, &port->tls, err) != STATUS_OK) {
-		mem_free(port);
-		return error_wrap(
-		    err, "tls.certificate, tls.key, tls.authority");
-	}
-	options->cipher = &cipher;
-	options->cipher_context = port;
-	log_doubt(port);
-	*out = port;
-	return STATUS_OK;
-}
-
-struct tls_files
-tls_port_files(const struct settings *settings)
+tls_port_open(const struct settings *settings, struct net_options *options,
+    struct tls **out, struct error *err)
 {
 	const char *authority = settings_string(settings, "tls_authority");
-
-	return (struct tls_files){
+	const struct tls_files files = {
 	    .certificate = settings_string(settings, "tls_certificate"),
 	    .key = settings_string(settings, "tls_key"),
 	    .authority = authority[0] != '\0' ? authority : NULL,
 	    .use = TLS_SERVER,
 	};
-}
 
-void
-tls_port_close(struct tls_port *port)
-{
-	if (port == NULL)
-		return;
-	tls_close(port->tls);
-	mem_free(port);
+	if (tls_open(&files, out, err) != STATUS_OK)
+		return error_wrap(
+		    err, "tls.certificate, tls.key, tls.authority");
+	options->cipher = &cipher;
+	options->cipher_context = *out;
+	log_doubt(*out);
+	return STATUS_OK;
 }
 
 uint64_t
-tls_port_refresh(struct tls_port *port)
+tls_port_refresh(struct tls *tls)
 {
 	struct error err;
 	bool is_new;
 
-	if (port == NULL)
+	if (tls == NULL)
 		return 0;
-	if (tls_refresh(port->tls, &is_new, &err) != STATUS_OK)
+	if (tls_refresh(tls, &is_new, &err) != STATUS_OK)
 		log_event(LOG_WARN, "certificates_refused",
 		    "text=\"what tls.certificate and tls.key name has changed, "
 		    "and cannot be used; the former ones stay in use\" "
@@ -158,8 +108,8 @@ tls_port_refresh(struct tls_port *port)
 		    err.text);
 	if (is_new) {
 		log_event(LOG_INFO, "certificates_read", "end_s=%" PRIu64,
-		    tls_end_s(port->tls));
-		log_doubt(port);
+		    tls_end_s(tls));
+		log_doubt(tls);
 	}
-	return tls_end_s(port->tls);
+	return tls_end_s(tls);
 }

@@ -14,30 +14,23 @@
 #include "common/base/status.h"
 
 struct net_options;
-struct tls_port;
-
-struct tls_files;
+struct settings;
+struct tls;
 
 /*
- * Has the streams of a net that is still to be created speak TLS. With an
- * authority clients may show a certificate of it, which names them:
- * stream_certified_name().
+ * Has the streams of a net that is still to be created speak TLS, by the files
+ * that a worker's settings name. With an authority clients may show a
+ * certificate of it, which names them: stream_certified_name(). *out is for
+ * tls_close(), behind the net.
  */
 enum status
-tls_port_open(const struct tls_files *files, struct net_options *options,
-    struct tls_port **out, struct error *err) MUST_CHECK;
-
-/* Those that a worker's settings name. */
-struct settings;
-struct tls_files tls_port_files(const struct settings *settings);
-
-/* NULL is allowed, here and below. Behind the net. */
-void tls_port_close(struct tls_port *port);
+tls_port_open(const struct settings *settings, struct net_options *options,
+    struct tls **out, struct error *err) MUST_CHECK;
 
 /*
  * To be called once a second: takes new files into use. When the certificate
- * ends, in seconds since 1970; 0 without one.
+ * ends, in seconds since 1970; 0 for NULL.
  */
-uint64_t tls_port_refresh(struct tls_port *port);
+uint64_t tls_port_refresh(struct tls *tls);
 
 #endif

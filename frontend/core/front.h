@@ -144,7 +144,7 @@ struct front {
 	void *follower;
 	struct reads *reads; /* NULL: the node stands alone */
 	struct net *net;
-	struct tls_port *tls; /* NULL: clients speak in the clear */
+	struct tls *tls; /* NULL: clients speak in the clear */
 	uint64_t certificate_end_s; /* since 1970; 0 without one */
 	struct bus *bus; /* NULL: no other worker has a say */
 	struct messages *messages; /* NULL: its clients say nothing to others */

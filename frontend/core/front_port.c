@@ -290,14 +290,12 @@ static enum status
 tls_open_port(struct front *front, struct net_options *net, struct error *err)
 {
 	const struct settings *settings = front->settings;
-	struct tls_files files;
 
 	if (!settings_has(settings, "tls_certificate"))
 		return STATUS_OK;
-	files = tls_port_files(settings);
 	front->needs_tls =
 	    strcmp(settings_string(settings, "tls_required"), "yes") == 0;
-	return tls_port_open(&files, net, &front->tls, err);
+	return tls_port_open(settings, net, &front->tls, err);
 }
 
 static enum status
@@ -477,7 +475,7 @@ on_close(void *context)
 	if (front->operator_fd >= 0)
 		close(front->operator_fd);
 	net_close(front->net);
-	tls_port_close(front->tls);
+	tls_close(front->tls);
 	/* Results that are due do not come: writers may go. */
 	write_client_close(front->write_client);
 	session_close_all(front);

@@ -18,44 +18,38 @@
  * Its next byte agrees, and is answered with '!'; from then on every byte is
  * changed. A zero byte is no such text, and 1 says that nothing follows.
  */
-struct session {
+struct tls_session {
 	unsigned taken;
 	bool has_ended;
 };
 
 static unsigned open_sessions;
 
-static void *
+static struct tls_session *
 begin(void *context, uint8_t first)
 {
 	if (first != 'S')
 		return NULL;
 	open_sessions++;
-	return calloc(1, sizeof(struct session));
+	return calloc(1, sizeof(struct tls_session));
 }
 
 static bool
-is_ready(const void *context)
+is_ready(const struct tls_session *session)
 {
-	const struct session *session = context;
-
 	return session->taken >= 2;
 }
 
 static bool
-has_ended(const void *context)
+has_ended(const struct tls_session *session)
 {
-	const struct session *session = context;
-
 	return session->has_ended;
 }
 
 static bool
-decrypt(
-    void *context, struct slice bytes, struct buffer *plain, struct buffer *out)
+decrypt(struct tls_session *session, struct slice bytes, struct buffer *plain,
+    struct buffer *out)
 {
-	struct session *session = context;
-
 	for (size_t i = 0; i < bytes.size; i++) {
 		if (++session->taken == 2)
 			buffer_append_byte(out, '!');
@@ -73,31 +67,31 @@ decrypt(
 }
 
 static bool
-encrypt(void *context, struct slice plain, struct buffer *out)
+encrypt(struct tls_session *session, struct slice plain, struct buffer *out)
 {
-	CU_ASSERT_TRUE(is_ready(context));
+	CU_ASSERT_TRUE(is_ready(session));
 	for (size_t i = 0; i < plain.size; i++)
 		buffer_append_byte(out, plain.data[i] ^ KEY);
 	return true;
 }
 
 static void
-name(const void *context, char *out, size_t size)
+name(const struct tls_session *session, char *out, size_t size)
 {
 	snprintf(out, size, "anna");
 }
 
 static void
-finish(void *context, struct buffer *out)
+finish(struct tls_session *session, struct buffer *out)
 {
 	buffer_append_byte(out, '.');
 }
 
 static void
-end(void *context)
+end(struct tls_session *session)
 {
 	open_sessions--;
-	free(context);
+	free(session);
 }
 
 static const struct stream_cipher cipher = {
