@@ -10,6 +10,7 @@
 #include "common/base/arena.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 
 struct setting {
 	const char *key;
@@ -97,17 +98,12 @@ value_find(const struct settings *settings, const char *key)
 static enum status
 line_parse(struct settings *settings, struct slice line, struct error *err)
 {
-	const uint8_t *equals =
-	    line.size == 0 ? NULL : memchr(line.data, '=', line.size);
 	struct setting *setting = &settings->list[settings->count];
-	struct slice key = SLICE_EMPTY;
-	struct slice value = SLICE_EMPTY;
+	struct slice value = line;
+	struct slice key;
 
-	if (equals != NULL) {
-		key = slice_of(line.data, (size_t)(equals - line.data));
-		value = slice_of(equals + 1, line.size - key.size - 1);
-	}
-	if (!key_is_valid(key) || settings->count == SETTINGS_COUNT_MAX)
+	if (!text_cut(&value, '=', &key) || !key_is_valid(key) ||
+	    settings->count == SETTINGS_COUNT_MAX)
 		return error_set(err, STATUS_INVALID, "setting %zu: no key",
 		    settings->count + 1);
 	setting->key = value_take(&settings->arena, key);
@@ -129,18 +125,14 @@ settings_parse(struct slice text, struct settings **out, struct error *err)
 
 	*out = NULL;
 	while (text.size > 0) {
-		const uint8_t *end = memchr(text.data, '\n', text.size);
-		size_t size;
+		struct slice line;
 
-		if (end == NULL) {
+		if (!text_cut(&text, '\n', &line)) {
 			error_set(err, STATUS_INVALID, "settings cut short");
 			goto fail;
 		}
-		size = (size_t)(end - text.data);
-		if (line_parse(settings, slice_of(text.data, size), err) !=
-		    STATUS_OK)
+		if (line_parse(settings, line, err) != STATUS_OK)
 			goto fail;
-		text = slice_of(end + 1, text.size - size - 1);
 	}
 	*out = settings;
 	return STATUS_OK;

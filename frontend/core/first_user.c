@@ -1,11 +1,11 @@
 #include "frontend/core/first_user.h"
 
-#include <ctype.h>
 #include <unistd.h>
 
 #include "common/base/buffer.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/command/batch.h"
 #include "common/command/command.h"
@@ -50,16 +50,6 @@ add_password(struct buffer *rules, struct slice password)
 	buffer_forget(&signed_password);
 }
 
-static struct slice
-trim(struct slice text)
-{
-	while (text.size > 0 && isblank(text.data[0]))
-		text = slice_of(text.data + 1, text.size - 1);
-	while (text.size > 0 && isblank(text.data[text.size - 1]))
-		text.size--;
-	return text;
-}
-
 /*
  * Blanks around it are more often left there by an editor than meant: he comes
  * in with them, as kvctl reads such a file, and without.
@@ -67,7 +57,7 @@ trim(struct slice text)
 static enum status
 take_password(struct buffer *rules, struct slice line, struct error *err)
 {
-	struct slice bare = trim(line);
+	struct slice bare = text_trim(line);
 
 	if (bare.size == 0)
 		return error_set(err, STATUS_INVALID,

@@ -1,7 +1,6 @@
 #include "frontend/exporter/page.h"
 
-#include <string.h>
-
+#include "common/base/text.h"
 #include "frontend/exporter/exposition.h"
 #include "frontend/exporter/health.h"
 #include "frontend/exporter/metrics_page.h"
@@ -23,12 +22,9 @@ static const struct page pages[] = {
 const struct page *
 page_find(struct slice target)
 {
-	const uint8_t *query =
-	    target.size == 0 ? NULL : memchr(target.data, '?', target.size);
-	struct slice path = target;
+	struct slice path;
 
-	if (query != NULL)
-		path.size = (size_t)(query - target.data);
+	(void)text_cut(&target, '?', &path);
 	for (size_t i = 0; i < sizeof(pages) / sizeof(pages[0]); i++)
 		if (slice_equal(path, slice_of_string(pages[i].path)))
 			return &pages[i];

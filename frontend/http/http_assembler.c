@@ -6,6 +6,7 @@
 #include "common/base/buffer.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/base/word.h"
 #include "frontend/http/http_chunks.h"
 #include "frontend/http/http_hosts.h"
@@ -416,7 +417,7 @@ head_take(struct http_assembler *assembler)
 	    assembler->base + assembler->target.start, assembler->target.size);
 	for (unsigned i = 0; i < HTTP_FIELD_COUNT; i++)
 		if ((assembler->seen & 1u << i) != 0)
-			fields[i] = http_text_trim(slice_of(
+			fields[i] = text_trim(slice_of(
 			    assembler->base + assembler->fields[i].start,
 			    assembler->fields[i].size));
 	if (parser->http_major != 1)

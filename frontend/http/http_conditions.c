@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "common/base/text.h"
 #include "common/base/word.h"
 
 /* Digits of the greatest sequence. */
@@ -46,13 +47,6 @@ http_tag_parse(struct slice text, uint64_t *sequence, bool *is_raw)
 	return true;
 }
 
-static void
-skip(struct slice *list, size_t size)
-{
-	list->data += size;
-	list->size -= size;
-}
-
 /* Takes the next tag off the front. */
 static enum tag_step
 tag_next(struct slice *list, struct tag *out)
@@ -64,12 +58,12 @@ tag_next(struct slice *list, struct tag *out)
 	while (list->size > 0 &&
 	    (list->data[0] == ',' || list->data[0] == ' ' ||
 		list->data[0] == '\t'))
-		skip(list, 1);
+		*list = text_behind(*list, 1);
 	if (list->size == 0)
 		return TAG_END;
 	if (list->size > 2 && list->data[0] == 'W' && list->data[1] == '/') {
 		out->is_weak = true;
-		skip(list, 2);
+		*list = text_behind(*list, 2);
 	}
 	if (list->data[0] != '"')
 		return TAG_BAD;
@@ -78,8 +72,7 @@ tag_next(struct slice *list, struct tag *out)
 		return TAG_BAD;
 	text = slice_of(list->data + 1, (size_t)(end - list->data) - 1);
 	out->is_ours = http_tag_parse(text, &out->sequence, &out->is_raw);
-	skip(list, text.size + 2);
-	*list = http_text_trim(*list);
+	*list = text_trim(text_behind(*list, text.size + 2));
 	return list->size == 0 || list->data[0] == ',' ? TAG_FOUND : TAG_BAD;
 }
 

@@ -3,8 +3,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/base/text.h"
 #include "common/codec/base64.h"
-#include "frontend/http/http_request.h"
 
 /* What stands behind the scheme; empty if it is another one. */
 static struct slice
@@ -15,26 +15,18 @@ behind_scheme(struct slice field, const char *scheme)
 	if (field.size <= size ||
 	    strncasecmp((const char *)field.data, scheme, size) != 0)
 		return SLICE_EMPTY;
-	return http_text_trim(slice_of(field.data + size, field.size - size));
+	return text_trim(text_behind(field, size));
 }
 
 /* "name:secret" in base64. */
 static bool
 take_basic(struct slice text, struct http_credentials *out)
 {
-	struct slice pair;
-	const uint8_t *colon;
-
 	if (!base64_decode(&out->memory, text))
 		return false;
-	pair = buffer_slice(&out->memory);
-	colon = pair.size == 0 ? NULL : memchr(pair.data, ':', pair.size);
-	if (colon == NULL)
-		return false;
-	out->has_name = true;
-	out->name = slice_of(pair.data, (size_t)(colon - pair.data));
-	out->secret = slice_of(colon + 1, pair.size - out->name.size - 1);
-	return true;
+	out->secret = buffer_slice(&out->memory);
+	out->has_name = text_cut(&out->secret, ':', &out->name);
+	return out->has_name;
 }
 
 bool

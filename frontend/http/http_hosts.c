@@ -7,6 +7,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/worker/settings.h"
 
 struct http_hosts {
@@ -17,19 +18,13 @@ struct http_hosts {
 static struct slice
 name_of(struct slice authority)
 {
-	const uint8_t *end;
+	char end = text_take(&authority, "[") ? ']' : ':';
+	struct slice name;
 
-	if (authority.size > 0 && authority.data[0] == '[') {
-		authority = slice_of(authority.data + 1, authority.size - 1);
-		end = memchr(authority.data, ']', authority.size);
-	} else {
-		end = memchr(authority.data, ':', authority.size);
-	}
-	if (end != NULL)
-		authority.size = (size_t)(end - authority.data);
-	if (authority.size > 1 && authority.data[authority.size - 1] == '.')
-		authority.size--;
-	return authority;
+	(void)text_cut(&authority, end, &name);
+	if (name.size > 1 && name.data[name.size - 1] == '.')
+		name.size--;
+	return name;
 }
 
 static void

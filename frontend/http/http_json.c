@@ -2,6 +2,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/codec/base64.h"
 #include "common/codec/json_text.h"
 #include "common/codec/utf16.h"
@@ -34,12 +35,7 @@ values_count(struct slice text)
 struct slice
 http_json_unmarked(struct slice text)
 {
-	static const char mark[] = "\xef\xbb\xbf";
-
-	if (slice_starts_with(text, slice_of_string(mark))) {
-		text.data += strlen(mark);
-		text.size -= strlen(mark);
-	}
+	(void)text_take(&text, "\xef\xbb\xbf");
 	return text;
 }
 

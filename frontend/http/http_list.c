@@ -4,7 +4,6 @@
 
 #include "common/base/mem.h"
 #include "common/base/word.h"
-#include "common/codec/decimal.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/lsm/view/view_scan.h"
 #include "common/types/value_json.h"
@@ -24,7 +23,7 @@ struct http_list {
 	struct buffer body;
 	struct buffer whole; /* a large value, in one piece */
 	uint8_t database;
-	size_t count_max;
+	unsigned count_max;
 	enum consistency consistency;
 	bool has_values;
 	bool is_reverse;
@@ -33,35 +32,10 @@ struct http_list {
 };
 
 static bool
-limit_take(struct slice text, size_t *limit, struct http_problem *problem)
-{
-	int64_t number;
-
-	if (!decimal_parse(text, &number) || number < 1 ||
-	    number > HTTP_LIST_COUNT_MAX) {
-		http_problem_set_field(problem, 400, "limit",
-		    "limit must be a number from 1 to %u", HTTP_LIST_COUNT_MAX);
-		problem->limit = HTTP_LIST_COUNT_MAX;
-		return false;
-	}
-	*limit = (size_t)number;
-	return true;
-}
-
-static bool
-switch_take(struct slice value, const char *name, bool *is_on,
+parameter_take(void *context, const struct http_parameter *parameter,
     struct http_problem *problem)
 {
-	*is_on = slice_is_word(value, "true");
-	return *is_on || slice_is_word(value, "false") ||
-	    http_problem_set_field(
-		problem, 400, name, "%s must be true or false", name);
-}
-
-static bool
-parameter_take(struct http_list *list, const struct http_parameter *parameter,
-    struct http_problem *problem)
-{
+	struct http_list *list = context;
 	struct slice value = parameter->value;
 
 	if (slice_is_word(parameter->name, "prefix")) {
@@ -75,14 +49,16 @@ parameter_take(struct http_list *list, const struct http_parameter *parameter,
 		return true;
 	}
 	if (slice_is_word(parameter->name, "limit"))
-		return limit_take(value, &list->count_max, problem);
+		return http_count_take(value, "limit", "a number",
+		    HTTP_LIST_COUNT_MAX, &list->count_max, problem);
 	if (slice_is_word(parameter->name, "consistency"))
 		return http_consistency_parse(
 		    value, &list->consistency, problem);
 	if (slice_is_word(parameter->name, "values"))
-		return switch_take(value, "values", &list->has_values, problem);
+		return http_switch_take(
+		    value, "values", &list->has_values, problem);
 	if (slice_is_word(parameter->name, "reverse"))
-		return switch_take(
+		return http_switch_take(
 		    value, "reverse", &list->is_reverse, problem);
 	return http_problem_set_field(problem, 400, "query",
 	    "the parameters are prefix, start_after, limit, values, reverse, "
@@ -118,21 +94,10 @@ http_list_create(const struct http_target *target, struct http_list **out,
     enum consistency *consistency, struct http_problem *problem)
 {
 	struct http_list *list = mem_new(sizeof(*list));
-	struct slice query = target->query;
-	struct buffer scratch = {0};
-	struct http_parameter parameter;
-	enum http_query_step step;
 
 	list->database = target->database;
 	list->count_max = HTTP_LIST_COUNT_DEFAULT;
-	while ((step = http_query_next(&query, &scratch, &parameter,
-		    problem)) == HTTP_QUERY_PARAMETER)
-		if (!parameter_take(list, &parameter, problem)) {
-			step = HTTP_QUERY_BAD;
-			break;
-		}
-	buffer_deinit(&scratch);
-	if (step == HTTP_QUERY_BAD) {
+	if (!http_query_take(target->query, parameter_take, list, problem)) {
 		http_list_close(list);
 		return false;
 	}
@@ -199,7 +164,7 @@ finish(struct http_list *list, bool is_end)
 		buffer_printf(body, "],\"next\":null}\n");
 		return;
 	}
-	buffer_printf(body, "],\"next\":\"?limit=%zu", list->count_max);
+	buffer_printf(body, "],\"next\":\"?limit=%u", list->count_max);
 	if (list->database != 0)
 		buffer_printf(body, "&db=%u", list->database);
 	if (list->has_values)

@@ -2,25 +2,12 @@
 
 #include <strings.h>
 
+#include "common/base/text.h"
 #include "common/base/word.h"
 
 #define RAW_TYPE "application/octet-stream"
 #define JSON_TYPE "application/json"
 #define EVENTS_TYPE "text/event-stream"
-
-struct slice
-http_text_trim(struct slice text)
-{
-	while (text.size > 0 && (text.data[0] == ' ' || text.data[0] == '\t')) {
-		text.data++;
-		text.size--;
-	}
-	while (text.size > 0 &&
-	    (text.data[text.size - 1] == ' ' ||
-		text.data[text.size - 1] == '\t'))
-		text.size--;
-	return text;
-}
 
 int
 http_hex_digit(uint8_t byte)
@@ -35,18 +22,10 @@ http_hex_digit(uint8_t byte)
 static struct slice
 take_until(struct slice *text, char separator)
 {
-	const uint8_t *end =
-	    text->size == 0 ? NULL : memchr(text->data, separator, text->size);
-	struct slice part = *text;
+	struct slice part;
 
-	if (end == NULL) {
-		*text = SLICE_EMPTY;
-		return http_text_trim(part);
-	}
-	part.size = (size_t)(end - text->data);
-	text->data += part.size + 1;
-	text->size -= part.size + 1;
-	return http_text_trim(part);
+	(void)text_cut(text, separator, &part);
+	return text_trim(part);
 }
 
 /*
@@ -166,9 +145,8 @@ http_request_is_foreign(const struct http_request *request)
 		strncasecmp((const char *)origin.data, tls, strlen(tls)) == 0
 	    ? ":443"
 	    : ":80";
-	origin.size -= (size_t)(end + 3 - origin.data);
-	origin.data = end + 3;
-	origin = site_of(origin, port);
+	origin =
+	    site_of(text_behind(origin, (size_t)(end + 3 - origin.data)), port);
 	host = site_of(host, port);
 	return origin.size != host.size ||
 	    strncasecmp((const char *)origin.data, (const char *)host.data,

@@ -59,9 +59,6 @@ struct http_limits {
 	size_t batch_bytes_max;
 };
 
-/* Without blanks and tabs at both ends. */
-struct slice http_text_trim(struct slice text);
-
 /* What a hexadecimal digit stands for; -1: it is none. */
 int http_hex_digit(uint8_t byte);
 

@@ -51,9 +51,10 @@ struct http_sweep {
 };
 
 static bool
-parameter_take(struct http_sweep *sweep, const struct http_parameter *parameter,
+parameter_take(void *context, const struct http_parameter *parameter,
     struct http_problem *problem)
 {
+	struct http_sweep *sweep = context;
 	struct slice value = parameter->value;
 
 	if (slice_is_word(parameter->name, "prefix")) {
@@ -61,12 +62,9 @@ parameter_take(struct http_sweep *sweep, const struct http_parameter *parameter,
 		buffer_append_slice(&sweep->start, value);
 		return true;
 	}
-	if (slice_is_word(parameter->name, "dry_run")) {
-		sweep->is_dry = slice_is_word(value, "true");
-		return sweep->is_dry || slice_is_word(value, "false") ||
-		    http_problem_set_field(problem, 400, "dry_run",
-			"dry_run must be true or false");
-	}
+	if (slice_is_word(parameter->name, "dry_run"))
+		return http_switch_take(
+		    value, "dry_run", &sweep->is_dry, problem);
 	return http_problem_set_field(
 	    problem, 400, "query", "the parameters are prefix, dry_run and db");
 }
@@ -76,19 +74,10 @@ http_sweep_create(const struct http_target *target, struct http_sweep **out,
     struct http_problem *problem)
 {
 	struct http_sweep *sweep = mem_new(sizeof(*sweep));
-	struct slice query = target->query;
-	struct buffer scratch = {0};
-	struct http_parameter parameter;
-	enum http_query_step step;
-	bool ok = true;
+	bool ok =
+	    http_query_take(target->query, parameter_take, sweep, problem);
 
 	sweep->database = target->database;
-	while (ok &&
-	    (step = http_query_next(&query, &scratch, &parameter, problem)) !=
-		HTTP_QUERY_END)
-		ok = step == HTTP_QUERY_PARAMETER &&
-		    parameter_take(sweep, &parameter, problem);
-	buffer_deinit(&scratch);
 	if (ok && buffer_size(&sweep->start) == 0)
 		ok = http_problem_set_field(problem, 400, "prefix",
 		    "the prefix is missing or empty, which would mean all "

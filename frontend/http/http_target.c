@@ -4,11 +4,10 @@
 #include <sys/types.h>
 
 #include "common/base/check.h"
+#include "common/base/text.h"
+#include "common/base/word.h"
 #include "common/codec/decimal.h"
 #include "frontend/http/http_request.h"
-
-#define RESERVED "-/"
-#define PLAIN "-/kv/"
 
 /* Writes at most text.size bytes to `to`; -1 at a '%' that is no escape. */
 static ssize_t
@@ -51,14 +50,11 @@ origin_form(struct slice target)
 	    strncasecmp(
 		(const char *)target.data, scheme, sizeof(scheme) - 1) != 0)
 		return target;
-	target.data += sizeof(scheme) - 1;
-	target.size -= sizeof(scheme) - 1;
+	target = text_behind(target, sizeof(scheme) - 1);
 	slash = target.size == 0 ? NULL : memchr(target.data, '/', target.size);
 	if (slash == NULL)
 		return slice_of("/", 1);
-	target.size -= (size_t)(slash - target.data);
-	target.data = slash;
-	return target;
+	return text_behind(target, (size_t)(slash - target.data));
 }
 
 /* True if there are bytes that may not stand in a target. */
@@ -99,12 +95,10 @@ resource_find(struct slice path, size_t key_bytes_max, struct http_target *out,
 				out->resource = others[i].resource;
 				return true;
 			}
-		if (!slice_starts_with(path, slice_of_string(PLAIN)))
+		if (!text_take(&path, "-/kv/"))
 			return http_problem_set(problem, 404,
 			    "below /-/ there are only kv/{key}, keys, batch, "
 			    "watch and openapi.json");
-		path.data += strlen(PLAIN);
-		path.size -= strlen(PLAIN);
 	}
 	if (path.size == 0)
 		return http_problem_set_field(problem, 400, "key",
@@ -122,24 +116,16 @@ http_target_parse(struct slice target, size_t key_bytes_max,
     struct http_problem *problem)
 {
 	struct slice path = origin_form(target);
-	const uint8_t *mark;
 	ssize_t size;
 
 	if (path.size == 0 || path.data[0] != '/' || is_unclean(path))
 		return http_problem_set_field(problem, 400, "target",
 		    "the target must be a path from the root, with what is "
 		    "special in it as %%XX");
-	out->query = SLICE_EMPTY;
 	out->database = 0;
 	out->field = SLICE_EMPTY;
-	mark = memchr(path.data, '?', path.size);
-	if (mark != NULL) {
-		out->query = slice_of(
-		    mark + 1, path.size - (size_t)(mark + 1 - path.data));
-		path.size = (size_t)(mark - path.data);
-	}
-	path.data++;
-	path.size--;
+	out->query = text_behind(path, 1);
+	(void)text_cut(&out->query, '?', &path);
 	if (path.size > 0 && memchr(path.data, '%', path.size) != NULL) {
 		/*
 		 * With room for the query, or the key would move later; and
@@ -170,34 +156,6 @@ query_decode(struct slice *part, struct buffer *scratch)
 		return false;
 	buffer_commit(scratch, (size_t)size);
 	*part = slice_of(to, (size_t)size);
-	return true;
-}
-
-static const struct slice database_name = {(const uint8_t *)"db=", 3};
-static const struct slice field_name = {(const uint8_t *)"field=", 6};
-
-/* Takes the next pair off the front, which may be empty. */
-static struct slice
-next_pair(struct slice *query)
-{
-	struct slice pair = *query;
-	const uint8_t *end = memchr(query->data, '&', query->size);
-
-	if (end != NULL)
-		pair.size = (size_t)(end - query->data);
-	query->data += pair.size + (end != NULL);
-	query->size -= pair.size + (end != NULL);
-	return pair;
-}
-
-/* The part behind the name; false if the pair has another one. */
-static bool
-value_take(struct slice *pair, struct slice name)
-{
-	if (!slice_starts_with(*pair, name))
-		return false;
-	pair->data += name.size;
-	pair->size -= name.size;
 	return true;
 }
 
@@ -240,12 +198,13 @@ http_target_take_place(struct http_target *target, unsigned databases,
 	bool is_alone = true;
 
 	while (query.size > 0) {
-		struct slice pair = next_pair(&query);
+		struct slice pair;
 
-		if (value_take(&pair, database_name)) {
+		(void)text_cut(&query, '&', &pair);
+		if (text_take(&pair, "db=")) {
 			if (!database_take(target, pair, databases, problem))
 				return false;
-		} else if (value_take(&pair, field_name)) {
+		} else if (text_take(&pair, "field=")) {
 			if (!field_take(target, pair, scratch, problem))
 				return false;
 		} else {
@@ -262,30 +221,65 @@ http_query_next(struct slice *query, struct buffer *scratch,
     struct http_parameter *out, struct http_problem *problem)
 {
 	struct slice pair;
-	const uint8_t *end;
 
 	do {
 		if (query->size == 0)
 			return HTTP_QUERY_END;
 		/* Room for all that is left: nothing moves afterwards. */
 		buffer_reserve(scratch, query->size);
-		pair = next_pair(query);
-	} while (pair.size == 0 || slice_starts_with(pair, database_name) ||
-	    slice_starts_with(pair, field_name));
-	end = memchr(pair.data, '=', pair.size);
-	out->name = pair;
-	out->value = SLICE_EMPTY;
-	if (end != NULL) {
-		out->name.size = (size_t)(end - pair.data);
-		out->value = slice_of(
-		    end + 1, pair.size - (size_t)(end + 1 - pair.data));
-	}
+		(void)text_cut(query, '&', &pair);
+	} while (pair.size == 0 || text_take(&pair, "db=") ||
+	    text_take(&pair, "field="));
+	(void)text_cut(&pair, '=', &out->name);
+	out->value = pair;
 	if (query_decode(&out->name, scratch) &&
 	    query_decode(&out->value, scratch))
 		return HTTP_QUERY_PARAMETER;
 	http_problem_set_field(problem, 400, "query",
 	    "a %% in the query is not followed by two hexadecimal digits");
 	return HTTP_QUERY_BAD;
+}
+
+bool
+http_query_take(struct slice query, http_parameter_take *take, void *context,
+    struct http_problem *problem)
+{
+	struct buffer scratch = {0};
+	struct http_parameter parameter;
+	enum http_query_step step;
+
+	do
+		step = http_query_next(&query, &scratch, &parameter, problem);
+	while (
+	    step == HTTP_QUERY_PARAMETER && take(context, &parameter, problem));
+	buffer_deinit(&scratch);
+	return step == HTTP_QUERY_END;
+}
+
+bool
+http_switch_take(struct slice value, const char *name, bool *is_on,
+    struct http_problem *problem)
+{
+	*is_on = slice_is_word(value, "true");
+	return *is_on || slice_is_word(value, "false") ||
+	    http_problem_set_field(
+		problem, 400, name, "%s must be true or false", name);
+}
+
+bool
+http_count_take(struct slice value, const char *name, const char *what,
+    unsigned most, unsigned *out, struct http_problem *problem)
+{
+	int64_t number;
+
+	if (decimal_parse(value, &number) && number >= 1 && number <= most) {
+		*out = (unsigned)number;
+		return true;
+	}
+	http_problem_set_field(
+	    problem, 400, name, "%s must be %s from 1 to %u", name, what, most);
+	problem->limit = most;
+	return false;
 }
 
 void

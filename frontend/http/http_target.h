@@ -65,6 +65,22 @@ enum http_query_step
 http_query_next(struct slice *query, struct buffer *scratch,
     struct http_parameter *out, struct http_problem *problem);
 
+/* All of these: false, and the problem is set, if something is wrong. */
+typedef bool http_parameter_take(void *context,
+    const struct http_parameter *parameter, struct http_problem *problem);
+
+/* Has `take` see each parameter, which is borrowed for that call. */
+bool http_query_take(struct slice query, http_parameter_take *take,
+    void *context, struct http_problem *problem);
+
+/* The value of the parameter `name`: true or false. */
+bool http_switch_take(struct slice value, const char *name, bool *is_on,
+    struct http_problem *problem);
+
+/* One from 1 to `most`; `what` is as in "wait must be a number of seconds". */
+bool http_count_take(struct slice value, const char *name, const char *what,
+    unsigned most, unsigned *out, struct http_problem *problem);
+
 /* Appends the bytes so that they can stand in a query. */
 void http_target_escape(struct buffer *out, struct slice bytes);
 

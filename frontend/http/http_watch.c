@@ -37,6 +37,7 @@ struct http_watch {
 	struct buffer prefix;
 	struct buffer end;
 	uint8_t database;
+	enum consistency consistency;
 	bool has_place;
 	struct watch_place after;
 	bool is_event_stream;
@@ -46,7 +47,7 @@ struct http_watch {
 	struct http_date date;
 	struct loop_timer *timer;
 	/* An ordinary response: */
-	uint64_t wait_ms; /* 0: it is none */
+	unsigned wait_s; /* 0: it is none */
 	struct buffer body;
 	unsigned count; /* of the events in it */
 	bool is_whole; /* the last one has a place */
@@ -70,27 +71,11 @@ after_take(
 }
 
 static bool
-wait_take(
-    struct http_watch *watch, struct slice text, struct http_problem *problem)
+parameter_take(void *context, const struct http_parameter *parameter,
+    struct http_problem *problem)
 {
-	int64_t seconds;
+	struct http_watch *watch = context;
 
-	if (!decimal_parse(text, &seconds) || seconds < 1 ||
-	    seconds > HTTP_WATCH_SECONDS_MAX) {
-		http_problem_set_field(problem, 400, "wait",
-		    "wait must be a number of seconds from 1 to %u",
-		    HTTP_WATCH_SECONDS_MAX);
-		problem->limit = HTTP_WATCH_SECONDS_MAX;
-		return false;
-	}
-	watch->wait_ms = (uint64_t)seconds * 1000;
-	return true;
-}
-
-static bool
-parameter_take(struct http_watch *watch, const struct http_parameter *parameter,
-    enum consistency *consistency, struct http_problem *problem)
-{
 	if (slice_is_word(parameter->name, "prefix")) {
 		buffer_clear(&watch->prefix, 0);
 		buffer_append_slice(&watch->prefix, parameter->value);
@@ -99,10 +84,12 @@ parameter_take(struct http_watch *watch, const struct http_parameter *parameter,
 	if (slice_is_word(parameter->name, "after"))
 		return after_take(watch, parameter->value, problem);
 	if (slice_is_word(parameter->name, "wait"))
-		return wait_take(watch, parameter->value, problem);
+		return http_count_take(parameter->value, "wait",
+		    "a number of seconds", HTTP_WATCH_SECONDS_MAX,
+		    &watch->wait_s, problem);
 	if (slice_is_word(parameter->name, "consistency"))
 		return http_consistency_parse(
-		    parameter->value, consistency, problem);
+		    parameter->value, &watch->consistency, problem);
 	return http_problem_set_field(problem, 400, "query",
 	    "the parameters are prefix, after, wait, consistency and db");
 }
@@ -127,27 +114,16 @@ http_watch_create(const struct http_request *request,
     enum consistency *consistency, struct http_problem *problem)
 {
 	struct http_watch *watch = mem_new(sizeof(*watch));
-	struct slice query = target->query;
-	struct buffer scratch = {0};
-	struct http_parameter parameter;
-	enum http_query_step step;
 
-	*consistency = CONSISTENCY_DEFAULT;
 	watch->database = target->database;
 	watch->is_event_stream = http_request_wants_events(request);
-	while ((step = http_query_next(&query, &scratch, &parameter,
-		    problem)) == HTTP_QUERY_PARAMETER)
-		if (!parameter_take(watch, &parameter, consistency, problem)) {
-			step = HTTP_QUERY_BAD;
-			break;
-		}
-	buffer_deinit(&scratch);
-	if (step == HTTP_QUERY_BAD) {
+	if (!http_query_take(target->query, parameter_take, watch, problem)) {
 		http_watch_close(watch);
 		return false;
 	}
 	take_last_event(watch, request->fields[HTTP_FIELD_LAST_EVENT_ID]);
 	buffer_append_prefix_end(&watch->end, buffer_slice(&watch->prefix));
+	*consistency = watch->consistency;
 	*out = watch;
 	return true;
 }
@@ -487,20 +463,28 @@ respond(struct http_watch *watch)
 
 /* Both again */
 
+/* Ends the response with what there is now. */
+static void
+end_response(struct http_watch *watch)
+{
+	prepare(watch);
+	if (watch->wait_s > 0)
+		respond(watch);
+	else if (!watch->has_begun)
+		refuse_unknown(watch);
+	else if (watch->is_chunked)
+		add(watch->reply.out, "0\r\n\r\n");
+}
+
 static void
 on_time(void *context)
 {
 	struct http_watch *watch = context;
 
-	if (stream_is_ending(watch->session->stream))
+	if (stream_is_ending(watch->session->stream) ||
+	    (watch->wait_s == 0 && watch->has_begun))
 		return;
-	prepare(watch);
-	if (watch->wait_ms > 0)
-		respond(watch);
-	else if (!watch->has_begun)
-		refuse_unknown(watch);
-	else
-		return;
+	end_response(watch);
 	conclude(watch);
 }
 
@@ -512,22 +496,21 @@ on_event(void *context)
 
 	if (stream == NULL || stream_is_ending(stream))
 		return;
-	if (watch->wait_ms == 0) {
+	if (watch->wait_s == 0) {
 		send_events(watch);
 		return;
 	}
 	gather_events(watch);
 	if (!watch->is_denied && (watch->count == 0 || !watch->is_whole))
 		return;
-	prepare(watch);
-	respond(watch);
+	end_response(watch);
 	conclude(watch);
 }
 
 void
 http_watch_on_room(struct http_watch *watch)
 {
-	if (http_watch_is_on(watch) && watch->wait_ms == 0)
+	if (http_watch_is_on(watch) && watch->wait_s == 0)
 		on_event(watch);
 }
 
@@ -546,11 +529,11 @@ http_watch_start(struct http_watch *watch, struct session *session,
 	watch->session = session;
 	watch->reply = *reply;
 	watch->reply.date = &watch->date;
-	watch->reply.closes |= watch->wait_ms == 0;
+	watch->reply.closes |= watch->wait_s == 0;
 	watch->is_chunked = !reply->is_old;
 	watch->timer = loop_timer_create(session->front->loop, on_time, watch);
 	loop_timer_start(
-	    watch->timer, watch->wait_ms > 0 ? watch->wait_ms : BEGIN_MS);
+	    watch->timer, watch->wait_s > 0 ? watch->wait_s * 1000 : BEGIN_MS);
 	watch->watcher = watcher_create(session, &options);
 	session_listen(session, true);
 }
@@ -558,17 +541,8 @@ http_watch_start(struct http_watch *watch, struct session *session,
 void
 http_watch_finish(struct http_watch *watch)
 {
-	static const char last_chunk[] = "0\r\n\r\n";
-
 	if (!http_watch_is_on(watch))
 		return;
-	prepare(watch);
 	watch->reply.closes = true;
-	if (watch->wait_ms > 0)
-		respond(watch);
-	else if (!watch->has_begun)
-		refuse_unknown(watch);
-	else if (watch->is_chunked)
-		buffer_append(
-		    watch->reply.out, last_chunk, sizeof(last_chunk) - 1);
+	end_response(watch);
 }
