@@ -184,6 +184,34 @@ reply_json(
 	buffer_commit(out, (size_t)(to - start));
 }
 
+/* Begins a head whose other lines are appended to the output. */
+static void
+append_start(const struct http_reply *reply, unsigned status)
+{
+	uint8_t *start = buffer_reserve(reply->out, HEAD_BYTES_MAX);
+
+	buffer_commit(
+	    reply->out, (size_t)(put_start(start, reply, status) - start));
+}
+
+/* Ends such a head, and the response. */
+static void
+append_body(const struct http_reply *reply, struct slice body)
+{
+	uint8_t *start = buffer_reserve(reply->out, HEAD_BYTES_MAX);
+
+	buffer_commit(
+	    reply->out, (size_t)(put_length(start, body.size) - start));
+	if (!reply->is_head)
+		buffer_append_slice(reply->out, body);
+}
+
+static void
+append(const struct http_reply *reply, const char *lines)
+{
+	buffer_append_slice(reply->out, slice_of_string(lines));
+}
+
 /* A hash or set, whose elements are its value. */
 static void
 reply_elements(
@@ -201,10 +229,8 @@ reply_elements(
 	to = put_start(start, reply, 200);
 	to = PUT(to, "Content-Type: application/json\r\n" ENTRY_FIELDS);
 	to = put_tag(to, reply, entry->sequence);
-	to = put_length(to, buffer_size(&body));
 	buffer_commit(reply->out, (size_t)(to - start));
-	if (!reply->is_head)
-		buffer_append_slice(reply->out, buffer_slice(&body));
+	append_body(reply, buffer_slice(&body));
 	buffer_deinit(&body);
 }
 
@@ -245,61 +271,45 @@ http_reply_empty(
 void
 http_reply_options(const struct http_reply *reply, const char *allow)
 {
-	uint8_t *start = buffer_reserve(reply->out, HEAD_BYTES_MAX);
-	uint8_t *to = put_start(start, reply, 204);
-
-	buffer_commit(reply->out, (size_t)(to - start));
+	append_start(reply, 204);
 	buffer_printf(reply->out, "Allow: %s\r\n\r\n", allow);
 }
 
 void
 http_reply_body(const struct http_reply *reply, struct slice body)
 {
-	uint8_t *start = buffer_reserve(reply->out, HEAD_BYTES_MAX);
-	uint8_t *to = put_start(start, reply, 200);
-
-	to = PUT(to, "Content-Type: application/json\r\n" NO_STORE);
-	to = put_length(to, body.size);
-	buffer_commit(reply->out, (size_t)(to - start));
-	if (!reply->is_head)
-		buffer_append_slice(reply->out, body);
+	append_start(reply, 200);
+	append(reply, "Content-Type: application/json\r\n" NO_STORE);
+	append_body(reply, body);
 }
 
 void
 http_reply_page(const struct http_reply *reply, unsigned status,
     const char *content_type, struct slice body)
 {
-	uint8_t *start = buffer_reserve(reply->out, HEAD_BYTES_MAX);
-	uint8_t *to = put_start(start, reply, status);
-
-	buffer_commit(reply->out, (size_t)(to - start));
+	append_start(reply, status);
 	/* A page loads and runs nothing but what is served beside it. */
 	buffer_printf(reply->out,
 	    "Content-Type: %s\r\n" NO_STORE
 	    "X-Content-Type-Options: nosniff\r\n"
 	    "Content-Security-Policy: default-src 'none'; script-src 'self'; "
 	    "style-src 'self'; connect-src 'self'; img-src data:; "
-	    "base-uri 'none'; form-action 'none'\r\n"
-	    "Content-Length: %zu\r\n\r\n",
-	    content_type, body.size);
-	if (!reply->is_head)
-		buffer_append_slice(reply->out, body);
+	    "base-uri 'none'; form-action 'none'\r\n",
+	    content_type);
+	append_body(reply, body);
 }
 
 /* Proxies are to pass them on as they are, and at once. */
 static void
 reply_events_head(const struct http_reply *reply, bool is_event_stream)
 {
-	uint8_t *start = buffer_reserve(reply->out, HEAD_BYTES_MAX);
-	uint8_t *to = put_start(start, reply, 200);
-
-	to = is_event_stream
-	    ? PUT(to, "Content-Type: text/event-stream\r\n")
-	    : PUT(to, "Content-Type: application/x-ndjson\r\n");
-	to = PUT(to,
+	append_start(reply, 200);
+	append(reply,
+	    is_event_stream ? "Content-Type: text/event-stream\r\n"
+			    : "Content-Type: application/x-ndjson\r\n");
+	append(reply,
 	    "Cache-Control: no-store, no-transform\r\n"
 	    "X-Accel-Buffering: no\r\n");
-	buffer_commit(reply->out, (size_t)(to - start));
 }
 
 void
@@ -307,8 +317,7 @@ http_reply_events(
     const struct http_reply *reply, bool is_event_stream, struct slice body)
 {
 	reply_events_head(reply, is_event_stream);
-	buffer_printf(reply->out, "Content-Length: %zu\r\n\r\n", body.size);
-	buffer_append_slice(reply->out, body);
+	append_body(reply, body);
 }
 
 void
@@ -349,12 +358,10 @@ http_reply_problem(
 {
 	struct buffer *out = reply->out;
 	struct buffer body = {0};
-	uint8_t *start = buffer_reserve(out, HEAD_BYTES_MAX);
-	uint8_t *to = put_start(start, reply, problem->status);
 
 	problem_write(&body, problem);
-	to = PUT(to, "Content-Type: application/problem+json\r\n" NO_STORE);
-	buffer_commit(out, (size_t)(to - start));
+	append_start(reply, problem->status);
+	append(reply, "Content-Type: application/problem+json\r\n" NO_STORE);
 	if (problem->allow != NULL)
 		buffer_printf(out, "Allow: %s\r\n", problem->allow);
 	if (problem->status == 401)
@@ -367,11 +374,7 @@ http_reply_problem(
 	if (problem->retry_after_s != 0)
 		buffer_printf(
 		    out, "Retry-After: %u\r\n", problem->retry_after_s);
-	start = buffer_reserve(out, HEAD_BYTES_MAX);
-	to = put_length(start, buffer_size(&body));
-	buffer_commit(out, (size_t)(to - start));
-	if (!reply->is_head)
-		buffer_append_slice(out, buffer_slice(&body));
+	append_body(reply, buffer_slice(&body));
 	buffer_deinit(&body);
 }
 
