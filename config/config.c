@@ -9,6 +9,7 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/nearest.h"
+#include "common/base/word.h"
 #include "config/cluster.h"
 
 #define COMMENT_COLUMN 34
@@ -77,8 +78,7 @@ check_word(const struct schema_key *schema, const char *text, struct error *err)
 	struct slice word;
 
 	while ((word = next_word(&words)).size > 0) {
-		if (strlen(text) == word.size &&
-		    strncasecmp(text, (const char *)word.data, word.size) == 0)
+		if (slice_is_word(word, text))
 			return STATUS_OK;
 		snprintf(copy, sizeof(copy), "%.*s", (int)word.size,
 		    (const char *)word.data);

@@ -13,9 +13,7 @@ struct loader {
 	struct config *config; /* borrowed */
 	struct source source;
 	char section[SCHEMA_NAME_BYTES_MAX]; /* "" at the top level */
-	char sections[CONFIG_KEY_COUNT][SCHEMA_NAME_BYTES_MAX]; /* seen */
-	size_t sections_line[CONFIG_KEY_COUNT];
-	size_t section_count;
+	size_t section_line[CONFIG_KEY_COUNT]; /* by first keys; 0: not seen */
 	size_t key_line[CONFIG_KEY_COUNT]; /* 0: not seen */
 };
 
@@ -54,21 +52,19 @@ static enum status
 check_scalar(const struct loader *loader, const yaml_event_t *event,
     const char *what, struct error *err)
 {
+	const struct source *source = &loader->source;
+
 	if (event->type != YAML_SCALAR_EVENT)
-		error_set(err, STATUS_INVALID,
-		    "%s must be a single value, "
-		    "not %s",
-		    what, kind_of(event));
-	else if (event->data.scalar.anchor != NULL ||
-	    event->data.scalar.tag != NULL)
-		error_set(err, STATUS_INVALID,
+		return source_refuse(source, &event->start_mark, err,
+		    "%s must be a single value, not %s", what, kind_of(event));
+	if (event->data.scalar.anchor != NULL || event->data.scalar.tag != NULL)
+		return source_refuse(source, &event->start_mark, err,
 		    "%s has an anchor or a tag; write the value alone", what);
-	else if (strlen((char *)event->data.scalar.value) !=
+	if (strlen((char *)event->data.scalar.value) !=
 	    event->data.scalar.length)
-		error_set(err, STATUS_INVALID, "%s has a NUL byte", what);
-	else
-		return STATUS_OK;
-	return source_fail_at(&loader->source, &event->start_mark, err);
+		return source_refuse(
+		    source, &event->start_mark, err, "%s has a NUL byte", what);
+	return STATUS_OK;
 }
 
 /* The section whose name is nearest to `wrong`; "" when none is near. */
@@ -126,21 +122,19 @@ unknown_key(const struct loader *loader, const char *path,
 	nearest_section(path, section);
 	if (nearest == NULL && section[0] != '\0')
 		nearest = section;
-	if (nearest != NULL) {
-		error_set(err, STATUS_INVALID,
+	if (nearest != NULL)
+		return source_refuse(&loader->source, mark, err,
 		    "unknown key \"%.60s\"; did you mean \"%s\"?", path,
 		    nearest);
-	} else if (loader->section[0] != '\0') {
-		list_section(loader->section, &list);
-		error_set(err, STATUS_INVALID, "unknown key \"%.60s\"; %s",
-		    path, (char *)list.data);
-		buffer_deinit(&list);
-	} else {
-		error_set(err, STATUS_INVALID,
+	if (loader->section[0] == '\0')
+		return source_refuse(&loader->source, mark, err,
 		    "unknown key \"%.60s\"; -print-config lists all keys",
 		    path);
-	}
-	return source_fail_at(&loader->source, mark, err);
+	list_section(loader->section, &list);
+	source_refuse(&loader->source, mark, err, "unknown key \"%.60s\"; %s",
+	    path, (char *)list.data);
+	buffer_deinit(&list);
+	return err->code;
 }
 
 /* The entries of a list with commas between, as a flag has them. */
@@ -184,9 +178,8 @@ take_value(struct loader *loader, const struct schema_key *schema,
 	buffer_printf(text, "%s", (char *)event->data.scalar.value);
 	if (!is_null(event))
 		return STATUS_OK;
-	error_set(err, STATUS_INVALID,
+	return source_refuse(&loader->source, &event->start_mark, err,
 	    "%s has no value; write one, or take the line out", schema->path);
-	return source_fail_at(&loader->source, &event->start_mark, err);
 }
 
 static enum status
@@ -199,12 +192,10 @@ load_value(struct loader *loader, enum config_key key, const yaml_mark_t *mark,
 	yaml_event_t event;
 	enum status status;
 
-	if (loader->key_line[key] != 0) {
-		error_set(err, STATUS_INVALID,
+	if (loader->key_line[key] != 0)
+		return source_refuse(&loader->source, mark, err,
 		    "%s is repeated; it stands on line %zu already",
 		    schema->path, loader->key_line[key]);
-		return source_fail_at(&loader->source, mark, err);
-	}
 	loader->key_line[key] = mark->line + 1;
 	if (source_next(&loader->source, &event, err) != STATUS_OK)
 		return err->code;
@@ -224,24 +215,17 @@ load_value(struct loader *loader, enum config_key key, const yaml_mark_t *mark,
 }
 
 static enum status
-enter_section(struct loader *loader, const char *name, const yaml_mark_t *mark,
-    struct error *err)
+enter_section(struct loader *loader, const char *name, enum config_key first,
+    const yaml_mark_t *mark, struct error *err)
 {
 	yaml_event_t event;
 	enum status status = STATUS_OK;
 
-	for (size_t i = 0; i < loader->section_count; i++) {
-		if (strcmp(loader->sections[i], name) == 0) {
-			error_set(err, STATUS_INVALID,
-			    "section %s is repeated; it stands on line %zu "
-			    "already",
-			    name, loader->sections_line[i]);
-			return source_fail_at(&loader->source, mark, err);
-		}
-	}
-	snprintf(loader->sections[loader->section_count], SCHEMA_NAME_BYTES_MAX,
-	    "%s", name);
-	loader->sections_line[loader->section_count++] = mark->line + 1;
+	if (loader->section_line[first] != 0)
+		return source_refuse(&loader->source, mark, err,
+		    "section %s is repeated; it stands on line %zu already",
+		    name, loader->section_line[first]);
+	loader->section_line[first] = mark->line + 1;
 	snprintf(loader->section, sizeof(loader->section), "%s", name);
 	if (source_next(&loader->source, &event, err) != STATUS_OK)
 		return err->code;
@@ -251,12 +235,10 @@ enter_section(struct loader *loader, const char *name, const yaml_mark_t *mark,
 	} else if (event.type != YAML_MAPPING_START_EVENT ||
 	    event.data.mapping_start.anchor != NULL ||
 	    event.data.mapping_start.tag != NULL) {
-		error_set(err, STATUS_INVALID,
+		status = source_refuse(&loader->source, &event.start_mark, err,
 		    "%s is a section: its keys go below it, further to the "
 		    "right",
 		    name);
-		status =
-		    source_fail_at(&loader->source, &event.start_mark, err);
 	}
 	yaml_event_delete(&event);
 	return status;
@@ -276,17 +258,16 @@ load_key(struct loader *loader, const yaml_event_t *event, struct error *err)
 	    loader->section[0] == '\0' ? "" : ".", SCHEMA_NAME_BYTES_MAX - 1,
 	    name);
 	/* "http.addr" as one word is no key, though it is a path. */
-	if (strchr(name, '.') != NULL && schema_find_path(name, &key)) {
-		error_set(err, STATUS_INVALID,
+	if (strchr(name, '.') != NULL && schema_find_path(name, &key))
+		return source_refuse(&loader->source, &event->start_mark, err,
 		    "\"%s\" is written in two lines: \"%.*s:\", and below "
 		    "it, further to the right, \"%s:\"",
 		    name, (int)strcspn(name, "."), name, strchr(name, '.') + 1);
-		return source_fail_at(&loader->source, &event->start_mark, err);
-	}
 	if (schema_find_path(path, &key))
 		return load_value(loader, key, &event->start_mark, err);
-	if (loader->section[0] == '\0' && schema_is_section(name))
-		return enter_section(loader, name, &event->start_mark, err);
+	if (loader->section[0] == '\0' && schema_find_section(name, &key))
+		return enter_section(
+		    loader, name, key, &event->start_mark, err);
 	return unknown_key(loader, path, &event->start_mark, err);
 }
 
@@ -324,11 +305,10 @@ refuse_content(
 {
 	if (source_find_unseen(&loader->source, &event->end_mark, err))
 		return err->code;
-	error_set(err, STATUS_INVALID,
+	return source_refuse(&loader->source, &event->start_mark, err,
 	    "the file must be keys with values, such as \"data_dir: ./data\", "
 	    "not %s",
 	    kind_of(event));
-	return source_fail_at(&loader->source, &event->start_mark, err);
 }
 
 /* The frame around the mapping: stream, documents, content of none. */
@@ -347,10 +327,9 @@ load_stream(struct loader *loader, struct error *err)
 		is_end = event.type == YAML_STREAM_END_EVENT;
 		if (event.type == YAML_DOCUMENT_START_EVENT &&
 		    ++document_count > 1) {
-			error_set(err, STATUS_INVALID,
+			status = source_refuse(&loader->source,
+			    &event.start_mark, err,
 			    "a second document; one file is one document");
-			status = source_fail_at(
-			    &loader->source, &event.start_mark, err);
 		} else if (event.type == YAML_MAPPING_START_EVENT) {
 			status = load_mapping(loader, err);
 		} else if (event.type == YAML_SEQUENCE_START_EVENT ||

@@ -47,15 +47,14 @@ schema_find_flag(const char *flag, enum config_key *out)
 }
 
 bool
-schema_is_section(const char *name)
+schema_find_section(const char *name, enum config_key *first)
 {
 	size_t size = strlen(name);
 
-	for (size_t i = 0; i < CONFIG_KEY_COUNT; i++) {
-		if (strncmp(keys[i].path, name, size) == 0 &&
-		    keys[i].path[size] == '.')
+	for (*first = 0; *first < CONFIG_KEY_COUNT; (*first)++)
+		if (strncmp(keys[*first].path, name, size) == 0 &&
+		    keys[*first].path[size] == '.')
 			return true;
-	}
 	return false;
 }
 

@@ -50,7 +50,7 @@ bool schema_find_path(const char *path, enum config_key *out);
 bool schema_find_flag(const char *flag, enum config_key *out);
 
 /* True if some setting's path begins with `name` and a point. */
-bool schema_is_section(const char *name);
+bool schema_find_section(const char *name, enum config_key *first);
 
 /* Writes the name of a setting's environment variable. */
 void

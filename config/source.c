@@ -1,11 +1,13 @@
 #include "config/source.h"
 
 #include <errno.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/text.h"
 #include "common/codec/utf16.h"
 #include "config/value.h"
 
@@ -22,6 +24,20 @@ source_fail_at(
 {
 	return error_wrap(
 	    err, "%s:%zu:%zu", source->path, mark->line + 1, mark->column + 1);
+}
+
+enum status
+source_refuse(const struct source *source, const yaml_mark_t *mark,
+    struct error *err, const char *format, ...)
+{
+	char text[ERROR_TEXT_BYTES_MAX];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(text, sizeof(text), format, arguments);
+	va_end(arguments);
+	error_set(err, STATUS_INVALID, "%s", text);
+	return source_fail_at(source, mark, err);
 }
 
 enum status
@@ -103,14 +119,12 @@ source_close(struct source *source)
 static void
 take_line(struct slice *text, char out[LINE_BYTES_MAX])
 {
-	const uint8_t *end = memchr(text->data, '\n', text->size);
-	size_t size = end == NULL ? text->size : (size_t)(end + 1 - text->data);
+	struct slice line;
 
-	snprintf(
-	    out, LINE_BYTES_MAX, "%.*s", (int)size, (const char *)text->data);
-	out[strcspn(out, "\r\n")] = '\0';
-	text->data += size;
-	text->size -= size;
+	(void)text_cut(text, '\n', &line);
+	snprintf(out, LINE_BYTES_MAX, "%.*s", (int)line.size,
+	    (const char *)line.data);
+	out[strcspn(out, "\r")] = '\0';
 }
 
 /* Characters, as YAML counts columns. */
@@ -165,8 +179,7 @@ source_find_unseen(
 		if (found == NULL)
 			continue;
 		place.column = count_characters(line, (size_t)(found - line));
-		error_set(err, STATUS_INVALID, "here is %s", advice);
-		source_fail_at(source, &place, err);
+		source_refuse(source, &place, err, "here is %s", advice);
 		return true;
 	}
 	return false;
@@ -200,21 +213,18 @@ source_next(struct source *source, yaml_event_t *event, struct error *err)
 		return STATUS_OK;
 	if (parser->error == YAML_READER_ERROR) {
 		mark = mark_of(source, parser->problem_offset);
-		error_set(err, STATUS_INVALID,
+		return source_refuse(source, &mark, err,
 		    "%s; save the file as plain text in UTF-8",
 		    parser->problem);
-		return source_fail_at(source, &mark, err);
 	}
 	mark = parser->problem_mark;
 	if (source_find_unseen(source, &mark, err))
 		return err->code;
 	if (parser->problem == NULL)
-		error_set(err, STATUS_INVALID, "this is no YAML");
-	else if (mark.column > 0 && strcmp(parser->problem, NO_SECTION) == 0)
-		error_set(err, STATUS_INVALID,
+		return source_refuse(source, &mark, err, "this is no YAML");
+	if (mark.column > 0 && strcmp(parser->problem, NO_SECTION) == 0)
+		return source_refuse(source, &mark, err,
 		    "this line is further to the right, but below no section; "
 		    "is its section, as \"memory:\", still behind a #?");
-	else
-		error_set(err, STATUS_INVALID, "%s", parser->problem);
-	return source_fail_at(source, &mark, err);
+	return source_refuse(source, &mark, err, "%s", parser->problem);
 }

@@ -44,6 +44,10 @@ enum status source_fail_read(const char *path, int errnum, struct error *err);
 enum status source_fail_at(
     const struct source *source, const yaml_mark_t *mark, struct error *err);
 
+/* Makes one, STATUS_INVALID, and wraps it so. */
+enum status source_refuse(const struct source *source, const yaml_mark_t *mark,
+    struct error *err, const char *format, ...) PRINTF_LIKE(4, 5);
+
 /*
  * False if nothing unseen stands in the lines up to that of `mark`, by which
  * they mean something else than they seem to; else `err` says what and where.

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/base/word.h"
+
 #define FRACTION_DIGITS_MAX 6
 /* Texts in messages are cut here, so that the remedy behind them fits. */
 #define SHOWN_BYTES_MAX 60
@@ -110,8 +112,7 @@ static const struct unit *
 find_unit(const struct unit *units, const char *name, size_t size)
 {
 	for (; units->name != NULL; units++) {
-		if (strlen(units->name) == size &&
-		    strncasecmp(units->name, name, size) == 0)
+		if (slice_is_word(slice_of(name, size), units->name))
 			return units;
 	}
 	return NULL;
