@@ -9,7 +9,6 @@
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
 #include "common/codec/append.h"
-#include "common/ipc/ipc_socket.h"
 #include "common/loop/loop.h"
 #include "common/net/stream.h"
 #include "common/os/path.h"
@@ -29,14 +28,12 @@
 /* Who is not read from waits with his events, for as long as it takes. */
 #define STALL_MS (24 * 60 * 60 * 1000)
 
-#define WORKER_BYTES_MAX 32
-
 /* What one worker has to say to a question. */
 struct asked {
 	struct bus *bus;
 	struct bus_question *question; /* NULL: nobody waits for it */
 	struct stream *stream;
-	char worker[WORKER_BYTES_MAX];
+	char worker[FRONT_WORKER_BYTES_MAX];
 	bool has_answered;
 	TAILQ_ENTRY(asked) link;
 };
@@ -238,16 +235,8 @@ ask(struct bus_question *question, const char *worker)
 {
 	struct bus *bus = question->bus;
 	struct asked *asked;
-	struct sockaddr_un address;
-	char path[PATH_BYTES_MAX];
-	struct error err;
-	int fd;
+	int fd = front_connect(bus->front, worker);
 
-	snprintf(path, sizeof(path), "%s/%s.bus",
-	    settings_string(bus->front->settings, "runtime_dir"), worker);
-	if (ipc_socket_address(path, &address, &err) != STATUS_OK)
-		return false;
-	fd = ipc_socket_connect(&address);
 	if (fd < 0)
 		return false;
 	asked = mem_new(sizeof(*asked));
@@ -288,18 +277,13 @@ on_name(void *context, const char *name, struct error *err)
 {
 	struct bus_question *question = context;
 	const char *wanted = question->request.role;
-	char worker[WORKER_BYTES_MAX];
-	char role[16];
-	unsigned number;
-	int end = 0;
+	char worker[FRONT_WORKER_BYTES_MAX];
 
-	if (sscanf(name, "%15[a-z]-%u.sock%n", role, &number, &end) != 2 ||
-	    end == 0 || name[end] != '\0' ||
-	    (wanted != NULL
-		    ? strcmp(role, wanted) != 0
-		    : strcmp(role, "tcp") != 0 && strcmp(role, "http") != 0))
+	if (!front_worker_of(
+		name, wanted != NULL ? wanted : "tcp", ".sock", worker) &&
+	    !front_worker_of(
+		name, wanted != NULL ? wanted : "http", ".sock", worker))
 		return STATUS_OK;
-	snprintf(worker, sizeof(worker), "%s-%u", role, number);
 	if (!is_spoken_for(question, worker) && !ask(question, worker) &&
 	    errno != ECONNREFUSED)
 		question->answers.missing++;
@@ -433,7 +417,6 @@ bus_question_close(struct bus_question *question)
 	mem_free(question);
 }
 
-/* The worker before this one, which ends, may have a socket of this name. */
 struct bus *
 bus_create(struct front *front)
 {
@@ -449,19 +432,12 @@ bus_create(struct front *front)
 	    .context = bus,
 	    .handlers = &asking_handlers,
 	    .connections_kept = CONNECTIONS_KEPT};
-	struct sockaddr_un address;
-	char path[PATH_BYTES_MAX];
 	struct error err;
 
 	bus->front = front;
 	TAILQ_INIT(&bus->asked);
 	bus->net = net_create(front->loop, &net);
-	snprintf(path, sizeof(path), "%s/%s.bus",
-	    settings_string(front->settings, "runtime_dir"),
-	    settings_string(front->settings, "name"));
-	(void)unlink(path);
-	if (ipc_socket_address(path, &address, &err) != STATUS_OK ||
-	    ipc_socket_listen(&address, &bus->fd, &err) != STATUS_OK)
+	if (front_listen(front, ".bus", &bus->fd, &err) != STATUS_OK)
 		log_event(
 		    LOG_WARN, "bus_socket_failed", "reason=\"%s\"", err.text);
 	else

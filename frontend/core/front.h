@@ -73,6 +73,9 @@ struct front_limits {
 #define FRONT_TLS_REFUSAL \
 	"this port wants TLS: connect by https://, rediss:// or kvctl --tls"
 
+/* Of the name of a worker, as "tcp-0". */
+#define FRONT_WORKER_BYTES_MAX 32
+
 /* What a port speaks; a constant table. */
 struct front_role {
 	const char *name; /* the setting `role` */
@@ -207,5 +210,19 @@ bool front_refuses(const struct front *front, const struct stream *stream);
  */
 const char *
 front_refusal(const struct front *front, const struct stream *stream);
+
+/*
+ * Listens in the runtime directory, by this worker's name with that ending. The
+ * one before it, which ends, loses the name and keeps its connections.
+ */
+enum status front_listen(const struct front *front, const char *ending, int *fd,
+    struct error *err) MUST_CHECK;
+
+/* To the bus of a worker; -1 with errno if none listens. */
+int front_connect(const struct front *front, const char *worker);
+
+/* Whether `file` is such a socket of a worker of that role, and of which. */
+bool front_worker_of(const char *file, const char *role, const char *ending,
+    char out[FRONT_WORKER_BYTES_MAX]);
 
 #endif

@@ -9,7 +9,6 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/command/limits.h"
-#include "common/ipc/ipc_socket.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/net/connection_share.h"
@@ -246,27 +245,19 @@ listeners_open(struct front *front, struct listener_options *options)
 
 /*
  * The operator comes by a socket of the worker's own, which only the node's
- * user can open, also where others have to log in. The worker before this one
- * may still have its connections.
+ * user can open, also where others have to log in.
  */
 static void
 operator_listen(struct front *front, const struct listener_options *options)
 {
 	struct listener_options own = *options;
-	struct sockaddr_un address;
-	char path[PATH_BYTES_MAX];
 	struct error err;
 
-	snprintf(path, sizeof(path), "%s/%s.sock",
-	    settings_string(front->settings, "runtime_dir"),
-	    settings_string(front->settings, "name"));
-	(void)unlink(path);
 	own.on_accept = session_accept_operator;
 	own.connections_kept = OPERATORS;
 	own.leave_ms = NULL;
-	if (ipc_socket_address(path, &address, &err) != STATUS_OK ||
-	    ipc_socket_listen(&address, &front->operator_fd, &err) !=
-		STATUS_OK) {
+	if (front_listen(front, ".sock", &front->operator_fd, &err) !=
+	    STATUS_OK) {
 		log_event(LOG_WARN, "operator_socket_failed", "reason=\"%s\"",
 		    err.text);
 		return;

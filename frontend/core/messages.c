@@ -6,7 +6,6 @@
 
 #include "common/base/mem.h"
 #include "common/codec/append.h"
-#include "common/ipc/ipc_socket.h"
 #include "common/loop/loop.h"
 #include "common/metrics/metrics.h"
 #include "common/net/stream.h"
@@ -19,8 +18,6 @@
 /* When it is looked again for who is not heard. */
 #define LOOK_MS 250
 
-#define WORKER_BYTES_MAX 32
-
 /* Events are put together here; more memory is not kept for them. */
 #define SCRATCH_BYTES_MAX (64u << 10)
 
@@ -29,7 +26,7 @@ struct messages_listener {
 	struct messages *messages;
 	struct stream *stream;
 	/* Of the worker; empty: the replicator, for other nodes. */
-	char name[WORKER_BYTES_MAX];
+	char name[FRONT_WORKER_BYTES_MAX];
 	TAILQ_ENTRY(messages_listener) link;
 };
 
@@ -37,7 +34,7 @@ struct messages_listener {
 struct speaker {
 	struct messages *messages;
 	struct stream *stream;
-	char name[WORKER_BYTES_MAX];
+	char name[FRONT_WORKER_BYTES_MAX];
 	uint64_t id; /* 0: it has not said anything yet */
 	enum subscriber whose;
 	struct subscriptions *told;
@@ -224,16 +221,8 @@ static struct speaker *
 add_speaker(struct messages *messages, const char *name, enum subscriber whose)
 {
 	struct speaker *speaker;
-	struct sockaddr_un address;
-	char path[PATH_BYTES_MAX];
-	struct error err;
-	int fd;
+	int fd = front_connect(messages->front, name);
 
-	snprintf(path, sizeof(path), "%s/%s.bus",
-	    settings_string(messages->front->settings, "runtime_dir"), name);
-	if (ipc_socket_address(path, &address, &err) != STATUS_OK)
-		return NULL;
-	fd = ipc_socket_connect(&address);
 	if (fd < 0)
 		return NULL;
 	speaker = mem_new(sizeof(*speaker));
@@ -293,17 +282,10 @@ on_name(void *context, const char *name, struct error *err)
 	struct messages *messages = context;
 	const struct front *front = messages->front;
 	const struct speaker *speaker;
-	char worker[WORKER_BYTES_MAX];
-	char role[16];
-	unsigned number;
-	int end = 0;
+	char worker[FRONT_WORKER_BYTES_MAX];
 
-	if (sscanf(name, "%15[a-z]-%u.bus%n", role, &number, &end) != 2 ||
-	    end == 0 || name[end] != '\0' ||
-	    strcmp(role, front->role->name) != 0)
-		return STATUS_OK;
-	snprintf(worker, sizeof(worker), "%s-%u", role, number);
-	if (strcmp(worker, settings_string(front->settings, "name")) == 0)
+	if (!front_worker_of(name, front->role->name, ".bus", worker) ||
+	    strcmp(worker, settings_string(front->settings, "name")) == 0)
 		return STATUS_OK;
 	TAILQ_FOREACH(speaker, &messages->speakers, link)
 		if (strcmp(speaker->name, worker) == 0)
