@@ -3,6 +3,7 @@
 #include "common/base/mem.h"
 #include "common/executor/executor.h"
 #include "common/loop/loop.h"
+#include "common/loop/loop_executor.h"
 #include "common/lsm/table/table_misses.h"
 #include "common/lsm/view/view_reader.h"
 #include "frontend/core/key_reader.h"
@@ -79,14 +80,6 @@ cold_reads_let_wait(struct cold_reads *cold, bool may_wait)
 }
 
 static void
-on_executor(void *context, unsigned ready)
-{
-	struct cold_reads *cold = context;
-
-	(void)executor_poll(cold->executor);
-}
-
-static void
 start(struct cold_reads *cold)
 {
 	static const int nice_of[COLD_THREADS];
@@ -94,10 +87,7 @@ start(struct cold_reads *cold)
 	if (cold->executor != NULL)
 		return;
 	cold->executor = executor_create(nice_of, COLD_THREADS);
-	executor_start(cold->executor);
-	cold->watch = loop_watch_create(
-	    cold->loop, executor_descriptor(cold->executor), on_executor, cold);
-	loop_watch_set(cold->watch, LOOP_READ);
+	cold->watch = loop_executor_start(cold->loop, cold->executor);
 }
 
 /* On a thread of its own. */

@@ -42,8 +42,7 @@ struct janitor {
 	uint64_t rounds;
 	/* Where the list goes on; empty: from its beginning. */
 	struct buffer resume;
-	struct buffer *lists; /* of the round, one for each COLLECT */
-	size_t list_count;
+	struct buffer lists; /* of the round, sized: one for each COLLECT */
 	size_t bucket_count; /* that they delete */
 	size_t last_count; /* lists that end a version */
 	bool has_range;
@@ -60,8 +59,7 @@ run_later(struct janitor *janitor, uint64_t ms)
 static void
 forget_lists(struct janitor *janitor)
 {
-	while (janitor->list_count > 0)
-		buffer_deinit(&janitor->lists[--janitor->list_count]);
+	buffer_deinit(&janitor->lists);
 	janitor->bucket_count = 0;
 	janitor->last_count = 0;
 	janitor->has_range = false;
@@ -191,9 +189,8 @@ add_list(struct janitor *janitor, const struct collection *collection)
 	struct buffer list = {0};
 
 	elements_collect(&list, collection);
-	janitor->lists = mem_resize(janitor->lists,
-	    (janitor->list_count + 1) * sizeof(*janitor->lists));
-	janitor->lists[janitor->list_count++] = list;
+	sized_append(&janitor->lists, buffer_slice(&list));
+	buffer_deinit(&list);
 	janitor->last_count += collection->is_last;
 }
 
@@ -266,28 +263,29 @@ static bool
 send(struct janitor *janitor)
 {
 	struct write_client *client = janitor->front->write_client;
+	struct slice lists = buffer_slice(&janitor->lists);
+	struct command command = {.op = COMMAND_ELEMENTS,
+	    .database = SYSTEM_DATABASE,
+	    .key = slice_of_string("janitor"),
+	    .delta = LARGE_RULES};
 	struct batch_builder *batch;
 	struct error ignored;
+	bool has_one = false;
 
-	if (write_client_begin(client, &batch, &ignored) != STATUS_OK)
+	if (lists.size == 0 ||
+	    write_client_begin(client, &batch, &ignored) != STATUS_OK)
 		return false;
-	for (size_t i = 0; i < janitor->list_count; i++) {
-		const struct command command = {.op = COMMAND_ELEMENTS,
-		    .database = SYSTEM_DATABASE,
-		    .key = slice_of_string("janitor"),
-		    .value = buffer_slice(&janitor->lists[i]),
-		    .delta = LARGE_RULES};
-
+	while (sized_take(&lists, &command.value)) {
 		if (!batch_builder_add(batch, &command)) {
 			batch_builder_discard_group(batch);
-			if (i == 0)
-				return false;
 			break;
 		}
 		batch_builder_end_group(batch);
+		has_one = true;
 	}
-	(void)write_client_commit(client, &janitor->waiter);
-	return true;
+	if (has_one)
+		(void)write_client_commit(client, &janitor->waiter);
+	return has_one;
 }
 
 static void
@@ -326,7 +324,7 @@ run_round(struct janitor *janitor, struct error *err)
 		return err->code;
 	if (!janitor->has_range && buffer_size(&janitor->resume) > 0)
 		janitor->pause_ms = BUSY_MS;
-	if (janitor->list_count == 0 || !send(janitor))
+	if (!send(janitor))
 		run_later(janitor, janitor->pause_ms);
 	return STATUS_OK;
 }
@@ -383,7 +381,6 @@ janitor_close(struct janitor *janitor)
 	cold_reads_release(&janitor->cold);
 	loop_timer_close(janitor->timer);
 	forget_lists(janitor);
-	mem_free(janitor->lists);
 	buffer_deinit(&janitor->resume);
 	key_reader_deinit(&janitor->keys);
 	mem_free(janitor);

@@ -7,12 +7,8 @@
 #include "frontend/core/key_reader.h"
 #include "frontend/core/session_reads.h"
 
+/* Of enum notice_class, from its lowest bit on. */
 static const char letters[] = "KEg$lshzxetmdn";
-
-static const unsigned classes_of[] = {NOTICE_KEYSPACE, NOTICE_KEYEVENT,
-    NOTICE_GENERIC, NOTICE_STRING, NOTICE_LIST, NOTICE_SET, NOTICE_HASH,
-    NOTICE_ZSET, NOTICE_EXPIRED, NOTICE_EVICTED, NOTICE_STREAM, NOTICE_MISS,
-    NOTICE_MODULE, NOTICE_NEW};
 
 bool
 notice_classes_parse(struct slice text, unsigned *out)
@@ -25,7 +21,7 @@ notice_classes_parse(struct slice text, unsigned *out)
 		if (text.data[i] == 'A')
 			*out |= NOTICE_ALL;
 		else if (letter != NULL)
-			*out |= classes_of[letter - letters];
+			*out |= 1u << (letter - letters);
 		else
 			return false;
 	}
@@ -42,7 +38,7 @@ notice_classes_format(unsigned classes, char out[NOTICE_CLASSES_BYTES])
 	if (has_all)
 		out[size++] = 'A';
 	for (const char *letter = order; *letter != '\0'; letter++) {
-		unsigned class = classes_of[strchr(letters, *letter) - letters];
+		unsigned class = 1u << (strchr(letters, *letter) - letters);
 
 		if ((classes & class) != 0 &&
 		    !(has_all && (class & (NOTICE_ALL | NOTICE_NEW)) != 0))

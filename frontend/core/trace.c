@@ -89,12 +89,7 @@ now_ns(void)
 static const char *
 name_of(enum metric_reason reason)
 {
-	static const char *const names[] = {
-#define METRIC_REASON(id, word) [METRIC_REASON_##id] = word,
-#include "common/metrics/metrics.def"
-	};
-
-	return names[reason];
+	return metric_label_word(METRIC_OPERATION_ERRORS, 0, reason);
 }
 
 /* Following */
