@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "common/base/text.h"
 #include "common/command/command.h"
 #include "common/command/key_space.h"
 #include "frontend/access/rights.h"
@@ -37,7 +38,8 @@ log_in(struct identity *identity, const struct frame_request *request,
 
 	switch (verdict) {
 	case IDENTITY_GRANTED:
-		frame_reply_auth(out, request->id, identity_name(identity));
+		frame_reply_bytes(out, FRAME_OPCODE_AUTH, request->id,
+		    slice_of_string(identity_name(identity)));
 		return ANSWER_REPLIED;
 	case IDENTITY_WAITS:
 		return ANSWER_WAITS;
@@ -132,12 +134,9 @@ judge(const struct frame_request *request, const struct user *user,
 static void
 log_change(const struct identity *identity, const struct frame_request *request)
 {
-	struct slice prefix = slice_of_string(USER_KEY_PREFIX);
 	struct slice name = request->key;
 
-	if (slice_starts_with(name, prefix))
-		name =
-		    slice_of(name.data + prefix.size, name.size - prefix.size);
+	(void)text_take(&name, USER_KEY_PREFIX);
 	identity_log_change(
 	    identity, user_is_name(name) ? name : slice_of_string("*"));
 }

@@ -52,10 +52,11 @@ frame_read_fail(const struct frame_request *request, const struct error *err,
 }
 
 static enum answer
-refuse(struct frame_call *call, enum frame_status status, const char *text)
+refuse(struct frame_call *call, enum frame_status status, uint32_t index,
+    const char *text)
 {
 	struct frame_failure failure = {
-	    .status = status, .text = slice_of_string(text)};
+	    .status = status, .index = index, .text = slice_of_string(text)};
 
 	frame_reply_failure(call->out, (uint8_t)call->request->opcode,
 	    call->request->id, &failure);
@@ -70,7 +71,7 @@ fail(struct frame_call *call, const struct error *err)
 		return ANSWER_WAITS;
 	/* Of a value that no reply has room for. */
 	if (err->code == STATUS_LIMITED)
-		return refuse(call, FRAME_STATUS_TOO_LARGE, err->text);
+		return refuse(call, FRAME_STATUS_TOO_LARGE, 0, err->text);
 	frame_read_fail(call->request, err, call->out);
 	return ANSWER_REPLIED;
 }
@@ -140,15 +141,10 @@ static enum answer
 refuse_type(struct frame_call *call, enum value_type type, uint32_t index)
 {
 	char text[64];
-	struct frame_failure failure = {
-	    .status = FRAME_STATUS_WRONG_TYPE, .index = index};
 
 	snprintf(text, sizeof(text), "the value is no string: its type is %s",
 	    value_type_name(type));
-	failure.text = slice_of_string(text);
-	frame_reply_failure(call->out, (uint8_t)call->request->opcode,
-	    call->request->id, &failure);
-	return ANSWER_REPLIED;
+	return refuse(call, FRAME_STATUS_WRONG_TYPE, index, text);
 }
 
 /* Of the value, which a head stands for. */
@@ -190,7 +186,7 @@ run_get(struct frame_call *call)
 		&found, &is_found, &err) != STATUS_OK)
 		return fail(call, &err);
 	if (!is_found)
-		return refuse(call, FRAME_STATUS_NOT_FOUND, "");
+		return refuse(call, FRAME_STATUS_NOT_FOUND, 0, "");
 	if (request->opcode == FRAME_OPCODE_STAT)
 		found.value.size = whole_size(call, &found);
 	else if (complete(call, &found, &err) != STATUS_OK)
@@ -616,21 +612,18 @@ find_nonsense(const struct frame_request *request, uint32_t *index)
 static enum answer
 run_write(struct frame_call *call)
 {
-	struct frame_failure nonsense = {.status = FRAME_STATUS_INVALID,
-	    .text = slice_of_string("the list of elements makes no sense")};
+	uint32_t index = 0;
 
-	if (find_nonsense(call->request, &nonsense.index)) {
-		frame_reply_failure(call->out, (uint8_t)call->request->opcode,
-		    call->request->id, &nonsense);
-		return ANSWER_REPLIED;
-	}
+	if (find_nonsense(call->request, &index))
+		return refuse(call, FRAME_STATUS_INVALID, index,
+		    "the list of elements makes no sense");
 	*call->pending = (struct frame_pending){
 	    .id = call->request->id, .opcode = (uint8_t)call->request->opcode};
 	if (!add_commands(call)) {
 		batch_builder_discard_group(call->batch);
 		if (call->batch->end.group_count > 0)
 			return ANSWER_FULL;
-		return refuse(call, FRAME_STATUS_TOO_LARGE,
+		return refuse(call, FRAME_STATUS_TOO_LARGE, 0,
 		    "the request is more than one batch may hold");
 	}
 	batch_builder_end_group(call->batch);
@@ -642,8 +635,8 @@ frame_call_run(struct frame_call *call)
 {
 	switch (call->request->opcode) {
 	case FRAME_OPCODE_PING:
-		frame_reply_ping(
-		    call->out, call->request->id, call->request->value);
+		frame_reply_bytes(call->out, FRAME_OPCODE_PING,
+		    call->request->id, call->request->value);
 		return ANSWER_REPLIED;
 	case FRAME_OPCODE_INFO:
 		return run_info(call);

@@ -1,7 +1,6 @@
 #include "frontend/protocol/consistency.h"
 
-#include <string.h>
-#include <strings.h>
+#include "common/base/word.h"
 
 static const char *const names[] = {
     [CONSISTENCY_DEFAULT] = "default",
@@ -14,9 +13,7 @@ bool
 consistency_parse(struct slice word, enum consistency *out)
 {
 	for (int i = CONSISTENCY_LOCAL; i <= CONSISTENCY_QUORUM; i++) {
-		if (word.size == strlen(names[i]) &&
-		    strncasecmp((const char *)word.data, names[i], word.size) ==
-			0) {
+		if (slice_is_word(word, names[i])) {
 			*out = (enum consistency)i;
 			return true;
 		}

@@ -1,6 +1,8 @@
 #include "frontend/protocol/frame_request.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
 
 #include "common/base/check.h"
 #include "common/codec/append.h"
@@ -97,17 +99,13 @@ frame_request_consistency(const struct frame_request *request)
 uint8_t
 frame_consistency_flag(enum consistency consistency)
 {
-	switch (consistency) {
-	case CONSISTENCY_DEFAULT:
-		break;
-	case CONSISTENCY_LOCAL:
-		return FRAME_CONSISTENCY_LOCAL;
-	case CONSISTENCY_LEASE:
-		return FRAME_CONSISTENCY_LEASE;
-	case CONSISTENCY_QUORUM:
-		return FRAME_CONSISTENCY_QUORUM;
-	}
-	return 0;
+	static const uint8_t flags[] = {
+	    [CONSISTENCY_LOCAL] = FRAME_CONSISTENCY_LOCAL,
+	    [CONSISTENCY_LEASE] = FRAME_CONSISTENCY_LEASE,
+	    [CONSISTENCY_QUORUM] = FRAME_CONSISTENCY_QUORUM,
+	};
+
+	return flags[consistency];
 }
 
 static void
@@ -220,9 +218,18 @@ take_fields(struct slice *input, unsigned fields, struct frame_request *out)
 	return true;
 }
 
+static enum frame_status refuse(enum frame_status status, struct error *err,
+    const char *format, ...) PRINTF_LIKE(3, 4);
+
 static enum frame_status
-refuse(enum frame_status status, struct error *err, const char *text)
+refuse(enum frame_status status, struct error *err, const char *format, ...)
 {
+	char text[ERROR_TEXT_BYTES_MAX];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(text, sizeof(text), format, arguments);
+	va_end(arguments);
 	error_set(err, STATUS_INVALID, "%s", text);
 	return status;
 }
@@ -233,10 +240,9 @@ check_key(
 {
 	if (key.size >= 1 && key.size <= limits->key_bytes_max)
 		return FRAME_STATUS_OK;
-	error_set(err, STATUS_INVALID,
+	return refuse(FRAME_STATUS_KEY_SIZE, err,
 	    "the key has %zu bytes; a key has 1 to %zu", key.size,
 	    limits->key_bytes_max);
-	return FRAME_STATUS_KEY_SIZE;
 }
 
 static enum frame_status
@@ -244,11 +250,10 @@ check_ttl(const struct frame_request *request, struct error *err)
 {
 	bool is_deadline = request->flags & FRAME_TTL_IS_DEADLINE;
 
-	if (request->ttl_ms > FRAME_TTL_MS_MAX) {
-		error_set(err, STATUS_INVALID, "the ttl is over %" PRIu64 " ms",
+	if (request->ttl_ms > FRAME_TTL_MS_MAX)
+		return refuse(FRAME_STATUS_INVALID, err,
+		    "the ttl is over %" PRIu64 " ms",
 		    (uint64_t)FRAME_TTL_MS_MAX);
-		return FRAME_STATUS_INVALID;
-	}
 	if (request->opcode == FRAME_OPCODE_EXPIRE) {
 		if (request->ttl_ms == 0 && !is_deadline)
 			return refuse(FRAME_STATUS_INVALID, err,
@@ -269,12 +274,10 @@ check_flags(const struct frame_request *request, struct error *err)
 {
 	uint8_t flags = request->flags;
 
-	if ((flags & ~shapes[request->opcode].flags) != 0) {
-		error_set(err, STATUS_INVALID,
+	if ((flags & ~shapes[request->opcode].flags) != 0)
+		return refuse(FRAME_STATUS_INVALID, err,
 		    "flags 0x%02x: %s has no such flag", flags,
 		    frame_opcode_name((uint8_t)request->opcode));
-		return FRAME_STATUS_INVALID;
-	}
 	if (request->opcode == FRAME_OPCODE_EXPIRE) {
 		unsigned last = flags & (FRAME_IF_LATER | FRAME_IF_SOONER);
 
@@ -307,11 +310,9 @@ check_range(const struct frame_request *request,
 	/* The next key behind a longest one has one byte more. */
 	size_t bytes_max = limits->key_bytes_max + is_scan;
 
-	if (request->start.size > bytes_max || request->end.size > bytes_max) {
-		error_set(err, STATUS_INVALID, "a bound has over %zu bytes",
-		    bytes_max);
-		return FRAME_STATUS_KEY_SIZE;
-	}
+	if (request->start.size > bytes_max || request->end.size > bytes_max)
+		return refuse(FRAME_STATUS_KEY_SIZE, err,
+		    "a bound has over %zu bytes", bytes_max);
 	if (!is_scan && request->end.size > 0 &&
 	    slice_compare(request->start, request->end) >= 0)
 		return refuse(FRAME_STATUS_INVALID, err,
@@ -328,9 +329,8 @@ check_prefix(const struct frame_request *request,
 		    FRAME_STATUS_INVALID, err, "no place is as long as that");
 	if (request->start.size <= limits->key_bytes_max)
 		return FRAME_STATUS_OK;
-	error_set(err, STATUS_INVALID, "the prefix has over %zu bytes",
-	    limits->key_bytes_max);
-	return FRAME_STATUS_KEY_SIZE;
+	return refuse(FRAME_STATUS_KEY_SIZE, err,
+	    "the prefix has over %zu bytes", limits->key_bytes_max);
 }
 
 /* Judges one request whose fields are there. */
@@ -353,12 +353,10 @@ check_request(const struct frame_request *request,
 	if (status != FRAME_STATUS_OK)
 		return status;
 	if ((fields & HAS_VALUE) &&
-	    request->value.size > limits->value_bytes_max) {
-		error_set(err, STATUS_INVALID,
+	    request->value.size > limits->value_bytes_max)
+		return refuse(FRAME_STATUS_VALUE_SIZE, err,
 		    "the value has %zu bytes; at most %zu are stored",
 		    request->value.size, limits->value_bytes_max);
-		return FRAME_STATUS_VALUE_SIZE;
-	}
 	if (fields & HAS_RANGE) {
 		status = check_range(request, limits, err);
 		if (status != FRAME_STATUS_OK)
@@ -385,11 +383,9 @@ take_command(struct slice *list, struct frame_request *out, struct error *err)
 	if (!u8_take(list, &opcode) || !u8_take(list, &out->flags))
 		return refuse(FRAME_STATUS_INVALID, err,
 		    "the frame ends within a command");
-	if (!frame_opcode_is_write(opcode) || opcode == FRAME_OPCODE_BATCH) {
-		error_set(err, STATUS_INVALID,
+	if (!frame_opcode_is_write(opcode) || opcode == FRAME_OPCODE_BATCH)
+		return refuse(FRAME_STATUS_UNKNOWN_OPCODE, err,
 		    "operation 0x%02x cannot stand in a batch", opcode);
-		return FRAME_STATUS_UNKNOWN_OPCODE;
-	}
 	out->opcode = (enum frame_opcode)opcode;
 	if (!take_fields(list, shapes[opcode].fields, out))
 		return refuse(FRAME_STATUS_INVALID, err,
@@ -403,11 +399,10 @@ check_list(const struct frame_request *request,
 {
 	struct slice list = request->list;
 
-	if (request->count == 0 || request->count > FRAME_COUNT_MAX) {
-		error_set(err, STATUS_INVALID, "%u items; a list has 1 to %u",
-		    request->count, FRAME_COUNT_MAX);
-		return FRAME_STATUS_INVALID;
-	}
+	if (request->count == 0 || request->count > FRAME_COUNT_MAX)
+		return refuse(FRAME_STATUS_INVALID, err,
+		    "%u items; a list has 1 to %u", request->count,
+		    FRAME_COUNT_MAX);
 	for (uint32_t i = 0; i < request->count; i++) {
 		struct frame_request item = {0};
 		enum frame_status status;
@@ -450,10 +445,9 @@ take_flags(struct slice *payload, const struct frame *frame,
 	if (out->database < limits->databases ||
 	    out->database == SYSTEM_DATABASE)
 		return FRAME_STATUS_OK;
-	error_set(err, STATUS_INVALID,
+	return refuse(FRAME_STATUS_INVALID, err,
 	    "there is no database %u; there are 0 to %u", out->database,
 	    limits->databases - 1);
-	return FRAME_STATUS_INVALID;
 }
 
 enum frame_status
@@ -473,11 +467,9 @@ frame_request_decode(const struct frame *frame,
 		    frame->version, FRAME_VERSION);
 		return FRAME_STATUS_VERSION;
 	}
-	if (!opcode_is_known(frame->opcode)) {
-		error_set(err, STATUS_INVALID, "operation 0x%02x is not known",
-		    frame->opcode);
-		return FRAME_STATUS_UNKNOWN_OPCODE;
-	}
+	if (!opcode_is_known(frame->opcode))
+		return refuse(FRAME_STATUS_UNKNOWN_OPCODE, err,
+		    "operation 0x%02x is not known", frame->opcode);
 	out->opcode = (enum frame_opcode)frame->opcode;
 	status = take_flags(&payload, frame, limits, out, err);
 	if (status != FRAME_STATUS_OK)
