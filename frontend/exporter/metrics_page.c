@@ -6,6 +6,15 @@
 
 #define NS_PER_MS UINT64_C(1000000)
 
+/* A family of one sample. */
+static void
+gauge_append(struct buffer *out, const char *name,
+    const struct exposition_labels *labels, uint64_t value, const char *help)
+{
+	exposition_family(out, name, EXPOSITION_GAUGE, help);
+	exposition_number(out, name, labels, value);
+}
+
 static void
 node_append(struct buffer *out, const struct node_state *node)
 {
@@ -13,50 +22,39 @@ node_append(struct buffer *out, const struct node_state *node)
 	struct health health;
 
 	exposition_label_add(&labels, "version", node->version);
-	exposition_family(out, "kvstore_build_info", EXPOSITION_GAUGE,
+	gauge_append(out, "kvstore_build_info", &labels, 1,
 	    "Always 1; which build this is.");
-	exposition_number(out, "kvstore_build_info", &labels, 1);
 
 	labels.count = 0;
 	exposition_label_add(&labels, "node_id", node->node_id);
 	exposition_label_add(&labels, "store_id", node->store_id);
-	exposition_family(out, "kvstore_node_info", EXPOSITION_GAUGE,
+	gauge_append(out, "kvstore_node_info", &labels, 1,
 	    "Always 1; which node this is, and of which store.");
-	exposition_number(out, "kvstore_node_info", &labels, 1);
 
 	health_judge(node, &health);
 	labels.count = 0;
-	exposition_family(out, "kvstore_up", EXPOSITION_GAUGE,
+	gauge_append(out, "kvstore_up", &labels, health.is_ready,
 	    "Whether the node is ready, as /readyz says.");
-	exposition_number(out, "kvstore_up", &labels, health.is_ready);
 
-	exposition_family(out, "kvstore_certificate_end_timestamp_seconds",
-	    EXPOSITION_GAUGE,
+	gauge_append(out, "kvstore_certificate_end_timestamp_seconds", &labels,
+	    node->certificate_end_s,
 	    "When the certificate that clients see ends, in seconds since "
 	    "1970; 0: there is none.");
-	exposition_number(out, "kvstore_certificate_end_timestamp_seconds",
-	    &labels, node->certificate_end_s);
 
-	exposition_family(out, "kvstore_backup_last_timestamp_seconds",
-	    EXPOSITION_GAUGE,
+	gauge_append(out, "kvstore_backup_last_timestamp_seconds", &labels,
+	    node->backup_s,
 	    "When the last good backup was made, in seconds since 1970; 0: "
 	    "there is none.");
-	exposition_number(out, "kvstore_backup_last_timestamp_seconds", &labels,
-	    node->backup_s);
 
-	exposition_family(out, "kvstore_archive_last_timestamp_seconds",
-	    EXPOSITION_GAUGE,
+	gauge_append(out, "kvstore_archive_last_timestamp_seconds", &labels,
+	    health_has_archive(node) ? node->archive.archived_s : 0,
 	    "Up to when the archive has every write, in seconds since 1970; "
 	    "0: there is no archive.");
-	exposition_number(out, "kvstore_archive_last_timestamp_seconds",
-	    &labels, health_has_archive(node) ? node->archive.archived_s : 0);
 
-	exposition_family(out, "kvstore_archive_gap_timestamp_seconds",
-	    EXPOSITION_GAUGE,
+	gauge_append(out, "kvstore_archive_gap_timestamp_seconds", &labels,
+	    health_has_archive(node) ? node->archive.gap_s : 0,
 	    "Since when a new backup is missing, because no older one can go "
 	    "on in the archive, in seconds since 1970; 0: none is missing.");
-	exposition_number(out, "kvstore_archive_gap_timestamp_seconds", &labels,
-	    health_has_archive(node) ? node->archive.gap_s : 0);
 
 	exposition_family(out, "kvstore_ready", EXPOSITION_GAUGE,
 	    "Whether each of the checks behind /readyz passes.");

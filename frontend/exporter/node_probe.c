@@ -18,8 +18,7 @@ struct node_probe {
 	struct node_probe_options options;
 	char control_path[PATH_BYTES_MAX];
 	struct view_reader *reader;
-	struct metrics_segment **segments;
-	struct node_worker *workers; /* as many */
+	struct node_worker *workers;
 	size_t worker_count;
 	uint64_t certificate_end_s;
 	struct history *history;
@@ -45,7 +44,6 @@ segments_open(
 			    "segment=%zu reason=\"%s\"", i, err.text);
 			continue;
 		}
-		probe->segments[probe->worker_count] = segment;
 		probe->workers[probe->worker_count++].segment = segment;
 	}
 }
@@ -66,8 +64,6 @@ node_probe_open(const struct node_probe_options *options)
 	probe->options = *options;
 	store_path(folder, options->runtime_directory, STORE_ONLY_SHARD, "");
 	path_join(probe->control_path, folder, VIEW_CONTROL_NAME);
-	probe->segments = mem_new_array(
-	    options->segment_count + 1, sizeof(struct metrics_segment *));
 	probe->workers = mem_new_array(
 	    options->segment_count + 1, sizeof(struct node_worker));
 	probe->history = history_create();
@@ -99,7 +95,7 @@ look_at_workers(const struct node_probe *probe)
 		struct node_worker *worker = &probe->workers[i];
 
 		metrics_segment_refresh(
-		    probe->segments[i], probe->options.runtime_directory);
+		    worker->segment, probe->options.runtime_directory);
 		metrics_segment_worker(worker->segment, &worker->worker);
 		name_split(worker);
 	}
@@ -218,10 +214,9 @@ node_probe_close(struct node_probe *probe)
 		return;
 	view_reader_close(probe->reader);
 	for (size_t i = 0; i < probe->worker_count; i++)
-		metrics_segment_close(probe->segments[i]);
+		metrics_segment_close(probe->workers[i].segment);
 	history_close(probe->history);
 	buffer_deinit(&probe->cluster);
-	mem_free(probe->segments);
 	mem_free(probe->workers);
 	mem_free(probe);
 }

@@ -21,7 +21,7 @@ struct history;
 
 struct node_worker {
 	struct metrics_worker worker;
-	const struct metrics_segment *segment; /* borrowed */
+	struct metrics_segment *segment; /* the probe's */
 	char role[METRICS_NAME_BYTES_MAX + 1]; /* "http" of "http-0" */
 	const char *number; /* "0" of "http-0", "" of "exporter"; in worker */
 	struct process_usage usage;
