@@ -6,6 +6,7 @@
 #include <sys/queue.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
 #include "common/codec/append.h"
@@ -82,9 +83,7 @@ answer(struct asking *asking, struct stream *stream, struct slice question,
 	bool is_known = false;
 
 	while (sized_take(&question, &word)) {
-		if ((count & (count - 1)) == 0)
-			words =
-			    mem_resize(words, 2 * (count + 1) * sizeof(*words));
+		words = array_grow(words, count, sizeof(*words));
 		words[count++] = word;
 	}
 	if (count > 0 && slice_equal(words[0], slice_of_string("trace"))) {

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/loop/loop.h"
@@ -178,8 +179,7 @@ refusals_join(struct refusals *refusals, struct slice encoded)
 	size_t count = 0;
 
 	while (sized_take(&encoded, &record)) {
-		if ((count & (count - 1)) == 0)
-			all = mem_resize(all, 2 * (count + 1) * sizeof(*all));
+		all = array_grow(all, count, sizeof(*all));
 		all[count].place = count;
 		if (decode(record, &all[count].refusal))
 			count++;
