@@ -38,8 +38,7 @@ log_in(struct identity *identity, const struct frame_request *request,
 
 	switch (verdict) {
 	case IDENTITY_GRANTED:
-		frame_reply_bytes(out, FRAME_OPCODE_AUTH, request->id,
-		    slice_of_string(identity_name(identity)));
+		frame_reply_auth(out, request->id, identity_name(identity));
 		return ANSWER_REPLIED;
 	case IDENTITY_WAITS:
 		return ANSWER_WAITS;

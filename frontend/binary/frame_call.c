@@ -635,8 +635,8 @@ frame_call_run(struct frame_call *call)
 {
 	switch (call->request->opcode) {
 	case FRAME_OPCODE_PING:
-		frame_reply_bytes(call->out, FRAME_OPCODE_PING,
-		    call->request->id, call->request->value);
+		frame_reply_ping(
+		    call->out, call->request->id, call->request->value);
 		return ANSWER_REPLIED;
 	case FRAME_OPCODE_INFO:
 		return run_info(call);

@@ -53,12 +53,20 @@ begin(struct buffer *out, uint8_t opcode, uint64_t id)
 }
 
 void
-frame_reply_bytes(
-    struct buffer *out, uint8_t opcode, uint64_t id, struct slice bytes)
+frame_reply_ping(struct buffer *out, uint64_t id, struct slice bytes)
 {
-	size_t mark = begin(out, opcode, id);
+	size_t mark = begin(out, FRAME_OPCODE_PING, id);
 
 	buffer_append_slice(out, bytes);
+	frame_end(out, mark);
+}
+
+void
+frame_reply_auth(struct buffer *out, uint64_t id, const char *name)
+{
+	size_t mark = begin(out, FRAME_OPCODE_AUTH, id);
+
+	buffer_append_slice(out, slice_of_string(name));
 	frame_end(out, mark);
 }
 

@@ -55,8 +55,8 @@ void frame_reply_failure(struct buffer *out, uint8_t opcode, uint64_t id,
     const struct frame_failure *failure);
 
 /* A whole reply to PING, AUTH, GET, STAT or a single write. */
-void frame_reply_bytes(
-    struct buffer *out, uint8_t opcode, uint64_t id, struct slice bytes);
+void frame_reply_ping(struct buffer *out, uint64_t id, struct slice bytes);
+void frame_reply_auth(struct buffer *out, uint64_t id, const char *name);
 void frame_reply_get(
     struct buffer *out, uint64_t id, const struct frame_entry *entry);
 void frame_reply_stat(

@@ -109,7 +109,7 @@ seed_replies(void)
 	    .text = slice_of("why", 3)};
 	struct buffer bytes = {0};
 
-	frame_reply_bytes(&bytes, FRAME_OPCODE_PING, 1, slice_of("echo", 4));
+	frame_reply_ping(&bytes, 1, slice_of("echo", 4));
 	seed_write("frame_reply", buffer_slice(&bytes));
 	buffer_clear(&bytes, SIZE_MAX);
 	frame_reply_failure(&bytes, FRAME_OPCODE_PUT, 2, &failure);
