@@ -46,18 +46,11 @@ struct hold {
 static void
 find_place(const char *journal, char out[PLACE_BYTES])
 {
-	struct file_system *fs = file_system_real();
-	char boot[BOOT_BYTES + 1] = "";
+	char boot[BOOT_BYTES + 1];
 	struct stat info = {0};
-	struct error ignored;
-	struct file *file;
-	size_t got;
 
-	if (file_open(fs, "/proc/sys/kernel/random/boot_id", &file, &ignored) ==
-	    STATUS_OK) {
-		(void)!file_read_at(file, 0, boot, BOOT_BYTES, &got, &ignored);
-		file_close(file);
-	}
+	small_file_text(
+	    "/proc/sys/kernel/random", "boot_id", boot, sizeof(boot));
 	(void)!stat(journal, &info);
 	snprintf(out, PLACE_BYTES, "%-36s %" PRIx64 ":%" PRIx64, boot,
 	    (uint64_t)info.st_dev, (uint64_t)info.st_ino);
