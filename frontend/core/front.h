@@ -154,7 +154,6 @@ struct front {
 	struct watch *watch; /* NULL: nobody has followed the store */
 	struct tally tally;
 	struct trace *trace; /* NULL: nobody follows what is asked */
-	uint64_t accepted_count; /* connections */
 	uint64_t started_ms;
 	/* For sessions. */
 	struct session_list sessions;

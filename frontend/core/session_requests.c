@@ -517,7 +517,6 @@ accept_stream(struct front *front, struct stream *stream,
 	TAILQ_INIT(&session->traced);
 	session_memory_init(session);
 	TAILQ_INSERT_TAIL(&front->sessions, session, link);
-	front->accepted_count++;
 	if (protocol != NULL)
 		protocol_set(session, protocol);
 	metrics_move(METRIC_CONNECTIONS, metric_of(session), 0, 1);

@@ -12,7 +12,7 @@ wait_table_init(struct wait_table *table)
 void
 wait_table_deinit(struct wait_table *table)
 {
-	CHECK(table->key_count == 0);
+	CHECK(table->keys.count == 0);
 	name_table_deinit(&table->keys);
 }
 
@@ -32,10 +32,7 @@ wait_table_add(struct wait_table *table, struct wait_place *place,
 	if (key == NULL) {
 		key =
 		    name_table_add(&table->keys, database, name, sizeof(*key));
-		key->database = database;
-		key->name = key->named.name;
 		TAILQ_INIT(&key->places);
-		table->key_count++;
 	}
 	place->key = key;
 	place->waiter = waiter;
@@ -50,7 +47,6 @@ wait_table_remove(struct wait_table *table, struct wait_place *place)
 	TAILQ_REMOVE(&key->places, place, link);
 	if (!TAILQ_EMPTY(&key->places))
 		return;
-	table->key_count--;
 	if (key->is_due)
 		TAILQ_REMOVE(&table->due, key, due_link);
 	name_table_remove(&table->keys, &key->named);

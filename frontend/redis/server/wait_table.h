@@ -18,9 +18,7 @@
 struct waiter;
 
 struct wait_key {
-	struct named named;
-	uint8_t database;
-	struct slice name;
+	struct named named; /* its space is the database */
 	TAILQ_HEAD(, wait_place) places; /* the first came first */
 	/* Takes under way that were sent for what it has. */
 	uint32_t sent;
@@ -41,7 +39,6 @@ struct wait_place {
 
 struct wait_table {
 	struct name_table keys;
-	size_t key_count;
 	TAILQ_HEAD(, wait_key) due; /* in the order in which they became it */
 };
 

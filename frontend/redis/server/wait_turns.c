@@ -21,12 +21,16 @@
 /* Who has waited about as long here need not leave anything. */
 #define AHEAD_MS 100u
 
+/* Nobody is to wait for a second while others are served. */
+#define OVERDUE_MS 800u
+
 /* Of another worker. */
 struct claim {
 	unsigned database;
 	struct buffer key;
 	uint64_t count; /* elements that are left to him */
 	uint64_t since_ms;
+	uint64_t waited_ms; /* when he said it; he may have been served since */
 	uint64_t end_ms;
 	TAILQ_ENTRY(claim) link;
 };
@@ -58,14 +62,27 @@ wait_turns_claim(struct wait_turns *turns, const struct wait_key *key,
 	if (turns->front->messages == NULL)
 		return;
 	buffer_clear(&turns->text, 4096);
-	varint_append(&turns->text, key->database);
+	varint_append(&turns->text, key->named.space);
 	varint_append(&turns->text, count);
 	varint_append(&turns->text, loop_now_ms(turns->front->loop) - since_ms);
-	buffer_append_slice(&turns->text, key->name);
+	buffer_append_slice(&turns->text, key->named.name);
 	message.text = buffer_slice(&turns->text);
 	turns->is_speaking = true;
 	messages_publish(turns->front->messages, &message);
 	turns->is_speaking = false;
+}
+
+/*
+ * Whether he goes before one who has waited here since `since_ms`. What is left
+ * to him lies until a write of his takes it. Where many wait everywhere, all
+ * wait long: so he has to have waited twice as long, or too long.
+ */
+static bool
+goes_first(const struct claim *claim, uint64_t since_ms, uint64_t now_ms)
+{
+	return claim->since_ms + AHEAD_MS <= since_ms &&
+	    (claim->waited_ms >= 2 * (now_ms - since_ms) ||
+		now_ms - claim->since_ms >= OVERDUE_MS);
 }
 
 uint64_t
@@ -82,9 +99,9 @@ wait_turns_leave(struct wait_turns *turns, const struct wait_key *key,
 
 		if (claim->end_ms <= now_ms || claim->count == 0) {
 			claim_free(turns, claim);
-		} else if (claim->since_ms + AHEAD_MS <= since_ms &&
-		    claim->database == key->database &&
-		    slice_equal(buffer_slice(&claim->key), key->name)) {
+		} else if (goes_first(claim, since_ms, now_ms) &&
+		    claim->database == key->named.space &&
+		    slice_equal(buffer_slice(&claim->key), key->named.name)) {
 			most = claim->count < most ? claim->count : most;
 			claim->count -= most;
 			left += most;
@@ -118,6 +135,7 @@ wait_turns_hear(struct wait_turns *turns, const struct message *message)
 	/* Not all that is left to him he hears of in time. */
 	claim->count = 2 * count;
 	claim->since_ms = now_ms - waited_ms;
+	claim->waited_ms = waited_ms;
 	claim->end_ms = now_ms + WAIT_CLAIM_MS;
 	buffer_append_slice(&claim->key, text);
 	TAILQ_INSERT_TAIL(&turns->claims, claim, link);

@@ -4,7 +4,7 @@
  * The worker where elements come in takes them for its own clients in the same
  * batch, so that others find nothing. Whoever has waited for long beside a key
  * that others are served from says so to all workers and nodes: then these
- * leave elements to him, unless somebody has waited for longer here.
+ * leave elements to him, unless somebody has waited about as long here.
  *
  * It is said by a sharded message, on a channel that nobody subscribes to. One
  * that is lost is said again.

@@ -55,8 +55,8 @@ look(struct waiters *waiters, const struct wait_key *key, enum value_type *type,
 	bool found;
 
 	*count = 0;
-	if (key_reader_get(&waiters->keys, key->database, key->name, &entry,
-		&found, err) != STATUS_OK)
+	if (key_reader_get(&waiters->keys, key->named.space, key->named.name,
+		&entry, &found, err) != STATUS_OK)
 		return err->code;
 	*type = found ? entry.type : VALUE_STRING;
 	if (!found || entry.type == VALUE_STRING)
@@ -398,7 +398,7 @@ waiters_run(void *context)
 	}
 	run_waiters(waiters);
 	/* What cannot be served now is noted again. */
-	for (count = waiters->table.key_count; count > 0; count--) {
+	for (count = waiters->table.keys.count; count > 0; count--) {
 		key = wait_table_next(&waiters->table);
 		if (key == NULL)
 			break;

@@ -89,7 +89,7 @@ many_come_and_go(void)
 	for (unsigned i = 0; i < WAITERS; i++)
 		if (waits_for[i] > 0)
 			wait_table_remove(&table, &places[i]);
-	CU_ASSERT_EQUAL(table.key_count, 0);
+	CU_ASSERT_EQUAL(table.keys.count, 0);
 	CU_ASSERT_PTR_NULL(wait_table_next(&table));
 	wait_table_deinit(&table);
 }

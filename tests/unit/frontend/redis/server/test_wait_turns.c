@@ -60,7 +60,7 @@ static struct wait_key
 key_of(uint8_t database, const char *name)
 {
 	return (struct wait_key){
-	    .database = database, .name = slice_of_string(name)};
+	    .named = {.space = database, .name = slice_of_string(name)}};
 }
 
 static void
@@ -81,6 +81,24 @@ who_has_waited_longest_is_left_some(void)
 	    wait_turns_leave(fixture.turns, &key, 10, fixture.now_ms), 3);
 	CU_ASSERT_EQUAL(
 	    wait_turns_leave(fixture.turns, &key, 10, fixture.now_ms), 0);
+	fixture_deinit(&fixture);
+}
+
+static void
+where_all_wait_long_only_who_is_overdue_is_left_some(void)
+{
+	struct wait_key key = key_of(0, "jobs");
+	struct fixture fixture;
+
+	fixture_init(&fixture);
+	wait_turns_claim(fixture.claims, &key, 1, fixture.now_ms - 500);
+	CU_ASSERT_EQUAL(
+	    wait_turns_leave(fixture.turns, &key, 1, fixture.now_ms - 300), 0);
+	CU_ASSERT_EQUAL(
+	    wait_turns_leave(fixture.turns, &key, 9, fixture.now_ms - 200), 2);
+	wait_turns_claim(fixture.claims, &key, 1, fixture.now_ms - 850);
+	CU_ASSERT_EQUAL(
+	    wait_turns_leave(fixture.turns, &key, 9, fixture.now_ms - 700), 2);
 	fixture_deinit(&fixture);
 }
 
@@ -138,6 +156,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(who_has_waited_longest_is_left_some),
+	    SUITE_CASE(where_all_wait_long_only_who_is_overdue_is_left_some),
 	    SUITE_CASE(nobody_leaves_anything_to_himself_or_for_another_key),
 	    SUITE_CASE(a_claim_ends),
 	    SUITE_CASE(other_messages_are_none_of_its),
