@@ -6,9 +6,9 @@ of it, and how long who asks for hot keys waits beside them.
 
 Each key has a counter and, between that and the next one, a value of 1000
 bytes. The first table is of this machine's disk, asked by redis-benchmark
-after the tables' pages were dropped from the cache. In the second each read
-takes 1 ms (tests/support/cold_disk.c), and one client asks for a key that is
-in memory.
+after compaction has ended and the tables' pages were dropped from the cache:
+its requests fetch the indexes, too. In the second each read takes 1 ms
+(tests/support/cold_disk.c), and one client asks for a key that is in memory.
 """
 
 import os
@@ -29,6 +29,9 @@ from resp_client import RespClient
 
 CLIENTS = 50
 PAIRS = 100
+REQUESTS = KEYS // 30
+# Longer than compaction takes to write a table.
+SETTLED_S = 10
 DISK = os.path.join(BUILD, "tests", "support", "cold_disk.so")
 ROWS = [
     ("GET", ["get", "key:__rand_int__:"]),
@@ -54,6 +57,15 @@ def fill(port):
              for first in numbers), 16):
         pass
     client.close()
+
+
+def settle(folder):
+    """Until no table comes or goes: compaction would share the disk."""
+    before, names = None, []
+    while names != before:
+        time.sleep(SETTLED_S)
+        before, names = names, sorted(
+            name for _, _, files in os.walk(folder) for name in files)
 
 
 def drop_pages(folder):
@@ -85,6 +97,7 @@ def main():
     try:
         node = start(folder)
         fill(node.tcp)
+        settle(node.data)
         node.end()
         print("%-18s %9s %8s %8s %8s" % (
             "%d clients" % CLIENTS, "a second", "p50 ms", "p99 ms", "longest"))
@@ -92,7 +105,7 @@ def main():
             drop_pages(node.data)
             node = start(folder)
             print("%-18s %9.0f %8.2f %8.2f %8.2f" % (
-                name, *figures(load(node.tcp, CLIENTS, 50000, command))))
+                name, *figures(load(node.tcp, CLIENTS, REQUESTS, command))))
             node.end()
         print("\nhot GETs beside them, where each read takes 1 ms")
         for name, command in ROWS:
