@@ -5,6 +5,8 @@
  * refused here.
  */
 #include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
 
 #include "common/base/check.h"
 #include "frontend/redis/commands/resp_handlers.h"
@@ -175,7 +177,7 @@ reads_see_the_writes_in_front_of_them(void)
 	    "$3\r\none\r\n$-1\r\n:0\r\n:0\r\n$-1\r\n");
 }
 
-/* One for each command of the table that reads named keys. */
+/* Of the commands that read named keys; try_without_example() has others. */
 static const char *const key_reads[] = {"GET a", "MGET b a none a b",
     "EXISTS a x", "TOUCH x a a", "TTL a", "PTTL x", "EXPIRETIME a",
     "PEXPIRETIME a", "STRLEN b", "TYPE a", "GETRANGE b 1 3", "SUBSTR b 0 1",
@@ -228,6 +230,36 @@ says_the_same(struct fixture *fixture, const char *read)
 	return is_same;
 }
 
+/*
+ * A command that has no example reads a string, with ones for what else it
+ * takes. If that is an error, it needs an example.
+ */
+static void
+try_without_example(struct fixture *fixture, const struct resp_command *command)
+{
+	struct buffer read = {0};
+
+	if (command->container != NULL)
+		buffer_printf(&read, "%s ", command->container);
+	buffer_printf(&read, "%s ", command->name);
+	for (size_t i = 0; i < SUITE_COUNT(key_reads); i++)
+		if (strncasecmp(key_reads[i], (const char *)read.data,
+			buffer_size(&read)) == 0) {
+			buffer_deinit(&read);
+			return;
+		}
+	buffer_append_byte(&read, 'b');
+	for (int i = command->first_key + 1; i < abs(command->arity); i++)
+		buffer_append(&read, " 1", 2);
+	buffer_append_byte(&read, 0);
+	CU_ASSERT_TRUE(says_the_same(fixture, (const char *)read.data));
+	CU_ASSERT_TRUE(slice_starts_with(
+	    buffer_slice(&fixture->out), slice_of_string("*2\r\n")));
+	CU_ASSERT_FALSE(slice_starts_with(
+	    buffer_slice(&fixture->out), slice_of_string("*2\r\n-")));
+	buffer_deinit(&read);
+}
+
 /* So whoever adds a command need not know of transactions. */
 static void
 every_read_says_the_same_among_writes(void)
@@ -236,19 +268,19 @@ every_read_says_the_same_among_writes(void)
 	    "HSET h f 1 g 22", "SADD s 1 2 3", "SADD t 3 4", "RPUSH l 1 2 3 2",
 	    "ZADD z 1 a 2 b 3 c", "XADD x1 1-2 f v", "XADD x1 3 g w h x"};
 	struct fixture fixture;
-	size_t known = 0;
 
-	for (unsigned i = 0; i < RESP_ROWS; i++)
-		known += resp_commands[i].class == REQUEST_READ &&
-		    (resp_commands[i].first_key > 0 ||
-			(resp_commands[i].flags & CMD_MOVABLEKEYS) != 0);
-	/* WATCH is never queued. */
-	CU_ASSERT_EQUAL(SUITE_COUNT(key_reads), known - 1);
 	fixture_init(&fixture);
 	queue_all(&fixture, values, SUITE_COUNT(values));
 	(void)execute(&fixture);
 	for (size_t i = 0; i < SUITE_COUNT(key_reads); i++)
 		CU_ASSERT_TRUE(says_the_same(&fixture, key_reads[i]));
+	/* WATCH is never queued. */
+	for (unsigned i = 0; i < RESP_ROWS; i++)
+		if (resp_commands[i].class == REQUEST_READ &&
+		    (resp_commands[i].first_key > 0 ||
+			(resp_commands[i].flags & CMD_MOVABLEKEYS) != 0) &&
+		    strcmp(resp_commands[i].name, "watch") != 0)
+			try_without_example(&fixture, &resp_commands[i]);
 	for (size_t i = 0; i < SUITE_COUNT(reads_of_others); i++)
 		CU_ASSERT_TRUE(says_the_same(&fixture, reads_of_others[i]));
 	fixture_deinit(&fixture);
