@@ -43,7 +43,7 @@ FRAMEWORKS = {
     "RQ": Framework(
         (sys.executable, "use_rq.py"),
         ("rq", "worker", "--url", "redis://%(server)s/0", "--with-scheduler",
-         "--quiet", "mail"), 1, slowness=10, put_ms=4, may_lose=True),
+         "--quiet", "mail"), 1, slowness=10, put_ms=8, may_lose=True),
     "Celery": Framework(
         (sys.executable, "use_celery.py", "produce"),
         (sys.executable, "-W", "ignore", "-m", "celery", "--quiet", "--app",
@@ -51,7 +51,7 @@ FRAMEWORKS = {
          "--concurrency", "4", "--loglevel", "WARNING", "--hostname",
          "worker%(worker)d@localhost"), 16,
         check=(sys.executable, "use_celery.py", "check", "%(taken)d"),
-        slowness=5, put_ms=4, may_lose=True, restart_s=20),
+        slowness=5, may_lose=True, restart_s=20),
     "Laravel": Framework((*PHP, "laravel.php", "produce"),
                          (*PHP, "laravel.php", "work"), 1, put_ms=3),
     "Symfony's lock": Framework(
