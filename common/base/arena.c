@@ -62,6 +62,20 @@ arena_dup(struct arena *arena, struct slice bytes)
 }
 
 void
+arena_clear(struct arena *arena)
+{
+	struct arena_chunk *chunk = arena->chunks;
+
+	if (chunk == NULL || chunk->next != NULL ||
+	    chunk->capacity > ARENA_FIRST_BYTES) {
+		arena_deinit(arena);
+		return;
+	}
+	chunk->used = 0;
+	arena->size_bytes = 0;
+}
+
+void
 arena_deinit(struct arena *arena)
 {
 	struct arena_chunk *chunk = arena->chunks;

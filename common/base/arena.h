@@ -24,6 +24,9 @@ void *arena_new(struct arena *arena, size_t size);
 /* A copy of `bytes` in the arena. */
 struct slice arena_dup(struct arena *arena, struct slice bytes);
 
+/* All pieces end; a little memory is kept for the next ones. */
+void arena_clear(struct arena *arena);
+
 /* Frees all pieces; the arena is empty and usable again. */
 void arena_deinit(struct arena *arena);
 

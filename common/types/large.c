@@ -288,11 +288,15 @@ large_owner_key(uint64_t version)
 struct large_key
 large_bucket_key(uint64_t version, uint32_t bucket)
 {
-	struct large_key key = large_owner_key(version);
+	/* In whole words: a copy of what was stored in pieces has to wait. */
+	const uint64_t words[] = {
+	    htobe64((uint64_t)KEY_VERSION << 56U | version >> 8U),
+	    htobe64(version << 56U | (uint64_t)bucket << 24U)};
+	struct large_key key;
 
-	bucket = htobe32(bucket);
-	memcpy(key.bytes + key.size, &bucket, sizeof(bucket));
-	key.size += sizeof(bucket);
+	memcpy(key.bytes, words, sizeof(words));
+	key.bytes[sizeof(words)] = 0;
+	key.size = 1 + sizeof(version) + sizeof(bucket);
 	return key;
 }
 

@@ -64,15 +64,14 @@ packed_next(struct packed *packed, struct element *out)
 	return true;
 }
 
-bool
-packed_find(
-    const struct packed *packed, struct slice member, struct element *out)
+static inline bool
+find_in(struct slice rest, enum value_type type, uint32_t count,
+    struct slice member, struct element *out)
 {
-	struct packed rest = *packed;
 	struct element element;
 
 	/* Members mostly differ at their ends. */
-	while (packed_next(&rest, &element))
+	for (; count > 0 && element_take(&rest, type, &element); count--)
 		if (element.member.size == member.size &&
 		    (member.size == 0 ||
 			element.member.data[member.size - 1] ==
@@ -82,6 +81,17 @@ packed_find(
 			return true;
 		}
 	return false;
+}
+
+bool
+packed_find(
+    const struct packed *packed, struct slice member, struct element *out)
+{
+	/* Where the type is a constant, an element is passed in a few steps. */
+	return packed->type == VALUE_HASH
+	    ? find_in(packed->elements, VALUE_HASH, packed->count, member, out)
+	    : find_in(
+		  packed->elements, packed->type, packed->count, member, out);
 }
 
 bool

@@ -174,7 +174,6 @@ tree_find(const struct tree *tree, const struct tree_target *target,
 		   : !pass_elements(tree->type, row, target, &rank))
 		return fail(err);
 	out->rank = rank;
-	out->goes_right = rank == out->first;
 	return STATUS_OK;
 }
 

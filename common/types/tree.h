@@ -80,8 +80,6 @@ struct tree_target {
 struct tree_place {
 	uint64_t rank; /* how many elements are before it */
 	uint64_t first; /* the rank with which its node begins */
-	/* What comes there belongs to the node of the next one. */
-	bool goes_right;
 };
 
 enum status tree_find(const struct tree *tree, const struct tree_target *target,

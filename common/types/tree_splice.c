@@ -448,6 +448,7 @@ static enum status
 splice_child(struct work *work, uint32_t level, struct tree_child *child,
     uint64_t first, bool takes, struct parts *parts, struct error *err)
 {
+	uint8_t copy[TREE_NODE_BYTES_MAX];
 	struct slice row;
 	struct slice changed;
 
@@ -459,7 +460,10 @@ splice_child(struct work *work, uint32_t level, struct tree_child *child,
 			return err->code;
 	} else {
 		/* It is borrowed until the next look. */
-		row = row_join(work, row, SLICE_EMPTY, SLICE_EMPTY);
+		if (row.size > 0 && row.size <= sizeof(copy))
+			row.data = memcpy(copy, row.data, row.size);
+		else
+			row = row_join(work, row, SLICE_EMPTY, SLICE_EMPTY);
 		if (splice_row(work, level, row, first, &changed, err) !=
 		    STATUS_OK)
 			return err->code;

@@ -37,7 +37,8 @@ struct tree_splice {
 	uint64_t from;
 	uint64_t removed; /* how many from there on */
 	struct slice inserted; /* elements in a row, all in their order */
-	bool goes_right; /* struct tree_place */
+	/* What comes between two nodes belongs to the second one. */
+	bool goes_right;
 	/* Of what goes, where it is the last element; 0: not known. */
 	size_t last_bytes;
 	/* Is told of elements that go, in a row; may be NULL. */

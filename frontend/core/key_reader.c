@@ -19,7 +19,7 @@ place(struct key_reader *reader, unsigned database, struct slice *key)
 	if (LIKELY(key_is_plain(database, *key)))
 		return true;
 	spaces = view_reader_spaces(reader->view);
-	arena_deinit(&reader->memory);
+	arena_clear(&reader->memory);
 	return key_space_place(&spaces, database, *key, &reader->memory, key);
 }
 
@@ -105,7 +105,7 @@ key_reader_prefetch(struct key_reader *reader, unsigned database,
 		return;
 	}
 	spaces = view_reader_spaces(reader->view);
-	arena_deinit(&reader->memory);
+	arena_clear(&reader->memory);
 	places = arena_new(&reader->memory, count * sizeof(*places));
 	for (size_t i = 0; i < count; i++)
 		if (!key_space_place(&spaces, database, keys[i],
@@ -121,7 +121,7 @@ key_reader_scan(struct key_reader *reader, unsigned database,
 	struct key_spaces spaces = view_reader_spaces(reader->view);
 	struct key_range placed;
 
-	arena_deinit(&reader->memory);
+	arena_clear(&reader->memory);
 	/* A range that ends where it begins has nothing. */
 	if (!key_space_range(
 		&spaces, database, range, &reader->memory, &placed))
@@ -149,7 +149,7 @@ key_reader_random_place(
 	struct key_range placed;
 	uint64_t random;
 
-	arena_deinit(&reader->memory);
+	arena_clear(&reader->memory);
 	if (!key_space_range(&spaces, database, &all, &reader->memory, &placed))
 		return;
 	random_fill(&random, sizeof(random));
@@ -171,7 +171,7 @@ key_reader_estimate(struct key_reader *reader, unsigned database)
 	struct key_range placed;
 	struct key_estimate estimate = {0};
 
-	arena_deinit(&reader->memory);
+	arena_clear(&reader->memory);
 	if (key_space_range(&spaces, database, &all, &reader->memory, &placed))
 		estimate = view_reader_key_estimate(
 		    reader->view, placed.start, placed.end);

@@ -58,6 +58,11 @@ enum status step_evaluate(
 enum status step_find(const struct evaluation *evaluation, struct slice key,
     struct entry *out, bool *present, struct error *err) MUST_CHECK;
 
+/* The same with its hash64(); *lasts if it is no borrowing of the store's. */
+enum status step_find_hashed(const struct evaluation *evaluation,
+    struct slice key, uint64_t hash, struct entry *out, bool *present,
+    bool *lasts, struct error *err) MUST_CHECK;
+
 /* Takes `size` bytes from what the batch may write without carrying it. */
 enum group_result step_expand(const struct step *step, size_t size);
 

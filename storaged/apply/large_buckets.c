@@ -66,6 +66,16 @@ bucket_row_add(const struct bucket_change *change, struct bucket_row *row,
 	row->count++;
 }
 
+void
+bucket_row_add_all(struct bucket_row *row, const struct packed *elements)
+{
+	if (elements->elements.size > 0)
+		memcpy(row->bytes + row->size, elements->elements.data,
+		    elements->elements.size);
+	row->size += elements->elements.size;
+	row->count += elements->count;
+}
+
 struct slice
 bucket_row_finish(
     const struct bucket_change *change, const struct bucket_row *row)
@@ -133,7 +143,6 @@ join(struct bucket_change *change, bool *is_joined, struct error *err)
 	struct write_set *writes = change->step->evaluation->writes;
 	struct slice keys[2];
 	struct slice values[2] = {0};
-	struct packed packed[2];
 	struct bucket_row row;
 
 	*is_joined = true;
@@ -155,12 +164,9 @@ join(struct bucket_change *change, bool *is_joined, struct error *err)
 	change->large.buckets--;
 	row = bucket_row_begin(change, values[0].size + values[1].size);
 	for (int i = 0; i < 2; i++) {
-		packed[i] = open_bucket(change, values[i]);
-		if (packed[i].elements.size > 0)
-			memcpy(row.bytes + row.size, packed[i].elements.data,
-			    packed[i].elements.size);
-		row.size += packed[i].elements.size;
-		row.count += packed[i].count;
+		const struct packed packed = open_bucket(change, values[i]);
+
+		bucket_row_add_all(&row, &packed);
 	}
 	large_buckets_write(
 	    change, keys[0], bucket_row_finish(change, &row), true);

@@ -31,6 +31,7 @@ struct bucket_row
 bucket_row_begin(const struct bucket_change *change, size_t size_max);
 void bucket_row_add(const struct bucket_change *change, struct bucket_row *row,
     const struct element *element);
+void bucket_row_add_all(struct bucket_row *row, const struct packed *elements);
 struct slice bucket_row_finish(
     const struct bucket_change *change, const struct bucket_row *row);
 

@@ -55,6 +55,13 @@ compare_buckets(const void *a, const void *b)
 	return x < y ? -1 : x > y;
 }
 
+static uint32_t
+bucket_of(const struct bucket_change *hash, const struct member_score *member)
+{
+	return large_bucket(
+	    hash->large.buckets, large_hash(hash->large.seed, member->member));
+}
+
 /* All members in the order of their buckets. */
 static struct member_score **
 sort(const struct bucket_change *hash, const struct member_scores *scores)
@@ -65,8 +72,7 @@ sort(const struct bucket_change *hash, const struct member_scores *scores)
 
 	for (uint32_t i = 0; i < count; i++) {
 		sorted[i] = &scores->list[i];
-		sorted[i]->bucket = large_bucket(hash->large.buckets,
-		    large_hash(hash->large.seed, sorted[i]->member));
+		sorted[i]->bucket = bucket_of(hash, sorted[i]);
 	}
 	if (count > 1)
 		qsort(sorted, count, sizeof(struct member_score *),
@@ -98,6 +104,28 @@ find_in_hash(
 	return STATUS_OK;
 }
 
+/* The same for one member, as most commands have. */
+static enum status
+find_one_in_hash(
+    struct ordered *value, struct member_scores *scores, struct error *err)
+{
+	const struct bucket_change hash = hash_of(value);
+	struct member_score *member = scores->list;
+	struct element element;
+	struct packed bucket;
+
+	if (large_buckets_read(&hash, bucket_of(&hash, member), &scores->place,
+		&scores->bucket, err) != STATUS_OK)
+		return err->code;
+	scores->bucket = arena_dup(step_memory(value->step), scores->bucket);
+	if (packed_open(scores->bucket, &bucket) &&
+	    packed_find(&bucket, member->member, &element)) {
+		member->was_there = member->is_there = true;
+		member->old = member->score = score_load(element.value);
+	}
+	return STATUS_OK;
+}
+
 /* Makes a table of the members in a row. */
 static void
 begin(struct ordered *value, struct slice elements, struct member_scores *out)
@@ -110,6 +138,7 @@ begin(struct ordered *value, struct slice elements, struct member_scores *out)
 
 	for (; element_take(&rest, VALUE_SORTED_SET, &element); count++)
 		continue;
+	out->place = out->bucket = SLICE_EMPTY;
 	members_init(&out->members, memory, count);
 	out->list = arena_new(memory, (count + (size_t)1) * sizeof(*out->list));
 	while (element_take(&elements, VALUE_SORTED_SET, &element)) {
@@ -128,7 +157,9 @@ member_scores_find(struct ordered *value, struct slice elements,
 {
 	begin(value, elements, out);
 	if (value->tree.level > 0)
-		return find_in_hash(value, out, err);
+		return out->members.count == 1
+		    ? find_one_in_hash(value, out, err)
+		    : find_in_hash(value, out, err);
 	note_scores(out, VALUE_SORTED_SET, value->tree.root);
 	return STATUS_OK;
 }
@@ -174,6 +205,34 @@ find_among(const struct member_scores *scores,
 	return number == MEMBER_NONE ? NULL : &scores->list[number];
 }
 
+/*
+ * Takes elements off `rest` up to the next of those members, and that one. What
+ * was before it is left of `kept`; all, where there is none.
+ */
+static const struct member_score *
+pass_others(const struct member_scores *scores,
+    struct member_score *const *members, uint32_t count, struct packed *rest,
+    struct packed *kept)
+{
+	struct element element;
+
+	while (rest->count > 0) {
+		const struct packed before = *rest;
+		const struct member_score *found;
+
+		if (!element_take(&rest->elements, VALUE_HASH, &element))
+			break;
+		rest->count--;
+		found = find_among(scores, members, count, element.member);
+		if (found == NULL)
+			continue;
+		kept->elements.size -= before.elements.size;
+		kept->count -= before.count;
+		return found;
+	}
+	return NULL;
+}
+
 /* Writes the bucket where these members belong. */
 static enum status
 write_bucket(const struct bucket_change *hash,
@@ -182,26 +241,35 @@ write_bucket(const struct bucket_change *hash,
 {
 	struct packed old = {0};
 	struct bucket_row row;
-	struct element element;
 	size_t size = 0;
-	struct slice key;
-	struct slice bytes;
+	uint32_t due = 0;
+	struct slice key = scores->place;
+	struct slice bytes = scores->bucket;
 
-	if (large_buckets_read(hash, members[0]->bucket, &key, &bytes, err) !=
-	    STATUS_OK)
+	if (key.size == 0 &&
+	    large_buckets_read(hash, members[0]->bucket, &key, &bytes, err) !=
+		STATUS_OK)
 		return err->code;
 	(void)packed_open(bytes, &old);
-	for (uint32_t i = 0; i < count; i++)
+	for (uint32_t i = 0; i < count; i++) {
 		size += members[i]->member.size + VARINT_BYTES_MAX + 1 +
 		    SCORE_BYTES;
+		due += members[i]->was_there;
+	}
 	row = bucket_row_begin(hash, old.elements.size + size);
-	while (packed_next(&old, &element)) {
-		const struct member_score *found =
-		    find_among(scores, members, count, element.member);
+	/* What stands between those that change is copied as it is. */
+	while (old.count > 0) {
+		const struct member_score *found = NULL;
+		struct packed kept = old;
 
+		if (due > 0)
+			found =
+			    pass_others(scores, members, count, &old, &kept);
+		bucket_row_add_all(&row, &kept);
 		if (found == NULL)
-			bucket_row_add(hash, &row, &element);
-		else if (found->is_there)
+			break;
+		due--;
+		if (found->is_there)
 			add(hash, &row, found);
 	}
 	for (uint32_t i = 0; i < count; i++)

@@ -27,6 +27,9 @@ struct member_score {
 struct member_scores {
 	struct members members;
 	struct member_score *list;
+	/* The bucket of a single member, once it was read; else no place. */
+	struct slice place;
+	struct slice bucket;
 };
 
 /* Finds what members of elements in a row have. */

@@ -2,6 +2,7 @@
 
 #include "common/base/check.h"
 #include "common/codec/append.h"
+#include "common/codec/checksum.h"
 #include "common/command/key_space.h"
 #include "common/command/limits.h"
 #include "common/types/tree_ends.h"
@@ -23,25 +24,54 @@
 
 /* Nodes */
 
+/* What is known of a node; `spare` where there is no room for another. */
+static struct known_node *
+know_node(struct ordered *value, uint32_t number, struct known_node *spare)
+{
+	struct known_node *node;
+
+	for (unsigned i = 0; i < value->known_count; i++)
+		if (value->known[i].number == number)
+			return &value->known[i];
+	node = value->known_count < KNOWN_NODES_MAX
+	    ? &value->known[value->known_count++]
+	    : spare;
+	node->number = number;
+	node->place = large_entry_place(
+	    value->step, large_node_key(value->large.version, number));
+	node->hash = hash64(node->place);
+	node->bytes = SLICE_EMPTY;
+	return node;
+}
+
 static enum status
-get_node(void *context, uint32_t number, struct slice *node, struct error *err)
+get_node(void *context, uint32_t number, struct slice *out, struct error *err)
 {
 	struct ordered *value = context;
 	const struct step *step = value->step;
+	struct known_node spare;
+	struct known_node *node = know_node(value, number, &spare);
 	struct entry entry;
 	bool present;
+	bool lasts;
 
-	if (step_find(step->evaluation,
-		large_entry_place(
-		    step, large_node_key(value->large.version, number)),
-		&entry, &present, err) != STATUS_OK) {
+	*out = node->bytes;
+	if (out->size > 0)
+		return STATUS_OK;
+	if (step_find_hashed(step->evaluation, node->place, node->hash, &entry,
+		&present, &lasts, err) != STATUS_OK) {
 		value->has_failed = true;
 		return err->code;
 	}
-	*node = entry.value;
-	return present ? STATUS_OK
-		       : error_set(err, STATUS_CORRUPT,
-			     "some elements of the value are lost");
+	if (!present)
+		return error_set(
+		    err, STATUS_CORRUPT, "some elements of the value are lost");
+	*out = entry.value;
+	if (lasts)
+		node->bytes = *out;
+	else if (node != &spare && out->size <= 2 * (size_t)TREE_NODE_BYTES_MAX)
+		node->bytes = arena_dup(step_memory(step), *out);
+	return STATUS_OK;
 }
 
 void
@@ -52,26 +82,32 @@ ordered_expand(struct ordered *value, size_t size)
 }
 
 static void
-put_node(void *context, uint32_t number, struct slice node)
+put_node(void *context, uint32_t number, struct slice bytes)
 {
 	struct ordered *value = context;
+	struct known_node spare;
+	struct known_node *node = know_node(value, number, &spare);
+	const struct entry entry = {.key = node->place,
+	    .value = bytes,
+	    .sequence = value->step->sequence,
+	    .kind = ENTRY_PUT,
+	    .type = value->tree.type};
 
-	ordered_expand(value, node.size);
+	ordered_expand(value, bytes.size);
 	value->is_large = true;
-	large_entry_put(value->step,
-	    large_entry_place(
-		value->step, large_node_key(value->large.version, number)),
-	    value->tree.type, node);
+	node->bytes = bytes;
+	write_set_put(value->step->evaluation->writes, &entry, node->hash);
 }
 
 static void
 remove_node(void *context, uint32_t number)
 {
 	struct ordered *value = context;
+	struct known_node spare;
+	struct known_node *node = know_node(value, number, &spare);
 
-	large_entry_delete(value->step,
-	    large_entry_place(
-		value->step, large_node_key(value->large.version, number)));
+	node->bytes = SLICE_EMPTY;
+	large_entry_delete(value->step, node->place);
 }
 
 /* What commands share */
@@ -160,6 +196,7 @@ start_anew(struct ordered *value, uint64_t from, struct error *err)
 	value->large =
 	    (struct large){.type = row.type, .version = value->step->sequence};
 	value->was_large = value->is_large = false;
+	value->known_count = 0;
 	value->tree = (struct tree){.type = row.type, .nodes = &value->nodes};
 	value->bytes = 0;
 	return ordered_splice(value, &splice, err);
@@ -411,7 +448,8 @@ enum status
 ordered_value_change(
     struct step *step, enum group_result *result, struct error *err)
 {
-	struct ordered value = {.step = step};
+	struct known_node known[KNOWN_NODES_MAX];
+	struct ordered value = {.step = step, .known = known};
 	bool is_lost = false;
 
 	CHECK(ordered_open(step->command.value, &value.change));

@@ -17,6 +17,19 @@
 #include "common/types/tree_splice.h"
 #include "storaged/apply/evaluate_private.h"
 
+/*
+ * A command finds a place, goes there again to change it, and writes the nodes
+ * on its way: the first ones are looked up once.
+ */
+#define KNOWN_NODES_MAX 12U
+
+struct known_node {
+	uint32_t number;
+	struct slice place;
+	uint64_t hash; /* of that */
+	struct slice bytes; /* which last; empty: they are to be looked up */
+};
+
 /* A value while a command changes it. */
 struct ordered {
 	struct step *step;
@@ -24,6 +37,8 @@ struct ordered {
 	struct large large;
 	struct tree tree;
 	struct tree_nodes nodes;
+	struct known_node *known; /* room for KNOWN_NODES_MAX */
+	unsigned known_count;
 	uint64_t bytes; /* element_size() of all */
 	bool was_large;
 	/* It has nodes, or a hash of its members, besides its root. */

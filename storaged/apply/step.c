@@ -47,6 +47,17 @@ step_find(const struct evaluation *evaluation, struct slice key,
 	return find(evaluation, &wanted, out, present, &lasts, err);
 }
 
+enum status
+step_find_hashed(const struct evaluation *evaluation, struct slice key,
+    uint64_t hash, struct entry *out, bool *present, bool *lasts,
+    struct error *err)
+{
+	const struct apply_key wanted = {key, hash, evaluation->now_ms};
+
+	*lasts = false;
+	return find(evaluation, &wanted, out, present, lasts, err);
+}
+
 /* Finds what the key has at this point of the batch. */
 static enum status
 look_up(struct step *step, struct error *err)

@@ -121,6 +121,11 @@ arena_pieces_do_not_overlap(void)
 		CU_ASSERT_EQUAL(pieces[i][0], (uint8_t)i);
 		CU_ASSERT_EQUAL(pieces[i][i * 7], (uint8_t)i);
 	}
+	arena_clear(&arena);
+	CU_ASSERT_EQUAL(arena.size_bytes, 0);
+	pieces[0] = arena_new(&arena, 10);
+	arena_clear(&arena);
+	CU_ASSERT_PTR_EQUAL(arena_new(&arena, 20), pieces[0]);
 	arena_deinit(&arena);
 }
 

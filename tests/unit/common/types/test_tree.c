@@ -324,7 +324,7 @@ change_sorted_set(struct trial *trial, bool grows)
 	if (is_there)
 		splice(trial, rank, 1, false, NULL, 0);
 	else if (model->count < ELEMENTS_MAX)
-		splice(trial, rank, 0, place.goes_right, &wanted, 1);
+		splice(trial, rank, 0, place.rank == place.first, &wanted, 1);
 	if (rng_below(&trial->rng, 100) == 0)
 		splice(trial, rank,
 		    rng_below(&trial->rng, (model->count - rank) / 2 + 1),
