@@ -3,6 +3,7 @@
 #include "common/codec/integer.h"
 #include "common/command/batch.h"
 #include "common/command/reply.h"
+#include "common/lsm/view/view_reader.h"
 #include "common/net/stream.h"
 #include "common/types/elements.h"
 #include "common/types/large.h"
@@ -160,7 +161,7 @@ take_for_first(struct wait_key *key, enum value_type type, uint64_t count)
 		if (count == 0)
 			break;
 		if (waiter->state != WAITER_WAITS || waiter->is_due ||
-		    waiter->reads || waiter->type != type)
+		    waiter->is_early || waiter->reads || waiter->type != type)
 			continue;
 		if (!take(waiter, place))
 			return false;
@@ -296,11 +297,11 @@ stay(struct waiter *waiter)
 }
 
 /*
- * He is new: a value of another type is an error now, before the first key that
- * has something. Later it is as if the key was absent.
+ * His first look: a value of another type is an error now, before the first key
+ * that has something. Later it is as if the key was absent.
  */
 static void
-arrive(struct waiter *waiter)
+look_first(struct waiter *waiter)
 {
 	bool has_some = false;
 	struct error err;
@@ -330,6 +331,47 @@ arrive(struct waiter *waiter)
 	note_keys(waiter);
 	if (!has_some)
 		stay(waiter);
+}
+
+/* Whether the reader shows all that was acknowledged before he came. */
+static enum read_verdict
+may_look(struct waiter *waiter)
+{
+	const struct read_wish wish = {
+	    .consistency = waiter->resp->client.consistency,
+	    .end = 1,
+	    .arrived = 1};
+	struct front *front = waiter->waiters->front;
+	enum read_verdict verdict;
+	struct error ignored;
+
+	if (front->reads == NULL)
+		return READ_GOES;
+	verdict = reads_judge(front->reads, &waiter->permit, &wish, &ignored);
+	if (verdict == READ_GOES &&
+	    view_reader_applied_index(front->reader) < waiter->permit.index &&
+	    view_reader_refresh(front->reader, &ignored) != STATUS_OK)
+		return READ_FAILS;
+	return verdict;
+}
+
+/* He is new. Without a majority he waits, as those do who came before. */
+static void
+arrive(struct waiter *waiter)
+{
+	enum read_verdict verdict = may_look(waiter);
+
+	waiter->is_early = verdict == READ_WAITS;
+	if (waiter->is_early)
+		return;
+	if (waiter->timeout_ms > 0 && waiter->timeout_ms < FIRST_LOOK_MS)
+		loop_timer_start(waiter->timer, waiter->timeout_ms);
+	if (verdict == READ_GOES) {
+		look_first(waiter);
+	} else {
+		note_keys(waiter);
+		stay(waiter);
+	}
 }
 
 /* Reads once more. Later errors count as nothing: the key may come again. */

@@ -52,6 +52,7 @@ leave(struct waiter *waiter)
 		TAILQ_REMOVE(&waiters->due, waiter, link);
 	waiter->is_due = false;
 	loop_timer_stop(waiter->timer);
+	reads_release(waiters->front->reads, &waiter->permit);
 	session->is_parked = false;
 	waiter->resp->waiter = NULL;
 	waiters->waiting--;
@@ -194,6 +195,13 @@ on_timeout(void *context)
 		waiter_answer_nothing(waiter);
 }
 
+static void
+on_permit(struct read_permit *permit)
+{
+	waiter_note((
+	    struct waiter *)((char *)permit - offsetof(struct waiter, permit)));
+}
+
 /* Copies the group, and finds the keys that it takes from. */
 static void
 copy_group(struct waiter *waiter, const struct batch_builder *batch,
@@ -257,6 +265,10 @@ waiters_enter(
 	struct waiter *waiter = waiter_create(call, timeout_ms);
 
 	waiter->pending = *call->pending;
+	waiter->permit.on_settled = on_permit;
+	waiter->timeout_ms = timeout_ms;
+	if (timeout_ms > 0 && timeout_ms < FIRST_LOOK_MS)
+		loop_timer_start(waiter->timer, FIRST_LOOK_MS);
 	copy_group(waiter, call->batch, mark);
 	batch_builder_rewind(call->batch, mark);
 	*call->pending = (struct resp_pending){.form = PENDING_WAITED};

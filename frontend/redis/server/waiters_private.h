@@ -21,6 +21,7 @@
 #include "frontend/core/cold_reads.h"
 #include "frontend/core/front.h"
 #include "frontend/core/key_reader.h"
+#include "frontend/core/reads.h"
 #include "frontend/core/session.h"
 #include "frontend/redis/commands/resp_commands.h"
 #include "frontend/redis/server/wait_table.h"
@@ -41,6 +42,9 @@ enum waiter_state {
 	WAITER_ANSWERED, /* nothing of the reply was sent yet */
 };
 
+/* A new one has so long for his first look, however short his timeout is. */
+#define FIRST_LOOK_MS 1000U
+
 /* Why he waits no more, unless something was taken for him. */
 enum waiter_end {
 	WAITER_STAYS,
@@ -56,9 +60,11 @@ struct waiter {
 	enum waiter_state state;
 	enum waiter_end end;
 	bool is_due; /* he is new, or has gone, or may read something */
+	bool is_early; /* he is new, and this node is not known to be current */
 	bool reads; /* streams, and takes nothing */
 	bool has_waited; /* nothing was there when he came */
 	bool is_wary; /* some key may have a value of another type */
+	struct read_permit permit; /* for the first look at his keys */
 	struct resp_pending pending;
 	struct arena memory; /* what follows, and their bytes */
 	struct command *commands; /* the group that takes */
@@ -70,6 +76,7 @@ struct waiter {
 	struct resp_call call; /* that reads */
 	struct wait_place *aimed; /* SENT: where there were some */
 	struct loop_timer *timer;
+	uint64_t timeout_ms; /* 0: none */
 	uint64_t since_ms;
 	uint64_t begun_ns; /* the last write, or look */
 	struct buffer reply;
