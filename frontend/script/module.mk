@@ -1,5 +1,5 @@
 $(call library,frontend/script,interpreter.c lua_reply.c overlay.c overlay_commit.c\
-    redis_library.c script_commands.c script_header.c script_round.c script_watchdog.c,\
+    overlay_rewrite.c redis_library.c script_commands.c script_header.c script_round.c script_watchdog.c,\
     common/base common/log common/codec common/os common/command common/ipc\
     common/lsm/record storaged/apply frontend/access frontend/redis\
     frontend/script/lua,-lcrypto)

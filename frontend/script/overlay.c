@@ -59,8 +59,8 @@ overlay_close(struct overlay *overlay)
 	mem_free(overlay);
 }
 
-void
-overlay_empty_buckets(struct overlay *overlay, uint32_t count)
+static void
+empty_buckets(struct overlay *overlay, uint32_t count)
 {
 	if (count != overlay->bucket_count) {
 		overlay->buckets = mem_resize(
@@ -81,7 +81,7 @@ overlay_reset(struct overlay *overlay, uint64_t now_ms)
 	overlay->sequence = SEQUENCE_MIN;
 	overlay->has_large = false;
 	buffer_clear(&overlay->log, LOG_KEEP_BYTES_MAX);
-	overlay_empty_buckets(overlay, BUCKETS_MIN);
+	empty_buckets(overlay, BUCKETS_MIN);
 }
 
 static void
@@ -132,7 +132,7 @@ overlay_go_on(struct overlay *overlay, uint64_t now_ms)
 	overlay->now_ms = now_ms;
 	while (bucket_count < count)
 		bucket_count *= 2;
-	overlay_empty_buckets(overlay, bucket_count);
+	empty_buckets(overlay, bucket_count);
 	for (uint32_t i = 0; i < count; i++)
 		link_key(overlay, i);
 	return true;
@@ -230,7 +230,7 @@ touch(struct overlay *overlay, struct slice place, uint64_t hash)
 		    overlay->keys, overlay->capacity * sizeof(*overlay->keys));
 	}
 	if (overlay->count == overlay->bucket_count) {
-		overlay_empty_buckets(overlay, 2 * overlay->bucket_count);
+		empty_buckets(overlay, 2 * overlay->bucket_count);
 		for (uint32_t i = 0; i < overlay->count; i++)
 			link_key(overlay, i);
 	}
@@ -286,11 +286,38 @@ look_up(struct overlay *overlay, struct slice place, uint64_t hash,
 	    STATUS_OK)
 		return err->code;
 	key->is_checked = true;
+	key->was_large = *found && out->type != VALUE_STRING &&
+	    large_version(out->value) != 0;
 	key->sequence = *found ? out->sequence : 0;
 	return STATUS_OK;
 }
 
 /* Reading */
+
+enum status
+overlay_peek(void *context, struct slice key, struct slice *value, bool *found,
+    struct error *err)
+{
+	struct overlay *overlay = context;
+	const struct tcp_store *below = &overlay->below;
+	const struct touched *touched;
+	struct tcp_entry entry = {0};
+	struct slice place;
+
+	CHECK(key_space_place(
+	    &overlay_places, ELEMENTS_DATABASE, key, &overlay->memory, &place));
+	touched = find(overlay, place, hash64(place));
+	if (touched != NULL && touched->is_written) {
+		*found = touched->is_present;
+		*value = touched->value;
+		return STATUS_OK;
+	}
+	if (below->get(below->context, ELEMENTS_DATABASE, key, &entry, found,
+		err) != STATUS_OK)
+		return err->code;
+	*value = entry.value;
+	return STATUS_OK;
+}
 
 static enum status
 reads_get(void *context, unsigned database, struct slice key,
@@ -574,6 +601,23 @@ log_group(struct overlay *overlay, struct slice commands)
 {
 	u32_append(&overlay->log, overlay->script_count - 1);
 	sized_append(&overlay->log, commands);
+}
+
+bool
+overlay_log_take(struct overlay *overlay, struct slice *log, uint32_t set,
+    struct batch_cursor *out)
+{
+	struct slice commands;
+	uint32_t script;
+
+	while (u32_take(log, &script)) {
+		CHECK(sized_take(log, &commands));
+		*out = (struct batch_cursor){
+		    commands.data, commands.data + commands.size};
+		if (overlay_set_of(overlay, script) == set)
+			return true;
+	}
+	return false;
 }
 
 static bool

@@ -6,7 +6,8 @@
  * which keys of the view were looked at, so that what the scripts have written
  * can take effect under the condition that those are as they were. Scripts that
  * share keys, or are one client's, hang together: their writes are one group.
- * It has the outcome, or where large values are among them the commands.
+ * It has the outcome, or where large values are among them the commands
+ * (but see overlay_rewrite.c).
  *
  * Failure    What the view cannot read, or a write that has no room.
  * Ownership  The store below is borrowed. What is read is borrowed until the

@@ -1,5 +1,3 @@
-#include "common/base/check.h"
-#include "common/codec/append.h"
 #include "common/command/batch.h"
 #include "common/types/elements.h"
 #include "common/types/ordered_change.h"
@@ -8,11 +6,8 @@
 void
 overlay_end(struct overlay *overlay)
 {
-	/* By now a bucket is a set. */
-	if (overlay->script_count > overlay->bucket_count)
-		overlay_empty_buckets(overlay, overlay->script_count);
-	else
-		overlay_empty_buckets(overlay, overlay->bucket_count);
+	for (uint32_t i = 0; i < overlay->script_count; i++)
+		overlay->firsts[i] = NOWHERE;
 	for (uint32_t i = overlay->count; i > 0; i--) {
 		struct touched *key = &overlay->keys[i - 1];
 		uint32_t set;
@@ -20,8 +15,8 @@ overlay_end(struct overlay *overlay)
 		if (key->script == NOWHERE)
 			continue;
 		set = overlay_set_of(overlay, key->script);
-		key->next = overlay->buckets[set];
-		overlay->buckets[set] = i - 1;
+		key->next_in_set = overlay->firsts[set];
+		overlay->firsts[set] = i - 1;
 	}
 }
 
@@ -72,12 +67,12 @@ add_outcome(struct batch_builder *out, struct command command,
 static bool
 changes_large(const struct overlay *overlay, uint32_t set)
 {
-	uint32_t at = overlay->has_large ? overlay->buckets[set] : NOWHERE;
+	uint32_t at = overlay->has_large ? overlay->firsts[set] : NOWHERE;
 
 	while (at != NOWHERE &&
 	    (!overlay->keys[at].is_due ||
 		!touched_is_large(&overlay->keys[at])))
-		at = overlay->keys[at].next;
+		at = overlay->keys[at].next_in_set;
 	return at != NOWHERE;
 }
 
@@ -108,6 +103,18 @@ add_again(const struct overlay *overlay, struct batch_builder *out,
 	return has_room;
 }
 
+static bool
+add_rewrite(struct overlay *overlay, const struct rewrite *rewrite,
+    struct batch_builder *out)
+{
+	const struct command command = {
+	    .database = (uint8_t)rewrite->database, .key = rewrite->name};
+
+	return rewrite->list_bytes > 0
+	    ? rewrite_add_list(overlay, rewrite, out)
+	    : add_outcome(out, command, rewrite->key);
+}
+
 /*
  * Adds all that the scripts of the set did, in the same order, if all that they
  * have read is as it was: what they did depends on nothing else.
@@ -116,11 +123,12 @@ static bool
 commit_log(struct overlay *overlay, uint32_t set, struct batch_builder *out)
 {
 	struct slice log = buffer_slice(&overlay->log);
-	struct slice commands;
-	uint32_t script;
+	struct batch_cursor cursor;
+	struct rewrites rewrites;
 
-	for (uint32_t at = overlay->buckets[set]; at != NOWHERE;
-	     at = overlay->keys[at].next) {
+	rewrites_choose(overlay, set, &rewrites);
+	for (uint32_t at = overlay->firsts[set]; at != NOWHERE;
+	     at = overlay->keys[at].next_in_set) {
 		const struct touched *key = &overlay->keys[at];
 		struct command check;
 
@@ -130,20 +138,18 @@ commit_log(struct overlay *overlay, uint32_t set, struct batch_builder *out)
 		if (!batch_builder_add(out, &check))
 			return false;
 	}
-	while (u32_take(&log, &script)) {
-		struct batch_cursor cursor;
+	while (overlay_log_take(overlay, &log, set, &cursor)) {
 		struct command command;
 		bool group_end;
 
-		CHECK(sized_take(&log, &commands));
-		cursor = (struct batch_cursor){
-		    commands.data, commands.data + commands.size};
-		if (overlay_set_of(overlay, script) != set)
-			continue;
 		while (batch_cursor_next(&cursor, &command, &group_end))
-			if (!add_again(overlay, out, command))
+			if (rewrites_find(&rewrites, &command) == NULL &&
+			    !add_again(overlay, out, command))
 				return false;
 	}
+	for (unsigned i = 0; i < rewrites.count; i++)
+		if (!add_rewrite(overlay, &rewrites.list[i], out))
+			return false;
 	batch_builder_end_group(out);
 	return true;
 }
@@ -152,10 +158,10 @@ commit_log(struct overlay *overlay, uint32_t set, struct batch_builder *out)
 static bool
 writes(const struct overlay *overlay, uint32_t set)
 {
-	uint32_t at = overlay->buckets[set];
+	uint32_t at = overlay->firsts[set];
 
 	while (at != NOWHERE && !touched_is_changed(&overlay->keys[at]))
-		at = overlay->keys[at].next;
+		at = overlay->keys[at].next_in_set;
 	return at != NOWHERE || overlay->range_count > 0;
 }
 
@@ -170,8 +176,8 @@ overlay_commit(struct overlay *overlay, uint32_t set, struct batch_builder *out)
 		return true;
 	if (changes_large(overlay, set))
 		return commit_log(overlay, set, out);
-	for (uint32_t at = overlay->buckets[set]; at != NOWHERE;
-	     at = key->next) {
+	for (uint32_t at = overlay->firsts[set]; at != NOWHERE;
+	     at = key->next_in_set) {
 		struct command command;
 
 		key = &overlay->keys[at];
@@ -187,8 +193,8 @@ overlay_commit(struct overlay *overlay, uint32_t set, struct batch_builder *out)
 	for (uint32_t i = 0; i < overlay->range_count; i++)
 		if (!batch_builder_add(out, &overlay->ranges[i].command))
 			return false;
-	for (uint32_t at = has_ranges ? overlay->buckets[set] : NOWHERE;
-	     at != NOWHERE; at = key->next) {
+	for (uint32_t at = has_ranges ? overlay->firsts[set] : NOWHERE;
+	     at != NOWHERE; at = key->next_in_set) {
 		struct command command;
 
 		key = &overlay->keys[at];
