@@ -12,6 +12,8 @@
 #include "common/os/random.h"
 #include "common/worker/settings.h"
 #include "frontend/protocol/frame_format.h"
+#include "frontend/core/reservations.h"
+#include "frontend/core/session.h"
 #include "frontend/redis/cluster/cluster_map.h"
 #include "frontend/redis/scripts/script_client.h"
 #include "frontend/redis/server/resp_messages.h"
@@ -64,6 +66,16 @@ payload_limit(const struct front_limits *limits)
 					       : FRAME_PAYLOAD_BYTES_MAX;
 }
 
+/* A reservation has ended. */
+static void
+on_keys_free(void *context)
+{
+	struct tcp_shared *tcp = context;
+
+	session_on_room(tcp->front);
+	script_client_on_keys_free(tcp->scripts);
+}
+
 static void *
 tcp_open(struct front *front, struct net_options *options)
 {
@@ -103,6 +115,7 @@ tcp_open(struct front *front, struct net_options *options)
 	};
 	tcp->resp = resp_server_create(tcp);
 	front->messages = messages_create(front, resp_on_message, tcp->resp);
+	front->reservations = reservations_create(front, on_keys_free, tcp);
 	tcp->scripts = script_client_create(tcp);
 	tcp->cluster = cluster_map_create(front);
 	options->input_bytes_max =
@@ -126,6 +139,7 @@ tcp_close(void *context)
 
 	cluster_map_close(tcp->cluster);
 	script_client_close(tcp->scripts);
+	reservations_close(tcp->front->reservations);
 	messages_close(tcp->front->messages);
 	resp_server_close(tcp->resp);
 	tcp_copies_deinit(&tcp->gathered);

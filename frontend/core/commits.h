@@ -10,7 +10,18 @@
 #include "common/base/attributes.h"
 #include "common/command/batch.h"
 #include "frontend/core/front.h"
+#include "frontend/core/reservations.h"
 #include "frontend/write_client/write_client.h"
+
+/* Whether the groups behind the mark have to wait: a key is reserved. */
+static inline bool
+commits_must_wait(const struct front *front, const struct batch_builder *batch,
+    const struct batch_mark *begun)
+{
+	return UNLIKELY(front->has_reservations) &&
+	    reservations_hold(front->reservations,
+		batch_builder_since(batch, begun), TICKET_NONE);
+}
 
 /* As write_client_commit(), for the groups of the batch behind the mark. */
 static inline uint32_t

@@ -43,6 +43,7 @@ struct janitor;
 struct messages;
 struct net_options;
 struct refusals;
+struct reservations;
 struct session;
 struct session_protocol;
 struct settings;
@@ -151,6 +152,7 @@ struct front {
 	uint64_t certificate_end_s; /* since 1970; 0 without one */
 	struct bus *bus; /* NULL: no other worker has a say */
 	struct messages *messages; /* NULL: its clients say nothing to others */
+	struct reservations *reservations; /* NULL: likewise */
 	struct watch *watch; /* NULL: nobody has followed the store */
 	struct tally tally;
 	struct trace *trace; /* NULL: nobody follows what is asked */
@@ -163,7 +165,8 @@ struct front {
 	struct memory_quota replies; /* that wait for their clients */
 	struct buffer aside; /* for replies that are lost */
 	bool is_fresh; /* the reader was refreshed for what has come */
-	bool needs_room; /* some session waits for it */
+	bool needs_room; /* some session waits for it, or for reserved keys */
+	bool has_reservations;
 	enum front_pause pause;
 	uint64_t pause_end_ms;
 	/* For front_port.c. */

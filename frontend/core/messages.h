@@ -31,6 +31,9 @@ struct messages_listener;
 struct stream;
 struct messages; /* front->messages, made by the tcp role */
 
+/* Workers speak on sharded channels that begin so, and no client does. */
+#define MESSAGES_OWN_PREFIX "\377kvstore\377"
+
 struct message {
 	bool is_sharded; /* SPUBLISH: heard by SSUBSCRIBE alone */
 	struct slice channel;

@@ -62,6 +62,19 @@ session_wake(struct session *session)
 }
 
 void
+session_on_room(void *context)
+{
+	struct front *front = context;
+	struct session *session;
+
+	if (!front->needs_room)
+		return;
+	front->needs_room = false;
+	TAILQ_FOREACH(session, &front->sessions, link)
+		session_wake(session);
+}
+
+void
 session_listen(struct session *session, bool listens)
 {
 	enum session_state rest = listens ? SESSION_LISTENING : SESSION_OPEN;

@@ -239,6 +239,9 @@ void session_drain(struct front *front);
 /* What it waited for may be there: its request is looked at again. */
 void session_wake(struct session *session);
 
+/* There is room for writes again, or keys are free: those who wait go on. */
+void session_on_room(void *context);
+
 /*
  * From now on events may come, and the end of this process waits for none of
  * them, nor for who reads too slowly. That it listens no more is said while a

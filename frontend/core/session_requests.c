@@ -280,6 +280,11 @@ submit(struct session *session, struct request *request)
 	struct front *front = session->front;
 	struct pending_write *write = &request->write;
 
+	if (commits_must_wait(front, request->batch, &request->begun)) {
+		batch_builder_rewind(request->batch, &request->begun);
+		front->needs_room = true;
+		return run_anew(session, request);
+	}
 	if (request->batch->end.read_count > request->begun.read_count &&
 	    UNLIKELY(!session_is_prepared(session, request))) {
 		batch_builder_rewind(request->batch, &request->begun);
@@ -744,19 +749,6 @@ session_on_result(struct session *session, const struct write_result *result)
 }
 
 /* All sessions */
-
-void
-session_on_room(void *context)
-{
-	struct front *front = context;
-	struct session *session;
-
-	if (!front->needs_room)
-		return;
-	front->needs_room = false;
-	TAILQ_FOREACH(session, &front->sessions, link)
-		session_wake(session);
-}
 
 void
 session_on_busy(void *context)

@@ -19,9 +19,6 @@ void *session_accept_cluster(struct stream *stream, void *context);
 void *session_accept_operator(struct stream *stream, void *context);
 extern const struct stream_handlers session_handlers;
 
-/* There is room for writes again: those who wait for it go on. */
-void session_on_room(void *context);
-
 /* One run for each session that is BUSY. */
 void session_on_busy(void *context);
 

@@ -64,10 +64,6 @@ struct write_client {
 	struct write_batch *spare;
 	struct write_batch *open; /* begun on: the last of the queue or ... */
 	struct write_batch *draft; /* ... this one, which has no group yet */
-	struct write_batch *early; /* of write_client_begin_first(), or NULL */
-	void (*on_held)(void *context);
-	void *holder;
-	bool is_held;
 	struct loop_task work; /* sends, at the end of a turn */
 	struct loop_timer *deadline; /* of the oldest without results */
 	struct loop_timer *hold;
@@ -218,25 +214,15 @@ batch_remove(struct write_client *client, struct write_batch *batch)
 	bytes_move(client, 0, batch->size_bytes);
 }
 
-/* A batch gets its first group; one that goes first gets no other later. */
+/* The draft gets its first group. */
 static void
 enqueue(struct write_client *client, struct write_batch *batch)
 {
-	const struct write_batch *first = TAILQ_FIRST(&client->queue);
-
 	batch->place = ++client->last_place;
 	batch->deadline_ms =
 	    loop_now_ms(client->loop) + client->options.wait_ms;
-	if (batch == client->draft) {
-		client->draft = NULL;
-		TAILQ_INSERT_TAIL(&client->queue, batch, link);
-	} else {
-		batch->is_closed = true;
-		/* The queue stays in the order of what is due. */
-		if (first != NULL)
-			batch->deadline_ms = first->deadline_ms;
-		TAILQ_INSERT_HEAD(&client->queue, batch, link);
-	}
+	client->draft = NULL;
+	TAILQ_INSERT_TAIL(&client->queue, batch, link);
 	if (!loop_timer_is_running(client->deadline))
 		loop_timer_start(client->deadline, client->options.wait_ms);
 }
@@ -273,42 +259,6 @@ write_client_begin(
 	return STATUS_OK;
 }
 
-void
-write_client_hold(
-    struct write_client *client, void (*on_held)(void *context), void *context)
-{
-	CHECK(!client->is_held);
-	client->is_held = true;
-	client->on_held = on_held;
-	client->holder = context;
-	loop_defer(client->loop, &client->work);
-}
-
-void
-write_client_release(struct write_client *client)
-{
-	client->is_held = false;
-	/* It is in the queue, unless no group came. */
-	if (client->early != NULL && client->early->group_count == 0)
-		batch_free(client, client->early);
-	client->early = NULL;
-	loop_defer(client->loop, &client->work);
-}
-
-enum status
-write_client_begin_first(
-    struct write_client *client, struct batch_builder **out, struct error *err)
-{
-	CHECK(client->is_held);
-	if (client->state != CLIENT_IDLE)
-		return write_client_begin(client, out, err);
-	if (client->early == NULL)
-		client->early = batch_new(client);
-	client->open = client->early;
-	*out = &client->open->builder;
-	return STATUS_OK;
-}
-
 struct batch_builder *
 write_client_gathers(const struct write_client *client, uint32_t batch)
 {
@@ -327,8 +277,7 @@ write_client_commit(struct write_client *client, void *token)
 
 	write_batch_take(batch, token);
 	bytes_move(client, batch->size_bytes, before);
-	if (batch == client->draft ||
-	    (batch == client->early && !batch->is_closed))
+	if (batch == client->draft)
 		enqueue(client, batch);
 	loop_defer(client->loop, &client->work);
 	return batch->place;
@@ -411,8 +360,6 @@ work_run(void *context)
 		return;
 	if (!client->is_registered)
 		registration_send(client);
-	else if (client->is_held && (first == NULL || !first->is_in_doubt))
-		client->on_held(client->holder);
 	else if (first != NULL && !gathers_more(client, first))
 		batch_send(client, first);
 }

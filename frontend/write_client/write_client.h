@@ -100,18 +100,6 @@ uint32_t write_client_commit(struct write_client *client, void *token);
 /* The number that write_client_commit() will return for what was begun on. */
 uint32_t write_client_next(const struct write_client *client);
 
-/*
- * Has no further batch sent. on_held comes, perhaps more than once, when all
- * that was sent is answered: what is read then shows it. The groups that
- * write_client_begin_first() is for go before all that wait, so that nothing of
- * this client's comes between them and what was read.
- */
-void write_client_hold(
-    struct write_client *client, void (*on_held)(void *context), void *context);
-void write_client_release(struct write_client *client);
-enum status write_client_begin_first(struct write_client *client,
-    struct batch_builder **out, struct error *err) MUST_CHECK;
-
 /* The batch with that number, if it still takes groups; else NULL. */
 struct batch_builder *
 write_client_gathers(const struct write_client *client, uint32_t batch);

@@ -1,4 +1,3 @@
-#include "frontend/core/session_requests.h"
 #include "frontend/redis/scripts/script_call.h"
 
 #include "common/base/mem.h"
@@ -6,6 +5,8 @@
 #include "common/ipc/script_message.h"
 #include "common/loop/loop.h"
 #include "frontend/core/front.h"
+#include "frontend/core/reservations.h"
+#include "frontend/core/session_requests.h"
 #include "frontend/core/trace.h"
 #include "frontend/redis/server/resp_messages.h"
 #include "frontend/redis/server/resp_state.h"
@@ -63,6 +64,7 @@ script_call_new(struct script_call_pool *pool, struct resp *resp,
 		append_words(&call->request, arguments, script->argument_count);
 	buffer_clear(words, KEEP_BYTES_MAX);
 	call->pool = pool;
+	call->ticket = TICKET_NONE;
 	call->resp = resp;
 	call->place = resp->scripts.taken++;
 	call->due_ms = loop_now_ms(front->loop) + front->limits.park_ms;
@@ -94,6 +96,17 @@ script_call_free(struct script_call *call)
 	buffer_clear(&call->notes, KEEP_BYTES_MAX);
 	TAILQ_INSERT_HEAD(&pool->calls, call, link);
 	pool->count++;
+}
+
+void
+script_calls_free(struct script_calls *calls)
+{
+	struct script_call *call;
+
+	while ((call = TAILQ_FIRST(calls)) != NULL) {
+		TAILQ_REMOVE(calls, call, link);
+		script_call_free(call);
+	}
 }
 
 void
@@ -135,6 +148,8 @@ script_call_deliver(struct script_call *call, const struct write_result *result)
 	struct resp *resp = call->resp;
 	struct resp_scripts *scripts = &resp->scripts;
 
+	if (UNLIKELY(call->ticket != TICKET_NONE))
+		reservations_end(resp->tcp->front->reservations, call->ticket);
 	scripts->answered++;
 	if (scripts->last == call)
 		scripts->last = NULL;

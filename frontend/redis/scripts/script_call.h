@@ -31,7 +31,11 @@ struct script_call {
 	    notes; /* script_publication_take(), script_called_take() */
 	struct buffer new_names; /* by which texts are to be kept */
 	bool runs_alone;
+	bool is_slow; /* it has been, in some run */
 	unsigned defeats; /* how often somebody else was faster */
+	bool stays; /* the leader's turn was too short for it */
+	uint64_t ticket; /* of the keys that it has reserved, or TICKET_NONE */
+	unsigned reserved; /* how often it has done that */
 	unsigned losses; /* of workers that had it */
 	uint64_t due_ms;
 };
@@ -49,6 +53,7 @@ struct script_call *
 script_call_new(struct script_call_pool *pool, struct resp *resp,
     const struct script_request *script, const struct slice *arguments);
 void script_call_free(struct script_call *call);
+void script_calls_free(struct script_calls *calls);
 void script_call_pool_deinit(struct script_call_pool *pool);
 
 /* Whether no other one of its session is due before it. */

@@ -17,7 +17,6 @@
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/scripts/script_commit.h"
 #include "frontend/redis/server/resp_state.h"
-#include "frontend/write_client/write_client.h"
 
 #define TICK_MS 50
 
@@ -77,12 +76,6 @@ struct script_client {
 	/* Which scripts may read what the permit says: up to this number. */
 	struct read_permit permit;
 	uint64_t permitted;
-	/*
-	 * Our own writes wait, since they were faster than a script: from when
-	 * on nothing is under way.
-	 */
-	bool holds;
-	bool is_held;
 	uint64_t contended_ms; /* until then scripts go to the leader */
 	struct loop_task work;
 	struct loop_timer *tick;
@@ -193,6 +186,7 @@ script_client_create(struct tcp_shared *tcp)
 	    .on_again = requeue,
 	    .on_settled = on_settled,
 	    .context = client};
+	TAILQ_INIT(&client->commits.held);
 	client->permit.on_settled = on_permit;
 	client->work = (struct loop_task){.run = work_run, .context = client};
 	client->tick = loop_timer_create(client->loop, on_tick, client);
@@ -201,27 +195,17 @@ script_client_create(struct tcp_shared *tcp)
 	return client;
 }
 
-static void
-calls_free(struct script_calls *calls)
-{
-	struct script_call *call;
-
-	while ((call = TAILQ_FIRST(calls)) != NULL) {
-		TAILQ_REMOVE(calls, call, link);
-		script_call_free(call);
-	}
-}
-
 void
 script_client_close(struct script_client *client)
 {
 	if (client == NULL)
 		return;
+	script_commits_deinit(&client->commits);
 	for (unsigned i = 0; i < client->runner_count; i++) {
 		ipc_client_close(client->runners[i].ipc);
-		calls_free(&client->runners[i].calls);
+		script_calls_free(&client->runners[i].calls);
 	}
-	calls_free(&client->waiting);
+	script_calls_free(&client->waiting);
 	script_call_pool_deinit(&client->pool);
 	reads_release(client->tcp->front->reads, &client->permit);
 	loop_task_cancel(client->loop, &client->work);
@@ -443,36 +427,6 @@ send_round(struct script_client *client, struct runner *runner)
 	    runner->ipc, IPC_SCRIPT, buffer_slice(&client->message));
 }
 
-static void
-on_held(void *context)
-{
-	struct script_client *client = context;
-
-	client->is_held = true;
-	wake(client);
-}
-
-/* Whether the next round may begin, as far as our own writes go. */
-static bool
-may_begin(struct script_client *client)
-{
-	if (client->holds || TAILQ_FIRST(&client->waiting)->defeats == 0)
-		return !client->holds || client->is_held;
-	client->holds = true;
-	client->is_held = false;
-	write_client_hold(client->tcp->front->write_client, on_held, client);
-	return false;
-}
-
-static void
-let_go(struct script_client *client)
-{
-	if (client->holds)
-		write_client_release(client->tcp->front->write_client);
-	client->holds = false;
-	client->commits.goes_first = false;
-}
-
 static bool
 is_running(const struct script_client *client)
 {
@@ -486,11 +440,13 @@ is_running(const struct script_client *client)
 static bool
 is_contended(struct script_client *client)
 {
+	const struct front *front = client->tcp->front;
 	const struct script_call *first = TAILQ_FIRST(&client->waiting);
 	uint64_t now_ms = loop_now_ms(client->loop);
 
-	if (client->tcp->front->reads == NULL || first == NULL ||
-	    now_ms < client->commits.refused_ms + REFUSED_MS)
+	/* The leader would not heed a reservation. */
+	if (front->reads == NULL || front->has_reservations || first == NULL ||
+	    first->stays || now_ms < client->commits.refused_ms + REFUSED_MS)
 		return false;
 	/* Where it was so lately, once is enough. */
 	if (first->defeats >= DEFEATS_MAX ||
@@ -507,7 +463,6 @@ send_to_leader(struct script_client *client)
 	struct slice scripts;
 	uint64_t number;
 
-	let_go(client);
 	TAILQ_INIT(&calls);
 	client->permitted = client->last_number;
 	if (gather(client, &calls) == 0)
@@ -518,27 +473,38 @@ send_to_leader(struct script_client *client)
 }
 
 static void
+fail_overdue(struct script_client *client)
+{
+	struct error err;
+
+	error_set(&err, STATUS_TIMEOUT,
+	    "no worker had time for the script, or what it reads changes all "
+	    "the time");
+	fail_oldest(client, loop_now_ms(client->loop), &err);
+}
+
+static void
 work_run(void *context)
 {
 	struct script_client *client = context;
 	struct runner *runner = find_free(client);
+	const struct script_call *first = TAILQ_FIRST(&client->waiting);
 
-	if (client->commits.due > 0 || is_running(client))
+	if (first == NULL || client->commits.due > 0 || is_running(client))
 		return;
-	if (is_contended(client)) {
+	/* One that always loses is under way whenever a tick comes. */
+	if (first->defeats > 0 && first->due_ms <= loop_now_ms(client->loop))
+		fail_overdue(client);
+	if (is_contended(client))
 		send_to_leader(client);
-		return;
-	}
-	if (runner != NULL && !TAILQ_EMPTY(&client->waiting)) {
-		if (!may_begin(client))
-			return;
-		if (may_read(client))
-			send_round(client, runner);
-		else if (!TAILQ_EMPTY(&client->waiting))
-			return;
-	}
-	if (!is_running(client))
-		let_go(client);
+	else if (runner != NULL && may_read(client))
+		send_round(client, runner);
+}
+
+void
+script_client_on_keys_free(struct script_client *client)
+{
+	script_commits_resume(&client->commits);
 }
 
 /* What a worker says */
@@ -568,11 +534,11 @@ await_slow(struct runner *runner, uint32_t number)
 
 	while (number-- > 0 && TAILQ_NEXT(slow, link) != NULL)
 		slow = TAILQ_NEXT(slow, link);
+	slow->is_slow = true;
 	if (!script_call_is_oldest(slow)) {
 		/* It hangs on those before it, and comes after them. */
 		slow->runs_alone = true;
 		release(runner, &others);
-		let_go(runner->client);
 		requeue(runner->client, &others);
 		runner_connect(runner);
 		return;
@@ -581,7 +547,6 @@ await_slow(struct runner *runner, uint32_t number)
 	TAILQ_REMOVE(&runner->calls, slow, link);
 	TAILQ_CONCAT(&others, &runner->calls, link);
 	TAILQ_INSERT_TAIL(&runner->calls, slow, link);
-	let_go(runner->client);
 	slow->resp->scripts.slow = slow;
 	runner->state = RUNNER_SLOW;
 	requeue(runner->client, &others);
@@ -615,14 +580,12 @@ on_reply(void *context, enum status status, struct slice payload)
 	else
 		error_set(&err, status, "%.*s", (int)payload.size,
 		    (const char *)payload.data);
-	client->commits.goes_first = client->holds;
 	if (status == STATUS_OK)
 		script_commit(&client->commits, &calls, payload, refusals);
 	else if (status == STATUS_NOT_FOUND)
 		requeue(client, &calls);
 	else
 		script_calls_fail(&calls, &err);
-	let_go(client);
 }
 
 static void
@@ -664,7 +627,6 @@ on_lost(void *context)
 		return;
 	}
 	release(runner, &calls);
-	let_go(runner->client);
 	TAILQ_FOREACH(call, &calls, link) {
 		call->losses++;
 		call->runs_alone = true;
@@ -688,16 +650,11 @@ on_tick(void *context)
 	uint64_t now_ms = loop_now_ms(client->loop);
 	bool is_idle = TAILQ_EMPTY(&client->waiting);
 	struct script_calls calls;
-	struct error err;
 
 	for (unsigned i = 0; i < client->runner_count; i++) {
 		struct runner *runner = &client->runners[i];
 
 		is_idle &= runner->state == RUNNER_IDLE;
-		/* Its worker has others' scripts: our writes do not wait. */
-		if (runner->state == RUNNER_RUNNING &&
-		    now_ms - runner->sent_ms >= 2 * TICK_MS)
-			let_go(client);
 		if (runner->state != RUNNER_RUNNING ||
 		    now_ms - runner->sent_ms < SILENCE_MS ||
 		    find_free(client) == NULL)
@@ -706,12 +663,7 @@ on_tick(void *context)
 		requeue(client, &calls);
 		runner_connect(runner);
 	}
-	error_set(&err, STATUS_TIMEOUT,
-	    "no worker had time for the script, or what it reads changes all "
-	    "the time");
-	fail_oldest(client, now_ms, &err);
-	if (TAILQ_EMPTY(&client->waiting) && is_idle)
-		let_go(client);
+	fail_overdue(client);
 	if (!is_idle)
 		loop_timer_start(client->tick, TICK_MS);
 }

@@ -6,7 +6,8 @@
  * which takes effect if everything is as it was when they ran. If not, they run
  * again on what is there now. The next round begins when the one before it is
  * written, so that a client does not stand in his own way. For who is slow
- * nobody waits: the others go to another worker.
+ * nobody waits: the others go to another worker. Who loses time and again runs
+ * on the leader, or reserves its keys (script_commit.h).
  *
  * Replies come in the order of requests; what else a session asks for waits
  * until its scripts have theirs.
@@ -41,6 +42,9 @@ void script_client_close(struct script_client *client);
  */
 enum answer script_client_submit(struct resp *resp,
     const struct script_request *script, const struct slice *arguments);
+
+/* A reservation has ended: scripts that were held back by one run again. */
+void script_client_on_keys_free(struct script_client *client);
 
 /* Ends the slow ones; how many that were. */
 unsigned script_client_kill(struct script_client *client);

@@ -16,10 +16,21 @@
 #include "frontend/core/front.h"
 #include "frontend/core/identity.h"
 #include "frontend/core/refusals.h"
+#include "frontend/core/reservations.h"
 #include "frontend/core/session.h"
 #include "frontend/redis/scripts/staging.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/write_client/write_client.h"
+
+/* A group of so many commands or bytes reserves after its first defeat. */
+#define HEAVY_COMMANDS 512U
+#define HEAVY_BYTES (256U << 10U)
+
+/*
+ * Who loses with so many reservations loses to writers that heed none: then
+ * nobody waits for him any longer.
+ */
+#define RESERVATIONS_MAX 4U
 
 /* Scripts that share keys, and their group while it is under way. */
 struct script_set {
@@ -28,6 +39,8 @@ struct script_set {
 	struct script_calls calls;
 	struct staging *staging; /* of what is large in its group, or NULL */
 	bool is_done; /* but for texts that are to be kept */
+	struct buffer keys; /* that it reserves if it loses */
+	TAILQ_ENTRY(script_set) link; /* while it is held */
 };
 
 static const struct write_result done = {.outcome = WRITE_JUDGED};
@@ -62,7 +75,6 @@ came_early(const struct script_set *set, const struct write_result *result)
 	    !element_rules_settle(set->commits->front->element_rules);
 }
 
-/* Who was defeated has a turn in the end, for which others wait. */
 static void
 run_again(struct script_set *set, bool is_defeat)
 {
@@ -80,25 +92,168 @@ static void
 set_free(struct script_set *set)
 {
 	staging_close(set->staging);
+	buffer_deinit(&set->keys);
 	mem_free(set);
+}
+
+/* One group less is due. */
+static void
+count_result(struct script_commits *commits)
+{
+	if (--commits->due == 0)
+		commits->on_settled(commits->context);
+}
+
+/* Later scripts of its sessions wait for it, and those of others do not. */
+static void
+step_aside(struct script_set *set)
+{
+	struct script_call *call;
+
+	TAILQ_FOREACH(call, &set->calls, link)
+		if (call->resp->scripts.slow == NULL)
+			call->resp->scripts.slow = call;
+}
+
+/* Reservations */
+
+/*
+ * Whether its next defeat has it reserve. A light one has a turn on the leader
+ * before, which costs less; where there is none it loses twice.
+ */
+static bool
+is_to_reserve(const struct script_set *set, const struct batch *commands)
+{
+	const struct script_call *first = TAILQ_FIRST(&set->calls);
+
+	return first->defeats >= (set->commits->front->reads != NULL ? 2 : 1) ||
+	    first->is_slow || commands->command_count >= HEAVY_COMMANDS ||
+	    commands->commands.size >= HEAVY_BYTES;
+}
+
+/* Whether it writes what somebody has reserved before any of its scripts. */
+static bool
+is_held(const struct script_set *set, const struct batch *commands)
+{
+	const struct front *front = set->commits->front;
+	const struct script_call *call;
+	uint64_t oldest = TICKET_NONE;
+
+	if (LIKELY(!front->has_reservations) || commands->command_count == 0)
+		return false;
+	TAILQ_FOREACH(call, &set->calls, link)
+		if (call->ticket < oldest)
+			oldest = call->ticket;
+	return reservations_hold(
+	    front->reservations, batch_cursor_at_start(commands), oldest);
+}
+
+void
+script_commits_resume(struct script_commits *commits)
+{
+	struct script_set *set = TAILQ_FIRST(&commits->held);
+
+	TAILQ_INIT(&commits->held);
+	while (set != NULL) {
+		struct script_set *next = TAILQ_NEXT(set, link);
+
+		run_again(set, false);
+		set_free(set);
+		set = next;
+	}
+}
+
+void
+script_commits_deinit(struct script_commits *commits)
+{
+	struct script_set *set = TAILQ_FIRST(&commits->held);
+
+	while (set != NULL) {
+		struct script_set *next = TAILQ_NEXT(set, link);
+
+		script_calls_free(&set->calls);
+		set_free(set);
+		set = next;
+	}
+}
+
+static void
+on_barrier(struct write_waiter *waiter, const struct write_result *result)
+{
+	struct script_set *set = (struct script_set *)waiter;
+
+	count_result(set->commits);
+	run_again(set, true);
+	set_free(set);
+}
+
+/*
+ * Sends a group that does nothing. By its result the writes are applied that
+ * were under way when the keys were reserved: all of this worker, and most
+ * likely those of others. False if it is not taken.
+ */
+static bool
+send_barrier(struct script_set *set)
+{
+	struct write_client *client = set->commits->front->write_client;
+	const struct command nothing = {
+	    .op = COMMAND_CHECK, .key = slice_of_string("barrier")};
+	struct batch_builder *batch;
+	struct error ignored;
+
+	if (write_client_begin(client, &batch, &ignored) != STATUS_OK ||
+	    !batch_builder_add(batch, &nothing))
+		return false;
+	batch_builder_end_group(batch);
+	set->waiter.on_result = on_barrier;
+	set->commits->due++;
+	(void)write_client_commit(client, &set->waiter);
+	return true;
+}
+
+/* Has the first of its scripts reserve the keys; false if it does not. */
+static bool
+reserve(struct script_set *set)
+{
+	struct reservations *reservations = set->commits->front->reservations;
+	struct script_call *first = TAILQ_FIRST(&set->calls);
+
+	if (buffer_size(&set->keys) == 0)
+		return false;
+	if (first->reserved == RESERVATIONS_MAX) {
+		reservations_end(reservations, first->ticket);
+		first->ticket = TICKET_NONE;
+		first->stays = false;
+		return false;
+	}
+	first->reserved++;
+	first->ticket = reservations_make(
+	    reservations, first->ticket, buffer_slice(&set->keys));
+	return true;
+}
+
+/* Results */
+
+/* Does what the result of its group, or of a piece of it, asks for. */
+static void
+conclude(struct script_set *set, const struct write_result *result)
+{
+	if (has_lost(result) && reserve(set) && send_barrier(set))
+		return;
+	if (has_lost(result) || came_early(set, result))
+		run_again(set, has_lost(result));
+	else
+		script_calls_deliver(&set->calls, result);
+	set_free(set);
 }
 
 static void
 on_result(struct write_waiter *waiter, const struct write_result *result)
 {
 	struct script_set *set = (struct script_set *)waiter;
-	struct script_commits *commits = set->commits;
 
-	commits->due--;
-	if (set->is_done)
-		script_calls_deliver(&set->calls, &done);
-	else if (has_lost(result) || came_early(set, result))
-		run_again(set, has_lost(result));
-	else
-		script_calls_deliver(&set->calls, result);
-	set_free(set);
-	if (commits->due == 0)
-		commits->on_settled(commits->context);
+	count_result(set->commits);
+	conclude(set, set->is_done ? &done : result);
 }
 
 static struct script_set *
@@ -244,12 +399,9 @@ submit_commands(
 	struct batch_builder *batch;
 
 	for (int attempt = 0; attempt < 2; attempt++) {
-		bool goes_first = set->commits->goes_first && attempt == 0;
 		struct batch_mark begun;
 
-		if ((goes_first ? write_client_begin_first
-				: write_client_begin)(client, &batch, err) !=
-		    STATUS_OK)
+		if (write_client_begin(client, &batch, err) != STATUS_OK)
 			return err->code;
 		begun = batch_builder_mark(batch);
 		if (add_group(set, commands, batch)) {
@@ -276,11 +428,7 @@ on_staged(void *context, const struct write_result *failure)
 	struct error err;
 
 	if (failure != NULL) {
-		if (has_lost(failure) || came_early(set, failure))
-			run_again(set, has_lost(failure));
-		else
-			script_calls_deliver(&set->calls, failure);
-		set_free(set);
+		conclude(set, failure);
 	} else if (submit_commands(set, &nothing, &err) != STATUS_OK) {
 		script_calls_fail(&set->calls, &err);
 		set_free(set);
@@ -295,15 +443,20 @@ static enum status
 submit(struct script_set *set, struct slice bytes, struct error *err)
 {
 	struct batch commands = {0};
-	struct script_call *call;
 
 	if (bytes.size > 0 && batch_decode(bytes, &commands, err) != STATUS_OK)
 		return err->code;
+	if (is_held(set, &commands)) {
+		step_aside(set);
+		TAILQ_INSERT_TAIL(&set->commits->held, set, link);
+		return STATUS_OK;
+	}
+	if (commands.command_count > 0 && is_to_reserve(set, &commands))
+		reservation_keys_add(
+		    &set->keys, batch_cursor_at_start(&commands));
 	if (!staging_helps(&commands))
 		return submit_commands(set, &commands, err);
-	TAILQ_FOREACH(call, &set->calls, link)
-		if (call->resp->scripts.slow == NULL)
-			call->resp->scripts.slow = call;
+	step_aside(set);
 	set->staging =
 	    staging_start(set->commits->front, &commands, on_staged, set);
 	return STATUS_OK;
@@ -324,7 +477,7 @@ settle_set(struct script_set *set, struct slice batch)
 		script_calls_deliver(&set->calls, &done);
 	else
 		script_calls_fail(&set->calls, &err);
-	mem_free(set);
+	set_free(set);
 }
 
 static void
@@ -379,6 +532,17 @@ refuse(struct script_set *set)
 	commits->on_again(commits->context, &set->calls);
 }
 
+/* They took longer than the leader holds others back. */
+static void
+take_back(struct script_set *set)
+{
+	struct script_call *call;
+
+	TAILQ_FOREACH(call, &set->calls, link)
+		call->stays = true;
+	run_again(set, true);
+}
+
 static void
 on_leaders_result(
     struct write_waiter *waiter, const struct write_result *result)
@@ -396,13 +560,13 @@ on_leaders_result(
 
 	TAILQ_FOREACH(call, &set->calls, link)
 		count++;
-	commits->due--;
+	count_result(commits);
 	if (result->outcome == WRITE_NOT_APPLIED ||
 	    (result->outcome == WRITE_JUDGED &&
 		script_batch_is_untouched(&result->group)))
 		refuse(set);
 	else if (has_lost(result))
-		run_again(set, true);
+		take_back(set);
 	else if (result->outcome == WRITE_UNKNOWN ||
 	    result->group.result != GROUP_APPLIED)
 		script_calls_deliver(&set->calls, result);
@@ -413,8 +577,6 @@ on_leaders_result(
 	else
 		take_apart(commits, &set->calls, reply, refusals, true);
 	mem_free(set);
-	if (commits->due == 0)
-		commits->on_settled(commits->context);
 }
 
 void

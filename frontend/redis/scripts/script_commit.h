@@ -2,7 +2,8 @@
  * script_commit - what is to be written for scripts that have run.
  *
  * Each set of them has a group, which takes effect if all that they have read
- * is as it was. If not, they have not run.
+ * is as it was. If not, they have not run. A set that has lost and is likely to
+ * lose again reserves what it has read (frontend/core/reservations.h).
  *
  * Private to script_client.c.
  */
@@ -24,7 +25,7 @@ struct script_commits {
 	/* The last group that was due has its result. */
 	void (*on_settled)(void *context);
 	void *context;
-	bool goes_first; /* write_client_begin_first() */
+	TAILQ_HEAD(, script_set) held; /* by the reservations of others */
 	unsigned due; /* groups */
 	uint64_t refused_ms; /* when the leader ran none of what it got */
 };
@@ -44,5 +45,11 @@ void script_commit(struct script_commits *commits, struct script_calls *calls,
  */
 void script_commit_by_leader(struct script_commits *commits,
     struct script_calls *calls, struct slice scripts);
+
+/* Has those run again that were held back. */
+void script_commits_resume(struct script_commits *commits);
+
+/* Frees those; their sessions have gone. */
+void script_commits_deinit(struct script_commits *commits);
 
 #endif

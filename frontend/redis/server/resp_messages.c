@@ -4,6 +4,7 @@
 #include "frontend/access/command_set.h"
 #include "frontend/core/identity.h"
 #include "frontend/core/messages.h"
+#include "frontend/core/reservations.h"
 #include "frontend/redis/commands/glob.h"
 #include "frontend/redis/commands/resp_access.h"
 #include "frontend/redis/protocol/resp_writer.h"
@@ -203,7 +204,8 @@ resp_on_message(void *context, const struct message *message)
 		trackers_hear(server->tcp->trackers, message);
 		return;
 	}
-	if (waiters_hear(server->tcp->waiters, message))
+	if (waiters_hear(server->tcp->waiters, message) ||
+	    reservations_hear(server->tcp->front->reservations, message))
 		return;
 	if (topic != NULL)
 		tell_topic(server, topic, message);
@@ -221,6 +223,10 @@ resp_publish(struct resp *resp, const struct message *message)
 {
 	struct resp_server *server = resp->tcp->resp;
 
+	if (message->is_sharded &&
+	    slice_starts_with(
+		message->channel, slice_of_string(MESSAGES_OWN_PREFIX)))
+		return;
 	server->publisher = resp;
 	messages_publish(resp->tcp->front->messages, message);
 	server->publisher = NULL;

@@ -11,10 +11,7 @@
 #include "frontend/core/messages.h"
 #include "frontend/redis/server/wait_table.h"
 
-#define CHANNEL       \
-	"\xff"        \
-	"kvstore\xff" \
-	"waits"
+#define CHANNEL MESSAGES_OWN_PREFIX "waits"
 
 #define CLAIMS_MAX 4096u
 

@@ -8,6 +8,7 @@
 #include "common/types/elements.h"
 #include "common/types/large.h"
 #include "common/types/ordered_change.h"
+#include "frontend/core/commits.h"
 #include "frontend/core/element_rules.h"
 #include "frontend/core/front.h"
 #include "frontend/core/session_reads.h"
@@ -136,6 +137,11 @@ take(struct waiter *waiter, struct wait_place *place)
 		has_room = add_group(waiter, batch);
 		if (!has_room)
 			write_client_turn(client);
+	}
+	if (commits_must_wait(waiters->front, batch, &begun)) {
+		batch_builder_rewind(batch, &begun);
+		retry_later(waiters);
+		return false;
 	}
 	if (!is_prepared(waiter, batch, &begun))
 		return false;
