@@ -25,6 +25,7 @@ struct wait_key {
 	bool is_due; /* to be looked at */
 	TAILQ_ENTRY(wait_key) due_link;
 	bool has_news; /* it had something, since it was looked at */
+	bool will_leave; /* elements for others are on their way */
 	/* What it has is left to others until then, and ... */
 	uint64_t left_until_ms;
 	uint64_t claimed_ms; /* ... some were asked to leave this worker some */

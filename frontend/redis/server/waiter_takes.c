@@ -23,10 +23,13 @@
 #define RETRY_MS 20u
 
 /*
- * So long elements are left to others who have waited for longer: time for the
- * push and their pop. If they take none, one of ours has it within 10 ms.
+ * So long elements are left to others who have waited for longer, from when
+ * they are there: time for the news and their pop to set out.
  */
-#define LEAVE_MS 7u
+#define LEAVE_MS 4u
+
+/* Who was too late for what was left to him asks again after that time. */
+#define CLAIM_AGAIN_MS 50U
 
 /* Keys that one commit is looked at for; the news tells of the others. */
 #define PUSHED_MAX 64u
@@ -185,12 +188,14 @@ claim(struct waiters *waiters, struct wait_key *key)
 {
 	uint64_t now_ms = loop_now_ms(waiters->front->loop);
 	const struct waiter *first = TAILQ_FIRST(&key->places)->waiter;
+	uint64_t waited_ms = now_ms - first->since_ms;
 	const struct wait_place *place;
 	uint32_t count = 0;
 
-	if (!key->has_news || first->reads ||
-	    now_ms - first->since_ms < WAIT_LONG_MS ||
-	    now_ms - key->claimed_ms < WAIT_CLAIM_MS)
+	if (!key->has_news || first->reads || waited_ms < WAIT_LONG_MS ||
+	    now_ms - key->claimed_ms < (waited_ms < WAIT_LONG_MS + WAIT_CLAIM_MS
+					       ? WAIT_CLAIM_MS
+					       : CLAIM_AGAIN_MS))
 		return;
 	key->claimed_ms = now_ms;
 	TAILQ_FOREACH(place, &key->places, link) {
@@ -201,29 +206,47 @@ claim(struct waiters *waiters, struct wait_key *key)
 	wait_turns_claim(waiters->turns, key, count, first->since_ms);
 }
 
+/*
+ * Whether what the key has is left to others for now. That is not prolonged by
+ * further elements, so that none lies for long.
+ */
+static bool
+is_left(struct waiters *waiters, struct wait_key *key)
+{
+	uint64_t now_ms = loop_now_ms(waiters->front->loop);
+
+	if (key->left_until_ms == 0 && key->will_leave)
+		key->left_until_ms = now_ms + LEAVE_MS;
+	key->will_leave = false;
+	if (key->left_until_ms <= now_ms) {
+		key->left_until_ms = 0;
+		return false;
+	}
+	wait_table_note(&waiters->table, key);
+	if (!loop_timer_is_running(waiters->later))
+		loop_timer_start(waiters->later, key->left_until_ms - now_ms);
+	return true;
+}
+
 /* Takes what the key has, and no more than that. */
 static void
 serve(struct waiters *waiters, struct wait_key *key)
 {
-	uint64_t now_ms = loop_now_ms(waiters->front->loop);
 	const struct wait_place *place;
 	enum value_type type;
 	struct error ignored;
 	uint64_t count;
 
-	if (key->left_until_ms > now_ms) {
-		wait_table_note(&waiters->table, key);
-		if (!loop_timer_is_running(waiters->later))
-			loop_timer_start(
-			    waiters->later, key->left_until_ms - now_ms);
-		return;
-	}
 	if (look(waiters, key, &type, &count, &ignored) != STATUS_OK) {
 		retry_later(waiters);
 		return;
 	}
-	if (count == 0)
+	if (count > 0 && is_left(waiters, key))
+		return;
+	if (count == 0) {
+		key->left_until_ms = 0;
 		claim(waiters, key);
+	}
 	key->has_news = false;
 	count = count > key->sent ? count - key->sent : 0;
 	if (!take_for_first(key, type, count))
@@ -256,12 +279,10 @@ static void
 take_pushed(struct waiters *waiters, struct wait_key *key, enum value_type type,
     uint64_t count)
 {
-	uint64_t now_ms = loop_now_ms(waiters->front->loop);
 	uint64_t left = wait_turns_leave(waiters->turns, key, count,
 	    TAILQ_FIRST(&key->places)->waiter->since_ms);
 
-	if (left > 0)
-		key->left_until_ms = now_ms + LEAVE_MS;
+	key->will_leave |= left > 0;
 	(void)take_for_first(key, type, count - left);
 }
 

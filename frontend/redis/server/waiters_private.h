@@ -105,7 +105,7 @@ struct waiters {
 	struct loop_timer *settle; /* for `answered` */
 	struct watcher *watcher; /* NULL: nobody waits */
 	struct loop_timer *news; /* more changes, in another turn */
-	bool is_claiming; /* the news was about what was left to him */
+	bool is_claiming; /* the news was about what is left to somebody */
 	uint64_t used_ms;
 	uint64_t waiting; /* clients */
 	struct cold_wait cold;
