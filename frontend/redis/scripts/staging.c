@@ -24,19 +24,18 @@
 #define NAME_BYTES (sizeof(NAME) - 1)
 #define KEY_BYTES (NAME_BYTES + sizeof(uint64_t) + sizeof(uint32_t))
 
-/* Part of a value, as the list that writes it. */
-struct piece {
-	uint32_t run; /* of commands that make the value */
-	struct buffer list;
-};
-
 struct staging {
 	struct write_waiter waiter; /* first */
 	struct front *front;
 	struct buffer bytes; /* the commands */
-	struct piece *pieces;
-	size_t count;
-	size_t next; /* to be written */
+	/* Pieces are cut as they go: all at once would hold up the loop. */
+	struct batch_cursor cursor; /* the commands that are not begun */
+	uint32_t runs; /* that are begun */
+	const uint8_t *run_end;
+	enum value_type type; /* of its value */
+	bool goes_on; /* a piece of it is written */
+	struct packed rest; /* of its command at hand */
+	struct buffer piece; /* as the list that writes it */
 	uint64_t random; /* in the keys */
 	void (*on_done)(void *context, const struct write_result *failure);
 	void *context;
@@ -96,67 +95,97 @@ key_of(const struct staging *staging, uint32_t run, uint8_t key[KEY_BYTES])
 	return slice_of(key, KEY_BYTES);
 }
 
-static struct buffer *
-add_piece(struct staging *staging, uint32_t run)
+/* Goes to the next run that is staged; false behind the last. */
+static bool
+begin_run(struct staging *staging)
 {
-	struct piece *piece;
+	while (staging->cursor.next < staging->cursor.end) {
+		struct batch_cursor behind = staging->cursor;
+		struct command first;
 
-	staging->pieces = mem_resize(
-	    staging->pieces, (staging->count + 1) * sizeof(*staging->pieces));
-	piece = &staging->pieces[staging->count++];
-	*piece = (struct piece){.run = run};
-	return &piece->list;
+		staging->runs++;
+		if (take_run(&behind, &first) >= STAGED_BYTES_MIN) {
+			staging->run_end = behind.next;
+			staging->type = elements_list_type(first.value);
+			staging->goes_on = false;
+			return true;
+		}
+		staging->cursor = behind;
+	}
+	return false;
 }
 
-/* Cuts the value that the commands from `start` to `end` make. */
-static void
-cut(struct staging *staging, uint32_t run, struct batch_cursor start,
-    const uint8_t *end)
+/* The list of the run's next command; false behind its last. */
+static bool
+take_list(struct staging *staging, struct slice *out)
 {
-	struct buffer *list = NULL;
 	struct command command;
 	bool group_end;
 
-	while (start.next < end &&
-	    batch_cursor_next(&start, &command, &group_end)) {
-		enum value_type type = elements_list_type(command.value);
-		struct packed rest = elements_named(command.value);
+	if (staging->cursor.next >= staging->run_end ||
+	    !batch_cursor_next(&staging->cursor, &command, &group_end))
+		return false;
+	*out = command.value;
+	return true;
+}
+
+/* Fills the empty piece with what comes next of the run, if anything does. */
+static void
+cut_run(struct staging *staging)
+{
+	struct buffer *piece = &staging->piece;
+	struct slice list;
+
+	/* Its lists are more than rows of elements: they stay as they are. */
+	if (staging->type == VALUE_STREAM) {
+		if (take_list(staging, &list))
+			buffer_append_slice(piece, list);
+		return;
+	}
+	for (;;) {
+		struct packed behind = staging->rest;
 		struct element element;
 
-		/*
-		 * Its lists are more than rows of elements: they stay as they
-		 * are.
-		 */
-		if (type == VALUE_STREAM) {
-			buffer_append_slice(
-			    add_piece(staging, run), command.value);
+		if (!packed_next(&behind, &element)) {
+			if (!take_list(staging, &list))
+				return;
+			staging->rest = elements_named(list);
 			continue;
 		}
-		while (packed_next(&rest, &element)) {
-			if (list == NULL ||
-			    buffer_size(list) + element_size(type, &element) >
-				PIECE_BYTES) {
-				bool goes_on = list != NULL;
-
-				list = add_piece(staging, run);
-				elements_begin_value(list, type, goes_on);
-			}
-			elements_add(list, element.member, element.value);
-		}
+		if (buffer_size(piece) == 0)
+			elements_begin_value(
+			    piece, staging->type, staging->goes_on);
+		else if (buffer_size(piece) +
+			element_size(staging->type, &element) >
+		    PIECE_BYTES)
+			return;
+		elements_add(piece, element.member, element.value);
+		staging->goes_on = true;
+		staging->rest = behind;
 	}
 }
 
+/* Makes the next piece; false behind the last. */
+static bool
+cut(struct staging *staging)
+{
+	buffer_clear(&staging->piece, 2 * (size_t)PIECE_BYTES);
+	do
+		cut_run(staging);
+	while (buffer_size(&staging->piece) == 0 && begin_run(staging));
+	return buffer_size(&staging->piece) > 0;
+}
+
 static void
-send_next(struct staging *staging)
+send_piece(struct staging *staging)
 {
 	struct write_client *client = staging->front->write_client;
-	struct piece *piece = &staging->pieces[staging->next++];
 	uint8_t key[KEY_BYTES];
 	struct command command = {.op = COMMAND_ELEMENTS,
 	    .database = SYSTEM_DATABASE,
-	    .key = key_of(staging, piece->run, key),
-	    .value = buffer_slice(&piece->list),
-	    .delta = elements_rules(buffer_slice(&piece->list))};
+	    .key = key_of(staging, staging->runs - 1, key),
+	    .value = buffer_slice(&staging->piece),
+	    .delta = elements_rules(buffer_slice(&staging->piece))};
 	struct batch_builder *batch;
 	struct error err = {0};
 
@@ -177,7 +206,6 @@ send_next(struct staging *staging)
 		(void)error_copy(&staging->refusal, &err);
 		loop_defer(staging->front->loop, &staging->task);
 	}
-	buffer_deinit(&piece->list);
 }
 
 static void
@@ -198,8 +226,8 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 	bool is_written = result->outcome == WRITE_JUDGED &&
 	    result->group.result == GROUP_APPLIED;
 
-	if (is_written && staging->next < staging->count)
-		send_next(staging);
+	if (is_written && cut(staging))
+		send_piece(staging);
 	else
 		staging->on_done(staging->context, is_written ? NULL : result);
 }
@@ -210,8 +238,7 @@ staging_start(struct front *front, const struct batch *commands,
     void *context)
 {
 	struct staging *staging = mem_new(sizeof(*staging));
-	struct batch_cursor cursor = batch_cursor_at_start(commands);
-	struct command first;
+	struct slice bytes;
 
 	staging->waiter.on_result = on_result;
 	staging->task =
@@ -221,13 +248,11 @@ staging_start(struct front *front, const struct batch *commands,
 	staging->context = context;
 	random_fill(&staging->random, sizeof(staging->random));
 	buffer_append_slice(&staging->bytes, commands->commands);
-	for (uint32_t run = 0; cursor.next < cursor.end; run++) {
-		struct batch_cursor start = cursor;
-
-		if (take_run(&cursor, &first) >= STAGED_BYTES_MIN)
-			cut(staging, run, start, cursor.next);
-	}
-	send_next(staging);
+	bytes = buffer_slice(&staging->bytes);
+	staging->cursor =
+	    (struct batch_cursor){bytes.data, bytes.data + bytes.size};
+	CHECK(begin_run(staging) && cut(staging));
+	send_piece(staging);
 	return staging;
 }
 
@@ -236,10 +261,8 @@ staging_close(struct staging *staging)
 {
 	if (staging == NULL)
 		return;
-	for (size_t i = 0; i < staging->count; i++)
-		buffer_deinit(&staging->pieces[i].list);
 	loop_task_cancel(staging->front->loop, &staging->task);
-	mem_free(staging->pieces);
+	buffer_deinit(&staging->piece);
 	buffer_deinit(&staging->bytes);
 	mem_free(staging);
 }
