@@ -14,6 +14,9 @@
 #include "common/os/random.h"
 #include "common/store/store_files.h"
 
+/* So much of a spare is synced at a time: a commit may have to wait for it. */
+#define SPARE_PIECE_BYTES ((uint64_t)1 << 20U)
+
 struct journal_spare {
 	char path[PATH_BYTES_MAX];
 };
@@ -406,9 +409,28 @@ journal_wants_spare(const struct journal *journal)
 	return journal->spare_count == 0;
 }
 
+static enum status
+fill_spare(struct file *file, uint64_t size, const struct journal_pace *pace,
+    struct error *err)
+{
+	for (uint64_t at = 0; at < size; at += SPARE_PIECE_BYTES) {
+		uint64_t end = size - at < SPARE_PIECE_BYTES
+		    ? size
+		    : at + SPARE_PIECE_BYTES;
+
+		if (journal_write_zeroes(file, at, end, err) != STATUS_OK ||
+		    file_sync(file, err) != STATUS_OK)
+			return err->code;
+		if (pace != NULL && end < size)
+			pace->rest(pace->context);
+	}
+	return STATUS_OK;
+}
+
 enum status
 journal_spare_prepare(const struct journal_options *options,
-    struct journal_spare **out, struct error *err)
+    const struct journal_pace *pace, struct journal_spare **out,
+    struct error *err)
 {
 	struct journal_spare *spare = mem_new(sizeof(*spare));
 	struct error more;
@@ -425,8 +447,8 @@ journal_spare_prepare(const struct journal_options *options,
 	/* The space in one piece, and known to be there. */
 	if (file_allocate(file, options->segment_bytes, err) != STATUS_OK ||
 	    (!options->mapped &&
-		journal_write_zeroes(
-		    file, 0, options->segment_bytes, true, err) != STATUS_OK)) {
+		fill_spare(file, options->segment_bytes, pace, err) !=
+		    STATUS_OK)) {
 		file_close(file);
 		if (path_remove(options->fs, spare->path, &more) != STATUS_OK)
 			error_wrap(err, "%s stays behind", spare->path);

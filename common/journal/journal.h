@@ -104,9 +104,19 @@ enum status journal_release(
  */
 bool journal_wants_spare(const struct journal *journal);
 
-/* Makes a segment's file, written with zeroes and synced. Takes its time. */
+/* Comes after each piece of a spare, and may wait: commits share the disk. */
+struct journal_pace {
+	void (*rest)(void *context);
+	void *context;
+};
+
+/*
+ * Makes a segment's file, written with zeroes and synced. Takes its time.
+ * `pace` may be NULL.
+ */
 enum status journal_spare_prepare(const struct journal_options *options,
-    struct journal_spare **out, struct error *err) MUST_CHECK;
+    const struct journal_pace *pace, struct journal_spare **out,
+    struct error *err) MUST_CHECK;
 
 /* The spare, of the same options, is taken. */
 void journal_spare_give(struct journal *journal, struct journal_spare *spare);

@@ -211,12 +211,12 @@ journal_writer_fill(struct journal_writer *writer, struct error *err)
 {
 	CHECK(buffer_size(&writer->gather) == 0);
 	return journal_write_zeroes(
-	    writer->file, writer->end, writer->header.size_bytes, false, err);
+	    writer->file, writer->end, writer->header.size_bytes, err);
 }
 
 enum status
-journal_write_zeroes(struct file *file, uint64_t start, uint64_t end, bool sync,
-    struct error *err)
+journal_write_zeroes(
+    struct file *file, uint64_t start, uint64_t end, struct error *err)
 {
 	/* Not const: so it takes no room in the program. */
 	static uint8_t zeroes[ZEROES_BYTES];
@@ -228,8 +228,6 @@ journal_write_zeroes(struct file *file, uint64_t start, uint64_t end, bool sync,
 		size = size < ZEROES_BYTES ? size : ZEROES_BYTES;
 		status = file_write_at(
 		    file, start, slice_of(zeroes, (size_t)size), err);
-		if (status == STATUS_OK && sync)
-			status = file_sync(file, err);
 		start += size;
 	}
 	return status;

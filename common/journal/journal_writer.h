@@ -82,9 +82,9 @@ enum status journal_writer_sync(
 enum status journal_writer_fill(
     struct journal_writer *writer, struct error *err) MUST_CHECK;
 
-/* Writes zeroes from `start` to `end`, synced piece by piece or not. */
+/* Writes zeroes from `start` to `end`; they are not synced. */
 enum status journal_write_zeroes(struct file *file, uint64_t start,
-    uint64_t end, bool sync, struct error *err) MUST_CHECK;
+    uint64_t end, struct error *err) MUST_CHECK;
 
 /* Closes the file and frees the memory, not the writer. */
 void journal_writer_deinit(struct journal_writer *writer);

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <time.h>
 
 #include "common/base/check.h"
@@ -15,6 +16,13 @@
 /* How long until a full disk is asked again whether it has room. */
 #define FULL_MS 250
 
+/*
+ * Between two pieces of a spare segment the disk is left to commits, until the
+ * log has filled that share of its current one.
+ */
+#define SPARE_REST_NS 20000000
+#define SPARE_HURRY_SHARE 4
+
 STAILQ_HEAD(log_job_list, log_job);
 
 /*
@@ -27,6 +35,7 @@ struct spare_job {
 	struct journal_spare *prepared; /* owned; NULL: it could not be */
 	uint64_t segment; /* the one that was written to when it began */
 	bool is_under_way;
+	atomic_bool hurries;
 };
 
 struct log_disk {
@@ -199,14 +208,25 @@ next_group(struct log_disk *disk, struct log_job_list *group)
 }
 
 static void
+rest(void *context)
+{
+	struct spare_job *spare = context;
+	const struct timespec time = {.tv_nsec = SPARE_REST_NS};
+
+	if (!atomic_load(&spare->hurries))
+		(void)nanosleep(&time, NULL);
+}
+
+static void
 prepare_spare(struct executor_job *job)
 {
 	struct spare_job *spare = (struct spare_job *)job;
+	const struct journal_pace pace = {rest, spare};
 	struct error ignored;
 
 	/* Else the journal makes one itself, and says why it cannot. */
-	(void)!journal_spare_prepare(
-	    spare->disk->options.journal_options, &spare->prepared, &ignored);
+	(void)!journal_spare_prepare(spare->disk->options.journal_options,
+	    &pace, &spare->prepared, &ignored);
 }
 
 static void
@@ -222,17 +242,21 @@ give_spare(struct executor_job *job)
 
 /* Sees to it that the journal has a segment to go to. */
 static void
-tend_spare(struct log_disk *disk, uint64_t segment)
+tend_spare(struct log_disk *disk, struct journal_position last)
 {
 	struct spare_job *spare = &disk->spare;
 
 	if (executor_has_ended(disk->executor))
 		(void)executor_poll(disk->executor);
+	atomic_store(&spare->hurries,
+	    (spare->is_under_way && spare->segment != last.segment) ||
+		last.offset > disk->options.journal_options->segment_bytes /
+			SPARE_HURRY_SHARE);
 	/* Once for each: on a full disk it would be tried for ever. */
 	if (!journal_wants_spare(disk->journal) || spare->is_under_way ||
-	    spare->segment == segment)
+	    spare->segment == last.segment)
 		return;
-	spare->segment = segment;
+	spare->segment = last.segment;
 	spare->is_under_way = true;
 	executor_submit(disk->executor, 0, &spare->job);
 }
@@ -248,7 +272,7 @@ append_job(struct log_disk *disk, struct log_job *job, struct error *err)
 			return err->code;
 		job->positions[i] = journal_last_position(disk->journal);
 	}
-	tend_spare(disk, job->positions[job->count - 1].segment);
+	tend_spare(disk, job->positions[job->count - 1]);
 	return STATUS_OK;
 }
 
@@ -506,6 +530,7 @@ log_disk_close(struct log_disk *disk)
 	pthread_cond_signal(&disk->arrived);
 	pthread_mutex_unlock(&disk->mutex);
 	CHECK(pthread_join(disk->thread, NULL) == 0);
+	atomic_store(&disk->spare.hurries, true);
 	executor_close(disk->executor);
 	journal_spare_close(disk->spare.prepared);
 	journal_close(disk->journal);

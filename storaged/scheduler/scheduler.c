@@ -102,7 +102,7 @@ make_segment(struct task *task)
 	struct segment_task *segment = (struct segment_task *)task;
 
 	task->status = journal_spare_prepare(
-	    segment->options, &segment->made, &task->error);
+	    segment->options, NULL, &segment->made, &task->error);
 }
 
 struct scheduler *

@@ -349,7 +349,8 @@ given_spare_becomes_the_next_segment(void)
 	journal_fixture_init(&f, fault_file_system_table(fault), scratch.path);
 	ASSERT_OK(journal_fixture_open(&f, 0), &f.err);
 	CU_ASSERT_TRUE(journal_wants_spare(f.journal));
-	ASSERT_OK(journal_spare_prepare(&f.options, &spare, &f.err), &f.err);
+	ASSERT_OK(
+	    journal_spare_prepare(&f.options, NULL, &spare, &f.err), &f.err);
 	journal_spare_give(f.journal, spare);
 	CU_ASSERT_FALSE(journal_wants_spare(f.journal));
 	calls = fault_file_system_calls(fault);
@@ -361,7 +362,8 @@ given_spare_becomes_the_next_segment(void)
 				 "allocate") != NULL;
 	CU_ASSERT_EQUAL(creations, 0);
 	/* A spare left behind goes with the next opening. */
-	ASSERT_OK(journal_spare_prepare(&f.options, &spare, &f.err), &f.err);
+	ASSERT_OK(
+	    journal_spare_prepare(&f.options, NULL, &spare, &f.err), &f.err);
 	journal_spare_close(spare);
 	CU_ASSERT_EQUAL(
 	    directory_list(scratch.path, refuse_leftover, NULL, &f.err),
@@ -713,10 +715,38 @@ page_that_a_mapping_cannot_have_closes_the_journal(void)
 	scratch_deinit(&scratch);
 }
 
+static void
+count_rest(void *context)
+{
+	++*(unsigned *)context;
+}
+
+static void
+a_spare_rests_between_its_pieces(void)
+{
+	struct scratch scratch;
+	struct journal_fixture f;
+	struct journal_spare *spare;
+	unsigned rests = 0;
+	const struct journal_pace pace = {count_rest, &rests};
+
+	scratch_init(&scratch);
+	journal_fixture_init(&f, file_system_real(), scratch.path);
+	f.options.segment_bytes = 3U << 20U;
+	ASSERT_OK(journal_fixture_open(&f, 0), &f.err);
+	ASSERT_OK(
+	    journal_spare_prepare(&f.options, &pace, &spare, &f.err), &f.err);
+	CU_ASSERT_EQUAL(rests, 2);
+	journal_spare_give(f.journal, spare);
+	journal_fixture_close(&f);
+	scratch_deinit(&scratch);
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
+	    SUITE_CASE(a_spare_rests_between_its_pieces),
 	    SUITE_CASE(empty_folder_begins_behind_the_recovery_point),
 	    SUITE_CASE(records_come_back_in_order_over_many_segments),
 	    SUITE_CASE(only_records_above_the_recovery_point_are_given),

@@ -109,8 +109,8 @@ give_spare(struct crash *crash)
 
 	if (!journal_wants_spare(crash->f.journal))
 		return STATUS_OK;
-	if (journal_spare_prepare(&crash->f.options, &spare, &crash->f.err) !=
-	    STATUS_OK)
+	if (journal_spare_prepare(
+		&crash->f.options, NULL, &spare, &crash->f.err) != STATUS_OK)
 		return crash->f.err.code;
 	journal_spare_give(crash->f.journal, spare);
 	return STATUS_OK;
