@@ -25,7 +25,7 @@
 struct reservation {
 	uint64_t ticket;
 	bool is_own;
-	uint64_t end_ms; /* of another worker's lease */
+	uint64_t end_ms; /* of its time, or of another worker's lease */
 	uint64_t *keys; /* sorted */
 	size_t count;
 	TAILQ_ENTRY(reservation) link;
@@ -171,13 +171,14 @@ new_ticket(void)
 }
 
 uint64_t
-reservations_make(
-    struct reservations *reservations, uint64_t ticket, struct slice keys)
+reservations_make(struct reservations *reservations, uint64_t ticket,
+    struct slice keys, uint64_t ms)
 {
 	struct reservation *one = note(
 	    reservations, ticket == TICKET_NONE ? new_ticket() : ticket, keys);
 
 	one->is_own = true;
+	one->end_ms = loop_now_ms(reservations->front->loop) + ms;
 	announce(reservations, one);
 	return one->ticket;
 }
@@ -227,7 +228,9 @@ on_tick(void *context)
 	while (one != NULL) {
 		struct reservation *next = TAILQ_NEXT(one, link);
 
-		if (one->is_own)
+		if (one->is_own && one->end_ms <= now_ms)
+			reservations_end(reservations, one->ticket);
+		else if (one->is_own)
 			announce(reservations, one);
 		else if (one->end_ms <= now_ms)
 			forget(reservations, one);

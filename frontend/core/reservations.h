@@ -46,13 +46,13 @@ void reservations_close(struct reservations *reservations);
 void reservation_keys_add(struct buffer *keys, struct batch_cursor commands);
 
 /*
- * Reserves such keys, in place of those that the ticket had. Returns the
- * ticket: a new one for TICKET_NONE.
+ * Reserves such keys for `ms` at most, in place of those that the ticket had.
+ * Returns the ticket: a new one for TICKET_NONE.
  */
-uint64_t reservations_make(
-    struct reservations *reservations, uint64_t ticket, struct slice keys);
+uint64_t reservations_make(struct reservations *reservations, uint64_t ticket,
+    struct slice keys, uint64_t ms);
 
-/* TICKET_NONE is allowed. */
+/* TICKET_NONE is allowed, and one whose time is over. */
 void reservations_end(struct reservations *reservations, uint64_t ticket);
 
 /*

@@ -37,6 +37,7 @@ struct script_call {
 	uint64_t ticket; /* of the keys that it has reserved, or TICKET_NONE */
 	unsigned reserved; /* how often it has done that */
 	unsigned losses; /* of workers that had it */
+	uint64_t sent_ms; /* when its last run began */
 	uint64_t due_ms;
 };
 

@@ -405,6 +405,7 @@ gather(struct script_client *client, struct script_calls *calls)
 			break;
 		TAILQ_REMOVE(&client->waiting, call, link);
 		TAILQ_INSERT_TAIL(calls, call, link);
+		call->sent_ms = loop_now_ms(client->loop);
 		if (call->resp->scripts.last == call)
 			call->resp->scripts.last = NULL;
 		buffer_append_slice(message, buffer_slice(&call->request));

@@ -32,6 +32,12 @@
  */
 #define RESERVATIONS_MAX 4U
 
+/*
+ * Keys are reserved for twice as long as the lost run took, and so much more:
+ * the node may hang meanwhile, but for the worker that renews the lease.
+ */
+#define RESERVED_MS_MIN 300U
+
 /* Scripts that share keys, and their group while it is under way. */
 struct script_set {
 	struct write_waiter waiter; /* first: it is the token */
@@ -215,8 +221,10 @@ send_barrier(struct script_set *set)
 static bool
 reserve(struct script_set *set)
 {
-	struct reservations *reservations = set->commits->front->reservations;
+	struct front *front = set->commits->front;
+	struct reservations *reservations = front->reservations;
 	struct script_call *first = TAILQ_FIRST(&set->calls);
+	uint64_t took_ms = loop_now_ms(front->loop) - first->sent_ms;
 
 	if (buffer_size(&set->keys) == 0)
 		return false;
@@ -227,8 +235,8 @@ reserve(struct script_set *set)
 		return false;
 	}
 	first->reserved++;
-	first->ticket = reservations_make(
-	    reservations, first->ticket, buffer_slice(&set->keys));
+	first->ticket = reservations_make(reservations, first->ticket,
+	    buffer_slice(&set->keys), RESERVED_MS_MIN + 2 * took_ms);
 	return true;
 }
 

@@ -1,6 +1,7 @@
 #include "frontend/core/reservations.h"
 
 #include "common/loop/loop.h"
+#include "common/worker/settings.h"
 #include "frontend/core/front.h"
 #include "frontend/core/messages.h"
 #include "tests/support/suite.h"
@@ -8,6 +9,7 @@
 /* A worker that reserves, and another one that hears it. */
 struct fixture {
 	struct loop *loop;
+	struct settings *settings;
 	struct front holder;
 	struct front other;
 };
@@ -29,21 +31,25 @@ stop(void *context)
 }
 
 static void
-ignore(void *context)
-{
-}
-
-static void
 fixture_init(struct fixture *fixture)
 {
+	struct buffer text = {0};
+	struct error err;
+
 	*fixture = (struct fixture){.loop = loop_create()};
+	/* No third worker is found. */
+	settings_add(&text, "runtime_dir", "%s", "/nonexistent");
+	ASSERT_OK(settings_parse(buffer_slice(&text), &fixture->settings, &err),
+	    &err);
+	buffer_deinit(&text);
+	fixture->holder.settings = fixture->settings;
 	fixture->holder.loop = fixture->other.loop = fixture->loop;
 	fixture->holder.messages =
 	    messages_create(&fixture->holder, on_message, fixture);
 	fixture->holder.reservations =
-	    reservations_create(&fixture->holder, ignore, NULL);
+	    reservations_create(&fixture->holder, stop, fixture->loop);
 	fixture->other.reservations =
-	    reservations_create(&fixture->other, ignore, NULL);
+	    reservations_create(&fixture->other, stop, fixture->loop);
 }
 
 static void
@@ -52,6 +58,7 @@ fixture_deinit(struct fixture *fixture)
 	reservations_close(fixture->holder.reservations);
 	reservations_close(fixture->other.reservations);
 	messages_close(fixture->holder.messages);
+	settings_close(fixture->settings);
 	loop_close(fixture->loop);
 }
 
@@ -74,7 +81,7 @@ reserve(struct fixture *fixture, uint64_t ticket, const char *name)
 	reservation_keys_add(
 	    &keys, batch_builder_since(&batch, &(struct batch_mark){0}));
 	ticket = reservations_make(
-	    fixture->holder.reservations, ticket, buffer_slice(&keys));
+	    fixture->holder.reservations, ticket, buffer_slice(&keys), 1);
 	buffer_deinit(&keys);
 	batch_builder_deinit(&batch);
 	return ticket;
@@ -153,10 +160,7 @@ one_that_is_not_renewed_ends(void)
 	    .text = slice_of_string("a ticket, a key and a rest")};
 	uint64_t begun_ms;
 
-	fixture = (struct fixture){.loop = loop_create()};
-	fixture.other.loop = fixture.loop;
-	fixture.other.reservations =
-	    reservations_create(&fixture.other, stop, fixture.loop);
+	fixture_init(&fixture);
 	begun_ms = loop_now_ms(fixture.loop);
 	CU_ASSERT_TRUE(reservations_hear(fixture.other.reservations, &message));
 	CU_ASSERT_TRUE(fixture.other.has_reservations);
@@ -170,6 +174,21 @@ one_that_is_not_renewed_ends(void)
 	fixture_deinit(&fixture);
 }
 
+static void
+one_whose_time_is_over_ends(void)
+{
+	struct fixture fixture;
+	uint64_t ticket;
+
+	fixture_init(&fixture);
+	ticket = reserve(&fixture, TICKET_NONE, "jobs");
+	loop_run(fixture.loop);
+	CU_ASSERT_FALSE(fixture.holder.has_reservations);
+	CU_ASSERT_FALSE(fixture.other.has_reservations);
+	reservations_end(fixture.holder.reservations, ticket);
+	fixture_deinit(&fixture);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -177,6 +196,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(writes_of_what_was_read_wait),
 	    SUITE_CASE(the_older_ticket_goes_first),
 	    SUITE_CASE(one_that_is_not_renewed_ends),
+	    SUITE_CASE(one_whose_time_is_over_ends),
 	};
 
 	return suite_run("reservations", cases, SUITE_COUNT(cases), argc, argv);
