@@ -155,8 +155,9 @@ play_moment(const struct play *play, struct place *places,
 	    "done", "unmet", "unknown", "failed"};
 	size_t key = rng_below(rng, play->keys);
 	struct place *place = &places[key];
-	bool is_faulty =
-	    play->fault != FAULT_NONE && rng_below(rng, FAULT_EVERY) == 0;
+	/* A dirty read needs a write that fails, which is rare enough. */
+	bool is_faulty = play->fault == FAULT_DIRTY_READ ||
+	    (play->fault != FAULT_NONE && rng_below(rng, FAULT_EVERY) == 0);
 
 	if (moment->effect_us >= place->deadline_us) {
 		place->text_before = place->text;
