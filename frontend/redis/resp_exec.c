@@ -78,9 +78,13 @@ encode(struct resp *resp, struct request *request, struct error *err)
 	    (copies->returned <= COPIES_BYTES_MAX &&
 		copies->rewritten <= COPIES_BYTES_MAX))
 		return STATUS_OK;
+	/* There it is one group, which takes effect whole or not at all. */
+	if (copies->returned <= COPIES_BYTES_MAX &&
+	    request->begun.group_count == 0)
+		resp_transaction_prefer_scripts(client->transaction);
 	return error_set(err, STATUS_INVALID,
-	    "the values that it returns have %zu bytes, and those that it lets "
-	    "expire %zu; they may have %u",
+	    "the values that it returns have %zu bytes, and those that it "
+	    "writes again %zu; they may have %u",
 	    copies->returned, copies->rewritten, COPIES_BYTES_MAX);
 }
 
@@ -102,6 +106,7 @@ static enum answer
 exec_writes(struct resp *resp, struct request *request)
 {
 	struct resp_transaction *transaction = resp->client.transaction;
+	struct slice scripts;
 	uint32_t groups;
 	struct error err;
 
@@ -110,6 +115,10 @@ exec_writes(struct resp *resp, struct request *request)
 		/* There may be room where nothing is before it. */
 		if (request->begun.group_count > 0)
 			return ANSWER_FULL;
+		scripts = resp_transaction_scripts(
+		    transaction, resp->tcp->server.has_scripts);
+		if (scripts.size > 0)
+			return exec_scripts(resp, scripts);
 		resp_exec_fail(&err, false, request->out);
 		return ANSWER_REPLIED;
 	}

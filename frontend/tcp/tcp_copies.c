@@ -5,21 +5,28 @@
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/types/elements.h"
-#include "frontend/tcp/tcp_elements.h"
+#include "common/types/large.h"
+#include "common/types/ordered_change.h"
+#include "common/types/tree_splice.h"
 #include "frontend/tcp/tcp_store.h"
 
 #define SIZES_MIN 16
 
 struct tcp_size {
 	uint64_t hash; /* of the key; 0: none. Two with the same are as one */
-	size_t bytes;
-	/* Of a large one: written again with each element, and with all. */
-	size_t element_bytes;
-	size_t elements_bytes;
+	size_t bytes; /* of the value; of a large one, of its head */
+	bool is_large;
+	/* Its elements, if all that commands have named came new: */
+	uint64_t count;
+	uint64_t elements_bytes;
 };
 
-/* Beside twice what a bucket of a large value has on average. */
+/* Beside twice what a bucket or a leaf of a large value has on average. */
 #define BUCKET_BYTES_SLACK 512u
+
+/* The root, as far as it may grow, and the nodes from there to a leaf. */
+#define ROOT_BYTES TREE_ROOT_CHILDREN_BYTES_MAX
+#define PATH_BYTES ((size_t)5 * TREE_NODE_BYTES_MAX)
 
 /* Where the key's size is or will be; half of the places stay free. */
 static struct tcp_size *
@@ -61,22 +68,23 @@ size_of(struct tcp_copies *copies, uint8_t database, struct slice key)
 	return size;
 }
 
-/* What the value comes to; only its head, if it is large. */
 static void
-measure(struct tcp_size *size, const struct tcp_store *store,
-    const struct tcp_entry *entry)
+measure(struct tcp_size *size, const struct tcp_entry *entry)
 {
-	const struct large *large;
-	struct buckets buckets;
+	struct packed packed;
+	struct large large;
 
 	size->bytes = entry->value.size;
-	if (!tcp_elements_open(store, entry, &buckets))
+	if (entry->type == VALUE_STRING)
 		return;
-	large = &buckets.large;
-	size->element_bytes =
-	    BUCKET_BYTES_SLACK + 2 * (size_t)(large->bytes / large->buckets);
-	size->elements_bytes = (size_t)large->bytes +
-	    (size_t)large->buckets * 2 * PACKED_HEAD_BYTES_MAX;
+	size->is_large = large_open(entry->value, &large);
+	if (size->is_large) {
+		size->count = large.count;
+		size->elements_bytes = large.bytes;
+	} else if (packed_open(entry->value, &packed)) {
+		size->count = packed.count;
+		size->elements_bytes = packed.elements.size;
+	}
 }
 
 /* Makes *bytes that of the key's value, if it is larger. */
@@ -94,7 +102,7 @@ look_up(struct tcp_copies *copies, const struct tcp_store *store,
 			err) != STATUS_OK)
 			return err->code;
 		if (found)
-			measure(size, store, &entry);
+			measure(size, &entry);
 	}
 	if (size->bytes > *bytes)
 		*bytes = size->bytes;
@@ -122,21 +130,61 @@ look_up_old(struct tcp_copies *copies, const struct tcp_store *store,
 	return STATUS_OK;
 }
 
-/*
- * The most that a list writes for a large value: the buckets of its elements,
- * each once.
- */
-static size_t
-large_bytes(const struct command *command, const struct tcp_size *size)
+/* Adds the elements that a list names to the value's; returns how many. */
+static uint64_t
+add_named(struct tcp_size *size, struct slice list)
 {
-	struct packed named = elements_named(command->value);
+	struct packed named = elements_named(list);
 	struct element element;
-	size_t bytes = size->element_bytes;
+	uint64_t count = 0;
 
-	while (bytes < size->elements_bytes && packed_next(&named, &element))
-		bytes += size->element_bytes;
-	return 2 * command->value.size +
-	    (bytes < size->elements_bytes ? bytes : size->elements_bytes);
+	while (packed_next(&named, &element))
+		count++;
+	size->count += count;
+	size->elements_bytes += count > 0 ? list.size : 0;
+	return count;
+}
+
+/* How many elements a list takes from an end of an ordered value. */
+static uint64_t
+count_taken(const struct tcp_size *size, struct slice list)
+{
+	struct ordered_change change;
+
+	if (!value_type_is_ordered(elements_list_type(list)) ||
+	    !ordered_open(list, &change) || change.op != ORDERED_TAKE)
+		return 0;
+	return (uint64_t)change.first < size->count ? (uint64_t)change.first
+						    : size->count;
+}
+
+/* About the most that a list with so many elements writes of a large value. */
+static size_t
+large_bytes(const struct tcp_size *size, struct slice list, uint64_t named)
+{
+	enum value_type type = elements_list_type(list);
+	uint64_t count = size->count > 0 ? size->count : 1;
+	uint64_t buckets = large_buckets(count, size->elements_bytes);
+	uint64_t piece =
+	    BUCKET_BYTES_SLACK + 2 * size->elements_bytes / buckets;
+	uint64_t taken = count_taken(size, list);
+	uint64_t bytes =
+	    2 * (list.size + taken * (size->elements_bytes / count));
+	uint64_t pieces = named + taken + (named + taken == 0);
+	uint64_t all =
+	    size->elements_bytes + buckets * 2 * PACKED_HEAD_BYTES_MAX;
+
+	/* Each bucket is written once. */
+	if (large_has_buckets(type))
+		bytes += pieces * piece < all ? pieces * piece : all;
+	if (!value_type_is_ordered(type))
+		return bytes;
+	/* A member leaves one leaf for another; all else is in one place. */
+	if (type != VALUE_SORTED_SET || named == 0)
+		pieces = 1;
+	else
+		pieces = 2 * named < buckets ? 2 * named : buckets;
+	return bytes + ROOT_BYTES + pieces * (piece + PATH_BYTES);
 }
 
 static enum status
@@ -144,7 +192,7 @@ add(struct tcp_copies *copies, const struct tcp_store *store,
     const struct command *command, struct error *err)
 {
 	bool is_put = command->op == COMMAND_PUT;
-	const struct tcp_size *size;
+	struct tcp_size *size;
 	size_t bytes = 0;
 
 	/* What others leave is small, or no longer than it was. */
@@ -154,9 +202,18 @@ add(struct tcp_copies *copies, const struct tcp_store *store,
 	    look_up_old(copies, store, command, &bytes, err) != STATUS_OK)
 		return err->code;
 	size = size_of(copies, command->database, command->key);
-	if (command->op == COMMAND_ELEMENTS && size->element_bytes > 0) {
-		copies->rewritten += large_bytes(command, size);
-		return STATUS_OK;
+	if (command->op == COMMAND_ELEMENTS) {
+		uint64_t named = add_named(size, command->value);
+
+		if (size->is_large) {
+			/* Its head; or all of it, if it has not grown after all. */
+			copies->rewritten +=
+			    (bytes < SMALL_BYTES_MAX ? bytes
+						     : SMALL_BYTES_MAX) +
+			    large_bytes(size, command->value, named);
+			return STATUS_OK;
+		}
+		size->is_large = size->elements_bytes > SMALL_BYTES_MAX;
 	}
 	if (command_is(command->op, COMMAND_CHANGES))
 		bytes = command_result_bytes(command, bytes);
@@ -169,7 +226,7 @@ add(struct tcp_copies *copies, const struct tcp_store *store,
 	/* One that may not take effect leaves the larger of the two. */
 	if (is_put && command->value.size > bytes)
 		bytes = command->value.size;
-	size_of(copies, command->database, command->key)->bytes = bytes;
+	size->bytes = bytes;
 	return STATUS_OK;
 }
 

@@ -52,7 +52,7 @@ struct resp_transaction {
 	bool is_broken;
 	bool writes;
 	bool has_scripts; /* all of it runs where they do */
-	bool has_copies;
+	bool prefers_scripts; /* it runs there if it can */
 	bool publishes;
 	bool selects;
 	/* No groups tell of it, or NULL: among writes it runs as scripts do. */
@@ -136,10 +136,16 @@ resp_transaction_scripts(
     const struct resp_transaction *transaction, bool has_workers)
 {
 	return transaction->has_scripts ||
-		(transaction->has_copies && !transaction->selects &&
+		(transaction->prefers_scripts && !transaction->selects &&
 		    has_workers)
 	    ? buffer_slice(&transaction->queued)
 	    : SLICE_EMPTY;
+}
+
+void
+resp_transaction_prefer_scripts(struct resp_transaction *transaction)
+{
+	transaction->prefers_scripts = true;
 }
 
 bool
@@ -204,7 +210,8 @@ refuse(
 	transaction->has_scripts |=
 	    (command->flags & (CMD_SCRIPT | CMD_DERIVES)) != 0;
 	transaction->selects |= command->run == resp_run_select;
-	transaction->has_copies |= command->run == resp_run_copy;
+	/* What it copies may be a large value by then. */
+	transaction->prefers_scripts |= command->run == resp_run_copy;
 	transaction->publishes |= command->run == resp_run_publish;
 	if (is_lone(command))
 		transaction->lone = command;

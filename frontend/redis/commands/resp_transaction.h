@@ -52,10 +52,13 @@ void resp_transaction_queue(
 /* Whether it needs a batch. */
 bool resp_transaction_writes(const struct resp_transaction *transaction);
 
+/* It is to run where scripts do, if it can: as one that has a COPY. */
+void resp_transaction_prefer_scripts(struct resp_transaction *transaction);
+
 /*
  * Its commands, as the message to a worker that runs scripts has them, if one
- * of them is a script, or if there are such workers copies what may be a large
- * value by then; else nothing.
+ * of them is a script, or if there are such workers and it prefers them; else
+ * nothing.
  */
 struct slice resp_transaction_scripts(
     const struct resp_transaction *transaction, bool has_workers);

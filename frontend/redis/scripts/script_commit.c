@@ -75,9 +75,13 @@ has_lost(const struct write_result *result)
 static bool
 came_early(const struct script_set *set, const struct write_result *result)
 {
+	const struct reply_group *group = &result->group;
+
+	/* By the older rules each command writes all of the value again. */
 	return result->outcome == WRITE_JUDGED &&
-	    result->group.result == GROUP_REFUSED &&
-	    result->group.reason == ELEMENTS_TOO_LARGE &&
+	    (group->result == GROUP_TOO_LARGE ||
+		(group->result == GROUP_REFUSED &&
+		    group->reason == ELEMENTS_TOO_LARGE)) &&
 	    !element_rules_settle(set->commits->front->element_rules);
 }
 
