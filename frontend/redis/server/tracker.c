@@ -7,6 +7,7 @@
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/metrics/metrics.h"
+#include "common/os/clock.h"
 #include "frontend/access/rights.h"
 #include "frontend/core/identity.h"
 #include "frontend/core/messages.h"
@@ -491,9 +492,10 @@ note_key(struct tracker *tracker, const struct tcp_store *store,
 		tell(tracker, &key);
 		return;
 	}
+	/* The turn may have begun long before the time to live was read. */
 	if (found && entry.ttl_ms > 0 && entry.ttl_ms < TTL_MS_MAX)
 		deadline_ns =
-		    loop_now_ns(trackers->front->loop) + entry.ttl_ms * 1000000;
+		    clock_monotonic_ns(&clock_system) + entry.ttl_ms * 1000000;
 	if (tracker->mode == TRACKER_PREFIXES &&
 	    (deadline_ns == 0 ||
 		!tracked_client_follows(&tracker->client, key)))
