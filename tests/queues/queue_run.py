@@ -59,6 +59,7 @@ class Run:
         test.addCleanup(shutil.rmtree, self.folder, True)
         lines = list(plan)
         self.count = len(lines)
+        self.last_due = max(int(line.split()[2]) for line in lines) / 1000
         self.seen = set()  # numbers of the jobs that are done
         self.offsets = {}  # up to where each file of them is read
         self.kills = 0  # of workers
@@ -145,7 +146,8 @@ class Run:
     def run(self, disturb=lambda done: None):
         """Returns when all is done, or nothing has been for long; `disturb` is
         called all the while with how many are done."""
-        began = last = time.monotonic()
+        began = time.monotonic()
+        last = began + max(0, self.last_due - time.time())
         if self.framework.produce:
             self.producer = self.start(self.framework.produce, "producer")
         done = 0

@@ -261,6 +261,15 @@ class Node:
     def pids(self):
         return [w["pid"] for w in self.ask("worker list")["workers"]]
 
+    def is_settled(self):
+        """Ready, and no former process of a worker takes connections."""
+        server = self.process.pid
+        if self.state() != "ready":
+            return False
+        with open("/proc/%d/task/%d/children" % (server, server)) as file:
+            children = set(map(int, file.read().split()))
+        return children - {self.relay()} == set(self.pids())
+
     def address(self, role):
         """(host, port) of the door of this role: http, tcp, exporter; of
         socket its path."""
