@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "common/base/check.h"
+#include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/codec/decimal.h"
 #include "common/os/random.h"
@@ -128,18 +129,7 @@ take_digits(struct slice *text, size_t count)
 	for (size_t i = 0; i < count; i++)
 		if (memchr("0123456789abcdef", text->data[i], 16) == NULL)
 			return false;
-	*text = slice_of(text->data + count, text->size - count);
-	return true;
-}
-
-static bool
-take_word(struct slice *text, const char *word)
-{
-	size_t size = strlen(word);
-
-	if (!slice_starts_with(*text, slice_of(word, size)))
-		return false;
-	*text = slice_of(text->data + size, text->size - size);
+	*text = text_behind(*text, count);
 	return true;
 }
 
@@ -152,7 +142,7 @@ take_number(struct slice *text, uint32_t *out)
 	     text->data[0] <= '9';
 	     i++) {
 		*out = 10 * *out + (text->data[0] - '0');
-		*text = slice_of(text->data + 1, text->size - 1);
+		*text = text_behind(*text, 1);
 	}
 	return *out > 0;
 }
@@ -162,12 +152,12 @@ static bool
 take_cost(struct slice *text, struct cost *cost)
 {
 	*cost = cost_unnamed;
-	if (!take_word(text, "scrypt$"))
+	if (!text_take(text, "scrypt$"))
 		return true;
-	return take_word(text, "ln=") && take_number(text, &cost->ln) &&
-	    take_word(text, ",r=") && take_number(text, &cost->r) &&
-	    take_word(text, ",p=") && take_number(text, &cost->p) &&
-	    take_word(text, "$") && cost->ln < 16 * cost->r && cost->ln < 32 &&
+	return text_take(text, "ln=") && take_number(text, &cost->ln) &&
+	    text_take(text, ",r=") && take_number(text, &cost->r) &&
+	    text_take(text, ",p=") && take_number(text, &cost->p) &&
+	    text_take(text, "$") && cost->ln < 16 * cost->r && cost->ln < 32 &&
 	    cost->p <= SCRYPT_P_MAX && memory_of(cost) <= SCRYPT_BYTES_MAX;
 }
 
@@ -177,13 +167,13 @@ take_apart(struct slice text, struct parts *out)
 {
 	*out = (struct parts){.is_slow = secret_is_slow(text)};
 	if (out->is_slow) {
-		if (!take_word(&text, "$") || !take_cost(&text, &out->cost))
+		if (!text_take(&text, "$") || !take_cost(&text, &out->cost))
 			return false;
 		out->salt = (const char *)text.data;
 		if (!take_digits(&text, SECRET_SALT_DIGITS) ||
-		    !take_word(&text, "$"))
+		    !text_take(&text, "$"))
 			return false;
-	} else if (!take_word(&text, "#")) {
+	} else if (!text_take(&text, "#")) {
 		return false;
 	}
 	out->hash = (const char *)text.data;
@@ -201,7 +191,7 @@ secret_is_text(struct slice text)
 
 	return take_apart(text, &parts) &&
 	    (parts.end.size == 0 ||
-		(take_word(&parts.end, "@") &&
+		(text_take(&parts.end, "@") &&
 		    decimal_parse(parts.end, &end_s) && end_s > 0));
 }
 
@@ -233,7 +223,7 @@ secret_has_ended(struct slice text, uint64_t now_s)
 	struct parts parts;
 	int64_t end_s;
 
-	return take_apart(text, &parts) && take_word(&parts.end, "@") &&
+	return take_apart(text, &parts) && text_take(&parts.end, "@") &&
 	    decimal_parse(parts.end, &end_s) && (uint64_t)end_s <= now_s;
 }
 

@@ -2,17 +2,16 @@
 
 #include <string.h>
 
+#include "common/base/text.h"
 #include "common/codec/utf16.h"
 
 enum status
 secret_line_take(
     const char *path, struct slice file, struct buffer *out, struct error *err)
 {
-	struct slice mark = slice_of_string("\ufeff");
 	size_t begun = buffer_size(out);
 
-	if (slice_starts_with(file, mark))
-		file = slice_of(file.data + mark.size, file.size - mark.size);
+	(void)text_take(&file, "\ufeff");
 	if (utf16_is(file))
 		utf16_to_utf8(file, out);
 	else

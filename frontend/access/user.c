@@ -5,6 +5,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/codec/append.h"
 #include "common/codec/decimal.h"
@@ -96,23 +97,11 @@ user_key(struct slice name, char memory[USER_KEY_BYTES_MAX])
 	return slice_of(memory, (size_t)size);
 }
 
-static struct slice
-behind(struct slice rule, size_t size)
-{
-	return slice_of(rule.data + size, rule.size - size);
-}
-
 /* Takes the next one off a list with blanks between; false at its end. */
 static bool
 take_word(struct slice *list, struct slice *word)
 {
-	const uint8_t *blank =
-	    list->size == 0 ? NULL : memchr(list->data, ' ', list->size);
-
-	*word = *list;
-	if (blank != NULL)
-		word->size = (size_t)(blank - list->data);
-	*list = behind(*list, word->size + (blank != NULL));
+	(void)text_cut(list, ' ', word);
 	return word->size > 0;
 }
 
@@ -156,7 +145,7 @@ names_secret(struct slice wanted, struct slice text)
 	return slice_equal(wanted, text) ||
 	    slice_equal(wanted, slice_of_string(name)) ||
 	    (wanted.size == SECRET_HASH_DIGITS &&
-		slice_starts_with(behind(text, 1), wanted));
+		slice_starts_with(text_behind(text, 1), wanted));
 }
 
 static enum status
@@ -191,14 +180,14 @@ take_uses(struct slice *rule)
 
 	if (rule->data[0] != '%')
 		return KEY_READ | KEY_WRITE;
-	*rule = behind(*rule, 1);
+	*rule = text_behind(*rule, 1);
 	while (rule->size > 0 && rule->data[0] != '~') {
 		uint8_t letter = rule->data[0] & 0xdfu;
 
 		if (letter != 'R' && letter != 'W')
 			return 0;
 		uses |= letter == 'R' ? KEY_READ : KEY_WRITE;
-		*rule = behind(*rule, 1);
+		*rule = text_behind(*rule, 1);
 	}
 	return rule->size > 0 ? uses : 0;
 }
@@ -225,7 +214,7 @@ add_keys(struct user *user, struct slice rule, struct error *err)
 
 	if (uses == 0)
 		return error_set(err, STATUS_INVALID, "Syntax error");
-	text = behind(rule, 1);
+	text = text_behind(rule, 1);
 	if (!take_pattern(&text, &is_prefix))
 		return error_set(err, STATUS_INVALID,
 		    "a pattern is a key, or the beginning of keys with * "
@@ -253,7 +242,7 @@ add_keys(struct user *user, struct slice rule, struct error *err)
 static enum status
 add_channels(struct user *user, struct slice rule, struct error *err)
 {
-	struct slice text = behind(rule, 1);
+	struct slice text = text_behind(rule, 1);
 	struct key_rule *channel;
 	bool is_prefix;
 
@@ -307,7 +296,7 @@ forget_command(struct user *user, struct slice name)
 	struct slice rule;
 
 	while (take_word(&rest, &rule)) {
-		if (slice_equal(behind(rule, 1), name))
+		if (slice_equal(text_behind(rule, 1), name))
 			continue;
 		if (buffer_size(&kept) > 0)
 			buffer_append_byte(&kept, ' ');
@@ -320,7 +309,7 @@ forget_command(struct user *user, struct slice name)
 static enum status
 change_command(struct user *user, struct slice rule, struct error *err)
 {
-	struct slice name = behind(rule, 1);
+	struct slice name = text_behind(rule, 1);
 	bool adds = rule.data[0] == '+';
 	char lower[64];
 
@@ -432,7 +421,7 @@ user_apply(struct user *user, struct slice rule, struct error *err)
 	case '$':
 		return add_hash(user, rule, err);
 	case '!':
-		return remove_secret(user, behind(rule, 1), err);
+		return remove_secret(user, text_behind(rule, 1), err);
 	case '~':
 	case '%':
 		return add_keys(user, rule, err);
@@ -447,18 +436,19 @@ user_apply(struct user *user, struct slice rule, struct error *err)
 		break;
 	}
 	if (rule.size > 3 && slice_is_word(slice_of(rule.data, 3), "db:"))
-		return add_database(user, behind(rule, 3), err);
+		return add_database(user, text_behind(rule, 3), err);
 	return error_set(err, STATUS_INVALID, "Syntax error");
 }
 
 /* As text, and stored */
 
 static void
-add_rule(struct buffer *out, const char *front, struct slice text, char end)
+add_pattern(struct buffer *out, const char *front, const struct key_rule *rule,
+    char end)
 {
 	buffer_printf(out, "%s", front);
-	buffer_append_slice(out, text);
-	buffer_append_byte(out, (uint8_t)end);
+	buffer_append_slice(out, buffer_slice(&rule->text));
+	buffer_printf(out, "%s%c", rule->is_prefix ? "*" : "", end);
 }
 
 void
@@ -471,16 +461,10 @@ user_describe_keys(const struct user *user, char end, struct buffer *out)
 	};
 
 	if (user->has_all_keys)
-		add_rule(out, "~*", SLICE_EMPTY, end);
-	for (size_t i = 0; i < user->key_count; i++) {
-		const struct key_rule *key = &user->keys[i];
-
-		buffer_printf(out, "%s", fronts[key->uses]);
-		add_rule(out, "", buffer_slice(&key->text),
-		    key->is_prefix ? '*' : end);
-		if (key->is_prefix)
-			buffer_append_byte(out, (uint8_t)end);
-	}
+		buffer_printf(out, "~*%c", end);
+	for (size_t i = 0; i < user->key_count; i++)
+		add_pattern(
+		    out, fronts[user->keys[i].uses], &user->keys[i], end);
 	for (unsigned i = 0; i <= DATABASE_MAX && !user->has_all_databases; i++)
 		if (user_may_select(user, i))
 			buffer_printf(out, "db:%u%c", i, end);
@@ -490,14 +474,9 @@ void
 user_describe_channels(const struct user *user, char end, struct buffer *out)
 {
 	if (user->has_all_channels)
-		add_rule(out, "&*", SLICE_EMPTY, end);
-	for (size_t i = 0; i < user->channel_count; i++) {
-		buffer_append_byte(out, '&');
-		buffer_append_slice(out, buffer_slice(&user->channels[i].text));
-		if (user->channels[i].is_prefix)
-			buffer_append_byte(out, '*');
-		buffer_append_byte(out, (uint8_t)end);
-	}
+		buffer_printf(out, "&*%c", end);
+	for (size_t i = 0; i < user->channel_count; i++)
+		add_pattern(out, "&", &user->channels[i], end);
 }
 
 void
@@ -506,15 +485,16 @@ user_describe(const struct user *user, char end, struct buffer *out)
 	struct slice rest = buffer_slice(&user->command_rules);
 	struct slice rule;
 
-	add_rule(out, user->is_on ? "on" : "off", SLICE_EMPTY, end);
+	buffer_printf(out, "%s%c", user->is_on ? "on" : "off", end);
 	if (user->needs_no_password)
-		add_rule(out, "nopass", SLICE_EMPTY, end);
+		buffer_printf(out, "nopass%c", end);
 	user_describe_keys(user, end, out);
 	if (!user->has_all_channels)
-		add_rule(out, "resetchannels", SLICE_EMPTY, end);
+		buffer_printf(out, "resetchannels%c", end);
 	user_describe_channels(user, end, out);
 	while (take_word(&rest, &rule))
-		add_rule(out, "", rule, end);
+		buffer_printf(out, "%.*s%c", (int)rule.size,
+		    (const char *)rule.data, end);
 }
 
 void
@@ -540,17 +520,13 @@ static enum status
 decode_rules(struct user *user, struct slice rules, struct error *err)
 {
 	while (rules.size > 0) {
-		const uint8_t *end = memchr(rules.data, '\0', rules.size);
-		size_t size;
+		struct slice rule;
 
-		if (end == NULL)
+		if (!text_cut(&rules, '\0', &rule))
 			return error_set(
 			    err, STATUS_CORRUPT, "rules without end");
-		size = (size_t)(end - rules.data);
-		if (user_apply(user, slice_of(rules.data, size), err) !=
-		    STATUS_OK)
+		if (user_apply(user, rule, err) != STATUS_OK)
 			return err->code;
-		rules = behind(rules, size + 1);
 	}
 	return STATUS_OK;
 }
