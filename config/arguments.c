@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/nearest.h"
 #include "config/config.h"
 
 struct flag {
@@ -57,11 +58,17 @@ find_action(const char *name, enum arguments_action *out)
 static enum status
 unknown_flag(const char *name, struct error *err)
 {
-	const char *nearest = schema_nearest_flag(name);
+	struct nearest nearest = {.wrong = name};
 
-	if (nearest != NULL)
+	for (enum config_key key = 0; key < CONFIG_KEY_COUNT; key++)
+		if (schema_key(key)->flag[0] != '\0')
+			nearest_offer(&nearest, schema_key(key)->flag);
+	nearest_offer(&nearest, "config");
+	for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++)
+		nearest_offer(&nearest, actions[i].name);
+	if (nearest.best != NULL)
 		return error_set(err, STATUS_INVALID,
-		    "unknown flag -%s; did you mean -%s?", name, nearest);
+		    "unknown flag -%s; did you mean -%s?", name, nearest.best);
 	return error_set(
 	    err, STATUS_INVALID, "unknown flag -%s; -help lists them", name);
 }

@@ -9,6 +9,7 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/nearest.h"
+#include "common/base/text.h"
 #include "common/base/word.h"
 #include "config/cluster.h"
 
@@ -56,28 +57,17 @@ check_text(const struct schema_key *schema, const char *text, struct error *err)
 	return STATUS_OK;
 }
 
-/* The next of several words with blanks between; size 0 at the end. */
-static struct slice
-next_word(const char **words)
-{
-	struct slice word;
-
-	*words += strspn(*words, " ");
-	word = slice_of(*words, strcspn(*words, " "));
-	*words += word.size;
-	return word;
-}
-
 static enum status
 check_word(const struct schema_key *schema, const char *text, struct error *err)
 {
 	char copy[SCHEMA_NAME_BYTES_MAX];
 	char best[SCHEMA_NAME_BYTES_MAX + 20] = "";
-	const char *words = schema->words;
+	struct slice words = slice_of_string(schema->words);
 	struct nearest nearest = {.wrong = text};
 	struct slice word;
 
-	while ((word = next_word(&words)).size > 0) {
+	while (words.size > 0) {
+		(void)text_cut(&words, ' ', &word);
 		if (slice_is_word(word, text))
 			return STATUS_OK;
 		snprintf(copy, sizeof(copy), "%.*s", (int)word.size,

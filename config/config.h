@@ -4,7 +4,7 @@
  *
  * A value is taken from the first of these that has one: a flag, the
  * environment, the configuration file, the default. Fill in the other order:
- * config_init, config_load_file, config_load_environment, flags.
+ * config_init, config_load_files, config_load_environment, flags.
  *
  * Failure    STATUS_INVALID; the text says where the value stands (file, line
  *            and column, variable or flag), what it is, and what to write.

@@ -342,8 +342,8 @@ load_stream(struct loader *loader, struct error *err)
 	}
 }
 
-enum status
-config_load_file(struct config *config, const char *path, struct error *err)
+static enum status
+load_file(void *config, const char *path, struct error *err)
 {
 	struct loader loader = {.config = config};
 	enum status status = source_open(&loader.source, path, err);
@@ -354,14 +354,8 @@ config_load_file(struct config *config, const char *path, struct error *err)
 	return status;
 }
 
-static enum status
-on_file(void *context, const char *path, struct error *err)
-{
-	return config_load_file(context, path, err);
-}
-
 enum status
 config_load_files(struct config *config, const char *path, struct error *err)
 {
-	return drop_ins_list(path, on_file, config, err);
+	return drop_ins_list(path, load_file, config, err);
 }

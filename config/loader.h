@@ -14,11 +14,10 @@
 
 struct config;
 
-/* Takes the values in the file at `path` into `config`. */
-enum status config_load_file(
-    struct config *config, const char *path, struct error *err) MUST_CHECK;
-
-/* The same of that file and its drop-ins; of several values the last counts. */
+/*
+ * Takes the values in the file at `path` and in its drop-ins into `config`; of
+ * several the last counts.
+ */
 enum status config_load_files(
     struct config *config, const char *path, struct error *err) MUST_CHECK;
 

@@ -100,19 +100,3 @@ schema_nearest_path(const char *wrong)
 	}
 	return NULL;
 }
-
-const char *
-schema_nearest_flag(const char *wrong)
-{
-	struct nearest nearest = {.wrong = wrong};
-	static const char *const actions[] = {
-	    "config", "check-config", "print-config", "version", "help"};
-
-	for (size_t i = 0; i < CONFIG_KEY_COUNT; i++) {
-		if (keys[i].flag[0] != '\0')
-			nearest_offer(&nearest, keys[i].flag);
-	}
-	for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++)
-		nearest_offer(&nearest, actions[i]);
-	return nearest.best;
-}

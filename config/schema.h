@@ -56,8 +56,7 @@ bool schema_find_section(const char *name, enum config_key *first);
 void
 schema_environment_name(enum config_key key, char out[SCHEMA_NAME_BYTES_MAX]);
 
-/* The path, or the flag, nearest to a wrong one; NULL when none is near. */
+/* The path nearest to a wrong one; NULL when none is near. */
 const char *schema_nearest_path(const char *wrong);
-const char *schema_nearest_flag(const char *wrong);
 
 #endif

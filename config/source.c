@@ -19,14 +19,6 @@
 #define NO_SECTION "did not find expected key"
 
 enum status
-source_fail_at(
-    const struct source *source, const yaml_mark_t *mark, struct error *err)
-{
-	return error_wrap(
-	    err, "%s:%zu:%zu", source->path, mark->line + 1, mark->column + 1);
-}
-
-enum status
 source_refuse(const struct source *source, const yaml_mark_t *mark,
     struct error *err, const char *format, ...)
 {
@@ -37,7 +29,8 @@ source_refuse(const struct source *source, const yaml_mark_t *mark,
 	vsnprintf(text, sizeof(text), format, arguments);
 	va_end(arguments);
 	error_set(err, STATUS_INVALID, "%s", text);
-	return source_fail_at(source, mark, err);
+	return error_wrap(
+	    err, "%s:%zu:%zu", source->path, mark->line + 1, mark->column + 1);
 }
 
 enum status

@@ -40,11 +40,7 @@ enum status source_next(
  */
 enum status source_fail_read(const char *path, int errnum, struct error *err);
 
-/* Wraps an error with the place that `mark` is. */
-enum status source_fail_at(
-    const struct source *source, const yaml_mark_t *mark, struct error *err);
-
-/* Makes one, STATUS_INVALID, and wraps it so. */
+/* STATUS_INVALID, with the place that `mark` is before the text. */
 enum status source_refuse(const struct source *source, const yaml_mark_t *mark,
     struct error *err, const char *format, ...) PRINTF_LIKE(4, 5);
 

@@ -80,17 +80,20 @@ set(struct client_config *config, enum client_setting setting, const char *text,
 /* The file */
 
 static enum status
-unknown_key(const char *key, struct error *err)
+unknown_key(const struct source *source, const char *key,
+    const yaml_mark_t *mark, struct error *err)
 {
 	struct nearest nearest = {.wrong = key};
 
+	if (source_find_unseen(source, mark, err))
+		return err->code;
 	for (size_t i = 0; i < CLIENT_SETTING_COUNT; i++)
 		nearest_offer(&nearest, rows[i].key);
 	if (nearest.best != NULL)
-		return error_set(err, STATUS_INVALID,
+		return source_refuse(source, mark, err,
 		    "unknown key \"%.60s\"; did you mean \"%s\"?", key,
 		    nearest.best);
-	return error_set(err, STATUS_INVALID,
+	return source_refuse(source, mark, err,
 	    "unknown key \"%.60s\"; there are endpoint, user, secret, "
 	    "secret_file, tls, tls_authority, tls_certificate and tls_key",
 	    key);
@@ -121,9 +124,8 @@ take_text(struct source *source, const char *key, struct buffer *text,
 		} else if (event.type == YAML_SEQUENCE_END_EVENT) {
 			is_end = true;
 		} else {
-			error_set(err, STATUS_INVALID,
+			status = source_refuse(source, &event.start_mark, err,
 			    "%s must be a single value", key);
-			status = source_fail_at(source, &event.start_mark, err);
 		}
 		yaml_event_delete(&event);
 		if (status != STATUS_OK)
@@ -149,13 +151,8 @@ take_entry(struct client_config *config, struct source *source,
 		i++;
 	if (strcmp(key, "endpoints") == 0)
 		i = CLIENT_ENDPOINT;
-	if (i == CLIENT_SETTING_COUNT) {
-		if (!source_find_unseen(source, &event->start_mark, err)) {
-			(void)unknown_key(key, err);
-			(void)source_fail_at(source, &event->start_mark, err);
-		}
-		return err->code;
-	}
+	if (i == CLIENT_SETTING_COUNT)
+		return unknown_key(source, key, &event->start_mark, err);
 	status = take_text(source, rows[i].key, &text, err);
 	if (status == STATUS_OK && config->values[i].origin != NULL)
 		config->is_for_other |= i == CLIENT_USER &&
@@ -191,10 +188,9 @@ take_file(
 		} else if (event.type == YAML_SEQUENCE_START_EVENT ||
 		    (event.type == YAML_SCALAR_EVENT &&
 			event.data.scalar.length > 0)) {
-			error_set(err, STATUS_INVALID,
+			status = source_refuse(source, &event.start_mark, err,
 			    "the file must be keys with values, such as "
 			    "\"endpoint: node1:9090\"");
-			status = source_fail_at(source, &event.start_mark, err);
 		}
 		yaml_event_delete(&event);
 		if (status != STATUS_OK || is_end)

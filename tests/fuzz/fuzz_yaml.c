@@ -27,7 +27,7 @@ print_and_load(const struct config *config)
 
 	config_print(config, &printed);
 	config_init(&again);
-	if (config_load_file(&again,
+	if (config_load_files(&again,
 		fuzz_file("again.yaml", buffer_slice(&printed)),
 		&err) != STATUS_OK)
 		check_failed(err.text, __FILE__, __LINE__);
@@ -44,7 +44,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct error err;
 
 	config_init(&config);
-	if (config_load_file(&config, path, &err) == STATUS_OK) {
+	if (config_load_files(&config, path, &err) == STATUS_OK) {
 		if (config_check(&config, &err) == STATUS_OK)
 			print_and_load(&config);
 	} else {

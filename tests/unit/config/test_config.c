@@ -264,7 +264,7 @@ printed_settings_load_to_the_same_and_name_their_origin(void)
 	fclose(file);
 	config_init(&again);
 	ASSERT_OK(
-	    config_load_file(&again, scratch_path(&scratch, "k.yaml"), &err),
+	    config_load_files(&again, scratch_path(&scratch, "k.yaml"), &err),
 	    &err);
 	for (int key = 0; key < CONFIG_KEY_COUNT; key++) {
 		CU_ASSERT_STRING_EQUAL(

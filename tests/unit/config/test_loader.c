@@ -18,7 +18,7 @@ load_bytes(struct config *config, struct slice bytes, struct error *err)
 	config_init(config);
 	fwrite(bytes.data, 1, bytes.size, file);
 	fclose(file);
-	return config_load_file(config, "k.yaml", err);
+	return config_load_files(config, "k.yaml", err);
 }
 
 static enum status
@@ -282,10 +282,10 @@ file_that_cannot_be_read_is_named(void)
 
 	config_init(&config);
 	CU_ASSERT_EQUAL(
-	    config_load_file(&config, "no.yaml", &err), STATUS_NOT_FOUND);
+	    config_load_files(&config, "no.yaml", &err), STATUS_NOT_FOUND);
 	CU_ASSERT_STRING_EQUAL(err.text,
 	    "open no.yaml: no such file; name one that exists with -config");
-	CU_ASSERT_EQUAL(config_load_file(&config, ".", &err), STATUS_INVALID);
+	CU_ASSERT_EQUAL(config_load_files(&config, ".", &err), STATUS_INVALID);
 	CU_ASSERT_STRING_EQUAL(
 	    err.text, ". is a folder; name a file with -config");
 	config_deinit(&config);
@@ -303,7 +303,7 @@ oversized_file_is_refused(void)
 	fclose(file);
 	config_init(&config);
 	CU_ASSERT_EQUAL(
-	    config_load_file(&config, "k.yaml", &err), STATUS_INVALID);
+	    config_load_files(&config, "k.yaml", &err), STATUS_INVALID);
 	CU_ASSERT_STRING_EQUAL(err.text, "k.yaml is larger than 1048576 bytes");
 	config_deinit(&config);
 }
@@ -343,7 +343,7 @@ example_file_is_the_defaults(void)
 	struct error err;
 
 	config_init(&config);
-	ASSERT_OK(config_load_file(&config, example_path, &err), &err);
+	ASSERT_OK(config_load_files(&config, example_path, &err), &err);
 	for (int i = 0; i < CONFIG_KEY_COUNT; i++) {
 		enum config_key key = (enum config_key)i;
 
