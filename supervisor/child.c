@@ -12,7 +12,6 @@
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/worker/control_message.h"
-#include "supervisor/spawn.h"
 
 #define MOVE(state) (1u << CHILD_##state)
 
@@ -138,20 +137,14 @@ wait_after_failure(struct child *child, uint64_t ready_ms, uint64_t now_ms)
 }
 
 enum status
-child_start(struct child *child, const struct child_options *options,
+child_start(struct child *child, const struct spawn_options *options,
     uint64_t now_ms, struct error *err)
 {
-	struct spawn_options spawn = {.program = options->program,
-	    .path = options->path,
-	    .name = child->plan->name,
-	    .fds = options->fds,
-	    .fd_count = options->fd_count};
-
 	CHECK(!child_is_running(child));
 	if (child->started_ms != 0)
 		child->restarts++;
 	child->started_ms = child->heard_ms = now_ms;
-	if (spawn_start(&spawn, &child->pid, &child->control_fd, err) !=
+	if (spawn_start(options, &child->pid, &child->control_fd, err) !=
 	    STATUS_OK) {
 		/* A child that could not exec is reaped as nobody's. */
 		child->pid = 0;

@@ -17,6 +17,7 @@
 #include "common/base/status.h"
 #include "supervisor/plan.h"
 #include "supervisor/restart_policy.h"
+#include "supervisor/spawn.h"
 
 /*
  * One that clients connect to is restarted without a pause: its process goes
@@ -47,13 +48,6 @@ enum child_exit {
 	CHILD_EXIT_WANTED, /* it was told to stop */
 	CHILD_EXIT_FAILED, /* it is WAITING now */
 	CHILD_EXIT_REFUSED, /* the same; a sysexits code before it was ready */
-};
-
-struct child_options {
-	int program; /* the executable; -1: it is missing */
-	const char *path; /* where it lay */
-	const int *fds; /* for descriptors 4 and up */
-	size_t fd_count;
 };
 
 #define CHILD_EXIT_BYTES_MAX 48
@@ -112,7 +106,7 @@ void child_hand_over(struct child *child);
  * fails it is WAITING, as if it had died, and the failure is returned.
  */
 enum status
-child_start(struct child *child, const struct child_options *options,
+child_start(struct child *child, const struct spawn_options *options,
     uint64_t now_ms, struct error *err) MUST_CHECK;
 
 /* Takes what has arrived on control_fd; true if it has become READY. */

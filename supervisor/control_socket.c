@@ -10,6 +10,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/os/process_rank.h"
 
 #define OUT_BYTES_MAX (1 << 20)
@@ -111,28 +112,25 @@ client_serve(struct control_socket *control, struct client *client)
 
 	for (;;) {
 		struct slice in = buffer_slice(&client->in);
-		const uint8_t *end =
-		    in.size == 0 ? NULL : memchr(in.data, '\n', in.size);
-		size_t size;
+		struct slice text;
 
-		if (end == NULL)
-			return in.size <= CONTROL_SOCKET_LINE_BYTES_MAX;
-		size = (size_t)(end - in.data);
-		if (size > CONTROL_SOCKET_LINE_BYTES_MAX ||
-		    memchr(in.data, '\0', size) != NULL ||
+		if (!text_cut(&in, '\n', &text))
+			return text.size <= CONTROL_SOCKET_LINE_BYTES_MAX;
+		if (text.size > CONTROL_SOCKET_LINE_BYTES_MAX ||
+		    memchr(text.data, '\0', text.size) != NULL ||
 		    buffer_size(&client->out) > OUT_BYTES_MAX)
 			return false;
-		snprintf(
-		    line, sizeof(line), "%.*s", (int)size, (char *)in.data);
-		if (size > 0 && line[size - 1] == '\r')
-			line[size - 1] = '\0';
+		snprintf(line, sizeof(line), "%.*s", (int)text.size,
+		    (char *)text.data);
+		if (text.size > 0 && line[text.size - 1] == '\r')
+			line[text.size - 1] = '\0';
 		control->asking = client;
 		control->on_request(control->context, line, &client->out);
 		control->asking = NULL;
 		if (client->fd < 0)
 			return false;
 		buffer_append_byte(&client->out, '\n');
-		buffer_consume(&client->in, size + 1);
+		buffer_consume(&client->in, text.size + 1);
 	}
 }
 

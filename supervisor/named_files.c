@@ -26,9 +26,8 @@ static const enum config_key keys[] = {CONFIG_PORT_TLS_CERTIFICATE,
     CONFIG_PASSWORD_FILE};
 #define KEYS (sizeof(keys) / sizeof(keys[0]))
 
-/* When it was written, if this process alone may read it; else 0. */
-static uint64_t
-find_copied(const char *path)
+uint64_t
+named_files_copied_ns(const char *path)
 {
 	struct stat info;
 	bool is_there;
@@ -53,13 +52,7 @@ named_files_find_copied(
 	for (size_t i = 0; i < KEYS; i++)
 		if (!config_is(config, keys[i], "none"))
 			copied_ns[keys[i]] =
-			    find_copied(config_text(config, keys[i]));
-}
-
-bool
-named_files_is_copied(const char *path)
-{
-	return find_copied(path) != 0;
+			    named_files_copied_ns(config_text(config, keys[i]));
 }
 
 int
@@ -94,7 +87,7 @@ path_of(
 
 	if (config_is(config, key, "none"))
 		return NULL;
-	if (find_copied(path) == 0)
+	if (named_files_copied_ns(path) == 0)
 		return path;
 	snprintf(
 	    memory, PATH_BYTES, "/proc/self/fd/%d", named_files_copy(path));
@@ -131,15 +124,27 @@ check_is_there(
 	return error_wrap(err, "%s", name);
 }
 
+/* Of a certificate, its key and an authority, in this order. */
 static enum status
-check_tls(const struct tls_files *files, const char *names, struct error *err)
+check_tls(const struct config *config, const enum config_key settings[3],
+    enum tls_use use, struct error *err)
 {
+	char memory[3][PATH_BYTES];
+	const struct tls_files files = {
+	    .certificate = path_of(config, settings[0], memory[0]),
+	    .key = path_of(config, settings[1], memory[1]),
+	    .authority = path_of(config, settings[2], memory[2]),
+	    .use = use,
+	};
 	struct tls *tls;
 
-	if (files->certificate == NULL)
+	if (files.certificate == NULL)
 		return STATUS_OK;
-	if (tls_open(files, &tls, err) != STATUS_OK)
-		return error_wrap(err, "%s", names);
+	if (tls_open(&files, &tls, err) != STATUS_OK)
+		return error_wrap(err, "%s, %s, %s",
+		    schema_key(settings[0])->path,
+		    schema_key(settings[1])->path,
+		    schema_key(settings[2])->path);
 	tls_close(tls);
 	return STATUS_OK;
 }
@@ -167,30 +172,16 @@ check_token(const struct config *config, struct error *err)
 enum status
 named_files_check(const struct config *config, struct error *err)
 {
-	char memory[6][PATH_BYTES];
-	struct tls_files port = {
-	    .certificate =
-		path_of(config, CONFIG_PORT_TLS_CERTIFICATE, memory[0]),
-	    .key = path_of(config, CONFIG_PORT_TLS_KEY, memory[1]),
-	    .authority = path_of(config, CONFIG_PORT_TLS_AUTHORITY, memory[2]),
-	    .use = TLS_SERVER,
-	};
-	struct tls_files nodes = {
-	    .certificate = path_of(config, CONFIG_TLS_CERTIFICATE, memory[3]),
-	    .key = path_of(config, CONFIG_TLS_KEY, memory[4]),
-	    .authority = path_of(config, CONFIG_TLS_AUTHORITY, memory[5]),
-	    .use = TLS_NODES,
-	};
+	static const enum config_key port[] = {CONFIG_PORT_TLS_CERTIFICATE,
+	    CONFIG_PORT_TLS_KEY, CONFIG_PORT_TLS_AUTHORITY};
+	static const enum config_key nodes[] = {
+	    CONFIG_TLS_CERTIFICATE, CONFIG_TLS_KEY, CONFIG_TLS_AUTHORITY};
 
 	for (size_t i = 0; i < KEYS; i++)
 		if (check_is_there(config, keys[i], err) != STATUS_OK)
 			return err->code;
-	if (check_tls(&port, "tls.certificate, tls.key, tls.authority", err) !=
-		STATUS_OK ||
-	    check_tls(&nodes,
-		"cluster.tls_certificate, cluster.tls_key, "
-		"cluster.tls_authority",
-		err) != STATUS_OK)
+	if (check_tls(config, port, TLS_SERVER, err) != STATUS_OK ||
+	    check_tls(config, nodes, TLS_NODES, err) != STATUS_OK)
 		return err->code;
 	return check_token(config, err);
 }

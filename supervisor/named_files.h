@@ -28,8 +28,8 @@ named_files_check(const struct config *config, struct error *err) MUST_CHECK;
 void named_files_find_copied(
     const struct config *config, uint64_t copied_ns[CONFIG_KEY_COUNT]);
 
-/* Whether root alone may read it, and this process as well. */
-bool named_files_is_copied(const char *path);
+/* When it was written, if this process and root alone may read it; else 0. */
+uint64_t named_files_copied_ns(const char *path);
 
 /* A copy in memory, for the caller to close; empty if it cannot be read. */
 int named_files_copy(const char *path);

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "common/log/log.h"
-#include "common/os/clock.h"
 #include "config/config.h"
 #include "supervisor/data_directory.h"
 #include "supervisor/named_files.h"
@@ -22,12 +21,6 @@
  */
 #define SOON_MS 3000
 #define FAILED_MS 1000
-
-static uint64_t
-now(void)
-{
-	return clock_monotonic_ms(&clock_system);
-}
 
 struct plan *
 supervisor_make_plan(const struct supervisor *supervisor)
@@ -80,7 +73,8 @@ supervisor_is_whole(const struct supervisor *supervisor)
 uint64_t
 supervisor_patience_end_ms(const struct supervisor *supervisor)
 {
-	return now() + config_number(supervisor->config, CONFIG_STOP_TIMEOUT);
+	return node_now() +
+	    config_number(supervisor->config, CONFIG_STOP_TIMEOUT);
 }
 
 static uint64_t
@@ -100,14 +94,15 @@ supervisor_stop(struct supervisor *supervisor, int exit_code)
 	supervisor->kill_soon_ms = supervisor->kill_ms;
 	if (supervisor->reexec->next >= 0) {
 		supervisor->kill_soon_ms =
-		    least(supervisor->kill_ms, now() + SOON_MS);
-		notify_reloading(&supervisor->notify, "taking a new program");
+		    least(supervisor->kill_ms, node_now() + SOON_MS);
+		notify_enter(&supervisor->notify, NOTIFY_RELOADING,
+		    "taking a new program");
 		log_event(LOG_INFO, "stopping",
 		    "text=\"another program goes on in this process\"");
 		return;
 	}
 	(void)reexec_cancel(supervisor->reexec);
-	notify_stopping(&supervisor->notify);
+	notify_enter(&supervisor->notify, NOTIFY_STOPPING, "stopping");
 	log_event(LOG_INFO, "stopping", "exit_code=%d", exit_code);
 }
 
@@ -121,7 +116,7 @@ supervisor_give_up(
 	/* Clients wait: whatever hangs is not waited for. */
 	if (returns)
 		supervisor->kill_ms = supervisor->kill_soon_ms =
-		    least(supervisor->kill_ms, now() + FAILED_MS);
+		    least(supervisor->kill_ms, node_now() + FAILED_MS);
 }
 
 void
@@ -133,7 +128,7 @@ supervisor_kill_all(struct supervisor *supervisor)
 	for (size_t i = 0; i < supervisor->process_count; i++) {
 		struct child *child = &supervisor->children[i];
 
-		child_stop(child, false, now(), now());
+		child_stop(child, false, node_now(), node_now());
 		if (child_is_running(child))
 			log_event(LOG_WARN, "worker_killed", "worker=%s",
 			    child->plan->name);
@@ -153,7 +148,7 @@ supervisor_fail_start(
 	    "worker=%s exit=\"%s\" text=\"starting it again will not help; "
 	    "its own lines above say why\"",
 	    child->plan->name, child->last_exit);
-	child_stop(child, false, now(), now());
+	child_stop(child, false, node_now(), node_now());
 	supervisor_give_up(supervisor, exit_code, reason);
 	/* The last lines of the log, which are shown with this, are others'. */
 	notify_status(&supervisor->notify,
@@ -166,9 +161,10 @@ supervisor_start_child(struct supervisor *supervisor, struct child *child)
 	int fds[PLAN_FDS_MAX];
 	char path[PATH_BYTES_MAX];
 	const struct worker_plan *plan = child->plan;
-	struct child_options options = {
+	struct spawn_options options = {
 	    .program = programs_find(&supervisor->programs, plan->program),
 	    .path = path,
+	    .name = plan->name,
 	    .fds = fds,
 	    .fd_count = plan->fd_count};
 	enum status status;
@@ -196,7 +192,7 @@ supervisor_start_child(struct supervisor *supervisor, struct child *child)
 			break;
 		}
 	}
-	status = child_start(child, &options, now(), &err);
+	status = child_start(child, &options, node_now(), &err);
 	for (size_t i = 0; i < plan->fd_count; i++)
 		if (plan->fds[i].kind == PLAN_FD_FILE)
 			close(fds[i]);
@@ -214,8 +210,8 @@ void
 supervisor_restart(struct supervisor *supervisor, struct child *child)
 {
 	if (child->former == NULL || child->state != CHILD_READY) {
-		child_stop(
-		    child, true, now(), supervisor_patience_end_ms(supervisor));
+		child_stop(child, true, node_now(),
+		    supervisor_patience_end_ms(supervisor));
 		return;
 	}
 	/* One former process at a time: until it has ended, this one waits. */

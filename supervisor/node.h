@@ -10,6 +10,8 @@
 #include <stdint.h>
 
 #include "common/base/status.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
 #include "common/os/path.h"
 #include "config/cluster.h"
 #include "supervisor/child.h"
@@ -44,6 +46,7 @@ struct supervisor {
 	char node_id[CLUSTER_NODE_ID_BYTES];
 	struct data_directory *data;
 	struct runtime_directory *runtime;
+	struct log_limiter runtime_log; /* its loss is not told at each look */
 	/* As plan.h numbers them; -1 where there is none. */
 	int listeners[LISTENER_COUNT][LISTEN_FDS];
 	int metrics_fds[PLAN_WORKERS_MAX]; /* by worker */
@@ -67,6 +70,13 @@ struct supervisor {
 	bool is_killing; /* a second signal, or patience has ended */
 	int exit_code;
 };
+
+/* The time that all of its moments are in: monotonic milliseconds. */
+static inline uint64_t
+node_now(void)
+{
+	return clock_monotonic_ms(&clock_system);
+}
 
 /* The plan that follows from the configuration. */
 struct plan *supervisor_make_plan(const struct supervisor *supervisor);

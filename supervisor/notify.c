@@ -69,23 +69,9 @@ notify_status(struct notify *notify, const char *text)
 }
 
 void
-notify_ready(struct notify *notify, const char *text)
+notify_enter(struct notify *notify, const char *state, const char *text)
 {
-	notify->state = "READY=1\n";
-	notify_status(notify, text);
-}
-
-void
-notify_stopping(struct notify *notify)
-{
-	notify->state = "STOPPING=1\n";
-	notify_status(notify, "stopping");
-}
-
-void
-notify_reloading(struct notify *notify, const char *text)
-{
-	notify->state = "RELOADING=1\n";
+	notify->state = state;
 	notify_status(notify, text);
 }
 

@@ -11,8 +11,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define NOTIFY_READY "READY=1\n"
+#define NOTIFY_RELOADING "RELOADING=1\n"
+#define NOTIFY_STOPPING "STOPPING=1\n"
+
 struct notify {
-	const char *state; /* "READY=1\n", "STOPPING=1\n", ...; "" before */
+	const char *state; /* one of those; "" before */
 	const char *status; /* what "systemctl status" shows */
 	bool is_owed;
 };
@@ -26,11 +30,9 @@ bool notify_is_wanted(void);
  */
 const char *notify_unit_advice(void);
 
-/* The server serves. Texts are borrowed for good, here and below. */
-void notify_ready(struct notify *notify, const char *text);
+/* One of the states above. Texts are borrowed for good, here and below. */
+void notify_enter(struct notify *notify, const char *state, const char *text);
 void notify_status(struct notify *notify, const char *text);
-void notify_stopping(struct notify *notify);
-void notify_reloading(struct notify *notify, const char *text);
 
 /* Says what is owed, if anything is. Called in each turn. */
 void notify_again(struct notify *notify);

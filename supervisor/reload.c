@@ -102,7 +102,7 @@ read_configuration(struct reload *reload, struct error *err)
 static enum status
 check_is_open(void *context, const char *path, struct error *err)
 {
-	return named_files_is_copied(path)
+	return named_files_copied_ns(path) != 0
 	    ? error_set(err, STATUS_IO, "root alone may read %.200s", path)
 	    : STATUS_OK;
 }

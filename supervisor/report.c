@@ -8,7 +8,6 @@
 #include "common/base/version.h"
 #include "common/codec/json_text.h"
 #include "common/log/log.h"
-#include "common/os/clock.h"
 #include "common/worker/control_message.h"
 #include "config/config.h"
 #include "supervisor/answer.h"
@@ -34,7 +33,7 @@ append_worker(struct buffer *out, const struct child *child, uint64_t now_ms)
 static void
 append_workers(struct buffer *out, const struct supervisor *supervisor)
 {
-	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	uint64_t now_ms = node_now();
 
 	buffer_printf(out, ",\"workers\":[");
 	for (size_t i = 0; i < supervisor->child_count; i++) {
@@ -103,7 +102,7 @@ static void
 answer_status(
     struct supervisor *supervisor, const char *state, struct buffer *out)
 {
-	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	uint64_t now_ms = node_now();
 
 	buffer_printf(out, "{\"ok\":true");
 	json_member_text(out, "version", KVSTORE_VERSION);

@@ -15,13 +15,11 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
-#include "common/log/log.h"
 #include "common/os/file.h"
 #include "common/os/file_tree.h"
 #include "common/os/path.h"
 
 #define TMPFS_MAGIC 0x01021994
-#define LOG_INTERVAL_MS 10000
 /* How long another start may take to look at our folder, or to remove it. */
 #define TAKE_OVER_MS 2000
 #define TAKE_OVER_POLL_MS 5
@@ -30,18 +28,15 @@ struct runtime_directory {
 	char path[PATH_BYTES_MAX];
 	char owner[PATH_BYTES_MAX + 64]; /* the text of the file "owner" */
 	int owner_fd; /* locked; -1 until then */
-	struct log_limiter log;
-	bool is_tmpfs;
 	bool is_systemds; /* then only its content is ours to remove */
 };
 
 static bool
-is_writable_tmpfs(const char *path)
+is_tmpfs(const char *path)
 {
 	struct statfs info;
 
-	return statfs(path, &info) == 0 && info.f_type == TMPFS_MAGIC &&
-	    access(path, W_OK | X_OK) == 0;
+	return statfs(path, &info) == 0 && info.f_type == TMPFS_MAGIC;
 }
 
 static void
@@ -55,7 +50,8 @@ choose_path(const struct runtime_directory_options *options,
 	} else if (options->systemd_path != NULL) {
 		directory->is_systemds = true;
 		snprintf(directory->path, size, "%s", options->systemd_path);
-	} else if (is_writable_tmpfs(options->shared_memory)) {
+	} else if (is_tmpfs(options->shared_memory) &&
+	    access(options->shared_memory, W_OK | X_OK) == 0) {
 		snprintf(directory->path, size, "%s/kvstore-%u-%08" PRIx32,
 		    options->shared_memory, (unsigned)geteuid(),
 		    checksum32(slice_of_string(options->data_path), 0));
@@ -191,16 +187,6 @@ look_at_folder(void *context, const char *name, struct error *err)
 	path_join(path, options->shared_memory, name);
 	remove_if_left_over(path, options->store_id);
 	return STATUS_OK;
-}
-
-/* Removes the folders of this user that no server has any more. */
-static void
-remove_left_overs(const struct runtime_directory_options *options)
-{
-	struct error ignored;
-
-	(void)!directory_list(
-	    options->shared_memory, look_at_folder, (void *)options, &ignored);
 }
 
 static enum status
@@ -340,17 +326,16 @@ runtime_directory_open(const struct runtime_directory_options *options,
     struct runtime_directory **out, struct error *err)
 {
 	struct runtime_directory *directory = mem_new(sizeof(*directory));
-	struct statfs info;
+	struct error ignored;
 
 	*out = NULL;
 	directory->owner_fd = -1;
-	directory->log.interval_ms = LOG_INTERVAL_MS;
-	remove_left_overs(options);
+	/* The folders of this user that no server has any more go. */
+	(void)!directory_list(
+	    options->shared_memory, look_at_folder, (void *)options, &ignored);
 	choose_path(options, directory);
 	if (take_over_patiently(options, directory, err) != STATUS_OK)
 		goto fail;
-	directory->is_tmpfs =
-	    statfs(directory->path, &info) == 0 && info.f_type == TMPFS_MAGIC;
 	*out = directory;
 	return STATUS_OK;
 fail:
@@ -380,7 +365,7 @@ runtime_directory_holds(
 bool
 runtime_directory_is_tmpfs(const struct runtime_directory *directory)
 {
-	return directory->is_tmpfs;
+	return is_tmpfs(directory->path);
 }
 
 bool
@@ -403,12 +388,6 @@ runtime_directory_renew(struct runtime_directory *directory, struct error *err)
 		return STATUS_OK;
 	return check_path(directory, err) == STATUS_OK ? sign(directory, err)
 						       : err->code;
-}
-
-struct log_limiter *
-runtime_directory_log(struct runtime_directory *directory)
-{
-	return &directory->log;
 }
 
 void

@@ -20,7 +20,6 @@
 /* Longer paths leave no room for the names of sockets in it. */
 #define RUNTIME_PATH_BYTES_MAX 88
 
-struct log_limiter;
 struct runtime_directory;
 
 struct runtime_directory_options {
@@ -54,9 +53,6 @@ bool runtime_directory_is_there(const struct runtime_directory *directory);
  */
 enum status runtime_directory_renew(
     struct runtime_directory *directory, struct error *err) MUST_CHECK;
-
-/* For what is wrong with it, which is not to be said at each look. */
-struct log_limiter *runtime_directory_log(struct runtime_directory *directory);
 
 /* Removes the folder with all in it, and frees. NULL is allowed. */
 void runtime_directory_close(struct runtime_directory *directory);

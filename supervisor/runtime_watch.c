@@ -3,7 +3,6 @@
 #include <inttypes.h>
 
 #include "common/log/log.h"
-#include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
 #include "supervisor/control_socket.h"
@@ -40,8 +39,8 @@ runtime_watch(struct supervisor *supervisor)
 		path_exists(path)))
 		return;
 	if (renew(supervisor, path, &err) != STATUS_OK) {
-		if (log_limiter_pass(runtime_directory_log(supervisor->runtime),
-			clock_monotonic_ms(&clock_system), &suppressed))
+		if (log_limiter_pass(
+			&supervisor->runtime_log, node_now(), &suppressed))
 			log_event(LOG_ERROR, "runtime_directory_missing",
 			    "path=%s error=\"%s\" suppressed=%" PRIu64, folder,
 			    err.text, suppressed);

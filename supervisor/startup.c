@@ -13,7 +13,6 @@
 
 #include "common/base/check.h"
 #include "common/log/log.h"
-#include "common/os/clock.h"
 #include "common/os/processors.h"
 #include "config/config.h"
 #include "supervisor/configuration.h"
@@ -25,11 +24,7 @@
 #include "supervisor/socket_file.h"
 #include "supervisor/supervisor.h"
 
-static uint64_t
-now(void)
-{
-	return clock_monotonic_ms(&clock_system);
-}
+#define RUNTIME_LOG_INTERVAL_MS 10000
 
 static int
 exit_code_of(enum status status)
@@ -57,43 +52,35 @@ exit_code_of(enum status status)
 }
 
 static enum status
-open_directories(
-    struct supervisor *supervisor, int *exit_code, struct error *err)
+open_directories(struct supervisor *supervisor, struct error *err)
 {
 	struct runtime_directory_options options = {
 	    .path = config_text(supervisor->config, CONFIG_RUNTIME_DIR),
 	    .systemd_path = getenv("RUNTIME_DIRECTORY"),
 	    .shared_memory = "/dev/shm",
 	};
-	enum status status = data_directory_open(
-	    config_text(supervisor->config, CONFIG_DATA_DIR),
-	    reexec_take(supervisor->reexec, "lock"), &supervisor->data, err);
 
-	if (status != STATUS_OK) {
-		*exit_code = status == STATUS_UNAVAILABLE
-		    ? EX_CANTCREAT
-		    : exit_code_of(status);
-		return status;
-	}
-	if (!cluster_is_wanted(supervisor->config) &&
-	    data_directory_check_alone(supervisor->data, err) != STATUS_OK) {
-		*exit_code = exit_code_of(err->code);
+	if (data_directory_open(
+		config_text(supervisor->config, CONFIG_DATA_DIR),
+		reexec_take(supervisor->reexec, "lock"), &supervisor->data,
+		err) != STATUS_OK)
 		return err->code;
-	}
+	if (!cluster_is_wanted(supervisor->config) &&
+	    data_directory_check_alone(supervisor->data, err) != STATUS_OK)
+		return err->code;
 	options.data_path = data_directory_path(supervisor->data);
 	options.store_id = data_directory_store_id(supervisor->data);
-	status = runtime_directory_open(&options, &supervisor->runtime, err);
-	if (status == STATUS_OK)
-		status = data_directory_note_runtime(supervisor->data,
-		    runtime_directory_path(supervisor->runtime), err);
-	*exit_code = exit_code_of(status);
-	if (status == STATUS_OK &&
-	    !runtime_directory_is_tmpfs(supervisor->runtime))
+	if (runtime_directory_open(&options, &supervisor->runtime, err) !=
+		STATUS_OK ||
+	    data_directory_note_runtime(supervisor->data,
+		runtime_directory_path(supervisor->runtime), err) != STATUS_OK)
+		return err->code;
+	if (!runtime_directory_is_tmpfs(supervisor->runtime))
 		log_event(LOG_WARN, "runtime_on_disk",
 		    "path=%s text=\"no tmpfs: memtables cost disk writes; "
 		    "mount one on /dev/shm or set runtime_dir\"",
 		    runtime_directory_path(supervisor->runtime));
-	return status;
+	return STATUS_OK;
 }
 
 /*
@@ -148,7 +135,7 @@ open_socket(const struct supervisor *supervisor, int *fd, struct error *err)
 }
 
 static enum status
-open_listeners(struct supervisor *supervisor, int *exit_code, struct error *err)
+open_listeners(struct supervisor *supervisor, struct error *err)
 {
 	for (unsigned i = WORKER_HTTP; i < LISTENER_COUNT; i++) {
 		enum worker_role role = (enum worker_role)i;
@@ -161,10 +148,8 @@ open_listeners(struct supervisor *supervisor, int *exit_code, struct error *err)
 		    ? open_socket(supervisor, &fds[0], err)
 		    : open_port(supervisor->config, worker_role_address(role),
 			  fds, err);
-		if (status != STATUS_OK) {
-			*exit_code = exit_code_of(status);
+		if (status != STATUS_OK)
 			return status;
-		}
 	}
 	return STATUS_OK;
 }
@@ -251,16 +236,6 @@ open_signals(struct supervisor *supervisor, struct error *err)
 	return STATUS_OK;
 }
 
-static enum status
-open_programs(struct supervisor *supervisor, struct error *err)
-{
-	struct programs *programs = &supervisor->programs;
-
-	return reexec_take_programs(supervisor->reexec, programs)
-	    ? STATUS_OK
-	    : programs_open(programs, err);
-}
-
 enum status
 supervisor_open(struct supervisor *supervisor, const struct config *config,
     struct reexec *reexec, int *exit_code, struct error *err)
@@ -271,15 +246,16 @@ supervisor_open(struct supervisor *supervisor, const struct config *config,
 	    .reexec = reexec,
 	    .signal_fd = -1,
 	    .trial = {.client = -1},
+	    .runtime_log = {.interval_ms = RUNTIME_LOG_INTERVAL_MS},
 	    .notify = {.state = "", .status = "starting"},
-	    .started_ms = now()};
+	    .started_ms = node_now()};
 	for (size_t i = 0; i < LISTENER_COUNT * LISTEN_FDS; i++)
 		supervisor->listeners[i / LISTEN_FDS][i % LISTEN_FDS] = -1;
 	for (size_t i = 0; i < PLAN_WORKERS_MAX; i++)
 		supervisor->metrics_fds[i] = -1;
 	*exit_code = EX_OSERR;
-	if (log_relay_open(&supervisor->log, reexec->arguments, now(), err) !=
-	    STATUS_OK)
+	if (log_relay_open(&supervisor->log, reexec->arguments, node_now(),
+		err) != STATUS_OK)
 		return err->code;
 	reexec_guard(supervisor);
 	umask(0027);
@@ -289,11 +265,16 @@ supervisor_open(struct supervisor *supervisor, const struct config *config,
 	 * The data directory first: once its lock is ours, no worker of an
 	 * earlier server lives that could still hold a port.
 	 */
-	if (open_directories(supervisor, exit_code, err) != STATUS_OK ||
-	    open_listeners(supervisor, exit_code, err) != STATUS_OK)
+	if (open_directories(supervisor, err) != STATUS_OK ||
+	    open_listeners(supervisor, err) != STATUS_OK) {
+		*exit_code =
+		    supervisor->data == NULL && err->code == STATUS_UNAVAILABLE
+		    ? EX_CANTCREAT
+		    : exit_code_of(err->code);
 		return err->code;
-	*exit_code = EX_OSERR;
-	if (open_programs(supervisor, err) != STATUS_OK ||
+	}
+	if ((!reexec_take_programs(reexec, &supervisor->programs) &&
+		programs_open(&supervisor->programs, err) != STATUS_OK) ||
 	    open_children(supervisor, err) != STATUS_OK ||
 	    open_signals(supervisor, err) != STATUS_OK)
 		return err->code;
@@ -313,10 +294,10 @@ reap_all(struct supervisor *supervisor)
 
 		if (!child_is_running(child))
 			continue;
-		child_stop(child, false, now(), now());
+		child_stop(child, false, node_now(), node_now());
 		child_kill(child);
 		if (waitpid(child->pid, &status, 0) == child->pid)
-			(void)child_on_exit(child, status, now());
+			(void)child_on_exit(child, status, node_now());
 	}
 }
 

@@ -12,7 +12,6 @@
 
 #include "common/base/check.h"
 #include "common/log/log.h"
-#include "common/os/clock.h"
 #include "config/config.h"
 #include "supervisor/control_socket.h"
 #include "supervisor/notify.h"
@@ -26,12 +25,6 @@
 #define START_FAILURES_MAX 5
 /* Sooner where what was there before can go on. */
 #define TRIAL_FAILURES_MAX 2
-
-static uint64_t
-now(void)
-{
-	return clock_monotonic_ms(&clock_system);
-}
 
 /*
  * Whether storaged has refused to apply a replicated log because its store was
@@ -56,7 +49,7 @@ go_on_alone(struct supervisor *supervisor, struct child *child)
 	    "'kvctl cluster found' makes it the first member of a cluster, "
 	    "and 'kvctl cluster add' takes the others in\"");
 	supervisor_change_standing(supervisor, PLAN_ALONE);
-	child_stop(child, true, now(), now());
+	child_stop(child, true, node_now(), node_now());
 }
 
 /* Whether starting it again would end in the same way. */
@@ -76,10 +69,10 @@ static void
 on_child_exit(struct supervisor *supervisor, struct child *child, int status)
 {
 	bool is_again = child->is_again;
-	enum child_exit how = child_on_exit(child, status, now());
+	enum child_exit how = child_on_exit(child, status, node_now());
 
 	if (supervisor->state == SUPERVISOR_STOPPING) {
-		child_stop(child, false, now(), now());
+		child_stop(child, false, node_now(), node_now());
 		return;
 	}
 	if (child->successor != NULL)
@@ -119,7 +112,7 @@ reap(struct supervisor *supervisor)
 			if (child->pid != pid)
 				continue;
 			/* Its last words may tell that it was ready. */
-			(void)child_on_readable(child, now());
+			(void)child_on_readable(child, node_now());
 			on_child_exit(supervisor, child, status);
 			break;
 		}
@@ -133,7 +126,7 @@ on_stop_signal(struct supervisor *supervisor)
 		supervisor_stop(supervisor, EXIT_SUCCESS);
 	} else if (reexec_cancel(supervisor->reexec)) {
 		supervisor->exit_code = EXIT_SUCCESS;
-		notify_stopping(&supervisor->notify);
+		notify_enter(&supervisor->notify, NOTIFY_STOPPING, "stopping");
 		log_event(LOG_INFO, "stopping",
 		    "text=\"no other program goes on, as asked\"");
 	} else {
@@ -166,7 +159,8 @@ announce_ready(struct supervisor *supervisor)
 {
 	struct buffer text = {0};
 
-	notify_ready(&supervisor->notify, "all workers are ready");
+	notify_enter(
+	    &supervisor->notify, NOTIFY_READY, "all workers are ready");
 	if (reexec_settle(supervisor->reexec) || notify_is_wanted())
 		return;
 	report_banner(supervisor, &text);
@@ -184,7 +178,7 @@ on_child_ready(struct supervisor *supervisor, const struct child *child)
 		supervisor_restart_roles(supervisor, WORKER_HTTP, WORKER_TCP);
 	}
 	if (child->former != NULL)
-		child_stop(child->former, false, now(),
+		child_stop(child->former, false, node_now(),
 		    supervisor_patience_end_ms(supervisor));
 	/* The others read what storaged has published. */
 	if (supervisor->state == SUPERVISOR_STARTING &&
@@ -202,7 +196,7 @@ on_child_ready(struct supervisor *supervisor, const struct child *child)
 	if (supervisor->state == SUPERVISOR_STARTING) {
 		supervisor->state = SUPERVISOR_SERVING;
 		log_event(LOG_INFO, "ready", "ms=%" PRIu64,
-		    now() - supervisor->started_ms);
+		    node_now() - supervisor->started_ms);
 		announce_ready(supervisor);
 	} else {
 		notify_status(&supervisor->notify, "all workers are ready");
@@ -223,7 +217,7 @@ advance_stop(struct supervisor *supervisor)
 			if (plan_stop_step(child->plan->role) !=
 			    supervisor->stop_step)
 				continue;
-			child_stop(child, false, now(),
+			child_stop(child, false, node_now(),
 			    child->plan->role <= WORKER_REPLICATOR
 				? supervisor->kill_ms
 				: supervisor->kill_soon_ms);
@@ -288,7 +282,7 @@ turn(struct supervisor *supervisor, int timeout_ms)
 		struct child *child = &supervisor->children[i];
 
 		if (child_fds[i].revents != 0 &&
-		    child_on_readable(child, now()))
+		    child_on_readable(child, node_now()))
 			on_child_ready(supervisor, child);
 		if (child->asks_restart)
 			restart_one(supervisor, child);
@@ -309,7 +303,7 @@ supervisor_run(struct supervisor *supervisor)
 		int timeout_ms;
 
 		runtime_watch(supervisor);
-		log_relay_renew(&supervisor->log, now());
+		log_relay_renew(&supervisor->log, node_now());
 		log_tell_dropped();
 		notify_again(&supervisor->notify);
 		if (trial_watch(supervisor))

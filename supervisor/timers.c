@@ -4,7 +4,6 @@
 #include <sysexits.h>
 
 #include "common/log/log.h"
-#include "common/os/clock.h"
 #include "config/config.h"
 #include "supervisor/node.h"
 #include "supervisor/reexec.h"
@@ -93,7 +92,7 @@ int
 timers_run(struct supervisor *supervisor)
 {
 	uint64_t alive_interval_ms = notify_alive_interval_ms();
-	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	uint64_t now_ms = node_now();
 	uint64_t next_ms = now_ms + look_interval_ms(supervisor);
 
 	forgive_absence(supervisor, now_ms);
@@ -126,6 +125,6 @@ timers_run(struct supervisor *supervisor)
 		else if (supervisor->kill_ms < next_ms)
 			next_ms = supervisor->kill_ms;
 	}
-	now_ms = clock_monotonic_ms(&clock_system);
+	now_ms = node_now();
 	return next_ms > now_ms ? (int)(next_ms - now_ms) : 0;
 }

@@ -7,7 +7,6 @@
 
 #include "common/base/check.h"
 #include "common/log/log.h"
-#include "common/os/clock.h"
 #include "config/config.h"
 #include "supervisor/answer.h"
 #include "supervisor/configuration.h"
@@ -81,7 +80,7 @@ trial_on_failure(struct supervisor *supervisor, const struct child *child)
 static void
 look_for_late(struct supervisor *supervisor)
 {
-	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	uint64_t now_ms = node_now();
 	uint64_t patience_ms = reexec_patience_ms(supervisor->config);
 
 	for (size_t i = 0; i < supervisor->child_count; i++) {
@@ -116,7 +115,7 @@ static void
 go_back(struct supervisor *supervisor)
 {
 	struct trial *trial = &supervisor->trial;
-	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	uint64_t now_ms = node_now();
 	struct programs failed = supervisor->programs;
 
 	log_event(LOG_ERROR, "reload_failed",
