@@ -35,14 +35,12 @@ advise(struct buffer *out, bool is_severe, const char *about,
 	va_start(arguments, format);
 	vsnprintf(text, sizeof(text), format, arguments);
 	va_end(arguments);
-	buffer_printf(out, "%s{\"is_severe\":%s,\"about\":",
+	buffer_printf(out, "%s{\"is_severe\":%s",
 	    out->data[out->end - 1] == '[' ? "" : ",",
 	    is_severe ? "true" : "false");
-	json_text_append(out, slice_of_string(about));
-	buffer_printf(out, ",\"text\":");
-	json_text_append(out, slice_of_string(text));
-	buffer_printf(out, ",\"command\":");
-	json_text_append(out, slice_of_string(command));
+	json_member_text(out, "about", about);
+	json_member_text(out, "text", text);
+	json_member_text(out, "command", command);
 	buffer_append_byte(out, '}');
 }
 
@@ -93,16 +91,6 @@ advise_on_members(struct buffer *out, const struct cluster_view *cluster)
 	    cluster->peer_count);
 }
 
-static bool
-is_role(const struct node_state *node, const char *name)
-{
-	for (size_t i = 0; i < node->worker_count; i++) {
-		if (strcmp(node->workers[i].role, name) == 0)
-			return true;
-	}
-	return false;
-}
-
 static void
 advise_on_health(struct buffer *out, const struct node_state *node)
 {
@@ -114,7 +102,7 @@ advise_on_health(struct buffer *out, const struct node_state *node)
 
 		/* Of roles the workers tell, below. */
 		if ((check->passes && !check->warns) ||
-		    is_role(node, check->name))
+		    health_has_role(node, check->name))
 			continue;
 		if (strcmp(check->name, "writes") == 0)
 			advise_on_writes(out, node, check);

@@ -7,12 +7,6 @@
 #include "common/base/check.h"
 #include "frontend/exporter/worker_metrics.h"
 
-#define ROLE_STORAGED "storaged"
-#define ROLE_EXPORTER "exporter"
-#define ROLE_REPLICATOR "replicator"
-#define ROLE_ARCHIVER "archiver"
-#define ROLE_SCRIPT "script"
-
 #define NS_PER_MS UINT64_C(1000000)
 
 static struct health_check *
@@ -92,19 +86,11 @@ judge_reads(const struct node_store *store, struct health_check *check)
 }
 
 bool
-health_has_cluster(const struct node_state *node)
+health_has_role(const struct node_state *node, const char *role)
 {
 	size_t up_count;
 
-	return count_role(node, ROLE_REPLICATOR, &up_count) > 0;
-}
-
-bool
-health_has_archive(const struct node_state *node)
-{
-	size_t up_count;
-
-	return count_role(node, ROLE_ARCHIVER, &up_count) > 0;
+	return count_role(node, role, &up_count) > 0;
 }
 
 /* Without it the node serves as before. */
@@ -143,7 +129,7 @@ judge_writes(const struct node_state *node, struct health_check *check)
 		snprintf(reason, size, "storaged is down; writes wait for it");
 		return;
 	}
-	if (health_has_cluster(node) && !has_leader(node)) {
+	if (health_has_role(node, ROLE_REPLICATOR) && !has_leader(node)) {
 		snprintf(reason, size, "not taken: they wait for a leader");
 		return;
 	}
@@ -247,9 +233,9 @@ health_judge(const struct node_state *node, struct health *out)
 	judge_roles(node, out);
 	judge_reads(&node->store, check_add(out, "reads"));
 	judge_writes(node, check_add(out, "writes"));
-	if (health_has_archive(node))
+	if (health_has_role(node, ROLE_ARCHIVER))
 		judge_archive(node, check_add(out, "archive"));
-	if (health_has_cluster(node)) {
+	if (health_has_role(node, ROLE_REPLICATOR)) {
 		judge_cluster(node, check_add(out, "cluster"));
 		judge_members(&node->cluster, check_add(out, "members"));
 		judge_data(node, check_add(out, "data"));
@@ -257,8 +243,6 @@ health_judge(const struct node_state *node, struct health *out)
 	for (size_t i = 0; i < out->check_count; i++) {
 		if (!out->checks[i].passes)
 			out->is_ready = false;
-		if (out->checks[i].warns)
-			out->warns = true;
 	}
 }
 

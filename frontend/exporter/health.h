@@ -18,6 +18,12 @@
 #include "common/base/buffer.h"
 #include "frontend/exporter/node_state.h"
 
+#define ROLE_STORAGED "storaged"
+#define ROLE_EXPORTER "exporter"
+#define ROLE_REPLICATOR "replicator"
+#define ROLE_ARCHIVER "archiver"
+#define ROLE_SCRIPT "script"
+
 #define HEALTH_CHECKS_MAX 10
 #define HEALTH_REASON_BYTES_MAX 320
 
@@ -30,16 +36,15 @@ struct health_check {
 
 struct health {
 	bool is_ready;
-	bool warns; /* one of the checks does */
 	struct health_check checks[HEALTH_CHECKS_MAX];
 	size_t check_count;
 };
 
-/* Whether it is to be one of several: it has a replicator. */
-bool health_has_cluster(const struct node_state *node);
-
-/* Whether the node's journal is copied to an archive. */
-bool health_has_archive(const struct node_state *node);
+/*
+ * Whether the node has such a worker: a replicator if it is to be one of
+ * several, an archiver if its journal is copied to an archive.
+ */
+bool health_has_role(const struct node_state *node, const char *role);
 
 /* Names are borrowed from `node`. */
 void health_judge(const struct node_state *node, struct health *out);

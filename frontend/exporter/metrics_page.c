@@ -47,12 +47,12 @@ node_append(struct buffer *out, const struct node_state *node)
 	    "there is none.");
 
 	gauge_append(out, "kvstore_archive_last_timestamp_seconds", &labels,
-	    health_has_archive(node) ? node->archive.archived_s : 0,
+	    health_has_role(node, ROLE_ARCHIVER) ? node->archive.archived_s : 0,
 	    "Up to when the archive has every write, in seconds since 1970; "
 	    "0: there is no archive.");
 
 	gauge_append(out, "kvstore_archive_gap_timestamp_seconds", &labels,
-	    health_has_archive(node) ? node->archive.gap_s : 0,
+	    health_has_role(node, ROLE_ARCHIVER) ? node->archive.gap_s : 0,
 	    "Since when a new backup is missing, because no older one can go "
 	    "on in the archive, in seconds since 1970; 0: none is missing.");
 

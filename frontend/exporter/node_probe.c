@@ -19,8 +19,6 @@ struct node_probe {
 	char control_path[PATH_BYTES_MAX];
 	struct view_reader *reader;
 	struct node_worker *workers;
-	size_t worker_count;
-	uint64_t certificate_end_s;
 	struct history *history;
 	struct buffer cluster; /* what the state's view of it borrows */
 	struct node_state state;
@@ -44,7 +42,7 @@ segments_open(
 			    "segment=%zu reason=\"%s\"", i, err.text);
 			continue;
 		}
-		probe->workers[probe->worker_count++].segment = segment;
+		probe->workers[probe->state.worker_count++].segment = segment;
 	}
 }
 
@@ -67,6 +65,13 @@ node_probe_open(const struct node_probe_options *options)
 	probe->workers = mem_new_array(
 	    options->segment_count + 1, sizeof(struct node_worker));
 	probe->history = history_create();
+	probe->state = (struct node_state){
+	    .version = KVSTORE_VERSION,
+	    .node_id = options->node_id,
+	    .store_id = options->store_id,
+	    .workers = probe->workers,
+	    .history = probe->history,
+	};
 	bus_guard_install();
 	probe->reader = view_reader_create(&reader);
 	segments_open(probe, options);
@@ -91,7 +96,7 @@ name_split(struct node_worker *worker)
 static void
 look_at_workers(const struct node_probe *probe)
 {
-	for (size_t i = 0; i < probe->worker_count; i++) {
+	for (size_t i = 0; i < probe->state.worker_count; i++) {
 		struct node_worker *worker = &probe->workers[i];
 
 		metrics_segment_refresh(
@@ -99,14 +104,6 @@ look_at_workers(const struct node_probe *probe)
 		metrics_segment_worker(worker->segment, &worker->worker);
 		name_split(worker);
 	}
-}
-
-static void
-look_at_usage(struct node_worker *worker)
-{
-	worker->usage = (struct process_usage){0};
-	if (worker->worker.pid != 0)
-		process_usage_read(worker->worker.pid, &worker->usage);
 }
 
 struct control_look {
@@ -160,7 +157,7 @@ look_at_store(struct node_probe *probe, struct node_store *store)
 void
 node_probe_set_certificate_end(struct node_probe *probe, uint64_t end_s)
 {
-	probe->certificate_end_s = end_s;
+	probe->state.certificate_end_s = end_s;
 }
 
 const struct node_state *
@@ -168,25 +165,17 @@ node_probe_look(struct node_probe *probe)
 {
 	struct node_state *state = &probe->state;
 
-	*state = (struct node_state){
-	    .version = KVSTORE_VERSION,
-	    .node_id = probe->options.node_id,
-	    .store_id = probe->options.store_id,
-	    .now_ms = clock_wall_ms(probe->options.clock),
-	    .certificate_end_s = probe->certificate_end_s,
-	    .backup_s =
-		time_note_read(probe->options.data_directory, BACKUP_NOTE_NAME),
-	    .workers = probe->workers,
-	    .worker_count = probe->worker_count,
-	    .history = probe->history,
-	};
+	state->now_ms = clock_wall_ms(probe->options.clock);
+	state->backup_s =
+	    time_note_read(probe->options.data_directory, BACKUP_NOTE_NAME);
 	archive_state_read(probe->options.data_directory, &state->archive);
 	cluster_view_read(probe->options.runtime_directory, state->now_ms,
 	    &probe->cluster, &state->cluster);
 	process_usage_read(probe->options.server_pid, &state->server);
 	look_at_workers(probe);
-	for (size_t i = 0; i < probe->worker_count; i++)
-		look_at_usage(&probe->workers[i]);
+	for (size_t i = 0; i < probe->state.worker_count; i++)
+		process_usage_read(
+		    probe->workers[i].worker.pid, &probe->workers[i].usage);
 	look_at_store(probe, &state->store);
 	return state;
 }
@@ -194,17 +183,13 @@ node_probe_look(struct node_probe *probe)
 void
 node_probe_refresh(struct node_probe *probe)
 {
-	struct node_state state = {
-	    .now_ms = clock_wall_ms(probe->options.clock),
-	    .workers = probe->workers,
-	    .worker_count = probe->worker_count,
-	};
 	struct error err;
 
+	probe->state.now_ms = clock_wall_ms(probe->options.clock);
 	/* Whoever asks how the node is will be told of a failure. */
 	(void)!view_reader_idle_refresh(probe->reader, &err);
 	look_at_workers(probe);
-	history_take(probe->history, &state);
+	history_take(probe->history, &probe->state);
 }
 
 void
@@ -213,7 +198,7 @@ node_probe_close(struct node_probe *probe)
 	if (probe == NULL)
 		return;
 	view_reader_close(probe->reader);
-	for (size_t i = 0; i < probe->worker_count; i++)
+	for (size_t i = 0; i < probe->state.worker_count; i++)
 		metrics_segment_close(probe->workers[i].segment);
 	history_close(probe->history);
 	buffer_deinit(&probe->cluster);

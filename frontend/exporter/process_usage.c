@@ -41,20 +41,15 @@ fields_parse(const char *text, uint64_t fields[FIELD_LAST + 1])
 }
 
 bool
-process_usage_parse(struct slice stat, uint64_t ticks_per_second,
+process_usage_parse(const char *stat, uint64_t ticks_per_second,
     uint64_t page_bytes, struct process_usage *out)
 {
-	char text[STAT_BYTES_MAX];
 	uint64_t fields[FIELD_LAST + 1];
 	const char *name_end;
 
 	*out = (struct process_usage){0};
-	if (stat.size >= sizeof(text))
-		return false;
-	memcpy(text, stat.data, stat.size);
-	text[stat.size] = '\0';
 	/* The name stands in parentheses and may hold some, and blanks. */
-	name_end = strrchr(text, ')');
+	name_end = strrchr(stat, ')');
 	if (name_end == NULL || !fields_parse(name_end + 1, fields))
 		return false;
 	*out = (struct process_usage){
@@ -98,8 +93,7 @@ process_usage_read(uint32_t pid, struct process_usage *out)
 
 	snprintf(folder, sizeof(folder), "/proc/%" PRIu32, pid);
 	small_file_text(folder, "stat", text, sizeof(text));
-	if (process_usage_parse(slice_of_string(text),
-		(uint64_t)sysconf(_SC_CLK_TCK), (uint64_t)sysconf(_SC_PAGESIZE),
-		out))
+	if (process_usage_parse(text, (uint64_t)sysconf(_SC_CLK_TCK),
+		(uint64_t)sysconf(_SC_PAGESIZE), out))
 		read_descriptors(pid, out);
 }

@@ -10,8 +10,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/base/slice.h"
-
 struct process_usage {
 	bool is_known;
 	uint64_t cpu_ns; /* in user and kernel mode */
@@ -26,7 +24,7 @@ struct process_usage {
 void process_usage_read(uint32_t pid, struct process_usage *out);
 
 /* Takes the content of /proc/PID/stat; false if it is none. */
-bool process_usage_parse(struct slice stat, uint64_t ticks_per_second,
+bool process_usage_parse(const char *stat, uint64_t ticks_per_second,
     uint64_t page_bytes, struct process_usage *out);
 
 #endif

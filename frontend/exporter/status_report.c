@@ -71,7 +71,7 @@ static void
 backup_append(struct buffer *out, const struct node_state *node)
 {
 	buffer_printf(out, ",\"backup\":{\"last_s\":%" PRIu64, node->backup_s);
-	if (health_has_archive(node))
+	if (health_has_role(node, ROLE_ARCHIVER))
 		json_member_number(out, "archived_s", node->archive.archived_s);
 	buffer_append_byte(out, '}');
 }
@@ -113,7 +113,7 @@ status_report_append(
 	store_append(out, node);
 	backup_append(out, node);
 	buffer_printf(out, ",\"is_in_cluster\":%s,\"cluster\":",
-	    health_has_cluster(node) ? "true" : "false");
+	    health_has_role(node, ROLE_REPLICATOR) ? "true" : "false");
 	if (node->cluster.report.size == 0)
 		buffer_printf(out, "null");
 	else

@@ -163,6 +163,15 @@ node_of_a_cluster_needs_a_leader_and_sound_data(void)
 	fixture_deinit(&fixture);
 }
 
+static bool
+warns(const struct health *health)
+{
+	for (size_t i = 0; i < health->check_count; i++)
+		if (health->checks[i].warns)
+			return true;
+	return false;
+}
+
 /* Its worker may be down: the node serves without it. */
 static void
 node_with_an_old_archive_serves_and_warns(void)
@@ -172,23 +181,23 @@ node_with_an_old_archive_serves_and_warns(void)
 
 	fixture_init(&fixture);
 	health_judge(&fixture.state, &health);
-	CU_ASSERT_FALSE(health.warns);
+	CU_ASSERT_FALSE(warns(&health));
 	fixture.workers[FIXTURE_TCP_1].role[0] = '\0';
 	strcat(fixture.workers[FIXTURE_TCP_1].role, "archiver");
 	fixture.workers[FIXTURE_TCP_1].worker.up = false;
 	fixture.state.archive.archived_s = fixture.state.now_ms / 1000 - 20;
 	health_judge(&fixture.state, &health);
 	CU_ASSERT_TRUE(health.is_ready);
-	CU_ASSERT_FALSE(health.warns);
+	CU_ASSERT_FALSE(warns(&health));
 	fixture.state.archive.gap_s = 1;
 	health_judge(&fixture.state, &health);
 	CU_ASSERT_TRUE(health.is_ready);
-	CU_ASSERT_TRUE(health.warns);
+	CU_ASSERT_TRUE(warns(&health));
 	fixture.state.archive.gap_s = 0;
 	fixture.state.archive.archived_s -= 300;
 	health_judge(&fixture.state, &health);
 	CU_ASSERT_TRUE(health.is_ready);
-	CU_ASSERT_TRUE(health.warns);
+	CU_ASSERT_TRUE(warns(&health));
 	fixture_deinit(&fixture);
 }
 

@@ -17,8 +17,8 @@ fields_are_found_behind_any_name(void)
 	for (size_t i = 0; i < SUITE_COUNT(texts); i++) {
 		struct process_usage usage;
 
-		CU_ASSERT_TRUE(process_usage_parse(
-		    slice_of_string(texts[i]), 100, 4096, &usage));
+		CU_ASSERT_TRUE(
+		    process_usage_parse(texts[i], 100, 4096, &usage));
 		CU_ASSERT_TRUE(usage.is_known);
 		CU_ASSERT_EQUAL(usage.cpu_ns, 3000000000);
 		CU_ASSERT_EQUAL(usage.thread_count, 15);
@@ -36,8 +36,8 @@ text_that_is_cut_short_is_no_usage(void)
 	for (size_t i = 0; i < SUITE_COUNT(texts); i++) {
 		struct process_usage usage;
 
-		CU_ASSERT_FALSE(process_usage_parse(
-		    slice_of_string(texts[i]), 100, 4096, &usage));
+		CU_ASSERT_FALSE(
+		    process_usage_parse(texts[i], 100, 4096, &usage));
 		CU_ASSERT_FALSE(usage.is_known);
 	}
 }
