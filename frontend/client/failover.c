@@ -172,9 +172,7 @@ failover_call(struct failover *failover, const struct frame_request *request,
 			return status;
 		}
 		if (failover->endpoint_count > 1)
-			failover_disconnect(failover);
-		failover->endpoint_index =
-		    (failover->endpoint_index + 1) % failover->endpoint_count;
+			failover_leave(failover);
 		if ((is_round && !failover->has_answered) ||
 		    moment_ms() + (uint64_t)pause_ms >= until_ms)
 			return status;
