@@ -29,6 +29,11 @@
 
 #define PAUSE_MS 100
 
+struct request {
+	uint32_t writes; /* that it has */
+	uint32_t replies; /* that are due for it */
+};
+
 struct import_sender {
 	struct node_client *node;
 	uint64_t patience_ms;
@@ -39,10 +44,7 @@ struct import_sender {
 	struct buffer requests; /* that have them: struct request in a row */
 	/* The last of them, which is still to be sent. */
 	struct buffer group;
-	struct request {
-		uint32_t writes; /* that it has */
-		uint32_t replies; /* 0: it was not sent */
-	} last;
+	uint32_t grouped; /* writes in it */
 	uint8_t database; /* of the group */
 	uint32_t commands; /* in the group */
 	uint32_t alone; /* so many of the next writes go by themselves */
@@ -106,10 +108,31 @@ next_write(struct slice *writes, struct write *out)
 
 /* Sending */
 
-static void
-note_request(struct import_sender *sender, struct request request)
+/* Whether it is a whole value that one list is too short for. */
+static bool
+is_long(const struct frame_request *request)
 {
-	buffer_append(&sender->requests, &request, sizeof(request));
+	return request->opcode == FRAME_OPCODE_ELEMENTS &&
+	    !elements_fit(request->value);
+}
+
+/* Sends a request that has so many writes, and notes what is due for it. */
+static void
+send_request(struct import_sender *sender, const struct frame_request *request,
+    uint32_t writes)
+{
+	struct client *client = node_client_connection(sender->node);
+	struct request sent = {.writes = writes, .replies = 1};
+	struct error ignored;
+
+	if (is_long(request)) {
+		sent.replies = import_elements_send(client, request);
+	} else {
+		client_send(client, request);
+		/* Its failure is that of the answers, too. */
+		(void)!client_flush(client, &ignored);
+	}
+	buffer_append(&sender->requests, &sent, sizeof(sent));
 }
 
 /* Sends the group, if there is something in it. */
@@ -120,16 +143,11 @@ send_group(struct import_sender *sender)
 	    .database = sender->database,
 	    .count = sender->commands,
 	    .list = buffer_slice(&sender->group)};
-	struct error ignored;
 
-	if (sender->last.writes == 0)
+	if (sender->grouped == 0)
 		return;
-	sender->last.replies = 1;
-	note_request(sender, sender->last);
-	client_send(node_client_connection(sender->node), &batch);
-	/* Its failure is that of the answers, too. */
-	(void)!client_flush(node_client_connection(sender->node), &ignored);
-	sender->last = (struct request){0};
+	send_request(sender, &batch, sender->grouped);
+	sender->grouped = 0;
 	sender->commands = 0;
 	buffer_clear(&sender->group, BYTES_MAX);
 }
@@ -157,7 +175,7 @@ add_to_group(struct import_sender *sender, const struct frame_request *request)
 		frame_list_add_command(&sender->group, &deadline);
 	sender->commands += has_deadline(request) ? 2 : 1;
 	sender->database = request->database;
-	sender->last.writes++;
+	sender->grouped++;
 }
 
 /* Whether it can be refused, which would be the end of all in its group. */
@@ -167,28 +185,6 @@ has_condition(const struct frame_request *request)
 	return request->opcode != FRAME_OPCODE_EXPIRE &&
 	    (request->flags &
 		(FRAME_IF_ABSENT | FRAME_IF_PRESENT | FRAME_IF_SEQUENCE)) != 0;
-}
-
-/* Whether it is a whole value that one list is too short for. */
-static bool
-is_long(const struct frame_request *request)
-{
-	return request->opcode == FRAME_OPCODE_ELEMENTS &&
-	    !elements_fit(request->value);
-}
-
-/* Sends a write by itself; returns how many requests that took. */
-static uint32_t
-send_alone(struct client *client, const struct frame_request *request)
-{
-	struct error ignored;
-
-	if (is_long(request))
-		return import_elements_send(client, request);
-	client_send(client, request);
-	/* Its failure is that of the answers, too. */
-	(void)!client_flush(client, &ignored);
-	return 1;
 }
 
 static void
@@ -204,10 +200,7 @@ send_write(struct import_sender *sender, const struct frame_request *request)
 		send_group(sender);
 	sender->alone -= sender->alone > 0;
 	if (is_alone && (!has_deadline(request) || is_long(request))) {
-		note_request(sender,
-		    (struct request){1,
-			send_alone(
-			    node_client_connection(sender->node), request)});
+		send_request(sender, request, 1);
 		return;
 	}
 	add_to_group(sender, request);
@@ -247,7 +240,7 @@ send_again(struct import_sender *sender)
 	drain(node_client_connection(sender->node));
 	buffer_clear(&sender->requests, SIZE_MAX);
 	buffer_clear(&sender->group, SIZE_MAX);
-	sender->last = (struct request){0};
+	sender->grouped = 0;
 	sender->commands = 0;
 	while (next_write(&writes, &write))
 		send_write(sender, &write.request);
