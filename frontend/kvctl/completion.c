@@ -93,16 +93,6 @@ static const struct {
 	const char *text;
 } scripts[] = {{"bash", bash}, {"zsh", zsh}, {"fish", fish}};
 
-/* By the name of the shell; NULL if there is none for it. Borrowed for ever. */
-static const char *
-completion_script(const char *shell)
-{
-	for (size_t i = 0; i < sizeof(scripts) / sizeof(scripts[0]); i++)
-		if (strcmp(scripts[i].shell, shell) == 0)
-			return scripts[i].text;
-	return NULL;
-}
-
 /* Nobody waits longer for a key to take effect. */
 #define PATIENCE_MS 1000
 
@@ -336,12 +326,15 @@ complete(const char *const *words, size_t count)
 enum exit_code
 kvctl_completion(const struct kvctl *kvctl)
 {
-	const char *script = completion_script(kvctl->words[0]);
+	const char *script = NULL;
 
 	if (strcmp(kvctl->words[0], "words") == 0) {
 		complete(kvctl->words + 1, kvctl->word_count - 1);
 		return EXIT_DONE;
 	}
+	for (size_t i = 0; i < sizeof(scripts) / sizeof(scripts[0]); i++)
+		if (strcmp(scripts[i].shell, kvctl->words[0]) == 0)
+			script = scripts[i].text;
 	if (script == NULL || kvctl->word_count > 1)
 		return kvctl_misuse(kvctl,
 		    "there is completion for bash, zsh and fish, not for %s",

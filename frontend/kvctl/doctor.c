@@ -17,6 +17,7 @@
 #include <jansson.h>
 
 #include "common/os/landlock.h"
+#include "common/os/path.h"
 #include "common/os/process_rank.h"
 #include "frontend/kvctl/control.h"
 #include "frontend/kvctl/field.h"
@@ -29,11 +30,9 @@
 #define LANDLOCK_OF_WRITERS 2
 
 struct doctor_process {
-	bool is_seen; /* else the rest is not known */
 	bool has_no_new_privs;
 	bool has_filter; /* of system calls */
 	bool has_core_dumps;
-	bool is_outdated; /* its program has been replaced since it started */
 	unsigned landlock_version; /* 0: it is under none */
 	unsigned uid;
 	unsigned gid;
@@ -91,31 +90,26 @@ read_lines(pid_t pid, const char *name, struct doctor_process *out)
 	return true;
 }
 
-/* The kernel marks the name of a file that is gone. */
+/* Its program has been replaced since it started. */
 static bool
 is_program_gone(pid_t pid)
 {
-	static const char mark[] = " (deleted)";
-	char program[PATH_MAX];
+	char program[PATH_MAX + 1] = "";
 	char path[32];
-	ssize_t size;
 
 	snprintf(path, sizeof(path), "/proc/%d/exe", (int)pid);
-	size = readlink(path, program, sizeof(program));
-	return size >= (ssize_t)sizeof(mark) &&
-	    memcmp(program + size - (sizeof(mark) - 1), mark,
-		sizeof(mark) - 1) == 0;
+	/* The kernel marks the name of a file that is gone. */
+	return readlink(path, program, PATH_MAX) > 0 &&
+	    path_ends_with(program, " (deleted)");
 }
 
-static void
+/* False if it cannot be looked at. */
+static bool
 doctor_process_read(pid_t pid, struct doctor_process *out)
 {
 	*out = (struct doctor_process){0};
-	if (pid <= 0)
-		return;
-	out->is_seen =
-	    read_lines(pid, "status", out) && read_lines(pid, "limits", out);
-	out->is_outdated = is_program_gone(pid);
+	return pid > 0 && read_lines(pid, "status", out) &&
+	    read_lines(pid, "limits", out);
 }
 
 /* Whether this kernel lets a process filter its system calls. */
@@ -196,8 +190,7 @@ look_at(struct doctor *doctor, const char *name, const char *role, pid_t pid)
 	struct doctor_process process;
 	json_t *object;
 
-	doctor_process_read(pid, &process);
-	if (!process.is_seen) {
+	if (!doctor_process_read(pid, &process)) {
 		add(doctor->faults,
 		    pid > 0 ? "%s cannot be looked at: run this as root, or as "
 			      "the node's user"
@@ -207,7 +200,7 @@ look_at(struct doctor *doctor, const char *name, const char *role, pid_t pid)
 	}
 	if (role[0] != '\0')
 		judge_worker(doctor, name, role, &process);
-	if (process.is_outdated)
+	if (is_program_gone(pid))
 		add(doctor->notes,
 		    "%s still runs the program that was replaced: restart it "
 		    "to take the new one into use",

@@ -36,24 +36,16 @@ traffic_of(const struct top_count *count)
 }
 
 static int
-compare_traffic(const void *first, const void *second)
+compare_weights(const void *first, const void *second, void *context)
 {
 	const struct top_count *a = *(void *const *)first;
 	const struct top_count *b = *(void *const *)second;
+	const bool *is_by_traffic = context;
+	uint64_t weight_a = *is_by_traffic ? traffic_of(a) : a->waited_us;
+	uint64_t weight_b = *is_by_traffic ? traffic_of(b) : b->waited_us;
 
-	if (traffic_of(a) != traffic_of(b))
-		return traffic_of(a) > traffic_of(b) ? -1 : 1;
-	return slice_compare(a->named.name, b->named.name);
-}
-
-static int
-compare_times(const void *first, const void *second)
-{
-	const struct top_count *a = *(void *const *)first;
-	const struct top_count *b = *(void *const *)second;
-
-	if (a->waited_us != b->waited_us)
-		return a->waited_us > b->waited_us ? -1 : 1;
+	if (weight_a != weight_b)
+		return weight_a > weight_b ? -1 : 1;
 	return slice_compare(a->named.name, b->named.name);
 }
 
@@ -61,8 +53,8 @@ void
 top_counts_sort(struct top_counts *counts, bool is_by_traffic)
 {
 	if (counts->table.count > 0)
-		qsort(counts->table.all, counts->table.count, sizeof(void *),
-		    is_by_traffic ? compare_traffic : compare_times);
+		qsort_r(counts->table.all, counts->table.count, sizeof(void *),
+		    compare_weights, &is_by_traffic);
 }
 
 uint64_t

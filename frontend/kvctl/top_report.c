@@ -25,7 +25,6 @@ struct page {
 	const struct top_page *options;
 	struct buffer *out;
 	size_t column;
-	size_t row;
 	size_t section_rows; /* of each, without its heading */
 };
 
@@ -78,7 +77,6 @@ end_line(struct page *page)
 		buffer_append(page->out, "\x1b[0m\x1b[K\r", 8);
 	buffer_append_byte(page->out, '\n');
 	page->column = 0;
-	page->row++;
 }
 
 static void

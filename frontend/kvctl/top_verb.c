@@ -274,31 +274,26 @@ run(struct top *top, struct error *err)
 	return STATUS_OK;
 }
 
-/* False after it has said what is wrong. */
-static bool
+/* MISUSED after it has said what is wrong. */
+static enum exit_code
 take_options(struct top *top)
 {
-	const char *const *options = top->kvctl->arguments->options;
+	const char *interval = top->kvctl->arguments->options[OPTION_INTERVAL];
 	uint64_t interval_ms = INTERVAL_MS_DEFAULT;
 	struct error err;
 
-	if (options[OPTION_INTERVAL] != NULL &&
-	    (value_parse_seconds(
-		 options[OPTION_INTERVAL], &interval_ms, &err) != STATUS_OK ||
-		interval_ms < 100)) {
-		fprintf(stderr,
-		    "kvctl: --interval takes a time from 100ms on, such as 1 "
-		    "or 500ms, not \"%s\"\n",
-		    options[OPTION_INTERVAL]);
-		return false;
-	}
+	if (interval != NULL &&
+	    (value_parse_seconds(interval, &interval_ms, &err) != STATUS_OK ||
+		interval_ms < 100))
+		return kvctl_say(EXIT_MISUSED,
+		    "--interval takes a time from 100ms on, such as 1 "
+		    "or 500ms, not \"%s\"",
+		    interval);
 	top->interval_ns = interval_ms * 1000000;
 	if (arguments_number(top->kvctl->arguments, OPTION_TIMES, &top->reports,
-		&err) != STATUS_OK) {
-		fprintf(stderr, "kvctl: %s\n", err.text);
-		return false;
-	}
-	return true;
+		&err) != STATUS_OK)
+		return kvctl_say(EXIT_MISUSED, "%s", err.text);
+	return EXIT_DONE;
 }
 
 enum exit_code
@@ -310,7 +305,7 @@ kvctl_top(const struct kvctl *kvctl)
 	enum exit_code code;
 	enum status status;
 
-	if (!take_options(&top))
+	if (take_options(&top) != EXIT_DONE)
 		return EXIT_MISUSED;
 	code = follow_open(kvctl, &sampled, 1, &top.follow);
 	if (code != EXIT_DONE)

@@ -70,11 +70,10 @@ take_quoted(struct slice *line, struct buffer *memory, struct slice *text)
 static bool
 take_words(struct slice *line, struct buffer *memory, struct trace_line *out)
 {
-	while (line->size > 0 && out->word_count < TRACE_LINE_WORDS_MAX) {
+	while (line->size > 0 && line->data[0] != '~' &&
+	    out->word_count < TRACE_LINE_WORDS_MAX) {
 		struct trace_line_word *word = &out->words[out->word_count];
 
-		if (text_take(line, "~"))
-			return take_number(line, &out->words_left_out);
 		if (text_take(line, "*"))
 			word->is_key = text_take(line, " ");
 		if (!take_quoted(line, memory, &word->text))
