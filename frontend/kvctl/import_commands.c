@@ -101,12 +101,6 @@ import_commands_deinit(struct import_commands *commands)
 	import_rows_deinit(&commands->rows);
 }
 
-bool
-import_commands_end(struct import_commands *commands, struct frame_request *out)
-{
-	return import_rows_take(&commands->rows, out);
-}
-
 int
 import_command_find(struct slice name)
 {

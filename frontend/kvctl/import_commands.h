@@ -30,10 +30,6 @@ void import_commands_deinit(struct import_commands *commands);
 /* command_set_find(), in any case. */
 int import_command_find(struct slice name);
 
-/* What the commands so far have left to be written; false: nothing. */
-bool import_commands_end(
-    struct import_commands *commands, struct frame_request *out);
-
 enum import_found import_commands_next(struct import_commands *commands,
     struct import_text *text, struct frame_request *out, struct error *err);
 

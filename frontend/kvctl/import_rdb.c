@@ -51,7 +51,7 @@ import_rdb_is(const char *path)
 struct import_rdb *
 import_rdb_create(enum status (*read)(void *context, uint8_t *bytes,
 		      size_t size, size_t *got, struct error *err),
-    void *context, uint64_t now_ms)
+    void *context, uint64_t now_ms, bool is_at_once)
 {
 	struct import_rdb *rdb = mem_new(sizeof(*rdb));
 
@@ -60,15 +60,9 @@ import_rdb_create(enum status (*read)(void *context, uint8_t *bytes,
 	rdb->file.key_bytes_max = KEY_BYTES_MAX;
 	rdb->file.value.bytes_max = VALUE_BYTES_MAX;
 	rdb->file.value.now_ms = now_ms;
-	rdb->list_bytes_max = PART_BYTES;
+	rdb->list_bytes_max = is_at_once ? WHOLE_BYTES_MAX : PART_BYTES;
 	rdb_file_init(&rdb->file);
 	return rdb;
-}
-
-void
-import_rdb_take_whole(struct import_rdb *rdb)
-{
-	rdb->list_bytes_max = WHOLE_BYTES_MAX;
 }
 
 void

@@ -21,18 +21,13 @@ bool import_rdb_is(const char *path);
 
 /*
  * Reads what `read` does, as rdb_input.h says. Fields of hashes whose time has
- * come by `now_ms` are left out.
+ * come by `now_ms` are left out. With `is_at_once` each value comes as one
+ * write, as it has to under a condition; larger ones are wrong.
  */
 struct import_rdb *
 import_rdb_create(enum status (*read)(void *context, uint8_t *bytes,
 		      size_t size, size_t *got, struct error *err),
-    void *context, uint64_t now_ms);
-
-/*
- * Each value comes as one write from now on, as it has to under a condition;
- * larger ones are wrong.
- */
-void import_rdb_take_whole(struct import_rdb *rdb);
+    void *context, uint64_t now_ms, bool is_at_once);
 
 /* NULL is allowed. */
 void import_rdb_close(struct import_rdb *rdb);

@@ -262,10 +262,8 @@ begin(struct import_reader *reader, struct error *err)
 			return error_set(
 			    err, STATUS_INVALID, "it %s", packed[i].advice);
 	if (rdb_file_is(bytes)) {
-		reader->rdb =
-		    import_rdb_create(read_rdb, reader, reader->now_ms);
-		if (reader->is_at_once)
-			import_rdb_take_whole(reader->rdb);
+		reader->rdb = import_rdb_create(
+		    read_rdb, reader, reader->now_ms, reader->is_at_once);
 		return STATUS_OK;
 	}
 	if (slice_starts_with(bytes, slice_of_string("\ufeff")))
@@ -385,7 +383,7 @@ import_reader_next(
 			drop(reader, text.rest);
 		}
 		if (found == IMPORT_MORE && reader->is_whole &&
-		    import_commands_end(&reader->commands, out))
+		    import_rows_take(&reader->commands.rows, out))
 			return IMPORT_ITEM;
 		if (found == IMPORT_MORE)
 			found = read_more(reader, err);

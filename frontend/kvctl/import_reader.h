@@ -30,7 +30,7 @@ bool import_form_parse(const char *word, enum import_form *out);
 
 /*
  * "-" is standard input. Times to live count from `now_ms` on. `is_at_once`:
- * each value comes as one write (import_rdb_take_whole()).
+ * each value comes as one write (import_rdb_create()).
  */
 enum status
 import_reader_open(const char *path, enum import_form form, uint64_t now_ms,
