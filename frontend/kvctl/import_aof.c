@@ -154,7 +154,6 @@ do_file(struct aof_import *import, const struct aof_file *file, uint64_t offset,
     struct error *err)
 {
 	char path[PATH_BYTES_MAX];
-	struct stream_counts counts;
 	ssize_t got = 1;
 	int fd;
 
@@ -172,8 +171,8 @@ do_file(struct aof_import *import, const struct aof_file *file, uint64_t offset,
 			break;
 		buffer_commit(&import->bytes, (size_t)got);
 		import->progress.bytes += (uint64_t)got;
-		stream_applier_count(import->applier, &counts);
-		import->progress.keys = import->keys + counts.taken;
+		import->progress.keys =
+		    import->keys + stream_applier_count(import->applier).taken;
 		progress_show(&import->progress);
 		if (stream_applier_take(import->applier, &import->bytes,
 			clock_wall_ms(&clock_system), err) != STATUS_OK)
@@ -193,7 +192,6 @@ do_files(struct aof_import *import, struct error *err)
 	    .has_remarks = true,
 	    .skipped = import->kvctl->arguments->options[OPTION_SKIP]};
 	uint64_t done = import->mark->position;
-	struct stream_counts counts;
 
 	import->applier = stream_applier_create(&options);
 	import->progress.bytes_all = aof_files_size(import->files) - done;
@@ -204,8 +202,8 @@ do_files(struct aof_import *import, struct error *err)
 			done -= file->size;
 			continue;
 		}
-		stream_applier_count(import->applier, &counts);
-		if (counts.is_in_command || buffer_size(&import->bytes) > 0)
+		if (stream_applier_count(import->applier).is_in_command ||
+		    buffer_size(&import->bytes) > 0)
 			return error_set(err, STATUS_CORRUPT,
 			    "%s ends in the middle of a command",
 			    import->files->parts[i - 1].name);
@@ -242,14 +240,13 @@ static void
 print_summary(const struct aof_import *import)
 {
 	uint64_t cut = buffer_size(&import->bytes);
-	struct stream_counts counts;
 	char left_out[200];
 
-	stream_applier_count(import->applier, &counts);
 	stream_applier_describe_left_out(
 	    import->applier, left_out, sizeof(left_out));
 	printf("%" PRIu64 " keys and %" PRIu64 " commands written (%.1f s)\n",
-	    import->keys, counts.commands, progress_seconds(&import->progress));
+	    import->keys, stream_applier_count(import->applier).commands,
+	    progress_seconds(&import->progress));
 	if (left_out[0] != '\0')
 		printf("left out: %s\n", left_out);
 	if (cut > 0)

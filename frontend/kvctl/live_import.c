@@ -124,15 +124,12 @@ take_copy(struct live_import *live, const struct spool_extent *extent,
 	    .phase = IMPORT_COPYING, .copy = extent->copy};
 	bool is_begun = live->mark->phase == IMPORT_COPYING &&
 	    copy_name_equal(&live->mark->copy, &extent->copy);
-	enum status status = STATUS_OK;
 
 	if (!is_begun && live->mark->copy.id[0] != '\0')
 		live_import_say(
 		    "the source had to begin anew: the copy of before goes");
-	if (!is_begun)
-		status = live_import_restart(live, &mark, err);
-	if (status != STATUS_OK)
-		return status;
+	if (!is_begun && live_import_restart(live, &mark, err) != STATUS_OK)
+		return err->code;
 	return write_copy(live, &extent->copy, err);
 }
 
@@ -205,7 +202,7 @@ settle(struct live_import *live, struct error *err)
 		replica_link_look(live->link, &state);
 		if (state.phase == REPLICA_FAILED)
 			return error_copy(err, &state.failure);
-		spool_look(live->spool, &extent);
+		extent = spool_look(live->spool);
 		if (live->mark->phase == IMPORT_FOLLOWING &&
 		    extent.id[0] != '\0' &&
 		    copy_name_equal(&live->mark->copy, &extent.copy)) {
@@ -233,7 +230,7 @@ catch_up(struct live_import *live, uint64_t timeout_ms, struct error *err)
 
 	/* What is not here yet comes later than now. */
 	live->received_ms = clock_wall_ms(&clock_system);
-	spool_look(live->spool, &extent);
+	extent = spool_look(live->spool);
 	stream_applier_set_id(live->applier, extent.id);
 	if (stream_applier_flush(live->applier, err) != STATUS_OK)
 		return err->code;
@@ -346,9 +343,8 @@ static enum status
 fit_spool(struct live_import *live, struct error *err)
 {
 	const struct import_mark *mark = live->mark;
-	struct spool_extent extent;
+	struct spool_extent extent = spool_look(live->spool);
 
-	spool_look(live->spool, &extent);
 	if (mark->phase != IMPORT_FOLLOWING ||
 	    (extent.id[0] != '\0' &&
 		copy_name_equal(&mark->copy, &extent.copy) &&

@@ -119,7 +119,7 @@ struct live_lag {
 	uint64_t ms;
 };
 
-void live_import_measure(const struct live_import *live, struct live_lag *out);
+struct live_lag live_import_measure(const struct live_import *live);
 
 /* Shows now and then how far it has come. */
 void live_import_show(struct live_import *live);

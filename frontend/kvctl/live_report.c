@@ -28,22 +28,21 @@ live_import_say(const char *format, ...)
 	kvctl_say_bytes("", slice_of_string(text));
 }
 
-void
-live_import_measure(const struct live_import *live, struct live_lag *out)
+struct live_lag
+live_import_measure(const struct live_import *live)
 {
-	struct stream_counts counts;
-	struct spool_extent extent;
 	uint64_t now_ms = clock_wall_ms(&clock_system);
+	uint64_t position;
+	uint64_t end;
 
-	*out = (struct live_lag){0};
 	if (live->applier == NULL)
-		return;
-	spool_look(live->spool, &extent);
-	stream_applier_count(live->applier, &counts);
-	if (extent.end <= counts.position)
-		return;
-	out->bytes = extent.end - counts.position;
-	out->ms = now_ms > live->received_ms ? now_ms - live->received_ms : 0;
+		return (struct live_lag){0};
+	end = spool_look(live->spool).end;
+	position = stream_applier_count(live->applier).position;
+	if (end <= position)
+		return (struct live_lag){0};
+	return (struct live_lag){.bytes = end - position,
+	    .ms = now_ms > live->received_ms ? now_ms - live->received_ms : 0};
 }
 
 /* Appends what the link does, where that is more than to follow. */
@@ -80,7 +79,7 @@ show_json(const struct live_import *live, const struct live_lag *lag,
 	struct stream_counts counts = {0};
 
 	if (live->applier != NULL)
-		stream_applier_count(live->applier, &counts);
+		counts = stream_applier_count(live->applier);
 	output_json(json_pack("{s:s, s:b, s:I, s:f, s:I, s:I, s:I}", "link",
 	    phases[state->phase], "copied", live->applier != NULL,
 	    "behind_bytes", (json_int_t)lag->bytes, "behind_seconds",
@@ -93,15 +92,13 @@ static void
 show_text(const struct live_import *live, const struct live_lag *lag,
     const struct replica_state *state)
 {
-	struct stream_counts counts;
 	struct buffer text = {0};
 
 	if (live->applier != NULL) {
-		stream_applier_count(live->applier, &counts);
 		buffer_printf(&text,
 		    "%.1f KB and %.1f s behind, %" PRIu64 " commands",
 		    (double)lag->bytes / 1000, (double)lag->ms / 1000,
-		    counts.commands);
+		    stream_applier_count(live->applier).commands);
 	} else {
 		buffer_printf(
 		    &text, "%" PRIu64 " keys are written", live->applied.keys);
@@ -129,7 +126,7 @@ live_import_show(struct live_import *live)
 		return;
 	live->shown_ms = now_ms;
 	replica_link_look(live->link, &state);
-	live_import_measure(live, &lag);
+	lag = live_import_measure(live);
 	if (live->kvctl->is_json) {
 		show_json(live, &lag, &state);
 		fflush(stdout);

@@ -62,7 +62,6 @@ reopen(struct live_import *live)
 static enum status
 take_rest(struct live_import *live, struct error *err)
 {
-	struct stream_counts counts;
 	uint64_t offset;
 
 	live->patience_ms = moment_ms() + REST_MS;
@@ -71,11 +70,9 @@ take_rest(struct live_import *live, struct error *err)
 	for (;;) {
 		if (live_import_step(live, TURN_MS, err) != STATUS_OK)
 			return err->code;
-		if (live->applier != NULL) {
-			stream_applier_count(live->applier, &counts);
-			if (counts.position >= offset)
-				return STATUS_OK;
-		}
+		if (live->applier != NULL &&
+		    stream_applier_count(live->applier).position >= offset)
+			return STATUS_OK;
 		if (kvctl_is_interrupted())
 			return error_set(err, STATUS_SHUTDOWN, "interrupted");
 		if (moment_ms() > live->patience_ms)
@@ -91,13 +88,11 @@ stand_still(struct live_import *live, struct error *err)
 	enum status status = STATUS_TIMEOUT;
 
 	for (int i = 0; i < TRIES_MAX && status == STATUS_TIMEOUT; i++) {
-		struct live_lag lag;
-
 		do {
 			if (live_import_step(live, TURN_MS, err) != STATUS_OK)
 				return err->code;
-			live_import_measure(live, &lag);
-		} while (lag.ms > REST_MS / 4 && !kvctl_is_interrupted());
+		} while (live_import_measure(live).ms > REST_MS / 4 &&
+		    !kvctl_is_interrupted());
 		if (write_gate_hold(&live->gate, err) != STATUS_OK)
 			return err->code;
 		status = take_rest(live, err);

@@ -57,7 +57,7 @@ take_copy(
 	struct spool_extent extent;
 
 	do {
-		spool_look(spool, &extent);
+		extent = spool_look(spool);
 		replica_link_look(link, &state);
 		if (!extent.has_copy)
 			spool_await(spool, &extent.copy, extent.end, TURN_MS);
@@ -115,7 +115,7 @@ redis_check(const struct kvctl *kvctl, const struct redis_address *address,
 	if (spool_clear(spool, &err) == STATUS_OK &&
 	    check_commands(address, &err) == STATUS_OK &&
 	    take_copy(address, spool, &err) == STATUS_OK) {
-		spool_look(spool, &extent);
+		extent = spool_look(spool);
 		spool_copy_path(spool, &extent.copy, path);
 		code = read_copy(kvctl, address, path);
 	} else {

@@ -18,32 +18,26 @@ static const struct row {
 #include "frontend/access/redis_commands.def"
 };
 
-/* Where others stand. */
-enum other_keys {
-	OTHERS_NONE,
-	OTHERS_COUNTED, /* behind their number in the third word */
-	OTHERS_STORED, /* behind the word STORE or STOREDIST */
-};
-
-static const struct {
-	const char *name;
-	enum other_keys others;
-} others[] = {
-    {"zunionstore", OTHERS_COUNTED},
-    {"zinterstore", OTHERS_COUNTED},
-    {"zdiffstore", OTHERS_COUNTED},
-    {"eval", OTHERS_COUNTED},
-    {"evalsha", OTHERS_COUNTED},
-    {"sort", OTHERS_STORED},
-    {"georadius", OTHERS_STORED},
-    {"georadiusbymember", OTHERS_STORED},
-};
+/* Others stand behind their number in the third word ... */
+static const char *const counting[] = {
+    "zunionstore", "zinterstore", "zdiffstore", "eval", "evalsha", NULL};
+/* ... or behind the word STORE or STOREDIST. */
+static const char *const storing[] = {
+    "sort", "georadius", "georadiusbymember", NULL};
 
 struct tally {
 	const struct key_range *range;
 	size_t within;
 	size_t outside;
 };
+
+static bool
+is_any(struct slice word, const char *const *names)
+{
+	while (*names != NULL && !slice_is_word(word, *names))
+		names++;
+	return *names != NULL;
+}
 
 static void
 count_key(struct tally *tally, struct slice key)
@@ -57,17 +51,14 @@ count_key(struct tally *tally, struct slice key)
 static void
 count_others(struct tally *tally, const struct slice *words, size_t count)
 {
-	enum other_keys kind = OTHERS_NONE;
+	bool stores = is_any(words[0], storing);
 	int64_t number;
 
-	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-		if (slice_is_word(words[0], others[i].name))
-			kind = others[i].others;
-	if (kind == OTHERS_COUNTED && count > 3 &&
+	if (is_any(words[0], counting) && count > 3 &&
 	    decimal_parse(words[2], &number))
 		for (size_t i = 3; i < count && number > 0; i++, number--)
 			count_key(tally, words[i]);
-	for (size_t i = 2; kind == OTHERS_STORED && i + 1 < count; i++)
+	for (size_t i = 2; stores && i + 1 < count; i++)
 		if (slice_is_word(words[i], "STORE") ||
 		    slice_is_word(words[i], "STOREDIST"))
 			count_key(tally, words[i + 1]);

@@ -19,10 +19,9 @@ look_in(struct redis_export *export, unsigned database, bool *has_keys,
 	do {
 		struct slice rest;
 		struct slice key;
-		uint32_t count;
 
 		if (redis_target_scan(export->target, database,
-			export->options.prefix, &cursor, keys, &count,
+			export->options.prefix, &cursor, keys,
 			err) != STATUS_OK)
 			return err->code;
 		rest = buffer_slice(keys);
@@ -182,15 +181,14 @@ sweep_page(struct redis_export *export, const struct changed_range *range,
 	struct buffer list = {0};
 	struct slice rest;
 	struct slice key;
-	uint32_t count;
+	uint32_t count = 0;
 	enum status status = redis_target_scan(export->target,
 	    redis_export_database(export, sweep->database),
-	    common_prefix(range), &sweep->cursor, &sweep->keys, &count, err);
+	    common_prefix(range), &sweep->cursor, &sweep->keys, err);
 
 	if (status != STATUS_OK)
 		return status;
 	rest = buffer_slice(&sweep->keys);
-	count = 0;
 	while (frame_list_next_key(&rest, &key))
 		if (is_swept(export, range, key)) {
 			frame_list_add_key(&list, key);

@@ -205,9 +205,8 @@ copy_next(struct scan *scan, uint64_t *cursor, struct error *err)
 	uint64_t key_count = scan->counts->keys;
 	uint64_t next = *cursor;
 	struct buffer keys = {0};
-	uint32_t count;
 	enum status status = redis_server_scan(
-	    scan->client, scan->options->prefix, &next, &keys, &count, err);
+	    scan->client, scan->options->prefix, &next, &keys, err);
 
 	if (status == STATUS_OK)
 		status = copy_page(scan, buffer_slice(&keys), err);

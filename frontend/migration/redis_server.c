@@ -153,7 +153,7 @@ append_pattern(struct buffer *out, struct slice prefix)
 
 enum status
 redis_server_scan(struct redis_client *client, struct slice prefix,
-    uint64_t *cursor, struct buffer *list, uint32_t *count, struct error *err)
+    uint64_t *cursor, struct buffer *list, struct error *err)
 {
 	char digits[24];
 	struct buffer pattern = {0};
@@ -175,10 +175,9 @@ redis_server_scan(struct redis_client *client, struct slice prefix,
 	digits[key->text.size] = '\0';
 	*cursor = strtoull(digits, NULL, 10);
 	reply = redis_reply_next(key);
-	*count = reply->count;
 	buffer_clear(list, SIZE_MAX);
 	key = redis_reply_first(reply);
-	for (uint32_t i = 0; i < *count; i++, key = redis_reply_next(key))
+	for (uint32_t i = 0; i < reply->count; i++, key = redis_reply_next(key))
 		frame_list_add_key(list, key->text);
 	return STATUS_OK;
 }

@@ -67,7 +67,6 @@ enum status redis_server_select(struct redis_client *client, unsigned database,
  * frame_request.h takes apart. *cursor is 0 at first, and again at the end.
  */
 enum status redis_server_scan(struct redis_client *client, struct slice prefix,
-    uint64_t *cursor, struct buffer *list, uint32_t *count,
-    struct error *err) MUST_CHECK;
+    uint64_t *cursor, struct buffer *list, struct error *err) MUST_CHECK;
 
 #endif

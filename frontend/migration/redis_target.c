@@ -467,11 +467,10 @@ redis_target_databases(
 
 enum status
 redis_target_scan(struct redis_target *target, unsigned database,
-    struct slice prefix, uint64_t *cursor, struct buffer *list, uint32_t *count,
+    struct slice prefix, uint64_t *cursor, struct buffer *list,
     struct error *err)
 {
 	if (enter(target, database, err) != STATUS_OK)
 		return err->code;
-	return redis_server_scan(
-	    target->client, prefix, cursor, list, count, err);
+	return redis_server_scan(target->client, prefix, cursor, list, err);
 }

@@ -106,7 +106,7 @@ enum status redis_target_databases(struct redis_target *target,
 
 /* As redis_server_scan() has it. */
 enum status redis_target_scan(struct redis_target *target, unsigned database,
-    struct slice prefix, uint64_t *cursor, struct buffer *list, uint32_t *count,
+    struct slice prefix, uint64_t *cursor, struct buffer *list,
     struct error *err) MUST_CHECK;
 
 #endif

@@ -218,7 +218,6 @@ follow(struct replica_link *link, struct error *err)
 	enter(link, REPLICA_FOLLOWING, NULL);
 	for (;;) {
 		struct slice input = redis_client_input(link->client);
-		struct spool_extent extent;
 
 		if (input.size > SPOOL_PIECE_BYTES_MAX)
 			input.size = SPOOL_PIECE_BYTES_MAX;
@@ -227,8 +226,7 @@ follow(struct replica_link *link, struct error *err)
 			input, err) != STATUS_OK)
 			return err->code;
 		redis_client_take(link->client, input.size);
-		spool_look(link->spool, &extent);
-		acknowledge(link, extent.end);
+		acknowledge(link, spool_look(link->spool).end);
 		if (fill(link, err) != STATUS_OK)
 			return err->code;
 	}
@@ -267,11 +265,10 @@ static enum status
 synchronize(struct replica_link *link, struct error *err)
 {
 	struct copy_name copy;
-	struct spool_extent extent;
+	struct spool_extent extent = spool_look(link->spool);
 	char line[LINE_BYTES_MAX];
 	char id[REPLICATION_ID_BYTES + 1];
 
-	spool_look(link->spool, &extent);
 	if (extent.id[0] != '\0')
 		redis_client_send_line(link->client, "PSYNC %s %" PRIu64,
 		    extent.id, extent.end + 1);
@@ -322,11 +319,9 @@ rest(struct replica_link *link)
 static bool
 is_worth_a_retry(struct replica_link *link, enum status status)
 {
-	struct spool_extent extent;
-
-	spool_look(link->spool, &extent);
 	return status == STATUS_UNAVAILABLE || status == STATUS_TIMEOUT ||
-	    (status == STATUS_NO_SPACE && extent.id[0] != '\0');
+	    (status == STATUS_NO_SPACE &&
+		spool_look(link->spool).id[0] != '\0');
 }
 
 static void *

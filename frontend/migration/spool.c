@@ -45,12 +45,15 @@ copy_name_equal(const struct copy_name *a, const struct copy_name *b)
 	return strcmp(a->id, b->id) == 0 && a->offset == b->offset;
 }
 
-void
-spool_look(struct spool *spool, struct spool_extent *out)
+struct spool_extent
+spool_look(struct spool *spool)
 {
+	struct spool_extent extent;
+
 	pthread_mutex_lock(&spool->mutex);
-	*out = spool->extent;
+	extent = spool->extent;
 	pthread_mutex_unlock(&spool->mutex);
+	return extent;
 }
 
 static enum status

@@ -56,7 +56,7 @@ enum status spool_open(struct file_system *fs, const char *folder,
 /* NULL is allowed. */
 void spool_close(struct spool *spool);
 
-void spool_look(struct spool *spool, struct spool_extent *out);
+struct spool_extent spool_look(struct spool *spool);
 
 /* Closes it, and removes the folder with all that is in it. */
 enum status spool_remove(struct spool *spool, struct error *err) MUST_CHECK;

@@ -13,17 +13,11 @@ spool_reader_init(struct spool_reader *reader, struct spool *spool,
 	    .spool = spool, .copy = *copy, .position = position};
 }
 
-static void
-leave_file(struct spool_reader *reader)
-{
-	file_close(reader->file);
-	reader->file = NULL;
-}
-
 void
 spool_reader_deinit(struct spool_reader *reader)
 {
-	leave_file(reader);
+	file_close(reader->file);
+	reader->file = NULL;
 }
 
 /* Opens the file that has what follows. */
@@ -61,7 +55,7 @@ next_piece(struct spool_reader *reader, struct buffer *out, uint64_t *time_ms,
 			return error_set(err, STATUS_CORRUPT, "%s is empty",
 			    file_path(reader->file));
 		is_next = true;
-		leave_file(reader);
+		spool_reader_deinit(reader);
 	}
 	reader->file_position +=
 	    SPOOL_PIECE_HEADER_BYTES + buffer_size(out) - before;
@@ -74,11 +68,10 @@ spool_reader_next(struct spool_reader *reader, struct buffer *out,
     uint64_t *time_ms, struct error *err)
 {
 	size_t before = buffer_size(out);
-	struct spool_extent extent;
+	struct spool_extent extent = spool_look(reader->spool);
 	size_t wanted;
 	uint8_t *piece;
 
-	spool_look(reader->spool, &extent);
 	if (copy_name_equal(&reader->copy, &extent.copy) &&
 	    reader->position >= extent.end)
 		return STATUS_OK;

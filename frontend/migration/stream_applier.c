@@ -109,14 +109,15 @@ stream_applier_set_id(struct stream_applier *applier, const char *id)
 	snprintf(applier->id, sizeof(applier->id), "%s", id);
 }
 
-void
-stream_applier_count(
-    const struct stream_applier *applier, struct stream_counts *out)
+struct stream_counts
+stream_applier_count(const struct stream_applier *applier)
 {
-	*out = applier->counts;
-	out->position = applier->batch.cut_count > 0 || applier->is_in_multi
+	struct stream_counts counts = applier->counts;
+
+	counts.position = applier->batch.cut_count > 0 || applier->is_in_multi
 	    ? applier->mark->position
 	    : applier->position;
+	return counts;
 }
 
 /* What was added may be written, and then that is as far as it has come. */

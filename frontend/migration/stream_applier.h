@@ -83,8 +83,7 @@ struct stream_counts {
 	bool is_in_command; /* the last one is not complete */
 };
 
-void stream_applier_count(
-    const struct stream_applier *applier, struct stream_counts *out);
+struct stream_counts stream_applier_count(const struct stream_applier *applier);
 
 /* What was passed over, by name: "FUNCTION 2, PUBLISH 17"; "" if nothing. */
 void stream_applier_describe_left_out(

@@ -61,7 +61,7 @@ append(struct spool *spool, size_t size)
 	struct error err;
 	uint8_t *bytes = malloc(size);
 
-	spool_look(spool, &extent);
+	extent = spool_look(spool);
 	for (size_t i = 0; i < size; i++)
 		bytes[i] = byte_at(extent.end + i);
 	ASSERT_OK(
@@ -112,7 +112,7 @@ a_stream_is_read_from_any_place_and_goes(void)
 	begin(spool, &first);
 	for (int i = 0; i < 150; i++)
 		append(spool, 1 + rng_below(&rng, SPOOL_PIECE_BYTES_MAX));
-	spool_look(spool, &extent);
+	extent = spool_look(spool);
 	CU_ASSERT_TRUE(extent.has_copy);
 	CU_ASSERT_TRUE(extent.end > first.offset + SPOOL_SEGMENT_BYTES);
 	spool_close(spool);
@@ -167,11 +167,11 @@ what_a_crash_leaves_half_of_comes_again(void)
 			    &err);
 		file_close(file);
 		spool = open_in(&scratch);
-		spool_look(spool, &extent);
+		extent = spool_look(spool);
 		CU_ASSERT_TRUE(extent.end == first.offset + 1000 ||
 		    (i % 2 == 1 && extent.end == first.offset + 2000));
 		append(spool, 500);
-		spool_look(spool, &extent);
+		extent = spool_look(spool);
 		check_stream(spool, &first, first.offset, extent.end);
 		spool_close(spool);
 	}
@@ -212,7 +212,7 @@ another_copy_ends_what_was_read(void)
 	append(spool, 10);
 	spool_close(spool);
 	spool = open_in(&scratch);
-	spool_look(spool, &extent);
+	extent = spool_look(spool);
 	CU_ASSERT_TRUE(copy_name_equal(&extent.copy, &first));
 	CU_ASSERT_STRING_EQUAL(extent.id, second.id);
 	CU_ASSERT_FALSE(extent.has_copy);
