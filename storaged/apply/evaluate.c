@@ -199,8 +199,11 @@ look_ahead(struct state *state, struct batch_cursor cursor)
 	while (state->ahead < COMMANDS_AHEAD &&
 	    batch_cursor_next(&cursor, &command, &group_end)) {
 		state->ahead++;
+		/* Pipelines to a queue or a leaderboard name one key. */
 		if (command_reads(&command) &&
-		    key_is_plain(command.database, command.key))
+		    key_is_plain(command.database, command.key) &&
+		    (count == 0 ||
+			!slice_equal(command.key, keys[count - 1].key)))
 			keys[count++] = (struct apply_key){
 			    .key = command.key, .hash = hash64(command.key)};
 	}
