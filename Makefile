@@ -10,7 +10,11 @@ WARNINGS := -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes \
 ifeq ($(WERROR),1)
 WARNINGS += -Werror
 endif
-FLAGS_release := -O3 -g
+# On x86 gcc clears structures by `rep stos`, which takes longer to start than
+# memset() takes in all: 3 % of a pipelined request.
+BY_LIBC := -mstringop-strategy=libcall
+FLAGS_release := -O3 -g $(shell $(CC) $(BY_LIBC) -E - </dev/null \
+    >/dev/null 2>&1 && echo $(BY_LIBC))
 FLAGS_debug := -O0 -g3 -DKVSTORE_CHECK_SLOW
 FLAGS_asan := -O1 -g -DKVSTORE_CHECK_SLOW -fno-omit-frame-pointer \
     -fsanitize=address,undefined -fno-sanitize-recover=all
