@@ -49,6 +49,8 @@ for kind in $kinds; do
 	jobs=$(nproc)
 	place=
 	if [ "$kind" != unit ]; then
+		# These wait for timers and disks much of the time.
+		jobs=$((jobs + 1))
 		alone true 2>/dev/null && place=alone || jobs=1
 	fi
 	[ -z "$tests$scripts" ] || printf '%s\n' $tests $scripts |
