@@ -43,7 +43,9 @@ FRAMEWORKS = {
     "RQ": Framework(
         (sys.executable, "use_rq.py"),
         ("rq", "worker", "--url", "redis://%(server)s/0", "--with-scheduler",
-         "--quiet", "mail"), 1, slowness=10, put_ms=8, may_lose=True),
+         # Else the process that it forks for each job imports that module.
+         "--config", "jobs", "--quiet", "mail"),
+        1, slowness=10, put_ms=8, may_lose=True),
     "Celery": Framework(
         (sys.executable, "use_celery.py", "produce"),
         (sys.executable, "-W", "ignore", "-m", "celery", "--quiet", "--app",

@@ -101,7 +101,7 @@ class Redis(Servers):
         self.replica = RedisServer(self.test, "--replicaof",
                                    *network.address.split(":"))
         client = RespClient(self.replica.address)
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + 10 * PATIENCE  # it copies all jobs
         while b"master_link_status:up" not in client.call("INFO"):
             assert time.monotonic() < deadline, "the replica does not follow"
             time.sleep(0.01)
