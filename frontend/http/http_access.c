@@ -10,32 +10,29 @@
 #include "frontend/http/http_sweep.h"
 #include "frontend/http/http_watch.h"
 
-#define RETRY_AFTER_S 1
-
-static enum http_access
+static enum answer
 fail(struct http_call *call, const struct error *err)
 {
 	http_problem_set(&call->problem, 503, "%s", err->text);
-	call->problem.retry_after_s = RETRY_AFTER_S;
-	return HTTP_ACCESS_REFUSED;
+	return ANSWER_DENIED;
 }
 
-static enum http_access
+static enum answer
 ask_for_name(struct http_call *call, const char *why)
 {
 	http_problem_set_field(&call->problem, 401, "Authorization", "%s", why);
-	return HTTP_ACCESS_REFUSED;
+	return ANSWER_DENIED;
 }
 
-static enum http_access
+static enum answer
 conclude(struct identity *identity, enum identity_verdict verdict,
     struct slice name, const struct error *err, struct http_call *call)
 {
 	switch (verdict) {
 	case IDENTITY_GRANTED:
-		return HTTP_ACCESS_GRANTED;
+		return ANSWER_DONE;
 	case IDENTITY_WAITS:
-		return HTTP_ACCESS_WAITS;
+		return ANSWER_WAITS;
 	case IDENTITY_FAILED:
 		return fail(call, err);
 	case IDENTITY_DENIED:
@@ -48,21 +45,21 @@ conclude(struct identity *identity, enum identity_verdict verdict,
 }
 
 /* Makes the client the one that this request names, or nobody. */
-static enum http_access
+static enum answer
 log_in(struct identity *identity, struct buffer *kept, struct http_call *call)
 {
 	struct slice field = call->http->fields[HTTP_FIELD_AUTHORIZATION];
 	struct http_credentials given;
-	enum http_access access;
+	enum answer access;
 	struct error err;
 
 	if (slice_equal(field, buffer_slice(kept)) &&
 	    (field.size == 0 || identity->user != NULL))
-		return HTTP_ACCESS_GRANTED;
+		return ANSWER_DONE;
 	buffer_forget(kept);
 	identity_log_out(identity);
 	if (field.size == 0)
-		return HTTP_ACCESS_GRANTED;
+		return ANSWER_DONE;
 	if (!http_credentials_take(field, &given))
 		access = ask_for_name(
 		    call, "log in by Basic, or by Bearer with a token");
@@ -74,7 +71,7 @@ log_in(struct identity *identity, struct buffer *kept, struct http_call *call)
 			: identity_log_in_token(identity, given.secret, &err),
 		    given.name, &err, call);
 	buffer_forget(&given.memory);
-	if (access == HTTP_ACCESS_GRANTED)
+	if (access == ANSWER_DONE)
 		buffer_append_slice(kept, field);
 	return access;
 }
@@ -106,9 +103,8 @@ judge(const struct http_call *call, const struct request *request,
     const struct user *user, struct slice *object)
 {
 	const struct http_target *target = &call->target;
-	struct command command = {
-	    .op = COMMAND_DELETE_RANGE, .database = target->database};
-	struct slice end;
+	bool is_sweep = call->http->verb == HTTP_VERB_DELETE;
+	struct key_range range;
 
 	*object = target->key;
 	switch (target->resource) {
@@ -117,39 +113,40 @@ judge(const struct http_call *call, const struct request *request,
 		    ? rights_read(user, target->database, target->key)
 		    : rights_write(user, &call->put.command);
 	case HTTP_RESOURCE_KEYS:
-		if (call->http->verb == HTTP_VERB_DELETE) {
-			http_sweep_range(
-			    call->sweep, &command.key, &command.value);
-			*object = command.key;
-			if (!http_sweep_is_dry(call->sweep))
-				return rights_write(user, &command);
-			return rights_scan(
-			    user, target->database, command.key, command.value);
-		}
-		http_list_range(call->list, object, &end);
-		return rights_scan(user, target->database, *object, end);
+		range = is_sweep ? http_sweep_range(call->sweep)
+				 : http_list_range(call->list);
+		break;
 	case HTTP_RESOURCE_WATCH:
-		http_watch_range(call->watch, object, &end);
-		return rights_scan(user, target->database, *object, end);
+		range = http_watch_range(call->watch);
+		break;
 	default:
 		return judge_batch(call, user, object);
 	}
+	*object = range.start;
+	if (!is_sweep || http_sweep_is_dry(call->sweep))
+		return rights_scan(
+		    user, target->database, range.start, range.end);
+	return rights_write(user,
+	    &(struct command){.op = COMMAND_DELETE_RANGE,
+		.database = target->database,
+		.key = range.start,
+		.value = range.end});
 }
 
-enum http_access
+enum answer
 http_access_judge(struct identity *identity, struct buffer *credentials,
     struct http_call *call, const struct request *request)
 {
-	enum http_access access;
+	enum answer access;
 	const struct user *user;
 	struct slice object;
 	enum access right;
 	struct error err;
 
 	if (request->class == REQUEST_LOCAL)
-		return HTTP_ACCESS_GRANTED;
+		return ANSWER_DONE;
 	access = log_in(identity, credentials, call);
-	if (access != HTTP_ACCESS_GRANTED)
+	if (access != ANSWER_DONE)
 		return access;
 	user = identity_rights(identity, &err);
 	if (user == NULL)
@@ -157,10 +154,10 @@ http_access_judge(struct identity *identity, struct buffer *credentials,
 						  : fail(call, &err);
 	right = judge(call, request, user, &object);
 	if (right == ACCESS_GRANTED)
-		return HTTP_ACCESS_GRANTED;
+		return ANSWER_DONE;
 	refusals_note(identity, right, REFUSED_ALONE, object,
 	    slice_of_string(identity_name(identity)));
 	http_problem_set(&call->problem, 403, "user %s %s",
 	    identity_name(identity), access_text(right));
-	return HTTP_ACCESS_REFUSED;
+	return ANSWER_DENIED;
 }

@@ -9,22 +9,17 @@
 #define FRONTEND_HTTP_HTTP_ACCESS_H
 
 #include "common/base/buffer.h"
+#include "frontend/core/request.h"
 
 struct http_call;
 struct identity;
-struct request;
-
-enum http_access {
-	HTTP_ACCESS_GRANTED,
-	HTTP_ACCESS_REFUSED, /* the call's problem is set */
-	HTTP_ACCESS_WAITS, /* the session is woken; then judge it again */
-};
 
 /*
  * Judges a request that was found. `credentials` are the connection's: those by
- * which its user came in.
+ * which its user came in. DONE: he may. DENIED: the call's problem is set.
+ * WAITS: the session is woken; then judge it again.
  */
-enum http_access
+enum answer
 http_access_judge(struct identity *identity, struct buffer *credentials,
     struct http_call *call, const struct request *request);
 

@@ -112,16 +112,9 @@ http_assembler_problem(const struct http_assembler *assembler)
 size_t
 http_assembler_pending_bytes(const struct http_assembler *assembler)
 {
-	switch (assembler->phase) {
-	case PHASE_HEAD:
-		return buffer_size(&assembler->head);
-	case PHASE_SIZED:
-	case PHASE_CHUNKED:
-		return buffer_size(&assembler->head) +
-		    (size_t)assembler->body_bytes;
-	default:
+	if (assembler->phase == PHASE_DONE || assembler->phase == PHASE_BROKEN)
 		return 0;
-	}
+	return buffer_size(&assembler->head) + (size_t)assembler->body_bytes;
 }
 
 size_t
@@ -695,8 +688,7 @@ http_assembler_next(
 		assembled = take_head(assembler, input, consumed);
 		if (assembled != HTTP_ASSEMBLED_REQUEST)
 			return assembled;
-		input.data += *consumed;
-		input.size -= *consumed;
+		input = text_behind(input, *consumed);
 	}
 	if (assembler->phase == PHASE_SIZED)
 		assembled = take_sized(assembler, input, &used);

@@ -61,7 +61,6 @@ failure_set(struct http_problem *problem, const struct error *err)
 	case STATUS_NOT_LEADER:
 	case STATUS_SHUTDOWN:
 		http_problem_set(problem, 503, "%s", err->text);
-		problem->retry_after_s = HTTP_RETRY_AFTER_S;
 		break;
 	case STATUS_LIMITED:
 		http_problem_set(problem, 429, "%s", err->text);
@@ -69,7 +68,6 @@ failure_set(struct http_problem *problem, const struct error *err)
 		break;
 	case STATUS_NO_SPACE:
 		http_problem_set(problem, 507, "%s", err->text);
-		problem->retry_after_s = HTTP_RETRY_FULL_S;
 		break;
 	default:
 		http_problem_set(problem, 500, "%s", err->text);
@@ -92,14 +90,10 @@ void
 http_call_deinit(struct http_call *call)
 {
 	http_list_close(call->list);
-	call->list = NULL;
 	http_sweep_close(call->sweep);
-	call->sweep = NULL;
 	http_watch_close(call->watch);
-	call->watch = NULL;
 	http_batch_deinit(&call->batch);
 	mem_free(call->ops);
-	call->ops = NULL;
 }
 
 /* Finding */
@@ -246,10 +240,12 @@ find_sweep(struct http_call *call, struct request *request)
 	if (request->is_long)
 		return true;
 	http_sweep_close(call->sweep);
-	call->sweep = NULL;
-	return check_origin(call) && check_body(call) &&
-	    check_unconditional(call) &&
-	    http_sweep_create(&call->target, &call->sweep, &call->problem);
+	call->sweep =
+	    check_origin(call) && check_body(call) && check_unconditional(call)
+	    ? http_sweep_create(
+		  &call->target, &call->tools->scratch, &call->problem)
+	    : NULL;
+	return call->sweep != NULL;
 }
 
 static bool
@@ -265,9 +261,9 @@ find_keys(struct http_call *call, struct request *request)
 	if (request->is_long)
 		return true;
 	http_list_close(call->list);
-	call->list = NULL;
-	return http_list_create(
-	    &call->target, &call->list, &request->consistency, &call->problem);
+	call->list = http_list_create(&call->target, &call->tools->scratch,
+	    &request->consistency, &call->problem);
+	return call->list != NULL;
 }
 
 static bool
@@ -298,9 +294,9 @@ find_watch(struct http_call *call, struct request *request)
 	request->class = REQUEST_READ;
 	request->operation = METRIC_OPERATION_OTHER;
 	http_watch_close(call->watch);
-	call->watch = NULL;
-	return http_watch_create(call->http, &call->target, &call->watch,
-	    &request->consistency, &call->problem);
+	call->watch = http_watch_create(call->http, &call->target,
+	    &call->tools->scratch, &request->consistency, &call->problem);
+	return call->watch != NULL;
 }
 
 /* What the store is not needed for. */

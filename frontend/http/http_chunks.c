@@ -1,5 +1,6 @@
 #include "frontend/http/http_chunks.h"
 
+#include "common/base/text.h"
 #include "frontend/http/http_request.h"
 
 /*
@@ -105,8 +106,7 @@ http_chunks_next(
 			*data = *input;
 			if (data->size > chunks->left)
 				data->size = (size_t)chunks->left;
-			input->data += data->size;
-			input->size -= data->size;
+			*input = text_behind(*input, data->size);
 			chunks->left -= data->size;
 			if (chunks->left == 0)
 				chunks->state = CHUNK_DATA_CR;
@@ -115,8 +115,7 @@ http_chunks_next(
 		chunks->state = next_of(chunks, input->data[0]);
 		if (chunks->state == CHUNK_BROKEN)
 			return HTTP_CHUNKS_BROKEN;
-		input->data++;
-		input->size--;
+		*input = text_behind(*input, 1);
 		if (chunks->state == CHUNK_ENDED)
 			return HTTP_CHUNKS_END;
 	}

@@ -51,7 +51,6 @@ http_tag_parse(struct slice text, uint64_t *sequence, bool *is_raw)
 static enum tag_step
 tag_next(struct slice *list, struct tag *out)
 {
-	const uint8_t *end;
 	struct slice text;
 
 	*out = (struct tag){0};
@@ -61,18 +60,11 @@ tag_next(struct slice *list, struct tag *out)
 		*list = text_behind(*list, 1);
 	if (list->size == 0)
 		return TAG_END;
-	if (list->size > 2 && list->data[0] == 'W' && list->data[1] == '/') {
-		out->is_weak = true;
-		*list = text_behind(*list, 2);
-	}
-	if (list->data[0] != '"')
+	out->is_weak = text_take(list, "W/");
+	if (!text_take(list, "\"") || !text_cut(list, '"', &text))
 		return TAG_BAD;
-	end = memchr(list->data + 1, '"', list->size - 1);
-	if (end == NULL)
-		return TAG_BAD;
-	text = slice_of(list->data + 1, (size_t)(end - list->data) - 1);
 	out->is_ours = http_tag_parse(text, &out->sequence, &out->is_raw);
-	*list = text_trim(text_behind(*list, text.size + 2));
+	*list = text_trim(*list);
 	return list->size == 0 || list->data[0] == ',' ? TAG_FOUND : TAG_BAD;
 }
 

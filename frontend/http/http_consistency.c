@@ -13,22 +13,20 @@ http_consistency_parse(
 		"consistency must be " CONSISTENCY_WORDS);
 }
 
+static bool
+parameter_take(void *context, const struct http_parameter *parameter,
+    struct http_problem *problem)
+{
+	if (!slice_is_word(parameter->name, "consistency"))
+		return http_problem_set_field(problem, 400, "query",
+		    "the only parameter of this request is consistency");
+	return http_consistency_parse(parameter->value, context, problem);
+}
+
 bool
 http_consistency_take(struct slice query, struct buffer *scratch,
     enum consistency *out, struct http_problem *problem)
 {
-	struct http_parameter parameter;
-	enum http_query_step step;
-
 	*out = CONSISTENCY_DEFAULT;
-	while ((step = http_query_next(&query, scratch, &parameter, problem)) ==
-	    HTTP_QUERY_PARAMETER) {
-		if (!slice_is_word(parameter.name, "consistency"))
-			return http_problem_set_field(problem, 400, "query",
-			    "the only parameter of this request is "
-			    "consistency");
-		if (!http_consistency_parse(parameter.value, out, problem))
-			return false;
-	}
-	return step == HTTP_QUERY_END;
+	return http_query_take(query, scratch, parameter_take, out, problem);
 }

@@ -89,23 +89,23 @@ range_begin(struct http_list *list)
 	}
 }
 
-bool
-http_list_create(const struct http_target *target, struct http_list **out,
+struct http_list *
+http_list_create(const struct http_target *target, struct buffer *scratch,
     enum consistency *consistency, struct http_problem *problem)
 {
 	struct http_list *list = mem_new(sizeof(*list));
 
 	list->database = target->database;
 	list->count_max = HTTP_LIST_COUNT_DEFAULT;
-	if (!http_query_take(target->query, parameter_take, list, problem)) {
+	if (!http_query_take(
+		target->query, scratch, parameter_take, list, problem)) {
 		http_list_close(list);
-		return false;
+		return NULL;
 	}
 	range_begin(list);
 	buffer_printf(&list->body, "{\"keys\":[");
 	*consistency = list->consistency;
-	*out = list;
-	return true;
+	return list;
 }
 
 void
@@ -122,12 +122,11 @@ http_list_close(struct http_list *list)
 	mem_free(list);
 }
 
-void
-http_list_range(
-    const struct http_list *list, struct slice *start, struct slice *end)
+struct key_range
+http_list_range(const struct http_list *list)
 {
-	*start = buffer_slice(&list->start);
-	*end = buffer_slice(&list->end);
+	return (struct key_range){
+	    buffer_slice(&list->start), buffer_slice(&list->end)};
 }
 
 static void
@@ -283,8 +282,7 @@ http_list_run(struct http_list *list, struct key_reader *reader, bool *is_whole,
 	    .steps_max = VIEW_SCAN_STEPS_DEFAULT,
 	    .keys_only = !list->has_values,
 	};
-	struct key_range range = {
-	    buffer_slice(&list->start), buffer_slice(&list->end)};
+	struct key_range range = http_list_range(list);
 	enum taking taking = TAKES_FAILED;
 	struct view_scan_page page;
 	struct view_scan *scan;

@@ -15,6 +15,7 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
+#include "common/command/key_space.h"
 #include "frontend/http/http_problem.h"
 #include "frontend/protocol/consistency.h"
 
@@ -28,17 +29,17 @@ struct key_reader;
 
 /*
  * Takes prefix, start_after, limit, values, reverse and consistency from the
- * query; false, and the problem is set, if there is anything wrong with them.
+ * query; NULL, and the problem is set, if there is anything wrong with them.
  */
-bool http_list_create(const struct http_target *target, struct http_list **out,
+struct http_list *
+http_list_create(const struct http_target *target, struct buffer *scratch,
     enum consistency *consistency, struct http_problem *problem);
 
 /* NULL is allowed. */
 void http_list_close(struct http_list *list);
 
-/* The keys that it goes over, from `start` up to, not including, `end`. */
-void http_list_range(
-    const struct http_list *list, struct slice *start, struct slice *end);
+/* The keys that it goes over. */
+struct key_range http_list_range(const struct http_list *list);
 
 /*
  * Does a bounded part of the work with a reader that was just refreshed; the

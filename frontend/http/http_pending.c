@@ -43,15 +43,13 @@ judged_problem(struct http_problem *problem, const struct http_pending *pending,
 		    is_sum ? "no string" : "only a hash has fields");
 		break;
 	case GROUP_REFUSED:
-		if (group->reason == ELEMENTS_TOO_LARGE) {
+		if (group->reason == ELEMENTS_TOO_LARGE)
 			http_problem_set(problem, 503, LARGE_REFUSED_TEXT);
-			problem->retry_after_s = HTTP_RETRY_AFTER_S;
-		} else {
+		else
 			http_problem_set(problem, 500,
 			    "the value%s is damaged, or written by a later "
 			    "release",
 			    which);
-		}
 		break;
 	case GROUP_NO_PLACE:
 		http_problem_set_field(
@@ -64,7 +62,6 @@ judged_problem(struct http_problem *problem, const struct http_pending *pending,
 	default:
 		http_problem_set(
 		    problem, 503, "there was no room for the result");
-		problem->retry_after_s = HTTP_RETRY_AFTER_S;
 	}
 	problem->outcome = HTTP_OUTCOME_NOT_APPLIED;
 }
@@ -83,9 +80,6 @@ http_result_problem(
 	http_problem_set(problem, status, "%s", result->reason);
 	problem->outcome =
 	    is_unknown ? HTTP_OUTCOME_UNKNOWN : HTTP_OUTCOME_NOT_APPLIED;
-	if (status != 400)
-		problem->retry_after_s =
-		    status == 507 ? HTTP_RETRY_FULL_S : HTTP_RETRY_AFTER_S;
 }
 
 /* The response to a group that was applied; false if the problem is it. */

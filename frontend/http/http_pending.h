@@ -14,11 +14,6 @@
 
 struct write_result;
 
-/* When a client may try again what failed for a while. */
-#define HTTP_RETRY_AFTER_S 1
-/* A full disk is not emptied in a moment. */
-#define HTTP_RETRY_FULL_S 5
-
 /* What the response to a write needs beside its result. */
 struct http_pending {
 	/* Owned: those of a batch, as http_batch.h names them; else NULL. */

@@ -56,7 +56,9 @@ http_problem_set_field(struct http_problem *problem, unsigned status,
 	problem->field = field;
 	problem->limit = 0;
 	problem->outcome = HTTP_OUTCOME_NONE;
-	problem->retry_after_s = 0;
+	problem->retry_after_s = status == 503 ? HTTP_RETRY_AFTER_S : 0;
+	if (status == 507)
+		problem->retry_after_s = HTTP_RETRY_FULL_S;
 	va_start(arguments, format);
 	vsnprintf(problem->detail, sizeof(problem->detail), format, arguments);
 	va_end(arguments);

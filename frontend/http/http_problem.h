@@ -12,6 +12,10 @@
 #include "common/base/attributes.h"
 
 #define HTTP_DETAIL_BYTES_MAX 320
+/* When a client may try again what failed for a while. */
+#define HTTP_RETRY_AFTER_S 1
+/* A full disk is not emptied in a moment. */
+#define HTTP_RETRY_FULL_S 5
 
 /* What became of a write that got no good answer. */
 enum http_outcome {
@@ -31,8 +35,9 @@ struct http_problem {
 };
 
 /*
- * Fills in status, detail and which part of the request it is about, and clears
- * all else. Always false, for whoever tells by it that there is a problem.
+ * Fills in status, detail and which part of the request it is about, for 503
+ * and 507 when to try again, and clears all else. Always false, for whoever
+ * tells by it that there is a problem.
  */
 bool http_problem_set_field(struct http_problem *problem, unsigned status,
     const char *field, const char *format, ...) PRINTF_LIKE(4, 5);

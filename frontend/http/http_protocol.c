@@ -188,17 +188,15 @@ http_answer(struct session *session, struct request *request)
 	    session->permit.consistency == CONSISTENCY_LOCAL;
 	if (reply->has_lag)
 		reply->lag_ms = view_reader_lag_ms(session->front->reader);
-	if (UNLIKELY(identity_is_limited(&session->identity)))
-		switch (http_access_judge(&session->identity,
-		    &http->credentials, &http->call, request)) {
-		case HTTP_ACCESS_GRANTED:
-			break;
-		case HTTP_ACCESS_REFUSED:
+	if (UNLIKELY(identity_is_limited(&session->identity))) {
+		enum answer answer = http_access_judge(&session->identity,
+		    &http->credentials, &http->call, request);
+
+		if (answer == ANSWER_DENIED)
 			(void)http_call_refuse(&http->call, request);
-			return ANSWER_DENIED;
-		case HTTP_ACCESS_WAITS:
-			return ANSWER_WAITS;
-		}
+		if (answer != ANSWER_DONE)
+			return answer;
+	}
 	return http_call_run(&http->call, session, request);
 }
 

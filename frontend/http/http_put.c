@@ -1,5 +1,8 @@
 #include "frontend/http/http_put.h"
 
+#include <ctype.h>
+
+#include "common/base/text.h"
 #include "common/codec/json_text.h"
 #include "frontend/http/http_json.h"
 #include "frontend/http/http_target.h"
@@ -9,63 +12,49 @@
 /* Values and names that the body may have: hardly a list has room for more. */
 #define JSON_VALUES_MAX (128u << 10)
 
-struct cursor {
-	const uint8_t *at;
-	const uint8_t *end;
-};
-
 static void
-skip_blanks(struct cursor *cursor)
+skip_blanks(struct slice *text)
 {
-	while (cursor->at < cursor->end &&
-	    (*cursor->at == ' ' || *cursor->at == '\n' || *cursor->at == '\r' ||
-		*cursor->at == '\t'))
-		cursor->at++;
+	while (text->size > 0 &&
+	    (text->data[0] == ' ' || text->data[0] == '\n' ||
+		text->data[0] == '\r' || text->data[0] == '\t'))
+		*text = text_behind(*text, 1);
 }
 
 /* Passes `byte`, with blanks on both sides. */
 static bool
-pass(struct cursor *cursor, uint8_t byte)
+pass(struct slice *text, uint8_t byte)
 {
-	skip_blanks(cursor);
-	if (cursor->at == cursor->end || *cursor->at != byte)
+	skip_blanks(text);
+	if (text->size == 0 || text->data[0] != byte)
 		return false;
-	cursor->at++;
-	skip_blanks(cursor);
+	*text = text_behind(*text, 1);
+	skip_blanks(text);
 	return true;
 }
 
 /* Takes a string that stands for itself: UTF-8 without escapes. */
 static bool
-take_string(struct cursor *cursor, struct slice *out)
+take_string(struct slice *text, struct slice *out)
 {
-	const uint8_t *quote;
 	size_t size;
 
-	if (cursor->at == cursor->end || *cursor->at != '"')
-		return false;
-	cursor->at++;
-	quote = memchr(cursor->at, '"', (size_t)(cursor->end - cursor->at));
-	if (quote == NULL)
-		return false;
-	*out = slice_of(cursor->at, (size_t)(quote - cursor->at));
-	cursor->at = quote + 1;
-	return json_text_measure(*out, &size) && size == out->size;
+	return text_take(text, "\"") && text_cut(text, '"', out) &&
+	    json_text_measure(*out, &size) && size == out->size;
 }
 
 /* Takes digits with or without a fraction. */
 static bool
-take_number(struct cursor *cursor, struct slice *out)
+take_number(struct slice *text, struct slice *out)
 {
-	const uint8_t *start = cursor->at;
-
-	while (cursor->at < cursor->end &&
-	    (*cursor->at == '.' || (*cursor->at >= '0' && *cursor->at <= '9')))
-		cursor->at++;
-	*out = slice_of(start, (size_t)(cursor->at - start));
+	*out = slice_of(text->data, 0);
+	while (out->size < text->size &&
+	    (out->data[out->size] == '.' || isdigit(out->data[out->size])))
+		out->size++;
+	*text = text_behind(*text, out->size);
 	/* A number of JSON has no leading zeroes. */
 	return out->size > 0 &&
-	    (out->size == 1 || start[0] != '0' || start[1] == '.');
+	    (out->size == 1 || out->data[0] != '0' || out->data[1] == '.');
 }
 
 /*
@@ -75,30 +64,28 @@ take_number(struct cursor *cursor, struct slice *out)
 static bool
 parse_usual(struct slice body, struct slice *value, struct slice *ttl)
 {
-	struct cursor cursor = {body.data, body.data + body.size};
 	struct slice name;
 
 	*value = SLICE_EMPTY;
 	*ttl = SLICE_EMPTY;
-	if (!pass(&cursor, '{'))
+	if (!pass(&body, '{'))
 		return false;
 	do {
-		if (!take_string(&cursor, &name) || !pass(&cursor, ':'))
+		if (!take_string(&body, &name) || !pass(&body, ':'))
 			return false;
 		if (value->data == NULL &&
 		    slice_equal(name, slice_of("value", 5))) {
-			if (!take_string(&cursor, value))
+			if (!take_string(&body, value))
 				return false;
 		} else if (ttl->data == NULL &&
 		    slice_equal(name, slice_of("ttl", 3))) {
-			if (!take_number(&cursor, ttl))
+			if (!take_number(&body, ttl))
 				return false;
 		} else {
 			return false;
 		}
-	} while (pass(&cursor, ','));
-	return pass(&cursor, '}') && cursor.at == cursor.end &&
-	    value->data != NULL;
+	} while (pass(&body, ','));
+	return pass(&body, '}') && body.size == 0 && value->data != NULL;
 }
 
 /* Begins as a document does that was meant to be read, right or wrong. */
@@ -106,11 +93,10 @@ static bool
 is_document(struct slice body)
 {
 	struct slice text = http_json_unmarked(body);
-	struct cursor cursor = {text.data, text.data + text.size};
 	struct slice name;
 
-	return pass(&cursor, '{') && take_string(&cursor, &name) &&
-	    pass(&cursor, ':') &&
+	return pass(&text, '{') && take_string(&text, &name) &&
+	    pass(&text, ':') &&
 	    (http_value_is_name(name) || slice_equal(name, slice_of("ttl", 3)));
 }
 
@@ -138,22 +124,15 @@ parse_unusual(struct slice body, struct arena *arena, struct command *out,
 
 /* Takes ?ttl= and refuses all else. */
 static bool
-parse_query(struct slice query, struct buffer *scratch, uint64_t *ttl_ms,
+parameter_take(void *context, const struct http_parameter *parameter,
     struct http_problem *problem)
 {
-	struct http_parameter parameter;
-	enum http_query_step step;
+	uint64_t *ttl_ms = context;
 
-	while ((step = http_query_next(&query, scratch, &parameter, problem)) ==
-	    HTTP_QUERY_PARAMETER) {
-		if (!slice_equal(parameter.name, slice_of("ttl", 3)) ||
-		    *ttl_ms != 0)
-			return http_problem_set_field(problem, 400, "query",
-			    "a PUT takes the parameters ttl and field, once");
-		if (!http_ttl_parse(parameter.value, ttl_ms, problem))
-			return false;
-	}
-	return step == HTTP_QUERY_END;
+	if (!slice_equal(parameter->name, slice_of("ttl", 3)) || *ttl_ms != 0)
+		return http_problem_set_field(problem, 400, "query",
+		    "a PUT takes the parameters ttl and field, once");
+	return http_ttl_parse(parameter->value, ttl_ms, problem);
 }
 
 static bool
@@ -193,7 +172,8 @@ http_put_parse(const struct http_request *request, struct slice query,
 
 	command->op = COMMAND_PUT;
 	out->is_doubtful = false;
-	if (query.size > 0 && !parse_query(query, scratch, &ttl_ms, problem))
+	if (query.size > 0 &&
+	    !http_query_take(query, scratch, parameter_take, &ttl_ms, problem))
 		return false;
 	if (http_request_is_raw(request)) {
 		command->value = request->body;

@@ -300,8 +300,9 @@ http_reply_page(const struct http_reply *reply, unsigned status,
 }
 
 /* Proxies are to pass them on as they are, and at once. */
-static void
-reply_events_head(const struct http_reply *reply, bool is_event_stream)
+void
+http_reply_events(const struct http_reply *reply, bool is_event_stream,
+    const struct slice *body)
 {
 	append_start(reply, 200);
 	append(reply,
@@ -310,22 +311,12 @@ reply_events_head(const struct http_reply *reply, bool is_event_stream)
 	append(reply,
 	    "Cache-Control: no-store, no-transform\r\n"
 	    "X-Accel-Buffering: no\r\n");
-}
-
-void
-http_reply_events(
-    const struct http_reply *reply, bool is_event_stream, struct slice body)
-{
-	reply_events_head(reply, is_event_stream);
-	append_body(reply, body);
-}
-
-void
-http_reply_event_stream(const struct http_reply *reply, bool is_event_stream)
-{
-	reply_events_head(reply, is_event_stream);
-	buffer_printf(reply->out, "%s\r\n",
-	    reply->is_old ? "" : "Transfer-Encoding: chunked\r\n");
+	if (body != NULL)
+		append_body(reply, *body);
+	else
+		append(reply,
+		    reply->is_old ? "\r\n"
+				  : "Transfer-Encoding: chunked\r\n\r\n");
 }
 
 static void

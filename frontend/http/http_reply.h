@@ -53,12 +53,11 @@ void http_reply_page(const struct http_reply *reply, unsigned status,
 
 /*
  * 200 with events, a line each or as browsers take them: those of the body, or
- * any number that follow, in chunks unless the client is too old for them.
+ * without one any number that follow, in chunks unless the client is too old
+ * for them.
  */
-void http_reply_events(
-    const struct http_reply *reply, bool is_event_stream, struct slice body);
-void
-http_reply_event_stream(const struct http_reply *reply, bool is_event_stream);
+void http_reply_events(const struct http_reply *reply, bool is_event_stream,
+    const struct slice *body);
 
 void http_reply_problem(
     const struct http_reply *reply, const struct http_problem *problem);

@@ -18,7 +18,7 @@ http_hex_digit(uint8_t byte)
 	return byte >= 'a' && byte <= 'f' ? byte - 'a' + 10 : -1;
 }
 
-/* Takes what is before `separator`, or all, off the front. */
+/* Takes what is before `separator`, or all, off the front; also in quotes. */
 static struct slice
 take_until(struct slice *text, char separator)
 {
@@ -26,21 +26,6 @@ take_until(struct slice *text, char separator)
 
 	(void)text_cut(text, separator, &part);
 	return text_trim(part);
-}
-
-/*
- * Takes the next element of a list with commas, trimmed, off the front; false
- * at its end. Empty elements are passed over. Commas in quotes are not for it.
- */
-static bool
-list_next(struct slice *list, struct slice *out)
-{
-	while (list->size > 0) {
-		*out = take_until(list, ',');
-		if (out->size > 0)
-			return true;
-	}
-	return false;
 }
 
 bool
@@ -82,13 +67,13 @@ bool
 http_request_wants_raw(const struct http_request *request)
 {
 	struct slice ranges = request->fields[HTTP_FIELD_ACCEPT];
-	struct slice range;
 	unsigned raw = 0;
 	unsigned json = 0;
 
 	if (ranges.size < strlen(RAW_TYPE))
 		return false;
-	while (list_next(&ranges, &range)) {
+	while (ranges.size > 0) {
+		struct slice range = take_until(&ranges, ',');
 		struct slice type = take_until(&range, ';');
 
 		if (slice_is_word(type, RAW_TYPE))
@@ -103,11 +88,13 @@ bool
 http_request_wants_events(const struct http_request *request)
 {
 	struct slice ranges = request->fields[HTTP_FIELD_ACCEPT];
-	struct slice range;
 
-	while (list_next(&ranges, &range))
+	while (ranges.size > 0) {
+		struct slice range = take_until(&ranges, ',');
+
 		if (slice_is_word(take_until(&range, ';'), EVENTS_TYPE))
 			return weight_of(range) > 0;
+	}
 	return false;
 }
 

@@ -69,13 +69,13 @@ parameter_take(void *context, const struct http_parameter *parameter,
 	    problem, 400, "query", "the parameters are prefix, dry_run and db");
 }
 
-bool
-http_sweep_create(const struct http_target *target, struct http_sweep **out,
+struct http_sweep *
+http_sweep_create(const struct http_target *target, struct buffer *scratch,
     struct http_problem *problem)
 {
 	struct http_sweep *sweep = mem_new(sizeof(*sweep));
-	bool ok =
-	    http_query_take(target->query, parameter_take, sweep, problem);
+	bool ok = http_query_take(
+	    target->query, scratch, parameter_take, sweep, problem);
 
 	sweep->database = target->database;
 	if (ok && buffer_size(&sweep->start) == 0)
@@ -84,11 +84,10 @@ http_sweep_create(const struct http_target *target, struct http_sweep **out,
 		    "keys; FLUSHDB of the Redis protocol deletes those");
 	if (!ok) {
 		http_sweep_close(sweep);
-		return false;
+		return NULL;
 	}
 	buffer_append_prefix_end(&sweep->end, buffer_slice(&sweep->start));
-	*out = sweep;
-	return true;
+	return sweep;
 }
 
 void
@@ -109,12 +108,11 @@ http_sweep_is_dry(const struct http_sweep *sweep)
 	return sweep->is_dry;
 }
 
-void
-http_sweep_range(
-    const struct http_sweep *sweep, struct slice *start, struct slice *end)
+struct key_range
+http_sweep_range(const struct http_sweep *sweep)
 {
-	*start = buffer_slice(&sweep->start);
-	*end = buffer_slice(&sweep->end);
+	return (struct key_range){
+	    buffer_slice(&sweep->start), buffer_slice(&sweep->end)};
 }
 
 /* Reads the next page, which is the scan's, and goes on behind it later. */
@@ -128,8 +126,7 @@ read_page(struct http_sweep *sweep, struct key_reader *reader,
 	    .steps_max = VIEW_SCAN_STEPS_DEFAULT,
 	    .keys_only = true,
 	};
-	struct key_range range = {
-	    buffer_slice(&sweep->start), buffer_slice(&sweep->end)};
+	struct key_range range = http_sweep_range(sweep);
 
 	if (key_reader_scan(reader, sweep->database, &range, scan, err) !=
 	    STATUS_OK)

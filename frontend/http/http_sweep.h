@@ -21,9 +21,10 @@
 
 #include <stdbool.h>
 
-#include "common/base/slice.h"
 #include "common/base/status.h"
+#include "common/command/key_space.h"
 
+struct buffer;
 struct http_problem;
 struct http_reply;
 struct http_sweep;
@@ -33,11 +34,11 @@ struct session;
 struct write_result;
 
 /*
- * Takes prefix and dry_run from the query; false, and the problem is set, if
+ * Takes prefix and dry_run from the query; NULL, and the problem is set, if
  * there is anything wrong with them. An empty prefix is.
  */
-bool http_sweep_create(const struct http_target *target,
-    struct http_sweep **out, struct http_problem *problem);
+struct http_sweep *http_sweep_create(const struct http_target *target,
+    struct buffer *scratch, struct http_problem *problem);
 
 /* NULL is allowed. */
 void http_sweep_close(struct http_sweep *sweep);
@@ -45,9 +46,8 @@ void http_sweep_close(struct http_sweep *sweep);
 /* Whether it shall only count. */
 bool http_sweep_is_dry(const struct http_sweep *sweep);
 
-/* The keys that it goes over, from `start` up to, not including, `end`. */
-void http_sweep_range(
-    const struct http_sweep *sweep, struct slice *start, struct slice *end);
+/* The keys that it goes over. */
+struct key_range http_sweep_range(const struct http_sweep *sweep);
 
 /* Counts a bounded part of them; *is_whole at the end. */
 enum status http_sweep_count(struct http_sweep *sweep,

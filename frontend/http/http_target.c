@@ -216,44 +216,30 @@ http_target_take_place(struct http_target *target, unsigned databases,
 	return true;
 }
 
-enum http_query_step
-http_query_next(struct slice *query, struct buffer *scratch,
-    struct http_parameter *out, struct http_problem *problem)
-{
-	struct slice pair;
-
-	do {
-		if (query->size == 0)
-			return HTTP_QUERY_END;
-		/* Room for all that is left: nothing moves afterwards. */
-		buffer_reserve(scratch, query->size);
-		(void)text_cut(query, '&', &pair);
-	} while (pair.size == 0 || text_take(&pair, "db=") ||
-	    text_take(&pair, "field="));
-	(void)text_cut(&pair, '=', &out->name);
-	out->value = pair;
-	if (query_decode(&out->name, scratch) &&
-	    query_decode(&out->value, scratch))
-		return HTTP_QUERY_PARAMETER;
-	http_problem_set_field(problem, 400, "query",
-	    "a %% in the query is not followed by two hexadecimal digits");
-	return HTTP_QUERY_BAD;
-}
-
 bool
-http_query_take(struct slice query, http_parameter_take *take, void *context,
-    struct http_problem *problem)
+http_query_take(struct slice query, struct buffer *scratch,
+    http_parameter_take *take, void *context, struct http_problem *problem)
 {
-	struct buffer scratch = {0};
-	struct http_parameter parameter;
-	enum http_query_step step;
+	while (query.size > 0) {
+		struct http_parameter parameter;
+		struct slice *pair = &parameter.value;
 
-	do
-		step = http_query_next(&query, &scratch, &parameter, problem);
-	while (
-	    step == HTTP_QUERY_PARAMETER && take(context, &parameter, problem));
-	buffer_deinit(&scratch);
-	return step == HTTP_QUERY_END;
+		/* Room for all that is left: nothing moves afterwards. */
+		buffer_reserve(scratch, query.size);
+		(void)text_cut(&query, '&', pair);
+		if (pair->size == 0 || text_take(pair, "db=") ||
+		    text_take(pair, "field="))
+			continue;
+		(void)text_cut(pair, '=', &parameter.name);
+		if (!query_decode(&parameter.name, scratch) ||
+		    !query_decode(&parameter.value, scratch))
+			return http_problem_set_field(problem, 400, "query",
+			    "a %% in the query is not followed by two "
+			    "hexadecimal digits");
+		if (!take(context, &parameter, problem))
+			return false;
+	}
+	return true;
 }
 
 bool

@@ -51,27 +51,16 @@ bool http_target_parse(struct slice target, size_t key_bytes_max,
 bool http_target_take_place(struct http_target *target, unsigned databases,
     struct buffer *scratch, struct http_problem *problem);
 
-enum http_query_step {
-	HTTP_QUERY_PARAMETER,
-	HTTP_QUERY_END,
-	HTTP_QUERY_BAD
-};
-
-/*
- * Takes the next parameter off the front. What is decoded goes to the end of
- * `scratch`, which is reserved for the whole query by the first call.
- */
-enum http_query_step
-http_query_next(struct slice *query, struct buffer *scratch,
-    struct http_parameter *out, struct http_problem *problem);
-
 /* All of these: false, and the problem is set, if something is wrong. */
 typedef bool http_parameter_take(void *context,
     const struct http_parameter *parameter, struct http_problem *problem);
 
-/* Has `take` see each parameter, which is borrowed for that call. */
-bool http_query_take(struct slice query, http_parameter_take *take,
-    void *context, struct http_problem *problem);
+/*
+ * Has `take` see each parameter. What is decoded goes to the end of `scratch`,
+ * and stays in its place while the query is read.
+ */
+bool http_query_take(struct slice query, struct buffer *scratch,
+    http_parameter_take *take, void *context, struct http_problem *problem);
 
 /* The value of the parameter `name`: true or false. */
 bool http_switch_take(struct slice value, const char *name, bool *is_on,

@@ -26,8 +26,6 @@
 /* One without an end begins in this time, or not at all. */
 #define BEGIN_MS 5000
 
-#define RETRY_AFTER_S 1
-
 /* "000003f8\r\n": the size of a chunk, which is known last. */
 #define CHUNK_HEAD_BYTES 10u
 
@@ -41,7 +39,6 @@ struct http_watch {
 	bool has_place;
 	struct watch_place after;
 	bool is_event_stream;
-	bool is_chunked;
 	bool has_begun; /* some event was told */
 	struct http_reply reply;
 	struct http_date date;
@@ -108,24 +105,24 @@ take_last_event(struct http_watch *watch, struct slice text)
 		watch->after = (struct watch_place){0};
 }
 
-bool
+struct http_watch *
 http_watch_create(const struct http_request *request,
-    const struct http_target *target, struct http_watch **out,
+    const struct http_target *target, struct buffer *scratch,
     enum consistency *consistency, struct http_problem *problem)
 {
 	struct http_watch *watch = mem_new(sizeof(*watch));
 
 	watch->database = target->database;
 	watch->is_event_stream = http_request_wants_events(request);
-	if (!http_query_take(target->query, parameter_take, watch, problem)) {
+	if (!http_query_take(
+		target->query, scratch, parameter_take, watch, problem)) {
 		http_watch_close(watch);
-		return false;
+		return NULL;
 	}
 	take_last_event(watch, request->fields[HTTP_FIELD_LAST_EVENT_ID]);
 	buffer_append_prefix_end(&watch->end, buffer_slice(&watch->prefix));
 	*consistency = watch->consistency;
-	*out = watch;
-	return true;
+	return watch;
 }
 
 void
@@ -141,12 +138,11 @@ http_watch_close(struct http_watch *watch)
 	mem_free(watch);
 }
 
-void
-http_watch_range(
-    const struct http_watch *watch, struct slice *start, struct slice *end)
+struct key_range
+http_watch_range(const struct http_watch *watch)
 {
-	*start = buffer_slice(&watch->prefix);
-	*end = buffer_slice(&watch->end);
+	return (struct key_range){
+	    buffer_slice(&watch->prefix), buffer_slice(&watch->end)};
 }
 
 bool
@@ -305,7 +301,6 @@ refuse(struct http_watch *watch, unsigned status, const char *why)
 		return;
 	}
 	http_problem_set(&problem, status, "%s", why);
-	problem.retry_after_s = status == 503 ? RETRY_AFTER_S : 0;
 	http_reply_problem(&watch->reply, &problem);
 }
 
@@ -340,7 +335,7 @@ conclude(struct http_watch *watch)
 		session_listen_no_more(session);
 }
 
-/* Responses without an end */
+/* Responses without an end: in chunks, unless the client is too old */
 
 static void
 end_chunk(struct buffer *out, size_t start)
@@ -395,9 +390,9 @@ send_events(struct http_watch *watch)
 	prepare(watch);
 	out = watch->reply.out;
 	if (!watch->has_begun)
-		http_reply_event_stream(&watch->reply, watch->is_event_stream);
+		http_reply_events(&watch->reply, watch->is_event_stream, NULL);
 	start = buffer_size(out);
-	if (watch->is_chunked) {
+	if (!watch->reply.is_old) {
 		(void)buffer_reserve(out, CHUNK_HEAD_BYTES);
 		buffer_commit(out, CHUNK_HEAD_BYTES);
 	}
@@ -406,7 +401,7 @@ send_events(struct http_watch *watch)
 		is_any =
 		    has_room(watch) && watcher_next(watch->watcher, &event);
 	}
-	if (watch->is_chunked)
+	if (!watch->reply.is_old)
 		end_chunk(out, start);
 	if (is_any)
 		deny(watch);
@@ -445,6 +440,7 @@ static void
 respond(struct http_watch *watch)
 {
 	struct watch_event event = {.kind = WATCH_PLACE, .has_place = true};
+	struct slice body;
 
 	if (watch->count == 0 && watch->is_denied) {
 		refuse_denied(watch);
@@ -457,8 +453,8 @@ respond(struct http_watch *watch)
 		}
 		print(watch, &event, &watch->body);
 	}
-	http_reply_events(
-	    &watch->reply, watch->is_event_stream, buffer_slice(&watch->body));
+	body = buffer_slice(&watch->body);
+	http_reply_events(&watch->reply, watch->is_event_stream, &body);
 }
 
 /* Both again */
@@ -472,7 +468,7 @@ end_response(struct http_watch *watch)
 		respond(watch);
 	else if (!watch->has_begun)
 		refuse_unknown(watch);
-	else if (watch->is_chunked)
+	else if (!watch->reply.is_old)
 		add(watch->reply.out, "0\r\n\r\n");
 }
 
@@ -530,7 +526,6 @@ http_watch_start(struct http_watch *watch, struct session *session,
 	watch->reply = *reply;
 	watch->reply.date = &watch->date;
 	watch->reply.closes |= watch->wait_s == 0;
-	watch->is_chunked = !reply->is_old;
 	watch->timer = loop_timer_create(session->front->loop, on_time, watch);
 	loop_timer_start(
 	    watch->timer, watch->wait_s > 0 ? watch->wait_s * 1000 : BEGIN_MS);

@@ -20,13 +20,14 @@
 
 #include <stdbool.h>
 
-#include "common/base/slice.h"
+#include "common/command/key_space.h"
 #include "frontend/http/http_problem.h"
 #include "frontend/protocol/consistency.h"
 
 #define HTTP_WATCH_BYTES_MAX (256u << 10)
 #define HTTP_WATCH_SECONDS_MAX 60u
 
+struct buffer;
 struct http_reply;
 struct http_request;
 struct http_target;
@@ -35,18 +36,17 @@ struct session;
 
 /*
  * Takes prefix, after, wait and consistency from the query, and Last-Event-ID;
- * false, and the problem is set, if there is anything wrong with them.
+ * NULL, and the problem is set, if there is anything wrong with them.
  */
-bool http_watch_create(const struct http_request *request,
-    const struct http_target *target, struct http_watch **out,
+struct http_watch *http_watch_create(const struct http_request *request,
+    const struct http_target *target, struct buffer *scratch,
     enum consistency *consistency, struct http_problem *problem);
 
 /* NULL is allowed. */
 void http_watch_close(struct http_watch *watch);
 
-/* The keys that it follows, from `start` up to, not including, `end`. */
-void http_watch_range(
-    const struct http_watch *watch, struct slice *start, struct slice *end);
+/* The keys that it follows. */
+struct key_range http_watch_range(const struct http_watch *watch);
 
 /* Begins the response; the session listens until it is over. */
 void http_watch_start(struct http_watch *watch, struct session *session,

@@ -33,19 +33,25 @@ check_key(struct slice key)
 	buffer_deinit(&scratch);
 }
 
+static bool
+add_size(void *context, const struct http_parameter *parameter,
+    struct http_problem *problem)
+{
+	size_t *decoded = context;
+
+	*decoded += parameter->name.size + parameter->value.size;
+	return true;
+}
+
 static void
 check_query(struct slice query)
 {
 	struct http_problem problem = {0};
 	struct buffer scratch = {0};
-	struct http_parameter parameter;
 	size_t decoded = 0;
-	size_t size = query.size;
 
-	while (http_query_next(&query, &scratch, &parameter, &problem) ==
-	    HTTP_QUERY_PARAMETER)
-		decoded += parameter.name.size + parameter.value.size;
-	CHECK(decoded <= size);
+	(void)http_query_take(query, &scratch, add_size, &decoded, &problem);
+	CHECK(decoded <= query.size);
 	buffer_deinit(&scratch);
 }
 
@@ -54,7 +60,7 @@ static void
 check_place(struct http_target *target, struct buffer *scratch)
 {
 	struct http_problem problem = {0};
-	struct http_parameter parameter;
+	size_t decoded = 0;
 	size_t size = target->query.size;
 
 	if (!http_target_take_place(target, 2, scratch, &problem)) {
@@ -62,9 +68,9 @@ check_place(struct http_target *target, struct buffer *scratch)
 		return;
 	}
 	CHECK(target->database < 2 && target->field.size <= size);
-	while (http_query_next(&target->query, scratch, &parameter, &problem) ==
-	    HTTP_QUERY_PARAMETER)
-		CHECK(parameter.name.size <= size);
+	(void)http_query_take(
+	    target->query, scratch, add_size, &decoded, &problem);
+	CHECK(decoded <= size);
 	if (target->field.data != NULL)
 		mem_free(fuzz_copy(target->field));
 	check_key(target->key);

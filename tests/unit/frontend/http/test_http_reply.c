@@ -282,19 +282,20 @@ events_have_an_end_or_come_in_chunks(void)
 	struct buffer out = {0};
 	struct http_reply reply = reply_to(&out);
 
-	http_reply_events(&reply, false, slice_of_string("{}\n"));
+	http_reply_events(
+	    &reply, false, &(struct slice){(const uint8_t *)"{}\n", 3});
 	expect_text(&out,
 	    "HTTP/1.1 200 OK\r\n" DATE
 	    "Content-Type: application/x-ndjson\r\n" EVENTS
 	    "Content-Length: 3\r\n\r\n{}\n");
 	reply.closes = true;
-	http_reply_event_stream(&reply, true);
+	http_reply_events(&reply, true, NULL);
 	expect_text(&out,
 	    "HTTP/1.1 200 OK\r\n" DATE "Connection: close\r\n"
 	    "Content-Type: text/event-stream\r\n" EVENTS
 	    "Transfer-Encoding: chunked\r\n\r\n");
 	reply.is_old = true;
-	http_reply_event_stream(&reply, false);
+	http_reply_events(&reply, false, NULL);
 	expect_text(&out,
 	    "HTTP/1.1 200 OK\r\n" DATE "Connection: close\r\n"
 	    "Content-Type: application/x-ndjson\r\n" EVENTS "\r\n");

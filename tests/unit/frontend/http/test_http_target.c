@@ -3,6 +3,33 @@
 #include "frontend/http/http_target.h"
 #include "tests/support/suite.h"
 
+struct parameters {
+	struct http_parameter all[8];
+	size_t count;
+};
+
+static bool
+keep(void *context, const struct http_parameter *parameter,
+    struct http_problem *problem)
+{
+	struct parameters *parameters = context;
+
+	parameters->all[parameters->count++] = *parameter;
+	return true;
+}
+
+/* The parameter of a query that has just one. */
+static struct http_parameter
+only_parameter(struct slice query, struct buffer *scratch)
+{
+	struct parameters seen = {0};
+	struct http_problem problem;
+
+	CU_ASSERT_TRUE(http_query_take(query, scratch, keep, &seen, &problem));
+	CU_ASSERT_EQUAL(seen.count, 1);
+	return seen.all[0];
+}
+
 /* The resource, the key and the query, or the problem's status. */
 static void
 expect_bytes(struct slice target, struct slice expected)
@@ -120,21 +147,19 @@ queries_are_taken_apart(void)
 		struct slice query = slice_of_string(rows[i][0]);
 		struct buffer scratch = {0};
 		struct buffer out = {0};
-		struct http_parameter all[8];
+		struct parameters seen = {0};
+		const struct http_parameter *all = seen.all;
 		struct http_problem problem;
-		size_t count = 0;
-		enum http_query_step step;
+		bool ok =
+		    http_query_take(query, &scratch, keep, &seen, &problem);
 
-		while ((step = http_query_next(&query, &scratch, &all[count],
-			    &problem)) == HTTP_QUERY_PARAMETER)
-			count++;
 		/* All of them stay where they are, to the last. */
-		for (size_t n = 0; n < count; n++)
+		for (size_t n = 0; n < seen.count; n++)
 			buffer_printf(&out, "%.*s:%.*s ", (int)all[n].name.size,
 			    (const char *)all[n].name.data,
 			    (int)all[n].value.size,
 			    (const char *)all[n].value.data);
-		buffer_printf(&out, "%s", step == HTTP_QUERY_END ? "." : "!");
+		buffer_printf(&out, "%s", ok ? "." : "!");
 		CU_ASSERT(slice_equal(
 		    buffer_slice(&out), slice_of_string(rows[i][1])));
 		buffer_deinit(&out);
@@ -147,16 +172,13 @@ a_decoded_key_stays_while_the_query_is_read(void)
 {
 	struct buffer scratch = {0};
 	struct http_target target;
-	struct http_parameter parameter;
 	struct http_problem problem;
 	char text[1000] = "/%61%62?";
 
 	memset(text + 8, 'q', sizeof(text) - 8);
 	CU_ASSERT_TRUE_FATAL(http_target_parse(
 	    slice_of(text, sizeof(text)), 100, &scratch, &target, &problem));
-	CU_ASSERT_EQUAL(
-	    http_query_next(&target.query, &scratch, &parameter, &problem),
-	    HTTP_QUERY_PARAMETER);
+	(void)only_parameter(target.query, &scratch);
 	CU_ASSERT(slice_equal(target.key, slice_of_string("ab")));
 	buffer_deinit(&scratch);
 }
@@ -167,7 +189,6 @@ escaped_bytes_come_back(void)
 	struct buffer text = {0};
 	struct buffer scratch = {0};
 	struct http_parameter parameter;
-	struct http_problem problem;
 	uint8_t bytes[256];
 	struct slice query;
 
@@ -176,8 +197,7 @@ escaped_bytes_come_back(void)
 	buffer_printf(&text, "k=");
 	http_target_escape(&text, slice_of(bytes, sizeof(bytes)));
 	query = buffer_slice(&text);
-	CU_ASSERT_EQUAL(http_query_next(&query, &scratch, &parameter, &problem),
-	    HTTP_QUERY_PARAMETER);
+	parameter = only_parameter(query, &scratch);
 	CU_ASSERT(slice_equal(parameter.value, slice_of(bytes, sizeof(bytes))));
 	buffer_deinit(&text);
 	buffer_deinit(&scratch);
@@ -251,9 +271,7 @@ a_decoded_field_stays_while_the_query_is_read(void)
 	CU_ASSERT_TRUE(http_target_parse(
 	    buffer_slice(&text), 8, &scratch, &target, &problem));
 	CU_ASSERT_TRUE(http_target_take_place(&target, 1, &scratch, &problem));
-	CU_ASSERT_EQUAL(
-	    http_query_next(&target.query, &scratch, &parameter, &problem),
-	    HTTP_QUERY_PARAMETER);
+	parameter = only_parameter(target.query, &scratch);
 	CU_ASSERT_EQUAL(parameter.value.size, 5001);
 	CU_ASSERT_TRUE(slice_equal(target.key, slice_of("a", 1)));
 	CU_ASSERT_TRUE(slice_equal(target.field, slice_of("b", 1)));
