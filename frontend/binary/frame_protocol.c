@@ -121,18 +121,6 @@ is_failure(const struct request *request)
 }
 
 static enum answer
-answer_watch(struct session *session, struct request *request)
-{
-	struct frames *frames = session->protocol_state;
-	enum answer answer = frame_watch_begin(
-	    session, &frames->request, &frames->watch, request->out);
-
-	if (is_failure(request))
-		tcp_set_error(frames->tcp, request);
-	return answer;
-}
-
-static enum answer
 frame_answer(struct session *session, struct request *request)
 {
 	struct frames *frames = session->protocol_state;
@@ -165,11 +153,12 @@ frame_answer(struct session *session, struct request *request)
 	if (frames->request.opcode == FRAME_OPCODE_GET)
 		tcp_look_ahead(tcp, frames->request.database, &frames->ahead,
 		    request, tcp_ahead_frame);
-	else if (frames->request.opcode == FRAME_OPCODE_WATCH)
-		return answer_watch(session, request);
 	else if (request->class == REQUEST_LOCAL)
 		tcp_update(tcp);
-	answer = frame_call_run(&call);
+	answer = frames->request.opcode == FRAME_OPCODE_WATCH
+	    ? frame_watch_begin(
+		  session, &frames->request, &frames->watch, request->out)
+	    : frame_call_run(&call);
 	if (answer == ANSWER_QUEUED) {
 		memcpy(request->write.note, &pending, sizeof(pending));
 		if (UNLIKELY(pending.returns_old))

@@ -39,28 +39,23 @@ static void
 add_change(
     struct front *front, const struct change *change, struct frame_event *out)
 {
-	switch (change->kind) {
-	case CHANGE_PUT:
-		out->kind = FRAME_EVENT_PUT;
+	static const uint8_t kinds[] = {
+	    [CHANGE_PUT] = FRAME_EVENT_PUT,
+	    [CHANGE_DELETE] = FRAME_EVENT_DELETE,
+	    [CHANGE_DELETE_RANGE] = FRAME_EVENT_DELETE_RANGE,
+	    [CHANGE_EXPIRED] = FRAME_EVENT_EXPIRED,
+	};
+
+	out->kind = kinds[change->kind];
+	if (change->kind == CHANGE_PUT) {
 		out->type = (uint8_t)change->type;
 		out->has_value = change->has_value;
 		out->ttl_ms = ttl_of(front, change);
-		if (change->has_value) {
-			out->sequence = change->sequence;
-			out->value = change->value;
-		}
-		break;
-	case CHANGE_DELETE:
-		out->kind = FRAME_EVENT_DELETE;
-		break;
-	case CHANGE_DELETE_RANGE:
-		out->kind = FRAME_EVENT_DELETE_RANGE;
-		out->value = change->value;
-		break;
-	case CHANGE_EXPIRED:
-		out->kind = FRAME_EVENT_EXPIRED;
-		break;
 	}
+	if (out->has_value)
+		out->sequence = change->sequence;
+	if (out->has_value || change->kind == CHANGE_DELETE_RANGE)
+		out->value = change->value;
 	out->cause = slice_of_string(watch_cause(change));
 	out->key = change->key;
 	out->database = change->database;
