@@ -11,6 +11,7 @@
 #include "common/base/arena.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/script/lua/libraries.h"
 #include "frontend/script/lua_reply.h"
@@ -312,7 +313,7 @@ set_up(lua_State *lua)
 	lua_pushlightuserdata(lua, interpreter);
 	lua_pushcclosure(lua, careful_collectgarbage, 2);
 	lua_setglobal(lua, "collectgarbage");
-	redis_library_set_errors(lua);
+	lua_register(lua, "pcall", redis_library_pcall);
 	redis_library_push(lua, &interpreter->library);
 	lua_setglobal(lua, "redis");
 	lua_newtable(lua);
@@ -379,15 +380,11 @@ interpreter_close(struct interpreter *interpreter)
 static void
 skip_first_line(struct slice *text)
 {
-	const uint8_t *end;
+	struct slice rest = *text;
+	struct slice line;
 
-	if (text->size < 2 || memcmp(text->data, "#!", 2) != 0)
-		return;
-	end = memchr(text->data, '\n', text->size);
-	if (end == NULL)
-		return;
-	text->size -= (size_t)(end - text->data);
-	text->data = end;
+	if (text_take(&rest, "#!") && text_cut(&rest, '\n', &line))
+		*text = text_behind(*text, strlen("#!") + line.size);
 }
 
 struct loading {

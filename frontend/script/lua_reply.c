@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/base/check.h"
+#include "common/base/text.h"
 #include "common/codec/decimal.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
@@ -23,13 +24,10 @@
 static struct slice
 take_line(struct slice *reply)
 {
-	const uint8_t *end = memchr(reply->data, '\r', reply->size);
 	struct slice line;
 
-	CHECK(end != NULL);
-	line = slice_of(reply->data, (size_t)(end - reply->data));
-	reply->data = end + 2;
-	reply->size -= line.size + 2;
+	CHECK(text_cut(reply, '\r', &line));
+	*reply = text_behind(*reply, 1);
 	return line;
 }
 
@@ -39,8 +37,7 @@ take_bytes(struct slice *reply, size_t size)
 	struct slice bytes = slice_of(reply->data, size);
 
 	CHECK(reply->size >= size + 2);
-	reply->data += size + 2;
-	reply->size -= size + 2;
+	*reply = text_behind(*reply, size + 2);
 	return bytes;
 }
 
@@ -104,12 +101,10 @@ static void
 push_next(lua_State *lua, struct slice *reply)
 {
 	uint8_t kind = reply->data[0];
-	struct slice line = take_line(reply);
+	struct slice line = text_behind(take_line(reply), 1);
 	int64_t number = 0;
 
 	luaL_checkstack(lua, SLOTS, "a reply");
-	line.data++;
-	line.size--;
 	if (kind == ':' || kind == '$' || kind == '*' || kind == '%' ||
 	    kind == '~' || kind == '=')
 		CHECK(decimal_parse(line, &number));

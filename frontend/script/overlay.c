@@ -60,7 +60,19 @@ overlay_close(struct overlay *overlay)
 }
 
 static void
-empty_buckets(struct overlay *overlay, uint32_t count)
+link_key(struct overlay *overlay, uint32_t number)
+{
+	struct touched *key = &overlay->keys[number];
+	uint32_t *bucket =
+	    &overlay->buckets[key->hash & (overlay->bucket_count - 1)];
+
+	key->next = *bucket;
+	*bucket = number;
+}
+
+/* Puts the keys that there are into `count` buckets. */
+static void
+make_buckets(struct overlay *overlay, uint32_t count)
 {
 	if (count != overlay->bucket_count) {
 		overlay->buckets = mem_resize(
@@ -68,6 +80,8 @@ empty_buckets(struct overlay *overlay, uint32_t count)
 		overlay->bucket_count = count;
 	}
 	memset(overlay->buckets, 0xff, count * sizeof(*overlay->buckets));
+	for (uint32_t i = 0; i < overlay->count; i++)
+		link_key(overlay, i);
 }
 
 void
@@ -81,18 +95,7 @@ overlay_reset(struct overlay *overlay, uint64_t now_ms)
 	overlay->sequence = SEQUENCE_MIN;
 	overlay->has_large = false;
 	buffer_clear(&overlay->log, LOG_KEEP_BYTES_MAX);
-	empty_buckets(overlay, BUCKETS_MIN);
-}
-
-static void
-link_key(struct overlay *overlay, uint32_t number)
-{
-	struct touched *key = &overlay->keys[number];
-	uint32_t *bucket =
-	    &overlay->buckets[key->hash & (overlay->bucket_count - 1)];
-
-	key->next = *bucket;
-	*bucket = number;
+	make_buckets(overlay, BUCKETS_MIN);
 }
 
 /*
@@ -132,9 +135,7 @@ overlay_go_on(struct overlay *overlay, uint64_t now_ms)
 	overlay->now_ms = now_ms;
 	while (bucket_count < count)
 		bucket_count *= 2;
-	empty_buckets(overlay, bucket_count);
-	for (uint32_t i = 0; i < count; i++)
-		link_key(overlay, i);
+	make_buckets(overlay, bucket_count);
 	return true;
 }
 
@@ -229,11 +230,8 @@ touch(struct overlay *overlay, struct slice place, uint64_t hash)
 		overlay->keys = mem_resize(
 		    overlay->keys, overlay->capacity * sizeof(*overlay->keys));
 	}
-	if (overlay->count == overlay->bucket_count) {
-		empty_buckets(overlay, 2 * overlay->bucket_count);
-		for (uint32_t i = 0; i < overlay->count; i++)
-			link_key(overlay, i);
-	}
+	if (overlay->count == overlay->bucket_count)
+		make_buckets(overlay, 2 * overlay->bucket_count);
 	key = &overlay->keys[overlay->count];
 	*key = (struct touched){
 	    .place = arena_dup(&overlay->memory, place),

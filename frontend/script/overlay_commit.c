@@ -63,17 +63,22 @@ add_outcome(struct batch_builder *out, struct command command,
 	return has_room;
 }
 
-/* Whether scripts of this set have written large values. */
+/* Whether the scripts of the set have touched such a key. */
 static bool
-changes_large(const struct overlay *overlay, uint32_t set)
+has_key(const struct overlay *overlay, uint32_t set,
+    bool (*is_such)(const struct touched *key))
 {
-	uint32_t at = overlay->has_large ? overlay->firsts[set] : NOWHERE;
+	uint32_t at = overlay->firsts[set];
 
-	while (at != NOWHERE &&
-	    (!overlay->keys[at].is_due ||
-		!touched_is_large(&overlay->keys[at])))
+	while (at != NOWHERE && !is_such(&overlay->keys[at]))
 		at = overlay->keys[at].next_in_set;
 	return at != NOWHERE;
+}
+
+static bool
+is_large_and_due(const struct touched *key)
+{
+	return key->is_due && touched_is_large(key);
 }
 
 /* Adds a command as it is to be done once more, with the same outcome. */
@@ -154,17 +159,6 @@ commit_log(struct overlay *overlay, uint32_t set, struct batch_builder *out)
 	return true;
 }
 
-/* Whether anything is written by the scripts of this set. */
-static bool
-writes(const struct overlay *overlay, uint32_t set)
-{
-	uint32_t at = overlay->firsts[set];
-
-	while (at != NOWHERE && !touched_is_changed(&overlay->keys[at]))
-		at = overlay->keys[at].next_in_set;
-	return at != NOWHERE || overlay->range_count > 0;
-}
-
 bool
 overlay_commit(struct overlay *overlay, uint32_t set, struct batch_builder *out)
 {
@@ -172,9 +166,9 @@ overlay_commit(struct overlay *overlay, uint32_t set, struct batch_builder *out)
 	bool has_ranges = overlay->range_count > 0;
 	const struct touched *key;
 
-	if (!writes(overlay, set))
+	if (!has_ranges && !has_key(overlay, set, touched_is_changed))
 		return true;
-	if (changes_large(overlay, set))
+	if (overlay->has_large && has_key(overlay, set, is_large_and_due))
 		return commit_log(overlay, set, out);
 	for (uint32_t at = overlay->firsts[set]; at != NOWHERE;
 	     at = key->next_in_set) {

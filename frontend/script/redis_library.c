@@ -361,8 +361,8 @@ untable(lua_State *lua)
 		lua_pop(lua, 1);
 }
 
-static int
-text_pcall(lua_State *lua)
+int
+redis_library_pcall(lua_State *lua)
 {
 	int status;
 
@@ -373,13 +373,6 @@ text_pcall(lua_State *lua)
 	lua_pushboolean(lua, status == 0);
 	lua_insert(lua, 1);
 	return lua_gettop(lua);
-}
-
-void
-redis_library_set_errors(lua_State *lua)
-{
-	lua_pushcfunction(lua, text_pcall);
-	lua_setglobal(lua, "pcall");
 }
 
 int

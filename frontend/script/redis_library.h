@@ -30,8 +30,8 @@ void redis_library_deinit(struct redis_library *library);
 /* Pushes the table. */
 void redis_library_push(struct lua_State *lua, struct redis_library *library);
 
-/* Sets the global functions whose errors are texts, where Redis has them so. */
-void redis_library_set_errors(struct lua_State *lua);
+/* In the place of Lua's pcall(): its errors are texts, as Redis has them. */
+int redis_library_pcall(struct lua_State *lua);
 
 /*
  * For lua_pcall(): makes an error the text that a client gets, with the place

@@ -1,23 +1,6 @@
 #include "frontend/script/script_header.h"
 
-#include <string.h>
-
-/* Takes what stands before the next `end`, or all. */
-static struct slice
-take_until(struct slice *rest, char end)
-{
-	const uint8_t *at = memchr(rest->data, end, rest->size);
-	struct slice part = *rest;
-
-	if (at == NULL) {
-		rest->size = 0;
-		return part;
-	}
-	part.size = (size_t)(at - rest->data);
-	rest->data += part.size + 1;
-	rest->size -= part.size + 1;
-	return part;
-}
+#include "common/base/text.h"
 
 static enum status
 refuse(const char *why, struct slice word, struct error *err)
@@ -34,9 +17,10 @@ check_flags(struct slice flags, bool *only_reads, struct error *err)
 	    "allow-stale", "no-cluster", "allow-cross-slot-keys", NULL};
 
 	while (flags.size > 0) {
-		struct slice flag = take_until(&flags, ',');
+		struct slice flag;
 		size_t i = 0;
 
+		(void)text_cut(&flags, ',', &flag);
 		while (known[i] != NULL &&
 		    !slice_equal(flag, slice_of_string(known[i])))
 			i++;
@@ -51,28 +35,22 @@ check_flags(struct slice flags, bool *only_reads, struct error *err)
 enum status
 script_header_check(struct slice text, bool *only_reads, struct error *err)
 {
-	static const char flags[] = "flags=";
 	struct slice line;
 	struct slice word;
 
-	if (text.size < 2 || memcmp(text.data, "#!", 2) != 0)
+	if (!slice_starts_with(text, slice_of_string("#!")))
 		return STATUS_OK;
-	if (memchr(text.data, '\n', text.size) == NULL)
+	if (!text_cut(&text, '\n', &line))
 		return error_set(err, STATUS_INVALID, "Invalid script shebang");
-	line = take_until(&text, '\n');
-	word = take_until(&line, ' ');
+	(void)text_cut(&line, ' ', &word);
 	if (!slice_equal(word, slice_of_string("#!lua")))
 		return refuse(
 		    "Unexpected engine in script shebang: ", word, err);
 	while (line.size > 0) {
-		word = take_until(&line, ' ');
-		if (word.size == 0)
-			continue;
-		if (!slice_starts_with(word, slice_of_string(flags)))
+		(void)text_cut(&line, ' ', &word);
+		if (word.size > 0 && !text_take(&word, "flags="))
 			return refuse(
 			    "Unknown lua shebang option: ", word, err);
-		word.data += sizeof(flags) - 1;
-		word.size -= sizeof(flags) - 1;
 		if (check_flags(word, only_reads, err) != STATUS_OK)
 			return err->code;
 	}
