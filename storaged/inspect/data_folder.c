@@ -222,13 +222,15 @@ enum status
 data_folder_on_record(void *context, uint64_t first_sequence, uint32_t count,
     struct slice payload, struct error *err)
 {
-	uint64_t *last_sequence = context;
+	struct records_read *read = context;
 	struct batch batch;
 
-	if (apply_decode_record(first_sequence, count, payload, *last_sequence,
-		&batch, err) != STATUS_OK)
+	if (apply_decode_record(first_sequence, count, payload,
+		read->last_sequence, &batch, err) != STATUS_OK)
 		return err->code;
-	*last_sequence += count;
+	read->last_sequence += count;
+	if (batch.version > read->version)
+		read->version = batch.version;
 	return STATUS_OK;
 }
 

@@ -64,7 +64,13 @@ enum status data_folder_open_table(const struct data_folder *folder,
     uint64_t number, const struct table_summary *known,
     struct table_reader **out, struct error *err) MUST_CHECK;
 
-/* Checks what journal_read() gives; *context, a sequence, moves behind it. */
+/* How far a journal was read. */
+struct records_read {
+	uint64_t last_sequence;
+	unsigned version; /* the greatest of a batch: apply_version() */
+};
+
+/* Checks what journal_read() gives, and adds it to a struct records_read. */
 enum status data_folder_on_record(void *context, uint64_t first_sequence,
     uint32_t count, struct slice payload, struct error *err) MUST_CHECK;
 

@@ -29,10 +29,9 @@ struct check {
 	struct catalog catalog;
 	bool has_catalog;
 	bool is_new; /* nothing has been written yet */
-	unsigned version; /* the greatest of a batch: apply_version() */
+	struct records_read read; /* with all up to the recovery point */
 	uint64_t manifest_number;
 	uint64_t bytes_done;
-	uint64_t bytes_total;
 	struct error foreign; /* of another release's format, if it met one */
 };
 
@@ -73,7 +72,7 @@ progress(struct check *check, uint64_t bytes)
 	check->bytes_done += bytes;
 	if (check->options->on_progress != NULL)
 		check->options->on_progress(check->options->context,
-		    check->bytes_done, check->bytes_total);
+		    check->bytes_done, check->report->table_bytes);
 }
 
 static void
@@ -130,12 +129,12 @@ check_manifest(struct check *check)
 		    "%s/manifest-%016" PRIx64
 		    ": the recovery point has two different clocks",
 		    check->shard, check->manifest_number);
-	check->version = apply_version(apply);
+	check->read.version = apply_version(apply);
 	apply_close(apply);
 }
 
 /* `known` is what the manifest says; NULL where there is none. */
-static bool
+static void
 check_table(
     struct check *check, uint64_t number, const struct table_summary *known)
 {
@@ -164,7 +163,6 @@ check_table(
 	else
 		check->report->damaged_tables++;
 	table_reader_close(reader);
-	return sound;
 }
 
 static void
@@ -175,7 +173,6 @@ check_tables(struct check *check)
 
 	check->report->table_count = catalog_table_count(&check->catalog);
 	check->report->table_bytes = catalog_bytes(&check->catalog);
-	check->bytes_total = check->report->table_bytes;
 	progress(check, 0);
 	while ((table = catalog_next(&check->catalog, &cursor)) != NULL) {
 		const struct table_summary *summary = &table->summary;
@@ -186,25 +183,9 @@ check_tables(struct check *check)
 			    " is above its ceiling",
 			    check->shard, check->manifest_number,
 			    summary->number);
-		(void)check_table(check, summary->number, summary);
+		check_table(check, summary->number, summary);
 		progress(check, summary->size_bytes);
 	}
-}
-
-static enum status
-on_record(void *context, uint64_t first_sequence, uint32_t count,
-    struct slice payload, struct error *err)
-{
-	struct check *check = context;
-	struct batch batch;
-
-	if (apply_decode_record(first_sequence, count, payload,
-		check->report->last_sequence, &batch, err) != STATUS_OK)
-		return err->code;
-	check->report->last_sequence += count;
-	if (batch.version > check->version)
-		check->version = batch.version;
-	return STATUS_OK;
 }
 
 static void
@@ -220,9 +201,9 @@ check_journal(struct check *check)
 	    !path_exists(folder->journal_directory))
 		find(check, true, "%s: missing",
 		    data_folder_short(folder, folder->journal_directory));
-	check->report->last_sequence = after;
-	if (journal_read(&folder->journal, after, on_record, check, &recovery,
-		&err) != STATUS_OK)
+	check->read.last_sequence = after;
+	if (journal_read(&folder->journal, after, data_folder_on_record,
+		&check->read, &recovery, &err) != STATUS_OK)
 		find_error(check, &err);
 	else if (recovery.torn)
 		find(check, false,
@@ -230,6 +211,7 @@ check_journal(struct check *check)
 		    "; nothing that was answered is lost",
 		    data_folder_short(folder, recovery.torn_path),
 		    recovery.torn_offset);
+	check->report->last_sequence = check->read.last_sequence;
 	check->report->record_count = recovery.record_count;
 }
 
@@ -251,7 +233,7 @@ check_large_values(struct check *check)
 
 	if (check->report->damage_count > 0 ||
 	    check->foreign.code != STATUS_OK ||
-	    check->version < LARGE_VERSION_MIN)
+	    check->read.version < LARGE_VERSION_MIN)
 		return;
 	if (offline_store_open(check->folder, NULL, &store, &err) !=
 		STATUS_OK ||
@@ -270,7 +252,7 @@ on_table_name(void *context, const char *name, struct error *err)
 		find(check, false, "%s/tables/%s: not one of a store's",
 		    check->shard, name);
 	else if (!check->has_catalog)
-		(void)check_table(check, number, NULL);
+		check_table(check, number, NULL);
 	else if (catalog_find(&check->catalog, number) == NULL)
 		find(check, false,
 		    "%s/tables/%s: no manifest names it; the next start "

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/codec/checksum.h"
+#include "common/codec/name_table.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
 #include "common/journal/journal.h"
@@ -63,7 +63,7 @@ repair_read_journal(struct repair *repair, struct error *err)
 	char missing[PATH_BYTES_MAX];
 	size_t count;
 
-	repair->journal_last = after;
+	repair->kept.last_sequence = after;
 	if (!repair->folder->files.replicated &&
 	    journal_check(&options, after, &count, missing,
 		&repair->journal_damage) == STATUS_OK &&
@@ -72,9 +72,8 @@ repair_read_journal(struct repair *repair, struct error *err)
 		return STATUS_OK;
 	}
 	repair->journal_is_damaged =
-	    journal_read(&options, after, data_folder_on_record,
-		&repair->journal_last, &recovery,
-		&repair->journal_damage) != STATUS_OK;
+	    journal_read(&options, after, data_folder_on_record, &repair->kept,
+		&recovery, &repair->journal_damage) != STATUS_OK;
 	if (!repair->journal_is_damaged)
 		return STATUS_OK;
 	if (data_folder_is_foreign(&repair->journal_damage, err))
@@ -82,11 +81,11 @@ repair_read_journal(struct repair *repair, struct error *err)
 	repair_say(repair, DB_REPAIR_DAMAGE, "%s", repair->journal_damage.text);
 	repair_say(repair, DB_REPAIR_DO,
 	    "keep the journal's %" PRIu64 " records up to sequence %" PRIu64,
-	    recovery.record_count, repair->journal_last);
+	    recovery.record_count, repair->kept.last_sequence);
 	repair_say(repair, DB_REPAIR_LOSE,
 	    "every write after sequence %" PRIu64
 	    ", answered ones included; these sequences are given out again",
-	    repair->journal_last);
+	    repair->kept.last_sequence);
 	return STATUS_OK;
 }
 
@@ -103,7 +102,7 @@ on_copied(void *context, uint64_t first_sequence, uint32_t count,
 	struct copying *copying = context;
 
 	/* Not beyond what was judged to be good. */
-	if (copying->last >= copying->repair->journal_last)
+	if (copying->last >= copying->repair->kept.last_sequence)
 		return error_set(err, STATUS_SHUTDOWN, "enough");
 	copying->last = first_sequence + count - 1;
 	return journal_append(
@@ -163,10 +162,10 @@ copy_records(struct repair *repair, const char *old, struct error *err)
 	/* It ends where it ended before: that is the damage. */
 	(void)!journal_read(
 	    &from, copying.last, on_copied, &copying, &recovery, &ended);
-	if (copying.last != repair->journal_last)
+	if (copying.last != repair->kept.last_sequence)
 		status = error_set(err, STATUS_CORRUPT,
 		    "copied up to sequence %" PRIu64 " of %" PRIu64 ": %s",
-		    copying.last, repair->journal_last, ended.text);
+		    copying.last, repair->kept.last_sequence, ended.text);
 	if (status == STATUS_OK)
 		status = journal_commit(copying.journal, true, err);
 	journal_close(copying.journal);
@@ -196,11 +195,12 @@ struct survey {
 	bool any; /* record was seen */
 	uint64_t point; /* the end of the batch that the tables end in */
 	uint64_t clock_ms;
-	struct survey_writer {
-		uint8_t id[WRITER_ID_BYTES];
-		uint64_t last; /* applied before the point */
-	} * writers;
-	size_t writer_count;
+	struct name_table writers; /* by their ids, as they came */
+};
+
+struct survey_writer {
+	struct named named;
+	uint64_t last; /* applied before the point */
 };
 
 /*
@@ -210,21 +210,17 @@ struct survey {
 static void
 note_writer(struct survey *survey, const struct batch *batch)
 {
-	if (batch->kind == BATCH_TICK)
+	struct slice id = slice_of(batch->origin.writer, WRITER_ID_BYTES);
+	struct survey_writer *writer;
+
+	if (batch->kind == BATCH_TICK ||
+	    name_table_find(&survey->writers, 0, id) != NULL)
 		return;
-	for (size_t i = 0; i < survey->writer_count; i++) {
-		if (memcmp(survey->writers[i].id, batch->origin.writer,
-			WRITER_ID_BYTES) == 0)
-			return;
-	}
-	survey->writers = mem_resize(survey->writers,
-	    (survey->writer_count + 1) * sizeof(*survey->writers));
-	memcpy(survey->writers[survey->writer_count].id, batch->origin.writer,
-	    WRITER_ID_BYTES);
+	writer = name_table_add(&survey->writers, 0, id, sizeof(*writer));
 	/* UINT64_MAX: registers here, so it is not to be made known. */
-	survey->writers[survey->writer_count++].last =
-	    batch->kind == BATCH_REGISTRATION ? UINT64_MAX
-					      : batch->origin.number - 1;
+	writer->last = batch->kind == BATCH_REGISTRATION
+	    ? UINT64_MAX
+	    : batch->origin.number - 1;
 }
 
 static enum status
@@ -286,13 +282,13 @@ encode_state(const struct survey *survey, const struct store_format *format,
 	store_format_encode(format, survey->clock_ms, out);
 	place = buffer_size(out);
 	u32_append(out, 0);
-	for (size_t i = 0; i < survey->writer_count; i++) {
-		const struct survey_writer *writer = &survey->writers[i];
+	for (size_t i = 0; i < survey->writers.count; i++) {
+		const struct survey_writer *writer = survey->writers.all[i];
 
 		if (writer->last == UINT64_MAX)
 			continue;
 		count++;
-		buffer_append(out, writer->id, WRITER_ID_BYTES);
+		buffer_append_slice(out, writer->named.name);
 		u64_append(out, writer->last);
 		u64_append(out, writer->last);
 		u64_append(out, survey->clock_ms);
@@ -372,14 +368,14 @@ repair_find_point(struct repair *repair, struct error *err)
 		if (journal_read(&options, survey.after, on_surveyed, &survey,
 			&recovery, &ended) != STATUS_OK &&
 		    data_folder_is_foreign(&ended, err)) {
-			mem_free(survey.writers);
+			name_table_deinit(&survey.writers);
 			return err->code;
 		}
 	}
 	point->sequence = survey.point;
 	point->clock_ms = survey.clock_ms;
 	encode_state(&survey, &format, &point->writers);
-	mem_free(survey.writers);
+	name_table_deinit(&survey.writers);
 	if (apply_decode(buffer_slice(&point->writers), &apply, err) !=
 	    STATUS_OK)
 		return error_wrap(err, "state at the recovery point");

@@ -29,7 +29,7 @@ struct repair {
 	bool journal_begins; /* it has no segment yet, and is to have one */
 	bool journal_is_damaged;
 	struct error journal_damage;
-	uint64_t journal_last; /* the last sequence of what is kept */
+	struct records_read kept;
 };
 
 void repair_say(struct repair *repair, enum db_repair_word word,
