@@ -51,6 +51,7 @@ struct archiver {
 	struct worker *worker;
 	const char *journal;
 	const char *archive;
+	const char *data_directory;
 	uint64_t interval_ms;
 	struct executor *executor; /* a disk that hangs holds up its thread */
 	struct loop_watch *watch;
@@ -77,12 +78,6 @@ struct archiver {
 	struct error error;
 };
 
-static const char *
-data_directory(const struct archiver *archiver)
-{
-	return settings_string(worker_settings(archiver->worker), "data_dir");
-}
-
 /* The folder around the archive; zeroes where there is none. */
 static struct stat
 look_around(const struct archiver *archiver)
@@ -98,7 +93,7 @@ look_around(const struct archiver *archiver)
 static enum status
 note_gap(const struct archiver *archiver, uint64_t time_s, struct error *err)
 {
-	return time_note_replace(file_system_real(), data_directory(archiver),
+	return time_note_replace(file_system_real(), archiver->data_directory,
 	    ARCHIVE_GAP_NAME, time_s, err);
 }
 
@@ -150,7 +145,7 @@ static enum status
 carry_gap(struct archiver *archiver, struct error *err)
 {
 	uint64_t gap_s =
-	    time_note_read(data_directory(archiver), ARCHIVE_GAP_NAME);
+	    time_note_read(archiver->data_directory, ARCHIVE_GAP_NAME);
 
 	if (gap_s == archiver->gap_s)
 		return STATUS_OK;
@@ -284,7 +279,7 @@ on_done(struct executor_job *job)
 		archiver->next_ms =
 		    loop_now_ms(worker_loop(archiver->worker)) + WATCH_MS;
 	if (archiver->error.code == STATUS_OK) {
-		time_note_write(file_system_real(), data_directory(archiver),
+		time_note_write(file_system_real(), archiver->data_directory,
 		    ARCHIVED_NAME, archiver->begun_ms / 1000);
 	} else {
 		journal_copy_close(archiver->copy);
@@ -309,7 +304,7 @@ init_timeline(struct archiver *archiver, const struct settings *settings,
 	    .fs = file_system_real(),
 	    .clock = &clock_system,
 	    .archive = archiver->archive,
-	    .data_directory = data_directory(archiver),
+	    .data_directory = archiver->data_directory,
 	    .journal = archiver->journal,
 	    .patience_ms =
 		patience_ms < PATIENCE_MS_MAX ? patience_ms : PATIENCE_MS_MAX,
@@ -342,11 +337,12 @@ on_start(void *context, struct worker *worker, struct error *err)
 	archiver->worker = worker;
 	archiver->journal = settings_string(settings, "journal");
 	archiver->archive = settings_string(settings, "archive");
+	archiver->data_directory = settings_string(settings, "data_dir");
 	archiver->interval_ms = settings_u64(settings, "archive_interval_ms");
 	archiver->around = look_around(archiver);
 	if (init_timeline(archiver, settings, err) != STATUS_OK)
 		return err->code;
-	note_start(data_directory(archiver), archiver->interval_ms / 1000);
+	note_start(archiver->data_directory, archiver->interval_ms / 1000);
 	archiver->job = (struct executor_job){.name = "archive",
 	    .run = run,
 	    .on_done = on_done,

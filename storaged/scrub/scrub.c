@@ -33,10 +33,9 @@ struct scrub {
 	/* The engine's thread alone: */
 	bool running;
 	bool finished; /* and not yet taken in */
-	uint64_t number; /* of the table under way; 0: none */
-	uint64_t table_bytes; /* its size */
+	uint64_t table_bytes; /* of the table under way */
 	bool in_round;
-	uint64_t last_number; /* in this round */
+	uint64_t last_number; /* in this round; of the table under way */
 	uint64_t number_end; /* tables from here on wait for the next round */
 	uint64_t round_begun_ms;
 	uint64_t finished_bytes; /* of tables that are done in this round */
@@ -115,14 +114,13 @@ end_table(struct scrub *scrub)
 	scrub->table = NULL;
 	scrub->finished_bytes += scrub->table_bytes;
 	scrub->read_bytes = 0;
-	scrub->number = 0;
 }
 
 /* What could not be read for want of descriptors or memory is read again. */
 static void
 put_back_table(struct scrub *scrub)
 {
-	scrub->last_number = scrub->number - 1;
+	scrub->last_number--;
 	scrub->table_bytes = 0;
 	end_table(scrub);
 }
@@ -133,7 +131,7 @@ note_damage(struct scrub *scrub)
 	scrub->counts.error_count++;
 	metrics_add(METRIC_SCRUB_ERRORS, 0, 0, 1);
 	log_event(LOG_ERROR, "scrub_damage", "error=\"%s\"", scrub->error.text);
-	damage_list_add(scrub->damage, scrub->number, &scrub->error);
+	damage_list_add(scrub->damage, scrub->last_number, &scrub->error);
 }
 
 static void
@@ -151,7 +149,7 @@ take_slice(struct scrub *scrub, const struct catalog *catalog)
 	}
 	/* What a compaction has replaced since then harms nobody. */
 	if (scrub->status != STATUS_OK &&
-	    catalog_find(catalog, scrub->number) != NULL)
+	    catalog_find(catalog, scrub->last_number) != NULL)
 		note_damage(scrub);
 	if (scrub->status != STATUS_OK || scrub->is_done)
 		end_table(scrub);
@@ -207,7 +205,7 @@ begin_table(struct scrub *scrub, const struct table_file *table)
 
 	store_table_path(path, scrub->config->directory, table->summary.number);
 	scrub->table = table_scrub_create(&options);
-	scrub->number = scrub->last_number = table->summary.number;
+	scrub->last_number = table->summary.number;
 	scrub->table_bytes = table->summary.size_bytes;
 }
 
@@ -272,8 +270,7 @@ void
 scrub_status(const struct scrub *scrub, struct scrub_status *out)
 {
 	*out = scrub->counts;
-	out->done_bytes =
-	    scrub->in_round ? scrub->finished_bytes + scrub->read_bytes : 0;
+	out->done_bytes = scrub->finished_bytes + scrub->read_bytes;
 	if (out->done_bytes > out->round_bytes)
 		out->done_bytes = out->round_bytes;
 }
