@@ -129,6 +129,8 @@ on_envelope(void *context, struct connection *connection,
     const struct envelope *envelope, struct slice body)
 {
 	struct inbound *inbound = context;
+	const struct transport_message message = {
+	    envelope, body, TRANSPORT_NO_PEER, inbound->host};
 	enum refusal refusal;
 
 	note_member(inbound, envelope);
@@ -136,8 +138,8 @@ on_envelope(void *context, struct connection *connection,
 		inbound_pong(inbound, body);
 	else if (envelope->kind == ENVELOPE_PONG)
 		on_pong(inbound);
-	else if (!transport_take(inbound->transport, envelope, body, NULL,
-		     inbound, &refusal))
+	else if (!transport_take(
+		     inbound->transport, &message, connection, &refusal))
 		inbound_refuse(inbound, envelope, refusal);
 }
 
@@ -189,12 +191,6 @@ note_host(struct inbound *inbound, int fd)
 		    AF_INET6, six, inbound->host, sizeof(inbound->host));
 }
 
-const char *
-inbound_host(const struct inbound *inbound)
-{
-	return inbound->host;
-}
-
 void
 inbound_create(struct transport *transport, int fd)
 {
@@ -213,8 +209,7 @@ inbound_create(struct transport *transport, int fd)
 	transport->inbound_count++;
 	transport->counts.accepted++;
 	options.queue_messages_max = ANSWERS_MAX;
-	options.may_be_clear =
-	    transport->tls != NULL && transport->may_be_clear;
+	options.may_be_clear = transport->may_be_clear;
 	options.on_envelope = on_envelope;
 	options.on_closed = on_closed;
 	options.context = inbound;
@@ -251,11 +246,11 @@ inbound_receiving(const struct inbound_list *inbounds, uint64_t from)
 	return most;
 }
 
-struct inbound *
+struct connection *
 inbound_find(const struct inbound_list *inbounds, uint64_t id, const char *name,
     bool is_behind)
 {
-	struct inbound *found = NULL;
+	struct connection *found = NULL;
 	struct inbound *inbound;
 
 	LIST_FOREACH(inbound, inbounds, link) {
@@ -263,19 +258,12 @@ inbound_find(const struct inbound_list *inbounds, uint64_t id, const char *name,
 		    inbound->silent_ticks > QUIET_TICKS_MAX ||
 		    !connection_is_with(inbound->connection, name))
 			continue;
-		found = inbound;
+		found = inbound->connection;
 		/* The newest first: a peer dials for what is large second. */
 		if (is_behind)
 			break;
 	}
 	return found;
-}
-
-void
-inbound_send(struct inbound *inbound, uint64_t id, enum envelope_kind kind,
-    struct slice body)
-{
-	transport_say(inbound->transport, inbound->connection, id, kind, body);
 }
 
 void

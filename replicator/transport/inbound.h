@@ -6,11 +6,10 @@
 #define REPLICATOR_TRANSPORT_INBOUND_H
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/queue.h>
 
-#include "common/base/slice.h"
-#include "replicator/protocol/envelope.h"
-
+struct connection;
 struct inbound;
 struct transport;
 
@@ -27,18 +26,11 @@ void inbound_tick_all(struct inbound_list *inbounds);
  * are certificates, and takes what is for it; NULL: there is none. Of several
  * `is_behind` picks another one than without.
  */
-struct inbound *inbound_find(const struct inbound_list *inbounds, uint64_t id,
-    const char *name, bool is_behind);
-
-/* To that member; 0: to whoever is at its other end. The body fits. */
-void inbound_send(struct inbound *inbound, uint64_t id, enum envelope_kind kind,
-    struct slice body);
+struct connection *inbound_find(const struct inbound_list *inbounds,
+    uint64_t id, const char *name, bool is_behind);
 
 /* transport_receiving(). */
 uint64_t inbound_receiving(const struct inbound_list *inbounds, uint64_t from);
-
-/* Where it was dialed from; "" where that is not known. */
-const char *inbound_host(const struct inbound *inbound);
 
 void inbound_close_all(struct inbound_list *inbounds);
 

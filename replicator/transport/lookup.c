@@ -153,13 +153,17 @@ lookup_create(struct loop *loop, lookup_handler *on_answer, void *context)
 	return lookup;
 }
 
-/* Its answer, if it still comes, is nobody's. */
+/* All of the last name. An answer that still comes is nobody's. */
 static void
-abandon(struct lookup *lookup)
+forget(struct lookup *lookup)
 {
 	struct question *question = lookup->question;
 	bool is_answered;
 
+	if (lookup->known != NULL)
+		freeaddrinfo(lookup->known);
+	lookup->known = NULL;
+	lookup->pause_ms = 0;
 	if (question == NULL)
 		return;
 	lookup->question = NULL;
@@ -169,16 +173,6 @@ abandon(struct lookup *lookup)
 	CHECK(pthread_mutex_unlock(&question->mutex) == 0);
 	if (is_answered)
 		question_free(question);
-}
-
-static void
-forget(struct lookup *lookup)
-{
-	abandon(lookup);
-	if (lookup->known != NULL)
-		freeaddrinfo(lookup->known);
-	lookup->known = NULL;
-	lookup->pause_ms = 0;
 }
 
 /* Whether the name is to be asked for now. */

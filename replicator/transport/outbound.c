@@ -63,7 +63,7 @@ struct outbound {
 	 * A peer has two, as soon as something is to go behind what is large.
 	 * The owner knows the first alone.
 	 */
-	struct outbound *first; /* of the second */
+	bool is_second;
 	struct outbound *second; /* of the first; NULL: not yet */
 	bool is_reached_back; /* up by what the peer has dialed */
 	size_t number; /* the peer's, for the handlers */
@@ -117,7 +117,7 @@ tell_link(struct outbound *outbound, bool is_up)
 	struct transport *transport = outbound->transport;
 	bool was_inside = transport->is_inside;
 
-	if (outbound->first != NULL)
+	if (outbound->is_second)
 		return;
 	transport->is_inside = true;
 	transport->handlers.on_link(
@@ -136,7 +136,7 @@ outbound_lost(struct outbound *outbound, const char *reason)
 	bool was_up = outbound->state == OUTBOUND_UP;
 	uint64_t suppressed;
 
-	if (outbound->first == NULL &&
+	if (!outbound->is_second &&
 	    log_limiter_pass(&outbound->lost_limiter,
 		loop_now_ms(transport->loop), &suppressed))
 		log_event(LOG_WARN, was_up ? "peer_lost" : "peer_not_reached",
@@ -237,7 +237,7 @@ on_pong(struct outbound *outbound, const struct envelope *envelope,
 	outbound->retry_ms = RETRY_MS_MIN;
 	outbound->past.links++;
 	outbound->is_reached_back = false;
-	if (outbound->first == NULL &&
+	if (!outbound->is_second &&
 	    log_limiter_pass(
 		&outbound->up_limiter, now_ns / 1000000, &suppressed))
 		log_event(LOG_INFO, "peer_up",
@@ -255,6 +255,8 @@ on_envelope(void *context, struct connection *connection,
     const struct envelope *envelope, struct slice body)
 {
 	struct outbound *outbound = context;
+	const struct transport_message message = {
+	    envelope, body, outbound->number, ""};
 	enum refusal ignored;
 
 	if (envelope->kind == ENVELOPE_PONG)
@@ -263,9 +265,8 @@ on_envelope(void *context, struct connection *connection,
 		transport_say(outbound->transport, connection, envelope->sender,
 		    ENVELOPE_PONG, body);
 	else
-		(void)transport_take(outbound->transport, envelope, body,
-		    outbound->first != NULL ? outbound->first : outbound, NULL,
-		    &ignored);
+		(void)transport_take(
+		    outbound->transport, &message, connection, &ignored);
 }
 
 static void
@@ -398,8 +399,8 @@ watch_silence(struct outbound *outbound)
 		outbound->silent_ticks = 0;
 	outbound->noted_bytes = bytes;
 	if (outbound->silent_ticks++ ==
-	    (outbound->first == NULL ? SILENT_TICKS_MAX
-				     : SECOND_SILENT_TICKS_MAX)) {
+	    (outbound->is_second ? SECOND_SILENT_TICKS_MAX
+				 : SILENT_TICKS_MAX)) {
 		outbound_disconnect(outbound);
 		outbound_lost(outbound, "silent");
 	} else {
@@ -489,12 +490,6 @@ outbound_set_id(struct outbound *outbound, uint64_t id)
 		outbound->second->id = id;
 }
 
-size_t
-outbound_number(const struct outbound *outbound)
-{
-	return outbound->number;
-}
-
 /* Begins to dial for what is large. Until that answers, the first does. */
 static void
 add_second(struct outbound *first)
@@ -504,7 +499,7 @@ add_second(struct outbound *first)
 	if (outbound_create(first->transport, first->number, first->name,
 		first->address, &first->second, &err) != STATUS_OK)
 		return;
-	first->second->first = first;
+	first->second->is_second = true;
 	first->second->id = first->id;
 }
 
@@ -513,7 +508,7 @@ outbound_send(struct outbound *outbound, enum envelope_kind kind,
     struct slice body, bool is_behind)
 {
 	struct transport *transport = outbound->transport;
-	struct inbound *back;
+	struct connection *back;
 
 	if (!transport_fits(transport, kind, body)) {
 		outbound->past.dropped++;
@@ -528,14 +523,14 @@ outbound_send(struct outbound *outbound, enum envelope_kind kind,
 	    : inbound_find(&transport->inbounds, outbound->id, outbound->name,
 		  is_behind);
 	if (back != NULL) {
-		inbound_send(back, outbound->id, kind, body);
+		transport_say(transport, back, outbound->id, kind, body);
 		return;
 	}
 	if (outbound->state != OUTBOUND_UP) {
 		outbound->past.dropped++;
 		return;
 	}
-	if (is_behind && outbound->first == NULL && outbound->second == NULL)
+	if (is_behind && !outbound->is_second && outbound->second == NULL)
 		add_second(outbound);
 	transport_say(
 	    transport, outbound->connection, outbound->id, kind, body);

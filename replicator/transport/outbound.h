@@ -22,7 +22,6 @@ void outbound_remove(struct outbound *outbound);
 enum status outbound_set_address(struct outbound *outbound, const char *address,
     struct error *err) MUST_CHECK;
 void outbound_set_id(struct outbound *outbound, uint64_t id);
-size_t outbound_number(const struct outbound *outbound);
 
 /* `is_behind`: over the connection for what is large, while that stands. */
 void outbound_send(struct outbound *outbound, enum envelope_kind kind,

@@ -54,17 +54,15 @@ transport_say(struct transport *transport, struct connection *connection,
 }
 
 static void
-hand_over(struct transport *transport, const struct envelope *envelope,
-    struct slice body, struct outbound *outbound, struct inbound *inbound)
+hand_over(struct transport *transport, const struct transport_message *message,
+    struct connection *connection)
 {
-	struct transport_message message = {envelope, body,
-	    outbound != NULL ? outbound_number(outbound) : TRANSPORT_NO_PEER,
-	    inbound != NULL ? inbound_host(inbound) : ""};
-
-	transport->current_outbound = outbound;
-	transport->current_inbound = inbound;
+	if (message->peer == TRANSPORT_NO_PEER)
+		transport->current_inbound = connection;
+	else
+		transport->current_outbound = transport->peers[message->peer];
 	transport->is_inside = true;
-	transport->handlers.on_message(transport->handlers.context, &message);
+	transport->handlers.on_message(transport->handlers.context, message);
 	transport->is_inside = false;
 	transport->current_outbound = NULL;
 	transport->current_inbound = NULL;
@@ -93,11 +91,11 @@ check_member(struct transport *transport, const struct envelope *envelope,
 }
 
 bool
-transport_take(struct transport *transport, const struct envelope *envelope,
-    struct slice body, struct outbound *outbound, struct inbound *inbound,
+transport_take(struct transport *transport,
+    const struct transport_message *message, struct connection *connection,
     enum refusal *refusal)
 {
-	switch (envelope->kind) {
+	switch (message->envelope->kind) {
 	case ENVELOPE_HELLO:
 	case ENVELOPE_CHARTER:
 	case ENVELOPE_REFUSE:
@@ -105,10 +103,10 @@ transport_take(struct transport *transport, const struct envelope *envelope,
 	case ENVELOPE_ADMIT:
 		break;
 	default:
-		if (!check_member(transport, envelope, refusal))
+		if (!check_member(transport, message->envelope, refusal))
 			return false;
 	}
-	hand_over(transport, envelope, body, outbound, inbound);
+	hand_over(transport, message, connection);
 	return true;
 }
 
@@ -343,7 +341,8 @@ transport_answer(
 		outbound_send(transport->current_outbound, kind, body, false);
 	else if (transport->current_inbound != NULL &&
 	    transport_fits(transport, kind, body))
-		inbound_send(transport->current_inbound, 0, kind, body);
+		transport_say(
+		    transport, transport->current_inbound, 0, kind, body);
 }
 
 void

@@ -31,7 +31,7 @@ struct transport {
 	struct log_limiter limiter;
 	struct log_limiter size_limiter;
 	/* What is being handed over. */
-	struct inbound *current_inbound;
+	struct connection *current_inbound;
 	struct outbound *current_outbound;
 	bool is_inside;
 };
@@ -45,13 +45,13 @@ void transport_say(struct transport *transport, struct connection *connection,
     uint64_t receiver, enum envelope_kind kind, struct slice body);
 
 /*
- * Gives a message to the owner; `outbound` or `inbound` is NULL. False, and
- * why, if members alone may say it, and it is from none of this cluster, or
- * to another server.
+ * Gives the owner a message that has come over `connection`. False, and why,
+ * if members alone may say it, and it is from none of this cluster, or to
+ * another server.
  */
 bool transport_take(struct transport *transport,
-    const struct envelope *envelope, struct slice body,
-    struct outbound *outbound, struct inbound *inbound, enum refusal *refusal);
+    const struct transport_message *message, struct connection *connection,
+    enum refusal *refusal);
 
 /* Whether a connection stands that was dialed to this server. */
 bool transport_is_dialed(const struct transport *transport, uint64_t id);
