@@ -115,7 +115,7 @@ release(struct fetcher *fetcher)
 }
 
 static void
-stop(struct fetcher *fetcher, const struct error *why)
+stop(struct fetcher *fetcher, const char *why)
 {
 	uint64_t suppressed;
 
@@ -124,15 +124,14 @@ stop(struct fetcher *fetcher, const struct error *why)
 		log_event(LOG_WARN, "copy_interrupted",
 		    "state=%s source=%016" PRIx64
 		    " reason=\"%s\" suppressed=%" PRIu64,
-		    words[fetcher->state], fetcher->source, why->text,
-		    suppressed);
+		    words[fetcher->state], fetcher->source, why, suppressed);
 	release(fetcher);
 	fetcher->failure_count++;
 	fetcher->question.number = 0;
 }
 
 static void
-rest(struct fetcher *fetcher, const struct error *why)
+rest(struct fetcher *fetcher, const char *why)
 {
 	stop(fetcher, why);
 	fetcher->state = FETCHER_RESTING;
@@ -141,12 +140,9 @@ rest(struct fetcher *fetcher, const struct error *why)
 
 /* What is wrong lies with the member: another one is asked next. */
 static void
-leave_source(struct fetcher *fetcher, enum status status, const char *why)
+leave_source(struct fetcher *fetcher, const char *why)
 {
-	struct error err;
-
-	error_set(&err, status, "%s", why);
-	rest(fetcher, &err);
+	rest(fetcher, why);
 	fetcher->source = 0;
 	fetcher->attempt++;
 }
@@ -230,7 +226,7 @@ on_timer(void *context)
 	else if (++fetcher->question_count < QUESTIONS_MAX)
 		send_question(fetcher);
 	else
-		leave_source(fetcher, STATUS_TIMEOUT, "it does not answer");
+		leave_source(fetcher, "it does not answer");
 }
 
 /* The store's work */
@@ -286,7 +282,7 @@ on_checked(struct fetcher *fetcher, struct slice reply)
 		return;
 	}
 	if (apply_state_decode(reply, &state, &err) != STATUS_OK) {
-		rest(fetcher, &err);
+		rest(fetcher, err.text);
 		return;
 	}
 	fetcher->work.disk_floor_bytes = state.disk_floor_bytes;
@@ -322,7 +318,6 @@ ask_listing(struct fetcher *fetcher)
 {
 	struct fetch_message question = {
 	    .part = PIECE_LISTING, .index = fetcher->wanted_index};
-	struct error err;
 
 	if (question.index < fetcher->least_index)
 		question.index = fetcher->least_index;
@@ -331,8 +326,7 @@ ask_listing(struct fetcher *fetcher)
 		fetcher->source = pick_source(fetcher);
 	buffer_clear(&fetcher->gathered, 0);
 	if (fetcher->source == 0) {
-		error_set(&err, STATUS_UNAVAILABLE, "no member is there");
-		rest(fetcher, &err);
+		rest(fetcher, "no member is there");
 		return;
 	}
 	ask(fetcher, &question);
@@ -360,8 +354,7 @@ take_listing(struct fetcher *fetcher, const struct piece_message *piece)
 	struct error err;
 
 	if (piece->size > LISTING_BYTES_MAX) {
-		leave_source(
-		    fetcher, STATUS_CORRUPT, "its listing is too long");
+		leave_source(fetcher, "its listing is too long");
 		return;
 	}
 	if (!gather(fetcher, piece))
@@ -370,12 +363,11 @@ take_listing(struct fetcher *fetcher, const struct piece_message *piece)
 	listing_deinit(listing);
 	if (listing_decode(buffer_slice(&fetcher->gathered), listing, &err) !=
 	    STATUS_OK) {
-		leave_source(fetcher, err.code, err.text);
+		leave_source(fetcher, err.text);
 		return;
 	}
 	if (listing->manifest_size > MANIFEST_BYTES_MAX) {
-		leave_source(
-		    fetcher, STATUS_CORRUPT, "its manifest is too long");
+		leave_source(fetcher, "its manifest is too long");
 		return;
 	}
 	fetcher->state = FETCHER_SURVEYING;
@@ -412,11 +404,8 @@ begin_copying(struct fetcher *fetcher)
 static void
 on_numbered(struct fetcher *fetcher, struct slice reply)
 {
-	struct error err;
-
 	if (reply.size != sizeof(uint64_t)) {
-		error_set(&err, STATUS_INVALID, "the store gave no numbers");
-		rest(fetcher, &err);
+		rest(fetcher, "the store gave no numbers");
 		return;
 	}
 	fetcher->next_number = u64_load(reply.data);
@@ -451,21 +440,16 @@ copy_table(struct fetcher *fetcher, size_t place)
 static void
 hold(struct fetcher *fetcher)
 {
-	struct error err;
-
-	if (fetcher->missing_bytes > HELD_BYTES_MAX &&
-	    fetcher->copy_count < COPIES_MAX) {
-		check_store(fetcher);
-		return;
-	}
-	if (replicator_has_turn(fetcher->parts.replicator)) {
+	if (fetcher->missing_bytes <= HELD_BYTES_MAX ||
+	    fetcher->copy_count >= COPIES_MAX) {
+		if (!replicator_has_turn(fetcher->parts.replicator)) {
+			rest(fetcher, "it is another node's turn to heal");
+			return;
+		}
 		applier_pause(fetcher->parts.applier);
 		fetcher->is_held = true;
-		check_store(fetcher);
-		return;
 	}
-	error_set(&err, STATUS_BUSY, "it is another node's turn to heal");
-	rest(fetcher, &err);
+	check_store(fetcher);
 }
 
 static void
@@ -532,8 +516,8 @@ static void
 take_piece(struct fetcher *fetcher, const struct piece_message *piece)
 {
 	if (!fits(fetcher, piece)) {
-		leave_source(fetcher, STATUS_CORRUPT,
-		    "it sent something else than it has listed");
+		leave_source(
+		    fetcher, "it sent something else than it has listed");
 		return;
 	}
 	loop_timer_stop(fetcher->timer);
@@ -554,7 +538,7 @@ ask_later(struct fetcher *fetcher, unsigned count_max, const char *trouble)
 	if (++fetcher->soon_count < count_max)
 		loop_timer_start(fetcher->timer, SOON_MS);
 	else
-		leave_source(fetcher, STATUS_UNAVAILABLE, trouble);
+		leave_source(fetcher, trouble);
 }
 
 void
@@ -614,10 +598,10 @@ end_clearing(struct fetcher *fetcher)
  * copy begins anew.
  */
 static void
-begin_anew(struct fetcher *fetcher, const struct error *why)
+begin_anew(struct fetcher *fetcher, const char *why)
 {
 	log_event(LOG_WARN, "copy_refused",
-	    "source=%016" PRIx64 " reason=\"%s\"", fetcher->source, why->text);
+	    "source=%016" PRIx64 " reason=\"%s\"", fetcher->source, why);
 	release(fetcher);
 	fetcher->failure_count = HEALING_FAILURES_MAX;
 	fetcher->attempt++;
@@ -625,8 +609,7 @@ begin_anew(struct fetcher *fetcher, const struct error *why)
 }
 
 static void
-on_not_taken(
-    struct fetcher *fetcher, enum status status, const struct error *why)
+on_not_taken(struct fetcher *fetcher, enum status status, const char *why)
 {
 	if (status == STATUS_CORRUPT || status == STATUS_INVALID ||
 	    status == STATUS_NOT_FOUND) {
@@ -652,7 +635,7 @@ on_copied(struct fetcher *fetcher)
 
 /* What is here takes the room that the store needs. */
 static void
-give_way(struct fetcher *fetcher, const struct error *why)
+give_way(struct fetcher *fetcher, const char *why)
 {
 	stop(fetcher, why);
 	clear(fetcher, false);
@@ -665,11 +648,11 @@ on_worked(struct executor_job *job)
 	struct fetcher *fetcher = work->context;
 
 	if (work->error.code == STATUS_CORRUPT)
-		leave_source(fetcher, STATUS_CORRUPT, work->error.text);
+		leave_source(fetcher, work->error.text);
 	else if (work->error.code == STATUS_NO_SPACE)
-		give_way(fetcher, &work->error);
+		give_way(fetcher, work->error.text);
 	else if (work->error.code != STATUS_OK)
-		rest(fetcher, &work->error);
+		rest(fetcher, work->error.text);
 	else if (fetcher->state == FETCHER_SURVEYING)
 		begin_copying(fetcher);
 	else if (fetcher->state == FETCHER_SEALING)
@@ -690,9 +673,9 @@ on_store_answer(void *context, enum status status, struct slice reply)
 		error_set(&err, status, "the store: %.*s", (int)reply.size,
 		    (const char *)reply.data);
 		if (fetcher->state == FETCHER_TAKING)
-			on_not_taken(fetcher, status, &err);
+			on_not_taken(fetcher, status, err.text);
 		else
-			rest(fetcher, &err);
+			rest(fetcher, err.text);
 	} else if (fetcher->state == FETCHER_NUMBERING) {
 		on_numbered(fetcher, reply);
 	} else {

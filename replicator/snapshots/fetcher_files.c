@@ -38,16 +38,6 @@ fetcher_files_deinit(struct fetcher_files *work)
 	buffer_deinit(&work->bytes);
 }
 
-/*
- * The source stands in the folder as a name, since only with its checkpoints
- * what is here has tables in common.
- */
-static void
-source_path(const struct fetcher_files *work, char out[PATH_BYTES_MAX])
-{
-	store_file_path(out, work->folder, STORE_COPY_SOURCE, work->source);
-}
-
 uint64_t
 fetcher_files_find_source(const struct fetcher_files *work)
 {
@@ -89,12 +79,16 @@ copy_path(const struct fetcher_files *work, char out[PATH_BYTES_MAX],
 
 /* What is here */
 
+/*
+ * The source stands in the folder as a name, since only with its checkpoints
+ * what is here has tables in common.
+ */
 static enum status
 note_source(struct fetcher_files *work, struct error *err)
 {
 	char path[PATH_BYTES_MAX];
 
-	source_path(work, path);
+	store_file_path(path, work->folder, STORE_COPY_SOURCE, work->source);
 	return file_put(work->fs, path, SLICE_EMPTY, err);
 }
 
@@ -103,12 +97,12 @@ note_file(void *context, const char *name, struct error *err)
 {
 	struct fetcher_files *work = context;
 	char path[PATH_BYTES_MAX];
-	char source[PATH_BYTES_MAX];
 	struct stat stats;
+	uint64_t source;
 
 	path_join(path, work->folder, name);
-	source_path(work, source);
-	if (strcmp(path, source) == 0)
+	if (store_file_is(name, STORE_COPY_SOURCE, &source) &&
+	    source == work->source)
 		return STATUS_OK;
 	if (stat(path, &stats) == 0 &&
 	    inventory_note(&work->inventory, name, (uint64_t)stats.st_size))

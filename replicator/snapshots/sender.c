@@ -57,7 +57,6 @@ struct reading {
 	struct fetch_message question;
 	uint64_t losses; /* when it was answered */
 	char path[PATH_BYTES_MAX];
-	uint64_t bytes_per_s;
 	uint8_t *bytes; /* owned */
 	size_t size;
 	uint64_t part_size;
@@ -371,7 +370,7 @@ run_reading(struct executor_job *job)
 	if (file_size(file, &reading->part_size, err) == STATUS_OK &&
 	    file_read_at(file, reading->question.offset, reading->bytes,
 		PIECE_BYTES_MAX, &reading->size, err) == STATUS_OK) {
-		pace(reading->size, reading->bytes_per_s);
+		pace(reading->size, reading->sender->parts.bytes_per_s);
 		*err = (struct error){0};
 	}
 	file_close(file);
@@ -467,7 +466,6 @@ read_piece(
 	    .is_used = true,
 	    .to = to,
 	    .question = *question,
-	    .bytes_per_s = sender->parts.bytes_per_s,
 	    .bytes = mem_new(PIECE_BYTES_MAX),
 	};
 	if (question->part == PIECE_MANIFEST)
