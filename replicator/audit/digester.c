@@ -19,19 +19,13 @@
 #define IDLE_SECONDS_MAX 60
 #define IDLE_MS 1000
 
-enum digester_state {
-	DIGESTER_FREE,
-	DIGESTER_PINNING,
-	DIGESTER_READING,
-};
-
-/* One job at a time is under way, but for a last idle one before PINNING. */
+/* One job at a time is under way, but for a last idle one before pinning. */
 struct digester {
 	struct digester_options options;
 	struct executor *executor;
 	struct loop_watch *watch; /* of its descriptor */
 	struct loop_timer *idle;
-	enum digester_state state;
+	bool is_busy; /* it was asked, and has not answered */
 	atomic_bool is_held; /* the store stays where it is */
 	struct executor_job pin_job;
 	struct executor_job read_job;
@@ -85,7 +79,6 @@ on_pinned(struct executor_job *job)
 {
 	struct digester *digester = job->context;
 
-	digester->state = DIGESTER_READING;
 	executor_submit(digester->executor, 0, &digester->read_job);
 	digester->options.on_pinned(digester->options.context);
 }
@@ -111,7 +104,7 @@ on_read(struct executor_job *job)
 
 	digester->options.on_answer(
 	    digester->options.context, &digester->answer);
-	digester->state = DIGESTER_FREE;
+	digester->is_busy = false;
 	loop_timer_start(digester->idle, IDLE_MS);
 }
 
@@ -143,7 +136,7 @@ on_idle(struct executor_job *job)
 {
 	struct digester *digester = job->context;
 
-	if (digester->state == DIGESTER_FREE && digester->reader != NULL)
+	if (!digester->is_busy && digester->reader != NULL)
 		loop_timer_start(digester->idle, IDLE_MS);
 }
 
@@ -175,7 +168,7 @@ bool
 digester_ask(struct digester *digester, uint64_t index, struct slice start,
     uint64_t bytes_aim)
 {
-	if (digester->state != DIGESTER_FREE)
+	if (digester->is_busy)
 		return false;
 	loop_timer_stop(digester->idle);
 	buffer_clear(&digester->start, SIZE_MAX);
@@ -184,7 +177,7 @@ digester_ask(struct digester *digester, uint64_t index, struct slice start,
 	range_digest_deinit(&digester->answer.range);
 	digester->answer = (struct digester_answer){.index = index};
 	atomic_store(&digester->is_held, true);
-	digester->state = DIGESTER_PINNING;
+	digester->is_busy = true;
 	executor_submit(digester->executor, 0, &digester->pin_job);
 	return true;
 }

@@ -5,27 +5,11 @@
 #include "replicator/membership/node_status.h"
 #include "replicator/writes/writes.h"
 
-/* Of verbs that the node does that they are about. */
-static enum status
-check_self(const struct replicator_status *status,
-    const struct cluster_request *request, struct error *err)
-{
-	if (status->id != request->id)
-		return error_set(err, STATUS_CONFLICT,
-		    "another server is where %s was", request->name);
-	return STATUS_OK;
-}
-
 /* Each answer of the supervisor is given once: the next one is newer. */
 static enum status
 tell_node(struct admin_actions *actions, const struct cluster_request *request,
     struct buffer *reply, struct error *err)
 {
-	struct replicator_status status;
-
-	replicator_status(actions->replicator, &status);
-	if (check_self(&status, request, err) != STATUS_OK)
-		return err->code;
 	if (buffer_size(&actions->node) > 0) {
 		buffer_append_slice(reply, buffer_slice(&actions->node));
 		buffer_clear(&actions->node, SIZE_MAX);
@@ -41,15 +25,10 @@ tell_node(struct admin_actions *actions, const struct cluster_request *request,
 
 /* Workers that are asked to stop do so soon; asked once, all are. */
 static enum status
-restart(struct admin_actions *actions, const struct cluster_request *request,
-    struct error *err)
+restart(struct admin_actions *actions, const struct replicator_status *status,
+    const struct cluster_request *request, struct error *err)
 {
-	struct replicator_status status;
-
-	replicator_status(actions->replicator, &status);
-	if (check_self(&status, request, err) != STATUS_OK)
-		return err->code;
-	if (status.incarnation != request->incarnation)
+	if (status->incarnation != request->incarnation)
 		return STATUS_OK;
 	if (!actions->is_restarting)
 		worker_restart_node(actions->worker);
@@ -58,17 +37,15 @@ restart(struct admin_actions *actions, const struct cluster_request *request,
 }
 
 static enum status
-transfer(struct replicator *replicator, const struct cluster_request *request,
-    struct error *err)
+transfer(struct replicator *replicator, const struct replicator_status *status,
+    const struct cluster_request *request, struct error *err)
 {
 	const char *name = request->name;
 	struct replicator_member member;
-	struct replicator_status status;
 
-	replicator_status(replicator, &status);
-	if (status.leader == request->id)
+	if (status->leader == request->id)
 		return STATUS_OK;
-	if (status.role != REPLICATOR_LEADER)
+	if (status->role != REPLICATOR_LEADER)
 		return error_set(
 		    err, STATUS_NOT_LEADER, "another node leads now");
 	if (!replicator_find_member(replicator, request->id, &member))
@@ -120,25 +97,24 @@ check_release(const struct admin_actions *actions,
 
 static enum status
 change(const struct admin_actions *actions,
+    const struct replicator_status *status,
     const struct cluster_request *request, struct error *err)
 {
 	struct replicator *replicator = actions->replicator;
-	struct replicator_status status;
 	struct configuration next;
 	struct change_view view;
 
-	replicator_status(replicator, &status);
-	if (status.role != REPLICATOR_LEADER)
+	if (status->role != REPLICATOR_LEADER)
 		return error_set(
 		    err, STATUS_NOT_LEADER, "another node leads now");
 	if (request->verb == CLUSTER_ADD &&
 	    check_release(actions, request, err) != STATUS_OK)
 		return err->code;
 	view = (struct change_view){
-	    .self = status.id,
-	    .first_index = status.first_index,
-	    .last_index = status.last_index,
-	    .is_settled = !status.is_changing,
+	    .self = status->id,
+	    .first_index = status->first_index,
+	    .last_index = status->last_index,
+	    .is_settled = !status->is_changing,
 	    .now = *replicator_configuration(replicator),
 	};
 	(void)replicator_members(replicator, view.members);
@@ -171,17 +147,26 @@ admin_actions_do(struct admin_actions *actions,
     const struct cluster_request *request, struct buffer *reply,
     struct error *err)
 {
+	bool is_local =
+	    request->verb == CLUSTER_RESTART || request->verb == CLUSTER_NODE;
+	struct replicator_status status;
+
+	replicator_status(actions->replicator, &status);
+	/* Of verbs that the node does that they are about. */
+	if (is_local && status.id != request->id)
+		return error_set(err, STATUS_CONFLICT,
+		    "another server is where %s was", request->name);
 	switch (request->verb) {
 	case CLUSTER_STATUS:
 		node_status_report(actions->status, reply);
 		return STATUS_OK;
 	case CLUSTER_RESTART:
-		return restart(actions, request, err);
+		return restart(actions, &status, request, err);
 	case CLUSTER_NODE:
 		return tell_node(actions, request, reply, err);
 	case CLUSTER_TRANSFER:
-		return transfer(actions->replicator, request, err);
+		return transfer(actions->replicator, &status, request, err);
 	default:
-		return change(actions, request, err);
+		return change(actions, &status, request, err);
 	}
 }

@@ -48,18 +48,6 @@ answer(struct admin_request *request, enum status status, struct slice content)
 	ipc_request_reply(client, status, content);
 }
 
-static void
-answer_late(
-    struct admin_request *request, enum status status, const char *outcome)
-{
-	struct error err;
-
-	(void)error_set(&err, status, "%s: %s", outcome,
-	    request->reason.code == STATUS_OK ? "there was no answer"
-					      : request->reason.text);
-	answer(request, status, slice_of_string(err.text));
-}
-
 /* What came of asking once; the request may be over then. */
 static void
 conclude(struct admin_requests *requests, struct admin_request *request,
@@ -132,14 +120,19 @@ ask(struct admin_requests *requests, struct admin_request *request,
 static void
 end_late(struct admin_requests *requests, struct admin_request *request)
 {
-	if (request->wanted.verb == CLUSTER_STATUS)
+	bool is_begun = request->is_begun || request->number != 0;
+	struct error err;
+
+	if (request->wanted.verb == CLUSTER_STATUS) {
 		act_here(requests, request);
-	else if (request->is_begun || request->number != 0)
-		answer_late(request, STATUS_UNKNOWN,
-		    "not done in time, and may still be");
-	else
-		answer_late(
-		    request, STATUS_TIMEOUT, "not done in time, nor begun");
+		return;
+	}
+	(void)error_set(&err, is_begun ? STATUS_UNKNOWN : STATUS_TIMEOUT,
+	    "not done in time, %s: %s",
+	    is_begun ? "and may still be" : "nor begun",
+	    request->reason.code == STATUS_OK ? "there was no answer"
+					      : request->reason.text);
+	answer(request, err.code, slice_of_string(err.text));
 }
 
 /* A node that was removed knows so from those that are left. */

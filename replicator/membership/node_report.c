@@ -99,21 +99,10 @@ describe_strangers(struct replicator *replicator, const uint8_t *cluster_id,
 	}
 }
 
-/* Data that are to be in no cluster with those of this node. */
-static bool
-has_other_data(struct replicator *replicator, size_t peer)
-{
-	const struct hello *hello = replicator_peer_hello(replicator, peer);
-	struct replicator_status status;
-
-	replicator_status(replicator, &status);
-	return hello != NULL && hello->data != 0 && status.hello->data != 0 &&
-	    hello->data != status.hello->data;
-}
-
 /* Of the nodes that were listed. */
 static void
-describe_troubles(struct replicator *replicator, struct buffer *json)
+describe_troubles(
+    struct replicator *replicator, uint64_t own_data, struct buffer *json)
 {
 	struct buffer text = {0};
 	const char *comma = "";
@@ -121,6 +110,9 @@ describe_troubles(struct replicator *replicator, struct buffer *json)
 
 	for (size_t i = 0; (name = replicator_peer(replicator, i)) != NULL;
 	     i++) {
+		const struct hello *hello =
+		    replicator_peer_hello(replicator, i);
+
 		buffer_clear(&text, SIZE_MAX);
 		replicator_trouble(replicator, i, &text);
 		if (buffer_size(&text) == 0)
@@ -129,9 +121,11 @@ describe_troubles(struct replicator *replicator, struct buffer *json)
 		json_text_append(json, slice_of_string(name));
 		buffer_printf(json, ",\"text\":");
 		json_text_append(json, buffer_slice(&text));
-		if (has_other_data(replicator, i))
-			json_member_number(json, "other_data_ms",
-			    replicator_peer_hello(replicator, i)->written_ms);
+		/* Data that are to be in no cluster with those here. */
+		if (hello != NULL && hello->data != 0 && own_data != 0 &&
+		    hello->data != own_data)
+			json_member_number(
+			    json, "other_data_ms", hello->written_ms);
 		buffer_append_byte(json, '}');
 		comma = ",";
 	}
@@ -191,6 +185,6 @@ node_report(const struct node_parts *parts, const uint64_t *lags_ms,
 	buffer_printf(json, "],\"strangers\":[");
 	describe_strangers(replicator, status.cluster_id, json);
 	buffer_printf(json, "],\"troubles\":[");
-	describe_troubles(replicator, json);
+	describe_troubles(replicator, status.hello->data, json);
 	buffer_printf(json, "]}");
 }

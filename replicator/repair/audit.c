@@ -10,7 +10,6 @@
 #include "common/metrics/metrics.h"
 #include "common/os/clock.h"
 #include "replicator/audit/audit_entry.h"
-#include "replicator/audit/audit_round.h"
 #include "replicator/audit/digester.h"
 #include "replicator/node/replicator.h"
 #include "replicator/apply/applier.h"
@@ -35,7 +34,6 @@ enum audit_state {
 
 struct audit {
 	struct audit_options options;
-	struct audit_pace pace;
 	struct loop *loop;
 	struct digester *digester;
 	struct audit_round round;
@@ -127,7 +125,7 @@ static void
 propose(struct audit *audit)
 {
 	struct audit_entry entry =
-	    audit_round_next(&audit->round, &audit->pace);
+	    audit_round_next(&audit->round, &audit->options.pace);
 	struct submission *submission = &audit->submission;
 
 	/* One of an earlier term may not be answered yet. */
@@ -254,7 +252,7 @@ conclude(struct audit *audit)
 		    audit->answers[i].message.outcome == DIGEST_READ;
 	answers.range = has_own ? &audit->own : NULL;
 	report(audit,
-	    audit_round_judge(&audit->round, &audit->pace, &answers,
+	    audit_round_judge(&audit->round, &audit->options.pace, &answers,
 		loop_now_ms(audit->loop)));
 	rest(audit);
 }
@@ -266,7 +264,8 @@ audit_on_role(struct audit *audit)
 	bool leads;
 
 	replicator_status(audit->options.replicator, &status);
-	leads = status.role == REPLICATOR_LEADER && audit->options.bytes_per_s;
+	leads =
+	    status.role == REPLICATOR_LEADER && audit->options.pace.bytes_per_s;
 	if (leads && audit->state == AUDIT_AWAY) {
 		rest(audit);
 	} else if (!leads) {
@@ -399,8 +398,6 @@ audit_create(struct loop *loop, const struct audit_options *options)
 
 	audit->loop = loop;
 	audit->options = *options;
-	audit->pace =
-	    (struct audit_pace){options->bytes_per_s, options->interval_ms};
 	audit->digester = digester_create(loop, &digester);
 	audit->hold = loop_timer_create(loop, let_go, audit);
 	audit->due = loop_timer_create(loop, on_due, audit);

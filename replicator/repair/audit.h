@@ -21,7 +21,7 @@
 #include <stdint.h>
 
 #include "common/base/slice.h"
-#include "replicator/audit/verdict.h"
+#include "replicator/audit/audit_round.h"
 
 struct audit;
 struct applier;
@@ -33,8 +33,7 @@ struct audit_options {
 	struct applier *applier;
 	const char *runtime_directory;
 	const char *data_directory;
-	uint64_t bytes_per_s; /* of each node's data; 0: this one never asks */
-	uint64_t interval_ms; /* from one round through all to the next */
+	struct audit_pace pace; /* with 0 bytes this node never asks */
 };
 
 struct audit *

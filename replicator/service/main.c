@@ -349,8 +349,8 @@ start_audit(struct service *service)
 	    .applier = service->applier,
 	    .runtime_directory = text(service, "runtime_dir"),
 	    .data_directory = text(service, "data_dir"),
-	    .bytes_per_s = number(service, "audit_bytes_per_s"),
-	    .interval_ms = number(service, "audit_interval_ms"),
+	    .pace.bytes_per_s = number(service, "audit_bytes_per_s"),
+	    .pace.interval_ms = number(service, "audit_interval_ms"),
 	};
 
 	return audit_create(worker_loop(service->worker), &options);
