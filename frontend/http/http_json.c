@@ -1,7 +1,6 @@
 #include "frontend/http/http_json.h"
 
 #include "common/base/buffer.h"
-#include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/codec/base64.h"
 #include "common/codec/json_text.h"

@@ -3,7 +3,6 @@
 #include <strings.h>
 #include <sys/types.h>
 
-#include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/codec/decimal.h"

@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#include "common/base/buffer.h"
-#include "common/base/check.h"
 #include "common/os/random.h"
 #include "replicator/bootstrap/first_log.h"
 

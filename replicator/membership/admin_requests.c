@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/ipc/ipc_server.h"
 #include "common/loop/loop.h"

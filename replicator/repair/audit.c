@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 
-#include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/log/log.h"

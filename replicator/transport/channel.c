@@ -5,7 +5,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/tls/tls.h"
 

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/base/mem.h"
 #include "common/command/batch.h"
 #include "common/journal/journal.h"
 #include "common/lsm/table/table_reader.h"

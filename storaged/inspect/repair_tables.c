@@ -11,7 +11,6 @@
 #include "common/lsm/table/table_builder.h"
 #include "common/lsm/table/table_reader.h"
 #include "common/lsm/table/table_salvage.h"
-#include "common/os/bus_guard.h"
 #include "common/store/store_files.h"
 #include "common/store/store_layout.h"
 #include "storaged/compaction/rewrite.h"
