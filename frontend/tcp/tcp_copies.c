@@ -206,7 +206,7 @@ add(struct tcp_copies *copies, const struct tcp_store *store,
 		uint64_t named = add_named(size, command->value);
 
 		if (size->is_large) {
-			/* Its head; or all of it, if it has not grown after all. */
+			/* Its head; or all, if it has not grown after all. */
 			copies->rewritten +=
 			    (bytes < SMALL_BYTES_MAX ? bytes
 						     : SMALL_BYTES_MAX) +
