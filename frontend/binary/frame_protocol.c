@@ -125,7 +125,7 @@ frame_answer(struct session *session, struct request *request)
 {
 	struct frames *frames = session->protocol_state;
 	struct tcp_shared *tcp = frames->tcp;
-	struct frame_pending pending;
+	struct frame_pending pending = {0};
 	struct frame_call call = {
 	    .request = &frames->request,
 	    .server = &tcp->server,
