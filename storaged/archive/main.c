@@ -127,10 +127,11 @@ open_copy(struct archiver *archiver, struct error *err)
 	if (timeline_open(timeline, err) != STATUS_OK)
 		return err->code;
 	if (timeline->reason != NULL) {
+		/* Who has read the log finds it in the status, too. */
+		status = note_gap(archiver, archiver->begun_ms / 1000, err);
 		tell_begun(timeline);
-		if (note_gap(archiver, archiver->begun_ms / 1000, err) !=
-		    STATUS_OK)
-			return err->code;
+		if (status != STATUS_OK)
+			return status;
 	}
 	archiver->copy = journal_copy_create(
 	    file_system_real(), archiver->journal, timeline->path);
