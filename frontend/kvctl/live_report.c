@@ -122,7 +122,8 @@ live_import_show(struct live_import *live)
 	struct replica_state state;
 	struct live_lag lag;
 
-	if (now_ms < live->shown_ms + pause_ms)
+	/* The node may be waited for before there is a link, and after. */
+	if (live->link == NULL || now_ms < live->shown_ms + pause_ms)
 		return;
 	live->shown_ms = now_ms;
 	replica_link_look(live->link, &state);
