@@ -74,8 +74,6 @@ struct apply_store {
 	/* Tells which keys are about to be looked up. Or NULL. */
 	void (*look_ahead)(
 	    void *context, const struct apply_key *keys, size_t count);
-	/* Tells the hash of a key that is about to be put. Or NULL. */
-	void (*expect_put)(void *context, uint64_t hash);
 	/* The writes of a batch, in ascending order of sequences. */
 	void (*put)(void *context, const struct entry *entry, uint64_t hash);
 	/* One that is not kept, since a later one takes its place. Or NULL. */

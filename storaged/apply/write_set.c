@@ -10,9 +10,6 @@
 #define KEEP_WRITES_MAX 16384u
 #define WRITES_MIN 64u
 
-/* The store learns of a write so many writes before its turn. */
-#define WRITES_AHEAD 8u
-
 #define NO_WRITE UINT32_MAX
 
 struct write {
@@ -295,10 +292,6 @@ write_set_emit(const struct write_set *set, const struct apply_store *store)
 	for (size_t i = 0; i < set->count; i++) {
 		const struct write *write = &set->writes[i];
 
-		if (i + WRITES_AHEAD < set->count &&
-		    !write[WRITES_AHEAD].is_passed && store->expect_put != NULL)
-			store->expect_put(
-			    store->context, write[WRITES_AHEAD].hash);
 		if (write->is_range) {
 			struct range_tombstone range = range_of(write);
 

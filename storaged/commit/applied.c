@@ -155,14 +155,6 @@ store_look_ahead(void *context, const struct apply_key *keys, size_t count)
 }
 
 static void
-store_expect_put(void *context, uint64_t hash)
-{
-	const struct commit *commit = context;
-
-	tree_prefetch_add(commit->tree, hash);
-}
-
-static void
 store_put(void *context, const struct entry *entry, uint64_t hash)
 {
 	struct commit *commit = context;
@@ -214,7 +206,6 @@ commit_create(const struct shard_config *config, struct tree *tree,
 	    .reserve = store_reserve,
 	    .keep = store_keep,
 	    .look_ahead = store_look_ahead,
-	    .expect_put = store_expect_put,
 	    .put = store_put,
 	    .pass = store_pass,
 	    .delete_range = store_delete_range,

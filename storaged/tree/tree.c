@@ -454,12 +454,6 @@ tree_give_spare(struct tree *tree, struct memtable_writer *spare)
 }
 
 void
-tree_prefetch_add(struct tree *tree, uint64_t hash)
-{
-	memtable_reader_prefetch(memtable_writer_reader(tree->active), hash);
-}
-
-void
 tree_add(struct tree *tree, const struct entry *entry, uint64_t hash)
 {
 	memtable_writer_add(tree->active, entry, hash);

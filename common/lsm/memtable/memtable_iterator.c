@@ -10,9 +10,6 @@
 /* How many nodes ahead of its turn a key is fetched from memory. */
 #define PREFETCH_COUNT 4
 
-/* And so much of a value at most, when half of those nodes are passed. */
-#define PREFETCH_VALUE_BYTES_MAX 512
-
 #define CURSORS_MAX (MEMTABLE_RUNS_MAX + 1)
 
 /* A place in one run, or in the sorted tail. */
@@ -305,27 +302,6 @@ search_runs(const struct memtable_iterator *it, struct slice key,
 	return true;
 }
 
-/* Fetches a node's newest value, taken to be as long as the one just shown. */
-static void
-prefetch_value(const struct memtable_iterator *it, uint32_t offset)
-{
-	const struct memtable_node *node = memtable_map_at(it->map, offset);
-	size_t size = it->base.entry.value.size;
-	const uint8_t *version;
-
-	if (node == NULL)
-		return;
-	version = memtable_map_at(
-	    it->map, atomic_load_explicit(&node->newest, memory_order_relaxed));
-	if (size > PREFETCH_VALUE_BYTES_MAX)
-		size = PREFETCH_VALUE_BYTES_MAX;
-	if (version == NULL || !memtable_map_holds(it->map, version, size))
-		return;
-	for (size_t at = 0; at < size; at += MEMTABLE_LINE_BYTES)
-		__builtin_prefetch(version + at);
-	__builtin_prefetch(version + size);
-}
-
 /* Reads the key under a cursor that is not at its end. */
 static bool
 cursor_load(const struct memtable_iterator *it, struct cursor *cursor)
@@ -342,9 +318,6 @@ cursor_load(const struct memtable_iterator *it, struct cursor *cursor)
 			__builtin_prefetch(later);
 			__builtin_prefetch(later + MEMTABLE_LINE_BYTES);
 		}
-		if (it->base.entry.value.size > 2 * (size_t)MEMTABLE_LINE_BYTES)
-			prefetch_value(
-			    it, cursor->at[PREFETCH_COUNT / 2 * it->step]);
 	}
 	return true;
 }

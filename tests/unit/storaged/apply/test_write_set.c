@@ -104,47 +104,6 @@ a_group_that_fails_leaves_what_was_there(void)
 	write_set_close(set);
 }
 
-/* Bits by hashes, which are the numbers of the writes here. */
-struct expected {
-	uint64_t told;
-	uint64_t put;
-};
-
-static void
-expect_put(void *context, uint64_t hash)
-{
-	struct expected *expected = context;
-
-	CU_ASSERT_EQUAL(expected->put >> hash & 1, 0);
-	expected->told |= UINT64_C(1) << hash;
-}
-
-static void
-put_expected(void *context, const struct entry *entry, uint64_t hash)
-{
-	struct expected *expected = context;
-
-	expected->put |= UINT64_C(1) << hash;
-}
-
-static void
-later_writes_are_told_before_their_turn(void)
-{
-	struct write_set *set = write_set_create();
-	struct expected expected = {0};
-	const struct apply_store store = {.context = &expected,
-	    .expect_put = expect_put,
-	    .put = put_expected};
-
-	write_set_reset(set, 64);
-	for (uint64_t i = 0; i < 64; i++)
-		write_set_add(set, &(struct entry){.sequence = i + 1}, i);
-	write_set_emit(set, &store);
-	CU_ASSERT_EQUAL(expected.put, UINT64_MAX);
-	CU_ASSERT_EQUAL(expected.told >> 32, UINT32_MAX);
-	write_set_close(set);
-}
-
 int
 main(int argc, char **argv)
 {
@@ -152,7 +111,6 @@ main(int argc, char **argv)
 	    SUITE_CASE(the_last_write_of_a_node_is_kept),
 	    SUITE_CASE(what_somebody_reads_is_kept_too),
 	    SUITE_CASE(a_group_that_fails_leaves_what_was_there),
-	    SUITE_CASE(later_writes_are_told_before_their_turn),
 	};
 
 	return suite_run("write_set", cases, SUITE_COUNT(cases), argc, argv);
