@@ -76,7 +76,10 @@ struct apply_store {
 	    void *context, const struct apply_key *keys, size_t count);
 	/* The writes of a batch, in ascending order of sequences. */
 	void (*put)(void *context, const struct entry *entry, uint64_t hash);
-	/* One that is not kept, since a later one takes its place. Or NULL. */
+	/*
+	 * One that is not kept, since a later one takes its place; of a large
+	 * value it may be without its bytes. Or NULL.
+	 */
 	void (*pass)(void *context, const struct entry *entry);
 	void (*delete_range)(
 	    void *context, const struct range_tombstone *range);

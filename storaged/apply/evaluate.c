@@ -27,6 +27,7 @@ struct state {
 	bool checks_failed; /* the last group that others hang on did */
 	uint32_t ahead; /* commands whose keys have been told */
 	struct taken taken;
+	struct arena memory; /* of a step */
 };
 
 static enum status evaluate_group(struct state *state,
@@ -66,6 +67,7 @@ evaluate_reading(const struct evaluation *evaluation, struct buffer *reply,
 	    .sequence = evaluation->first_sequence + 1,
 	};
 	struct batch_cursor cursor = batch_cursor_at_start(batch);
+	enum status status = STATUS_OK;
 	struct apply_need need;
 	bool full = false;
 
@@ -77,10 +79,12 @@ evaluate_reading(const struct evaluation *evaluation, struct buffer *reply,
 	}
 	reply_builder_start(&state.reply, reply, batch->origin.number,
 	    evaluation->first_sequence, batch->group_count);
-	for (uint32_t i = 0; i < batch->group_count && !full; i++) {
-		if (evaluate_group(&state, &cursor, &full, err) != STATUS_OK)
-			return err->code;
-	}
+	for (uint32_t i = 0;
+	     i < batch->group_count && !full && status == STATUS_OK; i++)
+		status = evaluate_group(&state, &cursor, &full, err);
+	arena_deinit(&state.memory);
+	if (status != STATUS_OK)
+		return status;
 	(void)reply_builder_finish(&state.reply);
 	need = write_set_need(evaluation->writes);
 	if (evaluate_end(store, batch, &need, err) != STATUS_OK)
@@ -248,8 +252,11 @@ take_step(struct state *state, struct batch_cursor *cursor, struct step *step,
 	if (state->ahead == 0)
 		look_ahead(state, *cursor);
 	state->ahead--;
+	if (state->memory.size_bytes > 0 && state->taken.elements.size == 0)
+		arena_clear(&state->memory);
 	*step = (struct step){.evaluation = state->evaluation,
 	    .expansion = &state->expansion,
+	    .memory = &state->memory,
 	    .sequence = state->sequence,
 	    .taken = &state->taken};
 	CHECK(batch_cursor_next(cursor, &step->command, &group_end));
@@ -338,6 +345,7 @@ evaluate_group(struct state *state, struct batch_cursor *cursor, bool *full,
 		reply_builder_add(&state->reply, &step.reply);
 	}
 	if (result == GROUP_APPLIED) {
+		write_set_commit(state->evaluation->writes, writes_before);
 		state->checks_failed &= !has_check;
 		reply_builder_end_group(&state->reply);
 		return STATUS_OK;

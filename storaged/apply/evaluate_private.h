@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/base/arena.h"
 #include "common/base/attributes.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
@@ -34,6 +35,7 @@ struct taken {
 struct step {
 	const struct evaluation *evaluation;
 	struct expansion *expansion;
+	struct arena *memory; /* until the next step; or as long as `taken` */
 	struct command command; /* its keys are those of the store */
 	uint64_t hash;
 	uint64_t sequence;

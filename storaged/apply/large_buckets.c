@@ -6,7 +6,6 @@
 #include "common/command/limits.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/large_entries.h"
-#include "storaged/apply/write_set.h"
 
 /* So many more a command makes at most to part large elements. */
 #define SPLITS_MAX 4096u
@@ -51,8 +50,8 @@ large_buckets_write(const struct bucket_change *change, struct slice key,
 struct bucket_row
 bucket_row_begin(const struct bucket_change *change, size_t size_max)
 {
-	uint8_t *bytes = arena_new(
-	    step_memory(change->step), PACKED_HEAD_BYTES_MAX + size_max);
+	uint8_t *bytes =
+	    arena_new(change->step->memory, PACKED_HEAD_BYTES_MAX + size_max);
 
 	return (struct bucket_row){.bytes = bytes + PACKED_HEAD_BYTES_MAX};
 }
@@ -140,7 +139,6 @@ static enum status
 join(struct bucket_change *change, bool *is_joined, struct error *err)
 {
 	struct halves halves = large_halves(change->large.buckets);
-	struct write_set *writes = change->step->evaluation->writes;
 	struct slice keys[2];
 	struct slice values[2] = {0};
 	struct bucket_row row;
@@ -154,7 +152,7 @@ join(struct bucket_change *change, bool *is_joined, struct error *err)
 		return STATUS_OK;
 	}
 	/* It is borrowed until the next look. */
-	values[1] = write_set_dup(writes, values[1]);
+	values[1] = arena_dup(change->step->memory, values[1]);
 	if (large_buckets_read(
 		change, halves.first, &keys[0], &values[0], err) != STATUS_OK)
 		return err->code;
@@ -234,8 +232,8 @@ large_buckets_find(const struct bucket_change *change, struct slice member,
 	*found = packed_find(&packed, member, out);
 	if (!*found)
 		return STATUS_OK;
-	out->member = arena_dup(step_memory(change->step), out->member);
-	out->value = arena_dup(step_memory(change->step), out->value);
+	out->member = arena_dup(change->step->memory, out->member);
+	out->value = arena_dup(change->step->memory, out->value);
 	return STATUS_OK;
 }
 
@@ -284,7 +282,7 @@ large_buckets_change_one(struct bucket_change *change, uint32_t bucket,
 		return STATUS_OK;
 	before = open_bucket(change, old);
 	if (elements_apply_any(list, change->large.type,
-		old.size > 0 ? &old : NULL, step_memory(step),
+		old.size > 0 ? &old : NULL, step->memory,
 		edit) != ELEMENTS_APPLIED) {
 		step->reply.reason = edit->reason;
 		*result = GROUP_REFUSED;
@@ -322,7 +320,7 @@ large_buckets_sort(
 	for (*count = 0; packed_next(&named, &element); ++*count)
 		continue;
 	sorted = arena_new(
-	    step_memory(change->step), (*count + (size_t)1) * sizeof(*sorted));
+	    change->step->memory, (*count + (size_t)1) * sizeof(*sorted));
 	for (uint32_t i = 0; packed_next(&rest, &element); i++)
 		sorted[i] = (struct bucket_element){
 		    large_bucket(change->large.buckets,

@@ -20,7 +20,7 @@ struct bucket_change {
 	uint32_t splits;
 };
 
-/* Elements in a row that become a packed value, in memory that lasts. */
+/* Elements in a row that become a packed value, in the step's memory. */
 struct bucket_row {
 	uint8_t *bytes;
 	size_t size;
@@ -58,7 +58,7 @@ void large_buckets_write(const struct bucket_change *change, struct slice key,
 /* Puts all elements of a new large value into as many buckets as they need. */
 void large_buckets_make(struct bucket_change *change, struct packed value);
 
-/* Finds an element, in memory that lasts. */
+/* Finds an element, in the step's memory. */
 enum status
 large_buckets_find(const struct bucket_change *change, struct slice member,
     struct element *out, bool *found, struct error *err) MUST_CHECK;

@@ -12,19 +12,13 @@
  */
 #define LOOK_MS_MIN (10u * 60 * 1000)
 
-struct arena *
-step_memory(const struct step *step)
-{
-	return write_set_memory(step->evaluation->writes);
-}
-
 struct slice
 large_entry_place(const struct step *step, struct large_key key)
 {
 	struct slice placed;
 
 	CHECK(key_space_place(step->evaluation->spaces, ELEMENTS_DATABASE,
-	    large_key_slice(&key), step_memory(step), &placed));
+	    large_key_slice(&key), step->memory, &placed));
 	return placed;
 }
 
@@ -38,7 +32,7 @@ large_entry_put(const struct step *step, struct slice key, enum value_type type,
 	    .kind = ENTRY_PUT,
 	    .type = type};
 
-	write_set_put(step->evaluation->writes, &entry, hash64(key));
+	write_set_put_part(step->evaluation->writes, &entry, hash64(key));
 }
 
 void
@@ -54,7 +48,7 @@ void
 large_entry_put_due(const struct step *step, uint64_t version, uint64_t due_ms,
     uint64_t later_ms)
 {
-	uint8_t *bytes = arena_new(step_memory(step), sizeof(later_ms));
+	uint8_t *bytes = arena_new(step->memory, sizeof(later_ms));
 
 	due_ms = large_due_ms(due_ms, later_ms > 0);
 	u64_store(bytes, later_ms);
@@ -67,8 +61,7 @@ void
 large_entry_put_head(
     const struct step *step, const struct large *large, uint64_t deadline_ms)
 {
-	uint8_t *bytes =
-	    arena_new(step_memory(step), large_head_bytes_max(large));
+	uint8_t *bytes = arena_new(step->memory, large_head_bytes_max(large));
 	struct entry entry = {.key = step->command.key,
 	    .value = large_head(large, bytes),
 	    .sequence = step->sequence,
@@ -76,15 +69,14 @@ large_entry_put_head(
 	    .kind = ENTRY_PUT,
 	    .type = large->type};
 
-	write_set_put(step->evaluation->writes, &entry, step->hash);
+	write_set_put_part(step->evaluation->writes, &entry, step->hash);
 }
 
 void
 large_entry_put_owner(const struct step *step, uint64_t version)
 {
 	large_entry_put(step, large_entry_place(step, large_owner_key(version)),
-	    VALUE_STRING,
-	    write_set_dup(step->evaluation->writes, step->command.key));
+	    VALUE_STRING, step->command.key);
 }
 
 enum status

@@ -10,9 +10,6 @@
 #include "common/types/large.h"
 #include "storaged/apply/evaluate_private.h"
 
-/* Memory that lasts until the batch is written. */
-struct arena *step_memory(const struct step *step);
-
 /* Where an entry of ELEMENTS_DATABASE stands in the store. */
 struct slice large_entry_place(const struct step *step, struct large_key key);
 

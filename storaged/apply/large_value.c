@@ -55,7 +55,7 @@ large_value_clear(const struct step *step)
 	if (evaluation->rules <= ELEMENTS_RULES || !has_range(evaluation))
 		return;
 	CHECK(key_space_range(evaluation->spaces, ELEMENTS_DATABASE, &all,
-	    step_memory(step), &placed));
+	    step->memory, &placed));
 	range.start = placed.start;
 	range.end = placed.end;
 	write_set_add_range(evaluation->writes, &range);
@@ -174,8 +174,7 @@ change_elements(struct bucket_change *change, struct slice list,
 		if (elements_named(list).elements.size > 0)
 			return large_buckets_change(change, list, result, err);
 		change->step->reply.old =
-		    write_set_dup(change->step->evaluation->writes,
-			change->step->entry.value);
+		    arena_dup(change->step->memory, change->step->entry.value);
 		return STATUS_OK;
 	case ELEMENTS_POP:
 		return pop(change, list, result, err);
@@ -194,8 +193,7 @@ large_value_change(struct step *step, const struct large *large,
 
 	/* Looking at buckets ends what is borrowed. */
 	if (!step->lasts)
-		step->entry.value =
-		    write_set_dup(step->evaluation->writes, step->entry.value);
+		step->entry.value = arena_dup(step->memory, step->entry.value);
 	/* What is only being made outlives its elements. */
 	if (step->command.database == SYSTEM_DATABASE &&
 	    large_entry_find_loss(step, large->version, &is_lost, err) !=
@@ -262,8 +260,7 @@ find_owner(const struct step *step, uint64_t version, bool *is_owned,
 		return err->code;
 	if (!present)
 		return STATUS_OK;
-	if (step_find(evaluation,
-		write_set_dup(evaluation->writes, entry.value), &entry,
+	if (step_find(evaluation, arena_dup(step->memory, entry.value), &entry,
 		&present, err) != STATUS_OK)
 		return err->code;
 	*is_owned = present && entry.type != VALUE_STRING &&

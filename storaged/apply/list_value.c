@@ -30,7 +30,7 @@ note_middle(struct ordered *value)
 static struct slice
 reverse(struct ordered *value, struct slice row, uint64_t *count)
 {
-	uint8_t *bytes = arena_new(step_memory(value->step), row.size + 1);
+	uint8_t *bytes = arena_new(value->step->memory, row.size + 1);
 	uint8_t *at = bytes + row.size;
 	struct slice rest = row;
 	struct element element;
@@ -103,7 +103,7 @@ take(struct ordered *value, struct error *err)
 
 	status = ordered_remove(
 	    value, is_right ? before - count : 0, count, &removed, err);
-	elements = arena_dup(step_memory(value->step), buffer_slice(&removed));
+	elements = arena_dup(value->step->memory, buffer_slice(&removed));
 	buffer_deinit(&removed);
 	if (status != STATUS_OK)
 		return status;

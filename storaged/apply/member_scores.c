@@ -68,7 +68,7 @@ sort(const struct bucket_change *hash, const struct member_scores *scores)
 {
 	uint32_t count = scores->members.count;
 	struct member_score **sorted = arena_new(
-	    step_memory(hash->step), (count + (size_t)1) * sizeof(*sorted));
+	    hash->step->memory, (count + (size_t)1) * sizeof(*sorted));
 
 	for (uint32_t i = 0; i < count; i++) {
 		sorted[i] = &scores->list[i];
@@ -117,7 +117,7 @@ find_one_in_hash(
 	if (large_buckets_read(&hash, bucket_of(&hash, member), &scores->place,
 		&scores->bucket, err) != STATUS_OK)
 		return err->code;
-	scores->bucket = arena_dup(step_memory(value->step), scores->bucket);
+	scores->bucket = arena_dup(value->step->memory, scores->bucket);
 	if (packed_open(scores->bucket, &bucket) &&
 	    packed_find(&bucket, member->member, &element)) {
 		member->was_there = member->is_there = true;
@@ -130,7 +130,7 @@ find_one_in_hash(
 static void
 begin(struct ordered *value, struct slice elements, struct member_scores *out)
 {
-	struct arena *memory = step_memory(value->step);
+	struct arena *memory = value->step->memory;
 	struct slice rest = elements;
 	struct element element;
 	uint32_t count = 0;

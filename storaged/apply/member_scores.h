@@ -6,7 +6,7 @@
  * a command names. A large one has a hash of them beside its tree, in the
  * buckets of large_buckets.h, which is kept in step here.
  *
- * Ownership  Memory lasts until the batch is written; members are borrowed.
+ * Ownership  Memory is the step's; members are borrowed.
  */
 #ifndef STORAGED_APPLY_MEMBER_SCORES_H
 #define STORAGED_APPLY_MEMBER_SCORES_H

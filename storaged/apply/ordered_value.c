@@ -70,7 +70,7 @@ get_node(void *context, uint32_t number, struct slice *out, struct error *err)
 	if (lasts)
 		node->bytes = *out;
 	else if (node != &spare && out->size <= 2 * (size_t)TREE_NODE_BYTES_MAX)
-		node->bytes = arena_dup(step_memory(step), *out);
+		node->bytes = arena_dup(step->memory, *out);
 	return STATUS_OK;
 }
 
@@ -96,7 +96,7 @@ put_node(void *context, uint32_t number, struct slice bytes)
 	ordered_expand(value, bytes.size);
 	value->is_large = true;
 	node->bytes = bytes;
-	write_set_put(value->step->evaluation->writes, &entry, node->hash);
+	write_set_put_part(value->step->evaluation->writes, &entry, node->hash);
 }
 
 static void
@@ -142,9 +142,9 @@ change_tree(struct ordered *value, struct tree_splice splice,
 	value->bytes += splice.inserted.size;
 	value->is_changed = true;
 	ordered_expand(value, splice.inserted.size);
-	return (
-	    value->tree.type == VALUE_LIST ? tree_ends_splice : tree_splice)(
-	    &value->tree, &splice, step_memory(value->step), err);
+	return (value->tree.type == VALUE_LIST
+		? tree_ends_splice
+		: tree_splice)(&value->tree, &splice, value->step->memory, err);
 }
 
 enum status
@@ -188,7 +188,7 @@ start_anew(struct ordered *value, uint64_t from, struct error *err)
 	    tree_visit(&value->tree, &range, add_to_row, &row, err);
 
 	splice.inserted =
-	    arena_dup(step_memory(value->step), buffer_slice(&row.bytes));
+	    arena_dup(value->step->memory, buffer_slice(&row.bytes));
 	buffer_deinit(&row.bytes);
 	if (status != STATUS_OK)
 		return status;
@@ -233,7 +233,7 @@ void
 ordered_reply_bytes(struct ordered *value, struct slice bytes)
 {
 	value->step->reply.has_old = true;
-	value->step->reply.old = arena_dup(step_memory(value->step), bytes);
+	value->step->reply.old = arena_dup(value->step->memory, bytes);
 }
 
 uint64_t
@@ -256,7 +256,7 @@ ordered_reply_taken(struct ordered *value, uint64_t before,
 		  step->command.key)
 	    : SLICE_EMPTY;
 	size_t head = key.size + VARINT_BYTES_MAX + PACKED_HEAD_BYTES_MAX;
-	uint8_t *bytes = arena_new(step_memory(step), head + elements.size);
+	uint8_t *bytes = arena_new(step->memory, head + elements.size);
 	struct slice packed;
 	size_t size = 0;
 
@@ -303,8 +303,8 @@ open_value(struct ordered *value)
 	if (step->present && value->change.op != ORDERED_REPLACE) {
 		/* Looking at nodes ends what is borrowed. */
 		if (!step->lasts)
-			step->entry.value = write_set_dup(
-			    step->evaluation->writes, step->entry.value);
+			step->entry.value =
+			    arena_dup(step->memory, step->entry.value);
 		step->lasts = true;
 		value->was_large = large_open(step->entry.value, &value->large);
 		if (!value->was_large &&

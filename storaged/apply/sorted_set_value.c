@@ -37,7 +37,7 @@ static void
 add_edit(struct ordered *value, struct edits *edits, struct slice member,
     double score, bool comes)
 {
-	uint8_t *bytes = arena_new(step_memory(value->step), SCORE_BYTES);
+	uint8_t *bytes = arena_new(value->step->memory, SCORE_BYTES);
 
 	score_store(bytes, score);
 	edits->list[edits->count++] =
@@ -58,7 +58,7 @@ edits_of(struct ordered *value, const struct member_scores *scores)
 {
 	uint32_t count = scores->members.count;
 	struct edits edits = {
-	    arena_new(step_memory(value->step),
+	    arena_new(value->step->memory,
 		(2 * (size_t)count + 1) * sizeof(struct edit)),
 	    0};
 
@@ -144,7 +144,7 @@ splice_run(struct ordered *value, const struct run *run, struct error *err)
 	struct tree_splice splice = {.from = run->from,
 	    .removed = run->end - run->from,
 	    .goes_right = run->goes_right};
-	struct merge merge = {.memory = step_memory(value->step),
+	struct merge merge = {.memory = value->step->memory,
 	    .next = run->first,
 	    .end = run->first + run->count,
 	    .capacity = splice.removed > 0 ? TREE_LEAF_BYTES_MAX : 0};
@@ -348,7 +348,7 @@ remove_range(struct ordered *value, uint64_t from, uint64_t count,
 	enum status status;
 
 	status = ordered_remove(value, from, count, &removed, err);
-	*out = arena_dup(step_memory(value->step), buffer_slice(&removed));
+	*out = arena_dup(value->step->memory, buffer_slice(&removed));
 	buffer_deinit(&removed);
 	if (status != STATUS_OK || count == 0 || !value->was_large)
 		return status;
@@ -360,7 +360,7 @@ remove_range(struct ordered *value, uint64_t from, uint64_t count,
 static struct slice
 reverse(struct ordered *value, struct slice row)
 {
-	uint8_t *bytes = arena_new(step_memory(value->step), row.size + 1);
+	uint8_t *bytes = arena_new(value->step->memory, row.size + 1);
 	uint8_t *at = bytes + row.size;
 	struct slice rest = row;
 	struct element element;

@@ -147,7 +147,8 @@ rewrite(const struct step *step, uint64_t deadline_ms)
 
 	if (result != GROUP_APPLIED)
 		return result;
-	if (!step->lasts)
+	/* A head that the write set has lasts no longer than the group. */
+	if (!step->lasts || step->entry.type != VALUE_STRING)
 		value = write_set_dup(step->evaluation->writes, value);
 	write_value(step, step->entry.type, value, deadline_ms);
 	return GROUP_APPLIED;
@@ -268,8 +269,8 @@ take_large(struct step *step, struct step *source, const struct large *large,
 	}
 	/* Another look ends what is borrowed. */
 	if (!source->lasts)
-		source->entry.value = write_set_dup(
-		    step->evaluation->writes, source->entry.value);
+		source->entry.value =
+		    arena_dup(step->memory, source->entry.value);
 	source->lasts = true;
 	if (large_value_move(step, large, &is_lost, err) != STATUS_OK)
 		return err->code;

@@ -45,8 +45,7 @@ write_end(struct stream *stream, struct slice entries, struct error *err)
 
 	buffer_append_slice(&row, entries);
 	stream_state_append(&row, &stream->state);
-	splice.inserted =
-	    arena_dup(step_memory(value->step), buffer_slice(&row));
+	splice.inserted = arena_dup(value->step->memory, buffer_slice(&row));
 	buffer_deinit(&row);
 	stream->mark_bytes = stream_state_size(&stream->state);
 	return ordered_splice(value, &splice, err);

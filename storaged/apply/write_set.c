@@ -12,12 +12,23 @@
 
 #define NO_WRITE UINT32_MAX
 
+/* The copy of a part is used again if it has at most so many of these units. */
+#define ROOM_UNIT_BYTES 64u
+#define ROOM_UNITS_MAX 48u
+
 struct write {
 	struct entry entry; /* of a range: start, end and sequence */
 	uint64_t hash;
 	uint32_t previous; /* the one before it in its bucket */
+	uint32_t passed; /* the one whose place it takes, or NO_WRITE */
 	bool is_range;
 	bool is_passed; /* a later one takes its place in the store */
+	bool is_part; /* of a large value, in a room */
+};
+
+/* What the value of a part has left. */
+struct room {
+	struct room *next;
 };
 
 struct write_set {
@@ -30,6 +41,7 @@ struct write_set {
 	uint32_t ranges[WRITE_SET_RANGES_MAX]; /* which of the writes are */
 	size_t range_count;
 	struct arena copies;
+	struct room *rooms[ROOM_UNITS_MAX + 1]; /* in `copies`, by units */
 };
 
 struct write_set *
@@ -63,6 +75,8 @@ write_set_reset(struct write_set *set, size_t write_count_max)
 {
 	size_t capacity = WRITES_MIN;
 
+	if (set->copies.size_bytes > 0)
+		memset(set->rooms, 0, sizeof(set->rooms));
 	arena_deinit(&set->copies);
 	set->count = 0;
 	set->kept = 0;
@@ -143,23 +157,87 @@ void
 write_set_add(struct write_set *set, const struct entry *entry, uint64_t hash)
 {
 	make_room(set);
-	set->writes[set->count] = (struct write){.entry = *entry, .hash = hash};
+	set->writes[set->count] =
+	    (struct write){.entry = *entry, .hash = hash, .passed = NO_WRITE};
 	link_write(set, set->count++);
+}
+
+static size_t
+units_of(struct slice value)
+{
+	return (value.size + ROOM_UNIT_BYTES - 1) / ROOM_UNIT_BYTES;
+}
+
+static struct slice
+copy_to_room(struct write_set *set, struct slice value)
+{
+	size_t units = units_of(value);
+	struct room *room = set->rooms[units];
+
+	if (room == NULL)
+		room = arena_new(&set->copies, units * ROOM_UNIT_BYTES);
+	else
+		set->rooms[units] = room->next;
+	return slice_of(memcpy(room, value.data, value.size), value.size);
+}
+
+static void
+leave_room(struct write_set *set, struct write *write)
+{
+	struct room *room = (struct room *)(uintptr_t)write->entry.value.data;
+	size_t units = units_of(write->entry.value);
+
+	room->next = set->rooms[units];
+	set->rooms[units] = room;
+	write->entry.value = SLICE_EMPTY;
+}
+
+static void
+put(struct write_set *set, struct entry entry, uint64_t hash, bool is_part)
+{
+	uint32_t at = find(set, entry.key, hash);
+
+	entry.key = at == NO_WRITE ? write_set_dup(set, entry.key)
+				   : set->writes[at].entry.key;
+	entry.value = is_part ? copy_to_room(set, entry.value)
+			      : write_set_dup(set, entry.value);
+	if (at != NO_WRITE &&
+	    set->writes[at].entry.sequence == entry.sequence) {
+		set->writes[at].entry = entry;
+		set->writes[at].is_part = is_part;
+		return;
+	}
+	write_set_add(set, &entry, hash);
+	set->writes[set->count - 1].is_part = is_part;
+	if (at != NO_WRITE && at >= set->kept) {
+		set->writes[at].is_passed = true;
+		set->writes[set->count - 1].passed = at;
+	}
 }
 
 void
 write_set_put(struct write_set *set, const struct entry *entry, uint64_t hash)
 {
-	uint32_t at = find(set, entry->key, hash);
+	put(set, *entry, hash, false);
+}
 
-	if (at != NO_WRITE &&
-	    set->writes[at].entry.sequence == entry->sequence) {
-		set->writes[at].entry = *entry;
-		return;
+void
+write_set_put_part(
+    struct write_set *set, const struct entry *entry, uint64_t hash)
+{
+	put(set, *entry, hash,
+	    entry->value.size > 0 && units_of(entry->value) <= ROOM_UNITS_MAX);
+}
+
+void
+write_set_commit(struct write_set *set, size_t size)
+{
+	for (size_t i = size; i < set->count; i++) {
+		uint32_t passed = set->writes[i].passed;
+
+		if (passed != NO_WRITE && set->writes[passed].is_part)
+			leave_room(set, &set->writes[passed]);
 	}
-	if (at != NO_WRITE)
-		set->writes[at].is_passed = at >= set->kept;
-	write_set_add(set, entry, hash);
 }
 
 void
@@ -175,9 +253,10 @@ write_set_add_range(struct write_set *set, const struct range_tombstone *range)
 	make_room(set);
 	set->ranges[set->range_count++] = (uint32_t)set->count;
 	set->writes[set->count++] = (struct write){
-	    .entry = {.key = range->start,
-		.value = range->end,
+	    .entry = {.key = write_set_dup(set, range->start),
+		.value = write_set_dup(set, range->end),
 		.sequence = range->sequence},
+	    .passed = NO_WRITE,
 	    .is_range = true,
 	};
 }

@@ -4,8 +4,9 @@
  * Commands must see what those before them in the batch did, though nothing of
  * it is in the store yet; and what a failed group did must be undone.
  *
- * Ownership  Keys and values are borrowed; copies of values that would not
- *            last are the set's, until it is emptied.
+ * Ownership  write_set_add() borrows key and value until the set is emptied;
+ *            the others copy. What is found lasts as long, but for a part:
+ *            that lasts until the next write_set_commit().
  * Threads    None inside.
  */
 #ifndef STORAGED_APPLY_WRITE_SET_H
@@ -39,10 +40,16 @@ void
 write_set_add(struct write_set *set, const struct entry *entry, uint64_t hash);
 /*
  * The same in place of what the set has of the key, which does not come into
- * the store then: a node of a value may be written by each command of a batch.
+ * the store then: a value may be written by each command of a batch.
  */
 void
 write_set_put(struct write_set *set, const struct entry *entry, uint64_t hash);
+/*
+ * The same for the head, a node or a bucket of a large value. Once it is passed
+ * its value is dropped, so a batch takes memory by what it leaves.
+ */
+void write_set_put_part(
+    struct write_set *set, const struct entry *entry, uint64_t hash);
 /* What is there so far does come into the store: somebody reads it there. */
 void write_set_keep(struct write_set *set);
 void
@@ -63,6 +70,8 @@ enum lookup write_set_find(const struct write_set *set, struct slice key,
 size_t write_set_size(const struct write_set *set);
 size_t write_set_range_count(const struct write_set *set);
 void write_set_undo(struct write_set *set, size_t size);
+/* Those behind such a number will not be undone. */
+void write_set_commit(struct write_set *set, size_t size);
 
 /* What it takes to emit the set, and to do so in the order added. */
 struct apply_need write_set_need(const struct write_set *set);

@@ -173,7 +173,8 @@ changes_put(struct changes *changes, const struct entry *entry)
 	change.key = changes->command.key;
 	change.has_value = entry->kind == ENTRY_PUT &&
 	    entry->value.size <= CHANGE_VALUE_BYTES_MAX &&
-	    (entry->type == VALUE_STRING || !large_open(entry->value, &large));
+	    (entry->type == VALUE_STRING ||
+		(entry->value.size > 0 && !large_open(entry->value, &large)));
 	tell(changes, &change);
 }
 
