@@ -155,7 +155,7 @@ memtable_reader_prefetch(const struct memtable_reader *reader, uint64_t hash)
 	    (const void *)&reader->buckets[hash & reader->bucket_mask]);
 }
 
-void
+bool
 memtable_reader_prefetch_node(
     const struct memtable_reader *reader, uint64_t hash)
 {
@@ -163,9 +163,10 @@ memtable_reader_prefetch_node(
 	    memtable_map_at(reader, memtable_map_head(reader, hash));
 
 	if (node == NULL)
-		return;
+		return false;
 	__builtin_prefetch(node);
 	__builtin_prefetch(node + MEMTABLE_LINE_BYTES);
+	return true;
 }
 
 uint32_t

@@ -77,8 +77,8 @@ enum status memtable_reader_get(const struct memtable_reader *reader,
 void
 memtable_reader_prefetch(const struct memtable_reader *reader, uint64_t hash);
 
-/* Reads that line and lets the first node come that it leads to. */
-void memtable_reader_prefetch_node(
+/* Reads that line and lets the first node come that it leads to, if any. */
+bool memtable_reader_prefetch_node(
     const struct memtable_reader *reader, uint64_t hash);
 
 /* 0 while there is no range tombstone; greater with each that comes. */

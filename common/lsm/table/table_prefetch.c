@@ -89,24 +89,27 @@ table_reader_prefetch(const struct table_reader *reader, uint64_t hash)
 	    point_index_home(hash, reader->line_count) * TABLE_LINE_BYTES);
 }
 
-void
+bool
 table_reader_prefetch_entry(const struct table_reader *reader, uint64_t hash)
 {
 	const uint8_t *line = reader->sections[TABLE_SECTION_INDEX].data +
 	    point_index_home(hash, reader->line_count) * TABLE_LINE_BYTES;
 	struct point_matches matches;
+	bool may_hold = false;
 	unsigned slot;
 
 	/* Elsewhere the way to an entry leads through its block. */
 	if (!table_reader_in_place(reader) || reader->line_count == 0)
-		return;
+		return false;
 	matches = point_index_match(line, point_index_fingerprint(hash));
 	while (point_index_next(&matches, &slot)) {
 		uint64_t offset = (uint64_t)point_index_locator(line, slot) *
 		    TABLE_ENTRY_ALIGN;
 
 		if (offset >= reader->sections[TABLE_SECTION_BLOCKS].size)
-			return;
+			return false;
 		table_reader_fetch(reader, reader->map + offset);
+		may_hold = true;
 	}
+	return may_hold;
 }

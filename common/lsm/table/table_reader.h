@@ -66,10 +66,10 @@ enum status table_reader_get(struct table_reader *reader, struct slice key,
 void table_reader_prefetch(const struct table_reader *reader, uint64_t hash);
 
 /*
- * Reads that line and lets the entry come that it leads to. A mere hint: what
- * it reads is not checked.
+ * Reads that line and lets the entry come that it leads to, if any. A mere
+ * hint: what it reads is not checked.
  */
-void
+bool
 table_reader_prefetch_entry(const struct table_reader *reader, uint64_t hash);
 
 /* Lets go of the bytes; the pin holds nothing afterwards. */

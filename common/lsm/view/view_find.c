@@ -82,6 +82,27 @@ view_prefetch(
 	(void)!bus_guard_run(prefetch_guarded, &group, &ignored);
 }
 
+/* A key that is written often is in most sources: the first alone is read. */
+static void
+prefetch_newest(const struct view_request *request)
+{
+	const struct view *view = request->view;
+	uint64_t hash = request->query->hash;
+
+	for (size_t i = 0; i < view->description.memtable_count; i++)
+		if (memtable_reader_prefetch_node(view->memtables[i], hash))
+			return;
+	for (size_t i = 0; i < view->levels[0].count; i++)
+		if (table_reader_prefetch_entry(
+			view->levels[0].tables[i].reader, hash))
+			return;
+	for (unsigned level = 1; level < view->level_count; level++)
+		if (request->deeper[level] != NULL &&
+		    table_reader_prefetch_entry(
+			request->deeper[level]->reader, hash))
+			return;
+}
+
 /* First what leads to the entries, of all keys; then the entries. */
 static enum status
 prefetch_guarded(void *context, struct error *err)
@@ -90,22 +111,8 @@ prefetch_guarded(void *context, struct error *err)
 
 	for (size_t i = 0; i < group->count; i++)
 		find_candidates(&group->requests[i]);
-	for (size_t i = 0; i < group->count; i++) {
-		const struct view_request *request = &group->requests[i];
-		const struct view *view = request->view;
-		uint64_t hash = request->query->hash;
-
-		for (size_t j = 0; j < view->description.memtable_count; j++)
-			memtable_reader_prefetch_node(view->memtables[j], hash);
-		for (size_t j = 0; j < view->levels[0].count; j++)
-			table_reader_prefetch_entry(
-			    view->levels[0].tables[j].reader, hash);
-		for (unsigned level = 1; level < view->level_count; level++) {
-			if (request->deeper[level] != NULL)
-				table_reader_prefetch_entry(
-				    request->deeper[level]->reader, hash);
-		}
-	}
+	for (size_t i = 0; i < group->count; i++)
+		prefetch_newest(&group->requests[i]);
 	return STATUS_OK;
 }
 
