@@ -16,7 +16,7 @@ def live(address, has_ended, pipe):
         for command in ("SET", "bystander", len(took)), ("GET", "bystander"):
             began = time.monotonic()
             client.call(*command)
-            took.append(time.monotonic() - began)
+            took.append((time.monotonic() - began, time.time()))
         time.sleep(PAUSE_S)
     client.close()
     pipe.send(took)
@@ -32,7 +32,7 @@ class Bystander:
         test.addCleanup(self.process.kill)
 
     def end(self):
-        """What each command took, in seconds."""
+        """What each command took, in seconds, and when it ended."""
         self.has_ended.set()
         took = self.pipe.recv()
         self.process.join()
