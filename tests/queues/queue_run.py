@@ -15,7 +15,7 @@ from frameworks import environment
 from node import BUILD, PATIENCE, die_with_parent
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-WORKERS = 2
+WORKERS = int(os.environ.get("WORKERS", "2"))
 # How many jobs a producer puts in at a time (jobs.js).
 PRODUCER_WIDTH = 20
 # Longer than any framework takes to see that a worker has died.
