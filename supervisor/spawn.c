@@ -90,11 +90,6 @@ child_run(
 	unsetenv("WATCHDOG_PID");
 	/* Who needs it gets it with his settings. */
 	unsetenv("KVSTORE_PASSWORD");
-	/*
-	 * Memory for large values comes in large pages: the first touch of each
-	 * page costs more than to fill it, in virtual machines above all.
-	 */
-	(void)setenv("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1", 0);
 	errnum = child_place_fds(options, control, &report, &program);
 	if (errnum != 0)
 		child_fail(report, errnum);

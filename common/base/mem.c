@@ -1,14 +1,38 @@
 #include "common/base/mem.h"
 
 #include <malloc.h>
+#include <stdbool.h>
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
+#include "common/base/attributes.h"
 #include "common/base/check.h"
 
 #define SMALL_BYTES_MAX 1024
 #define KEPT_PIECE_BYTES_MAX (8 << 20)
 #define KEPT_BYTES_MAX (32 << 20)
+#define HUGE_PIECE_BYTES_MIN (4 << 20)
+
+static bool wants_huge_pages;
+
+/*
+ * The first touch of a page costs more than to fill it, so a large piece comes
+ * in huge pages. The heap does not: a small request would wait for a whole one,
+ * up to 10 ms in a virtual machine.
+ */
+static void
+advise_huge_pages(void *memory)
+{
+	size_t before = (uintptr_t)memory % (size_t)getpagesize();
+
+	/* All of its pages: the kernel cannot resize a mapping that is split. */
+	if (wants_huge_pages)
+		(void)madvise((uint8_t *)memory - before,
+		    before + malloc_usable_size(memory), MADV_HUGEPAGE);
+}
 
 /* For small pieces calloc() passes by what the C library has at hand. */
 void *
@@ -24,6 +48,8 @@ mem_new_array(size_t count, size_t size)
 	void *memory = calloc(count == 0 ? 1 : count, size);
 
 	CHECK(memory != NULL);
+	if (UNLIKELY(count * size >= HUGE_PIECE_BYTES_MIN))
+		advise_huge_pages(memory);
 	return memory;
 }
 
@@ -33,6 +59,8 @@ mem_resize(void *memory, size_t size)
 	void *resized = realloc(memory, size == 0 ? 1 : size);
 
 	CHECK(resized != NULL);
+	if (UNLIKELY(size >= HUGE_PIECE_BYTES_MIN))
+		advise_huge_pages(resized);
 	return resized;
 }
 
@@ -59,7 +87,7 @@ mem_free(void *memory)
 }
 
 void
-mem_keep_freed(void)
+mem_tune(void)
 {
 	/*
 	 * The C library gives larger pieces back at once. To touch their pages
@@ -68,4 +96,5 @@ mem_keep_freed(void)
 	 */
 	(void)mallopt(M_MMAP_THRESHOLD, KEPT_PIECE_BYTES_MAX);
 	(void)mallopt(M_TRIM_THRESHOLD, KEPT_BYTES_MAX);
+	wants_huge_pages = true;
 }

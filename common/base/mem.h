@@ -30,9 +30,9 @@ void mem_free(void *memory);
 
 /*
  * From now on the process keeps freed memory, in pieces of up to 8 MiB and up
- * to 32 MiB of what a thread uses, for whoever asks next. To be called by a
- * program before it has threads.
+ * to 32 MiB of what a thread uses, for whoever asks next. Pieces from 4 MiB on
+ * come in huge pages. To be called by a program before it has threads.
  */
-void mem_keep_freed(void);
+void mem_tune(void);
 
 #endif

@@ -239,7 +239,7 @@ worker_main(const struct worker_job *job, void *context)
 
 	streams_open();
 	log_open("worker", LOG_INFO);
-	mem_keep_freed();
+	mem_tune();
 	if (worker_open(&worker, &err) != STATUS_OK) {
 		log_event(LOG_ERROR, "start_failed", "reason=\"%s\"", err.text);
 		worker.exit_code = err.code == STATUS_NOT_FOUND
