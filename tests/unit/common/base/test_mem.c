@@ -1,4 +1,5 @@
 /* Which memory of a worker comes in huge pages. */
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
