@@ -28,7 +28,7 @@ advise_huge_pages(void *memory)
 {
 	size_t before = (uintptr_t)memory % (size_t)getpagesize();
 
-	/* All of its pages: the kernel cannot resize a mapping that is split. */
+	/* All its pages: the kernel cannot resize a mapping in parts. */
 	if (wants_huge_pages)
 		(void)madvise((uint8_t *)memory - before,
 		    before + malloc_usable_size(memory), MADV_HUGEPAGE);

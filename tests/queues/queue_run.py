@@ -20,6 +20,8 @@ WORKERS = int(os.environ.get("WORKERS", "2"))
 PRODUCER_WIDTH = 20
 # Longer than any framework takes to see that a worker has died.
 SILENCE_S = 2 * PATIENCE
+# Long enough to look at one job's result.
+CHECK_S = 0.01
 # Jobs that are due at one moment are so long after the first.
 RUSH_S = 8
 
@@ -171,7 +173,7 @@ class Run:
         self.test.assertEqual(code, 0, "%d done: %s" % (now, self.log()))
         if self.framework.check:
             check = self.start(self.framework.check, "check")
-            if check.wait(SILENCE_S) != 0:
+            if check.wait(SILENCE_S + CHECK_S * self.count) != 0:
                 self.complaint = self.log().splitlines()[-1]
         self.end()
 

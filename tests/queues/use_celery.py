@@ -14,8 +14,7 @@ app = Celery("use_celery", broker=jobs.SERVER, backend=jobs.SERVER)
 app.conf.update(
     task_acks_late=True,
     broker_transport_options={"visibility_timeout": 15},
-    broker_connection_retry_on_startup=True,
-    result_expires=600)
+    broker_connection_retry_on_startup=True)
 
 
 @app.task
@@ -45,8 +44,8 @@ def check(missing):
         with open(path) as lines:
             for line in lines:
                 number = int(line.split()[0])
-                result = send.AsyncResult("job:%d" % number)
-                if result.state != "SUCCESS" or result.result != number:
+                meta = app.backend.get_task_meta("job:%d" % number)
+                if (meta["status"], meta["result"]) != ("SUCCESS", number):
                     missing -= 1
     assert missing >= 0, missing
     # Its last step runs when all others have, which a counter says.
