@@ -26,7 +26,7 @@ static bool wants_huge_pages;
 static void
 advise_huge_pages(void *memory)
 {
-	size_t before = (uintptr_t)memory % (size_t)getpagesize();
+	size_t before = (uintptr_t)memory % (size_t)sysconf(_SC_PAGESIZE);
 
 	/* All its pages: the kernel cannot resize a mapping in parts. */
 	if (wants_huge_pages)
