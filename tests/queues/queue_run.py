@@ -110,10 +110,14 @@ class Run:
         self.kills += 1
 
     def stop_workers(self):
+        """One that does not end is killed, as a service manager does."""
         for worker in self.workers:
             worker.terminate()
-        for worker in self.workers:
-            worker.wait(PATIENCE)
+        for i, worker in enumerate(self.workers):
+            try:
+                worker.wait(PATIENCE)
+            except subprocess.TimeoutExpired:
+                self.kill_worker(i)
 
     def end(self):
         for process in (self.producer, *self.workers):
