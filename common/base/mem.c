@@ -1,7 +1,6 @@
 #include "common/base/mem.h"
 
 #include <malloc.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,8 +14,10 @@
 #define KEPT_PIECE_BYTES_MAX (8 << 20)
 #define KEPT_BYTES_MAX (32 << 20)
 #define HUGE_PIECE_BYTES_MIN (4 << 20)
+#define PAGE_BYTES_MIN 4096
 
 static bool wants_huge_pages;
+static bool keeps_freed;
 
 /*
  * The first touch of a page costs more than to fill it, so a large piece comes
@@ -95,6 +96,37 @@ mem_tune(void)
 	 * Under a sanitizer these do nothing.
 	 */
 	(void)mallopt(M_MMAP_THRESHOLD, KEPT_PIECE_BYTES_MAX);
-	(void)mallopt(M_TRIM_THRESHOLD, KEPT_BYTES_MAX);
+	keeps_freed = mallopt(M_TRIM_THRESHOLD, KEPT_BYTES_MAX) == 1;
 	wants_huge_pages = true;
+}
+
+/* How many pages of a piece it has touched, of those that were not there. */
+static size_t
+touch_absent_pages(uint8_t *piece)
+{
+	unsigned char is_present[MEM_RESERVE_BYTES / PAGE_BYTES_MIN];
+	size_t page = (size_t)sysconf(_SC_PAGESIZE);
+	uint8_t *first = piece + page - (uintptr_t)piece % page;
+	size_t count = MEM_RESERVE_BYTES / page - 1;
+	size_t touched = 0;
+
+	if (mincore(first, count * page, is_present) != 0)
+		return 0;
+	for (size_t i = 0; i < count && touched < MEM_PREFAULT_PAGES; i++) {
+		if ((is_present[i] & 1) == 0) {
+			((volatile uint8_t *)first)[i * page] = 0;
+			touched++;
+		}
+	}
+	return touched;
+}
+
+bool
+mem_prefault(void)
+{
+	uint8_t *piece = keeps_freed ? malloc(MEM_RESERVE_BYTES) : NULL;
+	size_t touched = piece == NULL ? 0 : touch_absent_pages(piece);
+
+	free(piece);
+	return touched < MEM_PREFAULT_PAGES;
 }

@@ -8,7 +8,11 @@
 #ifndef COMMON_BASE_MEM_H
 #define COMMON_BASE_MEM_H
 
+#include <stdbool.h>
 #include <stddef.h>
+
+#define MEM_RESERVE_BYTES ((size_t)6 << 20)
+#define MEM_PREFAULT_PAGES 64
 
 /* `size` bytes of zeroes, size > 0. */
 void *mem_new(size_t size);
@@ -34,5 +38,12 @@ void mem_free(void *memory);
  * come in huge pages. To be called by a program before it has threads.
  */
 void mem_tune(void);
+
+/*
+ * Touches up to MEM_PREFAULT_PAGES of the MEM_RESERVE_BYTES that the thread's
+ * heap gives out next, so that a large request need not wait for its pages.
+ * True: none is left. Without mem_tune(), or under a sanitizer, it does nothing.
+ */
+bool mem_prefault(void);
 
 #endif

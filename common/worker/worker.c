@@ -26,6 +26,10 @@
 /* The supervisor sends the settings before it starts us. */
 #define SETTINGS_TIMEOUT_S 10
 
+/* Between steps while pages of the heap's reserve are missing, and later. */
+#define PREFAULT_STEP_MS 10
+#define PREFAULT_LOOK_MS 500
+
 /*
  *   STARTING --worker_ready()--> SERVING --STOP--> STOPPING --> ENDED
  *       \___________________________\_______________/  ^
@@ -47,6 +51,7 @@ struct worker {
 	struct loop_watch *control;
 	struct loop_signal *term;
 	struct loop_timer *heartbeat;
+	struct loop_timer *prefault;
 	struct loop_timer *stop_limit;
 	enum worker_state state;
 	bool shows_metrics; /* or has tried to */
@@ -55,6 +60,7 @@ struct worker {
 
 static void on_control(void *context, unsigned ready);
 static void on_heartbeat(void *context);
+static void on_prefault(void *context);
 static void on_stop_overdue(void *context);
 static void on_term(void *context);
 
@@ -209,6 +215,7 @@ worker_open(struct worker *worker, struct error *err)
 	    loop_signal_create(worker->loop, SIGTERM, on_term, worker);
 	worker->heartbeat =
 	    loop_timer_create(worker->loop, on_heartbeat, worker);
+	worker->prefault = loop_timer_create(worker->loop, on_prefault, worker);
 	worker->stop_limit =
 	    loop_timer_create(worker->loop, on_stop_overdue, worker);
 	on_heartbeat(worker);
@@ -225,6 +232,7 @@ worker_close(struct worker *worker)
 	loop_watch_close(worker->control);
 	loop_signal_close(worker->term);
 	loop_timer_close(worker->heartbeat);
+	loop_timer_close(worker->prefault);
 	loop_timer_close(worker->stop_limit);
 	loop_close(worker->loop);
 	settings_close(worker->settings);
@@ -290,6 +298,8 @@ worker_ready(struct worker *worker)
 		sandbox_enter(worker->settings);
 	log_event(LOG_INFO, "ready", "%s", "");
 	control_send(worker, CONTROL_READY, SLICE_EMPTY);
+	if (worker->job->prefaults)
+		loop_timer_start(worker->prefault, PREFAULT_LOOK_MS);
 }
 
 void
@@ -338,6 +348,15 @@ on_heartbeat(void *context)
 	control_send(worker, CONTROL_HEARTBEAT, SLICE_EMPTY);
 	loop_timer_start(
 	    worker->heartbeat, settings_u64(worker->settings, "heartbeat_ms"));
+}
+
+static void
+on_prefault(void *context)
+{
+	struct worker *worker = context;
+
+	loop_timer_start(worker->prefault,
+	    mem_prefault() ? PREFAULT_LOOK_MS : PREFAULT_STEP_MS);
 }
 
 static void

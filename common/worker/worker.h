@@ -47,6 +47,8 @@ struct worker_job {
 	void (*on_close)(void *context);
 	/* The answer to worker_ask_node(); NULL: it never asks. */
 	void (*on_node)(void *context, struct slice json);
+	/* All clients wait for its large requests: see mem_prefault(). */
+	bool prefaults;
 };
 
 /* The whole of a worker's main(); returns its exit code (sysexits). */

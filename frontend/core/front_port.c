@@ -553,7 +553,11 @@ int
 front_main(const struct front_role *const *roles)
 {
 	static const struct worker_job worker_job = {
-	    .on_start = on_start, .on_stop = on_stop, .on_close = on_close};
+	    .on_start = on_start,
+	    .on_stop = on_stop,
+	    .on_close = on_close,
+	    .prefaults = true,
+	};
 	struct job job = {.roles = roles};
 
 	return worker_main(&worker_job, &job);

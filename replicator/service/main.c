@@ -637,6 +637,7 @@ main(void)
 	    .on_status = on_status,
 	    .on_node = on_node,
 	    .on_close = on_close,
+	    .prefaults = true,
 	};
 	struct service service = {0};
 

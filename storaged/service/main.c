@@ -131,6 +131,7 @@ main(void)
 	static const struct worker_job job = {
 	    .on_start = on_start,
 	    .on_close = on_close,
+	    .prefaults = true,
 	};
 	struct service *service = NULL;
 

@@ -1,15 +1,27 @@
-/* Which memory of a worker comes in huge pages. */
+/* Which memory of a worker comes in huge pages, and which is there ahead. */
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "common/base/mem.h"
 #include "tests/support/suite.h"
 
 #define LARGE_BYTES ((size_t)16 << 20)
+
+/* Of the stack, of code, and at the edges of a piece. */
+#define STRAY_FAULTS_MAX 32
+
+/* A sanitizer has a heap of its own. */
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#define IS_SANITIZED true
+#else
+#define IS_SANITIZED false
+#endif
 
 /* Whether the kernel was asked for huge pages there. */
 static bool
@@ -58,11 +70,60 @@ large_pieces_alone_come_in_huge_pages(void)
 	mem_free(grown);
 }
 
+static long
+fault_count(void)
+{
+	struct rusage usage;
+
+	CU_ASSERT_EQUAL(getrusage(RUSAGE_SELF, &usage), 0);
+	return usage.ru_minflt;
+}
+
+/* Prefaults to the end, in short steps. */
+static void
+fill_reserve(void)
+{
+	bool is_full = false;
+
+	for (size_t steps = 0; !is_full; steps++) {
+		long before = fault_count();
+
+		is_full = mem_prefault();
+		CU_ASSERT(fault_count() - before <=
+		    MEM_PREFAULT_PAGES + STRAY_FAULTS_MAX);
+		CU_ASSERT_FATAL(
+		    steps <= MEM_RESERVE_BYTES / 4096 / MEM_PREFAULT_PAGES);
+	}
+}
+
+static void
+a_growing_heap_stays_prefaulted(void)
+{
+	uint8_t *pieces[8];
+
+	/* One fault for each page, whatever the system prefers. */
+	CU_ASSERT_EQUAL(prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0), 0);
+	mem_tune();
+	for (size_t i = 0; i < SUITE_COUNT(pieces); i++) {
+		long before;
+
+		fill_reserve();
+		before = fault_count();
+		pieces[i] = mem_resize(NULL, MEM_RESERVE_BYTES / 2);
+		explicit_bzero(pieces[i], MEM_RESERVE_BYTES / 2);
+		CU_ASSERT(
+		    IS_SANITIZED || fault_count() - before <= STRAY_FAULTS_MAX);
+	}
+	for (size_t i = 0; i < SUITE_COUNT(pieces); i++)
+		mem_free(pieces[i]);
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(large_pieces_alone_come_in_huge_pages),
+	    SUITE_CASE(a_growing_heap_stays_prefaulted),
 	};
 
 	return suite_run("mem", cases, SUITE_COUNT(cases), argc, argv);
