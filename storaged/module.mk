@@ -19,5 +19,5 @@ $(call unit_tests,storaged,clock/test_leap_file compaction/test_pick \
     compaction/test_pick_damage compaction/test_reclaim \
     compaction/test_rewrite compaction/test_shortage \
     manifest/test_manifest scheduler/test_admission options/test_space \
-    scheduler/test_task tree/test_quarantine)
+    scheduler/test_task tree/test_quarantine tree/test_tree)
 $(call unit_tests,storaged,test_golden test_golden_ordered,tests/support/apply)

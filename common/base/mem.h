@@ -42,7 +42,7 @@ void mem_tune(void);
 /*
  * Touches up to MEM_PREFAULT_PAGES of the MEM_RESERVE_BYTES that the thread's
  * heap gives out next, so that a large request need not wait for its pages.
- * True: none is left. Without mem_tune(), or under a sanitizer, it does nothing.
+ * True: none is left. It does nothing before mem_tune() or under a sanitizer.
  */
 bool mem_prefault(void);
 

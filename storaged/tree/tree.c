@@ -45,6 +45,11 @@ struct tree {
 	struct manifest *manifest;
 	unsigned recorded_count; /* edits in it, not yet in the catalog */
 	_Atomic uint64_t next_number;
+	/*
+	 * For a memtable that a write cannot wait for. It is drawn early, so
+	 * that a spare which is being made meanwhile can follow that memtable.
+	 */
+	uint64_t urgent_number;
 	struct memtable_writer *active;
 	struct frozen_memtable *frozen; /* oldest first */
 	size_t frozen_count;
@@ -279,7 +284,8 @@ open_files(struct tree *tree, uint64_t manifest_number, struct error *err)
 	number = view_publisher_memtable_number_max(tree->publisher) + 1;
 	if (number < tree->catalog.number_ceiling)
 		number = tree->catalog.number_ceiling;
-	atomic_init(&tree->next_number, number);
+	tree->urgent_number = number;
+	atomic_init(&tree->next_number, number + 1);
 	tree->store_clock_ms = tree->catalog.recovery.clock_ms;
 	return reserve_numbers(tree, err) == STATUS_OK ? renew_view(tree, err)
 						       : err->code;
@@ -324,9 +330,18 @@ tree_fits(const struct tree *tree, const struct apply_need *need)
 	return fits(tree->active, need);
 }
 
+static uint64_t
+take_urgent_number(struct tree *tree)
+{
+	uint64_t number = tree->urgent_number;
+
+	tree->urgent_number = atomic_fetch_add(&tree->next_number, 1);
+	return number;
+}
+
 /* Of the usual size, or as large as it takes. */
 static enum status
-make_memtable(struct tree *tree, uint64_t first_sequence,
+make_memtable(struct tree *tree, uint64_t number, uint64_t first_sequence,
     const struct apply_need *need, struct memtable_writer **out,
     struct error *err)
 {
@@ -339,7 +354,7 @@ make_memtable(struct tree *tree, uint64_t first_sequence,
 	    .disk = tree->config->directory,
 	};
 	struct memtable_options options = {
-	    .number = atomic_fetch_add(&tree->next_number, 1),
+	    .number = number,
 	    .store_id = tree->config->options.store_id,
 	    .shard = tree->config->options.shard,
 	    .first_sequence = first_sequence,
@@ -392,13 +407,15 @@ tree_rotate(struct tree *tree, struct recovery_point *point,
 	if (fits(tree->spare, need)) {
 		tree->active = tree->spare;
 		tree->spare = NULL;
+		/* It may be older than that of the spare. */
+		(void)take_urgent_number(tree);
 		return renew_view(tree, err);
 	}
 	if (tree->spare != NULL)
 		discard_memtable(tree, tree->spare);
 	tree->spare = NULL;
-	return make_memtable(tree, first_sequence, need, &tree->active, err) ==
-		STATUS_OK
+	return make_memtable(tree, take_urgent_number(tree), first_sequence,
+		   need, &tree->active, err) == STATUS_OK
 	    ? renew_view(tree, err)
 	    : err->code;
 }
@@ -413,7 +430,8 @@ tree_make_room(
 		return err->code;
 	if (fits(tree->active, need) || fits(tree->spare, need))
 		return STATUS_OK;
-	if (make_memtable(tree, 1, need, &made, err) != STATUS_OK)
+	if (make_memtable(tree, take_urgent_number(tree), 1, need, &made,
+		err) != STATUS_OK)
 		return err->code;
 	if (tree->spare != NULL)
 		discard_memtable(tree, tree->spare);
@@ -433,7 +451,8 @@ tree_make_spare(
 {
 	static const struct apply_need nothing = {0};
 
-	return make_memtable(tree, 1, &nothing, out, err);
+	return make_memtable(tree, atomic_fetch_add(&tree->next_number, 1), 1,
+	    &nothing, out, err);
 }
 
 void
@@ -441,8 +460,8 @@ tree_give_spare(struct tree *tree, struct memtable_writer *spare)
 {
 	/*
 	 * Numbers tell which memtable is newer: one that was numbered before
-	 * the active memtable cannot follow it. Another one may have been made
-	 * in the meantime, for a batch that could not wait.
+	 * the active memtable cannot follow it. Two others may have been made
+	 * in the meantime, for batches that could not wait.
 	 */
 	if (tree->spare != NULL ||
 	    (tree->active != NULL &&
