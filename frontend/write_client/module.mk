@@ -1,3 +1,4 @@
 $(call library,frontend/write_client,write_client.c write_batch.c gather.c,common/base common/log\
     common/os common/command common/metrics common/loop common/ipc,)
-$(call unit_tests,frontend/write_client,test_write_client test_write_batch test_gather,tests/support/sink)
+$(call unit_tests,frontend/write_client,test_write_client test_write_batch test_gather\
+    test_sibling,tests/support/sink)

@@ -55,7 +55,8 @@ static const bool moves[5][5] = {
 };
 
 struct write_client {
-	struct write_client_options options;
+	struct write_client_options options; /* with a copy of the path */
+	struct write_client *sibling; /* or NULL; each is that of the other */
 	struct loop *loop;
 	struct ipc_client *ipc;
 	enum client_state state;
@@ -119,7 +120,7 @@ write_client_create(struct loop *loop,
 	CHECK(options->on_result != NULL && options->wait_ms > 0);
 	*out = NULL;
 	client->options = *options;
-	client->options.path = NULL;
+	client->options.path = mem_dup_string(options->path);
 	client->loop = loop;
 	client->away_since_ms = loop_now_ms(loop);
 	client->work.run = work_run;
@@ -137,6 +138,20 @@ write_client_create(struct loop *loop,
 	return STATUS_OK;
 }
 
+struct write_client *
+write_client_sibling(struct write_client *client)
+{
+	struct error err;
+
+	if (client->sibling == NULL) {
+		/* Only a path can be refused, and this one was taken. */
+		CHECK(write_client_create(client->loop, &client->options,
+			  &client->sibling, &err) == STATUS_OK);
+		client->sibling->sibling = client;
+	}
+	return client->sibling;
+}
+
 bool
 write_client_is_open(const struct write_client *client)
 {
@@ -145,16 +160,23 @@ write_client_is_open(const struct write_client *client)
 	    client->options.wait_ms;
 }
 
-bool
-write_client_is_idle(const struct write_client *client)
+static bool
+owes_results(const struct write_client *client)
 {
 	struct write_batch *batch;
 
 	TAILQ_FOREACH(batch, &client->queue, link) {
 		if (!batch->is_reported)
-			return false;
+			return true;
 	}
-	return true;
+	return false;
+}
+
+bool
+write_client_is_idle(const struct write_client *client)
+{
+	return !owes_results(client) &&
+	    (client->sibling == NULL || !owes_results(client->sibling));
 }
 
 bool
@@ -172,7 +194,9 @@ bytes_move(struct write_client *client, size_t added, size_t removed)
 {
 	client->waiting_bytes += added;
 	client->waiting_bytes -= removed;
-	metrics_set(METRIC_GATE_PARKED_BYTES, 0, 0, client->waiting_bytes);
+	metrics_set(METRIC_GATE_PARKED_BYTES, 0, 0,
+	    client->waiting_bytes +
+		(client->sibling != NULL ? client->sibling->waiting_bytes : 0));
 }
 
 /* To be called where the owner's callbacks may be. */
@@ -350,6 +374,18 @@ gathers_more(struct write_client *client, const struct write_batch *first)
 	return delay_ns > 0;
 }
 
+/* Whether it would overtake a batch whose outcome was said to be unknown. */
+static bool
+awaits_sibling(
+    const struct write_client *client, const struct write_batch *first)
+{
+	const struct write_batch *other = client->sibling != NULL
+	    ? TAILQ_FIRST(&client->sibling->queue)
+	    : NULL;
+
+	return other != NULL && other->is_reported && !first->is_reported;
+}
+
 static void
 work_run(void *context)
 {
@@ -360,7 +396,8 @@ work_run(void *context)
 		return;
 	if (!client->is_registered)
 		registration_send(client);
-	else if (first != NULL && !gathers_more(client, first))
+	else if (first != NULL && !awaits_sibling(client, first) &&
+	    !gathers_more(client, first))
 		batch_send(client, first);
 }
 
@@ -464,7 +501,7 @@ on_deadline(void *context)
 	}
 	if (batch != NULL)
 		loop_timer_start(client->deadline, batch->deadline_ms - now_ms);
-	else if (!write_client_is_idle(client))
+	else if (owes_results(client))
 		/* Submitted by the callbacks just now. */
 		loop_timer_start(client->deadline, client->options.wait_ms);
 	room_tell(client);
@@ -719,6 +756,8 @@ on_reply(void *context, enum status status, struct slice payload)
 	metrics_observe(
 	    METRIC_GATE_ROUND_SECONDS, 0, 0, now_ns - client->gather.sent_ns);
 	on_batch_reply(client, status, payload);
+	if (client->sibling != NULL)
+		loop_defer(client->loop, &client->sibling->work);
 	next = TAILQ_FIRST(&client->queue);
 	gather_answered(
 	    &client->gather, next != NULL ? next->group_count : 0, now_ns);
@@ -732,6 +771,9 @@ write_client_close(struct write_client *client)
 
 	if (client == NULL)
 		return;
+	if (client->sibling != NULL)
+		client->sibling->sibling = NULL;
+	write_client_close(client->sibling);
 	ipc_client_close(client->ipc);
 	while ((batch = TAILQ_FIRST(&client->queue)) != NULL) {
 		TAILQ_REMOVE(&client->queue, batch, link);
@@ -743,5 +785,6 @@ write_client_close(struct write_client *client)
 	loop_timer_close(client->deadline);
 	loop_timer_close(client->hold);
 	loop_timer_close(client->gathered);
+	mem_free((void *)(uintptr_t)client->options.path);
 	mem_free(client);
 }

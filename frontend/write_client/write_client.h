@@ -76,6 +76,14 @@ enum status write_client_create(struct loop *loop,
     struct error *err) MUST_CHECK;
 
 /*
+ * A second writer, for batches that the sink may keep for a while: the others
+ * need not wait for them. No order holds between the two, but that nothing
+ * overtakes a batch whose outcome is unknown. Made by the first call, and owned
+ * by `client`.
+ */
+struct write_client *write_client_sibling(struct write_client *client);
+
+/*
  * Where the commands of the next groups go, each of which passes
  * command_check(). The owner adds a group and ends it, or several, then calls
  * write_client_commit(); or he leaves the builder as it was. Nothing else is
@@ -119,7 +127,7 @@ bool write_client_has_room(struct write_client *client);
 /* Whether groups are taken: the sink is there, or not away for long. */
 bool write_client_is_open(const struct write_client *client);
 
-/* No result is due. */
+/* No result is due, nor of its sibling. */
 bool write_client_is_idle(const struct write_client *client);
 
 /* Results that are due do not come any more. NULL is allowed. */

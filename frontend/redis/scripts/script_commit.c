@@ -595,22 +595,19 @@ void
 script_commit_by_leader(struct script_commits *commits,
     struct script_calls *calls, struct slice scripts)
 {
-	struct write_client *client = commits->front->write_client;
+	/* No other write is to wait behind them while they run. */
+	struct write_client *client =
+	    write_client_sibling(commits->front->write_client);
 	struct script_set *set = mem_new(sizeof(*set));
 	struct batch_builder *batch;
 	struct error ignored;
-	enum status status;
 
 	set->waiter.on_result = on_leaders_result;
 	set->commits = commits;
 	TAILQ_INIT(&set->calls);
 	TAILQ_CONCAT(&set->calls, calls, link);
-	status = write_client_begin(client, &batch, &ignored);
-	if (status == STATUS_OK && batch->end.group_count > 0) {
-		write_client_turn(client);
-		status = write_client_begin(client, &batch, &ignored);
-	}
-	if (status != STATUS_OK || !script_batch_add(batch, scripts)) {
+	if (write_client_begin(client, &batch, &ignored) != STATUS_OK ||
+	    !script_batch_add(batch, scripts)) {
 		refuse(set);
 		mem_free(set);
 		return;
