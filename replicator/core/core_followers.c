@@ -128,7 +128,6 @@ static enum status
 take_piece(struct core *core, uint64_t index, uint64_t last_index,
     size_t waiting, size_t *count, size_t *size, struct error *err)
 {
-	size_t least = core->options.frame_bytes_max / FRAME_PARTS;
 	uint64_t left = last_index + 1 - index;
 	size_t count_max =
 	    left < PIECE_ENTRIES_MAX ? (size_t)left : PIECE_ENTRIES_MAX;
@@ -146,10 +145,21 @@ take_piece(struct core *core, uint64_t index, uint64_t last_index,
 			break;
 		*size += entry->data.size;
 	}
-	/* A link that is behind gets few frames and not many. */
-	if (waiting > least && *size < least)
-		*count = 0;
 	return STATUS_OK;
+}
+
+/*
+ * A link that is behind gets few frames and not many. But only an answer has
+ * the leader look again, and none is due where other messages fill the link.
+ */
+static bool
+may_gather(struct core *core, const struct follower *follower, size_t waiting,
+    size_t size)
+{
+	size_t least = core->options.frame_bytes_max / FRAME_PARTS;
+
+	return waiting > least && size < least &&
+	    follower->sent.index > core_match_index(core, follower->id);
 }
 
 /* What was not sent yet, as far as there is room; `has_sent` if any was. */
@@ -173,7 +183,7 @@ advance(struct core *core, struct follower *follower, bool *has_sent,
 		if (take_piece(core, at.index + 1, last_index, waiting, &count,
 			&size, err) != STATUS_OK)
 			return err->code;
-		if (count == 0)
+		if (count == 0 || may_gather(core, follower, waiting, size))
 			return STATUS_OK;
 		entries = core_scratch(core, count);
 		is_behind = has_large(core, follower) ||

@@ -46,8 +46,7 @@ entries_wait_for_a_link_that_is_full(void)
 {
 	CU_ASSERT_EQUAL(last_sent(1000, 0), LAST);
 	CU_ASSERT_EQUAL(last_sent(1000, 8000 - 10 * ENTRY_BYTES), 11);
-	/* A few do not go alone, behind so much. */
-	CU_ASSERT_EQUAL(last_sent(1000, 8000 - 3 * ENTRY_BYTES), 0);
+	CU_ASSERT_EQUAL(last_sent(1000, 8000 - 3 * ENTRY_BYTES), 4);
 	CU_ASSERT_EQUAL(last_sent(1000, 8000), 0);
 }
 
@@ -142,6 +141,29 @@ what_was_lost_goes_once_more(void)
 	node_deinit(&node);
 }
 
+/*
+ * Published messages fill the link, and nobody answers those. No time passes:
+ * an entry must not need a heartbeat to go.
+ */
+static void
+entries_gather_only_while_an_answer_is_due(void)
+{
+	struct count counted;
+	struct message answer;
+	struct node node;
+
+	lead_counting(&node, &counted);
+	node.waiting_bytes = node.options.frame_bytes_max / 2;
+	propose(&node, 1);
+	CU_ASSERT_EQUAL(counted.entries, 1);
+	answer = result(1, core_term(node.core), 0, node.last);
+	propose(&node, 5);
+	CU_ASSERT_EQUAL(counted.entries, 1);
+	give(&node, 3, &answer);
+	CU_ASSERT_EQUAL(counted.entries, 6);
+	node_deinit(&node);
+}
+
 static size_t raft_bytes; /* that libraft has asked for */
 
 static void *
@@ -231,6 +253,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_large_entry_goes_alone),
 	    SUITE_CASE(distance_costs_no_entry_twice),
 	    SUITE_CASE(what_was_lost_goes_once_more),
+	    SUITE_CASE(entries_gather_only_while_an_answer_is_due),
 	    SUITE_CASE(commands_stay_out_of_libraft),
 	    SUITE_CASE(heartbeats_come_as_often_as_was_said_last),
 	};
