@@ -165,6 +165,9 @@ trim(struct ordered *value, struct error *err)
 	last = last >= count ? count - 1 : last;
 	if (first > last || first >= count)
 		return ordered_remove(value, 0, (uint64_t)count, NULL, err);
+	/* As in Redis, it is a change for WATCH even if all stay. */
+	if (first == 0 && last == count - 1)
+		return ordered_touch(value, err);
 	if (ordered_remove(value, (uint64_t)last + 1,
 		(uint64_t)(count - 1 - last), NULL, err) != STATUS_OK)
 		return err->code;

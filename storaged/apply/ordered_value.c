@@ -162,6 +162,18 @@ ordered_remove(struct ordered *value, uint64_t from, uint64_t count,
 	    (struct tree_splice){.from = from, .removed = count}, removed, err);
 }
 
+enum status
+ordered_touch(struct ordered *value, struct error *err)
+{
+	static const struct tree_splice nothing = {0};
+
+	value->is_changed = true;
+	/* For write_packed(). */
+	return value->tree.level == 0
+	    ? tree_splice(&value->tree, &nothing, value->step->memory, err)
+	    : STATUS_OK;
+}
+
 /* Elements in a row, as they are shown. */
 struct row {
 	enum value_type type;

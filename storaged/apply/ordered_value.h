@@ -75,6 +75,9 @@ enum status ordered_remove(struct ordered *value, uint64_t from, uint64_t count,
 enum status ordered_remove_first(
     struct ordered *value, uint64_t count, struct error *err) MUST_CHECK;
 
+/* Has the value written again as it is. */
+enum status ordered_touch(struct ordered *value, struct error *err) MUST_CHECK;
+
 /* Takes what is written from what the batch may write. */
 void ordered_expand(struct ordered *value, size_t size);
 

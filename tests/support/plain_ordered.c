@@ -136,7 +136,7 @@ change_list(struct row *row, const struct ordered_change *change)
 			remove_at(row, place);
 		return row->count < before;
 	case ORDERED_CUT:
-		return cut(row, change, false);
+		return cut(row, change, false) || before > 0;
 	case ORDERED_SET:
 		CHECK(element_take(&rest, VALUE_LIST, &element));
 		place += place < 0 ? before : 0;
