@@ -24,7 +24,7 @@
  */
 #define FRAMES_MAX 8
 
-/* While more than this part of a frame waits, no smaller ones are added. */
+/* While more than this part of a frame waits, smaller ones may gather. */
 #define FRAME_PARTS 16
 
 #define PIECE_ENTRIES_MAX 1024
