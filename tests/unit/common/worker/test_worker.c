@@ -88,7 +88,7 @@ static int
 work(void)
 {
 	static const struct worker_job job = {
-	    on_start, on_stop, on_status, on_close, NULL};
+	    on_start, on_stop, on_status, on_close, NULL, false};
 	struct duty duty = {0};
 
 	return worker_main(&job, &duty);
