@@ -14,6 +14,7 @@ $(call test_program,model/test_engine_checkpoint,storaged,$(ENGINE_SUPPORT))
 $(call test_program,model/test_engine_reclaim,storaged,$(ENGINE_SUPPORT))
 $(call test_program,model/test_engine_clock,storaged,$(ENGINE_SUPPORT))
 $(call test_program,model/test_idle_writes,storaged,$(ENGINE_SUPPORT))
+$(call test_program,model/test_flush_waiting,storaged,$(ENGINE_SUPPORT))
 $(call test_program,model/test_engine_disk,storaged,$(ENGINE_SUPPORT) \
     tests/support/small_disk.c)
 $(call test_program,model/test_engine_runtime,storaged,$(ENGINE_SUPPORT) \

@@ -74,6 +74,8 @@ struct apply_store {
 	/* Tells which keys are about to be looked up. Or NULL. */
 	void (*look_ahead)(
 	    void *context, const struct apply_key *keys, size_t count);
+	/* Tells the hashes of keys that are about to be put. Or NULL. */
+	void (*put_ahead)(void *context, const uint64_t *hashes, size_t count);
 	/* The writes of a batch, in ascending order of sequences. */
 	void (*put)(void *context, const struct entry *entry, uint64_t hash);
 	/*

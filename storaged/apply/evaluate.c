@@ -10,13 +10,11 @@
 #include "common/lsm/record/entry.h"
 #include "storaged/apply/apply.h"
 #include "storaged/apply/evaluate_private.h"
+#include "storaged/apply/look_ahead.h"
 #include "storaged/apply/write_set.h"
 
 /* More than a group's head and failure take, old values not included. */
 #define GROUP_HEAD_BYTES_MAX 16
-
-/* The keys of so many commands are told before the first is looked up. */
-#define COMMANDS_AHEAD 32
 
 /* What is kept while a batch that reads is evaluated. */
 struct state {
@@ -190,31 +188,6 @@ room_for(const struct state *state, size_t group_bytes, size_t more_bytes)
 					      : GROUP_APPLIED;
 }
 
-/* Has the memory of the next keys come at once: most of a lookup is waiting. */
-static void
-look_ahead(struct state *state, struct batch_cursor cursor)
-{
-	const struct apply_store *store = state->evaluation->store;
-	struct apply_key keys[COMMANDS_AHEAD];
-	struct command command;
-	size_t count = 0;
-	bool group_end;
-
-	while (state->ahead < COMMANDS_AHEAD &&
-	    batch_cursor_next(&cursor, &command, &group_end)) {
-		state->ahead++;
-		/* Pipelines to a queue or a leaderboard name one key. */
-		if (command_reads(&command) &&
-		    key_is_plain(command.database, command.key) &&
-		    (count == 0 ||
-			!slice_equal(command.key, keys[count - 1].key)))
-			keys[count++] = (struct apply_key){
-			    .key = command.key, .hash = hash64(command.key)};
-	}
-	if (count > 1 && store->look_ahead != NULL)
-		store->look_ahead(store->context, keys, count);
-}
-
 /*
  * Whether a copy takes the place of its source, as RENAME has it: the next
  * command of the group deletes that.
@@ -250,7 +223,8 @@ take_step(struct state *state, struct batch_cursor *cursor, struct step *step,
 	bool group_end;
 
 	if (state->ahead == 0)
-		look_ahead(state, *cursor);
+		state->ahead =
+		    look_ahead(state->evaluation, *cursor, &state->memory);
 	state->ahead--;
 	if (state->memory.size_bytes > 0 && state->taken.elements.size == 0)
 		arena_clear(&state->memory);

@@ -10,6 +10,9 @@
 #define KEEP_WRITES_MAX 16384u
 #define WRITES_MIN 64u
 
+/* So many writes are told to the store before the first of them is put. */
+#define WRITES_AHEAD 64u
+
 #define NO_WRITE UINT32_MAX
 
 /* The copy of a part is used again if it has at most so many of these units. */
@@ -365,12 +368,28 @@ write_set_need(const struct write_set *set)
 	return need;
 }
 
+static void
+put_ahead(
+    const struct write_set *set, size_t first, const struct apply_store *store)
+{
+	uint64_t hashes[WRITES_AHEAD];
+	size_t count = 0;
+
+	for (size_t i = first; i < set->count && i < first + WRITES_AHEAD; i++)
+		if (!set->writes[i].is_range && !set->writes[i].is_passed)
+			hashes[count++] = set->writes[i].hash;
+	if (count > 1)
+		store->put_ahead(store->context, hashes, count);
+}
+
 void
 write_set_emit(const struct write_set *set, const struct apply_store *store)
 {
 	for (size_t i = 0; i < set->count; i++) {
 		const struct write *write = &set->writes[i];
 
+		if (i % WRITES_AHEAD == 0 && store->put_ahead != NULL)
+			put_ahead(set, i, store);
 		if (write->is_range) {
 			struct range_tombstone range = range_of(write);
 

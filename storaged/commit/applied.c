@@ -155,6 +155,14 @@ store_look_ahead(void *context, const struct apply_key *keys, size_t count)
 }
 
 static void
+store_put_ahead(void *context, const uint64_t *hashes, size_t count)
+{
+	const struct commit *commit = context;
+
+	tree_prefetch_adding(commit->tree, hashes, count);
+}
+
+static void
 store_put(void *context, const struct entry *entry, uint64_t hash)
 {
 	struct commit *commit = context;
@@ -206,6 +214,7 @@ commit_create(const struct shard_config *config, struct tree *tree,
 	    .reserve = store_reserve,
 	    .keep = store_keep,
 	    .look_ahead = store_look_ahead,
+	    .put_ahead = store_put_ahead,
 	    .put = store_put,
 	    .pass = store_pass,
 	    .delete_range = store_delete_range,

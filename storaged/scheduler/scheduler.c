@@ -45,6 +45,15 @@
 /* A memtable this old goes early when that lets tables lose something. */
 #define EARLY_AGE_MS 5000
 
+/*
+ * Commands on large values write the same nodes and buckets again and again:
+ * many times the bytes that they take of the log. Where that fills memtables
+ * quickly, a flush waits for some more of them, and writes each node once.
+ */
+#define AMPLIFIED_TIMES 8
+#define AMPLIFIED_FILL_MS 300
+#define AMPLIFIED_MEMTABLES 3
+
 struct scheduler {
 	const struct shard_config *config; /* borrowed, as the next three */
 	struct tree *tree;
@@ -77,6 +86,7 @@ struct scheduler {
 	} unfrozen;
 	uint64_t waiting_bytes; /* expired, until the recovery point moves */
 	uint64_t wanted_sequence; /* in tables */
+	uint64_t next_full_ms; /* a flush may wait until then; monotonic */
 	uint64_t flushed_ms; /* of the last flush; monotonic, as the next one */
 	uint64_t next_reclaim_ms;
 	uint64_t expired_bytes; /* as in struct scheduler_status */
@@ -249,6 +259,23 @@ can_change_view(struct scheduler *scheduler)
 }
 
 /* Takes in what jobs have made, and begins those that are due. */
+/* It never waits where that would delay writes, or anybody who asked. */
+static bool
+is_flush_due(const struct scheduler *scheduler)
+{
+	const struct tree *tree = scheduler->tree;
+	size_t frozen = tree_frozen_count(tree);
+
+	return frozen > 0 &&
+	    (frozen >= AMPLIFIED_MEMTABLES ||
+		scheduler->group.now_ms >= scheduler->next_full_ms ||
+		scheduler->config->frozen_count_max < FROZEN_COUNT_MAX ||
+		scheduler->wanted_sequence >
+		    tree_catalog(tree)->recovery.sequence ||
+		scheduler->lacks_memory ||
+		disk_space_state(scheduler->space) != SPACE_OK);
+}
+
 static enum status
 step_jobs(struct scheduler *scheduler, struct error *err)
 {
@@ -268,7 +295,7 @@ step_jobs(struct scheduler *scheduler, struct error *err)
 	    tree_wants_spare(scheduler->tree))
 		task_start(&scheduler->memtable.task, LANE_FLUSH);
 	if (can_change && task_is_idle(&flush->rewrite.task) &&
-	    tree_frozen_count(scheduler->tree) > 0)
+	    is_flush_due(scheduler))
 		flush_job_start(flush, &scheduler->pick.hold);
 	if (scheduler->journal != NULL &&
 	    task_is_idle(&scheduler->segment.task) &&
@@ -564,12 +591,28 @@ scheduler_wants_freeze(const struct scheduler *scheduler, uint64_t now_ms)
 	    (is_old && frozen == 0);
 }
 
+/* Until when another memtable as the active one is expected; 0: none is. */
+static uint64_t
+expect_next_full_ms(const struct scheduler *scheduler)
+{
+	const struct memtable_stats *stats = tree_active_stats(scheduler->tree);
+	uint64_t now_ms = clock_monotonic_ms(scheduler->config->options.clock);
+
+	return stats != NULL &&
+		stats->used_bytes / AMPLIFIED_TIMES >
+		    scheduler->unfrozen.log_bytes &&
+		now_ms < scheduler->unfrozen.since_ms + AMPLIFIED_FILL_MS
+	    ? now_ms + AMPLIFIED_FILL_MS
+	    : 0;
+}
+
 enum status
 scheduler_freeze(struct scheduler *scheduler, struct recovery_point *point,
     const struct apply_need *need, struct error *err)
 {
 	uint64_t sequence = point->sequence;
 
+	scheduler->next_full_ms = expect_next_full_ms(scheduler);
 	if (tree_rotate(scheduler->tree, point, need, err) != STATUS_OK)
 		return error_wrap(err, "new memtable");
 	/* Where there was no memtable, nothing was frozen either. */

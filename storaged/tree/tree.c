@@ -473,6 +473,18 @@ tree_give_spare(struct tree *tree, struct memtable_writer *spare)
 }
 
 void
+tree_prefetch_adding(struct tree *tree, const uint64_t *hashes, size_t count)
+{
+	const struct memtable_reader *active =
+	    memtable_writer_reader(tree->active);
+
+	for (size_t i = 0; i < count; i++)
+		memtable_reader_prefetch(active, hashes[i]);
+	for (size_t i = 0; i < count; i++)
+		(void)memtable_reader_prefetch_node(active, hashes[i]);
+}
+
+void
 tree_add(struct tree *tree, const struct entry *entry, uint64_t hash)
 {
 	memtable_writer_add(tree->active, entry, hash);

@@ -117,6 +117,10 @@ enum status tree_make_spare(struct tree *tree, struct memtable_writer **out,
 void tree_give_spare(struct tree *tree, struct memtable_writer *spare);
 bool tree_wants_spare(const struct tree *tree);
 
+/* Has the memory come that adding keys with these hashes touches. */
+void
+tree_prefetch_adding(struct tree *tree, const uint64_t *hashes, size_t count);
+
 /* Adds to the active memtable, in which there is room. */
 void tree_add(struct tree *tree, const struct entry *entry, uint64_t hash);
 void tree_add_range(struct tree *tree, const struct range_tombstone *range);

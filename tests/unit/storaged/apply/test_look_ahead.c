@@ -1,0 +1,154 @@
+/* What the store is told ahead is what it is then asked for, and given. */
+#include <stdio.h>
+
+#include "common/types/ordered_change.h"
+#include "common/types/sorted_set.h"
+#include "tests/support/apply/apply_fixture.h"
+#include "tests/support/suite.h"
+
+#define MEMBERS 3000u
+#define COMMANDS 96u
+#define HASHES_MAX 1024u
+
+struct hashes {
+	uint64_t list[HASHES_MAX];
+	size_t count;
+};
+
+static struct apply_fixture fixture;
+static struct apply_store plain;
+static struct hashes told, asked, told_puts, put;
+
+static void
+note(struct hashes *hashes, uint64_t hash)
+{
+	CU_ASSERT_TRUE_FATAL(hashes->count < HASHES_MAX);
+	hashes->list[hashes->count++] = hash;
+}
+
+/* How many of the first are among the second. */
+static size_t
+count_among(const struct hashes *first, const struct hashes *second)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < first->count; i++) {
+		size_t at = 0;
+
+		while (at < second->count && second->list[at] != first->list[i])
+			at++;
+		count += at < second->count;
+	}
+	return count;
+}
+
+static void
+on_look_ahead(void *context, const struct apply_key *keys, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		note(&told, keys[i].hash);
+}
+
+static enum status
+on_get(void *context, const struct apply_key *key, struct entry *out,
+    bool *found, struct error *err)
+{
+	note(&asked, key->hash);
+	return plain.get(context, key, out, found, err);
+}
+
+static void
+on_put_ahead(void *context, const uint64_t *hashes, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		note(&told_puts, hashes[i]);
+}
+
+static void
+on_put(void *context, const struct entry *entry, uint64_t hash)
+{
+	note(&put, hash);
+	plain.put(context, entry, hash);
+}
+
+/* Adds a command that puts `count` numbered elements into one value. */
+static void
+add_put(enum value_type type, unsigned first, unsigned count, double score)
+{
+	struct buffer list = {0};
+	uint8_t bytes[SCORE_BYTES];
+	char member[16];
+
+	score_store(bytes, score);
+	ordered_begin(
+	    &list, &(struct ordered_change){.type = type, .op = ORDERED_PUT});
+	for (unsigned i = first; i < first + count; i++) {
+		snprintf(member, sizeof(member), "member:%u", i);
+		ordered_add(&list, type, slice_of_string(member),
+		    slice_of(bytes, type == VALUE_LIST ? 0 : sizeof(bytes)));
+	}
+	apply_fixture_add_group(&fixture,
+	    &(struct command){.op = COMMAND_ELEMENTS,
+		.key = slice_of_string("value"),
+		.value = buffer_slice(&list),
+		.delta = ORDERED_RULES});
+	buffer_deinit(&list);
+}
+
+/* Makes a large value, and watches a pipeline of single changes to it. */
+static void
+watch_pipeline(enum value_type type)
+{
+	struct apply_store *store = &fixture.map.store;
+
+	told.count = asked.count = told_puts.count = put.count = 0;
+	apply_fixture_init(&fixture, 1);
+	add_put(type, 0, MEMBERS, 1);
+	apply_fixture_send(&fixture);
+	plain = *store;
+	store->look_ahead = on_look_ahead;
+	store->get = on_get;
+	store->put_ahead = on_put_ahead;
+	store->put = on_put;
+	for (unsigned i = 0; i < COMMANDS; i++)
+		add_put(type, i, 1, 2);
+	apply_fixture_send(&fixture);
+	apply_fixture_deinit(&fixture);
+}
+
+static void
+buckets_of_a_sorted_set_are_told(void)
+{
+	watch_pipeline(VALUE_SORTED_SET);
+	/* The first 32 commands come before the batch has written the head. */
+	CU_ASSERT_EQUAL(told.count, COMMANDS - 32);
+	CU_ASSERT_EQUAL(count_among(&told, &asked), told.count);
+}
+
+static void
+a_list_has_no_buckets(void)
+{
+	watch_pipeline(VALUE_LIST);
+	CU_ASSERT_EQUAL(told.count, 0);
+}
+
+static void
+only_writes_that_are_put_are_told(void)
+{
+	watch_pipeline(VALUE_SORTED_SET);
+	CU_ASSERT_TRUE(told_puts.count > put.count / 2);
+	CU_ASSERT_TRUE(told_puts.count <= put.count);
+	CU_ASSERT_EQUAL(count_among(&told_puts, &put), told_puts.count);
+}
+
+int
+main(int argc, char **argv)
+{
+	static const struct suite_case cases[] = {
+	    SUITE_CASE(buckets_of_a_sorted_set_are_told),
+	    SUITE_CASE(a_list_has_no_buckets),
+	    SUITE_CASE(only_writes_that_are_put_are_told),
+	};
+
+	return suite_run("look_ahead", cases, SUITE_COUNT(cases), argc, argv);
+}
