@@ -66,13 +66,15 @@ arena_clear(struct arena *arena)
 {
 	struct arena_chunk *chunk = arena->chunks;
 
-	if (chunk == NULL || chunk->next != NULL ||
-	    chunk->capacity > ARENA_FIRST_BYTES) {
+	if (chunk == NULL || chunk->capacity > ARENA_CHUNK_BYTES) {
 		arena_deinit(arena);
 		return;
 	}
+	arena->chunks = chunk->next;
+	arena_deinit(arena);
+	chunk->next = NULL;
 	chunk->used = 0;
-	arena->size_bytes = 0;
+	arena->chunks = chunk;
 }
 
 void

@@ -1,16 +1,22 @@
 #include "storaged/apply/look_ahead.h"
 
+#include "common/base/check.h"
 #include "common/codec/checksum.h"
 #include "common/command/key_space.h"
 #include "common/command/read.h"
 #include "common/lsm/record/entry.h"
 #include "common/types/elements.h"
 #include "common/types/large.h"
+#include "common/types/ordered_change.h"
 #include "storaged/apply/apply.h"
 #include "storaged/apply/evaluate.h"
+#include "storaged/apply/evaluate_private.h"
 #include "storaged/apply/write_set.h"
 
 #define COMMANDS_AHEAD 32
+
+/* Members that are larger on average cost more to read twice than it saves. */
+#define POPPED_BYTES_MAX 256
 
 /* The keys to tell, one for each command at most. */
 struct wanted {
@@ -21,13 +27,17 @@ struct wanted {
 	struct slice last; /* the key of the command before */
 	bool is_opened; /* `large` is of that key */
 	struct large large; /* without buckets, if it is not known */
+	uint32_t pop_count; /* commands that pop from it */
+	bool pops_last;
 };
 
 static void
 want(struct wanted *wanted, struct slice key)
 {
-	wanted->keys[wanted->count++] =
-	    (struct apply_key){.key = key, .hash = hash64(key)};
+	/* A damaged tree may show more elements than were asked for. */
+	if (wanted->count < COMMANDS_AHEAD)
+		wanted->keys[wanted->count++] =
+		    (struct apply_key){.key = key, .hash = hash64(key)};
 }
 
 /* Only a head that the batch has written: that takes no lookup in the store. */
@@ -44,29 +54,92 @@ open_large(struct wanted *wanted)
 		wanted->large.buckets = 0;
 }
 
-/* The bucket of the first member that the command names. */
+static bool
+place(const struct wanted *wanted, struct large_key key, struct slice *out)
+{
+	return key_space_place(wanted->evaluation->spaces, ELEMENTS_DATABASE,
+	    large_key_slice(&key), wanted->memory, out);
+}
+
 static void
-want_bucket(struct wanted *wanted, const struct command *command)
+want_bucket(struct wanted *wanted, struct slice member)
 {
 	const struct large *large = &wanted->large;
+	uint32_t bucket =
+	    large_bucket(large->buckets, large_hash(large->seed, member));
+	struct slice key;
+
+	if (place(wanted, large_bucket_key(large->version, bucket), &key))
+		want(wanted, key);
+}
+
+static enum status
+get_node(void *context, uint32_t number, struct slice *out, struct error *err)
+{
+	const struct wanted *wanted = context;
+	struct entry entry;
+	struct slice key;
+	bool present;
+
+	CHECK(
+	    place(wanted, large_node_key(wanted->large.version, number), &key));
+	if (step_find(wanted->evaluation, key, &entry, &present, err) !=
+	    STATUS_OK)
+		return err->code;
+	*out = present ? entry.value : SLICE_EMPTY;
+	return STATUS_OK;
+}
+
+static bool
+on_popped(void *context, uint64_t rank, const struct element *element)
+{
+	want_bucket(context, element->member);
+	return true;
+}
+
+/* Pops name no member: theirs are at that end of the sorted set. */
+static void
+want_popped(struct wanted *wanted)
+{
+	const struct large *large = &wanted->large;
+	const struct tree_nodes nodes = {.context = wanted, .get = get_node};
+	uint64_t count = wanted->pop_count;
+	struct tree_range range = {0, count, wanted->pops_last};
+	struct error ignored;
+	struct tree tree;
+
+	wanted->pop_count = 0;
+	if (count == 0 || count > large->count ||
+	    large->bytes / large->count > POPPED_BYTES_MAX)
+		return;
+	if (wanted->pops_last)
+		range = (struct tree_range){
+		    large->count - count, large->count, true};
+	tree = large_tree(large, &nodes);
+	/* The pop meets the same failure. */
+	(void)!tree_visit(&tree, &range, on_popped, wanted, &ignored);
+}
+
+/* Of a command on the last key: the bucket of its first member. */
+static void
+want_elements(struct wanted *wanted, struct slice list)
+{
 	struct element element;
-	struct large_key key;
 	struct packed named;
-	struct slice placed;
 
 	if (!wanted->is_opened)
 		open_large(wanted);
-	if (large->buckets == 0)
+	if (wanted->large.buckets == 0)
 		return;
-	named = elements_named(command->value);
-	if (!packed_next(&named, &element))
-		return;
-	key = large_bucket_key(large->version,
-	    large_bucket(
-		large->buckets, large_hash(large->seed, element.member)));
-	if (key_space_place(wanted->evaluation->spaces, ELEMENTS_DATABASE,
-		large_key_slice(&key), wanted->memory, &placed))
-		want(wanted, placed);
+	named = elements_named(list);
+	if (packed_next(&named, &element)) {
+		want_bucket(wanted, element.member);
+	} else if (wanted->large.type == VALUE_SORTED_SET &&
+	    (int)elements_list_op(list) == ORDERED_TAKE) {
+		wanted->pop_count++;
+		wanted->pops_last =
+		    (elements_list_flags(list) & TAKE_LAST) != 0;
+	}
 }
 
 uint32_t
@@ -79,6 +152,8 @@ look_ahead(const struct evaluation *evaluation, struct batch_cursor cursor,
 	uint32_t count = 0;
 	bool group_end;
 
+	if (store->look_ahead == NULL)
+		return COMMANDS_AHEAD;
 	for (; count < COMMANDS_AHEAD &&
 	     batch_cursor_next(&cursor, &command, &group_end);
 	     count++) {
@@ -87,14 +162,16 @@ look_ahead(const struct evaluation *evaluation, struct batch_cursor cursor,
 			continue;
 		/* Pipelines to a queue or a leaderboard name one key. */
 		if (!slice_equal(command.key, wanted.last)) {
+			want_popped(&wanted);
 			want(&wanted, command.key);
 			wanted.last = command.key;
 			wanted.is_opened = false;
 		} else if (command.op == COMMAND_ELEMENTS) {
-			want_bucket(&wanted, &command);
+			want_elements(&wanted, command.value);
 		}
 	}
-	if (wanted.count > 1 && store->look_ahead != NULL)
+	want_popped(&wanted);
+	if (wanted.count > 1)
 		store->look_ahead(store->context, wanted.keys, wanted.count);
 	return count;
 }

@@ -14,7 +14,7 @@
 struct arena;
 struct evaluation;
 
-/* For some commands from the cursor on; returns how many, at least one. */
+/* Returns for how many commands from the cursor on that is done. */
 uint32_t look_ahead(const struct evaluation *evaluation,
     struct batch_cursor cursor, struct arena *memory);
 

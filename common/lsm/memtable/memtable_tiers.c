@@ -14,6 +14,9 @@
 #define WORK_EVERY 4
 #define WORK_NODES 64
 
+/* A key that will have to be compared is fetched so many nodes ahead. */
+#define KEYS_AHEAD 4
+
 /* With the one that a merge is just writing. */
 #define KEPT_RUNS (MEMTABLE_TIER_RUNS_MAX + 1)
 
@@ -253,6 +256,11 @@ turn_next(const struct memtable_tiers *tiers, struct memtable_merge *merge)
 	if (source->at == source->known_end)
 		source_load(tiers, source, merge->output.prefix_size);
 	turn.digest = source_digest(source);
+	/* Where digests are equal, so are the next ones: their keys decide. */
+	if (UNLIKELY(turn.digest == merge->turns[0].digest) &&
+	    source->end - source->at > KEYS_AHEAD)
+		__builtin_prefetch(
+		    node_at(tiers->base, source->at[KEYS_AHEAD])->key);
 	turn_place(tiers, merge, turn, merge->turn_count - 1);
 }
 

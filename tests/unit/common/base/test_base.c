@@ -126,6 +126,9 @@ arena_pieces_do_not_overlap(void)
 	pieces[0] = arena_new(&arena, 10);
 	arena_clear(&arena);
 	CU_ASSERT_PTR_EQUAL(arena_new(&arena, 20), pieces[0]);
+	/* The newest chunk of the usual size is kept, too. */
+	arena_clear(&arena);
+	CU_ASSERT_PTR_EQUAL(arena_new(&arena, 5000), pieces[0]);
 	arena_deinit(&arena);
 }
 

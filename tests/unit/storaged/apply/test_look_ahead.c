@@ -71,6 +71,30 @@ on_put(void *context, const struct entry *entry, uint64_t hash)
 	plain.put(context, entry, hash);
 }
 
+static void
+add_command(struct buffer *list)
+{
+	apply_fixture_add_group(&fixture,
+	    &(struct command){.op = COMMAND_ELEMENTS,
+		.key = slice_of_string("value"),
+		.value = buffer_slice(list),
+		.delta = ORDERED_RULES});
+	buffer_deinit(list);
+}
+
+static void
+add_pop(uint32_t flags)
+{
+	struct buffer list = {0};
+
+	ordered_begin(&list,
+	    &(struct ordered_change){.type = VALUE_SORTED_SET,
+		.op = ORDERED_TAKE,
+		.flags = flags,
+		.first = 1});
+	add_command(&list);
+}
+
 /* Adds a command that puts `count` numbered elements into one value. */
 static void
 add_put(enum value_type type, unsigned first, unsigned count, double score)
@@ -87,17 +111,12 @@ add_put(enum value_type type, unsigned first, unsigned count, double score)
 		ordered_add(&list, type, slice_of_string(member),
 		    slice_of(bytes, type == VALUE_LIST ? 0 : sizeof(bytes)));
 	}
-	apply_fixture_add_group(&fixture,
-	    &(struct command){.op = COMMAND_ELEMENTS,
-		.key = slice_of_string("value"),
-		.value = buffer_slice(&list),
-		.delta = ORDERED_RULES});
-	buffer_deinit(&list);
+	add_command(&list);
 }
 
-/* Makes a large value, and watches a pipeline of single changes to it. */
+/* Makes a large value, and watches the store from then on. */
 static void
-watch_pipeline(enum value_type type)
+set_up(enum value_type type)
 {
 	struct apply_store *store = &fixture.map.store;
 
@@ -110,6 +129,12 @@ watch_pipeline(enum value_type type)
 	store->get = on_get;
 	store->put_ahead = on_put_ahead;
 	store->put = on_put;
+}
+
+static void
+watch_pipeline(enum value_type type)
+{
+	set_up(type);
 	for (unsigned i = 0; i < COMMANDS; i++)
 		add_put(type, i, 1, 2);
 	apply_fixture_send(&fixture);
@@ -123,6 +148,20 @@ buckets_of_a_sorted_set_are_told(void)
 	/* The first 32 commands come before the batch has written the head. */
 	CU_ASSERT_EQUAL(told.count, COMMANDS - 32);
 	CU_ASSERT_EQUAL(count_among(&told, &asked), told.count);
+}
+
+static void
+buckets_of_what_is_popped_are_told(void)
+{
+	for (uint32_t flags = 0; flags <= TAKE_LAST; flags++) {
+		set_up(VALUE_SORTED_SET);
+		for (unsigned i = 0; i < COMMANDS; i++)
+			add_pop(flags);
+		apply_fixture_send(&fixture);
+		apply_fixture_deinit(&fixture);
+		CU_ASSERT_EQUAL(told.count, COMMANDS - 32);
+		CU_ASSERT_EQUAL(count_among(&told, &asked), told.count);
+	}
 }
 
 static void
@@ -146,6 +185,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(buckets_of_a_sorted_set_are_told),
+	    SUITE_CASE(buckets_of_what_is_popped_are_told),
 	    SUITE_CASE(a_list_has_no_buckets),
 	    SUITE_CASE(only_writes_that_are_put_are_told),
 	};
