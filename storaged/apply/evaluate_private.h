@@ -1,6 +1,7 @@
 /*
  * evaluate_private - one command of a batch, between evaluate.c, which goes
- * through the groups, and step.c, which has the meaning of every command.
+ * through the groups, step.c, which has the meaning of every command, and
+ * look_ahead.c, which prepares their lookups.
  */
 #ifndef STORAGED_APPLY_EVALUATE_PRIVATE_H
 #define STORAGED_APPLY_EVALUATE_PRIVATE_H
@@ -13,6 +14,7 @@
 #include "common/base/attributes.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
+#include "common/command/batch.h"
 #include "common/command/command.h"
 #include "common/command/reply.h"
 #include "common/lsm/record/entry.h"
@@ -55,6 +57,13 @@ struct step {
  */
 enum status step_evaluate(
     struct step *step, enum group_result *result, struct error *err) MUST_CHECK;
+
+/*
+ * Tells the store what some commands from the cursor on will look up; returns
+ * for how many that is done.
+ */
+uint32_t look_ahead(const struct evaluation *evaluation,
+    struct batch_cursor cursor, struct arena *memory);
 
 /* Finds what a key of the store has at this point of the batch. */
 enum status step_find(const struct evaluation *evaluation, struct slice key,

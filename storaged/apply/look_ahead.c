@@ -1,5 +1,8 @@
-#include "storaged/apply/look_ahead.h"
-
+/*
+ * look_ahead - tells the store what the next commands of a batch will look up,
+ * so that its memory comes at once: most of a lookup is waiting. It is advice:
+ * nothing depends on what it tells.
+ */
 #include "common/base/check.h"
 #include "common/codec/checksum.h"
 #include "common/command/key_space.h"
