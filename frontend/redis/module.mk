@@ -18,7 +18,7 @@ $(call library,frontend/redis,\
     commands/resp_commands.c commands/resp_connection.c \
     commands/resp_deferred.c commands/resp_key_listing.c \
     commands/resp_multi_get.c commands/resp_ranges.c \
-    commands/resp_elements.c \
+    commands/resp_elements.c commands/resp_queue.c commands/resp_results.c \
     commands/resp_geo.c commands/resp_geo_search.c \
     commands/resp_hashes.c commands/resp_hyperloglog.c \
     commands/resp_introspection.c commands/resp_list_search.c \

@@ -324,7 +324,7 @@ queue_notices(struct resp_call *call, unsigned classes)
 	}
 	notice_classes_format(classes, text);
 	commands[1].value = slice_of_string(text);
-	answer = resp_queue(call, commands, 2, PENDING_OK);
+	answer = resp_queue(call, commands, 2);
 	buffer_deinit(&bits);
 	return answer;
 }

@@ -347,7 +347,8 @@ resp_run_acl_setuser(struct resp_call *call)
 		command.value = buffer_slice(&value);
 		command.flags = command.sequence == 0 ? COMMAND_IF_ABSENT
 						      : COMMAND_IF_SEQUENCE;
-		answer = resp_queue(call, &command, 1, PENDING_UNCHANGED);
+		call->form = PENDING_UNCHANGED;
+		answer = resp_queue(call, &command, 1);
 	}
 	if (answer == ANSWER_QUEUED)
 		identity_log_change(call->identity, name);
@@ -382,7 +383,8 @@ resp_run_acl_deluser(struct resp_call *call)
 			identity_log_change(call->identity, call->arguments[i]);
 		}
 	if (used > 0) {
-		answer = resp_queue(call, commands, used, PENDING_AFFECTED);
+		call->form = PENDING_AFFECTED;
+		answer = resp_queue(call, commands, used);
 	} else {
 		resp_write_integer(call->out, 0);
 		answer = ANSWER_REPLIED;

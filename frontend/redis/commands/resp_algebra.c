@@ -319,11 +319,10 @@ store_result(struct resp_call *call, const struct algebra_command *command)
 
 	if (!is_for_memory(&command->expression) &&
 	    resp_staged_is_possible(call, &recipe))
-		return resp_staged_store(call, &recipe, &target, PENDING_COUNT);
+		return resp_staged_store(call, &recipe, &target);
 	if (compute(call, command, &result))
 		answer = resp_queue_whole(call, target,
-		    elements_of(command->expression.type, &result),
-		    PENDING_COUNT);
+		    elements_of(command->expression.type, &result));
 	buffer_deinit(&result.elements);
 	return answer;
 }

@@ -62,14 +62,14 @@ resp_run_getbit(struct resp_call *call)
 
 /* Queues what the list says of the bits of argument 1. */
 static enum answer
-queue_bits(struct resp_call *call, struct slice list, enum pending_form form)
+queue_bits(struct resp_call *call, struct slice list)
 {
 	struct command command = {.op = COMMAND_BITS,
 	    .database = call->database,
 	    .key = call->arguments[1],
 	    .value = list};
 
-	return resp_queue(call, &command, 1, form);
+	return resp_queue(call, &command, 1);
 }
 
 enum answer
@@ -89,7 +89,7 @@ resp_run_setbit(struct resp_call *call)
 	if (!resp_check_key(call, 1))
 		return ANSWER_REPLIED;
 	bit_field_append(&list, &field);
-	answer = queue_bits(call, buffer_slice(&list), PENDING_BIT);
+	answer = queue_bits(call, buffer_slice(&list));
 	buffer_deinit(&list);
 	return answer;
 }
@@ -206,7 +206,7 @@ resp_run_bitfield(struct resp_call *call)
 		answer = resp_refuse(
 		    call, "ERR BITFIELD_RO only supports the GET subcommand");
 	else if (writes && resp_check_key(call, 1))
-		answer = queue_bits(call, buffer_slice(&list), PENDING_BITS);
+		answer = queue_bits(call, buffer_slice(&list));
 	else if (!writes && resp_may_write(call))
 		answer = ANSWER_READS;
 	else if (!writes)
@@ -244,7 +244,7 @@ resp_run_bitop(struct resp_call *call)
 		command_list_add(&list, call->arguments[i]);
 	command.value = buffer_slice(&list);
 	answer = command.value.size <= VALUE_BYTES_MAX
-	    ? resp_queue(call, &command, 1, PENDING_INTEGER)
+	    ? resp_queue(call, &command, 1)
 	    : resp_refuse_limit(
 		  call, "ERR not applied: there are too many keys");
 	buffer_deinit(&list);

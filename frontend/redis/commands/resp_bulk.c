@@ -119,8 +119,8 @@ resp_bulk_remove_range(
 		return true;
 	target = resp_staged_replacement(call, &input.view);
 	resp_write_integer(call->out, (int64_t)(ranks.end - ranks.from));
-	*answer =
-	    resp_staged_queue_move(call, &value, &target, PENDING_REPLIED);
+	call->form = PENDING_REPLIED;
+	*answer = resp_staged_queue_move(call, &value, &target);
 	return true;
 }
 
@@ -145,7 +145,7 @@ resp_bulk_store_range(
 		input.view.bytes / input.view.count * (end - from)) ||
 	    !resp_staged_is_possible(call, &recipe))
 		return false;
-	*answer = resp_staged_store(call, &recipe, &target, PENDING_COUNT);
+	*answer = resp_staged_store(call, &recipe, &target);
 	return true;
 }
 
@@ -171,8 +171,7 @@ copy_in_memory(struct resp_call *call, const struct collection_view *source,
 	else if (!packed_open(buffer_slice(&whole), &value))
 		answer = resp_refuse_limit(call, RESP_ERROR_DAMAGED);
 	else
-		answer =
-		    resp_queue_whole(call, *target, value, PENDING_APPLIED);
+		answer = resp_queue_whole(call, *target, value);
 	buffer_deinit(&whole);
 	return answer;
 }
@@ -226,8 +225,7 @@ resp_bulk_copy(
 	recipe = recipe_copy(call->database, &input);
 	if (resp_staged_is_large(input.view.count, input.view.bytes) &&
 	    resp_staged_is_possible(call, &recipe))
-		*answer =
-		    resp_staged_store(call, &recipe, &target, PENDING_APPLIED);
+		*answer = resp_staged_store(call, &recipe, &target);
 	else
 		*answer = copy_in_memory(call, &input.view, &target);
 	return true;

@@ -117,8 +117,7 @@ size_of_mutation(struct slice mutation)
 }
 
 static enum answer
-rebuild_with_mutation(
-    struct resp_call *call, const struct recipe *recipe, enum pending_form form)
+rebuild_with_mutation(struct resp_call *call, const struct recipe *recipe)
 {
 	const struct command target =
 	    resp_staged_replacement(call, &recipe->expression.inputs->view);
@@ -126,20 +125,21 @@ rebuild_with_mutation(
 
 	if (!resp_staged_find(call, recipe, &value))
 		return ANSWER_REPLIED;
-	if (form != PENDING_OK && form != PENDING_REPLIED) {
+	if (call->form != PENDING_OK && call->form != PENDING_REPLIED) {
 		resp_write_integer(call->out,
-		    (int64_t)(form == PENDING_LENGTH ? value.count
-						     : value.receipt.count));
-		form = PENDING_REPLIED;
+		    (int64_t)(call->form == PENDING_LENGTH
+			    ? value.count
+			    : value.receipt.count));
+		call->form = PENDING_REPLIED;
 	}
 	/* A SADD that adds nothing is not a change for WATCH, and no event. */
 	return resp_staged_queue_move(
-	    call, &value, value.receipt.is_mutated ? &target : NULL, form);
+	    call, &value, value.receipt.is_mutated ? &target : NULL);
 }
 
 bool
-resp_bulk_mutate(struct resp_call *call, struct slice mutation,
-    enum pending_form form, enum answer *answer)
+resp_bulk_mutate(
+    struct resp_call *call, struct slice mutation, enum answer *answer)
 {
 	struct resp_staging *staging = call->staging;
 	enum value_type type = elements_list_type(mutation);
@@ -167,6 +167,6 @@ resp_bulk_mutate(struct resp_call *call, struct slice mutation,
 		staging->has_fallback = true;
 		return false;
 	}
-	*answer = rebuild_with_mutation(call, &recipe, form);
+	*answer = rebuild_with_mutation(call, &recipe);
 	return true;
 }

@@ -56,7 +56,7 @@ bool resp_has_bulk_arguments(const struct resp_call *call,
  * Applies a mutation to a copy of the key at argument 1. Returns false, and
  * does nothing, outside a transaction worker or if it can be applied in place.
  */
-bool resp_bulk_mutate(struct resp_call *call, struct slice mutation,
-    enum pending_form form, enum answer *answer);
+bool resp_bulk_mutate(
+    struct resp_call *call, struct slice mutation, enum answer *answer);
 
 #endif

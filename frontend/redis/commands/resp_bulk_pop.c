@@ -149,10 +149,12 @@ remove_and_reply(
     struct resp_call *call, const struct picker *picker, uint64_t count)
 {
 	struct slice removal = buffer_slice(&picker->removal);
-	enum answer answer = count == picker->set->count
-	    ? resp_queue_deletion(call)
-	    : resp_queue_mutation(call, removal, PENDING_REPLIED);
+	enum answer answer;
 
+	call->form = PENDING_REPLIED;
+	answer = count == picker->set->count
+	    ? resp_queue_deletion(call)
+	    : resp_queue_mutation(call, removal);
 	if (answer != ANSWER_QUEUED)
 		return answer;
 	if (call->count > 2)

@@ -36,8 +36,6 @@
 
 struct batch_builder;
 struct identity;
-struct reply_cursor;
-struct reply_group;
 struct resp_command;
 struct resp_deferred;
 struct resp_staging;
@@ -88,9 +86,9 @@ resp_session_next(struct resp_session *session)
 		session->muting = RESP_SKIPS;
 }
 
-/* How the result of a group is to be told; a plain value. */
+/* What is needed to reply to a queued write; a plain value. */
 struct resp_pending {
-	uint8_t form; /* enum pending_form of resp_handlers.h */
+	uint8_t form; /* enum pending_form */
 	bool is_resp3;
 	bool is_muted;
 	bool is_noted; /* for tracker.h */
@@ -103,6 +101,7 @@ struct resp_call {
 	const struct slice *arguments; /* the name first */
 	uint32_t count;
 	uint8_t database; /* of its keys */
+	uint8_t form; /* of the reply to its write: write_replies.def */
 	struct resp_session *session;
 	struct identity *identity; /* who the client is */
 	const struct tcp_server *server;
@@ -141,18 +140,6 @@ enum answer resp_call_find(struct resp_call *call, enum request_class *class);
 
 /* Runs a found call. */
 enum answer resp_call_run(struct resp_call *call);
-
-/*
- * Writes the reply for a group whose result is known; not for
- * GROUP_REPLY_FULL, which is sent again. `cursor` is at the group's commands.
- */
-void resp_pending_reply(const struct resp_pending *pending,
-    const struct reply_group *group, struct reply_cursor *cursor,
-    struct buffer *out);
-
-/* Whether the group failed as described at resp_call.hit_limit. */
-bool resp_pending_hit_limit(
-    const struct resp_pending *pending, const struct reply_group *group);
 
 /*
  * Writes the error for a group whose result never came: not applied, or (if

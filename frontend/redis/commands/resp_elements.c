@@ -4,15 +4,11 @@
 #include <stdio.h>
 
 #include "common/base/rng.h"
-#include "common/codec/integer.h"
-#include "common/command/batch.h"
-#include "common/command/reply.h"
 #include "common/os/random.h"
 #include "common/types/members.h"
 #include "common/types/ordered_change.h"
 #include "common/types/sorted_set.h"
 #include "frontend/redis/commands/glob.h"
-#include "frontend/redis/commands/resp_bulk_mutation.h"
 #include "frontend/redis/commands/resp_ordered.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/tcp_elements.h"
@@ -575,102 +571,6 @@ resp_run_randoms(struct resp_call *call, enum value_type type, unsigned parts)
 	return write_randoms(call, &value, count, parts);
 }
 
-/* Writing */
-
-struct command
-resp_elements_command(
-    const struct resp_call *call, struct slice key, struct slice list)
-{
-	return (struct command){.op = COMMAND_ELEMENTS,
-	    .database = call->database,
-	    .key = key,
-	    .value = list,
-	    .delta = elements_rules(list)};
-}
-
-enum answer
-resp_refuse_list(struct resp_call *call)
-{
-	return resp_refuse_limit(call,
-	    "ERR not applied: an element may have at most %u bytes, including "
-	    "its value and metadata",
-	    ELEMENT_BYTES_MAX);
-}
-
-bool
-resp_check_list(struct resp_call *call, struct slice list)
-{
-	return elements_fit(list) || resp_refuse_list(call) != ANSWER_REPLIED;
-}
-
-/* Queues a group that does what one list was to do. */
-static enum answer
-queue_parts(
-    struct resp_call *call, struct elements_cut *cut, enum pending_form form)
-{
-	struct buffer list = {0};
-	bool has_room = true;
-	bool fits = true;
-
-	while (has_room && fits &&
-	    elements_cut_next(cut, ELEMENTS_BYTES_MAX, &list)) {
-		const struct command command = resp_elements_command(
-		    call, call->arguments[1], buffer_slice(&list));
-
-		fits = elements_fit(buffer_slice(&list));
-		has_room = fits && batch_builder_add(call->batch, &command);
-		buffer_clear(&list, ELEMENTS_BYTES_MAX);
-	}
-	buffer_deinit(&list);
-	if (fits)
-		return resp_queued(call, has_room, form);
-	batch_builder_discard_group(call->batch);
-	return resp_refuse_list(call);
-}
-
-enum answer
-resp_queue_mutation(
-    struct resp_call *call, struct slice mutation, enum pending_form form)
-{
-	struct command command =
-	    resp_elements_command(call, call->arguments[1], mutation);
-	enum answer answer = ANSWER_REPLIED;
-	struct elements_cut cut;
-
-	if (!resp_check_key(call, 1) ||
-	    (UNLIKELY(call->staging != NULL) &&
-		resp_bulk_mutate(call, mutation, form, &answer)))
-		return answer;
-	if (LIKELY(elements_fit(mutation)))
-		return resp_queue(call, &command, 1, form);
-	return elements_cut(mutation, &cut) ? queue_parts(call, &cut, form)
-					    : resp_refuse_list(call);
-}
-
-enum answer
-resp_queue_elements(
-    struct resp_call *call, struct buffer *list, enum pending_form form)
-{
-	enum answer answer =
-	    resp_queue_mutation(call, buffer_slice(list), form);
-
-	buffer_deinit(list);
-	return answer;
-}
-
-enum answer
-resp_queue_named(struct resp_call *call, enum elements_op op, uint32_t step,
-    enum pending_form form)
-{
-	struct buffer list = {0};
-
-	elements_begin(&list, op, resp_value_type(call->command));
-	for (uint32_t i = 2; i < call->count; i += step)
-		elements_add(&list, call->arguments[i],
-		    step == 2 ? call->arguments[i + 1] : SLICE_EMPTY);
-	return resp_queue_elements(call, &list, form);
-}
-
 void
 resp_elements_read(const struct resp_call *call, struct buffer *list)
 {
@@ -688,93 +588,4 @@ resp_elements_read(const struct resp_call *call, struct buffer *list)
 	/* All of it, then. */
 	if (!elements_fit(buffer_slice(list)))
 		list->end = list->start + 1;
-}
-
-void
-resp_write_popped(
-    const struct resp_pending *pending, struct slice reply, struct buffer *out)
-{
-	unsigned protocol = pending->is_resp3 ? 3 : 2;
-	struct packed popped = {0};
-	struct element element;
-
-	(void)packed_open(reply, &popped);
-	if (pending->form == PENDING_POPPED_SOME)
-		resp_write_set(out, protocol, popped.count);
-	else if (popped.count == 0)
-		resp_write_null(out, protocol);
-	while (packed_next(&popped, &element))
-		resp_write_bulk(out, element.member);
-}
-
-int64_t
-resp_count_of(const struct reply_command *result)
-{
-	struct slice reply = result->old;
-	uint64_t count = 0;
-
-	if (result->has_integer)
-		return result->integer;
-	(void)varint_take(&reply, &count);
-	return (int64_t)count;
-}
-
-void
-resp_write_reason(
-    const struct resp_pending *pending, uint8_t reason, struct buffer *out)
-{
-	if (resp_write_stream_reason(pending, reason, out))
-		return;
-	switch ((enum elements_reason)reason) {
-	case ELEMENTS_ABSENT:
-		if (pending->form == PENDING_MOVED)
-			resp_write_null(out, pending->is_resp3 ? 3 : 2);
-		else if (pending->form == PENDING_OK)
-			resp_write_error(out, "ERR no such key");
-		else
-			resp_write_integer(out, 0);
-		return;
-	case ELEMENTS_NO_INDEX:
-		resp_write_error(out, "ERR index out of range");
-		return;
-	case ELEMENTS_NOT_A_NUMBER:
-		resp_write_error(
-		    out, "ERR resulting score is not a number (NaN)");
-		return;
-	case ELEMENTS_NOT_INTEGER:
-		resp_write_error(out, "ERR hash value is not an integer");
-		return;
-	case ELEMENTS_NOT_FLOAT:
-		resp_write_error(out, "ERR hash value is not a float");
-		return;
-	case ELEMENTS_OVERFLOW:
-		resp_write_error(out, "%s",
-		    pending->form == PENDING_SUM_FLOAT
-			? "ERR increment would produce NaN or Infinity"
-			: "ERR increment or decrement would overflow");
-		return;
-	case ELEMENTS_TOO_LARGE:
-		resp_write_error(out,
-		    "ERR not applied: a hash or set may have at most %u bytes "
-		    "until all nodes run a newer release",
-		    PACKED_BYTES_MAX);
-		return;
-	case ELEMENTS_TOO_MANY:
-		resp_write_error(out,
-		    "ERR not applied: at most %u bytes can be popped from a "
-		    "set at once; use a smaller count",
-		    ELEMENTS_BYTES_MAX);
-		return;
-	case ELEMENTS_LARGE:
-		resp_write_error(out,
-		    "ERR not applied: a hash or set of over %u bytes cannot be "
-		    "copied in MULTI; use COPY alone, or a script",
-		    SMALL_BYTES_MAX);
-		return;
-	default:
-		break;
-	}
-	resp_write_error(out,
-	    "ERR not applied: the value is damaged, or written by a later "
-	    "release");
 }

@@ -87,36 +87,11 @@ resp_run_randoms(struct resp_call *call, enum value_type type, unsigned parts);
  * Queues what makes the elements the whole value of a key, as one group, in as
  * many lists as it takes. `first` has the key and the conditions.
  */
-enum answer resp_queue_whole(struct resp_call *call, struct command first,
-    struct packed value, enum pending_form form);
+enum answer resp_queue_whole(
+    struct resp_call *call, struct command first, struct packed value);
 
 /* Queues a DELETE of the key at argument 1, as PENDING_REPLIED. */
 enum answer resp_queue_deletion(struct resp_call *call);
-
-/* Writes that what a list names is too long. */
-enum answer resp_refuse_list(struct resp_call *call);
-
-/* False after it has done so. */
-bool resp_check_list(struct resp_call *call, struct slice list);
-
-/* Queues a mutation of the key at argument 1, unless it is too long. */
-enum answer resp_queue_mutation(
-    struct resp_call *call, struct slice mutation, enum pending_form form);
-
-/* As resp_queue_mutation(), and frees the buffer. */
-enum answer resp_queue_elements(
-    struct resp_call *call, struct buffer *list, enum pending_form form);
-
-/*
- * The same for an operation on the members that arguments 2 and up name, each
- * with its value behind it if `step` is 2.
- */
-enum answer resp_queue_named(struct resp_call *call, enum elements_op op,
-    uint32_t step, enum pending_form form);
-
-/* The ELEMENTS of that list for a key. */
-struct command resp_elements_command(
-    const struct resp_call *call, struct slice key, struct slice list);
 
 /* Has a batch tell what a read among writes needs of a key. */
 void resp_elements_read(const struct resp_call *call, struct buffer *list);

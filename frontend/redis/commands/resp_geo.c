@@ -112,7 +112,7 @@ resp_run_geoadd(struct resp_call *call)
 		resp_add_scored(
 		    &list, call->arguments[i + 2], geo_score(place));
 	}
-	return resp_queue_elements(call, &list, PENDING_INTEGER);
+	return resp_queue_elements(call, &list);
 }
 
 enum answer

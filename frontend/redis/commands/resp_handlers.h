@@ -5,51 +5,11 @@
 #define FRONTEND_REDIS_COMMANDS_RESP_HANDLERS_H
 
 #include "frontend/redis/commands/resp_commands.h"
+#include "frontend/redis/commands/resp_queue.h"
+#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/resp_table.h"
 
-struct command;
-struct reply_command;
 struct tcp_entry;
-
-/* The forms in which the result of a group is told. */
-enum pending_form {
-	PENDING_OK,
-	PENDING_OK_OR_NULL, /* null if the condition failed */
-	PENDING_OLD, /* the first command's old value or null */
-	PENDING_APPLIED, /* 1, or 0 if the condition failed */
-	PENDING_AFFECTED, /* how many commands affected anything */
-	PENDING_INTEGER, /* the sum of those of all commands */
-	PENDING_SIZE, /* the same, which may be too much for a value */
-	PENDING_FLOAT, /* the first command's text */
-	PENDING_BIT, /* the first result of BITS */
-	PENDING_BITS, /* all of them */
-	/* The first command failed: there is no such key. Else ... */
-	PENDING_RENAMED, /* OK */
-	PENDING_RENAMED_NEW, /* 1, or 0 if there is such a key */
-	PENDING_RESTORED, /* OK, or that there is such a key */
-	PENDING_UNCHANGED, /* OK, or that somebody else was faster */
-	PENDING_COUNT, /* how many elements came or went, in all */
-	PENDING_LENGTH, /* the last command's integer */
-	/* What the last command tells, an ELEMENTS. */
-	PENDING_SUM,
-	PENDING_SUM_FLOAT,
-	PENDING_POPPED, /* one or null */
-	PENDING_POPPED_SOME,
-	/* What a TAKE has taken: resp_ordered.h. */
-	PENDING_TAKEN, /* one element or null */
-	PENDING_TAKEN_SOME, /* an array, null where there is no such key */
-	PENDING_MOVED, /* one, which another list has now, or null */
-	PENDING_TAKEN_PAIR, /* a member and its score, or nothing */
-	PENDING_TAKEN_PAIRS,
-	PENDING_TAKEN_FROM, /* the key and an array, or null */
-	PENDING_TAKEN_ONE, /* the key and one element, or null */
-	PENDING_SCORE, /* the first command's, or null */
-	PENDING_STREAM_ID, /* that of an entry, or null: resp_streams.h */
-	PENDING_REPLIED, /* the handler has replied; in a transaction worker */
-	PENDING_SCRIPT, /* the reply is there: struct resp_scripts */
-	PENDING_WAITED, /* the same: struct resp */
-	PENDING_FORMS, /* how many there are */
-};
 
 static inline unsigned
 resp_protocol(const struct resp_call *call)
@@ -151,36 +111,6 @@ resp_may_write(const struct resp_call *call)
 {
 	return call->batch != NULL;
 }
-
-/*
- * Queues commands as one group, whose result will be told in this form; FULL
- * where only a batch of its own has room.
- */
-enum answer resp_queue(struct resp_call *call, const struct command *commands,
-    size_t count, enum pending_form form);
-
-/* The same for a group whose commands are in the batch, if all had room. */
-enum answer
-resp_queued(struct resp_call *call, bool has_room, enum pending_form form);
-
-/* How many elements it says have come or gone. */
-int64_t resp_count_of(const struct reply_command *result);
-
-/* Writes what SPOP has taken: all, or the one. */
-void resp_write_popped(
-    const struct resp_pending *pending, struct slice reply, struct buffer *out);
-
-/* Writes what a TAKE or an XADD has come to: forms from PENDING_TAKEN on. */
-void resp_write_taken(const struct resp_pending *pending,
-    const struct reply_command *result, struct buffer *out);
-
-/* Writes why a change of a stream was refused; false for any other reason. */
-bool resp_write_stream_reason(
-    const struct resp_pending *pending, uint8_t reason, struct buffer *out);
-
-/* Writes why a group was refused: enum elements_reason. */
-void resp_write_reason(
-    const struct resp_pending *pending, uint8_t reason, struct buffer *out);
 
 /* Makes the client this user; DONE, or what is to be returned. */
 enum answer

@@ -136,21 +136,20 @@ resp_run_hset(struct resp_call *call)
 {
 	if (call->count % 2 != 0)
 		return resp_refuse_count(call);
-	return resp_queue_named(call, ELEMENTS_PUT, 2,
-	    resp_is_called(call, "hset") ? PENDING_COUNT : PENDING_OK);
+	return resp_queue_named(call, ELEMENTS_PUT, 2);
 }
 
 enum answer
 resp_run_hsetnx(struct resp_call *call)
 {
-	return resp_queue_named(call, ELEMENTS_PUT_NEW, 2, PENDING_COUNT);
+	return resp_queue_named(call, ELEMENTS_PUT_NEW, 2);
 }
 
 /* HDEL, SREM */
 enum answer
 resp_run_hdel(struct resp_call *call)
 {
-	return resp_queue_named(call, ELEMENTS_REMOVE, 1, PENDING_COUNT);
+	return resp_queue_named(call, ELEMENTS_REMOVE, 1);
 }
 
 enum answer
@@ -159,7 +158,7 @@ resp_run_hincrby(struct resp_call *call)
 	int64_t number;
 
 	return resp_take_integer(call, 3, &number)
-	    ? resp_queue_named(call, ELEMENTS_ADD, 2, PENDING_SUM)
+	    ? resp_queue_named(call, ELEMENTS_ADD, 2)
 	    : ANSWER_REPLIED;
 }
 
@@ -172,7 +171,7 @@ resp_run_hincrbyfloat(struct resp_call *call)
 		return resp_refuse(call, RESP_ERROR_FLOAT);
 	if (number.is_infinite)
 		return resp_refuse(call, "ERR value is NaN or Infinity");
-	return resp_queue_named(call, ELEMENTS_ADD_FLOAT, 2, PENDING_SUM_FLOAT);
+	return resp_queue_named(call, ELEMENTS_ADD_FLOAT, 2);
 }
 
 const struct type_resp hash_resp = {

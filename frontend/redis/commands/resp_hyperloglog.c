@@ -62,7 +62,7 @@ resp_run_pfcount(struct resp_call *call)
 
 /* Queues what argument 1 has from now on; its deadline stays. */
 static enum answer
-queue(struct resp_call *call, const struct hll *hll, enum pending_form form)
+queue(struct resp_call *call, const struct hll *hll)
 {
 	struct buffer value = {0};
 	struct command command = {.op = COMMAND_PUT,
@@ -73,7 +73,7 @@ queue(struct resp_call *call, const struct hll *hll, enum pending_form form)
 
 	hll_write(hll, &value);
 	command.value = buffer_slice(&value);
-	answer = resp_queue(call, &command, 1, form);
+	answer = resp_queue(call, &command, 1);
 	buffer_deinit(&value);
 	return answer;
 }
@@ -96,7 +96,7 @@ resp_run_pfadd(struct resp_call *call)
 		if (hll_add(&hll, call->arguments[i]))
 			found = false;
 	if (!found)
-		return queue(call, &hll, PENDING_APPLIED);
+		return queue(call, &hll);
 	resp_write_integer(call->out, 0);
 	return ANSWER_REPLIED;
 }
@@ -111,5 +111,5 @@ resp_run_pfmerge(struct resp_call *call)
 	call->batch = NULL;
 	is_read = take_all(call, 1, &all);
 	call->batch = batch;
-	return is_read ? queue(call, &all, PENDING_OK) : ANSWER_REPLIED;
+	return is_read ? queue(call, &all) : ANSWER_REPLIED;
 }

@@ -190,7 +190,7 @@ resp_queue_search(struct resp_call *call, const struct ordered_change *change,
 	for (uint32_t i = first; i < call->count; i++)
 		ordered_add(&list, VALUE_LIST, call->arguments[i], SLICE_EMPTY);
 	add_hints(call, &list);
-	answer = resp_queue_elements(call, &list, PENDING_INTEGER);
+	answer = resp_queue_elements(call, &list);
 	if (answer == ANSWER_QUEUED)
 		tcp_task_deinit(call->task);
 	return answer;

@@ -180,7 +180,7 @@ resp_run_push(struct resp_call *call)
 	    .flags = (name[0] == 'r' ? LIST_RIGHT : 0u) |
 		(name[strlen("lpush")] == 'x' ? LIST_IF_PRESENT : 0u)};
 
-	return resp_queue_change_of(call, &change, 2, PENDING_LENGTH);
+	return resp_queue_change_of(call, &change, 2);
 }
 
 /* What is wrong with an index counts only where there is a list. */
@@ -203,7 +203,7 @@ resp_run_lset(struct resp_call *call)
 	struct ordered_change change = {.type = VALUE_LIST, .op = ORDERED_SET};
 
 	return decimal_parse(call->arguments[2], &change.first)
-	    ? resp_queue_change_of(call, &change, 3, PENDING_OK)
+	    ? resp_queue_change_of(call, &change, 3)
 	    : refuse_index(call);
 }
 
@@ -214,7 +214,7 @@ resp_run_ltrim(struct resp_call *call)
 
 	return resp_take_integer(call, 2, &change.first) &&
 		resp_take_integer(call, 3, &change.second)
-	    ? resp_queue_change(call, &change, PENDING_OK)
+	    ? resp_queue_change(call, &change)
 	    : ANSWER_REPLIED;
 }
 
@@ -271,8 +271,7 @@ move(struct resp_call *call, bool from_right, bool to_right)
 		    resp_elements_command(
 			call, target, buffer_slice(&lists[1]))};
 
-		answer =
-		    resp_queue(call, commands, is_same ? 1 : 2, PENDING_MOVED);
+		answer = resp_queue(call, commands, is_same ? 1 : 2);
 	}
 	buffer_deinit(&lists[0]);
 	buffer_deinit(&lists[1]);

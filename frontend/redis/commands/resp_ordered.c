@@ -9,7 +9,6 @@
 #include "common/command/reply.h"
 #include "common/types/sorted_set.h"
 #include "frontend/redis/commands/resp_elements.h"
-#include "frontend/redis/commands/resp_streams.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/tcp_elements.h"
 
@@ -127,19 +126,18 @@ resp_span_range(struct resp_span span, uint64_t count)
 /* Writing */
 
 enum answer
-resp_queue_change(struct resp_call *call, const struct ordered_change *change,
-    enum pending_form form)
+resp_queue_change(struct resp_call *call, const struct ordered_change *change)
 {
 	struct buffer list = {0};
 
 	ordered_begin(&list, change);
 	buffer_append_slice(&list, change->elements);
-	return resp_queue_elements(call, &list, form);
+	return resp_queue_elements(call, &list);
 }
 
 enum answer
-resp_queue_change_of(struct resp_call *call,
-    const struct ordered_change *change, uint32_t first, enum pending_form form)
+resp_queue_change_of(
+    struct resp_call *call, const struct ordered_change *change, uint32_t first)
 {
 	struct buffer list = {0};
 
@@ -147,7 +145,7 @@ resp_queue_change_of(struct resp_call *call,
 	for (uint32_t i = first; i < call->count; i++)
 		ordered_add(
 		    &list, change->type, call->arguments[i], SLICE_EMPTY);
-	return resp_queue_elements(call, &list, form);
+	return resp_queue_elements(call, &list);
 }
 
 /*
@@ -156,7 +154,7 @@ resp_queue_change_of(struct resp_call *call,
  */
 static enum answer
 queue_take(struct resp_call *call, const struct ordered_change *change,
-    uint32_t first, uint32_t end, enum pending_form form)
+    uint32_t first, uint32_t end)
 {
 	struct buffer list = {0};
 	bool has_room = true;
@@ -176,7 +174,7 @@ queue_take(struct resp_call *call, const struct ordered_change *change,
 		has_room = batch_builder_add(call->batch, &command);
 	}
 	buffer_deinit(&list);
-	return resp_queued(call, has_room, form);
+	return resp_queued(call, has_room);
 }
 
 /* One element, from the end that the name says: RPOP, BZPOPMAX and so on. */
@@ -263,8 +261,7 @@ resp_run_pop(struct resp_call *call)
 		return is_list ? resp_refuse_count(call)
 			       : resp_refuse(call, RESP_ERROR_SYNTAX);
 	if (call->count < 3)
-		return resp_queue_change(call, &change,
-		    is_list ? PENDING_TAKEN : PENDING_TAKEN_PAIR);
+		return resp_queue_change(call, &change);
 	if (!decimal_parse(call->arguments[2], &change.first) ||
 	    change.first < 0)
 		return resp_refuse(
@@ -272,8 +269,8 @@ resp_run_pop(struct resp_call *call)
 	answer = check_pop(call, 1, 2, change.first);
 	if (answer != ANSWER_QUEUED)
 		return answer;
-	return resp_queue_change(
-	    call, &change, is_list ? PENDING_TAKEN_SOME : PENDING_TAKEN_PAIRS);
+	call->form = is_list ? PENDING_TAKEN_SOME : PENDING_TAKEN_PAIRS;
+	return resp_queue_change(call, &change);
 }
 
 enum answer
@@ -281,7 +278,7 @@ resp_pop_first(struct resp_call *call)
 {
 	const struct ordered_change change = taking_of(call->command);
 
-	return queue_take(call, &change, 1, call->count, PENDING_TAKEN_ONE);
+	return queue_take(call, &change, 1, call->count);
 }
 
 bool
@@ -332,10 +329,10 @@ resp_run_mpop(struct resp_call *call)
 	if (answer != ANSWER_QUEUED)
 		return answer;
 	change.flags = is_last ? TAKE_LAST : 0u;
-	return queue_take(call, &change, 2, end, PENDING_TAKEN_FROM);
+	return queue_take(call, &change, 2, end);
 }
 
-/* What was taken */
+/* Reply functions */
 
 /* Members of a sorted set with their scores, which may be in pairs. */
 static void
@@ -353,7 +350,7 @@ write_elements(
 			resp_write_array(out, 2);
 		resp_write_bulk(out, element.member);
 		if (has_scores)
-			resp_write_double(out, pending->is_resp3 ? 3 : 2,
+			resp_write_double(out, resp_pending_protocol(pending),
 			    score_load(element.value));
 	}
 }
@@ -361,14 +358,15 @@ write_elements(
 static void
 write_null_array(const struct resp_pending *pending, struct buffer *out)
 {
-	resp_write_null_array(out, pending->is_resp3 ? 3 : 2);
+	resp_write_null_array(out, resp_pending_protocol(pending));
 }
 
-/* [key, [element, ...]], or [key, element] for who waited for it. */
-static void
-write_taken_from(
-    const struct resp_pending *pending, struct slice reply, struct buffer *out)
+/* [key, [element, ...]], or [key, element] for BLPOP and BZPOPMIN. */
+void
+resp_result_taken_with_key(const struct resp_pending *pending,
+    struct reply_cursor *results, struct buffer *out)
 {
+	struct slice reply = resp_result_with_bytes(results).old;
 	struct packed taken = {0};
 	struct slice key = SLICE_EMPTY;
 	uint64_t size;
@@ -389,39 +387,28 @@ write_taken_from(
 	write_elements(pending, taken, out);
 }
 
-/* The score that a PUT has told, or null. */
-static void
-write_score(const struct resp_pending *pending,
-    const struct reply_command *result, struct buffer *out)
+void
+resp_result_score(const struct resp_pending *pending,
+    struct reply_cursor *results, struct buffer *out)
 {
-	unsigned protocol = pending->is_resp3 ? 3 : 2;
+	struct slice score = resp_result_with_bytes(results).old;
+	unsigned protocol = resp_pending_protocol(pending);
 
-	if (result->old.size == SCORE_BYTES)
-		resp_write_double(out, protocol, score_load(result->old));
+	if (score.size == SCORE_BYTES)
+		resp_write_double(out, protocol, score_load(score));
 	else
 		resp_write_null(out, protocol);
 }
 
 void
-resp_write_taken(const struct resp_pending *pending,
-    const struct reply_command *result, struct buffer *out)
+resp_result_taken(const struct resp_pending *pending,
+    struct reply_cursor *results, struct buffer *out)
 {
+	struct reply_command result = resp_result_with_bytes(results);
 	struct packed taken = {0};
 
-	if (pending->form == PENDING_SCORE) {
-		write_score(pending, result, out);
-		return;
-	}
-	if (pending->form == PENDING_STREAM_ID) {
-		resp_write_added(pending, result, out);
-		return;
-	}
-	if (pending->form >= PENDING_TAKEN_FROM) {
-		write_taken_from(pending, result->old, out);
-		return;
-	}
-	(void)packed_open(result->old, &taken);
-	if (pending->form == PENDING_TAKEN_SOME && result->integer == 0)
+	(void)packed_open(result.old, &taken);
+	if (pending->form == PENDING_TAKEN_SOME && result.integer == 0)
 		write_null_array(pending, out);
 	else if (pending->form == PENDING_TAKEN_SOME)
 		resp_write_array(out, taken.count);
@@ -432,6 +419,6 @@ resp_write_taken(const struct resp_pending *pending,
 			? taken.count
 			: 2 * taken.count);
 	else if (taken.count == 0)
-		resp_write_null(out, pending->is_resp3 ? 3 : 2);
+		resp_write_null(out, resp_pending_protocol(pending));
 	write_elements(pending, taken, out);
 }

@@ -53,16 +53,15 @@ struct resp_span {
 struct tree_range resp_span_range(struct resp_span span, uint64_t count);
 
 /* Queues what the change says, for the key of argument 1. */
-enum answer resp_queue_change(struct resp_call *call,
-    const struct ordered_change *change, enum pending_form form);
+enum answer
+resp_queue_change(struct resp_call *call, const struct ordered_change *change);
 
 /*
  * As resp_queue_change(), with the arguments from `first` on as elements,
  * without values.
  */
 enum answer resp_queue_change_of(struct resp_call *call,
-    const struct ordered_change *change, uint32_t first,
-    enum pending_form form);
+    const struct ordered_change *change, uint32_t first);
 
 /* BLPOP and its like, without the timeout and without waiting. */
 enum answer resp_pop_first(struct resp_call *call);

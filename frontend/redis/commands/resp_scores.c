@@ -92,8 +92,7 @@ resp_store_scored(
 	    .database = call->database, .key = call->arguments[index]};
 	const struct packed value = {
 	    VALUE_SORTED_SET, count, buffer_slice(row)};
-	enum answer answer =
-	    resp_queue_whole(call, target, value, PENDING_COUNT);
+	enum answer answer = resp_queue_whole(call, target, value);
 
 	buffer_deinit(row);
 	return answer;

@@ -55,7 +55,7 @@ resp_run_sscan(struct resp_call *call)
 enum answer
 resp_run_sadd(struct resp_call *call)
 {
-	return resp_queue_named(call, ELEMENTS_PUT, 1, PENDING_COUNT);
+	return resp_queue_named(call, ELEMENTS_PUT, 1);
 }
 
 /* What it takes is decided here, by a number that goes with it. */
@@ -78,8 +78,9 @@ resp_run_spop(struct resp_call *call)
 	random_fill(&random, sizeof(random));
 	elements_pop(&list, VALUE_SET,
 	    count < UINT32_MAX ? (uint32_t)count : UINT32_MAX, random);
-	return resp_queue_elements(call, &list,
-	    call->count == 2 ? PENDING_POPPED : PENDING_POPPED_SOME);
+	if (call->count > 2)
+		call->form = PENDING_POPPED_SOME;
+	return resp_queue_elements(call, &list);
 }
 
 /*
@@ -114,7 +115,7 @@ resp_run_smove(struct resp_call *call)
 		};
 
 		commands[0].flags = COMMAND_IF_PRESENT;
-		answer = resp_queue(call, commands, 4, PENDING_APPLIED);
+		answer = resp_queue(call, commands, 4);
 	}
 	buffer_deinit(&nothing);
 	buffer_deinit(&taken);

@@ -355,8 +355,8 @@ store(struct resp_call *call, struct slice row, uint32_t count)
 	    .database = call->database, .key = call->arguments[keys.other]};
 
 	return resp_check_key(call, keys.other)
-	    ? resp_queue_whole(call, target,
-		  (struct packed){VALUE_LIST, count, row}, PENDING_LENGTH)
+	    ? resp_queue_whole(
+		  call, target, (struct packed){VALUE_LIST, count, row})
 	    : ANSWER_REPLIED;
 }
 

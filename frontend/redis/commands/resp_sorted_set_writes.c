@@ -78,8 +78,9 @@ resp_run_zadd(struct resp_call *call)
 		}
 		resp_add_scored(&list, call->arguments[i + 1], score);
 	}
-	return resp_queue_elements(call, &list,
-	    (flags & ZSET_ADD) != 0 ? PENDING_SCORE : PENDING_INTEGER);
+	if ((flags & ZSET_ADD) != 0)
+		call->form = PENDING_SCORE;
+	return resp_queue_elements(call, &list);
 }
 
 /* Removing */
@@ -94,7 +95,7 @@ resp_run_zrem(struct resp_call *call)
 	ordered_begin(&list, &change);
 	for (uint32_t i = 2; i < call->count; i++)
 		resp_add_scored(&list, call->arguments[i], 0);
-	return resp_queue_elements(call, &list, PENDING_INTEGER);
+	return resp_queue_elements(call, &list);
 }
 
 bool
@@ -131,5 +132,5 @@ resp_run_zremrange(struct resp_call *call)
 		ordered_add(&list, VALUE_SORTED_SET, range.range.to.member,
 		    range.range.to.value);
 	}
-	return resp_queue_elements(call, &list, PENDING_INTEGER);
+	return resp_queue_elements(call, &list);
 }

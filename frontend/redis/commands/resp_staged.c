@@ -195,7 +195,7 @@ staged_command(enum command_op op, const struct staged_key *key)
 /* A COPY that is followed by a DELETE of its source moves a large value. */
 enum answer
 resp_staged_queue_move(struct resp_call *call, const struct staged_value *value,
-    const struct command *target, enum pending_form form)
+    const struct command *target)
 {
 	const struct staged_key *key = &value->receipt.key;
 	bool moves = target != NULL && value->receipt.has_value;
@@ -221,7 +221,7 @@ resp_staged_queue_move(struct resp_call *call, const struct staged_value *value,
 		    .database = target->database,
 		    .key = target->key,
 		    .expiry_ms = target->expiry_ms};
-	return resp_queue(call, commands, count, form);
+	return resp_queue(call, commands, count);
 }
 
 /* Nothing is built for a COPY or RESTORE whose target exists. */
@@ -241,7 +241,7 @@ is_target_taken(const struct resp_call *call, const struct command *target)
 
 enum answer
 resp_staged_store(struct resp_call *call, const struct recipe *recipe,
-    const struct command *target, enum pending_form form)
+    const struct command *target)
 {
 	const struct command failing_check = {.op = COMMAND_CHECK,
 	    .flags = COMMAND_IF_ABSENT,
@@ -250,11 +250,12 @@ resp_staged_store(struct resp_call *call, const struct recipe *recipe,
 	struct staged_value value;
 
 	if (is_target_taken(call, target))
-		return resp_queue(call, &failing_check, 1, form);
+		return resp_queue(call, &failing_check, 1);
 	if (!resp_staged_find(call, recipe, &value))
 		return ANSWER_REPLIED;
-	if (form != PENDING_COUNT && form != PENDING_LENGTH)
-		return resp_staged_queue_move(call, &value, target, form);
-	resp_write_integer(call->out, (int64_t)value.count);
-	return resp_staged_queue_move(call, &value, target, PENDING_REPLIED);
+	if (call->form == PENDING_COUNT || call->form == PENDING_LENGTH) {
+		resp_write_integer(call->out, (int64_t)value.count);
+		call->form = PENDING_REPLIED;
+	}
+	return resp_staged_queue_move(call, &value, target);
 }

@@ -74,16 +74,14 @@ bool resp_staged_find(struct resp_call *call, const struct recipe *recipe,
  * its conditions and its expiry, as a PUT would. With NULL, the group only
  * discards the value.
  */
-enum answer
-resp_staged_queue_move(struct resp_call *call, const struct staged_value *value,
-    const struct command *target, enum pending_form form);
+enum answer resp_staged_queue_move(struct resp_call *call,
+    const struct staged_value *value, const struct command *target);
 
 /*
  * Finds the collection and queues its move. PENDING_COUNT and PENDING_LENGTH
  * reply with the number of its elements.
  */
-enum answer
-resp_staged_store(struct resp_call *call, const struct recipe *recipe,
-    const struct command *target, enum pending_form form);
+enum answer resp_staged_store(struct resp_call *call,
+    const struct recipe *recipe, const struct command *target);
 
 #endif

@@ -176,8 +176,7 @@ queue(
 		append_id(&list, options->id, fields);
 	if ((limit->flags & STREAM_BY_ID) != 0)
 		append_id(&list, limit->id, SLICE_EMPTY);
-	return resp_queue_elements(
-	    call, &list, options->is_add ? PENDING_STREAM_ID : PENDING_INTEGER);
+	return resp_queue_elements(call, &list);
 }
 
 enum answer
@@ -246,7 +245,7 @@ resp_run_xdel(struct resp_call *call)
 		}
 		append_id(&list, id, SLICE_EMPTY);
 	}
-	return resp_queue_elements(call, &list, PENDING_INTEGER);
+	return resp_queue_elements(call, &list);
 }
 
 /* Takes "ENTRIESADDED count" and "MAXDELETEDID id". */
@@ -298,19 +297,21 @@ resp_run_xsetid(struct resp_call *call)
 	append_id(&list, last,
 	    stream_id_is_zero(deleted) ? SLICE_EMPTY
 				       : slice_of(bytes, sizeof(bytes)));
-	return resp_queue_elements(call, &list, PENDING_OK);
+	return resp_queue_elements(call, &list);
 }
 
 /* Results */
 
 void
-resp_write_added(const struct resp_pending *pending,
-    const struct reply_command *result, struct buffer *out)
+resp_result_stream_id(const struct resp_pending *pending,
+    struct reply_cursor *results, struct buffer *out)
 {
-	if (result->old.size == STREAM_ID_BYTES)
-		resp_write_stream_id(out, stream_id_load(result->old.data));
+	struct slice id = resp_result_with_bytes(results).old;
+
+	if (id.size == STREAM_ID_BYTES)
+		resp_write_stream_id(out, stream_id_load(id.data));
 	else
-		resp_write_null(out, pending->is_resp3 ? 3 : 2);
+		resp_write_null(out, resp_pending_protocol(pending));
 }
 
 bool

@@ -77,10 +77,4 @@ enum answer resp_write_stream_news(struct resp_call *call,
 /* XREAD as far as it does not wait: in a MULTI and in scripts that is all. */
 enum answer resp_read_streams(struct resp_call *call);
 
-/* Writing */
-
-/* Writes the id that an XADD has come to, or null. */
-void resp_write_added(const struct resp_pending *pending,
-    const struct reply_command *result, struct buffer *out);
-
 #endif

@@ -5,28 +5,29 @@
 #include "common/codec/decimal.h"
 #include "frontend/redis/commands/resp_handlers.h"
 
-#define ROUTE_AND_CLASS(route)                           \
-	(route),                                         \
-	    (route) == ROUTE_TRANSACTION ? REQUEST_WRITE \
-					 : (enum request_class)(route)
+/* The route column of a row: its route, class and form. */
+#define ROW_LOCAL ROUTE_LOCAL, REQUEST_LOCAL, PENDING_OK
+#define ROW_READ ROUTE_READ, REQUEST_READ, PENDING_OK
+#define ROW_WRITE(form) ROUTE_WRITE, REQUEST_WRITE, PENDING_##form
+#define ROW_TRANSACTION(form) ROUTE_TRANSACTION, REQUEST_WRITE, PENDING_##form
 
-#define RESP_COMMAND(name, handler, arity, route, operation, flags,       \
-    categories, tips, first, last, step, uses, ...)                       \
-	{name, sizeof(name) - 1, NULL, resp_run_##handler, arity,         \
-	    ROUTE_AND_CLASS(ROUTE_##route), METRIC_OPERATION_##operation, \
-	    flags, uses, first, last, step, categories, tips, __VA_ARGS__},
+#define RESP_COMMAND(name, handler, arity, route, operation, flags,            \
+    categories, tips, first, last, step, uses, ...)                            \
+	{name, sizeof(name) - 1, NULL, resp_run_##handler, arity, ROW_##route, \
+	    METRIC_OPERATION_##operation, flags, uses, first, last, step,      \
+	    categories, tips, __VA_ARGS__},
 const struct resp_command resp_commands[] = {
 #include "frontend/redis/table/redis_commands.def"
-#define RESP_SUBCOMMAND(                                                      \
-    container, name, handler, arity, route, flags, categories, tips, ...)     \
-	{name, sizeof(name) - 1, container, resp_run_##handler, arity,        \
-	    ROUTE_AND_CLASS(ROUTE_##route), METRIC_OPERATION_OTHER, flags, 0, \
-	    0, 0, 0, categories, tips, __VA_ARGS__},
+#define RESP_SUBCOMMAND(                                                  \
+    container, name, handler, arity, route, flags, categories, tips, ...) \
+	{name, sizeof(name) - 1, container, resp_run_##handler, arity,    \
+	    ROW_##route, METRIC_OPERATION_OTHER, flags, 0, 0, 0, 0,       \
+	    categories, tips, __VA_ARGS__},
 #define RESP_KEY_SUBCOMMAND(container, name, handler, arity, flags,         \
     categories, tips, first, last, step, uses, ...)                         \
 	{name, sizeof(name) - 1, container, resp_run_##handler, arity,      \
-	    ROUTE_AND_CLASS(ROUTE_READ), METRIC_OPERATION_GET, flags, uses, \
-	    first, last, step, categories, tips, __VA_ARGS__},
+	    ROW_READ, METRIC_OPERATION_GET, flags, uses, first, last, step, \
+	    categories, tips, __VA_ARGS__},
 #include "frontend/redis/table/redis_commands.def"
 };
 

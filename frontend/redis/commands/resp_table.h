@@ -141,6 +141,7 @@ struct resp_command {
 	int arity;
 	enum resp_route route;
 	enum request_class class; /* what the route needs from the session */
+	uint8_t form; /* of the reply to a write: write_replies.def */
 	enum metric_operation operation; /* as which it is counted */
 	uint64_t flags; /* of enum resp_flag */
 	uint32_t uses; /* of enum resp_use */

@@ -516,10 +516,10 @@ resp_run_restore(struct resp_call *call)
 		answer = refuse_restore(
 		    call, (command.flags & COMMAND_IF_ABSENT) == 0, &err);
 	} else if (type == VALUE_STRING) {
-		answer = resp_queue(call, &command, 1, PENDING_RESTORED);
+		answer = resp_queue(call, &command, 1);
 	} else {
-		answer = resp_queue_whole(call, command,
-		    elements_named(command.value), PENDING_RESTORED);
+		answer = resp_queue_whole(
+		    call, command, elements_named(command.value));
 	}
 	buffer_deinit(&value);
 	return answer;

@@ -8,8 +8,8 @@
 #define LIST_BYTES (ELEMENTS_BYTES_MAX / 2)
 
 static enum answer
-queue_in_parts(struct resp_call *call, struct command first,
-    struct packed value, enum pending_form form)
+queue_in_parts(
+    struct resp_call *call, struct command first, struct packed value)
 {
 	struct command more = {.op = COMMAND_ELEMENTS,
 	    .database = first.database,
@@ -29,12 +29,12 @@ queue_in_parts(struct resp_call *call, struct command first,
 		buffer_clear(&list, LIST_BYTES);
 	}
 	buffer_deinit(&list);
-	return resp_queued(call, has_room, form);
+	return resp_queued(call, has_room);
 }
 
 enum answer
-resp_queue_whole(struct resp_call *call, struct command first,
-    struct packed value, enum pending_form form)
+resp_queue_whole(
+    struct resp_call *call, struct command first, struct packed value)
 {
 	struct set_input input = {0};
 	struct recipe recipe;
@@ -47,8 +47,8 @@ resp_queue_whole(struct resp_call *call, struct command first,
 	recipe = recipe_copy(call->database, &input);
 	if (resp_staged_is_large(input.view.count, input.view.bytes) &&
 	    resp_staged_is_possible(call, &recipe))
-		return resp_staged_store(call, &recipe, &first, form);
-	return queue_in_parts(call, first, value, form);
+		return resp_staged_store(call, &recipe, &first);
+	return queue_in_parts(call, first, value);
 }
 
 enum answer
@@ -58,5 +58,6 @@ resp_queue_deletion(struct resp_call *call)
 	    .database = call->database,
 	    .key = call->arguments[1]};
 
-	return resp_queue(call, &deletion, 1, PENDING_REPLIED);
+	call->form = PENDING_REPLIED;
+	return resp_queue(call, &deletion, 1);
 }

@@ -16,44 +16,6 @@
 /* Redis refuses longer strings too, by default. */
 #define REDIS_STRING_BYTES_MAX (INT64_C(512) << 20)
 
-/* Gives the group up: FULL where a batch of its own will have room. */
-static enum answer
-give_up(struct resp_call *call)
-{
-	batch_builder_discard_group(call->batch);
-	if (call->batch->end.group_count > 0)
-		return ANSWER_FULL;
-	return resp_refuse_limit(
-	    call, "ERR not applied: the request exceeds the batch size limit");
-}
-
-/* Ends the group; its result will be told in this form. */
-static enum answer
-finish(struct resp_call *call, enum pending_form form)
-{
-	batch_builder_end_group(call->batch);
-	*call->pending = (struct resp_pending){
-	    .form = (uint8_t)form, .is_resp3 = call->session->is_resp3};
-	return ANSWER_QUEUED;
-}
-
-enum answer
-resp_queue(struct resp_call *call, const struct command *commands, size_t count,
-    enum pending_form form)
-{
-	bool has_room = true;
-
-	for (size_t i = 0; i < count && has_room; i++)
-		has_room = batch_builder_add(call->batch, &commands[i]);
-	return resp_queued(call, has_room, form);
-}
-
-enum answer
-resp_queued(struct resp_call *call, bool has_room, enum pending_form form)
-{
-	return has_room ? finish(call, form) : give_up(call);
-}
-
 bool
 resp_check_value(struct resp_call *call, struct slice value)
 {
@@ -76,12 +38,11 @@ on_key(const struct resp_call *call, enum command_op op, struct slice value)
 
 /* Queues that, if key and value are not too large. */
 static enum answer
-queue(struct resp_call *call, const struct command *command,
-    enum pending_form form)
+queue(struct resp_call *call, const struct command *command)
 {
 	if (!resp_check_key(call, 1) || !resp_check_value(call, command->value))
 		return ANSWER_REPLIED;
-	return resp_queue(call, command, 1, form);
+	return resp_queue(call, command, 1);
 }
 
 /* The forms in which SET takes an expiry. */
@@ -178,7 +139,6 @@ resp_run_set(struct resp_call *call)
 {
 	struct command command = on_key(call, COMMAND_PUT, call->arguments[2]);
 	struct set_options options = {0};
-	enum pending_form form = PENDING_OK;
 
 	for (uint32_t i = 3; i < call->count; i++)
 		if (!take_set_option(call, &i, &options))
@@ -189,10 +149,8 @@ resp_run_set(struct resp_call *call)
 		call, options.expiry, &expiry_forms[options.form], &command))
 		return ANSWER_REPLIED;
 	if (options.flags & COMMAND_RETURN_OLD)
-		form = PENDING_OLD;
-	else if (options.flags & (COMMAND_IF_ABSENT | COMMAND_IF_PRESENT))
-		form = PENDING_OK_OR_NULL;
-	return queue(call, &command, form);
+		call->form = PENDING_OLD;
+	return queue(call, &command);
 }
 
 enum answer
@@ -201,7 +159,7 @@ resp_run_setnx(struct resp_call *call)
 	struct command command = on_key(call, COMMAND_PUT, call->arguments[2]);
 
 	command.flags = COMMAND_IF_ABSENT;
-	return queue(call, &command, PENDING_APPLIED);
+	return queue(call, &command);
 }
 
 /* SETEX, PSETEX */
@@ -211,7 +169,7 @@ resp_run_setex(struct resp_call *call)
 	struct command command = on_key(call, COMMAND_PUT, call->arguments[3]);
 
 	return take_expiry(call, 2, form_of(call->command), &command)
-	    ? queue(call, &command, PENDING_OK)
+	    ? queue(call, &command)
 	    : ANSWER_REPLIED;
 }
 
@@ -221,7 +179,7 @@ resp_run_getset(struct resp_call *call)
 	struct command command = on_key(call, COMMAND_PUT, call->arguments[2]);
 
 	command.flags = COMMAND_RETURN_OLD;
-	return queue(call, &command, PENDING_OLD);
+	return queue(call, &command);
 }
 
 /* Takes what GETEX does to the deadline: without an expiry it is PERSIST. */
@@ -262,7 +220,7 @@ resp_run_getex(struct resp_call *call)
 	if (options.expiry == 0 ||
 	    take_expiry(call, options.expiry, &expiry_forms[options.form],
 		&commands[1]))
-		return resp_queue(call, commands, 2, PENDING_OLD);
+		return resp_queue(call, commands, 2);
 	/* A wrong time is one only for a key that is there. */
 	call->out->end = call->out->start + mark;
 	if (resp_may_write(call))
@@ -300,7 +258,7 @@ resp_run_append(struct resp_call *call)
 	    on_key(call, COMMAND_OVERWRITE, call->arguments[2]);
 
 	command.delta = COMMAND_AT_END;
-	return queue(call, &command, PENDING_SIZE);
+	return queue(call, &command);
 }
 
 enum answer
@@ -325,7 +283,7 @@ resp_run_setrange(struct resp_call *call)
 		}
 		command.delta = offset;
 	}
-	return queue(call, &command, PENDING_SIZE);
+	return queue(call, &command);
 }
 
 enum answer
@@ -336,7 +294,7 @@ resp_run_incrbyfloat(struct resp_call *call)
 
 	if (!extended_parse(command.value, &number))
 		return refuse_for_string(call, RESP_ERROR_FLOAT);
-	return queue(call, &command, PENDING_FLOAT);
+	return queue(call, &command);
 }
 
 enum answer
@@ -345,7 +303,7 @@ resp_run_getdel(struct resp_call *call)
 	struct command command = on_key(call, COMMAND_DELETE, SLICE_EMPTY);
 
 	command.flags = COMMAND_RETURN_OLD;
-	return queue(call, &command, PENDING_OLD);
+	return queue(call, &command);
 }
 
 /* Adds a command for each `step` arguments, of which a PUT has two. */
@@ -368,18 +326,18 @@ add_each(struct resp_call *call, enum command_op op, uint32_t step)
 
 /* Queues them as one group. */
 static enum answer
-queue_each(struct resp_call *call, enum command_op op, uint32_t step,
-    enum pending_form form)
+queue_each(struct resp_call *call, enum command_op op, uint32_t step)
 {
 	for (uint32_t i = 1; i < call->count; i += step)
 		if (!resp_check_key(call, i) ||
 		    (step == 2 &&
 			!resp_check_value(call, call->arguments[i + 1])))
 			return ANSWER_REPLIED;
-	/* A key may be named twice: so all are looked at before one is set. */
-	if (form == PENDING_APPLIED && !add_each(call, COMMAND_CHECK, step))
-		return give_up(call);
-	return add_each(call, op, step) ? finish(call, form) : give_up(call);
+	/* MSETNX may name a key twice, so all checks precede all writes. */
+	return resp_queued(call,
+	    (call->form != PENDING_APPLIED ||
+		add_each(call, COMMAND_CHECK, step)) &&
+		add_each(call, op, step));
 }
 
 /* MSET, MSETNX */
@@ -388,14 +346,13 @@ resp_run_mset(struct resp_call *call)
 {
 	if (call->count % 2 == 0)
 		return resp_refuse_count(call);
-	return queue_each(call, COMMAND_PUT, 2,
-	    resp_is_called(call, "msetnx") ? PENDING_APPLIED : PENDING_OK);
+	return queue_each(call, COMMAND_PUT, 2);
 }
 
 enum answer
 resp_run_del(struct resp_call *call)
 {
-	return queue_each(call, COMMAND_DELETE, 1, PENDING_AFFECTED);
+	return queue_each(call, COMMAND_DELETE, 1);
 }
 
 /* INCR, DECR, INCRBY, DECRBY */
@@ -413,7 +370,7 @@ resp_run_incr(struct resp_call *call)
 			    call, "ERR decrement would overflow");
 		command.delta = -command.delta;
 	}
-	return queue(call, &command, PENDING_INTEGER);
+	return queue(call, &command);
 }
 
 /* Takes the conditions of EXPIRE; false after it has written the error. */
@@ -464,7 +421,7 @@ resp_run_expire(struct resp_call *call)
 
 	return take_expire_conditions(call, &command.flags) &&
 		take_expiry(call, 2, form_of(call->command), &command)
-	    ? queue(call, &command, PENDING_AFFECTED)
+	    ? queue(call, &command)
 	    : ANSWER_REPLIED;
 }
 
@@ -473,7 +430,7 @@ resp_run_persist(struct resp_call *call)
 {
 	struct command command = on_key(call, COMMAND_PERSIST, SLICE_EMPTY);
 
-	return queue(call, &command, PENDING_AFFECTED);
+	return queue(call, &command);
 }
 
 /* FLUSHDB, FLUSHALL: no bounds are those of all databases. */
@@ -490,7 +447,7 @@ resp_run_flushdb(struct resp_call *call)
 		command.database = call->database;
 		command.key = key_space_start(call->database);
 	}
-	return resp_queue(call, &command, 1, PENDING_OK);
+	return resp_queue(call, &command, 1);
 }
 
 /* Copies argument 1 to `key` of a database; the open group goes on. */
@@ -517,8 +474,7 @@ resp_run_move(struct resp_call *call)
 	if (database == call->database)
 		return resp_refuse(call, RESP_ERROR_SAME_KEY);
 	copy = copy_of(call, call->arguments[1], database);
-	return resp_queue(
-	    call, (struct command[]){copy, gone}, 2, PENDING_APPLIED);
+	return resp_queue(call, (struct command[]){copy, gone}, 2);
 }
 
 enum answer
@@ -543,7 +499,7 @@ resp_run_copy(struct resp_call *call)
 		return resp_refuse(call, RESP_ERROR_SAME_KEY);
 	if (resp_bulk_copy(call, &copy, &answer))
 		return answer;
-	return queue(call, &copy, PENDING_APPLIED);
+	return queue(call, &copy);
 }
 
 /*
@@ -555,8 +511,8 @@ resp_run_rename(struct resp_call *call)
 {
 	struct slice key = call->arguments[1];
 	bool is_same = slice_equal(key, call->arguments[2]);
-	bool is_new = resp_is_called(call, "renamenx");
-	uint32_t condition = is_new ? COMMAND_IF_ABSENT : 0;
+	uint32_t condition =
+	    call->form == PENDING_RENAMED_NEW ? COMMAND_IF_ABSENT : 0;
 	struct command commands[] = {
 	    on_key(call, COMMAND_CHECK, SLICE_EMPTY),
 	    copy_of(call, call->arguments[2], call->database),
@@ -569,6 +525,5 @@ resp_run_rename(struct resp_call *call)
 	if (is_same)
 		commands[1] = commands[0];
 	commands[1].flags = condition;
-	return resp_queue(call, commands, is_same ? 2 : 3,
-	    is_new ? PENDING_RENAMED_NEW : PENDING_RENAMED);
+	return resp_queue(call, commands, is_same ? 2 : 3);
 }

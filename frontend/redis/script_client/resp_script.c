@@ -86,7 +86,7 @@ resp_run_script_flush(struct resp_call *call)
 		return ANSWER_WRITES;
 	buffer_append_prefix_end(&end, command.key);
 	command.value = buffer_slice(&end);
-	answer = resp_queue(call, &command, 1, PENDING_OK);
+	answer = resp_queue(call, &command, 1);
 	buffer_deinit(&end);
 	return answer;
 }
