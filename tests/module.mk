@@ -115,11 +115,20 @@ test: #! run the quick tests (MODE=asan or tsan; TESTS=paths)
 	    $(filter $(BUILD)/%,$(SELECTED))
 	@./tests/run.sh $(BUILD) $(or $(TESTS),quick)
 
+# Without these servers, test-all reports the comparison as not run.
+export NEWER_SERVERS ?= $(CURDIR)/build/servers
+test-newer: deps-test ## compare newer commands with Redis 8.8 and Valkey 9.1 (installs them)
+	@./tests/support/newer_servers.sh $(NEWER_SERVERS)
+	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@KVSTORE_BUILD=$(BUILD) COMMANDS=$${COMMANDS:-200000} \
+	    ./tests/system/redis/test_newer_commands -v
+
 # Tests that call `make install` run in parallel, so they must find everything
 # built, including the programs that write the manual pages.
 test-all: deps-all ## run the quick and slow tests (SKIP_QUICK=1: only the slow)
 	@$(MAKE) $(QUIET) -j$$(nproc) programs unit-tests test-programs \
 	    fuzz-targets $(MANUAL_PROGRAMS)
+	@./tests/support/newer_servers.sh $(NEWER_SERVERS) || true
 	@./tests/run.sh $(BUILD) slow $(if $(filter 1,$(SKIP_QUICK)),,quick)
 
 unit: ## run only the unit tests, without installing anything

@@ -26,6 +26,10 @@ class Example:
     def __str__(self):
         return " ".join((self.command, *self.arguments))
 
+    @property
+    def words(self):
+        return (*self.command.split("|"), *self.arguments)
+
     @functools.cached_property
     def is_data_command(self):
         return bool(self.categories & {"@read", "@write"})

@@ -4,6 +4,7 @@ that no entry expects."""
 import collections
 import contextlib
 import fnmatch
+import functools
 import time
 import unittest
 from dataclasses import dataclass
@@ -19,6 +20,7 @@ from matrix.expectations import Expectations
 from matrix.servers import Deployment, redis_version, start_redis
 from matrix.values import SIZES, Value, values_for
 from support.clients.resp_client import RespClient
+from support.redis import references
 
 # Redis refuses OBJECT FREQ unless it evicts by frequency.
 ALWAYS_FAILS = {"object|freq"}
@@ -46,7 +48,23 @@ def values_of(example, part):
             if selection.matches(value.name, selection.VALUES)]
 
 
+def is_runnable(example):
+    """A selection of commands can also run those of Redis 7.0 on the newer
+    servers."""
+    if selection.COMMANDS:
+        return references.is_available(example.words)
+    return references.is_compared(example.words)
+
+
+@functools.cache
+def can_create(value):
+    return value.is_missing or all(map(references.is_available,
+                                       value.creation("key")))
+
+
 def is_meaningful(cell):
+    if not can_create(cell.value):
+        return False
     if cell.context.base == "blocked_retyped":
         return cell.value.size == "inline" and \
             cell.value.stored_as != blocking_kind(cell)
@@ -92,6 +110,7 @@ class ComparingTest(unittest.TestCase):
         self.addCleanup(self.redis.close)
         self.unexpected = collections.defaultdict(list)
         self.has_succeeded = {}
+        self.left_out = set()
         self.seen = {"contexts": set(), "values": set()}
         if selection.CONTEXTS:
             slices = list(map(Slice, selection.CONTEXTS))
@@ -112,7 +131,9 @@ class ComparingTest(unittest.TestCase):
             examples = [example for example in list_examples(client) if
                         selection.matches(example.command, selection.COMMANDS)]
         self.assertTrue(examples, "no command is selected")
-        return examples
+        self.left_out.update(example.command for example in examples
+                             if not is_runnable(example))
+        return list(filter(is_runnable, examples))
 
     def run_slice(self, deployment, driver, examples, part):
         started = time.monotonic()
@@ -151,6 +172,7 @@ class ComparingTest(unittest.TestCase):
             field not in self.seen or fnmatch.filter(self.seen[field], text))
 
     def report(self, name):
+        references.report_left_out(self.left_out)
         problems = [describe(*item) for item in self.unexpected.items()]
         problems += self.expectations.outdated(name, self.is_covered)
         if not selection.VALUES:

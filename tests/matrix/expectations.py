@@ -6,6 +6,8 @@ import os
 import re
 from fnmatch import fnmatchcase
 
+from support.redis.references import NEWER
+
 FOLDER = os.path.dirname(__file__)
 MANUAL = os.path.join(FOLDER, "..", "..", "docs", "commands.md")
 ASPECTS = ("reply", "blocked", "state", "events", "growth")
@@ -81,7 +83,11 @@ class Expectations:
         self.entries = [
             entry for entry in
             read_differences() + read_entries("known_faults.ini")
-            if entry.fields.get("redis", version) == version]
+            if version in entry.fields.get("redis", version).split()]
+        # The newer servers run only some commands, so they check only the
+        # entries that name them.
+        self.checked = [entry for entry in self.entries
+                        if version not in NEWER or "redis" in entry.fields]
 
     def has_entry(self, names, difference):
         return any(entry.match(names, difference) for entry in self.entries)
@@ -99,6 +105,6 @@ class Expectations:
         """The parts of this test's entries that no longer differ.
         is_covered(scope or aspect, text) is whether the run could show that."""
         return ["%s: no longer differs in %s: %s" % (entry.name, field, text)
-                for entry in self.entries
+                for entry in self.checked
                 if entry.fields.get("test", "test_matrix") == test
                 for field, text in entry.unused() if is_covered(field, text)]

@@ -3,17 +3,14 @@
 import functools
 import os
 import re
-import subprocess
 
 from support.clients.resp_client import RespClient, encode
 from support.nodes.cluster_nodes import Cluster
 from support.nodes.node import PATIENCE, SLOWNESS, Node
-from support.preconditions import require_program
-from support.redis import redis_server
+from support.redis import redis_server, references
 from support.redis.redis_replies import Connection
 from support.values.typed_values import takes_large
 
-REDIS_VERSIONS = ("7.0", "8.0")
 # A reply on a large value can take long on an overloaded machine.
 TIMEOUT = 6 * PATIENCE
 MARK = b"$14\r\nend of replies\r\n"
@@ -34,16 +31,12 @@ cluster: {election_timeout: %dms, heartbeat: 100ms, write_timeout: 60s}
 
 
 def redis_version(test):
-    """The version of redis-server, like "7.0". Skips the test if the matrix
-    does not know how that version replies."""
-    require_program("redis-server")
-    output = subprocess.check_output([redis_server.PROGRAM, "--version"],
-                                     text=True)
-    version = re.search(r"v=(\d+\.\d+)", output)[1]
-    if version not in REDIS_VERSIONS:
-        test.skipTest("needs redis-server %s, not %s" % (
-            " or ".join(REDIS_VERSIONS), version))
-    return version
+    """The name of the reference, like "7.0". Skips the test if the matrix does
+    not know how that version replies."""
+    reason = redis_server.lacks(references.DEBIAN + references.NEWER)
+    if reason is not None:
+        test.skipTest(reason)
+    return references.current()
 
 
 class Client(Connection):

@@ -4,7 +4,8 @@ import collections
 import re
 import time
 
-from support.redis.redis_replies import READERS, reader_of
+from support.redis.redis_replies import (
+    READERS, reader_of, without_newer_fields)
 
 DATABASES = (0, 1)
 # For the keys that the matrix needs for itself.
@@ -29,6 +30,7 @@ def describe_deadline(deadline_ms):
 
 def normalize_stream(reply):
     """Hides how a stream is stored, and the time in an id that XADD chose."""
+    reply = without_newer_fields(reply)
     return GENERATED_ID.sub(b"$5\r\nnow-0", RADIX_TREE.sub(rb"\g<1>0", reply))
 
 

@@ -20,6 +20,8 @@ test="$run $node redis-server"
 all="$test python3-xxhash python3-redis python3-yaml prometheus bsdextrautils
     e2fsprogs openssl nginx-light haproxy varnish nutcracker g++ pkg-config
     zsh fish iproute2 jq git"
+# For newer_servers.sh, where Debian's version is recent enough.
+valkey=valkey-server
 torture="$node redis-server e2fsprogs iproute2"
 ext4="$unit e2fsprogs"
 moving="$node redis-server openssl"
@@ -73,7 +75,7 @@ page="$build python3 chromium nginx-light"
 
 known='build run unit node test all torture ext4 moving upgrade deb packages
     bare torn images bench manual engine peers cluster clients queues fuzz fmt
-    tidy lint page'
+    tidy lint page valkey'
 wanted=
 add() {
 	for package; do

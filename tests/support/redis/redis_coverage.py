@@ -4,7 +4,8 @@ than an error, nil, 0 or nothing at all. Redis itself tells which there are."""
 import collections
 import re
 
-from support.redis.redis_grammar import TYPES, WITHOUT, calls_of
+from support.redis import references
+from support.redis.redis_grammar import TYPES, WITHOUT, calls_of, lines_of
 from support.redis.redis_replies import parts_of, text_of
 from support.redis.redis_stock import Aid
 
@@ -16,6 +17,8 @@ CATEGORIES = {"strings": (b"string", b"bitmap"), "hashes": (b"hash",),
 # Nobody has these here, or they wait and so have a part of their own.
 LEFT_OUT = {b"xreadgroup", b"xack", b"xclaim", b"xautoclaim", b"xpending",
             b"xgroup", b"xinfo"}
+# Options that only the newer servers have.
+UNSUPPORTED_OPTIONS = {b"IFDEQ", b"IFDNE"}
 NOTHING = re.compile(rb"([*~%>]-?\d+\r\n|\$-1\r\n|_\r\n|[:,]0\r\n|"
                      rb"\$0\r\n\r\n|\$1\r\n0\r\n|-.*\r\n)*")
 
@@ -40,6 +43,9 @@ class Coverage:
                                    category])
                 names |= {text_of(name).split(b"|")[0]
                           for name in parts_of(listed)[1]}
+        if references.current() in references.NEWER:
+            names = set(filter(references.has_row, names)) & {
+                line[0].lower().encode() for line in lines_of(TYPES)}
         if "sort" not in TYPES:
             names -= {b"sort", b"sort_ro"}
         if "blocking" not in TYPES:
@@ -50,7 +56,8 @@ class Coverage:
     def options(self, name):
         """All words that it knows."""
         docs = self.ask([b"COMMAND", b"DOCS", name])
-        return set(re.findall(rb"\$5\r\ntoken\r\n\$\d+\r\n(.*)\r\n", docs))
+        return set(re.findall(rb"\$5\r\ntoken\r\n\$\d+\r\n(.*)\r\n",
+                              docs)) - UNSUPPORTED_OPTIONS
 
     def note(self, command, reply, queued):
         """`queued` is what an EXEC has answered."""

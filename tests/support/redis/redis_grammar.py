@@ -2,7 +2,7 @@
 
 import os
 
-from support.redis import redis_commands
+from support.redis import redis_commands, references
 from support.redis.redis_stock import Aid, Stock
 from support.redis.redis_type_words import TypeWords
 from support.redis.redis_words import (
@@ -13,6 +13,12 @@ PARTS = {"strings": [STRINGS], "hashes": [HASHES], "sets": [SETS],
          "lists": [LISTS], "sorted_sets": [ZSETS, LEXES], "geo": [GEOS],
          "streams": [STREAMS], "sort": [], "blocking": [], "keys": [],
          "server": []}
+# The newer servers let these commands of Redis 7.0 leave other data.
+if references.current() in references.NEWER:
+    del PARTS["geo"], PARTS["sort"], PARTS["blocking"], PARTS["server"]
+# Valkey is the reference only for commands on strings.
+if references.current() in references.VALKEY:
+    PARTS = {"strings": PARTS["strings"]}
 TYPES = os.environ.get("TYPES", ",".join(PARTS)).split(",")
 WITHOUT = os.environ.get("WITHOUT", "").split(",")  # commands
 GROUPS = [group for name in TYPES for group in PARTS[name]]
@@ -72,6 +78,13 @@ def items_of(text, comma=","):
     return items
 
 
+def lines_of(parts):
+    """The lines of these parts of redis_commands.py, as lists of words."""
+    return [line.split() for name in parts for line in getattr(
+        redis_commands, name.upper()).strip().split("\n")
+        if line.split()[0] not in WITHOUT]
+
+
 class Grammar:
     def __init__(self, chosen):
         self.chosen = chosen
@@ -80,9 +93,14 @@ class Grammar:
         words.mixed = [key for key in sum(GROUPS, ())
                        if key not in LEXES + GEOS]
         self.stock = Stock(words, TYPES)
-        self.lines = [line.split() for name in TYPES for line in getattr(
-            redis_commands, name.upper()).strip().split("\n")
-            if line.split()[0] not in WITHOUT]
+        self.lines = lines_of(TYPES)
+        # With a newer server, a third of the commands are those that it is
+        # the reference for.
+        self.newer_lines = [
+            line for line in self.lines
+            if references.current() in references.NEWER and
+            references.has_row(line[0])]
+        self.left_out = set()
         self.kinds = {
             "k": words.key, "H": words.hash, "S": words.set, "K": words.any,
             "m": words.member, "L": words.limit, "v": words.value,
@@ -130,7 +148,9 @@ class Grammar:
         return [kind.encode()]
 
     def command(self):
-        name, *kinds = self.chosen.choice(self.lines)
+        is_newer = self.newer_lines and self.chosen.random() < 1 / 3
+        name, *kinds = self.chosen.choice(
+            self.newer_lines if is_newer else self.lines)
         # So that there is something most of the time.
         while name in ("FLUSHDB", "FLUSHALL") and self.chosen.random() < 0.9:
             name, *kinds = self.chosen.choice(self.lines)
@@ -207,7 +227,10 @@ class Grammar:
             if command[0] in without or without and \
                     command[0] in BLOCKING and self.chosen.random() < 0.9:
                 continue
-            commands += self.before(command)
+            if not references.is_available(command):
+                self.left_out.add(command[0].decode().lower())
+                continue
+            commands += filter(references.is_available, self.before(command))
             commands.append(command)
             commands += self.after(command, is_spoilt)
         return commands

@@ -4,6 +4,7 @@ came in, and what may differ in them."""
 import re
 
 from support.nodes.node import PATIENCE
+from support.redis import references
 from support.redis.redis_grammar import calls_of
 from support.clients.resp_client import connect, encode
 
@@ -62,6 +63,8 @@ SHAPES = {
                           rb"\*\d+\r\n(\+.*\r\n)+"), b"many"),
 }
 
+SCORE = re.compile(rb"(?:\$\d+\r\n|,)(-?\d+(?:\.\d+)?(?:e[-+]?\d+)?)\r\n")
+NEWER_FIELD = re.compile(rb"\$\d+\r\n(?:idmp|pids|iids)-\w+\r\n:\d+\r\n")
 MINUS_ZERO = re.compile(rb"(\$\d\r\n|,)-?0\r\n")
 
 # Whose elements come in any order, so many in each.
@@ -168,9 +171,30 @@ def without_dumps(reply):
     return b"".join(parts) + reply[at:]
 
 
+def without_newer_details(name, reply):
+    """Hides what the newer servers have changed in the replies that show a
+    value: the digits of scores, and the fields of XINFO STREAM."""
+    if references.current() not in references.NEWER:
+        return reply
+    if name.startswith(b"z"):
+        return SCORE.sub(lambda found: b",%r\r\n" % (float(found[1]) + 0.0),
+                         reply)
+    return without_newer_fields(reply) if name == b"xinfo" else reply
+
+
+def without_newer_fields(reply):
+    """Removes the fields of idempotent producers from XINFO STREAM."""
+    reply, count = NEWER_FIELD.subn(b"", reply)
+    if count == 0:
+        return reply
+    line, rest = reply.split(b"\r\n", 1)
+    width = 1 if line.startswith(b"%") else 2
+    return b"%s%d\r\n%s" % (line[:1], int(line[1:]) - width * count, rest)
+
+
 def shape(name, reply):
     """The reply to that command without what may differ."""
-    reply = without_order(name, reply)
+    reply = without_order(name, without_newer_details(name, reply))
     if name == b"dump":
         return without_dumps(reply)
     if name.lstrip(b"b").startswith(b"z"):
@@ -186,7 +210,7 @@ def difference(outline, ours, theirs):
     """The least part of two replies that differs, as its outline and what is
     there; None if none does. A script and an EXEC have in theirs those of
     what they did."""
-    if ours == theirs:
+    if ours == theirs or outline is None:
         return None
     if isinstance(outline, tuple):
         (line, parts), (other, others) = parts_of(ours), parts_of(theirs)

@@ -10,20 +10,17 @@ import time
 
 from support.nodes.node import die_with_parent
 from support.nodes.ports import free_port
-
-PROGRAM = shutil.which("redis-server")
-# Whose replies ours are.
-VERSION = "7.0."
+from support.redis import references
+from support.redis.references import PROGRAM
 
 
-def lacks():
+def lacks(accepted=("7.0",)):
     """Why there is nothing to compare with; None if there is."""
     if PROGRAM is None:
         return "redis-server is not installed"
-    said = subprocess.run([PROGRAM, "--version"], capture_output=True,
-                          text=True).stdout
-    if "v=" + VERSION not in said:
-        return "redis-server is not %sx: %s" % (VERSION, said.strip())
+    if references.current() not in accepted:
+        return "needs redis-server %s, not %s" % (" or ".join(accepted),
+                                                  references.current())
     return None
 
 

@@ -1,0 +1,103 @@
+"""The servers whose replies tests compare with, and which commands each of them
+is the reference for.
+
+Most commands have the replies of Redis 7.0, and are compared with Debian's
+redis-server. Commands and options that are newer have those of Redis 8.8 or, if
+only Valkey has them, of Valkey 9.1. REDIS_SERVER names the program to compare
+with; `make test-newer` sets it.
+"""
+
+import functools
+import os
+import re
+import shutil
+import subprocess
+
+PROGRAM = shutil.which(os.environ.get("REDIS_SERVER", "redis-server"))
+
+DEBIAN = ("7.0", "8.0")
+REDIS_8 = ("8.8",)
+VALKEY = ("valkey",)
+NEWER = REDIS_8 + VALKEY
+
+# Rows of command names, a regular expression for their arguments in lower case,
+# and their references. The first match counts; without one, it is DEBIAN.
+ANY = ".*"
+ROWS = [
+    ("client", "(no-touch|setinfo)( .*)?", ("8.0", *REDIS_8)),
+    # kvstore lacks these, and the newer servers would not refuse them.
+    ("zrank zrevrank", r"\S+ \S+ .+", ()),
+    # Consumer groups
+    ("xack xautoclaim xclaim xgroup xpending xreadgroup", ANY,
+     DEBIAN + REDIS_8),
+    ("xackdel xdelex", ANY, REDIS_8),
+    # Field expiry
+    ("hexpire hexpireat hexpiretime hgetdel hgetex hpersist hpexpire "
+     "hpexpireat hpexpiretime hpttl hsetex httl", ANY, REDIS_8),
+]
+
+
+@functools.cache
+def current():
+    """The name of the reference that PROGRAM is, such as "7.0" or "valkey".
+    Another version has its number, and a missing program None."""
+    if PROGRAM is None:
+        return None
+    output = subprocess.check_output([PROGRAM, "--version"], text=True)
+    version = tuple(map(int, re.search(r"v=(\d+)\.(\d+)", output).groups()))
+    if output.startswith("Valkey"):
+        return "valkey" if version >= (9, 1) else "valkey %d.%d" % version
+    return "%d.%d" % min(version, (8, 8))
+
+
+@functools.cache
+def rows_of(name):
+    return [(re.compile(pattern), references)
+            for names, pattern, references in ROWS if name in names.split()]
+
+
+def as_word(argument):
+    """An argument in lower case, or "?" if it cannot be an option."""
+    text = argument.decode("latin-1") if isinstance(argument, bytes) else \
+        str(argument)
+    return text.lower() if re.fullmatch("[!-~]{1,32}", text) else "?"
+
+
+def references_of(command):
+    """`command` is a list of words, as strings or bytes."""
+    for pattern, references in rows_of(as_word(command[0])):
+        if pattern.fullmatch(" ".join(map(as_word, command[1:]))):
+            return references
+    return DEBIAN
+
+
+def has_row(name):
+    """Whether a row assigns some form of the command to the current server."""
+    return any(current() in references
+               for _, references in rows_of(as_word(name)))
+
+
+def is_compared(command):
+    """Whether the current server is a reference for the command."""
+    return current() in references_of(command)
+
+
+def is_available(command):
+    """Whether a test may send the command to the current server. The newer
+    servers also run the commands of Redis 7.0."""
+    return not {current(), "7.0"}.isdisjoint(references_of(command))
+
+
+def describes(name):
+    """Whether COMMAND INFO is compared for a command, or "container|name".
+    The oldest reference of the name without arguments has its metadata."""
+    return current() == references_of(name.split(b"|"))[0]
+
+
+def report_left_out(names):
+    """Prints the line that tests/run.sh shows for commands that were not
+    compared. The newer servers are not expected to cover all."""
+    if names and current() not in NEWER:
+        print("NOT RUN: Redis %s lacks these commands, or options of them "
+              "(make test-newer): %s" % (current(), " ".join(sorted(names))),
+              flush=True)
