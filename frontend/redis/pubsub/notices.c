@@ -16,10 +16,12 @@
 #define KEYSPACE "__keyspace@"
 #define KEYEVENT "__keyevent@"
 
-/* Changes of one turn; then others have theirs. */
+/* Changes handled in one loop iteration, so that other work is not starved. */
 #define CHANGES_MAX 512u
 
-/* The store begins to tell of changes when somebody asks: so it is awaited. */
+/*
+ * The store starts its change feed on demand. SUBSCRIBE waits this long for it.
+ */
 #define AWAIT_MS 3000u
 
 /* Until the parameter is read again after a failure. */
@@ -30,30 +32,34 @@ struct notices {
 	void (*on_message)(void *context, const struct message *message);
 	void (*on_loss)(void *context, subscription_filter *is_affected);
 	void *context;
-	struct watcher *watcher; /* NULL: no client of ours wants any */
-	struct loop_timer *next; /* for more changes in another turn */
-	uint64_t begun_ms; /* of the watcher */
-	bool is_heard; /* what changes, from now on; or it is not to be had */
-	bool is_live; /* the watcher has a place, and `classes` is of it */
-	bool has_place; /* the first of the two */
-	uint64_t wanted; /* subscriptions that may hear one */
-	unsigned classes; /* those that are told now */
-	/* A copy: behind it may come the deletion that makes it a move. */
+	struct watcher *watcher; /* NULL without local subscribers */
+	struct loop_timer *next; /* continues in a later loop iteration */
+	uint64_t begun_ms; /* when the watcher was created */
+	bool is_heard; /* the feed has started, or waiting for it timed out */
+	/* The watcher has a cursor, and `classes` is valid at it. */
+	bool is_live;
+	bool has_place; /* the watcher has a cursor */
+	uint64_t wanted; /* subscriptions that may match an event */
+	unsigned classes; /* the enabled event classes */
+	/*
+	 * A pending copy. If its source is deleted next, it was a RENAME or
+	 * MOVE.
+	 */
 	bool has_copy;
 	uint8_t copy_database;
 	struct buffer copy_key;
 	/*
-	 * What was taken for another list: that it is there is told before.
-	 * NULL: nothing was.
+	 * The pending pop event of an LMOVE, which is sent after the push
+	 * event. NULL if there is none.
 	 */
 	const char *taken_event;
-	bool taken_is_last; /* its list is gone */
+	bool taken_is_last; /* the pop emptied the list */
 	uint8_t taken_database;
 	struct buffer taken_key;
 	struct buffer channel;
 };
 
-/* What is told */
+/* Sending events */
 
 static void
 send(struct notices *notices, const char *space, uint8_t database,
@@ -80,7 +86,7 @@ tell(struct notices *notices, unsigned class, const char *event,
 		send(notices, KEYEVENT, database, slice_of_string(event), key);
 }
 
-/* The event by which Redis knows what an operation on a string did. */
+/* Returns the Redis event name of an operation on a string. */
 static const char *
 string_event(const struct change *change)
 {
@@ -98,7 +104,7 @@ string_event(const struct change *change)
 	}
 }
 
-/* Redis puts an element where it goes before it tells that it was taken. */
+/* LMOVE within one list: Redis sends the push event before the pop event. */
 static void
 tell_moved_within(struct notices *notices, const struct change *change)
 {
@@ -162,7 +168,9 @@ tell_delete(struct notices *notices, const struct change *change)
 	tell(notices, NOTICE_GENERIC, "del", change->database, change->key);
 }
 
-/* A copy is told once it is known whether it was a move. */
+/*
+ * Sends the events of the pending copy. `next` decides whether it was a move.
+ */
 static void
 tell_copy(struct notices *notices, const struct change *next)
 {
@@ -191,7 +199,10 @@ keep_copy(struct notices *notices, const struct change *change)
 	buffer_append_slice(&notices->copy_key, change->key);
 }
 
-/* Whether the next change puts what this has taken into another list. */
+/*
+ * Defers the pop event and returns true if the next change pushes the popped
+ * element to another list.
+ */
 static bool
 keep_taken(struct notices *notices, const struct change *change)
 {
@@ -276,9 +287,9 @@ tell_change(struct notices *notices, const struct change *change)
 		tell_copy(notices, NULL);
 }
 
-/* Following the store */
+/* Following the change feed */
 
-/* Whether a name may be that of a notice, or a pattern match one. */
+/* Returns true if the channel or pattern may match a keyspace event. */
 static bool
 is_wanted(enum subscription kind, struct slice name)
 {
@@ -302,7 +313,7 @@ is_wanted(enum subscription kind, struct slice name)
 	return false;
 }
 
-/* The same, for the event "expired". */
+/* Like is_wanted(), for the event "expired" only. */
 static bool
 wants_expired(enum subscription kind, struct slice name)
 {
@@ -329,7 +340,7 @@ leave(struct notices *notices)
 	loop_timer_stop(notices->next);
 }
 
-/* Those who subscribe need wait no more. */
+/* Wakes the sessions whose SUBSCRIBE waits for the feed. */
 static void
 begin(struct notices *notices)
 {
@@ -385,7 +396,7 @@ handle_event(struct notices *notices, const struct watch_event *event)
 	}
 }
 
-/* Reads the parameter for the place at which the watcher has begun. */
+/* Reads notify-keyspace-events once the watcher has its first cursor. */
 static bool
 go_live(struct notices *notices)
 {

@@ -1,11 +1,12 @@
 /*
- * notices - key-space notifications, as Redis has them: who has subscribed to
- * __keyspace@0__:KEY hears what happens to the key, and to __keyevent@0__:EVENT
- * to which keys that happens.
+ * notices - Redis keyspace notifications. A subscriber of __keyspace@0__:KEY
+ * receives the events of that key, and a subscriber of __keyevent@0__:EVENT
+ * receives the keys that had that event.
  *
- * Every node applies the whole log, and tells its own subscribers of all that
- * changes, from wherever. Which events are told is a setting of the store, the
- * parameter notify-keyspace-events: so it holds on all nodes, and for good.
+ * Events are derived from the change feed. Every node applies the whole log, so
+ * it notifies its own subscribers of all changes, whichever node received the
+ * write. The parameter notify-keyspace-events selects the events. It is kept in
+ * the store, so it applies to all nodes and survives restarts.
  *
  * A change of the parameter is in the feed too, so it applies to exactly the
  * writes after it.
@@ -42,13 +43,14 @@ struct notices *notices_create(struct front *front,
 void notices_close(struct notices *notices);
 
 /*
- * Whether all that comes from now on is heard by who subscribes to these names.
- * Else he has to wait: all sessions are woken then.
+ * Returns true if a subscription to these names would receive all events from
+ * now on. Otherwise the client must wait: all sessions are woken when the feed
+ * starts, or when waiting for it times out.
  */
 bool notices_are_heard(struct notices *notices, enum subscription kind,
     const struct slice *names, uint32_t count);
 
-/* A client of this worker has subscribed to that name, or has ended that. */
+/* Records that a client of this worker has subscribed or unsubscribed. */
 void notices_subscribed(struct notices *notices, enum subscription kind,
     struct slice name, bool begins);
 

@@ -71,7 +71,7 @@ topic_close(struct subscribers *subscribers, struct topic *topic)
 	name_table_remove(&subscribers->topics, &topic->named);
 }
 
-/* NULL: he does not hear it. Of two lists, the shorter one tells. */
+/* Returns the subscription, or NULL. Searches the shorter of the two lists. */
 static struct hearing *
 hearing_of(const struct resp_subscriber *subscriber, const struct topic *topic)
 {

@@ -1,9 +1,9 @@
 /*
- * subscribers - which clients of a worker hear what: the channels and the
- * patterns that they have subscribed to.
+ * subscribers - the channels and patterns that the clients of one worker have
+ * subscribed to, indexed both by topic and by client.
  *
- * Ownership  A subscriber is the caller's, who removes him from all his topics
- *            before he frees him. Names are copied.
+ * Ownership  The caller owns a subscriber, and removes it from all its topics
+ *            before freeing it. Names are copied.
  * Threads    None inside.
  */
 #ifndef FRONTEND_REDIS_PUBSUB_SUBSCRIBERS_H
@@ -46,10 +46,12 @@ struct resp_subscriber {
 	struct resp *resp;
 	struct hearings hearings[SUBSCRIPTION_KINDS];
 	uint32_t counts[SUBSCRIPTION_KINDS];
-	/* What he has published himself, until he has the reply to that. */
+	/*
+	 * Messages from the client to itself, held until its reply is written.
+	 */
 	struct buffer owed;
-	uint64_t judged_ms; /* when his rights were last looked at ... */
-	uint32_t rights; /* ... and which those were */
+	uint64_t judged_ms; /* when its ACL was last checked */
+	uint32_t rights; /* identity.changes at that check */
 	TAILQ_ENTRY(resp_subscriber) link;
 };
 
@@ -60,16 +62,16 @@ struct subscribers {
 };
 
 void subscribers_init(struct subscribers *subscribers);
-/* When there is no subscriber any more. */
+/* Call after all subscribers are closed. */
 void subscribers_deinit(struct subscribers *subscribers);
 
 struct resp_subscriber *
 resp_subscriber_create(struct subscribers *subscribers, struct resp *resp);
-/* One who hears nothing; NULL is allowed. */
+/* The subscriber must have no subscriptions left. Accepts NULL. */
 void resp_subscriber_close(
     struct subscribers *subscribers, struct resp_subscriber *subscriber);
 
-/* NULL: nobody has subscribed to it. */
+/* Returns NULL if the name has no subscribers. */
 struct topic *subscribers_find(const struct subscribers *subscribers,
     enum subscription kind, struct slice name);
 
@@ -77,12 +79,12 @@ bool subscribers_have(const struct subscribers *subscribers,
     const struct resp_subscriber *subscriber, enum subscription kind,
     struct slice name);
 
-/* False: he has subscribed to it already. */
+/* Returns false if the subscription already exists. */
 bool subscribers_add(struct subscribers *subscribers,
     struct resp_subscriber *subscriber, enum subscription kind,
     struct slice name);
 
-/* False: he has not subscribed to it. */
+/* Returns false if there is no such subscription. */
 bool subscribers_remove(struct subscribers *subscribers,
     struct resp_subscriber *subscriber, enum subscription kind,
     struct slice name);

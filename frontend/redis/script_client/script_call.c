@@ -17,7 +17,7 @@
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/write_client/write_client.h"
 
-/* What a pool keeps: so many calls, each buffer up to that. */
+/* Limits of the pool: the number of calls, and the size of each buffer kept. */
 #define POOL_CALLS_MAX 4096
 #define KEEP_BYTES_MAX 1024
 
@@ -132,7 +132,7 @@ script_call_is_oldest(const struct script_call *call)
 	return session_slot_is_due(call->resp->session, call->slot);
 }
 
-/* What the script wrote has taken effect: so its messages go out. */
+/* Publishes the script's messages, now that its writes have committed. */
 static void
 publish(const struct script_call *call)
 {
@@ -198,7 +198,7 @@ script_call_deliver(struct script_call *call, const struct write_result *result)
 	    : SLICE_EMPTY;
 	publish(call);
 	script_stats_add(resp->tcp, scripts->notes);
-	/* The session may be gone behind this. */
+	/* This call may free the session. */
 	session_fill_slot(resp->session, call->slot, result);
 	script_call_free(call);
 }

@@ -33,20 +33,21 @@ struct script_call {
 	struct script_call_pool *pool;
 	struct resp *resp;
 	uint32_t slot; /* of its reply in the session */
-	uint64_t number; /* counts all */
+	uint64_t number; /* in order of submission */
 	struct buffer request; /* encoded */
 	struct buffer reply;
 	struct buffer
 	    notes; /* script_publication_take(), script_called_take() */
-	struct buffer new_names; /* by which texts are to be kept */
+	/* Names under which script texts are to be stored. */
+	struct buffer new_names;
 	const struct batch_builder *system_writes; /* of a MULTI, or NULL */
 	bool runs_alone;
-	bool is_slow; /* it has been, in some run */
-	unsigned defeats; /* how often somebody else was faster */
-	bool stays; /* the leader's turn was too short for it */
+	bool is_slow; /* it was slow in some attempt */
+	unsigned defeats; /* conflicts with other writers */
+	bool stays; /* it timed out on the leader, so it runs locally */
 	uint64_t ticket; /* of the keys that it has reserved, or TICKET_NONE */
-	unsigned reserved; /* how often it has done that */
-	unsigned losses; /* of workers that had it */
+	unsigned reserved; /* how often it has reserved keys */
+	unsigned losses; /* workers that died while they had it */
 	uint64_t sent_ms; /* when its last run began */
 	uint64_t due_ms;
 	struct staged_values staged;
@@ -54,7 +55,7 @@ struct script_call {
 
 TAILQ_HEAD(script_calls, script_call);
 
-/* Calls that are over, whose memory the next ones take. */
+/* Finished calls, kept to reuse their memory. */
 struct script_call_pool {
 	struct script_calls calls;
 	uint32_t count;
@@ -68,7 +69,7 @@ void script_call_free(struct script_call *call);
 void script_calls_free(struct script_calls *calls);
 void script_call_pool_deinit(struct script_call_pool *pool);
 
-/* Whether no other one of its session is due before it. */
+/* Returns true if the call's reply is the next one due in its session. */
 bool script_call_is_oldest(const struct script_call *call);
 
 /*
@@ -78,11 +79,11 @@ bool script_call_is_oldest(const struct script_call *call);
 void script_call_deliver(
     struct script_call *call, const struct write_result *result);
 
-/* The same for all of a list. */
+/* Calls script_call_deliver() for each call of the list. */
 void script_calls_deliver(
     struct script_calls *calls, const struct write_result *result);
 
-/* They have changed nothing, for that reason. */
+/* Fails the calls with `err`. They have changed nothing. */
 void script_calls_fail(struct script_calls *calls, const struct error *err);
 
 #endif

@@ -24,24 +24,25 @@
 #define TICK_MS 50
 
 /*
- * A worker that says nothing for so long is busy with somebody else's slow
- * script, or it would have said that it is with one of these.
+ * A worker that is silent for this long is busy with a slow script of another
+ * frontend. If the slow script were in our round, it would have reported that.
  */
 #define SILENCE_MS 1000u
 
-/* What one message to a worker has, unless a single script has more. */
+/* Size limit of one message to a worker, unless a single script exceeds it. */
 #define ROUND_BYTES_MAX (4u << 20)
 
 /*
- * In a cluster, who has lost so often goes to the leader, and for a while all
- * others with him: they would lose likewise. Where it runs none, it is left
- * alone for a moment.
+ * In a cluster, a script that has conflicted DEFEATS_MAX times runs on the
+ * leader. All other scripts follow it for CONTENDED_MS, because they would
+ * conflict too. A leader that runs none of them is not tried again for
+ * REFUSED_MS.
  */
 #define DEFEATS_MAX 2
 #define CONTENDED_MS 1000
 #define REFUSED_MS 100
 
-/* With how many workers a script may die before it is to blame. */
+/* A script is failed after this many workers have died while they had it. */
 #define LOSSES_MAX 3
 
 /*
@@ -135,7 +136,7 @@ requeue(void *context, struct script_calls *calls)
 
 /* Start and end */
 
-/* Anew where it was connected. */
+/* Connects to the worker, closing any previous connection. */
 static void
 runner_connect(struct runner *runner)
 {
@@ -230,9 +231,9 @@ script_client_close(struct script_client *client)
 	mem_free(client);
 }
 
-/* Taking scripts */
+/* Submitting scripts */
 
-/* Says who asks, if he may not do everything. */
+/* Adds the caller's ACL to the request, if the caller is restricted. */
 static enum status
 add_user(struct session *session, struct script_request *request,
     struct buffer *memory, struct error *err)
@@ -338,11 +339,11 @@ script_client_submit_multi(struct resp *resp,
 	return submit_call(resp, &request, NULL, system_writes);
 }
 
-/* Sending them */
+/* Sending scripts to workers */
 
 /*
- * Whether its client has so many replies to read that no more are made: a
- * result cannot be held back once it is there.
+ * Returns true if the client has too much unread output for another script to
+ * run. A result cannot be held back once it has arrived.
  */
 static bool
 has_backlog(const struct script_call *call)
@@ -572,7 +573,7 @@ script_client_on_keys_free(struct script_client *client)
 	script_commits_resume(&client->commits);
 }
 
-/* What a worker says */
+/* Replies from workers */
 
 /* Its round is over: moves the calls to `calls`, which is empty. */
 static void
@@ -589,7 +590,7 @@ release(struct runner *runner, struct script_calls *calls)
 	wake(runner->client);
 }
 
-/* For one of them it will take longer: the others go elsewhere. */
+/* One script of the round is slow: requeues the others for another worker. */
 static void
 await_slow(struct runner *runner, uint32_t number)
 {
@@ -776,7 +777,9 @@ script_client_kill(struct script_client *client)
 
 		if (runner->state != RUNNER_SLOW)
 			continue;
-		/* The worker notices that nobody waits for it any more. */
+		/*
+		 * Reconnecting shows the worker that the script is abandoned.
+		 */
 		runner_connect(runner);
 		end_slow(runner, "the script was killed by SCRIPT KILL");
 		count++;

@@ -1,20 +1,21 @@
 /*
- * script_client - the way of scripts: to a worker that runs them, and from
- * there, as groups under conditions, to the write client.
+ * script_client - sends scripts to a script worker, and submits their writes to
+ * the write client as conditional groups.
  *
- * Scripts that wait go together, and those that share keys become one group,
- * which takes effect if everything is as it was when they ran. If not, they run
- * again on what is there now. The next round begins when the one before it is
- * written, so that a client does not stand in his own way. For who is slow
- * nobody waits: the others go to another worker. Who loses time and again runs
- * on the leader, or reserves its keys (script_commit.h).
+ * Scripts are optimistic transactions. Queued scripts are sent together, as a
+ * round. Those that share keys become one group, which commits only if all that
+ * they read is unchanged. After a conflict they run again on the current data.
+ * The next round starts when the previous one is written, so that a client does
+ * not conflict with its own scripts. A slow script delays no others: they move
+ * to another worker. A script that conflicts repeatedly runs on the leader, or
+ * reserves its keys (script_commit.h).
  *
- * Replies come in the order of requests; what else a session asks for waits
- * until its scripts have theirs.
+ * Replies keep the order of requests. Any other request of a session waits
+ * until the session's scripts have their replies.
  *
- * Failure    A worker that is lost takes no script with it: it runs elsewhere,
- *            but for one that was slow, or was lost twice; that has changed
- *            nothing.
+ * Failure    If a worker dies, its scripts run on another one. A script that
+ *            was slow, or that has lost LOSSES_MAX workers, fails instead, and
+ *            has changed nothing.
  * Threads    All on the loop's thread.
  * Limits     A script waits as long as a write does.
  */
@@ -40,9 +41,10 @@ struct script_client *script_client_create(struct tcp_shared *tcp);
 void script_client_close(struct script_client *client);
 
 /*
- * Has a script of the session run; `script` says what it is, but for whose. Its
- * arguments are copied, or the words of a command; NULL: they are encoded in
- * `script`. SUBMITTED: its result comes. WAITS: others have replies due before.
+ * Queues a script of the session. `script` describes it, except for the user,
+ * which is filled in here. `arguments`, or the words of a command, are copied;
+ * pass NULL if they are already encoded in `script`. Returns SUBMITTED if a
+ * result will follow, or WAITS if other replies are due first.
  */
 enum answer script_client_submit(struct resp *resp,
     const struct script_request *script, const struct slice *arguments);
@@ -59,7 +61,7 @@ enum answer script_client_submit_multi(struct resp *resp,
 /* A reservation has ended: scripts that were held back by one run again. */
 void script_client_on_keys_free(struct script_client *client);
 
-/* Ends the slow ones; how many that were. */
+/* SCRIPT KILL: aborts the slow scripts and returns their number. */
 unsigned script_client_kill(struct script_client *client);
 
 #endif

@@ -26,46 +26,48 @@
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/write_client/write_client.h"
 
-/* A group of so many commands or bytes reserves after its first defeat. */
+/* A group of this size reserves its keys after its first conflict. */
 #define HEAVY_COMMANDS 512U
 #define HEAVY_BYTES (256U << 10U)
 
 /*
- * Who loses with so many reservations loses to writers that heed none: then
- * nobody waits for him any longer.
+ * A script that still conflicts after this many reservations is racing with
+ * writers that ignore them. It then stops reserving, so that it no longer
+ * delays others.
  */
 #define RESERVATIONS_MAX 4U
 
 /*
- * Keys are reserved for twice as long as the lost run took, and so much more:
- * the node may hang meanwhile, but for the worker that renews the lease.
+ * Keys are reserved for twice the duration of the failed attempt, plus this
+ * margin: the node may stall that long, except for the worker that renews the
+ * lease.
  */
 #define RESERVED_MS_MIN 300U
 
-/* Scripts that share keys, and their group while it is under way. */
+/* Scripts that share keys, and their group while it is in flight. */
 struct script_set {
 	struct write_waiter waiter; /* first: it is the token */
 	struct script_commits *commits;
 	struct script_calls calls;
-	struct staging *staging; /* of what is large in its group, or NULL */
-	bool is_done; /* but for texts that are to be kept */
-	struct buffer keys; /* that it reserves if it loses */
+	struct staging *staging; /* of the group's large values, or NULL */
+	bool is_done; /* committed, except for script texts to store */
+	struct buffer keys; /* to reserve after a conflict */
 	TAILQ_ENTRY(script_set) link; /* while it is held */
 };
 
 static const struct write_result done = {.outcome = WRITE_JUDGED};
 
-/* A reply that is taken apart. */
+/* State while a worker's reply is split into sets. */
 struct sorting {
 	struct script_commits *commits;
 	struct script_calls again;
 	struct script_set **sets;
 	uint32_t set_count;
-	bool is_done; /* what it says has taken effect */
+	bool is_done; /* the writes have already committed */
 	bool has_aborted; /* a script was aborted after others had run */
 };
 
-/* Somebody else was faster. */
+/* Returns true on a conflict: another write changed what the scripts read. */
 static bool
 has_lost(const struct write_result *result)
 {
@@ -74,15 +76,15 @@ has_lost(const struct write_result *result)
 }
 
 /*
- * It was the first large value of the store, which is asked to take such from
- * now on.
+ * Returns true if the group failed as the store's first large value. The
+ * upgrade of the collection format is then requested, so a retry can succeed.
  */
 static bool
 came_early(const struct script_set *set, const struct write_result *result)
 {
 	const struct reply_group *group = &result->group;
 
-	/* By the older rules each command writes all of the value again. */
+	/* In the older format, each command rewrites the whole value. */
 	return result->outcome == WRITE_JUDGED &&
 	    (group->result == GROUP_TOO_LARGE ||
 		(group->result == GROUP_REFUSED &&
@@ -119,7 +121,7 @@ count_result(struct script_commits *commits)
 		commits->on_settled(commits->context);
 }
 
-/* Later scripts of its sessions wait for it, and those of others do not. */
+/* Makes later scripts of the same sessions wait, but not those of others. */
 static void
 step_aside(struct script_set *set)
 {
@@ -133,8 +135,9 @@ step_aside(struct script_set *set)
 /* Reservations */
 
 /*
- * Whether its next defeat has it reserve. A light one has a turn on the leader
- * before, which costs less; where there is none it loses twice.
+ * Returns true if the set should reserve its keys after its next conflict. A
+ * light set first tries the leader, which is cheaper; without a cluster it
+ * conflicts twice.
  */
 static bool
 is_to_reserve(const struct script_set *set, const struct batch *commands)
@@ -146,7 +149,10 @@ is_to_reserve(const struct script_set *set, const struct batch *commands)
 	    commands->commands.size >= HEAVY_BYTES;
 }
 
-/* Whether it writes what somebody has reserved before any of its scripts. */
+/*
+ * Returns true if the set writes a key under a reservation that is older than
+ * those of its own scripts.
+ */
 static bool
 is_held(const struct script_set *set, const struct batch *commands)
 {
@@ -204,9 +210,10 @@ on_barrier(struct write_waiter *waiter, const struct write_result *result)
 }
 
 /*
- * Sends a group that does nothing. By its result the writes are applied that
- * were under way when the keys were reserved: all of this worker, and most
- * likely those of others. False if it is not taken.
+ * Sends a no-op group as a barrier. When its result arrives, the writes that
+ * were in flight when the keys were reserved are applied: all of this worker's,
+ * and most likely those of others. Returns false if the write client refuses
+ * it.
  */
 static bool
 send_barrier(struct script_set *set,
@@ -229,7 +236,9 @@ send_barrier(struct script_set *set,
 	return true;
 }
 
-/* Has the first of its scripts reserve the keys; false if it does not. */
+/*
+ * Reserves the keys for the set's first script. Returns false if it does not.
+ */
 static bool
 reserve(struct script_set *set)
 {
@@ -274,7 +283,7 @@ separate(struct script_set *set, const struct write_result *result)
 	return true;
 }
 
-/* Does what the result of its group, or of a piece of it, asks for. */
+/* Acts on the result of the set's group, or of one of its staged pieces. */
 static void
 conclude(struct script_set *set, const struct write_result *result)
 {
@@ -338,7 +347,9 @@ sort_call(struct sorting *sorting, struct script_call *call,
 	TAILQ_INSERT_TAIL(&set_find(sorting, result->set)->calls, call, link);
 }
 
-/* Notes what its user may not do, once: not again where it runs anew. */
+/*
+ * Records the script's ACL denials, but not again on a retry after a conflict.
+ */
 static void
 note_refusals(const struct script_call *call, struct slice refusals)
 {
@@ -368,7 +379,7 @@ add_group(const struct script_set *set, const struct batch *commands,
 		return false;
 	while (commands->command_count > 0 &&
 	    batch_cursor_next(&cursor, &command, &group_end))
-		/* What scripts write is clients' data. */
+		/* Scripts may write only to client databases. */
 		if ((command.database >= set->commits->databases &&
 			!staged_key_is_target(&command)) ||
 		    !batch_builder_add(batch, &command))
@@ -380,7 +391,7 @@ add_group(const struct script_set *set, const struct batch *commands,
 	return true;
 }
 
-/* Has the group of a set written, or says why not. */
+/* Submits the group of a set, or returns why it cannot. */
 static enum status
 submit_commands(
     struct script_set *set, const struct batch *commands, struct error *err)
@@ -409,7 +420,7 @@ submit_commands(
 	    "the script's writes exceed the batch size limit");
 }
 
-/* What is large is written, or not: then nothing else is. */
+/* Called when staging ends. If it failed, nothing else is written either. */
 static void
 on_staged(void *context, const struct write_result *failure)
 {
@@ -426,8 +437,8 @@ on_staged(void *context, const struct write_result *failure)
 }
 
 /*
- * The same, once what is large in it is written. Until then nobody waits but
- * the sessions whose scripts these are.
+ * Like submit_commands(), but stages large values first. Meanwhile only the
+ * sessions of these scripts wait.
  */
 static enum status
 submit(struct script_set *set, struct slice bytes, struct error *err)
@@ -513,7 +524,7 @@ take_apart(struct script_commits *commits, struct script_calls *calls,
 		buffer_append_slice(&call->notes, notes);
 		sort_call(&sorting, call, &result);
 	}
-	/* Where none was done, the first is too much for the others. */
+	/* If no script finished, the first is too large to share a round. */
 	call = TAILQ_FIRST(&sorting.again);
 	if (call != NULL && sorting.set_count == 0 && !sorting.has_aborted)
 		call->runs_alone = true;
@@ -534,9 +545,9 @@ script_commit(struct script_commits *commits, struct script_calls *calls,
 	take_apart(commits, calls, reply, refusals, false);
 }
 
-/* By the leader */
+/* Running on the leader */
 
-/* Has them run here, for a while. */
+/* The leader did not run the scripts: run them locally for a while. */
 static void
 refuse(struct script_set *set)
 {
@@ -546,7 +557,7 @@ refuse(struct script_set *set)
 	commits->on_again(commits->context, &set->calls);
 }
 
-/* They took longer than the leader holds others back. */
+/* The scripts took longer than the leader holds other writes back. */
 static void
 take_back(struct script_set *set)
 {
@@ -597,7 +608,10 @@ void
 script_commit_by_leader(struct script_commits *commits,
     struct script_calls *calls, struct slice scripts)
 {
-	/* No other write is to wait behind them while they run. */
+	/*
+	 * A separate write client, so that other writes do not queue after
+	 * them.
+	 */
 	struct write_client *client =
 	    write_client_sibling(commits->front->write_client);
 	struct script_set *set = mem_new(sizeof(*set));
@@ -616,6 +630,6 @@ script_commit_by_leader(struct script_commits *commits,
 	}
 	commits->due++;
 	(void)write_client_commit(client, &set->waiter);
-	/* Nobody else's group is in that batch. */
+	/* Keep the groups of other clients out of this batch. */
 	write_client_turn(client);
 }

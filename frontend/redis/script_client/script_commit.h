@@ -1,9 +1,10 @@
 /*
- * script_commit - what is to be written for scripts that have run.
+ * script_commit - commits the writes of scripts that have run.
  *
- * Each set of them has a group, which takes effect if all that they have read
- * is as it was. If not, they have not run. A set that has lost and is likely to
- * lose again reserves what it has read (frontend/core/session/reservations.h).
+ * Each set of scripts that share keys has one group, which is applied only if
+ * all that they read is unchanged. Otherwise the attempt has no effect. A set
+ * that has conflicted, and is likely to conflict again, reserves the keys that
+ * it read (frontend/core/session/reservations.h).
  *
  * Private to script_client.c.
  */
@@ -21,7 +22,7 @@ struct front;
 struct script_commits {
 	struct front *front;
 	unsigned databases; /* that clients may have */
-	/* They are to run again, in front of all others. */
+	/* Requeues the calls, ahead of all others. */
 	void (*on_again)(void *context, struct script_calls *calls);
 	/* The last group that was due has its result. */
 	void (*on_settled)(void *context);
@@ -29,29 +30,28 @@ struct script_commits {
 	TAILQ_HEAD(, script_set) held; /* by the reservations of others */
 	struct value_builders builders;
 	unsigned due; /* groups */
-	uint64_t refused_ms; /* when the leader ran none of what it got */
+	uint64_t refused_ms; /* when the leader last ran none of our scripts */
 };
 
 /*
- * Takes the checked reply to `calls` apart, a list that is empty then: has
- * written what is to be, and answers those for which there is nothing. What
- * they were refused is noted.
+ * Splits the validated reply to `calls`, and empties that list. Submits the
+ * writes, replies to the scripts that wrote nothing, and records ACL denials.
  */
 void script_commit(struct script_commits *commits, struct script_calls *calls,
     struct slice reply, struct slice refusals);
 
 /*
- * Has `calls`, a list that is empty then, run by the leader, with their
- * requests in `scripts`. If it does not, or somebody is faster even so, they
- * run again.
+ * Sends `calls`, whose requests are in `scripts`, to run on the leader, and
+ * empties the list. They are requeued if the leader does not run them, or if
+ * they conflict even there.
  */
 void script_commit_by_leader(struct script_commits *commits,
     struct script_calls *calls, struct slice scripts);
 
-/* Has those run again that were held back. */
+/* Requeues the scripts that a reservation has held back. */
 void script_commits_resume(struct script_commits *commits);
 
-/* Frees those; their sessions have gone. */
+/* Frees the scripts that are held back. Their sessions are already closed. */
 void script_commits_deinit(struct script_commits *commits);
 
 #endif

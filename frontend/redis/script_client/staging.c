@@ -12,34 +12,36 @@
 #include "frontend/redis/bulk/staged_value.h"
 #include "frontend/write_client/write_client.h"
 
-/* A value of less is applied at once. */
+/* A smaller value is applied in one step. */
 #define STAGED_BYTES_MIN (256u << 10)
-/* A piece has about so much: some milliseconds for who applies it. */
+/* Approximate size of a piece: applying it takes a few milliseconds. */
 #define PIECE_BYTES (64u << 10)
 
 struct staging {
 	struct write_waiter waiter; /* first */
 	struct front *front;
 	struct buffer bytes; /* the commands */
-	/* Pieces are cut as they go: all at once would hold up the loop. */
+	/*
+	 * Pieces are cut on demand: cutting all at once would stall the loop.
+	 */
 	struct batch_cursor cursor; /* the commands that are not begun */
 	uint32_t runs; /* that are begun */
 	const uint8_t *run_end;
 	enum value_type type; /* of its value */
 	bool goes_on; /* a piece of it is written */
-	struct packed rest; /* of its command at hand */
-	struct buffer piece; /* as the list that writes it */
+	struct packed rest; /* unwritten elements of the current command */
+	struct buffer piece; /* encoded as a mutation */
 	uint64_t random; /* in the keys */
 	void (*on_done)(void *context, const struct write_result *failure);
 	void *context;
-	struct loop_task task; /* tells that the next piece was not taken */
+	struct loop_task task; /* reports that the next piece was refused */
 	struct error refusal;
 };
 
 /*
- * Takes the commands that make one value, one after the other: a REPLACE, and
- * the PUTs behind it. Returns the bytes of their lists; 0 and one command where
- * there is no such row.
+ * Consumes the consecutive commands that build one value: a REPLACE and the
+ * PUTs after it. Returns the total size of their mutations. If there is no such
+ * sequence, consumes one command and returns 0.
  */
 static size_t
 take_run(struct batch_cursor *cursor, struct command *first)

@@ -1,12 +1,13 @@
 /*
- * staging - large values that scripts make are written piece by piece, so that
- * nobody's writes wait for one that is applied as a whole.
+ * staging - writes the large values of scripts in pieces, so that other writes
+ * do not wait while one is applied as a whole.
  *
- * The pieces go to a key that no client sees. The group that the scripts are
- * to have then moves it to its place: so what they did takes effect at once,
- * and under its conditions, or not at all. What is left over expires.
+ * The pieces go to a key that no client sees. The scripts' group then moves the
+ * value to its real key, so their writes take effect atomically and under the
+ * group's conditions, or not at all. Abandoned pieces expire.
  *
- * Failure    The same as of a group: on_done says why there is nothing to move.
+ * Failure    As for any group: on_done gets the reason why there is nothing to
+ *            move.
  * Threads    All on the loop's thread.
  */
 #ifndef FRONTEND_REDIS_SCRIPT_CLIENT_STAGING_H
@@ -22,19 +23,19 @@ struct front;
 struct staging;
 struct write_result;
 
-/* Whether the commands make a value of so much. */
+/* Returns true if the commands build a value large enough to be staged. */
 bool staging_helps(const struct batch *commands);
 
 /*
- * Writes what such values are made of. `commands` is copied. on_done comes
- * later: with NULL, or the result of a piece that was not applied.
+ * Starts writing the pieces of such values. `commands` is copied. on_done is
+ * called later, with NULL or with the result of a piece that was not applied.
  */
 struct staging *staging_start(struct front *front, const struct batch *commands,
     void (*on_done)(void *context, const struct write_result *failure),
     void *context);
 void staging_close(struct staging *staging);
 
-/* Adds the commands, with moves in place of what was written. */
+/* Adds the commands to `batch`, with a move in place of each staged value. */
 bool staging_add(const struct staging *staging, unsigned databases,
     struct batch_builder *batch);
 

@@ -9,14 +9,17 @@
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
 
-/* By RESP2 they are messages of this channel. */
+/* In RESP2, invalidations are messages on this channel. */
 #define CHANNEL "__redis__:invalidate"
 
-/* What a worker tells another one, behind who tells it and before the key. */
+/*
+ * The type byte of a message between workers. It follows the sending client's
+ * ID and precedes the key.
+ */
 enum notice {
-	NOTICE_KEY = 1, /* is stale */
-	NOTICE_ALL = 2, /* keys are */
-	NOTICE_GONE = 3, /* he who tells it has: nobody hears there */
+	NOTICE_KEY = 1, /* the key is stale */
+	NOTICE_ALL = 2, /* all keys are stale */
+	NOTICE_GONE = 3, /* the sender, a redirect target, has disconnected */
 };
 
 void
@@ -155,7 +158,7 @@ find(const struct hearers *hearers, uint64_t number)
 	return NULL;
 }
 
-/* False: that worker does not hear this one. */
+/* Returns false if the target's worker is not connected to this one. */
 static bool
 notify(struct hearers *hearers, uint64_t to, uint64_t from, enum notice notice,
     struct slice key)

@@ -1,13 +1,16 @@
 /*
- * hearers - clients who are told which keys are stale: what they have read
- * themselves, or what another client of the node has, on any worker, who
- * redirects that to them (CLIENT TRACKING ON REDIRECT).
+ * hearers - the clients that receive invalidation messages. A client receives
+ * them for keys that it has read itself, or for another client that redirects
+ * to it (CLIENT TRACKING ON REDIRECT). That client may be on any worker of the
+ * node.
  *
- * Workers tell one another by frontend/core/messaging/messages.h.
+ * Invalidations for other workers go through
+ * frontend/core/messaging/messages.h.
  *
  * Threads    All on the loop's thread.
- * Limits     HEARER_BYTES_MAX may wait for one: then all he is told, as soon as
- *            there is room, is that everything is stale.
+ * Limits     Up to HEARER_BYTES_MAX of output may be pending for one client.
+ *            Beyond that it gets a single invalidation of all keys, as soon as
+ *            there is room.
  */
 #ifndef FRONTEND_REDIS_TRACKING_HEARERS_H
 #define FRONTEND_REDIS_TRACKING_HEARERS_H
@@ -29,41 +32,46 @@ struct resp;
 struct hearers {
 	struct front *front;
 	unsigned worker; /* the number of this one */
-	TAILQ_HEAD(, resp) for_others; /* to whom somebody redirects */
-	struct buffer event; /* at hand */
+	TAILQ_HEAD(, resp) for_others; /* redirect targets */
+	struct buffer event; /* the one being built */
 };
 
 void
 hearers_init(struct hearers *hearers, struct front *front, unsigned worker);
 void hearers_deinit(struct hearers *hearers);
 
-/* The key is stale that he has read himself; NULL: all are. */
+/* Invalidates a key that the client has read itself, or all keys if NULL. */
 void hearers_tell(
     struct hearers *hearers, struct resp *hearer, const struct slice *key);
 
-/* From now on somebody redirects to the client; false: he is not here. */
+/*
+ * Marks a client as a redirect target. Returns false if it is not on this
+ * worker.
+ */
 bool hearers_add(struct hearers *hearers, uint64_t number);
 
 /*
- * The same for one to whom another client redirects. False: he has gone. If he
- * was on another worker, hearers_hear() may say so later.
+ * Like hearers_tell(), for the redirect target of client `from`. Returns false
+ * if the target has disconnected. If it was on another worker, hearers_hear()
+ * may report that later instead.
  */
 bool hearers_tell_other(struct hearers *hearers, uint64_t hearer, uint64_t from,
     const struct slice *key);
 
-/* He has redirected to somebody who has gone. */
+/* Notifies the client that its redirect target `gone` has disconnected. */
 void hearers_tell_broken(
     struct hearers *hearers, struct resp *hearer, uint64_t gone);
 
 /* The connection ends. */
 void hearers_forget(struct hearers *hearers, struct resp *hearer);
 
-/* He has read all that waited for him. */
+/* Resumes invalidations after the client has read its pending output. */
 void hearers_go_on(struct hearers *hearers, struct resp *hearer);
 
 /*
- * Another worker tells something for a client of this one. False: that he to
- * whom this one redirects, *gone, has gone.
+ * Handles another worker's message for a client of this one. Returns false if
+ * the message reports that the client's redirect target, *gone, has
+ * disconnected.
  */
 bool hearers_hear(
     struct hearers *hearers, const struct message *message, uint64_t *gone);

@@ -1,4 +1,4 @@
-/* CLIENT TRACKING and what goes with it; tracker.h does the work. */
+/* CLIENT TRACKING and its related commands. tracker.h does the work. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -143,8 +143,8 @@ admit_prefixes(struct resp_call *call, const struct tracker *tracker)
 }
 
 /*
- * Whether no key has two of the client's prefixes: so he is told of each change
- * once. False after it has written which ones.
+ * Returns true if none of the client's prefixes overlap, so that each change is
+ * reported once. Otherwise writes an error that names the two.
  */
 static bool
 are_apart(struct resp_call *call, const struct tracker *tracker)
@@ -170,7 +170,10 @@ are_apart(struct resp_call *call, const struct tracker *tracker)
 	return true;
 }
 
-/* Argument: a client's number. Answers with a byte where he is. */
+/*
+ * The argument is a client ID. Replies with one byte if that client is on this
+ * worker, and marks it as a redirect target.
+ */
 void
 resp_part_hearer(struct resp_server *server, const struct slice *arguments,
     uint32_t count, struct buffer *out)
@@ -183,7 +186,10 @@ resp_part_hearer(struct resp_server *server, const struct slice *arguments,
 		buffer_append_byte(out, '+');
 }
 
-/* DONE, or what is to be returned: whether the other client is there. */
+/*
+ * Checks that the redirect target exists. Returns DONE, or else the result that
+ * the command must return.
+ */
 static enum answer
 find_hearer(struct resp_call *call, const struct tracking_options *options)
 {
@@ -238,7 +244,7 @@ switch_on(struct resp_call *call, const struct tracking_options *options)
 	if (!admit_prefixes(call, resp->tracker) ||
 	    !are_apart(call, resp->tracker))
 		return ANSWER_REPLIED;
-	/* What is read there would not be noted. */
+	/* Keys read in the same transaction would not be tracked. */
 	if (!resp_may_wait(resp))
 		return resp_refuse(
 		    call, "ERR CLIENT TRACKING isn't allowed in MULTI");
@@ -313,7 +319,7 @@ resp_run_client_getredir(struct resp_call *call)
 	return ANSWER_REPLIED;
 }
 
-/* Writes the words that hold for him; returns how many. */
+/* Writes the flags of CLIENT TRACKINGINFO, and returns their number. */
 static size_t
 write_flags(struct buffer *out, const struct tracker *tracker)
 {

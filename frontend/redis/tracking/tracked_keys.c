@@ -3,26 +3,26 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 
-/* Keys or notes that are dealt with in one turn. */
+/* Keys or notes processed in one loop iteration. */
 #define STEPS_MAX 2048
 
 /* One client has read one key. */
 struct key_note {
 	struct key_notes *notes;
 	struct tracked_key *key;
-	uint64_t sequence; /* up to which he has seen all changes */
+	uint64_t sequence; /* the client has seen all changes up to this one */
 	TAILQ_ENTRY(key_note) of_key;
 	TAILQ_ENTRY(key_note) of_client;
 };
 
 TAILQ_HEAD(key_note_list, key_note);
 
-/* What a client has read since he forgot all before. */
+/* The keys that a client has read since its last full invalidation. */
 struct key_notes {
-	struct tracked_client *client; /* NULL: nobody is told */
+	struct tracked_client *client; /* NULL once detached */
 	struct key_note_list list;
 	size_t count;
-	TAILQ_ENTRY(key_notes) link; /* once they are nobody's */
+	TAILQ_ENTRY(key_notes) link; /* in `left`, once detached */
 };
 
 struct tracked_key {
@@ -97,7 +97,7 @@ key_close(struct tracked_keys *tracking, struct tracked_key *key)
 	name_table_remove(&tracking->names, &key->named);
 }
 
-/* Tells all who have read it. */
+/* Invalidates the key for all clients that have read it, and forgets it. */
 static void
 end_key(struct tracked_keys *tracking, struct tracked_key *key)
 {
@@ -112,8 +112,8 @@ end_key(struct tracked_keys *tracking, struct tracked_key *key)
 }
 
 /*
- * Tells who has read it before it has changed so, but for those who hear of all
- * changes there by a prefix.
+ * Invalidates the key for the clients that read it before the change
+ * `sequence`. Skips those that get the invalidation through a prefix.
  */
 static void
 change_key(
@@ -175,7 +175,7 @@ tracked_keys_leave(struct tracked_keys *tracking, struct tracked_client *client)
 	}
 }
 
-/* Of two lists, the shorter one tells. */
+/* Returns true if the client has read the key. Searches the shorter list. */
 static bool
 is_noted(const struct key_notes *notes, const struct tracked_key *key)
 {
@@ -235,7 +235,9 @@ tracked_keys_note(struct tracked_keys *tracking, struct tracked_client *client,
 		TAILQ_INSERT_TAIL(&tracking->keys, key, link);
 	}
 	set_deadline(tracking, key, deadline_ns);
-	/* He may still have what he has read first. */
+	/*
+	 * Keep the older sequence: the client may still cache its first read.
+	 */
 	if (is_noted(notes, key))
 		return;
 	note = mem_new(sizeof(*note));
@@ -282,7 +284,7 @@ tracked_client_follows(const struct tracked_client *client, struct slice key)
 	return false;
 }
 
-/* What happens to keys */
+/* Changes and expiry */
 
 void
 tracked_keys_change(struct tracked_keys *tracking, unsigned database,

@@ -1,17 +1,18 @@
 /*
- * tracked_keys - which clients of a worker have read which keys, and by that
- * may keep them: who is to be told when a key changes or expires.
+ * tracked_keys - the invalidation table of CLIENT TRACKING: which clients of a
+ * worker have read, and so may cache, which keys.
  *
- * A key is noted until it is stale. Then all who have read it before are told,
- * once, and it is forgotten until somebody reads it again. Others follow
- * prefixes: they are told of every change there, and of what they have read
- * only when it expires, since no change says so.
+ * A key stays in the table until it changes or expires. Each client that read
+ * it before then gets one invalidation, and the key is forgotten until it is
+ * read again. BCAST clients register prefixes instead, and get an invalidation
+ * for every change under them. Their reads are recorded only to invalidate keys
+ * that expire, because no change reports that.
  *
- * Ownership  A client is the caller's, and leaves before he is freed. Keys and
- *            prefixes are copied.
+ * Ownership  The caller owns a client, and calls tracked_keys_leave() before
+ *            freeing it. Keys and prefixes are copied.
  * Threads    None inside.
- * Limits     TRACKING_BYTES_MAX: beyond that those keys are stale that were
- *            read the longest ago.
+ * Limits     TRACKING_BYTES_MAX. Beyond it, the least recently read keys are
+ *            invalidated.
  */
 #ifndef FRONTEND_REDIS_TRACKING_TRACKED_KEYS_H
 #define FRONTEND_REDIS_TRACKING_TRACKED_KEYS_H
@@ -32,7 +33,7 @@ struct key_notes;
 struct tracked_key;
 struct tracked_prefix;
 
-/* One client's part in a prefix. */
+/* One client's registration of a prefix. */
 struct prefix_use {
 	struct tracked_client *client;
 	struct tracked_prefix *prefix;
@@ -58,7 +59,7 @@ tracked_prefix_name(const struct prefix_use *use)
 	return use->prefix->named.name;
 }
 
-/* The client is to forget the key. Changes nothing here. */
+/* Called to invalidate a key for a client. Must not change the table. */
 typedef void tracked_keys_on_stale(void *context, struct tracked_client *client,
     unsigned database, struct slice key);
 
@@ -67,9 +68,9 @@ struct tracked_keys {
 	void *context;
 	size_t bytes_max;
 	struct name_table names; /* of keys, by database */
-	TAILQ_HEAD(, tracked_key) keys; /* what was read last is the last */
+	TAILQ_HEAD(, tracked_key) keys; /* least recently read first */
 	struct name_table prefixes;
-	TAILQ_HEAD(, key_notes) left; /* nobody's: to be freed, bit by bit */
+	TAILQ_HEAD(, key_notes) left; /* detached notes, freed incrementally */
 	struct timer_heap deadlines;
 	size_t note_count;
 	size_t bytes;
@@ -82,27 +83,27 @@ void tracked_keys_deinit(struct tracked_keys *tracking);
 
 void tracked_client_init(struct tracked_client *client);
 
-/* He is told of nothing any more. */
+/* Removes the client's keys and prefixes. It gets no more invalidations. */
 void tracked_keys_leave(
     struct tracked_keys *tracking, struct tracked_client *client);
 
-/* He has forgotten all keys that he has read. */
+/* Forgets all keys that the client has read, but keeps its prefixes. */
 void tracked_keys_forget(
     struct tracked_keys *tracking, struct tracked_client *client);
 
 /*
- * The client has read the key as it was behind the change of that sequence. It
- * expires then; 0: never.
+ * Records that the client has read the key as of the change `sequence`. The key
+ * expires at `deadline_ns`, or never if that is 0.
  */
 void tracked_keys_note(struct tracked_keys *tracking,
     struct tracked_client *client, unsigned database, struct slice key,
     uint64_t sequence, uint64_t deadline_ns);
 
-/* He follows all keys that begin so, by none of his other prefixes. */
+/* Registers a BCAST prefix, which must not overlap the client's others. */
 void tracked_keys_follow(struct tracked_keys *tracking,
     struct tracked_client *client, struct slice prefix);
 
-/* Whether one of his prefixes is one of the key. */
+/* Returns true if the key starts with one of the client's prefixes. */
 bool
 tracked_client_follows(const struct tracked_client *client, struct slice key);
 
@@ -110,13 +111,13 @@ tracked_client_follows(const struct tracked_client *client, struct slice key);
 void tracked_keys_change(struct tracked_keys *tracking, unsigned database,
     struct slice key, uint64_t sequence);
 
-/* Some time has passed, and with it deadlines. False: there are more. */
+/* Invalidates expired keys. Returns false if more remain for another call. */
 bool tracked_keys_expire(struct tracked_keys *tracking, uint64_t now_ns);
 
 /* When the next key expires; UINT64_MAX: none does. */
 uint64_t tracked_keys_deadline_ns(const struct tracked_keys *tracking);
 
-/* Frees some of what nobody needs any more. False: there is more. */
+/* Frees some detached notes. Returns false if more remain. */
 bool tracked_keys_tidy(struct tracked_keys *tracking);
 
 #endif

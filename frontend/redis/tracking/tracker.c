@@ -19,19 +19,19 @@
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/tcp/tcp_store.h"
 
-/* Changes that are taken before others have their turn. */
+/* Changes handled in one loop iteration, so that other work is not starved. */
 #define CHANGES_AT_ONCE 2048
-/* Keys of one request that are noted; with more, nothing is kept. */
+/* Keys tracked for one request. With more, all keys are invalidated instead. */
 #define KEYS_AT_ONCE_MAX 16384u
 
 #define TICK_MS 1000u
-/* Who asks to track waits so long for the first change to be told of. */
+/* How long CLIENT TRACKING ON waits for the change feed to start. */
 #define BEGIN_MS 3000u
-/* And so long nobody else waits once that was in vain. */
+/* After the feed has failed, CLIENT TRACKING ON fails at once for this long. */
 #define FAILED_MS 1000u
-/* Without a word from the feed, what clients keep may be stale. */
+/* If the feed is silent for this long, client caches may be stale. */
 #define SILENCE_MS 5000u
-/* Changes are followed so long when nobody tracks any more. */
+/* How long the feed stays open after the last client has stopped tracking. */
 #define UNUSED_MS 10000u
 
 /* A time to live is not counted beyond 35 years. */
@@ -43,27 +43,27 @@ struct trackers {
 	struct tracked_keys table;
 	TAILQ_HEAD(, tracker) all;
 	size_t count;
-	struct watcher *watcher; /* NULL: nobody has tracked lately */
-	bool is_live; /* changes are told */
-	uint64_t begun_ms; /* to follow them */
-	uint64_t heard_ms; /* when all was known that there is */
-	uint64_t used_ms; /* when there was somebody who tracks */
+	struct watcher *watcher; /* NULL if no client has tracked recently */
+	bool is_live; /* the feed delivers changes */
+	uint64_t begun_ms; /* when the watcher was created */
+	uint64_t heard_ms; /* when the watcher was last up to date */
+	uint64_t used_ms; /* when a client was last tracking */
 	uint64_t failed_ms; /* when the feed was given up; 0: never */
-	struct loop_timer *more; /* changes */
+	struct loop_timer *more; /* continues with further changes */
 	struct loop_timer *tick;
-	uint64_t tick_ns; /* when it comes */
+	uint64_t tick_ns; /* when `tick` fires */
 };
 
-/* What is told behind the reply of this number. */
+/* An invalidation that is held until the reply with this number is written. */
 struct held_event {
 	uint32_t number;
 	bool is_all;
 	struct slice key;
 };
 
-/* Telling */
+/* Sending invalidations */
 
-/* He to whom the client has redirected has gone. */
+/* Handles the disconnection of the client's redirect target. */
 static void
 break_redirect(struct tracker *tracker)
 {
@@ -73,7 +73,7 @@ break_redirect(struct tracker *tracker)
 	tracker->is_broken = true;
 }
 
-/* The key is stale; NULL: all are. */
+/* Invalidates the key at once, or all keys if it is NULL. */
 static void
 tell_now(struct tracker *tracker, const struct slice *key)
 {
@@ -86,13 +86,13 @@ tell_now(struct tracker *tracker, const struct slice *key)
 	    !hearers_tell_other(
 		hearers, tracker->redirect, resp->client.id, key)) {
 		break_redirect(tracker);
-		/* By RESP2 he would not learn what he has missed. */
+		/* RESP2 cannot report a broken redirect, so disconnect. */
 		if (!resp->client.is_resp3 && resp->session->stream != NULL)
 			stream_close(resp->session->stream);
 	}
 }
 
-/* Takes the next one off what is held. */
+/* Decodes and consumes the next held invalidation. */
 static bool
 take_held(struct slice *held, struct held_event *out)
 {
@@ -105,7 +105,7 @@ take_held(struct slice *held, struct held_event *out)
 	return true;
 }
 
-/* Tells him, if a reply is due behind that. */
+/* Sends an invalidation, or holds it if the reply to a read is pending. */
 static void
 tell(struct tracker *tracker, const struct slice *key)
 {
@@ -122,7 +122,7 @@ tell(struct tracker *tracker, const struct slice *key)
 	sized_append(&tracker->held, key != NULL ? *key : SLICE_EMPTY);
 }
 
-/* A reply is there: tells what was to come behind it. */
+/* Sends the invalidations that were held for the replies written so far. */
 static void
 release(struct tracker *tracker)
 {
@@ -145,7 +145,10 @@ tell_all(struct trackers *trackers, struct tracker *tracker)
 	tell(tracker, NULL);
 }
 
-/* Whether he may hear of the key; else nothing is said, or he is cut off. */
+/*
+ * Returns true if the client's ACL lets it receive the key's invalidation.
+ * Disconnects the client if its rights cannot be determined.
+ */
 static bool
 may_hear(struct tracker *tracker, unsigned database, struct slice key)
 {
@@ -161,7 +164,10 @@ may_hear(struct tracker *tracker, unsigned database, struct slice key)
 		stream_close(session->stream);
 		return false;
 	}
-	/* He may keep what he was not told of, since he might not hear it. */
+	/*
+	 * The ACL changed. The client may cache keys whose invalidations the
+	 * old ACL suppressed, so invalidate all.
+	 */
 	if (tracker->rights != identity->changes) {
 		tracker->rights = identity->changes;
 		tell(tracker, NULL);
@@ -180,7 +186,7 @@ on_stale(void *context, struct tracked_client *client, unsigned database,
 		tell(tracker, &key);
 }
 
-/* The client, or anybody for 0, has redirected to one who has gone. */
+/* Breaks the redirect of `client`, or of all clients if 0, to `hearer`. */
 static void
 lose(struct trackers *trackers, uint64_t client, uint64_t hearer)
 {
@@ -201,9 +207,9 @@ trackers_hear(struct trackers *trackers, const struct message *message)
 		lose(trackers, message->client, gone);
 }
 
-/* Following the store */
+/* Following the change feed */
 
-/* Has the tick come when the next key expires, or when it is its time. */
+/* Schedules the tick for the next expiry, or after `delay_ms` if sooner. */
 static void
 schedule(struct trackers *trackers, uint64_t delay_ms)
 {
@@ -220,7 +226,7 @@ schedule(struct trackers *trackers, uint64_t delay_ms)
 	    trackers->tick, next_ns > now_ns ? next_ns - now_ns : 0);
 }
 
-/* Whoever waits for the feed looks again. */
+/* Wakes all sessions, so that those waiting for the feed check it again. */
 static void
 wake_all(struct trackers *trackers)
 {
@@ -230,7 +236,7 @@ wake_all(struct trackers *trackers)
 		session_wake(session);
 }
 
-/* Whether it was a sign that changes are told. */
+/* Applies a feed event to the table. Any event shows that the feed is live. */
 static void
 take_event(struct trackers *trackers, const struct watch_event *event)
 {
@@ -262,7 +268,9 @@ on_changes(void *context)
 		session_limit_events(trackers->front, NULL);
 		count++;
 	}
-	/* What was told of can be read, and has to be. */
+	/*
+	 * Later reads must see these changes, so force a refresh of the reader.
+	 */
 	trackers->front->is_fresh = false;
 	if (count > 0)
 		trackers->heard_ms = loop_now_ms(trackers->front->loop);
@@ -280,7 +288,10 @@ stop_following(struct trackers *trackers)
 	trackers->is_live = false;
 }
 
-/* Changes are not told, so nobody may keep anything. */
+/*
+ * The feed has failed, so no cache is safe: invalidates all keys and
+ * disconnects the tracking clients.
+ */
 static void
 fail(struct trackers *trackers)
 {
@@ -298,7 +309,7 @@ fail(struct trackers *trackers)
 	wake_all(trackers);
 }
 
-/* In a cluster: whether this node hears what others write. */
+/* Returns true if this node lags its cluster too far to see remote writes. */
 static bool
 is_cut_off(const struct trackers *trackers)
 {
@@ -483,7 +494,10 @@ tracker_forget(struct resp *resp)
 
 /* Requests */
 
-/* Notes a key that he has read, unless he does not keep it. */
+/*
+ * Records a key that the client has read. In BCAST mode, only a key that has a
+ * TTL and matches a prefix is recorded.
+ */
 static void
 note_key(struct tracker *tracker, const struct tcp_store *store,
     unsigned database, struct slice key)
@@ -499,7 +513,7 @@ note_key(struct tracker *tracker, const struct tcp_store *store,
 		tell(tracker, &key);
 		return;
 	}
-	/* The turn may have begun long before the time to live was read. */
+	/* The loop's cached time may be much older than the TTL just read. */
 	if (found && entry.ttl_ms > 0 && entry.ttl_ms < TTL_MS_MAX)
 		deadline_ns =
 		    clock_monotonic_ns(&clock_system) + entry.ttl_ms * 1000000;
@@ -511,7 +525,7 @@ note_key(struct tracker *tracker, const struct tcp_store *store,
 	    view_reader_sequence(trackers->front->reader), deadline_ns);
 }
 
-/* What the commands of a request have read. */
+/* Counts the keys that the commands of one request have read. */
 struct reading {
 	struct tracker *tracker;
 	uint32_t count; /* keys */
@@ -556,7 +570,7 @@ note_request(struct tracker *tracker)
 	schedule(trackers, TICK_MS);
 }
 
-/* Whether it may read what is kept; an EXEC may. */
+/* Returns true if the request may read cacheable data. EXEC always may. */
 static bool
 reads(const struct resp *resp)
 {
@@ -582,7 +596,10 @@ tracker_answered(struct resp *resp, struct request *request, enum answer answer)
 		tracker->is_late || tracker->is_long);
 	if (!tracker->is_at_hand)
 		return;
-	/* At its end once more: some may have changed since. */
+	/*
+	 * A long read is recorded at its start and again at its end, because
+	 * keys may have changed in between.
+	 */
 	if (!was_long || !tracker->is_long)
 		note_request(tracker);
 	if (!tracker->is_late)
@@ -598,7 +615,7 @@ tracker_taken(struct resp *resp)
 	const struct resp_command *command = resp->call.command;
 	struct tracker *tracker = resp->tracker;
 
-	/* What was said holds for the next command, or all of a MULTI. */
+	/* CLIENT CACHING applies to the next command, or to a whole MULTI. */
 	if (resp->client.transaction == NULL &&
 	    !(command != NULL && command->container != NULL &&
 		strcmp(command->container, "client") == 0))

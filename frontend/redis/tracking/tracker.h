@@ -1,28 +1,31 @@
 /*
- * tracker - a client who keeps what he has read, and is told when it is stale:
- * CLIENT TRACKING.
+ * tracker - CLIENT TRACKING: a client caches what it reads, and receives an
+ * invalidation when a cached key becomes stale.
  *
- * A worker follows all changes of the store (frontend/core/watch/watch.h) while
- * it has such clients, and knows which of them has read what (tracked_keys.h).
- * What holds for each of them: he never keeps a value that is older than what
- * he was told last. For that
+ * Writes arrive through any worker of any node, so invalidations come from the
+ * change feed (frontend/core/watch/watch.h). A worker follows the feed while it
+ * has tracking clients, and records which of them has read which key
+ * (tracked_keys.h). The invariant is that a client never caches a value older
+ * than its last invalidation. To keep it:
  *
- * - tracking begins when changes are told, and not before;
- * - a read sees all changes up to the last one that was taken, since the reader
- *   is refreshed after that: else a key would be noted behind its own change;
- * - what becomes stale while a reply is being made is told behind the reply;
- * - where changes are missing he is told to forget everything; where none are
- *   told any more, or the node has not heard from its cluster for long, his
- *   connection ends.
+ * - Tracking starts only after the feed has started.
+ * - The reader is refreshed after changes are consumed, so a read sees all of
+ *   them. Otherwise a key could be recorded after its change had passed.
+ * - An invalidation that arises while a reply is being built is sent after that
+ *   reply.
+ * - After a gap in the feed, all keys are invalidated. If the feed stops, or
+ *   the node is cut off from its cluster for too long, the client is
+ *   disconnected.
  *
- * He may have another client of the node told, on any worker.
+ * A client may redirect its invalidations to another client of the node, on any
+ * worker.
  *
- * Who tracks speaks by redis_listener_protocol: nobody else's requests are
- * looked at for it.
+ * Tracking clients use redis_listener_protocol, so the requests of other
+ * clients need no tracking checks.
  *
  * Threads    All on the loop's thread.
- * Limits     TRACKING_BYTES_MAX for what is noted, and those of hearers.h.
- *            The prefixes of one client: TRACKER_PREFIXES_MAX with
+ * Limits     TRACKING_BYTES_MAX for the table, and those of hearers.h. The
+ *            prefixes of one client: TRACKER_PREFIXES_MAX with
  *            TRACKER_PREFIX_BYTES_MAX in all, and client_memory.h.
  */
 #ifndef FRONTEND_REDIS_TRACKING_TRACKER_H
@@ -47,34 +50,34 @@ struct message;
 struct resp;
 struct trackers; /* those of a worker */
 
-/* What is noted of what he reads. */
+/* Which of a client's reads are tracked. */
 enum tracker_mode {
 	TRACKER_ALL,
-	TRACKER_OPTIN, /* what he has asked for by CLIENT CACHING YES */
-	TRACKER_OPTOUT, /* all but what he has excluded by CLIENT CACHING NO */
-	TRACKER_PREFIXES, /* nothing: he hears of all that begins so */
+	TRACKER_OPTIN, /* only those after CLIENT CACHING YES */
+	TRACKER_OPTOUT, /* all except after CLIENT CACHING NO */
+	TRACKER_PREFIXES, /* BCAST: all changes under its prefixes */
 };
 
 struct tracker {
 	struct tracked_client client; /* first */
 	struct resp *resp;
 	enum tracker_mode mode;
-	bool is_noloop; /* he said so; it is no reason not to tell him */
-	bool is_caching; /* CLIENT CACHING was before the request at hand */
-	uint64_t redirect; /* number of who is told; 0: himself */
-	bool is_broken; /* that one has gone */
-	uint32_t rights; /* `changes` of his identity, when he was last told */
-	/* What is told behind a reply: struct held_event. */
+	bool is_noloop; /* NOLOOP was given; it suppresses no invalidation */
+	bool is_caching; /* CLIENT CACHING preceded the current request */
+	uint64_t redirect; /* ID of the redirect target; 0: none */
+	bool is_broken; /* the redirect target has disconnected */
+	uint32_t rights; /* identity.changes at the last invalidation */
+	/* Invalidations that wait for a reply: struct held_event. */
 	struct buffer held;
-	bool is_at_hand; /* a request that has read something */
-	bool is_long; /* the same, and it has not read all */
-	bool is_late; /* its reply comes with a result */
-	uint32_t asked; /* such requests */
+	bool is_at_hand; /* the current request is a tracked read */
+	bool is_long; /* the read has yielded, and is not finished */
+	bool is_late; /* its reply comes with a write result */
+	uint32_t asked; /* counts tracked reads */
 	uint32_t answered;
 	TAILQ_ENTRY(tracker) link;
 };
 
-/* Whether he keeps what the request at hand reads. */
+/* Returns true if the client caches what the current request reads. */
 static inline bool
 tracker_keeps(const struct tracker *tracker)
 {
@@ -90,42 +93,42 @@ struct trackers *trackers_create(struct front *front, unsigned worker);
 void trackers_close(struct trackers *trackers);
 
 enum trackers_state {
-	TRACKERS_BEGIN, /* changes are told */
+	TRACKERS_BEGIN, /* the feed is live */
 	TRACKERS_WAIT, /* not yet: the session is woken */
-	TRACKERS_FAIL, /* nobody tells of any */
+	TRACKERS_FAIL, /* the feed is unavailable */
 };
 
-/* Whether a client may begin to track. */
+/* Returns whether a client can start tracking. Starts the feed if needed. */
 enum trackers_state trackers_await(struct trackers *trackers);
 
-/* From now on he does; or else, if he does, from now on so. */
+/* Turns tracking on, or changes the options if it is already on. */
 void tracker_begin(struct resp *resp, enum tracker_mode mode, bool is_noloop,
     uint64_t redirect);
 
-/* Beside what he follows he follows this, which has no keys in common. */
+/* Adds a BCAST prefix, which must not overlap the client's others. */
 void tracker_follow(struct tracker *tracker, struct slice prefix);
 
-/* He does not track any more. To be called while a request is answered. */
+/* Turns tracking off. Call while one of the client's requests is running. */
 void tracker_end(struct resp *resp);
 
-/* The connection ends, of whoever it is. */
+/* Call when any connection closes, whether or not it was tracking. */
 void tracker_forget(struct resp *resp);
 
-/* -- For redis_listener_protocol, of a client who tracks. -- */
+/* -- Hooks of redis_listener_protocol for a tracking client. -- */
 
-/* The request at hand was answered, or is on its way. */
+/* Call after the current request was answered or submitted. */
 void tracker_answered(
     struct resp *resp, struct request *request, enum answer answer);
 
-/* It does not run anew. */
+/* Call when the request is consumed, and will not run again. */
 void tracker_taken(struct resp *resp);
 
-/* The reply to a write has come that stood for a request that reads. */
+/* Call when the reply to a tracked read has arrived as a write result. */
 void tracker_replied(struct resp *resp);
 
 struct hearers *trackers_hearers(struct trackers *trackers);
 
-/* Another worker tells something for a client of this one. */
+/* Handles another worker's message for a client of this one. */
 void trackers_hear(struct trackers *trackers, const struct message *message);
 
 #endif
