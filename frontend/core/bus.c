@@ -19,20 +19,20 @@
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/session/trace.h"
 
-/* Connections for which a worker has room that has none for more clients. */
+/* Bus connections that a worker still accepts at its client limit. */
 #define CONNECTIONS_KEPT 8
 #define CONNECTIONS_MAX 1024
 
 /* A part may be a request as MONITOR shows it. */
 #define PART_BYTES_MAX (256u << 20)
 
-/* Who is not read from waits with his events, for as long as it takes. */
+/* A sender of events waits practically forever for a paused receiver. */
 #define STALL_MS (24 * 60 * 60 * 1000)
 
-/* What one worker has to say to a question. */
+/* One worker's part in a request that this worker has sent. */
 struct asked {
 	struct bus *bus;
-	struct bus_question *question; /* NULL: nobody waits for it */
+	struct bus_question *question; /* NULL if no longer awaited */
 	struct stream *stream;
 	char worker[FRONT_WORKER_BYTES_MAX];
 	bool has_answered;
@@ -50,7 +50,7 @@ struct bus_question {
 	bool was_silent; /* for half of BUS_WAIT_MS */
 };
 
-/* A question that a worker asks this one. */
+/* A request that a worker has sent to this one. */
 struct asking {
 	struct bus *bus;
 	uint64_t place; /* where the next part of the answer begins */
@@ -205,7 +205,10 @@ on_answer(struct stream *stream, void *context)
 		if (--question->due == 0)
 			question_done(question);
 	}
-	/* Nothing follows; or it was late, and is heard again from now on. */
+	/*
+	 * No events follow, or the reply was late. Closing also lets a late
+	 * worker be awaited again.
+	 */
 	if (asked->question == NULL)
 		stream_close(stream);
 }
@@ -270,7 +273,7 @@ is_spoken_for(struct bus_question *question, const char *worker)
 	return false;
 }
 
-/* Nobody tells which workers there are: the sockets for operators do. */
+/* There is no list of workers, so find them by their operator sockets. */
 static enum status
 on_name(void *context, const char *name, struct error *err)
 {

@@ -1,32 +1,33 @@
 /*
- * bus - what the workers of a node that serve clients ask and tell one another.
+ * bus - requests and broadcasts between the client-facing workers of a node.
  *
- * A client comes to any worker of a port, and speaks to the node. So what
- * concerns all clients is asked of all workers, among whom the asking one is
- * like any other. Each listens at a socket of its own, NAME.bus in the runtime
- * directory. A question has a connection to each of them:
+ * A client connects to any worker of a port, but sees the node as one server.
+ * So a command that concerns all clients, such as CLIENT LIST, is sent to all
+ * workers, including the sender. Each worker listens on its own socket,
+ * NAME.bus in the runtime directory. A request opens one connection to each of
+ * them:
  *
- *     question   a sized list of sized words (common/codec/append.h)
- *     answer     sized parts, and an empty one behind them
- *     events     sized, too, until the asker hangs up: only of "trace" and
- *                "messages"
+ *   question   a sized list of sized words (common/codec/append.h)
+ *   answer     sized parts, ended by an empty one
+ *   events     also sized, until the sender disconnects; only for "trace" and
+ *              "messages"
  *
- * The word "trace" asks for lines of what the worker answers (trace.h), and
- * "messages" for what its clients say to others (messages.h); all others are
- * the role's. A long answer is made part by part, each in a turn of
- * its own, so that no client has to wait for the whole. The parts of all
- * workers are put one behind the other as they come.
+ * The word "trace" subscribes to the worker's request trace (trace.h), and
+ * "messages" to what its clients publish (messages.h). The role handles all
+ * other words. A long answer is built one part per loop iteration, so that no
+ * client waits for all of it. The parts of all workers are concatenated as they
+ * arrive.
  *
- * Failure    Who has said nothing for BUS_WAIT_MS is missing in the answer, and
- *            nobody waits for him again before he has said something: so one
- *            that hangs costs that time once, and one that was late is back as
- *            soon as he answers. Who has just ended has no clients, and is
- *            not missing; one of release 0.2.0, which has no such socket, is.
- *            Whoever asks for events is connected within BUS_LOOK_MS to
- *            workers that come later, or again.
- * Ownership  A question is the asker's to close, at any time but in on_event.
+ * Failure    A worker that is silent for BUS_WAIT_MS counts as missing, and is
+ *            not awaited again until it has replied. So a hung worker costs
+ *            that delay once, and a late one is back as soon as it answers. A
+ *            worker that has just exited has no clients, and does not count as
+ *            missing. One of release 0.2.0, which has no bus socket, does. A
+ *            request for events is connected to new or restarted workers within
+ *            BUS_LOOK_MS.
+ * Ownership  The sender closes its request, at any time except in on_event.
  * Threads    All on the loop's thread.
- * Limits     BUS_QUESTIONS_MAX that wait for answers.
+ * Limits     BUS_QUESTIONS_MAX requests may wait for answers.
  */
 #ifndef FRONTEND_CORE_BUS_H
 #define FRONTEND_CORE_BUS_H
@@ -52,12 +53,12 @@ struct bus_request {
 	const struct slice *arguments; /* borrowed for the call alone */
 	uint32_t count;
 	struct session *session; /* woken when there are answers */
-	/* NULL: it ends with its answers. */
+	/* NULL if the request has no events, and ends with its answers. */
 	void (*on_event)(struct session *session, struct slice event);
 };
 
 struct bus_answers {
-	struct buffer bytes; /* what all have said */
+	struct buffer bytes; /* the answers of all workers */
 	unsigned missing; /* workers */
 };
 
@@ -66,18 +67,21 @@ struct bus *bus_create(struct front *front);
 /* After all questions were closed. NULL is allowed. */
 void bus_close(struct bus *bus);
 
-/* NULL: there are too many, and the session is woken when one is done. */
+/*
+ * Sends a request. Returns NULL if too many are pending: the session is then
+ * woken when one completes.
+ */
 struct bus_question *
 bus_ask(struct bus *bus, const struct bus_request *request);
 
-/* The same, but nobody waits for it. */
+/* Sends a request without waiting for its answers. */
 void bus_tell(struct bus *bus, const struct bus_request *request);
 
-/* NULL as long as some are due, and for a question that is NULL. */
+/* Returns NULL while answers are pending, or if `question` is NULL. */
 const struct bus_answers *
 bus_question_answers(const struct bus_question *question);
 
-/* While it is held events wait with those who send them. */
+/* While the request is held, its events queue at their senders. */
 void bus_question_hold(struct bus_question *question, bool is_held);
 
 /* NULL is allowed. */

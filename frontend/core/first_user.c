@@ -33,7 +33,7 @@ struct first_user {
 	struct slice name; /* borrowed from the settings */
 	struct read_permit permit;
 	uint64_t reads; /* that were asked for */
-	struct buffer entry; /* he, as he is written */
+	struct buffer entry; /* the encoded user */
 	struct loop_timer *timer;
 };
 
@@ -51,8 +51,8 @@ add_password(struct buffer *rules, struct slice password)
 }
 
 /*
- * Blanks around it are more often left there by an editor than meant: he comes
- * in with them, as kvctl reads such a file, and without.
+ * Surrounding whitespace is more often left by an editor than intended. So the
+ * password is accepted both with it, as kvctl reads such a file, and without.
  */
 static enum status
 take_password(struct buffer *rules, struct slice line, struct error *err)
@@ -92,7 +92,9 @@ read_password(struct buffer *rules, const char *path, struct error *err)
 	    (unsigned)geteuid());
 }
 
-/* He may do everything. Hashing takes its time, but once in a store's life. */
+/*
+ * Encodes a user with all rights. Hashing is slow, but happens once per store.
+ */
 static void
 encode_user(struct slice rules, struct buffer *out)
 {
@@ -109,7 +111,7 @@ encode_user(struct slice rules, struct buffer *out)
 	buffer_deinit(&hashed);
 }
 
-/* Steps, each of which is taken again until it is done */
+/* Steps, each retried until it succeeds */
 
 /* Whether the reader shows all that was acknowledged before. */
 static bool
@@ -131,7 +133,7 @@ is_current(struct first_user *first)
 	    view_reader_refresh(front->reader, &unsaid) == STATUS_OK &&
 	    view_reader_applied_index(front->reader) >= first->permit.index)
 		return true;
-	/* Another question is needed after one that has failed. */
+	/* A failed read barrier needs a new request. */
 	first->reads += verdict == READ_FAILS;
 	loop_timer_start(first->timer, RETRY_MS);
 	return false;
@@ -198,7 +200,7 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 	if (result->group.result == GROUP_APPLIED)
 		log_event(LOG_INFO, "first_user", "user=\"%.*s\"",
 		    (int)first->name.size, (const char *)first->name.data);
-	/* Who came before him has waited. */
+	/* Wake the clients that tried to log in before the user existed. */
 	front->needs_room = true;
 	session_on_room(front);
 }

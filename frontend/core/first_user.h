@@ -1,12 +1,13 @@
 /*
- * first_user - makes the user whom the settings name, where there is none.
+ * first_user - creates the user named in the settings, if no user exists.
  *
- * One worker of each node tries. It first waits until this node shows all that
- * its cluster has acknowledged, so that a node which joins one with users adds
- * none; and nodes that try at once make one user. He is never changed
- * afterwards: a restart, or another password in the settings, does nothing.
+ * One worker of each node tries. It first waits until this node has applied all
+ * that its cluster has acknowledged, so a node that joins a cluster with users
+ * adds none. Nodes that try at the same time create one user. The user is never
+ * changed afterwards: a restart, or another password in the settings, has no
+ * effect.
  *
- * Failure    What fails is tried again, until there is a user.
+ * Failure    Failed steps are retried until a user exists.
  * Threads    All on the loop's thread.
  */
 #ifndef FRONTEND_CORE_FIRST_USER_H

@@ -2,10 +2,10 @@
 
 #include <stddef.h>
 
-/* What was wrong so long ago counts no more. */
+/* Failed logins older than this are forgotten. */
 #define MEMORY_MS 600000u
 
-/* What is known of a network, or NULL. */
+/* Returns the record of a network, or NULL. */
 static struct guess *
 find(const struct guesses *guesses, uint64_t network)
 {

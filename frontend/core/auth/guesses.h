@@ -1,11 +1,12 @@
 /*
- * guesses - from where wrong passwords have come lately: there each one that is
- * looked at makes the next one wait.
+ * guesses - throttles password checks for the networks from which wrong
+ * passwords have recently come. Each failed check delays the next one from the
+ * same network.
  *
- * The wait is short, since a right password may come from the same place, and
- * nobody knows it for right before it was looked at.
+ * The delay is short, because a correct password may come from the same
+ * network, and cannot be recognized before it is checked.
  *
- * Limits  GUESSES_MAX networks are known, of which the oldest is forgotten.
+ * Limits     GUESSES_MAX networks are remembered. The oldest is evicted first.
  */
 #ifndef FRONTEND_CORE_AUTH_GUESSES_H
 #define FRONTEND_CORE_AUTH_GUESSES_H
@@ -14,15 +15,15 @@
 
 #define GUESSES_MAX 512u
 
-/* So many are free. */
+/* Failed logins allowed before throttling starts. */
 #define GUESSES_FREE 5u
 #define GUESSES_WAIT_MS 500u
 
-/* What has come from a network. */
+/* The failed logins of one network. */
 struct guess {
 	uint64_t network; /* stream_network() */
 	uint64_t last_ms;
-	uint32_t count; /* 0: there is none */
+	uint32_t count; /* 0: the slot is unused */
 };
 
 /* Zeroed: none. */
@@ -30,14 +31,17 @@ struct guesses {
 	struct guess all[GUESSES_MAX];
 };
 
-/* NULL as long as all are free. Borrowed until the next guesses_note(). */
+/*
+ * Returns NULL if the network is not throttled. The result is borrowed until
+ * the next guesses_note().
+ */
 const struct guess *
 guesses_find(const struct guesses *guesses, uint64_t network, uint64_t now_ms);
 
-/* For how long the next one from there has to wait; 0: it does not. */
+/* Returns how long the network's next check must wait, or 0. */
 uint64_t guess_wait_ms(const struct guess *guess, uint64_t now_ms);
 
-/* One was wrong. */
+/* Records a failed login. */
 void guesses_note(struct guesses *guesses, uint64_t network, uint64_t now_ms);
 
 #endif

@@ -13,14 +13,14 @@
 #include "frontend/core/auth/digest_set.h"
 #include "frontend/core/auth/guesses.h"
 
-/* Each hashes one password at a time. */
+/* Each lane hashes one password at a time. */
 enum lane {
-	LANE_FREE, /* of who comes from where nobody guesses */
+	LANE_FREE, /* for networks that are not throttled */
 	LANE_SLOWED,
 	LANE_COUNT,
 };
 
-/* Guesses are not to cost other clients their processor. */
+/* Password guessing must not take CPU time from other clients. */
 static const int nice_of[LANE_COUNT] = {[LANE_SLOWED] = 2};
 
 enum task_state {
@@ -30,12 +30,12 @@ enum task_state {
 	TASK_REFUSED,
 };
 
-/* A question of which the hash is needed. */
+/* A request that needs a slow hash. */
 struct password_task {
 	struct executor_job job;
 	TAILQ_ENTRY(password_task) link; /* while it waits */
 	struct passwords *passwords;
-	struct password_asker *asker; /* NULL: he has gone */
+	struct password_asker *asker; /* NULL if the caller has gone */
 	enum task_state state;
 	enum lane lane; /* where it runs */
 	struct buffer question; /* as encode() makes it */
@@ -47,16 +47,16 @@ struct password_task {
 
 struct passwords {
 	struct loop *loop;
-	struct executor *executor; /* NULL until there is a question */
+	struct executor *executor; /* NULL until the first request */
 	struct loop_watch *watch;
-	struct loop_timer *timer; /* until the next one may be looked at */
+	struct loop_timer *timer; /* until the next throttled check may run */
 	TAILQ_HEAD(, password_task) waiting; /* the oldest first */
 	unsigned waiting_count;
 	struct password_task *running[LANE_COUNT]; /* NULL: none */
 	unsigned slowed_count; /* that were picked */
 	struct guesses guesses;
 	struct digest_set right; /* secrets, each with its password */
-	struct digest_set wrong; /* questions */
+	struct digest_set wrong; /* requests that failed */
 };
 
 static void run_next(void *context);
@@ -210,9 +210,9 @@ task_run(struct executor_job *job)
 		user_hash(secrets, asked, &task->out);
 }
 
-/* Whose turn it is */
+/* Scheduling */
 
-/* It has its answer, or none: whoever asked is told. */
+/* Completes or refuses the task, and calls its caller back, if there is one. */
 static void
 settle(struct password_task *task, enum task_state state)
 {
@@ -229,7 +229,7 @@ settle(struct password_task *task, enum task_state state)
 		task->asker->on_known(task->asker->context);
 }
 
-/* All who log in by the same password have the same answer. */
+/* Logins with the same password share one result. */
 static void
 settle_others(struct passwords *passwords)
 {
@@ -271,7 +271,7 @@ guess_before(
 			      : NULL;
 }
 
-/* The next one from where nobody guesses, or NULL. */
+/* Returns the next task that is not throttled, or NULL. */
 static struct password_task *
 pick_free(const struct passwords *passwords)
 {
@@ -284,12 +284,13 @@ pick_free(const struct passwords *passwords)
 }
 
 /*
- * The next one from where somebody guesses; NULL: none, or not before *wait_ms.
+ * Returns the next task from a throttled network. Returns NULL if there is
+ * none, or if none may run for *wait_ms.
  *
- * A right password is to be found among the wrong ones. Who has been told that
- * one is wrong comes with the next one at once. So it is the newest of those
- * that came before the last answer: that is not by somebody who has just
- * guessed. Each fourth time it is the oldest, which else might wait for ever.
+ * The aim is to find a correct password among the guesses. A guesser sends its
+ * next attempt as soon as one is rejected. So this picks the newest task that
+ * arrived before the last rejection, which cannot be such an attempt. Every
+ * fourth pick is the oldest task, which might otherwise starve.
  */
 static struct password_task *
 pick_slowed(struct passwords *passwords, uint64_t *wait_ms)

@@ -1,15 +1,18 @@
 /*
- * passwords - verifies and keeps passwords on threads of their own, since each
- * takes some 0.4 s, which no other client is to wait for.
+ * passwords - verifies and hashes passwords on separate threads. One hash takes
+ * about 0.4 s, which must not delay other clients.
  *
- * Where several wrong ones have come from, the next ones wait (guesses.h), and
- * hold up nobody elsewhere. What was right or wrong is known without hashing
- * as long as the secrets are the same: so old passwords cost nothing.
+ * Requests from a network with several failed logins are throttled (guesses.h),
+ * without delaying other networks. Results, positive and negative, are cached
+ * while the user's secrets are unchanged, so repeating an old password costs no
+ * hash.
  *
- * Threads    All on the loop's thread but the hashing itself.
- * Ownership  An asker is its owner's, and may go at any time.
- * Limits     Two are hashed at a time, and PASSWORDS_WAITING_MAX wait. For one
- *            more the oldest is refused from where somebody guesses.
+ * Threads    All on the loop's thread, except the hashing itself.
+ * Ownership  The caller owns its password_asker, and may release it at any
+ *            time.
+ * Limits     Two hashes run at a time, and PASSWORDS_WAITING_MAX wait. When the
+ *            queue is full, the oldest request from a throttled network is
+ *            refused.
  */
 #ifndef FRONTEND_CORE_AUTH_PASSWORDS_H
 #define FRONTEND_CORE_AUTH_PASSWORDS_H
@@ -26,20 +29,20 @@ struct loop;
 struct password_task;
 struct passwords;
 
-/* The part of whoever asks, one question at a time. */
+/* The caller's state, for one request at a time. */
 struct password_asker {
-	void (*on_known)(void *context); /* ask the same again */
+	void (*on_known)(void *context); /* repeat the request */
 	void *context;
 	struct password_task *task; /* under way, or done; else NULL */
 };
 
-/* Of a user who logs in, or is to be changed. */
+/* A request for a user that logs in, or that is being changed. */
 struct password_question {
-	struct slice secrets; /* his: user_list_secrets() */
-	bool is_login; /* Is a password one of them? Else: user_hash() */
+	struct slice secrets; /* from user_list_secrets() */
+	bool is_login; /* true: verify a password; false: user_hash() */
 	struct slice asked; /* the password, or the rules */
-	struct slice name; /* of who logs in ... */
-	uint64_t network; /* ... and from where: stream_network() */
+	struct slice name; /* of the user that logs in */
+	uint64_t network; /* the client's stream_network() */
 };
 
 enum password_answer {
@@ -52,7 +55,10 @@ struct passwords *passwords_create(struct loop *loop);
 /* NULL is allowed. No on_known is called any more. */
 void passwords_close(struct passwords *passwords);
 
-/* Appends the secret that the password is, if any; or as user_hash(). */
+/*
+ * For a login, appends the secret that matches the password, if any. Otherwise
+ * appends the result of user_hash().
+ */
 enum password_answer
 passwords_ask(struct passwords *passwords, struct password_asker *asker,
     const struct password_question *question, struct buffer *out);
@@ -60,7 +66,7 @@ passwords_ask(struct passwords *passwords, struct password_asker *asker,
 /* Refuses all that wait, as the process ends. */
 void passwords_refuse(struct passwords *passwords);
 
-/* He has gone, or asks no more. */
+/* Cancels the pending request, if any. on_known is no longer called. */
 void password_asker_deinit(struct password_asker *asker);
 
 #endif

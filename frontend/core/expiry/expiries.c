@@ -27,10 +27,13 @@
 
 /* Changes of one round: most concern no deadline. */
 #define CHANGES_MAX 8192u
-/* So many may come again after a start; then the place is written. */
+/*
+ * The cursor is saved after this many changes, which bounds the replay after a
+ * restart.
+ */
 #define PLACE_AGE_MAX 4096u
 
-/* The entry of the place: history, sequence, who writes, is_whole. */
+/* The saved cursor: history, sequence, writer, is_whole. */
 #define PLACE_KEY "expiry:place"
 #define PLACE_BYTES 25
 #define PLACE_SEQUENCE 8
@@ -216,8 +219,8 @@ follow_all(struct expiries *expiries, struct error *err)
 }
 
 /*
- * Finds the store's time up to which all changes were followed, so that a
- * deadline up to it has passed for good. Returns false within a group.
+ * Finds the store's time up to which all changes were followed, so that expiry
+ * of a deadline up to that time is final. Returns false within a group.
  */
 static bool
 find_followed_time(struct expiries *expiries, uint64_t *out_ms)
@@ -390,7 +393,9 @@ stand_by(struct expiries *expiries)
 	expiries->standby = watcher_create(NULL, &options);
 }
 
-/* Reads the place; *is_kept: nobody else has written it. */
+/*
+ * Reads the saved cursor. *is_kept is true if no other worker has written it.
+ */
 static enum status
 read_place(struct expiries *expiries, bool *is_kept, struct error *err)
 {
@@ -492,7 +497,7 @@ send(struct expiries *expiries, enum command_op op)
 	    expiries->front->write_client, &place, &expiries->waiter);
 }
 
-/* Nobody wants to hear of it: the index goes. */
+/* Expiry events are disabled, so deletes the index. */
 static bool
 clear(struct expiries *expiries)
 {
@@ -586,7 +591,7 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 	bool is_applied =
 	    result->outcome == WRITE_JUDGED && result->worst == GROUP_APPLIED;
 
-	/* Another worker has written the place, or nobody knows. */
+	/* Another worker has written the cursor, or the outcome is unknown. */
 	if (!is_applied)
 		stop(expiries);
 	expiries->is_gathered = false;

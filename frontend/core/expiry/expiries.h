@@ -1,17 +1,17 @@
 /*
- * expiries - tells when keys expire.
+ * expiries - generates the `expired` keyspace events.
  *
- * Nothing in the store knows which key is next. So while key-space
- * notifications ask for that (notice_classes.h), one worker, on the node that
- * leads, follows all changes and keeps an index of deadlines by ordinary writes
- * (expiry_index.h). When one has passed it writes CHANGE_EXPIRED_KEY
- * (common/feed/change.h), of which the feed of every node tells.
+ * The store itself does not know which key expires next. So while these events
+ * are enabled (notice_classes.h), one worker on the leader follows the change
+ * feed, and maintains an index of deadlines with ordinary writes
+ * (expiry_index.h). When a deadline has passed, it writes CHANGE_EXPIRED_KEY
+ * (common/feed/change.h), which appears in the feed of every node.
  *
- * The index is right at the place up to which changes were followed, and both
- * are written as one, by who still finds the place as he left it. So killed at
- * any point, or while two nodes take themselves for the leader, no key expires
- * twice, and none is left out. A key that was deleted or written anew in time
- * does not expire.
+ * The index is valid at the feed cursor up to which changes were followed. Both
+ * are written atomically, on the condition that the saved cursor is still the
+ * one that this worker left. So even if the worker is killed at any point, or
+ * two nodes both act as leader, no key expires twice and none is skipped. A key
+ * that is deleted or rewritten before its deadline does not expire.
  *
  * Other nodes only keep their feed live, so that a new leader can resume.
  *
@@ -19,7 +19,7 @@
  * that command on, however late it starts. For earlier writes, and after a gap
  * in the feed, it scans the store (expiry_rebuild.h).
  *
- * Failure    What fails is retried. If an expired key may go unreported, a
+ * Failure    Failed steps are retried. If an expired key may go unreported, a
  *            write of CHANGE_EXPIRY_GAP_KEY disconnects subscribers on all
  *            nodes.
  * Threads    All on the loop's thread.
@@ -39,7 +39,7 @@ struct front;
 
 struct expiries *expiries_start(struct front *front);
 
-/* NULL is allowed. The write client has gone. */
+/* Call after the write client is closed. Accepts NULL. */
 void expiries_close(struct expiries *expiries);
 
 #endif

@@ -87,7 +87,7 @@ enum status expiry_index_find(struct expiry_index *index, unsigned database,
 void expiry_index_change(struct expiry_index *index, unsigned database,
     struct slice key, uint64_t old_ms, uint64_t new_ms);
 
-/* Says that the key has expired. */
+/* Announces that the key has expired. */
 void expiry_index_tell(
     struct expiry_index *index, unsigned database, struct slice key);
 
@@ -95,13 +95,13 @@ void expiry_index_tell(
 void expiry_index_announce_gap(struct expiry_index *index);
 
 /*
- * These keys of a database have no deadlines any more; what stands in the order
- * of time stays.
+ * Removes the deadlines of these keys of a database. Their entries in time
+ * order remain.
  */
 void expiry_index_forget(struct expiry_index *index, unsigned database,
     const struct key_range *range);
 
-/* Nothing has any. */
+/* Removes all deadlines. */
 void expiry_index_clear(struct expiry_index *index);
 
 /* Returns the range of the entries that are ordered by key. */

@@ -1,7 +1,7 @@
 /*
- * notice_classes - which events key-space notifications tell, as Redis's
- * parameter notify-keyspace-events has them. It is an entry of the store: so it
- * holds on all nodes, and for good.
+ * notice_classes - the classes of keyspace events that are enabled, as in
+ * Redis's parameter notify-keyspace-events. The value is an entry of the store,
+ * so it applies to all nodes and survives restarts.
  */
 #ifndef FRONTEND_CORE_EXPIRY_NOTICE_CLASSES_H
 #define FRONTEND_CORE_EXPIRY_NOTICE_CLASSES_H
@@ -46,14 +46,14 @@ notice_classes_send(unsigned classes, unsigned wanted)
 	    (classes & (NOTICE_KEYSPACE | NOTICE_KEYEVENT)) != 0;
 }
 
-/* False if a letter is none. */
+/* Returns false for an unknown letter. */
 bool notice_classes_parse(struct slice text, unsigned *out);
 
 /* As Redis writes them. */
 #define NOTICE_CLASSES_BYTES 16
 void notice_classes_format(unsigned classes, char out[NOTICE_CLASSES_BYTES]);
 
-/* What the store has now. */
+/* Reads the current value from the store. */
 enum status notice_classes_read(
     struct front *front, unsigned *out, struct error *err) MUST_CHECK;
 

@@ -16,7 +16,7 @@
 #include "frontend/core/worker/front.h"
 #include "frontend/core/messaging/message_audit.h"
 
-/* When it is looked again for who is not heard. */
+/* Delay before retrying the connection to the replicator. */
 #define LOOK_MS 250
 
 /* Between two PUBSUB_TOTALs. */
@@ -25,7 +25,7 @@
 /* Events are put together here; more memory is not kept for them. */
 #define SCRATCH_BYTES_MAX (64u << 10)
 
-/* Whoever hears this worker. */
+/* A peer that receives this worker's messages. */
 struct messages_listener {
 	struct messages *messages;
 	struct stream *stream;
@@ -35,15 +35,18 @@ struct messages_listener {
 	TAILQ_ENTRY(messages_listener) link;
 };
 
-/* Whom this worker hears: another one, or for other nodes the replicator. */
+/*
+ * A peer that sends messages to this worker: another worker, or the replicator
+ * on behalf of other nodes.
+ */
 struct speaker {
 	struct messages *messages;
 	struct stream *stream;
 	char name[FRONT_WORKER_BYTES_MAX];
-	uint64_t id; /* 0: it has not said anything yet */
+	uint64_t id; /* 0 until the peer has identified itself */
 	enum subscriber whose;
 	struct subscriptions *told;
-	struct messages_listener *listener; /* the replicator hears, too */
+	struct messages_listener *listener; /* the replicator also receives */
 	TAILQ_ENTRY(speaker) link;
 };
 
@@ -51,7 +54,7 @@ struct messages {
 	struct front *front;
 	void (*on_message)(void *context, const struct message *message);
 	void *context;
-	uint64_t id; /* as others know this worker */
+	uint64_t id; /* identifies this worker to its peers */
 	struct subscriptions *subscriptions; /* of all */
 	struct net *net;
 	struct loop_timer *look;
@@ -70,9 +73,9 @@ struct messages {
 	    subscribed_ms; /* there have been some since; else UINT64_MAX */
 };
 
-/* Speaking */
+/* Sending */
 
-/* Whoever hears this worker is told what its own clients do. */
+/* Sends the subscription counts of this worker's clients to all listeners. */
 static void
 on_count(void *context, enum subscription kind, struct slice name,
     enum subscriber whose, uint64_t count)
@@ -325,7 +328,7 @@ on_speaker_gone(struct stream *stream, void *context, enum stream_end why)
 static const struct stream_handlers speaker_handlers = {
     .on_data = on_data, .on_closed = on_speaker_gone};
 
-/* NULL if nobody is there. */
+/* Connects to a peer. Returns NULL if it is not listening. */
 static struct speaker *
 add_speaker(struct messages *messages, const char *name, enum subscriber whose)
 {
@@ -404,8 +407,8 @@ on_name(void *context, const char *name, struct error *err)
 }
 
 /*
- * Seeks those who are there: whoever comes later asks this worker, and is known
- * by that.
+ * Connects to the peers that are running. A worker that starts later connects
+ * to this one, and is discovered that way.
  */
 static void
 on_look(void *context)

@@ -1,19 +1,19 @@
 /*
- * messages - what clients say to one another on channels; it is in no store.
+ * messages - carries pub/sub messages between workers and nodes. Messages are
+ * never stored: a publisher waits for nothing, and a client that subscribes
+ * later misses them.
  *
- * Who publishes waits for nothing, and who subscribes later has missed it.
+ * Each worker receives the messages of the other workers of its role and node
+ * over the bus (bus.h). It exchanges messages with other nodes through the
+ * replicator (common/pubsub/pubsub_event.h). So there is one path from any
+ * worker to any other, and a worker's messages arrive in order.
  *
- * Each worker hears all others of its role and node, by what it asks them over
- * their bus (bus.h), and those of other nodes by the replicator, which hears
- * this one, too (common/pubsub/pubsub_event.h). So all messages of a worker
- * take one way to another, in their order.
- *
- * Failure    A message is lost to a worker for which too many wait already, and
- *            that worker learns of the loss. It is lost to other nodes while a
+ * Failure    A message is dropped for a worker whose queue is full, and that
+ *            worker learns of the loss. It is lost to other nodes while a
  *            replicator is down, which their workers detect when it is back
  *            (message_audit.h). kvstore_messages_lost_total counts both. A
- *            worker that dies or hangs holds up no other, and is heard at once
- *            when it is back.
+ *            worker that dies or hangs delays no other, and is reconnected as
+ *            soon as it is back.
  * Ownership  Names and texts are borrowed for the length of a call.
  * Threads    All on the loop's thread.
  */
@@ -32,7 +32,7 @@ struct messages_listener;
 struct stream;
 struct messages; /* front->messages, made by the tcp role */
 
-/* Workers speak on sharded channels that begin so, and no client does. */
+/* The prefix of the sharded channels that workers use and clients may not. */
 #define MESSAGES_OWN_PREFIX "\377kvstore\377"
 
 /* In place of a message: one did not reach this worker. */
@@ -44,10 +44,10 @@ enum message_loss {
 
 struct message {
 	enum message_loss loss;
-	bool is_sharded; /* SPUBLISH: heard by SSUBSCRIBE alone */
+	bool is_sharded; /* SPUBLISH: delivered to SSUBSCRIBE only */
 	struct slice channel;
 	struct slice text;
-	uint64_t client; /* messages_notify(): for him alone; else 0 */
+	uint64_t client; /* the target of messages_notify(); else 0 */
 };
 
 /*
@@ -58,32 +58,32 @@ struct messages *messages_create(struct front *front,
     void (*on_message)(void *context, const struct message *message),
     void *context);
 
-/* After the bus. NULL is allowed. */
+/* Call after the bus is closed. Accepts NULL. */
 void messages_close(struct messages *messages);
 
 void messages_publish(struct messages *messages, const struct message *message);
 
 /*
- * Tells another worker of the node, by its name, something for one client, who
- * has this number there. False: it does not hear that.
+ * Sends `text` to the named worker of this node, for its client with the ID
+ * `client`. Returns false if that worker is not connected, or cannot take it.
  */
 bool messages_notify(struct messages *messages, const char *worker,
     uint64_t client, struct slice text);
 
-/* A session of this worker has subscribed, or has ended that. */
+/* Records that a session of this worker has subscribed or unsubscribed. */
 void messages_subscribed(struct messages *messages, enum subscription kind,
     struct slice name, bool begins);
 
 /*
- * How many subscriptions there are of that name: on this node, or on all. What
- * others have is known by what they last told.
+ * Returns the number of subscriptions to that name, on this node or on all. The
+ * counts of other workers are those that they last reported.
  */
 uint64_t messages_count(const struct messages *messages, enum subscription kind,
     struct slice name, bool on_all);
 
 /*
- * Goes over the names that have some, on any node, from *place 0 on, while
- * nobody subscribes. The name is borrowed until somebody does.
+ * Iterates over the names that have subscribers on any node. Start with *place
+ * 0. A change of subscriptions invalidates the iteration and the borrowed name.
  */
 bool messages_next(const struct messages *messages, enum subscription kind,
     size_t *place, struct slice *name, uint64_t *here, uint64_t *all);
@@ -97,13 +97,13 @@ void messages_log_disconnected(unsigned count, const char *reason);
 /* -- For the bus. -- */
 
 /*
- * The worker that the words name hears this one from now on, over the stream;
- * NULL if they make no sense.
+ * Starts sending this worker's messages over `stream` to the worker that
+ * `words` name. Returns NULL if the words are malformed.
  */
 struct messages_listener *messages_listen(struct messages *messages,
     struct stream *stream, const struct slice *words, uint32_t count);
 
-/* Before its stream is gone. NULL is allowed. */
+/* Call before the listener's stream is freed. Accepts NULL. */
 void messages_leave(struct messages_listener *listener);
 
 #endif

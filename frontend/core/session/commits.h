@@ -1,8 +1,9 @@
 /*
- * commits - hands what clients write to the write client, and shows it to who
- * follows that: he may have more written right behind it, in the same batch.
+ * commits - submits client writes and calls the commit hook. The hook may
+ * append commands to the same batch, such as a pop for a client blocked in
+ * BLPOP.
  *
- * Threads  All on the loop's thread.
+ * Threads    All on the loop's thread.
  */
 #ifndef FRONTEND_CORE_SESSION_COMMITS_H
 #define FRONTEND_CORE_SESSION_COMMITS_H
@@ -13,7 +14,7 @@
 #include "frontend/core/session/reservations.h"
 #include "frontend/write_client/write_client.h"
 
-/* Whether the groups behind the mark have to wait: a key is reserved. */
+/* Returns true if the groups after the mark must wait for a reserved key. */
 static inline bool
 commits_must_wait(const struct front *front, const struct batch_builder *batch,
     const struct batch_mark *begun)

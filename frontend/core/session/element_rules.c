@@ -14,7 +14,7 @@
 struct element_rules {
 	struct write_waiter waiter; /* first */
 	struct front *front;
-	struct loop_task task; /* asks, when no request is at hand */
+	struct loop_task task; /* sends the upgrade between requests */
 	bool is_asked;
 	bool is_settled;
 };

@@ -1,15 +1,15 @@
 /*
- * element_rules - by which rules the store applies what is done to hashes and
- * sets (common/types/FORMAT.md).
+ * element_rules - the version of the collection format by which the store
+ * applies changes to hashes and sets (common/types/FORMAT.md).
  *
- * It goes over to greater ones with the first command that asks for them, for
- * good, and a member of the cluster that does not know them has it refused. So
- * each worker asks before its first write of that kind: else that could be too
- * large by the older rules. Who never writes one keeps a store that earlier
- * releases open.
+ * The first command that requests a newer version upgrades the store
+ * permanently. The upgrade is refused while any cluster member lacks that
+ * version. Each worker requests it before its first write to a hash or set,
+ * which might be too large for the older format. A store that never gets such a
+ * write can still be opened by earlier releases.
  *
- * Failure    Where the answer is a refusal, or none comes, writes go on, and
- *            the janitor asks again later.
+ * Failure    If the upgrade is refused or gets no reply, writes proceed, and
+ *            the collector (janitor.h) retries it later.
  * Threads    All on the loop's thread.
  */
 #ifndef FRONTEND_CORE_SESSION_ELEMENT_RULES_H
@@ -26,20 +26,20 @@ struct write_waiter;
 
 struct element_rules *element_rules_create(struct front *front);
 
-/* NULL is allowed. The write client has gone. */
+/* Call after the write client is closed. Accepts NULL. */
 void element_rules_close(struct element_rules *rules);
 
 /*
- * Whether a hash or set may be written now. False: sessions that wait are woken
- * when it may.
+ * Returns true if a hash or set may be written now. Otherwise waiting sessions
+ * are woken when it may.
  */
 bool element_rules_settle(struct element_rules *rules);
 
-/* Those of the store, by the view; 0: it has had no hash or set. */
+/* Reads the store's version from the view: 0 if it never had a hash or set. */
 enum status element_rules_find(
     struct view_reader *view, unsigned *rules, struct error *err) MUST_CHECK;
 
-/* Asks for the greatest. False: nothing can be written now. */
+/* Requests the newest version. Returns false if nothing can be written now. */
 bool element_rules_ask(struct front *front, struct write_waiter *waiter);
 
 #endif

@@ -18,21 +18,24 @@
 #include "frontend/core/store/key_reader.h"
 #include "frontend/core/session/session.h"
 
-/* A user as he was at a sequence; shared by his sessions. */
+/* A user's entry at one sequence number, shared by that user's sessions. */
 struct known_user {
 	unsigned owners; /* sessions, and `recent` */
 	char name[USER_NAME_BYTES_MAX + 1];
-	uint64_t sequence; /* of his entry; 0: he has none */
-	struct user *user; /* NULL: he is not, or is damaged */
+	uint64_t sequence; /* of the entry; 0 if there is none */
+	struct user *user; /* NULL if missing or corrupt */
 };
 
 struct identities {
 	struct front *front;
 	struct key_reader reader;
 	struct passwords *passwords;
-	/* Whoever comes back is still there; by hashes of names. Or NULL. */
+	/*
+	 * Cache of recent users, indexed by the hash of the name. Slots may be
+	 * NULL.
+	 */
 	struct known_user *recent[IDENTITY_KNOWN_MAX];
-	bool awaits_first; /* user, whom the settings name */
+	bool awaits_first; /* the first user, named in the settings */
 	struct user *everything;
 	struct log_limiter unreadable;
 };
@@ -51,7 +54,7 @@ identities_create(struct front *front)
 	return identities;
 }
 
-/* He goes with his last owner. NULL is allowed. */
+/* Drops a reference, and frees the user with the last one. Accepts NULL. */
 static void
 known_release(struct known_user *known)
 {
@@ -81,7 +84,7 @@ identities_refuse(struct identities *identities)
 		passwords_refuse(identities->passwords);
 }
 
-/* Users, as they are now */
+/* Looking up users */
 
 static void
 log_unreadable(struct identities *identities, const struct error *err)
@@ -94,7 +97,7 @@ log_unreadable(struct identities *identities, const struct error *err)
 		    "reason=\"%s\" suppressed=%" PRIu64, err->text, suppressed);
 }
 
-/* Sees to it that the reader shows what there is now. */
+/* Refreshes the reader. Fails if the node lags its cluster too far. */
 static enum status
 refresh(struct front *front, struct error *err)
 {
@@ -151,8 +154,8 @@ identities_has_users(struct identities *identities)
 }
 
 /*
- * With one more owner; NULL: it cannot be told. `last`: who he was when he was
- * looked up before, or NULL.
+ * Looks up a user and returns a new reference, or NULL if the lookup fails.
+ * `last` is the result of the previous lookup, or NULL.
  */
 static struct known_user *
 find_user(struct identities *identities, struct known_user *last,
@@ -184,7 +187,7 @@ find_user(struct identities *identities, struct known_user *last,
 		    user_decode(entry.value, &known->user, &damage) !=
 			STATUS_OK)
 			log_unreadable(identities, &damage);
-		/* Names that nobody has push out nobody. */
+		/* Unknown names must not evict real users. */
 		if (known->user != NULL) {
 			known_release(*recent);
 			*recent = known;
@@ -195,7 +198,7 @@ find_user(struct identities *identities, struct known_user *last,
 	return known;
 }
 
-/* What a client may do */
+/* The rights of a client */
 
 bool
 identity_is_current(const struct identity *identity)
@@ -223,7 +226,7 @@ has_ended(struct slice secret)
 }
 
 /*
- * Whether the secret by which he came is still one of his, and has not ended.
+ * Returns true if the user still has the login's secret, and it is unexpired.
  */
 static bool
 secret_holds(const struct identity *identity, const struct user *user)
@@ -260,7 +263,7 @@ refuse(const struct identity *identity, struct error *err)
 	return NULL;
 }
 
-/* Looks a user up again who may have changed. */
+/* Looks the user up again, because its entry may have changed. */
 static const struct user *
 rights_by_name(struct identity *identity, struct error *err)
 {
@@ -281,7 +284,7 @@ rights_by_name(struct identity *identity, struct error *err)
 	return refuse(identity, err);
 }
 
-/* Whom the client's certificate names, or else the default user. */
+/* Returns the user that the client's certificate names, or the default user. */
 static struct known_user *
 find_unnamed(struct identity *identity, struct error *err)
 {
@@ -293,7 +296,9 @@ find_unnamed(struct identity *identity, struct error *err)
 	    slice_of_string(identity->is_certified ? name : "default"), err);
 }
 
-/* Of who has not logged in, where names are needed. */
+/*
+ * Returns the rights of a client that has not logged in, if login is required.
+ */
 static const struct user *
 rights_of_unnamed(struct identity *identity, struct error *err)
 {
@@ -323,7 +328,7 @@ identity_rights(struct identity *identity, struct error *err)
 	if (refresh(front, err) != STATUS_OK)
 		return NULL;
 	sequence = view_reader_sequence(front->reader);
-	/* A token that ends does so without a change of the store. */
+	/* A token can expire without any change to the store. */
 	if (identity->user != NULL && identity->sequence == sequence &&
 	    (identity->secret == NULL || strchr(identity->secret, '@') == NULL))
 		return identity->user->user;
@@ -374,7 +379,10 @@ identity_deinit(struct identity *identity)
 	forget(identity);
 }
 
-/* He is this user from now on, by the secret of that number, or none. */
+/*
+ * Logs the client in as `known`. `secret` is the index of the secret that
+ * matched, or SIZE_MAX if none was needed.
+ */
 static void
 let_in(struct identity *identity, struct known_user *known, size_t secret)
 {
@@ -425,7 +433,9 @@ identity_hash(struct identity *identity, const struct user *user,
 				      : IDENTITY_GRANTED;
 }
 
-/* Which secret it is, by the hash that takes its time; SIZE_MAX: none. */
+/*
+ * Finds the matching secret by the slow hash. *which is SIZE_MAX if none does.
+ */
 static enum identity_verdict
 find_slowly(struct identity *identity, const struct known_user *known,
     struct slice password, size_t *which, struct error *err)
@@ -451,7 +461,7 @@ judge(struct identity *identity, struct known_user *known, struct slice secret,
 	const struct user *user = known->user;
 	enum identity_verdict verdict = IDENTITY_GRANTED;
 	size_t which = SIZE_MAX;
-	/* Whoever is nobody is not to be told from others by the time. */
+	/* Hash for unknown users too, so that timing does not reveal them. */
 	bool needs_slow_hash = user == NULL;
 
 	if (user != NULL && user->is_on && user->needs_no_password) {
@@ -488,15 +498,16 @@ identity_log_in(struct identity *identity, struct slice name,
 
 	if (known == NULL)
 		return IDENTITY_FAILED;
-	/* Where no names are needed, anybody is the default user. */
+	/* If login is not required, any client may be the default user. */
 	if (known->sequence == 0 && !identity->front->needs_names &&
 	    slice_equal(name, slice_of_string("default"))) {
 		identity_log_out(identity);
 		verdict = IDENTITY_GRANTED;
 	} else if (known->user == NULL && identities->awaits_first) {
 		/*
-		 * Who comes while the first user is made (first_user.h) may be
-		 * him. By now he may be there: then this was the last wait.
+		 * This may be the first user, which is still being created
+		 * (first_user.h). If a user exists by now, this is the last
+		 * wait.
 		 */
 		identities->awaits_first = !identities_has_users(identities);
 		identities->front->needs_room = true;

@@ -1,20 +1,21 @@
 /*
- * identity - who the client of a session is, and what he may do by now.
+ * identity - the user that a session is authenticated as, and its current
+ * rights.
  *
- * Users are entries of the store (frontend/access/user.h), read in place. What
- * one may do is looked at again whenever the store has changed since: so it
- * holds as soon as a change is applied here, also for connections that are
+ * Users are entries of the store (frontend/access/user.h), read in place.
+ * Rights are checked again whenever the store has changed, so an ACL change
+ * takes effect as soon as this node applies it, also for open connections.
+ *
+ * If `auth.access` is `users`, a client must log in, unless the user "default"
+ * needs no password or the client's certificate names a user. In the other
+ * modes, a client that does not log in has all rights. So does the operator: a
+ * client on the worker's UNIX socket, which only the node's own account can
  * open.
  *
- * Where `auth.access` is `users` a client must log in, unless there is a user
- * "default" that needs no password, or his certificate names him. Else who does
- * not log in has all rights. So has who comes by the worker's UNIX socket,
- * which only the node's own user can open: the operator.
- *
- * Failure    Who cannot be looked up is not let in; nor is he by a node that
- *            has not heard from its cluster for IDENTITY_LAG_MS_MAX.
+ * Failure    Access is refused if the user cannot be looked up, or if the node
+ *            has had no contact with its cluster for IDENTITY_LAG_MS_MAX.
  * Threads    All on the loop's thread.
- * Limits     Up to IDENTITY_KNOWN_MAX users are kept whom no client has.
+ * Limits     Up to IDENTITY_KNOWN_MAX users without a session are cached.
  */
 #ifndef FRONTEND_CORE_SESSION_IDENTITY_H
 #define FRONTEND_CORE_SESSION_IDENTITY_H
@@ -35,19 +36,22 @@ struct identities;
 struct known_user;
 struct session;
 
-/* The part of a session. Zeroed but for the first three: nobody yet. */
+/* Part of a session. Zero after the first three fields: not logged in. */
 struct identity {
 	struct front *front;
 	struct session *session;
 	struct password_asker asker;
-	struct known_user *user; /* NULL: nobody by name */
-	char *secret; /* by which he came in, as it is kept; or NULL */
-	uint64_t sequence; /* of the store, when that was last looked at */
-	uint32_t changes; /* grows whenever his rights may be others */
+	struct known_user *user; /* NULL if not logged in as a named user */
+	char *secret; /* used to log in, in its stored form; or NULL */
+	uint64_t sequence; /* of the store at the last check */
+	uint32_t changes; /* incremented when the rights may have changed */
 	bool is_operator;
-	bool is_certified; /* `user` is whom his certificate names */
-	bool is_expelled; /* was let in, and is not any more */
-	/* For the request at hand, all that was acknowledged is known here. */
+	bool is_certified; /* `user` comes from the client's certificate */
+	bool is_expelled; /* the login has been revoked */
+	/*
+	 * For the current request, this node has applied all acknowledged
+	 * writes.
+	 */
 	bool is_current;
 };
 
@@ -56,56 +60,55 @@ struct identities *identities_create(struct front *front);
 /* NULL is allowed. */
 void identities_close(struct identities *identities);
 
-/* Whether there is any user; also if that cannot be told. */
+/* Returns true if any user exists, or if the lookup fails. */
 bool identities_has_users(struct identities *identities);
 
-/* The same as far as this node has heard, however long ago. */
+/* Checks for any user in this node's store, however far it lags. */
 enum status identities_find_any(
     struct identities *identities, bool *has_one, struct error *err) MUST_CHECK;
 
-/*
- * Refuses those whose passwords wait to be verified, as the process ends. NULL
- * is allowed.
- */
+/* Refuses the pending password checks at shutdown. Accepts NULL. */
 void identities_refuse(struct identities *identities);
 
 void identity_deinit(struct identity *identity);
 
-/* Whether a denial is the last word: no other node can know better. */
+/* Returns true if a denial is final: no other node can have a newer ACL. */
 bool identity_is_current(const struct identity *identity);
 
-/* Whether the client's requests have to be looked at: he may not do all. */
+/* Returns true if the client's requests need ACL checks. */
 bool identity_is_limited(const struct identity *identity);
 
 /*
- * What he may do now. NULL with the status INVALID: he has to log in first;
- * with another one: that cannot be told.
+ * Returns the client's current rights, or NULL. The status is then INVALID if
+ * the client must log in first; any other status means that the lookup failed.
  */
 const struct user *
 identity_rights(struct identity *identity, struct error *err);
 
-/* Whether the user "default" has a password; not if that cannot be told. */
+/*
+ * Returns true if the user "default" has a password; false on lookup failure.
+ */
 bool identity_has_default_password(const struct identity *identity);
 
-/* "default" unless he has another name. Borrowed until it changes. */
+/* Returns the user name, or "default". Borrowed until the user changes. */
 const char *identity_name(const struct identity *identity);
 
 enum identity_verdict {
 	IDENTITY_GRANTED,
 	IDENTITY_DENIED,
-	IDENTITY_WAITS, /* the session is woken; then ask the same again */
-	IDENTITY_FAILED, /* it cannot be told now */
+	IDENTITY_WAITS, /* repeat the call when the session is woken */
+	IDENTITY_FAILED, /* the check cannot be done now */
 };
 
-/* Makes the client this user if the secret is his. */
+/* Logs the client in as this user, if the secret matches. */
 enum identity_verdict identity_log_in(struct identity *identity,
     struct slice name, struct slice secret, struct error *err);
 
-/* The same by a token alone, which begins with the user's name and a dot. */
+/* Logs in by a token alone, which begins with the user's name and a dot. */
 enum identity_verdict identity_log_in_token(
     struct identity *identity, struct slice token, struct error *err);
 
-/* As he was when he came. */
+/* Resets the client to the state of a new connection. */
 void identity_log_out(struct identity *identity);
 
 /* Does user_hash() for a change of some user. */

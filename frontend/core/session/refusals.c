@@ -65,7 +65,7 @@ refusals_note(const struct identity *identity, enum access access,
 	    .last_ns = loop_now_ns(front->loop)};
 	uint64_t suppressed;
 
-	/* What a script was told is not taken back. */
+	/* A denial in a script is final, so it is always recorded. */
 	if (context != REFUSED_IN_SCRIPT && !identity_is_current(identity))
 		return;
 	refusal.object_size = object.size < REFUSAL_OBJECT_BYTES_MAX
@@ -75,7 +75,7 @@ refusals_note(const struct identity *identity, enum access access,
 		memcpy(refusal.object, object.data, refusal.object_size);
 	snprintf(refusal.name, sizeof(refusal.name), "%.*s", (int)name.size,
 	    (const char *)name.data);
-	/* Who asked for a script may be gone. */
+	/* The client of a script may have disconnected. */
 	if (stream != NULL) {
 		refusal.session = stream_number(stream);
 		stream_peer(stream, refusal.peer);

@@ -1,10 +1,10 @@
 /*
- * refusals - who was refused what by this process. ACL LOG joins what all
- * processes of the port have.
+ * refusals - the ACL denials of this process. ACL LOG merges those of all
+ * processes of the port.
  *
- * The same refusal again just counts. No secret is kept.
+ * A repeated denial only increments a count. No secret is kept.
  *
- * Limits  REFUSALS_MAX, of which the oldest goes.
+ * Limits     REFUSALS_MAX. The oldest is evicted first.
  */
 #ifndef FRONTEND_CORE_SESSION_REFUSALS_H
 #define FRONTEND_CORE_SESSION_REFUSALS_H
@@ -29,14 +29,13 @@ enum refusal_context {
 };
 
 struct refusal {
-	enum access access; /* that he does not have */
+	enum access access; /* the missing permission */
 	enum refusal_context context;
 	char name[USER_NAME_BYTES_MAX + 1];
-	char
-	    object[REFUSAL_OBJECT_BYTES_MAX]; /* command, or begin of the key */
+	char object[REFUSAL_OBJECT_BYTES_MAX]; /* command, or key prefix */
 	size_t object_size;
-	char peer[STREAM_PEER_BYTES_MAX]; /* the last one's address */
-	uint64_t session; /* and his connection's number */
+	char peer[STREAM_PEER_BYTES_MAX]; /* of the most recent client */
+	uint64_t session; /* that client's connection number */
 	uint64_t count;
 	uint64_t last_ns; /* on the loop's clock */
 };
@@ -51,8 +50,8 @@ struct refusals {
 };
 
 /*
- * Notes it unless it is still to be judged by what other nodes know. `name` may
- * be one that there is no user for.
+ * Records a denial, unless it must still be checked against the cluster's
+ * latest state. `name` need not be that of an existing user.
  */
 void refusals_note(const struct identity *identity, enum access access,
     enum refusal_context context, struct slice object, struct slice name);
@@ -64,7 +63,7 @@ void refusals_note(const struct identity *identity, enum access access,
 void refusals_encode(
     const struct refusals *refusals, uint64_t number_base, struct buffer *out);
 
-/* Makes one log of those that were encoded, one behind the other. */
+/* Merges concatenated encoded logs into one. */
 void refusals_join(struct refusals *refusals, struct slice encoded);
 
 #endif

@@ -14,12 +14,14 @@
 #include "frontend/core/worker/front.h"
 #include "frontend/core/messaging/messages.h"
 
-/* A message has u64 the ticket and u64 each key. Without keys it is the end. */
+/*
+ * A message is a u64 ticket, then a u64 per key. No keys: the reservation ends.
+ */
 #define CHANNEL MESSAGES_OWN_PREFIX "reservations"
 
 #define RENEW_MS (RESERVATION_LEASE_MS / 5)
 
-/* A ticket is a time in ms, and below it so many random bits. */
+/* A ticket is a time in ms, followed by this many random low bits. */
 #define TICKET_RANDOM_BITS 20U
 
 struct reservation {

@@ -1,17 +1,17 @@
 /*
- * reservations - keys that nobody else writes for a moment, so that a script
- * that has lost to other writers takes effect.
+ * reservations - short advisory locks on keys, which let a script commit after
+ * it has conflicted with other writers.
  *
- * A reservation is advisory: a script's conditions alone make it right. Writes
- * that name one of the keys wait in their frontends, and all others go on. Of
- * two reservations of a key the older one goes first.
+ * Correctness does not depend on them: a script's conditions alone ensure that.
+ * Writes to a reserved key wait in their frontends, and all other writes
+ * continue. Of two reservations of a key, the older has priority.
  *
- * All workers that hear messages (messages.h) are told, on every node. Those of
- * HTTP hear none.
+ * Reservations are broadcast as pub/sub messages (messages.h) to the workers of
+ * every node. HTTP workers do not receive them.
  *
- * Failure    A reservation is a lease, which its worker renews. Where that dies
- *            or hangs, or the message of the end is lost, it ends after
- *            RESERVATION_LEASE_MS.
+ * Failure    A reservation is a lease, which its worker renews. If that worker
+ *            dies or hangs, or the release message is lost, the reservation
+ *            expires after RESERVATION_LEASE_MS.
  * Threads    All on the loop's thread.
  * Limits     RESERVATION_KEYS_MAX; further keys are not reserved.
  */
@@ -28,7 +28,7 @@
 #define RESERVATION_LEASE_MS 500U
 #define RESERVATION_KEYS_MAX 16384U
 
-/* The ticket of who has reserved nothing: all others are older. */
+/* The ticket of a writer without a reservation: all others are older. */
 #define TICKET_NONE UINT64_MAX
 
 struct front;
@@ -66,7 +66,7 @@ void reservations_end(struct reservations *reservations, uint64_t ticket);
 bool reservations_hold(const struct reservations *reservations,
     struct batch_cursor commands, uint64_t ticket);
 
-/* Takes the message of a reservation; false: it is another one. */
+/* Handles a reservation message. Returns false for any other message. */
 bool reservations_hear(
     struct reservations *reservations, const struct message *message);
 

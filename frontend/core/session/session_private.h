@@ -20,7 +20,7 @@ session_move(struct session *session, enum session_state to)
 	session->state = to;
 }
 
-/* Tells the stream which silence is the client's. */
+/* Sets what the stream is waiting for, which selects its idle timeout. */
 static inline void
 session_set_silence(struct session *session)
 {
@@ -42,7 +42,10 @@ session_arrival_ns(const struct session *session)
 	    : loop_now_ns(session->front->loop);
 }
 
-/* What is in the input stays there. False, since no request follows now. */
+/*
+ * Pauses the session and leaves its input unread. Always returns false, because
+ * no further request may run now.
+ */
 static inline bool
 session_pause(struct session *session, enum session_state state)
 {
@@ -57,7 +60,7 @@ session_pause(struct session *session, enum session_state state)
 	return false;
 }
 
-/* The same, and the request at hand is the first there. */
+/* Like session_pause(), but the current request stays first in the input. */
 static inline bool
 session_hold(struct session *session, enum session_state state)
 {
@@ -66,7 +69,7 @@ session_hold(struct session *session, enum session_state state)
 	return session_pause(session, state);
 }
 
-/* Ends it when the time has come, for its client or for us. */
+/* Closes an idle session if its client has hung up or the worker drains. */
 static inline void
 session_finish_idle(struct session *session)
 {
@@ -79,7 +82,7 @@ session_finish_idle(struct session *session)
 	stream_finish(session->stream);
 }
 
-/* Takes up what is in the input, and what comes. */
+/* Resumes the processing of buffered and new input. */
 static inline void
 session_go_on(struct session *session)
 {
@@ -89,7 +92,7 @@ session_go_on(struct session *session)
 	session_finish_idle(session);
 }
 
-/* It has its next run in the next turn. */
+/* Schedules the session's next run for the next loop iteration. */
 static inline void
 session_queue_busy(struct session *session)
 {

@@ -12,7 +12,7 @@
 #include "frontend/core/session/trace.h"
 #include "frontend/write_client/write_client.h"
 
-/* What is kept for replies that wait behind results. */
+/* Memory kept for the replies that are built while writes are pending. */
 #define ASIDE_BYTES_KEPT 4096
 
 static bool
@@ -20,7 +20,7 @@ answered(struct session *session, struct request *request, enum answer answer);
 static bool run_read(struct session *session, struct request *request);
 static bool run_write(struct session *session, struct request *request);
 
-/* Nothing more is taken until the last result has come. False. */
+/* Accepts no more requests until the last result arrives. Returns false. */
 static bool
 last(struct session *session, const struct request *request)
 {
@@ -36,7 +36,7 @@ last(struct session *session, const struct request *request)
 	return false;
 }
 
-/* Whether the client has to log in before he does anything. */
+/* Returns true if the client must log in before it may do anything. */
 static bool
 is_stranger(struct session *session)
 {
@@ -47,11 +47,11 @@ is_stranger(struct session *session)
 	    identity_rights(&session->identity, &err) == NULL;
 }
 
-/* Says why, and ends the connection. False, since nothing is taken. */
+/* Sends the reason and closes the connection. Always returns false. */
 static bool
 turn_away(struct session *session, enum status status, const char *why)
 {
-	/* Who has not said a word speaks no protocol yet. */
+	/* A client that has sent nothing has no protocol yet. */
 	if (session->protocol != NULL)
 		session->protocol->refuse(
 		    session, status, why, stream_output(session->stream));
@@ -60,9 +60,9 @@ turn_away(struct session *session, enum status status, const char *why)
 }
 
 /*
- * The rest of a request is still to come. Of a large one no more is read
- * before there is memory for it, and before the last one, whose claim it may
- * be, has its result. False, since nothing was answered.
+ * Waits for the rest of an incomplete request. A large request is not read
+ * further until memory is granted for it, and until the previous request, which
+ * may hold the grant, has its result. Always returns false.
  */
 static bool
 await_rest(struct session *session, const struct request *request)
@@ -88,8 +88,9 @@ await_rest(struct session *session, const struct request *request)
 }
 
 /*
- * Whether the client may ask for so much. What stands in a transaction counts,
- * but only its EXEC is refused, and with it the whole.
+ * Returns true if the request is within the client's rate limits. Commands
+ * queued in a transaction count, but only the EXEC is refused, which discards
+ * the whole transaction.
  */
 static bool
 is_moderate(struct session *session, struct request *request)
@@ -100,7 +101,7 @@ is_moderate(struct session *session, struct request *request)
 		request->class != REQUEST_WRITE) ||
 	    session_limits_check(session, &err) == STATUS_OK)
 		return true;
-	/* It is refused in its turn. */
+	/* The error must follow the replies to the pending writes. */
 	if (session->writes.count > 0)
 		return session_hold(session, SESSION_WAITING);
 	session->protocol->fail(session, request, &err);
@@ -108,7 +109,7 @@ is_moderate(struct session *session, struct request *request)
 	return false;
 }
 
-/* The request does not run anew. False if no other is to follow it. */
+/* Consumes the request. Returns false if no other may follow it. */
 static bool
 taken(struct session *session, const struct request *request)
 {
@@ -122,8 +123,9 @@ taken(struct session *session, const struct request *request)
 }
 
 /*
- * The request runs anew, and only then its lookups count. This and others that
- * are seldom called stand apart, since their callers save fewer registers then.
+ * Holds the request for a retry; only the retry's lookups are counted. This and
+ * other rarely called functions are not inlined, so that their callers save
+ * fewer registers.
  */
 static __attribute__((noinline)) bool
 run_anew(struct session *session, const struct request *request)
@@ -132,7 +134,7 @@ run_anew(struct session *session, const struct request *request)
 	return session_hold(session, SESSION_WAITING);
 }
 
-/* What the request must see is not to be had: it waits, or fails. */
+/* The reader is not recent enough for the request, which waits or fails. */
 static bool
 not_seen(struct session *session, struct request *request,
     enum read_verdict verdict, const struct error *err)
@@ -144,9 +146,9 @@ not_seen(struct session *session, struct request *request,
 }
 
 /*
- * The client may not do that, as far as this node knows. Another one may have
- * let him a moment ago: so it is looked at again when the reader shows all that
- * was acknowledged.
+ * This node's ACL denies the request. Another node may have just granted the
+ * right, so the request is checked again once this node has applied all
+ * acknowledged writes.
  */
 static bool
 deny(struct session *session, struct request *request)
@@ -168,8 +170,8 @@ deny(struct session *session, struct request *request)
 }
 
 /*
- * The request waits for the disk in that state. Where it has done so time and
- * again, since others push out what it needs, it is run as if all were there.
+ * Makes the request wait for the disk in `state`. If it has waited repeatedly,
+ * because its pages keep being evicted, it runs with blocking reads instead.
  */
 static bool
 wait_for_disk(
@@ -190,8 +192,8 @@ wait_for_disk(
 }
 
 /*
- * The request goes on in later turns of the loop, when others had theirs, and
- * the disk has read what is missing.
+ * Continues the request in a later loop iteration, after other sessions have
+ * run and any missing pages have been read.
  */
 static __attribute__((noinline)) bool
 go_on_later(struct session *session, struct request *request)
@@ -210,7 +212,7 @@ go_on_later(struct session *session, struct request *request)
 	return session_hold(session, SESSION_BUSY);
 }
 
-/* Answers a request that writes nothing, behind all results that are due. */
+/* Answers a request that writes nothing. Its reply follows all pending ones. */
 static bool
 run_read(struct session *session, struct request *request)
 {
@@ -291,7 +293,9 @@ submit(struct session *session, struct request *request)
 	return taken(session, request);
 }
 
-/* The request is with somebody who will tell its result. */
+/*
+ * Reserves the reply slot of a request that runs elsewhere, such as a script.
+ */
 static bool
 submitted(struct session *session, struct request *request)
 {
@@ -315,7 +319,7 @@ run_write(struct session *session, struct request *request)
 
 	if (UNLIKELY(session->writes.count >= SESSION_WRITES_MAX))
 		return session_hold(session, SESSION_WAITING);
-	/* Where nothing is taken there is no room to wait for. */
+	/* A closed write client will never have room, so do not wait for it. */
 	if (UNLIKELY(!write_client_has_room(front->write_client) &&
 		write_client_is_open(front->write_client))) {
 		front->needs_room = true;
@@ -358,7 +362,10 @@ answered(struct session *session, struct request *request, enum answer answer)
 	struct front *front = session->front;
 	bool goes_on;
 
-	/* What was written while results are due is lost: they come first. */
+	/*
+	 * Replies must keep their order. While earlier writes are pending,
+	 * discard this reply and run the request again after they complete.
+	 */
 	if (UNLIKELY(session->writes.count > 0 || answer == ANSWER_WAITS))
 		return await(session, request, answer);
 	if (UNLIKELY(answer != ANSWER_REPLIED || request->is_long)) {
@@ -421,13 +428,17 @@ run_again(struct session *session)
 	struct request request = session->request;
 	struct slice input = stream_input(session->stream);
 
-	/* Another turn: what was current then is not now. */
+	/* This is a new loop iteration, so the reader may be stale. */
 	front->is_fresh = false;
 	session_move(session, session->rest);
 	request.lookups = front->tally.lookups;
 	request.out = output_of(session);
 	request.mark = buffer_size(request.out);
-	/* It moved when its turn ended. What was kept is not for the next. */
+	/*
+	 * Parse again if the input buffer has moved, and always for a protocol
+	 * that keeps parser state: that state must not be left for the next
+	 * request.
+	 */
 	if (input.data != request.input.data || session->protocol->keep) {
 		request.input = input;
 		CHECK(session->protocol->parse(session, &request));
@@ -441,8 +452,8 @@ run_again(struct session *session)
 /* Input, and the end of a session */
 
 /*
- * The first bytes have come: they tell which protocol is spoken. False if the
- * client is not let in.
+ * Selects the protocol from the first bytes. Returns false if the client is
+ * refused.
  */
 static bool
 admit(struct session *session)
@@ -498,7 +509,7 @@ on_data(struct stream *stream, void *context)
 	if (UNLIKELY(!session->is_admitted) &&
 	    (stream_input(stream).size == 0 || !admit(session)))
 		return;
-	/* What is asked from now on is answered from no older state. */
+	/* New requests must see the current state, so force a refresh. */
 	front->is_fresh = false;
 	if (LIKELY(session->delayed_ns == 0) || take_delayed_requests(session))
 		while (stream_takes(stream) && take_request(session))
@@ -681,7 +692,7 @@ session_on_busy(void *context)
 	struct session *last = TAILQ_LAST(&front->busy, session_list);
 	struct session *session;
 
-	/* What is not done has its next run in the next turn. */
+	/* An unfinished request runs again in the next loop iteration. */
 	while ((session = TAILQ_FIRST(&front->busy)) != NULL) {
 		TAILQ_REMOVE(&front->busy, session, busy_link);
 		run_again(session);

@@ -19,7 +19,7 @@
 
 struct follower {
 	struct trace *trace;
-	struct stream *stream; /* NULL: there is none in this place */
+	struct stream *stream; /* NULL if the slot is unused */
 	uint64_t since_ns;
 	uint64_t lost;
 	bool is_plain;
@@ -31,26 +31,26 @@ struct follower {
 };
 
 /*
- * What a plain line may have that is kept until the result is there, with all
- * that stands behind it; longer ones are shown at once.
+ * Size limit of the plain lines held for a write's result: its own and those
+ * after it. Lines beyond the limit are sent at once.
  */
 #define KEPT_BYTES_MAX (64u << 10)
 
-/* A front has it as long as somebody follows. */
+/* Exists only while the worker has a follower. */
 struct trace {
 	struct front *front;
 	unsigned count;
-	unsigned places; /* behind the last follower */
+	unsigned places; /* one past the last slot in use */
 	struct follower followers[TRACE_FOLLOWERS_MAX];
 	uint64_t last_ns; /* up to when the worker was busy with others */
-	uint64_t now_ns; /* when the request at hand was done */
+	uint64_t now_ns; /* when the current request finished */
 	struct trace_words words;
 	char peer[STREAM_PEER_BYTES_MAX + 2]; /* whose request it is */
 	struct buffer line;
 	struct buffer rest;
 };
 
-/* For how many requests the one at hand stands, for each; 0: not his. */
+/* Per follower: how many requests the current one represents; 0: skip it. */
 struct shares {
 	uint32_t of[TRACE_FOLLOWERS_MAX];
 };
@@ -63,14 +63,14 @@ struct traced_write {
 	uint64_t begun_ns;
 	uint64_t bytes;
 	struct buffer rest; /* of its line */
-	/* Its plain line, and those behind it, wait for what it calls. */
+	/* Its plain line and later ones wait for the commands that it calls. */
 	bool has_calls;
 	bool is_behind_calls;
 	uint64_t taken_ns;
 	struct buffer plain; /* each sized, without its time; its own first */
 };
 
-/* What a line with details says. */
+/* The fields of a detailed line. */
 struct event {
 	enum metric_protocol protocol;
 	uint64_t wall_ms;
@@ -94,7 +94,7 @@ name_of(enum metric_reason reason)
 
 /* Following */
 
-/* Takes the word at *index, and the one behind it if it is its value. */
+/* Consumes the option at *index, and its value if it has one. */
 static bool
 take_option(struct follower *follower, const struct slice *words,
     uint32_t count, uint32_t *index)
@@ -204,7 +204,7 @@ trace_leave(struct follower *follower)
 		trace_close(trace);
 }
 
-/* Where his lines go; NULL if too many wait. */
+/* Returns the follower's output buffer, or NULL if too much is pending. */
 static struct buffer *
 output_of(struct follower *follower)
 {
@@ -250,7 +250,7 @@ print_client(const struct trace *trace, const char *peer, struct buffer *line)
 	buffer_printf(line, " [%u %s]", trace->words.database, peer);
 }
 
-/* Who has no port, since he came to a UNIX socket, has 0. */
+/* A client on a UNIX socket has no port, and is shown with port 0. */
 static void
 peer_of(const struct session *session, char out[STREAM_PEER_BYTES_MAX + 2])
 {
@@ -278,7 +278,7 @@ show(struct trace *trace, const struct shares *shares, uint64_t begun_ns,
 		struct follower *follower = &trace->followers[i];
 		struct buffer *line = &trace->line;
 
-		/* Somebody else may have his place by now. */
+		/* The slot may have been reused by a newer follower. */
 		if (shares->of[i] == 0 || follower->stream == NULL ||
 		    follower->is_plain || follower->since_ns > begun_ns ||
 		    elapsed_us < follower->slower_us)
@@ -310,7 +310,7 @@ print_time(struct buffer *line)
 	print_seconds(line, clock_wall_ms(&clock_system));
 }
 
-/* All that is behind the time. */
+/* Appends the part of a plain line after the timestamp. */
 static void
 print_words(const struct trace *trace, const char *client, struct buffer *line)
 {
@@ -332,7 +332,7 @@ keep_plain(struct traced_write *write, struct slice line)
 	return fits;
 }
 
-/* Shows the request at hand, behind the last write of its session. */
+/* Sends the current request's plain line, after that of the write `last`. */
 static void
 show_plain(
     struct trace *trace, const struct shares *shares, struct traced_write *last)
@@ -371,7 +371,7 @@ print_calls(struct session *session, struct buffer *line)
 	}
 }
 
-/* Shows a write whose result is there, what it has called, and what waited. */
+/* Sends the lines of a completed write, of its calls, and those held for it. */
 static void
 show_kept(struct session *session, const struct traced_write *write)
 {
@@ -400,7 +400,7 @@ show_kept(struct session *session, const struct traced_write *write)
 
 /* Requests */
 
-/* Where in all that the client ever sent the request at hand begins. */
+/* Returns the offset of the current request in the client's byte stream. */
 static uint64_t
 place_of(const struct session *session)
 {
@@ -419,7 +419,7 @@ trace_held(struct session *session)
 	session->held_ns = loop_now_ns(session->front->loop);
 }
 
-/* Since when the worker has been busy with it, or it has waited. */
+/* Returns when the request started to run or to wait. */
 static uint64_t
 begun_ns(const struct session *session, const struct request *request)
 {
@@ -434,8 +434,8 @@ begun_ns(const struct session *session, const struct request *request)
 }
 
 /*
- * Whose turn it is to see a request. Samples have all that took several runs:
- * few are so slow, and those matter.
+ * Selects the followers that see a request. Sampling always includes requests
+ * that took several runs: they are rare, and they matter.
  */
 static bool
 draw(struct trace *trace, const struct request *request, struct shares *shares)
@@ -463,7 +463,7 @@ draw(struct trace *trace, const struct request *request, struct shares *shares)
 	return is_any;
 }
 
-/* Leaves those out who asked for slower ones. False if nobody is left. */
+/* Applies each follower's "slower" filter. Returns false if none is left. */
 static bool
 sift_by_time(
     const struct trace *trace, struct shares *shares, uint64_t elapsed_ns)
@@ -494,7 +494,7 @@ is_client(const struct follower *follower, const struct session *session,
 		wanted, slice_of_string(identity_name(&session->identity)));
 }
 
-/* Leaves those out who asked for others. False if nobody is left. */
+/* Applies the "client" and "prefix" filters. Returns false if none is left. */
 static bool
 sift(struct trace *trace, struct shares *shares, const struct session *session,
     const char *peer)
@@ -516,8 +516,9 @@ sift(struct trace *trace, struct shares *shares, const struct session *session,
 }
 
 /*
- * Finds out who is to see the request. Then its words are there, and `rest` has
- * the end of its line with details. False if nobody is left.
+ * Selects the followers that see the request, and returns false if there are
+ * none. Otherwise fills in trace->words, and trace->rest with the end of the
+ * detailed line.
  */
 static bool
 take(struct session *session, const struct request *request, bool is_answered,
@@ -662,7 +663,7 @@ trace_forget(struct session *session)
 
 /* Workers */
 
-/* How it is with all sessions of a worker. */
+/* Totals over all sessions of a worker. */
 struct load {
 	uint64_t clients; /* other workers and operators do not count */
 	uint64_t writes; /* that are due */
@@ -718,7 +719,7 @@ trace_tick(struct front *front)
 
 		if (follower->stream == NULL)
 			continue;
-		/* This also tells him what was lost. */
+		/* Either call also reports lost lines. */
 		if (follower->is_sampled)
 			tell(follower, buffer_slice(&trace->line));
 		else

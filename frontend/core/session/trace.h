@@ -1,38 +1,34 @@
 /*
- * trace - requests of all protocols as they are answered, in lines, for those
- * who follow them: MONITOR, `kvctl trace`, `kvctl top`.
+ * trace - streams the requests of all protocols, as lines of text, to
+ * followers: MONITOR, `kvctl trace` and `kvctl top`.
  *
- * While nobody follows, a request costs a comparison. A follower is a question
- * of some worker's, maybe of this one, whose client follows the node (bus.h);
- * each line is an event. All begin with '+' and end with "\r\n":
+ * Without a follower, tracing costs one comparison per request. A follower is a
+ * bus request (bus.h) from the worker, possibly this one, whose client traces
+ * the node. Each line is one bus event, begins with '+' and ends with "\r\n":
  *
- *     SECONDS [DATABASE CLIENT] "get" "k"        one that is plain, as MONITOR
- *                                                has them, when it is answered
- *     SECONDS [DATABASE lua] "get" "k"           what a script has called, if
- *                                                it is plain: behind its line,
- *                                                which waits for its result
- *     request SECONDS WORKER PROTOCOL MICROSECONDS REQUESTS BYTES RESULT
- *         "USER" [DATABASE CLIENT] "get" * "k"   when it has its reply, a write
- *                                                when it is on disk; RESULT is
- *                                                "ok", or the reason by which
- *                                                metrics count the error
- *     worker SECONDS WORKER CPU_US DELAYED_US REQUESTS CLIENTS WRITES OLDEST_US
- *                                                once a second, if sampled: its
- *                                                time on a core, and waiting
- *                                                for one; requests in total;
- *                                                writes that are due, and for
- *                                                how long
- *     lost LINES                                 who reads too slowly misses so
- *                                                many; not if it is plain
+ *   SECONDS [DATABASE CLIENT] "get" "k"
+ *       A plain line, as in MONITOR. Sent when the request is answered.
+ *   SECONDS [DATABASE lua] "get" "k"
+ *       A plain line for a command that a script called. Follows the script's
+ *       own line, which is held until the script has its result.
+ *   request SECONDS WORKER PROTOCOL MICROSECONDS REQUESTS BYTES RESULT
+ *           "USER" [DATABASE CLIENT] "get" * "k"
+ *       Sent when the request has its reply; for a write, when it is on disk.
+ *       RESULT is "ok", or the reason under which metrics count the error.
+ *   worker SECONDS WORKER CPU_US DELAYED_US REQUESTS CLIENTS WRITES OLDEST_US
+ *       Once a second, if sampled: time on a core and time waiting for one,
+ *       total requests, pending writes, and the age of the oldest of them.
+ *   lost LINES
+ *       The number of lines that a slow follower missed. Not in plain mode.
  *
- * Samples are some 1000 requests a second of each worker, chosen at random, and
- * the very slow ones; REQUESTS says for how many each stands, and they add up
- * to all (trace_sampler.h).
+ * Sampling selects about 1000 random requests a second in each worker, plus the
+ * very slow ones. REQUESTS is the number of requests that a sample represents,
+ * and these add up to the total (trace_sampler.h).
  *
- * Ownership  A follower leaves before its stream is gone.
+ * Ownership  Call trace_leave() before the follower's stream is freed.
  * Threads    All on the loop's thread.
- * Limits     TRACE_FOLLOWERS_MAX in a worker; TRACE_BYTES_MAX wait for one of
- *            them, then lines are lost.
+ * Limits     TRACE_FOLLOWERS_MAX in a worker. Lines are dropped for a follower
+ *            that has TRACE_BYTES_MAX of pending output.
  */
 #ifndef FRONTEND_CORE_SESSION_TRACE_H
 #define FRONTEND_CORE_SESSION_TRACE_H
@@ -56,9 +52,10 @@ struct traced_write;
 struct write_result;
 
 /*
- * Sends what the words ask for, each line sized: none is all, and plain; else
- * "details", then any of "sampled", "prefix P", "slower MICROSECONDS" and
- * "client WHO": an address, with its port or without, or the name of a user.
+ * Starts sending size-prefixed lines to `stream`. With no words, all requests
+ * are sent as plain lines. Otherwise the words are "details", then any of
+ * "sampled", "prefix P", "slower MICROSECONDS" and "client WHO". WHO is an
+ * address, with or without its port, or a user name.
  */
 enum status trace_follow(struct front *front, struct stream *stream,
     const struct slice *words, uint32_t count, struct follower **out,
@@ -73,16 +70,16 @@ void trace_leave(struct follower *follower);
 void trace_answered(struct session *session, const struct request *request);
 
 /*
- * It is a write whose result is due; true if that is to be told. It is with
- * somebody who may run a script for it, if `is_submitted`.
+ * Traces a write whose result is pending. Returns true if trace_result() must
+ * be called for it. `is_submitted`: it runs elsewhere, possibly as a script.
  */
 bool trace_written(
     struct session *session, const struct request *request, bool is_submitted);
 
-/* Whether somebody is to see what scripts call. */
+/* Returns true if a follower wants the commands that scripts call. */
 bool trace_shows_calls(const struct trace *trace);
 
-/* The request at hand has to wait. */
+/* Records that the current request has to wait. */
 void trace_held(struct session *session);
 
 /* -- Always. -- */

@@ -8,7 +8,7 @@
 #include "common/lsm/view/view_reader.h"
 #include "frontend/core/store/key_reader.h"
 
-/* What is read at once, and who waits for it. */
+/* One batch of disk reads, and the requests that wait for it. */
 struct group {
 	struct executor_job job;
 	struct cold_reads *cold;
@@ -24,7 +24,7 @@ struct cold_reads {
 	struct table_misses misses; /* that lookups have noted */
 	unsigned asks_left; /* COLD_ASKS */
 	unsigned writes; /* COLD_ASK_EVERY */
-	struct group *next; /* who has asked for them; NULL: nobody */
+	struct group *next; /* the requests waiting for `misses`, or NULL */
 	struct loop_task task; /* begins to read them */
 	struct executor *executor; /* NULL until something is cold */
 	struct loop_watch *watch;
@@ -119,7 +119,10 @@ group_done(struct executor_job *job)
 	cold->running[group->thread] = NULL;
 	while ((wait = LIST_FIRST(&group->waits)) != NULL) {
 		cold_reads_release(wait);
-		/* What is wrong, the lookup itself finds out. */
+		/*
+		 * After a read error, retry with a blocking lookup, which
+		 * reports it.
+		 */
 		if (group->status != STATUS_OK)
 			wait->count = COLD_WAITS_MAX;
 		wait->on_read(wait);
@@ -137,7 +140,7 @@ begin(void *context)
 
 	while (thread < COLD_THREADS && cold->running[thread] != NULL)
 		thread++;
-	/* Else the first that is done begins it. */
+	/* If all threads are busy, the first to finish starts the group. */
 	if (group == NULL || thread == COLD_THREADS)
 		return;
 	start(cold);

@@ -1,16 +1,19 @@
 /*
- * cold_reads - requests that wait for the disk, while others go on.
+ * cold_reads - makes requests wait for the disk without blocking the event
+ * loop.
  *
- * A lookup of what is not in memory notes which pages it needs, and ends in
- * STATUS_COLD (common/lsm/table/table_misses.h); a scan stops before that. Its
- * request waits in the input of its session, as any that has to. At the end of
- * the loop's turn a thread reads what all of them need; then they run again.
+ * A lookup of data that is not in memory records the pages that it needs, and
+ * returns STATUS_COLD (common/lsm/table/table_misses.h). A scan stops before
+ * such a page. The request stays in its session's input, like any that waits.
+ * At the end of the loop iteration a thread reads the pages for all of them,
+ * and then they run again.
  *
- * Failure    What cannot be read is read again by the lookup itself, which then
- *            has the error. So is what others push out time and again.
- * Threads    All on the loop's thread but the reading.
- * Limits     COLD_THREADS read at a time. What is needed while all are busy is
- *            gathered for the first that is free.
+ * Failure    If a page cannot be read, the lookup reads it again itself,
+ *            blocking, and reports the error. The same fallback applies to a
+ *            page that keeps being evicted.
+ * Threads    All on the loop's thread, except the reading.
+ * Limits     COLD_THREADS read at a time. While all are busy, misses accumulate
+ *            for the first that becomes free.
  */
 #ifndef FRONTEND_CORE_STORE_COLD_READS_H
 #define FRONTEND_CORE_STORE_COLD_READS_H
@@ -22,12 +25,12 @@
 #include "common/command/batch.h"
 
 #define COLD_THREADS 32u
-/* So often a request waits before the loop reads for it. */
+/* After this many waits, a request reads on the loop's thread, blocking. */
 #define COLD_WAITS_MAX 16u
 
 /*
- * While nothing was missing lately, so many writes go by whose old values are
- * not asked for. From a miss on so many are, each.
+ * Without a recent miss, only one in COLD_ASK_EVERY writes has its old values
+ * checked for prefetching. After a miss, each of the next COLD_ASKS has.
  */
 #define COLD_ASK_EVERY 128u
 #define COLD_ASKS 1024u
@@ -72,15 +75,16 @@ bool cold_reads_miss(const struct cold_reads *cold);
 bool cold_reads_await(
     struct cold_reads *cold, struct cold_wait *wait, uint64_t place);
 
-/* Nobody waits for it: who came to that had enough. */
+/* Discards the recorded misses: the request finished without those pages. */
 void cold_reads_pass(struct cold_reads *cold);
 
-/* Whether to ask for what the next write needs. */
+/* Returns true if the next write's old values should be prefetched. */
 bool cold_reads_ask_now(struct cold_reads *cold);
 
 /*
- * Asks for all that the store looks up to judge these commands: one thread does
- * so for everybody, and is not to wait. False: cold_reads_miss().
+ * Prefetches all that storaged looks up to evaluate these commands: its one
+ * thread serves all clients, and must not wait for the disk. Returns false if
+ * something is missing, as cold_reads_miss() then shows.
  */
 bool cold_reads_have(struct cold_reads *cold, struct batch_cursor commands);
 
@@ -90,7 +94,7 @@ void cold_reads_let_wait(struct cold_reads *cold, bool may_wait);
 /* Makes the lookups of a pinned reader behave like those of the frontend's. */
 void cold_reads_share(struct cold_reads *cold, struct view_reader *pinned);
 
-/* The session goes. */
+/* Stops waiting, as when the session closes. */
 void cold_reads_release(struct cold_wait *wait);
 
 #endif

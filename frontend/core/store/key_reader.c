@@ -101,7 +101,7 @@ key_reader_prefetch(struct key_reader *reader, unsigned database,
 	struct slice *places;
 
 	if (LIKELY(database == 0)) {
-		/* A key with a prefix is just not told of. */
+		/* Keys that need a prefix are simply not prefetched. */
 		view_reader_prefetch(reader->view, keys, count);
 		return;
 	}

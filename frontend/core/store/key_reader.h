@@ -1,6 +1,6 @@
 /*
- * key_reader - the keys of each database as their users have them, over a
- * view_reader, which shows where they stand (common/command/key_space.h).
+ * key_reader - reads by database and user key, on top of a view_reader, which
+ * uses stored keys (common/command/key_space.h).
  *
  * The owner refreshes the view_reader. Failures are those of its functions.
  *
@@ -25,7 +25,7 @@ struct view_scan;
 
 struct key_reader {
 	struct view_reader *view; /* borrowed */
-	struct arena memory; /* for where the keys at hand stand */
+	struct arena memory; /* for the stored keys of the current call */
 };
 
 void key_reader_deinit(struct key_reader *reader);
@@ -47,26 +47,28 @@ enum status key_reader_find(struct key_reader *reader, unsigned database,
 enum status key_reader_get_elements(void *reader, struct slice key,
     struct slice *value, bool *found, struct error *err) MUST_CHECK;
 
-/* The same as the first, for who cannot run again: it waits. */
+/*
+ * Like key_reader_ask(), but blocks on the disk: for callers that cannot retry.
+ */
 enum status
 key_reader_get(struct key_reader *reader, unsigned database, struct slice key,
     struct entry *out, bool *found, struct error *err) MUST_CHECK;
 
-/* The same behind the write of `sequence`: view_reader_get_at(). */
+/* Like key_reader_get(), as of the write `sequence`: view_reader_get_at(). */
 enum status key_reader_get_at(struct key_reader *reader, unsigned database,
     struct slice key, uint64_t sequence, struct entry *out, bool *found,
     struct error *err) MUST_CHECK;
 
-/* Tells that these keys are looked up next. */
+/* Hints that these keys are looked up next. */
 void key_reader_prefetch(struct key_reader *reader, unsigned database,
     const struct slice *keys, size_t count);
 
-/* Begins a scan, whose keys are what stands in the store. */
+/* Begins a scan. It returns stored keys: see key_reader_strip(). */
 enum status key_reader_scan(struct key_reader *reader, unsigned database,
     const struct key_range *range, struct view_scan **out,
     struct error *err) MUST_CHECK;
 
-/* What such a key is for its user. */
+/* Converts a stored key to the user's key. */
 struct slice key_reader_strip(
     const struct key_reader *reader, unsigned database, struct slice stored);
 

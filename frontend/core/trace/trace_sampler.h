@@ -1,11 +1,11 @@
 /*
- * trace_sampler - chooses some requests at random, and tells for how many each
- * of them stands.
+ * trace_sampler - samples requests at random, and gives each sample a weight:
+ * the number of requests that it represents.
  *
- * While there are few it takes all. Where there are more it takes about
- * SAMPLER_PER_SLOT in each slot of SAMPLER_SLOT_MS, as the slot before had it;
- * when that is too many, every other one, and so on. What the samples stand for
- * adds up to all requests there were.
+ * At a low rate, every request is a sample. At a higher rate, about
+ * SAMPLER_PER_SLOT are sampled in each slot of SAMPLER_SLOT_MS, based on the
+ * rate of the previous slot. If that yields too many, the sampling rate is
+ * halved, repeatedly if needed. The weights add up to the number of requests.
  */
 #ifndef FRONTEND_CORE_TRACE_TRACE_SAMPLER_H
 #define FRONTEND_CORE_TRACE_TRACE_SAMPLER_H
@@ -18,8 +18,8 @@
 
 struct trace_sampler {
 	uint32_t left; /* requests up to the next sample, that one included */
-	uint32_t step; /* which stands for so many */
-	uint32_t interval; /* their average */
+	uint32_t step; /* the weight of that sample */
+	uint32_t interval; /* the average weight */
 	uint32_t taken; /* samples since it was last changed */
 	uint64_t requests; /* in this slot */
 	uint64_t slot;
@@ -32,7 +32,7 @@ void trace_sampler_init(struct trace_sampler *sampler, uint64_t random);
 /* A sample was taken: chooses the next one. */
 void trace_sampler_step(struct trace_sampler *sampler, uint64_t now_ms);
 
-/* For how many requests the one at hand stands; 0: it is no sample. */
+/* Returns the weight of the current request, or 0 if it is not a sample. */
 static inline uint32_t
 trace_sampler_take(struct trace_sampler *sampler, uint64_t now_ms)
 {
@@ -45,8 +45,8 @@ trace_sampler_take(struct trace_sampler *sampler, uint64_t now_ms)
 }
 
 /*
- * The request at hand was none, and is made one that stands for itself: so the
- * next stands for one less.
+ * Makes the current request, which was skipped, a sample of weight 1. The next
+ * sample weighs one less.
  */
 static inline uint32_t
 trace_sampler_add(struct trace_sampler *sampler)

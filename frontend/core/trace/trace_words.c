@@ -13,7 +13,7 @@
 #include "common/types/sorted_set.h"
 #include "frontend/core/worker/request.h"
 
-/* What a short line has of a request. */
+/* Limits for the words of a request in a short line. */
 #define SHORT_WORDS_MAX 16u
 #define SHORT_BYTES_MAX 256u
 
@@ -253,7 +253,7 @@ add_elements(struct trace_words *words, const struct command *command)
 static void
 add_command(struct trace_words *words, const struct command *command)
 {
-	/* What the store has of its users is nobody's to see. */
+	/* System entries hold users' secrets, and must not be shown. */
 	bool is_secret = command->database == SYSTEM_DATABASE;
 
 	words->database = command->database;

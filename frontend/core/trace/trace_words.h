@@ -18,10 +18,10 @@ struct request;
 
 #define TRACE_NUMBERS_MAX 4u
 
-/* What stands in the place of a secret. */
+/* Shown in place of a secret. */
 #define TRACE_REDACTED "(redacted)"
 
-/* In the place of a script's commands, behind it their number. */
+/* Shown in place of a script's commands, followed by their number. */
 #define TRACE_LEFT_OUT "(left out)"
 
 struct trace_word {
@@ -69,8 +69,8 @@ void trace_quote(struct buffer *line, struct slice text);
 void trace_words_print(const struct trace_words *words, struct buffer *line);
 
 /*
- * The same, cut short: a key has an asterisk in front, and what is left out is
- * counted behind a "~", bytes behind a word and words behind them all.
+ * Like trace_words_print(), but truncated. A key is preceded by an asterisk.
+ * "~" gives the amount omitted: of bytes after a word, of words at the end.
  */
 void
 trace_words_print_short(const struct trace_words *words, struct buffer *line);

@@ -10,14 +10,14 @@
 #include "common/feed/feed_reader.h"
 #include "common/loop/loop.h"
 
-/* The thread's, which frees it. */
+/* Owned and freed by the thread. */
 struct feed_waiter {
 	struct feed *feed;
 	pthread_mutex_t mutex; /* guards the next one */
 	struct loop_wake *wake; /* the loop's; NULL: the owner has closed it */
 };
 
-/* False: nobody wants to know any more. */
+/* Wakes the loop. Returns false if the owner has closed the waiter. */
 static bool
 tell(struct feed_waiter *waiter)
 {
@@ -41,7 +41,7 @@ waiter_main(void *argument)
 
 	(void)pthread_setname_np(pthread_self(), "feed");
 	do {
-		/* What comes meanwhile is told together. */
+		/* Changes that arrive meanwhile share one wakeup. */
 		(void)nanosleep(&pause, NULL);
 		feed_wait(waiter->feed, &seen);
 	} while (tell(waiter));

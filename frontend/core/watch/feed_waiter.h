@@ -1,10 +1,10 @@
 /*
- * feed_waiter - a thread that waits for the feed, and tells the loop of news.
+ * feed_waiter - a thread that waits for the change feed, and wakes the loop.
  *
- * A wait takes up to a second, and nothing ends it early. So who closes the
- * waiter does not wait for the thread: that has all it needs, and ends soon.
+ * A wait takes up to a second, and cannot be interrupted. So closing the waiter
+ * does not join the thread, which owns all that it needs and exits soon after.
  *
- * Limits  FEED_NEWS_MS is the least time from one news to the next.
+ * Limits     Wakeups are at least FEED_NEWS_MS apart.
  */
 #ifndef FRONTEND_CORE_WATCH_FEED_WAITER_H
 #define FRONTEND_CORE_WATCH_FEED_WAITER_H

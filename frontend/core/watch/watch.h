@@ -1,16 +1,17 @@
 /*
- * watch - the clients of this worker who follow what changes in the store.
+ * watch - delivers the store's changes to this worker's watchers: clients of
+ * the watch API, and internal users such as CLIENT TRACKING.
  *
- * Each has a place of his own in the feed (common/feed/feed_reader.h), from
- * which he takes one event after the other whenever there is room for it. So
- * who reads slowly takes no memory; who is so slow that his place is lost is
- * told of the gap, and goes on from now.
+ * Each watcher has its own cursor ("place") in the change feed
+ * (common/feed/feed_reader.h), and pulls one event at a time when it has room
+ * for it. So a slow watcher uses no memory. One that is so slow that the feed
+ * has dropped its position gets a gap event, and continues from the present.
  *
- * What is told can be read: a request that comes behind an event sees what it
- * told of, or what came later. For each event it is looked whether the client
- * may scan the keys that he follows, as he is to when he begins.
+ * Events are never ahead of reads: a request made after an event sees that
+ * change or a later one. The client's right to scan the watched keys, which it
+ * needs to start, is checked again for each event.
  *
- * Threads  All on the loop's thread, but for one that waits for the feed.
+ * Threads    All on the loop's thread, except one that waits for the feed.
  */
 #ifndef FRONTEND_CORE_WATCH_WATCH_H
 #define FRONTEND_CORE_WATCH_WATCH_H
@@ -29,13 +30,13 @@ struct watcher;
 
 enum watch_event_kind {
 	/*
-	 * Nothing has changed up to this place, or nothing that he is told. The
-	 * first event is one, and then one comes every now and then.
+	 * A cursor only: no watched key has changed up to it. A watch starts
+	 * with this event, and it is repeated periodically.
 	 */
 	WATCH_PLACE,
 	/*
-	 * Changes are missing before this place, from which on all are told:
-	 * who keeps a copy reads all of it again.
+	 * Changes before this cursor were missed; all later ones are delivered.
+	 * A client that keeps a copy must reload it.
 	 */
 	WATCH_GAP,
 	WATCH_CHANGE,
@@ -49,28 +50,30 @@ struct watch_event {
 	bool has_place;
 	struct watch_place place;
 	/*
-	 * Of a range of keys, the part that he follows; its database is
-	 * SYSTEM_DATABASE where each one lost it. A value that the feed does
-	 * not have was read from the store, as it is now, if it has up to
-	 * WATCH_VALUE_BYTES_MAX; else he has to ask for it.
+	 * A deleted range is clipped to the watched keys. Its database is
+	 * SYSTEM_DATABASE if it was deleted in all databases. A value that the
+	 * feed lacks is the current one from the store, if it has at most
+	 * WATCH_VALUE_BYTES_MAX. Otherwise the client has to fetch it.
 	 */
 	struct change change;
 };
 
 #define WATCH_VALUE_BYTES_MAX (1u << 20)
 
-/* The command of Redis that does what made the change, in lower case. */
+/* Returns the Redis command equivalent to the change, in lower case. */
 const char *watch_cause(const struct change *change);
 
 struct watcher_options {
 	struct front *front; /* if there is no session */
 	uint8_t database;
 	bool is_everywhere; /* in all databases that clients have */
-	/* No value is told, and none read; but soon that it is quiet. */
+	/*
+	 * Values are neither read nor sent, and idle cursors are sent sooner.
+	 */
 	bool keys_only;
 	/* Without a session: also the changes of SYSTEM_DATABASE (change.h). */
 	bool has_system_keys;
-	struct slice prefix; /* of the keys that he follows; copied */
+	struct slice prefix; /* of the watched keys; copied */
 	const struct watch_place *after; /* NULL: from now on */
 	/* Instead of `after`, if not 0: a sequence of this node's store. */
 	uint64_t after_sequence;
@@ -83,9 +86,9 @@ struct watcher_options {
 };
 
 /*
- * Follows changes for the client of the session, which outlives this; NULL: for
- * the worker itself, to which all of every database are told, as the feed has
- * them.
+ * Creates a watcher for the client of `session`, which must outlive it. If
+ * `session` is NULL, the watcher is the worker's own, and gets the changes of
+ * all databases as they are in the feed.
  */
 struct watcher *
 watcher_create(struct session *session, const struct watcher_options *options);
@@ -101,8 +104,8 @@ void watcher_close(struct watcher *watcher);
 bool watcher_next(struct watcher *watcher, struct watch_event *out);
 
 /*
- * Up to where there is nothing else for him; false: not known yet, or he is
- * within a group.
+ * Gets the cursor up to which the watcher has had all its events. Returns false
+ * if that is not known yet, or if the watcher is within a group.
  */
 bool watcher_place(const struct watcher *watcher, struct watch_place *out);
 

@@ -1,6 +1,4 @@
-/*
- * watch_place - where somebody who follows changes goes on, and as text.
- */
+/* watch_place - the cursor from which a watch resumes, and its text form. */
 #ifndef FRONTEND_CORE_WATCH_WATCH_PLACE_H
 #define FRONTEND_CORE_WATCH_WATCH_PLACE_H
 
@@ -10,11 +8,11 @@
 #include "common/base/slice.h"
 
 /*
- * Behind a change, for who goes on there later. In a cluster it holds on every
- * node; where a node stands alone, until that is stopped.
+ * The position after a change. In a cluster it is valid on every node. On a
+ * standalone node it is valid until the node is stopped.
  */
 struct watch_place {
-	uint64_t history; /* what it is a place of */
+	uint64_t history; /* identifies the history that it refers to */
 	uint64_t sequence;
 };
 

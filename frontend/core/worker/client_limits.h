@@ -1,15 +1,16 @@
 /*
- * client_limits - what one client may ask of a worker: connections, and
- * requests and bytes a second.
+ * client_limits - per-client limits in one worker: connections, and requests
+ * and bytes per second.
  *
- * A client is whoever holds the same number: a user, or an address. What a
- * second allows may come at once; a request of more is taken, and those behind
- * it wait until it is paid for. What was refused costs nothing.
+ * A client is identified by a number, which represents a user or an address. It
+ * may use one second's allowance in a burst. A request that exceeds the
+ * allowance is accepted, and later ones are held off until the excess is paid
+ * back. Refused requests are not charged.
  *
- * Failure  STATUS_LIMITED, with the limit and its setting.
- * Threads  All on the loop's thread.
- * Limits   None of its own: a client is forgotten when he has gone, and what he
- *          asked is paid for.
+ * Failure    STATUS_LIMITED, with the limit and its setting.
+ * Threads    All on the loop's thread.
+ * Limits     None of its own: a client is forgotten once it has disconnected
+ *            and its usage is paid back.
  */
 #ifndef FRONTEND_CORE_WORKER_CLIENT_LIMITS_H
 #define FRONTEND_CORE_WORKER_CLIENT_LIMITS_H
@@ -22,7 +23,7 @@
 
 #define CLIENT_LIMITS_LISTS 1024u
 
-/* Each 0: any number. */
+/* 0 means unlimited. */
 struct client_rates {
 	uint64_t connections;
 	uint64_t requests; /* a second */
@@ -32,19 +33,19 @@ struct client_rates {
 struct client_use {
 	uint64_t who;
 	uint64_t connections;
-	/* Until when it takes to do what he asked at the rates allowed. */
+	/* When the client's usage so far is paid back at the allowed rates. */
 	uint64_t requests_until_ns;
 	uint64_t bytes_until_ns;
 	LIST_ENTRY(client_use) link;
 };
 
-/* Zeroed, but for the rates: nobody is here. */
+/* Zeroed except for the rates: no clients. */
 struct client_limits {
 	struct client_rates rates;
 	LIST_HEAD(, client_use) uses[CLIENT_LIMITS_LISTS];
 };
 
-/* Whether there are any. */
+/* Returns true if any limit is set. */
 static inline bool
 client_limits_apply(const struct client_limits *limits)
 {
@@ -52,29 +53,29 @@ client_limits_apply(const struct client_limits *limits)
 	    limits->rates.bytes > 0;
 }
 
-/* A connection of his begins ... */
+/* Counts a new connection of the client. */
 struct client_use *
 client_limits_enter(struct client_limits *limits, uint64_t who);
-/* ... and ends. NULL is allowed. */
+/* Counts the end of a connection. Accepts NULL. */
 void client_limits_leave(struct client_use *use);
 
-/* Whether he has no more connections than he may. */
+/* Checks that the client is within its connection limit. */
 enum status client_limits_check_connections(const struct client_limits *limits,
     const struct client_use *use, struct error *err) MUST_CHECK;
 
-/* Whether he may ask for more now. */
+/* Checks that the client's rate limits allow another request now. */
 enum status client_limits_check(const struct client_limits *limits,
     const struct client_use *use, uint64_t now_ns,
     struct error *err) MUST_CHECK;
 
-/* A request was answered, which came to so many bytes with its reply. */
+/* Charges one answered request. `bytes` includes its reply. */
 void client_limits_charge(const struct client_limits *limits,
     struct client_use *use, uint64_t bytes, uint64_t now_ns);
 
-/* To be called once in a while: forgets who has gone. */
+/* Call periodically: forgets the clients that have disconnected. */
 void client_limits_sweep(struct client_limits *limits, uint64_t now_ns);
 
-/* Nobody has a connection any more. */
+/* Call after all connections have ended. */
 void client_limits_deinit(struct client_limits *limits);
 
 #endif
