@@ -1,7 +1,7 @@
 /*
- * CONFIG: what Redis's parameters are here. Most follow from the server's
- * configuration file; the few about logs of commands are changed in place, on
- * all workers, until those end.
+ * CONFIG: Redis's parameters as they apply here. Most are derived from the
+ * server's configuration file. The few that control command logs are changed in
+ * memory, on all workers, and last until those exit.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -119,7 +119,9 @@ static void
 set_slower_than(struct resp_server *server, int64_t value)
 {
 	server->slowlog.threshold_us = value;
-	/* Others take so long only where the processor or a disk is busy. */
+	/*
+	 * Fast commands reach the default only when the CPU or a disk is busy.
+	 */
 	server->slowlog.times_all = value >= 0 && value < SLOWLOG_THRESHOLD_US;
 	resp_server_watch(server);
 }
@@ -192,8 +194,8 @@ print_value(const struct resp_server *server, const struct parameter *parameter,
 }
 
 /*
- * Whether an argument asks for this parameter, in any case. One that names it
- * has it answered by the name as he has written it.
+ * Returns true if an argument matches the parameter, ignoring case. If it is
+ * the exact name, *name keeps the client's spelling for the reply.
  */
 static bool
 is_wanted(const struct resp_call *call, const struct parameter *parameter,

@@ -7,7 +7,7 @@
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
 
-/* What the store has for itself is nobody's key. */
+/* Returns false for the store's internal keys. */
 static bool
 is_users(const struct key_spaces *spaces, const struct large_entry *entry)
 {

@@ -15,7 +15,7 @@ static const char *const names[LATENCY_EVENTS] = {
     [LATENCY_WRITE] = "write",
 };
 
-/* What a worker says, one behind the other. */
+/* One record of a worker's answer, which is an array of these. */
 struct spike {
 	uint64_t event;
 	struct latency_sample sample; /* second 0: the worst there ever was */

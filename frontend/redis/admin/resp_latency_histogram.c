@@ -6,7 +6,7 @@
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_server_figures.h"
 
-/* Of each power of two that has calls: how many took at most so long. */
+/* Writes the cumulative call count for each power of two that has calls. */
 static void
 write_histogram(struct resp_call *call, const struct metrics_row *row)
 {

@@ -64,10 +64,10 @@ on_event(struct session *session, struct slice line)
 	const struct resp *resp = session->protocol_state;
 	struct identity *identity = &session->identity;
 
-	/* Some worker has not answered yet, or nobody is there any more. */
+	/* A worker has not answered yet, or the client has disconnected. */
 	if (resp->feed == NULL || session->stream == NULL)
 		return;
-	/* Rights may change while it follows. */
+	/* The ACL may change during MONITOR. */
 	if (identity_is_limited(identity) && !resp_access_sees_all(identity))
 		stream_close(session->stream);
 	else if (session_tell(session, line))

@@ -1,6 +1,6 @@
 /*
- * BLPOP and its like: each is a command that takes elements, and waits for some
- * where there are none. In a MULTI and in scripts it does not wait.
+ * BLPOP and the other blocking commands. Each pops elements, and blocks if
+ * there are none. In a MULTI and in scripts it does not block.
  */
 #include <math.h>
 
@@ -126,7 +126,7 @@ resp_run_xread(struct resp_call *call)
 	return ANSWER_WRITES;
 }
 
-/* Arguments: the number of a client, and whether he is to hear an error. */
+/* Arguments: a client ID, and "error" or "timeout" for its reply. */
 void
 resp_part_unblock(struct resp_server *server, const struct slice *arguments,
     uint32_t count, struct buffer *out)

@@ -15,10 +15,10 @@
 
 #define RETRY_MS 20u
 
-/* About so much one command puts back: one thread applies those of all. */
+/* Approximate size limit of one command: a single thread applies all writes. */
 #define LIST_BYTES (ELEMENTS_BYTES_MAX / 4)
 
-/* A group that puts some of them back. */
+/* A group that pushes some of the elements back. */
 struct returned {
 	struct write_waiter write; /* first */
 	struct returns *returns;
@@ -141,7 +141,7 @@ begin_list(struct buffer *list, enum value_type type, bool is_end)
 {
 	const struct ordered_change put = {.type = type,
 	    .op = ORDERED_PUT,
-	    /* Who has added a member since then knows its score better. */
+	    /* If the member was added again meanwhile, keep its newer score. */
 	    .flags = type == VALUE_SORTED_SET ? ZSET_IF_ABSENT
 		: is_end                      ? LIST_RIGHT
 					      : 0u};
@@ -163,7 +163,7 @@ returns_add(struct returns *returns, uint8_t database, struct slice key,
 	while (taken.count > 0 && packed_next(&taken, &elements[count]))
 		count++;
 	begin_list(&list, taken.type, is_end);
-	/* What was taken last lies innermost. */
+	/* Push in reverse order: the last element popped was the innermost. */
 	while (count-- > 0) {
 		const struct element *element = &elements[count];
 

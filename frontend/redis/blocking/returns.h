@@ -1,9 +1,9 @@
 /*
- * returns - elements that were taken for a client who is gone: they go back to
- * where they were.
+ * returns - undoes the pops made for a blocked client that has disconnected, by
+ * pushing the elements back where they were.
  *
- * Failure    What surely was not applied is sent again, as long as the worker
- *            lives.
+ * Failure    A write that was certainly not applied is retried for as long as
+ *            the worker lives.
  * Threads    All on the loop's thread.
  */
 #ifndef FRONTEND_REDIS_BLOCKING_RETURNS_H
@@ -20,12 +20,12 @@ struct returns;
 
 struct returns *returns_create(struct front *front);
 
-/* The write client has gone. NULL is allowed. */
+/* Call after the write client is closed. Accepts NULL. */
 void returns_close(struct returns *returns);
 
 /*
- * Puts elements back into the list or sorted set, in the order in which they
- * were taken from its end, or its start. All is copied.
+ * Pushes elements back into the list or sorted set. `taken` has them in the
+ * order in which they were popped from its end, or its start. All is copied.
  */
 void returns_add(struct returns *returns, uint8_t database, struct slice key,
     struct packed taken, bool is_end);
@@ -35,12 +35,12 @@ struct returned_move {
 	uint8_t database;
 	struct slice from; /* the list that has it now */
 	struct slice to;
-	bool from_end; /* where it lies: at the right */
+	bool from_end; /* the element is at its right end */
 	bool to_end;
 	uint64_t sequence; /* of the write that has put it there */
 };
 
-/* Moves it back, unless somebody has written to that list since. */
+/* Moves the element back, unless its list has been written to since. */
 void returns_move(struct returns *returns, const struct returned_move *move);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * wait_table - who waits for which keys, in the order in which they came.
+ * wait_table - maps each key to the clients blocked on it, in arrival order.
  *
- * Ownership  Keys are there as long as somebody waits for them; their names are
- *            copied. A place belongs to who waits.
+ * Ownership  A key exists as long as a client is blocked on it, and its name is
+ *            copied. A wait_place belongs to the blocked client.
  */
 #ifndef FRONTEND_REDIS_BLOCKING_WAIT_TABLE_H
 #define FRONTEND_REDIS_BLOCKING_WAIT_TABLE_H
@@ -19,23 +19,23 @@ struct waiter;
 
 struct wait_key {
 	struct named named; /* its space is the database */
-	TAILQ_HEAD(, wait_place) places; /* the first came first */
-	/* Takes under way that were sent for what it has. */
+	TAILQ_HEAD(, wait_place) places; /* oldest first */
+	/* Pops in flight for this key's elements. */
 	uint32_t sent;
 	uint64_t served_sequence; /* of the value that was served last */
 	uint64_t last_search; /* that has visited it: wakeup_barrier.c */
 	uint32_t reader_count; /* clients that are blocked by XREAD */
 	bool is_stalled; /* its last pops could not be sent, and are retried */
-	bool is_due; /* to be looked at */
+	bool is_due; /* queued to be checked */
 	TAILQ_ENTRY(wait_key) due_link;
-	bool has_news; /* it had something, since it was looked at */
-	bool will_leave; /* elements for others are on their way */
-	/* What it has is left to others until then, and ... */
+	bool has_news; /* the feed showed a write since the last check */
+	bool will_leave; /* incoming elements are for other workers */
+	/* Until then, the key's elements are left to other workers. */
 	uint64_t left_until_ms;
-	uint64_t claimed_ms; /* ... some were asked to leave this worker some */
+	uint64_t claimed_ms; /* when this worker last broadcast a claim */
 };
 
-/* One of the keys that somebody waits for. */
+/* Links a blocked client to one of its keys. */
 struct wait_place {
 	struct wait_key *key;
 	struct waiter *waiter;
@@ -44,29 +44,29 @@ struct wait_place {
 
 struct wait_table {
 	struct name_table keys;
-	TAILQ_HEAD(, wait_key) due; /* in the order in which they became it */
+	TAILQ_HEAD(, wait_key) due; /* keys to check, oldest first */
 };
 
 void wait_table_init(struct wait_table *table);
 
-/* When nobody waits any more. */
+/* Call when no client is blocked any more. */
 void wait_table_deinit(struct wait_table *table);
 
-/* NULL: nobody waits for it. */
+/* Returns NULL if no client is blocked on the key. */
 struct wait_key *wait_table_find(
     const struct wait_table *table, unsigned database, struct slice name);
 
-/* Puts him behind all who wait for the key. */
+/* Appends the client to the key's queue. */
 void wait_table_add(struct wait_table *table, struct wait_place *place,
     struct waiter *waiter, uint8_t database, struct slice name);
 
 void wait_table_remove(struct wait_table *table, struct wait_place *place);
 
-/* The key is to be looked at. */
+/* Queues the key to be checked. */
 void wait_table_note(struct wait_table *table, struct wait_key *key);
 void wait_table_note_all(struct wait_table *table);
 
-/* Takes the next one of those; NULL: there is none. */
+/* Dequeues the next key to check, or returns NULL. */
 struct wait_key *wait_table_next(struct wait_table *table);
 
 #endif

@@ -15,19 +15,20 @@
 
 #define CLAIMS_MAX 4096u
 
-/* Who has waited about as long here need not leave anything. */
+/* A claim has priority only if its client has waited this much longer. */
 #define AHEAD_MS 100u
 
-/* Nobody is to wait for a second while others are served. */
+/* Aims to keep any client from waiting a second while others are served. */
 #define OVERDUE_MS 800u
 
-/* Of another worker. */
+/* A claim from another worker. */
 struct claim {
 	unsigned database;
 	struct buffer key;
-	uint64_t count; /* elements that are left to him */
+	uint64_t count; /* elements still to leave to that worker */
 	uint64_t since_ms;
-	uint64_t waited_ms; /* when he said it; he may have been served since */
+	/* At the time of the claim; it may have been served since. */
+	uint64_t waited_ms;
 	uint64_t end_ms;
 	TAILQ_ENTRY(claim) link;
 };
@@ -70,9 +71,10 @@ wait_turns_claim(struct wait_turns *turns, const struct wait_key *key,
 }
 
 /*
- * Whether he goes before one who has waited here since `since_ms`. What is left
- * to him lies until a write of his takes it. Where many wait everywhere, all
- * wait long: so he has to have waited twice as long, or too long.
+ * Returns true if the claim has priority over a local client blocked since
+ * `since_ms`. Elements left to a claimant stay unused until its pop arrives,
+ * and under load all clients wait long. So the claimant must have waited twice
+ * as long, or be overdue.
  */
 static bool
 goes_first(const struct claim *claim, uint64_t since_ms, uint64_t now_ms)
@@ -129,7 +131,7 @@ wait_turns_hear(struct wait_turns *turns, const struct message *message)
 		claim_free(turns, TAILQ_FIRST(&turns->claims));
 	claim = mem_new(sizeof(*claim));
 	claim->database = (unsigned)database;
-	/* Not all that is left to him he hears of in time. */
+	/* Leave twice as many: the claimant learns of some too late. */
 	claim->count = 2 * count;
 	claim->since_ms = now_ms - waited_ms;
 	claim->waited_ms = waited_ms;

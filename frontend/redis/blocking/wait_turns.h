@@ -1,15 +1,16 @@
 /*
- * wait_turns - whose waiters take next: those of this worker, or of others.
+ * wait_turns - fairness between the blocked clients of different workers.
  *
- * The worker where elements come in takes them for its own clients in the same
- * batch, so that others find nothing. Whoever has waited for long beside a key
- * that others are served from says so to all workers and nodes: then these
- * leave elements to him, unless somebody has waited about as long here.
+ * The worker that receives a push pops for its own blocked clients in the same
+ * batch, so those of other workers could starve. A worker whose client has
+ * waited long, while others were served from its key, broadcasts a claim to all
+ * workers and nodes. They then leave elements to the claimant, unless one of
+ * their own clients has waited about as long.
  *
- * It is said by a sharded message, on a channel that nobody subscribes to. One
- * that is lost is said again.
+ * A claim is a sharded message on a channel without subscribers. Claims are
+ * repeated, so a lost one does no harm.
  *
- * Threads  All on the loop's thread.
+ * Threads    All on the loop's thread.
  */
 #ifndef FRONTEND_REDIS_BLOCKING_WAIT_TURNS_H
 #define FRONTEND_REDIS_BLOCKING_WAIT_TURNS_H
@@ -24,10 +25,12 @@ struct message;
 struct wait_key;
 struct wait_turns;
 
-/* Who has waited for so long, while others were served, says so. */
+/*
+ * A client that has waited this long, while others were served, makes a claim.
+ */
 #define WAIT_LONG_MS 200u
 
-/* It holds for so long, and then is to be said again. */
+/* A claim expires after this time, and must then be repeated. */
 #define WAIT_CLAIM_MS 200u
 
 struct wait_turns *wait_turns_create(struct front *front);
@@ -35,18 +38,18 @@ struct wait_turns *wait_turns_create(struct front *front);
 /* NULL is allowed. */
 void wait_turns_close(struct wait_turns *turns);
 
-/* So many wait for long here, the first since `since_ms`. */
+/* Claims elements for `count` starving clients, the oldest since `since_ms`. */
 void wait_turns_claim(struct wait_turns *turns, const struct wait_key *key,
     uint32_t count, uint64_t since_ms);
 
 /*
- * How many of `count` new elements are left to others, where the first here has
- * waited since `since_ms`.
+ * Returns how many of `count` new elements to leave to other workers, given
+ * that the oldest local client has waited since `since_ms`.
  */
 uint64_t wait_turns_leave(struct wait_turns *turns, const struct wait_key *key,
     uint64_t count, uint64_t since_ms);
 
-/* Takes such a message; false: it is another one. */
+/* Handles a claim. Returns false for any other message. */
 bool wait_turns_hear(struct wait_turns *turns, const struct message *message);
 
 #endif

@@ -1,23 +1,23 @@
-/* When there may be elements for those who wait. */
+/* Detects when the keys of blocked clients may have become ready. */
 #include "frontend/core/worker/front.h"
 #include "frontend/core/watch/watch.h"
 #include "frontend/redis/blocking/wait_turns.h"
 #include "frontend/redis/blocking/waiters_private.h"
 
-/* Changes of one turn; then others have theirs. */
+/* Changes handled in one loop iteration, so that other work is not starved. */
 #define CHANGES_MAX 512u
 
 /*
- * Until the store tells of changes keys are looked at so often, and from then
- * on just in case.
+ * Keys are polled every POLL_MS until the change feed is live, and then every
+ * POLL_LIVE_MS as a safety net.
  */
 #define POLL_MS 5u
 #define POLL_LIVE_MS 1000u
 
-/* Workers look at the same news within that time. */
+/* Workers spread their reactions to one change over this time. */
 #define SPREAD_NS 4000000u
 
-/* Changes are followed for so long after the last one has waited. */
+/* How long the feed stays open after the last client was unblocked. */
 #define FOLLOW_MS 60000u
 
 static void
@@ -43,8 +43,9 @@ hear(struct waiters *waiters, const struct watch_event *event)
 }
 
 /*
- * Looks at what the news was about. Where other workers wait for the same, each
- * does so at another time: the first takes all, and the others need not try.
+ * Schedules a check of the changed keys. If other workers may wait for them
+ * too, each adds a random delay: the first pops all, and the others need not
+ * try.
  */
 static void
 look_soon(struct waiters *waiters)
@@ -74,7 +75,7 @@ waiters_on_news(void *context)
 	look_soon(waiters);
 }
 
-/* Whether the store tells of changes, as far as is known. */
+/* Returns true if the change feed is known to be live. */
 static bool
 is_live(const struct waiters *waiters)
 {

@@ -1,4 +1,4 @@
-/* Taking elements for those who wait. */
+/* Pops elements for blocked clients. */
 #include "common/base/check.h"
 #include "common/codec/integer.h"
 #include "common/command/batch.h"
@@ -21,19 +21,19 @@
 #include "frontend/redis/blocking/wakeup_barrier.h"
 #include "frontend/write_client/write_client.h"
 
-/* What the store takes no write for now is sent again after that time. */
+/* Delay before retrying a pop that the store cannot accept now. */
 #define RETRY_MS 20u
 
 /*
- * So long elements are left to others who have waited for longer, from when
- * they are there: time for the news and their pop to set out.
+ * How long elements are left to another worker's claim, from when they are
+ * visible: enough for it to see the change and send its pop.
  */
 #define LEAVE_MS 4u
 
-/* Who was too late for what was left to him asks again after that time. */
+/* Delay before repeating a claim whose elements were missed. */
 #define CLAIM_AGAIN_MS 50U
 
-/* Keys that one commit is looked at for; the news tells of the others. */
+/* Pushes served per commit. The change feed reports any further ones. */
 #define PUSHED_MAX 64u
 
 static void
@@ -108,7 +108,9 @@ find_chained_key(const struct waiter *waiter)
 	    destination->named.space, destination->named.name);
 }
 
-/* Whether a key that he takes from has a value of another type. */
+/*
+ * Returns true if one of the client's keys has the wrong type or is unreadable.
+ */
 static bool
 is_other(const struct waiter *waiter, uint32_t index)
 {
@@ -140,7 +142,10 @@ add_group(const struct waiter *waiter, const struct wait_place *aimed,
 	return true;
 }
 
-/* Whether the store has at hand what it needs for the group. */
+/*
+ * Returns true if the group can be sent now: see session_is_prepared().
+ * Otherwise removes it from the batch, and arranges a retry.
+ */
 static bool
 is_prepared(struct waiter *waiter, struct batch_builder *batch,
     const struct batch_mark *begun)
@@ -160,7 +165,7 @@ is_prepared(struct waiter *waiter, struct batch_builder *batch,
 	return false;
 }
 
-/* The large reply that memory was claimed for does not come. */
+/* Releases the memory reserved for a large reply that will not be sent. */
 static void
 release_reply(struct waiter *waiter)
 {
@@ -190,7 +195,7 @@ reserve_reply(struct waiter *waiter, size_t bytes)
 	return false;
 }
 
-/* Has the store take something; false: not now. */
+/* Submits the client's pop. Returns false if that is not possible now. */
 static bool
 take(struct waiter *waiter, struct wait_place *place)
 {
@@ -232,7 +237,10 @@ take(struct waiter *waiter, struct wait_place *place)
 	return true;
 }
 
-/* Takes so many for those who came first; false: not all of them now. */
+/*
+ * Pops up to `count` elements for the oldest blocked clients. Returns false if
+ * some pop cannot be sent now.
+ */
 static bool
 take_for_first(struct wait_key *key, enum value_type type, uint64_t count)
 {
@@ -254,8 +262,8 @@ take_for_first(struct wait_key *key, enum value_type type, uint64_t count)
 }
 
 /*
- * Nothing is there. If he who came first has waited for long, others have taken
- * what there was: they leave him some from now on.
+ * The key is empty. If its oldest blocked client has waited WAIT_LONG_MS, other
+ * workers are starving it, so broadcast a claim on the next elements.
  */
 static void
 claim(struct waiters *waiters, struct wait_key *key)
@@ -281,8 +289,8 @@ claim(struct waiters *waiters, struct wait_key *key)
 }
 
 /*
- * Whether what the key has is left to others for now. That is not prolonged by
- * further elements, so that none lies for long.
+ * Returns true while the key's elements are left to other workers. Further
+ * pushes do not extend that time, so no element stays unused for long.
  */
 static bool
 is_left(struct waiters *waiters, struct wait_key *key)
@@ -302,7 +310,7 @@ is_left(struct waiters *waiters, struct wait_key *key)
 	return true;
 }
 
-/* Takes what the key has, and no more than that. */
+/* Serves the key's blocked clients, with no more pops than it has elements. */
 static void
 serve(struct waiters *waiters, struct wait_key *key)
 {
@@ -344,7 +352,7 @@ serve(struct waiters *waiters, struct wait_key *key)
 	}
 }
 
-/* How many elements a command brings, at most, and of which type. */
+/* Returns the most elements that a command can add, and sets their type. */
 static uint64_t
 brought(const struct command *command, enum value_type *type)
 {
@@ -418,7 +426,7 @@ waiters_on_commit(
 		wakeup_barrier_arm(resp_state(writer));
 }
 
-/* He has found nothing. */
+/* Nothing was available, so the client now really blocks. */
 static void
 stay(struct waiter *waiter)
 {
@@ -427,8 +435,8 @@ stay(struct waiter *waiter)
 }
 
 /*
- * His first look: a value of another type is an error now, before the first key
- * that has something. Later it is as if the key was absent.
+ * The first check of a client's keys. A wrong type before the first non-empty
+ * key is an error now. In later checks such a key counts as absent.
  */
 static void
 look_first(struct waiter *waiter)
@@ -462,7 +470,9 @@ look_first(struct waiter *waiter)
 		stay(waiter);
 }
 
-/* Whether the reader shows all that was acknowledged before he came. */
+/*
+ * Checks that the reader has all writes acknowledged before the client blocked.
+ */
 static enum read_verdict
 may_look(struct waiter *waiter)
 {
@@ -484,7 +494,9 @@ may_look(struct waiter *waiter)
 	return verdict;
 }
 
-/* He is new. Without a majority he waits, as those do who came before. */
+/*
+ * Handles a newly blocked client. Without a quorum it just waits like the rest.
+ */
 static void
 arrive(struct waiter *waiter)
 {
@@ -503,7 +515,10 @@ arrive(struct waiter *waiter)
 	}
 }
 
-/* Reads once more. Later errors count as nothing: the key may come again. */
+/*
+ * Runs a blocked XREAD again. Once it has waited, an error counts as no data,
+ * because the key may be recreated.
+ */
 static void
 read_again(struct waiter *waiter)
 {
@@ -568,7 +583,7 @@ waiters_run(void *context)
 	struct error ignored;
 	size_t count;
 
-	/* What the news is about may have come since it was refreshed. */
+	/* The changes may be newer than the reader's last refresh. */
 	front->is_fresh = false;
 	if (session_refresh(front, &ignored) != STATUS_OK) {
 		retry_later(waiters);
@@ -577,7 +592,7 @@ waiters_run(void *context)
 	}
 	waiters->has_chained = false;
 	run_waiters(waiters);
-	/* What cannot be served now is noted again. */
+	/* Keys that cannot be served now are queued again. */
 	for (count = waiters->table.keys.count; count > 0; count--) {
 		key = wait_table_next(&waiters->table);
 		if (key == NULL)
@@ -593,11 +608,11 @@ waiters_run(void *context)
 enum judgement {
 	TAKES_SOME,
 	TAKES_NOTHING,
-	MEETS_OTHERS, /* values of another type, where it takes from */
+	MEETS_OTHERS, /* a source key has the wrong type */
 	FAILS,
 };
 
-/* What became of the group; of what it took the elements that are told. */
+/* Classifies the result of a pop, and sets *taken to the popped elements. */
 static enum judgement
 judge(const struct waiter *waiter, const struct write_result *result,
     struct slice *taken)
@@ -624,7 +639,7 @@ judge(const struct waiter *waiter, const struct write_result *result,
 	}
 }
 
-/* Notes what was taken, so that it can go back. */
+/* Records the popped elements, so that the pop can be undone. */
 static void
 keep(struct waiter *waiter, const struct reply_group *group, struct slice taken)
 {
@@ -633,7 +648,7 @@ keep(struct waiter *waiter, const struct reply_group *group, struct slice taken)
 	if (resp_session_mutes(&waiter->resp->client))
 		return;
 	if (waiter->pending.form == PENDING_MOVED) {
-		/* One that turns within a list has but one command. */
+		/* A rotation within one list is a single command. */
 		if (waiter->command_count > 1)
 			waiter->moved = group->sequence + 1;
 		return;
@@ -646,7 +661,7 @@ keep(struct waiter *waiter, const struct reply_group *group, struct slice taken)
 	    packed_open(taken, &waiter->taken));
 }
 
-/* Waits on, unless his time was over meanwhile. */
+/* Keeps the client blocked, unless its wait ended during the pop. */
 static void
 go_on(struct waiter *waiter)
 {
@@ -663,7 +678,7 @@ go_on(struct waiter *waiter)
 	note_keys(waiter);
 }
 
-/* Whether the store may take the same write later. */
+/* Returns true if the failure is transient, so that a retry may succeed. */
 static bool
 is_passing(enum status status)
 {

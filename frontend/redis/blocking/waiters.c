@@ -26,12 +26,12 @@
 
 #define STREAM_ID_TEXT_BYTES 42
 
-/* How soon it is looked again whether a reply was sent. */
+/* Interval for checking whether replies have been sent. */
 #define SETTLE_MS 100u
 
 #define UNBLOCKED_TEXT "UNBLOCKED client unblocked via CLIENT UNBLOCK"
 
-/* What a blocked command is charged beside its keys. */
+/* Memory charged for a blocked command, in addition to its keys. */
 #define WAITER_BYTES 2048u
 
 static void
@@ -52,7 +52,7 @@ waiter_free(struct waiter *waiter)
 	mem_free(waiter);
 }
 
-/* Nobody serves him any more. */
+/* Removes the client from all queues, so that it is no longer served. */
 static void
 leave(struct waiter *waiter)
 {
@@ -80,7 +80,7 @@ leave(struct waiter *waiter)
 
 /* Replies */
 
-/* What was moved for him goes back. */
+/* Undoes the client's BLMOVE. */
 static void
 move_back(const struct waiter *waiter)
 {
@@ -99,7 +99,7 @@ move_back(const struct waiter *waiter)
 	returns_move(waiter->waiters->returns, &move);
 }
 
-/* Nothing of the reply was sent, and he is gone. */
+/* Undoes the pop of a client that disconnected before any reply was sent. */
 static void
 put_back(const struct waiter *waiter)
 {
@@ -116,8 +116,9 @@ put_back(const struct waiter *waiter)
 }
 
 /*
- * Whether he hears the reply. Who sends no more may wait for one that comes at
- * once, and no longer.
+ * Returns true if the client can still receive its reply. A client that has
+ * half-closed its connection gets an immediate reply, but not one after
+ * blocking.
  */
 static bool
 is_there(const struct waiter *waiter)
@@ -131,7 +132,7 @@ is_there(const struct waiter *waiter)
 	return false;
 }
 
-/* What was taken is kept until some of the reply was sent. */
+/* Keeps the popped elements until part of the reply has been sent. */
 static void
 note_place(struct waiter *waiter)
 {
@@ -158,7 +159,7 @@ waiters_write_reply(struct buffer *reply, struct buffer *out)
 	}
 }
 
-/* Gives him the reply. The session may be gone behind this. */
+/* Sends the reply and unblocks the client. This call may free the session. */
 void
 waiter_answer(struct waiter *waiter)
 {
@@ -181,7 +182,7 @@ waiter_answer(struct waiter *waiter)
 		waiter_free(waiter);
 }
 
-/* He waits no more, and has got nothing. */
+/* Unblocks the client without elements: a null, or the CLIENT UNBLOCK error. */
 void
 waiter_answer_nothing(struct waiter *waiter)
 {
@@ -196,7 +197,10 @@ waiter_answer_nothing(struct waiter *waiter)
 	waiter_answer(waiter);
 }
 
-/* Whoever has got some of his reply may have all of it. */
+/*
+ * Frees the undo state of replies that are partly sent: the client may have
+ * received all of such a reply.
+ */
 static void
 settle(void *context)
 {
@@ -217,7 +221,7 @@ settle(void *context)
 		loop_timer_start(waiters->settle, SETTLE_MS);
 }
 
-/* Coming and going */
+/* Blocking and unblocking */
 
 static void
 on_timeout(void *context)
@@ -236,7 +240,7 @@ on_permit(struct read_permit *permit)
 	    struct waiter *)((char *)permit - offsetof(struct waiter, permit)));
 }
 
-/* Copies the group, and finds the keys that it takes from. */
+/* Copies the group, and registers the client on the keys that it pops from. */
 static void
 copy_group(struct waiter *waiter, const struct batch_builder *batch,
     const struct batch_mark *mark)
@@ -270,7 +274,10 @@ copy_group(struct waiter *waiter, const struct batch_builder *batch,
 	}
 }
 
-/* One without keys. NULL after writing the error: they would take too much. */
+/*
+ * Creates a blocked client without keys. If the keys would need too much
+ * memory, writes the error and returns NULL.
+ */
 static struct waiter *
 waiter_create(struct resp_call *call, uint64_t timeout_ms)
 {
@@ -330,7 +337,7 @@ waiters_enter(
 	return ANSWER_SUBMITTED;
 }
 
-/* Copies the arguments; for $ there stands what it was when he came. */
+/* Copies the arguments, with $ replaced by the ID that it has now. */
 static void
 copy_read(struct waiter *waiter, const struct resp_call *call,
     const struct resp_stream_read *read, const struct resp_stream_news *news)
@@ -392,7 +399,7 @@ waiters_unblock(struct resp *resp, bool is_error)
 	return true;
 }
 
-/* What was answered to him, and not sent, goes back. */
+/* Undoes the client's pops whose replies were never sent. */
 static void
 take_back(struct waiters *waiters, const struct resp *resp, uint64_t sent_bytes)
 {

@@ -1,18 +1,19 @@
 /*
- * waiters - clients whose command waits for elements: BLPOP and its like.
+ * waiters - blocked clients: BLPOP, BLMOVE, BZPOPMIN, XREAD BLOCK and similar
+ * commands.
  *
- * A waiter is no state of the store, and costs it nothing. This worker follows
- * what changes (frontend/core/watch/watch.h); when a key has elements, it takes
- * some for those who came first, by a write like any other. Others may be
- * faster: then nothing was taken, and the key is looked at again, since the
- * news of more may have come in between.
+ * A blocked client exists only in its worker, and costs the store nothing. The
+ * worker follows the change feed (frontend/core/watch/watch.h). When a key has
+ * elements, it pops them for the oldest blocked clients with an ordinary write.
+ * Another worker may pop first. The write then has no effect, and the key is
+ * checked again, because more elements may have been reported in the meantime.
  *
- * Whatever was taken is told, also to who has waited for long enough meanwhile.
- * If he is gone, and nothing of his reply was sent, it goes back to where it
- * was.
+ * A popped element is always delivered, even if the timeout expired during the
+ * pop. If the client disconnects before any byte of the reply is sent, the
+ * element is pushed back.
  *
- * Failure    A write that surely was not applied is tried again: neither a
- *            store that is away nor another leader ends a wait.
+ * Failure    A write that was certainly not applied is retried: neither an
+ *            unavailable store nor a change of leader unblocks a client.
  * Limits     Those of client_memory.h; session_memory.h for replies to XREAD.
  * Threads    All on the loop's thread.
  */
@@ -36,34 +37,35 @@ struct waiters;
 
 struct waiters *waiters_create(struct front *front);
 
-/* The sessions have gone. NULL is allowed. */
+/* Call after all sessions are closed. Accepts NULL. */
 void waiters_close(struct waiters *waiters);
 
 /*
- * Takes the group that the call has queued behind the mark out of its batch, to
- * have it sent when the keys that it takes from have something; 0 ms: for ever.
- * SUBMITTED: its client's next command waits as well. REPLIED: it is refused.
+ * Blocks the client. Removes the group that the call has queued after `mark`
+ * from its batch, and sends it when one of its keys has elements. A timeout of
+ * 0 means forever. Returns SUBMITTED, and the client's next command waits as
+ * well, or REPLIED if the command is refused.
  */
 enum answer waiters_enter(
     struct resp_call *call, const struct batch_mark *mark, uint64_t timeout_ms);
 
 /*
- * The same for an XREAD that has found nothing, and runs again when there may
- * be something.
+ * Like waiters_enter(), for an XREAD that found nothing. It runs again when
+ * there may be new entries.
  */
 enum answer waiters_enter_read(struct resp_call *call,
     const struct resp_stream_read *read, const struct resp_stream_news *news);
 
-/* Ends the wait of a client as if its time was over, or by an error. */
+/* CLIENT UNBLOCK: ends the client's wait, as a timeout or with an error. */
 bool waiters_unblock(struct resp *resp, bool is_error);
 
-/* What a protocol has for on_gone(). */
+/* The protocol's on_gone() callback. */
 void waiters_on_gone(struct session *session, uint64_t sent_bytes);
 
-/* Takes a message that workers send each other; false: it is for clients. */
+/* Handles a claim from another worker. Returns false for any other message. */
 bool waiters_hear(struct waiters *waiters, const struct message *message);
 
-/* The session is freed. */
+/* Call when the session is freed. */
 void waiters_forget(struct resp *resp);
 
 /* Appends the reply to a blocked client to `out`; it may take the buffer. */

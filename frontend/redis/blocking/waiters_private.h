@@ -1,8 +1,9 @@
 /*
- * waiters_private - what the files that make up waiters share; for them alone.
+ * waiters_private - shared by the files that implement waiters.h, and private
+ * to them.
  *
- * waiters.c has the clients and their replies, waiter_takes.c takes elements
- * for them, waiter_news.c hears when there may be some.
+ * waiters.c has the blocked clients and their replies, waiter_takes.c pops
+ * elements for them, and waiter_news.c detects keys that may be ready.
  */
 #ifndef FRONTEND_REDIS_BLOCKING_WAITERS_PRIVATE_H
 #define FRONTEND_REDIS_BLOCKING_WAITERS_PRIVATE_H
@@ -38,14 +39,17 @@ struct watcher;
  */
 enum waiter_state {
 	WAITER_WAITS,
-	WAITER_SENT, /* a write is under way */
+	WAITER_SENT, /* a pop is in flight */
 	WAITER_ANSWERED, /* nothing of the reply was sent yet */
 };
 
-/* A new one has so long for his first look, however short his timeout is. */
+/*
+ * A newly blocked client gets at least this long for the first check of its
+ * keys, even if its timeout is shorter.
+ */
 #define FIRST_LOOK_MS 1000U
 
-/* Why he waits no more, unless something was taken for him. */
+/* Why the wait ends, unless a pop in flight returns elements. */
 enum waiter_end {
 	WAITER_STAYS,
 	WAITER_TIMED_OUT,
@@ -60,36 +64,36 @@ struct waiter {
 	uint32_t slot; /* of its reply */
 	enum waiter_state state;
 	enum waiter_end end;
-	bool is_due; /* he is new, or has gone, or may read something */
-	bool is_early; /* he is new, and this node is not known to be current */
-	bool reads; /* streams, and takes nothing */
-	bool has_waited; /* nothing was there when he came */
+	bool is_due; /* in `due`: new, disconnected, or may have entries */
+	bool is_early; /* new, and waiting for its read barrier */
+	bool reads; /* XREAD: reads streams, and pops nothing */
+	bool has_waited; /* the first check found nothing */
 	bool is_wary; /* some key may have a value of another type */
-	struct read_permit permit; /* for the first look at his keys */
+	struct read_permit permit; /* for the first check of its keys */
 	struct resp_pending pending;
 	size_t charged_bytes; /* client_memory.h */
 	size_t reply_bytes; /* of a large reply that memory is claimed for */
 	const struct wait_key *claimed; /* the key of that reply, for a pop */
 	struct arena memory; /* what follows, and their bytes */
-	struct command *commands; /* the group that takes */
+	struct command *commands; /* the group that pops */
 	uint32_t command_count;
-	struct wait_place *places; /* the keys that it takes from */
+	struct wait_place *places; /* the keys that it is blocked on */
 	uint32_t place_count;
 	struct wait_place destination; /* of a BLMOVE; else its key is NULL */
 	enum value_type type;
-	uint64_t count; /* how many elements it takes */
-	struct resp_call call; /* that reads */
-	struct wait_place *aimed; /* SENT: where there were some */
+	uint64_t count; /* elements to pop */
+	struct resp_call call; /* of an XREAD */
+	struct wait_place *aimed; /* SENT: the key that had elements */
 	struct loop_timer *timer;
 	uint64_t timeout_ms; /* 0: none */
 	uint64_t since_ms;
-	uint64_t begun_ns; /* the last write, or look */
+	uint64_t begun_ns; /* start of the last pop or check */
 	struct buffer reply;
-	uint64_t reply_place; /* in all that is sent to the client */
-	struct slice taken_from; /* the key, and ... */
-	struct packed taken; /* what of its elements */
+	uint64_t reply_place; /* offset in the client's output stream */
+	struct slice taken_from; /* the key that was popped */
+	struct packed taken; /* the popped elements */
 	bool borrows_taken; /* too large to keep beyond the store's result */
-	uint64_t moved; /* or the sequence at which another list got one */
+	uint64_t moved; /* or, for BLMOVE, the sequence of the push */
 	TAILQ_ENTRY(waiter) link;
 };
 
@@ -107,12 +111,13 @@ struct waiters {
 	struct loop_task task; /* for all that is due */
 	struct loop_timer *poll;
 	struct loop_timer *retry;
-	struct loop_timer *later; /* others may take first */
+	struct loop_timer *later; /* lets other workers pop first */
 	struct rng rng;
 	struct loop_timer *settle; /* for `answered` */
-	struct watcher *watcher; /* NULL: nobody waits */
-	struct loop_timer *news; /* more changes, in another turn */
-	bool is_claiming; /* the news was about what is left to somebody */
+	struct watcher *watcher; /* NULL if no client has blocked recently */
+	struct loop_timer *news; /* continues with further changes */
+	/* A claimed key has changed: check it without delay. */
+	bool is_claiming;
 	uint64_t used_ms;
 	uint64_t waiting; /* clients */
 	struct cold_wait cold;
@@ -125,14 +130,14 @@ struct waiters {
 	bool has_chained; /* one has completed since the last run */
 };
 
-/* Has waiters_run() called in this turn. */
+/* Schedules waiters_run() for this loop iteration. */
 static inline void
 waiters_run_soon(struct waiters *waiters)
 {
 	loop_defer(waiters->front->loop, &waiters->task);
 }
 
-/* He is to be looked at. */
+/* Queues the client for waiters_run(). */
 static inline void
 waiter_note(struct waiter *waiter)
 {
@@ -143,10 +148,10 @@ waiter_note(struct waiter *waiter)
 	waiters_run_soon(waiter->waiters);
 }
 
-/* waiters.c: gives him the reply. The session may be gone behind this. */
+/* waiters.c: sends the reply. This call may free the session. */
 void waiter_answer(struct waiter *waiter);
 
-/* The same, where he has got nothing, and waits no more. */
+/* Like waiter_answer(), for a wait that ends without elements. */
 void waiter_answer_nothing(struct waiter *waiter);
 
 /* waiter_takes.c: does what is due, for a struct waiters. */
@@ -163,14 +168,14 @@ void waiters_on_commit(
 /* Returns true if the key has a value that was not served, or is being now. */
 bool waiters_key_is_ready(struct waiters *waiters, const struct wait_key *key);
 
-/* The result of a write for him. */
+/* Handles the result of a blocked client's pop. */
 void
 waiter_on_result(struct write_waiter *write, const struct write_result *result);
 
-/* waiter_news.c: follows what changes, from when the first client waits. */
+/* waiter_news.c: starts following the feed when the first client blocks. */
 void waiters_follow(struct waiters *waiters);
 
-/* Its timers, which have a struct waiters. */
+/* Timer callbacks. The context is a struct waiters. */
 void waiters_on_poll(void *context);
 void waiters_on_news(void *context);
 

@@ -34,7 +34,7 @@ cluster_reply_myid(
 	resp_write_bulk_string(out, map->nodes[0].id);
 }
 
-/* There is no port for a bus between nodes: it is told to be 0. */
+/* There is no cluster bus, so its port is reported as 0. */
 void
 cluster_reply_nodes(
     const struct cluster_map *map, unsigned protocol, struct buffer *out)

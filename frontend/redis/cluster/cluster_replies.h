@@ -1,7 +1,7 @@
 /*
- * cluster_replies - what Redis Cluster 7.0 tells of its nodes and slots.
+ * cluster_replies - the topology replies of CLUSTER, as in Redis 7.0.
  *
- * Threads  Pure.
+ * Threads    Pure.
  */
 #ifndef FRONTEND_REDIS_CLUSTER_CLUSTER_REPLIES_H
 #define FRONTEND_REDIS_CLUSTER_CLUSTER_REPLIES_H

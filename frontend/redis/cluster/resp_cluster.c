@@ -37,7 +37,7 @@ take_key(void *visitor, const struct tcp_entry *entry)
 		resp_write_bulk(&visit->task->gathered, entry->key);
 }
 
-/* Passes over all keys, which lie in their own order. */
+/* Scans all keys, since they are stored in key order and not by slot. */
 static enum answer
 visit_slot(struct resp_call *call, struct slot_visit *visit)
 {

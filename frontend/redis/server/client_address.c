@@ -22,7 +22,7 @@ print_address(const struct session *session, get_address *get,
 		stream_print_address(&address, out);
 		return;
 	}
-	/* Who comes to a UNIX socket has no name himself. */
+	/* A UNIX socket's client has no address, so use the socket's path. */
 	size = sizeof(address);
 	(void)getsockname(fd, (struct sockaddr *)&address, &size);
 	snprintf(out, RESP_ADDRESS_BYTES_MAX, "%s:0",

@@ -64,7 +64,7 @@ resp_server_ask(struct resp_call *call, resp_part *part,
 	struct resp *resp;
 
 	*answers = SLICE_EMPTY;
-	/* Where there is no server, in tests, nobody has anything to say. */
+	/* Tests may have no server: the answers are then empty. */
 	if (call->identity->session == NULL)
 		return true;
 	resp = resp_of(call);

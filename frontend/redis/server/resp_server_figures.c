@@ -22,10 +22,10 @@
 #include "frontend/redis/server/resp_state.h"
 
 #define SECOND_MS 1000
-/* Whoever has told nothing for so long hangs. */
+/* A worker that has published nothing for this long is considered hung. */
 #define SILENT_MS 3000
 
-/* By the names that they have in INFO, behind a '#'. */
+/* The counters, by their names in INFO with a '#' prefix. */
 static const struct {
 	const char *name;
 	enum metric metric;
@@ -141,7 +141,9 @@ resp_figures_open(struct front *front)
 {
 	struct resp_figures *figures = mem_new(sizeof(*figures));
 	const struct settings *settings = front->settings;
-	/* A server of an earlier release tells a worker only of itself. */
+	/*
+	 * An earlier release's supervisor passes only the worker's own segment.
+	 */
 	bool has_all = settings_has(settings, "segments");
 	size_t count = has_all ? (size_t)settings_u64(settings, "segments") : 1;
 
@@ -153,7 +155,7 @@ resp_figures_open(struct front *front)
 
 		if (has_all)
 			snprintf(key, sizeof(key), "segment_%zu_fd", i);
-		/* One of another build has nothing to tell. */
+		/* A segment of another build cannot be read. */
 		if (settings_has(settings, key) &&
 		    metrics_segment_open((int)settings_u64(settings, key),
 			false, &figures->segments[figures->segment_count],
@@ -227,7 +229,7 @@ add_rows(struct resp_figures *figures, const struct metrics_segment *segment)
 	}
 }
 
-/* What is there only as long as the worker is. */
+/* Adds the gauges of a worker, which count only while it is alive. */
 static void
 add_usage(struct resp_figures *figures, const struct metrics_segment *segment)
 {

@@ -1,16 +1,15 @@
 /*
- * resp_server_figures - what the workers of this port have counted, and what
- * they use, all together: for INFO, LATENCY HISTOGRAM and MEMORY.
+ * resp_server_figures - the counters and resource usage of all workers of this
+ * port, summed for INFO, LATENCY HISTOGRAM and MEMORY.
  *
- * Their numbers lie where every worker reads them (common/metrics), so nobody
- * is asked and nobody waits; what a dead worker has counted stays there. What
- * somebody has to find out of himself, each worker tells once a second.
+ * The numbers are in shared memory (common/metrics), so reading them needs no
+ * request and no wait, and a dead worker's counts remain. Values that a worker
+ * must measure itself are published once a second.
  *
- * Counters only grow. So a worker that is to let them begin anew (CONFIG
- * RESETSTAT) counts what there was until then, under the same names with a '~'
- * before them, and whoever reads subtracts that.
+ * Counters only grow. So for CONFIG RESETSTAT a worker records their current
+ * values under the same names with a '~' prefix, and readers subtract those.
  *
- * Threads  All on the loop's thread.
+ * Threads    All on the loop's thread.
  */
 #ifndef FRONTEND_REDIS_SERVER_RESP_SERVER_FIGURES_H
 #define FRONTEND_REDIS_SERVER_RESP_SERVER_FIGURES_H
@@ -48,10 +47,10 @@ struct resp_figures *resp_figures_open(struct front *front);
 /* NULL is allowed. */
 void resp_figures_close(struct resp_figures *figures);
 
-/* Looks at what there is by now. */
+/* Reads the current values. */
 void resp_figures_refresh(struct resp_figures *figures);
 
-/* All counters begin anew. */
+/* CONFIG RESETSTAT: restarts all counters from zero. */
 void resp_figures_reset(struct resp_figures *figures);
 
 #endif

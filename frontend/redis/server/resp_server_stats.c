@@ -72,12 +72,12 @@ resp_stats_add_errors(
 	size_t size = code.size;
 	size_t i = 0;
 
-	/* What is longer is no code. */
+	/* A longer word is not an error code. */
 	if (size > 0 && size < sizeof(name) - 1) {
 		memcpy(name + 1, code.data, size);
 		name[size + 1] = '\0';
 	}
-	/* As Redis writes what would end a name. */
+	/* Replace the characters that would end a name, as Redis does. */
 	for (char *at = name; (at = strpbrk(at, "#:\r\n")) != NULL;)
 		*at = '_';
 	while (i + 1 < RESP_ERROR_CODES_MAX && stats->codes[i] != NULL &&

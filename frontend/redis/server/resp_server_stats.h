@@ -22,7 +22,7 @@
 #define RESP_ERROR_CODES_MAX 32
 
 struct resp_stat {
-	uint32_t in_turn; /* answered, and not yet told of */
+	uint32_t in_turn; /* answered, but not yet added to the metrics */
 	bool is_slow; /* it may take long by itself */
 	/* 1 and its enum metric_command, if it may have several keys. */
 	uint8_t command;
@@ -55,7 +55,7 @@ resp_stat_row(const struct resp_stats *stats, struct resp_stat *stat)
 					 : resp_stat_begin(stats, stat);
 }
 
-/* A request was answered in this turn. */
+/* Counts a request that was answered in this loop iteration. */
 static inline void
 resp_stats_answered(struct resp_stats *stats, struct resp_stat *stat)
 {
@@ -65,7 +65,7 @@ resp_stats_answered(struct resp_stats *stats, struct resp_stat *stat)
 	stats->in_turn = stat;
 }
 
-/* What was answered in this turn took so long. */
+/* Records `elapsed_ns` for all requests answered in this loop iteration. */
 void resp_stats_turn(struct resp_stats *stats, uint64_t elapsed_ns);
 
 /*

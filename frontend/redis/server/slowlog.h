@@ -1,11 +1,11 @@
 /*
- * slowlog - the commands that took this worker long.
+ * slowlog - the slow commands of this worker, for SLOWLOG.
  *
- * What counts is the time that the worker spent on a command, without waiting
- * for others and for the disk of writes. By itself that is measured where a
- * command may take long; once somebody has set the threshold, of all commands.
+ * A command's time is what the worker spent on it, without waiting for other
+ * processes or for a write to reach the disk. By default only commands that may
+ * be slow are timed. With a threshold below the default, all commands are.
  *
- * Records    u64 wall clock in ms, u64 id, and what SLOWLOG GET replies of it.
+ * Records    u64 wall clock in ms, u64 id, and the entry's SLOWLOG GET reply.
  * Limits     SLOWLOG_ARGUMENTS_MAX of SLOWLOG_ARGUMENT_BYTES_MAX are kept.
  *            Beyond SLOWLOG_BYTES_MAX the oldest records are dropped.
  * Threads    None inside.
@@ -40,16 +40,18 @@ struct slowlog {
 	uint64_t count_max;
 	uint64_t last_number;
 	int64_t threshold_us; /* below 0: there is no log */
-	bool times_all; /* and not just what may take long */
+	bool times_all; /* not only commands that may be slow */
 };
 
 void slowlog_init(struct slowlog *slowlog);
 void slowlog_clear(struct slowlog *slowlog);
 
-/* Forgets what is too much after count_max was changed. */
+/* Drops the excess records after count_max was changed. */
 void slowlog_trim(struct slowlog *slowlog);
 
-/* Keeps a command that took so long; its id is beyond `number_base`. */
+/*
+ * Records a command that took `elapsed_us`. Its id is offset by `number_base`.
+ */
 void slowlog_add(struct slowlog *slowlog, const struct resp_call *call,
     uint64_t number_base, uint64_t elapsed_us);
 
