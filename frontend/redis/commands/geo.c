@@ -117,7 +117,9 @@ void
 geo_hash(struct geo_place place, char text[GEO_HASH_BYTES])
 {
 	static const char digits[] = "0123456789bcdefghjkmnpqrstuvwxyz";
-	/* Everybody else's latitudes go up to the poles. */
+	/*
+	 * A standard geohash covers latitudes up to the poles, unlike a score.
+	 */
 	struct cell cell = cell_of(place, 90, BITS);
 	uint64_t number = cell_number(&cell);
 

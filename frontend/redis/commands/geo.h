@@ -1,11 +1,11 @@
 /*
- * geo - places on the earth as scores of a sorted set.
+ * geo - geographic points as scores of a sorted set.
  *
- * A score has 26 bits each of longitude and latitude, taken in turn: a cell of
- * about half a metre. What begins with the same bits lies side by side, so that
- * a few ranges of scores cover an area.
+ * A score interleaves 26 bits each of longitude and latitude, and names a cell
+ * of about half a metre. Scores with a common prefix are close to each other,
+ * so a few ranges of scores cover an area.
  *
- * Threads  Pure.
+ * Threads    Pure.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_GEO_H
 #define FRONTEND_REDIS_COMMANDS_GEO_H
@@ -34,7 +34,7 @@ double geo_distance(struct geo_place a, struct geo_place b);
 #define GEO_HASH_BYTES 12
 void geo_hash(struct geo_place place, char text[GEO_HASH_BYTES]);
 
-/* What is no farther than the radius, or in a box, around a place. Metres. */
+/* A circle or a box around a point. Lengths are in metres. */
 struct geo_area {
 	struct geo_place middle;
 	bool is_box;

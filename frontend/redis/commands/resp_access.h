@@ -1,9 +1,9 @@
 /*
- * resp_access - whether a user may run a command of the Redis protocol, on
- * these keys: by the rules of Redis 7.0.
+ * resp_access - checks whether a user may run a Redis command on its keys, by
+ * the ACL rules of Redis 7.0.
  *
- * KEYS and SCAN need a pattern whose beginning he may read; what goes over a
- * whole database needs all keys.
+ * KEYS and SCAN need a pattern whose literal prefix the user may read. A
+ * command on a whole database needs access to all keys.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_RESP_ACCESS_H
 #define FRONTEND_REDIS_COMMANDS_RESP_ACCESS_H
@@ -16,20 +16,21 @@
 struct identity;
 struct user;
 
-/*
- * Judges a found call. *object is the key or the command that he may not use.
- */
+/* Checks a parsed call. On denial, *object is the key or command at fault. */
 enum access resp_access_judge(const struct resp_call *call,
     const struct user *user, struct slice *object);
 
-/* The same for the client at hand; false after it has written why not. */
+/* Checks the call for its own client. Returns false after writing the error. */
 bool resp_access_allows(struct resp_call *call);
 
-/* Whether he may subscribe to a channel, or a pattern of them. */
+/* Returns true if the user may subscribe to the channel or pattern. */
 bool
 resp_access_hears(const struct user *user, struct slice name, bool is_pattern);
 
-/* Whether he may run every command on every key, and so see what others do. */
+/*
+ * Returns true if the client may run every command on every key, and so may see
+ * the requests of others.
+ */
 bool resp_access_sees_all(struct identity *identity);
 
 #endif

@@ -85,7 +85,7 @@ is_default(struct slice name)
 	return slice_equal(name, slice_of_string("default"));
 }
 
-/* The default user where there is no entry for him. */
+/* Creates the default user for a store that has no entry for it. */
 static struct user *
 create_default(const struct resp_call *call)
 {
@@ -94,8 +94,8 @@ create_default(const struct resp_call *call)
 }
 
 /*
- * The user, or NULL if there is none; *sequence is that of his entry, 0 without
- * one. False after it has written what failed.
+ * Reads a user into *out, which is NULL if there is none. *sequence is that of
+ * its entry, or 0 without one. Returns false after writing the error.
  */
 static bool
 read_user(struct resp_call *call, struct slice name, struct user **out,
@@ -156,7 +156,9 @@ on_user(void *visitor, const struct tcp_entry *entry)
 	struct user *user;
 	struct error err;
 
-	/* What cannot be read lets nobody in; the log tells of it. */
+	/*
+	 * Skip a corrupt entry. It permits no login, and login attempts log it.
+	 */
 	if (user_decode(entry->value, &user, &err) != STATUS_OK)
 		return;
 	list_user(visitor,
@@ -297,7 +299,10 @@ change(struct resp_call *call, struct user *user)
 	return answer;
 }
 
-/* Whether he may do everything without a password, as who does not log in. */
+/*
+ * Returns true if the user has all rights and needs no password, like a client
+ * that does not log in.
+ */
 static bool
 is_unlimited(const struct user *user)
 {
@@ -322,7 +327,9 @@ resp_run_acl_setuser(struct resp_call *call)
 	struct user *user;
 	enum answer answer;
 
-	/* What he is now has been read up to here: it becomes a write. */
+	/*
+	 * The read route has brought the reader up to date: now run as a write.
+	 */
 	if (call->batch == NULL)
 		return ANSWER_WRITES;
 	if (!user_is_name(name))
@@ -443,7 +450,7 @@ resp_run_acl_genpass(struct resp_call *call)
 	return ANSWER_REPLIED;
 }
 
-/* Why he may not run it, as Redis says it. */
+/* Writes the reply of ACL DRYRUN: OK, or the denial in Redis's words. */
 static void
 write_denial(struct resp_call *call, const struct resp_call *tried,
     const struct user *user)

@@ -1,8 +1,8 @@
 /*
- * resp_elements - what the commands on hashes and on sets share.
+ * resp_elements - helpers shared by the hash and set commands.
  *
- * Reads look into the packed value as it lies in the store; writes become an
- * ELEMENTS. An absent key is a value without elements.
+ * Reads use the packed value in place, as it is stored. Writes become an
+ * ELEMENTS command. An absent key is treated as an empty value.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_RESP_ELEMENTS_H
 #define FRONTEND_REDIS_COMMANDS_RESP_ELEMENTS_H
@@ -22,8 +22,9 @@
 struct tcp_entry;
 
 /*
- * Opens the value of the key at an argument, borrowed until the next look.
- * False after it has written an error, or when resp_unread() says what to do.
+ * Opens the value of the key at argument `index`, borrowed until the next
+ * lookup. Returns false on an error or a wait: the caller then returns
+ * resp_unread().
  */
 bool resp_open_value(struct resp_call *call, uint32_t index,
     enum value_type type, struct resp_value *out);

@@ -1,6 +1,5 @@
 /*
- * What is near a place: GEOSEARCH, and GEORADIUS and its like, which do the
- * same with other words.
+ * GEOSEARCH, and the GEORADIUS commands, which do the same with another syntax.
  */
 #include <stdlib.h>
 
@@ -69,7 +68,7 @@ take_member(struct search *search, uint32_t index)
 		search->call, "ERR could not decode requested zset member");
 }
 
-/* A length in the unit that is told behind all. */
+/* Parses a length. Its unit follows the last length. */
 static bool
 take_length(
     struct search *search, uint32_t index, const char *name, double *out)
@@ -392,7 +391,7 @@ run(struct resp_call *call, enum form form)
 	enum answer answer = ANSWER_REPLIED;
 	bool is_read;
 
-	/* What the script has written so far the store shows, too. */
+	/* Read from the store, which includes the script's earlier writes. */
 	if (resp_runs_with_scripts(call))
 		call->batch = NULL;
 	is_read = take_call(&search) && find(&search);

@@ -86,7 +86,7 @@ resp_run_pfadd(struct resp_call *call)
 	bool is_read;
 	bool found;
 
-	/* What the script has written so far the store shows, too. */
+	/* Read from the store, which includes the script's earlier writes. */
 	call->batch = NULL;
 	is_read = take(call, 1, &hll, &found);
 	call->batch = batch;

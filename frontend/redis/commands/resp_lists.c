@@ -31,7 +31,7 @@ resp_run_lindex(struct resp_call *call)
 
 	if (!resp_open_ordered(call, 1, VALUE_LIST, &list))
 		return resp_unread(call);
-	/* What is wrong with the index counts only where there is a list. */
+	/* An invalid index is an error only if the list exists. */
 	if (list.tree.count == 0)
 		index = 0;
 	else if (!resp_take_integer(call, 2, &index))
@@ -183,7 +183,7 @@ resp_run_push(struct resp_call *call)
 	return resp_queue_change_of(call, &change, 2);
 }
 
-/* What is wrong with an index counts only where there is a list. */
+/* An invalid index is reported only if the list exists. */
 static enum answer
 refuse_index(struct resp_call *call)
 {

@@ -1,9 +1,9 @@
 /*
- * resp_ordered - what the commands on lists, sorted sets and streams share.
+ * resp_ordered - helpers shared by the list, sorted set and stream commands.
  *
- * Reads go down the tree of elements, as it lies in the store; writes become an
- * ELEMENTS (common/types/ordered_change.h). An absent key is a value without
- * elements.
+ * Reads descend the tree of elements in place, as it is stored. Writes become
+ * an ELEMENTS command (common/types/ordered_change.h). An absent key is treated
+ * as an empty value.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_RESP_ORDERED_H
 #define FRONTEND_REDIS_COMMANDS_RESP_ORDERED_H
@@ -18,9 +18,9 @@
 #include "frontend/redis/commands/resp_opened.h"
 
 /*
- * Opens the value of the key at an argument. What is found stays until the call
- * is over. False after it has written an error, or when resp_unread() says what
- * to do.
+ * Opens the value of the key at argument `index`. It is valid until the call
+ * ends. Returns false on an error or a wait: the caller then returns
+ * resp_unread().
  */
 bool resp_open_ordered(struct resp_call *call, uint32_t index,
     enum value_type type, struct resp_ordered *out);

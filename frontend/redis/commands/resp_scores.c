@@ -164,9 +164,9 @@ take_score_bound(struct slice text, uint32_t without, struct resp_range *out,
 	return true;
 }
 
-/* What a bound by member says. */
+/* The kinds of lexicographic bound. */
 enum lex_bound {
-	LEX_NONE, /* it makes no sense */
+	LEX_NONE, /* malformed */
 	LEX_START,
 	LEX_END,
 	LEX_WITH,

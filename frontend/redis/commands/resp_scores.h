@@ -29,8 +29,8 @@ bool resp_take_score(struct resp_call *call, uint32_t index, double *out);
 void resp_add_scored(struct buffer *list, struct slice member, double score);
 
 /*
- * Makes so many members in a row the whole value of the key at an argument, and
- * replies how many they are. The row is freed.
+ * Stores the `count` encoded members in `row` as the whole value of the key at
+ * argument `index`, and replies with their number. Frees `row`.
  */
 enum answer resp_store_scored(
     struct resp_call *call, uint32_t index, struct buffer *row, uint32_t count);
@@ -51,7 +51,7 @@ struct resp_score {
  */
 const struct resp_score *resp_find_scores(struct resp_call *call);
 
-/* By what a range is told. */
+/* How a range is specified. */
 enum range_kind {
 	RANGE_BY_RANK,
 	RANGE_BY_SCORE,
@@ -60,14 +60,14 @@ enum range_kind {
 	RANGE_TO_STORE, /* the same, but no scores are asked for */
 };
 
-/* A range as a command tells it; places are borrowed from its arguments. */
+/* A range as given in a command. Its bounds are borrowed from the arguments. */
 struct resp_range {
 	struct sorted_set_range range;
 	uint8_t scores[2][SCORE_BYTES]; /* of its places */
 	bool is_backwards;
 	bool may_have_scores;
 	bool has_scores; /* WITHSCORES */
-	int64_t offset; /* negative: behind all */
+	int64_t offset; /* negative: past the end */
 	int64_t limit; /* negative: all */
 };
 
@@ -79,8 +79,8 @@ bool resp_take_bounds(struct resp_call *call, uint32_t first, uint32_t last,
     enum range_kind kind, struct resp_range *out);
 
 /*
- * The same for a range that begins at an argument, and its options behind it.
- * Of a kind other than RANGE_ANY, is_backwards says in which direction.
+ * Like resp_take_bounds(), for a range at argument `index` and the options
+ * after it. Unless the kind is RANGE_ANY, the caller sets is_backwards.
  */
 bool resp_take_range(struct resp_call *call, uint32_t index,
     enum range_kind kind, struct resp_range *range);

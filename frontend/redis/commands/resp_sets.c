@@ -58,7 +58,10 @@ resp_run_sadd(struct resp_call *call)
 	return resp_queue_named(call, ELEMENTS_PUT, 1);
 }
 
-/* What it takes is decided here, by a number that goes with it. */
+/*
+ * The random seed is drawn here and sent with the command, so that every node
+ * pops the same members.
+ */
 enum answer
 resp_run_spop(struct resp_call *call)
 {

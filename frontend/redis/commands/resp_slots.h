@@ -1,9 +1,10 @@
 /*
- * resp_slots - whether the keys of a command lie in one slot of a Redis Cluster
- * (key_slot.h).
+ * resp_slots - checks whether the keys of a command are in one Redis Cluster
+ * hash slot (key_slot.h).
  *
- * Here they may lie anywhere. But clients in Redis Cluster mode are told what
- * they would be told there, and so are all where the settings say so.
+ * This server does not require that. But clients in Redis Cluster mode get the
+ * CROSSSLOT error that Redis would give, and so do all clients if the settings
+ * say so.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_RESP_SLOTS_H
 #define FRONTEND_REDIS_COMMANDS_RESP_SLOTS_H

@@ -161,8 +161,9 @@ find_field(const struct resp_call *call, const struct tcp_entry *entry,
 }
 
 /*
- * What a pattern stands for: "#" for the element, else for the string, or the
- * field of a hash, whose name it becomes. No data: there is none.
+ * Resolves a BY or GET pattern: "#" is the element itself. Any other pattern
+ * names a string or a hash field, with the element in place of '*'. *out has no
+ * data if that does not exist.
  */
 static enum status
 look_up(struct resp_call *call, struct sorting *sorting, struct slice pattern,
@@ -370,7 +371,7 @@ resp_run_sort(struct resp_call *call)
 	bool is_read;
 	uint32_t count;
 
-	/* What the script has written so far the store shows, too. */
+	/* Read from the store, which includes the script's earlier writes. */
 	if (resp_runs_with_scripts(call))
 		call->batch = NULL;
 	is_read = sort(call, &sorting) &&

@@ -2,10 +2,10 @@
 #include "frontend/redis/commands/resp_streams.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
-/* Entries that FULL shows where nobody says how many. */
+/* Entries that FULL shows without a COUNT. */
 #define SHOWN_ENTRIES 10
 
-/* What a node has in Redis, whose number is told. */
+/* Entries per radix tree node in Redis, from which node counts are derived. */
 #define NODE_ENTRIES 100
 
 struct stream_info {
@@ -23,7 +23,7 @@ write_id(struct resp_call *call, const char *name, struct stream_id id)
 	resp_write_stream_id(call->out, id);
 }
 
-/* Takes what stands behind the key; false after it has written an error. */
+/* Parses the options after the key. Returns false after writing an error. */
 static bool
 take_form(struct resp_call *call, struct stream_info *info)
 {

@@ -9,8 +9,8 @@
 #include "frontend/redis/protocol/resp_writer.h"
 
 /*
- * What goes at once where a limit is no exact one and no other number is given:
- * as in Redis, which has 100 entries in a node.
+ * The default LIMIT of approximate trimming, as in Redis, which has 100 entries
+ * in a node.
  */
 #define TRIMMED_MAX 10000
 
@@ -30,12 +30,12 @@ struct limit {
 struct options {
 	struct limit limit;
 	uint32_t flags; /* of the id, and whether there must be a stream */
-	uint32_t end; /* the argument behind them */
+	uint32_t end; /* the first argument after them */
 	bool is_add;
 	struct stream_id id;
 };
 
-/* Takes "MAXLEN|MINID [=|~] threshold", and leaves *at behind it. */
+/* Parses "MAXLEN|MINID [=|~] threshold", and advances *at past it. */
 static bool
 take_threshold(struct resp_call *call, uint32_t *at, struct limit *limit)
 {
@@ -72,7 +72,7 @@ take_removed_max(struct resp_call *call, uint32_t *at, struct limit *limit)
 	    resp_reject(call, "ERR The LIMIT argument must be >= 0.");
 }
 
-/* Takes the id of an XADD: an id, *, or a time with * behind it. */
+/* Parses the ID of an XADD: explicit, "*", or "MILLISECONDS-*". */
 static bool
 take_new_id(struct resp_call *call, uint32_t index, struct options *options)
 {
@@ -114,7 +114,7 @@ check_limit(struct resp_call *call, struct options *options)
 	return error == NULL || resp_reject(call, "%s", error);
 }
 
-/* Takes what stands behind the key, of an XADD up to its id. */
+/* Parses the options after the key; for XADD, up to and including the ID. */
 static bool
 take_options(struct resp_call *call, struct options *options)
 {
@@ -213,7 +213,7 @@ resp_run_xtrim(struct resp_call *call)
 					    : ANSWER_REPLIED;
 }
 
-/* What is wrong with an id counts only where there is a stream. */
+/* An invalid ID is an error only if the stream exists. */
 static enum answer
 refuse_id(struct resp_call *call)
 {

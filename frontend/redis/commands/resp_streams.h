@@ -39,7 +39,7 @@ bool
 resp_write_stream_entries(struct resp_call *call, uint32_t index, size_t mark,
     const struct resp_ordered *stream, const struct tree_range *range);
 
-/* Reading behind ids: XREAD */
+/* XREAD: reading the entries after given IDs */
 
 struct resp_stream_read {
 	int64_t count; /* of entries in each stream; 0: all */
@@ -53,7 +53,7 @@ struct resp_stream_read {
 bool
 resp_take_stream_read(struct resp_call *call, struct resp_stream_read *out);
 
-/* What a stream has behind an id. */
+/* The entries of a stream after an ID. */
 struct resp_stream_news {
 	/* That of the argument; for $ the last that the stream had. */
 	struct stream_id behind;

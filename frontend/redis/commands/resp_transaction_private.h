@@ -50,7 +50,7 @@ struct resp_transaction {
 	int slot; /* of all keys so far: resp_slots.h */
 	bool is_broken;
 
-	/* What the queued commands do: */
+	/* Properties of the queued commands: */
 	bool writes;
 	bool needs_worker;
 	bool scans_keys;

@@ -11,9 +11,9 @@
 #include "frontend/tcp/tcp_elements.h"
 #include "frontend/tcp/tcp_store.h"
 
-/* Redis keeps a string of so many bytes together with its object. */
+/* The longest string for which Redis uses the embstr encoding. */
 #define EMBEDDED_BYTES_MAX 44
-/* Integers up to here it has once for all. */
+/* Redis shares the objects of integers below this. */
 #define SHARED_INTEGERS 10000
 
 /* What an entry takes beside its key and value, about. */
@@ -85,8 +85,8 @@ measure(struct lcs *lcs)
 }
 
 /*
- * Goes back over the bytes that both have, from the last on, to the end of the
- * next row of them: *i and *j are behind it. Returns its length, 0 if there is
+ * Walks back through the common subsequence to the end of its next contiguous
+ * match, leaving *i and *j just after it. Returns its length, or 0 if there is
  * none.
  */
 static size_t

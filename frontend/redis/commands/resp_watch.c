@@ -59,7 +59,7 @@ look_up(const struct tcp_store *store, unsigned database, struct slice key,
 	return STATUS_OK;
 }
 
-/* What was seen first counts, however often a key is named. */
+/* Returns true if the key is already watched: the first WATCH counts. */
 static bool
 has(const struct resp_watches *watches, unsigned database, struct slice key)
 {

@@ -12,7 +12,7 @@ refuse(const char *why, struct slice word, struct error *err)
 static enum status
 check_flags(struct slice flags, bool *only_reads, struct error *err)
 {
-	/* What the others allow there is always so here, or never. */
+	/* Only no-writes has an effect. The others are accepted and ignored. */
 	static const char *const known[] = {"no-writes", "allow-oom",
 	    "allow-stale", "no-cluster", "allow-cross-slot-keys", NULL};
 

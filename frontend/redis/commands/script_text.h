@@ -30,8 +30,8 @@ bool resp_script_name(struct slice text, char name[SCRIPT_NAME_BYTES]);
 struct slice resp_script_key(const char *name, char memory[SCRIPT_KEY_BYTES]);
 
 /*
- * What the arguments of EVAL or its like say, but for the script's own, which
- * begin at number SCRIPT_ARGUMENTS. NULL, or why they are wrong.
+ * Parses the arguments of EVAL or a variant, except the script's own, which
+ * begin at index SCRIPT_ARGUMENTS. Returns NULL, or the error message.
  */
 const char *resp_script_parse(const struct resp_command *command,
     const struct slice *arguments, uint32_t count, struct script_request *out);

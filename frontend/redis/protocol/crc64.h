@@ -9,7 +9,7 @@
 
 #include "common/base/slice.h"
 
-/* The sum of what `sum` is of, and of these bytes behind it. */
+/* Extends the checksum `sum` over `bytes`. */
 uint64_t crc64_add(uint64_t sum, struct slice bytes);
 
 #endif

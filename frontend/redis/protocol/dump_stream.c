@@ -4,7 +4,7 @@
 #include "common/codec/integer.h"
 #include "frontend/redis/protocol/type_rdb.h"
 
-/* What a listpack has at most, as Redis is delivered. */
+/* The limits of one listpack, as in Redis's default configuration. */
 #define PACK_ENTRIES 100
 #define PACK_BYTES 4096
 
@@ -204,7 +204,7 @@ take_integer(struct dump_stream *stream, int64_t *out)
 	    decimal_parse(text, out);
 }
 
-/* Takes a text, to stand behind its size. */
+/* Reads a string, and appends it with a size prefix. */
 static bool
 take_text(struct dump_stream *stream, struct buffer *out)
 {
@@ -223,7 +223,7 @@ take_text(struct dump_stream *stream, struct buffer *out)
  */
 #define NAMED_BYTES_MAX (UINT64_C(1) << 30)
 
-/* What is there of each listpack before its entries. */
+/* Reads a listpack's master entry, which precedes its stream entries. */
 static bool
 take_first(struct dump_stream *stream)
 {
@@ -325,7 +325,7 @@ take_id(struct rdb *rdb, struct stream_id *out)
 	return rdb_take_size(rdb, &out->ms) && rdb_take_size(rdb, &out->number);
 }
 
-/* What a stream knows besides its entries. */
+/* Reads the stream's metadata. */
 static bool
 take_state(struct dump_stream *stream, struct rdb *rdb)
 {
@@ -392,7 +392,7 @@ skip_producers(struct rdb *rdb)
 
 	for (; is_right && producers > 0; producers--) {
 		is_right = rdb_skip_string(rdb) && rdb_take_size(rdb, &entries);
-		/* What it called the entry, and the entry's id. */
+		/* The producer's ID for the entry, and the stream ID. */
 		for (; is_right && entries > 0; entries--)
 			is_right =
 			    rdb_skip_string(rdb) && rdb_skip_sizes(rdb, 2);

@@ -1,9 +1,10 @@
 /*
- * dump_stream - a stream as an RDB file has it: listpacks of entries that come
- * one after the other, and what the stream knows besides.
+ * dump_stream - a stream in RDB format: listpacks of consecutive entries,
+ * followed by the stream's metadata.
  *
- * A listpack begins with the fields of its first entry, which the others need
- * not repeat; ids are told by how much they are greater than its own.
+ * A listpack begins with the field names of its first entry, which later
+ * entries need not repeat. IDs are stored as deltas from the ID of that first
+ * entry.
  */
 #ifndef FRONTEND_REDIS_PROTOCOL_DUMP_STREAM_H
 #define FRONTEND_REDIS_PROTOCOL_DUMP_STREAM_H
@@ -29,7 +30,7 @@ struct dump_stream {
 	enum dump_stream_form form;
 	bool is_begun;
 	uint64_t packs; /* that are still to come */
-	int64_t entries; /* of the one at hand */
+	int64_t entries; /* left in the current listpack */
 	struct buffer bytes; /* its own */
 	struct redis_pack pack;
 	char number[DECIMAL_BYTES_MAX];

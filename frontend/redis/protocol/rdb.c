@@ -80,10 +80,10 @@ rdb_append_string(struct buffer *out, struct slice string)
 
 /* Reading */
 
-/* What a part of a string in LZF takes at most. */
+/* The largest encoded size of one LZF token. */
 #define PACKED_PART_BYTES_MAX 33u
 
-/* Whether there are so many bytes in memory, now or before. */
+/* Returns true if `size` bytes are in memory, reading more if needed. */
 static inline bool
 has_bytes(struct rdb *rdb, size_t size)
 {
@@ -152,7 +152,7 @@ rdb_skip_sizes(struct rdb *rdb, unsigned count)
 	return true;
 }
 
-/* Passes over so many bytes, and appends them unless `out` is NULL. */
+/* Consumes `size` bytes, and appends them unless `out` is NULL. */
 static bool
 move_bytes(struct rdb *rdb, uint64_t size, struct buffer *out)
 {
@@ -171,10 +171,7 @@ move_bytes(struct rdb *rdb, uint64_t size, struct buffer *out)
 	return true;
 }
 
-/*
- * Unpacks a part of what LZF has packed: a row of new bytes, or a place and a
- * length of what has come before.
- */
+/* Decompresses one LZF token: a literal run, or a back reference. */
 static bool
 unpack_part(struct slice *packed, uint8_t *to, size_t *done, size_t size)
 {

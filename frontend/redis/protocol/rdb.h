@@ -22,7 +22,7 @@ void rdb_append_string(struct buffer *out, struct slice string);
 /* The same without looking for an integer: for what no client sees. */
 void rdb_append_bytes(struct buffer *out, struct slice bytes);
 
-/* What is left to be read. */
+/* The input that remains to be read. */
 struct rdb {
 	struct slice rest; /* of it in memory */
 	struct rdb_input *input; /* from where more comes; NULL: that is all */
@@ -30,14 +30,14 @@ struct rdb {
 	    large_bytes; /* of a string that was passed over; 0: none was */
 };
 
-/* What comes next of something that has several parts. */
+/* The result of reading the next item of a sequence. */
 enum rdb_found {
 	RDB_ITEM,
 	RDB_END,
-	RDB_WRONG, /* nothing that makes sense */
+	RDB_WRONG, /* malformed input */
 };
 
-/* All return false if there is nothing that makes sense. */
+/* All of these return false on malformed input. */
 bool rdb_take_size(struct rdb *rdb, uint64_t *out);
 bool rdb_skip_sizes(struct rdb *rdb, unsigned count);
 

@@ -169,7 +169,7 @@ static bool
 skip_module_data(struct rdb_file *file)
 {
 	file->module_data++;
-	/* Whose it is, and whether it stands before the keys. */
+	/* The module's ID, and whether the data precedes the keys. */
 	return rdb_skip_sizes(&file->rdb, 3) && skip_module(&file->rdb);
 }
 
@@ -189,7 +189,10 @@ skip_key_data(struct rdb_file *file)
 	return is_right;
 }
 
-/* Keeps who has written the file, and where a stream goes on behind it. */
+/*
+ * Reads an auxiliary field. Keeps the writer's version, and the database in
+ * which a replication stream continues after the file.
+ */
 static bool
 take_remark(struct rdb_file *file)
 {

@@ -1,12 +1,12 @@
 /*
- * rdb_file - an RDB file key by key: versions 1 to 13, of Redis up to 8.6 and
- * Valkey up to 8, and 80 and 81 of Valkey 9.
+ * rdb_file - reads an RDB file key by key: versions 1 to 13, of Redis up to 8.6
+ * and Valkey up to 8, and 80 and 81 of Valkey 9.
  *
- * Behind each key its value is read, or passed over, by rdb_value.h.
+ * After each key, its value is read or skipped with rdb_value.h.
  *
- * Failure  Behind damage nothing can be understood. rdb_file_offset() tells
- *          where it was found, and what was read before is right as far as the
- *          checksum at the end can tell.
+ * Failure    Nothing after a corrupt part can be parsed. rdb_file_offset()
+ *            returns where it was found. Data read before it is verified only
+ *            by the checksum at the end.
  */
 #ifndef FRONTEND_REDIS_PROTOCOL_RDB_FILE_H
 #define FRONTEND_REDIS_PROTOCOL_RDB_FILE_H
@@ -36,7 +36,7 @@ struct rdb_file {
 	struct buffer writer; /* "redis-ver 7.0.15", if the file says so */
 	int64_t stream_database; /* that is selected behind a replica's copy */
 
-	/* The key at hand. */
+	/* The current key. */
 	uint64_t offset; /* where it begins */
 	uint64_t database;
 	struct buffer key;
@@ -64,7 +64,7 @@ void rdb_file_deinit(struct rdb_file *file);
  */
 enum rdb_found rdb_file_next(struct rdb_file *file, struct error *err);
 
-/* Says why a part of the value at hand made no sense. */
+/* Sets `err` to the reason why the current value could not be read. */
 enum status rdb_file_fail(const struct rdb_file *file, struct error *err);
 
 /* How many bytes of the file were taken. */

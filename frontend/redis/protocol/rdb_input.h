@@ -1,11 +1,11 @@
 /*
- * rdb_input - a window over an RDB file that is longer than memory, or still on
- * its way.
+ * rdb_input - a sliding window over an RDB file that is larger than memory, or
+ * is still being received.
  *
- * What is read moves out of the window at its front, and into the checksum.
+ * Consumed bytes leave the front of the window, and are added to the checksum.
  *
- * Failure  Behind the end, or what cannot be read, there is nothing more;
- *          `err` tells these apart.
+ * Failure    Input stops at the end of the file or at a read error. `err`
+ *            distinguishes the two.
  */
 #ifndef FRONTEND_REDIS_PROTOCOL_RDB_INPUT_H
 #define FRONTEND_REDIS_PROTOCOL_RDB_INPUT_H

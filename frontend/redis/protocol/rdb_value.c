@@ -18,16 +18,16 @@
 
 #define KEPT_BYTES (64u << 10)
 
-/* What a listpack of a list may be: one element, or this. */
+/* The container types of a quicklist node: one element, or a listpack. */
 #define CONTAINER_ELEMENT 1
 #define CONTAINER_PACK 2
 
-/* What stands for the size of a score where it is no number of digits. */
+/* Special values of a score's length byte. */
 #define SCORE_NAN 253
 #define SCORE_INFINITE 254
 #define SCORE_NEGATIVE_INFINITE 255
 
-/* How the elements of a value stand. */
+/* How the elements of a value are laid out. */
 enum layout {
 	ONE_BY_ONE,
 	IN_A_PACK,
@@ -103,7 +103,7 @@ rdb_value_begin(struct rdb_value *value, uint8_t number)
 	return true;
 }
 
-/* What stands before the elements. */
+/* Reads the header that precedes the elements. */
 static bool
 take_head(struct rdb_value *value, struct rdb *rdb)
 {
@@ -184,7 +184,7 @@ take_single(struct rdb_value *value, struct rdb *rdb, uint64_t *end_ms)
 	return true;
 }
 
-/* The same of the pack at hand. */
+/* Reads the next element from the current pack. */
 static bool
 take_packed(struct rdb_value *value, uint64_t *end_ms)
 {
@@ -248,7 +248,7 @@ begin_pack(struct rdb_value *value, struct rdb *rdb)
 	    : RDB_WRONG;
 }
 
-/* The next element as it stands there. */
+/* Reads the next element as it is stored, without filtering. */
 static enum rdb_found
 take_element(struct rdb_value *value, struct rdb *rdb, uint64_t *end_ms)
 {
@@ -304,7 +304,7 @@ static enum rdb_found
 add_elements(struct rdb_value *value, struct rdb *rdb, size_t bytes_max,
     struct buffer *list)
 {
-	/* But where the mark of a stream stands beside it. */
+	/* Except in a stream's first mutation, which also has the mark. */
 	bool may_be_large =
 	    !type_layout(value->type)->has_trailer || value->lists > 1;
 

@@ -1,13 +1,14 @@
 /*
- * rdb_value - a value as an RDB file has it, and so a DUMP: in any form that
- * Redis has written since 1.2, and Valkey up to 9.
+ * rdb_value - reads a value in RDB format, as in a file or a DUMP: any encoding
+ * that Redis has written since 1.2, and Valkey up to 9.
  *
- * It becomes a string, or lists of elements (elements.h) that make it, one
- * after the other: so a value may be longer than memory.
+ * The result is a string, or a sequence of mutations (elements.h) that build
+ * the value. So a value may be larger than memory.
  *
- * Failure    What makes no sense is damage. What does make sense and has no
- *            place here is counted, and left out.
- * Ownership  One struct, zeroed but for its limits, reads any number of values.
+ * Failure    Malformed input is corruption. Valid data that this store cannot
+ *            represent is counted and left out.
+ * Ownership  One struct, zeroed except for its limits, reads any number of
+ *            values.
  */
 #ifndef FRONTEND_REDIS_PROTOCOL_RDB_VALUE_H
 #define FRONTEND_REDIS_PROTOCOL_RDB_VALUE_H
@@ -26,7 +27,7 @@ struct rdb_value {
 	size_t bytes_max; /* of a string, and of an element */
 	uint64_t now_ms; /* fields whose time has come by then are left out */
 
-	/* What the value at hand is, and what of it was left out so far. */
+	/* The current value, and what was left out of it so far. */
 	enum value_type type;
 	bool is_over; /* all of it was read */
 	bool is_empty; /* and there was nothing: Redis has no such key */
@@ -37,7 +38,7 @@ struct rdb_value {
 	const struct rdb_form *form;
 	uint64_t left; /* elements, or packs, that were not begun */
 	uint64_t first_ms; /* from when times of fields count */
-	struct buffer bytes; /* of the pack, or the element, at hand */
+	struct buffer bytes; /* of the current pack or element */
 	bool is_in_pack;
 	struct redis_pack pack;
 	char numbers[3][DECIMAL_BYTES_MAX];

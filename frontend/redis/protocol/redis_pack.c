@@ -4,10 +4,10 @@
 #include "common/codec/append.h"
 #include "common/codec/integer.h"
 
-/* Behind the last element of a ziplist or listpack. */
+/* Follows the last element of a ziplist or listpack. */
 #define END 0xffu
 
-/* In a zipmap: the size comes behind this, and has four bytes. */
+/* In a zipmap, this byte is followed by a four-byte size. */
 #define ZIPMAP_LARGE 0xfeu
 
 /* Sizes in front: of a ziplist with the place of its last element. */
@@ -68,12 +68,12 @@ redis_pack_take_integer(struct slice *rest, size_t bytes, int64_t *out)
 	return true;
 }
 
-/* What the first byte of an element says of it. */
+/* The decoded header of an element. */
 struct shape {
-	size_t integer_bytes; /* it is one of so many */
+	size_t integer_bytes; /* the width, if it is an integer */
 	bool is_here; /* the integer is `number` */
 	int64_t number;
-	uint64_t size; /* else it has so many bytes */
+	uint64_t size; /* the length, if it is a string */
 };
 
 static bool
@@ -116,7 +116,7 @@ take_ziplist_shape(struct slice *rest, struct shape *out)
 	return !out->is_here || (first > 0xf0 && first < 0xfe);
 }
 
-/* Takes a text; a value has some room behind it, in which it could grow. */
+/* Reads a zipmap string. A value is followed by free space for growth. */
 static bool
 take_zipmap_text(struct redis_pack *pack, struct slice *out)
 {
@@ -171,8 +171,8 @@ take_listpack_shape(struct slice *rest, struct shape *out)
 }
 
 /*
- * An element of a listpack has its own size behind it, in groups of 7 bits; the
- * greatest that would fit takes one more.
+ * A listpack element ends with its own size, in groups of 7 bits. From two
+ * bytes on, the largest size that would fit takes one byte more.
  */
 static size_t
 own_size_bytes(size_t size)
@@ -224,7 +224,7 @@ listpack_begin(struct listpack *pack)
 	buffer_append(&pack->bytes, head, sizeof(head));
 }
 
-/* Ends an element that begins there: behind it stands its size. */
+/* Ends the element that begins at `start`, by appending its size. */
 static void
 end_element(struct listpack *pack, size_t start)
 {

@@ -1,9 +1,10 @@
 /*
- * redis_pack - the rows of elements that Redis keeps small values in, as they
- * stand in a DUMP: intsets, zipmaps, ziplists and listpacks.
+ * redis_pack - the compact encodings that Redis uses for small values, as they
+ * appear in a DUMP: intsets, zipmaps, ziplists and listpacks.
  *
- * Failure    A row that makes no sense has no next element and no end.
- * Ownership  Elements are borrowed from the row, or from the caller's number.
+ * Failure    A malformed pack has neither a next element nor an end.
+ * Ownership  Elements are borrowed from the pack, or from the caller's
+ *            `number`.
  */
 #ifndef FRONTEND_REDIS_PROTOCOL_REDIS_PACK_H
 #define FRONTEND_REDIS_PROTOCOL_REDIS_PACK_H

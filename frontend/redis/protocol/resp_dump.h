@@ -1,12 +1,13 @@
 /*
- * resp_dump - a value as Redis's DUMP writes it and RESTORE takes it: the
- * object of an RDB file, its version, and a CRC of 64 bits behind.
+ * resp_dump - the payload of Redis's DUMP and RESTORE: an RDB object, followed
+ * by its version and a 64-bit CRC.
  *
- * A value is written for the oldest Redis that has all of it: strings, lists,
- * sets and hashes for 2.6, sorted sets for 4.0, streams for 5.0, or 7.0 if they
- * have lost entries. What is read may be of any release up to 8.6.
+ * A value is written for the oldest Redis that can represent all of it:
+ * strings, lists, sets and hashes for 2.6, sorted sets for 4.0, streams for
+ * 5.0, or 7.0 if they have lost entries. Payloads of any release up to 8.6 can
+ * be read.
  *
- * Limits  Streams have no consumer groups, and fields of hashes no end.
+ * Limits     Streams have no consumer groups, and hash fields no expiry.
  */
 #ifndef FRONTEND_REDIS_PROTOCOL_RESP_DUMP_H
 #define FRONTEND_REDIS_PROTOCOL_RESP_DUMP_H
