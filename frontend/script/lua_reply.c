@@ -16,12 +16,12 @@
 /* Slots of the stack that one value takes on the way. */
 #define SLOTS 6
 
-/* How deep the tables may lie in one another that a script returns. */
+/* The maximum nesting depth of the tables that a script returns. */
 #define DEPTH_MAX 1000
 
 /* From a reply */
 
-/* Takes what stands before the next line end. */
+/* Consumes one line, and returns it without its line end. */
 static struct slice
 take_line(struct slice *reply)
 {

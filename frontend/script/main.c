@@ -53,7 +53,7 @@ struct script_worker {
 	bool has_reported; /* a damaged table, since the last tick */
 };
 
-/* What the watchdog does */
+/* Callbacks of the watchdog */
 
 static void
 on_slow(void *context)
@@ -253,7 +253,7 @@ on_start(void *context, struct worker *worker, struct error *err)
 	return STATUS_OK;
 }
 
-/* Whoever waits for a script has it run elsewhere: nothing is lost. */
+/* Frontends rerun their pending scripts elsewhere, so nothing is lost. */
 static void
 on_close(void *context)
 {

@@ -14,7 +14,7 @@
 
 #define TICK_US 10000
 
-/* So long a script has to end that is told to. */
+/* How long a script has to exit after it was asked to stop. */
 #define GRACE_MS 200u
 
 enum stage {
@@ -34,7 +34,7 @@ static struct {
 	uint64_t ends_cpu_ms;
 } watchdog;
 
-/* What the process has used: a machine that is busy makes no script slower. */
+/* Returns the process's CPU time, which a busy machine does not inflate. */
 static uint64_t
 cpu_ms(void)
 {

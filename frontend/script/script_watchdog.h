@@ -1,15 +1,15 @@
 /*
- * script_watchdog - looks at the clock while a script runs, which does not
- * return to the loop.
+ * script_watchdog - enforces time limits while a script runs and the event loop
+ * does not.
  *
- * A timer's signal interrupts the script. If it takes long, others are told
- * not to wait for it; at its limit, or when nobody waits for it, it is to end;
- * and one that does not, since it is inside a single call of a library, ends
- * with the process: nothing but a worker that runs scripts can be lost by it,
- * and a script has changed nothing before it has returned.
+ * A timer signal interrupts the script. If it is slow, the frontend is
+ * notified, so that other scripts do not wait for it. At its limit, or when no
+ * frontend waits for it any more, it is asked to stop. If it does not, because
+ * it is inside a single library call, the process exits. That loses only a
+ * script worker: a script changes nothing until it has returned.
  *
- * Threads  The callbacks run in the signal handler. There is one watchdog in a
- *          process.
+ * Threads    The callbacks run in the signal handler. There is one watchdog in
+ *            a process.
  */
 #ifndef FRONTEND_SCRIPT_SCRIPT_WATCHDOG_H
 #define FRONTEND_SCRIPT_SCRIPT_WATCHDOG_H
@@ -21,7 +21,7 @@
 #define SCRIPT_SLOW_MS 50u
 
 struct script_watchdog_options {
-	uint64_t limit_ms; /* of a processor's time */
+	uint64_t limit_ms; /* of CPU time */
 	void (*on_slow)(void *context); /* once */
 	bool (*is_wanted)(void *context);
 	void (*on_limit)(void *context); /* the script is to end */
@@ -30,14 +30,14 @@ struct script_watchdog_options {
 
 void script_watchdog_open(const struct script_watchdog_options *options);
 
-/* Scripts will run, one after the other; then there are no more. */
+/* Call before and after a round of consecutive scripts. */
 void script_watchdog_start(void);
 void script_watchdog_stop(void);
 
-/* Whether they have taken so long together that the rest is to wait. */
+/* Returns true once the round is too long: its remaining scripts must wait. */
 bool script_watchdog_is_late(void);
 
-/* The next one begins, and ends. */
+/* Call before and after each script. */
 void script_watchdog_begin(void);
 void script_watchdog_end(void);
 

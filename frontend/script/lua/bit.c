@@ -11,8 +11,8 @@
 #include "frontend/script/lua/library.h"
 
 /*
- * 2^52 + 2^51: a double near it has units as its last place. So adding it
- * rounds to an integer, which then stands in the low bits.
+ * 2^52 + 2^51: a double near it has a precision of exactly 1. So adding it
+ * rounds to an integer, which is then in the low bits.
  */
 #define ROUNDING 6755399441055744.0
 

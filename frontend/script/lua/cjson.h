@@ -10,7 +10,7 @@
 
 struct lua_State;
 
-/* What a script sets with one of the words off, on and null, or a boolean. */
+/* An option that a script sets to "off", "on", "null" or a boolean. */
 enum cjson_option {
 	CJSON_OFF,
 	CJSON_ON,
@@ -24,7 +24,7 @@ struct cjson_settings {
 	int encode_depth_max;
 	int decode_depth_max;
 	int precision; /* digits of a number */
-	int keep_buffer; /* option, only told: there is no buffer to keep */
+	int keep_buffer; /* option, only reported: there is no buffer to keep */
 	int encode_invalid; /* option: infinity and NaN */
 	int decode_invalid; /* option: these, and numbers as C writes them */
 };

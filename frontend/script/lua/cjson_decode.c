@@ -70,7 +70,7 @@ hex_number(const char *text)
 	return number;
 }
 
-/* The character of a \u, and of the one behind it if they are a pair; or -1. */
+/* Decodes a \u escape, or two if they are a surrogate pair. -1 if invalid. */
 static int
 take_unicode(struct decoder *decoder)
 {

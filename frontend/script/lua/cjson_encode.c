@@ -45,7 +45,7 @@ encode_number(struct encoder *encoder, double number)
 		append(encoder, "null");
 		return;
 	}
-	/* What is faster, and the same where all digits fit. */
+	/* Fast path: gives the same text when all digits fit. */
 	if (encoder->settings->precision == 14 && fabs(number) < 1e14 &&
 	    number != 0 && (double)(int64_t)number == number) {
 		lua_buffer_append(&encoder->text, text,

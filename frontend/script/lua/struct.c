@@ -1,19 +1,19 @@
 /*
- * struct: values from and to bytes as C lays them out, by a format of letters:
+ * struct: packs and unpacks values in C layout, by a format string:
  *
- *     b h i l        signed integers of 1, 2, 4 and 8 bytes; B H I L unsigned
- *     i1 .. i32      of so many; T is a size, of 8
- *     f d            float, double
- *     s              a string and its zero byte
- *     c1 ..          so many bytes of a string; c0 all, or as many as the
- *                    value before says
- *     x              a byte of padding
- *     < >            little endian (which is the default), big endian
- *     !1 ..          align values to their sizes, or to this power of 2 if
- *                    they are larger; 8 if there is none
+ *   b h i l        signed integers of 1, 2, 4 and 8 bytes; B H I L unsigned
+ *   i1 .. i32      an integer of that many bytes; T is a size, of 8
+ *   f d            float, double
+ *   s              a string and its zero byte
+ *   c1 ..          that many bytes of a string; c0 all, or as many as the
+ *                  previous value says
+ *   x              a byte of padding
+ *   < >            little endian (which is the default), big endian
+ *   !1 ..          align values to their sizes, or to this power of 2 if
+ *                  they are larger; 8 if there is none
  *
- * Numbers that do not fit, and integers of more than 8 bytes, come out as
- * Redis has them on x86-64.
+ * Numbers that do not fit, and integers of more than 8 bytes, come out as in
+ * Redis on x86-64.
  */
 #include <ctype.h>
 #include <limits.h>
@@ -31,8 +31,8 @@
 struct format {
 	lua_State *lua;
 	const char *next;
-	char letter; /* the one at hand */
-	size_t size; /* of its value; 0 where the value tells */
+	char letter; /* the current one */
+	size_t size; /* of its value; 0 if it depends on the value */
 	size_t align; /* the largest alignment */
 	bool big_endian;
 };
@@ -89,8 +89,8 @@ value_size(struct format *format)
 }
 
 /*
- * Goes to the next letter; false at the end. `*position` goes on to where its
- * value may begin.
+ * Advances to the next letter, and aligns `*position` for its value. Returns
+ * false at the end.
  */
 static bool
 format_next(struct format *format, size_t *position)
@@ -166,7 +166,7 @@ pack_string(struct format *format, luaL_Buffer *out, int index)
 	size_t size;
 	const char *string = luaL_checklstring(format->lua, index, &size);
 
-	/* Redis blames the argument behind it. */
+	/* Redis's error names the next argument. */
 	luaL_argcheck(
 	    format->lua, size >= format->size, index + 1, "string too short");
 	if (format->size == 0)
@@ -214,7 +214,9 @@ struct_pack(lua_State *lua)
 	int index = 2;
 	luaL_Buffer out;
 
-	/* What is missing is nil, not a piece of the buffer. */
+	/*
+	 * Makes a missing argument read as nil, not as a piece of the buffer.
+	 */
 	lua_pushnil(lua);
 	luaL_buffinit(lua, &out);
 	while (format_next(&format, &position)) {
@@ -250,7 +252,7 @@ struct_size(lua_State *lua)
 	return 1;
 }
 
-/* What is unpacked, and where. */
+/* The data being unpacked, and the position in it. */
 struct input {
 	const char *data;
 	size_t size;
@@ -316,7 +318,7 @@ unpack_number(const struct format *format, const char *bytes)
 	return (double)(int64_t)((bits & sign) != 0 ? bits | sign : bits);
 }
 
-/* Pushes the value at hand, or does what the letter says without one. */
+/* Pushes the current value, or applies a letter that has no value. */
 static void
 unpack_one(struct format *format, struct input *input)
 {
