@@ -5,7 +5,7 @@
 
 #include "common/codec/integer.h"
 
-/* Of a hash so many bits name the register, and these are left. */
+/* The bits of a hash that select the register, and those that remain. */
 #define INDEX_BITS 14
 #define REST_BITS 50
 
@@ -13,7 +13,7 @@
 #define DENSE 0
 #define SPARSE 1
 
-/* In the last byte of the head: what was counted holds no more. */
+/* In the last byte of the header: the cached cardinality is stale. */
 #define IS_STALE 0x80
 
 /*
@@ -26,7 +26,7 @@
 #define VALUES_MAX 4u
 #define SPARSE_VALUE_MAX 32
 
-/* A longer one becomes dense, as in Redis unless it is told otherwise. */
+/* A longer sparse encoding becomes dense, as in Redis by default. */
 #define SPARSE_BYTES_MAX 3000
 
 /* Elements */
@@ -163,7 +163,7 @@ write_dense(const struct hll *hll, struct buffer *out)
 	buffer_commit(out, size);
 }
 
-/* Appends so many registers with one value. */
+/* Appends a run of `count` registers with the same value. */
 static void
 write_run(struct buffer *out, uint8_t value, size_t count)
 {

@@ -1,14 +1,14 @@
 /*
- * list_hints - where in a long list elements are that are equal to one.
+ * list_hints - the positions of the matching elements in a long list.
  *
- * To find them takes time, in which others would wait if it were taken where
- * commands are applied. So who sends an LREM has looked before, and says what
- * he found in which state of the list. Since then it may have got and lost
- * elements at its ends: that is made up for when the command is applied, and if
- * more has happened, all is looked at there. So hints decide how long it takes,
- * and never what comes out.
+ * Searching a long list while a command is applied would stall all other
+ * writes. So the sender of an LREM searches first, and sends the ranks that it
+ * found, with the state of the list at that time. Pushes and pops at the ends
+ * since then are compensated for when the command is applied. After any other
+ * change, the whole list is searched there. So hints affect the duration, and
+ * never the result.
  *
- * They stand as the last element of a list of elements: FORMAT.md.
+ * Hints are the last element of a mutation: see FORMAT.md.
  */
 #ifndef COMMON_TYPES_LIST_HINTS_H
 #define COMMON_TYPES_LIST_HINTS_H
@@ -30,7 +30,7 @@ struct list_hints {
 void list_hints_append(struct buffer *out, const struct list_hints *hints);
 bool list_hints_take(struct slice bytes, struct list_hints *out);
 
-/* What the rank of an element was then is now so much more, or less. */
+/* Returns how much the rank of an element has changed between two states. */
 static inline int64_t
 list_past_shift(const struct list_past *then, const struct list_past *now)
 {

@@ -5,7 +5,7 @@
 #include "common/base/check.h"
 #include "common/codec/checksum.h"
 
-/* So many are compared one by one, which is quicker. */
+/* Up to this many members are searched linearly, which is faster. */
 #define FEW 8u
 
 void
@@ -26,9 +26,9 @@ members_init(struct members *members, struct arena *memory, uint32_t count_max)
 }
 
 /*
- * The bucket that has the member, or the empty one where it belongs. Where the
- * table lies no client knows, so that none can have all his members in one
- * bucket; nothing that is written depends on it.
+ * Returns the member's bucket, or the empty one where it belongs. The hash is
+ * seeded with the table's address, which clients cannot know, so they cannot
+ * force collisions. Nothing that is written depends on the seed.
  */
 static uint32_t *
 bucket_of(const struct members *members, struct slice member)

@@ -5,8 +5,8 @@
 #include "common/base/check.h"
 
 /*
- * An end with more than a leaf may have keeps the half of that, so that neither
- * pushes nor pops have to look for a node again soon.
+ * An end that outgrows a leaf keeps half a leaf, so that neither pushes nor
+ * pops need a node again soon.
  */
 #define KEPT_BYTES (TREE_LEAF_BYTES_MAX / 2)
 
@@ -39,7 +39,9 @@ join(struct work *work, struct slice a, struct slice b, struct slice c)
 	return slice_of(bytes, (size_t)(at - bytes));
 }
 
-/* Takes so many elements off the front of a row. */
+/*
+ * Removes `count` elements from the front of `row`, and returns them in *out.
+ */
 static bool
 take_elements(struct slice *row, uint64_t count, struct slice *out)
 {
@@ -128,7 +130,7 @@ splice_end(struct work *work, struct tree_end *end,
 		splice->on_removed(splice->context, gone);
 	end->count += come - splice->removed;
 	work->tree->count += come - splice->removed;
-	/* After a pop what is left stands in a row. */
+	/* After a pop the remainder is contiguous, and needs no copy. */
 	if (splice->inserted.size == 0 && kept.size * rest.size == 0)
 		end->row = kept.size > 0 ? kept : rest;
 	else

@@ -1,10 +1,10 @@
 /*
- * tree_ends - how a list changes: most often at its ends.
+ * tree_ends - fast pushes and pops at the ends of a large list.
  *
- * The first and the last elements of a large list stand in its head, beside the
- * root. So a push or a pop writes the head alone; elements go on to the nodes,
- * or come from there, by the half of a leaf or more. All else is done by
- * tree_splice(), whose rules hold for these, too.
+ * The first and the last elements of a large list are stored in its head (the
+ * metadata entry), beside the root. So a push or a pop writes only the head.
+ * Elements move to or from the nodes in chunks of half a leaf or more. All
+ * other changes are done by tree_splice(), whose rules apply to these too.
  */
 #ifndef COMMON_TYPES_TREE_ENDS_H
 #define COMMON_TYPES_TREE_ENDS_H

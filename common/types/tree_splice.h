@@ -37,11 +37,11 @@ struct tree_splice {
 	uint64_t from;
 	uint64_t removed; /* how many from there on */
 	struct slice inserted; /* elements in a row, all in their order */
-	/* What comes between two nodes belongs to the second one. */
+	/* An insertion between two nodes goes to the second one. */
 	bool goes_right;
 	/* Of what goes, where it is the last element; 0: not known. */
 	size_t last_bytes;
-	/* Is told of elements that go, in a row; may be NULL. */
+	/* Called with each run of removed elements. May be NULL. */
 	void (*on_removed)(void *context, struct slice elements);
 	void *context;
 };

@@ -46,7 +46,7 @@ struct bucket_element {
 struct bucket_element *large_buckets_sort(
     const struct bucket_change *change, struct packed rest, uint32_t *count);
 
-/* What a bucket has, borrowed until the next look; empty: nothing. */
+/* Reads a bucket, borrowed until the next lookup. It is empty if absent. */
 enum status
 large_buckets_read(const struct bucket_change *change, uint32_t bucket,
     struct slice *key, struct slice *value, struct error *err) MUST_CHECK;

@@ -10,7 +10,7 @@
 #include "common/types/large.h"
 #include "storaged/apply/evaluate_private.h"
 
-/* Where an entry of ELEMENTS_DATABASE stands in the store. */
+/* Returns the stored key of an entry of ELEMENTS_DATABASE. */
 struct slice large_entry_place(const struct step *step, struct large_key key);
 
 void large_entry_put(const struct step *step, struct slice place,
@@ -38,7 +38,10 @@ enum status large_entry_find_loss(const struct step *step, uint64_t version,
  */
 uint64_t large_entry_put_new(const struct step *step);
 
-/* Such a value has nothing beside its head any more: so nobody need look. */
+/*
+ * Call when a large value has no entries left but its head, so that the
+ * collector need not visit it.
+ */
 void large_entry_forget(const struct step *step, const struct large *large);
 
 #endif

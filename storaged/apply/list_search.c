@@ -5,7 +5,7 @@
 #include "common/types/list_hints.h"
 #include "storaged/apply/ordered_value.h"
 
-/* So many elements that have come since the hints are looked at beside them. */
+/* Hints remain usable if at most this many elements were pushed since. */
 #define PUSHED_MAX 65536u
 
 struct search {
@@ -103,7 +103,9 @@ take_known(struct ordered *value, struct search *search, struct known *known,
 	while (search->left > 0 && varint_take(&ranks, &then)) {
 		uint64_t rank = then + (uint64_t)shift;
 
-		/* Each once, whoever says so. */
+		/*
+		 * Hints are untrusted: ranks must be in order, and not repeat.
+		 */
 		if (is_backwards ? then >= last : then < last) {
 			*is_enough = false;
 			return STATUS_OK;

@@ -8,7 +8,7 @@
 #include "storaged/apply/large_buckets.h"
 #include "storaged/apply/large_entries.h"
 
-/* So many members of a bucket are found without the table. */
+/* Up to this many members of a bucket are searched without the table. */
 #define FEW 4
 
 struct bucket_change
@@ -195,8 +195,9 @@ find_among(const struct member_scores *scores,
 }
 
 /*
- * Takes elements off `rest` up to the next of those members, and that one. What
- * was before it is left of `kept`; all, where there is none.
+ * Consumes `rest` up to and including the next of `members`, and returns that
+ * member. `kept` is cut to the elements before it. Returns NULL, and leaves
+ * `kept` whole, if there is none.
  */
 static const struct member_score *
 pass_others(const struct member_scores *scores,
