@@ -25,7 +25,7 @@
 
 enum hll_form {
 	HLL_VALID,
-	HLL_OTHER, /* the string is none */
+	HLL_OTHER, /* the string is not a HyperLogLog */
 	HLL_DAMAGED,
 };
 

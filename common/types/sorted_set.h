@@ -1,8 +1,8 @@
 /*
  * sorted_set - the order of a sorted set: by score, then by member.
  *
- * A score is a double, but no NaN, in the 8 bytes that stand as the value of an
- * element. -0 and 0 are the same place.
+ * A score is a double other than NaN, stored as the 8-byte value of an element.
+ * -0 and 0 compare equal.
  */
 #ifndef COMMON_TYPES_SORTED_SET_H
 #define COMMON_TYPES_SORTED_SET_H

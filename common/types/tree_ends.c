@@ -89,8 +89,8 @@ splice_nodes(
 }
 
 /*
- * A pop from an end that has nothing takes all that the leaf beside it has, if
- * that is more than is to go.
+ * Refills an empty end for a pop with all elements of the adjacent leaf, if
+ * that has more than the pop removes.
  */
 static enum status
 fill_end(struct work *work, struct tree_end *end, struct error *err)
@@ -139,8 +139,8 @@ splice_end(struct work *work, struct tree_end *end,
 }
 
 /*
- * Has elements of an end go to the nodes, but for the outer ones, which have
- * `kept_bytes` at most.
+ * Moves the elements of an end to the nodes, except for the outer ones, up to
+ * `kept_bytes`.
  */
 static enum status
 empty_end(struct work *work, struct tree_end *end, size_t kept_bytes,
@@ -215,7 +215,7 @@ splice_parts(struct work *work, struct error *err)
 	return STATUS_OK;
 }
 
-/* An end has no more than a leaf, and none where there are no nodes. */
+/* Keeps an end no larger than a leaf, and empty if there are no nodes. */
 static enum status
 settle(struct work *work, struct tree_end *end, struct error *err)
 {

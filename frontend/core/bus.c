@@ -55,7 +55,7 @@ struct asking {
 	struct bus *bus;
 	uint64_t place; /* where the next part of the answer begins */
 	struct follower *follower; /* gets events */
-	struct messages_listener *listener; /* the same */
+	struct messages_listener *listener; /* gets events */
 	bool has_answer;
 };
 
@@ -121,7 +121,9 @@ on_question(struct stream *stream, void *context)
 		sized_append(stream_output(stream), buffer_slice(&part));
 	buffer_deinit(&part);
 	if (asking->place != 0) {
-		/* It comes again, when others had their turn. */
+		/*
+		 * Continue the answer after other connections have been served.
+		 */
 		stream_pause(stream);
 		stream_resume(stream);
 		return;

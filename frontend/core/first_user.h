@@ -26,7 +26,7 @@ struct front;
 enum status first_user_start(
     struct front *front, struct first_user **out, struct error *err) MUST_CHECK;
 
-/* NULL is allowed. Its write must not be under way any more. */
+/* Its write must not be in flight any more. Accepts NULL. */
 void first_user_close(struct first_user *first);
 
 #endif

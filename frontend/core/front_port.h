@@ -7,8 +7,8 @@
 #include "frontend/core/worker/front.h"
 
 /*
- * The whole of a worker's main(): opens what its settings name, and serves by
- * that of the roles, up to a NULL, which they say. Returns its exit code.
+ * A worker's whole main(). Opens what its settings name, and serves in the role
+ * that they select from the NULL-terminated `roles`. Returns the exit code.
  */
 int front_main(const struct front_role *const *roles);
 

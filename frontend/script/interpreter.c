@@ -554,7 +554,10 @@ on_stop(lua_State *lua, lua_Debug *place)
 	luaL_error(lua, SCRIPT_ERROR_TIME);
 }
 
-/* Setting a hook is what Lua allows there; it stays, for who catches errors. */
+/*
+ * Lua allows setting a hook in a signal handler. The hook stays set, in case
+ * the script catches the error.
+ */
 void
 interpreter_stop(struct interpreter *interpreter)
 {

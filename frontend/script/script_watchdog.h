@@ -24,7 +24,7 @@ struct script_watchdog_options {
 	uint64_t limit_ms; /* of CPU time */
 	void (*on_slow)(void *context); /* once */
 	bool (*is_wanted)(void *context);
-	void (*on_limit)(void *context); /* the script is to end */
+	void (*on_limit)(void *context); /* the script must stop */
 	void *context;
 };
 

@@ -5,7 +5,7 @@
 #include "common/codec/extended.h"
 #include "common/command/bit_field.h"
 
-/* The old value in `size` bytes, with zeroes behind. */
+/* Copies the old value into `size` bytes, padded with zeroes. */
 static uint8_t *
 extend(struct slice old, size_t size, struct arena *memory)
 {
@@ -104,7 +104,7 @@ edit_value(const struct command *command, const struct slice *old,
 	return add(command, old, memory, out, reply);
 }
 
-/* All are as long as the longest, with zeroes behind. */
+/* Shorter operands are padded with zeroes to the length of the longest. */
 void
 edit_combine(struct buffer *combined, enum command_combination how,
     struct slice value, bool is_first)

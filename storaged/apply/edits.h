@@ -21,8 +21,9 @@ struct edit {
 };
 
 /*
- * An OVERWRITE, BITS or ADD on `old`, NULL if the key is absent, that comes to
- * no more than a value may have. Fills in what the reply has to tell.
+ * Applies an OVERWRITE, BITS or ADD to `old`, which is NULL if the key is
+ * absent. The result must be within the size limit of a value. Fills in
+ * `reply`.
  */
 enum group_result
 edit_value(const struct command *command, const struct slice *old,

@@ -51,7 +51,7 @@ enum status
 large_buckets_read(const struct bucket_change *change, uint32_t bucket,
     struct slice *key, struct slice *value, struct error *err) MUST_CHECK;
 
-/* It has these elements now, and had others or none. */
+/* Stores a bucket's new elements. `was_there`: the bucket had some before. */
 void large_buckets_write(const struct bucket_change *change, struct slice key,
     struct slice value, bool was_there);
 
@@ -69,8 +69,8 @@ enum status large_buckets_change_one(struct bucket_change *change,
     enum group_result *result, struct error *err) MUST_CHECK;
 
 /*
- * Whether a bucket had no room for what it is to have, by that outcome: then it
- * and all others may be halved, and all be tried again. Older rules refuse it.
+ * Returns true if `result` means that a bucket overflowed, and that all buckets
+ * may be split and the change retried. Older format versions refuse it instead.
  */
 bool large_buckets_are_full(
     const struct bucket_change *change, enum group_result result);
@@ -82,8 +82,8 @@ enum status large_buckets_change(struct bucket_change *change,
     struct slice list, enum group_result *result, struct error *err) MUST_CHECK;
 
 /*
- * Has it as many buckets as its elements need. Fewer are made only where a
- * quarter would do, so that nothing goes to and fro.
+ * Splits or merges buckets to fit the elements. Buckets are merged only when a
+ * quarter of them would do, so that the table does not oscillate.
  */
 enum status
 large_buckets_fit(struct bucket_change *change, struct error *err) MUST_CHECK;

@@ -8,7 +8,7 @@
 #include "storaged/apply/write_set.h"
 
 /*
- * A new one is looked at after this time, then after twice as long, and so on.
+ * The collector first checks a new value after this time; the interval doubles.
  */
 #define LOOK_MS_MIN (10u * 60 * 1000)
 

@@ -1,8 +1,8 @@
 /*
  * large_entries - the entries of a large value: its head at the command's key,
- * its elements, whose it is, and when it is looked at.
+ * its elements, its owner, and the time of the collector's next check.
  *
- * Private to storaged/apply. All goes into the write set of the batch.
+ * Private to storaged/apply. All changes go into the write set of the batch.
  */
 #ifndef STORAGED_APPLY_LARGE_ENTRIES_H
 #define STORAGED_APPLY_LARGE_ENTRIES_H
@@ -18,8 +18,9 @@ void large_entry_put(const struct step *step, struct slice place,
 void large_entry_delete(const struct step *step, struct slice place);
 
 /*
- * Has the version looked at then, and next after twice `later_ms`; 0: if it is
- * still owned, another look is known to come.
+ * Schedules a collector check of the version at `due_ms`, and the next after
+ * twice `later_ms`. With 0, another check is already scheduled, in case the
+ * version is still owned.
  */
 void large_entry_put_due(const struct step *step, uint64_t version,
     uint64_t due_ms, uint64_t later_ms);
@@ -33,8 +34,9 @@ enum status large_entry_find_loss(const struct step *step, uint64_t version,
     bool *is_lost, struct error *err) MUST_CHECK;
 
 /*
- * A value is large from now on, whose version is the command's sequence: writes
- * whose it is, and has it looked at. Returns when: struct large.
+ * Records a new large value, whose version is the command's sequence: writes
+ * its owner, and schedules a collector check. Returns its time, for struct
+ * large.
  */
 uint64_t large_entry_put_new(const struct step *step);
 

@@ -51,14 +51,14 @@ search_range(struct ordered *value, struct search *search,
 	    : tree_visit(&value->tree, range, look_at, search, err);
 }
 
-/* What lies between the elements that have come at either end. */
+/* The ranks between the elements pushed at either end since the hints. */
 struct known {
 	struct list_hints hints;
 	uint64_t from;
 	uint64_t end;
 };
 
-/* Whether the hints can be made up for; nothing came into the middle since. */
+/* Returns true if the hints are usable: the middle has not changed since. */
 static bool
 take_hints(const struct ordered *value, struct slice rest, struct known *known)
 {

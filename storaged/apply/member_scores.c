@@ -103,7 +103,7 @@ find_in_hash(
 	return STATUS_OK;
 }
 
-/* The same for one member, as most commands have. */
+/* The fast path for one member, as most commands have. */
 static enum status
 find_one_in_hash(
     struct ordered *value, struct member_scores *scores, struct error *err)
@@ -247,7 +247,7 @@ write_bucket(const struct bucket_change *hash,
 		due += members[i]->was_there;
 	}
 	row = bucket_row_begin(hash, old.elements.size + size);
-	/* What stands between those that change is copied as it is. */
+	/* Unchanged elements are copied as they are. */
 	while (old.count > 0) {
 		const struct member_score *found = NULL;
 		struct packed kept = old;

@@ -40,7 +40,7 @@ enum status member_scores_find(struct ordered *value, struct slice elements,
 /* The hash of a large sorted set, as large_buckets.h changes it. */
 struct bucket_change member_scores_hash(const struct ordered *value);
 
-/* Has the hash, if the value is to have one, say the same as the tree. */
+/* Updates the hash, if the value needs one, to match the tree. */
 enum status member_scores_write(struct ordered *value,
     const struct member_scores *scores, struct error *err) MUST_CHECK;
 

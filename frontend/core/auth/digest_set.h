@@ -1,8 +1,8 @@
 /*
- * digest_set - texts that were seen, of which only hashes are kept: a bounded
- * number, where a later one takes an earlier one's place.
+ * digest_set - a bounded set of strings, of which only hashes are kept. When
+ * there is no room, a new string replaces an older one.
  *
- * Who does not know the texts cannot have one taken for another.
+ * An attacker that does not know the stored strings cannot cause a false match.
  */
 #ifndef FRONTEND_CORE_AUTH_DIGEST_SET_H
 #define FRONTEND_CORE_AUTH_DIGEST_SET_H

@@ -180,7 +180,7 @@ remember(struct password_task *task)
 
 /* The hashing, on the thread of its own */
 
-/* It takes as long where there is no such user, or no password. */
+/* Takes the same time if the user does not exist, or has no password. */
 static void
 find_secret(struct slice secrets, struct slice password, struct buffer *out)
 {
@@ -436,7 +436,7 @@ passwords_ask(struct passwords *passwords, struct password_asker *asker,
 
 	encode(question, &bytes);
 	if (take_answer(asker, &bytes, &answer, out)) {
-		/* It is what it waited for, or waits on. */
+		/* The earlier request has its result, or is still pending. */
 	} else if (question->is_login && recall(passwords, &bytes, out)) {
 		answer = PASSWORDS_KNOWN;
 	} else if (has_room(passwords)) {

@@ -40,7 +40,7 @@ bool sweep_schedule_start(
 void sweep_schedule_count(struct sweep_schedule *schedule, uint64_t cpu_ns,
     uint64_t elapsed_ns, uint64_t now_ms);
 
-/* Has another sweep follow, even if the store does not change. */
+/* Schedules another sweep, even if the store does not change. */
 void sweep_schedule_repeat(struct sweep_schedule *schedule);
 
 #endif

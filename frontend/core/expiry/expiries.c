@@ -52,9 +52,9 @@ struct expiries {
 	struct watcher *standby; /* keeps the feed of a follower live */
 	bool has_begun; /* the watcher has returned its first event */
 	bool awaits_enabling; /* its next change is that of CONFIG SET */
-	struct watch_event event; /* that was taken, and is to be done */
+	struct watch_event event; /* consumed, but not yet handled */
 	bool has_event;
-	struct watch_place passed; /* behind those that are done */
+	struct watch_place passed; /* after the handled events */
 	uint64_t passed_ms; /* the store's time of the last such change */
 	bool has_run; /* a first round, which has set the next field */
 	uint64_t reported_ms; /* no key with a later deadline was reported */
@@ -64,11 +64,11 @@ struct expiries {
 	 */
 	struct buffer due_cursor;
 	bool is_busy; /* the last round has left work */
-	/* The place as the store has it, and as the next write has it. */
+	/* The saved cursor: its stored value, and that in the next write. */
 	uint8_t stored[PLACE_BYTES];
 	uint64_t stored_sequence; /* of its entry; 0: there is none */
 	uint8_t next[PLACE_BYTES];
-	bool is_gathered; /* the next write, and it is to be sent */
+	bool is_gathered; /* the next write is ready to be sent */
 	bool is_whole; /* the index has all deadlines: no rebuild runs */
 	struct expiry_rebuild rebuild;
 };
@@ -321,7 +321,7 @@ stop(struct expiries *expiries)
 	expiries->is_gathered = false;
 }
 
-/* Whether there is something is looked at with every tick. */
+/* Does nothing: the feed is polled on every tick. */
 static void
 on_event(void *context)
 {

@@ -13,7 +13,7 @@
 #define BY_KEY "expiry:k"
 #define BY_TIME "expiry:t"
 #define HEAD_BYTES 8u
-/* Behind the last one of each. */
+/* Exclusive upper bounds of the two key ranges. */
 #define BY_KEY_END "expiry:l"
 #define BY_TIME_END "expiry:u"
 

@@ -40,7 +40,7 @@
 struct cold_reads;
 struct write_client;
 
-/* A key that has another deadline behind the next write. */
+/* A key whose deadline the next write changes. */
 struct indexed {
 	uint64_t hash; /* of key and database; 0: an empty slot */
 	uint64_t deadline_ms; /* 0: none */
@@ -133,7 +133,7 @@ struct expiry_scan {
 enum status expiry_index_scan(struct expiry_index *index,
     const struct expiry_scan *options, struct error *err) MUST_CHECK;
 
-/* Take such entries apart; false: it is none. */
+/* Decoders of index entries. They return false for any other entry. */
 struct expiry {
 	unsigned database;
 	struct slice key;

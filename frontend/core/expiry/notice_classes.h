@@ -35,7 +35,7 @@ enum notice_class {
 	NOTICE_NEW = 0x2000, /* n: likewise */
 };
 
-/* A: what has no other letter, but for m and n. */
+/* A: all classes except K, E, m and n. */
 #define NOTICE_ALL 0x17fcu
 
 /* Returns true if `classes` sends events of any class in `wanted`. */

@@ -314,7 +314,7 @@ on_speaker_gone(struct stream *stream, void *context, enum stream_end why)
 	struct speaker *speaker = context;
 	struct messages *messages = speaker->messages;
 
-	/* It may be there still, or again. */
+	/* The peer may still be running, or may restart: reconnect later. */
 	if (speaker->id != 0 || speaker->whose == SUBSCRIBER_CLUSTER)
 		loop_timer_start(messages->look, LOOK_MS);
 	TAILQ_REMOVE(&messages->speakers, speaker, link);
@@ -382,7 +382,7 @@ messages_listen(struct messages *messages, struct stream *stream,
 	TAILQ_FOREACH(speaker, &messages->speakers, link)
 		if (speaker->id == u64_load(words[1].data))
 			return listener;
-	/* It is new here. */
+	/* The worker is new, so also connect to it. */
 	ask_worker(messages, listener->name);
 	return listener;
 }

@@ -42,7 +42,7 @@ element_rules_find(struct view_reader *view, unsigned *rules, struct error *err)
 bool
 element_rules_ask(struct front *front, struct write_waiter *waiter)
 {
-	/* It reads nothing. */
+	/* A read of no elements, which only carries the version. */
 	struct command command = {.op = COMMAND_ELEMENTS,
 	    .database = SYSTEM_DATABASE,
 	    .key = slice_of_string("rules"),

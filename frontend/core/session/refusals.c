@@ -159,7 +159,7 @@ struct noted {
 	size_t place; /* each process has its newest first */
 };
 
-/* The oldest first; of one turn, as its process has them. */
+/* Sorts oldest first. Equal times keep the order of their process. */
 static int
 compare(const void *first, const void *second)
 {

@@ -56,7 +56,7 @@ void reservation_keys_add(struct buffer *keys, struct batch_cursor commands);
 uint64_t reservations_make(struct reservations *reservations, uint64_t ticket,
     struct slice keys, uint64_t ms);
 
-/* TICKET_NONE is allowed, and one whose time is over. */
+/* Accepts TICKET_NONE, and a ticket that has expired. */
 void reservations_end(struct reservations *reservations, uint64_t ticket);
 
 /*

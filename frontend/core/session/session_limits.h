@@ -1,9 +1,9 @@
 /*
- * session_limits - what a session's client uses of the limits of one client
- * (client_limits.h): those of the user who has logged in, or of the address.
+ * session_limits - charges a session to the per-client limits
+ * (client_limits.h): those of its logged-in user, or else of its address.
  *
- * Private to session_requests.c. Sessions of the operator, and all where there
- * are no limits, have no `address`.
+ * Private to session_requests.c. A session has no `address` if it is the
+ * operator's, or if no limits are set.
  */
 #ifndef FRONTEND_CORE_SESSION_SESSION_LIMITS_H
 #define FRONTEND_CORE_SESSION_SESSION_LIMITS_H

@@ -206,7 +206,7 @@ go_on_later(struct session *session, struct request *request)
 	session->request = *request;
 	if (cold_reads_miss(front->cold))
 		return wait_for_disk(session, request, SESSION_BUSY);
-	/* It may have been woken by something else than the disk. */
+	/* Something other than the disk may have woken the session. */
 	cold_reads_release(&session->cold);
 	session_queue_busy(session);
 	return session_hold(session, SESSION_BUSY);
@@ -396,7 +396,7 @@ output_of(struct session *session)
 	return &front->aside;
 }
 
-/* Takes one request; false if there is none that is whole, or it waits. */
+/* Runs one request. Returns false if none is complete, or if it must wait. */
 static inline __attribute__((always_inline)) bool
 take_request(struct session *session)
 {

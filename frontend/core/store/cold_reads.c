@@ -193,7 +193,7 @@ cold_reads_await(
 	wait->count++;
 	if (cold->next == NULL)
 		cold->next = group_create(cold);
-	/* It may have been woken by something else than what it waits for. */
+	/* The request may still be in another group's list. */
 	cold_reads_release(wait);
 	LIST_INSERT_HEAD(&cold->next->waits, wait, link);
 	loop_defer(cold->loop, &cold->task);
@@ -226,7 +226,7 @@ ask(struct cold_reads *cold, unsigned database, struct slice key)
 	    &cold->keys, database, key, &entry, &found, &ignored);
 }
 
-/* All keys whose values the command goes by. */
+/* Prefetches all keys whose values the command depends on. */
 static void
 ask_for(struct cold_reads *cold, const struct command *command)
 {

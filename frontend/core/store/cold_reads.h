@@ -39,12 +39,12 @@ struct cold_reads;
 struct loop;
 struct view_reader;
 
-/* The part of a session. All zeroes but for on_read: it waits for nothing. */
+/* Part of a session. All zeroes except for on_read: it is not waiting. */
 struct cold_wait {
 	void (*on_read)(struct cold_wait *wait); /* the request may run again */
-	LIST_ENTRY(cold_wait) link; /* among those with whom it waits */
-	uint64_t place; /* of the request in what has come */
-	unsigned count; /* how often that has waited, and got no further */
+	LIST_ENTRY(cold_wait) link; /* in its group's list */
+	uint64_t place; /* the request's offset in the input stream */
+	unsigned count; /* its waits without progress */
 };
 
 /* Whether it waits for the disk now. */
@@ -58,19 +58,19 @@ cold_wait_is_on(const struct cold_wait *wait)
 struct cold_reads *
 cold_reads_create(struct loop *loop, struct view_reader *reader);
 
-/* Waits for the reads under way. The sessions have gone. NULL is allowed. */
+/* Waits for reads in flight. Call after all sessions close. Accepts NULL. */
 void cold_reads_close(struct cold_reads *cold);
 
 /*
- * Whether something was missing since the last request that waits for it. NULL
- * is allowed: no store, nothing missing.
+ * Returns true if a lookup has missed since the last request started to wait.
+ * Accepts NULL, for a worker without a store.
  */
 bool cold_reads_miss(const struct cold_reads *cold);
 
 /*
- * Then the request at `place` of what has come waits: on_read comes when the
- * disk has read. False: it has waited often enough, and is to run with lookups
- * that wait themselves.
+ * After a miss, makes the request at input offset `place` wait: on_read is
+ * called when the pages are read. Returns false if it has waited too often, and
+ * must run with blocking lookups.
  */
 bool cold_reads_await(
     struct cold_reads *cold, struct cold_wait *wait, uint64_t place);

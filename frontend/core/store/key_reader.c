@@ -10,7 +10,7 @@ key_reader_deinit(struct key_reader *reader)
 	arena_deinit(&reader->memory);
 }
 
-/* Where the key stands; false if there is no such place. */
+/* Converts *key to its stored form. Returns false if it has none. */
 static inline bool
 place(struct key_reader *reader, unsigned database, struct slice *key)
 {
@@ -156,7 +156,9 @@ key_reader_random_place(
 	random_fill(&random, sizeof(random));
 	view_reader_random_place(
 	    reader->view, placed.start, placed.end, random, &place);
-	/* One in a table that other spaces share may lie outside. */
+	/*
+	 * In a table shared with other key spaces, the key may be out of range.
+	 */
 	if (slice_compare(buffer_slice(&place), placed.start) >= 0 &&
 	    slice_compare(buffer_slice(&place), placed.end) < 0)
 		buffer_append_slice(out,

@@ -38,12 +38,15 @@ enum status
 key_reader_ask(struct key_reader *reader, unsigned database, struct slice key,
     struct entry *out, bool *found, struct error *err) MUST_CHECK;
 
-/* The same as of a write, and expired entries too: view_reader_find_at(). */
+/*
+ * Like key_reader_ask(), as of the write `sequence`, and including expired
+ * entries: view_reader_find_at().
+ */
 enum status key_reader_find(struct key_reader *reader, unsigned database,
     struct slice key, uint64_t sequence, struct entry *out, bool *found,
     struct error *err) MUST_CHECK;
 
-/* What struct buckets has for get(), over a key_reader as its context. */
+/* The get() callback of struct buckets. The context is a key_reader. */
 enum status key_reader_get_elements(void *reader, struct slice key,
     struct slice *value, bool *found, struct error *err) MUST_CHECK;
 

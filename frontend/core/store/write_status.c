@@ -62,7 +62,10 @@ write_status_refuses(struct write_status *status, uint64_t now_ms)
 
 	if (state == CONTROL_WRITES_READ_ONLY || state == CONTROL_WRITES_DOWN)
 		return true;
-	/* One member's short disk does not keep a cluster from writing. */
+	/*
+	 * One member that is low on disk space does not stop a cluster's
+	 * writes.
+	 */
 	return status->is_replicated
 	    ? find_cluster_refusal(status) != LEASE_REFUSAL_NONE
 	    : state == CONTROL_WRITES_DELETES_ONLY;

@@ -196,7 +196,7 @@ add_score(struct trace_words *words, struct slice score)
 	trace_words_add(words, arena_dup(&words->scores, slice_of(text, size)));
 }
 
-/* What stands between the key and the elements of an ordered value. */
+/* Adds the arguments between the key and the elements of an ordered value. */
 static void
 add_places(struct trace_words *words, const struct ordered_change *change)
 {

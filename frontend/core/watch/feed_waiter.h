@@ -23,8 +23,8 @@ struct feed_waiter *feed_waiter_create(struct loop *loop, struct feed *feed,
     void (*on_news)(void *context), void *context);
 
 /*
- * No on_news() comes any more, and the feed is gone for the caller, who has
- * closed its readers. NULL is allowed.
+ * Stops on_news() and gives up the feed, whose readers must be closed already.
+ * Accepts NULL.
  */
 void feed_waiter_close(struct feed_waiter *waiter);
 

@@ -78,8 +78,8 @@ struct watcher_options {
 	/* Instead of `after`, if not 0: a sequence of this node's store. */
 	uint64_t after_sequence;
 	/*
-	 * There may be an event. Called in a turn of its own, at first and once
-	 * after each watcher_next() that found none.
+	 * Signals that there may be an event. Called from the event loop: once
+	 * at the start, and once after each watcher_next() that found none.
 	 */
 	void (*on_event)(void *context);
 	void *context;

@@ -1,7 +1,8 @@
 /*
- * lookups - how many keys clients have asked for, one by one, and found.
+ * lookups - the hits and misses of the clients' single-key lookups.
  *
- * Part of a front's tally (tally.h), without scans and what writes look at.
+ * Part of a front's tally (tally.h). Scans and the lookups of writes are not
+ * counted.
  */
 #ifndef FRONTEND_CORE_WORKER_LOOKUPS_H
 #define FRONTEND_CORE_WORKER_LOOKUPS_H

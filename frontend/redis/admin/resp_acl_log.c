@@ -63,7 +63,7 @@ write_refusal(
 	    [REFUSED_IN_MULTI] = "multi",
 	    [REFUSED_IN_SCRIPT] = "lua",
 	};
-	/* Another worker's clock may have been looked at later. */
+	/* Another worker may have read the clock later than this one. */
 	uint64_t age_ms = now_ns < refusal->last_ns
 	    ? 0
 	    : (now_ns - refusal->last_ns) / 1000000;

@@ -21,7 +21,7 @@ resp_describe(struct session *session, const struct request *request,
 	const struct resp_command *command = call->command;
 	struct resp_keys keys;
 
-	/* A wrong password is no lack of rights. */
+	/* A failed login is shown, although it counts as denied. */
 	if (command == NULL || (command->flags & CMD_ADMIN) != 0 ||
 	    (request->is_denied && (command->flags & CMD_LOGS_IN) == 0))
 		return false;
@@ -83,7 +83,7 @@ monitor_go_on(struct session *session)
 {
 	const struct resp *resp = session->protocol_state;
 
-	/* It may be that only messages come. */
+	/* The client may be only a subscriber, without a trace. */
 	if (resp->feed != NULL)
 		bus_question_hold(resp->feed, false);
 }

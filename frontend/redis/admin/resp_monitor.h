@@ -1,9 +1,9 @@
 /*
- * resp_monitor - clients that follow what the node answers (frontend/core/
- * trace.h): MONITOR and CLIENT TRACE.
+ * resp_monitor - MONITOR and CLIENT TRACE: clients that follow the requests of
+ * the whole node (frontend/core/session/trace.h).
  *
- * Such a client listens (session.h) for the events of a question to all workers
- * (bus.h). Commands of administrators are not shown, nor are secrets.
+ * Such a client listens (session.h) for the events of a bus request to all
+ * workers (bus.h). Administration commands and secrets are not shown.
  */
 #ifndef FRONTEND_REDIS_ADMIN_RESP_MONITOR_H
 #define FRONTEND_REDIS_ADMIN_RESP_MONITOR_H
@@ -23,10 +23,10 @@ bool resp_describe(struct session *session, const struct request *request,
     struct trace_words *words);
 bool resp_describe_call(struct session *session, struct trace_words *words);
 
-/* The same: lines that have waited for the client come now. */
+/* Resumes the lines that were held back while the client's output was full. */
 void monitor_go_on(struct session *session);
 
-/* It does not follow any more. To be called while a request is answered. */
+/* Stops tracing. Call while one of the client's requests is running. */
 void monitor_end(struct resp *resp);
 
 #endif

@@ -15,7 +15,7 @@
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/redis/blocking/waiters.h"
 
-/* Takes seconds, 0 for ever; false after it has written the error. */
+/* Parses a timeout in seconds; 0: forever. False after writing the error. */
 static bool
 take_timeout(struct resp_call *call, uint32_t index, uint64_t *ms)
 {
@@ -27,7 +27,7 @@ take_timeout(struct resp_call *call, uint32_t index, uint64_t *ms)
 		    call, "ERR timeout is not a float or out of range");
 	value =
 	    ceill(ldexpl((long double)number.mantissa, number.exponent) * 1000);
-	/* So Redis says it, too, of what is too much. */
+	/* Redis gives this error for a timeout that is too large, too. */
 	if (number.is_infinite || (number.is_negative && value > 0) ||
 	    value >= 0x1p63L)
 		return resp_reject(call, "ERR timeout is negative");
@@ -109,10 +109,10 @@ resp_run_xread(struct resp_call *call)
 		return ANSWER_REPLIED;
 	if (read.block_ms < 0)
 		return resp_read_streams(call);
-	/* The client's last writes are to be seen first. */
+	/* The read must see the client's pending writes. */
 	if (resp_may_write(call) && resp_of(call)->session->writes.count > 0)
 		return ANSWER_WAITS;
-	/* It is here again to wait: what it reads is in the store. */
+	/* On the second pass, to block, it still reads from the store. */
 	reading.batch = NULL;
 	reading.may_move &= !resp_may_write(call);
 	news = resp_find_stream_news(&reading, &read, &found);

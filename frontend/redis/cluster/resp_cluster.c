@@ -127,7 +127,7 @@ resp_run_cluster(struct resp_call *call)
 {
 	size_t i = 0;
 
-	/* In Redis's words: by them clients tell that there are no slots. */
+	/* Redis's exact text, by which clients detect a non-cluster server. */
 	if (!call->session->is_cluster && !resp_runs_with_scripts(call))
 		return resp_refuse(
 		    call, "ERR This instance has cluster support disabled");

@@ -23,7 +23,7 @@ degrees(double radians)
 
 /* Cells */
 
-/* One of 2^bits * 2^bits in which the map is cut. */
+/* One cell of the map, divided into a grid of 2^bits by 2^bits. */
 struct cell {
 	uint32_t x;
 	uint32_t y;
@@ -202,8 +202,8 @@ bits_for(double radius, double latitude)
 }
 
 /*
- * The cells around one: they go round at the edges of the map. What stands on
- * the eastern edge itself is in a cell behind the last, as Redis has it.
+ * Returns a neighbouring cell, wrapping around at the edges of the map. As in
+ * Redis, a point exactly on the eastern edge is in a cell past the last one.
  */
 static struct cell
 neighbour(const struct cell *cell, int x, int y)

@@ -1,9 +1,9 @@
 /*
- * key_slot - in which of its slots a Redis Cluster would keep a key: the CRC16
- * (XMODEM) of its tag, or of the whole key if it has none, modulo their number.
+ * key_slot - the Redis Cluster hash slot of a key: the CRC16 (XMODEM) of its
+ * hash tag, or of the whole key if it has none, modulo the number of slots.
  *
- * A tag is what stands between the first '{' and the next '}', unless that is
- * nothing: so clients have keys in one slot that belong together.
+ * A hash tag is the text between the first '{' and the next '}', unless that is
+ * empty. Clients use it to keep related keys in one slot.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_KEY_SLOT_H
 #define FRONTEND_REDIS_COMMANDS_KEY_SLOT_H

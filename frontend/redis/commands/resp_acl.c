@@ -257,7 +257,7 @@ resp_run_acl_getuser(struct resp_call *call)
 
 /* Changing users */
 
-/* A text that is no secret. */
+/* Refuses an ACL rule, without echoing a secret. */
 static enum answer
 refuse_rule(struct resp_call *call, struct slice rule, const char *why)
 {
@@ -401,7 +401,7 @@ resp_run_acl_deluser(struct resp_call *call)
 	return answer;
 }
 
-/* What there is to allow, and whether it is */
+/* ACL CAT and ACL DRYRUN */
 
 enum answer
 resp_run_acl_cat(struct resp_call *call)

@@ -33,13 +33,13 @@ bool resp_open_value(struct resp_call *call, uint32_t index,
 bool resp_look_up_whole(
     struct resp_call *call, uint32_t index, struct tcp_entry *out, bool *found);
 
-/* The same, opened. */
+/* Like resp_look_up_whole(), and opens the packed value. */
 bool resp_open(struct resp_call *call, uint32_t index, enum value_type type,
     struct packed *out);
 
 /*
- * The same for a value of any of these types, a bit for each, which is copied
- * into `memory`. `out` stays as it is if there is none.
+ * Like resp_open(), for any of the types in the bit mask `types`. The value is
+ * copied into `memory`. `out` is unchanged if the key is absent.
  */
 bool resp_open_any(struct resp_call *call, uint32_t index, unsigned types,
     struct arena *memory, struct packed *out);
@@ -54,7 +54,7 @@ enum element_parts {
 	PART_MEMBER = 1,
 	PART_VALUE = 2,
 	PART_SCORE = 4, /* of a sorted set */
-	PART_SCORE_TEXT = 8, /* the same, by RESP3 a text, too */
+	PART_SCORE_TEXT = 8, /* a score as a string, even in RESP3 */
 };
 
 /* Writes these parts of all elements, without a header. */
@@ -85,8 +85,8 @@ enum answer
 resp_run_randoms(struct resp_call *call, enum value_type type, unsigned parts);
 
 /*
- * Queues what makes the elements the whole value of a key, as one group, in as
- * many lists as it takes. `first` has the key and the conditions.
+ * Queues one group that makes the elements the whole value of a key, in as many
+ * mutations as needed. `first` has the key and the conditions.
  */
 enum answer resp_queue_whole(
     struct resp_call *call, struct command first, struct packed value);
@@ -94,7 +94,10 @@ enum answer resp_queue_whole(
 /* Queues a DELETE of the key at argument 1, as PENDING_REPLIED. */
 enum answer resp_queue_deletion(struct resp_call *call);
 
-/* Has a batch tell what a read among writes needs of a key. */
+/*
+ * Encodes the mutation by which a batch returns a key's data to a read that is
+ * among writes.
+ */
 void resp_elements_read(const struct resp_call *call, struct buffer *list);
 
 #endif

@@ -8,7 +8,7 @@
 /* A list of no more elements is searched where the write is applied. */
 #define SHORT_COUNT 2048u
 
-/* What one turn goes over. */
+/* Elements searched in one loop iteration. */
 #define TURN_COUNT 8192u
 
 /* More hints have no room beside what else a list of elements may have. */
@@ -20,7 +20,7 @@ struct resp_list_search {
 	uint64_t passed; /* elements that were looked at */
 	bool is_over;
 	bool is_lost; /* what was found is of no use */
-	/* Of a turn: */
+	/* Of the current iteration: */
 	struct slice wanted;
 	int64_t shift; /* of ranks since then */
 	uint64_t left; /* that are still to be found */
@@ -112,7 +112,7 @@ take_turn(struct resp_list_search *search, const struct resp_ordered *list,
 	    STATUS_OK) {
 		search->ranks->end = search->ranks->start + mark;
 		search->left = left;
-		/* Who applies the write finds out what is wrong. */
+		/* storaged reports the error when it applies the write. */
 		search->is_lost = err.code != STATUS_COLD;
 		return search->is_lost;
 	}
@@ -128,7 +128,7 @@ is_same(const struct resp_list_search *search, const struct large *now)
 	    search->hints.past.middle == now->past.middle;
 }
 
-/* One turn; after the last the write may be queued. */
+/* Runs one step of the search. After the last, the write can be queued. */
 static enum answer
 search_on(struct resp_call *call, struct slice wanted, int64_t count)
 {

@@ -1,4 +1,4 @@
-/* The commands of the Redis protocol on lists, but for those that wait. */
+/* The Redis list commands, except the blocking ones. */
 #include <inttypes.h>
 
 #include "common/codec/decimal.h"

@@ -145,7 +145,7 @@ resp_find_scores(struct resp_call *call)
 
 /* Ranges */
 
-/* A score or, behind a parenthesis, all that is beyond it. */
+/* Parses a score bound, which is exclusive after a parenthesis. */
 static bool
 take_score_bound(struct slice text, uint32_t without, struct resp_range *out,
     uint8_t score[SCORE_BYTES], struct element *place)
@@ -305,7 +305,7 @@ resp_take_range(struct resp_call *call, uint32_t index, enum range_kind kind,
 		    "with BYLEX");
 		return false;
 	}
-	/* A limit of -1 is none: then the offset does not count, either. */
+	/* A limit of -1 means none, and the offset is then ignored too. */
 	if (kind == RANGE_BY_RANK)
 		range->offset = 0;
 	is_swapped = range->is_backwards && kind != RANGE_BY_RANK;

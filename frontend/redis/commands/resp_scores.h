@@ -14,15 +14,17 @@
 #include "frontend/redis/commands/resp_ordered.h"
 
 /*
- * Parses what strtod() takes, up to a NUL, and leaves its errno. False if more
- * follows, or it is none.
+ * Parses what strtod() accepts, up to a NUL, and leaves its errno. Returns
+ * false if the text is not a number, or has trailing characters.
  */
 bool resp_parse_number(struct slice text, double *out);
 
-/* Parses a score; false if Redis takes the text for none. */
+/* Parses a score. Returns false if Redis would reject the text. */
 bool resp_parse_score(struct slice text, double *out);
 
-/* The same for an argument; false after it has written the error. */
+/*
+ * Parses the score at argument `index`. Returns false after writing the error.
+ */
 bool resp_take_score(struct resp_call *call, uint32_t index, double *out);
 
 /* Adds a member with its score to a list. */
@@ -46,8 +48,8 @@ struct resp_score {
 };
 
 /*
- * The same for the arguments from 2 on, in the set of argument 1; NULL as
- * false.
+ * Finds the members from argument 2 on, in the set of argument 1. Returns NULL
+ * where resp_find_score() would return false.
  */
 const struct resp_score *resp_find_scores(struct resp_call *call);
 

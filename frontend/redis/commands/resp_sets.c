@@ -1,4 +1,4 @@
-/* The commands on single sets, but for those that resp_hashes.c has. */
+/* The commands on single sets, except those in resp_hashes.c. */
 #include "common/base/buffer.h"
 #include "common/codec/decimal.h"
 #include "common/os/random.h"

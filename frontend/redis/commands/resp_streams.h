@@ -13,13 +13,13 @@
 #include "frontend/redis/commands/resp_ranges.h"
 
 /*
- * Parses an id. Where it is only a time, it has `number`. False if it is none,
- * but writes nothing.
+ * Parses a stream ID. One that is only a time gets the sequence `number`.
+ * Returns false if it is invalid, without writing an error.
  */
 bool
 resp_parse_stream_id(struct slice text, uint64_t number, struct stream_id *out);
 
-/* The same for an argument; false after it has written the error. */
+/* Parses the ID at argument `index`. Returns false after writing the error. */
 bool resp_take_stream_id(struct resp_call *call, uint32_t index,
     uint64_t number, struct stream_id *out);
 

@@ -1,11 +1,12 @@
 /*
- * resp_watch - the keys that a client watches until its next EXEC.
+ * resp_watch - WATCH: the keys that a client watches until its next EXEC.
  *
- * Of each the sequence of its last write is kept. An EXEC that writes has them
- * checked where it is applied, in a group in front of its own, on which these
- * hang; one that only reads compares them with the state that it reads.
+ * The sequence of each key's last write is recorded. An EXEC that writes has
+ * the store check those sequences, in a group that precedes its own groups and
+ * on which they depend. A read-only EXEC compares them with the state that it
+ * reads.
  *
- * Limits  WATCHED_KEYS_MAX, WATCHED_BYTES_MAX.
+ * Limits     WATCHED_KEYS_MAX, WATCHED_BYTES_MAX.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_RESP_WATCH_H
 #define FRONTEND_REDIS_COMMANDS_RESP_WATCH_H

@@ -7,7 +7,7 @@
 #include "common/ipc/script_message.h"
 #include "frontend/redis/commands/resp_handlers.h"
 
-/* Where the numbers of keys and then the keys stand. */
+/* The index of the numkeys argument, which the keys follow. */
 #define KEY_COUNT 2
 
 bool

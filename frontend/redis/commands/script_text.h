@@ -22,7 +22,7 @@ struct resp_command;
 /* 40 hexadecimal digits, in lower case, and a zero. */
 #define SCRIPT_NAME_BYTES SCRIPT_SHA_BYTES
 
-/* Makes `text` the name that it means; false if it is none. */
+/* Normalizes `text` to a script's name. Returns false if it is not a SHA-1. */
 bool resp_script_name(struct slice text, char name[SCRIPT_NAME_BYTES]);
 
 /* The key of a script's entry in SYSTEM_DATABASE. */

@@ -16,7 +16,7 @@
 
 struct writer {
 	struct listpack pack;
-	struct buffer packs; /* that are done, behind their ids */
+	struct buffer packs; /* finished ones, each after its ID */
 	uint64_t count;
 	struct stream_id first; /* of the listpack */
 	struct buffer entries; /* as their elements have them */
@@ -259,7 +259,7 @@ begin_pack(struct dump_stream *stream, struct rdb *rdb)
 	stream->first = stream_id_load(id.data);
 	if (!rdb_take_string(rdb, PACK_BYTES_MAX, &stream->bytes))
 		return false;
-	/* One that was passed over has no entries here. */
+	/* An oversized listpack was skipped, and yields no entries. */
 	if (buffer_size(&stream->bytes) == 0)
 		return rdb->large_bytes > 0;
 	return redis_pack_open(PACK_LISTPACK, buffer_slice(&stream->bytes),
@@ -380,7 +380,7 @@ skip_group(const struct dump_stream *stream, struct rdb *rdb)
 	return is_right;
 }
 
-/* Passes over what was sent by producers who may repeat it. */
+/* Skips the state of idempotent producers. */
 static bool
 skip_producers(struct rdb *rdb)
 {

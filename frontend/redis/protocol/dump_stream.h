@@ -25,7 +25,7 @@ enum dump_stream_form {
 	DUMP_STREAM_8_6, /* with what producers have sent */
 };
 
-/* One that is read entry by entry; zeroed but for the form at the beginning. */
+/* The state of reading a stream. Initially zeroed, except for `form`. */
 struct dump_stream {
 	enum dump_stream_form form;
 	bool is_begun;

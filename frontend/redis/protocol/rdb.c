@@ -18,12 +18,12 @@
 #define STRING_INT32 0xc2u
 #define STRING_LZF 0xc3u
 
-/* Longer texts are no integers of 32 bits. */
+/* A longer string cannot be a 32-bit integer. */
 #define INTEGER_BYTES_MAX 11
 
 /* Writing */
 
-/* Writes one that fits in 32 bits as Redis does; false if it is none. */
+/* Writes a string in Redis's integer encoding, if it is a 32-bit integer. */
 static bool
 append_integer(struct slice value, struct buffer *out)
 {
@@ -112,7 +112,7 @@ take_number(struct rdb *rdb, size_t size, uint64_t *out)
 	return true;
 }
 
-/* Takes a size behind its first byte; false if that says something else. */
+/* Reads the rest of a size after its first byte. False if it is not a size. */
 static bool
 take_size(struct rdb *rdb, uint8_t first, uint64_t *out)
 {
@@ -200,7 +200,7 @@ unpack_part(struct slice *packed, uint8_t *to, size_t *done, size_t size)
 	back = ((head & 0x1fu) << 8 | byte) + 1u;
 	if (back > *done || length > size - *done)
 		return false;
-	/* It may reach into what it writes. */
+	/* The source may overlap the output. */
 	for (; length > 0; length--, (*done)++)
 		to[*done] = to[*done - back];
 	return true;

@@ -19,7 +19,7 @@ struct rdb_input;
 void rdb_append_size(struct buffer *out, uint64_t size);
 void rdb_append_string(struct buffer *out, struct slice string);
 
-/* The same without looking for an integer: for what no client sees. */
+/* Like rdb_append_string(), but never as an integer: for internal data. */
 void rdb_append_bytes(struct buffer *out, struct slice bytes);
 
 /* The input that remains to be read. */

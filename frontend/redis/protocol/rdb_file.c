@@ -20,7 +20,7 @@ static const struct {
 /* From this version on a checksum ends the file; 0 if there is none. */
 #define VERSION_WITH_CHECKSUM 5
 
-/* What can stand where a key's type does. */
+/* The opcodes that can appear in place of a key's type. */
 enum opcode {
 	OPCODE_KEY_DATA = 243, /* of modules; the key's type follows it */
 	OPCODE_SLOT = 244,
@@ -222,7 +222,7 @@ take_remark(struct rdb_file *file)
 	return is_right;
 }
 
-/* A moment, of which 0 would say that there is none. */
+/* Reads a deadline. One at or before 0 becomes 1, since 0 means none. */
 static bool
 take_deadline(struct rdb_file *file, size_t size, uint64_t unit_ms)
 {
@@ -237,7 +237,7 @@ take_deadline(struct rdb_file *file, size_t size, uint64_t unit_ms)
 	return true;
 }
 
-/* Takes what is no key and no end. */
+/* Handles an opcode other than a key's type or the end of the file. */
 static bool
 take_opcode(struct rdb_file *file, uint8_t opcode)
 {

@@ -25,7 +25,7 @@
 #define RDB_MODULE_NAME_BYTES 10 /* with the NUL */
 
 /*
- * Zeroed but for where input.read reads, and for the limits: `key_bytes_max`,
+ * Zeroed except for the source of input.read and the limits: `key_bytes_max`,
  * and those of the value.
  */
 struct rdb_file {
@@ -34,7 +34,8 @@ struct rdb_file {
 	struct rdb rdb;
 	unsigned version; /* 0: the beginning was not read */
 	struct buffer writer; /* "redis-ver 7.0.15", if the file says so */
-	int64_t stream_database; /* that is selected behind a replica's copy */
+	/* Selected in the replication stream after the file. */
+	int64_t stream_database;
 
 	/* The current key. */
 	uint64_t offset; /* where it begins */
@@ -42,7 +43,7 @@ struct rdb_file {
 	struct buffer key;
 	uint64_t key_bytes; /* of one that is too large, and left out */
 	uint64_t deadline_ms; /* 0: none */
-	/* Whose value it has, if not Redis's own; then it was passed over. */
+	/* The module that owns the value, if any. Such a value is skipped. */
 	char module[RDB_MODULE_NAME_BYTES];
 	uint64_t key_data; /* items of metadata that modules keep with it */
 	struct rdb_value value;
@@ -59,8 +60,9 @@ void rdb_file_init(struct rdb_file *file);
 void rdb_file_deinit(struct rdb_file *file);
 
 /*
- * ITEM: the next key, behind what is left of the value before. END: the whole
- * file was read, and what follows it is no part of it. WRONG: err says why.
+ * Skips the rest of the previous value. Returns ITEM for the next key; END if
+ * the whole file was read, of which any further bytes are not part; or WRONG,
+ * with the reason in `err`.
  */
 enum rdb_found rdb_file_next(struct rdb_file *file, struct error *err);
 

@@ -18,7 +18,7 @@
 #include "common/base/slice.h"
 #include "common/base/status.h"
 
-/* Zeroed but for where it reads. */
+/* Zeroed except for `context` and `read`. */
 struct rdb_input {
 	void *context;
 	/* Reads up to `size` bytes: how many is in *got, 0 only at the end. */
@@ -27,7 +27,7 @@ struct rdb_input {
 	struct buffer window;
 	uint64_t passed; /* bytes before the window ... */
 	uint64_t sum; /* ... and their checksum */
-	bool is_over; /* nothing comes behind the window ... */
+	bool is_over; /* no input follows the window ... */
 	bool is_short; /* ... and more was wanted */
 	struct error err;
 };

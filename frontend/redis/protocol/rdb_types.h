@@ -1,6 +1,6 @@
 /*
- * rdb_types - the numbers by which an RDB file and a DUMP say how a value is
- * written, for who reads and writes them.
+ * rdb_types - the type numbers of values in an RDB file or a DUMP, shared by
+ * the readers and writers.
  */
 #ifndef FRONTEND_REDIS_PROTOCOL_RDB_TYPES_H
 #define FRONTEND_REDIS_PROTOCOL_RDB_TYPES_H

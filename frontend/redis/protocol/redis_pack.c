@@ -295,7 +295,7 @@ listpack_finish(struct listpack *pack)
 	buffer_append_byte(&pack->bytes, END);
 	head = pack->bytes.data + pack->bytes.start;
 	u32_store(head, (uint32_t)buffer_size(&pack->bytes));
-	/* The greatest says that they are to be counted. */
+	/* The maximum means that the reader must count the elements. */
 	u16_store(head + sizeof(uint32_t),
 	    (uint16_t)(pack->count < UINT16_MAX ? pack->count : UINT16_MAX));
 }

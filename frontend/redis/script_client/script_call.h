@@ -73,8 +73,8 @@ void script_call_pool_deinit(struct script_call_pool *pool);
 bool script_call_is_oldest(const struct script_call *call);
 
 /*
- * Gives the session its reply, or why there is none, and frees the call, which
- * must be the oldest of its session.
+ * Gives the session its reply or error, and frees the call, which must be the
+ * oldest of its session.
  */
 void script_call_deliver(
     struct script_call *call, const struct write_result *result);

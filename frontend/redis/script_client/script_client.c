@@ -111,7 +111,10 @@ on_settled(void *context)
 	wake(context);
 }
 
-/* Some wait, for whom time has a say. */
+/*
+ * Schedules the queued scripts, and starts the timer that checks their
+ * timeouts.
+ */
 static void
 await(struct script_client *client)
 {
@@ -260,7 +263,7 @@ enqueue(struct script_client *client, struct script_call *call)
 	struct resp_scripts *scripts = &call->resp->scripts;
 
 	call->number = ++client->last_number;
-	/* Those of one session stand together. */
+	/* Keep the scripts of one session adjacent. */
 	if (scripts->last != NULL)
 		TAILQ_INSERT_AFTER(&client->waiting, scripts->last, call, link);
 	else
@@ -365,8 +368,8 @@ must_wait(const struct script_call *call)
 }
 
 /*
- * Fails, of those that wait, the first of each session, if it was due before
- * `now_ms`; the next ones have their turn then.
+ * Fails the oldest queued script of each session, if it was due by `now_ms`.
+ * The session's next script then becomes its oldest.
  */
 static void
 fail_oldest(
@@ -502,7 +505,7 @@ is_running(const struct script_client *client)
 	return false;
 }
 
-/* Whether those that wait are to run where the log is written. */
+/* Returns true if the queued scripts should run on the leader. */
 static bool
 is_contended(struct script_client *client)
 {
@@ -514,7 +517,7 @@ is_contended(struct script_client *client)
 	if (front->reads == NULL || front->has_reservations || first == NULL ||
 	    first->stays || now_ms < client->commits.refused_ms + REFUSED_MS)
 		return false;
-	/* Where it was so lately, once is enough. */
+	/* After recent contention, one conflict is enough. */
 	if (first->defeats >= DEFEATS_MAX ||
 	    (first->defeats > 0 &&
 		now_ms < client->contended_ms + CONTENDED_MS))
@@ -558,7 +561,10 @@ work_run(void *context)
 
 	if (first == NULL || client->commits.due > 0 || is_running(client))
 		return;
-	/* One that always loses is under way whenever a tick comes. */
+	/*
+	 * A script that always conflicts is in flight at every tick, so check
+	 * here.
+	 */
 	if (first->defeats > 0 && first->due_ms <= loop_now_ms(client->loop))
 		fail_overdue(client);
 	if (is_contended(client))
@@ -602,7 +608,9 @@ await_slow(struct runner *runner, uint32_t number)
 		slow = TAILQ_NEXT(slow, link);
 	slow->is_slow = true;
 	if (!script_call_is_oldest(slow)) {
-		/* It hangs on those before it, and comes after them. */
+		/*
+		 * It depends on earlier scripts, so it runs again after them.
+		 */
 		slow->runs_alone = true;
 		release(runner, &others);
 		requeue(runner->client, &others);

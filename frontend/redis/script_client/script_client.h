@@ -50,9 +50,9 @@ enum answer script_client_submit(struct resp *resp,
     const struct script_request *script, const struct slice *arguments);
 
 /*
- * The same for a MULTI, whose request names its database and protocol. If it
- * runs, `system_writes` are part of its commit. They may be NULL, and are
- * borrowed until the result arrives.
+ * Like script_client_submit(), for a MULTI, whose request names its database
+ * and protocol. If it runs, `system_writes` are part of its commit. They may be
+ * NULL, and are borrowed until the result arrives.
  */
 enum answer script_client_submit_multi(struct resp *resp,
     const struct script_request *multi,

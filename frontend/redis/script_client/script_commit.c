@@ -113,7 +113,7 @@ set_free(struct script_set *set)
 	mem_free(set);
 }
 
-/* One group less is due. */
+/* Counts the result of one pending group. */
 static void
 count_result(struct script_commits *commits)
 {

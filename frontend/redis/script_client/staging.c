@@ -88,7 +88,7 @@ key_of(const struct staging *staging, uint32_t run, struct staged_key *key)
 	return staged_key_slice(key);
 }
 
-/* Goes to the next run that is staged; false behind the last. */
+/* Advances to the next run to be staged. Returns false if there is none. */
 static bool
 begin_run(struct staging *staging)
 {
@@ -108,7 +108,7 @@ begin_run(struct staging *staging)
 	return false;
 }
 
-/* The list of the run's next command; false behind its last. */
+/* Gets the mutation of the run's next command. Returns false at its end. */
 static bool
 take_list(struct staging *staging, struct slice *out)
 {
@@ -158,7 +158,7 @@ cut_run(struct staging *staging)
 	}
 }
 
-/* Makes the next piece; false behind the last. */
+/* Builds the next piece. Returns false if there is none. */
 static bool
 cut(struct staging *staging)
 {

@@ -27,7 +27,7 @@ struct script_calls;
 /* The builds of one frontend. */
 struct value_builders {
 	struct front *front;
-	/* The calls are to run again, before all others. */
+	/* Requeues the calls, ahead of all others. */
 	void (*on_again)(void *context, struct script_calls *calls);
 	void *context;
 	LIST_HEAD(, value_builder) all;

@@ -274,7 +274,10 @@ resp_figures_refresh(struct resp_figures *figures)
 		add_usage(figures, figures->segments[i]);
 	}
 	add_counters(figures, runtime_directory);
-	/* They are not read at one instant: so less may be there than was. */
+	/*
+	 * The counters are not read atomically, so a difference may be
+	 * negative.
+	 */
 	for (row = figures->rows; row->name[0] != '\0'; row++)
 		for (size_t i = 0; i < ROW_NUMBERS; i++)
 			if ((int64_t)row->numbers[i] < 0)

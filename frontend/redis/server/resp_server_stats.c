@@ -16,7 +16,9 @@ resp_stats_init(struct resp_stats *stats)
 		stats->rows[i].is_slow =
 		    resp_commands[i].class == REQUEST_READ &&
 		    (resp_commands[i].flags & CMD_FAST) == 0;
-	/* An EXEC has none itself: its commands are looked at as they come. */
+	/*
+	 * EXEC has no keys itself: its commands are checked as they are queued.
+	 */
 	for (unsigned i = METRIC_COMMAND_EXEC + 1; i < METRIC_COMMAND_COUNT;
 	     i++) {
 		struct slice name =

@@ -26,8 +26,9 @@ struct resp_stat {
 	bool is_slow; /* it may take long by itself */
 	/* 1 and its enum metric_command, if it may have several keys. */
 	uint8_t command;
-	bool is_watched; /* one of both, or all are: resp_server_watch() */
-	struct resp_stat *next; /* of those with some in the turn */
+	/* Slow or multi-key, or all are watched: resp_server_watch(). */
+	bool is_watched;
+	struct resp_stat *next; /* in the list `in_turn` */
 	struct metrics_row *const *row; /* NULL: it was never counted */
 };
 
@@ -41,7 +42,7 @@ struct resp_stats {
 void resp_stats_init(struct resp_stats *stats);
 void resp_stats_deinit(struct resp_stats *stats);
 
-/* Whether each command is to be looked at, or just those that are slow. */
+/* Selects whether all commands are watched, or only slow and multi-key ones. */
 void resp_stats_watch(struct resp_stats *stats, bool all);
 
 /* Where a command is counted. */

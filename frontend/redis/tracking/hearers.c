@@ -72,7 +72,7 @@ tell(struct hearers *hearers, struct resp *hearer, bool is_for_other,
 {
 	struct stream *stream = hearer->session->stream;
 
-	/* By RESP2 only who has subscribed expects anything. */
+	/* In RESP2, only a subscriber expects unsolicited messages. */
 	if (stream == NULL || stream_is_ending(stream) ||
 	    !(hearer->client.is_resp3 ||
 		(is_for_other && hearer->client.is_subscriber)))

@@ -27,7 +27,9 @@ struct tracking_options {
 	uint32_t prefix_count;
 };
 
-/* The next prefix among the arguments behind `*index`; false: none. */
+/*
+ * Finds the next PREFIX argument after `*index`. Returns false if none is left.
+ */
 static bool
 next_prefix(const struct resp_call *call, uint32_t *index, struct slice *out)
 {

@@ -35,7 +35,7 @@ struct decoder {
 	lua_State *lua;
 	const struct cjson_settings *settings;
 	const char *text;
-	const char *next; /* behind the token */
+	const char *next; /* after the token */
 	const char *place; /* of the token, or of what is wrong with it */
 	const char *fault; /* of a T_ERROR */
 	double number; /* of a T_NUMBER or a T_BOOLEAN */
@@ -106,7 +106,7 @@ append_utf8(struct lua_buffer *string, int character)
 	lua_buffer_append(string, bytes, (size_t)more + 1);
 }
 
-/* Appends what the escape that is next stands for; NULL, or what is wrong. */
+/* Decodes and appends the next escape. Returns NULL, or an error message. */
 static const char *
 take_escape(struct decoder *decoder)
 {

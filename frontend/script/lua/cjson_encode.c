@@ -52,7 +52,7 @@ encode_number(struct encoder *encoder, double number)
 		    decimal_format((int64_t)number, text));
 		return;
 	}
-	/* The sign of NaN is no matter of JSON. */
+	/* JSON has no sign for NaN. */
 	snprintf(text, sizeof(text), "%.*g", encoder->settings->precision,
 	    isnan(number) ? (double)NAN : number);
 	append(encoder, text);

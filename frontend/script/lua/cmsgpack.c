@@ -25,7 +25,7 @@ enum {
 	TRUE = 0xc3,
 	FLOAT = 0xca,
 	DOUBLE = 0xcb,
-	UNSIGNED_8 = 0xcc, /* and behind each those of 16, 32 and 64 bits */
+	UNSIGNED_8 = 0xcc, /* each is followed by those of 16, 32 and 64 bits */
 	SIGNED_8 = 0xd0,
 	SIGNED_64 = 0xd3,
 	STRING_8 = 0xd9,

@@ -268,7 +268,7 @@ check_room(lua_State *lua, const struct input *input, size_t size)
 	    "data string too short");
 }
 
-/* Sizes that the format does not tell. */
+/* Determines a size that the format does not specify. */
 static void
 find_size(struct format *format, struct input *input)
 {
