@@ -15,7 +15,8 @@ $(call library,frontend/redis,\
     commands/resp_acl.c commands/resp_algebra.c commands/resp_bits.c \
     commands/resp_bulk.c commands/resp_bulk_pop.c commands/resp_collections.c \
     commands/resp_bulk_mutation.c commands/resp_staged.c \
-    commands/resp_commands.c commands/resp_connection.c \
+    commands/resp_commands.c commands/resp_conditional.c \
+    commands/resp_connection.c \
     commands/resp_deferred.c commands/resp_key_listing.c \
     commands/resp_multi_get.c commands/resp_ranges.c \
     commands/resp_elements.c commands/resp_queue.c commands/resp_results.c \

@@ -1,11 +1,11 @@
 #include "frontend/redis/resp_route.h"
 
-#include "common/ipc/script_message.h"
 #include "common/loop/loop.h"
 #include "frontend/core/session/session_reads.h"
 #include "frontend/core/store/write_status.h"
 #include "frontend/redis/blocking/wakeup_barrier.h"
 #include "frontend/redis/commands/resp_bulk.h"
+#include "frontend/redis/commands/resp_conditional.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/resp_exec.h"
 #include "frontend/redis/script_client/script_client.h"
@@ -138,14 +138,11 @@ static __attribute__((noinline)) enum answer
 run_transaction(struct resp *resp, struct request *request)
 {
 	struct resp_call *call = &resp->call;
-	struct script_request command = {.is_multi = true,
-	    .is_command = true,
-	    .argument_count = call->count};
 
 	if (resp->is_in_multi)
 		return resp_exec_in_worker(resp, request);
 	if ((call->command->flags & CMD_SCRIPT) == 0)
-		return script_client_submit(resp, &command, call->arguments);
+		return resp_run_as_transaction(call);
 	resp->scripts.are_expected |= resp->session->writes.count > 0;
 	return resp_call_run(call);
 }

@@ -152,6 +152,7 @@ struct filter {
 	struct slice local_address;
 	struct slice user;
 	enum client_type type;
+	int64_t age_min_s; /* MAXAGE, or 0 */
 	bool spares_asker;
 };
 
@@ -173,6 +174,9 @@ matches(const struct resp_server *server, const struct session *session,
 	int64_t id;
 
 	if (filter->type != CLIENT_ANY && filter->type != type_of(session))
+		return false;
+	if ((loop_now_ms(session->front->loop) - session->accepted_ms) / 1000 <
+	    (uint64_t)filter->age_min_s)
 		return false;
 	/* The kernel is asked for addresses: only where they matter. */
 	if (filter->address.size > 0) {
@@ -313,6 +317,14 @@ take_filter(const struct slice *options, uint32_t count, struct filter *filter,
 			if (!decimal_parse(*value, &id) || id <= 0)
 				return error_set(err, STATUS_INVALID,
 				    "ERR client-id should be greater than 0");
+		} else if (resp_is_word(word, "maxage")) {
+			if (!decimal_parse(*value, &filter->age_min_s))
+				return error_set(err, STATUS_INVALID,
+				    "ERR maxage is not an integer or out of "
+				    "range");
+			if (filter->age_min_s <= 0)
+				return error_set(err, STATUS_INVALID,
+				    "ERR maxage should be greater than 0");
 		} else if (resp_is_word(word, "addr")) {
 			filter->address = *value;
 		} else if (resp_is_word(word, "laddr")) {

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/codec/decimal.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/metrics/metrics_series.h"
 #include "common/os/clock.h"
@@ -112,42 +113,84 @@ resp_run_failover(struct resp_call *call)
 	    "the leader");
 }
 
-/*
- * What this connection wrote before is acknowledged by now, and so on all disks
- * that it has to be on; more waiting would not make it surer.
- */
-static enum answer
-write_replicas(struct resp_call *call)
+static bool
+is_clustered(struct resp_call *call)
 {
-	const struct front *front = resp_of(call)->tcp->front;
-	uint64_t quorum_size =
+	return call->identity->session != NULL &&
+	    resp_of(call)->tcp->front->reads != NULL;
+}
+
+/*
+ * Counts the other nodes that have the connection's earlier writes on disk.
+ * Those writes are acknowledged by now, so waiting would not raise the number.
+ * Returns false after writing the error.
+ */
+static bool
+count_replicas(struct resp_call *call, int64_t *count)
+{
+	const struct front *front;
+	uint64_t quorum_size;
+
+	*count = 0;
+	if (!is_clustered(call))
+		return true;
+	front = resp_of(call)->tcp->front;
+	quorum_size =
 	    metrics_file_value(settings_string(front->settings, "runtime_dir"),
 		"replicator-0", METRIC_QUORUM_SIZE);
-
-	if (quorum_size == 0)
-		return resp_refuse(call,
-		    "TRYAGAIN acknowledged writes are on a quorum, but the "
-		    "quorum size is not known yet");
-	resp_write_integer(call->out, (int64_t)quorum_size - 1);
-	return ANSWER_REPLIED;
+	*count = (int64_t)quorum_size - 1;
+	return quorum_size > 0 ||
+	    resp_reject(call,
+		"TRYAGAIN acknowledged writes are on a quorum, but the "
+		"quorum size is not known yet");
 }
 
 enum answer
 resp_run_wait(struct resp_call *call)
 {
-	int64_t wanted;
+	int64_t count;
 	int64_t ms;
 
-	if (!resp_take_integer(call, 1, &wanted) ||
-	    !resp_take_timeout(call, 2, &ms))
+	if (resp_take_integer(call, 1, &count) &&
+	    resp_take_timeout(call, 2, &ms) && count_replicas(call, &count))
+		resp_write_integer(call->out, count);
+	return ANSWER_REPLIED;
+}
+
+static bool
+syncs_before_replying(struct resp_call *call)
+{
+	const struct settings *settings = resp_of(call)->tcp->front->settings;
+
+	return is_clustered(call) || !settings_has(settings, "journal_sync") ||
+	    strcmp(settings_string(settings, "journal_sync"), "always") == 0;
+}
+
+enum answer
+resp_run_waitaof(struct resp_call *call)
+{
+	int64_t local;
+	int64_t count;
+	int64_t ms;
+
+	if (!resp_take_integer(call, 1, &local))
 		return ANSWER_REPLIED;
-	if (call->identity->session == NULL ||
-	    resp_of(call)->tcp->front->reads == NULL) {
-		/* It stands alone. */
-		resp_write_integer(call->out, 0);
+	if (local < 0 || local > 1)
+		return resp_refuse(call,
+		    "ERR value is out of range, value must between 0 and 1");
+	if (!decimal_parse(call->arguments[2], &count) || count < 0)
+		return resp_refuse(
+		    call, "ERR value is out of range, must be positive");
+	if (!resp_take_timeout(call, 3, &ms) || !count_replicas(call, &count))
 		return ANSWER_REPLIED;
-	}
-	return write_replicas(call);
+	if (local == 1 && !syncs_before_replying(call))
+		return resp_refuse(call,
+		    "ERR WAITAOF cannot be used when numlocal is set but "
+		    "journal.sync is not always.");
+	resp_write_array(call->out, 2);
+	resp_write_integer(call->out, syncs_before_replying(call));
+	resp_write_integer(call->out, count);
+	return ANSWER_REPLIED;
 }
 
 enum answer

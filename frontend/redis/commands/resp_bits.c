@@ -5,6 +5,7 @@
 #include "common/command/bit_field.h"
 #include "common/command/command.h"
 #include "common/command/limits.h"
+#include "frontend/redis/commands/resp_conditional.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/tcp_store.h"
@@ -233,7 +234,7 @@ resp_run_bitop(struct resp_call *call)
 	    !resp_is_word(call->arguments[1], words[command.delta]))
 		command.delta++;
 	if (command.delta > COMBINE_NOT)
-		return resp_refuse(call, RESP_ERROR_SYNTAX);
+		return resp_combine_bits(call);
 	if (command.delta == COMBINE_NOT && call->count != 4)
 		return resp_refuse(call,
 		    "ERR BITOP NOT must be called with a single source key.");

@@ -352,6 +352,8 @@ resp_scan_elements(struct resp_call *call, enum value_type type, unsigned parts)
 	/* What is wrong with the options counts only where there is a key. */
 	if (value.count > 0 && !resp_take_scan_options(call, 3, &page.options))
 		return ANSWER_REPLIED;
+	if (page.options.without_values)
+		page.parts = PART_MEMBER;
 	if (value.is_large && page.options.cursor <= UINT32_MAX) {
 		cursor = page.options.cursor;
 		is_read = scan_buckets(&page, &value, &cursor);

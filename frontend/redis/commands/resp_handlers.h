@@ -87,6 +87,7 @@ struct scan_options {
 	struct slice pattern;
 	int type; /* enum value_type, or SCAN_ANY_TYPE */
 	bool is_typed_away; /* TYPE names a type that no key has */
+	bool without_values; /* NOVALUES of HSCAN */
 };
 
 /*

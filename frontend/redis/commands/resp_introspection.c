@@ -141,7 +141,7 @@ write_key_range(
 
 /* Behind an argument that says how many there are. */
 static void
-write_key_count(struct resp_call *call, unsigned uses, int index)
+write_key_count(struct resp_call *call, unsigned uses, int index, int step)
 {
 	begin_key_spec(call, uses, "index");
 	resp_write_map(call->out, resp_protocol(call), 1);
@@ -149,7 +149,7 @@ write_key_count(struct resp_call *call, unsigned uses, int index)
 	begin_find_keys(call, "keynum", 3);
 	resp_write_number(call->out, "keynumidx", 0);
 	resp_write_number(call->out, "firstkey", 1);
-	resp_write_number(call->out, "keystep", 1);
+	resp_write_number(call->out, "keystep", step > 1 ? step : 1);
 }
 
 /* Behind a word; behind STREAMS half of the arguments. */
@@ -188,7 +188,7 @@ write_named_keys(struct resp_call *call, const struct resp_command *row)
 	    (row->flags & CMD_WRITE) == 0 || (uses & USE_OW) != 0 ? 2 : 3);
 	write_key_range(call, uses, row->first_key, 0, 1);
 	if ((uses & USE_OW) != 0) {
-		write_key_count(call, others, row->first_key + 1);
+		write_key_count(call, others, row->first_key + 1, 1);
 		return;
 	}
 	if (is_sort)
@@ -224,7 +224,8 @@ write_key_specs(struct resp_call *call, const struct resp_command *row)
 	if (resp_has_stream_keys(row)) {
 		write_key_word(call, uses, "STREAMS", 1);
 	} else if (first == 0) {
-		write_key_count(call, uses, (int)resp_key_count_at(row));
+		write_key_count(
+		    call, uses, (int)resp_key_count_at(row), row->key_step);
 	} else if (uses == others) {
 		write_key_range(call, uses, first, last, row->key_step);
 	} else {
@@ -243,7 +244,7 @@ write_facts(struct resp_call *call, const struct resp_command *row)
 	write_flags(call, row);
 	resp_write_integer(call->out, row->first_key);
 	resp_write_integer(call->out, row->last_key);
-	resp_write_integer(call->out, row->key_step);
+	resp_write_integer(call->out, row->first_key > 0 ? row->key_step : 0);
 	write_words(call, row->categories, true);
 	write_words(call, row->tips, false);
 	write_key_specs(call, row);

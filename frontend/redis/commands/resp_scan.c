@@ -161,6 +161,11 @@ resp_take_scan_options(
 		    resp_is_word(word, "type")) {
 			parse_type(call->arguments[i + 1], options);
 			continue;
+		} else if (resp_value_type(call->command) == VALUE_HASH &&
+		    resp_is_word(word, "novalues")) {
+			options->without_values = true;
+			i--; /* It has no value. */
+			continue;
 		}
 		return resp_reject(call, RESP_ERROR_SYNTAX);
 	}

@@ -62,13 +62,21 @@ write_rank(struct resp_call *call, bool is_backwards)
 	    false};
 	struct error err;
 	double score = 0;
+	bool with_score = call->count == 4;
 	bool found;
 
+	if (call->count > 4)
+		return resp_refuse_count(call);
+	if (with_score && !resp_is_word(call->arguments[3], "withscore"))
+		return resp_refuse(call, RESP_ERROR_SYNTAX);
 	if (!resp_open_ordered(call, 1, VALUE_SORTED_SET, &set) ||
 	    !resp_find_score(call, 1, &set, call->arguments[2], &score, &found))
 		return resp_unread(call);
 	if (!found) {
-		resp_write_null(call->out, resp_protocol(call));
+		if (with_score)
+			resp_write_null_array(call->out, resp_protocol(call));
+		else
+			resp_write_null(call->out, resp_protocol(call));
 		return ANSWER_REPLIED;
 	}
 	score_store(bytes, score);
@@ -76,9 +84,13 @@ write_rank(struct resp_call *call, bool is_backwards)
 		(void)resp_ordered_fail(call, 1, &err);
 		return resp_unread(call);
 	}
+	if (with_score)
+		resp_write_array(call->out, 2);
 	resp_write_integer(call->out,
 	    (int64_t)(is_backwards ? set.tree.count - 1 - place.rank
 				   : place.rank));
+	if (with_score)
+		resp_write_double(call->out, resp_protocol(call), score);
 	return ANSWER_REPLIED;
 }
 

@@ -273,6 +273,15 @@ find_news(struct resp_call *call, uint32_t index, uint32_t id,
 	out->range = (struct tree_range){0};
 	if (!resp_open_ordered(call, index, VALUE_STREAM, &out->stream))
 		return false;
+	/* + asks for the last entry, and is like $ if there is none. */
+	if (resp_is_word(text, "+")) {
+		if (find_range(tree, (struct stream_id){0}, STREAM_ID_LAST,
+			&out->range, &err) != STATUS_OK)
+			return resp_ordered_fail(call, index, &err);
+		if (out->range.end > out->range.from)
+			out->range.from = out->range.end - 1;
+		text = slice_of_string("$");
+	}
 	if (resp_is_word(text, "$")) {
 		if (stream_state_find(tree, &state, &err) != STATUS_OK)
 			return resp_ordered_fail(call, index, &err);

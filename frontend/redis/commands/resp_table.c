@@ -182,15 +182,17 @@ resp_keys_find(const struct resp_command *command,
 		return find_streams(arguments, count);
 	if (key_count_at(command) != 0) {
 		uint32_t first = key_count_at(command) + 1;
+		/* The keys of MSETEX alternate with values. */
+		uint32_t step = keys.step > 1 ? keys.step : 1;
 
-		keys = (struct resp_keys){first, first, .step = 1};
+		keys = (struct resp_keys){first, first, .step = step};
 		if (command->first_key > 0 &&
 		    (uint32_t)command->first_key < count)
 			keys.other = (uint32_t)command->first_key;
 		if ((command->flags & CMD_MOVABLEKEYS) != 0 && count > first &&
 		    decimal_parse(arguments[first - 1], &named) && named > 0 &&
-		    named <= count - first)
-			keys.end += (uint32_t)named;
+		    named <= (count - first) / step)
+			keys.end += (uint32_t)named * step;
 	} else if ((command->flags & CMD_MOVABLEKEYS) != 0 &&
 	    (command->flags & CMD_WRITE) != 0)
 		keys.other = find_store(command, arguments, count);
@@ -216,6 +218,21 @@ only_gets(const struct slice *arguments, uint32_t count)
 	return true;
 }
 
+bool
+resp_is_comparison(struct slice word)
+{
+	return resp_is_word(word, "ifeq") || resp_is_word(word, "ifne");
+}
+
+bool
+resp_has_comparison(const struct slice *arguments, uint32_t count)
+{
+	for (uint32_t i = 3; i + 1 < count; i++)
+		if (resp_is_comparison(arguments[i]))
+			return true;
+	return false;
+}
+
 unsigned
 resp_key_uses(const struct resp_command *command, const struct slice *arguments,
     uint32_t count, uint32_t index)
@@ -227,11 +244,16 @@ resp_key_uses(const struct resp_command *command, const struct slice *arguments,
 		return only_gets(arguments, count)
 		    ? USE_RO | USE_ACCESS
 		    : USE_RW | USE_ACCESS | USE_UPDATE;
+	/* DELEX looks at the value only if it has a condition. */
+	if ((command->uses & USE_DELETE) != 0)
+		return (count > 2 ? USE_RW : USE_RM) | USE_DELETE |
+		    USE_NO_CREATE;
 	/* Only with GET a SET tells what there was. */
 	for (uint32_t i = 3; i < count; i++)
 		if (resp_is_word(arguments[i], "get"))
 			return USE_RW | USE_ACCESS | USE_UPDATE;
-	return USE_OW | USE_UPDATE;
+	return (resp_has_comparison(arguments, count) ? USE_RW : USE_OW) |
+	    USE_UPDATE;
 }
 
 bool

@@ -126,6 +126,9 @@ enum resp_use {
 	USE_NOT_KEY = 1 << 9, /* it is none: it just has a slot, as keys have */
 	/* A write, or WATCH, never creates it. COMMAND does not report this. */
 	USE_NO_CREATE = 1 << 10,
+	/* Nor these, whose options may need a worker: resp_conditional.h. */
+	USE_COMPARED = 1 << 14, /* by IFEQ or IFNE */
+	USE_COMBINED = 1 << 15, /* by the operator in argument 1 */
 };
 
 /* Where it does something else with the first key than with the others. */
@@ -291,6 +294,12 @@ resp_keys_uses(const struct resp_command *command, bool is_first)
 /* The same with that at `index`, as its arguments say. */
 unsigned resp_key_uses(const struct resp_command *command,
     const struct slice *arguments, uint32_t count, uint32_t index);
+
+/* Returns true for the word IFEQ or IFNE. */
+bool resp_is_comparison(struct slice word);
+
+/* Returns true if one of those is among the options of a SET. */
+bool resp_has_comparison(const struct slice *arguments, uint32_t count);
 
 /* Whether an argument may be, or contain, a secret. */
 bool resp_is_secret(const struct slice *arguments, uint32_t index);

@@ -8,6 +8,7 @@
 #include "common/codec/append.h"
 #include "common/metrics/metrics.h"
 #include "frontend/core/expiry/notice_classes.h"
+#include "frontend/redis/commands/resp_conditional.h"
 #include "frontend/redis/commands/resp_slots.h"
 #include "frontend/redis/commands/resp_transaction_private.h"
 #include "frontend/redis/commands/resp_watch.h"
@@ -231,7 +232,8 @@ classify(struct resp_transaction *transaction, const struct resp_call *call)
 	bool is_local = transaction_step_is_local(call);
 
 	transaction->needs_worker |= command->route == ROUTE_TRANSACTION ||
-	    (flags & CMD_SCRIPT_CACHE) != 0;
+	    (flags & CMD_SCRIPT_CACHE) != 0 ||
+	    (call->count > 3 && resp_options_need_worker(call));
 	transaction->writes |=
 	    transaction->needs_worker || transaction_step_writes(call);
 	transaction->scans_keys |= !is_local && command->route == ROUTE_READ &&

@@ -5,10 +5,12 @@
 #include <string.h>
 
 #include "common/base/check.h"
+#include "common/codec/decimal.h"
 #include "common/codec/extended.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
 #include "frontend/redis/commands/resp_bulk.h"
+#include "frontend/redis/commands/resp_conditional.h"
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/tcp_store.h"
@@ -134,6 +136,47 @@ take_set_option(
 	return false;
 }
 
+/* Completes a PUT from the options. Returns false after writing the error. */
+static inline bool
+apply_set_options(struct resp_call *call, const struct set_options *options,
+    struct command *command)
+{
+	command->flags = options->flags;
+	if (options->expiry != 0 &&
+	    !take_expiry(
+		call, options->expiry, &expiry_forms[options->form], command))
+		return false;
+	if (options->flags & COMMAND_RETURN_OLD)
+		call->form = PENDING_OLD;
+	return true;
+}
+
+/* Parses a SET again, whose options are invalid unless IFEQ or IFNE is one. */
+static __attribute__((noinline, cold)) enum answer
+set_with_comparison(struct resp_call *call)
+{
+	struct command command = on_key(call, COMMAND_PUT, call->arguments[2]);
+	struct set_options options = {0};
+	uint32_t condition = 0;
+
+	for (uint32_t i = 3; i < call->count; i++) {
+		struct slice word = call->arguments[i];
+
+		if (resp_is_comparison(word) && i + 1 < call->count &&
+		    (condition == 0 ||
+			resp_is_word(word, "ifeq") ==
+			    resp_is_word(call->arguments[condition], "ifeq")))
+			condition = i++;
+		else if (!take_set_option(call, &i, &options))
+			return resp_refuse(call, RESP_ERROR_SYNTAX);
+	}
+	if ((options.flags & (COMMAND_IF_ABSENT | COMMAND_IF_PRESENT)) != 0)
+		return resp_refuse(call, RESP_ERROR_SYNTAX);
+	return apply_set_options(call, &options, &command)
+	    ? resp_set_if(call, &command, condition)
+	    : ANSWER_REPLIED;
+}
+
 enum answer
 resp_run_set(struct resp_call *call)
 {
@@ -142,15 +185,10 @@ resp_run_set(struct resp_call *call)
 
 	for (uint32_t i = 3; i < call->count; i++)
 		if (!take_set_option(call, &i, &options))
-			return resp_refuse(call, RESP_ERROR_SYNTAX);
-	command.flags = options.flags;
-	if (options.expiry != 0 &&
-	    !take_expiry(
-		call, options.expiry, &expiry_forms[options.form], &command))
-		return ANSWER_REPLIED;
-	if (options.flags & COMMAND_RETURN_OLD)
-		call->form = PENDING_OLD;
-	return queue(call, &command);
+			return set_with_comparison(call);
+	return apply_set_options(call, &options, &command)
+	    ? queue(call, &command)
+	    : ANSWER_REPLIED;
 }
 
 enum answer
@@ -347,6 +385,54 @@ resp_run_mset(struct resp_call *call)
 	if (call->count % 2 == 0)
 		return resp_refuse_count(call);
 	return queue_each(call, COMMAND_PUT, 2);
+}
+
+/* Adds a copy of `command` for each pair of MSETEX, before argument `end`. */
+static bool
+add_pairs(struct resp_call *call, struct command command, uint32_t end)
+{
+	for (uint32_t i = 2; i < end; i += 2) {
+		command.key = call->arguments[i];
+		if (command.op == COMMAND_PUT)
+			command.value = call->arguments[i + 1];
+		if (!batch_builder_add(call->batch, &command))
+			return false;
+	}
+	return true;
+}
+
+enum answer
+resp_run_msetex(struct resp_call *call)
+{
+	struct command put = {.op = COMMAND_PUT, .database = call->database};
+	struct command check = {
+	    .op = COMMAND_CHECK, .database = call->database};
+	struct set_options options = {0};
+	int64_t pairs;
+	uint32_t end;
+
+	if (!decimal_parse(call->arguments[1], &pairs) || pairs < 1 ||
+	    pairs > INT32_MAX)
+		return resp_refuse(call, "ERR invalid numkeys value");
+	if (pairs > (call->count - 2) / 2)
+		return resp_refuse(call, "ERR wrong number of key-value pairs");
+	end = 2 + 2 * (uint32_t)pairs;
+	for (uint32_t i = end; i < call->count; i++)
+		if (!take_set_option(call, &i, &options) ||
+		    (options.flags & COMMAND_RETURN_OLD) != 0)
+			return resp_refuse(call, RESP_ERROR_SYNTAX);
+	check.flags = options.flags & (COMMAND_IF_ABSENT | COMMAND_IF_PRESENT);
+	options.flags &= ~check.flags;
+	if (!apply_set_options(call, &options, &put))
+		return ANSWER_REPLIED;
+	for (uint32_t i = 2; i < end; i += 2)
+		if (!resp_check_key(call, i) ||
+		    !resp_check_value(call, call->arguments[i + 1]))
+			return ANSWER_REPLIED;
+	/* A key may be named twice, so all checks precede all writes. */
+	return resp_queued(call,
+	    (check.flags == 0 || add_pairs(call, check, end)) &&
+		add_pairs(call, put, end));
 }
 
 enum answer

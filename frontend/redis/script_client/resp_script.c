@@ -6,6 +6,7 @@
 #include "common/codec/decimal.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
+#include "frontend/redis/commands/resp_conditional.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/script_text.h"
 #include "frontend/redis/protocol/resp_writer.h"
@@ -14,6 +15,16 @@
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/tcp/tcp_shared.h"
 #include "frontend/tcp/tcp_store.h"
+
+enum answer
+resp_run_as_transaction(struct resp_call *call)
+{
+	const struct script_request request = {.is_multi = true,
+	    .is_command = true,
+	    .argument_count = call->count};
+
+	return script_client_submit(resp_of(call), &request, call->arguments);
+}
 
 enum answer
 resp_run_eval(struct resp_call *call)

@@ -15,6 +15,17 @@ SET k v <EX|PX> <100000|100000|0|-1|x|99999999999999999> [<KEEPTTL|GET|NX|EX>]
 SET k v <EX|PX> <100000> [<GET|NX|XX>]
 SET k v <EXAT|PXAT> <99999999999|1|0|-1> [<XX>]
 SET <new|c> v <NX> [<GET>]
+SET k v <IFEQ|IFNE> v [<GET>]
+SET k known [<GET|NX>] <IFEQ|IFNE> known [<GET|KEEPTTL|IFEQ>]
+SET k known <IFEQ|IFNE> known <EX|PX> <100000|100000|0|x>
+SET k known <IFEQ|IFNE> known <EXAT|PXAT> <99999999999999|1>
+SET k known
+DELEX k
+DELEX k <IFEQ|IFNE> known
+DELIFEQ k known
+MSETEX <1|1|1|2|0|x> k v [<NX|XX|GET>] [<KEEPTTL|NX>]
+MSETEX <2> k v k v [<NX|XX>] <EX|PX> <100000|100000|0|x>
+MSETEX <2> k v k v <EXAT|PXAT> <99999999999999|1|-1> [<XX|KEEPTTL>]
 GET k
 GET k
 UNLINK k k
@@ -57,6 +68,7 @@ SETBIT k s <0|1|1|2|x>
 SETBIT k <7|100|300|-1|x> <0|1>
 BITOP <AND|OR|XOR|NOT|foo> k k
 BITOP <AND|OR|XOR|NOT> k {k}
+BITOP <DIFF|DIFF1|ANDOR|ONE> k k [k] [k]
 BITFIELD k
 BITFIELD k b b
 BITFIELD k <OVERFLOW> <SAT|WRAP|FAIL> <INCRBY> <u8|i5|i64> <0|3> <1|20|-3|300>
@@ -116,6 +128,7 @@ HINCRBYFLOAT H <n|f> <0.1|1e3|-2.5|x|inf|nan|1e-30>
 HINCRBYFLOAT H m v
 HSCAN H 0 [MATCH,<*|m*|x>]
 HSCAN H <0|0|x> <COUNT> <10000|10000|0|x> [TYPE,<hash>]
+HSCAN H 0 <NOVALUES> [MATCH,<*|m*>]
 HRANDFIELD H
 HRANDFIELD H <1|1000|-3|0|x|-9223372036854775808> [<WITHVALUES|foo>]
 HRANDFIELD H <1|5|-3> <WITHVALUES>
@@ -223,7 +236,7 @@ ZSCORE zset m
 ZMSCORE zset {m}
 ZRANK zset m [<WITHSCORE>]
 ZRANK zset m
-ZREVRANK zset m
+ZREVRANK zset m [<WITHSCORE>]
 ZCOUNT zset scores
 ZLEXCOUNT lex span
 ZRANGE zset s s [<WITHSCORES>]
@@ -330,6 +343,8 @@ XDEL stream {entry}
 XDEL stream {entry}
 XREAD [COUNT,<1|2|100|0|x>] streams
 XREAD [COUNT,<1|2|100>] streams
+XREAD [COUNT,<1|2>] <STREAMS> stream stream <+> <+|0|$>
+XREAD <BLOCK> <1> <STREAMS> stream <0>
 XINFO <STREAM> stream
 XINFO <STREAM> stream <FULL> [COUNT,<1|5|0|x>]
 XINFO <HELP|foo>

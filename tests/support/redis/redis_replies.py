@@ -92,6 +92,8 @@ def outline_of(command):
             return b"places"
     elif name in (b"sort", b"sort_ro") and b"NOSORT" in options:
         return b"unsorted"
+    elif name == b"hscan" and b"NOVALUES" in options:
+        return b"sscan"
     elif name == b"xtrim" and b"~" in options:
         return b"xtrim about"
     return name
@@ -172,10 +174,12 @@ def without_dumps(reply):
 
 
 def without_newer_details(name, reply):
-    """Hides what the newer servers have changed in the replies that show a
-    value: the digits of scores, and the fields of XINFO STREAM."""
+    """Hides what the newer servers have changed in older replies: the digits
+    of scores, the fields of XINFO STREAM, and the wording of some errors."""
     if references.current() not in references.NEWER:
         return reply
+    if reply.startswith(b"-"):  # Valkey's errors do not name Redis.
+        return reply.replace(b"Redis command", b"command")
     if name.startswith(b"z"):
         return SCORE.sub(lambda found: b",%r\r\n" % (float(found[1]) + 0.0),
                          reply)

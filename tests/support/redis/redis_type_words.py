@@ -28,6 +28,10 @@ class TypeWords(Words):
         return [self.rarely((b"0", b"0", b"1", b"3"), (b"-1", b"50", b"x")),
                 self.rarely((b"1", b"2", b"10", b"-1"), (b"0", b"-5", b"x"))]
 
+    def known(self):
+        """One of so few values that a string often has it."""
+        return pick(self.chosen, b"", b"x", b"hello")
+
     # Lists.
 
     def list(self):

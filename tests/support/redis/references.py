@@ -25,8 +25,19 @@ NEWER = REDIS_8 + VALKEY
 ANY = ".*"
 ROWS = [
     ("client", "(no-touch|setinfo)( .*)?", ("8.0", *REDIS_8)),
-    # kvstore lacks these, and the newer servers would not refuse them.
-    ("zrank zrevrank", r"\S+ \S+ .+", ()),
+    ("client", "kill( .*)? maxage .*", REDIS_8),
+    ("bitop", "(diff|diff1|andor|one)( .*)?", REDIS_8),
+    # The error for an unknown condition lists those that Redis has.
+    ("delex", r"\S+ (?!if(eq|ne) )\S+ \S+", ()),
+    ("delex msetex waitaof", ANY, REDIS_8),
+    ("delifeq", ANY, VALKEY),
+    ("hscan", ".* novalues( .*)?", REDIS_8),
+    # Redis 8.8 accepts NX or XX after a comparison, though not before it.
+    ("set", ".* if(eq|ne) .*(nx|xx)( .*)?", ()),
+    ("set", ".* if(eq|ne)( .*)?", REDIS_8),
+    ("xread", r".* \+( .*)?", REDIS_8),
+    # Their arity has changed, so COMMAND INFO is that of Redis 8.8 too.
+    ("zrank zrevrank", r"|\S+ \S+ .+", REDIS_8),
     # Consumer groups
     ("xack xautoclaim xclaim xgroup xpending xreadgroup", ANY,
      DEBIAN + REDIS_8),
@@ -91,6 +102,8 @@ def is_available(command):
 def describes(name):
     """Whether COMMAND INFO is compared for a command, or "container|name".
     The oldest reference of the name without arguments has its metadata."""
+    if name in (b"waitaof", b"client|no-touch", b"client|setinfo"):
+        return False  # Their flags are those of Redis 7.2.
     return current() == references_of(name.split(b"|"))[0]
 
 
