@@ -34,10 +34,10 @@
 /* A letter each. */
 #define FLAGS_BYTES 16
 
-/* So many are looked at in one turn: the kernel is asked about each. */
+/* Clients examined per loop iteration: each one costs system calls. */
 #define CLIENTS_AT_ONCE 32
 
-/* Its number on the node. */
+/* Returns the session's client ID, which is unique on the node. */
 static uint64_t
 number_of(const struct resp_server *server, const struct session *session)
 {
@@ -215,8 +215,8 @@ take_type(struct slice word, struct filter *filter, struct error *err)
 }
 
 /*
- * Of the clients whom the answer at hand is about, the one behind `session`;
- * NULL: that was the last one, or others have their turn now.
+ * Returns the next client after `session` that matches the filter. Returns NULL
+ * at the end, or when the answer must continue in another loop iteration.
  */
 static struct session *
 next_client(struct resp_server *server, const struct filter *filter,
@@ -239,7 +239,7 @@ next_client(struct resp_server *server, const struct filter *filter,
 	return NULL;
 }
 
-/* Arguments: a type, or the numbers of those that are wanted; none: all. */
+/* Arguments: a client type, or the IDs of the wanted clients; none for all. */
 void
 resp_part_clients(struct resp_server *server, const struct slice *arguments,
     uint32_t count, struct buffer *out)
@@ -349,8 +349,9 @@ take_filter(const struct slice *options, uint32_t count, struct filter *filter,
 }
 
 /*
- * Arguments: who asks, and the options of the command. Answers with a byte for
- * each that is killed; the asker, who is to hear of it, kills himself.
+ * Arguments: the caller's client ID, and the options of CLIENT KILL. Replies
+ * with one byte per killed client. The caller is only marked, and closes its
+ * own connection after it has its reply.
  */
 void
 resp_part_kill(struct resp_server *server, const struct slice *arguments,

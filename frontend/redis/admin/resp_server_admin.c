@@ -1,6 +1,6 @@
 /*
- * Commands for administrators of Redis: what they ask for is answered where it
- * is true here, and else refused with what to do instead.
+ * Redis administration commands. Those that apply to this server are answered.
+ * The others are refused, with advice on what to do instead.
  */
 #include <ctype.h>
 #include <inttypes.h>
@@ -43,7 +43,7 @@ resp_run_lastsave(struct resp_call *call)
 	return ANSWER_REPLIED;
 }
 
-/* Whoever saves wants a file that he can copy: so it is not just "OK". */
+/* A caller of SAVE expects a file to copy, so "OK" would be misleading. */
 enum answer
 resp_run_save(struct resp_call *call)
 {

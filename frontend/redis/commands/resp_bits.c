@@ -17,8 +17,9 @@
 	"is not supported but i64 is."
 
 /*
- * Takes the place of a bit, or, behind a #, that of so many fields of `width`.
- * It is below BIT_FIELD_OFFSETS. False after it has written the error.
+ * Parses a bit offset, or with the prefix '#' an index of fields of `width`
+ * bits. The offset is below BIT_FIELD_OFFSETS. Returns false after writing the
+ * error.
  */
 static bool
 take_offset(
@@ -128,9 +129,9 @@ take_overflow(struct resp_call *call, uint32_t index, struct bit_field *field)
 }
 
 /*
- * Takes the subcommands of BITFIELD; *writes if one does. False after it has
- * written the error. Only reads alone may look behind the largest value: the
- * release before this one does not apply a write that does.
+ * Parses the subcommands of BITFIELD, and sets *writes if one writes. Returns
+ * false after writing the error. Only a read-only call may reach beyond the
+ * largest value: the previous release does not apply a write that does.
  */
 static bool
 take_fields(struct resp_call *call, struct buffer *list, bool *writes)
@@ -316,7 +317,7 @@ take_part(
 	return true;
 }
 
-/* The bits of a byte that are in the part, as they stand. */
+/* Returns a byte with the bits outside the part cleared. */
 static uint8_t
 byte_of(struct slice value, const struct part *part, int64_t index)
 {
@@ -368,7 +369,7 @@ find_bit(struct slice value, const struct part *part, int64_t wanted)
 	return part->end;
 }
 
-/* Behind its end a value has bits that are not set, unless an end was named. */
+/* A value is treated as padded with zero bits, unless an end was given. */
 enum answer
 resp_run_bitpos(struct resp_call *call)
 {

@@ -17,10 +17,7 @@
 /* The least that an element takes in a reply. */
 #define SHORTEST_BULK 6
 
-/*
- * Values of more bytes are not read as a whole where clients wait for each
- * other.
- */
+/* Larger values are not read whole on a frontend's event loop. */
 #define HERE_BYTES_MAX (256u << 10)
 
 /* Reading */
@@ -53,7 +50,7 @@ resp_open_value(struct resp_call *call, uint32_t index, enum value_type type,
 	return resp_reject_limit(call, RESP_ERROR_DAMAGED);
 }
 
-/* Puts the whole value in the place of its head; false likewise. */
+/* Replaces a large value's head by the whole value. False on error or wait. */
 static bool
 complete(struct resp_call *call, uint32_t index, struct tcp_entry *entry)
 {
@@ -267,7 +264,7 @@ resp_run_each(
 
 /* Scanning */
 
-/* What a page shows, and how much of it. */
+/* One page of HSCAN, SSCAN or ZSCAN. */
 struct scan_page {
 	struct resp_call *call;
 	struct scan_options options;
@@ -290,8 +287,9 @@ scan_element(struct scan_page *page, const struct element *element)
 }
 
 /*
- * Shows the buckets from the cursor on, until so many elements were looked at.
- * Part of the first may have been shown before it was joined with another.
+ * Scans the buckets from the cursor on, until COUNT elements were examined.
+ * Part of the first bucket may have been returned before it was merged with
+ * another.
  */
 static bool
 scan_buckets(
@@ -349,7 +347,7 @@ resp_scan_elements(struct resp_call *call, enum value_type type, unsigned parts)
 	if (!resp_take_cursor(call, 2, &page.options) ||
 	    !resp_open_value(call, 1, type, &value))
 		return resp_unread(call);
-	/* What is wrong with the options counts only where there is a key. */
+	/* Invalid options are an error only if the key exists. */
 	if (value.count > 0 && !resp_take_scan_options(call, 3, &page.options))
 		return ANSWER_REPLIED;
 	if (page.options.without_values)
@@ -438,7 +436,7 @@ write_randoms_header(struct resp_call *call, uint64_t count, unsigned parts)
 							     : count);
 }
 
-/* So many, of which some may be the same. */
+/* Replies with `count` random elements, which may repeat. */
 static enum answer
 write_any(struct resp_call *call, struct packed packed, uint64_t count,
     unsigned parts)

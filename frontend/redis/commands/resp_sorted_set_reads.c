@@ -205,7 +205,7 @@ resp_run_zrangestore(struct resp_call *call)
 	if (!resp_check_key(call, 1) ||
 	    !resp_take_range(call, 3, RANGE_TO_STORE, &wanted))
 		return ANSWER_REPLIED;
-	/* What the script has written so far the store shows, too. */
+	/* Read from the store, which includes the script's earlier writes. */
 	call->batch = NULL;
 	is_found = resp_open_ordered(call, 2, VALUE_SORTED_SET, &set) &&
 	    resp_find_range(call, 2, &set, &wanted, &range);

@@ -8,7 +8,7 @@
 
 /* Ids */
 
-/* As Redis does it: a plus and zeroes may stand before a number. */
+/* As in Redis, a number may have a plus sign and leading zeroes. */
 static bool
 parse_number(struct slice text, uint64_t *out)
 {
@@ -98,7 +98,10 @@ resp_write_stream_entries(struct resp_call *call, uint32_t index, size_t mark,
 	return resp_write_range(call, &listing, stream, range);
 }
 
-/* At most so many entries of a range, 0: all; if backwards the last ones. */
+/*
+ * Limits a range to its first `count` entries, or its last if it is backwards.
+ * 0 means no limit.
+ */
 static void
 limit_range(struct tree_range *range, int64_t count)
 {
@@ -208,7 +211,7 @@ resp_run_xrange(struct resp_call *call)
 	    : resp_unread(call);
 }
 
-/* Reading behind ids */
+/* XREAD */
 
 static bool
 take_streams(struct resp_call *call, struct resp_stream_read *out)
@@ -259,7 +262,7 @@ resp_take_stream_read(struct resp_call *call, struct resp_stream_read *out)
 	return resp_reject(call, RESP_ERROR_SYNTAX);
 }
 
-/* Finds what the stream at argument `index` has behind the id at another. */
+/* Finds the entries of the stream at argument `index` after the ID at `id`. */
 static bool
 find_news(struct resp_call *call, uint32_t index, uint32_t id,
     struct resp_stream_news *out)

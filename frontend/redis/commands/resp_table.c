@@ -31,9 +31,7 @@ const struct resp_command resp_commands[] = {
 #include "frontend/redis/table/redis_commands.def"
 };
 
-/*
- * A byte for each name, in any case: most rows need not be looked at.
- */
+/* A case-insensitive hash byte of each name, which rules out most rows. */
 #define HINT(size, first, middle, last)                    \
 	((uint8_t)(7u * (size) + 31u * ((first) | 0x20u) + \
 	    113u * ((middle) | 0x20u) + 5u * ((last) | 0x20u)))
@@ -116,7 +114,7 @@ resp_subcommand_next(
 	return NULL;
 }
 
-/* The keys of an XREAD: half of what stands behind STREAMS. */
+/* Finds the keys of an XREAD: the first half of the arguments after STREAMS. */
 static struct resp_keys
 find_streams(const struct slice *arguments, uint32_t count)
 {
@@ -132,20 +130,20 @@ find_streams(const struct slice *arguments, uint32_t count)
 	return keys;
 }
 
-/* Behind which argument so many keys follow; 0: it says no number. */
+/* Returns the index of the numkeys argument, or 0 if there is none. */
 static uint32_t
 key_count_at(const struct resp_command *command)
 {
 	if (command->first_key == 0)
 		return resp_key_count_at(command);
-	/* Its first key is what it writes; how many it reads stands behind. */
+	/* The first key is the destination, and numkeys follows it. */
 	return (command->flags & CMD_MOVABLEKEYS) != 0 &&
 		(command->uses & USE_OW) != 0
 	    ? (uint32_t)command->first_key + 1
 	    : 0;
 }
 
-/* The key behind the last STORE, of commands that may have one. */
+/* Finds the key after the last STORE, for commands with that option. */
 static uint32_t
 find_store(const struct resp_command *command, const struct slice *arguments,
     uint32_t count)
@@ -248,7 +246,7 @@ resp_key_uses(const struct resp_command *command, const struct slice *arguments,
 	if ((command->uses & USE_DELETE) != 0)
 		return (count > 2 ? USE_RW : USE_RM) | USE_DELETE |
 		    USE_NO_CREATE;
-	/* Only with GET a SET tells what there was. */
+	/* SET reveals the old value only with GET. */
 	for (uint32_t i = 3; i < count; i++)
 		if (resp_is_word(arguments[i], "get"))
 			return USE_RW | USE_ACCESS | USE_UPDATE;

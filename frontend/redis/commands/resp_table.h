@@ -38,13 +38,13 @@ enum resp_flag {
 	CMD_NO_MANDATORY_KEYS = 1 << 14,
 	CMD_ALLOW_BUSY = 1 << 15,
 	CMD_MOVABLEKEYS = 1 << 16,
-	/* No client is told of the others. */
+	/* COMMAND does not report the remaining flags. */
 	CMD_CONTAINER = 1 << 17, /* the next argument names a subcommand */
 	CMD_SCRIPT = 1 << 18, /* the workers for scripts do it */
 	CMD_IN_SCRIPTS = 1 << 19, /* scripts may run it, though it has no key */
 	CMD_AT_ONCE = 1 << 20, /* a MULTI does not queue it */
-	CMD_LOGS_IN = 1 << 21, /* it changes who the client is */
-	/* It shows what others do, so only those see it who have all rights. */
+	CMD_LOGS_IN = 1 << 21, /* it changes the client's user */
+	/* It shows other clients' requests, so it needs all rights. */
 	CMD_SHOWS_ALL = 1 << 22,
 	/* Which keys it is about, where they are not among its arguments. */
 	CMD_LISTS = 1 << 23, /* those that match a pattern */
@@ -112,7 +112,7 @@ enum resp_route {
 	ROUTE_TRANSACTION,
 };
 
-/* What a command does with a key; told likewise. */
+/* How a command uses a key. COMMAND reports these flags too. */
 enum resp_use {
 	USE_RO = 1 << 0,
 	USE_RW = 1 << 1,
@@ -123,7 +123,7 @@ enum resp_use {
 	USE_INSERT = 1 << 6,
 	USE_DELETE = 1 << 7,
 	USE_VARIABLE = 1 << 8, /* that depends on its other arguments */
-	USE_NOT_KEY = 1 << 9, /* it is none: it just has a slot, as keys have */
+	USE_NOT_KEY = 1 << 9, /* not a key, but it has a hash slot */
 	/* A write, or WATCH, never creates it. COMMAND does not report this. */
 	USE_NO_CREATE = 1 << 10,
 	/* Nor these, whose options may need a worker: resp_conditional.h. */
@@ -192,15 +192,15 @@ const struct resp_command *
 resp_command_find(const char *container, struct slice name);
 
 /*
- * What the arguments name: a command or a subcommand; the container alone, if
- * it has no such subcommand; NULL for neither.
+ * Returns the command or subcommand that the arguments name. Returns the
+ * container for an unknown subcommand, and NULL for an unknown command.
  */
 const struct resp_command *
 resp_command_of(const struct slice *arguments, uint32_t count);
 
 /*
- * The subcommand of a container behind `last`, or its first for NULL; NULL at
- * the end, and for what is no container.
+ * Returns the container's subcommand after `last`, or its first for NULL.
+ * Returns NULL at the end, or if the command is not a container.
  */
 const struct resp_command *resp_subcommand_next(
     const struct resp_command *container, const struct resp_command *last);
@@ -212,7 +212,7 @@ resp_is_unnamed(const struct resp_command *command, uint32_t count)
 	return (command->flags & CMD_CONTAINER) != 0 && count > 1;
 }
 
-/* Whether so many arguments are right. */
+/* Returns true if `count` arguments match the command's arity. */
 static inline bool
 resp_command_takes(const struct resp_command *command, uint32_t count)
 {
@@ -237,7 +237,7 @@ resp_has_stream_keys(const struct resp_command *command)
 /* Where the keys of a script begin, or its own arguments. */
 #define SCRIPT_ARGUMENTS 3u
 
-/* Which argument says how many keys follow it, where that is told. */
+/* Returns the index of the numkeys argument, for a command that has one. */
 static inline uint32_t
 resp_key_count_at(const struct resp_command *command)
 {
@@ -266,7 +266,7 @@ resp_keys_have(const struct resp_keys *keys, uint32_t index)
 		(index - keys->first) % keys->step == 0);
 }
 
-/* The key behind argument `last`, 0 for the first; 0: there is none. */
+/* Returns the index of the next key after `last` (0 to start), or 0 if none. */
 static inline uint32_t
 resp_keys_next(const struct resp_keys *keys, uint32_t last)
 {
@@ -283,7 +283,7 @@ resp_keys_next(const struct resp_keys *keys, uint32_t last)
 struct resp_keys resp_keys_find(const struct resp_command *command,
     const struct slice *arguments, uint32_t count);
 
-/* What a command does with its first key, or with the others. */
+/* Returns how a command uses its first key, or its other keys. */
 static inline unsigned
 resp_keys_uses(const struct resp_command *command, bool is_first)
 {
@@ -291,7 +291,7 @@ resp_keys_uses(const struct resp_command *command, bool is_first)
 						    : command->uses >> 16;
 }
 
-/* The same with that at `index`, as its arguments say. */
+/* Returns how a command with these arguments uses the key at `index`. */
 unsigned resp_key_uses(const struct resp_command *command,
     const struct slice *arguments, uint32_t count, uint32_t index);
 
