@@ -296,7 +296,7 @@ bool
 script_publication_take(struct slice *bytes, struct script_publication *out)
 {
 	struct script_refusal next;
-	uint8_t is_sharded;
+	uint8_t is_sharded = 0;
 
 	while (script_refusal_take(bytes, &next)) {
 		if (next.access != SCRIPT_PUBLISHED ||

@@ -710,8 +710,8 @@ on_lost(void *context)
 
 	if (runner->state == RUNNER_SLOW) {
 		end_slow(runner,
-		    "the script exceeded its time limit, and its worker was "
-		    "killed");
+		    "the script's worker has died: the script exceeded its "
+		    "time limit, or the worker ran out of memory");
 		return;
 	}
 	release(runner, &calls);
