@@ -8,6 +8,10 @@
 #include "frontend/redis/commands/resp_scores.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
+/* Matches beyond COUNT are dropped once there are this many, or this large. */
+#define SURPLUS_COUNT_MIN 1024
+#define SURPLUS_BYTES_MIN (8u << 20)
+
 /* Which command it is; of each one writes, and one only reads. */
 enum form {
 	FORM_RADIUS, /* around a place */
@@ -20,7 +24,7 @@ struct near {
 	struct geo_place place;
 	double score;
 	double distance;
-	uint32_t number;
+	uint64_t number; /* in the order of the search */
 };
 
 struct search {
@@ -41,10 +45,12 @@ struct search {
 	bool takes_any;
 	int order; /* 1: the nearest first; -1: the farthest; 0: as they come */
 	int64_t count; /* 0: all */
-	struct arena memory;
+	struct arena memory; /* of the members */
+	struct buffer matches; /* holds `found` */
 	struct near *found;
 	uint32_t found_count;
-	uint32_t capacity;
+	uint64_t match_count; /* including those that COUNT has dropped */
+	size_t member_bytes; /* in `found` */
 };
 
 /* Options */
@@ -252,32 +258,6 @@ take_call(struct search *search)
 
 /* Searching */
 
-static bool
-look_at(void *context, uint64_t rank, const struct element *element)
-{
-	struct search *search = context;
-	struct near near = {
-	    .score = score_load(element->value), .number = search->found_count};
-
-	near.place = geo_place_of(near.score);
-	if (!geo_area_has(&search->area, near.place, &near.distance))
-		return true;
-	if (search->found_count == search->capacity) {
-		struct near *old = search->found;
-
-		search->capacity = 2 * search->capacity + 16;
-		search->found = arena_new(
-		    &search->memory, search->capacity * sizeof(*search->found));
-		if (old != NULL)
-			memcpy(search->found, old,
-			    search->found_count * sizeof(*old));
-	}
-	near.member = arena_dup(&search->memory, element->member);
-	search->found[search->found_count++] = near;
-	return !search->takes_any ||
-	    search->found_count < (uint64_t)search->count;
-}
-
 static int
 compare(const void *a, const void *b, void *context)
 {
@@ -291,6 +271,74 @@ compare(const void *a, const void *b, void *context)
 	return x->number < y->number ? -1 : x->number > y->number;
 }
 
+/* Sorts the matches, and keeps only the first COUNT. */
+static void
+keep_best(struct search *search)
+{
+	struct arena kept = {0};
+
+	if (search->order != 0 && search->found_count > 0)
+		qsort_r(search->found, search->found_count,
+		    sizeof(*search->found), compare, search);
+	if (search->count == 0 || search->found_count <= search->count)
+		return;
+	search->found_count = (uint32_t)search->count;
+	search->matches.end = search->matches.start +
+	    search->found_count * sizeof(*search->found);
+	search->member_bytes = 0;
+	for (uint32_t i = 0; i < search->found_count; i++) {
+		struct slice *member = &search->found[i].member;
+
+		*member = arena_dup(&kept, *member);
+		search->member_bytes += member->size;
+	}
+	arena_deinit(&search->memory);
+	search->memory = kept;
+}
+
+/* Waiting for twice COUNT matches keeps the sorting at O(log COUNT) each. */
+static bool
+has_surplus(const struct search *search)
+{
+	return search->count > 0 && search->found_count / 2 >= search->count &&
+	    (search->found_count >= SURPLUS_COUNT_MIN ||
+		search->member_bytes >= SURPLUS_BYTES_MIN);
+}
+
+/* Matches that COUNT will drop may take as much memory as the result. */
+static bool
+is_too_large(const struct search *search)
+{
+	bool has_extra =
+	    search->count > 0 && search->found_count > search->count;
+
+	return search->member_bytes >
+	    (has_extra ? 2 : 1) * (size_t)RESP_REPLY_BYTES_MAX;
+}
+
+static bool
+look_at(void *context, uint64_t rank, const struct element *element)
+{
+	struct search *search = context;
+	struct near near = {
+	    .score = score_load(element->value), .number = search->match_count};
+
+	near.place = geo_place_of(near.score);
+	if (!geo_area_has(&search->area, near.place, &near.distance))
+		return true;
+	near.member = arena_dup(&search->memory, element->member);
+	buffer_append(&search->matches, &near, sizeof(near));
+	search->found = (struct near *)(void *)search->matches.data;
+	search->found_count++;
+	search->match_count++;
+	search->member_bytes += near.member.size;
+	if (has_surplus(search))
+		keep_best(search);
+	return !is_too_large(search) &&
+	    (!search->takes_any ||
+		search->found_count < (uint64_t)search->count);
+}
+
 static bool
 find(struct search *search)
 {
@@ -300,6 +348,9 @@ find(struct search *search)
 	    : geo_area_cover(&search->area, ranges);
 	struct error err;
 
+	/* COUNT without an order selects the nearest. */
+	if (search->order == 0 && search->count > 0 && !search->takes_any)
+		search->order = 1;
 	for (unsigned i = 0; i < count; i++) {
 		uint8_t scores[2][SCORE_BYTES];
 		const struct sorted_set_range range = {
@@ -319,15 +370,13 @@ find(struct search *search)
 			&err) != STATUS_OK)
 			return resp_ordered_fail(
 			    search->call, search->key, &err);
+		if (is_too_large(search))
+			return resp_reject_limit(search->call,
+			    "ERR the result would have over %u bytes; use a "
+			    "smaller area or COUNT",
+			    RESP_REPLY_BYTES_MAX);
 	}
-	/* The nearest are wanted, if not all. */
-	if (search->order == 0 && search->count > 0 && !search->takes_any)
-		search->order = 1;
-	if (search->order != 0 && search->found_count > 0)
-		qsort_r(search->found, search->found_count,
-		    sizeof(*search->found), compare, search);
-	if (search->count > 0 && search->found_count > search->count)
-		search->found_count = (uint32_t)search->count;
+	keep_best(search);
 	return true;
 }
 
@@ -403,6 +452,7 @@ run(struct resp_call *call, enum form form)
 	else if (is_read)
 		write_found(&search);
 	arena_deinit(&search.memory);
+	buffer_deinit(&search.matches);
 	return answer;
 }
 
