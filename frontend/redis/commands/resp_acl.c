@@ -401,7 +401,7 @@ resp_run_acl_deluser(struct resp_call *call)
 	return answer;
 }
 
-/* ACL CAT and ACL DRYRUN */
+/* ACL CAT, ACL GENPASS and ACL DRYRUN */
 
 enum answer
 resp_run_acl_cat(struct resp_call *call)
