@@ -10,6 +10,7 @@
 #include "common/command/bit_field.h"
 #include "common/command/limits.h"
 #include "common/types/elements.h"
+#include "common/types/field_change.h"
 #include "common/types/ordered_change.h"
 
 #define CONDITIONS \
@@ -167,8 +168,10 @@ keys_are_valid(struct slice list, int64_t combination)
 	    (count == 1 || combination != COMBINE_NOT);
 }
 
-_Static_assert(ELEMENTS_RULES_MAX == 3,
-    "a change to collections needs a feature: command_features()");
+_Static_assert(ELEMENTS_RULES_MAX == 3 &&
+	ELEMENTS_FIELD_EXPIRY >> ELEMENTS_RULES_BITS ==
+	    FEATURE_FIELD_EXPIRY >> NUMBERED_FEATURE_COUNT,
+    "a change to collections needs a feature: features_of_delta()");
 
 /* Whether the list of an ELEMENTS makes sense by the rules that it asks for. */
 static bool
@@ -179,7 +182,9 @@ list_is_valid(const struct command *command)
 	return elements_list_op(command->value) == ELEMENTS_COLLECT
 	    ? command->delta > ELEMENTS_RULES &&
 		elements_collection(command->value, &collection)
-	    : elements_check(command->value) &&
+	    : (elements_check(command->value) ||
+		  (elements_are_internal(command->value) &&
+		      field_change_is_valid(command->value))) &&
 		command->delta >= (int64_t)elements_rules(command->value);
 }
 
@@ -201,7 +206,8 @@ check_edit(const struct command *command, struct error *err)
 		    fields_are_valid(value);
 	else if (command->op == COMMAND_ELEMENTS)
 		is_valid = command->delta > 0 &&
-		    command->delta <= ELEMENTS_RULES_MAX &&
+		    (command->delta <= ELEMENTS_RULES_MAX ||
+			command->delta == elements_rules(value)) &&
 		    list_is_valid(command) &&
 		    ((command->flags & EXPIRY) == 0 ||
 			elements_list_op(value) == ELEMENTS_REPLACE);

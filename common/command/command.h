@@ -147,7 +147,7 @@ command_features(const struct command *command)
 		(command->flags & COMMAND_IF_CHECKED) == 0))
 		return 0;
 	return command_is(command->op, COMMAND_TYPED)
-	    ? features_of_rules((unsigned)command->delta)
+	    ? features_of_delta((unsigned)command->delta)
 	    : FEATURE_SPACES;
 }
 

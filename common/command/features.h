@@ -63,6 +63,17 @@ features_of_rules(unsigned rules)
 	return features_of_version(2 + rules);
 }
 
+/*
+ * Returns the features of an ELEMENTS command. The two low bits of its delta
+ * are the collection format, and the others are the features from bit 4 on.
+ */
+static inline uint32_t
+features_of_delta(unsigned delta)
+{
+	return features_of_rules(delta & 3) |
+	    delta >> 2 << NUMBERED_FEATURE_COUNT;
+}
+
 /* Returns the collection format of a store; 0 if it has had no collections. */
 static inline unsigned
 features_rules(uint32_t features)

@@ -9,6 +9,7 @@
 #include "common/codec/decimal.h"
 #include "common/codec/extended.h"
 #include "common/codec/integer.h"
+#include "common/types/field_change.h"
 #include "common/types/members.h"
 #include "common/types/ordered_change.h"
 #include "common/types/packed.h"
@@ -48,11 +49,14 @@ struct work {
 static bool
 has_values(enum elements_op op)
 {
-	return op != ELEMENTS_REMOVE && op != ELEMENTS_TAKE &&
-	    op != ELEMENTS_READ;
+	const unsigned without = 1u << ELEMENTS_REMOVE | 1u << ELEMENTS_TAKE |
+	    1u << ELEMENTS_READ | 1u << ELEMENTS_EXPIRE_FIELDS |
+	    1u << ELEMENTS_GET_FIELDS | 1u << ELEMENTS_REQUIRE_FIELDS;
+
+	return (without >> op & 1) == 0;
 }
 
-static bool
+static inline bool
 order_take(struct slice mutation, struct order *out)
 {
 	uint8_t head;
@@ -63,7 +67,8 @@ order_take(struct slice mutation, struct order *out)
 	out->type = (enum value_type)(head >> HEAD_TYPE_SHIFT);
 	out->form = has_values(out->op) ? out->type : VALUE_SET;
 	out->elements = mutation;
-	return true;
+	return LIKELY(out->op < ELEMENTS_SET_FIELDS) ||
+	    bytes_take(&out->elements, FIELD_HEADER_BYTES, &mutation);
 }
 
 void
@@ -243,8 +248,11 @@ elements_check(struct slice mutation)
 		return elements_fit(mutation) &&
 		    ordered_open(mutation, &change);
 	if (!elements_fit(mutation) || !order_take(mutation, &order) ||
-	    order.op == ELEMENTS_COLLECT || op_of(mutation)->command == NULL)
+	    op_of(mutation)->command == NULL)
 		return false;
+	if (UNLIKELY(order.type > VALUE_SET || order.op >= ELEMENTS_COLLECT))
+		return !elements_are_internal(mutation) &&
+		    field_change_is_valid(mutation);
 	if (order.op == ELEMENTS_POP)
 		return order.elements.size ==
 		    sizeof(uint32_t) + sizeof(uint64_t);
@@ -261,6 +269,12 @@ elements_check(struct slice mutation)
 	default:
 		return true;
 	}
+}
+
+bool
+elements_are_internal(struct slice mutation)
+{
+	return op_of(mutation)->is_internal;
 }
 
 /* The flags of a COLLECT, after its first byte and two numbers. */
@@ -305,6 +319,8 @@ elements_add_bytes(struct slice mutation)
 
 	if (value_type_is_ordered(elements_list_type(mutation)))
 		return ordered_open(mutation, &change) && ordered_adds(&change);
+	if (UNLIKELY(op >= ELEMENTS_SET_FIELDS))
+		return field_change_adds(mutation);
 	return op != ELEMENTS_REMOVE && op != ELEMENTS_TAKE &&
 	    op != ELEMENTS_POP && op != ELEMENTS_READ && op != ELEMENTS_COLLECT;
 }
@@ -318,10 +334,11 @@ elements_drain(struct slice mutation)
 unsigned
 elements_rules(struct slice mutation)
 {
-	return value_type_is_ordered(elements_list_type(mutation)) ||
-		mutation.size > OLDER_ELEMENT_BYTES_MAX
-	    ? ORDERED_RULES
-	    : ELEMENTS_RULES;
+	return elements_list_type(mutation) <= VALUE_SET &&
+		elements_list_op(mutation) <= ELEMENTS_COLLECT &&
+		mutation.size <= OLDER_ELEMENT_BYTES_MAX
+	    ? ELEMENTS_RULES
+	    : ORDERED_RULES | op_of(mutation)->features;
 }
 
 enum elements_op
@@ -349,6 +366,9 @@ elements_list_flags(struct slice mutation)
 	if (value_type_is_ordered(elements_list_type(mutation)) &&
 	    u8_take(&rest, &head))
 		(void)varint_take(&rest, &flags);
+	else if (elements_list_op(mutation) >= ELEMENTS_SET_FIELDS &&
+	    mutation.size > 1)
+		flags = mutation.data[1];
 	return (uint8_t)flags;
 }
 
@@ -391,7 +411,7 @@ elements_named(struct slice mutation)
 		    ? (struct packed){change.type, UINT32_MAX, change.elements}
 		    : (struct packed){0};
 	if (!order_take(mutation, &order) || order.op == ELEMENTS_POP ||
-	    order.op == ELEMENTS_COLLECT)
+	    order.op == ELEMENTS_COLLECT || order.op == ELEMENTS_RECLAIM)
 		return (struct packed){0};
 	return (struct packed){order.form, UINT32_MAX, order.elements};
 }

@@ -35,6 +35,13 @@
 #define SMALL_BYTES_MAX 2048u
 
 /*
+ * Later format features are bits above the version, in the order of
+ * common/command/features.def.
+ */
+#define ELEMENTS_RULES_BITS 2
+#define ELEMENTS_FIELD_EXPIRY (1u << ELEMENTS_RULES_BITS)
+
+/*
  * The size of a mutation is limited, because one thread applies those of all
  * clients. A single element may be almost as large as a value; the margin is
  * for its neighbours in a bucket. Before version 3 that limit was lower.
@@ -76,6 +83,17 @@ enum elements_op {
 	 * ignored. Needs version 2, and is not accepted from clients.
 	 */
 	ELEMENTS_COLLECT = 9,
+	/* The rest are for hashes, and have a header: field_change.h. */
+	ELEMENTS_SET_FIELDS = 10, /* HSETEX; no reply */
+	ELEMENTS_EXPIRE_FIELDS = 11, /* HEXPIRE, HPERSIST: enum field_result */
+	/* HGETEX, HGETDEL: for each field 0, or its size + 1 and its value. */
+	ELEMENTS_GET_FIELDS = 12,
+	/* Fails with ABSENT unless all fields exist, or none does. */
+	ELEMENTS_REQUIRE_FIELDS = 13,
+	/* Deletes expired fields. Not accepted from clients, nor is the next. */
+	ELEMENTS_RECLAIM = 14,
+	/* Sets the time by which the rest of its group expires fields. */
+	ELEMENTS_FIELD_CLOCK = 15,
 };
 
 enum elements_result {
@@ -151,6 +169,9 @@ bool elements_cut_next(
 /* Returns true if a client may send this mutation. */
 bool elements_check(struct slice mutation);
 
+/* Returns true if only the server's own workers may send the mutation. */
+bool elements_are_internal(struct slice mutation);
+
 /*
  * The arguments of a COLLECT. If no key owns the version any more, COLLECT
  * deletes the listed buckets or all, and with `is_last` also the version's
@@ -177,14 +198,14 @@ bool elements_add_bytes(struct slice mutation);
 /* Returns true if consumers use this valid mutation to drain a queue. */
 bool elements_drain(struct slice mutation);
 
-/* Returns the collection format version that a client's mutation needs. */
+/* Returns the version and the features that a mutation needs: its `delta`. */
 unsigned elements_rules(struct slice mutation);
 
 /* The fields of a mutation's header. */
 enum elements_op elements_list_op(struct slice mutation);
 enum value_type elements_list_type(struct slice mutation);
 
-/* Returns the flags of struct ordered_change; 0 for a hash or a set. */
+/* Returns the flags of struct ordered_change or field_change; else 0. */
 uint8_t elements_list_flags(struct slice mutation);
 
 /* Returns the name of the equivalent Redis command, in lower case. */

@@ -7,13 +7,14 @@
 #include "common/codec/integer.h"
 
 /* The first byte of the metadata: the type, and the form in the high bits. */
-#define HEAD_TYPE 0x1fu
+#define HEAD_TYPE VALUE_HEAD_TYPE
 #define HEAD_FORM 0x20u
 #define HEAD_FORM_ENDS 0x60u /* a list with its ends in the metadata */
 
 /* The first byte of a key. */
 #define KEY_DUE 0
 #define KEY_VERSION 1
+#define KEY_FIELD_DUE 2
 
 #define HASH_BITS 32u
 
@@ -60,6 +61,30 @@ take_tree(struct slice *value, bool with_ends, struct large *out)
 	return out->root.size > 0;
 }
 
+/* Decodes the rest of the metadata of a hash with field deadlines. */
+static bool
+take_deadlines(struct slice value, struct large *out)
+{
+	struct large_deadlines *deadlines = &out->deadlines;
+	uint64_t level;
+
+	if (out->type != VALUE_TIMED_HASH ||
+	    !varint_take(&value, &deadlines->counted_ms) ||
+	    !varint_take(&value, &deadlines->count) ||
+	    !varint_take(&value, &deadlines->first_ms) ||
+	    !varint_take(&value, &deadlines->last_ms) ||
+	    !varint_take(&value, &out->next) || !varint_take(&value, &level))
+		return false;
+	out->type = VALUE_HASH;
+	out->level = (uint32_t)level;
+	out->root = value;
+	if (deadlines->counted_ms != 0)
+		return deadlines->count == 0 && value.size == 0;
+	return level <= UINT32_MAX && value.size > 0 && deadlines->count > 0 &&
+	    deadlines->count <= out->count && deadlines->first_ms > 0 &&
+	    deadlines->first_ms <= deadlines->last_ms;
+}
+
 static bool
 has_ends(uint8_t head)
 {
@@ -103,7 +128,8 @@ large_open(struct slice value, struct large *out)
 	    (large_has_buckets(out->type) && !varint_take(&value, &buckets)) ||
 	    (value_type_is_ordered(out->type) &&
 		!take_tree(&value, has_ends(head), out)) ||
-	    value.size > 0)
+	    ((value.size > 0 || out->type == VALUE_TIMED_HASH) &&
+		!take_deadlines(value, out)))
 		return false;
 	out->buckets = (uint32_t)buckets;
 	return out->count > 0 && buckets > 0 && buckets <= BUCKETS_MAX;
@@ -147,6 +173,21 @@ store_tree(uint8_t *bytes, const struct large *large)
 	return size + large->root.size;
 }
 
+static size_t
+store_deadlines(uint8_t *bytes, const struct large *large)
+{
+	const struct large_deadlines *deadlines = &large->deadlines;
+	const uint64_t numbers[] = {deadlines->counted_ms, deadlines->count,
+	    deadlines->first_ms, deadlines->last_ms, large->next, large->level};
+	size_t size = 0;
+
+	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
+		size += varint_store(bytes + size, numbers[i]);
+	if (large->root.size > 0)
+		memcpy(bytes + size, large->root.data, large->root.size);
+	return size + large->root.size;
+}
+
 size_t
 large_head_bytes_max(const struct large *large)
 {
@@ -174,7 +215,11 @@ large_head(const struct large *large, uint8_t *bytes)
 	if (large_has_buckets(large->type))
 		size += varint_store(bytes + size, large->buckets);
 	if (value_type_is_ordered(large->type))
-		size += store_tree(bytes + size, large);
+		return slice_of(bytes, size + store_tree(bytes + size, large));
+	if (large_has_deadlines(large)) {
+		bytes[0] = HEAD_FORM | VALUE_TIMED_HASH;
+		size += store_deadlines(bytes + size, large);
+	}
 	return slice_of(bytes, size);
 }
 
@@ -188,6 +233,17 @@ large_tree(const struct large *large, const struct tree_nodes *nodes)
 	    .root = large->root,
 	    .first = large->first,
 	    .last = large->last,
+	    .nodes = nodes};
+}
+
+struct tree
+large_deadline_tree(const struct large *large, const struct tree_nodes *nodes)
+{
+	return (struct tree){.type = VALUE_SORTED_SET,
+	    .level = large->level,
+	    .count = large->deadlines.count,
+	    .next = large->next,
+	    .root = large->root,
 	    .nodes = nodes};
 }
 
@@ -338,5 +394,34 @@ large_due_take(struct slice key, uint64_t *due_ms, uint64_t *version)
 	memcpy(version, key.data + 1 + sizeof(*due_ms), sizeof(*version));
 	*due_ms = be64toh(*due_ms);
 	*version = be64toh(*version);
+	return true;
+}
+
+struct large_key
+large_field_due_bound(uint64_t due_ms)
+{
+	struct large_key key = {.bytes = {KEY_FIELD_DUE}, .size = 1};
+
+	add_u64(&key, due_ms);
+	return key;
+}
+
+struct large_key
+large_field_due_key(uint64_t due_ms, struct slice stored_key)
+{
+	struct large_key key = large_field_due_bound(due_ms);
+
+	add_u64(&key, hash64(stored_key));
+	return key;
+}
+
+bool
+large_field_due_decode(struct slice key, uint64_t *due_ms)
+{
+	if (key.size != 1 + 2 * sizeof(uint64_t) ||
+	    key.data[0] != KEY_FIELD_DUE)
+		return false;
+	memcpy(due_ms, key.data + 1, sizeof(*due_ms));
+	*due_ms = be64toh(*due_ms);
 	return true;
 }

@@ -42,6 +42,18 @@ struct list_past {
 	uint64_t middle; /* the last sequence that changed it in another way */
 };
 
+/* The field deadlines of a hash (hash_fields.h). Zeroed: it has none. */
+struct large_deadlines {
+	uint64_t count; /* of fields that have one; these are in the tree */
+	uint64_t first_ms;
+	uint64_t last_ms;
+	/*
+	 * Never in the store. If not 0, large.count omits the fields that had
+	 * expired at this time, and the tree is not needed.
+	 */
+	uint64_t counted_ms;
+};
+
 struct large {
 	enum value_type type;
 	uint64_t version; /* the sequence that created it; unique */
@@ -58,8 +70,18 @@ struct large {
 	struct tree_end first; /* of a list */
 	struct tree_end last;
 	uint64_t due_ms; /* of the first garbage check: large_due_key() */
-	struct list_past past;
+	union {
+		struct list_past past; /* of a list */
+		struct large_deadlines deadlines; /* of a hash */
+	};
 };
+
+static inline bool
+large_has_deadlines(const struct large *large)
+{
+	return (large->deadlines.count | large->deadlines.counted_ms) != 0 &&
+	    large->type == VALUE_HASH;
+}
 
 /* Whether members are found by their hashes. */
 static inline bool
@@ -96,6 +118,10 @@ struct slice large_head(const struct large *large, uint8_t *bytes);
 /* The tree of an ordered value. */
 struct tree
 large_tree(const struct large *large, const struct tree_nodes *nodes);
+
+/* The tree of a hash: a sorted set of fields, with deadlines as scores. */
+struct tree
+large_deadline_tree(const struct large *large, const struct tree_nodes *nodes);
 
 /* Returns the target number of buckets for a value of this size. */
 uint32_t large_buckets(uint64_t count, uint64_t bytes);
@@ -162,5 +188,22 @@ size_t large_packed_size(const struct large *large);
 
 /* Decodes a large_due_key(); false for any other key. */
 bool large_due_take(struct slice key, uint64_t *due_ms, uint64_t *version);
+
+/*
+ * The key of an entry that schedules an ELEMENTS_RECLAIM of a hash of any size.
+ * Its value is `stored_key`. These keys sort by time, after all versions.
+ */
+struct large_key large_field_due_key(uint64_t due_ms, struct slice stored_key);
+
+/* Returns a key before all of those with this time, and after earlier ones. */
+struct large_key large_field_due_bound(uint64_t due_ms);
+
+bool large_field_due_decode(struct slice key, uint64_t *due_ms);
+
+/*
+ * Such an entry has this deadline, which never comes. So the store knows that
+ * it has deadlines when it finds that the clock has leapt (TIME.md).
+ */
+#define FIELD_DUE_DEADLINE_MS ((uint64_t)1 << 62)
 
 #endif

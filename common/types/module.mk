@@ -1,5 +1,6 @@
 $(call library,common/types,\
-    elements.c hash.c hyperloglog.c large.c list.c list_hints.c members.c \
+    elements.c field_change.c hash.c hash_fields.c \
+    hyperloglog.c large.c list.c list_hints.c members.c \
     ordered_change.c packed.c set.c sorted_set.c stream.c tree.c tree_drop.c \
     tree_ends.c tree_splice.c value_parts.c value_type.c \
     json/element_json.c json/elements_json.c json/hash_json.c json/list_json.c \

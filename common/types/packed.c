@@ -6,16 +6,13 @@
 #include "common/codec/integer.h"
 #include "common/types/members.h"
 
-/* The first byte: the type, and the form in the high bits; 0 is inline. */
-#define HEAD_TYPE 0x1fu
-
 bool
 packed_open(struct slice value, struct packed *out)
 {
 	uint64_t count;
 	uint8_t head;
 
-	if (!u8_take(&value, &head) || (head & ~HEAD_TYPE) != 0 ||
+	if (!u8_take(&value, &head) || (head & ~VALUE_HEAD_TYPE) != 0 ||
 	    !value_type_is_collection((enum value_type)head) ||
 	    !varint_take(&value, &count) || count == 0 || count > value.size)
 		return false;
@@ -164,4 +161,17 @@ packed_finish(
 	elements[0] = (uint8_t)type;
 	(void)varint_store(elements + 1, count);
 	return slice_of(elements, head_size + size);
+}
+
+struct slice
+packed_make(enum value_type type, uint32_t count, struct slice elements,
+    struct arena *memory)
+{
+	uint8_t *bytes =
+	    arena_new(memory, PACKED_HEAD_BYTES_MAX + elements.size);
+
+	bytes += PACKED_HEAD_BYTES_MAX;
+	if (elements.size > 0)
+		memcpy(bytes, elements.data, elements.size);
+	return packed_finish(bytes, elements.size, type, count);
 }

@@ -17,6 +17,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "common/base/arena.h"
 #include "common/base/slice.h"
 #include "common/codec/integer.h"
 #include "common/types/value_type.h"
@@ -148,5 +149,9 @@ element_take(struct slice *elements, enum value_type type, struct element *out)
  */
 struct slice packed_finish(
     uint8_t *elements, size_t size, enum value_type type, uint32_t count);
+
+/* As packed_finish(), on a copy of the encoded elements. */
+struct slice packed_make(enum value_type type, uint32_t count,
+    struct slice elements, struct arena *memory);
 
 #endif

@@ -14,6 +14,6 @@ const struct type_encoding set_encoding = {
 	    [ELEMENTS_POP] = {.command = "spop", .drains = true},
 	    [ELEMENTS_READ] = {.command = "smembers"},
 	    [ELEMENTS_REPLACE] = {.command = "sadd"},
-	    [ELEMENTS_COLLECT] = {.command = "srem"},
+	    [ELEMENTS_COLLECT] = {.command = "srem", .is_internal = true},
 	},
 };

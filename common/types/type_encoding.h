@@ -40,6 +40,10 @@ struct mutation_op {
 	bool is_splittable;
 	/* Consumers remove items with it: common/command/growth.h. */
 	bool drains;
+	/* Only the server's own workers may send it. */
+	bool is_internal;
+	/* The format features that it needs, as elements_rules() has them. */
+	unsigned features;
 	/* The rest is for ordered types. */
 	uint64_t elements_min;
 	uint64_t elements_max;

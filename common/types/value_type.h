@@ -24,10 +24,16 @@ enum value_type {
 	VALUE_SORTED_SET = 3,
 	VALUE_LIST = 4,
 	VALUE_STREAM = 5,
+	/* An encoding of hashes, and never an entry's type: hash_fields.h. */
+	VALUE_TIMED_HASH = 6,
 };
 
 #define VALUE_TYPE_COUNT 6u /* that this release knows */
+#define VALUE_ENCODING_COUNT 7u /* the types, and VALUE_TIMED_HASH */
 #define VALUE_TYPE_MAX 7u /* that a tag can hold */
+
+/* The bits of a collection's first byte that hold its encoding. */
+#define VALUE_HEAD_TYPE 0x1fu
 
 /*
  * Each layer builds its array of tables from this list, so a new type does not
@@ -38,7 +44,8 @@ enum value_type {
 	TYPE(VALUE_SET, set)               \
 	TYPE(VALUE_SORTED_SET, sorted_set) \
 	TYPE(VALUE_LIST, list)             \
-	TYPE(VALUE_STREAM, stream)
+	TYPE(VALUE_STREAM, stream)         \
+	TYPE(VALUE_TIMED_HASH, timed_hash)
 
 #define SCORE_BYTES 8u
 #define STREAM_ID_BYTES 16u
@@ -72,7 +79,7 @@ struct type_layout {
 static inline const struct type_layout *
 type_layout(enum value_type type)
 {
-	static const struct type_layout layouts[VALUE_TYPE_COUNT + 1] = {
+	static const struct type_layout layouts[VALUE_ENCODING_COUNT + 1] = {
 	    [VALUE_STRING] = {.name = "string"},
 	    [VALUE_HASH] = {.name = "hash",
 		.has_value_size = true,
@@ -94,17 +101,28 @@ type_layout(enum value_type type)
 		.tree_key = TREE_KEY_MEMBER,
 		.has_trailer = true,
 		.is_sequence = true},
-	    [VALUE_TYPE_COUNT] = {.name = "unknown"},
+	    [VALUE_TIMED_HASH] = {.name = "hash",
+		.has_value_size = true,
+		.bucket_type = VALUE_HASH},
+	    [VALUE_ENCODING_COUNT] = {.name = "unknown"},
 	};
 
-	return &layouts[type < VALUE_TYPE_COUNT ? type : VALUE_TYPE_COUNT];
+	return &layouts[type < VALUE_ENCODING_COUNT ? type
+						    : VALUE_ENCODING_COUNT];
 }
 
 /* Returns false for strings, and for the types of a later release. */
 static inline bool
 value_type_is_collection(enum value_type type)
 {
-	return type > VALUE_STRING && type < VALUE_TYPE_COUNT;
+	return type > VALUE_STRING && type < VALUE_ENCODING_COUNT;
+}
+
+/* Returns the type of the entries whose elements have this encoding. */
+static inline enum value_type
+value_type_stored(enum value_type encoding)
+{
+	return encoding == VALUE_TIMED_HASH ? VALUE_HASH : encoding;
 }
 
 static inline bool

@@ -94,6 +94,7 @@ uses_of(struct slice list)
 	case ELEMENTS_ADD:
 	case ELEMENTS_ADD_FLOAT:
 	case ELEMENTS_POP:
+	case ELEMENTS_GET_FIELDS:
 		return KEY_READ | KEY_WRITE;
 	default:
 		return KEY_WRITE;

@@ -168,7 +168,9 @@ complete(
 
 	if (LIKELY(entry->type == VALUE_STRING) || !takes(call, entry->type))
 		return STATUS_OK;
-	return tcp_elements_complete(call->store, entry,
+	return ((call->request->flags & FRAME_WITH_DEADLINES) != 0
+		? tcp_elements_complete_timed
+		: tcp_elements_complete)(call->store, entry,
 	    bytes_max - bytes_max / 64, &call->task->whole, err);
 }
 

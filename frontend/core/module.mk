@@ -1,6 +1,7 @@
 $(call library,frontend/core,\
     bus.c first_user.c front_port.c \
     auth/digest_set.c auth/guesses.c auth/passwords.c \
+    collector/field_scan.c \
     collector/garbage_scan.c collector/janitor.c collector/sweep_schedule.c \
     expiry/expiries.c expiry/expiry_index.c expiry/expiry_rebuild.c \
     expiry/notice_classes.c \

@@ -4,18 +4,19 @@
 #include "common/base/check.h"
 #include "common/types/elements.h"
 #include "common/types/json/elements_json.h"
+#include "common/types/json/hash_json.h"
 #include "common/types/json/stream_json.h"
 #include "common/types/json/type_json.h"
 #include "frontend/http/http_json.h"
 
 /*
- * In pairs: what is text, and the same in base64. The last one has none, and
- * belongs to a stream.
+ * In pairs: what is text, and the same in base64. The last two have none, and
+ * belong to a stream and to a hash.
  */
 static const char *const names[] = {HTTP_VALUE_NAMES};
 
 #define NAME_COUNT (sizeof(names) / sizeof(names[0]))
-#define PAIRED_COUNT (NAME_COUNT - 1)
+#define PAIRED_COUNT (NAME_COUNT - 2)
 #define STATE_AT PAIRED_COUNT
 #define ELEMENTS_AT 2u
 
@@ -77,6 +78,7 @@ elements_take(const json_t *object, size_t name, struct arena *arena,
 {
 	const json_t *json = json_object_get(object, names[name]);
 	const json_t *state = json_object_get(object, names[STATE_AT]);
+	const json_t *deadlines = json_object_get(object, HASH_JSON_DEADLINES);
 	enum value_type type = type_of_name(name);
 	struct buffer list = {0};
 	struct error err;
@@ -85,6 +87,9 @@ elements_take(const json_t *object, size_t name, struct arena *arena,
 
 	if (ok && state != NULL)
 		ok = stream_json_read_state(state, &list, &err) == STATUS_OK;
+	if (ok && deadlines != NULL)
+		ok = hash_json_read_deadlines(
+			 deadlines, name % 2 != 0, &list, &err) == STATUS_OK;
 	if (!ok)
 		http_problem_set_field(
 		    problem, 400, names[name], "%s", err.text);
@@ -135,7 +140,9 @@ http_field_take(struct slice field, struct arena *arena,
 		    "not *");
 	if (command->op == COMMAND_PUT && command->expiry_ms != 0)
 		return http_problem_set_field(problem, 400, "ttl",
-		    "a field cannot have its own ttl: it expires with its key");
+		    "?field= takes no ttl: write the hash "
+		    "with " HASH_JSON_DEADLINES
+		    ", or use the Redis command HSETEX");
 	if (command->op == COMMAND_PUT) {
 		op = (command->flags & COMMAND_IF_ABSENT) != 0
 		    ? ELEMENTS_PUT_NEW

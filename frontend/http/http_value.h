@@ -24,7 +24,7 @@
 #define HTTP_VALUE_NAMES                                                    \
 	"value", "value_b64", "hash", "hash_b64", "set", "set_b64", "list", \
 	    "list_b64", "zset", "zset_b64", "stream", "stream_b64",         \
-	    "stream_state"
+	    "stream_state", "field_deadlines_ms"
 
 /* Whether a name is one of them. */
 bool http_value_is_name(struct slice name);

@@ -138,6 +138,18 @@ command_names_have(const char *names, struct slice name)
 }
 
 bool
+command_expires_fields(const struct slice *words, size_t count)
+{
+	if (slice_is_word(words[0], "HSETEX") ||
+	    slice_is_word(words[0], "HGETEX"))
+		for (size_t i = 2; i < count; i++)
+			if (command_names_have("EX PX EXAT PXAT", words[i]))
+				return true;
+	return command_names_have(
+	    "HEXPIRE HPEXPIRE HEXPIREAT HPEXPIREAT", words[0]);
+}
+
+bool
 command_adds_functions(const struct slice *words, size_t count)
 {
 	return count > 1 && slice_is_word(words[0], "FUNCTION") &&

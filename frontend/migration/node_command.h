@@ -58,4 +58,7 @@ bool command_names_have(const char *names, struct slice name);
 /* Returns true for FUNCTION LOAD and FUNCTION RESTORE. */
 bool command_adds_functions(const struct slice *words, size_t count);
 
+/* Returns true if the command may give a hash field a deadline. */
+bool command_expires_fields(const struct slice *words, size_t count);
+
 #endif

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/arena.h"
 #include "common/base/mem.h"
 #include "common/codec/decimal.h"
 #include "frontend/migration/node_link.h"
@@ -126,6 +127,41 @@ put_entries(struct redis_export *export, const struct redis_reply *entries)
 	}
 }
 
+/* Reads the deadlines of the fields in a page of HSCAN, and queues them. */
+static enum status
+put_field_deadlines(struct redis_export *export, const struct redis_reply *page,
+    struct error *err)
+{
+	const struct redis_reply *reply = redis_reply_first(page);
+	uint32_t count = page->count / 2;
+	struct arena memory = {0};
+	struct slice *words = arena_new(&memory, (4 + count) * sizeof(*words));
+	char digits[DECIMAL_BYTES_MAX];
+	enum status status;
+
+	words[0] = slice_of_string("HPEXPIRETIME");
+	words[1] = export->large.key.key;
+	words[2] = slice_of_string("FIELDS");
+	words[3] = slice_of(digits, decimal_format(count, digits));
+	for (uint32_t i = 0; i < count; i++) {
+		words[4 + i] = arena_dup(&memory, reply->text);
+		reply = redis_reply_next(redis_reply_next(reply));
+	}
+	redis_client_send(export->large.node, words, 4 + count);
+	status = redis_server_receive(export->large.node, &reply, err);
+	for (uint32_t i = 0; status == STATUS_OK && i < reply->count; i++)
+		if (i < count && reply[1 + i].integer > 0)
+			redis_target_expire_field(export->target,
+			    target_database(export), part_key(), words[4 + i],
+			    (uint64_t)reply[1 + i].integer);
+	arena_deinit(&memory);
+	/* A node of an earlier release has no field deadlines. */
+	return status != STATUS_OK &&
+		strstr(err->text, "unknown command") != NULL
+	    ? STATUS_OK
+	    : status;
+}
+
 /* Reads a part and queues it; large->is_read once it was the last one. */
 static enum status
 copy_part(struct redis_export *export, struct error *err)
@@ -159,8 +195,11 @@ copy_part(struct redis_export *export, struct error *err)
 	snprintf(large->cursor, sizeof(large->cursor), "%.*s",
 	    (int)cursor->text.size, (const char *)cursor->text.data);
 	large->is_read = strcmp(large->cursor, "0") == 0;
-	put_elements(export, NULL, redis_reply_next(cursor));
-	return STATUS_OK;
+	reply = redis_reply_next(cursor);
+	put_elements(export, NULL, reply);
+	return strcmp(large->way->type, "hash") == 0 && reply->count > 0
+	    ? put_field_deadlines(export, reply, err)
+	    : STATUS_OK;
 }
 
 /* A stream knows its last id also when that entry has gone. */

@@ -9,6 +9,7 @@
 #include "common/codec/decimal.h"
 #include "common/command/limits.h"
 #include "common/os/clock.h"
+#include "common/types/hash_fields.h"
 #include "common/types/packed.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_server.h"
@@ -161,6 +162,34 @@ select_database(struct redis_target *target, unsigned database)
 }
 
 void
+redis_target_expire_field(struct redis_target *target, unsigned database,
+    struct slice key, struct slice field, uint64_t deadline_ms)
+{
+	char digits[DECIMAL_BYTES_MAX];
+	const struct slice words[] = {slice_of_string("HPEXPIREAT"), key,
+	    slice_of(digits, decimal_format((int64_t)deadline_ms, digits)),
+	    slice_of_string("FIELDS"), slice_of_string("1"), field};
+
+	redis_target_do(
+	    target, database, words, sizeof(words) / sizeof(words[0]));
+}
+
+/* Redis and Valkey have different dump formats for field deadlines. */
+static void
+put_field_deadlines(struct redis_target *target, unsigned database,
+    struct slice key, struct slice hash)
+{
+	struct packed fields = {0};
+	struct hash_field field;
+
+	(void)packed_open(hash, &fields);
+	while (hash_field_next(&fields, &field))
+		if (field.deadline_ms != 0)
+			redis_target_expire_field(target, database, key,
+			    field.name, field.deadline_ms);
+}
+
+void
 redis_target_put(struct redis_target *target, unsigned database,
     struct slice key, enum value_type type, struct slice value,
     uint64_t deadline_ms)
@@ -192,6 +221,8 @@ redis_target_put(struct redis_target *target, unsigned database,
 
 		queue(target, SLICE_EMPTY, expiry, 3);
 	}
+	if (hash_has_deadlines(type, value))
+		put_field_deadlines(target, database, key, value);
 }
 
 void

@@ -113,4 +113,8 @@ enum status redis_target_scan(struct redis_target *target, unsigned database,
 enum status redis_target_evicted_keys(
     struct redis_target *target, uint64_t *out, struct error *err) MUST_CHECK;
 
+/* Queues an HPEXPIREAT, which a target before Redis 7.4 refuses. */
+void redis_target_expire_field(struct redis_target *target, unsigned database,
+    struct slice key, struct slice field, uint64_t deadline_ms);
+
 #endif

@@ -21,6 +21,7 @@ $(call library,frontend/redis,\
     commands/resp_multi_get.c commands/resp_ranges.c \
     commands/resp_elements.c commands/resp_queue.c commands/resp_results.c \
     commands/resp_geo.c commands/resp_geo_search.c \
+    commands/resp_field_options.c commands/resp_fields.c \
     commands/resp_hashes.c commands/resp_hyperloglog.c \
     commands/resp_introspection.c commands/resp_list_search.c \
     commands/resp_lists.c commands/resp_ordered.c commands/resp_reads.c \

@@ -142,6 +142,14 @@ trial_ask(void *context, unsigned database, struct slice key,
 	return STATUS_OK;
 }
 
+static struct tcp_time
+trial_time(void *context)
+{
+	const struct preflight *preflight = context;
+
+	return preflight->store->time(preflight->store->context);
+}
+
 /*
  * Runs a read on the current state. A later write may destroy the elements of a
  * large value, and a flush may then drop them before the reply is made: such a
@@ -152,8 +160,10 @@ try_read(struct preflight *preflight, const struct resp_call *queued,
     struct error *err)
 {
 	const struct resp_command *command = queued->command;
-	const struct tcp_store store = {
-	    .context = preflight, .get = trial_ask, .ask = trial_ask};
+	const struct tcp_store store = {.context = preflight,
+	    .get = trial_ask,
+	    .ask = trial_ask,
+	    .time = trial_time};
 	bool is_in_result = (command->flags & CMD_MEMBERS) != 0 &&
 	    !value_type_is_ordered(resp_value_type(command));
 	struct resp_call call = *queued;

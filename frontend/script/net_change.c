@@ -73,7 +73,9 @@ net_change_plan(struct overlay *overlay, const struct overlay_key *key,
 	    .key = key,
 	    .form = NET_VALUE,
 	    .cost_bytes = key->value_size,
-	    .after = {.context = overlay, .get = get_part_after}};
+	    .after = {.context = overlay,
+		.get = get_part_after,
+		.keeps_deadlines = true}};
 	if (!overlay_key_is_large(key))
 		return STATUS_OK;
 	if (!large_open(overlay_key_value(key), &out->after.large))

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "common/types/elements.h"
+#include "common/types/hash_fields.h"
 #include "common/types/ordered_change.h"
 #include "common/types/sorted_set.h"
 #include "common/types/stream.h"
@@ -35,8 +36,10 @@ struct comparison {
 	struct buckets from; /* has the elements to report */
 	struct buckets to;
 	bool compares_values;
+	bool is_timed; /* differences are reported with their deadlines */
 	struct buffer from_bucket;
 	struct buffer to_bucket;
+	struct buffer other_bucket;
 	struct arena copies;
 	struct buffer differences; /* an array of struct element */
 	enum status status;
@@ -132,14 +135,35 @@ hash_of(const struct buckets *buckets)
 
 /* Opens a copy of the bucket, because the next lookup invalidates it. */
 static enum status
-copy_bucket(const struct buckets *buckets, uint32_t bucket, struct buffer *copy,
-    struct packed *out, struct error *err)
+copy_bucket(const struct comparison *comparison, const struct buckets *buckets,
+    uint32_t bucket, struct buffer *copy, struct packed *out)
 {
-	if (buckets_open(buckets, bucket, out, err) != STATUS_OK)
-		return err->code;
+	if (buckets_open(buckets, bucket, out, comparison->err) != STATUS_OK)
+		return comparison->err->code;
 	buffer_clear(copy, SIZE_MAX);
-	buffer_append_slice(copy, out->elements);
+	if (comparison->is_timed) {
+		(void)hash_fields_append(copy, VALUE_TIMED_HASH, *out, 0);
+		out->type = VALUE_TIMED_HASH;
+	} else {
+		buffer_append_slice(copy, out->elements);
+	}
 	out->elements = buffer_slice(copy);
+	return STATUS_OK;
+}
+
+/* A split or a join may have moved the member to another bucket. */
+static enum status
+find_moved(struct comparison *comparison, struct slice member,
+    struct element *out, bool *found)
+{
+	const struct large *large = &comparison->to.large;
+	struct packed bucket;
+
+	if (copy_bucket(comparison, &comparison->to,
+		large_bucket(large->buckets, large_hash(large->seed, member)),
+		&comparison->other_bucket, &bucket) != STATUS_OK)
+		return comparison->err->code;
+	*found = packed_find(&bucket, member, out);
 	return STATUS_OK;
 }
 
@@ -152,18 +176,17 @@ compare_bucket(struct comparison *comparison, uint32_t bucket)
 	struct packed from;
 	struct packed to;
 
-	if (copy_bucket(&comparison->from, bucket, &comparison->from_bucket,
-		&from, err) != STATUS_OK ||
-	    copy_bucket(&comparison->to, bucket, &comparison->to_bucket, &to,
-		err) != STATUS_OK)
+	if (copy_bucket(comparison, &comparison->from, bucket,
+		&comparison->from_bucket, &from) != STATUS_OK ||
+	    copy_bucket(comparison, &comparison->to, bucket,
+		&comparison->to_bucket, &to) != STATUS_OK)
 		return err->code;
 	while (packed_next(&from, &element)) {
 		bool found = packed_find(&to, element.member, &other);
 
-		/* A split or a join may have moved it to another bucket. */
 		if (!found &&
-		    buckets_find(&comparison->to, element.member, &other,
-			&found, err) != STATUS_OK)
+		    find_moved(comparison, element.member, &other, &found) !=
+			STATUS_OK)
 			return err->code;
 		if (found &&
 		    (!comparison->compares_values ||
@@ -206,6 +229,8 @@ add_differences(const struct net_change *change, bool removes,
 	    .from = hash_of(removes ? &change->before : &change->after),
 	    .to = hash_of(removes ? &change->after : &change->before),
 	    .compares_values = !removes,
+	    .is_timed = large_has_deadlines(&change->before.large) ||
+		large_has_deadlines(&change->after.large),
 	    .err = err};
 	struct buffer *header = mutation_writer_begin(writer);
 	struct element *elements;
@@ -222,6 +247,8 @@ add_differences(const struct net_change *change, bool removes,
 		ordered_begin(header,
 		    &(struct ordered_change){.type = type,
 			.op = removes ? ORDERED_REMOVE : ORDERED_PUT});
+	} else if (comparison.is_timed && !removes) {
+		elements_begin(header, ELEMENTS_PUT, VALUE_TIMED_HASH);
 	} else {
 		elements_begin(
 		    header, removes ? ELEMENTS_REMOVE : ELEMENTS_PUT, type);
@@ -230,6 +257,7 @@ add_differences(const struct net_change *change, bool removes,
 		mutation_writer_add(writer, &elements[i]);
 	buffer_deinit(&comparison.from_bucket);
 	buffer_deinit(&comparison.to_bucket);
+	buffer_deinit(&comparison.other_bucket);
 	buffer_deinit(&comparison.differences);
 	arena_deinit(&comparison.copies);
 	return comparison.status;

@@ -12,6 +12,8 @@
  *                 replay would exceed a batch, or would delay other writers.
  */
 #include "common/command/growth.h"
+#include "common/types/field_change.h"
+#include "frontend/script/mutation_writer.h"
 #include "frontend/script/net_change.h"
 #include "frontend/script/overlay_private.h"
 
@@ -309,6 +311,34 @@ add_net_changes(struct commit *commit, struct error *err)
 	return status;
 }
 
+/*
+ * The commands must find the hash fields that were live when the scripts ran.
+ * Otherwise a replayed HINCRBY could recreate a field without its deadline.
+ */
+static bool
+add_field_clock(const struct commit *commit)
+{
+	const struct overlay *overlay = commit->overlay;
+	const struct overlay_key *key = overlay_first_key(overlay, commit->set);
+	struct mutation_writer writer;
+	struct buffer mutation = {0};
+
+	/* The command ignores its key, but a frontend refuses system keys. */
+	while (key != NULL && key->database >= SYSTEM_DATABASE)
+		key = overlay_next_key(overlay, key);
+	if (!overlay->has_field_deadlines || key == NULL)
+		return true;
+	field_change_begin(&mutation,
+	    &(struct field_change){.op = ELEMENTS_FIELD_CLOCK,
+		.flags = FIELD_ABSOLUTE,
+		.time_ms = overlay->now_ms});
+	mutation_writer_init(
+	    &writer, (uint8_t)key->database, key->name, commit->out);
+	mutation_writer_add_whole(&writer, buffer_slice(&mutation));
+	buffer_deinit(&mutation);
+	return mutation_writer_finish(&writer);
+}
+
 static enum status
 commit_commands(struct commit *commit, struct error *err)
 {
@@ -317,7 +347,7 @@ commit_commands(struct commit *commit, struct error *err)
 
 	if (has_log && choose_merged_keys(commit, err) != STATUS_OK)
 		return err->code;
-	if (!add_checks(commit) ||
+	if (!add_checks(commit) || !add_field_clock(commit) ||
 	    !(has_log ? overlay_log_replay(overlay, commit->set,
 			    commit->has_merged_keys, commit->out)
 		      : add_ranges(commit)))

@@ -96,6 +96,7 @@ struct overlay {
 	struct overlay_index index;
 	size_t value_bytes;
 	size_t commit_bytes; /* of the values that a commit must carry whole */
+	bool has_field_deadlines; /* a write has met or made such a hash */
 	bool has_large; /* a large collection was written */
 	bool has_long_string; /* overlay_can_edit() may succeed */
 	struct command ranges[BATCH_RANGES_MAX]; /* FLUSHDB and FLUSHALL */

@@ -1,5 +1,6 @@
 /* Reads of the overlay: the scripts' own writes first, then the snapshot. */
 #include "common/base/check.h"
+#include "common/types/hash_fields.h"
 #include "common/types/large.h"
 #include "frontend/script/overlay_private.h"
 
@@ -25,7 +26,10 @@ read_written(const struct overlay *overlay, const struct overlay_key *key,
 	    .deadline_ms = key->deadline_ms,
 	    .ttl_ms = expires ? key->deadline_ms - overlay->now_ms : 0};
 	return key->is_present &&
-	    (!expires || key->deadline_ms > overlay->now_ms);
+	    (!expires || key->deadline_ms > overlay->now_ms) &&
+	    (key->database >= SYSTEM_DATABASE ||
+		!hash_has_deadlines(out->type, out->value) ||
+		!hash_is_expired(out->value, overlay->now_ms));
 }
 
 /*
@@ -197,6 +201,14 @@ reads_estimate(void *context, unsigned database, size_t count,
 		    snapshot->context, database, count, estimate);
 }
 
+static struct tcp_time
+reads_time(void *context)
+{
+	const struct overlay *overlay = context;
+
+	return (struct tcp_time){overlay->now_ms, overlay->now_ms};
+}
+
 struct tcp_store
 overlay_reads(struct overlay *overlay)
 {
@@ -208,5 +220,6 @@ overlay_reads(struct overlay *overlay)
 	    .count = reads_count,
 	    .random_place = reads_random_place,
 	    .estimate = reads_estimate,
+	    .time = reads_time,
 	};
 }

@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/lsm/record/entry.h"
 #include "common/types/elements.h"
+#include "common/types/hash_fields.h"
 #include "common/types/large.h"
 #include "common/types/ordered_change.h"
 #include "frontend/script/mutation_writer.h"
@@ -99,10 +100,13 @@ static enum status
 apply_get(void *context, const struct apply_key *wanted, struct entry *out,
     bool *found, struct error *err)
 {
+	struct group *group = context;
 	struct tcp_entry entry = {0};
 
-	if (get_entry(context, wanted->key, &entry, found, err) != STATUS_OK)
+	if (get_entry(group, wanted->key, &entry, found, err) != STATUS_OK)
 		return err->code;
+	if (*found && hash_has_deadlines(entry.type, entry.value))
+		group->overlay->has_field_deadlines = true;
 	if (*found)
 		*out = (struct entry){.key = wanted->key,
 		    .value = entry.value,
@@ -149,6 +153,8 @@ apply_put(void *context, const struct entry *entry, uint64_t hash)
 	key->deadline_ms = entry->deadline_ms;
 	group->has_large = group->has_large || overlay_key_is_large(key);
 	overlay->has_large |= group->has_large;
+	if (hash_has_deadlines(entry->type, entry->value))
+		overlay->has_field_deadlines = true;
 	overlay->has_long_string |= entry->type == VALUE_STRING &&
 	    entry->value.size >= LONG_STRING_BYTES;
 	overlay_index_add(overlay, key);

@@ -72,7 +72,8 @@ count_cache_find(const struct count_cache *cache, unsigned database,
 		return false;
 	cached = &cache->databases[database];
 	writes = now->sequence - cached->version.sequence;
-	may_expire = cached->count.expiring > 0;
+	may_expire =
+	    cached->count.expiring > 0 || cached->count.has_field_deadlines;
 	if (now->view != cached->version.view ||
 	    now->range_sequence != cached->version.range_sequence ||
 	    writes > cached->count.keys / DRIFT_DIVISOR ||

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "common/command/key_space.h"
+#include "common/types/hash_fields.h"
 
 static enum status
 get(void *context, struct slice key, struct slice *value, bool *found,
@@ -24,8 +25,16 @@ tcp_elements_open(const struct tcp_store *store, const struct tcp_entry *entry,
 {
 	out->context = (void *)(uintptr_t)store;
 	out->get = get;
-	return entry->type != VALUE_STRING &&
-	    large_open(entry->value, &out->large);
+	out->now_ms = 0;
+	out->keeps_deadlines = false;
+	if (entry->type == VALUE_STRING ||
+	    !large_open(entry->value, &out->large))
+		return false;
+	if (UNLIKELY(large_has_deadlines(&out->large)))
+		out->now_ms = out->large.deadlines.counted_ms != 0
+		    ? out->large.deadlines.counted_ms
+		    : store->time(store->context).now_ms;
+	return true;
 }
 
 size_t
@@ -38,13 +47,22 @@ tcp_elements_size(const struct tcp_store *store, const struct tcp_entry *entry)
 	    : entry->value.size;
 }
 
-enum status
-tcp_elements_complete(const struct tcp_store *store, struct tcp_entry *entry,
-    size_t bytes_max, struct buffer *memory, struct error *err)
+static enum status
+complete(const struct tcp_store *store, struct tcp_entry *entry,
+    size_t bytes_max, bool keeps_deadlines, struct buffer *memory,
+    struct error *err)
 {
 	struct buckets buckets;
+	bool is_large = tcp_elements_open(store, entry, &buckets);
 
-	if (LIKELY(!tcp_elements_open(store, entry, &buckets)))
+	buckets.keeps_deadlines = keeps_deadlines;
+	if (!is_large && hash_has_deadlines(entry->type, entry->value)) {
+		buckets.now_ms = store->time(store->context).now_ms;
+		buffer_clear(memory, bytes_max);
+		buckets_gather_inline(&buckets, entry->value, memory);
+		entry->value = buffer_slice(memory);
+	}
+	if (!is_large)
 		return STATUS_OK;
 	if (buckets.large.bytes > bytes_max)
 		return error_set(err, STATUS_LIMITED,
@@ -57,4 +75,19 @@ tcp_elements_complete(const struct tcp_store *store, struct tcp_entry *entry,
 		return err->code;
 	entry->value = buffer_slice(memory);
 	return STATUS_OK;
+}
+
+enum status
+tcp_elements_complete(const struct tcp_store *store, struct tcp_entry *entry,
+    size_t bytes_max, struct buffer *memory, struct error *err)
+{
+	return complete(store, entry, bytes_max, false, memory, err);
+}
+
+enum status
+tcp_elements_complete_timed(const struct tcp_store *store,
+    struct tcp_entry *entry, size_t bytes_max, struct buffer *memory,
+    struct error *err)
+{
+	return complete(store, entry, bytes_max, true, memory, err);
 }

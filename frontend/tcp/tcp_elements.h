@@ -23,10 +23,16 @@ tcp_elements_size(const struct tcp_store *store, const struct tcp_entry *entry);
 
 /*
  * Puts the whole value in the place of a head, in `memory`, which is emptied.
- * LIMITED if that has more than `bytes_max`.
+ * LIMITED if that has more than `bytes_max`. A hash loses its expired fields,
+ * and the deadlines of the others.
  */
 enum status
 tcp_elements_complete(const struct tcp_store *store, struct tcp_entry *entry,
     size_t bytes_max, struct buffer *memory, struct error *err) MUST_CHECK;
+
+/* The same, but a hash with deadlines becomes a VALUE_TIMED_HASH. */
+enum status tcp_elements_complete_timed(const struct tcp_store *store,
+    struct tcp_entry *entry, size_t bytes_max, struct buffer *memory,
+    struct error *err) MUST_CHECK;
 
 #endif

@@ -186,6 +186,15 @@ reader_estimate(void *context, unsigned database, size_t count,
 	key_reader_estimate(&reader->keys, database, count, estimate);
 }
 
+static struct tcp_time
+reader_time(void *context)
+{
+	const struct tcp_reader *reader = context;
+
+	return (struct tcp_time){view_reader_now_ms(reader->keys.view),
+	    view_reader_shown_ms(reader->keys.view)};
+}
+
 struct tcp_store
 tcp_reader_store(struct tcp_reader *reader)
 {
@@ -199,5 +208,6 @@ tcp_reader_store(struct tcp_reader *reader)
 	    .count = reader_count,
 	    .random_place = reader_random_place,
 	    .estimate = reader_estimate,
+	    .time = reader_time,
 	};
 }

@@ -47,6 +47,11 @@ struct tcp_range {
 	size_t bytes_max; /* of keys and values; one entry is always shown */
 };
 
+struct tcp_time {
+	uint64_t now_ms; /* by which reads expire keys and fields */
+	uint64_t shown_ms; /* by which they report the time that remains */
+};
+
 struct tcp_store {
 	void *context;
 
@@ -102,6 +107,9 @@ struct tcp_store {
 	 */
 	void (*estimate)(void *context, unsigned database, size_t count,
 	    struct key_estimate *estimate);
+
+	/* Called only for hashes with field deadlines. */
+	struct tcp_time (*time)(void *context);
 
 	/* Recent key counts of this store; NULL: none are kept. */
 	struct count_cache *counts;

@@ -27,10 +27,11 @@ struct expansion {
 	size_t group_bytes; /* in this one */
 };
 
-/* The elements that an earlier command of the group has popped. */
+/* What earlier commands of the group have left for later ones. */
 struct taken {
-	enum value_type type;
+	enum value_type type; /* of the popped elements */
 	struct slice elements;
+	uint64_t field_clock_ms; /* ELEMENTS_FIELD_CLOCK; 0: the batch's time */
 	struct arena memory; /* of the elements, until the next pop */
 };
 
@@ -39,6 +40,7 @@ taken_forget(struct taken *taken)
 {
 	taken->type = VALUE_STRING;
 	taken->elements = SLICE_EMPTY;
+	taken->field_clock_ms = 0;
 }
 
 struct step {
@@ -54,6 +56,8 @@ struct step {
 	bool clears_all; /* a range deletion of all databases */
 	struct entry entry; /* if present; else zeroes */
 	uint64_t version; /* of the large value that it had; 0: none */
+	/* The earliest field deadline of its hash, even if that has expired. */
+	uint64_t field_due_ms;
 	struct taken *taken;
 	struct reply_command reply;
 };
@@ -82,6 +86,9 @@ enum status step_find(const struct evaluation *evaluation, struct slice key,
 enum status step_find_hashed(const struct evaluation *evaluation,
     struct slice key, uint64_t hash, struct entry *out, bool *present,
     bool *lasts, struct error *err) MUST_CHECK;
+
+/* Returns the time by which the command expires the fields of hashes. */
+uint64_t step_field_time(const struct step *step);
 
 /* Writes the command's key. `value` must last until the end of the batch. */
 void step_write_value(const struct step *step, enum value_type type,

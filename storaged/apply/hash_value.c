@@ -6,7 +6,8 @@
  * SMALL_BYTES_MAX it is converted to a linear hash table: the key's entry holds
  * the metadata, and each bucket is an entry with a small inline value. The same
  * mutation is then applied to each bucket that it touches (large_buckets.h).
- * A set is a hash whose fields have no values.
+ * A set is a hash whose fields have no values. Hashes with field deadlines are
+ * in timed_hash_value.c.
  */
 #include "common/base/arena_mark.h"
 #include "common/base/check.h"
@@ -259,10 +260,14 @@ change_bucketed(struct step *step, const struct large *large,
 static enum status
 apply_mutation(struct step *step, enum group_result *result, struct error *err)
 {
+	enum elements_op op = elements_list_op(step->command.value);
 	struct large large;
 
-	if (step->present &&
-	    elements_list_op(step->command.value) != ELEMENTS_REPLACE &&
+	if (UNLIKELY(step->field_due_ms != 0 || op >= ELEMENTS_SET_FIELDS) &&
+	    op != ELEMENTS_REPLACE &&
+	    elements_list_type(step->command.value) == VALUE_HASH)
+		return timed_hash_apply.apply(step, result, err);
+	if (step->present && op != ELEMENTS_REPLACE &&
 	    large_open(step->entry.value, &large))
 		return change_bucketed(step, &large, result, err);
 	*result = change_packed(step);

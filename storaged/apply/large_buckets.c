@@ -5,6 +5,7 @@
 #include "common/base/arena_mark.h"
 #include "common/codec/append.h"
 #include "common/command/limits.h"
+#include "common/types/hash_fields.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/large_entries.h"
 
@@ -84,6 +85,21 @@ bucket_row_finish(
 	    row->bytes, row->size, change->large.type, row->count);
 }
 
+/* Encodes half of a bucket. It keeps the timed encoding only if it needs it. */
+static struct slice
+finish_half(const struct bucket_change *change, enum value_type encoding,
+    const struct bucket_row *row)
+{
+	const struct packed half = {
+	    encoding, row->count, slice_of(row->bytes, row->size)};
+
+	if (encoding == VALUE_TIMED_HASH &&
+	    hash_fields_next_deadline(half, 0) == 0)
+		return hash_fields_convert(
+		    half, VALUE_HASH, 0, change->step->memory);
+	return packed_finish(row->bytes, row->size, encoding, row->count);
+}
+
 /* Makes two buckets of one: then there is one more. */
 static enum status
 halve(struct bucket_change *change, struct error *err)
@@ -113,11 +129,11 @@ halve(struct bucket_change *change, struct error *err)
 	if (rows[1].count == 0)
 		return STATUS_OK;
 	large_buckets_write(
-	    change, key, bucket_row_finish(change, &rows[0]), true);
+	    change, key, finish_half(change, rest.type, &rows[0]), true);
 	large_buckets_write(change,
 	    large_entry_place(change->step,
 		large_bucket_key(change->large.version, halves.second)),
-	    bucket_row_finish(change, &rows[1]), false);
+	    finish_half(change, rest.type, &rows[1]), false);
 	return STATUS_OK;
 }
 
@@ -135,6 +151,19 @@ large_buckets_double(struct bucket_change *change, struct error *err)
 	return STATUS_OK;
 }
 
+/* Converts both buckets if one has deadlines, and returns their encoding. */
+static enum value_type
+unify(const struct bucket_change *change, struct slice values[2])
+{
+	if (!hash_has_deadlines(change->large.type, values[0]) &&
+	    !hash_has_deadlines(change->large.type, values[1]))
+		return change->large.type;
+	for (int i = 0; i < 2; i++)
+		values[i] = hash_fields_convert(open_bucket(change, values[i]),
+		    VALUE_TIMED_HASH, 0, change->step->memory);
+	return VALUE_TIMED_HASH;
+}
+
 /*
  * Makes one bucket of two: then there is one less. False in *is_joined if that
  * would be too large.
@@ -145,6 +174,7 @@ join(struct bucket_change *change, bool *is_joined, struct error *err)
 	struct halves halves = large_halves(change->large.buckets);
 	struct slice keys[2];
 	struct slice values[2] = {0};
+	enum value_type encoding;
 	struct bucket_row row;
 
 	*is_joined = true;
@@ -160,6 +190,7 @@ join(struct bucket_change *change, bool *is_joined, struct error *err)
 	if (large_buckets_read(
 		change, halves.first, &keys[0], &values[0], err) != STATUS_OK)
 		return err->code;
+	encoding = unify(change, values);
 	*is_joined = values[0].size + values[1].size <= VALUE_BYTES_MAX;
 	if (!*is_joined)
 		return STATUS_OK;
@@ -170,8 +201,8 @@ join(struct bucket_change *change, bool *is_joined, struct error *err)
 
 		bucket_row_add_all(&row, &packed);
 	}
-	large_buckets_write(
-	    change, keys[0], bucket_row_finish(change, &row), true);
+	large_buckets_write(change, keys[0],
+	    packed_finish(row.bytes, row.size, encoding, row.count), true);
 	large_buckets_write(change, keys[1], SLICE_EMPTY, true);
 	return STATUS_OK;
 }
@@ -222,27 +253,6 @@ large_buckets_fit(struct bucket_change *change, struct error *err)
 			return err->code;
 		arena_rewind(change->step->memory, &mark);
 	}
-	return STATUS_OK;
-}
-
-enum status
-large_buckets_find(const struct bucket_change *change, struct slice member,
-    struct element *out, bool *found, struct error *err)
-{
-	uint32_t bucket = large_bucket(
-	    change->large.buckets, large_hash(change->large.seed, member));
-	struct packed packed;
-	struct slice key;
-	struct slice value;
-
-	if (large_buckets_read(change, bucket, &key, &value, err) != STATUS_OK)
-		return err->code;
-	packed = open_bucket(change, value);
-	*found = packed_find(&packed, member, out);
-	if (!*found)
-		return STATUS_OK;
-	out->member = arena_dup(change->step->memory, out->member);
-	out->value = arena_dup(change->step->memory, out->value);
 	return STATUS_OK;
 }
 

@@ -58,11 +58,6 @@ void large_buckets_write(const struct bucket_change *change, struct slice key,
 /* Puts all elements of a new large value into as many buckets as they need. */
 void large_buckets_make(struct bucket_change *change, struct packed value);
 
-/* Finds an element, in the step's memory. */
-enum status
-large_buckets_find(const struct bucket_change *change, struct slice member,
-    struct element *out, bool *found, struct error *err) MUST_CHECK;
-
 /* Does what the list says to one bucket, where all of it belongs. */
 enum status large_buckets_change_one(struct bucket_change *change,
     uint32_t bucket, struct slice list, struct elements_edit *edit,

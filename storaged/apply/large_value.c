@@ -9,6 +9,7 @@
 #include "common/command/limits.h"
 #include "storaged/apply/apply.h"
 #include "storaged/apply/evaluate.h"
+#include "storaged/apply/field_schedule.h"
 #include "storaged/apply/large_entries.h"
 #include "storaged/apply/write_set.h"
 
@@ -62,6 +63,8 @@ large_value_leave(const struct step *step)
 	if (step->version != 0)
 		large_entry_put_due(
 		    step, step->version, step->evaluation->now_ms, 0);
+	if (step->field_due_ms != 0)
+		field_schedule_remove(step, step->field_due_ms);
 }
 
 /* Collecting */

@@ -25,7 +25,10 @@ enum status large_value_move(struct step *step, const struct large *large,
 /* FLUSHALL: deletes the entries of all large values. */
 void large_value_clear(const struct step *step);
 
-/* Schedules the collection of the key's old value, if it was large. */
+/*
+ * Schedules the collection of the key's old value, if it was large, and cancels
+ * the reclaiming of its fields.
+ */
 void large_value_leave(const struct step *step);
 
 /* Applies a COLLECT. */

@@ -1,5 +1,6 @@
 $(call library,storaged/apply,\
-    apply.c edits.c evaluate.c hash_value.c large_buckets.c large_entries.c \
+    apply.c edits.c evaluate.c deadline_index.c field_edit.c field_schedule.c \
+    timed_hash_value.c hash_value.c large_buckets.c large_entries.c \
     large_value.c list_search.c list_value.c look_ahead.c member_scores.c \
     ordered_value.c removed_elements.c score_range.c sorted_set_value.c step.c \
     store_format.c stream_value.c write_set.c writers.c,\

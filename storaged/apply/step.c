@@ -9,10 +9,12 @@
 #include "common/command/key_space.h"
 #include "common/command/limits.h"
 #include "common/types/elements.h"
+#include "common/types/hash_fields.h"
 #include "storaged/apply/apply.h"
 #include "storaged/apply/edits.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/evaluate_private.h"
+#include "storaged/apply/field_schedule.h"
 #include "storaged/apply/large_value.h"
 #include "storaged/apply/type_apply.h"
 #include "storaged/apply/write_set.h"
@@ -60,6 +62,25 @@ step_find_hashed(const struct evaluation *evaluation, struct slice key,
 	return find(evaluation, &wanted, out, present, lasts, err);
 }
 
+uint64_t
+step_field_time(const struct step *step)
+{
+	return step->taken->field_clock_ms != 0 ? step->taken->field_clock_ms
+						: step->evaluation->now_ms;
+}
+
+/* A hash whose fields have all expired is absent, unless it is staged. */
+static __attribute__((noinline)) void
+check_fields(struct step *step)
+{
+	step->field_due_ms = hash_first_deadline(step->entry.value);
+	if (step->command.database == SYSTEM_DATABASE ||
+	    !hash_is_expired(step->entry.value, step_field_time(step)))
+		return;
+	step->present = false;
+	step->entry = (struct entry){0};
+}
+
 /* Looks up the command's key as of this point in the batch. */
 static enum status
 look_up(struct step *step, struct error *err)
@@ -70,8 +91,11 @@ look_up(struct step *step, struct error *err)
 	if (find(step->evaluation, &key, &step->entry, &step->present,
 		&step->lasts, err) != STATUS_OK)
 		return err->code;
-	if (step->entry.type != VALUE_STRING)
-		step->version = large_version(step->entry.value);
+	if (step->entry.type == VALUE_STRING)
+		return STATUS_OK;
+	step->version = large_version(step->entry.value);
+	if (UNLIKELY(hash_has_deadlines(step->entry.type, step->entry.value)))
+		check_fields(step);
 	return STATUS_OK;
 }
 
@@ -286,7 +310,9 @@ static enum status
 evaluate_copy(struct step *step, enum group_result *result, struct error *err)
 {
 	struct step source = {.evaluation = step->evaluation,
-	    .command = {.key = step->command.value},
+	    .command = {.database = step->command.source_database,
+		.key = step->command.value},
+	    .taken = step->taken,
 	    .hash = hash64(step->command.value)};
 	struct large large;
 
@@ -300,6 +326,7 @@ evaluate_copy(struct step *step, enum group_result *result, struct error *err)
 	if (*result != GROUP_APPLIED)
 		return STATUS_OK;
 	large_value_leave(step);
+	field_schedule_add(step, source.field_due_ms);
 	step->entry = source.entry;
 	step->lasts = source.lasts;
 	step->reply.affected = true;
@@ -350,7 +377,9 @@ evaluate_elements(
 	if (table->skip != NULL && table->skip(step))
 		return STATUS_OK;
 	if (step->present && op != ELEMENTS_REPLACE &&
-	    step->entry.type != type) {
+	    step->entry.type != type &&
+	    step->entry.type != value_type_stored(type) &&
+	    !elements_are_internal(step->command.value)) {
 		*result = refuse_type(step, step->entry.type);
 		return STATUS_OK;
 	}
@@ -372,7 +401,8 @@ combine(struct step *step, struct buffer *combined, enum group_result *result,
 	struct slice key;
 
 	while (command_list_take(&list, &key)) {
-		struct step source = {.evaluation = evaluation};
+		struct step source = {
+		    .evaluation = evaluation, .taken = step->taken};
 
 		if (key_space_place(evaluation->spaces, step->command.database,
 			key, memory, &source.command.key)) {

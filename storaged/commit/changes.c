@@ -6,6 +6,8 @@
 #include "common/lsm/record/entry.h"
 #include "common/os/clock.h"
 #include "common/types/elements.h"
+#include "common/types/field_change.h"
+#include "common/types/hash_fields.h"
 #include "common/types/large.h"
 #include "storaged/options/shard_config.h"
 #include "storaged/tree/tree.h"
@@ -51,6 +53,7 @@ changes_begin(struct changes *changes, const struct batch *batch,
 {
 	changes->spaces = spaces;
 	changes->now_ms = now_ms;
+	changes->field_time_ms = now_ms;
 	changes->cursor = batch_cursor_at_start(batch);
 	changes->sequence = sequence;
 	changes->command = (struct command){0};
@@ -109,6 +112,20 @@ variant_of(const struct changes *changes)
 	    : CHANGE_PLAIN;
 }
 
+/* Returns FIELD_PAST if the command's field deadline has deleted fields. */
+static uint8_t
+past_flag(const struct changes *changes)
+{
+	uint64_t now_ms = changes->field_time_ms;
+	struct field_change change;
+
+	return field_change_open(changes->command.value, &change) &&
+		(change.flags & FIELD_HAS_TIME) != 0 &&
+		field_change_deadline(&change, now_ms) <= now_ms
+	    ? FIELD_PAST
+	    : 0;
+}
+
 static void
 tell(struct changes *changes, struct change *change)
 {
@@ -121,8 +138,10 @@ tell(struct changes *changes, struct change *change)
 	change->database = command->database;
 	if (command->op == COMMAND_ELEMENTS) {
 		change->elements_op = elements_list_op(command->value);
-		change->elements_flags = elements_list_flags(command->value);
-		change->type = elements_list_type(command->value);
+		change->elements_flags =
+		    elements_list_flags(command->value) | past_flag(changes);
+		change->type =
+		    value_type_stored(elements_list_type(command->value));
 	}
 	if (change->variant == CHANGE_PLAIN)
 		change->variant = variant_of(changes);
@@ -143,13 +162,19 @@ finish_command(struct changes *changes)
 	struct change change = {.kind = CHANGE_PUT,
 	    .variant = CHANGE_ELEMENTS_ONLY,
 	    .key = changes->command.key};
+	struct field_change clock;
 
 	if (!changes->is_told && changes->is_touched &&
 	    changes->command.op == COMMAND_ELEMENTS &&
-	    elements_list_op(changes->command.value) != ELEMENTS_COLLECT)
+	    !elements_are_internal(changes->command.value))
 		tell(changes, &change);
+	if (changes->command.op == COMMAND_ELEMENTS &&
+	    field_change_open(changes->command.value, &clock) &&
+	    clock.op == ELEMENTS_FIELD_CLOCK)
+		changes->field_time_ms = clock.time_ms;
 	if (changes->is_group_end) {
 		feed_writer_end_group(changes->feed);
+		changes->field_time_ms = changes->now_ms;
 		changes->label = EVENT_LABEL_NONE;
 	}
 	changes->is_group_end = false;
@@ -197,7 +222,8 @@ changes_put(struct changes *changes, const struct entry *entry)
 	change.has_value = entry->kind == ENTRY_PUT &&
 	    entry->value.size <= CHANGE_VALUE_BYTES_MAX &&
 	    (entry->type == VALUE_STRING ||
-		(entry->value.size > 0 && !large_open(entry->value, &large)));
+		(entry->value.size > 0 && !large_open(entry->value, &large) &&
+		    !hash_has_deadlines(entry->type, entry->value)));
 	tell(changes, &change);
 }
 

@@ -39,6 +39,7 @@ struct changes {
 	struct command before; /* the one before, if it is of the group */
 	uint64_t sequence; /* its own */
 	enum event_label label; /* for the next change of the group */
+	uint64_t field_time_ms; /* by which the group expires fields */
 	bool is_group_end;
 	bool is_told; /* what it has written */
 	bool is_touched; /* it has written beside its key */

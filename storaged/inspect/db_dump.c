@@ -10,6 +10,7 @@
 #include "common/lsm/table/table_reader.h"
 #include "common/os/bus_guard.h"
 #include "common/store/store_layout.h"
+#include "common/types/hash_fields.h"
 #include "common/types/large.h"
 #include "storaged/inspect/data_folder.h"
 #include "storaged/inspect/offline_store.h"
@@ -20,6 +21,7 @@
 struct dump_elements {
 	const struct offline_store *store;
 	struct large large;
+	uint64_t now_ms; /* expired fields are left out */
 	struct error failure;
 };
 
@@ -85,31 +87,50 @@ show_entry(struct dump *dump, const struct entry *entry)
 	    .source = dump->source,
 	    .level = dump->level,
 	};
+	struct arena memory = {0};
+	struct packed fields;
 
 	if (!dump->options->raw && entry->type != VALUE_STRING &&
 	    large_open(entry->value, &dump->elements.large))
 		shown.elements = &dump->elements;
+	else if (!dump->options->raw &&
+	    hash_has_deadlines(entry->type, entry->value) &&
+	    packed_open(entry->value, &fields))
+		shown.value = hash_fields_convert(
+		    fields, fields.type, dump->elements.now_ms, &memory);
 	show(dump, &shown);
+	arena_deinit(&memory);
 }
 
 struct parts {
 	bool (*on_part)(void *context, const struct packed *part);
 	void *context;
+	uint64_t now_ms;
 };
 
 static bool
 show_part(void *context, const struct offline_part *part)
 {
 	const struct parts *parts = context;
+	struct packed live = part->elements;
+	struct buffer fields = {0};
+	bool goes_on;
 
-	return parts->on_part(parts->context, &part->elements);
+	if (live.type == VALUE_TIMED_HASH) {
+		live.count =
+		    hash_fields_append(&fields, live.type, live, parts->now_ms);
+		live.elements = buffer_slice(&fields);
+	}
+	goes_on = live.count == 0 || parts->on_part(parts->context, &live);
+	buffer_deinit(&fields);
+	return goes_on;
 }
 
 bool
 db_dump_elements(struct dump_elements *elements,
     bool (*on_part)(void *context, const struct packed *part), void *context)
 {
-	struct parts parts = {on_part, context};
+	struct parts parts = {on_part, context, elements->now_ms};
 	struct offline_tree ignored;
 
 	if (value_type_is_ordered(elements->large.type))
@@ -145,6 +166,7 @@ dump_database(struct dump *dump, struct error *err)
 	    .failure = &dump->elements.failure,
 	};
 
+	dump->elements.now_ms = scan.now_ms;
 	return offline_store_scan(dump->store, &scan, err);
 }
 

@@ -8,7 +8,9 @@
 #include "common/base/number_list.h"
 #include "common/codec/integer.h"
 #include "common/command/key_space.h"
+#include "common/types/hash_fields.h"
 #include "common/types/packed.h"
+#include "storaged/inspect/deadline_check.h"
 #include "storaged/inspect/key_text.h"
 #include "storaged/inspect/offline_store.h"
 #include "storaged/inspect/offline_tree.h"
@@ -77,7 +79,8 @@ count_bucket(void *context, const struct offline_part *bucket)
 	struct packed rest = bucket->elements;
 	struct element element;
 
-	while (packed_next(&rest, &element)) {
+	found->has_deadlines |= rest.type == VALUE_TIMED_HASH;
+	while (packed_next_live(&rest, 0, &element)) {
 		if (!large_belongs(&found->head, bucket->number, &element)) {
 			found->stray_count++;
 			continue;
@@ -119,10 +122,42 @@ static enum status
 count_elements(const struct large_check *check, struct large_finding *found,
     struct error *err)
 {
-	return value_type_is_ordered(found->head.type)
-	    ? count_tree(check, found, err)
-	    : offline_store_buckets(
-		  check->store, &found->head, count_bucket, found, err);
+	if (value_type_is_ordered(found->head.type))
+		return count_tree(check, found, err);
+	found->has_deadlines = large_has_deadlines(&found->head);
+	if (offline_store_buckets(check->store, &found->head, count_bucket,
+		found, err) != STATUS_OK)
+		return err->code;
+	return found->has_deadlines
+	    ? deadline_check_run(
+		  check->store, &found->head, &found->damaged_nodes, err)
+	    : STATUS_OK;
+}
+
+/* Reports a hash with field deadlines that is missing from their schedule. */
+static enum status
+check_schedule(const struct large_check *check, struct large_finding *found,
+    struct error *err)
+{
+	struct arena memory = {0};
+	struct buffer scheduled = {0};
+	struct slice key; /* as it is stored */
+	enum status status = STATUS_OK;
+
+	if (check->database == SYSTEM_DATABASE ||
+	    !hash_has_deadlines(found->entry.type, found->entry.value))
+		return STATUS_OK;
+	if (key_space_place(offline_store_spaces(check->store), found->database,
+		found->key, &memory, &key))
+		status = offline_store_get(check->store,
+		    large_field_due_key(
+			hash_first_deadline(found->entry.value), key),
+		    &scheduled, err);
+	if (status == STATUS_OK && buffer_size(&scheduled) == 0)
+		report(check, found, LARGE_UNSCHEDULED);
+	buffer_deinit(&scheduled);
+	arena_deinit(&memory);
+	return status;
 }
 
 static bool
@@ -133,6 +168,8 @@ on_entry(void *context, const struct entry *entry)
 	    .database = check->database, .key = entry->key, .entry = *entry};
 	bool is_noted;
 
+	if (check_schedule(check, &found, &check->failure) != STATUS_OK)
+		return false;
 	if (entry->type == VALUE_STRING ||
 	    !large_open(entry->value, &found.head))
 		return true;
@@ -237,11 +274,12 @@ static enum status
 scan_beside(struct large_check *check, bool is_due, struct error *err)
 {
 	struct large_key first = large_owner_key(0);
+	struct large_key end = large_field_due_bound(0);
 	struct slice border = large_key_slice(&first);
 	const struct offline_scan scan = {
 	    .database = ELEMENTS_DATABASE,
 	    .range = {is_due ? SLICE_EMPTY : border,
-		is_due ? border : SLICE_EMPTY},
+		is_due ? border : large_key_slice(&end)},
 	    .on_entry = is_due ? on_due : on_version,
 	    .context = check,
 	};
@@ -292,9 +330,12 @@ fault_text(const struct large_finding *finding, char *out, size_t size)
 		snprintf(out, size,
 		    "a %s of %" PRIu64 " elements in %" PRIu64
 		    " bytes, of which %" PRIu64 " in %" PRIu64
-		    " bytes are present, and %" PRIu64 " are misplaced",
+		    " bytes are present, and %" PRIu64 " are misplaced%s",
 		    type, finding->head.count, finding->head.bytes,
-		    finding->count, finding->bytes, finding->stray_count);
+		    finding->count, finding->bytes, finding->stray_count,
+		    finding->damaged_nodes > 0
+			? "; its index of field deadlines is inconsistent"
+			: "");
 		return;
 	case LARGE_UNOWNED:
 		snprintf(out, size,
@@ -312,6 +353,10 @@ fault_text(const struct large_finding *finding, char *out, size_t size)
 		    "%" PRIu64 " leftover buckets of a previous value, which "
 		    "will never be collected",
 		    finding->count);
+		return;
+	case LARGE_UNSCHEDULED:
+		snprintf(out, size,
+		    "a hash whose fields will not be deleted when they expire");
 		return;
 	}
 }

@@ -28,6 +28,7 @@ enum large_fault {
 	LARGE_UNOWNED, /* its key is not noted: it passes for garbage */
 	LARGE_UNLISTED, /* nobody will look whether it has expired */
 	LARGE_GARBAGE, /* no key has it, and nobody collects the buckets */
+	LARGE_UNSCHEDULED, /* a hash, of any size, that no RECLAIM will visit */
 };
 
 /* Borrowed for the length of the call. */
@@ -42,6 +43,7 @@ struct large_finding {
 	uint64_t stray_count; /* elements in buckets where nobody looks */
 	/* Of a tree; one that differs from the hash beside it counts, too. */
 	uint64_t damaged_nodes;
+	bool has_deadlines; /* of fields, in the metadata or in a bucket */
 };
 
 typedef void

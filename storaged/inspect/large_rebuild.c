@@ -28,6 +28,7 @@ struct rebuild {
 	struct found *found;
 	size_t count;
 	struct rebuilt *out;
+	bool keeps_buckets;
 };
 
 /* Elements that are left */
@@ -151,7 +152,8 @@ on_entry(void *context, const struct entry *entry)
 	struct large_key key = {.size = (uint8_t)entry->key.size};
 	uint32_t bucket;
 
-	if (!large_bucket_take(entry->key, &bucket))
+	if (!large_bucket_take(entry->key, &bucket) ||
+	    (rebuild->keeps_buckets && bucket % 2 == 0))
 		return true;
 	memcpy(key.bytes, entry->key.data, entry->key.size);
 	add_entry(rebuild, key)->sequence = entry->sequence;
@@ -373,6 +375,31 @@ large_rebuild(const struct offline_store *store, const struct large *head,
 	complete_trailer(&rebuild);
 	if (status == STATUS_OK)
 		status = make_value(&rebuild, err);
+	mem_free(rebuild.found);
+	return status;
+}
+
+enum status
+large_rebuild_tree(const struct offline_store *store, const struct large *head,
+    struct packed elements, struct arena *memory, struct rebuilt *out,
+    struct error *err)
+{
+	struct large ordered = *head;
+	struct rebuild rebuild = {.store = store,
+	    .head = &ordered,
+	    .memory = memory,
+	    .out = out,
+	    .keeps_buckets = true};
+	enum status status;
+
+	ordered.type = elements.type;
+	*out = (struct rebuilt){.head = ordered};
+	(void)on_leaf(&rebuild, &(struct offline_part){.elements = elements});
+	put_in_order(&rebuild);
+	status = find_entries(&rebuild, err);
+	if (status == STATUS_OK && rebuild.count > 0)
+		status = make_tree(&rebuild, out->count, err);
+	out->head.type = head->type;
 	mem_free(rebuild.found);
 	return status;
 }

@@ -36,4 +36,9 @@ enum status
 large_rebuild(const struct offline_store *store, const struct large *head,
     struct arena *memory, struct rebuilt *out, struct error *err) MUST_CHECK;
 
+/* Replaces only the nodes of a value, by a tree of these unsorted elements. */
+enum status large_rebuild_tree(const struct offline_store *store,
+    const struct large *head, struct packed elements, struct arena *memory,
+    struct rebuilt *out, struct error *err) MUST_CHECK;
+
 #endif

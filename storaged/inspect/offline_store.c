@@ -483,7 +483,7 @@ on_bucket_entry(void *context, const struct entry *entry)
 	if (is_named && bucket.number % 2 != 0)
 		return true;
 	if (is_named && packed_open(entry->value, &bucket.elements) &&
-	    bucket.elements.type == type)
+	    value_type_stored(bucket.elements.type) == type)
 		return scan->on_bucket(scan->context, &bucket);
 	error_set(&scan->failure, STATUS_CORRUPT,
 	    "some elements of the value cannot be read");

@@ -18,7 +18,9 @@
 #include "common/lsm/table/table_reader.h"
 #include "common/os/bus_guard.h"
 #include "common/store/store_layout.h"
+#include "common/types/hash_fields.h"
 #include "storaged/apply/apply.h"
+#include "storaged/inspect/deadline_check.h"
 #include "storaged/inspect/large_check.h"
 #include "storaged/inspect/large_rebuild.h"
 #include "storaged/inspect/offline_store.h"
@@ -111,6 +113,31 @@ add_due(struct corrections *corrections, uint64_t version, uint64_t later_ms)
 	    0, VALUE_STRING, slice_of(bytes, sizeof(bytes)));
 }
 
+/* Adds the hash of the current finding to the schedule of field deadlines. */
+static void
+schedule_fields(struct corrections *corrections, uint64_t due_ms)
+{
+	const struct large_finding *finding = &corrections->finding;
+	struct entry_list *added = &corrections->added;
+	struct slice key = place(corrections, finding->database, finding->key);
+
+	put(corrections, large_field_due_key(due_ms, key), 0, VALUE_STRING,
+	    key);
+	added->entries[added->count - 1].deadline_ms = FIELD_DUE_DEADLINE_MS;
+}
+
+/* A bucket has the timed encoding only while one of its fields needs it. */
+static struct slice
+encode_bucket(struct corrections *corrections, struct packed elements)
+{
+	if (elements.type == VALUE_TIMED_HASH &&
+	    hash_fields_next_deadline(elements, 0) == 0)
+		return hash_fields_convert(
+		    elements, VALUE_HASH, 0, &corrections->memory);
+	return packed_make(elements.type, elements.count, elements.elements,
+	    &corrections->memory);
+}
+
 /* Leaves out the elements that do not belong there. */
 static bool
 correct_bucket(void *context, const struct offline_part *bucket)
@@ -128,13 +155,14 @@ correct_bucket(void *context, const struct offline_part *bucket)
 		if (!large_belongs(head, bucket->number, &element))
 			continue;
 		size += element_store(
-		    bytes + PACKED_HEAD_BYTES_MAX + size, head->type, &element);
+		    bytes + PACKED_HEAD_BYTES_MAX + size, rest.type, &element);
 		count++;
 	}
 	if (count < bucket->elements.count)
 		put(corrections, key, bucket->sequence, head->type,
-		    packed_finish(bytes + PACKED_HEAD_BYTES_MAX, size,
-			head->type, count));
+		    encode_bucket(corrections,
+			(struct packed){rest.type, count,
+			    slice_of(bytes + PACKED_HEAD_BYTES_MAX, size)}));
 	mem_free(bytes);
 	return true;
 }
@@ -169,12 +197,34 @@ correct_order(struct corrections *corrections)
 	change(corrections, finding->database, finding->entry, head);
 }
 
+/* Rebuilds the tree of field deadlines, and updates `head`. */
+static void
+correct_deadlines(struct corrections *corrections, struct large *head)
+{
+	uint64_t old_ms = head->deadlines.first_ms;
+	struct rebuilt rebuilt;
+
+	if (deadline_check_rebuild(corrections->store, head,
+		&corrections->memory, &rebuilt,
+		&corrections->failure) == STATUS_OK) {
+		for (size_t i = 0; i < rebuilt.count; i++)
+			put(corrections, rebuilt.entries[i].key,
+			    rebuilt.entries[i].sequence,
+			    rebuilt.entries[i].type, rebuilt.entries[i].value);
+		*head = rebuilt.head;
+	}
+	mem_free(rebuilt.entries);
+	if (head->deadlines.count > 0 && head->deadlines.first_ms != old_ms &&
+	    corrections->finding.database != SYSTEM_DATABASE)
+		schedule_fields(corrections, head->deadlines.first_ms);
+}
+
 static void
 correct_elements(struct corrections *corrections)
 {
 	const struct large_finding *finding = &corrections->finding;
 	struct large head = finding->head;
-	uint8_t bytes[LARGE_HEAD_BYTES_MAX];
+	uint8_t *bytes;
 	char text[LARGE_FINDING_BYTES];
 
 	large_finding_text(finding, text);
@@ -186,6 +236,9 @@ correct_elements(struct corrections *corrections)
 	}
 	head.count = finding->count;
 	head.bytes = finding->bytes;
+	if (finding->has_deadlines)
+		correct_deadlines(corrections, &head);
+	bytes = arena_new(&corrections->memory, large_head_bytes_max(&head));
 	change(corrections, finding->database, finding->entry,
 	    head.count > 0 ? large_head(&head, bytes) : SLICE_EMPTY);
 	if (finding->stray_count > 0)
@@ -215,6 +268,10 @@ on_finding(void *context, const struct large_finding *finding)
 		return;
 	case LARGE_GARBAGE:
 		add_due(corrections, version, 0);
+		return;
+	case LARGE_UNSCHEDULED:
+		schedule_fields(
+		    corrections, hash_first_deadline(finding->entry.value));
 		return;
 	}
 }

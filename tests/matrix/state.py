@@ -4,6 +4,7 @@ import collections
 import re
 import time
 
+from support.redis import references
 from support.redis.redis_replies import (
     READERS, reader_of, without_newer_fields)
 
@@ -45,6 +46,23 @@ def normalize(kind, reply):
     return b" ".join(sorted(words))
 
 
+def readers_of(key, kind):
+    """Field deadlines are read only if the reference has them."""
+    readers = [("PEXPIRETIME", key), tuple(reader_of(key, kind))]
+    if kind == b"+hash\r\n" and references.current() in references.REDIS_8:
+        readers.insert(1, ("HPEXPIRETIME", key, "FIELDS", 5, 1, 2, 3, 8, 9))
+    return readers
+
+
+def split_field_deadlines(replies):
+    """Returns a description of the deadlines, and the replies after them."""
+    if not replies.startswith(b"*5\r\n:"):
+        return "", replies
+    _, *deadlines, rest = replies.split(b"\r\n", 6)
+    return "".join(", " + describe_deadline(int(deadline[1:]))
+                   for deadline in deadlines), rest
+
+
 def ask_each(client, questions):
     """Returns the replies to each (database, requests), in one piece."""
     requests, selected = [], 0
@@ -71,12 +89,13 @@ def read_state(client, named=()):
     assert set(found) == listed, \
         "KEYS and TYPE disagree on %s" % (listed ^ set(found))
     values = ask_each(client, [
-        (database, [("PEXPIRETIME", key), tuple(reader_of(key, kind))])
+        (database, readers_of(key, kind))
         for (database, key), kind in found.items()])
     state = {}
     for (key, kind), replies in zip(found.items(), values):
         deadline, contents = replies.split(b"\r\n", 1)
+        fields, contents = split_field_deadlines(contents)
         kind = kind[1:-2].decode()
         state[key] = Entry(kind, normalize(kind, contents),
-                           describe_deadline(int(deadline[1:])))
+                           describe_deadline(int(deadline[1:])) + fields)
     return state

@@ -5,9 +5,10 @@ import itertools
 from dataclasses import dataclass
 
 # The types of Redis, and kinds of values that are stored as one of them. All
-# members of "lex" have the same score.
+# members of "lex" have the same score. "timed" is a hash in which the fields at
+# odd positions have deadlines.
 BASIC_TYPES = ("string", "hash", "set", "list", "zset", "stream")
-STORED_AS = {"hll": "string", "geo": "zset", "lex": "zset"}
+STORED_AS = {"hll": "string", "geo": "zset", "lex": "zset", "timed": "hash"}
 
 # `full` is the largest value that is stored inline, and `over` has one byte
 # more. The elements of `huge` exceed what a frontend returns in one step.
@@ -58,6 +59,7 @@ def additions(kind, key, numbered):
                 for number, name in numbered]
     command, words = {
         "hash": ("HSET", lambda number, name: (name, number)),
+        "timed": ("HSET", lambda number, name: (name, number)),
         "set": ("SADD", lambda number, name: (name,)),
         "list": ("RPUSH", lambda number, name: (name,)),
         "zset": ("ZADD", lambda number, name: (number, name)),
@@ -111,6 +113,11 @@ class Value:
 
     def creation(self, key):
         """The commands that create the value, without its deadline."""
+        if self.kind == "timed":
+            names = [name for _, name in self.elements[::2]]
+            return [*additions(self.kind, key, self.elements),
+                    ("HPEXPIREAT", key, DEADLINE_MS, "FIELDS", len(names),
+                     *names)]
         if self.kind != "string":
             return additions(self.kind, key, self.elements)
         text = {"inline": b"12345", "other": b"237"}.get(self.size)
@@ -132,6 +139,8 @@ def values_for(kinds, sizes, wrong_sizes):
     """The values for a command that works on these kinds."""
     # Redis leaves the result of a lexicographical range open if scores differ.
     own = ["zset" if kind == "lex" else kind for kind in kinds]
+    if "hash" in kinds:
+        kinds = [*kinds, "timed"]
     return [Value("absent", kinds[0]), Value("expired", kinds[0]),
             *(Value(size, kind) for kind in kinds for size in sizes),
             *(Value(size, kind) for kind in BASIC_TYPES if kind not in own

@@ -4,6 +4,7 @@
 #ifndef COMMON_LSM_RECORD_KEY_COUNT_H
 #define COMMON_LSM_RECORD_KEY_COUNT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Keys that were looked at. */
@@ -11,6 +12,7 @@ struct key_count {
 	uint64_t keys;
 	uint64_t expiring; /* those among them that have a deadline */
 	uint64_t ttl_ms; /* what is left to these, all together */
+	bool has_field_deadlines; /* some hash may expire with its fields */
 };
 
 /* Random samples of the entries of a range. Zeroed: there are none yet. */

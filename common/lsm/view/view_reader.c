@@ -20,6 +20,7 @@
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/store/store_layout.h"
+#include "common/types/hash_fields.h"
 
 /* Views that may come and go while one refresh tries to open them. */
 #define RELOADS_MAX 64
@@ -141,14 +142,36 @@ find(struct view_reader *reader, struct slice key, uint64_t sequence,
 	return view_find(reader->view, &query, out, found, err);
 }
 
+/* A hash that is being built in SYSTEM_DATABASE may get live fields yet. */
+static __attribute__((noinline)) bool
+are_fields_expired(
+    struct view_reader *reader, struct slice key, struct slice value)
+{
+	struct key_spaces spaces = view_reader_spaces(reader);
+
+	return hash_is_expired(value, view_reader_now_ms(reader)) &&
+	    key_space_database(&spaces, key) != SYSTEM_DATABASE;
+}
+
+/* Reads the clock only if the key, or a field of its hash, has a deadline. */
+static inline bool
+is_expired(
+    struct view_reader *reader, struct slice key, const struct entry *entry)
+{
+	return (entry->deadline_ms != 0 &&
+		   entry_is_expired(entry, view_reader_now_ms(reader))) ||
+	    (hash_has_deadlines(entry->type, entry->value) &&
+		are_fields_expired(reader, key, entry->value));
+}
+
 static inline enum status
 look_up(struct view_reader *reader, struct slice key, uint64_t sequence,
     struct entry *out, enum lookup *found, struct error *err)
 {
 	if (find(reader, key, sequence, out, found, err) != STATUS_OK)
 		return err->code;
-	if (*found == LOOKUP_FOUND && out->deadline_ms != 0 &&
-	    entry_is_expired(out, view_reader_now_ms(reader)))
+	if (*found == LOOKUP_FOUND && (out->deadline_ms | out->type) != 0 &&
+	    is_expired(reader, key, out))
 		*found = LOOKUP_ABSENT;
 	return STATUS_OK;
 }

@@ -12,6 +12,7 @@
 #include "common/lsm/view/view.h"
 #include "common/lsm/view/view_private.h"
 #include "common/os/bus_guard.h"
+#include "common/types/hash_fields.h"
 
 /* What is kept from one page to the next, and from a scan to another. */
 #define BYTES_KEEP_MAX (1u << 20)
@@ -301,6 +302,8 @@ static void
 count(struct scan_call *call, const struct entry *entry)
 {
 	call->count->keys++;
+	call->count->has_field_deadlines |=
+	    hash_has_deadlines(entry->type, entry->value);
 	if (entry->deadline_ms == 0)
 		return;
 	call->count->expiring++;
@@ -434,10 +437,24 @@ scan_start(struct view_scan *scan, struct error *err)
 	    scan->it, buffer_slice(&scan->resume), scan->is_reverse, err);
 }
 
+/* Damage must not hide a key, so a deferred value is verified. */
+static bool
+are_fields_expired(const struct view_scan *scan, const struct entry *entry)
+{
+	struct error ignored;
+
+	return hash_is_expired(entry->value, scan->now_ms) &&
+	    (entry->unverified_in == NULL ||
+		table_reader_verify_value(
+		    entry->unverified_in, entry->value, &ignored) == STATUS_OK);
+}
+
 static bool
 is_live(struct view_scan *scan, const struct entry *entry)
 {
-	if (entry->kind != ENTRY_PUT || entry_is_expired(entry, scan->now_ms))
+	if (entry->kind != ENTRY_PUT || entry_is_expired(entry, scan->now_ms) ||
+	    (hash_has_deadlines(entry->type, entry->value) &&
+		are_fields_expired(scan, entry)))
 		return false;
 	if (range_set_is_empty(&scan->ranges))
 		return true;

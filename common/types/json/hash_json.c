@@ -1,4 +1,11 @@
-/* A hash in JSON: {"field":"value"}. */
+/* A hash in JSON: {"field":"value"}. hash_json.h has its field deadlines. */
+#include "common/types/json/hash_json.h"
+
+#include <inttypes.h>
+
+#include "common/codec/base64.h"
+#include "common/types/elements.h"
+#include "common/types/hash_fields.h"
 #include "common/types/json/element_json.h"
 #include "common/types/json/type_json.h"
 
@@ -63,3 +70,118 @@ const struct type_json hash_json = {
 		 "command HSCAN",
     .write_hint = "?field=",
 };
+
+/* Field deadlines */
+
+static struct element
+without_deadline(const struct element *element)
+{
+	struct hash_field field;
+
+	(void)hash_field_decode(VALUE_TIMED_HASH, element, &field);
+	return (struct element){field.name, field.value};
+}
+
+static bool
+timed_field_is_text(const struct element *element)
+{
+	const struct element field = without_deadline(element);
+
+	return field_is_text(&field);
+}
+
+static void
+append_timed_field(
+    struct buffer *out, const struct element *element, bool is_text)
+{
+	const struct element field = without_deadline(element);
+
+	append_field(out, &field, is_text);
+}
+
+const struct type_json timed_hash_json = {
+    .brackets = "{}",
+    .is_text = timed_field_is_text,
+    .append_element = append_timed_field,
+    .read = read_hash,
+    .noun = "the hash",
+    .read_hint = "single fields with ?field=",
+    .write_hint = "the Redis command HSETEX",
+};
+
+void
+hash_json_append_deadlines(
+    struct buffer *members, struct packed fields, bool is_text)
+{
+	struct hash_field field;
+
+	while (fields.type == VALUE_TIMED_HASH &&
+	    hash_field_next(&fields, &field)) {
+		if (field.deadline_ms == 0)
+			continue;
+		if (buffer_size(members) > 0)
+			buffer_append_byte(members, ',');
+		element_json_append_string(members, field.name, is_text);
+		buffer_printf(members, ":%" PRIu64, field.deadline_ms);
+	}
+}
+
+void
+hash_json_finish_deadlines(struct buffer *out, struct slice members)
+{
+	if (members.size == 0)
+		return;
+	buffer_printf(out, ",\"" HASH_JSON_DEADLINES "\":{");
+	buffer_append_slice(out, members);
+	buffer_append_byte(out, '}');
+}
+
+/* Adds the field with its deadline, and counts that in *count. */
+static bool
+add_timed_field(const json_t *deadlines, struct hash_field field, bool is_b64,
+    size_t *count, struct buffer *mutation)
+{
+	struct buffer name = {0};
+	const json_t *deadline;
+
+	if (is_b64)
+		base64_encode(&name, field.name);
+	else
+		buffer_append_slice(&name, field.name);
+	buffer_append_byte(&name, '\0');
+	deadline = json_object_get(deadlines, (const char *)name.data);
+	buffer_deinit(&name);
+	*count += deadline != NULL;
+	field.deadline_ms = (uint64_t)json_integer_value(deadline);
+	hash_field_append(mutation, VALUE_TIMED_HASH, &field);
+	return deadline == NULL ||
+	    (field.deadline_ms > 0 &&
+		field.deadline_ms <= FIELD_DEADLINE_MS_MAX);
+}
+
+enum status
+hash_json_read_deadlines(const json_t *deadlines, bool is_b64,
+    struct buffer *mutation, struct error *err)
+{
+	struct packed fields = elements_named(buffer_slice(mutation));
+	bool is_valid = json_is_object(deadlines) && fields.type == VALUE_HASH;
+	struct buffer timed = {0};
+	struct hash_field field;
+	size_t count = 0;
+
+	elements_begin_value(&timed, VALUE_TIMED_HASH, false);
+	while (is_valid && hash_field_next(&fields, &field))
+		is_valid =
+		    add_timed_field(deadlines, field, is_b64, &count, &timed);
+	is_valid = is_valid && count == json_object_size(deadlines);
+	if (is_valid && count > 0) {
+		buffer_clear(mutation, SIZE_MAX);
+		buffer_append_slice(mutation, buffer_slice(&timed));
+	}
+	buffer_deinit(&timed);
+	return is_valid
+	    ? STATUS_OK
+	    : error_set(err, STATUS_INVALID,
+		  HASH_JSON_DEADLINES " must follow a hash, and map some of "
+				      "its fields to milliseconds since 1970");
+}

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/types/json/element_json.h"
+#include "common/types/json/hash_json.h"
 #include "common/types/json/type_json.h"
 #include "common/types/packed.h"
 #include "common/types/type_encoding.h"
@@ -76,6 +77,7 @@ void
 value_json_append(struct buffer *out, enum value_type type, struct slice value)
 {
 	const char *brackets = type_json(type)->brackets;
+	struct buffer deadlines = {0};
 	struct packed packed;
 	bool is_text;
 
@@ -83,7 +85,8 @@ value_json_append(struct buffer *out, enum value_type type, struct slice value)
 		value_json_append_text(out, "value", value);
 		return;
 	}
-	if (!packed_open(value, &packed) || packed.type != type) {
+	if (!packed_open(value, &packed) ||
+	    value_type_stored(packed.type) != type) {
 		buffer_printf(out, "\"type\":\"unknown\"");
 		return;
 	}
@@ -93,4 +96,7 @@ value_json_append(struct buffer *out, enum value_type type, struct slice value)
 	value_json_append_elements(out, packed, is_text, true);
 	buffer_append_byte(out, (uint8_t)brackets[1]);
 	value_json_append_rest(out, packed);
+	hash_json_append_deadlines(&deadlines, packed, is_text);
+	hash_json_finish_deadlines(out, buffer_slice(&deadlines));
+	buffer_deinit(&deadlines);
 }

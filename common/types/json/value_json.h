@@ -2,7 +2,7 @@
  * value_json - a value as a member of a JSON object, in all that shows values.
  *
  *     "value":"text"           a string
- *     "hash":{"field":"text"}  a hash
+ *     "hash":{"field":"text"}  a hash; its deadlines: hash_json.h
  *     "set":["member"]         a set
  *     "list":["element"]       a list
  *     "zset":[{"member":"text","score":1.5}]  a sorted set, the least first

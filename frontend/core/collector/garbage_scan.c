@@ -124,9 +124,23 @@ garbage_scan_refresh(
 	/* Each entry of a replicated log takes a sequence, even a tick. */
 	out->write_count =
 	    view_reader_sequence(view) - view_reader_applied_index(view);
-	if (scan->store != NULL)
+	out->cutoff_ms = out->now_ms;
+	if (scan->store != NULL) {
+		const struct control_expiry *expiry = &scan->expiry;
+
 		scan->expiry = control_monitor_read(scan->store, now_ms).expiry;
+		/* A hash of any sequence may have fields older than the leap. */
+		out->cutoff_ms = expiry->expired_ms > expiry->held_ms
+		    ? expiry->expired_ms - expiry->held_ms
+		    : 0;
+	}
 	return find_range_sequence(view, &out->range_sequence, err);
+}
+
+struct key_reader *
+garbage_scan_keys(struct garbage_scan *scan)
+{
+	return &scan->keys;
 }
 
 static enum verdict

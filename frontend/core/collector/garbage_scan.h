@@ -20,11 +20,14 @@
 #include "common/command/batch.h"
 
 struct garbage_scan;
+struct key_reader;
 
 /* The state of the store that the next rounds read. */
 struct garbage_view {
 	unsigned rules; /* element_rules_find() */
 	uint64_t now_ms;
+	/* Hash fields up to this deadline may be destroyed: TIME.md. */
+	uint64_t cutoff_ms;
 	uint64_t write_count; /* changes with each write */
 	uint64_t range_sequence; /* of the last range deletion of keys */
 };
@@ -44,6 +47,7 @@ struct garbage_round {
 	unsigned collected_count; /* of them: deleted by `writes` */
 	unsigned entry_count; /* deleted one by one */
 	unsigned range_count;
+	unsigned field_count; /* the cost of its RECLAIMs: field_scan.h */
 	bool has_leftovers; /* possible garbage that cannot be deleted yet */
 };
 
@@ -56,6 +60,9 @@ void garbage_scan_close(struct garbage_scan *scan);
 /* Moves on to the current state of the store. */
 enum status garbage_scan_refresh(struct garbage_scan *scan,
     struct garbage_view *out, struct error *err) MUST_CHECK;
+
+/* Returns the reader that a refresh has moved on. Borrowed. */
+struct key_reader *garbage_scan_keys(struct garbage_scan *scan);
 
 /* Begins or continues the pass, after a refresh. A failure ends the pass. */
 void garbage_scan_run(struct garbage_scan *scan, struct garbage_pass *pass,

@@ -11,6 +11,7 @@
 #include "common/os/clock.h"
 #include "common/types/elements.h"
 #include "common/worker/settings.h"
+#include "frontend/core/collector/field_scan.h"
 #include "frontend/core/worker/cpu_time.h"
 #include "frontend/core/session/element_rules.h"
 #include "frontend/core/worker/front.h"
@@ -39,6 +40,9 @@ struct janitor_work {
 	struct garbage_scan *scan; /* NULL while there is no need for one */
 	struct garbage_pass due;
 	struct garbage_pass sweep;
+	struct garbage_pass fields; /* those that are due */
+	uint64_t fields_from_ms; /* where the next such pass begins */
+	struct garbage_pass field_sweep; /* the second half of a sweep */
 	struct sweep_schedule schedule;
 	struct garbage_round round;
 	unsigned rules;
@@ -65,8 +69,14 @@ is_under_way(const struct garbage_pass *pass)
 	return buffer_size(&pass->cursor) > 0;
 }
 
+static bool
+is_sweeping(const struct janitor_work *work)
+{
+	return is_under_way(&work->sweep) || is_under_way(&work->field_sweep);
+}
+
 static void
-run_sweep(struct janitor_work *work)
+run_sweep(struct janitor_work *work, uint64_t cutoff_ms)
 {
 	const struct garbage_round *round = &work->round;
 	uint64_t elapsed_ns = clock_monotonic_ns(&clock_system);
@@ -74,7 +84,12 @@ run_sweep(struct janitor_work *work)
 	uint64_t checked;
 
 	work->sweep.end_ms = UINT64_MAX;
-	garbage_scan_run(work->scan, &work->sweep, &work->round);
+	work->field_sweep.end_ms = UINT64_MAX;
+	if (!is_under_way(&work->field_sweep))
+		garbage_scan_run(work->scan, &work->sweep, &work->round);
+	if (!is_under_way(&work->sweep))
+		(void)field_scan_run(garbage_scan_keys(work->scan), cutoff_ms,
+		    &work->field_sweep, &work->round);
 	elapsed_ns = clock_monotonic_ns(&clock_system) - elapsed_ns;
 	cpu_us = cpu_time_used_us() - cpu_us;
 	checked = round->checked_count > 0 ? round->checked_count : 1;
@@ -99,6 +114,27 @@ run_due(struct janitor_work *work, uint64_t now_ms)
 	garbage_scan_run(work->scan, due, &work->round);
 }
 
+/* One RECLAIM may leave expired fields, so a pass repeats what it has found. */
+static void
+run_fields(struct janitor_work *work, uint64_t cutoff_ms)
+{
+	struct garbage_pass *pass = &work->fields;
+	uint64_t first_ms;
+
+	if (!is_under_way(pass)) {
+		pass->end_ms = cutoff_ms + 1;
+		pass->from_ms = work->fields_from_ms < cutoff_ms
+		    ? work->fields_from_ms
+		    : cutoff_ms;
+		work->fields_from_ms =
+		    cutoff_ms > DUE_OVERLAP_MS ? cutoff_ms - DUE_OVERLAP_MS : 0;
+	}
+	first_ms = field_scan_run(
+	    garbage_scan_keys(work->scan), cutoff_ms, pass, &work->round);
+	if (first_ms < work->fields_from_ms)
+		work->fields_from_ms = first_ms;
+}
+
 static void
 run_round(struct executor_job *job)
 {
@@ -119,12 +155,14 @@ run_round(struct executor_job *job)
 		.range_sequence = view.range_sequence,
 		.is_disk_short = work->is_disk_short};
 	work->was_sweep = !work->was_sweep &&
-	    (is_under_way(&work->sweep) ||
+	    (is_sweeping(work) ||
 		sweep_schedule_start(&work->schedule, &facts));
-	if (work->was_sweep)
-		run_sweep(work);
-	else
+	if (work->was_sweep) {
+		run_sweep(work, view.cutoff_ms);
+	} else {
 		run_due(work, view.now_ms);
+		run_fields(work, view.cutoff_ms);
+	}
 	if (work->round.has_leftovers)
 		sweep_schedule_repeat(&work->schedule);
 }
@@ -136,7 +174,8 @@ pause_ms(const struct janitor_work *work)
 {
 	if (work->rules <= ELEMENTS_RULES ||
 	    (!work->was_sweep && !is_under_way(&work->due) &&
-		!is_under_way(&work->sweep)))
+		!is_sweeping(work) && !is_under_way(&work->fields) &&
+		work->round.field_count == 0))
 		return IDLE_MS;
 	return BUSY_MS + RANGE_MS * work->round.range_count;
 }
@@ -277,5 +316,7 @@ janitor_close(struct janitor *janitor)
 	batch_builder_deinit(&janitor->work.round.writes);
 	buffer_deinit(&janitor->work.due.cursor);
 	buffer_deinit(&janitor->work.sweep.cursor);
+	buffer_deinit(&janitor->work.fields.cursor);
+	buffer_deinit(&janitor->work.field_sweep.cursor);
 	mem_free(janitor);
 }

@@ -9,6 +9,8 @@
  * DEL and most other commands make a value due at once. The other, a sweep,
  * checks all values (sweep_schedule.h).
  *
+ * Both also reclaim the expired fields of hashes (field_scan.h).
+ *
  * It also asks again for the rules by which there are large values, where they
  * were refused at first (element_rules.h).
  *

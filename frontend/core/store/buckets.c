@@ -1,6 +1,7 @@
 #include "frontend/core/store/buckets.h"
 
 #include "common/codec/integer.h"
+#include "common/types/hash_fields.h"
 
 /* Elements that are gathered, behind room for their head. */
 struct gathering {
@@ -16,6 +17,24 @@ struct gathering {
 #define PICK_BUCKETS_MAX 2048
 
 enum status
+buckets_count_live(struct buckets *buckets, struct error *err)
+{
+	const struct tree_nodes nodes = {
+	    .context = buckets, .get = buckets_get_node};
+	struct large *large = &buckets->large;
+	uint64_t expired;
+
+	if (!large_has_deadlines(large) || large->deadlines.counted_ms != 0)
+		return STATUS_OK;
+	if (hash_count_expired(large, &nodes, buckets->now_ms, &expired, err) !=
+	    STATUS_OK)
+		return err->code;
+	large->count -= expired;
+	large->deadlines.counted_ms = buckets->now_ms;
+	return STATUS_OK;
+}
+
+enum status
 buckets_open(const struct buckets *buckets, uint32_t bucket, struct packed *out,
     struct error *err)
 {
@@ -28,7 +47,9 @@ buckets_open(const struct buckets *buckets, uint32_t bucket, struct packed *out,
 		&found, err) != STATUS_OK)
 		return err->code;
 	if (found &&
-	    (!packed_open(value, out) || out->type != buckets->large.type))
+	    (!packed_open(value, out) ||
+		(out->type != buckets->large.type &&
+		    value_type_stored(out->type) != buckets->large.type)))
 		return error_set(err, STATUS_CORRUPT,
 		    "some elements of the value cannot be read");
 	return STATUS_OK;
@@ -45,7 +66,9 @@ buckets_find(const struct buckets *buckets, struct slice member,
 		large_bucket(large->buckets, large_hash(large->seed, member)),
 		&packed, err) != STATUS_OK)
 		return err->code;
-	*found = packed_find(&packed, member, out);
+	*found = LIKELY(packed.type != VALUE_TIMED_HASH)
+	    ? packed_find(&packed, member, out)
+	    : packed_find_live(&packed, member, buckets->now_ms, out);
 	return STATUS_OK;
 }
 
@@ -76,20 +99,38 @@ buckets_pick_in(struct packed packed, struct rng *rng, struct element *out)
 	return found;
 }
 
+static bool
+pick_live(
+    struct packed fields, uint64_t now_ms, struct rng *rng, struct element *out)
+{
+	struct element field;
+	uint64_t seen = 0;
+
+	while (packed_next_live(&fields, now_ms, &field))
+		if (rng_below(rng, ++seen) == 0)
+			*out = field;
+	return seen > 0;
+}
+
 enum status
 buckets_pick(const struct buckets *buckets, struct rng *rng,
     struct element *out, bool *found, struct error *err)
 {
 	uint32_t count = buckets->large.buckets;
 	uint32_t bucket = large_bucket(count, (uint32_t)(rng_next(rng) >> 32));
+	/* Any number of buckets may have only expired fields. */
+	uint32_t looks_max =
+	    large_has_deadlines(&buckets->large) ? count : PICK_BUCKETS_MAX;
 
 	*found = false;
-	for (unsigned i = 0; i < PICK_BUCKETS_MAX && !*found; i++) {
+	for (uint32_t i = 0; i < looks_max && !*found; i++) {
 		struct packed packed;
 
 		if (buckets_open(buckets, bucket, &packed, err) != STATUS_OK)
 			return err->code;
-		*found = buckets_pick_in(packed, rng, out);
+		*found = packed.type == VALUE_TIMED_HASH
+		    ? pick_live(packed, buckets->now_ms, rng, out)
+		    : buckets_pick_in(packed, rng, out);
 		bucket = (uint32_t)large_bucket_end(count, bucket);
 	}
 	return STATUS_OK;
@@ -161,10 +202,36 @@ gather_buckets(const struct buckets *buckets, struct gathering *gathering,
 				buckets_prefetch(buckets, at);
 			return err->code;
 		}
+		if (large_has_deadlines(large)) {
+			gathering->count += hash_fields_append(gathering->out,
+			    gathering->type, packed, buckets->now_ms);
+			continue;
+		}
 		buffer_append_slice(gathering->out, packed.elements);
 		gathering->count += packed.count;
 	}
 	return STATUS_OK;
+}
+
+/* Reserves room for the header, which is known last. */
+static struct gathering
+begin_gathering(enum value_type type, size_t size, struct buffer *out)
+{
+	(void)buffer_reserve(out, PACKED_HEAD_BYTES_MAX + size);
+	buffer_commit(out, PACKED_HEAD_BYTES_MAX);
+	return (struct gathering){.type = type, .out = out};
+}
+
+static void
+finish_gathering(const struct gathering *gathering)
+{
+	struct buffer *out = gathering->out;
+	struct slice all =
+	    packed_finish(out->data + out->start + PACKED_HEAD_BYTES_MAX,
+		buffer_size(out) - PACKED_HEAD_BYTES_MAX, gathering->type,
+		gathering->count);
+
+	out->start = all.size == 0 ? out->end : (size_t)(all.data - out->data);
 }
 
 enum status
@@ -172,19 +239,30 @@ buckets_gather(
     const struct buckets *buckets, struct buffer *out, struct error *err)
 {
 	const struct large *large = &buckets->large;
-	struct gathering gathering = {.type = large->type, .out = out};
-	struct slice all;
+	bool is_timed = buckets->keeps_deadlines && large_has_deadlines(large);
+	struct gathering gathering =
+	    begin_gathering(is_timed ? VALUE_TIMED_HASH : large->type,
+		(size_t)large->bytes, out);
 
-	/* Room for the head, which is known last. */
-	(void)buffer_reserve(out, PACKED_HEAD_BYTES_MAX + (size_t)large->bytes);
-	buffer_commit(out, PACKED_HEAD_BYTES_MAX);
 	if ((value_type_is_ordered(large->type)
 		    ? gather_nodes
 		    : gather_buckets)(buckets, &gathering, err) != STATUS_OK)
 		return err->code;
-	all = buffer_slice(out);
-	all = packed_finish(out->data + out->start + PACKED_HEAD_BYTES_MAX,
-	    all.size - PACKED_HEAD_BYTES_MAX, large->type, gathering.count);
-	out->start = all.size == 0 ? out->end : (size_t)(all.data - out->data);
+	finish_gathering(&gathering);
 	return STATUS_OK;
+}
+
+void
+buckets_gather_inline(
+    const struct buckets *buckets, struct slice value, struct buffer *out)
+{
+	struct gathering gathering = begin_gathering(
+	    buckets->keeps_deadlines ? VALUE_TIMED_HASH : VALUE_HASH,
+	    value.size, out);
+	struct packed fields = {0};
+
+	(void)packed_open(value, &fields);
+	gathering.count =
+	    hash_fields_append(out, gathering.type, fields, buckets->now_ms);
+	finish_gathering(&gathering);
 }

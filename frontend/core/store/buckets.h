@@ -31,13 +31,24 @@ struct buckets {
 	/* Finds what a key of ELEMENTS_DATABASE has. */
 	enum status (*get)(void *context, struct slice key, struct slice *value,
 	    bool *found, struct error *err);
+	/* Fields that have expired at this time are absent; 0: none is. */
+	uint64_t now_ms;
+	/* buckets_gather() returns a hash with deadlines as VALUE_TIMED_HASH. */
+	bool keeps_deadlines;
 };
+
+/*
+ * Makes large.count the number of fields that have not expired at `now_ms`.
+ * large.root must still be valid. Does nothing without field deadlines.
+ */
+enum status
+buckets_count_live(struct buckets *buckets, struct error *err) MUST_CHECK;
 
 /* Finds an element; false in *found if there is none of that name. */
 enum status buckets_find(const struct buckets *buckets, struct slice member,
     struct element *out, bool *found, struct error *err) MUST_CHECK;
 
-/* The elements of one bucket. */
+/* The stored elements of one bucket. For a hash use packed_next_live(). */
 enum status buckets_open(const struct buckets *buckets, uint32_t bucket,
     struct packed *out, struct error *err) MUST_CHECK;
 
@@ -65,5 +76,9 @@ enum status buckets_get_node(void *context, uint32_t number, struct slice *node,
  */
 enum status buckets_gather(const struct buckets *buckets, struct buffer *out,
     struct error *err) MUST_CHECK;
+
+/* As buckets_gather(), for an inline hash with deadlines. Ignores `large`. */
+void buckets_gather_inline(
+    const struct buckets *buckets, struct slice value, struct buffer *out);
 
 #endif

@@ -13,6 +13,7 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/metrics/metrics.h"
 #include "common/os/path.h"
+#include "common/types/hash_fields.h"
 #include "common/worker/settings.h"
 #include "frontend/access/rights.h"
 #include "frontend/core/store/buckets.h"
@@ -501,12 +502,15 @@ read_value(struct watcher *watcher, struct change *change, struct error *err)
 	if (change->variant == CHANGE_ELEMENTS_ONLY)
 		change->deadline_ms = entry.deadline_ms;
 	buffer_clear(&watch->value, VALUE_BYTES_KEPT);
+	buckets.now_ms = view_reader_now_ms(watch->keys.view);
 	if (entry.type != VALUE_STRING &&
 	    large_open(entry.value, &buckets.large)) {
 		if (large_packed_size(&buckets.large) > WATCH_VALUE_BYTES_MAX)
 			return STATUS_OK;
 		if (buckets_gather(&buckets, &watch->value, err) != STATUS_OK)
 			return err->code;
+	} else if (hash_has_deadlines(entry.type, entry.value)) {
+		buckets_gather_inline(&buckets, entry.value, &watch->value);
 	} else if (entry.value.size <= WATCH_VALUE_BYTES_MAX) {
 		buffer_append_slice(&watch->value, entry.value);
 	} else {

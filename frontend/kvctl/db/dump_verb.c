@@ -9,6 +9,7 @@
 #include "common/base/buffer.h"
 #include "common/base/check.h"
 #include "common/os/clock.h"
+#include "common/types/json/hash_json.h"
 #include "common/types/json/type_json.h"
 #include "common/types/large.h"
 #include "common/types/packed.h"
@@ -106,6 +107,7 @@ struct part_output {
 	bool is_text;
 	bool is_first;
 	struct buffer rest; /* what comes behind the elements */
+	struct buffer deadlines; /* of fields */
 };
 
 static bool
@@ -120,6 +122,7 @@ print_part(void *context, const struct packed *part)
 	buffer_deinit(&text);
 	output->is_first = false;
 	value_json_append_rest(&output->rest, *part);
+	hash_json_append_deadlines(&output->deadlines, *part, output->is_text);
 	return ferror(stdout) == 0;
 }
 
@@ -144,6 +147,9 @@ print_large(
 	    value_type_name(entry->type), output.is_text ? "" : "_b64",
 	    brackets[0]);
 	is_done = db_dump_elements(entry->elements, print_part, &output);
+	hash_json_finish_deadlines(
+	    &output.rest, buffer_slice(&output.deadlines));
+	buffer_deinit(&output.deadlines);
 	if (is_done)
 		printf("%c%.*s,%s\n", brackets[1],
 		    (int)buffer_size(&output.rest),

@@ -3,6 +3,7 @@
 #include "common/base/check.h"
 #include "common/types/elements.h"
 #include "common/types/json/elements_json.h"
+#include "common/types/json/hash_json.h"
 #include "common/types/json/stream_json.h"
 #include "common/types/value_parts.h"
 #include "frontend/client/client.h"
@@ -23,6 +24,8 @@ type_of_field(enum import_field field)
 
 	if (field == IMPORT_STREAM_STATE)
 		field = IMPORT_STREAM;
+	if (field == IMPORT_FIELD_DEADLINES)
+		field = IMPORT_HASH;
 	field -= (field - IMPORT_HASH) % 2;
 	CHECK(
 	    value_type_find(slice_of_string(import_field_name(field)), &type));
@@ -30,8 +33,8 @@ type_of_field(enum import_field field)
 }
 
 enum status
-import_elements_read(enum import_field field, struct slice json,
-    struct buffer *list, struct error *err)
+import_elements_read(enum import_field field, bool is_hash_b64,
+    struct slice json, struct buffer *list, struct error *err)
 {
 	bool is_b64 = (field - IMPORT_HASH) % 2 != 0;
 	enum value_type type = type_of_field(field);
@@ -46,6 +49,9 @@ import_elements_read(enum import_field field, struct slice json,
 		    error.text);
 	if (field == IMPORT_STREAM_STATE) {
 		status = stream_json_read_state(elements, list, err);
+	} else if (field == IMPORT_FIELD_DEADLINES) {
+		status =
+		    hash_json_read_deadlines(elements, is_hash_b64, list, err);
 	} else {
 		buffer_clear(list, SIZE_MAX);
 		status = elements_json_read(elements, type, is_b64, list, err);

@@ -15,8 +15,8 @@ struct frame_request;
  * Makes of {"field":"text"} or ["member"], as the field says, a list that
  * replaces a value by these elements; `list` is emptied first.
  */
-enum status import_elements_read(enum import_field field, struct slice json,
-    struct buffer *list, struct error *err) MUST_CHECK;
+enum status import_elements_read(enum import_field field, bool is_hash_b64,
+    struct slice json, struct buffer *list, struct error *err) MUST_CHECK;
 
 /*
  * Sends an ELEMENTS whose list may be longer than one write has, and whose key

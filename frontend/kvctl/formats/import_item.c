@@ -36,6 +36,7 @@ static const struct {
     {"zset_b64", IMPORT_SORTED_SET_B64},
     {"stream", IMPORT_STREAM},
     {"stream_b64", IMPORT_STREAM_B64},
+    {"field_deadlines_ms", IMPORT_FIELD_DEADLINES},
     {"stream_state", IMPORT_STREAM_STATE},
     {"ttl", IMPORT_TTL},
     {"deadline", IMPORT_DEADLINE},

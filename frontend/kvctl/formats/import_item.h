@@ -65,6 +65,7 @@ enum import_field {
 	IMPORT_SORTED_SET_B64,
 	IMPORT_STREAM,
 	IMPORT_STREAM_B64,
+	IMPORT_FIELD_DEADLINES, /* after the hash */
 	IMPORT_STREAM_STATE, /* behind the stream */
 	IMPORT_TTL, /* "90", "1h30m"; here and below: "never", "-1" and "" */
 	IMPORT_TTL_MS,

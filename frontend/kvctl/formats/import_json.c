@@ -274,8 +274,9 @@ read_member(struct import_json *json, enum import_field field,
 		    ? import_entry_set(&json->entry, field, text, out, err)
 		    : err->code;
 	out->opcode = FRAME_OPCODE_ELEMENTS;
-	if (import_elements_read(field, token, &json->entry.value, err) !=
-	    STATUS_OK)
+	if (import_elements_read(field,
+		has(json, IMPORT_HASH_B64, IMPORT_HASH_B64), token,
+		&json->entry.value, err) != STATUS_OK)
 		return err->code;
 	out->value = buffer_slice(&json->entry.value);
 	return STATUS_OK;

@@ -62,6 +62,8 @@ import_rdb_create(enum status (*read)(void *context, uint8_t *bytes,
 	rdb->file.key_bytes_max = KEY_BYTES_MAX;
 	rdb->file.value.bytes_max = VALUE_BYTES_MAX;
 	rdb->file.value.now_ms = now_ms;
+	/* While a source decides what expires, no field may expire here. */
+	rdb->file.value.keeps_deadlines = now_ms != 0;
 	rdb->list_bytes_max = is_at_once ? WHOLE_BYTES_MAX : PART_BYTES;
 	rdb_file_init(&rdb->file);
 	return rdb;

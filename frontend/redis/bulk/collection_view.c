@@ -1,5 +1,6 @@
 #include "frontend/redis/bulk/collection_view.h"
 
+#include "common/types/hash_fields.h"
 #include "frontend/tcp/tcp_elements.h"
 
 /* After a cache miss, this many buckets are requested from the disk at once. */
@@ -15,8 +16,11 @@ bool
 collection_view_open(const struct tcp_store *store,
     const struct tcp_entry *entry, struct collection_view *out)
 {
-	enum value_type type = entry->type;
 	struct slice value = entry->value;
+	enum value_type type = value_type_stored(entry->type);
+
+	if (hash_has_deadlines(type, value))
+		type = VALUE_TIMED_HASH;
 
 	*out = (struct collection_view){.key = entry->key,
 	    .sequence = entry->sequence,
@@ -30,7 +34,10 @@ collection_view_open(const struct tcp_store *store,
 	if (out->is_large) {
 		out->count = out->buckets.large.count;
 		out->bytes = out->buckets.large.bytes;
-		return out->buckets.large.type == type;
+		/* A copy includes expired fields, which a clock may revive. */
+		out->buckets.now_ms = 0;
+		out->buckets.keeps_deadlines = true;
+		return out->buckets.large.type == value_type_stored(type);
 	}
 	if (!packed_open(value, &out->packed))
 		return false;
@@ -153,7 +160,11 @@ read_buckets(const struct buckets *buckets, struct collection_cursor *cursor,
 				read_ahead(buckets, hash);
 			return err->code;
 		}
-		buffer_append_slice(chunk, bucket.elements);
+		if (large_has_deadlines(&buckets->large))
+			(void)hash_fields_append(
+			    chunk, VALUE_TIMED_HASH, bucket, 0);
+		else
+			buffer_append_slice(chunk, bucket.elements);
 		/* An empty bucket costs a lookup too. */
 		count += bucket.count > 0 ? bucket.count : 1;
 		hash = large_bucket_end(buckets->large.buckets, (uint32_t)hash);

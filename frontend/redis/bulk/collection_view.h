@@ -33,7 +33,7 @@ struct collection_view {
 	struct slice key;
 	uint64_t sequence; /* of the key's last write; 0: not committed */
 	uint64_t deadline_ms;
-	enum value_type type;
+	enum value_type type; /* VALUE_TIMED_HASH if a field has a deadline */
 	struct slice
 	    value; /* inline elements or metadata; empty: no such key */
 	uint64_t count;

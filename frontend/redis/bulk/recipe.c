@@ -121,7 +121,8 @@ is_mutation_valid(const struct recipe *recipe)
 	struct elements_cut cut;
 
 	return recipe->mutation.size == 0 ||
-	    (elements_list_type(recipe->mutation) == recipe->expression.type &&
+	    (elements_list_type(recipe->mutation) ==
+		    value_type_stored(recipe->expression.type) &&
 		elements_cut(recipe->mutation, &cut));
 }
 

@@ -89,8 +89,7 @@ bool
 resp_has_bulk_arguments(const struct resp_call *call,
     const struct collection_view *view, bool has_pending_writes)
 {
-	bool has_pairs =
-	    (view->type == VALUE_HASH || view->type == VALUE_SORTED_SET) &&
+	bool has_pairs = type_layout(view->type)->bucket_type == VALUE_HASH &&
 	    (call->command->flags & CMD_DENYOOM) != 0;
 	struct mutation_size size = {
 	    .count = (call->count - 2) / (has_pairs ? 2 : 1),

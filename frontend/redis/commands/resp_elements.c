@@ -5,6 +5,7 @@
 
 #include "common/base/rng.h"
 #include "common/os/random.h"
+#include "common/types/hash_fields.h"
 #include "common/types/members.h"
 #include "common/types/ordered_change.h"
 #include "common/types/sorted_set.h"
@@ -22,6 +23,27 @@
 
 /* Reading */
 
+/* Opens a hash with deadlines, as if it had only its live fields. */
+static __attribute__((noinline)) bool
+open_live_fields(struct resp_call *call, uint32_t index,
+    struct tcp_entry *entry, struct resp_value *out)
+{
+	struct error err;
+
+	if (out->is_large) {
+		if (buckets_count_live(&out->buckets, &err) != STATUS_OK)
+			return resp_ordered_fail(call, index, &err);
+		out->count = out->buckets.large.count;
+		return true;
+	}
+	if (tcp_elements_complete(call->store, entry, RESP_REPLY_BYTES_MAX,
+		&call->task->whole, &err) != STATUS_OK ||
+	    !packed_open(entry->value, &out->packed))
+		return resp_reject_limit(call, RESP_ERROR_DAMAGED);
+	out->count = out->packed.count;
+	return true;
+}
+
 bool
 resp_open_value(struct resp_call *call, uint32_t index, enum value_type type,
     struct resp_value *out)
@@ -37,6 +59,8 @@ resp_open_value(struct resp_call *call, uint32_t index, enum value_type type,
 	if (entry.type != type)
 		return resp_reject(call, RESP_ERROR_TYPE);
 	out->is_large = tcp_elements_open(call->store, &entry, &out->buckets);
+	if (UNLIKELY(hash_has_deadlines(type, entry.value)))
+		return open_live_fields(call, index, &entry, out);
 	if (out->is_large) {
 		out->count = out->buckets.large.count;
 		resp_view_as_hash(&out->buckets);
@@ -58,7 +82,7 @@ complete(struct resp_call *call, uint32_t index, struct tcp_entry *entry)
 	struct error err;
 
 	if (!tcp_elements_open(call->store, entry, &buckets))
-		return true;
+		buckets.large.bytes = 0;
 	if (buckets.large.bytes > HERE_BYTES_MAX && call->may_move &&
 	    call->server->has_scripts) {
 		call->moves = true;
@@ -70,8 +94,9 @@ complete(struct resp_call *call, uint32_t index, struct tcp_entry *entry)
 		    "at most %u; read it with a range or a scan command",
 		    buckets.large.bytes, call->command->name,
 		    RESP_REPLY_BYTES_MAX);
-	return tcp_elements_complete(call->store, entry, RESP_REPLY_BYTES_MAX,
-		   &call->task->whole, &err) == STATUS_OK ||
+	return tcp_elements_complete_timed(call->store, entry,
+		   RESP_REPLY_BYTES_MAX, &call->task->whole,
+		   &err) == STATUS_OK ||
 	    resp_ordered_fail(call, index, &err);
 }
 
@@ -311,7 +336,8 @@ scan_buckets(
 		if (buckets_open(&value->buckets, bucket, &rest, &err) !=
 		    STATUS_OK)
 			return resp_ordered_fail(page->call, 1, &err);
-		for (; packed_next(&rest, &element); seen++)
+		seen += rest.count;
+		while (packed_next_live(&rest, value->buckets.now_ms, &element))
 			if (large_hash(large->seed, element.member) >= from)
 				scan_element(page, &element);
 		*cursor = large_bucket_end(large->buckets, bucket);

@@ -5,6 +5,7 @@
 
 #include "common/codec/decimal.h"
 #include "common/codec/extended.h"
+#include "common/types/hash_fields.h"
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/type_resp.h"
 #include "frontend/redis/protocol/resp_writer.h"
@@ -179,4 +180,20 @@ const struct type_resp hash_resp = {
     .compact_encoding = "listpack",
     .compact_count_max = 512,
     .is_compact = type_resp_fits_listpack,
+};
+
+static bool
+is_timed_field_compact(const struct element *element)
+{
+	struct hash_field field;
+
+	return hash_field_decode(VALUE_TIMED_HASH, element, &field) &&
+	    type_resp_fits_listpack(&(struct element){field.name, field.value});
+}
+
+const struct type_resp timed_hash_resp = {
+    .encoding = "hashtable",
+    .compact_encoding = "listpackex",
+    .compact_count_max = 512,
+    .is_compact = is_timed_field_compact,
 };

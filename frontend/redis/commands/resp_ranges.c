@@ -2,6 +2,7 @@
 
 #include "common/base/rng.h"
 #include "common/os/random.h"
+#include "common/types/hash_fields.h"
 #include "frontend/redis/commands/resp_deferred.h"
 #include "frontend/redis/commands/resp_opened.h"
 #include "frontend/redis/protocol/resp_writer.h"
@@ -192,9 +193,11 @@ static void
 sample_bucket(struct step *step, struct packed bucket)
 {
 	struct cursor *cursor = step->cursor;
+	uint64_t now_ms = step->buckets->now_ms;
 	struct element element;
 
-	for (; cursor->wanted > 0 && packed_next(&bucket, &element);
+	for (;
+	     cursor->wanted > 0 && packed_next_live(&bucket, now_ms, &element);
 	     cursor->unseen--) {
 		if (cursor->wanted == cursor->unseen ||
 		    rng_below(&cursor->rng, cursor->unseen) < cursor->wanted)

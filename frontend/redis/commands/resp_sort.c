@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "common/base/arena.h"
+#include "common/types/hash_fields.h"
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/resp_ordered.h"
 #include "frontend/redis/commands/resp_scores.h"
@@ -154,7 +155,11 @@ find_field(const struct resp_call *call, const struct tcp_entry *entry,
 		    STATUS_OK)
 			return err->code;
 	} else if (packed_open(entry->value, &packed)) {
-		*found = packed_find(&packed, field, &element);
+		*found = packed_find_live(&packed, field,
+		    packed.type == VALUE_TIMED_HASH
+			? call->store->time(call->store->context).now_ms
+			: 0,
+		    &element);
 	}
 	*out = element.value;
 	return STATUS_OK;

@@ -147,6 +147,14 @@ past_get(void *context, unsigned database, struct slice key,
 		  transaction->sequence, out, found, err);
 }
 
+static struct tcp_time
+past_time(void *context)
+{
+	const struct resp_transaction *transaction = context;
+
+	return transaction->store->time(transaction->store->context);
+}
+
 enum status
 resp_transaction_encode(struct resp_transaction *transaction,
     const struct resp_call *call, const struct resp_watches *watches,
@@ -162,6 +170,7 @@ resp_transaction_encode(struct resp_transaction *transaction,
 	transaction->past = (struct tcp_store){.context = transaction,
 	    .get = past_get,
 	    .ask = past_get,
+	    .time = past_time,
 	    .lookups = call->store->lookups};
 	transaction->has_watch_group = watches != NULL;
 	if (watches != NULL) {

@@ -281,12 +281,12 @@ may_be_compact(const struct resp_call *call, const struct tcp_entry *entry)
 static const char *
 encoding_of_elements(const struct tcp_entry *entry)
 {
-	const struct type_resp *type = type_resp(entry->type);
+	struct packed packed = {.type = entry->type};
+	bool is_inline = packed_open(entry->value, &packed);
+	const struct type_resp *type = type_resp(packed.type);
 	struct element element;
-	struct packed packed;
 
-	if (!packed_open(entry->value, &packed) ||
-	    packed.count > type->compact_count_max)
+	if (!is_inline || packed.count > type->compact_count_max)
 		return type->encoding;
 	while (packed_next(&packed, &element))
 		if (!type->is_compact(&element))

@@ -2,9 +2,11 @@
 
 #include <math.h>
 
+#include "common/codec/append.h"
 #include "common/codec/integer.h"
 #include "common/codec/real.h"
 #include "common/types/elements.h"
+#include "common/types/hash_fields.h"
 #include "common/types/ordered_change.h"
 #include "common/types/sorted_set.h"
 #include "frontend/redis/protocol/rdb_types.h"
@@ -25,7 +27,6 @@
 /* Special values of a score's length byte. */
 #define SCORE_NAN 253
 #define SCORE_INFINITE 254
-#define SCORE_NEGATIVE_INFINITE 255
 
 /* How the elements of a value are laid out. */
 enum layout {
@@ -70,6 +71,7 @@ void
 rdb_value_deinit(struct rdb_value *value)
 {
 	buffer_deinit(&value->bytes);
+	buffer_deinit(&value->timed);
 	dump_stream_deinit(&value->stream);
 }
 
@@ -96,6 +98,8 @@ rdb_value_begin(struct rdb_value *value, uint8_t number)
 	dump_stream_deinit(&value->stream);
 	*value = (struct rdb_value){.bytes_max = value->bytes_max,
 	    .now_ms = value->now_ms,
+	    .keeps_deadlines = value->keeps_deadlines,
+	    .timed = value->timed,
 	    .type = forms[i].type,
 	    .form = &forms[i],
 	    .bytes = value->bytes,
@@ -272,6 +276,30 @@ take_element(struct rdb_value *value, struct rdb *rdb, uint64_t *end_ms)
 	}
 }
 
+/* Returns the encoding of the elements in the mutations. */
+static enum value_type
+encoding_of(const struct rdb_value *value)
+{
+	enum rdb_type number = value->form->number;
+
+	return value->keeps_deadlines &&
+		(number == RDB_HASH_ENDING || number == RDB_HASH_TIMED ||
+		    number == RDB_HASH_LISTPACK_TIMED)
+	    ? VALUE_TIMED_HASH
+	    : value->type;
+}
+
+static void
+prefix_deadline(struct rdb_value *value, uint64_t deadline_ms)
+{
+	buffer_clear(&value->timed, KEPT_BYTES);
+	varint_append(&value->timed,
+	    deadline_ms < FIELD_DEADLINE_MS_MAX ? deadline_ms
+						: FIELD_DEADLINE_MS_MAX);
+	buffer_append_slice(&value->timed, value->element.value);
+	value->element.value = buffer_slice(&value->timed);
+}
+
 /* The next one that has a place here. */
 static enum rdb_found
 next_element(struct rdb_value *value, struct rdb *rdb)
@@ -288,8 +316,11 @@ next_element(struct rdb_value *value, struct rdb *rdb)
 			found = take_element(value, rdb, &end_ms);
 		if (found != RDB_ITEM)
 			return found;
-		value->timed_fields += end_ms > value->now_ms;
 	} while (end_ms > 0 && end_ms <= value->now_ms);
+	if (encoding_of(value) == VALUE_TIMED_HASH)
+		prefix_deadline(value, end_ms);
+	else
+		value->timed_fields += end_ms > 0;
 	size = element_size(value->type, &value->element);
 	if (size + ORDERED_HEAD_BYTES_MAX > ELEMENT_BYTES_MAX)
 		rdb->large_bytes = size;
@@ -348,7 +379,7 @@ rdb_value_next(struct rdb_value *value, struct rdb *rdb, size_t list_bytes_max,
 	}
 	if (is_first && !take_head(value, rdb))
 		return false;
-	elements_begin_value(list, value->type, !is_first);
+	elements_begin_value(list, encoding_of(value), !is_first);
 	found = add_elements(value, rdb, list_bytes_max, list);
 	/* A large element is in the list now, and need not be here, too. */
 	if (!value->is_in_pack && !value->is_waiting)

@@ -26,6 +26,7 @@
 struct rdb_value {
 	size_t bytes_max; /* of a string, and of an element */
 	uint64_t now_ms; /* fields whose time has come by then are left out */
+	bool keeps_deadlines; /* of fields; else timed_fields counts them */
 
 	/* The current value, and what was left out of it so far. */
 	enum value_type type;
@@ -39,6 +40,7 @@ struct rdb_value {
 	uint64_t left; /* elements, or packs, that were not begun */
 	uint64_t first_ms; /* from when times of fields count */
 	struct buffer bytes; /* of the current pack or element */
+	struct buffer timed; /* the current value, after its deadline */
 	bool is_in_pack;
 	struct redis_pack pack;
 	char numbers[3][DECIMAL_BYTES_MAX];

@@ -31,7 +31,7 @@ append_value(enum value_type type, struct slice value, uint8_t version_max,
 		return RDB_VERSION_2_6;
 	}
 	(void)packed_open(value, &packed);
-	return type_rdb(type)->append(packed, version_max, out);
+	return type_rdb(packed.type)->append(packed, version_max, out);
 }
 
 void
@@ -66,7 +66,8 @@ enum status
 resp_dump_decode(struct slice dump, size_t bytes_max, enum value_type *type,
     struct buffer *out, struct error *err)
 {
-	struct rdb_value value = {.bytes_max = bytes_max};
+	struct rdb_value value = {
+	    .bytes_max = bytes_max, .keeps_deadlines = true};
 	struct rdb rdb = {.rest = dump};
 	struct slice number;
 	bool is_right;
@@ -95,8 +96,5 @@ resp_dump_decode(struct slice dump, size_t bytes_max, enum value_type *type,
 		return error_set(err, STATUS_LIMITED,
 		    "Bad data format: stream consumer groups are not "
 		    "supported");
-	if (value.timed_fields > 0)
-		return error_set(err, STATUS_LIMITED,
-		    "Bad data format: hash field expiration is not supported");
 	return STATUS_OK;
 }

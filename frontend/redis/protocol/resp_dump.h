@@ -7,7 +7,7 @@
  * 5.0, or 7.0 if they have lost entries. Payloads of any release up to 8.6 can
  * be read.
  *
- * Limits     Streams have no consumer groups, and hash fields no expiry.
+ * Limits     Streams have no consumer groups.
  */
 #ifndef FRONTEND_REDIS_PROTOCOL_RESP_DUMP_H
 #define FRONTEND_REDIS_PROTOCOL_RESP_DUMP_H

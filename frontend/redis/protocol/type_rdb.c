@@ -1,5 +1,7 @@
 #include "frontend/redis/protocol/type_rdb.h"
 
+#include "common/codec/append.h"
+#include "common/types/hash_fields.h"
 #include "frontend/redis/protocol/rdb.h"
 
 static uint8_t
@@ -22,6 +24,37 @@ append_elements(struct packed value, uint8_t version_max, struct buffer *out)
 
 const struct type_rdb hash_rdb = {
     .append = append_elements,
+    .number = RDB_HASH,
+    .version = RDB_VERSION_2_6,
+    .element_value = RDB_ELEMENT_STRING,
+};
+
+/* Each deadline is written as 1 more than its distance from the earliest. */
+static uint8_t
+append_timed_hash(struct packed value, uint8_t version_max, struct buffer *out)
+{
+	uint64_t first_ms = hash_fields_next_deadline(value, 0);
+	bool is_timed = first_ms != 0 && version_max >= RDB_VERSION_7_4;
+	struct hash_field field;
+
+	buffer_append_byte(out, is_timed ? RDB_HASH_TIMED : RDB_HASH);
+	if (is_timed)
+		u64_append(out, first_ms);
+	rdb_append_size(out, value.count);
+	while (hash_field_next(&value, &field)) {
+		if (is_timed)
+			rdb_append_size(out,
+			    field.deadline_ms == 0
+				? 0
+				: field.deadline_ms - first_ms + 1);
+		rdb_append_string(out, field.name);
+		rdb_append_string(out, field.value);
+	}
+	return is_timed ? RDB_VERSION_7_4 : RDB_VERSION_2_6;
+}
+
+const struct type_rdb timed_hash_rdb = {
+    .append = append_timed_hash,
     .number = RDB_HASH,
     .version = RDB_VERSION_2_6,
     .element_value = RDB_ELEMENT_STRING,

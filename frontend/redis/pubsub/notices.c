@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/command/key_space.h"
 #include "common/loop/loop.h"
+#include "common/types/field_change.h"
 #include "common/types/ordered_change.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/expiry/notice_classes.h"
@@ -117,6 +118,28 @@ tell_moved_within(struct notices *notices, const struct change *change)
 	    change->database, change->key);
 }
 
+/* HEXPIRE and related commands name their events after their effect. */
+static void
+send_field_events(struct notices *notices, const struct change *change)
+{
+	unsigned flags = change->elements_flags;
+	bool sets = change->elements_op == ELEMENTS_SET_FIELDS;
+	const char *event = NULL;
+
+	if (change->elements_op == ELEMENTS_RECLAIM)
+		event = "hexpired";
+	else if ((flags & FIELD_HAS_TIME) != 0)
+		event = (flags & FIELD_PAST) != 0 ? "hdel" : "hexpire";
+	else if (!sets)
+		event = "hpersist";
+	if (sets)
+		tell(notices, NOTICE_HASH, "hset", change->database,
+		    change->key);
+	if (event != NULL)
+		tell(
+		    notices, NOTICE_HASH, event, change->database, change->key);
+}
+
 static void
 tell_elements(struct notices *notices, const struct change *change)
 {
@@ -129,6 +152,11 @@ tell_elements(struct notices *notices, const struct change *change)
 	};
 	const char *event = watch_cause(change);
 
+	if (change->type == VALUE_HASH &&
+	    change->elements_op >= ELEMENTS_SET_FIELDS) {
+		send_field_events(notices, change);
+		return;
+	}
 	/* The events that are not named after their commands. */
 	if (strcmp(event, "zincrby") == 0)
 		event = "zincr";

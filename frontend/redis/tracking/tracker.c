@@ -8,6 +8,7 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/metrics/metrics.h"
 #include "common/os/clock.h"
+#include "common/types/hash_fields.h"
 #include "frontend/access/rights.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/messaging/messages.h"
@@ -495,6 +496,30 @@ tracker_forget(struct resp *resp)
 /* Requests */
 
 /*
+ * Returns the time until a cached read of the key is stale; 0: never. A large
+ * hash that awaits a RECLAIM does not know its next deadline, and is stale soon.
+ */
+static uint64_t
+fresh_ms(const struct tcp_store *store, const struct tcp_entry *entry)
+{
+	struct tcp_time time;
+	struct packed fields;
+	uint64_t next_ms;
+
+	if (!hash_has_deadlines(entry->type, entry->value))
+		return entry->ttl_ms;
+	time = store->time(store->context);
+	next_ms = packed_open(entry->value, &fields)
+	    ? hash_fields_next_deadline(fields, time.now_ms)
+	    : hash_first_deadline(entry->value);
+	if (next_ms == 0)
+		return entry->ttl_ms;
+	next_ms = next_ms > time.shown_ms ? next_ms - time.shown_ms : 1;
+	return entry->ttl_ms > 0 && entry->ttl_ms < next_ms ? entry->ttl_ms
+							    : next_ms;
+}
+
+/*
  * Records a key that the client has read. In BCAST mode, only a key that has a
  * TTL and matches a prefix is recorded.
  */
@@ -513,6 +538,8 @@ note_key(struct tracker *tracker, const struct tcp_store *store,
 		tell(tracker, &key);
 		return;
 	}
+	if (found)
+		entry.ttl_ms = fresh_ms(store, &entry);
 	/* The loop's cached time may be much older than the TTL just read. */
 	if (found && entry.ttl_ms > 0 && entry.ttl_ms < TTL_MS_MAX)
 		deadline_ns =

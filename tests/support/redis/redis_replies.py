@@ -46,11 +46,13 @@ NUMBER = (re.compile(rb":\d{3,}\r\n"), b":many\r\n")
 SHAPES = {
     b"ttl": NUMBER,
     b"pttl": NUMBER,
+    b"httl": NUMBER,
+    b"hpttl": NUMBER,
     b"expiretime": NUMBER,
     b"pexpiretime": NUMBER,
     b"memory": (re.compile(rb":\d+\r\n|\$-1\r\n|_\r\n"), b":many\r\n"),
     b"object": (re.compile(rb":\d+\r\n|\$\d+\r\n"
-                           rb"(int|embstr|raw|intset|listpack|hashtable|"
+                           rb"(int|embstr|raw|intset|listpack(ex)?|hashtable|"
                            rb"quicklist|skiplist|stream)\r\n|"
                            rb"\*\d+\r\n(\+.*\r\n)+"), b"about it\r\n"),
     # What is said to people.

@@ -32,6 +32,24 @@ class TypeWords(Words):
         """One of so few values that a string often has it."""
         return pick(self.chosen, b"", b"x", b"hello")
 
+    # Hashes. Two servers would give a relative time different deadlines, so
+    # those that are used delete the field.
+
+    def field_names(self):
+        """Mostly a few, and now and then enough to fill a large hash."""
+        if self.chosen.random() < 0.9:
+            return self.some(self.member)
+        return [b"%d" % self.chosen.randrange(2000)
+                for _ in range(pick(self.chosen, 20, 200, 1000))]
+
+    def fields(self):
+        return [b"FIELDS"] + self.counted(self.field_names())
+
+    def field_values(self):
+        count, *names = self.counted(self.field_names())
+        return [b"FIELDS", count] + [
+            word for name in names for word in (name, self.known())]
+
     # Lists.
 
     def list(self):

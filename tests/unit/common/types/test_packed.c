@@ -69,7 +69,7 @@ what_is_damaged_or_newer_is_refused(void)
 	} rows[] = {
 	    {{(const uint8_t *)"", 0}, false},
 	    {{(const uint8_t *)"\x00\x01\x01z", 4}, false}, /* a string */
-	    {{(const uint8_t *)"\x06\x01\x01z", 4}, false}, /* a later type */
+	    {{(const uint8_t *)"\x07\x01\x01z", 4}, false}, /* a later type */
 	    {{(const uint8_t *)"\x22\x01\x01z", 4}, false}, /* a later form */
 	    {{(const uint8_t *)"\x02\x00", 2}, false}, /* nothing in it */
 	    {{(const uint8_t *)"\x02\x81\x00\x01z", 5}, false}, /* too long */

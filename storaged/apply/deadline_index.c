@@ -1,0 +1,230 @@
+#include "storaged/apply/deadline_index.h"
+
+#include <stdlib.h>
+
+#include "common/types/ordered_change.h"
+#include "common/types/sorted_set.h"
+#include "common/types/tree_splice.h"
+#include "storaged/apply/large_entries.h"
+
+/* Sorted changes of one kind that are not applied yet. */
+struct pending {
+	const struct element *first;
+	size_t count;
+	bool removes;
+};
+
+static struct slice
+node_key(const struct deadline_index *index, uint32_t number)
+{
+	return large_entry_place(
+	    index->step, large_node_key(index->large->version, number));
+}
+
+static enum status
+get_node(void *context, uint32_t number, struct slice *out, struct error *err)
+{
+	struct deadline_index *index = context;
+	struct entry entry;
+	bool present;
+
+	if (step_find(index->step->evaluation, node_key(index, number), &entry,
+		&present, err) != STATUS_OK) {
+		index->has_failed = true;
+		return err->code;
+	}
+	if (!present)
+		return error_set(
+		    err, STATUS_CORRUPT, "some field deadlines are lost");
+	*out = arena_dup(&index->scratch, entry.value);
+	return STATUS_OK;
+}
+
+static void
+put_node(void *context, uint32_t number, struct slice node)
+{
+	const struct deadline_index *index = context;
+
+	large_entry_put(
+	    index->step, node_key(index, number), VALUE_SORTED_SET, node);
+}
+
+static void
+remove_node(void *context, uint32_t number)
+{
+	const struct deadline_index *index = context;
+
+	large_entry_delete(index->step, node_key(index, number));
+}
+
+void
+deadline_index_init(
+    struct deadline_index *index, struct step *step, struct large *large)
+{
+	*index = (struct deadline_index){.step = step,
+	    .large = large,
+	    .nodes = {index, get_node, put_node, remove_node}};
+}
+
+void
+deadline_index_deinit(struct deadline_index *index)
+{
+	arena_deinit(&index->memory);
+	arena_deinit(&index->scratch);
+	buffer_deinit(&index->removed);
+	buffer_deinit(&index->added);
+	buffer_deinit(&index->root);
+}
+
+static void
+record(struct deadline_index *index, struct buffer *changes, struct slice name,
+    uint64_t deadline_ms)
+{
+	uint8_t *score = arena_new(&index->memory, SCORE_BYTES);
+	const struct element element = {
+	    arena_dup(&index->memory, name), slice_of(score, SCORE_BYTES)};
+
+	score_store(score, (double)deadline_ms);
+	buffer_append(changes, &element, sizeof(element));
+}
+
+void
+deadline_index_move(struct deadline_index *index, struct slice name,
+    uint64_t old_ms, uint64_t new_ms)
+{
+	if (old_ms != new_ms && old_ms != 0)
+		record(index, &index->removed, name, old_ms);
+	if (old_ms != new_ms && new_ms != 0)
+		record(index, &index->added, name, new_ms);
+}
+
+static int
+compare_elements(const void *a, const void *b)
+{
+	return sorted_set_compare(a, b);
+}
+
+static enum status
+find(const struct tree *tree, const struct element *element, bool is_after,
+    struct tree_place *out, struct error *err)
+{
+	const struct tree_target target = {*element, TREE_BY_BOTH, is_after};
+
+	return tree_find(tree, &target, out, err);
+}
+
+/*
+ * Finds how many changes form one splice: removals of adjacent elements, or
+ * insertions at one position of one leaf. The length is a power of two.
+ */
+static enum status
+find_run(const struct tree *tree, const struct pending *pending,
+    struct tree_splice *splice, size_t *length, struct error *err)
+{
+	struct tree_place first;
+	struct tree_place last;
+
+	if (find(tree, pending->first, true, &first, err) != STATUS_OK)
+		return err->code;
+	for (*length = 1; 2 * *length <= pending->count; *length *= 2) {
+		size_t span = 2 * *length - 1;
+
+		if (find(tree, pending->first + span, true, &last, err) !=
+		    STATUS_OK)
+			return err->code;
+		if (pending->removes
+			? last.rank != first.rank + span
+			: last.rank != first.rank || last.first != first.first)
+			break;
+	}
+	if (pending->removes && first.rank == 0)
+		return error_set(
+		    err, STATUS_CORRUPT, "some field deadlines are lost");
+	splice->from = first.rank - pending->removes;
+	splice->removed = pending->removes ? *length : 0;
+	splice->goes_right = splice->from == first.first;
+	return STATUS_OK;
+}
+
+static enum status
+splice_run(struct deadline_index *index, struct tree *tree,
+    struct pending *pending, enum group_result *result, struct error *err)
+{
+	struct tree_splice splice = {0};
+	struct buffer bytes = {0};
+	size_t length = 0;
+
+	if (find_run(tree, pending, &splice, &length, err) != STATUS_OK)
+		return err->code;
+	for (size_t i = 0; !pending->removes && i < length; i++)
+		ordered_add(&bytes, VALUE_SORTED_SET, pending->first[i].member,
+		    pending->first[i].value);
+	splice.inserted = arena_dup(&index->scratch, buffer_slice(&bytes));
+	buffer_deinit(&bytes);
+	pending->first += length;
+	pending->count -= length;
+	*result = step_expand(
+	    index->step, splice.inserted.size + TREE_LEAF_BYTES_MAX);
+	if (tree_splice(tree, &splice, &index->scratch, err) != STATUS_OK)
+		return err->code;
+	/* Only the root outlives the splice. */
+	buffer_append_slice(&bytes, tree->root);
+	buffer_deinit(&index->root);
+	index->root = bytes;
+	tree->root = buffer_slice(&index->root);
+	arena_clear(&index->scratch);
+	return STATUS_OK;
+}
+
+static enum status
+apply_changes(struct deadline_index *index, struct tree *tree, bool removes,
+    enum group_result *result, struct error *err)
+{
+	struct buffer *changes = removes ? &index->removed : &index->added;
+	struct pending pending = {(void *)changes->data,
+	    buffer_size(changes) / sizeof(struct element), removes};
+
+	if (pending.count > 1)
+		qsort(changes->data, pending.count, sizeof(struct element),
+		    compare_elements);
+	while (pending.count > 0 && *result == GROUP_APPLIED)
+		if (splice_run(index, tree, &pending, result, err) != STATUS_OK)
+			return err->code;
+	return STATUS_OK;
+}
+
+static enum status
+deadline_at(
+    const struct tree *tree, uint64_t rank, uint64_t *out, struct error *err)
+{
+	struct element element;
+
+	if (tree_at(tree, rank, &element, err) != STATUS_OK)
+		return err->code;
+	*out = (uint64_t)score_load(element.value);
+	return STATUS_OK;
+}
+
+enum status
+deadline_index_commit(
+    struct deadline_index *index, enum group_result *result, struct error *err)
+{
+	struct large *large = index->large;
+	struct tree tree = large_deadline_tree(large, &index->nodes);
+
+	if (buffer_size(&index->removed) + buffer_size(&index->added) == 0)
+		return STATUS_OK;
+	if (apply_changes(index, &tree, true, result, err) != STATUS_OK ||
+	    apply_changes(index, &tree, false, result, err) != STATUS_OK)
+		return err->code;
+	large->deadlines = (struct large_deadlines){.count = tree.count};
+	large->next = tree.next;
+	large->level = tree.level;
+	large->root = tree.root;
+	if (tree.count == 0)
+		return STATUS_OK;
+	if (deadline_at(&tree, 0, &large->deadlines.first_ms, err) != STATUS_OK)
+		return err->code;
+	return deadline_at(
+	    &tree, tree.count - 1, &large->deadlines.last_ms, err);
+}

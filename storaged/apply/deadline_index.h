@@ -1,0 +1,45 @@
+/*
+ * deadline_index - the tree of field deadlines of a large hash, while a
+ * command changes the hash.
+ *
+ * Private to storaged/apply. The tree is that of a sorted set whose members are
+ * the fields and whose scores are their deadlines. A command collects its
+ * changes, and then applies them in order, adjacent ones in one splice.
+ *
+ * Failure  A damaged tree fails with CORRUPT, and leaves `has_failed` false.
+ */
+#ifndef STORAGED_APPLY_DEADLINE_INDEX_H
+#define STORAGED_APPLY_DEADLINE_INDEX_H
+
+#include "common/base/buffer.h"
+#include "common/types/hash_fields.h"
+#include "common/types/large.h"
+#include "storaged/apply/evaluate_private.h"
+
+/* Must not be copied. */
+struct deadline_index {
+	struct step *step;
+	struct large *large;
+	struct tree_nodes nodes;
+	struct arena memory; /* of the pending changes */
+	struct arena scratch; /* of one splice */
+	struct buffer removed; /* arrays of struct element */
+	struct buffer added;
+	struct buffer root;
+	bool has_failed; /* the store could not be read */
+};
+
+/* `large` is borrowed, and its root is valid until deinit. */
+void deadline_index_init(
+    struct deadline_index *index, struct step *step, struct large *large);
+void deadline_index_deinit(struct deadline_index *index);
+
+/* Records that a field changes its deadline; 0: none. Copies the name. */
+void deadline_index_move(struct deadline_index *index, struct slice name,
+    uint64_t old_ms, uint64_t new_ms);
+
+/* Applies the recorded changes to the tree and to the metadata. */
+enum status deadline_index_commit(struct deadline_index *index,
+    enum group_result *result, struct error *err) MUST_CHECK;
+
+#endif
