@@ -9,7 +9,7 @@
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/large_entries.h"
 
-/* So many more a command makes at most to part large elements. */
+/* The most bucket splits that a command may add to separate large elements. */
 #define SPLITS_MAX 4096u
 
 /* The elements of a packed value; none if it is empty. */
@@ -185,7 +185,7 @@ join(struct bucket_change *change, bool *is_joined, struct error *err)
 		change->large.buckets--;
 		return STATUS_OK;
 	}
-	/* It is borrowed until the next look. */
+	/* The value is borrowed only until the next lookup. */
 	values[1] = arena_dup(change->step->memory, values[1]);
 	if (large_buckets_read(
 		change, halves.first, &keys[0], &values[0], err) != STATUS_OK)

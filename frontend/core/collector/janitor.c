@@ -26,7 +26,7 @@
 #define BUSY_MS 2
 #define RANGE_MS 10
 #define IDLE_MS 1000
-/* Until the store is asked again to go over to other rules. */
+/* Delay before retrying a refused upgrade of the collection format. */
 #define REFUSED_MS 5000
 
 /*
@@ -35,7 +35,7 @@
  */
 #define DUE_OVERLAP_MS 5000u
 
-/* What a round reads and changes. The thread owns it while the round runs. */
+/* The state that a round uses. The thread owns it while the round runs. */
 struct janitor_work {
 	struct garbage_scan *scan; /* NULL while there is no need for one */
 	struct garbage_pass due;

@@ -26,7 +26,7 @@ struct janitor;
 
 struct janitor *janitor_start(struct front *front);
 
-/* NULL is allowed. The write client has gone. */
+/* Call after the write client is closed. Accepts NULL. */
 void janitor_close(struct janitor *janitor);
 
 #endif

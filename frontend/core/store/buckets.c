@@ -3,14 +3,14 @@
 #include "common/codec/integer.h"
 #include "common/types/hash_fields.h"
 
-/* Elements that are gathered, behind room for their head. */
+/* Elements being collected, after the space reserved for their header. */
 struct gathering {
 	enum value_type type;
 	uint32_t count;
 	struct buffer *out;
 };
 
-/* So many are asked for, where one is on the disk. */
+/* Buckets to prefetch when one of them is not in memory. */
 #define ASK_MAX 1024
 
 /* Empty buckets that a random pick passes over. */

@@ -20,7 +20,7 @@
 #include "common/types/large.h"
 #include "common/types/packed.h"
 
-/* What is said of ELEMENTS_TOO_LARGE to who may try again. */
+/* The message for ELEMENTS_TOO_LARGE, for a client that may retry. */
 #define LARGE_REFUSED_TEXT                                                   \
 	"hashes and sets of over 65536 bytes need a newer release on every " \
 	"node"

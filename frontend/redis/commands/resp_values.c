@@ -229,7 +229,7 @@ resp_run_lcs(struct resp_call *call)
 	if (!resp_look_up(call, 1, &entry, &found))
 		return resp_unread(call);
 	are_strings = !found || entry.type == VALUE_STRING;
-	/* It is borrowed until the next look. */
+	/* The value is borrowed only until the next lookup. */
 	if (found)
 		buffer_append_slice(&first, entry.value);
 	lcs.a = buffer_slice(&first);
@@ -251,8 +251,8 @@ resp_run_lcs(struct resp_call *call)
 /* OBJECT and MEMORY */
 
 /*
- * Looks at the key of a subcommand; false after it has written the reply, or as
- * resp_look_up() says: resp_unread() is the answer.
+ * Looks up the key of a subcommand. Returns false after writing the reply, or
+ * if resp_look_up() does: the caller then returns resp_unread().
  */
 static bool
 look_at(struct resp_call *call, struct tcp_entry *entry)

@@ -153,7 +153,7 @@ take_score(struct rdb_value *value, struct rdb *rdb)
 	return !isnan(score);
 }
 
-/* Takes an element that stands by itself; *end_ms 0: it has no end. */
+/* Reads an element that is not in a pack. *end_ms is 0 without an expiry. */
 static bool
 take_single(struct rdb_value *value, struct rdb *rdb, uint64_t *end_ms)
 {
@@ -242,7 +242,7 @@ begin_pack(struct rdb_value *value, struct rdb *rdb)
 	}
 	if (!rdb_take_string(rdb, PACK_BYTES_MAX, &value->bytes))
 		return RDB_WRONG;
-	/* One that was passed over has no elements here. */
+	/* An oversized pack was skipped, and yields no elements. */
 	value->is_in_pack = buffer_size(&value->bytes) > 0;
 	if (!value->is_in_pack)
 		return rdb->large_bytes > 0 ? RDB_END : RDB_WRONG;

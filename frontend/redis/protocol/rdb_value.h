@@ -25,14 +25,14 @@
 
 struct rdb_value {
 	size_t bytes_max; /* of a string, and of an element */
-	uint64_t now_ms; /* fields whose time has come by then are left out */
+	uint64_t now_ms; /* fields that have expired by then are left out */
 	bool keeps_deadlines; /* of fields; else timed_fields counts them */
 
 	/* The current value, and what was left out of it so far. */
 	enum value_type type;
 	bool is_over; /* all of it was read */
 	bool is_empty; /* and there was nothing: Redis has no such key */
-	uint64_t timed_fields; /* they are there, but have no end here */
+	uint64_t timed_fields; /* kept, but without their expiry */
 	uint64_t groups; /* of consumers */
 
 	/* Its own. */
@@ -61,9 +61,10 @@ void rdb_value_deinit(struct rdb_value *value);
 bool rdb_value_begin(struct rdb_value *value, uint8_t number);
 
 /*
- * Appends the string; or the next list, of at most `list_bytes_max` unless it
- * has a single element. False if that makes no sense. If an element was too
- * large for `bytes_max`, rdb->large_bytes says so, and the value is not right.
+ * Appends the string, or the next mutation, which has at most `list_bytes_max`
+ * unless it has a single element. Returns false on malformed input. If an
+ * element exceeded `bytes_max`, rdb->large_bytes is set, and the value is
+ * incomplete.
  */
 bool rdb_value_next(struct rdb_value *value, struct rdb *rdb,
     size_t list_bytes_max, struct buffer *list);
