@@ -16,16 +16,23 @@
 #include "frontend/tcp/tcp_elements.h"
 #include "frontend/tcp/tcp_store.h"
 
+/* An item is small, because there is one for each element. */
 struct item {
-	struct slice element;
-	struct slice weight; /* by which it is sorted; data NULL: none */
-	double number; /* the same */
-	uint32_t place; /* where it was */
+	uint32_t offset; /* of the element, in sorting.elements */
+	uint32_t size;
+	union {
+		double number; /* its weight without ALPHA */
+		const struct slice
+		    *weight; /* with ALPHA and BY; NULL if missing */
+	};
 };
 
 struct sorting {
 	struct arena memory;
+	struct buffer key; /* of the last lookup */
+	size_t kept_bytes; /* of the elements, items and weights */
 	enum value_type type;
+	const uint8_t *elements;
 	struct item *items;
 	uint32_t count;
 	struct slice by; /* size 0: the elements themselves */
@@ -75,22 +82,39 @@ take_option(struct resp_call *call, uint32_t *index, struct sorting *out)
 
 /* Elements */
 
+static struct slice
+element_of(const struct sorting *sorting, const struct item *item)
+{
+	return slice_of(sorting->elements + item->offset, item->size);
+}
+
 static bool
 take_elements(struct resp_call *call, struct sorting *out)
 {
 	struct packed packed = {0};
 	struct element element;
+	size_t item_bytes;
 
 	if (!resp_open_any(call, 1,
 		1u << VALUE_LIST | 1u << VALUE_SET | 1u << VALUE_SORTED_SET,
 		&out->memory, &packed))
 		return false;
+	/* The elements have been copied from there. */
+	buffer_deinit(&call->task->whole);
+	item_bytes = (packed.count + (size_t)1) * sizeof(*out->items);
+	out->kept_bytes = packed.elements.size + item_bytes;
+	if (out->kept_bytes > RESP_COLLECTED_BYTES_MAX)
+		return resp_reject_limit(call,
+		    "ERR %u elements are too many to sort in %u bytes; use a "
+		    "sorted set",
+		    packed.count, RESP_COLLECTED_BYTES_MAX);
 	out->type = packed.type;
-	out->items = arena_new(
-	    &out->memory, (packed.count + (size_t)1) * sizeof(*out->items));
+	out->elements = packed.elements.data;
+	out->items = arena_new(&out->memory, item_bytes);
 	for (; packed_next(&packed, &element); out->count++)
 		out->items[out->count] = (struct item){
-		    .element = element.member, .place = out->count};
+		    .offset = (uint32_t)(element.member.data - out->elements),
+		    .size = (uint32_t)element.member.size};
 	return true;
 }
 
@@ -129,16 +153,14 @@ split_field(struct slice *pattern, size_t star)
 
 static struct slice
 fill_in(
-    struct arena *memory, struct slice pattern, size_t star, struct slice word)
+    struct buffer *key, struct slice pattern, size_t star, struct slice word)
 {
-	uint8_t *key = arena_new(memory, pattern.size + word.size);
-
-	memcpy(key, pattern.data, star);
-	if (word.size > 0)
-		memcpy(key + star, word.data, word.size);
-	memcpy(key + star + word.size, pattern.data + star + 1,
-	    pattern.size - star - 1);
-	return slice_of(key, pattern.size - 1 + word.size);
+	buffer_clear(key, SIZE_MAX);
+	buffer_append_slice(key, slice_of(pattern.data, star));
+	buffer_append_slice(key, word);
+	buffer_append_slice(
+	    key, slice_of(pattern.data + star + 1, pattern.size - star - 1));
+	return buffer_slice(key);
 }
 
 static enum status
@@ -168,7 +190,7 @@ find_field(const struct resp_call *call, const struct tcp_entry *entry,
 /*
  * Resolves a BY or GET pattern: "#" is the element itself. Any other pattern
  * names a string or a hash field, with the element in place of '*'. *out has no
- * data if that does not exist.
+ * data if that does not exist, and is borrowed until the next lookup.
  */
 static enum status
 look_up(struct resp_call *call, struct sorting *sorting, struct slice pattern,
@@ -187,14 +209,11 @@ look_up(struct resp_call *call, struct sorting *sorting, struct slice pattern,
 	if (at == NULL)
 		return STATUS_OK;
 	field = split_field(&pattern, (size_t)(at - pattern.data));
-	key = fill_in(
-	    &sorting->memory, pattern, (size_t)(at - pattern.data), word);
+	key =
+	    fill_in(&sorting->key, pattern, (size_t)(at - pattern.data), word);
 	if (key.size == 0 || key.size > call->server->key_bytes_max)
 		return STATUS_OK;
-	/* Half of the memory is for the elements themselves. */
-	if (resp_check_collected(sorting->memory.size_bytes / 2, err) !=
-		STATUS_OK ||
-	    tcp_store_look_up(call->store, call->database, key, &entry, &found,
+	if (tcp_store_look_up(call->store, call->database, key, &entry, &found,
 		err) != STATUS_OK)
 		return err->code;
 	if (!found ||
@@ -204,38 +223,58 @@ look_up(struct resp_call *call, struct sorting *sorting, struct slice pattern,
 	if (field.size > 0 &&
 	    find_field(call, &entry, field, out, &found, err) != STATUS_OK)
 		return err->code;
-	/* An empty value has data, too. */
-	if (found)
-		*out = slice_of(
-		    memcpy(arena_new(&sorting->memory, out->size + 1),
-			out->size > 0 ? out->data : key.data, out->size),
-		    out->size);
-	else
+	if (!found)
 		*out = SLICE_EMPTY;
+	else if (out->size == 0)
+		*out =
+		    slice_of_string(""); /* it has data, unlike a missing one */
 	return STATUS_OK;
 }
 
 /* Sorting */
 
-/* Finds by what each is sorted; false after writing the error. */
+/* Copies a borrowed weight, for ALPHA. */
+static enum status
+keep_weight(struct sorting *sorting, struct item *item, struct slice weight,
+    struct error *err)
+{
+	struct slice *kept;
+
+	item->weight = NULL;
+	if (weight.data == NULL)
+		return STATUS_OK;
+	sorting->kept_bytes += sizeof(*kept) + weight.size;
+	if (resp_check_collected(sorting->kept_bytes, err) != STATUS_OK)
+		return err->code;
+	kept = arena_new(&sorting->memory, sizeof(*kept));
+	*kept = arena_dup(&sorting->memory, weight);
+	item->weight = kept;
+	return STATUS_OK;
+}
+
+/* Finds the weight of each item. Returns false after writing the error. */
 static bool
 weigh(struct resp_call *call, struct sorting *sorting)
 {
+	bool has_pattern = sorting->by.size > 0;
 	bool is_valid = true;
 	struct error err;
 
 	for (uint32_t i = 0; i < sorting->count; i++) {
 		struct item *item = &sorting->items[i];
+		struct slice weight = element_of(sorting, item);
 
-		item->weight = item->element;
-		if (sorting->by.size > 0 &&
-		    look_up(call, sorting, sorting->by, item->element,
-			&item->weight, &err) != STATUS_OK)
+		if (has_pattern &&
+		    (look_up(call, sorting, sorting->by, weight, &weight,
+			 &err) != STATUS_OK ||
+			(sorting->is_alpha &&
+			    keep_weight(sorting, item, weight, &err) !=
+				STATUS_OK)))
 			return resp_ordered_fail(call, 1, &err);
-		if (sorting->is_alpha || item->weight.data == NULL)
+		if (sorting->is_alpha || weight.data == NULL)
 			continue;
-		is_valid &= resp_parse_number(item->weight, &item->number) &&
-		    errno != ERANGE;
+		is_valid &=
+		    resp_parse_number(weight, &item->number) && errno != ERANGE;
 	}
 	if (!is_valid)
 		resp_write_error(call->out,
@@ -251,18 +290,19 @@ compare_items(const void *a, const void *b, void *context)
 	const struct item *y = b;
 	int order;
 
-	if (!sorting->is_alpha)
-		order = x->number < y->number ? -1
-		    : x->number > y->number
-		    ? 1
-		    : slice_compare(x->element, y->element);
-	else if (x->weight.data == NULL || y->weight.data == NULL)
-		order = (x->weight.data != NULL) - (y->weight.data != NULL);
+	if (!sorting->is_alpha && x->number != y->number)
+		order = x->number < y->number ? -1 : 1;
+	else if (!sorting->is_alpha || sorting->by.size == 0)
+		order = slice_compare(
+		    element_of(sorting, x), element_of(sorting, y));
+	else if (x->weight == NULL || y->weight == NULL)
+		order = (x->weight != NULL) - (y->weight != NULL);
 	else
-		order = slice_compare(x->weight, y->weight);
+		order = slice_compare(*x->weight, *y->weight);
 	if (order != 0)
 		return sorting->is_descending ? -order : order;
-	return x->place < y->place ? -1 : x->place > y->place;
+	/* Equal items keep their order. */
+	return x->offset < y->offset ? -1 : x->offset > y->offset;
 }
 
 static void
@@ -309,17 +349,20 @@ sort(struct resp_call *call, struct sorting *out)
 
 /* Replying */
 
-/* Shows the outcome; `show` has no data where there is nothing. */
+/*
+ * Passes each result to `show`, without data if it is missing. A failure
+ * removes all that follows `mark` from `out`.
+ */
 static bool
 go_over(struct resp_call *call, struct sorting *sorting,
     void (*show)(
 	struct resp_call *call, struct buffer *out, const struct slice *value),
-    struct buffer *out)
+    struct buffer *out, size_t mark)
 {
 	struct error err;
 
 	for (uint32_t i = sorting->first; i < sorting->end; i++) {
-		struct slice word = sorting->items[i].element;
+		struct slice word = element_of(sorting, &sorting->items[i]);
 		struct slice value;
 
 		if (sorting->get_count == 0)
@@ -327,9 +370,12 @@ go_over(struct resp_call *call, struct sorting *sorting,
 		for (uint32_t j = 0; j < sorting->get_count; j++) {
 			if (look_up(call, sorting, sorting->gets[j], word,
 				&value, &err) != STATUS_OK ||
-			    resp_check_collected(buffer_size(out), &err) !=
-				STATUS_OK)
+			    resp_check_collected(sorting->kept_bytes +
+				    buffer_size(out) - mark + value.size,
+				&err) != STATUS_OK) {
+				out->end = out->start + mark;
 				return resp_ordered_fail(call, 1, &err);
+			}
 			show(call, out, &value);
 		}
 	}
@@ -370,8 +416,9 @@ enum answer
 resp_run_sort(struct resp_call *call)
 {
 	struct batch_builder *batch = call->batch;
+	size_t mark = buffer_size(call->out);
 	struct sorting sorting = {0};
-	struct buffer out = {0};
+	struct buffer row = {0};
 	enum answer answer = ANSWER_REPLIED;
 	bool is_read;
 	uint32_t count;
@@ -379,21 +426,22 @@ resp_run_sort(struct resp_call *call)
 	/* Read from the store, which includes the script's earlier writes. */
 	if (resp_runs_with_scripts(call))
 		call->batch = NULL;
-	is_read = sort(call, &sorting) &&
-	    go_over(
-		call, &sorting, sorting.stores ? add_value : write_value, &out);
-	if (!is_read)
-		answer = resp_unread(call);
-	call->batch = batch;
+	is_read = sort(call, &sorting);
 	count = (sorting.end - sorting.first) *
 	    (sorting.get_count > 0 ? sorting.get_count : 1);
 	if (is_read && sorting.stores) {
-		answer = store(call, buffer_slice(&out), count);
+		is_read = go_over(call, &sorting, add_value, &row, 0);
 	} else if (is_read) {
 		resp_write_array(call->out, count);
-		buffer_append_slice(call->out, buffer_slice(&out));
+		is_read = go_over(call, &sorting, write_value, call->out, mark);
 	}
-	buffer_deinit(&out);
+	buffer_deinit(&sorting.key);
 	arena_deinit(&sorting.memory);
+	if (!is_read)
+		answer = resp_unread(call);
+	call->batch = batch;
+	if (is_read && sorting.stores)
+		answer = store(call, buffer_slice(&row), count);
+	buffer_deinit(&row);
 	return answer;
 }
