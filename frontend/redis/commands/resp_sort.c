@@ -136,7 +136,7 @@ cut_items(struct sorting *sorting)
 
 /* Patterns */
 
-/* The name of a field behind "->", which a hash has; else empty. */
+/* Splits off the hash field after "->". Returns an empty slice if none. */
 static struct slice
 split_field(struct slice *pattern, size_t star)
 {
