@@ -7,4 +7,7 @@
 
 #define SCRIPT_KEY_PREFIX "script/"
 
+/* The catalog of function libraries. Their code has the name appended. */
+#define FUNCTION_CATALOG_KEY "function/"
+
 #endif

@@ -20,6 +20,7 @@ enum {
 	TELLS_CALLS = IS_COMMAND,
 	MULTI_TELLS_CALLS = BY_DIGEST,
 	MULTI_TAKES_NAMES = ONLY_LOADS,
+	IS_FUNCTION = BY_DIGEST | ONLY_LOADS | IS_EXTENDED,
 };
 
 /* In the number of the client. */
@@ -49,6 +50,7 @@ script_request_add(struct buffer *out, const struct script_request *request)
 	    (request->is_multi ? IS_MULTI : 0) |
 	    (request->is_command ? IS_COMMAND : 0) |
 	    (request->is_extended ? IS_EXTENDED : 0) |
+	    (request->is_function ? IS_FUNCTION : 0) |
 	    (request->tells_calls ? calls_bit(request->is_multi) : 0) |
 	    (request->takes_names ? MULTI_TAKES_NAMES : 0));
 	head[1] = request->database;
@@ -79,6 +81,12 @@ script_request_forbid_builds(struct buffer *request)
 	uint8_t *client = request->data + request->start + CLIENT_OFFSET;
 
 	u32_store(client, u32_load(client) & ~BUILD_MARK_BITS);
+}
+
+void
+script_request_extend(uint8_t *request)
+{
+	request[0] |= IS_EXTENDED;
 }
 
 /* Whether a MULTI is whole, and has a command at least in each place. */
@@ -113,6 +121,9 @@ script_request_next(struct slice *bytes, struct script_request *out)
 	    !sized_take(bytes, &out->user) || !sized_take(bytes, &out->text))
 		return false;
 	out->is_multi = (bits & IS_MULTI) != 0;
+	out->is_function = (bits & (IS_MULTI | IS_FUNCTION)) == IS_FUNCTION;
+	if (out->is_function)
+		bits &= (uint8_t)~IS_FUNCTION;
 	out->is_extended = (bits & IS_EXTENDED) != 0;
 	out->by_digest = !out->is_multi && (bits & BY_DIGEST) != 0;
 	out->only_reads = (bits & ONLY_READS) != 0;

@@ -25,7 +25,9 @@
  * and u64 version, 0 for a key that was absent. Bit 128 marks an extended
  * MULTI, which may have SELECT, HELLO, SCRIPT LOAD, EXISTS and FLUSH, and the
  * CLUSTER commands on the keys of a slot. Releases before 0.4.0 would run those
- * wrongly, and refuse the bit.
+ * wrongly, and refuse the bit. So any request may have it, to keep the whole
+ * message from them. A script with the bits 1, 16 and 128 is an FCALL: its text
+ * is the name of a function.
  *
  * The reply has, for each of them in the same order:
  *
@@ -90,7 +92,8 @@ struct script_request {
 	bool is_command; /* is_multi, too */
 	bool tells_calls; /* script_called_take(); not if it is_command */
 	bool takes_names; /* is_multi: of all scripts in it that are new */
-	bool is_extended; /* is_multi: see above */
+	bool is_extended; /* see above */
+	bool is_function; /* FCALL */
 	uint8_t database;
 	uint32_t client;
 	uint32_t key_count;
@@ -167,6 +170,9 @@ bool script_request_allows_builds(const struct script_request *request);
 
 /* Removes that mark from an encoded script, which must then run alone. */
 void script_request_forbid_builds(struct buffer *request);
+
+/* Makes releases before 0.4.0 refuse a message with this encoded request. */
+void script_request_extend(uint8_t *request);
 
 void script_name_add(
     struct buffer *names, bool is_multi, const struct script_name *name);

@@ -533,7 +533,7 @@ take_frame(struct stream_applier *applier, struct slice name)
 	return slice_is_word(name, "PING") || slice_is_word(name, "REPLCONF");
 }
 
-/* The node has no functions, so only a command that adds some is a loss. */
+/* Functions are not imported, so a command that adds some is a loss. */
 static enum status
 take_function(struct stream_applier *applier,
     const struct stream_command *command, struct error *err)
@@ -546,7 +546,7 @@ take_function(struct stream_applier *applier,
 	if (stream_applier_flush(applier, err) != STATUS_OK)
 		return err->code;
 	return error_set(err, STATUS_INVALID,
-	    "the source has loaded functions, which the node does not support "
+	    "the source has loaded functions, which an import does not copy "
 	    "(--skip FUNCTION continues without them)");
 }
 

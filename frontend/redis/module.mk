@@ -11,6 +11,7 @@ $(call library,frontend/redis,\
     bulk/set_algebra.c bulk/staged_value.c \
     cluster/cluster_map.c cluster/cluster_replies.c cluster/cluster_route.c \
     cluster/resp_cluster.c \
+    commands/function_catalog.c commands/resp_functions.c \
     commands/geo.c commands/glob.c commands/key_slot.c commands/resp_access.c \
     commands/resp_acl.c commands/resp_algebra.c commands/resp_bits.c \
     commands/resp_bulk.c commands/resp_bulk_pop.c commands/resp_collections.c \

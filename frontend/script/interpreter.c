@@ -14,6 +14,7 @@
 #include "common/base/text.h"
 #include "frontend/redis/commands/resp_commands.h"
 #include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/script/function_library.h"
 #include "frontend/script/lua/guards.h"
 #include "frontend/script/lua/libraries.h"
 #include "frontend/script/lua/readonly.h"
@@ -28,6 +29,7 @@
 #define GARBAGE_BYTES_MAX (16u << 20)
 
 #define CHUNK_NAME "@user_script"
+#define LIBRARY_CHUNK_NAME "@user_function"
 
 /* Memory is kept by size, in steps of these; what has more is malloc()'s. */
 #define PIECE_BYTES 16u
@@ -43,6 +45,7 @@ struct piece {
 struct interpreter {
 	lua_State *volatile lua;
 	struct redis_library library;
+	struct function_loader loader;
 	size_t bytes; /* in use */
 	struct arena pieces;
 	struct piece *free[PIECE_SIZES + 1];
@@ -236,6 +239,9 @@ choose_globals(lua_State *lua)
 		lua_setglobal(lua, libraries[i]);
 		lua_setfield(lua, -2, libraries[i]);
 	}
+	/* Valkey's name for the table `redis`. */
+	lua_getfield(lua, -1, "redis");
+	lua_setfield(lua, -2, "server");
 	protect_strings(lua);
 	lua_createtable(lua, 0, 1);
 	lua_pushcfunction(lua, refuse_name);
@@ -290,6 +296,7 @@ set_up(lua_State *lua)
 	lua_pushvalue(lua, -1);
 	interpreter->functions = luaL_ref(lua, LUA_REGISTRYINDEX);
 	choose_globals(lua);
+	function_loader_init(&interpreter->loader, lua);
 	lua_pushliteral(lua, "KEYS");
 	lua_pushliteral(lua, "ARGV");
 	lua_pushlightuserdata(lua, &interpreter->library);
@@ -408,14 +415,21 @@ tidy_up(struct interpreter *interpreter)
 	open_state(interpreter);
 }
 
+/* Forgets that an earlier script was stopped. */
+static void
+clear_stop(struct interpreter *interpreter)
+{
+	lua_sethook(interpreter->lua, NULL, 0, 0);
+	interpreter->is_stopped = 0;
+}
+
 enum status
 interpreter_load(struct interpreter *interpreter, const char *name,
     struct slice text, int *function, struct error *err)
 {
 	struct loading loading = {interpreter, name, text, 0};
 
-	lua_sethook(interpreter->lua, NULL, 0, 0);
-	interpreter->is_stopped = 0;
+	clear_stop(interpreter);
 	tidy_up(interpreter);
 	if (lua_cpcall(interpreter->lua, load, &loading) != 0)
 		return error_set(err, STATUS_INVALID, "%s",
@@ -430,6 +444,123 @@ interpreter_has(const struct interpreter *interpreter, int function)
 	return function >= interpreter->first;
 }
 
+/* Libraries. The table of functions has a table of numbers for each. */
+
+struct library_call {
+	struct interpreter *interpreter;
+	const char *digest;
+	struct slice code;
+	struct buffer *records;
+	const char *name; /* of the function to find */
+	int function;
+};
+
+/* Pushes the table of functions, and the library's key in it. */
+static void
+push_library_key(lua_State *lua, const struct library_call *call)
+{
+	lua_rawgeti(lua, LUA_REGISTRYINDEX, call->interpreter->functions);
+	lua_pushfstring(lua, "library %s", call->digest);
+}
+
+static int
+fail_registration(lua_State *lua)
+{
+	bool is_reply = lua_istable(lua, -1);
+
+	if (is_reply)
+		lua_getfield(lua, -1, "err");
+	lua_pushfstring(lua, "Error registering functions: %s%s",
+	    is_reply ? "" : "ERR ",
+	    lua_isstring(lua, -1) ? lua_tostring(lua, -1) : "unknown error");
+	return lua_error(lua);
+}
+
+static int
+load_library(lua_State *lua)
+{
+	enum {
+		TABLE = 2,
+		KEY,
+		CALLBACKS
+	};
+	struct library_call *call = lua_touserdata(lua, 1);
+	struct interpreter *interpreter = call->interpreter;
+	struct slice code = call->code;
+
+	push_library_key(lua, call);
+	skip_first_line(&code);
+	if (load_text(lua, (const char *)code.data, code.size,
+		LIBRARY_CHUNK_NAME) != 0) {
+		lua_pushfstring(
+		    lua, "Error compiling function: %s", lua_tostring(lua, -1));
+		return lua_error(lua);
+	}
+	if (function_loader_run(&interpreter->loader, lua, call->records) != 0)
+		return fail_registration(lua);
+	for (lua_pushnil(lua); lua_next(lua, CALLBACKS) != 0;) {
+		lua_rawseti(lua, TABLE, interpreter->next);
+		lua_pushvalue(lua, -1);
+		lua_pushinteger(lua, interpreter->next++);
+		lua_rawset(lua, CALLBACKS);
+	}
+	lua_rawset(lua, TABLE);
+	return 0;
+}
+
+enum status
+interpreter_load_library(struct interpreter *interpreter, const char *digest,
+    struct slice code, struct buffer *records, struct error *err)
+{
+	struct library_call call = {.interpreter = interpreter,
+	    .digest = digest,
+	    .code = code,
+	    .records = records};
+
+	clear_stop(interpreter);
+	tidy_up(interpreter);
+	interpreter->lacked_memory = false;
+	if (lua_cpcall(interpreter->lua, load_library, &call) == 0)
+		return STATUS_OK;
+	(void)error_set(err,
+	    interpreter->lacked_memory || interpreter->is_stopped != 0
+		? STATUS_LIMITED
+		: STATUS_INVALID,
+	    "%s", lua_tostring(interpreter->lua, -1));
+	clear_stop(interpreter);
+	tidy_up(interpreter);
+	return err->code;
+}
+
+static int
+find_function(lua_State *lua)
+{
+	struct library_call *call = lua_touserdata(lua, 1);
+
+	push_library_key(lua, call);
+	lua_rawget(lua, -2);
+	if (lua_istable(lua, -1)) {
+		lua_getfield(lua, -1, call->name);
+		call->function = (int)lua_tointeger(lua, -1);
+	}
+	return 0;
+}
+
+int
+interpreter_find_function(
+    struct interpreter *interpreter, const char *digest, const char *name)
+{
+	struct library_call call = {
+	    .interpreter = interpreter, .digest = digest, .name = name};
+
+	clear_stop(interpreter);
+	(void)lua_cpcall(interpreter->lua, find_function, &call);
+	lua_settop(interpreter->lua, 0);
+	return call.function;
+}
+
+/* Running */
+
 /* What run() has as upvalues. */
 enum {
 	FUNCTIONS = lua_upvalueindex(1),
@@ -439,17 +570,25 @@ enum {
 	DESCRIBE = lua_upvalueindex(5),
 };
 
-/* Sets a global table to some arguments. */
+/*
+ * Makes a table of some arguments. A script has it as a global. For a function
+ * it is pushed, and the global of an earlier script is removed.
+ */
 static void
-set_arguments(
-    lua_State *lua, int name, const struct slice *arguments, uint32_t count)
+pass_arguments(lua_State *lua, int name, bool is_function,
+    const struct slice *arguments, uint32_t count)
 {
-	lua_pushvalue(lua, name);
+	if (!is_function)
+		lua_pushvalue(lua, name);
 	lua_createtable(lua, (int)count, 0);
 	for (uint32_t i = 0; i < count; i++) {
 		lua_pushlstring(
 		    lua, (const char *)arguments[i].data, arguments[i].size);
 		lua_rawseti(lua, -2, (int)i + 1);
+	}
+	if (is_function) {
+		lua_pushvalue(lua, name);
+		lua_pushnil(lua);
 	}
 	lua_rawset(lua, GLOBALS);
 }
@@ -473,13 +612,15 @@ run(lua_State *lua)
 	    .end_max = running->mark + RESP_REPLY_BYTES_MAX};
 	int status;
 
-	set_arguments(lua, KEYS, script->arguments, script->key_count);
-	set_arguments(lua, ARGV, script->arguments + script->key_count,
-	    script->argument_count - script->key_count);
 	lua_pushvalue(lua, DESCRIBE);
 	lua_replace(lua, 1);
 	lua_rawgeti(lua, FUNCTIONS, script->function);
-	status = lua_pcall(lua, 0, 1, 1);
+	pass_arguments(lua, KEYS, script->is_function, script->arguments,
+	    script->key_count);
+	pass_arguments(lua, ARGV, script->is_function,
+	    script->arguments + script->key_count,
+	    script->argument_count - script->key_count);
+	status = lua_pcall(lua, script->is_function ? 2 : 0, 1, 1);
 	if (status == LUA_ERRMEM)
 		interpreter->is_stopped = 1;
 	if (status != 0)

@@ -31,7 +31,8 @@ void interpreter_close(struct interpreter *interpreter);
 
 struct interpreter_script {
 	int function;
-	const char *name; /* SHA-1 of its text */
+	const char *name; /* SHA-1 of its text, or the name of a function */
+	bool is_function; /* gets its keys and arguments as parameters */
 	const struct slice *arguments; /* keys first */
 	uint32_t key_count;
 	uint32_t argument_count;
@@ -44,6 +45,18 @@ struct interpreter_script {
  */
 enum status interpreter_load(struct interpreter *interpreter, const char *name,
     struct slice text, int *function, struct error *err) MUST_CHECK;
+
+/*
+ * Runs the top level of a library (function_library.h), and keeps its functions
+ * under the digest. LIMITED: it ran out of time or memory.
+ */
+enum status
+interpreter_load_library(struct interpreter *interpreter, const char *digest,
+    struct slice code, struct buffer *records, struct error *err) MUST_CHECK;
+
+/* Returns the number of a library's function, or 0 if it is not loaded. */
+int interpreter_find_function(
+    struct interpreter *interpreter, const char *digest, const char *name);
 
 /* Whether it can still run: now and then room is made. */
 bool interpreter_has(const struct interpreter *interpreter, int function);

@@ -68,6 +68,12 @@ void overlay_join(struct overlay *overlay, uint32_t script);
 /* The store as the current script sees it. */
 struct tcp_store overlay_reads(struct overlay *overlay);
 
+/*
+ * Like overlay_reads(), but with `get` alone, and a key that the round has not
+ * written is not added to the read set.
+ */
+struct tcp_store overlay_unchecked_reads(struct overlay *overlay);
+
 /* Returns true if keyspace events are enabled in the snapshot. */
 bool overlay_has_events(const struct overlay *overlay);
 

@@ -18,6 +18,7 @@
 #include "frontend/redis/commands/script_text.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/script/call_stats.h"
+#include "frontend/script/function_cache.h"
 #include "frontend/script/interpreter.h"
 #include "frontend/script/overlay.h"
 #include "frontend/script/script_cache.h"
@@ -65,6 +66,7 @@ struct script_round {
 	struct script_commands *commands;
 	struct script_cursors *cursors;
 	struct interpreter *interpreter;
+	struct function_compiler compiler;
 	struct user *user; /* the last user with restrictions */
 	struct buffer user_bytes; /* its encoding */
 	struct script_cache *cache;
@@ -96,6 +98,7 @@ script_round_create(
 	round->overlay = overlay_create(store);
 	round->commands = script_commands_create(round->overlay, server);
 	round->interpreter = interpreter_create(round->commands);
+	round->compiler = function_cache_compiler(round->interpreter);
 	round->cursors =
 	    script_cursors_create(&round->store, &round->published);
 	round->cache = script_cache_create(
@@ -200,22 +203,34 @@ run_script(struct script_round *round, const struct script_request *request,
     struct cached_script *script)
 {
 	struct script_client reader = *client;
-	struct interpreter_script running;
-	bool goes_on;
-
-	if (!script_cache_find(round->cache, request, script, &round->replies))
-		return true;
-	reader.only_reads = request->only_reads || script->only_reads;
-	reader.is_multi = false;
-	reader.is_resp3 = false;
-	reader.called = request->tells_calls ? &round->called : NULL;
-	script_commands_begin(round->commands, &reader);
-	running = (struct interpreter_script){.function = script->function,
-	    .name = script->name,
+	struct interpreter_script running = {
+	    .is_function = request->is_function,
 	    .arguments = arguments,
 	    .key_count = request->key_count,
 	    .argument_count = request->argument_count,
 	    .is_resp3 = request->is_resp3};
+	struct cached_function function;
+	bool goes_on;
+
+	if (request->is_function) {
+		if (!function_cache_find(round->overlay, round->interpreter,
+			request, &function, &round->replies))
+			return true;
+		running.function = function.function;
+		running.name = function.name;
+		reader.only_reads = function.only_reads;
+	} else {
+		if (!script_cache_find(
+			round->cache, request, script, &round->replies))
+			return true;
+		running.function = script->function;
+		running.name = script->name;
+		reader.only_reads = request->only_reads || script->only_reads;
+	}
+	reader.is_multi = false;
+	reader.is_resp3 = false;
+	reader.called = request->tells_calls ? &round->called : NULL;
+	script_commands_begin(round->commands, &reader);
 	goes_on =
 	    interpreter_run(round->interpreter, &running, &round->replies);
 	note_left_out(&round->called, reader.left_out);
@@ -241,7 +256,7 @@ holds(struct script_round *round, struct slice watched)
 	    found == (sequence != 0) && (!found || entry.sequence == sequence);
 }
 
-/* Runs EVAL, one of its variants, or SCRIPT LOAD. False if it was ended. */
+/* Runs EVAL, FCALL, their variants, or SCRIPT LOAD. False if it was ended. */
 static bool
 run_queued_script(struct script_round *round,
     const struct script_request *multi, const struct script_client *client,
@@ -288,7 +303,7 @@ run_queued(struct script_round *round, const struct script_request *multi,
 	if ((flags & CMD_FLUSHES_SCRIPTS) != 0) {
 		script_cache_flush(round->cache);
 		resp_write_simple(&round->replies, "OK");
-	} else if ((flags & CMD_SCRIPT_CACHE) != 0) {
+	} else if ((flags & CMD_LIBRARIES) == CMD_SCRIPT_CACHE) {
 		script_cache_write_exists(
 		    round->cache, words + 2, count - 2, &round->replies);
 	} else if ((flags & CMD_SETS_PROTOCOL) != 0) {
@@ -396,6 +411,7 @@ run_next(struct script_round *round, const struct script_request *request)
 	overlay_begin(round->overlay, request->client);
 	script_commands_reset(round->commands,
 	    &(struct resp_staging){.client = request->client,
+		.compiler = &round->compiler,
 		.is_forbidden = !script_request_allows_builds(request),
 		.is_disk_short = round->is_disk_short,
 		.follows_others = round->count > 0 || round->is_continued});

@@ -3,9 +3,20 @@
 import hashlib
 
 from matrix.values import Value
+from support.redis.rdb_writer import crc64
 
 SCRIPT = b"return redis.call('type', KEYS[1])"
+LIBRARY = b"""#!lua name=matrix
+redis.register_function{function_name='type', flags={'no-writes'},
+    callback=function(keys) return redis.call('type', keys[1]) end}"""
 KEY_ROLES = ("K", "O", "D", "W")
+
+
+def library_dump():
+    """What FUNCTION DUMP returns for LIBRARY."""
+    body = b"\xf5" + (0x4000 | len(LIBRARY)).to_bytes(2, "big") + LIBRARY + \
+        b"\x0a\x00"
+    return body + crc64(body).to_bytes(8, "little")
 
 
 def split_key(key):
@@ -52,6 +63,10 @@ class Cell:
                 word = dump_of(Value("other", word[len("DUMP:"):]))
             elif word == "SCRIPT":
                 word = SCRIPT
+            elif word == "LIBRARY":
+                word = LIBRARY
+            elif word == "LIBRARIES":
+                word = library_dump()
             elif word == "SHA":
                 word = hashlib.sha1(SCRIPT).hexdigest()
             elif word == "TIMEOUT":

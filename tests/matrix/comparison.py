@@ -19,9 +19,10 @@ Difference = collections.namedtuple("Difference", "aspect ours theirs")
 SERVER_SPECIFIC = (
     "*|help", "acl|cat", "acl|genpass", "acl|getuser", "acl|list", "acl|log",
     "acl|users", "client|id", "client|info", "client|list", "command",
-    "command|count", "command|docs", "command|list", "config|get *", "hello",
-    "info", "lastsave", "latency|doctor", "latency|histogram", "memory|*",
-    "object|idletime", "role", "slowlog|*", "time", "wait")
+    "command|count", "command|docs", "command|list", "config|get *",
+    "function|dump", "hello", "info", "lastsave", "latency|doctor",
+    "latency|histogram", "memory|*", "object|idletime", "role", "slowlog|*",
+    "time", "wait")
 MILLISECONDS = {"ttl": 1000, "pttl": 1}
 AGGREGATES = {b"*": "[%s]", b"~": "set[%s]", b"%": "map[%s]", b">": "push[%s]"}
 

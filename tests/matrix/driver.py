@@ -5,7 +5,7 @@ import time
 from dataclasses import dataclass, field
 
 from matrix import blocked_clients
-from matrix.cells import KEY_ROLES, SCRIPT, split_key
+from matrix.cells import KEY_ROLES, LIBRARY, SCRIPT, split_key
 from matrix.contexts import EXEC, MULTI
 from matrix.servers import Client
 from matrix.state import SPARE_DATABASE, normalize_stream, read_state
@@ -97,6 +97,8 @@ class Driver:
         resets = [FLUSH]
         if not cells[0].example.is_data_command:
             resets += [("SCRIPT", "LOAD", SCRIPT), ("ACL", "DELUSER", "matrix")]
+        if any("@scripting" in cell.example.categories for cell in cells):
+            resets.append(("FUNCTION", "LOAD", "REPLACE", LIBRARY))
         if cells[0].context.has_blocked_clients:
             self.observer.prepare(resets)
             resets = []

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/command/key_space.h"
+#include "common/command/script_key.h"
 #include "common/command/limits.h"
 #include "config/value.h"
 #include "frontend/client/failover.h"
@@ -240,6 +242,23 @@ take_options(const struct kvctl *kvctl, const struct redis_address *address,
 	return arguments_number(arguments, OPTION_RATE, &out->bytes_per_s, err);
 }
 
+void
+export_note_functions(const struct kvctl *kvctl)
+{
+	const struct frame_request request = {.opcode = FRAME_OPCODE_GET,
+	    .database = SYSTEM_DATABASE,
+	    .key = slice_of_string(FUNCTION_CATALOG_KEY)};
+	struct frame_reply reply;
+	struct error ignored;
+
+	if (node_client_call(*kvctl->node, &request, &reply, &ignored) ==
+	    STATUS_OK)
+		fprintf(stderr,
+		    "kvctl: note: the export does not contain the node's "
+		    "function libraries; copy them with FUNCTION DUMP and "
+		    "FUNCTION RESTORE\n");
+}
+
 enum exit_code
 export_redis_run(const struct kvctl *kvctl)
 {
@@ -264,6 +283,7 @@ export_redis_run(const struct kvctl *kvctl)
 	/* It also finds out as whom the node lets him in. */
 	code = node_client_ask(kvctl, &hello, &reply);
 	if (code == EXIT_DONE) {
+		export_note_functions(kvctl);
 		options.nodes = node_client_nodes(kvctl);
 		run.export = redis_export_create(&options);
 		code = work(&run);

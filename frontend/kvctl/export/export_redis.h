@@ -41,4 +41,7 @@ enum status export_run_step(
 /* Has clients go to the Redis when it has everything. */
 enum exit_code export_switch(struct export_run *run);
 
+/* Warns if the node has function libraries, which no export contains. */
+void export_note_functions(const struct kvctl *kvctl);
+
 #endif

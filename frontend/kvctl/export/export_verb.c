@@ -426,6 +426,8 @@ run(struct export *export)
 		return kvctl_refuse(&err);
 	export->progress.started_ms = moment_ms();
 	status = export_databases(export, &err);
+	if (status == STATUS_OK)
+		export_note_functions(kvctl);
 	return finish(export, status, &err);
 }
 

@@ -18,9 +18,12 @@
 #include "frontend/redis/bulk/staged_value.h"
 #include "frontend/redis/commands/resp_handlers.h"
 
+struct function_compiler;
+
 /* The state of one run of a transaction, kept by the worker. */
 struct resp_staging {
 	uint32_t client;
+	const struct function_compiler *compiler; /* for FUNCTION LOAD */
 	bool is_forbidden; /* the frontend will not build for it */
 	bool is_disk_short;
 	/* Other transactions have written to the overlay before this one. */

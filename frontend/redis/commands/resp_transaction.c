@@ -12,6 +12,7 @@
 #include "frontend/redis/commands/resp_slots.h"
 #include "frontend/redis/commands/resp_transaction_private.h"
 #include "frontend/redis/commands/resp_watch.h"
+#include "frontend/redis/commands/script_text.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
 /*
@@ -158,7 +159,7 @@ check_queueable(const struct resp_transaction *transaction,
 	if (forbidden != NULL)
 		return resp_reject(
 		    call, "ERR %s is not allowed in MULTI", forbidden);
-	if ((command->flags & CMD_SCRIPT) != 0 && !call->server->has_lua)
+	if (UNLIKELY(!call->server->has_lua) && resp_needs_lua(command))
 		return resp_reject(call, RESP_ERROR_NO_LUA);
 	if (buffer_size(&transaction->queued) + size <=
 		call->server->payload_bytes_max &&

@@ -2,6 +2,9 @@
 
 #include "common/base/text.h"
 
+const char *const script_flag_names[SCRIPT_FLAG_COUNT] = {"no-writes",
+    "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"};
+
 static enum status
 refuse(const char *why, struct slice word, struct error *err)
 {
@@ -12,19 +15,15 @@ refuse(const char *why, struct slice word, struct error *err)
 static enum status
 check_flags(struct slice flags, bool *only_reads, struct error *err)
 {
-	/* Only no-writes has an effect. The others are accepted and ignored. */
-	static const char *const known[] = {"no-writes", "allow-oom",
-	    "allow-stale", "no-cluster", "allow-cross-slot-keys", NULL};
-
 	while (flags.size > 0) {
 		struct slice flag;
 		size_t i = 0;
 
 		(void)text_cut(&flags, ',', &flag);
-		while (known[i] != NULL &&
-		    !slice_equal(flag, slice_of_string(known[i])))
+		while (i < SCRIPT_FLAG_COUNT &&
+		    !slice_equal(flag, slice_of_string(script_flag_names[i])))
 			i++;
-		if (known[i] == NULL)
+		if (i == SCRIPT_FLAG_COUNT)
 			return refuse(
 			    "Unexpected flag in script shebang: ", flag, err);
 		*only_reads |= i == 0;

@@ -34,10 +34,12 @@ const char *
 resp_script_parse(const struct resp_command *command,
     const struct slice *arguments, uint32_t count, struct script_request *out)
 {
+	bool is_function = strncmp(command->name, "fcall", 5) == 0;
 	int64_t keys;
 
 	if (!decimal_parse(arguments[KEY_COUNT], &keys))
-		return RESP_ERROR_INTEGER;
+		return is_function ? "ERR Bad number of keys provided"
+				   : RESP_ERROR_INTEGER;
 	if (keys > count - SCRIPT_ARGUMENTS)
 		return "ERR Number of keys can't be greater than number of "
 		       "args";
@@ -45,6 +47,7 @@ resp_script_parse(const struct resp_command *command,
 		return "ERR Number of keys can't be negative";
 	*out = (struct script_request){/* EVALSHA and EVALSHA_RO */
 	    .by_digest = strncmp(command->name, "evalsha", 7) == 0,
+	    .is_function = is_function,
 	    .only_reads = (command->flags & CMD_READONLY) != 0,
 	    .text = arguments[1],
 	    .key_count = (uint32_t)keys,

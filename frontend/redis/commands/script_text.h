@@ -14,8 +14,20 @@
 #include "common/base/slice.h"
 #include "common/command/script_key.h"
 #include "common/ipc/script_message.h"
+#include "frontend/redis/commands/resp_table.h"
 
-struct resp_command;
+/* The flags of FUNCTION's subcommands, which a worker runs like any command. */
+#define CMD_LIBRARIES (CMD_SCRIPT_CACHE | CMD_IN_SCRIPTS)
+
+/* Returns true for scripts, functions, and the changes of libraries. */
+static inline bool
+resp_needs_lua(const struct resp_command *command)
+{
+	const uint64_t changes_libraries = CMD_LIBRARIES | CMD_WRITE;
+
+	return (command->flags & CMD_SCRIPT) != 0 ||
+	    (command->flags & changes_libraries) == changes_libraries;
+}
 
 #define SCRIPT_KEPT_MS 86400000u
 

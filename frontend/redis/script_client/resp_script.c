@@ -1,4 +1,4 @@
-/* EVAL, EVALSHA, their _RO forms, and SCRIPT. */
+/* EVAL, EVALSHA, FCALL, their _RO forms, and SCRIPT. */
 #include <stdio.h>
 #include <string.h>
 
@@ -23,6 +23,8 @@ resp_run_as_transaction(struct resp_call *call)
 	    .is_command = true,
 	    .argument_count = call->count};
 
+	if (!call->server->has_lua && resp_needs_lua(call->command))
+		return resp_refuse(call, RESP_ERROR_NO_LUA);
 	return script_client_submit(resp_of(call), &request, call->arguments);
 }
 

@@ -536,6 +536,9 @@ send_to_leader(struct script_client *client)
 	client->permitted = client->last_number;
 	if (gather(client, &calls) == 0)
 		return;
+	/* An older leader lacks some commands. It must refuse the message. */
+	script_request_extend(
+	    client->message.data + client->message.start + sizeof(number));
 	scripts = buffer_slice(&client->message);
 	(void)u64_take(&scripts, &number);
 	script_commit_by_leader(&client->commits, &calls, scripts);

@@ -19,6 +19,7 @@
 #include "frontend/core/session/reservations.h"
 #include "frontend/core/session/session.h"
 #include "frontend/redis/bulk/staged_value.h"
+#include "frontend/redis/commands/function_catalog.h"
 #include "frontend/redis/script_client/script_system_writes.h"
 #include "frontend/redis/script_client/staging.h"
 #include "frontend/redis/server/cursor_writer.h"
@@ -379,9 +380,10 @@ add_group(const struct script_set *set, const struct batch *commands,
 		return false;
 	while (commands->command_count > 0 &&
 	    batch_cursor_next(&cursor, &command, &group_end))
-		/* Scripts may write only to client databases. */
+		/* Workers may write only client data and libraries. */
 		if ((command.database >= set->commits->databases &&
-			!staged_key_is_target(&command)) ||
+			!staged_key_is_target(&command) &&
+			!function_key_is_target(&command)) ||
 		    !batch_builder_add(batch, &command))
 			return false;
 	TAILQ_FOREACH(call, &set->calls, link)

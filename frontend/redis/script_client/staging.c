@@ -10,6 +10,7 @@
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/redis/bulk/staged_value.h"
+#include "frontend/redis/commands/function_catalog.h"
 #include "frontend/write_client/write_client.h"
 
 /* A smaller value is applied in one step. */
@@ -307,7 +308,8 @@ staging_add(const struct staging *staging, unsigned databases,
 
 		/* What scripts write is clients' data. */
 		if ((command.database >= databases &&
-			!staged_key_is_target(&command)) ||
+			!staged_key_is_target(&command) &&
+			!function_key_is_target(&command)) ||
 		    (is_staged && !add_move(staging, run, &command, batch)))
 			return false;
 		while (!is_staged && start.next < cursor.next &&
