@@ -25,31 +25,31 @@
 #include "frontend/core/session/session.h"
 #include "frontend/core/session/session_reads.h"
 
-/* So often the cluster is asked, and it is looked for another feed. */
+/* Interval for querying the cluster, and for checking for a new feed. */
 #define TICK_MS 500
-/* The store writes the feed from when somebody listens: so that is awaited. */
+/* The store starts the feed only for a reader: poll quickly until then. */
 #define QUICK_TICK_MS 10
 #define QUICK_TICKS 100
 
-/* Who was told nothing for so long is told a place. */
+/* A watcher that had no event for this long is sent its cursor. */
 #define QUIET_MS 15000
 
-/* Changes that he does not follow, before others have their turn. */
+/* Changes that one call may skip before it yields to other work. */
 #define STEPS_MAX 4096
 
 #define VALUE_BYTES_KEPT 4096
 
-/* Whose turn it is to do something. */
+/* The next step that a watcher waits for. */
 enum turn {
-	TURN_OWNER, /* who calls watcher_next() */
-	TURN_FEED, /* there was no event: he hears when there is something */
-	TURN_NEXT, /* he hears in the next turn of the loop */
+	TURN_OWNER, /* its owner to call watcher_next() */
+	TURN_FEED, /* new changes, which call on_event */
+	TURN_NEXT, /* on_event in the next loop iteration */
 	TURN_COUNT,
 };
 
 struct watcher {
 	struct watch *watch;
-	struct session *session; /* NULL: he follows all, for this worker */
+	struct session *session; /* NULL: internal, for all changes */
 	void (*on_event)(void *context);
 	void *context;
 	uint8_t database;
@@ -57,22 +57,22 @@ struct watcher {
 	bool keys_only;
 	bool has_system_keys;
 	struct buffer prefix;
-	struct buffer end; /* before which its keys lie; empty: no bound */
-	struct feed_reader *reader; /* NULL: he is to begin at `place` */
+	struct buffer end; /* upper bound of its keys; empty: none */
+	struct feed_reader *reader; /* NULL: to be opened at `place` */
 	bool has_place;
 	bool lacks_history; /* `place` is in this node's store */
-	struct watch_place place; /* behind the last group that he has passed */
-	uint64_t question; /* by its answer this node has all up to there */
+	struct watch_place place; /* after the last group consumed */
+	uint64_t question; /* the read barrier that covers `place` */
 	uint64_t told_ms;
-	uint64_t told_sequence; /* of the last place that he was told */
+	uint64_t told_sequence; /* of the last cursor sent */
 	bool is_in_group;
-	bool owes_place; /* behind what was told of the group */
+	bool owes_place; /* after the group's sent events */
 	bool is_denied;
 	bool has_change; /* taken from the feed, and not yet passed */
 	struct change change;
 	struct cold_wait cold;
 	enum turn turn;
-	uint64_t round; /* in which his turn has begun */
+	uint64_t round; /* in which it entered `turn` */
 	TAILQ_ENTRY(watcher) link;
 };
 
@@ -80,9 +80,9 @@ TAILQ_HEAD(watcher_list, watcher);
 
 struct watch {
 	struct front *front;
-	struct feed_waiter *waiter; /* has the feed; NULL: there is none ... */
-	struct feed *feed; /* ... or nobody follows it */
-	uint64_t looked_ms; /* whether it is the current one */
+	struct feed_waiter *waiter; /* owns the feed; NULL: not open */
+	struct feed *feed; /* NULL: missing, or no watchers */
+	uint64_t looked_ms; /* last check that it is current */
 	struct key_reader keys;
 	struct buffer value; /* of the last event, read from the store */
 	struct watcher_list watchers[TURN_COUNT];
@@ -91,10 +91,10 @@ struct watch {
 	struct loop_timer *tick;
 	unsigned quick_ticks; /* that are left */
 	struct log_limiter log;
-	/* In a cluster: who asks is told at once of what is committed. */
+	/* In a cluster, a read barrier reveals new commits at once. */
 	struct read_permit permit;
-	uint64_t asked; /* questions */
-	uint64_t answered; /* the last one that was */
+	uint64_t asked; /* read barriers requested */
+	uint64_t answered; /* the last one granted */
 };
 
 const char *
@@ -110,7 +110,7 @@ watch_cause(const struct change *change)
 						: command_word(change->op);
 }
 
-/* Turns */
+/* Scheduling */
 
 static void
 move(struct watcher *watcher, enum turn turn)
@@ -123,7 +123,7 @@ move(struct watcher *watcher, enum turn turn)
 	watcher->round = watch->round;
 }
 
-/* Who comes to it meanwhile has his turn in the next one. */
+/* Calls the scheduled watchers. Those added meanwhile run next time. */
 static void
 on_next(void *context)
 {
@@ -170,7 +170,7 @@ has_watchers(const struct watch *watch)
 
 /* The feed */
 
-/* Whoever follows it goes on in the next one, from his place. */
+/* Closes the feed. Watchers resume from their cursors in the next one. */
 static void
 leave_feed(struct watch *watch)
 {
@@ -234,7 +234,7 @@ open_feed(struct watch *watch)
 	}
 }
 
-/* In a cluster places are those of its log, and the same on all nodes. */
+/* In a cluster, cursors refer to its log, and are the same on all nodes. */
 static uint64_t
 history_of(const struct watch *watch)
 {
@@ -250,7 +250,7 @@ is_live(const struct watch *watch, uint64_t *sequence)
 	return watch->feed != NULL && feed_is_live(watch->feed, sequence);
 }
 
-/* Every now and then */
+/* Periodic work */
 
 static void
 on_permit(struct read_permit *permit)
@@ -276,7 +276,7 @@ ask_cluster(struct watch *watch)
 		watch->answered = watch->asked;
 }
 
-/* How much the slowest one has still to be told. */
+/* Returns how far the slowest watcher lags, in sequence numbers. */
 static uint64_t
 find_lag(const struct watch *watch)
 {
@@ -336,7 +336,7 @@ tell(struct watcher *watcher, enum watch_event_kind kind, bool has_place,
 	return true;
 }
 
-/* Has the reader of the store show that change, or what came later. */
+/* Refreshes the store's reader, so that it includes the change `sequence`. */
 static enum status
 show(struct front *front, uint64_t sequence, struct error *err)
 {
@@ -345,7 +345,7 @@ show(struct front *front, uint64_t sequence, struct error *err)
 	return session_refresh(front, err);
 }
 
-/* The place was told by another node, and this one may get there. */
+/* Whether the cursor is from another node, and this one may catch up. */
 static bool
 is_ahead(struct watcher *watcher)
 {
@@ -360,7 +360,7 @@ is_ahead(struct watcher *watcher)
 	    view_reader_sequence(front->reader) >= sequence;
 }
 
-/* He begins anew, and is told of the gap. */
+/* Drops the cursor. The watcher restarts from now, with a WATCH_GAP event. */
 static void
 lose_place(struct watcher *watcher)
 {
@@ -369,7 +369,7 @@ lose_place(struct watcher *watcher)
 	watcher->place.history = 0;
 }
 
-/* Opens the feed where he is to begin; false: that is not known yet. */
+/* Opens the feed at the watcher's start; false if that is not known yet. */
 static bool
 open_reader(struct watcher *watcher, uint64_t history, bool *is_gap)
 {
@@ -393,7 +393,7 @@ open_reader(struct watcher *watcher, uint64_t history, bool *is_gap)
 	return true;
 }
 
-/* Begins behind his place, or else where all is known by now. */
+/* Starts after the watcher's cursor, or else at the end of the feed. */
 static bool
 begin(struct watcher *watcher, struct watch_event *out)
 {
@@ -406,7 +406,7 @@ begin(struct watcher *watcher, struct watch_event *out)
 	if (!open_reader(watcher, history, &is_gap))
 		return false;
 	watcher->lacks_history = false;
-	/* It may have become another one in between. */
+	/* The history may have changed in between. */
 	if (history_of(watch) != history) {
 		lose_place(watcher);
 		return false;
@@ -423,7 +423,7 @@ is_in_his_databases(const struct watcher *watcher, const struct change *change)
 				      : change->database == watcher->database;
 }
 
-/* Leaves the part of a range that he follows; false: there is none. */
+/* Clips a deleted range to the watcher's keys; false if none is left. */
 static bool
 cut_range(const struct watcher *watcher, struct change *change)
 {
@@ -461,7 +461,7 @@ enum judgement {
 	UNKNOWN, /* as yet */
 };
 
-/* By his rights as they were when the change was made, or are by now. */
+/* Checks the client's rights as of the change `sequence`, or later. */
 static enum judgement
 judge(struct watcher *watcher, uint64_t sequence, uint8_t database)
 {
@@ -483,7 +483,7 @@ judge(struct watcher *watcher, uint64_t sequence, uint8_t database)
 	    : DENIED;
 }
 
-/* Puts what the key has now into the change, if that is not too much. */
+/* Reads the key's current value into the change, unless it is too large. */
 static enum status
 read_value(struct watcher *watcher, struct change *change, struct error *err)
 {
@@ -524,7 +524,7 @@ read_value(struct watcher *watcher, struct change *change, struct error *err)
 	return STATUS_OK;
 }
 
-/* False: it waits for the disk. What cannot be read he has to ask for. */
+/* Loads the value; false while cold. On error, the client must fetch it. */
 static bool
 complete(struct watcher *watcher, struct change *change)
 {
@@ -545,7 +545,7 @@ complete(struct watcher *watcher, struct change *change)
 
 enum step {
 	STEP_TOLD, /* *out is an event */
-	STEP_ON, /* there may be one behind it */
+	STEP_ON, /* no event; the next step may have one */
 	STEP_NONE, /* as yet */
 };
 
@@ -606,8 +606,8 @@ run_change(struct watcher *watcher, struct watch_event *out)
 }
 
 /*
- * Whether he has heard nothing for long, and can be told a place. Who takes
- * keys alone has a copy elsewhere: he wants to know soon that he has all.
+ * Whether the watcher has been idle long enough to be sent its cursor. A
+ * keys-only watcher keeps a copy, and must learn soon that it has caught up.
  */
 static bool
 is_quiet(const struct watcher *watcher)
@@ -648,7 +648,7 @@ take_step(struct watcher *watcher, struct watch_event *out)
 	return STEP_NONE;
 }
 
-/* Who may not hear of changes learns it also where there are none. */
+/* Sends the cursor, or reports revoked access even though nothing changed. */
 static bool
 tell_quiet(struct watcher *watcher, struct watch_event *out)
 {
@@ -701,7 +701,7 @@ watcher_place(const struct watcher *watcher, struct watch_place *out)
 
 /* Start and end */
 
-/* The disk has read what he waits for. */
+/* The value that the watcher waits for has been read from the disk. */
 static void
 on_read(struct cold_wait *wait)
 {
@@ -771,7 +771,7 @@ watcher_create(struct session *session, const struct watcher_options *options)
 	watcher->question = watch->asked + 1;
 	watcher->told_ms = loop_now_ms(front->loop);
 	watcher->cold.on_read = on_read;
-	/* The tick stops by itself when nobody is left. */
+	/* The tick stops by itself when no watcher is left. */
 	if (!is_live(watch, &sequence) || !loop_timer_is_running(watch->tick)) {
 		watch->quick_ticks = QUICK_TICKS;
 		loop_timer_start(watch->tick, 0);
