@@ -1,20 +1,20 @@
 /*
- * janitor - collects what large values leave behind (common/types/large.h).
+ * janitor - garbage collection of deleted large values (common/types/large.h).
  *
- * A large value is deleted by its metadata entry alone. One worker, on the node
- * that leads, deletes the other entries by ordinary writes, which the store
- * checks again when it applies them. So the worker may be killed at any point.
+ * Deleting a large value deletes only its metadata entry. One worker on the
+ * leader deletes the other entries with ordinary writes, which the store checks
+ * again when it applies them. So the worker may be killed at any point.
  *
- * Two passes take turns (garbage_scan.h). One checks the values that are due:
+ * Two passes alternate (garbage_scan.h). One checks the values that are due:
  * DEL and most other commands make a value due at once. The other, a sweep,
  * checks all values (sweep_schedule.h).
  *
  * Both also reclaim the expired fields of hashes (field_scan.h).
  *
- * It also asks again for the rules by which there are large values, where they
- * were refused at first (element_rules.h).
+ * The janitor also retries the format upgrade that large values need, if it was
+ * refused at first (element_rules.h).
  *
- * Failure    What fails is tried again.
+ * Failure    Failed steps are retried.
  * Threads    The loop's thread writes. Another thread reads the store, and
  *            waits for the disk.
  */
