@@ -551,6 +551,21 @@ take_function(struct stream_applier *applier,
 }
 
 static enum status
+refuse_field_deadlines(struct stream_applier *applier,
+    const struct stream_command *command, struct error *err)
+{
+	int size = (int)command->words[0].size;
+	const char *name = (const char *)command->words[0].data;
+
+	if (stream_applier_flush(applier, err) != STATUS_OK)
+		return err->code;
+	return error_set(err, STATUS_INVALID,
+	    "%.*s sets deadlines of hash fields, which only the import of an "
+	    "RDB file keeps (--skip %.*s continues without it)",
+	    size, name, size, name);
+}
+
+static enum status
 take(struct stream_applier *applier, const struct stream_command *command,
     struct error *err)
 {
@@ -570,6 +585,9 @@ take(struct stream_applier *applier, const struct stream_command *command,
 	}
 	if (slice_is_word(name, "FUNCTION"))
 		return take_function(applier, command, err);
+	/* The node could expire a field whose deadline the source moves later. */
+	if (command_expires_fields(command->words, command->count))
+		return refuse_field_deadlines(applier, command, err);
 	return add_change(applier, command, err);
 }
 
