@@ -529,6 +529,21 @@ named_take(struct named *named, struct work *work)
 	}
 }
 
+/* Most mutations name one member, and members mostly differ at their ends. */
+static inline uint32_t
+find_named(const struct named *named, struct slice member)
+{
+	const struct slice *first = named->members.list;
+
+	if (named->members.count == 1 &&
+	    (member.size != first->size ||
+		(member.size > 0 &&
+		    member.data[member.size - 1] !=
+			first->data[member.size - 1])))
+		return MEMBER_NONE;
+	return members_find(&named->members, member);
+}
+
 /*
  * Copies the old elements to `row`, updating or removing those that the
  * mutation names. Returns how many of these it found.
@@ -545,7 +560,7 @@ pass_old(const struct work *work, const struct named *named, bool removes,
 
 	for (; found < named->members.count && packed_next(&rest, &element);
 	     start = rest.elements.data) {
-		uint32_t number = members_find(&named->members, element.member);
+		uint32_t number = find_named(named, element.member);
 
 		if (number == MEMBER_NONE)
 			continue;

@@ -19,6 +19,19 @@ get(void *context, struct slice key, struct slice *value, bool *found,
 	return STATUS_OK;
 }
 
+/* Opens a hash with field deadlines, and sets the time that it is read at. */
+static __attribute__((noinline)) bool
+open_timed(
+    const struct tcp_store *store, struct slice value, struct buckets *out)
+{
+	if (!large_open(value, &out->large))
+		return false;
+	out->now_ms = out->large.deadlines.counted_ms != 0
+	    ? out->large.deadlines.counted_ms
+	    : store->time(store->context).now_ms;
+	return true;
+}
+
 bool
 tcp_elements_open(const struct tcp_store *store, const struct tcp_entry *entry,
     struct buckets *out)
@@ -27,14 +40,10 @@ tcp_elements_open(const struct tcp_store *store, const struct tcp_entry *entry,
 	out->get = get;
 	out->now_ms = 0;
 	out->keeps_deadlines = false;
-	if (entry->type == VALUE_STRING ||
-	    !large_open(entry->value, &out->large))
-		return false;
-	if (UNLIKELY(large_has_deadlines(&out->large)))
-		out->now_ms = out->large.deadlines.counted_ms != 0
-		    ? out->large.deadlines.counted_ms
-		    : store->time(store->context).now_ms;
-	return true;
+	if (UNLIKELY(hash_has_deadlines(entry->type, entry->value)))
+		return open_timed(store, entry->value, out);
+	return entry->type != VALUE_STRING &&
+	    large_open(entry->value, &out->large);
 }
 
 size_t
