@@ -8,5 +8,5 @@ $(call library,storaged/apply,\
 $(call unit_tests,storaged/apply,\
     test_apply test_apply_limits test_commands test_list_value \
     test_look_ahead test_released_results test_replay \
-    test_sorted_set_value test_store_format test_streams test_types \
-    test_write_set test_writers,tests/support/apply)
+    test_sorted_set_value test_store_format test_streams \
+    test_timed_hash test_types test_write_set test_writers,tests/support/apply)

@@ -6,10 +6,23 @@
 #include "common/base/arena.h"
 #include "common/base/mem.h"
 #include "common/types/elements.h"
+#include "common/types/hash_fields.h"
 #include "common/types/packed.h"
 #include "tests/fuzz/fuzz.h"
 
 #define BYTES_TAKEN 600
+
+static void
+read_deadlines(struct slice value, struct arena *memory)
+{
+	struct packed fields;
+
+	if (!hash_has_deadlines(VALUE_HASH, value))
+		return;
+	(void)hash_is_expired(value, hash_first_deadline(value));
+	if (packed_open(value, &fields))
+		(void)hash_fields_convert(fields, VALUE_HASH, 1, memory);
+}
 
 /* Both in memory of their own, so that sanitizers see their ends. */
 static void
@@ -22,9 +35,11 @@ apply(struct slice list, struct arena *memory, enum value_type *type,
 	bool was_valid = old.size == 0 || packed_is_valid(old);
 	struct elements_edit edit;
 
-	/* Ordered mutations are only decoded; fuzz_ordered.c applies them. */
+	read_deadlines(old, memory);
+	/* Ordered mutations, and those with deadlines, are only decoded. */
 	if (elements_check(slice_of(list_bytes, list.size)) &&
 	    !value_type_is_ordered(elements_list_type(list)) &&
+	    elements_rules(list) == ELEMENTS_RULES &&
 	    elements_apply(slice_of(list_bytes, list.size), *type,
 		old.size > 0 ? &old : NULL, memory,
 		&edit) == ELEMENTS_APPLIED) {
