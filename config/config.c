@@ -262,20 +262,48 @@ addresses_collide(const struct address *a, const struct address *b)
 	    strcmp(a->host, b->host) == 0;
 }
 
+/* Checks a port that the workers of tcp.addr serve beside their own. */
+static enum status
+check_extra_port(
+    const struct config *config, enum config_key key, struct error *err)
+{
+	if (!config_address(config, CONFIG_TCP_ADDR).is_off ||
+	    config_address(config, key).is_off)
+		return STATUS_OK;
+	return error_set(err, STATUS_INVALID,
+	    "%s requires tcp.addr, whose workers serve both, but tcp.addr is "
+	    "off",
+	    schema_key(key)->path);
+}
+
+/* Sentinel's events and INFO separate their fields with these characters. */
+static enum status
+check_master_name(const struct config *config, struct error *err)
+{
+	const char *name = config_text(config, CONFIG_TCP_SENTINEL_MASTER);
+
+	if (strpbrk(name, " \t,=") == NULL)
+		return STATUS_OK;
+	return error_set(err, STATUS_INVALID,
+	    "tcp.sentinel_master: \"%.60s\" contains a blank, a comma or an "
+	    "equals sign; use a name like mymaster",
+	    name);
+}
+
 static enum status
 check_addresses(const struct config *config, struct error *err)
 {
 	static const enum config_key keys[] = {CONFIG_HTTP_ADDR,
-	    CONFIG_TCP_ADDR, CONFIG_TCP_CLUSTER_ADDR, CONFIG_METRICS_ADDR,
-	    CONFIG_REPLICATION_ADDR};
-	size_t count = cluster_is_wanted(config) ? 5 : 4;
+	    CONFIG_TCP_ADDR, CONFIG_TCP_CLUSTER_ADDR, CONFIG_TCP_SENTINEL_ADDR,
+	    CONFIG_METRICS_ADDR, CONFIG_REPLICATION_ADDR};
+	size_t count = cluster_is_wanted(config) ? 6 : 5;
 
-	if (config_address(config, CONFIG_TCP_ADDR).is_off &&
-	    !config_address(config, CONFIG_TCP_CLUSTER_ADDR).is_off)
-		return error_set(err, STATUS_INVALID,
-		    "tcp.cluster_addr requires tcp.addr, whose workers serve "
-		    "both, but tcp.addr is off");
-
+	if (check_extra_port(config, CONFIG_TCP_CLUSTER_ADDR, err) !=
+		STATUS_OK ||
+	    check_extra_port(config, CONFIG_TCP_SENTINEL_ADDR, err) !=
+		STATUS_OK ||
+	    check_master_name(config, err) != STATUS_OK)
+		return err->code;
 	for (size_t i = 1; i < count; i++) {
 		struct address mine = config_address(config, keys[i]);
 

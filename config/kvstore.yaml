@@ -94,6 +94,13 @@ tcp:
   # the host, as in "10.0.0.1:7000". Flag -tcp-cluster-addr,
   # KVSTORE_TCP_CLUSTER_ADDR.
   cluster_addr: off
+  # Listen address for clients in Sentinel mode, such as ":26379"; off:
+  # disabled. Nodes send clients to the host in addr, or if that has none, to
+  # the host given here, as in "kv1.example.com:26379". Flag -tcp-sentinel-addr,
+  # KVSTORE_TCP_SENTINEL_ADDR.
+  sentinel_addr: off
+  # Name of the master that those clients ask for; the same on all nodes.
+  sentinel_master: mymaster
   # A UNIX socket for local clients, with the same protocols as addr, such as
   # /run/kvstore-clients/kvstore.sock. If it is set, addr may be off. Flag
   # -tcp-socket, KVSTORE_TCP_SOCKET.

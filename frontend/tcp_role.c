@@ -1,14 +1,13 @@
 #include "frontend/tcp_role.h"
 
-#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
 
 #include "common/base/mem.h"
 #include "common/base/version.h"
 #include "common/command/limits.h"
 #include "common/lsm/view/view_reader.h"
+#include "common/os/host.h"
 #include "common/os/random.h"
 #include "common/worker/settings.h"
 #include "frontend/protocol/frame_format.h"
@@ -18,6 +17,7 @@
 #include "frontend/redis/resp_worker.h"
 #include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/pubsub/resp_messages.h"
+#include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/tcp/count_cache.h"
 #include "frontend/tcp/tcp_shared.h"
@@ -40,19 +40,9 @@
 static unsigned
 listening_port(const struct settings *settings)
 {
-	int fd = settings_has(settings, "listen_fd")
-	    ? (int)settings_u64(settings, "listen_fd")
-	    : -1;
-	struct sockaddr_storage address = {0};
-	socklen_t size = sizeof(address);
-
-	if (getsockname(fd, (struct sockaddr *)&address, &size) != 0)
-		return 0;
-	if (address.ss_family == AF_INET)
-		return ntohs(((struct sockaddr_in *)&address)->sin_port);
-	if (address.ss_family == AF_INET6)
-		return ntohs(((struct sockaddr_in6 *)&address)->sin6_port);
-	return 0;
+	return settings_has(settings, "listen_fd")
+	    ? host_local_port((int)settings_u64(settings, "listen_fd"))
+	    : 0;
 }
 
 /* A request may be as large as a batch, and as large as one entry anyway. */
@@ -121,7 +111,8 @@ tcp_open(struct front *front, struct net_options *options)
 	front->messages = messages_create(front, resp_on_message, tcp->resp);
 	front->reservations = reservations_create(front, on_keys_free, tcp);
 	tcp->scripts = script_client_create(tcp);
-	tcp->cluster = cluster_map_create(front);
+	tcp->cluster = cluster_map_create(front, "cluster_addr");
+	tcp->sentinel = sentinel_create(tcp);
 	options->input_bytes_max =
 	    tcp->server.payload_bytes_max + INPUT_BYTES_SLACK;
 	options->output_bytes_high = OUTPUT_BYTES_HIGH;
@@ -141,6 +132,7 @@ tcp_close(void *context)
 {
 	struct tcp_shared *tcp = context;
 
+	sentinel_close(tcp->sentinel);
 	cluster_map_close(tcp->cluster);
 	script_client_close(tcp->scripts);
 	reservations_close(tcp->front->reservations);
@@ -156,6 +148,7 @@ const struct front_role tcp_role = {
     .name = "tcp",
     .protocol_of = protocol_of,
     .cluster_protocol = &redis_cluster_protocol,
+    .sentinel_protocol = &redis_sentinel_protocol,
     .refusal = {(const uint8_t *)REFUSAL, sizeof(REFUSAL) - 1},
     .host_refusal = FRONT_REFUSAL,
     .late_ms = 30,

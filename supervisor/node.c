@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/log/log.h"
+#include "common/os/host.h"
 #include "config/config.h"
 #include "supervisor/data_directory.h"
 #include "supervisor/named_files.h"
@@ -26,7 +27,6 @@ struct plan *
 supervisor_make_plan(const struct supervisor *supervisor)
 {
 	const struct config *config = supervisor->config;
-	char cluster[LISTEN_TEXT_BYTES_MAX];
 	uint64_t heartbeat_ms =
 	    config_number(config, CONFIG_HEARTBEAT_TIMEOUT) / 4;
 	struct plan_facts facts = {
@@ -40,14 +40,10 @@ supervisor_make_plan(const struct supervisor *supervisor)
 	    .standing = supervisor->standing,
 	};
 
-	/* The port may be one that the kernel has chosen. */
-	if (supervisor->listeners[LISTENER_CLUSTER][0] >= 0) {
-		listen_name(
-		    supervisor->listeners[LISTENER_CLUSTER][0], cluster);
-		facts.cluster_address = cluster;
-	}
-	for (size_t i = 0; i < LISTENER_COUNT; i++)
+	for (size_t i = 0; i < LISTENER_COUNT; i++) {
+		facts.ports[i] = host_local_port(supervisor->listeners[i][0]);
 		facts.has_listener_2[i] = supervisor->listeners[i][1] >= 0;
+	}
 	named_files_find_copied(config, facts.copied_ns);
 	return plan_create(config, &facts);
 }

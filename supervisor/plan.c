@@ -2,10 +2,12 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/version.h"
+#include "common/os/host.h"
 #include "common/store/store_layout.h"
 #include "common/worker/control_message.h"
 #include "common/worker/settings.h"
@@ -35,6 +37,8 @@ static const struct {
     [LISTENER_CLUSTER] = {.name = "cluster",
 	.address = CONFIG_TCP_CLUSTER_ADDR},
     [LISTENER_SOCKET] = {.name = "socket", .address = CONFIG_TCP_SOCKET},
+    [LISTENER_SENTINEL] = {.name = "sentinel",
+	.address = CONFIG_TCP_SENTINEL_ADDR},
 };
 
 const char *
@@ -160,6 +164,39 @@ static bool
 has_port(const struct draft *draft, unsigned listener)
 {
 	return !config_address(draft->config, roles[listener].address).is_off;
+}
+
+/*
+ * Adds the address that clients are sent to: the port of `listener`, at the
+ * host that the configuration gives for `host_of`. A name is not resolved,
+ * because certificates are issued for names.
+ */
+static void
+add_advertised(
+    struct draft *draft, const char *key, unsigned listener, unsigned host_of)
+{
+	struct address address =
+	    config_address(draft->config, roles[host_of].address);
+
+	settings_add(draft->settings, key,
+	    strchr(address.host, ':') != NULL ? "[%s]:%u" : "%s:%u",
+	    address.host, (unsigned)draft->facts->ports[listener]);
+}
+
+static void
+add_client_addresses(struct draft *draft)
+{
+	struct address tcp = config_address(draft->config, CONFIG_TCP_ADDR);
+
+	if (has_port(draft, LISTENER_CLUSTER))
+		add_advertised(
+		    draft, "cluster_addr", LISTENER_CLUSTER, LISTENER_CLUSTER);
+	if (!has_port(draft, LISTENER_SENTINEL))
+		return;
+	add_advertised(
+	    draft, "sentinel_addr", LISTENER_SENTINEL, LISTENER_SENTINEL);
+	add_advertised(draft, "master_addr", WORKER_TCP,
+	    host_is_wildcard(tcp.host) ? LISTENER_SENTINEL : WORKER_TCP);
 }
 
 static bool
@@ -321,9 +358,7 @@ add_replicator(struct draft *draft)
 	add_socket(draft, "storaged", is_alone ? "sink-0" : "storaged-0");
 	settings_add(draft->settings, "server_version", "%s", KVSTORE_VERSION);
 	add_text(draft, "replication_addr", CONFIG_REPLICATION_ADDR);
-	if (draft->facts->cluster_address != NULL)
-		settings_add(draft->settings, "cluster_addr", "%s",
-		    draft->facts->cluster_address);
+	add_client_addresses(draft);
 	add_peers(draft);
 	settings_add(draft->settings, "quorum_size", "%" PRIu64,
 	    cluster_quorum_size(draft->config));
@@ -428,6 +463,11 @@ add_redis(struct draft *draft)
 {
 	if (has_port(draft, LISTENER_CLUSTER))
 		add_listener(draft, "cluster_fd", LISTENER_CLUSTER);
+	if (has_port(draft, LISTENER_SENTINEL)) {
+		add_listener(draft, "sentinel_fd", LISTENER_SENTINEL);
+		add_text(draft, "sentinel_master", CONFIG_TCP_SENTINEL_MASTER);
+	}
+	add_client_addresses(draft);
 	if (has_socket(draft)) {
 		add_listener(draft, "socket_fd", LISTENER_SOCKET);
 		add_text(draft, "socket", CONFIG_TCP_SOCKET);

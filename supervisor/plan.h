@@ -27,20 +27,21 @@ enum worker_role {
 
 /*
  * Where the node listens: for each role from WORKER_HTTP on, by its number, and
- * at the cluster port and the UNIX socket, which the workers of WORKER_TCP
- * serve beside their own port.
+ * at the cluster port, the Sentinel port and the UNIX socket, which the workers
+ * of WORKER_TCP serve beside their own port.
  */
 #define LISTENER_CLUSTER WORKER_ROLE_COUNT
 #define LISTENER_SOCKET (WORKER_ROLE_COUNT + 1)
-#define LISTENER_COUNT (WORKER_ROLE_COUNT + 2)
+#define LISTENER_SENTINEL (WORKER_ROLE_COUNT + 2)
+#define LISTENER_COUNT (WORKER_ROLE_COUNT + 3)
 
 /* storaged, replicator, archiver, 16 script, 64 http, 64 tcp, exporter. */
 #define PLAN_WORKERS_MAX 148
 /*
- * Lock, metrics, five listeners and four files, and for the exporter each one's
- * metrics.
+ * Lock, metrics, seven listeners and four files, and for the exporter each
+ * one's metrics.
  */
-#define PLAN_FDS_MAX (11 + PLAN_WORKERS_MAX)
+#define PLAN_FDS_MAX (13 + PLAN_WORKERS_MAX)
 
 enum plan_fd_kind {
 	PLAN_FD_LOCK,
@@ -84,7 +85,7 @@ struct plan_facts {
 	uint64_t heartbeat_ms;
 	unsigned processors; /* that the node may use */
 	enum plan_standing standing; /* if the settings are a cluster's */
-	const char *cluster_address; /* of LISTENER_CLUSTER; NULL: none */
+	uint16_t ports[LISTENER_COUNT]; /* the kernel may have chosen them */
 	bool has_listener_2[LISTENER_COUNT];
 	/*
 	 * When a file was written that workers get a copy of, by the setting

@@ -294,6 +294,7 @@ report_banner(const struct supervisor *supervisor, struct buffer *out)
 	    {WORKER_HTTP, "HTTP", true},
 	    {WORKER_TCP, "Redis and binary", false},
 	    {LISTENER_CLUSTER, "Redis Cluster", false},
+	    {LISTENER_SENTINEL, "Sentinel", false},
 	    {LISTENER_SOCKET, "UNIX socket", false},
 	    {WORKER_EXPORTER, "metrics, status", true},
 	};

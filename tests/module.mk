@@ -212,6 +212,7 @@ test-clients: deps-clients ## test Redis clients and frameworks (installs them)
 	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_logins
 	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_clients
 	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_cluster_clients
+	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_sentinel_clients
 
 test-queues: deps-queues ## test job queues while nodes are killed (installs them)
 	@$(MAKE) --no-print-directory -j$$(nproc) programs

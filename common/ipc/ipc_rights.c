@@ -19,7 +19,8 @@ ipc_rights_is_common(const struct ipc_message *request)
 	case IPC_CLUSTER:
 		return cluster_request_decode(
 			   request->payload, &cluster, &ignored) == STATUS_OK &&
-		    cluster.verb == CLUSTER_STATUS;
+		    (cluster.verb == CLUSTER_STATUS ||
+			cluster.verb == CLUSTER_TRANSFER);
 	case IPC_FLUSH:
 	case IPC_COMPACT:
 	case IPC_CHECKPOINT:

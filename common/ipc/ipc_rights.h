@@ -2,10 +2,10 @@
  * ipc_rights - which requests a process may send, by who it is.
  *
  * A process of a lower rank than ours (common/os/process_rank.h) is one that
- * strangers speak to: it may write, read and ask for the state, and change
- * nothing of how the node is kept. The kernel says who is at the other end, so
- * nothing that he sends can make him another. Workers of release 0.1.0 and
- * kvctl have no rank, and may do everything.
+ * clients connect to. It may write, read, ask for the state, and request a
+ * leadership transfer (SENTINEL FAILOVER), but cannot change the members or the
+ * store's files. The kernel identifies the peer, so no message can change its
+ * rank. Workers of release 0.1.0 and kvctl have no rank, and may do everything.
  */
 #ifndef COMMON_IPC_IPC_RIGHTS_H
 #define COMMON_IPC_IPC_RIGHTS_H

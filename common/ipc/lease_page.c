@@ -22,6 +22,7 @@ struct lease_page {
 	_Atomic uint64_t history;
 	_Atomic uint64_t refusal;
 	_Atomic uint64_t allows_cursors;
+	_Atomic uint64_t is_isolated;
 };
 
 _Static_assert(sizeof(_Atomic uint64_t) == 8, "layout");
@@ -184,6 +185,20 @@ lease_page_allow_cursors(struct lease_page *lease_page, bool allows)
 {
 	atomic_store_explicit(
 	    &lease_page->allows_cursors, allows, memory_order_relaxed);
+}
+
+bool
+lease_page_is_isolated(const struct lease_page *lease_page)
+{
+	return atomic_load_explicit(
+		   &lease_page->is_isolated, memory_order_relaxed) != 0;
+}
+
+void
+lease_page_set_isolated(struct lease_page *lease_page, bool is_isolated)
+{
+	atomic_store_explicit(
+	    &lease_page->is_isolated, is_isolated, memory_order_relaxed);
 }
 
 uint64_t

@@ -8,8 +8,9 @@
  *
  *     0  magic u64    8  version u32    12  zeroes
  *    64  settled index, commit index, lease, history, refusal, whether all
- *        members read stored cursors: u64 each, atomic, in the machine's own
- *        byte order, since the page never leaves it
+ *        members read stored cursors, whether the node is isolated: u64 each,
+ *        atomic, in the machine's own byte order, since the page never leaves
+ *        it
  *
  * Why a lease is enough to read by. Until it ends, by the clock that all
  * processes here share, no other node can lead, so nothing is committed that
@@ -86,6 +87,13 @@ void lease_page_set_refusal(
  */
 bool lease_page_allows_cursors(const struct lease_page *lease_page);
 void lease_page_allow_cursors(struct lease_page *lease_page, bool allows);
+
+/*
+ * Whether this node has had no leader for longer than an election takes, and so
+ * is cut off from the majority. An older release leaves false.
+ */
+bool lease_page_is_isolated(const struct lease_page *lease_page);
+void lease_page_set_isolated(struct lease_page *lease_page, bool is_isolated);
 
 /*
  * The index up to which everything acknowledged so far lies, by the lease; 0

@@ -9,6 +9,7 @@
 #include <netdb.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /*
  * getaddrinfo(), but that "localhost" always has an address: bare containers
@@ -23,6 +24,12 @@ int host_find(const char *host, const char *port, const struct addrinfo *hints,
  */
 bool
 host_split(const char *text, char *host, size_t size_max, const char **port);
+
+/* Returns the port that a socket is bound to; 0 if `fd` is not a TCP socket. */
+uint16_t host_local_port(int fd);
+
+/* Returns true for a host that means all addresses, such as "" or "::". */
+bool host_is_wildcard(const char *host);
 
 /*
  * A socket that listens at an address, for IPv4 too where that is the wildcard

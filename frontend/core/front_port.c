@@ -248,18 +248,27 @@ share_open(struct front *front)
 static void
 listeners_open(struct front *front, struct listener_options *options)
 {
-	static const char *const keys[] = {"listen_fd", "listen_fd_2",
-	    "socket_fd", "cluster_fd", "cluster_fd_2"};
+	static const struct {
+		const char *key;
+		void *(*on_accept)(struct stream *stream, void *context);
+	} sockets[FRONT_LISTENERS - 1] = {
+	    {"listen_fd", session_accept},
+	    {"listen_fd_2", session_accept},
+	    {"socket_fd", session_accept},
+	    {"cluster_fd", session_accept_cluster},
+	    {"cluster_fd_2", session_accept_cluster},
+	    {"sentinel_fd", session_accept_sentinel},
+	    {"sentinel_fd_2", session_accept_sentinel},
+	};
 
 	if (settings_has(front->settings, "workers"))
 		share_open(front);
 	options->leave_ms = front->share != NULL ? leave_ms : NULL;
-	for (size_t i = 0; i < 5; i++) {
-		options->on_accept =
-		    i < 3 ? session_accept : session_accept_cluster;
-		if (settings_has(front->settings, keys[i]))
+	for (size_t i = 0; i < FRONT_LISTENERS - 1; i++) {
+		options->on_accept = sockets[i].on_accept;
+		if (settings_has(front->settings, sockets[i].key))
 			front->listeners[i] = listener_open(front->net,
-			    (int)settings_u64(front->settings, keys[i]),
+			    (int)settings_u64(front->settings, sockets[i].key),
 			    options);
 	}
 }
@@ -283,14 +292,14 @@ operator_listen(struct front *front, const struct listener_options *options)
 		    err.text);
 		return;
 	}
-	front->listeners[5] =
+	front->listeners[FRONT_LISTENERS - 1] =
 	    listener_open(front->net, front->operator_fd, &own);
 }
 
 static void
 listeners_close(struct front *front)
 {
-	for (size_t i = 0; i < 6; i++) {
+	for (size_t i = 0; i < FRONT_LISTENERS; i++) {
 		listener_close(front->listeners[i]);
 		front->listeners[i] = NULL;
 	}

@@ -10,7 +10,7 @@ $(call library,frontend/redis,\
     bulk/collection_view.c bulk/recipe.c bulk/recipe_steps.c \
     bulk/set_algebra.c bulk/staged_value.c \
     cluster/cluster_map.c cluster/cluster_replies.c cluster/cluster_route.c \
-    cluster/resp_cluster.c \
+    cluster/node_role.c cluster/resp_cluster.c \
     commands/function_catalog.c commands/resp_functions.c \
     commands/geo.c commands/glob.c commands/key_slot.c commands/resp_access.c \
     commands/resp_acl.c commands/resp_algebra.c commands/resp_bits.c \
@@ -41,6 +41,8 @@ $(call library,frontend/redis,\
     script_client/script_client.c script_client/script_commit.c \
     script_client/script_stats.c script_client/script_system_writes.c \
     script_client/staging.c script_client/value_builder.c \
+    sentinel/isolation.c sentinel/resp_sentinel.c sentinel/sentinel.c \
+    sentinel/sentinel_events.c sentinel/sentinel_failover.c \
     server/client_address.c server/client_memory.c server/latency.c \
     server/cursor_writer.c \
     server/resp_server.c server/resp_server_figures.c \

@@ -18,6 +18,7 @@
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/resp_exec.h"
 #include "frontend/redis/resp_route.h"
+#include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/server/cursor_writer.h"
 #include "frontend/redis/tracking/hearers.h"
 #include "frontend/redis/pubsub/resp_messages.h"
@@ -65,6 +66,8 @@ resp_close(void *state)
 	struct resp *resp = state;
 
 	resp_messages_close(resp);
+	if (resp->client.is_sentinel)
+		sentinel_forget(resp);
 	waiters_forget(resp);
 	tracker_forget(resp);
 	cursor_writer_forget(resp);
@@ -169,8 +172,11 @@ find(struct resp *resp, struct request *request)
 	if (LIKELY(call->command != NULL))
 		resp->stat =
 		    &resp->tcp->resp->stats.rows[resp_number(call->command)];
-	if (LIKELY(answer == ANSWER_AGAIN))
+	if (LIKELY(answer == ANSWER_AGAIN)) {
+		if (UNLIKELY(resp_needs_no_majority(call->command)))
+			request->needs_no_majority = true;
 		return;
+	}
 	request->class = REQUEST_REFUSED;
 	request->is_last = answer == ANSWER_CLOSE;
 	if (transaction != NULL)
@@ -623,6 +629,55 @@ listener_reply(struct session *session, const struct pending_write *write,
 		tracker_replied(resp);
 }
 
+/* The Sentinel port: a subset of the commands, for subscribers as well. */
+
+static void *
+sentinel_open(struct session *session)
+{
+	struct resp *resp = resp_open(session);
+
+	resp->client.is_sentinel = true;
+	return resp;
+}
+
+static bool
+sentinel_parse(struct session *session, struct request *request)
+{
+	struct resp *resp = session->protocol_state;
+
+	if (!listener_parse(session, request))
+		return false;
+	/* The default may be `local`, which would confirm no leader. */
+	request->consistency = CONSISTENCY_LEASE;
+	if (request->class == REQUEST_REFUSED ||
+	    (resp->call.command->flags & CMD_SENTINEL) != 0)
+		return true;
+	(void)resp_refuse_unknown(&resp->call);
+	request->class = REQUEST_REFUSED;
+	finish(resp, request);
+	return true;
+}
+
+/*
+ * A node that cannot verify a login closes the connection, because some clients
+ * try the next Sentinel only then.
+ */
+static enum answer
+sentinel_answer(struct session *session, struct request *request)
+{
+	enum answer answer = listener_answer(session, request);
+	struct buffer *out = request->out;
+	struct slice reply = buffer_slice(out);
+
+	if (!request->is_error ||
+	    !slice_starts_with(slice_of(reply.data + request->mark,
+				   reply.size - request->mark),
+		slice_of_string("-LOADING")))
+		return answer;
+	out->end = out->start + request->mark;
+	return ANSWER_CLOSE;
+}
+
 /* The client has read all that waited for him. */
 static void
 resp_on_room(struct session *session)
@@ -648,5 +703,7 @@ const struct session_protocol redis_protocol =
     REDIS_PROTOCOL(resp_open, resp_parse, resp_answer, resp_reply);
 const struct session_protocol redis_cluster_protocol = REDIS_PROTOCOL(
     resp_open_cluster, resp_parse_cluster, resp_answer, resp_reply);
+const struct session_protocol redis_sentinel_protocol = REDIS_PROTOCOL(
+    sentinel_open, sentinel_parse, sentinel_answer, listener_reply);
 const struct session_protocol redis_listener_protocol =
     REDIS_PROTOCOL(NULL, listener_parse, listener_answer, listener_reply);

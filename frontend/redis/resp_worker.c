@@ -50,6 +50,8 @@ resp_worker_open(struct tcp_shared *tcp)
 	slowlog_init(&server->slowlog);
 	server->subscribers = mem_new(sizeof(*server->subscribers));
 	subscribers_init(server->subscribers);
+	server->sentinel_subscribers = mem_new(sizeof(*server->subscribers));
+	subscribers_init(server->sentinel_subscribers);
 	tcp->trackers = trackers_create(front, server->worker);
 	server->notices =
 	    notices_create(front, resp_on_message, resp_on_event_loss, server);
@@ -74,6 +76,8 @@ resp_worker_close(struct resp_server *server)
 	waiters_close(server->tcp->waiters);
 	subscribers_deinit(server->subscribers);
 	mem_free(server->subscribers);
+	subscribers_deinit(server->sentinel_subscribers);
+	mem_free(server->sentinel_subscribers);
 	resp_stats_deinit(&server->stats);
 	mem_free(server);
 }

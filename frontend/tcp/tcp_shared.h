@@ -14,6 +14,7 @@
 extern const struct session_protocol binary_protocol;
 extern const struct session_protocol redis_protocol;
 extern const struct session_protocol redis_cluster_protocol;
+extern const struct session_protocol redis_sentinel_protocol;
 /* Who has subscribed to something, or tracks, at either port. */
 extern const struct session_protocol redis_listener_protocol;
 
@@ -22,6 +23,7 @@ struct cluster_map;
 struct cursor_writer;
 struct resp_server;
 struct script_client;
+struct sentinel;
 struct trackers;
 struct waiters;
 
@@ -40,6 +42,7 @@ struct tcp_shared {
 	struct cursor_writer *cursor_writer;
 	struct script_client *scripts;
 	struct cluster_map *cluster;
+	struct sentinel *sentinel; /* NULL: there is no Sentinel port */
 	struct tcp_copies gathered; /* by the batch */
 };
 

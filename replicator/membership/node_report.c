@@ -64,6 +64,10 @@ describe_members(const struct node_parts *parts, const uint64_t *lags_ms,
 		json_member_text(json, "version", member.hello->software);
 		json_member_text(
 		    json, "cluster_addr", member.hello->cluster_address);
+		json_member_text(
+		    json, "sentinel_addr", member.hello->sentinel_address);
+		json_member_text(
+		    json, "master_addr", member.hello->master_address);
 		json_member_number(
 		    json, "certificate_end_s", member.hello->certificate_end_s);
 		json_member_number(

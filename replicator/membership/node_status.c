@@ -5,6 +5,7 @@
 
 #include "common/base/mem.h"
 #include "common/ipc/cluster_report.h"
+#include "common/ipc/lease_page.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
 #include "common/metrics/metrics.h"
@@ -20,6 +21,9 @@
 
 #define MEASURE_MS 200
 #define REPORT_MS 1000
+
+/* A node is isolated after this many election timeouts without a leader. */
+#define ISOLATION_TIMEOUTS 4
 
 /* Between warnings of a clock that is off. */
 #define WARN_INTERVAL_MS 60000
@@ -51,6 +55,7 @@ struct node_status {
 	uint64_t lags_ms[CONFIGURATION_SERVERS_MAX];
 	struct log_limiter clock_limiter;
 	uint64_t leader; /* the last one that was known */
+	uint64_t led_ms; /* when a leader was last reachable, or the start */
 	uint64_t reported_ms;
 	struct buffer report;
 };
@@ -142,12 +147,29 @@ measure_copy(const struct fetcher *fetcher)
 	metrics_set(METRIC_COPY_DONE_BYTES, 0, 0, copy.bytes_here);
 }
 
+/* A restart of the replicator does not end the isolation; a leader does. */
+static void
+publish_isolation(struct node_status *status, bool has_leader)
+{
+	const struct node_parts *parts = &status->parts;
+	uint64_t now_ms = loop_now_ms(status->loop);
+
+	if (has_leader) {
+		status->led_ms = now_ms;
+		lease_page_set_isolated(parts->lease_page, false);
+	} else if (now_ms - status->led_ms >=
+	    ISOLATION_TIMEOUTS * parts->election_timeout_ms) {
+		lease_page_set_isolated(parts->lease_page, true);
+	}
+}
+
 static void
 measure(struct node_status *status)
 {
 	const struct node_parts *parts = &status->parts;
 	uint64_t applied = applier_applied_index(parts->applier);
 	struct replicator_status node;
+	bool has_leader;
 
 	replicator_status(parts->replicator, &node);
 	for (unsigned i = 0; i < METRIC_ROLE_COUNT; i++)
@@ -156,9 +178,10 @@ measure(struct node_status *status)
 	metrics_set(METRIC_REPLICATION_TERM, 0, 0, node.term);
 	metrics_set(METRIC_QUORUM_SIZE, 0, 0, node.quorum_size);
 	/* One that serves its data alone waits for nobody. */
-	metrics_set(METRIC_HAS_LEADER, 0, 0,
-	    node.hello->data == UINT64_MAX ||
-		(node.leader != 0 && node.is_leader_up && !node.is_removed));
+	has_leader = node.hello->data == UINT64_MAX ||
+	    (node.leader != 0 && node.is_leader_up && !node.is_removed);
+	metrics_set(METRIC_HAS_LEADER, 0, 0, has_leader);
+	publish_isolation(status, has_leader);
 	metrics_set(METRIC_CERTIFICATE_END, 0, 0,
 	    node.hello->certificate_end_s * 1000 * NS_PER_MS);
 	metrics_set(METRIC_COMMIT_INDEX, 0, 0, node.commit_index);
@@ -221,6 +244,7 @@ node_status_create(struct loop *loop, const struct node_parts *parts)
 
 	status->loop = loop;
 	status->parts = *parts;
+	status->led_ms = loop_now_ms(loop);
 	status->clock_limiter.interval_ms = WARN_INTERVAL_MS;
 	status->timer = loop_timer_create(loop, on_timer, status);
 	loop_timer_start(status->timer, 0);

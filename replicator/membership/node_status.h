@@ -25,6 +25,8 @@ struct writes;
 struct node_parts {
 	const char *name; /* the node's */
 	const char *runtime_directory; /* gets common/ipc/cluster_report.h */
+	uint64_t election_timeout_ms;
+	struct lease_page *lease_page;
 	struct replicator *replicator;
 	const struct applier *applier;
 	const struct writes *writes;

@@ -381,16 +381,27 @@ complete(const char *address, const char *host,
 
 /* An answer does not show from where it comes: then what is known stays. */
 static void
-complete_cluster_address(
-    const struct contact *contact, struct hello *hello, const char *host)
+complete_client_address(char announced[HELLO_ADDRESS_BYTES_MAX + 1],
+    const char known[HELLO_ADDRESS_BYTES_MAX + 1], const char *host)
 {
 	char address[HELLO_ADDRESS_BYTES_MAX + 1];
 
-	complete(hello->cluster_address, host, address);
-	if (address[0] == '\0' && hello->cluster_address[0] != '\0')
-		memcpy(
-		    address, contact->hello.cluster_address, sizeof(address));
-	memcpy(hello->cluster_address, address, sizeof(address));
+	complete(announced, host, address);
+	if (address[0] == '\0' && announced[0] != '\0')
+		memcpy(address, known, sizeof(address));
+	memcpy(announced, address, sizeof(address));
+}
+
+static void
+complete_client_addresses(
+    struct hello *hello, const struct hello *known, const char *host)
+{
+	complete_client_address(
+	    hello->cluster_address, known->cluster_address, host);
+	complete_client_address(
+	    hello->sentinel_address, known->sentinel_address, host);
+	complete_client_address(
+	    hello->master_address, known->master_address, host);
 }
 
 static void
@@ -593,7 +604,7 @@ contacts_on_hello(
 	}
 	contact->incarnation = envelope->incarnation;
 	note_disk(replicator, contact, &hello);
-	complete_cluster_address(contact, &hello, message->host);
+	complete_client_addresses(&hello, &contact->hello, message->host);
 	contact->hello = hello;
 	releases_note(replicator, server->id, &hello);
 	if (hello.arriving_from == self->id &&

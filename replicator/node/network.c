@@ -463,11 +463,10 @@ load_identity(struct replicator *replicator, struct error *err)
 	if (bootstrap_create(&options, &host, &replica, &replicator->bootstrap,
 		err) != STATUS_OK)
 		return err->code;
-	if (replicator->options.cluster_address != NULL)
-		snprintf(
-		    bootstrap_own_hello(replicator->bootstrap)->cluster_address,
-		    HELLO_ADDRESS_BYTES_MAX + 1, "%s",
-		    replicator->options.cluster_address);
+	hello_set_client_addresses(bootstrap_own_hello(replicator->bootstrap),
+	    replicator->options.cluster_address,
+	    replicator->options.sentinel_address,
+	    replicator->options.master_address);
 	return STATUS_OK;
 }
 

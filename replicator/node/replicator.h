@@ -86,8 +86,10 @@ struct replicator_options {
 	const struct peers *peers; /* the others, as far as they are known */
 	const char *listen; /* "host:port" */
 	const char *address; /* where peers reach it */
-	/* Where clients in Redis Cluster mode do; NULL: nowhere. */
+	/* The addresses for clients, as in struct hello; NULL: none. */
 	const char *cluster_address;
+	const char *sentinel_address;
+	const char *master_address;
 	const struct tls_files *tls; /* NULL: plain TCP */
 	bool may_be_clear; /* with TLS: peers may speak without it, too */
 	struct cluster_settings settings;

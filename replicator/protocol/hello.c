@@ -1,5 +1,6 @@
 #include "replicator/protocol/hello.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "common/base/version.h"
@@ -68,6 +69,22 @@ hello_drain_bytes(const struct hello *hello)
 }
 
 static void
+set_address(char out[HELLO_ADDRESS_BYTES_MAX + 1], const char *address)
+{
+	snprintf(out, HELLO_ADDRESS_BYTES_MAX + 1, "%s",
+	    address != NULL ? address : "");
+}
+
+void
+hello_set_client_addresses(struct hello *hello, const char *cluster,
+    const char *sentinel, const char *master)
+{
+	set_address(hello->cluster_address, cluster);
+	set_address(hello->sentinel_address, sentinel);
+	set_address(hello->master_address, master);
+}
+
+static void
 mark_append(struct buffer *out, const struct log_mark *mark)
 {
 	u64_append(out, mark->index);
@@ -114,12 +131,16 @@ hello_encode(
 		server_set_encode(&hello->takers[i], out);
 	u64_append(out, hello->store_format);
 	u64_append(out, hello->drain_room);
-	if (hello->later_features == 0)
+	if (hello->later_features == 0 && hello->sentinel_address[0] == '\0')
 		return;
 	u32_append(out, hello->later_features);
 	u32_append(out, FEATURE_COUNT - NUMBERED_FEATURE_COUNT);
 	for (size_t i = NUMBERED_FEATURE_COUNT; i < FEATURE_COUNT; i++)
 		server_set_encode(&hello->takers[i], out);
+	if (hello->sentinel_address[0] == '\0')
+		return;
+	sized_append(out, slice_of_string(hello->sentinel_address));
+	sized_append(out, slice_of_string(hello->master_address));
 }
 
 /* Those that are missing at the end are 0. */
@@ -152,6 +173,15 @@ decode_later_features(struct slice *body, struct hello *out)
 	return true;
 }
 
+/* An address that is missing at the end is empty. */
+static bool
+decode_address(struct slice *body, char out[HELLO_ADDRESS_BYTES_MAX + 1])
+{
+	out[0] = '\0';
+	return body->size == 0 ||
+	    node_text_take(body, out, HELLO_ADDRESS_BYTES_MAX);
+}
+
 /*
  * What 0.1.0 does not send, and what is sent from some later release on; behind
  * that, what later ones will send.
@@ -171,21 +201,20 @@ later_take(struct slice body, struct hello *out)
 
 	for (size_t i = 0; i < FEATURE_COUNT; i++)
 		out->takers[i].count = 0;
-	out->cluster_address[0] = '\0';
 	is_valid =
 	    fields_take(&body, first, sizeof(first) / sizeof(first[0])) &&
 	    (body.size == 0 || server_set_take(&body, &out->takers[0])) &&
 	    fields_take(&body, next, sizeof(next) / sizeof(next[0])) &&
-	    (body.size == 0 ||
-		node_text_take(
-		    &body, out->cluster_address, HELLO_ADDRESS_BYTES_MAX)) &&
+	    decode_address(&body, out->cluster_address) &&
 	    fields_take(&body, version, 1) && out->batch_version <= UINT32_MAX;
 	for (size_t i = 1;
 	     is_valid && body.size > 0 && i < NUMBERED_FEATURE_COUNT; i++)
 		is_valid = server_set_take(&body, &out->takers[i]);
 	return is_valid &&
 	    fields_take(&body, last, sizeof(last) / sizeof(last[0])) &&
-	    decode_later_features(&body, out);
+	    decode_later_features(&body, out) &&
+	    decode_address(&body, out->sentinel_address) &&
+	    decode_address(&body, out->master_address);
 }
 
 enum status

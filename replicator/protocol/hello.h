@@ -112,7 +112,14 @@ struct hello {
 	uint64_t drain_room; /* 1 more than hello_drain_bytes(); 0: not sent */
 	uint32_t
 	    later_features; /* that it supports, and that have no version */
+	/* Its Sentinel port, and the port that Sentinels name; "": none. */
+	char sentinel_address[HELLO_ADDRESS_BYTES_MAX + 1];
+	char master_address[HELLO_ADDRESS_BYTES_MAX + 1];
 };
+
+/* Sets the addresses at which clients reach the sender; NULL: none. */
+void hello_set_client_addresses(struct hello *hello, const char *cluster,
+    const char *sentinel, const char *master);
 
 /* The sender's room for writes that drain a queue; UINT64_MAX if unknown. */
 uint64_t hello_drain_bytes(const struct hello *hello);

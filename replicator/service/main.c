@@ -309,6 +309,13 @@ kept_bytes(const struct service *service)
 	    : 0;
 }
 
+/* Returns NULL if the setting is absent. */
+static const char *
+optional_text(struct service *service, const char *key)
+{
+	return settings_has(service->settings, key) ? text(service, key) : NULL;
+}
+
 static enum status
 start_node(struct service *service, uint64_t applied_index, struct error *err)
 {
@@ -322,9 +329,9 @@ start_node(struct service *service, uint64_t applied_index, struct error *err)
 	    .peers = &service->peers,
 	    .listen = text(service, "replication_addr"),
 	    .address = text(service, "replication_addr"),
-	    .cluster_address = settings_has(service->settings, "cluster_addr")
-		? text(service, "cluster_addr")
-		: NULL,
+	    .cluster_address = optional_text(service, "cluster_addr"),
+	    .sentinel_address = optional_text(service, "sentinel_addr"),
+	    .master_address = optional_text(service, "master_addr"),
 	    .tls = service->tls.certificate[0] == '\0' ? NULL : &service->tls,
 	    .may_be_clear = settings_has(service->settings, "tls_required") &&
 		strcmp(text(service, "tls_required"), "no") == 0,
@@ -411,6 +418,8 @@ start_admin(struct service *service)
 	struct node_parts parts = {
 	    .name = text(service, "node_id"),
 	    .runtime_directory = text(service, "runtime_dir"),
+	    .election_timeout_ms = number(service, "election_timeout_ms"),
+	    .lease_page = service->lease_page,
 	    .replicator = service->replicator,
 	    .applier = service->applier,
 	    .writes = service->writes,

@@ -53,7 +53,8 @@ clients="$run python3 redis-server python3-redis openssl
     php-illuminate-container php-illuminate-events php-illuminate-redis
     php-illuminate-session golang-go golang-github-gomodule-redigo-dev
     libhiredis-dev python3-celery python3-channels-redis python3-django
-    python3-django-redis python3-hiredis ruby-redis valkey-tools"
+    python3-django-redis python3-hiredis ruby-redis ruby-sidekiq valkey-tools
+    iproute2 nftables"
 queues="$build python3 redis-server python3-redis
     php-cli php-illuminate-container php-illuminate-events
     php-illuminate-queue php-illuminate-redis php-predis php-redis

@@ -89,6 +89,15 @@ session_accept_cluster(struct stream *stream, void *context)
 }
 
 void *
+session_accept_sentinel(struct stream *stream, void *context)
+{
+	struct front *front = context;
+
+	return accept_stream(
+	    front, stream, front->role->sentinel_protocol, false);
+}
+
+void *
 session_accept_operator(struct stream *stream, void *context)
 {
 	struct front *front = context;

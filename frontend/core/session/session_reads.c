@@ -54,10 +54,15 @@ session_may_read(
 		uint64_t arrived = stream_received_bytes(session->stream);
 		struct read_wish wish = {.consistency = request->consistency,
 		    .arrived = arrived,
-		    .end = arrived - request->input.size + request->size};
+		    .end = arrived - request->input.size + request->size,
+		    .ends_if_isolated = request->needs_no_majority};
 		enum read_verdict verdict =
 		    reads_judge(front->reads, &session->permit, &wish, err);
 
+		if (verdict == READ_FAILS && request->needs_no_majority)
+			return session_refresh(front, err) == STATUS_OK
+			    ? READ_GOES
+			    : READ_FAILS;
 		if (verdict != READ_GOES)
 			return verdict;
 	}
@@ -72,6 +77,19 @@ session_may_read(
 	(void)error_set(err, STATUS_UNAVAILABLE,
 	    "the store of this node is recovering, and has not caught up yet");
 	return READ_FAILS;
+}
+
+bool
+session_lacks_majority(const struct session *session)
+{
+	struct reads *reads = session->front->reads;
+
+	if (reads == NULL)
+		return false;
+	/* A granted barrier is newer than the lease page's flag. */
+	return session->permit.state == READ_REFUSED ||
+	    (session->permit.consistency == CONSISTENCY_LOCAL &&
+		reads_is_isolated(reads));
 }
 
 /*

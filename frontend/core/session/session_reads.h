@@ -32,6 +32,12 @@ enum read_verdict session_may_read(
     struct session *session, const struct request *request, struct error *err);
 
 /*
+ * For a request with `needs_no_majority` that session_may_read() has let pass:
+ * returns true if this node cannot serve the latest data.
+ */
+bool session_lacks_majority(const struct session *session);
+
+/*
  * Answers a request while results of writes in front of it are due, and keeps
  * the reply until then. False where it has to wait, and runs anew.
  */

@@ -40,6 +40,7 @@ void session_on_batch_result(
 void *session_accept(struct stream *stream, void *context);
 /* The same at the cluster port. */
 void *session_accept_cluster(struct stream *stream, void *context);
+void *session_accept_sentinel(struct stream *stream, void *context);
 /* The same, by the socket that only the node's own user can open. */
 void *session_accept_operator(struct stream *stream, void *context);
 extern const struct stream_handlers session_handlers;

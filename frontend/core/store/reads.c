@@ -13,6 +13,9 @@
 /* How often waiting local reads check whether they can be answered. */
 #define LOCAL_POLL_MS 20
 
+/* How often reads that end on an isolated node check for that. */
+#define ISOLATION_POLL_MS 100
+
 struct reads {
 	struct loop *loop;
 	struct reads_options options;
@@ -21,6 +24,7 @@ struct reads {
 	struct loop_task work; /* asks, at the end of a turn */
 	struct loop_timer *due;
 	struct loop_timer *local_poll;
+	struct loop_timer *isolation_poll;
 	/* Oldest first, and so in the order in which they are due. */
 	TAILQ_HEAD(, read_permit) waiting;
 	size_t waiting_count;
@@ -172,6 +176,9 @@ ask(struct reads *reads, struct read_permit *permit, uint64_t index)
 	if (permit->consistency == CONSISTENCY_LOCAL &&
 	    !loop_timer_is_running(reads->local_poll))
 		loop_timer_start(reads->local_poll, LOCAL_POLL_MS);
+	if (permit->ends_if_isolated &&
+	    !loop_timer_is_running(reads->isolation_poll))
+		loop_timer_start(reads->isolation_poll, ISOLATION_POLL_MS);
 }
 
 /* Judging */
@@ -244,15 +251,46 @@ on_local_poll(void *context)
 		loop_timer_start(reads->local_poll, LOCAL_POLL_MS);
 }
 
-/* Grants it at once, or asks for it. */
+static struct read_permit *
+find_ending_if_isolated(struct reads *reads)
+{
+	struct read_permit *permit;
+
+	TAILQ_FOREACH(permit, &reads->waiting, link)
+		if (permit->ends_if_isolated)
+			break;
+	return permit;
+}
+
+static void
+on_isolation_poll(void *context)
+{
+	struct reads *reads = context;
+	struct read_permit *permit;
+
+	while ((permit = find_ending_if_isolated(reads)) != NULL &&
+	    reads_is_isolated(reads))
+		settle(reads, permit, STATUS_NOT_LEADER, 0);
+	if (permit != NULL)
+		loop_timer_start(reads->isolation_poll, ISOLATION_POLL_MS);
+}
+
+/* Grants or refuses it at once, or asks for it. */
 static void
 begin(struct reads *reads, struct read_permit *permit,
-    enum consistency consistency, uint64_t arrived)
+    enum consistency consistency, const struct read_wish *wish)
 {
 	uint64_t index = known_index(reads, consistency);
 
 	permit->consistency = consistency;
-	permit->arrived = arrived;
+	permit->arrived = wish->arrived;
+	permit->ends_if_isolated = wish->ends_if_isolated;
+	if (wish->ends_if_isolated && index == 0 && reads_is_isolated(reads)) {
+		permit->state = READ_REFUSED;
+		permit->refusal = STATUS_NOT_LEADER;
+		permit->index = 0;
+		return;
+	}
 	if (index == 0 || !is_applied(reads, index)) {
 		ask(reads, permit, index);
 		return;
@@ -301,7 +339,7 @@ reads_judge(struct reads *reads, struct read_permit *permit,
 	    : wish->consistency;
 
 	if (permit->state != READ_ASKED && !is_settled(permit, wish, wanted))
-		begin(reads, permit, wanted, wish->arrived);
+		begin(reads, permit, wanted, wish);
 	if (permit->state == READ_ASKED)
 		return READ_WAITS;
 	return permit->state == READ_GRANTED ? READ_GOES : refuse(permit, err);
@@ -311,6 +349,15 @@ bool
 reads_leads(struct reads *reads)
 {
 	return known_index(reads, CONSISTENCY_LEASE) != 0;
+}
+
+bool
+reads_is_isolated(struct reads *reads)
+{
+	const struct lease_page *lease_page =
+	    reads != NULL ? page_of(reads) : NULL;
+
+	return lease_page != NULL && lease_page_is_isolated(lease_page);
 }
 
 uint64_t
@@ -351,6 +398,8 @@ reads_create(struct loop *loop, const struct reads_options *options,
 	reads->work = (struct loop_task){.run = work_run, .context = reads};
 	reads->due = loop_timer_create(loop, on_due, reads);
 	reads->local_poll = loop_timer_create(loop, on_local_poll, reads);
+	reads->isolation_poll =
+	    loop_timer_create(loop, on_isolation_poll, reads);
 	reads->gathered = loop_timer_create(loop, on_gathered, reads);
 	if (ipc_client_create(loop, &client, &reads->client, err) !=
 	    STATUS_OK) {
@@ -370,6 +419,7 @@ reads_close(struct reads *reads)
 	loop_task_cancel(reads->loop, &reads->work);
 	loop_timer_close(reads->due);
 	loop_timer_close(reads->local_poll);
+	loop_timer_close(reads->isolation_poll);
 	loop_timer_close(reads->gathered);
 	lease_page_close(reads->lease_page);
 	mem_free(reads);

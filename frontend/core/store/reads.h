@@ -58,6 +58,7 @@ struct read_permit {
 	enum read_permit_state state;
 	enum consistency consistency;
 	enum status refusal;
+	bool ends_if_isolated;
 	uint64_t arrived; /* so many bytes had come */
 	uint64_t index; /* to be applied; 0 while it is not known */
 	uint64_t number; /* counts what was asked */
@@ -70,6 +71,7 @@ struct read_wish {
 	enum consistency consistency;
 	uint64_t end; /* behind its last byte */
 	uint64_t arrived; /* behind the last one that has come */
+	bool ends_if_isolated; /* it fails as soon as this node is isolated */
 };
 
 enum read_verdict {
@@ -90,6 +92,12 @@ enum read_verdict reads_judge(struct reads *reads, struct read_permit *permit,
 
 /* Whether this node leads, as far as it is known here. */
 bool reads_leads(struct reads *reads);
+
+/*
+ * Returns true if this node is cut off from the majority (lease_page.h). NULL,
+ * a node without a cluster, is not.
+ */
+bool reads_is_isolated(struct reads *reads);
 
 /* By what the cluster's log is told from others; 0: that is not known. */
 uint64_t reads_history(struct reads *reads);

@@ -79,6 +79,9 @@ struct front_limits {
 /* Of the name of a worker, as "tcp-0". */
 #define FRONT_WORKER_BYTES_MAX 32
 
+/* Two for each of three ports, the UNIX socket, and the operator's socket. */
+#define FRONT_LISTENERS 8
+
 /* What a port speaks; a constant table. */
 struct front_role {
 	const char *name; /* the setting `role` */
@@ -87,6 +90,7 @@ struct front_role {
 	const struct session_protocol *(*protocol_of)(uint8_t first);
 	/* Of those at the cluster port, if it has one. */
 	const struct session_protocol *cluster_protocol;
+	const struct session_protocol *sentinel_protocol; /* likewise */
 	struct slice refusal; /* for connections beyond connections_max */
 	const char *host_refusal; /* for those from other hosts: one sentence */
 	/* Pages alone: no store is opened, and nobody logs in. */
@@ -180,7 +184,8 @@ struct front {
 	uint64_t pause_end_ms;
 	/* For front_port.c. */
 	struct worker *worker;
-	struct listener *listeners[6]; /* NULL where there is none */
+	struct listener
+	    *listeners[FRONT_LISTENERS]; /* NULL where there is none */
 	struct connection_share *share; /* NULL: no other has this port */
 	int operator_fd; /* the last one's own socket; -1: there is none */
 	bool is_open_to_all;

@@ -76,6 +76,8 @@ struct request {
 	bool is_pause; /* ... or just waits for its results */
 	/* Its reply is the same, whatever comes of the writes in front. */
 	bool is_certain;
+	/* READ: it is answered even if no leader confirms the read barrier. */
+	bool needs_no_majority;
 	bool is_excess; /* refused, since its client has asked for too much */
 	bool is_denied; /* the client may not do that */
 	bool is_long; /* it has taken several runs, and does not run anew */

@@ -68,7 +68,7 @@ resp_pause_holds(struct resp *resp)
 
 	/* CLIENT PAUSE itself is retried once the other workers answer. */
 	if (resp->tcp->front->pause == FRONT_PAUSES_NONE ||
-	    resp->question != NULL ||
+	    resp->question != NULL || resp->client.is_sentinel ||
 	    (call->command->flags & CMD_UNPAUSES) != 0)
 		return false;
 	if (!resp->is_in_multi)

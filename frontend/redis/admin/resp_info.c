@@ -9,8 +9,10 @@
 #include "common/os/clock.h"
 #include "common/revision/revision.h"
 #include "frontend/core/store/write_status.h"
+#include "frontend/redis/cluster/node_role.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/pubsub/resp_messages.h"
+#include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_server_figures.h"
 #include "frontend/redis/server/resp_state.h"
@@ -75,8 +77,7 @@ tell_server(struct telling *telling)
 	    "run_id:%s\r\ntcp_port:%u\r\nserver_time_usec:" NUMBER
 	    "000\r\nuptime_in_seconds:" NUMBER "\r\nuptime_in_days:" NUMBER
 	    "\r\nio_threads_active:0\r\ntcp_workers:" NUMBER "\r\n",
-	    RESP_REDIS_VERSION,
-	    telling->call->session->is_cluster ? "cluster" : "standalone",
+	    RESP_REDIS_VERSION, resp_server_mode(telling->call->session),
 	    server->version, revision_commit(), server->node_id, system.sysname,
 	    system.release, system.machine, (int)getpid(), server->run_id,
 	    server->tcp_port, clock_wall_ms(&clock_system), up_s, up_s / 86400,
@@ -183,14 +184,24 @@ tell_stats(struct telling *telling)
 	    usage[METRIC_USAGE_TRACKED_PREFIXES]);
 }
 
-/* Any node takes writes: none is another's replica to its clients. */
 static void
 tell_replication(struct telling *telling)
 {
 	const struct front *front = resp_of(telling->call)->tcp->front;
+	struct node_role role = node_role_of(telling->call);
 
+	if (role.is_replica)
+		buffer_printf(&telling->text,
+		    "role:slave\r\nmaster_host:%s\r\nmaster_port:%u\r\n"
+		    "master_link_status:%s\r\nmaster_sync_in_progress:0\r\n"
+		    "slave_repl_offset:" NUMBER "\r\nslave_read_only:1\r\n",
+		    role.master_host, role.master_port,
+		    role.is_linked ? "up" : "down",
+		    view_reader_sequence(front->reader));
+	else
+		fixed(telling, "role:master\r\n");
 	buffer_printf(&telling->text,
-	    "role:master\r\nconnected_slaves:0\r\n"
+	    "connected_slaves:0\r\n"
 	    "master_failover_state:no-failover\r\nmaster_replid:%s"
 	    "00000000\r\n"
 	    "master_repl_offset:" NUMBER "\r\nsecond_repl_offset:-1\r\n"
@@ -281,25 +292,40 @@ tell_keyspace(struct telling *telling)
 	    &telling->text, buffer_slice(&telling->call->task->gathered));
 }
 
+static void
+tell_sentinel(struct telling *telling)
+{
+	sentinel_write_info(telling->call, &telling->text);
+}
+
+/* The ports that have a section. */
+enum section_ports {
+	DATA_PORTS,
+	SENTINEL_PORT,
+	ALL_PORTS,
+};
+
 static const struct section {
 	const char *word;
 	const char *title;
 	void (*tell)(struct telling *telling);
 	bool is_detail; /* told only if it is named, or all is wanted */
+	enum section_ports ports;
 } sections[] = {
-    {"server", "Server", tell_server, false},
-    {"clients", "Clients", tell_clients, false},
-    {"memory", "Memory", tell_memory, false},
-    {"persistence", "Persistence", tell_persistence, false},
-    {"stats", "Stats", tell_stats, false},
-    {"replication", "Replication", tell_replication, false},
-    {"cpu", "CPU", tell_cpu, false},
-    {"modules", "Modules", tell_nothing, false},
-    {"commandstats", "Commandstats", tell_commands, true},
-    {"errorstats", "Errorstats", tell_errors, false},
-    {"latencystats", "Latencystats", tell_latencies, true},
-    {"cluster", "Cluster", tell_cluster, false},
-    {"keyspace", "Keyspace", tell_keyspace, false},
+    {"server", "Server", tell_server, false, ALL_PORTS},
+    {"clients", "Clients", tell_clients, false, ALL_PORTS},
+    {"memory", "Memory", tell_memory, false, DATA_PORTS},
+    {"persistence", "Persistence", tell_persistence, false, DATA_PORTS},
+    {"stats", "Stats", tell_stats, false, ALL_PORTS},
+    {"replication", "Replication", tell_replication, false, DATA_PORTS},
+    {"cpu", "CPU", tell_cpu, false, ALL_PORTS},
+    {"modules", "Modules", tell_nothing, false, DATA_PORTS},
+    {"commandstats", "Commandstats", tell_commands, true, DATA_PORTS},
+    {"errorstats", "Errorstats", tell_errors, false, DATA_PORTS},
+    {"latencystats", "Latencystats", tell_latencies, true, DATA_PORTS},
+    {"cluster", "Cluster", tell_cluster, false, DATA_PORTS},
+    {"sentinel", "Sentinel", tell_sentinel, false, SENTINEL_PORT},
+    {"keyspace", "Keyspace", tell_keyspace, false, DATA_PORTS},
 };
 
 #define SECTIONS (sizeof(sections) / sizeof(sections[0]))
@@ -307,6 +333,9 @@ static const struct section {
 static bool
 is_wanted(const struct resp_call *call, const struct section *section)
 {
+	if (section->ports != ALL_PORTS &&
+	    (section->ports == SENTINEL_PORT) != call->session->is_sentinel)
+		return false;
 	if (call->count == 1)
 		return !section->is_detail;
 	for (uint32_t i = 1; i < call->count; i++) {

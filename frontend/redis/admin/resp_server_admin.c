@@ -14,7 +14,9 @@
 #include "common/os/clock.h"
 #include "common/worker/settings.h"
 #include "frontend/core/session/identity.h"
+#include "frontend/redis/cluster/node_role.h"
 #include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_server_figures.h"
 #include "frontend/redis/server/resp_state.h"
@@ -80,14 +82,31 @@ resp_run_debug(struct resp_call *call)
 /* Replication: clients write to any node, and see one store. */
 
 enum answer
+resp_run_hello(struct resp_call *call)
+{
+	return resp_greet(call, node_role_of(call).is_replica);
+}
+
+enum answer
 resp_run_role(struct resp_call *call)
 {
 	const struct front *front = resp_of(call)->tcp->front;
+	int64_t offset = (int64_t)view_reader_sequence(front->reader);
+	struct node_role role = node_role_of(call);
 
-	resp_write_array(call->out, 3);
-	resp_write_number(
-	    call->out, "master", (int64_t)view_reader_sequence(front->reader));
-	resp_write_array(call->out, 0);
+	if (call->session->is_sentinel) {
+		sentinel_write_role(call);
+	} else if (role.is_replica) {
+		resp_write_array(call->out, 5);
+		resp_write_pair(call->out, "slave", role.master_host);
+		resp_write_integer(call->out, role.master_port);
+		resp_write_number(call->out,
+		    role.is_linked ? "connected" : "connect", offset);
+	} else {
+		resp_write_array(call->out, 3);
+		resp_write_number(call->out, "master", offset);
+		resp_write_array(call->out, 0);
+	}
 	return ANSWER_REPLIED;
 }
 

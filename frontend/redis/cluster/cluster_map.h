@@ -3,7 +3,8 @@
  * it can reach, and which of them has all slots.
  *
  * In a cluster of one node that has them; else whoever leads, so that a write
- * takes no way through another node.
+ * takes no way through another node. The Sentinel port keeps such maps of other
+ * ports.
  *
  * Ownership  The front is borrowed.
  * Threads    All on the loop's thread.
@@ -11,11 +12,13 @@
 #ifndef FRONTEND_REDIS_CLUSTER_CLUSTER_MAP_H
 #define FRONTEND_REDIS_CLUSTER_CLUSTER_MAP_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>
 
 #include "common/base/slice.h"
+#include "common/ipc/cluster_request.h"
 #include "common/os/path.h"
 
 #define CLUSTER_MAP_NODES_MAX 16
@@ -29,22 +32,35 @@ struct cluster_map_node {
 	char id[CLUSTER_MAP_ID_BYTES]; /* 40 hexadecimal digits */
 	char host[CLUSTER_MAP_HOST_BYTES];
 	unsigned port;
+	uint64_t server_id;
+	char name[CLUSTER_NAME_BYTES_MAX + 1];
+	bool is_voter;
+	bool is_leader;
 };
 
 struct cluster_map {
 	struct cluster_map_node nodes[CLUSTER_MAP_NODES_MAX]; /* this first */
 	size_t count;
 	size_t leader; /* the place of the one that has the slots */
+	bool has_leader; /* a leader is reachable, whether listed or not */
+	uint64_t quorum_size;
 	uint64_t epoch; /* grows with each leader */
 	uint64_t sequence; /* up to which this node has the store */
 	/* For cluster_map.c. */
 	const struct front *front;
+	const char *address_key;
+	char own_host[CLUSTER_MAP_HOST_BYTES]; /* as configured */
 	char path[PATH_BYTES_MAX]; /* of common/ipc/cluster_report.h */
 	struct stat seen; /* the one that was read last */
 	uint64_t looked_ms;
 };
 
-struct cluster_map *cluster_map_create(const struct front *front);
+/*
+ * `address_key` names the port: this node's address in the worker's settings,
+ * and each member's in the report. The key is borrowed.
+ */
+struct cluster_map *
+cluster_map_create(const struct front *front, const char *address_key);
 
 /* NULL is allowed. */
 void cluster_map_close(struct cluster_map *map);
@@ -57,6 +73,16 @@ void cluster_map_take(struct cluster_map *map, struct slice report);
  * where nobody is known to lead.
  */
 const struct cluster_map_node *cluster_map_leader(struct cluster_map *map);
+
+/* Reads the replicator's report if it has changed. */
+void cluster_map_poll(struct cluster_map *map);
+
+/*
+ * If `node` is this one, sets its host: the configured one, or if that is a
+ * wildcard, the address to which the client has connected.
+ */
+void cluster_map_locate(const struct cluster_map *map,
+    const struct session *session, struct cluster_map_node *node);
 
 /* Makes it current, with this node where the client has found it. */
 void

@@ -10,14 +10,11 @@
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
 
-/* Whether its reads are content with what any node has. */
-static bool
-reads_anywhere(const struct resp *resp)
+bool
+resp_reads_locally(const struct resp *resp)
 {
 	const struct settings *settings = resp->tcp->front->settings;
 
-	if (resp->client.is_readonly)
-		return true;
 	if (resp->client.consistency != CONSISTENCY_DEFAULT)
 		return resp->client.consistency == CONSISTENCY_LOCAL;
 	return settings_has(settings, "read_consistency") &&
@@ -33,7 +30,8 @@ is_for_leader(const struct resp *resp)
 	if (client->transaction != NULL || client->is_watching ||
 	    (command->flags & (CMD_WATCHES | CMD_SCRIPT)) != 0)
 		return false;
-	return (command->flags & CMD_WRITE) != 0 || !reads_anywhere(resp);
+	return (command->flags & CMD_WRITE) != 0 ||
+	    (!client->is_readonly && !resp_reads_locally(resp));
 }
 
 /* Who may not do it is told so here, and not where the leader is. */

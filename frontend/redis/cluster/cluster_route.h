@@ -13,6 +13,9 @@
 struct buffer;
 struct resp;
 
+/* Returns true if the client's reads have the consistency `local`. */
+bool resp_reads_locally(const struct resp *resp);
+
 /* Whether the found call is for another node; then MOVED is written. */
 bool cluster_route(struct resp *resp, struct buffer *out);
 

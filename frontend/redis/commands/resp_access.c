@@ -143,7 +143,9 @@ judge_channels(
 	uint64_t flags = call->command->flags;
 	uint32_t end = (flags & CMD_PUBLISHES) != 0 ? 2 : call->count;
 
-	if ((flags & (CMD_PUBLISHES | CMD_SUBSCRIBES)) == 0)
+	/* The channels of the Sentinel port carry only addresses. */
+	if ((flags & (CMD_PUBLISHES | CMD_SUBSCRIBES)) == 0 ||
+	    (call->session != NULL && call->session->is_sentinel))
 		return ACCESS_GRANTED;
 	for (uint32_t i = 1; i < end; i++) {
 		*object = call->arguments[i];

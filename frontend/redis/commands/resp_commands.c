@@ -188,8 +188,8 @@ resp_check_key(struct resp_call *call, uint32_t index)
 	    call->server->key_bytes_max);
 }
 
-static enum answer
-refuse_unknown(struct resp_call *call)
+enum answer
+resp_refuse_unknown(struct resp_call *call)
 {
 	struct buffer list = {0};
 	struct slice name = call->arguments[0];
@@ -286,7 +286,12 @@ resp_call_find(struct resp_call *call, enum request_class *class)
 		if (resp_is_word(call->arguments[0], "post") ||
 		    resp_is_word(call->arguments[0], "host:"))
 			return ANSWER_CLOSE;
-		return refuse_unknown(call);
+		return resp_refuse_unknown(call);
+	}
+	if (UNLIKELY(resp_is_sentinel_only(call->command)) &&
+	    !call->session->is_sentinel) {
+		call->command = NULL;
+		return resp_refuse_unknown(call);
 	}
 	if (!check_arity(call))
 		return ANSWER_REPLIED;

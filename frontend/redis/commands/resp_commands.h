@@ -57,6 +57,7 @@ struct resp_session {
 	uint64_t id;
 	bool is_resp3;
 	bool is_subscriber; /* to some channel or pattern */
+	bool is_sentinel; /* it is connected to the Sentinel port */
 	bool is_cluster; /* it is served as by a Redis Cluster: */
 	bool is_readonly; /* its reads need not go to who leads */
 	uint8_t database; /* that was selected */
@@ -137,6 +138,9 @@ struct resp_call {
  * resp_call_run() is to be called, and *class says with what.
  */
 enum answer resp_call_find(struct resp_call *call, enum request_class *class);
+
+/* Writes the error for a command that does not exist. */
+enum answer resp_refuse_unknown(struct resp_call *call);
 
 /* Runs a found call. */
 enum answer resp_call_run(struct resp_call *call);

@@ -111,18 +111,29 @@ set_name(struct resp_session *session, struct slice name)
 	buffer_append_slice(&session->name, name);
 }
 
+const char *
+resp_server_mode(const struct resp_session *session)
+{
+	if (session->is_sentinel)
+		return "sentinel";
+	return session->is_cluster ? "cluster" : "standalone";
+}
+
 /* Names the release of Redis that is spoken: clients decide by it. */
 static void
-write_greeting(struct resp_call *call)
+write_greeting(struct resp_call *call, bool is_replica)
 {
-	resp_write_map(call->out, resp_protocol(call), 7);
+	bool has_role = !call->session->is_sentinel;
+
+	resp_write_map(call->out, resp_protocol(call), has_role ? 7 : 6);
 	resp_write_pair(call->out, "server", "redis");
 	resp_write_pair(call->out, "version", RESP_REDIS_VERSION);
 	resp_write_number(call->out, "proto", (int64_t)resp_protocol(call));
 	resp_write_number(call->out, "id", (int64_t)call->session->id);
-	resp_write_pair(call->out, "mode",
-	    call->session->is_cluster ? "cluster" : "standalone");
-	resp_write_pair(call->out, "role", "master");
+	resp_write_pair(call->out, "mode", resp_server_mode(call->session));
+	if (has_role)
+		resp_write_pair(
+		    call->out, "role", is_replica ? "replica" : "master");
 	resp_write_bulk_string(call->out, "modules");
 	resp_write_array(call->out, 0);
 }
@@ -162,7 +173,7 @@ resp_parse_hello(struct resp_call *call, struct resp_hello *hello)
 }
 
 enum answer
-resp_run_hello(struct resp_call *call)
+resp_greet(struct resp_call *call, bool is_replica)
 {
 	enum answer answer = ANSWER_DONE;
 	struct resp_hello hello;
@@ -187,7 +198,7 @@ resp_run_hello(struct resp_call *call)
 		set_name(call->session, call->arguments[hello.name_index]);
 	if (hello.protocol != 0)
 		call->session->is_resp3 = hello.protocol == 3;
-	write_greeting(call);
+	write_greeting(call, is_replica);
 	return ANSWER_REPLIED;
 }
 

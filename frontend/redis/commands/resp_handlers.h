@@ -130,6 +130,12 @@ struct resp_hello {
 /* Returns false after writing the error. */
 bool resp_parse_hello(struct resp_call *call, struct resp_hello *hello);
 
+/* HELLO, for a node that has this role. */
+enum answer resp_greet(struct resp_call *call, bool is_replica);
+
+/* Returns the mode that HELLO and INFO report, such as "cluster". */
+const char *resp_server_mode(const struct resp_session *session);
+
 /* The part of RESET that concerns struct resp_session; writes the reply. */
 enum answer resp_reset_session(struct resp_call *call);
 

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "common/base/slice.h"
 #include "common/metrics/metric_info.h"
@@ -73,6 +74,7 @@ enum resp_flag {
 #define CMD_SETS_PROTOCOL CMD_BIT(38)
 #define CMD_SETS_REPLY_MODE CMD_BIT(39)
 #define CMD_UNPAUSES CMD_BIT(59) /* is never held by CLIENT PAUSE */
+#define CMD_SENTINEL CMD_BIT(61) /* is served at the Sentinel port */
 
 /* Pub/sub. */
 #define CMD_PUBLISHES CMD_BIT(40) /* to the channel in argument 1 */
@@ -128,7 +130,7 @@ enum resp_use {
 	USE_NO_CREATE = 1 << 10,
 	/* Nor these, whose options may need a worker: resp_conditional.h. */
 	USE_COMPARED = 1 << 14, /* by IFEQ or IFNE */
-	USE_COMBINED = 1 << 15, /* by the operator in argument 1 */
+	USE_COMBINED = 1 << 13, /* by the operator in argument 1 */
 };
 
 /* Where it does something else with the first key than with the others. */
@@ -225,6 +227,25 @@ resp_command_takes(const struct resp_command *command, uint32_t count)
  * arguments.
  */
 bool resp_is_for_scripts(const struct resp_command *command);
+
+/* Returns true if the command exists only at the Sentinel port. */
+static inline bool
+resp_is_sentinel_only(const struct resp_command *command)
+{
+	return (command->flags & CMD_SENTINEL) != 0 &&
+	    strcmp(command->group, "sentinel") == 0;
+}
+
+/*
+ * Returns true for a read that describes the node or the cluster, such as INFO.
+ * It is answered without a majority too, and then reports that.
+ */
+static inline bool
+resp_needs_no_majority(const struct resp_command *command)
+{
+	return (command->flags & CMD_SENTINEL) != 0 &&
+	    command->route == ROUTE_READ;
+}
 
 /* Returns true if the keys follow the word STREAMS, as those of XREAD do. */
 static inline bool

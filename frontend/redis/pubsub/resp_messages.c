@@ -31,6 +31,16 @@ static const struct {
     [SUBSCRIPTION_SHARDED] = {"ssubscribe", "sunsubscribe", "smessage"},
 };
 
+/* The Sentinel port has channels of its own, to which no client publishes. */
+static struct subscribers *
+subscribers_of(const struct resp *resp)
+{
+	struct resp_server *server = resp->tcp->resp;
+
+	return resp->client.is_sentinel ? server->sentinel_subscribers
+					: server->subscribers;
+}
+
 /* Sending messages */
 
 static bool
@@ -57,7 +67,8 @@ may_hear(struct resp_subscriber *subscriber)
 		return true;
 	subscriber->judged_ms = now_ms;
 	user = identity_rights(identity, &ignored);
-	if (user == NULL || subscriber->rights == identity->changes)
+	if (user == NULL || subscriber->rights == identity->changes ||
+	    subscriber->resp->client.is_sentinel)
 		return user != NULL;
 	for (unsigned kind = 0; kind < SUBSCRIPTION_KINDS; kind++)
 		TAILQ_FOREACH(
@@ -130,6 +141,36 @@ tell_topic(struct resp_server *server, const struct topic *topic,
 	}
 	buffer_deinit(&events[0]);
 	buffer_deinit(&events[1]);
+}
+
+static void
+send_if_matching(const struct hearing *hearing, const struct message *message)
+{
+	struct resp_subscriber *subscriber = hearing->subscriber;
+	const struct named *named = &hearing->topic->named;
+	struct buffer event = {0};
+
+	if (!is_connected(subscriber) ||
+	    !(named->space == SUBSCRIPTION_PATTERN
+		    ? glob_matches
+		    : slice_equal)(named->name, message->channel))
+		return;
+	write_message(&event, subscriber->resp->client.is_resp3 ? 3 : 2,
+	    hearing->topic, message);
+	tell(subscriber->resp->tcp->resp, subscriber, buffer_slice(&event));
+	buffer_deinit(&event);
+}
+
+void
+resp_messages_send(
+    struct resp_subscriber *subscriber, const struct message *message)
+{
+	const struct hearing *hearing;
+
+	for (unsigned kind = 0; kind < SUBSCRIPTION_KINDS; kind++)
+		TAILQ_FOREACH(
+		    hearing, &subscriber->hearings[kind], of_subscriber)
+			send_if_matching(hearing, message);
 }
 
 /* A subscriber that has missed something learns it by its disconnection. */
@@ -351,6 +392,8 @@ tell_of_subscription(
 		client_memory_add(resp, client_memory_of_name(name.size));
 	else
 		client_memory_remove(resp, client_memory_of_name(name.size));
+	if (resp->client.is_sentinel)
+		return;
 	messages_subscribed(resp->tcp->front->messages, kind, name, begins);
 	notices_subscribed(resp->tcp->resp->notices, kind, name, begins);
 }
@@ -380,8 +423,8 @@ admit_names(struct resp_call *call, enum subscription kind)
 		if (kind == SUBSCRIPTION_PATTERN && !glob_is_allowed(name))
 			return resp_reject(call, GLOB_ERROR_LIMIT);
 		if (resp->subscriber == NULL ||
-		    !subscribers_have(resp->tcp->resp->subscribers,
-			resp->subscriber, kind, name))
+		    !subscribers_have(
+			subscribers_of(resp), resp->subscriber, kind, name))
 			bytes += client_memory_of_name(name.size);
 	}
 	return client_memory_admit(call, bytes);
@@ -396,18 +439,19 @@ resp_run_subscribe(struct resp_call *call)
 
 	if (!admit_names(call, kind))
 		return ANSWER_REPLIED;
-	if (!notices_are_heard(
+	if (!resp->client.is_sentinel &&
+	    !notices_are_heard(
 		server->notices, kind, &call->arguments[1], call->count - 1) &&
 	    resp_may_wait(resp))
 		return ANSWER_WAITS;
 	if (resp->subscriber == NULL)
 		resp->subscriber =
-		    resp_subscriber_create(server->subscribers, resp);
+		    resp_subscriber_create(subscribers_of(resp), resp);
 	for (uint32_t i = 1; i < call->count; i++) {
 		struct slice name = call->arguments[i];
 
 		if (subscribers_add(
-			server->subscribers, resp->subscriber, kind, name))
+			subscribers_of(resp), resp->subscriber, kind, name))
 			tell_of_subscription(resp, kind, name, true);
 		write_change(call, kind, true, &name);
 	}
@@ -420,7 +464,7 @@ end(struct resp *resp, enum subscription kind, struct slice name)
 {
 	if (resp->subscriber != NULL &&
 	    subscribers_remove(
-		resp->tcp->resp->subscribers, resp->subscriber, kind, name))
+		subscribers_of(resp), resp->subscriber, kind, name))
 		tell_of_subscription(resp, kind, name, false);
 }
 
@@ -490,7 +534,7 @@ void
 resp_messages_close(struct resp *resp)
 {
 	end_all(resp);
-	resp_subscriber_close(resp->tcp->resp->subscribers, resp->subscriber);
+	resp_subscriber_close(subscribers_of(resp), resp->subscriber);
 }
 
 bool

@@ -23,12 +23,17 @@
 struct front;
 struct resp;
 struct resp_call;
+struct resp_subscriber;
 
 /* As messages_create() has it; the context is a struct resp_server. */
 void resp_on_message(void *context, const struct message *message);
 
 /* As notices_create() has it, with the same context. */
 void resp_on_event_loss(void *context, subscription_filter *is_affected);
+
+/* Sends a message to one subscriber, once for each matching subscription. */
+void resp_messages_send(
+    struct resp_subscriber *subscriber, const struct message *message);
 
 /* Publishes what a script has, now that what it wrote has taken effect. */
 void resp_publish(struct resp *resp, const struct message *message);

@@ -50,6 +50,7 @@ struct resp_server {
 	struct buffer own; /* answer, in a MULTI */
 	/* For resp_messages.h: */
 	struct subscribers *subscribers;
+	struct subscribers *sentinel_subscribers; /* at the Sentinel port */
 	struct notices *notices;
 	struct resp *publisher; /* of the message at hand, if he is ours */
 };

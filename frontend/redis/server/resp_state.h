@@ -110,9 +110,10 @@ resp_listen(struct resp *resp)
 {
 	bool is_listener = resp->client.is_subscriber || resp->tracker != NULL;
 
-	resp->session->protocol = is_listener ? &redis_listener_protocol
-	    : resp->client.is_cluster         ? &redis_cluster_protocol
-					      : &redis_protocol;
+	if (!resp->client.is_sentinel)
+		resp->session->protocol = is_listener ? &redis_listener_protocol
+		    : resp->client.is_cluster         ? &redis_cluster_protocol
+						      : &redis_protocol;
 	session_listen(resp->session,
 	    is_listener || resp->hears_for_others || resp->feed != NULL);
 }

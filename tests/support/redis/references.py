@@ -38,6 +38,8 @@ ROWS = [
     ("xread", r".* \+( .*)?", REDIS_8),
     # Their arity has changed, so COMMAND INFO is that of Redis 8.8 too.
     ("zrank zrevrank", r"|\S+ \S+ .+", REDIS_8),
+    # It exists only at the Sentinel port.
+    ("sentinel", ANY, ()),
     # Consumer groups
     ("xack xautoclaim xclaim xgroup xpending xreadgroup", ANY,
      DEBIAN + REDIS_8),

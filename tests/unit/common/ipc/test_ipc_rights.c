@@ -42,6 +42,11 @@ what_all_may_ask_changes_no_node(void)
 	CU_ASSERT_TRUE(is_common(IPC_CLUSTER, buffer_slice(&bytes)));
 	buffer_clear(&bytes, SIZE_MAX);
 	request = (struct cluster_request){
+	    .verb = CLUSTER_TRANSFER, .timeout_ms = 1, .id = 1, .name = "a"};
+	cluster_request_encode(&request, &bytes);
+	CU_ASSERT_TRUE(is_common(IPC_CLUSTER, buffer_slice(&bytes)));
+	buffer_clear(&bytes, SIZE_MAX);
+	request = (struct cluster_request){
 	    .verb = CLUSTER_REMOVE, .timeout_ms = 1, .id = 1, .name = "a"};
 	cluster_request_encode(&request, &bytes);
 	CU_ASSERT_FALSE(is_common(IPC_CLUSTER, buffer_slice(&bytes)));

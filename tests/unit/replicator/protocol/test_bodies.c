@@ -176,6 +176,33 @@ each_release_has_its_features(void)
 }
 
 static void
+sentinel_addresses_follow_the_later_features(void)
+{
+	static const char tail[] = "\7\0\0\0h:26379\6\0\0\0h:9090";
+	struct hello hello = sample_hello();
+	struct buffer body = {0};
+	struct hello out;
+	struct error err;
+
+	hello_set_client_addresses(&hello, "h:7000", "h:26379", "h:9090");
+	hello_encode(&hello, "0.3.0", &body);
+	CU_ASSERT_TRUE(slice_starts_with(buffer_slice(&body),
+	    slice_of(golden_hello, sizeof(golden_hello) - 1)));
+	CU_ASSERT_EQUAL(memcmp(body.data + body.end - (sizeof(tail) - 1), tail,
+			    sizeof(tail) - 1),
+	    0);
+	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
+	CU_ASSERT_STRING_EQUAL(out.sentinel_address, "h:26379");
+	CU_ASSERT_STRING_EQUAL(out.master_address, "h:9090");
+	ASSERT_OK(hello_decode(slice_of(golden_hello, sizeof(golden_hello) - 1),
+		      &out, &err),
+	    &err);
+	CU_ASSERT_STRING_EQUAL(out.sentinel_address, "");
+	CU_ASSERT_STRING_EQUAL(out.master_address, "");
+	buffer_deinit(&body);
+}
+
+static void
 later_features_are_announced_one_by_one(void)
 {
 	const uint32_t features = FEATURES_NUMBERED | 1u << 29 | 1u << 31;
@@ -229,7 +256,8 @@ a_hello_may_grow(void)
 	hello_encode(&hello, "0.2.0", &body);
 	CU_ASSERT_TRUE(
 	    slice_starts_with(buffer_slice(&body), buffer_slice(&released)));
-	/* No later features, then fields of a release that is not there yet. */
+	/* No later features or addresses, then fields of a future release. */
+	u64_append(&body, 0);
 	u64_append(&body, 0);
 	buffer_append_slice(&body, slice_of_string("and more"));
 	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
@@ -667,6 +695,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(the_first_hello_is_taken),
 	    SUITE_CASE(each_release_has_its_features),
 	    SUITE_CASE(later_features_are_announced_one_by_one),
+	    SUITE_CASE(sentinel_addresses_follow_the_later_features),
 	    SUITE_CASE(a_hello_may_grow),
 	    SUITE_CASE(charter_is_as_agreed),
 	    SUITE_CASE(charters_that_nobody_writes_are_refused),

@@ -147,7 +147,8 @@ static enum read_verdict
 judge(struct fixture *fixture, unsigned client, enum consistency consistency,
     uint64_t end, uint64_t arrived)
 {
-	struct read_wish wish = {consistency, end, arrived};
+	struct read_wish wish = {
+	    .consistency = consistency, .end = end, .arrived = arrived};
 	struct error err;
 
 	return reads_judge(

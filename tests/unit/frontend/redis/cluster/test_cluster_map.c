@@ -13,7 +13,8 @@
 static struct cluster_map
 take(const char *report)
 {
-	struct cluster_map map = {.count = 9, .leader = 8};
+	struct cluster_map map = {
+	    .count = 9, .leader = 8, .address_key = "cluster_addr"};
 
 	cluster_map_take(&map, slice_of_string(report));
 	return map;
@@ -29,6 +30,9 @@ the_leader_has_the_slots(void)
 	CU_ASSERT_EQUAL(map.count, 3);
 	CU_ASSERT_EQUAL(map.leader, 2);
 	CU_ASSERT_EQUAL(map.epoch, 7);
+	CU_ASSERT_TRUE(map.has_leader);
+	CU_ASSERT_TRUE(map.nodes[2].is_leader);
+	CU_ASSERT_EQUAL(map.nodes[2].server_id, 3);
 	CU_ASSERT_STRING_EQUAL(map.nodes[0].id, ID("1"));
 	CU_ASSERT_STRING_EQUAL(map.nodes[1].host, "10.0.0.2");
 	CU_ASSERT_EQUAL(map.nodes[1].port, 7000);
@@ -61,6 +65,7 @@ this_node_has_them_while_no_leader_can_be_reached(void)
 
 		CU_ASSERT_EQUAL(map.leader, 0);
 		CU_ASSERT_EQUAL(map.count, 2);
+		CU_ASSERT_EQUAL(map.has_leader, i != 1 && i != 4);
 	}
 }
 

@@ -10,7 +10,8 @@
 #define ALL_SLOTS ":0\r\n:16383\r\n"
 
 static const struct cluster_map map = {
-    .nodes = {{ID_A, "10.0.0.1", 7000}, {ID_B, "::1", 7001}},
+    .nodes = {{.id = ID_A, .host = "10.0.0.1", .port = 7000},
+	{.id = ID_B, .host = "::1", .port = 7001}},
     .count = 2,
     .leader = 1,
     .epoch = 5,

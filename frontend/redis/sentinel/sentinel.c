@@ -1,0 +1,62 @@
+#include "frontend/redis/sentinel/sentinel.h"
+
+#include "common/base/mem.h"
+#include "common/loop/loop.h"
+#include "common/worker/settings.h"
+#include "frontend/redis/server/resp_state.h"
+
+#define POLL_MS 100
+
+static void
+on_timer(void *context)
+{
+	struct sentinel *sentinel = context;
+
+	cluster_map_poll(sentinel->masters);
+	cluster_map_poll(sentinel->sentinels);
+	sentinel_events_publish(sentinel);
+	sentinel_failover_poll(&sentinel->failover);
+	isolation_poll(&sentinel->isolation, sentinel->tcp->front);
+	loop_timer_start(sentinel->timer, POLL_MS);
+}
+
+struct sentinel *
+sentinel_create(struct tcp_shared *tcp)
+{
+	struct front *front = tcp->front;
+	struct sentinel *sentinel;
+
+	if (!settings_has(front->settings, "sentinel_fd"))
+		return NULL;
+	sentinel = mem_new(sizeof(*sentinel));
+	sentinel->tcp = tcp;
+	sentinel->master_name =
+	    settings_string(front->settings, "sentinel_master");
+	sentinel->masters = cluster_map_create(front, "master_addr");
+	sentinel->sentinels = cluster_map_create(front, "sentinel_addr");
+	sentinel->failover.front = front;
+	sentinel->timer = loop_timer_create(front->loop, on_timer, sentinel);
+	loop_timer_start(sentinel->timer, 0);
+	return sentinel;
+}
+
+void
+sentinel_close(struct sentinel *sentinel)
+{
+	if (sentinel == NULL)
+		return;
+	loop_timer_close(sentinel->timer);
+	sentinel_failover_deinit(&sentinel->failover);
+	cluster_map_close(sentinel->masters);
+	cluster_map_close(sentinel->sentinels);
+	mem_free(sentinel);
+}
+
+void
+sentinel_forget(struct resp *resp)
+{
+	struct sentinel_failover *failover = &resp->tcp->sentinel->failover;
+
+	if (failover->session == resp->session)
+		failover->session = NULL;
+}

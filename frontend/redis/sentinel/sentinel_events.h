@@ -1,0 +1,33 @@
+/*
+ * sentinel_events - publishes Sentinel's events to the subscribers at the
+ * Sentinel port, by comparing the cluster with its state at the previous call.
+ *
+ *     +sdown, -sdown   this node has lost the leader, or has found one again
+ *     +switch-master   another node is the master
+ *     +slave           follows it, for the previous master
+ *     +sentinel        another node's Sentinel port has become reachable
+ *
+ * Threads  All on the loop's thread.
+ */
+#ifndef FRONTEND_REDIS_SENTINEL_SENTINEL_EVENTS_H
+#define FRONTEND_REDIS_SENTINEL_SENTINEL_EVENTS_H
+
+#include <stdbool.h>
+
+#include "frontend/redis/cluster/cluster_map.h"
+
+struct sentinel;
+
+/* The state that subscribers were last sent. Zeroed at first. */
+struct sentinel_events {
+	bool has_master;
+	bool is_master_down;
+	struct cluster_map_node master;
+	uint64_t sentinel_ids[CLUSTER_MAP_NODES_MAX];
+	size_t sentinel_count;
+};
+
+/* Call after the maps of the sentinel were polled. */
+void sentinel_events_publish(struct sentinel *sentinel);
+
+#endif
