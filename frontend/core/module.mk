@@ -7,6 +7,7 @@ $(call library,frontend/core,\
     expiry/notice_classes.c \
     messaging/message_audit.c messaging/messages.c \
     session/element_rules.c session/identity.c session/pending_writes.c \
+    session/prefix_delete.c \
     session/refusals.c session/reply_source.c session/reservations.c \
     session/session.c \
     session/session_accept.c session/session_limits.c session/session_memory.c \

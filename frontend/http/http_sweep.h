@@ -1,9 +1,7 @@
 /*
  * http_sweep - DELETE /-/keys?prefix=cart: deletes all keys that begin so.
  *
- * It goes from page to page and deletes each as a group. So what was deleted is
- * counted where it is applied, whoever writes meanwhile, and other requests
- * have their turn in between; keys that are written meanwhile may stay.
+ * The deletion itself is in frontend/core/session/prefix_delete.h.
  *
  *     find -> http_sweep_create
  *     read -> http_sweep_count (dry_run=true), else ANSWER_WRITES

@@ -8,6 +8,7 @@
 #include "frontend/core/bus.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/session/identity.h"
+#include "frontend/core/session/prefix_delete.h"
 #include "frontend/core/session/session_reads.h"
 #include "frontend/redis/cluster/cluster_route.h"
 #include "frontend/redis/commands/resp_access.h"
@@ -71,6 +72,7 @@ resp_close(void *state)
 	waiters_forget(resp);
 	tracker_forget(resp);
 	cursor_writer_forget(resp);
+	prefix_delete_close(resp->prefix_delete);
 	bus_question_close(resp->feed);
 	bus_question_close(resp->question);
 	resp_parser_deinit(&resp->parser);

@@ -6,8 +6,10 @@
 #include "frontend/redis/blocking/wakeup_barrier.h"
 #include "frontend/redis/commands/resp_bulk.h"
 #include "frontend/redis/commands/resp_conditional.h"
+#include "frontend/redis/commands/resp_prefix.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/resp_exec.h"
+#include "frontend/redis/resp_prefix_delete.h"
 #include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/tcp/tcp_ahead.h"
@@ -141,6 +143,11 @@ run_transaction(struct resp *resp, struct request *request)
 
 	if (resp->is_in_multi)
 		return resp_exec_in_worker(resp, request);
+	/* Only inside a transaction must a prefix be deleted atomically. */
+	if ((call->command->uses & USE_PREFIX) != 0 &&
+	    call->command->route == ROUTE_TRANSACTION &&
+	    !resp_prefix_is_dry_run(call))
+		return resp_prefix_delete_start(resp, request);
 	if ((call->command->flags & CMD_SCRIPT) == 0)
 		return resp_run_as_transaction(call);
 	resp->scripts.are_expected |= resp->session->writes.count > 0;

@@ -142,7 +142,9 @@ read_page(struct page *page, const struct tcp_range *range,
 	if (snapshot->scan(snapshot->context, range, on_snapshot_entry, page,
 		resume, is_end, err) != STATUS_OK)
 		return err->code;
-	if (!*is_end)
+	if (!*is_end && range->is_reverse)
+		covered.start = buffer_slice(resume);
+	else if (!*is_end)
 		covered.end = buffer_slice(resume);
 	overlay_index_visit(
 	    page->overlay, page->database, &covered, on_written_key, page);
@@ -159,8 +161,6 @@ reads_scan(void *context, const struct tcp_range *range,
 	    .on_entry = on_entry,
 	    .visitor = visitor};
 
-	/* No command of a script scans backwards. */
-	CHECK(!range->is_reverse);
 	return read_page(&page, range, resume, is_end, err);
 }
 

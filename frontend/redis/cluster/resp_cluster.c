@@ -46,8 +46,8 @@ visit_slot(struct resp_call *call, struct slot_visit *visit)
 
 	visit->task = call->task;
 	call->task->is_started = true;
-	if (resp_scan_some(call, slice_of_string("*"), take_key, visit, &is_end,
-		&err) != STATUS_OK)
+	if (resp_scan_prefix(
+		call, SLICE_EMPTY, take_key, visit, &is_end, &err) != STATUS_OK)
 		return resp_reply_failure(call, &err);
 	if (!is_end && !is_full(visit))
 		return ANSWER_AGAIN;

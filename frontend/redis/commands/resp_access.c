@@ -76,6 +76,21 @@ may_list(const struct resp_call *call, const struct user *user)
 	return user->has_all_keys;
 }
 
+static enum access
+check_prefix(
+    const struct resp_call *call, const struct user *user, struct slice *object)
+{
+	struct buffer end = {0};
+	bool is_allowed;
+
+	*object = call->arguments[1];
+	buffer_append_prefix_end(&end, *object);
+	is_allowed = user_may_use_range(user, call->database, *object,
+	    buffer_slice(&end), rights_for(call->command->uses));
+	buffer_deinit(&end);
+	return is_allowed ? ACCESS_GRANTED : ACCESS_NO_KEY;
+}
+
 /* Those whose keys are not among their arguments. */
 static bool
 may_run_whole(const struct resp_call *call, const struct user *user)
@@ -199,6 +214,8 @@ resp_access_judge(
 		return user_may_select(user, database_at(call, 1))
 		    ? ACCESS_GRANTED
 		    : ACCESS_NO_DATABASE;
+	if ((command->uses & USE_PREFIX) != 0)
+		return check_prefix(call, user, object);
 	if (command->uses == 0)
 		return may_run_whole(call, user) ? ACCESS_GRANTED
 						 : ACCESS_NO_KEY;

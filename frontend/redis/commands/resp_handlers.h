@@ -61,10 +61,10 @@ bool resp_look_up(
 enum answer resp_unread(struct resp_call *call);
 
 /*
- * Shows the next keys that may match `pattern` to `on_entry`; *is_end as the
+ * Shows the next keys that begin with `prefix` to `on_entry`; *is_end as the
  * store says. Where to go on is kept in the task.
  */
-enum status resp_scan_some(struct resp_call *call, struct slice pattern,
+enum status resp_scan_prefix(struct resp_call *call, struct slice prefix,
     void (*on_entry)(void *visitor, const struct tcp_entry *entry),
     void *visitor, bool *is_end, struct error *err) MUST_CHECK;
 

@@ -176,6 +176,7 @@ resp_run_hincrbyfloat(struct resp_call *call)
 }
 
 const struct type_resp hash_resp = {
+    .read_all = {"hgetall"},
     .encoding = "hashtable",
     .compact_encoding = "listpack",
     .compact_count_max = 512,

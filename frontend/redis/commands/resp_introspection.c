@@ -212,7 +212,7 @@ write_key_specs(struct resp_call *call, const struct resp_command *row)
 	int first = row->first_key;
 	int last = row->last_key < 0 ? row->last_key : row->last_key - first;
 
-	if (uses == 0) {
+	if (uses == 0 || (uses & USE_PREFIX) != 0) {
 		resp_write_set(call->out, resp_protocol(call), 0);
 		return;
 	}
@@ -424,7 +424,8 @@ resp_run_command_getkeys(struct resp_call *call)
 	row = resp_command_of(named.arguments, named.count);
 	if (row == NULL || resp_is_unnamed(row, named.count))
 		return resp_refuse(&named, "ERR Invalid command specified");
-	if (row->uses == 0 || row->uses == USE_NOT_KEY)
+	if (row->uses == 0 || row->uses == USE_NOT_KEY ||
+	    (row->uses & USE_PREFIX) != 0)
 		return resp_refuse(
 		    &named, "ERR The command has no key arguments");
 	if (!resp_command_takes(row, named.count))

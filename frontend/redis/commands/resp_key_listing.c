@@ -110,8 +110,8 @@ resp_run_keys(struct resp_call *call)
 	if (!glob_is_allowed(pattern))
 		return resp_refuse(call, GLOB_ERROR_LIMIT);
 	task->is_started = true;
-	if (resp_scan_some(call, pattern, match_key, &matcher, &is_end, &err) !=
-	    STATUS_OK)
+	if (resp_scan_prefix(call, glob_prefix(pattern), match_key, &matcher,
+		&is_end, &err) != STATUS_OK)
 		return resp_reply_failure(call, &err);
 	bytes = buffer_size(&task->gathered);
 	if (bytes > RESP_REPLY_BYTES_MAX)

@@ -297,5 +297,6 @@ resp_run_rpoplpush(struct resp_call *call)
 }
 
 const struct type_resp list_resp = {
+    .read_all = {"lrange", "0", "-1"},
     .encoding = "quicklist",
 };

@@ -264,12 +264,11 @@ resp_run_exists(struct resp_call *call)
 }
 
 enum status
-resp_scan_some(struct resp_call *call, struct slice pattern,
+resp_scan_prefix(struct resp_call *call, struct slice prefix,
     void (*on_entry)(void *visitor, const struct tcp_entry *entry),
     void *visitor, bool *is_end, struct error *err)
 {
 	const struct tcp_store *store = call->store;
-	struct slice prefix = glob_prefix(pattern);
 	struct buffer start = call->task->resume;
 	struct buffer end = {0};
 	struct tcp_range range = {.database = call->database,

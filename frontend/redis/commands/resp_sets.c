@@ -135,6 +135,7 @@ is_integer(const struct element *element)
 }
 
 const struct type_resp set_resp = {
+    .read_all = {"smembers"},
     .encoding = "hashtable",
     .compact_encoding = "intset",
     .compact_count_max = 512,

@@ -369,5 +369,6 @@ resp_read_streams(struct resp_call *call)
 }
 
 const struct type_resp stream_resp = {
+    .read_all = {"xrange", "-", "+"},
     .encoding = "stream",
 };

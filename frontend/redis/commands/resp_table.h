@@ -128,6 +128,8 @@ enum resp_use {
 	USE_NOT_KEY = 1 << 9, /* not a key, but it has a hash slot */
 	/* A write, or WATCH, never creates it. COMMAND does not report this. */
 	USE_NO_CREATE = 1 << 10,
+	/* The command names no key, but uses all with argument 1 as prefix. */
+	USE_PREFIX = 1 << 15,
 	/* Nor these, whose options may need a worker: resp_conditional.h. */
 	USE_COMPARED = 1 << 14, /* by IFEQ or IFNE */
 	USE_COMBINED = 1 << 13, /* by the operator in argument 1 */

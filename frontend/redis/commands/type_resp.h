@@ -15,7 +15,11 @@
 #include "common/types/packed.h"
 #include "common/types/value_type.h"
 
+#define TYPE_READ_WORDS_MAX 4
+
 struct type_resp {
+	/* The command that reads a whole value, without its key: KV.LIST. */
+	const char *read_all[TYPE_READ_WORDS_MAX];
 	const char *encoding;
 	/* The encoding of small values; NULL if there is only one. */
 	const char *compact_encoding;

@@ -13,6 +13,7 @@
 
 struct bus_question;
 struct cursor_write;
+struct prefix_delete;
 struct script_call;
 struct resp_subscriber;
 struct tracker;
@@ -73,6 +74,7 @@ struct resp {
 	bool is_traceless; /* CLIENT NO-TOUCH */
 	struct bus_question *question; /* of the command at hand */
 	struct cursor_write *cursor_write; /* for which a SCAN waits */
+	struct prefix_delete *prefix_delete; /* a running KV.DELPREFIX */
 	struct resp_scripts scripts;
 	struct bus_question *feed; /* it monitors; NULL: it does not */
 	bool is_plain; /* by MONITOR, and is cut off if it reads too slowly */

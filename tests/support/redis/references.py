@@ -40,6 +40,8 @@ ROWS = [
     ("zrank zrevrank", r"|\S+ \S+ .+", REDIS_8),
     # It exists only at the Sentinel port.
     ("sentinel", ANY, ()),
+    # Only kvstore has these: tests/system/redis/test_prefix_commands.
+    ("kv.list kv.delprefix", ANY, ()),
     # Consumer groups
     ("xack xautoclaim xclaim xgroup xpending xreadgroup", ANY,
      DEBIAN + REDIS_8),
