@@ -39,22 +39,22 @@
 
 #define TICK_MS 1000
 
-/* What has begun to come when the idle are ended has so long to come whole. */
+/* After idle clients are closed, a partial request gets this long to arrive. */
 #define DRAIN_REST_MS 1000
 
-/* Connections by the operator's socket that there is always room for. */
+/* Connections on the operator's socket that are always accepted. */
 #define OPERATORS 8
 
 /* How often a front that drains checks whether it is done. */
 #define END_CHECK_MS 5
 
 /*
- * A spare worker takes connections when the others have so many each: from then
- * on waking one more process costs each request next to nothing.
+ * A spare worker accepts connections once the others have this many each. From
+ * then on, waking one more process costs each request almost nothing.
  */
 #define CONNECTIONS_BEFORE_SPARE 32u
 
-/* What is under way while all is well also waits; it needs some room. */
+/* Minimum for parked writes: normal in-flight writes also count against it. */
 #define PARK_BYTES_MIN (1u << 20)
 
 /* Requests and replies each have a reserve for those of up to about 1 MiB. */
@@ -80,7 +80,7 @@ limits_take(struct front *front)
 	uint64_t park_ms = number(settings, "park_timeout_ms");
 
 	front->limits = (struct front_limits){
-	    /* A server of the first release has but one. */
+	    /* A supervisor of the first release has only one database. */
 	    .databases = settings_has(settings, "databases")
 		? (unsigned)settings_u64(settings, "databases")
 		: 1,
@@ -206,7 +206,10 @@ leave_ms(void *context)
 	unsigned count = net_stream_count(front->net);
 	unsigned ms = connection_share_leave_ms(front->share, count);
 
-	/* Who would refuse it waits until those who leave it have woken. */
+	/*
+	 * A full worker would refuse the client, so it waits longer than the
+	 * others.
+	 */
 	return ms > 0 && count >= front->limits.connections_max
 	    ? 2 * CONNECTION_SHARE_LEAVE_MS_MAX
 	    : ms;
@@ -420,7 +423,9 @@ on_start(void *context, struct worker *worker, struct error *err)
 	    err, STATUS_INVALID, "no frontend has the role \"%s\"", name);
 }
 
-/* Answers what was asked, then tells the worker that it is done. */
+/*
+ * Starts draining: finishes pending requests, then reports the worker stopped.
+ */
 static void
 on_stop(void *context, struct worker *worker)
 {
@@ -433,7 +438,10 @@ on_stop(void *context, struct worker *worker)
 	on_end_check(front);
 }
 
-/* Whoever has been silent since STOP is ended, then whoever still is. */
+/*
+ * Closes idle sessions. The second call also closes those that still have an
+ * incomplete request.
+ */
 static void
 on_drain(void *context)
 {
@@ -470,7 +478,7 @@ on_pause_end(void *context)
 	front->pause = FRONT_PAUSES_NONE;
 	TAILQ_FOREACH(session, &front->sessions, link)
 		session_set_paused(session, false);
-	/* Those who wait for that are among those who wait for room. */
+	/* Paused sessions are woken with those that wait for room. */
 	front->needs_room = true;
 	session_on_room(front);
 }
@@ -605,7 +613,9 @@ on_tick(void *context)
 	if (client_limits_apply(&front->client_limits))
 		client_limits_sweep(
 		    &front->client_limits, loop_now_ns(front->loop));
-	/* Who waits for room hears of a store that takes nothing any more. */
+	/*
+	 * Sessions that wait for room must notice a store that refuses writes.
+	 */
 	session_on_room(front);
 	if (front->role->on_tick != NULL)
 		front->role->on_tick(front);

@@ -8,10 +8,10 @@
 #include "frontend/core/session/session.h"
 #include "frontend/write_client/write_client.h"
 
-/* More than the reply to a request has that is_certain. */
+/* Upper bound for the reply to a request with is_certain. */
 #define CERTAIN_REPLY_BYTES_MAX 4096
 
-/* What the permit names may have been applied since the last refresh. */
+/* The permit's index may have been applied since the last refresh. */
 static bool
 is_applied(const struct front *front, const struct read_permit *permit)
 {
@@ -93,10 +93,11 @@ session_lacks_majority(const struct session *session)
 }
 
 /*
- * Answers a read of keys that the batch says all about in which all writes
- * stand whose results are due, and which gathers more: it is of the moment at
- * which that takes effect. False where it has to wait: others may have changed
- * what is not there. (Replies that name sequences cannot be made yet.)
+ * Answers a read from the open batch, if that batch holds all the session's
+ * pending writes and determines the values of the keys. The read takes effect
+ * together with the batch. Returns false if it must wait, since other clients
+ * may change keys that the batch does not cover. Replies that include sequence
+ * numbers cannot be built yet.
  */
 static bool
 answer_from_writes(struct session *session, struct request *request)
@@ -123,8 +124,8 @@ answer_from_writes(struct session *session, struct request *request)
 }
 
 /*
- * Answers what needs nothing but its turn, which comes behind the results that
- * are due: what is queued for a transaction. False where it has to wait.
+ * Answers a request whose reply depends on no result, and only has to follow
+ * the pending ones, such as QUEUED in a MULTI. Returns false if it must wait.
  */
 static bool
 answer_certain(struct session *session, struct request *request)

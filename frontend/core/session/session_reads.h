@@ -14,20 +14,20 @@ struct request;
 struct session;
 
 /*
- * Has the reader show what this node has by now, for who looks at it to prepare
- * a write: it may be something else when that is applied.
+ * Refreshes the reader, for callers that read in order to prepare a write. The
+ * data may change again before that write is applied.
  */
 enum status session_refresh(struct front *front, struct error *err) MUST_CHECK;
 
 /*
- * Whether the store, which looks at old values to judge the groups of a write,
- * will find them in memory, and takes what there is of hashes and sets. False:
- * it is asked for.
+ * Returns true if the write can be sent now: the old values it depends on are
+ * in memory, and the collection format version is settled. Otherwise starts the
+ * prefetch or the version request, and returns false.
  */
 bool
 session_is_prepared(struct session *session, const struct request *request);
 
-/* Sees to it that the reader shows what the request must see. */
+/* Ensures that the reader is recent enough for the request. */
 enum read_verdict session_may_read(
     struct session *session, const struct request *request, struct error *err);
 
@@ -38,8 +38,8 @@ enum read_verdict session_may_read(
 bool session_lacks_majority(const struct session *session);
 
 /*
- * Answers a request while results of writes in front of it are due, and keeps
- * the reply until then. False where it has to wait, and runs anew.
+ * Answers a request while earlier writes are pending, and holds the reply until
+ * their results arrive. Returns false if the request must wait and run again.
  */
 bool session_answer_ahead(struct session *session, struct request *request);
 

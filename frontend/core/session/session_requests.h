@@ -32,29 +32,33 @@ session_slot_is_due(const struct session *session, uint32_t slot)
 void session_fill_slot(
     struct session *session, uint32_t slot, const struct write_result *result);
 
-/* The same for the oldest request in a batch: the write client's callback. */
+/*
+ * The write client's callback: fills the oldest slot, that of a batched write.
+ */
 void session_on_batch_result(
     struct write_waiter *waiter, const struct write_result *result);
 
-/* Makes a connection that was accepted a session. */
+/* Creates the session of an accepted connection. */
 void *session_accept(struct stream *stream, void *context);
-/* The same at the cluster port. */
+/* Like session_accept(), for the cluster port. */
 void *session_accept_cluster(struct stream *stream, void *context);
 void *session_accept_sentinel(struct stream *stream, void *context);
-/* The same, by the socket that only the node's own user can open. */
+/*
+ * Like session_accept(), for the socket that only the node's account can open.
+ */
 void *session_accept_operator(struct stream *stream, void *context);
 extern const struct stream_handlers session_handlers;
 
-/* One run for each session that is BUSY. */
+/* Runs each BUSY session once. */
 void session_on_busy(void *context);
 
 /*
- * Ends those that have to log in, and have not done so for STRANGER_MS. To be
- * called once a second where users log in.
+ * Closes the sessions that must log in, and have not done so within
+ * STRANGER_MS. Call once a second if login is required.
  */
 void session_end_strangers(struct front *front);
 
-/* Frees those whose clients have gone and whose results never come. */
+/* Frees all sessions at shutdown, including those with pending results. */
 void session_close_all(struct front *front);
 
 #endif

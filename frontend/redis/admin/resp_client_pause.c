@@ -1,6 +1,6 @@
 /*
- * The subcommands of CLIENT that hold clients back, and those about what this
- * server does with none of them: evict, track.
+ * CLIENT PAUSE and UNPAUSE, and NO-EVICT and NO-TOUCH, which have no effect on
+ * this server.
  */
 #include "frontend/redis/admin/resp_client_pause.h"
 
@@ -132,7 +132,7 @@ take_switch(struct resp_call *call, bool *is_on)
 	return ANSWER_REPLIED;
 }
 
-/* Nobody is evicted, and nothing is by how long it was not touched. */
+/* These only set a flag: no client is evicted, and no key by its idle time. */
 enum answer
 resp_run_client_no_evict(struct resp_call *call)
 {

@@ -1,4 +1,4 @@
-/* INFO: figures of the node, as text in sections. */
+/* INFO: the node's statistics, as text in sections. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/utsname.h>
@@ -19,12 +19,12 @@
 #include "frontend/write_client/write_client.h"
 #include "frontend/tcp/key_counter.h"
 
-/* Every client that connects may ask: so it counts no more than it must. */
+/* Any client may send INFO on connecting, so exact counting is bounded. */
 #define KEYS_EXACT_MAX 16384u
 
 #define NUMBER "%" PRIu64
 
-/* What a section is made of. */
+/* The state for writing the sections. */
 struct telling {
 	struct resp_call *call;
 	struct resp_figures *figures;
@@ -37,14 +37,14 @@ line(struct telling *telling, const char *name, uint64_t number)
 	buffer_printf(&telling->text, "%s:" NUMBER "\r\n", name, number);
 }
 
-/* What never is anything else here. */
+/* Appends lines whose values never change on this server. */
 static void
 fixed(struct telling *telling, const char *lines)
 {
 	buffer_append_slice(&telling->text, slice_of_string(lines));
 }
 
-/* A size, and the same for people. */
+/* Appends a size in bytes, and in human-readable form. */
 static void
 size_lines(struct telling *telling, const char *name, uint64_t bytes)
 {
@@ -127,7 +127,7 @@ tell_memory(struct telling *telling)
 	fixed(telling, "mem_allocator:libc\r\nactive_defrag_running:0\r\n");
 }
 
-/* What is acknowledged is on disk: nothing is ever left to be saved. */
+/* Acknowledged writes are on disk, so there are never unsaved changes. */
 static void
 tell_persistence(struct telling *telling)
 {
@@ -309,7 +309,7 @@ static const struct section {
 	const char *word;
 	const char *title;
 	void (*tell)(struct telling *telling);
-	bool is_detail; /* told only if it is named, or all is wanted */
+	bool is_detail; /* shown only if named, or with "all" */
 	enum section_ports ports;
 } sections[] = {
     {"server", "Server", tell_server, false, ALL_PORTS},
@@ -351,8 +351,8 @@ is_wanted(const struct resp_call *call, const struct section *section)
 }
 
 /*
- * Gathers the lines of databases that have keys; BUSY: it takes another run.
- * Where the store cannot be read, the rest is told all the same.
+ * Collects the lines of the databases that have keys. Returns BUSY if it needs
+ * another run. A database that cannot be read is left out.
  */
 static enum status
 count_databases(struct resp_call *call)

@@ -17,7 +17,7 @@
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/server/client_address.h"
 
-/* How often a node that takes all requests looks whether another one leads. */
+/* How often a node that serves all slots checks for another leader. */
 #define LOOK_MS 100
 
 #define REPORT_BYTES_MAX (1u << 18)
@@ -58,7 +58,7 @@ text(const json_t *object, const char *name)
 	return found != NULL ? found : "";
 }
 
-/* Who is away, or of a release that has no such port, is left out. */
+/* Skips members that are down, or whose release has no cluster port. */
 static void
 take_member(struct cluster_map *map, const json_t *report, const json_t *member)
 {
@@ -99,9 +99,9 @@ cluster_map_take(struct cluster_map *map, struct slice text_of_report)
 	size_t i;
 
 	/*
-	 * Where nobody is known to lead, this node takes all: a write waits
-	 * here for the next leader, while a client that is sent to and fro
-	 * gives up.
+	 * Without a known leader, this node serves all slots: a write waits
+	 * here for the next leader, while a client that is redirected back and
+	 * forth gives up.
 	 */
 	map->count = 1;
 	map->leader = 0;
@@ -142,8 +142,8 @@ const struct cluster_map_node *
 cluster_map_leader(struct cluster_map *map)
 {
 	/*
-	 * Who says that another node leads has to know it well: else, after a
-	 * change, two nodes might send a client to each other.
+	 * Redirect only by the latest report. Otherwise, after an election, two
+	 * nodes might redirect a client to each other.
 	 */
 	if (map->leader != 0 ||
 	    loop_now_ms(map->front->loop) >= map->looked_ms + LOOK_MS)

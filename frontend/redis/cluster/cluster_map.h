@@ -41,11 +41,11 @@ struct cluster_map_node {
 struct cluster_map {
 	struct cluster_map_node nodes[CLUSTER_MAP_NODES_MAX]; /* this first */
 	size_t count;
-	size_t leader; /* the place of the one that has the slots */
+	size_t leader; /* index of the node that owns the slots */
 	bool has_leader; /* a leader is reachable, whether listed or not */
 	uint64_t quorum_size;
 	uint64_t epoch; /* grows with each leader */
-	uint64_t sequence; /* up to which this node has the store */
+	uint64_t sequence; /* the last one applied on this node */
 	/* For cluster_map.c. */
 	const struct front *front;
 	const char *address_key;
@@ -65,12 +65,12 @@ cluster_map_create(const struct front *front, const char *address_key);
 /* NULL is allowed. */
 void cluster_map_close(struct cluster_map *map);
 
-/* Takes what the node's replicator reports: cluster_report.h. */
+/* Updates the map from the replicator's report: cluster_report.h. */
 void cluster_map_take(struct cluster_map *map, struct slice report);
 
 /*
- * The node that has all slots, as far as is known now; NULL: this one, also
- * where nobody is known to lead.
+ * Returns the node that owns all slots, as far as is known. Returns NULL if
+ * that is this node, or if no leader is known.
  */
 const struct cluster_map_node *cluster_map_leader(struct cluster_map *map);
 
@@ -84,7 +84,7 @@ void cluster_map_poll(struct cluster_map *map);
 void cluster_map_locate(const struct cluster_map *map,
     const struct session *session, struct cluster_map_node *node);
 
-/* Makes it current, with this node where the client has found it. */
+/* Updates the map, with this node at the address that the client used. */
 void
 cluster_map_refresh(struct cluster_map *map, const struct session *session);
 

@@ -34,7 +34,7 @@ is_for_leader(const struct resp *resp)
 	    (!client->is_readonly && !resp_reads_locally(resp));
 }
 
-/* Who may not do it is told so here, and not where the leader is. */
+/* Checks the ACL here, so that a denied command is not redirected first. */
 static bool
 is_allowed(struct resp *resp)
 {

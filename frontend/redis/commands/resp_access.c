@@ -11,7 +11,7 @@
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
-/* For those who may read or write a key. */
+/* Returns the key permissions that these uses require. */
 static unsigned
 rights_for(unsigned uses)
 {
@@ -20,7 +20,7 @@ rights_for(unsigned uses)
 								  : 0);
 }
 
-/* A number among the arguments; what is none the command will refuse. */
+/* Parses a database argument. The command itself refuses an invalid one. */
 static unsigned
 database_at(const struct resp_call *call, uint32_t index)
 {
@@ -66,7 +66,7 @@ may_list(const struct resp_call *call, const struct user *user)
 
 	if (!user_may_select(user, call->database))
 		return false;
-	/* One prefix holds the other where all its keys may be read. */
+	/* A readable prefix of the pattern's prefix covers all its keys. */
 	for (size_t i = 0; i < user->key_count; i++)
 		if (user->keys[i].is_prefix &&
 		    (user->keys[i].uses & KEY_READ) != 0 &&
@@ -91,7 +91,7 @@ check_prefix(
 	return is_allowed ? ACCESS_GRANTED : ACCESS_NO_KEY;
 }
 
-/* Those whose keys are not among their arguments. */
+/* Checks a command whose keys are not among its arguments. */
 static bool
 may_run_whole(const struct resp_call *call, const struct user *user)
 {
@@ -107,7 +107,7 @@ may_run_whole(const struct resp_call *call, const struct user *user)
 	    ((flags & CMD_ALL_DATABASES) == 0 || user->has_all_databases);
 }
 
-/* Whether a SORT looks at keys that its elements lead to: any, then. */
+/* Returns true if a SORT has BY or GET patterns, which can reach any key. */
 static bool
 has_patterns(const struct resp_call *call, const struct resp_command *command)
 {
@@ -171,7 +171,7 @@ judge_channels(
 	return ACCESS_GRANTED;
 }
 
-/* What is done with users nobody else sees: it takes no right to that. */
+/* The ACL commands are not required: other clients never see user changes. */
 static bool
 has_all_rights(const struct user *user)
 {
@@ -199,11 +199,11 @@ resp_access_judge(
 	unsigned number = resp_number(command);
 
 	*object = slice_of_string(command_set_name(number));
-	/* Who has to log in may do so whoever he is. */
+	/* Any user may run the commands that are needed to log in. */
 	if (!command_set_has(&user->commands, number))
 		return (command->flags & CMD_NO_AUTH) != 0 ? ACCESS_GRANTED
 							   : ACCESS_NO_COMMAND;
-	/* It shows what others do with any key. */
+	/* The command shows other clients' requests, on any key. */
 	if ((command->flags & CMD_SHOWS_ALL) != 0 && !has_all_rights(user))
 		return ACCESS_NO_COMMAND;
 	if ((command->flags & CMD_PUBSUB) != 0)

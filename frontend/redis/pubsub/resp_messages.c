@@ -15,12 +15,12 @@
 #include "frontend/redis/tracking/tracker.h"
 #include "frontend/redis/blocking/waiters.h"
 
-/* How long one may still hear what he may not any more. */
+/* How long a subscriber may still get messages after its ACL is revoked. */
 #define JUDGE_MS 100
 
 #define MESSAGES_LOST "messages from another worker or node were lost"
 
-/* Words that clients know the kinds by. */
+/* The names of the push messages for each kind of subscription. */
 static const struct {
 	const char *begins;
 	const char *ends;
@@ -51,7 +51,7 @@ is_connected(const struct resp_subscriber *subscriber)
 	return stream != NULL && !stream_is_ending(stream);
 }
 
-/* Whether he may still hear all to which he has subscribed. */
+/* Returns true if the subscriber's ACL still allows all its subscriptions. */
 static bool
 may_hear(struct resp_subscriber *subscriber)
 {
@@ -121,7 +121,7 @@ write_message(struct buffer *out, unsigned protocol, const struct topic *topic,
 	resp_write_bulk(out, message->text);
 }
 
-/* Tells all subscribers of a topic. */
+/* Sends a message to all subscribers of a topic. */
 static void
 tell_topic(struct resp_server *server, const struct topic *topic,
     const struct message *message)
@@ -307,7 +307,10 @@ resp_messages_settle(struct resp *resp)
 	buffer_clear(&subscriber->owed, 0);
 }
 
-/* How many clients of this node hear it, each as often as he hears it. */
+/*
+ * Returns the reply of PUBLISH: the matching subscriptions on this node. A
+ * client counts once for each of its subscriptions that match.
+ */
 static uint64_t
 count_receivers(const struct messages *messages, const struct message *message)
 {
@@ -348,7 +351,7 @@ resp_run_publish(struct resp_call *call)
 
 /* Subscribing */
 
-/* Says that it began or ended, and to how much he has subscribed now. */
+/* Writes a subscribe or unsubscribe reply, with the subscription count. */
 static void
 write_change(struct resp_call *call, enum subscription kind, bool begins,
     const struct slice *name)
@@ -371,7 +374,7 @@ write_change(struct resp_call *call, enum subscription kind, bool begins,
 		: counts[SUBSCRIPTION_CHANNEL] + counts[SUBSCRIPTION_PATTERN]);
 }
 
-/* Whether he has subscribed to something decides how he speaks. */
+/* Switches the client into or out of subscriber mode. */
 static void
 change_protocol(struct resp *resp)
 {
@@ -383,7 +386,10 @@ change_protocol(struct resp *resp)
 	resp_listen(resp);
 }
 
-/* All who have to know hear that it began or ended. */
+/*
+ * Accounts for a subscription that begins or ends: in the client's memory, in
+ * the routing of messages, and in keyspace notifications.
+ */
 static void
 tell_of_subscription(
     struct resp *resp, enum subscription kind, struct slice name, bool begins)
@@ -542,7 +548,7 @@ resp_messages_allow(struct resp_call *call)
 {
 	const struct resp_command *command = call->command;
 
-	/* By RESP2 a reply could not be told from a message. */
+	/* In RESP2 a reply would be indistinguishable from a message. */
 	if (call->session->is_resp3 ||
 	    (command->flags & CMD_WHILE_SUBSCRIBED) != 0)
 		return true;
@@ -556,7 +562,7 @@ resp_messages_allow(struct resp_call *call)
 	    command_set_name(resp_number(command)));
 }
 
-/* PUBSUB: what there is on all nodes */
+/* PUBSUB: the subscriptions of all nodes */
 
 /* Names that match, and have subscribers. */
 enum answer

@@ -1,13 +1,16 @@
 /*
- * resp_messages - PUBLISH, SUBSCRIBE and their like: who has subscribed is sent
- * what comes over frontend/core/messaging/messages.h.
+ * resp_messages - PUBLISH, SUBSCRIBE, and their pattern and shard variants.
+ * Published messages reach this worker through
+ * frontend/core/messaging/messages.h, and are pushed to the clients that have a
+ * matching subscription.
  *
- * Who has subscribed speaks by a table of functions of his own
- * (redis_listener_protocol), so that nobody else's requests are looked at.
+ * A subscribed client uses a separate protocol table (redis_listener_protocol),
+ * so the requests of other clients need no pub/sub checks.
  *
- * Limits     MESSAGE_BYTES_MAX, so that none is too much for who reads all.
- *            A subscriber that reads too slowly is disconnected: session.h has
- *            the limits. client_memory.h bounds subscriptions.
+ * Limits     MESSAGE_BYTES_MAX, so that no single message overflows the output
+ *            of a subscriber that keeps up. A subscriber that reads too slowly
+ *            is disconnected: session.h has the limits. client_memory.h bounds
+ *            subscriptions.
  */
 #ifndef FRONTEND_REDIS_PUBSUB_RESP_MESSAGES_H
 #define FRONTEND_REDIS_PUBSUB_RESP_MESSAGES_H
@@ -25,23 +28,26 @@ struct resp;
 struct resp_call;
 struct resp_subscriber;
 
-/* As messages_create() has it; the context is a struct resp_server. */
+/* The callback for messages_create(). The context is a struct resp_server. */
 void resp_on_message(void *context, const struct message *message);
 
-/* As notices_create() has it, with the same context. */
+/* The on_loss callback for notices_create(), with the same context. */
 void resp_on_event_loss(void *context, subscription_filter *is_affected);
 
 /* Sends a message to one subscriber, once for each matching subscription. */
 void resp_messages_send(
     struct resp_subscriber *subscriber, const struct message *message);
 
-/* Publishes what a script has, now that what it wrote has taken effect. */
+/* Publishes a script's message, after the script's writes have committed. */
 void resp_publish(struct resp *resp, const struct message *message);
 
-/* The client has the reply to his request: now come his own messages. */
+/*
+ * Call after the reply to a request: sends the messages that the client has
+ * published to its own subscriptions.
+ */
 void resp_messages_settle(struct resp *resp);
 
-/* Whether the command is one for who has subscribed; else that is written. */
+/* Returns true if a subscriber may run the command, or else writes an error. */
 bool resp_messages_allow(struct resp_call *call);
 
 /* How many names have subscribers: on this node, or on any. */

@@ -1,12 +1,12 @@
 /*
- * resp_server - what the clients of the Redis protocol that a worker has share:
- * counts, the slow log, and the way to the node's other workers.
+ * resp_server - the state that a worker's Redis clients share: statistics, the
+ * slow log, and requests to the node's other workers.
  *
- * Several workers may serve one port, and a client comes to any. So a command
- * that speaks of clients or requests gathers what each worker has to say
- * (frontend/core/bus.h), which one function writes on all of them.
+ * Several workers may serve one port, and a client connects to any of them. So
+ * a command about clients or requests gathers a partial answer from each worker
+ * (frontend/core/bus.h). The same function writes that part on all of them.
  *
- * Threads  All on the loop's thread.
+ * Threads    All on the loop's thread.
  */
 #ifndef FRONTEND_REDIS_SERVER_RESP_SERVER_H
 #define FRONTEND_REDIS_SERVER_RESP_SERVER_H
@@ -23,7 +23,7 @@
 #include "frontend/redis/server/resp_server_stats.h"
 #include "frontend/redis/server/slowlog.h"
 
-/* Numbers of worker N's clients begin behind N times so many. */
+/* The client IDs of worker N start after N times this number. */
 #define RESP_WORKER_NUMBERS 1000000000000u
 
 struct notices;
@@ -43,16 +43,16 @@ struct resp_server {
 	struct slowlog slowlog;
 	struct latency latency;
 	struct client_memory client_memory;
-	/* Each command is looked at: timed, or told to wait. */
+	/* Every command takes the slow path, to be timed or paused. */
 	bool is_watching;
-	/* Behind which client a long answer goes on; 0: it is whole. */
+	/* The client after which a long answer resumes; 0 if it is complete. */
 	uint64_t place;
 	struct buffer own; /* answer, in a MULTI */
 	/* For resp_messages.h: */
 	struct subscribers *subscribers;
 	struct subscribers *sentinel_subscribers; /* at the Sentinel port */
 	struct notices *notices;
-	struct resp *publisher; /* of the message at hand, if he is ours */
+	struct resp *publisher; /* of the current message, if it is local */
 };
 
 /* Makes a number of this worker one that no other worker of the node has. */
@@ -80,7 +80,7 @@ resp_count_error(struct resp_server *server, struct resp_stat *stat,
 	return true;
 }
 
-/* To be called when a reason to look at each command came or went. */
+/* Call when a reason for `is_watching` has appeared or disappeared. */
 void resp_server_watch(struct resp_server *server);
 
 struct resp_server *resp_server_of(const struct resp_call *call);
@@ -89,7 +89,7 @@ struct resp_server *resp_server_of(const struct resp_call *call);
 typedef void resp_part(struct resp_server *server,
     const struct slice *arguments, uint32_t count, struct buffer *out);
 
-/* A part by the word by which workers ask for it. */
+/* The parts, by the words that name them on the bus. */
 #define RESP_PARTS(PART)    \
 	PART(clients)       \
 	PART(kill)          \
@@ -111,15 +111,15 @@ RESP_PARTS(PART)
 #undef PART
 
 /*
- * Has every worker do its part. False while answers are due: the command then
- * returns ANSWER_WAITS and is run anew. In a MULTI, which cannot wait, there is
- * only this worker's. The answers, one behind the other, are borrowed until the
- * command has its reply.
+ * Runs `part` on every worker. Returns false while answers are pending: the
+ * command then returns ANSWER_WAITS, and runs again. A MULTI cannot wait, so it
+ * gets only this worker's answer. The concatenated answers are borrowed until
+ * the command has its reply.
  */
 bool resp_server_ask(struct resp_call *call, resp_part *part,
     const struct slice *arguments, uint32_t count, struct slice *answers);
 
-/* The same, where each of them has to hear it: what to return. */
+/* Like resp_server_ask(), for a broadcast. Returns the command's result. */
 enum answer resp_server_tell(struct resp_call *call, resp_part *part,
     const struct slice *arguments, uint32_t count);
 
