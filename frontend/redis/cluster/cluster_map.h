@@ -1,10 +1,10 @@
 /*
- * cluster_map - whom a client in Redis Cluster mode finds here: the nodes that
- * it can reach, and which of them has all slots.
+ * cluster_map - the topology shown to clients in Redis Cluster mode: the nodes
+ * that they can reach, and the one that owns all slots.
  *
- * In a cluster of one node that has them; else whoever leads, so that a write
- * takes no way through another node. The Sentinel port keeps such maps of other
- * ports.
+ * A single node owns the slots itself. Otherwise the leader does, so that
+ * writes need not be forwarded by another node. The Sentinel port keeps such
+ * maps of other ports.
  *
  * Ownership  The front is borrowed.
  * Threads    All on the loop's thread.
