@@ -55,7 +55,7 @@ struct node_status {
 	uint64_t lags_ms[CONFIGURATION_SERVERS_MAX];
 	struct log_limiter clock_limiter;
 	uint64_t leader; /* the last one that was known */
-	uint64_t led_ms; /* when a leader was last reachable, or the start */
+	uint64_t leaderless_ms; /* since when no leader is reachable, or 0 */
 	uint64_t reported_ms;
 	struct buffer report;
 };
@@ -147,7 +147,10 @@ measure_copy(const struct fetcher *fetcher)
 	metrics_set(METRIC_COPY_DONE_BYTES, 0, 0, copy.bytes_here);
 }
 
-/* A restart of the replicator does not end the isolation; a leader does. */
+/*
+ * A restart of the replicator does not end the isolation; a leader does. Time
+ * in which this process did not run does not count as time without a leader.
+ */
 static void
 publish_isolation(struct node_status *status, bool has_leader)
 {
@@ -155,9 +158,11 @@ publish_isolation(struct node_status *status, bool has_leader)
 	uint64_t now_ms = loop_now_ms(status->loop);
 
 	if (has_leader) {
-		status->led_ms = now_ms;
+		status->leaderless_ms = 0;
 		lease_page_set_isolated(parts->lease_page, false);
-	} else if (now_ms - status->led_ms >=
+	} else if (status->leaderless_ms == 0) {
+		status->leaderless_ms = now_ms;
+	} else if (now_ms - status->leaderless_ms >=
 	    ISOLATION_TIMEOUTS * parts->election_timeout_ms) {
 		lease_page_set_isolated(parts->lease_page, true);
 	}
@@ -244,7 +249,6 @@ node_status_create(struct loop *loop, const struct node_parts *parts)
 
 	status->loop = loop;
 	status->parts = *parts;
-	status->led_ms = loop_now_ms(loop);
 	status->clock_limiter.interval_ms = WARN_INTERVAL_MS;
 	status->timer = loop_timer_create(loop, on_timer, status);
 	loop_timer_start(status->timer, 0);

@@ -83,9 +83,12 @@ publish_master(struct sentinel *sentinel)
 		events->has_master = true;
 		events->master = map->nodes[map->leader];
 	}
-	if (!had_master)
+	if (!events->has_master)
 		return;
-	if (events->master.server_id != previous.server_id) {
+	if (!had_master) {
+		publish_event(
+		    sentinel, "+switch-master", format_switch, &events->master);
+	} else if (events->master.server_id != previous.server_id) {
 		publish_event(
 		    sentinel, "+switch-master", format_switch, &previous);
 		publish_event(sentinel, "+slave", format_replica, &previous);

@@ -3,7 +3,7 @@
  * Sentinel port, by comparing the cluster with its state at the previous call.
  *
  *     +sdown, -sdown   this node has lost the leader, or has found one again
- *     +switch-master   another node is the master
+ *     +switch-master   another node is the master, or the first one is known
  *     +slave           follows it, for the previous master
  *     +sentinel        another node's Sentinel port has become reachable
  *
