@@ -191,6 +191,7 @@ test-mixed: deps-upgrade ## test clusters that mix earlier releases with this on
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_table_format
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_scan
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_functions
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_field_expiry
 
 test-page: ## test the status page and watching in Chromium (installs it)
 	@./tests/support/deps.sh page

@@ -585,7 +585,7 @@ take(struct stream_applier *applier, const struct stream_command *command,
 	}
 	if (slice_is_word(name, "FUNCTION"))
 		return take_function(applier, command, err);
-	/* The node could expire a field whose deadline the source moves later. */
+	/* The node could expire a field that the source has extended. */
 	if (command_expires_fields(command->words, command->count))
 		return refuse_field_deadlines(applier, command, err);
 	return add_change(applier, command, err);

@@ -129,7 +129,7 @@ garbage_scan_refresh(
 		const struct control_expiry *expiry = &scan->expiry;
 
 		scan->expiry = control_monitor_read(scan->store, now_ms).expiry;
-		/* A hash of any sequence may have fields older than the leap. */
+		/* Even a newer hash may have fields from before the leap. */
 		out->cutoff_ms = expiry->expired_ms > expiry->held_ms
 		    ? expiry->expired_ms - expiry->held_ms
 		    : 0;

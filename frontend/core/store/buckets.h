@@ -33,7 +33,7 @@ struct buckets {
 	    bool *found, struct error *err);
 	/* Fields that have expired at this time are absent; 0: none is. */
 	uint64_t now_ms;
-	/* buckets_gather() returns a hash with deadlines as VALUE_TIMED_HASH. */
+	/* A hash with deadlines is gathered as a VALUE_TIMED_HASH. */
 	bool keeps_deadlines;
 };
 

@@ -216,7 +216,7 @@ resp_parse_hgetex(struct resp_call *call, struct field_options *out)
 		    !parse_choice(call, &i, &has_choice, &out->change))
 			return false;
 	}
-	/* Like HSET, HSETEX removes the deadlines unless it is told not to. */
+	/* Without an option, HSETEX removes the deadlines, as HSET does. */
 	if (sets && !has_choice)
 		out->change.flags = FIELD_PERSIST;
 	return out->first != 0 ||

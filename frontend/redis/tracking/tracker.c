@@ -497,7 +497,7 @@ tracker_forget(struct resp *resp)
 
 /*
  * Returns the time until a cached read of the key is stale; 0: never. A large
- * hash that awaits a RECLAIM does not know its next deadline, and is stale soon.
+ * hash that awaits a RECLAIM has no known next deadline, and is stale soon.
  */
 static uint64_t
 fresh_ms(const struct tcp_store *store, const struct tcp_entry *entry)

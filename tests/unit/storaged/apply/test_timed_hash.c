@@ -1,4 +1,4 @@
-/* Hashes with field deadlines: their stored bytes, and what time does to them. */
+/* Hashes with field deadlines: their stored bytes, expiry and reclaiming. */
 #include <stdio.h>
 
 #include "common/base/rng.h"
@@ -146,7 +146,7 @@ the_stored_bytes_never_change(void)
 	    slice_equal(stored_value(), BYTES("\x01\x02\x01\0010v\x01\0011v")));
 	CU_ASSERT_FALSE(is_scheduled(deadline_ms));
 
-	/* After the version and the seed: 500 fields, 2,890 bytes, 11 buckets. */
+	/* After version and seed: 500 fields, 2,890 bytes, 11 buckets. */
 	set_fields(2, 500, 0);
 	set_fields(7, 8, deadline_ms);
 	value = stored_value();
