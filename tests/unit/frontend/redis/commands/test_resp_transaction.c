@@ -201,7 +201,9 @@ static const char *const key_reads[] = {"GET a", "MGET b a none a b",
     "ZUNION 2 z s WITHSCORES", "ZINTER 2 z none", "ZDIFF 2 z s",
     "ZINTERCARD 2 z z", "SORT_RO l", "GEODIST z a b", "GEOHASH z a",
     "GEOPOS z a x", "GEOSEARCH z FROMMEMBER a BYRADIUS 1 km",
-    "GEORADIUS_RO z 1 1 1 km", "GEORADIUSBYMEMBER_RO z a 1 km"};
+    "GEORADIUS_RO z 1 1 1 km", "GEORADIUSBYMEMBER_RO z a 1 km",
+    "HTTL h FIELDS 2 f x", "HPTTL h FIELDS 1 f", "HEXPIRETIME h FIELDS 1 g",
+    "HPEXPIRETIME none FIELDS 1 f"};
 
 /* The same where the value has another type. */
 static const char *const reads_of_others[] = {"GET h", "MGET a h", "TYPE h",
