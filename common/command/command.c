@@ -169,6 +169,8 @@ keys_are_valid(struct slice list, int64_t combination)
 }
 
 _Static_assert(ELEMENTS_RULES_MAX == 3 &&
+	ELEMENTS_GROUPS >> ELEMENTS_RULES_BITS ==
+	    FEATURE_GROUPS >> NUMBERED_FEATURE_COUNT &&
 	ELEMENTS_FIELD_EXPIRY >> ELEMENTS_RULES_BITS ==
 	    FEATURE_FIELD_EXPIRY >> NUMBERED_FEATURE_COUNT,
     "a change to collections needs a feature: features_of_delta()");

@@ -13,6 +13,7 @@
 #include "common/types/members.h"
 #include "common/types/ordered_change.h"
 #include "common/types/packed.h"
+#include "common/types/tree_record.h"
 #include "common/types/type_encoding.h"
 
 /*
@@ -68,6 +69,7 @@ order_take(struct slice mutation, struct order *out)
 	out->form = has_values(out->op) ? out->type : VALUE_SET;
 	out->elements = mutation;
 	return LIKELY(out->op < ELEMENTS_SET_FIELDS) ||
+	    value_type_is_ordered(out->type) ||
 	    bytes_take(&out->elements, FIELD_HEADER_BYTES, &mutation);
 }
 
@@ -138,6 +140,13 @@ elements_begin_value(
 		    mutation, goes_on ? ELEMENTS_PUT : ELEMENTS_REPLACE, type);
 }
 
+void
+elements_begin_records(struct buffer *mutation, enum value_type type)
+{
+	ordered_begin(mutation,
+	    &(struct ordered_change){.type = type, .op = ORDERED_LOAD});
+}
+
 bool
 elements_go_on(struct slice mutation)
 {
@@ -145,9 +154,10 @@ elements_go_on(struct slice mutation)
 	struct ordered_change next = next_part(type);
 	struct ordered_change change;
 
-	/* The last part restores the trailer. */
+	/* The last parts restore the records and the trailer. */
 	if (type_layout(type)->has_trailer &&
-	    elements_list_op(mutation) == (enum elements_op)ORDERED_SET)
+	    (elements_list_op(mutation) == (enum elements_op)ORDERED_SET ||
+		elements_list_op(mutation) == (enum elements_op)ORDERED_LOAD))
 		return true;
 	return value_type_is_ordered(type)
 	    ? ordered_open(mutation, &change) && change.op == next.op &&
@@ -331,6 +341,18 @@ elements_drain(struct slice mutation)
 	return op_of(mutation)->drains;
 }
 
+static unsigned
+features_of(struct slice mutation)
+{
+	enum value_type type = elements_list_type(mutation);
+
+	return elements_list_op(mutation) == ELEMENTS_REPLACE &&
+		type_layout(type)->has_records &&
+		tree_record_count(type, elements_named(mutation).elements) > 0
+	    ? ELEMENTS_GROUPS
+	    : op_of(mutation)->features;
+}
+
 unsigned
 elements_rules(struct slice mutation)
 {
@@ -338,7 +360,7 @@ elements_rules(struct slice mutation)
 		elements_list_op(mutation) <= ELEMENTS_COLLECT &&
 		mutation.size <= OLDER_ELEMENT_BYTES_MAX
 	    ? ELEMENTS_RULES
-	    : ORDERED_RULES | op_of(mutation)->features;
+	    : ORDERED_RULES | features_of(mutation);
 }
 
 enum elements_op

@@ -40,6 +40,7 @@
  */
 #define ELEMENTS_RULES_BITS 2
 #define ELEMENTS_FIELD_EXPIRY (1u << ELEMENTS_RULES_BITS)
+#define ELEMENTS_GROUPS (2u << ELEMENTS_RULES_BITS)
 
 /*
  * The size of a mutation is limited, because one thread applies those of all
@@ -140,6 +141,9 @@ uint32_t elements_popped(struct slice mutation, uint64_t *random);
  */
 void elements_begin_value(
     struct buffer *mutation, enum value_type type, bool goes_on);
+
+/* Begins a mutation that appends records (tree_record.h) to a value. */
+void elements_begin_records(struct buffer *mutation, enum value_type type);
 
 /* Returns true if the mutation continues a value in that way. */
 bool elements_go_on(struct slice mutation);

@@ -10,6 +10,7 @@
 #define HEAD_TYPE VALUE_HEAD_TYPE
 #define HEAD_FORM 0x20u
 #define HEAD_FORM_ENDS 0x60u /* a list with its ends in the metadata */
+#define HEAD_FORM_RECORDS 0x80u /* a stream that has had consumer groups */
 
 /* The first byte of a key. */
 #define KEY_DUE 0
@@ -37,13 +38,27 @@ take_ends(struct slice *value, struct large *out)
 	    (out->level > 0 || out->first.count + out->last.count == 0);
 }
 
+static bool
+has_ends(uint8_t head)
+{
+	return (head & ~HEAD_TYPE) == HEAD_FORM_ENDS &&
+	    type_layout((enum value_type)(head & HEAD_TYPE))->has_ends;
+}
+
+static bool
+has_records(uint8_t head)
+{
+	return head == (HEAD_FORM_RECORDS | VALUE_STREAM);
+}
+
 /* Decodes the fields of a tree, which follow the common ones. */
 static bool
-take_tree(struct slice *value, bool with_ends, struct large *out)
+take_tree(struct slice *value, uint8_t head, struct large *out)
 {
 	struct list_past *past = &out->past;
 	uint64_t level;
 
+	out->has_records = has_records(head);
 	if (!varint_take(value, &out->due_ms) ||
 	    !varint_take(value, &out->next) || !varint_take(value, &level) ||
 	    level > UINT32_MAX)
@@ -54,7 +69,10 @@ take_tree(struct slice *value, bool with_ends, struct large *out)
 		    !varint_take(value, &past->popped_left) ||
 		    !varint_take(value, &past->pushed_right) ||
 		    !varint_take(value, &past->middle))) ||
-	    (with_ends && !take_ends(value, out)))
+	    (has_ends(head) && !take_ends(value, out)) ||
+	    (out->has_records &&
+		(!varint_take(value, &out->record_count) ||
+		    out->record_count >= out->count)))
 		return false;
 	out->root = *value;
 	value->size = 0;
@@ -86,16 +104,10 @@ take_deadlines(struct slice value, struct large *out)
 }
 
 static bool
-has_ends(uint8_t head)
-{
-	return (head & ~HEAD_TYPE) == HEAD_FORM_ENDS &&
-	    type_layout((enum value_type)(head & HEAD_TYPE))->has_ends;
-}
-
-static bool
 is_head(uint8_t head)
 {
-	return (head & ~HEAD_TYPE) == HEAD_FORM || has_ends(head);
+	return (head & ~HEAD_TYPE) == HEAD_FORM || has_ends(head) ||
+	    has_records(head);
 }
 
 uint64_t
@@ -127,7 +139,7 @@ large_open(struct slice value, struct large *out)
 	    !varint_take(&value, &out->bytes) ||
 	    (large_has_buckets(out->type) && !varint_take(&value, &buckets)) ||
 	    (value_type_is_ordered(out->type) &&
-		!take_tree(&value, has_ends(head), out)) ||
+		!take_tree(&value, head, out)) ||
 	    ((value.size > 0 || out->type == VALUE_TIMED_HASH) &&
 		!take_deadlines(value, out)))
 		return false;
@@ -169,6 +181,8 @@ store_tree(uint8_t *bytes, const struct large *large)
 		size += varint_store(bytes + size, past->middle);
 		size += store_ends(bytes + size, large);
 	}
+	if (large->has_records)
+		size += varint_store(bytes + size, large->record_count);
 	memcpy(bytes + size, large->root.data, large->root.size);
 	return size + large->root.size;
 }
@@ -202,6 +216,7 @@ large_head(const struct large *large, uint8_t *bytes)
 
 	bytes[0] =
 	    (uint8_t)((type_layout(large->type)->has_ends ? HEAD_FORM_ENDS
+			      : large->has_records        ? HEAD_FORM_RECORDS
 							  : HEAD_FORM) |
 		large->type);
 	u64_store(bytes + size, large->version);
@@ -233,6 +248,8 @@ large_tree(const struct large *large, const struct tree_nodes *nodes)
 	    .root = large->root,
 	    .first = large->first,
 	    .last = large->last,
+	    .record_count = large->record_count,
+	    .has_records = large->has_records,
 	    .nodes = nodes};
 }
 

@@ -66,6 +66,8 @@ struct large {
 	/* Types with a tree: */
 	uint64_t next; /* struct tree */
 	uint32_t level;
+	uint64_t record_count; /* struct tree */
+	bool has_records;
 	struct slice root; /* borrowed from the value, as are the ends */
 	struct tree_end first; /* of a list */
 	struct tree_end last;

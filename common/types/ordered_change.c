@@ -90,7 +90,9 @@ bool
 ordered_adds(const struct ordered_change *change)
 {
 	return change->op == ORDERED_PUT || change->op == ORDERED_SET ||
-	    change->op == ORDERED_INSERT || change->op == ORDERED_REPLACE;
+	    change->op == ORDERED_INSERT || change->op == ORDERED_REPLACE ||
+	    change->op == ORDERED_LOAD ||
+	    (change->op == ORDERED_GROUP && change->flags == 0);
 }
 
 bool

@@ -39,6 +39,18 @@ enum ordered_op {
 	ORDERED_READ = 7,
 	/* Replaces the value by these elements. */
 	ORDERED_REPLACE = 8,
+	/* Consumer groups: group_change.h. XGROUP CREATE, SETID and DESTROY. */
+	ORDERED_GROUP = 10,
+	/* Creates or deletes a consumer. */
+	ORDERED_CONSUMER = 11,
+	/* XREADGROUP, XCLAIM and XAUTOCLAIM. */
+	ORDERED_DELIVER = 12,
+	/* XACK, and the first half of XACKDEL and XDELEX. */
+	ORDERED_ACK = 13,
+	/* Their second half: deletes the entries that the first has chosen. */
+	ORDERED_DELETE_ACKED = 14,
+	/* Stores records (tree_record.h), for a value that is sent in parts. */
+	ORDERED_LOAD = 15,
 };
 
 /* Flags of a TAKE from a list or a sorted set. */

@@ -4,7 +4,8 @@
  * A stream is a tree (tree.h) keyed by entry id. Each entry is an element: the
  * big-endian id, and the length-prefixed fields and values. The last element is
  * the trailer (the mark, in FORMAT.md), which holds the metadata that XSETID
- * sets. It is always present, so a stream without entries still exists.
+ * sets. It is always present, so a stream without entries still exists. The
+ * records of consumer groups are between the two: stream_groups.h.
  *
  * Bytes: FORMAT.md, "Streams".
  *
@@ -69,11 +70,13 @@ enum status stream_state_find(const struct tree *tree, struct stream_state *out,
 /* Returns the encoded size of the trailer. */
 size_t stream_state_size(const struct stream_state *state);
 
-/* Returns the number of entries, without the trailer. */
+/* Returns the number of entries, without the records and the trailer. */
 static inline uint64_t
 stream_count(const struct tree *tree)
 {
-	return tree->count == 0 ? 0 : tree->count - 1;
+	return tree->count <= tree->record_count
+	    ? 0
+	    : tree->count - tree->record_count - 1;
 }
 
 /* How many entries come before an id. */
@@ -86,7 +89,7 @@ bool stream_text_take(struct slice *fields, struct slice *out);
 /* Returns the number of fields of an entry; 0 if they are malformed. */
 uint32_t stream_field_count(struct slice fields);
 
-/* Checks encoded elements: ascending ids, followed by a trailer. */
+/* Checks encoded elements: ascending ids, ascending records, a trailer. */
 bool stream_is_valid(struct slice row);
 
 #endif

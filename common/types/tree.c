@@ -16,8 +16,12 @@
 struct tree
 tree_of_packed(const struct packed *packed)
 {
+	uint64_t records = tree_record_count(packed->type, packed->elements);
+
 	return (struct tree){.type = packed->type,
 	    .count = packed->count,
+	    .record_count = records,
+	    .has_records = records > 0,
 	    .root = packed->elements};
 }
 
@@ -40,6 +44,10 @@ has_element_keys(enum value_type type)
 size_t
 tree_child_size(enum value_type type, const struct tree_child *child)
 {
+	size_t size = child->bound.value.size;
+
+	if (element_is_record(type, &child->bound))
+		return TREE_CHILD_BYTES + varint_size(size) + size;
 	return TREE_CHILD_BYTES +
 	    (has_element_keys(type) ? element_size(type, &child->bound)
 				    : child->bound.member.size);
@@ -49,11 +57,20 @@ size_t
 tree_child_store(
     uint8_t *bytes, enum value_type type, const struct tree_child *child)
 {
+	bool is_record = element_is_record(type, &child->bound);
 	struct slice id = child->bound.member;
 
-	u32_store(bytes, child->number);
+	u32_store(
+	    bytes, child->number | (is_record ? TREE_CHILD_IS_RECORD : 0));
 	u32_store(bytes + sizeof(uint32_t), (uint32_t)child->count);
 	bytes += TREE_CHILD_BYTES;
+	if (is_record) {
+		struct slice key = child->bound.value;
+
+		memcpy(
+		    bytes + varint_store(bytes, key.size), key.data, key.size);
+		return tree_child_size(type, child);
+	}
 	if (has_element_keys(type))
 		return TREE_CHILD_BYTES +
 		    element_store(bytes, type, &child->bound);
@@ -184,6 +201,60 @@ tree_find(const struct tree *tree, const struct tree_target *target,
 	return STATUS_OK;
 }
 
+/* Entries, and their separator keys, are before every record. */
+static inline int
+compare_to_key(const struct element *element, struct slice key, bool is_prefix)
+{
+	struct slice payload;
+	struct slice own;
+
+	if (!tree_is_record(element))
+		return -1;
+	own = tree_record_key(element, &payload);
+	return is_prefix && slice_starts_with(own, key)
+	    ? -1
+	    : slice_compare(own, key);
+}
+
+enum status
+tree_find_record(const struct tree *tree, struct slice key, bool is_prefix,
+    struct record_position *out, struct error *err)
+{
+	struct slice row = tree->root;
+
+	*out = (struct record_position){0};
+	for (uint32_t level = tree->level; level > 0; level--) {
+		struct tree_child child;
+		struct tree_child next;
+
+		if (!tree_child_take(&row, VALUE_STREAM, &child))
+			return fail(err);
+		while (row.size > 0) {
+			if (!tree_child_take(&row, VALUE_STREAM, &next))
+				return fail(err);
+			if (compare_to_key(&next.bound, key, is_prefix) > 0)
+				break;
+			out->first += child.count;
+			child.number = next.number;
+			child.count = next.count;
+		}
+		if (open_child(tree, &child, level - 1, &row, err) != STATUS_OK)
+			return err->code;
+	}
+	for (out->rank = out->first;
+	     row.size > 0 && out->rank + 1 < tree->count; out->rank++) {
+		int order;
+
+		if (!element_take(&row, VALUE_STREAM, &out->record))
+			return fail(err);
+		order = compare_to_key(&out->record, key, is_prefix);
+		out->is_found = order == 0;
+		if (order >= 0)
+			break;
+	}
+	return out->rank < tree->count ? STATUS_OK : fail(err);
+}
+
 /*
  * Skips directly to the last child, if all children have the same size. The
  * last element is the one that is read most often.
@@ -226,7 +297,7 @@ find_leaf(const struct tree *tree, struct slice *row, uint64_t *rank,
 	struct tree_end leaf;
 
 	if (*rank + 1 == tree_inner_count(tree) && tree->level > 0 &&
-	    !has_element_keys(tree->type)) {
+	    !has_element_keys(tree->type) && !tree->has_records) {
 		if (tree_outer_leaf(tree, true, &leaf, err) != STATUS_OK)
 			return err->code;
 		*row = leaf.row;

@@ -25,6 +25,7 @@
 #include "common/base/status.h"
 #include "common/codec/integer.h"
 #include "common/types/packed.h"
+#include "common/types/tree_record.h"
 #include "common/types/value_type.h"
 
 /* The storage of all nodes except the root, by node number. */
@@ -56,6 +57,8 @@ struct tree {
 	struct slice root; /* encoded elements or children */
 	struct tree_end first; /* both ends are empty at level 0 */
 	struct tree_end last;
+	uint64_t record_count; /* of the elements: tree_record.h */
+	bool has_records; /* now or earlier, so separator keys may be records */
 	const struct tree_nodes *nodes;
 };
 
@@ -83,6 +86,20 @@ struct tree_place {
 
 enum status tree_find(const struct tree *tree, const struct tree_target *target,
     struct tree_place *out, struct error *err) MUST_CHECK;
+
+struct record_position {
+	uint64_t rank; /* of the first record that is not before the key */
+	uint64_t first; /* the rank of the first element of the key's leaf */
+	bool is_found;
+	struct element record; /* if found */
+};
+
+/*
+ * Finds the key of a record in a stream that exists. With `is_prefix`,
+ * finds the position after all records whose keys begin with it.
+ */
+enum status tree_find_record(const struct tree *tree, struct slice key,
+    bool is_prefix, struct record_position *out, struct error *err) MUST_CHECK;
 
 /* Finds an element by its rank, which is below the tree's count. */
 enum status tree_at(const struct tree *tree, uint64_t rank, struct element *out,
@@ -132,6 +149,22 @@ struct tree_child {
 /* The fixed-size fields of a child, which precede its key. */
 #define TREE_CHILD_BYTES 8u
 
+/* Set in the stored number of a child whose separator key is a record. */
+#define TREE_CHILD_IS_RECORD ((uint32_t)1 << 31)
+
+/* Decodes and consumes the key of such a child, and clears that bit. */
+static inline bool
+tree_child_take_record(struct slice *rest, struct tree_child *child)
+{
+	uint64_t size;
+
+	child->number &= ~TREE_CHILD_IS_RECORD;
+	child->bound.member = slice_of(tree_record_member, STREAM_ID_BYTES);
+	return varint_take(rest, &size) &&
+	    bytes_take(rest, size, &child->bound.value) &&
+	    tree_is_record(&child->bound);
+}
+
 /* Decodes and consumes the first child; false if there is none. */
 static inline bool
 tree_child_take(
@@ -147,8 +180,12 @@ tree_child_take(
 	out->bound = (struct element){0};
 	rest.data += TREE_CHILD_BYTES;
 	rest.size -= TREE_CHILD_BYTES;
-	if (out->number >= TREE_NODES_MAX ||
-	    (layout->tree_key == TREE_KEY_MEMBER &&
+	if (out->number >= TREE_NODES_MAX) {
+		*children = rest;
+		return layout->has_records &&
+		    tree_child_take_record(children, out);
+	}
+	if ((layout->tree_key == TREE_KEY_MEMBER &&
 		!bytes_take(&rest, layout->member_bytes, &out->bound.member)) ||
 	    (layout->tree_key == TREE_KEY_ELEMENT &&
 		!element_take(&rest, type, &out->bound)))

@@ -40,6 +40,7 @@ struct mutation_op {
 	bool is_splittable;
 	/* Consumers remove items with it: common/command/growth.h. */
 	bool drains;
+	bool is_silent; /* it has no keyspace event */
 	/* Only the server's own workers may send it. */
 	bool is_internal;
 	/* The format features that it needs, as elements_rules() has them. */
@@ -81,6 +82,12 @@ struct type_encoding {
 	/* Encodes the mutation that gives a value this trailer. */
 	void (*restore_trailer)(
 	    const struct element *trailer, struct buffer *mutation);
+
+	/*
+	 * Types with records: appends a consistent set of records, made from
+	 * those that are left among `elements`.
+	 */
+	void (*repair_records)(struct slice elements, struct buffer *out);
 };
 
 #define TYPE(type, name) extern const struct type_encoding name##_encoding;

@@ -2,6 +2,8 @@
 
 #include "common/base/check.h"
 #include "common/types/elements.h"
+#include "common/types/ordered_change.h"
+#include "common/types/tree_record.h"
 #include "common/types/type_encoding.h"
 
 #define TRAILER_BYTES_MAX 80u
@@ -47,22 +49,31 @@ value_parts_init_chunk(struct value_parts *parts, struct packed chunk,
 	find_end(parts, is_last);
 }
 
-/* Adds elements up to the limit. The first may exceed it if `may_be_large`. */
+/*
+ * Adds elements up to the limit. The first may exceed it if `may_be_large`.
+ * Only a REPLACE can have both records and other elements.
+ */
 static void
 add_elements(struct value_parts *parts, size_t bytes_max, bool may_be_large,
     struct buffer *mutation)
 {
+	bool takes_records =
+	    (int)elements_list_op(buffer_slice(mutation)) != ORDERED_PUT;
 	struct packed next = parts->rest;
 	struct element element;
 
 	for (; packed_next(&next, &element); may_be_large = false) {
+		bool is_record = element_is_record(next.type, &element);
 		size_t size =
 		    buffer_size(mutation) + element_size(next.type, &element);
 
-		if (size > bytes_max && !may_be_large)
+		if ((size > bytes_max && !may_be_large) ||
+		    (is_record && !takes_records))
 			return;
 		elements_add(mutation, element.member, element.value);
 		parts->rest = next;
+		if (is_record)
+			continue;
 		parts->last = element;
 		parts->count++;
 	}
@@ -118,6 +129,18 @@ encode_trailer(struct value_parts *parts, struct buffer *mutation)
 	parts->is_over = true;
 }
 
+static void
+begin_next(const struct value_parts *parts, struct buffer *mutation)
+{
+	struct packed rest = parts->rest;
+	struct element next;
+
+	if (packed_next(&rest, &next) && element_is_record(rest.type, &next))
+		elements_begin_records(mutation, rest.type);
+	else
+		elements_begin_value(mutation, rest.type, true);
+}
+
 bool
 value_parts_next(struct value_parts *parts, struct buffer *mutation)
 {
@@ -127,7 +150,7 @@ value_parts_next(struct value_parts *parts, struct buffer *mutation)
 		parts->is_begun = true;
 		encode_first(parts, mutation);
 	} else if (parts->rest.elements.size > 0) {
-		elements_begin_value(mutation, parts->rest.type, true);
+		begin_next(parts, mutation);
 		add_elements(parts, parts->bytes_max, true, mutation);
 		parts->is_over = parts->rest.elements.size == 0 &&
 		    !must_restore_trailer(parts);

@@ -71,6 +71,8 @@ struct type_layout {
 	bool has_ends;
 	/* The last element is metadata, and is hidden from clients. */
 	bool has_trailer;
+	/* Hidden elements may precede the trailer: tree_record.h. */
+	bool has_records;
 	/* Elements are appended, so repeating a write is not idempotent. */
 	bool is_sequence;
 };
@@ -100,6 +102,7 @@ type_layout(enum value_type type)
 		.has_tree = true,
 		.tree_key = TREE_KEY_MEMBER,
 		.has_trailer = true,
+		.has_records = true,
 		.is_sequence = true},
 	    [VALUE_TIMED_HASH] = {.name = "hash",
 		.has_value_size = true,

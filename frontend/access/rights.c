@@ -71,7 +71,7 @@ ordered_uses(enum value_type type, enum ordered_op op, uint32_t flags)
 {
 	if (op == ORDERED_READ)
 		return KEY_READ;
-	return op == ORDERED_TAKE ||
+	return op == ORDERED_TAKE || op == ORDERED_DELIVER ||
 		(type == VALUE_SORTED_SET && op == ORDERED_PUT &&
 		    (flags & ZSET_ADD) != 0)
 	    ? KEY_READ | KEY_WRITE

@@ -104,6 +104,8 @@ key_range_share(const struct key_range *range, const struct slice *words,
 		     i += (size_t)row->step)
 			count_key(&tally, words[i]);
 	}
+	if (count > 2 && slice_is_word(words[0], "XGROUP"))
+		count_key(&tally, words[2]);
 	count_others(&tally, words, count);
 	if (tally.outside == 0)
 		return KEYS_ALL;

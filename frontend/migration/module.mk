@@ -14,6 +14,7 @@ $(call library,frontend/migration,\
     redis_client.c\
     redis_export.c\
     redis_export_copy.c\
+    redis_export_groups.c\
     redis_export_large.c\
     redis_export_place.c\
     redis_reply.c\

@@ -12,6 +12,7 @@
 #include "common/codec/decimal.h"
 #include "frontend/migration/node_link.h"
 #include "frontend/migration/redis_client.h"
+#include "frontend/migration/redis_export_groups.h"
 #include "frontend/migration/redis_export_private.h"
 
 /* So many elements of any size are one reply of the node. */
@@ -246,7 +247,9 @@ finish(struct redis_export *export, struct error *err)
 		export->figures.deleted++;
 		return STATUS_OK;
 	}
-	if (large->way->is_stream && put_last_id(export, err) != STATUS_OK)
+	if (large->way->is_stream &&
+	    (put_last_id(export, err) != STATUS_OK ||
+		redis_export_groups(export, part_key(), err) != STATUS_OK))
 		return err->code;
 	redis_target_do(export->target, target_database(export), rename, 3);
 	redis_client_send_on(large->node, large->key.key, "PEXPIRETIME @");

@@ -7,6 +7,7 @@ $(call library,frontend/redis,\
     admin/resp_server_admin.c admin/resp_slowlog.c \
     blocking/resp_blocking.c blocking/returns.c blocking/wait_table.c \
     blocking/wait_turns.c blocking/waiter_news.c blocking/waiter_takes.c \
+    blocking/waiter_groups.c \
     blocking/waiters.c blocking/wakeup_barrier.c \
     bulk/collection_view.c bulk/recipe.c bulk/recipe_steps.c \
     bulk/set_algebra.c bulk/staged_value.c \
@@ -24,6 +25,8 @@ $(call library,frontend/redis,\
     commands/resp_elements.c commands/resp_queue.c commands/resp_results.c \
     commands/resp_geo.c commands/resp_geo_search.c \
     commands/resp_field_options.c commands/resp_fields.c \
+    commands/resp_group_reads.c commands/resp_group_writes.c \
+    commands/resp_groups.c \
     commands/resp_hashes.c commands/resp_hyperloglog.c \
     commands/resp_introspection.c commands/resp_list_search.c \
     commands/resp_lists.c commands/resp_ordered.c commands/resp_reads.c \

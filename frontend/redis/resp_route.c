@@ -7,6 +7,7 @@
 #include "frontend/redis/commands/resp_bulk.h"
 #include "frontend/redis/commands/resp_conditional.h"
 #include "frontend/redis/commands/resp_prefix.h"
+#include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/resp_exec.h"
 #include "frontend/redis/resp_prefix_delete.h"
@@ -15,6 +16,18 @@
 #include "frontend/tcp/tcp_ahead.h"
 
 /* Choosing the route */
+
+/* XREADGROUP without BLOCK is an ordinary write, which can be pipelined. */
+static bool
+lacks_block_option(const struct resp_call *call)
+{
+	if (!resp_has_stream_keys(call->command))
+		return false;
+	for (uint32_t i = 1; i < call->count; i++)
+		if (resp_is_word(call->arguments[i], "block"))
+			return false;
+	return true;
+}
 
 /* Returns true if the command is about to register as a blocked client. */
 static inline bool
@@ -28,7 +41,9 @@ may_block(struct resp *resp, const struct request *request)
 	found_nothing = resp->will_wait && request->class == REQUEST_WRITE;
 	resp->will_wait = false;
 	return !resp->is_in_multi &&
-	    (command->route == ROUTE_WRITE || found_nothing);
+	    ((command->route == ROUTE_WRITE &&
+		 !lacks_block_option(&resp->call)) ||
+		found_nothing);
 }
 
 /* Returns true if a script worker can run the request outside a MULTI. */

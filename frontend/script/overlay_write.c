@@ -219,6 +219,12 @@ add_mutation_traits(struct group_traits *traits, struct slice mutation)
 	case ORDERED_REMOVE:
 	case ORDERED_SET:
 	case ORDERED_INSERT:
+	case ORDERED_GROUP:
+	case ORDERED_CONSUMER:
+	case ORDERED_DELIVER:
+	case ORDERED_ACK:
+	case ORDERED_DELETE_ACKED:
+	case ORDERED_LOAD:
 		traits->edits_middle = true;
 		break;
 	default:

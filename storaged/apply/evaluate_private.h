@@ -33,6 +33,7 @@ struct taken {
 	struct slice elements;
 	uint64_t field_clock_ms; /* ELEMENTS_FIELD_CLOCK; 0: the batch's time */
 	struct arena memory; /* of the elements, until the next pop */
+	bool lacks_group; /* of consumers: GROUP_CONTINUES */
 };
 
 static inline void
@@ -40,6 +41,7 @@ taken_forget(struct taken *taken)
 {
 	taken->type = VALUE_STRING;
 	taken->elements = SLICE_EMPTY;
+	taken->lacks_group = false;
 	taken->field_clock_ms = 0;
 }
 

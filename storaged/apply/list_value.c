@@ -281,10 +281,9 @@ run_operation(struct ordered *value, struct error *err)
 		return insert(value, err);
 	case ORDERED_REPLACE:
 		return replace(value, err);
-	case ORDERED_READ:
-		break;
+	default:
+		return STATUS_OK;
 	}
-	return STATUS_OK;
 }
 
 const struct type_apply list_apply = {

@@ -148,8 +148,11 @@ on_removed(void *context, struct slice elements)
 {
 	struct removal *removal = context;
 	const struct tree_splice *splice = removal->splice;
+	struct tree *tree = &removal->value->tree;
 
 	removal->value->bytes -= elements.size;
+	if (tree->has_records)
+		tree->record_count -= tree_record_count(tree->type, elements);
 	if (splice->on_removed != NULL)
 		splice->on_removed(splice->context, elements);
 }
@@ -178,6 +181,9 @@ ordered_splice(
 	if ((splice->removed == 0 && splice->inserted.size == 0) ||
 	    !count_inserted(value, splice->inserted.size))
 		return STATUS_OK;
+	value->tree.record_count +=
+	    tree_record_count(value->tree.type, splice->inserted);
+	value->tree.has_records |= value->tree.record_count > 0;
 	counted.on_removed = on_removed;
 	counted.context = &removal;
 	return type_apply(value->tree.type)
@@ -423,6 +429,8 @@ write_large(struct ordered *value, uint64_t deadline_ms)
 	large->root = tree->root;
 	large->first = tree->first;
 	large->last = tree->last;
+	large->record_count = tree->record_count;
+	large->has_records = tree->has_records;
 	if (!value->was_large)
 		large->due_ms = large_entry_put_new(value->step);
 	ordered_expand(value, large_head_bytes_max(large));

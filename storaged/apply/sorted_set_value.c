@@ -425,12 +425,9 @@ run_operation(struct ordered *value, struct error *err)
 		return cut(value, err);
 	case ORDERED_REPLACE:
 		return replace(value, err);
-	case ORDERED_SET:
-	case ORDERED_INSERT:
-	case ORDERED_READ:
-		break;
+	default:
+		return STATUS_OK;
 	}
-	return STATUS_OK;
 }
 
 const struct type_apply sorted_set_apply = {

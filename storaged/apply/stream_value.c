@@ -4,6 +4,7 @@
 #include "common/base/check.h"
 #include "common/codec/append.h"
 #include "storaged/apply/evaluate.h"
+#include "storaged/apply/group_value.h"
 #include "storaged/apply/large_entries.h"
 #include "storaged/apply/ordered_value.h"
 #include "storaged/apply/type_apply.h"
@@ -33,18 +34,49 @@ count_of(const struct stream *stream)
 	return stream_count(&stream->value->tree);
 }
 
+/* Inserts entries before the records, in the leaf to which their ids lead. */
+static enum status
+insert_entries(struct stream *stream, struct slice entries, struct error *err)
+{
+	struct ordered *value = stream->value;
+	struct tree_splice splice = {
+	    .from = count_of(stream), .inserted = entries};
+	struct tree_target target = {
+	    .order = TREE_BY_MEMBER, .is_behind = true};
+	struct record_position position;
+	struct tree_place place;
+
+	CHECK(element_take(&entries, VALUE_STREAM, &target.element));
+	/* A search for the greatest id would pass the records. */
+	if (memcmp(target.element.member.data, tree_record_member,
+		STREAM_ID_BYTES) == 0) {
+		if (tree_find_record(&value->tree, SLICE_EMPTY, false,
+			&position, err) != STATUS_OK)
+			return err->code;
+		place.first = position.first;
+	} else if (tree_find(&value->tree, &target, &place, err) != STATUS_OK) {
+		return err->code;
+	}
+	splice.goes_right = place.first == splice.from;
+	return ordered_splice(value, &splice, err);
+}
+
 /* Appends entries, and replaces the trailer. */
 static enum status
 write_end(struct stream *stream, struct slice entries, struct error *err)
 {
 	struct ordered *value = stream->value;
-	struct tree_splice splice = {.from = count_of(stream),
-	    .removed = value->tree.count - count_of(stream),
+	struct tree_splice splice = {.removed = value->tree.count > 0,
 	    .goes_right = true,
 	    .last_bytes = stream->mark_bytes};
 	struct buffer row = {0};
 
-	buffer_append_slice(&row, entries);
+	if (!value->tree.has_records)
+		buffer_append_slice(&row, entries);
+	else if (entries.size > 0 &&
+	    insert_entries(stream, entries, err) != STATUS_OK)
+		return err->code;
+	splice.from = value->tree.count - splice.removed;
 	stream_state_append(&row, &stream->state);
 	splice.inserted = arena_dup(value->step->memory, buffer_slice(&row));
 	buffer_deinit(&row);
@@ -214,11 +246,10 @@ remove_entry(struct stream *stream, struct stream_id id, int64_t *removed,
 }
 
 static enum status
-remove_entries(struct stream *stream, struct error *err)
+remove_entries(struct stream *stream, struct slice rest, struct error *err)
 {
 	const struct arena_mark mark = arena_mark(stream->value->step->memory);
 	struct stream_id before = stream->state.deleted;
-	struct slice rest = stream->value->change.elements;
 	struct element element;
 	int64_t removed = 0;
 
@@ -280,11 +311,24 @@ replace(struct stream *stream, struct error *err)
 	return STATUS_OK;
 }
 
+/* Deletes the entries that the preceding ORDERED_ACK has chosen. */
+static enum status
+remove_acked(struct stream *stream, struct error *err)
+{
+	const struct taken *taken = stream->value->step->taken;
+
+	return remove_entries(stream,
+	    taken->type == VALUE_STREAM ? taken->elements : SLICE_EMPTY, err);
+}
+
 static enum status
 run_operation(struct ordered *value, struct error *err)
 {
 	struct stream stream = {.value = value};
 
+	if (value->change.op >= ORDERED_GROUP &&
+	    value->change.op != ORDERED_DELETE_ACKED)
+		return group_value_change(value, err);
 	if (stream_state_find(&value->tree, &stream.state, err) != STATUS_OK)
 		return err->code;
 	if (value->tree.count > 0)
@@ -293,23 +337,23 @@ run_operation(struct ordered *value, struct error *err)
 	case ORDERED_PUT:
 		return add(&stream, err);
 	case ORDERED_REMOVE:
-		return remove_entries(&stream, err);
+		return remove_entries(&stream, value->change.elements, err);
+	case ORDERED_DELETE_ACKED:
+		return remove_acked(&stream, err);
 	case ORDERED_CUT:
 		return cut(&stream, err);
 	case ORDERED_SET:
 		return set(&stream, err);
 	case ORDERED_REPLACE:
 		return replace(&stream, err);
-	case ORDERED_TAKE:
-	case ORDERED_INSERT:
-	case ORDERED_READ:
-		break;
+	default:
+		return STATUS_OK;
 	}
-	return STATUS_OK;
 }
 
 const struct type_apply stream_apply = {
     .apply = ordered_value_change,
+    .skip = group_value_is_skipped,
     .change = run_operation,
     .splice = tree_splice,
 };

@@ -63,6 +63,9 @@ count_tree(const struct large_check *check, struct large_finding *found,
 	found->count = tree.count;
 	found->bytes = tree.bytes;
 	found->damaged_nodes = tree.damaged_nodes;
+	if (tree.damaged_nodes == 0 &&
+	    tree.record_count != found->head.record_count)
+		found->damaged_nodes++;
 	if (!large_has_index(found->head.type))
 		return STATUS_OK;
 	if (offline_store_buckets(check->store, &found->head, digest_bucket,

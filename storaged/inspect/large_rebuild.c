@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/command/key_space.h"
 #include "common/lsm/record/entry.h"
+#include "common/types/ordered_change.h"
 #include "common/types/sorted_set.h"
 #include "common/types/tree_splice.h"
 #include "common/types/type_encoding.h"
@@ -87,6 +88,51 @@ compare_places(const void *a, const void *b)
 	return sorted_set_compare(&x->element, &y->element);
 }
 
+/*
+ * Moves the records out of the elements that were found, and appends a
+ * consistent set of them to `out`.
+ */
+static void
+extract_records(struct rebuild *rebuild, struct buffer *out)
+{
+	enum value_type type = rebuild->head->type;
+	struct buffer row = {0};
+	size_t kept = 0;
+
+	if (!type_layout(type)->has_records)
+		return;
+	for (size_t i = 0; i < rebuild->count; i++) {
+		const struct element *element = &rebuild->found[i].element;
+
+		if (tree_is_record(element))
+			ordered_add(
+			    &row, type, element->member, element->value);
+		else
+			rebuild->found[kept++] = rebuild->found[i];
+	}
+	rebuild->count = kept;
+	type_encoding(type)->repair_records(buffer_slice(&row), out);
+	buffer_deinit(&row);
+}
+
+/* Inserts the records before the trailer. */
+static void
+restore_records(struct rebuild *rebuild, struct slice records)
+{
+	struct large *head = &rebuild->out->head;
+	struct element element;
+	struct element trailer;
+
+	head->record_count = tree_record_count(head->type, records);
+	head->has_records = head->record_count > 0;
+	if (!head->has_records)
+		return;
+	trailer = rebuild->found[--rebuild->count].element;
+	while (element_take(&records, head->type, &element))
+		add_found(rebuild, &element, false);
+	add_found(rebuild, &trailer, false);
+}
+
 /* Each member once, and all in their order. A stream's are their ids. */
 static void
 put_in_order(struct rebuild *rebuild)
@@ -110,20 +156,21 @@ put_in_order(struct rebuild *rebuild)
 
 /* Replaces a lost trailer by one that follows from the elements. */
 static void
-complete_trailer(struct rebuild *rebuild)
+complete_trailer(struct rebuild *rebuild, bool has_records)
 {
 	enum value_type type = rebuild->head->type;
 	const struct type_encoding *encoding = type_encoding(type);
+	const struct element *last = rebuild->count == 0
+	    ? NULL
+	    : &rebuild->found[rebuild->count - 1].element;
 	struct buffer trailer = {0};
 	struct element element;
 	struct slice rest;
 
-	if (!type_layout(type)->has_trailer || rebuild->count == 0)
+	if (!type_layout(type)->has_trailer || (last == NULL && !has_records) ||
+	    (last != NULL && encoding->is_trailer(last)))
 		return;
-	element = rebuild->found[rebuild->count - 1].element;
-	if (encoding->is_trailer(&element))
-		return;
-	encoding->derive_trailer(&element, rebuild->count, &trailer);
+	encoding->derive_trailer(last, rebuild->count, &trailer);
 	rest = buffer_slice(&trailer);
 	if (element_take(&rest, type, &element))
 		add_found(rebuild, &element, false);
@@ -361,6 +408,7 @@ large_rebuild(const struct offline_store *store, const struct large *head,
 	struct rebuild rebuild = {
 	    .store = store, .head = head, .memory = memory, .out = out};
 	struct offline_tree ignored;
+	struct buffer records = {0};
 	enum status status;
 
 	*out = (struct rebuilt){.head = *head};
@@ -371,8 +419,11 @@ large_rebuild(const struct offline_store *store, const struct large *head,
 		    store, head, on_bucket, &rebuild, err);
 	if (status == STATUS_OK)
 		status = find_entries(&rebuild, err);
+	extract_records(&rebuild, &records);
 	put_in_order(&rebuild);
-	complete_trailer(&rebuild);
+	complete_trailer(&rebuild, buffer_size(&records) > 0);
+	restore_records(&rebuild, buffer_slice(&records));
+	buffer_deinit(&records);
 	if (status == STATUS_OK)
 		status = make_value(&rebuild, err);
 	mem_free(rebuild.found);

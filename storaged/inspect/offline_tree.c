@@ -100,6 +100,7 @@ read_leaf(struct walk *walk, struct packed leaf)
 		is_right &= is_in_order(walk, &element);
 		walk->has_bound = false;
 		found->count++;
+		found->record_count += element_is_record(leaf.type, &element);
 		found->bytes += element_size(counted, &element);
 		found->digest += offline_tree_digest(&element);
 		keep_last(walk, &element);

@@ -19,6 +19,7 @@
 /* What was found, and how much is wrong with it. */
 struct offline_tree {
 	uint64_t count; /* of elements */
+	uint64_t record_count; /* of these: common/types/tree_record.h */
 	uint64_t bytes; /* as the head counts them */
 	uint64_t digest; /* of members and scores, whatever their order */
 	/*

@@ -9,6 +9,7 @@
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/types/elements.h"
+#include "common/types/group_change.h"
 #include "common/types/large.h"
 #include "common/types/ordered_change.h"
 #include "tests/fuzz/fuzz.h"
@@ -71,13 +72,29 @@ run(struct slice list)
 	const struct command command = {.op = COMMAND_ELEMENTS,
 	    .key = slice_of_string("k"),
 	    .value = slice_of(bytes, list.size),
-	    .delta = ORDERED_RULES};
+	    .delta = elements_rules(list)};
 	struct reply_command reply;
 
 	if (value_type_is_ordered(elements_list_type(list)) &&
 	    elements_check(command.value))
 		(void)apply_fixture_one(&fixture, &command, &reply);
 	mem_free(bytes);
+}
+
+/* Creates a consumer group, and delivers all new entries to it. */
+static void
+deliver(void)
+{
+	static const enum ordered_op ops[] = {ORDERED_GROUP, ORDERED_DELIVER};
+
+	for (size_t i = 0; i < sizeof(ops) / sizeof(ops[0]); i++) {
+		struct buffer list = {0};
+
+		group_change_encode(
+		    &(struct group_change){.op = ops[i]}, &list);
+		run(buffer_slice(&list));
+		buffer_deinit(&list);
+	}
 }
 
 /* Elements that make a value large after a few times. */
@@ -105,6 +122,8 @@ fill(enum value_type type, struct slice *input)
 	}
 	run(buffer_slice(&list));
 	buffer_deinit(&list);
+	if (type == VALUE_STREAM && size % 2 != 0)
+		deliver();
 }
 
 static enum status

@@ -13,6 +13,11 @@ KINDS_BY_CATEGORY = {
     "@string": "string", "@bitmap": "string", "@hyperloglog": "hll",
     "@hash": "hash", "@set": "set", "@list": "list", "@sortedset": "zset",
     "@geo": "geo", "@stream": "stream"}
+GROUP_COMMANDS = ("xack", "xautoclaim", "xclaim", "xdelex", "xgroup",
+                  "xinfo|consumers", "xinfo|groups", "xpending", "xreadgroup")
+# These also run on a stream with consumer groups.
+KEEPING_GROUPS = ("copy", "move", "rename", "xadd", "xdel", "xinfo|stream",
+                  "xlen", "xrange", "xread", "xrevrange", "xsetid", "xtrim")
 
 
 @dataclass(frozen=True)
@@ -49,8 +54,11 @@ class Example:
         """The types that the command works on."""
         if self.command.endswith(("bylex", "lexcount")):
             return ["lex"]
-        return [kind for category, kind in KINDS_BY_CATEGORY.items()
-                if category in self.categories] or list(BASIC_TYPES)
+        if self.command.startswith(GROUP_COMMANDS):
+            return ["groups"]
+        kinds = [kind for category, kind in KINDS_BY_CATEGORY.items()
+                 if category in self.categories] or list(BASIC_TYPES)
+        return kinds + ["groups"] * (self.command in KEEPING_GROUPS)
 
 
 def read_examples():

@@ -9,7 +9,8 @@ from matrix.contexts import EXEC, MULTI
 from matrix.state import describe_deadline, normalize_stream
 from matrix.values import DEADLINE_MS
 from support.redis.redis_replies import (
-    RANDOM, SCANS, UNORDERED, in_order, outline_of, parts_of, text_of)
+    RANDOM, SCANS, UNORDERED, in_order, outline_of, parts_of, text_of,
+    without_idle_times)
 
 # `aspect` is "reply", "blocked", "state" or "events"; the others are texts.
 Difference = collections.namedtuple("Difference", "aspect ours theirs")
@@ -80,6 +81,8 @@ def normalize(cell, reply):
         return b"+expires %s\r\n" % describe_deadline(deadline).encode()
     outline = outline_of([word.encode() for word in
                           (command, *cell.example.arguments)])
+    if outline == b"xpending":
+        return without_idle_times(reply)
     if outline in RANDOM:
         return hide_choice(cell, reply)
     if outline in UNORDERED:

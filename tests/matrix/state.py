@@ -6,7 +6,7 @@ import time
 
 from support.redis import references
 from support.redis.redis_replies import (
-    READERS, reader_of, without_newer_fields)
+    READERS, reader_of, without_group_details, without_newer_fields)
 
 DATABASES = (0, 1)
 # For the keys that the matrix needs for itself.
@@ -31,7 +31,7 @@ def describe_deadline(deadline_ms):
 
 def normalize_stream(reply):
     """Hides how a stream is stored, and the time in an id that XADD chose."""
-    reply = without_newer_fields(reply)
+    reply = without_group_details(without_newer_fields(reply))
     return GENERATED_ID.sub(b"$5\r\nnow-0", RADIX_TREE.sub(rb"\g<1>0", reply))
 
 

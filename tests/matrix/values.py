@@ -6,9 +6,10 @@ from dataclasses import dataclass
 
 # The types of Redis, and kinds of values that are stored as one of them. All
 # members of "lex" have the same score. "timed" is a hash in which the fields at
-# odd positions have deadlines.
+# odd positions have deadlines. "groups" is a stream with consumer groups.
 BASIC_TYPES = ("string", "hash", "set", "list", "zset", "stream")
-STORED_AS = {"hll": "string", "geo": "zset", "lex": "zset", "timed": "hash"}
+STORED_AS = {"hll": "string", "geo": "zset", "lex": "zset", "timed": "hash",
+             "groups": "stream"}
 
 # `full` is the largest value that is stored inline, and `over` has one byte
 # more. The elements of `huge` exceed what a frontend returns in one step.
@@ -54,7 +55,7 @@ def members_at_limit(kind, excess):
 
 def additions(kind, key, numbered):
     """The commands that add the (number, member) pairs to a collection."""
-    if kind == "stream":
+    if kind in ("stream", "groups"):
         return [("XADD", key, number, name, number)
                 for number, name in numbered]
     command, words = {
@@ -70,6 +71,17 @@ def additions(kind, key, numbered):
     }[kind]
     return [(command, key, *itertools.chain.from_iterable(
         itertools.starmap(words, numbered)))]
+
+
+def group_setup(key, count):
+    """Creates the group g, in which alice has the entry 1 and the deleted entry
+    2, and bob all others but the last two; and h, which has read nothing."""
+    read = ("COUNT", max(1, count - 4), "STREAMS", key, ">")
+    return [("XGROUP", "CREATE", key, "g", 0),
+            ("XGROUP", "CREATE", key, "h", 0),
+            ("XREADGROUP", "GROUP", "g", "alice", "COUNT", 2, *read[2:]),
+            ("XREADGROUP", "GROUP", "g", "bob", *read),
+            ("XDEL", key, 2)]
 
 
 @dataclass(frozen=True)
@@ -118,6 +130,9 @@ class Value:
             return [*additions(self.kind, key, self.elements),
                     ("HPEXPIREAT", key, DEADLINE_MS, "FIELDS", len(names),
                      *names)]
+        if self.kind == "groups":
+            return additions(self.kind, key, self.elements) + \
+                group_setup(key, len(self.elements))
         if self.kind != "string":
             return additions(self.kind, key, self.elements)
         text = {"inline": b"12345", "other": b"237"}.get(self.size)

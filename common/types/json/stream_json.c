@@ -7,6 +7,7 @@
 #include "common/codec/base64.h"
 #include "common/types/elements.h"
 #include "common/types/json/element_json.h"
+#include "common/types/json/stream_groups_json.h"
 #include "common/types/json/type_json.h"
 #include "common/types/stream.h"
 
@@ -73,42 +74,22 @@ append_entry(struct buffer *out, const struct element *entry, bool is_text)
 }
 
 static void
-append_state(struct buffer *out, const struct element *trailer)
+append_state(
+    struct buffer *out, struct slice records, const struct element *trailer)
 {
 	struct stream_state state;
 
 	CHECK(stream_state_take(trailer, &state));
 	buffer_printf(out,
 	    "\"stream_state\":{\"last_id\":\"%" PRIu64 "-%" PRIu64
-	    "\",\"deleted_id\":\"%" PRIu64 "-%" PRIu64 "\",\"added\":%" PRIu64
-	    "}",
+	    "\",\"deleted_id\":\"%" PRIu64 "-%" PRIu64 "\",\"added\":%" PRIu64,
 	    state.last.ms, state.last.number, state.deleted.ms,
 	    state.deleted.number, state.added);
+	stream_groups_json_append(out, records);
+	buffer_append_byte(out, '}');
 }
 
 /* Reading */
-
-static bool
-take_number(const char **text, uint64_t *out)
-{
-	const char *start = *text;
-
-	*out = 0;
-	for (; **text >= '0' && **text <= '9'; ++*text)
-		if (__builtin_mul_overflow(*out, 10, out) ||
-		    __builtin_add_overflow(*out, (uint64_t)(**text - '0'), out))
-			return false;
-	return *text > start;
-}
-
-static bool
-read_id(const json_t *json, struct stream_id *out)
-{
-	const char *text = json_string_value(json);
-
-	return text != NULL && take_number(&text, &out->ms) && *text++ == '-' &&
-	    take_number(&text, &out->number) && *text == '\0';
-}
 
 /* Appends a length-prefixed string; false if its base64 is invalid. */
 static bool
@@ -173,7 +154,7 @@ read_entries(const json_t *json, bool is_b64, struct buffer *mutation,
 	{
 		struct stream_id id;
 
-		if (!read_id(json_object_get(entry, "id"), &id) ||
+		if (!stream_json_read_id(json_object_get(entry, "id"), &id) ||
 		    !read_fields(entry, is_b64, &fields)) {
 			status = error_set(err, STATUS_INVALID,
 			    "entry %zu of the stream must have the form "
@@ -241,8 +222,10 @@ stream_json_read_state(
 		return error_set(err, STATUS_INVALID,
 		    "stream_state must come after a stream");
 	cut_mark(mutation, &found);
-	if (!read_id(json_object_get(json, "last_id"), &state.last) ||
-	    !read_id(json_object_get(json, "deleted_id"), &state.deleted) ||
+	if (!stream_json_read_id(
+		json_object_get(json, "last_id"), &state.last) ||
+	    !stream_json_read_id(
+		json_object_get(json, "deleted_id"), &state.deleted) ||
 	    !json_is_integer(added) || json_integer_value(added) < 0 ||
 	    stream_id_compare(state.last, found.last) < 0 ||
 	    (uint64_t)json_integer_value(added) < found.added)
@@ -251,6 +234,9 @@ stream_json_read_state(
 		    "{\"last_id\":\"1-0\",\"deleted_id\":\"0-0\",\"added\":1}, "
 		    "and cover all entries");
 	state.added = (uint64_t)json_integer_value(added);
+	if (stream_groups_json_read(
+		json_object_get(json, "groups"), mutation, err) != STATUS_OK)
+		return err->code;
 	stream_state_append(mutation, &state);
 	return STATUS_OK;
 }

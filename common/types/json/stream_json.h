@@ -6,7 +6,7 @@
  *
  * Where a field comes twice, an entry has "pairs":[["name","text"],...]
  * instead. The state is optional on input, and is then derived from the
- * entries.
+ * entries. It also has the consumer groups: stream_groups_json.h.
  */
 #ifndef COMMON_TYPES_JSON_STREAM_JSON_H
 #define COMMON_TYPES_JSON_STREAM_JSON_H

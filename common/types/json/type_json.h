@@ -24,9 +24,12 @@ struct type_json {
 	bool (*is_text)(const struct element *element);
 	void (*append_element)(
 	    struct buffer *out, const struct element *element, bool is_text);
-	/* Types with a trailer: appends it as a member of the outer object. */
-	void (*append_trailer)(
-	    struct buffer *out, const struct element *trailer);
+	/*
+	 * Types with a trailer: appends it, with the encoded records that
+	 * precede it, as a member of the outer object.
+	 */
+	void (*append_trailer)(struct buffer *out, struct slice records,
+	    const struct element *trailer);
 	/* Validates the JSON, and appends its elements to the mutation. */
 	enum status (*read)(json_t *json, bool is_b64, struct buffer *mutation,
 	    struct error *err);

@@ -6,6 +6,7 @@
 #include "common/types/json/hash_json.h"
 #include "common/types/json/type_json.h"
 #include "common/types/packed.h"
+#include "common/types/tree_record.h"
 #include "common/types/type_encoding.h"
 
 void
@@ -28,6 +29,7 @@ value_json_is_text(struct packed packed)
 	const struct type_json *json = type_json(packed.type);
 	struct element element;
 
+	packed.elements.size -= value_json_hidden(packed).size;
 	while (packed_next(&packed, &element))
 		if (!json->is_text(&element))
 			return false;
@@ -43,18 +45,39 @@ is_trailer(const struct packed *rest, const struct element *element)
 	    type_encoding(rest->type)->is_trailer(element);
 }
 
-void
-value_json_append_rest(struct buffer *out, struct packed packed)
+static bool
+is_hidden(const struct packed *rest, const struct element *element)
 {
+	return element_is_record(rest->type, element) ||
+	    is_trailer(rest, element);
+}
+
+struct slice
+value_json_hidden(struct packed packed)
+{
+	struct slice rest = packed.elements;
 	struct element element;
 
 	if (!type_layout(packed.type)->has_trailer)
-		return;
+		return SLICE_EMPTY;
+	for (; packed_next(&packed, &element); rest = packed.elements)
+		if (is_hidden(&packed, &element))
+			return rest;
+	return SLICE_EMPTY;
+}
+
+void
+value_json_append_rest(struct buffer *out, struct packed packed)
+{
+	struct slice hidden = value_json_hidden(packed);
+	struct element element;
+
+	packed = (struct packed){packed.type, UINT32_MAX, hidden};
 	while (packed_next(&packed, &element)) {
 		if (!is_trailer(&packed, &element))
 			continue;
 		buffer_append_byte(out, ',');
-		type_json(packed.type)->append_trailer(out, &element);
+		type_json(packed.type)->append_trailer(out, hidden, &element);
 	}
 }
 
@@ -65,7 +88,7 @@ value_json_append_elements(
 	const struct type_json *json = type_json(packed.type);
 	struct element element;
 
-	for (; packed_next(&packed, &element) && !is_trailer(&packed, &element);
+	for (; packed_next(&packed, &element) && !is_hidden(&packed, &element);
 	     is_first = false) {
 		if (!is_first)
 			buffer_append_byte(out, ',');

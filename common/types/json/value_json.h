@@ -37,9 +37,12 @@ bool value_json_is_text(struct packed packed);
 void value_json_append_elements(
     struct buffer *out, struct packed packed, bool is_text, bool is_first);
 
+/* Returns the records and the trailer with which `packed` ends, if any. */
+struct slice value_json_hidden(struct packed packed);
+
 /*
- * Appends a comma and the trailer, if `packed` ends with one. That follows the
- * closing bracket.
+ * Appends a comma and the trailer with its records, if `packed` ends with one.
+ * That follows the closing bracket.
  */
 void value_json_append_rest(struct buffer *out, struct packed packed);
 

@@ -106,6 +106,7 @@ find_other_bytes(void *context, const struct packed *part)
 struct part_output {
 	bool is_text;
 	bool is_first;
+	struct buffer hidden; /* the records and the trailer */
 	struct buffer rest; /* what comes behind the elements */
 	struct buffer deadlines; /* of fields */
 };
@@ -121,7 +122,7 @@ print_part(void *context, const struct packed *part)
 	fwrite(text.data, 1, buffer_size(&text), stdout);
 	buffer_deinit(&text);
 	output->is_first = false;
-	value_json_append_rest(&output->rest, *part);
+	buffer_append_slice(&output->hidden, value_json_hidden(*part));
 	hash_json_append_deadlines(&output->deadlines, *part, output->is_text);
 	return ferror(stdout) == 0;
 }
@@ -147,6 +148,10 @@ print_large(
 	    value_type_name(entry->type), output.is_text ? "" : "_b64",
 	    brackets[0]);
 	is_done = db_dump_elements(entry->elements, print_part, &output);
+	value_json_append_rest(&output.rest,
+	    (struct packed){
+		entry->type, UINT32_MAX, buffer_slice(&output.hidden)});
+	buffer_deinit(&output.hidden);
 	hash_json_finish_deadlines(
 	    &output.rest, buffer_slice(&output.deadlines));
 	buffer_deinit(&output.deadlines);

@@ -22,7 +22,7 @@
 enum import_loss {
 	LOST_FUNCTIONS, /* libraries */
 	LOST_MODULE_DATA, /* that is no key's */
-	LOST_GROUPS, /* of consumers of streams */
+	LOST_GROUPS, /* always 0: the JSON report keeps its field */
 	LOST_TIMED_FIELDS, /* of hashes, which do not end here */
 	IMPORT_LOSSES
 };

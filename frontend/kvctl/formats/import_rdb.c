@@ -128,7 +128,6 @@ count_losses(struct import_rdb *rdb)
 		import_contents_add_module(&rdb->contents, file->module);
 		return;
 	}
-	rdb->contents.lost[LOST_GROUPS] += file->value.groups;
 	rdb->contents.lost[LOST_TIMED_FIELDS] += file->value.timed_fields;
 }
 

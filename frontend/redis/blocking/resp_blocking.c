@@ -9,7 +9,7 @@
 #include "common/command/batch.h"
 #include "common/types/ordered_change.h"
 #include "frontend/core/session/identity.h"
-#include "frontend/redis/commands/resp_streams.h"
+#include "frontend/redis/commands/resp_groups.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
@@ -124,6 +124,30 @@ resp_run_xread(struct resp_call *call)
 		return waiters_enter_read(call, &read, news);
 	resp_of(call)->will_wait = true;
 	return ANSWER_WRITES;
+}
+
+enum answer
+resp_run_xreadgroup(struct resp_call *call)
+{
+	struct group_read read;
+	struct batch_mark mark;
+	enum answer answer;
+
+	if (!resp_parse_group_read(call, &read))
+		return ANSWER_REPLIED;
+	if (!resp_may_write(call) || !may_wait(call) || read.has_history)
+		return resp_read_group(call, &read);
+	/* A poll that would change nothing is a read, and needs no sync. */
+	if (read.block_ms < 0)
+		return resp_of(call)->session->writes.count == 0 &&
+			resp_group_read_is_empty(call, &read)
+		    ? ANSWER_READS
+		    : resp_read_group(call, &read);
+	mark = batch_builder_mark(call->batch);
+	answer = resp_read_group(call, &read);
+	return answer == ANSWER_QUEUED
+	    ? waiters_enter(call, &mark, (uint64_t)read.block_ms)
+	    : answer;
 }
 
 /* Arguments: a client ID, and "error" or "timeout" for its reply. */

@@ -25,6 +25,7 @@ struct wait_key {
 	uint64_t served_sequence; /* of the value that was served last */
 	uint64_t last_search; /* that has visited it: wakeup_barrier.c */
 	uint32_t reader_count; /* clients that are blocked by XREAD */
+	uint32_t consumer_count; /* the same for XREADGROUP */
 	bool is_stalled; /* its last pops could not be sent, and are retried */
 	bool is_due; /* queued to be checked */
 	TAILQ_ENTRY(wait_key) due_link;

@@ -31,10 +31,15 @@ hear(struct waiters *waiters, const struct watch_event *event)
 		wait_table_note_all(&waiters->table);
 		return;
 	}
-	if (change->kind != CHANGE_PUT || change->type == VALUE_STRING)
+	if (change->kind == CHANGE_DELETE_RANGE) {
+		wait_table_note_all(&waiters->table);
 		return;
+	}
 	key = wait_table_find(&waiters->table, change->database, change->key);
-	if (key == NULL)
+	/* The loss of a stream ends the wait of its consumers. */
+	if (key == NULL ||
+	    (key->consumer_count == 0 &&
+		(change->kind != CHANGE_PUT || change->type == VALUE_STRING)))
 		return;
 	key->has_news = true;
 	wait_table_note(&waiters->table, key);

@@ -195,9 +195,8 @@ reserve_reply(struct waiter *waiter, size_t bytes)
 	return false;
 }
 
-/* Submits the client's pop. Returns false if that is not possible now. */
-static bool
-take(struct waiter *waiter, struct wait_place *place)
+bool
+waiter_send(struct waiter *waiter, struct wait_place *place)
 {
 	struct waiters *waiters = waiter->waiters;
 	struct write_client *client = waiters->front->write_client;
@@ -252,9 +251,10 @@ take_for_first(struct wait_key *key, enum value_type type, uint64_t count)
 		if (count == 0)
 			break;
 		if (waiter->state != WAITER_WAITS || waiter->is_due ||
-		    waiter->is_early || waiter->reads || waiter->type != type)
+		    waiter->is_early || waiter->reads || waiter->is_consumer ||
+		    waiter->type != type)
 			continue;
-		if (!take(waiter, place))
+		if (!waiter_send(waiter, place))
 			return false;
 		count -= waiter->count < count ? waiter->count : count;
 	}
@@ -335,7 +335,8 @@ serve(struct waiters *waiters, struct wait_key *key)
 	key->has_news = false;
 	key->served_sequence = contents.sequence;
 	count = count > key->sent ? count - key->sent : 0;
-	key->is_stalled = !take_for_first(key, type, count);
+	key->is_stalled = !take_for_first(key, type, count) ||
+	    !waiter_groups_serve(waiters, key, 0);
 	if (key->is_stalled)
 		wait_table_note(&waiters->table, key);
 	TAILQ_FOREACH(place, &key->places, link) {
@@ -387,6 +388,8 @@ serve_push(struct waiters *waiters, const struct push *push)
 
 	push->key->will_leave |= left > 0;
 	return take_for_first(push->key, push->type, push->count - left) &&
+	    (push->type != VALUE_STREAM ||
+		waiter_groups_serve(waiters, push->key, push->count)) &&
 	    push->key->reader_count == 0;
 }
 
@@ -415,7 +418,10 @@ waiters_on_commit(
 		push->count = brought(&command, &push->type);
 		if (push->count > 0)
 			count++;
-		else if (command.op == COMMAND_COPY)
+		else if (command.op == COMMAND_COPY ||
+		    (push->key->consumer_count > 0 &&
+			command.op == COMMAND_ELEMENTS &&
+			(int)elements_list_op(command.value) == ORDERED_GROUP))
 			is_served = false;
 	}
 	for (unsigned i = 0; i < count; i++)
@@ -507,12 +513,13 @@ arrive(struct waiter *waiter)
 		return;
 	if (waiter->timeout_ms > 0 && waiter->timeout_ms < FIRST_LOOK_MS)
 		loop_timer_start(waiter->timer, waiter->timeout_ms);
-	if (verdict == READ_GOES) {
+	if (verdict == READ_GOES && !waiter->is_consumer) {
 		look_first(waiter);
-	} else {
-		note_keys(waiter);
-		stay(waiter);
+		return;
 	}
+	note_keys(waiter);
+	if (verdict != READ_GOES || !waiter_groups_look_first(waiter))
+		stay(waiter);
 }
 
 /*
@@ -632,8 +639,10 @@ judge(const struct waiter *waiter, const struct write_result *result,
 		return result->group.reason == ELEMENTS_ABSENT ? TAKES_NOTHING
 							       : FAILS;
 	case GROUP_WRONG_TYPE:
-		return result->group.failed < waiter->place_count ? MEETS_OTHERS
-								  : FAILS;
+		return !waiter->is_consumer &&
+			result->group.failed < waiter->place_count
+		    ? MEETS_OTHERS
+		    : FAILS;
 	default:
 		return FAILS;
 	}
@@ -727,7 +736,7 @@ waiter_on_result(struct write_waiter *write, const struct write_result *result)
 		go_on(waiter);
 		return;
 	}
-	if (judgement == TAKES_SOME)
+	if (judgement == TAKES_SOME && !waiter->is_consumer)
 		keep(waiter, &result->group, taken);
 	/* There may be more, for others. */
 	wait_table_note(&waiter->waiters->table, waiter->aimed->key);

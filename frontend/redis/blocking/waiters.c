@@ -61,6 +61,7 @@ leave(struct waiter *waiter)
 
 	for (uint32_t i = 0; i < waiter->place_count; i++) {
 		waiter->places[i].key->reader_count -= waiter->reads;
+		waiter->places[i].key->consumer_count -= waiter->is_consumer;
 		wait_table_remove(&waiters->table, &waiter->places[i]);
 	}
 	waiter->place_count = 0;
@@ -260,7 +261,13 @@ copy_group(struct waiter *waiter, const struct batch_builder *batch,
 		command.value = arena_dup(&waiter->memory, command.value);
 		waiter->commands[waiter->command_count++] = command;
 		CHECK(ordered_open(command.value, &change));
-		if (change.op != ORDERED_TAKE) {
+		waiter->is_consumer =
+		    group_change_open(&change, &waiter->delivery);
+		if (waiter->is_consumer &&
+		    (change.op != ORDERED_DELIVER ||
+			(waiter->delivery.options & GROUP_CHECK_ONLY) != 0))
+			continue;
+		if (!waiter->is_consumer && change.op != ORDERED_TAKE) {
 			wait_table_add(&waiter->waiters->destinations,
 			    &waiter->destination, waiter, command.database,
 			    command.key);
@@ -271,6 +278,8 @@ copy_group(struct waiter *waiter, const struct batch_builder *batch,
 		wait_table_add(&waiter->waiters->table,
 		    &waiter->places[waiter->place_count++], waiter,
 		    command.database, command.key);
+		waiter->places[waiter->place_count - 1].key->consumer_count +=
+		    waiter->is_consumer;
 	}
 }
 

@@ -18,6 +18,7 @@
 #include "common/command/batch.h"
 #include "common/command/command.h"
 #include "common/loop/loop.h"
+#include "common/types/group_change.h"
 #include "common/types/packed.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/worker/front.h"
@@ -67,6 +68,9 @@ struct waiter {
 	bool is_due; /* in `due`: new, disconnected, or may have entries */
 	bool is_early; /* new, and waiting for its read barrier */
 	bool reads; /* XREAD: reads streams, and pops nothing */
+	bool is_consumer; /* XREADGROUP: waiter_groups.c */
+	bool must_send; /* its first look found something to write */
+	struct group_change delivery; /* its group and consumer */
 	bool has_waited; /* the first check found nothing */
 	bool is_wary; /* some key may have a value of another type */
 	struct read_permit permit; /* for the first check of its keys */
@@ -178,5 +182,21 @@ void waiters_follow(struct waiters *waiters);
 /* Timer callbacks. The context is a struct waiters. */
 void waiters_on_poll(void *context);
 void waiters_on_news(void *context);
+
+/* Sends the client's write, for the key of `place`. False: not now. */
+bool waiter_send(struct waiter *waiter, struct wait_place *place);
+
+/*
+ * waiter_groups.c: the first check of a new consumer's streams. Returns true if
+ * its write will probably end the wait.
+ */
+bool waiter_groups_look_first(struct waiter *waiter);
+
+/*
+ * Sends the writes of a key's consumers: for `pushed` entries in the open
+ * batch, or if that is 0 for those in the store. False: some must be retried.
+ */
+bool waiter_groups_serve(
+    struct waiters *waiters, struct wait_key *key, uint64_t pushed);
 
 #endif

@@ -161,7 +161,7 @@ write_key_word(
 	resp_write_map(call->out, resp_protocol(call), 2);
 	resp_write_pair(call->out, "keyword", word);
 	resp_write_number(call->out, "startfrom", first);
-	if (first == 1)
+	if (strcmp(word, "STREAMS") == 0)
 		write_others(call, -1, 1, 2);
 	else
 		write_others(call, 0, 1, 0);
@@ -222,7 +222,8 @@ write_key_specs(struct resp_call *call, const struct resp_command *row)
 	}
 	resp_write_set(call->out, resp_protocol(call), uses == others ? 1 : 2);
 	if (resp_has_stream_keys(row)) {
-		write_key_word(call, uses, "STREAMS", 1);
+		write_key_word(call, uses, "STREAMS",
+		    (row->flags & CMD_WRITE) != 0 ? 4 : 1);
 	} else if (first == 0) {
 		write_key_count(
 		    call, uses, (int)resp_key_count_at(row), row->key_step);

@@ -1,5 +1,5 @@
 /* XINFO STREAM */
-#include "frontend/redis/commands/resp_streams.h"
+#include "frontend/redis/commands/resp_groups.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
 /* Entries that FULL shows without a COUNT. */
@@ -81,10 +81,16 @@ static bool
 write_summary(
     struct resp_call *call, const struct stream_info *info, struct error *err)
 {
+	const struct group_record any = {.kind = RECORD_GROUP};
 	uint64_t count = stream_count(&info->stream.tree);
+	struct tree_range groups;
 
+	if (stream_groups_list(&info->stream.tree, &any, &groups, err) !=
+	    STATUS_OK)
+		return false;
 	write_state(call, info);
-	resp_write_number(call->out, "groups", 0);
+	resp_write_number(
+	    call->out, "groups", (int64_t)(groups.end - groups.from));
 	return write_edge(call, "first-entry", info, 0, err) &&
 	    write_edge(call, "last-entry", info, count - 1, err);
 }
@@ -93,17 +99,34 @@ static enum answer
 reply_full(struct resp_call *call, const struct stream_info *info)
 {
 	struct tree_range range = {.end = stream_count(&info->stream.tree)};
+	uint64_t records = info->stream.tree.record_count;
 	size_t mark = buffer_size(call->out);
+	struct buffer groups = {0};
+	struct resp_call listing = *call;
+	struct error err;
+	bool is_done;
 
+	if (records > 0 && !resp_may_read(call, &info->stream, records))
+		return resp_unread(call);
+	/* The groups are read first, because the entries may be deferred. */
+	listing.out = &groups;
+	is_done = resp_write_groups_in_full(&listing, &info->stream.tree,
+		      (uint64_t)info->count, &err) == STATUS_OK ||
+	    resp_ordered_fail(call, 2, &err);
 	if (info->count > 0 && (uint64_t)info->count < range.end)
 		range.end = (uint64_t)info->count;
-	write_state(call, info);
-	resp_write_bulk_string(call->out, "entries");
-	if (!resp_write_stream_entries(call, 2, mark, &info->stream, &range))
-		return resp_unread(call);
-	resp_write_bulk_string(call->out, "groups");
-	resp_write_array(call->out, 0);
-	return ANSWER_REPLIED;
+	if (is_done) {
+		write_state(call, info);
+		resp_write_bulk_string(call->out, "entries");
+		is_done = resp_write_stream_entries(
+		    call, 2, mark, &info->stream, &range);
+	}
+	if (is_done) {
+		resp_write_bulk_string(call->out, "groups");
+		buffer_append_slice(call->out, buffer_slice(&groups));
+	}
+	buffer_deinit(&groups);
+	return is_done ? ANSWER_REPLIED : resp_unread(call);
 }
 
 static bool

@@ -124,9 +124,8 @@ resp_run_xlen(struct resp_call *call)
 	return ANSWER_REPLIED;
 }
 
-/* Takes a bound of an interval, which may be without the id itself. */
-static bool
-take_bound(
+bool
+resp_take_stream_bound(
     struct resp_call *call, uint32_t index, bool is_end, struct stream_id *out)
 {
 	struct slice text = call->arguments[index];
@@ -183,8 +182,9 @@ resp_run_xrange(struct resp_call *call)
 	int64_t count = -1;
 	struct error err;
 
-	if (!take_bound(call, is_backwards ? 3 : 2, false, &first) ||
-	    !take_bound(call, is_backwards ? 2 : 3, true, &last))
+	if (!resp_take_stream_bound(
+		call, is_backwards ? 3 : 2, false, &first) ||
+	    !resp_take_stream_bound(call, is_backwards ? 2 : 3, true, &last))
 		return ANSWER_REPLIED;
 	for (uint32_t i = 4; i < call->count; i += 2) {
 		if (i + 1 == call->count ||

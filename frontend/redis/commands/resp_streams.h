@@ -23,6 +23,10 @@ resp_parse_stream_id(struct slice text, uint64_t number, struct stream_id *out);
 bool resp_take_stream_id(struct resp_call *call, uint32_t index,
     uint64_t number, struct stream_id *out);
 
+/* Parses a bound of an interval: -, +, an id, or an exclusive one after (. */
+bool resp_take_stream_bound(
+    struct resp_call *call, uint32_t index, bool is_end, struct stream_id *out);
+
 #define RESP_ERROR_STREAM_ID \
 	"ERR Invalid stream ID specified as stream command argument"
 

@@ -28,6 +28,11 @@ const struct resp_command resp_commands[] = {
 	{name, sizeof(name) - 1, container, resp_run_##handler, arity,      \
 	    ROW_READ, METRIC_OPERATION_GET, flags, uses, first, last, step, \
 	    categories, tips, __VA_ARGS__},
+#define RESP_WRITE_SUBCOMMAND(                                            \
+    container, name, handler, arity, reply, flags, uses, ...)             \
+	{name, sizeof(name) - 1, container, resp_run_##handler, arity,    \
+	    ROW_WRITE(reply), METRIC_OPERATION_PUT, flags, uses, 2, 2, 1, \
+	    "@write @stream @slow", "", __VA_ARGS__},
 #include "frontend/redis/table/redis_commands.def"
 };
 
@@ -122,7 +127,9 @@ find_streams(const struct slice *arguments, uint32_t count)
 	uint32_t i = 1;
 
 	while (i < count && !resp_is_word(arguments[i], "streams"))
-		i += 2;
+		i += resp_is_word(arguments[i], "group")  ? 3
+		    : resp_is_word(arguments[i], "noack") ? 1
+							  : 2;
 	if (i + 1 < count && (count - i - 1) % 2 == 0) {
 		keys.first = i + 1;
 		keys.end = keys.first + (count - keys.first) / 2;

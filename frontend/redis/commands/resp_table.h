@@ -253,8 +253,8 @@ resp_needs_no_majority(const struct resp_command *command)
 static inline bool
 resp_has_stream_keys(const struct resp_command *command)
 {
-	return (command->flags & (CMD_BLOCKING | CMD_READONLY)) ==
-	    (CMD_BLOCKING | CMD_READONLY);
+	return (command->flags & CMD_BLOCKING) != 0 &&
+	    resp_value_type(command) == VALUE_STREAM;
 }
 
 /* Where the keys of a script begin, or its own arguments. */

@@ -146,6 +146,8 @@ append_entries(struct packed stream, bool is_plain, struct buffer *out)
 			(void)stream_state_take(&element, &state);
 			break;
 		}
+		if (tree_is_record(&element))
+			continue;
 		if (writer.entry_count == PACK_ENTRIES ||
 		    buffer_size(&writer.entries) + size > PACK_BYTES)
 			end_pack(&writer);
@@ -166,8 +168,6 @@ append_entries(struct packed stream, bool is_plain, struct buffer *out)
 		append_id(state.deleted, out);
 		rdb_append_size(out, state.added);
 	}
-	/* There are no consumer groups. */
-	rdb_append_size(out, 0);
 	buffer_deinit(&writer.pack.bytes);
 	buffer_deinit(&writer.packs);
 	buffer_deinit(&writer.entries);
@@ -176,12 +176,24 @@ append_entries(struct packed stream, bool is_plain, struct buffer *out)
 static uint8_t
 append_stream(struct packed stream, uint8_t version_max, struct buffer *out)
 {
-	bool is_plain =
-	    version_max < RDB_VERSION_7_0 || has_no_deletions(stream);
+	static const uint8_t numbers[] = {
+	    RDB_STREAM, RDB_STREAM_2, RDB_STREAM_3};
+	static const uint8_t versions[] = {
+	    RDB_VERSION_5_0, RDB_VERSION_7_0, RDB_VERSION_7_2};
+	struct group_table groups = {0};
+	enum dump_stream_form form;
 
-	buffer_append_byte(out, is_plain ? RDB_STREAM : RDB_STREAM_2);
-	append_entries(stream, is_plain, out);
-	return is_plain ? RDB_VERSION_5_0 : RDB_VERSION_7_0;
+	group_table_load(&groups, stream.elements);
+	form = dump_groups_form(&groups);
+	if (form == DUMP_STREAM_5 && !has_no_deletions(stream))
+		form = DUMP_STREAM_7;
+	while (form > DUMP_STREAM_5 && versions[form] > version_max)
+		form--;
+	buffer_append_byte(out, numbers[form]);
+	append_entries(stream, form == DUMP_STREAM_5, out);
+	dump_groups_append(&groups, form, out);
+	group_table_deinit(&groups);
+	return versions[form];
 }
 
 const struct type_rdb stream_rdb = {
@@ -313,6 +325,8 @@ take_entry(struct dump_stream *stream, bool *is_deleted)
 	    stream->first.number + (uint64_t)number};
 	if (stream_id_compare(id, stream->last) <= 0)
 		return false;
+	if (stream->count == 0)
+		stream->least = id;
 	stream->last = id;
 	stream->count++;
 	stream_id_store(stream->id, id);
@@ -344,42 +358,6 @@ take_state(struct dump_stream *stream, struct rdb *rdb)
 		rdb_take_size(rdb, &state->added));
 }
 
-/* Passes over the entries that a group or a consumer has not confirmed. */
-static bool
-skip_pending(struct rdb *rdb, bool is_group)
-{
-	struct slice skipped;
-	uint64_t deliveries;
-	uint64_t count;
-	bool is_right = rdb_take_size(rdb, &count);
-
-	for (; is_right && count > 0; count--)
-		is_right = rdb_take_bytes(rdb, STREAM_ID_BYTES, &skipped) &&
-		    (!is_group ||
-			(rdb_take_bytes(rdb, sizeof(uint64_t), &skipped) &&
-			    rdb_take_size(rdb, &deliveries)));
-	return is_right;
-}
-
-static bool
-skip_group(const struct dump_stream *stream, struct rdb *rdb)
-{
-	size_t times = stream->form >= DUMP_STREAM_7_2 ? 2 : 1;
-	struct stream_id last;
-	struct slice skipped;
-	uint64_t consumers;
-	uint64_t entries;
-	bool is_right = rdb_skip_string(rdb) && take_id(rdb, &last) &&
-	    (stream->form == DUMP_STREAM_5 || rdb_take_size(rdb, &entries)) &&
-	    skip_pending(rdb, true) && rdb_take_size(rdb, &consumers);
-
-	for (; is_right && consumers > 0; consumers--)
-		is_right = rdb_skip_string(rdb) &&
-		    rdb_take_bytes(rdb, times * sizeof(uint64_t), &skipped) &&
-		    skip_pending(rdb, false);
-	return is_right;
-}
-
 /* Skips the state of idempotent producers. */
 static bool
 skip_producers(struct rdb *rdb)
@@ -401,17 +379,28 @@ skip_producers(struct rdb *rdb)
 	return is_right && rdb_skip_sizes(rdb, 2);
 }
 
-static enum rdb_found
+/* Reads all that follows the entries. */
+static bool
 finish(struct dump_stream *stream, struct rdb *rdb)
 {
-	bool is_right =
-	    take_state(stream, rdb) && rdb_take_size(rdb, &stream->groups);
+	struct stream_summary summary = {
+	    .length = stream->count, .first = stream->least};
 
-	for (uint64_t i = 0; is_right && i < stream->groups; i++)
-		is_right = skip_group(stream, rdb);
-	if (stream->form == DUMP_STREAM_8_6)
-		is_right = is_right && skip_producers(rdb);
-	return is_right ? RDB_END : RDB_WRONG;
+	if (!take_state(stream, rdb))
+		return false;
+	summary.state = stream->state;
+	if (!dump_groups_read(rdb, stream->form, &summary, &stream->records))
+		return false;
+	stream->is_finished = true;
+	stream->next_records = buffer_slice(&stream->records);
+	return stream->form != DUMP_STREAM_8_6 || skip_producers(rdb);
+}
+
+static enum rdb_found
+next_record(struct dump_stream *stream, struct element *out)
+{
+	return element_take(&stream->next_records, VALUE_STREAM, out) ? RDB_ITEM
+								      : RDB_END;
 }
 
 enum rdb_found
@@ -420,6 +409,8 @@ dump_stream_next(
 {
 	bool is_deleted = true;
 
+	if (stream->is_finished)
+		return next_record(stream, out);
 	if (!stream->is_begun && !rdb_take_size(rdb, &stream->packs))
 		return RDB_WRONG;
 	stream->is_begun = true;
@@ -429,7 +420,9 @@ dump_stream_next(
 			    !redis_pack_is_end(&stream->pack))
 				return RDB_WRONG;
 			if (stream->packs == 0)
-				return finish(stream, rdb);
+				return finish(stream, rdb)
+				    ? next_record(stream, out)
+				    : RDB_WRONG;
 			stream->packs--;
 			if (!begin_pack(stream, rdb))
 				return RDB_WRONG;
@@ -450,4 +443,5 @@ dump_stream_deinit(struct dump_stream *stream)
 	buffer_deinit(&stream->bytes);
 	buffer_deinit(&stream->names);
 	buffer_deinit(&stream->fields);
+	buffer_deinit(&stream->records);
 }

@@ -14,16 +14,9 @@
 #include "common/base/buffer.h"
 #include "common/types/packed.h"
 #include "common/types/stream.h"
+#include "frontend/redis/protocol/dump_groups.h"
 #include "frontend/redis/protocol/rdb.h"
 #include "frontend/redis/protocol/redis_pack.h"
-
-/* By the release that was the first to write it so. */
-enum dump_stream_form {
-	DUMP_STREAM_5,
-	DUMP_STREAM_7, /* with what was deleted, and how many were added */
-	DUMP_STREAM_7_2, /* consumers have another time */
-	DUMP_STREAM_8_6, /* with what producers have sent */
-};
 
 /* The state of reading a stream. Initially zeroed, except for `form`. */
 struct dump_stream {
@@ -39,14 +32,17 @@ struct dump_stream {
 	uint64_t name_count;
 	uint8_t id[STREAM_ID_BYTES]; /* of the entry that was read last ... */
 	struct buffer fields; /* ... with its fields */
+	struct stream_id least; /* of the first entry */
 	struct stream_id last; /* of all that were read */
 	uint64_t count;
 	/* At the end. */
 	struct stream_state state;
-	uint64_t groups; /* of consumers, which are passed over */
+	bool is_finished;
+	struct buffer records; /* of consumer groups */
+	struct slice next_records; /* that were not returned yet */
 };
 
-/* The next entry, borrowed until the next call. */
+/* Returns the next entry or record, borrowed until the next call. */
 enum rdb_found dump_stream_next(
     struct dump_stream *stream, struct rdb *rdb, struct element *out);
 

@@ -338,9 +338,12 @@ add_elements(struct rdb_value *value, struct rdb *rdb, size_t bytes_max,
 	/* Except in a stream's first mutation, which also has the mark. */
 	bool may_be_large =
 	    !type_layout(value->type)->has_trailer || value->lists > 1;
+	bool takes_records =
+	    (int)elements_list_op(buffer_slice(list)) != ORDERED_PUT;
 
 	for (;; may_be_large = false) {
 		struct element *element = &value->element;
+		bool is_record;
 
 		if (!value->is_waiting) {
 			enum rdb_found found = next_element(value, rdb);
@@ -348,13 +351,15 @@ add_elements(struct rdb_value *value, struct rdb *rdb, size_t bytes_max,
 			if (found != RDB_ITEM)
 				return found;
 		}
-		value->is_waiting = !may_be_large &&
-		    buffer_size(list) + element_size(value->type, element) >
-			bytes_max;
+		is_record = element_is_record(value->type, element);
+		value->is_waiting = (is_record && !takes_records) ||
+		    (!may_be_large &&
+			buffer_size(list) + element_size(value->type, element) >
+			    bytes_max);
 		if (value->is_waiting || rdb->large_bytes > 0)
 			return RDB_ITEM;
 		elements_add(list, element->member, element->value);
-		value->count++;
+		value->count += !is_record;
 		value->made = (struct stream_state){
 		    .last = value->stream.last, .added = value->count};
 	}
@@ -379,13 +384,16 @@ rdb_value_next(struct rdb_value *value, struct rdb *rdb, size_t list_bytes_max,
 	}
 	if (is_first && !take_head(value, rdb))
 		return false;
-	elements_begin_value(list, encoding_of(value), !is_first);
+	if (value->is_waiting &&
+	    element_is_record(value->type, &value->element))
+		elements_begin_records(list, value->type);
+	else
+		elements_begin_value(list, encoding_of(value), !is_first);
 	found = add_elements(value, rdb, list_bytes_max, list);
 	/* A large element is in the list now, and need not be here, too. */
 	if (!value->is_in_pack && !value->is_waiting)
 		buffer_clear(&value->bytes, KEPT_BYTES);
 	value->is_ended = found == RDB_END;
-	value->groups = value->stream.groups;
 	if (is_first && has_trailer)
 		stream_state_append(list,
 		    value->is_ended ? &value->stream.state : &value->made);

@@ -33,7 +33,6 @@ struct rdb_value {
 	bool is_over; /* all of it was read */
 	bool is_empty; /* and there was nothing: Redis has no such key */
 	uint64_t timed_fields; /* kept, but without their expiry */
-	uint64_t groups; /* of consumers */
 
 	/* Its own. */
 	const struct rdb_form *form;

@@ -92,9 +92,5 @@ resp_dump_decode(struct slice dump, size_t bytes_max, enum value_type *type,
 		    bytes_max);
 	if (!is_right || value.is_empty)
 		return error_set(err, STATUS_INVALID, "Bad data format");
-	if (value.groups > 0)
-		return error_set(err, STATUS_LIMITED,
-		    "Bad data format: stream consumer groups are not "
-		    "supported");
 	return STATUS_OK;
 }

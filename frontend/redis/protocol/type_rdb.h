@@ -22,6 +22,7 @@
 #define RDB_VERSION_4_0 8 /* binary scores */
 #define RDB_VERSION_5_0 9 /* streams */
 #define RDB_VERSION_7_0 10 /* counters of deleted stream entries */
+#define RDB_VERSION_7_2 11 /* the active-time of consumers */
 #define RDB_VERSION_7_4 12 /* deadlines of hash fields */
 
 /* The data that follows each member. */

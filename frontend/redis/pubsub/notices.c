@@ -1,3 +1,4 @@
+#include "common/types/type_encoding.h"
 #include "frontend/redis/pubsub/notices.h"
 
 #include <stdio.h>
@@ -151,7 +152,17 @@ tell_elements(struct notices *notices, const struct change *change)
 	    [VALUE_STREAM] = NOTICE_STREAM,
 	};
 	const char *event = watch_cause(change);
+	char subcommand[32];
 
+	if (type_encoding(change->type)
+		->ops[change->elements_op % MUTATION_OPS]
+		.is_silent)
+		return;
+	if (strchr(event, '|') != NULL) {
+		snprintf(subcommand, sizeof(subcommand), "%s", event);
+		*strchr(subcommand, '|') = '-';
+		event = subcommand;
+	}
 	if (change->type == VALUE_HASH &&
 	    change->elements_op >= ELEMENTS_SET_FIELDS) {
 		send_field_events(notices, change);

@@ -370,6 +370,26 @@ XINFO <HELP|foo>
 XSETID stream later
 XSETID stream later <ENTRIESADDED> <100000|9000|1|-1> <MAXDELETEDID> entry
 XSETID stream later <ENTRIESADDED> <100000> <MAXDELETEDID> <0-0|5-5>
+XGROUP <CREATE> stream group position [<MKSTREAM>] [ENTRIESREAD,<0|2|-1|-2>]
+XGROUP <SETID> stream group position [ENTRIESREAD,<0|2|-1|900000>]
+XGROUP <CREATECONSUMER|DELCONSUMER> stream group consumer
+XGROUP <DESTROY|HELP> stream group
+XREADGROUP <GROUP> group consumer [COUNT,<1|2|100|0>] [<NOACK>] deliveries
+XREADGROUP <GROUP> group consumer <BLOCK> <1> deliveries
+XREADGROUP <GROUP> group consumer COUNT <1|2|3> deliveries
+XACK stream group {delivered}
+XACKDEL stream group [<KEEPREF|DELREF|ACKED>] counted_entries
+XDELEX stream [<KEEPREF|DELREF|ACKED>] counted_entries
+XPENDING stream group
+XPENDING stream group [IDLE,idle] entries <1|10|1000|0> [consumer]
+XPENDING stream group [IDLE,idle] - + <1|10|1000> [consumer]
+XCLAIM stream group consumer idle {delivered} [<FORCE>] [<JUSTID>]
+XCLAIM stream group consumer idle {delivered} LASTID delivered
+XCLAIM stream group consumer idle {delivered} delivery [RETRYCOUNT,<0|7|-1>]
+XAUTOCLAIM stream group consumer idle <0|-> [COUNT,<1|2|100|0>] [<JUSTID>]
+XAUTOCLAIM stream group consumer idle entry [COUNT,<1|2>]
+XINFO <GROUPS> stream
+XINFO <CONSUMERS> stream group
 """
 
 BLOCKING = """
@@ -384,6 +404,7 @@ BZPOPMIN {zset} wait
 BZPOPMAX {zset} wait
 BZMPOP wait zsets <MIN|MAX> [COUNT,<1|2|500|0>]
 XREAD [COUNT,<1|2|100>] <BLOCK> <0|1|5|1|x|-1> streams
+XREADGROUP <GROUP> group consumer <BLOCK> <0|1|5|1|x|-1> deliveries
 """
 
 SORT = """

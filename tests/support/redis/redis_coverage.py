@@ -14,11 +14,8 @@ CATEGORIES = {"strings": (b"string", b"bitmap"), "hashes": (b"hash",),
               "sets": (b"set",), "lists": (b"list",),
               "sorted_sets": (b"sortedset",), "geo": (b"geo",),
               "streams": (b"stream",)}
-# Nobody has these here, or they wait and so have a part of their own.
-LEFT_OUT = {b"xreadgroup", b"xack", b"xclaim", b"xautoclaim", b"xpending",
-            b"xgroup", b"xinfo"}
 # Options that only the newer servers have.
-UNSUPPORTED_OPTIONS = {b"IFDEQ", b"IFDNE"}
+UNSUPPORTED_OPTIONS = {b"IFDEQ", b"IFDNE", b"CLAIM"}
 NOTHING = re.compile(rb"([*~%>]-?\d+\r\n|\$-1\r\n|_\r\n|[:,]0\r\n|"
                      rb"\$0\r\n\r\n|\$1\r\n0\r\n|-.*\r\n)*")
 
@@ -32,7 +29,7 @@ class Coverage:
         self.errors = collections.Counter()
         self.wanted = {}
         for name in self.names():
-            if name not in LEFT_OUT and name.decode().upper() not in WITHOUT:
+            if name.decode().upper() not in WITHOUT:
                 self.wanted[name] = self.options(name)
 
     def names(self):

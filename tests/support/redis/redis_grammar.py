@@ -30,6 +30,12 @@ NOT_IN_SCRIPTS = (b"WATCH", b"UNWATCH", b"MULTI", b"EXEC", b"DISCARD",
 BLOCKING = {b"BLPOP": -1, b"BRPOP": -1, b"BRPOPLPUSH": -1, b"BLMOVE": -1,
             b"BZPOPMIN": -1, b"BZPOPMAX": -1, b"BLMPOP": 1, b"BZMPOP": 1}
 
+# These write here, and so abort an EXEC after WATCH. In Redis they do not.
+GROUP_WRITES = (b"XGROUP", b"XREADGROUP", b"XACK", b"XCLAIM", b"XAUTOCLAIM",
+                b"XACKDEL", b"XDELEX")
+# A random word in their arguments could be an idle time of a few milliseconds.
+NOT_SPOILT = (b"SORT", b"XCLAIM", b"XAUTOCLAIM", b"XPENDING")
+
 # Calls one command after the other: each stands behind how many words it has.
 SCRIPT = b"""
 local replies, at = {}, 1
@@ -58,7 +64,7 @@ def calls_of(script):
 
 def would_wait(command):
     """Whether it may take longer than a moment outside of a MULTI."""
-    if command[0] == b"XREAD":
+    if command[0] in (b"XREAD", b"XREADGROUP"):
         options = [word.upper() for word in command]
         at = options.index(b"BLOCK") + 1 if b"BLOCK" in options else 0
         return 0 < at < len(command) and command[at] not in (b"1", b"5")
@@ -101,6 +107,7 @@ class Grammar:
             if references.current() in references.NEWER and
             references.has_row(line[0])]
         self.left_out = set()
+        self.may_watch = False
         self.kinds = {
             "k": words.key, "H": words.hash, "S": words.set, "K": words.any,
             "m": words.member, "L": words.limit, "v": words.value,
@@ -167,7 +174,7 @@ class Grammar:
         elif dice < 0.04 and len(command) > 1:
             command.pop()
         elif dice < 0.06 and len(command) > 2 and \
-                not command[0].startswith(b"SORT"):
+                not command[0].startswith(NOT_SPOILT):
             command[self.chosen.randrange(2, len(command))] = self.words.word()
         # Redis shows large ones page by page.
         if command[0] in (b"HSCAN", b"SSCAN", b"ZSCAN"):
@@ -177,13 +184,30 @@ class Grammar:
     def before(self, command):
         """What makes sure of the reply."""
         if command[0] == b"WATCH":
+            self.may_watch = True
             return list(map(self.presence, command[1:]))
         if command[0] in (b"SORT", b"SORT_RO"):
             # Redis finds no number in range behind one that was not, until a
             # command like this one forgets that.
             return [*self.contents(command),
                     Aid([b"INCRBYFLOAT", b"w_f", b"0"])]
+        if command[0] in GROUP_WRITES:
+            return self.contents(command) + self.group_aids(command)
         return self.contents(command)
+
+    def group_aids(self, command):
+        """Redis 7.0 creates a consumer only when it gets an entry."""
+        keys = [word for word in command[1:] if word in KEYS]
+        aids = []
+        if self.may_watch:
+            self.words.clock += 1
+            aids = [[b"XADD", key, b"NOMKSTREAM", b"%d-0" % self.words.clock,
+                     b"f", b"v"] for key in keys]
+        if references.current() == "7.0" and command[0] in (
+                b"XREADGROUP", b"XCLAIM", b"XAUTOCLAIM"):
+            aids += [[b"XGROUP", b"CREATECONSUMER", key, *command[2:4]]
+                     for key in keys]
+        return list(map(Aid, aids))
 
     def contents(self, command):
         """For the keys that it names."""
@@ -226,6 +250,10 @@ class Grammar:
             is_spoilt = self.spoil(command)
             if command[0] in without or without and \
                     command[0] in BLOCKING and self.chosen.random() < 0.9:
+                continue
+            # Redis 7.0 refuses BLOCK in a script.
+            if without and command[0] == b"XREADGROUP" and \
+                    b"BLOCK" in map(bytes.upper, command):
                 continue
             if not references.is_available(command):
                 self.left_out.add(command[0].decode().lower())

@@ -59,6 +59,7 @@ SHAPES = {
     b"command": (re.compile(rb"\*8\r\n\$5\r\nnotes\r\n\$\d+\r\n.*\r\n"),
                  b"*6\r\n"),
     b"xadd": (re.compile(rb"\d{13}-\d+"), b"now"),
+    b"xgroup": (re.compile(rb"\*\d+\r\n(\+.*\r\n)+"), b"help"),
     b"xtrim about": (re.compile(rb":\d+"), b":some"),
     # How it is kept; and what HELP says.
     b"xinfo": (re.compile(rb"(?<=radix-tree-)(keys|nodes)\r\n:\d+|"
@@ -67,6 +68,10 @@ SHAPES = {
 
 SCORE = re.compile(rb"(?:\$\d+\r\n|,)(-?\d+(?:\.\d+)?(?:e[-+]?\d+)?)\r\n")
 NEWER_FIELD = re.compile(rb"\$\d+\r\n(?:idmp|pids|iids)-\w+\r\n:\d+\r\n")
+GROUP_TIMES = (b"seen-time", b"active-time", b"idle", b"inactive")
+IDLE_TIME = re.compile(rb"\r\n:(\d+)\r\n(:\d+\r\n)")
+REWORDED_ERROR = re.compile(
+    rb"-ERR (Unbalanced|The \+ ID|Invalid stream ID).*\r\n")
 MINUS_ZERO = re.compile(rb"(\$\d\r\n|,)-?0\r\n")
 
 # Whose elements come in any order, so many in each.
@@ -155,8 +160,8 @@ def without_order(name, reply):
 
 # Strings, and the forms of all other types.
 DUMPED = tuple(bytes([number]) for number in (
-    0, 1, 2, 3, 4, 5, 11, 14, 15, 16, 17, 18, 19))
-VERSIONS = tuple(bytes([number, 0]) for number in (6, 8, 9, 10))
+    0, 1, 2, 3, 4, 5, 11, 14, 15, 16, 17, 18, 19, 21))
+VERSIONS = tuple(bytes([number, 0]) for number in (6, 8, 9, 10, 11))
 
 
 def without_dumps(reply):
@@ -198,9 +203,45 @@ def without_newer_fields(reply):
     return b"%s%d\r\n%s" % (line[:1], int(line[1:]) - width * count, rest)
 
 
+def without_idle_times(reply):
+    """Replaces the idle times in a reply of XPENDING by short or long."""
+    return IDLE_TIME.sub(lambda found: b"\r\n+%s\r\n%s" % (
+        b"long" if int(found[1]) > 10 ** 8 else b"short", found[2]), reply)
+
+
+def without_group_details(reply):
+    """Hides the times in the groups and consumers that XINFO shows. For
+    Debian's Redis it also hides what later releases have added or corrected."""
+    if b"\r\nname\r\n" not in reply or reply[:1] not in b"*%":
+        return reply
+    line, parts = parts_of(reply)
+    if not {b"$4\r\nname\r\n"} & set(parts[::2]):
+        return line + b"\r\n" + b"".join(map(without_group_details, parts))
+    fields = dict(zip(map(text_of, parts[::2]), parts[1::2]))
+    fields.pop(b"nacked-count", None)  # of XNACK, which kvstore lacks
+    if references.current() in references.DEBIAN:
+        for name in (b"active-time", b"inactive", b"entries-read", b"lag"):
+            fields.pop(name, None)
+    for name, value in fields.items():
+        if name in GROUP_TIMES and value != b":-1\r\n":
+            fields[name] = b":0\r\n"
+        elif name == b"pending":
+            fields[name] = re.sub(rb":\d{13}\r\n", b":0\r\n", value)
+        elif name == b"consumers":
+            fields[name] = without_group_details(value)
+    return b"%s%d\r\n" % (line[:1], len(fields) * (1 + (line[:1] == b"*"))) + \
+        b"".join(b"+%s\r\n%s" % field for field in fields.items())
+
+
 def shape(name, reply):
     """The reply to that command without what may differ."""
     reply = without_order(name, without_newer_details(name, reply))
+    if name == b"xinfo":
+        reply = without_group_details(reply)
+    elif name == b"xpending":
+        return without_idle_times(reply)
+    elif name == b"xreadgroup" and references.current() in references.DEBIAN:
+        return REWORDED_ERROR.sub(b"-ERR reworded\r\n", reply)
     if name == b"dump":
         return without_dumps(reply)
     if name.lstrip(b"b").startswith(b"z"):

@@ -89,6 +89,13 @@ class Stock:
             self.words.clock += 1
             commands.append([b"XADD", key, b"%d-0" % self.words.clock, b"f",
                              b"%d" % self.chosen.randrange(9)])
+        if self.chosen.random() < 0.7:
+            for group in (b"g", b"g2")[:self.chosen.randint(1, 2)]:
+                commands += [
+                    [b"XGROUP", b"CREATE", key, group, b"0"],
+                    [b"XREADGROUP", b"GROUP", group, self.words.consumer(),
+                     b"COUNT", b"%d" % self.chosen.randint(1, 9), b"STREAMS",
+                     key, b">"]]
         return commands
 
     def deck(self, options):

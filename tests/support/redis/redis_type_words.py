@@ -264,6 +264,41 @@ class TypeWords(Words):
         return [b"STREAMS"] + keys + [self.rarely(
             (self.entry(), b"0", b"0-0"), (b"$", b"x", b"+")) for _ in keys]
 
+    # Consumer groups.
+
+    def group(self):
+        return self.rarely((b"g", b"g", b"g2"), (b"", b"none"), 0.06)
+
+    def consumer(self):
+        return pick(self.chosen, b"alice", b"bob", b"al", b"", b"c" * 300)
+
+    def position(self):
+        return pick(self.chosen, b"0", b"$", self.entry())
+
+    def deliveries(self):
+        keys = [self.stream() for _ in range(pick(self.chosen, 1, 1, 1, 2))]
+        return [b"STREAMS"] + keys + [self.rarely(
+            (b">", b">", b">", b"0", self.entry()), (b"$", b"x", b"+"))
+            for _ in keys]
+
+    def delivered(self):
+        """Often pending in the stream that Stock makes for the command."""
+        if self.chosen.random() < 0.3:
+            return self.entry()
+        return b"%d-0" % (self.clock + self.chosen.randint(1, 6))
+
+    def counted_entries(self):
+        ids = self.some(self.delivered)
+        return [b"IDS", b"%d" % len(ids)] + ids
+
+    def idle(self):
+        """Between the ages that delivery() gives, so no result is a race."""
+        return self.rarely((b"0", b"0", b"500000000"), (b"-1", b"x"))
+
+    def delivery(self):
+        return pick(self.chosen, [b"IDLE", b"900000000"], [b"IDLE", b"-5"],
+                    [b"TIME", b"1000"], [b"TIME", b"99999999999999"])
+
     # Blocking.
 
     def wait(self):

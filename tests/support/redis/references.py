@@ -45,6 +45,7 @@ ROWS = [
     # Consumer groups
     ("xack xautoclaim xclaim xgroup xpending xreadgroup", ANY,
      DEBIAN + REDIS_8),
+    ("xinfo", "(groups|consumers)( .*)?", DEBIAN + REDIS_8),
     ("xackdel xdelex", ANY, REDIS_8),
     # Field expiry
     ("hexpire hexpireat hexpiretime hgetdel hgetex hpersist hpexpire "

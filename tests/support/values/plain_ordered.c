@@ -151,7 +151,7 @@ change_list(struct row *row, const struct ordered_change *change)
 		if (place >= 0)
 			insert_at(row, place + is_right, element);
 		return place >= 0;
-	case ORDERED_READ:
+	default:
 		break;
 	}
 	return false;

@@ -53,12 +53,12 @@ commands_that_only_redis_has_are_names(void)
 {
 	struct command_set set = {0};
 
-	CU_ASSERT_TRUE(change(&set, "xack", true));
-	CU_ASSERT_TRUE(change(&set, "xgroup", true));
+	CU_ASSERT_TRUE(change(&set, "lolwut", true));
+	CU_ASSERT_TRUE(change(&set, "module|load", true));
 	CU_ASSERT_TRUE(change(&set, "client", true));
-	CU_ASSERT_TRUE(has(&set, "xack"));
-	CU_ASSERT_FALSE(has(&set, "xclaim"));
-	CU_ASSERT_TRUE(has(&set, "xgroup|create"));
+	CU_ASSERT_TRUE(has(&set, "lolwut"));
+	CU_ASSERT_FALSE(has(&set, "migrate"));
+	CU_ASSERT_TRUE(has(&set, "module|load"));
 	CU_ASSERT_TRUE(has(&set, "client|tracking"));
 	for (unsigned i = 0; i < command_set_served(); i++)
 		CU_ASSERT_EQUAL(command_set_has(&set, i),

@@ -7,6 +7,7 @@
 #include "common/types/packed.h"
 #include "common/types/sorted_set.h"
 #include "common/types/stream.h"
+#include "common/types/tree_record.h"
 #include "frontend/redis/protocol/resp_dump.h"
 #include "tests/support/values/listed_value.h"
 #include "tests/support/suite.h"
@@ -474,7 +475,6 @@ each_value_is_dumped_for_the_oldest_redis_that_has_all_of_it(void)
 	}
 }
 
-/* Who needs them must not lose them unseen. */
 static void
 consumer_groups_are_not_left_out(void)
 {
@@ -494,8 +494,11 @@ consumer_groups_are_not_left_out(void)
 
 	CU_ASSERT_EQUAL(
 	    resp_dump_decode(dump, VALUE_BYTES_MAX, &type, &list, &err),
-	    STATUS_LIMITED);
-	CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "consumer groups"));
+	    STATUS_OK);
+	CU_ASSERT_TRUE(elements_check(buffer_slice(&list)));
+	CU_ASSERT_EQUAL(tree_record_count(
+			    type, elements_named(buffer_slice(&list)).elements),
+	    1);
 	buffer_deinit(&list);
 }
 

@@ -1,0 +1,104 @@
+#include "common/types/group_change.h"
+
+#include "common/codec/append.h"
+#include "common/types/stream_groups.h"
+
+static void
+append_text(struct buffer *out, struct slice text)
+{
+	varint_append(out, text.size);
+	buffer_append_slice(out, text);
+}
+
+void
+group_change_encode(const struct group_change *change, struct buffer *mutation)
+{
+	uint64_t delivered = zigzag_encode(change->delivered_ms);
+
+	ordered_begin(mutation,
+	    &(struct ordered_change){.type = VALUE_STREAM,
+		.op = change->op,
+		.flags = change->variant,
+		.first = change->count,
+		.second = (int64_t)change->now_ms});
+	varint_append(mutation,
+	    varint_size(change->options) + varint_size(change->min_idle_ms) +
+		varint_size(delivered) + varint_size(change->group.size) +
+		change->group.size + change->consumer.size);
+	stream_id_store(buffer_reserve(mutation, STREAM_ID_BYTES), change->id);
+	buffer_commit(mutation, STREAM_ID_BYTES);
+	varint_append(mutation, change->options);
+	varint_append(mutation, change->min_idle_ms);
+	varint_append(mutation, delivered);
+	append_text(mutation, change->group);
+	buffer_append_slice(mutation, change->consumer);
+	buffer_append_slice(mutation, change->ids);
+}
+
+static bool
+are_ids(struct slice rest)
+{
+	struct element element;
+
+	while (rest.size > 0)
+		if (!element_take(&rest, VALUE_STREAM, &element) ||
+		    element.value.size > 0)
+			return false;
+	return true;
+}
+
+bool
+group_change_open(
+    const struct ordered_change *ordered, struct group_change *out)
+{
+	uint32_t variant_max = ordered->op == ORDERED_DELETE_ACKED ? 0
+	    : ordered->op == ORDERED_CONSUMER ? CONSUMER_DELETE
+					      : GROUP_DESTROY;
+	struct element first;
+	uint64_t delivered;
+	uint64_t options;
+
+	*out = (struct group_change){.op = ordered->op,
+	    .variant = (enum group_variant)ordered->flags,
+	    .count = ordered->first,
+	    .now_ms = (uint64_t)ordered->second,
+	    .ids = ordered->elements};
+	if (!group_change_is_op(ordered->op) || ordered->flags > variant_max ||
+	    ordered->first < -1 || ordered->second < 0 ||
+	    !element_take(&out->ids, VALUE_STREAM, &first) ||
+	    !varint_take(&first.value, &options) ||
+	    !varint_take(&first.value, &out->min_idle_ms) ||
+	    !varint_take(&first.value, &delivered) ||
+	    !stream_text_take(&first.value, &out->group))
+		return false;
+	out->options = (uint32_t)options;
+	out->id = stream_id_load(first.member.data);
+	out->delivered_ms = zigzag_decode(delivered);
+	out->consumer = first.value;
+	return options <= GROUP_OPTIONS_ALL &&
+	    out->group.size <= GROUP_NAME_BYTES_MAX &&
+	    out->consumer.size <= GROUP_NAME_BYTES_MAX && are_ids(out->ids);
+}
+
+void
+group_outcome_begin(const struct group_outcome *outcome, struct buffer *out)
+{
+	buffer_append_byte(out, (uint8_t)outcome->status);
+	append_text(out, outcome->key);
+	if (outcome->status != GROUP_DONE)
+		buffer_append_slice(out, outcome->group);
+}
+
+bool
+group_outcome_open(struct slice bytes, struct group_outcome *out)
+{
+	uint8_t status;
+
+	*out = (struct group_outcome){0};
+	if (!u8_take(&bytes, &status) || status > GROUP_EXISTS ||
+	    !stream_text_take(&bytes, &out->key))
+		return false;
+	out->status = (enum group_status)status;
+	*(status == GROUP_DONE ? &out->items : &out->group) = bytes;
+	return true;
+}

@@ -1,0 +1,196 @@
+#include "common/types/group_table.h"
+
+#include <stdlib.h>
+
+#include "common/base/array.h"
+#include "common/base/check.h"
+#include "common/base/mem.h"
+#include "common/types/tree_record.h"
+
+void
+group_table_deinit(struct group_table *table)
+{
+	mem_free(table->records);
+	arena_deinit(&table->memory);
+	buffer_deinit(&table->scratch);
+	*table = (struct group_table){0};
+}
+
+static struct slice
+encode(struct group_table *table, const struct group_record *record)
+{
+	buffer_clear(&table->scratch, SIZE_MAX);
+	group_record_append(&table->scratch, record);
+	return buffer_slice(&table->scratch);
+}
+
+static void
+add_record(struct group_table *table, const struct group_record *record)
+{
+	table->records =
+	    array_grow(table->records, table->count, sizeof(*table->records));
+	table->records[table->count++] =
+	    arena_dup(&table->memory, encode(table, record));
+}
+
+void
+group_table_add(struct group_table *table, const struct group_record *record)
+{
+	struct group_record owned = *record;
+
+	add_record(table, record);
+	owned.kind = RECORD_OWNED;
+	if (record->kind == RECORD_PENDING)
+		add_record(table, &owned);
+}
+
+static struct element
+element_of(struct slice encoded)
+{
+	struct element element;
+
+	CHECK(element_take(&encoded, VALUE_STREAM, &element));
+	return element;
+}
+
+static int
+compare_records(const void *a, const void *b)
+{
+	struct element x = element_of(*(const struct slice *)a);
+	struct element y = element_of(*(const struct slice *)b);
+
+	return tree_record_compare(&x, &y);
+}
+
+bool
+group_table_sort(struct group_table *table)
+{
+	struct slice *records = table->records;
+	size_t count = table->count;
+
+	if (count == 0)
+		return true;
+	qsort(records, count, sizeof(*records), compare_records);
+	table->count = 1;
+	for (size_t i = 1; i < count; i++)
+		if (compare_records(&records[table->count - 1], &records[i]) !=
+		    0)
+			records[table->count++] = records[i];
+	return table->count == count;
+}
+
+/* Returns the index of the first of `count` records that is not before one. */
+static size_t
+lower_bound(
+    struct group_table *table, size_t count, const struct group_record *record)
+{
+	struct slice wanted = encode(table, record);
+	size_t low = 0;
+
+	while (low < count) {
+		size_t middle = low + (count - low) / 2;
+
+		if (compare_records(&table->records[middle], &wanted) < 0)
+			low = middle + 1;
+		else
+			count = middle;
+	}
+	return low;
+}
+
+/* Adds a record, unless its key is among the first `count`. */
+static void
+add_missing(
+    struct group_table *table, size_t count, const struct group_record *record)
+{
+	size_t index = lower_bound(table, count, record);
+	struct slice wanted = buffer_slice(&table->scratch);
+
+	if (index == count ||
+	    compare_records(&table->records[index], &wanted) != 0)
+		add_record(table, record);
+}
+
+void
+group_table_load(struct group_table *table, struct slice elements)
+{
+	struct group_record record;
+	struct element element;
+	size_t count;
+
+	while (element_take(&elements, VALUE_STREAM, &element))
+		if (group_record_open(&element, &record) &&
+		    record.kind != RECORD_OWNED)
+			group_table_add(table, &record);
+	(void)group_table_sort(table);
+	count = table->count;
+	for (size_t i = 0; i < count; i++) {
+		record = group_table_at(table, i);
+		if (record.kind == RECORD_PENDING)
+			add_missing(table, count,
+			    &(struct group_record){.kind = RECORD_CONSUMER,
+				.group = record.group,
+				.consumer = record.consumer});
+		if (record.kind != RECORD_OWNED)
+			add_missing(table, count,
+			    &(struct group_record){.kind = RECORD_GROUP,
+				.group = record.group,
+				.entries_read = ENTRIES_READ_UNKNOWN});
+	}
+	if (table->count > count)
+		(void)group_table_sort(table);
+}
+
+void
+group_table_encode(const struct group_table *table, struct buffer *row)
+{
+	for (size_t i = 0; i < table->count; i++)
+		buffer_append_slice(row, table->records[i]);
+}
+
+static bool
+is_in_list(const struct group_record *a, const struct group_record *b)
+{
+	return a->kind == b->kind &&
+	    (a->kind == RECORD_GROUP || slice_equal(a->group, b->group)) &&
+	    (a->kind != RECORD_OWNED || slice_equal(a->consumer, b->consumer));
+}
+
+struct tree_range
+group_table_list(struct group_table *table, const struct group_record *record)
+{
+	struct group_record first = {.kind = record->kind};
+	struct tree_range range = {0};
+
+	if (first.kind != RECORD_GROUP)
+		first.group = record->group;
+	if (first.kind == RECORD_OWNED)
+		first.consumer = record->consumer;
+	range.from = lower_bound(table, table->count, &first);
+	for (range.end = range.from; range.end < table->count; range.end++) {
+		struct group_record next = group_table_at(table, range.end);
+
+		if (!is_in_list(&first, &next))
+			break;
+	}
+	return range;
+}
+
+struct group_record
+group_table_at(const struct group_table *table, size_t index)
+{
+	struct element element = element_of(table->records[index]);
+	struct group_record record;
+
+	CHECK(group_record_open(&element, &record));
+	return record;
+}
+
+struct group_record
+group_table_pending(struct group_table *table, size_t index)
+{
+	struct group_record record = group_table_at(table, index);
+
+	record.kind = RECORD_PENDING;
+	return group_table_at(table, lower_bound(table, table->count, &record));
+}

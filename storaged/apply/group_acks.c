@@ -1,0 +1,165 @@
+/* Applies XACK, and the first half of XACKDEL and XDELEX. */
+#include "storaged/apply/group_value.h"
+
+/* Removes an id from the group's pending list, and sets *found. */
+static enum status
+remove_pending(struct group_work *work, struct slice group, struct stream_id id,
+    bool *found, struct error *err)
+{
+	struct group_record pending = {
+	    .kind = RECORD_PENDING, .group = group, .id = id};
+
+	if (stream_groups_find(&work->value->tree, &pending, found, err) !=
+	    STATUS_OK)
+		return err->code;
+	if (*found)
+		group_delete_pending(work, pending);
+	return STATUS_OK;
+}
+
+/* Checks whether a group still needs an entry, or with DELREF releases it. */
+static enum status
+visit_reference(struct group_work *work, const struct group_record *group,
+    struct stream_id id, bool *is_needed, struct error *err)
+{
+	struct group_record pending = {
+	    .kind = RECORD_PENDING, .group = group->group, .id = id};
+	bool found;
+
+	if (group_has_option(work, GROUP_DELETE_REFERENCES))
+		return remove_pending(work, group->group, id, &found, err);
+	if (stream_groups_find(&work->value->tree, &pending, &found, err) !=
+	    STATUS_OK)
+		return err->code;
+	/* The lookup does not see the acknowledgement of this mutation. */
+	if (work->change.variant == ACK_AND_DELETE &&
+	    slice_equal(group->group, work->change.group))
+		found = false;
+	*is_needed = found || stream_id_compare(group->id, id) < 0;
+	return STATUS_OK;
+}
+
+/* Applies DELREF or ACKED to an id in all groups. */
+static enum status
+visit_references(struct group_work *work, struct stream_id id, bool *is_needed,
+    struct error *err)
+{
+	const struct tree *tree = &work->value->tree;
+	struct group_record group = {.kind = RECORD_GROUP};
+	uint8_t name[GROUP_NAME_BYTES_MAX];
+	struct tree_range groups;
+
+	*is_needed = false;
+	if (!group_has_option(work, GROUP_DELETE_REFERENCES | GROUP_IF_ACKED))
+		return STATUS_OK;
+	if (stream_groups_list(tree, &group, &groups, err) != STATUS_OK)
+		return err->code;
+	for (uint64_t i = groups.from; i < groups.end && !*is_needed &&
+	     work->value->result == GROUP_APPLIED;
+	     i++) {
+		if (stream_groups_at(tree, i, &group, err) != STATUS_OK)
+			return err->code;
+		group.group.data =
+		    memcpy(name, group.group.data, group.group.size);
+		/* Bounds the time for many ids in many groups. */
+		ordered_expand(work->value, STREAM_ID_BYTES + group.group.size);
+		if (visit_reference(work, &group, id, is_needed, err) !=
+		    STATUS_OK)
+			return err->code;
+	}
+	return STATUS_OK;
+}
+
+/* Decides whether XACKDEL or XDELEX deletes an entry. */
+static enum status
+choose_deletion(struct group_work *work, struct stream_id id,
+    struct name_table *chosen, enum group_deletion *out, struct error *err)
+{
+	const struct slice name = slice_of(&id, sizeof(id));
+	bool is_ack = work->change.variant == ACK_AND_DELETE;
+	struct element entry;
+	bool is_needed;
+	bool found = true;
+
+	*out = DELETION_ABSENT;
+	if (is_ack &&
+	    remove_pending(work, work->change.group, id, &found, err) !=
+		STATUS_OK)
+		return err->code;
+	if (!found)
+		return STATUS_OK;
+	if (visit_references(work, id, &is_needed, err) != STATUS_OK ||
+	    group_find_entry(work, id, &entry, err) != STATUS_OK)
+		return err->code;
+	found =
+	    entry.value.size > 0 && name_table_find(chosen, 0, name) == NULL;
+	if (is_needed)
+		*out = DELETION_REFERENCED;
+	else if (found || is_ack)
+		*out = DELETION_DONE;
+	if (found && !is_needed)
+		(void)name_table_add(chosen, 0, name, sizeof(struct named));
+	return STATUS_OK;
+}
+
+/* Leaves the chosen ids for the ORDERED_DELETE_ACKED that follows. */
+static void
+pass_on(const struct name_table *chosen, struct taken *taken)
+{
+	const size_t size = 1 + STREAM_ID_BYTES;
+	uint8_t *bytes;
+
+	arena_clear(&taken->memory);
+	bytes = arena_new(&taken->memory, chosen->count * size + 1);
+	for (size_t i = 0; i < chosen->count; i++) {
+		const struct named *named = chosen->all[i];
+		struct stream_id id;
+
+		memcpy(&id, named->name.data, sizeof(id));
+		bytes[i * size] = 0;
+		stream_id_store(bytes + i * size + 1, id);
+	}
+	taken->type = VALUE_STREAM;
+	taken->elements = slice_of(bytes, chosen->count * size);
+}
+
+static enum status
+acknowledge_ids(
+    struct group_work *work, struct name_table *chosen, struct error *err)
+{
+	for (;;) {
+		enum group_deletion deletion;
+		struct stream_id id;
+		bool found;
+
+		if (group_next_id(work, &id, &found, err) != STATUS_OK)
+			return err->code;
+		if (!found)
+			return STATUS_OK;
+		if (work->change.variant == ACK_ONLY) {
+			if (remove_pending(work, work->change.group, id, &found,
+				err) != STATUS_OK)
+				return err->code;
+			work->number += found;
+			continue;
+		}
+		if (choose_deletion(work, id, chosen, &deletion, err) !=
+		    STATUS_OK)
+			return err->code;
+		buffer_append_byte(&work->items, (uint8_t)deletion);
+	}
+}
+
+enum status
+group_acknowledge(struct group_work *work, struct error *err)
+{
+	struct name_table chosen = {0};
+	enum status status = acknowledge_ids(work, &chosen, err);
+
+	/* Without a group nothing is pending, which is not an error. */
+	work->status = GROUP_DONE;
+	if (work->change.variant != ACK_ONLY)
+		pass_on(&chosen, work->value->step->taken);
+	name_table_deinit(&chosen);
+	return status;
+}

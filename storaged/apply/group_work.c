@@ -1,0 +1,59 @@
+#include "storaged/apply/group_work.h"
+
+enum status
+group_flush(struct group_work *work, struct error *err)
+{
+	name_table_deinit(&work->seen_ids);
+	work->seen_ids = (struct name_table){0};
+	return record_edits_flush(&work->edits, work->value, &work->mark, err);
+}
+
+enum status
+group_next_id(struct group_work *work, struct stream_id *id, bool *has_id,
+    struct error *err)
+{
+	struct element element;
+
+	*has_id = work->value->result == GROUP_APPLIED &&
+	    element_take(&work->change.ids, VALUE_STREAM, &element);
+	if (!*has_id)
+		return STATUS_OK;
+	*id = stream_id_load(element.member.data);
+	if (work->seen_ids.count > 0 &&
+	    name_table_find(&work->seen_ids, 0, element.member) != NULL &&
+	    group_flush(work, err) != STATUS_OK)
+		return err->code;
+	if (work->change.ids.size > 0)
+		(void)name_table_add(
+		    &work->seen_ids, 0, element.member, sizeof(struct named));
+	return STATUS_OK;
+}
+
+enum status
+group_find_entry(struct group_work *work, struct stream_id id,
+    struct element *out, struct error *err)
+{
+	const struct tree *tree = &work->value->tree;
+	struct element entry;
+	uint64_t rank;
+
+	*out = (struct element){0};
+	if (stream_rank(tree, id, &rank, err) != STATUS_OK)
+		return err->code;
+	if (rank >= stream_count(tree))
+		return STATUS_OK;
+	if (tree_at(tree, rank, &entry, err) != STATUS_OK)
+		return err->code;
+	if (stream_id_compare(stream_id_load(entry.member.data), id) == 0)
+		*out = entry;
+	return STATUS_OK;
+}
+
+void
+group_delete_pending(struct group_work *work, struct group_record pending)
+{
+	pending.kind = RECORD_PENDING;
+	record_edits_delete(&work->edits, &pending);
+	pending.kind = RECORD_OWNED;
+	record_edits_delete(&work->edits, &pending);
+}
