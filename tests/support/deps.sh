@@ -21,7 +21,7 @@ all="$test python3-xxhash python3-redis python3-yaml prometheus bsdextrautils
     e2fsprogs openssl nginx-light haproxy varnish nutcracker g++ pkg-config
     zsh fish iproute2 jq git"
 # For newer_servers.sh, where Debian's version is recent enough.
-valkey=valkey-server
+valkey='valkey-server'
 torture="$node redis-server e2fsprogs iproute2"
 ext4="$unit e2fsprogs"
 moving="$node redis-server openssl"
