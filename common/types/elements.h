@@ -91,7 +91,7 @@ enum elements_op {
 	ELEMENTS_GET_FIELDS = 12,
 	/* Fails with ABSENT unless all fields exist, or none does. */
 	ELEMENTS_REQUIRE_FIELDS = 13,
-	/* Deletes expired fields. Not accepted from clients, nor is the next. */
+	/* Deletes expired fields. Clients can send neither of these two. */
 	ELEMENTS_RECLAIM = 14,
 	/* Sets the time by which the rest of its group expires fields. */
 	ELEMENTS_FIELD_CLOCK = 15,
