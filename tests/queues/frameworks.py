@@ -56,6 +56,11 @@ FRAMEWORKS = {
         slowness=5, may_lose=True, restart_s=20),
     "Laravel": Framework((*PHP, "laravel.php", "produce"),
                          (*PHP, "laravel.php", "work"), 1, put_ms=3),
+    "Symfony Messenger": Framework(
+        (*PHP, "symfony_messenger.php", "produce"),
+        (*PHP, "symfony_messenger.php", "work"), 1, put_ms=3),
+    "Moleculer": Framework(("node", "moleculer.js", "produce"),
+                           ("node", "moleculer.js", "work"), 10),
     "Symfony's lock": Framework(
         None, (*PHP, "symfony_lock.php", "work", "%(worker)d", "%(workers)d"),
         1),

@@ -206,6 +206,14 @@ class Run:
             return said
         test.assertEqual(self.complaint, "", self.log())
         test.assertEqual(list(self.lines("wrong")), [], said)
+        acked = {}
+        for message, at in sorted(self.lines("acked.*"),
+                                  key=lambda line: -int(line[1])):
+            acked[message] = int(at)
+        test.assertEqual(
+            [message for message, at in self.lines("delivered.*")
+             if int(at) > acked.get(message, int(at))], [],
+            "delivered after their acknowledgement")
         taken = self.taken()
         test.assertLessEqual(
             again, taken + self.cuts * PRODUCER_WIDTH + retried, said)

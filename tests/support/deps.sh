@@ -58,7 +58,8 @@ clients="$run python3 redis-server python3-redis openssl
 queues="$build python3 redis-server python3-redis
     php-cli php-illuminate-container php-illuminate-events
     php-illuminate-queue php-illuminate-redis php-predis php-redis
-    php-symfony-lock python3-celery python3-rq ruby-sidekiq"
+    php-symfony-lock php-symfony-messenger php-symfony-redis-messenger
+    python3-celery python3-rq ruby-sidekiq"
 # An npm that came with another installation of Node.js serves as well.
 command -v npm >/dev/null || {
 	images="$images nodejs npm"
