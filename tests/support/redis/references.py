@@ -109,7 +109,7 @@ def describes(name):
     The oldest reference of the name without arguments has its metadata."""
     if name in (b"waitaof", b"client|no-touch", b"client|setinfo"):
         return False  # Their flags are those of Redis 7.2.
-    return current() == references_of(name.split(b"|"))[0]
+    return current() in references_of(name.split(b"|"))[:1]
 
 
 def report_left_out(names):
