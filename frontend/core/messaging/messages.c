@@ -16,7 +16,7 @@
 #include "frontend/core/worker/front.h"
 #include "frontend/core/messaging/message_audit.h"
 
-/* Delay before retrying the connection to the replicator. */
+/* Delay before reconnecting to the replicator or another worker. */
 #define LOOK_MS 250
 
 /* Between two PUBSUB_TOTALs. */
