@@ -4,6 +4,7 @@
 #include "common/ipc/script_message.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/commands/resp_watch.h"
 #include "frontend/redis/protocol/resp_writer.h"

@@ -1,4 +1,5 @@
 /* The Redis protocol on a session. */
+#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/server/resp_state.h"
 
 #include "common/base/mem.h"

@@ -10,6 +10,7 @@
 #include "frontend/core/session/refusals.h"
 #include "frontend/redis/commands/resp_access.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/resp_staged.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/commands/script_text.h"

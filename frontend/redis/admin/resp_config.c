@@ -15,6 +15,7 @@
 #include "frontend/core/worker/front.h"
 #include "frontend/core/expiry/notice_classes.h"
 #include "frontend/redis/commands/glob.h"
+#include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_server_figures.h"

@@ -13,6 +13,7 @@
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/resp_streams.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"

@@ -18,6 +18,7 @@
 #include "frontend/core/session/refusals.h"
 #include "frontend/redis/commands/resp_access.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/tcp_store.h"
 

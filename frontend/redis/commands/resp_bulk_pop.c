@@ -7,6 +7,7 @@
 #include "common/types/members.h"
 #include "frontend/redis/commands/resp_collections.h"
 #include "frontend/redis/commands/resp_elements.h"
+#include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
 /* Half of storaged's limit: other clients may change the set meanwhile. */

@@ -87,6 +87,12 @@ resp_session_next(struct resp_session *session)
 		session->muting = RESP_SKIPS;
 }
 
+enum pending_form {
+#define WRITE_REPLY(form, function) PENDING_##form,
+#include "frontend/redis/table/write_replies.def"
+	PENDING_FORMS,
+};
+
 /* What is needed to reply to a queued write; a plain value. */
 struct resp_pending {
 	uint8_t form; /* enum pending_form */

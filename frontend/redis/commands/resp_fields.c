@@ -10,6 +10,8 @@
 #include "common/types/hash_fields.h"
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/resp_field_options.h"
+#include "frontend/redis/commands/resp_queue.h"
+#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/tcp_elements.h"
 

@@ -8,6 +8,7 @@
 #include "common/command/key_space.h"
 #include "frontend/redis/commands/glob.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/resp_staged.h"
 #include "frontend/redis/commands/script_header.h"
 #include "frontend/redis/protocol/function_dump.h"

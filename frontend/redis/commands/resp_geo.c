@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "frontend/redis/commands/resp_elements.h"
+#include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/resp_scores.h"
 #include "frontend/redis/protocol/resp_writer.h"
 

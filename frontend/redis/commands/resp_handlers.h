@@ -5,8 +5,6 @@
 #define FRONTEND_REDIS_COMMANDS_RESP_HANDLERS_H
 
 #include "frontend/redis/commands/resp_commands.h"
-#include "frontend/redis/commands/resp_queue.h"
-#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/resp_table.h"
 
 struct tcp_entry;

@@ -7,6 +7,7 @@
 #include "common/codec/extended.h"
 #include "common/types/hash_fields.h"
 #include "frontend/redis/commands/resp_elements.h"
+#include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/type_resp.h"
 #include "frontend/redis/protocol/resp_writer.h"
 

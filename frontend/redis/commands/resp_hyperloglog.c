@@ -6,6 +6,7 @@
 
 #include "common/command/command.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/tcp_call.h"
 #include "frontend/tcp/tcp_store.h"

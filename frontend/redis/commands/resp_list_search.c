@@ -4,6 +4,7 @@
 #include "common/types/list_hints.h"
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/resp_ordered.h"
+#include "frontend/redis/commands/resp_queue.h"
 
 /* A list of no more elements is searched where the write is applied. */
 #define SHORT_COUNT 2048u

@@ -5,6 +5,7 @@
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/resp_list_search.h"
 #include "frontend/redis/commands/resp_ordered.h"
+#include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/type_resp.h"
 #include "frontend/redis/protocol/resp_writer.h"
 

@@ -9,6 +9,8 @@
 #include "common/command/reply.h"
 #include "common/types/sorted_set.h"
 #include "frontend/redis/commands/resp_elements.h"
+#include "frontend/redis/commands/resp_queue.h"
+#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/tcp_elements.h"
 

@@ -29,8 +29,8 @@ enum answer resp_queue_mutation(struct resp_call *call, struct slice mutation);
 enum answer resp_queue_elements(struct resp_call *call, struct buffer *list);
 
 /*
- * Queues an operation on the members in arguments 2 and up. If `step` is 2, each
- * is followed by its value.
+ * Queues an operation on the members in arguments 2 and up. If `step` is 2,
+ * each is followed by its value.
  */
 enum answer
 resp_queue_named(struct resp_call *call, enum elements_op op, uint32_t step);

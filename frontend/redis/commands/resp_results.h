@@ -14,12 +14,6 @@ struct reply_command;
 struct reply_cursor;
 struct reply_group;
 
-enum pending_form {
-#define WRITE_REPLY(form, function) PENDING_##form,
-#include "frontend/redis/table/write_replies.def"
-	PENDING_FORMS,
-};
-
 /* `results` is at the first command of a group that was applied. */
 typedef void resp_result_writer(const struct resp_pending *pending,
     struct reply_cursor *results, struct buffer *out);

@@ -4,6 +4,7 @@
 #include "common/os/random.h"
 #include "frontend/redis/commands/resp_bulk_pop.h"
 #include "frontend/redis/commands/resp_elements.h"
+#include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/type_resp.h"
 #include "frontend/redis/protocol/resp_writer.h"
 

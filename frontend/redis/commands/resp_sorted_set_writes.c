@@ -1,6 +1,7 @@
 /* The commands of the Redis protocol that change a sorted set. */
 #include "frontend/redis/commands/resp_bulk.h"
 #include "frontend/redis/commands/resp_elements.h"
+#include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/resp_scores.h"
 #include "frontend/redis/protocol/resp_writer.h"
 

@@ -7,6 +7,7 @@
 #include "common/command/limits.h"
 #include "common/types/elements.h"
 #include "common/types/ordered_change.h"
+#include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/tcp_store.h"
 

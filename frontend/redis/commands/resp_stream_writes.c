@@ -5,6 +5,8 @@
 #include "common/codec/decimal.h"
 #include "common/command/reply.h"
 #include "frontend/redis/commands/resp_elements.h"
+#include "frontend/redis/commands/resp_queue.h"
+#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/resp_streams.h"
 #include "frontend/redis/protocol/resp_writer.h"
 

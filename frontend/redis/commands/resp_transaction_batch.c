@@ -9,6 +9,8 @@
  */
 #include "common/command/read.h"
 #include "frontend/redis/commands/resp_elements.h"
+#include "frontend/redis/commands/resp_queue.h"
+#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/resp_transaction_private.h"
 #include "frontend/redis/commands/resp_watch.h"
 #include "frontend/redis/protocol/resp_writer.h"

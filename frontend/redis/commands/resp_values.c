@@ -5,6 +5,7 @@
 #include "common/codec/decimal.h"
 #include "common/command/command.h"
 #include "frontend/redis/commands/resp_elements.h"
+#include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/type_resp.h"
 #include "frontend/redis/protocol/resp_dump.h"
 #include "frontend/redis/protocol/resp_writer.h"

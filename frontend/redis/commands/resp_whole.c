@@ -2,6 +2,7 @@
 #include "common/command/batch.h"
 #include "common/types/value_parts.h"
 #include "frontend/redis/commands/resp_elements.h"
+#include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/resp_staged.h"
 
 /* Of a list of several; one that takes more has its own. */

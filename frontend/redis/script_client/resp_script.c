@@ -8,6 +8,7 @@
 #include "common/command/key_space.h"
 #include "frontend/redis/commands/resp_conditional.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/script_text.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/script_client/script_client.h"

@@ -15,6 +15,7 @@
 #include "frontend/redis/bulk/recipe_steps.h"
 #include "frontend/redis/bulk/staged_value.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/script_client/script_call.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/write_client/write_client.h"

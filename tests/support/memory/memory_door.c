@@ -12,6 +12,7 @@
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/protocol/resp_parser.h"
 #include "frontend/redis/protocol/resp_writer.h"
