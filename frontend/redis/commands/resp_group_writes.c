@@ -300,7 +300,7 @@ parse_read_id(struct resp_call *call, const struct group_read *read,
 	return true;
 }
 
-/* Runs the command on this worker's view; WRITES if it would change anything. */
+/* Runs the command as a read. Returns WRITES if it would change anything. */
 static enum answer
 poll_streams(struct resp_call *call, const struct group_read *read)
 {

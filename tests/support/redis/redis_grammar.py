@@ -6,7 +6,7 @@ from support.redis import redis_commands, references
 from support.redis.redis_stock import Aid, Stock
 from support.redis.redis_type_words import TypeWords
 from support.redis.redis_words import (
-    GEOS, HASHES, KEYS, LEXES, LISTS, SETS, STREAMS, STRINGS, ZSETS)
+    GEOS, HASHES, KEYS, LEXES, LISTS, OTHERS, SETS, STREAMS, STRINGS, ZSETS)
 
 # Whose keys there are to each part of redis_commands.py.
 PARTS = {"strings": [STRINGS], "hashes": [HASHES], "sets": [SETS],
@@ -196,13 +196,12 @@ class Grammar:
         return self.contents(command)
 
     def group_aids(self, command):
-        """Redis 7.0 creates a consumer only when it gets an entry."""
-        keys = [word for word in command[1:] if word in KEYS]
+        """Makes the command a change for WATCH in Redis too, and creates its
+        consumer, which Redis 7.0 does only when it gets an entry."""
+        keys = [word for word in command[1:] if word in KEYS + OTHERS]
         aids = []
         if self.may_watch:
-            self.words.clock += 1
-            aids = [[b"XADD", key, b"NOMKSTREAM", b"%d-0" % self.words.clock,
-                     b"f", b"v"] for key in keys]
+            aids = [[b"EXPIRE", key, b"100000000"] for key in keys]
         if references.current() == "7.0" and command[0] in (
                 b"XREADGROUP", b"XCLAIM", b"XAUTOCLAIM"):
             aids += [[b"XGROUP", b"CREATECONSUMER", key, *command[2:4]]

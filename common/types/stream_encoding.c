@@ -1,0 +1,275 @@
+/* The valid mutations and values of streams, and the order of their elements. */
+#include <string.h>
+
+#include "common/base/check.h"
+#include "common/types/elements.h"
+#include "common/types/group_change.h"
+#include "common/types/group_table.h"
+#include "common/types/ordered_change.h"
+#include "common/types/stream.h"
+#include "common/types/type_encoding.h"
+
+/* Returns true if `element` is a valid record that may follow `before`. */
+static bool
+is_next_record(const struct element *before, const struct element *element)
+{
+	struct group_record ignored;
+
+	return group_record_open(element, &ignored) &&
+	    (!tree_is_record(before) ||
+		tree_record_compare(before, element) < 0);
+}
+
+static bool
+are_records(struct slice row)
+{
+	struct element before = {0};
+	struct element element;
+
+	for (; element_take(&row, VALUE_STREAM, &element); before = element)
+		if (!is_next_record(&before, &element))
+			return false;
+	return true;
+}
+
+bool
+stream_is_valid(struct slice row)
+{
+	struct element before = {0};
+	struct stream_id last = {0};
+	struct stream_state state;
+	struct element element;
+
+	for (; element_take(&row, VALUE_STREAM, &element); before = element) {
+		struct stream_id id = stream_id_load(element.member.data);
+
+		if (row.size == 0)
+			return stream_state_take(&element, &state) &&
+			    stream_id_compare(state.last, last) >= 0;
+		if (is_next_record(&before, &element))
+			continue;
+		if (tree_is_record(&before) ||
+		    stream_id_compare(id, last) <= 0 ||
+		    stream_field_count(element.value) == 0)
+			return false;
+		last = id;
+	}
+	return false;
+}
+
+/* The table of operations */
+
+/*
+ * A new entry must have fields, and an id that is only an argument must not.
+ * STREAM_BY_ID requires such an id. FORMAT.md defines the arguments of XSETID.
+ */
+static bool
+is_valid_mutation(const struct ordered_change *change, uint64_t count)
+{
+	uint64_t ids = (change->flags & STREAM_BY_ID) != 0;
+	struct slice rest = change->elements;
+	struct group_change group;
+	struct element element;
+
+	if (group_change_is_op(change->op))
+		return group_change_open(change, &group);
+	if (change->op == ORDERED_LOAD)
+		return are_records(rest);
+	if (change->op == ORDERED_REPLACE)
+		return rest.size == 0 || stream_is_valid(rest);
+	if ((change->op == ORDERED_CUT && count != ids) ||
+	    (change->op == ORDERED_PUT && count <= ids))
+		return false;
+	while (element_take(&rest, VALUE_STREAM, &element)) {
+		bool is_entry =
+		    change->op == ORDERED_PUT && (rest.size > 0 || ids == 0);
+
+		if (change->op == ORDERED_SET
+			? element.value.size != 0 &&
+			    element.value.size != STREAM_ID_BYTES
+			: is_entry != (stream_field_count(element.value) > 0))
+			return false;
+	}
+	return true;
+}
+
+static bool
+fix_time(
+    const struct ordered_change *change, uint64_t now_ms, struct buffer *out)
+{
+	struct slice rest = change->elements;
+	uint8_t bytes[STREAM_ID_BYTES];
+	struct element element;
+
+	if (group_change_is_op(change->op) && change->second == 0) {
+		struct ordered_change timed = *change;
+
+		timed.second = (int64_t)now_ms;
+		ordered_begin(out, &timed);
+		buffer_append_slice(out, rest);
+		return true;
+	}
+	if (change->op != ORDERED_PUT || (change->flags & STREAM_ANY_ID) == 0)
+		return false;
+	ordered_begin(out, change);
+	while (element_take(&rest, VALUE_STREAM, &element)) {
+		struct stream_id id = stream_id_load(element.member.data);
+
+		if (element.value.size > 0 && id.ms == 0)
+			id.ms = now_ms;
+		stream_id_store(bytes, id);
+		ordered_add(out, VALUE_STREAM, slice_of(bytes, sizeof(bytes)),
+		    element.value);
+	}
+	return true;
+}
+
+static bool
+is_trailer(const struct element *element)
+{
+	struct stream_state ignored;
+
+	return stream_state_take(element, &ignored);
+}
+
+static int
+compare_elements(const struct element *a, const struct element *b)
+{
+	if (tree_is_record(a) && tree_is_record(b))
+		return tree_record_compare(a, b);
+	if (tree_is_record(a))
+		return is_trailer(b) ? -1 : 1;
+	if (tree_is_record(b))
+		return is_trailer(a) ? 1 : -1;
+	return slice_compare(a->member, b->member);
+}
+
+/* Returns the shortest key after the record `a`, up to that of `b`. */
+static struct element
+record_separator(
+    const struct element *a, const struct element *b, struct arena *memory)
+{
+	struct slice payload;
+	struct slice key = tree_record_key(a, &payload);
+	struct slice next;
+	uint8_t *bytes;
+	size_t same = 0;
+
+	if (!tree_is_record(b)) {
+		bytes = arena_new(memory, key.size + 1);
+		if (key.size > 0)
+			memcpy(bytes, key.data, key.size);
+		bytes[key.size] = 0;
+		return tree_record_bound(slice_of(bytes, key.size + 1), memory);
+	}
+	next = tree_record_key(b, &payload);
+	while (same < key.size && same < next.size &&
+	    key.data[same] == next.data[same])
+		same++;
+	return tree_record_bound(
+	    slice_of(next.data, same + (same < next.size)), memory);
+}
+
+/*
+ * Uses the id after `a`, not the id of `b`: if `b` is the trailer, the next
+ * entry must be inserted into its leaf.
+ */
+static struct element
+separator(
+    const struct element *a, const struct element *b, struct arena *memory)
+{
+	uint8_t *bytes = arena_new(memory, STREAM_ID_BYTES);
+	struct stream_id id = stream_id_load(a->member.data);
+
+	if (tree_is_record(a))
+		return record_separator(a, b, memory);
+	(void)stream_id_next(&id);
+	stream_id_store(bytes, id);
+	return (struct element){.member = slice_of(bytes, STREAM_ID_BYTES)};
+}
+
+static struct element
+first_key(const struct element *first)
+{
+	return (struct element){.member = first->member};
+}
+
+static void
+derive_trailer(const struct element *last, uint64_t count, struct buffer *out)
+{
+	struct stream_state state = {.added = count};
+
+	if (last != NULL)
+		state.last = stream_id_load(last->member.data);
+	stream_state_append(out, &state);
+}
+
+static void
+restore_trailer(const struct element *trailer, struct buffer *mutation)
+{
+	struct stream_state state;
+
+	CHECK(stream_state_take(trailer, &state));
+	stream_state_restore(&state, mutation);
+}
+
+static void
+repair_records(struct slice elements, struct buffer *out)
+{
+	struct group_table table = {0};
+
+	group_table_load(&table, elements);
+	group_table_encode(&table, out);
+	group_table_deinit(&table);
+}
+
+#define GROUP_OP .features = ELEMENTS_GROUPS, .elements_max = UINT64_MAX
+
+const struct type_encoding stream_encoding = {
+    .ops =
+	{
+	    [ORDERED_PUT] = {.command = "xadd",
+		.elements_min = 1,
+		.elements_max = UINT64_MAX,
+		.extra_bytes_max = 1 + STREAM_ID_BYTES},
+	    [ORDERED_REMOVE] = {.command = "xdel",
+		.drains = true,
+		.elements_min = 1,
+		.elements_max = UINT64_MAX},
+	    [ORDERED_CUT] = {.command = "xtrim", .elements_max = 1},
+	    [ORDERED_SET] = {.command = "xsetid",
+		.elements_min = 1,
+		.elements_max = 1},
+	    [ORDERED_READ] = {.command = "xrange"},
+	    [ORDERED_REPLACE] = {.command = "xadd", .elements_max = UINT64_MAX},
+	    [ORDERED_GROUP] = {.command = "xgroup|create",
+		.variants = {{GROUP_SET_ID, "xgroup|setid"},
+		    {GROUP_DESTROY, "xgroup|destroy"}},
+		GROUP_OP},
+	    [ORDERED_CONSUMER] = {.command = "xgroup|createconsumer",
+		.variants = {{CONSUMER_DELETE, "xgroup|delconsumer"}},
+		GROUP_OP},
+	    [ORDERED_DELIVER] = {.command = "xreadgroup",
+		.variants = {{DELIVER_CLAIM, "xclaim"},
+		    {DELIVER_AUTOCLAIM, "xautoclaim"}},
+		.is_silent = true,
+		GROUP_OP},
+	    [ORDERED_ACK] = {.command = "xack",
+		.variants = {{ACK_AND_DELETE, "xackdel"},
+		    {ACK_DELETE_ONLY, "xdelex"}},
+		.drains = true,
+		.is_silent = true,
+		GROUP_OP},
+	    [ORDERED_DELETE_ACKED] = {.command = "xdel", GROUP_OP},
+	    [ORDERED_LOAD] = {.command = "xadd", .is_silent = true, GROUP_OP},
+	},
+    .is_valid = is_valid_mutation,
+    .fix_time = fix_time,
+    .compare = compare_elements,
+    .separator = separator,
+    .first_key = first_key,
+    .is_trailer = is_trailer,
+    .derive_trailer = derive_trailer,
+    .restore_trailer = restore_trailer,
+    .repair_records = repair_records,
+};
