@@ -387,6 +387,9 @@ XPENDING stream group [IDLE,idle] - + <1|10|1000> [consumer]
 XCLAIM stream group consumer idle {delivered} [<FORCE>] [<JUSTID>]
 XCLAIM stream group consumer idle {delivered} LASTID delivered
 XCLAIM stream group consumer idle {delivered} delivery [RETRYCOUNT,<0|7|-1>]
+XCLAIM stream g consumer 0 {delivered} FORCE JUSTID RETRYCOUNT 2 TIME 1000
+XCLAIM stream g consumer 0 {delivered} FORCE IDLE 900000000 LASTID delivered
+XPENDING stream g IDLE 0 - + 10
 XAUTOCLAIM stream group consumer idle <0|-> [COUNT,<1|2|100|0>] [<JUSTID>]
 XAUTOCLAIM stream group consumer idle entry [COUNT,<1|2>]
 XINFO <GROUPS> stream
