@@ -1,4 +1,4 @@
-/* The valid mutations and values of streams, and the order of their elements. */
+/* The valid mutations and values of streams, and their order. */
 #include <string.h>
 
 #include "common/base/check.h"
