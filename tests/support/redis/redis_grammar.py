@@ -1,6 +1,7 @@
 """Random commands of Redis, right and wrong, on few keys."""
 
 import os
+import re
 
 from support.redis import redis_commands, references
 from support.redis.redis_stock import Aid, Stock
@@ -231,6 +232,10 @@ class Grammar:
         options = set(map(bytes.upper, command[2:]))
         if name == b"SPOP" or name in (b"XADD", b"XTRIM") and \
                 options & {b"*", b"~"}:
+            return [Aid([b"DEL", key]) for key in command[1:2]]
+        # Only the newer servers refuse an id below that of a deleted entry.
+        if name == b"XSETID" and references.current() in references.NEWER and \
+                (is_spoilt or not re.fullmatch(rb"[1-9]\d*-[09]", command[2])):
             return [Aid([b"DEL", key]) for key in command[1:2]]
         if name.startswith(b"GEO") and b"ANY" in options and (
                 name == b"GEOSEARCHSTORE" or

@@ -185,6 +185,8 @@ def without_newer_details(name, reply):
     of scores, the fields of XINFO STREAM, and the wording of some errors."""
     if references.current() not in references.NEWER:
         return reply
+    if reply.startswith(b"-ERR Unbalanced"):
+        return b"-ERR Unbalanced\r\n"
     if reply.startswith(b"-"):  # Valkey's errors do not name Redis.
         return reply.replace(b"Redis command", b"command")
     if name.startswith(b"z"):
