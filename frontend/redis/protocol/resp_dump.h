@@ -6,8 +6,6 @@
  * strings, lists, sets and hashes for 2.6, sorted sets for 4.0, streams for
  * 5.0, or 7.0 if they have lost entries. Payloads of any release up to 8.6 can
  * be read.
- *
- * Limits     Streams have no consumer groups.
  */
 #ifndef FRONTEND_REDIS_PROTOCOL_RESP_DUMP_H
 #define FRONTEND_REDIS_PROTOCOL_RESP_DUMP_H
