@@ -108,7 +108,7 @@ struct tcp_store {
 	void (*estimate)(void *context, unsigned database, size_t count,
 	    struct key_estimate *estimate);
 
-	/* Called only for hashes with field deadlines. */
+	/* For field deadlines, and the idle times of consumer groups. */
 	struct tcp_time (*time)(void *context);
 
 	/* Recent key counts of this store; NULL: none are kept. */

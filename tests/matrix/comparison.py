@@ -91,7 +91,9 @@ def normalize(cell, reply):
         line, parts = parts_of(reply)
         return join(line, parts[:1] + [sort_elements(part, SCANS[outline])
                                        for part in parts[1:]])
-    return sort_maps(normalize_stream(reply))
+    # Lua flattens a map for RESP2 in an order that depends on all its keys.
+    return sort_maps(normalize_stream(
+        reply, sorted if cell.context.base == "lua3" else list))
 
 
 def normalize_replies(cell, replies):

@@ -29,9 +29,9 @@ def describe_deadline(deadline_ms):
     return "none" if deadline_ms == -1 else "at %d" % deadline_ms
 
 
-def normalize_stream(reply):
+def normalize_stream(reply, order=list):
     """Hides how a stream is stored, and the time in an id that XADD chose."""
-    reply = without_group_details(without_newer_fields(reply))
+    reply = without_group_details(without_newer_fields(reply), order)
     return GENERATED_ID.sub(b"$5\r\nnow-0", RADIX_TREE.sub(rb"\g<1>0", reply))
 
 

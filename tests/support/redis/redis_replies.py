@@ -211,14 +211,16 @@ def without_idle_times(reply):
         b"long" if int(found[1]) > 10 ** 8 else b"short", found[2]), reply)
 
 
-def without_group_details(reply):
+def without_group_details(reply, order=list):
     """Hides the times in the groups and consumers that XINFO shows. For
-    Debian's Redis it also hides what later releases have added or corrected."""
+    Debian's Redis it also hides what later releases have added or corrected.
+    `order` arranges the fields of each group and consumer."""
     if b"\r\nname\r\n" not in reply or reply[:1] not in b"*%":
         return reply
     line, parts = parts_of(reply)
     if not {b"$4\r\nname\r\n"} & set(parts[::2]):
-        return line + b"\r\n" + b"".join(map(without_group_details, parts))
+        return line + b"\r\n" + b"".join(
+            without_group_details(part, order) for part in parts)
     fields = dict(zip(map(text_of, parts[::2]), parts[1::2]))
     fields.pop(b"nacked-count", None)  # of XNACK, which kvstore lacks
     if references.current() in references.DEBIAN:
@@ -230,9 +232,9 @@ def without_group_details(reply):
         elif name == b"pending":
             fields[name] = re.sub(rb":\d{13}\r\n", b":0\r\n", value)
         elif name == b"consumers":
-            fields[name] = without_group_details(value)
+            fields[name] = without_group_details(value, order)
     return b"%s%d\r\n" % (line[:1], len(fields) * (1 + (line[:1] == b"*"))) + \
-        b"".join(b"+%s\r\n%s" % field for field in fields.items())
+        b"".join(b"+%s\r\n%s" % field for field in order(fields.items()))
 
 
 def shape(name, reply):

@@ -28,12 +28,19 @@ struct fixture {
 	struct buffer out;
 };
 
+static struct tcp_time
+fixed_time(void *context)
+{
+	return (struct tcp_time){.now_ms = 1};
+}
+
 static void
 fixture_init(struct fixture *fixture)
 {
 	*fixture = (struct fixture){.store = memory_store_create()};
 	fixture->transaction = resp_transaction_create(&fixture->session);
 	fixture->reads = memory_store_reads(fixture->store);
+	fixture->reads.time = fixed_time;
 	fixture->server.key_bytes_max = KEY_BYTES_MAX;
 	fixture->server.value_bytes_max = VALUE_BYTES_MAX;
 	fixture->server.payload_bytes_max = 1000;
@@ -203,7 +210,8 @@ static const char *const key_reads[] = {"GET a", "MGET b a none a b",
     "GEOPOS z a x", "GEOSEARCH z FROMMEMBER a BYRADIUS 1 km",
     "GEORADIUS_RO z 1 1 1 km", "GEORADIUSBYMEMBER_RO z a 1 km",
     "HTTL h FIELDS 2 f x", "HPTTL h FIELDS 1 f", "HEXPIRETIME h FIELDS 1 g",
-    "HPEXPIRETIME none FIELDS 1 f"};
+    "HPEXPIRETIME none FIELDS 1 f", "XPENDING x1 g", "XINFO GROUPS x1",
+    "XINFO CONSUMERS x1 idle"};
 
 /* The same where the value has another type. */
 static const char *const reads_of_others[] = {"GET h", "MGET a h", "TYPE h",
@@ -270,7 +278,9 @@ every_read_says_the_same_among_writes(void)
 {
 	static const char *const values[] = {"SET a text", "SET b another",
 	    "HSET h f 1 g 22", "SADD s 1 2 3", "SADD t 3 4", "RPUSH l 1 2 3 2",
-	    "ZADD z 1 a 2 b 3 c", "XADD x1 1-2 f v", "XADD x1 3 g w h x"};
+	    "ZADD z 1 a 2 b 3 c", "XADD x1 1-2 f v", "XADD x1 3 g w h x",
+	    "XGROUP CREATE x1 g 0", "XREADGROUP GROUP g c COUNT 1 STREAMS x1 >",
+	    "XGROUP CREATE x1 idle 0"};
 	struct fixture fixture;
 
 	fixture_init(&fixture);
