@@ -93,7 +93,7 @@ enum pending_form {
 	PENDING_FORMS,
 };
 
-/* What is needed to reply to a queued write; a plain value. */
+/* The state for the reply to a queued write; a plain value. */
 struct resp_pending {
 	uint8_t form; /* enum pending_form */
 	bool is_resp3;
