@@ -33,6 +33,7 @@ wait_table_add(struct wait_table *table, struct wait_place *place,
 		key =
 		    name_table_add(&table->keys, database, name, sizeof(*key));
 		TAILQ_INIT(&key->places);
+		wait_table_init(&key->groups);
 	}
 	place->key = key;
 	place->waiter = waiter;
@@ -49,6 +50,7 @@ wait_table_remove(struct wait_table *table, struct wait_place *place)
 		return;
 	if (key->is_due)
 		TAILQ_REMOVE(&table->due, key, due_link);
+	wait_table_deinit(&key->groups);
 	name_table_remove(&table->keys, &key->named);
 }
 

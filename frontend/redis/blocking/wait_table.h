@@ -17,6 +17,11 @@
 
 struct waiter;
 
+struct wait_table {
+	struct name_table keys;
+	TAILQ_HEAD(, wait_key) due; /* keys to check, oldest first */
+};
+
 struct wait_key {
 	struct named named; /* its space is the database */
 	TAILQ_HEAD(, wait_place) places; /* oldest first */
@@ -25,7 +30,10 @@ struct wait_key {
 	uint64_t served_sequence; /* of the value that was served last */
 	uint64_t last_search; /* that has visited it: wakeup_barrier.c */
 	uint32_t reader_count; /* clients that are blocked by XREAD */
-	uint32_t consumer_count; /* the same for XREADGROUP */
+	/* The clients that are blocked by XREADGROUP, by the group's name. */
+	struct wait_table groups;
+	/* Some client may have reserved memory for the reply to a pop. */
+	bool has_reservations;
 	bool is_stalled; /* its last pops could not be sent, and are retried */
 	bool is_due; /* queued to be checked */
 	TAILQ_ENTRY(wait_key) due_link;
@@ -43,15 +51,16 @@ struct wait_place {
 	TAILQ_ENTRY(wait_place) link;
 };
 
-struct wait_table {
-	struct name_table keys;
-	TAILQ_HEAD(, wait_key) due; /* keys to check, oldest first */
-};
-
 void wait_table_init(struct wait_table *table);
 
 /* Call when no client is blocked any more. */
 void wait_table_deinit(struct wait_table *table);
+
+static inline bool
+wait_key_has_consumers(const struct wait_key *key)
+{
+	return key->groups.keys.count > 0;
+}
 
 /* Returns NULL if no client is blocked on the key. */
 struct wait_key *wait_table_find(

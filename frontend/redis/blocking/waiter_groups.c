@@ -11,11 +11,37 @@
 #include "frontend/redis/blocking/waiters_private.h"
 #include "frontend/redis/commands/resp_groups.h"
 
-/* The entries that are left for the blocked consumers of one group. */
-struct backlog {
-	struct named named; /* the group */
-	uint64_t count;
-};
+void
+waiter_groups_enter(struct waiter *waiter)
+{
+	waiter->group_places = arena_new(&waiter->memory,
+	    waiter->place_count * sizeof(*waiter->group_places));
+	for (uint32_t i = 0; i < waiter->place_count; i++)
+		wait_table_add(&waiter->places[i].key->groups,
+		    &waiter->group_places[i], waiter, 0,
+		    waiter->delivery.group);
+}
+
+static void
+set_must_send(struct waiter *waiter, bool must_send)
+{
+	struct waiter_list *unsent = &waiter->waiters->unsent;
+
+	if (must_send && !waiter->must_send)
+		TAILQ_INSERT_TAIL(unsent, waiter, unsent_link);
+	else if (!must_send && waiter->must_send)
+		TAILQ_REMOVE(unsent, waiter, unsent_link);
+	waiter->must_send = must_send;
+}
+
+void
+waiter_groups_leave(struct waiter *waiter)
+{
+	set_must_send(waiter, false);
+	for (uint32_t i = 0; i < waiter->place_count; i++)
+		wait_table_remove(
+		    &waiter->places[i].key->groups, &waiter->group_places[i]);
+}
 
 /* A key that is not a stream, or cannot be read, has no groups. */
 static void
@@ -54,46 +80,42 @@ waiter_groups_look_first(struct waiter *waiter)
 		open_stream(waiter->waiters, waiter->places[i].key, &stream);
 		poll = poll_stream(waiter, &stream.tree);
 		has_some |= poll.backlog > 0;
-		waiter->must_send |= poll.backlog > 0 || poll.touches_consumer;
+		if (poll.backlog > 0 || poll.touches_consumer)
+			set_must_send(waiter, true);
 		stored_tree_close(&stream);
 	}
 	return has_some;
 }
 
-/* `stream` is NULL if `pushed` entries are about to be added. */
 static bool
-serve_consumers(struct wait_key *key, const struct tree *stream,
-    uint64_t pushed, struct name_table *backlogs)
+send_delivery(struct waiter *waiter, struct wait_place *place)
 {
-	struct wait_place *place;
+	if (!waiter_send(waiter, place))
+		return false;
+	set_must_send(waiter, false);
+	return true;
+}
 
-	TAILQ_FOREACH(place, &key->places, link) {
+/* Serves the oldest consumers of a group, until `backlog` entries are used. */
+static bool
+serve_group(const struct wait_key *group, uint64_t backlog, bool is_pushed)
+{
+	struct wait_place *place = TAILQ_FIRST(&group->places);
+
+	for (; place != NULL && backlog > 0; place = TAILQ_NEXT(place, link)) {
 		struct waiter *waiter = place->waiter;
 		uint64_t wanted =
 		    waiter->count > 0 ? waiter->count : UINT32_MAX;
-		struct backlog *backlog;
 
-		if (!waiter->is_consumer || waiter->is_due ||
-		    waiter->is_early ||
-		    (stream == NULL && waiter->state != WAITER_WAITS))
+		if (waiter->is_due || waiter->is_early ||
+		    (is_pushed && waiter->state != WAITER_WAITS))
 			continue;
-		backlog = name_table_find(backlogs, 0, waiter->delivery.group);
-		if (backlog == NULL) {
-			backlog = name_table_add(backlogs, 0,
-			    waiter->delivery.group, sizeof(*backlog));
-			backlog->count = stream == NULL
-			    ? pushed
-			    : poll_stream(waiter, stream).backlog;
-		}
 		if (waiter->state == WAITER_WAITS &&
-		    (backlog->count > 0 || waiter->must_send)) {
-			if (!waiter_send(waiter, place))
-				return false;
-			waiter->must_send = false;
-		}
-		if (backlog->count != UINT64_MAX)
-			backlog->count -=
-			    wanted < backlog->count ? wanted : backlog->count;
+		    !send_delivery(
+			waiter, &waiter->places[place - waiter->group_places]))
+			return false;
+		if (backlog != UINT64_MAX)
+			backlog -= wanted < backlog ? wanted : backlog;
 	}
 	return true;
 }
@@ -102,17 +124,38 @@ bool
 waiter_groups_serve(
     struct waiters *waiters, struct wait_key *key, uint64_t pushed)
 {
+	const struct name_table *groups = &key->groups.keys;
 	struct stored_tree stream = {0};
-	struct name_table backlogs = {0};
-	bool is_done;
+	bool is_done = true;
 
-	if (key->consumer_count == 0)
+	if (groups->count == 0)
 		return true;
 	if (pushed == 0)
 		open_stream(waiters, key, &stream);
-	is_done = serve_consumers(
-	    key, pushed == 0 ? &stream.tree : NULL, pushed, &backlogs);
-	name_table_deinit(&backlogs);
+	for (size_t i = 0; i < groups->count && is_done; i++) {
+		const struct wait_key *group = groups->all[i];
+		const struct waiter *first =
+		    TAILQ_FIRST(&group->places)->waiter;
+		uint64_t backlog = pushed > 0
+		    ? pushed
+		    : poll_stream(first, &stream.tree).backlog;
+
+		is_done = serve_group(group, backlog, pushed > 0);
+	}
 	stored_tree_close(&stream);
 	return is_done;
+}
+
+void
+waiter_groups_send_new(struct waiters *waiters)
+{
+	struct waiter *waiter = TAILQ_FIRST(&waiters->unsent);
+	struct waiter *next;
+
+	for (; waiter != NULL; waiter = next) {
+		next = TAILQ_NEXT(waiter, unsent_link);
+		/* Older consumers go first, also where their write must wait. */
+		if (!waiter->is_due && !waiter->places[0].key->is_due)
+			(void)send_delivery(waiter, &waiter->places[0]);
+	}
 }

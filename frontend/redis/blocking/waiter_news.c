@@ -38,7 +38,7 @@ hear(struct waiters *waiters, const struct watch_event *event)
 	key = wait_table_find(&waiters->table, change->database, change->key);
 	/* The loss of a stream ends the wait of its consumers. */
 	if (key == NULL ||
-	    (key->consumer_count == 0 &&
+	    (!wait_key_has_consumers(key) &&
 		(change->kind != CHANGE_PUT || change->type == VALUE_STRING)))
 		return;
 	key->has_news = true;

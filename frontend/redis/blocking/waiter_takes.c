@@ -34,6 +34,9 @@
 /* Delay before repeating a claim whose elements were missed. */
 #define CLAIM_AGAIN_MS 50U
 
+/* A claim is for at most this many clients. It is repeated for the others. */
+#define CLAIM_CLIENTS_MAX 256U
+
 /* Pushes served per commit. The change feed reports any further ones. */
 #define PUSHED_MAX 64u
 
@@ -204,6 +207,7 @@ waiter_send(struct waiter *waiter, struct wait_place *place)
 	struct batch_builder *batch;
 	struct batch_mark begun;
 	struct error ignored;
+	bool is_reserved;
 
 	for (bool has_room = false; !has_room;) {
 		if (write_client_begin(client, &batch, &ignored) != STATUS_OK) {
@@ -216,10 +220,12 @@ waiter_send(struct waiter *waiter, struct wait_place *place)
 			write_client_turn(client);
 	}
 	waiter->claimed = place->key;
-	if (commits_must_wait(waiters->front, batch, &begun) ||
-	    !reserve_reply(waiter,
+	is_reserved = !commits_must_wait(waiters->front, batch, &begun) &&
+	    reserve_reply(waiter,
 		tcp_popped_bytes(
-		    waiter->resp->tcp, batch_builder_since(batch, &begun)))) {
+		    waiter->resp->tcp, batch_builder_since(batch, &begun)));
+	place->key->has_reservations |= waiter->reply_bytes > 0;
+	if (!is_reserved) {
 		batch_builder_rewind(batch, &begun);
 		retry_later(waiters);
 		return false;
@@ -246,6 +252,8 @@ take_for_first(struct wait_key *key, enum value_type type, uint64_t count)
 {
 	struct wait_place *place;
 
+	if (type == VALUE_STRING || type_layout(type)->has_records)
+		return true;
 	TAILQ_FOREACH(place, &key->places, link) {
 		struct waiter *waiter = place->waiter;
 
@@ -282,7 +290,8 @@ claim(struct waiters *waiters, struct wait_key *key)
 		return;
 	key->claimed_ms = now_ms;
 	TAILQ_FOREACH(place, &key->places, link) {
-		if (now_ms - place->waiter->since_ms < WAIT_LONG_MS)
+		if (count == CLAIM_CLIENTS_MAX ||
+		    now_ms - place->waiter->since_ms < WAIT_LONG_MS)
 			break;
 		count++;
 	}
@@ -311,11 +320,36 @@ is_left(struct waiters *waiters, struct wait_key *key)
 	return true;
 }
 
+/*
+ * Wakes the key's XREAD clients, and releases the memory that was reserved for
+ * pops of elements that are gone. This visits every client of the key.
+ */
+static void
+visit_clients(struct wait_key *key, enum value_type type, uint64_t count)
+{
+	const struct wait_place *place;
+
+	key->has_reservations = false;
+	TAILQ_FOREACH(place, &key->places, link) {
+		struct waiter *waiter = place->waiter;
+
+		if (waiter->reads &&
+		    (type == resp_value_type(waiter->call.command) ||
+			waiter->reply_bytes > 0))
+			waiter_note(waiter);
+		if (waiter->claimed != key)
+			continue;
+		if (waiter->state == WAITER_WAITS &&
+		    (count == 0 || type != waiter->type))
+			release_reply(waiter);
+		key->has_reservations |= waiter->reply_bytes > 0;
+	}
+}
+
 /* Serves the key's blocked clients, with no more pops than it has elements. */
 static void
 serve(struct waiters *waiters, struct wait_key *key)
 {
-	const struct wait_place *place;
 	struct key_contents contents;
 	enum value_type type;
 	struct error ignored;
@@ -340,18 +374,8 @@ serve(struct waiters *waiters, struct wait_key *key)
 	    !waiter_groups_serve(waiters, key, 0);
 	if (key->is_stalled)
 		wait_table_note(&waiters->table, key);
-	TAILQ_FOREACH(place, &key->places, link) {
-		struct waiter *waiter = place->waiter;
-
-		if (waiter->reads &&
-		    (type == resp_value_type(waiter->call.command) ||
-			waiter->reply_bytes > 0))
-			waiter_note(waiter);
-		else if (waiter->state == WAITER_WAITS &&
-		    waiter->claimed == key &&
-		    (count == 0 || type != waiter->type))
-			release_reply(waiter);
-	}
+	if (key->reader_count > 0 || key->has_reservations)
+		visit_clients(key, type, count);
 }
 
 /* Returns the most elements that a command can add, and sets their type. */
@@ -420,7 +444,7 @@ waiters_on_commit(
 		if (push->count > 0)
 			count++;
 		else if (command.op == COMMAND_COPY ||
-		    (push->key->consumer_count > 0 &&
+		    (wait_key_has_consumers(push->key) &&
 			command.op == COMMAND_ELEMENTS &&
 			(int)elements_list_op(command.value) == ORDERED_GROUP))
 			is_served = false;
@@ -607,6 +631,7 @@ waiters_run(void *context)
 			break;
 		serve(waiters, key);
 	}
+	waiter_groups_send_new(waiters);
 	run_waiters(waiters);
 	wakeup_barrier_release(waiters, has_chained);
 }

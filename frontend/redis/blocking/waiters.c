@@ -59,9 +59,10 @@ leave(struct waiter *waiter)
 	struct waiters *waiters = waiter->waiters;
 	struct session *session = waiter->resp->session;
 
+	if (waiter->is_consumer)
+		waiter_groups_leave(waiter);
 	for (uint32_t i = 0; i < waiter->place_count; i++) {
 		waiter->places[i].key->reader_count -= waiter->reads;
-		waiter->places[i].key->consumer_count -= waiter->is_consumer;
 		wait_table_remove(&waiters->table, &waiter->places[i]);
 	}
 	waiter->place_count = 0;
@@ -278,9 +279,9 @@ copy_group(struct waiter *waiter, const struct batch_builder *batch,
 		wait_table_add(&waiter->waiters->table,
 		    &waiter->places[waiter->place_count++], waiter,
 		    command.database, command.key);
-		waiter->places[waiter->place_count - 1].key->consumer_count +=
-		    waiter->is_consumer;
 	}
+	if (waiter->is_consumer)
+		waiter_groups_enter(waiter);
 }
 
 /*
@@ -480,6 +481,7 @@ waiters_create(struct front *front)
 	wait_table_init(&waiters->destinations);
 	TAILQ_INIT(&waiters->held);
 	TAILQ_INIT(&waiters->due);
+	TAILQ_INIT(&waiters->unsent);
 	TAILQ_INIT(&waiters->answered);
 	waiters->returns = returns_create(front);
 	waiters->turns = wait_turns_create(front);

@@ -69,7 +69,7 @@ struct waiter {
 	bool is_early; /* new, and waiting for its read barrier */
 	bool reads; /* XREAD: reads streams, and pops nothing */
 	bool is_consumer; /* XREADGROUP: waiter_groups.c */
-	bool must_send; /* its first look found something to write */
+	bool must_send; /* in `unsent` */
 	struct group_change delivery; /* its group and consumer */
 	bool has_waited; /* the first check found nothing */
 	bool is_wary; /* some key may have a value of another type */
@@ -83,6 +83,7 @@ struct waiter {
 	uint32_t command_count;
 	struct wait_place *places; /* the keys that it is blocked on */
 	uint32_t place_count;
+	struct wait_place *group_places; /* of a consumer: one for each key */
 	struct wait_place destination; /* of a BLMOVE; else its key is NULL */
 	enum value_type type;
 	uint64_t count; /* elements to pop */
@@ -99,6 +100,7 @@ struct waiter {
 	bool borrows_taken; /* too large to keep beyond the store's result */
 	uint64_t moved; /* or, for BLMOVE, the sequence of the push */
 	TAILQ_ENTRY(waiter) link;
+	TAILQ_ENTRY(waiter) unsent_link;
 };
 
 TAILQ_HEAD(waiter_list, waiter);
@@ -109,6 +111,8 @@ struct waiters {
 	struct wait_table destinations; /* of the blocked BLMOVEs */
 	struct key_reader keys;
 	struct waiter_list due;
+	/* New consumers whose first check found something to write. */
+	struct waiter_list unsent;
 	struct waiter_list answered;
 	struct returns *returns;
 	struct wait_turns *turns;
@@ -186,9 +190,13 @@ void waiters_on_news(void *context);
 /* Sends the client's write, for the key of `place`. False: not now. */
 bool waiter_send(struct waiter *waiter, struct wait_place *place);
 
+/* waiter_groups.c: queues a consumer in its group, on each of its keys. */
+void waiter_groups_enter(struct waiter *waiter);
+void waiter_groups_leave(struct waiter *waiter);
+
 /*
- * waiter_groups.c: the first check of a new consumer's streams. Returns true if
- * its write will probably end the wait.
+ * The first check of a new consumer's streams. Returns true if its write will
+ * probably end the wait.
  */
 bool waiter_groups_look_first(struct waiter *waiter);
 
@@ -198,5 +206,8 @@ bool waiter_groups_look_first(struct waiter *waiter);
  */
 bool waiter_groups_serve(
     struct waiters *waiters, struct wait_key *key, uint64_t pushed);
+
+/* Sends the writes of the consumers in `unsent`, or arranges a retry. */
+void waiter_groups_send_new(struct waiters *waiters);
 
 #endif
