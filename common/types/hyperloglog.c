@@ -29,6 +29,42 @@
 /* A longer sparse encoding becomes dense, as in Redis by default. */
 #define SPARSE_BYTES_MAX 3000
 
+/* A group is 8 registers, which fill 6 bytes. */
+#define REGISTER_BITS 6u
+#define REGISTER_MASK 0x3fu
+#define GROUP_REGISTERS 8u
+#define GROUP_BYTES 6u
+#define GROUP_MASK UINT64_C(0xffffffffffff)
+#define GROUP_ONES (GROUP_MASK / REGISTER_MASK) /* all registers are 1 */
+#define EVEN_REGISTERS UINT64_C(0x03f03f03f03f)
+#define EVEN_CARRIES UINT64_C(0x040040040040)
+
+/* Registers */
+
+static uint8_t
+get_register(const struct hll *hll, size_t index)
+{
+	size_t bit = index * REGISTER_BITS;
+
+	return u16_load(hll->registers + bit / 8) >> bit % 8 & REGISTER_MASK;
+}
+
+static void
+set_register(struct hll *hll, size_t index, uint8_t value)
+{
+	size_t bit = index * REGISTER_BITS;
+	uint8_t *bytes = hll->registers + bit / 8;
+	unsigned others = u16_load(bytes) & ~(REGISTER_MASK << bit % 8);
+
+	u16_store(bytes, (uint16_t)(others | (unsigned)value << bit % 8));
+}
+
+static uint64_t
+load_group(const struct hll *hll, size_t offset)
+{
+	return u64_load(hll->registers + offset) & GROUP_MASK;
+}
+
 /* Elements */
 
 /* MurmurHash64A: it is part of the format. */
@@ -58,39 +94,47 @@ bool
 hll_add(struct hll *hll, struct slice element)
 {
 	uint64_t bits = hash(element);
-	uint8_t *place = &hll->registers[bits % HLL_REGISTERS];
+	size_t index = bits % HLL_REGISTERS;
 	uint64_t rest = bits >> INDEX_BITS | UINT64_C(1) << REST_BITS;
 	uint8_t value = (uint8_t)(__builtin_ctzll(rest) + 1);
 
-	if (value <= *place)
+	if (value <= get_register(hll, index))
 		return false;
-	*place = value;
+	set_register(hll, index, value);
 	return true;
+}
+
+/* Returns the maximum of each of the even registers of two groups. */
+static uint64_t
+merge_even(uint64_t left, uint64_t right)
+{
+	uint64_t carries;
+	uint64_t from_left;
+
+	left &= EVEN_REGISTERS;
+	right &= EVEN_REGISTERS;
+	/* The bit above a register survives where the left is not smaller. */
+	carries = ((left | EVEN_CARRIES) - right) & EVEN_CARRIES;
+	from_left = carries - (carries >> REGISTER_BITS);
+	return (left & from_left) | (right & ~from_left);
 }
 
 void
 hll_merge(struct hll *hll, const struct hll *other)
 {
 	hll->is_dense |= other->is_dense;
-	for (size_t i = 0; i < HLL_REGISTERS; i++)
-		if (other->registers[i] > hll->registers[i])
-			hll->registers[i] = other->registers[i];
+	for (size_t at = 0; at < HLL_DENSE_BYTES; at += GROUP_BYTES) {
+		uint64_t left = load_group(hll, at);
+		uint64_t right = load_group(other, at);
+		uint64_t odd =
+		    merge_even(left >> REGISTER_BITS, right >> REGISTER_BITS);
+
+		u48_store(hll->registers + at,
+		    merge_even(left, right) | odd << REGISTER_BITS);
+	}
 }
 
 /* Reading */
-
-static void
-read_dense(struct slice bytes, struct hll *out)
-{
-	for (size_t i = 0; i < HLL_REGISTERS; i++) {
-		size_t bit = i * 6;
-		unsigned two = bytes.data[bit / 8];
-
-		if (bit / 8 + 1 < bytes.size)
-			two |= (unsigned)bytes.data[bit / 8 + 1] << 8;
-		out->registers[i] = two >> bit % 8 & 0x3f;
-	}
-}
 
 static bool
 read_sparse(struct slice bytes, struct hll *out)
@@ -113,7 +157,8 @@ read_sparse(struct slice bytes, struct hll *out)
 		}
 		if (count > HLL_REGISTERS - end)
 			return false;
-		memset(out->registers + end, value, count);
+		for (size_t i = 0; value > 0 && i < count; i++)
+			set_register(out, end + i, value);
 		end += count;
 		bytes.data += 1 + is_long;
 		bytes.size -= 1 + (size_t)is_long;
@@ -139,29 +184,11 @@ hll_open(struct slice value, struct hll *out)
 	    sizeof(out->head));
 	if (form == SPARSE)
 		return read_sparse(registers, out) ? HLL_VALID : HLL_DAMAGED;
-	read_dense(registers, out);
+	memcpy(out->registers, registers.data, registers.size);
 	return HLL_VALID;
 }
 
 /* Writing */
-
-static void
-write_dense(const struct hll *hll, struct buffer *out)
-{
-	size_t size = HLL_BYTES_MAX - HLL_HEAD_BYTES;
-	uint8_t *bytes = buffer_reserve(out, size);
-
-	memset(bytes, 0, size);
-	for (size_t i = 0; i < HLL_REGISTERS; i++) {
-		size_t bit = i * 6;
-		unsigned two = (unsigned)hll->registers[i] << bit % 8;
-
-		bytes[bit / 8] |= (uint8_t)two;
-		if (two > UINT8_MAX)
-			bytes[bit / 8 + 1] |= (uint8_t)(two >> 8);
-	}
-	buffer_commit(out, size);
-}
 
 /* Appends a run of `count` registers with the same value. */
 static void
@@ -181,6 +208,26 @@ write_run(struct buffer *out, uint8_t value, size_t count)
 	}
 }
 
+/* Returns the first register after `index` that does not have `value`. */
+static size_t
+find_run_end(const struct hll *hll, size_t index, uint8_t value)
+{
+	while (index < HLL_REGISTERS) {
+		size_t bit = index * REGISTER_BITS;
+		uint64_t group = u64_load(hll->registers + bit / 8) >> bit % 8;
+		uint64_t differences =
+		    (group ^ GROUP_ONES * value) & GROUP_MASK;
+
+		if (differences != 0) {
+			index += (size_t)__builtin_ctzll(differences) /
+			    REGISTER_BITS;
+			break;
+		}
+		index += GROUP_REGISTERS;
+	}
+	return index < HLL_REGISTERS ? index : HLL_REGISTERS;
+}
+
 /* False if that would be too long, or has no way to write a value. */
 static bool
 write_sparse(const struct hll *hll, struct buffer *out)
@@ -189,11 +236,9 @@ write_sparse(const struct hll *hll, struct buffer *out)
 	size_t count;
 
 	for (size_t i = 0; i < HLL_REGISTERS; i += count) {
-		uint8_t value = hll->registers[i];
+		uint8_t value = get_register(hll, i);
 
-		for (count = 1; i + count < HLL_REGISTERS &&
-		     hll->registers[i + count] == value;)
-			count++;
+		count = find_run_end(hll, i, value) - i;
 		if (value > SPARSE_VALUE_MAX)
 			return false;
 		write_run(out, value, count);
@@ -217,7 +262,7 @@ hll_write(const struct hll *hll, struct buffer *out)
 		return;
 	out->end = out->start + start + sizeof(head);
 	out->data[out->start + start + FORM_AT] = DENSE;
-	write_dense(hll, out);
+	buffer_append(out, hll->registers, HLL_DENSE_BYTES);
 }
 
 /*
@@ -262,20 +307,73 @@ tau(double share)
 	return sum / 3;
 }
 
+/* Returns the sum of 2^-value over the registers that are not 0. */
+static double
+sum_by_histogram(const struct hll *hll, uint32_t *zero_count)
+{
+	const double all = HLL_REGISTERS;
+	uint32_t counts[REGISTER_MASK + 1] = {0};
+	double sum;
+
+	for (size_t i = 0; i < HLL_REGISTERS; i++)
+		counts[get_register(hll, i)]++;
+	sum = all * tau((all - counts[REST_BITS + 1]) / all);
+	for (int i = REST_BITS; i >= 1; i--)
+		sum = (sum + counts[i]) * 0.5;
+	*zero_count = counts[0];
+	return sum;
+}
+
+/*
+ * The weight of a register below 32 is 2^-value in fixed point. Zeroes are
+ * counted in the bits above the greatest possible sum.
+ */
+#define FRACTION_BITS 31
+#define ZERO_SHIFT 48
+#define WEIGHT(v) \
+	(UINT64_C(1) << ((v) == 0 ? ZERO_SHIFT : FRACTION_BITS - (v) % 32))
+#define PAIR(i) (WEIGHT((i) / 64) + WEIGHT((i) % 64))
+#define PAIRS_4(i) PAIR(i), PAIR(i + 1), PAIR(i + 2), PAIR(i + 3)
+#define PAIRS_16(i) PAIRS_4(i), PAIRS_4(i + 4), PAIRS_4(i + 8), PAIRS_4(i + 12)
+#define PAIRS_64(i) \
+	PAIRS_16(i), PAIRS_16(i + 16), PAIRS_16(i + 32), PAIRS_16(i + 48)
+#define PAIRS_256(i) \
+	PAIRS_64(i), PAIRS_64(i + 64), PAIRS_64(i + 128), PAIRS_64(i + 192)
+#define PAIRS_1024(i) \
+	PAIRS_256(i), PAIRS_256(i + 256), PAIRS_256(i + 512), PAIRS_256(i + 768)
+
+/*
+ * Like sum_by_histogram(), but adds the weights of two registers at a time.
+ * Neither function rounds while all registers are below 32, which holds for
+ * most sets of under a billion elements.
+ */
+static double
+sum_registers(const struct hll *hll, uint32_t *zero_count)
+{
+	static const uint64_t weights[] = {PAIRS_1024(0), PAIRS_1024(1024)};
+	uint64_t sum = 0;
+
+	for (size_t at = 0; at < HLL_DENSE_BYTES; at += GROUP_BYTES) {
+		uint64_t group = load_group(hll, at);
+
+		if ((group & GROUP_ONES * 32) != 0)
+			return sum_by_histogram(hll, zero_count);
+		sum += weights[group & 0xfff] + weights[group >> 12 & 0xfff] +
+		    weights[group >> 24 & 0xfff] + weights[group >> 36];
+	}
+	*zero_count = (uint32_t)(sum >> ZERO_SHIFT);
+	return ldexp((double)(sum % WEIGHT(0)), -FRACTION_BITS);
+}
+
 uint64_t
 hll_count(const struct hll *hll)
 {
 	/* 1 / (2 ln 2) */
 	const double alpha = 0.721347520444481703680;
 	const double all = HLL_REGISTERS;
-	uint32_t counts[64] = {0};
-	double sum;
+	uint32_t zero_count;
+	double sum = sum_registers(hll, &zero_count);
 
-	for (size_t i = 0; i < HLL_REGISTERS; i++)
-		counts[hll->registers[i] & 0x3f]++;
-	sum = all * tau((all - counts[REST_BITS + 1]) / all);
-	for (int i = REST_BITS; i >= 1; i--)
-		sum = (sum + counts[i]) * 0.5;
-	sum += all * sigma(counts[0] / all);
+	sum += all * sigma(zero_count / all);
 	return (uint64_t)llround(alpha * all * all / sum);
 }

@@ -21,7 +21,8 @@
 
 #define HLL_REGISTERS 16384u
 #define HLL_HEAD_BYTES 16u
-#define HLL_BYTES_MAX (HLL_HEAD_BYTES + HLL_REGISTERS / 8 * 6)
+#define HLL_DENSE_BYTES (HLL_REGISTERS / 8 * 6)
+#define HLL_BYTES_MAX (HLL_HEAD_BYTES + HLL_DENSE_BYTES)
 
 enum hll_form {
 	HLL_VALID,
@@ -33,7 +34,8 @@ enum hll_form {
 struct hll {
 	bool is_dense; /* and stays so */
 	uint8_t head[8]; /* the second half of the head: what was counted */
-	uint8_t registers[HLL_REGISTERS];
+	/* In the dense encoding, with zeroes so that any load can be a word. */
+	uint8_t registers[HLL_DENSE_BYTES + sizeof(uint64_t)];
 };
 
 enum hll_form hll_open(struct slice value, struct hll *out);

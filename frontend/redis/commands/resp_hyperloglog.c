@@ -53,9 +53,10 @@ take_all(struct resp_call *call, uint32_t first, struct hll *all)
 enum answer
 resp_run_pfcount(struct resp_call *call)
 {
-	struct hll all = {0};
+	struct hll all;
+	bool found;
 
-	if (!take_all(call, 1, &all))
+	if (!take(call, 1, &all, &found) || !take_all(call, 2, &all))
 		return resp_unread(call);
 	resp_write_integer(call->out, (int64_t)hll_count(&all));
 	return ANSWER_REPLIED;

@@ -94,6 +94,89 @@ together_they_have_what_each_had(void)
 	    0);
 }
 
+/* Opens a dense value with these registers, which are packed bit by bit. */
+static void
+open_registers(const uint8_t registers[HLL_REGISTERS], struct hll *out)
+{
+	uint8_t value[HLL_BYTES_MAX] = {'H', 'Y', 'L', 'L'};
+
+	for (size_t bit = 0; bit < HLL_REGISTERS * 6; bit++)
+		value[HLL_HEAD_BYTES + bit / 8] |=
+		    (uint8_t)((registers[bit / 6] >> bit % 6 & 1) << bit % 8);
+	CU_ASSERT_EQUAL(
+	    hll_open(slice_of(value, sizeof(value)), out), HLL_VALID);
+}
+
+static void
+a_merge_keeps_the_greater_of_any_two_registers(void)
+{
+	static uint8_t registers[3][HLL_REGISTERS];
+	static struct hll opened[3];
+	struct rng rng = rng_seeded(suite_seed());
+
+	for (size_t i = 0; i < HLL_REGISTERS; i++) {
+		uint8_t left = (uint8_t)rng_below(&rng, 64);
+		uint8_t right = (uint8_t)rng_below(&rng, 64);
+
+		registers[0][i] = left;
+		registers[1][i] = right;
+		registers[2][i] = left > right ? left : right;
+	}
+	for (size_t i = 0; i < 3; i++)
+		open_registers(registers[i], &opened[i]);
+	hll_merge(&opened[0], &opened[1]);
+	CU_ASSERT_EQUAL(memcmp(opened[0].registers, opened[2].registers,
+			    sizeof(hll.registers)),
+	    0);
+}
+
+static void
+counts_agree_on_both_sides_of_register_value_32(void)
+{
+	static uint8_t registers[HLL_REGISTERS];
+	struct rng rng = rng_seeded(suite_seed());
+	uint64_t below;
+
+	for (size_t i = 0; i < HLL_REGISTERS; i++)
+		registers[i] = (uint8_t)rng_below(&rng, 32);
+	registers[7] = 31;
+	open_registers(registers, &hll);
+	below = hll_count(&hll);
+	registers[7] = 32;
+	open_registers(registers, &hll);
+	CU_ASSERT_TRUE(hll_count(&hll) - below <= 1);
+	/* Equal registers count as 2^value * HLL_REGISTERS / (2 ln 2). */
+	memset(registers, 31, sizeof(registers));
+	open_registers(registers, &hll);
+	below = hll_count(&hll);
+	CU_ASSERT_EQUAL(below / 1000000, 25380159);
+	memset(registers, 32, sizeof(registers));
+	open_registers(registers, &hll);
+	CU_ASSERT_TRUE(hll_count(&hll) - (2 * below - 1) <= 2);
+}
+
+static void
+runs_of_any_length_survive_the_sparse_encoding(void)
+{
+	static uint8_t registers[HLL_REGISTERS];
+	struct rng rng = rng_seeded(suite_seed());
+
+	for (unsigned round = 0; round < 50; round++) {
+		for (size_t i = 0; i < HLL_REGISTERS;) {
+			bool is_zero = rng_below(&rng, 2) == 0;
+			uint64_t value = is_zero ? 0 : 1 + rng_below(&rng, 32);
+			size_t end =
+			    i + 1 + rng_below(&rng, is_zero ? 300 : 20);
+
+			for (; i < end && i < HLL_REGISTERS; i++)
+				registers[i] = (uint8_t)value;
+		}
+		open_registers(registers, &hll);
+		hll.is_dense = false;
+		CU_ASSERT_TRUE(pass() < HLL_BYTES_MAX);
+	}
+}
+
 static void
 other_strings_are_told(void)
 {
@@ -118,6 +201,9 @@ main(int argc, char **argv)
 	    SUITE_CASE(an_empty_one_has_the_bytes_of_redis),
 	    SUITE_CASE(a_count_is_near),
 	    SUITE_CASE(together_they_have_what_each_had),
+	    SUITE_CASE(a_merge_keeps_the_greater_of_any_two_registers),
+	    SUITE_CASE(counts_agree_on_both_sides_of_register_value_32),
+	    SUITE_CASE(runs_of_any_length_survive_the_sparse_encoding),
 	    SUITE_CASE(other_strings_are_told),
 	};
 
