@@ -366,6 +366,9 @@ give_up(struct journal *journal, const struct journal_segment *segment,
 		/* It keeps its name until it is used. */
 		snprintf(spare->path, sizeof(spare->path), "%s", path);
 		add_spare(journal, spare);
+		if (options->helped && !options->mapped)
+			journal_work_evict(
+			    journal->executor, options->fs, path);
 	} else if (options->helped) {
 		journal_work_remove(journal->executor, options->fs, path);
 	} else if (path_remove(options->fs, path, err) != STATUS_OK) {
@@ -421,6 +424,8 @@ fill_spare(struct file *file, uint64_t size, const struct journal_pace *pace,
 		if (journal_write_zeroes(file, at, end, err) != STATUS_OK ||
 		    file_sync(file, err) != STATUS_OK)
 			return err->code;
+		/* README.md, "The page cache". */
+		file_forget_pages(file, at, end - at);
 		if (pace != NULL && end < size)
 			pace->rest(pace->context);
 	}

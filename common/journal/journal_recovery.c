@@ -542,6 +542,9 @@ finish_tail(struct recovery *recovery, struct error *err)
 	    directory_sync(options->fs, options->directory, err) != STATUS_OK)
 		return err->code;
 	file_set_path(tail->file, path);
+	/* README.md, "The page cache". */
+	if (!options->mapped)
+		file_forget_pages(tail->file, 0, tail->header.size_bytes);
 	return STATUS_OK;
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/base/mem.h"
 #include "common/journal/journal_directory.h"
+#include "common/journal/journal_format.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
 #include "common/store/store_files.h"
@@ -109,6 +110,31 @@ journal_work_leave(struct executor *executor, struct file *file, void *mapping,
 		.file = file,
 		.bytes = mapping,
 		.size_bytes = size_bytes});
+}
+
+static void
+run_evict(struct executor_job *job)
+{
+	struct chore *chore = (struct chore *)job;
+	struct error ignored;
+	struct file *file;
+
+	if (file_open(chore->fs, chore->path, &file, &ignored) == STATUS_OK) {
+		file_forget_pages(file, 0, JOURNAL_SEGMENT_BYTES_MAX);
+		file_close(file);
+	}
+	mem_free(chore->path);
+	mem_free(chore);
+}
+
+void
+journal_work_evict(
+    struct executor *executor, struct file_system *fs, const char *path)
+{
+	submit(executor, LANE_PAGES,
+	    &(struct chore){.job = {.name = "journal evict", .run = run_evict},
+		.fs = fs,
+		.path = mem_dup_string(path)});
 }
 
 static void

@@ -42,6 +42,10 @@ void journal_work_write_out(struct executor *executor, struct file *file,
 void journal_work_leave(struct executor *executor, struct file *file,
     void *mapping, size_t size_bytes);
 
+/* Drops a file from the page cache, unless it has been renamed by then. */
+void journal_work_evict(
+    struct executor *executor, struct file_system *fs, const char *path);
+
 /* Removes a file; one that stays is removed by the next recovery. */
 void journal_work_remove(
     struct executor *executor, struct file_system *fs, const char *path);
