@@ -33,7 +33,8 @@ while read -r library; do
 	mkdir -p "$root${library%/*}"
 	cp -L "$library" "$root$library"
 done <"$work/libraries"
-packages=$(packages_of <"$work/libraries")
+# Lua is linked statically.
+packages="$(packages_of <"$work/libraries") liblua5.1-0-dev"
 copy_licences "$root/usr/share/doc" $packages $package_of_headers
 for package in $packages; do
 	dpkg-query -s "$package" >"$root/var/lib/dpkg/status.d/${package%%:*}"

@@ -1,10 +1,12 @@
 #include "frontend/script/lua/libraries.h"
 
 #include "frontend/script/lua/library.h"
+#include "frontend/script/lua/string_table.h"
 
 void
 lua_libraries_open(struct lua_State *lua)
 {
+	lua_string_table_check(lua);
 	library_open_bit(lua);
 	library_open_cjson(lua);
 	library_open_cmsgpack(lua);
