@@ -30,6 +30,7 @@ frame_pending_status(enum status status)
 	case STATUS_UNKNOWN: /* the outcome says so */
 		return FRAME_STATUS_UNAVAILABLE;
 	case STATUS_NO_SPACE:
+	case STATUS_OVER_QUOTA:
 		return FRAME_STATUS_NO_SPACE;
 	default:
 		return FRAME_STATUS_INTERNAL;

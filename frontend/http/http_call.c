@@ -67,6 +67,7 @@ failure_set(struct http_problem *problem, const struct error *err)
 		problem->retry_after_s = HTTP_RETRY_AFTER_S;
 		break;
 	case STATUS_NO_SPACE:
+	case STATUS_OVER_QUOTA:
 		http_problem_set(problem, 507, "%s", err->text);
 		break;
 	default:

@@ -138,6 +138,7 @@ tally_reason(enum status status)
 	case STATUS_LIMITED:
 		return METRIC_REASON_BUSY;
 	case STATUS_NO_SPACE:
+	case STATUS_OVER_QUOTA:
 		return METRIC_REASON_NO_SPACE;
 	case STATUS_UNAVAILABLE:
 	case STATUS_TIMEOUT:

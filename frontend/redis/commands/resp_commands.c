@@ -373,6 +373,9 @@ resp_limit_error(
 	    (const char *)reason.data);
 }
 
+/* Client libraries match this text, so it is exactly that of Redis. */
+#define ERROR_OOM "OOM command not allowed when used memory > 'maxmemory'."
+
 /* The code word under which clients of Redis know such a failure. */
 static const char *
 code_word(enum status status)
@@ -403,6 +406,8 @@ resp_pending_fail(const struct error *err, bool is_unknown, struct buffer *out)
 		resp_write_error(out,
 		    "UNKNOWN the write may or may not have been applied: %s",
 		    err->text);
+	else if (err->code == STATUS_OVER_QUOTA)
+		resp_write_error(out, ERROR_OOM);
 	else
 		resp_write_error(
 		    out, "%s not applied: %s", code_word(err->code), err->text);
@@ -416,6 +421,8 @@ resp_exec_fail(const struct error *err, bool is_unknown, struct buffer *out)
 		    "UNKNOWN the transaction may or may not have been applied, "
 		    "as a whole: %s",
 		    err->text);
+	else if (err->code == STATUS_OVER_QUOTA)
+		resp_write_error(out, EXEC_ABORTED " " ERROR_OOM);
 	else
 		resp_write_error(out, EXEC_ABORTED " %s not applied: %s",
 		    code_word(err->code), err->text);
