@@ -1,11 +1,11 @@
 #include "frontend/migration/batch_writer.h"
 
-#include <poll.h>
 #include <stdio.h>
 
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "frontend/client/failover.h"
+#include "frontend/migration/backoff.h"
 #include "frontend/migration/import_mark.h"
 #include "frontend/migration/node_link.h"
 #include "frontend/migration/redis_client.h"
@@ -15,7 +15,6 @@
 
 /* A transaction of 64 MiB may take some time. */
 #define ANSWER_MS 60000
-#define PAUSE_MS 100
 /* So much is sent before replies are taken in. */
 #define PART_BYTES (1u << 20)
 
@@ -26,6 +25,7 @@ struct batch_writer {
 	struct buffer mark; /* ... and its text; empty: there is none */
 	struct buffer next; /* the one that is being written */
 	bool is_mark_known; /* to be that of the last transaction */
+	struct backoff backoff; /* since the node last completed a request */
 	bool is_lent; /* others may have selected another database */
 };
 
@@ -38,8 +38,8 @@ batch_writer_create(const struct batch_writer_options *options)
 	return writer;
 }
 
-void
-batch_writer_disconnect(struct batch_writer *writer)
+static void
+disconnect(struct batch_writer *writer)
 {
 	redis_client_close(writer->client);
 	writer->client = NULL;
@@ -52,7 +52,7 @@ batch_writer_close(struct batch_writer *writer)
 {
 	if (writer == NULL)
 		return;
-	batch_writer_disconnect(writer);
+	disconnect(writer);
 	buffer_deinit(&writer->mark);
 	buffer_deinit(&writer->next);
 	mem_free(writer);
@@ -120,29 +120,29 @@ connect_once(struct batch_writer *writer, struct error *err)
 	    writer->client, "SELECT %d", writer->options.mark_database);
 	if (expect(writer->client, is_new ? 2 : 1, err) == STATUS_OK)
 		return STATUS_OK;
-	batch_writer_disconnect(writer);
+	disconnect(writer);
 	return err->code;
 }
 
-/* Whether to do the same again, after a while. */
+/* Returns true, after a delay, if the failure is worth a retry. */
 static bool
-waits(struct batch_writer *writer, const struct error *err)
+await_retry(struct batch_writer *writer, struct error *err)
 {
 	if (!failover_is_passing(err->code))
 		return false;
-	batch_writer_disconnect(writer);
+	disconnect(writer);
 	if (writer->options.nodes->endpoint_count > 1)
 		failover_leave(writer->options.nodes);
-	poll(NULL, 0, PAUSE_MS);
-	return writer->options.on_wait(writer->options.context, err);
+	return writer->options.on_wait(writer->options.context, err) &&
+	    backoff_wait(&writer->backoff, err);
 }
 
-enum status
-batch_writer_connection(
+static enum status
+lend_connection(
     struct batch_writer *writer, struct redis_client **out, struct error *err)
 {
 	while (connect_once(writer, err) != STATUS_OK)
-		if (!waits(writer, err))
+		if (!await_retry(writer, err))
 			return err->code;
 	writer->is_lent = true;
 	*out = writer->client;
@@ -167,6 +167,55 @@ watch(struct batch_writer *writer, struct buffer *mark, struct error *err)
 	if (reply->type == REDIS_REPLY_TEXT)
 		buffer_append_slice(mark, reply->text);
 	return STATUS_OK;
+}
+
+enum status
+batch_writer_call(struct batch_writer *writer,
+    enum status (*call)(
+	void *context, struct redis_client *client, struct error *err),
+    void *context, struct error *err)
+{
+	struct redis_client *client = NULL;
+
+	while (lend_connection(writer, &client, err) == STATUS_OK) {
+		if (call(context, client, err) == STATUS_OK) {
+			writer->backoff = (struct backoff){0};
+			return STATUS_OK;
+		}
+		/* Replies may still be due. */
+		disconnect(writer);
+		if (!await_retry(writer, err))
+			break;
+	}
+	return err->code;
+}
+
+struct request {
+	const struct slice *words;
+	size_t count;
+	const struct redis_reply **reply;
+};
+
+static enum status
+send_request(void *context, struct redis_client *client, struct error *err)
+{
+	const struct request *request = context;
+	const struct redis_reply **reply = request->reply;
+
+	redis_client_send(client, request->words, request->count);
+	if (redis_client_receive(client, reply, err) != STATUS_OK)
+		return err->code;
+	return (*reply)->type == REDIS_REPLY_ERROR ? fail((*reply)->text, err)
+						   : STATUS_OK;
+}
+
+enum status
+batch_writer_request(struct batch_writer *writer, const struct slice *words,
+    size_t count, const struct redis_reply **out, struct error *err)
+{
+	struct request request = {words, count, out};
+
+	return batch_writer_call(writer, send_request, &request, err);
 }
 
 /* -- One transaction -- */
@@ -299,8 +348,9 @@ run(struct batch_writer *writer, const struct marked_commands *commands,
 	if (status != STATUS_OK && status != STATUS_INVALID)
 		return status;
 	writer->is_mark_known = *is_done;
+	writer->backoff = (struct backoff){0};
 	if (expect(writer->client, 1, err) != STATUS_OK)
-		batch_writer_disconnect(writer);
+		disconnect(writer);
 	return status;
 }
 
@@ -324,7 +374,7 @@ try_write(struct batch_writer *writer, const struct marked_commands *commands,
 	    slice_equal(buffer_slice(&mark), buffer_slice(&writer->next));
 	if (status == STATUS_OK && !*is_done &&
 	    !slice_equal(buffer_slice(&mark), buffer_slice(&writer->mark)))
-		status = error_set(err, STATUS_CONFLICT,
+		status = error_set(err, STATUS_SHUTDOWN,
 		    "another kvctl is running the same import");
 	buffer_deinit(&mark);
 	return status != STATUS_OK || *is_done
@@ -351,7 +401,7 @@ batch_writer_write(struct batch_writer *writer,
 		    STATUS_OK)
 			continue;
 		is_done = false;
-		if (!waits(writer, err))
+		if (!await_retry(writer, err))
 			status = err->code;
 	}
 	if (status == STATUS_OK ||
@@ -410,7 +460,7 @@ batch_writer_take_mark(struct batch_writer *writer, struct error *err)
 
 	while (!is_done)
 		if (renew_mark(writer, &is_done, err) != STATUS_OK &&
-		    !waits(writer, err))
+		    !await_retry(writer, err))
 			return err->code;
 	buffer_append_slice(&writer->mark, buffer_slice(&writer->next));
 	if (buffer_size(&writer->mark) == 0)

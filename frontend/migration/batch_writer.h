@@ -22,6 +22,7 @@ struct batch_writer;
 struct failover;
 struct import_mark;
 struct redis_client;
+struct redis_reply;
 
 struct batch_writer_options {
 	struct failover *nodes;
@@ -67,9 +68,9 @@ struct refusal {
 };
 
 /*
- * Returns when they are written, however long the node is away. INVALID: the
- * node refuses, as *refusal says. CONFLICT: the mark is another one, so that
- * somebody else writes this import.
+ * Returns when they are written, and retries while the node is unreachable
+ * (backoff.h). INVALID: the node refuses them, and *refusal has the reason.
+ * SHUTDOWN: another process has changed the mark.
  */
 enum status batch_writer_write(struct batch_writer *writer,
     const struct marked_commands *commands, struct refusal *refusal,
@@ -81,13 +82,17 @@ batch_writer_mark(struct batch_writer *writer, const struct import_mark *mark,
     const char *command, struct error *err) MUST_CHECK;
 
 /*
- * A connection to the node for other commands, with the mark's database
- * selected; borrowed until the next call that writes.
+ * Runs `call` on the connection to the node, with the mark's database selected.
+ * Runs it again while the node is unreachable, so it must be idempotent.
  */
-enum status batch_writer_connection(struct batch_writer *writer,
-    struct redis_client **out, struct error *err) MUST_CHECK;
+enum status batch_writer_call(struct batch_writer *writer,
+    enum status (*call)(
+	void *context, struct redis_client *client, struct error *err),
+    void *context, struct error *err) MUST_CHECK;
 
-/* It has failed: the next call makes another one. */
-void batch_writer_disconnect(struct batch_writer *writer);
+/* Sends one idempotent command in that way. An error reply is INVALID. */
+enum status
+batch_writer_request(struct batch_writer *writer, const struct slice *words,
+    size_t count, const struct redis_reply **out, struct error *err) MUST_CHECK;
 
 #endif

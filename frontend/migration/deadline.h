@@ -46,6 +46,15 @@ deadline_of(uint64_t source_ms, uint64_t horizon_ms)
 				      : source_ms;
 }
 
+/* Returns a field's deadline in the form in which both servers agree on it. */
+static inline uint64_t
+field_deadline_true(uint64_t ms, bool is_held)
+{
+	if (ms < FIELD_HOLD_MS)
+		return ms;
+	return is_held ? ms - FIELD_HOLD_MS : FIELD_HOLD_MS - 1;
+}
+
 /* A command whose deadline is rewritten in place. */
 #define TIMED_WORDS_ADDED_MAX 1
 struct timed_command {

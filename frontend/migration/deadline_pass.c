@@ -113,12 +113,20 @@ release_fields(
 	return held_fields_release(client, hashes, count, err);
 }
 
-/* Does the page that the request names, which *page is then. */
+struct page_job {
+	const struct deadline_pass *pass;
+	const struct frame_request *request;
+	struct frame_reply *page;
+};
+
+/* Reads the page of the request, and corrects its deadlines. */
 static enum status
-do_page(const struct deadline_pass *pass, struct redis_client *client,
-    const struct frame_request *request, struct frame_reply *page,
-    struct error *err)
+correct_page(void *context, struct redis_client *client, struct error *err)
 {
+	const struct page_job *job = context;
+	const struct deadline_pass *pass = job->pass;
+	const struct frame_request *request = job->request;
+	struct frame_reply *page = job->page;
 	const struct redis_reply *reply;
 
 	if (failover_call(pass->nodes, request, page, err) != STATUS_OK)
@@ -147,23 +155,15 @@ deadline_pass_run(const struct deadline_pass *pass, struct error *err)
 	struct buffer next = {0};
 
 	while (database <= pass->last_database) {
-		struct redis_client *client;
 		struct frame_reply page;
+		struct page_job job = {pass, &request, &page};
 
+		request.database = (uint8_t)database;
 		if ((pass->on_page != NULL &&
 			pass->on_page(pass->context, err) != STATUS_OK) ||
-		    batch_writer_connection(pass->writer, &client, err) !=
+		    batch_writer_call(pass->writer, correct_page, &job, err) !=
 			STATUS_OK)
 			break;
-		request.database = (uint8_t)database;
-		/* A page that failed is done again, which does no harm. */
-		if (do_page(pass, client, &request, &page, err) != STATUS_OK) {
-			batch_writer_disconnect(pass->writer);
-			if (pass->releases_fields &&
-			    err->code == STATUS_INVALID)
-				break;
-			continue;
-		}
 		buffer_clear(&next, SIZE_MAX);
 		buffer_append_slice(
 		    &next, page.more ? page.next : pass->range.start);

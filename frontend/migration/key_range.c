@@ -106,6 +106,8 @@ key_range_share(const struct key_range *range, const struct slice *words,
 	}
 	if (count > 2 && slice_is_word(words[0], "XGROUP"))
 		count_key(&tally, words[2]);
+	if (count > 1 && slice_is_word(words[0], "XNACK"))
+		count_key(&tally, words[1]);
 	count_others(&tally, words, count);
 	if (tally.outside == 0)
 		return KEYS_ALL;

@@ -1,4 +1,5 @@
 $(call library,frontend/migration,\
+    backoff.c\
     batch_writer.c\
     change_set.c\
     command_batch.c\
@@ -31,11 +32,12 @@ $(call library,frontend/migration,\
     spool_piece.c\
     spool_reader.c\
     stream_applier.c\
-    trim_command.c\
+    stream_commands.c\
     value_digest.c\
     write_gate.c,\
     common/base common/codec common/os common/tls common/types frontend/protocol frontend/client frontend/redis/protocol,)
 $(call unit_tests,frontend/migration,\
+    test_backoff\
     test_change_set\
     test_deadline\
     test_export_place\

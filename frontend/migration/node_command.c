@@ -5,7 +5,7 @@
 
 #include "common/base/mem.h"
 #include "common/base/word.h"
-#include "frontend/migration/trim_command.h"
+#include "frontend/migration/stream_commands.h"
 
 /* Words that may be added to a command. */
 #define MORE_WORDS 3
@@ -80,29 +80,25 @@ make_flush(struct node_command *out, const struct import_scope *scope,
 	return set(out, out->room, 1);
 }
 
-/* XADD and XTRIM without the LIMIT that stands at this place. */
-static enum command_use
-make_trim(struct node_command *out, size_t place)
+/* Moves the command into out->room, after `gap` free words. */
+static void
+make_writable(struct node_command *out, size_t gap)
 {
-	make_room(out, out->count);
-	for (size_t i = 0; i < out->count - 2; i++)
-		out->room[i] = out->words[i < place ? i : i + 2];
-	return set(out, out->room, out->count - 2);
+	if (out->words != out->room)
+		make_room(out, out->count);
+	memmove(out->room + gap, out->words, out->count * sizeof(out->room[0]));
+	(void)set(out, out->room, out->count + gap);
 }
 
-/*
- * A node does not copy a large value where a SELECT is in the same transaction,
- * and tells that when the rest is done. Of a script it tells before.
- */
+/* Makes the command the ARGV of a script. */
 static enum command_use
-make_copy(struct node_command *out)
+make_script(struct node_command *out, const char *script)
 {
-	make_room(out, out->count);
-	memmove(out->room + 3, out->words, out->count * sizeof(out->room[0]));
+	make_writable(out, 3);
 	out->room[0] = slice_of_string("EVAL");
-	out->room[1] = slice_of_string("return redis.call(unpack(ARGV))");
+	out->room[1] = slice_of_string(script);
 	out->room[2] = slice_of_string("0");
-	return set(out, out->room, out->count + 3);
+	return COMMAND_WRITTEN;
 }
 
 /*
@@ -129,11 +125,7 @@ make_timed(struct node_command *out, uint64_t received_ms, uint64_t horizon_ms)
 {
 	struct timed_command *timed = &out->timed;
 
-	if (out->words != out->room) {
-		make_room(out, out->count);
-		memcpy(
-		    out->room, out->words, out->count * sizeof(out->room[0]));
-	}
+	make_writable(out, 0);
 	if (out->count > 3 && slice_is_word(out->room[0], "SET"))
 		drop_comparison(out);
 	*timed = (struct timed_command){.words = out->room,
@@ -209,11 +201,15 @@ node_command_make(struct node_command *out, const struct import_scope *scope,
 {
 	bool is_here = scope->database < 0 || scope->database == database;
 	enum key_share share = KEYS_ALL;
-	size_t limit;
+	struct slice name = command->words[0];
 
 	out->holds_fields = false;
 	out->next_count = 0;
-	if (slice_is_word(command->words[0], "FUNCTION"))
+	/* These two keep the state of idempotent producers, which is dropped. */
+	if (slice_is_word(name, "XCFGSET") ||
+	    slice_is_word(name, "XIDMPRECORD"))
+		return COMMAND_OUTSIDE;
+	if (slice_is_word(name, "FUNCTION"))
 		return make_function(out, scope, command);
 	if (slice_is_word(command->words[0], "FLUSHALL") ||
 	    (is_here && slice_is_word(command->words[0], "FLUSHDB")))
@@ -237,11 +233,18 @@ node_command_make(struct node_command *out, const struct import_scope *scope,
 		return COMMAND_MIXED;
 	if (share == KEYS_SOME)
 		return set(out, out->room, out->count);
-	limit = trim_command_limit(command->words, command->count);
-	if (limit > 0)
-		return make_trim(out, limit);
-	if (slice_is_word(command->words[0], "COPY"))
-		return make_copy(out);
+	if (slice_is_word(name, "XADD") || slice_is_word(name, "XTRIM")) {
+		make_writable(out, 0);
+		out->count = stream_commands_reduce(out->room, out->count);
+	}
+	if (slice_is_word(name, "XNACK"))
+		return make_script(out, stream_commands_xnack);
+	/*
+	 * Beside a SELECT, the COPY of a large value would fail only after the
+	 * rest of its transaction is applied. A script is refused before that.
+	 */
+	if (slice_is_word(name, "COPY"))
+		return make_script(out, "return redis.call(unpack(ARGV))");
 	if (slice_is_word(command->words[0], "XCLAIM"))
 		reset_entries_read(out);
 	if (timed_command_is(command->words[0]))

@@ -102,6 +102,26 @@ add_entry(struct scan *scan, struct slice key, int64_t ttl_ms,
 							: write_out(scan, err);
 }
 
+/* Kvrocks has no DUMP for streams, HyperLogLogs and JSON. */
+static enum status
+receive_dump(struct scan *scan, struct slice key,
+    const struct redis_reply **out, struct error *err)
+{
+	if (redis_server_receive(scan->client, out, err) == STATUS_OK)
+		return STATUS_OK;
+	if (*out == NULL || strstr(err->text, "object type") == NULL)
+		return err->code;
+	if (scan->options->on_left_out == NULL)
+		return error_wrap(err,
+		    "the source cannot DUMP the key %.*s (--skip DUMP "
+		    "continues "
+		    "without such keys)",
+		    (int)(key.size < 60 ? key.size : 60),
+		    (const char *)key.data);
+	scan->options->on_left_out(key);
+	return STATUS_OK;
+}
+
 /* Takes the keys of a page off the list, many at a time. */
 static enum status
 copy_page(struct scan *scan, struct slice keys, struct error *err)
@@ -128,8 +148,7 @@ copy_page(struct scan *scan, struct slice keys, struct error *err)
 			    STATUS_OK)
 				return err->code;
 			ttl_ms = reply->integer;
-			if (redis_server_receive(scan->client, &reply, err) !=
-			    STATUS_OK)
+			if (receive_dump(scan, key, &reply, err) != STATUS_OK)
 				return err->code;
 			/* It may have gone by now, or be no data. */
 			if (reply->type != REDIS_REPLY_TEXT ||
@@ -150,14 +169,22 @@ copy_page(struct scan *scan, struct slice keys, struct error *err)
 
 /* Refuses a server on which SCAN would succeed without all keys. */
 static enum status
-check_server(struct scan *scan, struct error *err)
+check_server(
+    struct scan *scan, char run_id[REDIS_SERVER_TEXT_BYTES], struct error *err)
 {
 	const struct redis_reply *info;
+	struct slice id;
 
 	redis_client_send_line(scan->client, "INFO");
 	if (redis_server_receive(scan->client, &info, err) != STATUS_OK ||
 	    redis_info_refuse_sentinel(info->text, err) != STATUS_OK)
 		return err->code;
+	id = redis_info_find(info->text, "run_id");
+	/* Kvrocks has no run id. */
+	if (id.size == 0)
+		id = redis_info_find(info->text, "process_id");
+	snprintf(run_id, REDIS_SERVER_TEXT_BYTES, "%.*s", (int)id.size,
+	    (const char *)id.data);
 	if (redis_info_is(info->text, "loading", "1"))
 		return error_set(err, STATUS_UNAVAILABLE,
 		    "the source is still loading its data; try again later");
@@ -186,15 +213,13 @@ check_server(struct scan *scan, struct error *err)
 static enum status
 connect_server(struct scan *scan, struct error *err)
 {
-	char run_id[REDIS_SERVER_TEXT_BYTES];
+	char run_id[REDIS_SERVER_TEXT_BYTES] = "";
 
 	redis_client_close(scan->client);
 	scan->client = NULL;
 	if (redis_client_open(scan->options->address, scan->options->timeout_ms,
 		&scan->client, err) != STATUS_OK ||
-	    check_server(scan, err) != STATUS_OK ||
-	    redis_server_tell(scan->client, "server", "run_id", run_id, err) !=
-		STATUS_OK)
+	    check_server(scan, run_id, err) != STATUS_OK)
 		return err->code;
 	if (scan->run_id[0] != '\0' && strcmp(scan->run_id, run_id) != 0)
 		return error_set(err, STATUS_INVALID,
@@ -329,7 +354,7 @@ complete(struct scan *scan, struct error *err)
 	if (write_out(scan, err) != STATUS_OK ||
 	    file_truncate(scan->file, scan->written, err) != STATUS_OK)
 		return err->code;
-	/* Of a value alone nothing has changed there but by new types. */
+	/* Valkey differs from the shared format only by new types. */
 	snprintf(header, sizeof(header), "REDIS%04u",
 	    scan->version < RDB_VALKEY ? scan->version : RDB_SHARED);
 	return file_write_at(

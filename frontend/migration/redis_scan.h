@@ -33,7 +33,9 @@ struct redis_scan_options {
 	const char *path; /* of the file */
 	const char *shard_path; /* replaces `path` if the copy `is_part` */
 	struct slice prefix; /* of the keys; empty: all */
-	/* Now and then. */
+	/* Receives each key that DUMP refuses. NULL: such a key is an error. */
+	void (*on_left_out)(struct slice key);
+	/* Called after each megabyte. */
 	void (*on_progress)(
 	    void *context, const struct redis_scan_counts *counts);
 	void *context;

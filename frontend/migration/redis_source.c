@@ -178,6 +178,21 @@ parse_replication(struct slice info, struct source_replication *out)
 }
 
 static void
+parse_version(struct slice info, struct source_facts *out)
+{
+	bool is_valkey = redis_info_find(info, "valkey_version").size > 0;
+	unsigned minor = 0;
+
+	out->product = is_valkey ? "Valkey" : "Redis";
+	info_copy(info, is_valkey ? "valkey_version" : "redis_version",
+	    out->version, sizeof(out->version));
+	(void)sscanf(out->version, "%4u.%4u", &out->major, &minor);
+	out->expires_fields = is_valkey
+	    ? out->major >= 9
+	    : out->major > 7 || (out->major == 7 && minor >= 4);
+}
+
+static void
 parse_facts(struct slice info, struct source_facts *out)
 {
 	*out = (struct source_facts){
@@ -192,7 +207,7 @@ parse_facts(struct slice info, struct source_facts *out)
 	    .needs_replicas =
 		redis_info_find(info, "min_slaves_good_slaves").size > 0,
 	};
-	info_copy(info, "redis_version", out->version, sizeof(out->version));
+	parse_version(info, out);
 	parse_replication(info, &out->replication);
 	for (int i = 0; i < 256; i++) {
 		struct slice text;
@@ -274,6 +289,20 @@ redis_source_has_all_slots(
 	if (ask(source, "CLUSTER NODES", &reply, err) != STATUS_OK)
 		return err->code;
 	*out = redis_nodes_have_all_slots(reply->text);
+	return STATUS_OK;
+}
+
+enum status
+redis_source_allows(
+    struct redis_source *source, const char *line, bool *out, struct error *err)
+{
+	const struct redis_reply *reply;
+
+	if (ask(source, line, &reply, err) != STATUS_OK)
+		return err->code;
+	*out = reply->type != REDIS_REPLY_ERROR ||
+	    !(contains(reply->text, "NOPERM") ||
+		contains(reply->text, "unknown command"));
 	return STATUS_OK;
 }
 

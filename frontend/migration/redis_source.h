@@ -40,7 +40,10 @@ struct source_replication {
 };
 
 struct source_facts {
+	const char *product; /* "Redis" or "Valkey" */
 	char version[SOURCE_VERSION_BYTES_MAX];
+	unsigned major; /* of the version */
+	bool expires_fields; /* has HEXPIRE */
 	uint64_t used_bytes; /* memory; a copy has less, as a rule */
 	uint64_t used_bytes_max; /* maxmemory; 0: no limit */
 	bool evicts; /* at maxmemory; otherwise it refuses writes */
@@ -76,6 +79,13 @@ enum status redis_source_has_sentinel(
  */
 enum status redis_source_has_all_slots(
     struct redis_source *source, bool *out, struct error *err) MUST_CHECK;
+
+/*
+ * Finds out whether the user may run a command. Give it an invalid argument:
+ * the source checks the rights first, and then changes nothing.
+ */
+enum status redis_source_allows(struct redis_source *source, const char *line,
+    bool *out, struct error *err) MUST_CHECK;
 
 /* Names each command that its clients have sent, in lower case. */
 enum status redis_source_commands(struct redis_source *source,

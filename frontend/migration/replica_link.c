@@ -12,6 +12,7 @@
 #include "common/codec/decimal.h"
 #include "common/os/clock.h"
 #include "frontend/client/moment.h"
+#include "frontend/migration/backoff.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_source.h"
 #include "frontend/migration/spool.h"
@@ -22,7 +23,6 @@
 #define SILENCE_MS 60000
 /* So often a link looks whether it is to stop. */
 #define TURN_MS 100
-#define RETRY_MS 300
 #define ACKNOWLEDGE_MS 1000
 /* Each full resync makes the source fork. */
 #define FAILED_RESYNCS_MAX 5u
@@ -42,6 +42,7 @@ struct replica_link {
 	uint64_t heard_ms;
 	uint64_t acknowledged_ms;
 	struct redis_source control; /* a second connection, for INFO */
+	struct backoff backoff; /* since the stream last flowed */
 	bool has_getack; /* in the stream, since the last heartbeat */
 	unsigned resyncs; /* begun since a snapshot last arrived whole */
 };
@@ -257,6 +258,8 @@ follow(struct replica_link *link, struct error *err)
 		    spool_append(link->spool, clock_wall_ms(&clock_system),
 			input, err) != STATUS_OK)
 			return err->code;
+		if (input.size > 0)
+			link->backoff = (struct backoff){0};
 		link->has_getack |= input.size > 0 &&
 		    memmem(input.data, input.size, "GETACK", 6) != NULL;
 		redis_client_take(link->client, input.size);
@@ -290,7 +293,8 @@ refuse(const char *line, struct error *err)
 
 /*
  * Announces the link's capabilities. Valkey 9 sends field deadlines only to a
- * replica of its own version; other sources may refuse that option.
+ * replica of its own version; other sources may refuse that option. Redis before
+ * 2.8.22 does not recognize capabilities either.
  */
 static enum status
 introduce(struct replica_link *link, struct error *err)
@@ -300,7 +304,7 @@ introduce(struct replica_link *link, struct error *err)
 	redis_client_send_line(link->client, "REPLCONF capa eof capa psync2");
 	if (take_line(link, line, err) != STATUS_OK)
 		return err->code;
-	if (line[0] == '-')
+	if (line[0] == '-' && strstr(line, "Unrecognized") == NULL)
 		return refuse(line, err);
 	redis_client_send_line(link->client, "REPLCONF version 9.0.0");
 	return take_line(link, line, err);
@@ -353,7 +357,8 @@ rest(struct replica_link *link)
 {
 	const struct timespec turn = {.tv_nsec = TURN_MS * 1000000};
 
-	for (int ms = 0; ms < RETRY_MS && !atomic_load(&link->is_stopping);
+	for (uint32_t ms = 0;
+	     ms < link->backoff.delay_ms && !atomic_load(&link->is_stopping);
 	     ms += TURN_MS)
 		nanosleep(&turn, NULL);
 }
@@ -387,7 +392,8 @@ run(void *context)
 			    "source's log and its client-output-buffer-limit "
 			    "for replicas",
 			    link->resyncs);
-		if (!is_worth_a_retry(link, status)) {
+		if (!is_worth_a_retry(link, status) ||
+		    !backoff_next(&link->backoff, &err)) {
 			enter(link, REPLICA_FAILED, &err);
 			break;
 		}

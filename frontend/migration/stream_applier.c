@@ -12,7 +12,6 @@
 #include "frontend/migration/batch_writer.h"
 #include "frontend/migration/command_batch.h"
 #include "frontend/migration/import_mark.h"
-#include "frontend/migration/redis_client.h"
 #include "frontend/redis/protocol/resp_parser.h"
 
 /* A batch is written when it has as much. */
@@ -438,29 +437,22 @@ refuse_mixed(
 static enum status
 check_database(struct stream_applier *applier, struct error *err)
 {
-	struct batch_writer *writer = applier->options.writer;
 	int database = target_of(applier, applier->database);
 	const struct redis_reply *reply;
-	struct redis_client *client;
+	char number[DECIMAL_BYTES_MAX];
+	struct slice words[2] = {slice_of_string("SELECT")};
 
 	if (database <= applier->known_database)
 		return STATUS_OK;
 	if (stream_applier_flush(applier, err) != STATUS_OK)
 		return err->code;
-	for (;;) {
-		if (batch_writer_connection(writer, &client, err) != STATUS_OK)
-			return err->code;
-		redis_client_send_line(client, "SELECT %d", database);
-		if (redis_client_receive(client, &reply, err) == STATUS_OK)
-			break;
-		batch_writer_disconnect(writer);
-	}
-	if (reply->type == REDIS_REPLY_ERROR)
-		return error_set(err, STATUS_INVALID,
-		    "the source writes to database %d, which the node refuses "
-		    "(see limits.databases): %.*s",
-		    database, (int)reply->text.size,
-		    (const char *)reply->text.data);
+	words[1] = slice_of(number, decimal_format(database, number));
+	if (batch_writer_request(
+		applier->options.writer, words, 2, &reply, err) != STATUS_OK)
+		return error_wrap(err,
+		    "the source writes to database %d, which the node cannot "
+		    "select (see limits.databases)",
+		    database);
 	applier->known_database = database;
 	return STATUS_OK;
 }

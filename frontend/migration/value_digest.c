@@ -4,24 +4,30 @@
 #include <stdlib.h>
 
 #include "common/codec/checksum.h"
+#include "common/types/elements.h"
+#include "common/types/hash_fields.h"
+#include "common/types/hyperloglog.h"
+#include "frontend/migration/deadline.h"
+#include "frontend/redis/protocol/resp_dump.h"
 
 /* Holds any score that a server prints. */
 #define SCORE_TEXT_BYTES 400
 
 static const struct {
 	const char *name;
-	const char
-	    *read[VALUE_WORDS_MAX]; /* without the key, the second word */
-	const char *measure;
+	const char *commands[READ_COUNT]; /* NULL: as the one before it */
 } kinds[KIND_COUNT] = {
-    [KIND_NONE] = {"none", {"EXISTS"}, "EXISTS"},
-    [KIND_STRING] = {"string", {"GET"}, "STRLEN"},
-    [KIND_LIST] = {"list", {"LRANGE", "0", "-1"}, "LLEN"},
-    [KIND_SET] = {"set", {"SMEMBERS"}, "SCARD"},
-    [KIND_ZSET] = {"zset", {"ZRANGE", "0", "-1", "WITHSCORES"}, "ZCARD"},
-    [KIND_HASH] = {"hash", {"HGETALL"}, "HLEN"},
-    [KIND_STREAM] = {"stream", {"XRANGE", "-", "+"}, "XLEN"},
-    [KIND_OTHER] = {"other", {"EXISTS"}, "EXISTS"},
+    [KIND_NONE] = {"none", {"EXISTS @"}},
+    [KIND_STRING] = {"string", {"STRLEN @", NULL, "GET @"}},
+    [KIND_LIST] = {"list", {"LLEN @", NULL, "LRANGE @ 0 -1"}},
+    [KIND_SET] = {"set", {"SCARD @", NULL, "SMEMBERS @"}},
+    [KIND_ZSET] = {"zset", {"ZCARD @", NULL, "ZRANGE @ 0 -1 WITHSCORES"}},
+    /* HGETALL hides expired fields whose deletion is not replicated yet. */
+    [KIND_HASH] = {"hash", {"HLEN @", NULL, "HGETALL @", "DUMP @"}},
+    [KIND_STREAM] = {"stream",
+	{"XLEN @", "XINFO GROUPS @", "XRANGE @ - +",
+	    "XINFO STREAM @ FULL COUNT 0"}},
+    [KIND_OTHER] = {"other", {"EXISTS @"}},
 };
 
 enum value_kind
@@ -39,20 +45,12 @@ value_kind_name(enum value_kind kind)
 	return kinds[kind].name;
 }
 
-size_t
-value_kind_command(enum value_kind kind, struct slice key, bool is_whole,
-    struct slice words[VALUE_WORDS_MAX])
+const char *
+value_kind_command(enum value_kind kind, enum value_read read)
 {
-	size_t count = 2;
-
-	words[0] = slice_of_string(
-	    is_whole ? kinds[kind].read[0] : kinds[kind].measure);
-	words[1] = key;
-	for (size_t i = 1;
-	     is_whole && i < VALUE_WORDS_MAX - 1 && kinds[kind].read[i] != NULL;
-	     i++)
-		words[count++] = slice_of_string(kinds[kind].read[i]);
-	return count;
+	while (kinds[kind].commands[read] == NULL)
+		read--;
+	return kinds[kind].commands[read];
 }
 
 static uint64_t
@@ -78,10 +76,10 @@ digest_score(const struct redis_reply *item, uint64_t seed)
 	return checksum64(slice_of(&score, sizeof(score)), seed);
 }
 
-uint64_t
-value_digest(enum value_kind kind, const struct redis_reply *reply)
+static uint64_t
+digest_elements(enum value_kind kind, const struct redis_reply *reply)
 {
-	/* Elements of which may come in any order, if not 0. */
+	/* Unless 0, so many items make an element, and order is ignored. */
 	uint32_t group = kind == KIND_SET ? 1 : kind == KIND_HASH ? 2 : 0;
 	uint64_t sum = digest_item(reply, 0);
 	uint64_t digest = 0;
@@ -96,4 +94,100 @@ value_digest(enum value_kind kind, const struct redis_reply *reply)
 		digest = 0;
 	}
 	return sum + digest;
+}
+
+static uint64_t
+digest_hash_dump(const struct redis_reply *dump, bool is_held)
+{
+	struct buffer mutation = {0};
+	uint64_t sum = 0;
+	enum value_type type;
+	struct error ignored;
+
+	if (resp_dump_decode(dump->text, ELEMENT_BYTES_MAX, &type, &mutation,
+		&ignored) != STATUS_OK) {
+		sum = digest_item(dump, 0);
+	} else if (type != VALUE_HASH) {
+		/* A client has replaced the hash since its TYPE was read. */
+		sum = type;
+	} else {
+		struct packed fields = elements_named(buffer_slice(&mutation));
+		struct hash_field field;
+
+		while (hash_field_next(&fields, &field))
+			sum += checksum64(field.value,
+			    checksum64(field.name,
+				field_deadline_true(
+				    field.deadline_ms, is_held)));
+	}
+	buffer_deinit(&mutation);
+	return sum;
+}
+
+/* Takes the reply to XINFO GROUPS, or the groups in XINFO STREAM FULL. */
+static uint64_t
+digest_groups(const struct redis_reply *groups, uint64_t digest)
+{
+	const struct redis_reply *group = redis_reply_first(groups);
+
+	for (uint32_t i = 0; i < groups->count; i++) {
+		const struct redis_reply *pending =
+		    redis_reply_find(group, "pending");
+		const struct redis_reply *entry = redis_reply_first(pending);
+
+		digest = digest_item(redis_reply_find(group, "name"), digest);
+		digest = digest_item(
+		    redis_reply_find(group, "last-delivered-id"), digest);
+		digest = digest_item(pending, digest);
+		for (uint32_t at = 0; at < pending->count; at++) {
+			/* The id and the consumer come first. */
+			if (entry->count >= 2)
+				digest = digest_item(
+				    entry + 1, digest_item(entry + 2, digest));
+			entry = redis_reply_next(entry);
+		}
+		group = redis_reply_next(group);
+	}
+	return digest;
+}
+
+static uint64_t
+digest_stream(const struct redis_reply *info)
+{
+	uint64_t digest =
+	    digest_elements(KIND_STREAM, redis_reply_find(info, "entries"));
+
+	digest =
+	    digest_item(redis_reply_find(info, "last-generated-id"), digest);
+	return digest_groups(redis_reply_find(info, "groups"), digest);
+}
+
+/* Servers encode the same HyperLogLog differently, and cache its count. */
+static uint64_t
+digest_string(const struct redis_reply *reply)
+{
+	if (slice_starts_with(reply->text, slice_of_string("HYLL"))) {
+		struct hll hll = {0};
+
+		if (hll_open(reply->text, &hll) == HLL_VALID)
+			return checksum64(
+			    slice_of(hll.registers, sizeof(hll.registers)), 0);
+	}
+	return digest_item(reply, 0);
+}
+
+uint64_t
+value_digest(enum value_kind kind, enum value_read read,
+    const struct redis_reply *reply, bool is_held)
+{
+	if (kind == KIND_STRING)
+		return digest_string(reply);
+	if (kind == KIND_HASH && read == READ_ALL)
+		return digest_hash_dump(reply, is_held);
+	if (kind != KIND_STREAM || reply->type != REDIS_REPLY_ARRAY)
+		return digest_elements(kind, reply);
+	if (read == READ_SUMMARY)
+		return digest_groups(reply, 0);
+	return read == READ_ALL ? digest_stream(reply)
+				: digest_elements(kind, reply);
 }

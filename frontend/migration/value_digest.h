@@ -1,20 +1,21 @@
 /*
- * value_digest - whether two servers have the same value, by what they reply to
- * the command that reads it.
+ * value_digest - compares a value on two servers by a digest of their replies.
  *
- * The order of a hash or a set does not count, and nor does how a server writes
- * a score.
+ * The digest ignores the order of a hash or a set, the encoding of a
+ * HyperLogLog, and the digits of a score. Of a consumer group it covers the name,
+ * the last delivered id, and the pending entries with their owners. A source does not
+ * replicate all changes of the rest: times, counters and idle consumers.
  */
 #ifndef FRONTEND_MIGRATION_VALUE_DIGEST_H
 #define FRONTEND_MIGRATION_VALUE_DIGEST_H
 
-#include <stddef.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/base/slice.h"
 #include "frontend/migration/redis_reply.h"
 
-/* By the words of TYPE; all else is what keys cannot be. */
+/* The replies to TYPE. */
 enum value_kind {
 	KIND_NONE,
 	KIND_STRING,
@@ -30,14 +31,19 @@ enum value_kind {
 enum value_kind value_kind_of(struct slice type);
 const char *value_kind_name(enum value_kind kind);
 
-/*
- * The command that reads the whole value, or how much it has; returns how many
- * words that are.
- */
-#define VALUE_WORDS_MAX 5
-size_t value_kind_command(enum value_kind kind, struct slice key, bool is_whole,
-    struct slice words[VALUE_WORDS_MAX]);
+enum value_read {
+	READ_LENGTH,
+	READ_SUMMARY, /* the length, or the list of a stream's groups */
+	READ_ELEMENTS,
+	READ_ALL, /* with field deadlines, or consumer groups (Redis 6.0) */
+	READ_COUNT,
+};
 
-uint64_t value_digest(enum value_kind kind, const struct redis_reply *reply);
+/* Returns the command for redis_client_send_on(). */
+const char *value_kind_command(enum value_kind kind, enum value_read read);
+
+/* `is_held`: the reply is the node's, whose field deadlines are delayed. */
+uint64_t value_digest(enum value_kind kind, enum value_read read,
+    const struct redis_reply *reply, bool is_held);
 
 #endif

@@ -2,13 +2,39 @@
 
 #include <poll.h>
 #include <stdio.h>
+#include <string.h>
 #include <strings.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/mem.h"
 #include "frontend/kvctl/cli/arguments.h"
 
 #define ANSWER_BYTES_MAX 100
+#define COMMAND_WORDS_MAX 256
+
+/* For a system without a shell, such as the container image. */
+static void
+exec_words(const char *command)
+{
+	char *words[COMMAND_WORDS_MAX + 1] = {NULL};
+	char *rest = mem_dup(command, strlen(command) + 1);
+	size_t count = 0;
+
+	while (count < COMMAND_WORDS_MAX &&
+	    (words[count] = strtok_r(rest, " \t", &rest)) != NULL)
+		count++;
+	if (count == 0 || count == COMMAND_WORDS_MAX ||
+	    strpbrk(command, "\"'\\$`|&;<>()*?\n") != NULL) {
+		fprintf(stderr,
+		    "kvctl: there is no /bin/sh, so --exec takes only a "
+		    "program "
+		    "and plain arguments\n");
+		return;
+	}
+	execvp(words[0], words);
+	perror(words[0]);
+}
 
 void
 switch_question_ask(struct switch_question *question, const struct kvctl *kvctl)
@@ -24,6 +50,7 @@ switch_question_ask(struct switch_question *question, const struct kvctl *kvctl)
 	if (question->pid != 0)
 		return;
 	execl("/bin/sh", "sh", "-c", question->command, (char *)NULL);
+	exec_words(question->command);
 	_exit(127);
 }
 

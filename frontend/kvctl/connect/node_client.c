@@ -247,6 +247,20 @@ node_client_ask(const struct kvctl *kvctl, const struct frame_request *request,
 					    : kvctl_fail(&err);
 }
 
+enum exit_code
+node_client_log_in(const struct kvctl *kvctl)
+{
+	const struct frame_request info = {.opcode = FRAME_OPCODE_INFO};
+	enum exit_code code = node_client_open(kvctl);
+	struct frame_reply reply;
+	struct error ignored;
+
+	/* The verb's own requests report or retry any failure. */
+	if (code == EXIT_DONE)
+		(void)!node_client_call(*kvctl->node, &info, &reply, &ignored);
+	return code;
+}
+
 void
 node_client_close(struct node_client *node)
 {

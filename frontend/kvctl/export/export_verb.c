@@ -301,11 +301,9 @@ export_databases(struct export *export, struct error *err)
 static enum status
 export_libraries(struct export *export, struct error *err)
 {
-	const struct frame_request info = {.opcode = FRAME_OPCODE_INFO};
 	const struct kvctl *kvctl = export->kvctl;
 	struct node_libraries node = {.nodes = node_client_nodes(kvctl),
 	    .consistency = kvctl->consistency};
-	struct frame_reply reply;
 	struct function_libraries list = {0};
 	struct buffer *lines = &export->lines;
 	struct function_library library;
@@ -314,11 +312,6 @@ export_libraries(struct export *export, struct error *err)
 
 	if (kvctl_has_key_range(kvctl) || export->target.size_bytes > 0)
 		return STATUS_OK;
-	/* If the node wants a login, this switches to the operator's socket. */
-	status = node_client_call(*kvctl->node, &info, &reply, err);
-	if (status != STATUS_OK &&
-	    reply.failure.status != FRAME_STATUS_FORBIDDEN)
-		return status;
 	status = node_libraries_read(&node, &list, err);
 	if (list.is_hidden)
 		export_note_hidden_libraries();
@@ -461,7 +454,7 @@ run(struct export *export)
 {
 	const struct kvctl *kvctl = export->kvctl;
 	struct buffer last_line = {0};
-	enum exit_code code = node_client_open(kvctl);
+	enum exit_code code = node_client_log_in(kvctl);
 	enum status status;
 	struct error err;
 

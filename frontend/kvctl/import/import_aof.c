@@ -20,7 +20,6 @@
 #include "frontend/migration/deadline_pass.h"
 #include "frontend/migration/import_mark.h"
 #include "frontend/migration/node_libraries.h"
-#include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_server.h"
 #include "frontend/migration/stream_applier.h"
 
@@ -103,16 +102,20 @@ is_resumable(const struct aof_import *import, struct copy_name copy)
 	    import->mark->position <= aof_files_size(files);
 }
 
+static enum status
+read_databases(void *out, struct redis_client *client, struct error *err)
+{
+	return redis_server_databases(client, out, err);
+}
+
 /* Finds the last database of the node that has keys; -1: none has any. */
 static enum status
 find_last(struct aof_import *import, int *out, struct error *err)
 {
 	struct redis_databases databases;
-	struct redis_client *client;
 
-	if (batch_writer_connection(import->writer, &client, err) !=
-		STATUS_OK ||
-	    redis_server_databases(client, &databases, err) != STATUS_OK)
+	if (batch_writer_call(
+		import->writer, read_databases, &databases, err) != STATUS_OK)
 		return err->code;
 	*out = DATABASES_MAX - 1;
 	while (*out >= 0 && !redis_databases_has(&databases, (unsigned)*out))
@@ -278,17 +281,17 @@ finish(struct aof_import *import, struct error *err)
 	struct deadline_pass pass = {.nodes = &import->nodes,
 	    .writer = import->writer,
 	    .releases_fields = import->mark->holds_fields};
-	struct redis_client *client;
+	const struct slice words[] = {
+	    slice_of_string("DEL"), slice_of_string(IMPORT_MARK_PREFIX "aof")};
+	const struct redis_reply *reply;
 	int last = -1;
 
 	if (find_last(import, &last, err) != STATUS_OK)
 		return err->code;
 	pass.last_database = (uint8_t)(last < 0 ? 0 : last);
-	if (deadline_pass_run(&pass, err) != STATUS_OK ||
-	    batch_writer_connection(import->writer, &client, err) != STATUS_OK)
+	if (deadline_pass_run(&pass, err) != STATUS_OK)
 		return err->code;
-	redis_client_send_line(client, "DEL " IMPORT_MARK_PREFIX "aof");
-	return redis_server_expect(client, 1, err);
+	return batch_writer_request(import->writer, words, 2, &reply, err);
 }
 
 /* Returns DONE if the node has all that the AOF has. */
@@ -427,7 +430,7 @@ import_aof(const struct kvctl *kvctl, const char *path)
 	    aof_files_find(path, &import.files, &err) != STATUS_OK)
 		code = kvctl_refuse(&err);
 	if (code == EXIT_DONE)
-		code = node_client_open(kvctl);
+		code = node_client_log_in(kvctl);
 	if (code != EXIT_DONE)
 		return code;
 	failover_init_like(&import.nodes, node_client_nodes(kvctl));

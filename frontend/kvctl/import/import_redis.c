@@ -18,7 +18,7 @@
 #include "frontend/kvctl/live/source_check.h"
 #include "frontend/migration/batch_writer.h"
 #include "frontend/migration/deadline.h"
-#include "frontend/migration/redis_client.h"
+#include "frontend/migration/redis_reply.h"
 #include "frontend/migration/replica_link.h"
 
 #define TURN_MS 200
@@ -41,17 +41,16 @@ static enum status
 count_databases(struct live_import *live, struct error *err)
 {
 	const struct redis_reply *reply;
-	struct redis_client *client;
+	const struct slice words[] = {slice_of_string("CONFIG"),
+	    slice_of_string("GET"), slice_of_string("databases")};
 	int64_t count = 0;
 
 	live->first_database = (uint8_t)live->scope.target;
 	live->last_database = (uint8_t)live->scope.target;
 	if (live->scope.database >= 0)
 		return STATUS_OK;
-	if (batch_writer_connection(live->writer, &client, err) != STATUS_OK)
-		return err->code;
-	redis_client_send_line(client, "CONFIG GET databases");
-	if (redis_client_receive(client, &reply, err) != STATUS_OK)
+	if (batch_writer_request(live->writer, words, 3, &reply, err) !=
+	    STATUS_OK)
 		return err->code;
 	if (reply->type != REDIS_REPLY_ARRAY || reply->count != 2 ||
 	    !decimal_parse(
@@ -130,10 +129,10 @@ survey(struct live_import *live, struct error *err)
 		    "%s is a replica; --compare needs the master's address",
 		    live->address.endpoint);
 	live_import_say(
-	    "%s is a Redis %s with %" PRIu64
+	    "%s is a %s %s with %" PRIu64
 	    " keys in %.1f MB of memory. The spool directory %s needs about as "
 	    "much (%.1f MB are free)",
-	    live->address.endpoint, facts->version, facts->keys,
+	    live->address.endpoint, facts->product, facts->version, facts->keys,
 	    (double)facts->used_bytes / 1e6, live->folder,
 	    (double)space.free_bytes / 1e6);
 	report_backlog(facts);
@@ -257,7 +256,9 @@ run_check(struct live_import *live)
 	struct error err;
 
 	if (source_check_replication(&live->source, &live->facts, &err) !=
-	    STATUS_OK)
+		STATUS_OK ||
+	    source_check_later_steps(&live->source, &live->facts, &err) !=
+		STATUS_OK)
 		return kvctl_fail(&err);
 	return redis_check(live->kvctl, &live->address, live->folder);
 }
@@ -273,7 +274,7 @@ run(struct live_import *live)
 	if (arguments_has(arguments, OPTION_CHECK) ||
 	    arguments_has(arguments, OPTION_DRY_RUN))
 		return run_check(live);
-	code = node_client_open(live->kvctl);
+	code = node_client_log_in(live->kvctl);
 	if (code != EXIT_DONE)
 		return code;
 	if (prepare(live, &err) != STATUS_OK)

@@ -12,6 +12,7 @@
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/connect/redis_login.h"
+#include "frontend/migration/node_command.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_scan.h"
 
@@ -23,6 +24,12 @@ show(void *context, const struct redis_scan_counts *counts)
 	progress->keys = counts->keys;
 	progress->bytes = counts->bytes;
 	progress_show(progress);
+}
+
+static void
+report_left_out(struct slice key)
+{
+	kvctl_say_bytes("left out, because the source cannot DUMP it: ", key);
 }
 
 /*
@@ -73,6 +80,11 @@ copy(const struct kvctl *kvctl, const struct redis_address *address,
 	    .path = out->path,
 	    .shard_path = shard_path,
 	    .prefix = buffer_slice(&kvctl->keys.prefix),
+	    .on_left_out =
+		command_names_have(kvctl->arguments->options[OPTION_SKIP],
+		    slice_of_string("DUMP"))
+		? report_left_out
+		: NULL,
 	    .on_progress = show,
 	    .context = &progress};
 	struct redis_scan_counts counts;

@@ -314,7 +314,7 @@ live_compare(struct live_import *live)
 {
 	struct comparison comparison = {
 	    .live = live,
-	    .has_moments = strtol(live->facts.version, NULL, 10) >= 7,
+	    .has_moments = live->facts.major >= 7,
 	    .chunks = mem_new_array(CHUNKS, sizeof(struct compared_chunk)),
 	};
 	struct buffer page = {0};

@@ -25,14 +25,11 @@ send_reads(const struct compared_chunk *chunk, struct redis_client *client,
 	redis_client_send_line(client, "MULTI");
 	for (uint32_t i = 0; i < chunk->count; i++) {
 		const struct compared_key *key = &chunk->keys[i];
-		struct slice words[VALUE_WORDS_MAX];
-		size_t count = value_kind_command(
-		    key->kind, key->key, key->is_whole, words);
 
-		redis_client_send(client, words, count);
-		words[0] =
-		    slice_of_string(has_moments ? "PEXPIRETIME" : "PTTL");
-		redis_client_send(client, words, 2);
+		redis_client_send_on(client, key->key, "%s",
+		    value_kind_command(key->kind, key->read));
+		redis_client_send_on(client, key->key, "%s @",
+		    has_moments ? "PEXPIRETIME" : "PTTL");
 	}
 }
 
@@ -62,12 +59,12 @@ comparison_receive(struct redis_client *client, uint32_t count,
 /* Goes over what EXEC has replied, key by key. */
 static void
 next_value(const struct redis_reply **at, const struct compared_key *key,
-    struct compared_key *out)
+    bool is_node, struct compared_key *out)
 {
 	int64_t moment;
 
 	*out = *key;
-	out->value = value_digest(key->kind, *at);
+	out->value = value_digest(key->kind, key->read, *at, is_node);
 	*at = redis_reply_next(*at);
 	moment = (*at)->integer;
 	*at = redis_reply_next(*at);
@@ -98,31 +95,32 @@ comparison_report_value(
 		    value_kind_name(kind));
 }
 
-enum status
+void
 comparison_select_node(
-    struct comparison *comparison, struct redis_client **out, struct error *err)
+    const struct comparison *comparison, struct redis_client *client)
 {
-	struct live_import *live = comparison->live;
+	const struct import_scope *scope = &comparison->live->scope;
 
-	if (batch_writer_connection(live->writer, out, err) != STATUS_OK)
-		return err->code;
-	redis_client_send_line(*out, "SELECT %d",
-	    live->scope.database < 0 ? comparison->database
-				     : live->scope.target);
-	return STATUS_OK;
+	redis_client_send_line(client, "SELECT %d",
+	    scope->database < 0 ? comparison->database : scope->target);
 }
 
-static enum status
-read_node(struct comparison *comparison, const struct compared_chunk *chunk,
-    const struct redis_reply **out, struct error *err)
-{
-	struct redis_client *client;
+struct chunk_read {
+	const struct comparison *comparison;
+	const struct compared_chunk *chunk;
+	const struct redis_reply *reply;
+};
 
-	if (comparison_select_node(comparison, &client, err) != STATUS_OK)
-		return err->code;
-	send_reads(chunk, client, true);
+static enum status
+read_node(void *context, struct redis_client *client, struct error *err)
+{
+	struct chunk_read *read = context;
+
+	comparison_select_node(read->comparison, client);
+	send_reads(read->chunk, client, true);
 	redis_client_send_line(client, "EXEC");
-	return comparison_receive(client, 2 * chunk->count + 3, out, err);
+	return comparison_receive(
+	    client, 2 * read->chunk->count + 3, &read->reply, err);
 }
 
 static void
@@ -138,19 +136,18 @@ static enum status
 compare(struct comparison *comparison, struct compared_chunk *chunk,
     struct error *err)
 {
+	struct chunk_read read = {comparison, chunk, NULL};
 	const struct redis_reply *at;
 
-	while (read_node(comparison, chunk, &at, err) != STATUS_OK) {
-		if (err->code == STATUS_INVALID)
-			return err->code;
-		batch_writer_disconnect(comparison->live->writer);
-	}
-	at = redis_reply_first(at);
+	if (batch_writer_call(
+		comparison->live->writer, read_node, &read, err) != STATUS_OK)
+		return err->code;
+	at = redis_reply_first(read.reply);
 	for (uint32_t i = 0; i < chunk->count; i++) {
 		struct compared_key *key = &chunk->keys[i];
 		struct compared_key ours;
 
-		next_value(&at, key, &ours);
+		next_value(&at, key, true, &ours);
 		ours.deadline_ms %= DEADLINE_HOLD_MS;
 		if (!comparison->has_moments)
 			ours.deadline_ms = ours.deadline_ms != 0;
@@ -229,7 +226,7 @@ read_source(struct comparison *comparison, struct compared_chunk *chunk,
 	for (uint32_t i = 0; i < chunk->count; i++) {
 		struct compared_key *key = &chunk->keys[i];
 
-		next_value(&at, key, key);
+		next_value(&at, key, false, key);
 		/* Earlier releases tell how much is left of it. */
 		key->deadline_ms = comparison->has_moments
 		    ? deadline_bounded(key->deadline_ms)
@@ -269,6 +266,16 @@ turn(struct comparison *comparison, struct error *err)
 	return await(comparison, &comparison->chunks[comparison->current], err);
 }
 
+static enum value_read
+choose_read(const struct comparison *comparison, enum value_kind kind)
+{
+	const struct source_facts *facts = &comparison->live->facts;
+
+	return (kind == KIND_HASH ? facts->expires_fields : facts->major >= 6)
+	    ? READ_ALL
+	    : READ_ELEMENTS;
+}
+
 enum status
 comparison_add(struct comparison *comparison, struct slice key,
     enum value_kind kind, uint64_t bytes, struct error *err)
@@ -287,7 +294,7 @@ comparison_add(struct comparison *comparison, struct slice key,
 	chunk->keys[chunk->count++] = (struct compared_key){
 	    .key = slice_of(mem_dup(key.data, key.size), key.size),
 	    .kind = kind,
-	    .is_whole = is_whole,
+	    .read = is_whole ? choose_read(comparison, kind) : READ_SUMMARY,
 	};
 	return STATUS_OK;
 }

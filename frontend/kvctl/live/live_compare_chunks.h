@@ -25,7 +25,7 @@ struct redis_client;
 struct compared_key {
 	struct slice key; /* owned */
 	enum value_kind kind;
-	bool is_whole; /* else only how much it has is compared */
+	enum value_read read;
 	uint64_t value;
 	uint64_t deadline_ms;
 };
@@ -58,7 +58,7 @@ struct comparison {
 
 /*
  * Adds a key that uses `bytes` of the source's memory. Above CHUNK_BYTES only
- * its length and deadline are compared; large_compare() checks the content.
+ * its summary and deadline are compared; large_compare() checks the content.
  */
 enum status comparison_add(struct comparison *comparison, struct slice key,
     enum value_kind kind, uint64_t bytes, struct error *err) MUST_CHECK;
@@ -78,9 +78,9 @@ enum status comparison_on_message(struct comparison *comparison,
 uint64_t comparison_send_marker(struct comparison *comparison);
 bool comparison_is_marker(struct slice message, uint64_t number);
 
-/* Borrows the connection to the node, and queues one SELECT on it. */
-enum status comparison_select_node(struct comparison *comparison,
-    struct redis_client **out, struct error *err) MUST_CHECK;
+/* Queues the SELECT of the compared database on a connection to the node. */
+void comparison_select_node(
+    const struct comparison *comparison, struct redis_client *client);
 
 /* Receives `count` replies, and returns the last one, which is EXEC's. */
 enum status comparison_receive(struct redis_client *client, uint32_t count,

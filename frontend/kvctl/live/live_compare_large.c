@@ -11,6 +11,7 @@
 #include "frontend/kvctl/live/live_compare_chunks.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/migration/batch_writer.h"
+#include "frontend/migration/deadline.h"
 #include "frontend/migration/redis_client.h"
 
 #define STEP_MS 200
@@ -22,6 +23,8 @@
 #define CURSOR_BYTES 48
 /* Replies to MULTI, two commands and EXEC. */
 #define READ_REPLIES 4
+/* In a reply to HPEXPIRETIME. */
+#define FIELD_IS_ABSENT (-2)
 
 struct large_piece {
 	struct slice key;
@@ -41,7 +44,11 @@ struct large_piece {
 	bool is_last;
 	struct buffer members; /* of a hash or a set, by sized_append() */
 	uint32_t member_count;
+	/* A second round reads the deadlines of the same fields. */
+	bool reads_deadlines;
+	int64_t *deadlines; /* the source's reply to HPEXPIRETIME */
 
+	const struct redis_reply *node_reply; /* borrowed */
 	bool is_pending; /* the marker has not arrived */
 	bool is_equal;
 };
@@ -57,12 +64,35 @@ is_unordered(enum value_kind kind)
 static void
 send_length(const struct large_piece *piece, struct redis_client *client)
 {
-	struct slice words[VALUE_WORDS_MAX];
-	size_t count =
-	    value_kind_command(piece->kind, piece->key, false, words);
-
 	redis_client_send_line(client, "MULTI");
+	redis_client_send_on(client, piece->key, "%s",
+	    value_kind_command(piece->kind, READ_LENGTH));
+}
+
+/* Queues the lookup of the members that the source has returned. */
+static void
+send_members(const struct large_piece *piece, struct redis_client *client)
+{
+	struct slice *words =
+	    mem_new_array(piece->member_count + 4, sizeof(*words));
+	struct slice rest = buffer_slice(&piece->members);
+	char digits[DECIMAL_BYTES_MAX];
+	size_t count = 2;
+
+	words[0] = slice_of_string(piece->member_count == 0 ? "EXISTS"
+		: piece->reads_deadlines                    ? "HPEXPIRETIME"
+		: piece->kind == KIND_HASH                  ? "HMGET"
+							    : "SMISMEMBER");
+	words[1] = piece->key;
+	if (piece->reads_deadlines) {
+		words[count++] = slice_of_string("FIELDS");
+		words[count++] = slice_of(
+		    digits, decimal_format(piece->member_count, digits));
+	}
+	while (rest.size > 0 && sized_take(&rest, &words[count]))
+		count++;
 	redis_client_send(client, words, count);
+	mem_free(words);
 }
 
 static void
@@ -140,10 +170,24 @@ parse_entries(struct large_piece *piece, const struct redis_reply *reply)
 	return true;
 }
 
+static bool
+parse_deadlines(struct large_piece *piece, const struct redis_reply *reply)
+{
+	if (reply->span != piece->member_count + 1)
+		return false;
+	piece->deadlines = mem_resize(
+	    piece->deadlines, piece->member_count * sizeof(*piece->deadlines));
+	for (uint32_t i = 0; i < piece->member_count; i++)
+		piece->deadlines[i] = reply[1 + i].integer;
+	return true;
+}
+
 /* Returns false if the reply to the piece's command is malformed. */
 static bool
 parse_content(struct large_piece *piece, const struct redis_reply *reply)
 {
+	if (piece->reads_deadlines)
+		return parse_deadlines(piece, reply);
 	buffer_clear(&piece->members, PIECE_BYTES);
 	piece->member_count = 0;
 	piece->digest = 0;
@@ -152,7 +196,7 @@ parse_content(struct large_piece *piece, const struct redis_reply *reply)
 		piece->size_bytes += reply[i].text.size;
 	if (is_unordered(piece->kind))
 		return parse_scan(piece, reply);
-	piece->digest = value_digest(piece->kind, reply);
+	piece->digest = value_digest(piece->kind, READ_ELEMENTS, reply, false);
 	if (piece->kind == KIND_STREAM)
 		return parse_entries(piece, reply);
 	piece->is_last = piece->offset + piece->count >= piece->length;
@@ -190,7 +234,10 @@ read_source(
 
 	piece->copy = comparison->live->reader.copy;
 	send_length(piece, client);
-	send_range(piece, client);
+	if (piece->reads_deadlines)
+		send_members(piece, client);
+	else
+		send_range(piece, client);
 	piece->marker = comparison_send_marker(comparison);
 	redis_client_send_line(client, "EXEC");
 	if (comparison_receive(client, READ_REPLIES + 1, &reply, err) !=
@@ -202,9 +249,10 @@ read_source(
 	reply = redis_reply_next(length);
 	/* A client has replaced the value, so the rest of it is gone. */
 	piece->is_pending = !is_wrong_type(reply);
-	piece->is_last = true;
-	if (!piece->is_pending)
+	if (!piece->is_pending) {
+		piece->is_last = true;
 		return STATUS_OK;
+	}
 	piece->length = (uint64_t)length->integer;
 	if (reply->type == REDIS_REPLY_ERROR || !parse_content(piece, reply))
 		return fail_reply("source", reply, err);
@@ -213,40 +261,42 @@ read_source(
 
 /* -- The node -- */
 
-/* Queues the lookup of the members that the source has returned. */
-static void
-send_members(const struct large_piece *piece, struct redis_client *client)
-{
-	struct slice *words =
-	    mem_new_array(piece->member_count + 2, sizeof(*words));
-	struct slice rest = buffer_slice(&piece->members);
-	size_t count = 2;
-
-	words[0] = slice_of_string(piece->member_count == 0 ? "EXISTS"
-		: piece->kind == KIND_HASH                  ? "HMGET"
-							    : "SMISMEMBER");
-	words[1] = piece->key;
-	while (rest.size > 0 && sized_take(&rest, &words[count]))
-		count++;
-	redis_client_send(client, words, count);
-	mem_free(words);
-}
-
 static enum status
-read_node(struct comparison *comparison, const struct large_piece *piece,
-    const struct redis_reply **out, struct error *err)
+read_node(void *context, struct redis_client *client, struct error *err)
 {
-	struct redis_client *client;
+	struct comparison *comparison = context;
+	struct large_piece *piece = comparison->piece;
 
-	if (comparison_select_node(comparison, &client, err) != STATUS_OK)
-		return err->code;
+	comparison_select_node(comparison, client);
 	send_length(piece, client);
 	if (is_unordered(piece->kind))
 		send_members(piece, client);
 	else
 		send_range(piece, client);
 	redis_client_send_line(client, "EXEC");
-	return comparison_receive(client, 1 + READ_REPLIES, out, err);
+	return comparison_receive(
+	    client, 1 + READ_REPLIES, &piece->node_reply, err);
+}
+
+static bool
+has_same_deadlines(
+    const struct large_piece *piece, const struct redis_reply *reply)
+{
+	for (uint32_t i = 0; i < piece->member_count; i++) {
+		int64_t theirs = piece->deadlines[i];
+		int64_t ours = reply[1 + i].integer;
+
+		if (theirs > 0 && ours > 0) {
+			theirs = (int64_t)field_deadline_true(
+			    (uint64_t)theirs, false);
+			ours =
+			    (int64_t)field_deadline_true((uint64_t)ours, true);
+		}
+		/* The source hides an expired field before it deletes it. */
+		if (theirs != ours && theirs != FIELD_IS_ABSENT)
+			return false;
+	}
+	return true;
 }
 
 static bool
@@ -256,9 +306,12 @@ is_same_content(
 	uint64_t digest = 0;
 
 	if (!is_unordered(piece->kind))
-		return value_digest(piece->kind, reply) == piece->digest;
+		return value_digest(piece->kind, READ_ELEMENTS, reply, true) ==
+		    piece->digest;
 	if (reply->span != piece->member_count + 1)
 		return false;
+	if (piece->reads_deadlines)
+		return has_same_deadlines(piece, reply);
 	for (uint32_t i = 1; i < reply->span; i++) {
 		if (piece->kind == KIND_HASH &&
 		    reply[i].type == REDIS_REPLY_TEXT)
@@ -280,12 +333,10 @@ large_compare_on_message(
 	if (piece == NULL || !piece->is_pending ||
 	    !comparison_is_marker(message, piece->marker))
 		return STATUS_OK;
-	while (read_node(comparison, piece, &reply, err) != STATUS_OK) {
-		if (err->code == STATUS_INVALID)
-			return err->code;
-		batch_writer_disconnect(comparison->live->writer);
-	}
-	length = redis_reply_first(reply);
+	if (batch_writer_call(comparison->live->writer, read_node, comparison,
+		err) != STATUS_OK)
+		return err->code;
+	length = redis_reply_first(piece->node_reply);
 	reply = redis_reply_next(length);
 	piece->is_pending = false;
 	piece->is_equal = length->type == REDIS_REPLY_INTEGER &&
@@ -301,7 +352,7 @@ large_compare_on_message(
 /* -- The whole value -- */
 
 static enum status
-compare_piece(
+compare_round(
     struct comparison *comparison, struct large_piece *piece, struct error *err)
 {
 	struct live_import *live = comparison->live;
@@ -326,6 +377,19 @@ compare_piece(
 			return status;
 	}
 	return STATUS_OK;
+}
+
+static enum status
+compare_piece(
+    struct comparison *comparison, struct large_piece *piece, struct error *err)
+{
+	piece->reads_deadlines = false;
+	if (compare_round(comparison, piece, err) != STATUS_OK)
+		return err->code;
+	piece->reads_deadlines = piece->kind == KIND_HASH && piece->is_equal &&
+	    piece->member_count > 0 && comparison->live->facts.expires_fields;
+	return piece->reads_deadlines ? compare_round(comparison, piece, err)
+				      : STATUS_OK;
 }
 
 /* Moves to the next piece, whose size adapts to the size of the elements. */
@@ -367,5 +431,6 @@ large_compare(struct comparison *comparison, struct slice key,
 	comparison->piece = NULL;
 	*is_equal = piece.is_equal;
 	buffer_deinit(&piece.members);
+	mem_free(piece.deadlines);
 	return status;
 }

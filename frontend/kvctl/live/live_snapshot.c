@@ -10,6 +10,7 @@
 #include "frontend/kvctl/formats/import_contents.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/live/live_import.h"
+#include "frontend/migration/backoff.h"
 #include "frontend/migration/batch_writer.h"
 #include "frontend/migration/deadline.h"
 #include "frontend/migration/node_libraries.h"
@@ -125,11 +126,13 @@ live_import_delete_range(void *context, struct error *err)
 		    .start = live->scope.keys.start,
 		    .end = live->scope.keys.end,
 		};
+		struct backoff backoff = {0};
 		struct frame_reply reply;
 
 		while (failover_call(&live->nodes, &request, &reply, err) !=
 		    STATUS_OK)
-			if (!failover_is_passing(err->code))
+			if (!failover_is_passing(err->code) ||
+			    !backoff_wait(&backoff, err))
 				return err->code;
 	}
 	return STATUS_OK;

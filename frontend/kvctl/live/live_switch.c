@@ -10,7 +10,6 @@
  * nothing had been.
  */
 #include <inttypes.h>
-#include <poll.h>
 #include <string.h>
 
 #include "common/os/clock.h"
@@ -22,7 +21,6 @@
 #include "frontend/kvctl/cli/switch_answer.h"
 #include "frontend/migration/batch_writer.h"
 #include "frontend/migration/deadline.h"
-#include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_export.h"
 #include "frontend/migration/replica_link.h"
 #include "frontend/migration/write_gate.h"
@@ -187,7 +185,7 @@ decide(struct live_import *live, struct error *err)
 	live_import_leave_stream(live);
 	mark = *live->mark;
 	mark.phase = IMPORT_SWITCHED;
-	/* Whether it holds must be known, however long that takes. */
+	/* Wait for the outcome of this write, even while clients wait. */
 	live->is_deciding = true;
 	return batch_writer_mark(live->writer, &mark, NULL, err);
 }
@@ -197,22 +195,12 @@ decide(struct live_import *live, struct error *err)
 static enum status
 remove_mark(struct live_import *live, struct error *err)
 {
+	/* The position of the way back was replicated from the source, too. */
+	const struct slice words[] = {slice_of_string("DEL"),
+	    slice_of_string(live->mark_key), slice_of_string(EXPORT_KEY)};
 	const struct redis_reply *reply;
-	struct redis_client *client;
 
-	for (;;) {
-		if (batch_writer_connection(live->writer, &client, err) !=
-		    STATUS_OK)
-			return err->code;
-		/* The place of the way back has come from the source, too. */
-		redis_client_send_on(client, slice_of_string(live->mark_key),
-		    "DEL @ " EXPORT_KEY);
-		if (redis_client_receive(client, &reply, err) == STATUS_OK &&
-		    reply->type == REDIS_REPLY_INTEGER)
-			return STATUS_OK;
-		batch_writer_disconnect(live->writer);
-		poll(NULL, 0, TURN_MS);
-	}
+	return batch_writer_request(live->writer, words, 3, &reply, err);
 }
 
 /* Restores the deadlines, and removes the mark and the spool. */

@@ -96,3 +96,38 @@ source_check_cutover(struct redis_source *source,
 		    endpoint);
 	return STATUS_OK;
 }
+
+enum status
+source_check_later_steps(struct redis_source *source,
+    const struct source_facts *facts, struct error *err)
+{
+	static const struct {
+		const char *probe;
+		const char *note;
+	} rights[] = {
+	    {"CLIENT PAUSE invalid",
+		"CLIENT PAUSE, so --switch will refuse writes instead of "
+		"pausing them"},
+	    {"CONFIG SET min-slaves-to-write invalid",
+		"CONFIG SET, so --switch can only pause writes for an hour"},
+	    {"SCAN invalid", "SCAN, which --compare needs"},
+	    {"SELECT invalid", "SELECT, which --compare needs"},
+	    {"EXEC", "EXEC, which --compare needs"},
+	};
+	bool is_allowed;
+
+	if (source_check_cutover(source, facts, err) != STATUS_OK) {
+		if (err->code != STATUS_INVALID)
+			return err->code;
+		(void)kvctl_say(EXIT_DONE, "note: %s", err->text);
+	}
+	for (size_t i = 0; i < sizeof(rights) / sizeof(rights[0]); i++) {
+		if (redis_source_allows(
+			source, rights[i].probe, &is_allowed, err) != STATUS_OK)
+			return err->code;
+		if (!is_allowed)
+			(void)kvctl_say(EXIT_DONE, "note: %s refuses %s",
+			    source->address->endpoint, rights[i].note);
+	}
+	return STATUS_OK;
+}

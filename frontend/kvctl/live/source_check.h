@@ -21,4 +21,8 @@ enum status source_check_replication(struct redis_source *source,
 enum status source_check_cutover(struct redis_source *source,
     const struct source_facts *facts, struct error *err) MUST_CHECK;
 
+/* Prints a note for each later step that this source or user would refuse. */
+enum status source_check_later_steps(struct redis_source *source,
+    const struct source_facts *facts, struct error *err) MUST_CHECK;
+
 #endif

@@ -7,14 +7,7 @@
 #include "frontend/redis/protocol/rdb_types.h"
 
 /* "REDIS0011", "VALKEY080" */
-static const struct {
-	const char *name;
-	unsigned version_max;
-	const char *release; /* that writes this version */
-} magics[] = {
-    {"REDIS", 14, "Redis writes up to 8.8"},
-    {"VALKEY", 81, "Valkey writes up to 9.1"},
-};
+static const char *const magics[] = {"REDIS", "VALKEY"};
 #define MAGICS (sizeof(magics) / sizeof(magics[0]))
 
 /* From this version on a checksum ends the file; 0 if there is none. */
@@ -93,8 +86,8 @@ find_magic(struct slice bytes)
 {
 	size_t i = 0;
 
-	while (i < MAGICS &&
-	    !slice_starts_with(bytes, slice_of_string(magics[i].name)))
+	while (
+	    i < MAGICS && !slice_starts_with(bytes, slice_of_string(magics[i])))
 		i++;
 	return i;
 }
@@ -117,17 +110,12 @@ begin(struct rdb_file *file, struct error *err)
 		return rdb_file_fail(file, err);
 	magic = find_magic(head);
 	if (magic < MAGICS)
-		for (size_t i = strlen(magics[magic].name); i < head.size; i++)
+		for (size_t i = strlen(magics[magic]); i < head.size; i++)
 			version = 10 * version + head.data[i] - '0';
 	if (version <= 0)
 		return error_set(
 		    err, STATUS_CORRUPT, "this is not an RDB file");
-	if (version > magics[magic].version_max)
-		return error_set(err, STATUS_VERSION,
-		    "the file has RDB version %u; the highest supported "
-		    "version is %u, which %s",
-		    (unsigned)version, magics[magic].version_max,
-		    magics[magic].release);
+	/* A newer version is read until it has a type that is unknown. */
 	file->version = (unsigned)version;
 	return STATUS_OK;
 }

@@ -9,6 +9,12 @@ from support.nodes.node import KVCTL, PATIENCE, Node, die_with_parent
 from support.clients.resp_client import RespClient
 
 
+# The rights that docs/moving-in.md lists.
+IMPORT_RIGHTS = ("+psync", "+replconf", "+info", "+config", "+client")
+COMPARE_RIGHTS = ("+@read", "+select", "+multi", "+exec", "+publish", "~*",
+                  "&kvctl:import")
+
+
 class Running:
     """A kvctl in the background, with its stderr in a file."""
 

@@ -24,8 +24,18 @@ def lacks(accepted=("7.0",)):
     return None
 
 
+def installed(test, name):
+    """A program that `make test-newer` installs. Skips the test without it."""
+    path = os.path.join(os.environ.get("NEWER_SERVERS", os.path.join(
+        os.path.dirname(__file__), "..", "..", "..", "build", "servers")), name)
+    if not os.access(path, os.X_OK):
+        test.skipTest("%s is not installed (make test-newer)" % name)
+    return os.path.abspath(path)
+
+
 class RedisServer:
-    def __init__(self, test, *settings):
+    def __init__(self, test, *settings, program=PROGRAM):
+        self.program = program
         self.folder = tempfile.mkdtemp(prefix="kvstore-test-")
         test.addCleanup(shutil.rmtree, self.folder, True)
         self.address = ("127.0.0.1", free_port())
@@ -36,8 +46,9 @@ class RedisServer:
     def start(self):
         """Also after it was killed, with what it has on the disk."""
         self.process = subprocess.Popen(
-            [PROGRAM, "--port", str(self.address[1]), "--bind", "127.0.0.1",
-             "--dir", self.folder, "--save", "", "--appendonly", "no",
+            [self.program, "--port", str(self.address[1]), "--bind",
+             "127.0.0.1", "--dir", self.folder, "--save", "",
+             "--appendonly", "no",
              *self.settings],
             env=dict(os.environ, LC_ALL="C"),  # SORT ALPHA goes by bytes
             stdout=subprocess.DEVNULL, preexec_fn=die_with_parent)

@@ -3,7 +3,6 @@
 
 #include "common/base/buffer.h"
 #include "frontend/migration/key_range.h"
-#include "frontend/migration/trim_command.h"
 #include "tests/support/suite.h"
 #include "tests/support/words.h"
 
@@ -54,39 +53,11 @@ commands_are_taken_by_their_keys(void)
 	}
 }
 
-static void
-a_limit_beside_an_exact_bound_is_found(void)
-{
-	static const struct {
-		const char *line;
-		size_t place;
-	} rows[] = {
-	    {"XTRIM x MAXLEN = 5 LIMIT 10", 5},
-	    {"XTRIM x minid 5-1 limit 10", 4},
-	    {"XTRIM x MAXLEN ~ 5 LIMIT 10", 0},
-	    {"XTRIM x MAXLEN = 5", 0},
-	    {"XADD x MAXLEN = 5 LIMIT 10 1-1 f v", 5},
-	    {"XADD x NOMKSTREAM MAXLEN = 5 LIMIT 10 1-1 f v", 6},
-	    {"XADD x MAXLEN = 5 1-1 LIMIT 10", 0},
-	    {"XADD x 1-1 LIMIT 10", 0},
-	    {"SET x MAXLEN = 5 LIMIT 10", 0},
-	};
-
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		struct slice words[WORDS_MAX];
-		size_t count = split(rows[i].line, words);
-
-		CU_ASSERT_EQUAL(
-		    trim_command_limit(words, count), rows[i].place);
-	}
-}
-
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(commands_are_taken_by_their_keys),
-	    SUITE_CASE(a_limit_beside_an_exact_bound_is_found),
 	};
 
 	return suite_run("key_range", cases, SUITE_COUNT(cases), argc, argv);

@@ -18,7 +18,7 @@ digest_of(enum value_kind kind, const char *text)
 		      &reader, slice_of_string(text), &reply, &size, &err),
 	    &err);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(reply);
-	digest = value_digest(kind, reply);
+	digest = value_digest(kind, READ_ELEMENTS, reply, false);
 	redis_reply_reader_deinit(&reader);
 	return digest;
 }
