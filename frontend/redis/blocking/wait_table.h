@@ -30,7 +30,10 @@ struct wait_key {
 	uint64_t served_sequence; /* of the value that was served last */
 	uint64_t last_search; /* that has visited it: wakeup_barrier.c */
 	uint32_t reader_count; /* clients that are blocked by XREAD */
-	/* The clients that are blocked by XREADGROUP, by the group's name. */
+	/*
+	 * The clients that are blocked by XREADGROUP, by the group's name. For
+	 * the destination of BLMOVEs, these clients by their source key.
+	 */
 	struct wait_table groups;
 	/* Some client may have reserved memory for the reply to a pop. */
 	bool has_reservations;

@@ -66,8 +66,11 @@ leave(struct waiter *waiter)
 		wait_table_remove(&waiters->table, &waiter->places[i]);
 	}
 	waiter->place_count = 0;
-	if (waiter->destination.key != NULL)
+	if (waiter->destination.key != NULL) {
+		wait_table_remove(
+		    &waiter->destination.key->groups, &waiter->source);
 		wait_table_remove(&waiters->destinations, &waiter->destination);
+	}
 	if (waiter->is_due)
 		TAILQ_REMOVE(&waiters->due, waiter, link);
 	waiter->is_due = false;
@@ -272,6 +275,9 @@ copy_group(struct waiter *waiter, const struct batch_builder *batch,
 			wait_table_add(&waiter->waiters->destinations,
 			    &waiter->destination, waiter, command.database,
 			    command.key);
+			wait_table_add(&waiter->destination.key->groups,
+			    &waiter->source, waiter, 0,
+			    waiter->commands[0].key);
 			continue;
 		}
 		waiter->type = change.type;

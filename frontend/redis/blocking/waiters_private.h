@@ -85,6 +85,7 @@ struct waiter {
 	uint32_t place_count;
 	struct wait_place *group_places; /* of a consumer: one for each key */
 	struct wait_place destination; /* of a BLMOVE; else its key is NULL */
+	struct wait_place source; /* of a BLMOVE: in its destination's groups */
 	enum value_type type;
 	uint64_t count; /* elements to pop */
 	struct resp_call call; /* of an XREAD */

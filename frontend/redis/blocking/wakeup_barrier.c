@@ -50,12 +50,13 @@ check_sources(
 	struct waiters *waiters = search->waiters;
 	const struct wait_key *destination =
 	    wait_table_find(&waiters->destinations, database, name);
-	const struct wait_place *place;
 
 	if (destination == NULL || depth == CHAIN_LENGTH_MAX)
 		return;
-	TAILQ_FOREACH(place, &destination->places, link) {
-		struct wait_key *source = place->waiter->places[0].key;
+	for (size_t i = 0; i < destination->groups.keys.count; i++) {
+		const struct wait_key *group = destination->groups.keys.all[i];
+		struct wait_key *source =
+		    TAILQ_FIRST(&group->places)->waiter->places[0].key;
 
 		if (source->last_search == waiters->search_count)
 			continue;
