@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "frontend/redis/cluster/cluster_map.h"
-#include "frontend/redis/commands/key_slot.h"
+#include "frontend/redis/protocol/key_slot.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/protocol/resp_writer.h"
 

@@ -1,4 +1,4 @@
-#include "frontend/redis/commands/key_slot.h"
+#include "frontend/redis/protocol/key_slot.h"
 
 #include <stdint.h>
 #include <string.h>
