@@ -18,7 +18,7 @@ $(call library,frontend/kvctl,\
     import/aof_check.c import/import_aof.c import/import_redis.c \
     import/import_scan.c import/import_verb.c \
     live/live_compare.c live/live_compare_chunks.c live/live_compare_large.c live/live_compare_libraries.c \
-    live/live_import.c live/live_report.c live/live_snapshot.c \
+    live/live_group.c live/live_import.c live/live_report.c live/live_snapshot.c \
     live/live_switch.c live/redis_check.c live/source_check.c \
     loader/import_run.c loader/import_sender.c \
     node/doctor.c node/node_verbs.c node/table_verbs.c node/user_verbs.c \

@@ -156,6 +156,7 @@ hold_restore(struct timed_command *command, const struct unit *unit)
 
 	if (command->count < 4)
 		return;
+	words[0] = slice_of_string("RESTORE");
 	buffer_clear(&command->dump, 0);
 	if (resp_dump_hold_fields(words[3], FIELD_HOLD_MS, &command->dump)) {
 		words[3] = buffer_slice(&command->dump);
@@ -192,6 +193,7 @@ static const struct timed_form {
     {"HEXPIREAT", hold_hexpire, &unix_seconds},
     {"HPEXPIREAT", hold_hexpire, &unix_milliseconds},
     {"RESTORE", hold_restore, &milliseconds},
+    {"RESTORE-ASKING", hold_restore, &milliseconds},
 };
 
 static const struct timed_form *

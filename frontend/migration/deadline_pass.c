@@ -81,7 +81,8 @@ change_page(const struct deadline_pass *pass, struct redis_client *client,
 	size_t count = 0;
 
 	while (frame_reply_next_entry(&list, &entry)) {
-		if (is_wrong(pass, entry.ttl_ms))
+		if (is_wrong(pass, entry.ttl_ms) &&
+		    key_range_has(&pass->range, entry.key))
 			keys[count++] = entry.key;
 		if (count < SCRIPT_KEYS)
 			continue;
@@ -93,15 +94,16 @@ change_page(const struct deadline_pass *pass, struct redis_client *client,
 }
 
 static enum status
-release_fields(
-    struct redis_client *client, struct slice list, struct error *err)
+release_fields(const struct deadline_pass *pass, struct redis_client *client,
+    struct slice list, struct error *err)
 {
 	struct slice hashes[HELD_FIELDS_KEYS_MAX];
 	struct frame_entry entry;
 	size_t count = 0;
 
 	while (frame_reply_next_entry(&list, &entry)) {
-		if (entry.type == VALUE_HASH)
+		if (entry.type == VALUE_HASH &&
+		    key_range_has(&pass->range, entry.key))
 			hashes[count++] = entry.key;
 		if (count < HELD_FIELDS_KEYS_MAX)
 			continue;
@@ -136,8 +138,9 @@ correct_page(void *context, struct redis_client *client, struct error *err)
 		return err->code;
 	if (change_page(pass, client, page->list, err) != STATUS_OK)
 		return err->code;
-	return pass->releases_fields ? release_fields(client, page->list, err)
-				     : STATUS_OK;
+	return pass->releases_fields
+	    ? release_fields(pass, client, page->list, err)
+	    : STATUS_OK;
 }
 
 enum status

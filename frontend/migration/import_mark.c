@@ -8,6 +8,16 @@
 
 static const char *const words[] = {"copying", "following", "switched"};
 
+bool
+import_mark_is_of(
+    const struct import_mark *mark, const char *id, const char *previous_id)
+{
+	const char *own = mark->id[0] != '\0' ? mark->id : mark->copy.id;
+
+	return own[0] != '\0' &&
+	    (strcmp(own, id) == 0 || strcmp(own, previous_id) == 0);
+}
+
 void
 import_mark_write(const struct import_mark *mark, struct buffer *out)
 {

@@ -45,6 +45,10 @@ struct import_mark {
 	char failed_command[IMPORT_MARK_COMMAND_BYTES];
 };
 
+/* Returns true if the mark's replication id is one of a source's two. */
+bool import_mark_is_of(
+    const struct import_mark *mark, const char *id, const char *previous_id);
+
 /* Appends its text. */
 void import_mark_write(const struct import_mark *mark, struct buffer *out);
 

@@ -25,6 +25,9 @@ static const char *const counting[] = {
 static const char *const storing[] = {
     "sort", "georadius", "georadiusbymember", NULL};
 
+/* The node lacks these commands, whose first argument is their key. */
+static const char *const unlisted[] = {"xnack", "restore-asking", NULL};
+
 struct tally {
 	const struct key_range *range;
 	size_t within;
@@ -106,7 +109,7 @@ key_range_share(const struct key_range *range, const struct slice *words,
 	}
 	if (count > 2 && slice_is_word(words[0], "XGROUP"))
 		count_key(&tally, words[2]);
-	if (count > 1 && slice_is_word(words[0], "XNACK"))
+	if (count > 1 && is_any(words[0], unlisted))
 		count_key(&tally, words[1]);
 	count_others(&tally, words, count);
 	if (tally.outside == 0)

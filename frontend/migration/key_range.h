@@ -7,26 +7,49 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "common/base/slice.h"
+#include "frontend/redis/protocol/key_slot.h"
 
-/* From `start` on up to `end`, which is none of them; empty: no bound. */
+/* Hash slots of a Redis Cluster. */
+struct slot_set {
+	uint8_t bits[KEY_SLOTS / 8];
+};
+
+static inline bool
+slot_set_has(const struct slot_set *set, unsigned slot)
+{
+	return set->bits[slot / 8] >> slot % 8 & 1;
+}
+
+static inline void
+slot_set_add(struct slot_set *set, unsigned slot)
+{
+	set->bits[slot / 8] |= (uint8_t)(1u << slot % 8);
+}
+
+/* The keys in [start, end), where an empty bound is no bound. */
 struct key_range {
 	struct slice start;
 	struct slice end;
+	const struct slot_set *slots; /* only keys in these; NULL: in any */
 };
 
 static inline bool
 key_range_is_all(const struct key_range *range)
 {
-	return range->start.size == 0 && range->end.size == 0;
+	return range->start.size == 0 && range->end.size == 0 &&
+	    range->slots == NULL;
 }
 
 static inline bool
 key_range_has(const struct key_range *range, struct slice key)
 {
 	return slice_compare(key, range->start) >= 0 &&
-	    (range->end.size == 0 || slice_compare(key, range->end) < 0);
+	    (range->end.size == 0 || slice_compare(key, range->end) < 0) &&
+	    (range->slots == NULL ||
+		slot_set_has(range->slots, (unsigned)key_slot(key)));
 }
 
 enum key_share {

@@ -2,6 +2,7 @@ $(call library,frontend/migration,\
     backoff.c\
     batch_writer.c\
     change_set.c\
+    cluster_layout.c\
     command_batch.c\
     deadline.c\
     deadline_pass.c\
@@ -16,6 +17,7 @@ $(call library,frontend/migration,\
     node_link.c\
     redis_address.c\
     redis_client.c\
+    redis_connect.c\
     redis_export.c\
     redis_export_copy.c\
     redis_export_groups.c\
@@ -39,6 +41,7 @@ $(call library,frontend/migration,\
 $(call unit_tests,frontend/migration,\
     test_backoff\
     test_change_set\
+    test_cluster_layout\
     test_deadline\
     test_export_place\
     test_key_range\

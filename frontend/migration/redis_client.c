@@ -8,7 +8,6 @@
 #include "common/base/text.h"
 #include "frontend/client/connection.h"
 #include "frontend/client/moment.h"
-#include "frontend/migration/redis_address.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
 #define LINE_BYTES_MAX 256
@@ -31,50 +30,6 @@ redis_client_of(struct connection *connection, uint64_t timeout_ms)
 	client->connection = connection;
 	client->timeout_ms = timeout_ms;
 	return client;
-}
-
-static enum status
-log_in(struct redis_client *client, const struct redis_address *address,
-    struct error *err)
-{
-	struct slice words[3] = {slice_of_string("AUTH")};
-	const struct redis_reply *reply;
-	size_t count = 1;
-
-	if (buffer_size(&address->password) == 0)
-		return STATUS_OK;
-	if (buffer_size(&address->user) > 0)
-		words[count++] =
-		    slice_of_string((char *)buffer_slice(&address->user).data);
-	words[count++] =
-	    slice_of_string((char *)buffer_slice(&address->password).data);
-	redis_client_send(client, words, count);
-	if (redis_client_receive(client, &reply, err) != STATUS_OK)
-		return err->code;
-	if (reply->type == REDIS_REPLY_ERROR)
-		return error_set(err, STATUS_INVALID,
-		    "%s refuses the login: %.*s", address->endpoint,
-		    (int)reply->text.size, (const char *)reply->text.data);
-	return STATUS_OK;
-}
-
-enum status
-redis_client_open(const struct redis_address *address, uint64_t timeout_ms,
-    struct redis_client **out, struct error *err)
-{
-	struct connection *connection;
-
-	*out = NULL;
-	if (connection_open(address->endpoint,
-		address->is_tls ? &address->tls : NULL, timeout_ms, &connection,
-		err) != STATUS_OK)
-		return err->code;
-	*out = redis_client_of(connection, timeout_ms);
-	if (log_in(*out, address, err) == STATUS_OK)
-		return STATUS_OK;
-	redis_client_close(*out);
-	*out = NULL;
-	return err->code;
 }
 
 void

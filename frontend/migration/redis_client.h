@@ -26,19 +26,9 @@
 #include "frontend/migration/redis_reply.h"
 
 struct connection;
-struct redis_address;
 struct redis_client;
 
-/*
- * Connects and logs in, as the address says; `timeout_ms` is for that, and then
- * for each reply. A refused login is INVALID. The database is for the caller to
- * select.
- */
-enum status
-redis_client_open(const struct redis_address *address, uint64_t timeout_ms,
-    struct redis_client **out, struct error *err) MUST_CHECK;
-
-/* Takes over a connection. */
+/* Takes over a connection. `timeout_ms` is for each reply. */
 struct redis_client *
 redis_client_of(struct connection *connection, uint64_t timeout_ms);
 

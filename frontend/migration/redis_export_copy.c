@@ -133,7 +133,8 @@ is_swept(const struct redis_export *export, const struct changed_range *range,
 	return key.size > 0 && key.size <= bytes_max &&
 	    redis_export_is_data(key) &&
 	    slice_starts_with(key, export->options.prefix) &&
-	    key_range_has(&(struct key_range){range->start, range->end}, key);
+	    key_range_has(
+		&(struct key_range){range->start, range->end, NULL}, key);
 }
 
 /* Of the keys that the target has those go which the node has not. */

@@ -13,6 +13,7 @@
 #include "frontend/migration/function_libraries.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_client.h"
+#include "frontend/migration/redis_connect.h"
 #include "frontend/migration/redis_export.h"
 #include "frontend/migration/redis_server.h"
 #include "frontend/protocol/frame_request.h"
@@ -217,7 +218,7 @@ connect_server(struct scan *scan, struct error *err)
 
 	redis_client_close(scan->client);
 	scan->client = NULL;
-	if (redis_client_open(scan->options->address, scan->options->timeout_ms,
+	if (redis_connect(scan->options->address, scan->options->timeout_ms,
 		&scan->client, err) != STATUS_OK ||
 	    check_server(scan, run_id, err) != STATUS_OK)
 		return err->code;

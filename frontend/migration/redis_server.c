@@ -83,8 +83,8 @@ redis_info_refuse_sentinel(struct slice text, struct error *err)
 	    !redis_info_is(text, "server_mode", "sentinel"))
 		return STATUS_OK;
 	return error_set(err, STATUS_INVALID,
-	    "this server is a Sentinel, which has no keys; use the address of "
-	    "the master (SENTINEL GET-MASTER-ADDR-BY-NAME returns it)");
+	    "this server is a Sentinel, which has no keys; name its master, "
+	    "as in redis+sentinel://HOST:PORT/mymaster");
 }
 
 enum status

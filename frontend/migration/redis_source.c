@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_client.h"
+#include "frontend/migration/redis_connect.h"
 #include "frontend/migration/redis_server.h"
 
 #define ANSWER_MS 10000
@@ -44,8 +45,8 @@ ask(struct redis_source *source, const char *line,
 	bool was_connected = source->client != NULL;
 
 	if (!was_connected &&
-	    redis_client_open(
-		source->address, ANSWER_MS, &source->client, err) != STATUS_OK)
+	    redis_connect(source->address, ANSWER_MS, &source->client, err) !=
+		STATUS_OK)
 		return err->code;
 	redis_client_send_line(source->client, "%s", line);
 	if (redis_client_receive(source->client, out, err) == STATUS_OK)
@@ -280,16 +281,19 @@ redis_source_has_sentinel(
 }
 
 enum status
-redis_source_has_all_slots(
-    struct redis_source *source, bool *out, struct error *err)
+redis_source_cluster_nodes(
+    struct redis_source *source, struct slice *out, struct error *err)
 {
 	const struct redis_reply *reply;
 
-	*out = false;
 	if (ask(source, "CLUSTER NODES", &reply, err) != STATUS_OK)
 		return err->code;
-	*out = redis_nodes_have_all_slots(reply->text);
-	return STATUS_OK;
+	*out = reply->text;
+	if (reply->type != REDIS_REPLY_ERROR)
+		return STATUS_OK;
+	(void)!redis_server_refuse(reply->text, err);
+	return error_wrap(
+	    err, "the import of a Redis Cluster needs CLUSTER NODES");
 }
 
 enum status
@@ -392,7 +396,7 @@ redis_source_delete(struct redis_source *source, unsigned database,
 	enum status status;
 
 	/* A new connection has database 0 selected, and is not retried. */
-	if (redis_client_open(source->address, ANSWER_MS, &client, err) !=
+	if (redis_connect(source->address, ANSWER_MS, &client, err) !=
 	    STATUS_OK)
 		return err->code;
 	status = database > 0 ? redis_server_select(client, database, err)

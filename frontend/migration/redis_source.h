@@ -73,12 +73,9 @@ enum status redis_source_replication(struct redis_source *source,
 enum status redis_source_has_sentinel(
     struct redis_source *source, bool *out, struct error *err) MUST_CHECK;
 
-/*
- * Finds out whether a node of a Redis Cluster is the master of all slots. *out
- * is also false if the user may not run CLUSTER NODES.
- */
-enum status redis_source_has_all_slots(
-    struct redis_source *source, bool *out, struct error *err) MUST_CHECK;
+/* Returns the reply to CLUSTER NODES, borrowed until the next call. */
+enum status redis_source_cluster_nodes(struct redis_source *source,
+    struct slice *out, struct error *err) MUST_CHECK;
 
 /*
  * Finds out whether the user may run a command. Give it an invalid argument:

@@ -12,6 +12,7 @@
 #include "common/types/hash_fields.h"
 #include "common/types/packed.h"
 #include "frontend/migration/redis_client.h"
+#include "frontend/migration/redis_connect.h"
 #include "frontend/migration/redis_server.h"
 #include "frontend/migration/value_digest.h"
 #include "frontend/protocol/frame_request.h"
@@ -110,7 +111,7 @@ redis_target_open(const struct redis_address *address, uint64_t timeout_ms,
 	*out = NULL;
 	target->mark_database = database;
 	buffer_append_slice(&target->mark_key, key);
-	if (redis_client_open(address, timeout_ms, &target->client, err) ==
+	if (redis_connect(address, timeout_ms, &target->client, err) ==
 		STATUS_OK &&
 	    learn_server(target, err) == STATUS_OK) {
 		*out = target;

@@ -14,6 +14,7 @@
 #include "frontend/client/moment.h"
 #include "frontend/migration/backoff.h"
 #include "frontend/migration/redis_client.h"
+#include "frontend/migration/redis_connect.h"
 #include "frontend/migration/redis_source.h"
 #include "frontend/migration/spool.h"
 #include "frontend/migration/spool_piece.h"
@@ -340,7 +341,7 @@ synchronize(struct replica_link *link, struct error *err)
 static enum status
 run_once(struct replica_link *link, struct error *err)
 {
-	if (redis_client_open(link->source, ANSWER_MS, &link->client, err) !=
+	if (redis_connect(link->source, ANSWER_MS, &link->client, err) !=
 	    STATUS_OK)
 		return err->code;
 	link->heard_ms = moment_ms();

@@ -53,8 +53,6 @@ struct stream_applier {
 	uint64_t multi_position; /* before it */
 	int batch_database; /* selected behind the batch */
 	int known_database; /* the highest that the node is known to have */
-	struct buffer message; /* comes when all before it is written */
-	bool has_message;
 	struct stream_counts counts;
 	struct left_out left_out[LEFT_OUT_MAX];
 };
@@ -89,7 +87,6 @@ stream_applier_close(struct stream_applier *applier)
 	if (applier == NULL)
 		return;
 	command_batch_deinit(&applier->batch);
-	buffer_deinit(&applier->message);
 	node_command_deinit(&applier->made);
 	resp_parser_deinit(&applier->parser);
 	mem_free(applier);
@@ -505,23 +502,6 @@ take_select(struct stream_applier *applier,
 	return STATUS_OK;
 }
 
-/* A message of the caller's waits until what came before it is written. */
-static void
-take_message(
-    struct stream_applier *applier, const struct stream_command *command)
-{
-	const char *channel = applier->options.channel;
-
-	if (channel == NULL || command->count != 3 ||
-	    !slice_equal(command->words[1], slice_of_string(channel))) {
-		leave_out(applier, command->words[0]);
-		return;
-	}
-	buffer_clear(&applier->message, SIZE_MAX);
-	buffer_append_slice(&applier->message, command->words[2]);
-	applier->has_message = true;
-}
-
 /* Commands that say how the others belong together; true if it is one. */
 static bool
 take_frame(struct stream_applier *applier, struct slice name)
@@ -548,27 +528,30 @@ take(struct stream_applier *applier, const struct stream_command *command,
 		return STATUS_OK;
 	if (slice_is_word(name, "SELECT"))
 		return take_select(applier, command, err);
-	if (slice_is_word(name, "PUBLISH") || slice_is_word(name, "SPUBLISH")) {
-		take_message(applier, command);
-		return STATUS_OK;
-	}
-	if (slice_is_word(name, "SCRIPT") || is_skipped(applier, name) ||
+	if (slice_is_word(name, "PUBLISH") || slice_is_word(name, "SPUBLISH") ||
+	    slice_is_word(name, "SCRIPT") || is_skipped(applier, name) ||
 	    (slice_is_word(name, "FUNCTION") &&
-		!key_range_is_all(&applier->options.scope.keys))) {
+		applier->options.skips_libraries)) {
 		leave_out(applier, name);
 		return STATUS_OK;
 	}
 	return add_change(applier, command, err);
 }
 
-static enum status
-tell_message(struct stream_applier *applier, struct error *err)
+bool
+stream_applier_is_at_stop(const struct stream_applier *applier)
 {
-	applier->has_message = false;
+	return applier->options.stop != NULL && !applier->is_in_multi &&
+	    applier->position >= *applier->options.stop;
+}
+
+enum status
+stream_applier_stop(struct stream_applier *applier, struct error *err)
+{
 	if (stream_applier_flush(applier, err) != STATUS_OK)
 		return err->code;
-	return applier->options.on_message(
-	    applier->options.context, buffer_slice(&applier->message), err);
+	return applier->options.on_stop(
+	    applier->options.context, applier->position, err);
 }
 
 static enum status
@@ -584,8 +567,8 @@ add(struct stream_applier *applier, const struct stream_command *command,
 		return STATUS_OK;
 	if (batch->commands > cut_commands(batch))
 		cut_at(applier, applier->position);
-	if (applier->has_message)
-		return tell_message(applier, err);
+	if (stream_applier_is_at_stop(applier))
+		return stream_applier_stop(applier, err);
 	if (buffer_size(&batch->bytes) >= BATCH_BYTES ||
 	    batch->commands >= BATCH_COMMANDS)
 		return stream_applier_flush(applier, err);

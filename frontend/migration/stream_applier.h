@@ -33,13 +33,16 @@ struct stream_applier_options {
 	struct batch_writer *writer;
 	struct import_scope scope;
 	const char *skipped; /* names with commas between; NULL: none */
+	bool skips_libraries; /* leaves out FUNCTION */
 	const char *damage; /* is said before what is no command */
 	bool has_remarks; /* lines "#TS:1700000000", as in an AOF */
-	/* A PUBLISH on this channel is the caller's; NULL: none is. */
-	const char *channel;
-	/* All before it is written. */
-	enum status (*on_message)(
-	    void *context, struct slice message, struct error *err);
+	/*
+	 * When the stream has reached this offset, the applier writes all
+	 * commands before it and calls on_stop(), which moves it. NULL: never.
+	 */
+	const uint64_t *stop;
+	enum status (*on_stop)(
+	    void *context, uint64_t position, struct error *err);
 	/*
 	 * The node has refused a command. Returns true to skip the command,
 	 * and the MULTI that contains it.
@@ -80,6 +83,13 @@ void stream_applier_set_id(struct stream_applier *applier, const char *id);
  */
 enum status stream_applier_take(struct stream_applier *applier,
     struct buffer *bytes, uint64_t received_ms, struct error *err) MUST_CHECK;
+
+/* Returns true if the stream has reached the stop of the options. */
+bool stream_applier_is_at_stop(const struct stream_applier *applier);
+
+/* Handles that stop. stream_applier_take() does so by itself. */
+enum status stream_applier_stop(
+    struct stream_applier *applier, struct error *err) MUST_CHECK;
 
 /* Writes what waits, but for an unfinished MULTI. */
 enum status stream_applier_flush(

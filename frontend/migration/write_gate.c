@@ -31,6 +31,8 @@ write_gate_hold(struct write_gate *gate, struct error *err)
 	gate->renewed_ms = now_ms;
 	if (gate->closed_ms == 0)
 		gate->closed_ms = now_ms;
+	if (gate->must_not_pause)
+		return refuse(gate, err);
 	status = redis_source_hold(gate->source, WRITE_GATE_HOLD_MS, err);
 	gate->has_waiting = status != STATUS_VERSION;
 	return gate->has_waiting ? status : refuse(gate, err);

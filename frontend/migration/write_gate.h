@@ -20,7 +20,7 @@ struct redis_source;
 /* A hold lapses by itself after so long, if nobody renews it. */
 #define WRITE_GATE_HOLD_MS 5000
 
-/* Zeroed but for `source` and `was_refusing`: open. */
+/* Zeroed but for `source`, `was_refusing` and `must_not_pause`: open. */
 struct write_gate {
 	struct redis_source *source;
 	uint64_t
@@ -29,6 +29,7 @@ struct write_gate {
 	bool has_waiting; /* writes, which can be let go */
 	bool is_refusing;
 	bool was_refusing; /* since an earlier cutover, which is not undone */
+	bool must_not_pause; /* because Sentinel would fail over */
 	bool is_long; /* it waits for an hour */
 };
 

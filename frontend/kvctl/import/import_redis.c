@@ -1,16 +1,18 @@
 /* kvctl import redis://...: what it is told, and what it looks at before. */
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/import/import_redis.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "common/codec/checksum.h"
+#include "common/base/mem.h"
 #include "common/codec/decimal.h"
 #include "common/command/limits.h"
 #include "common/os/file_system.h"
 #include "config/value.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/live/live_compare.h"
+#include "frontend/kvctl/live/live_group.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/live/redis_check.h"
@@ -21,7 +23,8 @@
 #include "frontend/migration/redis_reply.h"
 #include "frontend/migration/replica_link.h"
 
-#define TURN_MS 200
+/* The interval at which a Redis Cluster is checked for resharding. */
+#define LAYOUT_CHECK_MS 2000
 
 static bool
 on_wait(void *context, const struct error *err)
@@ -121,13 +124,9 @@ survey(struct live_import *live, struct error *err)
 		return err->code;
 	/* The cutover checks again; this saves copying everything first. */
 	if (arguments_has(live->kvctl->arguments, OPTION_SWITCH) &&
-	    source_check_cutover(&live->source, facts, err) != STATUS_OK)
+	    source_check_cutover(&live->source, facts,
+		!live->gate.must_not_pause, err) != STATUS_OK)
 		return err->code;
-	/* A replica does not pass on the PUBLISH that marks a comparison. */
-	if (live->compared > 0 && facts->replication.is_replica)
-		return error_set(err, STATUS_INVALID,
-		    "%s is a replica; --compare needs the master's address",
-		    live->address.endpoint);
 	live_import_say(
 	    "%s is a %s %s with %" PRIu64
 	    " keys in %.1f MB of memory. The spool directory %s needs about as "
@@ -141,16 +140,15 @@ survey(struct live_import *live, struct error *err)
 
 /* -- Options -- */
 
-/* What is imported, where it goes, and the key that has how far that is. */
+/* Sets which keys are imported, and into which database. */
 static enum exit_code
-take_scope(struct live_import *live)
+take_scope(struct live_import *live, int database)
 {
 	const struct kvctl *kvctl = live->kvctl;
 	struct import_scope *scope = &live->scope;
 	bool has_target = arguments_has(kvctl->arguments, OPTION_DB);
-	int size;
 
-	scope->database = live->address.database;
+	scope->database = database;
 	if (scope->database > (int)DATABASE_MAX)
 		return kvctl_say(EXIT_MISUSED,
 		    "database %d cannot be imported; the highest is %u",
@@ -164,14 +162,6 @@ take_scope(struct live_import *live)
 				   : scope->database;
 	scope->keys.start = buffer_slice(&kvctl->keys.start);
 	scope->keys.end = buffer_slice(&kvctl->keys.end);
-	size = snprintf(live->mark_key, sizeof(live->mark_key),
-	    scope->database < 0 ? IMPORT_MARK_PREFIX "%s"
-				: IMPORT_MARK_PREFIX "%s/%d",
-	    live->address.endpoint, scope->database);
-	if (!key_range_is_all(&scope->keys))
-		snprintf(live->mark_key + size,
-		    sizeof(live->mark_key) - (size_t)size, "#%016" PRIx64,
-		    checksum64(scope->keys.start, hash64(scope->keys.end)));
 	return EXIT_DONE;
 }
 
@@ -191,37 +181,36 @@ take_numbers(struct live_import *live, struct error *err)
 }
 
 static enum exit_code
-take_options(struct live_import *live, const char *url)
+take_options(
+    struct live_import *pattern, const char *url, struct redis_address *address)
 {
-	const struct arguments *arguments = live->kvctl->arguments;
-	const char *folder = arguments->options[OPTION_SPOOL];
 	struct error err;
 
-	if (redis_login_take(arguments, url, &live->address, &err) !=
+	if (redis_login_take(pattern->kvctl->arguments, url, address, &err) !=
 		STATUS_OK ||
-	    take_numbers(live, &err) != STATUS_OK)
+	    take_numbers(pattern, &err) != STATUS_OK)
 		return kvctl_say(EXIT_MISUSED, "%s", err.text);
-	live->source.address = &live->address;
-	live->gate.source = &live->source;
-	snprintf(live->folder, sizeof(live->folder), "%s%s",
-	    folder != NULL ? folder : "import-",
-	    folder != NULL ? "" : live->address.endpoint);
-	return take_scope(live);
+	return take_scope(pattern, address->database);
 }
 
 /* -- Running -- */
 
 static void
-deinit(struct live_import *live)
+deinit(struct live_group *group)
 {
 	progress_clear();
-	replica_link_stop(live->link);
-	live_import_leave_stream(live);
-	spool_close(live->spool);
-	batch_writer_close(live->writer);
-	failover_deinit(&live->nodes);
-	redis_source_deinit(&live->source);
-	redis_address_deinit(&live->address);
+	FOR_EACH_IMPORT(live, group) {
+		replica_link_stop(live->link);
+		live_import_leave_stream(live);
+		spool_close(live->spool);
+		batch_writer_close(live->writer);
+		failover_deinit(&live->nodes);
+		redis_source_deinit(&live->source);
+	}
+	mem_free(group->imports);
+	cluster_layout_deinit(&group->layout);
+	buffer_deinit(&group->nodes);
+	redis_address_deinit(&group->address);
 }
 
 static enum status
@@ -238,7 +227,8 @@ prepare(struct live_import *live, struct error *err)
 	failover_init_like(&live->nodes, node_client_nodes(live->kvctl));
 	live->writer = batch_writer_create(&options);
 	live->mark = batch_writer_last(live->writer);
-	if (spool_open(file_system_real(), live->folder, &live->spool, err) !=
+	if (live_group_adopt(live, err) != STATUS_OK ||
+	    spool_open(file_system_real(), live->folder, &live->spool, err) !=
 		STATUS_OK ||
 	    batch_writer_take_mark(live->writer, err) != STATUS_OK)
 		return err->code;
@@ -251,70 +241,126 @@ prepare(struct live_import *live, struct error *err)
 }
 
 static enum exit_code
-run_check(struct live_import *live)
+run_check(struct live_group *group)
 {
+	enum exit_code worst = EXIT_DONE;
 	struct error err;
 
-	if (source_check_replication(&live->source, &live->facts, &err) !=
-		STATUS_OK ||
-	    source_check_later_steps(&live->source, &live->facts, &err) !=
-		STATUS_OK)
-		return kvctl_fail(&err);
-	return redis_check(live->kvctl, &live->address, live->folder);
+	FOR_EACH_IMPORT(live, group) {
+		enum exit_code code;
+
+		if (group->count > 1)
+			live_import_say("checking %s", live->address.endpoint);
+		if (source_check_replication(
+			&live->source, &live->facts, &err) != STATUS_OK ||
+		    source_check_later_steps(
+			&live->source, &live->facts, &err) != STATUS_OK)
+			return kvctl_fail(&err);
+		code = redis_check(live->kvctl, &live->address, group->folder);
+		worst = code > worst ? code : worst;
+	}
+	return live_group_check_layout(group, &err) == STATUS_OK
+	    ? worst
+	    : kvctl_fail(&err);
 }
 
+/* Checks all sources, and then copies one after the other. */
 static enum exit_code
-run(struct live_import *live)
+begin(struct live_group *group)
 {
-	const struct arguments *arguments = live->kvctl->arguments;
-	enum status status;
-	enum exit_code code;
 	struct error err;
 
-	if (arguments_has(arguments, OPTION_CHECK) ||
-	    arguments_has(arguments, OPTION_DRY_RUN))
-		return run_check(live);
-	code = node_client_log_in(live->kvctl);
-	if (code != EXIT_DONE)
-		return code;
-	if (prepare(live, &err) != STATUS_OK)
-		return kvctl_fail(&err);
-	if (live->mark->phase == IMPORT_SWITCHED)
-		return live_import_finish(live);
-	if (arguments_has(arguments, OPTION_FINISH))
-		return live_import_finish_alone(live);
-	if (survey(live, &err) != STATUS_OK) {
+	FOR_EACH_IMPORT(live, group) {
+		enum exit_code code;
+
+		if (survey(live, &err) == STATUS_OK &&
+		    live_import_check_target(live, &err) == STATUS_OK)
+			continue;
 		code = kvctl_fail(&err);
 		if (code == EXIT_UNREACHABLE &&
 		    live->mark->phase != IMPORT_NONE)
 			live_import_hint_finish();
 		return code;
 	}
-	status = live_import_check_target(live, &err);
-	if (status == STATUS_OK)
-		status = live_import_begin(live, &err);
-	if (status == STATUS_OK) {
-		live_import_say("following %s", live->address.endpoint);
-		if (live->compared > 0)
-			code = live_compare(live);
-		if (live->compared > 0 &&
-		    (code != EXIT_DONE ||
-			!arguments_has(arguments, OPTION_SWITCH)))
-			return code;
-		if (arguments_has(arguments, OPTION_SWITCH))
-			return live_import_switch(live);
+	if (live_group_check_layout(group, &err) != STATUS_OK)
+		return kvctl_fail(&err);
+	FOR_EACH_IMPORT(live, group)
+		if (live_import_begin(live, &err) != STATUS_OK)
+			return kvctl_fail(&err);
+	live_import_say("following %s", group->address.endpoint);
+	return EXIT_DONE;
+}
+
+static enum exit_code
+compare(struct live_group *group)
+{
+	enum exit_code worst = EXIT_DONE;
+
+	FOR_EACH_IMPORT(live, group) {
+		enum exit_code code = live_compare(live);
+
+		worst = code > worst ? code : worst;
 	}
-	while (status == STATUS_OK) {
-		status = live_import_step(live, TURN_MS, &err);
-		live->is_waiting = false;
+	return worst;
+}
+
+static enum exit_code
+follow(struct live_group *group)
+{
+	uint64_t checked_ms = moment_ms();
+	struct error err;
+
+	while (live_import_step_all(group, &err) == STATUS_OK) {
+		if (moment_ms() < checked_ms + LAYOUT_CHECK_MS)
+			continue;
+		/* The replication link handles a master that is unreachable. */
+		if (live_group_check_layout(group, &err) == STATUS_INVALID)
+			break;
+		checked_ms = moment_ms();
 	}
 	return kvctl_fail(&err);
+}
+
+static enum exit_code
+run(struct live_group *group)
+{
+	const struct live_import *first = group->imports;
+	const struct arguments *arguments = first->kvctl->arguments;
+	bool is_switched = false;
+	enum exit_code code;
+	struct error err;
+
+	if (arguments_has(arguments, OPTION_CHECK) ||
+	    arguments_has(arguments, OPTION_DRY_RUN))
+		return run_check(group);
+	code = node_client_log_in(first->kvctl);
+	if (code != EXIT_DONE)
+		return code;
+	if (live_group_save(group, &err) != STATUS_OK)
+		return kvctl_fail(&err);
+	FOR_EACH_IMPORT(live, group) {
+		if (prepare(live, &err) != STATUS_OK)
+			return kvctl_fail(&err);
+		is_switched |= live->mark->phase == IMPORT_SWITCHED;
+	}
+	if (is_switched)
+		return live_import_finish(group);
+	if (arguments_has(arguments, OPTION_FINISH))
+		return live_import_finish_alone(group);
+	code = begin(group);
+	if (code == EXIT_DONE && first->compared > 0)
+		code = compare(group);
+	if (code == EXIT_DONE && arguments_has(arguments, OPTION_SWITCH))
+		return live_import_switch(group);
+	return code != EXIT_DONE || first->compared > 0 ? code : follow(group);
 }
 
 enum exit_code
 kvctl_import_redis(const struct kvctl *kvctl, const char *url)
 {
-	struct live_import live = {.kvctl = kvctl};
+	struct live_import pattern = {.kvctl = kvctl, .stop = LIVE_NO_STOP};
+	struct live_group group = {0};
+	struct error err;
 	/* What says which entries are written does not hold for a stream. */
 	static const enum option others[] = {OPTION_CONTINUE, OPTION_IF_ABSENT,
 	    OPTION_FORMAT, OPTION_PARTIAL, OPTION_COUNT};
@@ -327,9 +373,11 @@ kvctl_import_redis(const struct kvctl *kvctl, const char *url)
 		code = kvctl_exclude(
 		    kvctl, with_source, "cannot be used with --finish");
 	if (code == EXIT_DONE)
-		code = take_options(&live, url);
+		code = take_options(&pattern, url, &group.address);
 	if (code == EXIT_DONE)
-		code = run(&live);
-	deinit(&live);
+		code = live_group_discover(&group, &pattern, &err) == STATUS_OK
+		    ? run(&group)
+		    : kvctl_fail(&err);
+	deinit(&group);
 	return code;
 }

@@ -12,6 +12,7 @@
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/connect/redis_login.h"
+#include "frontend/kvctl/live/spool_directory.h"
 #include "frontend/migration/node_command.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_scan.h"
@@ -33,7 +34,7 @@ report_left_out(struct slice key)
 }
 
 /*
- * The copy is in the directory of --spool, or in the current one. A copy of one
+ * The copy is in the directory of --spool, or in the default one. A copy of one
  * database or prefix has its own name, so no other import resumes from it.
  * A suffix marks the copy of one shard of a Redis Cluster.
  */
@@ -43,6 +44,7 @@ find_place(const struct kvctl *kvctl, const struct redis_address *address,
 {
 	const char *folder = kvctl->arguments->options[OPTION_SPOOL];
 	struct slice prefix = buffer_slice(&kvctl->keys.prefix);
+	char name[REDIS_ADDRESS_ENDPOINT_BYTES_MAX];
 	char scope[40] = "";
 	int size;
 	struct stat info;
@@ -52,8 +54,10 @@ find_place(const struct kvctl *kvctl, const struct redis_address *address,
 	if (address->database >= 0 || prefix.size > 0)
 		snprintf(scope, sizeof(scope), "-%016" PRIx64,
 		    checksum64(prefix, (uint64_t)address->database));
-	size = snprintf(out->path, sizeof(out->path), "%s/import-%s%s.rdb",
-	    folder != NULL ? folder : ".", address->endpoint, scope);
+	redis_address_name(address, name);
+	size = snprintf(out->path, sizeof(out->path), "%s%simport-%s%s.rdb",
+	    folder != NULL ? folder : spool_directory_default(),
+	    folder != NULL ? "/" : "", name, scope);
 	if (size >= (int)sizeof(out->path) ||
 	    snprintf(shard_path, PATH_BYTES_MAX, "%s.shard", out->path) >=
 		PATH_BYTES_MAX)

@@ -14,6 +14,7 @@
 #include "frontend/kvctl/live/live_compare_libraries.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/migration/redis_client.h"
+#include "frontend/migration/redis_connect.h"
 #include "frontend/migration/redis_server.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
@@ -46,14 +47,12 @@ live_compare_parse(const char *text, unsigned *per_myriad, struct error *err)
 }
 
 static enum status
-on_marker(
-    struct comparison *comparison, struct slice message, struct error *err)
+on_stop(struct comparison *comparison, uint64_t position, struct error *err)
 {
-	if (comparison_is_marker(message, comparison->awaited))
-		comparison->awaited = 0;
-	if (comparison_on_message(comparison, message, err) != STATUS_OK)
+	comparison->live->stop = LIVE_NO_STOP;
+	if (comparison_on_stop(comparison, position, err) != STATUS_OK)
 		return err->code;
-	return large_compare_on_message(comparison, message, err);
+	return large_compare_on_stop(comparison, position, err);
 }
 
 /* Compares a key that uses `bytes` of the source's memory. */
@@ -199,8 +198,7 @@ compare_node(
 			break;
 		while (frame_reply_next_entry(&reply.list, &entry))
 			if (is_chosen(live, entry.key) &&
-			    !slice_equal(
-				entry.key, slice_of_string(live->mark_key)))
+			    !live_import_is_mark(live, entry.key))
 				sized_append(page, entry.key);
 		buffer_clear(&next, SIZE_MAX);
 		buffer_append_slice(&next, reply.next);
@@ -322,8 +320,8 @@ live_compare(struct live_import *live)
 	struct error err;
 
 	live->comparison = &comparison;
-	live->on_marker = on_marker;
-	if (redis_client_open(&live->address, ANSWER_MS, &comparison.source,
+	live->on_stop = on_stop;
+	if (redis_connect(&live->address, ANSWER_MS, &comparison.source,
 		&err) == STATUS_OK &&
 	    compare_databases(&comparison, &page, &err) == STATUS_OK &&
 	    libraries_compare(&comparison, &err) == STATUS_OK)
@@ -331,6 +329,7 @@ live_compare(struct live_import *live)
 	else
 		code = kvctl_fail(&err);
 	live->comparison = NULL;
+	live->stop = LIVE_NO_STOP;
 	comparison_deinit(&comparison);
 	buffer_deinit(&page);
 	return code;

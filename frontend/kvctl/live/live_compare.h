@@ -1,9 +1,8 @@
 /*
  * live_compare - whether a node has what the source has, while both change.
  *
- * Keys are read at the source together with a message to nobody, which comes
- * with the stream. When it arrives the node is where the source was, and what
- * differs then is different.
+ * Keys are read on the source in one MULTI with its replication offset, and on
+ * the node when the import has applied the stream up to that offset.
  */
 #ifndef FRONTEND_KVCTL_LIVE_LIVE_COMPARE_H
 #define FRONTEND_KVCTL_LIVE_LIVE_COMPARE_H

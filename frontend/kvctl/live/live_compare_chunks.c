@@ -2,18 +2,21 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <unistd.h>
+#include <string.h>
 
 #include "common/base/mem.h"
+#include "common/os/clock.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/migration/batch_writer.h"
 #include "frontend/migration/deadline.h"
 #include "frontend/migration/redis_client.h"
+#include "frontend/migration/redis_server.h"
 
 #define TURN_MS 200
 #define NAMED_MAX 10
-#define MESSAGE_BYTES 40
+#define UNRELATED_MAX 600
+#define KEY_IS_ABSENT (-2) /* a reply to PTTL */
 
 /* -- Reading the keys of a chunk -- */
 
@@ -68,6 +71,7 @@ next_value(const struct redis_reply **at, const struct compared_key *key,
 	*at = redis_reply_next(*at);
 	moment = (*at)->integer;
 	*at = redis_reply_next(*at);
+	out->is_absent = moment == KEY_IS_ABSENT;
 	out->deadline_ms = moment < 0 ? 0 : (uint64_t)moment;
 }
 
@@ -130,6 +134,17 @@ clear(struct compared_chunk *chunk)
 		mem_free(
 		    (void *)(uintptr_t)chunk->keys[--chunk->count].key.data);
 	chunk->bytes = 0;
+	chunk->point = (struct stream_point){0};
+}
+
+/* A source hides an expired key before its deletion is in the stream. */
+static bool
+has_just_expired(
+    const struct compared_key *theirs, const struct compared_key *ours)
+{
+	return theirs->is_absent && ours->deadline_ms != 0 &&
+	    (theirs->kind != KIND_NONE ||
+		ours->deadline_ms <= clock_wall_ms(&clock_system));
 }
 
 static enum status
@@ -149,6 +164,8 @@ compare(struct comparison *comparison, struct compared_chunk *chunk,
 
 		next_value(&at, key, true, &ours);
 		ours.deadline_ms %= DEADLINE_HOLD_MS;
+		if (has_just_expired(key, &ours))
+			continue;
 		if (!comparison->has_moments)
 			ours.deadline_ms = ours.deadline_ms != 0;
 		if (ours.value != key->value)
@@ -165,62 +182,95 @@ compare(struct comparison *comparison, struct compared_chunk *chunk,
 	return STATUS_OK;
 }
 
-static void
-write_message(uint64_t number, char out[MESSAGE_BYTES])
+bool
+comparison_has_lost(
+    const struct comparison *comparison, const struct stream_point *point)
 {
-	snprintf(out, MESSAGE_BYTES, "%d:%" PRIu64, (int)getpid(), number);
-}
-
-uint64_t
-comparison_send_marker(struct comparison *comparison)
-{
-	char message[MESSAGE_BYTES];
-
-	write_message(++comparison->number, message);
-	redis_client_send_line(
-	    comparison->source, "PUBLISH " LIVE_COMPARE_CHANNEL " %s", message);
-	return comparison->number;
+	return !copy_name_equal(&point->copy, &comparison->live->reader.copy);
 }
 
 bool
-comparison_is_marker(struct slice message, uint64_t number)
+comparison_has_reached(struct comparison *comparison,
+    const struct stream_point *point, uint64_t position)
 {
-	char wanted[MESSAGE_BYTES];
+	struct live_import *live = comparison->live;
 
-	write_message(number, wanted);
-	return slice_equal(message, slice_of_string(wanted));
+	if (comparison_has_lost(comparison, point))
+		return false;
+	if (point->offset > position && point->offset < live->stop)
+		live->stop = point->offset;
+	return point->offset <= position;
 }
 
 enum status
-comparison_on_message(
-    struct comparison *comparison, struct slice message, struct error *err)
+comparison_on_stop(
+    struct comparison *comparison, uint64_t position, struct error *err)
 {
 	for (uint32_t i = 0; i < CHUNKS; i++) {
 		struct compared_chunk *chunk = &comparison->chunks[i];
 
 		if (chunk->count > 0 &&
-		    comparison_is_marker(message, chunk->number))
-			return compare(comparison, chunk, err);
+		    comparison_has_reached(
+			comparison, &chunk->point, position) &&
+		    compare(comparison, chunk, err) != STATUS_OK)
+			return err->code;
 	}
 	return STATUS_OK;
 }
 
 /* -- The source's side -- */
 
-/* Reads a chunk, and sends the message that tells when. */
+enum status
+comparison_exec(struct comparison *comparison, uint32_t queued,
+    struct stream_point *point, const struct redis_reply **out,
+    struct error *err)
+{
+	struct live_import *live = comparison->live;
+	struct spool_extent extent = spool_look(live->spool);
+	struct slice info;
+	struct slice id;
+	int64_t offset;
+
+	redis_client_send_line(comparison->source, "INFO replication");
+	redis_client_send_line(comparison->source, "EXEC");
+	if (comparison_receive(comparison->source, queued + 3, out, err) !=
+	    STATUS_OK)
+		return err->code;
+	info = (*out)[(*out)->span - 1].text;
+	if ((*out)->count != queued + 1 ||
+	    !decimal_parse(
+		redis_info_find(info, "master_repl_offset"), &offset))
+		return error_set(err, STATUS_INVALID,
+		    "keys cannot be compared: the source does not report its "
+		    "replication offset");
+	/* The link may not have noticed a restart or a failover yet. */
+	id = redis_info_find(info, "master_replid");
+	if (!copy_name_equal(&extent.copy, &live->reader.copy) ||
+	    (id.size > 0 && !slice_equal(id, slice_of_string(extent.id)))) {
+		*point = (struct stream_point){0};
+		return ++comparison->unrelated < UNRELATED_MAX
+		    ? STATUS_OK
+		    : error_set(err, STATUS_INVALID,
+			  "the source failed over during the comparison; run "
+			  "it "
+			  "again");
+	}
+	comparison->unrelated = 0;
+	*point = (struct stream_point){extent.copy, (uint64_t)offset};
+	if (point->offset < live->stop)
+		live->stop = point->offset;
+	return STATUS_OK;
+}
+
 static enum status
 read_source(struct comparison *comparison, struct compared_chunk *chunk,
     struct error *err)
 {
-	struct redis_client *client = comparison->source;
 	const struct redis_reply *at;
 
-	chunk->copy = comparison->live->reader.copy;
-	send_reads(chunk, client, comparison->has_moments);
-	chunk->number = comparison_send_marker(comparison);
-	redis_client_send_line(client, "EXEC");
-	if (comparison_receive(client, 2 * chunk->count + 3, &at, err) !=
-	    STATUS_OK)
+	send_reads(chunk, comparison->source, comparison->has_moments);
+	if (comparison_exec(comparison, 2 * chunk->count, &chunk->point, &at,
+		err) != STATUS_OK)
 		return err->code;
 	at = redis_reply_first(at);
 	for (uint32_t i = 0; i < chunk->count; i++) {
@@ -235,7 +285,7 @@ read_source(struct comparison *comparison, struct compared_chunk *chunk,
 	return STATUS_OK;
 }
 
-/* Waits for its message, which does not come behind another copy. */
+/* Applies the stream until the chunk is compared. */
 static enum status
 await(struct comparison *comparison, struct compared_chunk *chunk,
     struct error *err)
@@ -243,7 +293,7 @@ await(struct comparison *comparison, struct compared_chunk *chunk,
 	struct live_import *live = comparison->live;
 
 	while (chunk->count > 0) {
-		if (!copy_name_equal(&chunk->copy, &live->reader.copy) &&
+		if (comparison_has_lost(comparison, &chunk->point) &&
 		    read_source(comparison, chunk, err) != STATUS_OK)
 			return err->code;
 		if (live_import_step(live, TURN_MS, err) != STATUS_OK)
@@ -282,10 +332,13 @@ comparison_add(struct comparison *comparison, struct slice key,
 {
 	struct compared_chunk *chunk = &comparison->chunks[comparison->current];
 	bool is_whole = bytes <= CHUNK_BYTES;
+	/* A Redis Cluster refuses a MULTI with keys of two slots. */
+	bool crosses_slots = comparison->live->facts.is_in_cluster &&
+	    chunk->count > 0 && key_slot(key) != key_slot(chunk->keys[0].key);
 
 	if (!is_whole)
 		bytes = 0;
-	if ((chunk->count == CHUNK_KEYS ||
+	if ((chunk->count == CHUNK_KEYS || crosses_slots ||
 		chunk->bytes + bytes > CHUNK_BYTES) &&
 	    turn(comparison, err) != STATUS_OK)
 		return err->code;

@@ -22,20 +22,26 @@ struct redis_client;
 #define CHUNK_BYTES (8u << 20)
 #define CHUNKS 64u
 
+/* The point of the replication stream at which the source was read. */
+struct stream_point {
+	struct copy_name copy; /* whose stream it is; zeroed: none yet */
+	uint64_t offset;
+};
+
 struct compared_key {
 	struct slice key; /* owned */
 	enum value_kind kind;
 	enum value_read read;
 	uint64_t value;
 	uint64_t deadline_ms;
+	bool is_absent;
 };
 
 struct compared_chunk {
 	struct compared_key keys[CHUNK_KEYS];
 	uint32_t count; /* 0: it is done */
 	uint64_t bytes;
-	uint64_t number; /* of its message */
-	struct copy_name copy; /* behind which that comes */
+	struct stream_point point;
 };
 
 /* Zeroed but for the first ones. */
@@ -47,8 +53,7 @@ struct comparison {
 
 	struct compared_chunk *chunks; /* CHUNKS of them, in turns */
 	uint32_t current; /* the one that is filled */
-	uint64_t number; /* of the last marker */
-	uint64_t awaited; /* a marker that has not arrived yet, or 0 */
+	unsigned unrelated; /* reads in a row with another replication id */
 	struct large_piece *piece; /* of live_compare_large.h, or NULL */
 
 	uint64_t scanned; /* keys of the source, in the sample or not */
@@ -67,16 +72,25 @@ enum status comparison_add(struct comparison *comparison, struct slice key,
 enum status
 comparison_finish(struct comparison *comparison, struct error *err) MUST_CHECK;
 
-/* Compares the chunk whose marker `message` is, if any. */
-enum status comparison_on_message(struct comparison *comparison,
-    struct slice message, struct error *err) MUST_CHECK;
+/* Compares the chunks whose point the stream has reached. */
+enum status comparison_on_stop(struct comparison *comparison, uint64_t position,
+    struct error *err) MUST_CHECK;
 
 /*
- * Queues a PUBLISH that marks the current point of the source's replication
- * stream, and returns the marker's number.
+ * Executes a MULTI with `queued` commands on the source, and makes the stream
+ * stop at its *point. *out is the reply to EXEC, which has one more element.
  */
-uint64_t comparison_send_marker(struct comparison *comparison);
-bool comparison_is_marker(struct slice message, uint64_t number);
+enum status comparison_exec(struct comparison *comparison, uint32_t queued,
+    struct stream_point *point, const struct redis_reply **out,
+    struct error *err) MUST_CHECK;
+
+/* Returns true if the stream is not the point's, so the read must be repeated. */
+bool comparison_has_lost(
+    const struct comparison *comparison, const struct stream_point *point);
+
+/* Returns true if the point is reached. Otherwise the stream will stop there. */
+bool comparison_has_reached(struct comparison *comparison,
+    const struct stream_point *point, uint64_t position);
 
 /* Queues the SELECT of the compared database on a connection to the node. */
 void comparison_select_node(

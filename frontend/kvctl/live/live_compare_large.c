@@ -35,8 +35,7 @@ struct large_piece {
 	uint64_t count;
 
 	/* The source's reply. */
-	uint64_t marker;
-	struct copy_name copy; /* whose stream carries the marker */
+	struct stream_point point;
 	uint64_t length; /* of the whole value */
 	uint64_t size_bytes;
 	uint64_t digest;
@@ -49,7 +48,7 @@ struct large_piece {
 	int64_t *deadlines; /* the source's reply to HPEXPIRETIME */
 
 	const struct redis_reply *node_reply; /* borrowed */
-	bool is_pending; /* the marker has not arrived */
+	bool is_pending; /* the stream has not reached the point */
 	bool is_equal;
 };
 
@@ -232,23 +231,19 @@ read_source(
 	const struct redis_reply *reply;
 	const struct redis_reply *length;
 
-	piece->copy = comparison->live->reader.copy;
 	send_length(piece, client);
 	if (piece->reads_deadlines)
 		send_members(piece, client);
 	else
 		send_range(piece, client);
-	piece->marker = comparison_send_marker(comparison);
-	redis_client_send_line(client, "EXEC");
-	if (comparison_receive(client, READ_REPLIES + 1, &reply, err) !=
+	if (comparison_exec(comparison, 2, &piece->point, &reply, err) !=
 	    STATUS_OK)
 		return err->code;
-	if (reply->count != 3)
-		return fail_reply("source", reply, err);
 	length = redis_reply_first(reply);
 	reply = redis_reply_next(length);
-	/* A client has replaced the value, so the rest of it is gone. */
-	piece->is_pending = !is_wrong_type(reply);
+	/* The value was replaced or has expired, so the rest of it is gone. */
+	piece->is_pending = !is_wrong_type(reply) &&
+	    (length->type != REDIS_REPLY_INTEGER || length->integer > 0);
 	if (!piece->is_pending) {
 		piece->is_last = true;
 		return STATUS_OK;
@@ -323,15 +318,15 @@ is_same_content(
 }
 
 enum status
-large_compare_on_message(
-    struct comparison *comparison, struct slice message, struct error *err)
+large_compare_on_stop(
+    struct comparison *comparison, uint64_t position, struct error *err)
 {
 	struct large_piece *piece = comparison->piece;
 	const struct redis_reply *reply;
 	const struct redis_reply *length;
 
 	if (piece == NULL || !piece->is_pending ||
-	    !comparison_is_marker(message, piece->marker))
+	    !comparison_has_reached(comparison, &piece->point, position))
 		return STATUS_OK;
 	if (batch_writer_call(comparison->live->writer, read_node, comparison,
 		err) != STATUS_OK)
@@ -363,18 +358,16 @@ compare_round(
 		/* The node limits the size of a reply. */
 		bool is_too_large =
 		    piece->size_bytes > PIECE_BYTES_MAX && piece->count > 1;
-		enum status status;
 
 		if (is_too_large)
 			piece->count = 1;
-		/* A full resync has dropped the marker. */
-		if (is_too_large ||
-		    !copy_name_equal(&piece->copy, &live->reader.copy))
-			status = read_source(comparison, piece, err);
-		else
-			status = live_import_step(live, STEP_MS, err);
-		if (status != STATUS_OK)
-			return status;
+		else if (live_import_step(live, STEP_MS, err) != STATUS_OK)
+			return err->code;
+		if (piece->is_pending &&
+		    (is_too_large ||
+			comparison_has_lost(comparison, &piece->point)) &&
+		    read_source(comparison, piece, err) != STATUS_OK)
+			return err->code;
 	}
 	return STATUS_OK;
 }

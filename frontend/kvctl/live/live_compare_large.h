@@ -22,8 +22,8 @@ struct comparison;
 enum status large_compare(struct comparison *comparison, struct slice key,
     enum value_kind kind, bool *is_equal, struct error *err) MUST_CHECK;
 
-/* Compares the pending piece with the node's, if `message` is its marker. */
-enum status large_compare_on_message(struct comparison *comparison,
-    struct slice message, struct error *err) MUST_CHECK;
+/* Compares the pending piece, if the stream has reached its point. */
+enum status large_compare_on_stop(struct comparison *comparison,
+    uint64_t position, struct error *err) MUST_CHECK;
 
 #endif

@@ -4,6 +4,7 @@
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/migration/node_libraries.h"
+#include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_server.h"
 
 #define TRIES_MAX 10
@@ -20,16 +21,20 @@ static enum status
 catch_up(struct comparison *comparison, struct error *err)
 {
 	struct live_import *live = comparison->live;
-	struct copy_name copy = live->reader.copy;
+	const struct redis_reply *reply;
+	struct stream_point point = {0};
 
-	comparison->awaited = comparison_send_marker(comparison);
-	if (redis_server_expect(comparison->source, 1, err) != STATUS_OK)
-		return err->code;
-	/* A full resync loses the marker, but is at least as new. */
-	while (comparison->awaited != 0 &&
-	    copy_name_equal(&copy, &live->reader.copy))
+	do {
+		if (comparison_has_lost(comparison, &point)) {
+			redis_client_send_line(comparison->source, "MULTI");
+			if (comparison_exec(comparison, 0, &point, &reply,
+				err) != STATUS_OK)
+				return err->code;
+		}
 		if (live_import_step(live, TURN_MS, err) != STATUS_OK)
 			return err->code;
+	} while (comparison_has_lost(comparison, &point) ||
+	    stream_applier_count(live->applier).position < point.offset);
 	return STATUS_OK;
 }
 

@@ -8,6 +8,7 @@
 #include "frontend/migration/replica_link.h"
 
 #define TURN_MS 200
+#define IDLE_MS 20
 /* Pieces of the stream between two steps over the keys. */
 #define PIECES_PER_STEP 100
 
@@ -29,13 +30,11 @@ on_refusal(void *context, const struct error *err)
 }
 
 static enum status
-on_message(void *context, struct slice message, struct error *err)
+on_stop(void *context, uint64_t position, struct error *err)
 {
 	struct live_import *live = context;
 
-	return live->comparison != NULL
-	    ? live->on_marker(live->comparison, message, err)
-	    : STATUS_OK;
+	return live->on_stop(live->comparison, position, err);
 }
 
 static void
@@ -45,9 +44,10 @@ enter_stream(struct live_import *live)
 	    .writer = live->writer,
 	    .scope = live->scope,
 	    .skipped = live->kvctl->arguments->options[OPTION_SKIP],
+	    .skips_libraries = !live_import_takes_libraries(live),
 	    .damage = "the source's replication stream",
-	    .channel = LIVE_COMPARE_CHANNEL,
-	    .on_message = on_message,
+	    .stop = &live->stop,
+	    .on_stop = on_stop,
 	    .on_refusal = on_refusal,
 	    .on_clear = live_import_delete_range,
 	    .context = live,
@@ -141,6 +141,8 @@ step(struct live_import *live, uint64_t timeout_ms, struct error *err)
 {
 	size_t before = buffer_size(&live->bytes);
 
+	if (stream_applier_is_at_stop(live->applier))
+		return stream_applier_stop(live->applier, err);
 	if (spool_reader_next(&live->reader, &live->bytes, &live->received_ms,
 		err) != STATUS_OK)
 		return err->code;
@@ -171,6 +173,24 @@ live_import_step(
 		    "the source started a full resync during the cutover; it "
 		    "may have restarted or failed over");
 	return settle(live, err);
+}
+
+enum status
+live_import_step_all(struct live_group *group, struct error *err)
+{
+	bool is_idle = true;
+
+	FOR_EACH_IMPORT(live, group) {
+		uint64_t before = live->reader.position;
+		bool is_last = live == &group->imports[group->count - 1];
+
+		if (live_import_step(live, is_idle && is_last ? IDLE_MS : 0,
+			err) != STATUS_OK)
+			return err->code;
+		is_idle &= live->reader.position == before;
+		live->is_waiting = false;
+	}
+	return STATUS_OK;
 }
 
 /* -- Deadlines -- */

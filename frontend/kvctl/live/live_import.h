@@ -18,6 +18,7 @@
 #include "frontend/client/failover.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/progress.h"
+#include "frontend/migration/cluster_layout.h"
 #include "frontend/migration/import_mark.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_source.h"
@@ -26,16 +27,18 @@
 #include "frontend/migration/write_gate.h"
 #include "storaged/backup/pace.h"
 
-/* The channel on which a comparison marks points of the source's stream. */
-#define LIVE_COMPARE_CHANNEL "kvctl:import"
+#define LIVE_NO_STOP UINT64_MAX
 
 struct batch_writer;
 struct comparison;
+struct live_group;
 struct replica_link;
 
 struct live_import {
 	const struct kvctl *kvctl;
-	struct redis_address address;
+	struct live_group *group;
+	struct redis_address address; /* borrows the group's login */
+	struct redis_address master; /* at the start of the cutover */
 	struct redis_source source;
 	struct source_facts facts;
 	struct import_scope scope;
@@ -45,7 +48,7 @@ struct live_import {
 	uint64_t refused; /* commands that were */
 	uint8_t first_database; /* of the node, into which it comes ... */
 	uint8_t last_database; /* ... and the last one */
-	char mark_key[REDIS_ADDRESS_ENDPOINT_BYTES_MAX + 60];
+	char mark_key[REDIS_ADDRESS_ENDPOINT_BYTES_MAX + 100];
 
 	struct failover nodes; /* for what is written by the binary protocol */
 	struct batch_writer *writer;
@@ -66,19 +69,34 @@ struct live_import {
 	uint64_t dropped; /* the spool has nothing before */
 
 	struct comparison *comparison; /* that runs, or NULL */
-	/* Receives the messages of LIVE_COMPARE_CHANNEL during a comparison. */
-	enum status (*on_marker)(struct comparison *comparison,
-	    struct slice message, struct error *err);
+	/* The comparison reads the node when the stream is at this offset. */
+	uint64_t stop;
+	enum status (*on_stop)(struct comparison *comparison, uint64_t position,
+	    struct error *err);
 	struct write_gate gate; /* of the source, for the switch */
 	unsigned replica_count; /* of the source, when the switch began */
 	bool has_export_key; /* the switch has written it to the source */
 	bool is_deciding; /* that the switch is done */
 	/* Of the monotonic clock: */
 	uint64_t patience_ms; /* until when something may take */
-	uint64_t shown_ms;
 	bool is_waiting; /* for the node, and it was said */
-	bool has_finish_hint; /* was printed for this outage of the source */
 };
+
+/* The imports that are cut over together: one, or one for each shard. */
+struct live_group {
+	struct redis_address address; /* of the URL */
+	struct cluster_layout layout; /* without shards, if not a cluster */
+	struct buffer nodes; /* the layout as a reply to CLUSTER NODES */
+	char folder[PATH_BYTES_MAX]; /* of a cluster: has the shards' spools */
+	struct live_import *imports;
+	unsigned count;
+	uint64_t shown_ms;
+	bool has_finish_hint; /* was printed for this outage of a source */
+};
+
+#define FOR_EACH_IMPORT(live, group)                      \
+	for (struct live_import *live = (group)->imports; \
+	     live < (group)->imports + (group)->count; live++)
 
 /* -- live_import.c -- */
 
@@ -100,6 +118,10 @@ enum status live_import_set_horizon(struct live_import *live,
 enum status live_import_step(struct live_import *live, uint64_t timeout_ms,
     struct error *err) MUST_CHECK;
 
+/* One step of each import. Waits briefly if none of them has input. */
+enum status
+live_import_step_all(struct live_group *group, struct error *err) MUST_CHECK;
+
 /* Goes over all keys once (deadline_pass.h), beside the stream if one runs. */
 enum status live_import_pass(struct live_import *live, uint64_t horizon_ms,
     struct error *err) MUST_CHECK;
@@ -111,6 +133,12 @@ live_import_drain(struct live_import *live, struct error *err) MUST_CHECK;
 void live_import_leave_stream(struct live_import *live);
 
 /* -- live_snapshot.c -- */
+
+/* Returns true if the key holds the position of an import of the group. */
+bool live_import_is_mark(const struct live_import *live, struct slice key);
+
+/* Returns true if the source's libraries are imported: not of every shard. */
+bool live_import_takes_libraries(const struct live_import *live);
 
 /* Returns true if the node is to have the source's libraries, and no others. */
 bool live_import_owns_libraries(const struct live_import *live);
@@ -135,14 +163,14 @@ live_import_delete_range(void *context, struct error *err) MUST_CHECK;
 
 /* -- live_switch.c -- */
 
-/* Has clients go from the source to the node; DONE when they have. */
-enum exit_code live_import_switch(struct live_import *live);
+/* Cuts the clients over from the sources to the node. */
+enum exit_code live_import_switch(struct live_group *group);
 
-/* Goes on where that was ended, behind the decision. */
-enum exit_code live_import_finish(struct live_import *live);
+/* Completes a cutover that some mark records as decided. */
+enum exit_code live_import_finish(struct live_group *group);
 
-/* --finish: ends an import whose source is lost. */
-enum exit_code live_import_finish_alone(struct live_import *live);
+/* --finish: ends an import whose sources are lost. */
+enum exit_code live_import_finish_alone(struct live_group *group);
 
 /* Whether the node may be waited for: not for long while clients wait. */
 bool live_import_may_wait(const struct live_import *live);

@@ -77,9 +77,38 @@ describe_link(const struct replica_state *state, struct buffer *out)
 		    out, " of %.1f", (double)state->copy_bytes_all / 1e6);
 }
 
+/* The sums over a group, and the state of a link that is not following. */
+struct summary {
+	struct live_lag lag;
+	struct replica_state link;
+	uint64_t commands;
+	uint64_t keys;
+	bool is_copied;
+};
+
 static void
-show_json(const struct live_import *live, const struct live_lag *lag,
-    const struct replica_state *state)
+summarize(const struct live_group *group, struct summary *out)
+{
+	*out = (struct summary){
+	    .link.phase = REPLICA_FOLLOWING, .is_copied = true};
+	FOR_EACH_IMPORT(live, group) {
+		struct live_lag lag = live_import_measure(live);
+
+		out->lag.bytes += lag.bytes;
+		if (lag.ms > out->lag.ms)
+			out->lag.ms = lag.ms;
+		out->keys += live->applied.keys;
+		out->is_copied &= live->applier != NULL;
+		if (live->applier != NULL)
+			out->commands +=
+			    stream_applier_count(live->applier).commands;
+		if (live->link != NULL && out->link.phase == REPLICA_FOLLOWING)
+			replica_link_look(live->link, &out->link);
+	}
+}
+
+static void
+show_json(const struct summary *sum)
 {
 	static const char *const phases[] = {
 	    [REPLICA_CONNECTING] = "connecting",
@@ -88,34 +117,28 @@ show_json(const struct live_import *live, const struct live_lag *lag,
 	    [REPLICA_FOLLOWING] = "following",
 	    [REPLICA_FAILED] = "failed",
 	};
-	struct stream_counts counts = {0};
 
-	if (live->applier != NULL)
-		counts = stream_applier_count(live->applier);
 	output_json(json_pack("{s:s, s:b, s:I, s:f, s:I, s:I, s:I}", "link",
-	    phases[state->phase], "copied", live->applier != NULL,
-	    "behind_bytes", (json_int_t)lag->bytes, "behind_seconds",
-	    (double)lag->ms / 1000, "commands", (json_int_t)counts.commands,
-	    "copy_bytes", (json_int_t)state->copy_bytes, "keys",
-	    (json_int_t)live->applied.keys));
+	    phases[sum->link.phase], "copied", sum->is_copied, "behind_bytes",
+	    (json_int_t)sum->lag.bytes, "behind_seconds",
+	    (double)sum->lag.ms / 1000, "commands", (json_int_t)sum->commands,
+	    "copy_bytes", (json_int_t)sum->link.copy_bytes, "keys",
+	    (json_int_t)sum->keys));
 }
 
 static void
-show_text(const struct live_import *live, const struct live_lag *lag,
-    const struct replica_state *state)
+show_text(const struct summary *sum)
 {
 	struct buffer text = {0};
 
-	if (live->applier != NULL) {
+	if (sum->is_copied)
 		buffer_printf(&text,
 		    "%.1f KB and %.1f s behind, %" PRIu64 " commands",
-		    (double)lag->bytes / 1000, (double)lag->ms / 1000,
-		    stream_applier_count(live->applier).commands);
-	} else {
-		buffer_printf(
-		    &text, "%" PRIu64 " keys written", live->applied.keys);
-	}
-	describe_link(state, &text);
+		    (double)sum->lag.bytes / 1000, (double)sum->lag.ms / 1000,
+		    sum->commands);
+	else
+		buffer_printf(&text, "%" PRIu64 " keys written", sum->keys);
+	describe_link(&sum->link, &text);
 	fputs(
 	    isatty(STDERR_FILENO) && progress_take_line() ? "\r" : "", stderr);
 	output_escaped_to(stderr, buffer_slice(&text));
@@ -131,26 +154,25 @@ live_import_show(struct live_import *live)
 	uint64_t pause_ms = live->kvctl->is_json ? SHOW_JSON_MS
 	    : is_terminal                        ? SHOW_MS
 						 : SHOW_LINE_MS;
-	struct replica_state state;
-	struct live_lag lag;
+	struct live_group *group = live->group;
+	struct summary sum;
 
-	/* The node may be waited for before there is a link, and after. */
-	if (live->link == NULL || now_ms < live->shown_ms + pause_ms)
+	/* A wait for the node also comes here, possibly without a link. */
+	if (live->link == NULL || now_ms < group->shown_ms + pause_ms)
 		return;
-	live->shown_ms = now_ms;
-	replica_link_look(live->link, &state);
-	if (state.phase != REPLICA_CONNECTING) {
-		live->has_finish_hint = false;
-	} else if (live->applier != NULL && !live->has_finish_hint &&
-	    now_ms >= state.since_ms + HINT_MS) {
-		live->has_finish_hint = true;
+	group->shown_ms = now_ms;
+	summarize(group, &sum);
+	if (sum.link.phase != REPLICA_CONNECTING) {
+		group->has_finish_hint = false;
+	} else if (sum.is_copied && !group->has_finish_hint &&
+	    now_ms >= sum.link.since_ms + HINT_MS) {
+		group->has_finish_hint = true;
 		live_import_hint_finish();
 	}
-	lag = live_import_measure(live);
 	if (live->kvctl->is_json) {
-		show_json(live, &lag, &state);
+		show_json(&sum);
 		fflush(stdout);
 		return;
 	}
-	show_text(live, &lag, &state);
+	show_text(&sum);
 }

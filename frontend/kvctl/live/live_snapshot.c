@@ -14,13 +14,87 @@
 #include "frontend/migration/batch_writer.h"
 #include "frontend/migration/deadline.h"
 #include "frontend/migration/node_libraries.h"
+#include "frontend/migration/redis_client.h"
+#include "frontend/migration/redis_server.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 
 #define DATABASE_LIST_BYTES 100
+#define PAGE_KEYS 1000
 
 /* -- The node's keys -- */
+
+bool
+live_import_is_mark(const struct live_import *live, struct slice key)
+{
+	if (slice_starts_with(key, slice_of_string(IMPORT_MARK_PREFIX)))
+		FOR_EACH_IMPORT(other, live->group)
+			if (slice_equal(key, slice_of_string(other->mark_key)))
+				return true;
+	return false;
+}
+
+/* Finds the keys in the import's scope, or with `deletes` deletes them. */
+struct key_sweep {
+	struct live_import *live;
+	uint8_t database;
+	bool deletes;
+	struct buffer start; /* of the next page */
+	bool has_keys;
+	bool is_done;
+};
+
+static enum status
+sweep_page(void *context, struct redis_client *client, struct error *err)
+{
+	struct key_sweep *sweep = context;
+	struct live_import *live = sweep->live;
+	const struct frame_request request = {
+	    .opcode = FRAME_OPCODE_SCAN,
+	    .flags =
+		FRAME_KEYS_ONLY | frame_consistency_flag(CONSISTENCY_QUORUM),
+	    .database = sweep->database,
+	    .start = buffer_slice(&sweep->start),
+	    .end = live->scope.keys.end,
+	    .count_max = PAGE_KEYS,
+	};
+	struct slice words[1 + PAGE_KEYS] = {slice_of_string("UNLINK")};
+	struct frame_reply reply;
+	struct frame_entry entry;
+	size_t count = 0;
+
+	if (failover_call(&live->nodes, &request, &reply, err) != STATUS_OK)
+		return err->code;
+	while (count < PAGE_KEYS && frame_reply_next_entry(&reply.list, &entry))
+		if (key_range_has(&live->scope.keys, entry.key) &&
+		    !live_import_is_mark(live, entry.key))
+			words[++count] = entry.key;
+	sweep->has_keys |= count > 0;
+	if (sweep->deletes && count > 0) {
+		redis_client_send_line(client, "SELECT %u", sweep->database);
+		redis_client_send(client, words, 1 + count);
+		if (redis_server_expect(client, 2, err) != STATUS_OK)
+			return err->code;
+	}
+	sweep->is_done = !reply.more || (sweep->has_keys && !sweep->deletes);
+	buffer_clear(&sweep->start, SIZE_MAX);
+	buffer_append_slice(&sweep->start, reply.next);
+	return STATUS_OK;
+}
+
+static enum status
+sweep_database(struct key_sweep *sweep, struct error *err)
+{
+	enum status status = STATUS_OK;
+
+	buffer_append_slice(&sweep->start, sweep->live->scope.keys.start);
+	while (!sweep->is_done && status == STATUS_OK)
+		status = batch_writer_call(
+		    sweep->live->writer, sweep_page, sweep, err);
+	buffer_deinit(&sweep->start);
+	return status;
+}
 
 /* Lists the target databases that have keys besides the mark, as "0, 3". */
 static enum status
@@ -31,25 +105,11 @@ list_used_databases(
 
 	out[0] = '\0';
 	for (unsigned i = live->first_database; i <= live->last_database; i++) {
-		const struct frame_request request = {
-		    .opcode = FRAME_OPCODE_SCAN,
-		    .flags = FRAME_KEYS_ONLY,
-		    .database = (uint8_t)i,
-		    .start = live->scope.keys.start,
-		    .end = live->scope.keys.end,
-		    .count_max = 2,
-		};
-		struct frame_reply reply;
-		struct frame_entry entry;
-		bool has_keys = false;
+		struct key_sweep sweep = {.live = live, .database = (uint8_t)i};
 
-		if (failover_call(&live->nodes, &request, &reply, err) !=
-		    STATUS_OK)
+		if (sweep_database(&sweep, err) != STATUS_OK)
 			return err->code;
-		while (frame_reply_next_entry(&reply.list, &entry))
-			has_keys |= !slice_equal(
-			    entry.key, slice_of_string(live->mark_key));
-		if (has_keys && used < DATABASE_LIST_BYTES)
+		if (sweep.has_keys && used < DATABASE_LIST_BYTES)
 			used += (size_t)snprintf(out + used,
 			    DATABASE_LIST_BYTES - used, "%s%u",
 			    used > 0 ? ", " : "", i);
@@ -64,9 +124,16 @@ has_replace(const struct live_import *live)
 }
 
 bool
+live_import_takes_libraries(const struct live_import *live)
+{
+	return live == live->group->imports &&
+	    import_takes_libraries(live->kvctl);
+}
+
+bool
 live_import_owns_libraries(const struct live_import *live)
 {
-	return live->scope.database < 0 && import_takes_libraries(live->kvctl);
+	return live->scope.database < 0 && live_import_takes_libraries(live);
 }
 
 enum status
@@ -114,27 +181,38 @@ check_empty_snapshot(
 	    "deletes them");
 }
 
+static enum status
+delete_range(struct live_import *live, uint8_t database, struct error *err)
+{
+	const struct frame_request request = {
+	    .opcode = FRAME_OPCODE_DELETE_RANGE,
+	    .database = database,
+	    .start = live->scope.keys.start,
+	    .end = live->scope.keys.end,
+	};
+	struct key_sweep sweep = {
+	    .live = live, .database = database, .deletes = true};
+	struct backoff backoff = {0};
+	struct frame_reply reply;
+
+	/* The keys of a shard are not contiguous. */
+	if (live->scope.keys.slots != NULL)
+		return sweep_database(&sweep, err);
+	while (failover_call(&live->nodes, &request, &reply, err) != STATUS_OK)
+		if (!failover_is_passing(err->code) ||
+		    !backoff_wait(&backoff, err))
+			return err->code;
+	return STATUS_OK;
+}
+
 enum status
 live_import_delete_range(void *context, struct error *err)
 {
 	struct live_import *live = context;
 
-	for (unsigned i = live->first_database; i <= live->last_database; i++) {
-		const struct frame_request request = {
-		    .opcode = FRAME_OPCODE_DELETE_RANGE,
-		    .database = (uint8_t)i,
-		    .start = live->scope.keys.start,
-		    .end = live->scope.keys.end,
-		};
-		struct backoff backoff = {0};
-		struct frame_reply reply;
-
-		while (failover_call(&live->nodes, &request, &reply, err) !=
-		    STATUS_OK)
-			if (!failover_is_passing(err->code) ||
-			    !backoff_wait(&backoff, err))
-				return err->code;
-	}
+	for (unsigned i = live->first_database; i <= live->last_database; i++)
+		if (delete_range(live, (uint8_t)i, err) != STATUS_OK)
+			return err->code;
 	return STATUS_OK;
 }
 
@@ -256,6 +334,8 @@ live_import_load_snapshot(
 	    .keeps_expired = true,
 	    .has_database = live->scope.database >= 0,
 	    .database = (uint8_t)live->scope.database,
+	    .slots = live->scope.keys.slots,
+	    .skips_libraries = live != live->group->imports,
 	    .contents = &contents,
 	    .context = live,
 	    .on_progress = on_written,

@@ -1,13 +1,12 @@
 /*
- * The switch of a live import: writes at the source wait until the node has
- * everything; then clients go there, and nothing is taken from the source any
- * more.
+ * The cutover of a live import. Each step is done for all sources of the group
+ * before the next one begins:
  *
- *     hold writes -> the rest comes over -> "now" -> go -> writes are refused
- *     at the source -> what came meanwhile comes over -> the mark says so
+ *     pause writes -> apply the rest -> move the clients -> refuse writes
+ *     -> apply what arrived meanwhile -> record the decision in the marks
  *
- * Whatever fails before the mark says so leads back: the source goes on as if
- * nothing had been.
+ * A failure before the first mark is written cancels the cutover, and the
+ * sources accept writes again.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -15,12 +14,14 @@
 #include "common/os/clock.h"
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/arguments.h"
+#include "frontend/kvctl/live/live_group.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/live/source_check.h"
 #include "frontend/kvctl/cli/switch_answer.h"
 #include "frontend/migration/batch_writer.h"
 #include "frontend/migration/deadline.h"
+#include "frontend/migration/redis_connect.h"
 #include "frontend/migration/redis_export.h"
 #include "frontend/migration/replica_link.h"
 #include "frontend/migration/write_gate.h"
@@ -68,6 +69,9 @@ read_master_offset(
 {
 	if (redis_source_replication(&live->source, out, err) != STATUS_OK)
 		return err->code;
+	if (strcmp(out->id, live->facts.replication.id) != 0)
+		return error_set(err, STATUS_INVALID,
+		    "the source restarted or failed over during the cutover");
 	if (out->is_replica || out->is_failing_over)
 		return error_set(err, STATUS_INVALID,
 		    "a failover of the source began during the cutover");
@@ -113,25 +117,54 @@ take_rest(struct live_import *live, struct error *err)
 	}
 }
 
-/* Has the source wait, with everything here. */
+/* Runs a step of the cutover for each import, until one fails. */
 static enum status
-stand_still(struct live_import *live, struct error *err)
+for_all(struct live_group *group,
+    enum status (*step)(struct live_import *live, struct error *err),
+    struct error *err)
+{
+	FOR_EACH_IMPORT(live, group)
+		if (step(live, err) != STATUS_OK)
+			return err->code;
+	return STATUS_OK;
+}
+
+static enum status
+pause_writes(struct live_import *live, struct error *err)
+{
+	live->patience_ms = moment_ms() + REST_MS;
+	return write_gate_hold(&live->gate, err);
+}
+
+static bool
+is_lagging(const struct live_group *group)
+{
+	FOR_EACH_IMPORT(live, group)
+		if (live_import_measure(live).ms > REST_MS / 4)
+			return true;
+	return false;
+}
+
+/* Pauses the sources, and applies all their writes. */
+static enum status
+stand_still(struct live_group *group, struct error *err)
 {
 	enum status status = STATUS_TIMEOUT;
 
 	for (int i = 0; i < TRIES_MAX && status == STATUS_TIMEOUT; i++) {
 		do {
-			if (live_import_step(live, TURN_MS, err) != STATUS_OK)
+			if (live_import_step_all(group, err) != STATUS_OK)
 				return err->code;
-		} while (live_import_measure(live).ms > REST_MS / 4 &&
-		    !kvctl_is_interrupted());
-		if (write_gate_hold(&live->gate, err) != STATUS_OK)
+		} while (is_lagging(group) && !kvctl_is_interrupted());
+		if (for_all(group, pause_writes, err) != STATUS_OK)
 			return err->code;
-		status = take_rest(live, err);
+		status = for_all(group, take_rest, err);
 		if (status != STATUS_OK)
-			reopen(live);
+			FOR_EACH_IMPORT(live, group)
+				reopen(live);
 	}
-	return status;
+	return status == STATUS_OK ? live_group_check_layout(group, err)
+				   : status;
 }
 
 /*
@@ -139,8 +172,9 @@ stand_still(struct live_import *live, struct error *err)
  * if they were.
  */
 static enum status
-await_clients(struct live_import *live, struct error *err)
+await_clients(struct live_group *group, struct error *err)
 {
+	const struct live_import *live = group->imports;
 	struct switch_question question;
 
 	switch_question_ask(&question, live->kvctl);
@@ -152,10 +186,8 @@ await_clients(struct live_import *live, struct error *err)
 		  "cancel"
 		: "");
 	do {
-
-		live->patience_ms = moment_ms() + REST_MS;
-		if (write_gate_hold(&live->gate, err) != STATUS_OK ||
-		    live_import_step(live, TURN_MS, err) != STATUS_OK)
+		if (for_all(group, pause_writes, err) != STATUS_OK ||
+		    live_import_step_all(group, err) != STATUS_OK)
 			return err->code;
 		if (switch_question_look(&question,
 			kvctl_is_interrupted() ||
@@ -169,28 +201,36 @@ await_clients(struct live_import *live, struct error *err)
 
 /* -- The decision -- */
 
-/*
- * From here on the source takes no write, so that what is still to come can be
- * known whatever has become of the hold.
- */
 static enum status
-decide(struct live_import *live, struct error *err)
+refuse_writes(struct live_import *live, struct error *err)
 {
-	struct import_mark mark;
+	return write_gate_shut(&live->gate, err);
+}
 
-	if (write_gate_shut(&live->gate, err) != STATUS_OK ||
-	    take_rest(live, err) != STATUS_OK ||
-	    stream_applier_flush(live->applier, err) != STATUS_OK)
+/* The pause may have lapsed, so the source may have accepted more writes. */
+static enum status
+apply_last_writes(struct live_import *live, struct error *err)
+{
+	if (take_rest(live, err) != STATUS_OK)
 		return err->code;
+	return stream_applier_flush(live->applier, err);
+}
+
+static enum status
+record_decision(struct live_import *live, struct error *err)
+{
+	struct import_mark mark = *live->mark;
+
 	live_import_leave_stream(live);
-	mark = *live->mark;
+	/* An interrupted run may have removed this mark already. */
+	if (mark.phase == IMPORT_NONE)
+		return STATUS_OK;
 	mark.phase = IMPORT_SWITCHED;
-	/* Wait for the outcome of this write, even while clients wait. */
 	live->is_deciding = true;
 	return batch_writer_mark(live->writer, &mark, NULL, err);
 }
 
-/* -- Behind it -- */
+/* -- After the decision -- */
 
 static enum status
 remove_mark(struct live_import *live, struct error *err)
@@ -216,16 +256,27 @@ end_import(struct live_import *live, struct error *err)
 	return STATUS_OK;
 }
 
+static enum status
+end_group(struct live_group *group, struct error *err)
+{
+	/* No mark is removed while another one would resume replication. */
+	if (for_all(group, record_decision, err) != STATUS_OK ||
+	    for_all(group, end_import, err) != STATUS_OK)
+		return err->code;
+	live_group_remove(group);
+	return STATUS_OK;
+}
+
 enum exit_code
-live_import_finish(struct live_import *live)
+live_import_finish(struct live_group *group)
 {
 	struct error err;
 
-	if (end_import(live, &err) != STATUS_OK)
+	if (end_group(group, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	live_import_say("done: keys expire at their true deadlines again, and "
 			"the import from %s has ended",
-	    live->address.endpoint);
+	    group->address.endpoint);
 	return EXIT_DONE;
 }
 
@@ -233,13 +284,11 @@ live_import_finish(struct live_import *live)
 static enum status
 check_source_is_lost(struct live_import *live, struct error *err)
 {
-	const struct import_mark *mark = live->mark;
-	const char *id = mark->id[0] != '\0' ? mark->id : mark->copy.id;
 	struct source_replication source;
 
 	if (redis_source_replication(&live->source, &source, err) != STATUS_OK)
 		return failover_is_passing(err->code) ? STATUS_OK : err->code;
-	if (strcmp(source.id, id) != 0 && strcmp(source.previous_id, id) != 0)
+	if (!import_mark_is_of(live->mark, source.id, source.previous_id))
 		return STATUS_OK;
 	return error_set(err, STATUS_INVALID,
 	    "%s is running and still has the data, so --finish would lose its "
@@ -248,60 +297,82 @@ check_source_is_lost(struct live_import *live, struct error *err)
 }
 
 enum exit_code
-live_import_finish_alone(struct live_import *live)
+live_import_finish_alone(struct live_group *group)
 {
-	struct import_mark mark;
+	bool has_mark = false;
+	bool is_whole = true;
 	struct error err;
 
-	if (live->mark->phase == IMPORT_NONE)
+	FOR_EACH_IMPORT(live, group)
+		has_mark |= live->mark->phase != IMPORT_NONE;
+	if (!has_mark)
 		return kvctl_say(EXIT_REFUSED,
 		    "the node has no unfinished import from %s; use the URL "
 		    "and the key range with which it was started",
-		    live->address.endpoint);
-	if (check_source_is_lost(live, &err) != STATUS_OK ||
-	    live_import_drain(live, &err) != STATUS_OK)
+		    group->address.endpoint);
+	if (for_all(group, check_source_is_lost, &err) != STATUS_OK ||
+	    for_all(group, live_import_drain, &err) != STATUS_OK)
 		return kvctl_fail(&err);
-	live_import_leave_stream(live);
-	mark = *live->mark;
-	if (mark.phase == IMPORT_COPYING)
-		return end_import(live, &err) != STATUS_OK
-		    ? kvctl_fail(&err)
-		    : kvctl_say(EXIT_REFUSED,
-			  "the import has ended with only a part of the "
-			  "source's keys, because its snapshot is not in %s",
-			  live->folder);
-	live_import_say("the node has the source's writes up to replication "
-			"offset %" PRIu64 "; any later ones are lost",
-	    mark.position);
-	mark.phase = IMPORT_SWITCHED;
-	if (batch_writer_mark(live->writer, &mark, NULL, &err) != STATUS_OK)
+	FOR_EACH_IMPORT(live, group) {
+		is_whole &= live->mark->phase == IMPORT_FOLLOWING;
+		if (live->mark->phase == IMPORT_FOLLOWING)
+			live_import_say(
+			    "the node has the source's writes up to "
+			    "replication offset %" PRIu64
+			    "; any later ones are lost",
+			    live->mark->position);
+	}
+	if (is_whole)
+		return live_import_finish(group);
+	/* Without a decision, so that a later run does not report success. */
+	if (for_all(group, end_import, &err) != STATUS_OK)
 		return kvctl_fail(&err);
-	return live_import_finish(live);
+	live_group_remove(group);
+	return kvctl_say(EXIT_REFUSED,
+	    "the import has ended with only a part of the source's keys, "
+	    "because its snapshot is not in %s",
+	    group->folder);
 }
 
-/* The source goes on; and so can the import, whenever that is. */
-static enum exit_code
-go_back(struct live_import *live, const struct error *failure)
+static enum status
+hold_near_deadlines(struct live_import *live, struct error *err)
 {
+	return live_import_set_horizon(
+	    live, clock_wall_ms(&clock_system) + HORIZON_MS, err);
+}
+
+static enum status
+hold_all_deadlines(struct live_import *live, struct error *err)
+{
+	return live_import_set_horizon(live, DEADLINE_HORIZON_NONE, err);
+}
+
+/* Cancels the cutover. The sources accept writes, and the import can resume. */
+static enum exit_code
+go_back(struct live_group *group, const struct error *failure)
+{
+	struct live_import *first = group->imports;
 	unsigned database =
-	    live->scope.database < 0 ? 0 : (unsigned)live->scope.database;
+	    first->scope.database < 0 ? 0 : (unsigned)first->scope.database;
+	/* After a command that the node refused, apply nothing more. */
+	bool stops = kvctl_is_interrupted() || failure->code == STATUS_INVALID;
 	struct error err;
 
-	reopen(live);
-	if (live->has_export_key &&
-	    redis_source_delete(&live->source, database, EXPORT_KEY, &err) !=
+	FOR_EACH_IMPORT(live, group) {
+		reopen(live);
+		stops |= live->applier == NULL;
+	}
+	if (first->has_export_key &&
+	    redis_source_delete(&first->source, database, EXPORT_KEY, &err) !=
 		STATUS_OK)
 		live_import_say("cannot delete the key " EXPORT_KEY
 				" from the source: %s",
 		    err.text);
 	live_import_say("the cutover is cancelled: %s", failure->text);
-	/* After a command that the node refused, apply nothing more. */
-	if (kvctl_is_interrupted() || live->applier == NULL ||
-	    failure->code == STATUS_INVALID)
+	if (stops)
 		live_import_say("run the import again within an hour to resume "
 				"it without a full resync");
-	else if (live_import_set_horizon(live, DEADLINE_HORIZON_NONE, &err) !=
-	    STATUS_OK)
+	else if (for_all(group, hold_all_deadlines, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	else
 		live_import_say("run the import again to resume it");
@@ -314,7 +385,7 @@ go_back(struct live_import *live, const struct error *failure)
 static void
 prepare_way_back(struct live_import *live)
 {
-	const struct redis_export_options options = {.address = &live->address,
+	const struct redis_export_options options = {.address = &live->master,
 	    .nodes = node_client_nodes(live->kvctl),
 	    .database = live->scope.database < 0 ? -1 : live->scope.target,
 	    .target_database = (unsigned)live->scope.database};
@@ -334,48 +405,75 @@ begin_cutover(struct live_import *live, struct error *err)
 {
 	const struct source_facts *facts = &live->facts;
 
+	/* After a failover, the settings must be restored on the same server. */
+	if (redis_connect_resolve(&live->address, &live->master, err) !=
+	    STATUS_OK)
+		return err->code;
+	redis_source_deinit(&live->source);
+	live->source.address = &live->master;
 	if (redis_source_survey(&live->source, &live->facts, err) !=
 		STATUS_OK ||
-	    source_check_cutover(&live->source, facts, err) != STATUS_OK)
+	    source_check_cutover(&live->source, facts,
+		!live->gate.must_not_pause, err) != STATUS_OK)
 		return err->code;
 	live->replica_count = facts->replication.replica_count;
 	live->gate.was_refusing = facts->refuses_writes;
-	live_import_say("the cutover will raise min-replicas-to-write on the "
-			"source, so that it refuses writes%s; %s undoes that",
-	    live->scope.database < 0 && key_range_is_all(&live->scope.keys)
+	live_import_say("the cutover will raise min-replicas-to-write on %s, "
+			"so that it refuses writes%s; %s undoes that",
+	    live->master.endpoint,
+	    live->scope.database < 0 && !kvctl_has_key_range(live->kvctl)
 		? ""
 		: ", also to the keys that are not imported",
 	    facts->undo);
 	return STATUS_OK;
 }
 
-enum exit_code
-live_import_switch(struct live_import *live)
+/* Ends the pause, so that the waiting clients get their errors. */
+static void
+release_source(struct live_import *live)
 {
+	uint64_t begun_ms = live->gate.closed_ms;
 	struct error err;
-	uint64_t begun_ms;
 
-	if (live_import_set_horizon(live,
-		clock_wall_ms(&clock_system) + HORIZON_MS, &err) != STATUS_OK)
-		return kvctl_fail(&err);
-	if (begin_cutover(live, &err) != STATUS_OK)
-		return go_back(live, &err);
-	kvctl_catch_signals();
-	prepare_way_back(live);
-	if (stand_still(live, &err) != STATUS_OK ||
-	    await_clients(live, &err) != STATUS_OK)
-		return go_back(live, &err);
-	begun_ms = live->gate.closed_ms;
-	if (decide(live, &err) != STATUS_OK)
-		return go_back(live, &err);
 	if (write_gate_let_go(&live->gate, &err) != STATUS_OK)
 		live_import_say("%s", err.text);
 	live_import_say("switched: writes waited for %" PRIu64 " ms, and %s %s",
-	    moment_ms() - begun_ms, live->address.endpoint,
+	    moment_ms() - begun_ms, live->master.endpoint,
 	    live->gate.is_long
 		? "pauses them for an hour; stop it before then"
 		: "refuses them from now on (min-replicas-to-write)");
-	replica_link_stop(live->link);
-	live->link = NULL;
-	return live_import_finish(live);
+}
+
+enum exit_code
+live_import_switch(struct live_group *group)
+{
+	struct error err;
+
+	if (for_all(group, hold_near_deadlines, &err) != STATUS_OK)
+		return kvctl_fail(&err);
+	if (for_all(group, begin_cutover, &err) != STATUS_OK)
+		return go_back(group, &err);
+	kvctl_catch_signals();
+	/* An export cannot write to several shards. */
+	if (group->count == 1)
+		prepare_way_back(group->imports);
+	if (stand_still(group, &err) != STATUS_OK ||
+	    await_clients(group, &err) != STATUS_OK ||
+	    for_all(group, refuse_writes, &err) != STATUS_OK ||
+	    for_all(group, apply_last_writes, &err) != STATUS_OK ||
+	    live_group_check_layout(group, &err) != STATUS_OK)
+		return go_back(group, &err);
+	if (for_all(group, record_decision, &err) != STATUS_OK)
+		return kvctl_say(EXIT_OUTCOME_UNKNOWN,
+		    "the node may not have recorded the cutover: %s. The "
+		    "source "
+		    "refuses writes; run the same command again",
+		    err.text);
+	FOR_EACH_IMPORT(live, group)
+		release_source(live);
+	FOR_EACH_IMPORT(live, group) {
+		replica_link_stop(live->link);
+		live->link = NULL;
+	}
+	return live_import_finish(group);
 }

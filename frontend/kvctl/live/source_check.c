@@ -7,22 +7,6 @@
 /* A full cache may give up this share of maxmemory to the backlog. */
 #define EVICTED_PERCENT_MAX 1
 
-static enum status
-check_cluster(struct redis_source *source, struct error *err)
-{
-	bool has_all_slots;
-
-	if (redis_source_has_all_slots(source, &has_all_slots, err) !=
-	    STATUS_OK)
-		return err->code;
-	if (has_all_slots)
-		return STATUS_OK;
-	return error_set(err, STATUS_INVALID,
-	    "%s is a node of a Redis Cluster and has only a part of its keys; "
-	    "stop the clients and import each master with --scan",
-	    source->address->endpoint);
-}
-
 /*
  * A source allocates its replication backlog for its first replica, and counts
  * that memory towards maxmemory.
@@ -58,7 +42,6 @@ source_check_replication(
     struct redis_source *source, struct source_facts *out, struct error *err)
 {
 	if (redis_source_survey(source, out, err) != STATUS_OK ||
-	    (out->is_in_cluster && check_cluster(source, err) != STATUS_OK) ||
 	    check_memory(out, err) != STATUS_OK)
 		return err->code;
 	if (out->needs_replicas)
@@ -71,7 +54,7 @@ source_check_replication(
 
 enum status
 source_check_cutover(struct redis_source *source,
-    const struct source_facts *facts, struct error *err)
+    const struct source_facts *facts, bool pauses, struct error *err)
 {
 	const char *endpoint = source->address->endpoint;
 	bool has_sentinel;
@@ -86,13 +69,16 @@ source_check_cutover(struct redis_source *source,
 		    "%s does not report its replication id and offset in INFO, "
 		    "which --switch needs",
 		    endpoint);
+	if (!pauses)
+		return STATUS_OK;
 	if (redis_source_has_sentinel(source, &has_sentinel, err) != STATUS_OK)
 		return err->code;
 	if (has_sentinel)
 		return error_set(err, STATUS_INVALID,
 		    "Sentinel monitors %s, and would fail over while writes "
-		    "are paused for the cutover; first run SENTINEL REMOVE "
-		    "with this master's name on every Sentinel",
+		    "are paused for the cutover; use the URL "
+		    "redis+sentinel://HOST:PORT/NAME, or first run SENTINEL "
+		    "REMOVE with this master's name on every Sentinel",
 		    endpoint);
 	return STATUS_OK;
 }
@@ -116,7 +102,8 @@ source_check_later_steps(struct redis_source *source,
 	};
 	bool is_allowed;
 
-	if (source_check_cutover(source, facts, err) != STATUS_OK) {
+	if (source_check_cutover(source, facts,
+		source->address->lookup != REDIS_SENTINEL, err) != STATUS_OK) {
 		if (err->code != STATUS_INVALID)
 			return err->code;
 		(void)kvctl_say(EXIT_DONE, "note: %s", err->text);

@@ -8,6 +8,8 @@
 #ifndef FRONTEND_KVCTL_LIVE_SOURCE_CHECK_H
 #define FRONTEND_KVCTL_LIVE_SOURCE_CHECK_H
 
+#include <stdbool.h>
+
 #include "common/base/status.h"
 
 struct redis_source;
@@ -17,9 +19,10 @@ struct source_facts;
 enum status source_check_replication(struct redis_source *source,
     struct source_facts *out, struct error *err) MUST_CHECK;
 
-/* Checks that pausing this source stops all writes to its data. */
+/* Checks that the cutover, with a pause if it `pauses`, stops all writes. */
 enum status source_check_cutover(struct redis_source *source,
-    const struct source_facts *facts, struct error *err) MUST_CHECK;
+    const struct source_facts *facts, bool pauses,
+    struct error *err) MUST_CHECK;
 
 /* Prints a note for each later step that this source or user would refuse. */
 enum status source_check_later_steps(struct redis_source *source,

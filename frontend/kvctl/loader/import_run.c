@@ -270,6 +270,7 @@ is_selected(
     const struct import_options *options, uint64_t database, struct slice key)
 {
 	return kvctl_has_key(options->kvctl, key) &&
+	    key_range_has(&(struct key_range){.slots = options->slots}, key) &&
 	    (!options->has_database || database == options->database);
 }
 
@@ -374,6 +375,8 @@ take_library(struct import *import, struct slice code, struct error *err)
 	const struct import_options *options = import->options;
 	enum status status = STATUS_OK;
 
+	if (options->skips_libraries)
+		return STATUS_OK;
 	if (!import_takes_libraries(options->kvctl)) {
 		import->skipped_libraries++;
 		return STATUS_OK;

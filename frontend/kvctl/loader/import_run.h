@@ -19,6 +19,7 @@
 
 struct import_contents;
 struct progress;
+struct slot_set;
 
 /* What is not named is zero. */
 struct import_options {
@@ -36,6 +37,9 @@ struct import_options {
 
 	bool has_database; /* only entries of this one are taken */
 	uint8_t database;
+	/* Of a shard: only keys in these slots. NULL: all. */
+	const struct slot_set *slots;
+	bool skips_libraries; /* another shard provides them */
 
 	/* Of a copy whose source still decides what expires. */
 	uint64_t later_ms; /* each key ends so much later here */

@@ -11,8 +11,7 @@ from support.clients.resp_client import RespClient
 
 # The rights that docs/moving-in.md lists.
 IMPORT_RIGHTS = ("+psync", "+replconf", "+info", "+config", "+client")
-COMPARE_RIGHTS = ("+@read", "+select", "+multi", "+exec", "+publish", "~*",
-                  "&kvctl:import")
+COMPARE_RIGHTS = ("+@read", "+select", "+multi", "+exec", "~*")
 
 
 class Running:

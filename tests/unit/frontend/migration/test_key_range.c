@@ -31,7 +31,7 @@ commands_are_taken_by_their_keys(void)
 	    {"NOSUCH t", KEYS_ALL, ""},
 	};
 	const struct key_range range = {
-	    slice_of_string("s:"), slice_of_string("s;")};
+	    slice_of_string("s:"), slice_of_string("s;"), NULL};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct slice words[WORDS_MAX];

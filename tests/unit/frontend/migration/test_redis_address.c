@@ -33,6 +33,12 @@ a_url_says_where_and_as_whom(void)
 	    {"redis://app:a@b:c@db1", "db1:6379", "app", "a@b:c", -1, false},
 	    {"redis://[::1]", "[::1]:6379", "", "", -1, false},
 	    {"redis://[::1]:7000/15", "[::1]:7000", "", "", 15, false},
+	    {"unix:///run/a@b.sock", "/run/a@b.sock", "", "", -1, false},
+	    {"unix://app:a@/r.sock?db=2", "/r.sock", "app", "a", 2, false},
+	    {"redis+sentinel://s1,s2:1/shop", "shop@s1:26379", "", "", -1,
+		false},
+	    {"rediss+sentinel://a@[::1]:5/shop/3", "shop@[::1]:5", "", "a", 3,
+		true},
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -58,7 +64,9 @@ a_wrong_url_is_told_without_its_password(void)
 	static const char *const urls[] = {"redis://", "redis:///0",
 	    "redis://app:secret@", "redis://app:secret@db1/x",
 	    "redis://app:secret@db1/-1", "redis://app:secret@db1?db=1",
-	    "redis://app:secret%4@db1", "redis://app:secret%00@db1"};
+	    "redis://app:secret%4@db1", "redis://app:secret%00@db1",
+	    "unix://secret@r.sock", "redis+sentinel://secret@s1",
+	    "redis+sentinel://secret@s1,/shop"};
 
 	for (size_t i = 0; i < sizeof(urls) / sizeof(urls[0]); i++) {
 		struct redis_address address;
