@@ -123,6 +123,7 @@ test-newer: deps-test ## compare newer commands with Redis 8.8 and Valkey 9.1 (i
 	@KVSTORE_BUILD=$(BUILD) COMMANDS=$${COMMANDS:-200000} \
 	    ./tests/system/redis/test_newer_commands -v
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/migration/test_import_sources -v
+	@KVSTORE_BUILD=$(BUILD) ./tests/system/migration/test_export_rdb -v
 
 # Tests that call `make install` run in parallel, so they must find everything
 # built, including the programs that write the manual pages.

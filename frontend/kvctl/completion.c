@@ -212,7 +212,7 @@ offer_options(const struct line *line, const struct verb *verb)
 		enum option option = (enum option)i;
 		const char *help = verb_option_help(verb, option);
 
-		if ((verb_options(verb) >> i & 1) == 0)
+		if (!verb_has_option(verb, (enum option)i))
 			continue;
 		if (option_has_value(option))
 			help += strcspn(help, " ,\n");

@@ -18,7 +18,7 @@ foreign_option(const struct arguments *arguments, const struct verb *verb)
 {
 	for (size_t i = 0; i < OPTION_COUNT; i++)
 		if (arguments->options[i] != NULL &&
-		    (verb_options(verb) >> i & 1) == 0)
+		    !verb_has_option(verb, (enum option)i))
 			return (enum option)i;
 	return OPTION_COUNT;
 }

@@ -18,13 +18,8 @@
 #include "frontend/migration/redis_server.h"
 #include "frontend/protocol/frame_request.h"
 #include "frontend/redis/protocol/function_dump.h"
-#include "frontend/redis/protocol/rdb.h"
+#include "frontend/redis/protocol/rdb_file.h"
 
-/* What stands in an RDB file beside the values. */
-#define RDB_HEADER_BYTES 9 /* "REDIS" and the version in four digits */
-#define RDB_DEADLINE 0xfcu
-#define RDB_SELECT 0xfeu
-#define RDB_END 0xffu
 /* From this version on the format is Valkey's own; before that it shared it. */
 #define RDB_VALKEY 80
 #define RDB_SHARED 11
@@ -90,14 +85,9 @@ add_entry(struct scan *scan, struct slice key, int64_t ttl_ms,
 	    (uint32_t)dump.data[size] | (uint32_t)dump.data[size + 1] << 8;
 	if (version > scan->version)
 		scan->version = version;
-	if (ttl_ms >= 0) {
-		buffer_append_byte(&scan->output, RDB_DEADLINE);
-		u64_append(&scan->output,
-		    clock_wall_ms(&clock_system) + (uint64_t)ttl_ms);
-	}
-	buffer_append_byte(&scan->output, dump.data[0]);
-	rdb_append_bytes(&scan->output, key);
-	buffer_append(&scan->output, dump.data + 1, size - 1);
+	rdb_file_append_key(&scan->output, key,
+	    ttl_ms < 0 ? 0 : clock_wall_ms(&clock_system) + (uint64_t)ttl_ms,
+	    slice_of(dump.data, size));
 	scan->counts->keys++;
 	return buffer_size(&scan->output) < WRITE_BYTES ? STATUS_OK
 							: write_out(scan, err);
@@ -288,8 +278,7 @@ copy_database(struct scan *scan, unsigned database, struct error *err)
 	bool is_over = false;
 	enum status status = redis_server_select(scan->client, database, err);
 
-	buffer_append_byte(&scan->output, RDB_SELECT);
-	rdb_append_size(&scan->output, database);
+	rdb_file_append_database(&scan->output, database);
 	while (!is_over) {
 		if (status == STATUS_OK)
 			status = copy_next(scan, &cursor, err);
@@ -348,9 +337,9 @@ copy_libraries(struct scan *scan, struct error *err)
 static enum status
 complete(struct scan *scan, struct error *err)
 {
-	char header[RDB_HEADER_BYTES + 1];
+	char header[RDB_MAGIC_BYTES + 1];
 
-	buffer_append_byte(&scan->output, RDB_END);
+	rdb_file_append_end(&scan->output);
 	u64_append(&scan->output, 0);
 	if (write_out(scan, err) != STATUS_OK ||
 	    file_truncate(scan->file, scan->written, err) != STATUS_OK)
@@ -359,13 +348,13 @@ complete(struct scan *scan, struct error *err)
 	snprintf(header, sizeof(header), "REDIS%04u",
 	    scan->version < RDB_VALKEY ? scan->version : RDB_SHARED);
 	return file_write_at(
-	    scan->file, 0, slice_of(header, RDB_HEADER_BYTES), err);
+	    scan->file, 0, slice_of(header, RDB_MAGIC_BYTES), err);
 }
 
 static enum status
 fill(struct scan *scan, struct error *err)
 {
-	buffer_append(&scan->output, "REDIS0006", RDB_HEADER_BYTES);
+	buffer_append(&scan->output, "REDIS0006", RDB_MAGIC_BYTES);
 	if (connect_server(scan, err) != STATUS_OK ||
 	    copy_libraries(scan, err) != STATUS_OK ||
 	    copy_databases(scan, err) != STATUS_OK)

@@ -4,12 +4,15 @@
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/import_pieces.h"
 
+static struct import_csv_options options;
+
 static void *
 create(void)
 {
 	struct import_csv *reader = mem_new(sizeof(*reader));
 
 	reader->entry.now_ms = IMPORT_PIECES_NOW_MS;
+	reader->options = options;
 	return reader;
 }
 
@@ -32,7 +35,13 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const struct import_pieces_reader reader = {
 	    create, close_reader, next};
+	static const struct import_csv_options variants[] = {{0},
+	    {.key_column = "value", .is_hash = true},
+	    {.columns = "key,value,,ttl"}};
 
-	import_pieces_check(&reader, slice_of(data, size));
+	for (size_t i = 0; i < sizeof(variants) / sizeof(variants[0]); i++) {
+		options = variants[i];
+		import_pieces_check(&reader, slice_of(data, size));
+	}
 	return 0;
 }

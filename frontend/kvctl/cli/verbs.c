@@ -21,7 +21,10 @@
 	"  $ kvctl get greeting\n"                    \
 	"  $ kvctl scan\n\n"
 
-#define BIT(option) (UINT64_C(1) << OPTION_##option)
+/* A mask has 64 options, so the table is expanded once for each MASK. */
+#define BIT(option) \
+	((uint64_t)(OPTION_##option / 64 == MASK) << OPTION_##option % 64)
+_Static_assert(OPTION_COUNT <= 2 * 64, "two masks hold all options");
 
 /* The verbs that speak to a node take one of these, to say which. */
 #define DOOR                                                            \
@@ -74,10 +77,20 @@
 	"  --redis-key FILE\n"                                             \
 	"                 private key of that certificate\n"
 
+#define MASK 0
 #define VERB(word, second, ...) {{word, second}, __VA_ARGS__},
 static const struct verb verbs[] = {
 #include "frontend/kvctl/cli/verbs.def"
 };
+#undef MASK
+
+#define MASK 1
+#define VERB(word, second, run, least, most, options, ...) options,
+static const uint64_t second_masks[] = {
+#include "frontend/kvctl/cli/verbs.def"
+};
+#undef MASK
+
 #define VERBS (sizeof(verbs) / sizeof(verbs[0]))
 
 const char verb_common_options[] =
@@ -121,11 +134,15 @@ verb_at(size_t index)
 	return index < VERBS ? &verbs[index] : NULL;
 }
 
-uint64_t
-verb_options(const struct verb *verb)
+bool
+verb_has_option(const struct verb *verb, enum option option)
 {
-	return verb->options | BIT(HELP) | BIT(OUTPUT) | BIT(TIMEOUT) |
-	    BIT(VERSION);
+	uint64_t mask =
+	    option < 64 ? verb->options : second_masks[verb - verbs];
+
+	return (mask >> option % 64 & 1) != 0 || option == OPTION_HELP ||
+	    option == OPTION_OUTPUT || option == OPTION_TIMEOUT ||
+	    option == OPTION_VERSION;
 }
 
 /* What a text says of an option; NULL if nothing. */
@@ -253,7 +270,7 @@ print_common_options(const struct verb *verb)
 		char line[40];
 
 		snprintf(line, sizeof(line), "  %s", name);
-		if ((verb_options(verb) >> i & 1) == 0 ||
+		if (!verb_has_option(verb, (enum option)i) ||
 		    find_option(verb->details, line) != NULL ||
 		    find_option(verb_common_options, name) == NULL)
 			continue;

@@ -15,7 +15,7 @@ struct verb {
 	enum exit_code (*run)(const struct kvctl *kvctl);
 	size_t words_min; /* behind the verb */
 	size_t words_max;
-	uint64_t options; /* a bit for each option of its own */
+	uint64_t options; /* read it with verb_has_option() */
 	const char *usage;
 	const char *summary;
 	const char *details;
@@ -32,8 +32,8 @@ const struct verb *verb_find(const char *const *words, size_t count);
 /* The verbs in the order of the help; NULL behind the last. */
 const struct verb *verb_at(size_t index);
 
-/* The options that it takes, with those that all verbs have. */
-uint64_t verb_options(const struct verb *verb);
+/* Includes the options that all verbs have. */
+bool verb_has_option(const struct verb *verb, enum option option);
 
 /* What the help says behind the name of an option; "" if nothing. Borrowed. */
 const char *verb_option_help(const struct verb *verb, enum option option);

@@ -1,4 +1,4 @@
-/* kvctl export: from a node to a file of JSON lines. */
+/* kvctl export: from a node to a file of JSON lines, or an RDB file. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdbool.h>
@@ -19,6 +19,7 @@
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/amount_text.h"
 #include "frontend/kvctl/cli/arguments.h"
+#include "frontend/kvctl/export/export_rdb.h"
 #include "frontend/kvctl/export/export_redis.h"
 #include "frontend/kvctl/formats/import_json.h"
 #include "frontend/kvctl/connect/node_client.h"
@@ -29,6 +30,8 @@
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
+#include "frontend/redis/protocol/crc64.h"
+#include "frontend/redis/protocol/function_dump.h"
 
 /* Entries whose time is left to the node, in a page of so many bytes. */
 #define PAGE_BYTES (4u << 20)
@@ -168,7 +171,9 @@ struct export
 	const char *path; /* "-": stdout */
 	struct target target;
 	struct node_scan scan;
-	struct buffer lines;
+	struct buffer lines; /* or parts of the RDB file */
+	bool is_rdb;
+	struct export_rdb rdb;
 	struct progress progress;
 	bool has_answered;
 	bool is_unwritable; /* it is the file that fails, and not the node */
@@ -195,6 +200,21 @@ append_line(struct buffer *out, unsigned database,
 		    out, ",\"deadline_ms\":%" PRIu64 "}\n", deadline_ms);
 }
 
+/* Writes export->lines, and empties it. */
+static enum status
+flush_lines(struct export *export, struct error *err)
+{
+	struct slice bytes = buffer_slice(&export->lines);
+
+	export->is_unwritable =
+	    write_lines(&export->target, bytes, err) != STATUS_OK;
+	if (export->is_rdb)
+		export->rdb.checksum = crc64_add(export->rdb.checksum, bytes);
+	export->progress.bytes += bytes.size;
+	buffer_clear(&export->lines, SIZE_MAX);
+	return export->is_unwritable ? err->code : STATUS_OK;
+}
+
 static enum status
 write_page(struct export *export, struct frame_reply *reply, struct error *err)
 {
@@ -204,17 +224,18 @@ write_page(struct export *export, struct frame_reply *reply, struct error *err)
 	    : clock_wall_ms(&clock_system);
 	struct frame_entry entry;
 
-	buffer_clear(&export->lines, SIZE_MAX);
-	while (frame_reply_next_entry(&reply->list, &entry))
-		append_line(&export->lines, scan->database, &entry,
-		    entry.ttl_ms == 0 ? 0 : entry.ttl_ms + ahead_ms);
-	if (write_lines(&export->target, buffer_slice(&export->lines), err) !=
-	    STATUS_OK) {
-		export->is_unwritable = true;
-		return err->code;
+	while (frame_reply_next_entry(&reply->list, &entry)) {
+		entry.ttl_ms += entry.ttl_ms == 0 ? 0 : ahead_ms;
+		if (!export->is_rdb)
+			append_line(&export->lines, scan->database, &entry,
+			    entry.ttl_ms);
+		else if (export_rdb_append(&export->rdb, scan->database, &entry,
+			     &export->lines, err) != STATUS_OK)
+			return err->code;
 	}
+	if (flush_lines(export, err) != STATUS_OK)
+		return err->code;
 	export->progress.keys += reply->count;
-	export->progress.bytes += buffer_size(&export->lines);
 	progress_show(&export->progress);
 	return STATUS_OK;
 }
@@ -317,6 +338,10 @@ export_libraries(struct export *export, struct error *err)
 		export_note_hidden_libraries();
 	rest = buffer_slice(&list.bytes);
 	while (function_library_next(&rest, &library)) {
+		if (export->is_rdb) {
+			function_dump_add(lines, library.code);
+			continue;
+		}
 		buffer_append_byte(lines, '{');
 		value_json_append_text(
 		    lines, IMPORT_JSON_LIBRARY, library.name);
@@ -326,12 +351,7 @@ export_libraries(struct export *export, struct error *err)
 	}
 	function_libraries_deinit(&list);
 	node_libraries_deinit(&node);
-	if (status != STATUS_OK)
-		return status;
-	export->progress.bytes += buffer_size(lines);
-	status = write_lines(&export->target, buffer_slice(lines), err);
-	export->is_unwritable = status != STATUS_OK;
-	return status;
+	return status == STATUS_OK ? flush_lines(export, err) : status;
 }
 
 /* Goes on behind the key of the last line that is in the file. */
@@ -409,7 +429,10 @@ fail(const struct export *export, const struct error *err)
 {
 	enum exit_code code = kvctl_fail(err);
 
-	if (export->target.file != NULL && export->progress.keys > 0)
+	if (export->target.file != NULL && export->is_rdb) {
+		(void)unlink(export->target.part);
+		(void)unlink(export->target.gap_flag);
+	} else if (export->target.file != NULL && export->progress.keys > 0)
 		fprintf(stderr,
 		    "kvctl: the export is not complete; --continue resumes "
 		    "it\n");
@@ -433,7 +456,8 @@ finish(struct export *export, enum status status, struct error *err)
 		    export->forbidden_count, export->forbidden.text);
 	if (export->target.file != NULL) {
 		print_summary(export);
-		note_form(export->path);
+		if (!export->is_rdb)
+			note_form(export->path);
 	}
 	has_gap =
 	    export->target.file != NULL && unlink(export->target.gap_flag) == 0;
@@ -469,10 +493,44 @@ run(struct export *export)
 	if (status != STATUS_OK)
 		return kvctl_refuse(&err);
 	export->progress.started_ms = moment_ms();
+	if (export->is_rdb)
+		export_rdb_begin(&export->rdb, &export->lines);
 	status = export_libraries(export, &err);
 	if (status == STATUS_OK)
 		status = export_databases(export, &err);
+	if (status == STATUS_OK)
+		status = flush_lines(export, &err);
+	if (status == STATUS_OK && export->is_rdb) {
+		export_rdb_end(&export->rdb, &export->lines);
+		status = flush_lines(export, &err);
+	}
 	return finish(export, status, &err);
+}
+
+static enum exit_code
+choose_format(struct export *export)
+{
+	const struct kvctl *kvctl = export->kvctl;
+	const char *format = kvctl->arguments->options[OPTION_FORMAT];
+	const char *server = kvctl->arguments->options[OPTION_FOR];
+
+	export->is_rdb = format != NULL ? strcmp(format, "rdb") == 0
+					: path_ends_with(export->path, ".rdb");
+	if (format != NULL && !export->is_rdb && strcmp(format, "json") != 0)
+		return kvctl_misuse(kvctl, "--format takes json or rdb");
+	if (export->is_rdb && arguments_has(kvctl->arguments, OPTION_CONTINUE))
+		return kvctl_misuse(
+		    kvctl, "--continue cannot resume an RDB file");
+	if (server == NULL)
+		return EXIT_DONE;
+	if (strcmp(server, "redis") == 0)
+		export->rdb.dialect = RDB_FOR_REDIS;
+	else if (strcmp(server, "valkey") == 0)
+		export->rdb.dialect = RDB_FOR_VALKEY;
+	if (!export->is_rdb || export->rdb.dialect == RDB_FOR_BOTH)
+		return kvctl_misuse(kvctl,
+		    "--for takes redis or valkey, and is for an RDB file");
+	return EXIT_DONE;
 }
 
 enum exit_code
@@ -485,10 +543,14 @@ kvctl_export(const struct kvctl *kvctl)
 			 .count_max = PAGE_COUNT,
 			 .bytes_max = PAGE_BYTES},
 		.is_patient = true}};
+	static const enum option of_files[] = {
+	    OPTION_FORMAT, OPTION_FOR, OPTION_COUNT};
 	enum exit_code code;
 
-	if (redis_address_is_url(export.path))
-		return export_redis_run(kvctl);
+	if (redis_address_is_url(export.path)) {
+		code = kvctl_exclude(kvctl, of_files, "is for a file");
+		return code == EXIT_DONE ? export_redis_run(kvctl) : code;
+	}
 	if (arguments_has(kvctl->arguments, OPTION_FOLLOW) ||
 	    arguments_has(kvctl->arguments, OPTION_FROM_NOW) ||
 	    arguments_has(kvctl->arguments, OPTION_REPLACE) ||
@@ -497,7 +559,10 @@ kvctl_export(const struct kvctl *kvctl)
 		return kvctl_misuse(kvctl,
 		    "--follow, --from-now, --replace, --rate and --switch are "
 		    "for redis://HOST");
-	code = run(&export);
+	code = choose_format(&export);
+	if (code == EXIT_DONE)
+		code = run(&export);
+	export_rdb_deinit(&export.rdb);
 	file_close(export.target.file);
 	node_scan_deinit(&export.scan);
 	buffer_deinit(&export.lines);

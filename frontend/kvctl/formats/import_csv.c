@@ -1,15 +1,18 @@
 #include "frontend/kvctl/formats/import_csv.h"
 
+#include <strings.h>
+
 #include "common/base/text.h"
+#include "common/codec/append.h"
 #include "common/codec/json_text.h"
+#include "common/types/elements.h"
 #include "frontend/protocol/frame_request.h"
 
 /* Titles and empty lines that there may be above a header. */
 #define ROWS_ABOVE_MAX 10u
 
-#define NO_HEADER                                                            \
-	"the file is not JSON, Redis commands, or a table whose first line " \
-	"names the columns key and value"
+#define DELIMITERS ",;\t|"
+#define NAME_SHOWN_BYTES 40
 
 enum row {
 	ROW_TAKEN,
@@ -21,6 +24,7 @@ void
 import_csv_deinit(struct import_csv *csv)
 {
 	buffer_deinit(&csv->bytes);
+	buffer_deinit(&csv->names);
 	import_entry_deinit(&csv->entry);
 }
 
@@ -101,47 +105,172 @@ take_row(struct import_csv *csv, struct slice *text, char delimiter,
 	return ROW_CUT;
 }
 
-/* Whether the row names the columns that have to be there. */
+static bool
+picks_columns(const struct import_csv_options *options)
+{
+	return options->key_column != NULL || options->value_column != NULL ||
+	    options->is_hash;
+}
+
+static const char *
+key_name(const struct import_csv_options *options)
+{
+	return options->key_column != NULL ? options->key_column : "key";
+}
+
+static const char *
+value_name(const struct import_csv_options *options)
+{
+	return options->value_column != NULL ? options->value_column : "value";
+}
+
+static bool
+is_named(struct slice name, const char *wanted)
+{
+	return name.size == strlen(wanted) &&
+	    strncasecmp((const char *)name.data, wanted, name.size) == 0;
+}
+
+/* IMPORT_HASH stands for a field of the hash. */
+static enum import_field
+find_column(const struct import_csv_options *options, struct slice name)
+{
+	if (name.size == 0)
+		return options->columns != NULL || picks_columns(options)
+		    ? IMPORT_IGNORED
+		    : IMPORT_UNKNOWN;
+	if (!picks_columns(options))
+		return import_field_find(name);
+	if (is_named(name, key_name(options)))
+		return IMPORT_KEY;
+	if (!options->is_hash && is_named(name, value_name(options)))
+		return IMPORT_VALUE;
+	if (is_named(name, "ttl"))
+		return IMPORT_TTL;
+	return options->is_hash ? IMPORT_HASH : IMPORT_IGNORED;
+}
+
+/* Returns true if the row names the required columns. */
 static bool
 is_header(struct import_csv *csv)
 {
 	unsigned found = 0;
 
 	for (unsigned i = 0; i < csv->count; i++) {
-		csv->columns[i] = import_field_find(text_trim(csv->fields[i]));
+		csv->columns[i] =
+		    find_column(&csv->options, text_trim(csv->fields[i]));
 		found |= 1u << csv->columns[i];
 	}
 	return (found >> IMPORT_KEY & 1) != 0 &&
-	    (found >> IMPORT_VALUE & 1) != 0;
+	    (found >> (csv->options.is_hash ? IMPORT_HASH : IMPORT_VALUE) &
+		1) != 0;
 }
 
 static enum import_found
-set_columns(struct import_csv *csv, char delimiter, struct error *err)
+refuse_header(const struct import_csv *csv, struct error *err)
 {
-	csv->delimiter = delimiter;
+	const struct import_csv_options *options = &csv->options;
+	bool has_options = picks_columns(options) || options->columns != NULL;
+
+	error_set(err, STATUS_INVALID, "%s the columns %.40s and %.40s%s",
+	    options->columns != NULL ? "--columns must name"
+		: has_options        ? "no line at the top of the file names"
+			      : "the file is not JSON, Redis commands, or a "
+				"table whose first line names",
+	    key_name(options),
+	    options->is_hash ? "at least one other" : value_name(options),
+	    has_options ? "" : "; see --key-column and --columns");
+	return IMPORT_BROKEN;
+}
+
+static bool
+repeats_name(const struct import_csv *csv, unsigned column)
+{
+	for (unsigned i = 0; i < column; i++)
+		if (slice_equal(text_trim(csv->fields[i]),
+			text_trim(csv->fields[column])))
+			return true;
+	return false;
+}
+
+/* Keeps the columns that is_header() has found. */
+static enum import_found
+set_columns(struct import_csv *csv, struct error *err)
+{
 	csv->column_count = csv->count;
+	buffer_clear(&csv->names, SIZE_MAX);
+	if (csv->count == IMPORT_COLUMNS_MAX) {
+		error_set(err, STATUS_INVALID,
+		    "a table must have fewer than %u columns",
+		    IMPORT_COLUMNS_MAX);
+		return IMPORT_BROKEN;
+	}
 	for (unsigned i = 0; i < csv->count; i++) {
 		struct slice name = csv->fields[i];
+		enum import_field field = csv->columns[i];
+		int shown;
 
 		csv->trims |= i > 0 && name.size > 0 && name.data[0] == ' ';
-		if (csv->columns[i] != IMPORT_UNKNOWN ||
-		    text_trim(name).size == 0)
+		name = text_trim(name);
+		shown = (int)(name.size < NAME_SHOWN_BYTES ? name.size
+							   : NAME_SHOWN_BYTES);
+		sized_append(&csv->names, name);
+		if (field == IMPORT_UNKNOWN && name.size > 0)
+			error_set(err, STATUS_INVALID,
+			    "unknown column \"%.*s\"; the valid columns are "
+			    "key, "
+			    "value, ttl, deadline, deadline_ms and db. "
+			    "--key-column ignores others",
+			    shown, (const char *)name.data);
+		else if (picks_columns(&csv->options) &&
+		    field != IMPORT_IGNORED && repeats_name(csv, i))
+			error_set(err, STATUS_INVALID,
+			    "two columns have the name \"%.*s\"", shown,
+			    (const char *)name.data);
+		else
 			continue;
-		error_set(err, STATUS_INVALID,
-		    "unknown column \"%.*s\"; the valid columns are key, "
-		    "value, ttl, deadline, deadline_ms and db",
-		    (int)(name.size < 40 ? name.size : 40),
-		    (const char *)name.data);
 		return IMPORT_BROKEN;
 	}
 	return IMPORT_NOTHING;
+}
+
+/* Takes the header from the options, and the delimiter from the first row. */
+static enum import_found
+name_columns(
+    struct import_csv *csv, const struct import_text *text, struct error *err)
+{
+	struct slice names = slice_of_string(csv->options.columns);
+	bool has_more = true;
+
+	for (csv->count = 0; has_more && csv->count < IMPORT_COLUMNS_MAX;)
+		has_more = text_cut(&names, ',', &csv->fields[csv->count++]);
+	if (!is_header(csv))
+		return refuse_header(csv, err);
+	if (set_columns(csv, err) == IMPORT_BROKEN)
+		return IMPORT_BROKEN;
+	csv->trims = false;
+	for (const char *at = DELIMITERS; *at != '\0'; at++) {
+		struct slice rest = text->rest;
+		enum row row = take_row(csv, &rest, *at, err);
+
+		if (row == ROW_CUT && !text->is_whole)
+			return IMPORT_MORE;
+		if (row == ROW_TAKEN && csv->count == csv->column_count) {
+			csv->delimiter = *at;
+			return IMPORT_NOTHING;
+		}
+	}
+	error_set(err, STATUS_INVALID,
+	    "the first line does not have the %u columns of --columns",
+	    csv->column_count);
+	return IMPORT_BROKEN;
 }
 
 /* Takes the header, or a line above it. */
 static enum import_found
 take_header(struct import_csv *csv, struct import_text *text, struct error *err)
 {
-	static const char delimiters[] = ",;\t|";
+	static const char delimiters[] = DELIMITERS;
 	struct slice rest = text->rest;
 	enum row row = ROW_TAKEN;
 	bool is_cut = false;
@@ -152,17 +281,52 @@ take_header(struct import_csv *csv, struct import_text *text, struct error *err)
 		is_cut |= row == ROW_CUT;
 		if (row == ROW_TAKEN && is_header(csv)) {
 			text->rest = rest;
-			return set_columns(csv, delimiters[i], err);
+			csv->delimiter = delimiters[i];
+			return set_columns(csv, err);
 		}
 	}
 	if (is_cut && !text->is_whole)
 		return IMPORT_MORE;
-	if (row == ROW_CUT || ++csv->rows_above > ROWS_ABOVE_MAX) {
-		error_set(err, STATUS_INVALID, NO_HEADER);
-		return IMPORT_BROKEN;
-	}
+	if (row == ROW_CUT || ++csv->rows_above > ROWS_ABOVE_MAX)
+		return refuse_header(csv, err);
 	text->rest = rest;
 	return IMPORT_NOTHING;
+}
+
+/* Returns true for 86.400 or 1,500: a fraction, or thousands? */
+static bool
+is_ambiguous(struct slice text)
+{
+	if (text.size < 5 || text.size > 7 || text.data[0] == '0')
+		return false;
+	for (size_t i = 0; i < text.size; i++)
+		if (i == text.size - 4
+			? text.data[i] != '.' && text.data[i] != ','
+			: !isdigit(text.data[i]))
+			return false;
+	return true;
+}
+
+/* Sets the value to the hash of the row's fields. */
+static enum status
+make_hash(struct import_csv *csv, struct frame_request *out, struct error *err)
+{
+	struct buffer *mutation = &csv->entry.value;
+	struct slice names = buffer_slice(&csv->names);
+	struct slice name;
+
+	if (csv->count < csv->column_count)
+		return error_set(err, STATUS_INVALID,
+		    "the line has %u fields, and the table has %u columns",
+		    csv->count, csv->column_count);
+	buffer_clear(mutation, SIZE_MAX);
+	elements_begin_value(mutation, VALUE_HASH, false);
+	for (unsigned i = 0; sized_take(&names, &name); i++)
+		if (csv->columns[i] == IMPORT_HASH)
+			elements_add(mutation, name, csv->fields[i]);
+	out->opcode = FRAME_OPCODE_ELEMENTS;
+	out->value = buffer_slice(mutation);
+	return import_check(out, err);
 }
 
 /* Makes an entry of the row's fields. */
@@ -187,17 +351,26 @@ read_row(struct import_csv *csv, struct frame_request *out, struct error *err)
 		has_value |= field == IMPORT_VALUE;
 		if (!is_bytes)
 			text = text_trim(text);
-		if (!is_bytes && text.size == 0)
+		if (field == IMPORT_HASH || field == IMPORT_IGNORED ||
+		    (!is_bytes && text.size == 0))
 			continue;
 		if (field == IMPORT_UNKNOWN)
 			return error_set(err, STATUS_INVALID,
 			    "the line has more fields than the header; quote a "
 			    "value that contains \"%c\"",
 			    csv->delimiter);
+		if (!is_bytes && is_ambiguous(text))
+			return error_set(err, STATUS_INVALID,
+			    "the %s %.*s is ambiguous; write it without a "
+			    "thousands separator, or with a unit such as ms",
+			    import_field_name(field), (int)text.size,
+			    (const char *)text.data);
 		if (import_entry_set(&csv->entry, field, text, out, err) !=
 		    STATUS_OK)
 			return err->code;
 	}
+	if (csv->options.is_hash)
+		return make_hash(csv, out, err);
 	return has_value
 	    ? import_check(out, err)
 	    : error_set(err, STATUS_INVALID, "the line has no value");
@@ -208,8 +381,7 @@ import_csv_end(const struct import_csv *csv, struct error *err)
 {
 	if (csv->delimiter != 0 || csv->rows_above == 0)
 		return IMPORT_NOTHING;
-	error_set(err, STATUS_INVALID, NO_HEADER);
-	return IMPORT_BROKEN;
+	return refuse_header(csv, err);
 }
 
 enum import_found
@@ -220,8 +392,14 @@ import_csv_next(struct import_csv *csv, struct import_text *text,
 
 	if (text->rest.size == 0)
 		return IMPORT_MORE;
-	if (csv->delimiter == 0)
+	if (csv->delimiter == 0 && csv->options.columns == NULL)
 		return take_header(csv, text, err);
+	if (csv->delimiter == 0) {
+		enum import_found found = name_columns(csv, text, err);
+
+		if (found != IMPORT_NOTHING)
+			return found;
+	}
 	row = take_row(csv, &text->rest, csv->delimiter, err);
 	if (row == ROW_CUT && !text->is_whole)
 		return IMPORT_MORE;

@@ -4,6 +4,7 @@
  * A header names the columns: key and value; ttl, deadline, deadline_ms and db
  * if there are such. They are parted by commas, semicolons, tabs or bars;
  * fields may stand in quotes. What stands above the header is passed over.
+ * Options name other columns, or those of a file without a header.
  */
 #ifndef FRONTEND_KVCTL_FORMATS_IMPORT_CSV_H
 #define FRONTEND_KVCTL_FORMATS_IMPORT_CSV_H
@@ -11,11 +12,24 @@
 #include "common/base/buffer.h"
 #include "frontend/kvctl/formats/import_item.h"
 
-#define IMPORT_COLUMNS_MAX 64u
+#define IMPORT_COLUMNS_MAX 1024u
 
-/* Zeroed but for the time: at the beginning. */
+/*
+ * All may be zero; the strings are borrowed. With one of the last three, ttl is
+ * the only other column that has a meaning.
+ */
+struct import_csv_options {
+	const char *columns; /* "key,value,,ttl": the file has no header */
+	const char *key_column;
+	const char *value_column;
+	bool is_hash; /* the other columns are the fields of a hash */
+};
+
+/* Zeroed but for the time and the options: at the beginning. */
 struct import_csv {
 	struct import_entry entry;
+	struct import_csv_options options;
+	struct buffer names; /* of the columns, by sized_append() */
 	char delimiter; /* 0: the header is still to come */
 	bool trims; /* blanks beside a delimiter are no part of a field */
 	unsigned rows_above; /* the header */

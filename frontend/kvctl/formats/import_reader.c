@@ -126,6 +126,13 @@ import_reader_set_filter(
 }
 
 void
+import_reader_set_columns(
+    struct import_reader *reader, const struct import_csv_options *options)
+{
+	reader->csv.options = *options;
+}
+
+void
 import_reader_close(struct import_reader *reader)
 {
 	if (reader == NULL)

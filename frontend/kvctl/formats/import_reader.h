@@ -14,6 +14,7 @@
 #define IMPORT_ENTRY_BYTES_MAX (160u << 20)
 
 struct import_contents;
+struct import_csv_options;
 struct import_filter;
 struct import_reader;
 
@@ -40,6 +41,10 @@ import_reader_open(const char *path, enum import_form form, uint64_t now_ms,
 /* Borrows the filter for an RDB file (import_rdb.h). Call before reading. */
 void import_reader_set_filter(
     struct import_reader *reader, const struct import_filter *filter);
+
+/* Call before reading. */
+void import_reader_set_columns(
+    struct import_reader *reader, const struct import_csv_options *options);
 
 /* NULL is allowed. */
 void import_reader_close(struct import_reader *reader);

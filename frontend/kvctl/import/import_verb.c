@@ -19,6 +19,9 @@
 
 #define ERRORS_MAX_DEFAULT 10
 
+static const enum option csv_options[] = {OPTION_COLUMNS, OPTION_KEY_COLUMN,
+    OPTION_VALUE_COLUMN, OPTION_AS_HASH, OPTION_COUNT};
+
 /* Both words mean the same. */
 static bool
 is_trial(const struct arguments *arguments)
@@ -45,6 +48,15 @@ take_options(const struct arguments *arguments, struct import_options *import)
 		return kvctl_say(EXIT_MISUSED,
 		    "--format takes " IMPORT_FORM_WORDS ", not %s",
 		    options[OPTION_FORMAT]);
+	import->csv = (struct import_csv_options){options[OPTION_COLUMNS],
+	    options[OPTION_KEY_COLUMN], options[OPTION_VALUE_COLUMN],
+	    arguments_has(arguments, OPTION_AS_HASH)};
+	if (import->csv.is_hash && import->csv.value_column != NULL)
+		return kvctl_say(EXIT_MISUSED,
+		    "--as-hash stores all columns; omit --value-column");
+	for (size_t i = 0; csv_options[i] != OPTION_COUNT; i++)
+		if (arguments_has(arguments, csv_options[i]))
+			import->form = IMPORT_FORM_CSV;
 	import->is_trial = is_trial(arguments);
 	import->only_absent = arguments_has(arguments, OPTION_IF_ABSENT);
 	import->goes_on = arguments_has(arguments, OPTION_CONTINUE);
@@ -239,6 +251,10 @@ kvctl_import(const struct kvctl *kvctl)
 	if (kvctl->word_count > 0)
 		options.path = kvctl->words[0];
 	is_url = redis_address_is_url(options.path);
+	if ((is_url || import_aof_is(kvctl, options.path) ||
+		import_rdb_is(options.path)) &&
+	    kvctl_exclude(kvctl, csv_options, "is for a CSV file") != EXIT_DONE)
+		return EXIT_MISUSED;
 	if (is_url && !arguments_has(kvctl->arguments, OPTION_SCAN))
 		return kvctl_import_redis(kvctl, options.path);
 	code = kvctl_exclude(kvctl, live,

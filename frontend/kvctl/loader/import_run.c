@@ -520,6 +520,7 @@ run(struct import *import)
 	    .context = options,
 	    .is_keys_only = kvctl_has_key_range(options->kvctl)};
 	import_reader_set_filter(import->reader, &import->filter);
+	import_reader_set_columns(import->reader, &options->csv);
 	if (!options->is_trial)
 		code = open_node(import);
 	if (code != EXIT_DONE)

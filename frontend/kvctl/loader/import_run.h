@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "common/base/slice.h"
+#include "frontend/kvctl/formats/import_csv.h"
 #include "frontend/kvctl/formats/import_reader.h"
 #include "frontend/kvctl/cli/kvctl.h"
 
@@ -27,6 +28,7 @@ struct import_options {
 	const struct kvctl *kvctl;
 	const char *path; /* "-" is standard input */
 	enum import_form form;
+	struct import_csv_options csv;
 	uint64_t
 	    errors_max; /* so many wrong entries do not end it, nor a trial */
 	bool is_trial; /* nothing is written */

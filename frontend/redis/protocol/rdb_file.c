@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/codec/append.h"
 #include "common/codec/decimal.h"
 #include "common/codec/integer.h"
 #include "frontend/redis/protocol/rdb_types.h"
@@ -348,4 +349,30 @@ rdb_file_next(struct rdb_file *file, struct error *err)
 	}
 	(void)rdb_file_fail(file, err);
 	return RDB_WRONG;
+}
+
+void
+rdb_file_append_database(struct buffer *out, unsigned database)
+{
+	buffer_append_byte(out, OPCODE_DATABASE);
+	rdb_append_size(out, database);
+}
+
+void
+rdb_file_append_key(struct buffer *out, struct slice key, uint64_t deadline_ms,
+    struct slice value)
+{
+	if (deadline_ms != 0) {
+		buffer_append_byte(out, OPCODE_DEADLINE_MS);
+		u64_append(out, deadline_ms);
+	}
+	buffer_append_byte(out, value.data[0]);
+	rdb_append_bytes(out, key);
+	buffer_append(out, value.data + 1, value.size - 1);
+}
+
+void
+rdb_file_append_end(struct buffer *out)
+{
+	buffer_append_byte(out, OPCODE_END);
 }

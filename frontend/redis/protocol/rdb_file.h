@@ -75,4 +75,15 @@ enum status rdb_file_fail(const struct rdb_file *file, struct error *err);
 /* How many bytes of the file were taken. */
 uint64_t rdb_file_offset(const struct rdb_file *file);
 
+/* -- Writing: the parts that follow the magic and the version -- */
+
+void rdb_file_append_database(struct buffer *out, unsigned database);
+
+/* `value` is a DUMP payload without its footer. A deadline of 0 is none. */
+void rdb_file_append_key(struct buffer *out, struct slice key,
+    uint64_t deadline_ms, struct slice value);
+
+/* Appends the last opcode. The checksum must follow, or 0 for none. */
+void rdb_file_append_end(struct buffer *out);
+
 #endif
