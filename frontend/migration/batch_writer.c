@@ -15,7 +15,7 @@
 
 /* A transaction of 64 MiB may take some time. */
 #define ANSWER_MS 60000
-/* So much is sent before replies are taken in. */
+/* Bytes that are sent before replies are received. */
 #define PART_BYTES (1u << 20)
 
 struct batch_writer {
@@ -58,7 +58,7 @@ batch_writer_close(struct batch_writer *writer)
 	mem_free(writer);
 }
 
-/* What a node says that will take the same later, or another one of them. */
+/* Returns true for an error after which a retry may succeed. */
 static bool
 is_passing(struct slice text)
 {
@@ -221,8 +221,9 @@ batch_writer_request(struct batch_writer *writer, const struct slice *words,
 /* -- One transaction -- */
 
 /*
- * Queues what writes the mark; returns how many commands that are. It is copied
- * to where it belongs, since no SELECT may stand beside some of the others.
+ * Queues the commands that write the mark, and returns their number. The mark
+ * is copied to its database, because some commands cannot share a transaction
+ * with SELECT.
  */
 static uint32_t
 send_mark(struct batch_writer *writer, int database)
@@ -300,7 +301,7 @@ take_queued(struct batch_writer *writer, uint32_t count,
 	return STATUS_OK;
 }
 
-/* What has become of it; *is_done is false if the mark had changed. */
+/* Receives the reply to EXEC. *is_done is false if the mark had changed. */
 static enum status
 take_outcome(struct batch_writer *writer, struct refusal *refusal,
     bool *is_done, struct error *err)
@@ -331,7 +332,7 @@ take_outcome(struct batch_writer *writer, struct refusal *refusal,
 	    : STATUS_OK;
 }
 
-/* Runs it, with so many replies due before; see take_outcome(). */
+/* Runs the transaction. `due` replies precede its own. */
 static enum status
 run(struct batch_writer *writer, const struct marked_commands *commands,
     int due, struct refusal *refusal, bool *is_done, struct error *err)

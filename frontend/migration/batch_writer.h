@@ -40,9 +40,8 @@ batch_writer_create(const struct batch_writer_options *options);
 void batch_writer_close(struct batch_writer *writer);
 
 /*
- * Reads the mark, before anything is written. It is written anew, so that
- * nothing holds any more that somebody has sent before and did not live to see
- * done.
+ * Reads the mark; call it before any write. It also rewrites the mark, which
+ * aborts any transaction that a killed process left in flight.
  */
 enum status batch_writer_take_mark(
     struct batch_writer *writer, struct error *err) MUST_CHECK;
@@ -50,7 +49,7 @@ enum status batch_writer_take_mark(
 /* The mark that the node has: it changes with each write, until it closes. */
 const struct import_mark *batch_writer_last(const struct batch_writer *writer);
 
-/* Commands, as they are sent, and the mark behind them. */
+/* Encoded commands, and the mark after them. */
 struct marked_commands {
 	struct slice bytes;
 	uint32_t count;

@@ -32,7 +32,10 @@ struct change_set {
 	uint32_t key_count;
 	struct changed_range *ranges;
 	uint32_t range_count;
-	/* Somebody goes over the first of them: the same ones count anew. */
+	/*
+	 * The number of ranges whose sweep has begun. A repeated one is added
+	 * again.
+	 */
 	uint32_t range_begun;
 	/* The rest is its own. */
 	struct name_table names; /* of the keys, by databases */
@@ -47,8 +50,8 @@ void
 change_set_add_range(struct change_set *set, const struct changed_range *range);
 
 /*
- * Has keys of one database stand together, as they stand in the store. No other
- * is added until the set is cleared.
+ * Sorts the keys by database, in the order of the store. No key may be added
+ * until the set is cleared.
  */
 void change_set_sort(struct change_set *set);
 

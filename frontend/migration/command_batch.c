@@ -9,7 +9,7 @@
 #include "frontend/redis/protocol/resp_parser.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
-/* So much is kept for the next commands. */
+/* The memory that is kept for the next commands. */
 #define BYTES_KEPT (2u << 20)
 
 void

@@ -12,7 +12,7 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 
-/* Behind so many commands; what the source has done up to there. */
+/* A point between two commands, and the source's state there. */
 struct batch_cut {
 	size_t bytes;
 	uint32_t commands;
@@ -42,7 +42,7 @@ void command_batch_add(
 void
 command_batch_cut(struct command_batch *batch, const struct batch_cut *place);
 
-/* Drops what stands before the cut with this index. */
+/* Drops the commands before the cut with this index. */
 void command_batch_drop(struct command_batch *batch, uint32_t cut);
 
 /* The commands up to a cut, as they are sent. */

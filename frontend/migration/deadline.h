@@ -1,10 +1,10 @@
 /*
- * deadline - when imported keys end, as long as the source decides that.
+ * deadline - the expiry of imported keys, while the source decides it.
  *
- * A source may prolong a key in its last moment, and deletes it by a command
- * when it has ended. So a node must not hide it before: until the switch it has
- * deadlines that are later by DEADLINE_HOLD_MS. No real one is as late, which
- * tells the ones from the others wherever they are found.
+ * A source may extend a key's TTL at the last moment, and replicates its expiry
+ * as a DEL. So the node must not expire the key earlier. Until the cutover it
+ * "holds" deadlines: it stores them DEADLINE_HOLD_MS later. No real deadline is
+ * that late, so a held one is always recognized.
  *
  * The deadlines of hash fields are held by FIELD_HOLD_MS. They have no horizon,
  * and are all held until the import ends. That keeps their order, which the

@@ -57,7 +57,7 @@ export_place_encode(const struct export_place *place, struct buffer *out)
 	buffer_append_slice(out, buffer_slice(&place->key));
 }
 
-/* Takes what stands in front of the next blank. */
+/* Consumes the text up to the next space. */
 static bool
 take_word(struct slice *text, struct slice *word)
 {
@@ -172,7 +172,7 @@ export_place_miss(
 	memcpy(place->feed, now.feed, sizeof(place->feed));
 	snprintf(place->store, sizeof(place->store), "%s", store);
 	if (since > 0 && place->since != EXPORT_NOT) {
-		/* This round goes on, as most of it may be done. */
+		/* Continue this round, because most of it may be done. */
 		if (since < place->again)
 			place->again = since;
 		return;

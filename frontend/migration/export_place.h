@@ -60,10 +60,10 @@ void export_place_encode(const struct export_place *place, struct buffer *out);
 /* Of an initialized place; false: the text is none of a place. */
 bool export_place_decode(struct slice text, struct export_place *place);
 
-/* That of the last change that was told; 0: it is not known. */
+/* Returns the sequence of the last change received, or 0 if it is unknown. */
 uint64_t export_place_sequence(const struct export_place *place);
 
-/* The next change is told behind `feed`. Too long a text is cut. */
+/* Sets the watch cursor. A cursor that is too long is truncated. */
 void export_place_move(struct export_place *place, struct slice feed);
 
 /*

@@ -5,7 +5,7 @@
 #include "common/base/word.h"
 #include "common/codec/decimal.h"
 
-/* Where the keys stand whose places are fixed, as COMMAND tells it. */
+/* The fixed positions of keys, as COMMAND reports them. */
 static const struct row {
 	const char *name;
 	int first; /* 0: there are none */
@@ -18,10 +18,10 @@ static const struct row {
 #include "frontend/redis/table/redis_commands.def"
 };
 
-/* Others stand behind their number in the third word ... */
+/* In these commands, further keys follow their count in the third word ... */
 static const char *const counting[] = {
     "zunionstore", "zinterstore", "zdiffstore", "eval", "evalsha", NULL};
-/* ... or behind the word STORE or STOREDIST. */
+/* ... and in these they follow STORE or STOREDIST. */
 static const char *const storing[] = {
     "sort", "georadius", "georadiusbymember", NULL};
 

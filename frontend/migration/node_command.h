@@ -24,7 +24,7 @@ struct import_scope {
 struct stream_command {
 	const struct slice *words;
 	size_t count;
-	uint64_t position; /* behind it */
+	uint64_t position; /* the offset after the command */
 	uint64_t received_ms; /* from when its times to live count */
 };
 

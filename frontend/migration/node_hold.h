@@ -21,7 +21,7 @@ struct node_hold {
 	struct redis_client **clients; /* one for each endpoint */
 };
 
-/* From now on for so long; any failure: for that long at most. */
+/* Pauses writes for `ms`. After a failure they may be paused for up to `ms`. */
 enum status node_hold_begin(
     struct node_hold *hold, uint64_t ms, struct error *err) MUST_CHECK;
 

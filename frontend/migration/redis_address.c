@@ -35,7 +35,7 @@ take_part(struct slice part, struct buffer *out, struct error *err)
 	return STATUS_OK;
 }
 
-/* What stands in front of the "@": as redis-cli has it, a password alone. */
+/* Parses the part before "@". As in redis-cli, a single word is a password. */
 static enum status
 take_login(struct slice login, struct redis_address *address, struct error *err)
 {

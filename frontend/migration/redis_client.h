@@ -72,10 +72,10 @@ redis_client_await(struct redis_client *client, uint64_t deadline_ns,
 
 /* -- For what is no reply: what comes behind PSYNC. -- */
 
-/* What has come and was not taken; borrowed. */
+/* Returns the input that is not consumed yet, borrowed. */
 struct slice redis_client_input(const struct redis_client *client);
 
-/* Takes so many bytes of it. */
+/* Consumes `size` bytes of that input. */
 void redis_client_take(struct redis_client *client, size_t size);
 
 /*

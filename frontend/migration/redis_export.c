@@ -176,8 +176,8 @@ redis_export_take(struct redis_export *export, const struct frame_event *event,
 }
 
 /*
- * Takes what the node has told by now, or by then. Who has too much to remember
- * reads no more, and is told of a gap later, which costs less.
+ * Receives the node's events, waiting up to `wait_ms`. An export with too many
+ * pending keys stops reading; it later gets a gap, which costs less.
  */
 static enum status
 take_events(struct redis_export *export, uint64_t wait_ms, struct error *err)
@@ -202,7 +202,7 @@ take_events(struct redis_export *export, uint64_t wait_ms, struct error *err)
 			return status;
 		if (redis_export_take(export, &event, err) != STATUS_OK)
 			return err->code;
-		/* What comes behind it is taken only if it is there. */
+		/* Do not wait for further events. */
 		deadline_ns = 0;
 	}
 	return STATUS_OK;
@@ -264,7 +264,7 @@ put_value(struct redis_export *export, const struct changed_key *key,
 	export->figures.bytes += entry->value.size;
 }
 
-/* So much is to be sent in a second: it may have to wait. */
+/* Counts bytes towards the rate limit, and may sleep. */
 static void
 count_bytes(struct redis_export *export, uint64_t bytes)
 {

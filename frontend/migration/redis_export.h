@@ -29,7 +29,7 @@ struct redis_address;
 struct redis_export;
 struct redis_refusal;
 
-/* Where the Redis has its place; with a prefix, that stands behind it. */
+/* The key of the export's position in the Redis. A prefix is appended to it. */
 #define EXPORT_KEY "kvctl:export"
 
 /* What an export does that finds no place there. */
@@ -48,7 +48,7 @@ struct redis_export_options {
 	struct slice prefix; /* of the keys; empty: all */
 	uint64_t bytes_per_s; /* 0: as many as can be */
 	enum redis_export_start start;
-	/* Tells of a value that the Redis cannot have. */
+	/* Called for each value that the Redis cannot store. */
 	void (*on_refused)(void *context, const struct redis_refusal *refusal);
 	void *context;
 };
@@ -65,7 +65,7 @@ struct redis_export_figures {
 	uint64_t deleted;
 	uint64_t bytes; /* of values */
 	uint64_t refused; /* values */
-	/* What was known so long ago is there; all, unless it copies. */
+	/* The lag. It does not cover a copy in progress. */
 	uint64_t behind_ms;
 	bool is_copying; /* all keys are gone over */
 	bool lacks_libraries; /* the node refuses to list its functions */

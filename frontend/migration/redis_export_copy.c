@@ -52,7 +52,7 @@ redis_export_look(
 	return STATUS_OK;
 }
 
-/* Goes on with the next database, or ends, if that was the last one. */
+/* Moves to the next database, or ends the round after the last one. */
 static void
 end_database(struct redis_export *export, bool is_last)
 {

@@ -15,7 +15,7 @@
 #include "frontend/migration/redis_export_groups.h"
 #include "frontend/migration/redis_export_private.h"
 
-/* So many elements of any size are one reply of the node. */
+/* The number of elements of any size that fit in one reply of the node. */
 #define PART_ELEMENTS 60
 #define STEP_PARTS 100
 
@@ -138,7 +138,7 @@ put_entries(struct redis_export *export, const struct redis_reply *entries)
 		const struct redis_reply *id = redis_reply_first(entry);
 
 		put_elements(export, id, redis_reply_next(id));
-		/* The next part begins behind this one. */
+		/* The next part begins after this entry. */
 		snprintf(large->cursor, sizeof(large->cursor), "(%.*s",
 		    (int)id->text.size, (const char *)id->text.data);
 		entry = redis_reply_next(entry);
@@ -338,7 +338,7 @@ redis_export_large_step(struct redis_export *export, struct error *err)
 	struct export_large *large = &export->large;
 	enum status status = copy_parts(export, err);
 
-	/* Another value has come in its place, of which is told, too. */
+	/* The value was replaced, which causes an event of its own. */
 	if (status == STATUS_INVALID && strstr(err->text, "WRONGTYPE") != NULL)
 		large->is_read = true;
 	else if (status != STATUS_OK)

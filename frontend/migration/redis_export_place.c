@@ -9,7 +9,7 @@
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 
-/* Learns of which store the sequences are that the node tells. */
+/* Reads the identity of the store to which the node's sequences belong. */
 enum status
 redis_export_learn_store(struct redis_export *export, struct error *err)
 {
@@ -30,8 +30,8 @@ redis_export_learn_store(struct redis_export *export, struct error *err)
 }
 
 /*
- * Where nothing changes it is looked whether the target still has what it had:
- * it may have started anew, with what it last saved.
+ * While idle, also checks that the target still has the position: it may have
+ * restarted from an older snapshot.
  */
 enum status
 redis_export_save(struct redis_export *export, struct error *err)
@@ -126,7 +126,10 @@ refuse_circle(struct redis_export *export, struct error *err)
 		request.database = (uint8_t) export->options.database;
 	if (failover_call(&export->read_from, &request, &reply, err) !=
 	    STATUS_OK)
-		/* Who exports his own keys may not look, and imports none. */
+		/*
+		 * A user who is restricted to a prefix cannot see marks, and
+		 * runs no import.
+		 */
 		return reply.failure.status == FRAME_STATUS_FORBIDDEN
 		    ? STATUS_OK
 		    : err->code;
@@ -167,7 +170,7 @@ choose_start(struct redis_export *export, struct error *err)
 	return STATUS_OK;
 }
 
-/* Connects both sides, and goes on from the place that the target has. */
+/* Connects both sides, and resumes from the position in the target. */
 enum status
 redis_export_begin(struct redis_export *export, struct error *err)
 {

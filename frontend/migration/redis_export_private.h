@@ -51,8 +51,8 @@ struct export_libraries {
 /* What changes meanwhile is joined, and sent behind what is being sent. */
 struct redis_export {
 	struct redis_export_options options;
-	struct failover told_by; /* the node that tells what changes ... */
-	struct failover read_from; /* ... and that which says what keys have */
+	struct failover told_by; /* the node that sends the events ... */
+	struct failover read_from; /* ... and the one that is read */
 	struct redis_target *target; /* NULL: it has to begin */
 	struct buffer place_key;
 	struct buffer saved; /* what that has */
@@ -84,7 +84,7 @@ struct redis_export {
 	uint64_t evicted_before; /* by the target, when the export began */
 };
 
-/* What a database of the node is at the target. */
+/* Returns the target's number for a database of the node. */
 static inline unsigned
 redis_export_database(const struct redis_export *export, unsigned database)
 {
@@ -100,7 +100,9 @@ redis_export_has(const struct redis_export *export, unsigned database)
 	    export->options.database == (int)database;
 }
 
-/* How far an import or an export is stands in keys, too. */
+/*
+ * Returns false for the keys that hold the position of an import or an export.
+ */
 static inline bool
 redis_export_is_data(struct slice key)
 {
@@ -110,7 +112,7 @@ redis_export_is_data(struct slice key)
 
 /* -- redis_export.c -- */
 
-/* Notes what an event tells. */
+/* Records the change that an event reports. */
 enum status redis_export_take(struct redis_export *export,
     const struct frame_event *event, struct error *err) MUST_CHECK;
 
@@ -147,11 +149,11 @@ void redis_export_large_end(struct export_large *large);
 
 /* -- redis_export_place.c -- */
 
-/* Learns of which store the sequences are that the node tells. */
+/* Reads the identity of the store to which the node's sequences belong. */
 enum status redis_export_learn_store(
     struct redis_export *export, struct error *err) MUST_CHECK;
 
-/* Connects both sides, and goes on from the place that the target has. */
+/* Connects both sides, and resumes from the position in the target. */
 enum status
 redis_export_begin(struct redis_export *export, struct error *err) MUST_CHECK;
 

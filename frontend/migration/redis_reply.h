@@ -81,9 +81,8 @@ struct redis_reply_reader {
 };
 
 /*
- * Reads the reply at the front of `bytes`, which are those of the last call
- * and maybe more, or after a reply those behind it. *out is NULL until all of
- * it has come; else `*size` bytes of it can go with the next call.
+ * Parses the reply at the start of `bytes`. Pass the same bytes and more until
+ * *out is not NULL. Then drop `*size` bytes before the next call.
  */
 enum status
 redis_reply_read(struct redis_reply_reader *reader, struct slice bytes,

@@ -198,8 +198,8 @@ check_server(
 }
 
 /*
- * Connects, to the same server as before: another one, or one that has started
- * anew, has other cursors.
+ * Connects, and fails if the server has changed or restarted, because its
+ * cursors are then different.
  */
 static enum status
 connect_server(struct scan *scan, struct error *err)
@@ -305,7 +305,7 @@ copy_databases(struct scan *scan, struct error *err)
 		return error_set(err, STATUS_INVALID,
 		    "the source has keys in databases above 255; name the "
 		    "database to copy, as in redis://host:6379/0");
-	/* Some servers report no keys until they are told to count them. */
+	/* Kvrocks reports no keys until DBSIZE SCAN has counted them. */
 	for (unsigned i = 0; i < 256; i++)
 		if ((i == 0 || redis_databases_has(&databases, i)) &&
 		    copy_database(scan, i, err) != STATUS_OK)

@@ -115,7 +115,7 @@ redis_server_is_in_cluster(
 	    redis_server_tell(client, "cluster", "cluster_enabled", text, err);
 
 	*out = text[0] == '1';
-	/* What is no Redis Cluster need not know of one. */
+	/* A server without cluster support may lack the field. */
 	return status == STATUS_INVALID ? STATUS_OK : status;
 }
 

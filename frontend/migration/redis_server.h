@@ -29,11 +29,11 @@ redis_server_refuse(struct slice text, struct error *err) MUST_CHECK;
 enum status redis_server_receive(struct redis_client *client,
     const struct redis_reply **out, struct error *err) MUST_CHECK;
 
-/* The same for so many replies, of which nothing is needed. */
+/* Receives and discards `count` replies, and fails at an error. */
 enum status redis_server_expect(
     struct redis_client *client, unsigned count, struct error *err) MUST_CHECK;
 
-/* What stands behind a name in a reply to INFO; empty: it is not there. */
+/* Returns the value of a field in a reply to INFO, or an empty slice. */
 struct slice redis_info_find(struct slice text, const char *name);
 
 /* Returns true if the field of a reply to INFO has this value. */

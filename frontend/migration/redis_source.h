@@ -90,8 +90,8 @@ enum status redis_source_commands(struct redis_source *source,
     struct error *err) MUST_CHECK;
 
 /*
- * Has writes wait for so long from now on: Redis 6.2 and later. VERSION: it
- * cannot do that.
+ * Pauses writes for `ms`. Returns VERSION if the source cannot, as before Redis
+ * 6.2.
  */
 enum status redis_source_hold(
     struct redis_source *source, uint64_t ms, struct error *err) MUST_CHECK;

@@ -19,7 +19,7 @@
 #include "frontend/redis/protocol/resp_dump.h"
 #include "frontend/redis/protocol/type_rdb.h"
 
-/* So many bytes are worth a system call. */
+/* The queued bytes that are worth a system call. */
 #define PUSH_BYTES (256u << 10)
 
 /* The first release whose RESTORE takes a deadline. */
@@ -40,7 +40,7 @@ struct redis_target {
 	struct buffer mark_key;
 	struct buffer mark; /* what it is to have; empty: it is not there */
 	bool is_guarded; /* by the mark: it was written */
-	/* What waits for a reply in the transaction. */
+	/* The commands of the transaction that await a reply. */
 	struct awaited {
 		unsigned database;
 		struct slice key; /* empty: it is no write of one */
@@ -338,7 +338,7 @@ is_of_value(struct slice text)
 	    slice_starts_with(text, slice_of_string("ERR DUMP payload"));
 }
 
-/* Has the next transaction hold only if nobody writes the mark before. */
+/* Makes the next transaction fail if another client writes the mark first. */
 static void
 send_watch(struct redis_target *target)
 {

@@ -107,8 +107,8 @@ enum status redis_target_read_mark(struct redis_target *target,
     struct buffer *out, bool *found, struct error *err) MUST_CHECK;
 
 /*
- * Writes the mark, or with an empty text removes it. The first time that is
- * done whoever has written it, and has to be before any other write.
+ * Writes the mark, or removes it if the text is empty. The first call replaces
+ * any mark, and must precede all other writes.
  */
 enum status redis_target_write_mark(struct redis_target *target,
     struct slice text, struct error *err) MUST_CHECK;

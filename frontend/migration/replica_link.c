@@ -20,7 +20,7 @@
 #include "frontend/migration/spool_piece.h"
 
 #define ANSWER_MS 10000
-/* Sources ping every 10 s, unless they are told otherwise. */
+/* By default a source pings every 10 s. */
 #define SILENCE_MS 60000
 /* So often a link looks whether it is to stop. */
 #define TURN_MS 100
@@ -229,7 +229,7 @@ acknowledge(struct replica_link *link, uint64_t position)
 /*
  * SHUTDOWN pauses writes, sends REPLCONF GETACK, and waits up to 10 s for every
  * replica to acknowledge all data. This link never does, so it disconnects.
- * WAIT sends the same request; only INFO tells the two apart.
+ * WAIT sends the same request; only INFO distinguishes the two.
  */
 static bool
 delays_shutdown(struct replica_link *link)
@@ -280,7 +280,7 @@ follow(struct replica_link *link, struct error *err)
 static enum status
 refuse(const char *line, struct error *err)
 {
-	/* What a source that is busy with itself says for a while. */
+	/* Errors that end without the user's help. */
 	static const char *const passing[] = {
 	    "-LOADING", "-NOMASTERLINK", "-BUSY", "-MASTERDOWN", NULL};
 	bool is_passing =

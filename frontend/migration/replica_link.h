@@ -28,18 +28,18 @@ enum replica_phase {
 	REPLICA_WAITING, /* the source makes a copy */
 	REPLICA_COPYING,
 	REPLICA_FOLLOWING,
-	REPLICA_FAILED, /* for good: `failure` */
+	REPLICA_FAILED, /* permanently; see `failure` */
 };
 
 struct replica_state {
 	enum replica_phase phase;
 	uint64_t since_ms; /* of the monotonic clock */
-	uint64_t copy_bytes; /* that have come ... */
-	uint64_t copy_bytes_all; /* ... of so many; 0: unknown */
+	uint64_t copy_bytes; /* received ... */
+	uint64_t copy_bytes_all; /* ... and in all; 0: unknown */
 	struct error failure;
 };
 
-/* Borrows both, until it stops; what the spool has goes on. */
+/* Borrows both until it stops. Resumes from the end of the spool. */
 struct replica_link *
 replica_link_start(const struct redis_address *source, struct spool *spool);
 

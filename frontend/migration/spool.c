@@ -125,7 +125,7 @@ open_segment(struct spool *spool, struct spool_extent *extent, uint64_t begin,
 		buffer_clear(&bytes, SIZE_MAX);
 	}
 	buffer_deinit(&bytes);
-	/* What a crash has left half of comes from the source again. */
+	/* The source resends a piece that a crash has truncated. */
 	if (status != STATUS_OK && status != STATUS_CORRUPT)
 		return status;
 	return file_truncate(spool->segment, spool->segment_bytes, err);
@@ -423,7 +423,7 @@ spool_rename(struct spool *spool, const char *id, struct error *err)
 	return status;
 }
 
-/* Goes on in a new file when the last one is full. */
+/* Begins a new segment when the last one is full. */
 static enum status
 turn_over(struct spool *spool, struct error *err)
 {

@@ -1,14 +1,13 @@
 /*
- * spool - a folder with what came from a source and is not applied yet: the
- * copy of all data, and the stream of commands behind it.
+ * spool - a directory with the data of a source that is not applied yet: the
+ * snapshot ("copy") of a full resync, and the replication stream after it.
  *
- * A position is an offset of the source's replication: so many bytes of the
- * stream stand before it. The stream lies in files of SPOOL_SEGMENT_BYTES, in
- * pieces with the moment at which they came and a checksum, so that what a
- * crash leaves of the last one is known.
+ * A position is a replication offset. The stream is stored in segments of
+ * SPOOL_SEGMENT_BYTES. Each piece has its time of arrival and a checksum, so a
+ * piece that a crash has truncated is detected.
  *
- * Durability  The copy and each full file are synced. What is lost behind them
- *             when the machine goes down is taken from the source again.
+ * Durability  The copy and each full file are synced. The source resends later
+ *             data that a power failure loses.
  * Threads     One receives, another one applies; the functions say which. A
  *             mutex guards the extent and the names in the folder.
  */
@@ -61,12 +60,12 @@ struct spool_extent spool_look(struct spool *spool);
 /* Closes it, and removes the folder with all that is in it. */
 enum status spool_remove(struct spool *spool, struct error *err) MUST_CHECK;
 
-/* -- By whom receives; before somebody does, by anybody -- */
+/* -- For the receiver, or for any thread before it starts -- */
 
 /* Drops everything: the next link begins with a copy. */
 enum status spool_clear(struct spool *spool, struct error *err) MUST_CHECK;
 
-/* Drops everything, to begin anew with this copy. */
+/* Drops everything, and begins the snapshot of a full resync. */
 enum status spool_begin_copy(struct spool *spool, const struct copy_name *copy,
     struct error *err) MUST_CHECK;
 enum status spool_append_copy(
@@ -74,11 +73,11 @@ enum status spool_append_copy(
 enum status
 spool_finish_copy(struct spool *spool, struct error *err) MUST_CHECK;
 
-/* Drops everything: the stream goes on at `offset` behind a copy applied. */
+/* Drops everything. The stream of an applied snapshot resumes at `offset`. */
 enum status spool_resume(struct spool *spool, const struct copy_name *copy,
     const char *id, uint64_t offset, struct error *err) MUST_CHECK;
 
-/* The source goes on under another id. */
+/* Records the source's new replication id. */
 enum status
 spool_rename(struct spool *spool, const char *id, struct error *err) MUST_CHECK;
 
@@ -86,11 +85,11 @@ spool_rename(struct spool *spool, const char *id, struct error *err) MUST_CHECK;
 enum status spool_append(struct spool *spool, uint64_t time_ms,
     struct slice bytes, struct error *err) MUST_CHECK;
 
-/* -- By whom applies -- */
+/* -- For the applier -- */
 
 /*
- * Returns when the stream behind this copy has more than the position, or
- * another copy has begun; or after that time, or for no reason.
+ * Waits up to `timeout_ms` until the snapshot's stream extends past `position`,
+ * or a full resync has begun. May return early.
  */
 void spool_await(struct spool *spool, const struct copy_name *copy,
     uint64_t position, uint64_t timeout_ms);
@@ -107,8 +106,8 @@ enum status spool_drop_copy(struct spool *spool, const struct copy_name *copy,
     struct error *err) MUST_CHECK;
 
 /*
- * Removes files of the stream behind this copy that have nothing behind the
- * position. CONFLICT, here and below: another copy has begun.
+ * Removes the segments that end before `position`. This function and the next
+ * return CONFLICT if a full resync has begun.
  */
 enum status spool_drop_until(struct spool *spool, const struct copy_name *copy,
     uint64_t position, struct error *err) MUST_CHECK;

@@ -18,13 +18,13 @@
 #define BATCH_BYTES (1u << 20)
 #define BATCH_COMMANDS 5000u
 
-/* So much may be passed over until a mark says so, if nothing is written. */
+/* After this many skipped bytes the mark is written without commands. */
 #define UNMARKED_BYTES (8u << 20)
 
-/* Kinds of commands that are passed over and told of by name. */
+/* The number of skipped commands that are reported by name. */
 #define LEFT_OUT_MAX 16
 #define NAME_BYTES_MAX 24
-/* What a node takes: longer ones are refused by it, too. */
+/* The limits of a node. */
 #define ARGUMENT_BYTES_MAX (64u << 20)
 #define REQUEST_BYTES_MAX (65u << 20)
 
@@ -119,7 +119,7 @@ stream_applier_count(const struct stream_applier *applier)
 	return counts;
 }
 
-/* What was added may be written, and then that is as far as it has come. */
+/* Ends a unit that may be written on its own, at this offset of the stream. */
 static void
 cut_at(struct stream_applier *applier, uint64_t position)
 {
@@ -384,8 +384,8 @@ cut_commands(const struct command_batch *batch)
 }
 
 /*
- * Selects the database of what follows. A source does so inside of a MULTI; the
- * first time it may stand before it, where it is in nobody's way.
+ * Adds a SELECT. If it is the first command of a source's MULTI, it is cut off
+ * before that, because some commands cannot share a transaction with SELECT.
  */
 static void
 select_database(struct stream_applier *applier)
@@ -405,7 +405,7 @@ select_database(struct stream_applier *applier)
 		cut_at(applier, applier->multi_position);
 }
 
-/* What is imported goes; a second time, if this is done again, nothing does. */
+/* Deletes the imported keys. Repeating that after a restart is harmless. */
 static enum status
 clear(struct stream_applier *applier, struct error *err)
 {

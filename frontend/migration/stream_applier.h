@@ -1,11 +1,9 @@
 /*
- * stream_applier - does at a node what a source has done, command by command:
- * those that a replica gets, or that an AOF has.
+ * stream_applier - applies a replication stream or an AOF to a node.
  *
- * Commands are written in batches, each with a mark of how far that was
- * (batch_writer.h). What stands in a MULTI of the source stays whole. What
- * changes no data is passed over and counted, and so are the commands that the
- * caller wants to do without.
+ * Commands are written in batches, each with a mark of its offset
+ * (batch_writer.h). A MULTI of the source is never split. Commands that change
+ * no data, and those that the caller names, are skipped and counted.
  *
  * Failure    A command that the node refuses stops the applier. If the node
  *            refused to queue it, only the commands before it are written, and
@@ -53,7 +51,7 @@ struct stream_applier_options {
 	void *context;
 };
 
-/* Goes on behind the writer's mark. */
+/* Resumes at the writer's mark. */
 struct stream_applier *
 stream_applier_create(const struct stream_applier_options *options);
 
@@ -64,7 +62,10 @@ stream_applier_create(const struct stream_applier_options *options);
 enum status stream_applier_review_failures(
     struct stream_applier *applier, struct error *err) MUST_CHECK;
 
-/* NULL is allowed. What was not written comes again. */
+/*
+ * NULL is allowed. Unwritten commands are dropped; the next run reads them
+ * again.
+ */
 void stream_applier_close(struct stream_applier *applier);
 
 /*
@@ -74,7 +75,7 @@ void stream_applier_close(struct stream_applier *applier);
 void stream_applier_set_horizon(
     struct stream_applier *applier, uint64_t horizon_ms, uint64_t safe_ms);
 
-/* The stream goes on under this id. */
+/* Sets the replication id for the next mark. */
 void stream_applier_set_id(struct stream_applier *applier, const char *id);
 
 /*
@@ -105,7 +106,7 @@ struct stream_counts {
 
 struct stream_counts stream_applier_count(const struct stream_applier *applier);
 
-/* What was passed over, by name: "FUNCTION 2, PUBLISH 17"; "" if nothing. */
+/* Lists the skipped commands, as "FUNCTION 2, PUBLISH 17", or "". */
 void stream_applier_describe_left_out(
     const struct stream_applier *applier, char *out, size_t size);
 

@@ -79,7 +79,7 @@ digest_score(const struct redis_reply *item, uint64_t seed)
 static uint64_t
 digest_elements(enum value_kind kind, const struct redis_reply *reply)
 {
-	/* Unless 0, so many items make an element, and order is ignored. */
+	/* The items per element of an unordered type, or 0. */
 	uint32_t group = kind == KIND_SET ? 1 : kind == KIND_HASH ? 2 : 0;
 	uint64_t sum = digest_item(reply, 0);
 	uint64_t digest = 0;

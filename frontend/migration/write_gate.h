@@ -1,9 +1,8 @@
 /*
- * write_gate - keeps writes away from a Redis: has them wait for a while, and
- * then refuses them for good.
+ * write_gate - pauses the writes of a Redis, and then makes it refuse them.
  *
- * A Redis before 6.2 cannot have writes alone wait, and refuses them at once.
- * One that may not be told to refuse has them wait for an hour instead.
+ * A Redis that cannot or must not pause refuses writes from the start. One that
+ * does not allow CONFIG pauses them for an hour instead.
  *
  * Ownership  The source is borrowed.
  */
@@ -17,7 +16,7 @@
 
 struct redis_source;
 
-/* A hold lapses by itself after so long, if nobody renews it. */
+/* A pause ends after this time unless it is renewed. */
 #define WRITE_GATE_HOLD_MS 5000
 
 /* Zeroed but for `source`, `was_refusing` and `must_not_pause`: open. */
@@ -33,7 +32,7 @@ struct write_gate {
 	bool is_long; /* it waits for an hour */
 };
 
-/* Has writes wait, or go on waiting; to be called all the time. */
+/* Starts or renews the pause. Call it at least once a second. */
 enum status
 write_gate_hold(struct write_gate *gate, struct error *err) MUST_CHECK;
 
