@@ -205,7 +205,7 @@ node_command_make(struct node_command *out, const struct import_scope *scope,
 
 	out->holds_fields = false;
 	out->next_count = 0;
-	/* These two keep the state of idempotent producers, which is dropped. */
+	/* The state of idempotent producers is dropped. */
 	if (slice_is_word(name, "XCFGSET") ||
 	    slice_is_word(name, "XIDMPRECORD"))
 		return COMMAND_OUTSIDE;

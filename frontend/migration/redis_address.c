@@ -183,7 +183,7 @@ redis_address_parse(
 		    "the URL is not of the form redis://host:port");
 	out->is_tls = scheme->is_tls;
 	url += strlen(scheme->prefix);
-	/* A password may contain an "@" that is not escaped, and so may a path. */
+	/* A password or a path may contain an "@" that is not escaped. */
 	at = scheme->parse == parse_socket && url[0] == '/' ? NULL
 							    : strrchr(url, '@');
 	if ((at == NULL ||

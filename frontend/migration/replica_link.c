@@ -294,8 +294,8 @@ refuse(const char *line, struct error *err)
 
 /*
  * Announces the link's capabilities. Valkey 9 sends field deadlines only to a
- * replica of its own version; other sources may refuse that option. Redis before
- * 2.8.22 does not recognize capabilities either.
+ * replica of its own version; other sources may refuse that option. Redis
+ * before 2.8.22 does not recognize capabilities either.
  */
 static enum status
 introduce(struct replica_link *link, struct error *err)

@@ -2,9 +2,9 @@
  * value_digest - compares a value on two servers by a digest of their replies.
  *
  * The digest ignores the order of a hash or a set, the encoding of a
- * HyperLogLog, and the digits of a score. Of a consumer group it covers the name,
- * the last delivered id, and the pending entries with their owners. A source does not
- * replicate all changes of the rest: times, counters and idle consumers.
+ * HyperLogLog, and the digits of a score. Of a consumer group it covers the
+ * name, the last delivered id, and the pending entries with their owners. A
+ * source does not replicate all changes of times, counters and idle consumers.
  */
 #ifndef FRONTEND_MIGRATION_VALUE_DIGEST_H
 #define FRONTEND_MIGRATION_VALUE_DIGEST_H

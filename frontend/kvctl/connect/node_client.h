@@ -26,8 +26,8 @@ enum exit_code node_client_open(const struct kvctl *kvctl);
 
 /*
  * As node_client_open(), for a verb that makes connections of its own from
- * node_client_nodes(). If the node needs a login that the user lacks, those then
- * go to the socket of the node's own user.
+ * node_client_nodes(). If the node needs a login that the user lacks, those
+ * then go to the socket of the node's own user.
  */
 enum exit_code node_client_log_in(const struct kvctl *kvctl);
 

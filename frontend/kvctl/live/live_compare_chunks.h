@@ -84,11 +84,11 @@ enum status comparison_exec(struct comparison *comparison, uint32_t queued,
     struct stream_point *point, const struct redis_reply **out,
     struct error *err) MUST_CHECK;
 
-/* Returns true if the stream is not the point's, so the read must be repeated. */
+/* Returns true if the point is of another stream, so the read is repeated. */
 bool comparison_has_lost(
     const struct comparison *comparison, const struct stream_point *point);
 
-/* Returns true if the point is reached. Otherwise the stream will stop there. */
+/* Returns true if the point is reached. Otherwise the stream stops there. */
 bool comparison_has_reached(struct comparison *comparison,
     const struct stream_point *point, uint64_t position);
 

@@ -405,7 +405,7 @@ begin_cutover(struct live_import *live, struct error *err)
 {
 	const struct source_facts *facts = &live->facts;
 
-	/* After a failover, the settings must be restored on the same server. */
+	/* A cancellation restores this server, even after a failover. */
 	if (redis_connect_resolve(&live->address, &live->master, err) !=
 	    STATUS_OK)
 		return err->code;
