@@ -10,6 +10,10 @@
 /* How many nodes ahead of its turn a key is fetched from memory. */
 #define PREFETCH_COUNT 4
 
+/* A flush fetches the start of a value this many nodes ahead. */
+#define VALUE_AHEAD 1
+#define VALUE_PREFETCH_BYTES_MAX 512
+
 #define CURSORS_MAX (MEMTABLE_RUNS_MAX + 1)
 
 /* A place in one run, or in the sorted tail. */
@@ -363,6 +367,22 @@ sink(struct memtable_iterator *it, uint32_t index)
 	heap[index] = moving;
 }
 
+/*
+ * A flush copies every value, and these are scattered over the memtable. The
+ * size of the last one is the estimate for the next.
+ */
+static void
+prefetch_value(const struct memtable_iterator *it, const struct cursor *cursor)
+{
+	size_t size = it->base.entry.value.size + MEMTABLE_LINE_BYTES;
+
+	if (cursor->left > VALUE_AHEAD)
+		memtable_map_prefetch_version(it->map,
+		    cursor->at[VALUE_AHEAD * it->step],
+		    size < VALUE_PREFETCH_BYTES_MAX ? size
+						    : VALUE_PREFETCH_BYTES_MAX);
+}
+
 /* Moves the top cursor one node on. */
 static bool
 step(struct memtable_iterator *it)
@@ -375,6 +395,9 @@ step(struct memtable_iterator *it)
 		top->at += it->step;
 		if (!cursor_load(it, top))
 			return false;
+		/* Readers of a snapshot may want only a few keys. */
+		if (it->sequence_max == UINT64_MAX)
+			prefetch_value(it, top);
 	}
 	if (it->cursor_count > 1)
 		sink(it, 0);

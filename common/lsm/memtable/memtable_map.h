@@ -68,6 +68,26 @@ memtable_map_holds(
 	return size <= map->size_bytes - (size_t)(bytes - map->base);
 }
 
+/*
+ * Prefetches `size` bytes from the newest version of the node at `offset`,
+ * which should be in the cache already.
+ */
+static inline void
+memtable_map_prefetch_version(
+    const struct memtable_reader *map, uint32_t offset, size_t size)
+{
+	const struct memtable_node *node = memtable_map_at(map, offset);
+	const uint8_t *bytes = node == NULL
+	    ? NULL
+	    : memtable_map_at(map,
+		  atomic_load_explicit(&node->newest, memory_order_relaxed));
+
+	if (bytes == NULL || !memtable_map_holds(map, bytes, size))
+		return;
+	for (size_t done = 0; done < size; done += MEMTABLE_LINE_BYTES)
+		__builtin_prefetch(bytes + done);
+}
+
 /* The key of the node at `offset`. */
 static inline bool
 memtable_map_key(
