@@ -517,24 +517,9 @@ named_take(struct named *named, struct work *work)
 	}
 }
 
-/* Most mutations name one member, and members mostly differ at their ends. */
-static inline uint32_t
-find_named(const struct named *named, struct slice member)
-{
-	const struct slice *first = named->members.list;
-
-	if (named->members.count == 1 &&
-	    (member.size != first->size ||
-		(member.size > 0 &&
-		    member.data[member.size - 1] !=
-			first->data[member.size - 1])))
-		return MEMBER_NONE;
-	return members_find(&named->members, member);
-}
-
 /*
  * Copies the old elements to `row`, updating or removing those that the
- * mutation names. Returns how many of these it found.
+ * mutation names, and appends the new ones. Returns how many it found.
  */
 static uint32_t
 pass_old(const struct work *work, const struct named *named, bool removes,
@@ -548,7 +533,7 @@ pass_old(const struct work *work, const struct named *named, bool removes,
 
 	for (; found < named->members.count && packed_next(&rest, &element);
 	     start = rest.elements.data) {
-		uint32_t number = find_named(named, element.member);
+		uint32_t number = members_find(&named->members, element.member);
 
 		if (number == MEMBER_NONE)
 			continue;
@@ -564,47 +549,65 @@ pass_old(const struct work *work, const struct named *named, bool removes,
 	}
 	row_copy(row, copied, rest.elements.data + rest.elements.size);
 	row->count = work->old.count - (removes ? found : 0);
+	for (uint32_t i = 0; i < named->members.count && !removes; i++)
+		if (!named->are_old[i])
+			row_add(row, work->order.type,
+			    &(struct element){
+				named->members.list[i], named->values[i]});
 	return found;
 }
 
-/* A hash is rewritten even if no field changes; a set is not. */
-static enum elements_result
-put(struct work *work)
+/* The same for one member, as most mutations have, without a table. */
+static uint32_t
+pass_old_for_one(const struct work *work, const struct element *element,
+    bool removes, struct row *row)
 {
+	const struct packed *old = &work->old;
+	const uint8_t *copied = old->elements.data;
+	struct element found;
+	bool is_found = packed_find(old, element->member, &found);
+
+	row->count = old->count - is_found;
+	if (is_found) {
+		copied = found.value.data + found.value.size;
+		row_copy(row, old->elements.data,
+		    copied - element_size(old->type, &found));
+	}
+	if (is_found && !removes)
+		row_add(row, old->type, element);
+	row_copy(row, copied, old->elements.data + old->elements.size);
+	if (!is_found && !removes)
+		row_add(row, old->type, element);
+	return is_found;
+}
+
+/* Puts or removes elements. A PUT rewrites a hash even if nothing changes. */
+static enum elements_result
+merge_named(struct work *work, bool removes)
+{
+	struct slice rest = work->order.elements;
 	struct row row = row_begin(
-	    work, work->old.elements.size + work->order.elements.size);
+	    work, work->old.elements.size + (removes ? 0 : rest.size));
+	struct element element;
 	struct named named;
+	uint32_t count = 1;
 	uint32_t found;
 	uint32_t changed;
 
-	named_take(&named, work);
-	found = pass_old(work, &named, false, &row);
-	for (uint32_t i = 0; i < named.members.count; i++) {
-		struct element element = {
-		    named.members.list[i], named.values[i]};
-
-		if (!named.are_old[i])
-			row_add(&row, work->order.type, &element);
+	if (element_take(&rest, work->order.form, &element) && rest.size == 0) {
+		found = pass_old_for_one(work, &element, removes, &row);
+	} else {
+		named_take(&named, work);
+		count = named.members.count;
+		found = pass_old(work, &named, removes, &row);
 	}
-	reply_count(work, named.members.count - found);
-	changed = named.members.count -
-	    (element_has_value(work->order.type) ? 0 : found);
+	changed = removes ? found : count - found;
+	reply_count(work, changed);
+	if (!removes && element_has_value(work->order.type))
+		changed = count;
 	return changed > 0 || work->order.op == ELEMENTS_REPLACE
 	    ? write_row(work, &row)
 	    : ELEMENTS_APPLIED;
-}
-
-static enum elements_result
-remove_named(struct work *work)
-{
-	struct row row = row_begin(work, work->old.elements.size);
-	struct named named;
-	uint32_t found;
-
-	named_take(&named, work);
-	found = pass_old(work, &named, true, &row);
-	reply_count(work, found);
-	return found > 0 ? write_row(work, &row) : ELEMENTS_APPLIED;
 }
 
 /* Stores the sum, as a string, in the field. */
@@ -618,7 +621,7 @@ put_sum(struct work *work, struct slice member, struct slice text)
 
 	work->order.elements =
 	    slice_of(bytes, element_store(bytes, VALUE_HASH, &element));
-	result = put(work);
+	result = merge_named(work, false);
 	work->out->reply = element.value;
 	return result;
 }
@@ -675,11 +678,11 @@ apply_to_one(struct work *work)
 	case ELEMENTS_ADD_FLOAT:
 		return add_float(work, &named, found ? &old : NULL);
 	case ELEMENTS_TAKE:
-		return found ? remove_named(work)
+		return found ? merge_named(work, true)
 			     : refuse(work, ELEMENTS_ABSENT);
 	default:
 		reply_count(work, 0);
-		return found ? ELEMENTS_APPLIED : put(work);
+		return found ? ELEMENTS_APPLIED : merge_named(work, false);
 	}
 }
 
@@ -730,9 +733,9 @@ apply(struct work *work)
 	switch (work->order.op) {
 	case ELEMENTS_PUT:
 	case ELEMENTS_REPLACE:
-		return put(work);
+		return merge_named(work, false);
 	case ELEMENTS_REMOVE:
-		return remove_named(work);
+		return merge_named(work, true);
 	case ELEMENTS_POP:
 		return pop(work);
 	case ELEMENTS_READ:

@@ -90,10 +90,14 @@ packed_find(
     const struct packed *packed, struct slice member, struct element *out)
 {
 	/* A constant type lets the compiler specialize the loop. */
-	return packed->type == VALUE_HASH
-	    ? find_in(packed->elements, VALUE_HASH, packed->count, member, out)
-	    : find_in(
-		  packed->elements, packed->type, packed->count, member, out);
+	if (packed->type == VALUE_HASH)
+		return find_in(
+		    packed->elements, VALUE_HASH, packed->count, member, out);
+	if (packed->type == VALUE_SET)
+		return find_in(
+		    packed->elements, VALUE_SET, packed->count, member, out);
+	return find_in(
+	    packed->elements, packed->type, packed->count, member, out);
 }
 
 bool

@@ -415,12 +415,13 @@ change_part(struct bucket_change *change, uint32_t bucket, struct slice part,
 	return STATUS_OK;
 }
 
-enum status
-large_buckets_change(struct bucket_change *change, struct slice list,
-    enum group_result *result, struct error *err)
+/* Applies the elements of a mutation bucket by bucket. */
+static enum status
+change_sorted(struct bucket_change *change, struct slice list,
+    struct bucket_replies *replies, enum group_result *result,
+    struct error *err)
 {
 	enum elements_op op = elements_list_op(list);
-	struct bucket_replies replies = {0};
 	struct buffer part = {0};
 	enum status status = STATUS_OK;
 	uint32_t count;
@@ -443,13 +444,52 @@ large_buckets_change(struct bucket_change *change, struct slice list,
 		if (status == STATUS_OK && *result == GROUP_APPLIED) {
 			change->step->reply.affected |= edit.is_change;
 			large_buckets_reply(
-			    &replies, op == ELEMENTS_READ, edit.reply);
+			    replies, op == ELEMENTS_READ, edit.reply);
 		}
 		arena_rewind(change->step->memory, &mark);
 	}
-	change->step->reply.old =
-	    large_buckets_finish(change, &replies, op == ELEMENTS_READ);
-	buffer_deinit(&replies.elements);
 	buffer_deinit(&part);
+	return status;
+}
+
+/* Returns true, and the bucket, if the mutation has just one element. */
+static bool
+find_only_bucket(
+    const struct bucket_change *change, struct slice list, uint32_t *bucket)
+{
+	struct packed named = elements_named(list);
+	struct element element;
+
+	if (!packed_next(&named, &element) || named.elements.size > 0)
+		return false;
+	*bucket = large_bucket(change->large.buckets,
+	    large_hash(change->large.seed, element.member));
+	return true;
+}
+
+enum status
+large_buckets_change(struct bucket_change *change, struct slice list,
+    enum group_result *result, struct error *err)
+{
+	struct reply_command *reply = &change->step->reply;
+	struct bucket_replies replies = {0};
+	enum status status;
+	uint32_t bucket;
+
+	if (find_only_bucket(change, list, &bucket)) {
+		struct elements_edit edit;
+
+		status = change_part(change, bucket, list, &edit, result, err);
+		if (status == STATUS_OK && *result == GROUP_APPLIED) {
+			reply->affected |= edit.is_change;
+			reply->old = edit.reply;
+			return STATUS_OK;
+		}
+	} else {
+		status = change_sorted(change, list, &replies, result, err);
+	}
+	reply->old = large_buckets_finish(
+	    change, &replies, elements_list_op(list) == ELEMENTS_READ);
+	buffer_deinit(&replies.elements);
 	return status;
 }
