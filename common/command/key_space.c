@@ -82,7 +82,10 @@ put_prefix(
 {
 	uint8_t *end = out + spaces->mark_bytes;
 
-	memset(out, KEY_MARK_BYTE, spaces->mark_bytes);
+	/* Nearly every store has a mark of one byte. */
+	out[0] = KEY_MARK_BYTE;
+	if (UNLIKELY(spaces->mark_bytes > 1))
+		memset(out, KEY_MARK_BYTE, spaces->mark_bytes);
 	*end++ = (uint8_t)space;
 	if (database >= 0)
 		*end++ = (uint8_t)database;
@@ -127,6 +130,17 @@ key_space_place(const struct key_spaces *spaces, unsigned database,
 
 	if (database > 0 && spaces->mark_bytes == 0)
 		return false;
+	/* These keys are short, and each node and bucket needs one. */
+	if (database == ELEMENTS_DATABASE && key.size > 0 &&
+	    key.size <= DATABASE_KEY_BYTES_MAX) {
+		uint8_t *bytes =
+		    arena_new(memory, spaces->mark_bytes + 1 + key.size);
+
+		size = put_prefix(bytes, spaces, SPACE_ELEMENTS, -1);
+		memcpy(bytes + size, key.data, key.size);
+		*out = slice_of(bytes, size + key.size);
+		return true;
+	}
 	size = prefix_of(spaces, database, key, prefix);
 	if (size > 0 && key.size > DATABASE_KEY_BYTES_MAX)
 		return false;

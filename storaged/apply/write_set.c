@@ -10,6 +10,9 @@
 #define KEEP_WRITES_MAX 16384u
 #define WRITES_MIN 64u
 
+/* The most that the previous batch may suggest for the next one. */
+#define WRITES_PER_COMMAND_MAX 16u
+
 /* So many writes are told to the store before the first of them is put. */
 #define WRITES_AHEAD 64u
 
@@ -40,6 +43,7 @@ struct write_set {
 	size_t capacity; /* of writes; a power of two */
 	size_t bucket_mask;
 	size_t count;
+	size_t last_count; /* of the last batch that had writes */
 	size_t kept; /* writes before this number stay, whatever comes */
 	uint32_t ranges[WRITE_SET_RANGES_MAX]; /* which of the writes are */
 	size_t range_count;
@@ -82,6 +86,13 @@ write_set_reset(struct write_set *set, size_t write_count_max)
 {
 	size_t capacity = WRITES_MIN;
 
+	if (set->count > 0)
+		set->last_count = set->count;
+	/* Commands on large values write several entries, batch after batch. */
+	if (write_count_max < set->last_count &&
+	    set->last_count <= write_count_max * WRITES_PER_COMMAND_MAX &&
+	    set->last_count <= KEEP_WRITES_MAX)
+		write_count_max = set->last_count;
 	if (set->copies.size_bytes > 0)
 		memset(set->rooms, 0, sizeof(set->rooms));
 	arena_deinit(&set->copies);
@@ -142,13 +153,11 @@ link_write(struct write_set *set, size_t number)
  * Some commands write more than one entry, up to many thousands. Room for them
  * may be there from another batch, but not as many buckets.
  */
-static void
-make_room(struct write_set *set)
+static __attribute__((noinline)) void
+grow(struct write_set *set)
 {
 	size_t bucket_count = 2 * (set->bucket_mask + 1);
 
-	if (LIKELY(2 * set->count <= set->bucket_mask))
-		return;
 	if (set->count == set->capacity) {
 		set->capacity *= 2;
 		set->writes = mem_resize(
@@ -163,13 +172,33 @@ make_room(struct write_set *set)
 			link_write(set, i);
 }
 
+static inline void
+make_room(struct write_set *set)
+{
+	if (UNLIKELY(2 * set->count > set->bucket_mask))
+		grow(set);
+}
+
+/* Sets the fields one by one, which is faster than clearing them first. */
+static inline struct write *
+append_write(struct write_set *set, const struct entry *entry, uint64_t hash)
+{
+	struct write *write;
+
+	make_room(set);
+	write = &set->writes[set->count];
+	write->entry = *entry;
+	write->hash = hash;
+	write->passed = NO_WRITE;
+	write->is_range = write->is_passed = write->is_part = false;
+	link_write(set, set->count++);
+	return write;
+}
+
 void
 write_set_add(struct write_set *set, const struct entry *entry, uint64_t hash)
 {
-	make_room(set);
-	set->writes[set->count] =
-	    (struct write){.entry = *entry, .hash = hash, .passed = NO_WRITE};
-	link_write(set, set->count++);
+	(void)append_write(set, entry, hash);
 }
 
 static size_t
@@ -203,43 +232,47 @@ leave_room(struct write_set *set, struct write *write)
 }
 
 static void
-put(struct write_set *set, struct entry entry, uint64_t hash, bool is_part)
+put(struct write_set *set, const struct entry *entry, uint64_t hash,
+    bool is_part)
 {
-	uint32_t at = find(set, entry.key, hash);
+	uint32_t at = find(set, entry->key, hash);
+	struct slice key = at == NO_WRITE ? write_set_dup(set, entry->key)
+					  : set->writes[at].entry.key;
+	struct slice value = is_part ? copy_to_room(set, entry->value)
+				     : write_set_dup(set, entry->value);
+	struct write *write;
 
-	entry.key = at == NO_WRITE ? write_set_dup(set, entry.key)
-				   : set->writes[at].entry.key;
-	entry.value = is_part ? copy_to_room(set, entry.value)
-			      : write_set_dup(set, entry.value);
 	if (at != NO_WRITE &&
-	    set->writes[at].entry.sequence == entry.sequence) {
-		if (set->writes[at].is_part) {
-			leave_room(set, &set->writes[at]);
+	    set->writes[at].entry.sequence == entry->sequence) {
+		write = &set->writes[at];
+		if (write->is_part) {
+			leave_room(set, write);
 			set->has_uncommitted_rooms = true;
 		}
-		set->writes[at].entry = entry;
-		set->writes[at].is_part = is_part;
-		return;
+		write->entry = *entry;
+	} else {
+		write = append_write(set, entry, hash);
+		if (at != NO_WRITE && at >= set->kept) {
+			set->writes[at].is_passed = true;
+			write->passed = at;
+		}
 	}
-	write_set_add(set, &entry, hash);
-	set->writes[set->count - 1].is_part = is_part;
-	if (at != NO_WRITE && at >= set->kept) {
-		set->writes[at].is_passed = true;
-		set->writes[set->count - 1].passed = at;
-	}
+	write->entry.key = key;
+	write->entry.value = value;
+	write->is_part = is_part;
 }
 
 void
 write_set_put(struct write_set *set, const struct entry *entry, uint64_t hash)
 {
-	put(set, *entry, hash, false);
+	put(set, entry, hash, false);
 }
 
 void
 write_set_put_part(
     struct write_set *set, const struct entry *entry, uint64_t hash)
 {
-	put(set, *entry, hash,
+	put(set, entry, hash,
 	    entry->value.size > 0 && units_of(entry->value) <= ROOM_UNITS_MAX);
 }
 
