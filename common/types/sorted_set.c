@@ -62,7 +62,7 @@ is_valid_mutation(const struct ordered_change *change, uint64_t count)
 	struct slice rest = change->elements;
 	struct element element;
 
-	while (element_take(&rest, VALUE_SORTED_SET, &element))
+	while (rest.size > 0 && element_take(&rest, VALUE_SORTED_SET, &element))
 		if (isnan(score_load(element.value)))
 			return false;
 	return change->op != ORDERED_CUT || count == (has_bounds ? 2 : 0);

@@ -7,9 +7,6 @@
 /* The first byte of an inner node: the type, and the form in the high bits. */
 #define HEAD_FORM 0x40u
 
-/* The limit of an intact tree, whose nodes have at least two children. */
-#define LEVEL_MAX 64
-
 /* The elements of a leaf that are buffered to visit them backwards. */
 #define FEW 256
 
@@ -492,7 +489,7 @@ tree_visit(const struct tree *tree, const struct tree_range *range,
 	const uint64_t ranks[PARTS + 1] = {
 	    0, tree->first.count, tree->count - tree->last.count, tree->count};
 
-	if (tree->level > LEVEL_MAX)
+	if (tree->level > TREE_LEVEL_MAX)
 		return fail(err);
 	for (int i = 0; i < PARTS && !all.is_over; i++) {
 		int part = range->is_backwards ? PARTS - 1 - i : i;

@@ -43,6 +43,9 @@ struct tree_nodes {
 #define TREE_NODES_MAX ((uint64_t)1 << 31)
 #define TREE_ELEMENTS_MAX UINT32_MAX
 
+/* The limit of an intact tree, whose nodes have at least two children. */
+#define TREE_LEVEL_MAX 64
+
 /* The first or the last elements of a list, beside the nodes: tree_ends.h. */
 struct tree_end {
 	struct slice row;

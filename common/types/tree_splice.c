@@ -5,6 +5,7 @@
 #include "common/base/check.h"
 #include "common/codec/integer.h"
 #include "common/types/tree_drop.h"
+#include "common/types/tree_path.h"
 #include "common/types/type_encoding.h"
 
 /*
@@ -323,19 +324,6 @@ write_row(struct work *work, uint32_t level, struct slice row,
 
 /* Going down */
 
-static enum status
-open_child(const struct work *work, const struct tree_child *child,
-    uint32_t level, struct slice *out, struct error *err)
-{
-	const struct tree *tree = work->tree;
-	struct slice node;
-
-	if (tree->nodes->get(tree->nodes->context, child->number, &node, err) !=
-	    STATUS_OK)
-		return err->code;
-	return tree_node_open(node, tree->type, level, out, err);
-}
-
 static uint64_t
 splice_end(const struct work *work)
 {
@@ -419,7 +407,7 @@ splice_child(struct work *work, uint32_t level, struct tree_child *child,
 
 	if (!takes && count_removed(work, first, child->count) == child->count)
 		return tree_drop(work->tree, work->splice, level, child, err);
-	if (open_child(work, child, level, &row, err) != STATUS_OK)
+	if (tree_open_child(work->tree, child, level, &row, err) != STATUS_OK)
 		return err->code;
 	if (level == 0) {
 		if (splice_leaf(work, row, first, &child->count, takes,
@@ -495,7 +483,7 @@ join_poor(
 		return STATUS_OK;
 	if (!tree_child_take(&rest, type, &other))
 		return fail(err);
-	if (open_child(work, &other, level, &row, err) != STATUS_OK)
+	if (tree_open_child(work->tree, &other, level, &row, err) != STATUS_OK)
 		return err->code;
 	if (row.size + part->row.size >
 	    row_bytes_max(level) / 4 * JOINED_QUARTERS)
@@ -643,13 +631,14 @@ grow(struct work *work, struct error *err)
 		struct item item;
 		bool is_cut;
 
+		if (tree->root.size <= (tree->level == 0
+					       ? TREE_ROOT_BYTES_MAX
+					       : TREE_ROOT_CHILDREN_BYTES_MAX))
+			return STATUS_OK;
 		if (is_full(work, tree->level, tree->root, &is_cut, err) !=
 		    STATUS_OK)
 			return err->code;
-		if (!is_cut ||
-		    tree->root.size <= (tree->level == 0
-					       ? TREE_ROOT_BYTES_MAX
-					       : TREE_ROOT_CHILDREN_BYTES_MAX))
+		if (!is_cut)
 			return STATUS_OK;
 		/*
 		 * The first child needs no key, but must have a well-formed
@@ -689,8 +678,8 @@ shrink(struct work *work, struct error *err)
 			return fail(err);
 		if (rest.size > 0)
 			return STATUS_OK;
-		if (open_child(work, &child, tree->level - 1, &row, err) !=
-		    STATUS_OK)
+		if (tree_open_child(work->tree, &child, tree->level - 1, &row,
+			err) != STATUS_OK)
 			return err->code;
 		if (tree->level == 1 && row.size > TREE_LEAF_BYTES_MAX)
 			return STATUS_OK;
@@ -713,22 +702,32 @@ count_inserted(struct work *work)
 	return true;
 }
 
+static struct work
+begin_work(
+    struct tree *tree, uint64_t from, uint64_t removed, struct arena *memory)
+{
+	uint64_t end = from + removed;
+
+	/* Appending to a value with a trailer replaces the trailer. */
+	return (struct work){.tree = tree,
+	    .memory = memory,
+	    .is_at_end = end == tree->count &&
+		(removed == 0 || type_layout(tree->type)->has_trailer),
+	    .is_at_start = removed == 0 && from == 0 && tree->count > 0,
+	    .joins = removed > 0 && from > 0 && end < tree->count};
+}
+
 enum status
 tree_splice(struct tree *tree, const struct tree_splice *splice,
     struct arena *memory, struct error *err)
 {
-	struct work work = {.tree = tree, .splice = splice, .memory = memory};
+	struct work work =
+	    begin_work(tree, splice->from, splice->removed, memory);
 	uint64_t count = tree->count;
-	uint64_t end = splice->from + splice->removed;
 	enum status status;
 
-	CHECK(end >= splice->from && end <= count);
-	/* Appending to a value with a trailer replaces the trailer. */
-	work.is_at_end = end == count &&
-	    (splice->removed == 0 || type_layout(tree->type)->has_trailer);
-	work.is_at_start =
-	    splice->removed == 0 && splice->from == 0 && count > 0;
-	work.joins = splice->removed > 0 && splice->from > 0 && end < count;
+	CHECK(splice->from <= count && splice->removed <= count - splice->from);
+	work.splice = splice;
 	if (!count_inserted(&work))
 		return fail(err);
 	status = tree->level == 0
@@ -737,5 +736,60 @@ tree_splice(struct tree *tree, const struct tree_splice *splice,
 	if (status != STATUS_OK)
 		return status;
 	tree->count += work.inserted_count - splice->removed;
+	return grow(&work, err) != STATUS_OK ? err->code : shrink(&work, err);
+}
+
+/* Splits, merges or deletes a child. *row has its items, then its parent's. */
+static enum status
+reshape_child(struct work *work, uint32_t level, const struct tree_step *step,
+    struct slice *row, struct error *err)
+{
+	struct change change = {
+	    .before = slice_of(
+		step->row.data, (size_t)(step->chosen.data - step->row.data)),
+	    .last_before = step->previous,
+	    .behind = tree_step_after(step)};
+	struct slice children[] = {step->row, step->chosen};
+	struct tree_child least;
+	struct tree_child child;
+
+	if (!tree_child_take(&children[0], work->tree->type, &least) ||
+	    !tree_child_take(&children[1], work->tree->type, &child))
+		return fail(err);
+	if (write_row(work, level, *row, &child, &change.parts, err) !=
+		STATUS_OK ||
+	    join_poor(work, level, &change, err) != STATUS_OK)
+		return err->code;
+	return finish_row(work, &change, &least.bound, row, err);
+}
+
+enum status
+tree_splice_leaf(struct tree *tree, const struct tree_path *path,
+    const struct leaf_splice *splice, struct arena *memory, struct error *err)
+{
+	struct work work =
+	    begin_work(tree, splice->from, splice->removed, memory);
+	struct slice row = splice->row;
+
+	for (uint32_t level = 0; level < tree->level; level++) {
+		const struct tree_step *step = &path->steps[level];
+		struct part part = {tree_step_child(step), row};
+		size_t bytes_max = row_bytes_max(level);
+
+		part.child.count += splice->inserted - splice->removed;
+		u32_store(
+		    (uint8_t *)(uintptr_t)step->chosen.data + sizeof(uint32_t),
+		    (uint32_t)part.child.count);
+		if (row.size <= bytes_max &&
+		    row.size >= (work.joins ? bytes_max / POOR_SHARE : 1)) {
+			put_node(&work, level, &part);
+			row = step->row;
+		} else if (reshape_child(&work, level, step, &row, err) !=
+		    STATUS_OK) {
+			return err->code;
+		}
+	}
+	tree->root = row;
+	tree->count += splice->inserted - splice->removed;
 	return grow(&work, err) != STATUS_OK ? err->code : shrink(&work, err);
 }

@@ -50,4 +50,24 @@ struct tree_splice {
 enum status tree_splice(struct tree *tree, const struct tree_splice *splice,
     struct arena *memory, struct error *err) MUST_CHECK;
 
+struct tree_path;
+
+/* A splice within one leaf, whose new elements the caller has encoded. */
+struct leaf_splice {
+	uint64_t from; /* a rank in the tree */
+	uint64_t removed;
+	uint64_t inserted;
+	/* The whole leaf, with PACKED_HEAD_BYTES_MAX of room before it. */
+	struct slice row;
+};
+
+/*
+ * Has the result of tree_splice() for the leaf of a path (tree_path.h), and
+ * uses up the path. Unless nodes are split or merged, only a count changes in
+ * each ancestor.
+ */
+enum status tree_splice_leaf(struct tree *tree, const struct tree_path *path,
+    const struct leaf_splice *splice, struct arena *memory,
+    struct error *err) MUST_CHECK;
+
 #endif

@@ -121,6 +121,7 @@ find_one_in_hash(
 	    packed_find(&bucket, member->member, &element)) {
 		member->was_there = member->is_there = true;
 		member->old = member->score = score_load(element.value);
+		scores->stored_score = (uint8_t *)(uintptr_t)element.value.data;
 	}
 	return STATUS_OK;
 }
@@ -135,12 +136,15 @@ begin(struct ordered *value, struct slice elements, struct member_scores *out)
 	uint32_t count = 0;
 	bool is_new;
 
-	for (; element_take(&rest, VALUE_SORTED_SET, &element); count++)
+	for (; rest.size > 0 && element_take(&rest, VALUE_SORTED_SET, &element);
+	     count++)
 		continue;
 	out->place = out->bucket = SLICE_EMPTY;
+	out->stored_score = NULL;
 	members_init(&out->members, memory, count);
 	out->list = arena_new(memory, (count + (size_t)1) * sizeof(*out->list));
-	while (element_take(&elements, VALUE_SORTED_SET, &element)) {
+	while (elements.size > 0 &&
+	    element_take(&elements, VALUE_SORTED_SET, &element)) {
 		uint32_t number =
 		    members_add(&out->members, element.member, &is_new);
 
@@ -304,6 +308,18 @@ write_buckets(struct ordered *value, struct bucket_change *hash,
 					      : STATUS_OK;
 }
 
+/* A new score of a single member is stored over the old one. */
+static enum status
+overwrite_score(struct ordered *value, struct bucket_change *hash,
+    const struct member_scores *scores, struct error *err)
+{
+	ordered_expand(value, BUCKET_BYTES);
+	score_store(scores->stored_score, scores->list->score);
+	large_buckets_write(hash, scores->place, scores->bucket, true);
+	return value->result == GROUP_APPLIED ? large_buckets_fit(hash, err)
+					      : STATUS_OK;
+}
+
 /* Elements of the tree in a row, as the hash has them. */
 struct copy {
 	const struct bucket_change *hash;
@@ -343,12 +359,18 @@ member_scores_write(struct ordered *value, const struct member_scores *scores,
     struct error *err)
 {
 	struct bucket_change hash = member_scores_hash(value);
+	enum status status;
 
 	if (ordered_is_small(value) || value->tree.count == 0)
 		return STATUS_OK;
-	if ((value->was_large ? write_buckets(value, &hash, scores, err)
-			      : make(value, &hash, err)) != STATUS_OK)
-		return err->code;
+	if (!value->was_large)
+		status = make(value, &hash, err);
+	else if (scores->stored_score != NULL && scores->list->is_there)
+		status = overwrite_score(value, &hash, scores, err);
+	else
+		status = write_buckets(value, &hash, scores, err);
+	if (status != STATUS_OK)
+		return status;
 	value->large.seed = hash.large.seed;
 	value->large.buckets = hash.large.buckets;
 	return STATUS_OK;

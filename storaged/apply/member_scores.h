@@ -30,7 +30,8 @@ struct member_scores {
 	struct member_score *list;
 	/* The bucket of a single member, once it was read; else no place. */
 	struct slice place;
-	struct slice bucket;
+	struct slice bucket; /* a copy */
+	uint8_t *stored_score; /* in that copy; NULL if the member is absent */
 };
 
 /* Finds what members of elements in a row have. */

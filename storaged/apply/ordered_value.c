@@ -191,6 +191,18 @@ ordered_splice(
 }
 
 enum status
+ordered_splice_leaf(struct ordered *value, const struct tree_path *path,
+    const struct leaf_splice *splice, size_t removed_bytes,
+    size_t inserted_bytes, struct error *err)
+{
+	if (!count_inserted(value, inserted_bytes))
+		return STATUS_OK;
+	value->bytes -= removed_bytes;
+	return tree_splice_leaf(
+	    &value->tree, path, splice, value->step->memory, err);
+}
+
+enum status
 ordered_remove(
     struct ordered *value, uint64_t from, uint64_t count, struct error *err)
 {

@@ -68,6 +68,14 @@ enum status ordered_value_change(
 enum status ordered_splice(struct ordered *value,
     const struct tree_splice *splice, struct error *err) MUST_CHECK;
 
+/*
+ * The same for one leaf of a sorted set. The sizes are those of the removed and
+ * of the inserted elements.
+ */
+enum status ordered_splice_leaf(struct ordered *value,
+    const struct tree_path *path, const struct leaf_splice *splice,
+    size_t removed_bytes, size_t inserted_bytes, struct error *err) MUST_CHECK;
+
 enum status ordered_remove(struct ordered *value, uint64_t from, uint64_t count,
     struct error *err) MUST_CHECK;
 

@@ -10,6 +10,7 @@
 #include "common/base/check.h"
 #include "common/codec/append.h"
 #include "common/types/sorted_set.h"
+#include "common/types/tree_path.h"
 #include "storaged/apply/large_entries.h"
 #include "storaged/apply/member_scores.h"
 #include "storaged/apply/ordered_value.h"
@@ -78,145 +79,136 @@ edits_of(struct ordered *value, const struct member_scores *scores)
 			add_edit(
 			    value, &edits, member->member, member->score, true);
 	}
-	if (edits.count > 1)
+	/* One new score makes two edits, for which qsort() is slow. */
+	if (edits.count == 2 && compare_edits(edits.list, edits.list + 1) > 0) {
+		const struct edit first = edits.list[0];
+
+		edits.list[0] = edits.list[1];
+		edits.list[1] = first;
+	} else if (edits.count > 2) {
 		qsort(edits.list, edits.count, sizeof(*edits.list),
 		    compare_edits);
+	}
 	return edits;
 }
 
-/* The elements of a splice: the inserted ones, merged with those that stay. */
+/* A leaf while edits are merged into a copy of it. */
 struct merge {
-	struct arena *memory;
-	struct edit *next;
-	struct edit *end;
-	uint8_t *bytes;
-	size_t size;
-	size_t capacity;
+	struct slice rest; /* the old elements that are not merged yet */
+	uint64_t rank; /* of the first of them */
+	uint8_t *end; /* of the copy */
 };
 
+/* Copies the old elements that sort before `element`. */
 static void
-merge_add(struct merge *merge, const struct element *element)
+copy_before(struct merge *merge, const struct element *element)
 {
-	size_t size = merge->size + element_size(VALUE_SORTED_SET, element);
+	const struct element wanted = *element;
+	struct slice rest = merge->rest;
+	size_t left = rest.size;
+	uint64_t count = 0;
+	struct element old;
 
-	/* Old elements may be of any size. */
-	if (size > merge->capacity) {
-		uint8_t *old = merge->bytes;
-
-		merge->capacity = 2 * size;
-		merge->bytes = arena_new(merge->memory, merge->capacity);
-		memcpy(merge->bytes, old, merge->size);
-	}
-	merge->size += element_store(
-	    merge->bytes + merge->size, VALUE_SORTED_SET, element);
+	for (; rest.size > 0 && element_take(&rest, VALUE_SORTED_SET, &old) &&
+	     sorted_set_compare(&old, &wanted) < 0;
+	     count++)
+		left = rest.size;
+	if (count == 0)
+		return;
+	merge->end =
+	    mempcpy(merge->end, merge->rest.data, merge->rest.size - left);
+	merge->rest =
+	    slice_of(merge->rest.data + merge->rest.size - left, left);
+	merge->rank += count;
 }
 
+/* Returns false if an element that is to be removed is not the next one. */
 static bool
-merge_old(void *context, uint64_t rank, const struct element *element)
+merge_edit(struct merge *merge, const struct edit *edit)
 {
-	struct merge *merge = context;
+	struct element old;
 
-	for (; merge->next < merge->end; merge->next++) {
-		int order = sorted_set_compare(&merge->next->element, element);
-
-		if (order > 0)
-			break;
-		if (order == 0) {
-			merge->next++;
-			return true;
-		}
-		merge_add(merge, &merge->next->element);
+	if (edit->comes) {
+		merge->end +=
+		    element_store(merge->end, VALUE_SORTED_SET, &edit->element);
+		return true;
 	}
-	merge_add(merge, element);
-	return true;
-}
-
-/* Consecutive edits in one leaf, and the range of elements that they span. */
-struct run {
-	struct edit *first;
-	uint32_t count;
-	uint64_t from;
-	uint64_t end;
-	bool goes_right;
-};
-
-static enum status
-splice_run(struct ordered *value, const struct run *run, struct error *err)
-{
-	const struct tree_range old = {run->from, run->end, false};
-	struct tree_splice splice = {.from = run->from,
-	    .removed = run->end - run->from,
-	    .goes_right = run->goes_right};
-	struct merge merge = {.memory = value->step->memory,
-	    .next = run->first,
-	    .end = run->first + run->count,
-	    .capacity = splice.removed > 0 ? TREE_LEAF_BYTES_MAX : 0};
-
-	for (uint32_t i = 0; i < run->count; i++)
-		merge.capacity +=
-		    element_size(VALUE_SORTED_SET, &run->first[i].element);
-	merge.bytes = arena_new(merge.memory, merge.capacity);
-	if (splice.removed > 0 &&
-	    tree_visit(&value->tree, &old, merge_old, &merge, err) != STATUS_OK)
-		return err->code;
-	for (; merge.next < merge.end; merge.next++)
-		merge_add(&merge, &merge.next->element);
-	splice.inserted = slice_of(merge.bytes, merge.size);
-	return ordered_splice(value, &splice, err);
+	merge->rank++;
+	return element_take(&merge->rest, VALUE_SORTED_SET, &old) &&
+	    sorted_set_compare(&old, &edit->element) == 0;
 }
 
 /*
- * Finds how many of the leading edits are in the same leaf. *next is the
- * position of the first edit, if known, and becomes that of the following one.
+ * Applies edits that belong to the leaf of a path, as one splice from the first
+ * of them to the last.
  */
 static enum status
-find_run(struct ordered *value, struct edits edits, bool is_known,
-    struct tree_place *next, struct run *out, struct error *err)
+edit_leaf(struct ordered *value, const struct tree_path *path,
+    struct edits edits, struct error *err)
 {
-	uint64_t first = 0;
+	struct merge merge = {.rest = path->leaf, .rank = path->first};
+	size_t capacity = PACKED_HEAD_BYTES_MAX + path->leaf.size;
+	struct leaf_splice splice = {0};
+	int64_t growth = 0;
+	size_t kept_bytes;
 
-	*out = (struct run){.first = edits.list};
-	for (; out->count < edits.count; out->count++) {
-		const struct edit *edit = &edits.list[out->count];
-		const struct tree_target target = {
-		    edit->element, TREE_BY_BOTH, true};
-		struct tree_place place = *next;
-
-		if ((!is_known || out->count > 0) &&
-		    tree_find(&value->tree, &target, &place, err) != STATUS_OK)
-			return err->code;
-		*next = place;
-		if (out->count == 0) {
-			first = place.first;
-			out->from = place.rank - !edit->comes;
-			out->goes_right = out->from == first;
-		} else if (place.first != first) {
-			break;
-		}
-		out->end = place.rank;
+	for (uint32_t i = 0; i < edits.count; i++)
+		capacity += VARINT_BYTES_MAX + SCORE_BYTES +
+		    edits.list[i].element.member.size;
+	merge.end = arena_new(value->step->memory, capacity);
+	splice.row.data = merge.end += PACKED_HEAD_BYTES_MAX;
+	copy_before(&merge, &edits.list->element);
+	splice.from = merge.rank;
+	kept_bytes = path->leaf.size - merge.rest.size;
+	for (uint32_t i = 0; i < edits.count; i++) {
+		if (i > 0)
+			copy_before(&merge, &edits.list[i].element);
+		if (!merge_edit(&merge, &edits.list[i]))
+			return error_set(err, STATUS_CORRUPT,
+			    "a member of the sorted set is not in its tree");
+		growth += edits.list[i].comes ? 1 : -1;
 	}
-	return STATUS_OK;
+	splice.removed = merge.rank - splice.from;
+	splice.inserted = splice.removed + (uint64_t)growth;
+	kept_bytes += merge.rest.size;
+	if (merge.rest.size > 0)
+		merge.end =
+		    mempcpy(merge.end, merge.rest.data, merge.rest.size);
+	splice.row.size = (size_t)(merge.end - splice.row.data);
+	return ordered_splice_leaf(value, path, &splice,
+	    path->leaf.size - kept_bytes, splice.row.size - kept_bytes, err);
+}
+
+/* Returns the leading edits that belong to the leaf of the first one. */
+static struct edits
+edits_in_leaf(struct edits edits, const struct tree_path *path)
+{
+	uint32_t count = 1;
+
+	while (count < edits.count &&
+	    (!path->has_limit ||
+		sorted_set_compare(&edits.list[count].element, &path->limit) <
+		    0))
+		count++;
+	return (struct edits){edits.list, count};
 }
 
 static enum status
 apply_edits(struct ordered *value, struct edits edits, struct error *err)
 {
-	const struct arena_mark mark = arena_mark(value->step->memory);
-	struct tree_place next = {0};
-	bool is_known = false;
+	struct arena *memory = value->step->memory;
+	const struct arena_mark mark = arena_mark(memory);
 
 	while (edits.count > 0 && value->result == GROUP_APPLIED) {
-		uint64_t before = value->tree.count;
-		struct run run;
+		struct tree_path path;
+		struct edits run;
 
-		if (find_run(value, edits, is_known, &next, &run, err) !=
-			STATUS_OK ||
-		    splice_run(value, &run, err) != STATUS_OK)
+		if (tree_path_find(&value->tree, &edits.list->element, memory,
+			&path, err) != STATUS_OK)
 			return err->code;
-		/* The following ranks shift, unless the leaf was merged. */
-		next.rank += value->tree.count - before;
-		next.first += value->tree.count - before;
-		is_known = run.from == run.end;
+		run = edits_in_leaf(edits, &path);
+		if (edit_leaf(value, &path, run, err) != STATUS_OK)
+			return err->code;
 		edits.list += run.count;
 		edits.count -= run.count;
 		ordered_reclaim(value, &mark);
@@ -298,7 +290,8 @@ put(struct ordered *value, struct error *err)
 
 	if (member_scores_find(value, rest, &scores, err) != STATUS_OK)
 		return err->code;
-	while (element_take(&rest, VALUE_SORTED_SET, &element)) {
+	while (
+	    rest.size > 0 && element_take(&rest, VALUE_SORTED_SET, &element)) {
 		struct member_score *member =
 		    &scores.list[members_find(&scores.members, element.member)];
 

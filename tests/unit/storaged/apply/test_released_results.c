@@ -1,6 +1,7 @@
 /*
  * Large removals, and batches near the limits of the reply and of expansion:
- * they need little memory, and give what release 0.3.0 gave.
+ * they need little memory, and give what release 0.3.0 gave. So do pipelines
+ * of commands with one element.
  *
  * Each case ends with a digest of all writes and replies. The expected digests
  * come from this program linked with the libraries of 0.3.0. They must never
@@ -558,6 +559,87 @@ random_batches_near_the_expansion_limit(void)
 	run_near_the_limit(VALUE_STREAM, 0xd4ec1658837a5e59u);
 }
 
+/* Some members share long prefixes, which makes separator keys long. */
+static void
+add_member(uint32_t number, double score)
+{
+	static uint8_t member[800];
+	size_t prefix = number % 61 == 0 ? number % 700 : number % 24;
+	struct slice name = slice_of(member, prefix + sizeof(number));
+	uint8_t value[SCORE_BYTES];
+
+	memset(member, 'm', prefix);
+	u32_store(member + prefix, number);
+	score_store(value, score);
+	if (type == VALUE_SORTED_SET)
+		ordered_add(
+		    &mutation, type, name, slice_of(value, sizeof(value)));
+	else
+		elements_add(&mutation, name,
+		    slice_of(bytes, rng_below(&rng, 8) * (number % 23)));
+}
+
+/* Scores are random, often equal, ascending or descending, by the phase. */
+static void
+add_point_mutation(uint32_t phase, uint32_t round)
+{
+	static const uint32_t flags[] = {0, 0, ZSET_ADD, ZSET_IF_GREATER};
+	static const int others[] = {
+	    ELEMENTS_PUT, ELEMENTS_PUT_NEW, ELEMENTS_READ, ELEMENTS_TAKE};
+	double random = (double)rng_below(&rng, 100000);
+	const double scores[] = {random, (double)((uint32_t)random % 3),
+	    1e6 + round, -(double)round};
+	bool removes = phase % 2 == 1 && rng_below(&rng, 50) > 0;
+	uint64_t variant = rng_below(&rng, 2) * (round % 4);
+	uint64_t count = rng_below(&rng, 10) == 0 ? 2 + rng_below(&rng, 3) : 1;
+
+	if (type == VALUE_SORTED_SET)
+		begin(removes ? ORDERED_REMOVE : ORDERED_PUT,
+		    removes ? 0 : flags[variant], 0, 0);
+	else
+		begin(removes ? ELEMENTS_REMOVE : others[variant], 0, 0, 0);
+	if (!removes && variant > 0)
+		count = 1;
+	for (; count > 0; count--)
+		add_member((uint32_t)rng_below(&rng, 6000 >> phase / 2),
+		    scores[phase / 2]);
+	add_mutation();
+}
+
+/* The value grows to several levels, and shrinks again, four times. */
+static void
+run_point_mutations(enum value_type new_type, uint64_t expected)
+{
+	const size_t left_max = 40000;
+
+	start(new_type);
+	for (uint32_t round = 0; round < 8 * 60; round++) {
+		bool is_tight = round % 20 == 19;
+		uint32_t phase = round / 60;
+
+		if (is_tight)
+			add_ballast(rng_below(&rng, left_max));
+		for (uint32_t i = 0; i < 300; i++) {
+			add_point_mutation(phase, round * 300 + i);
+			if (rng_below(&rng, 20) == 0)
+				fail_group();
+			else if (i == 299 || rng_below(&rng, 4) > 0)
+				end_group();
+		}
+		add_probes("fine", is_tight ? left_max / FINE_PROBE_BYTES : 0);
+		send_batch();
+	}
+	finish(expected);
+}
+
+static void
+pipelines_of_single_elements(void)
+{
+	run_point_mutations(VALUE_SORTED_SET, 0x691e92fb7ebd3b4bu);
+	run_point_mutations(VALUE_HASH, 0xba89bf9bfd8d279eu);
+	run_point_mutations(VALUE_SET, 0x28c0ff4c3a305cbdu);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -571,6 +653,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(set_of_tiny_members),
 	    SUITE_CASE(hash_of_large_values),
 	    SUITE_CASE(random_batches_near_the_expansion_limit),
+	    SUITE_CASE(pipelines_of_single_elements),
 	};
 
 	return suite_run(

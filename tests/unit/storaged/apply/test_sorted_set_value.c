@@ -7,6 +7,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/rng.h"
+#include "common/types/elements.h"
 #include "common/types/ordered_change.h"
 #include "common/types/sorted_set.h"
 #include "tests/support/apply/apply_fixture.h"
@@ -213,11 +214,57 @@ a_set_is_what_a_plain_array_says(void)
 	buffer_deinit(&list);
 }
 
+/* Changes the last byte of a member in its leaf, but not in its bucket. */
+static void
+damage_leaf_of(struct slice member)
+{
+	for (size_t i = 0; i < fixture.map.record_count; i++) {
+		struct element found;
+		struct packed leaf;
+		struct entry entry;
+
+		if (map_store_find(&fixture.map, map_store_key(&fixture.map, i),
+			fixture.now_ms, &entry) &&
+		    packed_open(entry.value, &leaf) &&
+		    leaf.type == VALUE_SORTED_SET &&
+		    packed_find(&leaf, member, &found))
+			((uint8_t *)(uintptr_t)
+				found.member.data)[member.size - 1]++;
+	}
+}
+
+static void
+a_member_that_its_leaf_lacks_is_refused(void)
+{
+	struct command command = {.op = COMMAND_ELEMENTS,
+	    .key = slice_of_string("z"),
+	    .delta = ORDERED_RULES};
+	struct reply_group group;
+
+	apply_fixture_init(&fixture, 7);
+	begin(ORDERED_PUT, 0, 0, 0);
+	for (uint32_t number = 0; number < MEMBERS; number++)
+		add(member_of(number), (int)number);
+	run();
+	damage_leaf_of(member_of(701));
+	begin(ORDERED_PUT, 0, 0, 0);
+	add(member_of(701), -1);
+	command.value = buffer_slice(&list);
+	apply_fixture_add_group(&fixture, &command);
+	apply_fixture_send(&fixture);
+	CU_ASSERT_TRUE_FATAL(reply_cursor_next_group(&fixture.cursor, &group));
+	CU_ASSERT_EQUAL(group.result, GROUP_REFUSED);
+	CU_ASSERT_EQUAL(group.reason, ELEMENTS_UNKNOWN_FORM);
+	apply_fixture_deinit(&fixture);
+	buffer_deinit(&list);
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(a_set_is_what_a_plain_array_says),
+	    SUITE_CASE(a_member_that_its_leaf_lacks_is_refused),
 	};
 
 	return suite_run(

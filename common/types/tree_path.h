@@ -1,0 +1,63 @@
+/*
+ * tree_path - the nodes from the root of a sorted set to one of its leaves.
+ *
+ * A path records where the search went in each node. A change of the leaf then
+ * updates its ancestors without searching them again: tree_splice_leaf().
+ *
+ * Failure    Errors of the store, and CORRUPT for a malformed node.
+ * Ownership  The steps are in the arena. The leaf is borrowed until the next
+ *            lookup.
+ * Threads    Pure.
+ */
+#ifndef COMMON_TYPES_TREE_PATH_H
+#define COMMON_TYPES_TREE_PATH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/base/arena.h"
+#include "common/types/tree.h"
+
+/* An inner node, and the child that a search has chosen. */
+struct tree_step {
+	struct slice row; /* all children */
+	struct slice previous; /* the child before the chosen one, or empty */
+	struct slice chosen;
+};
+
+struct tree_path {
+	/*
+	 * steps[i] has the children of level i. Each row is a writable copy,
+	 * with room for a header before it.
+	 */
+	struct tree_step *steps;
+	struct slice leaf; /* its elements */
+	uint64_t first; /* the rank of the first of them */
+	bool has_limit; /* false for the last leaf */
+	struct element limit; /* the separator key of the next leaf */
+};
+
+/* Returns the number and the count of the chosen child, without its key. */
+static inline struct tree_child
+tree_step_child(const struct tree_step *step)
+{
+	return (struct tree_child){.number = u32_load(step->chosen.data),
+	    .count = u32_load(step->chosen.data + sizeof(uint32_t))};
+}
+
+/* Returns the children after the chosen one. */
+static inline struct slice
+tree_step_after(const struct tree_step *step)
+{
+	const uint8_t *start = step->chosen.data + step->chosen.size;
+
+	return slice_of(
+	    start, (size_t)(step->row.data + step->row.size - start));
+}
+
+/* Finds the leaf to which an element belongs. */
+enum status
+tree_path_find(const struct tree *tree, const struct element *element,
+    struct arena *memory, struct tree_path *out, struct error *err) MUST_CHECK;
+
+#endif
