@@ -81,6 +81,8 @@ take(struct interpreter *interpreter, size_t size)
 	if (piece == NULL)
 		return arena_new(&interpreter->pieces, size * PIECE_BYTES);
 	interpreter->free[size] = piece->next;
+	/* The collector frees pieces long before their reuse, in any order. */
+	__builtin_prefetch(piece->next, 1);
 	return piece;
 }
 

@@ -55,11 +55,11 @@ fail(lua_State *lua, const char *text)
 	return lua_error(lua);
 }
 
-/* As "%.17g" has it, which takes long; most numbers are small integers. */
+/* As "%.17g" has it, which takes long; most numbers are integers. */
 static size_t
 write_number(lua_Number number, char text[NUMBER_BYTES_MAX])
 {
-	if (fabs(number) < INT32_MAX && number == (int32_t)number &&
+	if (fabs(number) < 1e17 && number == (lua_Number)(int64_t)number &&
 	    !(number == 0 && signbit(number)))
 		return decimal_format((int64_t)number, text);
 	return (size_t)snprintf(text, NUMBER_BYTES_MAX, "%.17g", number);

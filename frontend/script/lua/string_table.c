@@ -16,7 +16,7 @@ _Static_assert(LUA_VERSION_NUM == 501, "the structs below are those of 5.1");
  * Up to this size a string has the hash that it has in Redis, so that `next`
  * visits the keys of a table in the same order. XXH3 is faster for longer ones.
  */
-#define REDIS_HASH_BYTES_MAX 1024u
+#define REDIS_HASH_BYTES_MAX 128u
 
 /* The two colours of objects that the collector has not reached. */
 #define WHITES 3u

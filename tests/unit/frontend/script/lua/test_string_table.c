@@ -16,7 +16,7 @@ similar_strings_cost_no_more_than_others(void)
 	    "  local function spread(i, pad)"
 	    "    return (i .. 'x'):rep(#pad / 6) .. i"
 	    "  end"
-	    "  return cpu(220, hidden) < 10 * cpu(220, spread) and"
+	    "  return cpu(120, hidden) < 10 * cpu(120, spread) and"
 	    "      cpu(2000, hidden) < 10 * cpu(2000, spread) "
 	    "end)()"));
 }
@@ -26,7 +26,7 @@ equal_strings_are_one_string_however_they_are_made(void)
 {
 	CU_ASSERT_TRUE(lua_holds(
 	    "(function()"
-	    "  for size = 1, 1100 do"
+	    "  for size = 1, 300 do"
 	    "    local text = ('k'):rep(size)"
 	    "    local keys = {[text] = true}"
 	    "    if not (keys[text:sub(2) .. 'k'] and keys[text:reverse()] and"
