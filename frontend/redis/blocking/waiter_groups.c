@@ -154,7 +154,7 @@ waiter_groups_send_new(struct waiters *waiters)
 
 	for (; waiter != NULL; waiter = next) {
 		next = TAILQ_NEXT(waiter, unsent_link);
-		/* Older consumers go first, also where their write must wait. */
+		/* A key still due may have older consumers to serve. */
 		if (!waiter->is_due && !waiter->places[0].key->is_due)
 			(void)send_delivery(waiter, &waiter->places[0]);
 	}

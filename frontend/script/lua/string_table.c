@@ -1,10 +1,11 @@
 #include "frontend/script/lua/string_table.h"
 
+#include <lua5.1/lauxlib.h>
 #include <lua5.1/lua.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
-#include "common/base/check.h"
 #include "common/codec/checksum.h"
 
 _Static_assert(LUA_VERSION_NUM == 501, "the structs below are those of 5.1");
@@ -136,22 +137,31 @@ __wrap_luaS_newlstr(lua_State *lua, const char *bytes, size_t size)
 	return string;
 }
 
-void
-lua_string_table_check(lua_State *lua)
+static bool
+has_expected_layout(lua_State *lua)
 {
-	static const char text[] =
-	    "a string of which Lua would hash only a part";
+	static const char text[] = "a string of which Lua hashes only a part";
 	const struct shared_state *shared = shared_state_of(lua);
 	const size_t size = sizeof(text) - 1;
 	const struct interned *string;
+	const char *bytes;
 	void *allocator;
 
-	CHECK(lua_getallocf(lua, &allocator) == shared->allocate);
-	CHECK(allocator == shared->allocator);
+	if (lua_getallocf(lua, &allocator) != shared->allocate ||
+	    allocator != shared->allocator)
+		return false;
 	lua_pushlstring(lua, text, size);
-	string = find_string(shared, hash_string(text, size), text, size);
-	CHECK(string != NULL && string->type == LUA_TSTRING);
-	CHECK((const char *)(string + 1) == lua_tostring(lua, -1));
-	CHECK(string->colour == (shared->live_white & WHITES));
+	bytes = lua_tostring(lua, -1);
 	lua_pop(lua, 1);
+	string = find_string(shared, hash_string(text, size), text, size);
+	return string != NULL && (const char *)(string + 1) == bytes &&
+	    string->type == LUA_TSTRING &&
+	    string->colour == (shared->live_white & WHITES);
+}
+
+void
+lua_string_table_check(lua_State *lua)
+{
+	if (!has_expected_layout(lua))
+		luaL_error(lua, "link this program with the static Lua 5.1.5");
 }

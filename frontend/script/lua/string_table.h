@@ -14,7 +14,7 @@
 
 struct lua_State;
 
-/* Aborts unless the linked Lua has the expected layout, and calls this module. */
+/* Raises a Lua error if Lua has another layout, or bypasses this module. */
 void lua_string_table_check(struct lua_State *lua);
 
 #endif
