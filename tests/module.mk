@@ -282,9 +282,21 @@ $(call bench_program,bench_engine,storaged peers,$(patsubst \
 
 bench-programs: $(BENCH_PROGRAMS)
 
-bench: deps-bench ## compare a node with Redis and nginx: medians and ratios
+bench: deps-bench ## compare a node with Redis and nginx, then run bench-peers
 	@$(MAKE) --no-print-directory -j$$(nproc) programs bench-programs
 	@./tests/bench/bench_servers.py $(BUILD)
+	@$(MAKE) --no-print-directory bench-peers
+
+bench-peers: deps-test ## compare with Redis 8.8, Valkey 9.1 and Kvrocks, if installed
+	@$(MAKE) --no-print-directory -j$$(nproc) programs \
+	    $(BUILD)/tests/bench/bench_pipelines
+	@./tests/bench/bench_peers.py $(BUILD) $(or $(ROUNDS),5) $(BENCH_PEERS)
+
+bench-peers-deps: deps-bullmq ## install those three servers, and BullMQ
+	@./tests/support/newer_servers.sh $(NEWER_SERVERS) kvrocks
+	@mkdir -p $(BUILD)/bench
+	@cp tests/bench/package.json $(BUILD)/bench
+	@npm install --prefix $(BUILD)/bench --no-audit --no-fund --silent
 
 bench-deps: ## install the storage engines that bench-engine compares
 	@./tests/support/deps.sh peers

@@ -2,14 +2,21 @@
  * bench_pipelines - sends the same commands of the Redis protocol again and
  * again over many connections, which redis-benchmark can do with one alone.
  *
- *     bench_pipelines PORT CONNECTIONS DEPTH UNITS COMMANDS
+ *     bench_pipelines [-k KEYS] [-s SEED] [-r RATE]
+ *         PORT CONNECTIONS DEPTH UNITS COMMANDS
  *
- * A unit is what COMMANDS has: words parted by blanks, commands by ";", and in
- * a word %k stands for a key at random, and %d for its number. DEPTH units go
- * at once on a connection, then their replies are awaited. Prints the units a
- * second.
+ * A unit is what COMMANDS has: words parted by blanks, commands by ";". In a
+ * word, %k stands for one of KEYS keys at random, %d for its number, %t for the
+ * time in microseconds, and %w for the time a second earlier. DEPTH units go at
+ * once on a connection, then their replies are awaited. Prints the units a
+ * second. An error reply ends the program.
+ *
+ * With RATE, pipelines are due at that many a second, and the program prints
+ * the 99.9th percentile of their latency in milliseconds. Latency counts from
+ * the due time, so it includes the wait for a free connection.
  */
 #include <arpa/inet.h>
+#include <inttypes.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
@@ -27,6 +34,8 @@
 #define KEYS 1000000
 #define WORDS_MAX 32
 #define COMMANDS_MAX 16
+#define SECOND_NS 1000000000u
+#define SECOND_US 1000000u
 
 struct client {
 	int fd;
@@ -35,6 +44,7 @@ struct client {
 	size_t skip; /* bytes of a string that are still to come */
 	char line[32]; /* the head of the next reply, so far */
 	size_t line_size;
+	uint64_t due_ns; /* of the pipeline in flight, at a fixed rate */
 };
 
 struct unit {
@@ -66,21 +76,35 @@ unit_parse(char *text)
 	return unit;
 }
 
+static uint64_t
+now_ns(void)
+{
+	return clock_monotonic_ns(&clock_system);
+}
+
+/* Returns the value of %d, %t or %w. */
+static uint64_t
+placeholder_value(char letter, unsigned key)
+{
+	if (letter == 'd')
+		return key;
+	return now_ns() / 1000 - (letter == 'w' ? SECOND_US : 0);
+}
+
 static void
 write_word(struct buffer *out, const char *word, unsigned key)
 {
-	const char *mark = strstr(word, "%k");
-	const char *number = strstr(word, "%d");
+	const char *mark = strchr(word, '%');
 	struct buffer text = {0};
 
-	if (number != NULL)
-		buffer_printf(&text, "%.*s%u%s", (int)(number - word), word,
-		    key, number + 2);
-	else if (mark == NULL)
+	if (mark == NULL)
 		buffer_append(&text, word, strlen(word));
-	else
+	else if (mark[1] == 'k')
 		buffer_printf(&text, "%.*skey:%012u%s", (int)(mark - word),
 		    word, key, mark + 2);
+	else
+		buffer_printf(&text, "%.*s%" PRIu64 "%s", (int)(mark - word),
+		    word, placeholder_value(mark[1], key), mark + 2);
 	buffer_printf(out, "$%zu\r\n", buffer_size(&text));
 	buffer_append_slice(out, buffer_slice(&text));
 	buffer_append(out, "\r\n", 2);
@@ -103,6 +127,10 @@ take_line(struct client *client)
 {
 	long number = strtol(client->line + 1, NULL, 10);
 
+	if (client->line[0] == '-') {
+		fprintf(stderr, "bench_pipelines: %s\n", client->line);
+		exit(1);
+	}
 	if (client->nested > 0)
 		client->nested--;
 	else
@@ -170,27 +198,64 @@ struct load {
 	unsigned depth;
 	unsigned long units_left;
 	struct unit unit;
+	unsigned keys;
 	struct rng rng;
 	struct buffer output;
+	/* At a fixed rate: */
+	uint64_t interval_ns; /* 0: as fast as the server replies */
+	uint64_t due_ns; /* of the next pipeline */
+	uint64_t *latencies_ns;
+	size_t latency_count;
 };
+
+static bool
+is_busy(const struct client *client)
+{
+	return client->awaited + client->nested + client->skip > 0;
+}
 
 /* Sends the next units of a client who has all replies; false if he waits. */
 static bool
 go_on(struct load *load, struct client *client)
 {
-	if (client->awaited + client->nested + client->skip > 0)
+	if (is_busy(client))
 		return false;
 	if (load->units_left == 0)
 		return true;
+	if (load->interval_ns > 0) {
+		if (now_ns() < load->due_ns)
+			return false;
+		client->due_ns = load->due_ns;
+		load->due_ns += load->interval_ns;
+	}
 	buffer_clear(&load->output, SIZE_MAX);
 	for (unsigned i = 0; i < load->depth; i++)
 		write_unit(&load->output, &load->unit,
-		    (unsigned)rng_below(&load->rng, KEYS));
+		    (unsigned)rng_below(&load->rng, load->keys));
 	client->awaited = load->depth * load->unit.count;
 	load->units_left -=
 	    load->depth < load->units_left ? load->depth : load->units_left;
 	send_all(client->fd, buffer_slice(&load->output));
 	return false;
+}
+
+/* Waits for a reply, or until a free connection has a pipeline to send. */
+static void
+wait_for_work(struct load *load)
+{
+	struct timespec wait = {0};
+	bool is_timed = false;
+	uint64_t now;
+
+	if (load->interval_ns > 0 && load->units_left > 0)
+		for (unsigned i = 0; i < load->connections && !is_timed; i++)
+			is_timed = !is_busy(&load->clients[i]);
+	if (is_timed && (now = now_ns()) < load->due_ns)
+		wait = (struct timespec){
+		    (time_t)((load->due_ns - now) / SECOND_NS),
+		    (long)((load->due_ns - now) % SECOND_NS)};
+	CHECK(ppoll(load->polled, load->connections, is_timed ? &wait : NULL,
+		  NULL) >= 0);
 }
 
 static void
@@ -205,7 +270,7 @@ run(struct load *load)
 			idle += go_on(load, &load->clients[i]);
 		if (idle == load->connections)
 			return;
-		CHECK(poll(load->polled, load->connections, -1) > 0);
+		wait_for_work(load);
 		for (unsigned i = 0; i < load->connections; i++) {
 			struct client *client = &load->clients[i];
 			ssize_t got;
@@ -215,6 +280,9 @@ run(struct load *load)
 			got = recv(client->fd, input, sizeof(input), 0);
 			CHECK(got > 0);
 			take_bytes(client, input, (size_t)got);
+			if (load->interval_ns > 0 && !is_busy(client))
+				load->latencies_ns[load->latency_count++] =
+				    now_ns() - client->due_ns;
 		}
 	}
 }
@@ -225,18 +293,56 @@ number_at(const char *text)
 	return (unsigned)strtoul(text, NULL, 10);
 }
 
+static int
+compare_latencies(const void *a, const void *b)
+{
+	uint64_t x = *(const uint64_t *)a;
+	uint64_t y = *(const uint64_t *)b;
+
+	return (x > y) - (x < y);
+}
+
+static double
+p999_ms(struct load *load)
+{
+	qsort(load->latencies_ns, load->latency_count,
+	    sizeof(*load->latencies_ns), compare_latencies);
+	return (double)load->latencies_ns[load->latency_count * 999 / 1000] /
+	    1e6;
+}
+
+static void
+parse_options(struct load *load, int argc, char **argv)
+{
+	int option;
+
+	while ((option = getopt(argc, argv, "k:s:r:")) != -1) {
+		CHECK(option != '?' && number_at(optarg) > 0);
+		if (option == 'k')
+			load->keys = number_at(optarg);
+		else if (option == 's')
+			load->rng = rng_seeded(number_at(optarg));
+		else
+			load->interval_ns = SECOND_NS / number_at(optarg);
+	}
+}
+
 int
 main(int argc, char **argv)
 {
-	struct load load = {.rng = rng_seeded(1)};
+	struct load load = {.keys = KEYS, .rng = rng_seeded(1)};
 	unsigned long units;
 	uint64_t begun_ns;
 
-	CHECK(argc == 6);
+	parse_options(&load, argc, argv);
+	CHECK(argc - optind == 5);
+	argv += optind - 1;
 	load.connections = number_at(argv[2]);
 	load.depth = number_at(argv[3]);
 	units = load.units_left = number_at(argv[4]);
 	load.unit = unit_parse(argv[5]);
+	if (load.interval_ns > 0)
+		load.latencies_ns = mem_new_array(units, sizeof(uint64_t));
 	load.clients = mem_new_array(load.connections, sizeof(struct client));
 	load.polled = mem_new_array(load.connections, sizeof(struct pollfd));
 	for (unsigned i = 0; i < load.connections; i++) {
@@ -244,15 +350,18 @@ main(int argc, char **argv)
 		load.polled[i] =
 		    (struct pollfd){.fd = load.clients[i].fd, .events = POLLIN};
 	}
-	begun_ns = clock_monotonic_ns(&clock_system);
+	begun_ns = load.due_ns = now_ns();
 	run(&load);
-	printf("%.0f\n",
-	    (double)units * 1e9 /
-		(double)(clock_monotonic_ns(&clock_system) - begun_ns));
+	if (load.interval_ns > 0)
+		printf("%.3f\n", p999_ms(&load));
+	else
+		printf("%.0f\n",
+		    (double)units * 1e9 / (double)(now_ns() - begun_ns));
 	for (unsigned i = 0; i < load.connections; i++)
 		close(load.clients[i].fd);
 	mem_free(load.clients);
 	mem_free(load.polled);
+	mem_free(load.latencies_ns);
 	buffer_deinit(&load.output);
 	return 0;
 }

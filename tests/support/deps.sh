@@ -38,6 +38,8 @@ torn="$node iproute2 nftables"
 images="$build python3 python3-yaml git iproute2 skopeo umoci buildah
     debootstrap"
 bench="$test openssl nginx-light wrk"
+# The job queue that bench-peers measures comes from npm.
+bullmq=$run
 # A service, and a debugger.
 manual="$run $node git iproute2 gdb systemd"
 # The benchmark of the engine alone, and the engines that it is compared with.
@@ -63,6 +65,7 @@ queues="$build python3 redis-server python3-redis
 # An npm that came with another installation of Node.js serves as well.
 command -v npm >/dev/null || {
 	images="$images nodejs npm"
+	bullmq="$bullmq nodejs npm"
 	clients="$clients nodejs npm"
 	queues="$queues nodejs npm"
 }
@@ -77,7 +80,7 @@ page="$build python3 chromium nginx-light"
 
 known='build run unit node test all torture ext4 moving upgrade deb packages
     bare torn images bench manual engine peers cluster clients queues fuzz fmt
-    tidy lint page valkey'
+    tidy lint page valkey bullmq'
 wanted=
 add() {
 	for package; do

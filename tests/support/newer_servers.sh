@@ -2,7 +2,8 @@
 # Provides DIR/redis-server (Redis 8.8) and DIR/valkey-server (Valkey 9.1), which
 # the tests of newer commands compare with: newer_servers.sh DIR. Each comes
 # from Debian if that has the version or a later one, and otherwise from
-# conda-forge if micromamba is installed.
+# conda-forge if micromamba is installed. `newer_servers.sh DIR kvrocks` also
+# provides DIR/kvrocks (Kvrocks 2.14) from conda-forge, for the benchmarks.
 set -eu
 mkdir -p "$1"
 directory=$(cd "$1" && pwd)
@@ -13,9 +14,9 @@ debian_has() { # PACKAGE VERSION
 	[ -n "$candidate" ] && dpkg --compare-versions "$candidate" ge "$2"
 }
 
-provide() { # PACKAGE VERSION LIST_IN_DEPS
+provide() { # PACKAGE VERSION [LIST_IN_DEPS]
 	[ ! -x "$directory/$1" ] || return 0
-	if debian_has "$1" "$2"; then
+	if [ -n "${3-}" ] && debian_has "$1" "$2"; then
 		"${0%/*}/deps.sh" "$3"
 		ln -sf "/usr/bin/$1" "$directory/$1"
 	elif command -v micromamba >/dev/null; then
@@ -33,3 +34,4 @@ provide() { # PACKAGE VERSION LIST_IN_DEPS
 
 provide redis-server 8.8 test
 provide valkey-server 9.1 valkey
+[ "${2-}" != kvrocks ] || provide kvrocks 2.14
