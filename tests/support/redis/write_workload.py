@@ -76,7 +76,8 @@ DUMP = bytes.fromhex("000176060007e5a632ec6db65d")
 
 def parse(text, prefix):
     return [command.replace("@", prefix).split()
-            for line in text.strip().splitlines() for command in line.split(";")]
+            for line in text.strip().splitlines()
+            for command in line.split(";")]
 
 
 def commands_of_round(number, is_cluster):
@@ -88,7 +89,8 @@ def commands_of_round(number, is_cluster):
         return commands
     name = "f%d" % (number % 3)
     return commands + parse(OTHER_DATABASES, prefix) + [
-        ["FUNCTION", "DELETE", name], ["FUNCTION", "LOAD", LIBRARY % (name, name)],
+        ["FUNCTION", "DELETE", name],
+        ["FUNCTION", "LOAD", LIBRARY % (name, name)],
         ["FCALL", name, 1, prefix + "a"]]
 
 
@@ -189,7 +191,8 @@ def read_state(address, user=None, databases=range(4), exact_ttl=True):
     state = {}
     if b"function" in commands:
         for library in map(as_map, client.call("FUNCTION", "LIST", "WITHCODE")):
-            state["library", library[b"library_name"]] = library[b"library_code"]
+            name = library[b"library_name"]
+            state["library", name] = library[b"library_code"]
     for database in databases:
         client.call("SELECT", database)
         for key in set(client.scan("COUNT", 1000)) - {b"kvctl:export"}:
