@@ -121,7 +121,9 @@ find_one_in_hash(
 	    packed_find(&bucket, member->member, &element)) {
 		member->was_there = member->is_there = true;
 		member->old = member->score = score_load(element.value);
-		scores->stored_score = (uint8_t *)(uintptr_t)element.value.data;
+		if (element.value.size == SCORE_BYTES)
+			scores->stored_score =
+			    (uint8_t *)(uintptr_t)element.value.data;
 	}
 	return STATUS_OK;
 }
