@@ -305,10 +305,11 @@ compare_latencies(const void *a, const void *b)
 static double
 p999_ms(struct load *load)
 {
+	size_t rank = load->latency_count * 999 / 1000;
+
 	qsort(load->latencies_ns, load->latency_count,
 	    sizeof(*load->latencies_ns), compare_latencies);
-	return (double)load->latencies_ns[load->latency_count * 999 / 1000] /
-	    1e6;
+	return (double)load->latencies_ns[rank] / 1e6;
 }
 
 static void
