@@ -1,6 +1,7 @@
 #include "common/command/growth.h"
 
 #include "common/command/key_space.h"
+#include "common/command/limit_key.h"
 #include "common/command/script_key.h"
 #include "common/types/elements.h"
 #include "common/types/ordered_change.h"
@@ -16,12 +17,16 @@ is_removal(const struct command *command)
 	    elements_drain(command->value);
 }
 
+/* A script's text, or a size limit, which may be what frees the disk. */
 static bool
-is_script_text(const struct command *command)
+is_exempt_system_write(const struct command *command)
 {
 	return command->op == COMMAND_PUT &&
 	    command->database == SYSTEM_DATABASE &&
-	    slice_starts_with(command->key, slice_of_string(SCRIPT_KEY_PREFIX));
+	    (slice_starts_with(
+		 command->key, slice_of_string(SCRIPT_KEY_PREFIX)) ||
+		slice_starts_with(
+		    command->key, slice_of_string(LIMIT_KEY_PREFIX)));
 }
 
 /* The second half of LMOVE, which pushes what the first half has popped. */
@@ -84,7 +89,7 @@ growth_count_add(
 	} else if (command->op == COMMAND_OVERWRITE ||
 	    command->op == COMMAND_BITS || command->op == COMMAND_COMBINE) {
 		count->is_unbounded = true;
-	} else if (is_list_move(command) || is_script_text(command)) {
+	} else if (is_list_move(command) || is_exempt_system_write(command)) {
 		count->has_exempt = true;
 	} else {
 		count->added_bytes += command_size(command);

@@ -87,6 +87,11 @@ enum status
 view_get(struct view *view, const struct memtable_query *query, uint64_t now_ms,
     struct entry *out, enum lookup *found, struct error *err) MUST_CHECK;
 
+/* Like view_get(), but STATUS_COLD where that would wait for the disk. */
+enum status view_get_resident(struct view *view,
+    const struct memtable_query *query, uint64_t now_ms, struct entry *out,
+    enum lookup *found, struct error *err) MUST_CHECK;
+
 /*
  * From now on lookups end in STATUS_COLD where they would wait for the disk,
  * and add what they need to `misses`, which is borrowed; NULL: they wait.

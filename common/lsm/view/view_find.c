@@ -1,6 +1,7 @@
 #include "common/lsm/view/view.h"
 
 #include "common/lsm/memtable/memtable_reader.h"
+#include "common/lsm/table/table_misses.h"
 #include "common/lsm/view/view_private.h"
 #include "common/os/bus_guard.h"
 
@@ -51,6 +52,22 @@ view_get(struct view *view, const struct memtable_query *query, uint64_t now_ms,
 	if (status == STATUS_OK && *found == LOOKUP_FOUND &&
 	    entry_is_expired(out, now_ms))
 		*found = LOOKUP_ABSENT;
+	return status;
+}
+
+enum status
+view_get_resident(struct view *view, const struct memtable_query *query,
+    uint64_t now_ms, struct entry *out, enum lookup *found, struct error *err)
+{
+	struct table_misses misses;
+	struct table_misses *before;
+	enum status status;
+
+	table_misses_init(&misses);
+	before = view_defer(view, &misses);
+	status = view_get(view, query, now_ms, out, found, err);
+	(void)view_defer(view, before);
+	table_misses_deinit(&misses);
 	return status;
 }
 

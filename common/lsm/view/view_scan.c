@@ -64,7 +64,10 @@ struct view_scan {
 struct scan_call {
 	struct view_scan *scan;
 	struct view_scan_limits limits;
-	struct key_count *count; /* NULL: entries are shown */
+	/* Entries are counted, or visited, or else shown. */
+	struct key_count *count;
+	bool (*on_entry)(void *context, const struct entry *entry);
+	void *context;
 	bool is_full; /* the next entry would be too much */
 	uint64_t counted;
 	size_t bytes; /* of keys and values shown */
@@ -227,6 +230,25 @@ view_scan_count(struct view_scan *scan, size_t steps_max,
 }
 
 enum status
+view_scan_visit(struct view_scan *scan, size_t steps_max,
+    bool (*on_entry)(void *context, const struct entry *entry), void *context,
+    bool *is_end, struct error *err)
+{
+	struct scan_call call = {.scan = scan,
+	    .limits = {.entries_max = SIZE_MAX,
+		.bytes_max = SIZE_MAX,
+		.steps_max = steps_max},
+	    .on_entry = on_entry,
+	    .context = context};
+
+	CHECK(steps_max > 0);
+	if (scan_run(&call, err) != STATUS_OK)
+		return err->code;
+	*is_end = scan->is_end;
+	return STATUS_OK;
+}
+
+enum status
 view_scan_first(struct view *view, const struct view_scan_options *options,
     struct buffer *key, struct error *err)
 {
@@ -318,6 +340,18 @@ count(struct scan_call *call, const struct entry *entry)
 	call->count->ttl_ms += entry->deadline_ms - call->scan->now_ms;
 }
 
+static enum status
+visit(struct scan_call *call, const struct entry *entry, struct error *err)
+{
+	if (entry->type != VALUE_STRING && entry->unverified_in != NULL &&
+	    table_reader_verify_value(
+		entry->unverified_in, entry->value, err) != STATUS_OK)
+		return err->code;
+	if (!call->on_entry(call->context, entry))
+		call->limits.entries_max = call->counted;
+	return STATUS_OK;
+}
+
 /* Whether the key lies behind the last one to be shown. */
 static inline bool
 is_beyond(const struct view_scan *scan, struct slice bound, struct slice key)
@@ -357,7 +391,9 @@ inspect(struct scan_call *call, size_t *steps, struct error *err)
 			call->counted++;
 			if (call->count != NULL)
 				count(call, entry);
-			else if (show(call, entry, err) != STATUS_OK)
+			else if ((UNLIKELY(call->on_entry != NULL)
+					 ? visit(call, entry, err)
+					 : show(call, entry, err)) != STATUS_OK)
 				return err->code;
 		}
 		scan->at++;

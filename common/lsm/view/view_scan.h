@@ -97,6 +97,16 @@ view_scan_read(struct view_scan *scan, const struct view_scan_limits *limits,
 enum status view_scan_count(struct view_scan *scan, size_t steps_max,
     struct key_count *count, bool *is_end, struct error *err) MUST_CHECK;
 
+/*
+ * Calls on_entry() for the live entries that come next, until it returns false
+ * or `steps_max` were inspected. Nothing is copied: the entry is borrowed for
+ * the call, and of a string's value only the size may be used. A failure can
+ * end the call of on_entry() at any read of the entry.
+ */
+enum status view_scan_visit(struct view_scan *scan, size_t steps_max,
+    bool (*on_entry)(void *context, const struct entry *entry), void *context,
+    bool *is_end, struct error *err) MUST_CHECK;
+
 /* Appends the first live key to `key`, or nothing. */
 enum status
 view_scan_first(struct view *view, const struct view_scan_options *options,

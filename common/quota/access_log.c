@@ -1,0 +1,61 @@
+#include "common/quota/access_log.h"
+
+#include <sys/mman.h>
+
+#include "common/base/check.h"
+#include "common/os/file.h"
+#include "common/os/path.h"
+#include "common/quota/shared_file.h"
+
+struct access_log *
+access_log_open(const char *runtime_directory)
+{
+	char path[PATH_BYTES_MAX];
+	struct shared_file file;
+	struct error ignored;
+
+	path_join(path, runtime_directory, "accesses.1");
+	if (shared_file_map(path, sizeof(struct access_log), SHARED_FILE_WRITE,
+		&file, &ignored) == STATUS_OK)
+		return file.bytes;
+	file.bytes = mmap(NULL, sizeof(struct access_log),
+	    PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	CHECK(file.bytes != MAP_FAILED);
+	return file.bytes;
+}
+
+void
+access_log_close(struct access_log *log)
+{
+	if (log != NULL)
+		file_unmap(log, sizeof(*log));
+}
+
+void
+access_log_add(struct access_log *log, const uint32_t *hashes, size_t count)
+{
+	uint64_t start = atomic_fetch_add(&log->end, count);
+
+	for (size_t i = 0; i < count; i++)
+		atomic_store_explicit(
+		    &log->hashes[(start + i) % ACCESS_LOG_HASHES], hashes[i],
+		    memory_order_relaxed);
+}
+
+size_t
+access_log_read(struct access_log *log, uint64_t *position, uint32_t *hashes,
+    size_t count_max)
+{
+	uint64_t end = log->end;
+	uint64_t start = end - *position > ACCESS_LOG_HASHES
+	    ? end - ACCESS_LOG_HASHES
+	    : *position;
+	size_t count = end - start < count_max ? end - start : count_max;
+
+	for (size_t i = 0; i < count; i++)
+		hashes[i] = atomic_load_explicit(
+		    &log->hashes[(start + i) % ACCESS_LOG_HASHES],
+		    memory_order_relaxed);
+	*position = start + count;
+	return count;
+}

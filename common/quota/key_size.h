@@ -1,0 +1,24 @@
+/*
+ * key_size - how much a key counts against a size limit: the bytes of its name
+ * and of its value, with all elements of a collection.
+ */
+#ifndef COMMON_QUOTA_KEY_SIZE_H
+#define COMMON_QUOTA_KEY_SIZE_H
+
+#include <stdint.h>
+
+#include "common/base/slice.h"
+#include "common/types/large.h"
+
+/* Does not read the bytes of a string. */
+static inline uint64_t
+key_size(struct slice key, enum value_type type, struct slice value)
+{
+	struct large large;
+
+	return key.size + value.size +
+	    (type != VALUE_STRING && large_open(value, &large) ? large.bytes
+							       : 0);
+}
+
+#endif

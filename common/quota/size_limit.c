@@ -1,0 +1,110 @@
+#include "common/quota/size_limit.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <strings.h>
+
+#include "common/base/text.h"
+#include "common/codec/decimal.h"
+
+bool
+eviction_policy_find(struct slice name, unsigned *policy)
+{
+	struct slice names = slice_of_string(EVICTION_POLICY_NAMES);
+	struct slice known;
+
+	for (unsigned number = 0; names.size > 0; number++) {
+		(void)text_cut(&names, ' ', &known);
+		if (known.size == name.size &&
+		    strncasecmp((const char *)known.data,
+			(const char *)name.data, name.size) == 0) {
+			*policy = number;
+			return true;
+		}
+	}
+	return false;
+}
+
+struct slice
+eviction_policy_name(unsigned policy)
+{
+	struct slice names = slice_of_string(EVICTION_POLICY_NAMES);
+	struct slice first;
+	struct slice name;
+
+	(void)text_cut(&names, ' ', &first);
+	for (unsigned number = 1; names.size > 0; number++) {
+		(void)text_cut(&names, ' ', &name);
+		if (number == policy)
+			return name;
+	}
+	return first;
+}
+
+enum eviction
+eviction_of_policy(unsigned policy)
+{
+	struct slice name = eviction_policy_name(policy);
+
+	if (text_take(&name, "allkeys-"))
+		return EVICT_ANY;
+	return text_take(&name, "volatile-") ? EVICT_EXPIRING : EVICT_NOTHING;
+}
+
+static bool
+parse_number(struct slice text, uint64_t max, uint64_t *out)
+{
+	int64_t number;
+
+	if (!decimal_parse(text, &number) || number < 0 ||
+	    (uint64_t)number > max)
+		return false;
+	*out = (uint64_t)number;
+	return true;
+}
+
+bool
+size_limits_set(
+    struct size_limits *limits, struct slice name, struct slice value)
+{
+	struct size_limit *shared = &limits->limits[SHARED_LIMIT];
+	struct size_limit own;
+	struct slice bytes;
+	uint64_t database;
+
+	if (slice_equal(name, slice_of_string(MAXMEMORY_NAME)))
+		return parse_number(
+		    value, SIZE_LIMIT_BYTES_MAX, &shared->bytes);
+	if (slice_equal(name, slice_of_string(MAXMEMORY_POLICY_NAME)))
+		return eviction_policy_find(value, &shared->policy);
+	if (!parse_number(name, SHARED_LIMIT - 1, &database) ||
+	    !text_cut(&value, ':', &bytes) ||
+	    !parse_number(bytes, SIZE_LIMIT_BYTES_MAX, &own.bytes) ||
+	    !eviction_policy_find(value, &own.policy))
+		return false;
+	limits->limits[database] = own;
+	limits->has_own[database] = true;
+	return true;
+}
+
+void
+size_limits_set_list(struct size_limits *limits, struct slice list)
+{
+	struct slice item;
+	struct slice name;
+
+	while (list.size > 0) {
+		(void)text_cut(&list, ',', &item);
+		(void)text_cut(&item, '=', &name);
+		(void)size_limits_set(limits, name, item);
+	}
+}
+
+void
+size_limit_format(struct size_limit limit, char out[SIZE_LIMIT_TEXT_BYTES])
+{
+	struct slice policy = eviction_policy_name(limit.policy);
+
+	snprintf(out, SIZE_LIMIT_TEXT_BYTES, "%" PRIu64 ":%.*s", limit.bytes,
+	    (int)policy.size, (const char *)policy.data);
+}

@@ -1,0 +1,48 @@
+#include "common/quota/usage_page.h"
+
+#define FILE_NAME "usage.1"
+
+enum status
+usage_page_map(
+    const char *runtime_directory, struct shared_file *out, struct error *err)
+{
+	char path[PATH_BYTES_MAX];
+
+	path_join(path, runtime_directory, FILE_NAME);
+	return shared_file_map(
+	    path, sizeof(struct usage_page), SHARED_FILE_WRITE, out, err);
+}
+
+static void
+map(struct usage_reader *reader, enum shared_file_access access)
+{
+	static const struct usage_page empty;
+	struct error ignored;
+
+	reader->page = shared_file_map(reader->path, sizeof(struct usage_page),
+			   access, &reader->file, &ignored) == STATUS_OK
+	    ? reader->file.bytes
+	    : &empty;
+}
+
+void
+usage_reader_init(struct usage_reader *reader, const char *runtime_directory)
+{
+	path_join(reader->path, runtime_directory, FILE_NAME);
+	map(reader, SHARED_FILE_READ);
+}
+
+void
+usage_reader_refresh(struct usage_reader *reader)
+{
+	if (!shared_file_is_replaced(&reader->file, reader->path))
+		return;
+	shared_file_unmap(&reader->file);
+	map(reader, SHARED_FILE_READ_EXISTING);
+}
+
+void
+usage_reader_deinit(struct usage_reader *reader)
+{
+	shared_file_unmap(&reader->file);
+}

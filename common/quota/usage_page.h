@@ -1,0 +1,86 @@
+/*
+ * usage_page - the sizes and limits of the databases, which `storaged`
+ * publishes in shared memory for the other workers of its node.
+ *
+ * The page is the file `usage.1` in the runtime directory, and outlives
+ * `storaged`. A release that changes the layout must use another name. A page
+ * of zeroes limits nothing.
+ *
+ * Threads  One process writes. Each field is atomic, but several fields are not
+ *          read at one instant.
+ */
+#ifndef COMMON_QUOTA_USAGE_PAGE_H
+#define COMMON_QUOTA_USAGE_PAGE_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/os/path.h"
+#include "common/quota/shared_file.h"
+#include "common/quota/size_limit.h"
+
+/* What happens to a write that adds data. */
+enum quota_state {
+	QUOTA_OPEN,
+	QUOTA_WAIT, /* for eviction, disk space or a measurement */
+	QUOTA_FULL, /* it is refused */
+};
+
+struct usage_database {
+	_Atomic uint64_t bytes;
+	_Atomic uint64_t keys;
+	_Atomic uint64_t expiring_keys;
+	_Atomic uint64_t evicted_keys;
+	_Atomic uint8_t is_measured; /* else the sizes are only lower bounds */
+	_Atomic uint8_t is_limited;
+	_Atomic uint8_t eviction; /* enum eviction; NOTHING if not limited */
+	_Atomic uint8_t quota; /* the number of its limit */
+};
+
+/* A limit, and the databases under it together. */
+struct usage_quota {
+	_Atomic uint64_t limit_bytes; /* 0: the other sizes mean nothing */
+	_Atomic uint64_t bytes;
+	/* Eviction keeps this size: the limit, or less on a short disk. */
+	_Atomic uint64_t target_bytes;
+	/* A frontend may have this many bytes of writes in flight. */
+	_Atomic uint64_t room_bytes;
+	/* The newest tenth of the writes has a greater sequence. */
+	_Atomic uint64_t recent_sequence;
+	_Atomic uint8_t policy;
+	_Atomic uint8_t state; /* enum quota_state */
+	_Atomic uint8_t may_evict;
+};
+
+struct usage_page {
+	_Atomic uint8_t has_limits;
+	_Atomic uint8_t has_eviction;
+	_Atomic uint8_t has_closed_quota; /* one is not QUOTA_OPEN */
+	_Atomic uint8_t waits_for_disk; /* an evicting quota does */
+	_Atomic uint8_t database_count;
+	struct usage_database databases[SHARED_LIMIT];
+	struct usage_quota quotas[SIZE_LIMIT_COUNT];
+};
+
+/* Maps the page for `storaged`. */
+enum status usage_page_map(const char *runtime_directory,
+    struct shared_file *out, struct error *err) MUST_CHECK;
+
+/* The page, as another worker reads it. */
+struct usage_reader {
+	const struct usage_page *page; /* an empty one if it cannot be mapped */
+	struct shared_file file;
+	char path[PATH_BYTES_MAX];
+};
+
+/* Call before the worker enters its sandbox. */
+void
+usage_reader_init(struct usage_reader *reader, const char *runtime_directory);
+
+/* Changes `page` if the file was replaced. Call about once a second. */
+void usage_reader_refresh(struct usage_reader *reader);
+
+void usage_reader_deinit(struct usage_reader *reader);
+
+#endif
