@@ -13,6 +13,7 @@
 #include "common/base/word.h"
 #include "config/cluster.h"
 #include "config/memory_plan.h"
+#include "config/size_limits.h"
 
 #define COMMENT_COLUMN 34
 
@@ -375,6 +376,16 @@ check_tls(const struct config *config, struct error *err)
 	return STATUS_OK;
 }
 
+static enum status
+check_size_limits(const struct config *config, struct error *err)
+{
+	struct buffer list = {0};
+	enum status status = config_list_size_limits(config, &list, err);
+
+	buffer_deinit(&list);
+	return status;
+}
+
 enum status
 config_check(const struct config *config, struct error *err)
 {
@@ -394,6 +405,7 @@ config_check(const struct config *config, struct error *err)
 	    check_addresses(config, err) != STATUS_OK ||
 	    check_socket(config, err) != STATUS_OK ||
 	    memory_plan_check(config, err) != STATUS_OK ||
+	    check_size_limits(config, err) != STATUS_OK ||
 	    check_order(config, CONFIG_RESTART_DELAY, CONFIG_RESTART_DELAY_MAX,
 		err) != STATUS_OK ||
 	    check_order(config, CONFIG_VALUE_SIZE_MAX, CONFIG_BATCH_SIZE_MAX,

@@ -174,6 +174,14 @@ limits:
   request_timeout: 30s
   # Clients may select databases 0 up to, not including, this number.
   databases: 16
+  # Size of the keys and values in all databases without a size of their own,
+  # on disk or in memory. 0: no limit. At the limit, allkeys-lru evicts any key,
+  # volatile-lru evicts keys that expire, and noeviction refuses writes.
+  maxmemory: 0B
+  maxmemory_policy: noeviction
+  # Sizes and policies of single databases: [1=10GB:allkeys-lru, 2=500MB].
+  # CONFIG SET and kvctl limit set override these three settings.
+  database_sizes: none
   # Maximum size of a key, of a value, and of a batch or transaction.
   key_size: 65535B
   value_size: 16MiB

@@ -6,6 +6,7 @@
 
 #include "common/base/check.h"
 #include "common/base/nearest.h"
+#include "common/quota/size_limit.h"
 
 static const struct schema_key keys[CONFIG_KEY_COUNT] = {
 #define CONFIG_KEY(name, type, path, flag, text, least, most, words, help) \
