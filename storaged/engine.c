@@ -23,6 +23,7 @@
 #include "storaged/scheduler/disk_space.h"
 #include "storaged/scheduler/scheduler.h"
 #include "storaged/tree/tree.h"
+#include "storaged/usage/usage.h"
 
 #define TICK_MS 100
 #define GROUND_MS 1000
@@ -35,7 +36,8 @@
 static const int lane_nice[LANE_COUNT] = {[LANE_FLUSH] = 9,
     [LANE_GATHER] = 12,
     [LANE_COMPACT] = 15,
-    [LANE_SIDE] = 15};
+    [LANE_SIDE] = 15,
+    [LANE_MEASURE] = 9};
 
 _Static_assert(ENGINE_LEVEL_COUNT == LEVEL_COUNT, "one number of levels");
 
@@ -48,6 +50,7 @@ struct engine {
 	struct scheduler *scheduler;
 	struct store_clock *clock;
 	struct journal *journal; /* NULL in a replicated store */
+	struct usage *usage; /* NULL: sizes are not tracked */
 	struct commit *commit;
 	struct checkpoint *checkpoint; /* the one under way; else NULL */
 	uint64_t next_tick_ms; /* the latest: see engine_is_due() */
@@ -80,11 +83,14 @@ open_parts(struct engine *engine, struct error *err)
 	    config, engine->tree, engine->space, engine->executor);
 	engine->clock =
 	    store_clock_create(config, engine->tree, engine->scheduler);
+	engine->usage =
+	    usage_create(config, engine->tree, engine->space, engine->executor);
 	if (commit_create(config, engine->tree, engine->scheduler,
 		engine->clock, &engine->commit, err) != STATUS_OK ||
 	    recovery_replay(config, engine->tree, engine->commit,
 		&engine->journal, err) != STATUS_OK ||
-	    commit_begin(engine->commit, engine->journal, err) != STATUS_OK)
+	    commit_begin(engine->commit, engine->journal, engine->usage, err) !=
+		STATUS_OK)
 		return err->code;
 	store_clock_begin(engine->clock, commit_point(engine->commit));
 	return STATUS_OK;
@@ -135,6 +141,7 @@ engine_close(struct engine *engine, struct error *err)
 	executor_close(engine->executor);
 	checkpoint_close(engine->checkpoint);
 	commit_close(engine->commit);
+	usage_close(engine->usage);
 	store_clock_close(engine->clock);
 	scheduler_close(engine->scheduler);
 	journal_close(engine->journal);
@@ -321,6 +328,8 @@ engine_tick(struct engine *engine, struct error *err)
 		    engine->executor,
 		    scheduler_flush_trouble(engine->scheduler));
 	commit_look_for_followers(engine->commit, now_ms);
+	if (engine->usage != NULL)
+		usage_step(engine->usage, now_ms);
 	publish_write_state(engine);
 	publish_metrics(engine);
 	return STATUS_OK;
@@ -330,6 +339,7 @@ bool
 engine_is_due(const struct engine *engine)
 {
 	return scheduler_is_due(engine->scheduler) ||
+	    (engine->usage != NULL && usage_is_due(engine->usage)) ||
 	    store_clock_seen_ms(engine->clock) >= engine->next_tick_ms ||
 	    executor_has_ended(engine->executor);
 }
@@ -525,4 +535,13 @@ engine_status(const struct engine *engine, struct engine_status *out)
 	out->sequence = applied->sequence;
 	out->store_clock_ms = applied->clock_ms;
 	out->writer_count = commit_writer_count(engine->commit);
+}
+
+void
+engine_append_databases(const struct engine *engine, struct buffer *json)
+{
+	if (engine->usage != NULL)
+		usage_append_json(engine->usage, json);
+	else
+		buffer_printf(json, "[]");
 }

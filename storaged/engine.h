@@ -193,4 +193,7 @@ enum status engine_adopt(struct engine **engine, struct adoption *adoption,
 
 void engine_status(const struct engine *engine, struct engine_status *out);
 
+/* Appends the size, limit and hits of each database, as a JSON array. */
+void engine_append_databases(const struct engine *engine, struct buffer *json);
+
 #endif

@@ -12,13 +12,17 @@ $(call library,storaged,engine.c recovery.c options/shard_config.c options/space
     scheduler/rewrite_job.c scheduler/scheduler.c \
     scheduler/task.c scrub/scrub.c scrub/suspects.c \
     tree/expired_keys.c tree/quarantine.c tree/removal.c tree/tree.c \
-    tree/tree_manifest.c,\
+    tree/tree_manifest.c \
+    usage/disk_pressure.c usage/quota_policy.c usage/size_scan.c \
+    usage/size_tracker.c usage/usage.c usage/usage_quotas.c usage/usage_writes.c,\
     common/base common/executor common/log common/codec common/os common/store \
     common/command common/lsm/record common/lsm/memtable common/lsm/table \
-    common/lsm/view common/journal common/metrics common/feed storaged/apply,)
+    common/lsm/view common/journal common/metrics common/feed common/quota \
+    storaged/apply,)
 $(call unit_tests,storaged,clock/test_leap_file compaction/test_pick \
     compaction/test_pick_damage compaction/test_reclaim \
     compaction/test_rewrite compaction/test_shortage \
     manifest/test_manifest scheduler/test_admission options/test_space \
-    scheduler/test_task tree/test_quarantine tree/test_tree)
+    scheduler/test_task tree/test_quarantine tree/test_tree \
+    usage/test_disk_pressure usage/test_quota_policy usage/test_size_tracker)
 $(call unit_tests,storaged,test_golden test_golden_ordered,tests/support/apply)

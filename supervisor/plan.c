@@ -14,6 +14,7 @@
 #include "config/cluster.h"
 #include "config/config.h"
 #include "config/peers.h"
+#include "config/size_limits.h"
 
 /* Of a port. More than these make each other wake for fewer requests. */
 #define WORKERS_PER_PROCESSOR 2
@@ -313,6 +314,19 @@ add_worker(struct draft *draft, enum worker_role role, unsigned index)
 }
 
 static void
+add_size_limits(struct draft *draft)
+{
+	struct buffer list = {0};
+	struct error err;
+
+	CHECK(config_list_size_limits(draft->config, &list, &err) == STATUS_OK);
+	buffer_append_byte(&list, '\0');
+	settings_add(draft->settings, "size_limits", "%s", (char *)list.data);
+	add_number(draft, "databases", CONFIG_DATABASES);
+	buffer_deinit(&list);
+}
+
+static void
 add_storaged(struct draft *draft)
 {
 	add_worker(draft, WORKER_STORAGED, 0);
@@ -338,6 +352,7 @@ add_storaged(struct draft *draft)
 	add_number(draft, "disk_soft_bytes", CONFIG_DISK_SOFT_LIMIT);
 	add_number(draft, "disk_hard_bytes", CONFIG_DISK_HARD_LIMIT);
 	add_number(draft, "disk_reserve_bytes", CONFIG_DISK_RESERVE);
+	add_size_limits(draft);
 	add_backlog(draft);
 }
 

@@ -17,6 +17,7 @@
 #include "storaged/scheduler/scheduler.h"
 #include "storaged/tree/expired_keys.h"
 #include "storaged/tree/tree.h"
+#include "storaged/usage/usage.h"
 
 static enum status
 store_get(void *context, const struct apply_key *key, struct entry *out,
@@ -182,14 +183,28 @@ store_put_ahead(void *context, const uint64_t *hashes, size_t count)
 	tree_prefetch_adding(commit->tree, hashes, count);
 }
 
+/* Returns true if the change feed has already got the entry. */
+static bool
+put_system_entry(struct commit *commit, const struct entry *entry)
+{
+	if (key_space_database(apply_spaces(commit->apply), entry->key) !=
+	    SYSTEM_DATABASE)
+		return false;
+	if (commit->usage != NULL)
+		usage_put_system(commit->usage, entry->key);
+	return changes_put_event_classes(&commit->changes, entry, commit->tree);
+}
+
 static void
 store_put(void *context, const struct entry *entry, uint64_t hash)
 {
 	struct commit *commit = context;
 
+	if (UNLIKELY(commit->counts_writes))
+		usage_put(commit->usage, entry, hash);
 	tree_add(commit->tree, entry, hash);
 	if (UNLIKELY(!key_is_plain(0, entry->key)) &&
-	    changes_put_event_classes(&commit->changes, entry, commit->tree))
+	    put_system_entry(commit, entry))
 		return;
 	if (changes_are_told(&commit->changes))
 		changes_put(&commit->changes, entry);
@@ -211,6 +226,8 @@ store_delete_range(void *context, const struct range_tombstone *range)
 	struct commit *commit = context;
 
 	tree_add_range(commit->tree, range);
+	if (commit->usage != NULL)
+		usage_delete_range(commit->usage, range);
 	if (changes_are_told(&commit->changes))
 		changes_delete_range(&commit->changes, range);
 }
@@ -330,6 +347,8 @@ commit_apply(struct commit *commit, const struct batch *batch,
 	changes_begin(&commit->changes, batch, first_sequence,
 	    apply_spaces(commit->apply),
 	    apply_time_ms(commit->apply, batch->stamp_ms));
+	if (commit->usage != NULL)
+		usage_begin_batch(commit->usage, batch, first_sequence);
 	if (apply_batch(commit->apply, batch, first_sequence, &commit->store,
 		result, err) != STATUS_OK)
 		return err->code;
@@ -395,6 +414,15 @@ publish_spaces(struct commit *commit)
 	    key_spaces_encode(apply_spaces(commit->apply)));
 }
 
+/* After the sequence, so that a scan can read the state that was counted. */
+static void
+publish_usage(struct commit *commit)
+{
+	commit->counts_writes = commit->usage != NULL &&
+	    usage_publish(commit->usage, commit->point.sequence,
+		apply_spaces(commit->apply));
+}
+
 /*
  * Readers go on in what the last incarnation left until this one has caught up
  * with it, for which a replicated store needs the log.
@@ -415,6 +443,7 @@ go_live(struct commit *commit, struct error *err)
 		return err->code;
 	publish_index(commit);
 	changes_show(&commit->changes, point->sequence);
+	publish_usage(commit);
 	return STATUS_OK;
 }
 
@@ -436,12 +465,15 @@ commit_publish(struct commit *commit, struct error *err)
 	tree_publish(tree, commit->point.sequence, commit->point.clock_ms);
 	publish_index(commit);
 	changes_show(&commit->changes, commit->point.sequence);
+	publish_usage(commit);
 	return STATUS_OK;
 }
 
 enum status
-commit_begin(struct commit *commit, struct journal *journal, struct error *err)
+commit_begin(struct commit *commit, struct journal *journal,
+    struct usage *usage, struct error *err)
 {
 	commit->journal = journal;
+	commit->usage = usage;
 	return commit_publish(commit, err);
 }

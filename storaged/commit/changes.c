@@ -150,7 +150,8 @@ tell(struct changes *changes, struct change *change)
 	    !take_expired(change))
 		return;
 	change->label = changes->label;
-	if (changes->label != EVENT_LABEL_NONE)
+	if (changes->label != EVENT_LABEL_NONE &&
+	    changes->label != EVENT_LABEL_EVICTED)
 		changes->label = EVENT_LABEL_SILENT;
 	feed_writer_add(changes->feed, change);
 }
@@ -247,8 +248,6 @@ changes_put_event_classes(
 	struct error err;
 
 	if (changes->feed == NULL || entry->value.size == 0 ||
-	    key_space_database(changes->spaces, entry->key) !=
-		SYSTEM_DATABASE ||
 	    !slice_equal(
 		key_space_strip(changes->spaces, SYSTEM_DATABASE, entry->key),
 		slice_of_string(CHANGE_EVENT_CLASSES_KEY)))

@@ -61,9 +61,9 @@ void changes_begin(struct changes *changes, const struct batch *batch,
     uint64_t sequence, const struct key_spaces *spaces, uint64_t now_ms);
 
 /*
- * Starts the feed if the entry enables keyspace events, so that no change after
- * it is missing, and then adds the entry's change. Returns false, and does
- * nothing, for any other entry.
+ * Takes an entry of the system database. Starts the feed if the entry enables
+ * keyspace events, so that no change after it is missing, and then adds the
+ * entry's change. Returns false, and does nothing, for any other entry.
  */
 bool changes_put_event_classes(struct changes *changes,
     const struct entry *entry, const struct tree *tree);

@@ -28,6 +28,7 @@ struct scheduler;
 struct shard_config;
 struct store_clock;
 struct tree;
+struct usage;
 
 /*
  * Continues from the tree's recovery point; borrows all. CORRUPT: that makes no
@@ -48,11 +49,11 @@ enum status commit_replay(void *context, uint64_t first_sequence,
 
 /*
  * Recovery is over: shows readers what there is, as soon as it is as much as
- * the last incarnation had shown them. The journal, NULL where there is none,
- * is borrowed.
+ * the last incarnation had shown them. Borrows the journal and `usage`; either
+ * may be NULL.
  */
 enum status commit_begin(struct commit *commit, struct journal *journal,
-    struct error *err) MUST_CHECK;
+    struct usage *usage, struct error *err) MUST_CHECK;
 
 /* What has been applied: a recovery point without the writers' state. */
 const struct recovery_point *commit_point(const struct commit *commit);

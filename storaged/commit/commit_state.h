@@ -22,6 +22,8 @@ struct commit {
 	struct scheduler *scheduler;
 	struct store_clock *clock;
 	struct journal *journal; /* NULL: there is none */
+	struct usage *usage; /* borrowed; NULL: sizes are not tracked */
+	bool counts_writes; /* for `usage`: some database has a size limit */
 	bool is_unsynced; /* it holds what no sync has covered */
 	uint64_t next_sync_ms;
 	struct apply *apply; /* owned */

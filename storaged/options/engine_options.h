@@ -49,6 +49,9 @@ struct engine_options {
 	enum engine_sync sync;
 	uint64_t sync_interval_ms; /* 1 s */
 	enum compression compression[ENGINE_LEVEL_COUNT];
+	/* The configured list of size_limit.h; NULL: sizes are not tracked. */
+	const char *size_limits;
+	unsigned database_count; /* whose sizes are tracked */
 	bool without_threads; /* flush and compact inside engine_tick() */
 	/*
 	 * The store applies a log that others keep and replicate: it has no

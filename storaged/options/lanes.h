@@ -11,6 +11,7 @@ enum lane {
 	LANE_COMPACT, /* long */
 	LANE_SIDE, /* what nobody waits for: checkpoints, scrubbing */
 	LANE_REMOVE, /* files and memtables that nobody uses any more */
+	LANE_MEASURE, /* the sizes of databases, which writers may wait for */
 	LANE_COUNT,
 };
 

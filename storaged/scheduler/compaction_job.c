@@ -178,7 +178,7 @@ choose(struct compaction_job *compaction, const struct pick_options *options)
 		free_bytes > floor_bytes ? free_bytes - floor_bytes : 0,
 	    .failed_bytes = compaction->failed_bytes,
 	};
-	bool is_short = disk_space_state(compaction->space) != SPACE_OK;
+	bool is_short = disk_space_is_tight(compaction->space);
 	bool fits = pick.kind != PICK_REWRITE ||
 	    shortage_input_bytes(&pick) <= shortage.budget_bytes;
 	struct pick better;

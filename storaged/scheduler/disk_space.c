@@ -37,6 +37,9 @@ struct disk_space {
 	struct file *reserve; /* owned */
 	uint64_t held_bytes; /* by it */
 	uint64_t free_bytes; /* the reserve not among them */
+	uint64_t total_bytes;
+	struct disk_demand demand; /* at the last look */
+	uint64_t kept_bytes; /* disk_space_reclaim_early() */
 	uint64_t near_bytes; /* that may be written before the next look */
 	uint64_t unseen_bytes; /* written since the last one */
 	uint64_t drain_bytes; /* see measure_drain() */
@@ -54,6 +57,7 @@ look(struct disk_space *space, struct directory_space *now, struct error *err)
 		now, err) != STATUS_OK)
 		return err->code;
 	space->free_bytes = now->free_bytes;
+	space->total_bytes = now->total_bytes;
 	return STATUS_OK;
 }
 
@@ -276,6 +280,9 @@ measure(struct disk_space *space, uint64_t owed_bytes)
 	space->near_bytes = space->state != SPACE_OK ? UINT64_MAX
 	    : left > kept                            ? left - kept
 						     : 0;
+	/* Compactions then use the headroom at the same time as the writers. */
+	if (space->kept_bytes > 0 && space->kept_bytes / 2 < space->near_bytes)
+		space->near_bytes = space->kept_bytes / 2;
 }
 
 /*
@@ -314,6 +321,7 @@ disk_space_check(
 		return false;
 	change_state(space, judge(space, demand, now_ms));
 	measure(space, demand->owed_bytes);
+	space->demand = *demand;
 	measure_drain(space, demand, now_ms);
 	space->collect_bytes = space_collect_bytes(
 	    &space->limits, left_bytes(space), demand->owed_bytes);
@@ -430,6 +438,38 @@ disk_space_state(const struct disk_space *space)
 }
 
 uint64_t
+disk_space_total_bytes(const struct disk_space *space)
+{
+	return space->total_bytes;
+}
+
+int64_t
+disk_space_headroom(const struct disk_space *space)
+{
+	return (int64_t)left_bytes(space) -
+	    (int64_t)(space_floor(&space->limits, space->demand.owed_bytes) +
+		space->unseen_bytes);
+}
+
+const struct disk_demand *
+disk_space_demand(const struct disk_space *space)
+{
+	return &space->demand;
+}
+
+void
+disk_space_reclaim_early(struct disk_space *space, uint64_t kept_bytes)
+{
+	space->kept_bytes = kept_bytes;
+}
+
+bool
+disk_space_is_tight(const struct disk_space *space)
+{
+	return space->state != SPACE_OK || space->kept_bytes > 0;
+}
+
+uint64_t
 disk_space_free_bytes(const struct disk_space *space)
 {
 	return space->free_bytes;
@@ -466,5 +506,13 @@ disk_space_compaction_floor(const struct disk_space *space)
 	    ? LOG_SEGMENTS * options->journal_segment_bytes
 	    : 0;
 
+	/* While it reclaims early, a compaction must refuse no write. */
+	if (space->state == SPACE_OK && space->kept_bytes > 0) {
+		uint64_t kept = space->kept_bytes +
+		    space_floor(&space->limits, space->demand.owed_bytes);
+
+		if (kept > space->held_bytes + flushes)
+			flushes = kept - space->held_bytes;
+	}
 	return SMALL_THINGS_BYTES / 4 + (flushes > log ? flushes : log);
 }

@@ -31,6 +31,7 @@ void disk_space_close(struct disk_space *space);
 /* What the store is about to take. */
 struct disk_demand {
 	uint64_t owed_bytes; /* for what memtables hold */
+	uint64_t table_bytes; /* that it has already */
 	uint64_t needed_bytes; /* free ones, without which jobs would fail */
 	bool compacts; /* a compaction may hold some for a while */
 };
@@ -69,10 +70,26 @@ enum status disk_space_spend(
     struct disk_space *space, uint64_t bytes, struct error *err) MUST_CHECK;
 
 enum space_state disk_space_state(const struct disk_space *space);
+uint64_t disk_space_total_bytes(const struct disk_space *space);
 uint64_t disk_space_free_bytes(const struct disk_space *space);
 uint64_t disk_space_held_bytes(const struct disk_space *space);
 
 struct space_room disk_space_room(const struct disk_space *space);
+
+/* Returns about how many bytes may be written before the soft limit. */
+int64_t disk_space_headroom(const struct disk_space *space);
+
+/* Returns the demand at the last look, which that headroom is based on. */
+const struct disk_demand *disk_space_demand(const struct disk_space *space);
+
+/*
+ * Makes compaction reclaim space as on a short disk, while it leaves a headroom
+ * of `kept_bytes`. 0 ends that.
+ */
+void disk_space_reclaim_early(struct disk_space *space, uint64_t kept_bytes);
+
+/* Returns true if the disk is short, or space is reclaimed early. */
+bool disk_space_is_tight(const struct disk_space *space);
 
 /* With so many bytes free at least, all writes are taken. */
 uint64_t disk_space_floor(const struct disk_space *space, uint64_t owed_bytes);

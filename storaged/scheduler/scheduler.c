@@ -285,7 +285,7 @@ is_flush_due(const struct scheduler *scheduler)
 		scheduler->wanted_sequence >
 		    tree_catalog(tree)->recovery.sequence ||
 		scheduler->lacks_memory ||
-		disk_space_state(scheduler->space) != SPACE_OK);
+		disk_space_is_tight(scheduler->space));
 }
 
 static enum status
@@ -455,6 +455,7 @@ scheduler_check_space(struct scheduler *scheduler, uint64_t now_ms)
 	struct disk_space *space = scheduler->space;
 	struct disk_demand demand = {
 	    .owed_bytes = tree_memtable_bytes(scheduler->tree),
+	    .table_bytes = catalog_bytes(tree_catalog(scheduler->tree)),
 	    .needed_bytes = needed_bytes(scheduler),
 	    .compacts = scheduler->compaction.rewrite.task.running ||
 		scheduler->gathering.rewrite.task.running,
@@ -584,7 +585,7 @@ age_ms_max(const struct scheduler *scheduler, uint64_t now_ms)
 	    now_ms >= scheduler->unfrozen.still_since_ms + EARLY_AGE_MS;
 	uint64_t most = UINT64_MAX;
 
-	if (disk_space_state(scheduler->space) != SPACE_OK)
+	if (disk_space_is_tight(scheduler->space))
 		most = SHORT_AGE_MS_MAX;
 	else if (scheduler->waiting_bytes > 0 &&
 	    (is_still || scheduler->waiting_bytes > scheduler->unfrozen.bytes))

@@ -27,6 +27,7 @@
 #include <string.h>
 
 #include "common/base/check.h"
+#include "common/command/key_space.h"
 #include "common/log/log.h"
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
@@ -100,6 +101,12 @@ on_start(void *context, struct worker *worker, struct error *err)
 		settings_has(settings, "archive_backlog_bytes")
 		? settings_u64(settings, "archive_backlog_bytes")
 		: 0,
+	    .size_limits = settings_has(settings, "size_limits")
+		? settings_string(settings, "size_limits")
+		: "",
+	    .database_count = settings_has(settings, "databases")
+		? (unsigned)settings_u64(settings, "databases")
+		: SYSTEM_DATABASE,
 	    .replicated = settings_has(settings, "replicated"),
 	};
 

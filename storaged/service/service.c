@@ -576,7 +576,9 @@ add_status(struct service *service, struct buffer *json)
 	    status.scrub.round_bytes, status.scrub.done_bytes,
 	    status.scrub.error_count, status.scrub.damaged_tables);
 	json_text_append(json, slice_of_string(status.scrub.damage));
-	buffer_printf(json, "}}");
+	buffer_printf(json, "},\"databases\":");
+	engine_append_databases(service->engine, json);
+	buffer_append_byte(json, '}');
 }
 
 void

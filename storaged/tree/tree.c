@@ -717,6 +717,18 @@ tree_get(struct tree *tree, const struct memtable_query *query, uint64_t now_ms,
 	return status;
 }
 
+enum status
+tree_get_resident(struct tree *tree, const struct memtable_query *query,
+    uint64_t now_ms, struct entry *out, bool *found, struct error *err)
+{
+	enum lookup lookup;
+	enum status status =
+	    view_get_resident(tree->view, query, now_ms, out, &lookup, err);
+
+	*found = status == STATUS_OK && lookup == LOOKUP_FOUND;
+	return status;
+}
+
 void
 tree_prefetch(
     struct tree *tree, const struct memtable_query *queries, size_t count)

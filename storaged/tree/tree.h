@@ -143,6 +143,11 @@ enum status
 tree_get(struct tree *tree, const struct memtable_query *query, uint64_t now_ms,
     struct entry *out, bool *found, struct error *err) MUST_CHECK;
 
+/* Like tree_get(), but STATUS_COLD where that would wait for the disk. */
+enum status tree_get_resident(struct tree *tree,
+    const struct memtable_query *query, uint64_t now_ms, struct entry *out,
+    bool *found, struct error *err) MUST_CHECK;
+
 /* Has the memory come that finding these keys touches: view_prefetch(). */
 void tree_prefetch(
     struct tree *tree, const struct memtable_query *queries, size_t count);

@@ -1,0 +1,145 @@
+#include "storaged/usage/disk_pressure.h"
+
+#define CUSHION_DIVISOR 16
+#define CUSHION_BYTES_MAX (UINT64_C(2) << 30)
+
+/* About the most that one compaction writes. */
+#define MERGE_BYTES_MAX (UINT64_C(1) << 30)
+
+/* Time for a compaction, and for idle readers to close its input tables. */
+#define SETTLE_MS 2500
+
+/* A compaction that still runs may make shrinking needless. */
+#define SLOW_COMPACTION_MS 7500
+
+/* A full cache swings by less than this share, which must not lower its cap. */
+#define SWING_DIVISOR 16
+
+static uint64_t
+smaller(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+static uint64_t
+larger(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+static int64_t
+find_cushion(const struct disk_facts *facts)
+{
+	return (int64_t)smaller(
+	    facts->disk_bytes / CUSHION_DIVISOR, CUSHION_BYTES_MAX);
+}
+
+/* A small cache shares its tables with other data, which is rewritten too. */
+static int64_t
+find_merge_bytes(const struct disk_facts *facts)
+{
+	return (int64_t)smaller(MERGE_BYTES_MAX,
+	    larger(facts->cache_bytes, (uint64_t)find_cushion(facts)));
+}
+
+static int64_t
+find_reserve(const struct disk_facts *facts)
+{
+	return find_merge_bytes(facts) + find_cushion(facts);
+}
+
+static void
+note_capacity(struct disk_pressure *pressure, const struct disk_facts *facts,
+    uint64_t now_ms)
+{
+	int64_t bytes = facts->headroom_bytes + (int64_t)facts->data_bytes;
+	int64_t *capacity = pressure->capacity_bytes;
+
+	if (now_ms >= pressure->period_end_ms) {
+		capacity[1] =
+		    pressure->period_end_ms == 0 ? bytes : capacity[0];
+		capacity[0] = bytes;
+		pressure->period_end_ms = now_ms + SETTLE_MS;
+	} else if (bytes > capacity[0]) {
+		capacity[0] = bytes;
+	}
+}
+
+/* Returns by how much the lasting headroom exceeds the reserve. */
+static int64_t
+find_surplus(
+    const struct disk_pressure *pressure, const struct disk_facts *facts)
+{
+	const int64_t *capacity = pressure->capacity_bytes;
+	int64_t lasting =
+	    (capacity[0] > capacity[1] ? capacity[0] : capacity[1]) -
+	    (int64_t)facts->data_bytes;
+
+	return (lasting > facts->headroom_bytes ? lasting
+						: facts->headroom_bytes) -
+	    find_reserve(facts);
+}
+
+bool
+disk_pressure_is_low(
+    const struct disk_pressure *pressure, const struct disk_facts *facts)
+{
+	return facts->headroom_bytes < find_cushion(facts) ||
+	    find_surplus(pressure, facts) < 0;
+}
+
+static double
+find_shrink_share(struct disk_pressure *pressure,
+    const struct disk_facts *facts, uint64_t now_ms)
+{
+	int64_t surplus = find_surplus(pressure, facts);
+	uint64_t missing = (uint64_t)(find_cushion(facts) - surplus);
+
+	if (facts->cache_bytes == 0 || surplus >= 0) {
+		pressure->low_since_ms = 0;
+		return 0;
+	}
+	if (pressure->low_since_ms == 0)
+		pressure->low_since_ms = now_ms;
+	if (now_ms - pressure->low_since_ms <
+	    (facts->is_compacting ? SLOW_COMPACTION_MS : SETTLE_MS))
+		return 0;
+	pressure->low_since_ms = 0;
+	/* An evicted byte also needs no room in the merge. */
+	if (facts->cache_bytes < MERGE_BYTES_MAX)
+		missing /= 2;
+	return (double)smaller(missing, facts->cache_bytes) /
+	    (double)facts->cache_bytes;
+}
+
+struct disk_action
+disk_pressure_update(struct disk_pressure *pressure,
+    const struct disk_facts *facts, uint64_t now_ms)
+{
+	struct disk_action action = {0};
+	int64_t spare;
+
+	note_capacity(pressure, facts, now_ms);
+	spare = find_surplus(pressure, facts) - find_cushion(facts);
+	action.shrink_share = find_shrink_share(pressure, facts, now_ms);
+	if (spare > 0)
+		action.grow_bytes = (uint64_t)spare / 2;
+	if (facts->cache_bytes > 0 &&
+	    (spare <= 0 || facts->headroom_bytes < find_reserve(facts)))
+		action.kept_bytes = (uint64_t)find_cushion(facts) / 2;
+	return action;
+}
+
+uint64_t
+disk_pressure_cap(
+    const struct disk_action *action, uint64_t cap_bytes, uint64_t bytes)
+{
+	uint64_t grown = bytes + action->grow_bytes;
+
+	if (action->shrink_share > 0)
+		return smaller(cap_bytes,
+		    (uint64_t)((double)bytes * (1 - action->shrink_share)));
+	if (action->grow_bytes > 0 && grown > cap_bytes)
+		return grown;
+	return smaller(cap_bytes, larger(grown, bytes + bytes / SWING_DIVISOR));
+}

@@ -1,0 +1,49 @@
+/*
+ * quota_policy - decides from the size of a quota whether writes that add may
+ * go on, and whether keys may be evicted.
+ *
+ * An evicting quota admits writes up to 5 % above its target, and then makes
+ * them wait for eviction. Without keys that can be evicted, a quota is full at
+ * its limit.
+ *
+ * Threads  Pure.
+ */
+#ifndef STORAGED_USAGE_QUOTA_POLICY_H
+#define STORAGED_USAGE_QUOTA_POLICY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/quota/usage_page.h"
+
+/* A short disk does not shrink a cache below this size. */
+#define TARGET_BYTES_MIN (1u << 20)
+
+/* From the best to the worst. */
+enum size_accuracy {
+	SIZE_CURRENT,
+	SIZE_STALE, /* it may be far off until a scan has ended */
+	SIZE_PENDING, /* the limit is new, and a short scan is awaited */
+};
+
+struct quota_facts {
+	uint64_t limit_bytes;
+	uint64_t bytes;
+	enum size_accuracy accuracy;
+	bool has_evictable_keys;
+	uint64_t disk_cap_bytes; /* UINT64_MAX: the disk has room */
+	bool is_disk_low; /* disk_pressure.h */
+	bool is_disk_short; /* the store refuses all writes that add */
+};
+
+struct quota_verdict {
+	enum quota_state state;
+	uint64_t target_bytes;
+	uint64_t room_bytes;
+	bool may_evict;
+	bool waits_for_disk;
+};
+
+struct quota_verdict quota_judge(const struct quota_facts *facts);
+
+#endif

@@ -1,0 +1,60 @@
+/*
+ * size_scan - measures databases by reading their keys.
+ *
+ * One run reads a snapshot of the store for a bounded time, so that it does not
+ * keep replaced tables on the disk for long. A large database takes several
+ * runs. A run opens a reader of its own and waits for the disk.
+ *
+ * Threads  One thread at a time.
+ */
+#ifndef STORAGED_USAGE_SIZE_SCAN_H
+#define STORAGED_USAGE_SIZE_SCAN_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/base/buffer.h"
+#include "common/lsm/view/view_reader.h"
+#include "common/quota/size_limit.h"
+
+/* Signed, since a count that began after the first write can be negative. */
+struct database_size {
+	int64_t bytes;
+	int64_t keys;
+	int64_t expiring_keys;
+};
+
+enum scan_outcome {
+	SCAN_NOT_BEGUN, /* the time was up */
+	SCAN_PARTIAL,
+	SCAN_COMPLETE,
+	SCAN_FAILED,
+};
+
+/* What a run reads of one database. */
+struct scan_part {
+	unsigned database;
+	uint64_t time_ms; /* keys that have expired by then do not count */
+	struct buffer cursor; /* owned; a stored key, or empty for the start */
+	/* Results; zeroed by the caller: */
+	enum scan_outcome outcome;
+	struct database_size found;
+	uint64_t first_deadline_ms; /* UINT64_MAX: there is none */
+	uint64_t elapsed_ms;
+};
+
+struct size_scan {
+	struct view_reader_options reader;
+	const atomic_bool *stop;
+	uint64_t sequence; /* of the snapshot that is wanted */
+	uint64_t duration_ms;
+	struct scan_part parts[SHARED_LIMIT];
+	size_t part_count;
+	bool is_snapshot_newer; /* result: a flush has dropped the wanted one */
+};
+
+void size_scan_run(struct size_scan *scan);
+
+#endif

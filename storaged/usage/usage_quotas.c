@@ -1,0 +1,252 @@
+/* Applies the limits to the sizes, and publishes the result. */
+#include "storaged/usage/usage_state.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "common/base/arena.h"
+#include "common/command/limit_key.h"
+#include "common/log/log.h"
+#include "storaged/options/shard_config.h"
+#include "storaged/scheduler/disk_space.h"
+#include "storaged/tree/tree.h"
+
+/* Frontends keep the cache lines of the fields that do not change. */
+#define PUBLISH(field, value)                                         \
+	do {                                                          \
+		if ((field) != (value))                               \
+			atomic_store_explicit(                        \
+			    &(field), (value), memory_order_release); \
+	} while (0)
+
+static void
+load_limit(struct usage *usage, const char *name)
+{
+	char key[sizeof(LIMIT_KEY_PREFIX MAXMEMORY_POLICY_NAME)];
+	struct memtable_query query = {.sequence_max = UINT64_MAX};
+	struct arena memory = {0};
+	struct entry entry;
+	struct error err;
+	bool found = false;
+
+	snprintf(key, sizeof(key), LIMIT_KEY_PREFIX "%s", name);
+	if (key_space_place(usage->spaces, SYSTEM_DATABASE,
+		slice_of_string(key), &memory, &query.key)) {
+		query.hash = hash64(query.key);
+		if (tree_get(usage->tree, &query, 0, &entry, &found, &err) !=
+		    STATUS_OK)
+			log_event(LOG_ERROR, "size_limit_unreadable",
+			    "name=%s error=\"%s\"", name, err.text);
+	}
+	if (found &&
+	    !size_limits_set(
+		&usage->limits, slice_of_string(name), entry.value))
+		log_event(LOG_WARN, "size_limit_invalid", "name=%s", name);
+	arena_deinit(&memory);
+}
+
+static void
+read_limits(struct usage *usage)
+{
+	char name[sizeof("4294967295")];
+
+	usage->limits = (struct size_limits){0};
+	size_limits_set_list(&usage->limits,
+	    slice_of_string(usage->config->options.size_limits));
+	load_limit(usage, MAXMEMORY_NAME);
+	load_limit(usage, MAXMEMORY_POLICY_NAME);
+	for (unsigned i = 0; i < usage->database_count; i++) {
+		snprintf(name, sizeof(name), "%u", i);
+		load_limit(usage, name);
+	}
+}
+
+static void
+set_quota(struct usage *usage, unsigned number)
+{
+	const struct size_limit *limit = &usage->limits.limits[number];
+	struct usage_quota *published = &usage->page->quotas[number];
+	struct quota *quota = &usage->quotas[number];
+
+	/* Until marks are set, only the writes from now on are recent. */
+	if (quota->eviction == EVICT_NOTHING) {
+		*quota = (struct quota){.disk_cap_bytes = UINT64_MAX};
+		for (int i = 0; i < RECENT_MARKS; i++)
+			quota->marks[i] = usage->published_sequence;
+	}
+	quota->eviction = limit->bytes > 0 ? eviction_of_policy(limit->policy)
+					   : EVICT_NOTHING;
+	/* The evictor must not pair the new limit with the old size. */
+	published->may_evict = false;
+	published->limit_bytes = limit->bytes;
+	published->policy = (uint8_t)limit->policy;
+}
+
+void
+usage_load_limits(struct usage *usage, uint64_t now_ms)
+{
+	bool has_eviction = false;
+
+	read_limits(usage);
+	for (unsigned i = 0; i < SIZE_LIMIT_COUNT; i++)
+		set_quota(usage, i);
+	usage->has_limits = false;
+	for (unsigned i = 0; i < usage->database_count; i++) {
+		struct usage_database *published = &usage->page->databases[i];
+		struct size_tracker *tracker = &usage->trackers[i];
+		unsigned number = size_limits_number(&usage->limits, i);
+		bool is_limited = usage->limits.limits[number].bytes > 0;
+
+		if (is_limited && !tracker->is_limited)
+			size_tracker_limit(tracker, now_ms);
+		else if (!is_limited && tracker->is_limited)
+			size_tracker_unlimit(tracker);
+		published->quota = (uint8_t)number;
+		published->eviction = (uint8_t)usage->quotas[number].eviction;
+		published->is_limited = is_limited;
+		usage->has_limits |= is_limited;
+		has_eviction |= published->eviction != EVICT_NOTHING;
+	}
+	usage_update_page(usage);
+	usage->page->database_count = (uint8_t)usage->database_count;
+	usage->page->has_limits = usage->has_limits;
+	usage->page->has_eviction = has_eviction;
+}
+
+static uint64_t
+not_negative(int64_t number)
+{
+	return number > 0 ? (uint64_t)number : 0;
+}
+
+static void
+publish_database(struct usage *usage, unsigned number)
+{
+	const struct size_tracker *tracker = &usage->trackers[number];
+	struct usage_database *published = &usage->page->databases[number];
+
+	PUBLISH(published->bytes, not_negative(tracker->size.bytes));
+	PUBLISH(published->keys, not_negative(tracker->size.keys));
+	PUBLISH(published->expiring_keys,
+	    not_negative(tracker->size.expiring_keys));
+	PUBLISH(published->is_measured, tracker->is_measured);
+}
+
+static void
+add_database(struct quota *quota, const struct size_tracker *tracker)
+{
+	quota->bytes += not_negative(tracker->size.bytes);
+	if (quota->eviction == EVICT_ANY)
+		quota->has_evictable_keys |= tracker->size.bytes > 0;
+	else if (quota->eviction == EVICT_EXPIRING)
+		quota->has_evictable_keys |= tracker->size.expiring_keys > 0;
+	if (tracker->accuracy > quota->accuracy)
+		quota->accuracy = tracker->accuracy;
+}
+
+static void
+reset_sums(struct quota *quota)
+{
+	quota->bytes = 0;
+	quota->has_evictable_keys = false;
+	quota->accuracy = SIZE_CURRENT;
+}
+
+static struct disk_facts
+find_disk_facts(const struct usage *usage)
+{
+	const struct disk_demand *demand = disk_space_demand(usage->space);
+
+	return (struct disk_facts){
+	    .disk_bytes = disk_space_total_bytes(usage->space),
+	    .headroom_bytes = disk_space_headroom(usage->space),
+	    .data_bytes = demand->table_bytes + demand->owed_bytes,
+	    .cache_bytes = usage->cache_bytes,
+	    .is_compacting = demand->compacts};
+}
+
+/* What is true of at least one quota. */
+struct summary {
+	bool is_closed;
+	bool waits_for_disk;
+};
+
+static void
+publish_quota(struct usage *usage, unsigned number, struct summary *summary)
+{
+	const struct quota *quota = &usage->quotas[number];
+	struct usage_quota *published = &usage->page->quotas[number];
+	const struct disk_facts disk = find_disk_facts(usage);
+	const struct quota_facts facts = {
+	    .limit_bytes = usage->limits.limits[number].bytes,
+	    .bytes = quota->bytes,
+	    .accuracy = quota->accuracy,
+	    .has_evictable_keys = quota->has_evictable_keys,
+	    .disk_cap_bytes = quota->disk_cap_bytes,
+	    .is_disk_low = disk_pressure_is_low(&usage->pressure, &disk),
+	    .is_disk_short = disk_space_state(usage->space) != SPACE_OK};
+	struct quota_verdict verdict;
+
+	if (facts.limit_bytes == 0)
+		return;
+	verdict = quota_judge(&facts);
+	PUBLISH(published->bytes, quota->bytes);
+	PUBLISH(published->target_bytes, verdict.target_bytes);
+	PUBLISH(published->room_bytes, verdict.room_bytes);
+	PUBLISH(published->recent_sequence, quota->marks[RECENT_MARKS - 1]);
+	PUBLISH(published->state, (uint8_t)verdict.state);
+	PUBLISH(published->may_evict, verdict.may_evict);
+	summary->is_closed |= verdict.state != QUOTA_OPEN;
+	summary->waits_for_disk |= verdict.waits_for_disk;
+}
+
+void
+usage_update_page(struct usage *usage)
+{
+	struct summary summary = {0};
+
+	reset_sums(&usage->quotas[SHARED_LIMIT]);
+	for (unsigned i = 0; i < usage->database_count; i++) {
+		unsigned number = size_limits_number(&usage->limits, i);
+
+		publish_database(usage, i);
+		reset_sums(&usage->quotas[i]);
+		if (!usage->trackers[i].is_limited)
+			continue;
+		add_database(&usage->quotas[number], &usage->trackers[i]);
+		if (number != SHARED_LIMIT)
+			publish_quota(usage, number, &summary);
+	}
+	publish_quota(usage, SHARED_LIMIT, &summary);
+	PUBLISH(usage->page->has_closed_quota, summary.is_closed);
+	PUBLISH(usage->page->waits_for_disk, summary.waits_for_disk);
+}
+
+void
+usage_follow_disk(struct usage *usage, uint64_t now_ms)
+{
+	struct disk_facts facts;
+	struct disk_action action;
+
+	usage->cache_bytes = 0;
+	for (unsigned i = 0; i < SIZE_LIMIT_COUNT; i++)
+		if (usage->quotas[i].has_evictable_keys)
+			usage->cache_bytes += usage->quotas[i].bytes;
+	facts = find_disk_facts(usage);
+	action = disk_pressure_update(&usage->pressure, &facts, now_ms);
+	disk_space_reclaim_early(usage->space, action.kept_bytes);
+	for (unsigned i = 0; i < SIZE_LIMIT_COUNT; i++) {
+		struct quota *quota = &usage->quotas[i];
+
+		/* A size that is not known yet says nothing about the room. */
+		if (quota->has_evictable_keys &&
+		    quota->accuracy == SIZE_CURRENT)
+			quota->disk_cap_bytes = disk_pressure_cap(
+			    &action, quota->disk_cap_bytes, quota->bytes);
+	}
+	if (action.shrink_share > 0 && facts.cache_bytes > TARGET_BYTES_MIN)
+		log_event(LOG_WARN, "caches_shrink",
+		    "bytes=%" PRIu64 " percent=%.0f text=\"the disk has no "
+		    "room for the evicting databases at their size\"",
+		    facts.cache_bytes, 100 * action.shrink_share);
+}

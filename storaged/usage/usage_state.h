@@ -1,0 +1,85 @@
+/*
+ * usage_state - what the files of usage.h share. usage_writes.c counts writes,
+ * usage_quotas.c applies the limits, and usage.c runs the scans.
+ */
+#ifndef STORAGED_USAGE_USAGE_STATE_H
+#define STORAGED_USAGE_USAGE_STATE_H
+
+#include "common/command/batch.h"
+#include "common/command/event_label.h"
+#include "common/executor/executor.h"
+#include "common/quota/access_log.h"
+#include "common/quota/usage_page.h"
+#include "storaged/usage/disk_pressure.h"
+#include "storaged/usage/size_tracker.h"
+#include "storaged/usage/usage.h"
+
+#define RECENT_MARKS 3
+#define REWRITTEN_HASHES_MAX 128
+
+struct quota {
+	enum eviction eviction;
+	/* Sums of its databases, as last published: */
+	uint64_t bytes;
+	bool has_evictable_keys;
+	enum size_accuracy accuracy;
+	uint64_t disk_cap_bytes;
+	/* Sequences at equal distances in written bytes, the newest first. */
+	uint64_t marks[RECENT_MARKS];
+	uint64_t bytes_since_mark;
+};
+
+/* The position in the current batch up to which labels were looked for. */
+struct label_cursor {
+	struct batch_cursor commands;
+	uint64_t sequence; /* of the last command that was taken */
+	bool is_group_end;
+	enum event_label label;
+};
+
+struct usage {
+	const struct shard_config *config; /* borrowed, as the next four */
+	struct tree *tree;
+	struct disk_space *space;
+	struct executor *executor;
+	const struct key_spaces *spaces; /* NULL until the first publication */
+	struct shared_file file;
+	struct usage_page *page;
+	struct access_log *log;
+	unsigned database_count;
+	struct size_limits limits;
+	bool has_limits;
+	bool must_load_limits;
+	struct size_tracker trackers[SHARED_LIMIT];
+	struct quota quotas[SIZE_LIMIT_COUNT];
+	uint64_t cache_bytes; /* disk_pressure.h; as of the last step */
+	struct disk_pressure pressure;
+	/* Since the last publication: */
+	uint64_t evicted_counts[SHARED_LIMIT];
+	uint32_t rewritten[REWRITTEN_HASHES_MAX];
+	size_t rewritten_count;
+	bool has_unpublished_batch;
+	struct label_cursor labels;
+	uint64_t published_sequence;
+	bool has_writes; /* since the last step */
+	bool is_due;
+	/* The thread owns `scan` while `is_scanning`. */
+	struct executor_job job;
+	struct size_scan scan;
+	bool is_scanning;
+	unsigned next_database; /* with which the next scan begins */
+};
+
+/* Reads the limits from the options and the store. */
+void usage_load_limits(struct usage *usage, uint64_t now_ms);
+
+/* Writes the sizes of all databases and the state of all quotas to the page. */
+void usage_update_page(struct usage *usage);
+
+/* Shrinks the evicting quotas, or lets them grow again. */
+void usage_follow_disk(struct usage *usage, uint64_t now_ms);
+
+/* Hands the hashes of rewritten keys to the evictor. */
+void usage_flush_rewritten(struct usage *usage);
+
+#endif

@@ -1,0 +1,173 @@
+/* Follows the writes to limited databases. */
+#include "storaged/usage/usage_state.h"
+
+#include "common/base/arena.h"
+#include "common/command/limit_key.h"
+#include "common/quota/key_size.h"
+#include "storaged/tree/tree.h"
+
+/* Marks are 4 % apart, so the oldest is 8 to 12 % of the size back. */
+#define MARK_DIVISOR 25
+
+void
+usage_begin_batch(
+    struct usage *usage, const struct batch *batch, uint64_t first_sequence)
+{
+	usage->has_unpublished_batch = true;
+	usage->has_writes |= batch->command_count > 0;
+	usage->labels =
+	    (struct label_cursor){.commands = batch_cursor_at_start(batch),
+		.sequence = first_sequence};
+}
+
+/* Entries arrive in the order of their sequences. */
+static bool
+is_eviction(struct label_cursor *cursor, uint64_t sequence)
+{
+	struct command command;
+
+	while (cursor->sequence < sequence) {
+		if (cursor->is_group_end)
+			cursor->label = EVENT_LABEL_NONE;
+		if (!batch_cursor_next(
+			&cursor->commands, &command, &cursor->is_group_end))
+			return false;
+		if (command.op == COMMAND_EXPIRE)
+			(void)event_label_decode(&command, &cursor->label);
+		cursor->sequence++;
+	}
+	return cursor->label == EVENT_LABEL_EVICTED;
+}
+
+static void
+advance_marks(struct quota *quota, uint64_t bytes, uint64_t sequence)
+{
+	quota->bytes_since_mark += bytes;
+	if (quota->bytes_since_mark < quota->bytes / MARK_DIVISOR)
+		return;
+	quota->bytes_since_mark = 0;
+	for (int i = RECENT_MARKS - 1; i > 0; i--)
+		quota->marks[i] = quota->marks[i - 1];
+	quota->marks[0] = sequence;
+}
+
+void
+usage_flush_rewritten(struct usage *usage)
+{
+	if (usage->rewritten_count > 0 && usage->log->is_leader)
+		access_log_add(
+		    usage->log, usage->rewritten, usage->rewritten_count);
+	usage->rewritten_count = 0;
+}
+
+/* A write to a key that exists is a use of that key, as a read is. */
+static void
+note_rewritten(struct usage *usage, unsigned database, struct slice key)
+{
+	usage->rewritten[usage->rewritten_count++] = access_hash(database, key);
+	if (usage->rewritten_count == REWRITTEN_HASHES_MAX)
+		usage_flush_rewritten(usage);
+}
+
+static void
+count_write(struct usage *usage, unsigned database, const struct entry *entry,
+    uint64_t hash)
+{
+	struct size_tracker *tracker = &usage->trackers[database];
+	struct quota *quota =
+	    &usage->quotas[size_limits_number(&usage->limits, database)];
+	const struct memtable_query query = {
+	    .key = entry->key, .hash = hash, .sequence_max = UINT64_MAX};
+	struct slice key = key_space_strip(usage->spaces, database, entry->key);
+	uint64_t bytes = key_size(key, entry->type, entry->value);
+	bool is_put = entry->kind == ENTRY_PUT;
+	struct error ignored;
+	struct entry old;
+	bool found;
+
+	if (is_put)
+		advance_marks(quota, bytes, entry->sequence);
+	/* No write may wait for the disk only to be counted. */
+	if (tree_get_resident(usage->tree, &query, tracker->counted_time_ms,
+		&old, &found, &ignored) != STATUS_OK) {
+		size_tracker_guess(tracker, bytes, entry->deadline_ms);
+		return;
+	}
+	if (found)
+		size_tracker_count(tracker, -1,
+		    key_size(key, old.type, old.value), old.deadline_ms);
+	if (is_put)
+		size_tracker_count(tracker, 1, bytes, entry->deadline_ms);
+	if (is_put && found && quota->eviction != EVICT_NOTHING)
+		note_rewritten(usage, database, key);
+}
+
+void
+usage_put(struct usage *usage, const struct entry *entry, uint64_t hash)
+{
+	int database = key_is_plain(0, entry->key)
+	    ? 0
+	    : key_space_database(usage->spaces, entry->key);
+
+	if (database < 0 || database >= (int)usage->database_count ||
+	    !usage->trackers[database].is_limited)
+		return;
+	count_write(usage, (unsigned)database, entry, hash);
+	if (entry->kind == ENTRY_TOMBSTONE &&
+	    is_eviction(&usage->labels, entry->sequence))
+		usage->evicted_counts[database]++;
+}
+
+void
+usage_put_system(struct usage *usage, struct slice stored_key)
+{
+	if (usage->spaces != NULL &&
+	    slice_starts_with(
+		key_space_strip(usage->spaces, SYSTEM_DATABASE, stored_key),
+		slice_of_string(LIMIT_KEY_PREFIX)))
+		usage->must_load_limits = true;
+}
+
+/* An empty end is no bound. */
+static bool
+is_before_end(struct slice key, struct slice end)
+{
+	return end.size == 0 || slice_compare(key, end) < 0;
+}
+
+static void
+delete_from(struct size_tracker *tracker, const struct key_range *database,
+    const struct range_tombstone *range)
+{
+	if (!is_before_end(database->start, range->end) ||
+	    !is_before_end(range->start, database->end))
+		return;
+	if (slice_compare(range->start, database->start) <= 0 &&
+	    (range->end.size == 0 || !is_before_end(range->end, database->end)))
+		size_tracker_clear(tracker);
+	else
+		size_tracker_mark_stale(tracker);
+}
+
+void
+usage_delete_range(struct usage *usage, const struct range_tombstone *range)
+{
+	struct arena memory = {0};
+	int first;
+
+	if (usage->spaces == NULL)
+		return;
+	first = key_space_database(usage->spaces, range->start);
+	usage->must_load_limits |= first == (int)SYSTEM_DATABASE;
+	if (first < 0 || first >= (int)SYSTEM_DATABASE)
+		return;
+	for (unsigned i = (unsigned)first; i < usage->database_count; i++) {
+		const struct key_range all = {.start = key_space_start(i)};
+		struct key_range database;
+
+		if (key_space_range(usage->spaces, i, &all, &memory, &database))
+			delete_from(&usage->trackers[i], &database, range);
+	}
+	arena_deinit(&memory);
+	usage->is_due = true;
+}

@@ -1,0 +1,91 @@
+#include "storaged/usage/disk_pressure.h"
+#include "tests/support/suite.h"
+
+#define MIB ((int64_t)1 << 20)
+#define START_MS 1000
+
+/* A cache of 48 MiB; the cushion is 16 MiB, and the reserve 64 MiB. */
+static struct disk_facts
+facts_with(int64_t headroom_mib)
+{
+	return (struct disk_facts){.disk_bytes = 256 * MIB,
+	    .headroom_bytes = headroom_mib * MIB,
+	    .data_bytes = 48 * MIB,
+	    .cache_bytes = 48 * MIB};
+}
+
+/* Returns when the caches first shrink, in milliseconds, or 0. */
+static uint64_t
+time_to_shrink(const struct disk_facts *facts, struct disk_action *action)
+{
+	struct disk_pressure pressure = {0};
+
+	for (uint64_t ms = 0; ms < 20000; ms += 100) {
+		*action = disk_pressure_update(&pressure, facts, START_MS + ms);
+		if (action->shrink_share > 0)
+			return ms;
+	}
+	return 0;
+}
+
+static void
+the_steps_follow_the_headroom(void)
+{
+	struct disk_facts facts = facts_with(100);
+	struct disk_action action;
+
+	CU_ASSERT_EQUAL(time_to_shrink(&facts, &action), 0);
+	CU_ASSERT_TRUE(action.kept_bytes == 0 && action.grow_bytes == 10 * MIB);
+	facts = facts_with(70);
+	CU_ASSERT_EQUAL(time_to_shrink(&facts, &action), 0);
+	CU_ASSERT_TRUE(action.kept_bytes > 0 && action.grow_bytes == 0);
+	facts = facts_with(56);
+	CU_ASSERT_EQUAL(time_to_shrink(&facts, &action), 2500);
+	CU_ASSERT_EQUAL(
+	    disk_pressure_cap(&action, UINT64_MAX, 48 * MIB), 36 * MIB);
+	facts.is_compacting = true;
+	CU_ASSERT_EQUAL(time_to_shrink(&facts, &action), 7500);
+}
+
+static void
+a_compaction_stops_writers_only_at_the_cushion(void)
+{
+	struct disk_pressure pressure = {0};
+	struct disk_facts facts = facts_with(100);
+
+	(void)disk_pressure_update(&pressure, &facts, START_MS);
+	facts = facts_with(20);
+	(void)disk_pressure_update(&pressure, &facts, START_MS + 3000);
+	CU_ASSERT_FALSE(disk_pressure_is_low(&pressure, &facts));
+	facts = facts_with(15);
+	CU_ASSERT_TRUE(disk_pressure_is_low(&pressure, &facts));
+	/* Space that does not return was taken by something else. */
+	facts = facts_with(20);
+	(void)disk_pressure_update(&pressure, &facts, START_MS + 6000);
+	CU_ASSERT_TRUE(disk_pressure_is_low(&pressure, &facts));
+}
+
+static void
+the_cap_of_a_full_cache_does_not_creep(void)
+{
+	const struct disk_action none = {0};
+	const struct disk_action room = {.grow_bytes = 500};
+
+	CU_ASSERT_EQUAL(disk_pressure_cap(&none, 1000, 980), 1000);
+	CU_ASSERT_EQUAL(disk_pressure_cap(&none, 1000, 1050), 1000);
+	CU_ASSERT_EQUAL(disk_pressure_cap(&none, UINT64_MAX, 1600), 1700);
+	CU_ASSERT_EQUAL(disk_pressure_cap(&room, 1000, 980), 1480);
+}
+
+int
+main(int argc, char **argv)
+{
+	static const struct suite_case cases[] = {
+	    SUITE_CASE(the_steps_follow_the_headroom),
+	    SUITE_CASE(a_compaction_stops_writers_only_at_the_cushion),
+	    SUITE_CASE(the_cap_of_a_full_cache_does_not_creep),
+	};
+
+	return suite_run(
+	    "disk_pressure", cases, SUITE_COUNT(cases), argc, argv);
+}
