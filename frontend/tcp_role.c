@@ -68,6 +68,14 @@ on_keys_free(void *context)
 	script_client_on_keys_free(tcp->scripts);
 }
 
+static void
+on_quota_room(void *context)
+{
+	struct tcp_shared *tcp = context;
+
+	script_client_on_keys_free(tcp->scripts);
+}
+
 static void *
 tcp_open(struct front *front, struct net_options *options)
 {
@@ -153,6 +161,7 @@ const struct front_role tcp_role = {
     .host_refusal = FRONT_REFUSAL,
     .late_ms = 30,
     .open = tcp_open,
+    .on_quota_room = on_quota_room,
     .close = tcp_close,
     .answer = resp_server_answer,
 };

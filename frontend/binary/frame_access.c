@@ -5,6 +5,7 @@
 #include "common/base/text.h"
 #include "common/command/command.h"
 #include "common/command/key_space.h"
+#include "common/command/limit_key.h"
 #include "frontend/access/rights.h"
 #include "frontend/binary/frame_call.h"
 #include "frontend/core/session/identity.h"
@@ -134,6 +135,9 @@ log_change(const struct identity *identity, const struct frame_request *request)
 {
 	struct slice name = request->key;
 
+	if (request->opcode != FRAME_OPCODE_DELETE_RANGE &&
+	    slice_starts_with(name, slice_of_string(LIMIT_KEY_PREFIX)))
+		return;
 	(void)text_take(&name, USER_KEY_PREFIX);
 	identity_log_change(
 	    identity, user_is_name(name) ? name : slice_of_string("*"));

@@ -17,11 +17,14 @@
 #include "common/net/stream.h"
 #include "common/os/clock.h"
 #include "common/os/path.h"
+#include "common/quota/access_log.h"
 #include "common/tls/tls.h"
 #include "common/tls/tls_port.h"
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
 #include "frontend/core/bus.h"
+#include "frontend/core/eviction/evictor.h"
+#include "frontend/core/session/write_quota.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/session/element_rules.h"
 #include "frontend/core/expiry/expiries.h"
@@ -183,11 +186,33 @@ reads_open(struct front *front, struct error *err)
 	return reads_create(front->loop, &options, &front->reads, err);
 }
 
+static void
+on_quota_room(struct front *front)
+{
+	front->needs_room = true;
+	session_on_room(front);
+	if (front->role->on_quota_room != NULL)
+		front->role->on_quota_room(front->context);
+}
+
+static void
+quotas_open(struct front *front)
+{
+	const char *directory = settings_string(front->settings, "runtime_dir");
+
+	usage_reader_init(&front->usage, directory);
+	front->access_log = access_log_open(directory);
+	front->write_quota = write_quota_create(front, on_quota_room);
+	front->tally.lookups.usage = &front->usage;
+	front->tally.lookups.log = front->access_log;
+}
+
 /* What reads and writes go by. */
 static enum status
 store_open(struct front *front, struct error *err)
 {
 	reader_open(front);
+	quotas_open(front);
 	front->identities = identities_create(front);
 	if (write_client_open(front, err) != STATUS_OK ||
 	    reads_open(front, err) != STATUS_OK)
@@ -196,6 +221,7 @@ store_open(struct front *front, struct error *err)
 	if (settings_has(front->settings, "janitor")) {
 		front->janitor = janitor_start(front);
 		front->expiries = expiries_start(front);
+		front->evictor = evictor_start(front);
 	}
 	return first_user_start(front, &front->first_user, err);
 }
@@ -532,6 +558,10 @@ on_close(void *context)
 	expiries_close(front->expiries);
 	watch_close(front->watch);
 	janitor_close(front->janitor);
+	evictor_close(front->evictor);
+	write_quota_close(front->write_quota);
+	access_log_close(front->access_log);
+	usage_reader_deinit(&front->usage);
 	element_rules_close(front->element_rules);
 	reads_close(front->reads);
 	identities_close(front->identities);
@@ -596,6 +626,8 @@ on_tick(void *context)
 	if (!front->role->has_no_store) {
 		report_damage(front);
 		refresh_reader(front);
+		usage_reader_refresh(&front->usage);
+		lookups_flush_counts(&front->tally.lookups);
 		snapshots_update(front->snapshots);
 		snapshots_evict_stalled(front->snapshots);
 	}

@@ -3,6 +3,8 @@ $(call library,frontend/core,\
     auth/digest_set.c auth/guesses.c auth/hash_slots.c auth/passwords.c \
     collector/field_scan.c \
     collector/garbage_scan.c collector/janitor.c collector/sweep_schedule.c \
+    eviction/clock_sweep.c eviction/evictor.c eviction/node_report.c \
+    eviction/report_exchange.c eviction/use_counts.c \
     expiry/expiries.c expiry/expiry_index.c expiry/expiry_rebuild.c \
     expiry/notice_classes.c \
     messaging/message_audit.c messaging/messages.c \
@@ -12,18 +14,20 @@ $(call library,frontend/core,\
     session/session.c \
     session/session_accept.c session/session_limits.c session/session_memory.c \
     session/session_reads.c session/session_requests.c session/trace.c \
+    session/write_quota.c \
     store/buckets.c store/cold_reads.c store/key_reader.c store/reads.c \
     store/snapshots.c store/stored_tree.c store/write_status.c \
     trace/trace_sampler.c trace/trace_words.c \
     watch/feed_waiter.c watch/watch.c watch/watch_place.c \
-    worker/client_limits.c worker/cpu_time.c worker/front.c \
+    worker/client_limits.c worker/cpu_time.c worker/front.c worker/lookups.c \
     worker/memory_quota.c worker/tally.c,\
     common/base common/log common/codec common/types common/command common/os\
     common/lsm/table common/lsm/view common/metrics common/loop common/net common/tls common/worker\
-    common/ipc common/pubsub common/feed common/executor frontend/write_client frontend/protocol\
+    common/ipc common/pubsub common/feed common/quota common/executor frontend/write_client frontend/protocol\
     frontend/access,)
 $(call unit_tests,frontend/core,\
     auth/test_guesses auth/test_hash_slots auth/test_passwords collector/test_sweep_schedule \
+    eviction/test_use_counts \
     expiry/test_notice_classes messaging/test_message_audit \
     messaging/test_messages session/test_reservations store/test_reads \
     test_bus trace/test_trace_sampler trace/test_trace_words \

@@ -374,7 +374,7 @@ look_up(struct http_call *call, struct slice key, struct entry *out,
 	if (key_reader_ask(&tools->keys, call->target.database, key, out, found,
 		err) != STATUS_OK)
 		return err->code;
-	lookups_add(tools->lookups, *found);
+	lookups_add(tools->lookups, call->target.database, key, *found);
 	return STATUS_OK;
 }
 

@@ -2,7 +2,8 @@ $(call library,frontend/redis,\
     resp_exec.c resp_preflight.c resp_protocol.c resp_route.c resp_worker.c \
     resp_prefix_delete.c commands/resp_prefix.c \
     admin/resp_acl_log.c admin/resp_client.c admin/resp_client_pause.c \
-    admin/resp_config.c admin/resp_info.c admin/resp_largest.c \
+    admin/resp_config.c admin/resp_config_store.c \
+    admin/resp_info.c admin/resp_largest.c \
     admin/resp_latency.c admin/resp_latency_histogram.c admin/resp_monitor.c \
     admin/resp_server_admin.c admin/resp_slowlog.c \
     blocking/resp_blocking.c blocking/returns.c blocking/wait_table.c \

@@ -494,6 +494,7 @@ note_result(const struct session *session, const struct pending_write *write,
 	    UNLIKELY(pending->form == PENDING_OLD))
 		/* The old value, or null. */
 		lookups_add(&session->front->tally.lookups,
+		    resp->client.database, SLICE_EMPTY,
 		    out->data[out->start + mark] == '$' &&
 			out->data[out->start + mark + 1] != '-');
 	metrics_row_observe(resp_stat_row(&server->stats, stat), elapsed_ns, 1);

@@ -34,25 +34,23 @@ struct call_stats {
 	struct code_count codes[CODES_MAX];
 	unsigned code_count;
 	struct code_count *last_error; /* NULL if the last command succeeded */
-	struct lookups lookups;
+	const struct lookups *lookups; /* borrowed; or NULL */
+	struct lookup_counts earlier; /* its totals before this request */
 };
 
 struct call_stats *
-call_stats_create(void)
+call_stats_create(const struct lookups *lookups)
 {
-	return mem_new(sizeof(struct call_stats));
+	struct call_stats *stats = mem_new(sizeof(*stats));
+
+	stats->lookups = lookups;
+	return stats;
 }
 
 void
 call_stats_close(struct call_stats *stats)
 {
 	mem_free(stats);
-}
-
-struct lookups *
-call_stats_lookups(struct call_stats *stats)
-{
-	return &stats->lookups;
 }
 
 static bool
@@ -145,6 +143,18 @@ add_commands(const struct call_stats *stats, struct buffer *notes)
 }
 
 static void
+add_lookups(const struct call_stats *stats, struct buffer *notes)
+{
+	const struct lookup_counts *totals = &stats->lookups->totals;
+	uint64_t misses = totals->misses - stats->earlier.misses;
+
+	add_note(notes,
+	    &(struct script_count){.kind = SCRIPT_COUNT_LOOKUPS,
+		.count = totals->hits - stats->earlier.hits + misses,
+		.failed = misses});
+}
+
+static void
 add_notes(const struct call_stats *stats, struct buffer *notes)
 {
 	add_commands(stats, notes);
@@ -156,10 +166,8 @@ add_notes(const struct call_stats *stats, struct buffer *notes)
 			.name = slice_of(code->code, code->size),
 			.count = code->count});
 	}
-	add_note(notes,
-	    &(struct script_count){.kind = SCRIPT_COUNT_LOOKUPS,
-		.count = stats->lookups.hits + stats->lookups.misses,
-		.failed = stats->lookups.misses});
+	if (stats->lookups != NULL)
+		add_lookups(stats, notes);
 }
 
 void
@@ -177,5 +185,6 @@ call_stats_finish(
 	stats->call_count = 0;
 	stats->code_count = 0;
 	stats->last_error = NULL;
-	stats->lookups = (struct lookups){0};
+	if (stats->lookups != NULL)
+		stats->earlier = stats->lookups->totals;
 }

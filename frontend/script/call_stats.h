@@ -17,11 +17,9 @@ struct call_stats;
 struct lookups;
 struct resp_command;
 
-struct call_stats *call_stats_create(void);
+/* Borrows `lookups`, where reads count their lookups; it may be NULL. */
+struct call_stats *call_stats_create(const struct lookups *lookups);
 void call_stats_close(struct call_stats *stats);
-
-/* Where reads count their lookups. Borrowed. */
-struct lookups *call_stats_lookups(struct call_stats *stats);
 
 /*
  * Counts a command that has run, or was rejected, with its RESP reply. With a

@@ -20,6 +20,8 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/os/clock.h"
 #include "common/os/path.h"
+#include "common/quota/access_log.h"
+#include "common/quota/usage_page.h"
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
 #include "frontend/core/store/write_status.h"
@@ -50,6 +52,8 @@ struct script_worker {
 	struct late_reply late[LATE_REPLIES_MAX];
 	unsigned late_count; /* of all; the next one replaces the oldest */
 	uint64_t last_round; /* by its number */
+	struct usage_reader usage;
+	struct lookups lookups;
 	bool has_reported; /* a damaged table, since the last tick */
 };
 
@@ -147,15 +151,17 @@ run_scripts(struct script_worker *scripts, struct ipc_request *request,
 	script_round_admit_cursors(scripts->round,
 	    write_status_admits_cursors(
 		scripts->write_status, clock_monotonic_ms(&clock_system)));
-	script_round_set_disk_short(scripts->round,
+	script_round_set_shortage(scripts->round,
 	    write_status_is_short(
-		scripts->write_status, clock_monotonic_ms(&clock_system)));
+		scripts->write_status, clock_monotonic_ms(&clock_system)),
+	    scripts->usage.page->has_closed_quota);
 	script_watchdog_start();
 	is_done = script_round_run(scripts->round, payload,
 	    round == scripts->last_round, view_reader_now_ms(scripts->view),
 	    &scripts->reply);
 	scripts->last_round = round;
 	script_watchdog_stop();
+	lookups_flush_keys(&scripts->lookups);
 	report_damage(scripts, is_done ? count : 1);
 	is_awaited = !is_done && is_wanted(scripts);
 	ipc_request_reply(request, STATUS_OK, buffer_slice(&scripts->reply));
@@ -193,6 +199,8 @@ on_tick(void *context)
 	struct error ignored;
 
 	scripts->has_reported = false;
+	usage_reader_refresh(&scripts->usage);
+	lookups_flush_counts(&scripts->lookups);
 	(void)!view_reader_idle_refresh(scripts->view, &ignored);
 	loop_timer_start(scripts->tick, TICK_MS);
 }
@@ -213,7 +221,11 @@ open_store(struct script_worker *scripts, const struct settings *settings)
 	scripts->write_status = write_status_create(
 	    options.runtime_directory, options.goes_by_store_clock);
 	scripts->reader.keys.view = scripts->view;
+	usage_reader_init(&scripts->usage, options.runtime_directory);
+	scripts->lookups.usage = &scripts->usage;
+	scripts->lookups.log = access_log_open(options.runtime_directory);
 	store = tcp_reader_store(&scripts->reader);
+	store.lookups = &scripts->lookups;
 	scripts->server = (struct tcp_server){
 	    .databases = (unsigned)settings_u64(settings, "databases"),
 	    .key_bytes_max = settings_u64(settings, "key_bytes_max"),
@@ -266,6 +278,8 @@ on_close(void *context)
 	script_round_close(scripts->round);
 	key_reader_deinit(&scripts->reader.keys);
 	write_status_close(scripts->write_status);
+	access_log_close(scripts->lookups.log);
+	usage_reader_deinit(&scripts->usage);
 	view_reader_close(scripts->view);
 	buffer_deinit(&scripts->reply);
 }

@@ -35,15 +35,16 @@ struct script_commands {
 };
 
 struct script_commands *
-script_commands_create(struct overlay *overlay, const struct tcp_server *server)
+script_commands_create(struct overlay *overlay, const struct tcp_server *server,
+    struct lookups *lookups)
 {
 	struct script_commands *commands = mem_new(sizeof(*commands));
 
 	commands->overlay = overlay;
 	commands->server = server;
-	commands->stats = call_stats_create();
+	commands->stats = call_stats_create(lookups);
 	commands->store = overlay_reads(overlay);
-	commands->store.lookups = call_stats_lookups(commands->stats);
+	commands->store.lookups = lookups;
 	return commands;
 }
 

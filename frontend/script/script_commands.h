@@ -28,6 +28,7 @@
 #define SCRIPT_ERROR_TIME "the script was killed: it exceeded its time limit"
 
 struct call_stats;
+struct lookups;
 struct overlay;
 struct scan_cursor_store;
 struct resp_staging;
@@ -35,8 +36,8 @@ struct script_commands;
 struct tcp_server;
 struct user;
 
-struct script_commands *script_commands_create(
-    struct overlay *overlay, const struct tcp_server *server);
+struct script_commands *script_commands_create(struct overlay *overlay,
+    const struct tcp_server *server, struct lookups *lookups);
 void script_commands_close(struct script_commands *commands);
 
 /* The client of the next script. */

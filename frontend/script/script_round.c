@@ -96,7 +96,8 @@ script_round_create(
 
 	round->store = *store;
 	round->overlay = overlay_create(store);
-	round->commands = script_commands_create(round->overlay, server);
+	round->commands =
+	    script_commands_create(round->overlay, server, store->lookups);
 	round->interpreter = interpreter_create(round->commands);
 	round->compiler = function_cache_compiler(round->interpreter);
 	round->cursors =
@@ -617,10 +618,13 @@ conclude(struct script_round *round, uint32_t total, bool has_ended,
 }
 
 void
-script_round_set_disk_short(struct script_round *round, bool is_short)
+script_round_set_shortage(
+    struct script_round *round, bool is_disk_short, bool has_closed_quota)
 {
-	round->is_disk_short = is_short;
-	overlay_set_disk_short(round->overlay, is_short);
+	round->is_disk_short = is_disk_short;
+	/* A size limit admits by the same rules as a short disk. */
+	overlay_set_disk_short(
+	    round->overlay, is_disk_short || has_closed_quota);
 }
 
 void

@@ -34,7 +34,8 @@ bool script_round_run(struct script_round *round, struct slice scripts,
     bool goes_on, uint64_t now_ms, struct buffer *reply);
 
 /* Applies to the rounds that follow: overlay_set_disk_short(). */
-void script_round_set_disk_short(struct script_round *round, bool is_short);
+void script_round_set_shortage(
+    struct script_round *round, bool is_disk_short, bool has_closed_quota);
 
 /* Sets whether SCAN may issue stored cursors: script_cursors.h. */
 void script_round_admit_cursors(struct script_round *round, bool admits);

@@ -127,7 +127,7 @@ tcp_store_look_up(const struct tcp_store *store, unsigned database,
 	    store->ask(store->context, database, key, out, found, err);
 
 	if (LIKELY(status == STATUS_OK))
-		lookups_add(store->lookups, *found);
+		lookups_add(store->lookups, database, key, *found);
 	return status;
 }
 

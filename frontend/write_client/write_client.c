@@ -239,16 +239,6 @@ write_client_begin(
 	return STATUS_OK;
 }
 
-struct batch_builder *
-write_client_gathers(const struct write_client *client, uint32_t batch)
-{
-	struct write_batch *last = TAILQ_LAST(&client->queue, write_queue);
-
-	return last != NULL && !last->is_closed && last->place == batch
-	    ? &last->builder
-	    : NULL;
-}
-
 uint32_t
 write_client_commit(struct write_client *client, void *token)
 {
@@ -261,13 +251,6 @@ write_client_commit(struct write_client *client, void *token)
 		enqueue(client, batch);
 	loop_defer(client->loop, &client->work);
 	return batch->place;
-}
-
-uint32_t
-write_client_next(const struct write_client *client)
-{
-	return client->open == client->draft ? client->last_place + 1
-					     : client->open->place;
 }
 
 void

@@ -180,34 +180,6 @@ pause_ms(const struct janitor_work *work)
 	return BUSY_MS + RANGE_MS * work->round.range_count;
 }
 
-/* Returns false if the write client does not take the round's groups. */
-static bool
-send_round(struct janitor *janitor)
-{
-	struct write_client *client = janitor->front->write_client;
-	struct batch_cursor commands = batch_builder_since(
-	    &janitor->work.round.writes, &(struct batch_mark){0});
-	struct batch_builder *batch;
-	struct batch_mark begun;
-	struct command command;
-	struct error ignored;
-	bool group_end;
-
-	if (write_client_begin(client, &batch, &ignored) != STATUS_OK)
-		return false;
-	begun = batch_builder_mark(batch);
-	while (batch_cursor_next(&commands, &command, &group_end)) {
-		if (!batch_builder_add(batch, &command)) {
-			batch_builder_rewind(batch, &begun);
-			return false;
-		}
-		if (group_end)
-			batch_builder_end_group(batch);
-	}
-	(void)write_client_commit(client, &janitor->waiter);
-	return true;
-}
-
 static void
 on_result(struct write_waiter *waiter, const struct write_result *result)
 {
@@ -238,7 +210,9 @@ on_round_done(struct executor_job *job)
 		janitor->is_writing =
 		    element_rules_ask(janitor->front, &janitor->waiter);
 	} else if (work->round.writes.end.group_count > 0) {
-		janitor->is_writing = send_round(janitor);
+		janitor->is_writing =
+		    write_client_submit(janitor->front->write_client,
+			&work->round.writes, &janitor->waiter);
 		if (!janitor->is_writing)
 			sweep_schedule_repeat(&work->schedule);
 	}

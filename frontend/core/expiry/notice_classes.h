@@ -28,7 +28,7 @@ enum notice_class {
 	NOTICE_HASH = 0x0040, /* h */
 	NOTICE_ZSET = 0x0080, /* z */
 	NOTICE_EXPIRED = 0x0100, /* x */
-	NOTICE_EVICTED = 0x0200, /* e: there are none */
+	NOTICE_EVICTED = 0x0200, /* e */
 	NOTICE_STREAM = 0x0400, /* t */
 	NOTICE_MISS = 0x0800, /* m: there are none */
 	NOTICE_MODULE = 0x1000, /* d: likewise */

@@ -10,6 +10,7 @@
 #include "frontend/core/session/session_private.h"
 #include "frontend/core/session/session_reads.h"
 #include "frontend/core/session/trace.h"
+#include "frontend/core/session/write_quota.h"
 #include "frontend/write_client/write_client.h"
 
 /* Memory kept for the replies that are built while writes are pending. */
@@ -130,7 +131,7 @@ taken(struct session *session, const struct request *request)
 static __attribute__((noinline)) bool
 run_anew(struct session *session, const struct request *request)
 {
-	session->front->tally.lookups = request->lookups;
+	session->front->tally.lookups.totals = request->lookups;
 	return session_hold(session, SESSION_WAITING);
 }
 
@@ -253,12 +254,27 @@ await(struct session *session, struct request *request, enum answer answer)
 
 	if (answer != ANSWER_WAITS || !cold_reads_miss(front->cold))
 		return run_anew(session, request);
-	front->tally.lookups = request->lookups;
+	front->tally.lookups.totals = request->lookups;
 	if (session->protocol->ask_ahead != NULL)
 		session->protocol->ask_ahead(session, request);
 	return request->is_long
 	    ? go_on_later(session, request)
 	    : wait_for_disk(session, request, SESSION_WAITING);
+}
+
+/* Takes back the groups of a write that a size limit holds or refuses. */
+static __attribute__((noinline)) bool
+not_admitted(struct session *session, struct request *request,
+    enum admission admission, const struct error *err)
+{
+	batch_builder_rewind(request->batch, &request->begun);
+	if (admission == WRITE_HELD)
+		return run_anew(session, request);
+	/* There is no result to pause for. */
+	if (request->is_pause)
+		request->is_last = request->is_pause = false;
+	session->protocol->fail(session, request, err);
+	return answered(session, request, ANSWER_REPLIED);
 }
 
 /* Sends the groups that the request has become. */
@@ -282,6 +298,14 @@ submit(struct session *session, struct request *request)
 	    !session_expects(session, request->old_bytes)) {
 		batch_builder_rewind(request->batch, &request->begun);
 		return session_hold(session, SESSION_WAITING);
+	}
+	if (UNLIKELY(front->usage.page->has_limits)) {
+		struct error err;
+		enum admission admission = write_quota_admit(front->write_quota,
+		    batch_builder_since(request->batch, &request->begun), &err);
+
+		if (admission != WRITE_ADMITTED)
+			return not_admitted(session, request, admission, &err);
 	}
 	write->arrived_ns = session_arrival_ns(session);
 	write->operation = (uint8_t)request->operation;
@@ -401,7 +425,7 @@ static inline __attribute__((always_inline)) bool
 take_request(struct session *session)
 {
 	struct request request = {.input = stream_input(session->stream),
-	    .lookups = session->front->tally.lookups};
+	    .lookups = session->front->tally.lookups.totals};
 
 	if (request.input.size == 0)
 		return false;
@@ -431,7 +455,7 @@ run_again(struct session *session)
 	/* This is a new loop iteration, so the reader may be stale. */
 	front->is_fresh = false;
 	session_move(session, session->rest);
-	request.lookups = front->tally.lookups;
+	request.lookups = front->tally.lookups.totals;
 	request.out = output_of(session);
 	request.mark = buffer_size(request.out);
 	/*

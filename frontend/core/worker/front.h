@@ -27,14 +27,17 @@
 #include "common/base/status.h"
 #include "common/command/batch.h"
 #include "common/log/log.h"
+#include "common/quota/usage_page.h"
 #include "frontend/core/worker/client_limits.h"
 #include "frontend/core/worker/memory_quota.h"
 #include "frontend/core/worker/tally.h"
 
+struct access_log;
 struct bus;
 struct cold_reads;
 struct connection_share;
 struct element_rules;
+struct evictor;
 struct expiries;
 struct first_user;
 struct front;
@@ -52,6 +55,7 @@ struct stream;
 struct trace;
 struct watch;
 struct worker;
+struct write_quota;
 struct write_status;
 
 /* What the settings allow. */
@@ -106,6 +110,8 @@ struct front_role {
 	 */
 	void *(*open)(struct front *front, struct net_options *options);
 	void (*on_tick)(struct front *front); /* once a second; or NULL */
+	/* Writes that a size limit has held may be retried; or NULL. */
+	void (*on_quota_room)(void *context);
 	void (*close)(void *context);
 	/*
 	 * Answers what a worker asks (bus.h): adds a part, and moves *place,
@@ -149,6 +155,9 @@ struct front {
 	struct element_rules *element_rules;
 	struct expiries *expiries; /* NULL: likewise */
 	struct janitor *janitor; /* NULL: another worker has him */
+	struct evictor *evictor; /* NULL, unless this worker has the janitor */
+	struct access_log *access_log;
+	struct write_quota *write_quota;
 	struct write_client *write_client;
 	struct write_status *write_status;
 	/* Of what clients write: commits.h. NULL: nobody follows it. */
@@ -205,6 +214,7 @@ struct front {
 	/* For sessions, and large. */
 	struct refusals *refusals;
 	struct client_limits client_limits;
+	struct usage_reader usage;
 };
 
 /* Counts a client that blocks (1) or resumes (-1), for INFO and the metrics. */

@@ -1,8 +1,10 @@
 /*
- * lookups - the hits and misses of the clients' single-key lookups.
+ * lookups - the hits and misses of the clients' single-key lookups, in all and
+ * by database, and the keys that they find in evicting databases.
  *
  * Part of a front's tally (tally.h). Scans and the lookups of writes are not
- * counted.
+ * counted. Successive lookups in a database that does not evict only add to the
+ * totals, which are attributed to that database later.
  */
 #ifndef FRONTEND_CORE_WORKER_LOOKUPS_H
 #define FRONTEND_CORE_WORKER_LOOKUPS_H
@@ -11,19 +13,58 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct lookups {
+#include "common/base/attributes.h"
+#include "common/base/slice.h"
+#include "common/quota/size_limit.h"
+
+#define LOOKUP_HASHES_MAX 128u
+
+struct access_log;
+struct usage_reader;
+
+struct lookup_counts {
 	uint64_t hits;
 	uint64_t misses;
 };
 
-/* NULL: they are not counted here. */
+struct lookups {
+	/* The owner takes lookups back by restoring an earlier value. */
+	struct lookup_counts totals;
+	unsigned plain_database; /* `database` if it does not evict */
+	unsigned database; /* of the totals beyond `attributed` */
+	struct lookup_counts attributed;
+	const struct usage_reader *usage; /* borrowed, as the log */
+	struct access_log *log;
+	/* Not in the log yet: */
+	unsigned hash_count;
+	uint32_t hashes[LOOKUP_HASHES_MAX];
+	struct lookup_counts by_database[SHARED_LIMIT];
+};
+
+/* The part of lookups_add() that most lookups skip. */
+void lookups_note(
+    struct lookups *lookups, unsigned database, struct slice key, bool found);
+
+/* `lookups` is NULL where nothing is counted. `key` is empty if not known. */
 static inline void
-lookups_add(struct lookups *lookups, bool found)
+lookups_add(
+    struct lookups *lookups, unsigned database, struct slice key, bool found)
 {
 	if (lookups == NULL)
 		return;
-	lookups->hits += found;
-	lookups->misses += !found;
+	if (UNLIKELY(database != lookups->plain_database))
+		lookups_note(lookups, database, key, found);
+	lookups->totals.hits += found;
+	lookups->totals.misses += !found;
 }
+
+/* Adds lookups that another worker has made, and counted by database. */
+void lookups_add_totals(struct lookups *lookups, struct lookup_counts counts);
+
+/* Hands the keys to the log. Call after some requests, if a database evicts. */
+void lookups_flush_keys(struct lookups *lookups);
+
+/* Hands the counts to the log. Call about once a second. */
+void lookups_flush_counts(struct lookups *lookups);
 
 #endif

@@ -96,7 +96,7 @@ struct request {
 	struct batch_builder *batch;
 	struct batch_mark begun; /* where its groups begin */
 	size_t old_bytes; /* about, of the values that the reply returns */
-	struct lookups lookups; /* of all sessions, before it was looked at */
+	struct lookup_counts lookups; /* of all sessions, before it began */
 	struct pending_write write;
 };
 

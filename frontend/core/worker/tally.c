@@ -2,6 +2,7 @@
 
 #include "common/base/attributes.h"
 #include "common/os/clock.h"
+#include "common/quota/usage_page.h"
 #include "frontend/core/worker/request.h"
 #include "frontend/write_client/write_client.h"
 
@@ -17,12 +18,15 @@ count(enum metric_operation operation, enum metric_protocol protocol,
 static void
 lookups_tell(struct tally *tally, enum metric_protocol protocol)
 {
-	const struct lookups *now = &tally->lookups;
-	const struct lookups *told = &tally->told_lookups;
+	const struct lookup_counts *now = &tally->lookups.totals;
+	const struct lookup_counts *told = &tally->told_lookups;
 
-	if (now->hits != told->hits)
+	if (now->hits != told->hits) {
 		metrics_add(
 		    METRIC_KEYSPACE_HITS, protocol, 0, now->hits - told->hits);
+		if (UNLIKELY(tally->lookups.usage->page->has_eviction))
+			lookups_flush_keys(&tally->lookups);
+	}
 	if (now->misses != told->misses)
 		metrics_add(METRIC_KEYSPACE_MISSES, protocol, 0,
 		    now->misses - told->misses);

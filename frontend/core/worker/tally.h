@@ -30,11 +30,11 @@ struct tally {
 	uint64_t result_count;
 	uint64_t get_count; /* GETs whose replies waited for these results */
 	struct loop_task task; /* tells of them at the end of a turn */
-	struct lookups lookups;
-	struct lookups told_lookups;
+	struct lookup_counts told_lookups;
 	/* What was answered together took so long; NULL: nobody asks. */
 	void (*on_turn)(void *context, uint64_t elapsed_ns);
 	void *context;
+	struct lookups lookups;
 };
 
 void tally_init(struct tally *tally, struct loop *loop);

@@ -132,7 +132,7 @@ take_switch(struct resp_call *call, bool *is_on)
 	return ANSWER_REPLIED;
 }
 
-/* These only set a flag: no client is evicted, and no key by its idle time. */
+/* These only set a flag: no client is evicted, and every read is a use. */
 enum answer
 resp_run_client_no_evict(struct resp_call *call)
 {

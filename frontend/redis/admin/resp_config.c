@@ -1,21 +1,20 @@
 /*
  * CONFIG: Redis's parameters as they apply here. Most are derived from the
  * server's configuration file. The few that control command logs are changed in
- * memory, on all workers, and last until those exit.
+ * memory, on all workers, and last until those exit. Others are entries of the
+ * store (resp_config_store.h).
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/codec/decimal.h"
-#include "common/command/bit_field.h"
-#include "common/command/key_space.h"
 #include "common/worker/settings.h"
-#include "frontend/core/expiry/expiries.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/expiry/notice_classes.h"
+#include "frontend/redis/admin/resp_config_store.h"
 #include "frontend/redis/commands/glob.h"
-#include "frontend/redis/commands/resp_queue.h"
+#include "frontend/redis/commands/stored_parameters.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_server_figures.h"
@@ -47,6 +46,8 @@ struct parameter {
 PRINT(databases, "%u", front->limits.databases)
 PRINT(dir, "%s", settings_string(front->settings, "data_dir"))
 PRINT(maxclients, "%u", front->limits.connections_max)
+PRINT(maxmemory, "%" PRIu64,
+    (uint64_t)front->usage.page->quotas[SHARED_LIMIT].limit_bytes)
 PRINT(port, "%u", server->tcp->server.tcp_port)
 PRINT(value_max, "%zu", front->limits.value_bytes_max)
 PRINT(timeout, "%" PRIu64, front->limits.idle_ms / 1000)
@@ -67,6 +68,16 @@ print_appendfsync(const struct resp_server *server, char *out)
 	    strcmp(sync, "interval") == 0    ? "everysec"
 		: strcmp(sync, "never") == 0 ? "no"
 					     : "always");
+}
+
+static void
+print_policy(const struct resp_server *server, char *out)
+{
+	struct slice name = eviction_policy_name(
+	    server->tcp->front->usage.page->quotas[SHARED_LIMIT].policy);
+
+	snprintf(out, PARAMETER_BYTES_MAX, "%.*s", (int)name.size,
+	    (const char *)name.data);
 }
 
 /* A setting that is there only with a UNIX socket. */
@@ -162,8 +173,8 @@ static const struct parameter parameters[] = {
     ALWAYS("lazyfree-lazy-user-del", "no"),
     PLACED("loglevel", print_loglevel, "log.level"),
     PLACED("maxclients", print_maxclients, "limits.connections"),
-    ALWAYS("maxmemory", "0"),
-    ALWAYS("maxmemory-policy", "noeviction"),
+    {MAXMEMORY_NAME, print_maxmemory, NULL, NULL, 0, NULL},
+    {MAXMEMORY_POLICY_NAME, print_policy, NULL, NULL, 0, NULL},
     {NOTICES_KEY, print_notices, NULL, NULL, 0, NULL},
     PLACED("port", print_port, "tcp.addr"),
     PLACED("proto-max-bulk-len", print_value_max, "limits.value_size"),
@@ -273,6 +284,9 @@ refuse(struct resp_call *call, struct slice name, struct slice value)
 		    parameter->name,
 		    parameter->place != NULL
 			? "change it in the server's configuration file: "
+			: stored_parameters_contain(name)
+			? "it is stored for all nodes, so set it in a "
+			  "separate command"
 			: "this server knows only the value that it has",
 		    parameter->place != NULL ? parameter->place : "");
 		return true;
@@ -301,59 +315,13 @@ resp_part_configure(struct resp_server *server, const struct slice *arguments,
 	}
 }
 
-/* Writes the parameter, and before it EXPIRIES_ENABLED_KEY. */
-static enum answer
-queue_notices(struct resp_call *call, unsigned classes)
-{
-	const struct bit_field bit = {
-	    .op = BIT_FIELD_SET, .width = 1, .number = 1};
-	struct command commands[] = {
-	    {.op = COMMAND_DELETE,
-		.database = SYSTEM_DATABASE,
-		.key = slice_of_string(EXPIRIES_ENABLED_KEY)},
-	    {.op = COMMAND_PUT,
-		.database = SYSTEM_DATABASE,
-		.key = slice_of_string(NOTICES_KEY)},
-	};
-	char text[NOTICE_CLASSES_BYTES];
-	struct buffer bits = {0};
-	enum answer answer;
-
-	/* Setting a bit that is already set keeps the entry's sequence. */
-	if (notice_classes_send(classes, NOTICE_EXPIRED)) {
-		bit_field_append(&bits, &bit);
-		commands[0].op = COMMAND_BITS;
-		commands[0].value = buffer_slice(&bits);
-	}
-	notice_classes_format(classes, text);
-	commands[1].value = slice_of_string(text);
-	answer = resp_queue(call, commands, 2);
-	buffer_deinit(&bits);
-	return answer;
-}
-
-/* That one is an entry of the store: it outlives the worker. */
-static enum answer
-set_notices(struct resp_call *call)
-{
-	unsigned classes;
-
-	if (!notice_classes_parse(call->arguments[3], &classes))
-		return resp_refuse(call,
-		    "ERR CONFIG SET failed (possibly related to argument "
-		    "'" NOTICES_KEY "') - Invalid event class character. Use "
-		    "'Ag$lshzxeKEtmdn'.");
-	return call->batch == NULL ? ANSWER_WRITES
-				   : queue_notices(call, classes);
-}
-
 enum answer
 resp_run_config_set(struct resp_call *call)
 {
 	if (call->count % 2 != 0)
 		return resp_refuse(call, RESP_ERROR_SYNTAX);
-	if (call->count == 4 && resp_is_word(call->arguments[2], NOTICES_KEY))
-		return set_notices(call);
+	if (stored_parameters_are_set(call))
+		return resp_config_store(call);
 	for (uint32_t i = 2; i + 1 < call->count; i += 2)
 		if (refuse(call, call->arguments[i], call->arguments[i + 1]))
 			return ANSWER_REPLIED;

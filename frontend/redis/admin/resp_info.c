@@ -107,21 +107,29 @@ tell_clients(struct telling *telling)
 static void
 tell_memory(struct telling *telling)
 {
-	uint64_t used = telling->figures->usage[METRIC_USAGE_MEMORY];
+	const struct usage_quota *shared =
+	    &resp_of(telling->call)
+		 ->tcp->front->usage.page->quotas[SHARED_LIMIT];
+	struct slice policy = eviction_policy_name(shared->policy);
+	uint64_t limit = shared->limit_bytes;
+	uint64_t memory = telling->figures->usage[METRIC_USAGE_MEMORY];
+	uint64_t peak = telling->figures->usage[METRIC_USAGE_PEAK];
+	/* Health checks compare this figure with maxmemory. */
+	uint64_t used = limit > 0 ? shared->bytes : memory;
 	uint64_t resident = telling->figures->usage[METRIC_USAGE_RESIDENT];
 
 	size_lines(telling, "used_memory", used);
 	size_lines(telling, "used_memory_rss", resident);
-	size_lines(telling, "used_memory_peak",
-	    telling->figures->usage[METRIC_USAGE_PEAK]);
+	size_lines(telling, "used_memory_peak", peak > used ? peak : used);
 	size_lines(telling, "total_system_memory",
 	    (uint64_t)sysconf(_SC_PHYS_PAGES) *
 		(uint64_t)sysconf(_SC_PAGESIZE));
 	fixed(telling, "used_memory_lua:0\r\n");
-	size_lines(telling, "maxmemory", 0);
+	size_lines(telling, "maxmemory", limit);
 	buffer_printf(&telling->text,
-	    "maxmemory_policy:noeviction\r\nmem_fragmentation_ratio:%.2f\r\n",
-	    used > 0 ? (double)resident / (double)used : 1);
+	    "maxmemory_policy:%.*s\r\nmem_fragmentation_ratio:%.2f\r\n",
+	    (int)policy.size, (const char *)policy.data,
+	    memory > 0 ? (double)resident / (double)memory : 1);
 	line(telling, "mem_clients_normal",
 	    telling->figures->usage[METRIC_USAGE_CLIENTS]);
 	fixed(telling, "mem_allocator:libc\r\nactive_defrag_running:0\r\n");
@@ -171,7 +179,7 @@ tell_stats(struct telling *telling)
 	    "instantaneous_output_kbps:%.2f\r\n",
 	    (double)usage[METRIC_USAGE_RECEIVED_RATE] / 1024,
 	    (double)usage[METRIC_USAGE_SENT_RATE] / 1024);
-	fixed(telling, "evicted_keys:0\r\nevicted_clients:0\r\n");
+	fixed(telling, "evicted_clients:0\r\n");
 	line(telling, "pubsub_channels",
 	    resp_messages_names(front, SUBSCRIPTION_CHANNEL, false));
 	line(telling, "pubsub_patterns",

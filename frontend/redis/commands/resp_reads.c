@@ -33,7 +33,7 @@ look_up_written(
 		return false;
 	*found = command.op == COMMAND_PUT;
 	*out = (struct tcp_entry){.value = command.value};
-	lookups_add(call->store->lookups, *found);
+	lookups_add(call->store->lookups, call->database, command.key, *found);
 	return true;
 }
 

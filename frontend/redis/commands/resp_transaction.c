@@ -7,12 +7,12 @@
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/metrics/metrics.h"
-#include "frontend/core/expiry/notice_classes.h"
 #include "frontend/redis/commands/resp_conditional.h"
 #include "frontend/redis/commands/resp_slots.h"
 #include "frontend/redis/commands/resp_transaction_private.h"
 #include "frontend/redis/commands/resp_watch.h"
 #include "frontend/redis/commands/script_text.h"
+#include "frontend/redis/commands/stored_parameters.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
 /*
@@ -97,11 +97,10 @@ resp_transaction_has_local_commands(const struct resp_transaction *transaction)
 bool
 transaction_step_writes(const struct resp_call *call)
 {
-	/* The parameter of keyspace events is an entry of the store. */
 	return call->command->class == REQUEST_WRITE ||
 	    (call->command->flags & CMD_FLUSHES_SCRIPTS) != 0 ||
-	    ((call->command->flags & CMD_CONFIGURES) != 0 && call->count == 4 &&
-		resp_is_word(call->arguments[2], NOTICES_KEY));
+	    ((call->command->flags & CMD_CONFIGURES) != 0 &&
+		stored_parameters_are_set(call));
 }
 
 bool

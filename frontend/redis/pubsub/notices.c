@@ -286,7 +286,7 @@ send_labeled(struct notices *notices, const struct change *change)
 	    notice_classes_parse(slice_of(&event->class, 1), &class))
 		tell(
 		    notices, class, event->name, change->database, change->key);
-	if (is_deleted)
+	if (is_deleted && change->label != EVENT_LABEL_EVICTED)
 		tell(notices, NOTICE_GENERIC, "del", change->database,
 		    change->key);
 }

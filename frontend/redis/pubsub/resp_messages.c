@@ -2,6 +2,7 @@
 
 #include "common/loop/loop.h"
 #include "frontend/access/command_set.h"
+#include "frontend/core/eviction/evictor.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/messaging/messages.h"
 #include "frontend/core/session/reservations.h"
@@ -267,6 +268,7 @@ resp_on_message(void *context, const struct message *message)
 	}
 	if (message->loss == MESSAGE_NOT_LOST &&
 	    (waiters_hear(server->tcp->waiters, message) ||
+		evictor_receive(server->tcp->front->evictor, message) ||
 		reservations_hear(server->tcp->front->reservations, message)))
 		return;
 	if (topic != NULL)

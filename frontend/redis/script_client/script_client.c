@@ -513,8 +513,9 @@ is_contended(struct script_client *client)
 	const struct script_call *first = TAILQ_FIRST(&client->waiting);
 	uint64_t now_ms = loop_now_ms(client->loop);
 
-	/* The leader would not heed a reservation. */
-	if (front->reads == NULL || front->has_reservations || first == NULL ||
+	/* The leader would not heed a reservation, or a size limit. */
+	if (front->reads == NULL || front->has_reservations ||
+	    front->usage.page->has_closed_quota || first == NULL ||
 	    first->stays || now_ms < client->commits.refused_ms + REFUSED_MS)
 		return false;
 	/* After recent contention, one conflict is enough. */

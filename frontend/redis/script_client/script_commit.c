@@ -13,6 +13,7 @@
 #include "common/types/elements.h"
 #include "frontend/core/session/commits.h"
 #include "frontend/core/session/element_rules.h"
+#include "frontend/core/session/write_quota.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/refusals.h"
@@ -275,7 +276,8 @@ separate(struct script_set *set, const struct write_result *result)
 	bool is_refused = result->outcome == WRITE_JUDGED
 	    ? result->group.result != GROUP_APPLIED
 	    : result->outcome == WRITE_NOT_APPLIED &&
-		result->status == STATUS_CORRUPT;
+		(result->status == STATUS_CORRUPT ||
+		    result->status == STATUS_OVER_QUOTA);
 
 	if (!is_refused || TAILQ_NEXT(call, link) == NULL)
 		return false;
@@ -438,6 +440,18 @@ on_staged(void *context, const struct write_result *failure)
 	}
 }
 
+static enum admission
+admit(const struct script_set *set, const struct batch *commands,
+    struct error *err)
+{
+	const struct front *front = set->commits->front;
+
+	return commands->command_count > 0 && front->usage.page->has_limits
+	    ? write_quota_admit(
+		  front->write_quota, batch_cursor_at_start(commands), err)
+	    : WRITE_ADMITTED;
+}
+
 /*
  * Like submit_commands(), but stages large values first. Meanwhile only the
  * sessions of these scripts wait.
@@ -446,10 +460,20 @@ static enum status
 submit(struct script_set *set, struct slice bytes, struct error *err)
 {
 	struct batch commands = {0};
+	enum admission admission;
 
 	if (bytes.size > 0 && batch_decode(bytes, &commands, err) != STATUS_OK)
 		return err->code;
-	if (is_held(set, &commands)) {
+	admission =
+	    is_held(set, &commands) ? WRITE_HELD : admit(set, &commands, err);
+	if (admission == WRITE_REFUSED) {
+		conclude(set,
+		    &(struct write_result){.outcome = WRITE_NOT_APPLIED,
+			.status = err->code,
+			.reason = err->text});
+		return STATUS_OK;
+	}
+	if (admission == WRITE_HELD) {
 		step_aside(set);
 		TAILQ_INSERT_TAIL(&set->commits->held, set, link);
 		return STATUS_OK;

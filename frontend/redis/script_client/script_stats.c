@@ -51,9 +51,9 @@ script_stats_add(struct tcp_shared *tcp, struct slice notes)
 			resp_stats_add_errors(stats, count.name, count.count);
 			break;
 		case SCRIPT_COUNT_LOOKUPS:
-			tcp->front->tally.lookups.hits +=
-			    count.count - count.failed;
-			tcp->front->tally.lookups.misses += count.failed;
+			lookups_add_totals(&tcp->front->tally.lookups,
+			    (struct lookup_counts){
+				count.count - count.failed, count.failed});
 			break;
 		}
 	}

@@ -36,6 +36,7 @@ static const struct {
     {"#total_net_output_bytes", METRIC_SENT_BYTES},
     {"#rejected_connections", METRIC_CONNECTIONS_REFUSED},
     {"#expired_keys", METRIC_EXPIRED_KEYS},
+    {"#evicted_keys", METRIC_EVICTED_KEYS},
     {"#keyspace_hits", METRIC_KEYSPACE_HITS},
     {"#keyspace_misses", METRIC_KEYSPACE_MISSES},
 };
@@ -200,7 +201,8 @@ add_counters(struct resp_figures *figures, const char *runtime_directory)
 		uint64_t numbers[ROW_NUMBERS] = {0};
 		uint64_t *sum = &numbers[ROW_FAILED];
 
-		if (metric == METRIC_EXPIRED_KEYS)
+		if (metric == METRIC_EXPIRED_KEYS ||
+		    metric == METRIC_EVICTED_KEYS)
 			*sum = metrics_file_value(
 			    runtime_directory, "storaged-0", metric);
 		for (size_t k = 0; k < figures->segment_count; k++)

@@ -1,0 +1,29 @@
+/*
+ * evictor - keeps evicting databases at their size (common/quota/README.md).
+ *
+ * One worker of each node has an evictor. On the leader it counts the keys in
+ * the access log, and deletes victims (clock_sweep.h) with ordinary writes. On
+ * a follower it sends the access log to the leader (report_exchange.h).
+ *
+ * Failure    Failed rounds are retried. The use counts are lost with the worker
+ *            or the leadership, which only costs some hits.
+ * Threads    The loop's thread writes. Another thread reads the store.
+ */
+#ifndef FRONTEND_CORE_EVICTION_EVICTOR_H
+#define FRONTEND_CORE_EVICTION_EVICTOR_H
+
+#include <stdbool.h>
+
+struct evictor;
+struct front;
+struct message;
+
+struct evictor *evictor_start(struct front *front);
+
+/* Call after the write client is closed. Accepts NULL. */
+void evictor_close(struct evictor *evictor);
+
+/* Returns true if the message is a node's report. Accepts NULL. */
+bool evictor_receive(struct evictor *evictor, const struct message *message);
+
+#endif

@@ -1,0 +1,46 @@
+#include "frontend/core/eviction/node_report.h"
+
+#include <string.h>
+
+#include "common/codec/append.h"
+
+void
+node_report_encode(const struct node_report *report, struct buffer *out)
+{
+	uint32_t target_count = 0;
+
+	for (unsigned i = 0; i < SIZE_LIMIT_COUNT; i++)
+		target_count += report->target_bytes[i] > 0;
+	buffer_append_byte(out, report->is_disk_low);
+	u32_append(out, target_count);
+	for (unsigned i = 0; i < SIZE_LIMIT_COUNT; i++) {
+		if (report->target_bytes[i] == 0)
+			continue;
+		buffer_append_byte(out, (uint8_t)i);
+		u64_append(out, report->target_bytes[i]);
+	}
+	for (size_t i = 0; i < report->hash_count; i++)
+		u32_append(out, report->hashes[i]);
+}
+
+bool
+node_report_decode(struct slice bytes, struct node_report *out)
+{
+	uint32_t target_count;
+	uint8_t number;
+	uint8_t flags;
+
+	memset(out->target_bytes, 0, sizeof(out->target_bytes));
+	if (!u8_take(&bytes, &flags) || !u32_take(&bytes, &target_count))
+		return false;
+	out->is_disk_low = (flags & 1) != 0;
+	for (; target_count > 0; target_count--)
+		if (!u8_take(&bytes, &number) ||
+		    !u64_take(&bytes, &out->target_bytes[number]))
+			return false;
+	out->hash_count = 0;
+	while (out->hash_count < REPORT_HASHES_MAX &&
+	    u32_take(&bytes, &out->hashes[out->hash_count]))
+		out->hash_count++;
+	return bytes.size == 0;
+}

@@ -1,0 +1,80 @@
+#include "frontend/core/worker/lookups.h"
+
+#include <limits.h>
+
+#include "common/quota/access_log.h"
+#include "common/quota/usage_page.h"
+
+#define NO_DATABASE UINT_MAX
+
+static void
+attribute(struct lookups *lookups)
+{
+	/* The binary protocol can also read the system database. */
+	if (lookups->database < SHARED_LIMIT) {
+		struct lookup_counts *counts =
+		    &lookups->by_database[lookups->database];
+
+		counts->hits += lookups->totals.hits - lookups->attributed.hits;
+		counts->misses +=
+		    lookups->totals.misses - lookups->attributed.misses;
+	}
+	lookups->attributed = lookups->totals;
+}
+
+void
+lookups_note(
+    struct lookups *lookups, unsigned database, struct slice key, bool found)
+{
+	if (UNLIKELY(database != lookups->database)) {
+		attribute(lookups);
+		lookups->database = database;
+		lookups->plain_database = NO_DATABASE;
+	}
+	if (database >= SHARED_LIMIT ||
+	    lookups->usage->page->databases[database].eviction ==
+		EVICT_NOTHING) {
+		lookups->plain_database = database;
+		return;
+	}
+	if (!found || key.size == 0)
+		return;
+	lookups->hashes[lookups->hash_count++] = access_hash(database, key);
+	if (UNLIKELY(lookups->hash_count == LOOKUP_HASHES_MAX))
+		lookups_flush_keys(lookups);
+}
+
+void
+lookups_add_totals(struct lookups *lookups, struct lookup_counts counts)
+{
+	attribute(lookups);
+	lookups->totals.hits += counts.hits;
+	lookups->totals.misses += counts.misses;
+	lookups->attributed = lookups->totals;
+}
+
+void
+lookups_flush_keys(struct lookups *lookups)
+{
+	if (lookups->hash_count > 0)
+		access_log_add(
+		    lookups->log, lookups->hashes, lookups->hash_count);
+	lookups->hash_count = 0;
+	/* Its policy may have changed. */
+	lookups->plain_database = NO_DATABASE;
+}
+
+void
+lookups_flush_counts(struct lookups *lookups)
+{
+	attribute(lookups);
+	for (unsigned i = 0; i < SHARED_LIMIT; i++) {
+		struct lookup_counts *counts = &lookups->by_database[i];
+
+		if ((counts->hits | counts->misses) == 0)
+			continue;
+		lookups->log->databases[i].hits += counts->hits;
+		lookups->log->databases[i].misses += counts->misses;
+		*counts = (struct lookup_counts){0};
+	}
+}

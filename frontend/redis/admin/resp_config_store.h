@@ -1,0 +1,14 @@
+/*
+ * resp_config_store - CONFIG SET of the parameters that are entries of the
+ * store (stored_parameters.h). All of them are set by one atomic write.
+ */
+#ifndef FRONTEND_REDIS_ADMIN_RESP_CONFIG_STORE_H
+#define FRONTEND_REDIS_ADMIN_RESP_CONFIG_STORE_H
+
+#include "frontend/core/worker/request.h"
+
+struct resp_call;
+
+enum answer resp_config_store(struct resp_call *call);
+
+#endif

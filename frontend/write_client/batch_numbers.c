@@ -1,0 +1,35 @@
+/* Finds queued batches by the numbers that write_client_commit() returns. */
+#include "frontend/write_client/write_client.h"
+
+#include "frontend/write_client/write_batch.h"
+#include "frontend/write_client/write_client_state.h"
+
+struct batch_builder *
+write_client_gathers(const struct write_client *client, uint32_t batch)
+{
+	struct write_batch *last = TAILQ_LAST(&client->queue, write_queue);
+
+	return last != NULL && !last->is_closed && last->place == batch
+	    ? &last->builder
+	    : NULL;
+}
+
+bool
+write_client_has_answered(const struct write_client *client, uint32_t batch)
+{
+	const struct write_batch *first = TAILQ_FIRST(&client->queue);
+
+	/* The rest of a split batch has no number. */
+	return first == NULL ||
+	    (first->place != 0 && (int32_t)(first->place - batch) > 0);
+}
+
+uint32_t
+write_client_next(const struct write_client *client)
+{
+	const struct write_batch *last =
+	    TAILQ_LAST(&client->queue, write_queue);
+
+	return last != NULL && !last->is_closed ? last->place
+						: client->last_place + 1;
+}

@@ -1,0 +1,31 @@
+/* A node's report, which encodes to an equal one; and a list of size limits. */
+#include <string.h>
+
+#include "common/quota/size_limit.h"
+#include "frontend/core/eviction/node_report.h"
+#include "tests/fuzz/fuzz.h"
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	static struct node_report first;
+	static struct node_report second;
+	struct size_limits limits = {0};
+	struct buffer again = {0};
+
+	size_limits_set_list(&limits, slice_of(data, size));
+	for (unsigned i = 0; i < SIZE_LIMIT_COUNT; i++)
+		CHECK(limits.limits[i].bytes <= SIZE_LIMIT_BYTES_MAX);
+	if (!node_report_decode(slice_of(data, size), &first))
+		return 0;
+	node_report_encode(&first, &again);
+	CHECK(node_report_decode(buffer_slice(&again), &second));
+	CHECK(first.is_disk_low == second.is_disk_low &&
+	    first.hash_count == second.hash_count);
+	CHECK(memcmp(first.target_bytes, second.target_bytes,
+		  sizeof(first.target_bytes)) == 0);
+	CHECK(memcmp(first.hashes, second.hashes,
+		  first.hash_count * sizeof(first.hashes[0])) == 0);
+	buffer_deinit(&again);
+	return 0;
+}
