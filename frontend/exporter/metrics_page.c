@@ -1,5 +1,6 @@
 #include "frontend/exporter/metrics_page.h"
 
+#include "frontend/exporter/database_metrics.h"
 #include "frontend/exporter/exposition.h"
 #include "frontend/exporter/group_stats.h"
 #include "frontend/exporter/health.h"
@@ -185,6 +186,7 @@ metrics_page_append(struct buffer *out, const struct node_state *node)
 	workers_append(out, node);
 	processes_append(out, node);
 	store_append(out, &node->store);
+	database_metrics_append(out, node->databases, node->database_count);
 	worker_metrics_append(out, node);
 	if (node->groups != NULL)
 		group_stats_append(out, node->groups);

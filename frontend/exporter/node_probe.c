@@ -11,6 +11,8 @@
 #include "common/os/clock.h"
 #include "common/os/path.h"
 #include "common/os/time_note.h"
+#include "common/quota/access_log.h"
+#include "common/quota/usage_page.h"
 #include "common/store/store_layout.h"
 #include "frontend/exporter/history.h"
 
@@ -21,6 +23,9 @@ struct node_probe {
 	struct node_worker *workers;
 	struct history *history;
 	struct buffer cluster; /* what the state's view of it borrows */
+	struct usage_reader usage;
+	struct access_log *access_log;
+	struct database_figures databases[SHARED_LIMIT];
 	struct node_state state;
 };
 
@@ -70,11 +75,14 @@ node_probe_open(const struct node_probe_options *options)
 	    .node_id = options->node_id,
 	    .store_id = options->store_id,
 	    .workers = probe->workers,
+	    .databases = probe->databases,
 	    .history = probe->history,
 	    .groups = options->groups,
 	};
 	bus_guard_install();
 	probe->reader = view_reader_create(&reader);
+	usage_reader_init(&probe->usage, options->runtime_directory);
+	probe->access_log = access_log_open(options->runtime_directory);
 	segments_open(probe, options);
 	return probe;
 }
@@ -177,6 +185,9 @@ node_probe_look(struct node_probe *probe)
 		process_usage_read(
 		    probe->workers[i].worker.pid, &probe->workers[i].usage);
 	look_at_store(probe, &state->store);
+	usage_reader_refresh(&probe->usage);
+	state->database_count = database_figures_list(
+	    probe->usage.page, probe->access_log, probe->databases);
 	return state;
 }
 
@@ -198,6 +209,8 @@ node_probe_close(struct node_probe *probe)
 	if (probe == NULL)
 		return;
 	view_reader_close(probe->reader);
+	access_log_close(probe->access_log);
+	usage_reader_deinit(&probe->usage);
 	for (size_t i = 0; i < probe->state.worker_count; i++)
 		metrics_segment_close(probe->workers[i].segment);
 	history_close(probe->history);

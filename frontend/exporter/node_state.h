@@ -14,6 +14,7 @@
 #include "common/lsm/view/control.h"
 #include "common/metrics/metrics_segment.h"
 #include "common/os/archive_state.h"
+#include "common/quota/database_figures.h"
 #include "frontend/exporter/cluster_view.h"
 #include "frontend/exporter/process_usage.h"
 
@@ -51,6 +52,8 @@ struct node_state {
 	const struct node_worker *workers;
 	size_t worker_count;
 	struct node_store store;
+	const struct database_figures *databases; /* borrowed */
+	size_t database_count;
 	const struct history *history; /* borrowed */
 	const struct group_stats *groups; /* borrowed; NULL: not measured */
 };

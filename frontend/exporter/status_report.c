@@ -113,6 +113,9 @@ status_report_append(
 	advice_append(out, node);
 	workers_append(out, node);
 	store_append(out, node);
+	buffer_printf(out, ",\"databases\":");
+	database_figures_append_json(
+	    out, node->databases, node->database_count);
 	backup_append(out, node);
 	buffer_printf(out, ",\"is_in_cluster\":%s,\"cluster\":",
 	    health_has_role(node, ROLE_REPLICATOR) ? "true" : "false");

@@ -21,7 +21,8 @@ $(call library,frontend/kvctl,\
     live/live_group.c live/live_import.c live/live_report.c live/live_snapshot.c \
     live/live_switch.c live/redis_check.c live/source_check.c \
     loader/import_run.c loader/import_sender.c \
-    node/doctor.c node/node_verbs.c node/table_verbs.c node/user_verbs.c \
+    node/doctor.c node/limit_verbs.c \
+    node/node_verbs.c node/table_verbs.c node/user_verbs.c \
     trace/follow.c trace/top_counts.c trace/top_model.c trace/top_report.c \
     trace/top_verb.c trace/trace_line.c trace/trace_verb.c,common/base common/revision common/log\
     common/codec common/os common/loop common/ipc config\

@@ -19,9 +19,13 @@
  * @typedef {{verified_s: number, table_keys?: number, memory_entries: number,
  *     memory_bytes: number, tables: number, table_bytes: number,
  *     debt_bytes: number}} Store
+ * @typedef {{database: number, bytes?: number, keys?: number,
+ *     limit_bytes: number, target_bytes: number, is_shared: boolean,
+ *     is_full: boolean, policy: string, hits: number, misses: number,
+ *     evicted_keys: number}} Database
  * @typedef {{is_ready: boolean, node: string, version: string,
  *     commit: string, store_id: string, now_ms: number, advice: Advice[],
- *     workers: Worker[], store: Store,
+ *     workers: Worker[], store: Store, databases: Database[],
  *     backup: {last_s: number, archived_s?: number},
  *     is_in_cluster: boolean, cluster: Cluster | null,
  *     history: History}} Status
@@ -407,6 +411,38 @@ function describeMembers(now) {
 		...(note ? [make("p", "note", note)] : [])];
 }
 
+/** @param {Database} database */
+function describeLimit(database) {
+	if (database.limit_bytes === 0)
+		return "none";
+	const isConfined = database.target_bytes < database.limit_bytes;
+	const words = [bytes(database.limit_bytes) +
+		(database.is_shared ? " shared" : ""), database.policy];
+	if (database.is_full)
+		words.push("full");
+	else if (isConfined)
+		words.push("the disk has room for " + bytes(database.target_bytes));
+	return make("span", "state " +
+		(database.is_full ? "bad" : isConfined ? "warn" : "good"),
+		words.join(", "));
+}
+
+/** @param {Status} now */
+function describeDatabases(now) {
+	if (now.databases.length === 0)
+		return make("p", "note", "No database has been used yet.");
+	const rows = now.databases.map((database) => {
+		const lookups = database.hits + database.misses;
+		return [String(database.database), describeLimit(database),
+			database.bytes === undefined ? "–" : bytes(database.bytes),
+			database.keys === undefined ? "–" : count(database.keys),
+			lookups === 0 ? "–"
+				: Math.round(database.hits / lookups * 100) + " %",
+			count(database.evicted_keys)];
+	});
+	return table(["DB", "Limit", "Size", "Keys", "Hits", "Evicted"], rows);
+}
+
 /** @param {Status} now */
 function describeWorkers(now) {
 	const passedMs = now.now_ms - usedAtMs;
@@ -505,6 +541,7 @@ function show(now) {
 	else
 		tellVerdict("Healthy", "good");
 	renew("advice", now.advice.map(describeAdvice));
+	renew("databases", [describeDatabases(now)]);
 	renew("members", describeMembers(now));
 	renew("workers", [describeWorkers(now)]);
 	renew("store", describeStore(now));

@@ -15,6 +15,7 @@
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/connect/sink.h"
 #include "frontend/kvctl/cli/time_text.h"
+#include "frontend/kvctl/node/limit_verbs.h"
 
 #define REQUEST_BYTES_MAX 256
 #define STORE_TIMEOUT_MS 2000
@@ -259,6 +260,7 @@ print_status(const json_t *answer, const char *writes_text)
 		print_store(store);
 	if (archive != NULL)
 		print_archive(archive);
+	limit_print_databases(json_object_get(store, "databases"));
 	putchar('\n');
 	print_workers(answer);
 }

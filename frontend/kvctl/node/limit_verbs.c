@@ -1,0 +1,175 @@
+#include "frontend/kvctl/node/limit_verbs.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/command/key_space.h"
+#include "common/command/limit_key.h"
+#include "config/size_limits.h"
+#include "config/value.h"
+#include "frontend/kvctl/cli/amount_text.h"
+#include "frontend/kvctl/cli/field.h"
+#include "frontend/kvctl/cli/kvctl.h"
+#include "frontend/kvctl/connect/node_client.h"
+#include "frontend/protocol/frame_reply.h"
+#include "frontend/protocol/frame_request.h"
+
+#define KEY_BYTES sizeof(LIMIT_KEY_PREFIX MAXMEMORY_POLICY_NAME)
+
+static bool
+is_shared(const struct kvctl *kvctl)
+{
+	return strcmp(kvctl->words[0], MAXMEMORY_NAME) == 0;
+}
+
+/* Builds the key of a database's limit, if the node has that database. */
+static enum exit_code
+find_database_key(const struct kvctl *kvctl, char key[KEY_BYTES])
+{
+	struct frame_request empty_scan = {.opcode = FRAME_OPCODE_SCAN,
+	    .start = slice_of("", 1),
+	    .end = slice_of("\0", 2),
+	    .count_max = 1};
+	struct frame_reply reply;
+	uint64_t database;
+	struct error err;
+
+	if (value_parse_count(kvctl->words[0], &database, &err) != STATUS_OK ||
+	    database >= SYSTEM_DATABASE)
+		return kvctl_say(EXIT_MISUSED,
+		    "\"%.40s\" is neither the number of a database nor "
+		    "\"" MAXMEMORY_NAME "\"",
+		    kvctl->words[0]);
+	snprintf(key, KEY_BYTES, LIMIT_KEY_PREFIX "%u", (uint8_t)database);
+	empty_scan.database = (uint8_t)database;
+	return node_client_ask(kvctl, &empty_scan, &reply);
+}
+
+static void
+add_write(struct buffer *list, const char *key, struct slice value)
+{
+	const struct frame_request write = {
+	    .opcode = value.size > 0 ? FRAME_OPCODE_PUT : FRAME_OPCODE_DELETE,
+	    .key = slice_of_string(key),
+	    .value = value};
+
+	frame_list_add_command(list, &write);
+}
+
+/* Stores the limit, or deletes it if it is NULL. */
+static enum exit_code
+write_limit(const struct kvctl *kvctl, const struct size_limit *limit)
+{
+	struct frame_request request = {
+	    .opcode = FRAME_OPCODE_BATCH, .database = SYSTEM_DATABASE};
+	char text[SIZE_LIMIT_TEXT_BYTES] = "";
+	enum exit_code code = EXIT_DONE;
+	struct buffer list = {0};
+	struct frame_reply reply;
+	char key[KEY_BYTES];
+
+	if (is_shared(kvctl)) {
+		if (limit != NULL)
+			snprintf(text, sizeof(text), "%" PRIu64, limit->bytes);
+		add_write(&list, LIMIT_KEY_PREFIX MAXMEMORY_NAME,
+		    slice_of_string(text));
+		add_write(&list, LIMIT_KEY_PREFIX MAXMEMORY_POLICY_NAME,
+		    limit != NULL ? eviction_policy_name(limit->policy)
+				  : SLICE_EMPTY);
+		request.count = 2;
+	} else if ((code = find_database_key(kvctl, key)) == EXIT_DONE) {
+		if (limit != NULL)
+			size_limit_format(*limit, text);
+		add_write(&list, key, slice_of_string(text));
+		request.count = 1;
+	}
+	request.list = buffer_slice(&list);
+	if (code == EXIT_DONE)
+		code = node_client_ask(kvctl, &request, &reply);
+	buffer_deinit(&list);
+	return code;
+}
+
+enum exit_code
+kvctl_limit_set(const struct kvctl *kvctl)
+{
+	struct size_limit limit;
+	struct error err;
+
+	if (config_parse_size_limit(kvctl->words[1],
+		kvctl->word_count > 2 ? kvctl->words[2] : NULL, &limit,
+		&err) != STATUS_OK)
+		return kvctl_say(EXIT_MISUSED, "%s", err.text);
+	return write_limit(kvctl, &limit);
+}
+
+enum exit_code
+kvctl_limit_unset(const struct kvctl *kvctl)
+{
+	return write_limit(kvctl, NULL);
+}
+
+/* Status */
+
+static void
+print_policy(const json_t *database)
+{
+	long long target_bytes = field_number(database, "target_bytes");
+	char target[AMOUNT_TEXT_BYTES];
+
+	printf("  %s", field_text(database, "policy"));
+	if (field_is_true(database, "is_shared"))
+		printf(", shares maxmemory");
+	if (field_is_true(database, "is_full"))
+		printf(", FULL");
+	amount_text_size((uint64_t)target_bytes, target);
+	if (target_bytes < field_number(database, "limit_bytes"))
+		printf(", the disk has room for %s", target);
+}
+
+static void
+print_database(const json_t *database)
+{
+	long long limit_bytes = field_number(database, "limit_bytes");
+	long long hits = field_number(database, "hits");
+	long long lookups = hits + field_number(database, "misses");
+	char keys[AMOUNT_TEXT_BYTES] = "?";
+	char size[AMOUNT_TEXT_BYTES] = "?";
+	char limit[AMOUNT_TEXT_BYTES] = "none";
+	char ratio[AMOUNT_TEXT_BYTES] = "-";
+	char evicted[AMOUNT_TEXT_BYTES];
+
+	if (json_object_get(database, "bytes") != NULL) {
+		amount_text_count(
+		    (uint64_t)field_number(database, "keys"), keys);
+		amount_text_size(
+		    (uint64_t)field_number(database, "bytes"), size);
+	}
+	if (limit_bytes > 0)
+		amount_text_size((uint64_t)limit_bytes, limit);
+	if (lookups > 0)
+		snprintf(ratio, sizeof(ratio), "%.1f %%",
+		    100.0 * (double)hits / (double)lookups);
+	amount_text_count(
+	    (uint64_t)field_number(database, "evicted_keys"), evicted);
+	printf("%-8lld %12s %10s %10s %8s %12s",
+	    field_number(database, "database"), keys, size, limit, ratio,
+	    evicted);
+	if (limit_bytes > 0)
+		print_policy(database);
+	putchar('\n');
+}
+
+void
+limit_print_databases(const json_t *databases)
+{
+	const json_t *database;
+	size_t i;
+
+	if (json_array_size(databases) == 0)
+		return;
+	printf("\n%-8s %12s %10s %10s %8s %12s  %s\n", "DATABASE", "KEYS",
+	    "SIZE", "LIMIT", "HITS", "EVICTED", "POLICY");
+	json_array_foreach(databases, i, database) print_database(database);
+}
