@@ -14,6 +14,7 @@
 #include "config/cluster.h"
 #include "config/memory_plan.h"
 #include "config/size_limits.h"
+#include "config/spelling.h"
 
 #define COMMENT_COLUMN 34
 
@@ -179,13 +180,25 @@ trim(const struct schema_key *schema, const char *text)
 	return copy;
 }
 
+/* Returns a trimmed copy, in the schema's own spelling. */
+static char *
+copy_normalized(enum config_key key, const char *text)
+{
+	char memory[VALUE_TEXT_BYTES_MAX];
+	char *trimmed = trim(schema_key(key), text);
+	char *copy = mem_dup_string(spelling_normalize(key, trimmed, memory));
+
+	mem_free(trimmed);
+	return copy;
+}
+
 enum status
 config_set(struct config *config, enum config_key key, const char *text,
     enum config_origin origin, const char *place, struct error *err)
 {
 	const struct schema_key *schema = schema_key(key);
 	struct config_value *value = &config->values[key];
-	char *own = trim(schema, text);
+	char *own = copy_normalized(key, text);
 	uint64_t number;
 
 	if (parse_text(schema, own, &number, err) != STATUS_OK) {

@@ -21,7 +21,7 @@ struct address {
 	bool is_off;
 };
 
-/* "512KiB", "10 MB", "1.5GB", "100B", "100"; capitals do not matter. */
+/* "512KiB", "10 MB", "1.5G", "100B", "100"; capitals do not matter. */
 enum status value_parse_size(
     const char *text, uint64_t *bytes, struct error *err) MUST_CHECK;
 

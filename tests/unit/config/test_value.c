@@ -64,6 +64,9 @@ sizes_have_decimal_and_binary_units(void)
 	    {"10 MB", 10000000},
 	    {"10 mib ", 10485760},
 	    {"512Mi", 512 << 20},
+	    {"64M", 64000000},
+	    {"500k", 500000},
+	    {"1.5g", 1500000000},
 	    {"64KiB", 65536},
 	    {"1.5GiB", 1610612736},
 	    {"0.25KiB", 256},
@@ -80,7 +83,6 @@ wrong_sizes_say_what_to_write(void)
 	    {"", "\"\" does not begin with a number" SIZE_HINT},
 	    {"-1MB", "\"-1MB\" does not begin with a number" SIZE_HINT},
 	    {"10X", "\"10X\" has the unknown unit \"X\"" SIZE_HINT},
-	    {"10M", "\"10M\" has the unknown unit \"M\"" SIZE_HINT},
 	    {"1.5", "\"1.5\" has no unit" SIZE_HINT},
 	    {"1.MB",
 		"\"1.MB\" needs 1 to 6 digits after the decimal "
