@@ -1,18 +1,16 @@
 #include "common/lsm/table/seek_index.h"
 
-#include <sys/mman.h>
-
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
 #include "common/lsm/table/table_section.h"
+#include "common/os/pages.h"
 
 #define SHARE_UNKNOWN 32768
 
 /* A fence every so many separators, four lines of them; none for fewer. */
 #define FENCE_EVERY 16
 #define SEPARATORS_MIN (UINT64_C(4) * FENCE_EVERY)
-#define PAGE_BYTES 4096
 
 /* So many records to both sides of a guess are fetched from memory. */
 #define FETCH_RECORDS 2
@@ -247,15 +245,12 @@ gather_fences(struct seek_index *index)
 	const struct table_section *separators = index->separators;
 	uint64_t count = separator_count(index);
 	uint64_t fence_count = (count + FENCE_EVERY - 1) / FENCE_EVERY;
-	uintptr_t start = (uintptr_t)separators->data & ~(PAGE_BYTES - 1ul);
 
 	if (index->fences == NULL)
 		index->fences =
 		    mem_new_array((size_t)fence_count, sizeof(uint64_t));
 	/* Advice: where it fails, gathering may wait for each page. */
-	(void)madvise((void *)start,
-	    (size_t)((uintptr_t)separators->data + separators->size - start),
-	    MADV_WILLNEED);
+	pages_prefetch(separators->data, (size_t)separators->size);
 	for (uint64_t i = 0; i < fence_count; i++)
 		index->fences[i] = u64_load(
 		    separators->data + i * FENCE_EVERY * TABLE_SEPARATOR_BYTES);

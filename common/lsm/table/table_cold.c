@@ -4,6 +4,7 @@
 #include "common/lsm/table/table_reader_private.h"
 #include "common/os/file.h"
 #include "common/os/file_system.h"
+#include "common/os/pages.h"
 
 /*
  * Where a table does not fit into memory, its mapping is dear: a fault maps all
@@ -28,7 +29,7 @@ static bool
 open_file(struct table_reader *reader)
 {
 	if (reader->file == NULL)
-		reader->file = table_file_open(reader->path);
+		reader->file = table_file_open(reader->path, reader->map_size);
 	return reader->file != NULL;
 }
 
@@ -38,8 +39,7 @@ table_reader_expect(struct table_reader *reader, struct table_pin *pin,
 {
 	uint64_t start = offset - offset % TABLE_PIECE_BYTES;
 	uint64_t sums = reader->footer.sections[TABLE_SECTION_PAGE_SUMS].offset;
-	uint64_t whole =
-	    reader->map_size - reader->map_size % TABLE_PIECE_BYTES;
+	uint64_t whole = pages_round_down(reader->map_size);
 
 	if (pin->misses == NULL) {
 		table_reader_bring(reader, offset, size);

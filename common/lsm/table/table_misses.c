@@ -1,34 +1,40 @@
 #include "common/lsm/table/table_misses.h"
 
 #include <fcntl.h>
-#include <stdatomic.h>
+#include <sys/mman.h>
 
 #include "common/base/mem.h"
+#include "common/os/bus_guard.h"
 #include "common/os/file.h"
+#include "common/os/pages.h"
 
 /* Of a process; descriptors are for connections. */
 #define FILES_MAX 1024
 #define WARY_COUNT 64
 #define READ_BYTES (32u << 10)
+/* Odd, because the misses of data and of their checksums alternate. */
+#define PROBE_EVERY 15
 
 static atomic_uint file_count;
 
 struct table_file *
-table_file_open(const char *path)
+table_file_open(const char *path, size_t size_bytes)
 {
-	struct table_file *opened;
-	struct file *file;
+	struct table_file opened = {.owners = 1, .map_size = size_bytes};
 	struct error ignored;
 
 	if (atomic_fetch_add_explicit(&file_count, 1, memory_order_relaxed) >=
 		FILES_MAX ||
-	    file_open(file_system_real(), path, &file, &ignored) != STATUS_OK) {
+	    file_open(file_system_real(), path, &opened.file, &ignored) !=
+		STATUS_OK ||
+	    file_map(opened.file, size_bytes, false, &opened.map, &ignored) !=
+		STATUS_OK) {
+		file_close(opened.file);
 		atomic_fetch_sub_explicit(&file_count, 1, memory_order_relaxed);
 		return NULL;
 	}
-	opened = mem_new(sizeof(*opened));
-	*opened = (struct table_file){file, 1};
-	return opened;
+	(void)madvise(opened.map, size_bytes, MADV_RANDOM);
+	return mem_dup(&opened, sizeof(opened));
 }
 
 void
@@ -36,6 +42,7 @@ table_file_release(struct table_file *file)
 {
 	if (file == NULL || --file->owners > 0)
 		return;
+	file_unmap(file->map, file->map_size);
 	file_close(file->file);
 	mem_free(file);
 	atomic_fetch_sub_explicit(&file_count, 1, memory_order_relaxed);
@@ -80,8 +87,29 @@ table_misses_move(struct table_misses *misses, struct table_misses *into)
 	STAILQ_CONCAT(&into->list, &misses->list);
 }
 
+/*
+ * ZFS serves pread() from a cache of its own, and leaves the page cache empty.
+ * There only a page fault makes mincore() report the page. Elsewhere a probe
+ * would add 5 % to the CPU time of each read, so only a sample is probed.
+ */
 static enum status
-read_miss(const struct table_miss *miss, struct error *err)
+fill_page_cache(void *context, struct error *err)
+{
+	const struct table_miss *miss = context;
+	struct table_file *file = miss->file;
+	const uint8_t *start = (const uint8_t *)file->map + miss->offset;
+
+	if ((file->bypasses_page_cache ||
+		file->read_count++ % PROBE_EVERY == 0) &&
+	    pages_missing_bytes(start, (size_t)miss->size_bytes) > 0) {
+		file->bypasses_page_cache = true;
+		pages_touch(start, (size_t)miss->size_bytes);
+	}
+	return STATUS_OK;
+}
+
+static enum status
+read_miss(struct table_miss *miss, struct error *err)
 {
 	uint64_t end = miss->offset + miss->size_bytes;
 	uint8_t bytes[READ_BYTES];
@@ -99,13 +127,13 @@ read_miss(const struct table_miss *miss, struct error *err)
 			    "%s has been truncated",
 			    file_path(miss->file->file));
 	}
-	return STATUS_OK;
+	return bus_guard_run(fill_page_cache, miss, err);
 }
 
 enum status
 table_misses_read(const struct table_misses *misses, struct error *err)
 {
-	const struct table_miss *miss;
+	struct table_miss *miss;
 
 	/* The disk is asked for all of them before the first wait. */
 	STAILQ_FOREACH(miss, &misses->list, link)

@@ -13,7 +13,9 @@
 #ifndef COMMON_LSM_TABLE_TABLE_MISSES_H
 #define COMMON_LSM_TABLE_TABLE_MISSES_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 #include <sys/queue.h>
 
@@ -23,6 +25,12 @@
 struct table_file {
 	struct file *file;
 	unsigned owners;
+	/* A mapping of its own, because a miss may outlive its table. */
+	void *map;
+	size_t map_size;
+	/* The reading threads share these. */
+	atomic_uint read_count;
+	atomic_bool bypasses_page_cache;
 };
 
 struct table_miss {
@@ -50,12 +58,12 @@ void table_misses_add(struct table_misses *misses, struct table_file *file,
 /* Puts all of them behind those of `into`. */
 void table_misses_move(struct table_misses *misses, struct table_misses *into);
 
-/* Has them in memory, if all could be read. */
+/* Reads them into the page cache. Needs bus_guard_install() before it. */
 enum status table_misses_read(
     const struct table_misses *misses, struct error *err) MUST_CHECK;
 
 /* NULL where there is no such file, or where too many are open. */
-struct table_file *table_file_open(const char *path);
+struct table_file *table_file_open(const char *path, size_t size_bytes);
 
 /* One owner less. NULL is allowed. */
 void table_file_release(struct table_file *file);

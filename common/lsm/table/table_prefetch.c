@@ -1,38 +1,21 @@
-#include <sys/mman.h>
-
 #include "common/base/attributes.h"
 #include "common/lsm/table/point_index.h"
 #include "common/lsm/table/table_reader.h"
 #include "common/lsm/table/table_reader_private.h"
+#include "common/os/pages.h"
 
-/* They may begin in the middle of one. */
-#define LOOK_PAGES_MAX (TABLE_READER_LOOK_BYTES / TABLE_PIECE_BYTES + 1)
+/* Callers extend a range to the start of its first piece. */
+#define LOOK_BYTES_MAX (TABLE_READER_LOOK_BYTES + TABLE_PIECE_BYTES)
 /* So often nothing is missing before a table counts as warm. */
 #define COLD_COUNT 64
-
-/* Whether the first of `size` bytes from the start of a page are in memory. */
-static bool
-are_in_memory(const uint8_t *pages, uint64_t size)
-{
-	unsigned char present[LOOK_PAGES_MAX];
-	size_t count = (size_t)table_piece_count(size);
-
-	if (count > LOOK_PAGES_MAX)
-		count = LOOK_PAGES_MAX;
-	if (mincore((void *)(uintptr_t)pages, count * TABLE_PIECE_BYTES,
-		present) != 0)
-		return true;
-	for (size_t i = 0; i < count; i++)
-		if ((present[i] & 1) == 0)
-			return false;
-	return true;
-}
 
 bool
 table_reader_look(
     struct table_reader *reader, const uint8_t *pages, uint64_t size)
 {
-	bool is_there = are_in_memory(pages, size);
+	size_t size_bytes =
+	    size < LOOK_BYTES_MAX ? (size_t)size : LOOK_BYTES_MAX;
+	bool is_there = pages_missing_bytes(pages, size_bytes) == 0;
 
 	if (!is_there)
 		reader->cold_left = COLD_COUNT;
@@ -56,8 +39,7 @@ table_reader_bring(struct table_reader *reader, uint64_t offset, uint64_t size)
 	if (table_reader_look(reader, pages, end - start))
 		return;
 	/* Advice: where it fails, there is a wait for each page. */
-	(void)madvise(
-	    (void *)(uintptr_t)pages, (size_t)(end - start), MADV_WILLNEED);
+	pages_prefetch(pages, (size_t)(end - start));
 }
 
 void
@@ -70,15 +52,13 @@ table_reader_read_through(
 		before->stream.next = &reader->stream;
 	for (unsigned i = 0; i < TABLE_SECTION_COUNT; i++) {
 		const struct table_extent *extent = &reader->footer.sections[i];
-		uint64_t in_page = extent->offset % TABLE_PIECE_BYTES;
 
 		/* The point index is for lookups. */
 		if (i == TABLE_SECTION_BLOCKS || i == TABLE_SECTION_INDEX ||
 		    extent->size == 0)
 			continue;
-		(void)madvise(
-		    (void *)(uintptr_t)(reader->map + extent->offset - in_page),
-		    (size_t)(in_page + extent->size), MADV_WILLNEED);
+		pages_prefetch(
+		    reader->map + extent->offset, (size_t)extent->size);
 	}
 }
 

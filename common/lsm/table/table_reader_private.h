@@ -128,8 +128,8 @@ void
 table_reader_bring(struct table_reader *reader, uint64_t offset, uint64_t size);
 
 /*
- * Notes whether `size` bytes of the mapping from `pages`, where a page begins,
- * are in memory, and returns it.
+ * Notes whether `size` bytes of the mapping from `pages` are in memory, and
+ * returns it.
  */
 bool table_reader_look(
     struct table_reader *reader, const uint8_t *pages, uint64_t size);

@@ -1,11 +1,8 @@
 #include "common/lsm/table/table_stream.h"
 
-#include <sys/mman.h>
-
 #include "common/os/file.h"
 #include "common/os/file_system.h"
-
-#define PAGE_BYTES UINT64_C(4096)
+#include "common/os/pages.h"
 
 /*
  * It is asked for in such pieces, while less than that lies ahead: on a busy
@@ -21,21 +18,7 @@
 static bool
 is_missing(const uint8_t *pages, size_t size)
 {
-	unsigned char present[WINDOW_BYTES / PAGE_BYTES];
-	size_t count = (size + PAGE_BYTES - 1) / PAGE_BYTES;
-	size_t missing = 0;
-
-	if (mincore((void *)(uintptr_t)pages, size, present) != 0)
-		return false;
-	for (size_t i = 0; i < count; i++)
-		missing += (present[i] & 1) == 0;
-	return missing > count / 2;
-}
-
-static void
-want(const uint8_t *pages, uint64_t size)
-{
-	(void)madvise((void *)(uintptr_t)pages, (size_t)size, MADV_WILLNEED);
+	return pages_missing_bytes(pages, size) > size / 2;
 }
 
 /* Asks for the next window. */
@@ -48,7 +31,7 @@ ask(struct table_stream *stream)
 	if (size > WINDOW_BYTES)
 		size = WINDOW_BYTES;
 	stream->is_cold = stream->is_cold || is_missing(pages, (size_t)size);
-	want(pages, size);
+	pages_prefetch(pages, (size_t)size);
 	stream->ahead += size;
 }
 
@@ -78,7 +61,8 @@ table_stream_begin(struct table_stream *stream, const char *path,
 {
 	*stream = (struct table_stream){.path = path, .map = map, .end = end};
 	if (end > 0)
-		want(map, end < FIRST_BYTES ? end : FIRST_BYTES);
+		pages_prefetch(
+		    map, (size_t)(end < FIRST_BYTES ? end : FIRST_BYTES));
 }
 
 void
@@ -88,7 +72,7 @@ table_stream_reach(struct table_stream *stream, uint64_t here)
 
 	if (here < stream->look_at)
 		return;
-	here &= ~(PAGE_BYTES - 1);
+	here = pages_round_down(here);
 	stream->look_at = here + LOOK_BYTES;
 	if (stream->ahead < here)
 		stream->ahead = here;

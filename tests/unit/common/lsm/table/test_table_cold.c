@@ -25,11 +25,46 @@
 /* What the kernel says in its place. */
 static bool is_in_memory = true;
 
+static size_t page_bytes = 4096;
+/* pread() leaves the page cache empty: only mapped pages are in memory. */
+static bool bypasses_page_cache;
+static size_t unaligned_count;
+
+int
+getpagesize(void)
+{
+	return (int)page_bytes;
+}
+
+static bool
+is_mapped(uintptr_t address)
+{
+	int fd = open("/proc/self/pagemap", O_RDONLY);
+	uint64_t entry = 0;
+
+	CHECK(pread(fd, &entry, sizeof(entry),
+		  (off_t)(address / (uintptr_t)sysconf(_SC_PAGESIZE) *
+		      sizeof(entry))) == sizeof(entry));
+	close(fd);
+	return entry >> 63 != 0;
+}
+
 int
 mincore(void *address, size_t size, unsigned char *present)
 {
-	memset(present, is_in_memory,
-	    (size + TABLE_PIECE_BYTES - 1) / TABLE_PIECE_BYTES);
+	unaligned_count += (uintptr_t)address % page_bytes != 0;
+	for (size_t i = 0; i * page_bytes < size; i++)
+		present[i] = bypasses_page_cache
+		    ? is_mapped((uintptr_t)address + i * page_bytes)
+		    : is_in_memory;
+	return 0;
+}
+
+int
+madvise(void *address, size_t size, int advice)
+{
+	unaligned_count +=
+	    advice == MADV_WILLNEED && (uintptr_t)address % page_bytes != 0;
 	return 0;
 }
 
@@ -287,6 +322,24 @@ walk_that_does_not_wait_goes_on_where_it_stopped(void)
 	check_cold_walk(true);
 }
 
+static void
+pages_of_16_and_64_kib_are_addressed_at_their_start(void)
+{
+	for (page_bytes = 16 << 10; page_bytes <= 64 << 10; page_bytes *= 4) {
+		struct subject subject;
+
+		setup(&subject);
+		is_in_memory = false;
+		table_reader_read_through(subject.reader, NULL);
+		table_reader_bring(subject.reader, TABLE_PIECE_BYTES, 1);
+		CU_ASSERT_EQUAL(get_all(&subject), 0);
+		CU_ASSERT_EQUAL(unaligned_count, 0);
+		is_in_memory = true;
+		teardown(&subject);
+	}
+	page_bytes = 4096;
+}
+
 /* A table of which the first entry was missing, and is there now. */
 static void
 setup_missed(struct subject *subject, struct table_misses *misses)
@@ -319,6 +372,33 @@ miss_can_be_read_when_its_table_is_closed_and_gone(void)
 }
 
 static void
+check_that_misses_are_mapped(bool bypasses)
+{
+	struct subject subject;
+	struct table_misses misses;
+	const struct table_miss *miss;
+	struct error err;
+
+	setup_missed(&subject, &misses);
+	bypasses_page_cache = bypasses;
+	ASSERT_OK(table_misses_read(&misses, &err), &err);
+	bypasses_page_cache = false;
+	STAILQ_FOREACH(miss, &misses.list, link)
+		CU_ASSERT_EQUAL(
+		    is_mapped((uintptr_t)miss->file->map + miss->offset),
+		    bypasses);
+	table_misses_deinit(&misses);
+	teardown(&subject);
+}
+
+static void
+miss_is_mapped_only_where_reads_bypass_the_page_cache(void)
+{
+	check_that_misses_are_mapped(false);
+	check_that_misses_are_mapped(true);
+}
+
+static void
 miss_in_a_file_that_was_cut_is_an_error(void)
 {
 	struct subject subject;
@@ -343,6 +423,8 @@ main(int argc, char **argv)
 	    SUITE_CASE(who_does_not_wait_is_told_what_to_read),
 	    SUITE_CASE(walk_that_does_not_wait_goes_on_where_it_stopped),
 	    SUITE_CASE(miss_can_be_read_when_its_table_is_closed_and_gone),
+	    SUITE_CASE(pages_of_16_and_64_kib_are_addressed_at_their_start),
+	    SUITE_CASE(miss_is_mapped_only_where_reads_bypass_the_page_cache),
 	    SUITE_CASE(miss_in_a_file_that_was_cut_is_an_error),
 	};
 
