@@ -26,6 +26,7 @@
 
 #define FILE_BYTES_MAX 4096u
 #define RETRY_MS 200
+#define FILE_SETTING "auth.password_file (KVSTORE_PASSWORD_FILE)"
 
 struct first_user {
 	struct write_waiter waiter; /* first */
@@ -33,7 +34,9 @@ struct first_user {
 	struct slice name; /* borrowed from the settings */
 	struct read_permit permit;
 	uint64_t reads; /* that were asked for */
-	struct buffer entry; /* the encoded user */
+	struct buffer password; /* as configured; freed when it is not needed */
+	struct buffer entry; /* the encoded user; empty if users existed */
+	struct password_asker asker;
 	struct loop_timer *timer;
 };
 
@@ -50,64 +53,67 @@ add_password(struct buffer *rules, struct slice password)
 	buffer_forget(&signed_password);
 }
 
-/*
- * Surrounding whitespace is more often left by an editor than intended. So the
- * password is accepted both with it, as kvctl reads such a file, and without.
- */
 static enum status
-take_password(struct buffer *rules, struct slice line, struct error *err)
-{
-	struct slice bare = text_trim(line);
-
-	if (bare.size == 0)
-		return error_set(err, STATUS_INVALID,
-		    "the first user's password contains only whitespace");
-	add_password(rules, bare);
-	if (bare.size < line.size)
-		add_password(rules, line);
-	return STATUS_OK;
-}
-
-static enum status
-read_password(struct buffer *rules, const char *path, struct error *err)
+read_password_file(const char *path, struct buffer *out, struct error *err)
 {
 	struct buffer file = {0};
-	struct buffer line = {0};
 	enum status status = file_read_whole(
 	    file_system_real(), path, FILE_BYTES_MAX, &file, err);
 
 	if (status == STATUS_OK)
-		status =
-		    secret_line_take(path, buffer_slice(&file), &line, err);
-	if (status == STATUS_OK)
-		status = take_password(rules, buffer_slice(&line), err);
+		status = secret_line_take(path, buffer_slice(&file), out, err);
 	buffer_forget(&file);
-	buffer_forget(&line);
 	if (status == STATUS_OK)
 		return STATUS_OK;
 	/* Starting the worker again would not help. */
 	err->code = STATUS_INVALID;
-	return error_wrap(err,
-	    "auth.password_file (KVSTORE_PASSWORD_FILE), read as uid %u",
-	    (unsigned)geteuid());
+	return error_wrap(
+	    err, FILE_SETTING ", read as uid %u", (unsigned)geteuid());
+}
+
+static enum status
+read_password(
+    const struct settings *settings, struct buffer *out, struct error *err)
+{
+	if (!settings_has(settings, "first_password_file"))
+		buffer_append_slice(out,
+		    slice_of_string(
+			settings_string(settings, "first_password")));
+	else if (read_password_file(
+		     settings_string(settings, "first_password_file"), out,
+		     err) != STATUS_OK)
+		return err->code;
+	if (text_trim(buffer_slice(out)).size > 0)
+		return STATUS_OK;
+	return error_set(err, STATUS_INVALID,
+	    "the first user's password contains only whitespace");
 }
 
 /*
  * Encodes a user with all rights. Hashing is slow, but happens once per store.
+ *
+ * Surrounding whitespace is more often left by an editor than intended. So the
+ * password is accepted both with it, as kvctl reads such a file, and without.
  */
 static void
-encode_user(struct slice rules, struct buffer *out)
+encode_user(struct slice password, struct buffer *out)
 {
+	struct slice bare = text_trim(password);
 	struct user *user = user_create_default();
+	struct buffer rules = {0};
 	struct buffer hashed = {0};
 	struct slice wrong;
 	struct error err;
 
-	user_hash(SLICE_EMPTY, rules, &hashed);
-	CHECK(user_change(user, rules, buffer_slice(&hashed), &wrong, &err) ==
-	    STATUS_OK);
+	add_password(&rules, bare);
+	if (bare.size < password.size)
+		add_password(&rules, password);
+	user_hash(SLICE_EMPTY, buffer_slice(&rules), &hashed);
+	CHECK(user_change(user, buffer_slice(&rules), buffer_slice(&hashed),
+		  &wrong, &err) == STATUS_OK);
 	user_encode(user, out);
 	user_close(user);
+	buffer_forget(&rules);
 	buffer_deinit(&hashed);
 }
 
@@ -162,6 +168,30 @@ write_user(struct first_user *first)
 }
 
 static void
+verify_password(struct first_user *first)
+{
+	struct front *front = first->front;
+	enum identity_verdict verdict =
+	    identities_verify(front->identities, &first->asker, first->name,
+		text_trim(buffer_slice(&first->password)));
+
+	if (verdict == IDENTITY_FAILED)
+		loop_timer_start(first->timer, RETRY_MS);
+	if (verdict == IDENTITY_FAILED || verdict == IDENTITY_WAITS)
+		return;
+	buffer_forget(&first->password);
+	if (verdict == IDENTITY_DENIED)
+		log_event(LOG_WARN, "password_not_applied",
+		    "user=\"%.*s\" text=\"the password of %s is not in effect, "
+		    "because users already exist; to apply it, run 'kvctl "
+		    "user set USER resetpass --password-file FILE'\"",
+		    (int)first->name.size, (const char *)first->name.data,
+		    settings_has(front->settings, "first_password_file")
+			? FILE_SETTING
+			: "auth.password (KVSTORE_PASSWORD)");
+}
+
+static void
 run(void *context)
 {
 	struct first_user *first = context;
@@ -169,13 +199,24 @@ run(void *context)
 	struct error unsaid;
 	bool has_users;
 
-	if (front->stage != FRONT_SERVES || !is_current(first))
+	if (front->stage != FRONT_SERVES ||
+	    buffer_size(&first->password) == 0 || !is_current(first))
 		return;
 	if (identities_find_any(front->identities, &has_users, &unsaid) !=
 	    STATUS_OK)
 		loop_timer_start(first->timer, RETRY_MS);
-	else if (!has_users)
+	else if (has_users)
+		verify_password(first);
+	else if (buffer_size(&first->entry) > 0)
 		write_user(first);
+}
+
+static void
+on_verified(void *context)
+{
+	struct first_user *first = context;
+
+	loop_timer_start(first->timer, 0);
 }
 
 static void
@@ -197,9 +238,14 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 		loop_timer_start(first->timer, RETRY_MS);
 		return;
 	}
-	if (result->group.result == GROUP_APPLIED)
+	if (result->group.result == GROUP_APPLIED) {
 		log_event(LOG_INFO, "first_user", "user=\"%.*s\"",
 		    (int)first->name.size, (const char *)first->name.data);
+		buffer_forget(&first->password);
+	} else {
+		/* Another node was faster, perhaps with another password. */
+		loop_timer_start(first->timer, RETRY_MS);
+	}
 	/* Wake the clients that tried to log in before the user existed. */
 	front->needs_room = true;
 	session_on_room(front);
@@ -211,42 +257,35 @@ first_user_start(
 {
 	const struct settings *settings = front->settings;
 	struct first_user *first;
-	bool has_file = settings_has(settings, "first_password_file");
 	bool has_users = false;
-	struct buffer rules = {0};
-	enum status status;
 
 	*out = NULL;
-	/* With a user there, the file may be gone. */
-	if ((!has_file && !settings_has(settings, "first_password")) ||
-	    (identities_find_any(front->identities, &has_users, err) ==
-		    STATUS_OK &&
-		has_users))
+	if (!settings_has(settings, "first_password_file") &&
+	    !settings_has(settings, "first_password"))
 		return STATUS_OK;
+	if (identities_find_any(front->identities, &has_users, err) !=
+	    STATUS_OK)
+		has_users = false;
 	first = mem_new(sizeof(*first));
 	*out = first;
 	first->waiter.on_result = on_result;
 	first->front = front;
 	first->name = slice_of_string(settings_string(settings, "first_user"));
 	first->permit.on_settled = on_permit;
+	first->asker =
+	    (struct password_asker){.on_known = on_verified, .context = first};
 	first->timer = loop_timer_create(front->loop, run, first);
-	if (!user_is_name(first->name))
+	if (!has_users && !user_is_name(first->name))
 		return error_set(err, STATUS_INVALID,
 		    "auth.user (KVSTORE_USER): a user name must have 1 to %u "
 		    "bytes, without spaces, quotes, colons or control "
 		    "characters",
 		    USER_NAME_BYTES_MAX);
-	status = has_file
-	    ? read_password(
-		  &rules, settings_string(settings, "first_password_file"), err)
-	    : take_password(&rules,
-		  slice_of_string(settings_string(settings, "first_password")),
-		  err);
-	if (status == STATUS_OK)
-		encode_user(buffer_slice(&rules), &first->entry);
-	buffer_forget(&rules);
-	if (status != STATUS_OK)
-		return status;
+	/* With a user there, the file may be gone. */
+	if (read_password(settings, &first->password, err) != STATUS_OK)
+		return has_users ? STATUS_OK : err->code;
+	if (!has_users)
+		encode_user(buffer_slice(&first->password), &first->entry);
 	loop_timer_start(first->timer, 0);
 	return STATUS_OK;
 }
@@ -258,6 +297,8 @@ first_user_close(struct first_user *first)
 		return;
 	reads_release(first->front->reads, &first->permit);
 	loop_timer_close(first->timer);
+	password_asker_deinit(&first->asker);
+	buffer_forget(&first->password);
 	buffer_deinit(&first->entry);
 	mem_free(first);
 }

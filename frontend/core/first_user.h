@@ -4,8 +4,8 @@
  * One worker of each node tries. It first waits until this node has applied all
  * that its cluster has acknowledged, so a node that joins a cluster with users
  * adds none. Nodes that try at the same time create one user. The user is never
- * changed afterwards: a restart, or another password in the settings, has no
- * effect.
+ * changed afterwards. If users exist and the password in the settings is not
+ * that user's, the worker logs a warning.
  *
  * Failure    Failed steps are retried until a user exists.
  * Threads    All on the loop's thread.

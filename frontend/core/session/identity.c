@@ -524,6 +524,36 @@ identity_log_in(struct identity *identity, struct slice name,
 }
 
 enum identity_verdict
+identities_verify(struct identities *identities, struct password_asker *asker,
+    struct slice name, struct slice password)
+{
+	struct password_question question = {
+	    .name = name, .is_login = true, .asked = password};
+	struct error ignored;
+	struct known_user *known = find_user(identities, NULL, name, &ignored);
+	struct buffer secrets = {0};
+	struct buffer found = {0};
+	enum password_answer answer = PASSWORDS_KNOWN;
+	bool matches;
+
+	if (known == NULL)
+		return IDENTITY_FAILED;
+	user_list_secrets(known->user, &secrets);
+	known_release(known);
+	question.secrets = buffer_slice(&secrets);
+	if (question.secrets.size > 0)
+		answer = passwords_ask(
+		    identities->passwords, asker, &question, &found);
+	matches = buffer_size(&found) > 0;
+	buffer_deinit(&secrets);
+	buffer_deinit(&found);
+	if (answer != PASSWORDS_KNOWN)
+		return answer == PASSWORDS_WAIT ? IDENTITY_WAITS
+						: IDENTITY_FAILED;
+	return matches ? IDENTITY_GRANTED : IDENTITY_DENIED;
+}
+
+enum identity_verdict
 identity_log_in_token(
     struct identity *identity, struct slice token, struct error *err)
 {

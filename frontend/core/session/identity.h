@@ -104,6 +104,13 @@ enum identity_verdict {
 enum identity_verdict identity_log_in(struct identity *identity,
     struct slice name, struct slice secret, struct error *err);
 
+/*
+ * Checks whether a user has this password, without a client. The asker's
+ * on_known ends a wait.
+ */
+enum identity_verdict identities_verify(struct identities *identities,
+    struct password_asker *asker, struct slice name, struct slice password);
+
 /* Logs in by a token alone, which begins with the user's name and a dot. */
 enum identity_verdict identity_log_in_token(
     struct identity *identity, struct slice token, struct error *err);
