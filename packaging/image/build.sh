@@ -67,16 +67,10 @@ content=$(sha256sum <"$work/layer" | cut -d ' ' -f 1)
 gzip -n -9 "$work/layer"
 layer=$(add "$work/layer.gz")
 
-case $(dpkg --print-architecture) in
-i386) machine='"architecture": "386"' ;;
-armhf) machine='"architecture": "arm", "variant": "v7"' ;;
-ppc64el) machine='"architecture": "ppc64le"' ;;
-*) machine="\"architecture\": \"$(dpkg --print-architecture)\"" ;;
-esac
 cat >"$work/config" <<END
 {
   "created": "$created",
-  $machine,
+  "architecture": "$(dpkg --print-architecture)",
   "os": "linux",
   "config": {
     "User": "65532:65532",
@@ -126,6 +120,7 @@ cat >"$layout/index.json" <<END
     "digest": "sha256:$manifest",
     "size": $(size_of "$manifest"),
     "annotations": {
+      "io.containerd.image.name": "docker.io/library/kvstore:latest",
       "org.opencontainers.image.ref.name": "kvstore:latest"
     }
   }]
