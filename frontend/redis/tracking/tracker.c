@@ -245,11 +245,18 @@ take_event(struct trackers *trackers, const struct watch_event *event)
 	struct tracker *tracker;
 
 	trackers->is_live = true;
-	if (event->kind == WATCH_CHANGE && change->kind != CHANGE_DELETE_RANGE)
+	if (event->kind == WATCH_PLACE)
+		return;
+	if (event->kind == WATCH_CHANGE &&
+	    change->kind != CHANGE_DELETE_RANGE) {
 		tracked_keys_change(&trackers->table, change->database,
 		    change->key, change->sequence);
-	else if (event->kind != WATCH_PLACE)
-		TAILQ_FOREACH(tracker, &trackers->all, link)
+		return;
+	}
+	/* The feed lags, so a range may be older than a client's cache. */
+	TAILQ_FOREACH(tracker, &trackers->all, link)
+		if (event->kind != WATCH_CHANGE ||
+		    change->sequence > tracker->begun_sequence)
 			tell_all(trackers, tracker);
 }
 
@@ -430,12 +437,16 @@ tracker_begin(struct resp *resp, enum tracker_mode mode, bool is_noloop,
 {
 	struct trackers *trackers = resp->tcp->trackers;
 	struct tracker *tracker = resp->tracker;
+	struct error ignored;
 
 	if (tracker == NULL) {
 		tracker = resp->tracker = mem_new(sizeof(*tracker));
 		tracked_client_init(&tracker->client);
 		tracker->resp = resp;
 		tracker->rights = resp->session->identity.changes;
+		if (session_refresh(trackers->front, &ignored) == STATUS_OK)
+			tracker->begun_sequence =
+			    view_reader_sequence(trackers->front->reader);
 		TAILQ_INSERT_TAIL(&trackers->all, tracker, link);
 		trackers->count++;
 	}

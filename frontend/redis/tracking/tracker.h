@@ -66,6 +66,7 @@ struct tracker {
 	bool is_caching; /* CLIENT CACHING preceded the current request */
 	uint64_t redirect; /* ID of the redirect target; 0: none */
 	bool is_broken; /* the redirect target has disconnected */
+	uint64_t begun_sequence; /* every tracked read sees at least this */
 	uint32_t rights; /* identity.changes at the last invalidation */
 	/* Invalidations that wait for a reply: struct held_event. */
 	struct buffer held;
