@@ -23,8 +23,7 @@ config_parse_size_limit(const char *size, const char *policy,
 	    !eviction_policy_find(slice_of_string(policy), &out->policy))
 		return error_set(err, STATUS_INVALID,
 		    "\"%.40s\" is not a policy; use allkeys-lru, volatile-lru "
-		    "or "
-		    "noeviction",
+		    "or noeviction",
 		    policy);
 	return STATUS_OK;
 }

@@ -32,7 +32,7 @@ struct access_counts {
 
 struct access_log {
 	struct access_counts databases[SHARED_LIMIT];
-	/* Set on the leader, where `storaged` adds the keys that it rewrites. */
+	/* Set on the leader, where `storaged` adds the keys it rewrites. */
 	_Atomic uint8_t is_leader;
 	/* Another node's disk is low, so writes to caches wait here too. */
 	_Atomic uint8_t holds_caches;

@@ -41,7 +41,7 @@ struct disk_pressure {
 };
 
 struct disk_action {
-	/* What an early compaction leaves of the headroom; 0: none is needed. */
+	/* Headroom that an early compaction leaves; 0: no compaction. */
 	uint64_t kept_bytes;
 	uint64_t grow_bytes; /* that each cache has room for */
 	double shrink_share; /* of its size that each cache gives up */

@@ -1,5 +1,3 @@
-#include <string.h>
-
 #include "common/quota/size_limit.h"
 #include "tests/support/suite.h"
 
@@ -46,15 +44,18 @@ a_list_sets_shared_and_own_limits(void)
 static void
 invalid_items_change_nothing(void)
 {
-	static const struct size_limits none;
-	struct size_limits limits;
+	struct size_limits limits = {0};
 
-	memset(&limits, 0, sizeof(limits));
 	size_limits_set_list(&limits,
 	    slice_of_string("255=1:noeviction,-1=1:noeviction,1=1,1=:,2=1:lru,"
 			    "3=1152921504606846977:noeviction,maxmemory=-1,"
 			    "maxmemory-policy=,=,,x"));
-	CU_ASSERT_EQUAL(memcmp(&limits, &none, sizeof(none)), 0);
+	for (unsigned i = 0; i < SIZE_LIMIT_COUNT; i++) {
+		CU_ASSERT_EQUAL(limits.limits[i].bytes, 0);
+		CU_ASSERT_EQUAL(limits.limits[i].policy, 0);
+	}
+	for (unsigned i = 0; i < SHARED_LIMIT; i++)
+		CU_ASSERT_FALSE(limits.has_own[i]);
 }
 
 int
