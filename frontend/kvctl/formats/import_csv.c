@@ -1,8 +1,7 @@
 #include "frontend/kvctl/formats/import_csv.h"
 
-#include <strings.h>
-
 #include "common/base/text.h"
+#include "common/base/word.h"
 #include "common/codec/append.h"
 #include "common/codec/json_text.h"
 #include "common/types/elements.h"
@@ -124,13 +123,6 @@ value_name(const struct import_csv_options *options)
 	return options->value_column != NULL ? options->value_column : "value";
 }
 
-static bool
-is_named(struct slice name, const char *wanted)
-{
-	return name.size == strlen(wanted) &&
-	    strncasecmp((const char *)name.data, wanted, name.size) == 0;
-}
-
 /* IMPORT_HASH stands for a field of the hash. */
 static enum import_field
 find_column(const struct import_csv_options *options, struct slice name)
@@ -141,11 +133,11 @@ find_column(const struct import_csv_options *options, struct slice name)
 		    : IMPORT_UNKNOWN;
 	if (!picks_columns(options))
 		return import_field_find(name);
-	if (is_named(name, key_name(options)))
+	if (slice_is_word(name, key_name(options)))
 		return IMPORT_KEY;
-	if (!options->is_hash && is_named(name, value_name(options)))
+	if (!options->is_hash && slice_is_word(name, value_name(options)))
 		return IMPORT_VALUE;
-	if (is_named(name, "ttl"))
+	if (slice_is_word(name, "ttl"))
 		return IMPORT_TTL;
 	return options->is_hash ? IMPORT_HASH : IMPORT_IGNORED;
 }
@@ -359,7 +351,8 @@ read_row(struct import_csv *csv, struct frame_request *out, struct error *err)
 			    "the line has more fields than the header; quote a "
 			    "value that contains \"%c\"",
 			    csv->delimiter);
-		if (!is_bytes && is_ambiguous(text))
+		if ((field == IMPORT_TTL || field == IMPORT_TTL_MS) &&
+		    is_ambiguous(text))
 			return error_set(err, STATUS_INVALID,
 			    "the %s %.*s is ambiguous; write it without a "
 			    "thousands separator, or with a unit such as ms",
