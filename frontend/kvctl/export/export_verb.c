@@ -485,8 +485,10 @@ run(struct export *export)
 	if (code != EXIT_DONE)
 		return code;
 	node_scan_init(&export->scan, kvctl);
+	/* An RDB file cannot be resumed, so --continue starts over. */
 	status = open_target(&export->target, export->path,
-	    arguments_has(kvctl->arguments, OPTION_CONTINUE), &last_line, &err);
+	    !export->is_rdb && arguments_has(kvctl->arguments, OPTION_CONTINUE),
+	    &last_line, &err);
 	if (status == STATUS_OK)
 		status = take_up(export, buffer_slice(&last_line), &err);
 	buffer_deinit(&last_line);
@@ -518,9 +520,6 @@ choose_format(struct export *export)
 					: path_ends_with(export->path, ".rdb");
 	if (format != NULL && !export->is_rdb && strcmp(format, "json") != 0)
 		return kvctl_misuse(kvctl, "--format takes json or rdb");
-	if (export->is_rdb && arguments_has(kvctl->arguments, OPTION_CONTINUE))
-		return kvctl_misuse(
-		    kvctl, "--continue cannot resume an RDB file");
 	if (server == NULL)
 		return EXIT_DONE;
 	if (strcmp(server, "redis") == 0)
