@@ -7,15 +7,14 @@
 #include <unistd.h>
 
 /*
- * Returns the first writable one of the current directory, ./data and /tmp,
- * as a prefix for a file name. In the container image that is the volume.
+ * Returns "" for the current directory, or "data/" if only that is writable, as
+ * in the container image. In /tmp, other users could read or plant the files.
  */
 static inline const char *
 spool_directory_default(void)
 {
-	if (access(".", W_OK) == 0)
-		return "";
-	return access("data", W_OK) == 0 ? "data/" : "/tmp/";
+	return access(".", W_OK) != 0 && access("data", W_OK) == 0 ? "data/"
+								   : "";
 }
 
 #endif
