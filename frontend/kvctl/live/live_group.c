@@ -133,9 +133,6 @@ find_layout(struct live_group *group, const struct arguments *arguments,
 	    (has_saved && !arguments_has(arguments, OPTION_REPLACE) &&
 		compare_layout(group, buffer_slice(saved), err) != STATUS_OK))
 		return err->code;
-	/* A single master is imported like any other Redis. */
-	if (group->layout.count == 1)
-		cluster_layout_deinit(&group->layout);
 	return STATUS_OK;
 }
 
@@ -190,6 +187,7 @@ live_group_discover(struct live_group *group, const struct live_import *pattern,
 		live->gate.must_not_pause =
 		    group->address.lookup == REDIS_SENTINEL;
 		memcpy(live->folder, group->folder, sizeof(live->folder));
+		/* A single master is imported like any other Redis. */
 		if (group->count > 1)
 			assign_shard(
 			    live, &group->layout.shards[live - group->imports]);
@@ -229,7 +227,13 @@ live_group_check_layout(struct live_group *group, struct error *err)
 {
 	struct slice nodes;
 
-	if (group->count == 1)
+	/* The node was unreachable or loading when the shards were looked up. */
+	if (group->layout.count == 0 && group->imports->facts.is_in_cluster)
+		return error_set(err, STATUS_UNAVAILABLE,
+		    "%s is a node of a Redis Cluster, and did not list its "
+		    "masters; run the import again",
+		    group->address.endpoint);
+	if (group->layout.count == 0)
 		return STATUS_OK;
 	FOR_EACH_IMPORT(live, group)
 		if (redis_source_cluster_nodes(&live->source, &nodes, err) !=

@@ -1,0 +1,52 @@
+"""A TCP relay before a server, in which a test can change what passes."""
+
+import socket
+import threading
+
+
+class Relay:
+    """Calls serve(client) in a thread for each connection. A subclass overrides
+    it, and may then call forward()."""
+
+    def __init__(self, test, target):
+        self.target = target
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.address = self.listener.getsockname()
+        self.thread = threading.Thread(target=self.accept)
+        self.thread.start()
+        test.addCleanup(self.close)
+
+    def close(self):
+        self.listener.shutdown(socket.SHUT_RDWR)
+        self.thread.join()
+        self.listener.close()
+
+    def accept(self):
+        while True:
+            try:
+                client, _ = self.listener.accept()
+            except OSError:
+                return
+            threading.Thread(target=self.run, args=(client,),
+                             daemon=True).start()
+
+    def run(self, client):
+        with client:
+            self.serve(client)
+
+    def forward(self, client, edit_requests=bytes, edit_replies=bytes):
+        """Each function returns what to send instead of the received bytes."""
+        def pump(source, sink, edit):
+            try:
+                while data := source.recv(65536):
+                    sink.sendall(edit(data))
+                sink.shutdown(socket.SHUT_WR)
+            except OSError:
+                pass  # one side has ended
+
+        with socket.create_connection(self.target) as server:
+            replies = threading.Thread(
+                target=pump, args=(server, client, edit_replies), daemon=True)
+            replies.start()
+            pump(client, server, edit_requests)
+            replies.join()
