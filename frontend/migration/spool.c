@@ -92,13 +92,22 @@ keep(struct spool *spool, const struct spool_extent *extent, struct error *err)
 
 /* -- Opening -- */
 
-static bool
-parse_segment(const char *name, uint64_t *begin)
+/* Returns the start offsets of the segments in order. The caller frees them. */
+static enum status
+list_segments(const struct spool *spool, uint64_t **begins, size_t *count,
+    struct error *err)
 {
-	if (strncmp(name, SEGMENT, strlen(SEGMENT)) != 0)
-		return false;
-	*begin = strtoull(name + strlen(SEGMENT), NULL, 10);
-	return true;
+	struct name_list names = {0};
+	enum status status = name_list_read(spool->folder, &names, err);
+
+	*begins = mem_new_array(names.count + 1, sizeof(**begins));
+	*count = 0;
+	for (size_t i = 0; i < names.count; i++)
+		if (strncmp(names.names[i], SEGMENT, strlen(SEGMENT)) == 0)
+			(*begins)[(*count)++] = strtoull(
+			    names.names[i] + strlen(SEGMENT), NULL, 10);
+	name_list_deinit(&names);
+	return status;
 }
 
 /* Finds the end of what is whole in the last file, to write on there. */
@@ -136,9 +145,9 @@ take_state(struct spool *spool, struct error *err)
 {
 	struct spool_extent extent = {0};
 	struct buffer text = {0};
-	struct name_list names = {0};
-	uint64_t begin;
-	uint64_t last = 0;
+	uint64_t *begins;
+	size_t segments;
+	enum status status;
 	int has_copy = 0;
 	int count = 0;
 
@@ -155,23 +164,16 @@ take_state(struct spool *spool, struct error *err)
 	if (count != 4)
 		return STATUS_OK;
 	extent.has_copy = has_copy != 0;
-	if (name_list_read(spool->folder, &names, err) != STATUS_OK)
-		return err->code;
-	count = 0;
-	for (size_t i = 0; i < names.count; i++)
-		if (parse_segment(names.names[i], &begin)) {
-			if (count++ == 0)
-				extent.begin = begin;
-			last = begin;
-		}
-	name_list_deinit(&names);
-	/* Without a stream the copy had not come as a whole. */
-	if (count == 0)
-		return STATUS_OK;
-	if (open_segment(spool, &extent, last, err) != STATUS_OK)
-		return err->code;
-	spool->extent = extent;
-	return STATUS_OK;
+	status = list_segments(spool, &begins, &segments, err);
+	extent.begin = begins[0];
+	/* Without a segment, the snapshot was not received completely. */
+	if (status == STATUS_OK && segments > 0) {
+		status =
+		    open_segment(spool, &extent, begins[segments - 1], err);
+		spool->extent = extent;
+	}
+	mem_free(begins);
+	return status;
 }
 
 static enum status
@@ -253,27 +255,6 @@ spool_remove(struct spool *spool, struct error *err)
 
 /* -- Receiving -- */
 
-/* Removes files of the stream that end at or before `position`. */
-static enum status
-drop(struct spool *spool, uint64_t position, struct error *err)
-{
-	struct name_list names = {0};
-	char last[PATH_BYTES_MAX] = "";
-	enum status status = name_list_read(spool->folder, &names, err);
-	uint64_t begin;
-
-	/* Each but the last one ends where the next one begins. */
-	for (size_t i = 0; i < names.count && status == STATUS_OK; i++) {
-		if (!parse_segment(names.names[i], &begin))
-			continue;
-		if (last[0] != '\0' && begin <= position)
-			status = path_remove(spool->fs, last, err);
-		path_join(last, spool->folder, names.names[i]);
-	}
-	name_list_deinit(&names);
-	return status;
-}
-
 static enum status
 create_segment(struct spool *spool, uint64_t begin, struct error *err)
 {
@@ -306,33 +287,33 @@ drop_all(struct spool *spool, struct error *err)
 	return status;
 }
 
-static enum status
-begin_anew(struct spool *spool, const struct copy_name *copy, const char *id,
+/* Drops everything. With an `id`, the stream continues at `offset`. */
+enum status
+spool_resume(struct spool *spool, const struct copy_name *copy, const char *id,
     uint64_t offset, struct error *err)
 {
 	struct spool_extent extent = {
 	    .copy = *copy, .begin = offset, .end = offset};
+	enum status status;
 
 	snprintf(extent.id, sizeof(extent.id), "%s", id);
 	file_close(spool->segment);
 	file_close(spool->copy);
-	spool->segment = NULL;
-	spool->copy = NULL;
-	if (keep(spool, &extent, err) != STATUS_OK)
-		return err->code;
-	return drop_all(spool, err);
+	spool->segment = spool->copy = NULL;
+	pthread_mutex_lock(&spool->mutex);
+	status = keep(spool, &extent, err);
+	if (status == STATUS_OK)
+		status = drop_all(spool, err);
+	if (status == STATUS_OK && id[0] != '\0')
+		status = create_segment(spool, offset, err);
+	pthread_mutex_unlock(&spool->mutex);
+	return status;
 }
 
 enum status
 spool_clear(struct spool *spool, struct error *err)
 {
-	const struct copy_name none = {0};
-	enum status status;
-
-	pthread_mutex_lock(&spool->mutex);
-	status = begin_anew(spool, &none, "", 0, err);
-	pthread_mutex_unlock(&spool->mutex);
-	return status;
+	return spool_resume(spool, &(struct copy_name){0}, "", 0, err);
 }
 
 enum status
@@ -340,16 +321,11 @@ spool_begin_copy(
     struct spool *spool, const struct copy_name *copy, struct error *err)
 {
 	char path[PATH_BYTES_MAX];
-	enum status status;
-
 	path_join(path, spool->folder, COPY_PART);
-	pthread_mutex_lock(&spool->mutex);
-	status = begin_anew(spool, copy, "", copy->offset, err);
-	if (status == STATUS_OK)
-		status = file_create(spool->fs, path, &spool->copy, err);
-	pthread_mutex_unlock(&spool->mutex);
 	spool->copy_bytes = 0;
-	return status;
+	if (spool_resume(spool, copy, "", copy->offset, err) != STATUS_OK)
+		return err->code;
+	return file_create(spool->fs, path, &spool->copy, err);
 }
 
 enum status
@@ -362,50 +338,28 @@ spool_append_copy(struct spool *spool, struct slice bytes, struct error *err)
 	return STATUS_OK;
 }
 
-/* The copy has its name before the state says that it is here. */
-static enum status
-name_copy(struct spool *spool, struct error *err)
-{
-	struct spool_extent extent = spool->extent;
-	char from[PATH_BYTES_MAX];
-	char to[PATH_BYTES_MAX];
-
-	path_join(from, spool->folder, COPY_PART);
-	spool_copy_path(spool, &extent.copy, to);
-	extent.has_copy = true;
-	memcpy(extent.id, extent.copy.id, sizeof(extent.id));
-	if (path_rename(spool->fs, from, to, err) != STATUS_OK ||
-	    create_segment(spool, extent.end, err) != STATUS_OK)
-		return err->code;
-	return keep(spool, &extent, err);
-}
-
+/* The snapshot gets its name before the state records it. */
 enum status
 spool_finish_copy(struct spool *spool, struct error *err)
 {
-	enum status status = file_sync(spool->copy, err);
+	struct spool_extent extent = spool_look(spool);
+	char path[PATH_BYTES_MAX];
+	enum status status = STATUS_OK;
 
+	spool_copy_path(spool, &extent.copy, path);
+	extent.has_copy = true;
+	memcpy(extent.id, extent.copy.id, sizeof(extent.id));
+	if (file_sync(spool->copy, err) != STATUS_OK)
+		return err->code;
+	pthread_mutex_lock(&spool->mutex);
+	if (path_rename(spool->fs, file_path(spool->copy), path, err) !=
+		STATUS_OK ||
+	    create_segment(spool, extent.end, err) != STATUS_OK ||
+	    keep(spool, &extent, err) != STATUS_OK)
+		status = err->code;
+	pthread_mutex_unlock(&spool->mutex);
 	file_close(spool->copy);
 	spool->copy = NULL;
-	if (status != STATUS_OK)
-		return status;
-	pthread_mutex_lock(&spool->mutex);
-	status = name_copy(spool, err);
-	pthread_mutex_unlock(&spool->mutex);
-	return status;
-}
-
-enum status
-spool_resume(struct spool *spool, const struct copy_name *copy, const char *id,
-    uint64_t offset, struct error *err)
-{
-	enum status status;
-
-	pthread_mutex_lock(&spool->mutex);
-	status = begin_anew(spool, copy, id, offset, err);
-	if (status == STATUS_OK)
-		status = create_segment(spool, offset, err);
-	pthread_mutex_unlock(&spool->mutex);
 	return status;
 }
 
@@ -423,28 +377,16 @@ spool_rename(struct spool *spool, const char *id, struct error *err)
 	return status;
 }
 
-/* Begins a new segment when the last one is full. */
-static enum status
-turn_over(struct spool *spool, struct error *err)
-{
-	enum status status;
-
-	if (spool->segment_bytes < SPOOL_SEGMENT_BYTES)
-		return STATUS_OK;
-	if (file_sync(spool->segment, err) != STATUS_OK)
-		return err->code;
-	pthread_mutex_lock(&spool->mutex);
-	status = create_segment(spool, spool->extent.end, err);
-	pthread_mutex_unlock(&spool->mutex);
-	return status;
-}
-
 enum status
 spool_append(struct spool *spool, uint64_t time_ms, struct slice bytes,
     struct error *err)
 {
-	if (turn_over(spool, err) != STATUS_OK ||
-	    spool_piece_write(spool->segment, spool->segment_bytes, time_ms,
+	/* The reader opens a segment only once the extent reaches into it. */
+	if (spool->segment_bytes >= SPOOL_SEGMENT_BYTES &&
+	    (file_sync(spool->segment, err) != STATUS_OK ||
+		create_segment(spool, spool_look(spool).end, err) != STATUS_OK))
+		return err->code;
+	if (spool_piece_write(spool->segment, spool->segment_bytes, time_ms,
 		bytes, err) != STATUS_OK)
 		return err->code;
 	spool->segment_bytes += SPOOL_PIECE_HEADER_BYTES + bytes.size;
@@ -504,55 +446,55 @@ spool_drop_copy(
 	return status;
 }
 
+/* Each segment but the last ends where the next one begins. */
 enum status
 spool_drop_until(struct spool *spool, const struct copy_name *copy,
     uint64_t position, struct error *err)
 {
+	char path[PATH_BYTES_MAX];
+	uint64_t *begins = NULL;
+	size_t count = 0;
 	enum status status;
 
 	pthread_mutex_lock(&spool->mutex);
 	status = copy_name_equal(copy, &spool->extent.copy)
-	    ? drop(spool, position, err)
+	    ? list_segments(spool, &begins, &count, err)
 	    : another_copy(err);
+	for (size_t i = 1;
+	     i < count && begins[i] <= position && status == STATUS_OK; i++) {
+		name_segment(spool, begins[i - 1], path);
+		status = path_remove(spool->fs, path, err);
+	}
 	pthread_mutex_unlock(&spool->mutex);
+	mem_free(begins);
 	return status;
-}
-
-static enum status
-find_segment(struct spool *spool, uint64_t position, struct file **out,
-    uint64_t *begin, struct error *err)
-{
-	struct name_list names = {0};
-	char path[PATH_BYTES_MAX];
-	bool is_found = false;
-	uint64_t next;
-
-	if (name_list_read(spool->folder, &names, err) != STATUS_OK)
-		return err->code;
-	for (size_t i = 0; i < names.count; i++)
-		if (parse_segment(names.names[i], &next) && next <= position) {
-			*begin = next;
-			is_found = true;
-		}
-	name_list_deinit(&names);
-	if (!is_found)
-		return error_set(err, STATUS_CORRUPT,
-		    "%s lacks the replication stream from offset %" PRIu64,
-		    spool->folder, position);
-	name_segment(spool, *begin, path);
-	return file_open(spool->fs, path, out, err);
 }
 
 enum status
 spool_open_segment(struct spool *spool, const struct copy_name *copy,
     uint64_t position, struct file **out, uint64_t *begin, struct error *err)
 {
+	char path[PATH_BYTES_MAX];
+	uint64_t *begins = NULL;
+	size_t count = 0;
 	enum status status;
 
 	pthread_mutex_lock(&spool->mutex);
 	status = copy_name_equal(copy, &spool->extent.copy)
-	    ? find_segment(spool, position, out, begin, err)
+	    ? list_segments(spool, &begins, &count, err)
 	    : another_copy(err);
+	while (count > 0 && begins[count - 1] > position)
+		count--;
+	if (status == STATUS_OK && count == 0) {
+		status = error_set(err, STATUS_CORRUPT,
+		    "%s lacks the replication stream from offset %" PRIu64,
+		    spool->folder, position);
+	} else if (status == STATUS_OK) {
+		*begin = begins[count - 1];
+		name_segment(spool, *begin, path);
+		status = file_open(spool->fs, path, out, err);
+	}
 	pthread_mutex_unlock(&spool->mutex);
+	mem_free(begins);
 	return status;
 }
