@@ -12,15 +12,15 @@ $(call library,frontend/kvctl,\
     db/cluster_log.c db/db_verbs.c db/dump_verb.c \
     export/export_rdb.c export/export_redis.c export/export_switch.c export/export_verb.c \
     formats/aof_files.c formats/import_commands.c formats/import_contents.c \
-    formats/import_csv.c formats/import_elements.c formats/import_item.c \
+    formats/import_csv.c formats/import_item.c \
     formats/import_json.c formats/import_rdb.c formats/import_reader.c \
     formats/import_rows.c \
-    import/aof_check.c import/import_aof.c import/import_redis.c \
+    import/import_aof.c import/import_redis.c \
     import/import_scan.c import/import_verb.c \
     live/live_compare.c live/live_compare_chunks.c live/live_compare_large.c live/live_compare_libraries.c \
     live/live_group.c live/live_import.c live/live_report.c live/live_snapshot.c \
     live/live_switch.c live/redis_check.c live/source_check.c \
-    loader/import_run.c loader/import_sender.c \
+    loader/import_run.c \
     node/doctor.c node/limit_verbs.c \
     node/node_verbs.c node/table_verbs.c node/user_verbs.c \
     trace/follow.c trace/top_counts.c trace/top_model.c trace/top_report.c \

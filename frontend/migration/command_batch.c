@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/base/array.h"
-#include "common/base/check.h"
 #include "common/base/mem.h"
 #include "frontend/redis/protocol/resp_parser.h"
 #include "frontend/redis/protocol/resp_writer.h"
@@ -40,14 +39,6 @@ command_batch_cut(struct command_batch *batch, const struct batch_cut *place)
 	cut->commands = batch->commands;
 }
 
-struct slice
-command_batch_part(const struct command_batch *batch, uint32_t cut)
-{
-	CHECK(cut < batch->cut_count);
-	return slice_of(
-	    buffer_slice(&batch->bytes).data, batch->cuts[cut].bytes);
-}
-
 void
 command_batch_drop(struct command_batch *batch, uint32_t cut)
 {
@@ -67,43 +58,33 @@ command_batch_drop(struct command_batch *batch, uint32_t cut)
 	batch->start = dropped;
 }
 
-/* Finds a command, whose words are borrowed from the batch. */
-static bool
-find(const struct command_batch *batch, uint32_t index,
-    struct resp_parser *parser)
-{
-	struct slice rest = buffer_slice(&batch->bytes);
-	struct error err;
-
-	for (;; index--) {
-		size_t consumed;
-		size_t wanted;
-
-		if (resp_parser_next(parser, rest.data, rest.size, &consumed,
-			&wanted, &err) != RESP_PARSED_COMMAND)
-			return false;
-		if (index == 0)
-			return true;
-		rest = slice_of(rest.data + consumed, rest.size - consumed);
-	}
-}
-
 void
 command_batch_name(
-    const struct command_batch *batch, uint32_t index, struct buffer *out)
+    const struct command_batch *batch, uint32_t index, char *out, size_t size)
 {
+	struct slice rest = buffer_slice(&batch->bytes);
 	struct resp_parser parser;
+	size_t consumed;
+	size_t wanted;
+	size_t used = 0;
+	struct error err;
 
 	resp_parser_init(&parser, SIZE_MAX / 2, SIZE_MAX / 2);
-	if (find(batch, index, &parser))
-		for (uint32_t i = 0; i < parser.count && i < 3; i++) {
-			struct slice word = parser.arguments[i];
+	while (resp_parser_next(&parser, rest.data, rest.size, &consumed,
+		   &wanted, &err) == RESP_PARSED_COMMAND &&
+	    index-- > 0)
+		rest = slice_of(rest.data + consumed, rest.size - consumed);
+	for (uint32_t i = 0; index == UINT32_MAX && i < parser.count && i < 3;
+	     i++) {
+		struct slice word = parser.arguments[i];
 
-			buffer_printf(out, i > 0 ? " " : "");
-			for (size_t at = 0; at < word.size && at < 40; at++)
-				buffer_append_byte(out,
-				    isprint(word.data[at]) ? word.data[at]
-							   : '?');
-		}
+		if (i > 0 && used + 1 < size)
+			out[used++] = ' ';
+		for (size_t at = 0;
+		     at < word.size && at < 40 && used + 1 < size; at++)
+			out[used++] =
+			    isprint(word.data[at]) ? (char)word.data[at] : '?';
+	}
+	out[used] = '\0';
 	resp_parser_deinit(&parser);
 }

@@ -45,12 +45,8 @@ command_batch_cut(struct command_batch *batch, const struct batch_cut *place);
 /* Drops the commands before the cut with this index. */
 void command_batch_drop(struct command_batch *batch, uint32_t cut);
 
-/* The commands up to a cut, as they are sent. */
-struct slice
-command_batch_part(const struct command_batch *batch, uint32_t cut);
-
-/* Appends the command with this index as people write it, cut short. */
+/* Writes the first words of the command with this index, for a message. */
 void command_batch_name(
-    const struct command_batch *batch, uint32_t index, struct buffer *out);
+    const struct command_batch *batch, uint32_t index, char *out, size_t size);
 
 #endif

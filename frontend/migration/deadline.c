@@ -89,36 +89,6 @@ hold_option(struct timed_command *command, size_t first, size_t field_step)
 }
 
 static void
-hold_set(struct timed_command *command, const struct unit *unit)
-{
-	hold_option(command, 3, 0);
-}
-
-static void
-hold_getex(struct timed_command *command, const struct unit *unit)
-{
-	hold_option(command, 2, 0);
-}
-
-static void
-hold_msetex(struct timed_command *command, const struct unit *unit)
-{
-	hold_option(command, end_of_list(command, 1, 2) + 1, 0);
-}
-
-static void
-hold_hgetex(struct timed_command *command, const struct unit *unit)
-{
-	hold_option(command, 2, 1);
-}
-
-static void
-hold_hsetex(struct timed_command *command, const struct unit *unit)
-{
-	hold_option(command, 2, 2);
-}
-
-static void
 hold_hexpire(struct timed_command *command, const struct unit *unit)
 {
 	command->words[0] = slice_of_string("HPEXPIREAT");
@@ -175,25 +145,28 @@ hold_restore(struct timed_command *command, const struct unit *unit)
 static const struct timed_form {
 	const char *name;
 	void (*hold)(struct timed_command *command, const struct unit *unit);
-	const struct unit *unit; /* NULL: an option names it */
+	const struct unit *unit;
+	/* Without those two, an option has the time; see hold_option(). */
+	size_t first; /* 0: after the keys and values of MSETEX */
+	size_t field_step;
 } forms[] = {
-    {"SET", hold_set, NULL},
-    {"GETEX", hold_getex, NULL},
-    {"MSETEX", hold_msetex, NULL},
-    {"SETEX", hold_setex, &seconds},
-    {"PSETEX", hold_setex, &milliseconds},
-    {"EXPIRE", hold_expire, &seconds},
-    {"PEXPIRE", hold_expire, &milliseconds},
-    {"EXPIREAT", hold_expire, &unix_seconds},
-    {"PEXPIREAT", hold_expire, &unix_milliseconds},
-    {"HGETEX", hold_hgetex, NULL},
-    {"HSETEX", hold_hsetex, NULL},
-    {"HEXPIRE", hold_hexpire, &seconds},
-    {"HPEXPIRE", hold_hexpire, &milliseconds},
-    {"HEXPIREAT", hold_hexpire, &unix_seconds},
-    {"HPEXPIREAT", hold_hexpire, &unix_milliseconds},
-    {"RESTORE", hold_restore, &milliseconds},
-    {"RESTORE-ASKING", hold_restore, &milliseconds},
+    {"SET", NULL, NULL, 3, 0},
+    {"GETEX", NULL, NULL, 2, 0},
+    {"MSETEX", NULL, NULL, 0, 0},
+    {"SETEX", hold_setex, &seconds, 0, 0},
+    {"PSETEX", hold_setex, &milliseconds, 0, 0},
+    {"EXPIRE", hold_expire, &seconds, 0, 0},
+    {"PEXPIRE", hold_expire, &milliseconds, 0, 0},
+    {"EXPIREAT", hold_expire, &unix_seconds, 0, 0},
+    {"PEXPIREAT", hold_expire, &unix_milliseconds, 0, 0},
+    {"HGETEX", NULL, NULL, 2, 1},
+    {"HSETEX", NULL, NULL, 2, 2},
+    {"HEXPIRE", hold_hexpire, &seconds, 0, 0},
+    {"HPEXPIRE", hold_hexpire, &milliseconds, 0, 0},
+    {"HEXPIREAT", hold_hexpire, &unix_seconds, 0, 0},
+    {"HPEXPIREAT", hold_hexpire, &unix_milliseconds, 0, 0},
+    {"RESTORE", hold_restore, &milliseconds, 0, 0},
+    {"RESTORE-ASKING", hold_restore, &milliseconds, 0, 0},
 };
 
 static const struct timed_form *
@@ -216,6 +189,13 @@ timed_command_hold(struct timed_command *command)
 {
 	const struct timed_form *form = find_form(command->words[0]);
 
-	if (form != NULL && command->count >= 3)
+	if (form == NULL || command->count < 3)
+		return;
+	if (form->hold != NULL)
 		form->hold(command, form->unit);
+	else
+		hold_option(command,
+		    form->first > 0 ? form->first
+				    : end_of_list(command, 1, 2) + 1,
+		    form->field_step);
 }

@@ -1,29 +1,23 @@
 #include "frontend/migration/deadline_pass.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
-#include "common/base/buffer.h"
 #include "common/types/value_type.h"
-#include "frontend/client/failover.h"
-#include "frontend/migration/batch_writer.h"
 #include "frontend/migration/deadline.h"
-#include "frontend/migration/held_fields.h"
-#include "frontend/migration/redis_client.h"
-#include "frontend/protocol/frame_format.h"
+#include "frontend/migration/node_link.h"
+#include "frontend/migration/redis_reply.h"
 #include "frontend/protocol/frame_reply.h"
-#include "frontend/protocol/frame_request.h"
 
-#define PAGE_KEYS 10000
-/* Keys that one script changes. */
 #define SCRIPT_KEYS 500
+#define CURSOR_BYTES 32
 
 /*
- * By the same rule as deadline_of(). Numbers are exact: a double has them up to
- * 2^53.
+ * Both scripts take the hold and one more argument. They return the number of
+ * finished keys, and that argument for the next call. A double is exact up to
+ * 2^53. This one takes the horizon, and has the rule of deadline_of().
  */
-static const char script[] =
-    "local hold, horizon, changed = tonumber(ARGV[1]), tonumber(ARGV[2]), 0 "
+static const char key_script[] =
+    "local hold, horizon = tonumber(ARGV[1]), tonumber(ARGV[2]) "
     "for i = 1, #KEYS do "
     "local now = redis.call('PEXPIRETIME', KEYS[i]) "
     "if now > 0 then "
@@ -31,148 +25,97 @@ static const char script[] =
     "if wanted < horizon then wanted = wanted + hold end "
     "if wanted ~= now then "
     "redis.call('PEXPIREAT', KEYS[i], string.format('%.0f', wanted)) "
-    "changed = changed + 1 end end end "
-    "return changed";
+    "end end end "
+    "return {#KEYS, ARGV[2]}";
+
+/* Takes the cursor in the first hash, and stops after about 1,000 fields. */
+static const char field_script[] =
+    "local hold, cursor, done, seen = tonumber(ARGV[1]), ARGV[2], 0, 0 "
+    "while done < #KEYS and seen < 1000 do "
+    "local key, page = KEYS[done + 1], {'0', {}} "
+    "if redis.call('TYPE', key).ok == 'hash' then "
+    "page = redis.call('HSCAN', key, cursor, 'COUNT', 200, 'NOVALUES') end "
+    "for _, field in ipairs(page[2]) do "
+    "local at = redis.call('HPEXPIRETIME', key, 'FIELDS', 1, field)[1] "
+    "if at >= hold then redis.call('HPEXPIREAT', key, "
+    "string.format('%.0f', at - hold), 'FIELDS', 1, field) end end "
+    "cursor, seen = page[1], seen + #page[2] + 1 "
+    "if cursor == '0' then done = done + 1 end end "
+    "return {done, cursor}";
 
 static bool
-is_wrong(const struct deadline_pass *pass, uint64_t deadline_ms)
+needs_change(const struct deadline_pass *pass, const struct frame_entry *entry,
+    bool of_fields)
 {
-	return deadline_ms != 0 &&
-	    deadline_of(deadline_ms % DEADLINE_HOLD_MS, pass->horizon_ms) !=
-	    deadline_ms;
+	if (of_fields)
+		return entry->type == VALUE_HASH;
+	return entry->ttl_ms != 0 &&
+	    deadline_of(entry->ttl_ms % DEADLINE_HOLD_MS, pass->horizon_ms) !=
+	    entry->ttl_ms;
 }
 
-/* Has the node look at these keys once more, and change them. */
+/* Runs one of the scripts on the keys of the page that need it. */
 static enum status
-change(const struct deadline_pass *pass, struct redis_client *client,
-    const struct slice *keys, size_t count, struct error *err)
+run_script(const struct deadline_pass *pass, const struct key_page *page,
+    bool of_fields, struct error *err)
 {
-	struct slice words[SCRIPT_KEYS + 5] = {
-	    slice_of_string("EVAL"), slice_of(script, sizeof(script) - 1)};
+	struct slice words[3 + SCRIPT_KEYS + 2] = {slice_of_string("EVAL"),
+	    slice_of_string(of_fields ? field_script : key_script)};
+	struct slice *keys = words + 3;
+	char digits[2][DECIMAL_BYTES_MAX];
+	char argument[CURSOR_BYTES] = "";
 	const struct redis_reply *reply;
-	char numbers[3][24];
-
-	snprintf(numbers[0], sizeof(numbers[0]), "%zu", count);
-	snprintf(numbers[1], sizeof(numbers[1]), "%" PRIu64, DEADLINE_HOLD_MS);
-	/* Each number is one that a double has. */
-	snprintf(numbers[2], sizeof(numbers[2]), "%" PRIu64,
-	    pass->horizon_ms < DEADLINE_HOLD_MS ? pass->horizon_ms
-						: DEADLINE_HOLD_MS);
-	words[2] = slice_of_string(numbers[0]);
-	memcpy(words + 3, keys, count * sizeof(keys[0]));
-	words[3 + count] = slice_of_string(numbers[1]);
-	words[4 + count] = slice_of_string(numbers[2]);
-	redis_client_send(client, words, count + 5);
-	if (redis_client_receive(client, &reply, err) != STATUS_OK)
-		return err->code;
-	if (reply->type == REDIS_REPLY_INTEGER)
-		return STATUS_OK;
-	return error_set(err, STATUS_UNAVAILABLE,
-	    "the node cannot update the deadlines: %.*s", (int)reply->text.size,
-	    (const char *)reply->text.data);
-}
-
-static enum status
-change_page(const struct deadline_pass *pass, struct redis_client *client,
-    struct slice list, struct error *err)
-{
-	struct slice keys[SCRIPT_KEYS];
-	struct frame_entry entry;
+	uint64_t horizon_ms = pass->horizon_ms < DEADLINE_HOLD_MS
+	    ? pass->horizon_ms
+	    : DEADLINE_HOLD_MS;
 	size_t count = 0;
 
-	while (frame_reply_next_entry(&list, &entry)) {
-		if (is_wrong(pass, entry.ttl_ms) &&
-		    key_range_has(&pass->range, entry.key))
-			keys[count++] = entry.key;
-		if (count < SCRIPT_KEYS)
-			continue;
-		if (change(pass, client, keys, count, err) != STATUS_OK)
-			return err->code;
-		count = 0;
+	(void)decimal_format(of_fields ? 0 : (int64_t)horizon_ms, argument);
+	for (size_t next = 0;;) {
+		for (; next < page->count && count < SCRIPT_KEYS; next++)
+			if (needs_change(pass, &page->entries[next], of_fields))
+				keys[count++] = page->entries[next].key;
+		if (count == 0)
+			return STATUS_OK;
+		words[2] = slice_of(
+		    digits[0], decimal_format((int64_t)count, digits[0]));
+		keys[count] = slice_of(digits[1],
+		    decimal_format(of_fields ? FIELD_HOLD_MS : DEADLINE_HOLD_MS,
+			digits[1]));
+		keys[count + 1] = slice_of_string(argument);
+		if (node_link_request(pass->link, page->database, words,
+			count + 5, &reply, err) != STATUS_OK)
+			return error_wrap(
+			    err, "the node cannot update the deadlines");
+		if (reply->count != 2 || (uint64_t)reply[1].integer > count)
+			return error_set(err, STATUS_INVALID,
+			    "the reply to EVAL is malformed");
+		count -= (size_t)reply[1].integer;
+		memmove(keys, keys + reply[1].integer, count * sizeof(keys[0]));
+		snprintf(argument, sizeof(argument), "%.*s",
+		    (int)reply[2].text.size, (const char *)reply[2].text.data);
 	}
-	return count == 0 ? STATUS_OK : change(pass, client, keys, count, err);
 }
 
 static enum status
-release_fields(const struct deadline_pass *pass, struct redis_client *client,
-    struct slice list, struct error *err)
+correct_page(void *context, const struct key_page *page, struct error *err)
 {
-	struct slice hashes[HELD_FIELDS_KEYS_MAX];
-	struct frame_entry entry;
-	size_t count = 0;
+	const struct deadline_pass *pass = context;
 
-	while (frame_reply_next_entry(&list, &entry)) {
-		if (entry.type == VALUE_HASH &&
-		    key_range_has(&pass->range, entry.key))
-			hashes[count++] = entry.key;
-		if (count < HELD_FIELDS_KEYS_MAX)
-			continue;
-		if (held_fields_release(client, hashes, count, err) !=
-		    STATUS_OK)
-			return err->code;
-		count = 0;
-	}
-	return held_fields_release(client, hashes, count, err);
-}
-
-struct page_job {
-	const struct deadline_pass *pass;
-	const struct frame_request *request;
-	struct frame_reply *page;
-};
-
-/* Reads the page of the request, and corrects its deadlines. */
-static enum status
-correct_page(void *context, struct redis_client *client, struct error *err)
-{
-	const struct page_job *job = context;
-	const struct deadline_pass *pass = job->pass;
-	const struct frame_request *request = job->request;
-	struct frame_reply *page = job->page;
-	const struct redis_reply *reply;
-
-	if (failover_call(pass->nodes, request, page, err) != STATUS_OK)
+	if (run_script(pass, page, false, err) != STATUS_OK ||
+	    (pass->releases_fields &&
+		run_script(pass, page, true, err) != STATUS_OK))
 		return err->code;
-	redis_client_send_line(client, "SELECT %u", request->database);
-	if (redis_client_receive(client, &reply, err) != STATUS_OK)
-		return err->code;
-	if (change_page(pass, client, page->list, err) != STATUS_OK)
-		return err->code;
-	return pass->releases_fields
-	    ? release_fields(pass, client, page->list, err)
-	    : STATUS_OK;
+	return pass->on_page != NULL ? pass->on_page(pass->context, err)
+				     : STATUS_OK;
 }
 
 enum status
-deadline_pass_run(const struct deadline_pass *pass, struct error *err)
+deadline_pass_run(struct deadline_pass *pass, struct error *err)
 {
-	struct frame_request request = {
-	    .opcode = FRAME_OPCODE_SCAN,
-	    .flags = FRAME_KEYS_ONLY | FRAME_WITH_DEADLINES | FRAME_WITH_TYPES |
-		frame_consistency_flag(CONSISTENCY_QUORUM),
-	    .start = pass->range.start,
-	    .end = pass->range.end,
-	    .count_max = PAGE_KEYS,
-	};
-	unsigned database = pass->first_database;
-	struct buffer next = {0};
-
-	while (database <= pass->last_database) {
-		struct frame_reply page;
-		struct page_job job = {pass, &request, &page};
-
-		request.database = (uint8_t)database;
-		if ((pass->on_page != NULL &&
-			pass->on_page(pass->context, err) != STATUS_OK) ||
-		    batch_writer_call(pass->writer, correct_page, &job, err) !=
-			STATUS_OK)
-			break;
-		buffer_clear(&next, SIZE_MAX);
-		buffer_append_slice(
-		    &next, page.more ? page.next : pass->range.start);
-		request.start = buffer_slice(&next);
-		database += !page.more;
-	}
-	buffer_deinit(&next);
-	return database > pass->last_database ? STATUS_OK : err->code;
+	for (unsigned i = pass->first_database; i <= pass->last_database; i++)
+		if (node_link_scan(pass->link, i, &pass->range, correct_page,
+			pass, err) != STATUS_OK)
+			return err->code;
+	return STATUS_OK;
 }

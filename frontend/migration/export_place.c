@@ -7,8 +7,7 @@
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
 
-#define NAME "kvctl"
-#define VERSION "1"
+#define HEADER "kvctl 1 "
 
 void
 export_place_init(struct export_place *place)
@@ -46,7 +45,7 @@ append_number(struct buffer *out, uint64_t number)
 void
 export_place_encode(const struct export_place *place, struct buffer *out)
 {
-	buffer_printf(out, NAME " " VERSION " %s %s %s %s",
+	buffer_printf(out, HEADER "%s %s %s %s",
 	    place->owner[0] != '\0' ? place->owner : "-",
 	    place->feed[0] != '\0' ? place->feed : "-",
 	    place->store[0] != '\0' ? place->store : "-",
@@ -57,19 +56,13 @@ export_place_encode(const struct export_place *place, struct buffer *out)
 	buffer_append_slice(out, buffer_slice(&place->key));
 }
 
-/* Consumes the text up to the next space. */
-static bool
-take_word(struct slice *text, struct slice *word)
-{
-	return text_cut(text, ' ', word) && word->size > 0;
-}
-
 static bool
 take_text(struct slice *text, char *out, size_t size_max)
 {
 	struct slice word;
 
-	if (!take_word(text, &word) || word.size > size_max)
+	if (!text_cut(text, ' ', &word) || word.size == 0 ||
+	    word.size > size_max)
 		return false;
 	if (word.size == 1 && word.data[0] == '-')
 		word.size = 0;
@@ -81,31 +74,24 @@ take_text(struct slice *text, char *out, size_t size_max)
 static bool
 take_number(struct slice *text, uint64_t *out)
 {
-	struct slice word;
-	int64_t number;
+	char digits[DECIMAL_BYTES_MAX + 1];
+	int64_t number = 0;
 
-	if (!take_word(text, &word))
+	if (!take_text(text, digits, DECIMAL_BYTES_MAX))
 		return false;
-	*out = EXPORT_NOT;
-	if (word.size == 1 && word.data[0] == '-')
-		return true;
-	if (!decimal_parse(word, &number) || number < 0)
-		return false;
-	*out = (uint64_t)number;
-	return true;
+	*out = decimal_parse(slice_of_string(digits), &number)
+	    ? (uint64_t)number
+	    : EXPORT_NOT;
+	return digits[0] == '\0' || *out <= INT64_MAX;
 }
 
 bool
 export_place_decode(struct slice text, struct export_place *place)
 {
-	struct slice name;
-	struct slice version;
 	uint64_t database;
 	char deletes[4];
 
-	if (!take_word(&text, &name) || !take_word(&text, &version) ||
-	    !slice_equal(name, slice_of_string(NAME)) ||
-	    !slice_equal(version, slice_of_string(VERSION)) ||
+	if (!text_take(&text, HEADER) ||
 	    !take_text(&text, place->owner, sizeof(place->owner) - 1) ||
 	    !take_text(&text, place->feed, sizeof(place->feed) - 1) ||
 	    !take_text(&text, place->store, sizeof(place->store) - 1) ||

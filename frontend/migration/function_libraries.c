@@ -1,10 +1,9 @@
 #include "frontend/migration/function_libraries.h"
 
 #include "common/codec/append.h"
+#include "frontend/migration/node_link.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_server.h"
-
-#define WORD slice_of_string
 
 void
 function_libraries_deinit(struct function_libraries *libraries)
@@ -13,23 +12,14 @@ function_libraries_deinit(struct function_libraries *libraries)
 	*libraries = (struct function_libraries){0};
 }
 
-enum status
-function_libraries_read(struct redis_client *client,
-    struct function_libraries *out, struct error *err)
+void
+function_libraries_parse(
+    const struct redis_reply *reply, struct function_libraries *out)
 {
-	const struct redis_reply *reply;
-	const struct redis_reply *library;
+	const struct redis_reply *library = redis_reply_first(reply);
 
 	function_libraries_deinit(out);
-	redis_client_send_line(client, "FUNCTION LIST WITHCODE");
-	if (redis_server_receive(client, &reply, err) != STATUS_OK) {
-		if (reply == NULL || err->code != STATUS_INVALID)
-			return err->code;
-		out->is_hidden =
-		    !slice_starts_with(reply->text, WORD("ERR unknown"));
-		return STATUS_OK;
-	}
-	library = redis_reply_first(reply);
+	out->is_listed = true;
 	for (; out->count < reply->count; out->count++) {
 		sized_append(&out->bytes,
 		    redis_reply_find(library, "library_name")->text);
@@ -37,7 +27,47 @@ function_libraries_read(struct redis_client *client,
 		    redis_reply_find(library, "library_code")->text);
 		library = redis_reply_next(library);
 	}
+}
+
+enum status
+function_libraries_read(
+    void *out, struct redis_client *client, struct error *err)
+{
+	struct function_libraries *libraries = out;
+	const struct redis_reply *reply;
+
+	function_libraries_deinit(libraries);
+	redis_client_send_line(client, "FUNCTION LIST WITHCODE");
+	if (redis_server_receive(client, &reply, err) == STATUS_OK)
+		function_libraries_parse(reply, libraries);
+	else if (reply == NULL || err->code != STATUS_INVALID)
+		return err->code;
+	else
+		libraries->is_hidden = strstr(err->text, "ERR unknown") == NULL;
 	return STATUS_OK;
+}
+
+enum status
+function_libraries_require_none(
+    struct node_link *link, bool deletes, struct error *err)
+{
+	struct function_libraries list = {0};
+	enum status status =
+	    node_link_run(link, function_libraries_read, &list, err);
+	const struct redis_reply *reply;
+
+	if (status == STATUS_OK && list.count > 0)
+		status = deletes
+		    ? node_link_request(link, 0,
+			  WORDS(slice_of_string("FUNCTION"),
+			      slice_of_string("FLUSH")),
+			  &reply, err)
+		    : error_set(err, STATUS_INVALID,
+			  "the node has function libraries; --replace deletes "
+			  "them, "
+			  "and --skip FUNCTION keeps them and imports none");
+	function_libraries_deinit(&list);
+	return status;
 }
 
 bool
@@ -60,24 +90,16 @@ function_libraries_code(
 }
 
 enum status
-function_library_load(struct redis_client *client, struct slice code,
-    bool replaces, struct error *err)
+function_library_load(
+    void *load, struct redis_client *client, struct error *err)
 {
-	const struct slice words[] = {WORD("FUNCTION"), WORD("LOAD"),
-	    replaces ? WORD("REPLACE") : code, code};
-	const struct redis_reply *reply;
+	const struct library_load *library = load;
 
-	redis_client_send(client, words, replaces ? 4 : 3);
-	if (redis_server_receive(client, &reply, err) == STATUS_OK)
+	redis_client_send_on(client, library->code, "FUNCTION LOAD %s",
+	    library->replaces ? "REPLACE @" : "@");
+	if (redis_server_expect(client, 1, err) == STATUS_OK)
 		return STATUS_OK;
-	if (reply == NULL)
-		return err->code;
-	/* A node has lost its leader, and the write may be repeated. */
-	if (slice_starts_with(reply->text, WORD("UNKNOWN ")))
-		err->code = STATUS_UNAVAILABLE;
-	else if (!replaces &&
-	    slice_starts_with(reply->text, WORD("ERR Library '")))
+	if (!library->replaces && strstr(err->text, "ERR Library '") != NULL)
 		err->code = STATUS_CONFLICT;
-	return error_set(err, err->code, "%.*s", (int)reply->text.size,
-	    (const char *)reply->text.data);
+	return err->code;
 }

@@ -17,7 +17,9 @@
 #include "common/base/slice.h"
 #include "common/base/status.h"
 
+struct node_link;
 struct redis_client;
+struct redis_reply;
 
 struct function_library {
 	struct slice name;
@@ -28,14 +30,29 @@ struct function_library {
 struct function_libraries {
 	struct buffer bytes; /* for function_library_next() */
 	uint32_t count;
+	bool is_listed; /* the server has FUNCTION LIST, and allows it */
 	bool is_hidden; /* the server refused the list, so it is empty */
 };
 
 void function_libraries_deinit(struct function_libraries *libraries);
 
-/* Replaces the list. A server without FUNCTION has no libraries. */
-enum status function_libraries_read(struct redis_client *client,
-    struct function_libraries *out, struct error *err) MUST_CHECK;
+/* Replaces the list with the reply to FUNCTION LIST WITHCODE. */
+void function_libraries_parse(
+    const struct redis_reply *reply, struct function_libraries *out);
+
+/*
+ * Replaces the struct function_libraries at `out`; a job for node_link_run(). A
+ * server without FUNCTION has no libraries.
+ */
+enum status function_libraries_read(
+    void *out, struct redis_client *client, struct error *err) MUST_CHECK;
+
+/*
+ * For an import that replaces all data of the node. Returns INVALID if the node
+ * has libraries, unless `deletes` is set, which deletes them.
+ */
+enum status function_libraries_require_none(
+    struct node_link *link, bool deletes, struct error *err) MUST_CHECK;
 
 /* Consumes the first library of a list's bytes. Returns false at the end. */
 bool function_library_next(struct slice *bytes, struct function_library *out);
@@ -44,8 +61,13 @@ bool function_library_next(struct slice *bytes, struct function_library *out);
 struct slice function_libraries_code(
     const struct function_libraries *libraries, struct slice name);
 
-/* Without `replaces`, returns CONFLICT if a library has that name already. */
-enum status function_library_load(struct redis_client *client,
-    struct slice code, bool replaces, struct error *err) MUST_CHECK;
+struct library_load {
+	struct slice code;
+	bool replaces; /* otherwise a library of the same name is a CONFLICT */
+};
+
+/* Takes a struct library_load; a job for node_link_run(). */
+enum status function_library_load(
+    void *load, struct redis_client *client, struct error *err) MUST_CHECK;
 
 #endif

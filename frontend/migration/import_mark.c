@@ -4,6 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "frontend/client/failover.h"
+#include "frontend/protocol/frame_format.h"
+#include "frontend/protocol/frame_request.h"
+
 #define HOLDS_FIELDS " fields"
 
 static const char *const words[] = {"copying", "following", "switched"};
@@ -78,4 +82,18 @@ import_mark_read(struct slice text, struct import_mark *out)
 			return true;
 		}
 	return false;
+}
+
+enum status
+import_mark_list(struct failover *nodes, unsigned database,
+    struct frame_reply *out, struct error *err)
+{
+	const struct frame_request request = {.opcode = FRAME_OPCODE_SCAN,
+	    .flags = FRAME_WITH_TYPES | FRAME_CONSISTENCY_QUORUM,
+	    .database = (uint8_t)database,
+	    .start = slice_of_string(IMPORT_MARK_PREFIX),
+	    .end = slice_of_string(IMPORT_MARK_PREFIX "\xff"),
+	    .count_max = FRAME_SCAN_COUNT_MAX};
+
+	return failover_call(nodes, &request, out, err);
 }

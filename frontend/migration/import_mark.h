@@ -12,6 +12,9 @@
 #include "common/base/slice.h"
 #include "frontend/migration/spool.h"
 
+struct failover;
+struct frame_reply;
+
 /* All such keys begin so, and are of no source. */
 #define IMPORT_MARK_PREFIX "kvctl:import:"
 #define IMPORT_MARK_BYTES_MAX 300
@@ -52,7 +55,11 @@ bool import_mark_is_of(
 /* Appends its text. */
 void import_mark_write(const struct import_mark *mark, struct buffer *out);
 
-/* False if the text is none. */
+/* Returns false if the text is not a mark. */
 bool import_mark_read(struct slice text, struct import_mark *out);
+
+/* Reads the keys of a node's database that may be marks, with their values. */
+enum status import_mark_list(struct failover *nodes, unsigned database,
+    struct frame_reply *out, struct error *err) MUST_CHECK;
 
 #endif

@@ -19,14 +19,11 @@ static const struct row {
 };
 
 /* In these commands, further keys follow their count in the third word ... */
-static const char *const counting[] = {
-    "zunionstore", "zinterstore", "zdiffstore", "eval", "evalsha", NULL};
+#define COUNTING "zunionstore zinterstore zdiffstore eval evalsha"
 /* ... and in these they follow STORE or STOREDIST. */
-static const char *const storing[] = {
-    "sort", "georadius", "georadiusbymember", NULL};
-
+#define STORING "sort georadius georadiusbymember"
 /* The node lacks these commands, whose first argument is their key. */
-static const char *const unlisted[] = {"xnack", "restore-asking", NULL};
+#define UNLISTED "xnack restore-asking"
 
 struct tally {
 	const struct key_range *range;
@@ -34,12 +31,19 @@ struct tally {
 	size_t outside;
 };
 
-static bool
-is_any(struct slice word, const char *const *names)
+bool
+command_names_have(const char *names, struct slice name)
 {
-	while (*names != NULL && !slice_is_word(word, *names))
-		names++;
-	return *names != NULL;
+	while (names != NULL && *names != '\0') {
+		size_t size = strcspn(names, ", ");
+
+		if (size == name.size &&
+		    strncasecmp(names, (const char *)name.data, size) == 0)
+			return true;
+		names += size;
+		names += strspn(names, ", ");
+	}
+	return false;
 }
 
 static void
@@ -54,16 +58,15 @@ count_key(struct tally *tally, struct slice key)
 static void
 count_others(struct tally *tally, const struct slice *words, size_t count)
 {
-	bool stores = is_any(words[0], storing);
+	bool stores = command_names_have(STORING, words[0]);
 	int64_t number;
 
-	if (is_any(words[0], counting) && count > 3 &&
+	if (command_names_have(COUNTING, words[0]) && count > 3 &&
 	    decimal_parse(words[2], &number))
 		for (size_t i = 3; i < count && number > 0; i++, number--)
 			count_key(tally, words[i]);
 	for (size_t i = 2; stores && i + 1 < count; i++)
-		if (slice_is_word(words[i], "STORE") ||
-		    slice_is_word(words[i], "STOREDIST"))
+		if (command_names_have("STORE STOREDIST", words[i]))
 			count_key(tally, words[i + 1]);
 }
 
@@ -109,16 +112,14 @@ key_range_share(const struct key_range *range, const struct slice *words,
 	}
 	if (count > 2 && slice_is_word(words[0], "XGROUP"))
 		count_key(&tally, words[2]);
-	if (count > 1 && is_any(words[0], unlisted))
+	if (count > 1 && command_names_have(UNLISTED, words[0]))
 		count_key(&tally, words[1]);
 	count_others(&tally, words, count);
 	if (tally.outside == 0)
 		return KEYS_ALL;
 	if (tally.within == 0)
 		return KEYS_NONE;
-	if (!slice_is_word(words[0], "DEL") &&
-	    !slice_is_word(words[0], "UNLINK") &&
-	    !slice_is_word(words[0], "MSET"))
+	if (!command_names_have("DEL UNLINK MSET", words[0]))
 		return KEYS_MIXED;
 	keep_some(range, row, words, count, kept, kept_count);
 	return KEYS_SOME;

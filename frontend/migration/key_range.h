@@ -52,6 +52,9 @@ key_range_has(const struct key_range *range, struct slice key)
 		slot_set_has(range->slots, (unsigned)key_slot(key)));
 }
 
+/* Returns true if `names`, such as "XGROUP,XACK" or NULL, includes `name`. */
+bool command_names_have(const char *names, struct slice name);
+
 enum key_share {
 	KEYS_ALL, /* of the command are in the range; or it has none */
 	KEYS_NONE,

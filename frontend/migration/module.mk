@@ -1,6 +1,5 @@
 $(call library,frontend/migration,\
     backoff.c\
-    batch_writer.c\
     change_set.c\
     cluster_layout.c\
     command_batch.c\
@@ -8,13 +7,11 @@ $(call library,frontend/migration,\
     deadline_pass.c\
     export_place.c\
     function_libraries.c\
-    held_fields.c\
     import_mark.c\
     key_range.c\
     node_command.c\
-    node_hold.c\
-    node_libraries.c\
     node_link.c\
+    node_writer.c\
     redis_address.c\
     redis_client.c\
     redis_connect.c\
@@ -34,7 +31,6 @@ $(call library,frontend/migration,\
     spool_piece.c\
     spool_reader.c\
     stream_applier.c\
-    stream_commands.c\
     value_digest.c\
     write_gate.c,\
     common/base common/codec common/os common/tls common/types frontend/protocol frontend/client frontend/redis/protocol,)

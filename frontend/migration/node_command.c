@@ -1,11 +1,9 @@
 #include "frontend/migration/node_command.h"
 
 #include <string.h>
-#include <strings.h>
 
 #include "common/base/mem.h"
 #include "common/base/word.h"
-#include "frontend/migration/stream_commands.h"
 
 /* Words that may be added to a command. */
 #define MORE_WORDS 3
@@ -195,6 +193,74 @@ reset_entries_read(struct node_command *out)
 	out->next_count = 5;
 }
 
+/*
+ * ARGV: XNACK key group mode IDS count id... [RETRYCOUNT n] [FORCE]. The entries
+ * go to the consumer with the empty name, as in a snapshot (dump_groups.h).
+ */
+static const char xnack_script[] =
+    "local key, group, mode = ARGV[2], ARGV[3], ARGV[4]:upper() "
+    "local fixed = mode == 'FATAL' and '9223372036854775807' "
+    "local at, first, last, forces = 5 "
+    "while at <= #ARGV do "
+    "local word = ARGV[at]:upper() "
+    "if word == 'IDS' then "
+    "first, last = at + 2, at + 1 + ARGV[at + 1] at = last "
+    "elseif word == 'RETRYCOUNT' then at = at + 1 fixed = ARGV[at] "
+    "elseif word == 'FORCE' then forces = true "
+    "else return redis.error_reply('ERR unknown option ' .. word) end "
+    "at = at + 1 end "
+    "for i = first, last do "
+    "local id = ARGV[i]:find('-', 1, true) and ARGV[i] or ARGV[i] .. '-0' "
+    "local old = redis.call('XPENDING', key, group, id, id, 1)[1] "
+    "local count = fixed or not old and 0 "
+    "if not count and mode == 'SILENT' and old[4] > 0 and old[4] < 2^53 then "
+    "count = string.format('%.0f', old[4] - 1) end "
+    "if old or forces then "
+    "redis.call('XCLAIM', key, group, '', 0, id, 'TIME', 0, 'FORCE', "
+    "'JUSTID', unpack(count and {'RETRYCOUNT', count} or {})) end end";
+
+/*
+ * Removes the options of XADD or XTRIM that no longer affect the result. A
+ * source propagates an approximate trim as an exact one but keeps its LIMIT,
+ * and IDMP only if it has added the entry. KEEPREF is the default.
+ */
+static size_t
+reduce_options(struct slice *words, size_t count)
+{
+	bool is_exact = true;
+	size_t at = 2;
+
+	/* The options end at the id of XADD, or with the command. */
+	while (at < count) {
+		struct slice word = words[at];
+		size_t kept = 0;
+		size_t dropped = 0;
+
+		if (slice_is_word(word, "MAXLEN") ||
+		    slice_is_word(word, "MINID")) {
+			word = at + 1 < count ? words[at + 1] : word;
+			is_exact = !slice_is_word(word, "~");
+			kept = !is_exact || slice_is_word(word, "=") ? 3 : 2;
+		} else if (slice_is_word(word, "NOMKSTREAM")) {
+			kept = 1;
+		} else if (slice_is_word(word, "KEEPREF")) {
+			dropped = 1;
+		} else if (slice_is_word(word, "IDMPAUTO") ||
+		    (is_exact && slice_is_word(word, "LIMIT"))) {
+			dropped = 2;
+		} else if (slice_is_word(word, "IDMP")) {
+			dropped = 3;
+		}
+		if (kept + dropped == 0 || at + dropped > count)
+			break;
+		count -= dropped;
+		memmove(words + at, words + at + dropped,
+		    (count - at) * sizeof(words[0]));
+		at += kept;
+	}
+	return count;
+}
+
 enum command_use
 node_command_make(struct node_command *out, const struct import_scope *scope,
     int database, uint64_t horizon_ms, const struct stream_command *command)
@@ -206,13 +272,12 @@ node_command_make(struct node_command *out, const struct import_scope *scope,
 	out->holds_fields = false;
 	out->next_count = 0;
 	/* The state of idempotent producers is dropped. */
-	if (slice_is_word(name, "XCFGSET") ||
-	    slice_is_word(name, "XIDMPRECORD"))
+	if (command_names_have("XCFGSET XIDMPRECORD", name))
 		return COMMAND_OUTSIDE;
 	if (slice_is_word(name, "FUNCTION"))
 		return make_function(out, scope, command);
-	if (slice_is_word(command->words[0], "FLUSHALL") ||
-	    (is_here && slice_is_word(command->words[0], "FLUSHDB")))
+	if (slice_is_word(name, "FLUSHALL") ||
+	    (is_here && slice_is_word(name, "FLUSHDB")))
 		return make_flush(out, scope, command);
 	if (scope->database >= 0 && parts_databases(command))
 		return COMMAND_MIXED;
@@ -221,7 +286,7 @@ node_command_make(struct node_command *out, const struct import_scope *scope,
 	(void)set(out, command->words, command->count);
 	if (!key_range_is_all(&scope->keys)) {
 		make_room(out, command->count);
-		if (!slice_is_word(command->words[0], "MSETEX"))
+		if (!slice_is_word(name, "MSETEX"))
 			share = key_range_share(&scope->keys, command->words,
 			    command->count, out->room, &out->count);
 		else if (!keep_msetex_keys(out, &scope->keys))
@@ -235,34 +300,19 @@ node_command_make(struct node_command *out, const struct import_scope *scope,
 		return set(out, out->room, out->count);
 	if (slice_is_word(name, "XADD") || slice_is_word(name, "XTRIM")) {
 		make_writable(out, 0);
-		out->count = stream_commands_reduce(out->room, out->count);
+		out->count = reduce_options(out->room, out->count);
 	}
 	if (slice_is_word(name, "XNACK"))
-		return make_script(out, stream_commands_xnack);
+		return make_script(out, xnack_script);
 	/*
 	 * Beside a SELECT, the COPY of a large value would fail only after the
 	 * rest of its transaction is applied. A script is refused before that.
 	 */
 	if (slice_is_word(name, "COPY"))
 		return make_script(out, "return redis.call(unpack(ARGV))");
-	if (slice_is_word(command->words[0], "XCLAIM"))
+	if (slice_is_word(name, "XCLAIM"))
 		reset_entries_read(out);
 	if (timed_command_is(command->words[0]))
 		return make_timed(out, command->received_ms, horizon_ms);
 	return COMMAND_WRITTEN;
-}
-
-bool
-command_names_have(const char *names, struct slice name)
-{
-	while (names != NULL && *names != '\0') {
-		size_t size = strcspn(names, ", ");
-
-		if (size == name.size &&
-		    strncasecmp(names, (const char *)name.data, size) == 0)
-			return true;
-		names += size;
-		names += strspn(names, ", ");
-	}
-	return false;
 }

@@ -56,7 +56,4 @@ enum command_use
 node_command_make(struct node_command *out, const struct import_scope *scope,
     int database, uint64_t horizon_ms, const struct stream_command *command);
 
-/* Returns true if `names`, such as "XGROUP,XACK" or NULL, includes `name`. */
-bool command_names_have(const char *names, struct slice name);
-
 #endif

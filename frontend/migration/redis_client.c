@@ -16,6 +16,7 @@
 struct redis_client {
 	struct connection *connection;
 	uint64_t timeout_ms;
+	bool is_node;
 	struct buffer output;
 	struct buffer input;
 	size_t taken; /* of the input: the last reply, still borrowed */
@@ -23,13 +24,21 @@ struct redis_client {
 };
 
 struct redis_client *
-redis_client_of(struct connection *connection, uint64_t timeout_ms)
+redis_client_of(
+    struct connection *connection, uint64_t timeout_ms, bool is_node)
 {
 	struct redis_client *client = mem_new(sizeof(*client));
 
 	client->connection = connection;
 	client->timeout_ms = timeout_ms;
+	client->is_node = is_node;
 	return client;
+}
+
+bool
+redis_client_is_node(const struct redis_client *client)
+{
+	return client->is_node;
 }
 
 void
@@ -53,25 +62,31 @@ redis_client_send(
 }
 
 void
-redis_client_send_on(
-    struct redis_client *client, struct slice key, const char *format, ...)
+redis_client_send_with(struct redis_client *client, const struct slice *words,
+    size_t count, const char *format, ...)
 {
 	char line[LINE_BYTES_MAX];
-	struct slice words[LINE_WORDS_MAX];
+	struct slice first[LINE_WORDS_MAX];
 	struct slice rest;
 	va_list arguments;
-	size_t count = 0;
+	size_t first_count = 0;
+	size_t used = 0;
 
 	va_start(arguments, format);
 	vsnprintf(line, sizeof(line), format, arguments);
 	va_end(arguments);
 	rest = slice_of_string(line);
-	for (; count < LINE_WORDS_MAX && rest.size > 0; count++) {
-		(void)text_cut(&rest, ' ', &words[count]);
-		if (slice_equal(words[count], slice_of_string("@")))
-			words[count] = key;
+	for (; first_count < LINE_WORDS_MAX && rest.size > 0; first_count++) {
+		(void)text_cut(&rest, ' ', &first[first_count]);
+		if (used < count &&
+		    slice_equal(first[first_count], slice_of_string("@")))
+			first[first_count] = words[used++];
 	}
-	redis_client_send(client, words, count);
+	resp_write_array(&client->output, first_count + count - used);
+	for (size_t i = 0; i < first_count; i++)
+		resp_write_bulk(&client->output, first[i]);
+	while (used < count)
+		resp_write_bulk(&client->output, words[used++]);
 }
 
 void

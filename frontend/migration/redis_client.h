@@ -18,6 +18,7 @@
 #ifndef FRONTEND_MIGRATION_REDIS_CLIENT_H
 #define FRONTEND_MIGRATION_REDIS_CLIENT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -29,8 +30,10 @@ struct connection;
 struct redis_client;
 
 /* Takes over a connection. `timeout_ms` is for each reply. */
-struct redis_client *
-redis_client_of(struct connection *connection, uint64_t timeout_ms);
+struct redis_client *redis_client_of(
+    struct connection *connection, uint64_t timeout_ms, bool is_node);
+
+bool redis_client_is_node(const struct redis_client *client);
 
 /* NULL is allowed. */
 void redis_client_close(struct redis_client *client);
@@ -40,15 +43,22 @@ void redis_client_send(
     struct redis_client *client, const struct slice *words, size_t count);
 
 /*
- * The same for a line of words with blanks between, such as "SELECT %d". Each
- * word "@" in it stands for the key.
+ * Queues the command in a line such as "HDEL @". Each "@" is replaced by the
+ * next of `words`, and the remaining words are appended.
  */
-void redis_client_send_on(struct redis_client *client, struct slice key,
-    const char *format, ...) PRINTF_LIKE(3, 4);
+void
+redis_client_send_with(struct redis_client *client, const struct slice *words,
+    size_t count, const char *format, ...) PRINTF_LIKE(4, 5);
 
-/* Without a key. */
+/* Expands to the arguments `words` and `count`. */
+#define WORDS(...)                           \
+	(const struct slice[]){__VA_ARGS__}, \
+	    sizeof((struct slice[]){__VA_ARGS__}) / sizeof(struct slice)
+
+#define redis_client_send_on(client, key, ...) \
+	redis_client_send_with(client, WORDS(key), __VA_ARGS__)
 #define redis_client_send_line(client, ...) \
-	redis_client_send_on(client, SLICE_EMPTY, __VA_ARGS__)
+	redis_client_send_with(client, NULL, 0, __VA_ARGS__)
 
 /* Queues commands that are written as they are sent. */
 void

@@ -48,7 +48,7 @@ open_client(const struct redis_address *address, uint64_t timeout_ms,
 		address->is_tls ? &address->tls : NULL, timeout_ms, &connection,
 		err) != STATUS_OK)
 		return err->code;
-	*out = redis_client_of(connection, timeout_ms);
+	*out = redis_client_of(connection, timeout_ms, false);
 	return STATUS_OK;
 }
 
@@ -58,19 +58,17 @@ send_lookup(struct redis_client *client, const struct redis_address *peer,
     const struct redis_reply **out, struct error *err)
 {
 	for (bool is_logged_in = false;; is_logged_in = true) {
-		redis_client_send_on(client, slice_of_string(peer->master_name),
-		    peer->lookup == REDIS_SENTINEL
-			? "SENTINEL GET-MASTER-ADDR-BY-NAME @"
-			: "CLUSTER NODES");
-		if (redis_client_receive(client, out, err) != STATUS_OK)
-			return err->code;
-		if ((*out)->type != REDIS_REPLY_ERROR)
+		if (peer->lookup == REDIS_SENTINEL)
+			redis_client_send_on(client,
+			    slice_of_string(peer->master_name),
+			    "SENTINEL GET-MASTER-ADDR-BY-NAME");
+		else
+			redis_client_send_line(client, "CLUSTER NODES");
+		if (redis_server_receive(client, out, err) == STATUS_OK)
 			return STATUS_OK;
-		if (is_logged_in) {
-			(void)!redis_server_refuse((*out)->text, err);
+		if (is_logged_in || *out == NULL)
 			return error_wrap(
 			    err, "%s does not name the master", peer->endpoint);
-		}
 		if (log_in(client, peer, err) != STATUS_OK)
 			return err->code;
 	}

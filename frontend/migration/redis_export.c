@@ -23,6 +23,18 @@
 #define SAVE_MS 200
 #define LIBRARIES_POLL_MS 1000
 
+static void
+on_refused(void *context, const struct redis_refusal *refusal)
+{
+	struct redis_export *export = context;
+
+	if (export->large.node != NULL)
+		redis_export_large_refuse(export, refusal->text);
+	else
+		redis_export_refuse(
+		    export, refusal->database, refusal->key, refusal->text);
+}
+
 struct redis_export *
 redis_export_create(const struct redis_export_options *options)
 {
@@ -33,11 +45,16 @@ redis_export_create(const struct redis_export_options *options)
 	snprintf(export->owner, sizeof(export->owner), "%016" PRIx64, number);
 	export->options = *options;
 	failover_init_like(&export->told_by, options->nodes);
-	failover_init_like(&export->read_from, options->nodes);
-	buffer_printf(&export->place_key, EXPORT_KEY);
+	failover_init_like(&export->node.nodes, options->nodes);
+	export->node.consistency = CONSISTENCY_QUORUM;
+	export->target = (struct redis_target){
+	    .mark_database = redis_export_database(export, 0),
+	    .on_refused = on_refused,
+	    .context = export};
+	buffer_printf(&export->target.mark_key, EXPORT_KEY);
 	if (options->prefix.size > 0) {
-		buffer_append_byte(&export->place_key, ':');
-		buffer_append_slice(&export->place_key, options->prefix);
+		buffer_append_byte(&export->target.mark_key, ':');
+		buffer_append_slice(&export->target.mark_key, options->prefix);
 	}
 	export_place_init(&export->now);
 	export_place_init(&export->then);
@@ -49,8 +66,7 @@ redis_export_create(const struct redis_export_options *options)
 static void
 stop(struct redis_export *export)
 {
-	redis_target_close(export->target);
-	export->target = NULL;
+	redis_target_close(&export->target);
 	event_reader_deinit(&export->reader);
 	failover_disconnect(&export->told_by);
 	change_set_clear(&export->changes);
@@ -59,7 +75,6 @@ stop(struct redis_export *export)
 	redis_export_large_end(&export->large);
 	change_set_clear(&export->deletions);
 	export->sweep.is_on = false;
-	node_libraries_deinit(&export->libraries.node);
 	export->libraries.is_sent = false;
 }
 
@@ -75,9 +90,8 @@ redis_export_close(struct redis_export *export)
 	export_place_deinit(&export->then);
 	export_place_deinit(&export->reached);
 	failover_deinit(&export->told_by);
-	failover_deinit(&export->read_from);
-	buffer_deinit(&export->place_key);
-	buffer_deinit(&export->saved);
+	node_link_deinit(&export->node);
+	buffer_deinit(&export->target.mark_key);
 	mem_free(export);
 }
 
@@ -221,7 +235,7 @@ redis_export_read(struct redis_export *export, unsigned database,
 	    .list = keys,
 	    .count = count};
 
-	return failover_call(&export->read_from, &request, out, err);
+	return failover_call(&export->node.nodes, &request, out, err);
 }
 
 void
@@ -233,13 +247,6 @@ redis_export_refuse(struct redis_export *export, unsigned database,
 	    &(struct redis_refusal){database, key, reason});
 }
 
-static void
-on_refused(void *context, const struct redis_refusal *refusal)
-{
-	redis_export_refuse(
-	    context, refusal->database, refusal->key, refusal->text);
-}
-
 /* Has the target have what the node says that the key has. */
 static void
 put_value(struct redis_export *export, const struct changed_key *key,
@@ -248,33 +255,20 @@ put_value(struct redis_export *export, const struct changed_key *key,
 	unsigned database = redis_export_database(export, key->database);
 
 	if (entry->state == FRAME_KEY_ABSENT) {
-		redis_target_delete(export->target, database, key->key);
+		redis_target_delete(&export->target, key->key);
 		export->figures.deleted++;
 		return;
 	}
 	if (hash_has_deadlines((enum value_type)entry->type, entry->value) &&
-	    !redis_target_expires_fields(export->target)) {
+	    !export->target.expires_fields) {
 		redis_export_refuse(export, database, key->key,
 		    slice_of_string(TARGET_LACKS_FIELD_EXPIRY));
 		return;
 	}
-	redis_target_put(export->target, database, key->key,
+	redis_target_put(&export->target, key->key,
 	    (enum value_type)entry->type, entry->value, entry->ttl_ms);
 	export->figures.written++;
 	export->figures.bytes += entry->value.size;
-}
-
-/* Counts bytes towards the rate limit, and may sleep. */
-static void
-count_bytes(struct redis_export *export, uint64_t bytes)
-{
-	uint64_t now_ms = moment_ms();
-
-	if (export->options.bytes_per_s == 0)
-		return;
-	if (export->allowed_ms < now_ms)
-		export->allowed_ms = now_ms;
-	export->allowed_ms += bytes * 1000 / export->options.bytes_per_s;
 }
 
 /* Sends what the last keys have; those for which no reply has room stay. */
@@ -291,7 +285,7 @@ send_values(struct redis_export *export, struct error *err)
 	struct frame_entry entry;
 	enum status status;
 
-	if (redis_target_enter(export->target,
+	if (redis_target_select(&export->target,
 		redis_export_database(export, keys[start].database),
 		err) != STATUS_OK)
 		return err->code;
@@ -325,11 +319,14 @@ send_values(struct redis_export *export, struct error *err)
 			continue;
 		}
 		put_value(export, &keys[i], &entry);
-		if (redis_target_push(export->target, err) != STATUS_OK)
+		if (redis_target_push(&export->target, err) != STATUS_OK)
 			return err->code;
 	}
-	count_bytes(export, export->figures.bytes - bytes);
-	return redis_target_settle(export->target, on_refused, export, err);
+	if (export->options.bytes_per_s > 0)
+		export->allowed_ms = moment_ms() +
+		    (export->figures.bytes - bytes) * 1000 /
+			export->options.bytes_per_s;
+	return redis_target_settle(&export->target, err);
 }
 
 /* Steps */
@@ -412,8 +409,8 @@ redis_export_step(
 	enum status status;
 
 	*is_current = false;
-	status = export->target == NULL ? redis_export_begin(export, err)
-					: run(export, is_current, err);
+	status = export->target.client == NULL ? redis_export_begin(export, err)
+					       : run(export, is_current, err);
 	if (status != STATUS_OK)
 		stop(export);
 	return status;

@@ -8,6 +8,17 @@
 #define PAGE_KEYS 20000u
 #define PAGE_BYTES (16u << 20)
 
+/* Reads the next page of a target's database into the sweep's keys. */
+static enum status
+scan_target(struct redis_export *export, unsigned database, struct slice prefix,
+    uint64_t *cursor, struct error *err)
+{
+	if (redis_target_select(&export->target, database, err) != STATUS_OK)
+		return err->code;
+	return redis_server_scan(
+	    export->target.client, prefix, cursor, &export->sweep.keys, err);
+}
+
 /* Looks for one in a database of the target. */
 static enum status
 look_in(struct redis_export *export, unsigned database, bool *has_keys,
@@ -20,9 +31,8 @@ look_in(struct redis_export *export, unsigned database, bool *has_keys,
 		struct slice rest;
 		struct slice key;
 
-		if (redis_target_scan(export->target, database,
-			export->options.prefix, &cursor, keys,
-			err) != STATUS_OK)
+		if (scan_target(export, database, export->options.prefix,
+			&cursor, err) != STATUS_OK)
 			return err->code;
 		rest = buffer_slice(keys);
 		while (!*has_keys && frame_list_next_key(&rest, &key))
@@ -38,7 +48,7 @@ redis_export_look(
 	struct redis_databases databases;
 
 	*has_keys = false;
-	if (redis_target_databases(export->target, &databases, err) !=
+	if (redis_server_databases(export->target.client, &databases, err) !=
 	    STATUS_OK)
 		return err->code;
 	for (unsigned i = 0; i <= DATABASE_MAX && !*has_keys; i++) {
@@ -88,7 +98,7 @@ redis_export_compare(struct redis_export *export, struct error *err)
 	request.database = place->database;
 	request.start = buffer_slice(&place->key);
 	request.end = buffer_slice(&end);
-	status = failover_call(&export->read_from, &request, &reply, err);
+	status = failover_call(&export->node.nodes, &request, &reply, err);
 	buffer_deinit(&end);
 	/* Which databases there are is only known by their being refused. */
 	if (reply.failure.status == FRAME_STATUS_INVALID &&
@@ -143,7 +153,6 @@ sweep_keys(struct redis_export *export, struct buffer *list, uint32_t count,
     struct error *err)
 {
 	unsigned database = export->sweep.database;
-	unsigned target_database = redis_export_database(export, database);
 	struct slice keys = buffer_slice(list);
 	struct buffer absent = {0};
 	enum status status;
@@ -160,15 +169,10 @@ sweep_keys(struct redis_export *export, struct buffer *list, uint32_t count,
 	    frame_reply_next_value(&reply.list, &entry))
 		if (entry.state == FRAME_KEY_ABSENT)
 			frame_list_add_key(&absent, key);
-	status = redis_target_leave_movable(
-	    export->target, target_database, &absent, err);
-	keys = buffer_slice(&absent);
-	while (status == STATUS_OK && frame_list_next_key(&keys, &key)) {
-		redis_target_delete(export->target, target_database, key);
-		export->figures.deleted++;
-	}
+	status = redis_target_delete_movable(&export->target,
+	    buffer_slice(&absent), &export->figures.deleted, err);
 	if (status == STATUS_OK)
-		status = redis_target_settle(export->target, NULL, NULL, err);
+		status = redis_target_settle(&export->target, err);
 	buffer_deinit(&absent);
 	return status;
 }
@@ -183,9 +187,9 @@ sweep_page(struct redis_export *export, const struct changed_range *range,
 	struct slice rest;
 	struct slice key;
 	uint32_t count = 0;
-	enum status status = redis_target_scan(export->target,
-	    redis_export_database(export, sweep->database),
-	    common_prefix(range), &sweep->cursor, &sweep->keys, err);
+	enum status status =
+	    scan_target(export, redis_export_database(export, sweep->database),
+		common_prefix(range), &sweep->cursor, err);
 
 	if (status != STATUS_OK)
 		return status;
@@ -224,8 +228,8 @@ redis_export_sweep(struct redis_export *export, struct error *err)
 		sweep->is_on = true;
 		sweep->database = 0;
 		sweep->cursor = 0;
-		return redis_target_databases(
-		    export->target, &sweep->databases, err);
+		return redis_server_databases(
+		    export->target.client, &sweep->databases, err);
 	}
 	range = &set->ranges[set->range_begun - 1];
 	while (sweep->database <= DATABASE_MAX &&

@@ -1,13 +1,20 @@
-#include "frontend/migration/redis_export_groups.h"
-
+/*
+ * Copies the consumer groups of a stream that is too large for DUMP.
+ *
+ * Commands cannot set a consumer's seen-time, or create a pending id whose
+ * entry was deleted. RESTORE can. So the copy begins as the dump of an empty
+ * stream that has all the groups, and XADD then appends the entries. Delivery
+ * and seen-times are computed from idle times, so they are late by the latency
+ * of a reply. More than PENDING_MAX pending entries are LIMITED.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/os/clock.h"
-#include "common/types/group_table.h"
 #include "common/types/stream.h"
+#include "common/types/stream_groups.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_export_private.h"
 
@@ -20,9 +27,6 @@
 /* The id, the consumer, the idle time and the delivery count. */
 #define PENDING_ITEMS 4
 
-#define WORD slice_of_string
-#define COUNT(words) (sizeof(words) / sizeof((words)[0]))
-
 struct group_copy {
 	struct redis_client *node;
 	struct slice key;
@@ -33,10 +37,10 @@ struct group_copy {
 	uint64_t now_ms; /* when the last reply arrived */
 };
 
-/* Runs a command that returns an array. */
+/* Receives the reply to a command that returns an array. */
 static enum status
-query(struct group_copy *copy, const struct slice *words, size_t count,
-    const struct redis_reply **out, struct error *err)
+receive_array(
+    struct group_copy *copy, const struct redis_reply **out, struct error *err)
 {
 	/*
 	 * A node of release 0.3.0 has no groups. If the key or a group is gone,
@@ -45,7 +49,6 @@ query(struct group_copy *copy, const struct slice *words, size_t count,
 	static const char *const absent[] = {
 	    "ERR unknown", "ERR no such key", "NOGROUP", NULL};
 
-	redis_client_send(copy->node, words, count);
 	if (redis_server_receive(copy->node, out, err) != STATUS_OK &&
 	    (*out == NULL || !text_starts_with_any((*out)->text, absent)))
 		return err->code;
@@ -77,11 +80,11 @@ time_of(const struct group_copy *copy, const struct redis_reply *idle)
 static enum status
 read_groups(struct group_copy *copy, struct error *err)
 {
-	const struct slice words[] = {WORD("XINFO"), WORD("GROUPS"), copy->key};
 	const struct redis_reply *groups;
 	const struct redis_reply *group;
 
-	if (query(copy, words, COUNT(words), &groups, err) != STATUS_OK)
+	redis_client_send_on(copy->node, copy->key, "XINFO GROUPS @");
+	if (receive_array(copy, &groups, err) != STATUS_OK)
 		return err->code;
 	group = redis_reply_first(groups);
 	for (uint32_t i = 0; i < groups->count; i++) {
@@ -107,12 +110,12 @@ read_groups(struct group_copy *copy, struct error *err)
 static enum status
 read_consumers(struct group_copy *copy, struct slice group, struct error *err)
 {
-	const struct slice words[] = {
-	    WORD("XINFO"), WORD("CONSUMERS"), copy->key, group};
 	const struct redis_reply *consumers;
 	const struct redis_reply *item;
 
-	if (query(copy, words, COUNT(words), &consumers, err) != STATUS_OK)
+	redis_client_send_with(
+	    copy->node, WORDS(copy->key, group), "XINFO CONSUMERS");
+	if (receive_array(copy, &consumers, err) != STATUS_OK)
 		return err->code;
 	item = redis_reply_first(consumers);
 	for (uint32_t i = 0; i < consumers->count; i++) {
@@ -136,11 +139,11 @@ read_pending(struct group_copy *copy, struct slice group, struct error *err)
 	const struct redis_reply *page;
 
 	do {
-		const struct slice words[] = {WORD("XPENDING"), copy->key,
-		    group, WORD(start), WORD("+"), WORD(PAGE_ENTRIES)};
 		const struct redis_reply *entry;
 
-		if (query(copy, words, COUNT(words), &page, err) != STATUS_OK)
+		redis_client_send_with(copy->node, WORDS(copy->key, group),
+		    "XPENDING @ @ %s + " PAGE_ENTRIES, start);
+		if (receive_array(copy, &page, err) != STATUS_OK)
 			return err->code;
 		copy->pending_count += page->count;
 		if (copy->pending_count > PENDING_MAX)
@@ -182,9 +185,7 @@ put_stream(
 	value =
 	    packed_make(VALUE_STREAM, 1, buffer_slice(&copy->records), &memory);
 	buffer_clear(&copy->records, 0);
-	redis_target_put(export->target,
-	    redis_export_database(export, export->large.key.database), key,
-	    VALUE_STREAM, value, 0);
+	redis_target_put(&export->target, key, VALUE_STREAM, value, 0);
 	arena_deinit(&memory);
 }
 

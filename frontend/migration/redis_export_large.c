@@ -9,10 +9,8 @@
 
 #include "common/base/arena.h"
 #include "common/base/mem.h"
-#include "common/codec/decimal.h"
 #include "frontend/migration/node_link.h"
 #include "frontend/migration/redis_client.h"
-#include "frontend/migration/redis_export_groups.h"
 #include "frontend/migration/redis_export_private.h"
 
 /* The number of elements of any size that fit in one reply of the node. */
@@ -51,19 +49,12 @@ target_database(const struct redis_export *export)
 	return redis_export_database(export, export->large.key.database);
 }
 
-/* Abandons the value. The target keeps what it has under that key. */
-static void
-refuse(struct redis_export *export, struct slice reason)
+void
+redis_export_large_refuse(struct redis_export *export, struct slice reason)
 {
 	redis_export_refuse(
 	    export, target_database(export), export->large.key.key, reason);
 	export->large.is_refused = export->large.is_read = true;
-}
-
-static void
-on_refused(void *context, const struct redis_refusal *refusal)
-{
-	refuse(context, refusal->text);
 }
 
 enum status
@@ -74,8 +65,8 @@ redis_export_large_begin(struct redis_export *export,
 	const struct redis_reply *reply;
 
 	*large = (struct export_large){.key = *key, .cursor = "0"};
-	if (node_link_open(&export->read_from.options, redis_server_refuse,
-		&large->node, err) != STATUS_OK)
+	if (node_link_open(&export->node.nodes.options, &large->node, err) !=
+	    STATUS_OK)
 		return err->code;
 	redis_client_send_line(large->node, "CLIENT CONSISTENCY quorum");
 	redis_client_send_line(large->node, "SELECT %u", key->database);
@@ -86,9 +77,8 @@ redis_export_large_begin(struct redis_export *export,
 	for (size_t i = 0; i < sizeof(ways) / sizeof(ways[0]); i++)
 		if (redis_reply_is(reply, ways[i].type))
 			large->way = &ways[i];
-	redis_target_delete(
-	    export->target, target_database(export), part_key());
-	return STATUS_OK;
+	redis_target_delete(&export->target, part_key());
+	return redis_target_settle(&export->target, err);
 }
 
 void
@@ -108,12 +98,10 @@ put_elements(struct redis_export *export, const struct redis_reply *id,
 {
 	const struct export_way *way = export->large.way;
 	struct slice *words =
-	    mem_new_array(elements->count + 3, sizeof(*words));
+	    mem_new_array(elements->count + 1, sizeof(*words));
 	const struct redis_reply *element = redis_reply_first(elements);
-	size_t first = 2;
+	size_t first = 0;
 
-	words[0] = slice_of_string(way->write);
-	words[1] = part_key();
 	if (id != NULL)
 		words[first++] = id->text;
 	for (uint32_t i = 0; i < elements->count; i++) {
@@ -121,8 +109,8 @@ put_elements(struct redis_export *export, const struct redis_reply *id,
 		element = redis_reply_next(element);
 	}
 	if (elements->count > 0)
-		redis_target_do(export->target, target_database(export), words,
-		    first + elements->count);
+		redis_client_send_with(redis_target_queue(&export->target),
+		    words, first + elements->count, "%s " PART_KEY, way->write);
 	mem_free(words);
 	export->large.count += id != NULL ? 1 : elements->count;
 }
@@ -150,21 +138,19 @@ static void
 put_field_deadline(
     struct redis_export *export, struct slice field, int64_t deadline_ms)
 {
-	const struct slice words[] = {
-	    slice_of_string("HDEL"), part_key(), field};
 
 	if (deadline_ms == FIELD_IS_PERSISTENT)
 		return;
 	/* The field has expired, or was deleted, since HSCAN returned it. */
 	if (deadline_ms < 0)
-		redis_target_do(
-		    export->target, target_database(export), words, 3);
-	else if (redis_target_expires_fields(export->target))
-		redis_target_expire_field(export->target,
-		    target_database(export), part_key(), field,
-		    (uint64_t)deadline_ms);
+		redis_client_send_on(redis_target_queue(&export->target), field,
+		    "HDEL " PART_KEY);
+	else if (export->target.expires_fields)
+		redis_target_expire_field(
+		    &export->target, part_key(), field, (uint64_t)deadline_ms);
 	else if (!export->large.is_refused)
-		refuse(export, slice_of_string(TARGET_LACKS_FIELD_EXPIRY));
+		redis_export_large_refuse(
+		    export, slice_of_string(TARGET_LACKS_FIELD_EXPIRY));
 }
 
 /* Reads the deadlines of the fields in a page of HSCAN, and queues them. */
@@ -175,24 +161,21 @@ put_field_deadlines(struct redis_export *export, const struct redis_reply *page,
 	const struct redis_reply *reply = redis_reply_first(page);
 	uint32_t count = page->count / 2;
 	struct arena memory = {0};
-	struct slice *words = arena_new(&memory, (4 + count) * sizeof(*words));
-	char digits[DECIMAL_BYTES_MAX];
+	struct slice *words = arena_new(&memory, (1 + count) * sizeof(*words));
 	enum status status;
 
-	words[0] = slice_of_string("HPEXPIRETIME");
-	words[1] = export->large.key.key;
-	words[2] = slice_of_string("FIELDS");
-	words[3] = slice_of(digits, decimal_format(count, digits));
+	words[0] = export->large.key.key;
 	for (uint32_t i = 0; i < count; i++) {
-		words[4 + i] = arena_dup(&memory, reply->text);
+		words[1 + i] = arena_dup(&memory, reply->text);
 		reply = redis_reply_next(redis_reply_next(reply));
 	}
-	redis_client_send(export->large.node, words, 4 + count);
+	redis_client_send_with(export->large.node, words, 1 + count,
+	    "HPEXPIRETIME @ FIELDS %u", count);
 	status = redis_server_receive(export->large.node, &reply, err);
 	for (uint32_t i = 0; status == STATUS_OK && i < reply->count; i++)
 		if (i < count)
 			put_field_deadline(
-			    export, words[4 + i], reply[1 + i].integer);
+			    export, words[1 + i], reply[1 + i].integer);
 	arena_deinit(&memory);
 	/* A node of an earlier release has no field deadlines. */
 	return status != STATUS_OK &&
@@ -249,11 +232,10 @@ copy_groups(struct redis_export *export, struct error *err)
 
 	export->large.has_groups = true;
 	if (status == STATUS_OK)
-		return redis_target_settle(
-		    export->target, on_refused, export, err);
+		return redis_target_settle(&export->target, err);
 	if (status != STATUS_LIMITED)
 		return status;
-	refuse(export, slice_of_string(err->text));
+	redis_export_large_refuse(export, slice_of_string(err->text));
 	return STATUS_OK;
 }
 
@@ -267,8 +249,7 @@ copy_stream_state(struct redis_export *export, bool *exists, struct error *err)
 	redis_client_send_on(large->node, large->key.key, "XINFO STREAM @");
 	*exists = redis_server_receive(large->node, &reply, err) == STATUS_OK;
 	if (*exists)
-		redis_target_set_stream(
-		    export->target, target_database(export), part_key(), reply);
+		redis_target_set_stream(&export->target, part_key(), reply);
 	else if (strstr(err->text, "no such key") == NULL)
 		return err->code;
 	return STATUS_OK;
@@ -280,37 +261,29 @@ finish(struct redis_export *export, struct error *err)
 {
 	struct export_large *large = &export->large;
 	bool exists = large->count > 0;
-	char digits[DECIMAL_BYTES_MAX];
-	struct slice expire[] = {
-	    slice_of_string("PEXPIREAT"), large->key.key, slice_of(digits, 0)};
 	const struct redis_reply *reply;
 
 	if (large->has_groups && !large->is_refused &&
 	    copy_stream_state(export, &exists, err) != STATUS_OK)
 		return err->code;
 	if (!exists || large->is_refused)
-		redis_target_delete(
-		    export->target, target_database(export), part_key());
+		redis_target_delete(&export->target, part_key());
 	if (large->is_refused)
 		return STATUS_OK;
 	if (!exists) {
 		/* It has gone meanwhile. */
-		redis_target_delete(
-		    export->target, target_database(export), large->key.key);
+		redis_target_delete(&export->target, large->key.key);
 		export->figures.deleted++;
 		return STATUS_OK;
 	}
 	/* All fields of a hash may have expired at the target by now. */
-	redis_target_rename(export->target, target_database(export), part_key(),
-	    large->key.key);
+	redis_target_rename(&export->target, part_key(), large->key.key);
 	redis_client_send_on(large->node, large->key.key, "PEXPIRETIME @");
 	if (redis_server_receive(large->node, &reply, err) != STATUS_OK)
 		return err->code;
-	if (reply->integer > 0) {
-		expire[2].size = decimal_format(reply->integer, digits);
-		redis_target_do(
-		    export->target, target_database(export), expire, 3);
-	}
+	if (reply->integer > 0)
+		redis_client_send_on(redis_target_queue(&export->target),
+		    large->key.key, "PEXPIREAT @ %" PRId64, reply->integer);
 	export->figures.written++;
 	return STATUS_OK;
 }
@@ -322,12 +295,17 @@ copy_parts(struct redis_export *export, struct error *err)
 
 	/* It may be gone, or a string by now. */
 	large->is_read |= large->way == NULL;
+	if (redis_target_select(
+		&export->target, target_database(export), err) != STATUS_OK)
+		return err->code;
 	if (!large->is_read && large->way->is_stream && !large->has_groups &&
-	    copy_groups(export, err) != STATUS_OK)
+	    (copy_groups(export, err) != STATUS_OK ||
+		redis_target_select(&export->target, target_database(export),
+		    err) != STATUS_OK))
 		return err->code;
 	for (int i = 0; !large->is_read && i < STEP_PARTS; i++)
 		if (copy_part(export, err) != STATUS_OK ||
-		    redis_target_push(export->target, err) != STATUS_OK)
+		    redis_target_push(&export->target, err) != STATUS_OK)
 			return err->code;
 	return large->is_read ? finish(export, err) : STATUS_OK;
 }
@@ -345,5 +323,5 @@ redis_export_large_step(struct redis_export *export, struct error *err)
 		return status;
 	if (large->is_read)
 		redis_export_large_end(large);
-	return redis_target_settle(export->target, NULL, NULL, err);
+	return redis_target_settle(&export->target, err);
 }

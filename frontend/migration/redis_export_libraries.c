@@ -30,7 +30,7 @@ static enum status
 delete_stale(struct redis_export *export, const struct function_libraries *ours,
     const struct function_libraries *theirs, struct error *err)
 {
-	struct redis_client *target = redis_target_client(export->target);
+	struct redis_client *target = export->target.client;
 	struct slice rest = buffer_slice(&theirs->bytes);
 	struct function_library library;
 
@@ -61,8 +61,9 @@ load_changed(struct redis_export *export, const struct function_libraries *ours,
 	while (function_library_next(&rest, &library)) {
 		if (slice_equal(library.code,
 			function_libraries_code(theirs, library.name)) ||
-		    function_library_load(redis_target_client(export->target),
-			library.code, true, err) == STATUS_OK)
+		    function_library_load(
+			&(struct library_load){library.code, true},
+			export->target.client, err) == STATUS_OK)
 			continue;
 		if (err->code != STATUS_INVALID)
 			return err->code;
@@ -80,15 +81,15 @@ static enum status
 update_target(struct redis_export *export,
     const struct function_libraries *ours, struct error *err)
 {
-	struct redis_client *target = redis_target_client(export->target);
+	struct redis_client *target = export->target.client;
 	struct function_libraries theirs = {0};
 	enum status status = STATUS_OK;
 
-	if (redis_target_check(export->target, err) != STATUS_OK ||
-	    function_libraries_read(target, &theirs, err) != STATUS_OK ||
+	if (redis_target_check(&export->target, err) != STATUS_OK ||
+	    function_libraries_read(&theirs, target, err) != STATUS_OK ||
 	    delete_stale(export, ours, &theirs, err) != STATUS_OK ||
 	    load_changed(export, ours, &theirs, false, err) != STATUS_OK ||
-	    function_libraries_read(target, &theirs, err) != STATUS_OK ||
+	    function_libraries_read(&theirs, target, err) != STATUS_OK ||
 	    load_changed(export, ours, &theirs, true, err) != STATUS_OK)
 		status = err->code;
 	function_libraries_deinit(&theirs);
@@ -104,12 +105,9 @@ redis_export_libraries(struct redis_export *export, struct error *err)
 
 	if (export->options.prefix.size > 0)
 		return STATUS_OK;
-	if (export->target == NULL)
-		return error_set(err, STATUS_UNAVAILABLE,
-		    "the connection to the Redis is lost");
-	state->node.nodes = &export->read_from;
-	state->node.consistency = CONSISTENCY_QUORUM;
-	if (node_libraries_read(&state->node, &ours, err) != STATUS_OK)
+	if (redis_export_require_target(export, err) != STATUS_OK ||
+	    node_link_run(&export->node, function_libraries_read, &ours, err) !=
+		STATUS_OK)
 		return err->code;
 	state->polled_ms = moment_ms();
 	export->figures.lacks_libraries = ours.is_hidden;

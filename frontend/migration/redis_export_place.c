@@ -5,11 +5,21 @@
 #include "frontend/client/moment.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_export_private.h"
+#include "frontend/migration/redis_reply.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 
-/* Reads the identity of the store to which the node's sequences belong. */
+enum status
+redis_export_require_target(
+    const struct redis_export *export, struct error *err)
+{
+	return export->target.client != NULL
+	    ? STATUS_OK
+	    : error_set(err, STATUS_UNAVAILABLE,
+		  "the connection to the Redis is lost");
+}
+
 enum status
 redis_export_learn_store(struct redis_export *export, struct error *err)
 {
@@ -18,7 +28,7 @@ redis_export_learn_store(struct redis_export *export, struct error *err)
 	struct slice name;
 	struct slice value;
 
-	if (failover_call(&export->read_from, &request, &reply, err) !=
+	if (failover_call(&export->node.nodes, &request, &reply, err) !=
 	    STATUS_OK)
 		return err->code;
 	export->store[0] = '\0';
@@ -39,22 +49,23 @@ redis_export_save(struct redis_export *export, struct error *err)
 	struct buffer text = {0};
 	enum status status;
 
-	if (export->target == NULL)
-		return error_set(err, STATUS_UNAVAILABLE,
-		    "the connection to the Redis is lost");
+	if (redis_export_require_target(export, err) != STATUS_OK)
+		return err->code;
 	export->saved_ms = moment_ms();
 	/*
 	 * The saved position stays before a value that the target refused, so
 	 * the next export meets that value again and does not report success.
 	 */
-	if (export->figures.refused > 0 && buffer_size(&export->saved) > 0)
-		return redis_target_check(export->target, err);
+	if (export->figures.refused > 0 &&
+	    buffer_size(&export->target.mark) > 0)
+		return redis_target_check(&export->target, err);
 	export_place_encode(&export->reached, &text);
-	status = slice_equal(buffer_slice(&text), buffer_slice(&export->saved))
-	    ? redis_target_check(export->target, err)
-	    : redis_target_write_mark(export->target, buffer_slice(&text), err);
-	buffer_deinit(&export->saved);
-	export->saved = text;
+	status =
+	    slice_equal(buffer_slice(&text), buffer_slice(&export->target.mark))
+	    ? redis_target_check(&export->target, err)
+	    : redis_target_write_mark(
+		  &export->target, buffer_slice(&text), err);
+	buffer_deinit(&text);
 	return status;
 }
 
@@ -63,45 +74,43 @@ redis_export_forget(struct redis_export *export, struct error *err)
 {
 	if (redis_export_save(export, err) != STATUS_OK)
 		return err->code;
-	return redis_target_write_mark(export->target, SLICE_EMPTY, err);
+	return redis_target_write_mark(&export->target, SLICE_EMPTY, err);
 }
 
 enum status
 redis_export_count_evicted(
     struct redis_export *export, uint64_t *out, struct error *err)
 {
-	if (export->target == NULL)
-		return error_set(err, STATUS_UNAVAILABLE,
-		    "the connection to the Redis is lost");
-	if (redis_target_evicted_keys(export->target, out, err) != STATUS_OK)
+	struct slice info;
+
+	if (redis_export_require_target(export, err) != STATUS_OK ||
+	    redis_server_info(export->target.client, "stats", &info, err) !=
+		STATUS_OK)
 		return err->code;
+	*out = redis_info_number(info, "evicted_keys");
 	/* A smaller count is that of a server that has restarted. */
 	if (*out >= export->evicted_before)
 		*out -= export->evicted_before;
 	return STATUS_OK;
 }
 
-/* Takes the place that the target has; false: it has none that counts. */
+/* Reads the target's position, unless this export ignores it. */
 static enum status
 load(struct redis_export *export, bool *found, struct error *err)
 {
-	bool is_anew =
-	    export->options.start == EXPORT_ANEW && !export->has_begun;
-	struct buffer text = {0};
-	enum status status;
+	const struct redis_reply *mark;
 
-	*found = false;
-	status = redis_target_read_mark(export->target, &text, found, err);
-	*found = *found && !is_anew;
-	if (status == STATUS_OK && *found &&
-	    !export_place_decode(buffer_slice(&text), &export->now))
-		status = error_set(err, STATUS_INVALID,
-		    "the target's key %.*s is not an export position that this "
-		    "release can read; delete that key",
-		    (int)buffer_size(&export->place_key),
-		    (const char *)buffer_slice(&export->place_key).data);
-	buffer_deinit(&text);
-	return status;
+	if (redis_target_read_mark(&export->target, &mark, err) != STATUS_OK)
+		return err->code;
+	*found = mark->type == REDIS_REPLY_TEXT &&
+	    (export->options.start != EXPORT_ANEW || export->has_begun);
+	if (!*found || export_place_decode(mark->text, &export->now))
+		return STATUS_OK;
+	return error_set(err, STATUS_INVALID,
+	    "the target's key %.*s is not an export position that this "
+	    "release can read; delete that key",
+	    (int)buffer_size(&export->target.mark_key),
+	    (const char *)buffer_slice(&export->target.mark_key).data);
 }
 
 /*
@@ -112,20 +121,17 @@ static enum status
 refuse_circle(struct redis_export *export, struct error *err)
 {
 	const char *endpoint = export->options.address->endpoint;
-	const char *id = redis_target_replication_id(export->target);
-	struct frame_request request = {.opcode = FRAME_OPCODE_SCAN,
-	    .start = slice_of_string(IMPORT_MARK_PREFIX),
-	    .end = slice_of_string(IMPORT_MARK_PREFIX "\xff")};
+	const char *id = export->target.replication_id;
+	int database = export->options.database;
 	struct frame_reply reply;
 	struct frame_entry entry;
 	struct import_mark mark;
 
 	if (export->options.start == EXPORT_ANEW)
 		return STATUS_OK;
-	if (export->options.database > 0)
-		request.database = (uint8_t) export->options.database;
-	if (failover_call(&export->read_from, &request, &reply, err) !=
-	    STATUS_OK)
+	if (import_mark_list(&export->node.nodes,
+		database > 0 ? (unsigned)database : 0, &reply,
+		err) != STATUS_OK)
 		/*
 		 * A user who is restricted to a prefix cannot see marks, and
 		 * runs no import.
@@ -177,19 +183,17 @@ redis_export_begin(struct redis_export *export, struct error *err)
 	const struct redis_export_options *options = &export->options;
 	struct frame_failure failure;
 	struct frame_event event;
-	bool found;
+	bool found = false;
 
+	if (!export->has_begun)
+		export->evicted_before = 0;
 	export_place_deinit(&export->now);
 	export_place_init(&export->now);
-	buffer_clear(&export->saved, SIZE_MAX);
-	if (redis_target_open(options->address,
-		options->nodes->options.timeout_ms,
-		redis_export_database(export, 0),
-		buffer_slice(&export->place_key), &export->target,
-		err) != STATUS_OK ||
+	if (redis_target_open(&export->target, options->address,
+		options->nodes->options.timeout_ms, err) != STATUS_OK ||
 	    (!export->has_begun &&
-		redis_target_evicted_keys(export->target,
-		    &export->evicted_before, err) != STATUS_OK) ||
+		redis_export_count_evicted(
+		    export, &export->evicted_before, err) != STATUS_OK) ||
 	    load(export, &found, err) != STATUS_OK ||
 	    refuse_circle(export, err) != STATUS_OK ||
 	    (!found && choose_start(export, err) != STATUS_OK) ||

@@ -13,7 +13,8 @@
 #include "frontend/migration/change_set.h"
 #include "frontend/migration/export_place.h"
 #include "frontend/migration/import_mark.h"
-#include "frontend/migration/node_libraries.h"
+#include "frontend/migration/function_libraries.h"
+#include "frontend/migration/node_link.h"
 #include "frontend/migration/redis_export.h"
 #include "frontend/migration/redis_target.h"
 
@@ -30,7 +31,7 @@ struct export_way;
 
 /* A value that is copied in parts: redis_export_large.c. */
 struct export_large {
-	struct redis_client *node; /* NULL: there is none */
+	struct redis_client *node; /* NULL: no value is being copied */
 	struct changed_key key;
 	const struct export_way *way; /* NULL: there is nothing to be copied */
 	char cursor[48]; /* where the next part begins */
@@ -42,7 +43,6 @@ struct export_large {
 
 /* The function libraries: redis_export_libraries.c. */
 struct export_libraries {
-	struct node_libraries node;
 	struct function_libraries sent; /* what the node had at the last poll */
 	bool is_sent; /* on the current connection to the target */
 	uint64_t polled_ms;
@@ -52,10 +52,8 @@ struct export_libraries {
 struct redis_export {
 	struct redis_export_options options;
 	struct failover told_by; /* the node that sends the events ... */
-	struct failover read_from; /* ... and the one that is read */
-	struct redis_target *target; /* NULL: it has to begin */
-	struct buffer place_key;
-	struct buffer saved; /* what that has */
+	struct node_link node; /* ... and the one that is read */
+	struct redis_target target; /* closed: the export has to begin */
 	char owner[EXPORT_OWNER_BYTES + 1]; /* who this is */
 	char store[EXPORT_STORE_BYTES + 1]; /* the id of the node's */
 	struct event_reader reader;
@@ -145,13 +143,25 @@ enum status redis_export_large_begin(struct redis_export *export,
 enum status redis_export_large_step(
     struct redis_export *export, struct error *err) MUST_CHECK;
 
+/* Abandons the value. The target keeps what it has under that key. */
+void
+redis_export_large_refuse(struct redis_export *export, struct slice reason);
+
 void redis_export_large_end(struct export_large *large);
+
+/* Copies the consumer groups of that value: redis_export_groups.c. */
+enum status redis_export_groups(struct redis_export *export, struct slice key,
+    struct error *err) MUST_CHECK;
 
 /* -- redis_export_place.c -- */
 
 /* Reads the identity of the store to which the node's sequences belong. */
 enum status redis_export_learn_store(
     struct redis_export *export, struct error *err) MUST_CHECK;
+
+/* Returns UNAVAILABLE after a failed step has closed the target. */
+enum status redis_export_require_target(
+    const struct redis_export *export, struct error *err) MUST_CHECK;
 
 /* Connects both sides, and resumes from the position in the target. */
 enum status

@@ -1,17 +1,15 @@
 #include "frontend/migration/redis_scan.h"
 
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/codec/append.h"
-#include "common/codec/decimal.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
-#include "frontend/client/moment.h"
+#include "frontend/migration/backoff.h"
+#include "frontend/migration/cluster_layout.h"
 #include "frontend/migration/function_libraries.h"
-#include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_connect.h"
 #include "frontend/migration/redis_export.h"
@@ -36,21 +34,19 @@
 #define ROUND_BYTES (8u << 20)
 
 #define WRITE_BYTES (1u << 20)
-
 #define LIBRARIES_MAX 100000
 
-#define RETRY_MS 200
+#define RUN_ID_BYTES 64
 
 struct scan {
 	const struct redis_scan_options *options;
 	struct redis_client *client;
-	char run_id[REDIS_SERVER_TEXT_BYTES];
+	char run_id[RUN_ID_BYTES];
 	struct file *file;
-	struct buffer output; /* that is not yet in the file */
-	uint64_t written;
+	struct buffer output; /* the next bytes of the file */
 	uint32_t version; /* of the RDB format, the highest one */
 	uint32_t depth;
-	int64_t libraries; /* of functions, on the server */
+	uint64_t libraries; /* of functions, on the server */
 	struct redis_scan_counts *counts;
 };
 
@@ -59,15 +55,11 @@ write_out(struct scan *scan, struct error *err)
 {
 	struct slice bytes = buffer_slice(&scan->output);
 
-	if (file_write_at(scan->file, scan->written, bytes, err) != STATUS_OK)
-		return err->code;
-	scan->written += bytes.size;
-	scan->counts->bytes = scan->written;
-	buffer_clear(&scan->output, WRITE_BYTES);
-	if (scan->options->on_progress != NULL)
-		scan->options->on_progress(
-		    scan->options->context, scan->counts);
-	return STATUS_OK;
+	buffer_consume(&scan->output, bytes.size);
+	scan->counts->bytes += bytes.size;
+	scan->options->on_progress(scan->options->context, scan->counts);
+	return file_write_at(
+	    scan->file, scan->counts->bytes - bytes.size, bytes, err);
 }
 
 /* A DUMP has the value as the file has it, between its type and its end. */
@@ -158,104 +150,70 @@ copy_page(struct scan *scan, struct slice keys, struct error *err)
 	return STATUS_OK;
 }
 
-/* Refuses a server on which SCAN would succeed without all keys. */
-static enum status
-check_server(
-    struct scan *scan, char run_id[REDIS_SERVER_TEXT_BYTES], struct error *err)
+/* A node that refuses CLUSTER NODES counts as one of several. */
+static bool
+has_all_slots(struct redis_client *client)
 {
-	const struct redis_reply *info;
-	struct slice id;
+	struct cluster_layout layout = {0};
+	const struct redis_reply *nodes;
+	struct error ignored;
+	bool is_alone;
 
-	redis_client_send_line(scan->client, "INFO");
-	if (redis_server_receive(scan->client, &info, err) != STATUS_OK ||
-	    redis_info_refuse_sentinel(info->text, err) != STATUS_OK)
-		return err->code;
-	id = redis_info_find(info->text, "run_id");
-	/* Kvrocks has no run id. */
-	if (id.size == 0)
-		id = redis_info_find(info->text, "process_id");
-	snprintf(run_id, REDIS_SERVER_TEXT_BYTES, "%.*s", (int)id.size,
-	    (const char *)id.data);
-	if (redis_info_is(info->text, "loading", "1"))
-		return error_set(err, STATUS_UNAVAILABLE,
-		    "the source is still loading its data; try again later");
-	if (redis_info_is(info->text, "master_link_status", "down"))
-		return error_set(err, STATUS_INVALID,
-		    "the source is a replica whose link to its master is down, "
-		    "so it may lack keys; use the master, or promote this "
-		    "replica with REPLICAOF NO ONE");
-	if (!decimal_parse(redis_info_find(info->text, "number_of_libraries"),
-		&scan->libraries))
-		scan->libraries = 0;
-	if (!redis_info_is(info->text, "cluster_enabled", "1"))
-		return STATUS_OK;
-	/* A node that refuses this command counts as one of several. */
-	redis_client_send_line(scan->client, "CLUSTER NODES");
-	if (redis_client_receive(scan->client, &info, err) != STATUS_OK)
-		return err->code;
-	scan->counts->is_part = !redis_nodes_have_all_slots(info->text);
-	return STATUS_OK;
+	redis_client_send_line(client, "CLUSTER NODES");
+	is_alone =
+	    redis_server_receive(client, &nodes, &ignored) == STATUS_OK &&
+	    cluster_layout_parse(nodes->text, &layout, &ignored) == STATUS_OK &&
+	    layout.count == 1;
+	cluster_layout_deinit(&layout);
+	return is_alone;
 }
 
 /*
- * Connects, and fails if the server has changed or restarted, because its
- * cursors are then different.
+ * Connects. Refuses a server on which SCAN would succeed without all keys, and
+ * one that has restarted, because its cursors are then different.
  */
 static enum status
 connect_server(struct scan *scan, struct error *err)
 {
-	char run_id[REDIS_SERVER_TEXT_BYTES] = "";
+	struct slice info;
+	struct slice id;
 
 	redis_client_close(scan->client);
-	scan->client = NULL;
 	if (redis_connect(scan->options->address, scan->options->timeout_ms,
 		&scan->client, err) != STATUS_OK ||
-	    check_server(scan, run_id, err) != STATUS_OK)
+	    redis_server_info(scan->client, "", &info, err) != STATUS_OK ||
+	    redis_info_refuse_sentinel(info, err) != STATUS_OK)
 		return err->code;
-	if (scan->run_id[0] != '\0' && strcmp(scan->run_id, run_id) != 0)
+	if (redis_info_is(info, "loading", "1"))
+		return error_set(err, STATUS_UNAVAILABLE,
+		    "the source is still loading its data; try again later");
+	if (redis_info_is(info, "master_link_status", "down"))
+		return error_set(err, STATUS_INVALID,
+		    "the source is a replica whose link to its master is down, "
+		    "so it may lack keys; use the master, or promote this "
+		    "replica with REPLICAOF NO ONE");
+	id = redis_info_find(info, "run_id");
+	/* Kvrocks has no run id. */
+	if (id.size == 0)
+		id = redis_info_find(info, "process_id");
+	if (scan->run_id[0] != '\0' &&
+	    !slice_equal(id, slice_of_string(scan->run_id)))
 		return error_set(err, STATUS_INVALID,
 		    "the source restarted during the scan; run the import "
 		    "again");
-	memcpy(scan->run_id, run_id, sizeof(run_id));
+	snprintf(scan->run_id, sizeof(scan->run_id), "%.*s", (int)id.size,
+	    (const char *)id.data);
+	scan->libraries = redis_info_number(info, "number_of_libraries");
+	scan->counts->is_part = redis_info_is(info, "cluster_enabled", "1") &&
+	    !has_all_slots(scan->client);
 	return STATUS_OK;
-}
-
-/* Whether it was the connection that was lost, and there is another. */
-static bool
-is_connected_again(struct scan *scan, unsigned database, struct error *err)
-{
-	uint64_t end_ms = moment_ms() + scan->options->timeout_ms;
-
-	while (err->code == STATUS_UNAVAILABLE && moment_ms() < end_ms) {
-		poll(NULL, 0, RETRY_MS);
-		if (connect_server(scan, err) == STATUS_OK &&
-		    redis_server_select(scan->client, database, err) ==
-			STATUS_OK)
-			return true;
-	}
-	return false;
-}
-
-/* Takes back what was written since, so that no key comes twice. */
-static void
-go_back(struct scan *scan, uint64_t size, uint64_t keys)
-{
-	struct buffer *output = &scan->output;
-
-	if (size < scan->written) {
-		buffer_clear(output, WRITE_BYTES);
-		scan->written = size;
-	}
-	output->end = output->start + (size_t)(size - scan->written);
-	scan->counts->keys = keys;
 }
 
 /* Copies a page; *cursor moves on only when all of it is there. */
 static enum status
 copy_next(struct scan *scan, uint64_t *cursor, struct error *err)
 {
-	uint64_t size = scan->written + buffer_size(&scan->output);
-	uint64_t key_count = scan->counts->keys;
+	const struct redis_scan_counts before = *scan->counts;
 	uint64_t next = *cursor;
 	struct buffer keys = {0};
 	enum status status = redis_server_scan(
@@ -263,32 +221,44 @@ copy_next(struct scan *scan, uint64_t *cursor, struct error *err)
 
 	if (status == STATUS_OK)
 		status = copy_page(scan, buffer_slice(&keys), err);
-	if (status == STATUS_OK)
-		*cursor = next;
-	else
-		go_back(scan, size, key_count);
 	buffer_deinit(&keys);
+	if (status == STATUS_OK) {
+		*cursor = next;
+		return write_out(scan, err);
+	}
+	/* The retry overwrites this page, so no key is in the file twice. */
+	buffer_clear(&scan->output, WRITE_BYTES);
+	*scan->counts = before;
 	return status;
 }
 
 static enum status
 copy_database(struct scan *scan, unsigned database, struct error *err)
 {
+	struct backoff backoff = {0};
 	uint64_t cursor = 0;
-	bool is_over = false;
-	enum status status = redis_server_select(scan->client, database, err);
+	enum status status;
 
 	rdb_file_append_database(&scan->output, database);
-	while (!is_over) {
+	if (write_out(scan, err) != STATUS_OK)
+		return err->code;
+	status = redis_server_select(scan->client, database, err);
+	for (;;) {
+		if (status == STATUS_OK &&
+		    copy_next(scan, &cursor, err) == STATUS_OK) {
+			if (cursor == 0)
+				return STATUS_OK;
+			backoff = (struct backoff){0};
+			continue;
+		}
+		if (err->code != STATUS_UNAVAILABLE ||
+		    !backoff_wait(&backoff, scan->options->timeout_ms, err))
+			return err->code;
+		status = connect_server(scan, err);
 		if (status == STATUS_OK)
-			status = copy_next(scan, &cursor, err);
-		is_over = status == STATUS_OK
-		    ? cursor == 0
-		    : !is_connected_again(scan, database, err);
-		if (!is_over)
-			status = STATUS_OK;
+			status =
+			    redis_server_select(scan->client, database, err);
 	}
-	return status;
 }
 
 static enum status
@@ -321,12 +291,12 @@ copy_libraries(struct scan *scan, struct error *err)
 	struct function_library library;
 	struct slice rest;
 
-	if (function_libraries_read(scan->client, &list, err) != STATUS_OK)
+	if (function_libraries_read(&list, scan->client, err) != STATUS_OK)
 		return err->code;
 	rest = buffer_slice(&list.bytes);
 	while (function_library_next(&rest, &library))
 		function_dump_add(&scan->output, library.code);
-	for (int64_t i = 0;
+	for (uint64_t i = 0;
 	     list.count == 0 && i < scan->libraries && i < LIBRARIES_MAX; i++)
 		function_dump_add(&scan->output, SLICE_EMPTY);
 	function_libraries_deinit(&list);
@@ -342,7 +312,7 @@ complete(struct scan *scan, struct error *err)
 	rdb_file_append_end(&scan->output);
 	u64_append(&scan->output, 0);
 	if (write_out(scan, err) != STATUS_OK ||
-	    file_truncate(scan->file, scan->written, err) != STATUS_OK)
+	    file_truncate(scan->file, scan->counts->bytes, err) != STATUS_OK)
 		return err->code;
 	/* Valkey differs from the shared format only by new types. */
 	snprintf(header, sizeof(header), "REDIS%04u",

@@ -35,7 +35,7 @@ struct redis_scan_options {
 	struct slice prefix; /* of the keys; empty: all */
 	/* Receives each key that DUMP refuses. NULL: such a key is an error. */
 	void (*on_left_out)(struct slice key);
-	/* Called after each megabyte. */
+	/* Called after each write to the file. */
 	void (*on_progress)(
 	    void *context, const struct redis_scan_counts *counts);
 	void *context;

@@ -1,7 +1,6 @@
 #include "frontend/migration/redis_server.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,18 +10,29 @@
 
 #define SCAN_COUNT "1000"
 
+static enum status
+classify_error(struct slice text, bool is_node, struct error *err)
+{
+	static const char *const temporary[] = {"LOADING", "OOM", "MISCONF",
+	    "BUSY ", "READONLY", "MASTERDOWN", "TRYAGAIN", "NOREPLICAS",
+	    "CLUSTERDOWN", "UNKNOWN ", "ERR max number of clients", NULL};
+	enum status status;
+
+	(void)text_take(&text, "EXECABORT Transaction discarded because of: ");
+	status = text_starts_with_any(text, temporary) ? STATUS_UNAVAILABLE
+						       : STATUS_INVALID;
+	/* A node replies OOM only if waiting cannot make room. */
+	if (is_node && slice_starts_with(text, slice_of_string("OOM")))
+		status = STATUS_OVER_QUOTA;
+	return error_set(err, status, "%s%.*s",
+	    is_node ? "" : "the Redis replied: ", (int)text.size,
+	    (const char *)text.data);
+}
+
 enum status
 redis_server_refuse(struct slice text, struct error *err)
 {
-	/* The server may do later what it refuses so. */
-	static const char *const passing[] = {"LOADING", "OOM", "MISCONF",
-	    "BUSY ", "READONLY", "MASTERDOWN", "TRYAGAIN", "NOREPLICAS",
-	    "CLUSTERDOWN", "ERR max number of clients", NULL};
-
-	return error_set(err,
-	    text_starts_with_any(text, passing) ? STATUS_UNAVAILABLE
-						: STATUS_INVALID,
-	    "the Redis replied: %.*s", (int)text.size, (const char *)text.data);
+	return classify_error(text, false, err);
 }
 
 enum status
@@ -38,20 +48,49 @@ redis_server_receive(struct redis_client *client,
 		return err->code;
 	}
 	return (*out)->type == REDIS_REPLY_ERROR
-	    ? redis_server_refuse((*out)->text, err)
+	    ? classify_error((*out)->text, redis_client_is_node(client), err)
 	    : STATUS_OK;
+}
+
+enum status
+redis_server_receive_all(struct redis_client *client, uint32_t count,
+    const struct redis_reply **last, uint32_t *failed, struct error *err)
+{
+	enum status status = STATUS_OK;
+	struct error failure;
+
+	for (uint32_t i = 0; i < count; i++) {
+		if (redis_server_receive(client, last, &failure) != STATUS_OK &&
+		    (status == STATUS_OK || *last == NULL)) {
+			status = error_copy(err, &failure);
+			*failed = i;
+		}
+		if (*last == NULL)
+			break;
+	}
+	return status;
 }
 
 enum status
 redis_server_expect(
     struct redis_client *client, unsigned count, struct error *err)
 {
-	const struct redis_reply *reply;
+	const struct redis_reply *last;
+	uint32_t failed;
 
-	for (; count > 0; count--)
-		if (redis_server_receive(client, &reply, err) != STATUS_OK)
-			return err->code;
-	return STATUS_OK;
+	return redis_server_receive_all(client, count, &last, &failed, err);
+}
+
+enum status
+redis_server_watch(struct redis_client *client, unsigned database,
+    struct slice key, const struct redis_reply **out, struct error *err)
+{
+	uint32_t failed;
+
+	redis_client_send_line(client, "SELECT %u", database);
+	redis_client_send_on(client, key, "WATCH @");
+	redis_client_send_on(client, key, "GET @");
+	return redis_server_receive_all(client, 3, out, &failed, err);
 }
 
 struct slice
@@ -87,54 +126,27 @@ redis_info_refuse_sentinel(struct slice text, struct error *err)
 	    "as in redis+sentinel://HOST:PORT/mymaster");
 }
 
+uint64_t
+redis_info_number(struct slice text, const char *name)
+{
+	struct slice value = redis_info_find(text, name);
+
+	/* Each reply ends with a line break. */
+	return value.size > 0 ? strtoull((const char *)value.data, NULL, 10)
+			      : 0;
+}
+
 enum status
-redis_server_tell(struct redis_client *client, const char *section,
-    const char *name, char out[REDIS_SERVER_TEXT_BYTES], struct error *err)
+redis_server_info(struct redis_client *client, const char *section,
+    struct slice *out, struct error *err)
 {
 	const struct redis_reply *reply;
-	struct slice text;
+	enum status status;
 
 	redis_client_send_line(client, "INFO %s", section);
-	if (redis_server_receive(client, &reply, err) != STATUS_OK)
-		return err->code;
-	text = redis_info_find(reply->text, name);
-	if (text.size == 0)
-		return error_set(err, STATUS_INVALID,
-		    "the server does not report %s in INFO", name);
-	snprintf(out, REDIS_SERVER_TEXT_BYTES, "%.*s", (int)text.size,
-	    (const char *)text.data);
-	return STATUS_OK;
-}
-
-enum status
-redis_server_is_in_cluster(
-    struct redis_client *client, bool *out, struct error *err)
-{
-	char text[REDIS_SERVER_TEXT_BYTES] = "0";
-	enum status status =
-	    redis_server_tell(client, "cluster", "cluster_enabled", text, err);
-
-	*out = text[0] == '1';
-	/* A server without cluster support may lack the field. */
-	return status == STATUS_INVALID ? STATUS_OK : status;
-}
-
-bool
-redis_nodes_have_all_slots(struct slice text)
-{
-	static const char myself[] = " myself,";
-	static const char slots[] = " 0-16383";
-
-	while (text.size > 0) {
-		struct slice line;
-
-		(void)text_cut_line(&text, &line);
-		if (memmem(line.data, line.size, myself, strlen(myself)) !=
-		    NULL)
-			return memmem(line.data, line.size, slots,
-				   strlen(slots)) != NULL;
-	}
-	return false;
+	status = redis_server_receive(client, &reply, err);
+	*out = status == STATUS_OK ? reply->text : SLICE_EMPTY;
+	return status;
 }
 
 /* Lines such as "db3:keys=7,expires=0,avg_ttl=0". */
@@ -142,15 +154,12 @@ enum status
 redis_server_databases(
     struct redis_client *client, struct redis_databases *out, struct error *err)
 {
-	const struct redis_reply *reply;
 	struct slice line;
 	struct slice rest;
 
 	*out = (struct redis_databases){0};
-	redis_client_send_line(client, "INFO keyspace");
-	if (redis_server_receive(client, &reply, err) != STATUS_OK)
+	if (redis_server_info(client, "keyspace", &rest, err) != STATUS_OK)
 		return err->code;
-	rest = reply->text;
 	if (!text_take(&rest, "# Keyspace"))
 		return error_set(err, STATUS_INVALID,
 		    "the server does not list its databases in INFO keyspace");
@@ -194,7 +203,6 @@ enum status
 redis_server_scan(struct redis_client *client, struct slice prefix,
     uint64_t *cursor, struct buffer *list, struct error *err)
 {
-	char digits[24];
 	struct buffer pattern = {0};
 	const struct redis_reply *reply;
 	const struct redis_reply *key;
@@ -207,12 +215,10 @@ redis_server_scan(struct redis_client *client, struct slice prefix,
 		return err->code;
 	key = redis_reply_first(reply);
 	if (reply->type != REDIS_REPLY_ARRAY || reply->count != 2 ||
-	    key->type != REDIS_REPLY_TEXT || key->text.size >= sizeof(digits))
+	    key->type != REDIS_REPLY_TEXT)
 		return error_set(
 		    err, STATUS_INVALID, "the reply to SCAN is malformed");
-	memcpy(digits, key->text.data, key->text.size);
-	digits[key->text.size] = '\0';
-	*cursor = strtoull(digits, NULL, 10);
+	*cursor = strtoull((const char *)key->text.data, NULL, 10);
 	reply = redis_reply_next(key);
 	buffer_clear(list, SIZE_MAX);
 	key = redis_reply_first(reply);

@@ -1,8 +1,9 @@
 /*
- * redis_server - what is asked of any Redis, and what its refusals mean.
+ * redis_server - queries of a Redis or a node, and the meaning of its errors.
  *
- * Failure    UNAVAILABLE: the connection is lost, or the server does nothing
- *            now, as while it loads. INVALID: it refuses what is asked.
+ * Failure    UNAVAILABLE: the connection is lost, or the error is temporary,
+ *            such as LOADING. OVER_QUOTA: a node's database is full. INVALID:
+ *            any other error reply.
  * Ownership  Replies are borrowed until the next call with the same client.
  */
 #ifndef FRONTEND_MIGRATION_REDIS_SERVER_H
@@ -18,7 +19,7 @@
 struct redis_client;
 struct redis_reply;
 
-/* What an error that it replies with comes to. */
+/* Returns the status of an error reply of a Redis. */
 enum status
 redis_server_refuse(struct slice text, struct error *err) MUST_CHECK;
 
@@ -29,9 +30,22 @@ redis_server_refuse(struct slice text, struct error *err) MUST_CHECK;
 enum status redis_server_receive(struct redis_client *client,
     const struct redis_reply **out, struct error *err) MUST_CHECK;
 
-/* Receives and discards `count` replies, and fails at an error. */
+/*
+ * Receives `count` replies, and returns the first error, whose index is
+ * *failed. *last is the last reply, or NULL if the connection is lost.
+ */
+enum status redis_server_receive_all(struct redis_client *client,
+    uint32_t count, const struct redis_reply **last, uint32_t *failed,
+    struct error *err) MUST_CHECK;
+
+/* As redis_server_receive_all(), and discards the replies. */
 enum status redis_server_expect(
     struct redis_client *client, unsigned count, struct error *err) MUST_CHECK;
+
+/* Selects a database, and runs WATCH and GET on a key. */
+enum status redis_server_watch(struct redis_client *client, unsigned database,
+    struct slice key, const struct redis_reply **out,
+    struct error *err) MUST_CHECK;
 
 /* Returns the value of a field in a reply to INFO, or an empty slice. */
 struct slice redis_info_find(struct slice text, const char *name);
@@ -43,18 +57,12 @@ bool redis_info_is(struct slice text, const char *name, const char *value);
 enum status
 redis_info_refuse_sentinel(struct slice text, struct error *err) MUST_CHECK;
 
-/* Takes a text of a section of INFO, such as "redis_version" of "server". */
-#define REDIS_SERVER_TEXT_BYTES 64
-enum status redis_server_tell(struct redis_client *client, const char *section,
-    const char *name, char out[REDIS_SERVER_TEXT_BYTES],
-    struct error *err) MUST_CHECK;
+/* Returns 0 if the field is absent. */
+uint64_t redis_info_number(struct slice text, const char *name);
 
-/* Whether it is a node of a Redis Cluster, and has a part of its keys. */
-enum status redis_server_is_in_cluster(
-    struct redis_client *client, bool *out, struct error *err) MUST_CHECK;
-
-/* Returns true if, by its reply to CLUSTER NODES, a node serves all slots. */
-bool redis_nodes_have_all_slots(struct slice text);
+/* Returns the reply to INFO for a section, or for "default". */
+enum status redis_server_info(struct redis_client *client, const char *section,
+    struct slice *out, struct error *err) MUST_CHECK;
 
 /*
  * Which databases have keys: a bit for each of the first 256. A server whose

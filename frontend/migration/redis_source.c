@@ -35,68 +35,43 @@ redis_source_deinit(struct redis_source *source)
 {
 	redis_client_close(source->client);
 	source->client = NULL;
+	source->reply = NULL;
 }
 
-/* Sends a line, and takes its reply, which may be an error. */
-static enum status
-ask(struct redis_source *source, const char *line,
-    const struct redis_reply **out, struct error *err)
-{
-	bool was_connected = source->client != NULL;
-
-	if (!was_connected &&
-	    redis_connect(source->address, ANSWER_MS, &source->client, err) !=
-		STATUS_OK)
-		return err->code;
-	redis_client_send_line(source->client, "%s", line);
-	if (redis_client_receive(source->client, out, err) == STATUS_OK)
-		return STATUS_OK;
-	redis_source_deinit(source);
-	return was_connected ? ask(source, line, out, err) : err->code;
-}
-
-/* The same where an error is a failure. */
-static enum status
-demand(struct redis_source *source, const char *line,
-    const struct redis_reply **out, struct error *err)
-{
-	if (ask(source, line, out, err) != STATUS_OK)
-		return err->code;
-	if ((*out)->type != REDIS_REPLY_ERROR)
-		return STATUS_OK;
-	return error_set(err, STATUS_INVALID, "%s refuses %s: %.*s",
-	    source->address->endpoint, line, (int)(*out)->text.size,
-	    (const char *)(*out)->text.data);
-}
-
-/* The same where nothing of the reply is needed. */
-static enum status PRINTF_LIKE(3, 4) tell(
+/*
+ * Sends a command. An error reply is INVALID. source->reply is the reply, or
+ * NULL if none came.
+ */
+static enum status PRINTF_LIKE(3, 4) call(
     struct redis_source *source, struct error *err, const char *format, ...)
 {
-	const struct redis_reply *reply;
 	char line[LINE_BYTES_MAX];
 	va_list arguments;
 
 	va_start(arguments, format);
 	vsnprintf(line, sizeof(line), format, arguments);
 	va_end(arguments);
-	return demand(source, line, &reply, err);
-}
+	for (;;) {
+		bool is_new = source->client == NULL;
 
-static uint64_t
-number_of(struct slice text)
-{
-	char number[24];
-
-	snprintf(number, sizeof(number), "%.*s", (int)text.size,
-	    (const char *)text.data);
-	return strtoull(number, NULL, 10);
-}
-
-static uint64_t
-info_number(struct slice info, const char *name)
-{
-	return number_of(redis_info_find(info, name));
+		source->reply = NULL;
+		if (is_new &&
+		    redis_connect(source->address, ANSWER_MS, &source->client,
+			err) != STATUS_OK)
+			return err->code;
+		redis_client_send_line(source->client, "%s", line);
+		if (redis_client_receive(source->client, &source->reply, err) ==
+		    STATUS_OK)
+			break;
+		redis_source_deinit(source);
+		if (is_new)
+			return err->code;
+	}
+	if (source->reply->type != REDIS_REPLY_ERROR)
+		return STATUS_OK;
+	return error_set(err, STATUS_INVALID, "%s refuses %s: %.*s",
+	    source->address->endpoint, line, (int)source->reply->text.size,
+	    (const char *)source->reply->text.data);
 }
 
 static void
@@ -118,16 +93,12 @@ static enum status
 read_setting(struct redis_source *source, const char *name, uint64_t *out,
     struct error *err)
 {
-	const struct redis_reply *reply;
-	char line[LINE_BYTES_MAX];
-
-	snprintf(line, sizeof(line), "CONFIG GET %s", name);
-	if (demand(source, line, &reply, err) != STATUS_OK)
+	if (call(source, err, "CONFIG GET %s", name) != STATUS_OK)
 		return err->code;
-	if (reply->type != REDIS_REPLY_ARRAY || reply->count != 2)
+	if (source->reply->span != 3 || source->reply[2].text.size == 0)
 		return error_set(err, STATUS_INVALID, "%s has no setting %s",
 		    source->address->endpoint, name);
-	*out = number_of(redis_reply_next(redis_reply_first(reply))->text);
+	*out = strtoull((const char *)source->reply[2].text.data, NULL, 10);
 	return STATUS_OK;
 }
 
@@ -157,7 +128,7 @@ parse_replication(struct slice info, struct source_replication *out)
 	    : "run_id";
 
 	*out = (struct source_replication){
-	    .offset = info_number(info, "master_repl_offset"),
+	    .offset = redis_info_number(info, "master_repl_offset"),
 	    .is_replica = redis_info_is(info, "role", "slave"),
 	    .is_failing_over = contains(
 		redis_info_find(info, "master_failover_state"), "waiting"),
@@ -197,12 +168,13 @@ static void
 parse_facts(struct slice info, struct source_facts *out)
 {
 	*out = (struct source_facts){
-	    .used_bytes = info_number(info, "used_memory"),
-	    .used_bytes_max = info_number(info, "maxmemory"),
+	    .used_bytes = redis_info_number(info, "used_memory"),
+	    .used_bytes_max = redis_info_number(info, "maxmemory"),
 	    .evicts = !redis_info_is(info, "maxmemory_policy", "noeviction"),
-	    .backlog_bytes = info_number(info, "repl_backlog_size"),
+	    .backlog_bytes = redis_info_number(info, "repl_backlog_size"),
 	    .has_backlog = redis_info_is(info, "repl_backlog_active", "1"),
-	    .bytes_per_s = 1024 * info_number(info, "instantaneous_input_kbps"),
+	    .bytes_per_s =
+		1024 * redis_info_number(info, "instantaneous_input_kbps"),
 	    .is_in_cluster = redis_info_is(info, "cluster_enabled", "1"),
 	    /* INFO has this line only while the check is on. */
 	    .needs_replicas =
@@ -217,7 +189,8 @@ parse_facts(struct slice info, struct source_facts *out)
 		snprintf(name, sizeof(name), "db%d", i);
 		text = redis_info_find(info, name);
 		if (text_take(&text, "keys="))
-			out->keys += number_of(text);
+			out->keys +=
+			    strtoull((const char *)text.data, NULL, 10);
 	}
 }
 
@@ -225,13 +198,12 @@ enum status
 redis_source_survey(
     struct redis_source *source, struct source_facts *out, struct error *err)
 {
-	const struct redis_reply *reply;
 	struct write_settings settings;
 
-	if (demand(source, "INFO", &reply, err) != STATUS_OK ||
-	    redis_info_refuse_sentinel(reply->text, err) != STATUS_OK)
+	if (call(source, err, "INFO") != STATUS_OK ||
+	    redis_info_refuse_sentinel(source->reply->text, err) != STATUS_OK)
 		return err->code;
-	parse_facts(reply->text, out);
+	parse_facts(source->reply->text, out);
 	/* Where CONFIG is not allowed, no import has changed a setting. */
 	if (read_write_settings(source, &settings, err) != STATUS_OK &&
 	    err->code != STATUS_INVALID)
@@ -252,11 +224,9 @@ enum status
 redis_source_replication(struct redis_source *source,
     struct source_replication *out, struct error *err)
 {
-	const struct redis_reply *reply;
-
-	if (demand(source, "INFO", &reply, err) != STATUS_OK)
+	if (call(source, err, "INFO") != STATUS_OK)
 		return err->code;
-	parse_replication(reply->text, out);
+	parse_replication(source->reply->text, out);
 	return STATUS_OK;
 }
 
@@ -265,18 +235,16 @@ enum status
 redis_source_has_sentinel(
     struct redis_source *source, bool *out, struct error *err)
 {
-	const struct redis_reply *reply;
-
-	if (ask(source, "PUBSUB NUMSUB __sentinel__:hello", &reply, err) !=
-	    STATUS_OK)
-		return err->code;
-	if (reply->type == REDIS_REPLY_ARRAY && reply->count == 2) {
-		*out = redis_reply_next(redis_reply_first(reply))->integer > 0;
+	if (call(source, err, "PUBSUB NUMSUB __sentinel__:hello") ==
+		STATUS_OK &&
+	    source->reply->span == 3) {
+		*out = source->reply[2].integer > 0;
 		return STATUS_OK;
 	}
-	if (ask(source, "CLIENT LIST", &reply, err) != STATUS_OK)
+	if (call(source, err, "CLIENT LIST") != STATUS_OK &&
+	    source->reply == NULL)
 		return err->code;
-	*out = contains(reply->text, " name=sentinel-");
+	*out = contains(source->reply->text, " name=sentinel-");
 	return STATUS_OK;
 }
 
@@ -284,14 +252,13 @@ enum status
 redis_source_cluster_nodes(
     struct redis_source *source, struct slice *out, struct error *err)
 {
-	const struct redis_reply *reply;
-
-	if (ask(source, "CLUSTER NODES", &reply, err) != STATUS_OK)
-		return err->code;
-	*out = reply->text;
-	if (reply->type != REDIS_REPLY_ERROR)
+	if (call(source, err, "CLUSTER NODES") == STATUS_OK) {
+		*out = source->reply->text;
 		return STATUS_OK;
-	(void)!redis_server_refuse(reply->text, err);
+	}
+	if (source->reply == NULL)
+		return err->code;
+	(void)!redis_server_refuse(source->reply->text, err);
 	return error_wrap(
 	    err, "the import of a Redis Cluster needs CLUSTER NODES");
 }
@@ -300,58 +267,38 @@ enum status
 redis_source_allows(
     struct redis_source *source, const char *line, bool *out, struct error *err)
 {
-	const struct redis_reply *reply;
-
-	if (ask(source, line, &reply, err) != STATUS_OK)
+	if (call(source, err, "%s", line) != STATUS_OK && source->reply == NULL)
 		return err->code;
-	*out = reply->type != REDIS_REPLY_ERROR ||
-	    !(contains(reply->text, "NOPERM") ||
-		contains(reply->text, "unknown command"));
+	*out = !contains(source->reply->text, "NOPERM") &&
+	    !contains(source->reply->text, "unknown command");
 	return STATUS_OK;
 }
 
 enum status
-redis_source_commands(struct redis_source *source,
-    void (*on_name)(void *context, struct slice name), void *context,
-    struct error *err)
+redis_source_commands(
+    struct redis_source *source, struct slice *out, struct error *err)
 {
-	const struct redis_reply *reply;
-	struct slice line;
-	struct slice rest;
-
-	if (demand(source, "INFO commandstats", &reply, err) != STATUS_OK)
+	if (call(source, err, "INFO commandstats") != STATUS_OK)
 		return err->code;
-	rest = reply->text;
-	while (rest.size > 0) {
-		struct slice name;
-
-		(void)text_cut_line(&rest, &line);
-		if (text_cut(&line, ':', &name) && text_take(&name, "cmdstat_"))
-			on_name(context, name);
-	}
+	*out = source->reply->text;
 	return STATUS_OK;
 }
 
 enum status
 redis_source_hold(struct redis_source *source, uint64_t ms, struct error *err)
 {
-	const struct redis_reply *reply;
-	char line[LINE_BYTES_MAX];
-
-	snprintf(line, sizeof(line), "CLIENT PAUSE %" PRIu64 " WRITE", ms);
-	if (ask(source, line, &reply, err) != STATUS_OK)
-		return err->code;
-	if (reply->type != REDIS_REPLY_ERROR)
+	if (call(source, err, "CLIENT PAUSE %" PRIu64 " WRITE", ms) ==
+	    STATUS_OK)
 		return STATUS_OK;
-	return error_set(err, STATUS_VERSION, "%s cannot pause writes: %.*s",
-	    source->address->endpoint, (int)reply->text.size,
-	    (const char *)reply->text.data);
+	if (source->reply != NULL)
+		err->code = STATUS_VERSION;
+	return error_wrap(err, "cannot pause writes");
 }
 
 enum status
 redis_source_release(struct redis_source *source, struct error *err)
 {
-	return tell(source, err, "CLIENT UNPAUSE");
+	return call(source, err, "CLIENT UNPAUSE");
 }
 
 /*
@@ -364,11 +311,11 @@ redis_source_refuse_writes(struct redis_source *source, struct error *err)
 	struct write_settings own;
 
 	if (read_write_settings(source, &own, err) != STATUS_OK ||
-	    tell(source, err, "CONFIG SET " MIN_REPLICAS " %" PRIu64,
+	    call(source, err, "CONFIG SET " MIN_REPLICAS " %" PRIu64,
 		REFUSING * (own.is_lag_zero ? 2 : 1) + own.min_replicas) !=
 		STATUS_OK)
 		return err->code;
-	return own.is_lag_zero ? tell(source, err, "CONFIG SET " MAX_LAG " 10")
+	return own.is_lag_zero ? call(source, err, "CONFIG SET " MAX_LAG " 10")
 			       : STATUS_OK;
 }
 
@@ -382,9 +329,9 @@ redis_source_allow_writes(struct redis_source *source, struct error *err)
 	if (!own.is_refusing)
 		return STATUS_OK;
 	if (own.is_lag_zero &&
-	    tell(source, err, "CONFIG SET " MAX_LAG " 0") != STATUS_OK)
+	    call(source, err, "CONFIG SET " MAX_LAG " 0") != STATUS_OK)
 		return err->code;
-	return tell(source, err, "CONFIG SET " MIN_REPLICAS " %" PRIu64,
+	return call(source, err, "CONFIG SET " MIN_REPLICAS " %" PRIu64,
 	    own.min_replicas);
 }
 

@@ -17,6 +17,7 @@
 
 struct redis_address;
 struct redis_client;
+struct redis_reply;
 
 #define SOURCE_VERSION_BYTES_MAX 32
 #define SOURCE_UNDO_BYTES_MAX 100
@@ -25,6 +26,7 @@ struct redis_client;
 struct redis_source {
 	const struct redis_address *address;
 	struct redis_client *client;
+	const struct redis_reply *reply; /* to the last command */
 };
 
 void redis_source_deinit(struct redis_source *source);
@@ -84,10 +86,9 @@ enum status redis_source_cluster_nodes(struct redis_source *source,
 enum status redis_source_allows(struct redis_source *source, const char *line,
     bool *out, struct error *err) MUST_CHECK;
 
-/* Names each command that its clients have sent, in lower case. */
+/* Returns the reply to INFO commandstats, borrowed until the next call. */
 enum status redis_source_commands(struct redis_source *source,
-    void (*on_name)(void *context, struct slice name), void *context,
-    struct error *err) MUST_CHECK;
+    struct slice *out, struct error *err) MUST_CHECK;
 
 /*
  * Pauses writes for `ms`. Returns VERSION if the source cannot, as before Redis

@@ -28,9 +28,9 @@
 #include "common/base/status.h"
 #include "common/types/value_type.h"
 #include "frontend/migration/redis_server.h"
+#include "frontend/migration/spool.h"
 
 struct redis_address;
-struct redis_target;
 
 /* A key whose value the server cannot have, and why. */
 struct redis_refusal {
@@ -39,72 +39,74 @@ struct redis_refusal {
 	struct slice text;
 };
 
-/* The mark is a key of this database. */
-enum status redis_target_open(const struct redis_address *address,
-    uint64_t timeout_ms, unsigned database, struct slice key,
-    struct redis_target **out, struct error *err) MUST_CHECK;
+/* Zeroed except for the first four fields, it is closed. */
+struct redis_target {
+	unsigned mark_database;
+	struct buffer mark_key; /* the caller's */
+	void (*on_refused)(void *context, const struct redis_refusal *refusal);
+	void *context;
 
-/* By what replicas know it; borrowed. */
-const char *redis_target_replication_id(const struct redis_target *target);
+	struct redis_client *client; /* NULL: closed */
+	char replication_id[REPLICATION_ID_BYTES + 1];
+	bool has_absttl; /* an option of RESTORE since Redis 5 */
+	bool expires_fields; /* otherwise a hash must have no field deadlines */
+	uint8_t rdb_version; /* the newest that dumps may have */
+	unsigned database; /* the selected one */
+	struct buffer mark; /* the last one written on this connection */
+	struct awaited *awaited; /* the commands of the transaction */
+	uint32_t awaited_count;
+	struct buffer dump;
+};
 
-/* NULL is allowed. */
+/* Close the target after a failure, too. */
+enum status redis_target_open(struct redis_target *target,
+    const struct redis_address *address, uint64_t timeout_ms,
+    struct error *err) MUST_CHECK;
 void redis_target_close(struct redis_target *target);
 
-/*
- * Finds out whether there is such a database: to be done before a key of it is
- * written, while nothing is queued.
- */
-enum status redis_target_enter(struct redis_target *target, unsigned database,
+/* Selects the database of the next calls, while nothing is queued. */
+enum status redis_target_select(struct redis_target *target, unsigned database,
     struct error *err) MUST_CHECK;
 
-/* Has the key have this value; a list as common/types/packed.h has it. */
-void redis_target_put(struct redis_target *target, unsigned database,
-    struct slice key, enum value_type type, struct slice value,
-    uint64_t deadline_ms);
-void redis_target_delete(
-    struct redis_target *target, unsigned database, struct slice key);
+/* Adds a command to the transaction. The caller queues it on the result. */
+struct redis_client *redis_target_queue(struct redis_target *target);
 
-/* A hash with field deadlines may be written only if this returns true. */
-bool redis_target_expires_fields(const struct redis_target *target);
+/* Has the key have this value; a list as common/types/packed.h has it. */
+void redis_target_put(struct redis_target *target, struct slice key,
+    enum value_type type, struct slice value, uint64_t deadline_ms);
+void redis_target_delete(struct redis_target *target, struct slice key);
+
 #define TARGET_LACKS_FIELD_EXPIRY \
 	"deadlines of hash fields need Redis 7.4 or Valkey 9"
 
-void redis_target_expire_field(struct redis_target *target, unsigned database,
-    struct slice key, struct slice field, uint64_t deadline_ms);
+void redis_target_expire_field(struct redis_target *target, struct slice key,
+    struct slice field, uint64_t deadline_ms);
 
 /* Queues an XSETID, with the counters if the target has them. */
-void redis_target_set_stream(struct redis_target *target, unsigned database,
-    struct slice key, const struct redis_reply *xinfo);
+void redis_target_set_stream(struct redis_target *target, struct slice key,
+    const struct redis_reply *xinfo);
 
 /* Replaces `to` with `from`, or deletes it if `from` does not exist. */
-void redis_target_rename(struct redis_target *target, unsigned database,
-    struct slice from, struct slice to);
-
-/* Queues any other command. */
-void redis_target_do(struct redis_target *target, unsigned database,
-    const struct slice *words, size_t count);
+void redis_target_rename(
+    struct redis_target *target, struct slice from, struct slice to);
 
 /* Sends what is queued, if that is worth while. */
 enum status
 redis_target_push(struct redis_target *target, struct error *err) MUST_CHECK;
 
 /* Waits until all that was queued is there, or refused. */
-enum status redis_target_settle(struct redis_target *target,
-    void (*on_refused)(void *context, const struct redis_refusal *refusal),
-    void *context, struct error *err) MUST_CHECK;
+enum status
+redis_target_settle(struct redis_target *target, struct error *err) MUST_CHECK;
 
 /* -- While nothing is queued. -- */
-
-/* The connection, for commands on no database. Borrowed until it closes. */
-struct redis_client *redis_target_client(struct redis_target *target);
 
 /* Whether it still is there, and the mark is what was written last. */
 enum status
 redis_target_check(struct redis_target *target, struct error *err) MUST_CHECK;
 
-/* Replaces *out by what the mark has; false: there is none. */
+/* Reads the mark, which is a nil if there is none. */
 enum status redis_target_read_mark(struct redis_target *target,
-    struct buffer *out, bool *found, struct error *err) MUST_CHECK;
+    const struct redis_reply **out, struct error *err) MUST_CHECK;
 
 /*
  * Writes the mark, or removes it if the text is empty. The first call replaces
@@ -114,22 +116,10 @@ enum status redis_target_write_mark(struct redis_target *target,
     struct slice text, struct error *err) MUST_CHECK;
 
 /*
- * Takes those off a list of keys whose values no node can have, such as those
- * of modules: that they are not there says nothing.
+ * Queues the deletion of a list of keys, and adds their number to *count. Keeps
+ * the keys that no node can store, such as those of modules.
  */
-enum status redis_target_leave_movable(struct redis_target *target,
-    unsigned database, struct buffer *list, struct error *err) MUST_CHECK;
-
-enum status redis_target_databases(struct redis_target *target,
-    struct redis_databases *out, struct error *err) MUST_CHECK;
-
-/* As redis_server_scan() has it. */
-enum status redis_target_scan(struct redis_target *target, unsigned database,
-    struct slice prefix, uint64_t *cursor, struct buffer *list,
-    struct error *err) MUST_CHECK;
-
-/* Reads how many keys the server has evicted since it started. */
-enum status redis_target_evicted_keys(
-    struct redis_target *target, uint64_t *out, struct error *err) MUST_CHECK;
+enum status redis_target_delete_movable(struct redis_target *target,
+    struct slice keys, uint64_t *count, struct error *err) MUST_CHECK;
 
 #endif

@@ -1,6 +1,7 @@
 #include "frontend/migration/replica_link.h"
 
 #include <inttypes.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -15,6 +16,7 @@
 #include "frontend/migration/backoff.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_connect.h"
+#include "frontend/migration/redis_server.h"
 #include "frontend/migration/redis_source.h"
 #include "frontend/migration/spool.h"
 #include "frontend/migration/spool_piece.h"
@@ -280,11 +282,8 @@ follow(struct replica_link *link, struct error *err)
 static enum status
 refuse(const char *line, struct error *err)
 {
-	/* Errors that end without the user's help. */
-	static const char *const passing[] = {
-	    "-LOADING", "-NOMASTERLINK", "-BUSY", "-MASTERDOWN", NULL};
-	bool is_passing =
-	    text_starts_with_any(slice_of_string(line), passing) ||
+	bool is_passing = redis_server_refuse(slice_of_string(line + 1), err) ==
+		STATUS_UNAVAILABLE ||
 	    strstr(line, "Can't SYNC while not connected") != NULL;
 
 	return error_set(err, is_passing ? STATUS_UNAVAILABLE : STATUS_INVALID,
@@ -352,18 +351,6 @@ run_once(struct replica_link *link, struct error *err)
 	return err->code;
 }
 
-/* Pauses, but not when it is to stop. */
-static void
-rest(struct replica_link *link)
-{
-	const struct timespec turn = {.tv_nsec = TURN_MS * 1000000};
-
-	for (uint32_t ms = 0;
-	     ms < link->backoff.delay_ms && !atomic_load(&link->is_stopping);
-	     ms += TURN_MS)
-		nanosleep(&turn, NULL);
-}
-
 /*
  * The disk has room again when more of the stream was applied; for a copy it
  * would just be made again.
@@ -394,12 +381,16 @@ run(void *context)
 			    "for replicas",
 			    link->resyncs);
 		if (!is_worth_a_retry(link, status) ||
-		    !backoff_next(&link->backoff, &err)) {
+		    !backoff_next(
+			&link->backoff, moment_ms(), BACKOFF_LONG_MS, &err)) {
 			enter(link, REPLICA_FAILED, &err);
 			break;
 		}
 		enter(link, REPLICA_CONNECTING, &err);
-		rest(link);
+		for (uint32_t ms = 0; ms < link->backoff.delay_ms &&
+		     !atomic_load(&link->is_stopping);
+		     ms += TURN_MS)
+			poll(NULL, 0, TURN_MS);
 	}
 	return NULL;
 }

@@ -9,7 +9,7 @@
 #include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/codec/decimal.h"
-#include "frontend/migration/batch_writer.h"
+#include "frontend/migration/node_writer.h"
 #include "frontend/migration/command_batch.h"
 #include "frontend/migration/import_mark.h"
 #include "frontend/redis/protocol/resp_parser.h"
@@ -46,6 +46,8 @@ struct stream_applier {
 	struct node_command made;
 	struct resp_parser parser;
 	uint64_t parsed; /* the position of the next bytes */
+	bool is_in_command; /* of which only a part is parsed */
+	uint64_t stop;
 	/* The source, at this place of the stream. */
 	uint64_t position;
 	int database;
@@ -60,11 +62,14 @@ struct stream_applier {
 struct stream_applier *
 stream_applier_create(const struct stream_applier_options *options)
 {
-	const struct import_mark *mark = batch_writer_last(options->writer);
+	static const struct import_mark none;
+	const struct import_mark *mark =
+	    options->writer != NULL ? &options->writer->mark : &none;
 	struct stream_applier *applier = mem_new(sizeof(*applier));
 
 	applier->options = *options;
 	applier->mark = mark;
+	applier->stop = UINT64_MAX;
 	memcpy(applier->id, mark->id, sizeof(applier->id));
 	applier->safe_ms = mark->horizon_ms;
 	applier->horizon_ms = mark->horizon_ms;
@@ -107,6 +112,19 @@ stream_applier_set_id(struct stream_applier *applier, const char *id)
 	snprintf(applier->id, sizeof(applier->id), "%s", id);
 }
 
+bool
+stream_applier_set_stop(struct stream_applier *applier, uint64_t offset)
+{
+	applier->stop = offset;
+	return applier->position <= offset;
+}
+
+static bool
+is_at_stop(const struct stream_applier *applier)
+{
+	return !applier->is_in_multi && applier->position >= applier->stop;
+}
+
 struct stream_counts
 stream_applier_count(const struct stream_applier *applier)
 {
@@ -116,6 +134,7 @@ stream_applier_count(const struct stream_applier *applier)
 	    ? applier->mark->position
 	    : applier->position;
 	counts.is_in_multi = applier->is_in_multi;
+	counts.is_at_stop = is_at_stop(applier);
 	return counts;
 }
 
@@ -142,76 +161,69 @@ target_of(const struct stream_applier *applier, int database)
 	    : applier->options.scope.target;
 }
 
-/* Writes the commands up to a cut, and drops them then. */
+/* Commits the commands up to a cut. */
 static enum status
 write_part(struct stream_applier *applier, uint32_t cut,
-    struct refusal *refusal, struct error *err)
+    struct transaction *out, struct error *err)
 {
 	const struct batch_cut *end = &applier->batch.cuts[cut];
-	struct import_mark after = *applier->mark;
-	const struct marked_commands commands = {
-	    .bytes = command_batch_part(&applier->batch, cut),
+	struct import_mark mark = *applier->mark;
+	enum status status;
+
+	memcpy(mark.id, applier->id, sizeof(mark.id));
+	mark.horizon_ms = applier->safe_ms;
+	mark.holds_fields |= applier->holds_fields;
+	mark.position = end->position;
+	mark.database = end->database;
+	*out = (struct transaction){
+	    .commands =
+		slice_of(buffer_slice(&applier->batch.bytes).data, end->bytes),
 	    .count = end->commands,
 	    .first_database = target_of(applier, applier->batch.start.selected),
 	    .last_database = target_of(applier, end->selected),
-	    .after = &after,
-	};
-	enum status status;
-
-	memcpy(after.id, applier->id, sizeof(after.id));
-	after.horizon_ms = applier->safe_ms;
-	after.holds_fields |= applier->holds_fields;
-	after.position = end->position;
-	after.database = end->database;
-	status = batch_writer_write(
-	    applier->options.writer, &commands, refusal, err);
-	if (status != STATUS_OK &&
-	    (status != STATUS_INVALID || !refusal->is_written))
-		return status;
-	applier->is_mark_due = false;
-	applier->counts.commands += end->commands;
+	    .mark = &mark};
+	status = node_writer_commit(applier->options.writer, out, err);
+	out->mark = NULL;
+	if (out->is_committed) {
+		applier->is_mark_due = false;
+		applier->counts.commands += end->commands;
+	}
 	return status;
 }
 
-/* Copies the first words of the refused command, and describes the refusal. */
+/* Puts the failed command before the node's error. */
 static void
-describe_refusal(const struct stream_applier *applier,
-    const struct refusal *refusal, char command[IMPORT_MARK_COMMAND_BYTES],
-    struct error *err)
+describe_refusal(
+    const struct transaction *failed, const char *command, struct error *err)
 {
-	struct buffer name = {0};
-
-	command_batch_name(&applier->batch,
-	    refusal->index == UINT32_MAX ? 0 : refusal->index, &name);
-	buffer_append_byte(&name, '\0');
-	snprintf(command, IMPORT_MARK_COMMAND_BYTES, "%s",
-	    (const char *)buffer_slice(&name).data);
-	buffer_deinit(&name);
-	if (!refusal->is_written)
-		error_set(err, STATUS_INVALID,
+	if (!failed->is_committed)
+		error_wrap(err,
 		    "the node refuses \"%s\" (--skip %.*s continues without "
-		    "it): %s",
-		    command, (int)strcspn(command, " "), command,
-		    refusal->text);
-	else if (refusal->count == 1)
-		error_set(err, STATUS_INVALID, "the node refuses \"%s\": %s",
-		    command, refusal->text);
+		    "it)",
+		    command, (int)strcspn(command, " "), command);
+	else if (failed->failed_count == 1)
+		error_wrap(err, "the node refuses \"%s\"", command);
 	else
-		error_set(err, STATUS_INVALID,
-		    "the node refuses \"%s\" and %" PRIu32
-		    " later commands: %s",
-		    command, refusal->count - 1, refusal->text);
+		error_wrap(err,
+		    "the node refuses \"%s\" and %" PRIu32 " later commands",
+		    command, failed->failed_count - 1);
 }
 
-/* Returns true if the caller accepts the loss of `count` commands. */
+/* Returns true if --max-errors allows the loss of `count` commands. */
 static bool
 accepts_loss(const struct stream_applier *applier, uint32_t count,
     const struct error *err)
 {
-	while (count > 0 &&
-	    applier->options.on_refusal(applier->options.context, err))
-		count--;
-	return count == 0;
+	const struct node_link *link = &applier->options.writer->link;
+
+	if (count > *applier->options.losses_left) {
+		link->report(
+		    "raise --max-errors to continue without such commands");
+		return false;
+	}
+	*applier->options.losses_left -= count;
+	link->report("left out: %s", err->text);
+	return true;
 }
 
 /*
@@ -229,8 +241,8 @@ record_failures(struct stream_applier *applier, uint32_t count,
 		snprintf(mark.failed_command, sizeof(mark.failed_command), "%s",
 		    command);
 	mark.failed_count += count;
-	if (batch_writer_mark(
-		applier->options.writer, &mark, NULL, &mark_err) != STATUS_OK)
+	if (node_writer_mark(applier->options.writer, &mark, NULL, &mark_err) !=
+	    STATUS_OK)
 		return error_wrap(err,
 		    "the next start will not know of this failure (%.60s)",
 		    mark_err.text);
@@ -261,30 +273,30 @@ write_some(struct stream_applier *applier, struct error *err)
 	struct command_batch *batch = &applier->batch;
 	uint32_t cut = batch->cut_count - 1;
 	char command[IMPORT_MARK_COMMAND_BYTES];
-	struct refusal refusal = {.count = 1, .index = UINT32_MAX};
-	enum status status = write_part(applier, cut, &refusal, err);
+	struct transaction result;
+	enum status status = write_part(applier, cut, &result, err);
 
-	/*
-	 * A refused command is tried once more as the first one: some cannot
-	 * stand together.
-	 */
-	while (status == STATUS_INVALID && !refusal.is_written &&
-	    cut_before(batch, refusal.index, &cut))
-		status = write_part(applier, cut, &refusal, err);
-	if (status == STATUS_OK) {
+	/* Some commands are refused only together with others. */
+	while (status == STATUS_INVALID && result.failed_count > 0 &&
+	    !result.is_committed &&
+	    cut_before(batch, result.failed_index, &cut))
+		status = write_part(applier, cut, &result, err);
+	if (status == STATUS_OK)
 		command_batch_drop(batch, cut);
-		return STATUS_OK;
-	}
-	if (status != STATUS_INVALID)
+	if (status != STATUS_INVALID || result.failed_count == 0)
 		return status;
-	describe_refusal(applier, &refusal, command, err);
-	if (refusal.is_written)
+	command_batch_name(batch,
+	    result.failed_index == UINT32_MAX ? 0 : result.failed_index,
+	    command, sizeof(command));
+	describe_refusal(&result, command, err);
+	if (result.is_committed)
 		command_batch_drop(batch, cut);
-	if (!accepts_loss(applier, refusal.count, err))
-		return refusal.is_written
-		    ? record_failures(applier, refusal.count, command, err)
+	if (!accepts_loss(applier, result.failed_count, err))
+		return result.is_committed
+		    ? record_failures(
+			  applier, result.failed_count, command, err)
 		    : status;
-	if (!refusal.is_written)
+	if (!result.is_committed)
 		command_batch_drop(batch, 0);
 	applier->is_mark_due = true;
 	return STATUS_OK;
@@ -372,7 +384,7 @@ stream_applier_review_failures(
 	else if (!accepts_loss(applier, mark.failed_count, err))
 		return err->code;
 	mark.failed_count = 0;
-	return batch_writer_mark(applier->options.writer, &mark, NULL, err);
+	return node_writer_mark(applier->options.writer, &mark, NULL, err);
 }
 
 /* How many commands may be parted from what follows. */
@@ -435,17 +447,13 @@ static enum status
 check_database(struct stream_applier *applier, struct error *err)
 {
 	int database = target_of(applier, applier->database);
-	const struct redis_reply *reply;
-	char number[DECIMAL_BYTES_MAX];
-	struct slice words[2] = {slice_of_string("SELECT")};
 
 	if (database <= applier->known_database)
 		return STATUS_OK;
 	if (stream_applier_flush(applier, err) != STATUS_OK)
 		return err->code;
-	words[1] = slice_of(number, decimal_format(database, number));
-	if (batch_writer_request(
-		applier->options.writer, words, 2, &reply, err) != STATUS_OK)
+	if (node_link_request(&applier->options.writer->link,
+		(unsigned)database, NULL, 0, NULL, err) != STATUS_OK)
 		return error_wrap(err,
 		    "the source writes to database %d, which the node cannot "
 		    "select (see limits.databases)",
@@ -502,29 +510,20 @@ take_select(struct stream_applier *applier,
 	return STATUS_OK;
 }
 
-/* Commands that say how the others belong together; true if it is one. */
-static bool
-take_frame(struct stream_applier *applier, struct slice name)
-{
-	if (slice_is_word(name, "MULTI")) {
-		applier->is_in_multi = true;
-		applier->multi_position = applier->position;
-		return true;
-	}
-	if (slice_is_word(name, "EXEC")) {
-		applier->is_in_multi = false;
-		return true;
-	}
-	return slice_is_word(name, "PING") || slice_is_word(name, "REPLCONF");
-}
-
 static enum status
 take(struct stream_applier *applier, const struct stream_command *command,
     struct error *err)
 {
 	struct slice name = command->words[0];
 
-	if (take_frame(applier, name))
+	if (slice_is_word(name, "MULTI"))
+		applier->multi_position = applier->position;
+	if (slice_is_word(name, "MULTI") || slice_is_word(name, "EXEC")) {
+		applier->is_in_multi = slice_is_word(name, "MULTI");
+		return STATUS_OK;
+	}
+	if (slice_is_word(name, "PING") || slice_is_word(name, "REPLCONF") ||
+	    applier->options.writer == NULL)
 		return STATUS_OK;
 	if (slice_is_word(name, "SELECT"))
 		return take_select(applier, command, err);
@@ -536,22 +535,6 @@ take(struct stream_applier *applier, const struct stream_command *command,
 		return STATUS_OK;
 	}
 	return add_change(applier, command, err);
-}
-
-bool
-stream_applier_is_at_stop(const struct stream_applier *applier)
-{
-	return applier->options.stop != NULL && !applier->is_in_multi &&
-	    applier->position >= *applier->options.stop;
-}
-
-enum status
-stream_applier_stop(struct stream_applier *applier, struct error *err)
-{
-	if (stream_applier_flush(applier, err) != STATUS_OK)
-		return err->code;
-	return applier->options.on_stop(
-	    applier->options.context, applier->position, err);
 }
 
 static enum status
@@ -567,8 +550,6 @@ add(struct stream_applier *applier, const struct stream_command *command,
 		return STATUS_OK;
 	if (batch->commands > cut_commands(batch))
 		cut_at(applier, applier->position);
-	if (stream_applier_is_at_stop(applier))
-		return stream_applier_stop(applier, err);
 	if (buffer_size(&batch->bytes) >= BATCH_BYTES ||
 	    batch->commands >= BATCH_COMMANDS)
 		return stream_applier_flush(applier, err);
@@ -580,9 +561,9 @@ stream_applier_take(struct stream_applier *applier, struct buffer *bytes,
     uint64_t received_ms, struct error *err)
 {
 	struct resp_parser *parser = &applier->parser;
-	struct stream_counts *counts = &applier->counts;
+	bool is_aof = applier->options.is_aof;
 
-	while (buffer_size(bytes) > 0) {
+	while (buffer_size(bytes) > 0 && !is_at_stop(applier)) {
 		struct slice rest = buffer_slice(bytes);
 		struct slice remark;
 		enum status status = STATUS_OK;
@@ -590,8 +571,12 @@ stream_applier_take(struct stream_applier *applier, struct buffer *bytes,
 		size_t consumed;
 		size_t wanted;
 
-		if (applier->options.has_remarks && !counts->is_in_command &&
-		    rest.data[0] == '#') {
+		/* The parser would take any other text for an inline command. */
+		if (is_aof && !applier->is_in_command && rest.data[0] != '*') {
+			if (rest.data[0] != '#')
+				return error_set(err, STATUS_CORRUPT,
+				    "the file is damaged: a command must start "
+				    "with *");
 			if (!text_cut(&rest, '\n', &remark))
 				break;
 			applier->parsed += remark.size + 1;
@@ -601,9 +586,11 @@ stream_applier_take(struct stream_applier *applier, struct buffer *bytes,
 		parsed = resp_parser_next(
 		    parser, rest.data, rest.size, &consumed, &wanted, err);
 		if (parsed == RESP_PARSED_ERROR)
-			return error_wrap(err, "%s", applier->options.damage);
-		counts->is_in_command = parsed == RESP_PARSED_MORE;
-		if (!counts->is_in_command)
+			return error_wrap(err, "%s",
+			    is_aof ? "the file is damaged"
+				   : "the source's replication stream");
+		applier->is_in_command = parsed == RESP_PARSED_MORE;
+		if (!applier->is_in_command)
 			status = add(applier,
 			    &(struct stream_command){parser->arguments,
 				parser->count, applier->parsed + consumed,
@@ -620,9 +607,9 @@ stream_applier_take(struct stream_applier *applier, struct buffer *bytes,
 		}
 		if (status != STATUS_OK)
 			return status;
-		if (counts->is_in_command)
+		if (applier->is_in_command)
 			break;
-		counts->taken++;
+		applier->counts.taken++;
 	}
 	return STATUS_OK;
 }

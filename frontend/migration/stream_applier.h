@@ -2,7 +2,7 @@
  * stream_applier - applies a replication stream or an AOF to a node.
  *
  * Commands are written in batches, each with a mark of its offset
- * (batch_writer.h). A MULTI of the source is never split. Commands that change
+ * (node_writer.h). A MULTI of the source is never split. Commands that change
  * no data, and those that the caller names, are skipped and counted.
  *
  * Failure    A command that the node refuses stops the applier. If the node
@@ -24,28 +24,17 @@
 #include "common/base/status.h"
 #include "frontend/migration/node_command.h"
 
-struct batch_writer;
+struct node_writer;
 struct stream_applier;
 
 struct stream_applier_options {
-	struct batch_writer *writer;
+	struct node_writer *writer; /* NULL: only checks the syntax */
 	struct import_scope scope;
 	const char *skipped; /* names with commas between; NULL: none */
 	bool skips_libraries; /* leaves out FUNCTION */
-	const char *damage; /* is said before what is no command */
-	bool has_remarks; /* lines "#TS:1700000000", as in an AOF */
-	/*
-	 * When the stream has reached this offset, the applier writes all
-	 * commands before it and calls on_stop(), which moves it. NULL: never.
-	 */
-	const uint64_t *stop;
-	enum status (*on_stop)(
-	    void *context, uint64_t position, struct error *err);
-	/*
-	 * The node has refused a command. Returns true to skip the command,
-	 * and the MULTI that contains it.
-	 */
-	bool (*on_refusal)(void *context, const struct error *err);
+	bool is_aof; /* which has annotations such as "#TS:1700000000" */
+	/* The refused commands that may still be skipped, each with its MULTI. */
+	uint64_t *losses_left;
 	/* Deletes all that is imported, where that are not all keys. */
 	enum status (*on_clear)(void *context, struct error *err);
 	void *context;
@@ -57,7 +46,7 @@ stream_applier_create(const struct stream_applier_options *options);
 
 /*
  * Call before resuming. Returns INVALID if the mark records failed commands,
- * unless `skipped` or on_refusal() accepts their loss; that clears the record.
+ * unless `skipped` or `losses_left` accepts their loss; that clears the record.
  */
 enum status stream_applier_review_failures(
     struct stream_applier *applier, struct error *err) MUST_CHECK;
@@ -85,12 +74,11 @@ void stream_applier_set_id(struct stream_applier *applier, const char *id);
 enum status stream_applier_take(struct stream_applier *applier,
     struct buffer *bytes, uint64_t received_ms, struct error *err) MUST_CHECK;
 
-/* Returns true if the stream has reached the stop of the options. */
-bool stream_applier_is_at_stop(const struct stream_applier *applier);
-
-/* Handles that stop. stream_applier_take() does so by itself. */
-enum status stream_applier_stop(
-    struct stream_applier *applier, struct error *err) MUST_CHECK;
+/*
+ * Makes stream_applier_take() stop at an offset, or at the end of its MULTI.
+ * UINT64_MAX is none. Returns false if the stream has passed that offset.
+ */
+bool stream_applier_set_stop(struct stream_applier *applier, uint64_t offset);
 
 /* Writes what waits, but for an unfinished MULTI. */
 enum status stream_applier_flush(
@@ -100,7 +88,7 @@ struct stream_counts {
 	uint64_t position; /* all before it is written */
 	uint64_t commands; /* written */
 	uint64_t taken;
-	bool is_in_command; /* the last one is not complete */
+	bool is_at_stop;
 	bool is_in_multi; /* EXEC has not come yet */
 };
 

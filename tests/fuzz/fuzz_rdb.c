@@ -52,8 +52,8 @@ static void
 run(struct slice file, size_t step, struct buffer *seen)
 {
 	struct pieces pieces = {file, step};
-	struct import_rdb *rdb =
-	    import_rdb_create(read_piece, &pieces, NOW_MS, false);
+	struct import_rdb *rdb = import_rdb_create(read_piece, &pieces,
+	    &(struct import_rdb_options){.now_ms = NOW_MS});
 	enum import_found found;
 
 	do {

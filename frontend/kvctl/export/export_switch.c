@@ -4,14 +4,17 @@
  */
 #include <inttypes.h>
 
+#include "common/base/mem.h"
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/export/export_redis.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/switch_answer.h"
-#include "frontend/migration/node_hold.h"
+#include "frontend/migration/node_link.h"
+#include "frontend/migration/redis_client.h"
+#include "frontend/migration/redis_server.h"
 
 /* A hold lapses by itself if it is not renewed. */
-#define HOLD_MS 5000
+#define HOLD_MS "5000"
 #define RENEW_MS 1000
 /* So long may the rest take; else clients go on, and it is tried again. */
 #define REST_MS 5000
@@ -25,10 +28,56 @@
 
 struct switching {
 	struct export_run *run;
-	struct node_hold hold;
+	const struct failover *nodes;
+	struct redis_client **clients; /* one for each endpoint */
 	uint64_t held_ms; /* since when writes wait; 0: they do not */
 	uint64_t renewed_ms;
 };
+
+/* Runs a command on every node, and reconnects once where that fails. */
+static enum status
+send_to_all(struct switching *switching, const char *line, struct error *err)
+{
+	struct client_options options = switching->nodes->options;
+
+	for (size_t i = 0; i < switching->nodes->endpoint_count; i++) {
+		struct redis_client **client = &switching->clients[i];
+
+		options.endpoint = switching->nodes->endpoints[i];
+		for (bool is_new = *client == NULL;; is_new = true) {
+			if (!is_new ||
+			    node_link_open(&options, client, err) ==
+				STATUS_OK) {
+				redis_client_send_line(*client, "%s", line);
+				if (redis_server_expect(*client, 1, err) ==
+				    STATUS_OK)
+					break;
+			}
+			redis_client_close(*client);
+			*client = NULL;
+			if (is_new)
+				return error_wrap(err,
+				    "cannot pause writes on %s",
+				    options.endpoint);
+		}
+	}
+	return STATUS_OK;
+}
+
+/* Returns the sequence of the last write that any node has acknowledged. */
+static enum status
+read_sequence(struct redis_client *node, uint64_t *out, struct error *err)
+{
+	struct slice info;
+
+	redis_client_send_line(node, "CLIENT CONSISTENCY quorum");
+	redis_client_send_line(node, "EXISTS a");
+	if (redis_server_expect(node, 2, err) != STATUS_OK ||
+	    redis_server_info(node, "replication", &info, err) != STATUS_OK)
+		return err->code;
+	*out = redis_info_number(info, "master_repl_offset");
+	return STATUS_OK;
+}
 
 static enum status
 hold(struct switching *switching, struct error *err)
@@ -39,7 +88,7 @@ hold(struct switching *switching, struct error *err)
 	switching->renewed_ms = moment_ms();
 	if (switching->held_ms == 0)
 		switching->held_ms = switching->renewed_ms;
-	return node_hold_begin(&switching->hold, HOLD_MS, err);
+	return send_to_all(switching, "CLIENT PAUSE " HOLD_MS " WRITE", err);
 }
 
 static void
@@ -48,11 +97,11 @@ release(struct switching *switching)
 	struct error err;
 
 	if (switching->held_ms != 0 &&
-	    node_hold_end(&switching->hold, &err) != STATUS_OK)
+	    send_to_all(switching, "CLIENT UNPAUSE", &err) != STATUS_OK)
 		(void)kvctl_say(EXIT_DONE,
 		    "cannot resume writes on the node now; they resume "
-		    "automatically within %d s: %s",
-		    HOLD_MS / 1000, err.text);
+		    "automatically within " HOLD_MS " ms: %s",
+		    err.text);
 	switching->held_ms = 0;
 }
 
@@ -84,7 +133,7 @@ take_rest(struct switching *switching, struct error *err)
 
 	do {
 		wanted = sequence;
-		if (node_hold_sequence(&switching->hold, &sequence, err) !=
+		if (read_sequence(switching->clients[0], &sequence, err) !=
 		    STATUS_OK)
 			return err->code;
 		while (figures.sequence < sequence || figures.is_copying) {
@@ -174,8 +223,11 @@ await_clients(struct switching *switching, struct error *err)
 enum exit_code
 export_switch(struct export_run *run)
 {
-	struct switching switching = {
-	    .run = run, .hold = {.nodes = node_client_nodes(run->kvctl)}};
+	const struct failover *nodes = node_client_nodes(run->kvctl);
+	struct switching switching = {.run = run,
+	    .nodes = nodes,
+	    .clients = mem_new_array(
+		nodes->endpoint_count, sizeof(*switching.clients))};
 	struct error err;
 	enum status status;
 
@@ -195,7 +247,9 @@ export_switch(struct export_run *run)
 		    moment_ms() - switching.held_ms);
 	else
 		release(&switching);
-	node_hold_deinit(&switching.hold);
+	for (size_t i = 0; i < nodes->endpoint_count; i++)
+		redis_client_close(switching.clients[i]);
+	mem_free(switching.clients);
 	return status == STATUS_OK
 	    ? EXIT_DONE
 	    : kvctl_say(EXIT_REFUSED,

@@ -25,7 +25,8 @@
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/cli/progress.h"
-#include "frontend/migration/node_libraries.h"
+#include "frontend/migration/function_libraries.h"
+#include "frontend/migration/node_link.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
@@ -323,8 +324,7 @@ static enum status
 export_libraries(struct export *export, struct error *err)
 {
 	const struct kvctl *kvctl = export->kvctl;
-	struct node_libraries node = {.nodes = node_client_nodes(kvctl),
-	    .consistency = kvctl->consistency};
+	struct node_link node = {.consistency = kvctl->consistency};
 	struct function_libraries list = {0};
 	struct buffer *lines = &export->lines;
 	struct function_library library;
@@ -333,7 +333,8 @@ export_libraries(struct export *export, struct error *err)
 
 	if (kvctl_has_key_range(kvctl) || export->target.size_bytes > 0)
 		return STATUS_OK;
-	status = node_libraries_read(&node, &list, err);
+	failover_init_like(&node.nodes, node_client_nodes(kvctl));
+	status = node_link_run(&node, function_libraries_read, &list, err);
 	if (list.is_hidden)
 		export_note_hidden_libraries();
 	rest = buffer_slice(&list.bytes);
@@ -350,7 +351,7 @@ export_libraries(struct export *export, struct error *err)
 		buffer_append(lines, "}\n", 2);
 	}
 	function_libraries_deinit(&list);
-	node_libraries_deinit(&node);
+	node_link_deinit(&node);
 	return status == STATUS_OK ? flush_lines(export, err) : status;
 }
 

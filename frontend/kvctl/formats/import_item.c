@@ -1,5 +1,6 @@
 #include "frontend/kvctl/formats/import_item.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "common/base/text.h"
@@ -241,15 +242,23 @@ import_set_database(
 }
 
 enum status
-import_check(const struct frame_request *request, struct error *err)
+import_check_key(uint64_t size, struct error *err)
 {
-	if (request->key.size == 0)
+	if (size == 0)
 		return error_set(err, STATUS_INVALID,
 		    "the key is empty; a key has 1 to %u bytes", KEY_BYTES_MAX);
-	if (request->key.size > KEY_BYTES_MAX)
-		return error_set(err, STATUS_INVALID,
-		    "the key has %zu bytes; a key has 1 to %u",
-		    request->key.size, KEY_BYTES_MAX);
+	return size <= KEY_BYTES_MAX
+	    ? STATUS_OK
+	    : error_set(err, STATUS_INVALID,
+		  "the key has %" PRIu64 " bytes; a key has 1 to %u", size,
+		  KEY_BYTES_MAX);
+}
+
+enum status
+import_check(const struct frame_request *request, struct error *err)
+{
+	if (import_check_key(request->key.size, err) != STATUS_OK)
+		return err->code;
 	if (request->opcode != FRAME_OPCODE_ELEMENTS &&
 	    request->value.size > VALUE_BYTES_MAX)
 		return error_set(err, STATUS_INVALID,

@@ -1,8 +1,12 @@
 #include "frontend/kvctl/formats/import_json.h"
 
+#include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/codec/json_text.h"
-#include "frontend/kvctl/formats/import_elements.h"
+#include "common/types/elements.h"
+#include "common/types/json/elements_json.h"
+#include "common/types/json/hash_json.h"
+#include "common/types/json/stream_json.h"
 #include "frontend/protocol/frame_request.h"
 
 #define BYTES_SEEN_MAX (64u << 10)
@@ -262,6 +266,51 @@ has(const struct import_json *json, enum import_field first,
 	return false;
 }
 
+/* The first field of each pair has the name of its type. */
+static enum value_type
+type_of_field(enum import_field field)
+{
+	enum value_type type;
+
+	if (field == IMPORT_STREAM_STATE)
+		field = IMPORT_STREAM;
+	if (field == IMPORT_FIELD_DEADLINES)
+		field = IMPORT_HASH;
+	field -= (field - IMPORT_HASH) % 2;
+	CHECK(
+	    value_type_find(slice_of_string(import_field_name(field)), &type));
+	return type;
+}
+
+/* Parses a collection as value_json.h writes it into a mutation. */
+static enum status
+read_elements(enum import_field field, bool is_hash_b64, struct slice json,
+    struct buffer *list, struct error *err)
+{
+	bool is_b64 = (field - IMPORT_HASH) % 2 != 0;
+	enum value_type type = type_of_field(field);
+	json_error_t error;
+	json_t *elements = json_loadb((const char *)json.data, json.size,
+	    JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
+	enum status status;
+
+	if (elements == NULL)
+		return error_set(err, STATUS_INVALID,
+		    "the %s is not valid JSON: %s", value_type_name(type),
+		    error.text);
+	if (field == IMPORT_STREAM_STATE) {
+		status = stream_json_read_state(elements, list, err);
+	} else if (field == IMPORT_FIELD_DEADLINES) {
+		status =
+		    hash_json_read_deadlines(elements, is_hash_b64, list, err);
+	} else {
+		buffer_clear(list, SIZE_MAX);
+		status = elements_json_read(elements, type, is_b64, list, err);
+	}
+	json_decref(elements);
+	return status;
+}
+
 /* What the member says becomes a part of the write. */
 static enum status
 read_member(struct import_json *json, enum import_field field,
@@ -274,9 +323,8 @@ read_member(struct import_json *json, enum import_field field,
 		    ? import_entry_set(&json->entry, field, text, out, err)
 		    : err->code;
 	out->opcode = FRAME_OPCODE_ELEMENTS;
-	if (import_elements_read(field,
-		has(json, IMPORT_HASH_B64, IMPORT_HASH_B64), token,
-		&json->entry.value, err) != STATUS_OK)
+	if (read_elements(field, has(json, IMPORT_HASH_B64, IMPORT_HASH_B64),
+		token, &json->entry.value, err) != STATUS_OK)
 		return err->code;
 	out->value = buffer_slice(&json->entry.value);
 	return STATUS_OK;

@@ -10,7 +10,7 @@
 #include "frontend/migration/deadline.h"
 #include "frontend/protocol/frame_request.h"
 
-/* As import_elements.c has it. */
+/* Of one write of a large value. */
 #define PART_BYTES (240u << 10)
 
 /* Of a value that is one write, which a node does at once. */
@@ -22,7 +22,7 @@
 struct import_rdb {
 	struct rdb_file file;
 	struct import_contents contents;
-	const struct import_filter *filter; /* NULL: none */
+	struct import_rdb_options options;
 	uint64_t key_data; /* modules' metadata of the keys in the filter */
 	uint64_t unread_libraries; /* too large, or hidden from --scan */
 	struct buffer value; /* the string, or a list that makes a part of it */
@@ -55,7 +55,7 @@ import_rdb_is(const char *path)
 struct import_rdb *
 import_rdb_create(enum status (*read)(void *context, uint8_t *bytes,
 		      size_t size, size_t *got, struct error *err),
-    void *context, uint64_t now_ms, bool is_at_once)
+    void *context, const struct import_rdb_options *options)
 {
 	struct import_rdb *rdb = mem_new(sizeof(*rdb));
 
@@ -63,18 +63,13 @@ import_rdb_create(enum status (*read)(void *context, uint8_t *bytes,
 	rdb->file.input.context = context;
 	rdb->file.key_bytes_max = KEY_BYTES_MAX;
 	rdb->file.value.bytes_max = VALUE_BYTES_MAX;
-	rdb->file.value.now_ms = now_ms;
-	rdb->file.value.hold_ms = now_ms == 0 ? FIELD_HOLD_MS : 0;
-	rdb->list_bytes_max = is_at_once ? WHOLE_BYTES_MAX : PART_BYTES;
+	rdb->options = *options;
+	rdb->file.value.now_ms = options->now_ms;
+	rdb->file.value.hold_ms = options->now_ms == 0 ? FIELD_HOLD_MS : 0;
+	rdb->list_bytes_max =
+	    options->is_at_once ? WHOLE_BYTES_MAX : PART_BYTES;
 	rdb_file_init(&rdb->file);
 	return rdb;
-}
-
-void
-import_rdb_set_filter(
-    struct import_rdb *rdb, const struct import_filter *filter)
-{
-	rdb->filter = filter;
 }
 
 void
@@ -107,7 +102,7 @@ import_rdb_contents(struct import_rdb *rdb)
 	    (int)writer.size, (const char *)writer.data);
 	contents->stream_database = (int)rdb->file.stream_database;
 	contents->lost[LOST_MODULE_DATA] = rdb->key_data;
-	if (rdb->filter == NULL || !rdb->filter->is_keys_only) {
+	if (!rdb->options.is_keys_only) {
 		contents->lost[LOST_FUNCTIONS] = rdb->unread_libraries;
 		contents->lost[LOST_MODULE_DATA] += rdb->file.module_data;
 	}
@@ -118,11 +113,10 @@ import_rdb_contents(struct import_rdb *rdb)
 static void
 summarize_key(struct import_rdb *rdb)
 {
-	const struct import_filter *filter = rdb->filter;
 	const struct rdb_file *file = &rdb->file;
 
-	if (filter != NULL &&
-	    !filter->has_key(filter->context, file->database,
+	if (rdb->options.has_key != NULL &&
+	    !rdb->options.has_key(rdb->options.context, file->database,
 		buffer_slice(&file->key), file->deadline_ms))
 		return;
 	rdb->key_data += file->key_data;
@@ -154,14 +148,9 @@ check_key(const struct import_rdb *rdb, struct error *err)
 		return error_set(err, STATUS_INVALID,
 		    "the key is in database %" PRIu64 "; the highest is %u",
 		    file->database, DATABASE_MAX);
-	if (file->key_bytes > 0)
-		return error_set(err, STATUS_INVALID,
-		    "the key has %" PRIu64 " bytes; a key has 1 to %u",
-		    file->key_bytes, KEY_BYTES_MAX);
-	if (buffer_size(&file->key) == 0)
-		return error_set(err, STATUS_INVALID,
-		    "the key is empty; a key has 1 to %u bytes", KEY_BYTES_MAX);
-	return STATUS_OK;
+	return import_check_key(
+	    file->key_bytes > 0 ? file->key_bytes : buffer_size(&file->key),
+	    err);
 }
 
 /* Finds the next library, or key with a value of Redis's own: ITEM. */

@@ -16,32 +16,29 @@
 
 struct import_rdb;
 
-/* Selects the part of a file whose losses import_rdb_contents() counts. */
-struct import_filter {
-	/* A `deadline_ms` of 0 is none. */
+struct import_rdb_options {
+	/*
+	 * Hash fields that have expired by then are left out. With 0 their
+	 * deadlines are held instead (frontend/migration/deadline.h).
+	 */
+	uint64_t now_ms;
+	bool is_at_once; /* each value is one write, as a condition needs */
+	/* Selects the keys whose losses count. NULL: all. Deadline 0 is none. */
 	bool (*has_key)(const void *context, uint64_t database,
 	    struct slice key, uint64_t deadline_ms);
 	const void *context;
-	bool is_keys_only; /* excludes functions and the modules' global data */
+	bool
+	    is_keys_only; /* losses of functions and global data do not count */
 };
 
 /* Whether there is such a file, by its beginning. */
 bool import_rdb_is(const char *path);
 
-/*
- * Reads what `read` does, as rdb_input.h says. Fields of hashes whose time has
- * come by `now_ms` are left out; if that is 0, their deadlines are held instead
- * (frontend/migration/deadline.h). With `is_at_once` each value comes as one
- * write, as it has to under a condition; larger ones are wrong.
- */
+/* Gets the bytes from `read`, as in rdb_input.h. */
 struct import_rdb *
 import_rdb_create(enum status (*read)(void *context, uint8_t *bytes,
 		      size_t size, size_t *got, struct error *err),
-    void *context, uint64_t now_ms, bool is_at_once);
-
-/* Borrows the filter. With NULL, the default, all losses are counted. */
-void import_rdb_set_filter(
-    struct import_rdb *rdb, const struct import_filter *filter);
+    void *context, const struct import_rdb_options *options);
 
 /* NULL is allowed. */
 void import_rdb_close(struct import_rdb *rdb);

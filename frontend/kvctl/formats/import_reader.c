@@ -37,9 +37,7 @@ struct import_reader {
 	struct import_csv csv;
 	struct import_commands commands;
 	struct import_rdb *rdb; /* NULL: the file is none */
-	const struct import_filter *filter; /* for `rdb` */
-	uint64_t now_ms; /* from when times to live count */
-	bool is_at_once; /* each value is one write */
+	struct import_rdb_options rdb_options;
 };
 
 /* How files begin that hold another file, or no text. */
@@ -84,8 +82,9 @@ import_form_parse(const char *word, enum import_form *out)
 }
 
 enum status
-import_reader_open(const char *path, enum import_form form, uint64_t now_ms,
-    bool is_at_once, struct import_reader **out, struct error *err)
+import_reader_open(const char *path,
+    const struct import_reader_options *options, struct import_reader **out,
+    struct error *err)
 {
 	int fd = strcmp(path, "-") == 0 ? STDIN_FILENO
 					: open(path, O_RDONLY | O_CLOEXEC);
@@ -107,29 +106,15 @@ import_reader_open(const char *path, enum import_form form, uint64_t now_ms,
 	}
 	reader = mem_new(sizeof(*reader));
 	reader->fd = fd;
-	reader->form = form;
+	reader->form = options->form;
 	reader->next_line = 1;
-	reader->now_ms = now_ms;
-	reader->is_at_once = is_at_once;
-	reader->json.entry.now_ms = now_ms;
-	reader->csv.entry.now_ms = now_ms;
-	import_commands_init(&reader->commands, now_ms);
+	reader->rdb_options = options->rdb;
+	reader->csv.options = options->csv;
+	reader->json.entry.now_ms = reader->csv.entry.now_ms =
+	    options->rdb.now_ms;
+	import_commands_init(&reader->commands, options->rdb.now_ms);
 	*out = reader;
 	return STATUS_OK;
-}
-
-void
-import_reader_set_filter(
-    struct import_reader *reader, const struct import_filter *filter)
-{
-	reader->filter = filter;
-}
-
-void
-import_reader_set_columns(
-    struct import_reader *reader, const struct import_csv_options *options)
-{
-	reader->csv.options = *options;
 }
 
 void
@@ -278,9 +263,8 @@ begin(struct import_reader *reader, struct error *err)
 			return error_set(err, STATUS_INVALID, "the file %s",
 			    packed[i].advice);
 	if (rdb_file_is(bytes)) {
-		reader->rdb = import_rdb_create(
-		    read_rdb, reader, reader->now_ms, reader->is_at_once);
-		import_rdb_set_filter(reader->rdb, reader->filter);
+		reader->rdb =
+		    import_rdb_create(read_rdb, reader, &reader->rdb_options);
 		return STATUS_OK;
 	}
 	if (slice_starts_with(bytes, slice_of_string("\ufeff")))

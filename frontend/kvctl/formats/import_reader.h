@@ -8,14 +8,15 @@
 #ifndef FRONTEND_KVCTL_FORMATS_IMPORT_READER_H
 #define FRONTEND_KVCTL_FORMATS_IMPORT_READER_H
 
+#include "frontend/kvctl/formats/import_csv.h"
 #include "frontend/kvctl/formats/import_item.h"
+#include "frontend/kvctl/formats/import_rdb.h"
 
 /* Bytes that an entry may take in a file. */
 #define IMPORT_ENTRY_BYTES_MAX (160u << 20)
 
 struct import_contents;
-struct import_csv_options;
-struct import_filter;
+
 struct import_reader;
 
 enum import_form {
@@ -30,21 +31,16 @@ enum import_form {
 /* Takes one of IMPORT_FORM_WORDS; false for any other. */
 bool import_form_parse(const char *word, enum import_form *out);
 
-/*
- * "-" is standard input. Times to live count from `now_ms` on. `is_at_once`:
- * each value comes as one write (import_rdb_create()).
- */
-enum status
-import_reader_open(const char *path, enum import_form form, uint64_t now_ms,
-    bool is_at_once, struct import_reader **out, struct error *err) MUST_CHECK;
+struct import_reader_options {
+	enum import_form form;
+	struct import_csv_options csv;
+	struct import_rdb_options rdb; /* its time is that of every form */
+};
 
-/* Borrows the filter for an RDB file (import_rdb.h). Call before reading. */
-void import_reader_set_filter(
-    struct import_reader *reader, const struct import_filter *filter);
-
-/* Call before reading. */
-void import_reader_set_columns(
-    struct import_reader *reader, const struct import_csv_options *options);
+/* "-" is standard input. */
+enum status import_reader_open(const char *path,
+    const struct import_reader_options *options, struct import_reader **out,
+    struct error *err) MUST_CHECK;
 
 /* NULL is allowed. */
 void import_reader_close(struct import_reader *reader);

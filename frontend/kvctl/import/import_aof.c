@@ -7,54 +7,101 @@
 
 #include "common/codec/checksum.h"
 #include "common/os/clock.h"
-#include "frontend/client/failover.h"
 #include "frontend/client/moment.h"
-#include "frontend/kvctl/import/aof_check.h"
 #include "frontend/kvctl/formats/aof_files.h"
 #include "frontend/kvctl/cli/arguments.h"
+#include "frontend/kvctl/formats/import_contents.h"
 #include "frontend/kvctl/loader/import_run.h"
-#include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/progress.h"
-#include "frontend/migration/batch_writer.h"
+#include "frontend/migration/function_libraries.h"
 #include "frontend/migration/deadline.h"
 #include "frontend/migration/deadline_pass.h"
 #include "frontend/migration/import_mark.h"
-#include "frontend/migration/node_libraries.h"
+#include "frontend/migration/node_writer.h"
+#include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_server.h"
 #include "frontend/migration/stream_applier.h"
 
 /* Bytes at the start of the first file that identify an AOF. */
 #define FINGERPRINT_BYTES 4096
 
-#define DATABASES_MAX 256
+#define MARK_KEY IMPORT_MARK_PREFIX "aof"
 
 struct aof_import {
 	const struct kvctl *kvctl;
 	struct aof_files files;
-	struct aof_findings findings;
+	struct import_contents base; /* the RDB part, if any */
+	uint64_t wrong; /* keys of the base that cannot be imported */
+	bool is_truncated; /* the last file ends inside a command or a MULTI */
 	uint64_t errors_max;
-	uint64_t errors; /* keys and commands that were left out */
-	struct failover nodes;
-	struct batch_writer *writer;
-	const struct import_mark *mark; /* the writer's */
+	uint64_t losses_left; /* keys and commands that may still be left out */
+	struct node_writer writer;
 	struct stream_applier *applier;
 	struct progress progress;
-	bool is_waiting; /* for the node, and it was said */
 
 	uint64_t keys; /* of the base */
 	struct buffer bytes; /* that are read, and no whole command */
 };
 
-static bool
-on_wait(void *context, const struct error *err)
+static enum status
+check_commands(void *applier, struct buffer *bytes, struct error *err)
 {
-	struct aof_import *import = context;
+	return stream_applier_take(applier, bytes, 0, err);
+}
 
-	if (!import->is_waiting)
-		(void)kvctl_say(
-		    EXIT_DONE, "waiting for the node: %s", err->text);
-	import->is_waiting = true;
-	return true;
+static enum status
+check_part(
+    struct aof_import *import, const struct aof_file *part, struct error *err)
+{
+	struct buffer bytes = {0};
+	const struct aof_reader reader = {&bytes, check_commands,
+	    stream_applier_create(
+		&(struct stream_applier_options){.is_aof = true})};
+	enum status status =
+	    aof_files_read(&import->files, part, 0, &reader, err);
+
+	import->is_truncated = buffer_size(&bytes) > 0 ||
+	    stream_applier_count(reader.context).is_in_multi;
+	stream_applier_close(reader.context);
+	buffer_deinit(&bytes);
+	return status;
+}
+
+/*
+ * Reads all files to their ends, and adds the commands after the base's RDB
+ * part to them. Only the last file may be truncated.
+ */
+static enum status
+check_files(struct aof_import *import, struct error *err)
+{
+	struct aof_files *files = &import->files;
+	const struct import_options options = {.kvctl = import->kvctl,
+	    .path = files->base,
+	    .errors_max = import->errors_max,
+	    .is_trial = true,
+	    .holds_deadlines = true,
+	    .contents = &import->base};
+	struct import_counts counts = {.is_whole = true};
+
+	if (files->base[0] != '\0')
+		(void)import_run(&options, &counts);
+	import->wrong = counts.wrong;
+	if (!counts.is_whole)
+		return error_set(err, STATUS_CORRUPT,
+		    "the RDB part of the AOF cannot be read to its end");
+	if (import->base.has_commands &&
+	    aof_files_add_base_commands(files, import->base.size, err) !=
+		STATUS_OK)
+		return err->code;
+	for (unsigned i = 0; i < files->count; i++) {
+		if (check_part(import, &files->parts[i], err) != STATUS_OK)
+			return err->code;
+		if (import->is_truncated && i + 1 < files->count)
+			return error_set(err, STATUS_CORRUPT,
+			    "%.100s ends in the middle of a command or a MULTI",
+			    files->parts[i].name);
+	}
+	return STATUS_OK;
 }
 
 /* -- The mark -- */
@@ -95,11 +142,11 @@ is_resumable(const struct aof_import *import, struct copy_name copy)
 	 * Release 0.3.0 wrote no checksum. Its position did not count commands
 	 * in the base of a directory.
 	 */
-	if (import->mark->copy.offset == 0 &&
-	    (files->count == 1 || !import->findings.base.has_commands))
+	if (import->writer.mark.copy.offset == 0 &&
+	    (files->count == 1 || !import->base.has_commands))
 		copy.offset = 0;
-	return copy_name_equal(&import->mark->copy, &copy) &&
-	    import->mark->position <= aof_files_size(files);
+	return copy_name_equal(&import->writer.mark.copy, &copy) &&
+	    import->writer.mark.position <= aof_files_size(files);
 }
 
 static enum status
@@ -114,33 +161,13 @@ find_last(struct aof_import *import, int *out, struct error *err)
 {
 	struct redis_databases databases;
 
-	if (batch_writer_call(
-		import->writer, read_databases, &databases, err) != STATUS_OK)
+	if (node_link_run(&import->writer.link, read_databases, &databases,
+		err) != STATUS_OK)
 		return err->code;
-	*out = DATABASES_MAX - 1;
+	*out = UINT8_MAX;
 	while (*out >= 0 && !redis_databases_has(&databases, (unsigned)*out))
 		--*out;
 	return STATUS_OK;
-}
-
-/* Applies the rules for the node's keys to its function libraries. */
-static enum status
-clear_libraries(struct aof_import *import, struct error *err)
-{
-	const struct arguments *arguments = import->kvctl->arguments;
-	bool needs_partial = import->findings.is_truncated &&
-	    !arguments_has(arguments, OPTION_PARTIAL);
-	bool deletes =
-	    arguments_has(arguments, OPTION_REPLACE) && !needs_partial;
-
-	if (!import_takes_libraries(import->kvctl) ||
-	    node_libraries_require_none(&import->nodes, deletes, err) ==
-		STATUS_OK)
-		return STATUS_OK;
-	return needs_partial
-	    ? error_wrap(
-		  err, "the AOF is truncated, so --replace needs --partial")
-	    : err->code;
 }
 
 /* Finds out where to go on, or that the node is free for it. */
@@ -149,29 +176,36 @@ begin(struct aof_import *import, struct error *err)
 {
 	const struct arguments *arguments = import->kvctl->arguments;
 	struct import_mark mark = {.phase = IMPORT_COPYING};
+	bool replaces = arguments_has(arguments, OPTION_REPLACE);
+	bool needs_partial =
+	    import->is_truncated && !arguments_has(arguments, OPTION_PARTIAL);
 	int last = -1;
 
 	name_copy(&import->files, &mark.copy);
-	if (batch_writer_take_mark(import->writer, err) != STATUS_OK)
+	if (node_writer_load_mark(&import->writer, err) != STATUS_OK)
 		return err->code;
 	if (is_resumable(import, mark.copy))
 		return STATUS_OK;
 	if (find_last(import, &last, err) != STATUS_OK)
 		return err->code;
-	if (last >= 0 && !arguments_has(arguments, OPTION_REPLACE))
+	if (last >= 0 && !replaces)
 		return error_set(err, STATUS_INVALID,
 		    "the node has keys, which the commands of the AOF would "
 		    "change: --replace deletes them all");
-	if (last >= 0 && import->findings.is_truncated &&
-	    !arguments_has(arguments, OPTION_PARTIAL))
+	if (last >= 0 && needs_partial)
 		return error_set(err, STATUS_INVALID,
 		    "the AOF ends in the middle of a command or a MULTI, so "
 		    "nothing was deleted; add --partial to replace the node's "
 		    "keys with the complete commands");
-	if (clear_libraries(import, err) != STATUS_OK)
-		return err->code;
-	return batch_writer_mark(
-	    import->writer, &mark, last >= 0 ? "FLUSHALL" : NULL, err);
+	if (import_takes_libraries(import->kvctl) &&
+	    function_libraries_require_none(&import->writer.link,
+		replaces && !needs_partial, err) != STATUS_OK)
+		return needs_partial
+		    ? error_wrap(err,
+			  "the AOF is truncated, so --replace needs --partial")
+		    : err->code;
+	return node_writer_mark(
+	    &import->writer, &mark, last >= 0 ? "FLUSHALL" : NULL, err);
 }
 
 /* -- The base -- */
@@ -181,14 +215,14 @@ write_base(struct aof_import *import)
 {
 	const struct import_options options = {
 	    .kvctl = import->kvctl,
+	    .writer = &import->writer,
 	    .path = import->files.base,
 	    .errors_max = import->errors_max,
 	    .is_base = true,
 	    .is_known = true,
-	    .later_ms = DEADLINE_HOLD_MS,
-	    .keeps_expired = true,
+	    .holds_deadlines = true,
 	};
-	struct import_mark mark = *import->mark;
+	struct import_mark mark = import->writer.mark;
 	struct import_counts counts = {.is_whole = true};
 	struct error err;
 
@@ -197,32 +231,17 @@ write_base(struct aof_import *import)
 	if (!counts.is_whole || counts.wrong > import->errors_max)
 		return kvctl_say(EXIT_REFUSED,
 		    "the base of the AOF was not written completely");
-	import->errors = counts.wrong;
+	import->losses_left -= counts.wrong;
 	import->keys = counts.written;
 	mark.phase = IMPORT_FOLLOWING;
 	mark.horizon_ms = DEADLINE_HORIZON_NONE;
-	mark.holds_fields = import->findings.base.has_field_deadlines;
-	return batch_writer_mark(import->writer, &mark, NULL, &err) == STATUS_OK
+	mark.holds_fields = import->base.has_field_deadlines;
+	return node_writer_mark(&import->writer, &mark, NULL, &err) == STATUS_OK
 	    ? EXIT_DONE
 	    : kvctl_fail(&err);
 }
 
 /* -- The commands -- */
-
-static bool
-on_refusal(void *context, const struct error *err)
-{
-	struct aof_import *import = context;
-
-	if (import->errors >= import->errors_max) {
-		(void)kvctl_say(EXIT_DONE,
-		    "raise --max-errors to continue without such commands");
-		return false;
-	}
-	import->errors++;
-	kvctl_say_bytes("left out: ", slice_of_string(err->text));
-	return true;
-}
 
 static enum status
 on_bytes(void *context, struct buffer *bytes, struct error *err)
@@ -242,16 +261,15 @@ on_bytes(void *context, struct buffer *bytes, struct error *err)
 static enum status
 do_files(struct aof_import *import, struct error *err)
 {
-	const struct stream_applier_options options = {.writer = import->writer,
+	const struct stream_applier_options options = {
+	    .writer = &import->writer,
 	    .scope = {.database = -1},
-	    .damage = "the file is damaged",
-	    .has_remarks = true,
+	    .is_aof = true,
 	    .skipped = import->kvctl->arguments->options[OPTION_SKIP],
-	    .on_refusal = on_refusal,
-	    .context = import};
+	    .losses_left = &import->losses_left};
 	const struct aof_reader reader = {&import->bytes, on_bytes, import};
 	const struct aof_files *files = &import->files;
-	uint64_t done = import->mark->position;
+	uint64_t done = import->writer.mark.position;
 
 	import->applier = stream_applier_create(&options);
 	if (stream_applier_review_failures(import->applier, err) != STATUS_OK)
@@ -278,20 +296,20 @@ do_files(struct aof_import *import, struct error *err)
 static enum status
 finish(struct aof_import *import, struct error *err)
 {
-	struct deadline_pass pass = {.nodes = &import->nodes,
-	    .writer = import->writer,
-	    .releases_fields = import->mark->holds_fields};
-	const struct slice words[] = {
-	    slice_of_string("DEL"), slice_of_string(IMPORT_MARK_PREFIX "aof")};
+	struct deadline_pass pass = {.link = &import->writer.link,
+	    .releases_fields = import->writer.mark.holds_fields};
 	const struct redis_reply *reply;
 	int last = -1;
 
-	if (find_last(import, &last, err) != STATUS_OK)
+	if (node_writer_flush(&import->writer, err) != STATUS_OK ||
+	    find_last(import, &last, err) != STATUS_OK)
 		return err->code;
 	pass.last_database = (uint8_t)(last < 0 ? 0 : last);
 	if (deadline_pass_run(&pass, err) != STATUS_OK)
 		return err->code;
-	return batch_writer_request(import->writer, words, 2, &reply, err);
+	return node_link_request(pass.link, 0,
+	    WORDS(slice_of_string("DEL"), slice_of_string(MARK_KEY)), &reply,
+	    err);
 }
 
 /* Returns DONE if the node has all that the AOF has. */
@@ -314,12 +332,12 @@ report_result(const struct aof_import *import)
 		    "the AOF is truncated, by a crash or an incomplete copy: "
 		    "its last command or MULTI is cut off and was left out. "
 		    "All commands before it are imported");
-	if (import->errors > 0)
+	if (import->losses_left < import->errors_max)
 		return kvctl_say(EXIT_REFUSED,
 		    "%" PRIu64 " keys or commands were left out; the rest is "
 		    "imported",
-		    import->errors);
-	if (import_contents_check_losses(&import->findings.base,
+		    import->errors_max - import->losses_left);
+	if (import_contents_check_losses(&import->base,
 		import->kvctl->arguments->options[OPTION_SKIP],
 		&err) != STATUS_OK)
 		return kvctl_say(
@@ -331,19 +349,17 @@ report_result(const struct aof_import *import)
 static enum exit_code
 verify(struct aof_import *import)
 {
-	struct aof_findings *findings = &import->findings;
 	struct error err;
 
-	if (aof_check(import->kvctl, import->errors_max, &import->files,
-		findings, &err) != STATUS_OK)
+	if (check_files(import, &err) != STATUS_OK)
 		return kvctl_say(
 		    EXIT_REFUSED, "%s; nothing was written", err.text);
-	if (findings->wrong > import->errors_max)
+	if (import->wrong > import->errors_max)
 		return kvctl_say(EXIT_REFUSED,
 		    "nothing was written: %" PRIu64
 		    " keys cannot be imported, more than --max-errors allows",
-		    findings->wrong);
-	import_contents_print_losses(&findings->base, stderr);
+		    import->wrong);
+	import_contents_print_losses(&import->base, stderr);
 	return EXIT_DONE;
 }
 
@@ -358,7 +374,7 @@ run(struct aof_import *import)
 		return code;
 	if (begin(import, &err) != STATUS_OK)
 		return kvctl_fail(&err);
-	if (import->mark->phase == IMPORT_COPYING)
+	if (import->writer.mark.phase == IMPORT_COPYING)
 		code = write_base(import);
 	if (code != EXIT_DONE)
 		return code;
@@ -386,33 +402,31 @@ enum status
 import_aof_base(const struct kvctl *kvctl, const char *path,
     char out[PATH_BYTES_MAX], struct error *err)
 {
-	struct aof_files files = {0};
-	struct aof_findings findings;
+	struct aof_import import = {.kvctl = kvctl};
 
-	if (aof_files_find(path, &files, err) != STATUS_OK ||
-	    aof_check(kvctl, 0, &files, &findings, err) != STATUS_OK)
+	if (aof_files_find(path, &import.files, err) != STATUS_OK ||
+	    check_files(&import, err) != STATUS_OK)
 		return err->code;
-	if (findings.is_truncated)
+	if (import.is_truncated)
 		return error_set(err, STATUS_CORRUPT,
 		    "the AOF is truncated: it ends in the middle of a command "
 		    "or a MULTI");
-	if (files.base[0] == '\0')
+	if (import.files.base[0] == '\0')
 		return error_set(err, STATUS_INVALID,
 		    "this AOF has only commands; their syntax is valid, but "
 		    "only the import shows whether the node supports them");
-	memcpy(out, files.base, sizeof(files.base));
+	memcpy(out, import.files.base, PATH_BYTES_MAX);
 	return STATUS_OK;
 }
 
 enum exit_code
 import_aof(const struct kvctl *kvctl, const char *path)
 {
-	struct aof_import import = {
-	    .kvctl = kvctl, .progress.started_ms = moment_ms()};
-	const struct batch_writer_options options = {.nodes = &import.nodes,
-	    .mark_key = IMPORT_MARK_PREFIX "aof",
-	    .on_wait = on_wait,
-	    .context = &import};
+	struct aof_import import = {.kvctl = kvctl,
+	    .writer = {.link = {.consistency = CONSISTENCY_QUORUM,
+			   .is_patient = true},
+		.mark_key = MARK_KEY},
+	    .progress.started_ms = moment_ms()};
 	/* What says which entries are written does not hold for commands. */
 	static const enum option others[] = {OPTION_PREFIX, OPTION_START,
 	    OPTION_END, OPTION_CONTINUE, OPTION_IF_ABSENT, OPTION_DB,
@@ -430,16 +444,12 @@ import_aof(const struct kvctl *kvctl, const char *path)
 	    aof_files_find(path, &import.files, &err) != STATUS_OK)
 		code = kvctl_refuse(&err);
 	if (code == EXIT_DONE)
-		code = node_client_log_in(kvctl);
-	if (code != EXIT_DONE)
-		return code;
-	failover_init_like(&import.nodes, node_client_nodes(kvctl));
-	import.writer = batch_writer_create(&options);
-	import.mark = batch_writer_last(import.writer);
-	code = run(&import);
+		code = import_open_writer(kvctl, &import.writer);
+	import.losses_left = import.errors_max;
+	if (code == EXIT_DONE)
+		code = run(&import);
 	stream_applier_close(import.applier);
 	buffer_deinit(&import.bytes);
-	batch_writer_close(import.writer);
-	failover_deinit(&import.nodes);
+	node_writer_deinit(&import.writer);
 	return code;
 }

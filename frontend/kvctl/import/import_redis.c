@@ -11,32 +11,15 @@
 #include "common/os/file_system.h"
 #include "config/value.h"
 #include "frontend/kvctl/cli/arguments.h"
-#include "frontend/kvctl/live/live_compare.h"
-#include "frontend/kvctl/live/live_group.h"
 #include "frontend/kvctl/live/live_import.h"
-#include "frontend/kvctl/connect/node_client.h"
-#include "frontend/kvctl/live/redis_check.h"
 #include "frontend/kvctl/connect/redis_login.h"
 #include "frontend/kvctl/live/source_check.h"
-#include "frontend/migration/batch_writer.h"
 #include "frontend/migration/deadline.h"
 #include "frontend/migration/redis_reply.h"
 #include "frontend/migration/replica_link.h"
 
 /* The interval at which a Redis Cluster is checked for resharding. */
 #define LAYOUT_CHECK_MS 2000
-
-static bool
-on_wait(void *context, const struct error *err)
-{
-	struct live_import *live = context;
-
-	if (!live->is_waiting)
-		live_import_say("waiting for the node: %s", err->text);
-	live->is_waiting = true;
-	live_import_show(live);
-	return live_import_may_wait(live);
-}
 
 /* -- The node -- */
 
@@ -48,16 +31,13 @@ count_databases(struct live_import *live, struct error *err)
 	    slice_of_string("GET"), slice_of_string("databases")};
 	int64_t count = 0;
 
-	live->first_database = (uint8_t)live->scope.target;
 	live->last_database = (uint8_t)live->scope.target;
 	if (live->scope.database >= 0)
 		return STATUS_OK;
-	if (batch_writer_request(live->writer, words, 3, &reply, err) !=
+	if (node_link_request(&live->writer.link, 0, words, 3, &reply, err) !=
 	    STATUS_OK)
 		return err->code;
-	if (reply->type != REDIS_REPLY_ARRAY || reply->count != 2 ||
-	    !decimal_parse(
-		redis_reply_next(redis_reply_first(reply))->text, &count) ||
+	if (reply->span != 3 || !decimal_parse(reply[2].text, &count) ||
 	    count < 1 || count > 256)
 		return error_set(err, STATUS_VERSION,
 		    "the node does not report its number of databases");
@@ -80,9 +60,9 @@ report_backlog(const struct source_facts *facts)
 		snprintf(seconds, sizeof(seconds),
 		    " (about %" PRIu64 " s at the current rate)",
 		    facts->backlog_bytes / facts->bytes_per_s);
-	live_import_say("the source's repl-backlog-size covers an interruption "
-			"of %.1f MB of writes%s; a longer one causes a full "
-			"resync",
+	import_say("the source's repl-backlog-size covers an interruption "
+		   "of %.1f MB of writes%s; a longer one causes a full "
+		   "resync",
 	    (double)facts->backlog_bytes / 1e6, seconds);
 }
 
@@ -94,18 +74,18 @@ restore_source(struct live_import *live, struct error *err)
 
 	if (!facts->refuses_writes)
 		return STATUS_OK;
-	if (live->mark->phase != IMPORT_FOLLOWING ||
-	    live->mark->horizon_ms == DEADLINE_HORIZON_NONE) {
-		live_import_say("the source refuses writes since an earlier "
-				"cutover; %s undoes that",
+	if (live->writer.mark.phase != IMPORT_FOLLOWING ||
+	    live->writer.mark.horizon_ms == DEADLINE_HORIZON_NONE) {
+		import_say("the source refuses writes since an earlier "
+			   "cutover; %s undoes that",
 		    facts->undo);
 		return STATUS_OK;
 	}
 	if (redis_source_allow_writes(&live->source, err) != STATUS_OK)
 		return err->code;
 	facts->refuses_writes = false;
-	live_import_say("an interrupted cutover had left the source refusing "
-			"writes; restored its settings (%s)",
+	import_say("an interrupted cutover had left the source refusing "
+		   "writes; restored its settings (%s)",
 	    facts->undo);
 	return STATUS_OK;
 }
@@ -127,7 +107,7 @@ survey(struct live_import *live, struct error *err)
 	    source_check_cutover(&live->source, facts,
 		!live->gate.must_not_pause, err) != STATUS_OK)
 		return err->code;
-	live_import_say(
+	import_say(
 	    "%s is a %s %s with %" PRIu64
 	    " keys in %.1f MB of memory. The spool directory %s needs about as "
 	    "much (%.1f MB are free)",
@@ -203,8 +183,7 @@ deinit(struct live_group *group)
 		replica_link_stop(live->link);
 		live_import_leave_stream(live);
 		spool_close(live->spool);
-		batch_writer_close(live->writer);
-		failover_deinit(&live->nodes);
+		node_writer_deinit(&live->writer);
 		redis_source_deinit(&live->source);
 	}
 	mem_free(group->imports);
@@ -216,23 +195,19 @@ deinit(struct live_group *group)
 static enum status
 prepare(struct live_import *live, struct error *err)
 {
-	const struct batch_writer_options options = {
-	    .nodes = &live->nodes,
-	    .mark_key = live->mark_key,
-	    .mark_database = live->scope.target,
-	    .on_wait = on_wait,
-	    .context = live,
-	};
-
-	failover_init_like(&live->nodes, node_client_nodes(live->kvctl));
-	live->writer = batch_writer_create(&options);
-	live->mark = batch_writer_last(live->writer);
+	live->losses_left = live->errors_max;
+	live->writer.mark_key = live->mark_key;
+	live->writer.mark_database = live->scope.target;
+	live->writer.link.consistency = CONSISTENCY_QUORUM;
+	live->writer.link.is_patient = true;
+	live->writer.link.may_retry = live_import_may_wait;
+	live->writer.link.context = live;
 	if (live_group_adopt(live, err) != STATUS_OK ||
 	    spool_open(file_system_real(), live->folder, &live->spool, err) !=
 		STATUS_OK ||
-	    batch_writer_take_mark(live->writer, err) != STATUS_OK)
+	    node_writer_load_mark(&live->writer, err) != STATUS_OK)
 		return err->code;
-	if (live->mark->phase == IMPORT_FOREIGN)
+	if (live->writer.mark.phase == IMPORT_FOREIGN)
 		return error_set(err, STATUS_VERSION,
 		    "the node's key %s is not an import position that this "
 		    "release can read",
@@ -250,13 +225,13 @@ run_check(struct live_group *group)
 		enum exit_code code;
 
 		if (group->count > 1)
-			live_import_say("checking %s", live->address.endpoint);
+			import_say("checking %s", live->address.endpoint);
 		if (source_check_replication(
 			&live->source, &live->facts, &err) != STATUS_OK ||
 		    source_check_later_steps(
 			&live->source, &live->facts, &err) != STATUS_OK)
 			return kvctl_fail(&err);
-		code = redis_check(live->kvctl, &live->address, group->folder);
+		code = redis_check(live);
 		worst = code > worst ? code : worst;
 	}
 	return live_group_check_layout(group, &err) == STATUS_OK
@@ -278,7 +253,7 @@ begin(struct live_group *group)
 			continue;
 		code = kvctl_fail(&err);
 		if (code == EXIT_UNREACHABLE &&
-		    live->mark->phase != IMPORT_NONE)
+		    live->writer.mark.phase != IMPORT_NONE)
 			live_import_hint_finish();
 		return code;
 	}
@@ -287,7 +262,7 @@ begin(struct live_group *group)
 	FOR_EACH_IMPORT(live, group)
 		if (live_import_begin(live, &err) != STATUS_OK)
 			return kvctl_fail(&err);
-	live_import_say("following %s", group->address.endpoint);
+	import_say("following %s", group->address.endpoint);
 	return EXIT_DONE;
 }
 
@@ -330,18 +305,18 @@ run(struct live_group *group)
 	enum exit_code code;
 	struct error err;
 
-	if (arguments_has(arguments, OPTION_CHECK) ||
-	    arguments_has(arguments, OPTION_DRY_RUN))
+	if (import_is_check(first->kvctl))
 		return run_check(group);
-	code = node_client_log_in(first->kvctl);
-	if (code != EXIT_DONE)
-		return code;
+	FOR_EACH_IMPORT(live, group)
+		if ((code = import_open_writer(live->kvctl, &live->writer)) !=
+		    EXIT_DONE)
+			return code;
 	if (live_group_save(group, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	FOR_EACH_IMPORT(live, group) {
 		if (prepare(live, &err) != STATUS_OK)
 			return kvctl_fail(&err);
-		is_switched |= live->mark->phase == IMPORT_SWITCHED;
+		is_switched |= live->writer.mark.phase == IMPORT_SWITCHED;
 	}
 	if (is_switched)
 		return live_import_finish(group);
@@ -358,7 +333,7 @@ run(struct live_group *group)
 enum exit_code
 kvctl_import_redis(const struct kvctl *kvctl, const char *url)
 {
-	struct live_import pattern = {.kvctl = kvctl, .stop = LIVE_NO_STOP};
+	struct live_import pattern = {.kvctl = kvctl};
 	struct live_group group = {0};
 	struct error err;
 	/* What says which entries are written does not hold for a stream. */

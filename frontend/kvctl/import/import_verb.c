@@ -13,22 +13,14 @@
 #include "frontend/kvctl/import/import_redis.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/import/import_scan.h"
-#include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/output.h"
+#include "frontend/migration/node_writer.h"
 #include "frontend/migration/redis_address.h"
 
 #define ERRORS_MAX_DEFAULT 10
 
 static const enum option csv_options[] = {OPTION_COLUMNS, OPTION_KEY_COLUMN,
     OPTION_VALUE_COLUMN, OPTION_AS_HASH, OPTION_COUNT};
-
-/* Both words mean the same. */
-static bool
-is_trial(const struct arguments *arguments)
-{
-	return arguments_has(arguments, OPTION_DRY_RUN) ||
-	    arguments_has(arguments, OPTION_CHECK);
-}
 
 static enum exit_code
 take_options(const struct arguments *arguments, struct import_options *import)
@@ -54,10 +46,15 @@ take_options(const struct arguments *arguments, struct import_options *import)
 	if (import->csv.is_hash && import->csv.value_column != NULL)
 		return kvctl_say(EXIT_MISUSED,
 		    "--as-hash stores all columns; omit --value-column");
+	if (import->form != IMPORT_FORM_UNKNOWN &&
+	    import->form != IMPORT_FORM_CSV &&
+	    kvctl_exclude(import->kvctl, csv_options, "is for a CSV file") !=
+		EXIT_DONE)
+		return EXIT_MISUSED;
 	for (size_t i = 0; csv_options[i] != OPTION_COUNT; i++)
 		if (arguments_has(arguments, csv_options[i]))
 			import->form = IMPORT_FORM_CSV;
-	import->is_trial = is_trial(arguments);
+	import->is_trial = import_is_check(import->kvctl);
 	import->only_absent = arguments_has(arguments, OPTION_IF_ABSENT);
 	import->goes_on = arguments_has(arguments, OPTION_CONTINUE);
 	if (import->goes_on && strcmp(import->path, "-") == 0)
@@ -119,13 +116,13 @@ read_first(struct import_options *options, bool *is_aof)
 	struct import_contents contents = {0};
 	struct import_options trial = *options;
 	struct import_counts counts;
-	enum exit_code code = node_client_open(options->kvctl);
+	enum exit_code code;
 
-	if (code != EXIT_DONE)
-		return code;
 	trial.is_trial = true;
 	trial.contents = &contents;
 	code = import_run(&trial, &counts);
+	if (!counts.is_read)
+		return code;
 	if (!counts.is_whole)
 		return kvctl_say(code,
 		    "nothing was written; --partial imports the keys before "
@@ -204,7 +201,7 @@ import_by_scan(struct import_options *options)
 		fprintf(stderr,
 		    "kvctl: the import is not complete; run it again to "
 		    "resume\n");
-	else if (counts.is_read)
+	else if (counts.is_read || options->is_trial)
 		import_scan_end(&scan);
 	if (code == EXIT_DONE && scan.is_part && !options->is_trial &&
 	    !arguments_has(options->kvctl->arguments, OPTION_PARTIAL))
@@ -241,8 +238,11 @@ kvctl_import(const struct kvctl *kvctl)
 	static const enum option live[] = {OPTION_SWITCH, OPTION_COMPARE,
 	    OPTION_EXEC, OPTION_RATE, OPTION_FINISH, OPTION_COUNT};
 	struct import_contents contents = {0};
-	struct import_options options = {
-	    .kvctl = kvctl, .path = "-", .contents = &contents};
+	struct node_writer writer = {0};
+	struct import_options options = {.kvctl = kvctl,
+	    .path = "-",
+	    .writer = &writer,
+	    .contents = &contents};
 	char base[PATH_BYTES_MAX];
 	struct error err;
 	enum exit_code code;
@@ -262,15 +262,18 @@ kvctl_import(const struct kvctl *kvctl)
 	if (code != EXIT_DONE)
 		return code;
 	if (!is_url && import_aof_is(kvctl, options.path)) {
-		if (!is_trial(kvctl->arguments))
+		if (!import_is_check(kvctl))
 			return import_aof(kvctl, options.path);
 		if (import_aof_base(kvctl, options.path, base, &err) !=
 		    STATUS_OK)
-			return kvctl_refuse(&err);
+			code = kvctl_refuse(&err);
 		options.path = base;
 	}
-	code = take_options(kvctl->arguments, &options);
-	if (code != EXIT_DONE)
-		return code;
-	return is_url ? import_by_scan(&options) : import_file(&options);
+	if (code == EXIT_DONE)
+		code = take_options(kvctl->arguments, &options);
+	if (code == EXIT_DONE)
+		code =
+		    is_url ? import_by_scan(&options) : import_file(&options);
+	node_writer_deinit(&writer);
+	return code;
 }

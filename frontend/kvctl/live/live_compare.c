@@ -1,29 +1,28 @@
-#include "frontend/kvctl/live/live_compare.h"
-
+/*
+ * Compares a node with its source while both change. Keys are read on the
+ * source in one MULTI with its replication offset, and on the node when the
+ * import has applied the replication stream up to that offset.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/base/array.h"
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
-#include "common/codec/append.h"
 #include "common/codec/checksum.h"
 #include "frontend/kvctl/live/live_compare_chunks.h"
-#include "frontend/kvctl/live/live_compare_large.h"
-#include "frontend/kvctl/live/live_compare_libraries.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_connect.h"
 #include "frontend/migration/redis_server.h"
-#include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 
 #define MYRIAD 10000u
 #define ANSWER_MS 30000
-#define PAGE_KEYS "1000"
-#define NODE_PAGE_KEYS 1000
+
 #define PIECES_PER_PAGE 100
 
 enum status
@@ -46,73 +45,61 @@ live_compare_parse(const char *text, unsigned *per_myriad, struct error *err)
 	return STATUS_OK;
 }
 
+/* Reads the types and sizes of keys from the source. */
 static enum status
-on_stop(struct comparison *comparison, uint64_t position, struct error *err)
+read_kinds(struct redis_client *source, struct compared_key *keys, size_t count,
+    struct error *err)
 {
-	comparison->live->stop = LIVE_NO_STOP;
-	if (comparison_on_stop(comparison, position, err) != STATUS_OK)
-		return err->code;
-	return large_compare_on_stop(comparison, position, err);
-}
+	const struct redis_reply *reply;
 
-/* Compares a key that uses `bytes` of the source's memory. */
-static enum status
-compare_key(struct comparison *comparison, struct slice key,
-    enum value_kind kind, uint64_t bytes, struct error *err)
-{
-	bool is_equal = true;
-
-	comparison->keys[kind]++;
-	if (bytes > CHUNK_BYTES && kind != KIND_NONE && kind != KIND_OTHER &&
-	    large_compare(comparison, key, kind, &is_equal, err) != STATUS_OK)
-		return err->code;
-	if (is_equal)
-		return comparison_add(comparison, key, kind, bytes, err);
-	comparison_report_value(comparison, key, kind);
+	for (size_t i = 0; i < count; i++) {
+		redis_client_send_on(source, keys[i].key, "TYPE @");
+		redis_client_send_on(source, keys[i].key, "MEMORY USAGE @");
+	}
+	for (size_t i = 0; i < count; i++) {
+		if (redis_server_receive(source, &reply, err) != STATUS_OK)
+			return err->code;
+		keys[i].kind = value_kind_of(reply->text);
+		/* MEMORY USAGE only sizes the chunks, so it may be refused. */
+		if (redis_client_receive(source, &reply, err) != STATUS_OK)
+			return err->code;
+		if (reply->type == REDIS_REPLY_INTEGER)
+			keys[i].bytes = (uint64_t)reply->integer;
+	}
 	return STATUS_OK;
 }
 
 /*
- * Compares the keys of a page, which sized_append() has made; of those that
- * only the node may have, `missing`, the ones that the source has not.
+ * Compares keys, and frees the array. Of the node's keys it compares only those
+ * that the source lacks.
  */
 static enum status
-compare_page(struct comparison *comparison, struct buffer *page, bool missing,
-    struct error *err)
+compare_page(struct comparison *comparison, struct compared_key *keys,
+    size_t count, bool is_node, struct error *err)
 {
-	struct redis_client *client = comparison->source;
-	struct slice rest = buffer_slice(page);
-	struct compared_key *found;
-	struct slice key;
-	uint32_t count = 0;
-	enum status status = STATUS_OK;
+	enum status status = read_kinds(comparison->source, keys, count, err);
+	size_t kept = 0;
 
-	for (; sized_take(&rest, &key); count++) {
-		redis_client_send_on(client, key, "TYPE @");
-		redis_client_send_on(client, key, "MEMORY USAGE @");
-	}
-	found = mem_new_array(count + 1, sizeof(found[0]));
-	for (uint32_t i = 0; i < 2 * count && status == STATUS_OK; i++) {
-		const struct redis_reply *reply;
+	for (size_t i = 0; i < count && status == STATUS_OK; i++) {
+		const struct compared_key *key = &keys[i];
+		bool is_equal = true;
 
-		/* MEMORY USAGE only sizes the chunks, so it may be refused. */
-		status = i % 2 == 0 ? redis_server_receive(client, &reply, err)
-				    : redis_client_receive(client, &reply, err);
-		if (status == STATUS_OK && i % 2 == 0)
-			found[i / 2].kind = value_kind_of(reply->text);
-		else if (status == STATUS_OK &&
-		    reply->type == REDIS_REPLY_INTEGER)
-			found[i / 2].value = (uint64_t)reply->integer;
+		if (is_node != (key->kind == KIND_NONE))
+			continue;
+		comparison->keys[key->kind]++;
+		if (key->bytes > CHUNK_BYTES && !is_node &&
+		    key->kind != KIND_OTHER)
+			status =
+			    comparison_large(comparison, key, &is_equal, err);
+		if (is_equal)
+			keys[kept++] = *key;
+		else
+			comparison_report_value(comparison, key);
 	}
-	rest = buffer_slice(page);
-	for (uint32_t i = 0; status == STATUS_OK && sized_take(&rest, &key);
-	     i++)
-		if (missing == (found[i].kind == KIND_NONE))
-			status = compare_key(comparison, key, found[i].kind,
-			    found[i].value, err);
-	mem_free(found);
-	buffer_clear(page, SIZE_MAX);
-	/* The stream goes on, also where no key has to be compared. */
+	if (status == STATUS_OK)
+		status = comparison_chunks(comparison, keys, kept, err);
+	mem_free(keys);
+	/* The stream also continues where no key has to be compared. */
 	for (int i = 0; i < PIECES_PER_PAGE && status == STATUS_OK; i++)
 		status = live_import_step(comparison->live, 0, err);
 	return status;
@@ -127,85 +114,52 @@ is_chosen(const struct live_import *live, struct slice key)
 	    key_range_has(&live->scope.keys, key);
 }
 
-/* Those that the source has. */
 static enum status
 compare_source(
     struct comparison *comparison, struct buffer *page, struct error *err)
 {
-	char line[80] = "SCAN 0 COUNT " PAGE_KEYS;
-	bool is_end = false;
+	uint64_t cursor = 0;
 
-	while (!is_end) {
-		const struct redis_reply *reply;
-		const struct redis_reply *keys;
+	do {
+		struct compared_key *keys = NULL;
+		struct slice rest;
+		struct slice key;
+		uint32_t count = 0;
 
-		redis_client_send_line(comparison->source, "%s", line);
-		if (redis_client_receive(comparison->source, &reply, err) !=
+		if (redis_server_scan(comparison->source, SLICE_EMPTY, &cursor,
+			page, err) != STATUS_OK)
+			return error_wrap(
+			    err, "the source does not list its keys");
+		for (rest = buffer_slice(page);
+		     frame_list_next_key(&rest, &key);) {
+			comparison->scanned +=
+			    key_range_has(&comparison->live->scope.keys, key);
+			if (!is_chosen(comparison->live, key))
+				continue;
+			keys = array_grow(keys, count, sizeof(*keys));
+			keys[count++] = (struct compared_key){.key = key};
+		}
+		if (compare_page(comparison, keys, count, false, err) !=
 		    STATUS_OK)
 			return err->code;
-		if (reply->type != REDIS_REPLY_ARRAY || reply->count != 2)
-			return error_set(err, STATUS_INVALID,
-			    "the source does not list its keys: %.*s",
-			    (int)reply->text.size,
-			    (const char *)reply->text.data);
-		reply = redis_reply_first(reply);
-		keys = redis_reply_next(reply);
-		is_end = redis_reply_is(reply, "0");
-		snprintf(line, sizeof(line), "SCAN %.*s COUNT " PAGE_KEYS,
-		    (int)reply->text.size, (const char *)reply->text.data);
-		reply = redis_reply_first(keys);
-		for (uint32_t i = 0; i < keys->count; i++) {
-			comparison->scanned += key_range_has(
-			    &comparison->live->scope.keys, reply->text);
-			if (is_chosen(comparison->live, reply->text))
-				sized_append(page, reply->text);
-			reply = redis_reply_next(reply);
-		}
-		if (compare_page(comparison, page, false, err) != STATUS_OK)
-			return err->code;
-	}
+	} while (cursor != 0);
 	return STATUS_OK;
 }
 
-/* Those that the node has, and maybe alone. */
 static enum status
-compare_node(
-    struct comparison *comparison, struct buffer *page, struct error *err)
+compare_node(void *context, const struct key_page *page, struct error *err)
 {
-	struct live_import *live = comparison->live;
-	const struct key_range *range = &live->scope.keys;
-	struct buffer next = {0};
-	struct frame_reply reply = {.more = true};
-	enum status status = STATUS_OK;
+	struct comparison *comparison = context;
+	struct compared_key *keys =
+	    mem_new_array(page->count + 1, sizeof(*keys));
+	size_t count = 0;
 
-	buffer_append_slice(&next, range->start);
-	while (reply.more && status == STATUS_OK) {
-		struct frame_request request = {
-		    .opcode = FRAME_OPCODE_SCAN,
-		    .flags = FRAME_KEYS_ONLY |
-			frame_consistency_flag(CONSISTENCY_QUORUM),
-		    .database = (uint8_t)(live->scope.database < 0
-			    ? comparison->database
-			    : live->scope.target),
-		    .start = buffer_slice(&next),
-		    .end = range->end,
-		    .count_max = NODE_PAGE_KEYS,
-		};
-		struct frame_entry entry;
-
-		status = failover_call(&live->nodes, &request, &reply, err);
-		if (status != STATUS_OK)
-			break;
-		while (frame_reply_next_entry(&reply.list, &entry))
-			if (is_chosen(live, entry.key) &&
-			    !live_import_is_mark(live, entry.key))
-				sized_append(page, entry.key);
-		buffer_clear(&next, SIZE_MAX);
-		buffer_append_slice(&next, reply.next);
-		status = compare_page(comparison, page, true, err);
-	}
-	buffer_deinit(&next);
-	return status;
+	for (size_t i = 0; i < page->count; i++)
+		if (is_chosen(comparison->live, page->entries[i].key) &&
+		    !live_import_is_mark(
+			comparison->live, page->entries[i].key))
+			keys[count++].key = page->entries[i].key;
+	return compare_page(comparison, keys, count, true, err);
 }
 
 /* Selects a database of the source; *exists is false if it has fewer. */
@@ -258,7 +212,7 @@ static enum status
 compare_databases(
     struct comparison *comparison, struct buffer *page, struct error *err)
 {
-	const struct live_import *live = comparison->live;
+	struct live_import *live = comparison->live;
 	int first = live->scope.database < 0 ? 0 : live->scope.database;
 	int last = live->scope.database < 0 ? live->last_database : first;
 
@@ -274,8 +228,9 @@ compare_databases(
 		if (!exists)
 			break;
 		if (compare_source(comparison, page, err) != STATUS_OK ||
-		    compare_node(comparison, page, err) != STATUS_OK ||
-		    comparison_finish(comparison, err) != STATUS_OK)
+		    node_link_scan(&live->writer.link,
+			comparison_target(comparison), &live->scope.keys,
+			compare_node, comparison, err) != STATUS_OK)
 			return err->code;
 	}
 	return STATUS_OK;
@@ -294,7 +249,7 @@ report(const struct comparison *comparison)
 			    value_kind_name((enum value_kind)i));
 		count += comparison->keys[i];
 	}
-	live_import_say("compared %" PRIu64 " keys (%.*s): %" PRIu64 " differ",
+	import_say("compared %" PRIu64 " keys (%.*s): %" PRIu64 " differ",
 	    count, (int)buffer_size(&text),
 	    (const char *)buffer_slice(&text).data, comparison->different);
 	buffer_deinit(&text);
@@ -310,27 +265,19 @@ report(const struct comparison *comparison)
 enum exit_code
 live_compare(struct live_import *live)
 {
-	struct comparison comparison = {
-	    .live = live,
-	    .has_moments = live->facts.major >= 7,
-	    .chunks = mem_new_array(CHUNKS, sizeof(struct compared_chunk)),
-	};
+	struct comparison comparison = {.live = live};
 	struct buffer page = {0};
 	enum exit_code code;
 	struct error err;
 
-	live->comparison = &comparison;
-	live->on_stop = on_stop;
 	if (redis_connect(&live->address, ANSWER_MS, &comparison.source,
 		&err) == STATUS_OK &&
 	    compare_databases(&comparison, &page, &err) == STATUS_OK &&
-	    libraries_compare(&comparison, &err) == STATUS_OK)
+	    comparison_libraries(&comparison, &err) == STATUS_OK)
 		code = report(&comparison);
 	else
 		code = kvctl_fail(&err);
-	live->comparison = NULL;
-	live->stop = LIVE_NO_STOP;
-	comparison_deinit(&comparison);
+	redis_client_close(comparison.source);
 	buffer_deinit(&page);
 	return code;
 }

@@ -1,5 +1,9 @@
-#include "frontend/kvctl/live/live_compare_large.h"
-
+/*
+ * Compares a value that is too large for one reply, piece by piece, so that
+ * neither server is blocked for long. Concurrent writes cause no false
+ * difference, but an element that they move into a piece which is already
+ * compared is not checked.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,12 +13,9 @@
 #include "common/codec/append.h"
 #include "common/codec/checksum.h"
 #include "frontend/kvctl/live/live_compare_chunks.h"
-#include "frontend/kvctl/live/live_import.h"
-#include "frontend/migration/batch_writer.h"
 #include "frontend/migration/deadline.h"
 #include "frontend/migration/redis_client.h"
 
-#define STEP_MS 200
 /* The size that a piece aims at, and the size at which it is read again. */
 #define PIECE_BYTES (1u << 20)
 #define PIECE_BYTES_MAX (32u << 20)
@@ -27,6 +28,7 @@
 #define FIELD_IS_ABSENT (-2)
 
 struct large_piece {
+	struct comparison *comparison;
 	struct slice key;
 	enum value_kind kind;
 	/* The start of the piece, and its size in elements or string bytes. */
@@ -48,7 +50,7 @@ struct large_piece {
 	int64_t *deadlines; /* the source's reply to HPEXPIRETIME */
 
 	const struct redis_reply *node_reply; /* borrowed */
-	bool is_pending; /* the stream has not reached the point */
+	bool is_gone; /* the value was replaced, or has expired */
 	bool is_equal;
 };
 
@@ -73,24 +75,21 @@ static void
 send_members(const struct large_piece *piece, struct redis_client *client)
 {
 	struct slice *words =
-	    mem_new_array(piece->member_count + 4, sizeof(*words));
+	    mem_new_array(piece->member_count + 2, sizeof(*words));
 	struct slice rest = buffer_slice(&piece->members);
-	char digits[DECIMAL_BYTES_MAX];
-	size_t count = 2;
+	size_t count = 1;
 
-	words[0] = slice_of_string(piece->member_count == 0 ? "EXISTS"
-		: piece->reads_deadlines                    ? "HPEXPIRETIME"
-		: piece->kind == KIND_HASH                  ? "HMGET"
-							    : "SMISMEMBER");
-	words[1] = piece->key;
-	if (piece->reads_deadlines) {
-		words[count++] = slice_of_string("FIELDS");
-		words[count++] = slice_of(
-		    digits, decimal_format(piece->member_count, digits));
-	}
-	while (rest.size > 0 && sized_take(&rest, &words[count]))
+	words[0] = piece->key;
+	while (sized_take(&rest, &words[count]))
 		count++;
-	redis_client_send(client, words, count);
+	if (piece->reads_deadlines)
+		redis_client_send_with(client, words, count,
+		    "HPEXPIRETIME @ FIELDS %zu", count - 1);
+	else
+		redis_client_send_with(client, words, count, "%s",
+		    count == 1                     ? "EXISTS"
+			: piece->kind == KIND_HASH ? "HMGET"
+						   : "SMISMEMBER");
 	mem_free(words);
 }
 
@@ -241,13 +240,10 @@ read_source(
 		return err->code;
 	length = redis_reply_first(reply);
 	reply = redis_reply_next(length);
-	/* The value was replaced or has expired, so the rest of it is gone. */
-	piece->is_pending = !is_wrong_type(reply) &&
-	    (length->type != REDIS_REPLY_INTEGER || length->integer > 0);
-	if (!piece->is_pending) {
-		piece->is_last = true;
+	piece->is_gone = is_wrong_type(reply) ||
+	    (length->type == REDIS_REPLY_INTEGER && length->integer == 0);
+	if (piece->is_gone)
 		return STATUS_OK;
-	}
 	piece->length = (uint64_t)length->integer;
 	if (reply->type == REDIS_REPLY_ERROR || !parse_content(piece, reply))
 		return fail_reply("source", reply, err);
@@ -259,10 +255,10 @@ read_source(
 static enum status
 read_node(void *context, struct redis_client *client, struct error *err)
 {
-	struct comparison *comparison = context;
-	struct large_piece *piece = comparison->piece;
+	struct large_piece *piece = context;
 
-	comparison_select_node(comparison, client);
+	redis_client_send_line(
+	    client, "SELECT %u", comparison_target(piece->comparison));
 	send_length(piece, client);
 	if (is_unordered(piece->kind))
 		send_members(piece, client);
@@ -317,58 +313,38 @@ is_same_content(
 	return digest == piece->digest;
 }
 
-enum status
-large_compare_on_stop(
-    struct comparison *comparison, uint64_t position, struct error *err)
-{
-	struct large_piece *piece = comparison->piece;
-	const struct redis_reply *reply;
-	const struct redis_reply *length;
-
-	if (piece == NULL || !piece->is_pending ||
-	    !comparison_has_reached(comparison, &piece->point, position))
-		return STATUS_OK;
-	if (batch_writer_call(comparison->live->writer, read_node, comparison,
-		err) != STATUS_OK)
-		return err->code;
-	length = redis_reply_first(piece->node_reply);
-	reply = redis_reply_next(length);
-	piece->is_pending = false;
-	piece->is_equal = length->type == REDIS_REPLY_INTEGER &&
-	    (uint64_t)length->integer == piece->length;
-	if (!piece->is_equal)
-		return STATUS_OK;
-	if (reply->type == REDIS_REPLY_ERROR)
-		return fail_reply("node", reply, err);
-	piece->is_equal = is_same_content(piece, reply);
-	return STATUS_OK;
-}
-
 /* -- The whole value -- */
 
 static enum status
 compare_round(
     struct comparison *comparison, struct large_piece *piece, struct error *err)
 {
-	struct live_import *live = comparison->live;
+	const struct redis_reply *reply;
+	const struct redis_reply *length;
+	bool is_reached = false;
 
-	if (read_source(comparison, piece, err) != STATUS_OK)
-		return err->code;
-	while (piece->is_pending) {
-		/* The node limits the size of a reply. */
-		bool is_too_large =
-		    piece->size_bytes > PIECE_BYTES_MAX && piece->count > 1;
-
-		if (is_too_large)
-			piece->count = 1;
-		else if (live_import_step(live, STEP_MS, err) != STATUS_OK)
+	while (!is_reached) {
+		if (read_source(comparison, piece, err) != STATUS_OK)
 			return err->code;
-		if (piece->is_pending &&
-		    (is_too_large ||
-			comparison_has_lost(comparison, &piece->point)) &&
-		    read_source(comparison, piece, err) != STATUS_OK)
+		if (piece->is_gone)
+			return STATUS_OK;
+		/* The node limits the size of a reply. */
+		if (piece->size_bytes > PIECE_BYTES_MAX && piece->count > 1)
+			piece->count = 1;
+		else if (comparison_reach(comparison, &piece->point,
+			     &is_reached, err) != STATUS_OK)
 			return err->code;
 	}
+	if (node_link_run(&comparison->live->writer.link, read_node, piece,
+		err) != STATUS_OK)
+		return err->code;
+	length = redis_reply_first(piece->node_reply);
+	reply = redis_reply_next(length);
+	piece->is_equal = length->type == REDIS_REPLY_INTEGER &&
+	    (uint64_t)length->integer == piece->length;
+	if (piece->is_equal && reply->type == REDIS_REPLY_ERROR)
+		return fail_reply("node", reply, err);
+	piece->is_equal = piece->is_equal && is_same_content(piece, reply);
 	return STATUS_OK;
 }
 
@@ -380,7 +356,8 @@ compare_piece(
 	if (compare_round(comparison, piece, err) != STATUS_OK)
 		return err->code;
 	piece->reads_deadlines = piece->kind == KIND_HASH && piece->is_equal &&
-	    piece->member_count > 0 && comparison->live->facts.expires_fields;
+	    !piece->is_gone && piece->member_count > 0 &&
+	    comparison->live->facts.expires_fields;
 	return piece->reads_deadlines ? compare_round(comparison, piece, err)
 				      : STATUS_OK;
 }
@@ -401,27 +378,28 @@ advance_piece(struct large_piece *piece)
 }
 
 enum status
-large_compare(struct comparison *comparison, struct slice key,
-    enum value_kind kind, bool *is_equal, struct error *err)
+comparison_large(struct comparison *comparison, const struct compared_key *key,
+    bool *is_equal, struct error *err)
 {
-	struct large_piece piece = {.key = key,
-	    .kind = kind,
+	struct large_piece piece = {.comparison = comparison,
+	    .key = key->key,
+	    .kind = key->kind,
 	    .cursor = "0",
-	    .count = kind == KIND_STRING ? PIECE_BYTES : 1,
+	    .count = key->kind == KIND_STRING ? PIECE_BYTES : 1,
 	    .is_equal = true};
 	uint64_t first_length;
 	enum status status;
 
-	comparison->piece = &piece;
 	status = compare_piece(comparison, &piece, err);
 	/* Stop at this length, even if clients append faster than we read. */
 	first_length = piece.length;
 	while (status == STATUS_OK && piece.is_equal && !piece.is_last &&
-	    (is_unordered(kind) || piece.offset + piece.count < first_length)) {
+	    !piece.is_gone &&
+	    (is_unordered(key->kind) ||
+		piece.offset + piece.count < first_length)) {
 		advance_piece(&piece);
 		status = compare_piece(comparison, &piece, err);
 	}
-	comparison->piece = NULL;
 	*is_equal = piece.is_equal;
 	buffer_deinit(&piece.members);
 	mem_free(piece.deadlines);

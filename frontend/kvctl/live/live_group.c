@@ -1,5 +1,9 @@
-#include "frontend/kvctl/live/live_group.h"
-
+/*
+ * Finds the sources of a live import, and the names of their marks and spools.
+ * Each shard of a Redis Cluster is an import of its own slots. Its mark has the
+ * fingerprint of the layout in its name, so it survives a failover, but not
+ * resharding.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,16 +17,13 @@
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/live/spool_directory.h"
-#include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
-#include "frontend/protocol/frame_request.h"
 
 #define LAYOUT_FILE "cluster-nodes"
 #define LAYOUT_BYTES_MAX (16u << 20)
 #define SCOPE_BYTES 80
 /* Each part of the scope in the name of a mark begins with one of these. */
 #define SCOPE_MARKERS "/#="
-#define MARKS_MAX 10000
 
 /* -- Names -- */
 
@@ -269,20 +270,14 @@ continues_mark(const struct live_import *live, const struct frame_entry *entry,
 enum status
 live_group_adopt(struct live_import *live, struct error *err)
 {
-	const struct frame_request request = {.opcode = FRAME_OPCODE_SCAN,
-	    .flags =
-		FRAME_WITH_TYPES | frame_consistency_flag(CONSISTENCY_QUORUM),
-	    .database = (uint8_t)live->scope.target,
-	    .start = slice_of_string(IMPORT_MARK_PREFIX),
-	    .end = slice_of_string(IMPORT_MARK_PREFIX "\xff"),
-	    .count_max = MARKS_MAX};
 	char name[REDIS_ADDRESS_ENDPOINT_BYTES_MAX];
 	struct source_replication source;
 	struct frame_reply reply;
 	struct frame_entry entry;
 
 	/* The writer of the mark retries, and the survey reports the source. */
-	if (failover_call(&live->nodes, &request, &reply, err) != STATUS_OK)
+	if (import_mark_list(&live->writer.link.nodes,
+		(unsigned)live->scope.target, &reply, err) != STATUS_OK)
 		return failover_is_passing(err->code) ? STATUS_OK : err->code;
 	for (struct slice list = reply.list;
 	     frame_reply_next_entry(&list, &entry);)
@@ -294,8 +289,8 @@ live_group_adopt(struct live_import *live, struct error *err)
 	while (frame_reply_next_entry(&reply.list, &entry)) {
 		if (!continues_mark(live, &entry, &source, name))
 			continue;
-		live_import_say("continuing the import from %s, which has the "
-				"same replication history",
+		import_say("continuing the import from %s, which has the "
+			   "same replication history",
 		    name);
 		name_mark(live, name);
 		if (live->group->count == 1)

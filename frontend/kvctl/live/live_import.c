@@ -2,7 +2,6 @@
 
 #include "common/os/clock.h"
 #include "frontend/kvctl/cli/arguments.h"
-#include "frontend/migration/batch_writer.h"
 #include "frontend/migration/deadline.h"
 #include "frontend/migration/deadline_pass.h"
 #include "frontend/migration/replica_link.h"
@@ -14,50 +13,24 @@
 
 /* -- The stream -- */
 
-static bool
-on_refusal(void *context, const struct error *err)
-{
-	struct live_import *live = context;
-
-	if (live->refused >= live->errors_max) {
-		live_import_say(
-		    "raise --max-errors to continue without such commands");
-		return false;
-	}
-	live->refused++;
-	live_import_say("left out: %s", err->text);
-	return true;
-}
-
-static enum status
-on_stop(void *context, uint64_t position, struct error *err)
-{
-	struct live_import *live = context;
-
-	return live->on_stop(live->comparison, position, err);
-}
-
 static void
 enter_stream(struct live_import *live)
 {
 	const struct stream_applier_options options = {
-	    .writer = live->writer,
+	    .writer = &live->writer,
 	    .scope = live->scope,
 	    .skipped = live->kvctl->arguments->options[OPTION_SKIP],
 	    .skips_libraries = !live_import_takes_libraries(live),
-	    .damage = "the source's replication stream",
-	    .stop = &live->stop,
-	    .on_stop = on_stop,
-	    .on_refusal = on_refusal,
+	    .losses_left = &live->losses_left,
 	    .on_clear = live_import_delete_range,
 	    .context = live,
 	};
 
 	live->applier = stream_applier_create(&options);
 	live->received_ms = clock_wall_ms(&clock_system);
-	live->dropped = live->mark->position;
-	spool_reader_init(&live->reader, live->spool, &live->mark->copy,
-	    live->mark->position);
+	live->dropped = live->writer.mark.position;
+	spool_reader_init(&live->reader, live->spool, &live->writer.mark.copy,
+	    live->writer.mark.position);
 }
 
 void
@@ -70,7 +43,7 @@ live_import_leave_stream(struct live_import *live)
 	stream_applier_describe_left_out(
 	    live->applier, left_out, sizeof(left_out));
 	if (left_out[0] != '\0')
-		live_import_say("commands left out: %s", left_out);
+		import_say("commands left out: %s", left_out);
 	stream_applier_close(live->applier);
 	live->applier = NULL;
 	spool_reader_deinit(&live->reader);
@@ -90,9 +63,9 @@ settle(struct live_import *live, struct error *err)
 		if (state.phase == REPLICA_FAILED)
 			return error_copy(err, &state.failure);
 		extent = spool_look(live->spool);
-		if (live->mark->phase == IMPORT_FOLLOWING &&
+		if (live->writer.mark.phase == IMPORT_FOLLOWING &&
 		    !live->needs_snapshot && extent.id[0] != '\0' &&
-		    copy_name_equal(&live->mark->copy, &extent.copy)) {
+		    copy_name_equal(&live->writer.mark.copy, &extent.copy)) {
 			enter_stream(live);
 			return STATUS_OK;
 		}
@@ -122,10 +95,10 @@ catch_up(struct live_import *live, uint64_t timeout_ms, struct error *err)
 	stream_applier_set_id(live->applier, extent.id);
 	if (stream_applier_flush(live->applier, err) != STATUS_OK)
 		return err->code;
-	if (live->mark->position - live->dropped >= SPOOL_SEGMENT_BYTES) {
-		live->dropped = live->mark->position;
+	if (live->writer.mark.position - live->dropped >= SPOOL_SEGMENT_BYTES) {
+		live->dropped = live->writer.mark.position;
 		if (spool_drop_until(live->spool, &live->reader.copy,
-			live->mark->position, err) != STATUS_OK)
+			live->writer.mark.position, err) != STATUS_OK)
 			return err->code;
 	}
 	replica_link_look(live->link, &state);
@@ -139,22 +112,25 @@ catch_up(struct live_import *live, uint64_t timeout_ms, struct error *err)
 static enum status
 step(struct live_import *live, uint64_t timeout_ms, struct error *err)
 {
-	size_t before = buffer_size(&live->bytes);
+	size_t before;
 
-	if (stream_applier_is_at_stop(live->applier))
-		return stream_applier_stop(live->applier, err);
+	/* A stop may have left commands in the buffer. */
+	if (stream_applier_take(live->applier, &live->bytes, live->received_ms,
+		err) != STATUS_OK)
+		return err->code;
+	if (stream_applier_count(live->applier).is_at_stop)
+		return STATUS_OK;
+	before = buffer_size(&live->bytes);
 	if (spool_reader_next(&live->reader, &live->bytes, &live->received_ms,
 		err) != STATUS_OK)
 		return err->code;
-	if (buffer_size(&live->bytes) > before) {
-		/* Not while clients wait for the rest. */
-		if (live->gate.closed_ms == 0)
-			pace_keep(
-			    &live->pace, buffer_size(&live->bytes) - before);
-		return stream_applier_take(
-		    live->applier, &live->bytes, live->received_ms, err);
-	}
-	return catch_up(live, timeout_ms, err);
+	if (buffer_size(&live->bytes) == before)
+		return catch_up(live, timeout_ms, err);
+	/* --rate does not apply while clients wait. */
+	if (live->gate.closed_ms == 0)
+		pace_keep(&live->pace, buffer_size(&live->bytes) - before);
+	return stream_applier_take(
+	    live->applier, &live->bytes, live->received_ms, err);
 }
 
 enum status
@@ -188,7 +164,6 @@ live_import_step_all(struct live_group *group, struct error *err)
 			err) != STATUS_OK)
 			return err->code;
 		is_idle &= live->reader.position == before;
-		live->is_waiting = false;
 	}
 	return STATUS_OK;
 }
@@ -215,13 +190,13 @@ enum status
 live_import_pass(
     struct live_import *live, uint64_t horizon_ms, struct error *err)
 {
-	const struct deadline_pass pass = {.nodes = &live->nodes,
-	    .writer = live->writer,
-	    .first_database = live->first_database,
+	struct deadline_pass pass = {.link = &live->writer.link,
+	    .first_database = (uint8_t)live->scope.target,
 	    .last_database = live->last_database,
 	    .range = live->scope.keys,
 	    .horizon_ms = horizon_ms,
-	    .releases_fields = horizon_ms == 0 && live->mark->holds_fields,
+	    .releases_fields =
+		horizon_ms == 0 && live->writer.mark.holds_fields,
 	    .on_page = live->applier != NULL ? take_pieces : NULL,
 	    .context = live};
 
@@ -235,7 +210,7 @@ live_import_set_horizon(
 	enum status status;
 
 	do {
-		uint64_t before_ms = live->mark->horizon_ms;
+		uint64_t before_ms = live->writer.mark.horizon_ms;
 
 		/* Until all keys are gone over, the sooner of both is true. */
 		stream_applier_set_horizon(live->applier, horizon_ms,
@@ -257,7 +232,7 @@ live_import_set_horizon(
 static enum status
 fit_spool(struct live_import *live, struct error *err)
 {
-	const struct import_mark *mark = live->mark;
+	const struct import_mark *mark = &live->writer.mark;
 	struct spool_extent extent = spool_look(live->spool);
 	bool is_same =
 	    extent.id[0] != '\0' && copy_name_equal(&mark->copy, &extent.copy);
@@ -279,22 +254,22 @@ fit_spool(struct live_import *live, struct error *err)
 static bool
 needs_snapshot(const struct live_import *live)
 {
-	const struct import_mark *mark = live->mark;
+	const struct import_mark *mark = &live->writer.mark;
 
 	if (mark->phase != IMPORT_FOLLOWING)
 		return false;
 	if (mark->failed_count > 0 &&
 	    arguments_has(live->kvctl->arguments, OPTION_REPLACE)) {
-		live_import_say("\"%s\" failed in an earlier run; copying all "
-				"keys again",
+		import_say("\"%s\" failed in an earlier run; copying all "
+			   "keys again",
 		    mark->failed_command);
 		return true;
 	}
 	/* Keys may have expired here whose TTL the source has extended. */
 	if (clock_wall_ms(&clock_system) < mark->horizon_ms)
 		return false;
-	live_import_say("the interrupted cutover is too old to resume; copying "
-			"all keys again");
+	import_say("the interrupted cutover is too old to resume; copying "
+		   "all keys again");
 	return true;
 }
 
@@ -310,7 +285,7 @@ live_import_begin(struct live_import *live, struct error *err)
 	if (stream_applier_review_failures(live->applier, err) != STATUS_OK)
 		return error_wrap(
 		    err, "cannot resume (--replace copies all keys again)");
-	return live->mark->horizon_ms == DEADLINE_HORIZON_NONE
+	return live->writer.mark.horizon_ms == DEADLINE_HORIZON_NONE
 	    ? STATUS_OK
 	    : live_import_set_horizon(live, DEADLINE_HORIZON_NONE, err);
 }
@@ -323,10 +298,10 @@ live_import_drain(struct live_import *live, struct error *err)
 	if (fit_spool(live, err) != STATUS_OK)
 		return err->code;
 	extent = spool_look(live->spool);
-	if (live->mark->phase == IMPORT_COPYING && extent.has_copy &&
+	if (live->writer.mark.phase == IMPORT_COPYING && extent.has_copy &&
 	    live_import_load_snapshot(live, &extent.copy, err) != STATUS_OK)
 		return err->code;
-	if (live->mark->phase != IMPORT_FOLLOWING)
+	if (live->writer.mark.phase != IMPORT_FOLLOWING)
 		return STATUS_OK;
 	enter_stream(live);
 	if (stream_applier_review_failures(live->applier, err) != STATUS_OK)

@@ -18,8 +18,10 @@
 #include "frontend/client/failover.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/progress.h"
+#include "frontend/kvctl/loader/import_run.h"
 #include "frontend/migration/cluster_layout.h"
 #include "frontend/migration/import_mark.h"
+#include "frontend/migration/node_writer.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_source.h"
 #include "frontend/migration/spool_reader.h"
@@ -27,10 +29,6 @@
 #include "frontend/migration/write_gate.h"
 #include "storaged/backup/pace.h"
 
-#define LIVE_NO_STOP UINT64_MAX
-
-struct batch_writer;
-struct comparison;
 struct live_group;
 struct replica_link;
 
@@ -45,14 +43,11 @@ struct live_import {
 	struct pace pace;
 	unsigned compared; /* of 10,000 keys so many, when all is there */
 	uint64_t errors_max; /* keys and commands that may be left out */
-	uint64_t refused; /* commands that were */
-	uint8_t first_database; /* of the node, into which it comes ... */
-	uint8_t last_database; /* ... and the last one */
+	uint64_t losses_left; /* commands that still may */
+	uint8_t last_database; /* of the targets, which begin at scope.target */
 	char mark_key[REDIS_ADDRESS_ENDPOINT_BYTES_MAX + 100];
 
-	struct failover nodes; /* for what is written by the binary protocol */
-	struct batch_writer *writer;
-	const struct import_mark *mark; /* the writer's */
+	struct node_writer writer;
 
 	char folder[PATH_BYTES_MAX];
 	struct spool *spool;
@@ -68,18 +63,12 @@ struct live_import {
 	uint64_t received_ms; /* when the last of these came */
 	uint64_t dropped; /* the spool has nothing before */
 
-	struct comparison *comparison; /* that runs, or NULL */
-	/* The comparison reads the node when the stream is at this offset. */
-	uint64_t stop;
-	enum status (*on_stop)(struct comparison *comparison, uint64_t position,
-	    struct error *err);
 	struct write_gate gate; /* of the source, for the switch */
 	unsigned replica_count; /* of the source, when the switch began */
 	bool has_export_key; /* the switch has written it to the source */
 	bool is_deciding; /* that the switch is done */
 	/* Of the monotonic clock: */
 	uint64_t patience_ms; /* until when something may take */
-	bool is_waiting; /* for the node, and it was said */
 };
 
 /* The imports that are cut over together: one, or one for each shard. */
@@ -97,6 +86,47 @@ struct live_group {
 #define FOR_EACH_IMPORT(live, group)                      \
 	for (struct live_import *live = (group)->imports; \
 	     live < (group)->imports + (group)->count; live++)
+
+/* -- live_group.c -- */
+
+/*
+ * Makes group->imports from a pattern that has only the options. If the server
+ * at group->address is unreachable, uses the layout that an earlier run saved.
+ */
+enum status live_group_discover(struct live_group *group,
+    const struct live_import *pattern, struct error *err) MUST_CHECK;
+
+/* Creates the directory of a cluster's spools, and saves the layout there. */
+enum status
+live_group_save(struct live_group *group, struct error *err) MUST_CHECK;
+
+/* Deletes those again, after the spools. */
+void live_group_remove(struct live_group *group);
+
+/*
+ * If the node has no mark for this address, but one of a source with the same
+ * replication history, continues that import.
+ */
+enum status
+live_group_adopt(struct live_import *live, struct error *err) MUST_CHECK;
+
+/* Returns INVALID if a master reports that slots have moved or are moving. */
+enum status
+live_group_check_layout(struct live_group *group, struct error *err) MUST_CHECK;
+
+/* -- redis_check.c -- */
+
+/* --check: reports on a snapshot, and on the commands that the node lacks. */
+enum exit_code redis_check(struct live_import *live);
+
+/* -- live_compare.c -- */
+
+/* Parses "all", or a share of the keys such as "5%". */
+enum status live_compare_parse(
+    const char *text, unsigned *per_myriad, struct error *err) MUST_CHECK;
+
+/* Prints the number of keys by type. Returns REFUSED if any differ. */
+enum exit_code live_compare(struct live_import *live);
 
 /* -- live_import.c -- */
 
@@ -134,7 +164,7 @@ void live_import_leave_stream(struct live_import *live);
 
 /* -- live_snapshot.c -- */
 
-/* Returns true if the key holds the position of an import of the group. */
+/* Returns true for a mark of the group, or of another key range. */
 bool live_import_is_mark(const struct live_import *live, struct slice key);
 
 /* Returns true if the source's libraries are imported: not of every shard. */
@@ -172,8 +202,8 @@ enum exit_code live_import_finish(struct live_group *group);
 /* --finish: ends an import whose sources are lost. */
 enum exit_code live_import_finish_alone(struct live_group *group);
 
-/* Whether the node may be waited for: not for long while clients wait. */
-bool live_import_may_wait(const struct live_import *live);
+/* Limits the wait for the node while the writes of clients are paused. */
+bool live_import_may_wait(void *context);
 
 /* -- live_report.c -- */
 
@@ -190,8 +220,5 @@ void live_import_show(struct live_import *live);
 
 /* Prints how to end the import if its source does not come back. */
 void live_import_hint_finish(void);
-
-/* Writes a line about what has happened. */
-void live_import_say(const char *format, ...) PRINTF_LIKE(1, 2);
 
 #endif

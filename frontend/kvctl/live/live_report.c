@@ -1,6 +1,5 @@
 /* What a live import says while it runs. */
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -18,25 +17,11 @@
 #define HINT_MS 5000
 
 void
-live_import_say(const char *format, ...)
-{
-	char text[ERROR_TEXT_BYTES_MAX];
-	va_list arguments;
-
-	va_start(arguments, format);
-	vsnprintf(text, sizeof(text), format, arguments);
-	va_end(arguments);
-	/* Some of it may come from the other side. */
-	kvctl_say_bytes("", slice_of_string(text));
-}
-
-void
 live_import_hint_finish(void)
 {
-	live_import_say(
-	    "if the source is permanently lost, run the import with "
-	    "--finish to keep the node's keys and restore their "
-	    "deadlines");
+	import_say("if the source is permanently lost, run the import with "
+		   "--finish to keep the node's keys and restore their "
+		   "deadlines");
 }
 
 struct live_lag

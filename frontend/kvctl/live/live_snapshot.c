@@ -10,90 +10,54 @@
 #include "frontend/kvctl/formats/import_contents.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/live/live_import.h"
-#include "frontend/migration/backoff.h"
-#include "frontend/migration/batch_writer.h"
 #include "frontend/migration/deadline.h"
-#include "frontend/migration/node_libraries.h"
-#include "frontend/migration/redis_client.h"
-#include "frontend/migration/redis_server.h"
-#include "frontend/protocol/frame_format.h"
+#include "frontend/migration/function_libraries.h"
 #include "frontend/protocol/frame_reply.h"
-#include "frontend/protocol/frame_request.h"
 
 #define DATABASE_LIST_BYTES 100
-#define PAGE_KEYS 1000
 
 /* -- The node's keys -- */
 
 bool
 live_import_is_mark(const struct live_import *live, struct slice key)
 {
-	if (slice_starts_with(key, slice_of_string(IMPORT_MARK_PREFIX)))
-		FOR_EACH_IMPORT(other, live->group)
-			if (slice_equal(key, slice_of_string(other->mark_key)))
-				return true;
-	return false;
+	const char *range = strchr(live->mark_key, '#');
+
+	if (!slice_starts_with(key, slice_of_string(IMPORT_MARK_PREFIX)))
+		return false;
+	FOR_EACH_IMPORT(other, live->group)
+		if (slice_equal(key, slice_of_string(other->mark_key)))
+			return true;
+	/* The import of another key range may run at the same time. */
+	return range != NULL &&
+	    memmem(key.data, key.size, range, strcspn(range, "=")) == NULL;
 }
 
-/* Finds the keys in the import's scope, or with `deletes` deletes them. */
-struct key_sweep {
-	struct live_import *live;
-	uint8_t database;
-	bool deletes;
-	struct buffer start; /* of the next page */
-	bool has_keys;
-	bool is_done;
-};
-
+/* Ends a scan with CONFLICT at the first key that is not a mark. */
 static enum status
-sweep_page(void *context, struct redis_client *client, struct error *err)
+find_key(void *live, const struct key_page *page, struct error *err)
 {
-	struct key_sweep *sweep = context;
-	struct live_import *live = sweep->live;
-	const struct frame_request request = {
-	    .opcode = FRAME_OPCODE_SCAN,
-	    .flags =
-		FRAME_KEYS_ONLY | frame_consistency_flag(CONSISTENCY_QUORUM),
-	    .database = sweep->database,
-	    .start = buffer_slice(&sweep->start),
-	    .end = live->scope.keys.end,
-	    .count_max = PAGE_KEYS,
-	};
-	struct slice words[1 + PAGE_KEYS] = {slice_of_string("UNLINK")};
-	struct frame_reply reply;
-	struct frame_entry entry;
-	size_t count = 0;
-
-	if (failover_call(&live->nodes, &request, &reply, err) != STATUS_OK)
-		return err->code;
-	while (count < PAGE_KEYS && frame_reply_next_entry(&reply.list, &entry))
-		if (key_range_has(&live->scope.keys, entry.key) &&
-		    !live_import_is_mark(live, entry.key))
-			words[++count] = entry.key;
-	sweep->has_keys |= count > 0;
-	if (sweep->deletes && count > 0) {
-		redis_client_send_line(client, "SELECT %u", sweep->database);
-		redis_client_send(client, words, 1 + count);
-		if (redis_server_expect(client, 2, err) != STATUS_OK)
-			return err->code;
-	}
-	sweep->is_done = !reply.more || (sweep->has_keys && !sweep->deletes);
-	buffer_clear(&sweep->start, SIZE_MAX);
-	buffer_append_slice(&sweep->start, reply.next);
+	for (size_t i = 0; i < page->count; i++)
+		if (!live_import_is_mark(live, page->entries[i].key))
+			return error_set(
+			    err, STATUS_CONFLICT, "the node has keys");
 	return STATUS_OK;
 }
 
 static enum status
-sweep_database(struct key_sweep *sweep, struct error *err)
+delete_keys(void *context, const struct key_page *page, struct error *err)
 {
-	enum status status = STATUS_OK;
+	struct live_import *live = context;
+	struct slice words[1 + KEY_PAGE_MAX] = {slice_of_string("UNLINK")};
+	const struct redis_reply *reply;
+	size_t count = 1;
 
-	buffer_append_slice(&sweep->start, sweep->live->scope.keys.start);
-	while (!sweep->is_done && status == STATUS_OK)
-		status = batch_writer_call(
-		    sweep->live->writer, sweep_page, sweep, err);
-	buffer_deinit(&sweep->start);
-	return status;
+	for (size_t i = 0; i < page->count; i++)
+		if (!live_import_is_mark(live, page->entries[i].key))
+			words[count++] = page->entries[i].key;
+	return count == 1 ? STATUS_OK
+			  : node_link_request(&live->writer.link,
+				page->database, words, count, &reply, err);
 }
 
 /* Lists the target databases that have keys besides the mark, as "0, 3". */
@@ -104,12 +68,14 @@ list_used_databases(
 	size_t used = 0;
 
 	out[0] = '\0';
-	for (unsigned i = live->first_database; i <= live->last_database; i++) {
-		struct key_sweep sweep = {.live = live, .database = (uint8_t)i};
+	for (unsigned i = (unsigned)live->scope.target;
+	     i <= live->last_database; i++) {
+		enum status status = node_link_scan(&live->writer.link, i,
+		    &live->scope.keys, find_key, live, err);
 
-		if (sweep_database(&sweep, err) != STATUS_OK)
-			return err->code;
-		if (sweep.has_keys && used < DATABASE_LIST_BYTES)
+		if (status != STATUS_OK && status != STATUS_CONFLICT)
+			return status;
+		if (status == STATUS_CONFLICT && used < DATABASE_LIST_BYTES)
 			used += (size_t)snprintf(out + used,
 			    DATABASE_LIST_BYTES - used, "%s%u",
 			    used > 0 ? ", " : "", i);
@@ -141,13 +107,14 @@ live_import_check_target(struct live_import *live, struct error *err)
 {
 	char used[DATABASE_LIST_BYTES];
 
-	if (live->mark->phase != IMPORT_NONE || has_replace(live))
+	if (live->writer.mark.phase != IMPORT_NONE || has_replace(live))
 		return STATUS_OK;
 	if (list_used_databases(live, used, err) != STATUS_OK)
 		return err->code;
 	if (used[0] == '\0')
 		return live_import_owns_libraries(live)
-		    ? node_libraries_require_none(&live->nodes, false, err)
+		    ? function_libraries_require_none(
+			  &live->writer.link, false, err)
 		    : STATUS_OK;
 	return error_set(err, STATUS_INVALID,
 	    "the node has keys in database %s, which the import needs empty; "
@@ -168,8 +135,8 @@ check_empty_snapshot(
 {
 	char used[DATABASE_LIST_BYTES];
 
-	if (live->mark->phase != IMPORT_FOLLOWING || has_replace(live) ||
-	    strcmp(copy->id, live->mark->id) == 0)
+	if (live->writer.mark.phase != IMPORT_FOLLOWING || has_replace(live) ||
+	    strcmp(copy->id, live->writer.mark.id) == 0)
 		return STATUS_OK;
 	if (list_used_databases(live, used, err) != STATUS_OK)
 		return err->code;
@@ -181,37 +148,15 @@ check_empty_snapshot(
 	    "deletes them");
 }
 
-static enum status
-delete_range(struct live_import *live, uint8_t database, struct error *err)
-{
-	const struct frame_request request = {
-	    .opcode = FRAME_OPCODE_DELETE_RANGE,
-	    .database = database,
-	    .start = live->scope.keys.start,
-	    .end = live->scope.keys.end,
-	};
-	struct key_sweep sweep = {
-	    .live = live, .database = database, .deletes = true};
-	struct backoff backoff = {0};
-	struct frame_reply reply;
-
-	/* The keys of a shard are not contiguous. */
-	if (live->scope.keys.slots != NULL)
-		return sweep_database(&sweep, err);
-	while (failover_call(&live->nodes, &request, &reply, err) != STATUS_OK)
-		if (!failover_is_passing(err->code) ||
-		    !backoff_wait(&backoff, err))
-			return err->code;
-	return STATUS_OK;
-}
-
 enum status
 live_import_delete_range(void *context, struct error *err)
 {
 	struct live_import *live = context;
 
-	for (unsigned i = live->first_database; i <= live->last_database; i++)
-		if (delete_range(live, (uint8_t)i, err) != STATUS_OK)
+	for (unsigned i = (unsigned)live->scope.target;
+	     i <= live->last_database; i++)
+		if (node_link_scan(&live->writer.link, i, &live->scope.keys,
+			delete_keys, live, err) != STATUS_OK)
 			return err->code;
 	return STATUS_OK;
 }
@@ -221,23 +166,23 @@ static enum status
 clear_target(struct live_import *live, const struct copy_name *copy,
     const struct import_contents *contents, struct error *err)
 {
-	const struct import_mark none = {
-	    .phase = IMPORT_COPYING, .holds_fields = live->mark->holds_fields};
+	const struct import_mark none = {.phase = IMPORT_COPYING,
+	    .holds_fields = live->writer.mark.holds_fields};
 	const struct import_mark mark = {.phase = IMPORT_COPYING,
 	    .copy = *copy,
 	    .holds_fields = contents->has_field_deadlines};
 
-	if (live->mark->copy.id[0] != '\0')
-		live_import_say("the source started a full resync; discarding "
-				"the previous copy");
+	if (live->writer.mark.copy.id[0] != '\0')
+		import_say("the source started a full resync; discarding "
+			   "the previous copy");
 	if (key_range_is_all(&live->scope.keys))
-		return batch_writer_mark(live->writer, &mark,
+		return node_writer_mark(&live->writer, &mark,
 		    live->scope.database < 0 ? "FLUSHALL" : "FLUSHDB", err);
 	/* A later run must not resume on a range that is half deleted. */
-	if (batch_writer_mark(live->writer, &none, NULL, err) != STATUS_OK ||
+	if (node_writer_mark(&live->writer, &none, NULL, err) != STATUS_OK ||
 	    live_import_delete_range(live, err) != STATUS_OK)
 		return err->code;
-	return batch_writer_mark(live->writer, &mark, NULL, err);
+	return node_writer_mark(&live->writer, &mark, NULL, err);
 }
 
 /* -- The file -- */
@@ -267,6 +212,7 @@ verify_snapshot(struct live_import *live, struct import_options options,
 	struct import_counts counts;
 
 	options.is_trial = true;
+	options.writer = NULL;
 	options.goes_on = false;
 	options.on_progress = on_read;
 	(void)import_run(&options, &counts);
@@ -293,11 +239,12 @@ static enum status
 write_snapshot(struct live_import *live, const struct import_options *options,
     const struct copy_name *copy, struct error *err)
 {
-	struct import_mark mark = *live->mark;
+	struct import_mark mark = live->writer.mark;
 	struct import_counts counts;
 
 	if (live_import_owns_libraries(live) &&
-	    node_libraries_require_none(&live->nodes, true, err) != STATUS_OK)
+	    function_libraries_require_none(&live->writer.link, true, err) !=
+		STATUS_OK)
 		return err->code;
 	live->applied = (struct progress){0};
 	(void)import_run(options, &counts);
@@ -305,7 +252,7 @@ write_snapshot(struct live_import *live, const struct import_options *options,
 		return error_set(err, STATUS_INVALID,
 		    "the snapshot was not written completely; run the same "
 		    "command to resume");
-	live_import_say("the copy is written: %" PRIu64 " keys in %.1f s",
+	import_say("the copy is written: %" PRIu64 " keys in %.1f s",
 	    counts.written, counts.seconds);
 	mark.phase = IMPORT_FOLLOWING;
 	memcpy(mark.id, copy->id, sizeof(mark.id));
@@ -313,7 +260,7 @@ write_snapshot(struct live_import *live, const struct import_options *options,
 	mark.database = options->contents->stream_database;
 	mark.horizon_ms = DEADLINE_HORIZON_NONE;
 	mark.holds_fields = options->contents->has_field_deadlines;
-	if (batch_writer_mark(live->writer, &mark, NULL, err) != STATUS_OK)
+	if (node_writer_mark(&live->writer, &mark, NULL, err) != STATUS_OK)
 		return err->code;
 	live->needs_snapshot = false;
 	return spool_drop_copy(live->spool, copy, err);
@@ -327,21 +274,19 @@ live_import_load_snapshot(
 	struct import_contents contents = {0};
 	const struct import_options options = {
 	    .kvctl = live->kvctl,
+	    .writer = &live->writer,
 	    .path = path,
 	    .goes_on = true,
 	    .errors_max = live->errors_max,
-	    .later_ms = DEADLINE_HOLD_MS,
-	    .keeps_expired = true,
-	    .has_database = live->scope.database >= 0,
-	    .database = (uint8_t)live->scope.database,
-	    .slots = live->scope.keys.slots,
+	    .holds_deadlines = true,
+	    .scope = &live->scope,
 	    .skips_libraries = live != live->group->imports,
 	    .contents = &contents,
 	    .context = live,
 	    .on_progress = on_written,
 	};
-	bool is_begun = live->mark->phase == IMPORT_COPYING &&
-	    copy_name_equal(&live->mark->copy, copy);
+	bool is_begun = live->writer.mark.phase == IMPORT_COPYING &&
+	    copy_name_equal(&live->writer.mark.copy, copy);
 	struct spool_extent extent;
 
 	spool_copy_path(live->spool, copy, path);

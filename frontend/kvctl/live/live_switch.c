@@ -14,12 +14,10 @@
 #include "common/os/clock.h"
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/arguments.h"
-#include "frontend/kvctl/live/live_group.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/live/source_check.h"
 #include "frontend/kvctl/cli/switch_answer.h"
-#include "frontend/migration/batch_writer.h"
 #include "frontend/migration/deadline.h"
 #include "frontend/migration/redis_connect.h"
 #include "frontend/migration/redis_export.h"
@@ -39,8 +37,11 @@
 #define TURN_MS 20
 
 bool
-live_import_may_wait(const struct live_import *live)
+live_import_may_wait(void *context)
 {
+	struct live_import *live = context;
+
+	live_import_show(live);
 	return live->gate.closed_ms == 0 || live->is_deciding ||
 	    (!kvctl_is_interrupted() && moment_ms() < live->patience_ms);
 }
@@ -53,7 +54,7 @@ reopen(struct live_import *live)
 	struct error err;
 
 	if (write_gate_open(&live->gate, &err) != STATUS_OK)
-		live_import_say(
+		import_say(
 		    "cannot restore the source's settings: %s. If it refuses "
 		    "writes, run %s there",
 		    err.text, live->facts.undo);
@@ -178,7 +179,7 @@ await_clients(struct live_group *group, struct error *err)
 	struct switch_question question;
 
 	switch_question_ask(&question, live->kvctl);
-	live_import_say(
+	import_say(
 	    "now: the node has everything, and writes at the source %s%s",
 	    live->gate.is_refusing ? "are refused" : "are paused",
 	    question.command == NULL && !question.is_answered
@@ -192,7 +193,7 @@ await_clients(struct live_group *group, struct error *err)
 		if (switch_question_look(&question,
 			kvctl_is_interrupted() ||
 			    clock_wall_ms(&clock_system) + MARGIN_MS >
-				live->mark->horizon_ms,
+				live->writer.mark.horizon_ms,
 			err) != STATUS_OK)
 			return err->code;
 	} while (!question.is_answered);
@@ -211,15 +212,16 @@ refuse_writes(struct live_import *live, struct error *err)
 static enum status
 apply_last_writes(struct live_import *live, struct error *err)
 {
-	if (take_rest(live, err) != STATUS_OK)
+	if (take_rest(live, err) != STATUS_OK ||
+	    stream_applier_flush(live->applier, err) != STATUS_OK)
 		return err->code;
-	return stream_applier_flush(live->applier, err);
+	return node_writer_flush(&live->writer, err);
 }
 
 static enum status
 record_decision(struct live_import *live, struct error *err)
 {
-	struct import_mark mark = *live->mark;
+	struct import_mark mark = live->writer.mark;
 
 	live_import_leave_stream(live);
 	/* An interrupted run may have removed this mark already. */
@@ -227,31 +229,26 @@ record_decision(struct live_import *live, struct error *err)
 		return STATUS_OK;
 	mark.phase = IMPORT_SWITCHED;
 	live->is_deciding = true;
-	return batch_writer_mark(live->writer, &mark, NULL, err);
+	return node_writer_mark(&live->writer, &mark, NULL, err);
 }
 
 /* -- After the decision -- */
 
+/* Restores the deadlines, and removes the mark and the spool. */
 static enum status
-remove_mark(struct live_import *live, struct error *err)
+end_import(struct live_import *live, struct error *err)
 {
 	/* The position of the way back was replicated from the source, too. */
 	const struct slice words[] = {slice_of_string("DEL"),
 	    slice_of_string(live->mark_key), slice_of_string(EXPORT_KEY)};
 	const struct redis_reply *reply;
 
-	return batch_writer_request(live->writer, words, 3, &reply, err);
-}
-
-/* Restores the deadlines, and removes the mark and the spool. */
-static enum status
-end_import(struct live_import *live, struct error *err)
-{
 	if (live_import_pass(live, 0, err) != STATUS_OK ||
-	    remove_mark(live, err) != STATUS_OK)
+	    node_link_request(&live->writer.link, (unsigned)live->scope.target,
+		words, 3, &reply, err) != STATUS_OK)
 		return err->code;
 	if (spool_remove(live->spool, err) != STATUS_OK)
-		live_import_say("%s", err->text);
+		import_say("%s", err->text);
 	live->spool = NULL;
 	return STATUS_OK;
 }
@@ -274,8 +271,8 @@ live_import_finish(struct live_group *group)
 
 	if (end_group(group, &err) != STATUS_OK)
 		return kvctl_fail(&err);
-	live_import_say("done: keys expire at their true deadlines again, and "
-			"the import from %s has ended",
+	import_say("done: keys expire at their true deadlines again, and "
+		   "the import from %s has ended",
 	    group->address.endpoint);
 	return EXIT_DONE;
 }
@@ -288,7 +285,8 @@ check_source_is_lost(struct live_import *live, struct error *err)
 
 	if (redis_source_replication(&live->source, &source, err) != STATUS_OK)
 		return failover_is_passing(err->code) ? STATUS_OK : err->code;
-	if (!import_mark_is_of(live->mark, source.id, source.previous_id))
+	if (!import_mark_is_of(
+		&live->writer.mark, source.id, source.previous_id))
 		return STATUS_OK;
 	return error_set(err, STATUS_INVALID,
 	    "%s is running and still has the data, so --finish would lose its "
@@ -304,7 +302,7 @@ live_import_finish_alone(struct live_group *group)
 	struct error err;
 
 	FOR_EACH_IMPORT(live, group)
-		has_mark |= live->mark->phase != IMPORT_NONE;
+		has_mark |= live->writer.mark.phase != IMPORT_NONE;
 	if (!has_mark)
 		return kvctl_say(EXIT_REFUSED,
 		    "the node has no unfinished import from %s; use the URL "
@@ -314,13 +312,12 @@ live_import_finish_alone(struct live_group *group)
 	    for_all(group, live_import_drain, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	FOR_EACH_IMPORT(live, group) {
-		is_whole &= live->mark->phase == IMPORT_FOLLOWING;
-		if (live->mark->phase == IMPORT_FOLLOWING)
-			live_import_say(
-			    "the node has the source's writes up to "
-			    "replication offset %" PRIu64
-			    "; any later ones are lost",
-			    live->mark->position);
+		is_whole &= live->writer.mark.phase == IMPORT_FOLLOWING;
+		if (live->writer.mark.phase == IMPORT_FOLLOWING)
+			import_say("the node has the source's writes up to "
+				   "replication offset %" PRIu64
+				   "; any later ones are lost",
+			    live->writer.mark.position);
 	}
 	if (is_whole)
 		return live_import_finish(group);
@@ -355,7 +352,9 @@ go_back(struct live_group *group, const struct error *failure)
 	unsigned database =
 	    first->scope.database < 0 ? 0 : (unsigned)first->scope.database;
 	/* After a command that the node refused, apply nothing more. */
-	bool stops = kvctl_is_interrupted() || failure->code == STATUS_INVALID;
+	bool stops = kvctl_is_interrupted() ||
+	    failure->code == STATUS_INVALID ||
+	    failure->code == STATUS_OVER_QUOTA;
 	struct error err;
 
 	FOR_EACH_IMPORT(live, group) {
@@ -365,17 +364,17 @@ go_back(struct live_group *group, const struct error *failure)
 	if (first->has_export_key &&
 	    redis_source_delete(&first->source, database, EXPORT_KEY, &err) !=
 		STATUS_OK)
-		live_import_say("cannot delete the key " EXPORT_KEY
-				" from the source: %s",
+		import_say("cannot delete the key " EXPORT_KEY
+			   " from the source: %s",
 		    err.text);
-	live_import_say("the cutover is cancelled: %s", failure->text);
+	import_say("the cutover is cancelled: %s", failure->text);
 	if (stops)
-		live_import_say("run the import again within an hour to resume "
-				"it without a full resync");
+		import_say("run the import again within an hour to resume "
+			   "it without a full resync");
 	else if (for_all(group, hold_all_deadlines, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	else
-		live_import_say("run the import again to resume it");
+		import_say("run the import again to resume it");
 	if (failover_is_passing(failure->code))
 		live_import_hint_finish();
 	return EXIT_REFUSED;
@@ -394,8 +393,8 @@ prepare_way_back(struct live_import *live)
 	if (redis_export_prepare(&options, &err) == STATUS_OK)
 		live->has_export_key = true;
 	else
-		live_import_say("kvctl export will not be able to resume from "
-				"the cutover: %s",
+		import_say("kvctl export will not be able to resume from "
+			   "the cutover: %s",
 		    err.text);
 }
 
@@ -418,8 +417,8 @@ begin_cutover(struct live_import *live, struct error *err)
 		return err->code;
 	live->replica_count = facts->replication.replica_count;
 	live->gate.was_refusing = facts->refuses_writes;
-	live_import_say("the cutover will raise min-replicas-to-write on %s, "
-			"so that it refuses writes%s; %s undoes that",
+	import_say("the cutover will raise min-replicas-to-write on %s, "
+		   "so that it refuses writes%s; %s undoes that",
 	    live->master.endpoint,
 	    live->scope.database < 0 && !kvctl_has_key_range(live->kvctl)
 		? ""
@@ -436,8 +435,8 @@ release_source(struct live_import *live)
 	struct error err;
 
 	if (write_gate_let_go(&live->gate, &err) != STATUS_OK)
-		live_import_say("%s", err.text);
-	live_import_say("switched: writes waited for %" PRIu64 " ms, and %s %s",
+		import_say("%s", err.text);
+	import_say("switched: writes waited for %" PRIu64 " ms, and %s %s",
 	    moment_ms() - begun_ms, live->master.endpoint,
 	    live->gate.is_long
 		? "pauses them for an hour; stop it before then"

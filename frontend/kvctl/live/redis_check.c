@@ -1,10 +1,10 @@
-#include "frontend/kvctl/live/redis_check.h"
-
 #include <stdio.h>
 
+#include "common/base/text.h"
 #include "common/os/file_system.h"
 #include "frontend/access/command_set.h"
 #include "frontend/kvctl/formats/import_contents.h"
+#include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/migration/redis_address.h"
@@ -14,37 +14,30 @@
 
 #define TURN_MS 200
 
-static void
-name_command(void *context, struct slice name)
-{
-	struct buffer *names = context;
-	int number = command_set_find(name);
-
-	/* Those that no client of an application sends are no loss. */
-	if ((number >= 0 && (unsigned)number < command_set_served()) ||
-	    slice_equal(name, slice_of_string("psync")) ||
-	    slice_equal(name, slice_of_string("replconf")) ||
-	    slice_equal(name, slice_of_string("sync")))
-		return;
-	buffer_printf(names, buffer_size(names) > 0 ? ", " : "");
-	buffer_append_slice(names, name);
-}
-
 static enum status
-check_commands(const struct redis_address *address, struct error *err)
+check_commands(struct redis_source *source, struct error *err)
 {
-	struct redis_source source = {.address = address};
 	struct buffer names = {0};
-	enum status status =
-	    redis_source_commands(&source, name_command, &names, err);
+	struct slice stats;
+	struct slice line;
+	struct slice name;
 
-	if (status == STATUS_OK && buffer_size(&names) > 0)
+	if (redis_source_commands(source, &stats, err) != STATUS_OK)
+		return err->code;
+	while (text_cut_line(&stats, &line))
+		if (text_take(&line, "cmdstat_") &&
+		    text_cut(&line, ':', &name) &&
+		    (unsigned)command_set_find(name) >= command_set_served() &&
+		    !command_names_have("psync replconf sync", name))
+			buffer_printf(&names, "%s%.*s",
+			    buffer_size(&names) > 0 ? ", " : "", (int)name.size,
+			    (const char *)name.data);
+	if (buffer_size(&names) > 0)
 		kvctl_say_bytes("the source's clients have used commands that "
 				"the node does not support: ",
 		    buffer_slice(&names));
 	buffer_deinit(&names);
-	redis_source_deinit(&source);
-	return status;
+	return STATUS_OK;
 }
 
 /* Waits for the copy; only the beginning of the stream comes with it. */
@@ -69,18 +62,17 @@ take_copy(
 
 /* Reads all of it, and says what is wrong with single keys. */
 static enum exit_code
-read_copy(const struct kvctl *kvctl, const struct redis_address *address,
-    const char *path)
+read_copy(const struct live_import *live, const char *path)
 {
+	const struct kvctl *kvctl = live->kvctl;
 	struct import_contents contents = {0};
 	const struct import_options options = {
 	    .kvctl = kvctl,
 	    .path = path,
 	    .is_trial = true,
 	    .errors_max = UINT64_MAX,
-	    .keeps_expired = true,
-	    .has_database = address->database >= 0,
-	    .database = (uint8_t)address->database,
+	    .holds_deadlines = true,
+	    .scope = &live->scope,
 	    .contents = &contents,
 	};
 	struct import_counts counts;
@@ -103,8 +95,7 @@ read_copy(const struct kvctl *kvctl, const struct redis_address *address,
 }
 
 enum exit_code
-redis_check(const struct kvctl *kvctl, const struct redis_address *address,
-    const char *folder)
+redis_check(struct live_import *live)
 {
 	enum exit_code code = EXIT_REFUSED;
 	char path[PATH_BYTES_MAX];
@@ -113,15 +104,15 @@ redis_check(const struct kvctl *kvctl, const struct redis_address *address,
 	struct error err;
 
 	/* Not where an import may have begun. */
-	snprintf(path, sizeof(path), "%s.check", folder);
+	snprintf(path, sizeof(path), "%.1000s.check", live->group->folder);
 	if (spool_open(file_system_real(), path, &spool, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	if (spool_clear(spool, &err) == STATUS_OK &&
-	    check_commands(address, &err) == STATUS_OK &&
-	    take_copy(address, spool, &err) == STATUS_OK) {
+	    check_commands(&live->source, &err) == STATUS_OK &&
+	    take_copy(&live->address, spool, &err) == STATUS_OK) {
 		extent = spool_look(spool);
 		spool_copy_path(spool, &extent.copy, path);
-		code = read_copy(kvctl, address, path);
+		code = read_copy(live, path);
 	} else {
 		code = kvctl_fail(&err);
 	}

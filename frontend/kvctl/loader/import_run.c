@@ -1,6 +1,7 @@
 #include "frontend/kvctl/loader/import_run.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -14,14 +15,12 @@
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/formats/import_contents.h"
-#include "frontend/kvctl/formats/import_rdb.h"
-#include "frontend/kvctl/loader/import_sender.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/progress.h"
+#include "frontend/migration/function_libraries.h"
 #include "frontend/migration/node_command.h"
-#include "frontend/migration/node_libraries.h"
+#include "frontend/migration/node_writer.h"
 #include "frontend/protocol/frame_format.h"
-#include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 
 #define KEEP_MS 1000
@@ -49,17 +48,12 @@ struct import {
 	int database; /* of all entries, as the file has it; or NO_DATABASE */
 
 	struct import_reader *reader;
-	struct import_filter filter; /* of the reader */
 	struct import_place place;
-	struct import_sender *sender; /* NULL in a trial */
-	struct node_libraries libraries;
-	struct failover library_nodes; /* not the connection of the sender */
 	uint64_t skipped_libraries;
 
 	struct position position;
 	char position_path[PATH_BYTES_MAX]; /* "": too long for one */
 	uint64_t next_keep_ms;
-	bool is_waiting; /* for the node, and it was said */
 	/* Of a value that takes several writes. */
 	unsigned parts; /* so far */
 	bool is_left_out; /* it is not written */
@@ -68,18 +62,21 @@ struct import {
 	struct progress progress;
 };
 
-/* Text from files and nodes cannot move the cursor of a terminal. */
-static void
-print_plain(const char *text)
+void
+import_say(const char *format, ...)
 {
-	for (; *text != '\0'; text++) {
-		uint8_t byte = (uint8_t)*text;
-		bool is_control = byte < ' ' || byte == 0x7f ||
-		    (byte == 0xc2 && (uint8_t)text[1] >= 0x80 &&
-			(uint8_t)text[1] < 0xa0);
+	char text[PATH_BYTES_MAX + ERROR_TEXT_BYTES_MAX];
+	va_list arguments;
 
-		putc(is_control ? '?' : byte, stderr);
-	}
+	va_start(arguments, format);
+	vsnprintf(text, sizeof(text), format, arguments);
+	va_end(arguments);
+	/* Control characters could move the cursor of a terminal. */
+	for (uint8_t *at = (uint8_t *)text; *at != '\0'; at++)
+		if (*at < ' ' || *at == 0x7f ||
+		    (*at == 0xc2 && at[1] >= 0x80 && at[1] < 0xa0))
+			*at = '?';
+	(void)kvctl_say(EXIT_DONE, "%s", text);
 }
 
 static void
@@ -91,13 +88,10 @@ tell_wrong(struct import *import, uint64_t line, const struct error *err)
 	/* A trial counts on, but that many tell enough. */
 	if (import->counts->wrong - 1 > import->options->errors_max)
 		return;
-	progress_clear();
-	fprintf(stderr, "kvctl: %s, %s %" PRIu64 ": ",
+	import_say("%s, %s %" PRIu64 ": %s",
 	    strcmp(path, "-") == 0 ? "standard input" : path,
 	    import_reader_contents(import->reader) != NULL ? "byte" : "line",
-	    line);
-	print_plain(err->text);
-	putc('\n', stderr);
+	    line, err->text);
 }
 
 static void
@@ -106,7 +100,6 @@ on_answer(
 {
 	struct import *import = context;
 
-	import->is_waiting = false;
 	if (import->failure.code == STATUS_OK)
 		import->failure = *err;
 	if (number == PART)
@@ -123,20 +116,6 @@ on_answer(
 	if (!import->has_refusal)
 		import->position.done = number;
 	import->failure.code = STATUS_OK;
-}
-
-static void
-on_wait(void *context, const struct error *err)
-{
-	struct import *import = context;
-
-	if (import->is_waiting)
-		return;
-	import->is_waiting = true;
-	progress_clear();
-	fprintf(stderr, "kvctl: waiting for the node: ");
-	print_plain(err->text);
-	putc('\n', stderr);
 }
 
 /* Finds out where to begin. */
@@ -203,19 +182,27 @@ keep_position(const struct import *import)
 	buffer_deinit(&text);
 }
 
-/* Connects, and finds out that the node answers this user. */
-static enum exit_code
-open_node(struct import *import)
+bool
+import_is_check(const struct kvctl *kvctl)
 {
-	const struct kvctl *kvctl = import->options->kvctl;
-	struct frame_request request = {.opcode = FRAME_OPCODE_INFO};
-	struct import_events events = {import, on_answer, on_wait};
-	struct frame_reply reply;
-	enum exit_code code = node_client_ask(kvctl, &request, &reply);
+	return arguments_has(kvctl->arguments, OPTION_DRY_RUN) ||
+	    arguments_has(kvctl->arguments, OPTION_CHECK);
+}
 
-	if (code == EXIT_DONE)
-		import->sender = import_sender_create(
-		    *kvctl->node, kvctl->timeout_ms, &events);
+enum exit_code
+import_open_writer(const struct kvctl *kvctl, struct node_writer *writer)
+{
+	enum exit_code code = EXIT_DONE;
+
+	if (writer->link.report != NULL)
+		return code;
+	writer->link.report = import_say;
+	code = node_client_log_in(kvctl);
+	if (*kvctl->node != NULL) {
+		failover_init_like(
+		    &writer->link.nodes, node_client_nodes(kvctl));
+		failover_disconnect(node_client_nodes(kvctl));
+	}
 	return code;
 }
 
@@ -260,7 +247,7 @@ set_condition(const struct import *import, struct frame_request *request,
 static bool
 has_expired(const struct import *import, const struct frame_request *request)
 {
-	return !import->options->keeps_expired && !import->place.is_command &&
+	return !import->options->holds_deadlines && !import->place.is_command &&
 	    (request->flags & FRAME_TTL_IS_DEADLINE) != 0 &&
 	    request->ttl_ms <= clock_wall_ms(&clock_system);
 }
@@ -269,9 +256,12 @@ static bool
 is_selected(
     const struct import_options *options, uint64_t database, struct slice key)
 {
-	return kvctl_has_key(options->kvctl, key) &&
-	    key_range_has(&(struct key_range){.slots = options->slots}, key) &&
-	    (!options->has_database || database == options->database);
+	const struct import_scope *scope = options->scope;
+
+	if (scope == NULL)
+		return kvctl_has_key(options->kvctl, key);
+	return key_range_has(&scope->keys, key) &&
+	    (scope->database < 0 || database == (uint64_t)scope->database);
 }
 
 /* Returns true if the import should write this key of an RDB file. */
@@ -282,7 +272,7 @@ has_key(const void *context, uint64_t database, struct slice key,
 	const struct import_options *options = context;
 
 	return is_selected(options, database, key) &&
-	    (options->keeps_expired || deadline_ms == 0 ||
+	    (options->holds_deadlines || deadline_ms == 0 ||
 		deadline_ms > clock_wall_ms(&clock_system));
 }
 
@@ -320,24 +310,13 @@ send_item(struct import *import, const struct frame_request *request,
 		number = PART;
 	/* Behind the first one it is known whether there may be others. */
 	if (++import->parts == 2 &&
-	    import_sender_finish(import->sender, err) != STATUS_OK)
+	    node_writer_flush(import->options->writer, err) != STATUS_OK)
 		return err->code;
 	if (import->parts == 1 || import->failure.code == STATUS_OK)
-		return import_sender_add(
-		    import->sender, request, number, line, err);
+		return node_writer_put(
+		    import->options->writer, request, number, line, err);
 	on_answer(import, number, line, &import->failure);
 	return STATUS_OK;
-}
-
-/* What is later by itself stays below those that were made so. */
-static uint64_t
-later(const struct import *import, uint64_t deadline_ms)
-{
-	uint64_t later_ms = import->options->later_ms;
-
-	if (later_ms > 0 && deadline_ms >= later_ms)
-		deadline_ms = later_ms - 1;
-	return deadline_ms + later_ms;
 }
 
 static enum status
@@ -347,14 +326,17 @@ take_item(struct import *import, struct frame_request *request, uint64_t number,
 	if (!import->place.goes_on) {
 		import->parts = 0;
 		import->is_left_out = !is_wanted(import, request, number);
-	} else if (set_database(import, request, err) != STATUS_OK) {
+	} else if (!import->is_left_out &&
+	    set_database(import, request, err) != STATUS_OK) {
 		return err->code;
 	}
 	if (import->is_left_out)
 		return STATUS_OK;
-	if ((request->flags & FRAME_TTL_IS_DEADLINE) != 0)
-		import_set_deadline(request, later(import, request->ttl_ms));
-	if (import->sender != NULL)
+	if (import->options->holds_deadlines &&
+	    (request->flags & FRAME_TTL_IS_DEADLINE) != 0)
+		request->ttl_ms =
+		    deadline_of(request->ttl_ms, DEADLINE_HORIZON_NONE);
+	if (!import->options->is_trial)
 		return send_item(import, request, number, err);
 	import->counts->written += !import->place.has_more;
 	return STATUS_OK;
@@ -382,12 +364,11 @@ take_library(struct import *import, struct slice code, struct error *err)
 		return STATUS_OK;
 	}
 	if (!options->is_trial) {
-		if (import->libraries.nodes == NULL)
-			failover_init_like(&import->library_nodes,
-			    node_client_nodes(options->kvctl));
-		import->libraries.nodes = &import->library_nodes;
-		status = node_libraries_load(
-		    &import->libraries, code, !options->only_absent, err);
+		if (node_writer_flush(options->writer, err) != STATUS_OK)
+			return err->code;
+		status = node_link_run(&options->writer->link,
+		    function_library_load,
+		    &(struct library_load){code, !options->only_absent}, err);
 	}
 	import->counts->libraries += status == STATUS_OK;
 	import->counts->present += status == STATUS_CONFLICT;
@@ -452,8 +433,8 @@ take_all(struct import *import, struct error *err)
 		if (items % ITEMS_PER_LOOK == 0)
 			look_around(import);
 	}
-	if (import->sender != NULL &&
-	    import_sender_finish(import->sender, err) != STATUS_OK)
+	if (!import->options->is_trial &&
+	    node_writer_flush(import->options->writer, err) != STATUS_OK)
 		return err->code;
 	counts->is_read = true;
 	counts->is_whole = found == IMPORT_NOTHING;
@@ -506,23 +487,28 @@ static enum exit_code
 run(struct import *import)
 {
 	const struct import_options *options = import->options;
+	struct import_reader_options reading = {options->form, options->csv,
+	    {.is_at_once = options->only_absent,
+		.has_key = has_key,
+		.context = options,
+		.is_keys_only = kvctl_has_key_range(options->kvctl)}};
 	enum exit_code code = EXIT_DONE;
 	enum status status;
 	struct error err;
 
-	if (take_position(import, &err) != STATUS_OK ||
-	    import_reader_open(options->path, options->form,
-		/* No field of a hash has expired at that time. */
-		options->keeps_expired ? 0 : import->position.started_ms,
-		options->only_absent, &import->reader, &err) != STATUS_OK)
+	if (take_position(import, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
-	import->filter = (struct import_filter){.has_key = has_key,
-	    .context = options,
-	    .is_keys_only = kvctl_has_key_range(options->kvctl)};
-	import_reader_set_filter(import->reader, &import->filter);
-	import_reader_set_columns(import->reader, &options->csv);
-	if (!options->is_trial)
-		code = open_node(import);
+	/* No field of a hash has expired at time 0. */
+	if (!options->holds_deadlines)
+		reading.rdb.now_ms = import->position.started_ms;
+	if (import_reader_open(
+		options->path, &reading, &import->reader, &err) != STATUS_OK)
+		return kvctl_refuse(&err);
+	if (!options->is_trial) {
+		code = import_open_writer(options->kvctl, options->writer);
+		options->writer->on_result = on_answer;
+		options->writer->context = import;
+	}
 	if (code != EXIT_DONE)
 		return code;
 	status = take_all(import, &err);
@@ -538,9 +524,6 @@ import_run(const struct import_options *options, struct import_counts *out)
 
 	*out = (struct import_counts){0};
 	code = run(&import);
-	import_sender_close(import.sender);
-	node_libraries_deinit(&import.libraries);
-	failover_deinit(&import.library_nodes);
 	import_reader_close(import.reader);
 	return code;
 }

@@ -19,13 +19,16 @@
 #include "frontend/kvctl/cli/kvctl.h"
 
 struct import_contents;
+struct import_scope;
+struct node_writer;
 struct progress;
-struct slot_set;
 
 /* What is not named is zero. */
 struct import_options {
 	/* The node, --timeout, and which keys and database its options name. */
 	const struct kvctl *kvctl;
+	/* import_run() opens it if needed. A trial without one needs no node. */
+	struct node_writer *writer;
 	const char *path; /* "-" is standard input */
 	enum import_form form;
 	struct import_csv_options csv;
@@ -37,15 +40,12 @@ struct import_options {
 	bool goes_on; /* where the last run on this file was ended */
 	bool is_known; /* what is wrong in the file was told, and is counted */
 
-	bool has_database; /* only entries of this one are taken */
-	uint8_t database;
-	/* Of a shard: only keys in these slots. NULL: all. */
-	const struct slot_set *slots;
+	/* Selects a source database and slots. NULL: all. */
+	const struct import_scope *scope;
 	bool skips_libraries; /* another shard provides them */
 
-	/* Of a copy whose source still decides what expires. */
-	uint64_t later_ms; /* each key ends so much later here */
-	bool keeps_expired; /* those whose time is over, too */
+	/* The source still expires the keys (frontend/migration/deadline.h). */
+	bool holds_deadlines;
 
 	void *context;
 	/* What an RDB file has, of which version 0 is none; NULL likewise. */
@@ -69,6 +69,16 @@ struct import_counts {
 
 /* Returns false with a key range, and with --skip FUNCTION. */
 bool import_takes_libraries(const struct kvctl *kvctl);
+
+/* Returns true with --check or --dry-run. */
+bool import_is_check(const struct kvctl *kvctl);
+
+/* Prints a line to stderr, and escapes what a file or a server has put in. */
+void import_say(const char *format, ...) PRINTF_LIKE(1, 2);
+
+/* Logs in to the node.  */
+enum exit_code
+import_open_writer(const struct kvctl *kvctl, struct node_writer *writer);
 
 /* DONE if nothing was wrong; else why not, after it has said so. */
 enum exit_code

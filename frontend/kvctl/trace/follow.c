@@ -9,6 +9,7 @@
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/migration/node_link.h"
+#include "frontend/migration/redis_server.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 
@@ -25,19 +26,12 @@ struct follow {
 	struct buffer memory;
 };
 
-static enum status
-take_error(struct slice text, struct error *err)
-{
-	return error_set(err, STATUS_INVALID, "%.*s", (int)text.size,
-	    (const char *)text.data);
-}
-
 enum status
 follow_ask(const struct kvctl *kvctl, const struct slice *words, size_t count,
     struct redis_client **out, struct error *err)
 {
-	if (node_link_open(&node_client_nodes(kvctl)->options, take_error, out,
-		err) != STATUS_OK)
+	if (node_link_open(&node_client_nodes(kvctl)->options, out, err) !=
+	    STATUS_OK)
 		return err->code;
 	redis_client_send(*out, words, count);
 	return STATUS_OK;
@@ -50,11 +44,8 @@ begin(struct follow *follow, struct error *err)
 
 	if (follow_ask(follow->kvctl, follow->words, follow->word_count,
 		&follow->link, err) == STATUS_OK &&
-	    redis_client_receive(follow->link, &reply, err) == STATUS_OK) {
-		if (reply->type != REDIS_REPLY_ERROR)
-			return STATUS_OK;
-		(void)take_error(reply->text, err);
-	}
+	    redis_server_receive(follow->link, &reply, err) == STATUS_OK)
+		return STATUS_OK;
 	redis_client_close(follow->link);
 	follow->link = NULL;
 	return err->code;

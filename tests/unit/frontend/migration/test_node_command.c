@@ -123,7 +123,7 @@ static void
 a_batch_is_parted_at_its_cuts(void)
 {
 	struct command_batch batch = {0};
-	struct buffer name = {0};
+	char name[20];
 
 	for (uint32_t i = 0; i < 10; i++) {
 		struct slice words[WORDS_MAX];
@@ -134,7 +134,8 @@ a_batch_is_parted_at_its_cuts(void)
 		command_batch_add(&batch, words, count);
 		command_batch_cut(&batch, &place);
 	}
-	CU_ASSERT_TRUE(slice_equal(command_batch_part(&batch, 0),
+	CU_ASSERT_TRUE(slice_equal(
+	    slice_of(buffer_slice(&batch.bytes).data, batch.cuts[0].bytes),
 	    slice_of_string("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n")));
 	command_batch_drop(&batch, 6);
 	CU_ASSERT_EQUAL(batch.start.position, 106);
@@ -142,12 +143,11 @@ a_batch_is_parted_at_its_cuts(void)
 	CU_ASSERT_EQUAL(batch.cut_count, 3);
 	CU_ASSERT_EQUAL(batch.cuts[2].commands, 3);
 	CU_ASSERT_EQUAL(batch.cuts[2].bytes, buffer_size(&batch.bytes));
-	CU_ASSERT_TRUE(slice_equal(command_batch_part(&batch, 0),
+	CU_ASSERT_TRUE(slice_equal(
+	    slice_of(buffer_slice(&batch.bytes).data, batch.cuts[0].bytes),
 	    slice_of_string("*2\r\n$4\r\nINCR\r\n$1\r\nb\r\n")));
-	command_batch_name(&batch, 1, &name);
-	CU_ASSERT_TRUE(
-	    slice_equal(buffer_slice(&name), slice_of_string("SET a 1")));
-	buffer_deinit(&name);
+	command_batch_name(&batch, 1, name, sizeof(name));
+	CU_ASSERT_STRING_EQUAL(name, "SET a 1");
 	command_batch_deinit(&batch);
 }
 

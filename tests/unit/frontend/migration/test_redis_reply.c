@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "frontend/migration/redis_reply.h"
+#include "frontend/migration/redis_server.h"
 #include "tests/support/suite.h"
 
 #define EACH_KIND                                         \
@@ -91,12 +92,38 @@ what_is_no_reply_is_refused(void)
 	}
 }
 
+static void
+an_aborted_exec_has_the_status_of_its_cause(void)
+{
+	static const struct {
+		const char *text;
+		enum status status;
+	} errors[] = {
+	    {"EXECABORT Transaction discarded because of: LOADING not applied",
+		STATUS_UNAVAILABLE},
+	    {"EXECABORT Transaction discarded because of: CLUSTERDOWN no "
+	     "leader",
+		STATUS_UNAVAILABLE},
+	    {"EXECABORT Transaction discarded because of: ERR too large",
+		STATUS_INVALID},
+	    {"EXECABORT Transaction discarded because of previous errors.",
+		STATUS_INVALID},
+	};
+	struct error err;
+
+	for (size_t i = 0; i < sizeof(errors) / sizeof(errors[0]); i++)
+		CU_ASSERT_EQUAL(
+		    redis_server_refuse(slice_of_string(errors[i].text), &err),
+		    errors[i].status);
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(a_reply_may_come_byte_by_byte_and_move),
 	    SUITE_CASE(what_is_no_reply_is_refused),
+	    SUITE_CASE(an_aborted_exec_has_the_status_of_its_cause),
 	};
 
 	return suite_run("redis_reply", cases, SUITE_COUNT(cases), argc, argv);

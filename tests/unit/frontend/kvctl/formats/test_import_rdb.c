@@ -109,7 +109,8 @@ a_large_value_comes_in_parts_that_go_on_with_each_other(void)
 	add_string(&file, "a", "1");
 	end_file(&file);
 	rest = buffer_slice(&file);
-	rdb = import_rdb_create(read_slice, &rest, NOW_MS, false);
+	rdb = import_rdb_create(
+	    read_slice, &rest, &(struct import_rdb_options){.now_ms = NOW_MS});
 	do {
 		CU_ASSERT_EQUAL_FATAL(
 		    import_rdb_next(rdb, &request, &err), IMPORT_ITEM);
@@ -157,7 +158,8 @@ a_file_that_ends_in_a_value_leaves_nothing_of_it(void)
 	add_list(&file, ELEMENTS, 0);
 	rest = buffer_slice(&file);
 	rest.size -= 100;
-	rdb = import_rdb_create(read_slice, &rest, NOW_MS, false);
+	rdb = import_rdb_create(
+	    read_slice, &rest, &(struct import_rdb_options){.now_ms = NOW_MS});
 	CU_ASSERT_EQUAL(read_to_failure(rdb, &err), IMPORT_BROKEN);
 	CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "the file ends here"));
 	CU_ASSERT_EQUAL(import_rdb_place(rdb).line, buffer_size(&file) - 100);
@@ -179,7 +181,8 @@ an_element_that_is_too_large_leaves_nothing_of_its_value(void)
 	add_string(&file, "a", "1");
 	end_file(&file);
 	rest = buffer_slice(&file);
-	rdb = import_rdb_create(read_slice, &rest, NOW_MS, false);
+	rdb = import_rdb_create(
+	    read_slice, &rest, &(struct import_rdb_options){.now_ms = NOW_MS});
 	CU_ASSERT_EQUAL(read_to_failure(rdb, &err), IMPORT_WRONG);
 	/* What follows is read. */
 	CU_ASSERT_EQUAL(import_rdb_next(rdb, &request, &err), IMPORT_ITEM);
@@ -203,7 +206,8 @@ a_value_that_has_to_be_one_write_is_one_or_wrong(void)
 	add_list(&file, 0, 17 << 20);
 	end_file(&file);
 	rest = buffer_slice(&file);
-	rdb = import_rdb_create(read_slice, &rest, NOW_MS, true);
+	rdb = import_rdb_create(read_slice, &rest,
+	    &(struct import_rdb_options){.now_ms = NOW_MS, .is_at_once = true});
 	for (int i = 0; i < 2; i++) {
 		CU_ASSERT_EQUAL(
 		    import_rdb_next(rdb, &request, &err), IMPORT_ITEM);
@@ -230,7 +234,8 @@ the_copy_of_a_replica_tells_the_database_of_its_stream(void)
 	add_string(&file, "a", "1");
 	end_file(&file);
 	rest = buffer_slice(&file);
-	rdb = import_rdb_create(read_slice, &rest, NOW_MS, false);
+	rdb = import_rdb_create(
+	    read_slice, &rest, &(struct import_rdb_options){.now_ms = NOW_MS});
 	CU_ASSERT_EQUAL(import_rdb_next(rdb, &request, &err), IMPORT_ITEM);
 	CU_ASSERT_EQUAL(request.database, 0);
 	CU_ASSERT_EQUAL(import_rdb_contents(rdb)->stream_database, 5);

@@ -57,8 +57,9 @@ read_file(struct slice bytes, struct buffer *out)
 	scratch_init(&scratch);
 	path_join(path, scratch.path, "file");
 	ASSERT_OK(file_put(file_system_real(), path, bytes, &err), &err);
-	ASSERT_OK(import_reader_open(
-		      path, IMPORT_FORM_UNKNOWN, NOW_MS, false, &reader, &err),
+	ASSERT_OK(import_reader_open(path,
+		      &(struct import_reader_options){.rdb.now_ms = NOW_MS},
+		      &reader, &err),
 	    &err);
 	do {
 		struct frame_request request;
