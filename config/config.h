@@ -63,10 +63,6 @@ void config_copy(
  */
 void config_imply_users(struct config *config);
 
-/* Checks what concerns several keys together. Call it when all are set. */
-enum status
-config_check(const struct config *config, struct error *err) MUST_CHECK;
-
 /* How messages name a setting: by where its value was written. */
 #define CONFIG_NAME_BYTES_MAX (CONFIG_PLACE_BYTES_MAX + SCHEMA_NAME_BYTES_MAX)
 void config_name(const struct config *config, enum config_key key,

@@ -2,6 +2,7 @@
 
 #include "config/cluster.h"
 #include "config/config.h"
+#include "config/validation.h"
 #include "supervisor/answer.h"
 #include "supervisor/programs.h"
 

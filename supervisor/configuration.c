@@ -13,6 +13,7 @@
 #include "config/config.h"
 #include "config/environment.h"
 #include "config/loader.h"
+#include "config/validation.h"
 
 #define FILE_VARIABLE "KVSTORE_CONFIG"
 

@@ -4,6 +4,7 @@
  */
 #include "config/config.h"
 #include "config/loader.h"
+#include "config/validation.h"
 #include "tests/fuzz/fuzz.h"
 
 static void

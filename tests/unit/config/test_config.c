@@ -2,6 +2,7 @@
 
 #include "config/config.h"
 #include "config/loader.h"
+#include "config/validation.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
 

@@ -4,6 +4,7 @@
 
 #include "config/config.h"
 #include "config/memory_plan.h"
+#include "config/validation.h"
 #include "tests/support/suite.h"
 
 #define MIB (UINT64_C(1) << 20)
