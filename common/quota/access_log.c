@@ -31,15 +31,33 @@ access_log_close(struct access_log *log)
 		file_unmap(log, sizeof(*log));
 }
 
+/* Returns how many of `count` hashes lie before the ring wraps around. */
+static size_t
+contiguous_count(uint64_t position, size_t count)
+{
+	size_t room = ACCESS_LOG_HASHES - position % ACCESS_LOG_HASHES;
+
+	return count < room ? count : room;
+}
+
 void
 access_log_add(struct access_log *log, const uint32_t *hashes, size_t count)
 {
-	uint64_t start = atomic_fetch_add(&log->end, count);
+	uint64_t position = atomic_fetch_add(&log->end, count);
 
-	for (size_t i = 0; i < count; i++)
-		atomic_store_explicit(
-		    &log->hashes[(start + i) % ACCESS_LOG_HASHES], hashes[i],
-		    memory_order_relaxed);
+	while (count > 0) {
+		_Atomic uint32_t *slots =
+		    &log->hashes[position % ACCESS_LOG_HASHES];
+		size_t part = contiguous_count(position, count);
+
+#pragma GCC unroll 4
+		for (size_t i = 0; i < part; i++)
+			atomic_store_explicit(
+			    &slots[i], hashes[i], memory_order_relaxed);
+		position += part;
+		hashes += part;
+		count -= part;
+	}
 }
 
 size_t
@@ -50,12 +68,14 @@ access_log_read(struct access_log *log, uint64_t *position, uint32_t *hashes,
 	uint64_t start = end - *position > ACCESS_LOG_HASHES
 	    ? end - ACCESS_LOG_HASHES
 	    : *position;
-	size_t count = end - start < count_max ? end - start : count_max;
+	size_t count = contiguous_count(
+	    start, end - start < count_max ? end - start : count_max);
+	_Atomic uint32_t *slots = &log->hashes[start % ACCESS_LOG_HASHES];
 
+#pragma GCC unroll 4
 	for (size_t i = 0; i < count; i++)
-		hashes[i] = atomic_load_explicit(
-		    &log->hashes[(start + i) % ACCESS_LOG_HASHES],
-		    memory_order_relaxed);
+		hashes[i] =
+		    atomic_load_explicit(&slots[i], memory_order_relaxed);
 	*position = start + count;
 	return count;
 }

@@ -58,7 +58,10 @@ access_hash(unsigned database, struct slice key)
 void
 access_log_add(struct access_log *log, const uint32_t *hashes, size_t count);
 
-/* Reads up to `count_max` hashes from *position on, and advances it. */
+/*
+ * Reads up to `count_max` hashes from *position on, and advances it. A read
+ * stops where the ring wraps around. Returns 0 only if no hash is left.
+ */
 size_t access_log_read(struct access_log *log, uint64_t *position,
     uint32_t *hashes, size_t count_max);
 

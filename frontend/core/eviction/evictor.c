@@ -173,6 +173,15 @@ find_excess(const struct evictor *evictor, unsigned number, uint64_t now_ms)
 			      : 0;
 }
 
+/* The databases' own quotas, then the shared one, and so on in a cycle. */
+static unsigned
+next_quota(unsigned number, unsigned database_count)
+{
+	if (number == SHARED_LIMIT)
+		return 0;
+	return number + 1 < database_count ? number + 1 : SHARED_LIMIT;
+}
+
 /* Quotas that are too large take turns. */
 static void
 plan_round(struct evictor *evictor, uint64_t now_ms)
@@ -183,8 +192,8 @@ plan_round(struct evictor *evictor, uint64_t now_ms)
 	unsigned database_count = page->database_count;
 
 	*order = (struct sweep_order){0};
-	for (unsigned i = 0; i < SIZE_LIMIT_COUNT && order->bytes == 0; i++) {
-		round->quota = (round->quota + 1) % SIZE_LIMIT_COUNT;
+	for (unsigned i = 0; i <= database_count && order->bytes == 0; i++) {
+		round->quota = next_quota(round->quota, database_count);
 		order->bytes = find_excess(evictor, round->quota, now_ms);
 	}
 	order->recent_sequence = page->quotas[round->quota].recent_sequence;

@@ -22,26 +22,45 @@ attribute(struct lookups *lookups)
 	lookups->attributed = lookups->totals;
 }
 
+static inline void
+note_key(
+    struct lookups *lookups, unsigned database, struct slice key, bool found)
+{
+	uint32_t hash;
+
+	if (!found || key.size == 0)
+		return;
+	hash = access_hash(database, key);
+	lookups->hashes[lookups->hash_count++] = hash;
+	if (UNLIKELY(lookups->hash_count == LOOKUP_HASHES_MAX))
+		lookups_flush_keys(lookups);
+}
+
+/* Not inlined, so that lookups_note() saves few registers. */
+static __attribute__((noinline)) void
+note_first(
+    struct lookups *lookups, unsigned database, struct slice key, bool found)
+{
+	bool evicts = database < SHARED_LIMIT &&
+	    lookups->usage->page->databases[database].eviction != EVICT_NOTHING;
+
+	if (database != lookups->database)
+		attribute(lookups);
+	lookups->database = database;
+	lookups->plain_database = evicts ? NO_DATABASE : database;
+	lookups->evicting_database = evicts ? database : NO_DATABASE;
+	if (evicts)
+		note_key(lookups, database, key, found);
+}
+
 void
 lookups_note(
     struct lookups *lookups, unsigned database, struct slice key, bool found)
 {
-	if (UNLIKELY(database != lookups->database)) {
-		attribute(lookups);
-		lookups->database = database;
-		lookups->plain_database = NO_DATABASE;
-	}
-	if (database >= SHARED_LIMIT ||
-	    lookups->usage->page->databases[database].eviction ==
-		EVICT_NOTHING) {
-		lookups->plain_database = database;
-		return;
-	}
-	if (!found || key.size == 0)
-		return;
-	lookups->hashes[lookups->hash_count++] = access_hash(database, key);
-	if (UNLIKELY(lookups->hash_count == LOOKUP_HASHES_MAX))
-		lookups_flush_keys(lookups);
+	if (LIKELY(database == lookups->evicting_database))
+		note_key(lookups, database, key, found);
+	else
+		note_first(lookups, database, key, found);
 }
 
 void
@@ -62,6 +81,7 @@ lookups_flush_keys(struct lookups *lookups)
 	lookups->hash_count = 0;
 	/* Its policy may have changed. */
 	lookups->plain_database = NO_DATABASE;
+	lookups->evicting_database = NO_DATABASE;
 }
 
 void

@@ -31,6 +31,7 @@ struct lookups {
 	/* The owner takes lookups back by restoring an earlier value. */
 	struct lookup_counts totals;
 	unsigned plain_database; /* `database` if it does not evict */
+	unsigned evicting_database; /* `database` if it does */
 	unsigned database; /* of the totals beyond `attributed` */
 	struct lookup_counts attributed;
 	const struct usage_reader *usage; /* borrowed, as the log */
