@@ -169,27 +169,15 @@ static const struct timed_form {
     {"RESTORE-ASKING", hold_restore, &milliseconds, 0, 0},
 };
 
-static const struct timed_form *
-find_form(struct slice name)
-{
-	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++)
-		if (slice_is_word(name, forms[i].name))
-			return &forms[i];
-	return NULL;
-}
-
-bool
-timed_command_is(struct slice name)
-{
-	return find_form(name) != NULL;
-}
-
 void
 timed_command_hold(struct timed_command *command)
 {
-	const struct timed_form *form = find_form(command->words[0]);
+	const struct timed_form *end = forms + sizeof(forms) / sizeof(forms[0]);
+	const struct timed_form *form = forms;
 
-	if (form == NULL || command->count < 3)
+	while (form < end && !slice_is_word(command->words[0], form->name))
+		form++;
+	if (form == end || command->count < 3)
 		return;
 	if (form->hold != NULL)
 		form->hold(command, form->unit);

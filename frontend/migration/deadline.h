@@ -68,9 +68,6 @@ struct timed_command {
 	struct buffer dump;
 };
 
-/* Returns true if the command sets a key's or a field's deadline, or may. */
-bool timed_command_is(struct slice name);
-
 /* Replaces the command's deadline, if any, with the one for the node. */
 void timed_command_hold(struct timed_command *command);
 

@@ -79,26 +79,25 @@ find_row(struct slice name)
 	return NULL;
 }
 
-/* Takes the keys of the range, with the words up to the next key. */
-static void
-keep_some(const struct key_range *range, const struct row *row,
-    const struct slice *words, size_t count, struct slice *kept,
-    size_t *kept_count)
+size_t
+key_range_keep(const struct key_range *range, struct slice *words, size_t count,
+    size_t step)
 {
-	size_t step = (size_t)row->step;
+	size_t kept = 0;
 
-	kept[0] = words[0];
-	*kept_count = 1;
-	for (size_t i = 1; i + step <= count; i += step)
-		for (size_t at = i;
-		     at < i + step && key_range_has(range, words[i]); at++)
-			kept[(*kept_count)++] = words[at];
+	for (size_t i = 0; i + step <= count; i += step)
+		if (key_range_has(range, words[i])) {
+			memmove(words + kept, words + i, step * sizeof(*words));
+			kept += step;
+		}
+	return kept;
 }
 
 enum key_share
-key_range_share(const struct key_range *range, const struct slice *words,
-    size_t count, struct slice *kept, size_t *kept_count)
+key_range_share(
+    const struct key_range *range, struct slice *words, size_t *word_count)
 {
+	size_t count = *word_count;
 	const struct row *row = find_row(words[0]);
 	struct tally tally = {.range = range};
 
@@ -121,6 +120,7 @@ key_range_share(const struct key_range *range, const struct slice *words,
 		return KEYS_NONE;
 	if (!command_names_have("DEL UNLINK MSET", words[0]))
 		return KEYS_MIXED;
-	keep_some(range, row, words, count, kept, kept_count);
+	*word_count =
+	    1 + key_range_keep(range, words + 1, count - 1, (size_t)row->step);
 	return KEYS_SOME;
 }

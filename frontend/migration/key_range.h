@@ -62,12 +62,12 @@ enum key_share {
 	KEYS_MIXED, /* it needs all of them */
 };
 
-/*
- * For KEYS_SOME *kept, which has room for as many words, gets the command with
- * those alone.
- */
-enum key_share
-key_range_share(const struct key_range *range, const struct slice *words,
-    size_t count, struct slice *kept, size_t *kept_count);
+/* For KEYS_SOME, reduces the command in place to the keys of the range. */
+enum key_share key_range_share(
+    const struct key_range *range, struct slice *words, size_t *count);
+
+/* Each key begins `step` words. Keeps those of the range; returns the count. */
+size_t key_range_keep(const struct key_range *range, struct slice *words,
+    size_t count, size_t step);
 
 #endif

@@ -12,26 +12,23 @@ _Static_assert(MORE_WORDS >= TIMED_WORDS_ADDED_MAX, "room for a deadline");
 void
 node_command_deinit(struct node_command *command)
 {
-	mem_free(command->room);
+	mem_free(command->words);
 	buffer_deinit(&command->timed.dump);
 	*command = (struct node_command){0};
 }
 
+/* Copies the command, with room for MORE_WORDS. */
 static void
-make_room(struct node_command *out, size_t count)
+copy_words(struct node_command *out, const struct stream_command *command)
 {
-	if (count + MORE_WORDS <= out->capacity)
-		return;
-	out->capacity = 2 * (count + MORE_WORDS);
-	out->room = mem_resize(out->room, out->capacity * sizeof(out->room[0]));
-}
-
-static enum command_use
-set(struct node_command *out, const struct slice *words, size_t count)
-{
-	out->words = words;
-	out->count = count;
-	return COMMAND_WRITTEN;
+	if (command->count + MORE_WORDS > out->capacity) {
+		out->capacity = 2 * (command->count + MORE_WORDS);
+		out->words = mem_resize(
+		    out->words, out->capacity * sizeof(out->words[0]));
+	}
+	memcpy(
+	    out->words, command->words, command->count * sizeof(out->words[0]));
+	out->count = command->count;
 }
 
 /* Whether it takes a key from one database to another. */
@@ -51,8 +48,8 @@ parts_databases(const struct stream_command *command)
  * must not delete those that other databases of the node use.
  */
 static enum command_use
-make_function(struct node_command *out, const struct import_scope *scope,
-    const struct stream_command *command)
+check_function(
+    const struct import_scope *scope, const struct stream_command *command)
 {
 	const struct slice *words = command->words;
 	bool flushes = command->count > 1 &&
@@ -60,43 +57,30 @@ make_function(struct node_command *out, const struct import_scope *scope,
 		(slice_is_word(words[1], "RESTORE") &&
 		    slice_is_word(words[command->count - 1], "FLUSH")));
 
-	if (flushes && scope->database >= 0)
-		return COMMAND_MIXED;
-	return set(out, words, command->count);
+	return flushes && scope->database >= 0 ? COMMAND_MIXED
+					       : COMMAND_WRITTEN;
 }
 
 static enum command_use
-make_flush(struct node_command *out, const struct import_scope *scope,
-    const struct stream_command *command)
+make_flush(struct node_command *out, const struct import_scope *scope)
 {
-	if (!key_range_is_all(&scope->keys))
-		return COMMAND_CLEARS;
-	if (scope->database < 0)
-		return set(out, command->words, command->count);
-	make_room(out, 1);
-	out->room[0] = slice_of_string("FLUSHDB");
-	return set(out, out->room, 1);
-}
-
-/* Moves the command into out->room, after `gap` free words. */
-static void
-make_writable(struct node_command *out, size_t gap)
-{
-	if (out->words != out->room)
-		make_room(out, out->count);
-	memmove(out->room + gap, out->words, out->count * sizeof(out->room[0]));
-	(void)set(out, out->room, out->count + gap);
+	if (scope->database >= 0) {
+		out->words[0] = slice_of_string("FLUSHDB");
+		out->count = 1;
+	}
+	return key_range_is_all(&scope->keys) ? COMMAND_WRITTEN
+					      : COMMAND_CLEARS;
 }
 
 /* Makes the command the ARGV of a script. */
-static enum command_use
+static void
 make_script(struct node_command *out, const char *script)
 {
-	make_writable(out, 3);
-	out->room[0] = slice_of_string("EVAL");
-	out->room[1] = slice_of_string(script);
-	out->room[2] = slice_of_string("0");
-	return COMMAND_WRITTEN;
+	memmove(out->words + 3, out->words, out->count * sizeof(out->words[0]));
+	out->count += 3;
+	out->words[0] = slice_of_string("EVAL");
+	out->words[1] = slice_of_string(script);
+	out->words[2] = slice_of_string("0");
 }
 
 /*
@@ -110,61 +94,52 @@ drop_comparison(struct node_command *out)
 
 	for (size_t i = kept; i < out->count; i++)
 		if (i + 1 < out->count &&
-		    command_names_have("IFEQ IFNE IFDEQ IFDNE", out->room[i]))
+		    command_names_have("IFEQ IFNE IFDEQ IFDNE", out->words[i]))
 			i++;
 		else
-			out->room[kept++] = out->room[i];
+			out->words[kept++] = out->words[i];
 	out->count = kept;
 }
 
-/* Rewrites the deadline of the command in out->words. */
-static enum command_use
-make_timed(struct node_command *out, uint64_t received_ms, uint64_t horizon_ms)
+static void
+hold_deadline(
+    struct node_command *out, uint64_t received_ms, uint64_t horizon_ms)
 {
 	struct timed_command *timed = &out->timed;
 
-	make_writable(out, 0);
-	if (out->count > 3 && slice_is_word(out->room[0], "SET"))
-		drop_comparison(out);
-	*timed = (struct timed_command){.words = out->room,
+	*timed = (struct timed_command){.words = out->words,
 	    .count = out->count,
 	    .received_ms = received_ms,
 	    .horizon_ms = horizon_ms,
+	    .holds_fields = timed->holds_fields,
 	    .dump = timed->dump};
 	timed_command_hold(timed);
-	out->holds_fields = timed->holds_fields;
-	return set(out, timed->words, timed->count);
+	out->count = timed->count;
 }
 
 /*
- * Reduces MSETEX to the keys of the range, and returns false if none is left.
- * It is propagated only if it has written, so NX and XX stay true.
+ * Reduces MSETEX to the keys of the range. It is propagated only if it has
+ * written, so NX and XX stay true.
  */
-static bool
+static enum key_share
 keep_msetex_keys(struct node_command *out, const struct key_range *range)
 {
-	const struct slice *words = out->words;
-	size_t kept = 2;
+	struct slice *words = out->words;
 	int64_t keys;
 	size_t end;
+	size_t kept;
 
 	if (out->count < 2 || !decimal_parse(words[1], &keys) || keys < 1 ||
 	    (uint64_t)keys > (out->count - 2) / 2)
-		return true;
+		return KEYS_ALL;
 	end = 2 + 2 * (size_t)keys;
-	for (size_t i = 2; i < end; i += 2)
-		if (key_range_has(range, words[i])) {
-			out->room[kept++] = words[i];
-			out->room[kept++] = words[i + 1];
-		}
-	keys = (int64_t)(kept - 2) / 2;
-	out->room[0] = words[0];
-	out->room[1] =
-	    slice_of(out->key_count, decimal_format(keys, out->key_count));
-	for (size_t i = end; i < out->count; i++)
-		out->room[kept++] = words[i];
-	(void)set(out, out->room, kept);
-	return keys > 0;
+	kept = key_range_keep(range, words + 2, end - 2, 2);
+	words[1] = slice_of(
+	    out->key_count, decimal_format((int64_t)kept / 2, out->key_count));
+	memmove(words + 2 + kept, words + end,
+	    (out->count - end) * sizeof(words[0]));
+	out->count -= end - 2 - kept;
+	return kept > 0 ? KEYS_SOME : KEYS_NONE;
 }
 
 /*
@@ -194,8 +169,8 @@ reset_entries_read(struct node_command *out)
 }
 
 /*
- * ARGV: XNACK key group mode IDS count id... [RETRYCOUNT n] [FORCE]. The entries
- * go to the consumer with the empty name, as in a snapshot (dump_groups.h).
+ * ARGV: XNACK key group mode IDS count id... [RETRYCOUNT n] [FORCE]. As in a
+ * snapshot (dump_groups.h), the entries go to the consumer with the empty name.
  */
 static const char xnack_script[] =
     "local key, group, mode = ARGV[2], ARGV[3], ARGV[4]:upper() "
@@ -269,50 +244,40 @@ node_command_make(struct node_command *out, const struct import_scope *scope,
 	enum key_share share = KEYS_ALL;
 	struct slice name = command->words[0];
 
-	out->holds_fields = false;
+	copy_words(out, command);
 	out->next_count = 0;
 	/* The state of idempotent producers is dropped. */
 	if (command_names_have("XCFGSET XIDMPRECORD", name))
 		return COMMAND_OUTSIDE;
 	if (slice_is_word(name, "FUNCTION"))
-		return make_function(out, scope, command);
+		return check_function(scope, command);
 	if (slice_is_word(name, "FLUSHALL") ||
 	    (is_here && slice_is_word(name, "FLUSHDB")))
-		return make_flush(out, scope, command);
+		return make_flush(out, scope);
 	if (scope->database >= 0 && parts_databases(command))
 		return COMMAND_MIXED;
 	if (!is_here)
 		return COMMAND_OUTSIDE;
-	(void)set(out, command->words, command->count);
-	if (!key_range_is_all(&scope->keys)) {
-		make_room(out, command->count);
-		if (!slice_is_word(name, "MSETEX"))
-			share = key_range_share(&scope->keys, command->words,
-			    command->count, out->room, &out->count);
-		else if (!keep_msetex_keys(out, &scope->keys))
-			share = KEYS_NONE;
-	}
-	if (share == KEYS_NONE)
-		return COMMAND_OUTSIDE;
-	if (share == KEYS_MIXED)
-		return COMMAND_MIXED;
-	if (share == KEYS_SOME)
-		return set(out, out->room, out->count);
-	if (slice_is_word(name, "XADD") || slice_is_word(name, "XTRIM")) {
-		make_writable(out, 0);
-		out->count = reduce_options(out->room, out->count);
-	}
+	if (!key_range_is_all(&scope->keys))
+		share = slice_is_word(name, "MSETEX")
+		    ? keep_msetex_keys(out, &scope->keys)
+		    : key_range_share(&scope->keys, out->words, &out->count);
+	if (share == KEYS_NONE || share == KEYS_MIXED)
+		return share == KEYS_NONE ? COMMAND_OUTSIDE : COMMAND_MIXED;
+	if (slice_is_word(name, "XADD") || slice_is_word(name, "XTRIM"))
+		out->count = reduce_options(out->words, out->count);
+	if (slice_is_word(name, "SET") && out->count > 3)
+		drop_comparison(out);
 	if (slice_is_word(name, "XNACK"))
-		return make_script(out, xnack_script);
+		make_script(out, xnack_script);
 	/*
 	 * Beside a SELECT, the COPY of a large value would fail only after the
 	 * rest of its transaction is applied. A script is refused before that.
 	 */
 	if (slice_is_word(name, "COPY"))
-		return make_script(out, "return redis.call(unpack(ARGV))");
+		make_script(out, "return redis.call(unpack(ARGV))");
 	if (slice_is_word(name, "XCLAIM"))
 		reset_entries_read(out);
-	if (timed_command_is(command->words[0]))
-		return make_timed(out, command->received_ms, horizon_ms);
+	hold_deadline(out, command->received_ms, horizon_ms);
 	return COMMAND_WRITTEN;
 }

@@ -20,6 +20,13 @@ struct import_scope {
 	struct key_range keys;
 };
 
+/* Returns the node's number for a database of the source. */
+static inline int
+import_scope_target(const struct import_scope *scope, int database)
+{
+	return scope->database < 0 ? database : scope->target;
+}
+
 /* One command as it came. */
 struct stream_command {
 	const struct slice *words;
@@ -37,16 +44,13 @@ enum command_use {
 
 /* Zeroed: none. Its words are borrowed until the next one. */
 struct node_command {
-	const struct slice *words;
+	struct slice *words;
 	size_t count;
-	bool holds_fields; /* it gives hash fields held deadlines */
 	struct slice next[5]; /* a command that must follow it ... */
 	size_t next_count; /* ... or 0 */
-	/* The rest is its own. */
+	struct timed_command timed; /* `holds_fields`: of any command so far */
 	char key_count[DECIMAL_BYTES_MAX];
-	struct slice *room;
-	size_t capacity;
-	struct timed_command timed;
+	size_t capacity; /* of `words` */
 };
 
 void node_command_deinit(struct node_command *command);

@@ -39,7 +39,6 @@ struct stream_applier {
 	/* Of the next one: */
 	char id[REPLICATION_ID_BYTES + 1];
 	uint64_t safe_ms;
-	bool holds_fields;
 	bool is_mark_due; /* though no command waits */
 	uint64_t horizon_ms;
 	struct command_batch batch;
@@ -153,14 +152,6 @@ cut_at(struct stream_applier *applier, uint64_t position)
 
 /* -- Writing -- */
 
-static int
-target_of(const struct stream_applier *applier, int database)
-{
-	return applier->options.scope.database < 0
-	    ? database
-	    : applier->options.scope.target;
-}
-
 /* Commits the commands up to a cut. */
 static enum status
 write_part(struct stream_applier *applier, uint32_t cut,
@@ -172,15 +163,17 @@ write_part(struct stream_applier *applier, uint32_t cut,
 
 	memcpy(mark.id, applier->id, sizeof(mark.id));
 	mark.horizon_ms = applier->safe_ms;
-	mark.holds_fields |= applier->holds_fields;
+	mark.holds_fields |= applier->made.timed.holds_fields;
 	mark.position = end->position;
 	mark.database = end->database;
 	*out = (struct transaction){
 	    .commands =
 		slice_of(buffer_slice(&applier->batch.bytes).data, end->bytes),
 	    .count = end->commands,
-	    .first_database = target_of(applier, applier->batch.start.selected),
-	    .last_database = target_of(applier, end->selected),
+	    .first_database = import_scope_target(
+		&applier->options.scope, applier->batch.start.selected),
+	    .last_database =
+		import_scope_target(&applier->options.scope, end->selected),
 	    .mark = &mark};
 	status = node_writer_commit(applier->options.writer, out, err);
 	out->mark = NULL;
@@ -407,7 +400,9 @@ select_database(struct stream_applier *applier)
 	char number[DECIMAL_BYTES_MAX];
 	const struct slice words[] = {slice_of_string("SELECT"),
 	    slice_of(number,
-		decimal_format(target_of(applier, applier->database), number))};
+		decimal_format(import_scope_target(
+				   &applier->options.scope, applier->database),
+		    number))};
 
 	command_batch_add(batch, words, 2);
 	applier->batch_database = applier->database;
@@ -446,7 +441,8 @@ refuse_mixed(
 static enum status
 check_database(struct stream_applier *applier, struct error *err)
 {
-	int database = target_of(applier, applier->database);
+	int database =
+	    import_scope_target(&applier->options.scope, applier->database);
 
 	if (database <= applier->known_database)
 		return STATUS_OK;
@@ -488,7 +484,6 @@ add_change(struct stream_applier *applier, const struct stream_command *command,
 		if (applier->batch_database != applier->database)
 			select_database(applier);
 	}
-	applier->holds_fields |= made->holds_fields;
 	command_batch_add(&applier->batch, made->words, made->count);
 	if (made->next_count > 0)
 		command_batch_add(
@@ -596,10 +591,7 @@ stream_applier_take(struct stream_applier *applier, struct buffer *bytes,
 				parser->count, applier->parsed + consumed,
 				received_ms},
 			    err);
-		/*
-		 * After a failure, the next call must see this command again
-		 * exactly if it did not get into the batch.
-		 */
+		/* After a failure, keep a command that is not in the batch. */
 		if (status == STATUS_OK ||
 		    applier->position == applier->parsed + consumed) {
 			applier->parsed += consumed;

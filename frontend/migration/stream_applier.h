@@ -33,7 +33,7 @@ struct stream_applier_options {
 	const char *skipped; /* names with commas between; NULL: none */
 	bool skips_libraries; /* leaves out FUNCTION */
 	bool is_aof; /* which has annotations such as "#TS:1700000000" */
-	/* The refused commands that may still be skipped, each with its MULTI. */
+	/* Refused commands that may still be skipped, each with its MULTI. */
 	uint64_t *losses_left;
 	/* Deletes all that is imported, where that are not all keys. */
 	enum status (*on_clear)(void *context, struct error *err);

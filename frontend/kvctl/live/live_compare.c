@@ -173,6 +173,8 @@ select_database(struct comparison *comparison, int database, bool *exists,
 	const struct redis_reply *reply;
 
 	comparison->database = database;
+	comparison->target =
+	    (unsigned)import_scope_target(&comparison->live->scope, database);
 	*exists = true;
 	/* Database 0 comes first, and a new connection has it selected. */
 	if (database == 0)
@@ -228,9 +230,9 @@ compare_databases(
 		if (!exists)
 			break;
 		if (compare_source(comparison, page, err) != STATUS_OK ||
-		    node_link_scan(&live->writer.link,
-			comparison_target(comparison), &live->scope.keys,
-			compare_node, comparison, err) != STATUS_OK)
+		    node_link_scan(&live->writer.link, comparison->target,
+			&live->scope.keys, compare_node, comparison,
+			err) != STATUS_OK)
 			return err->code;
 	}
 	return STATUS_OK;

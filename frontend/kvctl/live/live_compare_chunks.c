@@ -98,15 +98,6 @@ comparison_reach(struct comparison *comparison,
 					 : STATUS_OK;
 }
 
-unsigned
-comparison_target(const struct comparison *comparison)
-{
-	const struct import_scope *scope = &comparison->live->scope;
-
-	return (unsigned)(scope->database < 0 ? comparison->database
-					      : scope->target);
-}
-
 /* Counts a difference. Returns true if it has begun a line about the key. */
 static bool
 name_key(struct comparison *comparison, struct slice key)
@@ -201,8 +192,7 @@ read_node(void *context, struct redis_client *client, struct error *err)
 {
 	struct chunk *chunk = context;
 
-	redis_client_send_line(
-	    client, "SELECT %u", comparison_target(chunk->comparison));
+	redis_client_send_line(client, "SELECT %u", chunk->comparison->target);
 	send_reads(chunk, client, "PEXPIRETIME");
 	redis_client_send_line(client, "EXEC");
 	return comparison_receive(

@@ -21,7 +21,7 @@ struct compared_key {
 	struct slice key; /* borrowed */
 	enum value_kind kind;
 	uint64_t bytes; /* of the source's memory */
-	/* The source's state, and the point of the chunk that this key begins. */
+	/* The source's state, and the point of a chunk that starts here. */
 	uint64_t digest;
 	uint64_t deadline_ms;
 	bool is_absent;
@@ -32,6 +32,7 @@ struct comparison {
 	struct live_import *live;
 	struct redis_client *source;
 	int database; /* that is selected there, and compared */
+	unsigned target; /* the node's number for that database */
 	unsigned unrelated; /* reads in a row with another replication id */
 	uint64_t scanned; /* keys of the source, in the sample or not */
 	uint64_t keys[KIND_COUNT];
@@ -53,9 +54,6 @@ enum status comparison_exec(struct comparison *comparison, uint32_t queued,
 enum status comparison_reach(struct comparison *comparison,
     const struct stream_point *point, bool *is_reached,
     struct error *err) MUST_CHECK;
-
-/* Returns the node's number for the compared database. */
-unsigned comparison_target(const struct comparison *comparison);
 
 /* Receives `count` replies, and returns the last one, which is EXEC's. */
 enum status comparison_receive(struct redis_client *client, uint32_t count,

@@ -257,8 +257,7 @@ read_node(void *context, struct redis_client *client, struct error *err)
 {
 	struct large_piece *piece = context;
 
-	redis_client_send_line(
-	    client, "SELECT %u", comparison_target(piece->comparison));
+	redis_client_send_line(client, "SELECT %u", piece->comparison->target);
 	send_length(piece, client);
 	if (is_unordered(piece->kind))
 		send_members(piece, client);

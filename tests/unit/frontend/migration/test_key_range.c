@@ -35,17 +35,15 @@ commands_are_taken_by_their_keys(void)
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct slice words[WORDS_MAX];
-		struct slice kept[WORDS_MAX];
 		struct buffer text = {0};
-		size_t kept_count = 0;
 		size_t count = split(rows[i].line, words);
 
 		CU_ASSERT_EQUAL(
-		    key_range_share(&range, words, count, kept, &kept_count),
-		    rows[i].share);
-		for (size_t at = 0; at < kept_count; at++) {
+		    key_range_share(&range, words, &count), rows[i].share);
+		for (size_t at = 0; rows[i].share == KEYS_SOME && at < count;
+		     at++) {
 			buffer_printf(&text, at > 0 ? " " : "");
-			buffer_append_slice(&text, kept[at]);
+			buffer_append_slice(&text, words[at]);
 		}
 		CU_ASSERT_TRUE(slice_equal(
 		    buffer_slice(&text), slice_of_string(rows[i].kept)));
