@@ -55,7 +55,7 @@ redis_export_look(
 		unsigned database = redis_export_database(export, i);
 
 		if (redis_export_has(export, i) &&
-		    redis_databases_has(&databases, database) &&
+		    databases.has_keys[database] &&
 		    look_in(export, database, has_keys, err) != STATUS_OK)
 			return err->code;
 	}
@@ -212,8 +212,8 @@ is_in_range(const struct redis_export *export,
 	return (range->database == FRAME_EVERY_DATABASE ||
 		   range->database == database) &&
 	    redis_export_has(export, database) &&
-	    redis_databases_has(&export->sweep.databases,
-		redis_export_database(export, database));
+	    export->sweep.databases
+		.has_keys[redis_export_database(export, database)];
 }
 
 enum status

@@ -271,13 +271,13 @@ copy_databases(struct scan *scan, struct error *err)
 		return copy_database(scan, (unsigned)only, err);
 	if (redis_server_databases(scan->client, &databases, err) != STATUS_OK)
 		return err->code;
-	if (databases.has_others)
+	if (databases.last > UINT8_MAX)
 		return error_set(err, STATUS_INVALID,
 		    "the source has keys in databases above 255; name the "
 		    "database to copy, as in redis://host:6379/0");
 	/* Kvrocks reports no keys until DBSIZE SCAN has counted them. */
 	for (unsigned i = 0; i < 256; i++)
-		if ((i == 0 || redis_databases_has(&databases, i)) &&
+		if ((i == 0 || databases.has_keys[i]) &&
 		    copy_database(scan, i, err) != STATUS_OK)
 			return err->code;
 	return STATUS_OK;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/text.h"
+#include "common/codec/decimal.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/protocol/frame_request.h"
 
@@ -149,33 +150,41 @@ redis_server_info(struct redis_client *client, const char *section,
 	return status;
 }
 
-/* Lines such as "db3:keys=7,expires=0,avg_ttl=0". */
+/* Parses lines such as "db3:keys=7,expires=0,avg_ttl=0". */
+void
+redis_info_databases(struct slice text, struct redis_databases *out)
+{
+	struct slice line;
+	struct slice name;
+	int64_t number;
+
+	*out = (struct redis_databases){.last = -1};
+	while (text_cut_line(&text, &line)) {
+		if (!text_take(&line, "db") || !text_cut(&line, ':', &name) ||
+		    !decimal_parse(name, &number))
+			continue;
+		if (number >= 0 && number <= UINT8_MAX)
+			out->has_keys[number] = true;
+		out->last = number > out->last ? number : out->last;
+		if (text_take(&line, "keys="))
+			out->key_count +=
+			    strtoull((const char *)line.data, NULL, 10);
+	}
+}
+
 enum status
 redis_server_databases(
     struct redis_client *client, struct redis_databases *out, struct error *err)
 {
-	struct slice line;
-	struct slice rest;
+	struct slice info;
 
-	*out = (struct redis_databases){0};
-	if (redis_server_info(client, "keyspace", &rest, err) != STATUS_OK)
+	if (redis_server_info(client, "keyspace", &info, err) != STATUS_OK)
 		return err->code;
-	if (!text_take(&rest, "# Keyspace"))
-		return error_set(err, STATUS_INVALID,
-		    "the server does not list its databases in INFO keyspace");
-	while (rest.size > 0) {
-		unsigned long number;
-
-		(void)text_cut_line(&rest, &line);
-		if (!slice_starts_with(line, slice_of_string("db")))
-			continue;
-		number = strtoul((const char *)line.data + 2, NULL, 10);
-		if (number < 256)
-			out->bits[number / 64] |= UINT64_C(1) << number % 64;
-		else
-			out->has_others = true;
-	}
-	return STATUS_OK;
+	redis_info_databases(info, out);
+	if (text_take(&info, "# Keyspace"))
+		return STATUS_OK;
+	return error_set(err, STATUS_INVALID,
+	    "the server does not list its databases in INFO keyspace");
 }
 
 enum status

@@ -64,21 +64,18 @@ uint64_t redis_info_number(struct slice text, const char *name);
 enum status redis_server_info(struct redis_client *client, const char *section,
     struct slice *out, struct error *err) MUST_CHECK;
 
-/*
- * Which databases have keys: a bit for each of the first 256. A server whose
- * INFO has no keyspace section is INVALID, not empty.
- */
+/* The databases that have keys. */
 struct redis_databases {
-	uint64_t bits[4];
-	bool has_others; /* beyond them */
+	bool has_keys[UINT8_MAX + 1];
+	int64_t last; /* may be above 255; -1: there is none */
+	uint64_t key_count;
 };
+
+void redis_info_databases(struct slice text, struct redis_databases *out);
+
+/* Returns INVALID if the server's INFO has no keyspace section. */
 enum status redis_server_databases(struct redis_client *client,
     struct redis_databases *out, struct error *err) MUST_CHECK;
-static inline bool
-redis_databases_has(const struct redis_databases *databases, unsigned database)
-{
-	return databases->bits[database / 64] >> database % 64 & 1;
-}
 
 enum status redis_server_select(struct redis_client *client, unsigned database,
     struct error *err) MUST_CHECK;

@@ -38,11 +38,8 @@ redis_source_deinit(struct redis_source *source)
 	source->reply = NULL;
 }
 
-/*
- * Sends a command. An error reply is INVALID. source->reply is the reply, or
- * NULL if none came.
- */
-static enum status PRINTF_LIKE(3, 4) call(
+enum status
+redis_source_call(
     struct redis_source *source, struct error *err, const char *format, ...)
 {
 	char line[LINE_BYTES_MAX];
@@ -93,7 +90,7 @@ static enum status
 read_setting(struct redis_source *source, const char *name, uint64_t *out,
     struct error *err)
 {
-	if (call(source, err, "CONFIG GET %s", name) != STATUS_OK)
+	if (redis_source_call(source, err, "CONFIG GET %s", name) != STATUS_OK)
 		return err->code;
 	if (source->reply->span != 3 || source->reply[2].text.size == 0)
 		return error_set(err, STATUS_INVALID, "%s has no setting %s",
@@ -182,16 +179,7 @@ parse_facts(struct slice info, struct source_facts *out)
 	};
 	parse_version(info, out);
 	parse_replication(info, &out->replication);
-	for (int i = 0; i < 256; i++) {
-		struct slice text;
-		char name[16];
-
-		snprintf(name, sizeof(name), "db%d", i);
-		text = redis_info_find(info, name);
-		if (text_take(&text, "keys="))
-			out->keys +=
-			    strtoull((const char *)text.data, NULL, 10);
-	}
+	redis_info_databases(info, &out->databases);
 }
 
 enum status
@@ -200,7 +188,7 @@ redis_source_survey(
 {
 	struct write_settings settings;
 
-	if (call(source, err, "INFO") != STATUS_OK ||
+	if (redis_source_call(source, err, "INFO") != STATUS_OK ||
 	    redis_info_refuse_sentinel(source->reply->text, err) != STATUS_OK)
 		return err->code;
 	parse_facts(source->reply->text, out);
@@ -224,7 +212,7 @@ enum status
 redis_source_replication(struct redis_source *source,
     struct source_replication *out, struct error *err)
 {
-	if (call(source, err, "INFO") != STATUS_OK)
+	if (redis_source_call(source, err, "INFO") != STATUS_OK)
 		return err->code;
 	parse_replication(source->reply->text, out);
 	return STATUS_OK;
@@ -235,13 +223,13 @@ enum status
 redis_source_has_sentinel(
     struct redis_source *source, bool *out, struct error *err)
 {
-	if (call(source, err, "PUBSUB NUMSUB __sentinel__:hello") ==
-		STATUS_OK &&
+	if (redis_source_call(
+		source, err, "PUBSUB NUMSUB __sentinel__:hello") == STATUS_OK &&
 	    source->reply->span == 3) {
 		*out = source->reply[2].integer > 0;
 		return STATUS_OK;
 	}
-	if (call(source, err, "CLIENT LIST") != STATUS_OK &&
+	if (redis_source_call(source, err, "CLIENT LIST") != STATUS_OK &&
 	    source->reply == NULL)
 		return err->code;
 	*out = contains(source->reply->text, " name=sentinel-");
@@ -252,7 +240,7 @@ enum status
 redis_source_cluster_nodes(
     struct redis_source *source, struct slice *out, struct error *err)
 {
-	if (call(source, err, "CLUSTER NODES") == STATUS_OK) {
+	if (redis_source_call(source, err, "CLUSTER NODES") == STATUS_OK) {
 		*out = source->reply->text;
 		return STATUS_OK;
 	}
@@ -267,38 +255,12 @@ enum status
 redis_source_allows(
     struct redis_source *source, const char *line, bool *out, struct error *err)
 {
-	if (call(source, err, "%s", line) != STATUS_OK && source->reply == NULL)
+	if (redis_source_call(source, err, "%s", line) != STATUS_OK &&
+	    source->reply == NULL)
 		return err->code;
 	*out = !contains(source->reply->text, "NOPERM") &&
 	    !contains(source->reply->text, "unknown command");
 	return STATUS_OK;
-}
-
-enum status
-redis_source_commands(
-    struct redis_source *source, struct slice *out, struct error *err)
-{
-	if (call(source, err, "INFO commandstats") != STATUS_OK)
-		return err->code;
-	*out = source->reply->text;
-	return STATUS_OK;
-}
-
-enum status
-redis_source_hold(struct redis_source *source, uint64_t ms, struct error *err)
-{
-	if (call(source, err, "CLIENT PAUSE %" PRIu64 " WRITE", ms) ==
-	    STATUS_OK)
-		return STATUS_OK;
-	if (source->reply != NULL)
-		err->code = STATUS_VERSION;
-	return error_wrap(err, "cannot pause writes");
-}
-
-enum status
-redis_source_release(struct redis_source *source, struct error *err)
-{
-	return call(source, err, "CLIENT UNPAUSE");
 }
 
 /*
@@ -311,12 +273,14 @@ redis_source_refuse_writes(struct redis_source *source, struct error *err)
 	struct write_settings own;
 
 	if (read_write_settings(source, &own, err) != STATUS_OK ||
-	    call(source, err, "CONFIG SET " MIN_REPLICAS " %" PRIu64,
+	    redis_source_call(source, err,
+		"CONFIG SET " MIN_REPLICAS " %" PRIu64,
 		REFUSING * (own.is_lag_zero ? 2 : 1) + own.min_replicas) !=
 		STATUS_OK)
 		return err->code;
-	return own.is_lag_zero ? call(source, err, "CONFIG SET " MAX_LAG " 10")
-			       : STATUS_OK;
+	return own.is_lag_zero
+	    ? redis_source_call(source, err, "CONFIG SET " MAX_LAG " 10")
+	    : STATUS_OK;
 }
 
 enum status
@@ -329,10 +293,11 @@ redis_source_allow_writes(struct redis_source *source, struct error *err)
 	if (!own.is_refusing)
 		return STATUS_OK;
 	if (own.is_lag_zero &&
-	    call(source, err, "CONFIG SET " MAX_LAG " 0") != STATUS_OK)
+	    redis_source_call(source, err, "CONFIG SET " MAX_LAG " 0") !=
+		STATUS_OK)
 		return err->code;
-	return call(source, err, "CONFIG SET " MIN_REPLICAS " %" PRIu64,
-	    own.min_replicas);
+	return redis_source_call(source, err,
+	    "CONFIG SET " MIN_REPLICAS " %" PRIu64, own.min_replicas);
 }
 
 enum status

@@ -13,6 +13,7 @@
 
 #include "common/base/slice.h"
 #include "common/base/status.h"
+#include "frontend/migration/redis_server.h"
 #include "frontend/migration/spool.h"
 
 struct redis_address;
@@ -30,6 +31,10 @@ struct redis_source {
 };
 
 void redis_source_deinit(struct redis_source *source);
+
+/* An error reply is INVALID. source->reply is NULL if no reply came. */
+enum status redis_source_call(struct redis_source *source, struct error *err,
+    const char *format, ...) PRINTF_LIKE(3, 4) MUST_CHECK;
 
 struct source_replication {
 	char id[REPLICATION_ID_BYTES + 1]; /* "": INFO lacks it or the offset */
@@ -49,7 +54,7 @@ struct source_facts {
 	uint64_t used_bytes; /* memory; a copy has less, as a rule */
 	uint64_t used_bytes_max; /* maxmemory; 0: no limit */
 	bool evicts; /* at maxmemory; otherwise it refuses writes */
-	uint64_t keys;
+	struct redis_databases databases;
 	uint64_t backlog_bytes; /* repl-backlog-size; 0: unknown */
 	bool has_backlog; /* otherwise the first replica allocates it */
 	uint64_t bytes_per_s; /* that its clients send by now */
@@ -85,19 +90,6 @@ enum status redis_source_cluster_nodes(struct redis_source *source,
  */
 enum status redis_source_allows(struct redis_source *source, const char *line,
     bool *out, struct error *err) MUST_CHECK;
-
-/* Returns the reply to INFO commandstats, borrowed until the next call. */
-enum status redis_source_commands(struct redis_source *source,
-    struct slice *out, struct error *err) MUST_CHECK;
-
-/*
- * Pauses writes for `ms`. Returns VERSION if the source cannot, as before Redis
- * 6.2.
- */
-enum status redis_source_hold(
-    struct redis_source *source, uint64_t ms, struct error *err) MUST_CHECK;
-enum status
-redis_source_release(struct redis_source *source, struct error *err) MUST_CHECK;
 
 /*
  * Makes the source refuse all writes, by a min-replicas-to-write that no Redis

@@ -7,6 +7,13 @@
 #define LONG_MS 3600000
 
 static enum status
+pause_for(struct write_gate *gate, int ms, struct error *err)
+{
+	return redis_source_call(
+	    gate->source, err, "CLIENT PAUSE %d WRITE", ms);
+}
+
+static enum status
 refuse(struct write_gate *gate, struct error *err)
 {
 	enum status status;
@@ -33,8 +40,9 @@ write_gate_hold(struct write_gate *gate, struct error *err)
 		gate->closed_ms = now_ms;
 	if (gate->must_not_pause)
 		return refuse(gate, err);
-	status = redis_source_hold(gate->source, WRITE_GATE_HOLD_MS, err);
-	gate->has_waiting = status != STATUS_VERSION;
+	status = pause_for(gate, WRITE_GATE_HOLD_MS, err);
+	/* Redis before 6.2 replies with an error. */
+	gate->has_waiting = status == STATUS_OK || gate->source->reply == NULL;
 	return gate->has_waiting ? status : refuse(gate, err);
 }
 
@@ -46,7 +54,7 @@ write_gate_shut(struct write_gate *gate, struct error *err)
 	if (status != STATUS_INVALID)
 		return status;
 	gate->is_long = true;
-	return redis_source_hold(gate->source, LONG_MS, err);
+	return pause_for(gate, LONG_MS, err);
 }
 
 enum status
@@ -55,7 +63,7 @@ write_gate_let_go(struct write_gate *gate, struct error *err)
 	gate->closed_ms = 0;
 	return gate->is_long || !gate->has_waiting
 	    ? STATUS_OK
-	    : redis_source_release(gate->source, err);
+	    : redis_source_call(gate->source, err, "CLIENT UNPAUSE");
 }
 
 enum status

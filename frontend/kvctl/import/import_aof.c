@@ -155,21 +155,6 @@ read_databases(void *out, struct redis_client *client, struct error *err)
 	return redis_server_databases(client, out, err);
 }
 
-/* Finds the last database of the node that has keys; -1: none has any. */
-static enum status
-find_last(struct aof_import *import, int *out, struct error *err)
-{
-	struct redis_databases databases;
-
-	if (node_link_run(&import->writer.link, read_databases, &databases,
-		err) != STATUS_OK)
-		return err->code;
-	*out = UINT8_MAX;
-	while (*out >= 0 && !redis_databases_has(&databases, (unsigned)*out))
-		--*out;
-	return STATUS_OK;
-}
-
 /* Finds out where to go on, or that the node is free for it. */
 static enum status
 begin(struct aof_import *import, struct error *err)
@@ -179,20 +164,21 @@ begin(struct aof_import *import, struct error *err)
 	bool replaces = arguments_has(arguments, OPTION_REPLACE);
 	bool needs_partial =
 	    import->is_truncated && !arguments_has(arguments, OPTION_PARTIAL);
-	int last = -1;
+	struct redis_databases used;
 
 	name_copy(&import->files, &mark.copy);
 	if (node_writer_load_mark(&import->writer, err) != STATUS_OK)
 		return err->code;
 	if (is_resumable(import, mark.copy))
 		return STATUS_OK;
-	if (find_last(import, &last, err) != STATUS_OK)
+	if (node_link_run(&import->writer.link, read_databases, &used, err) !=
+	    STATUS_OK)
 		return err->code;
-	if (last >= 0 && !replaces)
+	if (used.last >= 0 && !replaces)
 		return error_set(err, STATUS_INVALID,
 		    "the node has keys, which the commands of the AOF would "
 		    "change: --replace deletes them all");
-	if (last >= 0 && needs_partial)
+	if (used.last >= 0 && needs_partial)
 		return error_set(err, STATUS_INVALID,
 		    "the AOF ends in the middle of a command or a MULTI, so "
 		    "nothing was deleted; add --partial to replace the node's "
@@ -205,7 +191,7 @@ begin(struct aof_import *import, struct error *err)
 			  "the AOF is truncated, so --replace needs --partial")
 		    : err->code;
 	return node_writer_mark(
-	    &import->writer, &mark, last >= 0 ? "FLUSHALL" : NULL, err);
+	    &import->writer, &mark, used.last >= 0 ? "FLUSHALL" : NULL, err);
 }
 
 /* -- The base -- */
@@ -299,12 +285,13 @@ finish(struct aof_import *import, struct error *err)
 	struct deadline_pass pass = {.link = &import->writer.link,
 	    .releases_fields = import->writer.mark.holds_fields};
 	const struct redis_reply *reply;
-	int last = -1;
+	struct redis_databases used;
 
 	if (node_writer_flush(&import->writer, err) != STATUS_OK ||
-	    find_last(import, &last, err) != STATUS_OK)
+	    node_link_run(&import->writer.link, read_databases, &used, err) !=
+		STATUS_OK)
 		return err->code;
-	pass.last_database = (uint8_t)(last < 0 ? 0 : last);
+	pass.last_database = (uint8_t)(used.last < 0 ? 0 : used.last);
 	if (deadline_pass_run(&pass, err) != STATUS_OK)
 		return err->code;
 	return node_link_request(pass.link, 0,

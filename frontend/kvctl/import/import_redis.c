@@ -111,9 +111,9 @@ survey(struct live_import *live, struct error *err)
 	    "%s is a %s %s with %" PRIu64
 	    " keys in %.1f MB of memory. The spool directory %s needs about as "
 	    "much (%.1f MB are free)",
-	    live->address.endpoint, facts->product, facts->version, facts->keys,
-	    (double)facts->used_bytes / 1e6, live->folder,
-	    (double)space.free_bytes / 1e6);
+	    live->address.endpoint, facts->product, facts->version,
+	    facts->databases.key_count, (double)facts->used_bytes / 1e6,
+	    live->folder, (double)space.free_bytes / 1e6);
 	report_backlog(facts);
 	return STATUS_OK;
 }

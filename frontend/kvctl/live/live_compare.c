@@ -195,14 +195,10 @@ check_database_count(struct comparison *comparison, struct error *err)
 {
 	unsigned last = comparison->live->last_database;
 	struct redis_databases used;
-	bool has_more;
 
 	if (redis_server_databases(comparison->source, &used, err) != STATUS_OK)
 		return err->code;
-	has_more = used.has_others;
-	for (unsigned i = last + 1; i <= UINT8_MAX; i++)
-		has_more |= redis_databases_has(&used, i);
-	if (!has_more)
+	if (used.last <= last)
 		return STATUS_OK;
 	return error_set(err, STATUS_INVALID,
 	    "the source has keys in databases above %u, which the node does "

@@ -7,7 +7,7 @@
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/cli/output.h"
-#include "frontend/migration/redis_address.h"
+#include "frontend/migration/redis_reply.h"
 #include "frontend/migration/redis_source.h"
 #include "frontend/migration/replica_link.h"
 #include "frontend/migration/spool.h"
@@ -22,8 +22,9 @@ check_commands(struct redis_source *source, struct error *err)
 	struct slice line;
 	struct slice name;
 
-	if (redis_source_commands(source, &stats, err) != STATUS_OK)
+	if (redis_source_call(source, err, "INFO commandstats") != STATUS_OK)
 		return err->code;
+	stats = source->reply->text;
 	while (text_cut_line(&stats, &line))
 		if (text_take(&line, "cmdstat_") &&
 		    text_cut(&line, ':', &name) &&
