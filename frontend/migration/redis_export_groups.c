@@ -7,7 +7,6 @@
  * and seen-times are computed from idle times, so they are late by the latency
  * of a reply. More than PENDING_MAX pending entries are LIMITED.
  */
-#include <inttypes.h>
 #include <stdio.h>
 
 #include "common/base/text.h"
@@ -17,6 +16,7 @@
 #include "common/types/stream_groups.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_export_private.h"
+#include "frontend/redis/protocol/resp_stream_id.h"
 
 #define PAGE_ENTRIES "1000"
 #define ID_TEXT_BYTES 48
@@ -56,18 +56,6 @@ receive_array(
 	return STATUS_OK;
 }
 
-static struct stream_id
-id_of(struct slice text)
-{
-	char string[ID_TEXT_BYTES];
-	struct stream_id id = {0};
-
-	snprintf(string, sizeof(string), "%.*s", (int)text.size,
-	    (const char *)text.data);
-	(void)sscanf(string, "%" SCNu64 "-%" SCNu64, &id.ms, &id.number);
-	return id;
-}
-
 /* Converts an idle time to a Unix time. -1, for never, becomes 0. */
 static uint64_t
 time_of(const struct group_copy *copy, const struct redis_reply *idle)
@@ -90,14 +78,15 @@ read_groups(struct group_copy *copy, struct error *err)
 	for (uint32_t i = 0; i < groups->count; i++) {
 		const struct redis_reply *read =
 		    redis_reply_find(group, "entries-read");
-		const struct group_record record = {.kind = RECORD_GROUP,
+		struct group_record record = {.kind = RECORD_GROUP,
 		    .group = redis_reply_find(group, "name")->text,
-		    .id = id_of(
-			redis_reply_find(group, "last-delivered-id")->text),
 		    .entries_read = read->type == REDIS_REPLY_INTEGER
 			? read->integer
 			: ENTRIES_READ_UNKNOWN};
 
+		(void)resp_parse_stream_id(
+		    redis_reply_find(group, "last-delivered-id")->text, 0,
+		    &record.id);
 		if (record.entries_read > (int64_t)copy->entries_read)
 			copy->entries_read = (uint64_t)record.entries_read;
 		group_record_append(&copy->records, &record);
@@ -153,14 +142,14 @@ read_pending(struct group_copy *copy, struct slice group, struct error *err)
 		entry = redis_reply_first(page);
 		for (uint32_t i = 0;
 		     i < page->count && entry->count == PENDING_ITEMS; i++) {
-			const struct group_record record = {
-			    .kind = RECORD_PENDING,
+			struct group_record record = {.kind = RECORD_PENDING,
 			    .group = group,
-			    .id = id_of(entry[1].text),
 			    .consumer = entry[2].text,
 			    .delivered_ms = time_of(copy, &entry[3]),
 			    .delivery_count = (uint64_t)entry[4].integer};
 
+			(void)resp_parse_stream_id(
+			    entry[1].text, 0, &record.id);
 			group_record_append(&copy->records, &record);
 			snprintf(start, sizeof(start), "(%.*s",
 			    (int)entry[1].text.size,

@@ -1,7 +1,6 @@
 #include "frontend/kvctl/formats/import_rows.h"
 
 #include "common/base/mem.h"
-#include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/codec/append.h"
 #include "common/codec/checksum.h"
@@ -10,6 +9,7 @@
 #include "common/types/elements.h"
 #include "common/types/sorted_set.h"
 #include "frontend/protocol/frame_request.h"
+#include "frontend/redis/protocol/resp_stream_id.h"
 
 void
 import_rows_deinit(struct import_rows *rows)
@@ -79,21 +79,6 @@ begin(struct import_rows *rows, uint8_t database, enum value_type type,
 
 /* Streams */
 
-static bool
-parse_id(struct slice text, struct stream_id *out)
-{
-	struct slice first;
-	bool has_number = text_cut(&text, '-', &first);
-	int64_t ms;
-	int64_t number = 0;
-
-	if (!decimal_parse(first, &ms) || ms < 0 ||
-	    (has_number && !decimal_parse(text, &number)) || number < 0)
-		return false;
-	*out = (struct stream_id){(uint64_t)ms, (uint64_t)number};
-	return true;
-}
-
 /* XSETID key last [ENTRIESADDED n] [MAXDELETEDID id] */
 static bool
 take_state(
@@ -103,7 +88,7 @@ take_state(
 	struct stream_id last;
 	int64_t added;
 
-	if (count % 2 == 0 || !parse_id(arguments[2], &last) ||
+	if (count % 2 == 0 || !resp_parse_stream_id(arguments[2], 0, &last) ||
 	    stream_id_compare(last, state->last) < 0)
 		return false;
 	state->last = last;
@@ -114,7 +99,8 @@ take_state(
 				return false;
 			state->added = (uint64_t)added;
 		} else if (!slice_is_word(arguments[i], "maxdeletedid") ||
-		    !parse_id(arguments[i + 1], &state->deleted)) {
+		    !resp_parse_stream_id(
+			arguments[i + 1], 0, &state->deleted)) {
 			return false;
 		}
 	}
@@ -136,7 +122,7 @@ take_entry(
 	struct stream_id id;
 
 	if (count < at + 3 || (count - at) % 2 == 0 ||
-	    !parse_id(arguments[at], &id) ||
+	    !resp_parse_stream_id(arguments[at], 0, &id) ||
 	    stream_id_compare(id, rows->state.last) <= 0)
 		return false;
 	rows->state.last = id;

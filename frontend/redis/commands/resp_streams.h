@@ -11,13 +11,7 @@
 #include "common/types/stream.h"
 #include "frontend/redis/commands/resp_ordered.h"
 #include "frontend/redis/commands/resp_ranges.h"
-
-/*
- * Parses a stream ID. One that is only a time gets the sequence `number`.
- * Returns false if it is invalid, without writing an error.
- */
-bool
-resp_parse_stream_id(struct slice text, uint64_t number, struct stream_id *out);
+#include "frontend/redis/protocol/resp_stream_id.h"
 
 /* Parses the ID at argument `index`. Returns false after writing the error. */
 bool resp_take_stream_id(struct resp_call *call, uint32_t index,
