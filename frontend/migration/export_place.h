@@ -45,6 +45,7 @@ struct export_place {
 	uint64_t again;
 	uint8_t database;
 	struct buffer key;
+	uint64_t known_ms; /* when no later change was known; not saved */
 };
 
 /* From now on. */

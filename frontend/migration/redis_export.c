@@ -24,15 +24,15 @@
 #define LIBRARIES_POLL_MS 1000
 
 static void
-on_refused(void *context, const struct redis_refusal *refusal)
+on_refused(
+    void *context, unsigned database, struct slice key, struct slice reason)
 {
 	struct redis_export *export = context;
 
 	if (export->large.node != NULL)
-		redis_export_large_refuse(export, refusal->text);
+		redis_export_large_refuse(export, reason);
 	else
-		redis_export_refuse(
-		    export, refusal->database, refusal->key, refusal->text);
+		redis_export_refuse(export, database, key, reason);
 }
 
 struct redis_export *
@@ -112,21 +112,22 @@ redis_export_prepare(
 	return status;
 }
 
-void
-redis_export_figures(
-    const struct redis_export *export, struct redis_export_figures *out)
+struct redis_export_figures
+redis_export_figures(const struct redis_export *export)
 {
-	*out = export->figures;
-	out->behind_ms =
-	    export->reached_ms == 0 ? 0 : moment_ms() - export->reached_ms;
-	out->sequence = export_place_sequence(&export->reached);
-	out->is_copying = !export->has_begun || export->reached.deletes ||
-	    export->reached.since != EXPORT_NOT;
+	struct redis_export_figures figures = export->figures;
+	const struct export_place *reached = &export->reached;
+
+	figures.behind_ms =
+	    reached->known_ms == 0 ? 0 : moment_ms() - reached->known_ms;
+	figures.sequence = export_place_sequence(reached);
+	figures.is_copying = !export->has_begun || reached->deletes ||
+	    reached->since != EXPORT_NOT;
+	return figures;
 }
 
 /* Changes */
 
-/* All that the target has and the node has not is to go. */
 void
 redis_export_clean(struct redis_export *export)
 {
@@ -196,10 +197,8 @@ redis_export_take(struct redis_export *export, const struct frame_event *event,
 static enum status
 take_events(struct redis_export *export, uint64_t wait_ms, struct error *err)
 {
-	uint64_t deadline_ns = 0;
+	uint64_t deadline_ns = wait_ms > 0 ? moment_ns_after(wait_ms) : 0;
 
-	if (wait_ms > 0)
-		deadline_ns = moment_ns_after(wait_ms);
 	for (unsigned i = 0; i < EVENTS_MAX &&
 	     change_set_bytes(&export->changes) < CHANGES_BYTES_MAX;
 	     i++) {
@@ -209,7 +208,7 @@ take_events(struct redis_export *export, uint64_t wait_ms, struct error *err)
 		    &export->reader, deadline_ns, &event, &failure, err);
 
 		if (status == STATUS_TIMEOUT) {
-			export->now_ms = moment_ms();
+			export->now.known_ms = moment_ms();
 			return STATUS_OK;
 		}
 		if (status != STATUS_OK)
@@ -242,9 +241,8 @@ void
 redis_export_refuse(struct redis_export *export, unsigned database,
     struct slice key, struct slice reason)
 {
-	export->figures.refused++;
-	export->options.on_refused(export->options.context,
-	    &(struct redis_refusal){database, key, reason});
+	export->options.on_refused(
+	    ++export->figures.refused, database, key, reason);
 }
 
 /* Has the target have what the node says that the key has. */
@@ -337,21 +335,12 @@ is_sent(const struct redis_export *export)
 	return export->sending.key_count == 0 && export->large.node == NULL;
 }
 
-/* The target has what was known when `place` was the last one. */
-static void
-reach(struct redis_export *export, const struct export_place *place,
-    uint64_t known_ms)
-{
-	export_place_copy(&export->reached, place);
-	export->reached_ms = known_ms;
-}
-
 /* All of `sending` is there: the next ones follow, if there are any. */
 static enum status
 turn(struct redis_export *export, bool *is_current, struct error *err)
 {
 	if (export->is_sending)
-		reach(export, &export->then, export->then_ms);
+		export_place_copy(&export->reached, &export->then);
 	export->is_sending = false;
 	change_set_clear(&export->sending);
 	if ((!export->libraries.is_sent ||
@@ -366,7 +355,7 @@ turn(struct redis_export *export, bool *is_current, struct error *err)
 	    redis_export_compare(export, err) != STATUS_OK)
 		return err->code;
 	if (export->changes.key_count == 0) {
-		reach(export, &export->now, export->now_ms);
+		export_place_copy(&export->reached, &export->now);
 		*is_current =
 		    export->now.since == EXPORT_NOT && !export->now.deletes;
 		return *is_current ? take_events(export, WAIT_MS, err)
@@ -377,7 +366,6 @@ turn(struct redis_export *export, bool *is_current, struct error *err)
 	export->is_sending = true;
 	change_set_sort(&export->sending);
 	export_place_copy(&export->then, &export->now);
-	export->then_ms = export->now_ms;
 	return STATUS_OK;
 }
 

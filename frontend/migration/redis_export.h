@@ -27,7 +27,6 @@
 struct failover;
 struct redis_address;
 struct redis_export;
-struct redis_refusal;
 
 /* The key of the export's position in the Redis. A prefix is appended to it. */
 #define EXPORT_KEY "kvctl:export"
@@ -48,9 +47,9 @@ struct redis_export_options {
 	struct slice prefix; /* of the keys; empty: all */
 	uint64_t bytes_per_s; /* 0: as many as can be */
 	enum redis_export_start start;
-	/* Called for each value that the Redis cannot store. */
-	void (*on_refused)(void *context, const struct redis_refusal *refusal);
-	void *context;
+	/* Gets each value that the Redis cannot store, and their count. */
+	void (*on_refused)(uint64_t count, unsigned database, struct slice key,
+	    struct slice reason);
 };
 
 /*
@@ -111,7 +110,7 @@ redis_export_forget(struct redis_export *export, struct error *err) MUST_CHECK;
 enum status redis_export_count_evicted(
     struct redis_export *export, uint64_t *out, struct error *err) MUST_CHECK;
 
-void redis_export_figures(
-    const struct redis_export *export, struct redis_export_figures *out);
+struct redis_export_figures
+redis_export_figures(const struct redis_export *export);
 
 #endif

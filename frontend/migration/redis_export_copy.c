@@ -149,11 +149,10 @@ is_swept(const struct redis_export *export, const struct changed_range *range,
 
 /* Of the keys that the target has those go which the node has not. */
 static enum status
-sweep_keys(struct redis_export *export, struct buffer *list, uint32_t count,
+sweep_keys(struct redis_export *export, struct slice keys, uint32_t count,
     struct error *err)
 {
 	unsigned database = export->sweep.database;
-	struct slice keys = buffer_slice(list);
 	struct buffer absent = {0};
 	enum status status;
 	struct frame_reply reply;
@@ -199,7 +198,7 @@ sweep_page(struct redis_export *export, const struct changed_range *range,
 			frame_list_add_key(&list, key);
 			count++;
 		}
-	status = sweep_keys(export, &list, count, err);
+	status = sweep_keys(export, buffer_slice(&list), count, err);
 	buffer_deinit(&list);
 	return status;
 }

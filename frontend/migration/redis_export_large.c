@@ -21,20 +21,16 @@
 
 #define PART_KEY EXPORT_KEY ":part"
 
-/* By what commands parts are read and written. */
-static const struct export_way {
-	const char *type;
+/* The commands that read and write the parts of each type. */
+static const struct {
 	const char *read;
 	const char *write;
-	bool is_list;
-	bool is_stream;
-	bool has_scores; /* which are read behind their members */
-} ways[] = {
-    {"hash", "HSCAN", "HSET", false, false, false},
-    {"set", "SSCAN", "SADD", false, false, false},
-    {"zset", "ZSCAN", "ZADD", false, false, true},
-    {"list", "LRANGE", "RPUSH", true, false, false},
-    {"stream", "XRANGE", "XADD", false, true, false},
+} commands[KIND_COUNT] = {
+    [KIND_HASH] = {"HSCAN", "HSET"},
+    [KIND_SET] = {"SSCAN", "SADD"},
+    [KIND_ZSET] = {"ZSCAN", "ZADD"},
+    [KIND_LIST] = {"LRANGE", "RPUSH"},
+    [KIND_STREAM] = {"XRANGE", "XADD"},
 };
 
 static struct slice
@@ -74,9 +70,9 @@ redis_export_large_begin(struct redis_export *export,
 	if (redis_server_expect(large->node, 2, err) != STATUS_OK ||
 	    redis_server_receive(large->node, &reply, err) != STATUS_OK)
 		return err->code;
-	for (size_t i = 0; i < sizeof(ways) / sizeof(ways[0]); i++)
-		if (redis_reply_is(reply, ways[i].type))
-			large->way = &ways[i];
+	large->kind = value_kind_of(reply->text);
+	/* The value may be gone, or a string by now. */
+	large->is_read = commands[large->kind].read == NULL;
 	redis_target_delete(&export->target, part_key());
 	return redis_target_settle(&export->target, err);
 }
@@ -96,7 +92,7 @@ static void
 put_elements(struct redis_export *export, const struct redis_reply *id,
     const struct redis_reply *elements)
 {
-	const struct export_way *way = export->large.way;
+	enum value_kind kind = export->large.kind;
 	struct slice *words =
 	    mem_new_array(elements->count + 1, sizeof(*words));
 	const struct redis_reply *element = redis_reply_first(elements);
@@ -105,12 +101,13 @@ put_elements(struct redis_export *export, const struct redis_reply *id,
 	if (id != NULL)
 		words[first++] = id->text;
 	for (uint32_t i = 0; i < elements->count; i++) {
-		words[first + (way->has_scores ? i ^ 1 : i)] = element->text;
+		words[first + (kind == KIND_ZSET ? i ^ 1 : i)] = element->text;
 		element = redis_reply_next(element);
 	}
 	if (elements->count > 0)
 		redis_client_send_with(redis_target_queue(&export->target),
-		    words, first + elements->count, "%s " PART_KEY, way->write);
+		    words, first + elements->count, "%s " PART_KEY,
+		    commands[kind].write);
 	mem_free(words);
 	export->large.count += id != NULL ? 1 : elements->count;
 }
@@ -138,7 +135,6 @@ static void
 put_field_deadline(
     struct redis_export *export, struct slice field, int64_t deadline_ms)
 {
-
 	if (deadline_ms == FIELD_IS_PERSISTENT)
 		return;
 	/* The field has expired, or was deleted, since HSCAN returned it. */
@@ -189,18 +185,18 @@ static enum status
 copy_part(struct redis_export *export, struct error *err)
 {
 	struct export_large *large = &export->large;
-	bool is_list = large->way->is_list;
-	bool is_stream = large->way->is_stream;
+	bool is_list = large->kind == KIND_LIST;
+	bool is_stream = large->kind == KIND_STREAM;
 	const struct redis_reply *reply;
 	const struct redis_reply *cursor;
 
 	if (is_list)
 		redis_client_send_on(large->node, large->key.key,
-		    "%s @ %" PRIu64 " %" PRIu64, large->way->read, large->count,
-		    large->count + PART_ELEMENTS - 1);
+		    "%s @ %" PRIu64 " %" PRIu64, commands[large->kind].read,
+		    large->count, large->count + PART_ELEMENTS - 1);
 	else
 		redis_client_send_on(large->node, large->key.key,
-		    "%s @ %s%s COUNT %d", large->way->read,
+		    "%s @ %s%s COUNT %d", commands[large->kind].read,
 		    is_stream && large->count == 0 ? "-" : large->cursor,
 		    is_stream ? " +" : "", PART_ELEMENTS);
 	if (redis_server_receive(large->node, &reply, err) != STATUS_OK)
@@ -219,7 +215,7 @@ copy_part(struct redis_export *export, struct error *err)
 	large->is_read = strcmp(large->cursor, "0") == 0;
 	reply = redis_reply_next(cursor);
 	put_elements(export, NULL, reply);
-	return strcmp(large->way->type, "hash") == 0 && reply->count > 0
+	return large->kind == KIND_HASH && reply->count > 0
 	    ? put_field_deadlines(export, reply, err)
 	    : STATUS_OK;
 }
@@ -293,12 +289,11 @@ copy_parts(struct redis_export *export, struct error *err)
 {
 	struct export_large *large = &export->large;
 
-	/* It may be gone, or a string by now. */
-	large->is_read |= large->way == NULL;
 	if (redis_target_select(
 		&export->target, target_database(export), err) != STATUS_OK)
 		return err->code;
-	if (!large->is_read && large->way->is_stream && !large->has_groups &&
+	if (!large->is_read && large->kind == KIND_STREAM &&
+	    !large->has_groups &&
 	    (copy_groups(export, err) != STATUS_OK ||
 		redis_target_select(&export->target, target_database(export),
 		    err) != STATUS_OK))

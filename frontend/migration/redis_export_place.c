@@ -176,7 +176,6 @@ choose_start(struct redis_export *export, struct error *err)
 	return STATUS_OK;
 }
 
-/* Connects both sides, and resumes from the position in the target. */
 enum status
 redis_export_begin(struct redis_export *export, struct error *err)
 {
@@ -189,6 +188,7 @@ redis_export_begin(struct redis_export *export, struct error *err)
 		export->evicted_before = 0;
 	export_place_deinit(&export->now);
 	export_place_init(&export->now);
+	export->now.known_ms = export->reached.known_ms;
 	if (redis_target_open(&export->target, options->address,
 		options->nodes->options.timeout_ms, err) != STATUS_OK ||
 	    (!export->has_begun &&

@@ -17,6 +17,7 @@
 #include "frontend/migration/node_link.h"
 #include "frontend/migration/redis_export.h"
 #include "frontend/migration/redis_target.h"
+#include "frontend/migration/value_digest.h"
 
 /* Where the deletion of ranges is. */
 struct export_sweep {
@@ -27,13 +28,11 @@ struct export_sweep {
 	struct buffer keys;
 };
 
-struct export_way;
-
 /* A value that is copied in parts: redis_export_large.c. */
 struct export_large {
 	struct redis_client *node; /* NULL: no value is being copied */
 	struct changed_key key;
-	const struct export_way *way; /* NULL: there is nothing to be copied */
+	enum value_kind kind;
 	char cursor[48]; /* where the next part begins */
 	uint64_t count; /* of what has been copied */
 	bool has_groups; /* of a stream: they have been copied */
@@ -72,10 +71,6 @@ struct redis_export {
 	struct export_place now; /* with `changes`, all is known up to here */
 	struct export_place then; /* the same with `sending` */
 	struct export_place reached; /* all of that is at the target */
-	/* When nothing else was known, for each of them. */
-	uint64_t now_ms;
-	uint64_t then_ms;
-	uint64_t reached_ms;
 	uint64_t saved_ms;
 	uint64_t allowed_ms; /* when the next bytes may be sent */
 	struct redis_export_figures figures;

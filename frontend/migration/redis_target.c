@@ -246,9 +246,8 @@ check_replies(struct redis_target *target, const struct redis_reply *all,
 		if (awaited->key.size == 0 ||
 		    !text_starts_with_any(reply->text, of_value))
 			return redis_server_refuse(reply->text, err);
-		target->on_refused(target->context,
-		    &(struct redis_refusal){
-			target->database, awaited->key, reply->text});
+		target->on_refused(target->context, target->database,
+		    awaited->key, reply->text);
 	}
 	return STATUS_OK;
 }

@@ -32,18 +32,13 @@
 
 struct redis_address;
 
-/* A key whose value the server cannot have, and why. */
-struct redis_refusal {
-	unsigned database;
-	struct slice key;
-	struct slice text;
-};
-
 /* Zeroed except for the first four fields, it is closed. */
 struct redis_target {
 	unsigned mark_database;
 	struct buffer mark_key; /* the caller's */
-	void (*on_refused)(void *context, const struct redis_refusal *refusal);
+	/* Gets each key whose value the server cannot store. */
+	void (*on_refused)(void *context, unsigned database, struct slice key,
+	    struct slice reason);
 	void *context;
 
 	struct redis_client *client; /* NULL: closed */

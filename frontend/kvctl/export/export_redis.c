@@ -15,96 +15,79 @@
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/connect/redis_login.h"
+#include "frontend/kvctl/loader/import_run.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_export.h"
 #include "frontend/migration/redis_source.h"
-#include "frontend/migration/redis_target.h"
+
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 
-/* Between two figures that are shown, and two attempts. */
+/* Between two figures that are shown. */
 #define SHOW_MS 1000
-#define RETRY_MS 200
 
 /* Refused values that are named; the others are counted. */
 #define NAMED_MAX 20u
 
 static void
-on_refused(void *context, const struct redis_refusal *refusal)
+on_refused(
+    uint64_t count, unsigned database, struct slice key, struct slice reason)
 {
-	struct export_run *run = context;
-
-	if (run->named++ >= NAMED_MAX)
+	if (count > NAMED_MAX)
 		return;
 	progress_clear();
-	fprintf(stderr, "kvctl: left out, database %u: ", refusal->database);
-	output_escaped_to(stderr, refusal->key);
-	fprintf(stderr, ": %.*s\n", (int)refusal->text.size,
-	    (const char *)refusal->text.data);
-	if (run->named == NAMED_MAX)
-		fprintf(stderr,
-		    "kvctl: further values that are left out are counted, but "
-		    "not listed\n");
+	fprintf(stderr, "kvctl: left out, database %u: ", database);
+	output_escaped_to(stderr, key);
+	fprintf(
+	    stderr, ": %.*s\n", (int)reason.size, (const char *)reason.data);
+	if (count == NAMED_MAX)
+		import_say("further values that are left out are counted, but "
+			   "not listed");
 }
 
-static void
-print_figures(const struct redis_export_figures *figures)
-{
-	output_json(json_pack("{s:s, s:I, s:I, s:I, s:I}", "state",
-	    figures->is_copying ? "copying" : "following", "behind_ms",
-	    (json_int_t)figures->behind_ms, "written",
-	    (json_int_t)figures->written, "deleted",
-	    (json_int_t)figures->deleted, "left_out",
-	    (json_int_t)figures->refused));
-	fflush(stdout);
-}
-
-/* How far it has come: for people in one line, for programs in many. */
+/* Shows the progress: in the terminal's current line, or as lines of JSON. */
 static void
 show(struct export_run *run)
 {
-	struct redis_export_figures figures;
+	struct redis_export_figures now = redis_export_figures(run->export);
 	char count[AMOUNT_TEXT_BYTES];
 
-	redis_export_figures(run->export, &figures);
-	if (run->follows && run->was_copying && !figures.is_copying &&
+	if (run->follows && run->figures.is_copying && !now.is_copying &&
 	    !run->kvctl->is_json)
-		(void)kvctl_say(
-		    EXIT_DONE, "the target has all keys; following changes");
-	run->was_copying = figures.is_copying;
-	if (figures.lacks_libraries && !run->lacks_libraries)
+		import_say("the target has all keys; following changes");
+	if (now.lacks_libraries && !run->figures.lacks_libraries)
 		export_note_hidden_libraries();
-	run->lacks_libraries = figures.lacks_libraries;
+	run->figures = now;
 	if (moment_ms() - run->shown_ms < SHOW_MS)
 		return;
 	run->shown_ms = moment_ms();
-	if (run->kvctl->is_json && run->follows)
-		print_figures(&figures);
+	if (run->kvctl->is_json && run->follows) {
+		output_json(json_pack("{s:s, s:I, s:I, s:I, s:I}", "state",
+		    now.is_copying ? "copying" : "following", "behind_ms",
+		    (json_int_t)now.behind_ms, "written",
+		    (json_int_t)now.written, "deleted", (json_int_t)now.deleted,
+		    "left_out", (json_int_t)now.refused));
+		fflush(stdout);
+	}
 	if (run->kvctl->is_json || !isatty(STDERR_FILENO))
 		return;
-	amount_text_count(figures.written + figures.deleted, count);
+	amount_text_count(now.written + now.deleted, count);
 	fprintf(stderr, "\r%s%s keys sent, %.1f s behind\033[K",
-	    figures.is_copying ? "copying: " : "", count,
-	    (double)figures.behind_ms / 1000);
+	    now.is_copying ? "copying: " : "", count,
+	    (double)now.behind_ms / 1000);
 	(void)progress_take_line();
 }
 
-/* Whether it is worth while to go on; says so when it begins to wait. */
+/* Returns true, after a delay, if the failure is worth a retry. */
 static bool
-waits(struct export_run *run, const struct error *err)
+waits(struct export_run *run, struct error *err)
 {
-	uint64_t now_ms = moment_ms();
-
 	if (!run->has_begun || !failover_is_passing(err->code))
 		return false;
-	if (run->failed_ms == 0) {
-		run->failed_ms = now_ms;
-		(void)kvctl_say(EXIT_DONE, "%s; retrying", err->text);
-	}
-	if (!run->follows && now_ms - run->failed_ms > run->kvctl->timeout_ms)
-		return false;
-	usleep(RETRY_MS * 1000);
-	return true;
+	if (run->backoff.delay_ms == 0)
+		import_say("%s; retrying", err->text);
+	return backoff_wait(&run->backoff,
+	    run->follows ? UINT64_MAX : run->kvctl->timeout_ms, err);
 }
 
 static enum exit_code
@@ -121,7 +104,7 @@ fail(const struct error *err)
 static enum exit_code
 finish(struct export_run *run)
 {
-	struct redis_export_figures figures;
+	const struct redis_export_figures figures = run->figures;
 	struct error err;
 	uint64_t evicted;
 
@@ -133,7 +116,6 @@ finish(struct export_run *run)
 	if (evicted > 0 && redis_export_forget(run->export, &err) != STATUS_OK)
 		return fail(&err);
 	progress_clear();
-	redis_export_figures(run->export, &figures);
 	if (run->kvctl->is_json)
 		output_json(json_pack("{s:I, s:I, s:I}", "written",
 		    (json_int_t)figures.written, "deleted",
@@ -185,10 +167,10 @@ export_run_step(struct export_run *run, bool *is_current, struct error *err)
 	enum status status = redis_export_step(run->export, is_current, err);
 
 	if (status == STATUS_OK) {
-		if (run->failed_ms != 0)
+		if (run->backoff.delay_ms > 0)
 			(void)kvctl_say(EXIT_DONE, "the export has resumed");
 		run->has_begun = true;
-		run->failed_ms = 0;
+		run->backoff = (struct backoff){0};
 	} else if (!is_opened(run, err) && !waits(run, err)) {
 		return status;
 	}
@@ -260,7 +242,7 @@ export_redis_run(const struct kvctl *kvctl)
 	    .address = &address,
 	    .follows = arguments_has(kvctl->arguments, OPTION_FOLLOW)};
 	struct redis_export_options options = {
-	    .address = &address, .on_refused = on_refused, .context = &run};
+	    .address = &address, .on_refused = on_refused};
 	struct frame_reply reply;
 	struct error err;
 	enum exit_code code;

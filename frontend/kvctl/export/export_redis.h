@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "frontend/kvctl/cli/kvctl.h"
+#include "frontend/migration/backoff.h"
 #include "frontend/migration/redis_export.h"
 
 struct redis_address;
@@ -25,11 +26,9 @@ struct export_run {
 	bool follows;
 	uint64_t started_ms;
 	uint64_t shown_ms;
-	uint64_t failed_ms; /* since when nothing could be done; or 0 */
+	struct backoff backoff;
 	bool has_begun;
-	bool lacks_libraries; /* and that was said */
-	bool was_copying;
-	unsigned named; /* of the refused values */
+	struct redis_export_figures figures; /* after the last step */
 };
 
 /*

@@ -126,7 +126,7 @@ step(struct switching *switching, struct error *err)
 static enum status
 take_rest(struct switching *switching, struct error *err)
 {
-	struct redis_export_figures figures = {0};
+	const struct redis_export_figures *figures = &switching->run->figures;
 	uint64_t end_ms = moment_ms() + REST_MS;
 	uint64_t wanted;
 	uint64_t sequence = 0;
@@ -136,7 +136,7 @@ take_rest(struct switching *switching, struct error *err)
 		if (read_sequence(switching->clients[0], &sequence, err) !=
 		    STATUS_OK)
 			return err->code;
-		while (figures.sequence < sequence || figures.is_copying) {
+		while (figures->sequence < sequence || figures->is_copying) {
 			if (step(switching, err) != STATUS_OK)
 				return err->code;
 			if (moment_ms() > end_ms)
@@ -144,16 +144,15 @@ take_rest(struct switching *switching, struct error *err)
 				    "the last writes take longer than %d ms to "
 				    "send",
 				    REST_MS);
-			redis_export_figures(switching->run->export, &figures);
 		}
 	} while (wanted != sequence);
 	if (redis_export_libraries(switching->run->export, err) != STATUS_OK)
 		return err->code = STATUS_TIMEOUT;
-	redis_export_figures(switching->run->export, &figures);
-	if (figures.refused > 0)
+	switching->run->figures = redis_export_figures(switching->run->export);
+	if (figures->refused > 0)
 		return error_set(err, STATUS_INVALID,
 		    "the Redis has refused %" PRIu64 " values",
-		    figures.refused);
+		    figures->refused);
 	if (redis_export_save(switching->run->export, err) == STATUS_OK)
 		return STATUS_OK;
 	/* It has to be sent again. */
@@ -164,7 +163,7 @@ take_rest(struct switching *switching, struct error *err)
 static enum status
 stand_still(struct switching *switching, struct error *err)
 {
-	struct redis_export_figures figures;
+	const struct redis_export_figures *figures = &switching->run->figures;
 	enum status status = STATUS_TIMEOUT;
 	bool is_current;
 
@@ -175,10 +174,9 @@ stand_still(struct switching *switching, struct error *err)
 			if (export_run_step(switching->run, &is_current, err) !=
 			    STATUS_OK)
 				return err->code;
-			redis_export_figures(switching->run->export, &figures);
 		} while (!kvctl_is_interrupted() &&
-		    (figures.is_copying ||
-			(figures.behind_ms > BEHIND_MS &&
+		    (figures->is_copying ||
+			(figures->behind_ms > BEHIND_MS &&
 			    moment_ms() < calm_ms)));
 		status = hold(switching, err);
 		if (status == STATUS_OK)
