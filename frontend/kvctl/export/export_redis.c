@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "common/command/limits.h"
-#include "config/value.h"
+
 #include "frontend/client/failover.h"
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/amount_text.h"
@@ -154,7 +154,7 @@ is_opened(struct export_run *run, const struct error *failure)
 
 	redis_source_deinit(&source);
 	if (is_opened)
-		(void)kvctl_say(EXIT_DONE,
+		import_say(
 		    "the Redis has refused writes since the cutover; restored "
 		    "its settings (%s), so it accepts writes from any client",
 		    facts.undo);
@@ -168,7 +168,7 @@ export_run_step(struct export_run *run, bool *is_current, struct error *err)
 
 	if (status == STATUS_OK) {
 		if (run->backoff.delay_ms > 0)
-			(void)kvctl_say(EXIT_DONE, "the export has resumed");
+			import_say("the export has resumed");
 		run->has_begun = true;
 		run->backoff = (struct backoff){0};
 	} else if (!is_opened(run, err) && !waits(run, err)) {
@@ -228,7 +228,7 @@ take_options(const struct kvctl *kvctl, const struct redis_address *address,
 void
 export_note_hidden_libraries(void)
 {
-	(void)kvctl_say(EXIT_DONE,
+	import_say(
 	    "note: function libraries are not exported, because the node "
 	    "refuses FUNCTION LIST to this user");
 }

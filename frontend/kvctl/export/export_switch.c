@@ -9,6 +9,7 @@
 #include "frontend/kvctl/export/export_redis.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/switch_answer.h"
+#include "frontend/kvctl/loader/import_run.h"
 #include "frontend/migration/node_link.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_server.h"
@@ -98,9 +99,8 @@ release(struct switching *switching)
 
 	if (switching->held_ms != 0 &&
 	    send_to_all(switching, "CLIENT UNPAUSE", &err) != STATUS_OK)
-		(void)kvctl_say(EXIT_DONE,
-		    "cannot resume writes on the node now; they resume "
-		    "automatically within " HOLD_MS " ms: %s",
+		import_say("cannot resume writes on the node now; they resume "
+			   "automatically within " HOLD_MS " ms: %s",
 		    err.text);
 	switching->held_ms = 0;
 }
@@ -199,15 +199,15 @@ await_clients(struct switching *switching, struct error *err)
 		return err->code;
 	/* A full cache always evicts, and must still be able to go back. */
 	if (evicted > 0)
-		(void)kvctl_say(EXIT_DONE,
-		    "warning: the Redis has evicted %" PRIu64 " keys during "
-		    "the export (maxmemory)",
+		import_say("warning: the Redis has evicted %" PRIu64
+			   " keys during "
+			   "the export (maxmemory)",
 		    evicted);
-	(void)kvctl_say(EXIT_DONE,
+	import_say(
 	    "now: the Redis has everything, and writes at the node are paused");
 	switch_question_ask(&question, switching->run->kvctl);
 	if (question.command == NULL && !question.is_answered)
-		(void)kvctl_say(EXIT_DONE,
+		import_say(
 		    "point your clients to the Redis, then type go, or back to "
 		    "cancel");
 	do {
@@ -238,7 +238,7 @@ export_switch(struct export_run *run)
 	if (status == STATUS_OK)
 		status = redis_export_forget(run->export, &err);
 	if (status == STATUS_OK)
-		(void)kvctl_say(EXIT_DONE,
+		import_say(
 		    "switched: writes waited for %" PRIu64
 		    " ms. Stop the node: later writes to it do not reach the "
 		    "Redis",

@@ -25,6 +25,7 @@
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/cli/progress.h"
+#include "frontend/kvctl/loader/import_run.h"
 #include "frontend/migration/function_libraries.h"
 #include "frontend/migration/node_link.h"
 #include "frontend/migration/redis_address.h"
@@ -418,9 +419,8 @@ note_form(const char *path)
 
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
 		if (ending != NULL && strcmp(ending, others[i]) == 0)
-			fprintf(stderr,
-			    "kvctl: note: %s contains uncompressed JSON lines, "
-			    "regardless of its name\n",
+			import_say("note: %s contains uncompressed JSON lines, "
+				   "regardless of its name",
 			    path);
 }
 
@@ -434,9 +434,7 @@ fail(const struct export *export, const struct error *err)
 		(void)unlink(export->target.part);
 		(void)unlink(export->target.gap_flag);
 	} else if (export->target.file != NULL && export->progress.keys > 0)
-		fprintf(stderr,
-		    "kvctl: the export is not complete; --continue resumes "
-		    "it\n");
+		import_say("the export is not complete; --continue resumes it");
 	return export->is_unwritable ? EXIT_NO_OUTPUT : code;
 }
 
@@ -453,7 +451,7 @@ finish(struct export *export, enum status status, struct error *err)
 		return fail(export, err);
 	}
 	if (export->forbidden_count > 0)
-		fprintf(stderr, "kvctl: note: %u databases are left out: %s\n",
+		import_say("note: %u databases are left out: %s",
 		    export->forbidden_count, export->forbidden.text);
 	if (export->target.file != NULL) {
 		print_summary(export);

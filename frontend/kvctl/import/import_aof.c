@@ -304,7 +304,6 @@ static enum exit_code
 report_result(const struct aof_import *import)
 {
 	char left_out[200];
-	struct error err;
 
 	stream_applier_describe_left_out(
 	    import->applier, left_out, sizeof(left_out));
@@ -324,12 +323,7 @@ report_result(const struct aof_import *import)
 		    "%" PRIu64 " keys or commands were left out; the rest is "
 		    "imported",
 		    import->errors_max - import->losses_left);
-	if (import_contents_check_losses(&import->base,
-		import->kvctl->arguments->options[OPTION_SKIP],
-		&err) != STATUS_OK)
-		return kvctl_say(
-		    EXIT_REFUSED, "the import is incomplete: %s", err.text);
-	return EXIT_DONE;
+	return import_report_losses(import->kvctl, &import->base);
 }
 
 /* Reads the whole AOF, before anything is written or deleted. */
@@ -371,8 +365,7 @@ run(struct aof_import *import)
 	progress_clear();
 	if (status == STATUS_OK)
 		return report_result(import);
-	(void)kvctl_say(
-	    EXIT_DONE, "the import is not complete; run it again to resume");
+	import_say("the import is not complete; run it again to resume");
 	return kvctl_fail(&err);
 }
 

@@ -9,7 +9,7 @@
 #include "common/codec/decimal.h"
 #include "common/command/limits.h"
 #include "common/os/file_system.h"
-#include "config/value.h"
+
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/connect/redis_login.h"

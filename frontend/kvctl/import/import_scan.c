@@ -13,6 +13,7 @@
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/connect/redis_login.h"
 #include "frontend/kvctl/live/spool_directory.h"
+#include "frontend/kvctl/loader/import_run.h"
 #include "frontend/migration/node_command.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_scan.h"
@@ -101,15 +102,13 @@ copy(const struct kvctl *kvctl, const struct redis_address *address,
 	if (find_place(kvctl, address, out, shard_path, err) != STATUS_OK)
 		return err->code;
 	if (out->was_there) {
-		fprintf(stderr,
-		    "kvctl: resuming from the copy made at %s; delete %s to "
-		    "make a new one\n",
+		import_say("resuming from the copy made at %s; delete %s to "
+			   "make a new one",
 		    out->begun, out->path);
 		return STATUS_OK;
 	}
-	fprintf(stderr,
-	    "kvctl: copying key by key; changes on %s from now on may be "
-	    "missed\n",
+	import_say(
+	    "copying key by key; changes on %s from now on may be missed",
 	    address->endpoint);
 	status = redis_scan_copy(&options, &counts, err);
 	progress_clear();
@@ -117,9 +116,8 @@ copy(const struct kvctl *kvctl, const struct redis_address *address,
 		return status;
 	out->is_part = true;
 	memcpy(out->path, shard_path, PATH_BYTES_MAX);
-	fprintf(stderr,
-	    "kvctl: %s is a node of a Redis Cluster and has only a part of its "
-	    "keys; also import each other master\n",
+	import_say("%s is a node of a Redis Cluster and has only a part of its "
+		   "keys; also import each other master",
 	    address->endpoint);
 	return STATUS_OK;
 }
@@ -145,7 +143,6 @@ void
 import_scan_end(const struct import_scan *scan)
 {
 	unlink(scan->path);
-	fprintf(stderr,
-	    "kvctl: changes on the source since %s may be missing\n",
-	    scan->begun);
+	import_say(
+	    "changes on the source since %s may be missing", scan->begun);
 }

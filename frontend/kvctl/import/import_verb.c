@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "common/base/status.h"
-#include "config/value.h"
+
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/import/import_aof.h"
 #include "frontend/kvctl/formats/import_contents.h"
@@ -29,10 +29,9 @@ take_options(const struct arguments *arguments, struct import_options *import)
 	struct error err;
 
 	import->errors_max = ERRORS_MAX_DEFAULT;
-	if (options[OPTION_MAX_ERRORS] != NULL &&
-	    value_parse_count(options[OPTION_MAX_ERRORS], &import->errors_max,
+	if (arguments_number(arguments, OPTION_MAX_ERRORS, &import->errors_max,
 		&err) != STATUS_OK)
-		return kvctl_say(EXIT_MISUSED, "--max-errors %s", err.text);
+		return kvctl_say(EXIT_MISUSED, "%s", err.text);
 	/* Of an AOF only the RDB part gets here, for --check. */
 	if (options[OPTION_FORMAT] != NULL &&
 	    strcmp(options[OPTION_FORMAT], "aof") != 0 &&
@@ -139,21 +138,6 @@ read_first(struct import_options *options, bool *is_aof)
 	return EXIT_DONE;
 }
 
-/* Returns REFUSED if the import lacks something that --skip does not name. */
-static enum exit_code
-report_losses(const struct import_options *options)
-{
-	struct error err;
-
-	if (import_contents_check_losses(options->contents,
-		options->kvctl->arguments->options[OPTION_SKIP],
-		&err) == STATUS_OK)
-		return EXIT_DONE;
-	return options->is_trial
-	    ? kvctl_say(EXIT_DONE, "note: %s", err.text)
-	    : kvctl_say(EXIT_REFUSED, "the import is incomplete: %s", err.text);
-}
-
 /* Writes what the file has, which may be an AOF, too, and says that. */
 static enum exit_code
 write_file(struct import_options *options, struct import_counts *counts)
@@ -171,7 +155,7 @@ write_file(struct import_options *options, struct import_counts *counts)
 	if (is_aof)
 		return import_aof(kvctl, options->path);
 	if (arguments_has(kvctl->arguments, OPTION_REPLACE))
-		(void)kvctl_say(EXIT_DONE,
+		import_say(
 		    "note: --replace applies only to an AOF and to a live "
 		    "import; the node's other keys stay");
 	code = import_run(options, counts);
@@ -179,7 +163,8 @@ write_file(struct import_options *options, struct import_counts *counts)
 		import_contents_print_losses(options->contents, stderr);
 	if (counts->is_read)
 		print_summary(options, counts);
-	if (counts->is_whole && report_losses(options) != EXIT_DONE)
+	if (counts->is_whole &&
+	    import_report_losses(kvctl, options->contents) != EXIT_DONE)
 		return EXIT_REFUSED;
 	return code;
 }
@@ -198,9 +183,8 @@ import_by_scan(struct import_options *options)
 	options->goes_on = scan.was_there;
 	code = write_file(options, &counts);
 	if (counts.can_go_on)
-		fprintf(stderr,
-		    "kvctl: the import is not complete; run it again to "
-		    "resume\n");
+		import_say(
+		    "the import is not complete; run it again to resume");
 	else if (counts.is_read || options->is_trial)
 		import_scan_end(&scan);
 	if (code == EXIT_DONE && scan.is_part && !options->is_trial &&
@@ -219,14 +203,12 @@ import_file(struct import_options *options)
 	enum exit_code code;
 
 	if (strcmp(options->path, "-") == 0 && isatty(STDIN_FILENO))
-		fprintf(stderr,
-		    "kvctl: type entries, such as SET a 1, then Ctrl-D (or "
-		    "give a file: kvctl import FILE)\n");
+		import_say("type entries, such as SET a 1, then Ctrl-D (or "
+			   "give a file: kvctl import FILE)");
 	code = write_file(options, &counts);
 	if (counts.can_go_on)
-		fprintf(stderr,
-		    "kvctl: the import is not complete; kvctl import %s "
-		    "--continue resumes it\n",
+		import_say("the import is not complete; kvctl import %s "
+			   "--continue resumes it",
 		    options->path);
 	return code;
 }

@@ -78,7 +78,6 @@ read_copy(const struct live_import *live, const char *path)
 	};
 	struct import_counts counts;
 	enum exit_code code = import_run(&options, &counts);
-	struct error err;
 
 	if (!counts.is_read)
 		return code;
@@ -89,9 +88,7 @@ read_copy(const struct live_import *live, const char *path)
 		    import_contents_json(&contents)));
 	else
 		import_contents_print(&contents);
-	if (import_contents_check_losses(&contents,
-		kvctl->arguments->options[OPTION_SKIP], &err) != STATUS_OK)
-		(void)kvctl_say(EXIT_DONE, "note: %s", err.text);
+	(void)import_report_losses(kvctl, &contents);
 	return counts.wrong > 0 ? EXIT_REFUSED : EXIT_DONE;
 }
 

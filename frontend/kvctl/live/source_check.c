@@ -1,6 +1,6 @@
 #include "frontend/kvctl/live/source_check.h"
 
-#include "frontend/kvctl/cli/kvctl.h"
+#include "frontend/kvctl/loader/import_run.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_source.h"
 
@@ -22,7 +22,7 @@ check_memory(const struct source_facts *facts, struct error *err)
 	if (facts->evicts &&
 	    facts->backlog_bytes <=
 		facts->used_bytes_max / 100 * EVICTED_PERCENT_MAX) {
-		(void)kvctl_say(EXIT_DONE,
+		import_say(
 		    "warning: the source is at its maxmemory, and will evict "
 		    "up to %.1f MB of keys for its replication backlog",
 		    backlog_mb);
@@ -45,7 +45,7 @@ source_check_replication(
 	    check_memory(out, err) != STATUS_OK)
 		return err->code;
 	if (out->needs_replicas)
-		(void)kvctl_say(EXIT_DONE,
+		import_say(
 		    "warning: the source counts this import as a replica for "
 		    "min-replicas-to-write, so it accepts writes with one real "
 		    "replica fewer than that setting asks for");
@@ -106,14 +106,14 @@ source_check_later_steps(struct redis_source *source,
 		source->address->lookup != REDIS_SENTINEL, err) != STATUS_OK) {
 		if (err->code != STATUS_INVALID)
 			return err->code;
-		(void)kvctl_say(EXIT_DONE, "note: %s", err->text);
+		import_say("note: %s", err->text);
 	}
 	for (size_t i = 0; i < sizeof(rights) / sizeof(rights[0]); i++) {
 		if (redis_source_allows(
 			source, rights[i].probe, &is_allowed, err) != STATUS_OK)
 			return err->code;
 		if (!is_allowed)
-			(void)kvctl_say(EXIT_DONE, "note: %s refuses %s",
+			import_say("note: %s refuses %s",
 			    source->address->endpoint, rights[i].note);
 	}
 	return STATUS_OK;

@@ -454,6 +454,20 @@ take_all(struct import *import, struct error *err)
 		  "rest was not read");
 }
 
+enum exit_code
+import_report_losses(
+    const struct kvctl *kvctl, const struct import_contents *contents)
+{
+	struct error err;
+
+	if (import_contents_check_losses(contents,
+		kvctl->arguments->options[OPTION_SKIP], &err) == STATUS_OK)
+		return EXIT_DONE;
+	return import_is_check(kvctl)
+	    ? kvctl_say(EXIT_DONE, "note: %s", err.text)
+	    : kvctl_say(EXIT_REFUSED, "the import is incomplete: %s", err.text);
+}
+
 /* Ends an import that has begun. */
 static enum exit_code
 finish(struct import *import, enum status status, const struct error *err)
@@ -468,9 +482,9 @@ finish(struct import *import, enum status status, const struct error *err)
 		*import->options->contents = *contents;
 	progress_clear();
 	if (import->skipped_libraries > 0 && !import->options->is_trial)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: %" PRIu64 " function libraries are not imported, "
-		    "because of the key range or --skip",
+		import_say("note: %" PRIu64
+			   " function libraries are not imported, "
+			   "because of the key range or --skip",
 		    import->skipped_libraries);
 	counts->seconds = progress_seconds(&import->progress);
 	counts->can_go_on = !counts->is_read && has_position;

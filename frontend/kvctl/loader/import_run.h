@@ -80,6 +80,10 @@ void import_say(const char *format, ...) PRINTF_LIKE(1, 2);
 enum exit_code
 import_open_writer(const struct kvctl *kvctl, struct node_writer *writer);
 
+/* Returns REFUSED if the import lacks something that --skip does not name. */
+enum exit_code import_report_losses(
+    const struct kvctl *kvctl, const struct import_contents *contents);
+
 /* DONE if nothing was wrong; else why not, after it has said so. */
 enum exit_code
 import_run(const struct import_options *options, struct import_counts *out);
