@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/base/text.h"
+#include "frontend/migration/node_link.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_connect.h"
@@ -53,8 +54,10 @@ redis_source_call(
 
 		source->reply = NULL;
 		if (is_new &&
-		    redis_connect(source->address, ANSWER_MS, &source->client,
-			err) != STATUS_OK)
+		    (source->node != NULL
+			    ? node_link_open(source->node, &source->client, err)
+			    : redis_connect(source->address, ANSWER_MS,
+				  &source->client, err)) != STATUS_OK)
 			return err->code;
 		redis_client_send_line(source->client, "%s", line);
 		if (redis_client_receive(source->client, &source->reply, err) ==
@@ -67,7 +70,9 @@ redis_source_call(
 	if (source->reply->type != REDIS_REPLY_ERROR)
 		return STATUS_OK;
 	return error_set(err, STATUS_INVALID, "%s refuses %s: %.*s",
-	    source->address->endpoint, line, (int)source->reply->text.size,
+	    source->node != NULL ? source->node->endpoint
+				 : source->address->endpoint,
+	    line, (int)source->reply->text.size,
 	    (const char *)source->reply->text.data);
 }
 
@@ -304,19 +309,9 @@ enum status
 redis_source_delete(struct redis_source *source, unsigned database,
     const char *key, struct error *err)
 {
-	struct redis_client *client;
-	enum status status;
-
-	/* A new connection has database 0 selected, and is not retried. */
-	if (redis_connect(source->address, ANSWER_MS, &client, err) !=
-	    STATUS_OK)
+	if (redis_source_call(source, err, "SELECT %u", database) != STATUS_OK)
 		return err->code;
-	status = database > 0 ? redis_server_select(client, database, err)
-			      : STATUS_OK;
-	if (status == STATUS_OK) {
-		redis_client_send_on(client, slice_of_string(key), "DEL @");
-		status = redis_server_expect(client, 1, err);
-	}
-	redis_client_close(client);
-	return status;
+	/* Not retried, because a new connection has database 0 selected. */
+	redis_client_send_on(source->client, slice_of_string(key), "DEL @");
+	return redis_server_expect(source->client, 1, err);
 }

@@ -16,6 +16,7 @@
 #include "frontend/migration/redis_server.h"
 #include "frontend/migration/spool.h"
 
+struct client_options;
 struct redis_address;
 struct redis_client;
 struct redis_reply;
@@ -23,9 +24,10 @@ struct redis_reply;
 #define SOURCE_VERSION_BYTES_MAX 32
 #define SOURCE_UNDO_BYTES_MAX 100
 
-/* Zeroed but for the address, which is borrowed. */
+/* Zeroed but for one of the first two fields, which are borrowed. */
 struct redis_source {
 	const struct redis_address *address;
+	const struct client_options *node; /* the source of an export */
 	struct redis_client *client;
 	const struct redis_reply *reply; /* to the last command */
 };

@@ -43,7 +43,9 @@ write_gate_hold(struct write_gate *gate, struct error *err)
 	status = pause_for(gate, WRITE_GATE_HOLD_MS, err);
 	/* Redis before 6.2 replies with an error. */
 	gate->has_waiting = status == STATUS_OK || gate->source->reply == NULL;
-	return gate->has_waiting ? status : refuse(gate, err);
+	return gate->has_waiting || gate->source->node != NULL
+	    ? status
+	    : refuse(gate, err);
 }
 
 enum status

@@ -2,7 +2,7 @@
  * write_gate - pauses the writes of a Redis, and then makes it refuse them.
  *
  * A Redis that cannot or must not pause refuses writes from the start. One that
- * does not allow CONFIG pauses them for an hour instead.
+ * does not allow CONFIG pauses them for an hour instead. A node only pauses.
  *
  * Ownership  The source is borrowed.
  */
@@ -22,8 +22,7 @@ struct redis_source;
 /* Zeroed but for `source`, `was_refusing` and `must_not_pause`: open. */
 struct write_gate {
 	struct redis_source *source;
-	uint64_t
-	    closed_ms; /* since when, by the monotonic clock; 0: it is not */
+	uint64_t closed_ms; /* by the monotonic clock; 0: it is open */
 	uint64_t renewed_ms;
 	bool has_waiting; /* writes, which can be let go */
 	bool is_refusing;

@@ -5,18 +5,16 @@
 #include <inttypes.h>
 
 #include "common/base/mem.h"
+#include "frontend/client/failover.h"
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/export/export_redis.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/switch_answer.h"
 #include "frontend/kvctl/loader/import_run.h"
-#include "frontend/migration/node_link.h"
 #include "frontend/migration/redis_client.h"
-#include "frontend/migration/redis_server.h"
+#include "frontend/migration/redis_source.h"
+#include "frontend/migration/write_gate.h"
 
-/* A hold lapses by itself if it is not renewed. */
-#define HOLD_MS "5000"
-#define RENEW_MS 1000
 /* So long may the rest take; else clients go on, and it is tried again. */
 #define REST_MS 5000
 #define TRIES_MAX 20
@@ -27,43 +25,17 @@
 #define BEHIND_MS 500
 #define CALM_MS 10000
 
-struct switching {
-	struct export_run *run;
-	const struct failover *nodes;
-	struct redis_client **clients; /* one for each endpoint */
-	uint64_t held_ms; /* since when writes wait; 0: they do not */
-	uint64_t renewed_ms;
+struct node_gate {
+	struct client_options options;
+	struct redis_source source;
+	struct write_gate gate;
 };
 
-/* Runs a command on every node, and reconnects once where that fails. */
-static enum status
-send_to_all(struct switching *switching, const char *line, struct error *err)
-{
-	struct client_options options = switching->nodes->options;
-
-	for (size_t i = 0; i < switching->nodes->endpoint_count; i++) {
-		struct redis_client **client = &switching->clients[i];
-
-		options.endpoint = switching->nodes->endpoints[i];
-		for (bool is_new = *client == NULL;; is_new = true) {
-			if (!is_new ||
-			    node_link_open(&options, client, err) ==
-				STATUS_OK) {
-				redis_client_send_line(*client, "%s", line);
-				if (redis_server_expect(*client, 1, err) ==
-				    STATUS_OK)
-					break;
-			}
-			redis_client_close(*client);
-			*client = NULL;
-			if (is_new)
-				return error_wrap(err,
-				    "cannot pause writes on %s",
-				    options.endpoint);
-		}
-	}
-	return STATUS_OK;
-}
+struct switching {
+	struct export_run *run;
+	struct node_gate *nodes; /* one for each endpoint */
+	size_t count;
+};
 
 /* Returns the sequence of the last write that any node has acknowledged. */
 static enum status
@@ -83,13 +55,11 @@ read_sequence(struct redis_client *node, uint64_t *out, struct error *err)
 static enum status
 hold(struct switching *switching, struct error *err)
 {
-	if (switching->held_ms != 0 &&
-	    moment_ms() < switching->renewed_ms + RENEW_MS)
-		return STATUS_OK;
-	switching->renewed_ms = moment_ms();
-	if (switching->held_ms == 0)
-		switching->held_ms = switching->renewed_ms;
-	return send_to_all(switching, "CLIENT PAUSE " HOLD_MS " WRITE", err);
+	for (size_t i = 0; i < switching->count; i++)
+		if (write_gate_hold(&switching->nodes[i].gate, err) !=
+		    STATUS_OK)
+			return error_wrap(err, "cannot pause writes");
+	return STATUS_OK;
 }
 
 static void
@@ -97,12 +67,12 @@ release(struct switching *switching)
 {
 	struct error err;
 
-	if (switching->held_ms != 0 &&
-	    send_to_all(switching, "CLIENT UNPAUSE", &err) != STATUS_OK)
-		import_say("cannot resume writes on the node now; they resume "
-			   "automatically within " HOLD_MS " ms: %s",
-		    err.text);
-	switching->held_ms = 0;
+	for (size_t i = 0; i < switching->count; i++)
+		if (write_gate_let_go(&switching->nodes[i].gate, &err) !=
+		    STATUS_OK)
+			import_say("cannot resume writes on the node now; they "
+				   "resume automatically within %d ms: %s",
+			    WRITE_GATE_HOLD_MS, err.text);
 }
 
 /* Goes on with the export while writes wait. */
@@ -133,8 +103,8 @@ take_rest(struct switching *switching, struct error *err)
 
 	do {
 		wanted = sequence;
-		if (read_sequence(switching->clients[0], &sequence, err) !=
-		    STATUS_OK)
+		if (read_sequence(switching->nodes->source.client, &sequence,
+			err) != STATUS_OK)
 			return err->code;
 		while (figures->sequence < sequence || figures->is_copying) {
 			if (step(switching, err) != STATUS_OK)
@@ -222,13 +192,19 @@ enum exit_code
 export_switch(struct export_run *run)
 {
 	const struct failover *nodes = node_client_nodes(run->kvctl);
-	struct switching switching = {.run = run,
-	    .nodes = nodes,
-	    .clients = mem_new_array(
-		nodes->endpoint_count, sizeof(*switching.clients))};
+	struct switching switching = {run,
+	    mem_new_array(nodes->endpoint_count, sizeof(*switching.nodes)),
+	    nodes->endpoint_count};
 	struct error err;
 	enum status status;
 
+	for (size_t i = 0; i < switching.count; i++) {
+		struct node_gate *node = &switching.nodes[i];
+
+		*node = (struct node_gate){nodes->options,
+		    {.node = &node->options}, {.source = &node->source}};
+		node->options.endpoint = nodes->endpoints[i];
+	}
 	kvctl_catch_signals();
 	status = stand_still(&switching, &err);
 	if (status == STATUS_OK)
@@ -242,12 +218,12 @@ export_switch(struct export_run *run)
 		    "switched: writes waited for %" PRIu64
 		    " ms. Stop the node: later writes to it do not reach the "
 		    "Redis",
-		    moment_ms() - switching.held_ms);
+		    moment_ms() - switching.nodes->gate.closed_ms);
 	else
 		release(&switching);
-	for (size_t i = 0; i < nodes->endpoint_count; i++)
-		redis_client_close(switching.clients[i]);
-	mem_free(switching.clients);
+	for (size_t i = 0; i < switching.count; i++)
+		redis_source_deinit(&switching.nodes[i].source);
+	mem_free(switching.nodes);
 	return status == STATUS_OK
 	    ? EXIT_DONE
 	    : kvctl_say(EXIT_REFUSED,
