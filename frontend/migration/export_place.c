@@ -9,28 +9,13 @@
 
 #define HEADER "kvctl 1 "
 
-void
-export_place_init(struct export_place *place)
+bool
+export_place_set_key(struct export_place *place, struct slice key)
 {
-	*place =
-	    (struct export_place){.since = EXPORT_NOT, .again = EXPORT_NOT};
-}
-
-void
-export_place_deinit(struct export_place *place)
-{
-	buffer_deinit(&place->key);
-}
-
-void
-export_place_copy(struct export_place *to, const struct export_place *from)
-{
-	struct buffer key = to->key;
-
-	*to = *from;
-	to->key = key;
-	buffer_clear(&to->key, SIZE_MAX);
-	buffer_append_slice(&to->key, buffer_slice(&from->key));
+	place->key_size = key.size <= sizeof(place->key) ? key.size : 0;
+	if (place->key_size > 0)
+		memcpy(place->key, key.data, key.size);
+	return place->key_size == key.size;
 }
 
 static void
@@ -53,7 +38,7 @@ export_place_encode(const struct export_place *place, struct buffer *out)
 	append_number(out, place->since);
 	append_number(out, place->again);
 	buffer_printf(out, " %u ", place->database);
-	buffer_append_slice(out, buffer_slice(&place->key));
+	buffer_append(out, place->key, place->key_size);
 }
 
 static bool
@@ -102,9 +87,7 @@ export_place_decode(struct slice text, struct export_place *place)
 		return false;
 	place->database = (uint8_t)database;
 	place->deletes = deletes[0] != '\0';
-	buffer_clear(&place->key, SIZE_MAX);
-	buffer_append_slice(&place->key, text);
-	return true;
+	return export_place_set_key(place, text);
 }
 
 void
@@ -141,21 +124,21 @@ void
 export_place_miss(
     struct export_place *place, struct slice feed, const char *store)
 {
-	struct export_place now = {0};
+	char before[sizeof(place->feed)];
 	struct slice history;
 	struct slice new_history;
 	uint64_t sequence;
 	uint64_t new_sequence;
 	uint64_t since = 0;
 
-	export_place_move(&now, feed);
-	if (take_apart(place->feed, &history, &sequence) &&
-	    take_apart(now.feed, &new_history, &new_sequence) &&
+	memcpy(before, place->feed, sizeof(before));
+	export_place_move(place, feed);
+	if (take_apart(before, &history, &sequence) &&
+	    take_apart(place->feed, &new_history, &new_sequence) &&
 	    new_sequence >= sequence &&
 	    (slice_equal(history, new_history) ||
 		strcmp(place->store, store) == 0))
 		since = sequence;
-	memcpy(place->feed, now.feed, sizeof(place->feed));
 	snprintf(place->store, sizeof(place->store), "%s", store);
 	if (since > 0 && place->since != EXPORT_NOT) {
 		/* Continue this round, because most of it may be done. */
@@ -163,10 +146,8 @@ export_place_miss(
 			place->again = since;
 		return;
 	}
-	place->since = since;
-	place->again = EXPORT_NOT;
-	place->database = 0;
-	buffer_clear(&place->key, SIZE_MAX);
+	place->again = since;
+	export_place_end_round(place);
 }
 
 void
@@ -175,5 +156,5 @@ export_place_end_round(struct export_place *place)
 	place->since = place->again;
 	place->again = EXPORT_NOT;
 	place->database = 0;
-	buffer_clear(&place->key, SIZE_MAX);
+	place->key_size = 0;
 }

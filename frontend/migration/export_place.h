@@ -22,6 +22,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
+#include "common/command/limits.h"
 #include "frontend/protocol/frame_format.h"
 
 #define EXPORT_OWNER_BYTES 16
@@ -44,21 +45,21 @@ struct export_place {
 	uint64_t since;
 	uint64_t again;
 	uint8_t database;
-	struct buffer key;
+	size_t key_size;
+	uint8_t key[KEY_BYTES_MAX + 1]; /* a scan continues after a key */
 	uint64_t known_ms; /* when no later change was known; not saved */
 };
 
-/* From now on. */
-void export_place_init(struct export_place *place);
-void export_place_deinit(struct export_place *place);
+/* Sends only the changes from now on. */
+#define EXPORT_PLACE_NOW \
+	((struct export_place){.since = EXPORT_NOT, .again = EXPORT_NOT})
 
-/* *to has been initialized. */
-void
-export_place_copy(struct export_place *to, const struct export_place *from);
+/* Returns false if the key is too long. */
+bool export_place_set_key(struct export_place *place, struct slice key);
 
 void export_place_encode(const struct export_place *place, struct buffer *out);
 
-/* Of an initialized place; false: the text is none of a place. */
+/* Returns false if the text is not a position. */
 bool export_place_decode(struct slice text, struct export_place *place);
 
 /* Returns the sequence of the last change received, or 0 if it is unknown. */

@@ -56,9 +56,6 @@ redis_export_create(const struct redis_export_options *options)
 		buffer_append_byte(&export->target.mark_key, ':');
 		buffer_append_slice(&export->target.mark_key, options->prefix);
 	}
-	export_place_init(&export->now);
-	export_place_init(&export->then);
-	export_place_init(&export->reached);
 	return export;
 }
 
@@ -86,9 +83,6 @@ redis_export_close(struct redis_export *export)
 	stop(export);
 	buffer_deinit(&export->sweep.keys);
 	function_libraries_deinit(&export->libraries.sent);
-	export_place_deinit(&export->now);
-	export_place_deinit(&export->then);
-	export_place_deinit(&export->reached);
 	failover_deinit(&export->told_by);
 	node_link_deinit(&export->node);
 	buffer_deinit(&export->target.mark_key);
@@ -340,7 +334,7 @@ static enum status
 turn(struct redis_export *export, bool *is_current, struct error *err)
 {
 	if (export->is_sending)
-		export_place_copy(&export->reached, &export->then);
+		export->reached = export->then;
 	export->is_sending = false;
 	change_set_clear(&export->sending);
 	if ((!export->libraries.is_sent ||
@@ -355,7 +349,7 @@ turn(struct redis_export *export, bool *is_current, struct error *err)
 	    redis_export_compare(export, err) != STATUS_OK)
 		return err->code;
 	if (export->changes.key_count == 0) {
-		export_place_copy(&export->reached, &export->now);
+		export->reached = export->now;
 		*is_current =
 		    export->now.since == EXPORT_NOT && !export->now.deletes;
 		return *is_current ? take_events(export, WAIT_MS, err)
@@ -365,7 +359,7 @@ turn(struct redis_export *export, bool *is_current, struct error *err)
 	export->changes = (struct change_set){0};
 	export->is_sending = true;
 	change_set_sort(&export->sending);
-	export_place_copy(&export->then, &export->now);
+	export->then = export->now;
 	return STATUS_OK;
 }
 

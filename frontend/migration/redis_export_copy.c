@@ -68,7 +68,7 @@ end_database(struct redis_export *export, bool is_last)
 {
 	struct export_place *place = &export->now;
 
-	buffer_clear(&place->key, SIZE_MAX);
+	place->key_size = 0;
 	if (is_last || export->options.database >= 0 ||
 	    place->database == DATABASE_MAX)
 		export_place_end_round(place);
@@ -92,11 +92,11 @@ redis_export_compare(struct redis_export *export, struct error *err)
 
 	if (export->options.database >= 0)
 		place->database = (uint8_t) export->options.database;
-	if (buffer_size(&place->key) == 0)
-		buffer_append_slice(&place->key, export->options.prefix);
 	buffer_append_prefix_end(&end, export->options.prefix);
 	request.database = place->database;
-	request.start = buffer_slice(&place->key);
+	request.start = place->key_size > 0
+	    ? slice_of(place->key, place->key_size)
+	    : export->options.prefix;
 	request.end = buffer_slice(&end);
 	status = failover_call(&export->node.nodes, &request, &reply, err);
 	buffer_deinit(&end);
@@ -111,12 +111,11 @@ redis_export_compare(struct redis_export *export, struct error *err)
 	while (frame_reply_next_entry(&reply.list, &entry))
 		if (entry.sequence > place->since)
 			redis_export_note(export, place->database, entry.key);
-	if (!reply.more) {
+	if (!reply.more)
 		end_database(export, false);
-		return STATUS_OK;
-	}
-	buffer_clear(&place->key, SIZE_MAX);
-	buffer_append_slice(&place->key, reply.next);
+	else if (!export_place_set_key(place, reply.next))
+		return error_set(
+		    err, STATUS_CORRUPT, "the node's key is too long");
 	return STATUS_OK;
 }
 

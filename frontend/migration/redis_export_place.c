@@ -186,8 +186,7 @@ redis_export_begin(struct redis_export *export, struct error *err)
 
 	if (!export->has_begun)
 		export->evicted_before = 0;
-	export_place_deinit(&export->now);
-	export_place_init(&export->now);
+	export->now = EXPORT_PLACE_NOW;
 	export->now.known_ms = export->reached.known_ms;
 	if (redis_target_open(&export->target, options->address,
 		options->nodes->options.timeout_ms, err) != STATUS_OK ||
@@ -218,7 +217,7 @@ redis_export_begin(struct redis_export *export, struct error *err)
 		return err->code;
 	snprintf(
 	    export->now.store, sizeof(export->now.store), "%s", export->store);
-	export_place_copy(&export->reached, &export->now);
+	export->reached = export->now;
 	/* From now on what is there is this export's. */
 	if (redis_export_save(export, err) != STATUS_OK)
 		return err->code;

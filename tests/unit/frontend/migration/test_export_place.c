@@ -8,9 +8,8 @@
 static struct export_place
 place_at(const char *feed)
 {
-	struct export_place place;
+	struct export_place place = EXPORT_PLACE_NOW;
 
-	export_place_init(&place);
 	export_place_move(&place, slice_of_string(feed));
 	memcpy(place.store, STORE, sizeof(STORE));
 	return place;
@@ -32,11 +31,11 @@ it_is_written_as_specified_and_read_again(void)
 	place.since = 0;
 	place.again = 70;
 	place.database = 3;
-	buffer_append(&place.key, key, 5);
+	CU_ASSERT_TRUE(export_place_set_key(&place, slice_of(key, 5)));
 	export_place_encode(&place, &out);
 	CU_ASSERT_TRUE(
 	    slice_equal(buffer_slice(&out), slice_of(text, sizeof(text) - 1)));
-	export_place_init(&got);
+	got = EXPORT_PLACE_NOW;
 	CU_ASSERT_TRUE_FATAL(export_place_decode(buffer_slice(&out), &got));
 	CU_ASSERT_STRING_EQUAL(got.owner, place.owner);
 	CU_ASSERT_STRING_EQUAL(got.feed, place.feed);
@@ -45,10 +44,10 @@ it_is_written_as_specified_and_read_again(void)
 	CU_ASSERT_EQUAL(got.since, 0);
 	CU_ASSERT_EQUAL(got.again, 70);
 	CU_ASSERT_EQUAL(got.database, 3);
-	CU_ASSERT_TRUE(slice_equal(buffer_slice(&got.key), slice_of(key, 5)));
+	CU_ASSERT_TRUE(
+	    slice_equal(slice_of(got.key, got.key_size), slice_of(key, 5)));
 
-	export_place_deinit(&place);
-	export_place_init(&place);
+	place = EXPORT_PLACE_NOW;
 	buffer_clear(&out, SIZE_MAX);
 	export_place_encode(&place, &out);
 	CU_ASSERT_TRUE(slice_equal(
@@ -57,8 +56,6 @@ it_is_written_as_specified_and_read_again(void)
 	CU_ASSERT_STRING_EQUAL(got.feed, "");
 	CU_ASSERT_EQUAL(got.since, EXPORT_NOT);
 	CU_ASSERT_EQUAL(got.again, EXPORT_NOT);
-	export_place_deinit(&place);
-	export_place_deinit(&got);
 	buffer_deinit(&out);
 }
 
@@ -70,13 +67,18 @@ what_is_no_place_is_refused(void)
 	    "kvctl 1 - - - - x - 0 ", "kvctl 1 - - - - -1 - 0 ",
 	    "kvctl 1 - - - - - - 256 ", "kvctl 1 -  - - - 0 ",
 	    ("kvctl 1 - - - " STORE "0 - - 0 ")};
-	struct export_place place;
+	struct export_place place = EXPORT_PLACE_NOW;
+	struct buffer text = {0};
 
-	export_place_init(&place);
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
 		CU_ASSERT_FALSE(
 		    export_place_decode(slice_of_string(wrong[i]), &place));
-	export_place_deinit(&place);
+	buffer_printf(
+	    &text, "kvctl 1 - - - - - - 0 %*s", (int)sizeof(place.key), "");
+	CU_ASSERT_TRUE(export_place_decode(buffer_slice(&text), &place));
+	buffer_append_byte(&text, 'k');
+	CU_ASSERT_FALSE(export_place_decode(buffer_slice(&text), &place));
+	buffer_deinit(&text);
 }
 
 static void
@@ -90,7 +92,6 @@ expect_since(
 	CU_ASSERT_EQUAL(place.again, EXPORT_NOT);
 	CU_ASSERT_STRING_EQUAL(place.feed, feed);
 	CU_ASSERT_STRING_EQUAL(place.store, store);
-	export_place_deinit(&place);
 }
 
 /* Sequences are only compared with those of the same store. */
@@ -117,17 +118,17 @@ a_gap_while_keys_are_gone_over_takes_another_round(void)
 
 	place.since = 0;
 	place.database = 2;
-	buffer_append(&place.key, "k", 1);
+	CU_ASSERT_TRUE(export_place_set_key(&place, slice_of("k", 1)));
 	export_place_miss(&place, slice_of_string(HISTORY "-60"), STORE);
 	export_place_miss(&place, slice_of_string(HISTORY "-70"), STORE);
 	CU_ASSERT_EQUAL(place.since, 0);
 	CU_ASSERT_EQUAL(place.again, 50);
 	CU_ASSERT_EQUAL(place.database, 2);
-	CU_ASSERT_EQUAL(buffer_size(&place.key), 1);
+	CU_ASSERT_EQUAL(place.key_size, 1);
 	export_place_end_round(&place);
 	CU_ASSERT_EQUAL(place.since, 50);
 	CU_ASSERT_EQUAL(place.database, 0);
-	CU_ASSERT_EQUAL(buffer_size(&place.key), 0);
+	CU_ASSERT_EQUAL(place.key_size, 0);
 	export_place_end_round(&place);
 	CU_ASSERT_EQUAL(place.since, EXPORT_NOT);
 
@@ -138,7 +139,6 @@ a_gap_while_keys_are_gone_over_takes_another_round(void)
 	CU_ASSERT_EQUAL(place.since, 0);
 	CU_ASSERT_EQUAL(place.again, EXPORT_NOT);
 	CU_ASSERT_EQUAL(place.database, 0);
-	export_place_deinit(&place);
 }
 
 int
