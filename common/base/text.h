@@ -70,6 +70,22 @@ text_trim(struct slice text)
 	return text;
 }
 
+/* Copies the text as a string, truncated to `size` bytes with the NUL. */
+static inline void
+text_copy(char *out, size_t size, struct slice text)
+{
+	size_t count = text.size < size ? text.size : size - 1;
+
+	if (count > 0)
+		memcpy(out, text.data, count);
+	out[count] = '\0';
+}
+
+/* The arguments of "%.*s" for at most the first `max` bytes of a text. */
+#define TEXT_SHOWN(text, max)                             \
+	(int)((text).size < (max) ? (text).size : (max)), \
+	    (const char *)(text).data
+
 /* The list ends with NULL. */
 static inline bool
 text_starts_with_any(struct slice text, const char *const *beginnings)

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "common/base/text.h"
 #include "common/types/value_type.h"
 #include "frontend/migration/deadline.h"
 #include "frontend/migration/node_link.h"
@@ -92,8 +93,7 @@ run_script(const struct deadline_pass *pass, const struct key_page *page,
 			    "the reply to EVAL is malformed");
 		count -= (size_t)reply[1].integer;
 		memmove(keys, keys + reply[1].integer, count * sizeof(keys[0]));
-		snprintf(argument, sizeof(argument), "%.*s",
-		    (int)reply[2].text.size, (const char *)reply[2].text.data);
+		text_copy(argument, sizeof(argument), reply[2].text);
 	}
 }
 

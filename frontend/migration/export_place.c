@@ -93,8 +93,7 @@ export_place_decode(struct slice text, struct export_place *place)
 void
 export_place_move(struct export_place *place, struct slice feed)
 {
-	snprintf(place->feed, sizeof(place->feed), "%.*s", (int)feed.size,
-	    (const char *)feed.data);
+	text_copy(place->feed, sizeof(place->feed), feed);
 }
 
 /* A place is "HISTORY-SEQUENCE"; false: there is none yet. */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/text.h"
 #include "frontend/client/failover.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_request.h"
@@ -57,8 +58,7 @@ import_mark_read(struct slice text, struct import_mark *out)
 
 	if (text.size >= sizeof(line))
 		return false;
-	snprintf(line, sizeof(line), "%.*s", (int)text.size,
-	    (const char *)text.data);
+	text_copy(line, sizeof(line), text);
 	out->failed_count = 0;
 	out->failed_command[0] = '\0';
 	if (sscanf(line,

@@ -132,8 +132,7 @@ redis_connect_resolve(const struct redis_address *address,
 	while (out->lookup != REDIS_DIRECT) {
 		bool has_more = text_cut(&peers, ',', &peer);
 
-		snprintf(out->endpoint, sizeof(out->endpoint), "%.*s",
-		    (int)peer.size, (const char *)peer.data);
+		text_copy(out->endpoint, sizeof(out->endpoint), peer);
 		if (ask_peer(out, err) == STATUS_OK)
 			out->lookup = REDIS_DIRECT;
 		else if (!has_more)

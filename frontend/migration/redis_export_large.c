@@ -9,6 +9,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "frontend/migration/node_link.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_export_private.h"
@@ -210,8 +211,7 @@ copy_part(struct redis_export *export, struct error *err)
 		return STATUS_OK;
 	}
 	cursor = redis_reply_first(reply);
-	snprintf(large->cursor, sizeof(large->cursor), "%.*s",
-	    (int)cursor->text.size, (const char *)cursor->text.data);
+	text_copy(large->cursor, sizeof(large->cursor), cursor->text);
 	large->is_read = strcmp(large->cursor, "0") == 0;
 	reply = redis_reply_next(cursor);
 	put_elements(export, NULL, reply);

@@ -34,8 +34,7 @@ redis_export_learn_store(struct redis_export *export, struct error *err)
 	export->store[0] = '\0';
 	while (frame_reply_next_pair(&reply.list, &name, &value))
 		if (slice_equal(name, slice_of_string("store_id")))
-			snprintf(export->store, sizeof(export->store), "%.*s",
-			    (int)value.size, (const char *)value.data);
+			text_copy(export->store, sizeof(export->store), value);
 	return STATUS_OK;
 }
 

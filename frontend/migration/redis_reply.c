@@ -20,7 +20,7 @@ static enum status
 no_reply(struct slice line, struct error *err)
 {
 	return error_set(err, STATUS_INVALID, "invalid Redis reply: \"%.*s\"",
-	    (int)(line.size < 60 ? line.size : 60), (const char *)line.data);
+	    TEXT_SHOWN(line, 60));
 }
 
 /* Closes arrays whose last element was the item before. */

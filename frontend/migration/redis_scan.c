@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
@@ -99,8 +100,7 @@ receive_dump(struct scan *scan, struct slice key,
 		    "the source cannot DUMP the key %.*s (--skip DUMP "
 		    "continues "
 		    "without such keys)",
-		    (int)(key.size < 60 ? key.size : 60),
-		    (const char *)key.data);
+		    TEXT_SHOWN(key, 60));
 	scan->options->on_left_out(key);
 	return STATUS_OK;
 }
@@ -201,8 +201,7 @@ connect_server(struct scan *scan, struct error *err)
 		return error_set(err, STATUS_INVALID,
 		    "the source restarted during the scan; run the import "
 		    "again");
-	snprintf(scan->run_id, sizeof(scan->run_id), "%.*s", (int)id.size,
-	    (const char *)id.data);
+	text_copy(scan->run_id, sizeof(scan->run_id), id);
 	scan->libraries = redis_info_number(info, "number_of_libraries");
 	scan->counts->is_part = redis_info_is(info, "cluster_enabled", "1") &&
 	    !has_all_slots(scan->client);

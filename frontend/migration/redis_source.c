@@ -76,14 +76,6 @@ redis_source_call(
 	    (const char *)source->reply->text.data);
 }
 
-static void
-info_copy(struct slice info, const char *name, char *out, size_t size)
-{
-	struct slice text = redis_info_find(info, name);
-
-	snprintf(out, size, "%.*s", (int)text.size, (const char *)text.data);
-}
-
 static bool
 contains(struct slice text, const char *part)
 {
@@ -138,9 +130,9 @@ parse_replication(struct slice info, struct source_replication *out)
 		redis_info_find(info, "shutdown_in_milliseconds").size > 0,
 	};
 	if (redis_info_find(info, "master_repl_offset").size > 0)
-		info_copy(info, id, out->id, sizeof(out->id));
-	info_copy(
-	    info, "master_replid2", out->previous_id, sizeof(out->previous_id));
+		text_copy(out->id, sizeof(out->id), redis_info_find(info, id));
+	text_copy(out->previous_id, sizeof(out->previous_id),
+	    redis_info_find(info, "master_replid2"));
 	/* "slave0:ip=10.0.0.2,port=6379,..."; an import announces no port. */
 	while (info.size > 0) {
 		struct slice line;
@@ -158,8 +150,9 @@ parse_version(struct slice info, struct source_facts *out)
 	unsigned minor = 0;
 
 	out->product = is_valkey ? "Valkey" : "Redis";
-	info_copy(info, is_valkey ? "valkey_version" : "redis_version",
-	    out->version, sizeof(out->version));
+	text_copy(out->version, sizeof(out->version),
+	    redis_info_find(
+		info, is_valkey ? "valkey_version" : "redis_version"));
 	(void)sscanf(out->version, "%4u.%4u", &out->major, &minor);
 	out->expires_fields = is_valkey
 	    ? out->major >= 9

@@ -36,7 +36,6 @@ redis_target_open(struct redis_target *target,
 {
 	const struct redis_reply *reply;
 	struct slice info;
-	struct slice id;
 	uint64_t major;
 
 	if (redis_connect(address, timeout_ms, &target->client, err) !=
@@ -44,8 +43,9 @@ redis_target_open(struct redis_target *target,
 	    redis_server_info(target->client, "", &info, err) != STATUS_OK)
 		return err->code;
 	major = redis_info_number(info, "redis_version");
-	id = redis_info_find(info, "master_replid");
-	if (major == 0 || id.size == 0)
+	text_copy(target->replication_id, sizeof(target->replication_id),
+	    redis_info_find(info, "master_replid"));
+	if (major == 0 || target->replication_id[0] == '\0')
 		return error_set(err, STATUS_INVALID,
 		    "the server does not report redis_version and "
 		    "master_replid in INFO");
@@ -53,8 +53,6 @@ redis_target_open(struct redis_target *target,
 		return error_set(err, STATUS_INVALID,
 		    "the target is a node of a Redis Cluster and accepts only "
 		    "some keys; export to a standalone Redis");
-	snprintf(target->replication_id, sizeof(target->replication_id), "%.*s",
-	    (int)id.size, (const char *)id.data);
 	target->has_absttl = major >= 5;
 	/* Field deadlines, which came after 7.2, are sent as commands. */
 	target->rdb_version = major < 7 ? RDB_VERSION_5_0

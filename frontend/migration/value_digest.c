@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/base/text.h"
 #include "common/codec/checksum.h"
 #include "common/types/elements.h"
 #include "common/types/hash_fields.h"
@@ -68,8 +69,7 @@ digest_score(const struct redis_reply *item, uint64_t seed)
 	char text[SCORE_TEXT_BYTES];
 	double score;
 
-	snprintf(text, sizeof(text), "%.*s", (int)item->text.size,
-	    (const char *)item->text.data);
+	text_copy(text, sizeof(text), item->text);
 	score = strtod(text, NULL);
 	if (score == 0)
 		score = 0; /* the node stores -0 as 0 */

@@ -1,5 +1,6 @@
 #include "frontend/kvctl/export/export_rdb.h"
 
+#include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/types/hash_fields.h"
 #include "frontend/protocol/frame_reply.h"
@@ -83,9 +84,7 @@ export_rdb_append(struct export_rdb *rdb, unsigned database,
 	if (reason != NULL)
 		return error_set(err, STATUS_INVALID,
 		    "the key %.*s of database %u %s",
-		    (int)(key.size < KEY_SHOWN_BYTES ? key.size
-						     : KEY_SHOWN_BYTES),
-		    (const char *)key.data, database, reason);
+		    TEXT_SHOWN(key, KEY_SHOWN_BYTES), database, reason);
 	if (database != rdb->database)
 		rdb_file_append_database(out, database);
 	rdb->database = database;

@@ -167,13 +167,11 @@ take_line(struct aof_files *files, struct slice line, struct error *err)
 	    memchr(file.data, '/', file.size) != NULL)
 		return error_set(err, STATUS_INVALID,
 		    "the manifest of the AOF has a malformed line:  %.*s",
-		    (int)(line.size < 80 ? line.size : 80),
-		    (const char *)line.data);
+		    TEXT_SHOWN(line, 80));
 	/* "h": a file of before, which is to be removed. */
 	if (type.data[0] == 'h')
 		return STATUS_OK;
-	snprintf(name, sizeof(name), "%.*s", (int)file.size,
-	    (const char *)file.data);
+	text_copy(name, sizeof(name), file);
 	return type.data[0] == 'b' ? add_base(files, name, err)
 				   : add_part(files, name, 0, err);
 }

@@ -118,25 +118,22 @@ static const struct command *
 find_command(struct slice name, struct error *err)
 {
 	int number = import_command_find(name);
-	int size =
-	    (int)(name.size < NAME_BYTES_MAX ? name.size : NAME_BYTES_MAX);
-
 	for (size_t i = 0;
 	     i < sizeof(commands_known) / sizeof(commands_known[0]); i++)
 		if (slice_is_word(name, commands_known[i].name))
 			return &commands_known[i];
 	if (number < 0)
-		error_set(err, STATUS_INVALID, "unknown command %.*s", size,
-		    (const char *)name.data);
+		error_set(err, STATUS_INVALID, "unknown command %.*s",
+		    TEXT_SHOWN(name, NAME_BYTES_MAX));
 	else if ((unsigned)number >= command_set_served())
 		error_set(err, STATUS_INVALID, "the node does not support %.*s",
-		    size, (const char *)name.data);
+		    TEXT_SHOWN(name, NAME_BYTES_MAX));
 	else
 		error_set(err, STATUS_INVALID,
 		    "%.*s is not allowed: this format takes only repeatable "
 		    "commands that set, delete and expire keys; --format aof "
 		    "applies any command",
-		    size, (const char *)name.data);
+		    TEXT_SHOWN(name, NAME_BYTES_MAX));
 	return NULL;
 }
 
@@ -184,8 +181,7 @@ take_options(const struct import_commands *commands, enum shape shape,
 			return error_set(err, STATUS_INVALID,
 			    "%.*s is not a valid option, or lacks its time; "
 			    "quote a value that contains spaces",
-			    (int)(word.size < 40 ? word.size : 40),
-			    (const char *)word.data);
+			    TEXT_SHOWN(word, 40));
 		out->flags |= option->flag;
 		if (option->has_time &&
 		    take_time(commands, parser->arguments[at++], option->unit,

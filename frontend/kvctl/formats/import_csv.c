@@ -200,12 +200,9 @@ set_columns(struct import_csv *csv, struct error *err)
 	for (unsigned i = 0; i < csv->count; i++) {
 		struct slice name = csv->fields[i];
 		enum import_field field = csv->columns[i];
-		int shown;
 
 		csv->trims |= i > 0 && name.size > 0 && name.data[0] == ' ';
 		name = text_trim(name);
-		shown = (int)(name.size < NAME_SHOWN_BYTES ? name.size
-							   : NAME_SHOWN_BYTES);
 		sized_append(&csv->names, name);
 		if (field == IMPORT_UNKNOWN && name.size > 0)
 			error_set(err, STATUS_INVALID,
@@ -213,12 +210,12 @@ set_columns(struct import_csv *csv, struct error *err)
 			    "key, "
 			    "value, ttl, deadline, deadline_ms and db. "
 			    "--key-column ignores others",
-			    shown, (const char *)name.data);
+			    TEXT_SHOWN(name, NAME_SHOWN_BYTES));
 		else if (picks_columns(&csv->options) &&
 		    field != IMPORT_IGNORED && repeats_name(csv, i))
 			error_set(err, STATUS_INVALID,
-			    "two columns have the name \"%.*s\"", shown,
-			    (const char *)name.data);
+			    "two columns have the name \"%.*s\"",
+			    TEXT_SHOWN(name, NAME_SHOWN_BYTES));
 		else
 			continue;
 		return IMPORT_BROKEN;

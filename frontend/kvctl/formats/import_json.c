@@ -154,8 +154,6 @@ check_values(const struct import_json *json, struct error *err)
 	for (unsigned i = 1; i < json->count; i += 2) {
 		struct slice name = inside(json->tokens[i - 1]);
 		struct slice first = text_behind(json->tokens[i], 1);
-		int size = (int)(name.size < 40 ? name.size : 40);
-		const char *text = (const char *)name.data;
 		bool is_list = json->tokens[i].data[0] == '[';
 
 		if ((!is_list && json->tokens[i].data[0] != '{') ||
@@ -169,11 +167,11 @@ check_values(const struct import_json *json, struct error *err)
 			return error_set(err, STATUS_INVALID,
 			    "%.*s is an array, not a string; if it contains "
 			    "the entries, jq -c '.%.*s[]' extracts them",
-			    size, text, size, text);
+			    TEXT_SHOWN(name, 40), TEXT_SHOWN(name, 40));
 		return error_set(err, STATUS_INVALID,
 		    "%.*s is %s, not a string; jq -c '%smap_values(tostring)' "
 		    "converts such values to strings",
-		    size, text, is_list ? "an array" : "an object",
+		    TEXT_SHOWN(name, 40), is_list ? "an array" : "an object",
 		    json->in_list ? ".[] | " : "");
 	}
 	return STATUS_OK;
@@ -348,8 +346,7 @@ read_entry(
 			return error_set(err, STATUS_INVALID,
 			    "unknown member \"%.*s\"; the valid members are "
 			    "key, value, ttl, deadline_ms and db",
-			    (int)(name.size < 40 ? name.size : 40),
-			    (const char *)name.data);
+			    TEXT_SHOWN(name, 40));
 		if (read_member(json, field, json->tokens[i + 1], out, err) !=
 		    STATUS_OK)
 			return err->code;
@@ -440,8 +437,7 @@ refuse_row(const struct import_json *json, const struct import_text *text,
 	error_set(err, STATUS_INVALID,
 	    "the entry has no \"key\" member; jq -c '%s{key: \"\\(.%.*s)\", "
 	    "value: tojson}' converts rows to entries",
-	    json->in_list ? ".[] | " : "",
-	    (int)(name.size < 40 ? name.size : 40), (const char *)name.data);
+	    json->in_list ? ".[] | " : "", TEXT_SHOWN(name, 40));
 	return IMPORT_BROKEN;
 }
 

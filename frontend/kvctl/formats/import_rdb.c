@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/command/limits.h"
 #include "common/types/elements.h"
 #include "frontend/migration/deadline.h"
@@ -95,11 +96,10 @@ const struct import_contents *
 import_rdb_contents(struct import_rdb *rdb)
 {
 	struct import_contents *contents = &rdb->contents;
-	struct slice writer = buffer_slice(&rdb->file.writer);
 
 	contents->version = rdb->file.version;
-	snprintf(contents->writer, sizeof(contents->writer), "%.*s",
-	    (int)writer.size, (const char *)writer.data);
+	text_copy(contents->writer, sizeof(contents->writer),
+	    buffer_slice(&rdb->file.writer));
 	contents->stream_database = (int)rdb->file.stream_database;
 	contents->lost[LOST_MODULE_DATA] = rdb->key_data;
 	if (!rdb->options.is_keys_only) {
@@ -133,9 +133,8 @@ name_key(const struct import_rdb *rdb, struct error *err)
 {
 	struct slice key = buffer_slice(&rdb->file.key);
 
-	error_wrap(err, "key %.*s%s",
-	    (int)(key.size < SHOWN_BYTES_MAX ? key.size : SHOWN_BYTES_MAX),
-	    (const char *)key.data, key.size > SHOWN_BYTES_MAX ? "..." : "");
+	error_wrap(err, "key %.*s%s", TEXT_SHOWN(key, SHOWN_BYTES_MAX),
+	    key.size > SHOWN_BYTES_MAX ? "..." : "");
 }
 
 /* Whether the key can be there. */

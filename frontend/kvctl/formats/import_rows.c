@@ -1,6 +1,7 @@
 #include "frontend/kvctl/formats/import_rows.h"
 
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/codec/append.h"
 #include "common/codec/checksum.h"
@@ -243,8 +244,7 @@ import_rows_add(struct import_rows *rows, uint8_t database,
 	return error_set(err, STATUS_INVALID,
 	    "%.*s must have the form that an AOF uses: with elements, scores "
 	    "and ids, and without options",
-	    (int)(arguments[0].size < 10 ? arguments[0].size : 10),
-	    (const char *)arguments[0].data);
+	    TEXT_SHOWN(arguments[0], 10));
 }
 
 bool

@@ -10,6 +10,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/codec/checksum.h"
 #include "frontend/kvctl/live/live_compare_chunks.h"
@@ -120,13 +121,6 @@ send_range(const struct large_piece *piece, struct redis_client *client)
 
 /* -- The source -- */
 
-static void
-copy_cursor(struct large_piece *piece, const struct redis_reply *cursor)
-{
-	snprintf(piece->next_cursor, sizeof(piece->next_cursor), "%.*s",
-	    (int)cursor->text.size, (const char *)cursor->text.data);
-}
-
 /* Keeps the members of a reply to HSCAN or SSCAN, and digests their values. */
 static bool
 parse_scan(struct large_piece *piece, const struct redis_reply *reply)
@@ -136,7 +130,7 @@ parse_scan(struct large_piece *piece, const struct redis_reply *reply)
 
 	if (reply->count != 2)
 		return false;
-	copy_cursor(piece, cursor);
+	text_copy(piece->next_cursor, CURSOR_BYTES, cursor->text);
 	piece->is_last = redis_reply_is(cursor, "0");
 	items = redis_reply_next(cursor);
 	for (uint32_t i = 1; i < items->span; i++) {
@@ -164,7 +158,7 @@ parse_entries(struct large_piece *piece, const struct redis_reply *reply)
 		entry = redis_reply_next(entry);
 	if (entry->count != 2)
 		return false;
-	copy_cursor(piece, redis_reply_first(entry));
+	text_copy(piece->next_cursor, CURSOR_BYTES, entry[1].text);
 	return true;
 }
 

@@ -257,8 +257,7 @@ continues_mark(const struct live_import *live, const struct frame_entry *entry,
 	struct import_mark mark;
 	size_t size;
 
-	snprintf(name, REDIS_ADDRESS_ENDPOINT_BYTES_MAX, "%.*s", (int)rest.size,
-	    (const char *)rest.data);
+	text_copy(name, REDIS_ADDRESS_ENDPOINT_BYTES_MAX, rest);
 	size = strcspn(name, SCOPE_MARKERS);
 	name[size] = '\0';
 	format_scope(live, scope);
