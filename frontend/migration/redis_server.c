@@ -64,7 +64,8 @@ redis_server_receive_all(struct redis_client *client, uint32_t count,
 		if (redis_server_receive(client, last, &failure) != STATUS_OK &&
 		    (status == STATUS_OK || *last == NULL)) {
 			status = error_copy(err, &failure);
-			*failed = i;
+			if (failed != NULL)
+				*failed = i;
 		}
 		if (*last == NULL)
 			break;
@@ -77,21 +78,19 @@ redis_server_expect(
     struct redis_client *client, unsigned count, struct error *err)
 {
 	const struct redis_reply *last;
-	uint32_t failed;
 
-	return redis_server_receive_all(client, count, &last, &failed, err);
+	return redis_server_receive_all(client, count, &last, NULL, err);
 }
 
 enum status
 redis_server_watch(struct redis_client *client, unsigned database,
     struct slice key, const struct redis_reply **out, struct error *err)
 {
-	uint32_t failed;
 
 	redis_client_send_line(client, "SELECT %u", database);
 	redis_client_send_on(client, key, "WATCH @");
 	redis_client_send_on(client, key, "GET @");
-	return redis_server_receive_all(client, 3, out, &failed, err);
+	return redis_server_receive_all(client, 3, out, NULL, err);
 }
 
 struct slice

@@ -32,7 +32,7 @@ enum status redis_server_receive(struct redis_client *client,
 
 /*
  * Receives `count` replies, and returns the first error, whose index is
- * *failed. *last is the last reply, or NULL if the connection is lost.
+ * *failed unless that is NULL. *last is the last reply, or NULL if the connection is lost.
  */
 enum status redis_server_receive_all(struct redis_client *client,
     uint32_t count, const struct redis_reply **last, uint32_t *failed,

@@ -25,11 +25,6 @@
 /* Redis refuses a later deadline for a field. It is in the year 4199. */
 #define TARGET_FIELD_DEADLINE_MS_MAX ((UINT64_C(1) << 46) - 1)
 
-struct awaited {
-	struct slice key; /* of a RESTORE; otherwise empty */
-	bool may_lack_key; /* "no such key" is not an error */
-};
-
 enum status
 redis_target_open(struct redis_target *target,
     const struct redis_address *address, uint64_t timeout_ms, struct error *err)
@@ -97,21 +92,22 @@ redis_target_select(
 	return STATUS_OK;
 }
 
+/* `key` is that of a RESTORE, and otherwise empty. */
 static struct redis_client *
-queue_as(struct redis_target *target, struct awaited awaited)
+queue_as(struct redis_target *target, struct slice key)
 {
 	target->awaited =
-	    array_grow(target->awaited, target->awaited_count, sizeof(awaited));
+	    array_grow(target->awaited, target->awaited_count, sizeof(key));
 	if (target->awaited_count == 0)
 		redis_client_send_line(target->client, "MULTI");
-	target->awaited[target->awaited_count++] = awaited;
+	target->awaited[target->awaited_count++] = key;
 	return target->client;
 }
 
 struct redis_client *
 redis_target_queue(struct redis_target *target)
 {
-	return queue_as(target, (struct awaited){0});
+	return queue_as(target, SLICE_EMPTY);
 }
 
 void
@@ -133,7 +129,7 @@ redis_target_put(struct redis_target *target, struct slice key,
 
 	buffer_clear(&target->dump, PUSH_BYTES);
 	resp_dump_encode_for(target->rdb_version, type, value, &target->dump);
-	redis_client_send_with(queue_as(target, (struct awaited){.key = key}),
+	redis_client_send_with(queue_as(target, key),
 	    WORDS(key, buffer_slice(&target->dump)),
 	    "RESTORE @ %" PRIu64 " @ REPLACE %s",
 	    target->has_absttl ? deadline_ms : 0,
@@ -178,8 +174,7 @@ redis_target_rename(
 {
 	redis_target_delete(target, to);
 	redis_client_send_with(
-	    queue_as(target, (struct awaited){.may_lack_key = true}),
-	    WORDS(from, to), "RENAME");
+	    redis_target_queue(target), WORDS(from, to), "RENAME");
 }
 
 enum status
@@ -234,18 +229,16 @@ check_replies(struct redis_target *target, const struct redis_reply *all,
 
 	for (uint32_t i = 0; i < all->count;
 	     i++, reply = redis_reply_next(reply)) {
-		const struct awaited *awaited = &target->awaited[i];
-
+		/* The key of a RENAME may have expired. */
 		if (reply->type != REDIS_REPLY_ERROR ||
-		    (awaited->may_lack_key &&
-			slice_equal(
-			    reply->text, slice_of_string("ERR no such key"))))
+		    slice_equal(
+			reply->text, slice_of_string("ERR no such key")))
 			continue;
-		if (awaited->key.size == 0 ||
+		if (target->awaited[i].size == 0 ||
 		    !text_starts_with_any(reply->text, of_value))
 			return redis_server_refuse(reply->text, err);
 		target->on_refused(target->context, target->database,
-		    awaited->key, reply->text);
+		    target->awaited[i], reply->text);
 	}
 	return STATUS_OK;
 }
@@ -254,14 +247,13 @@ enum status
 redis_target_settle(struct redis_target *target, struct error *err)
 {
 	const struct redis_reply *reply;
-	uint32_t failed;
 	bool is_done;
 
 	if (target->awaited_count == 0)
 		return STATUS_OK;
 	redis_client_send_line(target->client, "EXEC");
 	if (redis_server_receive_all(target->client, target->awaited_count + 2,
-		&reply, &failed, err) != STATUS_OK)
+		&reply, NULL, err) != STATUS_OK)
 		return err->code;
 	is_done = reply->type == REDIS_REPLY_ARRAY;
 	if (is_done && check_replies(target, reply, err) != STATUS_OK)

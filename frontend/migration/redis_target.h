@@ -48,7 +48,7 @@ struct redis_target {
 	uint8_t rdb_version; /* the newest that dumps may have */
 	unsigned database; /* the selected one */
 	struct buffer mark; /* the last one written on this connection */
-	struct awaited *awaited; /* the commands of the transaction */
+	struct slice *awaited; /* one for each command of the transaction */
 	uint32_t awaited_count;
 	struct buffer dump;
 };

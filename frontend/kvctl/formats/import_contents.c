@@ -4,9 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/base/buffer.h"
 #include "frontend/kvctl/cli/output.h"
-#include "frontend/migration/node_command.h"
+#include "frontend/migration/key_range.h"
 
 #define OTHER_MODULES "others"
 
@@ -26,20 +25,6 @@ import_contents_add_module(struct import_contents *contents, const char *name)
 	    module < last ? name : OTHER_MODULES);
 	module->keys++;
 }
-
-static const struct {
-	const char *name; /* for programs */
-	const char *text;
-	const char *noun; /* in a refusal */
-	const char *command; /* --skip with this name accepts the loss */
-} losses[IMPORT_LOSSES] = {
-    [LOST_FUNCTIONS] = {"function_libraries",
-	"function libraries that are too large, or that the source does not "
-	"list",
-	"functions", "FUNCTION"},
-    [LOST_MODULE_DATA] = {"module_data", "items of module data other than keys",
-	"module data", "MODULE"},
-};
 
 static uint64_t
 count_keys(const struct import_contents *contents, unsigned database)
@@ -72,19 +57,22 @@ void
 import_contents_print_losses(const struct import_contents *contents, FILE *file)
 {
 	const struct import_module *module = contents->modules;
-	const char *title = "cannot be imported:\n";
 	unsigned database = DATABASE_MAX;
 
-	for (; module->keys > 0; module++, title = "")
-		fprintf(file, "%s%10" PRIu64 " keys of the module %s\n", title,
+	if (module->keys + contents->lost_libraries + contents->module_data > 0)
+		fputs("cannot be imported:\n", file);
+	for (; module->keys > 0; module++)
+		fprintf(file, "%10" PRIu64 " keys of the module %s\n",
 		    module->keys, module->name);
-	for (unsigned i = 0; i < IMPORT_LOSSES; i++) {
-		if (contents->lost[i] == 0)
-			continue;
-		fprintf(file, "%s%10" PRIu64 " %s\n", title, contents->lost[i],
-		    losses[i].text);
-		title = "";
-	}
+	if (contents->lost_libraries > 0)
+		fprintf(file,
+		    "%10" PRIu64 " function libraries that are too large, or "
+		    "that the source does not list\n",
+		    contents->lost_libraries);
+	if (contents->module_data > 0)
+		fprintf(file,
+		    "%10" PRIu64 " items of module data other than keys\n",
+		    contents->module_data);
 	while (database >= DATABASES_DEFAULT &&
 	    count_keys(contents, database) == 0)
 		database--;
@@ -139,8 +127,8 @@ import_contents_json(const struct import_contents *contents)
 	     module->keys > 0; module++)
 		output_set_number(modules, module->name, module->keys);
 	json_object_set_new(lost, "modules", modules);
-	for (unsigned i = 0; i < IMPORT_LOSSES; i++)
-		output_set_number(lost, losses[i].name, contents->lost[i]);
+	output_set_number(lost, "function_libraries", contents->lost_libraries);
+	output_set_number(lost, "module_data", contents->module_data);
 	/* Programs written for release 0.3.0 read these two. */
 	output_set_number(lost, "consumer_groups", 0);
 	output_set_number(lost, "timed_fields", 0);
@@ -153,34 +141,21 @@ enum status
 import_contents_check_losses(const struct import_contents *contents,
     const char *skipped, struct error *err)
 {
-	struct buffer nouns = {0};
-	struct buffer names = {0};
-	enum status status = STATUS_OK;
+	bool functions = contents->lost_libraries > 0 &&
+	    !command_names_have(skipped, slice_of_string("FUNCTION"));
+	bool modules = contents->module_data + contents->modules[0].keys > 0 &&
+	    !command_names_have(skipped, slice_of_string("MODULE"));
 
-	if (skipped != NULL)
-		buffer_printf(&names, "%s", skipped);
-	for (unsigned i = 0; i < IMPORT_LOSSES; i++) {
-		bool is_lost = contents->lost[i] > 0 ||
-		    (i == LOST_MODULE_DATA && contents->modules[0].keys > 0);
-
-		if (!is_lost ||
-		    command_names_have(
-			skipped, slice_of_string(losses[i].command)))
-			continue;
-		buffer_printf(&nouns, "%s%s",
-		    buffer_size(&nouns) > 0 ? ", " : "", losses[i].noun);
-		buffer_printf(&names, "%s%s",
-		    buffer_size(&names) > 0 ? "," : "", losses[i].command);
-	}
-	if (buffer_size(&nouns) > 0)
-		status = error_set(err, STATUS_INVALID,
-		    "the node cannot store the source's %.*s; --skip %.*s "
-		    "accepts that loss",
-		    (int)buffer_size(&nouns),
-		    (const char *)buffer_slice(&nouns).data,
-		    (int)buffer_size(&names),
-		    (const char *)buffer_slice(&names).data);
-	buffer_deinit(&nouns);
-	buffer_deinit(&names);
-	return status;
+	if (!functions && !modules)
+		return STATUS_OK;
+	return error_set(err, STATUS_INVALID,
+	    "the node cannot store the source's %s; --skip %s%s%s accepts that "
+	    "loss",
+	    !modules        ? "functions"
+		: functions ? "functions, module data"
+			    : "module data",
+	    skipped != NULL ? skipped : "", skipped != NULL ? "," : "",
+	    !modules        ? "FUNCTION"
+		: functions ? "FUNCTION,MODULE"
+			    : "MODULE");
 }

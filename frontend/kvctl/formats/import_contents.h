@@ -18,13 +18,6 @@
 #define IMPORT_MODULES_MAX 16u
 #define IMPORT_WRITER_BYTES 80
 
-/* What does not come along, besides the keys of modules. */
-enum import_loss {
-	LOST_FUNCTIONS, /* libraries whose code is unavailable */
-	LOST_MODULE_DATA, /* that is no key's */
-	IMPORT_LOSSES
-};
-
 struct import_contents {
 	unsigned version; /* of the format */
 	char writer[IMPORT_WRITER_BYTES]; /* "redis-ver 7.0.15", or "" */
@@ -40,7 +33,8 @@ struct import_contents {
 		char name[RDB_MODULE_NAME_BYTES];
 		uint64_t keys;
 	} modules[IMPORT_MODULES_MAX + 1]; /* up to one without keys */
-	uint64_t lost[IMPORT_LOSSES];
+	uint64_t lost_libraries; /* whose code is unavailable */
+	uint64_t module_data; /* that belongs to no key */
 };
 
 void

@@ -101,10 +101,10 @@ import_rdb_contents(struct import_rdb *rdb)
 	text_copy(contents->writer, sizeof(contents->writer),
 	    buffer_slice(&rdb->file.writer));
 	contents->stream_database = (int)rdb->file.stream_database;
-	contents->lost[LOST_MODULE_DATA] = rdb->key_data;
+	contents->module_data = rdb->key_data;
 	if (!rdb->options.is_keys_only) {
-		contents->lost[LOST_FUNCTIONS] = rdb->unread_libraries;
-		contents->lost[LOST_MODULE_DATA] += rdb->file.module_data;
+		contents->lost_libraries = rdb->unread_libraries;
+		contents->module_data += rdb->file.module_data;
 	}
 	return contents;
 }
@@ -120,11 +120,11 @@ summarize_key(struct import_rdb *rdb)
 		buffer_slice(&file->key), file->deadline_ms))
 		return;
 	rdb->key_data += file->key_data;
-	if (file->module[0] != '\0') {
+	if (file->module[0] != '\0')
 		import_contents_add_module(&rdb->contents, file->module);
-		return;
-	}
-	rdb->contents.has_field_deadlines |= file->value.timed_fields > 0;
+	else
+		rdb->contents.has_field_deadlines |=
+		    file->value.timed_fields > 0;
 }
 
 /* Puts the key before the text. */

@@ -14,7 +14,7 @@
 #include "frontend/kvctl/connect/redis_login.h"
 #include "frontend/kvctl/live/spool_directory.h"
 #include "frontend/kvctl/loader/import_run.h"
-#include "frontend/migration/node_command.h"
+#include "frontend/migration/key_range.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_scan.h"
 

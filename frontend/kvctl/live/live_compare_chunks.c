@@ -29,9 +29,8 @@ enum status
 comparison_receive(struct redis_client *client, uint32_t count,
     const struct redis_reply **out, struct error *err)
 {
-	uint32_t failed;
 
-	if (redis_server_receive_all(client, count, out, &failed, err) !=
+	if (redis_server_receive_all(client, count, out, NULL, err) !=
 	    STATUS_OK)
 		return error_wrap(err, "keys cannot be compared");
 	return (*out)->type == REDIS_REPLY_ARRAY

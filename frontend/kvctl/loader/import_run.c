@@ -243,13 +243,11 @@ set_condition(const struct import *import, struct frame_request *request,
 	return STATUS_OK;
 }
 
-/* Whether it is an entry whose time has come since it was saved. */
 static bool
-has_expired(const struct import *import, const struct frame_request *request)
+has_expired(const struct import_options *options, uint64_t deadline_ms)
 {
-	return !import->options->holds_deadlines && !import->place.is_command &&
-	    (request->flags & FRAME_TTL_IS_DEADLINE) != 0 &&
-	    request->ttl_ms <= clock_wall_ms(&clock_system);
+	return !options->holds_deadlines && deadline_ms != 0 &&
+	    deadline_ms <= clock_wall_ms(&clock_system);
 }
 
 static bool
@@ -266,14 +264,11 @@ is_selected(
 
 /* Returns true if the import should write this key of an RDB file. */
 static bool
-has_key(const void *context, uint64_t database, struct slice key,
+has_key(const void *options, uint64_t database, struct slice key,
     uint64_t deadline_ms)
 {
-	const struct import_options *options = context;
-
 	return is_selected(options, database, key) &&
-	    (options->holds_deadlines || deadline_ms == 0 ||
-		deadline_ms > clock_wall_ms(&clock_system));
+	    !has_expired(options, deadline_ms);
 }
 
 /* Whether the entry that begins with this write is to be written. */
@@ -291,7 +286,9 @@ is_wanted(struct import *import, struct frame_request *request, uint64_t number)
 		tell_wrong(import, import->place.line, &err);
 		return false;
 	}
-	if (has_expired(import, request)) {
+	/* A command with a deadline in the past deletes its key. */
+	if (!import->place.is_command &&
+	    has_expired(options, request->ttl_ms)) {
 		import->counts->expired += !is_done;
 		return false;
 	}
