@@ -8,36 +8,27 @@
 #define PAGE_KEYS 20000u
 #define PAGE_BYTES (16u << 20)
 
-/* Reads the next page of a target's database into the sweep's keys. */
-static enum status
-scan_target(struct redis_export *export, unsigned database, struct slice prefix,
-    uint64_t *cursor, struct error *err)
+/* Returns true if the database is exported, and has keys on the target. */
+static bool
+is_used(const struct redis_export *export,
+    const struct redis_databases *databases, unsigned database)
 {
-	if (redis_target_select(&export->target, database, err) != STATUS_OK)
-		return err->code;
-	return redis_server_scan(
-	    export->target.client, prefix, cursor, &export->sweep.keys, err);
+	return (export->options.database < 0 ||
+		   export->options.database == (int)database) &&
+	    databases->has_keys[redis_export_database(export, database)];
 }
 
-/* Looks for one in a database of the target. */
+/* Reads the next page of the target's keys for a database of the node. */
 static enum status
-look_in(struct redis_export *export, unsigned database, bool *has_keys,
-    struct error *err)
+scan_target(struct redis_export *export, unsigned database, struct slice prefix,
+    uint64_t *cursor, struct slice *keys, struct error *err)
 {
-	struct buffer *keys = &export->sweep.keys;
-	uint64_t cursor = 0;
-
-	do {
-		struct slice rest;
-		struct slice key;
-
-		if (scan_target(export, database, export->options.prefix,
-			&cursor, err) != STATUS_OK)
-			return err->code;
-		rest = buffer_slice(keys);
-		while (!*has_keys && frame_list_next_key(&rest, &key))
-			*has_keys = redis_export_is_data(key);
-	} while (!*has_keys && cursor != 0);
+	if (redis_target_select(&export->target,
+		redis_export_database(export, database), err) != STATUS_OK ||
+	    redis_server_scan(export->target.client, prefix, cursor,
+		&export->sweep.keys, err) != STATUS_OK)
+		return err->code;
+	*keys = buffer_slice(&export->sweep.keys);
 	return STATUS_OK;
 }
 
@@ -46,18 +37,23 @@ redis_export_look(
     struct redis_export *export, bool *has_keys, struct error *err)
 {
 	struct redis_databases databases;
+	uint64_t cursor = 0;
 
 	*has_keys = false;
 	if (redis_server_databases(export->target.client, &databases, err) !=
 	    STATUS_OK)
 		return err->code;
-	for (unsigned i = 0; i <= DATABASE_MAX && !*has_keys; i++) {
-		unsigned database = redis_export_database(export, i);
+	for (unsigned i = 0; i <= DATABASE_MAX && !*has_keys;
+	     i += cursor == 0) {
+		struct slice keys = SLICE_EMPTY;
+		struct slice key;
 
-		if (redis_export_has(export, i) &&
-		    databases.has_keys[database] &&
-		    look_in(export, database, has_keys, err) != STATUS_OK)
+		if (is_used(export, &databases, i) &&
+		    scan_target(export, i, export->options.prefix, &cursor,
+			&keys, err) != STATUS_OK)
 			return err->code;
+		while (frame_list_next_key(&keys, &key))
+			*has_keys |= redis_export_is_data(key);
 	}
 	return STATUS_OK;
 }
@@ -182,16 +178,14 @@ sweep_page(struct redis_export *export, const struct changed_range *range,
 {
 	struct export_sweep *sweep = &export->sweep;
 	struct buffer list = {0};
-	struct slice rest;
+	struct slice rest = SLICE_EMPTY;
 	struct slice key;
 	uint32_t count = 0;
-	enum status status =
-	    scan_target(export, redis_export_database(export, sweep->database),
-		common_prefix(range), &sweep->cursor, err);
+	enum status status;
 
-	if (status != STATUS_OK)
-		return status;
-	rest = buffer_slice(&sweep->keys);
+	if (scan_target(export, sweep->database, common_prefix(range),
+		&sweep->cursor, &rest, err) != STATUS_OK)
+		return err->code;
 	while (frame_list_next_key(&rest, &key))
 		if (is_swept(export, range, key)) {
 			frame_list_add_key(&list, key);
@@ -200,18 +194,6 @@ sweep_page(struct redis_export *export, const struct changed_range *range,
 	status = sweep_keys(export, buffer_slice(&list), count, err);
 	buffer_deinit(&list);
 	return status;
-}
-
-/* Whether there is something to be looked at in the sweep's database. */
-static bool
-is_in_range(const struct redis_export *export,
-    const struct changed_range *range, unsigned database)
-{
-	return (range->database == FRAME_EVERY_DATABASE ||
-		   range->database == database) &&
-	    redis_export_has(export, database) &&
-	    export->sweep.databases
-		.has_keys[redis_export_database(export, database)];
 }
 
 enum status
@@ -230,14 +212,14 @@ redis_export_sweep(struct redis_export *export, struct error *err)
 		    export->target.client, &sweep->databases, err);
 	}
 	range = &set->ranges[set->range_begun - 1];
-	while (sweep->database <= DATABASE_MAX &&
-	    !is_in_range(export, range, sweep->database))
-		sweep->database++;
-	if (sweep->database <= DATABASE_MAX) {
+	for (; sweep->database <= DATABASE_MAX; sweep->database++) {
+		if ((range->database != FRAME_EVERY_DATABASE &&
+			range->database != sweep->database) ||
+		    !is_used(export, &sweep->databases, sweep->database))
+			continue;
 		if (sweep_page(export, range, err) != STATUS_OK)
 			return err->code;
-		if (sweep->cursor == 0)
-			sweep->database++;
+		sweep->database += sweep->cursor == 0;
 		return STATUS_OK;
 	}
 	sweep->is_on = false;

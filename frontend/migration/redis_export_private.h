@@ -85,17 +85,7 @@ redis_export_database(const struct redis_export *export, unsigned database)
 					    : export->options.target_database;
 }
 
-/* Whether the keys of this database of the node are exported. */
-static inline bool
-redis_export_has(const struct redis_export *export, unsigned database)
-{
-	return export->options.database < 0 ||
-	    export->options.database == (int)database;
-}
-
-/*
- * Returns false for the keys that hold the position of an import or an export.
- */
+/* Returns false for the position of an import or an export. */
 static inline bool
 redis_export_is_data(struct slice key)
 {
