@@ -236,28 +236,24 @@ copy_database(struct scan *scan, unsigned database, struct error *err)
 {
 	struct backoff backoff = {0};
 	uint64_t cursor = 0;
-	enum status status;
 
 	rdb_file_append_database(&scan->output, database);
 	if (write_out(scan, err) != STATUS_OK)
 		return err->code;
-	status = redis_server_select(scan->client, database, err);
-	for (;;) {
-		if (status == STATUS_OK &&
-		    copy_next(scan, &cursor, err) == STATUS_OK) {
+	do {
+		if ((backoff.delay_ms > 0 &&
+			connect_server(scan, err) != STATUS_OK) ||
+		    redis_server_select(scan->client, database, err) !=
+			STATUS_OK)
+			continue;
+		while (copy_next(scan, &cursor, err) == STATUS_OK) {
 			if (cursor == 0)
 				return STATUS_OK;
 			backoff = (struct backoff){0};
-			continue;
 		}
-		if (err->code != STATUS_UNAVAILABLE ||
-		    !backoff_wait(&backoff, scan->options->timeout_ms, err))
-			return err->code;
-		status = connect_server(scan, err);
-		if (status == STATUS_OK)
-			status =
-			    redis_server_select(scan->client, database, err);
-	}
+	} while (err->code == STATUS_UNAVAILABLE &&
+	    backoff_wait(&backoff, scan->options->timeout_ms, err));
+	return err->code;
 }
 
 static enum status

@@ -412,28 +412,6 @@ select_database(struct stream_applier *applier)
 		cut_at(applier, applier->multi_position);
 }
 
-/* Deletes the imported keys. Repeating that after a restart is harmless. */
-static enum status
-clear(struct stream_applier *applier, struct error *err)
-{
-	if (stream_applier_flush(applier, err) != STATUS_OK)
-		return err->code;
-	return applier->options.on_clear(applier->options.context, err);
-}
-
-static enum status
-refuse_mixed(
-    struct stream_applier *applier, struct slice name, struct error *err)
-{
-	if (stream_applier_flush(applier, err) != STATUS_OK)
-		return err->code;
-	return error_set(err, STATUS_INVALID,
-	    "the source has sent a %.*s that also affects keys outside the "
-	    "import (--skip %.*s continues without it)",
-	    (int)name.size, (const char *)name.data, (int)name.size,
-	    (const char *)name.data);
-}
-
 /*
  * Fails if the node lacks the database of the next command. A SELECT that fails
  * in a transaction would leave the commands after it in the wrong database.
@@ -464,21 +442,25 @@ add_change(struct stream_applier *applier, const struct stream_command *command,
     struct error *err)
 {
 	struct node_command *made = &applier->made;
+	struct slice name = command->words[0];
+	enum command_use use = node_command_make(made, &applier->options.scope,
+	    applier->database, applier->horizon_ms, command);
 
-	switch (node_command_make(made, &applier->options.scope,
-	    applier->database, applier->horizon_ms, command)) {
-	case COMMAND_OUTSIDE:
+	if (use == COMMAND_OUTSIDE)
 		return STATUS_OK;
-	case COMMAND_CLEARS:
-		if (!applier->is_in_multi)
-			return clear(applier, err);
-		return refuse_mixed(applier, command->words[0], err);
-	case COMMAND_MIXED:
-		return refuse_mixed(applier, command->words[0], err);
-	case COMMAND_WRITTEN:
-		break;
-	}
-	if (!slice_is_word(made->words[0], "FUNCTION")) {
+	if (use != COMMAND_WRITTEN &&
+	    stream_applier_flush(applier, err) != STATUS_OK)
+		return err->code;
+	/* Repeating the deletion after a restart is harmless. */
+	if (use == COMMAND_CLEARS && !applier->is_in_multi)
+		return applier->options.on_clear(applier->options.context, err);
+	if (use != COMMAND_WRITTEN)
+		return error_set(err, STATUS_INVALID,
+		    "the source has sent a %.*s that also affects keys outside "
+		    "the import (--skip %.*s continues without it)",
+		    TEXT_SHOWN(name, NAME_BYTES_MAX),
+		    TEXT_SHOWN(name, NAME_BYTES_MAX));
+	if (!slice_is_word(name, "FUNCTION")) {
 		if (check_database(applier, err) != STATUS_OK)
 			return err->code;
 		if (applier->batch_database != applier->database)

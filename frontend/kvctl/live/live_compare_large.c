@@ -195,13 +195,6 @@ parse_content(struct large_piece *piece, const struct redis_reply *reply)
 	return true;
 }
 
-static bool
-is_wrong_type(const struct redis_reply *reply)
-{
-	return reply->type == REDIS_REPLY_ERROR &&
-	    slice_starts_with(reply->text, slice_of_string("WRONGTYPE"));
-}
-
 static enum status
 fail_reply(
     const char *server, const struct redis_reply *reply, struct error *err)
@@ -217,10 +210,9 @@ fail_reply(
 }
 
 static enum status
-read_source(
-    struct comparison *comparison, struct large_piece *piece, struct error *err)
+read_source(struct large_piece *piece, struct error *err)
 {
-	struct redis_client *client = comparison->source;
+	struct redis_client *client = piece->comparison->source;
 	const struct redis_reply *reply;
 	const struct redis_reply *length;
 
@@ -229,12 +221,14 @@ read_source(
 		send_members(piece, client);
 	else
 		send_range(piece, client);
-	if (comparison_exec(comparison, 2, &piece->point, &reply, err) !=
+	if (comparison_exec(piece->comparison, 2, &piece->point, &reply, err) !=
 	    STATUS_OK)
 		return err->code;
 	length = redis_reply_first(reply);
 	reply = redis_reply_next(length);
-	piece->is_gone = is_wrong_type(reply) ||
+	piece->is_gone =
+	    (reply->type == REDIS_REPLY_ERROR &&
+		slice_starts_with(reply->text, slice_of_string("WRONGTYPE"))) ||
 	    (length->type == REDIS_REPLY_INTEGER && length->integer == 0);
 	if (piece->is_gone)
 		return STATUS_OK;
@@ -309,27 +303,26 @@ is_same_content(
 /* -- The whole value -- */
 
 static enum status
-compare_round(
-    struct comparison *comparison, struct large_piece *piece, struct error *err)
+compare_round(struct large_piece *piece, struct error *err)
 {
 	const struct redis_reply *reply;
 	const struct redis_reply *length;
 	bool is_reached = false;
 
 	while (!is_reached) {
-		if (read_source(comparison, piece, err) != STATUS_OK)
+		if (read_source(piece, err) != STATUS_OK)
 			return err->code;
 		if (piece->is_gone)
 			return STATUS_OK;
 		/* The node limits the size of a reply. */
 		if (piece->size_bytes > PIECE_BYTES_MAX && piece->count > 1)
 			piece->count = 1;
-		else if (comparison_reach(comparison, &piece->point,
+		else if (comparison_reach(piece->comparison, &piece->point,
 			     &is_reached, err) != STATUS_OK)
 			return err->code;
 	}
-	if (node_link_run(&comparison->live->writer.link, read_node, piece,
-		err) != STATUS_OK)
+	if (node_link_run(&piece->comparison->live->writer.link, read_node,
+		piece, err) != STATUS_OK)
 		return err->code;
 	length = redis_reply_first(piece->node_reply);
 	reply = redis_reply_next(length);
@@ -342,17 +335,15 @@ compare_round(
 }
 
 static enum status
-compare_piece(
-    struct comparison *comparison, struct large_piece *piece, struct error *err)
+compare_piece(struct large_piece *piece, struct error *err)
 {
 	piece->reads_deadlines = false;
-	if (compare_round(comparison, piece, err) != STATUS_OK)
+	if (compare_round(piece, err) != STATUS_OK)
 		return err->code;
 	piece->reads_deadlines = piece->kind == KIND_HASH && piece->is_equal &&
 	    !piece->is_gone && piece->member_count > 0 &&
-	    comparison->live->facts.expires_fields;
-	return piece->reads_deadlines ? compare_round(comparison, piece, err)
-				      : STATUS_OK;
+	    piece->comparison->live->facts.expires_fields;
+	return piece->reads_deadlines ? compare_round(piece, err) : STATUS_OK;
 }
 
 /* Moves to the next piece, whose size adapts to the size of the elements. */
@@ -383,7 +374,7 @@ comparison_large(struct comparison *comparison, const struct compared_key *key,
 	uint64_t first_length;
 	enum status status;
 
-	status = compare_piece(comparison, &piece, err);
+	status = compare_piece(&piece, err);
 	/* Stop at this length, even if clients append faster than we read. */
 	first_length = piece.length;
 	while (status == STATUS_OK && piece.is_equal && !piece.is_last &&
@@ -391,7 +382,7 @@ comparison_large(struct comparison *comparison, const struct compared_key *key,
 	    (is_unordered(key->kind) ||
 		piece.offset + piece.count < first_length)) {
 		advance_piece(&piece);
-		status = compare_piece(comparison, &piece, err);
+		status = compare_piece(&piece, err);
 	}
 	*is_equal = piece.is_equal;
 	buffer_deinit(&piece.members);

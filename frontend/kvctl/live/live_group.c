@@ -92,14 +92,6 @@ read_nodes(struct live_group *group, bool was_cluster, struct error *err)
 }
 
 static enum status
-refuse_resharded(struct error *err)
-{
-	return error_set(err, STATUS_INVALID,
-	    "the Redis Cluster was resharded during the import; --replace "
-	    "copies all keys again");
-}
-
-static enum status
 compare_layout(
     const struct live_group *group, struct slice nodes, struct error *err)
 {
@@ -110,7 +102,11 @@ compare_layout(
 		return err->code;
 	is_same = other.fingerprint == group->layout.fingerprint;
 	cluster_layout_deinit(&other);
-	return is_same ? STATUS_OK : refuse_resharded(err);
+	if (is_same)
+		return STATUS_OK;
+	return error_set(err, STATUS_INVALID,
+	    "the Redis Cluster was resharded during the import; --replace "
+	    "copies all keys again");
 }
 
 static enum status
@@ -228,7 +224,7 @@ live_group_check_layout(struct live_group *group, struct error *err)
 {
 	struct slice nodes;
 
-	/* The node was unreachable or loading when the shards were looked up. */
+	/* The first lookup found the node unreachable, or loading. */
 	if (group->layout.count == 0 && group->imports->facts.is_in_cluster)
 		return error_set(err, STATUS_UNAVAILABLE,
 		    "%s is a node of a Redis Cluster, and did not list its "
