@@ -1,8 +1,6 @@
 /*
- * command_batch - commands that are written to a node together, and the places
- * between them at which they may be parted.
- *
- * Limits  None of its own: who fills it bounds it.
+ * command_batch - commands that are written to a node together, and the points
+ * at which they may be split. The caller limits their size.
  */
 #ifndef FRONTEND_MIGRATION_COMMAND_BATCH_H
 #define FRONTEND_MIGRATION_COMMAND_BATCH_H
@@ -35,10 +33,7 @@ void command_batch_deinit(struct command_batch *batch);
 void command_batch_add(
     struct command_batch *batch, const struct slice *words, size_t count);
 
-/*
- * It may be parted here. The place has what is not to be counted: position and
- * databases.
- */
+/* Allows a split here. `place` provides the position and the databases. */
 void
 command_batch_cut(struct command_batch *batch, const struct batch_cut *place);
 

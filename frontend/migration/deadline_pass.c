@@ -1,7 +1,5 @@
 #include "frontend/migration/deadline_pass.h"
 
-#include <stdio.h>
-
 #include "common/base/text.h"
 #include "common/types/value_type.h"
 #include "frontend/migration/deadline.h"

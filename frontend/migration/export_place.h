@@ -1,18 +1,10 @@
 /*
- * export_place - how far an export to a Redis has come: in what the node tells
- * of its changes, and in going over its keys.
+ * export_place - the position of an export to a Redis: a watch cursor, and the
+ * progress of a scan of the node's keys. That scan runs at the start and after
+ * missed changes, and skips the entries that are unchanged by their sequence.
  *
- * It goes over them at first, and again where changes were missed: an entry
- * whose sequence is not greater than that of the last change that was told has
- * not changed since.
- *
- * Format  Text, as it is kept at the Redis:
- *
- *             kvctl 1 OWNER FEED STORE DELETES SINCE AGAIN DATABASE KEY
- *
- *         with one blank between them, "-" for what there is not, and the
- *         bytes of the key as they are.
- * Threads Pure.
+ * Format  "kvctl 1 OWNER FEED STORE DELETES SINCE AGAIN DATABASE KEY" in
+ *         the Redis. An absent field is "-", and the key is not escaped.
  */
 #ifndef FRONTEND_MIGRATION_EXPORT_PLACE_H
 #define FRONTEND_MIGRATION_EXPORT_PLACE_H

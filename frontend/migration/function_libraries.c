@@ -57,15 +57,14 @@ function_libraries_require_none(
 	const struct redis_reply *reply;
 
 	if (status == STATUS_OK && list.count > 0)
-		status = deletes
-		    ? node_link_request(link, 0,
-			  WORDS(slice_of_string("FUNCTION"),
-			      slice_of_string("FLUSH")),
-			  &reply, err)
-		    : error_set(err, STATUS_INVALID,
-			  "the node has function libraries; --replace deletes "
-			  "them, "
-			  "and --skip FUNCTION keeps them and imports none");
+		status = deletes ? node_link_request(link, 0,
+				       WORDS(slice_of_string("FUNCTION"),
+					   slice_of_string("FLUSH")),
+				       &reply, err)
+				 : error_set(err, STATUS_INVALID,
+				       "the node has function libraries; "
+				       "--replace deletes them, and --skip "
+				       "FUNCTION keeps them and imports none");
 	function_libraries_deinit(&list);
 	return status;
 }

@@ -1,7 +1,6 @@
 /*
- * node_command - a command of a source as a node is to get it: for what is
- * imported alone, with the deadlines that the node is to have, and without what
- * only replicas overlook.
+ * node_command - translates a source's command for a node: reduces it to the
+ * imported keys, holds its deadlines, and removes what only a replica accepts.
  */
 #ifndef FRONTEND_MIGRATION_NODE_COMMAND_H
 #define FRONTEND_MIGRATION_NODE_COMMAND_H

@@ -97,7 +97,7 @@ connect_client(struct node_link *link, struct error *err)
 		return STATUS_OK;
 	redis_client_send_line(link->client, "CLIENT CONSISTENCY %s",
 	    consistency_name(link->consistency));
-	/* Only the marks of an import cannot do with the server's default. */
+	/* A refusal matters only to an import, which must read its mark. */
 	return link->is_patient
 	    ? redis_server_receive(link->client, &reply, err)
 	    : redis_client_receive(link->client, &reply, err);

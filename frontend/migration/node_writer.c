@@ -221,7 +221,7 @@ receive_replies(struct client *client, size_t count, struct error *err)
 	for (; count > 0; count--)
 		(void)!client_receive(
 		    client, &reply, err->code == STATUS_OK ? err : &other);
-	/* The binary protocol has one status for a full disk and a full quota. */
+	/* The protocol has one status for a full disk and a full quota. */
 	if (err->code == STATUS_NO_SPACE &&
 	    strstr(err->text, "can be evicted") != NULL)
 		err->code = STATUS_OVER_QUOTA;
@@ -291,7 +291,7 @@ report_results(struct node_writer *writer, uint32_t count, struct error *err)
 
 	for (uint32_t i = 0; i < count; i++) {
 		CHECK(next_entry(&entries, &entry));
-		/* A repeated append finds the key changed by its first attempt. */
+		/* The first attempt of a repeated append changed the key. */
 		if (err->code == STATUS_CONFLICT &&
 		    (entry.request.flags & FRAME_IF_SEQUENCE) != 0)
 			*err = writer->link.backoff.delay_ms > 0
@@ -497,8 +497,7 @@ try_commit(void *context, struct redis_client *client, struct error *err)
 			    mark->text.size > 0
 				? "another kvctl is running the same import"
 				: "the key with the import's progress was "
-				  "deleted; --replace "
-				  "copies all keys again");
+				  "deleted; --replace copies all keys again");
 		}
 		if (!transaction->is_committed &&
 		    run_transaction(commit, client, err) != STATUS_OK)

@@ -1,19 +1,12 @@
 /*
- * redis_client - a connection on which commands are sent to a Redis, or to a
- * node that speaks its protocol, and their replies come back in order.
+ * redis_client - a pipelined connection to a Redis, or to a node in the Redis
+ * protocol. Replies arrive in the order of the commands.
  *
- *     redis_client_send(client, words, count);
- *     redis_client_receive(client, &reply, &err);
- *
- * Any number may be sent before the first reply is received.
- *
- * Failure    What the other side refuses is a reply of the type ERROR. A status
- *            other than OK means that the connection is lost (UNAVAILABLE), too
- *            slow (TIMEOUT) or speaks something else (INVALID): then nothing
- *            more can be done with it but to close it. What was sent and has no
- *            reply may have been done or not.
+ * Failure    A refusal is a reply of the type ERROR. After any failure, close
+ *            the connection: it is lost (UNAVAILABLE), too slow (TIMEOUT) or
+ *            has another protocol (INVALID). A command without a reply may or
+ *            may not have been applied.
  * Ownership  Replies are borrowed until the next call with the same client.
- * Threads    None inside.
  */
 #ifndef FRONTEND_MIGRATION_REDIS_CLIENT_H
 #define FRONTEND_MIGRATION_REDIS_CLIENT_H
@@ -75,7 +68,7 @@ redis_client_flush(struct redis_client *client, struct error *err) MUST_CHECK;
 enum status redis_client_receive(struct redis_client *client,
     const struct redis_reply **out, struct error *err) MUST_CHECK;
 
-/* The same until `deadline_ns` of moment.h; TIMEOUT is no failure then. */
+/* Waits until `deadline_ns` (moment.h). After TIMEOUT it may be repeated. */
 enum status
 redis_client_await(struct redis_client *client, uint64_t deadline_ns,
     const struct redis_reply **out, struct error *err) MUST_CHECK;

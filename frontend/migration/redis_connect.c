@@ -1,6 +1,5 @@
 #include "frontend/migration/redis_connect.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "common/base/text.h"

@@ -1,19 +1,15 @@
 /*
- * redis_export - makes a Redis have what a node has, and then what changes
- * there: a way back for who has moved from the one to the other.
+ * redis_export - copies a node's keys to a Redis, and then their changes.
  *
- * A key that has changed is read, and written there whole: so nothing depends
- * on how often or in which order that is done, and changes that come faster
- * than they can be sent are joined. How far it has come is kept at the Redis
- * itself, under EXPORT_KEY, so that it goes with the data if that server loses
- * its last seconds. Whatever fails, the next step goes on from there.
+ * A changed key is read and written whole, so order and repetition do not
+ * matter, and changes that outpace the export are coalesced. The position is
+ * stored in the Redis, under EXPORT_KEY, so it rolls back with the data if that
+ * server loses its last writes. After a failure, the next step resumes there.
  *
- * Failure    UNAVAILABLE, TIMEOUT, BUSY: the node or the Redis is away; go on
- *            later. CONFLICT: it has keys that would be replaced. Else it
- *            cannot be done.
- * Ownership  What the options point to is borrowed until it closes.
- * Threads    None inside.
- * Limits     Of two who write to a Redis the later one goes on.
+ * Failure    UNAVAILABLE, TIMEOUT, BUSY: retry later. CONFLICT: the target has
+ *            keys that would be replaced. Any other failure is permanent.
+ * Ownership  The options' pointers are borrowed until the export is closed.
+ * Limits     A second export to the same Redis stops the first.
  */
 #ifndef FRONTEND_MIGRATION_REDIS_EXPORT_H
 #define FRONTEND_MIGRATION_REDIS_EXPORT_H
@@ -78,10 +74,7 @@ redis_export_create(const struct redis_export_options *options);
 /* NULL is allowed. */
 void redis_export_close(struct redis_export *export);
 
-/*
- * Does a part of what is to be done, or waits a moment if there is nothing:
- * *is_current then.
- */
+/* Does some work. If there is none, waits briefly and sets *is_current. */
 enum status redis_export_step(struct redis_export *export, bool *is_current,
     struct error *err) MUST_CHECK;
 
@@ -92,17 +85,11 @@ enum status redis_export_step(struct redis_export *export, bool *is_current,
 enum status redis_export_libraries(
     struct redis_export *export, struct error *err) MUST_CHECK;
 
-/*
- * Keeps the place at once, as is done every now and then. OK: the Redis has all
- * that the figures say.
- */
+/* Saves the position now. After OK, the Redis has all that was counted. */
 enum status
 redis_export_save(struct redis_export *export, struct error *err) MUST_CHECK;
 
-/*
- * Removes the place: from now on the Redis is written to by others, and no
- * export may overwrite that unasked.
- */
+/* Deletes the position, so that no export resumes over the clients' writes. */
 enum status
 redis_export_forget(struct redis_export *export, struct error *err) MUST_CHECK;
 

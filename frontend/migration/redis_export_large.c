@@ -1,7 +1,6 @@
 /*
- * Values for which no reply of the node has room go over in parts, to a key of
- * their own at the target, which gets its name when all is there. What changes
- * meanwhile is told, so that the value is sent again.
+ * Copies a value that exceeds one reply of the node in parts, to a temporary
+ * key that is then renamed. After a concurrent change the value is sent again.
  */
 #include <inttypes.h>
 #include <stdio.h>

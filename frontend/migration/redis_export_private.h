@@ -1,9 +1,4 @@
-/*
- * The parts of redis_export.h: redis_export.c takes in what changes and sends
- * it; redis_export_place.c keeps the place, and begins there;
- * redis_export_copy.c finds what the target has not, or has and should not;
- * redis_export_libraries.c copies the function libraries.
- */
+/* The state of redis_export.h, and the functions that its files share. */
 #ifndef FRONTEND_MIGRATION_REDIS_EXPORT_PRIVATE_H
 #define FRONTEND_MIGRATION_REDIS_EXPORT_PRIVATE_H
 
@@ -47,7 +42,7 @@ struct export_libraries {
 	uint64_t polled_ms;
 };
 
-/* What changes meanwhile is joined, and sent behind what is being sent. */
+/* New changes are coalesced while the previous ones are being sent. */
 struct redis_export {
 	struct redis_export_options options;
 	struct failover told_by; /* the node that sends the events ... */
@@ -60,10 +55,7 @@ struct redis_export {
 	struct change_set changes; /* those that came last */
 	struct change_set sending; /* keys are taken off its end */
 	bool is_sending; /* it was not yet seen that all of it is there */
-	/*
-	 * Ranges of which the target may have keys that the node has not. They
-	 * are gone over beside all that, which their order is nothing to.
-	 */
+	/* Ranges in which the target may have stale keys, in any order. */
 	struct change_set deletions;
 	struct export_sweep sweep;
 	struct export_large large;
@@ -99,7 +91,7 @@ redis_export_is_data(struct slice key)
 enum status redis_export_take(struct redis_export *export,
     const struct frame_event *event, struct error *err) MUST_CHECK;
 
-/* All that the target has and the node has not is to go. */
+/* Schedules the deletion of all keys of the target that the node lacks. */
 void redis_export_clean(struct redis_export *export);
 
 /* Counts and reports something that the target cannot store. */
@@ -110,10 +102,7 @@ void redis_export_refuse(struct redis_export *export, unsigned database,
 void redis_export_note(
     struct redis_export *export, uint8_t database, struct slice key);
 
-/*
- * Asks the node for something about these keys, a list of frame_request.h, in
- * its newest state.
- */
+/* Reads a list of keys (frame_request.h) from the node, with a quorum. */
 enum status redis_export_read(struct redis_export *export, unsigned database,
     struct slice keys, uint32_t count, uint8_t flags, struct frame_reply *out,
     struct error *err) MUST_CHECK;
@@ -158,10 +147,7 @@ redis_export_begin(struct redis_export *export, struct error *err) MUST_CHECK;
 enum status redis_export_look(
     struct redis_export *export, bool *has_keys, struct error *err) MUST_CHECK;
 
-/*
- * Goes over the next keys of the node, of which those that may have changed are
- * added to `changes`.
- */
+/* Scans a page of the node's keys, and adds the changed ones to `changes`. */
 enum status
 redis_export_compare(struct redis_export *export, struct error *err) MUST_CHECK;
 

@@ -1,16 +1,11 @@
 /*
- * redis_reply - replies of a Redis (RESP2), found in place in input bytes.
+ * redis_reply - parses RESP2 replies in place. An array is followed by its
+ * elements, which redis_reply_first() and redis_reply_next() visit.
  *
- * A reply is one item, or an array with all items in it behind it:
- *
- *     const struct redis_reply *at = redis_reply_first(reply);
- *
- *     for (uint32_t i = 0; i < reply->count; i++, at = redis_reply_next(at))
- *
- * Failure    What is no reply is INVALID; nothing can be read behind it.
+ * Failure    Malformed input is INVALID, and ends the connection.
  * Ownership  Items and their texts are borrowed until the next call.
- * Limits     REDIS_REPLY_DEPTH_MAX arrays within each other. Room grows with
- *            what has come, not with what is announced.
+ * Limits     Arrays nest up to REDIS_REPLY_DEPTH_MAX deep. Memory grows with
+ *            the received bytes, not with the announced sizes.
  */
 #ifndef FRONTEND_MIGRATION_REDIS_REPLY_H
 #define FRONTEND_MIGRATION_REDIS_REPLY_H

@@ -98,8 +98,7 @@ receive_dump(struct scan *scan, struct slice key,
 	if (scan->options->on_left_out == NULL)
 		return error_wrap(err,
 		    "the source cannot DUMP the key %.*s (--skip DUMP "
-		    "continues "
-		    "without such keys)",
+		    "continues without such keys)",
 		    TEXT_SHOWN(key, 60));
 	scan->options->on_left_out(key);
 	return STATUS_OK;

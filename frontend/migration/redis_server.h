@@ -31,8 +31,8 @@ enum status redis_server_receive(struct redis_client *client,
     const struct redis_reply **out, struct error *err) MUST_CHECK;
 
 /*
- * Receives `count` replies, and returns the first error, whose index is
- * *failed unless that is NULL. *last is the last reply, or NULL if the connection is lost.
+ * Receives `count` replies, and returns the first error, with its index in an
+ * optional *failed. *last is the last reply, or NULL if the connection is lost.
  */
 enum status redis_server_receive_all(struct redis_client *client,
     uint32_t count, const struct redis_reply **last, uint32_t *failed,

@@ -11,7 +11,6 @@
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_client.h"
 #include "frontend/migration/redis_connect.h"
-#include "frontend/migration/redis_server.h"
 
 #define ANSWER_MS 10000
 #define LINE_BYTES_MAX 120

@@ -1,13 +1,11 @@
 #include "frontend/migration/redis_target.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "common/base/array.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
-#include "common/codec/append.h"
 #include "common/command/limits.h"
 #include "common/types/hash_fields.h"
 #include "common/types/packed.h"
@@ -218,7 +216,7 @@ redis_target_check(struct redis_target *target, struct error *err)
 	    err, STATUS_INVALID, "another export to this Redis has taken over");
 }
 
-/* Reports the values that the server cannot store, and fails at other errors. */
+/* Reports values that the server cannot store, and fails at other errors. */
 static enum status
 check_replies(struct redis_target *target, const struct redis_reply *all,
     struct error *err)
@@ -259,7 +257,7 @@ redis_target_settle(struct redis_target *target, struct error *err)
 	if (is_done && check_replies(target, reply, err) != STATUS_OK)
 		return err->code;
 	target->awaited_count = 0;
-	/* If it was not done, the mark says why, as a rule. */
+	/* A change of the mark is the usual cause of an abort. */
 	if (redis_target_check(target, err) != STATUS_OK)
 		return err->code;
 	return is_done ? STATUS_OK

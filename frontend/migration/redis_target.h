@@ -1,26 +1,20 @@
 /*
- * redis_target - a Redis (4.0 and later, Valkey, KeyDB) that is made to have
- * what a node has, key by key.
+ * redis_target - writes to the target of an export: Redis 4.0 or later, Valkey
+ * or KeyDB.
  *
- * Writes are queued, and sent many at a time, in a transaction that holds only
- * while the mark has what was last written there: so of two who do so the later
- * one goes on, and the other does no harm. Each write says what the key has
- * now, so it can be repeated.
+ * Writes are idempotent, and are queued in a transaction that commits only if
+ * the mark is unchanged. So an export that was replaced can do no harm.
  *
- * Failure    UNAVAILABLE: the connection or the mark is lost, or the server
- *            takes nothing now, as while it loads or has no memory. INVALID: it
- *            refuses what is asked of it, such as a login, or somebody else has
- *            written the mark. Then what was queued may be there or not, and
- *            the target can only be closed.
+ * Failure    UNAVAILABLE: the connection or the mark is lost, or the error is
+ *            temporary. INVALID: the server refuses, or another client wrote
+ *            the mark. Queued writes may have been applied; close the target.
  * Ownership  Keys are borrowed until redis_target_settle(); replies until the
  *            next call.
- * Threads    None inside.
  */
 #ifndef FRONTEND_MIGRATION_REDIS_TARGET_H
 #define FRONTEND_MIGRATION_REDIS_TARGET_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 #include "common/base/buffer.h"

@@ -14,7 +14,6 @@
 #ifndef FRONTEND_MIGRATION_REPLICA_LINK_H
 #define FRONTEND_MIGRATION_REPLICA_LINK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/base/status.h"

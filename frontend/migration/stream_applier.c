@@ -548,7 +548,7 @@ stream_applier_take(struct stream_applier *applier, struct buffer *bytes,
 		size_t consumed;
 		size_t wanted;
 
-		/* The parser would take any other text for an inline command. */
+		/* The parser would accept other text as an inline command. */
 		if (is_aof && !applier->is_in_command && rest.data[0] != '*') {
 			if (rest.data[0] != '#')
 				return error_set(err, STATUS_CORRUPT,

@@ -20,7 +20,6 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
-#include "common/base/slice.h"
 #include "common/base/status.h"
 #include "frontend/migration/node_command.h"
 

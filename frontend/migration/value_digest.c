@@ -1,6 +1,5 @@
 #include "frontend/migration/value_digest.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/base/text.h"

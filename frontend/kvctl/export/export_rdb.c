@@ -64,8 +64,7 @@ encode_value(struct export_rdb *rdb, const struct frame_entry *entry)
 	    hash_fields_next_deadline(packed, 0) != 0;
 	if (has_deadlines && rdb->dialect == RDB_FOR_BOTH)
 		return "has fields with deadlines, which Redis and Valkey "
-		       "store "
-		       "differently; add --for redis or --for valkey";
+		       "store differently; add --for redis or --for valkey";
 	if (has_deadlines && rdb->dialect == RDB_FOR_VALKEY)
 		append_valkey_hash(packed, &rdb->value);
 	else

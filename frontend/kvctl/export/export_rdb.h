@@ -7,7 +7,6 @@
 #ifndef FRONTEND_KVCTL_EXPORT_EXPORT_RDB_H
 #define FRONTEND_KVCTL_EXPORT_EXPORT_RDB_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/base/buffer.h"

@@ -170,8 +170,7 @@ await_clients(struct switching *switching, struct error *err)
 	/* A full cache always evicts, and must still be able to go back. */
 	if (evicted > 0)
 		import_say("warning: the Redis has evicted %" PRIu64
-			   " keys during "
-			   "the export (maxmemory)",
+			   " keys during the export (maxmemory)",
 		    evicted);
 	import_say(
 	    "now: the Redis has everything, and writes at the node are paused");

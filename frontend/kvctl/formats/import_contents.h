@@ -4,7 +4,6 @@
 #ifndef FRONTEND_KVCTL_FORMATS_IMPORT_CONTENTS_H
 #define FRONTEND_KVCTL_FORMATS_IMPORT_CONTENTS_H
 
-#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -207,8 +207,7 @@ set_columns(struct import_csv *csv, struct error *err)
 		if (field == IMPORT_UNKNOWN && name.size > 0)
 			error_set(err, STATUS_INVALID,
 			    "unknown column \"%.*s\"; the valid columns are "
-			    "key, "
-			    "value, ttl, deadline, deadline_ms and db. "
+			    "key, value, ttl, deadline, deadline_ms and db. "
 			    "--key-column ignores others",
 			    TEXT_SHOWN(name, NAME_SHOWN_BYTES));
 		else if (picks_columns(&csv->options) &&

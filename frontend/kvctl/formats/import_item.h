@@ -105,7 +105,7 @@ void import_set_deadline(struct frame_request *request, uint64_t deadline_ms);
 enum status import_set_database(struct frame_request *request,
     struct slice text, struct error *err) MUST_CHECK;
 
-/* These two return INVALID if a key or a value has a size that no node takes. */
+/* Both return INVALID for a key or a value whose size no node accepts. */
 enum status import_check_key(uint64_t size, struct error *err) MUST_CHECK;
 enum status
 import_check(const struct frame_request *request, struct error *err) MUST_CHECK;

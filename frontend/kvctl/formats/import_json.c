@@ -3,7 +3,6 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/codec/json_text.h"
-#include "common/types/elements.h"
 #include "common/types/json/elements_json.h"
 #include "common/types/json/hash_json.h"
 #include "common/types/json/stream_json.h"

@@ -23,12 +23,11 @@ struct import_rdb_options {
 	 */
 	uint64_t now_ms;
 	bool is_at_once; /* each value is one write, as a condition needs */
-	/* Selects the keys whose losses count. NULL: all. Deadline 0 is none. */
+	/* Selects the keys whose losses count; NULL: all. 0: no deadline. */
 	bool (*has_key)(const void *context, uint64_t database,
 	    struct slice key, uint64_t deadline_ms);
 	const void *context;
-	bool
-	    is_keys_only; /* losses of functions and global data do not count */
+	bool is_keys_only; /* only the losses of keys count */
 };
 
 /* Whether there is such a file, by its beginning. */

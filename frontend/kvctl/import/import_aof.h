@@ -3,7 +3,6 @@
 #define FRONTEND_KVCTL_IMPORT_IMPORT_AOF_H
 
 #include <stdbool.h>
-#include <stdint.h>
 
 #include "common/base/status.h"
 #include "common/os/path.h"

@@ -1,5 +1,4 @@
 /* kvctl import redis://...: what it is told, and what it looks at before. */
-#include "frontend/client/moment.h"
 #include "frontend/kvctl/import/import_redis.h"
 
 #include <inttypes.h>
@@ -10,6 +9,7 @@
 #include "common/command/limits.h"
 #include "common/os/file_system.h"
 
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/connect/redis_login.h"

@@ -191,8 +191,8 @@ import_by_scan(struct import_options *options)
 	    !arguments_has(options->kvctl->arguments, OPTION_PARTIAL))
 		return kvctl_say(EXIT_REFUSED,
 		    "the import is incomplete: it has copied only one master "
-		    "of a "
-		    "Redis Cluster. Import each master with --scan --partial");
+		    "of a Redis Cluster. Import each master with --scan "
+		    "--partial");
 	return code;
 }
 

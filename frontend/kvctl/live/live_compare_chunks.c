@@ -2,10 +2,8 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "common/os/clock.h"
-#include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/migration/deadline.h"
 #include "frontend/migration/redis_client.h"

@@ -1,5 +1,5 @@
 /*
- * The parts of live_compare.h: small values in chunks, large values in pieces,
+ * The parts of live_compare(): small values in chunks, large values in pieces,
  * and function libraries.
  */
 #ifndef FRONTEND_KVCTL_LIVE_LIVE_COMPARE_CHUNKS_H

@@ -5,7 +5,6 @@
  * compared is not checked.
  */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "common/base/buffer.h"

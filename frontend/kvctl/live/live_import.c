@@ -170,7 +170,7 @@ live_import_step_all(struct live_group *group, struct error *err)
 
 /* -- Deadlines -- */
 
-/* Goes on with the stream; CONFLICT: the source has begun anew. */
+/* Applies more of the stream. Returns CONFLICT after a full resync. */
 static enum status
 take_pieces(void *context, struct error *err)
 {

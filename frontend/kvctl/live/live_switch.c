@@ -13,7 +13,6 @@
 
 #include "common/os/clock.h"
 #include "frontend/client/moment.h"
-#include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/live/source_check.h"
@@ -465,8 +464,7 @@ live_import_switch(struct live_group *group)
 	if (for_all(group, record_decision, &err) != STATUS_OK)
 		return kvctl_say(EXIT_OUTCOME_UNKNOWN,
 		    "the node may not have recorded the cutover: %s. The "
-		    "source "
-		    "refuses writes; run the same command again",
+		    "source refuses writes; run the same command again",
 		    err.text);
 	FOR_EACH_IMPORT(live, group)
 		release_source(live);

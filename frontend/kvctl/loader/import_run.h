@@ -13,7 +13,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/base/slice.h"
 #include "frontend/kvctl/formats/import_csv.h"
 #include "frontend/kvctl/formats/import_reader.h"
 #include "frontend/kvctl/cli/kvctl.h"
@@ -27,13 +26,12 @@ struct progress;
 struct import_options {
 	/* The node, --timeout, and which keys and database its options name. */
 	const struct kvctl *kvctl;
-	/* import_run() opens it if needed. A trial without one needs no node. */
+	/* Opened if needed. A trial without a writer needs no node. */
 	struct node_writer *writer;
 	const char *path; /* "-" is standard input */
 	enum import_form form;
 	struct import_csv_options csv;
-	uint64_t
-	    errors_max; /* so many wrong entries do not end it, nor a trial */
+	uint64_t errors_max; /* wrong entries that do not stop the import */
 	bool is_trial; /* nothing is written */
 	bool only_absent;
 	bool is_base; /* commands may follow it, as in an AOF */
