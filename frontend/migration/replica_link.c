@@ -110,7 +110,7 @@ fill(struct replica_link *link, struct error *err)
 	}
 }
 
-/* Takes a line; empty ones only say that the source lives. */
+/* Reads a line. The source sends empty ones as heartbeats. */
 static enum status
 take_line(
     struct replica_link *link, char out[LINE_BYTES_MAX], struct error *err)
@@ -119,22 +119,18 @@ take_line(
 		struct slice input = redis_client_input(link->client);
 		struct slice rest = input;
 		struct slice line;
-		bool is_whole = text_cut(&rest, '\n', &line);
 
-		if (is_whole && line.size > 0) {
-			snprintf(out, LINE_BYTES_MAX, "%.*s",
-			    (int)strcspn((const char *)input.data, "\r\n"),
-			    (const char *)input.data);
-			redis_client_take(link->client, line.size + 1);
-			return STATUS_OK;
-		}
-		if (is_whole)
-			redis_client_take(link->client, 1);
-		else if (input.size > LINE_BYTES_MAX)
+		if (text_cut_line(&rest, &line)) {
+			text_copy(out, LINE_BYTES_MAX, line);
+			redis_client_take(link->client, input.size - rest.size);
+			if (line.size > 0)
+				return STATUS_OK;
+		} else if (input.size > LINE_BYTES_MAX) {
 			return error_set(err, STATUS_INVALID,
 			    "the source sent a line that is too long");
-		else if (fill(link, err) != STATUS_OK)
+		} else if (fill(link, err) != STATUS_OK) {
 			return err->code;
+		}
 	}
 }
 

@@ -29,10 +29,9 @@ note_key(struct import_rows *rows, uint64_t hash)
 
 	if (2 * rows->seen_count >= rows->seen_capacity) {
 		struct import_rows larger = {
-		    .seen_capacity = 2 * rows->seen_capacity + 64};
+		    .seen_capacity =
+			rows->seen_capacity > 0 ? 2 * rows->seen_capacity : 64};
 
-		larger.seen_capacity = (size_t)1
-		    << (64 - __builtin_clzll(larger.seen_capacity - 1));
 		larger.seen =
 		    mem_new_array(larger.seen_capacity, sizeof(*larger.seen));
 		for (size_t i = 0; i < rows->seen_capacity; i++)
