@@ -35,7 +35,7 @@
 	"noeviction allkeys-lru allkeys-lfu allkeys-lrm allkeys-random " \
 	"volatile-lru volatile-lfu volatile-lrm volatile-random volatile-ttl"
 
-/* What a policy means here. All that evict choose by recency and frequency. */
+/* The keys that a policy may evict. All go by recency and frequency. */
 enum eviction {
 	EVICT_NOTHING,
 	EVICT_EXPIRING, /* only keys with a deadline */

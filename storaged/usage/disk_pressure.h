@@ -11,7 +11,7 @@
  *
  *   1. A cushion above the reserve, caches stop growing, and compaction
  *      reclaims space early.
- *   2. Below the reserve, writes to caches wait. Other writes go on.
+ *   2. Below the reserve, writes to caches wait. Other writes continue.
  *   3. If that has not helped after some seconds, caches shrink.
  *
  * Writes to caches also wait while the actual headroom is less than a cushion.

@@ -1,6 +1,6 @@
 /*
- * quota_policy - decides from the size of a quota whether writes that add may
- * go on, and whether keys may be evicted.
+ * quota_policy - decides from the size of a quota whether writes that add data
+ * are admitted, and whether keys may be evicted.
  *
  * An evicting quota admits writes up to 5 % above its target, and then makes
  * them wait for eviction. Without keys that can be evicted, a quota is full at

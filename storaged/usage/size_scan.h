@@ -33,7 +33,7 @@ enum scan_outcome {
 	SCAN_FAILED,
 };
 
-/* What a run reads of one database. */
+/* The part of one database that a run reads. */
 struct scan_part {
 	unsigned database;
 	uint64_t time_ms; /* keys that have expired by then do not count */

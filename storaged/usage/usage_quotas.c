@@ -165,7 +165,7 @@ find_disk_facts(const struct usage *usage)
 	    .is_compacting = demand->compacts};
 }
 
-/* What is true of at least one quota. */
+/* Conditions that hold for at least one quota. */
 struct summary {
 	bool is_closed;
 	bool waits_for_disk;

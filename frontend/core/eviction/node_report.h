@@ -1,6 +1,6 @@
 /*
- * node_report - what the evictor of a node tells those of the others, as a
- * message that may be lost. All integers are little-endian.
+ * node_report - a message from one node's evictor to the other evictors. It
+ * may be lost. All integers are little-endian.
  *
  *     u8   bit 0: the node's disk is low, so writes to caches should wait
  *     u32  how many targets follow
