@@ -452,7 +452,7 @@ run_transaction(
 		transaction->failed_count =
 		    err->code == STATUS_INVALID && reply != NULL;
 		transaction->failed_index =
-		    index + 1 < count ? index : UINT32_MAX;
+		    index < transaction->count ? index : UINT32_MAX;
 		return err->code;
 	}
 	transaction->is_committed = reply->type == REDIS_REPLY_ARRAY;

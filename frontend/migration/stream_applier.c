@@ -242,19 +242,17 @@ record_failures(struct stream_applier *applier, uint32_t count,
 	return err->code;
 }
 
-/* The last cut in front of the refused command; false: there is none. */
+/*
+ * Moves from the cut of a refused attempt to the last one before the refused
+ * command, or halfway back if that is unknown. Returns false if there is none.
+ */
 static bool
 cut_before(const struct command_batch *batch, uint32_t index, uint32_t *cut)
 {
-	uint32_t at = 0;
+	uint32_t at = index == UINT32_MAX ? (*cut + 1) / 2 : *cut;
 
-	/* If it is about all, fewer may do. */
-	if (index == UINT32_MAX)
-		at = batch->cut_count / 2;
-	else
-		while (
-		    at < batch->cut_count && batch->cuts[at].commands <= index)
-			at++;
+	while (at > 0 && batch->cuts[at - 1].commands > index)
+		at--;
 	*cut = at - 1;
 	return at > 0;
 }
