@@ -22,7 +22,6 @@
 #include "frontend/http/http_request.h"
 #include "frontend/http/http_target.h"
 
-struct trace_words;
 struct http_list;
 struct http_sweep;
 struct http_watch;
@@ -66,13 +65,6 @@ enum answer http_call_refuse(struct http_call *call, struct request *request);
 /* The same, with a failure of ours. */
 enum answer http_call_fail(
     struct http_call *call, struct request *request, const struct error *err);
-
-/*
- * Adds what it reads as the command of Redis that does the same, or just the
- * verb and the key of what was not written; false if it concerns no data.
- */
-bool
-http_call_describe(const struct http_call *call, struct trace_words *words);
 
 /* Frees what was found. */
 void http_call_deinit(struct http_call *call);

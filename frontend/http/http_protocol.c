@@ -9,6 +9,7 @@
 #include "frontend/http/http_assembler.h"
 #include "frontend/http/http_call.h"
 #include "frontend/http/http_date.h"
+#include "frontend/http/http_describe.h"
 #include "frontend/http/http_hosts.h"
 #include "frontend/http/http_pending.h"
 #include "frontend/http/http_sweep.h"
@@ -271,7 +272,7 @@ http_describe(struct session *session, const struct request *request,
 		trace_words_add_written(words, request);
 		return true;
 	}
-	return http_call_describe(&http->call, words);
+	return http_describe_call(&http->call, words);
 }
 
 static void
