@@ -195,9 +195,11 @@ test-mixed: deps-upgrade ## test clusters that mix earlier releases with this on
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_functions
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_field_expiry
 
-test-page: ## test the status page and watching in Chromium (installs it)
+test-page: ## test the console and other pages in Chromium (installs it)
 	@./tests/support/deps.sh page
 	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@KVSTORE_BUILD=$(BUILD) ./tests/system/console/test_console_modules
+	@KVSTORE_BUILD=$(BUILD) ./tests/system/console/test_console_page
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/monitoring/test_status_page
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/watch/test_watch_page
 

@@ -1,5 +1,7 @@
 #include "frontend/access/rights.h"
 
+#include <string.h>
+
 #include "common/command/command.h"
 #include "common/command/key_space.h"
 #include "common/types/elements.h"
@@ -131,4 +133,17 @@ rights_write(const struct user *user, const struct command *command)
 		  user, command->database, command->key, command->value, uses)
 	    : user_may_use(user, command->database, command->key, uses);
 	return may ? ACCESS_GRANTED : ACCESS_NO_KEY;
+}
+
+/* The ACL commands are not required: other clients never see user changes. */
+enum access
+rights_trace(const struct user *user)
+{
+	for (unsigned i = 0; i < command_set_served(); i++)
+		if (!command_set_has(&user->commands, i) &&
+		    strncmp(command_set_name(i), "acl", 3) != 0)
+			return ACCESS_NO_COMMAND;
+	return user->has_all_keys && user->has_all_databases
+	    ? ACCESS_GRANTED
+	    : ACCESS_NO_COMMAND;
 }

@@ -33,4 +33,7 @@ enum access rights_scan(const struct user *user, unsigned database,
 enum access
 rights_write(const struct user *user, const struct command *command);
 
+/* Checks the permission to see the requests of all clients, as MONITOR does. */
+enum access rights_trace(const struct user *user);
+
 #endif

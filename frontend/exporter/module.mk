@@ -14,5 +14,6 @@ $(call unit_tests,frontend/exporter,test_cluster_view test_exposition \
     test_scrape_token test_status_page test_status_report)
 
 # The files of the status page are part of it.
-$(BUILD)/frontend/exporter/status_page.o: \
-    $(addprefix frontend/exporter/web/,index.html status.css status.js)
+$(BUILD)/frontend/exporter/status_page.o: frontend/exporter/web/index.html
+$(BUILD)/frontend/exporter/page.o: \
+    $(wildcard frontend/exporter/web/* frontend/http/web/common.*)

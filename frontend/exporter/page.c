@@ -6,17 +6,25 @@
 #include "frontend/exporter/metrics_page.h"
 #include "frontend/exporter/status_page.h"
 #include "frontend/exporter/status_report.h"
+#include "frontend/http/web_file.h"
 
 #define PLAIN_TEXT "text/plain; charset=utf-8"
 
+WEB_FILE(web_common_css, "frontend/http/web/common.css")
+WEB_FILE(web_common_js, "frontend/http/web/common.js")
+WEB_FILE(web_status_css, "frontend/exporter/web/status.css")
+WEB_FILE(web_status_js, "frontend/exporter/web/status.js")
+
 static const struct page pages[] = {
-    {PAGE_STATUS, "/", "text/html; charset=utf-8"},
-    {PAGE_STYLE, "/status.css", "text/css; charset=utf-8"},
-    {PAGE_SCRIPT, "/status.js", "text/javascript; charset=utf-8"},
-    {PAGE_REPORT, "/status.json", "application/json"},
-    {PAGE_METRICS, "/metrics", EXPOSITION_CONTENT_TYPE},
-    {PAGE_ALIVE, "/livez", PLAIN_TEXT},
-    {PAGE_READY, "/readyz", PLAIN_TEXT},
+    {PAGE_STATUS, "/", WEB_HTML, NULL},
+    {PAGE_FILE, "/common.css", WEB_CSS, web_common_css},
+    {PAGE_FILE, "/common.js", WEB_JAVASCRIPT, web_common_js},
+    {PAGE_FILE, "/status.css", WEB_CSS, web_status_css},
+    {PAGE_FILE, "/status.js", WEB_JAVASCRIPT, web_status_js},
+    {PAGE_REPORT, "/status.json", "application/json", NULL},
+    {PAGE_METRICS, "/metrics", EXPOSITION_CONTENT_TYPE, NULL},
+    {PAGE_ALIVE, "/livez", PLAIN_TEXT, NULL},
+    {PAGE_READY, "/readyz", PLAIN_TEXT, NULL},
 };
 
 const struct page *
@@ -41,11 +49,8 @@ page_append(const struct page *page, const struct node_state *node,
 	case PAGE_STATUS:
 		status_page_append(out, node);
 		break;
-	case PAGE_STYLE:
-		buffer_append_slice(out, status_page_style());
-		break;
-	case PAGE_SCRIPT:
-		buffer_append_slice(out, status_page_script());
+	case PAGE_FILE:
+		buffer_append_slice(out, page->file());
 		break;
 	case PAGE_REPORT:
 		status_report_append(out, node, target);

@@ -11,8 +11,7 @@
 struct page {
 	enum {
 		PAGE_STATUS,
-		PAGE_STYLE,
-		PAGE_SCRIPT,
+		PAGE_FILE,
 		PAGE_REPORT,
 		PAGE_METRICS,
 		PAGE_ALIVE,
@@ -20,6 +19,7 @@ struct page {
 	} content;
 	const char *path;
 	const char *content_type;
+	struct slice (*file)(void); /* returns the bytes of a PAGE_FILE */
 };
 
 /* For people who asked for another path. */

@@ -7,14 +7,9 @@
 #define FRONTEND_EXPORTER_STATUS_PAGE_H
 
 #include "common/base/buffer.h"
-#include "common/base/slice.h"
 #include "frontend/exporter/node_state.h"
 
 /* Appends the document; who runs no scripts reads in it what /readyz says. */
 void status_page_append(struct buffer *out, const struct node_state *node);
-
-/* What it refers to; they last for ever. */
-struct slice status_page_style(void);
-struct slice status_page_script(void);
 
 #endif

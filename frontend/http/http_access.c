@@ -21,6 +21,7 @@ static enum answer
 ask_for_name(struct http_call *call, const char *why)
 {
 	http_problem_set_field(&call->problem, 401, "Authorization", "%s", why);
+	call->problem.hides_prompt = http_request_has_login_form(call->http);
 	return ANSWER_DENIED;
 }
 
@@ -118,6 +119,9 @@ judge(const struct http_call *call, const struct request *request,
 	case HTTP_RESOURCE_WATCH:
 		range = http_watch_range(call->watch);
 		break;
+	case HTTP_RESOURCE_TRACE:
+		*object = slice_of_string("monitor");
+		return rights_trace(user);
 	default:
 		return judge_batch(call, user, object);
 	}

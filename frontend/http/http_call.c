@@ -9,10 +9,12 @@
 #include "frontend/core/worker/tally.h"
 #include "frontend/http/http_conditions.h"
 #include "frontend/http/http_consistency.h"
+#include "frontend/http/http_console.h"
 #include "frontend/http/http_elements.h"
 #include "frontend/http/http_list.h"
 #include "frontend/http/http_pending.h"
 #include "frontend/http/http_sweep.h"
+#include "frontend/http/http_trace.h"
 #include "frontend/http/http_value.h"
 #include "frontend/http/http_watch.h"
 #include "frontend/http/openapi.h"
@@ -92,6 +94,7 @@ http_call_deinit(struct http_call *call)
 	http_list_close(call->list);
 	http_sweep_close(call->sweep);
 	http_watch_close(call->watch);
+	http_trace_close(call->trace);
 	http_batch_deinit(&call->batch);
 	mem_free(call->ops);
 }
@@ -106,6 +109,8 @@ static const char *const methods[HTTP_RESOURCE_COUNT] = {
     [HTTP_RESOURCE_WATCH] = "GET",
     [HTTP_RESOURCE_OPENAPI] = "GET, HEAD",
     [HTTP_RESOURCE_ROOT] = "GET, HEAD",
+    [HTTP_RESOURCE_TRACE] = "GET",
+    [HTTP_RESOURCE_CONSOLE] = "GET, HEAD",
 };
 
 static bool
@@ -299,6 +304,21 @@ find_watch(struct http_call *call, struct request *request)
 	return call->watch != NULL;
 }
 
+/* Any response ends the connection, so a call has at most one trace. */
+static bool
+find_trace(struct http_call *call, struct request *request)
+{
+	if (call->http->verb != HTTP_VERB_GET)
+		return refuse_method(call);
+	request->class = REQUEST_READ;
+	request->consistency = CONSISTENCY_LOCAL;
+	request->operation = METRIC_OPERATION_OTHER;
+	request->is_last = call->reply.closes = true;
+	if (call->trace == NULL)
+		call->trace = http_trace_create(call);
+	return call->trace != NULL;
+}
+
 /* What the store is not needed for. */
 static bool
 find_local(struct http_call *call, struct request *request)
@@ -355,6 +375,8 @@ http_call_find(struct http_call *call, struct request *request)
 		return find_batch(call, request);
 	case HTTP_RESOURCE_WATCH:
 		return find_watch(call, request);
+	case HTTP_RESOURCE_TRACE:
+		return find_trace(call, request);
 	case HTTP_RESOURCE_ROOT:
 		return find_root(call, request);
 	default:
@@ -714,7 +736,7 @@ run_watch(
 }
 
 static enum answer
-run_local(struct http_call *call)
+run_local(struct http_call *call, struct request *request)
 {
 	static const char root[] =
 	    "{\"keys\":\"-/keys\",\"description\":\"-/openapi.json\"}\n";
@@ -724,8 +746,11 @@ run_local(struct http_call *call)
 		    &call->reply, methods[call->target.resource]);
 	else if (call->target.resource == HTTP_RESOURCE_ROOT)
 		http_reply_body(&call->reply, slice_of_string(root));
-	else
+	else if (call->target.resource == HTTP_RESOURCE_OPENAPI)
 		http_reply_body(&call->reply, openapi_document());
+	else if (!http_console_reply(
+		     call->target.key, &call->reply, &call->problem))
+		return reply_problem(call, request);
 	return ANSWER_REPLIED;
 }
 
@@ -734,7 +759,7 @@ http_call_run(
     struct http_call *call, struct session *session, struct request *request)
 {
 	if (request->class == REQUEST_LOCAL)
-		return run_local(call);
+		return run_local(call, request);
 	switch (call->target.resource) {
 	case HTTP_RESOURCE_KEY:
 		return request->class == REQUEST_READ
@@ -746,6 +771,8 @@ http_call_run(
 		    : run_list(call, request);
 	case HTTP_RESOURCE_WATCH:
 		return run_watch(call, session, request);
+	case HTTP_RESOURCE_TRACE:
+		return http_trace_run(call, session, request);
 	default:
 		return request->class == REQUEST_READ
 		    ? run_reads(call, request)

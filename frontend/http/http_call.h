@@ -24,6 +24,7 @@
 
 struct http_list;
 struct http_sweep;
+struct http_trace;
 struct http_watch;
 struct session;
 
@@ -50,6 +51,7 @@ struct http_call {
 	struct http_list *list; /* of keys, as far as it is made; or NULL */
 	struct http_sweep *sweep; /* the deletion of a prefix, or NULL */
 	struct http_watch *watch; /* who follows changes, or NULL */
+	struct http_trace *trace; /* of GET /-/trace, or NULL */
 };
 
 /* Finds what it needs; false, and the problem is set, if it is wrong. */

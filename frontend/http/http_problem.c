@@ -55,6 +55,7 @@ http_problem_set_field(struct http_problem *problem, unsigned status,
 	problem->allow = NULL;
 	problem->field = field;
 	problem->limit = 0;
+	problem->hides_prompt = false;
 	problem->outcome = HTTP_OUTCOME_NONE;
 	problem->retry_after_s = status == 503 ? HTTP_RETRY_AFTER_S : 0;
 	if (status == 507)

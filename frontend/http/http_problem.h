@@ -31,6 +31,7 @@ struct http_problem {
 	uint64_t limit; /* the limit that was exceeded; 0: none */
 	enum http_outcome outcome;
 	unsigned retry_after_s; /* 0: not told */
+	bool hides_prompt; /* 401: a browser must not ask for a password */
 	char detail[HTTP_DETAIL_BYTES_MAX];
 };
 

@@ -13,6 +13,7 @@
 #include "frontend/http/http_hosts.h"
 #include "frontend/http/http_pending.h"
 #include "frontend/http/http_sweep.h"
+#include "frontend/http/http_trace.h"
 #include "frontend/http/http_watch.h"
 #include "frontend/write_client/write_client.h"
 
@@ -41,6 +42,7 @@ struct http_shared {
 
 /* What is kept of a session. */
 struct http {
+	struct http_call call; /* first, for http_trace.c */
 	struct http_shared *shared;
 	struct http_assembler *assembler;
 	enum http_assembled assembled; /* last, of so many bytes of the input */
@@ -48,7 +50,6 @@ struct http {
 	bool is_held; /* it had to wait, and is still in the input */
 	bool invites; /* the client waits for a word before it sends the rest */
 	uint64_t began_ms; /* when the request began to come; 0: none has */
-	struct http_call call;
 	struct buffer credentials; /* by which the user at hand came */
 };
 
@@ -142,7 +143,7 @@ http_parse(struct session *session, struct request *request)
 	bool is_found = false;
 
 	/* The next request has its turn when the last response is over. */
-	if (UNLIKELY(call->watch != NULL) && http_watch_is_on(call->watch))
+	if (UNLIKELY(session->rest == SESSION_LISTENING))
 		return false;
 	if (!http->is_held) {
 		http->assembled = http_assembler_next(
@@ -278,8 +279,10 @@ http_describe(struct session *session, const struct request *request,
 static void
 http_on_room(struct session *session)
 {
-	http_watch_on_room(
-	    ((struct http *)session->protocol_state)->call.watch);
+	struct http *http = session->protocol_state;
+
+	http_watch_on_room(http->call.watch);
+	http_trace_on_room(http->call.trace);
 }
 
 static void

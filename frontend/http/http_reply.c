@@ -21,6 +21,8 @@
  */
 #define ENTRY_FIELDS "Cache-Control: no-cache\r\nVary: Accept\r\n"
 #define NO_STORE "Cache-Control: no-store\r\n"
+#define UNBUFFERED \
+	"Cache-Control: no-store, no-transform\r\nX-Accel-Buffering: no\r\n"
 
 #define PUT(to, text) put((to), (text), sizeof(text) - 1)
 
@@ -283,9 +285,10 @@ http_reply_body(const struct http_reply *reply, struct slice body)
 	append_body(reply, body);
 }
 
-void
-http_reply_page(const struct http_reply *reply, unsigned status,
-    const char *content_type, struct slice body)
+/* `policy` is appended to the content security policy. */
+static void
+reply_page(const struct http_reply *reply, unsigned status,
+    const char *content_type, const char *policy, struct slice body)
 {
 	append_start(reply, status);
 	/* A page loads and runs nothing but what is served beside it. */
@@ -294,9 +297,36 @@ http_reply_page(const struct http_reply *reply, unsigned status,
 	    "X-Content-Type-Options: nosniff\r\n"
 	    "Content-Security-Policy: default-src 'none'; script-src 'self'; "
 	    "style-src 'self'; connect-src 'self'; img-src data:; "
-	    "base-uri 'none'; form-action 'none'\r\n",
-	    content_type);
+	    "base-uri 'none'; form-action 'none'%s\r\n",
+	    content_type, policy);
 	append_body(reply, body);
+}
+
+void
+http_reply_page(const struct http_reply *reply, unsigned status,
+    const char *content_type, struct slice body)
+{
+	reply_page(reply, status, content_type, "", body);
+}
+
+void
+http_reply_console(
+    const struct http_reply *reply, const char *content_type, struct slice body)
+{
+	reply_page(reply, 200, content_type,
+	    "; frame-ancestors 'none'; require-trusted-types-for 'script'; "
+	    "trusted-types 'none'",
+	    body);
+}
+
+void
+http_reply_lines(const struct http_reply *reply)
+{
+	CHECK(reply->closes);
+	append_start(reply, 200);
+	append(reply,
+	    "Content-Type: text/plain\r\n"
+	    "X-Content-Type-Options: nosniff\r\n" UNBUFFERED "\r\n");
 }
 
 /* Proxies are to pass them on as they are, and at once. */
@@ -308,9 +338,7 @@ http_reply_events(const struct http_reply *reply, bool is_event_stream,
 	append(reply,
 	    is_event_stream ? "Content-Type: text/event-stream\r\n"
 			    : "Content-Type: application/x-ndjson\r\n");
-	append(reply,
-	    "Cache-Control: no-store, no-transform\r\n"
-	    "X-Accel-Buffering: no\r\n");
+	append(reply, UNBUFFERED);
 	if (body != NULL)
 		append_body(reply, *body);
 	else
@@ -355,11 +383,12 @@ http_reply_problem(
 	append(reply, "Content-Type: application/problem+json\r\n" NO_STORE);
 	if (problem->allow != NULL)
 		buffer_printf(out, "Allow: %s\r\n", problem->allow);
-	if (problem->status == 401)
-		buffer_printf(out,
+	if (problem->status == 401 && !problem->hides_prompt)
+		append(reply,
 		    "WWW-Authenticate: Basic realm=\"kvstore\", "
-		    "charset=\"UTF-8\"\r\n"
-		    "WWW-Authenticate: Bearer realm=\"kvstore\"\r\n");
+		    "charset=\"UTF-8\"\r\n");
+	if (problem->status == 401)
+		append(reply, "WWW-Authenticate: Bearer realm=\"kvstore\"\r\n");
 	if (problem->status == 415)
 		buffer_printf(out, "Accept-Encoding: identity\r\n");
 	if (problem->retry_after_s != 0)

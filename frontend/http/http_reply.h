@@ -52,6 +52,16 @@ void http_reply_page(const struct http_reply *reply, unsigned status,
     const char *content_type, struct slice body);
 
 /*
+ * 200 with a file of the console. No site may frame it, and its scripts cannot
+ * turn a string into markup.
+ */
+void http_reply_console(const struct http_reply *reply,
+    const char *content_type, struct slice body);
+
+/* 200 with lines of text, which follow until the connection is closed. */
+void http_reply_lines(const struct http_reply *reply);
+
+/*
  * 200 with events, a line each or as browsers take them: those of the body, or
  * without one any number that follow, in chunks unless the client is too old
  * for them.

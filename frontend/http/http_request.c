@@ -98,6 +98,17 @@ http_request_wants_events(const struct http_request *request)
 	return false;
 }
 
+bool
+http_request_has_login_form(const struct http_request *request)
+{
+	struct slice parameters = request->fields[HTTP_FIELD_ACCEPT];
+
+	while (parameters.size > 0)
+		if (slice_is_word(take_until(&parameters, ';'), "login=form"))
+			return true;
+	return false;
+}
+
 /* Without the port that the scheme has by itself. */
 static struct slice
 site_of(struct slice authority, const char *port)

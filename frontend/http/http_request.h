@@ -71,6 +71,12 @@ bool http_request_wants_raw(const struct http_request *request);
 /* The client takes server-sent events. */
 bool http_request_wants_events(const struct http_request *request);
 
+/*
+ * Returns true if the client has its own login form, as the console has. It
+ * then sends "Accept: application/json; login=form".
+ */
+bool http_request_has_login_form(const struct http_request *request);
+
 /* A page of another site is behind the request, as far as a browser tells. */
 bool http_request_is_foreign(const struct http_request *request);
 

@@ -8,6 +8,8 @@
 #include "common/codec/decimal.h"
 #include "frontend/http/http_request.h"
 
+#define CONSOLE_FILES "-/console/"
+
 /* Writes at most text.size bytes to `to`; -1 at a '%' that is no escape. */
 static ssize_t
 decode(uint8_t *to, struct slice text, bool plus_is_blank)
@@ -67,6 +69,12 @@ is_unclean(struct slice target)
 	return false;
 }
 
+static bool
+is_console_file(struct slice path)
+{
+	return text_take(&path, CONSOLE_FILES) && path.size > 0;
+}
+
 /* Finds out what a decoded path names. */
 static bool
 resource_find(struct slice path, size_t key_bytes_max, struct http_target *out,
@@ -80,6 +88,7 @@ resource_find(struct slice path, size_t key_bytes_max, struct http_target *out,
 	    {"-/batch", HTTP_RESOURCE_BATCH},
 	    {"-/watch", HTTP_RESOURCE_WATCH},
 	    {"-/openapi.json", HTTP_RESOURCE_OPENAPI},
+	    {"-/trace", HTTP_RESOURCE_TRACE},
 	};
 
 	if (path.size == 0) {
@@ -88,16 +97,23 @@ resource_find(struct slice path, size_t key_bytes_max, struct http_target *out,
 	}
 	out->resource = HTTP_RESOURCE_KEY;
 	if (path.size >= 2 && path.data[0] == '-' && path.data[1] == '/') {
-		for (size_t i = 0; i < 4; i++)
+		for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
 			if (slice_equal(
 				path, slice_of_string(others[i].path))) {
 				out->resource = others[i].resource;
 				return true;
 			}
+		if (path.size == 2 || is_console_file(path)) {
+			out->resource = HTTP_RESOURCE_CONSOLE;
+			out->key = text_behind(
+			    path, path.size == 2 ? 2 : strlen(CONSOLE_FILES));
+			return true;
+		}
 		if (!text_take(&path, "-/kv/"))
 			return http_problem_set(problem, 404,
-			    "the only paths under /-/ are kv/{key}, keys, "
-			    "batch, watch and openapi.json");
+			    "/-/ is the console; the other paths under it are "
+			    "kv/{key}, keys, batch, watch, trace and "
+			    "openapi.json");
 	}
 	if (path.size == 0)
 		return http_problem_set_field(problem, 400, "key",

@@ -20,12 +20,15 @@ enum http_resource {
 	HTTP_RESOURCE_WATCH, /* /-/watch */
 	HTTP_RESOURCE_OPENAPI, /* /-/openapi.json */
 	HTTP_RESOURCE_ROOT, /* / */
+	HTTP_RESOURCE_TRACE, /* /-/trace */
+	HTTP_RESOURCE_CONSOLE, /* /-/ and /-/console/{file} */
 	HTTP_RESOURCE_COUNT
 };
 
 struct http_target {
 	enum http_resource resource;
-	struct slice key; /* KEY: from 1 byte to the limit */
+	/* KEY: from 1 byte to the limit. CONSOLE: the file's name, if any. */
+	struct slice key;
 	uint8_t database; /* that the query names */
 	struct slice
 	    field; /* of its hash, that the query names; no data: none */

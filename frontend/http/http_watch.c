@@ -145,8 +145,9 @@ http_watch_range(const struct http_watch *watch)
 	    buffer_slice(&watch->prefix), buffer_slice(&watch->end)};
 }
 
-bool
-http_watch_is_on(const struct http_watch *watch)
+/* Returns true if the response is under way. NULL is allowed. */
+static bool
+is_responding(const struct http_watch *watch)
 {
 	return watch != NULL && watch->session != NULL;
 }
@@ -507,7 +508,7 @@ on_event(void *context)
 void
 http_watch_on_room(struct http_watch *watch)
 {
-	if (http_watch_is_on(watch) && watch->wait_s == 0)
+	if (is_responding(watch) && watch->wait_s == 0)
 		on_event(watch);
 }
 
@@ -537,7 +538,7 @@ http_watch_start(struct http_watch *watch, struct session *session,
 void
 http_watch_finish(struct http_watch *watch)
 {
-	if (!http_watch_is_on(watch))
+	if (!is_responding(watch))
 		return;
 	watch->reply.closes = true;
 	end_response(watch);

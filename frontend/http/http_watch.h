@@ -52,9 +52,6 @@ struct key_range http_watch_range(const struct http_watch *watch);
 void http_watch_start(struct http_watch *watch, struct session *session,
     const struct http_reply *reply);
 
-/* Whether the response is under way; NULL: it is not. */
-bool http_watch_is_on(const struct http_watch *watch);
-
 /* The client has taken what waited for him. */
 void http_watch_on_room(struct http_watch *watch);
 

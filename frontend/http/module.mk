@@ -1,8 +1,8 @@
 $(call library,frontend/http,http_access.c http_assembler.c http_batch.c http_call.c\
     http_chunks.c http_conditions.c http_credentials.c\
-    http_consistency.c http_date.c http_describe.c http_elements.c\
+    http_consistency.c http_console.c http_date.c http_describe.c http_elements.c\
     http_hosts.c http_json.c http_list.c http_pending.c http_problem.c http_protocol.c http_put.c http_reply.c\
-    http_request.c http_sweep.c http_target.c http_ttl.c http_value.c http_watch.c openapi.c,\
+    http_request.c http_sweep.c http_target.c http_trace.c http_ttl.c http_value.c http_watch.c openapi.c,\
     common/base common/codec common/os common/command common/lsm/record\
     common/lsm/view common/metrics common/loop common/net frontend/write_client\
     frontend/access frontend/core frontend/protocol,-lhttp_parser -ljansson)
@@ -10,6 +10,9 @@ $(call unit_tests,frontend/http,test_http_assembler test_http_batch\
     test_http_chunks test_http_conditions test_http_consistency test_http_hosts\
     test_http_put test_http_reply\
     test_http_target)
+
+# The files of the console are part of it.
+$(BUILD)/frontend/http/http_console.o: $(wildcard frontend/http/web/*)
 
 # The document as the elements of a C array.
 $(BUILD)/frontend/http/openapi.inc: frontend/http/openapi.json

@@ -74,9 +74,11 @@ fuzz="$unit clang libclang-rt-dev llvm"
 fmt="git clang-format"
 # Both compile the sources, so they need the headers of all libraries.
 tidy="$node $fmt"
-lint="$node git clang-tidy shellcheck flake8 node-typescript"
+# ESLint does not start without the packages that it recommends.
+lint="$node git clang-tidy shellcheck flake8 node-typescript
+    eslint node-chalk node-js-yaml node-strip-ansi node-text-table"
 # Pages in a browser, one of them behind a proxy.
-page="$build python3 chromium nginx-light"
+page="$build python3 chromium nginx-light nodejs"
 
 known='build run unit node test all torture ext4 moving upgrade deb packages
     bare torn images bench manual engine peers cluster clients queues fuzz fmt

@@ -1,12 +1,12 @@
 #!/bin/sh
-# Looks for faults, with clang-tidy, shellcheck, flake8 and tsc, in all files but
-# those that stand unchanged since before there was a linter: unlinted names
-# their contents as git does, so that a checkout needs no history. Prints one
-# line for each finding; the exit code is 0 when there is none. What was found
-# clean is remembered in the user's cache folder, for all checkouts.
+# Looks for faults, with clang-tidy, shellcheck, flake8, ESLint and tsc, in all
+# files but those that are unchanged since before there was a linter: unlinted
+# names their contents as git does, so that a checkout needs no history. Prints
+# one line for each finding; the exit code is 0 when there is none. What was
+# found clean is remembered in the user's cache folder, for all checkouts.
 set -eu
 cd "$(dirname "$0")/../.."
-for tool in git clang-tidy shellcheck flake8 tsc; do
+for tool in git clang-tidy shellcheck flake8 eslint tsc; do
 	command -v $tool >/dev/null || {
 		echo "lint: $tool is not installed" >&2
 		exit 69
@@ -46,7 +46,7 @@ while read -r file; do
 	case $file in
 	*.[ch]) kind=c ;;
 	*.py) kind=python ;;
-	frontend/*.js) kind=javascript ;;
+	*.js) kind=javascript ;;
 	*)
 		case $(head -c 64 "$file" | tr -d '\0' | head -n 1) in
 		'#!'*python3) kind=python ;;
@@ -84,8 +84,10 @@ xargs -r flake8 --max-line-length=80 --extend-ignore=E402 <"$work/python" \
     >>"$work/findings" || true
 
 # Types stand in comments, so that browsers take the files as they are.
-xargs -r tsc --allowJs --checkJs --noEmit --strict --target es2022 \
-    --moduleDetection force <"$work/javascript" >>"$work/findings" || true
+tsc --project tests/tidy/tsconfig.json >>"$work/findings" || true
+# A Node.js that is not Debian's does not look for modules where ESLint's are.
+NODE_PATH=/usr/share/nodejs TMPDIR=$work xargs -r eslint --format unix \
+    <"$work/javascript" >>"$work/findings" 2>&1 || true
 
 cat "$work/findings"
 [ ! -s "$work/findings" ] &&

@@ -36,91 +36,15 @@
  *     cluster?: boolean}} Chart
  */
 
+import {at, bytes, count, duration, make, rate, renew, table}
+	from "./common.js";
+
 const POLL_MS = 2000;
 const PATIENCE_MS = 5000;
 /** @type {Record<Span, number>} */
 const SPANS_MS = {fine: 300000, coarse: 3600000};
 /** A new node's first moments fill the charts, too. */
 const SHORTEST_MS = 60000;
-
-/** @type {(id: string) => HTMLElement} */
-const at = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
-
-/**
- * An element with a class, and text or elements in it: never HTML.
- * @param {string} tag
- * @param {string} [name]
- * @param {(Node | string)[]} content
- */
-function make(tag, name, ...content) {
-	const element = document.createElement(tag);
-	if (name)
-		element.className = name;
-	element.append(...content);
-	return element;
-}
-
-/**
- * Replaces those children that differ: what is selected in others stays so.
- * @param {string} id of the parent
- * @param {Element[]} children
- */
-function renew(id, children) {
-	const parent = at(id);
-	children.forEach((child, i) => {
-		const old = parent.children[i];
-		if (old === undefined)
-			parent.append(child);
-		else if (!old.isEqualNode(child))
-			old.replaceWith(child);
-	});
-	while (parent.children.length > children.length)
-		parent.children[children.length].remove();
-}
-
-/**
- * Three digits, as 1,240 or 12.4k.
- * @param {number} value
- */
-function count(value) {
-	const units = ["", "k", "M", "G", "T"];
-	let unit = 0;
-	if (value < 10000)
-		return value.toLocaleString("en",
-			{maximumFractionDigits: value < 10 ? 1 : 0});
-	for (; value >= 1000 && unit < units.length - 1; unit++)
-		value /= 1000;
-	return Number(value.toPrecision(3)) + units[unit];
-}
-
-/** @param {number} value */
-const rate = (value) => count(value) + "/s";
-
-/** @param {number} value */
-function bytes(value) {
-	const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
-	let unit = 0;
-	for (; value >= 1000 && unit < units.length - 1; unit++)
-		value /= 1024;
-	return Number(value.toPrecision(3)) + " " + units[unit];
-}
-
-/** @param {number} seconds */
-function duration(seconds) {
-	const units = /** @type {[number, string][]} */ (
-		[[86400, "d"], [3600, "h"], [60, "min"]]);
-	if (seconds === 0)
-		return "0 s";
-	if (seconds < 1e-3)
-		return Number((seconds * 1e6).toPrecision(2)) + " µs";
-	if (seconds < 1)
-		return Number((seconds * 1e3).toPrecision(2)) + " ms";
-	for (const [size, unit] of units) {
-		if (seconds >= size)
-			return Math.floor(seconds / size) + " " + unit;
-	}
-	return Number(seconds.toPrecision(2)) + " s";
-}
 
 /** @type {(http: string) => Line[]} */
 const byProtocol = (direction) => [
@@ -336,27 +260,6 @@ function drawCharts() {
 		.filter((chart) => chart.cluster === undefined ||
 			chart.cluster === now.is_in_cluster)
 		.map((chart) => draw(chart, now)));
-}
-
-/**
- * A table whose first column names its rows.
- * @param {string[]} heads
- * @param {(Node | string)[][]} rows
- */
-function table(heads, rows) {
-	const head = make("tr", "", ...heads.map((text) => {
-		const cell = make("th", "", text);
-		cell.setAttribute("scope", "col");
-		return cell;
-	}));
-	return make("table", "", make("thead", "", head),
-		make("tbody", "", ...rows.map((row) => make("tr", "",
-			...row.map((cell, i) => {
-				const element = make(i === 0 ? "th" : "td", "", cell);
-				if (i === 0)
-					element.setAttribute("scope", "row");
-				return element;
-			})))));
 }
 
 /**

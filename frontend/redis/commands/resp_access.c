@@ -171,24 +171,13 @@ judge_channels(
 	return ACCESS_GRANTED;
 }
 
-/* The ACL commands are not required: other clients never see user changes. */
-static bool
-has_all_rights(const struct user *user)
-{
-	for (unsigned i = 0; i < command_set_served(); i++)
-		if (!command_set_has(&user->commands, i) &&
-		    strncmp(command_set_name(i), "acl", 3) != 0)
-			return false;
-	return user->has_all_keys && user->has_all_databases;
-}
-
 bool
 resp_access_sees_all(struct identity *identity)
 {
 	struct error err;
 	const struct user *user = identity_rights(identity, &err);
 
-	return user != NULL && has_all_rights(user);
+	return user != NULL && rights_trace(user) == ACCESS_GRANTED;
 }
 
 enum access
@@ -204,7 +193,8 @@ resp_access_judge(
 		return (command->flags & CMD_NO_AUTH) != 0 ? ACCESS_GRANTED
 							   : ACCESS_NO_COMMAND;
 	/* The command shows other clients' requests, on any key. */
-	if ((command->flags & CMD_SHOWS_ALL) != 0 && !has_all_rights(user))
+	if ((command->flags & CMD_SHOWS_ALL) != 0 &&
+	    rights_trace(user) != ACCESS_GRANTED)
 		return ACCESS_NO_COMMAND;
 	if ((command->flags & CMD_PUBSUB) != 0)
 		return judge_channels(call, user, object);

@@ -2,7 +2,9 @@
 a pipe, so that no port is opened. It ends with the test that started it.
 """
 
+import base64
 import json
+import os
 import select
 import shutil
 import subprocess
@@ -14,7 +16,7 @@ from support.nodes.node import PATIENCE, die_with_parent
 
 PROGRAM = shutil.which("chromium")
 FLAGS = ["--headless=new", "--no-sandbox", "--disable-gpu",
-         "--disable-dev-shm-usage", "--no-first-run",
+         "--disable-dev-shm-usage", "--no-first-run", "--hide-scrollbars",
          "--disable-background-networking", "--remote-debugging-pipe"]
 
 
@@ -78,10 +80,10 @@ class Page:
         self.browser = browser
         self.errors = []  # that a person sees in the console
         self.hosts = set()  # that something was asked of
-        target = browser.ask("Target.createTarget",
-                             url="about:blank")["targetId"]
-        self.session = browser.ask("Target.attachToTarget", targetId=target,
-                                   flatten=True)["sessionId"]
+        self.target = browser.ask("Target.createTarget",
+                                  url="about:blank")["targetId"]
+        self.session = browser.ask("Target.attachToTarget", flatten=True,
+                                   targetId=self.target)["sessionId"]
         browser.pages[self.session] = self
         for domain in ("Runtime", "Log", "Network", "Page"):
             self.ask(domain + ".enable")
@@ -119,6 +121,26 @@ class Page:
 
     def text(self):
         return self.run("document.body.innerText")
+
+    def close(self):
+        self.browser.ask("Target.closeTarget", targetId=self.target)
+
+    def check_layouts(self, name):
+        """Checks that the page fits a desktop and a phone, in both colour
+        schemes. Saves screenshots in $SCREENSHOTS, if that is set."""
+        for width in (390, 1280):
+            for scheme in ("dark", "light"):
+                self.show(width, 800, scheme)
+                needed = self.run("document.documentElement.scrollWidth")
+                if "SCREENSHOTS" in os.environ:
+                    self.save(os.path.join(os.environ["SCREENSHOTS"],
+                                           f"{name}-{width}-{scheme}.png"))
+                assert needed <= width, (name, needed, width)
+
+    def save(self, path):
+        image = self.ask("Page.captureScreenshot", captureBeyondViewport=True)
+        with open(path, "wb") as file:
+            file.write(base64.b64decode(image["data"]))
 
     def wait_for(self, script):
         deadline = time.monotonic() + 2 * PATIENCE

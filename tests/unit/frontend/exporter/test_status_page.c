@@ -1,3 +1,4 @@
+#include "frontend/exporter/page.h"
 #include "frontend/exporter/status_page.h"
 #include "tests/support/suite.h"
 #include "tests/unit/frontend/exporter/node_fixture.h"
@@ -11,13 +12,16 @@ page_loads_nothing_from_elsewhere(void)
 	/* A namespace of XML is a name, and nothing is loaded from there. */
 	static const char *const parts[] = {
 	    "https:", "src=\"/", "href=\"/", "url(", "@import", "innerHTML"};
+	static const char *const files[] = {
+	    "/common.css", "/common.js", "/status.css", "/status.js"};
 	struct node_fixture fixture;
 	struct buffer out = {0};
 
 	fixture_init(&fixture);
 	status_page_append(&out, &fixture.state);
-	buffer_append_slice(&out, status_page_style());
-	buffer_append_slice(&out, status_page_script());
+	for (size_t i = 0; i < SUITE_COUNT(files); i++)
+		buffer_append_slice(
+		    &out, page_find(slice_of_string(files[i]))->file());
 	for (size_t i = 0; i < SUITE_COUNT(parts); i++)
 		CU_ASSERT_FALSE(text_has(&out, parts[i]));
 	CU_ASSERT_TRUE(buffer_size(&out) < PAGE_BYTES_MAX);

@@ -34,8 +34,8 @@ only_parameter(struct slice query, struct buffer *scratch)
 static void
 expect_bytes(struct slice target, struct slice expected)
 {
-	static const char *const resources[] = {
-	    "key", "keys", "batch", "watch", "openapi", "root"};
+	static const char *const resources[] = {"key", "keys", "batch", "watch",
+	    "openapi", "root", "trace", "console"};
 	struct buffer scratch = {0};
 	struct buffer out = {0};
 	struct http_problem problem;
@@ -113,7 +113,13 @@ targets_name_keys_and_what_is_ours(void)
 	    {"/%4g", "400"},
 	    {"/%g4", "400"},
 	    {"/%%34", "400"},
-	    {"/-/", "404"},
+	    {"/-/", "console"},
+	    {"/-/console/api.js", "console"},
+	    {"/-/console/", "404"},
+	    {"/-/console", "404"},
+	    {"/console", "key console"},
+	    {"/-/kv/-/trace", "key -/trace"},
+	    {"/-/trace", "trace"},
 	    {"/-/kv", "404"},
 	    {"/-/keys/", "404"},
 	    {"/-/nothing", "404"},

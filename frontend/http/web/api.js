@@ -1,0 +1,227 @@
+// The console's client of the HTTP API. Keys are never part of a path, because
+// a browser would rewrite keys such as "..".
+
+import {fromText, toUrl} from "./bytes.js";
+
+/**
+ * @typedef {import("./bytes.js").Bytes} Bytes
+ * @typedef {Record<string, any>} Json
+ * @typedef {{name: Bytes, type: string, ttl?: number}} Listed
+ *     a key, or a group of keys if the type is "prefix"
+ */
+
+const PAGE_KEYS = 100;
+const RETRY_MS = 1000;
+const SEPARATOR = ":";
+
+export class ApiError extends Error {
+	/**
+	 * @param {number} status 0 if there was no response
+	 * @param {string} message
+	 */
+	constructor(status, message) {
+		super(message);
+		this.status = status;
+	}
+}
+
+/**
+ * Only this page knows the secret. The browser does not store it, and so cannot
+ * add it to the requests of other sites.
+ * @type {Record<string, string>}
+ */
+let credentials = {};
+
+/** Dispatches the events "401" and "403" for responses with that status. */
+export const denials = new EventTarget();
+
+/** @param {Response} response */
+async function errorOf(response) {
+	const problem = await response.json().catch(() => ({}));
+	const detail = problem.detail || "the server responded with status " +
+		response.status;
+	return new ApiError(response.status, detail[0].toUpperCase() +
+		detail.slice(1) + (problem.outcome === "unknown"
+		? ". The write may or may not have been applied." : "."));
+}
+
+/**
+ * Sends a request, and throws unless it succeeds.
+ * @param {string} path relative to /-/
+ * @param {RequestInit} options
+ */
+async function request(path, options) {
+	const headers = {Accept: "application/json; login=form", ...credentials};
+	const response = await fetch(path, {...options, headers}).catch(() => {
+		throw new ApiError(0, "The node did not respond.");
+	});
+	if (response.ok)
+		return response;
+	denials.dispatchEvent(new Event(String(response.status)));
+	throw await errorOf(response);
+}
+
+/**
+ * Sends a write, whose outcome is unknown if the response is lost.
+ * @param {string} path
+ * @param {RequestInit} options
+ * @returns {Promise<Json>}
+ */
+async function requestWrite(path, options) {
+	try {
+		return await (await request(path, options)).json();
+	} catch (error) {
+		if (error instanceof ApiError && error.status !== 0)
+			throw error;
+		throw new ApiError(0, "The node did not respond. The write may or " +
+			"may not have been applied.");
+	}
+}
+
+export function logOut() {
+	credentials = {};
+}
+
+/**
+ * Throws if the node does not accept the secret.
+ * @param {string} name empty if the secret is a token
+ * @param {string} secret
+ */
+export async function logIn(name, secret) {
+	credentials = {Authorization: name === "" ? "Bearer " + fromText(secret)
+		: "Basic " + btoa(fromText(name + ":" + secret))};
+	try {
+		await request("keys?limit=1", {});
+	} catch (error) {
+		// The user exists, but may not list all keys.
+		if (error instanceof ApiError && error.status === 403)
+			return;
+		logOut();
+		throw error;
+	}
+}
+
+/**
+ * Returns a member that the API sends as text, or else in base64.
+ * @param {Json} json
+ * @param {string} name
+ * @returns {Bytes}
+ */
+export const bytesOf = (json, name) => name in json ? fromText(json[name])
+	: atob(json[name + "_b64"] ?? "");
+
+/** @type {(path: string, db: number, prefix: Bytes) => string} */
+export const withPrefix = (path, db, prefix) =>
+	`${path}?db=${db}&prefix=${toUrl(prefix)}`;
+
+/**
+ * Lists keys in order. If `isGrouped`, the keys that have a colon after the
+ * prefix are listed as groups, and the rest of a large group is skipped.
+ * @param {number} db
+ * @param {Bytes} prefix
+ * @param {boolean} isGrouped
+ * @param {AbortSignal} signal
+ * @returns {AsyncGenerator<Listed, void>}
+ */
+export async function* listKeys(db, prefix, isGrouped, signal) {
+	let after = "";
+	let group = "";
+	for (;;) {
+		const response = await request(withPrefix("keys", db, prefix) +
+			`&limit=${PAGE_KEYS}&start_after=${toUrl(after)}`, {signal});
+		const page = await response.json();
+		for (const entry of page.keys) {
+			after = bytesOf(entry, "key");
+			const end =
+				isGrouped ? after.indexOf(SEPARATOR, prefix.length) : -1;
+			const previous = group;
+			group = after.slice(0, end + 1);
+			if (group === "")
+				yield {name: after, type: entry.type ?? "string",
+					ttl: entry.ttl};
+			else if (group !== previous)
+				yield {name: group, type: "prefix"};
+		}
+		if (page.next === null)
+			return;
+		const groupEnd = group + "\xff".repeat(8);
+		if (group !== "" && groupEnd > after)
+			after = groupEnd;
+	}
+}
+
+/**
+ * Returns the JSON text of the response, for parseEntry() of values.js.
+ * @param {number} db
+ * @param {Bytes} key
+ * @param {AbortSignal} signal
+ */
+export async function read(db, key, signal) {
+	const body = JSON.stringify({get: [{key_b64: btoa(key)}]});
+	return (await request("batch?db=" + db, {method: "POST", body, signal}))
+		.text();
+}
+
+/**
+ * Applies the operations of a batch to one key, atomically.
+ * @type {(db: number, key: Bytes, operations: Json[]) => Promise<Json>}
+ */
+export const write = (db, key, operations) => requestWrite("batch?db=" + db, {
+	method: "POST",
+	body: JSON.stringify({write: operations.map(
+		(operation) => ({...operation, key_b64: btoa(key)}))}),
+});
+
+/** @type {(db: number, prefix: Bytes) => Promise<number>} */
+export const countPrefix = async (db, prefix) => (await (await request(
+	withPrefix("keys", db, prefix) + "&dry_run=true", {method: "DELETE"}))
+	.json()).would_delete;
+
+/** @type {(db: number, prefix: Bytes) => Promise<number>} */
+export const deletePrefix = async (db, prefix) => (await requestWrite(
+	withPrefix("keys", db, prefix), {method: "DELETE"})).deleted;
+
+/**
+ * @param {Response} response
+ * @param {(line: string) => void} onLine
+ */
+async function readLines(response, onLine) {
+	const reader = /** @type {ReadableStream} */ (response.body)
+		.pipeThrough(new TextDecoderStream()).getReader();
+	let rest = "";
+	for (;;) {
+		const {value, done} = await reader.read();
+		if (done)
+			return;
+		const lines = (rest + value).split(/\r?\n/);
+		rest = lines.pop() ?? "";
+		lines.forEach((line) => onLine(line));
+	}
+}
+
+/**
+ * Reads an endless response, and reconnects until the signal aborts. Throws if
+ * the node refuses the request for a reason that a retry does not change.
+ * @param {() => string} path called for each attempt
+ * @param {AbortSignal} signal
+ * @param {(line: string) => void} onLine
+ * @param {(isConnected: boolean, reason?: string) => void} onState
+ */
+export async function follow(path, signal, onLine, onState) {
+	while (!signal.aborted) {
+		let reason;
+		try {
+			const response = await request(path(), {signal});
+			onState(true);
+			await readLines(response, onLine);
+		} catch (error) {
+			if (error instanceof ApiError) {
+				if ([400, 401, 403].includes(error.status))
+					throw error;
+				reason = error.message;
+			}
+		}
+		onState(false, reason);
+		await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+	}
+}

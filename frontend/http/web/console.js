@@ -1,0 +1,151 @@
+// The console's entry point: the login, and the view that the URL selects.
+
+import {activityView} from "./activity.js";
+import {denials, logIn, logOut} from "./api.js";
+import {fromUrl} from "./bytes.js";
+import {changesView} from "./changes.js";
+import {at, make} from "./common.js";
+import {errorMessage, hrefOf, navigate} from "./forms.js";
+import {keyList, markOpenKey} from "./key_list.js";
+import {keyView} from "./key_view.js";
+
+/** @typedef {import("./forms.js").Route} Route */
+
+const VIEWS = ["keys", "changes", "activity"];
+
+/** @type {(id: string) => HTMLInputElement} */
+const inputAt = (id) => /** @type {HTMLInputElement} */ (at(id));
+
+/** The requests of the view, and of its open key. */
+let viewRequests = new AbortController();
+let keyRequests = new AbortController();
+/** The route of the view that is shown, without its key. */
+let shownHref = "";
+let isLoggedIn = false;
+
+/** @returns {Route} */
+function currentRoute() {
+	const [view, ...pairs] = location.hash.slice(1).split("&");
+	/** @param {string} name */
+	const parameter = (name) => fromUrl(pairs.find(
+		(pair) => pair.startsWith(name + "="))?.slice(name.length + 1) ?? "");
+	return {view: VIEWS.includes(view) ? view : VIEWS[0],
+		db: parseInt(parameter("db"), 10) || 0, prefix: parameter("prefix"),
+		key: parameter("key"), flat: parameter("flat") !== ""};
+}
+
+function closeView() {
+	viewRequests.abort();
+	keyRequests.abort();
+	shownHref = "";
+	at("view").replaceChildren();
+}
+
+/** @param {Route} route */
+function openView(route) {
+	closeView();
+	viewRequests = new AbortController();
+	const {signal} = viewRequests;
+	at("view").append(...route.view === "keys"
+		? [make("section", "browser", ...keyList(route, signal)),
+			make("section", "value")]
+		: (route.view === "changes" ? changesView : activityView)(
+			route, signal));
+}
+
+/** @param {Route} route */
+function openKey(route) {
+	keyRequests.abort();
+	keyRequests = new AbortController();
+	document.querySelector(".value")?.replaceChildren(
+		...keyView(route, keyRequests.signal));
+	markOpenKey(route);
+}
+
+function show() {
+	const route = currentRoute();
+	const href = hrefOf({...route, key: ""});
+	if (!at("login").hidden)
+		return;
+	for (const view of VIEWS) {
+		at("tab-" + view).setAttribute("href",
+			hrefOf({...route, view, key: ""}));
+		at("tab-" + view).ariaCurrent = String(view === route.view);
+	}
+	inputAt("db").value = String(route.db);
+	at("database").hidden = route.view === "activity";
+	at("view").className = "view-" + route.view + (route.key && " has-key");
+	if (href !== shownHref)
+		openView(route);
+	shownHref = href;
+	if (route.view === "keys")
+		openKey(route);
+}
+
+function reload() {
+	shownHref = "";
+	show();
+}
+
+/** A dialog belongs to the view that has opened it. */
+function closeDialogs() {
+	document.querySelectorAll("dialog").forEach((dialog) => dialog.close());
+}
+
+/** @param {boolean} isShown */
+function showLogin(isShown) {
+	at("login").hidden = !isShown;
+	at("tools").hidden = isShown;
+}
+
+function askForLogin() {
+	if (!at("login").hidden)
+		return;
+	logOut();
+	isLoggedIn = false;
+	closeView();
+	closeDialogs();
+	showLogin(true);
+	inputAt("secret").focus();
+}
+
+/** @param {Event} event */
+async function submitLogin(event) {
+	const name = inputAt("name").value;
+	const secret = inputAt("secret").value;
+	event.preventDefault();
+	at("login-error").replaceChildren();
+	try {
+		await logIn(name, secret);
+	} catch (error) {
+		at("login-error").replaceChildren(errorMessage(error));
+		return;
+	}
+	isLoggedIn = true;
+	inputAt("secret").value = "";
+	// A token begins with the name of its user.
+	at("user").textContent = name || secret.replace(/\.?[^.]*$/, "");
+	at("account").textContent = "Log out";
+	at("account").hidden = false;
+	showLogin(false);
+	reload();
+}
+
+denials.addEventListener("401", askForLogin);
+// The default user may have fewer permissions than others.
+denials.addEventListener("403", () => {
+	at("account").hidden = false;
+});
+at("account").addEventListener("click",
+	() => isLoggedIn ? location.reload() : askForLogin());
+at("login").addEventListener("submit", submitLogin);
+at("db").addEventListener("change", () => navigate(
+	{...currentRoute(), db: Number(inputAt("db").value), key: ""}));
+addEventListener("hashchange", () => {
+	closeDialogs();
+	show();
+});
+addEventListener("reload", reload);
+at("host").textContent = location.host;
+document.title = location.host + " – kvstore console";
+show();
