@@ -127,9 +127,9 @@ metrics:
   # Prometheus metrics, health and the status page. Flag -metrics-addr,
   # KVSTORE_METRICS_ADDR.
   addr: ":2112"
-  # Which other hosts may read the metrics: auth (all if auth.access is open,
-  # otherwise none), local (none), open (all), or token (those that present the
-  # token in token_file).
+  # Which other hosts may read the metrics: auth (as auth.access says; a user
+  # must be allowed to run INFO), local (none), open (all), or token (those that
+  # present the token in token_file).
   access: auth
   token_file: none
   # Metrics of consumer groups: names (of streams and groups, as labels), totals

@@ -387,6 +387,9 @@ add_replicator(struct draft *draft)
 	settings_add(draft->settings, "server_version", "%s", KVSTORE_VERSION);
 	add_text(draft, "replication_addr", CONFIG_REPLICATION_ADDR);
 	add_client_addresses(draft);
+	if (has_port(draft, WORKER_EXPORTER))
+		add_advertised(
+		    draft, "status_addr", WORKER_EXPORTER, WORKER_EXPORTER);
 	add_peers(draft);
 	settings_add(draft->settings, "quorum_size", "%" PRIu64,
 	    cluster_quorum_size(draft->config));
@@ -461,7 +464,7 @@ add_first_user(struct draft *draft, unsigned index)
 	    (!has_file && is(draft, CONFIG_PASSWORD, "none")))
 		return;
 	add_text(draft, "first_user", CONFIG_FIRST_USER);
-	if (index > 0 ||
+	if (index > 0 || draft->worker->role == WORKER_EXPORTER ||
 	    (draft->worker->role == WORKER_HTTP &&
 		is_served(draft, WORKER_TCP)))
 		return;
@@ -578,21 +581,28 @@ add_exporter(struct draft *draft)
 	if (is(draft, CONFIG_METRICS_ACCESS, "token"))
 		add_file(draft, "token_file", CONFIG_METRICS_TOKEN_FILE);
 	add_text(draft, "consumer_groups", CONFIG_METRICS_CONSUMER_GROUPS);
+	add_u64(draft, "password_hashes", draft->memory.password_hashes);
+	add_first_user(draft, 0);
 	add_segments(draft);
 }
 
-/* Who serves the Redis protocol tells what all those count who do so. */
+/*
+ * A tcp worker reads the metrics of all tcp workers, for INFO. The replicator
+ * also reads those of the http workers, to report the node's load.
+ */
 static void
-add_siblings(struct draft *draft, struct worker_plan *worker)
+add_frontend_segments(struct draft *draft, struct worker_plan *worker)
 {
 	size_t count = 0;
 
 	draft->worker = worker;
 	draft->settings = &worker->settings;
 	for (unsigned i = 0; i < draft->plan->worker_count; i++) {
+		enum worker_role role = draft->plan->workers[i].role;
 		char key[32];
 
-		if (draft->plan->workers[i].role != WORKER_TCP)
+		if (role != WORKER_TCP &&
+		    (role != WORKER_HTTP || worker->role != WORKER_REPLICATOR))
 			continue;
 		snprintf(key, sizeof(key), "segment_%zu_fd", count++);
 		add_fd(draft, key, PLAN_FD_METRICS, i);
@@ -616,8 +626,9 @@ plan_create(const struct config *config, const struct plan_facts *facts)
 	add_frontends(&draft, WORKER_HTTP);
 	add_frontends(&draft, WORKER_TCP);
 	for (unsigned i = 0; i < plan->worker_count; i++)
-		if (plan->workers[i].role == WORKER_TCP)
-			add_siblings(&draft, &plan->workers[i]);
+		if (plan->workers[i].role == WORKER_TCP ||
+		    plan->workers[i].role == WORKER_REPLICATOR)
+			add_frontend_segments(&draft, &plan->workers[i]);
 	add_exporter(&draft);
 	return plan;
 }

@@ -147,3 +147,9 @@ rights_trace(const struct user *user)
 	    ? ACCESS_GRANTED
 	    : ACCESS_NO_COMMAND;
 }
+
+enum access
+rights_info(const struct user *user)
+{
+	return may_run(user, "info") ? ACCESS_GRANTED : ACCESS_NO_COMMAND;
+}

@@ -36,4 +36,7 @@ rights_write(const struct user *user, const struct command *command);
 /* Checks the permission to see the requests of all clients, as MONITOR does. */
 enum access rights_trace(const struct user *user);
 
+/* Checks the permission to see the node's statistics, as INFO does. */
+enum access rights_info(const struct user *user);
+
 #endif

@@ -23,6 +23,16 @@ is_fresh(const char *path, uint64_t now_ms)
 	    now_ms;
 }
 
+/* A peer of an earlier release reports no load, and adds nothing. */
+static void
+add_load(const json_t *load, struct peer_load *sum)
+{
+	sum->reads += json_number_value(json_object_get(load, "reads"));
+	sum->writes += json_number_value(json_object_get(load, "writes"));
+	sum->hits += json_number_value(json_object_get(load, "hits"));
+	sum->misses += json_number_value(json_object_get(load, "misses"));
+}
+
 static void
 count_members(const json_t *members, struct cluster_view *out)
 {
@@ -37,11 +47,13 @@ count_members(const json_t *members, struct cluster_view *out)
 		if (json_is_true(json_object_get(member, "self")))
 			continue;
 		out->peer_count++;
-		if (json_is_true(json_object_get(member, "up")))
+		if (json_is_true(json_object_get(member, "up"))) {
 			out->up_count++;
-		else
+			add_load(json_object_get(member, "load"), &out->load);
+		} else {
 			snprintf(out->away, sizeof(out->away), "%s",
 			    name == NULL ? "" : name);
+		}
 	}
 }
 

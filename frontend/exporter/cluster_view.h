@@ -15,11 +15,20 @@
 
 #define CLUSTER_VIEW_NAME_BYTES_MAX 63
 
+/* Rates per second, or their integrals. */
+struct peer_load {
+	double reads;
+	double writes;
+	double hits;
+	double misses;
+};
+
 struct cluster_view {
 	struct slice report; /* a JSON object; empty: nothing is known */
 	size_t peer_count; /* members beside this node */
 	size_t up_count; /* of those, who answers */
 	char away[CLUSTER_VIEW_NAME_BYTES_MAX + 1]; /* one that does not */
+	struct peer_load load; /* the sum of the peers that answer */
 };
 
 /* `report` gets what the view borrows. */

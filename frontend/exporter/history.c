@@ -34,6 +34,9 @@ enum value {
 	STORED_BYTES,
 	FREE_BYTES,
 	LAG,
+	PEER_READ_RATE,
+	PEER_WRITE_RATE,
+	HIT_RATIO, /* of all nodes */
 	VALUES
 };
 
@@ -41,7 +44,8 @@ static const char names[] =
     "\"reads_http\",\"reads_resp\",\"reads_binary\","
     "\"writes_http\",\"writes_resp\",\"writes_binary\",\"errors\","
     "\"read_median_s\",\"read_p99_s\",\"write_median_s\",\"write_p99_s\","
-    "\"connections\",\"stored_bytes\",\"free_bytes\",\"lag_s\"";
+    "\"connections\",\"stored_bytes\",\"free_bytes\",\"lag_s\","
+    "\"reads_peers\",\"writes_peers\",\"hit_ratio\"";
 
 struct sample {
 	uint64_t at_ms; /* since 1970 */
@@ -53,6 +57,9 @@ struct counts {
 	uint64_t at_ms; /* 0: nothing was counted yet */
 	uint64_t operations[DIRECTIONS][METRIC_PROTOCOL_COUNT];
 	uint64_t errors;
+	uint64_t hits;
+	uint64_t misses;
+	struct peer_load peers;
 	struct metric_histogram seconds[DIRECTIONS];
 };
 
@@ -68,6 +75,9 @@ struct history {
 	/* An entry that the node had not applied at this time. */
 	uint64_t lacked_index;
 	uint64_t lacked_ms;
+	/* The integrals of the peers' rates, up to `peers_ms`. */
+	struct peer_load peers;
+	uint64_t peers_ms;
 };
 
 struct history *
@@ -102,6 +112,10 @@ count(const struct node_state *node, struct counts *out)
 		     reason++)
 			out->errors += worker_metrics_sum(
 			    node, METRIC_OPERATION_ERRORS, reason, p);
+		out->hits +=
+		    worker_metrics_sum(node, METRIC_KEYSPACE_HITS, p, 0);
+		out->misses +=
+		    worker_metrics_sum(node, METRIC_KEYSPACE_MISSES, p, 0);
 	}
 }
 
@@ -198,9 +212,42 @@ measure_rates(
 	    quantile(&now->seconds[WRITES], &before->seconds[WRITES], 0.99);
 }
 
+static void
+measure_cluster(
+    const struct counts *now, const struct counts *before, double *values)
+{
+	double seconds = (double)(now->at_ms - before->at_ms) / 1000;
+	double hits = (double)growth(now->hits, before->hits) +
+	    (now->peers.hits - before->peers.hits);
+	double misses = (double)growth(now->misses, before->misses) +
+	    (now->peers.misses - before->peers.misses);
+
+	values[PEER_READ_RATE] =
+	    (now->peers.reads - before->peers.reads) / seconds;
+	values[PEER_WRITE_RATE] =
+	    (now->peers.writes - before->peers.writes) / seconds;
+	values[HIT_RATIO] = hits + misses > 0 ? hits / (hits + misses) : NAN;
+}
+
+static void
+integrate_peers(struct history *history, const struct node_state *node)
+{
+	const struct peer_load *rates = &node->cluster.load;
+	double seconds = history->peers_ms == 0
+	    ? 0
+	    : (double)growth(node->now_ms, history->peers_ms) / 1000;
+
+	history->peers.reads += rates->reads * seconds;
+	history->peers.writes += rates->writes * seconds;
+	history->peers.hits += rates->hits * seconds;
+	history->peers.misses += rates->misses * seconds;
+	history->peers_ms = node->now_ms;
+}
+
 void
 history_take(struct history *history, const struct node_state *node)
 {
+	integrate_peers(history, node);
 	for (size_t i = 0; i < TRACKS; i++) {
 		struct track *track = &history->tracks[i];
 		struct sample *sample =
@@ -212,10 +259,12 @@ history_take(struct history *history, const struct node_state *node)
 			track->last.at_ms + track->interval_ms)
 			continue;
 		count(node, &now);
+		now.peers = history->peers;
 		/* Where the clock was set back it begins anew. */
 		if (track->last.at_ms != 0 && now.at_ms > track->last.at_ms) {
 			sample->at_ms = now.at_ms;
 			measure_rates(&now, &track->last, sample->values);
+			measure_cluster(&now, &track->last, sample->values);
 			measure_levels(node, sample->values);
 			sample->values[LAG] = lag(history, node);
 			track->count++;

@@ -6,7 +6,7 @@
  * hour. A sample is made of what has been counted since the one before it.
  *
  * Threads  All on one thread.
- * Limits   40 KB; it is empty again when the exporter starts.
+ * Limits   46 KB; it is empty again when the exporter starts.
  */
 #ifndef FRONTEND_EXPORTER_HISTORY_H
 #define FRONTEND_EXPORTER_HISTORY_H
@@ -20,7 +20,7 @@ struct node_state;
 
 struct history *history_create(void);
 
-/* Takes a sample where one is due; of `node` only what workers count. */
+/* Takes a sample where one is due; uses the metrics and the cluster view. */
 void history_take(struct history *history, const struct node_state *node);
 
 /*

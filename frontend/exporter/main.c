@@ -8,7 +8,7 @@
  * Privileges  Writes nothing; the listening socket is inherited
  *             (common/worker/sandbox.h).
  * Files       RUNTIME/WORKER.metrics, RUNTIME/shard-N and DATA/shard-N/tables,
- *             to read.
+ *             to read. RUNTIME/passwords.lock, to lock, if clients log in.
  * Signals     SIGTERM asks for a restart; SIGINT and SIGHUP are ignored.
  * Exit codes  sysexits: 0 after STOP.
  */

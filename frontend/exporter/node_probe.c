@@ -59,7 +59,7 @@ node_probe_open(const struct node_probe_options *options)
 	    .data_directory = options->data_directory,
 	    .shard = STORE_ONLY_SHARD,
 	    .clock = options->clock,
-	    .cache_bytes = 0, /* no block is ever read */
+	    .cache_bytes = 0, /* few blocks are ever read */
 	};
 	struct node_probe *probe = mem_new(sizeof(*probe));
 	char folder[PATH_BYTES_MAX];
@@ -186,6 +186,9 @@ node_probe_look(struct node_probe *probe)
 		    probe->workers[i].worker.pid, &probe->workers[i].usage);
 	look_at_store(probe, &state->store);
 	usage_reader_refresh(&probe->usage);
+	state->store.view = probe->reader;
+	if (state->store.view_error.code == STATUS_OK)
+		state->store.database_count = probe->usage.page->database_count;
 	state->database_count = database_figures_list(
 	    probe->usage.page, probe->access_log, probe->databases);
 	return state;
@@ -200,6 +203,8 @@ node_probe_refresh(struct node_probe *probe)
 	/* Whoever asks how the node is will be told of a failure. */
 	(void)!view_reader_idle_refresh(probe->reader, &err);
 	look_at_workers(probe);
+	cluster_view_read(probe->options.runtime_directory, probe->state.now_ms,
+	    &probe->cluster, &probe->state.cluster);
 	history_take(probe->history, &probe->state);
 }
 

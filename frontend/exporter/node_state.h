@@ -20,6 +20,7 @@
 
 struct group_stats;
 struct history;
+struct view_reader;
 
 struct node_worker {
 	struct metrics_worker worker;
@@ -37,6 +38,9 @@ struct node_store {
 	/* Why the view could not be opened; STATUS_OK: it could. */
 	struct error view_error;
 	uint64_t key_estimate;
+	/* For the status page alone, which looks for imports. Borrowed. */
+	struct view_reader *view;
+	unsigned database_count; /* 0 if the view cannot be read */
 };
 
 struct node_state {

@@ -6,13 +6,16 @@
 
 #include "common/base/mem.h"
 #include "common/loop/loop.h"
+#include "common/lsm/view/view_reader.h"
 #include "common/os/clock.h"
 #include "common/worker/settings.h"
+#include "frontend/access/rights.h"
 #include "frontend/core/session/session.h"
 #include "frontend/exporter/group_monitor.h"
 #include "frontend/exporter/node_probe.h"
 #include "frontend/exporter/page.h"
 #include "frontend/exporter/scrape_token.h"
+#include "frontend/http/http_access.h"
 #include "frontend/http/http_assembler.h"
 #include "frontend/http/http_date.h"
 #include "frontend/http/http_hosts.h"
@@ -43,6 +46,9 @@ struct connection {
 	struct http_assembler *assembler;
 	enum http_assembled assembled; /* last */
 	uint64_t began_ms; /* when the request began to come; 0: none has */
+	size_t size; /* of the last request, in the input */
+	bool is_held; /* that request waits for a password check */
+	struct buffer credentials; /* of the user that has logged in */
 };
 
 static void *
@@ -60,6 +66,7 @@ connection_close(void *state)
 {
 	struct connection *connection = state;
 
+	buffer_forget(&connection->credentials);
 	http_assembler_close(connection->assembler);
 	mem_free(connection);
 }
@@ -69,8 +76,11 @@ parse(struct session *session, struct request *request)
 {
 	struct connection *connection = session->protocol_state;
 
-	connection->assembled = http_assembler_next(
-	    connection->assembler, request->input, &request->size);
+	if (!connection->is_held)
+		connection->assembled = http_assembler_next(
+		    connection->assembler, request->input, &connection->size);
+	connection->is_held = false;
+	request->size = connection->size;
 	session->has_part = connection->assembled == HTTP_ASSEMBLED_MORE;
 	if (!session->has_part) {
 		connection->began_ms = 0;
@@ -83,6 +93,39 @@ parse(struct session *session, struct request *request)
 	if (http_assembler_takes_continue(connection->assembler))
 		request->invite = http_reply_continue;
 	return false;
+}
+
+static void
+keep(struct session *session)
+{
+	struct connection *connection = session->protocol_state;
+
+	http_assembler_keep(connection->assembler);
+	connection->is_held = true;
+}
+
+/* Returns DONE, WAITS, or DENIED with the problem set. */
+static enum answer
+check_login(struct session *session, struct http_problem *problem)
+{
+	struct connection *connection = session->protocol_state;
+	const struct user *user;
+	enum answer access;
+
+	if (!session->front->needs_names ||
+	    !stream_is_public(session->stream) ||
+	    connection->assembled != HTTP_ASSEMBLED_REQUEST)
+		return ANSWER_DONE;
+	access =
+	    http_access_log_in(&session->identity, &connection->credentials,
+		http_assembler_request(connection->assembler), &user, problem);
+	if (access != ANSWER_DONE || rights_info(user) == ACCESS_GRANTED)
+		return access;
+	/* After a 403 a browser would not ask for another user. */
+	http_problem_set_field(problem, 401, "Authorization",
+	    "user %s may not run INFO, which this port requires",
+	    identity_name(&session->identity));
+	return ANSWER_DENIED;
 }
 
 /* Finds what is asked for; NULL if the problem is the answer. */
@@ -146,7 +189,9 @@ answer(struct session *session, struct request *request)
 	const struct http_request *asked =
 	    http_assembler_request(connection->assembler);
 	struct http_problem problem;
-	const struct page *page = choose(session, &problem);
+	enum answer access = check_login(session, &problem);
+	const struct page *page =
+	    access == ANSWER_DONE ? choose(session, &problem) : NULL;
 	/* After STOP, what was asked already is the last that is answered. */
 	struct http_reply reply = reply_start(session, request->out,
 	    !asked->keeps_alive ||
@@ -155,6 +200,8 @@ answer(struct session *session, struct request *request)
 		    request->input.size == request->size));
 	unsigned status;
 
+	if (access == ANSWER_WAITS)
+		return ANSWER_WAITS;
 	if (page == NULL) {
 		http_reply_problem(&reply, &problem);
 	} else {
@@ -186,13 +233,15 @@ static const struct session_protocol page_protocol = {
     .parse = parse,
     .answer = answer,
     .refuse = refuse,
+    .keep = keep,
 };
 
 /* The role */
 
 /*
- * The metrics port has no users. So by default it shows the names of keys only
- * if each client that it admits can also read the keys without logging in.
+ * The metrics port checks no permissions on keys. So by default it shows the
+ * names of keys only if each client that it admits can also read the keys
+ * without logging in.
  */
 static struct group_monitor *
 groups_open(struct front *front)
@@ -244,6 +293,22 @@ probe_open(const struct settings *settings, const struct group_monitor *groups)
 	return probe;
 }
 
+/* Lets clients on other hosts log in as the users of the store. */
+static void
+logins_open(struct front *front)
+{
+	const struct view_reader_options options = {
+	    .runtime_directory =
+		settings_string(front->settings, "runtime_dir"),
+	    .data_directory = settings_string(front->settings, "data_dir"),
+	    .clock = &clock_system,
+	};
+
+	front->reader = view_reader_create(&options);
+	front->identities = identities_create(front);
+	front->needs_names = front->is_open_to_all = true;
+}
+
 static void *
 pages_open(struct front *front, struct net_options *options)
 {
@@ -256,6 +321,8 @@ pages_open(struct front *front, struct net_options *options)
 		access = settings_string(settings, "metrics_access");
 	if (strcmp(access, "auth") != 0)
 		front->is_open_to_all = strcmp(access, "local") != 0;
+	else if (strcmp(settings_string(settings, "access"), "users") == 0)
+		logins_open(front);
 	if (settings_has(settings, "token_file"))
 		pages->token =
 		    scrape_token_open(settings_string(settings, "token_file"));
@@ -290,7 +357,11 @@ on_tick(struct front *front)
 	struct pages *pages = front->context;
 	uint64_t now_ms = loop_now_ms(front->loop);
 	struct session *session;
+	struct error ignored;
 
+	/* An idle reader would keep the space of deleted tables. */
+	if (front->reader != NULL)
+		(void)!view_reader_idle_refresh(front->reader, &ignored);
 	node_probe_refresh(pages->probe);
 	node_probe_set_certificate_end(pages->probe, front->certificate_end_s);
 	scrape_token_refresh(pages->token);

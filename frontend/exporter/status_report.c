@@ -3,11 +3,15 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/base/mem.h"
 #include "common/codec/json_text.h"
+#include "common/metrics/metrics_format.h"
+#include "common/metrics/metrics_rows.h"
 #include "common/revision/revision.h"
 #include "frontend/exporter/advice.h"
 #include "frontend/exporter/health.h"
 #include "frontend/exporter/history.h"
+#include "frontend/exporter/import_report.h"
 #include "frontend/exporter/worker_metrics.h"
 
 #define NS_PER_MS 1000000u
@@ -77,6 +81,44 @@ backup_append(struct buffer *out, const struct node_state *node)
 	buffer_append_byte(out, '}');
 }
 
+static void
+add_command_rows(
+    const struct metrics_segment *segment, struct metrics_row *sums)
+{
+	const struct metrics_row *row =
+	    (const void *)metrics_segment_cells(segment, METRIC_ROWS, 0, 0);
+
+	for (size_t i = 0; row != NULL && i < METRICS_ROWS; i++, row++) {
+		char name[METRICS_ROW_NAME_BYTES + 1] = "";
+
+		memcpy(name, row->name, sizeof(row->name));
+		/* Other rows begin with a punctuation mark, or are free. */
+		if (name[0] >= 'a' && name[0] <= 'z')
+			metrics_row_add(sums, name, row->numbers, false);
+	}
+}
+
+/* The calls of each Redis command, and their total time, since the start. */
+static void
+commands_append(struct buffer *out, const struct node_state *node)
+{
+	struct metrics_row *sums = mem_new_array(METRICS_ROWS, sizeof(*sums));
+
+	for (size_t i = 0; i < node->worker_count; i++)
+		if (strcmp(node->workers[i].role, "tcp") == 0)
+			add_command_rows(node->workers[i].segment, sums);
+	buffer_printf(out, ",\"commands\":[");
+	for (size_t i = 0; i < METRICS_ROWS && sums[i].name[0] != '\0'; i++) {
+		buffer_printf(out, "%s{\"calls\":%" PRIu64, i == 0 ? "" : ",",
+		    metrics_row_calls(&sums[i]));
+		json_member_number(out, "ns", sums[i].numbers[ROW_NS]);
+		json_member_text(out, "name", sums[i].name);
+		buffer_append_byte(out, '}');
+	}
+	buffer_append_byte(out, ']');
+	mem_free(sums);
+}
+
 /* The number behind "after="; 0: there is none. */
 static uint64_t
 after_ms(struct slice query)
@@ -116,6 +158,9 @@ status_report_append(
 	buffer_printf(out, ",\"databases\":");
 	database_figures_append_json(
 	    out, node->databases, node->database_count);
+	buffer_printf(out, ",\"imports\":");
+	import_report_append(out, node->store.view, node->store.database_count);
+	commands_append(out, node);
 	backup_append(out, node);
 	buffer_printf(out, ",\"is_in_cluster\":%s,\"cluster\":",
 	    health_has_role(node, ROLE_REPLICATOR) ? "true" : "false");

@@ -11,23 +11,22 @@
 #include "frontend/http/http_watch.h"
 
 static enum answer
-fail(struct http_call *call, const struct error *err)
+fail(struct http_problem *problem, const struct error *err)
 {
-	http_problem_set(&call->problem, 503, "%s", err->text);
+	http_problem_set(problem, 503, "%s", err->text);
 	return ANSWER_DENIED;
 }
 
 static enum answer
-ask_for_name(struct http_call *call, const char *why)
+ask_for_name(struct http_problem *problem, const char *why)
 {
-	http_problem_set_field(&call->problem, 401, "Authorization", "%s", why);
-	call->problem.hides_prompt = http_request_has_login_form(call->http);
+	http_problem_set_field(problem, 401, "Authorization", "%s", why);
 	return ANSWER_DENIED;
 }
 
 static enum answer
 conclude(struct identity *identity, enum identity_verdict verdict,
-    struct slice name, const struct error *err, struct http_call *call)
+    struct slice name, const struct error *err, struct http_problem *problem)
 {
 	switch (verdict) {
 	case IDENTITY_GRANTED:
@@ -35,20 +34,21 @@ conclude(struct identity *identity, enum identity_verdict verdict,
 	case IDENTITY_WAITS:
 		return ANSWER_WAITS;
 	case IDENTITY_FAILED:
-		return fail(call, err);
+		return fail(problem, err);
 	case IDENTITY_DENIED:
 		break;
 	}
 	refusals_note(identity, ACCESS_NO_LOGIN, REFUSED_ALONE,
 	    slice_of_string("auth"), name);
-	return ask_for_name(call, "unknown user, or wrong or expired secret");
+	return ask_for_name(
+	    problem, "unknown user, or wrong or expired secret");
 }
 
 /* Makes the client the one that this request names, or nobody. */
 static enum answer
-log_in(struct identity *identity, struct buffer *kept, struct http_call *call)
+log_in(struct identity *identity, struct buffer *kept, struct slice field,
+    struct http_problem *problem)
 {
-	struct slice field = call->http->fields[HTTP_FIELD_AUTHORIZATION];
 	struct http_credentials given;
 	enum answer access;
 	struct error err;
@@ -61,18 +61,37 @@ log_in(struct identity *identity, struct buffer *kept, struct http_call *call)
 	if (field.size == 0)
 		return ANSWER_DONE;
 	if (!http_credentials_take(field, &given))
-		access = ask_for_name(
-		    call, "use Basic authentication, or Bearer with a token");
+		access = ask_for_name(problem,
+		    "use Basic authentication, or Bearer with a token");
 	else
 		access = conclude(identity,
 		    given.has_name
 			? identity_log_in(
 			      identity, given.name, given.secret, &err)
 			: identity_log_in_token(identity, given.secret, &err),
-		    given.name, &err, call);
+		    given.name, &err, problem);
 	buffer_forget(&given.memory);
 	if (access == ANSWER_DONE)
 		buffer_append_slice(kept, field);
+	return access;
+}
+
+enum answer
+http_access_log_in(struct identity *identity, struct buffer *credentials,
+    const struct http_request *http, const struct user **user,
+    struct http_problem *problem)
+{
+	enum answer access = log_in(identity, credentials,
+	    http->fields[HTTP_FIELD_AUTHORIZATION], problem);
+	struct error err;
+
+	if (access == ANSWER_DONE &&
+	    (*user = identity_rights(identity, &err)) == NULL)
+		access = err.code == STATUS_INVALID
+		    ? ask_for_name(problem, err.text)
+		    : fail(problem, &err);
+	if (access == ANSWER_DENIED)
+		problem->hides_prompt = http_request_has_login_form(http);
 	return access;
 }
 
@@ -144,17 +163,13 @@ http_access_judge(struct identity *identity, struct buffer *credentials,
 	const struct user *user;
 	struct slice object;
 	enum access right;
-	struct error err;
 
 	if (request->class == REQUEST_LOCAL)
 		return ANSWER_DONE;
-	access = log_in(identity, credentials, call);
+	access = http_access_log_in(
+	    identity, credentials, call->http, &user, &call->problem);
 	if (access != ANSWER_DONE)
 		return access;
-	user = identity_rights(identity, &err);
-	if (user == NULL)
-		return err.code == STATUS_INVALID ? ask_for_name(call, err.text)
-						  : fail(call, &err);
 	right = judge(call, request, user, &object);
 	if (right == ACCESS_GRANTED)
 		return ANSWER_DONE;

@@ -12,7 +12,19 @@
 #include "frontend/core/worker/request.h"
 
 struct http_call;
+struct http_problem;
+struct http_request;
 struct identity;
+struct user;
+
+/*
+ * Logs the client in as the user that its request names, and returns that
+ * user's rights in *user. Other arguments and results are those of
+ * http_access_judge().
+ */
+enum answer http_access_log_in(struct identity *identity,
+    struct buffer *credentials, const struct http_request *http,
+    const struct user **user, struct http_problem *problem);
 
 /*
  * Judges a request that was found. `credentials` are the connection's: those by

@@ -36,6 +36,23 @@ data_word(const struct verdict *verdict, const struct replicator_member *member)
 }
 
 static void
+describe_load(const struct client_load *load, struct buffer *json)
+{
+	const uint64_t *figures = load->figures;
+
+	if (!load->is_known)
+		return;
+	buffer_printf(json,
+	    ",\"load\":{\"reads\":%.3f,\"writes\":%.3f,\"hits\":%.3f,"
+	    "\"misses\":%.3f,\"connections\":%" PRIu32 "}",
+	    (double)figures[LOAD_READS] / 1000,
+	    (double)figures[LOAD_WRITES] / 1000,
+	    (double)figures[LOAD_HITS] / 1000,
+	    (double)figures[LOAD_MISSES] / 1000,
+	    (uint32_t)figures[LOAD_CONNECTIONS]);
+}
+
+static void
 describe_members(const struct node_parts *parts, const uint64_t *lags_ms,
     struct buffer *json)
 {
@@ -68,6 +85,9 @@ describe_members(const struct node_parts *parts, const uint64_t *lags_ms,
 		    json, "sentinel_addr", member.hello->sentinel_address);
 		json_member_text(
 		    json, "master_addr", member.hello->master_address);
+		json_member_text(
+		    json, "status_addr", member.hello->status_address);
+		describe_load(&member.hello->load, json);
 		json_member_number(
 		    json, "certificate_end_s", member.hello->certificate_end_s);
 		json_member_number(

@@ -13,6 +13,7 @@
 #include "common/os/file.h"
 #include "common/os/path.h"
 #include "replicator/apply/applier.h"
+#include "replicator/membership/load_meter.h"
 #include "replicator/membership/node_report.h"
 #include "replicator/node/agreed_clock.h"
 #include "replicator/node/replicator.h"
@@ -58,6 +59,7 @@ struct node_status {
 	uint64_t leaderless_ms; /* since when no leader is reachable, or 0 */
 	uint64_t reported_ms;
 	struct buffer report;
+	struct load_meter *load_meter;
 };
 
 /* The cluster does without it; what else runs there may not. */
@@ -228,6 +230,8 @@ on_timer(void *context)
 	uint64_t now_ms = loop_now_ms(status->loop);
 
 	measure(status);
+	replicator_note_load(status->parts.replicator,
+	    load_meter_read(status->load_meter, now_ms));
 	if (now_ms >= status->reported_ms + REPORT_MS) {
 		status->reported_ms = now_ms;
 		put_report(status);
@@ -249,6 +253,7 @@ node_status_create(struct loop *loop, const struct node_parts *parts)
 
 	status->loop = loop;
 	status->parts = *parts;
+	status->load_meter = load_meter_open(parts->settings);
 	status->clock_limiter.interval_ms = WARN_INTERVAL_MS;
 	status->timer = loop_timer_create(loop, on_timer, status);
 	loop_timer_start(status->timer, 0);
@@ -267,6 +272,7 @@ node_status_close(struct node_status *status)
 	if (status == NULL)
 		return;
 	loop_timer_close(status->timer);
+	load_meter_close(status->load_meter);
 	buffer_deinit(&status->report);
 	mem_free(status);
 }

@@ -19,6 +19,7 @@ struct loop;
 struct node_status;
 struct replicator;
 struct fetcher;
+struct settings;
 struct writes;
 
 /* Of the node, whom it asks. */
@@ -26,6 +27,7 @@ struct node_parts {
 	const char *name; /* the node's */
 	const char *runtime_directory; /* gets common/ipc/cluster_report.h */
 	uint64_t election_timeout_ms;
+	const struct settings *settings; /* for load_meter.h */
 	struct lease_page *lease_page;
 	struct replicator *replicator;
 	const struct applier *applier;

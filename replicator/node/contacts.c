@@ -402,6 +402,8 @@ complete_client_addresses(
 	    hello->sentinel_address, known->sentinel_address, host);
 	complete_client_address(
 	    hello->master_address, known->master_address, host);
+	complete_client_address(
+	    hello->status_address, known->status_address, host);
 }
 
 static void

@@ -366,6 +366,13 @@ replicator_note_drain_room(struct replicator *replicator, uint64_t bytes)
 }
 
 void
+replicator_note_load(
+    struct replicator *replicator, const struct client_load *load)
+{
+	bootstrap_own_hello(replicator->bootstrap)->load = *load;
+}
+
+void
 replicator_note_space(struct replicator *replicator, enum space_state space)
 {
 	if (space == replicator->store_space)
@@ -466,7 +473,8 @@ load_identity(struct replicator *replicator, struct error *err)
 	hello_set_client_addresses(bootstrap_own_hello(replicator->bootstrap),
 	    replicator->options.cluster_address,
 	    replicator->options.sentinel_address,
-	    replicator->options.master_address);
+	    replicator->options.master_address,
+	    replicator->options.status_address);
 	return STATUS_OK;
 }
 

@@ -90,6 +90,7 @@ struct replicator_options {
 	const char *cluster_address;
 	const char *sentinel_address;
 	const char *master_address;
+	const char *status_address;
 	const struct tls_files *tls; /* NULL: plain TCP */
 	bool may_be_clear; /* with TLS: peers may speak without it, too */
 	struct cluster_settings settings;
@@ -293,6 +294,10 @@ replicator_note_space(struct replicator *replicator, enum space_state space);
 
 /* Announces this node's room for writes that drain a queue. */
 void replicator_note_drain_room(struct replicator *replicator, uint64_t bytes);
+
+/* Announces the load of this node's clients. */
+void replicator_note_load(
+    struct replicator *replicator, const struct client_load *load);
 
 /*
  * How the data are that come of the entries; and, if this node leads, which

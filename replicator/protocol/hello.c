@@ -77,11 +77,12 @@ set_address(char out[HELLO_ADDRESS_BYTES_MAX + 1], const char *address)
 
 void
 hello_set_client_addresses(struct hello *hello, const char *cluster,
-    const char *sentinel, const char *master)
+    const char *sentinel, const char *master, const char *status)
 {
 	set_address(hello->cluster_address, cluster);
 	set_address(hello->sentinel_address, sentinel);
 	set_address(hello->master_address, master);
+	set_address(hello->status_address, status);
 }
 
 static void
@@ -90,6 +91,30 @@ mark_append(struct buffer *out, const struct log_mark *mark)
 	u64_append(out, mark->index);
 	u64_append(out, mark->term);
 	u64_append(out, mark->digest);
+}
+
+/* Appends the fields that a sender omits if they are all empty. */
+static void
+encode_optional_fields(const struct hello *hello, struct buffer *out)
+{
+	bool has_addresses =
+	    hello->sentinel_address[0] != '\0' || hello->load.is_known;
+
+	if (hello->later_features == 0 && !has_addresses)
+		return;
+	u32_append(out, hello->later_features);
+	u32_append(out, FEATURE_COUNT - NUMBERED_FEATURE_COUNT);
+	for (size_t i = NUMBERED_FEATURE_COUNT; i < FEATURE_COUNT; i++)
+		server_set_encode(&hello->takers[i], out);
+	if (!has_addresses)
+		return;
+	sized_append(out, slice_of_string(hello->sentinel_address));
+	sized_append(out, slice_of_string(hello->master_address));
+	if (!hello->load.is_known)
+		return;
+	sized_append(out, slice_of_string(hello->status_address));
+	for (size_t i = 0; i < LOAD_FIGURE_COUNT; i++)
+		u64_append(out, hello->load.figures[i]);
 }
 
 void
@@ -131,16 +156,7 @@ hello_encode(
 		server_set_encode(&hello->takers[i], out);
 	u64_append(out, hello->store_format);
 	u64_append(out, hello->drain_room);
-	if (hello->later_features == 0 && hello->sentinel_address[0] == '\0')
-		return;
-	u32_append(out, hello->later_features);
-	u32_append(out, FEATURE_COUNT - NUMBERED_FEATURE_COUNT);
-	for (size_t i = NUMBERED_FEATURE_COUNT; i < FEATURE_COUNT; i++)
-		server_set_encode(&hello->takers[i], out);
-	if (hello->sentinel_address[0] == '\0')
-		return;
-	sized_append(out, slice_of_string(hello->sentinel_address));
-	sized_append(out, slice_of_string(hello->master_address));
+	encode_optional_fields(hello, out);
 }
 
 /* Those that are missing at the end are 0. */
@@ -182,6 +198,16 @@ decode_address(struct slice *body, char out[HELLO_ADDRESS_BYTES_MAX + 1])
 	    node_text_take(body, out, HELLO_ADDRESS_BYTES_MAX);
 }
 
+static bool
+decode_load(struct slice *body, struct client_load *out)
+{
+	*out = (struct client_load){.is_known = body->size > 0};
+	for (size_t i = 0; out->is_known && i < LOAD_FIGURE_COUNT; i++)
+		if (!u64_take(body, &out->figures[i]))
+			return false;
+	return true;
+}
+
 /*
  * What 0.1.0 does not send, and what is sent from some later release on; behind
  * that, what later ones will send.
@@ -214,7 +240,9 @@ later_take(struct slice body, struct hello *out)
 	    fields_take(&body, last, sizeof(last) / sizeof(last[0])) &&
 	    decode_later_features(&body, out) &&
 	    decode_address(&body, out->sentinel_address) &&
-	    decode_address(&body, out->master_address);
+	    decode_address(&body, out->master_address) &&
+	    decode_address(&body, out->status_address) &&
+	    decode_load(&body, &out->load);
 }
 
 enum status

@@ -56,6 +56,23 @@ struct log_mark {
 	uint64_t digest;
 };
 
+/* The load of a node's clients, for the status pages of all nodes. */
+enum load_figure {
+	/* Each per 1000 seconds, as measured over about one second. */
+	LOAD_READS,
+	LOAD_WRITES,
+	LOAD_HITS,
+	LOAD_MISSES,
+	/* A level. */
+	LOAD_CONNECTIONS,
+	LOAD_FIGURE_COUNT
+};
+
+struct client_load {
+	bool is_known;
+	uint64_t figures[LOAD_FIGURE_COUNT];
+};
+
 struct hello {
 	uint64_t number; /* counts what this incarnation of it has sent */
 	/* Of an answer: what it answers; 0: it is none. */
@@ -115,11 +132,14 @@ struct hello {
 	/* Its Sentinel port, and the port that Sentinels name; "": none. */
 	char sentinel_address[HELLO_ADDRESS_BYTES_MAX + 1];
 	char master_address[HELLO_ADDRESS_BYTES_MAX + 1];
+	/* Its metrics port; "": none. Sent only with a known load. */
+	char status_address[HELLO_ADDRESS_BYTES_MAX + 1];
+	struct client_load load;
 };
 
 /* Sets the addresses at which clients reach the sender; NULL: none. */
 void hello_set_client_addresses(struct hello *hello, const char *cluster,
-    const char *sentinel, const char *master);
+    const char *sentinel, const char *master, const char *status);
 
 /* The sender's room for writes that drain a queue; UINT64_MAX if unknown. */
 uint64_t hello_drain_bytes(const struct hello *hello);

@@ -333,6 +333,7 @@ start_node(struct service *service, uint64_t applied_index, struct error *err)
 	    .cluster_address = optional_text(service, "cluster_addr"),
 	    .sentinel_address = optional_text(service, "sentinel_addr"),
 	    .master_address = optional_text(service, "master_addr"),
+	    .status_address = optional_text(service, "status_addr"),
 	    .tls = service->tls.certificate[0] == '\0' ? NULL : &service->tls,
 	    .may_be_clear = settings_has(service->settings, "tls_required") &&
 		strcmp(text(service, "tls_required"), "no") == 0,
@@ -422,6 +423,7 @@ start_admin(struct service *service)
 	    .name = text(service, "node_id"),
 	    .runtime_directory = text(service, "runtime_dir"),
 	    .election_timeout_ms = number(service, "election_timeout_ms"),
+	    .settings = service->settings,
 	    .lease_page = service->lease_page,
 	    .replicator = service->replicator,
 	    .applier = service->applier,

@@ -10,9 +10,15 @@
  *     is_severe: boolean}} Advice
  * @typedef {{name: string, is_up: boolean, pid?: number, restarts?: number,
  *     started_ms?: number, cpu_ms?: number, memory_bytes?: number}} Worker
+ * @typedef {{reads: number, writes: number, hits: number, misses: number,
+ *     connections: number}} Load
+ * @typedef {{database: number, phase: string, offset: number,
+ *     failed: number}} Import
+ * @typedef {{name: string, calls: number, ns: number}} Command
  * @typedef {{name: string, self: boolean, up: boolean, role: string,
  *     lag_ms: number, round_trip_us: number, data: string, health: string,
- *     space: string, version: string}} Member
+ *     space: string, version: string, status_addr?: string,
+ *     load?: Load}} Member
  * @typedef {{name: string, address: string}} Stranger
  * @typedef {{role: string, node: string, leader: string, members: Member[],
  *     strangers: Stranger[]}} Cluster
@@ -26,14 +32,17 @@
  * @typedef {{is_ready: boolean, node: string, version: string,
  *     commit: string, store_id: string, now_ms: number, advice: Advice[],
  *     workers: Worker[], store: Store, databases: Database[],
+ *     commands: Command[], imports: Import[],
  *     backup: {last_s: number, archived_s?: number},
  *     is_in_cluster: boolean, cluster: Cluster | null,
  *     history: History}} Status
  *
- * @typedef {{label: string, leader?: string, name: string}} Line
+ * @typedef {{label: string, leader?: string, name: string,
+ *     cluster?: boolean}} Line
  * @typedef {{title: string, lines: Line[], format: (value: number) => string,
  *     stacked?: boolean, wide?: boolean, empty?: string, command?: string,
- *     cluster?: boolean}} Chart
+ *     cluster?: boolean, scope?: string, top?: number}} Chart
+ *     `scope` follows the title in a cluster; `top` fixes the scale
  */
 
 import {at, bytes, count, duration, make, rate, renew, table}
@@ -45,12 +54,22 @@ const PATIENCE_MS = 5000;
 const SPANS_MS = {fine: 300000, coarse: 3600000};
 /** A new node's first moments fill the charts, too. */
 const SHORTEST_MS = 60000;
+const COMMANDS_WINDOW_MS = 30000;
+const COMMANDS_MAX = 8;
+
+/** @param {number} ratio */
+const percent = (ratio) => Math.round(ratio * 100) + " %";
+
+/** @param {{hits: number, misses: number}} lookups */
+const hitRatio = ({hits, misses}) =>
+	hits + misses === 0 ? "–" : percent(hits / (hits + misses));
 
 /** @type {(http: string) => Line[]} */
 const byProtocol = (direction) => [
 	{label: "Redis", name: direction + "_resp"},
 	{label: "HTTP", name: direction + "_http"},
 	{label: "binary", name: direction + "_binary"},
+	{label: "other nodes", name: direction + "_peers", cluster: true},
 ];
 
 /** @type {(direction: string) => Line[]} */
@@ -62,14 +81,17 @@ const quantiles = (direction) => [
 /** @type {Chart[]} */
 const charts = [
 	{title: "Reads", lines: byProtocol("reads"), format: rate, wide: true,
-		stacked: true, empty: "No reads.", command: "kvctl get mykey"},
+		stacked: true, scope: "all nodes", empty: "No reads.",
+		command: "kvctl get mykey"},
 	{title: "Writes", lines: byProtocol("writes"), format: rate, wide: true,
-		stacked: true, empty: "No writes.",
+		stacked: true, scope: "all nodes", empty: "No writes.",
 		command: "kvctl put mykey myvalue"},
 	{title: "Read latency", lines: quantiles("read"), format: duration,
-		wide: true, empty: "Nothing was read."},
+		wide: true, scope: "this node", empty: "No reads on this node."},
 	{title: "Write latency", lines: quantiles("write"), format: duration,
-		wide: true, empty: "Nothing was written."},
+		wide: true, scope: "this node", empty: "No writes on this node."},
+	{title: "Hit ratio", format: percent, top: 1, scope: "all nodes",
+		lines: [{label: "reads that found their key", name: "hit_ratio"}]},
 	{title: "Stored", format: bytes,
 		lines: [{label: "keys and values", name: "stored_bytes"}]},
 	{title: "Free disk space", format: bytes,
@@ -99,6 +121,11 @@ let cursor = null;
 let usedMs = new Map();
 let usedAtMs = 0;
 let heardMs = Date.now();
+/**
+ * The counts of commands at the polls of the last COMMANDS_WINDOW_MS.
+ * @type {{atMs: number, commands: Command[]}[]}
+ */
+const commandCounts = [];
 
 /**
  * Where a scale ends that has to reach `value`.
@@ -195,6 +222,8 @@ function drawLines(chart, view, top) {
 	svg.setAttribute("aria-hidden", "true");
 	// Of two samples that are farther apart one is missing.
 	const gap = view.intervalMs * 2.5 / view.lengthMs * 100;
+	/** @type {Element[]} */
+	const lines = [];
 	chart.lines.forEach((_, i) => {
 		/** @type {[number, number | null][]} */
 		const points = view.places.map((x, k) => {
@@ -204,8 +233,10 @@ function drawLines(chart, view, top) {
 		const tone = chart.lines.length > 1 ? " tone" + i : "";
 		if (chart.stacked || chart.lines.length === 1)
 			svg.prepend(pathOf("area" + tone, trace(points, gap, true)));
-		svg.append(pathOf("line" + tone, trace(points, gap, false)));
+		lines.unshift(pathOf("line" + tone, trace(points, gap, false)));
 	});
+	// The line of an idle protocol must not hide the one that it is stacked on.
+	svg.append(...lines);
 	return svg;
 }
 
@@ -214,7 +245,8 @@ function draw(chart, now) {
 	const view = lay(chart, now);
 	const isEmpty = chart.empty !== undefined && view.most === 0;
 	const isNew = now.store.memory_entries + now.store.tables === 0;
-	const top = view.most > 0 ? roundUp(view.most, chart.format === bytes) : 1;
+	const top = chart.top ??
+		(view.most > 0 ? roundUp(view.most, chart.format === bytes) : 1);
 	const svg = drawLines(isEmpty ? {...chart, lines: []} : chart, view, top);
 
 	let which = view.places.length - 1;
@@ -248,7 +280,8 @@ function draw(chart, now) {
 			: make("li", "", make("i", "tone" + i), line.label + " ",
 				make("b", "", tell(values[i])))));
 	return make("figure", chart.wide ? "wide" : "",
-		make("figcaption", "", make("span", "", chart.title),
+		make("figcaption", "", make("span", "", chart.title +
+			(now.is_in_cluster && chart.scope ? ", " + chart.scope : "")),
 			make("b", "", tell(total))), plot, key);
 }
 
@@ -256,10 +289,11 @@ function drawCharts() {
 	const now = status;
 	if (now === null)
 		return;
-	renew("charts", charts
-		.filter((chart) => chart.cluster === undefined ||
-			chart.cluster === now.is_in_cluster)
-		.map((chart) => draw(chart, now)));
+	/** @param {Chart | Line} part */
+	const applies = (part) => part.cluster === undefined ||
+		part.cluster === now.is_in_cluster;
+	renew(at("charts"), charts.filter(applies).map(
+		(chart) => draw({...chart, lines: chart.lines.filter(applies)}, now)));
 }
 
 /**
@@ -282,12 +316,39 @@ function stateOf(member, leader) {
 	return ["good", role];
 }
 
+/**
+ * Links to a member's status page, unless this browser cannot reach it.
+ * @param {Member} member
+ */
+function nameOf({name, self, up, status_addr: address = ""}) {
+	const loopback = /^(localhost|127\.[\d.]+|\[::1\])(:|$)/;
+	if (self)
+		return make("b", "", name);
+	if (!up || !/^([\w.-]+|\[[\da-f:.]+\]):\d+$/i.test(address) ||
+		(loopback.test(address) && !loopback.test(location.host)))
+		return name;
+	const link = make("a", "", name);
+	link.setAttribute("href", "//" + address + "/");
+	return link;
+}
+
+/** @param {Load | undefined} load */
+const describeLoad = (load) => load === undefined ? ["–", "–", "–", "–"]
+	: [rate(load.reads), rate(load.writes), hitRatio(load),
+		count(load.connections)];
+
+/** @param {Member[]} members */
+function totalLoad(members) {
+	/** @param {keyof Load} name */
+	const sum = (name) => members.reduce((total, member) =>
+		total + (member.up && member.load ? member.load[name] : 0), 0);
+	return {reads: sum("reads"), writes: sum("writes"), hits: sum("hits"),
+		misses: sum("misses"), connections: sum("connections")};
+}
+
 /** @param {Status} now @returns {Element[]} */
 function describeMembers(now) {
 	const cluster = now.cluster;
-	if (!now.is_in_cluster)
-		return [make("p", "note", "This node is standalone. ",
-			"To add nodes, see the cluster page of the manual.")];
 	if (cluster === null)
 		return [make("p", "note", "Unknown: this node's replicator has not ",
 			"reported the members recently.")];
@@ -299,15 +360,23 @@ function describeMembers(now) {
 		const [tone, words] = stateOf(member, cluster.leader);
 		const behind = member.lag_ms > 0 ? duration(member.lag_ms / 1000)
 			: "none";
-		return [member.name, make("span", "state " + tone, words),
+		return [nameOf(member), make("span", "state " + tone, words),
+			...describeLoad(member.up ? member.load : undefined),
 			...(isLeader ? [member.self ? "" : behind] : []),
 			member.self || !member.up ? ""
 				: duration(member.round_trip_us / 1e6)];
 	});
-	const heads = ["Node", "Role", ...(isLeader ? ["Lag"] : []), "Round trip"];
+	const heads = ["Node", "Role", "Reads", "Writes", "Hits", "Clients",
+		...(isLeader ? ["Lag"] : []), "Round trip"];
+	const up = cluster.members.filter((member) => member.up);
+	const total = ["Total", `${up.length} of ${rows.length} up`,
+		...describeLoad(totalLoad(up)), ...(isLeader ? [""] : []), ""];
 	const note = cluster.leader === "" ? "There is no leader." : isLeader ? ""
 		: "Only the leader reports the lag of other members.";
-	return [table(heads, rows),
+	return [table(heads, [...rows, total]),
+		...(up.every((member) => member.load) ? [] : [make("p", "note",
+			"The totals omit nodes that have just started, or that run an ",
+			"earlier release.")]),
 		...cluster.strangers.map((stranger) => make("p", "note",
 			stranger.name + " is waiting to join: ",
 			make("code", "", "kvctl cluster add " + stranger.name))),
@@ -333,17 +402,52 @@ function describeLimit(database) {
 /** @param {Status} now */
 function describeDatabases(now) {
 	if (now.databases.length === 0)
-		return make("p", "note", "No database has been used yet.");
-	const rows = now.databases.map((database) => {
-		const lookups = database.hits + database.misses;
-		return [String(database.database), describeLimit(database),
-			database.bytes === undefined ? "–" : bytes(database.bytes),
-			database.keys === undefined ? "–" : count(database.keys),
-			lookups === 0 ? "–"
-				: Math.round(database.hits / lookups * 100) + " %",
-			count(database.evicted_keys)];
-	});
-	return table(["DB", "Limit", "Size", "Keys", "Hits", "Evicted"], rows);
+		return [make("p", "note", "No keys have been counted yet.")];
+	const rows = now.databases.map((database) => [
+		String(database.database), describeLimit(database),
+		database.bytes === undefined ? "–" : bytes(database.bytes),
+		database.keys === undefined ? "–" : count(database.keys),
+		hitRatio(database), count(database.evicted_keys)]);
+	return [table(["DB", "Limit", "Size", "Keys", "Hits", "Evicted"], rows),
+		make("p", "note", "Hits are those of this node since its start. ",
+			"Databases without a limit are counted only occasionally.")];
+}
+
+/** @param {Status} now */
+function describeImports(now) {
+	const keys = (now.store.table_keys ?? 0) + now.store.memory_entries;
+	return table(["DB", "State", "Progress"], now.imports.map(
+		({database, phase, offset, failed}) => [String(database),
+			failed > 0 ? make("span", "state bad",
+				"stopped, failed commands: " + count(failed))
+				: make("span", "state good", phase === "copying"
+					? "copying the snapshot" : "applying changes"),
+			phase === "copying" ? `about ${count(keys)} keys stored`
+				: "at offset " + bytes(offset)]));
+}
+
+/** @param {Status} now */
+function describeCommands(now) {
+	commandCounts.push({atMs: now.now_ms, commands: now.commands});
+	while (commandCounts[0].atMs < now.now_ms - COMMANDS_WINDOW_MS ||
+		commandCounts[0].atMs > now.now_ms)
+		commandCounts.shift();
+	const [{atMs, commands}] = commandCounts;
+	const seconds = (now.now_ms - atMs) / 1000;
+	const busiest = now.commands.map(({name, calls, ns}) => {
+		const before = commands.find((command) => command.name === name);
+		return {name, calls: calls - (before?.calls ?? 0),
+			ns: ns - (before?.ns ?? 0)};
+	}).filter(({calls}) => calls > 0).sort((a, b) => b.calls - a.calls);
+	if (busiest.length === 0)
+		return make("p", "note", seconds === 0 ? "Measuring…"
+			: "No Redis command on this node in the last " +
+				duration(seconds) + ".");
+	return table(["On this node, last " + duration(seconds),
+		"Calls", "Average"],
+		busiest.slice(0, COMMANDS_MAX).map(({name, calls, ns}) =>
+			[name.replace("|", " ").toUpperCase(), rate(calls / seconds),
+				duration(ns / calls / 1e9)]));
 }
 
 /** @param {Status} now */
@@ -434,7 +538,8 @@ function show(now) {
 	status = now;
 	at("node").textContent = now.node;
 	at("product").textContent = now.cluster !== null && now.cluster.leader
-		? "kvstore cluster, led by " + now.cluster.leader : "kvstore";
+		? "kvstore cluster, led by " + now.cluster.leader
+		: now.is_in_cluster ? "kvstore" : "kvstore, standalone";
 	at("release").textContent = "Version " + now.version + " (commit " +
 		now.commit + "), store " + now.store_id;
 	if (!now.is_ready)
@@ -443,12 +548,16 @@ function show(now) {
 		tellVerdict("Needs attention", "warn");
 	else
 		tellVerdict("Healthy", "good");
-	renew("advice", now.advice.map(describeAdvice));
-	renew("databases", [describeDatabases(now)]);
-	renew("members", describeMembers(now));
-	renew("workers", [describeWorkers(now)]);
-	renew("store", describeStore(now));
-	renew("backup", describeBackup(now));
+	renew(at("advice"), now.advice.map(describeAdvice));
+	renew(at("databases"), describeDatabases(now));
+	at("cluster").hidden = !now.is_in_cluster;
+	renew(at("members"), describeMembers(now));
+	at("importing").hidden = now.imports.length === 0;
+	renew(at("imports"), [describeImports(now)]);
+	renew(at("commands"), [describeCommands(now)]);
+	renew(at("workers"), [describeWorkers(now)]);
+	renew(at("store"), describeStore(now));
+	renew(at("backup"), describeBackup(now));
 	drawCharts();
 	at("contact").textContent = "Live";
 	at("contact").className = "good";
@@ -460,7 +569,7 @@ function show(now) {
 function showSilence() {
 	const silence = Math.round((Date.now() - heardMs) / 1000);
 	tellVerdict("Not responding", "bad");
-	renew("advice", [describeAdvice({about: "Stale data", is_severe: true,
+	renew(at("advice"), [describeAdvice({about: "Stale data", is_severe: true,
 		text: "this page shows the node's last response. It resumes " +
 			"automatically when the node responds again.",
 		command: "systemctl status kvstore"})]);

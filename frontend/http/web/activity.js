@@ -1,7 +1,7 @@
 // Shows the hot keys and the slow requests of this node.
 
 import {follow} from "./api.js";
-import {bytes, duration, make, rate, table} from "./common.js";
+import {bytes, duration, make, rate, renew, table} from "./common.js";
 import {connectionState, errorMessage, link, redraw, showShort, timeOfDay}
 	from "./forms.js";
 import {HOT_WINDOW_MS, HotKeys, parseTraceLine} from "./trace.js";
@@ -34,16 +34,6 @@ function describeWord(route, db, {bytes: data, isKey, isCut}) {
 }
 
 /**
- * Replaces the content unless it is the same, so that a selection stays.
- * @param {HTMLElement} parent
- * @param {HTMLElement} content
- */
-function update(parent, content) {
-	if (!parent.firstChild?.isEqualNode(content))
-		parent.replaceChildren(content);
-}
-
-/**
  * A section that shows a trace, or why the node refuses it.
  * @param {(Node | string)[]} heading
  * @param {string} query
@@ -54,7 +44,7 @@ function update(parent, content) {
 function traceSection(heading, query, signal, onRequest, describe) {
 	const state = connectionState();
 	const body = make("div");
-	redraw(() => update(body, describe()), DRAW_MS, signal);
+	redraw(() => renew(body, [describe()]), DRAW_MS, signal);
 	follow(() => "trace?" + query, signal, (line) => {
 		const request = parseTraceLine(line);
 		if (request !== null)

@@ -20,11 +20,10 @@ export function make(tag, name, ...content) {
 
 /**
  * Replaces those children that differ: what is selected in others stays so.
- * @param {string} id of the parent
+ * @param {Element} parent
  * @param {Element[]} children
  */
-export function renew(id, children) {
-	const parent = at(id);
+export function renew(parent, children) {
 	children.forEach((child, i) => {
 		const old = parent.children[i];
 		if (old === undefined)
@@ -81,7 +80,8 @@ export function duration(seconds) {
 }
 
 /**
- * A table whose first column names its rows.
+ * A table whose first column names its rows. Each cell also has the head of its
+ * column, for layouts that show a row in several lines.
  * @param {string[]} heads
  * @param {(Node | string)[][]} rows
  */
@@ -97,6 +97,7 @@ export function table(heads, rows) {
 				const element = make(i === 0 ? "th" : "td", "", cell);
 				if (i === 0)
 					element.setAttribute("scope", "row");
+				element.dataset.head = heads[i];
 				return element;
 			})))));
 }

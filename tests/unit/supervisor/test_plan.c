@@ -322,6 +322,8 @@ in_a_cluster_the_replicator_has_the_sink(void)
 	CU_ASSERT_STRING_EQUAL(setting_of(plan, 1, "peers"), "b:10002");
 	CU_ASSERT_STRING_EQUAL(setting_of(plan, 1, "quorum_size"), "2");
 	CU_ASSERT_STRING_EQUAL(setting_of(plan, 1, "tls_key"), "");
+	/* The metrics of the http worker and of the tcp worker. */
+	CU_ASSERT_STRING_EQUAL(setting_of(plan, 1, "segments"), "2");
 	CU_ASSERT_STRING_EQUAL(setting_of(plan, 3, "sink"), "/r/sink-0.sock");
 	plan_close(plan);
 	config_deinit(&config);
@@ -534,7 +536,7 @@ who_makes_the_first_user(const char *tcp_address)
 			      buffer_slice(&worker->settings), &settings, &err),
 		    &err);
 		CU_ASSERT_EQUAL(settings_has(settings, "first_user"),
-		    worker->role == WORKER_HTTP || worker->role == WORKER_TCP);
+		    worker->role >= WORKER_HTTP);
 		if (settings_has(settings, "first_password")) {
 			CU_ASSERT_STRING_EQUAL(maker, "");
 			snprintf(maker, sizeof(maker), "%s", worker->name);

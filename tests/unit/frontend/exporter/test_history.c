@@ -75,6 +75,25 @@ find(struct fixture *fixture, const char *name)
 }
 
 static void
+rates_of_peers_are_averaged_over_each_sample(void)
+{
+	struct fixture fixture;
+
+	fixture_open(&fixture);
+	pass(&fixture, FINE_MS);
+	CU_ASSERT_PTR_NULL(find(&fixture, "hit_ratio"));
+	fixture.node.state.cluster.load =
+	    (struct peer_load){.reads = 40, .writes = 300, .hits = 30};
+	pass(&fixture, FINE_MS / 2);
+	fixture.node.state.cluster.load = (struct peer_load){.misses = 10};
+	pass(&fixture, FINE_MS / 2);
+	CU_ASSERT_EQUAL(json_number_value(find(&fixture, "reads_peers")), 20);
+	CU_ASSERT_EQUAL(json_number_value(find(&fixture, "writes_peers")), 150);
+	CU_ASSERT_EQUAL(json_number_value(find(&fixture, "hit_ratio")), 0.75);
+	fixture_close(&fixture);
+}
+
+static void
 operations_become_rates_and_latencies(void)
 {
 	struct fixture fixture;
@@ -190,6 +209,7 @@ int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
+	    SUITE_CASE(rates_of_peers_are_averaged_over_each_sample),
 	    SUITE_CASE(operations_become_rates_and_latencies),
 	    SUITE_CASE(samples_are_kept_for_an_hour_and_told_from_a_moment_on),
 	    SUITE_CASE(clock_that_is_set_back_makes_no_sample),

@@ -176,6 +176,41 @@ each_release_has_its_features(void)
 }
 
 static void
+load_follows_the_client_addresses(void)
+{
+	static const char tail[] = "\0\0\0\0\0\0\0\0\6\0\0\0h:2112"
+				   "\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0"
+				   "\3\0\0\0\0\0\0\0\4\0\0\0\0\0\0\0"
+				   "\5\0\0\0\0\0\0\0";
+	struct hello hello = sample_hello();
+	struct buffer body = {0};
+	struct hello out;
+	struct error err;
+
+	hello_set_client_addresses(&hello, "h:7000", NULL, NULL, "h:2112");
+	hello.load = (struct client_load){true, {1, 2, 3, 4, 5}};
+	hello_encode(&hello, "0.3.0", &body);
+	CU_ASSERT_TRUE(slice_starts_with(buffer_slice(&body),
+	    slice_of(golden_hello, sizeof(golden_hello) - 1)));
+	CU_ASSERT_EQUAL(memcmp(body.data + body.end - (sizeof(tail) - 1), tail,
+			    sizeof(tail) - 1),
+	    0);
+	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
+	CU_ASSERT_STRING_EQUAL(out.status_address, "h:2112");
+	CU_ASSERT_TRUE(out.load.is_known);
+	CU_ASSERT_EQUAL(out.load.figures[LOAD_CONNECTIONS], 5);
+	body.end--;
+	CU_ASSERT_EQUAL(
+	    hello_decode(buffer_slice(&body), &out, &err), STATUS_CORRUPT);
+	ASSERT_OK(hello_decode(slice_of(golden_hello, sizeof(golden_hello) - 1),
+		      &out, &err),
+	    &err);
+	CU_ASSERT_STRING_EQUAL(out.status_address, "");
+	CU_ASSERT_FALSE(out.load.is_known);
+	buffer_deinit(&body);
+}
+
+static void
 sentinel_addresses_follow_the_later_features(void)
 {
 	static const char tail[] = "\7\0\0\0h:26379\6\0\0\0h:9090";
@@ -184,7 +219,7 @@ sentinel_addresses_follow_the_later_features(void)
 	struct hello out;
 	struct error err;
 
-	hello_set_client_addresses(&hello, "h:7000", "h:26379", "h:9090");
+	hello_set_client_addresses(&hello, "h:7000", "h:26379", "h:9090", NULL);
 	hello_encode(&hello, "0.3.0", &body);
 	CU_ASSERT_TRUE(slice_starts_with(buffer_slice(&body),
 	    slice_of(golden_hello, sizeof(golden_hello) - 1)));
@@ -256,9 +291,12 @@ a_hello_may_grow(void)
 	hello_encode(&hello, "0.2.0", &body);
 	CU_ASSERT_TRUE(
 	    slice_starts_with(buffer_slice(&body), buffer_slice(&released)));
-	/* No later features or addresses, then fields of a future release. */
+	/* Empty optional fields, then the fields of a future release. */
 	u64_append(&body, 0);
 	u64_append(&body, 0);
+	u32_append(&body, 0);
+	for (size_t i = 0; i < LOAD_FIGURE_COUNT; i++)
+		u64_append(&body, 0);
 	buffer_append_slice(&body, slice_of_string("and more"));
 	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
 	CU_ASSERT_EQUAL(out.certificate_end_s, 6);
@@ -696,6 +734,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(each_release_has_its_features),
 	    SUITE_CASE(later_features_are_announced_one_by_one),
 	    SUITE_CASE(sentinel_addresses_follow_the_later_features),
+	    SUITE_CASE(load_follows_the_client_addresses),
 	    SUITE_CASE(a_hello_may_grow),
 	    SUITE_CASE(charter_is_as_agreed),
 	    SUITE_CASE(charters_that_nobody_writes_are_refused),
