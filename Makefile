@@ -49,7 +49,7 @@ MODULES := common/base common/revision common/executor common/log \
     frontend/binary frontend/redis/protocol frontend/redis \
     frontend/script/lua frontend/script \
     replicator/protocol replicator/log replicator/bootstrap \
-    frontend/migration frontend/kvctl replicator/transport \
+    frontend/migration frontend/kvctl packaging/redis replicator/transport \
     replicator/core replicator/node replicator/audit replicator/writes \
     replicator/apply replicator/reads replicator/pubsub replicator/snapshots replicator/repair \
     replicator/membership replicator/service \

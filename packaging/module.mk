@@ -1,6 +1,7 @@
 # What runs where nothing is built or installed.
 
 IMAGE := $(BUILD)/kvstore-image.tar
+REDIS_IMAGE := $(BUILD)/kvstore-redis-image.tar
 # Linked anew, with all libraries inside; libnng needs some that it does not name.
 STATIC := build/static
 STATIC_NAMES := $(STATIC)/packaging/tarball/names.o
@@ -8,9 +9,11 @@ STATIC_FLAGS := LDFLAGS='-static-pie -Wl,-w -Wl,-Map=$$@.map' \
     LDLIBS='$(STATIC_NAMES) -lmbedtls -lmbedx509 -lmbedcrypto -lm'
 
 .PHONY: image tarball test-image test-tarball
-image: build #! build a container image, without a container engine
+image: deps-image build #! build the container images, without a container engine
+	@$(MAKE) --no-print-directory -s -j$$(nproc) $(REDIS_LAUNCHER)
 	@packaging/image/build.sh $(BUILD)/bin $(IMAGE)
-	@echo "$(IMAGE): docker load -i, or podman load -i"
+	@packaging/image/build.sh -r $(BUILD)/bin $(REDIS_IMAGE)
+	@echo "$(IMAGE), $(REDIS_IMAGE): docker load -i, or podman load -i"
 
 include packaging/manual/module.mk
 

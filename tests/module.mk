@@ -102,8 +102,8 @@ $(PRELOADED): $(BUILD)/%.so: %.c
 # with the helper programs that scripts start. The value is not taken from the
 # environment.
 TESTS :=
-TEST_HELPERS := $(filter $(BUILD)/tests/support/% $(BUILD)/tests/linear/%,\
-    $(TEST_PROGRAMS))
+TEST_HELPERS := $(filter $(BUILD)/tests/support/% $(BUILD)/tests/linear/% \
+    $(REDIS_LAUNCHER),$(TEST_PROGRAMS))
 # Without --silent, make prints a line for each test that is up to date.
 QUIET := --no-print-directory $(if $(Q),--silent)
 list_tests = $(shell ./tests/run.sh $(BUILD) --list $(1))

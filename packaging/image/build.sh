@@ -1,8 +1,14 @@
 #!/bin/sh
-# Makes an image for containers out of built programs: build.sh PROGRAMS FILE.
+# Makes a container image out of built programs: build.sh [-r] PROGRAMS FILE.
+# With -r it is kvstore:redis, which stands in for Redis's image.
 # The archive is an OCI image, which podman, skopeo and registries take, and has
 # the list besides by which "docker load" finds the same files.
 set -eu
+is_redis=
+[ "$1" != -r ] || {
+	is_redis=1
+	shift
+}
 programs=$1
 image=$2
 here=$(dirname "$0")
@@ -12,45 +18,34 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 root=$work/root
 layout=$work/layout
-mkdir -p "$root/usr/bin" "$root/usr/lib/kvstore" "$root/usr/share/doc/kvstore" \
-    "$root/var/lib/dpkg/status.d" "$root/etc" "$root/data" "$root/tmp" \
-    "$layout/blobs/sha256"
+mkdir -p "$layout/blobs/sha256"
 
 release=$(release_of "$programs")
 created=$(date -u -d "@$(source_date)" +%Y-%m-%dT%H:%M:%SZ)
 debian=$(cat /etc/debian_version)
 
-copy_programs "$programs" "$root/usr/lib/kvstore" $programs_of_node
-copy_programs "$programs" "$root/usr/bin" kvctl
-ln -s ../lib/kvstore/server "$root/usr/bin/kvstore-server"
-cp LICENSE "$root/usr/share/doc/kvstore"
-
-# The shared libraries, and the loader, where programs look for them. Scanners
-# learn from status.d which packages they are of.
-ldd "$root"/usr/bin/kvctl "$root"/usr/lib/kvstore/* |
-    sed -n 's/^.*[[:space:]]\(\/[^ ]*\) (0x.*$/\1/p' | sort -u >"$work/libraries"
-while read -r library; do
-	mkdir -p "$root${library%/*}"
-	cp -L "$library" "$root$library"
-done <"$work/libraries"
-# Lua is linked statically.
-packages="$(packages_of <"$work/libraries") liblua5.1-0-dev"
-copy_licences "$root/usr/share/doc" $packages $package_of_headers
-for package in $packages; do
-	dpkg-query -s "$package" >"$root/var/lib/dpkg/status.d/${package%%:*}"
-done
-ln -s doc "$root/usr/share/common-licenses"
-cp -L /etc/os-release "$root/etc"
-
-# Any user may run it; names come from /etc/hosts first.
-echo 'root:x:0:0::/:/
-kvstore:x:65532:65532::/data:/' >"$root/etc/passwd"
-echo 'root:x:0:
-kvstore:x:65532:' >"$root/etc/group"
-echo 'hosts: files dns' >"$root/etc/nsswitch.conf"
-find "$root" -type d -exec chmod 755 {} +
-find "$root" -type f ! -perm -u+x -exec chmod 644 {} +
-chmod 1777 "$root/data" "$root/tmp"
+ports='"8080/tcp": {}, "9090/tcp": {}, "2112/tcp": {}'
+if [ -z "$is_redis" ]; then
+	tag=latest
+	release_tag=$release
+	process='"User": "65532:65532",
+    "WorkingDir": "/",
+    "Env": ["PATH=/usr/bin"],
+    "Entrypoint": ["/usr/bin/kvstore-server"]'
+else
+	tag=redis
+	release_tag=$release-redis
+	# Tools that wait for an image's ports expect only this one.
+	ports='"6379/tcp": {}'
+	process='"WorkingDir": "/data",
+    "Env": [
+      "PATH=/usr/local/bin:/usr/bin:/bin",
+      "KVSTORE_RUNTIME_DIR=/dev/shm/kvstore"
+    ],
+    "Entrypoint": ["docker-entrypoint.sh"],
+    "Cmd": ["redis-server"]'
+fi
+"$here/root.sh" ${is_redis:+-r} "$programs" "$root"
 
 # Adds a file by the name of its content, which it prints.
 add() { # FILE
@@ -73,12 +68,9 @@ cat >"$work/config" <<END
   "architecture": "$(dpkg --print-architecture)",
   "os": "linux",
   "config": {
-    "User": "65532:65532",
-    "WorkingDir": "/",
-    "Env": ["PATH=/usr/bin"],
-    "Entrypoint": ["/usr/bin/kvstore-server"],
+    $process,
     "Volumes": {"/data": {}},
-    "ExposedPorts": {"8080/tcp": {}, "9090/tcp": {}, "2112/tcp": {}},
+    "ExposedPorts": {$ports},
     "StopSignal": "SIGTERM",
     "Labels": {
       "org.opencontainers.image.title": "kvstore",
@@ -120,8 +112,8 @@ cat >"$layout/index.json" <<END
     "digest": "sha256:$manifest",
     "size": $(size_of "$manifest"),
     "annotations": {
-      "io.containerd.image.name": "docker.io/library/kvstore:latest",
-      "org.opencontainers.image.ref.name": "kvstore:latest"
+      "io.containerd.image.name": "docker.io/library/kvstore:$tag",
+      "org.opencontainers.image.ref.name": "kvstore:$tag"
     }
   }]
 }
@@ -130,7 +122,7 @@ echo '{"imageLayoutVersion": "1.0.0"}' >"$layout/oci-layout"
 cat >"$layout/manifest.json" <<END
 [{
   "Config": "blobs/sha256/$config",
-  "RepoTags": ["kvstore:$release", "kvstore:latest"],
+  "RepoTags": ["kvstore:$release_tag", "kvstore:$tag"],
   "Layers": ["blobs/sha256/$layer"]
 }]
 END

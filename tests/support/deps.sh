@@ -9,6 +9,8 @@ build='gcc make libc6-dev libevent-dev libyaml-dev libnng-dev
     libssl-dev libraft-dev liblua5.1-0-dev'
 # The README's transcript uses these.
 run="$build curl redis-tools"
+# The image kvstore:redis contains a shell and redis-cli.
+image="$build busybox redis-tools"
 # C tests, and tests that need only a node.
 unit="$build libcunit1-dev"
 node="$unit python3"
@@ -17,9 +19,9 @@ test="$run $node redis-server"
 # certificates. nginx, HAProxy, Varnish and nutcracker are proxies for a node.
 # g++ and pkg-config build programs that use libkvstore. zsh and fish complete
 # kvctl commands. git lists the sources. The examples of the manual use jq.
-all="$test python3-xxhash python3-redis python3-yaml prometheus bsdextrautils
-    e2fsprogs openssl nginx-light haproxy varnish nutcracker g++ pkg-config
-    zsh fish iproute2 jq git"
+all="$test $image python3-xxhash python3-redis python3-yaml prometheus
+    bsdextrautils e2fsprogs openssl nginx-light haproxy varnish nutcracker g++
+    pkg-config zsh fish iproute2 jq git"
 # For newer_servers.sh, where Debian's version is recent enough.
 valkey='valkey-server'
 torture="$node redis-server e2fsprogs iproute2"
@@ -82,7 +84,7 @@ page="$build python3 chromium nginx-light nodejs"
 
 known='build run unit node test all torture ext4 moving upgrade deb packages
     bare torn images bench manual engine peers cluster clients queues fuzz fmt
-    tidy lint page valkey bullmq'
+    tidy lint page valkey bullmq image'
 wanted=
 add() {
 	for package; do

@@ -73,8 +73,9 @@ struct front_limits {
 /* Why a connection from another host is refused: one sentence. */
 #define FRONT_REFUSAL                                                        \
 	"connections from other hosts are refused; to allow them without a " \
-	"password, put the lines 'auth:' and '  access: open' into the "     \
-	"server's configuration file, or 'access: users' to require a login"
+	"password, set KVSTORE_AUTH_ACCESS=open, or put the lines 'auth:' "  \
+	"and '  access: open' into the server's configuration file; "        \
+	"'access: users' requires a login"
 
 #define FRONT_TLS_REFUSAL                                                    \
 	"this port requires TLS: connect with https://, rediss:// or kvctl " \

@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 """Runs a program inside another root as another user:
-become_user.py ROOT UID:GID[:GROUP]... PROGRAM [ARGUMENT]...
+become_user.py ROOT DIRECTORY UID:GID[:GROUP]... PROGRAM [ARGUMENT]...
 
 Unlike chroot's --userspec it lets the program end with its parent.
 """
@@ -11,10 +11,10 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", ".."))
 from support.nodes.node import die_with_parent
 
-root, user, *command = sys.argv[1:]
+root, directory, user, *command = sys.argv[1:]
 uid, *groups = map(int, user.split(":"))
 os.chroot(root)
-os.chdir("/")
+os.chdir(directory)
 os.setgroups(groups[1:])
 os.setgid(groups[0])
 os.setuid(uid)

@@ -5,15 +5,19 @@ They need root, and no engine. They end with the test that started them.
 """
 
 import ctypes
+import importlib.util
 import json
 import os
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import time
+import unittest
 
-from support.nodes.node import LIBC, PATIENCE, die_with_parent
+from support.nodes.node import BUILD, LIBC, PATIENCE, die_with_parent
+from support.preconditions import require_program
 
 CLONE_NEWNET = 0x40000000
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -21,6 +25,24 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 
 def run(*words):
     subprocess.run(words, check=True, stdout=subprocess.PIPE)
+
+
+def require_containers():
+    """Skips the calling test module if containers cannot run here."""
+    if os.getuid() != 0 or os.path.basename(BUILD) in ("asan", "tsan"):
+        print("NOT RUN: containers need root, and no sanitizer")
+        sys.exit(0)
+    for program in "unshare", "nsenter", "ip", "mount":
+        require_program(program)
+    if importlib.util.find_spec("yaml") is None:
+        raise unittest.SkipTest("python3-yaml is not installed")
+    probe = subprocess.run(
+        ["unshare", "--mount", "--net", "--pid", "--uts", "--fork",
+         "mount", "-t", "proc", "proc", "/proc"],
+        capture_output=True, text=True)
+    if probe.returncode != 0:
+        raise unittest.SkipTest("containers need namespaces: " +
+                                probe.stderr.partition("\n")[0])
 
 
 class Image:
@@ -95,7 +117,7 @@ class Container:
             "%s=%s" % pair for pair in (environment or {}).items()]
         self.volumes = ["%s:%s" % (here, inside)
                         for inside, here in (volumes or {}).items()]
-        self.user = user or settings["User"]
+        self.user = user or settings.get("User", "0:0")
         self.shm_bytes = shm_bytes
         self.output = tempfile.TemporaryFile("w+")
         test.addCleanup(self.output.close)
@@ -106,7 +128,7 @@ class Container:
         """The words, to be run inside by the user with his environment."""
         return ["env", "-i", *self.variables,
                 os.path.join(HERE, "become_user.py"), self.image.root,
-                self.user, *words]
+                self.image.config["config"]["WorkingDir"], self.user, *words]
 
     def start(self):
         self.process = subprocess.Popen(

@@ -5,6 +5,7 @@ them is an error, and so never passes without having been tried.
 """
 
 import os
+import shlex
 
 import yaml
 
@@ -69,6 +70,56 @@ class Compose:
             mounts, shm_bytes=int(shm_size.removesuffix("mb")) * MIB)
         kind, *container.check = health["test"]
         assert kind == "CMD"
+        return container
+
+
+class RedisCompose(Compose):
+    """Services written for Redis's image, run with another one."""
+
+    @staticmethod
+    def words(command):
+        words = shlex.split(command) if isinstance(command, str) else command
+        return [word.replace("$$", "$") for word in words]
+
+    def mounts(self, image, volumes, secrets):
+        mounts = {"/data": self.volume("fresh", image)}
+        for volume in volumes:
+            source, inside, *_ = volume.split(":")
+            # An engine creates a missing host directory as root.
+            mounts[inside] = (folder_in(self.folder, source) if "/" in source
+                              else self.volume(source, image))
+        for secret in secrets:
+            mounts["/run/secrets/" + secret] = os.path.join(
+                self.folder, self.secrets[secret]["file"])
+        mounts["/etc/hosts"] = os.path.join(self.folder, "hosts")
+        with open(mounts["/etc/hosts"], "w") as file:
+            file.write("127.0.0.1 localhost\n")
+        return mounts
+
+    def container(self, test, image, network, name, address, variables):
+        """`variables` are added to those of the service."""
+        (entrypoint, command, environment, volumes, secrets, user, health,
+         *_) = take(
+             self.services[name], "entrypoint", "command", "environment",
+             "volumes", "secrets", "user", "healthcheck", "image", "ports",
+             "restart", "read_only")
+        if isinstance(environment, list):
+            environment = dict(pair.split("=", 1) for pair in environment)
+        container = Container(
+            test, image, network, name, address,
+            {**(environment or {}), **variables},
+            self.mounts(image, volumes or [], secrets or []), user)
+        if command is not None:
+            container.command = self.words(
+                entrypoint or image.config["config"]["Entrypoint"]
+            ) + self.words(command)
+        container.check = None
+        if health is not None:
+            check = health["test"]
+            kind, *check = self.words(
+                ["CMD-SHELL", check] if isinstance(check, str) else check)
+            container.check = (check if kind == "CMD"
+                               else ["/bin/sh", "-c", *check])
         return container
 
 

@@ -1,0 +1,82 @@
+#!/bin/sh
+# Fills the root directory of an image: root.sh [-r] PROGRAMS ROOT.
+# -r adds what stands in for Redis's image.
+set -eu
+is_redis=
+[ "$1" != -r ] || {
+	is_redis=1
+	shift
+}
+programs=$1
+root=$2
+here=$(dirname "$0")
+. "$here/../common.sh"
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+mkdir -p "$root/usr/bin" "$root/usr/lib/kvstore" "$root/usr/share/doc/kvstore" \
+    "$root/var/lib/dpkg/status.d" "$root/etc" "$root/data" "$root/tmp"
+
+copy_programs "$programs" "$root/usr/lib/kvstore" $programs_of_node
+copy_programs "$programs" "$root/usr/bin" kvctl
+ln -s ../lib/kvstore/server "$root/usr/bin/kvstore-server"
+cp LICENSE "$root/usr/share/doc/kvstore"
+
+# Any user may run it; names come from /etc/hosts first.
+echo 'root:x:0:0::/:/
+kvstore:x:65532:65532::/data:/' >"$root/etc/passwd"
+echo 'root:x:0:
+kvstore:x:65532:' >"$root/etc/group"
+echo 'hosts: files dns' >"$root/etc/nsswitch.conf"
+
+applets='[ ash awk basename cat chmod chown cp cut date df dirname du echo env
+    expr false find grep head hostname id kill ln ls mkdir mv nc printf ps pwd rm
+    sed sh sleep sort stat tail tar tee test timeout touch tr true wc wget whoami
+    xargs'
+
+add_redis_programs() {
+	bin=$root/usr/local/bin
+	mkdir -p "$bin" "$root/bin" "$root/run"
+	copy_programs "$programs/../packaging/redis" "$bin" redis-server
+	ln -s redis-server "$bin/valkey-server"
+	install "$here"/../redis/bin/* /usr/bin/redis-cli "$bin"
+	install /bin/busybox "$root/bin"
+	for applet in $applets; do
+		ln -s busybox "$root/bin/$applet"
+	done
+	ln -s ../usr/local/bin/bash "$root/bin/bash"
+	ln -s ../../bin/busybox "$root/usr/bin/env"
+	# kvctl looks for a node here.
+	ln -s ../dev/shm/kvstore "$root/run/kvstore"
+	ln -s ../run "$root/var/run"
+	# The ids of Redis's image, and names that Compose files use.
+	for name in redis valkey; do
+		echo "$name:x:999:999::/data:/bin/sh" >>"$root/etc/passwd"
+		echo "$name:x:999:" >>"$root/etc/group"
+	done
+	packages="$packages busybox redis-tools"
+}
+
+# Lua is linked statically.
+packages=liblua5.1-0-dev
+[ -z "$is_redis" ] || add_redis_programs
+
+# The shared libraries, and the loader, where programs look for them. Scanners
+# learn from status.d which packages they are of.
+find "$root" -type f -perm -u+x -exec ldd {} + 2>/dev/null |
+    sed -n 's/^.*[[:space:]]\(\/[^ ]*\) (0x.*$/\1/p' | sort -u >"$work/libraries"
+while read -r library; do
+	mkdir -p "$root${library%/*}"
+	cp -L "$library" "$root$library"
+done <"$work/libraries"
+packages="$packages $(packages_of <"$work/libraries")"
+copy_licences "$root/usr/share/doc" $packages $package_of_headers
+for package in $packages; do
+	dpkg-query -s "$package" >"$root/var/lib/dpkg/status.d/${package%%:*}"
+done
+ln -s doc "$root/usr/share/common-licenses"
+cp -L /etc/os-release "$root/etc"
+
+find "$root" -type d -exec chmod 755 {} +
+find "$root" -type f ! -perm -u+x -exec chmod 644 {} +
+chmod 1777 "$root/data" "$root/tmp"

@@ -1,0 +1,11 @@
+$(call library,packaging/redis,directives.c first_import.c loading_port.c \
+    options.c private_node.c process.c stored_settings.c translation.c \
+    variables.c,config supervisor frontend/access frontend/client \
+    frontend/redis/protocol,)
+$(call unit_tests,packaging/redis,test_translation)
+
+# Not among PROGRAMS: only the image has it.
+REDIS_LAUNCHER := $(BUILD)/packaging/redis/redis-server
+$(eval $(call link_rule,$(REDIS_LAUNCHER),$(BUILD)/packaging/redis/main.o,\
+    packaging/redis))
+TEST_PROGRAMS += $(REDIS_LAUNCHER)

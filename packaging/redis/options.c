@@ -1,0 +1,103 @@
+#include "packaging/redis/options.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+
+#include "common/base/text.h"
+
+#define USE_CLUSTER                                                            \
+	"this image runs a single node; for replication, form a cluster with " \
+	"the image kvstore"
+
+/* The first match counts. */
+static const struct redis_option options[] = {
+    {.kind = OPTION_TRANSLATED,
+	.patterns =
+	    "appenddirname appendfilename appendonly bind databases "
+	    "dbfilename dir loglevel maxclients maxmemory maxmemory-policy "
+	    "notify-keyspace-events port requirepass timeout "
+	    "tls-auth-clients tls-cert-file tls-key-file tls-port "
+	    "tls-protocols unixsocket unixsocketperm"},
+
+    {"replicaof slaveof", OPTION_REFUSED,
+	USE_CLUSTER
+	", or copy a running Redis with 'kvctl import redis://HOST'",
+	"no one"},
+    {"min-replicas-to-write min-slaves-to-write", OPTION_REFUSED, USE_CLUSTER,
+	"0"},
+    {"cluster-enabled", OPTION_REFUSED,
+	"there is no sharding; for clients in cluster mode, set "
+	"KVSTORE_TCP_CLUSTER_ADDR",
+	"no"},
+    {"sentinel", OPTION_REFUSED,
+	"every node serves Sentinel's protocol itself; set "
+	"KVSTORE_TCP_SENTINEL_ADDR=:26379",
+	NULL},
+    {"aclfile user", OPTION_REFUSED,
+	"users are kept in the store; set a password, and add them with 'kvctl "
+	"user add' or ACL SETUSER",
+	""},
+    {"rename-command", OPTION_REFUSED,
+	"set a password, and deny the command with 'ACL SETUSER default "
+	"-COMMAND'",
+	NULL},
+    {"loadmodule", OPTION_REFUSED, "modules are not supported", NULL},
+
+    {.kind = OPTION_IGNORED,
+	.patterns = "protected-mode",
+	.advice = "other hosts need a password, or KVSTORE_AUTH_ACCESS=open"},
+    {.kind = OPTION_IGNORED,
+	.patterns = "appendfsync",
+	.advice =
+	    "every write is synced, unless KVSTORE_JOURNAL_SYNC=interval"},
+    {.kind = OPTION_IGNORED,
+	.patterns = "save rdb* aof-* auto-aof-* no-appendfsync-on-rewrite "
+		    "stop-writes-on-bgsave-error",
+	.advice = "every write is stored on disk; for a copy, use 'kvctl "
+		  "backup create'"},
+    {.kind = OPTION_IGNORED,
+	.patterns = "lua-time-limit busy-reply-threshold",
+	.advice = "scripts are aborted after KVSTORE_SCRIPTS_TIMEOUT"},
+    {.kind = OPTION_IGNORED,
+	.patterns = "slowlog-* latency-monitor-threshold",
+	.advice = "use CONFIG SET"},
+    {.kind = OPTION_IGNORED,
+	.patterns = "logfile log-* syslog-*",
+	.advice = "the log goes to standard error"},
+    {.kind = OPTION_IGNORED,
+	.patterns =
+	    "*-max-listpack-* *-max-ziplist-* acl* active* always-show-logo "
+	    "array-* availability-zone bind-source-addr client-* cluster-* "
+	    "commandlog-* crash-* daemonize debug-* disable-thp "
+	    "dual-channel-* dynamic-hz enable-* events-per-io-thread "
+	    "extended-redis-compatibility hash-seed hide-user-data-from-log "
+	    "hll-* hz ignore-warnings import-mode io-threads* jemalloc-* "
+	    "key-* latency-tracking* lazy* lfu-* list-* loading-* "
+	    "locale-collate lookahead lua-* master* max-new-* maxmemory-* "
+	    "min-replicas-* min-slaves-* mptcp oom-* pidfile prefetch-* "
+	    "primary* proc-title-template propagation-* proto-max-bulk-len "
+	    "rdma-* repl* sanitize-dump-payload set-* shutdown-* slave-* "
+	    "slot-migration-* socket-mark-id stream-* supervised tcp-* tls-* "
+	    "tracking-* unixsocketgroup use-exit-on-panic vset-* "
+	    "watchdog-period *cpulist",
+	.advice = "kvstore has no such setting"},
+};
+
+const struct redis_option *
+options_find(const char *name)
+{
+	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
+		struct slice rest = slice_of_string(options[i].patterns);
+		struct slice word;
+		char pattern[64];
+
+		while (rest.size > 0) {
+			(void)text_cut(&rest, ' ', &word);
+			snprintf(pattern, sizeof(pattern), "%.*s",
+			    (int)word.size, (const char *)word.data);
+			if (fnmatch(pattern, name, 0) == 0)
+				return &options[i];
+		}
+	}
+	return NULL;
+}

@@ -1,0 +1,190 @@
+#include "packaging/redis/private_node.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "common/base/text.h"
+#include "common/os/file.h"
+#include "frontend/client/connection.h"
+#include "frontend/client/moment.h"
+#include "frontend/redis/protocol/resp_reply.h"
+#include "frontend/redis/protocol/resp_writer.h"
+#include "packaging/redis/process.h"
+
+#define CALL_TIMEOUT_MS 60000
+
+/* Opens a socket for sd_notify(), whose abstract name the kernel chooses. */
+static enum status
+open_notify_socket(int *fd, struct sockaddr_un *address, struct error *err)
+{
+	socklen_t size = sizeof(*address);
+
+	*address = (struct sockaddr_un){.sun_family = AF_UNIX};
+	*fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (*fd < 0 ||
+	    bind(*fd, (struct sockaddr *)address, sizeof(sa_family_t)) != 0 ||
+	    getsockname(*fd, (struct sockaddr *)address, &size) != 0)
+		return error_set_errno(err, errno, "create a UNIX socket");
+	address->sun_path[0] = '@';
+	return STATUS_OK;
+}
+
+static _Noreturn void
+exec_server(const char *directory, bool is_temporary, const char *notify_socket)
+{
+	/* A worker for the Redis protocol needs a port, though none is used. */
+	static const char *const variables[][2] = {
+	    {"KVSTORE_TCP_ADDR", "127.0.0.1:0"},
+	    {"KVSTORE_TCP_SOCKET", "off"},
+	    {"KVSTORE_TCP_CLUSTER_ADDR", "off"},
+	    {"KVSTORE_TCP_SENTINEL_ADDR", "off"},
+	    {"KVSTORE_HTTP_ADDR", "off"},
+	    {"KVSTORE_METRICS_ADDR", "off"},
+	    {"KVSTORE_AUTH_ACCESS", "users"},
+	    {"KVSTORE_PASSWORD", "none"},
+	    {"KVSTORE_PASSWORD_FILE", "none"},
+	    {"KVSTORE_JOURNAL_SYNC", "always"},
+	    {"KVSTORE_MAXMEMORY", "0"},
+	    {"KVSTORE_LIMITS_DATABASE_SIZES", "none"},
+	    {"KVSTORE_LOG_LEVEL", "error"},
+	};
+
+	for (size_t i = 0; i < sizeof(variables) / sizeof(variables[0]); i++)
+		setenv(variables[i][0], variables[i][1], 1);
+	if (is_temporary)
+		setenv("KVSTORE_BACKUP_ARCHIVE", "none", 1);
+	setenv("NOTIFY_SOCKET", notify_socket, 1);
+	process_exec(
+	    (const char *[]){PROCESS_SERVER, "-data-dir", directory, NULL});
+}
+
+static enum status
+report_exit(int exit_code, struct error *err)
+{
+	return error_set(
+	    err, STATUS_UNAVAILABLE, "the server exited with %d", exit_code);
+}
+
+static enum status
+await_ready(struct private_node *node, int fd, struct error *err)
+{
+	char message[256] = "";
+
+	while (strstr(message, "READY=1") == NULL) {
+		int exit_code;
+		enum process_event event =
+		    process_wait(node->pid, fd, &exit_code);
+		ssize_t size;
+
+		if (event == PROCESS_INTERRUPTED)
+			return error_set(err, STATUS_SHUTDOWN, "interrupted");
+		if (event == PROCESS_EXITED) {
+			node->pid = 0;
+			return report_exit(exit_code, err);
+		}
+		size = recv(fd, message, sizeof(message) - 1, 0);
+		message[size > 0 ? size : 0] = '\0';
+	}
+	return STATUS_OK;
+}
+
+static enum status
+find_socket(struct private_node *node, const char *directory, struct error *err)
+{
+	char path[PATH_BYTES_MAX];
+	struct buffer note = {0};
+	struct slice rest;
+	struct slice line;
+	enum status status;
+
+	path_join(path, directory, "runtime");
+	status = file_read_whole(
+	    file_system_real(), path, PATH_BYTES_MAX / 2, &note, err);
+	if (status == STATUS_OK) {
+		rest = buffer_slice(&note);
+		(void)text_cut_line(&rest, &line);
+		snprintf(node->socket, sizeof(node->socket), "%.*s/tcp-0.sock",
+		    (int)line.size, (const char *)line.data);
+	}
+	buffer_deinit(&note);
+	return status;
+}
+
+enum status
+private_node_start(struct private_node *node, const char *directory,
+    bool is_temporary, struct error *err)
+{
+	struct sockaddr_un address;
+	enum status status;
+	pid_t pid;
+	int fd;
+
+	*node = (struct private_node){0};
+	status = open_notify_socket(&fd, &address, err);
+	if (status == STATUS_OK)
+		status = process_fork(&pid, err);
+	if (status == STATUS_OK) {
+		if (pid == 0)
+			exec_server(directory, is_temporary, address.sun_path);
+		node->pid = pid;
+		status = await_ready(node, fd, err);
+	}
+	if (fd >= 0)
+		close(fd);
+	return status == STATUS_OK ? find_socket(node, directory, err) : status;
+}
+
+enum status
+private_node_call(
+    struct private_node *node, const char *const *words, struct error *err)
+{
+	uint64_t deadline_ns = moment_ns_after(CALL_TIMEOUT_MS);
+	struct buffer request = {0};
+	enum status status = STATUS_OK;
+	struct slice input = SLICE_EMPTY;
+	struct slice reply;
+	size_t count = 0;
+
+	if (node->connection == NULL &&
+	    connection_open(node->socket, NULL, CALL_TIMEOUT_MS,
+		&node->connection, err) != STATUS_OK)
+		return err->code;
+	while (words[count] != NULL)
+		count++;
+	resp_write_array(&request, count);
+	for (size_t i = 0; i < count; i++)
+		resp_write_bulk_string(&request, words[i]);
+	buffer_clear(&node->reply, SIZE_MAX);
+	while (status == STATUS_OK && !resp_reply_take(&input, &reply)) {
+		status = connection_move(
+		    node->connection, &request, &node->reply, deadline_ns, err);
+		input = buffer_slice(&node->reply);
+	}
+	buffer_forget(&request);
+	if (status != STATUS_OK || !text_take(&reply, "-"))
+		return status;
+	return error_set(err,
+	    slice_starts_with(reply, slice_of_string("ERR "))
+		? STATUS_INVALID
+		: STATUS_UNAVAILABLE,
+	    "%.*s", (int)reply.size - 2, (const char *)reply.data);
+}
+
+enum status
+private_node_stop(
+    struct private_node *node, enum status status, struct error *err)
+{
+	int exit_code;
+
+	connection_close(node->connection);
+	buffer_deinit(&node->reply);
+	exit_code = node->pid > 0 ? process_stop(node->pid, SIGTERM) : 0;
+	return status == STATUS_OK && exit_code != 0
+	    ? report_exit(exit_code, err)
+	    : status;
+}

@@ -1,0 +1,38 @@
+/*
+ * process - runs the programs that prepare the store.
+ *
+ * The kernel drops a signal to a container's first process unless that process
+ * handles or blocks it. So SIGTERM and SIGINT stay blocked, and pending, until
+ * a wait notices them or the server takes over.
+ */
+#ifndef PACKAGING_REDIS_PROCESS_H
+#define PACKAGING_REDIS_PROCESS_H
+
+#include <sys/types.h>
+
+#include "common/base/status.h"
+
+#define PROCESS_SERVER "kvstore-server"
+
+/* Call before the other functions. */
+void process_block_signals(void);
+
+/* Like fork(), but the child blocks no signals, and dies with its parent. */
+enum status process_fork(pid_t *out, struct error *err) MUST_CHECK;
+
+/* Executes a program in PATH, or logs the failure and exits. */
+_Noreturn void process_exec(const char *const *arguments);
+
+enum process_event {
+	PROCESS_EXITED, /* *exit_code is set, as a shell reports it */
+	PROCESS_READABLE,
+	PROCESS_INTERRUPTED, /* by SIGTERM or SIGINT; the child still runs */
+};
+
+/* Waits for the child, or for input on `fd`, which may be -1. */
+enum process_event process_wait(pid_t child, int fd, int *exit_code);
+
+/* Sends the signal, waits for the child, and returns its exit code. */
+int process_stop(pid_t child, int signal_number);
+
+#endif

@@ -1,0 +1,37 @@
+/*
+ * translation - turns the directives of Redis into settings of kvstore.
+ *
+ * Of several directives with one name, the last counts.
+ *
+ * Failure    STATUS_INVALID: an option is unknown, malformed or refused.
+ * Ownership  Strings are borrowed from the directives.
+ */
+#ifndef PACKAGING_REDIS_TRANSLATION_H
+#define PACKAGING_REDIS_TRANSLATION_H
+
+#include <stdbool.h>
+
+#include "config/config.h"
+#include "packaging/redis/directives.h"
+
+struct translation {
+	struct config config; /* translated settings are CONFIG_FROM_FILE */
+	const char *directory;
+	const char *password; /* "" if there is none */
+	const char *keyspace_events; /* NULL: not configured */
+	const char *rdb_name;
+	const char *aof_name;
+	const char *aof_directory_name;
+	bool prefers_aof;
+	bool imports; /* set by variables_import() */
+};
+
+/* Call translation_deinit() afterwards, also after a failure. */
+enum status translation_init(struct translation *translation,
+    const struct directives *directives, struct error *err) MUST_CHECK;
+void translation_deinit(struct translation *translation);
+
+/* Logs each ignored option once. Needs a successful translation_init(). */
+void translation_log_ignored(const struct directives *directives);
+
+#endif

@@ -1,0 +1,21 @@
+/*
+ * variables - the environment of redis-server, and that of the server which it
+ * executes.
+ */
+#ifndef PACKAGING_REDIS_VARIABLES_H
+#define PACKAGING_REDIS_VARIABLES_H
+
+#include "packaging/redis/translation.h"
+
+/*
+ * Adds the environment to the translation: a password, unless `requirepass` has
+ * set one, and the KVSTORE_ settings, which override options. The password is
+ * stored in `memory`. Removes the variables that are not for the server.
+ */
+enum status variables_import(struct translation *translation,
+    struct buffer *memory, struct error *err) MUST_CHECK;
+
+/* Sets a variable for each translated setting. */
+void variables_export(const struct config *config);
+
+#endif
