@@ -57,6 +57,16 @@ bit_field_end(const struct bit_field *field)
 	    : (size_t)((field->offset + field->width + 7) / 8);
 }
 
+size_t
+bit_field_isolate(struct bit_field *field, size_t *size)
+{
+	size_t first = (size_t)(field->offset / 8);
+
+	field->offset %= 8;
+	*size = (size_t)(field->offset + field->width + 7) / 8;
+	return first;
+}
+
 static uint64_t
 mask_of(unsigned width)
 {

@@ -50,6 +50,15 @@ bool bit_field_take(struct slice *list, struct bit_field *out);
 /* The bytes that a value has at least behind it; 0 if it writes nothing. */
 size_t bit_field_end(const struct bit_field *field);
 
+/* The most bytes that a field can overlap. */
+#define BIT_FIELD_BYTES_MAX 9u
+
+/*
+ * Returns the offset of the first byte that the field overlaps, and in *size
+ * their number. Makes the field's offset relative to that byte.
+ */
+size_t bit_field_isolate(struct bit_field *field, size_t *size);
+
 /* What stands there; 0 for bits behind the end of the value. */
 int64_t bit_field_read(struct slice value, const struct bit_field *field);
 

@@ -178,6 +178,27 @@ command_is_on_functions(const struct command *command)
 		command->key, slice_of_string(FUNCTION_CATALOG_KEY));
 }
 
+struct command
+command_enable_chunks(void)
+{
+	return (struct command){.op = COMMAND_OVERWRITE,
+	    .database = SYSTEM_DATABASE,
+	    .key = slice_of_string("chunked-strings")};
+}
+
+uint32_t
+command_system_features(const struct command *command)
+{
+	const struct command enable = command_enable_chunks();
+
+	if (command->op == COMMAND_PUT && command_is_on_functions(command))
+		return FEATURE_SPACES | FEATURE_FUNCTIONS;
+	/* Chunks are collected like the elements of large collections. */
+	if (command->op == enable.op && slice_equal(command->key, enable.key))
+		return FEATURES_NUMBERED | FEATURE_CHUNKED_STRINGS;
+	return FEATURE_SPACES;
+}
+
 _Static_assert(ELEMENTS_RULES_MAX == 3 &&
 	ELEMENTS_GROUPS >> ELEMENTS_RULES_BITS ==
 	    FEATURE_GROUPS >> NUMBERED_FEATURE_COUNT &&

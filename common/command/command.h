@@ -142,6 +142,15 @@ size_t command_result_bytes(const struct command *command, size_t old_bytes);
 /* Returns true if a command is on the catalog, or on the code of a library. */
 bool command_is_on_functions(const struct command *command);
 
+/*
+ * Returns a command that writes nothing, and only adds FEATURE_CHUNKED_STRINGS
+ * to the store.
+ */
+struct command command_enable_chunks(void);
+
+/* Implements command_features() for a string command in SYSTEM_DATABASE. */
+uint32_t command_system_features(const struct command *command);
+
 /* Returns the format features that the command needs: features.h. */
 static inline uint32_t
 command_features(const struct command *command)
@@ -152,10 +161,16 @@ command_features(const struct command *command)
 		return 0;
 	if (command_is(command->op, COMMAND_TYPED))
 		return features_of_delta((unsigned)command->delta);
-	return command->database == SYSTEM_DATABASE &&
-		command->op == COMMAND_PUT && command_is_on_functions(command)
-	    ? FEATURE_SPACES | FEATURE_FUNCTIONS
+	return command->database == SYSTEM_DATABASE
+	    ? command_system_features(command)
 	    : FEATURE_SPACES;
+}
+
+/* Returns true for APPEND, SETRANGE, SETBIT and BITFIELD. */
+static inline bool
+command_edits_bytes(const struct command *command)
+{
+	return command->op == COMMAND_OVERWRITE || command->op == COMMAND_BITS;
 }
 
 /* The bytes that the command takes in a batch. */

@@ -5,6 +5,7 @@
 
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
+#include "common/types/chunked_string.h"
 
 /* The first byte of the metadata: the type, and the form in the high bits. */
 #define HEAD_TYPE VALUE_HEAD_TYPE
@@ -104,6 +105,16 @@ take_deadlines(struct slice value, struct large *out)
 	    deadlines->first_ms <= deadlines->last_ms;
 }
 
+/* Decodes the metadata of a chunked string, after its first byte. */
+static bool
+decode_string(struct slice value, struct large *out)
+{
+	return u64_take(&value, &out->version) &&
+	    varint_take(&value, &out->count) &&
+	    varint_take(&value, &out->bytes) && value.size == 0 &&
+	    out->bytes <= CHUNKED_STRING_BYTES_MAX;
+}
+
 static bool
 is_head(uint8_t head)
 {
@@ -133,6 +144,8 @@ large_open(struct slice value, struct large *out)
 	if (!u8_take(&value, &head) || !is_head(head))
 		return false;
 	out->type = (enum value_type)(head & HEAD_TYPE);
+	if (out->type == VALUE_CHUNKED_STRING)
+		return decode_string(value, out);
 	if (!value_type_is_collection(out->type) ||
 	    !u64_take(&value, &out->version) ||
 	    (large_has_buckets(out->type) && !u64_take(&value, &out->seed)) ||
@@ -270,6 +283,8 @@ large_packed_size(const struct large *large)
 {
 	size_t size = (size_t)large->bytes;
 
+	if (large->type == VALUE_CHUNKED_STRING)
+		return size;
 	/* `bytes` counts the buckets, where each score has a size byte. */
 	if (large_has_index(large->type))
 		size -= (size_t)large->count;

@@ -9,7 +9,8 @@
  * value with the members of one range of hashes. The table grows by splitting
  * one bucket, and shrinks by merging two. A member is found in two lookups, and
  * a scan by hash ranges survives resizing. Lists, streams and also sorted sets
- * have a tree, whose root is in the metadata: tree.h.
+ * have a tree, whose root is in the metadata: tree.h. A long string may have
+ * chunks instead of buckets: chunked_string.h.
  *
  * Bytes and keys: FORMAT.md, "Large values". The entries are stored in
  * ELEMENTS_DATABASE (common/command/key_space.h).
@@ -57,7 +58,7 @@ struct large_deadlines {
 struct large {
 	enum value_type type;
 	uint64_t version; /* the sequence that created it; unique */
-	uint64_t count; /* of elements, at least 1 */
+	uint64_t count; /* of elements, at least 1; or of chunks */
 	uint64_t
 	    bytes; /* element_size() of all; of a sorted set, in its hash */
 	/* Types with buckets: */

@@ -16,7 +16,6 @@
 
 #include "common/base/slice.h"
 
-/* The tag 7 is reserved: the value's first byte then holds the type. */
 enum value_type {
 	VALUE_STRING = 0,
 	VALUE_HASH = 1,
@@ -26,10 +25,11 @@ enum value_type {
 	VALUE_STREAM = 5,
 	/* An encoding of hashes, and never an entry's type: hash_fields.h. */
 	VALUE_TIMED_HASH = 6,
+	/* The metadata of a string, never shown to clients: chunked_string.h */
+	VALUE_CHUNKED_STRING = 7,
 };
 
 #define VALUE_TYPE_COUNT 6u /* that this release knows */
-#define VALUE_ENCODING_COUNT 7u /* the types, and VALUE_TIMED_HASH */
 #define VALUE_TYPE_MAX 7u /* that a tag can hold */
 
 /* The bits of a collection's first byte that hold its encoding. */
@@ -81,7 +81,7 @@ struct type_layout {
 static inline const struct type_layout *
 type_layout(enum value_type type)
 {
-	static const struct type_layout layouts[VALUE_ENCODING_COUNT + 1] = {
+	static const struct type_layout layouts[VALUE_TYPE_MAX + 2] = {
 	    [VALUE_STRING] = {.name = "string"},
 	    [VALUE_HASH] = {.name = "hash",
 		.has_value_size = true,
@@ -107,18 +107,31 @@ type_layout(enum value_type type)
 	    [VALUE_TIMED_HASH] = {.name = "hash",
 		.has_value_size = true,
 		.bucket_type = VALUE_HASH},
-	    [VALUE_ENCODING_COUNT] = {.name = "unknown"},
+	    [VALUE_CHUNKED_STRING] = {.name = "string"},
+	    [VALUE_TYPE_MAX + 1] = {.name = "unknown"},
 	};
 
-	return &layouts[type < VALUE_ENCODING_COUNT ? type
-						    : VALUE_ENCODING_COUNT];
+	return &layouts[type <= VALUE_TYPE_MAX ? type : VALUE_TYPE_MAX + 1];
 }
 
 /* Returns false for strings, and for the types of a later release. */
 static inline bool
 value_type_is_collection(enum value_type type)
 {
-	return type > VALUE_STRING && type < VALUE_ENCODING_COUNT;
+	return type > VALUE_STRING && type <= VALUE_TIMED_HASH;
+}
+
+/* Returns the type that clients see of an entry of this type. */
+static inline enum value_type
+value_type_visible(enum value_type type)
+{
+	return type == VALUE_CHUNKED_STRING ? VALUE_STRING : type;
+}
+
+static inline bool
+value_type_is_string(enum value_type type)
+{
+	return type == VALUE_STRING || type == VALUE_CHUNKED_STRING;
 }
 
 /* Returns the type of the entries whose elements have this encoding. */

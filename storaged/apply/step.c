@@ -4,13 +4,16 @@
  * their type (type_apply.h). common/command/FORMAT.md, "What they mean",
  * specifies each command.
  */
+#include "common/base/arena_mark.h"
 #include "common/codec/checksum.h"
 #include "common/codec/decimal.h"
 #include "common/command/key_space.h"
 #include "common/command/limits.h"
+#include "common/types/chunked_string.h"
 #include "common/types/elements.h"
 #include "common/types/hash_fields.h"
 #include "storaged/apply/apply.h"
+#include "storaged/apply/chunked_value.h"
 #include "storaged/apply/edits.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/evaluate_private.h"
@@ -143,10 +146,21 @@ step_write_tombstone(const struct step *step)
 	write_set_add(step->evaluation->writes, &entry, step->hash);
 }
 
-static enum group_result
-refuse_type(struct step *step, enum value_type type)
+/* A chunked string with malformed metadata counts as an unknown type. */
+static bool
+is_chunked(const struct entry *entry)
 {
-	step->reply = (struct reply_command){.reason = (uint8_t)type};
+	struct large large;
+
+	return entry->type == VALUE_CHUNKED_STRING &&
+	    large_open(entry->value, &large) && large.type == entry->type;
+}
+
+static enum group_result
+refuse_type(struct step *step, const struct entry *entry)
+{
+	step->reply = (struct reply_command){
+	    .reason = is_chunked(entry) ? VALUE_STRING : (uint8_t)entry->type};
 	return GROUP_WRONG_TYPE;
 }
 
@@ -214,7 +228,9 @@ evaluate_increment(struct step *step)
 	struct slice value;
 	int64_t number = 0;
 
-	if (step->present && !decimal_parse(step->entry.value, &number))
+	if (step->present &&
+	    (step->entry.type != VALUE_STRING ||
+		!decimal_parse(step->entry.value, &number)))
 		return GROUP_NOT_INTEGER;
 	if (__builtin_add_overflow(number, step->command.delta, &number))
 		return GROUP_OVERFLOW;
@@ -280,7 +296,7 @@ evaluate_persist(struct step *step)
 
 /*
  * The source of a COPY is large. Two keys cannot share its elements, so only a
- * move is allowed.
+ * move is allowed. The copy of a chunked string is inline.
  */
 static enum status
 take_large(struct step *step, struct step *source, const struct large *large,
@@ -288,6 +304,13 @@ take_large(struct step *step, struct step *source, const struct large *large,
 {
 	bool is_lost;
 
+	if (!step->is_move && is_chunked(&source->entry)) {
+		source->entry.type = VALUE_STRING;
+		source->lasts = true;
+		return chunked_value_gather(step,
+		    write_set_memory(step->evaluation->writes),
+		    &source->entry.value, err);
+	}
 	if (!step->is_move) {
 		step->reply = (struct reply_command){.reason = ELEMENTS_LARGE};
 		*result = GROUP_REFUSED;
@@ -337,10 +360,9 @@ evaluate_copy(struct step *step, enum group_result *result, struct error *err)
 
 /* The new value takes memory until the end of the batch, written or not. */
 static enum group_result
-evaluate_edit(struct step *step)
+edit_inline(struct step *step, size_t size)
 {
 	struct slice old = step->entry.value;
-	size_t size = command_result_bytes(&step->command, old.size);
 	enum group_result result =
 	    size > VALUE_BYTES_MAX ? GROUP_OVERFLOW : step_expand(step, size);
 	struct edit edit;
@@ -355,6 +377,24 @@ evaluate_edit(struct step *step)
 	step_write_value(step, VALUE_STRING, edit.value,
 	    step->present ? step->entry.deadline_ms : 0);
 	return GROUP_APPLIED;
+}
+
+/* OVERWRITE, BITS and ADD. */
+static enum status
+evaluate_edit(struct step *step, enum group_result *result, struct error *err)
+{
+	const struct command *command = &step->command;
+	size_t size = command_result_bytes(command, step->entry.value.size);
+	bool is_inline = step->entry.type == VALUE_STRING;
+
+	if (command_edits_bytes(command) &&
+	    (!is_inline ||
+		(size > STRING_INLINE_BYTES_MAX &&
+		    step->evaluation->chunks_strings)))
+		return chunked_value_edit(step, result, err);
+	/* A chunked string is longer than any number. */
+	*result = is_inline ? edit_inline(step, size) : GROUP_NOT_INTEGER;
+	return STATUS_OK;
 }
 
 static enum status
@@ -380,7 +420,7 @@ evaluate_elements(
 	    step->entry.type != type &&
 	    step->entry.type != value_type_stored(type) &&
 	    !elements_are_internal(step->command.value)) {
-		*result = refuse_type(step, step->entry.type);
+		*result = refuse_type(step, &step->entry);
 		return STATUS_OK;
 	}
 	return table->apply(step, result, err);
@@ -396,6 +436,7 @@ combine(struct step *step, struct buffer *combined, enum group_result *result,
 {
 	const struct evaluation *evaluation = step->evaluation;
 	struct arena *memory = write_set_memory(evaluation->writes);
+	const struct arena_mark mark = arena_mark(step->memory);
 	struct slice list = step->command.value;
 	bool is_first = true;
 	struct slice key;
@@ -410,8 +451,14 @@ combine(struct step *step, struct buffer *combined, enum group_result *result,
 			if (look_up(&source, err) != STATUS_OK)
 				return err->code;
 		}
+		if (is_chunked(&source.entry)) {
+			source.entry.type = VALUE_STRING;
+			if (chunked_value_gather(step, step->memory,
+				&source.entry.value, err) != STATUS_OK)
+				return err->code;
+		}
 		*result = source.entry.type != VALUE_STRING
-		    ? refuse_type(step, source.entry.type)
+		    ? refuse_type(step, &source.entry)
 		    : step_expand(step, source.entry.value.size);
 		if (*result != GROUP_APPLIED)
 			return STATUS_OK;
@@ -420,6 +467,7 @@ combine(struct step *step, struct buffer *combined, enum group_result *result,
 		    source.present ? source.entry.value : SLICE_EMPTY,
 		    is_first);
 		is_first = false;
+		arena_rewind(step->memory, &mark);
 	}
 	return STATUS_OK;
 }
@@ -464,6 +512,8 @@ evaluate_sources(
 		return evaluate_combine(step, result, err);
 	if (step->command.op == COMMAND_ELEMENTS)
 		return evaluate_elements(step, result, err);
+	if (command_is(step->command.op, COMMAND_CHANGES))
+		return evaluate_edit(step, result, err);
 	return STATUS_OK;
 }
 
@@ -496,8 +546,8 @@ static enum group_result
 evaluate_command(struct step *step)
 {
 	if (UNLIKELY(step->entry.type != VALUE_STRING) &&
-	    !takes_any_type(&step->command))
-		return refuse_type(step, step->entry.type);
+	    !takes_any_type(&step->command) && !is_chunked(&step->entry))
+		return refuse_type(step, &step->entry);
 	if ((step->command.flags & COMMAND_RETURN_OLD) != 0 && step->present) {
 		step->reply.has_old = true;
 		step->reply.old = step->entry.value;
@@ -520,7 +570,6 @@ evaluate_command(struct step *step)
 	case COMMAND_OVERWRITE:
 	case COMMAND_BITS:
 	case COMMAND_ADD:
-		return evaluate_edit(step);
 	case COMMAND_CHECK:
 	case COMMAND_COPY:
 	case COMMAND_COMBINE:
@@ -538,6 +587,12 @@ step_evaluate(struct step *step, enum group_result *result, struct error *err)
 	if (command_reads(&step->command) && look_up(step, err) != STATUS_OK)
 		return err->code;
 	*result = evaluate_command(step);
+	/* RETURN_OLD. A deleted string keeps its chunks until a COLLECT. */
+	if (UNLIKELY(step->entry.type == VALUE_CHUNKED_STRING) &&
+	    step->reply.has_old &&
+	    chunked_value_gather(step, step->memory, &step->reply.old, err) !=
+		STATUS_OK)
+		return err->code;
 	return *result == GROUP_APPLIED ? evaluate_sources(step, result, err)
 					: STATUS_OK;
 }

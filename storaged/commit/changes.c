@@ -206,7 +206,7 @@ changes_put(struct changes *changes, const struct entry *entry)
 	struct large large;
 	struct change change = {
 	    .kind = entry->kind == ENTRY_PUT ? CHANGE_PUT : CHANGE_DELETE,
-	    .type = entry->type,
+	    .type = value_type_visible(entry->type),
 	    .deadline_ms = entry->deadline_ms,
 	    .value = entry->value,
 	};

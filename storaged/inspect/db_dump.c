@@ -10,6 +10,7 @@
 #include "common/lsm/table/table_reader.h"
 #include "common/os/bus_guard.h"
 #include "common/store/store_layout.h"
+#include "common/types/chunked_string.h"
 #include "common/types/hash_fields.h"
 #include "common/types/large.h"
 #include "storaged/inspect/data_folder.h"
@@ -73,6 +74,39 @@ show(struct dump *dump, const struct db_dump_entry *entry)
 	    ++dump->count == options->limit;
 }
 
+static enum status
+get_chunk(void *context, struct slice key, struct slice *value, bool *found,
+    struct error *err)
+{
+	struct dump *dump = context;
+	struct large_key chunk = {.size = (uint8_t)key.size};
+
+	memcpy(chunk.bytes, key.data, key.size);
+	buffer_clear(&dump->value, SIZE_MAX);
+	if (offline_store_get(dump->store, chunk, &dump->value, err) !=
+	    STATUS_OK)
+		return err->code;
+	*value = buffer_slice(&dump->value);
+	*found = value->size > 0;
+	return STATUS_OK;
+}
+
+/* Replaces the metadata of a chunked string by its bytes. */
+static enum status
+gather_string(struct dump *dump, struct db_dump_entry *shown,
+    struct arena *memory, struct error *err)
+{
+	struct chunked_string string = {.context = dump, .get = get_chunk};
+	uint8_t *bytes;
+
+	if (chunked_string_open(shown->value, &string, err) != STATUS_OK)
+		return err->code;
+	bytes = arena_new(memory, string.size);
+	shown->type = VALUE_STRING;
+	shown->value = slice_of(bytes, string.size);
+	return chunked_string_read(&string, 0, string.size, bytes, err);
+}
+
 static void
 show_entry(struct dump *dump, const struct entry *entry)
 {
@@ -90,7 +124,10 @@ show_entry(struct dump *dump, const struct entry *entry)
 	struct arena memory = {0};
 	struct packed fields;
 
-	if (!dump->options->raw && entry->type != VALUE_STRING &&
+	if (!dump->options->raw && entry->type == VALUE_CHUNKED_STRING)
+		dump->ended = gather_string(dump, &shown, &memory,
+				  &dump->elements.failure) != STATUS_OK;
+	else if (!dump->options->raw && entry->type != VALUE_STRING &&
 	    large_open(entry->value, &dump->elements.large))
 		shown.elements = &dump->elements;
 	else if (!dump->options->raw &&
@@ -98,7 +135,8 @@ show_entry(struct dump *dump, const struct entry *entry)
 	    packed_open(entry->value, &fields))
 		shown.value = hash_fields_convert(
 		    fields, fields.type, dump->elements.now_ms, &memory);
-	show(dump, &shown);
+	if (!dump->ended)
+		show(dump, &shown);
 	arena_deinit(&memory);
 }
 

@@ -8,6 +8,7 @@
 #include "common/base/number_list.h"
 #include "common/codec/integer.h"
 #include "common/command/key_space.h"
+#include "common/types/chunked_string.h"
 #include "common/types/hash_fields.h"
 #include "common/types/packed.h"
 #include "storaged/inspect/deadline_check.h"
@@ -94,6 +95,40 @@ count_bucket(void *context, const struct offline_part *bucket)
 	return true;
 }
 
+/* A chunk may be newer than the metadata, and end after its length. */
+static bool
+count_chunk(void *context, const struct entry *entry)
+{
+	struct large_finding *found = context;
+	uint32_t number;
+	uint64_t end;
+
+	if (!large_bucket_take(entry->key, &number))
+		return true;
+	end = (uint64_t)number * STRING_CHUNK_BYTES + entry->value.size;
+	found->count++;
+	if (end > found->bytes && end <= CHUNKED_STRING_BYTES_MAX)
+		found->bytes = end;
+	return true;
+}
+
+static enum status
+count_chunks(const struct large_check *check, struct large_finding *found,
+    struct error *err)
+{
+	struct large_key start = large_bucket_key(found->head.version, 0);
+	struct large_key end = large_owner_key(found->head.version + 1);
+	const struct offline_scan scan = {
+	    .database = ELEMENTS_DATABASE,
+	    .range = {large_key_slice(&start), large_key_slice(&end)},
+	    .on_entry = count_chunk,
+	    .context = found,
+	};
+
+	found->bytes = found->head.bytes;
+	return offline_store_scan(check->store, &scan, err);
+}
+
 /* Whether the key is noted beside the buckets. */
 static enum status
 find_owner(const struct large_check *check, const struct large_finding *found,
@@ -127,6 +162,8 @@ count_elements(const struct large_check *check, struct large_finding *found,
 {
 	if (value_type_is_ordered(found->head.type))
 		return count_tree(check, found, err);
+	if (found->head.type == VALUE_CHUNKED_STRING)
+		return count_chunks(check, found, err);
 	found->has_deadlines = large_has_deadlines(&found->head);
 	if (offline_store_buckets(check->store, &found->head, count_bucket,
 		found, err) != STATUS_OK)
@@ -321,6 +358,16 @@ fault_text(const struct large_finding *finding, char *out, size_t size)
 
 	switch (finding->fault) {
 	case LARGE_ELEMENTS:
+		if (finding->head.type == VALUE_CHUNKED_STRING) {
+			snprintf(out, size,
+			    "a string of %" PRIu64 " bytes in %" PRIu64
+			    " chunks, of which %" PRIu64
+			    " are present; missing "
+			    "chunks read as zeroes",
+			    finding->head.bytes, finding->head.count,
+			    finding->count);
+			return;
+		}
 		if (value_type_is_ordered(finding->head.type)) {
 			snprintf(out, size,
 			    "a %s of %" PRIu64 " elements, of which %" PRIu64

@@ -5,6 +5,7 @@
  */
 #include "common/base/arena.h"
 #include "common/base/mem.h"
+#include "common/types/chunked_string.h"
 #include "common/types/elements.h"
 #include "common/types/hash_fields.h"
 #include "common/types/packed.h"
@@ -24,6 +25,31 @@ read_deadlines(struct slice value, struct arena *memory)
 		(void)hash_fields_convert(fields, VALUE_HASH, 1, memory);
 }
 
+static enum status
+get_chunk(void *context, struct slice key, struct slice *value, bool *found,
+    struct error *err)
+{
+	*value = *(const struct slice *)context;
+	*found = true;
+	return STATUS_OK;
+}
+
+/* Reads the end of a string, each of whose chunks is `chunk`. */
+static void
+read_chunked_string(struct slice metadata, struct slice chunk)
+{
+	struct chunked_string string = {.context = &chunk, .get = get_chunk};
+	uint8_t bytes[2 * STRING_CHUNK_BYTES];
+	struct error err;
+	size_t offset;
+
+	if (chunked_string_open(metadata, &string, &err) != STATUS_OK)
+		return;
+	offset = string.size > chunk.size ? string.size - chunk.size : 0;
+	CHECK(chunked_string_read(
+		  &string, offset, sizeof(bytes), bytes, &err) == STATUS_OK);
+}
+
 /* Both in memory of their own, so that sanitizers see their ends. */
 static void
 apply(struct slice list, struct arena *memory, enum value_type *type,
@@ -36,6 +62,7 @@ apply(struct slice list, struct arena *memory, enum value_type *type,
 	struct elements_edit edit;
 
 	read_deadlines(old, memory);
+	read_chunked_string(old, slice_of(list_bytes, list.size));
 	/* Ordered mutations, and those with deadlines, are only decoded. */
 	if (elements_check(slice_of(list_bytes, list.size)) &&
 	    !value_type_is_ordered(elements_list_type(list)) &&

@@ -1,0 +1,257 @@
+#include "storaged/apply/chunked_value.h"
+
+#include <string.h>
+
+#include "common/base/arena_mark.h"
+#include "common/base/check.h"
+#include "common/codec/checksum.h"
+#include "common/command/bit_field.h"
+#include "common/command/key_space.h"
+#include "common/command/limits.h"
+#include "common/types/chunked_string.h"
+#include "storaged/apply/evaluate.h"
+#include "storaged/apply/large_entries.h"
+#include "storaged/apply/write_set.h"
+
+_Static_assert(CHUNKED_STRING_BYTES_MAX == VALUE_BYTES_MAX,
+    "a string of any length can be chunked");
+
+/* A string while a command changes it. */
+struct editor {
+	struct step *step;
+	/* Until the first change, an inline string is read from step.entry. */
+	bool is_inline;
+	bool is_changed;
+	struct large large; /* `bytes` grows with each write */
+	enum group_result result;
+};
+
+static enum status
+get_chunk(void *context, struct slice key, struct slice *value, bool *found,
+    struct error *err)
+{
+	const struct step *step = context;
+	struct entry entry;
+
+	CHECK(key_space_place(step->evaluation->spaces, ELEMENTS_DATABASE, key,
+	    step->memory, &key));
+	if (step_find(step->evaluation, key, &entry, found, err) != STATUS_OK)
+		return err->code;
+	*value = entry.value;
+	return STATUS_OK;
+}
+
+enum status
+chunked_value_gather(const struct step *step, struct arena *memory,
+    struct slice *value, struct error *err)
+{
+	struct chunked_string string = {
+	    .context = (void *)(uintptr_t)step, .get = get_chunk};
+	uint8_t *bytes;
+
+	if (chunked_string_open(*value, &string, err) != STATUS_OK)
+		return err->code;
+	bytes = arena_new(memory, string.size);
+	*value = slice_of(bytes, string.size);
+	return chunked_string_read(&string, 0, string.size, bytes, err);
+}
+
+/* Copies a range of `value`, padded with zeroes. */
+static void
+copy_padded(struct slice value, size_t offset, size_t size, uint8_t *out)
+{
+	size_t stored = offset < value.size ? value.size - offset : 0;
+
+	memset(out, 0, size);
+	if (stored > 0)
+		memcpy(out, value.data + offset, stored < size ? stored : size);
+}
+
+static enum status
+read_range(const struct editor *editor, size_t offset, size_t size,
+    uint8_t *out, struct error *err)
+{
+	const struct chunked_string string = {.version = editor->large.version,
+	    .size = (size_t)editor->large.bytes,
+	    .context = editor->step,
+	    .get = get_chunk};
+
+	if (!editor->is_inline)
+		return chunked_string_read(&string, offset, size, out, err);
+	copy_padded(editor->step->entry.value, offset, size, out);
+	return STATUS_OK;
+}
+
+/* Writes bytes that are all in one chunk, unless it has them already. */
+static enum status
+write_chunk(
+    struct editor *editor, size_t offset, struct slice bytes, struct error *err)
+{
+	const struct step *step = editor->step;
+	const size_t start = offset % STRING_CHUNK_BYTES;
+	const struct slice key = large_entry_place(step,
+	    large_bucket_key(editor->large.version,
+		(uint32_t)(offset / STRING_CHUNK_BYTES)));
+	uint8_t chunk[STRING_CHUNK_BYTES];
+	size_t size = start + bytes.size;
+	struct entry old = {0};
+	bool is_of_batch = false;
+	bool present = false;
+
+	if (offset - start < editor->large.bytes &&
+	    step_find_hashed(step->evaluation, key, hash64(key), &old, &present,
+		&is_of_batch, err) != STATUS_OK)
+		return err->code;
+	if (old.value.size > size && old.value.size <= sizeof(chunk))
+		size = old.value.size;
+	copy_padded(old.value, 0, size, chunk);
+	if (memcmp(chunk + start, bytes.data, bytes.size) == 0)
+		return STATUS_OK;
+	memcpy(chunk + start, bytes.data, bytes.size);
+	/* A second write by the same command reuses the memory of the first. */
+	if (!is_of_batch || old.sequence != step->sequence)
+		editor->result = step_expand(step, STRING_CHUNK_BYTES);
+	editor->large.count += !present;
+	large_entry_put(step, key, VALUE_STRING, slice_of(chunk, size));
+	return STATUS_OK;
+}
+
+static enum status
+write_chunks(
+    struct editor *editor, size_t offset, struct slice bytes, struct error *err)
+{
+	while (bytes.size > 0 && editor->result == GROUP_APPLIED) {
+		size_t room = STRING_CHUNK_BYTES - offset % STRING_CHUNK_BYTES;
+		size_t size = bytes.size < room ? bytes.size : room;
+
+		if (write_chunk(editor, offset, slice_of(bytes.data, size),
+			err) != STATUS_OK)
+			return err->code;
+		bytes = slice_of(bytes.data + size, bytes.size - size);
+		offset += size;
+	}
+	if (offset > editor->large.bytes)
+		editor->large.bytes = offset;
+	return STATUS_OK;
+}
+
+/*
+ * Moves an inline string into chunks. They are all after the end of the new
+ * string, so no lookup invalidates the borrowed value.
+ */
+static enum status
+split_inline(struct editor *editor, struct error *err)
+{
+	const struct step *step = editor->step;
+
+	editor->is_inline = false;
+	editor->large = (struct large){
+	    .type = VALUE_CHUNKED_STRING, .version = step->sequence};
+	(void)large_entry_put_new(step);
+	return write_chunks(editor, 0, step->entry.value, err);
+}
+
+/* Writes `bytes` at `offset`. With none, only extends the string that far. */
+static enum status
+write_range(
+    struct editor *editor, size_t offset, struct slice bytes, struct error *err)
+{
+	editor->is_changed = true;
+	if (editor->is_inline && split_inline(editor, err) != STATUS_OK)
+		return err->code;
+	return write_chunks(editor, offset, bytes, err);
+}
+
+static enum status
+overwrite(struct editor *editor, struct error *err)
+{
+	struct step *step = editor->step;
+	const struct command *command = &step->command;
+	bool appends = command->delta == COMMAND_AT_END;
+	size_t offset =
+	    appends ? (size_t)editor->large.bytes : (size_t)command->delta;
+
+	if ((appends || command->value.size > 0) &&
+	    write_range(editor, offset, command->value, err) != STATUS_OK)
+		return err->code;
+	step->reply.has_integer = true;
+	step->reply.integer = (int64_t)editor->large.bytes;
+	return STATUS_OK;
+}
+
+static enum status
+apply_field(struct editor *editor, struct bit_field field,
+    struct buffer *results, struct error *err)
+{
+	size_t size;
+	size_t offset = bit_field_isolate(&field, &size);
+	uint8_t before[BIT_FIELD_BYTES_MAX];
+	uint8_t after[BIT_FIELD_BYTES_MAX];
+	int64_t number;
+	bool has_number;
+
+	if (read_range(editor, offset, size, before, err) != STATUS_OK)
+		return err->code;
+	memcpy(after, before, size);
+	has_number = bit_field_apply(after, size, &field, &number);
+	bit_result_append(results, has_number, number);
+	return memcmp(before, after, size) == 0
+	    ? STATUS_OK
+	    : write_range(editor, offset, slice_of(after, size), err);
+}
+
+/* `size` is the length of the string after the command. */
+static enum status
+change_bits(struct editor *editor, size_t size, struct error *err)
+{
+	struct step *step = editor->step;
+	const struct arena_mark mark = arena_mark(step->memory);
+	struct slice fields = step->command.value;
+	enum status status = STATUS_OK;
+	struct buffer results = {0};
+	struct bit_field field;
+
+	while (status == STATUS_OK && editor->result == GROUP_APPLIED &&
+	    bit_field_take(&fields, &field)) {
+		status = apply_field(editor, field, &results, err);
+		arena_rewind(step->memory, &mark);
+	}
+	if (status == STATUS_OK && size > editor->large.bytes)
+		status = write_range(editor, size, SLICE_EMPTY, err);
+	step->reply.has_old = true;
+	step->reply.old = arena_dup(step->memory, buffer_slice(&results));
+	buffer_deinit(&results);
+	return status;
+}
+
+enum status
+chunked_value_edit(
+    struct step *step, enum group_result *result, struct error *err)
+{
+	struct editor editor = {.step = step,
+	    .is_inline = step->entry.type == VALUE_STRING,
+	    .large.bytes = step->entry.value.size,
+	    .result = GROUP_APPLIED};
+	uint8_t metadata[LARGE_HEAD_BYTES_MAX];
+	size_t size;
+
+	CHECK(editor.is_inline || large_open(step->entry.value, &editor.large));
+	size = command_result_bytes(&step->command, (size_t)editor.large.bytes);
+	if (size > VALUE_BYTES_MAX) {
+		*result = GROUP_OVERFLOW;
+		return STATUS_OK;
+	}
+	if ((step->command.op == COMMAND_BITS
+		    ? change_bits(&editor, size, err)
+		    : overwrite(&editor, err)) != STATUS_OK)
+		return err->code;
+	*result = editor.result;
+	step->reply.affected = editor.is_changed;
+	/* WATCH, scripts and the change feed depend on the key's sequence. */
+	if (editor.is_changed)
+		step_write_value(step, VALUE_CHUNKED_STRING,
+		    write_set_dup(step->evaluation->writes,
+			large_head(&editor.large, metadata)),
+		    step->entry.deadline_ms);
+	return STATUS_OK;
+}

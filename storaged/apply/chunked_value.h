@@ -1,0 +1,23 @@
+/*
+ * chunked_value - applies commands to long strings that are stored in chunks
+ * (common/types/chunked_string.h).
+ *
+ * Private to storaged/apply.
+ */
+#ifndef STORAGED_APPLY_CHUNKED_VALUE_H
+#define STORAGED_APPLY_CHUNKED_VALUE_H
+
+#include "storaged/apply/evaluate_private.h"
+
+/*
+ * Applies an OVERWRITE or BITS to a string that is chunked, inline or absent. A
+ * change leaves it chunked. *result is APPLIED on entry.
+ */
+enum status chunked_value_edit(
+    struct step *step, enum group_result *result, struct error *err) MUST_CHECK;
+
+/* Replaces the metadata of a string by all its bytes, which are in `memory`. */
+enum status chunked_value_gather(const struct step *step, struct arena *memory,
+    struct slice *value, struct error *err) MUST_CHECK;
+
+#endif
