@@ -122,7 +122,7 @@ frame_entry_of(const struct frame_call *call, const struct tcp_entry *entry)
 	    .sequence = entry->sequence,
 	    .ttl_ms = is_deadline ? entry->deadline_ms : entry->ttl_ms,
 	    .state = FRAME_KEY_FOUND,
-	    .type = (uint8_t)entry->type,
+	    .type = (uint8_t)value_type_visible(entry->type),
 	};
 }
 
@@ -133,7 +133,7 @@ frame_entry_of(const struct frame_call *call, const struct tcp_entry *entry)
 static inline bool
 takes(const struct frame_call *call, enum value_type type)
 {
-	return LIKELY(type == VALUE_STRING) ||
+	return LIKELY(value_type_is_string(type)) ||
 	    (call->request->flags & FRAME_WITH_TYPES) != 0;
 }
 
@@ -412,7 +412,7 @@ add_entry(void *visitor, const struct tcp_entry *found)
 	entry = frame_entry_of(page->call, &whole);
 	if ((flags & FRAME_WITH_TYPES) == 0) {
 		entry.type = VALUE_STRING;
-		if (found->type != VALUE_STRING &&
+		if (!value_type_is_string(found->type) &&
 		    (flags & FRAME_KEYS_ONLY) == 0)
 			page->type = found->type;
 	}

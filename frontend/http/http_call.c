@@ -479,7 +479,7 @@ run_get(struct http_call *call, struct request *request)
 	if (answer != ANSWER_DONE)
 		return answer;
 	call->reply.is_raw = http_request_wants_raw(call->http);
-	if (UNLIKELY(call->reply.is_raw && entry.type != VALUE_STRING)) {
+	if (UNLIKELY(call->reply.is_raw && !value_type_is_string(entry.type))) {
 		http_problem_set_field(&call->problem, 409, "key",
 		    "the value is a %s, which has no raw representation: "
 		    "request application/json",

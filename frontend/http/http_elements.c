@@ -60,6 +60,7 @@ http_elements_complete(struct key_reader *reader, struct entry *entry,
 	buffer_clear(memory, HTTP_ELEMENTS_BYTES_MAX);
 	if (buckets_gather(&buckets, memory, err) != STATUS_OK)
 		return err->code;
+	entry->type = value_type_visible(entry->type);
 	entry->value = buffer_slice(memory);
 	return STATUS_OK;
 }

@@ -144,7 +144,7 @@ entry_add(struct http_list *list, struct slice key, const struct entry *entry,
 	    (entry->type == VALUE_STRING || entry->value.size > 0)) {
 		buffer_append_byte(body, ',');
 		value_json_append(body, entry->type, entry->value);
-	} else if (entry->type != VALUE_STRING) {
+	} else if (!value_type_is_string(entry->type)) {
 		buffer_printf(
 		    body, ",\"type\":\"%s\"", value_type_name(entry->type));
 	}

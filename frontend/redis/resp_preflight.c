@@ -229,7 +229,8 @@ check_source(struct preflight *preflight, const struct resp_call *call,
 	if (store->ask(store->context, call->database, call->arguments[1],
 		&entry, &found, err) != STATUS_OK)
 		return err->code;
-	if (!found || !tcp_elements_open(store, &entry, &buckets))
+	if (!found || value_type_is_string(entry.type) ||
+	    !tcp_elements_open(store, &entry, &buckets))
 		return STATUS_OK;
 	if ((call->command->flags & CMD_COPIES) != 0)
 		return error_set(err, STATUS_INVALID,

@@ -4,6 +4,8 @@
 
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
+#include "common/command/read.h"
+#include "common/types/chunked_string.h"
 #include "common/types/elements.h"
 #include "common/types/large.h"
 #include "common/types/ordered_change.h"
@@ -16,6 +18,7 @@ struct tcp_size {
 	uint64_t hash; /* of the key; 0: none. Two with the same are as one */
 	size_t bytes; /* of the value; of a large one, of its head */
 	bool is_large;
+	bool is_chunked; /* a string; `bytes` is its length */
 	/* Its elements, if all that commands have named came new: */
 	uint64_t count;
 	uint64_t elements_bytes;
@@ -80,6 +83,11 @@ measure(struct tcp_size *size, const struct tcp_entry *entry)
 	size->bytes = entry->value.size;
 	if (entry->type == VALUE_STRING)
 		return;
+	if (entry->type == VALUE_CHUNKED_STRING) {
+		size->is_chunked = large_open(entry->value, &large);
+		size->bytes = (size_t)large.bytes;
+		return;
+	}
 	size->is_large = large_open(entry->value, &large);
 	if (size->is_large) {
 		size->count = large.count;
@@ -248,6 +256,21 @@ copy_elements(struct tcp_copies *copies, const struct command *copy)
 	target->elements_bytes = source.elements_bytes;
 }
 
+/*
+ * Returns about the most that a command rewrites of a chunked string that then
+ * has `bytes`. The string may have been deleted, and be inline again.
+ */
+static size_t
+rewritten_chunk_bytes(const struct command *command, size_t bytes)
+{
+	/* A field that writes takes at least 4 bytes, and two chunks. */
+	size_t most = STRING_INLINE_BYTES_MAX +
+	    command->value.size *
+		(command->op == COMMAND_BITS ? STRING_CHUNK_BYTES / 2 : 1);
+
+	return most < bytes ? most : bytes;
+}
+
 static enum status
 add(struct tcp_copies *copies, const struct tcp_store *store,
     const struct command *command, struct error *err)
@@ -265,6 +288,11 @@ add(struct tcp_copies *copies, const struct tcp_store *store,
 	if (command->op == COMMAND_COPY)
 		copy_elements(copies, command);
 	size = size_of(copies, command->database, command->key);
+	if (is_put || command_is(command->op, COMMAND_HAS_KEYS | COMMAND_TYPED))
+		size->is_chunked = false;
+	/* The batch would return all of it, even to GETBIT or STRLEN. */
+	if (size->is_chunked && command_is_read(command))
+		raise_risk(copies, TCP_RISK_POSSIBLE);
 	if (command->op == COMMAND_ELEMENTS) {
 		uint64_t named = add_named(size, command->value);
 
@@ -286,7 +314,9 @@ add(struct tcp_copies *copies, const struct tcp_store *store,
 	if ((command->flags & COMMAND_RETURN_OLD) != 0)
 		copies->returned += bytes;
 	if (command_is(command->op, COMMAND_COPIES))
-		copies->rewritten += bytes;
+		copies->rewritten += size->is_chunked
+		    ? rewritten_chunk_bytes(command, bytes)
+		    : bytes;
 	else if (!is_put)
 		return STATUS_OK;
 	/* One that may not take effect leaves the larger of the two. */

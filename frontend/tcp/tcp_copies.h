@@ -21,7 +21,8 @@ struct tcp_store;
 /* Whether the store will refuse a command because of a size limit. */
 enum tcp_risk {
 	TCP_RISK_NONE,
-	TCP_RISK_POSSIBLE, /* only evaluating the command can decide */
+	/* Only evaluating the command can decide, or it reads many chunks. */
+	TCP_RISK_POSSIBLE,
 	TCP_RISK_LIKELY,
 };
 

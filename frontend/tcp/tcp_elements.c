@@ -46,6 +46,34 @@ tcp_elements_open(const struct tcp_store *store, const struct tcp_entry *entry,
 	    large_open(entry->value, &out->large);
 }
 
+enum status
+tcp_elements_open_string(const struct tcp_store *store,
+    const struct tcp_entry *entry, struct chunked_string *out,
+    struct error *err)
+{
+	out->context = (void *)(uintptr_t)store;
+	out->get = get;
+	return chunked_string_open(entry->value, out, err);
+}
+
+enum status
+tcp_elements_complete_string(const struct tcp_store *store,
+    struct tcp_entry *entry, struct buffer *memory, struct error *err)
+{
+	struct chunked_string string;
+
+	/* A scan of keys only returns no metadata. */
+	if (entry->type != VALUE_CHUNKED_STRING || entry->value.size == 0)
+		return STATUS_OK;
+	buffer_clear(memory, SIZE_MAX);
+	if (tcp_elements_open_string(store, entry, &string, err) != STATUS_OK ||
+	    chunked_string_append(&string, memory, err) != STATUS_OK)
+		return err->code;
+	entry->type = VALUE_STRING;
+	entry->value = buffer_slice(memory);
+	return STATUS_OK;
+}
+
 size_t
 tcp_elements_size(const struct tcp_store *store, const struct tcp_entry *entry)
 {
@@ -64,6 +92,8 @@ complete(const struct tcp_store *store, struct tcp_entry *entry,
 	struct buckets buckets;
 	bool is_large = tcp_elements_open(store, entry, &buckets);
 
+	if (entry->type == VALUE_CHUNKED_STRING)
+		return tcp_elements_complete_string(store, entry, memory, err);
 	buckets.keeps_deadlines = keeps_deadlines;
 	if (!is_large && hash_has_deadlines(entry->type, entry->value)) {
 		buckets.now_ms = store->time(store->context).now_ms;

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 
 #include "common/base/status.h"
+#include "common/types/chunked_string.h"
 #include "frontend/core/store/buckets.h"
 #include "frontend/tcp/tcp_store.h"
 
@@ -17,14 +18,27 @@
 bool tcp_elements_open(const struct tcp_store *store,
     const struct tcp_entry *entry, struct buckets *out);
 
+/* Opens an entry of the type VALUE_CHUNKED_STRING. */
+enum status tcp_elements_open_string(const struct tcp_store *store,
+    const struct tcp_entry *entry, struct chunked_string *out,
+    struct error *err) MUST_CHECK;
+
+/*
+ * Makes a chunked string a VALUE_STRING whose bytes are in `memory`, which is
+ * emptied. Leaves any other entry as it is.
+ */
+enum status tcp_elements_complete_string(const struct tcp_store *store,
+    struct tcp_entry *entry, struct buffer *memory,
+    struct error *err) MUST_CHECK;
+
 /* The bytes of the whole value, which a head tells. */
 size_t
 tcp_elements_size(const struct tcp_store *store, const struct tcp_entry *entry);
 
 /*
  * Puts the whole value in the place of a head, in `memory`, which is emptied.
- * LIMITED if that has more than `bytes_max`. A hash loses its expired fields,
- * and the deadlines of the others.
+ * LIMITED if a collection has more than `bytes_max`. A hash loses its expired
+ * fields, and the deadlines of the others.
  */
 enum status
 tcp_elements_complete(const struct tcp_store *store, struct tcp_entry *entry,

@@ -141,7 +141,7 @@ tcp_popped_bytes(struct tcp_shared *tcp, struct batch_cursor commands)
 		if (count == 0 ||
 		    key_reader_ask(&tcp->reader.keys, command.database,
 			command.key, &entry, &found, &ignored) != STATUS_OK ||
-		    !found || entry.type == VALUE_STRING)
+		    !found || value_type_is_string(entry.type))
 			continue;
 		if (!large_open(entry.value, &large))
 			bytes = entry.value.size;

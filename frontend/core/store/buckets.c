@@ -1,6 +1,7 @@
 #include "frontend/core/store/buckets.h"
 
 #include "common/codec/integer.h"
+#include "common/types/chunked_string.h"
 #include "common/types/hash_fields.h"
 
 /* Elements being collected, after the space reserved for their header. */
@@ -234,8 +235,20 @@ finish_gathering(const struct gathering *gathering)
 	out->start = all.size == 0 ? out->end : (size_t)(all.data - out->data);
 }
 
-enum status
-buckets_gather(
+static enum status
+gather_string(
+    const struct buckets *buckets, struct buffer *out, struct error *err)
+{
+	const struct chunked_string string = {.version = buckets->large.version,
+	    .size = (size_t)buckets->large.bytes,
+	    .context = buckets->context,
+	    .get = buckets->get};
+
+	return chunked_string_append(&string, out, err);
+}
+
+static enum status
+gather_collection(
     const struct buckets *buckets, struct buffer *out, struct error *err)
 {
 	const struct large *large = &buckets->large;
@@ -250,6 +263,15 @@ buckets_gather(
 		return err->code;
 	finish_gathering(&gathering);
 	return STATUS_OK;
+}
+
+enum status
+buckets_gather(
+    const struct buckets *buckets, struct buffer *out, struct error *err)
+{
+	return buckets->large.type == VALUE_CHUNKED_STRING
+	    ? gather_string(buckets, out, err)
+	    : gather_collection(buckets, out, err);
 }
 
 void

@@ -72,7 +72,7 @@ enum status buckets_get_node(void *context, uint32_t number, struct slice *node,
 
 /*
  * Appends all elements to an empty buffer, as one packed value; those of an
- * ordered one in their order.
+ * ordered one in their order. Of a chunked string it appends the bytes.
  */
 enum status buckets_gather(const struct buckets *buckets, struct buffer *out,
     struct error *err) MUST_CHECK;

@@ -1,11 +1,13 @@
 #include "frontend/core/store/cold_reads.h"
 
 #include "common/base/mem.h"
+#include "common/command/bit_field.h"
 #include "common/executor/executor.h"
 #include "common/loop/loop.h"
 #include "common/loop/loop_executor.h"
 #include "common/lsm/table/table_misses.h"
 #include "common/lsm/view/view_reader.h"
+#include "common/types/chunked_string.h"
 #include "frontend/core/store/key_reader.h"
 
 /* One batch of disk reads, and the requests that wait for it. */
@@ -215,15 +217,53 @@ cold_reads_ask_now(struct cold_reads *cold)
 	    cold->writes++ % COLD_ASK_EVERY == 0;
 }
 
+/* Prefetches the chunks that a command edits or returns. */
 static void
-ask(struct cold_reads *cold, unsigned database, struct slice key)
+prefetch_used_chunks(
+    const struct chunked_string *string, const struct command *command)
+{
+	struct slice fields = command->value;
+	struct bit_field field;
+	size_t size;
+
+	if ((command->flags & COMMAND_RETURN_OLD) != 0)
+		chunked_string_prefetch(string, 0, string->size);
+	if (command->op == COMMAND_OVERWRITE)
+		chunked_string_prefetch(string,
+		    command->delta == COMMAND_AT_END ? string->size
+						     : (size_t)command->delta,
+		    command->value.size);
+	while (command->op == COMMAND_BITS && bit_field_take(&fields, &field)) {
+		size_t offset = bit_field_isolate(&field, &size);
+
+		chunked_string_prefetch(string, offset, size);
+	}
+}
+
+/* Prefetches a key. Returns true, and opens it, if it is a chunked string. */
+static bool
+prefetch_key(struct cold_reads *cold, unsigned database, struct slice key,
+    struct chunked_string *string)
 {
 	struct entry entry;
 	struct error ignored;
 	bool found;
 
-	(void)!key_reader_ask(
-	    &cold->keys, database, key, &entry, &found, &ignored);
+	string->context = &cold->keys;
+	string->get = key_reader_get_elements;
+	return key_reader_ask(&cold->keys, database, key, &entry, &found,
+		   &ignored) == STATUS_OK &&
+	    found && entry.type == VALUE_CHUNKED_STRING &&
+	    chunked_string_open(entry.value, string, &ignored) == STATUS_OK;
+}
+
+static void
+prefetch_source(struct cold_reads *cold, unsigned database, struct slice key)
+{
+	struct chunked_string string;
+
+	if (prefetch_key(cold, database, key, &string))
+		chunked_string_prefetch(&string, 0, string.size);
 }
 
 /* Prefetches all keys whose values the command depends on. */
@@ -231,13 +271,15 @@ static void
 ask_for(struct cold_reads *cold, const struct command *command)
 {
 	struct slice list = command->value;
+	struct chunked_string string;
 	struct slice key;
 
 	if (command->op == COMMAND_COPY)
-		ask(cold, command->source_database, command->value);
+		prefetch_source(cold, command->source_database, command->value);
 	while (command->op == COMMAND_COMBINE && command_list_take(&list, &key))
-		ask(cold, command->database, key);
-	ask(cold, command->database, command->key);
+		prefetch_source(cold, command->database, key);
+	if (prefetch_key(cold, command->database, command->key, &string))
+		prefetch_used_chunks(&string, command);
 }
 
 bool

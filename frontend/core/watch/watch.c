@@ -520,7 +520,7 @@ read_value(struct watcher *watcher, struct change *change, struct error *err)
 	}
 	change->has_value = true;
 	change->sequence = entry.sequence;
-	change->type = entry.type;
+	change->type = value_type_visible(entry.type);
 	change->deadline_ms = entry.deadline_ms;
 	change->value = buffer_slice(&watch->value);
 	return STATUS_OK;

@@ -77,9 +77,9 @@ read_contents(struct waiters *waiters, const struct wait_key *key,
 		return err->code;
 	if (!found)
 		return STATUS_OK;
-	out->type = entry.type;
+	out->type = value_type_visible(entry.type);
 	out->sequence = entry.sequence;
-	if (entry.type == VALUE_STRING)
+	if (out->type == VALUE_STRING)
 		out->count = 1;
 	else if (large_open(entry.value, &large))
 		out->count = large.count;

@@ -8,8 +8,8 @@
 #include "frontend/redis/commands/resp_conditional.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_queue.h"
+#include "frontend/redis/commands/resp_string.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_store.h"
 
 #define ERROR_OFFSET "ERR bit offset is not an integer or out of range"
 #define ERROR_BIT "ERR bit is not an integer or out of range"
@@ -48,18 +48,33 @@ value_bits(const struct resp_call *call)
 	return (uint64_t)call->server->value_bytes_max * 8;
 }
 
+/* Reads a field of the string. Returns false as resp_look_up() does. */
+static bool
+read_field(struct resp_call *call, const struct resp_string *string,
+    struct bit_field field, int64_t *number)
+{
+	size_t size;
+	size_t offset = bit_field_isolate(&field, &size);
+	struct slice bytes;
+
+	if (!resp_string_read(call, string, offset, size, &bytes))
+		return false;
+	*number = bit_field_read(bytes, &field);
+	return true;
+}
+
 enum answer
 resp_run_getbit(struct resp_call *call)
 {
 	struct bit_field field = {.width = 1};
-	struct tcp_entry entry;
-	bool found;
+	struct resp_string string;
+	int64_t bit;
 
 	if (!take_offset(call, 2, 0, &field.offset) ||
-	    !resp_look_up_string(call, 1, &entry, &found))
+	    !resp_string_open(call, 1, &string) ||
+	    !read_field(call, &string, field, &bit))
 		return resp_unread(call);
-	resp_write_integer(
-	    call->out, found ? bit_field_read(entry.value, &field) : 0);
+	resp_write_integer(call->out, bit);
 	return ANSWER_REPLIED;
 }
 
@@ -178,21 +193,23 @@ take_fields(struct resp_call *call, struct buffer *list, bool *writes)
 static enum answer
 read_fields(struct resp_call *call, struct slice list)
 {
-	struct slice rest = list;
+	struct buffer numbers = {0};
+	struct resp_string string;
 	struct bit_field field;
-	struct tcp_entry entry;
+	bool is_read = resp_string_open(call, 1, &string);
+	enum answer answer;
 	size_t count = 0;
-	bool found;
 
-	if (!resp_look_up_string(call, 1, &entry, &found))
-		return resp_unread(call);
-	while (bit_field_take(&rest, &field))
-		count++;
-	resp_write_array(call->out, count);
-	while (bit_field_take(&list, &field))
-		resp_write_integer(
-		    call->out, found ? bit_field_read(entry.value, &field) : 0);
-	return ANSWER_REPLIED;
+	for (; is_read && bit_field_take(&list, &field); count++) {
+		int64_t number = 0;
+
+		is_read = read_field(call, &string, field, &number);
+		resp_write_integer(&numbers, number);
+	}
+	answer = is_read ? resp_reply_items(call, count, &numbers)
+			 : resp_unread(call);
+	buffer_deinit(&numbers);
+	return answer;
 }
 
 /* BITFIELD, BITFIELD_RO: one that writes nothing is a read. */
@@ -318,6 +335,22 @@ take_part(
 	return true;
 }
 
+/*
+ * Reads the bytes that a non-empty part overlaps, and makes the part relative
+ * to the first of them. Returns false as resp_look_up() does.
+ */
+static bool
+read_part(struct resp_call *call, const struct resp_string *string,
+    struct part *part, struct slice *bytes)
+{
+	int64_t first = part->start / 8;
+
+	part->start -= first * 8;
+	part->end -= first * 8;
+	return resp_string_read(
+	    call, string, (size_t)first, (size_t)(part->end + 7) / 8, bytes);
+}
+
 /* Returns a byte with the bits outside the part cleared. */
 static uint8_t
 byte_of(struct slice value, const struct part *part, int64_t index)
@@ -334,21 +367,22 @@ byte_of(struct slice value, const struct part *part, int64_t index)
 enum answer
 resp_run_bitcount(struct resp_call *call)
 {
-	struct tcp_entry entry;
-	struct part part;
+	struct slice bytes = SLICE_EMPTY;
+	struct resp_string string;
+	struct part part = {0};
 	int64_t count = 0;
-	bool found;
 
-	if (!resp_look_up_string(call, 1, &entry, &found))
+	if (!resp_string_open(call, 1, &string))
 		return resp_unread(call);
-	if (found && call->count == 3)
+	if (string.is_found && call->count == 3)
 		return resp_refuse(call, RESP_ERROR_SYNTAX);
-	if (found && !take_part(call, 2, entry.value.size, &part))
+	if (string.is_found && !take_part(call, 2, string.size, &part))
 		return ANSWER_REPLIED;
-	if (found && part.start < part.end && !part.is_reversed)
-		for (int64_t i = part.start / 8; i * 8 < part.end; i++)
-			count +=
-			    __builtin_popcount(byte_of(entry.value, &part, i));
+	if (part.start < part.end && !part.is_reversed &&
+	    !read_part(call, &string, &part, &bytes))
+		return resp_unread(call);
+	for (int64_t i = 0; i < (int64_t)bytes.size; i++)
+		count += __builtin_popcount(byte_of(bytes, &part, i));
 	resp_write_integer(call->out, count);
 	return ANSWER_REPLIED;
 }
@@ -370,30 +404,57 @@ find_bit(struct slice value, const struct part *part, int64_t wanted)
 	return part->end;
 }
 
+/*
+ * Like find_bit(), but reads the string in pieces of doubling size, so that an
+ * early match is cheap. Returns false as resp_look_up() does.
+ */
+static bool
+search_string(struct resp_call *call, const struct resp_string *string,
+    const struct part *part, int64_t wanted, int64_t *position)
+{
+	int64_t bits = (int64_t)STRING_CHUNK_BYTES * 8;
+
+	for (*position = part->start; *position < part->end; bits *= 2) {
+		struct part piece = {.start = *position,
+		    .end = *position + bits < part->end ? *position + bits
+							: part->end};
+		struct slice bytes;
+		int64_t match;
+
+		if (!read_part(call, string, &piece, &bytes))
+			return false;
+		match = find_bit(bytes, &piece, wanted);
+		*position += match - piece.start;
+		if (match < piece.end)
+			break;
+	}
+	return true;
+}
+
 /* A value is treated as padded with zero bits, unless an end was given. */
 enum answer
 resp_run_bitpos(struct resp_call *call)
 {
-	struct tcp_entry entry;
+	struct resp_string string;
 	struct part part;
 	int64_t wanted;
 	int64_t place;
-	bool found;
 
 	if (!resp_take_integer(call, 2, &wanted))
 		return ANSWER_REPLIED;
 	if (wanted != 0 && wanted != 1)
 		return resp_refuse(
 		    call, "ERR The bit argument must be 1 or 0.");
-	if (!resp_look_up_string(call, 1, &entry, &found))
+	if (!resp_string_open(call, 1, &string))
 		return resp_unread(call);
-	if (!found) {
+	if (!string.is_found) {
 		resp_write_integer(call->out, wanted == 1 ? -1 : 0);
 		return ANSWER_REPLIED;
 	}
-	if (!take_part(call, 3, entry.value.size, &part))
+	if (!take_part(call, 3, string.size, &part))
 		return ANSWER_REPLIED;
-	place = find_bit(entry.value, &part, wanted);
+	if (!search_string(call, &string, &part, wanted, &place))
+		return resp_unread(call);
 	if (part.start >= part.end ||
 	    (place == part.end && (wanted == 1 || part.has_end)))
 		place = -1;

@@ -194,7 +194,7 @@ peek_collection(const struct resp_call *call, struct arena *memory,
 	if (key.size > 0 && key.size <= KEY_BYTES_MAX &&
 	    store->ask(store->context, call->database, key, &entry, &found,
 		&ignored) == STATUS_OK &&
-	    found && entry.type != VALUE_STRING &&
+	    found && !value_type_is_string(entry.type) &&
 	    (type == VALUE_STRING || entry.type == type)) {
 		entry.key = key;
 		entry.value = arena_dup(memory, entry.value);

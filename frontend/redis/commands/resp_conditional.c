@@ -4,6 +4,7 @@
 #include "common/command/limits.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_queue.h"
+#include "frontend/redis/commands/resp_string.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/tcp_store.h"
 
@@ -120,6 +121,8 @@ resp_run_delex(struct resp_call *call)
 		return ANSWER_REPLIED;
 	if (!found || call->count == 2)
 		return delete_if(call, found);
+	if (!resp_string_complete(call, 1, &entry))
+		return ANSWER_REPLIED;
 	if (entry.type != VALUE_STRING)
 		return resp_refuse(call,
 		    "ERR Key should be of string type if conditions are "

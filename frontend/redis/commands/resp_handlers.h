@@ -72,7 +72,7 @@ enum status resp_scan_prefix(struct resp_call *call, struct slice prefix,
  */
 bool resp_have_keys(const struct resp_call *call);
 
-/* The same for a string: false also after writing that it is none. */
+/* Like resp_look_up(), with all bytes of a string. Refuses any other type. */
 bool resp_look_up_string(
     struct resp_call *call, uint32_t index, struct tcp_entry *out, bool *found);
 

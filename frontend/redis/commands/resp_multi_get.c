@@ -5,6 +5,7 @@
 #include "frontend/redis/commands/resp_deferred.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/tcp/tcp_elements.h"
 #include "frontend/tcp/tcp_store.h"
 
 /* Replies of a few megabytes are common, and are not worth a snapshot. */
@@ -28,6 +29,8 @@ static enum status
 write_string(const struct resp_part *part, const struct tcp_store *store,
     struct slice key, struct buffer *out, struct error *err)
 {
+	enum status status = STATUS_OK;
+	struct buffer whole = {0};
 	struct tcp_entry entry;
 	bool found = false;
 
@@ -35,11 +38,16 @@ write_string(const struct resp_part *part, const struct tcp_store *store,
 	    store->ask(store->context, part->database, key, &entry, &found,
 		err) != STATUS_OK)
 		return err->code;
-	if (found && entry.type == VALUE_STRING)
-		resp_write_bulk(out, entry.value);
-	else
+	if (found && value_type_is_string(entry.type)) {
+		status =
+		    tcp_elements_complete_string(store, &entry, &whole, err);
+		if (status == STATUS_OK)
+			resp_write_bulk(out, entry.value);
+		buffer_deinit(&whole);
+	} else {
 		resp_write_null(out, part->protocol);
-	return STATUS_OK;
+	}
+	return status;
 }
 
 static enum status

@@ -216,6 +216,23 @@ append_collection(
 	return answer == ANSWER_REPLIED ? LIST_CONTINUES : LIST_COLD;
 }
 
+static enum list_step
+append_string(struct resp_call *call, struct tcp_entry entry)
+{
+	struct buffer whole = {0};
+	struct error err;
+	enum status status =
+	    tcp_elements_complete_string(call->store, &entry, &whole, &err);
+
+	if (status == STATUS_OK)
+		resp_write_bulk(&call->task->gathered, entry.value);
+	buffer_deinit(&whole);
+	if (status == STATUS_OK || status == STATUS_COLD)
+		return status == STATUS_OK ? LIST_CONTINUES : LIST_COLD;
+	(void)resp_reply_failure(call, &err);
+	return LIST_FAILED;
+}
+
 /* Appends [key, type, time to live] and, if wanted, the value. */
 static enum list_step
 append_entry(struct resp_call *call, const struct list_options *options,
@@ -245,7 +262,7 @@ append_entry(struct resp_call *call, const struct list_options *options,
 	else if (value_type_is_collection(entry->type))
 		return append_collection(call, key, entry->type);
 	else
-		resp_write_bulk(out, entry->value);
+		return append_string(call, *entry);
 	return LIST_CONTINUES;
 }
 

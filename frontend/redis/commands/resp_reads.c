@@ -5,6 +5,7 @@
 #include "frontend/redis/commands/glob.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_multi_get.h"
+#include "frontend/redis/commands/resp_string.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/key_counter.h"
 #include "frontend/tcp/tcp_store.h"
@@ -82,21 +83,17 @@ resp_have_keys(const struct resp_call *call)
 	return has_all;
 }
 
-/* Whether it is a string, if it is there; else that is written. */
-static inline bool
-check_string(struct resp_call *call, const struct tcp_entry *entry, bool found)
-{
-	if (LIKELY(!found || entry->type == VALUE_STRING))
-		return true;
-	return resp_reject(call, RESP_ERROR_TYPE);
-}
-
 bool
 resp_look_up_string(
     struct resp_call *call, uint32_t index, struct tcp_entry *out, bool *found)
 {
-	return resp_look_up(call, index, out, found) &&
-	    check_string(call, out, *found);
+	if (!resp_look_up(call, index, out, found))
+		return false;
+	if (LIKELY(!*found || out->type == VALUE_STRING))
+		return true;
+	return out->type == VALUE_CHUNKED_STRING
+	    ? resp_string_complete(call, index, out)
+	    : resp_reject(call, RESP_ERROR_TYPE);
 }
 
 enum answer
@@ -117,12 +114,11 @@ resp_run_get(struct resp_call *call)
 enum answer
 resp_run_strlen(struct resp_call *call)
 {
-	struct tcp_entry entry;
-	bool found;
+	struct resp_string string;
 
-	if (!resp_look_up_string(call, 1, &entry, &found))
+	if (!resp_string_open(call, 1, &string))
 		return resp_unread(call);
-	resp_write_integer(call->out, found ? (int64_t)entry.value.size : 0);
+	resp_write_integer(call->out, (int64_t)string.size);
 	return ANSWER_REPLIED;
 }
 
@@ -219,7 +215,9 @@ resp_run_mget(struct resp_call *call)
 		bool found;
 
 		prepare(call, i, end);
-		if (!resp_look_up(call, i, &entry, &found)) {
+		if (!resp_look_up(call, i, &entry, &found) ||
+		    (found && UNLIKELY(entry.type == VALUE_CHUNKED_STRING) &&
+			!resp_string_complete(call, i, &entry))) {
 			gathered->end = gathered->start + mark;
 			return resp_unread(call);
 		}

@@ -180,7 +180,7 @@ is_match(const struct scan_run *run, const struct tcp_entry *entry)
 	const struct scan_options *options = &run->options;
 
 	return (options->type == SCAN_ANY_TYPE ||
-		   options->type == (int)entry->type) &&
+		   options->type == (int)value_type_visible(entry->type)) &&
 	    (run->matches_all || glob_matches(options->pattern, entry->key));
 }
 

@@ -214,7 +214,10 @@ look_up(struct resp_call *call, struct sorting *sorting, struct slice pattern,
 	if (key.size == 0 || key.size > call->server->key_bytes_max)
 		return STATUS_OK;
 	if (tcp_store_look_up(call->store, call->database, key, &entry, &found,
-		err) != STATUS_OK)
+		err) != STATUS_OK ||
+	    (found && field.size == 0 &&
+		tcp_elements_complete_string(
+		    call->store, &entry, &call->task->whole, err) != STATUS_OK))
 		return err->code;
 	if (!found ||
 	    entry.type != (field.size > 0 ? VALUE_HASH : VALUE_STRING))

@@ -6,6 +6,7 @@
 #include "common/command/command.h"
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/resp_queue.h"
+#include "frontend/redis/commands/resp_string.h"
 #include "frontend/redis/commands/type_resp.h"
 #include "frontend/redis/protocol/resp_dump.h"
 #include "frontend/redis/protocol/resp_writer.h"
@@ -23,17 +24,17 @@
 enum answer
 resp_run_getrange(struct resp_call *call)
 {
-	struct tcp_entry entry = {0};
+	struct slice bytes = SLICE_EMPTY;
+	struct resp_string string;
 	int64_t start;
 	int64_t end;
 	int64_t size;
-	bool found;
 
 	if (!resp_take_integer(call, 2, &start) ||
 	    !resp_take_integer(call, 3, &end) ||
-	    !resp_look_up_string(call, 1, &entry, &found))
+	    !resp_string_open(call, 1, &string))
 		return resp_unread(call);
-	size = found ? (int64_t)entry.value.size : 0;
+	size = (int64_t)string.size;
 	/* Both would come to the first byte. */
 	if (start < 0 && end < 0 && start > end)
 		size = 0;
@@ -43,10 +44,11 @@ resp_run_getrange(struct resp_call *call)
 		end = end + size < 0 ? 0 : end + size;
 	if (end >= size)
 		end = size - 1;
-	resp_write_bulk(call->out,
-	    start > end ? SLICE_EMPTY
-			: slice_of(entry.value.data + start,
-			      (size_t)(end - start + 1)));
+	if (start <= end &&
+	    !resp_string_read(call, &string, (size_t)start,
+		(size_t)(end - start + 1), &bytes))
+		return resp_unread(call);
+	resp_write_bulk(call->out, bytes);
 	return ANSWER_REPLIED;
 }
 
@@ -227,14 +229,16 @@ resp_run_lcs(struct resp_call *call)
 	bool are_strings;
 	bool found;
 
-	if (!resp_look_up(call, 1, &entry, &found))
+	if (!resp_look_up(call, 1, &entry, &found) ||
+	    (found && !resp_string_complete(call, 1, &entry)))
 		return resp_unread(call);
 	are_strings = !found || entry.type == VALUE_STRING;
 	/* The value is borrowed only until the next lookup. */
 	if (found)
 		buffer_append_slice(&first, entry.value);
 	lcs.a = buffer_slice(&first);
-	if (resp_look_up(call, 2, &entry, &found)) {
+	if (resp_look_up(call, 2, &entry, &found) &&
+	    (!found || resp_string_complete(call, 2, &entry))) {
 		lcs.b = found ? entry.value : SLICE_EMPTY;
 		if (!are_strings || (found && entry.type != VALUE_STRING))
 			resp_write_error(call->out,
@@ -300,6 +304,8 @@ encoding_of(const struct tcp_entry *entry)
 {
 	int64_t number;
 
+	if (entry->type == VALUE_CHUNKED_STRING)
+		return "raw";
 	if (entry->type != VALUE_STRING)
 		return encoding_of_elements(entry);
 	if (decimal_parse(entry->value, &number))
