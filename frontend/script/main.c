@@ -24,11 +24,13 @@
 #include "common/quota/usage_page.h"
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
+#include "frontend/core/session/element_rules.h"
 #include "frontend/core/store/write_status.h"
 #include "frontend/script/script_round.h"
 #include "frontend/script/script_watchdog.h"
 #include "frontend/tcp/tcp_call.h"
 #include "frontend/tcp/tcp_reader.h"
+#include "storaged/apply/store_format.h"
 
 #define TICK_MS 1000
 
@@ -134,6 +136,19 @@ report_damage(struct script_worker *scripts, uint32_t count)
 		scripts->reader.failure = STATUS_OK;
 }
 
+/* If they cannot be read, scripts edit strings without chunks. */
+static uint32_t
+read_features(struct view_reader *view)
+{
+	struct store_format format = {0};
+	struct error ignored;
+	struct slice value;
+
+	if (element_rules_read_format(view, &value, &ignored) == STATUS_OK)
+		store_format_learn(&format, value);
+	return format.features;
+}
+
 static void
 run_scripts(struct script_worker *scripts, struct ipc_request *request,
     uint64_t round, struct slice payload, uint32_t count)
@@ -155,6 +170,7 @@ run_scripts(struct script_worker *scripts, struct ipc_request *request,
 	    write_status_is_short(
 		scripts->write_status, clock_monotonic_ms(&clock_system)),
 	    scripts->usage.page->has_closed_quota);
+	script_round_set_features(scripts->round, read_features(scripts->view));
 	script_watchdog_start();
 	is_done = script_round_run(scripts->round, payload,
 	    round == scripts->last_round, view_reader_now_ms(scripts->view),

@@ -83,6 +83,8 @@ net_change_plan(struct overlay *overlay, const struct overlay_key *key,
 		    "the metadata of a collection is corrupt");
 	out->form = NET_REBUILD;
 	out->cost_bytes = out->after.large.bytes;
+	if (key->type == VALUE_CHUNKED_STRING)
+		return STATUS_OK;
 	if (open_before(out, &is_same, err) != STATUS_OK)
 		return err->code;
 	if (is_same && net_delta_estimate(out, &delta_bytes) &&
@@ -209,6 +211,24 @@ add_collection(const struct net_change *change, struct batch_builder *out,
 	return error_set(err, STATUS_INVALID, OVERLAY_ERROR_BATCH);
 }
 
+/* Writes a chunked string whole. Its next edit splits it again. */
+static enum status
+add_string(const struct net_change *change, struct command command,
+    struct batch_builder *out, struct error *err)
+{
+	struct overlay_key key = *change->key;
+	struct buffer whole = {0};
+	enum status status = buckets_gather(&change->after, &whole, err);
+
+	key.type = VALUE_STRING;
+	key.value = whole.data;
+	key.value_size = (uint32_t)buffer_size(&whole);
+	if (status == STATUS_OK && !net_change_add_value(&key, command, out))
+		status = error_set(err, STATUS_INVALID, OVERLAY_ERROR_BATCH);
+	buffer_deinit(&whole);
+	return status;
+}
+
 enum status
 net_change_add(const struct net_change *change, struct batch_builder *out,
     struct error *err)
@@ -218,7 +238,9 @@ net_change_add(const struct net_change *change, struct batch_builder *out,
 	    .database = (uint8_t)key->database, .key = key->name};
 
 	if (change->form != NET_VALUE)
-		return add_collection(change, out, err);
+		return key->type == VALUE_CHUNKED_STRING
+		    ? add_string(change, command, out, err)
+		    : add_collection(change, out, err);
 	if (!overlay_key_is_changed(key) ||
 	    net_change_add_value(key, command, out))
 		return STATUS_OK;

@@ -25,7 +25,7 @@ struct overlay;
 struct overlay_key;
 
 enum net_form {
-	NET_VALUE, /* a string, an inline collection, or a deletion */
+	NET_VALUE, /* an inline value, or a deletion */
 	NET_REBUILD, /* all elements; the frontend stages a large value */
 	NET_DELTA, /* the elements that differ from the snapshot */
 };

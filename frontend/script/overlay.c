@@ -192,6 +192,18 @@ overlay_set_disk_short(struct overlay *overlay, bool is_short)
 	overlay->is_disk_short = is_short;
 }
 
+void
+overlay_set_chunks_strings(struct overlay *overlay, bool chunks_strings)
+{
+	overlay->chunks_strings = chunks_strings;
+}
+
+bool
+overlay_wants_chunks(const struct overlay *overlay)
+{
+	return overlay->wants_chunks;
+}
+
 /* Sets */
 
 uint32_t
@@ -233,6 +245,7 @@ overlay_begin(struct overlay *overlay, uint32_t client)
 	overlay->sets[script] = script;
 	overlay->keeps_commands[script] = false;
 	overlay->clients[script] = client;
+	overlay->wants_chunks = false;
 	/* The client's last script is usually the previous one. */
 	for (uint32_t i = script; i > 0; i--)
 		if (overlay->clients[i - 1] == client) {
@@ -355,7 +368,8 @@ commit_bytes_of(const struct overlay_key *key)
 	struct slice value = overlay_key_value(key);
 	struct large large;
 
-	if (overlay_key_is_part(key) || value.size == 0)
+	if (overlay_key_is_part(key) || value.size == 0 ||
+	    key->type == VALUE_CHUNKED_STRING)
 		return 0;
 	if (key->type == VALUE_STRING || large_version(value) == 0)
 		return value.size;

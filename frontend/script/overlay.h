@@ -91,6 +91,12 @@ overlay_write(struct overlay *overlay, const struct batch_builder *builder,
  */
 void overlay_set_disk_short(struct overlay *overlay, bool is_short);
 
+/* Sets whether the snapshot has FEATURE_CHUNKED_STRINGS. */
+void overlay_set_chunks_strings(struct overlay *overlay, bool chunks_strings);
+
+/* Returns true if the current script would have used that feature. */
+bool overlay_wants_chunks(const struct overlay *overlay);
+
 /* Ends the round. Must precede overlay_commit(). */
 void overlay_end(struct overlay *overlay);
 

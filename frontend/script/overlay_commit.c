@@ -38,10 +38,12 @@ struct merge_rule {
 	uint64_t replay_bytes_min;
 	unsigned
 	    group_count_min; /* if the key is left with a large collection */
+	/* A merged string is inline, so its next edit rewrites it again. */
+	bool counts_next_edit;
 };
 
-static const struct merge_rule busy_keys = {64u << 10, 16};
-static const struct merge_rule all_keys = {0, 2};
+static const struct merge_rule busy_keys = {64u << 10, 16, true};
+static const struct merge_rule all_keys = {0, 2, false};
 
 struct commit {
 	struct overlay *overlay;
@@ -173,6 +175,7 @@ struct candidate {
 	uint64_t replay_bytes;
 	uint64_t net_bytes;
 	uint64_t rebuild_bytes;
+	uint64_t chunked_bytes; /* of chunked strings */
 	unsigned group_count;
 	bool has_large;
 };
@@ -189,6 +192,8 @@ add_to_candidate(const struct commit *commit, const struct overlay_key *key,
 	candidate->net_bytes += change.cost_bytes;
 	if (change.form == NET_REBUILD)
 		candidate->rebuild_bytes += change.cost_bytes;
+	if (key->type == VALUE_CHUNKED_STRING)
+		candidate->chunked_bytes += change.cost_bytes;
 	if (key->group_count > candidate->group_count)
 		candidate->group_count = key->group_count;
 	candidate->has_large |= change.form != NET_VALUE;
@@ -201,8 +206,11 @@ static bool
 accept_candidate(struct commit *commit, const struct merge_rule *rule,
     const struct candidate *candidate)
 {
+	uint64_t net_bytes = candidate->net_bytes +
+	    (rule->counts_next_edit ? candidate->chunked_bytes : 0);
+
 	if (candidate->replay_bytes < rule->replay_bytes_min ||
-	    candidate->net_bytes >= candidate->replay_bytes ||
+	    net_bytes >= candidate->replay_bytes ||
 	    commit->rebuild_bytes + candidate->rebuild_bytes >
 		BATCH_BYTES_MAX ||
 	    (candidate->has_large &&

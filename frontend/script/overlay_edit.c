@@ -1,7 +1,7 @@
 /*
- * APPEND, SETRANGE, SETBIT and BITFIELD on a long string that the round has
- * already written. storaged/apply would copy the string for each command, so a
- * loop that builds a string or fills a bitmap would take quadratic time. The
+ * APPEND, SETRANGE, SETBIT and BITFIELD on a long inline string that the round
+ * has already written. storaged/apply may copy the string for each command, so
+ * a loop that builds a string or fills a bitmap would take quadratic time. The
  * overlay owns its copy, and changes it in place.
  */
 #include "common/base/mem.h"
@@ -13,8 +13,8 @@ overlay_can_edit(const struct overlay *overlay, const struct command *command)
 {
 	const struct overlay_key *key;
 
-	if ((command->op != COMMAND_OVERWRITE && command->op != COMMAND_BITS) ||
-	    command->flags != 0 || command->value.size == 0)
+	if (!command_edits_bytes(command) || command->flags != 0 ||
+	    command->value.size == 0)
 		return false;
 	key = overlay_find(overlay, command->database, command->key);
 	return key != NULL && key->is_dirty && key->type == VALUE_STRING &&

@@ -87,6 +87,8 @@ struct overlay {
 	uint64_t sequence; /* of the next group */
 	bool is_disk_short;
 	bool has_events;
+	bool chunks_strings;
+	bool wants_chunks; /* overlay_wants_chunks() */
 	/* Keys */
 	struct arena names;
 	struct overlay_key *keys;

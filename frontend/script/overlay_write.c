@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/lsm/record/entry.h"
+#include "common/types/chunked_string.h"
 #include "common/types/elements.h"
 #include "common/types/hash_fields.h"
 #include "common/types/large.h"
@@ -359,6 +360,22 @@ edit_in_place(struct group *group)
 	return true;
 }
 
+/* Returns true if the group has edited a long string, and left it inline. */
+static bool
+edits_long_string(const struct group *group)
+{
+	struct batch_cursor cursor = cursor_of(group->commands);
+	const struct overlay_key *key;
+	struct command command;
+	bool group_end;
+
+	CHECK(batch_cursor_next(&cursor, &command, &group_end));
+	if (!command_edits_bytes(&command))
+		return false;
+	key = overlay_find(group->overlay, command.database, command.key);
+	return key != NULL && key->value_size > STRING_INLINE_BYTES_MAX;
+}
+
 static enum status
 evaluate_group(struct group *group, struct reply *out, struct error *err)
 {
@@ -378,6 +395,7 @@ evaluate_group(struct group *group, struct reply *out, struct error *err)
 	    .store = &store,
 	    .spaces = &spaces,
 	    .rules = ELEMENTS_RULES_MAX,
+	    .chunks_strings = overlay->chunks_strings,
 	    .seed = SEED,
 	    .writes = overlay->writes,
 	    .expansion_bytes = &group->expansion_bytes};
@@ -423,5 +441,7 @@ overlay_write(struct overlay *overlay, const struct batch_builder *builder,
 		return err->code;
 	if (group.written_count + range_count > 0)
 		log_group(&group, label, out);
+	if (overlay->has_long_string && !overlay->chunks_strings)
+		overlay->wants_chunks |= edits_long_string(&group);
 	return check_commit_size(overlay, err);
 }

@@ -434,6 +434,9 @@ run_next(struct script_round *round, const struct script_request *request)
 	    text_behind(buffer_slice(&round->replies), outcome->reply.begin),
 	    request->is_command ? NULL : &round->called);
 	script_commands_note_build(round->commands, &round->refusals);
+	if (overlay_wants_chunks(round->overlay))
+		script_refusal_add(&round->refusals,
+		    &(struct script_refusal){.access = SCRIPT_WANTS_CHUNKS});
 	outcome->is_done = true;
 	outcome->names.end = buffer_size(&round->new_names);
 	outcome->reply.end = buffer_size(&round->replies);
@@ -625,6 +628,13 @@ script_round_set_shortage(
 	/* A size limit admits by the same rules as a short disk. */
 	overlay_set_disk_short(
 	    round->overlay, is_disk_short || has_closed_quota);
+}
+
+void
+script_round_set_features(struct script_round *round, uint32_t features)
+{
+	overlay_set_chunks_strings(
+	    round->overlay, (features & FEATURE_CHUNKED_STRINGS) != 0);
 }
 
 void

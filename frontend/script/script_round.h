@@ -37,6 +37,9 @@ bool script_round_run(struct script_round *round, struct slice scripts,
 void script_round_set_shortage(
     struct script_round *round, bool is_disk_short, bool has_closed_quota);
 
+/* Sets the format features of the store, for the rounds that follow. */
+void script_round_set_features(struct script_round *round, uint32_t features);
+
 /* Sets whether SCAN may issue stored cursors: script_cursors.h. */
 void script_round_admit_cursors(struct script_round *round, bool admits);
 
