@@ -93,6 +93,8 @@ open_parts(struct engine *engine, struct error *err)
 		STATUS_OK)
 		return err->code;
 	store_clock_begin(engine->clock, commit_point(engine->commit));
+	control_set_table_format(tree_control(engine->tree),
+	    tree_catalog(engine->tree)->writes_entry_checksums);
 	return STATUS_OK;
 }
 
@@ -479,6 +481,7 @@ engine_upgrade_format(struct engine *engine, struct error *err)
 		return status;
 	if (status != STATUS_OK)
 		return fail(engine, err);
+	control_set_table_format(tree_control(engine->tree), true);
 	log_event(LOG_INFO, "table_format_upgraded", "shard=%u old_tables=%zu",
 	    engine->config.options.shard,
 	    catalog_old_table_count(tree_catalog(engine->tree)));

@@ -26,6 +26,7 @@
 #include "frontend/core/eviction/evictor.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/store/cold_reads.h"
+#include "frontend/core/session/chunk_upgrade.h"
 #include "frontend/core/session/element_rules.h"
 #include "frontend/core/expiry/expiries.h"
 #include "frontend/core/first_user.h"
@@ -218,6 +219,7 @@ store_open(struct front *front, struct error *err)
 	    reads_open(front, err) != STATUS_OK)
 		return err->code;
 	front->element_rules = element_rules_create(front);
+	front->chunk_upgrade = chunk_upgrade_create(front);
 	if (settings_has(front->settings, "janitor")) {
 		front->janitor = janitor_start(front);
 		front->expiries = expiries_start(front);
@@ -563,6 +565,7 @@ on_close(void *context)
 	access_log_close(front->access_log);
 	usage_reader_deinit(&front->usage);
 	element_rules_close(front->element_rules);
+	chunk_upgrade_close(front->chunk_upgrade);
 	reads_close(front->reads);
 	identities_close(front->identities);
 	tally_deinit(&front->tally);

@@ -203,6 +203,15 @@ watch_count(struct kvstore *store)
 	kvstore_watch_close(watcher);
 }
 
+static void
+print_value(struct kvstore *store, const char *key)
+{
+	struct kvstore_bytes value;
+
+	EXPECT(kvstore_get(store, text(key), &value) == KVSTORE_OK);
+	EXPECT(fwrite(value.data, 1, value.size, stdout) == value.size);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -220,6 +229,8 @@ main(int argc, char **argv)
 		watch_count(store);
 	} else if (strcmp(what, "count") == 0 && argc > 3) {
 		count(store, (int)strtol(argv[3], NULL, 10));
+	} else if (strcmp(what, "get") == 0 && argc > 3) {
+		print_value(store, argv[3]);
 	} else {
 		if (argc > 3)
 			kvstore_set_user(

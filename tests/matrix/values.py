@@ -22,9 +22,11 @@ INLINE_BYTES = {"hash": 2046, "set": 2046, "list": 2040, "zset": 2040,
                 "stream": 2040 - 22}
 ELEMENT_OVERHEAD = {"hash": 2, "set": 1, "list": 1, "zset": 9, "stream": 19}
 
-# Strings have no inline limit, but get similar sizes. A HyperLogLog is sparse
-# up to `over`, and dense above it.
-STRING_BYTES = {"full": 2048, "over": 2049, "large": 20000, "huge": 300000}
+# A string is chunked only if an edit leaves it over the inline limit, so
+# `large` is inline until a command edits it. A HyperLogLog is sparse up to
+# `over`, and dense above it.
+CHUNKED_SIZES = ("over", "huge")
+STRING_BYTES = {"full": 16384, "over": 16385, "large": 20000, "huge": 300000}
 HLL_COUNTS = {"inline": 5, "full": 500, "over": 1000, "large": 5000,
               "huge": 20000}
 
@@ -136,8 +138,10 @@ class Value:
         if self.kind != "string":
             return additions(self.kind, key, self.elements)
         text = {"inline": b"12345", "other": b"237"}.get(self.size)
-        return [("SET", key, text or
-                 (b"1234567 " * 40000)[:STRING_BYTES[self.size]])]
+        text = text or (b"1234567 " * 40000)[:STRING_BYTES[self.size]]
+        if self.size in CHUNKED_SIZES:
+            return [("SET", key, text[:1]), ("APPEND", key, text[1:])]
+        return [("SET", key, text)]
 
     def write(self, key):
         """A write that keeps the type of the value, or the key missing."""

@@ -50,9 +50,10 @@ struct control_block {
 	_Atomic uint64_t held_sequence;
 	_Atomic uint64_t held_ms;
 	_Atomic uint64_t collect_bytes;
+	_Atomic uint64_t has_new_table_format;
 };
 
-_Static_assert(sizeof(struct control_block) == 176, "layout");
+_Static_assert(sizeof(struct control_block) == 184, "layout");
 _Static_assert(sizeof(_Atomic uint64_t) == 8, "layout");
 
 #endif

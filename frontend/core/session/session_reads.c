@@ -4,6 +4,7 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/net/stream.h"
 #include "frontend/core/store/cold_reads.h"
+#include "frontend/core/session/chunk_upgrade.h"
 #include "frontend/core/session/element_rules.h"
 #include "frontend/core/session/session.h"
 #include "frontend/write_client/write_client.h"
@@ -38,6 +39,11 @@ session_is_prepared(struct session *session, const struct request *request)
 	if ((request->batch->end.features & FEATURE_HASHES) != 0 &&
 	    !element_rules_settle(front->element_rules))
 		return false;
+	if (request->batch->end.copy_count > request->begun.copy_count &&
+	    chunk_upgrade_is_check_due(front->chunk_upgrade) &&
+	    session_refresh(front, &ignored) == STATUS_OK)
+		chunk_upgrade_check(
+		    front->chunk_upgrade, request->batch, &request->begun);
 	return !cold_reads_ask_now(front->cold) ||
 	    session_refresh(front, &ignored) != STATUS_OK ||
 	    cold_reads_have(front->cold,

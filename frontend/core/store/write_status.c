@@ -79,3 +79,11 @@ write_status_admits_cursors(struct write_status *status, uint64_t now_ms)
 	    (!status->is_replicated ||
 		lease_page_allows_cursors(status->lease_page));
 }
+
+bool
+write_status_admits_chunks(struct write_status *status, uint64_t now_ms)
+{
+	return control_monitor_read(status->store, now_ms)
+		   .has_new_table_format &&
+	    !write_status_refuses(status, now_ms);
+}

@@ -34,6 +34,7 @@
 
 struct access_log;
 struct bus;
+struct chunk_upgrade;
 struct cold_reads;
 struct connection_share;
 struct element_rules;
@@ -154,6 +155,7 @@ struct front {
 	struct identities *identities;
 	struct first_user *first_user; /* NULL: he is not ours to make */
 	struct element_rules *element_rules;
+	struct chunk_upgrade *chunk_upgrade;
 	struct expiries *expiries; /* NULL: likewise */
 	struct janitor *janitor; /* NULL: another worker has him */
 	struct evictor *evictor; /* NULL, unless this worker has the janitor */

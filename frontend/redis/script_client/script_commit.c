@@ -11,6 +11,7 @@
 #include "common/ipc/script_message.h"
 #include "common/loop/loop.h"
 #include "common/types/elements.h"
+#include "frontend/core/session/chunk_upgrade.h"
 #include "frontend/core/session/commits.h"
 #include "frontend/core/session/element_rules.h"
 #include "frontend/core/session/write_quota.h"
@@ -367,6 +368,16 @@ note_refusals(const struct script_call *call, struct slice refusals)
 			    slice_of_string(identity_name(identity)));
 }
 
+static void
+check_chunk_request(const struct script_commits *commits, struct slice notes)
+{
+	struct script_refusal note;
+
+	while (script_refusal_take(&notes, &note))
+		if (note.access == SCRIPT_WANTS_CHUNKS)
+			chunk_upgrade_request(commits->front->chunk_upgrade);
+}
+
 /* Adds the group of a set; false if there is no room for it. */
 static bool
 add_group(const struct script_set *set, const struct batch *commands,
@@ -546,6 +557,7 @@ take_apart(struct script_commits *commits, struct script_calls *calls,
 		notes = script_refusals_take(&refusals);
 		if (TAILQ_EMPTY(&sorting.again))
 			note_refusals(call, notes);
+		check_chunk_request(commits, notes);
 		buffer_clear(&call->notes, SIZE_MAX);
 		buffer_append_slice(&call->notes, notes);
 		sort_call(&sorting, call, &result);
