@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
+#include "common/quota/usage_page.h"
 #include "common/types/elements.h"
 #include "frontend/binary/frame_pending.h"
 #include "frontend/protocol/frame_format.h"
@@ -85,6 +86,21 @@ add_number(struct frame_reply_list *list, const char *name, uint64_t value)
 	frame_reply_list_add_pair(list, name, slice_of(text, (size_t)size));
 }
 
+static void
+add_evicting_databases(
+    struct frame_reply_list *list, const struct usage_page *usage)
+{
+	struct buffer text = {0};
+
+	for (unsigned i = 0; usage != NULL && i < usage->database_count; i++)
+		if (usage->databases[i].eviction != EVICT_NOTHING)
+			buffer_printf(&text, "%s%u",
+			    buffer_size(&text) > 0 ? "," : "", i);
+	frame_reply_list_add_pair(
+	    list, "evicting_databases", buffer_slice(&text));
+	buffer_deinit(&text);
+}
+
 static enum answer
 run_info(struct frame_call *call)
 {
@@ -107,6 +123,7 @@ run_info(struct frame_call *call)
 	add_number(&list, "value_bytes_max", server->value_bytes_max);
 	add_number(&list, "payload_bytes_max", server->payload_bytes_max);
 	add_number(&list, "uptime_ms", server->uptime_ms);
+	add_evicting_databases(&list, call->usage);
 	frame_reply_list_end(&list);
 	return ANSWER_REPLIED;
 }

@@ -22,11 +22,13 @@ struct command;
 struct frame_pending;
 struct frame_request;
 struct tcp_store;
+struct usage_page;
 
 struct frame_call {
 	const struct frame_request *request;
 	const struct tcp_server *server;
 	const char *user; /* who asks */
+	const struct usage_page *usage; /* NULL: no database has a limit */
 	const struct tcp_store *store; /* READ */
 	struct tcp_task *task; /* READ; deinit it when it is done */
 	struct batch_builder *batch; /* WRITE */

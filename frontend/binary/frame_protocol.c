@@ -130,6 +130,7 @@ frame_answer(struct session *session, struct request *request)
 	    .request = &frames->request,
 	    .server = &tcp->server,
 	    .user = identity_name(&session->identity),
+	    .usage = tcp->front->usage.page,
 	    .store = &tcp->store,
 	    .task = &frames->task,
 	    .batch = request->batch,
