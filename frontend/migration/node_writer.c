@@ -28,6 +28,8 @@
 /* The bytes of a transaction that are sent before replies are received. */
 #define SEND_BYTES (1u << 20)
 
+#define EVICTION_CHECK_MS 1000
+
 struct pending_entry {
 	struct frame_request request; /* borrows from the pipeline */
 	uint64_t number;
@@ -57,6 +59,40 @@ node_writer_deinit(struct node_writer *writer)
 }
 
 /* -- Size limits -- */
+
+/* A node before release 0.4.0 reports no such list, and evicts nothing. */
+static enum status
+check_eviction(struct node_writer *writer, struct error *err)
+{
+	const struct frame_request info = {.opcode = FRAME_OPCODE_INFO};
+	struct frame_reply reply;
+	struct slice name;
+	struct slice list;
+	int64_t number;
+
+	/* --check works without a node. */
+	if (writer->link.nodes.endpoint_count == 0)
+		return STATUS_OK;
+	if (node_link_call(&writer->link, &info, &reply, err) != STATUS_OK)
+		return err->code;
+	writer->checked_ms = moment_ms();
+	do {
+		if (!frame_reply_next_pair(&reply.list, &name, &list))
+			return STATUS_OK;
+	} while (!slice_equal(name, slice_of_string("evicting_databases")));
+	do {
+		if (list.size == 0)
+			return STATUS_OK;
+		(void)text_cut(&list, ',', &name);
+	} while (!decimal_parse(name, &number) ||
+	    !writer->is_target[(uint8_t)number]);
+	writer->has_eviction = true;
+	return error_set(err, STATUS_OVER_QUOTA,
+	    "database %d evicts keys at its size limit, so the import could "
+	    "lose keys; run kvctl limit set %d 0, import again, and then "
+	    "restore the limit",
+	    (int)number, (int)number);
+}
 
 /* Adds the remedy to the refusal of a full database. */
 static enum status
@@ -342,7 +378,22 @@ await_results(
 enum status
 node_writer_flush(struct node_writer *writer, struct error *err)
 {
-	return await_results(writer, 0, 0, err);
+	if (await_results(writer, 0, 0, err) != STATUS_OK)
+		return err->code;
+	return check_eviction(writer, err);
+}
+
+enum status
+node_writer_add_targets(struct node_writer *writer, unsigned first,
+    unsigned last, struct error *err)
+{
+	bool is_new = false;
+
+	for (unsigned i = first; i <= last; i++) {
+		is_new |= !writer->is_target[i];
+		writer->is_target[i] = true;
+	}
+	return is_new ? node_writer_flush(writer, err) : STATUS_OK;
 }
 
 enum status
@@ -512,10 +563,16 @@ node_writer_commit(struct node_writer *writer, struct transaction *transaction,
 {
 	struct commit commit = {.writer = writer, .transaction = transaction};
 	const struct import_mark *mark = transaction->mark;
+	struct error other;
 	enum status status;
 
 	transaction->is_committed = false;
 	transaction->failed_count = 0;
+	/* A limit may be set at any time, and is harmless after the cutover. */
+	if (mark != NULL && mark->phase == IMPORT_FOLLOWING &&
+	    moment_ms() >= writer->checked_ms + EVICTION_CHECK_MS &&
+	    check_eviction(writer, err) != STATUS_OK)
+		return err->code;
 	if (mark != NULL)
 		import_mark_write(mark, &commit.mark_text);
 	status = node_link_run(&writer->link, try_commit, &commit, err);
@@ -527,6 +584,10 @@ node_writer_commit(struct node_writer *writer, struct transaction *transaction,
 			writer->mark = *mark;
 	}
 	buffer_deinit(&commit.mark_text);
+	/* The mark itself may have been evicted. */
+	if (status == STATUS_SHUTDOWN &&
+	    check_eviction(writer, &other) == STATUS_OVER_QUOTA)
+		return error_copy(err, &other);
 	return status == STATUS_OK ? status : explain_failure(err);
 }
 
@@ -560,4 +621,18 @@ node_writer_load_mark(struct node_writer *writer, struct error *err)
 			? IMPORT_FOREIGN
 			: IMPORT_NONE};
 	return STATUS_OK;
+}
+
+void
+node_writer_discard_evicted(struct node_writer *writer)
+{
+	const struct import_mark none = {
+	    .phase = IMPORT_COPYING, .holds_fields = writer->mark.holds_fields};
+	struct error err;
+
+	if (writer->has_eviction && writer->mark.copy.id[0] != '\0' &&
+	    writer->mark.phase != IMPORT_SWITCHED &&
+	    node_writer_mark(writer, &none, NULL, &err) == STATUS_OK)
+		writer->link.report("keys may have been evicted, so the next "
+				    "import starts over");
 }

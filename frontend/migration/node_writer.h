@@ -1,6 +1,6 @@
 /*
  * node_writer - the write path of every import: it retries each write until its
- * outcome is known.
+ * outcome is known, and refuses a database that evicts keys.
  *
  * The entries of a file or a snapshot are idempotent. They are pipelined in the
  * binary protocol, and after a failure all unanswered ones are sent again in
@@ -11,7 +11,7 @@
  * idempotent. They commit in one transaction with their offset, the mark, and
  * only if the previous mark is unchanged. So each is applied exactly once.
  *
- * Failure  OVER_QUOTA: a target database is full.
+ * Failure  OVER_QUOTA: a target database evicts keys, or is full.
  */
 #ifndef FRONTEND_MIGRATION_NODE_WRITER_H
 #define FRONTEND_MIGRATION_NODE_WRITER_H
@@ -32,6 +32,10 @@ struct node_writer {
 
 	struct import_mark mark; /* that the node has */
 	struct buffer mark_text; /* empty: there is none */
+	bool is_target[UINT8_MAX + 1]; /* by database */
+	bool has_eviction; /* was found in a target */
+	uint64_t checked_ms;
+
 	struct pipeline {
 		struct buffer entries; /* without a result */
 		size_t count;
@@ -47,7 +51,14 @@ struct node_writer {
 /* Abandons the entries that have no result. */
 void node_writer_deinit(struct node_writer *writer);
 
-/* Waits for all results. Call it before any other use of the link. */
+/* Declares databases as targets, before the first write to them. */
+enum status node_writer_add_targets(struct node_writer *writer, unsigned first,
+    unsigned last, struct error *err) MUST_CHECK;
+
+/*
+ * Waits for the results of all entries, and checks again that no target evicts
+ * keys. Call it before any other use of the link, and before reporting success.
+ */
 enum status
 node_writer_flush(struct node_writer *writer, struct error *err) MUST_CHECK;
 
@@ -87,5 +98,8 @@ enum status node_writer_commit(struct node_writer *writer,
 enum status
 node_writer_mark(struct node_writer *writer, const struct import_mark *mark,
     const char *command, struct error *err) MUST_CHECK;
+
+/* If keys may have been evicted, keeps the next run from resuming. */
+void node_writer_discard_evicted(struct node_writer *writer);
 
 #endif

@@ -180,37 +180,60 @@ set_options(struct node_client *node)
 	options->secret = (const char *)buffer_slice(&node->secret).data;
 }
 
-enum exit_code
-node_client_open(const struct kvctl *kvctl)
+static enum status
+connect_node(const struct kvctl *kvctl, bool *has_user, struct error *err)
 {
 	struct node_client *node;
 	struct frame_reply reply;
 	enum status status;
-	struct error err;
-	bool has_user;
 
 	if (*kvctl->node != NULL)
-		return EXIT_DONE;
+		return STATUS_OK;
 	node = mem_new(sizeof(*node));
 	node->kvctl = kvctl;
-	status = client_config_load(kvctl->arguments, &node->config, &err);
+	status = client_config_load(kvctl->arguments, &node->config, err);
 	if (status == STATUS_OK)
-		status = take_user(node, &err);
+		status = take_user(node, err);
 	if (status == STATUS_OK)
-		status = take_endpoints(node, &err);
+		status = take_endpoints(node, err);
 	if (status == STATUS_OK) {
 		set_options(node);
-		status = ask(node, NULL, &reply, &err);
+		status = ask(node, NULL, &reply, err);
 	}
-	if (status == STATUS_OK) {
+	*has_user = buffer_size(&node->secret) > 0;
+	if (status == STATUS_OK)
 		*kvctl->node = node;
+	else
+		node_client_close(node);
+	return status;
+}
+
+enum exit_code
+node_client_open(const struct kvctl *kvctl)
+{
+	bool has_user = false;
+	struct error err;
+
+	if (connect_node(kvctl, &has_user, &err) == STATUS_OK)
 		return EXIT_DONE;
-	}
-	has_user = buffer_size(&node->secret) > 0;
-	node_client_close(node);
-	if (status != STATUS_INVALID || has_user)
+	if (err.code != STATUS_INVALID || has_user)
 		return kvctl_fail(&err);
 	return kvctl_say(EXIT_MISUSED, "%s", err.text);
+}
+
+enum status
+node_client_probe(const struct kvctl *kvctl, struct error *err)
+{
+	const struct frame_request info = {.opcode = FRAME_OPCODE_INFO};
+	struct frame_reply reply;
+	bool has_user;
+
+	if (connect_node(kvctl, &has_user, err) == STATUS_OK &&
+	    node_client_call(*kvctl->node, &info, &reply, err) == STATUS_OK)
+		return STATUS_OK;
+	node_client_close(*kvctl->node);
+	*kvctl->node = NULL;
+	return err->code;
 }
 
 /*

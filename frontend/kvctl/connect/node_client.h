@@ -31,6 +31,13 @@ enum exit_code node_client_open(const struct kvctl *kvctl);
  */
 enum exit_code node_client_log_in(const struct kvctl *kvctl);
 
+/*
+ * As node_client_log_in(), for a verb that also works without a node. Prints
+ * nothing, and leaves *kvctl->node NULL after a failure.
+ */
+enum status
+node_client_probe(const struct kvctl *kvctl, struct error *err) MUST_CHECK;
+
 /* Connects, and sends one request. DONE, or why not, after it has said so. */
 enum exit_code node_client_ask(const struct kvctl *kvctl,
     const struct frame_request *request, struct frame_reply *reply);

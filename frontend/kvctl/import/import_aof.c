@@ -167,7 +167,9 @@ begin(struct aof_import *import, struct error *err)
 	struct redis_databases used;
 
 	name_copy(&import->files, &mark.copy);
-	if (node_writer_load_mark(&import->writer, err) != STATUS_OK)
+	if (node_writer_load_mark(&import->writer, err) != STATUS_OK ||
+	    node_writer_add_targets(&import->writer, 0, DATABASE_MAX, err) !=
+		STATUS_OK)
 		return err->code;
 	if (is_resumable(import, mark.copy))
 		return STATUS_OK;
@@ -430,6 +432,7 @@ import_aof(const struct kvctl *kvctl, const char *path)
 		code = run(&import);
 	stream_applier_close(import.applier);
 	buffer_deinit(&import.bytes);
+	node_writer_discard_evicted(&import.writer);
 	node_writer_deinit(&import.writer);
 	return code;
 }

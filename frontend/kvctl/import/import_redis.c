@@ -183,6 +183,9 @@ deinit(struct live_group *group)
 		replica_link_stop(live->link);
 		live_import_leave_stream(live);
 		spool_close(live->spool);
+		/* --finish needs the mark to keep what is left. */
+		if (!arguments_has(live->kvctl->arguments, OPTION_FINISH))
+			node_writer_discard_evicted(&live->writer);
 		node_writer_deinit(&live->writer);
 		redis_source_deinit(&live->source);
 	}
@@ -215,11 +218,25 @@ prepare(struct live_import *live, struct error *err)
 	return count_databases(live, err);
 }
 
+static enum status
+add_targets(struct live_import *live, struct error *err)
+{
+	return node_writer_add_targets(&live->writer,
+	    (unsigned)live->scope.target,
+	    live->scope.database < 0 ? DATABASE_MAX
+				     : (unsigned)live->scope.target,
+	    err);
+}
+
 static enum exit_code
 run_check(struct live_group *group)
 {
-	enum exit_code worst = EXIT_DONE;
+	enum exit_code worst =
+	    import_open_writer(group->imports->kvctl, &group->imports->writer);
 	struct error err;
+
+	if (add_targets(group->imports, &err) != STATUS_OK)
+		return kvctl_fail(&err);
 
 	FOR_EACH_IMPORT(live, group) {
 		enum exit_code code;
@@ -249,6 +266,7 @@ begin(struct live_group *group)
 		enum exit_code code;
 
 		if (survey(live, &err) == STATUS_OK &&
+		    add_targets(live, &err) == STATUS_OK &&
 		    live_import_check_target(live, &err) == STATUS_OK)
 			continue;
 		code = kvctl_fail(&err);
@@ -321,7 +339,9 @@ run(struct live_group *group)
 	if (is_switched)
 		return live_import_finish(group);
 	if (arguments_has(arguments, OPTION_FINISH))
-		return live_import_finish_alone(group);
+		return add_targets(group->imports, &err) == STATUS_OK
+		    ? live_import_finish_alone(group)
+		    : kvctl_fail(&err);
 	code = begin(group);
 	if (code == EXIT_DONE && first->compared > 0)
 		code = compare(group);

@@ -246,8 +246,11 @@ kvctl_import(const struct kvctl *kvctl)
 	if (!is_url && import_aof_is(kvctl, options.path)) {
 		if (!import_is_check(kvctl))
 			return import_aof(kvctl, options.path);
-		if (import_aof_base(kvctl, options.path, base, &err) !=
-		    STATUS_OK)
+		(void)import_open_writer(kvctl, &writer);
+		if (node_writer_add_targets(&writer, 0, DATABASE_MAX, &err) !=
+			STATUS_OK ||
+		    import_aof_base(kvctl, options.path, base, &err) !=
+			STATUS_OK)
 			code = kvctl_refuse(&err);
 		options.path = base;
 	}

@@ -193,11 +193,16 @@ enum exit_code
 import_open_writer(const struct kvctl *kvctl, struct node_writer *writer)
 {
 	enum exit_code code = EXIT_DONE;
+	struct error err;
 
 	if (writer->link.report != NULL)
 		return code;
 	writer->link.report = import_say;
-	code = node_client_log_in(kvctl);
+	if (!import_is_check(kvctl))
+		code = node_client_log_in(kvctl);
+	else if (node_client_probe(kvctl, &err) != STATUS_OK)
+		import_say("note: the node's size limits are not checked: %s",
+		    err.text);
 	if (*kvctl->node != NULL) {
 		failover_init_like(
 		    &writer->link.nodes, node_client_nodes(kvctl));
@@ -329,6 +334,10 @@ take_item(struct import *import, struct frame_request *request, uint64_t number,
 	}
 	if (import->is_left_out)
 		return STATUS_OK;
+	if (import->options->writer != NULL &&
+	    node_writer_add_targets(import->options->writer, request->database,
+		request->database, err) != STATUS_OK)
+		return err->code;
 	if (import->options->holds_deadlines &&
 	    (request->flags & FRAME_TTL_IS_DEADLINE) != 0)
 		request->ttl_ms =
@@ -430,7 +439,7 @@ take_all(struct import *import, struct error *err)
 		if (items % ITEMS_PER_LOOK == 0)
 			look_around(import);
 	}
-	if (!import->options->is_trial &&
+	if (import->options->writer != NULL &&
 	    node_writer_flush(import->options->writer, err) != STATUS_OK)
 		return err->code;
 	counts->is_read = true;
@@ -484,7 +493,9 @@ finish(struct import *import, enum status status, const struct error *err)
 			   "because of the key range or --skip",
 		    import->skipped_libraries);
 	counts->seconds = progress_seconds(&import->progress);
-	counts->can_go_on = !counts->is_read && has_position;
+	/* A resumed import would skip the keys that were evicted. */
+	counts->can_go_on = !counts->is_read && has_position &&
+	    !import->options->writer->has_eviction;
 	if (counts->can_go_on)
 		keep_position(import);
 	else if (has_position)
@@ -515,7 +526,7 @@ run(struct import *import)
 	if (import_reader_open(
 		options->path, &reading, &import->reader, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
-	if (!options->is_trial) {
+	if (options->writer != NULL) {
 		code = import_open_writer(options->kvctl, options->writer);
 		options->writer->on_result = on_answer;
 		options->writer->context = import;

@@ -74,7 +74,7 @@ bool import_is_check(const struct kvctl *kvctl);
 /* Prints a line to stderr, and escapes what a file or a server has put in. */
 void import_say(const char *format, ...) PRINTF_LIKE(1, 2);
 
-/* Logs in to the node.  */
+/* Logs in to the node. --check continues without one, after a note. */
 enum exit_code
 import_open_writer(const struct kvctl *kvctl, struct node_writer *writer);
 
