@@ -59,7 +59,7 @@ $(call library,frontend/redis,\
 $(call unit_tests,frontend/redis,\
     blocking/test_wait_table blocking/test_wait_turns \
     cluster/test_cluster_map cluster/test_cluster_replies \
-    commands/test_glob commands/test_script_header \
+    commands/test_glob commands/test_resp_slots commands/test_script_header \
     pubsub/test_subscribers \
     server/test_resp_server_figures tracking/test_tracked_keys)
 $(call unit_tests,frontend/redis,\
