@@ -3,6 +3,8 @@
 # With -r it is kvstore:redis, which stands in for Redis's image.
 # The archive is an OCI image, which podman, skopeo and registries take, and has
 # the list besides by which "docker load" finds the same files.
+# containerd takes the name as it is, so IMAGE_PREFIX can put a registry and a
+# namespace in front of it.
 set -eu
 is_redis=
 [ "$1" != -r ] || {
@@ -112,7 +114,7 @@ cat >"$layout/index.json" <<END
     "digest": "sha256:$manifest",
     "size": $(size_of "$manifest"),
     "annotations": {
-      "io.containerd.image.name": "docker.io/library/kvstore:$tag",
+      "io.containerd.image.name": "${IMAGE_PREFIX:+$IMAGE_PREFIX/}kvstore:$tag",
       "org.opencontainers.image.ref.name": "kvstore:$tag"
     }
   }]
