@@ -31,7 +31,7 @@ access_log_close(struct access_log *log)
 		file_unmap(log, sizeof(*log));
 }
 
-/* Returns how many of `count` hashes lie before the ring wraps around. */
+/* Limits `count` to the slots from `position` to the end of the ring. */
 static size_t
 contiguous_count(uint64_t position, size_t count)
 {
