@@ -10,9 +10,10 @@ INSTALL_DOC := $(INSTALL_SHARE)/doc/kvstore
 INSTALL_CONFIG := $(DESTDIR)$(SYSCONFDIR)/kvstore/kvstore.yaml
 PLACES := s,@PREFIX@,$(PREFIX),g;s,@SYSCONFDIR@,$(SYSCONFDIR),g
 # In the folders in which they refer to each other.
-DOCUMENTS := README.md LICENSE $(wildcard docs/*.md) storaged/FORMAT.md \
-    supervisor/FORMAT.md common/command/FORMAT.md common/command/TIME.md \
-    replicator/FORMAT.md replicator/PROTOCOL.md frontend/tcp/PROTOCOL.md
+DOCUMENTS := README.md LICENSE $(wildcard docs/*.md docs/*.png) \
+    storaged/FORMAT.md supervisor/FORMAT.md common/command/FORMAT.md \
+    common/command/TIME.md replicator/FORMAT.md replicator/PROTOCOL.md \
+    frontend/tcp/PROTOCOL.md
 
 install: build #! install programs and units (DESTDIR, PREFIX=/usr)
 	@$(MAKE) --no-print-directory install-built
