@@ -50,6 +50,7 @@ check_alone(const struct config *config, struct error *err)
 		const char *alone;
 	} settings[] = {
 	    {CONFIG_PEERS, "none"},
+	    {CONFIG_MEMBERS_FILE, "none"},
 	    {CONFIG_QUORUM_SIZE, "majority"},
 	    {CONFIG_TLS_CERTIFICATE, "none"},
 	    {CONFIG_TLS_KEY, "none"},
@@ -108,6 +109,20 @@ check_peers(const struct config *config, size_t *node_count, struct error *err)
 		return blame(config, CONFIG_PEERS, err);
 	*node_count += peers.count;
 	return STATUS_OK;
+}
+
+/* The file is the only list of nodes, and their number may change. */
+static enum status
+check_members_file(const struct config *config, struct error *err)
+{
+	if (config_is(config, CONFIG_MEMBERS_FILE, "none") ||
+	    (config_is(config, CONFIG_PEERS, "none") &&
+		config_is(config, CONFIG_QUORUM_SIZE, "majority")))
+		return STATUS_OK;
+	error_set(err, STATUS_INVALID,
+	    "it cannot be combined with -peers or -quorum-size; remove those "
+	    "settings");
+	return blame(config, CONFIG_MEMBERS_FILE, err);
 }
 
 static enum status
@@ -174,6 +189,7 @@ cluster_check(const struct config *config, struct error *err)
 	if (!cluster_is_wanted(config))
 		return check_alone(config, err);
 	if (check_address(config, err) != STATUS_OK ||
+	    check_members_file(config, err) != STATUS_OK ||
 	    check_peers(config, &node_count, err) != STATUS_OK ||
 	    check_quorum(config, node_count, err) != STATUS_OK ||
 	    check_times(config, err) != STATUS_OK ||

@@ -216,6 +216,9 @@ cluster:
   replication_addr: none
   peers: none
   quorum_size: majority
+  # A file that lists all nodes, in place of peers. The leader adds, replaces and
+  # removes members so that they match it.
+  members_file: none
   # A new leader is elected after election_timeout without a message from the
   # leader. The smallest heartbeat interval among the members applies.
   election_timeout: 500ms

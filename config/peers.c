@@ -69,8 +69,10 @@ peers_parse(
 		if (part_parse(part, &peer, err) != STATUS_OK)
 			return err->code;
 		/* So that all nodes may have one list. */
-		if (node_name_equal(peer.name, self))
+		if (node_name_equal(peer.name, self)) {
+			out->lists_self = true;
 			continue;
+		}
 		if (out->count == PEERS_MAX)
 			return error_set(err, STATUS_INVALID,
 			    "more than %d peers; a cluster has at most %d "

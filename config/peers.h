@@ -27,6 +27,7 @@ struct peer {
 struct peers {
 	size_t count;
 	struct peer peers[PEERS_MAX];
+	bool lists_self; /* the text also named this node */
 };
 
 /* `self` is this node's name, which is left out. */

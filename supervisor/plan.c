@@ -391,6 +391,8 @@ add_replicator(struct draft *draft)
 		add_advertised(
 		    draft, "status_addr", WORKER_EXPORTER, WORKER_EXPORTER);
 	add_peers(draft);
+	if (!is(draft, CONFIG_MEMBERS_FILE, "none"))
+		add_text(draft, "members_file", CONFIG_MEMBERS_FILE);
 	settings_add(draft->settings, "quorum_size", "%" PRIu64,
 	    cluster_quorum_size(draft->config));
 	add_number(draft, "election_timeout_ms", CONFIG_ELECTION_TIMEOUT);

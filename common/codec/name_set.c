@@ -40,8 +40,8 @@ node_name_equal(const char *a, const char *b)
 	return size == plain_size(b) && strncasecmp(a, b, size) == 0;
 }
 
-static bool
-has(const struct name_set *set, const char *name)
+bool
+name_set_has(const struct name_set *set, const char *name)
 {
 	for (size_t i = 0; i < set->count; i++) {
 		if (node_name_equal(set->names[i], name))
@@ -74,7 +74,7 @@ name_set_add(struct name_set *set, struct slice name, struct error *err)
 		    "more than %d nodes, which is the limit of a cluster",
 		    NODES_MAX);
 	memcpy(text, name.data, name.size);
-	if (has(set, text))
+	if (name_set_has(set, text))
 		return error_set(err, STATUS_INVALID,
 		    "node \"%.*s\" is listed twice", shown,
 		    (const char *)name.data);
@@ -94,7 +94,7 @@ name_set_equal(const struct name_set *a, const struct name_set *b)
 	if (a->count != b->count)
 		return false;
 	for (size_t i = 0; i < a->count; i++) {
-		if (!has(b, a->names[i]))
+		if (!name_set_has(b, a->names[i]))
 			return false;
 	}
 	return true;
@@ -114,14 +114,14 @@ name_set_compare(const struct name_set *listed, const struct name_set *members,
 	const char *separator = "";
 
 	for (size_t i = 0; i < listed->count; i++) {
-		if (has(members, listed->names[i]))
+		if (name_set_has(members, listed->names[i]))
 			continue;
 		buffer_printf(out, "%s%s is listed but is not a member",
 		    separator, listed->names[i]);
 		separator = "; ";
 	}
 	for (size_t i = 0; i < members->count; i++) {
-		if (has(listed, members->names[i]))
+		if (name_set_has(listed, members->names[i]))
 			continue;
 		buffer_printf(out, "%s%s is a member but is not listed",
 		    separator, members->names[i]);

@@ -35,6 +35,8 @@ bool node_name_equal(const char *a, const char *b);
 enum status name_set_add(
     struct name_set *set, struct slice name, struct error *err) MUST_CHECK;
 
+bool name_set_has(const struct name_set *set, const char *name);
+
 bool name_set_equal(const struct name_set *a, const struct name_set *b);
 
 /* Appends "a, b, c". */

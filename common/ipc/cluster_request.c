@@ -27,6 +27,7 @@ is_sound(const struct cluster_request *request)
 		return request->id == 0;
 	case CLUSTER_ADD:
 	case CLUSTER_PROMOTE:
+	case CLUSTER_DEMOTE:
 	case CLUSTER_REMOVE:
 	case CLUSTER_TRANSFER:
 	case CLUSTER_RESTART:

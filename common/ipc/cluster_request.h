@@ -36,6 +36,7 @@ enum cluster_verb {
 	CLUSTER_REMOVE = 5, /* it is no member */
 	CLUSTER_RESTART = 6, /* its workers are not those of that incarnation */
 	CLUSTER_NODE = 7, /* the reply tells how its server is, as JSON */
+	CLUSTER_DEMOTE = 8, /* it does not vote */
 };
 
 struct cluster_request {

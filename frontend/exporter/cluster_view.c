@@ -77,6 +77,8 @@ cluster_view_read(const char *runtime_directory, uint64_t now_ms,
 	if (object == NULL)
 		return;
 	out->report = buffer_slice(report);
+	out->awaits_promotion =
+	    json_is_true(json_object_get(object, "awaits_promotion"));
 	count_members(json_object_get(object, "members"), out);
 	json_decref(object);
 }

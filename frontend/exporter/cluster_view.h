@@ -7,6 +7,7 @@
 #ifndef FRONTEND_EXPORTER_CLUSTER_VIEW_H
 #define FRONTEND_EXPORTER_CLUSTER_VIEW_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -28,6 +29,7 @@ struct cluster_view {
 	size_t peer_count; /* members beside this node */
 	size_t up_count; /* of those, who answers */
 	char away[CLUSTER_VIEW_NAME_BYTES_MAX + 1]; /* one that does not */
+	bool awaits_promotion; /* it has a members file, and is not a voter */
 	struct peer_load load; /* the sum of the peers that answer */
 };
 

@@ -194,18 +194,24 @@ judge_cluster(const struct node_state *node, struct health_check *check)
 			 : "");
 }
 
-/* Who is lost harms nobody yet, but the next one may. */
+/*
+ * Who is lost harms nobody yet, but the next one may. An orchestrator stops the
+ * next node when this one is ready, so this one must be a voter by then.
+ */
 static void
 judge_members(const struct cluster_view *cluster, struct health_check *check)
 {
 	char *reason = check->reason;
 	size_t size = sizeof(check->reason);
 
-	check->passes = true;
+	check->passes = !cluster->awaits_promotion;
 	check->warns = cluster->up_count < cluster->peer_count;
 	if (cluster->report.size == 0)
 		snprintf(reason, size,
 		    "unknown: this node's replicator has not reported yet");
+	else if (cluster->awaits_promotion)
+		snprintf(reason, size,
+		    "this node is not a voter: kvctl cluster status");
 	else if (check->warns)
 		snprintf(reason, size,
 		    "%zu of %zu peers are reachable, %s is not: kvctl cluster "

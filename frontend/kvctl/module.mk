@@ -3,8 +3,8 @@ $(call library,frontend/kvctl,\
     backup/backup_archive.c backup/backup_source.c backup/backup_verbs.c \
     cli/amount_text.c cli/arguments.c cli/kvctl.c cli/output.c cli/progress.c \
     cli/secret_file.c cli/switch_answer.c cli/time_text.c cli/verbs.c \
-    cluster/cluster.c cluster/cluster_advice.c cluster/cluster_recover.c \
-    cluster/cluster_upgrade.c cluster/cluster_verbs.c \
+    cluster/cluster.c cluster/cluster_advice.c cluster/cluster_drain.c \
+    cluster/cluster_recover.c cluster/cluster_upgrade.c cluster/cluster_verbs.c \
     connect/client_config.c connect/control.c connect/node_client.c \
     connect/redis_login.c connect/sink.c \
     data/data_verbs.c data/delete_verb.c data/watch_command.c \

@@ -99,6 +99,20 @@ check_release(const struct admin_actions *actions,
 	return STATUS_OK;
 }
 
+void
+admin_actions_view(struct replicator *replicator,
+    const struct replicator_status *status, struct change_view *out)
+{
+	*out = (struct change_view){
+	    .self = status->id,
+	    .first_index = status->first_index,
+	    .last_index = status->last_index,
+	    .is_settled = !status->is_changing,
+	    .now = *replicator_configuration(replicator),
+	};
+	(void)replicator_members(replicator, out->members);
+}
+
 static enum status
 change(const struct admin_actions *actions,
     const struct replicator_status *status,
@@ -114,14 +128,7 @@ change(const struct admin_actions *actions,
 	if (request->verb == CLUSTER_ADD &&
 	    check_release(actions, request, err) != STATUS_OK)
 		return err->code;
-	view = (struct change_view){
-	    .self = status->id,
-	    .first_index = status->first_index,
-	    .last_index = status->last_index,
-	    .is_settled = !status->is_changing,
-	    .now = *replicator_configuration(replicator),
-	};
-	(void)replicator_members(replicator, view.members);
+	admin_actions_view(replicator, status, &view);
 	switch (change_plan(&view, request, &next, err)) {
 	case CHANGE_DONE:
 		return STATUS_OK;

@@ -16,8 +16,10 @@
 #include "common/base/status.h"
 #include "common/ipc/cluster_request.h"
 
+struct change_view;
 struct node_status;
 struct replicator;
+struct replicator_status;
 struct worker;
 struct writes;
 
@@ -40,5 +42,9 @@ struct admin_actions {
 enum status admin_actions_do(struct admin_actions *actions,
     const struct cluster_request *request, struct buffer *reply,
     struct error *err) MUST_CHECK;
+
+/* Describes the cluster as this node, which is its leader, sees it. */
+void admin_actions_view(struct replicator *replicator,
+    const struct replicator_status *status, struct change_view *out);
 
 #endif

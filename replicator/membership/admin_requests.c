@@ -33,6 +33,7 @@ struct admin_requests {
 	struct loop_timer *timer;
 	uint64_t number; /* of the last MANAGE */
 	uint64_t node_ms; /* when the supervisor answered last */
+	bool is_draining;
 	struct admin_request requests[ADMIN_REQUESTS_MAX];
 };
 
@@ -98,22 +99,29 @@ act_here(struct admin_requests *requests, struct admin_request *request)
 	buffer_deinit(&content);
 }
 
+/* Returns the number of the MANAGE. */
+static uint64_t
+send_manage(struct admin_requests *requests, uint64_t to, struct slice payload)
+{
+	struct buffer body = {0};
+
+	manage_encode(++requests->number, payload, &body);
+	replicator_send(requests->actions.replicator, to, ENVELOPE_MANAGE,
+	    buffer_slice(&body));
+	buffer_deinit(&body);
+	return requests->number;
+}
+
 static void
 ask(struct admin_requests *requests, struct admin_request *request,
     uint64_t whom)
 {
-	struct buffer body = {0};
-
 	/* Another one was asked, and may be at it. */
 	if (request->number != 0 && request->asked != whom)
 		request->is_begun = true;
 	request->asked = whom;
-	request->number = ++requests->number;
+	request->number = send_manage(requests, whom, request->payload);
 	request->due_ms = loop_now_ms(requests->loop) + ANSWER_MS;
-	manage_encode(request->number, request->payload, &body);
-	replicator_send(requests->actions.replicator, whom, ENVELOPE_MANAGE,
-	    buffer_slice(&body));
-	buffer_deinit(&body);
 }
 
 static void
@@ -221,6 +229,7 @@ admin_requests_add(struct admin_requests *requests, struct ipc_request *client,
     struct slice payload)
 {
 	struct admin_request request = {.client = client, .payload = payload};
+	struct replicator_status status;
 	struct error err;
 
 	if (cluster_request_decode(payload, &request.wanted, &err) !=
@@ -228,6 +237,10 @@ admin_requests_add(struct admin_requests *requests, struct ipc_request *client,
 		ipc_request_reply(client, err.code, slice_of_string(err.text));
 		return;
 	}
+	replicator_status(requests->actions.replicator, &status);
+	if (request.wanted.verb == CLUSTER_DEMOTE &&
+	    request.wanted.id == status.id)
+		requests->is_draining = true;
 	request.deadline_ms = request.wanted.timeout_ms;
 	if (request.wanted.verb == CLUSTER_STATUS &&
 	    request.deadline_ms > STATUS_MS)
@@ -242,6 +255,35 @@ admin_requests_add(struct admin_requests *requests, struct ipc_request *client,
 	}
 	ipc_request_reply(client, STATUS_BUSY,
 	    slice_of_string("too many requests are pending"));
+}
+
+enum status
+admin_requests_attempt(struct admin_requests *requests,
+    const struct cluster_request *request, struct error *err)
+{
+	struct replicator_status status;
+	struct buffer bytes = {0};
+	enum status result;
+
+	replicator_status(requests->actions.replicator, &status);
+	if (status.leader == status.id) {
+		result =
+		    admin_actions_do(&requests->actions, request, &bytes, err);
+	} else {
+		cluster_request_encode(request, &bytes);
+		(void)send_manage(
+		    requests, status.leader, buffer_slice(&bytes));
+		result = error_set(
+		    err, STATUS_NOT_LEADER, "this node is not the leader");
+	}
+	buffer_deinit(&bytes);
+	return result;
+}
+
+bool
+admin_requests_is_draining(const struct admin_requests *requests)
+{
+	return requests->is_draining;
 }
 
 /* Tells another node what came of its request here. */

@@ -34,6 +34,17 @@ admin_requests_create(struct loop *loop, const struct admin_actions *actions);
 void admin_requests_add(struct admin_requests *requests,
     struct ipc_request *request, struct slice payload);
 
+/*
+ * Makes one attempt at a change that no client waits for. At the leader it
+ * returns what admin_actions_do() does. Another node sends the request to the
+ * leader, if there is one, and returns NOT_LEADER.
+ */
+enum status admin_requests_attempt(struct admin_requests *requests,
+    const struct cluster_request *request, struct error *err) MUST_CHECK;
+
+/* Returns true if a local client has asked to demote this node. */
+bool admin_requests_is_draining(const struct admin_requests *requests);
+
 /* Takes the body of a MANAGE or MANAGED of another member. */
 void admin_requests_receive(struct admin_requests *requests, uint64_t from,
     enum envelope_kind kind, struct slice body);

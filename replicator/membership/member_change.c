@@ -127,6 +127,23 @@ check_quorum(const struct change_view *view, uint64_t gone, struct error *err)
 }
 
 static enum change
+plan_demote(const struct change_view *view,
+    const struct cluster_request *request, struct configuration *next,
+    struct error *err)
+{
+	const struct server *server = configuration_find(next, request->id);
+
+	if (server == NULL || server->role != SERVER_VOTER)
+		return settled(view);
+	if (check_quorum(view, server->id, err) != STATUS_OK)
+		return refuse(err->code);
+	if (server->id == view->self)
+		return CHANGE_LEADER;
+	next->servers[server - next->servers].role = SERVER_STANDBY;
+	return CHANGE_MEMBERS;
+}
+
+static enum change
 plan_remove(const struct change_view *view,
     const struct cluster_request *request, struct configuration *next,
     struct error *err)
@@ -165,6 +182,8 @@ change_plan(const struct change_view *view,
 		return plan_add(view, request, next, err);
 	case CLUSTER_PROMOTE:
 		return plan_promote(view, request, next, err);
+	case CLUSTER_DEMOTE:
+		return plan_demote(view, request, next, err);
 	case CLUSTER_REMOVE:
 		return plan_remove(view, request, next, err);
 	default:

@@ -35,7 +35,7 @@ enum change {
 	CHANGE_REFUSED, /* and why */
 };
 
-/* Of ADD, PROMOTE and REMOVE. */
+/* Of ADD, PROMOTE, DEMOTE and REMOVE. */
 enum change change_plan(const struct change_view *view,
     const struct cluster_request *request, struct configuration *next,
     struct error *err);

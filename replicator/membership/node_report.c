@@ -106,10 +106,14 @@ describe_strangers(struct replicator *replicator, const uint8_t *cluster_id,
     struct buffer *json)
 {
 	const struct stranger *stranger;
+	const char *comma = "";
 
 	for (size_t i = 0;
 	     (stranger = replicator_stranger(replicator, i)) != NULL; i++) {
-		buffer_printf(json, "%s{\"name\":", i == 0 ? "" : ",");
+		if (stranger->was_member)
+			continue;
+		buffer_printf(json, "%s{\"name\":", comma);
+		comma = ",";
 		json_text_append(json, slice_of_string(stranger->name));
 		append_id(json, "id", stranger->id);
 		json_member_text(json, "address", stranger->address);
@@ -126,8 +130,9 @@ describe_strangers(struct replicator *replicator, const uint8_t *cluster_id,
 /* Of the nodes that were listed. */
 static void
 describe_troubles(
-    struct replicator *replicator, uint64_t own_data, struct buffer *json)
+    const struct node_parts *parts, uint64_t own_data, struct buffer *json)
 {
+	struct replicator *replicator = parts->replicator;
 	struct buffer text = {0};
 	const char *comma = "";
 	const char *name;
@@ -139,7 +144,10 @@ describe_troubles(
 
 		buffer_clear(&text, SIZE_MAX);
 		replicator_trouble(replicator, i, &text);
-		if (buffer_size(&text) == 0)
+		/* The members file may have dropped it since the start. */
+		if (buffer_size(&text) == 0 ||
+		    (parts->listed != NULL &&
+			!name_set_has(parts->listed, name)))
 			continue;
 		buffer_printf(json, "%s{\"peer\":", comma);
 		json_text_append(json, slice_of_string(name));
@@ -169,6 +177,26 @@ describe_copy(const struct fetcher *fetcher, struct buffer *json)
 	json_member_number(json, "bytes_here", copy.bytes_here);
 	json_member_number(json, "copied_bytes", copy.copied_bytes);
 	buffer_append_byte(json, '}');
+}
+
+static void
+describe_members_file(
+    const struct node_parts *parts, uint64_t self, struct buffer *json)
+{
+	struct replicator_member member;
+	bool is_voter =
+	    replicator_find_member(parts->replicator, self, &member) &&
+	    member.server->role == SERVER_VOTER;
+
+	buffer_printf(json, ",\"awaits_promotion\":%s,\"listed\":[",
+	    is_voter ? "false" : "true");
+	for (size_t i = 0; i < parts->listed->count; i++) {
+		if (i > 0)
+			buffer_append_byte(json, ',');
+		json_text_append(
+		    json, slice_of_string(parts->listed->names[i]));
+	}
+	buffer_append_byte(json, ']');
 }
 
 void
@@ -203,12 +231,14 @@ node_report(const struct node_parts *parts, const uint64_t *lags_ms,
 	    json, "data", status.hello->data != 0 ? "own" : "none");
 	json_member_number(json, "written_ms", status.written_ms);
 	describe_copy(parts->fetcher, json);
+	if (parts->listed != NULL)
+		describe_members_file(parts, status.id, json);
 	buffer_printf(json, ",\"removed\":%s,\"members\":[",
 	    status.is_removed && status.lost_index == 0 ? "true" : "false");
 	describe_members(parts, lags_ms, json);
 	buffer_printf(json, "],\"strangers\":[");
 	describe_strangers(replicator, status.cluster_id, json);
 	buffer_printf(json, "],\"troubles\":[");
-	describe_troubles(replicator, status.hello->data, json);
+	describe_troubles(parts, status.hello->data, json);
 	buffer_printf(json, "]}");
 }

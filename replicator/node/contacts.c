@@ -407,9 +407,11 @@ complete_client_addresses(
 }
 
 static void
-note_stranger(struct replicator *replicator, uint64_t id,
+note_stranger(struct replicator *replicator, const struct envelope *envelope,
     const struct hello *hello, const char *address)
 {
+	uint64_t id = envelope->sender;
+	bool was_member = cluster_id_is_set(envelope->cluster_id);
 	uint64_t now_ms = replicator_now_ms(replicator);
 	struct stranger *place = &replicator->strangers[0];
 
@@ -426,7 +428,8 @@ note_stranger(struct replicator *replicator, uint64_t id,
 
 		/* One whose disk was emptied once more comes as another. */
 		if (stranger->id == id ||
-		    node_name_equal(stranger->name, hello->name)) {
+		    (stranger->was_member == was_member &&
+			node_name_equal(stranger->name, hello->name))) {
 			place = stranger;
 			break;
 		}
@@ -434,6 +437,7 @@ note_stranger(struct replicator *replicator, uint64_t id,
 			place = stranger;
 	}
 	place->id = id;
+	place->was_member = was_member;
 	place->heard_ms = now_ms;
 	place->data = hello->data;
 	place->written_ms = hello->written_ms;
@@ -587,9 +591,8 @@ contacts_on_hello(
 	complete(hello.address, message->host, address);
 	server = network_member(replicator, envelope->sender);
 	if (server == NULL || !node_name_equal(hello.name, server->name)) {
-		if (!is_formed)
-			note_stranger(
-			    replicator, envelope->sender, &hello, address);
+		if (!is_formed || replicator->options.has_members_file)
+			note_stranger(replicator, envelope, &hello, address);
 		answer_stranger(replicator);
 		return;
 	}
@@ -664,10 +667,14 @@ contacts_on_roster(
 			note_member(
 			    replicator, &roster, &roster.members[i], is_newer);
 	}
+	if (!is_newer || replicator->core == NULL ||
+	    roster.index < replicator->roster_index)
+		return;
+	replicator->roster_index = roster.index;
+	if (roster_find(&roster, self->id) != NULL)
+		replicator_rejoin(replicator);
 	/* One that joins may not have the log yet that has itself. */
-	if (is_newer && replicator->core != NULL &&
-	    network_member(replicator, self->id) != NULL &&
-	    roster_find(&roster, self->id) == NULL)
+	else if (network_member(replicator, self->id) != NULL)
 		replicator_leave(replicator);
 }
 

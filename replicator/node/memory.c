@@ -69,6 +69,12 @@ tell_loss(const struct replicator *replicator)
 	    replicator->lost_index, replicator->name, replicator->name);
 }
 
+bool
+memory_is_marked(const struct replicator *replicator)
+{
+	return time_note_read(replicator->directory, LOST_NAME) != 0;
+}
+
 void
 memory_recall(struct replicator *replicator)
 {

@@ -141,7 +141,8 @@ network_update(struct replicator *replicator)
 	replicator->known_configuration =
 	    core_configuration_index(replicator->core);
 	contacts_update(replicator);
-	compare_lists(replicator);
+	if (!replicator->options.has_members_file)
+		compare_lists(replicator);
 }
 
 /* What the transport tells */

@@ -140,9 +140,24 @@ replicator_leave(struct replicator *replicator)
 	replicator->lost_index = 0;
 	log_event(LOG_ERROR, "removed",
 	    "text=\"this node is no longer a member of the cluster: stop it, "
-	    "or start it with a new, empty -data-dir and add it again\"");
+	    "or %s\"",
+	    replicator->options.has_members_file
+		? "wait until the leader's members file lists it"
+		: "start it with a new, empty -data-dir and add it again");
 	replicator->is_removed = true;
 	loop_timer_stop(replicator->alarm);
+	replicator_wake(replicator);
+}
+
+/* The log and the vote are intact, so this is like the end of a pause. */
+void
+replicator_rejoin(struct replicator *replicator)
+{
+	if (!replicator->is_removed || memory_is_marked(replicator))
+		return;
+	log_event(LOG_INFO, "rejoined",
+	    "text=\"this node is a member of the cluster again\"");
+	replicator->is_removed = false;
 	replicator_wake(replicator);
 }
 

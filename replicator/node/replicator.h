@@ -84,6 +84,7 @@ struct replicator_options {
 	const char *directory; /* the data directory; exists, durably */
 	const char *name; /* the node's */
 	const struct peers *peers; /* the others, as far as they are known */
+	bool has_members_file; /* so `peers` is expected to become outdated */
 	const char *listen; /* "host:port" */
 	const char *address; /* where peers reach it */
 	/* The addresses for clients, as in struct hello; NULL: none. */
@@ -189,7 +190,7 @@ struct replicator_member {
 
 #define STRANGERS_MAX 8
 
-/* A node that is in no cluster, and asks this one's members. */
+/* A node that is not a member, and contacts the members. */
 struct stranger {
 	uint64_t id; /* 0: none */
 	uint64_t heard_ms;
@@ -197,6 +198,7 @@ struct stranger {
 	uint64_t written_ms;
 	uint32_t features; /* that it supports */
 	bool reads_entry_checksums;
+	bool was_member; /* false: the node is in no cluster */
 	char name[NODE_NAME_BYTES_MAX + 1];
 	char address[HELLO_ADDRESS_BYTES_MAX + 1];
 };

@@ -89,6 +89,7 @@ struct replicator {
 	bool has_begun_anew; /* since then: the store was put aside */
 	bool is_removed; /* the others have gone on without it, or are to */
 	bool has_told_removal;
+	uint64_t roster_index; /* of the last ROSTER that decided is_removed */
 
 	struct submissions submissions;
 	uint64_t judged_index; /* committed when orphans were last judged */
@@ -132,6 +133,9 @@ bool replicator_takes_part(const struct replicator *replicator);
 
 /* It is no member any more, say the others: it stops taking part. */
 void replicator_leave(struct replicator *replicator);
+
+/* A ROSTER lists this node. If the node was removed, it takes part again. */
+void replicator_rejoin(struct replicator *replicator);
 
 /* What its disk allows: the store's word, and whether the log has room. */
 enum space_state replicator_space(const struct replicator *replicator);
@@ -183,6 +187,8 @@ void memory_survey(void *replicator, struct vote_guard *out);
 /* An answer tells what this server once had: it may have lost some. */
 enum status memory_compare(struct replicator *replicator,
     const struct hello *hello, struct error *err) MUST_CHECK;
+/* Returns true if this disk is marked as an older copy. */
+bool memory_is_marked(const struct replicator *replicator);
 /* Whether it was found at an earlier start. */
 void memory_recall(struct replicator *replicator);
 

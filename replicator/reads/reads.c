@@ -211,6 +211,16 @@ reads_create(struct loop *loop, const struct reads_options *options)
 }
 
 void
+reads_on_removal(struct reads *reads)
+{
+	/* Otherwise the first index is still being requested. */
+	if (lease_page_settled_index(reads->options.lease_page) == 0)
+		return;
+	lease_page_settle(reads->options.lease_page, 0);
+	loop_timer_start(reads->settle, SETTLE_MS);
+}
+
+void
 reads_mute(struct reads *reads)
 {
 	if (reads != NULL)

@@ -44,6 +44,12 @@ reads_create(struct loop *loop, const struct reads_options *options);
 void reads_add(
     struct reads *reads, struct ipc_request *request, struct slice payload);
 
+/*
+ * The node was removed from its cluster. Local reads fail until it is a member
+ * again and has caught up.
+ */
+void reads_on_removal(struct reads *reads);
+
 /* The server of the requests goes: nothing is answered from now on. */
 void reads_mute(struct reads *reads);
 

@@ -41,7 +41,9 @@
 #include "replicator/apply/store_requests.h"
 #include "replicator/apply/table_format.h"
 #include "replicator/membership/admin_requests.h"
+#include "replicator/membership/members_file.h"
 #include "replicator/membership/node_status.h"
+#include "replicator/membership/reconciler.h"
 #include "replicator/node/replicator.h"
 #include "replicator/pubsub/relay.h"
 #include "replicator/reads/reads.h"
@@ -74,6 +76,8 @@ struct service {
 	struct worker *worker;
 	const struct settings *settings;
 	struct peers peers;
+	const char *members_file; /* NULL: none */
+	struct name_set listed; /* in that file */
 	struct tls_files tls;
 	uint64_t disk_bytes; /* of all */
 	struct applier *applier;
@@ -92,6 +96,7 @@ struct service {
 	struct reads *reads;
 	struct ipc_server *server;
 	struct admin_requests *admin_requests;
+	struct reconciler *reconciler; /* NULL without a members file */
 	struct snapshots snapshots;
 	struct audit *audit;
 	struct repair *repair;
@@ -201,7 +206,7 @@ on_role(struct service *service)
 	replicator_status(service->replicator, &status);
 	/* What it has is of the past, and no read is to be content with it. */
 	if (status.is_removed)
-		lease_page_settle(service->lease_page, 0);
+		reads_on_removal(service->reads);
 	writes_on_role(service->writes);
 	audit_on_role(service->audit);
 	node_status_on_role(service->status);
@@ -328,6 +333,7 @@ start_node(struct service *service, uint64_t applied_index, struct error *err)
 	    .directory = directory,
 	    .name = text(service, "node_id"),
 	    .peers = &service->peers,
+	    .has_members_file = service->members_file != NULL,
 	    .listen = text(service, "replication_addr"),
 	    .address = text(service, "replication_addr"),
 	    .cluster_address = optional_text(service, "cluster_addr"),
@@ -430,6 +436,7 @@ start_admin(struct service *service)
 	    .writes = service->writes,
 	    .fetcher = service->snapshots.fetcher,
 	    .audit = service->audit,
+	    .listed = service->members_file != NULL ? &service->listed : NULL,
 	};
 	struct admin_actions actions = {
 	    .replicator = service->replicator,
@@ -440,6 +447,20 @@ start_admin(struct service *service)
 	service->status = node_status_create(loop, &parts);
 	actions.status = service->status;
 	service->admin_requests = admin_requests_create(loop, &actions);
+}
+
+static struct reconciler *
+start_reconciler(struct service *service)
+{
+	struct reconciler_options options = {
+	    .path = service->members_file,
+	    .name = text(service, "node_id"),
+	    .listed = &service->listed,
+	    .replicator = service->replicator,
+	    .requests = service->admin_requests,
+	};
+
+	return reconciler_create(worker_loop(service->worker), &options);
 }
 
 static enum status
@@ -499,6 +520,8 @@ serve(
 	service->format = table_format_create(
 	    loop, service->replicator, service->quick, state->sequence == 0);
 	start_admin(service);
+	if (service->members_file != NULL)
+		service->reconciler = start_reconciler(service);
 	relay.replicator = service->replicator;
 	if (relay_create(loop, &relay, &service->relay, err) != STATUS_OK)
 		return err->code;
@@ -592,6 +615,11 @@ read_settings(struct service *service, struct error *err)
 		&disk, err) != STATUS_OK)
 		return err->code;
 	service->disk_bytes = disk.total_bytes;
+	service->members_file = optional_text(service, "members_file");
+	if (service->members_file != NULL)
+		return members_file_read(service->members_file,
+		    text(service, "node_id"), &service->peers, &service->listed,
+		    err);
 	if (peers[0] != '\0' &&
 	    peers_parse(peers, text(service, "node_id"), &service->peers,
 		err) != STATUS_OK)
@@ -650,6 +678,7 @@ on_close(void *context)
 	struct service *service = context;
 
 	loop_timer_close(service->retry);
+	reconciler_close(service->reconciler);
 	node_status_close(service->status);
 	store_requests_close(service->slow);
 	store_requests_close(service->quick);

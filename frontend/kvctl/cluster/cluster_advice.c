@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/codec/name_set.h"
 #include "frontend/kvctl/cluster/cluster.h"
 #include "frontend/kvctl/cli/field.h"
 
@@ -18,6 +19,12 @@ struct voters {
 	size_t majority;
 	size_t needed; /* to have a write: the majority, or more if so set */
 };
+
+static bool
+has_members_file(const json_t *status)
+{
+	return json_object_get(status, "listed") != NULL;
+}
 
 static struct voters
 count_voters(const json_t *status)
@@ -189,7 +196,8 @@ advise_on_members(const json_t *status, long long now_s, struct buffer *out)
 			continue;
 		}
 		if (!field_is_true(member, "up") &&
-		    field_is(status, "leader", ""))
+		    (field_is(status, "leader", "") ||
+			has_members_file(status)))
 			buffer_printf(
 			    out, "%s is unreachable: start it\n", name);
 		else if (!field_is_true(member, "up"))
@@ -208,6 +216,63 @@ advise_on_members(const json_t *status, long long now_s, struct buffer *out)
 			    field_text(first, "version"));
 		if (json_is_true(json_object_get(member, "up")))
 			advise_on_disk(member, out);
+	}
+}
+
+bool
+cluster_is_listed(const json_t *status, const char *name, size_t count)
+{
+	const json_t *listed = json_object_get(status, "listed");
+
+	for (size_t i = 0; i < count && i < json_array_size(listed); i++) {
+		const char *text = json_string_value(json_array_get(listed, i));
+
+		if (text != NULL && node_name_equal(text, name))
+			return true;
+	}
+	return false;
+}
+
+/* Reports how the members differ from the members file. */
+static void
+advise_on_members_file(const json_t *status, struct buffer *out)
+{
+	const json_t *members = json_object_get(status, "members");
+	const json_t *node;
+	struct error err;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "listed"), i, node)
+	{
+		const char *name = json_string_value(node);
+
+		if (name != NULL && json_array_size(members) > 0 &&
+		    !field_is(cluster_find(members, name), "role", "voter"))
+			buffer_printf(out,
+			    "%s is in the members file, and becomes a voter "
+			    "when it has started and caught up\n",
+			    name);
+	}
+	json_array_foreach(members, i, node)
+	{
+		if (!cluster_is_listed(
+			status, field_text(node, "name"), SIZE_MAX))
+			buffer_printf(out,
+			    "%s is not in the members file, and is removed "
+			    "when three listed nodes are voters and have a "
+			    "quorum\n",
+			    field_text(node, "name"));
+	}
+	json_array_foreach(json_object_get(status, "strangers"), i, node)
+	{
+		if (cluster_check_data(status, node, &err) != STATUS_OK)
+			buffer_printf(out, "%s\n", err.text);
+		else if (!cluster_is_listed(
+			     status, field_text(node, "name"), SIZE_MAX))
+			buffer_printf(out,
+			    "%s is waiting to join, but is not in the members "
+			    "file\n",
+			    field_text(node, "name"));
 	}
 }
 
@@ -305,9 +370,11 @@ cluster_advice(const json_t *status, long long now_s, struct buffer *out)
 
 	if (field_is_true(status, "removed")) {
 		buffer_printf(out,
-		    "%s was removed from its cluster: stop it, or start it "
-		    "with a new, empty -data-dir and add it again\n",
-		    field_text(status, "node"));
+		    "%s was removed from its cluster: stop it, or %s\n",
+		    field_text(status, "node"),
+		    has_members_file(status) ? "list it in the members file"
+					     : "start it with a new, empty "
+					       "-data-dir and add it again");
 		return;
 	}
 	if (field_is(status, "role", "forming") &&
@@ -316,6 +383,13 @@ cluster_advice(const json_t *status, long long now_s, struct buffer *out)
 		    "%s has data, but is not in a cluster yet: run kvctl "
 		    "cluster found to make it a one-node cluster, then kvctl "
 		    "cluster add on this node for each other node\n",
+		    field_text(status, "node"));
+	else if (field_is(status, "role", "forming") &&
+	    has_members_file(status))
+		buffer_printf(out,
+		    "%s is not in a cluster yet: it forms one when all nodes "
+		    "in the members file respond and are empty, or joins "
+		    "their cluster when that has a leader\n",
 		    field_text(status, "node"));
 	else if (field_is(status, "role", "forming"))
 		buffer_printf(out,
@@ -328,7 +402,10 @@ cluster_advice(const json_t *status, long long now_s, struct buffer *out)
 	advise_on_room(&voters, out);
 	advise_on_members(status, now_s, out);
 	advise_on_certificates(members, now_s, out);
-	advise_on_growth(status, out);
+	if (has_members_file(status))
+		advise_on_members_file(status, out);
+	else
+		advise_on_growth(status, out);
 	advise_on_data(members, out);
 	if (field_is(status, "store", "away"))
 		buffer_printf(out,

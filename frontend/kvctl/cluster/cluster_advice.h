@@ -32,4 +32,10 @@ cluster_is_refused(const json_t *status, const json_t *member, long long now_s);
  */
 bool cluster_takes_writes(const json_t *status);
 
+/*
+ * Returns true if `name` is among the first `count` names, in sorted order, of
+ * the members file.
+ */
+bool cluster_is_listed(const json_t *status, const char *name, size_t count);
+
 #endif

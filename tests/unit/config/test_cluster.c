@@ -97,6 +97,11 @@ wrong_setting_is_named_with_the_remedy(void)
 	     "before it acknowledges them: remove the setting",
 		{{CONFIG_REPLICATION_ADDR, ":10001"},
 		    {CONFIG_JOURNAL_SYNC, "never"}}},
+	    {"-: it cannot be combined with -peers or -quorum-size; remove "
+	     "those "
+	     "settings",
+		{{CONFIG_REPLICATION_ADDR, ":10001"}, {CONFIG_PEERS, "a:1"},
+		    {CONFIG_MEMBERS_FILE, "members"}}},
 	    {"cluster.tls_key: it is missing; TLS between nodes needs the "
 	     "certificate, its key and the CA certificate",
 		{{CONFIG_REPLICATION_ADDR, ":10001"},

@@ -234,6 +234,25 @@ every_node_warns_of_members_that_do_not_answer(void)
 }
 
 static void
+node_that_awaits_promotion_is_not_ready(void)
+{
+	struct node_fixture fixture;
+	struct node_fixture other;
+
+	join_cluster(&fixture, &other);
+	fixture_set(&other, FIXTURE_TCP_1, METRIC_HAS_LEADER, 0, 0, 1);
+	fixture.state.cluster = (struct cluster_view){
+	    .report = slice_of_string("{}"), .awaits_promotion = true};
+	CU_ASSERT_FALSE(judge(&fixture,
+	    "not ready\n" CLUSTER_WORKERS "[+] writes: taken\n"
+	    "[+] cluster: a leader is known\n"
+	    "[-] members: this node is not a voter: kvctl cluster status\n"
+	    "[+] data: no known difference from the other nodes\n"));
+	fixture_worker_deinit(&other, FIXTURE_TCP_1);
+	fixture_deinit(&fixture);
+}
+
+static void
 store_that_cannot_be_read_is_told_with_its_error(void)
 {
 	struct node_fixture fixture;
@@ -298,6 +317,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(state_of_writes_is_told_with_its_reason),
 	    SUITE_CASE(node_of_a_cluster_needs_a_leader_and_sound_data),
 	    SUITE_CASE(node_with_an_old_archive_serves_and_warns),
+	    SUITE_CASE(node_that_awaits_promotion_is_not_ready),
 	    SUITE_CASE(every_node_warns_of_members_that_do_not_answer),
 	    SUITE_CASE(store_that_cannot_be_read_is_told_with_its_error),
 	    SUITE_CASE(door_that_is_off_is_not_waited_for),

@@ -224,6 +224,27 @@ a_leader_hands_over_before_it_goes(void)
 }
 
 static void
+demotion_needs_a_quorum_of_the_remaining_voters(void)
+{
+	struct change_view view = view_of("vdvvvs");
+	struct configuration next;
+	struct error err;
+
+	CU_ASSERT_EQUAL(
+	    plan(&view, CLUSTER_DEMOTE, 5, &next, &err), CHANGE_MEMBERS);
+	CU_ASSERT_EQUAL(next.count, 6);
+	CU_ASSERT_EQUAL(next.servers[4].role, SERVER_STANDBY);
+	CU_ASSERT_EQUAL(
+	    plan(&view, CLUSTER_DEMOTE, 1, &next, &err), CHANGE_LEADER);
+	CU_ASSERT_EQUAL(
+	    plan(&view, CLUSTER_DEMOTE, 6, &next, &err), CHANGE_DONE);
+	CU_ASSERT_EQUAL(
+	    plan(&view, CLUSTER_DEMOTE, 7, &next, &err), CHANGE_DONE);
+	expect_refused("vddvv", CLUSTER_DEMOTE, 5, "a quorum needs 3");
+	expect_refused("vv", CLUSTER_DEMOTE, 2, "only one voter");
+}
+
+static void
 a_full_cluster_takes_nobody(void)
 {
 	expect_refused("vvvvvvvvvvvvvvvv", CLUSTER_ADD, 17, "at most 16");
@@ -243,6 +264,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(who_stays_must_be_able_to_agree),
 	    SUITE_CASE(who_stays_must_have_the_log),
 	    SUITE_CASE(a_leader_hands_over_before_it_goes),
+	    SUITE_CASE(demotion_needs_a_quorum_of_the_remaining_voters),
 	    SUITE_CASE(a_full_cluster_takes_nobody),
 	};
 

@@ -334,6 +334,23 @@ who_could_join_or_vote_is_named(void)
 }
 
 static void
+differences_from_the_members_file_are_named(void)
+{
+	json_t *status = make_status("leader", "a", "a+ b+ c~ d+");
+
+	json_object_set_new(
+	    status, "listed", json_pack("[sss]", "a", "b", "c"));
+	json_object_set_new(status, "strangers",
+	    json_pack("[{s:s,s:s}]", "name", "x", "address", "h:1"));
+	expect(status,
+	    "c is in the members file, and becomes a voter when it has started "
+	    "and caught up\n"
+	    "d is not in the members file, and is removed when three listed "
+	    "nodes are voters and have a quorum\n"
+	    "x is waiting to join, but is not in the members file\n");
+}
+
+static void
 a_node_that_was_removed_says_so_alone(void)
 {
 	json_t *status = make_status("follower", "", "a+ b- c-");
@@ -364,6 +381,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(what_a_node_says_of_its_peers_is_told_once),
 	    SUITE_CASE(a_node_that_waits_for_others_says_so),
 	    SUITE_CASE(who_could_join_or_vote_is_named),
+	    SUITE_CASE(differences_from_the_members_file_are_named),
 	    SUITE_CASE(a_node_that_was_removed_says_so_alone),
 	};
 

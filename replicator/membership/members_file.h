@@ -1,0 +1,27 @@
+/*
+ * members_file - reads cluster.members_file.
+ *
+ * The file lists all nodes in the syntax of -peers. Line breaks also separate
+ * them.
+ *
+ * Failure  STATUS_INVALID if the file cannot be read, is malformed, or lists no
+ *          node. The outputs are then unchanged.
+ * Threads  Any.
+ */
+#ifndef REPLICATOR_MEMBERSHIP_MEMBERS_FILE_H
+#define REPLICATOR_MEMBERSHIP_MEMBERS_FILE_H
+
+#include "common/base/status.h"
+#include "common/codec/name_set.h"
+#include "config/peers.h"
+
+#define MEMBERS_FILE_BYTES_MAX 8192
+
+/*
+ * `peers` gets the nodes other than `self`. `listed` gets all names in the
+ * file, which need not include `self`.
+ */
+enum status members_file_read(const char *path, const char *self,
+    struct peers *peers, struct name_set *listed, struct error *err) MUST_CHECK;
+
+#endif

@@ -1,0 +1,78 @@
+#include "replicator/membership/reconcile_plan.h"
+
+#include <string.h>
+
+/* Fills `out`, and returns true if the leader would accept the request. */
+static bool
+propose(const struct change_view *view, enum cluster_verb verb, uint64_t id,
+    const char *name, struct cluster_request *out)
+{
+	struct configuration next;
+	struct error refusal;
+
+	*out = (struct cluster_request){.verb = verb, .id = id};
+	memcpy(out->name, name, strlen(name) + 1);
+	return change_plan(view, out, &next, &refusal) != CHANGE_REFUSED;
+}
+
+/* Removes an unlisted member that is up, or one that is down. */
+static bool
+plan_removal(const struct reconcile_input *input, bool is_up,
+    struct cluster_request *out)
+{
+	const struct change_view *view = &input->view;
+	size_t listed_voters = 0;
+
+	for (size_t i = 0; i < view->now.count; i++)
+		listed_voters += view->now.servers[i].role == SERVER_VOTER &&
+		    name_set_has(input->listed, view->now.servers[i].name);
+	for (size_t i = 0; i < view->now.count; i++) {
+		const struct server *server = &view->now.servers[i];
+
+		if (view->members[i].is_up != is_up ||
+		    name_set_has(input->listed, server->name) ||
+		    (server->role == SERVER_VOTER &&
+			listed_voters < RECONCILE_VOTERS_MIN))
+			continue;
+		if (propose(
+			view, CLUSTER_REMOVE, server->id, server->name, out))
+			return true;
+	}
+	return false;
+}
+
+/* Adds the node, or first removes the member whose disk it replaces. */
+static bool
+plan_join(const struct reconcile_input *input, const struct stranger *node,
+    struct cluster_request *out)
+{
+	const struct change_view *view = &input->view;
+	const struct server *old =
+	    configuration_find_name(&view->now, node->name);
+
+	if (!name_set_has(input->listed, node->name) ||
+	    configuration_find(&view->now, node->id) != NULL)
+		return false;
+	/* The node would refuse to give up data that only it has. */
+	if (node->data != 0 && !own_data_founded(node->data, input->cluster_id))
+		return false;
+	if (old == NULL)
+		return propose(view, CLUSTER_ADD, node->id, node->name, out);
+	return !view->members[old - view->now.servers].is_up &&
+	    propose(view, CLUSTER_REMOVE, old->id, old->name, out);
+}
+
+bool
+reconcile_plan_next(
+    const struct reconcile_input *input, struct cluster_request *out)
+{
+	if (!input->view.is_settled)
+		return false;
+	/* Removing a voter that is down never makes a quorum harder to reach. */
+	if (plan_removal(input, false, out))
+		return true;
+	for (size_t i = 0; i < input->stranger_count; i++)
+		if (plan_join(input, input->strangers[i], out))
+			return true;
+	return plan_removal(input, true, out);
+}
