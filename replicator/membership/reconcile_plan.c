@@ -68,7 +68,7 @@ reconcile_plan_next(
 {
 	if (!input->view.is_settled)
 		return false;
-	/* Removing a voter that is down never makes a quorum harder to reach. */
+	/* Without a voter that is down, a quorum is never harder to reach. */
 	if (plan_removal(input, false, out))
 		return true;
 	for (size_t i = 0; i < input->stranger_count; i++)

@@ -41,13 +41,21 @@ const errorsOf = (checker) =>
       `${error.instancePath}: ${error.message ?? error.keyword} ` +
       JSON.stringify(error.params));
 
-function checkObject(object) {
+function schemaOf(object) {
   const [group, version] = object.apiVersion.includes("/")
     ? object.apiVersion.split("/")
     : ["core", object.apiVersion];
-  const words = ["Io", "K8s", "Api", group, version, object.kind];
-  const name = words.map((word) => word[0].toUpperCase() + word.slice(1));
-  const { validate } = load(`kubernetes-models/_schemas/${name.join("")}.js`);
+  const name = [group.split(".")[0], version, object.kind]
+    .map((word) => word[0].toUpperCase() + word.slice(1))
+    .join("");
+  return group === "monitoring.coreos.com"
+    ? "@kubernetes-models/prometheus-operator/_schemas/" +
+        `ComGithubPrometheusOperatorPrometheusOperatorPkgApis${name}.js`
+    : `kubernetes-models/_schemas/IoK8sApi${name}.js`;
+}
+
+function checkObject(object) {
+  const { validate } = load(schemaOf(object));
   const asked = new Map();
   return validate(watch(object, asked))
     ? findUnasked(object, asked, object.kind, [])

@@ -39,6 +39,8 @@ torn="$node iproute2 nftables"
 # Tools that read an image, and another release of Debian to run programs on.
 images="$build python3 python3-yaml git iproute2 skopeo umoci buildah
     debootstrap"
+# Helm and Kubernetes themselves come from kubernetes_tools.sh.
+chart="$build python3 python3-yaml git iproute2 openssl"
 bench="$test openssl nginx-light wrk"
 # The job queue that bench-peers measures comes from npm.
 bullmq=$run
@@ -67,6 +69,7 @@ queues="$build python3 redis-server python3-redis
 # An npm that came with another installation of Node.js serves as well.
 command -v npm >/dev/null || {
 	images="$images nodejs npm"
+	chart="$chart nodejs npm"
 	bullmq="$bullmq nodejs npm"
 	clients="$clients nodejs npm"
 	queues="$queues nodejs npm"
@@ -84,7 +87,7 @@ page="$build python3 chromium nginx-light nodejs"
 
 known='build run unit node test all torture ext4 moving upgrade deb packages
     bare torn images bench manual engine peers cluster clients queues fuzz fmt
-    tidy lint page valkey bullmq image'
+    tidy lint page valkey bullmq chart image'
 wanted=
 add() {
 	for package; do

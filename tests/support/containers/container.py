@@ -152,11 +152,15 @@ class Container:
             children = file.read().split()
         return int(children[0]) if children else None
 
+    def inside(self, words):
+        """Returns a command that runs `words` in the container."""
+        return ["nsenter", "-m", "-p", "-u", "-i", "-n", "-t",
+                str(self.first()), *self.as_user(words)]
+
     def execute(self, *words):
         """Runs a program inside, as `docker exec` does."""
-        return subprocess.run(
-            ["nsenter", "-m", "-p", "-u", "-i", "-n", "-t", str(self.first()),
-             *self.as_user(words)], capture_output=True, text=True)
+        return subprocess.run(self.inside(words), capture_output=True,
+                              text=True)
 
     def log(self):
         self.output.seek(0)

@@ -1,0 +1,101 @@
+# docs/kubernetes.md explains how to install, scale and restore.
+
+# 1, 3 or 5. The Raft membership follows this value.
+replicas: 3
+
+image:
+  # Where you pushed the image, such as REGISTRY/kvstore.
+  repository: kvstore
+  # Empty: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # Names of Secrets with credentials for the registry.
+  pullSecrets: []
+
+# The password of the user "default". Set one of the two.
+auth:
+  password: ""
+  # A Secret with the key "password".
+  existingSecret: ""
+
+# Mutual TLS between the nodes.
+tls:
+  enabled: true
+  # A Secret with tls.crt, tls.key and ca.crt. The certificate must have the name
+  # of every pod as a DNS name. Empty: the chart creates a CA and a certificate.
+  existingSecret: ""
+
+# Port 26379, for clients in Sentinel mode.
+sentinel:
+  enabled: false
+  master: mymaster
+
+# Port 7000, for clients in Redis Cluster mode.
+redisCluster:
+  enabled: false
+
+# Further settings as environment variables, such as KVSTORE_MAXMEMORY: 4GB.
+env: {}
+
+# The volume of each pod. Kubernetes does not allow changing these later.
+storage:
+  size: 10Gi
+  # Empty: the default storage class.
+  className: ""
+
+# Memory for memtables. It counts toward the memory limit.
+sharedMemory: 256Mi
+
+resources:
+  requests:
+    cpu: 250m
+    memory: 512Mi
+  limits:
+    memory: 1Gi
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+
+# How pods are spread. ScheduleAnyway prefers an even spread, and DoNotSchedule
+# requires it.
+spread:
+  zones: ScheduleAnyway
+  hosts: ScheduleAnyway
+
+nodeSelector: {}
+tolerations: []
+
+networkPolicy:
+  enabled: true
+  # Peers that may reach the client ports. Default: the release's namespace.
+  clients:
+    - podSelector: {}
+  # Peers that may reach the metrics port. Default: all namespaces.
+  metrics:
+    - namespaceSelector: {}
+
+# Needs the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  interval: 30s
+  # Labels by which your Prometheus selects ServiceMonitors.
+  labels: {}
+
+backup:
+  # A PersistentVolumeClaim that every pod mounts at /backups. With more than one
+  # pod it must be ReadWriteMany.
+  existingClaim: ""
+  # A cron schedule, such as "0 3 * * *". Empty: no CronJob.
+  schedule: ""
+  keep: 14
+  # Any image that has kubectl on its PATH.
+  kubectlImage: ""
+
+# Stops the nodes, but keeps their pods, so that kvctl can work on /data.
+maintenance: false
