@@ -172,10 +172,11 @@ static enum status
 check_space(struct rewrite *rewrite, size_t bytes, struct error *err)
 {
 	const struct rewrite_options *options = rewrite->options;
+	uint64_t left_min = options->disk_left_min;
 	struct directory_space space;
 
 	rewrite->unchecked_bytes += bytes;
-	if (options->disk_left_min == 0 ||
+	if (left_min == 0 ||
 	    (rewrite->builder != NULL &&
 		rewrite->unchecked_bytes < SPACE_CHECK_BYTES))
 		return STATUS_OK;
@@ -183,12 +184,16 @@ check_space(struct rewrite *rewrite, size_t bytes, struct error *err)
 	if (directory_space(options->fs, options->shard_directory, &space,
 		err) != STATUS_OK)
 		return err->code;
-	if (space.free_bytes < options->disk_left_min)
+	if (options->disk_left_min_now != NULL) {
+		uint64_t now = *options->disk_left_min_now;
+
+		left_min = now > left_min ? now : left_min;
+	}
+	if (space.free_bytes < left_min)
 		return error_set(err, STATUS_NO_SPACE,
 		    "%s has %" PRIu64 " bytes left, of which %" PRIu64
 		    " are reserved for writes",
-		    options->shard_directory, space.free_bytes,
-		    options->disk_left_min);
+		    options->shard_directory, space.free_bytes, left_min);
 	return STATUS_OK;
 }
 

@@ -54,6 +54,7 @@ struct rewrite_options {
 	struct hold hold;
 	uint64_t hidden_above; /* sequences that only hide; 0: all go out */
 	uint64_t disk_left_min; /* NO_SPACE rather than leave less; 0: none */
+	const _Atomic uint64_t *disk_left_min_now; /* raises that; or NULL */
 };
 
 struct rewrite_result {

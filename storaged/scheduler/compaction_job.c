@@ -110,6 +110,8 @@ begin(struct compaction_job *compaction, const struct pick *pick,
 	rewrite_job_prepare(rewrite, pick->output_level, hold);
 	rewrite->options.disk_left_min =
 	    disk_space_compaction_floor(compaction->space);
+	rewrite->options.disk_left_min_now =
+	    disk_space_protected_bytes(compaction->space);
 	if (pick->shadow_count > 0)
 		rewrite->options.hidden_above =
 		    pick->inputs[0]->summary.sequence_max;
@@ -169,13 +171,11 @@ choose(struct compaction_job *compaction, const struct pick_options *options)
 {
 	const struct catalog *catalog = tree_catalog(compaction->rewrite.tree);
 	struct pick pick = compaction_pick(catalog, options);
-	uint64_t free_bytes = disk_space_free_bytes(compaction->space);
 	uint64_t floor_bytes = disk_space_compaction_floor(compaction->space);
 	uint64_t table_bytes =
 	    compaction->rewrite.config->options.table_bytes_max;
 	struct shortage shortage = {
-	    .budget_bytes =
-		free_bytes > floor_bytes ? free_bytes - floor_bytes : 0,
+	    .budget_bytes = disk_space_budget(compaction->space),
 	    .failed_bytes = compaction->failed_bytes,
 	};
 	bool is_short = disk_space_is_tight(compaction->space);
@@ -250,9 +250,7 @@ choose_small(
 	    tree_catalog(compaction->rewrite.tree), options);
 
 	if (disk_space_state(compaction->space) != SPACE_OK ||
-	    disk_space_free_bytes(compaction->space) <=
-		disk_space_compaction_floor(compaction->space) +
-		    shortage_input_bytes(&pick))
+	    disk_space_budget(compaction->space) <= shortage_input_bytes(&pick))
 		compaction_pick_deinit(&pick);
 	return pick;
 }

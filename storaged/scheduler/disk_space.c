@@ -39,7 +39,8 @@ struct disk_space {
 	uint64_t free_bytes; /* the reserve not among them */
 	uint64_t total_bytes;
 	struct disk_demand demand; /* at the last look */
-	uint64_t kept_bytes; /* disk_space_reclaim_early() */
+	struct disk_care care;
+	_Atomic uint64_t protected_bytes; /* see protect_writes() */
 	uint64_t near_bytes; /* that may be written before the next look */
 	uint64_t unseen_bytes; /* written since the last one */
 	uint64_t drain_bytes; /* see measure_drain() */
@@ -49,6 +50,21 @@ struct disk_space {
 	uint64_t next_check_ms;
 	uint64_t next_take_ms; /* of the reserve, after a failure; or never */
 };
+
+/*
+ * Finds the free bytes that keep writes admitted. Memtables count a second
+ * time: during a flush, both they and their table take headroom.
+ */
+static void
+protect_writes(struct disk_space *space)
+{
+	uint64_t bytes = space->care.kept_bytes +
+	    space_floor(&space->limits, 2 * space->demand.owed_bytes);
+	bool applies = space->state == SPACE_OK && space->care.kept_bytes > 0 &&
+	    bytes > space->held_bytes;
+
+	space->protected_bytes = applies ? bytes - space->held_bytes : 0;
+}
 
 static enum status
 look(struct disk_space *space, struct directory_space *now, struct error *err)
@@ -152,6 +168,7 @@ resize(struct disk_space *space, uint64_t bytes, uint64_t now_ms)
 		    bytes < held ? "reserve_given_up" : "reserve_taken",
 		    "held=%" PRIu64, bytes);
 	}
+	protect_writes(space);
 	(void)!look(space, &now, &err);
 }
 
@@ -275,14 +292,15 @@ measure(struct disk_space *space, uint64_t owed_bytes)
 {
 	uint64_t left = left_bytes(space);
 	uint64_t kept = space->limits.soft_bytes + owed_bytes;
+	uint64_t step = space->care.kept_bytes / 2;
 
 	space->unseen_bytes = 0;
 	space->near_bytes = space->state != SPACE_OK ? UINT64_MAX
 	    : left > kept                            ? left - kept
 						     : 0;
 	/* Compactions then use the headroom at the same time as the writers. */
-	if (space->kept_bytes > 0 && space->kept_bytes / 2 < space->near_bytes)
-		space->near_bytes = space->kept_bytes / 2;
+	if (step > 0 && step < space->near_bytes)
+		space->near_bytes = step;
 }
 
 /*
@@ -322,6 +340,7 @@ disk_space_check(
 	change_state(space, judge(space, demand, now_ms));
 	measure(space, demand->owed_bytes);
 	space->demand = *demand;
+	protect_writes(space);
 	measure_drain(space, demand, now_ms);
 	space->collect_bytes = space_collect_bytes(
 	    &space->limits, left_bytes(space), demand->owed_bytes);
@@ -458,15 +477,16 @@ disk_space_demand(const struct disk_space *space)
 }
 
 void
-disk_space_reclaim_early(struct disk_space *space, uint64_t kept_bytes)
+disk_space_set_care(struct disk_space *space, struct disk_care care)
 {
-	space->kept_bytes = kept_bytes;
+	space->care = care;
+	protect_writes(space);
 }
 
 bool
 disk_space_is_tight(const struct disk_space *space)
 {
-	return space->state != SPACE_OK || space->kept_bytes > 0;
+	return space->state != SPACE_OK || space->care.reclaims_early;
 }
 
 uint64_t
@@ -506,13 +526,21 @@ disk_space_compaction_floor(const struct disk_space *space)
 	    ? LOG_SEGMENTS * options->journal_segment_bytes
 	    : 0;
 
-	/* While it reclaims early, a compaction must refuse no write. */
-	if (space->state == SPACE_OK && space->kept_bytes > 0) {
-		uint64_t kept = space->kept_bytes +
-		    space_floor(&space->limits, space->demand.owed_bytes);
-
-		if (kept > space->held_bytes + flushes)
-			flushes = kept - space->held_bytes;
-	}
 	return SMALL_THINGS_BYTES / 4 + (flushes > log ? flushes : log);
+}
+
+const _Atomic uint64_t *
+disk_space_protected_bytes(const struct disk_space *space)
+{
+	return &space->protected_bytes;
+}
+
+uint64_t
+disk_space_budget(const struct disk_space *space)
+{
+	uint64_t floor = disk_space_compaction_floor(space);
+
+	if (floor < space->protected_bytes)
+		floor = space->protected_bytes;
+	return space->free_bytes > floor ? space->free_bytes - floor : 0;
 }

@@ -82,11 +82,13 @@ int64_t disk_space_headroom(const struct disk_space *space);
 /* Returns the demand at the last look, which that headroom is based on. */
 const struct disk_demand *disk_space_demand(const struct disk_space *space);
 
-/*
- * Makes compaction reclaim space as on a short disk, while it leaves a headroom
- * of `kept_bytes`. 0 ends that.
- */
-void disk_space_reclaim_early(struct disk_space *space, uint64_t kept_bytes);
+/* How compaction behaves while the disk is not short. Zeroed: as usual. */
+struct disk_care {
+	uint64_t kept_bytes; /* of headroom, which it must leave */
+	bool reclaims_early; /* it frees space as on a short disk */
+};
+
+void disk_space_set_care(struct disk_space *space, struct disk_care care);
 
 /* Returns true if the disk is short, or space is reclaimed early. */
 bool disk_space_is_tight(const struct disk_space *space);
@@ -96,5 +98,15 @@ uint64_t disk_space_floor(const struct disk_space *space, uint64_t owed_bytes);
 
 /* So many bytes a compaction has to leave free. */
 uint64_t disk_space_compaction_floor(const struct disk_space *space);
+
+/*
+ * Returns a second floor, which keeps the headroom of `struct disk_care`. It
+ * changes with the writes, and a running compaction may read it on any thread.
+ */
+const _Atomic uint64_t *
+disk_space_protected_bytes(const struct disk_space *space);
+
+/* Returns the free bytes above both floors. */
+uint64_t disk_space_budget(const struct disk_space *space);
 
 #endif

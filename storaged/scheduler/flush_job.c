@@ -78,8 +78,7 @@ static bool
 has_room(const struct flush_job *flush, uint64_t bytes)
 {
 	return disk_space_state(flush->space) == SPACE_OK &&
-	    disk_space_free_bytes(flush->space) >=
-	    disk_space_compaction_floor(flush->space) + bytes + bytes / 8;
+	    disk_space_budget(flush->space) >= bytes + bytes / 8;
 }
 
 /* Takes the oldest, and those behind it that there is room for. */

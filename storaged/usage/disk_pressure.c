@@ -84,7 +84,8 @@ bool
 disk_pressure_is_low(
     const struct disk_pressure *pressure, const struct disk_facts *facts)
 {
-	return facts->headroom_bytes < find_cushion(facts) ||
+	return facts->headroom_bytes - (int64_t)facts->memtable_bytes <
+	    find_cushion(facts) ||
 	    find_surplus(pressure, facts) < 0;
 }
 
@@ -124,8 +125,11 @@ disk_pressure_update(struct disk_pressure *pressure,
 	action.shrink_share = find_shrink_share(pressure, facts, now_ms);
 	if (spare > 0)
 		action.grow_bytes = (uint64_t)spare / 2;
-	if (facts->cache_bytes > 0 &&
-	    (spare <= 0 || facts->headroom_bytes < find_reserve(facts)))
+	if (facts->cache_bytes == 0)
+		return action;
+	action.reclaims_early =
+	    spare <= 0 || facts->headroom_bytes < find_reserve(facts);
+	if (find_surplus(pressure, facts) + find_merge_bytes(facts) >= 0)
 		action.kept_bytes = (uint64_t)find_cushion(facts) / 2;
 	return action;
 }

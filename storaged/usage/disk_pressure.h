@@ -14,7 +14,10 @@
  *   2. Below the reserve, writes to caches wait. Other writes continue.
  *   3. If that has not helped after some seconds, caches shrink.
  *
- * Writes to caches also wait while the actual headroom is less than a cushion.
+ * Writes to caches also wait while a flush would leave less than a cushion of
+ * actual headroom. Compaction leaves half a cushion, so it gets no write
+ * refused. That ends if other data takes the cushion: compaction may then need
+ * all the room there is.
  *
  * Threads  Pure.
  */
@@ -28,6 +31,7 @@ struct disk_facts {
 	uint64_t disk_bytes;
 	int64_t headroom_bytes;
 	uint64_t data_bytes; /* in tables and memtables */
+	uint64_t memtable_bytes;
 	uint64_t cache_bytes; /* in all quotas that have evictable keys */
 	bool is_compacting;
 };
@@ -41,8 +45,8 @@ struct disk_pressure {
 };
 
 struct disk_action {
-	/* Headroom that an early compaction leaves; 0: no compaction. */
-	uint64_t kept_bytes;
+	uint64_t kept_bytes; /* of headroom, which compaction must leave */
+	bool reclaims_early;
 	uint64_t grow_bytes; /* that each cache has room for */
 	double shrink_share; /* of its size that each cache gives up */
 };

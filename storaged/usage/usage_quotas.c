@@ -161,6 +161,7 @@ find_disk_facts(const struct usage *usage)
 	    .disk_bytes = disk_space_total_bytes(usage->space),
 	    .headroom_bytes = disk_space_headroom(usage->space),
 	    .data_bytes = demand->table_bytes + demand->owed_bytes,
+	    .memtable_bytes = demand->owed_bytes,
 	    .cache_bytes = usage->cache_bytes,
 	    .is_compacting = demand->compacts};
 }
@@ -234,7 +235,8 @@ usage_follow_disk(struct usage *usage, uint64_t now_ms)
 			usage->cache_bytes += usage->quotas[i].bytes;
 	facts = find_disk_facts(usage);
 	action = disk_pressure_update(&usage->pressure, &facts, now_ms);
-	disk_space_reclaim_early(usage->space, action.kept_bytes);
+	disk_space_set_care(usage->space,
+	    (struct disk_care){action.kept_bytes, action.reclaims_early});
 	for (unsigned i = 0; i < SIZE_LIMIT_COUNT; i++) {
 		struct quota *quota = &usage->quotas[i];
 

@@ -196,6 +196,7 @@ failed_rewrite_leaves_no_file(void)
 static void
 space_for_others_is_left(void)
 {
+	_Atomic uint64_t left_min_now = UINT64_MAX;
 	struct stage stage;
 	struct error err;
 
@@ -204,6 +205,9 @@ space_for_others_is_left(void)
 	CU_ASSERT_EQUAL(run_rewrite(&stage, &err), STATUS_NO_SPACE);
 	CU_ASSERT_EQUAL(fault_file_system_calls(stage.fault), 0);
 	stage.options.disk_left_min = 1;
+	stage.options.disk_left_min_now = &left_min_now;
+	CU_ASSERT_EQUAL(run_rewrite(&stage, &err), STATUS_NO_SPACE);
+	left_min_now = 0;
 	ASSERT_OK(run_rewrite(&stage, &err), &err);
 	stage_deinit(&stage);
 }

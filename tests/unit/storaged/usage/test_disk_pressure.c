@@ -35,10 +35,10 @@ the_steps_follow_the_headroom(void)
 	struct disk_action action;
 
 	CU_ASSERT_EQUAL(time_to_shrink(&facts, &action), 0);
-	CU_ASSERT_TRUE(action.kept_bytes == 0 && action.grow_bytes == 10 * MIB);
+	CU_ASSERT_TRUE(!action.reclaims_early && action.grow_bytes == 10 * MIB);
 	facts = facts_with(70);
 	CU_ASSERT_EQUAL(time_to_shrink(&facts, &action), 0);
-	CU_ASSERT_TRUE(action.kept_bytes > 0 && action.grow_bytes == 0);
+	CU_ASSERT_TRUE(action.reclaims_early && action.grow_bytes == 0);
 	facts = facts_with(56);
 	CU_ASSERT_EQUAL(time_to_shrink(&facts, &action), 2500);
 	CU_ASSERT_EQUAL(
@@ -57,12 +57,34 @@ a_compaction_stops_writers_only_at_the_cushion(void)
 	facts = facts_with(20);
 	(void)disk_pressure_update(&pressure, &facts, START_MS + 3000);
 	CU_ASSERT_FALSE(disk_pressure_is_low(&pressure, &facts));
+	facts.memtable_bytes = 5 * MIB;
+	CU_ASSERT_TRUE(disk_pressure_is_low(&pressure, &facts));
 	facts = facts_with(15);
 	CU_ASSERT_TRUE(disk_pressure_is_low(&pressure, &facts));
 	/* Space that does not return was taken by something else. */
 	facts = facts_with(20);
 	(void)disk_pressure_update(&pressure, &facts, START_MS + 6000);
 	CU_ASSERT_TRUE(disk_pressure_is_low(&pressure, &facts));
+}
+
+static void
+compaction_leaves_headroom_until_the_cushion_is_taken(void)
+{
+	struct disk_facts facts = facts_with(200);
+	struct disk_action action;
+
+	(void)time_to_shrink(&facts, &action);
+	CU_ASSERT_EQUAL(action.kept_bytes, 8 * MIB);
+	facts = facts_with(16);
+	(void)time_to_shrink(&facts, &action);
+	CU_ASSERT_EQUAL(action.kept_bytes, 8 * MIB);
+	facts = facts_with(15);
+	(void)time_to_shrink(&facts, &action);
+	CU_ASSERT_TRUE(action.kept_bytes == 0 && action.reclaims_early);
+	facts = facts_with(16);
+	facts.cache_bytes = 0;
+	(void)time_to_shrink(&facts, &action);
+	CU_ASSERT_TRUE(action.kept_bytes == 0 && !action.reclaims_early);
 }
 
 static void
@@ -83,6 +105,7 @@ main(int argc, char **argv)
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(the_steps_follow_the_headroom),
 	    SUITE_CASE(a_compaction_stops_writers_only_at_the_cushion),
+	    SUITE_CASE(compaction_leaves_headroom_until_the_cushion_is_taken),
 	    SUITE_CASE(the_cap_of_a_full_cache_does_not_creep),
 	};
 
