@@ -50,7 +50,7 @@ access_log_add(struct access_log *log, const uint32_t *hashes, size_t count)
 		    &log->hashes[position % ACCESS_LOG_HASHES];
 		size_t part = contiguous_count(position, count);
 
-#pragma GCC unroll 4
+#pragma GCC unroll 8
 		for (size_t i = 0; i < part; i++)
 			atomic_store_explicit(
 			    &slots[i], hashes[i], memory_order_relaxed);
@@ -72,7 +72,7 @@ access_log_read(struct access_log *log, uint64_t *position, uint32_t *hashes,
 	    start, end - start < count_max ? end - start : count_max);
 	_Atomic uint32_t *slots = &log->hashes[start % ACCESS_LOG_HASHES];
 
-#pragma GCC unroll 4
+#pragma GCC unroll 8
 	for (size_t i = 0; i < count; i++)
 		hashes[i] =
 		    atomic_load_explicit(&slots[i], memory_order_relaxed);

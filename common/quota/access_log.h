@@ -19,8 +19,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/base/slice.h"
-#include "common/codec/checksum.h"
 #include "common/quota/size_limit.h"
 
 #define ACCESS_LOG_HASHES 65536u
@@ -49,10 +47,11 @@ struct access_log *access_log_open(const char *runtime_directory);
 /* Accepts NULL. */
 void access_log_close(struct access_log *log);
 
+/* `key_hash` is hash64() of the client's key. */
 static inline uint32_t
-access_hash(unsigned database, struct slice key)
+access_hash(unsigned database, uint64_t key_hash)
 {
-	return (uint32_t)hash64(key) + database * 0x9e3779b9u;
+	return (uint32_t)key_hash + database * 0x9e3779b9u;
 }
 
 void

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "common/base/arena.h"
+#include "common/codec/checksum.h"
 #include "common/command/limit_key.h"
 #include "common/log/log.h"
 #include "storaged/options/shard_config.h"

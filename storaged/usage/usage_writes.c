@@ -2,6 +2,7 @@
 #include "storaged/usage/usage_state.h"
 
 #include "common/base/arena.h"
+#include "common/codec/checksum.h"
 #include "common/command/limit_key.h"
 #include "common/quota/key_size.h"
 #include "storaged/tree/tree.h"
@@ -64,7 +65,8 @@ usage_flush_rewritten(struct usage *usage)
 static void
 note_rewritten(struct usage *usage, unsigned database, struct slice key)
 {
-	usage->rewritten[usage->rewritten_count++] = access_hash(database, key);
+	usage->rewritten[usage->rewritten_count++] =
+	    access_hash(database, hash64(key));
 	if (usage->rewritten_count == REWRITTEN_HASHES_MAX)
 		usage_flush_rewritten(usage);
 }

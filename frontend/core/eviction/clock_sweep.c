@@ -1,6 +1,7 @@
 #include "frontend/core/eviction/clock_sweep.h"
 
 #include "common/base/check.h"
+#include "common/codec/checksum.h"
 #include "common/command/event_label.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/lsm/view/view_scan.h"
@@ -81,7 +82,8 @@ visit_entry(void *context, const struct entry *entry)
 
 	if (sweep->order->needs_deadline && entry->deadline_ms == 0)
 		return true;
-	if (use_counts_take(sweep->counts, access_hash(hand->database, key)) &&
+	if (use_counts_take(
+		sweep->counts, access_hash(hand->database, hash64(key))) &&
 	    hand->barren_laps < LAPS_TO_IGNORE_COUNTS)
 		return true;
 	if (entry->sequence > sweep->order->recent_sequence &&

@@ -30,7 +30,7 @@
 /* An idle reader would keep replaced tables on the disk. */
 #define READER_IDLE_MS 500
 
-/* Few hashes wait this long, so that they are handled together. */
+/* Few hashes wait this long, so that they are sent together. */
 #define GATHER_MS 10
 
 /* A round frees this share of the target beyond the excess. */
@@ -65,7 +65,7 @@ struct evictor {
 	uint64_t retry_ms[SIZE_LIMIT_COUNT]; /* no round for it before */
 	uint64_t active_ms;
 	uint64_t swept_ms;
-	uint64_t drained_ms; /* when the log was last read */
+	uint64_t drained_ms; /* when hashes were last sent */
 };
 
 /* On the evictor's thread */
@@ -236,7 +236,6 @@ start_round(struct evictor *evictor, uint64_t now_ms)
 		if (round->keys.view == NULL)
 			round->keys.view = view_reader_create(&options);
 	}
-	evictor->drained_ms = now_ms;
 	batch_builder_reset(&round->writes);
 	executor_submit(evictor->executor, 0, &evictor->job);
 }
@@ -254,11 +253,14 @@ evictor_receive(struct evictor *evictor, const struct message *message)
 /* Every node */
 
 static bool
-is_log_due(const struct evictor *evictor, uint64_t now_ms)
+is_log_due(const struct evictor *evictor, bool leads, uint64_t now_ms)
 {
 	uint64_t count =
 	    evictor->front->access_log->end - evictor->round.log_position;
 
+	/* Every round counts first, so only the ring's size is a reason. */
+	if (leads)
+		return count >= ACCESS_LOG_HASHES / 4;
 	return count >= REPORT_HASHES_MAX / 2 ||
 	    (count > 0 && now_ms - evictor->drained_ms >= GATHER_MS);
 }
@@ -267,7 +269,7 @@ is_log_due(const struct evictor *evictor, uint64_t now_ms)
 static bool
 do_due_work(struct evictor *evictor, bool leads, uint64_t now_ms)
 {
-	bool has_hashes = is_log_due(evictor, now_ms);
+	bool has_hashes = is_log_due(evictor, leads, now_ms);
 	bool sends_hashes = has_hashes && !leads;
 
 	if (has_hashes)

@@ -33,22 +33,27 @@ use_counts_deinit(struct use_counts *counts)
 	*counts = (struct use_counts){0};
 }
 
+/* The low bits of a hash select a byte, and the top two a counter in it. */
 static uint8_t *
 find_byte(const struct use_counts *counts, uint32_t hash)
 {
-	return &counts->bytes[hash / COUNTERS_PER_BYTE & (counts->size - 1)];
+	return &counts->bytes[hash & (counts->size - 1)];
 }
 
 static unsigned
-shift_of(uint32_t hash)
+find_mask(uint32_t hash)
 {
-	return hash % COUNTERS_PER_BYTE * 2;
+	static const uint8_t masks[COUNTERS_PER_BYTE] = {
+	    0x03, 0x0c, 0x30, 0xc0};
+
+	return masks[hash >> 30];
 }
 
+/* Returns the lowest bit of a counter's mask. */
 static unsigned
-count_in(unsigned byte, uint32_t hash)
+unit_of(unsigned mask)
 {
-	return byte >> shift_of(hash) & USE_COUNT_MAX;
+	return mask & 0x55;
 }
 
 void
@@ -57,12 +62,13 @@ use_counts_add(struct use_counts *counts, const uint32_t *hashes, size_t count)
 	/* The stores below could alias *counts, but not this copy. */
 	const struct use_counts table = *counts;
 
+#pragma GCC unroll 4
 	for (size_t i = 0; i < count; i++) {
-		uint32_t hash = hashes[i];
-		uint8_t *byte = find_byte(&table, hash);
+		uint8_t *byte = find_byte(&table, hashes[i]);
+		unsigned mask = find_mask(hashes[i]);
 
-		if (count_in(*byte, hash) < USE_COUNT_MAX)
-			*byte = (uint8_t)(*byte + (1u << shift_of(hash)));
+		if ((*byte & mask) != mask)
+			*byte = (uint8_t)(*byte + unit_of(mask));
 	}
 }
 
@@ -70,9 +76,10 @@ bool
 use_counts_take(struct use_counts *counts, uint32_t hash)
 {
 	uint8_t *byte = find_byte(counts, hash);
+	unsigned mask = find_mask(hash);
 
-	if (count_in(*byte, hash) == 0)
+	if ((*byte & mask) == 0)
 		return false;
-	*byte = (uint8_t)(*byte - (1u << shift_of(hash)));
+	*byte = (uint8_t)(*byte - unit_of(mask));
 	return true;
 }

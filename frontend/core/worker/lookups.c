@@ -2,6 +2,7 @@
 
 #include <limits.h>
 
+#include "common/codec/checksum.h"
 #include "common/quota/access_log.h"
 #include "common/quota/usage_page.h"
 
@@ -23,15 +24,15 @@ attribute(struct lookups *lookups)
 }
 
 static inline void
-note_key(
-    struct lookups *lookups, unsigned database, struct slice key, bool found)
+note_key(struct lookups *lookups, struct slice key, bool found)
 {
-	uint32_t hash;
+	uint64_t hash;
 
 	if (!found || key.size == 0)
 		return;
-	hash = access_hash(database, key);
-	lookups->hashes[lookups->hash_count++] = hash;
+	hash = hash64(key);
+	lookups->hashes[lookups->hash_count++] =
+	    access_hash(lookups->database, hash);
 	if (UNLIKELY(lookups->hash_count == LOOKUP_HASHES_MAX))
 		lookups_flush_keys(lookups);
 }
@@ -50,7 +51,7 @@ note_first(
 	lookups->plain_database = evicts ? NO_DATABASE : database;
 	lookups->evicting_database = evicts ? database : NO_DATABASE;
 	if (evicts)
-		note_key(lookups, database, key, found);
+		note_key(lookups, key, found);
 }
 
 void
@@ -58,7 +59,7 @@ lookups_note(
     struct lookups *lookups, unsigned database, struct slice key, bool found)
 {
 	if (LIKELY(database == lookups->evicting_database))
-		note_key(lookups, database, key, found);
+		note_key(lookups, key, found);
 	else
 		note_first(lookups, database, key, found);
 }

@@ -14,15 +14,17 @@ take_all(struct use_counts *counts, uint32_t hash)
 static void
 counters_saturate_and_keep_to_their_bits(void)
 {
-	static const uint32_t hashes[] = {4, 4, 4, 4, 4, 5, 7, 7};
+	/* These share a byte. */
+	const uint32_t a = 4, b = a | 1u << 30, c = a | 2u << 30, d = b | c;
+	const uint32_t hashes[] = {a, a, a, a, a, b, d, d};
 	struct use_counts counts = {0};
 
 	use_counts_grow(&counts, 0, 1u << 20);
 	use_counts_add(&counts, hashes, sizeof(hashes) / sizeof(hashes[0]));
-	CU_ASSERT_EQUAL(take_all(&counts, 4), USE_COUNT_MAX);
-	CU_ASSERT_EQUAL(take_all(&counts, 5), 1);
-	CU_ASSERT_EQUAL(take_all(&counts, 6), 0);
-	CU_ASSERT_EQUAL(take_all(&counts, 7), 2);
+	CU_ASSERT_EQUAL(take_all(&counts, a), USE_COUNT_MAX);
+	CU_ASSERT_EQUAL(take_all(&counts, b), 1);
+	CU_ASSERT_EQUAL(take_all(&counts, c), 0);
+	CU_ASSERT_EQUAL(take_all(&counts, d), 2);
 	use_counts_deinit(&counts);
 }
 
