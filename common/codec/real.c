@@ -39,3 +39,12 @@ real_parse(struct slice text, double *out)
 	*out = strtod(copy, &end);
 	return end == copy + text.size && !isnan(*out);
 }
+
+uint64_t
+real_to_u64(double number)
+{
+	if (number >= 0)
+		return number < 0x1p64 ? (uint64_t)number : 0;
+	/* NaN fails both comparisons. */
+	return (uint64_t)(number >= -0x1p63 ? (int64_t)number : INT64_MIN);
+}

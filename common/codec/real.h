@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "common/base/slice.h"
 
@@ -21,5 +22,11 @@ size_t real_format(double number, char text[REAL_BYTES_MAX]);
  * Takes what C calls a floating number; false for all else, and for no number.
  */
 bool real_parse(struct slice text, double *out);
+
+/*
+ * Converts any number as a cast does on x86-64, on every architecture: negative
+ * numbers wrap around. In C that cast is undefined, and arm64 saturates.
+ */
+uint64_t real_to_u64(double number);
 
 #endif

@@ -3,6 +3,8 @@
 #include <math.h>
 #include <string.h>
 
+#include "common/codec/real.h"
+
 #define EARTH_RADIUS 6372797.560856
 #define BITS 26u
 
@@ -97,7 +99,7 @@ clamp(double value, double value_max)
 struct geo_place
 geo_place_of(double score)
 {
-	uint64_t number = (uint64_t)score;
+	uint64_t number = real_to_u64(score);
 	struct cell cell = {.bits = BITS};
 	struct bounds bounds;
 

@@ -23,6 +23,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "common/codec/real.h"
 #include "frontend/script/lua/library.h"
 
 #define ALIGNMENT_DEFAULT 8
@@ -135,18 +136,6 @@ format_control(struct format *format)
 	}
 }
 
-/* A conversion that is defined for all numbers. */
-static uint64_t
-integer_of(double number)
-{
-	if (number < 0)
-		return (
-		    uint64_t)(number >= -0x1p63 ? (int64_t)number : INT64_MIN);
-	if (number < 0x1p64)
-		return (uint64_t)number;
-	return number > 0 ? 0 : (uint64_t)INT64_MIN;
-}
-
 static void
 pack_integer(const struct format *format, luaL_Buffer *out, uint64_t number)
 {
@@ -182,7 +171,7 @@ pack_one(struct format *format, luaL_Buffer *out, int index)
 {
 	if (is_integer(format->letter)) {
 		pack_integer(format, out,
-		    integer_of(luaL_checknumber(format->lua, index)));
+		    real_to_u64(luaL_checknumber(format->lua, index)));
 		return true;
 	}
 	switch (format->letter) {
@@ -286,7 +275,7 @@ find_size(struct format *format, struct input *input)
 	} else if (format->letter == 'c' && format->size == 0) {
 		if (input->count == 0 || !lua_isnumber(lua, -1))
 			luaL_error(lua, "format 'c0' needs a previous size");
-		format->size = integer_of(lua_tonumber(lua, -1));
+		format->size = real_to_u64(lua_tonumber(lua, -1));
 		lua_pop(lua, 1);
 		input->count--;
 		check_room(lua, input, format->size);

@@ -47,12 +47,26 @@ what_is_no_number_is_refused(void)
 	CU_ASSERT_FALSE(real_parse(slice_of("1\0", 2), &number));
 }
 
+static void
+every_number_converts_to_an_integer(void)
+{
+	CU_ASSERT_EQUAL(real_to_u64(2.9), 2);
+	CU_ASSERT_EQUAL(real_to_u64(-0.5), 0);
+	CU_ASSERT_EQUAL(real_to_u64(-1), UINT64_MAX);
+	CU_ASSERT_EQUAL(real_to_u64(0x1.8p63), UINT64_C(3) << 62);
+	CU_ASSERT_EQUAL(real_to_u64(0x1p64), 0);
+	CU_ASSERT_EQUAL(real_to_u64(INFINITY), 0);
+	CU_ASSERT_EQUAL(real_to_u64(-INFINITY), UINT64_C(1) << 63);
+	CU_ASSERT_EQUAL(real_to_u64(NAN), UINT64_C(1) << 63);
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(the_shortest_text_tells_the_number),
 	    SUITE_CASE(what_is_no_number_is_refused),
+	    SUITE_CASE(every_number_converts_to_an_integer),
 	};
 
 	return suite_run("real", cases, SUITE_COUNT(cases), argc, argv);

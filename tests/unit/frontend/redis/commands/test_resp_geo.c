@@ -173,6 +173,21 @@ the_world_is_round(void)
 	RUN_ROWS(rows);
 }
 
+static void
+scores_beyond_64_bits_have_a_position(void)
+{
+	static const struct resp_row rows[] = {
+	    {"zadd z -1 a 1e30 b -inf c", ":3\r\n"},
+	    {"geopos z a b c",
+		"*3\r\n*2\r\n$3\r\n180\r\n$19\r\n85.0511287799999991\r\n"
+		"*2\r\n$22\r\n-179.99999731779098511\r\n"
+		"$21\r\n-85.05112751263942528\r\n"
+		"*2\r\n$3\r\n180\r\n$21\r\n-85.05112751263942528\r\n"},
+	};
+
+	RUN_ROWS(rows);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -180,6 +195,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(places_are_members),
 	    SUITE_CASE(members_are_found_by_their_places),
 	    SUITE_CASE(the_world_is_round),
+	    SUITE_CASE(scores_beyond_64_bits_have_a_position),
 	};
 
 	return suite_run("resp_geo", cases, SUITE_COUNT(cases), argc, argv);
