@@ -20,7 +20,7 @@
 #define RESULT(context) ((context)->uc_mcontext.gregs[REG_RAX])
 #elif defined(__aarch64__)
 #define OUR_ARCHITECTURE AUDIT_ARCH_AARCH64
-#define RESULT(context) ((context)->uc_mcontext.regs[0])
+#define RESULT(context) (*(long long *)(context)->uc_mcontext.regs)
 #endif
 
 /* futex_waitv, of Linux 5.16: numbers are the same everywhere since 424. */
