@@ -12,6 +12,7 @@
 # layer order, so that nobody lists a library twice. Shared libraries that no
 # linked object uses are left out.
 
+PROGRAM_DIRECTORY := $(BUILD)/bin
 OBJECTS :=
 PROGRAMS :=
 UNIT_TESTS :=
@@ -45,8 +46,8 @@ $(1): $(2) $$$$(call archives,$(3))
 	    $$(LDLIBS) -Wl,--end-group -lpthread
 endef
 define program_rule
-PROGRAMS += $(BUILD)/bin/$(1)
-$(call link_rule,$(BUILD)/bin/$(1),$(addprefix $(BUILD)/$(2)/,$(3:.c=.o)),$(4))
+PROGRAMS += $(PROGRAM_DIRECTORY)/$(1)
+$(call link_rule,$(PROGRAM_DIRECTORY)/$(1),$(addprefix $(BUILD)/$(2)/,$(3:.c=.o)),$(4))
 endef
 program = $(eval $(program_rule))
 
@@ -98,4 +99,4 @@ $(BUILD)/%.o: %.c
 $(BUILD)/%.a:
 	@mkdir -p $(@D)
 	@rm -f $@
-	$(Q)ar rcs $@ $^
+	$(Q)$(AR) rcs $@ $^

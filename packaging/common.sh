@@ -2,9 +2,29 @@
 
 programs_of_node='server storaged frontend exporter replicator script archiver'
 
-# Of these built programs: "0.2.0".
-release_of() { # FOLDER
-	"$1/server" -version | cut -d ' ' -f 2
+# Prints the release of the sources, such as "0.2.0".
+source_release() {
+	sed -n 's/^#define KVSTORE_VERSION "\(.*\)"$/\1/p' common/base/version.h
+}
+
+# Sets architecture, triplet and sysroot for the programs in a directory. The
+# sysroot has their libraries; it is empty for the host's own architecture.
+select_architecture() { # PROGRAMS
+	case $(LC_ALL=C readelf -h "$1/server") in
+	*X86-64*) architecture=amd64 triplet=x86_64-linux-gnu ;;
+	*AArch64*) architecture=arm64 triplet=aarch64-linux-gnu ;;
+	*)
+		echo "$1/server is not a program for amd64 or arm64" >&2
+		return 1
+		;;
+	esac
+	sysroot=
+	[ "$architecture" = "$(dpkg --print-architecture)" ] ||
+		sysroot=$(realpath -e "$1/../../sysroot")
+}
+
+query_packages() { # ARGUMENT...
+	dpkg-query --admindir="$sysroot/var/lib/dpkg" "$@"
 }
 
 # When the sources were last changed, in seconds since 1970. So whoever builds
@@ -26,7 +46,8 @@ copy_programs() ( # FROM TO NAME...
 	to=$2
 	shift 2
 	for name; do
-		strip -R .note.gnu.build-id -o "$to/$name" "$from/$name"
+		"$triplet-strip" -R .note.gnu.build-id -o "$to/$name" \
+		    "$from/$name"
 		chmod 755 "$to/$name"
 	done
 )
@@ -37,8 +58,9 @@ package_of_headers=libxxhash-dev
 # The Debian packages that the files are of whose names it reads. dpkg may know
 # these with /usr before /lib, or without.
 packages_of() { # <FILES
-	xargs realpath | sed 's,^/usr,,' | sort -u >"$work/files"
-	sed 'p;s,^,/usr,' "$work/files" | xargs dpkg-query -S \
+	xargs realpath --relative-to="$sysroot/" | sed 's,^,/,;s,^/usr,,' |
+	    sort -u >"$work/files"
+	query_packages -S $(sed 'p;s,^,/usr,' "$work/files") \
 	    >"$work/owners" 2>/dev/null || true
 	if [ "$(wc -l <"$work/owners")" -ne "$(wc -l <"$work/files")" ]; then
 		echo "some of these files belong to no package, so their licence is unknown:" >&2
@@ -55,7 +77,7 @@ copy_licences() ( # FOLDER PACKAGE...
 	shift
 	for package; do
 		mkdir -p "$folder/${package%%:*}"
-		cp -L "/usr/share/doc/${package%%:*}/copyright" \
+		cp -L "$sysroot/usr/share/doc/${package%%:*}/copyright" \
 		    "$folder/${package%%:*}"
 	done
 	# They name the common ones by their places.

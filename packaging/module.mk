@@ -1,19 +1,23 @@
 # What runs where nothing is built or installed.
 
+include packaging/cross/module.mk
+
 IMAGE := $(BUILD)/kvstore-image.tar
 REDIS_IMAGE := $(BUILD)/kvstore-redis-image.tar
-# Linked anew, with all libraries inside; libnng needs some that it does not name.
-STATIC := build/static
-STATIC_NAMES := $(STATIC)/packaging/tarball/names.o
-STATIC_FLAGS := LDFLAGS='-static-pie -Wl,-w -Wl,-Map=$$@.map' \
-    LDLIBS='$(STATIC_NAMES) -lmbedtls -lmbedx509 -lmbedcrypto -lm'
+IMAGE_PROGRAMS := $(if $(FOR_HOST),$(BUILD)/bin) \
+    $(if $(FOR_CROSS),$(CROSS)/release/bin)
 
-.PHONY: image tarball test-image test-tarball
-image: deps-image build #! build the container images, without a container engine
-	@$(MAKE) --no-print-directory -s -j$$(nproc) $(REDIS_LAUNCHER)
-	@packaging/image/build.sh $(BUILD)/bin $(IMAGE)
-	@packaging/image/build.sh -r $(BUILD)/bin $(REDIS_IMAGE)
-	@echo "$(IMAGE), $(REDIS_IMAGE): docker load -i, or podman load -i"
+.PHONY: image image-programs tarball static-programs test-image test-tarball
+image: check-architectures deps-image #! build the container images for amd64 and arm64, without a container engine
+	@$(if $(FOR_HOST),$(MAKE) $(QUIET) -j$$(nproc) programs image-programs)
+	@$(if $(FOR_CROSS),$(MAKE) $(QUIET) cross-programs)
+	@packaging/image/build.sh -s $(IMAGE_PROGRAMS) $(IMAGE)
+	@packaging/image/build.sh -s -r $(IMAGE_PROGRAMS) $(REDIS_IMAGE)
+	@echo "For a registry or podman load -i: $(IMAGE), $(REDIS_IMAGE)"
+	@for name in $(ARCHITECTURES); do echo "For docker load -i on $$name:" \
+	    "$(IMAGE:.tar=-$$name.tar), $(REDIS_IMAGE:.tar=-$$name.tar)"; done
+
+image-programs: $(PROGRAMS) $(REDIS_LAUNCHER)
 
 include packaging/manual/module.mk
 
@@ -33,11 +37,28 @@ test-bare: ## run the README in a bare Debian 12 (needs root; BUSY=1)
 	@./tests/support/deps.sh bare
 	@TESTS='$(TESTS)' ./tests/packages/test_bare_debian
 
-tarball: deps-build #! build static programs that run on any Linux
-	@$(MAKE) --no-print-directory -j$$(nproc) BUILD=$(STATIC) $(STATIC_NAMES)
-	@$(MAKE) --no-print-directory -j$$(nproc) BUILD=$(STATIC) \
-	    $(STATIC_FLAGS) $(PROGRAMS:$(BUILD)/%=$(STATIC)/%)
+# The cross build has its own directory, so that build/kvstore-*.tar.gz matches
+# only the host's tarball.
+tarball: check-architectures deps-build #! build static programs for any Linux on amd64 and arm64
+ifneq ($(FOR_CROSS),)
+	@$(MAKE) $(QUIET) sysroot
+	@$(MAKE) $(QUIET) $(CROSS_FLAGS) STATIC=$(CROSS)/static static-programs
+	@packaging/tarball/build.sh $(CROSS)/static/bin $(CROSS)
+endif
+ifneq ($(FOR_HOST),)
+	@$(MAKE) $(QUIET) static-programs
 	@packaging/tarball/build.sh $(STATIC)/bin build
+endif
+
+# Links the same objects again, with all libraries inside. libnng needs some
+# that it does not name.
+STATIC := build/static
+STATIC_NAMES := $(BUILD)/packaging/tarball/names.o
+static-programs: $(STATIC_NAMES)
+	@$(MAKE) $(QUIET) -j$$(nproc) PROGRAM_DIRECTORY=$(STATIC)/bin \
+	    LDFLAGS='-static-pie -Wl,-w -Wl,-Map=$$@.map' \
+	    LDLIBS='$(STATIC_NAMES) -lmbedtls -lmbedx509 -lmbedcrypto -lm' \
+	    $(PROGRAMS:$(BUILD)/%=$(STATIC)/%)
 
 # Who checks the files for Compose and Kubernetes comes from npm.
 SCHEMAS := build/packaging

@@ -3,9 +3,9 @@
 # takes them. Their version grows with each commit.
 set -eu
 cd "$(dirname "$0")/../.."
+. packaging/common.sh
 
-release=$(sed -n 's/^#define KVSTORE_VERSION "\(.*\)"$/\1/p' \
-    common/base/version.h)
+release=$(source_release)
 when=$(TZ=UTC git log -1 --format=%cd --date=format-local:%Y%m%d.%H%M%S)
 version=$release+$when.$(git rev-parse --short=8 HEAD)
 maintainer=$(sed -n 's/^Maintainer: //p' packaging/deb/debian/control)

@@ -1,28 +1,41 @@
 #!/bin/sh
-# Makes a container image out of built programs: build.sh [-r] PROGRAMS FILE.
-# With -r it is kvstore:redis, which stands in for Redis's image.
-# The archive is an OCI image, which podman, skopeo and registries take, and has
-# the list besides by which "docker load" finds the same files.
-# containerd takes the name as it is, so IMAGE_PREFIX can put a registry and a
-# namespace in front of it.
+# Makes a container image out of built programs:
+#
+#   build.sh [-r] [-s] PROGRAMS... FILE
+#
+# Each directory PROGRAMS is of another architecture. FILE is an OCI archive
+# with all of them. For Docker's older image store, which cannot choose, it also
+# has a manifest.json with the first one. IMAGE_PREFIX replaces "localhost" in
+# its name. packaging/README.md explains the names.
+#
+#   -r  the image is kvstore:redis, which stands in for Redis's image
+#   -s  also write a separate Docker archive for each architecture: for
+#       NAME.tar, NAME-amd64.tar and NAME-arm64.tar
 set -eu
 is_redis=
-[ "$1" != -r ] || {
-	is_redis=1
-	shift
+has_separate=
+while getopts rs option; do
+	case $option in
+	r) is_redis=1 ;;
+	s) has_separate=1 ;;
+	*) exit 64 ;;
+	esac
+done
+shift $((OPTIND - 1))
+[ $# -ge 2 ] || {
+	echo "usage: $0 [-r] [-s] PROGRAMS... FILE" >&2
+	exit 64
 }
-programs=$1
-image=$2
+for image; do :; done
 here=$(dirname "$0")
 . "$here/../common.sh"
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-root=$work/root
 layout=$work/layout
 mkdir -p "$layout/blobs/sha256"
 
-release=$(release_of "$programs")
+release=$(source_release)
 created=$(date -u -d "@$(source_date)" +%Y-%m-%dT%H:%M:%SZ)
 debian=$(cat /etc/debian_version)
 
@@ -47,7 +60,6 @@ else
     "Entrypoint": ["docker-entrypoint.sh"],
     "Cmd": ["redis-server"]'
 fi
-"$here/root.sh" ${is_redis:+-r} "$programs" "$root"
 
 # Adds a file by the name of its content, which it prints.
 add() { # FILE
@@ -59,15 +71,18 @@ size_of() { # DIGEST
 	stat -c %s "$layout/blobs/sha256/$1"
 }
 
-pack "$root" . >"$work/layer"
-content=$(sha256sum <"$work/layer" | cut -d ' ' -f 1)
-gzip -n -9 "$work/layer"
-layer=$(add "$work/layer.gz")
-
-cat >"$work/config" <<END
+# Adds the blobs of one architecture, and sets layer, config and manifest.
+add_image() { # PROGRAMS
+	root=$work/root-$architecture
+	"$here/root.sh" ${is_redis:+-r} "$1" "$root"
+	pack "$root" . >"$work/layer"
+	content=$(sha256sum <"$work/layer" | cut -d ' ' -f 1)
+	gzip -n -9 "$work/layer"
+	layer=$(add "$work/layer.gz")
+	cat >"$work/config" <<END
 {
   "created": "$created",
-  "architecture": "$(dpkg --print-architecture)",
+  "architecture": "$architecture",
   "os": "linux",
   "config": {
     $process,
@@ -87,8 +102,8 @@ cat >"$work/config" <<END
   "history": [{"created": "$created", "created_by": "packaging/image/build.sh"}]
 }
 END
-config=$(add "$work/config")
-cat >"$work/manifest" <<END
+	config=$(add "$work/config")
+	cat >"$work/manifest" <<END
 {
   "schemaVersion": 2,
   "mediaType": "application/vnd.oci.image.manifest.v1+json",
@@ -104,30 +119,69 @@ cat >"$work/manifest" <<END
   }]
 }
 END
-manifest=$(add "$work/manifest")
-cat >"$layout/index.json" <<END
+	manifest=$(add "$work/manifest")
+}
+
+# Prints an index of the descriptors that it reads, one per line.
+print_index() {
+	cat <<END
 {
   "schemaVersion": 2,
   "mediaType": "application/vnd.oci.image.index.v1+json",
-  "manifests": [{
-    "mediaType": "application/vnd.oci.image.manifest.v1+json",
-    "digest": "sha256:$manifest",
-    "size": $(size_of "$manifest"),
-    "annotations": {
-      "io.containerd.image.name": "${IMAGE_PREFIX:+$IMAGE_PREFIX/}kvstore:$tag",
-      "org.opencontainers.image.ref.name": "kvstore:$tag"
-    }
-  }]
+  "manifests": [
+$(sed 's/^/    /;$!s/$/,/')
+  ]
 }
 END
-echo '{"imageLayoutVersion": "1.0.0"}' >"$layout/oci-layout"
-cat >"$layout/manifest.json" <<END
+}
+
+print_descriptor() { # TYPE DIGEST FIELD
+	printf '{"mediaType": "%s", "digest": "sha256:%s", "size": %d, %s}\n' \
+	    "application/vnd.oci.image.$1.v1+json" "$2" "$(size_of "$2")" "$3"
+}
+
+write_archive() { # FILE NAME...
+	file=$1
+	shift
+	chmod -R u=rwX,go=rX "$layout"
+	pack "$layout" "$@" >"$file.new"
+	mv "$file.new" "$file"
+}
+
+while [ $# -gt 1 ]; do
+	select_architecture "$1"
+	add_image "$1"
+	print_descriptor manifest "$manifest" \
+	    '"platform": {"os": "linux", "architecture": "'"$architecture"'"}' \
+	    >>"$work/descriptors"
+	cat >"$layout/manifest.json" <<END
 [{
   "Config": "blobs/sha256/$config",
   "RepoTags": ["kvstore:$release_tag", "kvstore:$tag"],
   "Layers": ["blobs/sha256/$layer"]
 }]
 END
-find "$layout" -type f -exec chmod 644 {} +
-pack "$layout" blobs index.json manifest.json oci-layout >"$image.new"
-mv "$image.new" "$image"
+	[ -e "$work/first.json" ] || cp "$layout/manifest.json" "$work/first.json"
+	[ -z "$has_separate" ] ||
+		write_archive "${image%.tar}-$architecture.tar" \
+		    "blobs/sha256/$config" "blobs/sha256/$layer" manifest.json
+	shift
+done
+mv "$work/first.json" "$layout/manifest.json"
+
+# Tools expect one entry in index.json, so several images need a nested index.
+if [ "$(wc -l <"$work/descriptors")" -eq 1 ]; then
+	type=manifest
+	digest=$manifest
+else
+	print_index <"$work/descriptors" >"$work/index"
+	type=index
+	digest=$(add "$work/index")
+fi
+names=$(printf '"%s": "%s", "%s": "%s"' \
+    io.containerd.image.name "${IMAGE_PREFIX:-localhost}/kvstore:$tag" \
+    org.opencontainers.image.ref.name "kvstore:$tag")
+print_descriptor $type "$digest" "\"annotations\": {$names}" | print_index \
+    >"$layout/index.json"
+echo '{"imageLayoutVersion": "1.0.0"}' >"$layout/oci-layout"
+write_archive "$image" blobs index.json manifest.json oci-layout

@@ -1,5 +1,5 @@
 # One node, for `docker compose up -d` or `podman-compose up -d`, after
-#   docker load -i kvstore-image.tar
+#   docker load -i kvstore-image-amd64.tar    # or -arm64.tar
 #   openssl rand -hex 16 >password.txt
 # Clients in other containers or on other hosts log in with that password:
 #   redis-cli -a "$(cat password.txt)" set a b

@@ -14,6 +14,7 @@ here=$(dirname "$0")
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
+select_architecture "$programs"
 mkdir -p "$root/usr/bin" "$root/usr/lib/kvstore" "$root/usr/share/doc/kvstore" \
     "$root/var/lib/dpkg/status.d" "$root/etc" "$root/data" "$root/tmp"
 
@@ -39,8 +40,8 @@ add_redis_programs() {
 	mkdir -p "$bin" "$root/bin" "$root/run"
 	copy_programs "$programs/../packaging/redis" "$bin" redis-server
 	ln -s redis-server "$bin/valkey-server"
-	install "$here"/../redis/bin/* /usr/bin/redis-cli "$bin"
-	install /bin/busybox "$root/bin"
+	install "$here"/../redis/bin/* "$sysroot/usr/bin/redis-cli" "$bin"
+	install "$sysroot/bin/busybox" "$root/bin"
 	for applet in $applets; do
 		ln -s busybox "$root/bin/$applet"
 	done
@@ -57,22 +58,34 @@ add_redis_programs() {
 	packages="$packages busybox redis-tools"
 }
 
+# Copies the loader and the libraries that a file needs, recursively. Unlike ldd,
+# readelf works for any architecture. It prints nothing for a script.
+add_libraries_of() ( # FILE
+	for library in $(LC_ALL=C readelf -dl "$1" 2>/dev/null | sed -n \
+	    -e 's,.*interpreter: \(.*\)]$,\1,p' -e '/(NEEDED).*\[ld-linux/d' \
+	    -e "s,.*(NEEDED).*\[\(.*\)]$,/lib/$triplet/\1,p"); do
+		[ ! -e "$root$library" ] || continue
+		mkdir -p "$root${library%/*}"
+		cp -L "$sysroot$library" "$root$library"
+		echo "$sysroot$library" >>"$work/libraries"
+		add_libraries_of "$root$library"
+	done
+)
+
 # Lua is linked statically.
 packages=liblua5.1-0-dev
 [ -z "$is_redis" ] || add_redis_programs
 
 # The shared libraries, and the loader, where programs look for them. Scanners
 # learn from status.d which packages they are of.
-find "$root" -type f -perm -u+x -exec ldd {} + 2>/dev/null |
-    sed -n 's/^.*[[:space:]]\(\/[^ ]*\) (0x.*$/\1/p' | sort -u >"$work/libraries"
-while read -r library; do
-	mkdir -p "$root${library%/*}"
-	cp -L "$library" "$root$library"
-done <"$work/libraries"
+find "$root" -type f -perm -u+x >"$work/programs"
+while read -r program; do
+	add_libraries_of "$program"
+done <"$work/programs"
 packages="$packages $(packages_of <"$work/libraries")"
 copy_licences "$root/usr/share/doc" $packages $package_of_headers
 for package in $packages; do
-	dpkg-query -s "$package" >"$root/var/lib/dpkg/status.d/${package%%:*}"
+	query_packages -s "$package" >"$root/var/lib/dpkg/status.d/${package%%:*}"
 done
 ln -s doc "$root/usr/share/common-licenses"
 cp -L /etc/os-release "$root/etc"

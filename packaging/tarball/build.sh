@@ -8,15 +8,24 @@ here=$(dirname "$0")
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-name=kvstore-$(release_of "$programs")
-file=$2/$name-linux-$(dpkg --print-architecture).tar.gz
+select_architecture "$programs"
+name=kvstore-$(source_release)
+file=$2/$name-linux-$architecture.tar.gz
 root=$work/$name
 mkdir -p "$root/bin"
 
 copy_programs "$programs" "$root/bin" $programs_of_node kvctl
-packages=$(sed -n 's,^\(/[^ (]*\.a\)(.*,\1,p' "$programs"/*.map | sort -u |
+sed -n 's,^\([^ (]*/lib[^ (/]*\.a\)(.*,\1,p' "$programs"/*.map | sort -u \
+    >"$work/archives"
+# The compiler's own libraries are on the host, also in a cross build.
+packages=$(grep -v '^/usr/lib/gcc-cross/.*/libgcc' "$work/archives" |
     packages_of)
 copy_licences "$root/licences" $packages $package_of_headers
+if [ -n "$sysroot" ]; then
+	sysroot=
+	packages=$(grep '^/usr/lib/gcc-cross/' "$work/archives" | packages_of)
+	copy_licences "$root/licences" $packages
+fi
 cp LICENSE config/kvstore.yaml "$root"
 cp "$here/README" "$root"
 find "$root" -type d -exec chmod 755 {} +

@@ -1,16 +1,23 @@
 #!/bin/sh
 # Installs the Debian packages that are missing: deps.sh WORD..., where each
-# word names one of the lists below.
+# word names one of the lists below. With --list first, it only prints them.
 # Quick and silent when nothing is. Works as root or through sudo.
 # shellcheck disable=SC2034 # eval reads the lists
 set -eu
-build='gcc make libc6-dev libevent-dev libyaml-dev libnng-dev
-    libhttp-parser-dev libjansson-dev libxxhash-dev liblz4-dev libzstd-dev
-    libssl-dev libraft-dev liblua5.1-0-dev'
+libraries='libc6-dev libevent-dev libyaml-dev libnng-dev libhttp-parser-dev
+    libjansson-dev libxxhash-dev liblz4-dev libzstd-dev libssl-dev libraft-dev
+    liblua5.1-0-dev'
+build="gcc make $libraries"
 # The README's transcript uses these.
 run="$build curl redis-tools"
 # The image kvstore:redis contains a shell and redis-cli.
 image="$build busybox redis-tools"
+# A cross build needs a compiler. Its sysroot is unpacked, not installed.
+case $(uname -m) in
+aarch64) cross="$build gcc-x86-64-linux-gnu" ;;
+*) cross="$build gcc-aarch64-linux-gnu" ;;
+esac
+sysroot="$libraries busybox redis-tools libcunit1-dev"
 # C tests, and tests that need only a node.
 unit="$build libcunit1-dev"
 node="$unit python3"
@@ -22,6 +29,8 @@ test="$run $node redis-server"
 all="$test $image python3-xxhash python3-redis python3-yaml prometheus
     bsdextrautils e2fsprogs openssl nginx-light haproxy varnish nutcracker g++
     pkg-config zsh fish iproute2 jq git"
+# qemu-user is unpacked too, since its package would change binfmt_misc.
+emulated="$test $image python3-redis python3-xxhash python3-yaml iproute2"
 # For newer_servers.sh, where Debian's version is recent enough.
 valkey='valkey-server'
 torture="$node redis-server e2fsprogs iproute2"
@@ -38,7 +47,7 @@ bare="python3 git debootstrap iproute2"
 torn="$node iproute2 nftables"
 # Tools that read an image, and another release of Debian to run programs on.
 images="$build python3 python3-yaml git iproute2 skopeo umoci buildah
-    debootstrap"
+    containerd debootstrap"
 # Helm and Kubernetes themselves come from kubernetes_tools.sh.
 chart="$build python3 python3-yaml git iproute2 openssl"
 bench="$test openssl nginx-light wrk"
@@ -87,7 +96,7 @@ page="$build python3 chromium nginx-light nodejs"
 
 known='build run unit node test all torture ext4 moving upgrade deb packages
     bare torn images bench manual engine peers cluster clients queues fuzz fmt
-    tidy lint page valkey bullmq chart image'
+    tidy lint page valkey bullmq chart image cross sysroot emulated'
 wanted=
 add() {
 	for package; do
@@ -96,6 +105,11 @@ add() {
 		*) wanted="$wanted $package" ;;
 		esac
 	done
+}
+only_lists=
+[ "${1:-}" != --list ] || {
+	only_lists=1
+	shift
 }
 for word; do
 	for name in $known; do
@@ -106,6 +120,10 @@ for word; do
 	echo "deps.sh: '$word' is not one of:" $known >&2
 	exit 64
 done
+[ -z "$only_lists" ] || {
+	echo $wanted
+	exit 0
+}
 
 command -v dpkg-query >/dev/null || {
 	echo "This is no Debian; what is missing of these is installed by hand:" \

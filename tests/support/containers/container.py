@@ -46,7 +46,8 @@ def require_containers():
 
 
 class Image:
-    """An OCI archive, unpacked: its root, and how it is to be run."""
+    """An OCI archive, unpacked: its root, and how it is to be run. Of
+    several architectures, it is the first."""
 
     def __init__(self, test, archive):
         folder = tempfile.mkdtemp(prefix="kvstore-image-")
@@ -59,6 +60,8 @@ class Image:
         run("tar", "-C", self.layout, "-xf", archive)
         self.index = self.read("index.json")
         self.manifest = self.blob(self.index["manifests"][0])
+        if "manifests" in self.manifest:
+            self.manifest = self.blob(self.manifest["manifests"][0])
         self.config = self.blob(self.manifest["config"])
         for layer in self.manifest["layers"]:
             run("tar", "-C", self.root, "-xpzf", self.path(layer))

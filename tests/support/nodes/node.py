@@ -38,8 +38,12 @@ HAS_CLOCK = os.path.basename(BUILD) not in ("asan", "tsan")
 
 FINDS_LEAKS = os.path.basename(BUILD) == "asan"
 
+# Set by tests/packages/emulate.py.
+IS_EMULATED = "QEMU_LD_PREFIX" in os.environ
+
 # How many times slower than release this build is taken to be.
-SLOWNESS = {"asan": 3, "tsan": 5, "debug": 2}.get(os.path.basename(BUILD), 1)
+SLOWNESS = 5 if IS_EMULATED else {"asan": 3, "tsan": 5, "debug": 2}.get(
+    os.path.basename(BUILD), 1)
 PATIENCE = 20 * max(1, SLOWNESS - 1)
 
 # What no log of a healthy node has in it.
