@@ -39,6 +39,10 @@ LATENCY_SECONDS = 4
 # times fewer requests.
 KVROCKS_DIVISOR = 25
 
+# BullMQ refuses Kvrocks, which reports the version of Redis 4. A rank costs it
+# a scan of the set, so the leaderboard would take a quarter of an hour.
+NOT_ON_KVROCKS = "bullmq", "leaderboard"
+
 Server = Union[Node, Peer]
 
 
@@ -194,9 +198,8 @@ def fill(servers: list, row: Row, size: int) -> None:
 def measure_row(row: Row, servers: dict, scale: float, filled: set) -> dict:
     """Returns each server's figure and CPU time per unit, for each round."""
     size = max(1, int(row.size * scale))
-    # BullMQ refuses Kvrocks, which reports the version of Redis 4.
     servers = {name: server for name, server in servers.items()
-               if (row.name, name) != ("bullmq", "kvrocks")}
+               if name != "kvrocks" or row.name not in NOT_ON_KVROCKS}
     if row.fill and row.fill not in filled:
         filled.add(row.fill)
         fill(list(servers.values()), row, size)
