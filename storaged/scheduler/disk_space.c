@@ -26,6 +26,9 @@
 /* For the manifest, folders and what else comes in small pieces. */
 #define SMALL_THINGS_BYTES ((uint64_t)1 << 20)
 
+/* Between two looks at a short disk, whose room others may take. */
+#define SHORT_LOOK_BYTES ((uint64_t)1 << 20)
+
 /* Of the replicated log: the next one, and one made ahead. */
 #define LOG_SEGMENTS 2
 
@@ -295,7 +298,7 @@ measure(struct disk_space *space, uint64_t owed_bytes)
 	uint64_t step = space->care.kept_bytes / 2;
 
 	space->unseen_bytes = 0;
-	space->near_bytes = space->state != SPACE_OK ? UINT64_MAX
+	space->near_bytes = space->state != SPACE_OK ? SHORT_LOOK_BYTES
 	    : left > kept                            ? left - kept
 						     : 0;
 	/* Compactions then use the headroom at the same time as the writers. */
@@ -306,6 +309,7 @@ measure(struct disk_space *space, uint64_t owed_bytes)
 /*
  * A compaction's temporary space does not stop a queue from draining. While it
  * runs, the room is the earlier measurement minus the bytes written since.
+ * A loss that is larger than all tables has another cause, and counts at once.
  */
 static void
 measure_drain(
@@ -315,6 +319,8 @@ measure_drain(
 	    &space->limits, left_bytes(space), demand->owed_bytes);
 	uint64_t most = space_drain_bytes(
 	    &space->limits, space_floor(&space->limits, 0), 0);
+	uint64_t explained = space_drain_bytes(&space->limits,
+	    left_bytes(space) + demand->table_bytes, demand->owed_bytes);
 
 	if (demand->compacts)
 		space->compacted_ms = now_ms;
@@ -322,6 +328,8 @@ measure_drain(
 	if (bytes > space->drain_bytes || space->drain_bytes > most ||
 	    now_ms >= space->compacted_ms + READERS_HOLD_MS)
 		space->drain_bytes = bytes;
+	else if (space->drain_bytes > explained)
+		space->drain_bytes = explained;
 }
 
 bool
