@@ -1,9 +1,5 @@
-# Three nodes, for `kubectl apply -f kubernetes.yaml`.
-#
-# First push the image to your registry, and name it below; choose a password.
-#   skopeo copy --all oci-archive:kvstore-image.tar docker://REGISTRY/kvstore:VERSION
-# Then programs in the cluster reach kvstore:8080 (HTTP) and kvstore:9090 (Redis and
-# binary), and log in as `default` with that password.
+# The manifest that earlier releases shipped. Users' copies of it must keep
+# working with new images, so do not update it.
 apiVersion: v1
 kind: Secret
 metadata:
