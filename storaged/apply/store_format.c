@@ -129,7 +129,7 @@ store_format_value(
 void
 store_format_learn(struct store_format *format, struct slice value)
 {
-	uint8_t seed[WRITER_ID_BYTES];
+	uint8_t seed[WRITER_ID_BYTES] = {0};
 	uint32_t listed = 0;
 	uint8_t rules;
 
