@@ -11,6 +11,7 @@ IMAGE_PROGRAMS := $(if $(FOR_HOST),$(BUILD)/bin) \
 image: check-architectures deps-image #! build the container images for amd64 and arm64, without a container engine
 	@$(if $(FOR_HOST),$(MAKE) $(QUIET) -j$$(nproc) programs image-programs)
 	@$(if $(FOR_CROSS),$(MAKE) $(QUIET) cross-programs)
+	@mkdir -p $(BUILD)
 	@packaging/image/build.sh -s $(IMAGE_PROGRAMS) $(IMAGE)
 	@packaging/image/build.sh -s -r $(IMAGE_PROGRAMS) $(REDIS_IMAGE)
 	@echo "For a registry or podman load -i: $(IMAGE), $(REDIS_IMAGE)"
