@@ -2,6 +2,8 @@
 
 #include <stdint.h>
 
+#include "common/base/text.h"
+
 #define BYTE_ORDER_MARK 0xfeff
 
 bool
@@ -61,4 +63,14 @@ utf16_to_utf8(struct slice text, struct buffer *out)
 	}
 	if (high != 0)
 		append_character(out, high);
+}
+
+void
+utf16_append_any(struct slice text, struct buffer *out)
+{
+	(void)text_take(&text, "\ufeff");
+	if (utf16_is(text))
+		utf16_to_utf8(text, out);
+	else
+		buffer_append_slice(out, text);
 }

@@ -23,4 +23,7 @@ bool utf16_is(struct slice text);
  */
 void utf16_to_utf8(struct slice text, struct buffer *out);
 
+/* Appends a text in UTF-8 or UTF-16 as UTF-8, without a byte-order mark. */
+void utf16_append_any(struct slice text, struct buffer *out);
+
 #endif

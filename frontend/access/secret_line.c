@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "common/base/text.h"
 #include "common/codec/utf16.h"
 
 enum status
@@ -11,11 +10,7 @@ secret_line_take(
 {
 	size_t begun = buffer_size(out);
 
-	(void)text_take(&file, "\ufeff");
-	if (utf16_is(file))
-		utf16_to_utf8(file, out);
-	else
-		buffer_append_slice(out, file);
+	utf16_append_any(file, out);
 	while (buffer_size(out) > begun &&
 	    (out->data[out->end - 1] == '\n' ||
 		out->data[out->end - 1] == '\r'))

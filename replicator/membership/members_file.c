@@ -3,6 +3,7 @@
 #include <ctype.h>
 
 #include "common/base/check.h"
+#include "common/codec/utf16.h"
 #include "common/os/file.h"
 
 static enum status
@@ -39,13 +40,17 @@ enum status
 members_file_read(const char *path, const char *self, struct peers *peers,
     struct name_set *listed, struct error *err)
 {
+	struct buffer file = {0};
 	struct buffer text = {0};
 	struct peers parsed = {0};
 	enum status status = file_read_whole(
-	    file_system_real(), path, MEMBERS_FILE_BYTES_MAX, &text, err);
+	    file_system_real(), path, MEMBERS_FILE_BYTES_MAX, &file, err);
 
-	if (status == STATUS_OK)
+	if (status == STATUS_OK) {
+		utf16_append_any(buffer_slice(&file), &text);
 		status = parse_nodes(&text, self, &parsed, err);
+	}
+	buffer_deinit(&file);
 	buffer_deinit(&text);
 	if (status != STATUS_OK) {
 		err->code = STATUS_INVALID;

@@ -57,6 +57,22 @@ this_node_is_listed_only_if_the_file_names_it(void)
 }
 
 static void
+files_saved_on_windows_are_read(void)
+{
+	const struct slice texts[] = {slice_of_string("\ufeffb:1\r\n"),
+	    slice_of("\377\376b\0:\0001\0\r\0\n\0", 12)};
+	struct name_set listed;
+	struct peers peers;
+	struct error err;
+
+	for (size_t i = 0; i < SUITE_COUNT(texts); i++) {
+		ASSERT_OK(read_text(texts[i], &peers, &listed, &err), &err);
+		CU_ASSERT_EQUAL(listed.count, 1);
+		CU_ASSERT_TRUE(peers.lists_self);
+	}
+}
+
+static void
 an_invalid_file_leaves_the_list_unchanged(void)
 {
 	const struct slice texts[] = {slice_of_string(""),
@@ -82,6 +98,7 @@ main(int argc, char **argv)
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(nodes_are_separated_by_commas_or_whitespace),
 	    SUITE_CASE(this_node_is_listed_only_if_the_file_names_it),
+	    SUITE_CASE(files_saved_on_windows_are_read),
 	    SUITE_CASE(an_invalid_file_leaves_the_list_unchanged),
 	};
 
