@@ -195,8 +195,8 @@ judge_cluster(const struct node_state *node, struct health_check *check)
 }
 
 /*
- * Who is lost harms nobody yet, but the next one may. An orchestrator stops the
- * next node when this one is ready, so this one must be a voter by then.
+ * An unreachable peer only causes a warning. A node that awaits promotion is
+ * not ready, because an orchestrator would then stop the next voter.
  */
 static void
 judge_members(const struct cluster_view *cluster, struct health_check *check)
