@@ -13,6 +13,12 @@
 /* Moves and drops of tables in one step. */
 #define INSTALLS_MAX 4
 
+/* After a merge has run out of space, for smaller compactions to make room. */
+#define TRY_AGAIN_MS 2000
+
+/* A tight disk gathers only tables below this share of the budget. */
+#define TIGHT_GATHER_DIVISOR 32
+
 /* True if a measurement has shown that the rewrite does not pay or fit. */
 static bool
 is_skipped(const struct compaction_job *compaction)
@@ -163,6 +169,19 @@ install_pick(struct tree *tree, struct pick *pick, struct error *err)
 }
 
 /*
+ * Returns the input size of the merge that failed, or 0. Beside a cache, the
+ * writers may have taken its room only for a moment, so the failure expires.
+ */
+static uint64_t
+find_failed_bytes(const struct compaction_job *compaction)
+{
+	bool has_expired = *disk_space_protected_bytes(compaction->space) > 0 &&
+	    compaction->rewrite.task.group->now_ms >= compaction->next_try_ms;
+
+	return has_expired ? 0 : compaction->failed_bytes;
+}
+
+/*
  * What to compact: when the disk is short, or has no room for all that the
  * next compaction might write, one that gives space back.
  */
@@ -176,7 +195,7 @@ choose(struct compaction_job *compaction, const struct pick_options *options)
 	    compaction->rewrite.config->options.table_bytes_max;
 	struct shortage shortage = {
 	    .budget_bytes = disk_space_budget(compaction->space),
-	    .failed_bytes = compaction->failed_bytes,
+	    .failed_bytes = find_failed_bytes(compaction),
 	};
 	bool is_short = disk_space_is_tight(compaction->space);
 	bool fits = pick.kind != PICK_REWRITE ||
@@ -246,11 +265,18 @@ static struct pick
 choose_small(
     const struct compaction_job *compaction, const struct pick_options *options)
 {
-	struct pick pick = compaction_pick_small(
-	    tree_catalog(compaction->rewrite.tree), options);
+	uint64_t budget = disk_space_budget(compaction->space);
+	struct pick_options limited = *options;
+	struct pick pick;
 
+	/* The merge that frees space needs nearly all of a tight disk. */
+	if (disk_space_is_tight(compaction->space) &&
+	    limited.level0_small_bytes > budget / TIGHT_GATHER_DIVISOR)
+		limited.level0_small_bytes = budget / TIGHT_GATHER_DIVISOR;
+	pick = compaction_pick_small(
+	    tree_catalog(compaction->rewrite.tree), &limited);
 	if (disk_space_state(compaction->space) != SPACE_OK ||
-	    disk_space_budget(compaction->space) <= shortage_input_bytes(&pick))
+	    budget <= shortage_input_bytes(&pick))
 		compaction_pick_deinit(&pick);
 	return pick;
 }
@@ -284,8 +310,16 @@ take_failed(struct compaction_job *compaction, struct error *err)
 	bool is_damaged;
 
 	rewrite_job_discard(&compaction->rewrite);
-	if (task->status == STATUS_NO_SPACE && pick->shadow_count == 0)
+	if (task->status == STATUS_NO_SPACE && pick->shadow_count == 0) {
+		uint64_t took_ms =
+		    (clock_monotonic_ns(&clock_system) - task->begun_ns) /
+		    1000000;
+
 		compaction->failed_bytes = shortage_input_bytes(pick);
+		/* Attempts that fail take at most half of the time. */
+		compaction->next_try_ms =
+		    task->group->now_ms + TRY_AGAIN_MS + took_ms;
+	}
 	is_damaged = damage_list_mark(compaction->damage, pick->inputs,
 	    compaction->found, pick->input_count);
 	mem_free(compaction->found);
