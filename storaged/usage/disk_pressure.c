@@ -12,6 +12,9 @@
 /* A compaction that still runs may make shrinking needless. */
 #define SLOW_COMPACTION_MS 7500
 
+/* The same while no data grows: a busy machine gives compaction little time. */
+#define STARVED_COMPACTION_MS 30000
+
 /* A full cache swings by less than this share, which must not lower its cap. */
 #define SWING_DIVISOR 16
 
@@ -34,12 +37,18 @@ find_cushion(const struct disk_facts *facts)
 	    facts->disk_bytes / CUSHION_DIVISOR, CUSHION_BYTES_MAX);
 }
 
-/* A small cache shares its tables with other data, which is rewritten too. */
+/*
+ * A small cache shares its tables with other data, which is rewritten too. The
+ * added cushion is for the journal's growth, which the lasting headroom shows
+ * only seconds later.
+ */
 static int64_t
 find_merge_bytes(const struct disk_facts *facts)
 {
-	return (int64_t)smaller(MERGE_BYTES_MAX,
-	    larger(facts->cache_bytes, (uint64_t)find_cushion(facts)));
+	uint64_t cushion = (uint64_t)find_cushion(facts);
+
+	return (int64_t)(cushion +
+	    smaller(MERGE_BYTES_MAX, larger(facts->cache_bytes, cushion)));
 }
 
 static int64_t
@@ -89,6 +98,19 @@ disk_pressure_is_low(
 	    find_surplus(pressure, facts) < 0;
 }
 
+static uint64_t
+find_patience_ms(
+    const struct disk_pressure *pressure, const struct disk_facts *facts)
+{
+	uint64_t slack = (uint64_t)find_cushion(facts) / 2;
+
+	if (!facts->is_compacting)
+		return SETTLE_MS;
+	return facts->data_bytes > pressure->low_data_bytes + slack
+	    ? SLOW_COMPACTION_MS
+	    : STARVED_COMPACTION_MS;
+}
+
 static double
 find_shrink_share(struct disk_pressure *pressure,
     const struct disk_facts *facts, uint64_t now_ms)
@@ -100,10 +122,11 @@ find_shrink_share(struct disk_pressure *pressure,
 		pressure->low_since_ms = 0;
 		return 0;
 	}
-	if (pressure->low_since_ms == 0)
+	if (pressure->low_since_ms == 0) {
 		pressure->low_since_ms = now_ms;
-	if (now_ms - pressure->low_since_ms <
-	    (facts->is_compacting ? SLOW_COMPACTION_MS : SETTLE_MS))
+		pressure->low_data_bytes = facts->data_bytes;
+	}
+	if (now_ms - pressure->low_since_ms < find_patience_ms(pressure, facts))
 		return 0;
 	pressure->low_since_ms = 0;
 	/* An evicted byte also needs no room in the merge. */

@@ -42,6 +42,7 @@ struct disk_pressure {
 	int64_t capacity_bytes[2];
 	uint64_t period_end_ms;
 	uint64_t low_since_ms; /* or since the caches shrank; 0: not low */
+	uint64_t low_data_bytes; /* at that time */
 };
 
 struct disk_action {

@@ -4,7 +4,7 @@
 #define MIB ((int64_t)1 << 20)
 #define START_MS 1000
 
-/* A cache of 48 MiB; the cushion is 16 MiB, and the reserve 64 MiB. */
+/* A cache of 48 MiB; the cushion is 16 MiB, and the reserve 80 MiB. */
 static struct disk_facts
 facts_with(int64_t headroom_mib)
 {
@@ -20,7 +20,7 @@ time_to_shrink(const struct disk_facts *facts, struct disk_action *action)
 {
 	struct disk_pressure pressure = {0};
 
-	for (uint64_t ms = 0; ms < 20000; ms += 100) {
+	for (uint64_t ms = 0; ms < 60000; ms += 100) {
 		*action = disk_pressure_update(&pressure, facts, START_MS + ms);
 		if (action->shrink_share > 0)
 			return ms;
@@ -31,27 +31,44 @@ time_to_shrink(const struct disk_facts *facts, struct disk_action *action)
 static void
 the_steps_follow_the_headroom(void)
 {
-	struct disk_facts facts = facts_with(100);
+	struct disk_facts facts = facts_with(116);
 	struct disk_action action;
 
 	CU_ASSERT_EQUAL(time_to_shrink(&facts, &action), 0);
 	CU_ASSERT_TRUE(!action.reclaims_early && action.grow_bytes == 10 * MIB);
-	facts = facts_with(70);
+	facts = facts_with(86);
 	CU_ASSERT_EQUAL(time_to_shrink(&facts, &action), 0);
 	CU_ASSERT_TRUE(action.reclaims_early && action.grow_bytes == 0);
-	facts = facts_with(56);
+	facts = facts_with(72);
 	CU_ASSERT_EQUAL(time_to_shrink(&facts, &action), 2500);
 	CU_ASSERT_EQUAL(
 	    disk_pressure_cap(&action, UINT64_MAX, 48 * MIB), 36 * MIB);
 	facts.is_compacting = true;
-	CU_ASSERT_EQUAL(time_to_shrink(&facts, &action), 7500);
+	CU_ASSERT_EQUAL(time_to_shrink(&facts, &action), 30000);
+}
+
+static void
+growing_data_shortens_the_wait_for_a_compaction(void)
+{
+	struct disk_pressure pressure = {0};
+	struct disk_facts facts = facts_with(72);
+	uint64_t ms = 0;
+
+	facts.is_compacting = true;
+	while (disk_pressure_update(&pressure, &facts, START_MS + ms)
+		   .shrink_share == 0) {
+		ms += 500;
+		facts.data_bytes += MIB;
+		facts.headroom_bytes -= MIB;
+	}
+	CU_ASSERT_EQUAL(ms, 7500);
 }
 
 static void
 a_compaction_stops_writers_only_at_the_cushion(void)
 {
 	struct disk_pressure pressure = {0};
-	struct disk_facts facts = facts_with(100);
+	struct disk_facts facts = facts_with(116);
 
 	(void)disk_pressure_update(&pressure, &facts, START_MS);
 	facts = facts_with(20);
@@ -104,6 +121,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(the_steps_follow_the_headroom),
+	    SUITE_CASE(growing_data_shortens_the_wait_for_a_compaction),
 	    SUITE_CASE(a_compaction_stops_writers_only_at_the_cushion),
 	    SUITE_CASE(compaction_leaves_headroom_until_the_cushion_is_taken),
 	    SUITE_CASE(the_cap_of_a_full_cache_does_not_creep),
