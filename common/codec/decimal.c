@@ -29,17 +29,16 @@ size_t
 decimal_format(int64_t value, char *bytes)
 {
 	uint64_t rest = value < 0 ? 0 - (uint64_t)value : (uint64_t)value;
-	char digits[DECIMAL_BYTES_MAX];
-	size_t count = 0;
-	size_t size = 0;
+	size_t size = value < 0 ? 2 : 1;
+	char *digit;
 
-	do {
-		digits[count++] = (char)('0' + rest % 10);
-		rest /= 10;
-	} while (rest > 0);
+	/* The limit cannot overflow: 10^19 fits, and exceeds every `rest`. */
+	for (uint64_t limit = 10; limit <= rest; limit *= 10)
+		size++;
 	if (value < 0)
-		bytes[size++] = '-';
-	while (count > 0)
-		bytes[size++] = digits[--count];
+		bytes[0] = '-';
+	for (digit = bytes + size - 1; rest >= 10; rest /= 10)
+		*digit-- = (char)('0' + rest % 10);
+	*digit = (char)('0' + rest);
 	return size;
 }

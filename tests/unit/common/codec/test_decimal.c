@@ -34,7 +34,8 @@ static void
 the_ends_of_the_range_are_numbers(void)
 {
 	static const int64_t values[] = {INT64_MIN, INT64_MIN + 1, -1, 0, 1, 9,
-	    10, INT64_MAX - 1, INT64_MAX};
+	    10, 999999999999999999, 1000000000000000000, INT64_MAX - 1,
+	    INT64_MAX};
 
 	for (size_t i = 0; i < SUITE_COUNT(values); i++) {
 		char text[DECIMAL_BYTES_MAX];
