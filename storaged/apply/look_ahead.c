@@ -27,7 +27,7 @@ struct wanted {
 	struct arena *memory;
 	struct apply_key keys[COMMANDS_AHEAD];
 	size_t count;
-	struct slice last; /* the key of the command before */
+	struct slice last; /* the stored key of the command before */
 	bool is_opened; /* `large` is of that key */
 	struct large large; /* without buckets, if it is not known */
 	uint32_t pop_count; /* commands that pop from it */
@@ -145,6 +145,16 @@ want_elements(struct wanted *wanted, struct slice list)
 	}
 }
 
+/* Converts a client's key to its stored form. Returns false for other keys. */
+static bool
+place_key(const struct wanted *wanted, struct command *command)
+{
+	return key_is_plain(command->database, command->key) ||
+	    (command->database < SYSTEM_DATABASE && command->key.size > 0 &&
+		key_space_place(wanted->evaluation->spaces, command->database,
+		    command->key, wanted->memory, &command->key));
+}
+
 uint32_t
 look_ahead(const struct evaluation *evaluation, struct batch_cursor cursor,
     struct arena *memory)
@@ -160,8 +170,7 @@ look_ahead(const struct evaluation *evaluation, struct batch_cursor cursor,
 	for (; count < COMMANDS_AHEAD &&
 	     batch_cursor_next(&cursor, &command, &group_end);
 	     count++) {
-		if (!command_reads(&command) ||
-		    !key_is_plain(command.database, command.key))
+		if (!command_reads(&command) || !place_key(&wanted, &command))
 			continue;
 		/* Pipelines to a queue or a leaderboard name one key. */
 		if (!slice_equal(command.key, wanted.last)) {

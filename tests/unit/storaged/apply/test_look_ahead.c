@@ -17,6 +17,7 @@ struct hashes {
 
 static struct apply_fixture fixture;
 static struct apply_store plain;
+static uint8_t database;
 static struct hashes told, asked, told_puts, put;
 
 static void
@@ -76,6 +77,7 @@ add_command(struct buffer *list)
 {
 	apply_fixture_add_group(&fixture,
 	    &(struct command){.op = COMMAND_ELEMENTS,
+		.database = database,
 		.key = slice_of_string("value"),
 		.value = buffer_slice(list),
 		.delta = ORDERED_RULES});
@@ -151,6 +153,14 @@ buckets_of_a_sorted_set_are_told(void)
 }
 
 static void
+every_database_is_prefetched(void)
+{
+	database = 3;
+	buckets_of_a_sorted_set_are_told();
+	database = 0;
+}
+
+static void
 buckets_of_what_is_popped_are_told(void)
 {
 	for (uint32_t flags = 0; flags <= TAKE_LAST; flags++) {
@@ -185,6 +195,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(buckets_of_a_sorted_set_are_told),
+	    SUITE_CASE(every_database_is_prefetched),
 	    SUITE_CASE(buckets_of_what_is_popped_are_told),
 	    SUITE_CASE(a_list_has_no_buckets),
 	    SUITE_CASE(only_writes_that_are_put_are_told),
