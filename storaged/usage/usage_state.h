@@ -37,6 +37,12 @@ struct label_cursor {
 	enum event_label label;
 };
 
+/* The position in the current batch up to which old values are prefetched. */
+struct prefetch_cursor {
+	struct batch_cursor commands;
+	uint64_t sequence; /* of the last command that was taken */
+};
+
 struct usage {
 	const struct shard_config *config; /* borrowed, as the next four */
 	struct tree *tree;
@@ -60,6 +66,7 @@ struct usage {
 	size_t rewritten_count;
 	bool has_unpublished_batch;
 	struct label_cursor labels;
+	struct prefetch_cursor prefetched;
 	uint64_t published_sequence;
 	bool has_writes; /* since the last step */
 	bool is_due;

@@ -4,6 +4,7 @@
 #include "common/base/arena.h"
 #include "common/codec/checksum.h"
 #include "common/command/limit_key.h"
+#include "common/lsm/view/view.h"
 #include "common/quota/key_size.h"
 #include "storaged/tree/tree.h"
 
@@ -19,6 +20,45 @@ usage_begin_batch(
 	usage->labels =
 	    (struct label_cursor){.commands = batch_cursor_at_start(batch),
 		.sequence = first_sequence};
+	usage->prefetched = (struct prefetch_cursor){
+	    .commands = usage->labels.commands, .sequence = first_sequence};
+}
+
+static bool
+is_limited(const struct usage *usage, int database)
+{
+	return database >= 0 && database < (int)usage->database_count &&
+	    usage->trackers[database].is_limited;
+}
+
+/*
+ * Prefetches the old values of the commands from `sequence` on, so that their
+ * cache misses overlap. A command that reads has already fetched its key.
+ */
+static void
+prefetch_old_values(struct usage *usage, uint64_t sequence)
+{
+	struct prefetch_cursor *cursor = &usage->prefetched;
+	struct memtable_query queries[VIEW_PREFETCH_MAX];
+	struct arena memory = {0};
+	struct command command;
+	size_t count = 0;
+	bool is_group_end;
+	struct slice key;
+
+	while (count < VIEW_PREFETCH_MAX &&
+	    batch_cursor_next(&cursor->commands, &command, &is_group_end)) {
+		if (++cursor->sequence >= sequence &&
+		    command.op == COMMAND_PUT && !command_reads(&command) &&
+		    is_limited(usage, command.database) &&
+		    key_space_place(usage->spaces, command.database,
+			command.key, &memory, &key))
+			queries[count++] = (struct memtable_query){
+			    .key = key, .hash = hash64(key)};
+	}
+	if (count > 1)
+		tree_prefetch(usage->tree, queries, count);
+	arena_deinit(&memory);
 }
 
 /* Entries arrive in the order of their sequences. */
@@ -111,9 +151,11 @@ usage_put(struct usage *usage, const struct entry *entry, uint64_t hash)
 	    ? 0
 	    : key_space_database(usage->spaces, entry->key);
 
-	if (database < 0 || database >= (int)usage->database_count ||
-	    !usage->trackers[database].is_limited)
+	if (!is_limited(usage, database))
 		return;
+	if (entry->kind == ENTRY_PUT &&
+	    entry->sequence > usage->prefetched.sequence)
+		prefetch_old_values(usage, entry->sequence);
 	count_write(usage, (unsigned)database, entry, hash);
 	if (entry->kind == ENTRY_TOMBSTONE &&
 	    is_eviction(&usage->labels, entry->sequence))
