@@ -10,9 +10,11 @@ CROSS_TRIPLET := aarch64-linux-gnu
 endif
 
 # Of `make image` and `make tarball`. The mirrors of other distributions may
-# have only one architecture.
+# have only one architecture, and gcc-multilib conflicts with cross compilers.
+CAN_CROSS_BUILD := $(shell [ ! -e /var/lib/dpkg/info/gcc-multilib.list ] && \
+    grep -sx ID=debian /etc/os-release)
 ARCHITECTURES := $(HOST_ARCHITECTURE) \
-    $(if $(shell grep -sx ID=debian /etc/os-release),$(CROSS_ARCHITECTURE))
+    $(if $(CAN_CROSS_BUILD),$(CROSS_ARCHITECTURE))
 FOR_HOST := $(filter $(HOST_ARCHITECTURE),$(ARCHITECTURES))
 FOR_CROSS := $(filter $(CROSS_ARCHITECTURE),$(ARCHITECTURES))
 

@@ -2,7 +2,7 @@
 # Installs Debian packages, as root, without the services that come with them:
 # they start neither now (prometheus sits on our port) nor at the next boot.
 # Those of packages that were there stay as they are. DPKG_ROOT= is where the
-# system lies, if not at /.
+# system lies, if not at /. It refuses to remove a conflicting package.
 set -eu
 root=${DPKG_ROOT:-}
 policy=$root/usr/sbin/policy-rc.d
@@ -24,6 +24,13 @@ leave() {
 	done
 	[ -n "$root" ] || [ ! -d /run/systemd/system ] ||
 		systemctl daemon-reload
+}
+
+removed=$(apt-get install --simulate --no-install-recommends "$@" |
+    awk '$1 == "Remv" { printf " %s", $2 }')
+[ -z "$removed" ] || {
+	echo "Nothing was installed, because that would remove:$removed" >&2
+	exit 69
 }
 
 made_policy=
