@@ -22,7 +22,7 @@
 #define TICK_MS 50u /* between rounds */
 #define BUSY_MS 1u /* while work is left */
 #define IDLE_MS 100u /* between checks whether to begin */
-/* After a failed write; and after a start, so that subscribers can connect. */
+/* After a failure; and after a start, so that subscribers can connect. */
 #define PAUSE_MS 1000u
 
 /* Changes of one round: most concern no deadline. */
@@ -335,7 +335,7 @@ find_enabling(struct expiries *expiries, uint64_t *out, struct error *err)
 	struct entry entry;
 	bool found;
 
-	if (key_reader_get(keys, SYSTEM_DATABASE,
+	if (key_reader_ask(keys, SYSTEM_DATABASE,
 		slice_of_string(EXPIRIES_ENABLED_KEY), &entry, &found,
 		err) != STATUS_OK)
 		return err->code;
@@ -344,7 +344,7 @@ find_enabling(struct expiries *expiries, uint64_t *out, struct error *err)
 		return STATUS_OK;
 	}
 	/* Release 0.3.0 writes only the parameter. */
-	if (key_reader_get(keys, SYSTEM_DATABASE, slice_of_string(NOTICES_KEY),
+	if (key_reader_ask(keys, SYSTEM_DATABASE, slice_of_string(NOTICES_KEY),
 		&entry, &found, err) != STATUS_OK)
 		return err->code;
 	*out = found ? entry.sequence - 1 : 0;
@@ -403,7 +403,7 @@ read_place(struct expiries *expiries, bool *is_kept, struct error *err)
 	struct entry entry;
 	bool found;
 
-	if (key_reader_get(&expiries->index.keys, SYSTEM_DATABASE,
+	if (key_reader_ask(&expiries->index.keys, SYSTEM_DATABASE,
 		slice_of_string(PLACE_KEY), &entry, &found, err) != STATUS_OK)
 		return err->code;
 	memset(expiries->stored, 0, PLACE_BYTES);
@@ -537,7 +537,7 @@ run_round(struct expiries *expiries, struct error *err)
 	bool is_wanted;
 	bool is_kept;
 
-	if (notice_classes_read(front, &classes, err) != STATUS_OK)
+	if (notice_classes_ask(front, &classes, err) != STATUS_OK)
 		return err->code;
 	is_wanted = notice_classes_send(classes, NOTICE_EXPIRED);
 	if (is_wanted && leads && expiries->has_run)
@@ -580,8 +580,14 @@ run(void *context)
 static void
 on_read(struct cold_wait *wait)
 {
-	run((
-	    struct expiries *)((char *)wait - offsetof(struct expiries, cold)));
+	struct expiries *expiries =
+	    (struct expiries *)((char *)wait - offsetof(struct expiries, cold));
+	bool has_failed = wait->count == COLD_WAITS_MAX;
+
+	if (has_failed)
+		run_later(expiries, PAUSE_MS);
+	else
+		run(expiries);
 }
 
 static void

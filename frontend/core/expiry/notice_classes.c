@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/command/key_space.h"
+#include "common/lsm/view/view_reader.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/store/key_reader.h"
 #include "frontend/core/session/session_reads.h"
@@ -48,7 +49,7 @@ notice_classes_format(unsigned classes, char out[NOTICE_CLASSES_BYTES])
 }
 
 enum status
-notice_classes_read(struct front *front, unsigned *out, struct error *err)
+notice_classes_ask(struct front *front, unsigned *out, struct error *err)
 {
 	struct key_reader keys = {.view = front->reader};
 	struct entry entry;
@@ -58,11 +59,21 @@ notice_classes_read(struct front *front, unsigned *out, struct error *err)
 	front->is_fresh = false;
 	status = session_refresh(front, err);
 	if (status == STATUS_OK)
-		status = key_reader_get(&keys, SYSTEM_DATABASE,
+		status = key_reader_ask(&keys, SYSTEM_DATABASE,
 		    slice_of_string(NOTICES_KEY), &entry, &found, err);
 	*out = 0;
 	if (found)
 		(void)notice_classes_parse(entry.value, out);
 	key_reader_deinit(&keys);
+	return status;
+}
+
+enum status
+notice_classes_read(struct front *front, unsigned *out, struct error *err)
+{
+	struct table_misses *misses = view_reader_defer(front->reader, NULL);
+	enum status status = notice_classes_ask(front, out, err);
+
+	(void)view_reader_defer(front->reader, misses);
 	return status;
 }

@@ -53,7 +53,11 @@ bool notice_classes_parse(struct slice text, unsigned *out);
 #define NOTICE_CLASSES_BYTES 16
 void notice_classes_format(unsigned classes, char out[NOTICE_CLASSES_BYTES]);
 
-/* Reads the current value from the store. */
+/* Reads the current value from the store. STATUS_COLD: it is not in memory. */
+enum status notice_classes_ask(
+    struct front *front, unsigned *out, struct error *err) MUST_CHECK;
+
+/* Like notice_classes_ask(), but blocks on the disk. */
 enum status notice_classes_read(
     struct front *front, unsigned *out, struct error *err) MUST_CHECK;
 
