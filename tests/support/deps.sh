@@ -47,7 +47,7 @@ bare="python3 git debootstrap iproute2"
 torn="$node iproute2 nftables"
 # Tools that read an image, and another release of Debian to run programs on.
 images="$build python3 python3-yaml git iproute2 skopeo umoci buildah
-    containerd debootstrap"
+    containerd curl debootstrap"
 # Helm and Kubernetes themselves come from kubernetes_tools.sh.
 chart="$build python3 python3-yaml git iproute2 openssl"
 bench="$test openssl nginx-light wrk"
