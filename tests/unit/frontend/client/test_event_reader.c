@@ -10,6 +10,10 @@
 #include "tests/support/memory/memory_store.h"
 #include "tests/support/suite.h"
 
+/* Only a wait that is meant to time out may be short. */
+#define PATIENCE_MS 20000u
+#define SHORT_WAIT_MS 50u
+
 struct fixture {
 	struct memory_store *store;
 	struct memory_server *server;
@@ -24,7 +28,7 @@ fixture_init(struct fixture *fixture, struct memory_watch *watch)
 	fixture->server = memory_server_start(fixture->store);
 	memory_server_set_watch(fixture->server, watch);
 	failover_init(&fixture->nodes, memory_server_endpoint(fixture->server));
-	fixture->nodes.options.timeout_ms = 300;
+	fixture->nodes.options.timeout_ms = PATIENCE_MS;
 	event_reader_init(&fixture->reader, &fixture->nodes,
 	    slice_of_string("u:"), SLICE_EMPTY);
 }
@@ -41,10 +45,12 @@ fixture_deinit(struct fixture *fixture)
 static enum status
 next(struct fixture *fixture, struct frame_event *event, struct error *err)
 {
+	uint64_t wait_ns =
+	    fixture->nodes.options.timeout_ms * UINT64_C(1000000);
 	struct frame_failure failure;
 
 	return event_reader_next(&fixture->reader,
-	    clock_monotonic_ns(&clock_system) + 50000000, event, &failure, err);
+	    clock_monotonic_ns(&clock_system) + wait_ns, event, &failure, err);
 }
 
 #define EXPECT(wanted_kind, wanted_key)                                   \
@@ -109,6 +115,7 @@ another_connection_goes_on_behind_the_last_place(void)
 	CU_ASSERT_TRUE(slice_equal(
 	    buffer_slice(&fixture.reader.place), slice_of_string("h-4")));
 	/* Nothing comes, and the connection is as good as before. */
+	fixture.nodes.options.timeout_ms = SHORT_WAIT_MS;
 	CU_ASSERT_EQUAL(next(&fixture, &event, &err), STATUS_TIMEOUT);
 	CU_ASSERT_EQUAL(next(&fixture, &event, &err), STATUS_TIMEOUT);
 	CU_ASSERT_TRUE(fixture.reader.is_begun);
@@ -228,7 +235,7 @@ an_older_node_is_left_for_a_newer_one(void)
 	    memory_server_endpoint(newer.server));
 	failover_deinit(&fixture.nodes);
 	failover_init(&fixture.nodes, endpoints);
-	fixture.nodes.options.timeout_ms = 1000;
+	fixture.nodes.options.timeout_ms = PATIENCE_MS;
 	EXPECT(FRAME_EVENT_PUT, "u:k");
 	fixture_deinit(&fixture);
 	fixture_deinit(&newer);
@@ -243,10 +250,12 @@ nobody_there_is_not_nothing_new(void)
 	struct error err;
 
 	fixture_init(&fixture, &watch);
+	fixture.nodes.options.timeout_ms = SHORT_WAIT_MS;
 	memory_server_set_mode(fixture.server, MEMORY_SERVER_HANGS_UP);
 	CU_ASSERT_EQUAL(next(&fixture, &event, &err), STATUS_UNAVAILABLE);
 	memory_server_set_mode(fixture.server, MEMORY_SERVER_SILENT);
 	CU_ASSERT_EQUAL(next(&fixture, &event, &err), STATUS_UNAVAILABLE);
+	fixture.nodes.options.timeout_ms = PATIENCE_MS;
 	memory_server_set_mode(fixture.server, MEMORY_SERVER_BABBLES);
 	CU_ASSERT_EQUAL(next(&fixture, &event, &err), STATUS_CORRUPT);
 	memory_server_set_mode(fixture.server, MEMORY_SERVER_SERVES);
