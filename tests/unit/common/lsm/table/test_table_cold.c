@@ -30,7 +30,8 @@ static size_t page_bytes = 4096;
 static bool bypasses_page_cache;
 static size_t unaligned_count;
 
-int
+/* ThreadSanitizer calls this before it is ready to trace a function. */
+__attribute__((no_sanitize_thread)) int
 getpagesize(void)
 {
 	return (int)page_bytes;
