@@ -116,6 +116,16 @@ stamp_next(struct stamp *stamp, uint64_t wall_ms, uint64_t monotonic_ms)
 	return stamp->last_ms;
 }
 
+uint64_t
+stamp_predict(uint64_t estimate_ms, uint64_t wall_ms)
+{
+	int64_t off_ms = ahead_ms(wall_ms, estimate_ms);
+
+	return off_ms >= -1 && off_ms <= STAMP_JUMP_MS_MAX
+	    ? estimate_ms + (uint64_t)off_ms
+	    : estimate_ms;
+}
+
 int64_t
 stamp_waiting_leap(const struct stamp *stamp, uint64_t monotonic_ms)
 {

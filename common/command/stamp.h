@@ -59,6 +59,13 @@ void stamp_follow(struct stamp *stamp, uint64_t time_ms, uint64_t monotonic_ms);
 uint64_t
 stamp_next(struct stamp *stamp, uint64_t wall_ms, uint64_t monotonic_ms);
 
+/*
+ * Returns the time that stamp_next() would give, for a process that has only
+ * `estimate_ms`: an earlier stamp plus the monotonic time since. Rounding makes
+ * the estimate up to 1 ms late or early. Read the wall clock last.
+ */
+uint64_t stamp_predict(uint64_t estimate_ms, uint64_t wall_ms);
+
 /* A leap that has lasted, and is not believed since time `stays`; or 0. */
 int64_t stamp_waiting_leap(const struct stamp *stamp, uint64_t monotonic_ms);
 

@@ -215,6 +215,8 @@ store_clock_now(struct store_clock *clock, uint64_t sequence)
 {
 	const struct clock *machine = clock->config->options.clock;
 	struct stamp *stamp = &clock->stamp;
+	/* In this order, a delay between the reads cannot put readers ahead. */
+	uint64_t wall_ms = clock_wall_ms(machine);
 	uint64_t monotonic_ms = clock_monotonic_ms(machine);
 	uint64_t now_ms;
 	int64_t leap_ms;
@@ -226,7 +228,7 @@ store_clock_now(struct store_clock *clock, uint64_t sequence)
 	stamp->stays = clock->is_young ||
 	    (stamp->leap_ms < 0 &&
 		scheduler_drops_beyond_hold(clock->scheduler));
-	now_ms = stamp_next(stamp, clock_wall_ms(machine), monotonic_ms);
+	now_ms = stamp_next(stamp, wall_ms, monotonic_ms);
 	leap_ms = stamp_take_leap(stamp);
 	if (leap_ms != 0)
 		take_leap(clock, leap_ms, now_ms, sequence);
@@ -332,7 +334,8 @@ store_clock_begin(struct store_clock *clock, const struct recovery_point *point)
 	control_load(tree_control(clock->tree), &shown);
 	/* A worker began anew, and time goes on where readers are. */
 	if (shown.clock_offset_ms != 0)
-		wall_ms = monotonic_ms + (uint64_t)shown.clock_offset_ms;
+		wall_ms = stamp_predict(
+		    monotonic_ms + (uint64_t)shown.clock_offset_ms, wall_ms);
 	clock->stamp =
 	    stamp_start_alone(point->clock_ms, wall_ms, monotonic_ms);
 	if (shown.clock_offset_ms != 0 && clock->stamp.believed_ms > 0)

@@ -453,6 +453,66 @@ recovery_finds_the_same_whatever_the_clock_did(void)
 	stage_deinit(&stage);
 }
 
+/* The two clocks start their milliseconds at different moments. */
+static void
+reads_expire_keys_by_the_wall_clocks_millisecond(void)
+{
+	struct stage stage;
+	struct manual_clock *clock = &stage.driver.clock;
+
+	stage_init(&stage);
+	put(&stage, "first", COMMAND_EXPIRY_RELATIVE, 1);
+	clock->since_boot_ms++;
+	CU_ASSERT_TRUE(is_seen(&stage, "first"));
+	put(&stage, "second", COMMAND_EXPIRY_RELATIVE, 1);
+	CU_ASSERT_TRUE(is_seen(&stage, "first"));
+	clock->now_ms++;
+	CU_ASSERT_FALSE(is_seen(&stage, "first"));
+	CU_ASSERT_FALSE(is_seen(&stage, "second"));
+	stage_deinit(&stage);
+}
+
+static void
+worker_restart_does_not_expire_a_key_early(void)
+{
+	struct stage stage;
+
+	stage_init(&stage);
+	put(&stage, "key", COMMAND_EXPIRY_RELATIVE, 1);
+	stage.driver.clock.since_boot_ms++;
+	restart_worker(&stage);
+	CU_ASSERT_TRUE(is_seen(&stage, "key"));
+	stage_deinit(&stage);
+}
+
+/* Reads the wall clock as a thread that was preempted just before. */
+static uint64_t
+read_wall_clock_late(const struct clock *clock)
+{
+	struct manual_clock *manual = (struct manual_clock *)(uintptr_t)clock;
+
+	manual_clock_advance(manual, 20);
+	return manual->now_ms;
+}
+
+static void
+preempted_writer_does_not_put_readers_ahead(void)
+{
+	struct stage stage;
+	struct manual_clock *clock = &stage.driver.clock;
+	struct clock punctual;
+	struct error err;
+
+	stage_init(&stage);
+	punctual = clock->clock;
+	clock->clock.wall_ms = read_wall_clock_late;
+	put(&stage, "key", COMMAND_EXPIRY_RELATIVE, MINUTE_MS);
+	clock->clock = punctual;
+	ASSERT_OK(view_reader_refresh(stage.driver.reader, &err), &err);
+	CU_ASSERT_EQUAL(view_reader_now_ms(stage.driver.reader), clock->now_ms);
+	stage_deinit(&stage);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -466,6 +526,9 @@ main(int argc, char **argv)
 	    SUITE_CASE(key_that_lives_again_outlives_a_crash),
 	    SUITE_CASE(recovery_waits_for_time_to_go_back),
 	    SUITE_CASE(recovery_finds_the_same_whatever_the_clock_did),
+	    SUITE_CASE(reads_expire_keys_by_the_wall_clocks_millisecond),
+	    SUITE_CASE(worker_restart_does_not_expire_a_key_early),
+	    SUITE_CASE(preempted_writer_does_not_put_readers_ahead),
 	};
 
 	return suite_run("engine_clock", cases, SUITE_COUNT(cases), argc, argv);

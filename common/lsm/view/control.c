@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
+#include "common/command/stamp.h"
 #include "common/lsm/view/control_format.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
@@ -152,8 +153,9 @@ control_published_sequence(const struct control *control)
 uint64_t
 control_now_ms(const struct control_state *state, const struct clock *clock)
 {
-	uint64_t node_ms =
+	uint64_t estimate_ms =
 	    clock_monotonic_ms(clock) + (uint64_t)state->clock_offset_ms;
+	uint64_t node_ms = stamp_predict(estimate_ms, clock_wall_ms(clock));
 
 	return node_ms > state->store_clock_ms ? node_ms
 					       : state->store_clock_ms;

@@ -181,6 +181,21 @@ time_goes_on_from_what_others_have_stamped(void)
 	CU_ASSERT_TRUE(stamp.slewing);
 }
 
+static void
+prediction_equals_the_next_stamp(void)
+{
+	static const int64_t offsets_ms[] = {-(int64_t)NOW_MS, -HOUR_MS, -1, 0,
+	    1, STAMP_JUMP_MS_MAX, STAMP_JUMP_MS_MAX + 1, HOUR_MS};
+
+	for (size_t i = 0; i < SUITE_COUNT(offsets_ms); i++) {
+		struct stamp stamp = stamp_start_alone(0, NOW_MS, 0);
+		uint64_t wall_ms = NOW_MS + 50 + (uint64_t)offsets_ms[i];
+
+		CU_ASSERT_EQUAL(stamp_predict(NOW_MS + 50, wall_ms),
+		    stamp_next(&stamp, wall_ms, 50));
+	}
+}
+
 int
 main(int argc, char **argv)
 {
@@ -192,6 +207,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(small_difference_is_made_up_for),
 	    SUITE_CASE(replicated_time_never_goes_back),
 	    SUITE_CASE(time_goes_on_from_what_others_have_stamped),
+	    SUITE_CASE(prediction_equals_the_next_stamp),
 	};
 
 	return suite_run("stamp", cases, SUITE_COUNT(cases), argc, argv);

@@ -18,7 +18,15 @@ fixed_ns(const struct clock *clock)
 	return 5000 * UINT64_C(1000000);
 }
 
-static const struct clock fixed_clock = {.monotonic_ns = fixed_ns};
+/* The wall clock has not been set, so only the offset counts. */
+static uint64_t
+wall_ms(const struct clock *clock)
+{
+	(void)clock;
+	return 0;
+}
+
+static const struct clock fixed_clock = {wall_ms, fixed_ns};
 
 static struct control_state
 state_of(const struct control *control)

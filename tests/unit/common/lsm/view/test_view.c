@@ -22,7 +22,13 @@ manual_ns(const struct clock *clock)
 	return manual_ms * 1000000;
 }
 
-static const struct clock manual_clock = {.monotonic_ns = manual_ns};
+static uint64_t
+wall_ms(const struct clock *clock)
+{
+	return clock_monotonic_ms(clock);
+}
+
+static const struct clock manual_clock = {wall_ms, manual_ns};
 
 /* What the store should answer for each key, as a sorted array. */
 struct model {
