@@ -375,7 +375,8 @@ run(struct redis_export *export, bool *is_current, struct error *err)
 		return err->code;
 	if (wait_ms > 0)
 		return STATUS_OK;
-	if (export->now.deletes && redis_export_sweep(export, err) != STATUS_OK)
+	if (export->deletions.range_count > 0 &&
+	    redis_export_sweep(export, err) != STATUS_OK)
 		return err->code;
 	if (is_sent(export))
 		return turn(export, is_current, err);

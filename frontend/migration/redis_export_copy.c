@@ -65,11 +65,18 @@ end_database(struct redis_export *export, bool is_last)
 	struct export_place *place = &export->now;
 
 	place->key_size = 0;
-	if (is_last || export->options.database >= 0 ||
-	    place->database == DATABASE_MAX)
-		export_place_end_round(place);
-	else
+	if (!is_last && export->options.database < 0 &&
+	    place->database < DATABASE_MAX) {
 		place->database++;
+		return;
+	}
+	export_place_end_round(place);
+	/*
+	 * A key that a sweep has kept may have expired, without an event,
+	 * before this round reached it. The target then has a stale value.
+	 */
+	if (place->deletes)
+		redis_export_clean(export);
 }
 
 enum status
@@ -225,7 +232,8 @@ redis_export_sweep(struct redis_export *export, struct error *err)
 	sweep->is_on = false;
 	if (set->range_begun == set->range_count) {
 		change_set_clear(set);
-		export->now.deletes = false;
+		/* A round in progress ends with another sweep. */
+		export->now.deletes = export->now.since != EXPORT_NOT;
 	}
 	return STATUS_OK;
 }
