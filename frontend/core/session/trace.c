@@ -28,7 +28,11 @@ struct follower {
 	struct buffer client;
 	uint64_t slower_us;
 	struct trace_sampler sampler;
+	/* The worker's totals at the start, which the first tick sends. */
+	struct buffer baseline;
 };
+
+static void print_worker(const struct front *front, struct buffer *line);
 
 /*
  * Size limit of the plain lines held for a write's result: its own and those
@@ -127,6 +131,7 @@ follower_deinit(struct follower *follower)
 {
 	buffer_deinit(&follower->prefix);
 	buffer_deinit(&follower->client);
+	buffer_deinit(&follower->baseline);
 	follower->stream = NULL;
 }
 
@@ -184,6 +189,8 @@ trace_follow(struct front *front, struct stream *stream,
 		    "the trace options are 'details', then any of 'sampled', "
 		    "'prefix P', 'client WHO' and 'slower MICROSECONDS'");
 	}
+	if (follower->is_sampled)
+		print_worker(front, &follower->baseline);
 	*out = follower;
 	return STATUS_OK;
 }
@@ -719,6 +726,9 @@ trace_tick(struct front *front)
 
 		if (follower->stream == NULL)
 			continue;
+		if (buffer_size(&follower->baseline) > 0)
+			tell(follower, buffer_slice(&follower->baseline));
+		buffer_clear(&follower->baseline, 0);
 		/* Either call also reports lost lines. */
 		if (follower->is_sampled)
 			tell(follower, buffer_slice(&trace->line));

@@ -282,6 +282,8 @@ events_come_from_all_roles_and_from_who_comes_again(void)
 	question = bus_ask(fixture.fronts[0].bus, &request);
 	for (int round = 0; round < 2; round++) {
 		for (int i = 0; i < WORKERS; i++) {
+			const char *first;
+
 			buffer_clear(&fixture.events, 0);
 			while (fixture.fronts[i].trace == NULL)
 				turn(&fixture, 1);
@@ -289,8 +291,12 @@ events_come_from_all_roles_and_from_who_comes_again(void)
 			while (buffer_size(&fixture.events) == 0)
 				turn(&fixture, 1);
 			buffer_append_byte(&fixture.events, '\0');
-			CU_ASSERT_PTR_NOT_NULL(strstr(
-			    (const char *)fixture.events.data, names[i]));
+			first =
+			    strstr((const char *)fixture.events.data, names[i]);
+			CU_ASSERT_PTR_NOT_NULL_FATAL(first);
+			/* A worker's first tick also sends its baseline. */
+			CU_ASSERT_EQUAL(strstr(first + 1, names[i]) != NULL,
+			    round == 0 || i == 2);
 		}
 		worker_end(&fixture, 2);
 		worker_start(&fixture, 2);
