@@ -15,6 +15,9 @@
 /* The same while no data grows: a busy machine gives compaction little time. */
 #define STARVED_COMPACTION_MS 30000
 
+/* A compaction that ran out of space gets its first retries within this. */
+#define RETRY_MS 4500
+
 /* A full cache swings by less than this share, which must not lower its cap. */
 #define SWING_DIVISOR 16
 
@@ -99,16 +102,15 @@ disk_pressure_is_low(
 }
 
 static uint64_t
-find_patience_ms(
-    const struct disk_pressure *pressure, const struct disk_facts *facts)
+find_patience_ms(const struct disk_pressure *pressure,
+    const struct disk_facts *facts, uint64_t now_ms)
 {
 	uint64_t slack = (uint64_t)find_cushion(facts) / 2;
 
-	if (!facts->is_compacting)
-		return SETTLE_MS;
-	return facts->data_bytes > pressure->low_data_bytes + slack
-	    ? SLOW_COMPACTION_MS
-	    : STARVED_COMPACTION_MS;
+	if (facts->data_bytes > pressure->low_data_bytes + slack)
+		return facts->is_compacting ? SLOW_COMPACTION_MS : SETTLE_MS;
+	return now_ms < pressure->compacting_until_ms ? STARVED_COMPACTION_MS
+						      : SETTLE_MS;
 }
 
 static double
@@ -126,7 +128,8 @@ find_shrink_share(struct disk_pressure *pressure,
 		pressure->low_since_ms = now_ms;
 		pressure->low_data_bytes = facts->data_bytes;
 	}
-	if (now_ms - pressure->low_since_ms < find_patience_ms(pressure, facts))
+	if (now_ms - pressure->low_since_ms <
+	    find_patience_ms(pressure, facts, now_ms))
 		return 0;
 	pressure->low_since_ms = 0;
 	/* An evicted byte also needs no room in the merge. */
@@ -143,6 +146,8 @@ disk_pressure_update(struct disk_pressure *pressure,
 	struct disk_action action = {0};
 	int64_t spare;
 
+	if (facts->is_compacting)
+		pressure->compacting_until_ms = now_ms + RETRY_MS;
 	note_capacity(pressure, facts, now_ms);
 	spare = find_surplus(pressure, facts) - find_cushion(facts);
 	action.shrink_share = find_shrink_share(pressure, facts, now_ms);

@@ -43,6 +43,7 @@ struct disk_pressure {
 	uint64_t period_end_ms;
 	uint64_t low_since_ms; /* or since the caches shrank; 0: not low */
 	uint64_t low_data_bytes; /* at that time */
+	uint64_t compacting_until_ms; /* includes the pause before a retry */
 };
 
 struct disk_action {

@@ -116,6 +116,21 @@ the_cap_of_a_full_cache_does_not_creep(void)
 	CU_ASSERT_EQUAL(disk_pressure_cap(&room, 1000, 980), 1480);
 }
 
+static void
+caches_do_not_shrink_between_two_compactions(void)
+{
+	struct disk_pressure pressure = {0};
+	struct disk_facts facts = facts_with(72);
+	uint64_t ms = 0;
+
+	do {
+		ms += 500;
+		facts.is_compacting = ms <= 10000 && ms % 2000 == 0;
+	} while (disk_pressure_update(&pressure, &facts, START_MS + ms)
+		     .shrink_share == 0);
+	CU_ASSERT_EQUAL(ms, 14500);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -125,6 +140,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_compaction_stops_writers_only_at_the_cushion),
 	    SUITE_CASE(compaction_leaves_headroom_until_the_cushion_is_taken),
 	    SUITE_CASE(the_cap_of_a_full_cache_does_not_creep),
+	    SUITE_CASE(caches_do_not_shrink_between_two_compactions),
 	};
 
 	return suite_run(
