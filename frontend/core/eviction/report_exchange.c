@@ -15,8 +15,8 @@
 #define LOW_REPEAT_MS 20
 #define LOW_LIFE_MS 100
 
-/* Less than the default limits.park_timeout, so no held write fails. */
-#define LOW_MS_MAX 8000
+/* Writes are held for this share of limits.park_timeout, so none fails. */
+#define HOLD_PERCENT 80
 
 /* Returns true if this node's disk confines any quota. */
 static bool
@@ -43,7 +43,8 @@ is_disk_newly_low(struct report_exchange *exchange, uint64_t now_ms)
 	}
 	if (exchange->low_since_ms == 0)
 		exchange->low_since_ms = now_ms;
-	return now_ms - exchange->low_since_ms < LOW_MS_MAX;
+	return now_ms - exchange->low_since_ms <
+	    exchange->front->limits.park_ms * HOLD_PERCENT / 100;
 }
 
 static void

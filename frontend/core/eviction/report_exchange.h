@@ -4,8 +4,8 @@
  *
  * The leader adds the keys that followers have read to its access log, and
  * evicts down to the smallest target of any node. While one node's disk is low,
- * all nodes hold the writes to caches. That lasts only some seconds, since one
- * full disk must not stop a cluster.
+ * all nodes hold the writes to caches. That ends before they time out, since
+ * one full disk must not stop a cluster.
  *
  * Failure    A node without a TCP port neither sends nor receives.
  * Threads    All on the loop's thread.
