@@ -7,8 +7,9 @@ case $release in
 0.1.0) commit=3e2671d ;;
 0.2.0) commit=c7cb051 ;;
 0.3.0) commit=e451124 ;;
+0.4.0) commit=b3ad4330 ;;
 *)
-	echo "released.sh: $release is none of 0.1.0, 0.2.0, 0.3.0" >&2
+	echo "released.sh: $release is none of 0.1.0, 0.2.0, 0.3.0, 0.4.0" >&2
 	exit 64
 	;;
 esac
