@@ -32,8 +32,7 @@ may_run(const struct user *user, const char *command)
 	    command_set_has(&user->commands, (unsigned)number);
 }
 
-/* The store's own entries are for those who may change users. */
-static enum access
+enum access
 rights_on_system(const struct user *user)
 {
 	return may_run(user, "acl|setuser") ? ACCESS_GRANTED

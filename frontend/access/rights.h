@@ -23,6 +23,12 @@ enum access {
 /* Why not, for people, behind "user NAME ". */
 const char *access_text(enum access access);
 
+/*
+ * Checks the permission for the store's own entries, such as users and size
+ * limits. It is the permission to change users.
+ */
+enum access rights_on_system(const struct user *user);
+
 enum access
 rights_read(const struct user *user, unsigned database, struct slice key);
 

@@ -376,6 +376,7 @@ script_commands_judge(struct script_commands *commands,
 	struct resp_call call = {.arguments = arguments,
 	    .count = count,
 	    .database = commands->session.database,
+	    .server = commands->server,
 	    .command = resp_command_of(arguments, count)};
 	struct slice object;
 

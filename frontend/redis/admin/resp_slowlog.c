@@ -8,13 +8,18 @@
 #include "common/codec/decimal.h"
 #include "common/os/clock.h"
 #include "frontend/core/trace/trace_words.h"
+#include "frontend/redis/commands/resp_access.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/protocol/resp_reply.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/admin/resp_monitor.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
 
 #define SHOWN_DEFAULT 10
+
+/* An entry has its id, time and duration before the command. */
+#define FIELDS_BEFORE_COMMAND 3
 
 void
 resp_part_slowlog(struct resp_server *server, const struct slice *arguments,
@@ -79,6 +84,33 @@ parse(struct slice records, size_t *count)
 	return all;
 }
 
+/* Writes an entry without the arguments of its command. */
+static void
+write_redacted(struct buffer *out, struct slice entry)
+{
+	struct slice rest = entry;
+	struct slice command;
+	struct slice name;
+	bool is_valid = resp_reply_open_array(&rest);
+	size_t head_bytes;
+
+	for (unsigned i = 0; is_valid && i < FIELDS_BEFORE_COMMAND; i++)
+		is_valid = resp_reply_take(&rest, &command);
+	head_bytes = entry.size - rest.size;
+	if (!is_valid || !resp_reply_take(&rest, &command) ||
+	    !resp_reply_open_array(&command) ||
+	    !resp_reply_take(&command, &name)) {
+		resp_write_error(out, "ERR malformed entry of the slow log");
+		return;
+	}
+	buffer_append(out, entry.data, head_bytes);
+	resp_write_array(out, command.size > 0 ? 2 : 1);
+	buffer_append_slice(out, name);
+	if (command.size > 0)
+		resp_write_bulk_string(out, TRACE_REDACTED);
+	buffer_append_slice(out, rest);
+}
+
 enum answer
 resp_run_slowlog_get(struct resp_call *call)
 {
@@ -87,6 +119,7 @@ resp_run_slowlog_get(struct resp_call *call)
 	int64_t wanted = SHOWN_DEFAULT;
 	struct shown *all;
 	struct slice word;
+	bool shows_arguments;
 	size_t count;
 
 	if (call->count > 3)
@@ -104,9 +137,13 @@ resp_run_slowlog_get(struct resp_call *call)
 		qsort(all, count, sizeof(*all), compare);
 	if (wanted >= 0 && count > (size_t)wanted)
 		count = (size_t)wanted;
+	shows_arguments = resp_access_reads_all(call->identity);
 	resp_write_array(call->out, count);
 	for (size_t i = 0; i < count; i++)
-		buffer_append_slice(call->out, all[i].reply);
+		if (shows_arguments)
+			buffer_append_slice(call->out, all[i].reply);
+		else
+			write_redacted(call->out, all[i].reply);
 	mem_free(all);
 	return ANSWER_REPLIED;
 }

@@ -1,147 +1,171 @@
 #include "frontend/redis/commands/resp_access.h"
 
-#include <string.h>
-
-#include "common/codec/decimal.h"
+#include "common/command/command.h"
 #include "frontend/access/command_set.h"
 #include "frontend/access/user.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/refusals.h"
 #include "frontend/redis/commands/glob.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/stored_parameters.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
 /* Returns the key permissions that these uses require. */
 static unsigned
 rights_for(unsigned uses)
 {
+	if ((uses & USE_READ_WRITE) != 0)
+		return KEY_READ | KEY_WRITE;
 	return ((uses & USE_ACCESS) != 0 ? KEY_READ : 0) |
 	    ((uses & (USE_UPDATE | USE_INSERT | USE_DELETE)) != 0 ? KEY_WRITE
 								  : 0);
 }
 
-/* Parses a database argument. The command itself refuses an invalid one. */
-static unsigned
-database_at(const struct resp_call *call, uint32_t index)
-{
-	int64_t number;
-
-	return index < call->count &&
-		decimal_parse(call->arguments[index], &number) && number >= 0 &&
-		number <= DATABASE_MAX
-	    ? (unsigned)number
-	    : call->database;
-}
-
-/* The database of a key: COPY may write to another one. */
-static unsigned
-database_of(const struct resp_call *call, uint32_t key)
-{
-	unsigned database = call->database;
-
-	if ((call->command->flags & CMD_COPIES) != 0 && key == 2)
-		for (uint32_t i = 3; i < call->count; i++)
-			if (resp_is_word(call->arguments[i], "db"))
-				database = database_at(call, ++i);
-	return database;
-}
-
-/* The pattern of KEYS or SCAN; none is that of all keys. */
-static struct slice
-pattern_of(const struct resp_call *call)
-{
-	/* KEYS has a fixed number of arguments, and so no options. */
-	if (call->command->arity > 0)
-		return call->count > 1 ? call->arguments[1] : SLICE_EMPTY;
-	for (uint32_t i = 2; i + 1 < call->count; i += 2)
-		if (resp_is_word(call->arguments[i], "match"))
-			return call->arguments[i + 1];
-	return SLICE_EMPTY;
-}
-
 static bool
-may_list(const struct resp_call *call, const struct user *user)
-{
-	struct slice prefix = glob_prefix(pattern_of(call));
-
-	if (!user_may_select(user, call->database))
-		return false;
-	/* A readable prefix of the pattern's prefix covers all its keys. */
-	for (size_t i = 0; i < user->key_count; i++)
-		if (user->keys[i].is_prefix &&
-		    (user->keys[i].uses & KEY_READ) != 0 &&
-		    slice_starts_with(
-			prefix, buffer_slice(&user->keys[i].text)))
-			return true;
-	return user->has_all_keys;
-}
-
-static enum access
-check_prefix(
-    const struct resp_call *call, const struct user *user, struct slice *object)
+may_use_prefix(const struct resp_call *call, const struct user *user,
+    struct slice prefix, unsigned rights)
 {
 	struct buffer end = {0};
 	bool is_allowed;
 
-	*object = call->arguments[1];
-	buffer_append_prefix_end(&end, *object);
-	is_allowed = user_may_use_range(user, call->database, *object,
-	    buffer_slice(&end), rights_for(call->command->uses));
+	buffer_append_prefix_end(&end, prefix);
+	is_allowed = user_may_use_range(
+	    user, call->database, prefix, buffer_slice(&end), rights);
 	buffer_deinit(&end);
-	return is_allowed ? ACCESS_GRANTED : ACCESS_NO_KEY;
+	return is_allowed;
+}
+
+/* KEYS and SCAN. */
+static bool
+may_list(struct resp_call *call, const struct user *user)
+{
+	struct scan_options options = {.pattern = call->arguments[1]};
+
+	/* KEYS has a fixed number of arguments, and so no options. */
+	if (call->command->arity < 0 &&
+	    (!resp_take_cursor(call, 1, &options) ||
+		!resp_take_scan_options(call, 2, &options)))
+		return true;
+	return may_use_prefix(
+	    call, user, glob_prefix(options.pattern), KEY_READ);
 }
 
 /* Checks a command whose keys are not among its arguments. */
 static bool
-may_run_whole(const struct resp_call *call, const struct user *user)
+may_run_whole(struct resp_call *call, const struct user *user)
 {
 	uint64_t flags = call->command->flags;
 
 	if ((flags & CMD_LISTS) != 0)
 		return may_list(call, user);
-	if ((flags & (CMD_COUNTS | CMD_ALL_KEYS)) != 0 &&
-	    !user_may_select(user, call->database))
+	if ((flags & CMD_SCANS_SLOT) != 0)
+		return may_use_prefix(call, user, SLICE_EMPTY, KEY_READ);
+	if ((flags & CMD_ALL_DATABASES) != 0)
+		return user->has_all_keys && user->has_all_databases;
+	if ((flags & CMD_ALL_KEYS) != 0 && !user->has_all_keys)
 		return false;
-	return ((flags & (CMD_ALL_KEYS | CMD_ALL_DATABASES)) == 0 ||
-		   user->has_all_keys) &&
-	    ((flags & CMD_ALL_DATABASES) == 0 || user->has_all_databases);
+	return (flags & (CMD_COUNTS | CMD_ALL_KEYS)) == 0 ||
+	    user_may_select(user, call->database);
 }
 
-/* Returns true if a SORT has BY or GET patterns, which can reach any key. */
+/* Checks the key that COPY or MOVE writes, in its own database. */
 static bool
-has_patterns(const struct resp_call *call, const struct resp_command *command)
+may_write_target(
+    struct resp_call *call, const struct user *user, struct slice *object)
 {
-	if ((command->flags & CMD_SORTS) == 0)
+	struct command copy;
+
+	if (!resp_parse_copy(call, &copy))
+		return true;
+	*object = copy.key;
+	return user_may_use(user, copy.database, copy.key, KEY_WRITE);
+}
+
+static unsigned
+rights_on_key(const struct resp_call *call, uint32_t index)
+{
+	const struct resp_command *command = call->command;
+	unsigned rights = rights_for(
+	    resp_key_uses(command, call->arguments, call->count, index));
+
+	if ((command->uses & USE_INCREMENTED) != 0 &&
+	    resp_zadd_increments(call))
+		rights |= KEY_READ;
+	return rights;
+}
+
+static bool
+may_use_keys(
+    struct resp_call *call, const struct user *user, struct slice *object)
+{
+	uint64_t flags = call->command->flags;
+	struct resp_keys keys =
+	    resp_keys_find(call->command, call->arguments, call->count);
+
+	/* The patterns of BY and GET can reach any key. */
+	if ((flags & CMD_SORTS) != 0 && resp_sort_has_patterns(call) &&
+	    !may_use_prefix(call, user, SLICE_EMPTY, KEY_READ))
 		return false;
-	for (uint32_t i = 2; i + 1 < call->count; i++)
-		if ((resp_is_word(call->arguments[i], "by") ||
-			resp_is_word(call->arguments[i], "get")) &&
-		    call->arguments[i + 1].size > 0 &&
-		    memchr(call->arguments[i + 1].data, '*',
-			call->arguments[i + 1].size) != NULL)
-			return true;
-	return false;
+	for (uint32_t i = 0; (i = resp_keys_next(&keys, i)) != 0;) {
+		*object = call->arguments[i];
+		if (!user_may_use(
+			user, call->database, *object, rights_on_key(call, i)))
+			return false;
+	}
+	return (flags & (CMD_COPIES | CMD_DB_ARGUMENT)) == 0 ||
+	    may_write_target(call, user, object);
 }
 
 static enum access
-judge_keys(const struct resp_call *call, const struct resp_command *command,
-    const struct user *user, struct slice *object)
+check_data(
+    struct resp_call *call, const struct user *user, struct slice *object)
 {
-	struct resp_keys keys =
-	    resp_keys_find(command, call->arguments, call->count);
+	const struct resp_command *command = call->command;
+	uint8_t database;
+	bool is_allowed;
 
-	for (uint32_t i = 0; (i = resp_keys_next(&keys, i)) != 0;) {
-		unsigned uses = rights_for(
-		    resp_key_uses(command, call->arguments, call->count, i));
-
-		*object = call->arguments[i];
-		if (!user_may_use(user, database_of(call, i), *object, uses) ||
-		    ((command->flags & CMD_DB_ARGUMENT) != 0 &&
-			!user_may_use(
-			    user, database_at(call, 2), *object, KEY_WRITE)))
-			return ACCESS_NO_KEY;
+	if ((command->flags & CMD_SELECTS) != 0)
+		return !resp_take_database(call, 1, &database) ||
+			user_may_select(user, database)
+		    ? ACCESS_GRANTED
+		    : ACCESS_NO_DATABASE;
+	if ((command->uses & USE_PREFIX) != 0) {
+		*object = call->arguments[1];
+		is_allowed = may_use_prefix(
+		    call, user, *object, rights_for(command->uses));
+	} else if (command->uses == 0) {
+		is_allowed = may_run_whole(call, user);
+	} else {
+		is_allowed = may_use_keys(call, user, object);
 	}
-	return ACCESS_GRANTED;
+	return is_allowed ? ACCESS_GRANTED : ACCESS_NO_KEY;
+}
+
+/*
+ * Checks the keys and databases of a call, with the parsers of its handler.
+ * Their errors are discarded: the handler reports them, and then does nothing.
+ */
+static enum access
+check_parsed(
+    const struct resp_call *call, const struct user *user, struct slice *object)
+{
+	struct resp_call parsed = *call;
+	struct buffer errors = {0};
+	enum access access;
+
+	parsed.out = &errors;
+	access = check_data(&parsed, user, object);
+	buffer_deinit(&errors);
+	return access;
+}
+
+/* Returns true for a CONFIG SET of a size limit that the user may not set. */
+static bool
+is_forbidden_limit(const struct resp_call *call, const struct user *user)
+{
+	return (call->command->flags & CMD_CONFIGURES) != 0 &&
+	    stored_parameters_set_limit(call) &&
+	    rights_on_system(user) != ACCESS_GRANTED;
 }
 
 bool
@@ -180,6 +204,16 @@ resp_access_sees_all(struct identity *identity)
 	return user != NULL && rights_trace(user) == ACCESS_GRANTED;
 }
 
+bool
+resp_access_reads_all(struct identity *identity)
+{
+	struct error err;
+	const struct user *user = identity_rights(identity, &err);
+
+	return user != NULL && user->has_all_databases &&
+	    user_may_use_range(user, 0, SLICE_EMPTY, SLICE_EMPTY, KEY_READ);
+}
+
 enum access
 resp_access_judge(
     const struct resp_call *call, const struct user *user, struct slice *object)
@@ -196,36 +230,39 @@ resp_access_judge(
 	if ((command->flags & CMD_SHOWS_ALL) != 0 &&
 	    rights_trace(user) != ACCESS_GRANTED)
 		return ACCESS_NO_COMMAND;
+	if (is_forbidden_limit(call, user))
+		return ACCESS_NO_COMMAND;
 	if ((command->flags & CMD_PUBSUB) != 0)
 		return judge_channels(call, user, object);
 	if (user->has_all_keys && user->has_all_databases)
 		return ACCESS_GRANTED;
-	if ((command->flags & CMD_SELECTS) != 0)
-		return user_may_select(user, database_at(call, 1))
-		    ? ACCESS_GRANTED
-		    : ACCESS_NO_DATABASE;
-	if ((command->uses & USE_PREFIX) != 0)
-		return check_prefix(call, user, object);
-	if (command->uses == 0)
-		return may_run_whole(call, user) ? ACCESS_GRANTED
-						 : ACCESS_NO_KEY;
-	if (!user->has_all_keys && has_patterns(call, command))
-		return ACCESS_NO_KEY;
-	return judge_keys(call, command, user, object);
+	return check_parsed(call, user, object);
 }
 
 static void
-refuse(struct resp_call *call, const struct resp_command *command,
-    enum access access)
+refuse(struct resp_call *call, const struct user *user, enum access access)
 {
-	if (access == ACCESS_NO_COMMAND)
+	unsigned number = resp_number(call->command);
+
+	if (access == ACCESS_NO_COMMAND &&
+	    command_set_has(&user->commands, number) &&
+	    is_forbidden_limit(call, user))
+		resp_write_error(call->out,
+		    "NOPERM this user has no permissions to set a size limit, "
+		    "which requires the 'acl|setuser' command");
+	else if (access == ACCESS_NO_COMMAND)
 		resp_write_error(call->out,
 		    "NOPERM this user has no permissions to run the '%s' "
 		    "command",
-		    command_set_name(resp_number(command)));
+		    command_set_name(number));
 	else if (access == ACCESS_NO_DATABASE)
 		resp_write_error(call->out,
 		    "NOPERM this user has no permissions to use that database");
+	else if ((call->command->flags & CMD_ALL_DATABASES) != 0)
+		resp_write_error(call->out,
+		    "NOPERM this user has no permissions to access all keys of "
+		    "all databases, which the '%s' command requires",
+		    command_set_name(number));
 	else
 		resp_write_error(call->out,
 		    "NOPERM this user has no permissions to access one of the "
@@ -259,6 +296,6 @@ resp_access_allows(struct resp_call *call)
 	    call->session->transaction != NULL ? REFUSED_IN_MULTI
 					       : REFUSED_ALONE,
 	    object, slice_of_string(identity_name(call->identity)));
-	refuse(call, command, access);
+	refuse(call, user, access);
 	return false;
 }

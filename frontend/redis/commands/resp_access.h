@@ -4,6 +4,10 @@
  *
  * KEYS and SCAN need a pattern whose literal prefix the user may read. A
  * command on a whole database needs access to all keys.
+ *
+ * The check has no parser of its own, which could disagree with the command's.
+ * Keys come from resp_keys_find(), and options from the handlers' parsers. A
+ * call that its parser rejects is granted, and fails when it runs.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_RESP_ACCESS_H
 #define FRONTEND_REDIS_COMMANDS_RESP_ACCESS_H
@@ -32,5 +36,8 @@ resp_access_hears(const struct user *user, struct slice name, bool is_pattern);
  * the requests of others.
  */
 bool resp_access_sees_all(struct identity *identity);
+
+/* Returns true if the client may read every key of every database. */
+bool resp_access_reads_all(struct identity *identity);
 
 #endif

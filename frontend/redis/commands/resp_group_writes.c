@@ -219,19 +219,21 @@ resp_run_xgroup_consumer(struct resp_call *call)
 /* XREADGROUP */
 
 static bool
-parse_streams(struct resp_call *call, uint32_t first, bool has_group,
-    struct group_read *read)
+parse_streams(struct resp_call *call, bool has_group, struct group_read *read)
 {
-	read->first = first;
-	read->streams = (call->count - first) / 2;
-	if ((call->count - first) % 2 != 0)
+	struct resp_keys keys =
+	    resp_keys_find(call->command, call->arguments, call->count);
+
+	read->first = keys.first;
+	read->streams = keys.end - keys.first;
+	if (read->streams == 0)
 		return resp_reject(call,
 		    "ERR Unbalanced 'xreadgroup' list of streams: for each "
 		    "stream key an ID or '>' must be specified.");
 	if (!has_group)
 		return resp_reject(
 		    call, "ERR Missing GROUP option for XREADGROUP");
-	for (uint32_t i = first + read->streams; i < call->count; i++)
+	for (uint32_t i = keys.end; i < call->count; i++)
 		read->has_history |= !resp_is_word(call->arguments[i], ">");
 	return check_names(call, &read->change);
 }
@@ -249,7 +251,7 @@ resp_parse_group_read(struct resp_call *call, struct group_read *out)
 		uint32_t left = call->count - i - 1;
 
 		if (left > 0 && resp_is_word(word, "streams"))
-			return parse_streams(call, i + 1, has_group, out);
+			return parse_streams(call, has_group, out);
 		if (left > 0 && resp_is_word(word, "block")) {
 			if (!resp_take_timeout(call, ++i, &out->block_ms))
 				return false;

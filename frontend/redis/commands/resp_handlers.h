@@ -7,6 +7,7 @@
 #include "frontend/redis/commands/resp_commands.h"
 #include "frontend/redis/commands/resp_table.h"
 
+struct command;
 struct tcp_entry;
 
 static inline unsigned
@@ -117,6 +118,18 @@ resp_log_in(struct resp_call *call, struct slice name, struct slice secret);
 
 /* Parses the argument of SELECT. Returns false after writing the error. */
 bool resp_parse_select(struct resp_call *call, uint8_t *database);
+
+/* Parses COPY or MOVE into its copy. Returns false after writing the error. */
+bool resp_parse_copy(struct resp_call *call, struct command *copy);
+
+/*
+ * Returns true if a SORT looks up keys by the pattern of a BY or GET. Returns
+ * false after writing the error, if its options are invalid.
+ */
+bool resp_sort_has_patterns(struct resp_call *call);
+
+/* Returns true for a ZADD with the option INCR. */
+bool resp_zadd_increments(const struct resp_call *call);
 
 /* The arguments of HELLO; 0 for those that are absent. */
 struct resp_hello {

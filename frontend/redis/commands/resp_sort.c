@@ -50,6 +50,14 @@ struct sorting {
 
 /* Options */
 
+/* Returns the '*' that an element replaces in a pattern, or NULL. */
+static const uint8_t *
+find_star(struct slice pattern)
+{
+	return pattern.size > 0 ? memchr(pattern.data, '*', pattern.size)
+				: NULL;
+}
+
 static bool
 take_option(struct resp_call *call, uint32_t *index, struct sorting *out)
 {
@@ -70,14 +78,37 @@ take_option(struct resp_call *call, uint32_t *index, struct sorting *out)
 		out->stores = true;
 	} else if (resp_is_word(word, "by") && left >= 1) {
 		out->by = call->arguments[++*index];
-		out->is_constant = out->by.size == 0 ||
-		    memchr(out->by.data, '*', out->by.size) == NULL;
+		out->is_constant = find_star(out->by) == NULL;
 	} else if (resp_is_word(word, "get") && left >= 1) {
 		out->gets[out->get_count++] = call->arguments[++*index];
 	} else {
 		return resp_reject(call, RESP_ERROR_SYNTAX);
 	}
 	return true;
+}
+
+static bool
+parse_options(struct resp_call *call, struct sorting *out)
+{
+	out->limit = -1;
+	out->gets = arena_new(&out->memory, call->count * sizeof(*out->gets));
+	for (uint32_t i = 2; i < call->count; i++)
+		if (!take_option(call, &i, out))
+			return false;
+	return true;
+}
+
+bool
+resp_sort_has_patterns(struct resp_call *call)
+{
+	struct sorting sorting = {0};
+	bool is_valid = parse_options(call, &sorting);
+	bool has_patterns = find_star(sorting.by) != NULL;
+
+	for (uint32_t i = 0; i < sorting.get_count; i++)
+		has_patterns |= find_star(sorting.gets[i]) != NULL;
+	arena_deinit(&sorting.memory);
+	return is_valid && has_patterns;
 }
 
 /* Elements */
@@ -196,8 +227,7 @@ static enum status
 look_up(struct resp_call *call, struct sorting *sorting, struct slice pattern,
     struct slice word, struct slice *out, struct error *err)
 {
-	const uint8_t *at =
-	    pattern.size > 0 ? memchr(pattern.data, '*', pattern.size) : NULL;
+	const uint8_t *at = find_star(pattern);
 	struct tcp_entry entry;
 	struct slice field;
 	struct slice key;
@@ -325,12 +355,7 @@ reverse(struct sorting *sorting)
 static bool
 sort(struct resp_call *call, struct sorting *out)
 {
-	out->limit = -1;
-	out->gets = arena_new(&out->memory, call->count * sizeof(*out->gets));
-	for (uint32_t i = 2; i < call->count; i++)
-		if (!take_option(call, &i, out))
-			return false;
-	if (!take_elements(call, out))
+	if (!parse_options(call, out) || !take_elements(call, out))
 		return false;
 	/* A set has no order that would be the same everywhere. */
 	if (out->is_constant && out->type == VALUE_SET) {

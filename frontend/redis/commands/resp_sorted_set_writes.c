@@ -33,6 +33,15 @@ take_flags(const struct resp_call *call, uint32_t *flags)
 	return index;
 }
 
+bool
+resp_zadd_increments(const struct resp_call *call)
+{
+	uint32_t flags = 0;
+
+	(void)take_flags(call, &flags);
+	return (flags & ZSET_ADD) != 0;
+}
+
 static const char *
 find_conflict(uint32_t flags, uint32_t pairs)
 {

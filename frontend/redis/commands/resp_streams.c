@@ -192,10 +192,12 @@ resp_run_xrange(struct resp_call *call)
 static bool
 take_streams(struct resp_call *call, struct resp_stream_read *out)
 {
-	uint32_t left = call->count - out->first;
+	struct resp_keys keys =
+	    resp_keys_find(call->command, call->arguments, call->count);
 
-	out->streams = left / 2;
-	return left % 2 == 0 ||
+	out->first = keys.first;
+	out->streams = keys.end - keys.first;
+	return out->streams > 0 ||
 	    resp_reject(call,
 		"ERR Unbalanced XREAD list of streams: for each stream key an "
 		"ID or '$' must be specified.");
@@ -209,7 +211,6 @@ resp_take_stream_read(struct resp_call *call, struct resp_stream_read *out)
 		struct slice word = call->arguments[i];
 		bool has_more = i + 1 < call->count;
 
-		out->first = i + 1;
 		if (has_more && resp_is_word(word, "streams"))
 			return take_streams(call, out);
 		if (has_more && resp_is_word(word, "block")) {

@@ -51,7 +51,7 @@ enum resp_flag {
 	CMD_LISTS = 1 << 23, /* those that match a pattern */
 	CMD_COUNTS = 1 << 24, /* how many there are in the database */
 	CMD_ALL_KEYS = 1 << 25, /* those of the database */
-	CMD_ALL_DATABASES = 1 << 26, /* those of all databases */
+	CMD_ALL_DATABASES = 1 << 26, /* all, or state that all users share */
 	/* The type of its keys' values, if one: resp_value_type(). */
 	CMD_HASH = VALUE_HASH << CMD_TYPE_SHIFT,
 	CMD_SET = VALUE_SET << CMD_TYPE_SHIFT,
@@ -129,6 +129,9 @@ enum resp_use {
 	USE_NOT_KEY = 1 << 9, /* not a key, but it has a hash slot */
 	/* A write, or WATCH, never creates it. COMMAND does not report this. */
 	USE_NO_CREATE = 1 << 10,
+	/* It is read and written, although Redis's flags say only one. */
+	USE_READ_WRITE = 1 << 11,
+	USE_INCREMENTED = 1 << 12, /* and then returned, with the option INCR */
 	/* The command names no key, but uses all with argument 1 as prefix. */
 	USE_PREFIX = 1 << 15,
 	/* Nor these, whose options may need a worker: resp_conditional.h. */

@@ -549,37 +549,46 @@ copy_of(const struct resp_call *call, struct slice key, uint8_t database)
 	    .value = call->arguments[1]};
 }
 
+bool
+resp_parse_copy(struct resp_call *call, struct command *copy)
+{
+	if ((call->command->flags & CMD_DB_ARGUMENT) != 0) {
+		*copy = copy_of(call, call->arguments[1], call->database);
+		return resp_take_database(call, 2, &copy->database);
+	}
+	*copy = copy_of(call, call->arguments[2], call->database);
+	for (uint32_t i = 3; i < call->count; i++) {
+		if (resp_is_word(call->arguments[i], "replace"))
+			copy->flags = 0;
+		else if (i + 1 == call->count ||
+		    !resp_is_word(call->arguments[i], "db"))
+			return resp_reject(call, RESP_ERROR_SYNTAX);
+		else if (!resp_take_database(call, ++i, &copy->database))
+			return false;
+	}
+	return true;
+}
+
 enum answer
 resp_run_move(struct resp_call *call)
 {
 	struct command gone = on_key(call, COMMAND_DELETE, SLICE_EMPTY);
 	struct command copy;
-	uint8_t database;
 
-	if (!resp_take_database(call, 2, &database) || !resp_check_key(call, 1))
+	if (!resp_parse_copy(call, &copy) || !resp_check_key(call, 1))
 		return ANSWER_REPLIED;
-	if (database == call->database)
+	if (copy.database == call->database)
 		return resp_refuse(call, RESP_ERROR_SAME_KEY);
-	copy = copy_of(call, call->arguments[1], database);
 	return resp_queue(call, (struct command[]){copy, gone}, 2);
 }
 
 enum answer
 resp_run_copy(struct resp_call *call)
 {
-	struct command copy = copy_of(call, call->arguments[2], call->database);
+	struct command copy;
 	enum answer answer;
 
-	for (uint32_t i = 3; i < call->count; i++) {
-		if (resp_is_word(call->arguments[i], "replace"))
-			copy.flags = 0;
-		else if (i + 1 == call->count ||
-		    !resp_is_word(call->arguments[i], "db"))
-			return resp_refuse(call, RESP_ERROR_SYNTAX);
-		else if (!resp_take_database(call, ++i, &copy.database))
-			return ANSWER_REPLIED;
-	}
-	if (!resp_check_key(call, 2))
+	if (!resp_parse_copy(call, &copy) || !resp_check_key(call, 2))
 		return ANSWER_REPLIED;
 	if (copy.database == copy.source_database &&
 	    slice_equal(copy.key, copy.value))
