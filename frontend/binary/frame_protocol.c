@@ -120,6 +120,16 @@ is_failure(const struct request *request)
 	return status != FRAME_STATUS_OK && status != FRAME_STATUS_NOT_FOUND;
 }
 
+/* Drops what a finished call has kept between its runs. */
+static inline void
+end_call(struct frames *frames)
+{
+	if (UNLIKELY(tcp_task_has_begun(&frames->task))) {
+		tcp_task_deinit(&frames->task);
+		cold_reads_pass(frames->tcp->front->cold);
+	}
+}
+
 static enum answer
 frame_answer(struct session *session, struct request *request)
 {
@@ -148,7 +158,10 @@ frame_answer(struct session *session, struct request *request)
 		answer = frame_access_judge(
 		    &session->identity, &frames->request, request->out);
 	if (UNLIKELY(answer != ANSWER_DONE)) {
-		if (answer != ANSWER_WAITS && is_failure(request))
+		if (answer == ANSWER_WAITS)
+			return answer;
+		end_call(frames);
+		if (is_failure(request))
 			tcp_set_error(tcp, request);
 		return answer;
 	}
@@ -165,14 +178,11 @@ frame_answer(struct session *session, struct request *request)
 		memcpy(request->write.note, &pending, sizeof(pending));
 		if (UNLIKELY(pending.returns_old))
 			request->old_bytes = tcp_old_bytes(tcp, request);
-	} else if (answer == ANSWER_REPLIED) {
-		if (UNLIKELY(tcp_task_has_begun(&frames->task))) {
-			tcp_task_deinit(&frames->task);
-			cold_reads_pass(tcp->front->cold);
-		}
-		if (UNLIKELY(is_failure(request)))
-			tcp_set_error(tcp, request);
+	} else if (answer == ANSWER_REPLIED && UNLIKELY(is_failure(request))) {
+		tcp_set_error(tcp, request);
 	}
+	if (LIKELY(answer <= ANSWER_SUBMITTED))
+		end_call(frames);
 	return answer;
 }
 

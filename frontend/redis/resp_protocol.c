@@ -124,12 +124,40 @@ has_pushed(const struct resp *resp, const struct request *request)
 	    (resp->call.command->flags & CMD_PUSHES) != 0;
 }
 
+/* Not inlined: few commands leave any state. */
+static __attribute__((noinline)) void
+release_command_state(struct resp *resp)
+{
+	if (tcp_task_has_begun(&resp->task)) {
+		tcp_task_deinit(&resp->task);
+		cold_reads_pass(resp->tcp->front->cold);
+	}
+	bus_question_close(resp->question);
+	resp->question = NULL;
+	cursor_writer_forget(resp);
+}
+
+/*
+ * Drops all that a command keeps between its runs. Every way in which a command
+ * ends passes here, so that the connection's next command starts clean.
+ */
+static inline void
+end_command(struct resp *resp)
+{
+	if (UNLIKELY(tcp_task_has_begun(&resp->task) ||
+		resp->question != NULL || resp->cursor_write != NULL))
+		release_command_state(resp);
+	resp->spent_ns = 0;
+	resp->will_wait = false;
+}
+
 /* The request has its reply: what is wrong counts, even if nobody hears it. */
 static void
 finish(struct resp *resp, struct request *request)
 {
 	struct buffer *out = request->out;
 
+	end_command(resp);
 	if (buffer_size(out) > request->mark &&
 	    UNLIKELY(out->data[out->start + request->mark] == '-'))
 		note_error(resp, request);
@@ -400,6 +428,7 @@ resp_answer(struct session *session, struct request *request)
 	resp->call.pending = &pending;
 	resp->call.cold = 0;
 	resp->call.moves = false;
+	resp->call.hit_limit = false;
 	resp->call.may_move = !resp->is_in_multi;
 	answer = UNLIKELY(stat->is_watched)
 	    ? run_watched(resp, session, request)
@@ -407,6 +436,7 @@ resp_answer(struct session *session, struct request *request)
 	if (UNLIKELY(answer == ANSWER_SUBMITTED) && resp->waiter != NULL)
 		request->is_last = request->is_pause = true;
 	if (answer == ANSWER_QUEUED || answer == ANSWER_SUBMITTED) {
+		end_command(resp);
 		pending.is_muted = resp_session_mutes(&resp->client);
 		pending.row = (uint16_t)(stat - server->stats.rows);
 		memcpy(request->write.note, &pending, sizeof(pending));
@@ -422,18 +452,10 @@ resp_answer(struct session *session, struct request *request)
 		answer = resp_deferred_finish(&resp->call, request, answer);
 	if (UNLIKELY(answer > ANSWER_DENIED))
 		return answer;
-	if (UNLIKELY(tcp_task_has_begun(&resp->task))) {
-		tcp_task_deinit(&resp->task);
-		cold_reads_pass(resp->tcp->front->cold);
-	}
 	/* One that changes the session runs just once, and replies briefly. */
 	if (request->class == REQUEST_LOCAL && answer == ANSWER_REPLIED &&
 	    buffer_size(request->out) - request->mark <= LOCAL_REPLY_BYTES_MAX)
 		answer = ANSWER_DONE;
-	if (UNLIKELY(resp->question != NULL)) {
-		bus_question_close(resp->question);
-		resp->question = NULL;
-	}
 	resp_stats_answered(&server->stats, stat);
 	finish(resp, request);
 	/* It may have been the one that asked for silence. */
@@ -448,9 +470,6 @@ resp_fail(
 {
 	struct resp *resp = session->protocol_state;
 
-	tcp_task_deinit(&resp->task);
-	bus_question_close(resp->question);
-	resp->question = NULL;
 	resp->is_sent = false;
 	resp->tcp->reader.failure = err->code;
 	if (resp->is_in_multi)

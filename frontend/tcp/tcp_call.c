@@ -12,5 +12,5 @@ tcp_task_deinit(struct tcp_task *task)
 	arena_deinit(&task->memory);
 	resp_selection_close(task->selection);
 	view_largest_close(task->largest);
-	*task = (struct tcp_task){0};
+	memset(task, 0, sizeof(*task));
 }

@@ -11,6 +11,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "common/base/arena.h"
 #include "common/base/buffer.h"
@@ -44,14 +45,24 @@ struct tcp_task {
 	struct view_largest *largest;
 };
 
-/* Whether a call has left anything in the task. */
+/*
+ * Returns true if a call has left anything in the task. It examines every byte,
+ * so that no field can be forgotten and reach the connection's next call.
+ */
 static inline bool
 tcp_task_has_begun(const struct tcp_task *task)
 {
-	return task->is_started || task->resume.data != NULL ||
-	    task->gathered.data != NULL || task->whole.data != NULL ||
-	    task->memory.chunks != NULL || task->selection != NULL ||
-	    task->largest != NULL;
+	uint64_t bits = 0;
+
+	_Static_assert(sizeof(*task) % sizeof(bits) == 0, "whole words");
+#pragma GCC unroll 64
+	for (size_t i = 0; i < sizeof(*task); i += sizeof(bits)) {
+		uint64_t word;
+
+		memcpy(&word, (const char *)task + i, sizeof(word));
+		bits |= word;
+	}
+	return bits != 0;
 }
 
 /* To be called when a call with this task is done; the task is zeroed. */
