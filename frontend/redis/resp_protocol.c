@@ -638,18 +638,48 @@ listener_answer(struct session *session, struct request *request)
 	return answer;
 }
 
+/*
+ * Returns true if the result may have changed data. Other results can arrive
+ * while another client's reply is half written, as by CLIENT UNBLOCK, and no
+ * invalidation may be sent then.
+ */
+static bool
+may_have_written(const struct resp *resp, const struct resp_pending *pending,
+    const struct write_result *result)
+{
+	struct slice reply;
+
+	if (result->outcome != WRITE_JUDGED)
+		return false;
+	if (pending->form != PENDING_WAITED)
+		return true;
+	reply = buffer_slice(resp->waited);
+	/* An error, or a null of either protocol version. */
+	return reply.size > 1 && reply.data[0] != '-' && reply.data[0] != '_' &&
+	    reply.data[1] != '-';
+}
+
 static void
 listener_reply(struct session *session, const struct pending_write *write,
     const struct write_result *result, struct buffer *out)
 {
 	struct resp *resp = session->protocol_state;
 	struct resp_pending pending;
+	bool invalidates;
 
 	memcpy(&pending, write->note, sizeof(pending));
+	invalidates = resp->tracker != NULL && session->stream != NULL &&
+	    may_have_written(resp, &pending, result);
+	if (invalidates)
+		tracker_catch_up(resp);
 	resp_reply(session, write, result, out);
 	resp_messages_settle(resp);
-	if (pending.is_noted && resp->tracker != NULL)
+	if (resp->tracker == NULL)
+		return;
+	if (pending.is_noted)
 		tracker_replied(resp);
+	if (invalidates)
+		tracker_flush(resp);
 }
 
 /* The Sentinel port: a subset of the commands, for subscribers as well. */

@@ -237,6 +237,16 @@ messages_notify(struct messages *messages, const char *worker, uint64_t client,
 	return is_heard;
 }
 
+void
+messages_send_now(struct messages *messages)
+{
+	struct messages_listener *listener;
+
+	TAILQ_FOREACH(listener, &messages->listeners, link)
+		if (stream_output_waiting(listener->stream) > 0)
+			stream_send_now(listener->stream);
+}
+
 /* Hearing */
 
 /* Looks for lost messages, with an event that the replicator has relayed. */

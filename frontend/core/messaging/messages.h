@@ -70,6 +70,9 @@ void messages_publish(struct messages *messages, const struct message *message);
 bool messages_notify(struct messages *messages, const char *worker,
     uint64_t client, struct slice text);
 
+/* Sends what is queued for other workers without waiting for the loop. */
+void messages_send_now(struct messages *messages);
+
 /* Records that a session of this worker has subscribed or unsubscribed. */
 void messages_subscribed(struct messages *messages, enum subscription kind,
     struct slice name, bool begins);

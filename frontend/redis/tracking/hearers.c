@@ -102,6 +102,19 @@ hearers_go_on(struct hearers *hearers, struct resp *hearer)
 }
 
 void
+hearers_flush(struct hearers *hearers, struct resp *hearer)
+{
+	struct stream *stream = hearer->session->stream;
+
+	if (!hearer->owes_all || stream == NULL || stream_is_ending(stream))
+		return;
+	hearer->owes_all = false;
+	write_event(&hearers->event, hearer, NULL);
+	buffer_append_slice(
+	    stream_output(stream), buffer_slice(&hearers->event));
+}
+
+void
 hearers_tell_broken(struct hearers *hearers, struct resp *hearer, uint64_t gone)
 {
 	struct stream *stream = hearer->session->stream;
@@ -190,6 +203,20 @@ hearers_tell_other(struct hearers *hearers, uint64_t number, uint64_t from,
 	if (hearer != NULL)
 		tell(hearers, hearer, true, key);
 	return hearer != NULL;
+}
+
+void
+hearers_flush_other(struct hearers *hearers, uint64_t number)
+{
+	struct resp *hearer;
+
+	if (number / RESP_WORKER_NUMBERS != hearers->worker) {
+		messages_send_now(hearers->front->messages);
+		return;
+	}
+	hearer = find(hearers, number);
+	if (hearer != NULL && hearer->session->stream != NULL)
+		stream_send_now(hearer->session->stream);
 }
 
 bool

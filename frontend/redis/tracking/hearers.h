@@ -58,6 +58,18 @@ bool hearers_add(struct hearers *hearers, uint64_t number);
 bool hearers_tell_other(struct hearers *hearers, uint64_t hearer, uint64_t from,
     const struct slice *key);
 
+/*
+ * Appends the full invalidation that waits for room in the client's output, if
+ * there is one. Call at most once for each reply.
+ */
+void hearers_flush(struct hearers *hearers, struct resp *hearer);
+
+/*
+ * Sends a redirect target's invalidations at once, so that they leave this
+ * worker before the replies of this loop iteration.
+ */
+void hearers_flush_other(struct hearers *hearers, uint64_t hearer);
+
 /* Notifies the client that its redirect target `gone` has disconnected. */
 void hearers_tell_broken(
     struct hearers *hearers, struct resp *hearer, uint64_t gone);

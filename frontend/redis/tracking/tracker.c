@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
@@ -22,6 +23,8 @@
 
 /* Changes handled in one loop iteration, so that other work is not starved. */
 #define CHANGES_AT_ONCE 2048
+/* Changes handled before the reply to a tracking client's own write. */
+#define CATCH_UP_CHANGES_MAX 32768u
 /* Keys tracked for one request. With more, all keys are invalidated instead. */
 #define KEYS_AT_ONCE_MAX 16384u
 
@@ -116,6 +119,7 @@ tell(struct tracker *tracker, const struct slice *key)
 	}
 	if (buffer_size(&tracker->held) > HEARER_BYTES_MAX) {
 		buffer_clear(&tracker->held, 0);
+		tracker->flushed_bytes = 0;
 		key = NULL;
 	}
 	u32_append(&tracker->held, tracker->asked + tracker->is_at_hand);
@@ -130,13 +134,18 @@ release(struct tracker *tracker)
 	struct slice held = buffer_slice(&tracker->held);
 	struct slice rest = held;
 	struct held_event event;
+	size_t released_bytes;
 
 	while (take_held(&rest, &event) &&
 	    (int32_t)(event.number - tracker->answered) <= 0) {
 		tell_now(tracker, event.is_all ? NULL : &event.key);
 		held = rest;
 	}
-	buffer_consume(&tracker->held, buffer_size(&tracker->held) - held.size);
+	released_bytes = buffer_size(&tracker->held) - held.size;
+	buffer_consume(&tracker->held, released_bytes);
+	tracker->flushed_bytes = tracker->flushed_bytes > released_bytes
+	    ? tracker->flushed_bytes - released_bytes
+	    : 0;
 }
 
 static void
@@ -260,20 +269,20 @@ take_event(struct trackers *trackers, const struct watch_event *event)
 			tell_all(trackers, tracker);
 }
 
-static void
-on_changes(void *context)
+/*
+ * Applies up to `count_max` feed events. Returns false if more may remain.
+ * `writing` is the session whose reply is being built, or NULL.
+ */
+static bool
+consume_feed(struct trackers *trackers, unsigned count_max,
+    const struct session *writing)
 {
-	struct trackers *trackers = context;
-	bool was_live = trackers->is_live;
 	struct watch_event event;
 	unsigned count = 0;
 
-	if (trackers->watcher == NULL)
-		return;
-	while (count < CHANGES_AT_ONCE &&
-	    watcher_next(trackers->watcher, &event)) {
+	while (count < count_max && watcher_next(trackers->watcher, &event)) {
 		take_event(trackers, &event);
-		session_limit_events(trackers->front, NULL);
+		session_limit_events(trackers->front, writing);
 		count++;
 	}
 	/*
@@ -282,8 +291,20 @@ on_changes(void *context)
 	trackers->front->is_fresh = false;
 	if (count > 0)
 		trackers->heard_ms = loop_now_ms(trackers->front->loop);
-	if (count == CHANGES_AT_ONCE)
+	if (count == count_max)
 		loop_timer_start(trackers->more, 0);
+	return count < count_max;
+}
+
+static void
+on_changes(void *context)
+{
+	struct trackers *trackers = context;
+	bool was_live = trackers->is_live;
+
+	if (trackers->watcher == NULL)
+		return;
+	(void)consume_feed(trackers, CHANGES_AT_ONCE, NULL);
 	if (trackers->is_live != was_live)
 		wake_all(trackers);
 }
@@ -673,4 +694,36 @@ tracker_replied(struct resp *resp)
 
 	tracker->answered++;
 	release(tracker);
+}
+
+/* storaged publishes a write in the feed before it sends the write's result. */
+void
+tracker_catch_up(struct resp *resp)
+{
+	struct trackers *trackers = resp->tcp->trackers;
+	struct watch_place ignored;
+
+	if (!trackers->is_live ||
+	    !consume_feed(trackers, CATCH_UP_CHANGES_MAX, resp->session) ||
+	    !watcher_place(trackers->watcher, &ignored))
+		tell_all(trackers, resp->tracker);
+}
+
+void
+tracker_flush(struct resp *resp)
+{
+	struct hearers *hearers = &resp->tcp->trackers->hearers;
+	struct tracker *tracker = resp->tracker;
+	struct slice rest =
+	    text_behind(buffer_slice(&tracker->held), tracker->flushed_bytes);
+	struct held_event event;
+
+	/* They stay held, because they must also follow the pending reads. */
+	while (take_held(&rest, &event))
+		tell_now(tracker, event.is_all ? NULL : &event.key);
+	tracker->flushed_bytes = buffer_size(&tracker->held);
+	if (tracker->redirect == 0)
+		hearers_flush(hearers, resp);
+	else
+		hearers_flush_other(hearers, tracker->redirect);
 }

@@ -13,6 +13,8 @@
  *   them. Otherwise a key could be recorded after its change had passed.
  * - An invalidation that arises while a reply is being built is sent after that
  *   reply.
+ * - A client's own write invalidates its cache before or with the reply to that
+ *   write, so the client reads its own writes.
  * - After a gap in the feed, all keys are invalidated. If the feed stops, or
  *   the node is cut off from its cluster for too long, the client is
  *   disconnected.
@@ -70,6 +72,7 @@ struct tracker {
 	uint32_t rights; /* identity.changes at the last invalidation */
 	/* Invalidations that wait for a reply: struct held_event. */
 	struct buffer held;
+	size_t flushed_bytes; /* of `held`, sent early by tracker_flush() */
 	bool is_at_hand; /* the current request is a tracked read */
 	bool is_long; /* the read has yielded, and is not finished */
 	bool is_late; /* its reply comes with a write result */
@@ -126,6 +129,15 @@ void tracker_taken(struct resp *resp);
 
 /* Call when the reply to a tracked read has arrived as a write result. */
 void tracker_replied(struct resp *resp);
+
+/*
+ * Call before the reply to a write is built. Consumes the change feed up to that
+ * write or, if the feed lags too far, invalidates all of the client's keys.
+ */
+void tracker_catch_up(struct resp *resp);
+
+/* Call after that reply. Sends the invalidations that are still held back. */
+void tracker_flush(struct resp *resp);
 
 struct hearers *trackers_hearers(struct trackers *trackers);
 
