@@ -105,6 +105,16 @@ tcp:
   sentinel_addr: off
   # Name of the master that those clients ask for; the same on all nodes.
   sentinel_master: mymaster
+  # Where those clients reach this node, if not at the listen addresses, as
+  # behind NAT: "HOST", "HOST:PORT" or "HOST:PORT:SENTINEL_PORT". PORT stands for
+  # the port in addr, and SENTINEL_PORT for the one in sentinel_addr.
+  sentinel_announce: off
+  # yes: followers are listed as replicas, and report that role at addr, so that
+  # clients can read from them. They still forward writes to the leader.
+  sentinel_replicas: no
+  # yes: the Sentinel port names addresses to clients that have not logged in.
+  # SENTINEL FAILOVER and all data still need a login.
+  sentinel_anonymous: no
   # A UNIX socket for local clients, with the same protocols as addr, such as
   # /run/kvstore-clients/kvstore.sock. If it is set, addr may be off. Flag
   # -tcp-socket, KVSTORE_TCP_SOCKET.

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "config/announce.h"
 #include "config/cluster.h"
 #include "config/config.h"
 #include "config/memory_plan.h"
@@ -46,6 +47,19 @@ check_master_name(const struct config *config, struct error *err)
 }
 
 static enum status
+check_announce(const struct config *config, struct error *err)
+{
+	char name[CONFIG_NAME_BYTES_MAX];
+	struct announce announce;
+
+	if (announce_parse(config_text(config, CONFIG_TCP_SENTINEL_ANNOUNCE),
+		&announce, err) == STATUS_OK)
+		return STATUS_OK;
+	config_name(config, CONFIG_TCP_SENTINEL_ANNOUNCE, name);
+	return error_wrap(err, "%s", name);
+}
+
+static enum status
 check_addresses(const struct config *config, struct error *err)
 {
 	static const enum config_key keys[] = {CONFIG_HTTP_ADDR,
@@ -57,7 +71,8 @@ check_addresses(const struct config *config, struct error *err)
 		STATUS_OK ||
 	    check_extra_port(config, CONFIG_TCP_SENTINEL_ADDR, err) !=
 		STATUS_OK ||
-	    check_master_name(config, err) != STATUS_OK)
+	    check_master_name(config, err) != STATUS_OK ||
+	    check_announce(config, err) != STATUS_OK)
 		return err->code;
 	for (size_t i = 1; i < count; i++) {
 		struct address mine = config_address(config, keys[i]);

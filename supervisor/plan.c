@@ -11,6 +11,7 @@
 #include "common/store/store_layout.h"
 #include "common/worker/control_message.h"
 #include "common/worker/settings.h"
+#include "config/announce.h"
 #include "config/cluster.h"
 #include "config/config.h"
 #include "config/peers.h"
@@ -170,6 +171,14 @@ has_port(const struct draft *draft, unsigned listener)
 	return !config_address(draft->config, roles[listener].address).is_off;
 }
 
+static void
+add_address(
+    struct draft *draft, const char *key, const char *host, unsigned port)
+{
+	settings_add(draft->settings, key,
+	    strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, port);
+}
+
 /*
  * Adds the address that clients are sent to: the port of `listener`, at the
  * host that the configuration gives for `host_of`. A name is not resolved,
@@ -182,9 +191,24 @@ add_advertised(
 	struct address address =
 	    config_address(draft->config, roles[host_of].address);
 
-	settings_add(draft->settings, key,
-	    strchr(address.host, ':') != NULL ? "[%s]:%u" : "%s:%u",
-	    address.host, (unsigned)draft->facts->ports[listener]);
+	add_address(draft, key, address.host, draft->facts->ports[listener]);
+}
+
+static void
+add_announced(struct draft *draft)
+{
+	const struct plan_facts *facts = draft->facts;
+	struct announce announce;
+	struct error err;
+
+	CHECK(announce_parse(
+		  config_text(draft->config, CONFIG_TCP_SENTINEL_ANNOUNCE),
+		  &announce, &err) == STATUS_OK);
+	add_address(draft, "sentinel_addr", announce.host,
+	    announce.sentinel_port != 0 ? announce.sentinel_port
+					: facts->ports[LISTENER_SENTINEL]);
+	add_address(draft, "master_addr", announce.host,
+	    announce.port != 0 ? announce.port : facts->ports[WORKER_TCP]);
 }
 
 static void
@@ -197,6 +221,12 @@ add_client_addresses(struct draft *draft)
 		    draft, "cluster_addr", LISTENER_CLUSTER, LISTENER_CLUSTER);
 	if (!has_port(draft, LISTENER_SENTINEL))
 		return;
+	if (is(draft, CONFIG_TCP_SENTINEL_REPLICAS, "yes"))
+		add_u64(draft, "sentinel_replicas", 1);
+	if (!is(draft, CONFIG_TCP_SENTINEL_ANNOUNCE, "off")) {
+		add_announced(draft);
+		return;
+	}
 	add_advertised(
 	    draft, "sentinel_addr", LISTENER_SENTINEL, LISTENER_SENTINEL);
 	add_advertised(draft, "master_addr", WORKER_TCP,
@@ -493,6 +523,8 @@ add_redis(struct draft *draft)
 	if (has_port(draft, LISTENER_SENTINEL)) {
 		add_listener(draft, "sentinel_fd", LISTENER_SENTINEL);
 		add_text(draft, "sentinel_master", CONFIG_TCP_SENTINEL_MASTER);
+		if (is(draft, CONFIG_TCP_SENTINEL_ANONYMOUS, "yes"))
+			add_u64(draft, "sentinel_anonymous", 1);
 	}
 	add_client_addresses(draft);
 	if (has_socket(draft)) {

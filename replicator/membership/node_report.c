@@ -87,6 +87,8 @@ describe_members(const struct node_parts *parts, const uint64_t *lags_ms,
 		    json, "master_addr", member.hello->master_address);
 		json_member_text(
 		    json, "status_addr", member.hello->status_address);
+		if (member.hello->reports_replica)
+			buffer_printf(json, ",\"reports_replica\":true");
 		describe_load(&member.hello->load, json);
 		json_member_number(
 		    json, "certificate_end_s", member.hello->certificate_end_s);

@@ -476,6 +476,8 @@ load_identity(struct replicator *replicator, struct error *err)
 	    replicator->options.sentinel_address,
 	    replicator->options.master_address,
 	    replicator->options.status_address);
+	bootstrap_own_hello(replicator->bootstrap)->reports_replica =
+	    replicator->options.reports_replica;
 	return STATUS_OK;
 }
 

@@ -92,6 +92,7 @@ struct replicator_options {
 	const char *sentinel_address;
 	const char *master_address;
 	const char *status_address;
+	bool reports_replica; /* as in struct hello */
 	const struct tls_files *tls; /* NULL: plain TCP */
 	bool may_be_clear; /* with TLS: peers may speak without it, too */
 	struct cluster_settings settings;

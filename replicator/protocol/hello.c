@@ -116,6 +116,8 @@ encode_optional_fields(const struct hello *hello, struct buffer *out)
 	sized_append(out, slice_of_string(hello->status_address));
 	for (size_t i = 0; i < LOAD_FIGURE_COUNT; i++)
 		u64_append(out, hello->load.figures[i]);
+	if (hello->reports_replica)
+		u64_append(out, 1);
 }
 
 void
@@ -209,6 +211,17 @@ decode_load(struct slice *body, struct client_load *out)
 	return true;
 }
 
+static bool
+decode_reports_replica(struct slice *body, bool *out)
+{
+	uint64_t value = 0;
+
+	if (body->size > 0 && !u64_take(body, &value))
+		return false;
+	*out = value == 1;
+	return true;
+}
+
 /*
  * What 0.1.0 does not send, and what is sent from some later release on; behind
  * that, what later ones will send.
@@ -243,7 +256,8 @@ later_take(struct slice body, struct hello *out)
 	    decode_address(&body, out->sentinel_address) &&
 	    decode_address(&body, out->master_address) &&
 	    decode_address(&body, out->status_address) &&
-	    decode_load(&body, &out->load);
+	    decode_load(&body, &out->load) &&
+	    decode_reports_replica(&body, &out->reports_replica);
 }
 
 enum status

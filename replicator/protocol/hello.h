@@ -135,6 +135,11 @@ struct hello {
 	/* Its metrics port; "": none. Sent only with a known load. */
 	char status_address[HELLO_ADDRESS_BYTES_MAX + 1];
 	struct client_load load;
+	/*
+	 * As a follower, it reports the role of a replica at its regular port.
+	 * Sent only with a known load.
+	 */
+	bool reports_replica;
 };
 
 /* Sets the addresses at which clients reach the sender; NULL: none. */

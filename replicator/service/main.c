@@ -340,6 +340,8 @@ start_node(struct service *service, uint64_t applied_index, struct error *err)
 	    .sentinel_address = optional_text(service, "sentinel_addr"),
 	    .master_address = optional_text(service, "master_addr"),
 	    .status_address = optional_text(service, "status_addr"),
+	    .reports_replica =
+		settings_has(service->settings, "sentinel_replicas"),
 	    .tls = service->tls.certificate[0] == '\0' ? NULL : &service->tls,
 	    .may_be_clear = settings_has(service->settings, "tls_required") &&
 		strcmp(text(service, "tls_required"), "no") == 0,

@@ -211,6 +211,27 @@ load_follows_the_client_addresses(void)
 }
 
 static void
+the_replica_role_follows_the_load(void)
+{
+	static const char tail[] = "\5\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0";
+	struct hello hello = sample_hello();
+	struct buffer body = {0};
+	struct hello out;
+	struct error err;
+
+	hello.load = (struct client_load){true, {1, 2, 3, 4, 5}};
+	hello.reports_replica = true;
+	hello_encode(&hello, "0.4.0", &body);
+	CU_ASSERT_EQUAL(memcmp(body.data + body.end - 16, tail, 16), 0);
+	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
+	CU_ASSERT_TRUE(out.reports_replica);
+	body.end -= 8;
+	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
+	CU_ASSERT_FALSE(out.reports_replica);
+	buffer_deinit(&body);
+}
+
+static void
 sentinel_addresses_follow_the_later_features(void)
 {
 	static const char tail[] = "\7\0\0\0h:26379\6\0\0\0h:9090";
@@ -735,6 +756,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(later_features_are_announced_one_by_one),
 	    SUITE_CASE(sentinel_addresses_follow_the_later_features),
 	    SUITE_CASE(load_follows_the_client_addresses),
+	    SUITE_CASE(the_replica_role_follows_the_load),
 	    SUITE_CASE(a_hello_may_grow),
 	    SUITE_CASE(charter_is_as_agreed),
 	    SUITE_CASE(charters_that_nobody_writes_are_refused),
