@@ -124,6 +124,10 @@ tcp:
   socket_mode: 770
   workers: auto
   idle_timeout: 0
+  # Text of scores and of the numbers that scripts pass to commands: shortest
+  # (19.99, as in Redis 7.4) or legacy (19.989999999999998, as in Redis 7.0).
+  # Use the same value on all nodes of a cluster.
+  number_format: shortest
 
 scripts:
   # Number of workers that run scripts (EVAL); 0: Lua is disabled, and one

@@ -480,9 +480,12 @@ add_scripts(struct draft *draft)
 		add_worker(draft, WORKER_SCRIPT, i);
 		add_u64(draft, "cache_bytes", draft->memory.cache_bytes);
 		add_number(draft, "script_timeout_ms", CONFIG_SCRIPT_TIMEOUT);
+		add_text(draft, "number_format", CONFIG_TCP_NUMBER_FORMAT);
 		add_limits(draft);
 		if (is_replicated(draft))
 			settings_add(draft->settings, "replicated", "1");
+		else
+			add_text(draft, "journal_sync", CONFIG_JOURNAL_SYNC);
 	}
 }
 
@@ -536,6 +539,7 @@ add_redis(struct draft *draft)
 	settings_add(draft->settings, "script_workers", "%" PRIu64,
 	    count_script_workers(draft));
 	add_text(draft, "cross_slot", CONFIG_CROSS_SLOT);
+	add_text(draft, "number_format", CONFIG_TCP_NUMBER_FORMAT);
 	add_u64(draft, "client_memory_bytes", draft->memory.client_bytes);
 	if (!is_replicated(draft))
 		add_text(draft, "journal_sync", CONFIG_JOURNAL_SYNC);
