@@ -186,16 +186,31 @@ command_enable_chunks(void)
 	    .key = slice_of_string("chunked-strings")};
 }
 
+struct command
+command_enable_apply_v2(void)
+{
+	return (struct command){.op = COMMAND_OVERWRITE,
+	    .database = SYSTEM_DATABASE,
+	    .key = slice_of_string("apply-v2")};
+}
+
+static bool
+is_same_switch(const struct command *command, struct command enable)
+{
+	return command->op == enable.op &&
+	    slice_equal(command->key, enable.key);
+}
+
 uint32_t
 command_system_features(const struct command *command)
 {
-	const struct command enable = command_enable_chunks();
-
 	if (command->op == COMMAND_PUT && command_is_on_functions(command))
 		return FEATURE_SPACES | FEATURE_FUNCTIONS;
 	/* Chunks are collected like the elements of large collections. */
-	if (command->op == enable.op && slice_equal(command->key, enable.key))
+	if (is_same_switch(command, command_enable_chunks()))
 		return FEATURES_NUMBERED | FEATURE_CHUNKED_STRINGS;
+	if (is_same_switch(command, command_enable_apply_v2()))
+		return FEATURE_SPACES | FEATURE_APPLY_V2;
 	return FEATURE_SPACES;
 }
 

@@ -148,6 +148,9 @@ bool command_is_on_functions(const struct command *command);
  */
 struct command command_enable_chunks(void);
 
+/* Returns a command that writes nothing, and only adds FEATURE_APPLY_V2. */
+struct command command_enable_apply_v2(void);
+
 /* Implements command_features() for a string command in SYSTEM_DATABASE. */
 uint32_t command_system_features(const struct command *command);
 

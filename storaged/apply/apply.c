@@ -223,6 +223,8 @@ apply_writes(struct apply *apply, const struct batch *batch,
 	evaluation.rules = features_rules(apply->format.features);
 	evaluation.chunks_strings =
 	    (apply->format.features & FEATURE_CHUNKED_STRINGS) != 0;
+	evaluation.is_apply_v2 =
+	    (apply->format.features & FEATURE_APPLY_V2) != 0;
 	evaluation.seed = u64_load(apply->format.seed);
 	buffer_clear(&apply->reply_buffer, REPLY_KEEP_BYTES_MAX);
 	if (batch->reads ||

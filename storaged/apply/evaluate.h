@@ -26,6 +26,7 @@ struct evaluation {
 	const struct key_spaces *spaces;
 	unsigned rules; /* for values that are no strings */
 	bool chunks_strings; /* the store has FEATURE_CHUNKED_STRINGS */
+	bool is_apply_v2; /* the store has FEATURE_APPLY_V2 */
 	uint64_t seed; /* of new large ones */
 	struct slice last_key; /* to be written first; or empty */
 	struct slice last_value;

@@ -252,6 +252,7 @@ control_load_status(const struct control *control, struct control_status *out)
 	out->expiry.held_ms = atomic_load(&block->held_ms);
 	out->has_new_table_format =
 	    atomic_load(&block->has_new_table_format) != 0;
+	out->features = (uint32_t)atomic_load(&block->features);
 }
 
 void
@@ -274,6 +275,13 @@ void
 control_set_table_format(struct control *control, bool is_new)
 {
 	atomic_store(&control->block->has_new_table_format, is_new);
+}
+
+void
+control_set_features(struct control *control, uint32_t features)
+{
+	atomic_store_explicit(
+	    &control->block->features, features, memory_order_release);
 }
 
 static void

@@ -1,6 +1,7 @@
 #include "frontend/core/store/write_status.h"
 
 #include "common/base/mem.h"
+#include "common/command/features.h"
 #include "common/ipc/lease_page.h"
 #include "common/lsm/view/control_monitor.h"
 
@@ -86,4 +87,11 @@ write_status_admits_chunks(struct write_status *status, uint64_t now_ms)
 	return control_monitor_read(status->store, now_ms)
 		   .has_new_table_format &&
 	    !write_status_refuses(status, now_ms);
+}
+
+bool
+write_status_has_apply_v2(struct write_status *status, uint64_t now_ms)
+{
+	return (control_monitor_read(status->store, now_ms).features &
+		   FEATURE_APPLY_V2) != 0;
 }

@@ -42,4 +42,7 @@ bool write_status_admits_cursors(struct write_status *status, uint64_t now_ms);
  */
 bool write_status_admits_chunks(struct write_status *status, uint64_t now_ms);
 
+/* Returns true only after the store has got FEATURE_APPLY_V2. */
+bool write_status_has_apply_v2(struct write_status *status, uint64_t now_ms);
+
 #endif
