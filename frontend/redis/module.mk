@@ -8,6 +8,7 @@ $(call library,frontend/redis,\
     admin/resp_server_admin.c admin/resp_slowlog.c \
     blocking/resp_blocking.c blocking/returns.c blocking/wait_table.c \
     blocking/wait_turns.c blocking/waiter_news.c blocking/waiter_takes.c \
+    blocking/waiter_claims.c \
     blocking/waiter_groups.c \
     blocking/waiters.c blocking/wakeup_barrier.c \
     bulk/collection_view.c bulk/recipe.c bulk/recipe_steps.c \

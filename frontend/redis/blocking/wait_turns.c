@@ -12,6 +12,7 @@
 #include "frontend/redis/blocking/wait_table.h"
 
 #define CHANNEL MESSAGES_OWN_PREFIX "waits"
+#define GROUP_CHANNEL MESSAGES_OWN_PREFIX "group-waits"
 
 #define CLAIMS_MAX 4096u
 
@@ -25,6 +26,8 @@
 struct claim {
 	unsigned database;
 	struct buffer key;
+	bool has_group;
+	struct buffer group;
 	uint64_t count; /* elements still to leave to that worker */
 	uint64_t since_ms;
 	/* At the time of the claim; it may have been served since. */
@@ -47,15 +50,17 @@ claim_free(struct wait_turns *turns, struct claim *claim)
 	TAILQ_REMOVE(&turns->claims, claim, link);
 	turns->count--;
 	buffer_deinit(&claim->key);
+	buffer_deinit(&claim->group);
 	mem_free(claim);
 }
 
 void
 wait_turns_claim(struct wait_turns *turns, const struct wait_key *key,
-    uint32_t count, uint64_t since_ms)
+    const struct wait_key *group, uint32_t count, uint64_t since_ms)
 {
-	struct message message = {
-	    .is_sharded = true, .channel = slice_of_string(CHANNEL)};
+	struct message message = {.is_sharded = true,
+	    .channel =
+		slice_of_string(group != NULL ? GROUP_CHANNEL : CHANNEL)};
 
 	if (turns->front->messages == NULL)
 		return;
@@ -63,6 +68,8 @@ wait_turns_claim(struct wait_turns *turns, const struct wait_key *key,
 	varint_append(&turns->text, key->named.space);
 	varint_append(&turns->text, count);
 	varint_append(&turns->text, loop_now_ms(turns->front->loop) - since_ms);
+	if (group != NULL)
+		sized_append(&turns->text, group->named.name);
 	buffer_append_slice(&turns->text, key->named.name);
 	message.text = buffer_slice(&turns->text);
 	turns->is_speaking = true;
@@ -84,9 +91,20 @@ goes_first(const struct claim *claim, uint64_t since_ms, uint64_t now_ms)
 		now_ms - claim->since_ms >= OVERDUE_MS);
 }
 
+static bool
+is_claim_for(const struct claim *claim, const struct wait_key *key,
+    const struct wait_key *group)
+{
+	return claim->database == key->named.space &&
+	    slice_equal(buffer_slice(&claim->key), key->named.name) &&
+	    claim->has_group == (group != NULL) &&
+	    (group == NULL ||
+		slice_equal(buffer_slice(&claim->group), group->named.name));
+}
+
 uint64_t
 wait_turns_leave(struct wait_turns *turns, const struct wait_key *key,
-    uint64_t count, uint64_t since_ms)
+    const struct wait_key *group, uint64_t count, uint64_t since_ms)
 {
 	uint64_t now_ms = loop_now_ms(turns->front->loop);
 	struct claim *claim = TAILQ_FIRST(&turns->claims);
@@ -99,8 +117,7 @@ wait_turns_leave(struct wait_turns *turns, const struct wait_key *key,
 		if (claim->end_ms <= now_ms || claim->count == 0) {
 			claim_free(turns, claim);
 		} else if (goes_first(claim, since_ms, now_ms) &&
-		    claim->database == key->named.space &&
-		    slice_equal(buffer_slice(&claim->key), key->named.name)) {
+		    is_claim_for(claim, key, group)) {
 			most = claim->count < most ? claim->count : most;
 			claim->count -= most;
 			left += most;
@@ -114,18 +131,22 @@ bool
 wait_turns_hear(struct wait_turns *turns, const struct message *message)
 {
 	uint64_t now_ms = loop_now_ms(turns->front->loop);
+	bool has_group =
+	    slice_equal(message->channel, slice_of_string(GROUP_CHANNEL));
 	struct slice text = message->text;
+	struct slice group = SLICE_EMPTY;
 	struct claim *claim;
 	uint64_t database;
 	uint64_t waited_ms;
 	uint64_t count;
 
 	if (!message->is_sharded ||
-	    !slice_equal(message->channel, slice_of_string(CHANNEL)))
+	    (!has_group &&
+		!slice_equal(message->channel, slice_of_string(CHANNEL))))
 		return false;
 	if (turns->is_speaking || !varint_take(&text, &database) ||
 	    !varint_take(&text, &count) || !varint_take(&text, &waited_ms) ||
-	    waited_ms > now_ms)
+	    waited_ms > now_ms || (has_group && !sized_take(&text, &group)))
 		return true;
 	if (turns->count == CLAIMS_MAX)
 		claim_free(turns, TAILQ_FIRST(&turns->claims));
@@ -137,6 +158,8 @@ wait_turns_hear(struct wait_turns *turns, const struct message *message)
 	claim->waited_ms = waited_ms;
 	claim->end_ms = now_ms + WAIT_CLAIM_MS;
 	buffer_append_slice(&claim->key, text);
+	claim->has_group = has_group;
+	buffer_append_slice(&claim->group, group);
 	TAILQ_INSERT_TAIL(&turns->claims, claim, link);
 	turns->count++;
 	return true;

@@ -7,8 +7,14 @@
  * workers and nodes. They then leave elements to the claimant, unless one of
  * their own clients has waited about as long.
  *
- * A claim is a sharded message on a channel without subscribers. Claims are
- * repeated, so a lost one does no harm.
+ * Each consumer group of a stream gets all entries, so a claim for XREADGROUP
+ * names its group. For other commands `group` is NULL.
+ *
+ * A claim is a sharded message on a channel without subscribers: varints for
+ * the database, the number of clients and the milliseconds waited, then the
+ * key. Claims for groups have their own channel, which releases before 0.5.0
+ * ignore, and the sized name of the group before the key. Claims are repeated,
+ * so a lost one does no harm.
  *
  * Threads    All on the loop's thread.
  */
@@ -40,14 +46,14 @@ void wait_turns_close(struct wait_turns *turns);
 
 /* Claims elements for `count` starving clients, the oldest since `since_ms`. */
 void wait_turns_claim(struct wait_turns *turns, const struct wait_key *key,
-    uint32_t count, uint64_t since_ms);
+    const struct wait_key *group, uint32_t count, uint64_t since_ms);
 
 /*
  * Returns how many of `count` new elements to leave to other workers, given
  * that the oldest local client has waited since `since_ms`.
  */
 uint64_t wait_turns_leave(struct wait_turns *turns, const struct wait_key *key,
-    uint64_t count, uint64_t since_ms);
+    const struct wait_key *group, uint64_t count, uint64_t since_ms);
 
 /* Handles a claim. Returns false for any other message. */
 bool wait_turns_hear(struct wait_turns *turns, const struct message *message);

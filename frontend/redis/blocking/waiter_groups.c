@@ -8,6 +8,7 @@
  */
 #include "common/lsm/view/view_reader.h"
 #include "frontend/core/store/stored_tree.h"
+#include "frontend/redis/blocking/waiter_claims.h"
 #include "frontend/redis/blocking/waiters_private.h"
 #include "frontend/redis/commands/resp_groups.h"
 
@@ -133,14 +134,16 @@ waiter_groups_serve(
 	if (pushed == 0)
 		open_stream(waiters, key, &stream);
 	for (size_t i = 0; i < groups->count && is_done; i++) {
-		const struct wait_key *group = groups->all[i];
+		struct wait_key *group = groups->all[i];
 		const struct waiter *first =
 		    TAILQ_FIRST(&group->places)->waiter;
 		uint64_t backlog = pushed > 0
-		    ? pushed
+		    ? waiter_claims_share(waiters, key, group, pushed)
 		    : poll_stream(first, &stream.tree).backlog;
 
-		is_done = serve_group(group, backlog, pushed > 0);
+		if (pushed > 0 ||
+		    !waiter_claims_defer(waiters, key, group, backlog))
+			is_done = serve_group(group, backlog, pushed > 0);
 	}
 	stored_tree_close(&stream);
 	return is_done;

@@ -13,29 +13,18 @@
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/core/session/trace.h"
 #include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/resp_streams.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
-#include "frontend/redis/blocking/wait_turns.h"
+#include "frontend/redis/blocking/waiter_claims.h"
 #include "frontend/redis/blocking/waiters_private.h"
 #include "frontend/redis/blocking/wakeup_barrier.h"
 #include "frontend/write_client/write_client.h"
 
 /* Delay before retrying a pop that the store cannot accept now. */
 #define RETRY_MS 20u
-
-/*
- * How long elements are left to another worker's claim, from when they are
- * visible: enough for it to see the change and send its pop.
- */
-#define LEAVE_MS 4u
-
-/* Delay before repeating a claim whose elements were missed. */
-#define CLAIM_AGAIN_MS 50U
-
-/* A claim is for at most this many clients. It is repeated for the others. */
-#define CLAIM_CLIENTS_MAX 256U
 
 /* Pushes served per commit. The change feed reports any further ones. */
 #define PUSHED_MAX 64u
@@ -271,56 +260,6 @@ take_for_first(struct wait_key *key, enum value_type type, uint64_t count)
 }
 
 /*
- * The key is empty. If its oldest blocked client has waited WAIT_LONG_MS, other
- * workers are starving it, so broadcast a claim on the next elements.
- */
-static void
-claim(struct waiters *waiters, struct wait_key *key)
-{
-	uint64_t now_ms = loop_now_ms(waiters->front->loop);
-	const struct waiter *first = TAILQ_FIRST(&key->places)->waiter;
-	uint64_t waited_ms = now_ms - first->since_ms;
-	const struct wait_place *place;
-	uint32_t count = 0;
-
-	if (!key->has_news || first->reads || waited_ms < WAIT_LONG_MS ||
-	    now_ms - key->claimed_ms < (waited_ms < WAIT_LONG_MS + WAIT_CLAIM_MS
-					       ? WAIT_CLAIM_MS
-					       : CLAIM_AGAIN_MS))
-		return;
-	key->claimed_ms = now_ms;
-	TAILQ_FOREACH(place, &key->places, link) {
-		if (count == CLAIM_CLIENTS_MAX ||
-		    now_ms - place->waiter->since_ms < WAIT_LONG_MS)
-			break;
-		count++;
-	}
-	wait_turns_claim(waiters->turns, key, count, first->since_ms);
-}
-
-/*
- * Returns true while the key's elements are left to other workers. Further
- * pushes do not extend that time, so no element stays unused for long.
- */
-static bool
-is_left(struct waiters *waiters, struct wait_key *key)
-{
-	uint64_t now_ms = loop_now_ms(waiters->front->loop);
-
-	if (key->left_until_ms == 0 && key->will_leave)
-		key->left_until_ms = now_ms + LEAVE_MS;
-	key->will_leave = false;
-	if (key->left_until_ms <= now_ms) {
-		key->left_until_ms = 0;
-		return false;
-	}
-	wait_table_note(&waiters->table, key);
-	if (!loop_timer_is_running(waiters->later))
-		loop_timer_start(waiters->later, key->left_until_ms - now_ms);
-	return true;
-}
-
-/*
  * Wakes the key's XREAD clients, and releases the memory that was reserved for
  * pops of elements that are gone. This visits every client of the key.
  */
@@ -361,17 +300,13 @@ serve(struct waiters *waiters, struct wait_key *key)
 	}
 	type = contents.type;
 	count = contents.count;
-	if (count > 0 && is_left(waiters, key))
+	if (waiter_claims_defer(waiters, key, NULL, count))
 		return;
-	if (count == 0) {
-		key->left_until_ms = 0;
-		claim(waiters, key);
-	}
-	key->has_news = false;
 	key->served_sequence = contents.sequence;
 	count = count > key->sent ? count - key->sent : 0;
 	key->is_stalled = !take_for_first(key, type, count) ||
 	    !waiter_groups_serve(waiters, key, 0);
+	key->has_news = false;
 	if (key->is_stalled)
 		wait_table_note(&waiters->table, key);
 	if (key->reader_count > 0 || key->has_reservations)
@@ -407,15 +342,13 @@ struct push {
 static bool
 serve_push(struct waiters *waiters, const struct push *push)
 {
-	const struct waiter *first = TAILQ_FIRST(&push->key->places)->waiter;
-	uint64_t left = wait_turns_leave(
-	    waiters->turns, push->key, push->count, first->since_ms);
+	struct wait_key *key = push->key;
+	bool is_served = type_layout(push->type)->has_records
+	    ? waiter_groups_serve(waiters, key, push->count)
+	    : take_for_first(key, push->type,
+		  waiter_claims_share(waiters, key, NULL, push->count));
 
-	push->key->will_leave |= left > 0;
-	return take_for_first(push->key, push->type, push->count - left) &&
-	    (!type_layout(push->type)->has_records ||
-		waiter_groups_serve(waiters, push->key, push->count)) &&
-	    push->key->reader_count == 0;
+	return is_served && key->reader_count == 0;
 }
 
 void
@@ -461,6 +394,8 @@ waiters_on_commit(
 static void
 stay(struct waiter *waiter)
 {
+	if (!waiter->has_waited)
+		trace_blocked(waiter->resp->session);
 	waiter->has_waited = true;
 	stream_end_with_peer(waiter->resp->session->stream);
 }
@@ -753,6 +688,8 @@ waiter_on_result(struct write_waiter *write, const struct write_result *result)
 		judgement = judge(waiter, result, &taken);
 	if (judgement == TAKES_NOTHING || judgement == MEETS_OTHERS) {
 		waiter->is_wary |= judgement == MEETS_OTHERS;
+		/* Another worker was faster, which may call for a claim. */
+		waiter->aimed->key->has_news = true;
 		go_on(waiter);
 		return;
 	}
