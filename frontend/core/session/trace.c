@@ -67,6 +67,7 @@ struct traced_write {
 	uint64_t begun_ns;
 	uint64_t bytes;
 	struct buffer rest; /* of its line */
+	bool is_shown; /* its detailed line was sent when the client blocked */
 	/* Its plain line and later ones wait for the commands that it calls. */
 	bool has_calls;
 	bool is_behind_calls;
@@ -609,7 +610,8 @@ trace_written(
 	buffer_append_slice(&write->rest, buffer_slice(&trace->rest));
 	write->taken_ns = trace->now_ns;
 	write->is_behind_calls = trace->words.is_behind_calls;
-	write->has_calls = is_submitted && trace_shows_calls(trace) &&
+	write->has_calls = is_submitted && !trace->words.has_no_calls &&
+	    trace_shows_calls(trace) &&
 	    session->protocol->describe_call != NULL;
 	show_plain(trace, &shares,
 	    write->has_calls ? write
@@ -636,12 +638,10 @@ traced_write_close(struct traced_write *write)
 	mem_free(write);
 }
 
-void
-trace_result(struct session *session, const struct write_result *result)
+static struct event
+event_of(const struct session *session, const struct traced_write *write)
 {
-	struct trace *trace = session->front->trace;
-	struct traced_write *write = pop(session);
-	struct event event = {
+	return (struct event){
 	    .protocol = session->protocol->metric,
 	    .wall_ms = write->wall_ms,
 	    .elapsed_ns = now_ns() - write->begun_ns,
@@ -649,6 +649,28 @@ trace_result(struct session *session, const struct write_result *result)
 	    .result = "ok",
 	    .rest = buffer_slice(&write->rest),
 	};
+}
+
+void
+trace_blocked(struct session *session)
+{
+	struct trace *trace = session->front->trace;
+	struct traced_write *write = TAILQ_FIRST(&session->traced);
+	struct event event;
+
+	if (trace == NULL || write == NULL)
+		return;
+	event = event_of(session, write);
+	show(trace, &write->shares, write->begun_ns, &event);
+	write->is_shown = true;
+}
+
+void
+trace_result(struct session *session, const struct write_result *result)
+{
+	struct trace *trace = session->front->trace;
+	struct traced_write *write = pop(session);
+	struct event event = event_of(session, write);
 
 	if (result->outcome != WRITE_JUDGED)
 		event.result = name_of(tally_reason(result->status));
@@ -656,7 +678,7 @@ trace_result(struct session *session, const struct write_result *result)
 		event.result = name_of(METRIC_REASON_INVALID);
 	if (trace != NULL && write->has_calls)
 		show_kept(session, write);
-	if (trace != NULL)
+	if (trace != NULL && !write->is_shown)
 		show(trace, &write->shares, write->begun_ns, &event);
 	traced_write_close(write);
 }
@@ -687,7 +709,8 @@ measure_load(const struct front *front)
 		const struct pending_writes *writes = &session->writes;
 
 		load.clients += !session->identity.is_operator;
-		if (writes->count == 0)
+		/* A blocked client waits for elements, not for the store. */
+		if (writes->count == 0 || session->is_parked)
 			continue;
 		load.writes += writes->count;
 		if (writes->items[writes->first].arrived_ns < load.oldest_ns)

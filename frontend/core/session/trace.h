@@ -7,13 +7,15 @@
  * the node. Each line is one bus event, begins with '+' and ends with "\r\n":
  *
  *   SECONDS [DATABASE CLIENT] "get" "k"
- *       A plain line, as in MONITOR. Sent when the request is answered.
+ *       A plain line, as in MONITOR. Sent when the request has run, is
+ *       submitted, or begins to block.
  *   SECONDS [DATABASE lua] "get" "k"
  *       A plain line for a command that a script called. Follows the script's
  *       own line, which is held until the script has its result.
  *   request SECONDS WORKER PROTOCOL MICROSECONDS REQUESTS BYTES RESULT
  *           "USER" [DATABASE CLIENT] "get" * "k"
  *       Sent when the request has its reply; for a write, when it is on disk.
+ *       A command that blocks is sent when it begins to wait.
  *       RESULT is "ok", or the reason under which metrics count the error.
  *   worker SECONDS WORKER CPU_US DELAYED_US REQUESTS CLIENTS WRITES OLDEST_US
  *       Once a second, if sampled: time on a core and time waiting for one,
@@ -83,6 +85,9 @@ bool trace_shows_calls(const struct trace *trace);
 void trace_held(struct session *session);
 
 /* -- Always. -- */
+
+/* The session's only pending request has found no element, and now blocks. */
+void trace_blocked(struct session *session);
 
 /* The result of a write for which trace_written() was true. */
 void trace_result(struct session *session, const struct write_result *result);

@@ -38,6 +38,7 @@ trace_words_clear(struct trace_words *words)
 	words->number_count = 0;
 	words->database = 0;
 	words->is_behind_calls = false;
+	words->has_no_calls = false;
 }
 
 static void

@@ -35,6 +35,7 @@ struct trace_words {
 	uint32_t capacity;
 	unsigned database;
 	bool is_behind_calls; /* what it has called is shown before it */
+	bool has_no_calls; /* it may wait long, and is not a script */
 	unsigned number_count;
 	char numbers[TRACE_NUMBERS_MAX][24];
 	struct arena scores; /* as texts */

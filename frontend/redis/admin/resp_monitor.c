@@ -27,6 +27,8 @@ resp_describe(struct session *session, const struct request *request,
 		return false;
 	words->database = call->database;
 	words->is_behind_calls = (command->flags & CMD_EXEC) != 0;
+	words->has_no_calls =
+	    resp->waiter != NULL || resp->prefix_delete != NULL;
 	keys = resp_keys_find(command, call->arguments, call->count);
 	for (uint32_t i = 0; i < call->count; i++) {
 		if (resp_is_secret(call->arguments, i))
