@@ -342,6 +342,15 @@ identity_rights(struct identity *identity, struct error *err)
 }
 
 bool
+identity_is_anonymous(struct identity *identity)
+{
+	struct error ignored;
+
+	return identity->may_be_anonymous &&
+	    identity_rights(identity, &ignored) == NULL;
+}
+
+bool
 identity_has_default_password(const struct identity *identity)
 {
 	struct identities *identities = identity->front->identities;

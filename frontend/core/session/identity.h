@@ -46,6 +46,7 @@ struct identity {
 	uint64_t sequence; /* of the store at the last check */
 	uint32_t changes; /* incremented when the rights may have changed */
 	bool is_operator;
+	bool may_be_anonymous; /* its port has commands that need no login */
 	bool is_certified; /* `user` comes from the client's certificate */
 	bool is_expelled; /* the login has been revoked */
 	/*
@@ -77,6 +78,9 @@ bool identity_is_current(const struct identity *identity);
 
 /* Returns true if the client's requests need ACL checks. */
 bool identity_is_limited(const struct identity *identity);
+
+/* Returns true if the client uses its port without the login that data needs. */
+bool identity_is_anonymous(struct identity *identity);
 
 /*
  * Returns the client's current rights, or NULL. The status is then INVALID if

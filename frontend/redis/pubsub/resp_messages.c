@@ -63,7 +63,7 @@ may_hear(struct resp_subscriber *subscriber)
 	const struct user *user;
 	struct error ignored;
 
-	if (!identity_is_limited(identity) ||
+	if (!identity_is_limited(identity) || identity->may_be_anonymous ||
 	    now_ms - subscriber->judged_ms < JUDGE_MS)
 		return true;
 	subscriber->judged_ms = now_ms;

@@ -46,6 +46,11 @@ client_memory_admit(struct resp_call *call, size_t bytes)
 
 	if (bytes == 0 || wanted <= CLIENT_MEMORY_BYTES_FREE)
 		return true;
+	if (identity_is_anonymous(call->identity))
+		return resp_reject(call,
+		    "ERR the subscriptions of a client that has not logged in "
+		    "may take at most %u bytes",
+		    CLIENT_MEMORY_BYTES_FREE);
 	if (wanted > memory->bytes_max / 2)
 		return resp_reject(call,
 		    "ERR the " WHAT " of a connection may take at most %zu "

@@ -9,7 +9,7 @@
  * Limits   The setting limits.client_memory for a worker, but at most a quarter
  *          of its RLIMIT_DATA; half of that for one connection. A connection
  *          may always use CLIENT_MEMORY_BYTES_FREE, so that greedy clients
- *          cannot lock out ordinary ones.
+ *          cannot lock out ordinary ones. An anonymous client gets no more.
  */
 #ifndef FRONTEND_REDIS_SERVER_CLIENT_MEMORY_H
 #define FRONTEND_REDIS_SERVER_CLIENT_MEMORY_H

@@ -72,6 +72,7 @@ struct resp {
 	bool is_replying; /* to an EXEC, whose commands are run for that */
 	bool is_kept; /* CLIENT NO-EVICT */
 	bool is_traceless; /* CLIENT NO-TOUCH */
+	uint8_t reported_role; /* the last one, of node_role.h; 0: none */
 	struct bus_question *question; /* of the command at hand */
 	struct cursor_write *cursor_write; /* for which a SCAN waits */
 	struct prefix_delete *prefix_delete; /* a running KV.DELPREFIX */

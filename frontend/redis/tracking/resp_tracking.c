@@ -246,6 +246,11 @@ switch_on(struct resp_call *call, const struct tracking_options *options)
 	if (!admit_prefixes(call, resp->tracker) ||
 	    !are_apart(call, resp->tracker))
 		return ANSWER_REPLIED;
+	/* The Sentinel port reads no keys, and must not reveal their names. */
+	if (resp->client.is_sentinel) {
+		resp_write_simple(call->out, "OK");
+		return ANSWER_DONE;
+	}
 	/* Keys read in the same transaction would not be tracked. */
 	if (!resp_may_wait(resp))
 		return resp_refuse(
