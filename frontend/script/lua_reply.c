@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <lua5.1/lauxlib.h>
 #include <lua5.1/lua.h>
-#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -177,21 +176,6 @@ lua_reply_push_error(lua_State *lua, const char *text)
 static void take_value(lua_State *lua, const struct lua_reply_form *form,
     unsigned depth, struct buffer *out);
 
-static void
-write_double(lua_Number number, bool is_resp3, struct buffer *out)
-{
-	char text[64];
-
-	if (isinf(number))
-		snprintf(text, sizeof(text), "%sinf", number < 0 ? "-" : "");
-	else
-		snprintf(text, sizeof(text), "%.17g", number);
-	if (is_resp3)
-		buffer_printf(out, ",%s\r\n", text);
-	else
-		resp_write_bulk_string(out, text);
-}
-
 /* As the processors do it for which Redis is built most often. */
 static int64_t
 integer_of(lua_Number number)
@@ -311,7 +295,8 @@ take_table(lua_State *lua, const struct lua_reply_form *form, unsigned depth,
 	} else if (push_typed(lua, "ok", LUA_TSTRING)) {
 		write_line('+', bytes_at(lua, -1), out);
 	} else if (push_typed(lua, "double", LUA_TNUMBER)) {
-		write_double(lua_tonumber(lua, -1), form->is_resp3, out);
+		resp_write_double(
+		    out, form->is_resp3 ? 3 : 2, lua_tonumber(lua, -1));
 	} else if (push_typed(lua, "map", LUA_TTABLE)) {
 		take_keyed(lua, form, true, depth, out);
 	} else if (push_typed(lua, "set", LUA_TTABLE)) {

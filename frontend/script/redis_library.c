@@ -2,20 +2,18 @@
 
 #include <lua5.1/lauxlib.h>
 #include <lua5.1/lua.h>
-#include <math.h>
 #include <openssl/sha.h>
 #include <stdio.h>
 
 #include "common/base/mem.h"
-#include "common/codec/decimal.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "frontend/redis/commands/resp_commands.h"
+#include "frontend/redis/protocol/resp_number.h"
 #include "frontend/script/lua_reply.h"
 #include "frontend/script/script_commands.h"
 
 #define REPLY_KEEP_BYTES_MAX (1u << 20)
-#define NUMBER_BYTES_MAX 32
 
 /* RESP_REDIS_VERSION, a byte for each part. */
 #define REDIS_VERSION_NUMBER 0x00070400
@@ -55,16 +53,6 @@ fail(lua_State *lua, const char *text)
 	return lua_error(lua);
 }
 
-/* As "%.17g" has it, which takes long; most numbers are integers. */
-static size_t
-write_number(lua_Number number, char text[NUMBER_BYTES_MAX])
-{
-	if (fabs(number) < 1e17 && number == (lua_Number)(int64_t)number &&
-	    !(number == 0 && signbit(number)))
-		return decimal_format((int64_t)number, text);
-	return (size_t)snprintf(text, NUMBER_BYTES_MAX, "%.17g", number);
-}
-
 /* Makes slices of the arguments, a command; or says what is wrong with them. */
 static const char *
 take_arguments(lua_State *lua, struct redis_library *library)
@@ -78,17 +66,19 @@ take_arguments(lua_State *lua, struct redis_library *library)
 		library->arguments = mem_resize(library->arguments,
 		    (size_t)count * sizeof(*library->arguments));
 		library->numbers = mem_resize(
-		    library->numbers, (size_t)count * NUMBER_BYTES_MAX);
+		    library->numbers, (size_t)count * RESP_NUMBER_BYTES_MAX);
 		library->capacity = count;
 	}
 	for (int i = 0; i < count; i++) {
 		int type = lua_type(lua, i + 1);
 		const char *bytes;
-		char *text = library->numbers + (size_t)i * NUMBER_BYTES_MAX;
+		char *text =
+		    library->numbers + (size_t)i * RESP_NUMBER_BYTES_MAX;
 		size_t size;
 
 		if (type == LUA_TNUMBER) {
-			size = write_number(lua_tonumber(lua, i + 1), text);
+			size = resp_number_format_argument(
+			    lua_tonumber(lua, i + 1), text);
 			bytes = text;
 		} else if (type == LUA_TSTRING) {
 			bytes = lua_tolstring(lua, i + 1, &size);

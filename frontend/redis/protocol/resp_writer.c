@@ -1,16 +1,12 @@
 #include "frontend/redis/protocol/resp_writer.h"
 
-#include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 
 #include "common/codec/decimal.h"
+#include "frontend/redis/protocol/resp_number.h"
 
 #define ERROR_BYTES_MAX 512
-
-/* Of a double as text; and integers below this are all exact. */
-#define DOUBLE_BYTES_MAX 32
-#define DOUBLE_INTEGERS_END 9007199254740992.0
 
 /* A type byte, a number, CR LF. */
 #define LINE_BYTES_MAX (1 + DECIMAL_BYTES_MAX + 2)
@@ -75,24 +71,11 @@ resp_write_integer(struct buffer *out, int64_t value)
 	write_line(out, ':', value);
 }
 
-/* As "%.17g" has it, which takes long; most numbers are integers. */
-static size_t
-format_double(double value, char text[DOUBLE_BYTES_MAX])
-{
-	if (isinf(value))
-		return (size_t)snprintf(
-		    text, DOUBLE_BYTES_MAX, "%s", value > 0 ? "inf" : "-inf");
-	if (fabs(value) < DOUBLE_INTEGERS_END &&
-	    value == (double)(int64_t)value && !(value == 0 && signbit(value)))
-		return decimal_format((int64_t)value, text);
-	return (size_t)snprintf(text, DOUBLE_BYTES_MAX, "%.17g", value);
-}
-
 void
 resp_write_double(struct buffer *out, unsigned protocol, double value)
 {
-	char text[DOUBLE_BYTES_MAX];
-	size_t size = format_double(value, text);
+	char text[RESP_NUMBER_BYTES_MAX];
+	size_t size = resp_number_format_reply(value, text);
 
 	if (protocol < 3) {
 		resp_write_bulk(out, slice_of(text, size));

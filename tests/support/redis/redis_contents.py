@@ -27,8 +27,8 @@ def read_all(address, databases, *but):
             elif reader[0] == "SMEMBERS":
                 value = sorted(value)
             elif reader[0] == "ZRANGE":
-                # Redis has a score of -0 only in large ones.
-                value = [b"0" if part == b"-0" else part for part in value]
+                # Redis 7.0 writes more digits, and has a score of -0.
+                value[1::2] = map(float, value[1::2])
             found[database, key] = [value]
         for (key, _), end in zip(there, list(ends)):
             found[database, key].append(end)

@@ -66,7 +66,6 @@ SHAPES = {
                           rb"\*\d+\r\n(\+.*\r\n)+"), b"many"),
 }
 
-SCORE = re.compile(rb"(?:\$\d+\r\n|,)(-?\d+(?:\.\d+)?(?:e[-+]?\d+)?)\r\n")
 NEWER_FIELD = re.compile(rb"\$\d+\r\n(?:idmp|pids|iids)-\w+\r\n:\d+\r\n")
 GROUP_TIMES = (b"seen-time", b"active-time", b"idle", b"inactive")
 IDLE_TIME = re.compile(rb"\r\n:(\d+)\r\n(:\d+\r\n)")
@@ -181,17 +180,14 @@ def without_dumps(reply):
 
 
 def without_newer_details(name, reply):
-    """Hides what the newer servers have changed in older replies: the digits
-    of scores, the fields of XINFO STREAM, and the wording of some errors."""
+    """Hides what the newer servers have changed in older replies: the fields
+    of XINFO STREAM, and the wording of some errors."""
     if references.current() not in references.NEWER:
         return reply
     if reply.startswith(b"-ERR Unbalanced"):
         return b"-ERR Unbalanced\r\n"
     if reply.startswith(b"-"):  # Valkey's errors do not name Redis.
         return reply.replace(b"Redis command", b"command")
-    if name.startswith(b"z"):
-        return SCORE.sub(lambda found: b",%r\r\n" % (float(found[1]) + 0.0),
-                         reply)
     return without_newer_fields(reply) if name == b"xinfo" else reply
 
 
@@ -244,7 +240,8 @@ def shape(name, reply):
         reply = without_group_details(reply)
     elif name == b"xpending":
         return without_idle_times(reply)
-    elif name == b"xreadgroup" and references.current() in references.DEBIAN:
+    elif name in (b"xread", b"xreadgroup") and \
+            references.current() in references.DEBIAN:
         return REWORDED_ERROR.sub(b"-ERR reworded\r\n", reply)
     if name == b"dump":
         return without_dumps(reply)

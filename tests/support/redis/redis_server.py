@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import time
 
-from support.nodes.node import die_with_parent
+from support.nodes.node import SETTINGS, die_with_parent
 from support.nodes.ports import free_port
 from support.redis import references
 from support.redis.references import PROGRAM
@@ -22,6 +22,13 @@ def lacks(accepted=("7.0",)):
         return "needs redis-server %s, not %s" % (" or ".join(accepted),
                                                   references.current())
     return None
+
+
+def match_number_format() -> None:
+    """Makes the nodes that are created from now on write floating-point
+    numbers as PROGRAM does, so that replies can be compared byte by byte."""
+    if references.current() == "7.0":
+        SETTINGS["KVSTORE_TCP_NUMBER_FORMAT"] = "legacy"
 
 
 def installed(test, name):

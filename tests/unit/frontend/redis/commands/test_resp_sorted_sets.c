@@ -83,10 +83,11 @@ scores_are_written_as_numbers(void)
 		":10\r\n"},
 	    {"ZRANGE z 0 -1 WITHSCORES",
 		"*20\r\n$1\r\ni\r\n$4\r\n-inf\r\n$1\r\nb\r\n$1\r\n0\r\n$1\r\n"
-		"c\r\n$22\r\n1.0000000000000001e-05\r\n$1\r\na\r\n$19\r\n"
-		"0.10000000000000001\r\n$1\r\nf\r\n$1\r\n3\r\n$1\r\nh\r\n"
+		"c\r\n$7\r\n0.00001\r\n$1\r\na\r\n$3\r\n"
+		"0.1\r\n$1\r\nf\r\n$1\r\n3\r\n$1\r\nh\r\n"
 		"$2\r\n16\r\n$1\r\ne\r\n$15\r\n1797988462.9861\r\n$1\r\nd\r\n"
-		"$16\r\n7364560745865216\r\n$1\r\ng\r\n$5\r\n1e+17\r\n$1\r\n"
+		"$16\r\n7364560745865216\r\n$1\r\ng\r\n$18\r\n"
+		"100000000000000000\r\n$1\r\n"
 		"j\r\n$3\r\ninf\r\n"},
 	    {"ZINCRBY z 0.2 a", "$19\r\n0.30000000000000004\r\n"},
 	    {"ZADD z 1e400 k", "-ERR value is not a valid float\r\n"},
