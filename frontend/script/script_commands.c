@@ -176,11 +176,9 @@ find(const struct script_commands *commands, struct resp_call *call)
 		       "script";
 	if (resp_is_unnamed(row, call->count))
 		return "ERR Unknown Redis command called from script";
-	/* In a MULTI the blocking commands do not block. */
 	if (!resp_is_for_scripts(row) &&
 	    !(commands->client->is_multi &&
-		(row->flags &
-		    (CMD_BLOCKING | CMD_SCANS_SLOT | CMD_SCRIPT_CACHE)) != 0))
+		(row->flags & (CMD_SCANS_SLOT | CMD_SCRIPT_CACHE)) != 0))
 		return "ERR This Redis command is not allowed from script";
 	if (commands->client->only_reads &&
 	    (row->class == REQUEST_WRITE || (row->flags & CMD_PUBLISHES) != 0))

@@ -199,7 +199,8 @@ take_streams(struct resp_call *call, struct resp_stream_read *out)
 	out->streams = keys.end - keys.first;
 	return out->streams > 0 ||
 	    resp_reject(call,
-		"ERR Unbalanced XREAD list of streams: for each stream key an "
+		"ERR Unbalanced 'xread' list of streams: for each stream key "
+		"an "
 		"ID or '$' must be specified.");
 }
 
@@ -214,12 +215,6 @@ resp_take_stream_read(struct resp_call *call, struct resp_stream_read *out)
 		if (has_more && resp_is_word(word, "streams"))
 			return take_streams(call, out);
 		if (has_more && resp_is_word(word, "block")) {
-			if (call->is_script)
-				return resp_reject(call,
-				    "ERR %.*s command is not allowed "
-				    "with BLOCK option from scripts",
-				    (int)call->arguments[0].size,
-				    (const char *)call->arguments[0].data);
 			if (!resp_take_timeout(call, i + 1, &out->block_ms))
 				return false;
 		} else if (has_more && resp_is_word(word, "count")) {

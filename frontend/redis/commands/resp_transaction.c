@@ -112,7 +112,7 @@ transaction_step_is_local(const struct resp_call *call)
 		return !call->session->is_cluster;
 	if ((flags & (CMD_SELECTS | CMD_FLUSHES_SCRIPTS)) != 0)
 		return true;
-	return (flags & (CMD_SCRIPT | CMD_SCRIPT_CACHE | CMD_BLOCKING)) == 0 &&
+	return (flags & (CMD_SCRIPT | CMD_SCRIPT_CACHE)) == 0 &&
 	    !resp_is_for_scripts(call->command);
 }
 

@@ -255,9 +255,9 @@ class Grammar:
             if command[0] in without or without and \
                     command[0] in BLOCKING and self.chosen.random() < 0.9:
                 continue
-            # Redis 7.0 refuses BLOCK in a script.
-            if without and command[0] == b"XREADGROUP" and \
-                    b"BLOCK" in map(bytes.upper, command):
+            if without and references.current() == "7.0" and (
+                    command[0].lower() in references.NOSCRIPT_IN_7_0 or
+                    b"BLOCK" in map(bytes.upper, command)):
                 continue
             if not references.is_available(command):
                 self.left_out.add(command[0].decode().lower())

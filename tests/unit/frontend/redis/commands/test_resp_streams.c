@@ -167,8 +167,8 @@ several_streams_are_read(void)
 	    {"XREAD BLOCK x STREAMS s 2",
 		"-ERR timeout is not an integer or out of range\r\n"},
 	    {"XREAD STREAMS s t 2",
-		"-ERR Unbalanced XREAD list of streams: for each stream key "
-		"an ID or '$' must be specified.\r\n"},
+		"-ERR Unbalanced 'xread' list of streams: for each stream "
+		"key an ID or '$' must be specified.\r\n"},
 	    {"XREAD STREAMS s >",
 		"-ERR The > ID can be specified only when calling XREADGROUP "
 		"using the GROUP <group> <consumer> option.\r\n"},
