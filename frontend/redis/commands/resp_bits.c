@@ -275,8 +275,6 @@ resp_run_bitop(struct resp_call *call)
 struct part {
 	int64_t start;
 	int64_t end;
-	bool has_end; /* it was said where it ends */
-	bool is_reversed; /* both are counted from the end, the last first */
 };
 
 /* Takes in how many bits places are counted. */
@@ -291,48 +289,50 @@ take_unit(struct resp_call *call, uint32_t index, int64_t *unit)
 	return true;
 }
 
-/*
- * Takes START [END [BYTE | BIT]] from `index` on, if it is there, as places
- * from the value's beginning, or from its end if negative. False after it has
- * written the error. Which of several errors that is depends on the command.
- */
+/* The range argument of BITCOUNT or BITPOS, as the client gave it. */
+struct bit_range {
+	int64_t start;
+	int64_t last;
+	int64_t unit; /* in bits */
+	bool has_end;
+};
+
+/* Parses the arguments from `index` on. Returns false after writing the error. */
 static bool
-take_part(
-    struct resp_call *call, uint32_t index, size_t bytes, struct part *out)
+parse_range(struct resp_call *call, uint32_t index, struct bit_range *out)
 {
 	bool is_count = resp_is_called(call, "bitcount");
-	int64_t unit = 8;
-	int64_t size;
-	int64_t last = -1;
 
-	*out = (struct part){.end = (int64_t)bytes * 8};
+	*out = (struct bit_range){
+	    .last = -1, .unit = 8, .has_end = call->count > index + 1};
 	if (call->count == index)
 		return true;
-	if (call->count > index + 3)
+	if (call->count > index + 3 || (is_count && !out->has_end))
 		return resp_reject(call, RESP_ERROR_SYNTAX);
-	out->has_end = call->count > index + 1;
-	if (!resp_take_integer(call, index, &out->start) ||
-	    (is_count && !resp_take_integer(call, index + 1, &last)))
-		return false;
-	out->is_reversed = out->start < 0 && last < 0 && out->start > last;
-	if (is_count && out->is_reversed)
-		return true;
-	if ((call->count > index + 2 && !take_unit(call, index + 2, &unit)) ||
-	    (!is_count && out->has_end &&
-		!resp_take_integer(call, index + 1, &last)))
-		return false;
-	size = (int64_t)bytes * 8 / unit;
-	if (out->start < 0)
-		out->start = out->start + size < 0 ? 0 : out->start + size;
-	if (last < 0)
-		last = last + size < 0 ? 0 : last + size;
-	if (last >= size)
-		last = size - 1;
-	if (out->start > last)
-		out->start = last + 1;
-	out->start *= unit;
-	out->end = (last + 1) * unit;
-	return true;
+	/* Redis checks the end before the unit only in BITCOUNT. */
+	return resp_take_integer(call, index, &out->start) &&
+	    (!is_count || resp_take_integer(call, index + 1, &out->last)) &&
+	    (call->count <= index + 2 ||
+		take_unit(call, index + 2, &out->unit)) &&
+	    (!out->has_end || resp_take_integer(call, index + 1, &out->last));
+}
+
+/* Returns the bits that the range covers in a string of `bytes` bytes. */
+static struct part
+clip_range(struct bit_range range, size_t bytes)
+{
+	int64_t size = (int64_t)bytes * 8 / range.unit;
+
+	if (range.start < 0)
+		range.start = range.start + size < 0 ? 0 : range.start + size;
+	if (range.last < 0)
+		range.last = range.last + size < 0 ? 0 : range.last + size;
+	if (range.last >= size)
+		range.last = size - 1;
+	if (range.start > range.last)
+		range.start = range.last + 1;
+	return (struct part){
+	    range.start * range.unit, (range.last + 1) * range.unit};
 }
 
 /*
@@ -369,17 +369,18 @@ resp_run_bitcount(struct resp_call *call)
 {
 	struct slice bytes = SLICE_EMPTY;
 	struct resp_string string;
+	struct bit_range range;
 	struct part part = {0};
 	int64_t count = 0;
 
+	if (!parse_range(call, 2, &range))
+		return ANSWER_REPLIED;
 	if (!resp_string_open(call, 1, &string))
 		return resp_unread(call);
-	if (string.is_found && call->count == 3)
-		return resp_refuse(call, RESP_ERROR_SYNTAX);
-	if (string.is_found && !take_part(call, 2, string.size, &part))
-		return ANSWER_REPLIED;
-	if (part.start < part.end && !part.is_reversed &&
-	    !read_part(call, &string, &part, &bytes))
+	/* Clipping could turn a reversed range into one that is not empty. */
+	if (string.is_found && (range.start >= 0 || range.start <= range.last))
+		part = clip_range(range, string.size);
+	if (part.start < part.end && !read_part(call, &string, &part, &bytes))
 		return resp_unread(call);
 	for (int64_t i = 0; i < (int64_t)bytes.size; i++)
 		count += __builtin_popcount(byte_of(bytes, &part, i));
@@ -436,6 +437,7 @@ enum answer
 resp_run_bitpos(struct resp_call *call)
 {
 	struct resp_string string;
+	struct bit_range range;
 	struct part part;
 	int64_t wanted;
 	int64_t place;
@@ -445,18 +447,19 @@ resp_run_bitpos(struct resp_call *call)
 	if (wanted != 0 && wanted != 1)
 		return resp_refuse(
 		    call, "ERR The bit argument must be 1 or 0.");
+	if (!parse_range(call, 3, &range))
+		return ANSWER_REPLIED;
 	if (!resp_string_open(call, 1, &string))
 		return resp_unread(call);
 	if (!string.is_found) {
 		resp_write_integer(call->out, wanted == 1 ? -1 : 0);
 		return ANSWER_REPLIED;
 	}
-	if (!take_part(call, 3, string.size, &part))
-		return ANSWER_REPLIED;
+	part = clip_range(range, string.size);
 	if (!search_string(call, &string, &part, wanted, &place))
 		return resp_unread(call);
 	if (part.start >= part.end ||
-	    (place == part.end && (wanted == 1 || part.has_end)))
+	    (place == part.end && (wanted == 1 || range.has_end)))
 		place = -1;
 	resp_write_integer(call->out, place);
 	return ANSWER_REPLIED;

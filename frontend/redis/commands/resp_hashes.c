@@ -179,9 +179,9 @@ resp_run_hincrbyfloat(struct resp_call *call)
 const struct type_resp hash_resp = {
     .read_all = {"hgetall"},
     .encoding = "hashtable",
-    .compact_encoding = "listpack",
-    .compact_count_max = 512,
-    .is_compact = type_resp_fits_listpack,
+    .compact = {{.name = "listpack",
+	.count_max = 512,
+	.accepts = type_resp_fits_listpack}},
 };
 
 static bool
@@ -195,7 +195,7 @@ is_timed_field_compact(const struct element *element)
 
 const struct type_resp timed_hash_resp = {
     .encoding = "hashtable",
-    .compact_encoding = "listpackex",
-    .compact_count_max = 512,
-    .is_compact = is_timed_field_compact,
+    .compact = {{.name = "listpackex",
+	.count_max = 512,
+	.accepts = is_timed_field_compact}},
 };

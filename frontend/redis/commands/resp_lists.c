@@ -300,4 +300,5 @@ resp_run_rpoplpush(struct resp_call *call)
 const struct type_resp list_resp = {
     .read_all = {"lrange", "0", "-1"},
     .encoding = "quicklist",
+    .compact = {{.name = "listpack", .count_max = 4096, .bytes_max = 8192}},
 };

@@ -359,7 +359,7 @@ resp_find_range(struct resp_call *call, uint32_t index,
 const struct type_resp sorted_set_resp = {
     .read_all = {"zrange", "0", "-1", "withscores"},
     .encoding = "skiplist",
-    .compact_encoding = "listpack",
-    .compact_count_max = 128,
-    .is_compact = type_resp_fits_listpack,
+    .compact = {{.name = "listpack",
+	.count_max = 128,
+	.accepts = type_resp_fits_listpack}},
 };

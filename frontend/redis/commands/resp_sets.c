@@ -138,7 +138,8 @@ is_integer(const struct element *element)
 const struct type_resp set_resp = {
     .read_all = {"smembers"},
     .encoding = "hashtable",
-    .compact_encoding = "intset",
-    .compact_count_max = 512,
-    .is_compact = is_integer,
+    .compact = {{.name = "intset", .count_max = 512, .accepts = is_integer},
+	{.name = "listpack",
+	    .count_max = 128,
+	    .accepts = type_resp_fits_listpack}},
 };

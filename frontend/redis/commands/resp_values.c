@@ -271,6 +271,14 @@ look_at(struct resp_call *call, struct tcp_entry *entry)
 	return found;
 }
 
+/* A listpack has about one byte more for each element than an inline value. */
+static bool
+has_room(const struct compact_encoding *encoding, uint64_t count, size_t bytes)
+{
+	return encoding->name != NULL && count <= encoding->count_max &&
+	    (encoding->bytes_max == 0 || bytes + count <= encoding->bytes_max);
+}
+
 /* Returns true if the elements must be read to determine the encoding. */
 static bool
 may_be_compact(const struct resp_call *call, const struct tcp_entry *entry)
@@ -278,9 +286,24 @@ may_be_compact(const struct resp_call *call, const struct tcp_entry *entry)
 	const struct type_resp *type = type_resp(entry->type);
 	struct buckets buckets;
 
-	return type->compact_encoding != NULL &&
-	    (!tcp_elements_open(call->store, entry, &buckets) ||
-		buckets.large.count <= type->compact_count_max);
+	if (!tcp_elements_open(call->store, entry, &buckets))
+		return type->compact[0].name != NULL;
+	for (size_t i = 0; i < TYPE_COMPACT_ENCODINGS_MAX; i++)
+		if (has_room(&type->compact[i], buckets.large.count,
+			large_packed_size(&buckets.large)))
+			return true;
+	return false;
+}
+
+static bool
+accepts_all(const struct compact_encoding *encoding, struct packed packed)
+{
+	struct element element;
+
+	while (encoding->accepts != NULL && packed_next(&packed, &element))
+		if (!encoding->accepts(&element))
+			return false;
+	return true;
 }
 
 static const char *
@@ -289,14 +312,13 @@ encoding_of_elements(const struct tcp_entry *entry)
 	struct packed packed = {.type = entry->type};
 	bool is_inline = packed_open(entry->value, &packed);
 	const struct type_resp *type = type_resp(packed.type);
-	struct element element;
 
-	if (!is_inline || packed.count > type->compact_count_max)
-		return type->encoding;
-	while (packed_next(&packed, &element))
-		if (!type->is_compact(&element))
-			return type->encoding;
-	return type->compact_encoding;
+	for (size_t i = 0; is_inline && i < TYPE_COMPACT_ENCODINGS_MAX; i++)
+		if (has_room(
+			&type->compact[i], packed.count, entry->value.size) &&
+		    accepts_all(&type->compact[i], packed))
+			return type->compact[i].name;
+	return type->encoding;
 }
 
 static const char *

@@ -17,14 +17,22 @@
 
 #define TYPE_READ_WORDS_MAX 4
 
+/* An encoding of small values, and the values that it accepts. */
+struct compact_encoding {
+	const char *name; /* NULL: unused */
+	uint32_t count_max;
+	uint32_t bytes_max; /* of the value, as a listpack; 0: any */
+	bool (*accepts)(const struct element *element); /* NULL: all */
+};
+
+#define TYPE_COMPACT_ENCODINGS_MAX 2
+
 struct type_resp {
 	/* The command that reads a whole value, without its key: KV.LIST. */
 	const char *read_all[TYPE_READ_WORDS_MAX];
 	const char *encoding;
-	/* The encoding of small values; NULL if there is only one. */
-	const char *compact_encoding;
-	uint32_t compact_count_max;
-	bool (*is_compact)(const struct element *element);
+	/* The first that accepts a value takes precedence over `encoding`. */
+	struct compact_encoding compact[TYPE_COMPACT_ENCODINGS_MAX];
 };
 
 #define TYPE(type, name) extern const struct type_resp name##_resp;
@@ -45,7 +53,7 @@ type_resp(enum value_type type)
 	return value_type_is_collection(type) ? tables[type] : &unknown;
 }
 
-/* The default of hash-max-listpack-value and zset-max-listpack-value. */
+/* The default of hash-, set- and zset-max-listpack-value. */
 #define LISTPACK_VALUE_BYTES_MAX 64
 
 static inline bool

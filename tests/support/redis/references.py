@@ -23,9 +23,14 @@ NEWER = REDIS_8 + VALKEY
 # Rows of command names, a regular expression for their arguments in lower case,
 # and their references. The first match counts; without one, it is DEBIAN.
 ANY = ".*"
+INTEGER = r" (0|-?[1-9]\d{0,17})"
 ROWS = [
     ("client", "(no-touch|setinfo)( .*)?", ("8.0", *REDIS_8)),
     ("client", "kill( .*)? maxage .*", REDIS_8),
+    # Redis 7.0 checks the key before it rejects a malformed range.
+    ("bitcount", r"\S+(?!%s%s( bit| byte)?$) .*" % (INTEGER, INTEGER), REDIS_8),
+    ("bitpos", r"\S+ \S+(?!%s(%s( bit| byte)?)?$) .*" % (INTEGER, INTEGER),
+     REDIS_8),
     ("bitop", "(diff|diff1|andor|one)( .*)?", REDIS_8),
     # The error for an unknown condition lists those that Redis has.
     ("delex", r"\S+ (?!if(eq|ne) )\S+ \S+", ()),
@@ -51,6 +56,10 @@ ROWS = [
     ("hexpire hexpireat hexpiretime hgetdel hgetex hpersist hpexpire "
      "hpexpireat hpexpiretime hpttl hsetex httl", ANY, REDIS_8),
 ]
+
+# Redis 7.0 does not let scripts call these.
+NOSCRIPT_IN_7_0 = (b"blmove", b"blpop", b"brpop", b"brpoplpush", b"bzpopmax",
+                 b"bzpopmin")
 
 
 @functools.cache
@@ -107,8 +116,10 @@ def is_available(command):
 def describes(name):
     """Whether COMMAND INFO is compared for a command, or "container|name".
     The oldest reference of the name without arguments has its metadata."""
-    if name in (b"waitaof", b"client|no-touch", b"client|setinfo"):
+    if name in (b"wait", b"waitaof", b"client|no-touch", b"client|setinfo"):
         return False  # Their flags are those of Redis 7.2.
+    if name in NOSCRIPT_IN_7_0:
+        return current() in REDIS_8
     return current() in references_of(name.split(b"|"))[:1]
 
 

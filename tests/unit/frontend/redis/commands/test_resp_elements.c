@@ -219,7 +219,7 @@ other_commands_know_the_types(void)
 	    {"OBJECT ENCODING h", "$8\r\nlistpack\r\n"},
 	    {"OBJECT ENCODING s", "$6\r\nintset\r\n"},
 	    {"SADD s x", ":1\r\n"},
-	    {"OBJECT ENCODING s", "$9\r\nhashtable\r\n"},
+	    {"OBJECT ENCODING s", "$8\r\nlistpack\r\n"},
 	    {"HSET h f "
 	     "1234567890123456789012345678901234567890123456789012345678901234"
 	     "5",
