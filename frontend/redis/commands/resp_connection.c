@@ -188,6 +188,7 @@ resp_greet(struct resp_call *call, bool is_replica)
 	if (answer != ANSWER_DONE)
 		return answer;
 	if (identity_is_limited(call->identity) &&
+	    !call->identity->may_be_anonymous &&
 	    identity_rights(call->identity, &err) == NULL)
 		return resp_refuse(call,
 		    "NOAUTH HELLO must be called with the client already "
