@@ -13,7 +13,12 @@ replicator_configuration(const struct replicator *replicator)
 const struct server *
 network_member(const struct replicator *replicator, uint64_t id)
 {
-	return configuration_find(core_configuration(replicator->core), id);
+	const struct configuration *configuration =
+	    replicator_configuration(replicator);
+
+	/* A node that has not joined yet has no log, and knows no member. */
+	return configuration == NULL ? NULL
+				     : configuration_find(configuration, id);
 }
 
 const struct hello *
