@@ -52,6 +52,25 @@ time_note_write(struct file_system *fs, const char *folder, const char *name,
 }
 
 enum status
+time_note_write_synced(struct file_system *fs, const char *folder,
+    const char *name, uint64_t time_s, struct error *err)
+{
+	char text[NOTE_BYTES_MAX];
+	char path[PATH_BYTES_MAX];
+	struct file *file;
+	enum status status;
+
+	path_join(path, folder, name);
+	if (file_open_writable(fs, path, &file, err) != STATUS_OK)
+		return time_note_replace(fs, folder, name, time_s, err);
+	status = file_write_at(file, 0, text_of(time_s, text), err);
+	if (status == STATUS_OK)
+		status = file_sync(file, err);
+	file_close(file);
+	return status;
+}
+
+enum status
 time_note_replace(struct file_system *fs, const char *folder, const char *name,
     uint64_t time_s, struct error *err)
 {

@@ -23,6 +23,13 @@ uint64_t time_note_read(const char *folder, const char *name);
 void time_note_write(struct file_system *fs, const char *folder,
     const char *name, uint64_t time_s);
 
+/*
+ * Like time_note_write(), but the note is on disk when this returns OK. An
+ * existing note is overwritten in place, which also works on a full disk.
+ */
+enum status time_note_write_synced(struct file_system *fs, const char *folder,
+    const char *name, uint64_t time_s, struct error *err) MUST_CHECK;
+
 /* Makes it anew; it is on disk when this returns OK. */
 enum status time_note_replace(struct file_system *fs, const char *folder,
     const char *name, uint64_t time_s, struct error *err) MUST_CHECK;

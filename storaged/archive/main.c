@@ -188,10 +188,10 @@ run(struct executor_job *job)
 	archiver->around_now = look_around(archiver);
 	while (status == STATUS_OK && copied.has_more && !atomic_load(stop))
 		status = copy_step(archiver, &copied, err);
-	err->code = status;
 	if (status == STATUS_OK && !copied.has_more)
-		time_note_write(file_system_real(), archiver->timeline.path,
-		    ARCHIVED_NAME, archiver->begun_ms / 1000);
+		status = timeline_mark_archived(
+		    &archiver->timeline, archiver->begun_ms / 1000, err);
+	err->code = status;
 }
 
 static void

@@ -27,6 +27,12 @@
 #include "storaged/manifest/shard_files.h"
 
 #define FOLDER_MODE 0750
+
+/*
+ * The note of the data directory that is synced before the timeline's note
+ * `archived` gets more than NOTE_LAG_S_MAX ahead of it.
+ */
+#define SYNCED_NAME "archived-synced"
 #define NOTE_LAG_S_MAX 60
 
 /* Of the note in the journal's folder: FORMAT.md. */
@@ -321,17 +327,21 @@ find_old_gap(const struct timeline *timeline, struct error *err)
 /*
  * Whether it was written to after these data were, by the times that are noted
  * in both: they are an older copy, as from a snapshot of the disk. After a loss
- * of power the note beside the data may be from a while before.
+ * of power only the synced note is recent. Releases before 0.5.0 write only the
+ * other one.
  */
 static bool
 is_later(const char *path, const char *data_directory)
 {
+	uint64_t known_s = time_note_read(data_directory, SYNCED_NAME);
 	struct archive_state state;
 
 	archive_state_read(data_directory, &state);
-	return state.archived_s > 0 &&
+	if (state.archived_s > known_s)
+		known_s = state.archived_s;
+	return known_s > 0 &&
 	    time_note_read(path, ARCHIVED_NAME) >
-	    state.archived_s + state.interval_s + NOTE_LAG_S_MAX;
+	    known_s + state.interval_s + NOTE_LAG_S_MAX;
 }
 
 static enum status
@@ -408,6 +418,39 @@ timeline_keep(struct timeline *timeline, struct error *err)
 	random_fill(&writer->round, sizeof(writer->round));
 	return timeline_writer_note_round(
 	    timeline->options.fs, timeline->path, writer->round, err);
+}
+
+/*
+ * Syncs the data directory's note. If the clock was set back, the timeline's
+ * note goes back first, so that it is not ahead at any moment.
+ */
+static enum status
+sync_notes(const struct timeline *timeline, uint64_t time_s, struct error *err)
+{
+	const struct timeline_options *options = &timeline->options;
+
+	if (time_s < time_note_read(options->data_directory, SYNCED_NAME) &&
+	    time_note_write_synced(options->fs, timeline->path, ARCHIVED_NAME,
+		time_s, err) != STATUS_OK)
+		return err->code;
+	return time_note_write_synced(
+	    options->fs, options->data_directory, SYNCED_NAME, time_s, err);
+}
+
+enum status
+timeline_mark_archived(
+    struct timeline *timeline, uint64_t time_s, struct error *err)
+{
+	const struct timeline_options *options = &timeline->options;
+
+	if (timeline->synced_s == 0 || time_s < timeline->synced_s ||
+	    time_s > timeline->synced_s + NOTE_LAG_S_MAX) {
+		if (sync_notes(timeline, time_s, err) != STATUS_OK)
+			return err->code;
+		timeline->synced_s = time_s;
+	}
+	time_note_write(options->fs, timeline->path, ARCHIVED_NAME, time_s);
+	return STATUS_OK;
 }
 
 enum status

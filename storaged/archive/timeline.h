@@ -51,6 +51,7 @@ struct timeline {
 	struct timeline_writer writer;
 	dev_t device;
 	ino_t inode;
+	uint64_t synced_s; /* by timeline_mark_archived(); 0: not yet */
 	/* Of one that somebody else may write to. */
 	uint64_t watched_round;
 	uint64_t watched_since_ms; /* 0: not watched */
@@ -70,6 +71,14 @@ timeline_open(struct timeline *timeline, struct error *err) MUST_CHECK;
  */
 enum status
 timeline_keep(struct timeline *timeline, struct error *err) MUST_CHECK;
+
+/*
+ * Records in the open timeline that it has every write up to `time_s`. The data
+ * directory first gets a durable record of about that time, so that it is not
+ * taken for an older copy after a crash or a loss of power.
+ */
+enum status timeline_mark_archived(
+    struct timeline *timeline, uint64_t time_s, struct error *err) MUST_CHECK;
 
 /*
  * CONFLICT: somebody else has written to the timeline since the journal was

@@ -12,6 +12,7 @@
 #include "common/os/file.h"
 #include "common/os/time_note.h"
 #include "storaged/archive/timeline_gaps.h"
+#include "tests/support/disk/fault_file_system.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
 
@@ -217,6 +218,52 @@ data_that_are_older_than_the_timeline_leave_it_alone(void)
 	scratch_deinit(&f.scratch);
 }
 
+/* The archive's disk keeps all writes; the node's loses unsynced ones. */
+static void
+a_loss_of_power_does_not_make_the_data_an_older_copy(void)
+{
+	/* A long stop, short and long steps, and a clock that is set back. */
+	static const uint64_t times_s[] = {
+	    5000, 5010, 5060, 5061, 5120, 9000, 7000, 7050};
+	struct fault_file_system *fault;
+	char data[PATH_BYTES_MAX];
+	struct fixture f;
+
+	fixture_init(&f);
+	path_join(data, f.scratch.path, "data");
+	ASSERT_OK(
+	    directory_create(file_system_real(), data, 0750, &f.err), &f.err);
+	f.node.options.data_directory = data;
+	open_ok(&f.node, "");
+	time_note_write(file_system_real(), data, ARCHIVED_NAME, 1000);
+	fault = fault_file_system_create(data);
+	f.node.options.fs = fault_file_system_table(fault);
+	for (unsigned i = 0; i < SUITE_COUNT(times_s); i++) {
+		ASSERT_OK(timeline_mark_archived(&f.node, times_s[i], &f.err),
+		    &f.err);
+		CU_ASSERT_EQUAL(
+		    time_note_read(f.node.path, ARCHIVED_NAME), times_s[i]);
+		for (unsigned seed = 0; seed < 8; seed++) {
+			char name[32];
+			const char *after;
+
+			snprintf(name, sizeof(name), "after-%u-%u", i, seed);
+			after = scratch_path(&f.scratch, name);
+			fault_file_system_materialise(
+			    fault, fault_file_system_calls(fault), seed, after);
+			ASSERT_OK(timeline_check(
+				      after, f.journal, f.node.path, &f.err),
+			    &f.err);
+		}
+	}
+	/* A copy from before the long step is still recognized. */
+	CU_ASSERT_EQUAL(timeline_check(scratch_path(&f.scratch, "after-4-0"),
+			    f.journal, f.node.path, &f.err),
+	    STATUS_CONFLICT);
+	fault_file_system_close(fault);
+	scratch_deinit(&f.scratch);
+}
+
 /* The data have moved to another machine. */
 static void
 who_is_alone_goes_on_after_a_while(void)
@@ -359,6 +406,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_copy_that_starts_later_gets_a_timeline_of_its_own),
 	    SUITE_CASE(a_copy_of_a_running_node_sees_that_it_writes),
 	    SUITE_CASE(data_that_are_older_than_the_timeline_leave_it_alone),
+	    SUITE_CASE(a_loss_of_power_does_not_make_the_data_an_older_copy),
 	    SUITE_CASE(who_is_alone_goes_on_after_a_while),
 	    SUITE_CASE(an_archive_that_was_moved_is_begun_anew),
 	    SUITE_CASE(an_archive_whose_disk_is_gone_is_waited_for),
