@@ -366,8 +366,9 @@ judge_reply(const struct frame_reply *reply, struct error *err)
 	enum status status = status_of(failure);
 
 	if (status != STATUS_OK)
-		error_set(err, status, "%s: %s%s%.*s",
+		error_set(err, status, "%s: %s%s%s%.*s",
 		    frame_opcode_name(reply->opcode),
+		    status == STATUS_UNKNOWN ? "the outcome is unknown: " : "",
 		    frame_status_name((uint8_t)failure->status),
 		    failure->text.size > 0 ? ": " : "",
 		    (int)(failure->text.size < ERROR_TEXT_BYTES_MAX

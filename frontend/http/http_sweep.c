@@ -116,6 +116,9 @@ http_sweep_reply(const struct http_sweep *sweep,
 	}
 	http_result_problem(&problem, result);
 	if (count > 0) {
+		/* The outcome of the last group is not that of the request. */
+		http_problem_set(
+		    &problem, problem.status, "%s", result->reason);
 		snprintf(text, sizeof(text),
 		    "; %" PRIu64 " keys were already deleted; repeat the "
 		    "request to delete the rest",

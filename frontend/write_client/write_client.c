@@ -435,8 +435,7 @@ overdue_report(struct write_client *client, struct write_batch *batch)
 {
 	struct write_result unknown = {.outcome = WRITE_UNKNOWN,
 	    .status = STATUS_UNKNOWN,
-	    .reason = "no answer in time: the write may or may not have been "
-		      "applied"};
+	    .reason = "the store did not answer in time"};
 
 	/*
 	 * It stays in the queue until it is answered: what comes later must

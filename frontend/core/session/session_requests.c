@@ -652,8 +652,8 @@ reply_to_reads(struct session *session, unsigned count, struct buffer *out)
 			tally_get_with_result(&session->front->tally);
 		if (session->lost_write && !is_certain) {
 			session->protocol->refuse(session, STATUS_LIMITED,
-			    "not read: an earlier write on this connection was "
-			    "not applied",
+			    "not read: an earlier write on this connection "
+			    "returned an error",
 			    out);
 			tally_error(tally_reason(STATUS_LIMITED),
 			    session->protocol->metric);

@@ -41,8 +41,7 @@ async function errorOf(response) {
 	const detail = problem.detail || "the server responded with status " +
 		response.status;
 	return new ApiError(response.status, detail[0].toUpperCase() +
-		detail.slice(1) + (problem.outcome === "unknown"
-		? ". The write may or may not have been applied." : "."));
+		detail.slice(1) + ".");
 }
 
 /**

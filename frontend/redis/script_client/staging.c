@@ -213,6 +213,17 @@ on_refusal(void *context)
 	staging->on_done(staging->context, &failure);
 }
 
+struct write_result
+staging_failure(const struct write_result *step)
+{
+	if (step->outcome != WRITE_UNKNOWN)
+		return *step;
+	return (struct write_result){.outcome = WRITE_NOT_APPLIED,
+	    .status = STATUS_TIMEOUT,
+	    .reason = "the store did not confirm a step in the preparation of "
+		      "a large value"};
+}
+
 static void
 on_result(struct write_waiter *waiter, const struct write_result *result)
 {
@@ -220,10 +231,15 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 	bool is_written = result->outcome == WRITE_JUDGED &&
 	    result->group.result == GROUP_APPLIED;
 
-	if (is_written && cut(staging))
+	if (!is_written) {
+		const struct write_result failure = staging_failure(result);
+
+		staging->on_done(staging->context, &failure);
+	} else if (cut(staging)) {
 		send_piece(staging);
-	else
-		staging->on_done(staging->context, is_written ? NULL : result);
+	} else {
+		staging->on_done(staging->context, NULL);
+	}
 }
 
 struct staging *

@@ -39,4 +39,10 @@ void staging_close(struct staging *staging);
 bool staging_add(const struct staging *staging, unsigned databases,
     struct batch_builder *batch);
 
+/*
+ * Returns the client's result for a failed write to a hidden key. Whatever
+ * became of that step, the client's own write was not applied.
+ */
+struct write_result staging_failure(const struct write_result *step);
+
 #endif

@@ -17,6 +17,7 @@
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/script_client/script_call.h"
+#include "frontend/redis/script_client/staging.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/write_client/write_client.h"
 
@@ -93,13 +94,8 @@ static void
 fail_build(struct value_builder *builder, const struct write_result *result)
 {
 	struct script_call *call = builder->call;
-	struct write_result failure = *result;
+	const struct write_result failure = staging_failure(result);
 
-	/* A step may have been applied, but the client's write was not. */
-	if (failure.outcome == WRITE_UNKNOWN) {
-		failure.outcome = WRITE_NOT_APPLIED;
-		failure.status = STATUS_TIMEOUT;
-	}
 	builder_free(builder);
 	script_call_deliver(call, &failure);
 }
