@@ -41,7 +41,7 @@ $(call library,frontend/redis,\
     commands/resp_transaction_batch.c commands/resp_transaction_worker.c \
     commands/resp_values.c \
     commands/resp_watch.c commands/resp_whole.c commands/resp_writes.c \
-    commands/resp_scan.c commands/scan_cursor.c \
+    commands/resp_scan.c commands/scan_cursor.c commands/cursor_cache.c \
     commands/script_header.c commands/script_text.c \
     pubsub/notices.c pubsub/resp_messages.c pubsub/subscribers.c \
     script_client/resp_script.c script_client/script_call.c \
@@ -60,6 +60,7 @@ $(call library,frontend/redis,\
 $(call unit_tests,frontend/redis,\
     blocking/test_wait_table blocking/test_wait_turns \
     cluster/test_cluster_map cluster/test_cluster_replies \
+    commands/test_cursor_cache \
     commands/test_glob commands/test_resp_slots commands/test_script_header \
     pubsub/test_subscribers \
     server/test_resp_server_figures tracking/test_tracked_keys)

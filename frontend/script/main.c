@@ -26,6 +26,7 @@
 #include "common/worker/worker.h"
 #include "frontend/core/session/element_rules.h"
 #include "frontend/core/store/write_status.h"
+#include "frontend/redis/commands/cursor_cache.h"
 #include "frontend/script/script_round.h"
 #include "frontend/script/script_watchdog.h"
 #include "frontend/tcp/tcp_call.h"
@@ -44,6 +45,7 @@ struct late_reply {
 struct script_worker {
 	struct view_reader *view;
 	struct write_status *write_status;
+	struct cursor_cache *cursors; /* may be NULL */
 	struct tcp_reader reader;
 	struct tcp_server server;
 	struct script_round *round;
@@ -163,9 +165,8 @@ run_scripts(struct script_worker *scripts, struct ipc_request *request,
 	}
 	scripts->request = request;
 	buffer_clear(&scripts->reply, 1u << 20);
-	script_round_admit_cursors(scripts->round,
-	    write_status_admits_cursors(
-		scripts->write_status, clock_monotonic_ms(&clock_system)));
+	script_round_set_cursors(scripts->round, scripts->cursors,
+	    write_status_allows_cursors(scripts->write_status));
 	script_round_set_shortage(scripts->round,
 	    write_status_is_short(
 		scripts->write_status, clock_monotonic_ms(&clock_system)),
@@ -236,6 +237,7 @@ open_store(struct script_worker *scripts, const struct settings *settings)
 	scripts->view = view_reader_create(&options);
 	scripts->write_status = write_status_create(
 	    options.runtime_directory, options.goes_by_store_clock);
+	scripts->cursors = cursor_cache_open(options.runtime_directory);
 	scripts->reader.keys.view = scripts->view;
 	usage_reader_init(&scripts->usage, options.runtime_directory);
 	scripts->lookups.usage = &scripts->usage;
@@ -294,6 +296,7 @@ on_close(void *context)
 	script_round_close(scripts->round);
 	key_reader_deinit(&scripts->reader.keys);
 	write_status_close(scripts->write_status);
+	cursor_cache_close(scripts->cursors);
 	access_log_close(scripts->lookups.log);
 	usage_reader_deinit(&scripts->usage);
 	view_reader_close(scripts->view);

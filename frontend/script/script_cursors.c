@@ -1,9 +1,5 @@
 #include "frontend/script/script_cursors.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
 #include "common/base/arena.h"
 #include "common/base/mem.h"
 #include "common/ipc/script_message.h"
@@ -12,21 +8,13 @@
 /* With more notes in a round, its iterations continue in hash order. */
 #define NOTES_BYTES_MAX (2u << 20)
 
-/* Bounds the memory of private cursors. */
-#define KEYS_BYTES_MAX NOTES_BYTES_MAX
-
-struct created_cursor {
-	struct scan_cursor cursor;
-	bool is_used; /* by a later SCAN of the same request */
-};
-
 struct script_cursors {
 	struct scan_cursor_store store;
 	const struct tcp_store *snapshot;
 	struct buffer *notes;
-	bool is_writable;
-	bool allows_private;
-	struct created_cursor *created; /* by the current request */
+	struct cursor_cache *cache; /* borrowed; may be NULL */
+	bool are_allowed;
+	struct scan_cursor *created; /* by the current request */
 	size_t count;
 	size_t capacity;
 	struct arena memory; /* for their keys */
@@ -37,10 +25,8 @@ can_save(void *context, const struct resp_call *call)
 {
 	const struct script_cursors *cursors = context;
 
-	if (cursors->is_writable)
-		return buffer_size(cursors->notes) < NOTES_BYTES_MAX;
-	return cursors->allows_private &&
-	    cursors->memory.size_bytes < KEYS_BYTES_MAX;
+	return cursors->are_allowed &&
+	    buffer_size(cursors->notes) < NOTES_BYTES_MAX;
 }
 
 static enum status
@@ -50,18 +36,17 @@ find_cursor(
 	const struct script_cursors *cursors = context;
 
 	for (size_t i = cursors->count; i > 0; i--) {
-		const struct scan_cursor *cursor =
-		    &cursors->created[i - 1].cursor;
+		const struct scan_cursor *cursor = &cursors->created[i - 1];
 
 		if (cursor->id == out->id &&
 		    cursor->database == out->database) {
-			cursors->created[i - 1].is_used = true;
 			*out = *cursor;
 			*found = true;
 			return STATUS_OK;
 		}
 	}
-	return scan_cursor_read(cursors->snapshot, out, found, err);
+	return scan_cursor_find(
+	    cursors->snapshot, cursors->cache, out, found, err);
 }
 
 static enum scan_cursor_progress
@@ -72,7 +57,7 @@ save_cursor(void *context, const struct resp_call *call,
 	struct scan_cursor *copy;
 	struct buffer encoded = {0};
 
-	/* A script starts after a read barrier. */
+	/* A script cannot wait; it sees what its consistency guarantees. */
 	if (cursor == NULL)
 		return SCAN_CURSOR_DONE;
 	if (cursors->count == cursors->capacity) {
@@ -80,13 +65,10 @@ save_cursor(void *context, const struct resp_call *call,
 		cursors->created = mem_resize(cursors->created,
 		    cursors->capacity * sizeof(*cursors->created));
 	}
-	cursors->created[cursors->count] =
-	    (struct created_cursor){.cursor = *cursor};
-	copy = &cursors->created[cursors->count++].cursor;
+	copy = &cursors->created[cursors->count++];
+	*copy = *cursor;
 	copy->start = arena_dup(&cursors->memory, cursor->start);
 	copy->end = arena_dup(&cursors->memory, cursor->end);
-	if (!cursors->is_writable)
-		return SCAN_CURSOR_DONE;
 	scan_cursor_encode(cursor, &encoded);
 	script_cursor_add(cursors->notes, buffer_slice(&encoded));
 	buffer_deinit(&encoded);
@@ -118,32 +100,11 @@ script_cursors_close(struct script_cursors *cursors)
 }
 
 void
-script_cursors_set_writable(struct script_cursors *cursors, bool is_writable)
+script_cursors_configure(struct script_cursors *cursors,
+    struct cursor_cache *cache, bool are_allowed)
 {
-	cursors->is_writable = is_writable;
-}
-
-void
-script_cursors_allow_private(struct script_cursors *cursors, bool allows)
-{
-	cursors->allows_private = allows;
-}
-
-bool
-script_cursors_may_leak(
-    const struct script_cursors *cursors, struct slice reply)
-{
-	char last[24];
-
-	if (cursors->is_writable || cursors->count == 0)
-		return false;
-	for (size_t i = 0; i < cursors->count; i++)
-		if (!cursors->created[i].is_used)
-			return true;
-	snprintf(last, sizeof(last), "%" PRIu64,
-	    scan_cursor_number(
-		cursors->created[cursors->count - 1].cursor.id, 0));
-	return memmem(reply.data, reply.size, last, strlen(last)) != NULL;
+	cursors->cache = cache;
+	cursors->are_allowed = are_allowed;
 }
 
 const struct scan_cursor_store *

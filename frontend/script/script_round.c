@@ -638,9 +638,10 @@ script_round_set_features(struct script_round *round, uint32_t features)
 }
 
 void
-script_round_admit_cursors(struct script_round *round, bool admits)
+script_round_set_cursors(
+    struct script_round *round, struct cursor_cache *cache, bool are_allowed)
 {
-	script_cursors_set_writable(round->cursors, admits);
+	script_cursors_configure(round->cursors, cache, are_allowed);
 }
 
 static void
@@ -654,29 +655,6 @@ clear_results(struct script_round *round)
 	buffer_clear(&round->published, KEEP_BYTES_MAX);
 	buffer_clear(&round->called, KEEP_BYTES_MAX);
 	buffer_clear(&round->batches, KEEP_BYTES_MAX);
-}
-
-/*
- * Like run_next(). The first request of a new overlay can be repeated at once,
- * so it may try private cursors (script_cursors.h).
- */
-static bool
-run_request(struct script_round *round, const struct script_request *request,
-    uint64_t now_ms)
-{
-	bool goes_on;
-
-	script_cursors_allow_private(round->cursors,
-	    round->is_disk_short && round->count == 0 && !round->is_continued);
-	goes_on = run_next(round, request);
-	if (!goes_on ||
-	    !script_cursors_may_leak(
-		round->cursors, buffer_slice(&round->replies)))
-		return goes_on;
-	script_cursors_allow_private(round->cursors, false);
-	clear_results(round);
-	overlay_reset(round->overlay, now_ms);
-	return run_next(round, request);
 }
 
 bool
@@ -700,7 +678,7 @@ script_round_run(struct script_round *round, struct slice scripts, bool goes_on,
 		    (!has_ended && round->is_slow == 0 &&
 			buffer_size(&round->replies) < REPLIES_BYTES_MAX &&
 			!script_watchdog_is_late()))
-			has_ended = !run_request(round, &request, now_ms);
+			has_ended = !run_next(round, &request);
 		else
 			round->outcomes[total].is_done = false;
 	conclude(round, total, has_ended, reply);

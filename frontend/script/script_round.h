@@ -17,6 +17,7 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 
+struct cursor_cache;
 struct script_round;
 struct tcp_server;
 struct tcp_store;
@@ -40,8 +41,9 @@ void script_round_set_shortage(
 /* Sets the format features of the store, for the rounds that follow. */
 void script_round_set_features(struct script_round *round, uint32_t features);
 
-/* Sets whether SCAN may issue stored cursors: script_cursors.h. */
-void script_round_admit_cursors(struct script_round *round, bool admits);
+/* See script_cursors_configure(). */
+void script_round_set_cursors(
+    struct script_round *round, struct cursor_cache *cache, bool are_allowed);
 
 /* For a signal handler: marks the current script slow; returns its number. */
 uint32_t script_round_mark_slow(struct script_round *round);

@@ -34,16 +34,21 @@ write_status_close(struct write_status *status)
 	mem_free(status);
 }
 
-static enum lease_refusal
-find_cluster_refusal(struct write_status *status)
+static bool
+open_lease_page(struct write_status *status)
 {
 	struct error ignored;
 
-	if (status->lease_page == NULL &&
+	return status->lease_page != NULL ||
 	    lease_page_open(status->runtime_directory, &status->lease_page,
-		&ignored) != STATUS_OK)
-		return LEASE_REFUSAL_NO_LEADER;
-	return lease_page_refusal(status->lease_page);
+		&ignored) == STATUS_OK;
+}
+
+static enum lease_refusal
+find_cluster_refusal(struct write_status *status)
+{
+	return open_lease_page(status) ? lease_page_refusal(status->lease_page)
+				       : LEASE_REFUSAL_NO_LEADER;
 }
 
 bool
@@ -73,11 +78,10 @@ write_status_refuses(struct write_status *status, uint64_t now_ms)
 }
 
 bool
-write_status_admits_cursors(struct write_status *status, uint64_t now_ms)
+write_status_allows_cursors(struct write_status *status)
 {
-	/* In a cluster the first call has opened the lease page, or refuses. */
-	return !write_status_refuses(status, now_ms) &&
-	    (!status->is_replicated ||
+	return !status->is_replicated ||
+	    (open_lease_page(status) &&
 		lease_page_allows_cursors(status->lease_page));
 }
 

@@ -31,10 +31,10 @@ bool write_status_is_short(struct write_status *status, uint64_t now_ms);
 bool write_status_refuses(struct write_status *status, uint64_t now_ms);
 
 /*
- * Returns true if SCAN may store a cursor: writes are admitted, and every node
- * that a client can send the cursor to understands it.
+ * Returns true if SCAN may issue a stored cursor: every node that a client can
+ * send the cursor to understands it.
  */
-bool write_status_admits_cursors(struct write_status *status, uint64_t now_ms);
+bool write_status_allows_cursors(struct write_status *status);
 
 /*
  * Returns true if FEATURE_CHUNKED_STRINGS may be added: writes are admitted,

@@ -3,7 +3,7 @@
  *
  * An iteration owns a range of keys that only shrinks. A call reads a page from
  * the start of that range in key order, stores the rest of the range as a new
- * cursor (scan_cursor.h), and replies when the cursor is durable. The pages are
+ * cursor (scan_cursor.h), and replies when the cursor is saved. The pages are
  * therefore disjoint and cover the range: a key that exists throughout is
  * returned exactly once. A page has at least PAGE_KEYS_MIN keys, whatever COUNT
  * is, so that the cursor's sync costs little for each key.
@@ -13,9 +13,12 @@
  * twice as many keys as the database had finishes in hash order.
  *
  * Hash order (resp_selection.h) needs no write, but passes over the whole range
- * in each call. It also serves ranges of less than a page, nodes that cannot
- * write, and iterations whose cursor has expired, which restart from the
- * beginning. An iteration never returns from hash order to key order.
+ * in each call. It also serves ranges of less than a page, and clusters with a
+ * member that does not know stored cursors.
+ *
+ * An iteration whose cursor is not found restarts from the beginning: in key
+ * order the first time, and then in hash order, so that it ends even if each
+ * call goes to a node that lacks the cursor.
  *
  * A call is a state machine, since it yields to other clients after each
  * TCP_STEPS_MAX entries:
@@ -75,6 +78,7 @@ struct resp_scan {
 	uint64_t steps; /* entries inspected, about */
 	unsigned end_reads;
 	bool has_caught_up;
+	bool is_restarted; /* the iteration, by this call or an earlier one */
 };
 
 /* One run of a call. */
@@ -376,17 +380,28 @@ find_end(struct scan_run *run)
 	return save_cursor(run);
 }
 
+static bool
+has_restart_mark(uint64_t id)
+{
+	return (id & SCAN_CURSOR_RESTARTED) == SCAN_CURSOR_RESTARTED;
+}
+
 /* Chooses a random id that no stored cursor has. */
 static enum status
-choose_id(const struct resp_call *call, uint64_t *id, struct error *err)
+choose_id(const struct scan_run *run, uint64_t *id, struct error *err)
 {
+	const struct resp_call *call = run->call;
+	bool is_restarted = run->scan->is_restarted;
 	const struct scan_cursor_store *cursors = call->cursors;
 	struct scan_cursor other = {.database = call->database};
 	bool found = true;
 
-	while (found || other.id == 0) {
+	while (found || other.id == 0 ||
+	    has_restart_mark(other.id) != is_restarted) {
 		random_fill(&other.id, sizeof(other.id));
 		other.id >>= 64 - SCAN_CURSOR_ID_BITS;
+		if (is_restarted)
+			other.id |= SCAN_CURSOR_RESTARTED;
 		if (cursors->find(cursors->context, &other, &found, err) !=
 		    STATUS_OK)
 			return err->code;
@@ -425,7 +440,7 @@ finish_page(struct scan_run *run)
 		keys_left > scan->visited ? keys_left - scan->visited : 0,
 	    .start = buffer_slice(&call->task->resume),
 	    .end = cursor->end};
-	if (choose_id(call, &scan->next.id, &ignored) != STATUS_OK)
+	if (choose_id(run, &scan->next.id, &ignored) != STATUS_OK)
 		return begin_selection(run);
 	/* The overlay of a script worker cannot be read backwards. */
 	return cursor->id == 0 && !resp_runs_with_scripts(call)
@@ -540,9 +555,13 @@ load_cursor(struct scan_run *run)
 	} else if (found) {
 		scan->cursor = stored;
 		scan->position = position;
+		scan->is_restarted = has_restart_mark(stored.id);
 		in_key_order = position == 0 && stored.keys_left > 0;
 	} else if (awaits_cursor(run)) {
 		return ANSWER_WAITS;
+	} else {
+		scan->is_restarted = true;
+		in_key_order = !has_restart_mark(stored.id);
 	}
 	apply_prefix(run);
 	return in_key_order && can_save(call) ? read_page(run)

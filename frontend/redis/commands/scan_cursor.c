@@ -6,6 +6,7 @@
 #include "common/codec/append.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
+#include "frontend/redis/commands/cursor_cache.h"
 #include "frontend/tcp/resp_selection.h"
 #include "frontend/tcp/tcp_store.h"
 
@@ -68,8 +69,8 @@ decode_value(struct slice bytes, struct scan_cursor *out)
 }
 
 enum status
-scan_cursor_read(const struct tcp_store *store, struct scan_cursor *out,
-    bool *found, struct error *err)
+scan_cursor_find(const struct tcp_store *store, struct cursor_cache *cache,
+    struct scan_cursor *out, bool *found, struct error *err)
 {
 	char key[ENTRY_KEY_BYTES];
 	struct tcp_entry entry;
@@ -78,7 +79,8 @@ scan_cursor_read(const struct tcp_store *store, struct scan_cursor *out,
 		format_key(out->database, out->id, key), &entry, found,
 		err) != STATUS_OK)
 		return err->code;
-	*found = *found && decode_value(entry.value, out);
+	*found = (*found && decode_value(entry.value, out)) ||
+	    cursor_cache_find(cache, out);
 	return STATUS_OK;
 }
 

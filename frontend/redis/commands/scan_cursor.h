@@ -11,11 +11,15 @@
  *   - A stored cursor is an even number from 2^53 to 2^54, which a double holds
  *     exactly. Its upper 40 bits name an expiring entry of SYSTEM_DATABASE with
  *     the range of keys that the iteration has not returned yet. The entry is
- *     written like any key, so it is durable and replicated.
+ *     written like any key, so it is durable and replicated. While that is not
+ *     possible, the entry is only in the node's memory (cursor_cache.h).
  *
  * The lower 12 bits of a stored cursor are 0 while the iteration proceeds in
- * key order. If no further entry can be written, the iteration continues in
+ * key order. If no further entry can be kept, the iteration continues in
  * hash order over the range of its last entry, and those bits are its position.
+ *
+ * An iteration restarts if its entry is not found. The ids of a restarted
+ * iteration have all bits of SCAN_CURSOR_RESTARTED set.
  *
  * The entry's key is "scan/", the number of the database, "/", and the id in 10
  * hexadecimal digits. Its value is u8 1, u64 `parent`, u64 `keys_left`, and
@@ -34,6 +38,7 @@
 
 #define SCAN_CURSOR_ID_BITS 40
 #define SCAN_CURSOR_POSITION_BITS 12
+#define SCAN_CURSOR_RESTARTED (UINT64_C(0xff) << (SCAN_CURSOR_ID_BITS - 8))
 
 /*
  * The two newest cursors of an iteration are kept for a day. Earlier ones are
@@ -43,6 +48,7 @@
 #define SCAN_CURSOR_USED_TTL_MS (3600 * 1000)
 
 struct batch_builder;
+struct cursor_cache;
 struct resp_call;
 struct tcp_store;
 
@@ -90,8 +96,12 @@ uint64_t scan_cursor_number(uint64_t id, uint64_t position);
 /* The reverse. Returns false if the number is not a stored cursor. */
 bool scan_cursor_split(uint64_t number, uint64_t *id, uint64_t *position);
 
-/* Reads the entry of out->id in out->database. A malformed one is not found. */
-enum status scan_cursor_read(const struct tcp_store *store,
+/*
+ * Finds the entry of out->id in out->database, in the store or else in the
+ * cache, which may be NULL. A malformed entry is not found.
+ */
+enum status
+scan_cursor_find(const struct tcp_store *store, struct cursor_cache *cache,
     struct scan_cursor *out, bool *found, struct error *err) MUST_CHECK;
 
 /*

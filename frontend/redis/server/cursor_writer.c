@@ -6,7 +6,9 @@
 #include "common/command/batch.h"
 #include "common/ipc/script_message.h"
 #include "common/loop/loop.h"
+#include "common/worker/settings.h"
 #include "frontend/core/store/write_status.h"
+#include "frontend/redis/commands/cursor_cache.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/commands/scan_cursor.h"
 #include "frontend/redis/server/resp_state.h"
@@ -16,7 +18,7 @@
 #define TIMEOUT_MS 5000
 #define POLL_MS 100
 
-/* After a failed write no cursor is stored for this long. */
+/* After a failed write cursors only go to the cache for this long. */
 #define BACKOFF_MS 5000
 
 /* A write is freed when its result has come and no session refers to it. */
@@ -36,6 +38,7 @@ struct cursor_write {
 struct cursor_writer {
 	struct scan_cursor_store store;
 	struct tcp_shared *tcp;
+	struct cursor_cache *cache; /* may be NULL */
 	struct write_waiter unwatched; /* for results that are not needed */
 	LIST_HEAD(, cursor_write) pending;
 	unsigned overdue_count;
@@ -47,8 +50,9 @@ admits_cursors(const struct cursor_writer *writer)
 {
 	const struct front *front = writer->tcp->front;
 
-	return write_status_admits_cursors(
-	    front->write_status, loop_now_ms(front->loop));
+	return write_status_allows_cursors(front->write_status) &&
+	    !write_status_refuses(
+		front->write_status, loop_now_ms(front->loop));
 }
 
 static bool
@@ -65,7 +69,11 @@ can_write(const struct cursor_writer *writer)
 static bool
 is_writable(void *context, const struct resp_call *call)
 {
-	return resp_may_wait(resp_of(call)) && can_write(context);
+	const struct cursor_writer *writer = context;
+
+	if (writer->cache == NULL)
+		return resp_may_wait(resp_of(call)) && can_write(writer);
+	return write_status_allows_cursors(writer->tcp->front->write_status);
 }
 
 static enum status
@@ -74,7 +82,8 @@ find_cursor(
 {
 	const struct cursor_writer *writer = context;
 
-	return scan_cursor_read(&writer->tcp->store, out, found, err);
+	return scan_cursor_find(
+	    &writer->tcp->store, writer->cache, out, found, err);
 }
 
 static void
@@ -208,11 +217,9 @@ start_write(struct cursor_writer *writer, struct resp *resp,
 }
 
 static enum scan_cursor_progress
-save_cursor(void *context, const struct resp_call *call,
+write_cursor(struct cursor_writer *writer, struct resp *resp,
     const struct scan_cursor *cursor)
 {
-	struct cursor_writer *writer = context;
-	struct resp *resp = resp_of(call);
 	const struct cursor_write *write = resp->cursor_write;
 
 	if (!resp_may_wait(resp))
@@ -233,6 +240,20 @@ save_cursor(void *context, const struct resp_call *call,
 				 : SCAN_CURSOR_FAILED;
 }
 
+static enum scan_cursor_progress
+save_cursor(void *context, const struct resp_call *call,
+    const struct scan_cursor *cursor)
+{
+	struct cursor_writer *writer = context;
+	enum scan_cursor_progress progress =
+	    write_cursor(writer, resp_of(call), cursor);
+
+	return progress == SCAN_CURSOR_FAILED && cursor != NULL &&
+		cursor_cache_add(writer->cache, cursor)
+	    ? SCAN_CURSOR_DONE
+	    : progress;
+}
+
 static void
 check_command(void *needs_cursor, const struct resp_call *call)
 {
@@ -244,11 +265,6 @@ cursor_writer_needs_worker(struct resp *resp)
 {
 	bool needs_cursor = false;
 
-	/* A worker reads with the default consistency, and needs a quorum. */
-	if (resp->tcp->front->reads != NULL &&
-	    (resp->client.consistency != CONSISTENCY_DEFAULT ||
-		resp->session->permit.consistency == CONSISTENCY_LOCAL))
-		return false;
 	resp_transaction_show(resp->client.transaction, &resp->call,
 	    check_command, &needs_cursor);
 	return needs_cursor && can_write(resp->tcp->cursor_writer);
@@ -272,9 +288,17 @@ bool
 cursor_writer_save_notes(struct cursor_writer *writer, struct slice notes)
 {
 	struct slice rest = notes;
-	struct slice first;
+	struct scan_cursor cursor;
+	struct slice bytes;
+	bool has_cursors = false;
 
-	return script_cursor_take(&rest, &first) &&
+	/* The script's reply has the cursors even if their write fails. */
+	while (script_cursor_take(&rest, &bytes)) {
+		has_cursors = true;
+		if (scan_cursor_decode(bytes, &cursor))
+			(void)cursor_cache_add(writer->cache, &cursor);
+	}
+	return has_cursors && can_write(writer) &&
 	    submit_group(writer, add_notes, &notes, &writer->unwatched);
 }
 
@@ -293,6 +317,8 @@ cursor_writer_create(struct tcp_shared *tcp)
 	    .find = find_cursor,
 	    .save = save_cursor};
 	writer->tcp = tcp;
+	writer->cache = cursor_cache_open(
+	    settings_string(tcp->front->settings, "runtime_dir"));
 	writer->unwatched.on_result = ignore_result;
 	LIST_INIT(&writer->pending);
 	return writer;
@@ -309,6 +335,7 @@ cursor_writer_close(struct cursor_writer *writer)
 		LIST_REMOVE(write, link);
 		free_write(write);
 	}
+	cursor_cache_close(writer->cache);
 	mem_free(writer);
 }
 

@@ -3,9 +3,9 @@
  *
  * A cursor is written through the frontend's write client, and shares its sync
  * with other writes. The SCAN waits meanwhile, and runs again when the result
- * has come. SCAN must stay available while writes are not, so a refusal, a lost
- * leader or a timeout makes the save fail, and the SCAN then answers in hash
- * order (frontend/redis/commands/resp_scan.c).
+ * has come. SCAN must stay available while writes are not, so after a refusal,
+ * a lost leader or a timeout the cursor goes to the node's cache instead
+ * (frontend/redis/commands/cursor_cache.h).
  *
  * Threads  All on the loop's thread.
  */
@@ -33,7 +33,7 @@ cursor_writer_store(const struct cursor_writer *writer);
 /*
  * Returns true if the connection's read-only MULTI should run in a script
  * worker, so that its SCAN can store a cursor. In the frontend a transaction
- * cannot wait, and its SCANs use hash order.
+ * cannot wait, and its cursors only go to the cache.
  */
 bool cursor_writer_needs_worker(struct resp *resp);
 
@@ -41,9 +41,9 @@ bool cursor_writer_needs_worker(struct resp *resp);
 void cursor_writer_forget(struct resp *resp);
 
 /*
- * Submits the cursors in the notes of a script (common/ipc/script_message.h).
+ * Caches and submits the cursors in a script's notes (script_message.h).
  * Their write has ended when a later write of this worker has its result.
- * Returns false if there are none, or if the write client refuses them.
+ * Returns false if there are none, or if they cannot be written now.
  */
 bool cursor_writer_save_notes(struct cursor_writer *writer, struct slice notes);
 

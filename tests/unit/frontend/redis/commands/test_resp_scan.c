@@ -22,6 +22,7 @@ struct fixture {
 	struct scan_cursor_store cursors;
 	bool is_writable;
 	bool fails_saves;
+	bool loses_saves;
 	bool is_pending;
 	unsigned saves;
 	/* Of the current iteration. */
@@ -43,8 +44,8 @@ static enum status
 find_cursor(
     void *context, struct scan_cursor *out, bool *found, struct error *err)
 {
-	return scan_cursor_read(
-	    &((struct fixture *)context)->store, out, found, err);
+	return scan_cursor_find(
+	    &((struct fixture *)context)->store, NULL, out, found, err);
 }
 
 /* Makes each call wait once. */
@@ -60,7 +61,7 @@ save_cursor(void *context, const struct resp_call *call,
 		return SCAN_CURSOR_PENDING;
 	if (fixture->fails_saves)
 		return SCAN_CURSOR_FAILED;
-	if (cursor == NULL)
+	if (cursor == NULL || fixture->loses_saves)
 		return SCAN_CURSOR_DONE;
 	CU_ASSERT_FATAL(scan_cursor_add(&batch, cursor));
 	batch_builder_end_group(&batch);
@@ -258,8 +259,24 @@ an_expired_cursor_restarts_the_iteration(void)
 	memory_store_set_now(fixture->memory, NOW_MS + SCAN_CURSOR_TTL_MS - 1);
 	CU_ASSERT(scan_page(fixture));
 	CU_ASSERT(fixture->cursor >= STORED_MIN);
+	/* The store forgets a writer that is idle for a day. */
+	memory_store_set_now(fixture->memory, NOW_MS + SCAN_CURSOR_TTL_MS + 1);
+	put_keys(fixture, 'k', 0, 1);
 	memory_store_set_now(fixture->memory, NOW_MS + 2 * SCAN_CURSOR_TTL_MS);
 	CU_ASSERT_EQUAL(finish_iteration(fixture, 2), 2 * PAGE_KEYS);
+	CU_ASSERT_EQUAL(finish_iteration(fixture, 0), 0);
+	/* It has restarted in key order. */
+	CU_ASSERT_EQUAL(fixture->calls, 2 + KEYS / PAGE_KEYS + 1);
+	fixture_close(fixture);
+}
+
+static void
+an_iteration_ends_if_each_cursor_is_lost(void)
+{
+	struct fixture *fixture = fixture_create();
+
+	fixture->loses_saves = true;
+	CU_ASSERT_EQUAL(finish_iteration(fixture, 3), PAGE_KEYS);
 	CU_ASSERT_EQUAL(finish_iteration(fixture, 0), 0);
 	fixture_close(fixture);
 }
@@ -319,6 +336,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_rare_pattern_ends_pages_early),
 	    SUITE_CASE(an_iteration_survives_a_failed_write_at_any_page),
 	    SUITE_CASE(an_expired_cursor_restarts_the_iteration),
+	    SUITE_CASE(an_iteration_ends_if_each_cursor_is_lost),
 	    SUITE_CASE(keys_after_the_last_one_are_not_followed),
 	    SUITE_CASE(
 		an_iteration_overtakes_keys_that_are_appended_in_its_way),
