@@ -46,6 +46,7 @@ $(call library,frontend/redis,\
     pubsub/notices.c pubsub/resp_messages.c pubsub/subscribers.c \
     script_client/resp_script.c script_client/script_call.c \
     script_client/script_client.c script_client/script_commit.c \
+    script_client/script_gate.c \
     script_client/script_stats.c script_client/script_system_writes.c \
     script_client/staging.c script_client/value_builder.c \
     sentinel/isolation.c sentinel/resp_sentinel.c sentinel/sentinel.c \

@@ -330,13 +330,18 @@ is_settled(const struct read_permit *permit, const struct read_wish *wish,
 					     : permit->consistency >= wanted;
 }
 
+enum consistency
+reads_resolve(const struct reads *reads, enum consistency consistency)
+{
+	return consistency == CONSISTENCY_DEFAULT ? reads->options.standard
+						  : consistency;
+}
+
 enum read_verdict
 reads_judge(struct reads *reads, struct read_permit *permit,
     const struct read_wish *wish, struct error *err)
 {
-	enum consistency wanted = wish->consistency == CONSISTENCY_DEFAULT
-	    ? reads->options.standard
-	    : wish->consistency;
+	enum consistency wanted = reads_resolve(reads, wish->consistency);
 
 	if (permit->state != READ_ASKED && !is_settled(permit, wish, wanted))
 		begin(reads, permit, wanted, wish);

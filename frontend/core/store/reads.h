@@ -90,6 +90,10 @@ enum status reads_create(struct loop *loop, const struct reads_options *options,
 enum read_verdict reads_judge(struct reads *reads, struct read_permit *permit,
     const struct read_wish *wish, struct error *err);
 
+/* Returns the node's setting for CONSISTENCY_DEFAULT, else `consistency`. */
+enum consistency
+reads_resolve(const struct reads *reads, enum consistency consistency);
+
 /* Whether this node leads, as far as it is known here. */
 bool reads_leads(struct reads *reads);
 

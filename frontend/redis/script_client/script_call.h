@@ -13,6 +13,7 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
+#include "frontend/core/store/reads.h"
 #include "frontend/redis/commands/script_text.h"
 
 struct batch_builder;
@@ -41,6 +42,8 @@ struct script_call {
 	/* Names under which script texts are to be stored. */
 	struct buffer new_names;
 	const struct batch_builder *system_writes; /* of a MULTI, or NULL */
+	enum consistency consistency; /* of its reads; never the default */
+	bool skips_texts; /* the disk had no room for them */
 	bool runs_alone;
 	bool is_slow; /* it was slow in some attempt */
 	unsigned defeats; /* conflicts with other writers */

@@ -9,16 +9,15 @@
 #include "common/ipc/message.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
-#include "common/net/stream.h"
 #include "common/os/path.h"
 #include "common/os/random.h"
 #include "common/worker/settings.h"
 #include "frontend/core/session/identity.h"
-#include "frontend/core/store/reads.h"
 #include "frontend/core/store/write_status.h"
 #include "frontend/core/session/session_reads.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/script_client/script_commit.h"
+#include "frontend/redis/script_client/script_gate.h"
 #include "frontend/redis/server/resp_state.h"
 
 #define TICK_MS 50
@@ -41,6 +40,12 @@
 #define DEFEATS_MAX 2
 #define CONTENDED_MS 1000
 #define REFUSED_MS 100
+
+/*
+ * Scripts with local consistency wait this long for the commits of an earlier
+ * round, which may lack a quorum.
+ */
+#define LOCAL_WAIT_MS 200
 
 /* A script is failed after this many workers have died while they had it. */
 #define LOSSES_MAX 3
@@ -77,9 +82,8 @@ struct script_client {
 	struct script_commits commits;
 	uint64_t last_number; /* of a script */
 	uint64_t last_round;
-	/* Which scripts may read what the permit says: up to this number. */
-	struct read_permit permit;
-	uint64_t permitted;
+	struct script_gate gate;
+	uint64_t settled_ms; /* when a round last began with no commit due */
 	uint64_t contended_ms; /* until then scripts go to the leader */
 	struct loop_task work;
 	struct loop_timer *tick;
@@ -96,13 +100,6 @@ static void
 wake(struct script_client *client)
 {
 	loop_defer(client->loop, &client->work);
-}
-
-static void
-on_permit(struct read_permit *permit)
-{
-	wake((struct script_client *)((char *)permit -
-	    offsetof(struct script_client, permit)));
 }
 
 static void
@@ -206,7 +203,8 @@ script_client_create(struct tcp_shared *tcp)
 	client->commits.builders = (struct value_builders){
 	    .front = tcp->front, .on_again = requeue, .context = client};
 	TAILQ_INIT(&client->commits.held);
-	client->permit.on_settled = on_permit;
+	TAILQ_INIT(&client->commits.done);
+	script_gate_init(&client->gate, tcp->front->reads, on_settled, client);
 	client->work = (struct loop_task){.run = work_run, .context = client};
 	client->tick = loop_timer_create(client->loop, on_tick, client);
 	random_fill(&client->last_round, sizeof(client->last_round));
@@ -226,7 +224,7 @@ script_client_close(struct script_client *client)
 	}
 	script_calls_free(&client->waiting);
 	script_call_pool_deinit(&client->pool);
-	reads_release(client->tcp->front->reads, &client->permit);
+	script_gate_deinit(&client->gate);
 	loop_task_cancel(client->loop, &client->work);
 	loop_timer_close(client->tick);
 	buffer_deinit(&client->message);
@@ -310,6 +308,9 @@ submit_call(struct resp *resp, struct script_request *request,
 	call = script_call_new(
 	    &resp->tcp->scripts->pool, resp, request, arguments);
 	call->system_writes = system_writes;
+	call->consistency = script_gate_consistency(resp,
+	    request->only_loads ||
+		(resp->call.command->flags & CMD_WRITE) != 0);
 	/*
 	 * An earlier release refuses a whole message for an extended request,
 	 * and a leader would commit without the system writes.
@@ -345,29 +346,6 @@ script_client_submit_multi(struct resp *resp,
 /* Sending scripts to workers */
 
 /*
- * Returns true if the client has too much unread output for another script to
- * run. A result cannot be held back once it has arrived.
- */
-static bool
-has_backlog(const struct script_call *call)
-{
-	const struct stream *stream = call->resp->session->stream;
-
-	return stream != NULL &&
-	    stream_output_waiting(stream) > CLIENT_REPLIES_BYTES_MAX;
-}
-
-/* Whether it waits for a slow script of its session, or for its client. */
-static bool
-must_wait(const struct script_call *call)
-{
-	const struct script_call *slow = call->resp->scripts.slow;
-
-	return (slow != NULL && (int32_t)(call->slot - slow->slot) >= 0) ||
-	    has_backlog(call);
-}
-
-/*
  * Fails the oldest queued script of each session, if it was due by `now_ms`.
  * The session's next script then becomes its oldest.
  */
@@ -392,43 +370,6 @@ fail_oldest(
 	script_calls_fail(&failed, err);
 }
 
-/* Whether those that wait may read what this node has now. */
-static bool
-may_read(struct script_client *client)
-{
-	struct reads *reads = client->tcp->front->reads;
-	const struct script_call *first = TAILQ_FIRST(&client->waiting);
-	struct read_wish wish;
-	struct error err;
-
-	while (first != NULL && must_wait(first))
-		first = TAILQ_NEXT(first, link);
-	if (reads == NULL || first == NULL) {
-		client->permitted = client->last_number;
-		return true;
-	}
-	wish = (struct read_wish){
-	    .end = first->number, .arrived = client->last_number};
-	switch (reads_judge(reads, &client->permit, &wish, &err)) {
-	case READ_GOES:
-		client->permitted = client->permit.arrived;
-		return true;
-	case READ_WAITS:
-		return false;
-	case READ_FAILS:
-		break;
-	}
-	fail_oldest(client, UINT64_MAX, &err);
-	return false;
-}
-
-/* Whether it may go now, with those that do. */
-static bool
-may_go(const struct script_client *client, const struct script_call *call)
-{
-	return call->number <= client->permitted && !must_wait(call);
-}
-
 /* A worker that has nothing to do. */
 static struct runner *
 find_free(struct script_client *client)
@@ -447,7 +388,8 @@ find_free(struct script_client *client)
 
 /* Moves those that go now to `calls`; the message has their requests. */
 static uint32_t
-gather(struct script_client *client, struct script_calls *calls)
+gather(struct script_client *client, struct script_calls *calls,
+    enum script_selection selection)
 {
 	struct buffer *message = &client->message;
 	struct script_call *call = TAILQ_FIRST(&client->waiting);
@@ -460,11 +402,13 @@ gather(struct script_client *client, struct script_calls *calls)
 	bool is_short = write_status_is_short(
 	    client->tcp->front->write_status, loop_now_ms(client->loop));
 
+	if (selection != SELECT_LOCAL)
+		client->settled_ms = loop_now_ms(client->loop);
 	buffer_clear(message, ROUND_BYTES_MAX);
 	u64_append(message, ++client->last_round);
 	for (; call != NULL && count < SCRIPTS_MAX; call = next) {
 		next = TAILQ_NEXT(call, link);
-		if (!may_go(client, call))
+		if (!script_gate_admits(&client->gate, call, calls, selection))
 			continue;
 		if (count > 0 &&
 		    (call->runs_alone ||
@@ -485,9 +429,15 @@ gather(struct script_client *client, struct script_calls *calls)
 }
 
 static void
-send_round(struct script_client *client, struct runner *runner)
+send_round(struct script_client *client, enum script_selection selection)
 {
-	if (gather(client, &runner->calls) == 0)
+	struct runner *runner = find_free(client);
+
+	if (runner == NULL)
+		return;
+	script_gate_update(
+	    &client->gate, &client->waiting, client->last_number);
+	if (gather(client, &runner->calls, selection) == 0)
 		return;
 	runner->state = RUNNER_RUNNING;
 	runner->round = client->last_round;
@@ -534,8 +484,7 @@ send_to_leader(struct script_client *client)
 	uint64_t number;
 
 	TAILQ_INIT(&calls);
-	client->permitted = client->last_number;
-	if (gather(client, &calls) == 0)
+	if (gather(client, &calls, SELECT_FOR_LEADER) == 0)
 		return;
 	/* An older leader lacks some commands. It must refuse the message. */
 	script_request_extend(
@@ -560,11 +509,17 @@ static void
 work_run(void *context)
 {
 	struct script_client *client = context;
-	struct runner *runner = find_free(client);
 	const struct script_call *first = TAILQ_FIRST(&client->waiting);
 
-	if (first == NULL || client->commits.due > 0 || is_running(client))
+	if (first == NULL || is_running(client))
 		return;
+	if (client->commits.due > 0) {
+		if (client->gate.reads != NULL &&
+		    loop_now_ms(client->loop) >=
+			client->settled_ms + LOCAL_WAIT_MS)
+			send_round(client, SELECT_LOCAL);
+		return;
+	}
 	/*
 	 * A script that always conflicts is in flight at every tick, so check
 	 * here.
@@ -573,8 +528,8 @@ work_run(void *context)
 		fail_overdue(client);
 	if (is_contended(client))
 		send_to_leader(client);
-	else if (runner != NULL && may_read(client))
-		send_round(client, runner);
+	else
+		send_round(client, SELECT_PERMITTED);
 }
 
 void
@@ -745,7 +700,7 @@ extend_for_backlogs(struct script_client *client, uint64_t now_ms)
 	struct script_call *call;
 
 	TAILQ_FOREACH(call, &client->waiting, link)
-		if (must_wait(call))
+		if (script_gate_is_held(call))
 			call->due_ms =
 			    now_ms + client->tcp->front->limits.park_ms;
 	/* No event reports that a backlog has shrunk. */
@@ -758,7 +713,8 @@ on_tick(void *context)
 {
 	struct script_client *client = context;
 	uint64_t now_ms = loop_now_ms(client->loop);
-	bool is_idle = TAILQ_EMPTY(&client->waiting);
+	bool is_idle =
+	    TAILQ_EMPTY(&client->waiting) && TAILQ_EMPTY(&client->commits.done);
 	struct script_calls calls;
 
 	for (unsigned i = 0; i < client->runner_count; i++) {
@@ -775,6 +731,7 @@ on_tick(void *context)
 	}
 	extend_for_backlogs(client, now_ms);
 	fail_overdue(client);
+	script_commits_release_done(&client->commits);
 	if (!is_idle)
 		loop_timer_start(client->tick, TICK_MS);
 }

@@ -20,8 +20,11 @@
 #include "frontend/core/session/refusals.h"
 #include "frontend/core/session/reservations.h"
 #include "frontend/core/session/session.h"
+#include "frontend/core/store/write_status.h"
 #include "frontend/redis/bulk/staged_value.h"
 #include "frontend/redis/commands/function_catalog.h"
+#include "frontend/redis/script_client/script_gate.h"
+#include "frontend/redis/script_client/script_stats.h"
 #include "frontend/redis/script_client/script_system_writes.h"
 #include "frontend/redis/script_client/staging.h"
 #include "frontend/redis/server/cursor_writer.h"
@@ -53,9 +56,10 @@ struct script_set {
 	struct script_commits *commits;
 	struct script_calls calls;
 	struct staging *staging; /* of the group's large values, or NULL */
-	bool is_done; /* committed, except for script texts to store */
+	bool is_done; /* needs no commit, except of texts and cursors */
+	bool is_listed; /* in the list `done` */
 	struct buffer keys; /* to reserve after a conflict */
-	TAILQ_ENTRY(script_set) link; /* while it is held */
+	TAILQ_ENTRY(script_set) link; /* in `held` or `done` */
 };
 
 static const struct write_result done = {.outcome = WRITE_JUDGED};
@@ -287,6 +291,26 @@ separate(struct script_set *set, const struct write_result *result)
 	return true;
 }
 
+/*
+ * Returns true if a short disk has refused a group with texts of EVAL. The
+ * scripts then run again without storing those, since they may free space.
+ */
+static bool
+drop_texts(struct script_set *set, const struct write_result *result)
+{
+	struct script_call *call;
+	bool has_dropped = false;
+
+	if (result->outcome != WRITE_NOT_APPLIED ||
+	    result->status != STATUS_NO_SPACE)
+		return false;
+	TAILQ_FOREACH(call, &set->calls, link)
+		if (script_system_writes_exist(call) &&
+		    !script_system_writes_are_required(call))
+			has_dropped = call->skips_texts = true;
+	return has_dropped;
+}
+
 /* Acts on the result of the set's group, or of one of its staged pieces. */
 static void
 conclude(struct script_set *set, const struct write_result *result)
@@ -294,7 +318,7 @@ conclude(struct script_set *set, const struct write_result *result)
 	if (has_lost(result) && reserve(set) && send_barrier(set, on_barrier))
 		return;
 	if (has_lost(result) || came_early(set, result) ||
-	    separate(set, result))
+	    separate(set, result) || drop_texts(set, result))
 		run_again(set, has_lost(result));
 	else
 		script_calls_deliver(&set->calls, result);
@@ -307,7 +331,33 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 	struct script_set *set = (struct script_set *)waiter;
 
 	count_result(set->commits);
+	if (set->is_listed)
+		TAILQ_REMOVE(&set->commits->done, set, link);
 	conclude(set, set->is_done ? &done : result);
+}
+
+/* Returns true if a write would wait, and not be refused at once. */
+static bool
+would_write_wait(const struct front *front)
+{
+	uint64_t now_ms = loop_now_ms(front->loop);
+
+	return reads_is_isolated(front->reads) ||
+	    (write_status_refuses(front->write_status, now_ms) &&
+		!write_status_is_short(front->write_status, now_ms));
+}
+
+void
+script_commits_release_done(struct script_commits *commits)
+{
+	struct script_set *set;
+
+	while ((set = TAILQ_FIRST(&commits->done)) != NULL &&
+	    would_write_wait(commits->front)) {
+		TAILQ_REMOVE(&commits->done, set, link);
+		set->is_listed = false;
+		script_calls_deliver(&set->calls, &done);
+	}
 }
 
 static struct script_set *
@@ -348,6 +398,8 @@ sort_call(struct sorting *sorting, struct script_call *call,
 	buffer_append_slice(&call->reply, result->reply);
 	buffer_clear(&call->new_names, SIZE_MAX);
 	buffer_append_slice(&call->new_names, result->new_names);
+	if (call->skips_texts && !script_system_writes_are_required(call))
+		buffer_clear(&call->new_names, SIZE_MAX);
 	TAILQ_INSERT_TAIL(&set_find(sorting, result->set)->calls, call, link);
 }
 
@@ -513,32 +565,85 @@ save_cursors(const struct script_set *set)
 	return has_cursors;
 }
 
+/*
+ * Returns true if the set, which has no commit, must run again on current data:
+ * a script has read locally, and its writes changed nothing there.
+ */
+static bool
+upgrade_local_writers(struct script_set *set)
+{
+	struct script_call *call;
+	bool has_upgraded = false;
+
+	TAILQ_FOREACH(call, &set->calls, link)
+		if (call->consistency == CONSISTENCY_LOCAL &&
+		    script_stats_has_write(buffer_slice(&call->notes))) {
+			call->consistency =
+			    script_gate_consistency(call->resp, true);
+			has_upgraded = true;
+		}
+	return has_upgraded;
+}
+
+/*
+ * Replies to a set that needs no commit. The replies wait for its texts and
+ * cursors, but do not fail with them. Local reads do not wait for a quorum.
+ */
+static void
+finish_set(struct script_set *set, bool has_texts, bool has_cursors)
+{
+	static const struct batch nothing = {0};
+	const struct script_call *call;
+	bool is_local = false;
+	struct error ignored;
+
+	TAILQ_FOREACH(call, &set->calls, link)
+		is_local |= call->consistency == CONSISTENCY_LOCAL;
+	if (has_texts && is_local && would_write_wait(set->commits->front))
+		has_texts = false;
+	set->is_done = true;
+	if ((has_texts &&
+		submit_commands(set, &nothing, &ignored) == STATUS_OK) ||
+	    (has_cursors && send_barrier(set, on_result))) {
+		set->is_listed = is_local;
+		if (is_local)
+			TAILQ_INSERT_TAIL(&set->commits->done, set, link);
+		return;
+	}
+	script_calls_deliver(&set->calls, &done);
+	set_free(set);
+}
+
 static void
 settle_set(struct script_set *set, struct slice batch)
 {
 	const struct script_call *call;
 	bool writes = batch.size > 0;
+	bool has_texts = false;
+	bool has_cursors;
 	struct error err;
 
+	if (!writes && !set->is_done && upgrade_local_writers(set)) {
+		run_again(set, false);
+		set_free(set);
+		return;
+	}
 	if (!writes &&
 	    value_builder_start(&set->commits->builders, &set->calls)) {
 		set_free(set);
 		return;
 	}
-	TAILQ_FOREACH(call, &set->calls, link)
-		writes |= script_system_writes_exist(call);
-	/* The replies wait for the cursors, but do not fail with them. */
-	if (save_cursors(set) && !writes && send_barrier(set, on_result)) {
-		set->is_done = true;
-		return;
+	TAILQ_FOREACH(call, &set->calls, link) {
+		writes |= script_system_writes_are_required(call);
+		has_texts |= script_system_writes_exist(call);
 	}
-	if (writes && submit(set, batch, &err) == STATUS_OK)
-		return;
-	if (!writes || set->is_done)
-		script_calls_deliver(&set->calls, &done);
-	else
+	has_cursors = save_cursors(set);
+	if (!writes || set->is_done) {
+		finish_set(set, has_texts, has_cursors);
+	} else if (submit(set, batch, &err) != STATUS_OK) {
 		script_calls_fail(&set->calls, &err);
-	set_free(set);
+		set_free(set);
+	}
 }
 
 static void

@@ -28,6 +28,8 @@ struct script_commits {
 	void (*on_settled)(void *context);
 	void *context;
 	TAILQ_HEAD(, script_set) held; /* by the reservations of others */
+	/* Sets with local reads, which wait only for texts or cursors. */
+	TAILQ_HEAD(, script_set) done;
 	struct value_builders builders;
 	unsigned due; /* groups */
 	uint64_t refused_ms; /* when the leader last ran none of our scripts */
@@ -50,6 +52,9 @@ void script_commit_by_leader(struct script_commits *commits,
 
 /* Requeues the scripts that a reservation has held back. */
 void script_commits_resume(struct script_commits *commits);
+
+/* Replies to the sets in `done` if their writes cannot reach a quorum. */
+void script_commits_release_done(struct script_commits *commits);
 
 /* Frees the scripts that are held back. Their sessions are already closed. */
 void script_commits_deinit(struct script_commits *commits);

@@ -6,18 +6,24 @@
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
 
-/* Returns NULL for a command that only the leader's release knows. */
-static struct metrics_row *
-find_row(struct resp_stats *stats, struct slice name)
+/* Returns -1 for a command that only the leader's release knows. */
+static int
+find_number(struct slice name)
 {
 	const struct resp_command *command = resp_command_find(NULL, name);
 	/* The quick lookup does not find subcommands. */
 	int number = command != NULL ? (int)resp_number(command)
 				     : command_set_find(name);
 
-	return number >= 0 && (unsigned)number < RESP_ROWS
-	    ? resp_stat_row(stats, &stats->rows[number])
-	    : NULL;
+	return (unsigned)number < RESP_ROWS ? number : -1;
+}
+
+static struct metrics_row *
+find_row(struct resp_stats *stats, struct slice name)
+{
+	int number = find_number(name);
+
+	return number >= 0 ? resp_stat_row(stats, &stats->rows[number]) : NULL;
 }
 
 static void
@@ -57,4 +63,23 @@ script_stats_add(struct tcp_shared *tcp, struct slice notes)
 			break;
 		}
 	}
+}
+
+bool
+script_stats_has_write(struct slice notes)
+{
+	struct script_count count;
+
+	while (script_count_next(&notes, &count)) {
+		int number;
+
+		if (count.kind != SCRIPT_COUNT_CALLS ||
+		    count.count == count.failed)
+			continue;
+		number = find_number(count.name);
+		if (number < 0 ||
+		    (resp_commands[number].flags & CMD_WRITE) != 0)
+			return true;
+	}
+	return false;
 }

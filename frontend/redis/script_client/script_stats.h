@@ -5,11 +5,16 @@
 #ifndef FRONTEND_REDIS_SCRIPT_CLIENT_SCRIPT_STATS_H
 #define FRONTEND_REDIS_SCRIPT_CLIENT_SCRIPT_STATS_H
 
+#include <stdbool.h>
+
 #include "common/base/slice.h"
 
 struct tcp_shared;
 
 /* `notes` are those of a script that has taken effect. */
 void script_stats_add(struct tcp_shared *tcp, struct slice notes);
+
+/* Returns true if the notes count a write command that has not failed. */
+bool script_stats_has_write(struct slice notes);
 
 #endif

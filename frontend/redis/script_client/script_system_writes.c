@@ -65,6 +65,33 @@ find_source(struct slice commands, uint32_t number)
 	return (struct script_source){words[is_loaded ? 2 : 1], is_loaded};
 }
 
+static struct script_source
+source_of(const struct script_request *request, const struct script_name *name)
+{
+	return request->is_multi
+	    ? find_source(request->text, name->command)
+	    : (struct script_source){request->text, request->only_loads};
+}
+
+bool
+script_system_writes_are_required(const struct script_call *call)
+{
+	struct slice bytes = buffer_slice(&call->request);
+	struct slice names = buffer_slice(&call->new_names);
+	struct script_request request;
+	struct script_name name;
+
+	if (has_multi_writes(call))
+		return true;
+	if (names.size == 0)
+		return false;
+	CHECK(script_request_next(&bytes, &request));
+	while (script_name_take(&names, request.is_multi, &name))
+		if (source_of(&request, &name).is_loaded)
+			return true;
+	return false;
+}
+
 static bool
 add_script(
     struct batch_builder *batch, const char *name, struct script_source source)
@@ -98,9 +125,7 @@ script_system_writes_add(
 		return true;
 	CHECK(script_request_next(&bytes, &request));
 	while (script_name_take(&names, request.is_multi, &name)) {
-		struct script_source source = request.is_multi
-		    ? find_source(request.text, name.command)
-		    : (struct script_source){request.text, request.only_loads};
+		struct script_source source = source_of(&request, &name);
 
 		if (source.text.size > 0 &&
 		    !add_script(batch, name.text, source))

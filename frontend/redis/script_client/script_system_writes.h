@@ -19,6 +19,12 @@ struct script_call;
 /* Returns true if a call that has run has such writes. */
 bool script_system_writes_exist(const struct script_call *call);
 
+/*
+ * Returns true if the client has asked for one of them. Otherwise they only
+ * keep the texts of EVAL for a later EVALSHA, and may be left out.
+ */
+bool script_system_writes_are_required(const struct script_call *call);
+
 /* Adds them to the open group. Returns false if the batch is full. */
 bool script_system_writes_add(
     const struct script_call *call, struct batch_builder *batch);
