@@ -733,6 +733,7 @@ session_end_strangers(struct front *front)
 
 	TAILQ_FOREACH(session, &front->sessions, link)
 		if (session->identity.user == NULL &&
+		    !session->identity.may_be_anonymous &&
 		    session_is_idle(session) &&
 		    now_ms - session->accepted_ms > STRANGER_MS &&
 		    is_stranger(session))
