@@ -146,7 +146,6 @@ tcp_close(void *context)
 	reservations_close(tcp->front->reservations);
 	messages_close(tcp->front->messages);
 	resp_worker_close(tcp->resp);
-	tcp_copies_deinit(&tcp->gathered);
 	count_cache_close(tcp->store.counts);
 	key_reader_deinit(&tcp->reader.keys);
 	mem_free(tcp);

@@ -20,6 +20,8 @@
 #define FEATURE_SET_BYTES 4u
 #define HEADER_ROOM_BYTES (BATCH_HEADER_BYTES_MAX + FEATURE_SET_BYTES)
 
+#define JOIN_FEATURES (FEATURE_SPACES | FEATURE_APPLY_V2)
+
 #define EXPIRY (COMMAND_EXPIRY_RELATIVE | COMMAND_EXPIRY_ABSOLUTE)
 
 _Static_assert(WRITER_ID_BYTES == sizeof(uint64_t), "is_sink() loads it");
@@ -196,7 +198,8 @@ static const uint8_t *
 take_options(
     const uint8_t *next, const uint8_t *end, uint8_t head, struct command *out)
 {
-	if ((head & COMMAND_HEAD_ZERO) != 0)
+	if ((head & (COMMAND_HEAD_JOINS | COMMAND_HEAD_GROUP_END)) ==
+	    COMMAND_HEAD_JOINS)
 		return NULL;
 	out->op |= (head & COMMAND_HEAD_OP_HIGH) >> COMMAND_HEAD_OP_HIGH_SHIFT;
 	if ((head & COMMAND_HEAD_FLAGS) != 0)
@@ -291,6 +294,7 @@ check_commands(struct batch *batch, struct error *err)
 	bool group_end = true;
 
 	while (cursor.next < cursor.end) {
+		bool joins = (*cursor.next & COMMAND_HEAD_JOINS) != 0;
 		struct command command;
 
 		if (batch->command_count == BATCH_COMMANDS_MAX)
@@ -307,6 +311,12 @@ check_commands(struct batch *batch, struct error *err)
 			    err, "command %" PRIu32, batch->command_count);
 		count_command(batch, &command);
 		features |= command_features(&command);
+		if (UNLIKELY(joins)) {
+			features |= JOIN_FEATURES;
+			if (cursor.next == cursor.end)
+				return error_set(err, STATUS_INVALID,
+				    "the last transaction is not terminated");
+		}
 		batch->group_count += group_end;
 		batch->command_count++;
 	}
@@ -375,6 +385,21 @@ batch_cursor_group_size(struct batch_cursor cursor)
 	return count;
 }
 
+uint32_t
+batch_cursor_transaction_size(struct batch_cursor cursor)
+{
+	struct command command;
+	uint32_t count = 1;
+	bool group_end;
+
+	while ((*cursor.next & (COMMAND_HEAD_JOINS | COMMAND_HEAD_GROUP_END)) !=
+	    COMMAND_HEAD_GROUP_END) {
+		CHECK(batch_cursor_next(&cursor, &command, &group_end));
+		count += group_end;
+	}
+	return count;
+}
+
 void
 batch_builder_deinit(struct batch_builder *builder)
 {
@@ -388,8 +413,7 @@ batch_builder_reset(struct batch_builder *builder)
 	struct buffer buffer = builder->buffer;
 
 	buffer_clear(&buffer, BUILDER_KEEP_BYTES_MAX);
-	*builder = (struct batch_builder){
-	    .buffer = buffer, .drop_count = builder->drop_count + 1};
+	*builder = (struct batch_builder){.buffer = buffer};
 }
 
 static void
@@ -400,6 +424,9 @@ count_added(struct batch_mark *end, const struct command *command)
 	end->copy_count += command_copies(command);
 	end->features |= command_features(command);
 	end->read_count += command_reads(command);
+	end->unbounded_count += command_is(command->op, COMMAND_CHANGES) ||
+	    command->op == COMMAND_COPY ||
+	    command->key.size > DATABASE_KEY_BYTES_MAX;
 }
 
 /* Room for any header is made with the first command, and filled last. */
@@ -541,19 +568,44 @@ batch_builder_rewind(
     struct batch_builder *builder, const struct batch_mark *mark)
 {
 	cut(builder, mark);
-	builder->drop_count++;
 }
 
-/* Whether the recent command is the whole of its group. */
+bool
+batch_builder_join(struct batch_builder *builder, const struct batch_mark *mark)
+{
+	struct batch_cursor cursor = batch_builder_since(builder, mark);
+	uint32_t left = builder->end.group_count - mark->group_count;
+	struct command command;
+	bool group_end;
+
+	if (left < 2)
+		return true;
+	if (builder->end.size > BATCH_BYTES_MAX)
+		return false;
+	while (left > 1) {
+		size_t head = (size_t)(cursor.next - builder->buffer.data);
+
+		CHECK(batch_cursor_next(&cursor, &command, &group_end));
+		if (group_end)
+			builder->buffer.data[head] |= COMMAND_HEAD_JOINS;
+		left -= group_end;
+	}
+	builder->end.features |= JOIN_FEATURES;
+	builder->group = builder->end;
+	return true;
+}
+
+/* Whether the recent command is a whole group, outside a transaction. */
 static bool
 is_alone(const struct batch_builder *builder, uint32_t number)
 {
 	const uint8_t *bytes = builder->buffer.data + builder->buffer.start;
 	size_t before = builder->recent[(number - 1) % BATCH_RECENT_MAX];
 	size_t here = builder->recent[number % BATCH_RECENT_MAX];
+	const uint8_t mask = COMMAND_HEAD_GROUP_END | COMMAND_HEAD_JOINS;
 
-	return (bytes[here] & COMMAND_HEAD_GROUP_END) != 0 &&
-	    (number == 0 || (bytes[before] & COMMAND_HEAD_GROUP_END) != 0);
+	return (bytes[here] & mask) == COMMAND_HEAD_GROUP_END &&
+	    (number == 0 || (bytes[before] & mask) == COMMAND_HEAD_GROUP_END);
 }
 
 bool
@@ -606,6 +658,13 @@ batch_builder_is_answerable(const struct batch_builder *builder)
 	    REPLY_BYTES_MAX - RESULT_BYTES_MAX;
 }
 
+bool
+batch_builder_is_bounded(const struct batch_builder *builder)
+{
+	return builder->end.unbounded_count == 0 &&
+	    batch_builder_is_answerable(builder);
+}
+
 void
 batch_builder_add_groups(struct batch_builder *builder,
     const struct batch *batch, uint32_t first, uint32_t end)
@@ -618,11 +677,16 @@ batch_builder_add_groups(struct batch_builder *builder,
 	CHECK(first < end && end <= batch->group_count);
 	reserve_header(builder);
 	for (uint32_t group = 0; group < end; group += group_end) {
+		const uint8_t *head = cursor.next;
+
 		CHECK(batch_cursor_next(&cursor, &command, &group_end));
-		if (group < first)
+		if (group < first) {
 			start = cursor.next;
-		else
-			count_added(&builder->end, &command);
+			continue;
+		}
+		count_added(&builder->end, &command);
+		if ((*head & COMMAND_HEAD_JOINS) != 0)
+			builder->end.features |= JOIN_FEATURES;
 	}
 	buffer_append(&builder->buffer, start, (size_t)(cursor.next - start));
 	builder->end.size = buffer_size(&builder->buffer);

@@ -95,6 +95,12 @@ bool batch_cursor_next(
 /* Commands from here to the end of the group. */
 uint32_t batch_cursor_group_size(struct batch_cursor cursor);
 
+/*
+ * Returns how many groups, from the one that starts here, form a transaction: 1
+ * for a group that is not joined to the next.
+ */
+uint32_t batch_cursor_transaction_size(struct batch_cursor cursor);
+
 /* So many of the last commands can be looked at: a power of two. */
 #define BATCH_RECENT_MAX 16u
 
@@ -107,6 +113,8 @@ struct batch_mark {
 	uint32_t copy_count; /* commands that command_copies() */
 	uint32_t features; /* the union of command_features() */
 	uint32_t read_count; /* commands that command_reads() */
+	/* Commands that the stored data can make exceed a limit. */
+	uint32_t unbounded_count;
 };
 
 /* Builds batches one after the other in the same memory. Zeroed: empty. */
@@ -116,7 +124,6 @@ struct batch_builder {
 	struct batch_mark end; /* with the open group */
 	struct batch_mark group; /* where that begins */
 	uint32_t flags; /* that each command gets beside its own */
-	uint32_t drop_count; /* times that groups were taken back, in all */
 	/* Where the last commands stand, of those from that number on. */
 	size_t recent[BATCH_RECENT_MAX];
 	uint32_t recent_from;
@@ -149,6 +156,14 @@ struct batch_mark batch_builder_mark(const struct batch_builder *builder);
 void batch_builder_rewind(
     struct batch_builder *builder, const struct batch_mark *mark);
 
+/*
+ * Joins the groups after the mark into a transaction (FORMAT.md), which needs
+ * FEATURE_APPLY_V2. Returns false, and changes nothing, if the batch has no room
+ * to announce that feature.
+ */
+bool batch_builder_join(
+    struct batch_builder *builder, const struct batch_mark *mark) MUST_CHECK;
+
 /* The commands behind the mark, up to the last group that was ended. */
 struct batch_cursor batch_builder_since(
     const struct batch_builder *builder, const struct batch_mark *mark);
@@ -162,10 +177,16 @@ bool batch_builder_find(const struct batch_builder *builder, unsigned database,
     struct slice key, struct command *out);
 
 /*
- * Whether all groups have room in one reply, and their copies in the batch,
- * whatever the store holds: none comes to GROUP_REPLY_FULL.
+ * Whether all groups have room in one reply, and their copies in the batch, if
+ * no command returns or rewrites more than one value of the largest size.
  */
 bool batch_builder_is_answerable(const struct batch_builder *builder);
+
+/*
+ * Returns true if no group can exceed the limits on replies, keys, values
+ * and rewritten bytes, whatever the store holds.
+ */
+bool batch_builder_is_bounded(const struct batch_builder *builder);
 
 /* Appends the groups of `batch` from `first` up to, not including, `end`. */
 void batch_builder_add_groups(struct batch_builder *builder,

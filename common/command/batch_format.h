@@ -22,7 +22,8 @@
 
 /*
  * The first byte of a command: operation, end of group, flags follow, the
- * number of a database follows, the operation is one of those from 8 on.
+ * number of a database follows, the operation is one of those from 8 on, the
+ * next group belongs to the same transaction.
  */
 #define COMMAND_HEAD_OP 0x07u
 #define COMMAND_HEAD_GROUP_END 0x08u
@@ -30,7 +31,7 @@
 #define COMMAND_HEAD_DATABASE 0x20u
 #define COMMAND_HEAD_OP_HIGH 0x40u
 #define COMMAND_HEAD_OP_HIGH_SHIFT 3
-#define COMMAND_HEAD_ZERO 0x80u
+#define COMMAND_HEAD_JOINS 0x80u
 
 /* The two bytes of flags are enum command_flag without its four low bits. */
 #define COMMAND_FLAGS_BYTES 2u

@@ -7,6 +7,7 @@
 #include "common/codec/integer.h"
 #include "common/command/limits.h"
 #include "common/command/reply_format.h"
+#include "common/types/elements.h"
 
 static enum status
 decode_header(struct slice bytes, struct reply *out, struct error *err);
@@ -56,6 +57,25 @@ decode_header(struct slice bytes, struct reply *out, struct error *err)
 		    "%" PRIu32 " of %" PRIu32 " groups", out->answered_count,
 		    out->group_count);
 	return STATUS_OK;
+}
+
+bool
+group_hit_limit(enum group_result result, uint8_t reason, bool is_overwrite)
+{
+	switch (result) {
+	case GROUP_TOO_LARGE:
+	case GROUP_REPLY_FULL:
+	case GROUP_NO_PLACE:
+		return true;
+	case GROUP_OVERFLOW:
+		return is_overwrite;
+	case GROUP_REFUSED:
+		return reason == ELEMENTS_TOO_LARGE ||
+		    reason == ELEMENTS_UNKNOWN_FORM ||
+		    reason == ELEMENTS_TOO_MANY || reason == ELEMENTS_LARGE;
+	default:
+		return false;
+	}
 }
 
 /* Whether a byte says more of a failure. */
@@ -344,6 +364,16 @@ reply_builder_discard_group(struct reply_builder *builder)
 {
 	rewind_group(builder);
 	builder->group_commands = 0;
+}
+
+void
+reply_builder_rewind(
+    struct reply_builder *builder, uint32_t answered_count, size_t bytes)
+{
+	CHECK(builder->group_commands == 0);
+	CHECK(bytes <= reply_builder_bytes(builder));
+	builder->buffer->end = builder->buffer->start + builder->start + bytes;
+	builder->answered_count = answered_count;
 }
 
 void

@@ -62,6 +62,14 @@ struct reply_group {
 	uint8_t reason;
 };
 
+/*
+ * Returns true if a group failed at a limit of the store, or on a value that
+ * cannot be read. Such a failure aborts a transaction, so this is part of the
+ * format. `is_overwrite`: the failed command is an OVERWRITE.
+ */
+bool
+group_hit_limit(enum group_result result, uint8_t reason, bool is_overwrite);
+
 /* A decoded and wholly validated reply. */
 struct reply {
 	uint64_t number; /* of the batch */
@@ -138,6 +146,10 @@ void reply_builder_fail_group(struct reply_builder *builder,
 
 /* Drops the open group: it is the first of those not reached. */
 void reply_builder_discard_group(struct reply_builder *builder);
+
+/* Keeps only the first `answered_count` groups, which end after `bytes`. */
+void reply_builder_rewind(
+    struct reply_builder *builder, uint32_t answered_count, size_t bytes);
 
 /* Ends the open group, which then counts as answered. */
 void reply_builder_end_group(struct reply_builder *builder);

@@ -2,8 +2,11 @@
 
 #include "common/command/limits.h"
 #include "common/ipc/script_message.h"
+#include "common/loop/loop.h"
+#include "common/lsm/view/view_reader.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/core/store/write_status.h"
 #include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/commands/resp_watch.h"
@@ -16,11 +19,10 @@
 #include "frontend/write_client/write_client.h"
 
 /*
- * The limit on the old values that a transaction returns or rewrites, by their
- * current size. The rest of storaged's reply is headroom for values that other
- * clients grow before the transaction is applied.
+ * A transaction that is estimated to rewrite more runs in a script worker,
+ * which commits only the net change of its busiest keys.
  */
-#define COPIES_BYTES_MAX (REPLY_BYTES_MAX / 4 * 3)
+#define REWRITTEN_BYTES_BATCHED_MAX (BATCH_EXPANSION_BYTES_MAX / 4 * 3)
 
 bool
 resp_exec_takes(const struct resp_call *call)
@@ -142,6 +144,8 @@ resp_exec_in_worker(struct resp *resp, struct request *request)
 	enum answer answer;
 
 	resp->is_sent = false;
+	resp->scripts.are_expected |=
+	    resp->tcp->server.has_scripts && resp->session->writes.count > 0;
 	/* A script worker should not wait for the disk. */
 	if (!has_keys_in_memory(resp))
 		return ANSWER_WAITS;
@@ -159,71 +163,84 @@ resp_exec_in_worker(struct resp *resp, struct request *request)
 /* The write route */
 
 /*
- * Encodes the transaction into the batch. Fails unless all its results will fit
- * into one reply of storaged, judging by the current data. *suits_worker is
- * then true if a script worker may succeed with it.
+ * Returns true if the groups of the transaction cannot hit a limit, so that a
+ * store without FEATURE_APPLY_V2 applies all of them together.
  */
-static enum status
-encode_batch(struct resp *resp, struct request *request, bool *suits_worker,
-    struct error *err)
+static bool
+is_whole_unjoined(const struct front *front, const struct batch_builder *batch)
 {
-	const struct resp_session *client = &resp->client;
-	const struct batch_builder *batch = request->batch;
-	const struct tcp_copies *copies = &resp->tcp->gathered;
+	/* A store whose keys leave no room for databases refuses those. */
+	return batch_builder_is_bounded(batch) &&
+	    (batch->end.features == 0 ||
+		view_reader_spaces(front->reader).mark_bytes > 0);
+}
 
-	*suits_worker = false;
-	if (resp_transaction_encode(client->transaction, &resp->call,
-		client->is_watching ? client->watches : NULL, err) != STATUS_OK)
-		return err->code;
-	if (batch->end.copy_count == request->begun.copy_count &&
-	    batch_builder_is_answerable(batch))
-		return STATUS_OK;
-	/* The session waits for values on the disk, and then retries EXEC. */
-	if (tcp_gather(resp->tcp, request, &request->old_bytes, err) !=
-	    STATUS_OK)
-		return err->code == STATUS_COLD ? STATUS_OK : err->code;
-	if (copies->risk == TCP_RISK_LIKELY ||
-	    (copies->risk == TCP_RISK_POSSIBLE &&
-		resp->tcp->server.has_scripts)) {
-		*suits_worker = true;
-		return error_set(err, STATUS_INVALID,
-		    "a command would make a value, or remove or return "
-		    "elements, beyond a size limit");
+/* Returns true if the encoded transaction is cheaper in a script worker. */
+static bool
+prefers_worker(struct resp *resp, struct request *request)
+{
+	struct tcp_copies copies = {0};
+	struct error ignored;
+
+	if (request->batch->end.copy_count == request->begun.copy_count)
+		return false;
+	/*
+	 * The session waits for values on the disk, and then retries EXEC. The
+	 * store reports any other failure.
+	 */
+	if (tcp_estimate(resp->tcp, request, &copies, &ignored) != STATUS_OK) {
+		resp->tcp->reader.failure = STATUS_OK;
+		return false;
 	}
-	if (batch_builder_is_answerable(batch) ||
-	    (copies->returned <= COPIES_BYTES_MAX &&
-		copies->rewritten <= COPIES_BYTES_MAX))
-		return STATUS_OK;
-	/* A worker commits one group, which is applied whole or not at all. */
-	*suits_worker = copies->returned <= COPIES_BYTES_MAX;
-	return error_set(err, STATUS_INVALID,
-	    "the values that it returns have %zu bytes, and those that it "
-	    "writes again %zu; they may have %u",
-	    copies->returned, copies->rewritten, COPIES_BYTES_MAX);
+	request->old_bytes = copies.returned < REPLY_BYTES_MAX
+	    ? copies.returned
+	    : REPLY_BYTES_MAX;
+	return resp->tcp->server.has_scripts &&
+	    (copies.reads_chunks ||
+		copies.rewritten > REWRITTEN_BYTES_BATCHED_MAX);
+}
+
+/* Takes the encoded transaction out of the batch, for a script worker. */
+static enum answer
+offload(struct resp *resp, struct request *request)
+{
+	batch_builder_rewind(request->batch, &request->begun);
+	request->old_bytes = 0;
+	/* Without workers, only a batch of its own can help. */
+	if (!resp->tcp->server.has_scripts && request->begun.group_count > 0)
+		return ANSWER_FULL;
+	return resp_exec_in_worker(resp, request);
 }
 
 static enum answer
 send_batch(struct resp *resp, struct request *request)
 {
-	bool suits_worker;
-	uint32_t groups;
+	const struct resp_session *client = &resp->client;
+	struct batch_builder *batch = request->batch;
+	struct front *front = resp->tcp->front;
+	bool can_join = write_status_has_apply_v2(
+	    front->write_status, loop_now_ms(front->loop));
 	struct error err;
 
-	if (encode_batch(resp, request, &suits_worker, &err) != STATUS_OK) {
-		batch_builder_rewind(request->batch, &request->begun);
+	if (resp_transaction_encode(client->transaction, &resp->call,
+		client->is_watching ? client->watches : NULL,
+		&err) != STATUS_OK) {
+		batch_builder_rewind(batch, &request->begun);
 		/* It may fit into a batch of its own. */
-		if (request->begun.group_count > 0)
-			return ANSWER_FULL;
-		return suits_worker && resp->tcp->server.has_scripts
-		    ? resp_exec_in_worker(resp, request)
+		return request->begun.group_count > 0
+		    ? ANSWER_FULL
 		    : refuse_exec(request, &err);
 	}
-	groups = request->batch->end.group_count - request->begun.group_count;
 	/* Every write had invalid arguments, so only reads are left. */
-	if (groups == resp->client.is_watching) {
-		batch_builder_rewind(request->batch, &request->begun);
+	if (batch->end.group_count - request->begun.group_count ==
+	    client->is_watching) {
+		batch_builder_rewind(batch, &request->begun);
 		return ANSWER_READS;
 	}
+	if (!(can_join ? batch_builder_join(batch, &request->begun)
+		       : is_whole_unjoined(front, batch)) ||
+	    prefers_worker(resp, request))
+		return offload(resp, request);
 	*resp->call.pending = (struct resp_pending){0};
 	hand_over(resp, request);
 	return ANSWER_QUEUED;
@@ -232,31 +249,15 @@ send_batch(struct resp *resp, struct request *request)
 enum answer
 resp_exec_write(struct resp *resp, struct request *request)
 {
-	struct resp_transaction *transaction = resp->client.transaction;
-	bool has_workers = resp->tcp->server.has_scripts;
-	enum resp_preflight_need need =
-	    resp_preflight_need(transaction, &resp->call, has_workers);
-	enum status status;
 	struct error err;
 
 	resp->is_sent = false;
-	if (need == PREFLIGHT_NEEDS_NOTHING)
-		return send_batch(resp, request);
-	if (need == PREFLIGHT_NEEDS_SCRIPT_WORKER)
-		return resp_exec_in_worker(resp, request);
-	if (need == PREFLIGHT_NEEDS_OWN_WRITES &&
-	    resp->session->writes.count > 0)
-		return ANSWER_WAITS;
-	status = session_refresh(resp->tcp->front, &err);
-	if (status == STATUS_OK)
-		status =
-		    resp_preflight(transaction, &resp->call, has_workers, &err);
-	if (status == STATUS_OK)
-		return send_batch(resp, request);
-	if (status == STATUS_COLD)
-		return ANSWER_WAITS;
-	return has_workers ? resp_exec_in_worker(resp, request)
-			   : refuse_exec(request, &err);
+	if (session_refresh(resp->tcp->front, &err) != STATUS_OK)
+		return refuse_exec(request, &err);
+	return resp_preflight_needs_worker(
+		   resp->client.transaction, &resp->call)
+	    ? resp_exec_in_worker(resp, request)
+	    : send_batch(resp, request);
 }
 
 /* The reply */
@@ -265,6 +266,14 @@ static void
 reply_from_batch(struct resp *resp, struct resp_transaction *transaction,
     const struct write_result *result, struct buffer *out)
 {
+	struct error err;
+
+	if (UNLIKELY(result->worst > GROUP_CONDITION_FAILED) &&
+	    resp_transaction_check_limits(transaction, &result->group,
+		&result->commands, &err) != STATUS_OK) {
+		resp_exec_fail(&err, false, out);
+		return;
+	}
 	if (!resp_transaction_begin(
 		transaction, &result->group, &result->commands, out))
 		return;
@@ -290,13 +299,28 @@ reply_from_worker(
 	}
 }
 
+/* The store has refused the one group of a worker's commit. */
+static void
+reply_to_failed_commit(const struct resp_pending *pending,
+    const struct write_result *result, struct buffer *out)
+{
+	const struct resp_call exec = {.command = &resp_commands[pending->row]};
+	struct reply_cursor cursor = result->commands;
+	struct buffer cause = {0};
+	struct error err;
+
+	resp_pending_reply(pending, &result->group, &cursor, &cause);
+	(void)resp_limit_error(&exec, buffer_slice(&cause), &err);
+	buffer_deinit(&cause);
+	resp_exec_fail(&err, false, out);
+}
+
 void
 resp_exec_reply(struct resp *resp, const struct resp_pending *pending,
     const struct write_result *result, struct buffer *out)
 {
 	struct resp_transaction *transaction = pending->transaction;
 	struct front *front = resp->tcp->front;
-	struct reply_cursor cursor = result->commands;
 	struct error err;
 
 	/* The commands that run now must see the transaction's writes. */
@@ -311,7 +335,7 @@ resp_exec_reply(struct resp *resp, const struct resp_pending *pending,
 	} else if (result->group.result == GROUP_APPLIED) {
 		reply_from_worker(resp, transaction, out);
 	} else {
-		resp_pending_reply(pending, &result->group, &cursor, out);
+		reply_to_failed_commit(pending, result, out);
 	}
 	resp->is_replying = false;
 	resp_transaction_close(transaction);

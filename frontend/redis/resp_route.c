@@ -15,6 +15,9 @@
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/tcp/tcp_ahead.h"
 
+/* A larger MULTI goes to a script worker only if it needs one. */
+#define MULTI_BYTES_SMALL (256u << 10)
+
 /* Choosing the route */
 
 /* XREADGROUP without BLOCK is an ordinary write, which can be pipelined. */
@@ -46,15 +49,19 @@ may_block(struct resp *resp, const struct request *request)
 		found_nothing);
 }
 
-/* Returns true if a script worker can run the request outside a MULTI. */
+/* Returns true if a script worker can run the request. */
 static bool
 suits_worker(const struct resp *resp, const struct request *request)
 {
 	const struct resp_command *command = resp->call.command;
 
-	return request->class == REQUEST_WRITE && !resp->is_in_multi &&
-	    ((command->flags & CMD_SCRIPT) != 0 ||
-		resp_is_for_scripts(command));
+	if (request->class != REQUEST_WRITE)
+		return false;
+	if (resp->is_in_multi)
+		return resp_transaction_bytes(resp->client.transaction) <=
+		    MULTI_BYTES_SMALL;
+	return (command->flags & CMD_SCRIPT) != 0 ||
+	    resp_is_for_scripts(command);
 }
 
 /*
@@ -109,16 +116,17 @@ choose_route(struct resp *resp, const struct request *request)
 
 	if (request->class != REQUEST_WRITE)
 		return (enum resp_route)request->class;
+	if (UNLIKELY((command->flags & CMD_SCRIPT) != 0) ||
+	    UNLIKELY(resp_has_pending_transactions(resp)) ||
+	    (UNLIKELY(resp->scripts.are_expected) &&
+		precedes_scripts(resp, request)))
+		return ROUTE_TRANSACTION;
 	if (UNLIKELY(resp->is_in_multi))
 		return resp_transaction_route(resp->client.transaction,
 			   resp->tcp->server.has_scripts) == ROUTE_WRITE
 		    ? ROUTE_WRITE
 		    : ROUTE_TRANSACTION;
-	if (UNLIKELY((command->flags & CMD_SCRIPT) != 0) ||
-	    UNLIKELY(resp_has_pending_transactions(resp)) ||
-	    (UNLIKELY(resp->scripts.are_expected) &&
-		precedes_scripts(resp, request)) ||
-	    is_unbounded(resp))
+	if (is_unbounded(resp))
 		return ROUTE_TRANSACTION;
 	/* A local command can be a write, as CONFIG SET sometimes is. */
 	return UNLIKELY(command->route == ROUTE_TRANSACTION) ? ROUTE_TRANSACTION
@@ -182,9 +190,12 @@ resp_route(struct resp *resp, struct request *request)
 		return resp->session->writes.count > 0
 		    ? ANSWER_WAITS
 		    : run_write(resp, request);
-	/* No other route may overtake the client's pending transactions. */
+	/*
+	 * No other route may overtake the client's pending transactions. MULTI
+	 * and the commands that it queues touch no data.
+	 */
 	if (UNLIKELY(resp_has_pending_transactions(resp)) &&
-	    !suits_worker(resp, request))
+	    !request->is_certain && !suits_worker(resp, request))
 		return ANSWER_WAITS;
 	switch (choose_route(resp, request)) {
 	case ROUTE_READ:

@@ -1,7 +1,5 @@
 #include "frontend/tcp/tcp_copies.h"
 
-#include <stdbool.h>
-
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/command/read.h"
@@ -24,11 +22,15 @@ struct tcp_size {
 	uint64_t elements_bytes;
 };
 
+struct estimate {
+	struct tcp_copies total;
+	struct tcp_size *sizes; /* by key, after the commands so far */
+	size_t size_count;
+	size_t size_capacity; /* a power of two, or 0 */
+};
+
 /* Beside twice what a bucket or a leaf of a large value has on average. */
 #define BUCKET_BYTES_SLACK 512u
-
-/* What a pop writes and returns beside the elements. */
-#define REMOVAL_SLACK_BYTES (1u << 20)
 
 /* The root, as far as it may grow, and the nodes from there to a leaf. */
 #define ROOT_BYTES TREE_ROOT_CHILDREN_BYTES_MAX
@@ -36,7 +38,7 @@ struct tcp_size {
 
 /* Where the key's size is or will be; half of the places stay free. */
 static struct tcp_size *
-find(struct tcp_copies *copies, uint64_t hash)
+find(struct estimate *copies, uint64_t hash)
 {
 	size_t mask = copies->size_capacity - 1;
 	size_t at = hash & mask;
@@ -47,9 +49,9 @@ find(struct tcp_copies *copies, uint64_t hash)
 }
 
 static void
-grow(struct tcp_copies *copies)
+grow(struct estimate *copies)
 {
-	struct tcp_copies old = *copies;
+	struct estimate old = *copies;
 
 	copies->size_capacity =
 	    old.size_capacity == 0 ? SIZES_MIN : 2 * old.size_capacity;
@@ -61,7 +63,7 @@ grow(struct tcp_copies *copies)
 }
 
 static struct tcp_size *
-size_of(struct tcp_copies *copies, uint8_t database, struct slice key)
+size_of(struct estimate *copies, uint8_t database, struct slice key)
 {
 	uint64_t hash = (hash64(key) + database) | 1;
 	struct tcp_size *size;
@@ -100,7 +102,7 @@ measure(struct tcp_size *size, const struct tcp_entry *entry)
 
 /* Makes *bytes that of the key's value, if it is larger. */
 static enum status
-look_up(struct tcp_copies *copies, const struct tcp_store *store,
+look_up(struct estimate *copies, const struct tcp_store *store,
     uint8_t database, struct slice key, size_t *bytes, struct error *err)
 {
 	size_t known = copies->size_count;
@@ -120,21 +122,13 @@ look_up(struct tcp_copies *copies, const struct tcp_store *store,
 	return STATUS_OK;
 }
 
-static void
-raise_risk(struct tcp_copies *copies, enum tcp_risk risk)
-{
-	if (risk > copies->risk)
-		copies->risk = risk;
-}
-
 /* Finds the longest of the values from which the command makes its own. */
 static enum status
-look_up_old(struct tcp_copies *copies, const struct tcp_store *store,
+look_up_old(struct estimate *copies, const struct tcp_store *store,
     const struct command *command, size_t *bytes, struct error *err)
 {
 	struct slice list = command->value;
 	struct slice key;
-	size_t total = 0;
 
 	if (command->op == COMMAND_COPY)
 		return look_up(copies, store, command->source_database,
@@ -142,17 +136,10 @@ look_up_old(struct tcp_copies *copies, const struct tcp_store *store,
 	if (command->op != COMMAND_COMBINE)
 		return look_up(
 		    copies, store, command->database, command->key, bytes, err);
-	while (command_list_take(&list, &key)) {
-		size_t one = 0;
-
-		if (look_up(copies, store, command->database, key, &one, err) !=
-		    STATUS_OK)
+	while (command_list_take(&list, &key))
+		if (look_up(copies, store, command->database, key, bytes,
+			err) != STATUS_OK)
 			return err->code;
-		total += one;
-		*bytes = one > *bytes ? one : *bytes;
-	}
-	if (total + *bytes > BATCH_EXPANSION_BYTES_MAX)
-		raise_risk(copies, TCP_RISK_LIKELY);
 	return STATUS_OK;
 }
 
@@ -213,39 +200,9 @@ large_bytes(const struct tcp_size *size, struct slice list, uint64_t named)
 	return bytes + ROOT_BYTES + pieces * (piece + PATH_BYTES);
 }
 
-/* The risk of SPOP, of pops with a count, and of removals from sorted sets. */
-static enum tcp_risk
-removal_risk(const struct tcp_size *size, struct slice list)
-{
-	enum value_type type = elements_list_type(list);
-	uint64_t average =
-	    size->elements_bytes / (size->count + (size->count == 0));
-	uint64_t taken = count_taken(size, list);
-	uint64_t random;
-
-	if (type == VALUE_SET && elements_list_op(list) == ELEMENTS_POP) {
-		taken = elements_popped(list, &random);
-		taken = taken < size->count ? taken : size->count;
-		return taken > ELEMENTS_BYTES_MAX / 2 ||
-			taken * average > ELEMENTS_BYTES_MAX
-		    ? TCP_RISK_LIKELY
-		    : TCP_RISK_NONE;
-	}
-	if (taken * average > REPLY_BYTES_MAX - REMOVAL_SLACK_BYTES)
-		return TCP_RISK_LIKELY;
-	if (size->elements_bytes <= BATCH_EXPANSION_BYTES_MAX / 2)
-		return TCP_RISK_NONE;
-	/* The elements that go may be larger than the average. */
-	return taken > REPLY_BYTES_MAX / ELEMENT_BYTES_MAX - 1 ||
-		(type == VALUE_SORTED_SET &&
-		    (int)elements_list_op(list) == ORDERED_CUT)
-	    ? TCP_RISK_POSSIBLE
-	    : TCP_RISK_NONE;
-}
-
 /* The target of a COPY or RENAME has the elements of its source. */
 static void
-copy_elements(struct tcp_copies *copies, const struct command *copy)
+copy_elements(struct estimate *copies, const struct command *copy)
 {
 	struct tcp_size source =
 	    *size_of(copies, copy->source_database, copy->value);
@@ -272,7 +229,7 @@ rewritten_chunk_bytes(const struct command *command, size_t bytes)
 }
 
 static enum status
-add(struct tcp_copies *copies, const struct tcp_store *store,
+add(struct estimate *copies, const struct tcp_store *store,
     const struct command *command, struct error *err)
 {
 	bool is_put = command->op == COMMAND_PUT;
@@ -290,16 +247,14 @@ add(struct tcp_copies *copies, const struct tcp_store *store,
 	size = size_of(copies, command->database, command->key);
 	if (is_put || command_is(command->op, COMMAND_HAS_KEYS | COMMAND_TYPED))
 		size->is_chunked = false;
-	/* The batch would return all of it, even to GETBIT or STRLEN. */
-	if (size->is_chunked && command_is_read(command))
-		raise_risk(copies, TCP_RISK_POSSIBLE);
+	copies->total.reads_chunks |=
+	    size->is_chunked && command_is_read(command);
 	if (command->op == COMMAND_ELEMENTS) {
 		uint64_t named = add_named(size, command->value);
 
 		if (size->is_large) {
-			raise_risk(copies, removal_risk(size, command->value));
 			/* Its head; or all, if it has not grown after all. */
-			copies->rewritten +=
+			copies->total.rewritten +=
 			    (bytes < SMALL_BYTES_MAX ? bytes
 						     : SMALL_BYTES_MAX) +
 			    large_bytes(size, command->value, named);
@@ -309,12 +264,10 @@ add(struct tcp_copies *copies, const struct tcp_store *store,
 	}
 	if (command_is(command->op, COMMAND_CHANGES))
 		bytes = command_result_bytes(command, bytes);
-	if (command->op == COMMAND_OVERWRITE && bytes > VALUE_BYTES_MAX)
-		raise_risk(copies, TCP_RISK_LIKELY);
 	if ((command->flags & COMMAND_RETURN_OLD) != 0)
-		copies->returned += bytes;
+		copies->total.returned += bytes;
 	if (command_is(command->op, COMMAND_COPIES))
-		copies->rewritten += size->is_chunked
+		copies->total.rewritten += size->is_chunked
 		    ? rewritten_chunk_bytes(command, bytes)
 		    : bytes;
 	else if (!is_put)
@@ -327,21 +280,18 @@ add(struct tcp_copies *copies, const struct tcp_store *store,
 }
 
 enum status
-tcp_copies_add(struct tcp_copies *copies, struct batch_cursor commands,
-    const struct tcp_store *store, struct error *err)
+tcp_copies_estimate(struct batch_cursor commands, const struct tcp_store *store,
+    struct tcp_copies *out, struct error *err)
 {
+	struct estimate copies = {0};
+	enum status status = STATUS_OK;
 	struct command command;
 	bool group_end;
 
-	while (batch_cursor_next(&commands, &command, &group_end))
-		if (add(copies, store, &command, err) != STATUS_OK)
-			return err->code;
-	return STATUS_OK;
-}
-
-void
-tcp_copies_deinit(struct tcp_copies *copies)
-{
-	mem_free(copies->sizes);
-	*copies = (struct tcp_copies){0};
+	while (status == STATUS_OK &&
+	    batch_cursor_next(&commands, &command, &group_end))
+		status = add(&copies, store, &command, err);
+	mem_free(copies.sizes);
+	*out = copies.total;
+	return status;
 }

@@ -6,7 +6,6 @@
 #include "common/types/ordered_change.h"
 #include "frontend/core/session/session_reads.h"
 #include "frontend/tcp/tcp_ahead.h"
-#include "frontend/write_client/write_client.h"
 
 /* A pop that returns no more never waits for reply memory. */
 #define POPPED_BYTES_SMALL 4096u
@@ -52,31 +51,14 @@ tcp_look_ahead(struct tcp_shared *tcp, unsigned database, uint32_t *ahead,
 }
 
 enum status
-tcp_gather(struct tcp_shared *tcp, const struct request *request,
-    size_t *returned, struct error *err)
+tcp_estimate(struct tcp_shared *tcp, const struct request *request,
+    struct tcp_copies *out, struct error *err)
 {
-	const struct batch_builder *batch = request->batch;
-	struct tcp_copies *gathered = &tcp->gathered;
-	uint32_t number = write_client_next(tcp->front->write_client);
-
 	if (session_refresh(tcp->front, err) != STATUS_OK)
 		return err->code;
-	if (gathered->number != number ||
-	    gathered->drop_count != batch->drop_count) {
-		tcp_copies_deinit(gathered);
-		gathered->number = number;
-		gathered->drop_count = batch->drop_count;
-	}
-	*returned = gathered->returned;
-	if (tcp_copies_add(gathered,
-		batch_builder_since(batch, &gathered->mark), &tcp->store,
-		err) != STATUS_OK) {
-		gathered->number = 0;
-		return err->code;
-	}
-	*returned = gathered->returned - *returned;
-	gathered->mark = batch_builder_mark(batch);
-	return STATUS_OK;
+	return tcp_copies_estimate(
+	    batch_builder_since(request->batch, &request->begun), &tcp->store,
+	    out, err);
 }
 
 size_t
@@ -84,21 +66,15 @@ tcp_old_bytes(struct tcp_shared *tcp, const struct request *request)
 {
 	struct tcp_copies copies = {0};
 	struct error err;
-	size_t bytes = 0;
 
-	if (session_refresh(tcp->front, &err) == STATUS_OK &&
-	    tcp_copies_add(&copies,
-		batch_builder_since(request->batch, &request->begun),
-		&tcp->store, &err) == STATUS_OK)
-		bytes = copies.returned;
-	else
-		/*
-		 * Whoever applies it will say what is wrong. What is on the
-		 * disk, the session waits for.
-		 */
-		tcp->reader.failure = STATUS_OK;
-	tcp_copies_deinit(&copies);
-	return bytes;
+	if (tcp_estimate(tcp, request, &copies, &err) == STATUS_OK)
+		return copies.returned;
+	/*
+	 * Whoever applies it will say what is wrong. What is on the disk, the
+	 * session waits for.
+	 */
+	tcp->reader.failure = STATUS_OK;
+	return 0;
 }
 
 /* Returns how many elements the command pops at most. */

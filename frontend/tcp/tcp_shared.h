@@ -43,7 +43,6 @@ struct tcp_shared {
 	struct script_client *scripts;
 	struct cluster_map *cluster;
 	struct sentinel *sentinel; /* NULL: there is no Sentinel port */
-	struct tcp_copies gathered; /* by the batch */
 };
 
 /* Makes `server` current. */
@@ -61,13 +60,13 @@ void tcp_look_ahead(struct tcp_shared *tcp, unsigned database, uint32_t *ahead,
     size_t (*find)(struct slice input, struct slice *keys));
 
 /*
- * Adds to `gathered` what has come to the batch; *returned is about what the
- * groups at hand return of it. STATUS_COLD: the disk has to read first.
+ * Estimates what the groups of the request return and rewrite. STATUS_COLD: the
+ * disk has to read first.
  */
-enum status tcp_gather(struct tcp_shared *tcp, const struct request *request,
-    size_t *returned, struct error *err) MUST_CHECK;
+enum status tcp_estimate(struct tcp_shared *tcp, const struct request *request,
+    struct tcp_copies *out, struct error *err) MUST_CHECK;
 
-/* The same for groups of no transaction; 0 if that cannot be told. */
+/* Estimates the old values that they return; 0 if that is not known. */
 size_t tcp_old_bytes(struct tcp_shared *tcp, const struct request *request);
 
 /*

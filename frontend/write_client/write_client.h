@@ -95,11 +95,11 @@ struct write_client *write_client_sibling(struct write_client *client);
  * called on the client in between. Fails with BUSY (no room) and UNAVAILABLE
  * (the sink has been away for too long).
  *
- * Groups that are committed together are a transaction: they stay in one batch,
- * so that all are judged or none, and nobody sees some of them done without
- * the others; their results come together. That holds where the batch is
- * batch_builder_is_answerable() behind them: else the last of them may follow
- * in a batch of their own, right behind the first.
+ * Groups that are committed together stay in one batch, so that all are judged
+ * or none, and no reader sees only some of them; their results come together.
+ * That holds if they are joined (batch_builder_join()), or if the batch is
+ * batch_builder_is_bounded() after them. Otherwise the last of them may follow
+ * in the next batch.
  */
 enum status write_client_begin(struct write_client *client,
     struct batch_builder **out, struct error *err) MUST_CHECK;

@@ -27,8 +27,15 @@ struct state {
 	struct arena memory; /* of a step */
 };
 
-static enum status evaluate_group(struct state *state,
-    struct batch_cursor *cursor, bool *full, struct error *err);
+/* Why a group was not applied. Zeroed: it was. */
+struct failure {
+	enum group_result result;
+	uint32_t command; /* which one failed, from 0 */
+	uint8_t reason;
+	bool is_limit; /* group_hit_limit() */
+};
+
+static enum status evaluate_groups(struct state *state, struct error *err);
 
 /* What stands for the spaces that the batch brings: key_space.h. */
 static struct entry
@@ -63,10 +70,8 @@ evaluate_reading(const struct evaluation *evaluation, struct buffer *reply,
 	    .evaluation = evaluation,
 	    .sequence = evaluation->first_sequence + 1,
 	};
-	struct batch_cursor cursor = batch_cursor_at_start(batch);
-	enum status status = STATUS_OK;
 	struct apply_need need;
-	bool full = false;
+	enum status status;
 
 	write_set_reset(evaluation->writes, batch->command_count + 1);
 	if (evaluation->last_key.size > 0) {
@@ -76,9 +81,7 @@ evaluate_reading(const struct evaluation *evaluation, struct buffer *reply,
 	}
 	reply_builder_start(&state.reply, reply, batch->origin.number,
 	    evaluation->first_sequence, batch->group_count);
-	for (uint32_t i = 0;
-	     i < batch->group_count && !full && status == STATUS_OK; i++)
-		status = evaluate_group(&state, &cursor, &full, err);
+	status = evaluate_groups(&state, err);
 	arena_deinit(&state.memory);
 	arena_deinit(&state.taken.memory);
 	if (status != STATUS_OK)
@@ -268,16 +271,18 @@ take_step(struct state *state, struct batch_cursor *cursor, struct step *step,
 	return STATUS_OK;
 }
 
-/* Replies that command number `failed` of the group failed with `result`. */
+/* Ends the open group. `reply` is the result of its failed command. */
 static void
-fail_group(struct state *state, enum group_result result, uint32_t failed,
-    struct reply_command *reply)
+fail_group(struct state *state, const struct failure *failure,
+    const struct reply_command *reply)
 {
+	enum group_result result = failure->result;
+
 	if (result == GROUP_REPLY_FULL) {
 		reply_builder_discard_group(&state->reply);
 		return;
 	}
-	reply_builder_fail_group(&state->reply, result, failed,
+	reply_builder_fail_group(&state->reply, result, failure->command,
 	    result == GROUP_CONDITION_FAILED || result >= GROUP_WRONG_TYPE
 		? reply
 		: NULL);
@@ -292,10 +297,9 @@ is_check(const struct command *command)
 	    (command->flags & COMMAND_IF_CHECKED) == 0;
 }
 
-/* Evaluates one group; *full if there is no room for it any more. */
 static enum status
-evaluate_group(struct state *state, struct batch_cursor *cursor, bool *full,
-    struct error *err)
+evaluate_group(struct state *state, struct batch_cursor *cursor,
+    struct failure *failure, struct error *err)
 {
 	uint32_t command_count = batch_cursor_group_size(*cursor);
 	size_t writes_before = write_set_size(state->evaluation->writes);
@@ -304,9 +308,11 @@ evaluate_group(struct state *state, struct batch_cursor *cursor, bool *full,
 	uint32_t done = 0;
 	struct step step;
 
+	*failure = (struct failure){0};
 	if (reply_builder_bytes(&state->reply) + GROUP_HEAD_BYTES_MAX >
 	    REPLY_BYTES_MAX) {
-		*full = true;
+		failure->result = GROUP_REPLY_FULL;
+		failure->is_limit = true;
 		return STATUS_OK;
 	}
 	state->expansion.group_bytes = 0;
@@ -326,10 +332,14 @@ evaluate_group(struct state *state, struct batch_cursor *cursor, bool *full,
 		reply_builder_end_group(&state->reply);
 		return STATUS_OK;
 	}
+	*failure = (struct failure){.result = result,
+	    .command = done,
+	    .reason = step.reply.reason,
+	    .is_limit = group_hit_limit(result, step.reply.reason,
+		step.command.op == COMMAND_OVERWRITE)};
 	/* The reply may borrow from the writes that are undone. */
-	fail_group(state, result, done, &step.reply);
+	fail_group(state, failure, &step.reply);
 	write_set_undo(state->evaluation->writes, writes_before);
-	*full = result == GROUP_REPLY_FULL;
 	/* The commands behind the failed one keep their sequences. */
 	while (++done < command_count) {
 		bool group_end;
@@ -340,4 +350,114 @@ evaluate_group(struct state *state, struct batch_cursor *cursor, bool *full,
 	}
 	state->checks_failed |= has_check;
 	return STATUS_OK;
+}
+
+/* Where a transaction starts, in the batch and in the reply. */
+struct transaction {
+	struct batch_cursor cursor;
+	uint32_t group_count;
+	uint64_t sequence;
+	uint32_t answered_count;
+	size_t reply_bytes;
+};
+
+/*
+ * Replies that group number `culprit` of an aborted transaction has failed with
+ * `cause`, and the others by a condition. Returns the position after the last.
+ */
+static struct batch_cursor
+reply_aborted(struct state *state, const struct transaction *transaction,
+    uint32_t culprit, const struct failure *cause)
+{
+	static const struct failure other = {.result = GROUP_CONDITION_FAILED};
+	const struct reply_command reply = {.reason = cause->reason};
+	struct batch_cursor cursor = transaction->cursor;
+
+	state->sequence = transaction->sequence;
+	for (uint32_t i = 0; i < transaction->group_count; i++) {
+		uint32_t command_count = 0;
+		struct command command;
+		bool group_end = false;
+
+		for (; !group_end; command_count++) {
+			CHECK(batch_cursor_next(&cursor, &command, &group_end));
+			state->checks_failed |= is_check(&command);
+		}
+		state->sequence += command_count;
+		reply_builder_begin_group(&state->reply, command_count);
+		fail_group(state, i == culprit ? cause : &other, &reply);
+	}
+	return cursor;
+}
+
+/*
+ * Undoes a transaction whose group number `culprit` has hit a limit. If it may
+ * fit into another batch, *failure becomes REPLY_FULL and it gets no reply.
+ */
+static void
+abort_transaction(struct state *state, const struct transaction *transaction,
+    uint32_t culprit, struct batch_cursor *cursor, struct failure *failure)
+{
+	size_t reply_bytes = transaction->reply_bytes +
+	    (size_t)transaction->group_count * GROUP_HEAD_BYTES_MAX;
+
+	write_set_abort_transaction(state->evaluation->writes);
+	reply_builder_rewind(&state->reply, transaction->answered_count,
+	    transaction->reply_bytes);
+	if (reply_bytes > REPLY_BYTES_MAX)
+		failure->result = GROUP_REPLY_FULL;
+	else if (failure->result == GROUP_REPLY_FULL &&
+	    transaction->answered_count == 0)
+		failure->result = GROUP_TOO_LARGE;
+	if (failure->result != GROUP_REPLY_FULL)
+		*cursor = reply_aborted(state, transaction, culprit, failure);
+	state->ahead = 0;
+}
+
+/* Evaluates joined groups: FORMAT.md of common/command, "Transactions". */
+static __attribute__((noinline)) enum status
+evaluate_transaction(struct state *state, struct batch_cursor *cursor,
+    uint32_t group_count, struct failure *failure, struct error *err)
+{
+	const struct transaction transaction = {.cursor = *cursor,
+	    .group_count = group_count,
+	    .sequence = state->sequence,
+	    .answered_count = state->reply.answered_count,
+	    .reply_bytes = reply_builder_bytes(&state->reply)};
+
+	write_set_begin_transaction(state->evaluation->writes);
+	for (uint32_t i = 0; i < group_count; i++) {
+		if (evaluate_group(state, cursor, failure, err) != STATUS_OK)
+			return err->code;
+		if (failure->is_limit) {
+			abort_transaction(
+			    state, &transaction, i, cursor, failure);
+			return STATUS_OK;
+		}
+	}
+	write_set_end_transaction(state->evaluation->writes);
+	return STATUS_OK;
+}
+
+/* Evaluates the groups of the batch, up to the first that has no room. */
+static enum status
+evaluate_groups(struct state *state, struct error *err)
+{
+	const struct batch *batch = state->evaluation->batch;
+	bool may_join = (batch->features & FEATURE_APPLY_V2) != 0;
+	struct batch_cursor cursor = batch_cursor_at_start(batch);
+	struct failure failure = {0};
+	enum status status = STATUS_OK;
+
+	while (cursor.next < cursor.end && status == STATUS_OK &&
+	    failure.result != GROUP_REPLY_FULL) {
+		uint32_t count =
+		    may_join ? batch_cursor_transaction_size(cursor) : 1;
+
+		status = count == 1
+		    ? evaluate_group(state, &cursor, &failure, err)
+		    : evaluate_transaction(
+			  state, &cursor, count, &failure, err);
+	}
+	return status;
 }

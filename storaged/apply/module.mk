@@ -12,4 +12,5 @@ $(call unit_tests,storaged/apply,\
     test_apply test_apply_limits test_commands test_groups test_list_value \
     test_look_ahead test_released_results test_replay \
     test_sorted_set_value test_store_format test_streams \
-    test_timed_hash test_types test_write_set test_writers,tests/support/apply)
+    test_timed_hash test_transactions test_types test_write_set \
+    test_writers,tests/support/apply)

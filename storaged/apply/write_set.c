@@ -53,6 +53,9 @@ struct write_set {
 	size_t committed_count;
 	struct arena_mark committed_copies;
 	bool has_uncommitted_rooms; /* `rooms` may point to those copies */
+	/* The state at the begin of the open transaction. */
+	size_t begun_count; /* 0 if there is none */
+	struct arena_mark begun_copies;
 };
 
 struct write_set *
@@ -101,6 +104,7 @@ write_set_reset(struct write_set *set, size_t write_count_max)
 	set->committed_count = 0;
 	set->committed_copies = (struct arena_mark){0};
 	set->has_uncommitted_rooms = false;
+	set->begun_count = 0;
 	set->range_count = 0;
 	if (set->capacity > KEEP_WRITES_MAX)
 		free_writes(set);
@@ -276,15 +280,27 @@ write_set_put_part(
 	    entry->value.size > 0 && units_of(entry->value) <= ROOM_UNITS_MAX);
 }
 
+/*
+ * Frees the parts numbered from `from` to before `end` that the writes from
+ * `first` on have replaced.
+ */
+static void
+free_passed_parts(struct write_set *set, size_t first, size_t from, size_t end)
+{
+	for (size_t i = first; i < set->count; i++) {
+		uint32_t passed = set->writes[i].passed;
+
+		if (passed >= from && passed < end &&
+		    set->writes[passed].is_part)
+			leave_room(set, &set->writes[passed]);
+	}
+}
+
 void
 write_set_commit(struct write_set *set, size_t size)
 {
-	for (size_t i = size; i < set->count; i++) {
-		uint32_t passed = set->writes[i].passed;
-
-		if (passed != NO_WRITE && set->writes[passed].is_part)
-			leave_room(set, &set->writes[passed]);
-	}
+	/* An abort would need the parts from before the transaction. */
+	free_passed_parts(set, size, set->begun_count, set->count);
 	set->committed_count = set->count;
 	set->committed_copies = arena_mark(&set->copies);
 	set->has_uncommitted_rooms = false;
@@ -402,6 +418,30 @@ write_set_undo(struct write_set *set, size_t size)
 	if (set->has_uncommitted_rooms)
 		memset(set->rooms, 0, sizeof(set->rooms));
 	set->has_uncommitted_rooms = false;
+}
+
+void
+write_set_begin_transaction(struct write_set *set)
+{
+	set->begun_count = set->count;
+	set->begun_copies = arena_mark(&set->copies);
+}
+
+void
+write_set_end_transaction(struct write_set *set)
+{
+	free_passed_parts(set, set->begun_count, 0, set->begun_count);
+	set->begun_count = 0;
+}
+
+void
+write_set_abort_transaction(struct write_set *set)
+{
+	set->committed_count = set->begun_count;
+	set->committed_copies = set->begun_copies;
+	set->has_uncommitted_rooms = true;
+	write_set_undo(set, set->begun_count);
+	set->begun_count = 0;
 }
 
 struct apply_need

@@ -75,6 +75,14 @@ void write_set_undo(struct write_set *set, size_t size);
 /* Those behind such a number will not be undone. */
 void write_set_commit(struct write_set *set, size_t size);
 
+/*
+ * From begin to end, commits are provisional: an abort undoes all writes since
+ * the begin, and frees their memory. Transactions do not nest.
+ */
+void write_set_begin_transaction(struct write_set *set);
+void write_set_end_transaction(struct write_set *set);
+void write_set_abort_transaction(struct write_set *set);
+
 /* What it takes to emit the set, and to do so in the order added. */
 struct apply_need write_set_need(const struct write_set *set);
 void

@@ -13,19 +13,25 @@ build_again(const struct batch *batch)
 {
 	struct batch_cursor cursor = batch_cursor_at_start(batch);
 	struct batch_builder builder = {0};
-	struct command command;
 	size_t data_bytes = 0;
 	bool reads = false;
-	bool group_end = true;
 
-	while (batch_cursor_next(&cursor, &command, &group_end)) {
-		reads |= command_reads(&command);
-		data_bytes += command.key.size + command.value.size;
-		CHECK(batch_builder_add(&builder, &command));
-		if (group_end)
-			batch_builder_end_group(&builder);
+	while (cursor.next < cursor.end) {
+		const struct batch_mark begun = batch_builder_mark(&builder);
+		uint32_t left = batch_cursor_transaction_size(cursor);
+		struct command command;
+		bool group_end;
+
+		for (; left > 0; left -= group_end) {
+			CHECK(batch_cursor_next(&cursor, &command, &group_end));
+			reads |= command_reads(&command);
+			data_bytes += command.key.size + command.value.size;
+			CHECK(batch_builder_add(&builder, &command));
+			if (group_end)
+				batch_builder_end_group(&builder);
+		}
+		CHECK(batch_builder_join(&builder, &begun));
 	}
-	CHECK(group_end);
 	CHECK(reads == batch->reads);
 	CHECK(data_bytes == batch->data_bytes);
 	CHECK(slice_equal(batch->bytes,

@@ -85,6 +85,31 @@ write_series(uint64_t seed, struct buffer *series)
 	apply_fixture_deinit(&fixture);
 }
 
+/* Transactions of two to four groups, each after one that is not joined. */
+static void
+write_transactions(void)
+{
+	const struct batch_origin origin = {.writer = {1}, .number = 1};
+	const struct command put = {
+	    .op = COMMAND_PUT, .key = slice_of_string("k")};
+	struct batch_builder builder = {0};
+
+	for (size_t count = 2; count <= 4; count++) {
+		struct batch_mark begun = {0};
+
+		for (size_t i = 0; i <= count; i++) {
+			CHECK(batch_builder_add(&builder, &put));
+			batch_builder_end_group(&builder);
+			if (i == 0)
+				begun = batch_builder_mark(&builder);
+		}
+		CHECK(batch_builder_join(&builder, &begun));
+		seed_write(
+		    "batch", batch_builder_finish(&builder, &origin, 80));
+	}
+	batch_builder_deinit(&builder);
+}
+
 /* Groups that failed or had no room. */
 static void
 write_failures(void)
@@ -174,6 +199,7 @@ seeds_commands(void)
 	write_ordered(VALUE_SORTED_SET);
 	write_batch_kinds();
 	write_failures();
+	write_transactions();
 	for (uint64_t seed = 1; seed <= 3; seed++) {
 		struct buffer series = {0};
 

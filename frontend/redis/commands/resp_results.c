@@ -354,19 +354,6 @@ bool
 resp_pending_hit_limit(
     const struct resp_pending *pending, const struct reply_group *group)
 {
-	switch (group->result) {
-	case GROUP_TOO_LARGE:
-	case GROUP_REPLY_FULL:
-	case GROUP_NO_PLACE:
-		return true;
-	case GROUP_OVERFLOW:
-		return pending->form == PENDING_SIZE;
-	case GROUP_REFUSED:
-		return group->reason == ELEMENTS_TOO_LARGE ||
-		    group->reason == ELEMENTS_UNKNOWN_FORM ||
-		    group->reason == ELEMENTS_TOO_MANY ||
-		    group->reason == ELEMENTS_LARGE;
-	default:
-		return false;
-	}
+	return group_hit_limit(
+	    group->result, group->reason, pending->form == PENDING_SIZE);
 }

@@ -100,8 +100,8 @@ enum answer resp_transaction_run(
 /* The write route */
 
 /*
- * Returns true if the results of the batch have all that this read needs. Other
- * reads use the store after the commit, when a flush may have dropped the data.
+ * Returns true if the results of the batch have all that this read needs. A
+ * transaction with any other read cannot take the write route.
  */
 bool resp_transaction_has_result(const struct resp_call *read);
 
@@ -112,6 +112,14 @@ bool resp_transaction_has_result(const struct resp_call *read);
  */
 enum status resp_transaction_encode(struct resp_transaction *transaction,
     const struct resp_call *call, const struct resp_watches *watches,
+    struct error *err) MUST_CHECK;
+
+/*
+ * Fails with the cause if a command has hit a limit in the store, which has then
+ * applied nothing of the transaction. The arguments are as below.
+ */
+enum status resp_transaction_check_limits(struct resp_transaction *transaction,
+    const struct reply_group *group, const struct reply_cursor *cursor,
     struct error *err) MUST_CHECK;
 
 /*

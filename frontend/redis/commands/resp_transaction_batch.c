@@ -2,8 +2,9 @@
  * A MULTI on the write route.
  *
  * Each write becomes a group of its own in one batch. Readers see the whole
- * batch or nothing of it, but a group that fails does not affect the others, as
- * in Redis. A read becomes one group for each of its keys, which returns the
+ * batch or nothing of it. A group that fails as in Redis does not affect the
+ * others, but one that hits a limit aborts them all (common/command/FORMAT.md,
+ * "Transactions"). A read becomes one group for each of its keys, which returns the
  * value at that point of the batch (common/command/read.h). After the commit
  * the read's handler runs on those values.
  */
@@ -167,7 +168,6 @@ resp_transaction_encode(struct resp_transaction *transaction,
 	enum status status = STATUS_OK;
 
 	buffer_clear(&transaction->texts, SIZE_MAX);
-	buffer_clear(&transaction->texts, SIZE_MAX);
 	transaction_start(transaction, call);
 	transaction->past = (struct tcp_store){.context = transaction,
 	    .get = past_get,
@@ -248,6 +248,51 @@ find_value(struct resp_transaction *transaction, struct slice key,
 			    call, &transaction->current_group, out, found);
 	}
 	return false;
+}
+
+/* Fails with the error of a command, if its group has hit a limit. */
+static enum status
+check_limit(const struct resp_call *call, enum pending_form form,
+    struct step_result result, struct error *err)
+{
+	const struct resp_pending pending = {.form = form};
+	struct buffer reply = {0};
+
+	if (!resp_pending_hit_limit(&pending, &result.group))
+		return STATUS_OK;
+	resp_pending_reply(&pending, &result.group, &result.cursor, &reply);
+	(void)resp_limit_error(call, buffer_slice(&reply), err);
+	buffer_deinit(&reply);
+	return err->code;
+}
+
+enum status
+resp_transaction_check_limits(struct resp_transaction *transaction,
+    const struct reply_group *group, const struct reply_cursor *cursor,
+    struct error *err)
+{
+	struct step_result result = {*group, *cursor};
+	struct resp_call call = transaction->call;
+
+	if (transaction->has_watch_group) {
+		if (check_limit(&call, PENDING_OK, result, err) != STATUS_OK)
+			return err->code;
+		(void)reply_cursor_next_group(&result.cursor, &result.group);
+	}
+	for (uint32_t i = 0; i < transaction->count; i++) {
+		const struct step *step = &transaction->steps[i];
+		enum pending_form form =
+		    step->form < PENDING_FORMS ? step->form : PENDING_OK;
+
+		call.command = &resp_commands[step->row];
+		for (uint32_t left = step->result_count; left > 0; left--) {
+			if (check_limit(&call, form, result, err) != STATUS_OK)
+				return err->code;
+			(void)reply_cursor_next_group(
+			    &result.cursor, &result.group);
+		}
+	}
+	return STATUS_OK;
 }
 
 bool

@@ -24,12 +24,11 @@ expect(const struct command *commands, uint32_t count, size_t returned,
 		CU_ASSERT_TRUE(batch_builder_add(&builder, &commands[i]));
 		batch_builder_end_group(&builder);
 	}
-	ASSERT_OK(tcp_copies_add(&copies, batch_builder_since(&builder, &mark),
-		      &reads, &err),
+	ASSERT_OK(tcp_copies_estimate(batch_builder_since(&builder, &mark),
+		      &reads, &copies, &err),
 	    &err);
 	CU_ASSERT_EQUAL(copies.returned, returned);
 	CU_ASSERT_EQUAL(copies.rewritten, rewritten);
-	tcp_copies_deinit(&copies);
 	batch_builder_deinit(&builder);
 	memory_store_close(store);
 }
