@@ -261,7 +261,9 @@ an_expired_cursor_restarts_the_iteration(void)
 	CU_ASSERT(fixture->cursor >= STORED_MIN);
 	/* The store forgets a writer that is idle for a day. */
 	memory_store_set_now(fixture->memory, NOW_MS + SCAN_CURSOR_TTL_MS + 1);
-	put_keys(fixture, 'k', 0, 1);
+	while (save_cursor(fixture, NULL, &(struct scan_cursor){.id = 1}) ==
+	    SCAN_CURSOR_PENDING)
+		continue;
 	memory_store_set_now(fixture->memory, NOW_MS + 2 * SCAN_CURSOR_TTL_MS);
 	CU_ASSERT_EQUAL(finish_iteration(fixture, 2), 2 * PAGE_KEYS);
 	CU_ASSERT_EQUAL(finish_iteration(fixture, 0), 0);
