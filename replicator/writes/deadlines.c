@@ -1,6 +1,8 @@
 #include "replicator/writes/deadlines.h"
 
 #include "common/command/batch.h"
+#include "common/types/field_change.h"
+#include "common/types/hash_fields.h"
 
 static uint64_t
 bit_of(uint64_t slot)
@@ -22,37 +24,70 @@ set(struct deadlines *deadlines, uint64_t slot)
 		deadlines->next = slot;
 }
 
-/* How long the command has its key live yet; 0: it does not say. */
-static uint64_t
-life_ms(const struct command *command, uint64_t wall_ms)
-{
-	int64_t life = command->expiry_ms;
+/* The time at which a batch is noted. */
+struct note_time {
+	uint64_t now_ms; /* monotonic */
+	uint64_t wall_ms;
+};
 
-	if ((command->flags & COMMAND_EXPIRY_ABSOLUTE) != 0)
-		life = life > (int64_t)wall_ms ? life - (int64_t)wall_ms : 0;
-	else if ((command->flags & COMMAND_EXPIRY_RELATIVE) == 0)
-		life = 0;
-	return life > 0 ? (uint64_t)life : 0;
+static void
+note_deadline(struct deadlines *deadlines, const struct note_time *time,
+    uint64_t deadline_ms)
+{
+	uint64_t ttl_ms = deadline_ms - time->wall_ms;
+
+	/* The batch may be stamped up to a slot later. */
+	if (deadline_ms > time->wall_ms &&
+	    ttl_ms < (DEADLINE_SLOTS - 4) * DEADLINE_SLOT_MS)
+		set(deadlines, (time->now_ms + ttl_ms) / DEADLINE_SLOT_MS + 2);
+}
+
+static void
+note_fields(struct deadlines *deadlines, const struct note_time *time,
+    struct slice mutation)
+{
+	struct field_change change;
+	struct hash_field field;
+
+	if (elements_list_type(mutation) == VALUE_TIMED_HASH) {
+		struct packed fields = elements_named(mutation);
+
+		while (hash_field_next(&fields, &field))
+			note_deadline(deadlines, time, field.deadline_ms);
+	} else if (field_change_open(mutation, &change) &&
+	    change.op < ELEMENTS_RECLAIM &&
+	    (change.flags & FIELD_HAS_TIME) != 0) {
+		note_deadline(deadlines, time,
+		    field_change_deadline(&change, time->wall_ms));
+	}
+}
+
+bool
+deadlines_may_be_in(const struct batch *batch)
+{
+	return batch->expires || (batch->features & FEATURE_FIELD_EXPIRY) != 0;
 }
 
 void
 deadlines_note(struct deadlines *deadlines, const struct batch *batch,
     uint64_t now_ms, uint64_t wall_ms)
 {
+	const struct note_time time = {now_ms, wall_ms};
 	struct batch_cursor cursor = batch_cursor_at_start(batch);
 	struct command command;
 	bool group_end;
 
 	deadlines_pass(deadlines, now_ms);
-	while (batch->expires &&
-	    batch_cursor_next(&cursor, &command, &group_end)) {
-		uint64_t after_ms = life_ms(&command, wall_ms);
-		/* Behind the one in which it ends, as it may be stamped late */
-		uint64_t slot = (now_ms + after_ms) / DEADLINE_SLOT_MS + 2;
+	while (batch_cursor_next(&cursor, &command, &group_end)) {
+		bool is_relative =
+		    (command.flags & COMMAND_EXPIRY_RELATIVE) != 0;
 
-		if (after_ms > 0 &&
-		    after_ms < (DEADLINE_SLOTS - 4) * DEADLINE_SLOT_MS)
-			set(deadlines, slot);
+		if (command.expiry_ms > 0)
+			note_deadline(deadlines, &time,
+			    (uint64_t)command.expiry_ms +
+				(is_relative ? wall_ms : 0));
+		if (command.op == COMMAND_ELEMENTS)
+			note_fields(deadlines, &time, command.value);
 	}
 }
 

@@ -1,9 +1,6 @@
 /*
- * deadlines - when keys end that were given a time to live lately.
- *
- * Reads judge expiry by the time of the log, which stands still while nobody
- * writes. So a leader has it go on when a key ends; without that it does so
- * every 500 ms.
+ * deadlines - when the keys and hash fields expire that recent batches have
+ * given a deadline, for ticks.h.
  *
  * Threads  Pure.
  * Limits   Told to DEADLINE_SLOT_MS, and not of what ends later than
@@ -12,6 +9,7 @@
 #ifndef REPLICATOR_WRITES_DEADLINES_H
 #define REPLICATOR_WRITES_DEADLINES_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define DEADLINE_SLOT_MS 10u
@@ -25,6 +23,9 @@ struct deadlines {
 	uint64_t next; /* the first one that is set; 0: none is */
 	uint64_t slots[DEADLINE_SLOTS / 64]; /* a bit of each, in turn */
 };
+
+/* Returns false if the batch surely sets no deadline. */
+bool deadlines_may_be_in(const struct batch *batch);
 
 /*
  * Notes those that `batch` sets, if it is stamped within a slot from now.

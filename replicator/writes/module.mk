@@ -1,5 +1,6 @@
 $(call library,replicator/writes,admission.c deadlines.c forwarding.c members.c\
-    proposals.c scripts.c writers.c writes.c,common/base common/log common/codec\
+    proposals.c scripts.c ticks.c writers.c writes.c,\
+    common/base common/log common/codec common/types\
     common/os common/command common/loop common/metrics common/ipc\
     replicator/protocol replicator/log replicator/node,)
 $(call unit_tests,replicator/writes,test_admission test_deadlines test_forwarding\

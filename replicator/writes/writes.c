@@ -16,10 +16,10 @@
 #include "replicator/node/replicator.h"
 #include "replicator/protocol/forward.h"
 #include "replicator/writes/admission.h"
-#include "replicator/writes/deadlines.h"
 #include "replicator/writes/forwarding.h"
 #include "replicator/writes/members.h"
 #include "replicator/writes/proposals.h"
+#include "replicator/writes/ticks.h"
 #include "replicator/writes/writers.h"
 
 #define TICK_MS 50
@@ -98,14 +98,11 @@ struct writes {
 	uint64_t led_ms; /* when somebody led last, as far as is known here */
 	struct loop_task work;
 	struct loop_timer *tick;
-	struct deadlines deadlines;
-	struct loop_timer *deadline; /* of the next one */
-	uint64_t deadline_ms; /* when that is; UINT64_MAX: there is none */
+	struct ticks *ticks;
 	struct buffer forward; /* kept for its memory */
 };
 
 static void on_tick(void *context);
-static void on_deadline(void *context);
 static void work_run(void *context);
 static void
 on_proposal_done(void *context, struct proposal *proposal, enum status status);
@@ -153,8 +150,8 @@ writes_create(struct loop *loop, const struct writes_options *options)
 	writes->work = (struct loop_task){.run = work_run, .context = writes};
 	writes->tick = loop_timer_create(loop, on_tick, writes);
 	loop_timer_start(writes->tick, TICK_MS);
-	writes->deadline = loop_timer_create(loop, on_deadline, writes);
-	writes->deadline_ms = UINT64_MAX;
+	writes->ticks = ticks_create(
+	    loop, options->clock, options->replicator, writes->proposals);
 	return writes;
 }
 
@@ -172,34 +169,6 @@ move(struct writes *writes, struct write *write, enum write_state to)
 	writes->bytes[write->state] -= write->batch.size;
 	writes->bytes[to] += write->batch.size;
 	write->state = to;
-}
-
-/* Has on_deadline() come when the next key ends. */
-static void
-await_deadline(struct writes *writes, uint64_t time_ms)
-{
-	uint64_t next_ms = deadlines_next_ms(&writes->deadlines);
-
-	if (next_ms == writes->deadline_ms)
-		return;
-	writes->deadline_ms = next_ms;
-	if (next_ms == UINT64_MAX)
-		loop_timer_stop(writes->deadline);
-	else
-		loop_timer_start(writes->deadline,
-		    next_ms > time_ms ? next_ms - time_ms : 0);
-}
-
-static void
-note_deadlines(struct writes *writes, const struct batch *batch)
-{
-	uint64_t time_ms = now_ms(writes);
-
-	if (!batch->expires)
-		return;
-	deadlines_note(&writes->deadlines, batch, time_ms,
-	    clock_wall_ms(writes->options.clock));
-	await_deadline(writes, time_ms);
 }
 
 /* Has the batch's scripts run, if it has some, unless another node leads. */
@@ -226,7 +195,7 @@ insert(struct writes *writes, struct write *write, const struct batch *batch,
 	writes->bytes[WRITE_WAITING] += bytes.size;
 	TAILQ_INSERT_TAIL(&writes->all, write, link);
 	run_scripts(writes, write, batch);
-	note_deadlines(writes, batch);
+	ticks_note_batch(writes->ticks, batch);
 }
 
 static void
@@ -396,6 +365,12 @@ writes_on_applied(struct writes *writes, uint64_t stamp_ms, uint32_t features)
 	writes->options.features |= features;
 }
 
+void
+writes_on_bundle(struct writes *writes, struct slice bundle)
+{
+	ticks_note_bundle(writes->ticks, bundle);
+}
+
 uint32_t
 writes_features(const struct writes *writes)
 {
@@ -550,7 +525,7 @@ fill(struct writes *writes, struct proposal *proposal)
 		if (batch_decode(outcome, &batch, &ignored) != STATUS_OK ||
 		    !proposal_add(proposal, outcome))
 			continue;
-		note_deadlines(writes, &batch);
+		ticks_note_batch(writes->ticks, &batch);
 		move(writes, write, WRITE_PROPOSED);
 		write->proposal = proposal;
 	}
@@ -675,33 +650,6 @@ writes_on_role(struct writes *writes)
 /* Time */
 
 static void
-let_time_go_on(struct writes *writes)
-{
-	struct replicator_status status;
-
-	replicator_status(writes->options.replicator, &status);
-	if (status.role != REPLICATOR_LEADER ||
-	    !proposals_may_begin(writes->proposals))
-		return;
-	(void)proposals_begin(writes->proposals);
-	proposals_submit(writes->proposals);
-}
-
-/* A key has ended, which reads are to see unless an entry has come since. */
-static void
-on_deadline(void *context)
-{
-	struct writes *writes = context;
-	uint64_t time_ms = now_ms(writes);
-
-	if (proposals_last_ms(writes->proposals) < writes->deadline_ms)
-		let_time_go_on(writes);
-	deadlines_pass(&writes->deadlines, time_ms);
-	writes->deadline_ms = UINT64_MAX;
-	await_deadline(writes, time_ms);
-}
-
-static void
 judge_space(struct writes *writes, size_t quorum)
 {
 	struct admission_member members[CONFIGURATION_SERVERS_MAX];
@@ -767,11 +715,11 @@ on_tick(void *context)
 	writes->is_refused = false;
 	if (proposals_count(writes->proposals) == 0 &&
 	    time_ms >= proposals_last_ms(writes->proposals) + IDLE_TICK_MS)
-		let_time_go_on(writes);
+		ticks_propose(writes->ticks);
 	for (unsigned i = 0; i < PROPOSALS_MAX &&
 	     replicator_is_awaited(writes->options.replicator);
 	     i++)
-		let_time_go_on(writes);
+		ticks_propose(writes->ticks);
 	wake(writes);
 	loop_timer_start(writes->tick, TICK_MS);
 }
@@ -783,7 +731,7 @@ writes_close(struct writes *writes)
 		return;
 	loop_task_cancel(writes->loop, &writes->work);
 	loop_timer_close(writes->tick);
-	loop_timer_close(writes->deadline);
+	ticks_close(writes->ticks);
 	/* All proposals have ended. */
 	forget_scripts(writes);
 	forget(writes, WRITE_WAITING);

@@ -1,21 +1,18 @@
 /* When the next key ends, as far as it was told. */
 #include "common/command/batch.h"
+#include "common/types/field_change.h"
+#include "common/types/hash_fields.h"
 #include "replicator/writes/deadlines.h"
 #include "tests/support/suite.h"
 
 #define WALL_MS 1800000000000
 #define FAR_MS ((uint64_t)DEADLINE_SLOTS * DEADLINE_SLOT_MS)
 
-/* A batch that sets one deadline, at `now_ms`. */
 static void
-note(struct deadlines *deadlines, unsigned flags, int64_t expiry_ms,
-    uint64_t now_ms)
+note_command(
+    struct deadlines *deadlines, struct command command, uint64_t now_ms)
 {
 	const struct batch_origin origin = {.writer = {9}, .number = 1};
-	struct command command = {.op = COMMAND_PUT,
-	    .flags = (uint16_t)flags,
-	    .key = slice_of("k", 1),
-	    .expiry_ms = expiry_ms};
 	struct batch_builder builder = {0};
 	struct batch batch;
 	struct error err;
@@ -25,8 +22,35 @@ note(struct deadlines *deadlines, unsigned flags, int64_t expiry_ms,
 	ASSERT_OK(batch_decode(
 		      batch_builder_finish(&builder, &origin, 0), &batch, &err),
 	    &err);
-	deadlines_note(deadlines, &batch, now_ms, WALL_MS);
+	if (deadlines_may_be_in(&batch))
+		deadlines_note(deadlines, &batch, now_ms, WALL_MS);
 	batch_builder_deinit(&builder);
+}
+
+/* A batch that sets one deadline, at `now_ms`. */
+static void
+note(struct deadlines *deadlines, unsigned flags, int64_t expiry_ms,
+    uint64_t now_ms)
+{
+	note_command(deadlines,
+	    (struct command){.op = COMMAND_PUT,
+		.flags = (uint16_t)flags,
+		.key = slice_of("k", 1),
+		.expiry_ms = expiry_ms},
+	    now_ms);
+}
+
+/* Notes the mutation of a hash at the time 1000, and frees it. */
+static void
+note_mutation(struct deadlines *deadlines, struct buffer *mutation)
+{
+	note_command(deadlines,
+	    (struct command){.op = COMMAND_ELEMENTS,
+		.key = slice_of("k", 1),
+		.value = buffer_slice(mutation),
+		.delta = elements_rules(buffer_slice(mutation))},
+	    1000);
+	buffer_deinit(mutation);
 }
 
 static void
@@ -74,12 +98,34 @@ far_ones_and_past_ones_are_none(void)
 	CU_ASSERT_EQUAL(deadlines_next_ms(&deadlines), UINT64_MAX);
 }
 
+static void
+the_deadlines_of_hash_fields_count(void)
+{
+	const struct hash_field field = {
+	    .name = slice_of("f", 1), .deadline_ms = WALL_MS + 300};
+	struct deadlines deadlines = {.passed = 0};
+	struct buffer mutation = {0};
+
+	field_change_begin(&mutation,
+	    &(struct field_change){.op = ELEMENTS_SET_FIELDS,
+		.flags = FIELD_RELATIVE,
+		.time_ms = 700});
+	hash_field_append(&mutation, VALUE_HASH, &field);
+	note_mutation(&deadlines, &mutation);
+	expect_soon_after(&deadlines, 1700);
+	elements_begin(&mutation, ELEMENTS_REPLACE, VALUE_TIMED_HASH);
+	hash_field_append(&mutation, VALUE_TIMED_HASH, &field);
+	note_mutation(&deadlines, &mutation);
+	expect_soon_after(&deadlines, 1300);
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(each_is_told_soon_after_its_end),
 	    SUITE_CASE(far_ones_and_past_ones_are_none),
+	    SUITE_CASE(the_deadlines_of_hash_fields_count),
 	};
 
 	return suite_run("deadlines", cases, SUITE_COUNT(cases), argc, argv);
