@@ -87,6 +87,8 @@ read_has_events(const struct tcp_store *snapshot)
 static void
 begin_round(struct overlay *overlay, uint64_t now_ms)
 {
+	struct tcp_time time =
+	    overlay->snapshot.time(overlay->snapshot.context);
 	uint32_t bucket_count = BUCKETS_MIN;
 
 	while (bucket_count < overlay->count)
@@ -100,6 +102,7 @@ begin_round(struct overlay *overlay, uint64_t now_ms)
 	overlay->is_log_dropped = false;
 	overlay->script_count = 0;
 	overlay->now_ms = now_ms;
+	overlay->shown_ms = now_ms + (time.shown_ms - time.now_ms);
 	overlay->has_events = read_has_events(&overlay->snapshot);
 }
 
@@ -128,6 +131,7 @@ overlay_close(struct overlay *overlay)
 	mem_free(overlay->index.keys);
 	buffer_deinit(&overlay->log);
 	mem_free(overlay->group_keys);
+	batch_builder_deinit(&overlay->timed_group);
 	buffer_deinit(&overlay->reply);
 	mem_free(overlay);
 }

@@ -71,7 +71,8 @@ fix_expiry(const struct overlay *overlay, struct command *command)
 	command->flags &= ~(uint32_t)(EXPIRY_FLAGS | EXPIRE_CONDITIONS);
 	if (key != NULL && key->reuses_deadline) {
 		command->flags |= COMMAND_EXPIRY_RELATIVE;
-		command->expiry_ms = deadline_ms - now_ms;
+		command->expiry_ms =
+		    (int64_t)overlay_ttl_ms(overlay, (uint64_t)deadline_ms);
 	} else {
 		command->flags |= COMMAND_EXPIRY_ABSOLUTE;
 		command->expiry_ms = deadline_ms;

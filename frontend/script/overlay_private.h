@@ -83,7 +83,8 @@ struct overlay_index {
 struct overlay {
 	size_t bytes_max; /* OVERLAY_BYTES_MAX, or less by its budget */
 	struct tcp_store snapshot;
-	uint64_t now_ms;
+	uint64_t now_ms; /* by which expiry is judged */
+	uint64_t shown_ms; /* the current time: see overlay_time.c */
 	uint64_t sequence; /* of the next group */
 	bool is_disk_short;
 	bool has_events;
@@ -117,6 +118,7 @@ struct overlay {
 	struct write_set *writes;
 	struct group_key *group_keys;
 	uint32_t group_key_capacity;
+	struct batch_builder timed_group; /* overlay_fix_times() */
 	struct buffer reply;
 };
 
@@ -124,6 +126,14 @@ static inline struct slice
 overlay_key_value(const struct overlay_key *key)
 {
 	return slice_of(key->value, key->value_size);
+}
+
+/* Returns the time to live of a key that has not expired; at least 1. */
+static inline uint64_t
+overlay_ttl_ms(const struct overlay *overlay, uint64_t deadline_ms)
+{
+	return deadline_ms > overlay->shown_ms ? deadline_ms - overlay->shown_ms
+					       : 1;
 }
 
 /* Returns true for a part of a large collection, which commands cannot name. */
@@ -209,6 +219,15 @@ overlay_can_edit(const struct overlay *overlay, const struct command *command);
 /* Applies the command, and writes overlay.reply. Returns true for a change. */
 bool overlay_edit(struct overlay *overlay, struct overlay_key *key,
     const struct command *command);
+
+/* overlay_time.c */
+
+/*
+ * Returns the group with shown_ms wherever it depends on the time of its batch.
+ * The result is `group`, or borrowed until the next call.
+ */
+const struct batch_builder *
+overlay_fix_times(struct overlay *overlay, const struct batch_builder *group);
 
 /* overlay_index.c */
 

@@ -24,7 +24,7 @@ read_written(const struct overlay *overlay, const struct overlay_key *key,
 	    .value = overlay_key_value(key),
 	    .type = key->type,
 	    .deadline_ms = key->deadline_ms,
-	    .ttl_ms = expires ? key->deadline_ms - overlay->now_ms : 0};
+	    .ttl_ms = expires ? overlay_ttl_ms(overlay, key->deadline_ms) : 0};
 	return key->is_present &&
 	    (!expires || key->deadline_ms > overlay->now_ms) &&
 	    (key->database >= SYSTEM_DATABASE ||
@@ -206,7 +206,7 @@ reads_time(void *context)
 {
 	const struct overlay *overlay = context;
 
-	return (struct tcp_time){overlay->now_ms, overlay->now_ms};
+	return (struct tcp_time){overlay->now_ms, overlay->shown_ms};
 }
 
 struct tcp_store

@@ -420,8 +420,8 @@ enum status
 overlay_write(struct overlay *overlay, const struct batch_builder *builder,
     enum event_label label, struct reply *out, struct error *err)
 {
-	struct batch_cursor cursor =
-	    batch_builder_since(builder, &(struct batch_mark){0});
+	struct batch_cursor cursor = batch_builder_since(
+	    overlay_fix_times(overlay, builder), &(struct batch_mark){0});
 	struct group group = {.overlay = overlay,
 	    .commands =
 		slice_of(cursor.next, (size_t)(cursor.end - cursor.next)),

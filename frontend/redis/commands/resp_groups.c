@@ -75,7 +75,7 @@ resp_require_group(struct resp_call *call, const struct resp_group *group,
 uint64_t
 resp_group_time(const struct resp_call *call)
 {
-	return call->store->time(call->store->context).now_ms;
+	return call->store->time(call->store->context).shown_ms;
 }
 
 enum status
