@@ -2,6 +2,7 @@
 
 #include <stdbool.h>
 
+#include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/executor/executor.h"
 #include "common/loop/loop.h"
@@ -13,6 +14,7 @@
 #include "common/worker/settings.h"
 #include "frontend/core/collector/field_scan.h"
 #include "frontend/core/worker/cpu_time.h"
+#include "frontend/core/session/commits.h"
 #include "frontend/core/session/element_rules.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/collector/garbage_scan.h"
@@ -198,6 +200,39 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 	    work->rules == ELEMENTS_RULES ? REFUSED_MS : IDLE_MS);
 }
 
+/*
+ * Drops the RECLAIMs of reserved keys. Each would change the hash's sequence,
+ * and so restart the transaction that has reserved it. A later pass finds the
+ * expired fields again.
+ */
+static void
+skip_reserved_keys(const struct front *front, struct garbage_round *round)
+{
+	struct batch_cursor commands =
+	    batch_builder_since(&round->writes, &(struct batch_mark){0});
+	struct batch_builder kept = {0};
+	struct command command;
+	bool is_group_end;
+
+	while (batch_cursor_next(&commands, &command, &is_group_end)) {
+		struct batch_mark begun = batch_builder_mark(&kept);
+
+		CHECK(batch_builder_add(&kept, &command));
+		if (!is_group_end)
+			continue;
+		batch_builder_end_group(&kept);
+		if (command.op == COMMAND_ELEMENTS &&
+		    elements_list_op(command.value) == ELEMENTS_RECLAIM &&
+		    commits_must_wait(front, &kept, &begun))
+			batch_builder_rewind(&kept, &begun);
+	}
+	batch_builder_deinit(&round->writes);
+	round->writes = kept;
+	/* The same fields are due again, which is no reason to hurry. */
+	if (kept.end.group_count == 0)
+		round->field_count = 0;
+}
+
 static void
 on_round_done(struct executor_job *job)
 {
@@ -206,6 +241,8 @@ on_round_done(struct executor_job *job)
 
 	if (janitor->front->stage != FRONT_SERVES)
 		return;
+	if (janitor->front->has_reservations && work->round.field_count > 0)
+		skip_reserved_keys(janitor->front, &work->round);
 	if (work->rules == ELEMENTS_RULES) {
 		janitor->is_writing =
 		    element_rules_ask(janitor->front, &janitor->waiter);
