@@ -142,7 +142,11 @@ find(struct view_reader *reader, struct slice key, uint64_t sequence,
 	return view_find(reader->view, &query, out, found, err);
 }
 
-/* A hash that is being built in SYSTEM_DATABASE may get live fields yet. */
+/*
+ * Only a client's key expires with its last field. A hash that is being built
+ * in SYSTEM_DATABASE may get live fields yet, and an entry of ELEMENTS_DATABASE
+ * is a bucket, whose fields the metadata counts until they are reclaimed.
+ */
 static __attribute__((noinline)) bool
 are_fields_expired(
     struct view_reader *reader, struct slice key, struct slice value)
@@ -150,7 +154,7 @@ are_fields_expired(
 	struct key_spaces spaces = view_reader_spaces(reader);
 
 	return hash_is_expired(value, view_reader_now_ms(reader)) &&
-	    key_space_database(&spaces, key) != SYSTEM_DATABASE;
+	    key_space_database(&spaces, key) < (int)SYSTEM_DATABASE;
 }
 
 /* Reads the clock only if the key, or a field of its hash, has a deadline. */

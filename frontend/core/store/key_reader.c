@@ -2,6 +2,7 @@
 
 #include "common/base/buffer.h"
 #include "common/lsm/view/view_reader.h"
+#include "common/lsm/view/view_scan.h"
 #include "common/os/random.h"
 
 void
@@ -127,8 +128,13 @@ key_reader_scan(struct key_reader *reader, unsigned database,
 	if (!key_space_range(
 		&spaces, database, range, &reader->memory, &placed))
 		placed = (struct key_range){slice_of("", 1), slice_of("", 1)};
-	return view_reader_scan(
-	    reader->view, placed.start, placed.end, out, err);
+	if (view_reader_scan(
+		reader->view, placed.start, placed.end, out, err) != STATUS_OK)
+		return err->code;
+	/* A bucket of expired fields looks like an expired hash to a scan. */
+	if (database == ELEMENTS_DATABASE)
+		view_scan_backdate(*out, UINT64_MAX, 0);
+	return STATUS_OK;
 }
 
 struct slice

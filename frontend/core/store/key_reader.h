@@ -66,7 +66,10 @@ enum status key_reader_get_at(struct key_reader *reader, unsigned database,
 void key_reader_prefetch(struct key_reader *reader, unsigned database,
     const struct slice *keys, size_t count);
 
-/* Begins a scan. It returns stored keys: see key_reader_strip(). */
+/*
+ * Begins a scan. It returns stored keys: see key_reader_strip(). No entry of
+ * ELEMENTS_DATABASE counts as expired.
+ */
 enum status key_reader_scan(struct key_reader *reader, unsigned database,
     const struct key_range *range, struct view_scan **out,
     struct error *err) MUST_CHECK;
