@@ -491,6 +491,8 @@ run_get(struct http_call *call, struct request *request)
 	case HTTP_VERDICT_FAILED:
 		return reply_problem(call, request);
 	case HTTP_VERDICT_NOT_MODIFIED:
+		if (http_elements_have_expired(&call->tools->keys, &entry))
+			break;
 		http_reply_empty(&call->reply, 304, entry.sequence);
 		return ANSWER_REPLIED;
 	case HTTP_VERDICT_GO:

@@ -23,6 +23,14 @@ field_time(struct key_reader *reader, const struct entry *entry)
 	    : 0;
 }
 
+bool
+http_elements_have_expired(struct key_reader *reader, const struct entry *entry)
+{
+	return hash_has_deadlines(entry->type, entry->value) &&
+	    hash_first_deadline(entry->value) <=
+	    view_reader_now_ms(reader->view);
+}
+
 size_t
 http_elements_size(const struct entry *entry)
 {

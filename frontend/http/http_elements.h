@@ -37,4 +37,11 @@ enum status http_elements_find(struct key_reader *reader,
     const struct entry *entry, struct slice member, struct element *out,
     bool *found, struct error *err) MUST_CHECK;
 
+/*
+ * Returns true for a hash that still stores an expired field. Its content has
+ * then changed, although its sequence has not.
+ */
+bool http_elements_have_expired(
+    struct key_reader *reader, const struct entry *entry);
+
 #endif

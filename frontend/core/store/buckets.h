@@ -44,6 +44,10 @@ struct buckets {
 enum status
 buckets_count_live(struct buckets *buckets, struct error *err) MUST_CHECK;
 
+/* Finds the earliest field deadline after `now_ms`, or 0, in a large hash. */
+enum status buckets_next_deadline(
+    struct buckets *buckets, uint64_t *out, struct error *err) MUST_CHECK;
+
 /* Finds an element; false in *found if there is none of that name. */
 enum status buckets_find(const struct buckets *buckets, struct slice member,
     struct element *out, bool *found, struct error *err) MUST_CHECK;

@@ -6,6 +6,9 @@
  * on which they depend. A read-only EXEC compares them with the state that it
  * reads.
  *
+ * A hash keeps its sequence when a field expires. So the first deadline of a
+ * field in any watched hash is recorded too, and a later EXEC is aborted.
+ *
  * Limits     WATCHED_KEYS_MAX, WATCHED_BYTES_MAX.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_RESP_WATCH_H
