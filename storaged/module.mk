@@ -3,12 +3,12 @@ $(call library,storaged,engine.c recovery.c options/shard_config.c options/space
     checkpoint/checkpoint.c checkpoint/checkpoint_files.c \
     clock/leap_file.c clock/store_clock.c \
     commit/applied.c commit/changes.c commit/clock_tick.c commit/entry.c commit/write.c \
-    compaction/compaction.c compaction/pick.c compaction/reclaim.c \
-    compaction/rewrite.c compaction/shortage.c \
+    compaction/compaction.c compaction/leaks.c compaction/pick.c \
+    compaction/reclaim.c compaction/rewrite.c compaction/shortage.c \
     bootstrap/bootstrap.c manifest/catalog.c manifest/damage_list.c manifest/edit.c \
     manifest/manifest.c manifest/shard_files.c manifest/table_file.c \
     scheduler/admission.c scheduler/compaction_job.c scheduler/disk_space.c \
-    scheduler/flush_job.c  \
+    scheduler/flush_job.c scheduler/leak_search.c \
     scheduler/rewrite_job.c scheduler/scheduler.c \
     scheduler/task.c scrub/scrub.c scrub/suspects.c \
     tree/expired_keys.c tree/quarantine.c tree/removal.c tree/tree.c \

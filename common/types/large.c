@@ -408,6 +408,16 @@ large_bucket_take(struct slice key, uint32_t *bucket)
 	return true;
 }
 
+bool
+large_key_version(struct slice key, uint64_t *version)
+{
+	if (key.size < 1 + sizeof(*version) || key.data[0] != KEY_VERSION)
+		return false;
+	memcpy(version, key.data + 1, sizeof(*version));
+	*version = be64toh(*version);
+	return true;
+}
+
 struct large_key
 large_due_key(uint64_t due_ms, uint64_t version)
 {

@@ -167,6 +167,9 @@ struct large_key large_node_key(uint64_t version, uint32_t node);
 /* Decodes the key of a bucket or a node; false for any other key. */
 bool large_bucket_take(struct slice key, uint32_t *bucket);
 
+/* Decodes the version in an owner, bucket or node key; false for others. */
+bool large_key_version(struct slice key, uint64_t *version);
+
 /* The key of the entry that holds the stored key of the version's owner. */
 struct large_key large_owner_key(uint64_t version);
 

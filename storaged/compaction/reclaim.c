@@ -162,6 +162,8 @@ is_worth(const struct table_file *table, uint64_t clock_ms)
 	uint64_t gone = summary->tombstone_count + expired.entry_count;
 	double share;
 
+	if (table->has_leaks)
+		return true;
 	if (summary->entry_count == 0)
 		return summary->range_count > 0;
 	if (gone == 0 || is_soon_void(table, clock_ms))

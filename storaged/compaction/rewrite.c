@@ -9,6 +9,7 @@
 #include "common/os/bus_guard.h"
 #include "common/os/path.h"
 #include "common/store/store_layout.h"
+#include "storaged/compaction/leaks.h"
 
 /* Written between two looks at what the disk has left. */
 #define SPACE_CHECK_BYTES (1u << 18)
@@ -229,12 +230,15 @@ is_kept(struct rewrite *rewrite, struct entry *entry)
 	    entry_is_expired(entry,
 		hold_clock_ms(&rewrite->options->hold,
 		    rewrite->options->clock_ms, entry->sequence));
+	bool is_leaked = rewrite->options->leaks != NULL &&
+	    leaks_contain(
+		rewrite->options->leaks, entry, rewrite->options->clock_ms);
 
 	if (only_hides(rewrite, entry->sequence) ||
 	    entry->sequence < range_set_cover(rewrite->ranges, entry->key))
 		return false;
-	if (has_expired) {
-		rewrite->result->expired_entries++;
+	rewrite->result->expired_entries += has_expired;
+	if (has_expired || is_leaked) {
 		entry->kind = ENTRY_TOMBSTONE;
 		entry->type = VALUE_STRING;
 		entry->value = SLICE_EMPTY;
@@ -243,7 +247,7 @@ is_kept(struct rewrite *rewrite, struct entry *entry)
 	if (entry->kind == ENTRY_PUT ||
 	    older_may_hold(rewrite->older, entry->key))
 		return true;
-	if (!has_expired)
+	if (!has_expired && !is_leaked)
 		rewrite->result->dropped_tombstones++;
 	return false;
 }

@@ -10,6 +10,7 @@
  *     tombstone, unless it is on hold. By that clock and no later one: the
  *     journal behind the recovery point is applied again after a crash, and a
  *     command in it that found its key alive must find it alive again;
+ *   - a leaked bucket (leaks.h) becomes a tombstone, too;
  *   - a tombstone, or a range tombstone, goes only if no older table outside
  *     the input can hold what it hides.
  *
@@ -32,6 +33,8 @@
 #include "storaged/compaction/hold.h"
 #include "storaged/manifest/catalog.h"
 
+struct leaks;
+
 /* Tables older than the input, as runs that are ordered and disjoint. */
 struct older_tables {
 	struct table_file *const *runs[LEVEL_COUNT];
@@ -52,6 +55,7 @@ struct rewrite_options {
 	unsigned level; /* of the tables made */
 	uint64_t clock_ms; /* of the recovery point */
 	struct hold hold;
+	const struct leaks *leaks; /* NULL: none are known */
 	uint64_t hidden_above; /* sequences that only hide; 0: all go out */
 	uint64_t disk_left_min; /* NO_SPACE rather than leave less; 0: none */
 	const _Atomic uint64_t *disk_left_min_now; /* raises that; or NULL */

@@ -114,6 +114,7 @@ begin(struct compaction_job *compaction, const struct pick *pick,
 	compaction->older =
 	    (struct older_tables){.any_key = pick->output_level == 0};
 	rewrite_job_prepare(rewrite, pick->output_level, hold);
+	rewrite->options.leaks = compaction->leaks;
 	rewrite->options.disk_left_min =
 	    disk_space_compaction_floor(compaction->space);
 	rewrite->options.disk_left_min_now =

@@ -21,6 +21,7 @@ struct compaction_job {
 	struct rewrite_job rewrite; /* first: a task is cast back to its job */
 	const struct disk_space *space; /* borrowed, as the next one */
 	struct damage_list *damage;
+	const struct leaks *leaks; /* borrowed; NULL: none are known */
 	struct pick pick;
 	struct older_tables older;
 	struct error *found; /* of each input, if it could not be read */

@@ -16,6 +16,7 @@
 #include "storaged/scheduler/disk_space.h"
 #include "storaged/scheduler/engine_status.h"
 #include "storaged/scheduler/flush_job.h"
+#include "storaged/scheduler/leak_search.h"
 #include "storaged/scrub/scrub.h"
 #include "storaged/scrub/suspects.h"
 #include "storaged/tree/tree.h"
@@ -83,6 +84,7 @@ struct scheduler {
 	} segment;
 	struct scrub *scrub; /* NULL: switched off, or not begun */
 	struct suspects *suspects;
+	struct leak_search *leak_search;
 	struct damage_list damage; /* tables that were found damaged */
 	struct pick_options pick;
 	bool keeps_tables; /* see engine_options.h */
@@ -150,6 +152,7 @@ scheduler_create(const struct shard_config *config, struct tree *tree,
 	task_group_init(group, executor);
 	scheduler->suspects =
 	    suspects_create(config, &scheduler->damage, executor);
+	scheduler->leak_search = leak_search_create(config, tree, executor);
 	flush_job_init(&scheduler->flush, config, tree, space, group);
 	compaction_job_init(&scheduler->gathering, config, tree, space,
 	    &scheduler->damage, group);
@@ -175,6 +178,7 @@ scheduler_close(struct scheduler *scheduler)
 	journal_spare_close(scheduler->segment.made);
 	scrub_close(scheduler->scrub);
 	suspects_close(scheduler->suspects);
+	leak_search_close(scheduler->leak_search);
 	damage_list_deinit(&scheduler->damage);
 	task_group_deinit(&scheduler->group);
 	mem_free(scheduler);
@@ -288,6 +292,31 @@ is_flush_due(const struct scheduler *scheduler)
 		disk_space_is_tight(scheduler->space));
 }
 
+static bool
+has_begun(const struct compaction_job *compaction)
+{
+	const struct task *task = &compaction->rewrite.task;
+
+	return task->running || task->finished;
+}
+
+/* A compaction that has begun would keep the leaks in its new tables. */
+static void
+step_leak_search(struct scheduler *scheduler)
+{
+	struct leak_search *search = scheduler->leak_search;
+	uint64_t sequence = leak_search_step(search, scheduler->group.now_ms);
+
+	if (sequence > scheduler->wanted_sequence)
+		scheduler->wanted_sequence = sequence;
+	if (sequence == 0 || has_begun(&scheduler->compaction) ||
+	    has_begun(&scheduler->gathering) ||
+	    sequence > tree_catalog(scheduler->tree)->recovery.sequence)
+		return;
+	scheduler->compaction.leaks = leak_search_publish(search);
+	scheduler->gathering.leaks = scheduler->compaction.leaks;
+}
+
 static enum status
 step_jobs(struct scheduler *scheduler, struct error *err)
 {
@@ -301,6 +330,7 @@ step_jobs(struct scheduler *scheduler, struct error *err)
 	    compaction_job_take(&scheduler->gathering, err) != STATUS_OK ||
 	    compaction_job_take(compaction, err) != STATUS_OK)
 		return err->code;
+	step_leak_search(scheduler);
 	can_change = can_change_view(scheduler);
 	/* Before the flush, on its lane: a write may be waiting for it. */
 	if (task_is_idle(&scheduler->memtable.task) &&
