@@ -39,17 +39,80 @@ rights_on_system(const struct user *user)
 					    : ACCESS_NO_DATABASE;
 }
 
-enum access
-rights_read(const struct user *user, unsigned database, struct slice key)
+static const char *
+read_command(enum value_type type)
+{
+	return value_type_is_string(type)
+	    ? "get"
+	    : elements_op_word(ELEMENTS_READ, type, 0);
+}
+
+static bool
+may_read_type(const struct user *user, enum value_type type)
+{
+	/* Finding a command by its name is too slow to repeat for each read. */
+	static int numbers[VALUE_TYPE_MAX + 1];
+	static bool has_numbers;
+
+	for (unsigned i = 0; !has_numbers && i <= VALUE_TYPE_MAX; i++)
+		numbers[i] = command_set_find(
+		    slice_of_string(read_command((enum value_type)i)));
+	has_numbers = true;
+	return command_set_has(&user->commands, (unsigned)numbers[type]);
+}
+
+struct type_filter
+rights_type_filter(const struct user *user, unsigned database)
+{
+	struct type_filter filter = {0};
+
+	if (database == SYSTEM_DATABASE)
+		return filter;
+	for (unsigned i = 0; i <= VALUE_TYPE_MAX; i++)
+		if (!may_read_type(user, (enum value_type)i))
+			filter.hidden |= (uint8_t)(1u << i);
+	return filter;
+}
+
+enum status
+rights_check_type(
+    struct type_filter *filter, enum value_type type, struct error *err)
+{
+	if (!rights_hide_type(filter, type))
+		return STATUS_OK;
+	filter->missing = read_command(type);
+	return error_set(
+	    err, STATUS_INVALID, RIGHTS_TYPE_TEXT, filter->missing);
+}
+
+static enum access
+check_read(const struct user *user, bool has_command, unsigned database,
+    struct slice key)
 {
 	if (database == SYSTEM_DATABASE)
 		return rights_on_system(user);
-	if (!may_run(user, "get"))
+	if (!has_command)
 		return ACCESS_NO_COMMAND;
 	if (!user_may_select(user, database))
 		return ACCESS_NO_DATABASE;
 	return user_may_use(user, database, key, KEY_READ) ? ACCESS_GRANTED
 							   : ACCESS_NO_KEY;
+}
+
+enum access
+rights_read(const struct user *user, unsigned database, struct slice key)
+{
+	bool has_command = false;
+
+	for (unsigned i = 0; !has_command && i < VALUE_TYPE_COUNT; i++)
+		has_command = may_read_type(user, (enum value_type)i);
+	return check_read(user, has_command, database, key);
+}
+
+enum access
+rights_read_field(const struct user *user, unsigned database, struct slice key)
+{
+	return check_read(user, may_run(user, "hget"), database, key);
 }
 
 enum access
@@ -102,24 +165,52 @@ uses_of(struct slice list)
 	}
 }
 
-enum access
-rights_write(const struct user *user, const struct command *command)
+/* Returns true if the user may run the Redis commands that do the same. */
+static bool
+may_run_equivalent(const struct user *user, const struct command *command)
 {
 	static const char *const commands[] = {
 #define OPERATION(name, number, flags, traits, word, right) [number] = (right),
 #include "common/command/operations.def"
 	};
+	struct slice value = command->value;
+
+	switch (command->op) {
+	case COMMAND_DELETE:
+		if ((command->flags & COMMAND_RETURN_OLD) != 0 &&
+		    !may_run(user, "get"))
+			return may_run(user, "getdel");
+		break;
+	case COMMAND_DELETE_RANGE:
+		/* The least key is one zero byte. */
+		if (value.size == 0 &&
+		    slice_compare(command->key, slice_of("", 1)) <= 0)
+			return may_run(user, "flushdb");
+		break;
+	case COMMAND_ELEMENTS:
+		if (elements_list_type(value) == VALUE_HASH &&
+		    elements_list_op(value) == ELEMENTS_POP)
+			return may_run(user, "hgetdel");
+		return may_run(user, elements_word(value));
+	default:
+		break;
+	}
+	return may_run(user, commands[command->op]);
+}
+
+enum access
+rights_write(const struct user *user, const struct command *command)
+{
 	bool is_list = command->op == COMMAND_ELEMENTS;
 	unsigned uses = is_list ? uses_of(command->value) : KEY_WRITE;
 	bool may;
 
 	if (command->op == COMMAND_CHECK)
-		return rights_read(user, command->database, command->key);
+		return check_read(user, may_run(user, "get"), command->database,
+		    command->key);
 	if (command->database == SYSTEM_DATABASE)
 		return rights_on_system(user);
-	if (!may_run(user,
-		is_list ? elements_word(command->value)
-			: commands[command->op]))
+	if (!may_run_equivalent(user, command))
 		return ACCESS_NO_COMMAND;
 	if (!user_may_select(user, command->database))
 		return ACCESS_NO_DATABASE;

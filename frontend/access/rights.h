@@ -6,6 +6,8 @@
 #define FRONTEND_ACCESS_RIGHTS_H
 
 #include "common/base/slice.h"
+#include "common/base/status.h"
+#include "common/types/value_type.h"
 
 struct command;
 struct user;
@@ -29,8 +31,40 @@ const char *access_text(enum access access);
  */
 enum access rights_on_system(const struct user *user);
 
+/*
+ * Checks a read of a key whose type is not known yet: the user must be able to
+ * read some type. The value must then pass its rights_type_filter().
+ */
 enum access
 rights_read(const struct user *user, unsigned database, struct slice key);
+
+/* Checks a read of one field of a hash, as HGET does it. */
+enum access
+rights_read_field(const struct user *user, unsigned database, struct slice key);
+
+/* The types of values that a user may not read. Zeroed: it may read all. */
+struct type_filter {
+	uint8_t hidden; /* a bit for each enum value_type */
+	/* The command that a failed check has missed; otherwise NULL. */
+	const char *missing;
+};
+
+/* A type needs the command that returns a whole value, such as HGETALL. */
+struct type_filter
+rights_type_filter(const struct user *user, unsigned database);
+
+static inline bool
+rights_hide_type(const struct type_filter *filter, enum value_type type)
+{
+	return (filter->hidden >> type & 1) != 0;
+}
+
+/* Follows "user NAME ", and takes the missing command. */
+#define RIGHTS_TYPE_TEXT "may not read this value, which requires '%s'"
+
+/* Fails for a hidden type, and then sets filter->missing. */
+enum status rights_check_type(struct type_filter *filter, enum value_type type,
+    struct error *err) MUST_CHECK;
 
 /* The keys from `start` on up to, not including, `end`; empty: no bound. */
 enum access rights_scan(const struct user *user, unsigned database,

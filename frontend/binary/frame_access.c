@@ -164,9 +164,10 @@ log_changes(
 }
 
 enum answer
-frame_access_judge(struct identity *identity,
-    const struct frame_request *request, struct buffer *out)
+frame_access_judge(struct identity *identity, struct frame_call *call)
 {
+	const struct frame_request *request = call->request;
+	struct buffer *out = call->out;
 	const struct user *user;
 	char text[USER_NAME_BYTES_MAX + 64];
 	struct slice object;
@@ -186,6 +187,7 @@ frame_access_judge(struct identity *identity,
 	}
 	access = judge(request, user, &object);
 	if (access == ACCESS_GRANTED) {
+		call->types = rights_type_filter(user, request->database);
 		log_changes(identity, request);
 		return ANSWER_DONE;
 	}
@@ -194,4 +196,18 @@ frame_access_judge(struct identity *identity,
 	snprintf(text, sizeof(text), "user %s %s", identity_name(identity),
 	    access_text(access));
 	return refuse(request, text, out);
+}
+
+void
+frame_access_refuse_type(
+    struct identity *identity, const struct frame_call *call)
+{
+	char text[USER_NAME_BYTES_MAX + 96];
+
+	refusals_note(identity, ACCESS_NO_COMMAND, REFUSED_ALONE,
+	    slice_of_string(call->types.missing),
+	    slice_of_string(identity_name(identity)));
+	snprintf(text, sizeof(text), "user %s " RIGHTS_TYPE_TEXT,
+	    identity_name(identity), call->types.missing);
+	(void)refuse(call->request, text, call->out);
 }

@@ -5,17 +5,21 @@
 #ifndef FRONTEND_BINARY_FRAME_ACCESS_H
 #define FRONTEND_BINARY_FRAME_ACCESS_H
 
-#include "common/base/buffer.h"
 #include "frontend/core/worker/request.h"
 
-struct frame_request;
+struct frame_call;
 struct identity;
 
 /*
- * DONE: he may. DENIED or REPLIED: he may not, or it was an AUTH, and the reply
- * is written. WAITS: for a password to be verified.
+ * DONE: the client may, and the call has its type filter. DENIED or REPLIED: it
+ * may not, or sent an AUTH, and the reply is written. WAITS: for a password to
+ * be verified.
  */
-enum answer frame_access_judge(struct identity *identity,
-    const struct frame_request *request, struct buffer *out);
+enum answer
+frame_access_judge(struct identity *identity, struct frame_call *call);
+
+/* Writes the reply to a call whose type filter has refused a value. */
+void frame_access_refuse_type(
+    struct identity *identity, const struct frame_call *call);
 
 #endif

@@ -67,6 +67,8 @@ refuse(struct frame_call *call, enum frame_status status, uint32_t index,
 static enum answer
 fail(struct frame_call *call, const struct error *err)
 {
+	if (call->types.missing != NULL)
+		return ANSWER_DENIED;
 	/* It runs again when the disk has read that. */
 	if (err->code == STATUS_COLD)
 		return ANSWER_WAITS;
@@ -164,6 +166,16 @@ refuse_type(struct frame_call *call, enum value_type type, uint32_t index)
 	return refuse(call, FRAME_STATUS_WRONG_TYPE, index, text);
 }
 
+/* Checks the user's right to a value, unless the reply is wrong_type anyway. */
+static inline enum status
+check_type(struct frame_call *call, enum value_type type, struct error *err)
+{
+	if (LIKELY(call->types.hidden == 0) ||
+	    (!takes(call, type) && call->request->opcode != FRAME_OPCODE_STAT))
+		return STATUS_OK;
+	return rights_check_type(&call->types, type, err);
+}
+
 /* Of the value, which a head stands for. */
 static inline size_t
 whole_size(const struct frame_call *call, const struct tcp_entry *entry)
@@ -206,6 +218,8 @@ run_get(struct frame_call *call)
 		return fail(call, &err);
 	if (!is_found)
 		return refuse(call, FRAME_STATUS_NOT_FOUND, 0, "");
+	if (check_type(call, found.type, &err) != STATUS_OK)
+		return fail(call, &err);
 	if (request->opcode == FRAME_OPCODE_STAT)
 		found.value.size = whole_size(call, &found);
 	else if (complete(call, &found, &err) != STATUS_OK)
@@ -307,6 +321,8 @@ read_value(struct frame_call *call, struct slice key, size_t bytes_max,
 		return err->code;
 	if (!is_found)
 		return STATUS_OK;
+	if (check_type(call, found.type, err) != STATUS_OK)
+		return err->code;
 	if (whole_size(call, &found) > bytes_max) {
 		*out = frame_entry_of(call, &found);
 		out->state = FRAME_KEY_OMITTED;
@@ -424,7 +440,10 @@ add_entry(void *visitor, const struct tcp_entry *found)
 	struct tcp_entry whole = *found;
 	struct frame_entry entry;
 
-	if (!has_room(page, &whole))
+	if (!has_room(page, &whole) ||
+	    ((flags & FRAME_KEYS_ONLY) == 0 &&
+		check_type(page->call, found->type, &page->failure) !=
+		    STATUS_OK))
 		return;
 	entry = frame_entry_of(page->call, &whole);
 	if ((flags & FRAME_WITH_TYPES) == 0) {
@@ -483,6 +502,8 @@ run_scan(struct frame_call *call)
 	}
 	if (status != STATUS_OK)
 		return fail(call, &err);
+	if (call->types.missing != NULL)
+		return ANSWER_DENIED;
 	if (page.list.count == 0 && page.failure.code != STATUS_OK &&
 	    page.failure.code != STATUS_COLD)
 		return fail(call, &page.failure);

@@ -15,6 +15,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
+#include "frontend/access/rights.h"
 #include "frontend/tcp/tcp_call.h"
 
 struct batch_builder;
@@ -28,6 +29,7 @@ struct frame_call {
 	const struct frame_request *request;
 	const struct tcp_server *server;
 	const char *user; /* who asks */
+	struct type_filter types; /* of that user */
 	const struct usage_page *usage; /* NULL: no database has a limit */
 	const struct tcp_store *store; /* READ */
 	struct tcp_task *task; /* READ; deinit it when it is done */
@@ -43,6 +45,10 @@ enum request_class frame_call_class(const struct frame_request *request);
 struct command
 frame_call_command(const struct frame_request *request, uint8_t database);
 
+/*
+ * ANSWER_DENIED, without a reply, means that a value has failed the call's type
+ * filter.
+ */
 enum answer frame_call_run(struct frame_call *call);
 
 /* Writes the failure of a read. */

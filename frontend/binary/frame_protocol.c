@@ -155,8 +155,7 @@ frame_answer(struct session *session, struct request *request)
 	if (UNLIKELY(identity_is_limited(&session->identity) ||
 		frames->request.opcode == FRAME_OPCODE_AUTH ||
 		frames->request.database == SYSTEM_DATABASE))
-		answer = frame_access_judge(
-		    &session->identity, &frames->request, request->out);
+		answer = frame_access_judge(&session->identity, &call);
 	if (UNLIKELY(answer != ANSWER_DONE)) {
 		if (answer == ANSWER_WAITS)
 			return answer;
@@ -179,6 +178,9 @@ frame_answer(struct session *session, struct request *request)
 		if (UNLIKELY(pending.returns_old))
 			request->old_bytes = tcp_old_bytes(tcp, request);
 	} else if (answer == ANSWER_REPLIED && UNLIKELY(is_failure(request))) {
+		tcp_set_error(tcp, request);
+	} else if (UNLIKELY(answer == ANSWER_DENIED)) {
+		frame_access_refuse_type(&session->identity, &call);
 		tcp_set_error(tcp, request);
 	}
 	if (LIKELY(answer <= ANSWER_SUBMITTED))

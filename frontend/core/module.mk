@@ -19,7 +19,7 @@ $(call library,frontend/core,\
     store/buckets.c store/cold_reads.c store/key_reader.c store/reads.c \
     store/snapshots.c store/stored_tree.c store/write_status.c \
     trace/trace_sampler.c trace/trace_words.c \
-    watch/feed_waiter.c watch/watch.c watch/watch_place.c \
+    watch/feed_waiter.c watch/watch.c watch/watch_cause.c watch/watch_place.c \
     worker/client_limits.c worker/cpu_time.c worker/front.c worker/lookups.c \
     worker/memory_quota.c worker/tally.c,\
     common/base common/log common/codec common/types common/command common/os\

@@ -128,9 +128,11 @@ judge(const struct http_call *call, const struct request *request,
 	*object = target->key;
 	switch (target->resource) {
 	case HTTP_RESOURCE_KEY:
-		return request->class == REQUEST_READ
-		    ? rights_read(user, target->database, target->key)
-		    : rights_write(user, &call->put.command);
+		if (request->class != REQUEST_READ)
+			return rights_write(user, &call->put.command);
+		return target->field.data != NULL
+		    ? rights_read_field(user, target->database, target->key)
+		    : rights_read(user, target->database, target->key);
 	case HTTP_RESOURCE_KEYS:
 		range = is_sweep ? http_sweep_range(call->sweep)
 				 : http_list_range(call->list);
@@ -170,6 +172,7 @@ http_access_judge(struct identity *identity, struct buffer *credentials,
 	    identity, credentials, call->http, &user, &call->problem);
 	if (access != ANSWER_DONE)
 		return access;
+	call->types = rights_type_filter(user, call->target.database);
 	right = judge(call, request, user, &object);
 	if (right == ACCESS_GRANTED)
 		return ANSWER_DONE;
@@ -178,4 +181,14 @@ http_access_judge(struct identity *identity, struct buffer *credentials,
 	http_problem_set(&call->problem, 403, "user %s %s",
 	    identity_name(identity), access_text(right));
 	return ANSWER_DENIED;
+}
+
+void
+http_access_refuse_type(struct identity *identity, struct http_call *call)
+{
+	refusals_note(identity, ACCESS_NO_COMMAND, REFUSED_ALONE,
+	    slice_of_string(call->types.missing),
+	    slice_of_string(identity_name(identity)));
+	http_problem_set(&call->problem, 403, "user %s " RIGHTS_TYPE_TEXT,
+	    identity_name(identity), call->types.missing);
 }

@@ -28,11 +28,14 @@ enum answer http_access_log_in(struct identity *identity,
 
 /*
  * Judges a request that was found. `credentials` are the connection's: those by
- * which its user came in. DONE: he may. DENIED: the call's problem is set.
+ * which its user came in. DONE: it may, and the call has its type filter. DENIED: the call's problem is set.
  * WAITS: the session is woken; then judge it again.
  */
 enum answer
 http_access_judge(struct identity *identity, struct buffer *credentials,
     struct http_call *call, const struct request *request);
+
+/* Sets the problem of a call whose type filter has refused a value. */
+void http_access_refuse_type(struct identity *identity, struct http_call *call);
 
 #endif

@@ -399,10 +399,12 @@ look_up(struct http_call *call, struct slice key, struct entry *out,
 	return STATUS_OK;
 }
 
-/* It fails, or runs again when the disk has read what it needs. */
+/* It is denied, fails, or runs again when the disk has read what it needs. */
 static enum answer
 unread(struct http_call *call, struct request *request, const struct error *err)
 {
+	if (call->types.missing != NULL)
+		return ANSWER_DENIED;
 	return err->code == STATUS_COLD ? ANSWER_WAITS
 					: http_call_fail(call, request, err);
 }
@@ -476,6 +478,9 @@ run_get(struct http_call *call, struct request *request)
 	}
 	if (call->target.field.data != NULL)
 		answer = find_field(call, request, &entry);
+	else if (UNLIKELY(call->types.hidden != 0) &&
+	    rights_check_type(&call->types, entry.type, &err) != STATUS_OK)
+		answer = ANSWER_DENIED;
 	if (answer != ANSWER_DONE)
 		return answer;
 	call->reply.is_raw = http_request_wants_raw(call->http);
@@ -648,8 +653,11 @@ run_one_read(struct http_call *call, size_t index, struct error *err)
 	struct entry entry;
 	bool found;
 
-	if (look_up(call, key, &entry, &found, err) != STATUS_OK ||
-	    (found && complete(tools, &entry, &is_omitted, err) != STATUS_OK))
+	if (look_up(call, key, &entry, &found, err) != STATUS_OK)
+		return err->code;
+	if (found &&
+	    (rights_check_type(&call->types, entry.type, err) != STATUS_OK ||
+		complete(tools, &entry, &is_omitted, err) != STATUS_OK))
 		return err->code;
 	if (index > 0)
 		buffer_append_byte(&tools->aside, ',');
@@ -686,9 +694,11 @@ run_list(struct http_call *call, struct request *request)
 	struct error err;
 	bool is_whole = false;
 
-	if (http_list_run(call->list, &call->tools->keys, &is_whole, &err) !=
-	    STATUS_OK)
-		return http_call_fail(call, request, &err);
+	if (http_list_run(call->list, &call->tools->keys, &call->types,
+		&is_whole, &err) != STATUS_OK)
+		return call->types.missing != NULL
+		    ? ANSWER_DENIED
+		    : http_call_fail(call, request, &err);
 	if (!is_whole)
 		return ANSWER_AGAIN;
 	http_reply_body(&call->reply, http_list_body(call->list));

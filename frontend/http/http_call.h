@@ -13,6 +13,7 @@
 #include "common/base/arena.h"
 #include "common/base/buffer.h"
 #include "common/base/status.h"
+#include "frontend/access/rights.h"
 #include "frontend/core/store/key_reader.h"
 #include "frontend/core/worker/request.h"
 #include "frontend/http/http_batch.h"
@@ -45,6 +46,7 @@ struct http_call {
 	struct http_reply reply;
 	struct http_target target;
 	struct http_problem problem;
+	struct type_filter types; /* of the request's user */
 	struct http_batch batch; /* of a list of reads or writes */
 	struct http_put put; /* what is written to one key; also a deletion */
 	uint8_t *ops; /* http_pending's, until the request is taken */
@@ -57,7 +59,10 @@ struct http_call {
 /* Finds what it needs; false, and the problem is set, if it is wrong. */
 bool http_call_find(struct http_call *call, struct request *request);
 
-/* Runs one that was found. */
+/*
+ * Runs one that was found. ANSWER_DENIED, without a response, means that a
+ * value has failed the call's type filter.
+ */
 enum answer http_call_run(
     struct http_call *call, struct session *session, struct request *request);
 

@@ -7,6 +7,7 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/lsm/view/view_scan.h"
 #include "common/types/json/value_json.h"
+#include "frontend/access/rights.h"
 #include "frontend/core/store/key_reader.h"
 #include "frontend/http/http_consistency.h"
 #include "frontend/http/http_elements.h"
@@ -272,9 +273,20 @@ page_take(struct http_list *list, const struct view_scan_page *page,
 	return taking;
 }
 
-enum status
-http_list_run(struct http_list *list, struct key_reader *reader, bool *is_whole,
+static enum status
+check_types(const struct view_scan_page *page, struct type_filter *types,
     struct error *err)
+{
+	for (size_t i = 0; types->hidden != 0 && i < page->count; i++)
+		if (rights_check_type(types, page->entries[i].type, err) !=
+		    STATUS_OK)
+			return err->code;
+	return STATUS_OK;
+}
+
+enum status
+http_list_run(struct http_list *list, struct key_reader *reader,
+    struct type_filter *types, bool *is_whole, struct error *err)
 {
 	struct view_scan_limits limits = {
 	    .entries_max = list->count_max - list->count,
@@ -293,7 +305,8 @@ http_list_run(struct http_list *list, struct key_reader *reader, bool *is_whole,
 		return status;
 	if (list->is_reverse)
 		view_scan_reverse(scan);
-	if (view_scan_read(scan, &limits, &page, err) == STATUS_OK)
+	if (view_scan_read(scan, &limits, &page, err) == STATUS_OK &&
+	    (!list->has_values || check_types(&page, types, err) == STATUS_OK))
 		taking = page_take(list, &page, scan, reader, err);
 	view_scan_close(scan);
 	if (taking == TAKES_FAILED)

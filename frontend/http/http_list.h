@@ -26,6 +26,7 @@
 struct http_list;
 struct http_target;
 struct key_reader;
+struct type_filter;
 
 /*
  * Takes prefix, start_after, limit, values, reverse and consistency from the
@@ -43,10 +44,10 @@ struct key_range http_list_range(const struct http_list *list);
 
 /*
  * Does a bounded part of the work with a reader that was just refreshed; the
- * page is whole once *is_whole.
+ * page is whole once *is_whole. Fails at a value that `types` hides.
  */
 enum status http_list_run(struct http_list *list, struct key_reader *reader,
-    bool *is_whole, struct error *err) MUST_CHECK;
+    struct type_filter *types, bool *is_whole, struct error *err) MUST_CHECK;
 
 /* The whole page. */
 struct slice http_list_body(const struct http_list *list);

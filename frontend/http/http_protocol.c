@@ -179,6 +179,26 @@ http_parse(struct session *session, struct request *request)
 	return true;
 }
 
+/* Runs the request of a client that needs access checks. */
+static enum answer
+answer_limited(struct session *session, struct request *request)
+{
+	struct http *http = session->protocol_state;
+	struct http_call *call = &http->call;
+	enum answer answer = http_access_judge(
+	    &session->identity, &http->credentials, call, request);
+
+	if (answer == ANSWER_DONE) {
+		answer = http_call_run(call, session, request);
+		if (answer == ANSWER_DENIED)
+			http_access_refuse_type(&session->identity, call);
+	}
+	if (answer == ANSWER_DENIED)
+		(void)http_call_refuse(call, request);
+	call->types = (struct type_filter){0};
+	return answer;
+}
+
 static enum answer
 http_answer(struct session *session, struct request *request)
 {
@@ -190,15 +210,8 @@ http_answer(struct session *session, struct request *request)
 	    session->permit.consistency == CONSISTENCY_LOCAL;
 	if (reply->has_lag)
 		reply->lag_ms = view_reader_lag_ms(session->front->reader);
-	if (UNLIKELY(identity_is_limited(&session->identity))) {
-		enum answer answer = http_access_judge(&session->identity,
-		    &http->credentials, &http->call, request);
-
-		if (answer == ANSWER_DENIED)
-			(void)http_call_refuse(&http->call, request);
-		if (answer != ANSWER_DONE)
-			return answer;
-	}
+	if (UNLIKELY(identity_is_limited(&session->identity)))
+		return answer_limited(session, request);
 	return http_call_run(&http->call, session, request);
 }
 

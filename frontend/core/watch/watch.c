@@ -68,6 +68,7 @@ struct watcher {
 	bool is_in_group;
 	bool owes_place; /* after the group's sent events */
 	bool is_denied;
+	struct type_filter types; /* of its user, at the last check */
 	bool has_change; /* taken from the feed, and not yet passed */
 	struct change change;
 	struct cold_wait cold;
@@ -96,21 +97,6 @@ struct watch {
 	uint64_t asked; /* read barriers requested */
 	uint64_t answered; /* the last one granted */
 };
-
-const char *
-watch_cause(const struct change *change)
-{
-	/* A later storaged may know others. */
-	if (change->op > COMMAND_ELEMENTS || command_traits[change->op] == 0)
-		return "unknown";
-	if (change->label == EVENT_LABEL_EVICTED)
-		return "evicted";
-	if (change->op == COMMAND_ELEMENTS)
-		return elements_op_word(
-		    change->elements_op, change->type, change->elements_flags);
-	return change->variant == CHANGE_AT_END ? "append"
-						: command_word(change->op);
-}
 
 /* Scheduling */
 
@@ -471,6 +457,7 @@ judge(struct watcher *watcher, uint64_t sequence, uint8_t database)
 	const struct user *user;
 	struct error err;
 
+	watcher->types.hidden = 0;
 	if (session == NULL || LIKELY(!identity_is_limited(&session->identity)))
 		return GRANTED;
 	if (session->stream == NULL ||
@@ -479,6 +466,7 @@ judge(struct watcher *watcher, uint64_t sequence, uint8_t database)
 	user = identity_rights(&session->identity, &err);
 	if (user == NULL)
 		return err.code == STATUS_INVALID ? DENIED : UNKNOWN;
+	watcher->types = rights_type_filter(user, database);
 	return rights_scan(user, database, buffer_slice(&watcher->prefix),
 		   buffer_slice(&watcher->end)) == ACCESS_GRANTED
 	    ? GRANTED
@@ -600,10 +588,11 @@ run_change(struct watcher *watcher, struct watch_event *out)
 	case GRANTED:
 		break;
 	}
-	if (watcher->keys_only)
-		out->change.has_value = false;
-	else if (!complete(watcher, &out->change))
+	if (!watcher->keys_only && !complete(watcher, &out->change))
 		return STEP_NONE;
+	if (watcher->keys_only ||
+	    rights_hide_type(&watcher->types, out->change.type))
+		out->change.has_value = false;
 	return pass_change(watcher, true, out);
 }
 

@@ -9,7 +9,8 @@
  *
  * Events are never ahead of reads: a request made after an event sees that
  * change or a later one. The client's right to scan the watched keys, which it
- * needs to start, is checked again for each event.
+ * needs to start, is checked again for each event. An event has no value if the
+ * client may not read values of that type.
  *
  * Threads    All on the loop's thread, except one that waits for the feed.
  */

@@ -6,6 +6,8 @@
 
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
+#include "common/codec/decimal.h"
 #include "common/command/key_space.h"
 #include "common/loop/loop.h"
 #include "common/types/field_change.h"
@@ -86,6 +88,21 @@ tell(struct notices *notices, unsigned class, const char *event,
 		send(notices, KEYSPACE, database, key, slice_of_string(event));
 	if ((notices->classes & NOTICE_KEYEVENT) != 0)
 		send(notices, KEYEVENT, database, slice_of_string(event), key);
+}
+
+bool
+notices_database(struct slice channel, uint8_t *database)
+{
+	struct slice digits;
+	int64_t number;
+
+	if ((!text_take(&channel, KEYSPACE) &&
+		!text_take(&channel, KEYEVENT)) ||
+	    !text_cut(&channel, '_', &digits) ||
+	    !decimal_parse(digits, &number) || number < 0 || number > UINT8_MAX)
+		return false;
+	*database = (uint8_t)number;
+	return true;
 }
 
 /* Returns the Redis event name of an operation on a string. */

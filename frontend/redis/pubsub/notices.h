@@ -50,6 +50,9 @@ void notices_close(struct notices *notices);
 bool notices_are_heard(struct notices *notices, enum subscription kind,
     const struct slice *names, uint32_t count);
 
+/* Returns true for the channel of an event, and finds the event's database. */
+bool notices_database(struct slice channel, uint8_t *database);
+
 /* Records that a client of this worker has subscribed or unsubscribed. */
 void notices_subscribed(struct notices *notices, enum subscription kind,
     struct slice name, bool begins);

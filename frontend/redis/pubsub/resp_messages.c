@@ -81,6 +81,23 @@ may_hear(struct resp_subscriber *subscriber)
 	return true;
 }
 
+/* Returns true for a keyspace event of a database that the user may not use. */
+static bool
+is_foreign_event(
+    const struct resp_subscriber *subscriber, const struct message *message)
+{
+	struct identity *identity = &subscriber->resp->session->identity;
+	const struct user *user;
+	struct error ignored;
+	uint8_t database;
+
+	if (!identity_is_limited(identity) ||
+	    !notices_database(message->channel, &database))
+		return false;
+	user = identity_rights(identity, &ignored);
+	return user != NULL && !user_may_select(user, database);
+}
+
 /* The session whose reply is being written, or NULL. */
 static const struct session *
 publishing(const struct resp_server *server)
@@ -134,7 +151,8 @@ tell_topic(struct resp_server *server, const struct topic *topic,
 		bool is_resp3 = hearing->subscriber->resp->client.is_resp3;
 		struct buffer *event = &events[is_resp3];
 
-		if (!is_connected(hearing->subscriber))
+		if (!is_connected(hearing->subscriber) ||
+		    is_foreign_event(hearing->subscriber, message))
 			continue;
 		if (buffer_size(event) == 0)
 			write_message(event, is_resp3 ? 3 : 2, topic, message);
