@@ -7,6 +7,7 @@
 #include "frontend/core/session/refusals.h"
 #include "frontend/redis/commands/glob.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/commands/stored_parameters.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
@@ -154,6 +155,9 @@ check_parsed(
 	enum access access;
 
 	parsed.out = &errors;
+	if (call->session != NULL && call->session->transaction != NULL)
+		parsed.database =
+		    resp_transaction_database(call->session->transaction);
 	access = check_data(&parsed, user, object);
 	buffer_deinit(&errors);
 	return access;

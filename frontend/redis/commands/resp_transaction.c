@@ -60,11 +60,18 @@ resp_transaction_bytes(const struct resp_transaction *transaction)
 	return buffer_size(&transaction->queued);
 }
 
+uint8_t
+resp_transaction_database(const struct resp_transaction *transaction)
+{
+	return transaction->next_database;
+}
+
 void
 resp_transaction_break(struct resp_transaction *transaction)
 {
 	free_contents(transaction);
-	*transaction = (struct resp_transaction){.is_broken = true};
+	*transaction = (struct resp_transaction){
+	    .is_broken = true, .next_database = transaction->next_database};
 }
 
 bool

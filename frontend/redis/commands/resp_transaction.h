@@ -50,6 +50,9 @@ void resp_transaction_close(struct resp_transaction *transaction);
 /* Returns the size of the queued commands. */
 size_t resp_transaction_bytes(const struct resp_transaction *transaction);
 
+/* Returns the database of the next command that is queued. */
+uint8_t resp_transaction_database(const struct resp_transaction *transaction);
+
 /* Drops the queue after a command was refused. EXEC will refuse too. */
 void resp_transaction_break(struct resp_transaction *transaction);
 bool resp_transaction_is_broken(const struct resp_transaction *transaction);
