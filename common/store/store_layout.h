@@ -16,6 +16,7 @@
 #define STORE_IDENTITY_NAME "store"
 #define STORE_RESTORING_NAME "restoring" /* until it has all its parts */
 #define STORE_UNUSED_NAME "unused" /* until the store was first opened */
+#define STORE_UNWRITTEN_NAME "unwritten" /* storaged/service/new_store.h */
 #define REPLICA_FILE_NAME "replica" /* of a node that may be in a cluster */
 /* Whoever finds it makes the node a cluster of one. */
 #define STORE_BOOTSTRAP_NAME "founding"

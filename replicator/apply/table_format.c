@@ -1,8 +1,10 @@
 #include "replicator/apply/table_format.h"
 
 #include "common/base/mem.h"
+#include "common/command/features.h"
 #include "common/ipc/ipc_server.h"
 #include "common/loop/loop.h"
+#include "replicator/apply/new_cluster.h"
 #include "replicator/apply/store_requests.h"
 #include "replicator/node/replicator.h"
 
@@ -11,8 +13,11 @@
 #define UNDECIDED_TICK_MS 100
 
 struct table_format {
+	struct loop *loop;
 	struct replicator *replicator;
 	struct store_requests *store;
+	const char *sink;
+	struct new_cluster *new_cluster; /* NULL unless the cluster is new */
 	struct loop_timer *tick;
 	struct store_call call;
 	uint8_t upgrades; /* the payload of the call */
@@ -77,7 +82,10 @@ on_tick(void *context)
 {
 	struct table_format *format = context;
 
-	format->upgrades = is_cluster_new(format) ||
+	if (format->new_cluster == NULL && is_cluster_new(format))
+		format->new_cluster = new_cluster_create(
+		    format->loop, format->replicator, format->sink);
+	format->upgrades = format->new_cluster != NULL ||
 	    table_format_is_upgraded(format->replicator);
 	format->call = (struct store_call){.type = IPC_FORMAT,
 	    .payload = slice_of(&format->upgrades, 1),
@@ -89,12 +97,14 @@ on_tick(void *context)
 
 struct table_format *
 table_format_create(struct loop *loop, struct replicator *replicator,
-    struct store_requests *store, bool is_store_empty)
+    struct store_requests *store, const char *sink, bool is_store_empty)
 {
 	struct table_format *format = mem_new(sizeof(*format));
 
 	format->replicator = replicator;
 	format->store = store;
+	format->loop = loop;
+	format->sink = sink;
 	format->is_undecided =
 	    is_store_empty && replicator_configuration(replicator) == NULL;
 	format->tick = loop_timer_create(loop, on_tick, format);
@@ -107,12 +117,14 @@ table_format_close(struct table_format *format)
 {
 	if (format == NULL)
 		return;
+	new_cluster_close(format->new_cluster);
 	loop_timer_close(format->tick);
 	mem_free(format);
 }
 
 static enum status
-check_members(struct replicator *replicator, struct error *err)
+check_members(
+    struct replicator *replicator, bool needs_apply_v2, struct error *err)
 {
 	struct replicator_member member;
 	size_t count = 0;
@@ -126,9 +138,11 @@ check_members(struct replicator *replicator, struct error *err)
 			    "%s does not answer, so its release is not known; "
 			    "start it, or remove it from the cluster",
 			    name);
-		if (!hello_reads_entry_checksums(member.hello))
+		if (!hello_reads_entry_checksums(member.hello) ||
+		    (needs_apply_v2 &&
+			hello_lacks_feature(member.hello, FEATURE_APPLY_V2)))
 			return error_set(err, STATUS_VERSION,
-			    "%s runs %s, which cannot read the new table "
+			    "%s runs %s, which cannot read the new "
 			    "format; upgrade all nodes first",
 			    name, member.hello->software);
 	}
@@ -139,12 +153,16 @@ check_members(struct replicator *replicator, struct error *err)
 
 void
 table_format_add(struct table_format *format, struct ipc_request *request,
-    struct slice payload)
+    struct slice payload, uint32_t features)
 {
+	bool needs_apply_v2 = (features & FEATURE_APPLY_V2) == 0 &&
+	    payload.size == 1 &&
+	    payload.data[0] == IPC_FORMAT_TABLES_BEFORE_APPLY_V2;
 	struct error err;
 
-	if (table_format_is_upgraded(format->replicator) ||
-	    check_members(format->replicator, &err) == STATUS_OK)
+	if ((!needs_apply_v2 && table_format_is_upgraded(format->replicator)) ||
+	    check_members(format->replicator, needs_apply_v2, &err) ==
+		STATUS_OK)
 		store_requests_pass(
 		    format->store, request, IPC_FORMAT, payload);
 	else

@@ -12,7 +12,8 @@
  *     that runs an old release.
  *
  * So a cluster that was created by an older release keeps the old format, and
- * its way back, also when all of its nodes are replaced.
+ * its way back, also when all of its nodes are replaced. A node that finds the
+ * cluster new also adds FEATURE_APPLY_V2 (new_cluster.h).
  *
  * Threads  The loop's thread.
  */
@@ -20,6 +21,7 @@
 #define REPLICATOR_APPLY_TABLE_FORMAT_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "common/base/slice.h"
 
@@ -29,17 +31,23 @@ struct replicator;
 struct store_requests;
 struct table_format;
 
-/* Borrows all. `is_store_empty`: nothing was ever applied to the store. */
+/*
+ * Borrows all. `sink`: the path of the node's socket for writes.
+ * `is_store_empty`: nothing was ever applied to the store.
+ */
 struct table_format *
 table_format_create(struct loop *loop, struct replicator *replicator,
-    struct store_requests *store, bool is_store_empty);
+    struct store_requests *store, const char *sink, bool is_store_empty);
 
 /* Call after `store` is closed. Accepts NULL. */
 void table_format_close(struct table_format *format);
 
-/* Checks an operator's FORMAT request, and passes it on to the store. */
+/*
+ * Checks an operator's FORMAT request, and passes it on to the store.
+ * `features` are those that the log has used.
+ */
 void table_format_add(struct table_format *format, struct ipc_request *request,
-    struct slice payload);
+    struct slice payload, uint32_t features);
 
 /* Returns true if the store of any member is known to be upgraded. */
 bool table_format_is_upgraded(struct replicator *replicator);

@@ -31,6 +31,15 @@ hello_release_features(const char *release, uint32_t *out)
 	return false;
 }
 
+bool
+hello_lacks_feature(const struct hello *hello, uint32_t feature)
+{
+	uint32_t features;
+
+	return hello_release_features(hello->software, &features) &&
+	    (features & feature) == 0;
+}
+
 void
 hello_set_features(struct hello *hello, uint32_t features)
 {

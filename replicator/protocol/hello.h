@@ -160,6 +160,9 @@ void hello_encode(
 /* Returns false if this release does not know the other one. */
 bool hello_release_features(const char *release, uint32_t *out);
 
+/* Returns true if the sender's release is known, and lacks the feature. */
+bool hello_lacks_feature(const struct hello *hello, uint32_t feature);
+
 /* Sets the format features that the sender supports. */
 void hello_set_features(struct hello *hello, uint32_t features);
 

@@ -121,7 +121,8 @@ on_request(void *context, struct ipc_request *request, enum ipc_type type,
 		reads_add(service->reads, request, payload);
 		break;
 	case IPC_FORMAT:
-		table_format_add(service->format, request, payload);
+		table_format_add(service->format, request, payload,
+		    writes_features(service->writes));
 		break;
 	case IPC_STATUS:
 	case IPC_DAMAGE:
@@ -519,8 +520,8 @@ serve(
 	if (start_snapshots(service, state->store_id, err) != STATUS_OK)
 		return err->code;
 	service->repair = start_repair(service);
-	service->format = table_format_create(
-	    loop, service->replicator, service->quick, state->sequence == 0);
+	service->format = table_format_create(loop, service->replicator,
+	    service->quick, server.path, state->sequence == 0);
 	start_admin(service);
 	if (service->members_file != NULL)
 		service->reconciler = start_reconciler(service);

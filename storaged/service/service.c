@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
 #include "common/codec/json_text.h"
+#include "common/command/features.h"
 #include "common/ipc/adopt_message.h"
 #include "common/ipc/ipc_server.h"
 #include "common/log/log.h"
@@ -24,6 +25,7 @@
 #include "storaged/manifest/shard_files.h"
 #include "storaged/service/checkpoint_request.h"
 #include "storaged/service/log_feed.h"
+#include "storaged/service/new_store.h"
 
 #define TICK_MS 100
 
@@ -50,6 +52,7 @@ struct service {
 	} waiting[WAITING_MAX];
 	size_t waiting_count;
 	struct checkpoint_request checkpoint;
+	struct new_store new_store;
 	bool replicated; /* writes come as APPLY, not as WRITE */
 	uint8_t store_id[16];
 };
@@ -64,6 +67,16 @@ reply_error(struct ipc_request *request, const struct error *err)
 	ipc_request_reply(request, err->code, slice_of_string(err->text));
 }
 
+static enum status
+write_standalone(struct service *service, size_t count, struct error *err)
+{
+	if (service->new_store.awaits_write &&
+	    new_store_upgrade(&service->new_store, service->engine,
+		service->requests, count, err) != STATUS_OK)
+		return err->code;
+	return engine_write(service->engine, service->requests, count, err);
+}
+
 static void
 write_group(struct service *service)
 {
@@ -74,8 +87,7 @@ write_group(struct service *service)
 	if (count == 0)
 		return;
 	if (!service->replicated &&
-	    engine_write(service->engine, service->requests, count, &err) !=
-		STATUS_OK) {
+	    write_standalone(service, count, &err) != STATUS_OK) {
 		worker_fail(service->worker, &err);
 		return;
 	}
@@ -320,7 +332,8 @@ static void
 answer_format(
     struct service *service, struct ipc_request *request, struct slice payload)
 {
-	bool upgrades = payload.size == 1 && payload.data[0] == 1;
+	bool upgrades =
+	    payload.size == 1 && payload.data[0] != IPC_FORMAT_QUERY;
 	struct engine_status store;
 	struct error err;
 	enum status status =
@@ -506,7 +519,8 @@ start(struct service *service, const struct engine_options *options,
 	    .context = service,
 	};
 
-	if (open_engine(service, options, err) != STATUS_OK)
+	if (new_store_init(&service->new_store, options, err) != STATUS_OK ||
+	    open_engine(service, options, err) != STATUS_OK)
 		return err->code;
 	service->tick = loop_timer_create(loop, on_tick, service);
 	service->delay = loop_timer_create(loop, on_delay, service);
@@ -532,6 +546,19 @@ service_create(struct worker *worker, const struct engine_options *options,
 	}
 	*out = service;
 	return STATUS_OK;
+}
+
+/* Returns the version of the rules by which the next write is applied. */
+static int
+apply_version(const struct service *service)
+{
+	struct engine_log_state state;
+
+	engine_log_state(service->engine, &state);
+	return service->new_store.awaits_write ||
+		(state.features & FEATURE_APPLY_V2) != 0
+	    ? 2
+	    : 1;
 }
 
 /* Appends a JSON object that tells how the store is. */
@@ -567,10 +594,12 @@ add_status(struct service *service, struct buffer *json)
 		    i == 0 ? "" : ",", status.levels[i].tables,
 		    status.levels[i].bytes);
 	buffer_printf(json,
-	    "],\"entry_checksums\":%s,\"old_format_tables\":%zu"
+	    "],\"apply_version\":%d"
+	    ",\"entry_checksums\":%s,\"old_format_tables\":%zu"
 	    ",\"scrub\":{\"rounds\":%" PRIu64 ",\"round_bytes\":%" PRIu64
 	    ",\"done_bytes\":%" PRIu64 ",\"errors\":%" PRIu64
 	    ",\"damaged_tables\":%zu,\"damage\":",
+	    apply_version(service),
 	    status.writes_entry_checksums ? "true" : "false",
 	    status.old_table_count, status.scrub.rounds,
 	    status.scrub.round_bytes, status.scrub.done_bytes,

@@ -6,7 +6,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/command/apply_upgrade.h"
+#include "common/command/key_space.h"
 #include "common/os/path.h"
+#include "common/os/random.h"
 #include "frontend/kvctl/connect/control.h"
 #include "frontend/kvctl/cli/field.h"
 #include "frontend/kvctl/cli/kvctl.h"
@@ -174,21 +177,78 @@ kvctl_compact(const struct kvctl *kvctl)
 	return code;
 }
 
+/* In a cluster this fails unless all members are up and run this release. */
+static enum status
+upgrade_tables(const struct kvctl *kvctl, struct error *err)
+{
+	static const uint8_t request = IPC_FORMAT_TABLES_BEFORE_APPLY_V2;
+
+	for (unsigned retries = 0;; retries++) {
+		enum status status = sink_ask(kvctl, kvctl->timeout_ms,
+		    IPC_FORMAT, slice_of(&request, 1), NULL, err);
+
+		if (status != STATUS_BUSY || retries == BUSY_RETRIES_MAX)
+			return status;
+		usleep(BUSY_DELAY_US);
+	}
+}
+
+/* *version is 0 if the node runs a release before 0.5.0. */
+static enum status
+read_apply_version(
+    const struct kvctl *kvctl, long long *version, struct error *err)
+{
+	json_t *store;
+	enum status status = sink_ask(
+	    kvctl, kvctl->timeout_ms, IPC_STATUS, SLICE_EMPTY, &store, err);
+
+	*version = field_number(store, "apply_version");
+	json_decref(store);
+	return status;
+}
+
+static enum status
+upgrade_apply(const struct kvctl *kvctl, struct error *err)
+{
+	struct buffer batch = {0};
+	enum status status = STATUS_OK;
+	long long version;
+	uint64_t writer;
+
+	random_fill(&writer, sizeof(writer));
+	for (unsigned i = 0;
+	     i < APPLY_UPGRADE_STEP_COUNT && status == STATUS_OK; i++) {
+		apply_upgrade_encode(i, writer, &batch);
+		status = sink_ask(kvctl, kvctl->timeout_ms, IPC_WRITE,
+		    buffer_slice(&batch), NULL, err);
+	}
+	buffer_deinit(&batch);
+	if (status != STATUS_OK ||
+	    read_apply_version(kvctl, &version, err) != STATUS_OK)
+		return error_wrap(
+		    err, "the upgrade may be incomplete, and can be repeated");
+	if (version < 2)
+		return error_set(err, STATUS_INVALID,
+		    "only the table format was upgraded, because a key starts "
+		    "with %u or more bytes of 0xff; rename that key",
+		    KEY_MARK_BYTES_MAX);
+	return STATUS_OK;
+}
+
 enum exit_code
 kvctl_upgrade_format(const struct kvctl *kvctl)
 {
-	static const uint8_t upgrades = 1;
 	struct error err;
-	enum status status;
+	long long version;
 
-	for (unsigned retries = 0;; retries++) {
-		status = sink_ask(kvctl, kvctl->timeout_ms, IPC_FORMAT,
-		    slice_of(&upgrades, 1), NULL, &err);
-		if (status != STATUS_BUSY || retries == BUSY_RETRIES_MAX)
-			break;
-		usleep(BUSY_DELAY_US);
-	}
-	if (status == STATUS_INVALID)
-		error_wrap(&err, "the node must run 0.4.0 or later");
-	return status == STATUS_OK ? EXIT_DONE : kvctl_fail(&err);
+	if (read_apply_version(kvctl, &version, &err) != STATUS_OK)
+		return kvctl_fail(&err);
+	if (version == 0)
+		return kvctl_say(EXIT_REFUSED,
+		    "the node must run 0.5.0 or later; to upgrade the format "
+		    "of an earlier release, use that release's kvctl");
+	if (upgrade_tables(kvctl, &err) != STATUS_OK ||
+	    (version < 2 && upgrade_apply(kvctl, &err) != STATUS_OK))
+		return kvctl_fail(&err);
+	return EXIT_DONE;
 }
