@@ -242,6 +242,7 @@ test-upgrade: deps-upgrade ## upgrade from each release and roll back, under loa
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_upgrade
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_released_kvctl
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_large_removals
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_leaked_space
 
 test-year: deps-upgrade ## simulate a year of operation, starting from release 0.1.0
 	@$(MAKE) --no-print-directory -j$$(nproc) programs
