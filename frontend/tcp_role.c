@@ -14,6 +14,7 @@
 #include "frontend/core/session/reservations.h"
 #include "frontend/core/session/session.h"
 #include "frontend/redis/cluster/cluster_map.h"
+#include "frontend/redis/protocol/resp_number.h"
 #include "frontend/redis/resp_worker.h"
 #include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/pubsub/resp_messages.h"
@@ -88,7 +89,11 @@ tcp_open(struct front *front, struct net_options *options)
 	for (size_t i = 0; i < sizeof(id); i++)
 		snprintf(tcp->run_id + 2 * i, 3, "%02x", id[i]);
 	tcp->front = front;
+	if (settings_has(settings, "number_format"))
+		resp_number_set_format(
+		    settings_string(settings, "number_format"));
 	tcp->server = (struct tcp_server){
+	    .settings = settings,
 	    .version = KVSTORE_VERSION,
 	    .access = settings_string(settings, "access"),
 	    .node_id = settings_string(settings, "node_id"),

@@ -27,6 +27,7 @@
 #include "frontend/core/session/element_rules.h"
 #include "frontend/core/store/write_status.h"
 #include "frontend/redis/commands/cursor_cache.h"
+#include "frontend/redis/protocol/resp_number.h"
 #include "frontend/script/script_round.h"
 #include "frontend/script/script_watchdog.h"
 #include "frontend/tcp/tcp_call.h"
@@ -244,7 +245,11 @@ open_store(struct script_worker *scripts, const struct settings *settings)
 	scripts->lookups.log = access_log_open(options.runtime_directory);
 	store = tcp_reader_store(&scripts->reader);
 	store.lookups = &scripts->lookups;
+	if (settings_has(settings, "number_format"))
+		resp_number_set_format(
+		    settings_string(settings, "number_format"));
 	scripts->server = (struct tcp_server){
+	    .settings = settings,
 	    .databases = (unsigned)settings_u64(settings, "databases"),
 	    .key_bytes_max = settings_u64(settings, "key_bytes_max"),
 	    .value_bytes_max = settings_u64(settings, "value_bytes_max"),

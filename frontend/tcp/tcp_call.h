@@ -22,6 +22,7 @@ struct key_counter;
 struct resp_list_search;
 struct resp_scan;
 struct resp_selection;
+struct settings;
 struct tcp_store;
 struct view_largest;
 
@@ -70,6 +71,7 @@ void tcp_task_deinit(struct tcp_task *task);
 
 /* What the server tells about itself; kept current by the owner. */
 struct tcp_server {
+	const struct settings *settings; /* the worker's; NULL in unit tests */
 	const char *version;
 	const char *access; /* auth.access */
 	const char *node_id;

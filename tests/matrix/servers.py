@@ -91,6 +91,7 @@ class Deployment:
     def __init__(self, test, name):
         workers = 4 if name == "workers" else 1
         self.cluster = None
+        redis_server.match_number_format()
         if name == "follower":
             self.cluster = Cluster(
                 test, 2, SETTINGS % workers + CLUSTER_SETTINGS).start()

@@ -135,28 +135,31 @@ resp_run_failover(struct resp_call *call)
 static bool
 is_clustered(struct resp_call *call)
 {
-	return call->identity->session != NULL &&
-	    resp_of(call)->tcp->front->reads != NULL;
+	const struct settings *settings = call->server->settings;
+
+	/* Frontends of a cluster have the first key, script workers the other. */
+	return settings != NULL &&
+	    (settings_has(settings, "read_consistency") ||
+		settings_has(settings, "replicated"));
 }
 
 /*
  * Counts the other nodes that have the connection's earlier writes on disk.
  * Those writes are acknowledged by now, so waiting would not raise the number.
+ * A script's own writes are acknowledged before its client gets the number.
  * Returns false after writing the error.
  */
 static bool
 count_replicas(struct resp_call *call, int64_t *count)
 {
-	const struct front *front;
 	uint64_t quorum_size;
 
 	*count = 0;
 	if (!is_clustered(call))
 		return true;
-	front = resp_of(call)->tcp->front;
-	quorum_size =
-	    metrics_file_value(settings_string(front->settings, "runtime_dir"),
-		"replicator-0", METRIC_QUORUM_SIZE);
+	quorum_size = metrics_file_value(
+	    settings_string(call->server->settings, "runtime_dir"),
+	    "replicator-0", METRIC_QUORUM_SIZE);
 	*count = (int64_t)quorum_size - 1;
 	return quorum_size > 0 ||
 	    resp_reject(call,
@@ -179,9 +182,10 @@ resp_run_wait(struct resp_call *call)
 static bool
 syncs_before_replying(struct resp_call *call)
 {
-	const struct settings *settings = resp_of(call)->tcp->front->settings;
+	const struct settings *settings = call->server->settings;
 
-	return is_clustered(call) || !settings_has(settings, "journal_sync") ||
+	return settings == NULL || is_clustered(call) ||
+	    !settings_has(settings, "journal_sync") ||
 	    strcmp(settings_string(settings, "journal_sync"), "always") == 0;
 }
 
