@@ -682,9 +682,15 @@ on_batch_reply(
 		return;
 	case STATUS_NOT_LEADER: /* nor will it be heard by one again */
 		client_move(client, CLIENT_IDLE);
-		batch_drop(client, batch,
-		    batch->is_resent ? WRITE_UNKNOWN : WRITE_NOT_APPLIED,
-		    STATUS_UNAVAILABLE, reason);
+		/* The sink's reason does not cover an earlier sending. */
+		if (batch->is_resent)
+			batch_drop(client, batch, WRITE_UNKNOWN,
+			    STATUS_UNAVAILABLE,
+			    "the replicator restarted, and found no leader in "
+			    "time");
+		else
+			batch_drop(client, batch, WRITE_NOT_APPLIED,
+			    STATUS_UNAVAILABLE, reason);
 		break;
 	case STATUS_OK:
 		client_move(client, CLIENT_IDLE);

@@ -52,7 +52,11 @@ struct write_result {
 	enum group_result worst; /* of all groups */
 	/* If not: BUSY, NO_SPACE, TIMEOUT, UNAVAILABLE, INVALID, UNKNOWN. */
 	enum status status;
-	const char *reason; /* borrowed for the length of the call */
+	/*
+	 * The cause, borrowed for the length of the call. It never states the
+	 * outcome: each protocol derives those words from `outcome`.
+	 */
+	const char *reason;
 };
 
 struct write_client_options {

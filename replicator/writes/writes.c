@@ -390,16 +390,14 @@ give_up(struct writes *writes, struct write *write)
 {
 	if (is_unheard(write))
 		answer(writes, write, STATUS_NOT_LEADER,
-		    slice_of_string("no leader accepted the write in time: it "
-				    "was not applied"));
+		    slice_of_string("no leader accepted the write in time"));
 	else if (write->state == WRITE_ANSWERED)
 		answer(writes, write, STATUS_TIMEOUT,
 		    slice_of_string("the write was applied, but is on fewer "
 				    "nodes than required"));
 	else
 		answer(writes, write, STATUS_TIMEOUT,
-		    slice_of_string("no answer in time: the write may or may "
-				    "not have been applied"));
+		    slice_of_string("no quorum confirmed the write in time"));
 }
 
 /* Other nodes' */
