@@ -85,7 +85,8 @@ void
 cipher_end(struct stream *stream)
 {
 	if (!stream->is_ready || stream->has_finished ||
-	    buffer_size(&stream->output) > 0 || stream_has_sources(stream))
+	    buffer_size(&stream->output) > 0 || stream_has_sources(stream) ||
+	    stream->spooled_output != NULL)
 		return;
 	stream->has_finished = true;
 	stream->net->options.cipher->finish(stream->cipher, &stream->sealed);

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 
 #include "common/loop/loop.h"
+#include "common/net/spool.h"
 #include "common/net/stream.h"
 #include "common/net/stream_source.h"
 
@@ -67,6 +68,16 @@ struct stream {
 	struct buffer chunk;
 	size_t gap_bytes; /* of `output` before the last source */
 	size_t source_bytes; /* the memory of all sources */
+	/* stream_spool.c. Each buffer is NULL unless it has bytes. */
+	struct spool_buffer *spooled_output; /* sent first; already encrypted */
+	struct spool_buffer *spooled_input; /* in place of `kept` */
+	uint64_t spooled_input_offset; /* of its first byte in the input */
+	bool spools_sources;
+	struct {
+		uint64_t since_ms;
+		uint64_t bytes; /* sent and received until then */
+		bool is_slow;
+	} pace;
 	/* If it is encrypted (cipher.c): */
 	struct tls_session *cipher; /* NULL: it is plain */
 	struct buffer sealed; /* output on its way out */
@@ -100,6 +111,7 @@ struct net {
 	uint64_t refused_count;
 	uint64_t received_bytes;
 	uint64_t sent_bytes;
+	uint64_t spooled_output_bytes;
 	/* Streams whose output, turn or end is due at the end of the turn. */
 	struct stream_list work;
 	struct loop_task work_task;
@@ -140,6 +152,26 @@ struct buffer *sources_output(struct stream *stream);
 void sources_advance(struct stream *stream);
 
 void sources_close(struct stream *stream);
+
+/*
+ * Returns how many of the bytes the socket took. If not all, the stream awaits
+ * the socket, or has ended.
+ */
+size_t stream_send_bytes(struct stream *stream, struct slice bytes);
+
+/* Sends the spooled output. Returns false if some remains. */
+bool spooled_send(struct stream *stream);
+
+/* Spools the current chunk. Returns true if a source may fill the next one. */
+bool spooled_make_room(struct stream *stream);
+
+/* Appends `fresh` to the spooled input. Returns false if the stream ended. */
+bool spooled_receive(struct stream *stream);
+
+/* Once the spooled request is consumed, moves the remaining input to memory. */
+void spooled_settle_input(struct stream *stream);
+
+void spooled_close(struct stream *stream);
 
 /*
  * The first bytes have come: they tell whether it is encrypted. Of one that is,

@@ -143,6 +143,7 @@ stream_free(struct stream *stream)
 	net->stream_count--;
 	if (stream->cipher != NULL)
 		net->options.cipher->close(stream->cipher);
+	spooled_close(stream);
 	buffer_deinit(&stream->kept);
 	buffer_deinit(&stream->output);
 	buffer_deinit(&stream->sealed);
@@ -152,7 +153,7 @@ stream_free(struct stream *stream)
 static bool
 input_is_empty(const struct stream *stream)
 {
-	return stream->fresh.size == 0 && buffer_size(&stream->kept) == 0;
+	return stream_input(stream).size == 0;
 }
 
 void
@@ -165,6 +166,8 @@ stream_work(struct stream *stream)
 		return;
 	}
 	stream->wants_turn = false;
+	if (UNLIKELY(stream->spooled_input != NULL))
+		spooled_settle_input(stream);
 	if (wants_turn && stream_takes(stream) && !input_is_empty(stream))
 		stream_turn(stream);
 	stream_flush(stream);
@@ -256,6 +259,8 @@ stream_turn(struct stream *stream)
 	const struct net_options *options = &stream->net->options;
 	struct slice left;
 
+	if (UNLIKELY(stream->spooled_input != NULL) && !spooled_receive(stream))
+		return;
 	stream->is_inside = true;
 	stream->handlers->on_data(stream, stream->context);
 	stream->is_inside = false;
@@ -265,10 +270,12 @@ stream_turn(struct stream *stream)
 		return;
 	if (left.size > 0)
 		buffer_append_slice(&stream->kept, left);
+	else if (UNLIKELY(stream->spooled_input != NULL))
+		spooled_settle_input(stream);
 	else if (buffer_size(&stream->kept) == 0)
 		buffer_deinit(&stream->kept);
 	if (stream_takes(stream) &&
-	    buffer_size(&stream->kept) >= options->input_bytes_max)
+	    stream_input(stream).size >= options->input_bytes_max)
 		stream_end(stream, STREAM_END_FLOODED);
 }
 
@@ -434,35 +441,38 @@ output_limit_set(struct stream *stream)
 	stream->output_limit = limit < max ? limit : max;
 }
 
+size_t
+stream_send_bytes(struct stream *stream, struct slice bytes)
+{
+	ssize_t sent;
+
+	do
+		sent = send(stream->fd, bytes.data, bytes.size, MSG_NOSIGNAL);
+	while (sent < 0 && errno == EINTR);
+	if (sent < 0 && errno != EAGAIN)
+		stream_end(stream, STREAM_END_PEER);
+	stream->is_write_awaited = sent < (ssize_t)bytes.size;
+	if (sent <= 0)
+		return 0;
+	stream->net->sent_bytes += (uint64_t)sent;
+	stream->sent_bytes += (uint64_t)sent;
+	stream->active_ms = loop_now_ms(stream->net->loop);
+	return (size_t)sent;
+}
+
 /* Sends what the kernel takes; false if the stream has ended. */
 static bool
 stream_send(struct stream *stream)
 {
-	struct buffer *bytes = cipher_output(stream);
+	struct buffer *bytes;
 
 	stream->is_write_awaited = false;
-	while (buffer_size(bytes) > 0) {
-		ssize_t sent = send(stream->fd, bytes->data + bytes->start,
-		    buffer_size(bytes), MSG_NOSIGNAL);
-
-		if (sent < 0 && errno == EINTR)
-			continue;
-		if (sent < 0 && errno != EAGAIN) {
-			stream_end(stream, STREAM_END_PEER);
-			return false;
-		}
-		if (sent > 0) {
-			stream->net->sent_bytes += (uint64_t)sent;
-			stream->sent_bytes += (uint64_t)sent;
-			stream->active_ms = loop_now_ms(stream->net->loop);
-			buffer_consume(bytes, (size_t)sent);
-		}
-		if (buffer_size(bytes) > 0) {
-			stream->is_write_awaited = true;
-			return true;
-		}
-		bytes = cipher_output(stream);
-	}
+	if (UNLIKELY(stream->spooled_output != NULL) && !spooled_send(stream))
+		return stream->state != STREAM_CLOSED;
+	while (!stream->is_write_awaited &&
+	    buffer_size(bytes = cipher_output(stream)) > 0)
+		buffer_consume(
+		    bytes, stream_send_bytes(stream, buffer_slice(bytes)));
 	return stream->state != STREAM_CLOSED;
 }
 
@@ -474,6 +484,7 @@ stream_flush(struct stream *stream)
 	size_t max = output_max(stream->net);
 	bool was_full = buffer_size(output) > stream->output_limit;
 	size_t waiting;
+	size_t unsent;
 	bool is_sent;
 
 	if ((stream->state != STREAM_OPEN &&
@@ -483,15 +494,19 @@ stream_flush(struct stream *stream)
 	is_sent = !stream->is_write_awaited;
 	waiting = buffer_size(output);
 	if (UNLIKELY(stream_has_sources(stream))) {
-		if (is_sent)
+		if (is_sent ||
+		    (stream->spools_sources && spooled_make_room(stream)))
 			sources_advance(stream);
 		waiting += stream->source_bytes;
 		is_sent = false;
 	}
 	output_limit_set(stream);
-	if (waiting > max) {
+	unsent = waiting;
+	if (UNLIKELY(stream->spooled_output != NULL))
+		unsent += spool_buffer_size(stream->spooled_output);
+	if (unsent > max) {
 		stream->is_blocked = true;
-	} else if (stream->is_blocked ? waiting <= max / 2 : was_full) {
+	} else if (stream->is_blocked ? unsent <= max / 2 : was_full) {
 		/* What the owner left because of its output can go on now. */
 		stream->is_blocked = false;
 		stream->wants_turn = true;
@@ -518,6 +533,8 @@ stream_input(const struct stream *stream)
 {
 	if (stream->fresh.size > 0)
 		return stream->fresh;
+	if (UNLIKELY(stream->spooled_input != NULL))
+		return spool_buffer_slice(stream->spooled_input);
 	return buffer_slice(&stream->kept);
 }
 
@@ -525,7 +542,10 @@ void
 stream_consume(struct stream *stream, size_t size)
 {
 	if (stream->fresh.size == 0) {
-		buffer_consume(&stream->kept, size);
+		if (UNLIKELY(stream->spooled_input != NULL))
+			spool_buffer_consume(stream->spooled_input, size);
+		else
+			buffer_consume(&stream->kept, size);
 		return;
 	}
 	CHECK(size <= stream->fresh.size);
@@ -570,7 +590,8 @@ uint64_t
 stream_output_end(const struct stream *stream)
 {
 	return stream->sent_bytes + buffer_size(&stream->sealed) +
-	    buffer_size(&stream->chunk) + buffer_size(&stream->output);
+	    buffer_size(&stream->chunk) + buffer_size(&stream->output) +
+	    spool_buffer_size(stream->spooled_output);
 }
 
 void

@@ -38,6 +38,7 @@ struct loop;
 struct net;
 struct listener;
 struct sockaddr_storage;
+struct spool;
 struct stream;
 struct tls_session;
 
@@ -80,6 +81,7 @@ struct stream_cipher {
 struct net_options {
 	const struct stream_cipher *cipher; /* NULL: none */
 	void *cipher_context;
+	struct spool *spool; /* for stream_spool.h; borrowed, or NULL */
 	/* Fewer where the process may not have so many descriptors. */
 	unsigned connections_max;
 	/* Unconsumed input at which a connection is ended. */
@@ -152,6 +154,11 @@ struct listener_options {
 	 * take it; 0: it is this one's. NULL: there are none.
 	 */
 	unsigned (*leave_ms)(void *context);
+	/*
+	 * connections_max is reached. Returns true if it has closed a stream,
+	 * whose place the new connection takes. May be NULL.
+	 */
+	bool (*make_room)(void *context);
 };
 
 /* How many connections there may be at most where so many are wanted. */
@@ -201,8 +208,8 @@ uint64_t stream_sent_bytes(const struct stream *stream);
 struct buffer *stream_output(struct stream *stream);
 
 /*
- * Bytes of output that the kernel has not taken, and the memory of the sources
- * (stream_source.h).
+ * Bytes of output in memory that the kernel has not taken, and the memory of
+ * the sources (stream_source.h).
  */
 size_t stream_output_waiting(const struct stream *stream);
 

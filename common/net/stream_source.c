@@ -54,6 +54,7 @@ close_first(struct stream *stream)
 
 	STAILQ_REMOVE_HEAD(&stream->sources, link);
 	stream->source_bytes -= source->memory_bytes;
+	stream->spools_sources &= stream_has_sources(stream);
 	buffer_deinit(&stream->chunk);
 	source->close(source);
 }

@@ -8,7 +8,6 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/base/memory_budget.h"
 #include "common/command/limits.h"
 #include "common/ipc/damage_reporter.h"
 #include "common/loop/loop.h"
@@ -30,6 +29,7 @@
 #include "frontend/core/session/element_rules.h"
 #include "frontend/core/expiry/expiries.h"
 #include "frontend/core/first_user.h"
+#include "frontend/core/front_memory.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/collector/janitor.h"
 #include "frontend/core/store/reads.h"
@@ -61,10 +61,6 @@
 
 /* Minimum for parked writes: normal in-flight writes also count against it. */
 #define PARK_BYTES_MIN (1u << 20)
-
-/* Requests and replies each have a reserve for those of up to about 1 MiB. */
-#define RESERVE_BYTES (8u << 20)
-#define RESERVE_CLAIM_BYTES_MAX ((1u << 20) + 2 * LARGE_REQUEST_BYTES)
 
 static void on_tick(void *context);
 static void on_drain(void *context);
@@ -359,11 +355,13 @@ port_open(struct front *front, struct error *err)
 	    .connections_max = front->limits.connections_max,
 	    .idle_ms = front->limits.idle_ms,
 	    .stall_ms = front->limits.request_ms,
+	    .spool = front->spool,
 	};
 	struct listener_options listener = {
 	    .context = front,
 	    .handlers = &session_handlers,
 	    .refusal = role->refusal,
+	    .make_room = front->needs_names ? session_make_room : NULL,
 	};
 
 	if (tls_open_port(front, &net, err) != STATUS_OK)
@@ -376,15 +374,6 @@ port_open(struct front *front, struct error *err)
 	operator_listen(front, &listener);
 	front->bus = bus_create(front);
 	return STATUS_OK;
-}
-
-static void
-quota_init(struct memory_quota *quota, size_t bytes_max)
-{
-	memory_quota_init(quota, bytes_max);
-	memory_quota_set_reserve(quota,
-	    memory_budget(BUDGET_SMALL_RESERVE, RESERVE_BYTES),
-	    RESERVE_CLAIM_BYTES_MAX);
 }
 
 static enum status
@@ -405,12 +394,7 @@ front_open(struct worker *worker, const struct front_role *role,
 	front->abort_log.interval_ms = 10000;
 	limits_take(front);
 	tally_init(&front->tally, front->loop);
-	quota_init(&front->requests,
-	    memory_budget(BUDGET_REQUESTS, LARGE_REQUESTS_BYTES_MAX));
-	quota_init(&front->replies,
-	    memory_budget(BUDGET_REPLIES, LARGE_REPLIES_BYTES_MAX));
-	memory_quota_init(&front->chunks,
-	    memory_budget(BUDGET_REPLY_CHUNKS, REPLY_CHUNKS_BYTES_MAX));
+	front_memory_open(front);
 	TAILQ_INIT(&front->sessions);
 	TAILQ_INIT(&front->busy);
 	front->busy_timer =
@@ -574,6 +558,7 @@ on_close(void *context)
 	loop_timer_close(front->drain_timer);
 	loop_timer_close(front->end_timer);
 	loop_timer_close(front->pause_timer);
+	front_memory_close(front);
 	write_status_close(front->write_status);
 	snapshots_close(front->snapshots);
 	cold_reads_close(front->cold);
@@ -624,7 +609,6 @@ static void
 on_tick(void *context)
 {
 	struct front *front = context;
-	uint64_t now_ms = loop_now_ms(front->loop);
 
 	if (!front->role->has_no_store) {
 		report_damage(front);
@@ -632,7 +616,7 @@ on_tick(void *context)
 		usage_reader_refresh(&front->usage);
 		lookups_flush_counts(&front->tally.lookups);
 		snapshots_update(front->snapshots);
-		snapshots_evict_stalled(front->snapshots);
+		snapshots_release_pinned(front->snapshots);
 	}
 	tell_total(METRIC_RECEIVED_BYTES, &front->told_received,
 	    net_received_bytes(front->net));
@@ -640,14 +624,8 @@ on_tick(void *context)
 	    METRIC_SENT_BYTES, &front->told_sent, net_sent_bytes(front->net));
 	tell_total(METRIC_CONNECTIONS_REFUSED, &front->told_refused,
 	    net_refused_count(front->net));
-	metrics_set(METRIC_REPLY_BYTES, 0, 0,
-	    front->replies.bytes + front->chunks.bytes);
 	front->certificate_end_s = tls_port_refresh(front->tls);
-	memory_quota_evict_stalled(&front->requests);
-	memory_quota_evict_stalled(&front->replies);
-	memory_quota_evict_stalled(&front->chunks);
-	memory_quota_check(&front->requests, now_ms, front->limits.request_ms);
-	memory_quota_check(&front->replies, now_ms, front->limits.request_ms);
+	front_memory_tick(front);
 	trace_tick(front);
 	if (front->needs_names)
 		session_end_strangers(front);

@@ -1,5 +1,5 @@
 $(call library,frontend/core,\
-    bus.c first_user.c front_port.c \
+    bus.c first_user.c front_memory.c front_port.c \
     auth/digest_set.c auth/guesses.c auth/hash_slots.c auth/passwords.c \
     collector/field_scan.c \
     collector/garbage_scan.c collector/janitor.c collector/sweep_schedule.c \

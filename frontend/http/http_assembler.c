@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/word.h"
+#include "common/net/spool.h"
 #include "frontend/http/http_chunks.h"
 #include "frontend/http/http_hosts.h"
 
@@ -44,6 +45,7 @@ struct http_assembler {
 	size_t parsed_bytes; /* of the head */
 	struct buffer head; /* the head, unless it lies in the input */
 	struct buffer body; /* the body, unless it lies in the input */
+	struct spool_buffer *spooled_body; /* in place of `body`; or NULL */
 	struct http_chunks chunks;
 	uint64_t body_left; /* SIZED */
 	uint64_t body_bytes; /* that came */
@@ -87,6 +89,22 @@ http_assembler_create(const struct http_limits *limits)
 	return assembler;
 }
 
+static void
+body_clear(struct http_assembler *assembler)
+{
+	buffer_clear(&assembler->body, KEPT_BYTES_MAX);
+	spool_buffer_close(assembler->spooled_body);
+	assembler->spooled_body = NULL;
+}
+
+static struct slice
+body_of(const struct http_assembler *assembler)
+{
+	return assembler->spooled_body != NULL
+	    ? spool_buffer_slice(assembler->spooled_body)
+	    : buffer_slice(&assembler->body);
+}
+
 void
 http_assembler_close(struct http_assembler *assembler)
 {
@@ -94,6 +112,7 @@ http_assembler_close(struct http_assembler *assembler)
 		return;
 	buffer_deinit(&assembler->head);
 	buffer_deinit(&assembler->body);
+	spool_buffer_close(assembler->spooled_body);
 	mem_free(assembler);
 }
 
@@ -120,7 +139,7 @@ http_assembler_pending_bytes(const struct http_assembler *assembler)
 size_t
 http_assembler_body_bytes(const struct http_assembler *assembler)
 {
-	if (assembler->is_skipping)
+	if (assembler->is_skipping || assembler->spooled_body != NULL)
 		return 0;
 	if (assembler->phase == PHASE_SIZED)
 		return (size_t)(assembler->body_bytes + assembler->body_left);
@@ -130,13 +149,28 @@ http_assembler_body_bytes(const struct http_assembler *assembler)
 	return 0;
 }
 
+bool
+http_assembler_spool(struct http_assembler *assembler, struct spool *spool,
+    size_t expected_bytes)
+{
+	if (http_assembler_body_bytes(assembler) == 0)
+		return false;
+	assembler->spooled_body =
+	    spool_buffer_create_mapped(spool, buffer_slice(&assembler->body),
+		expected_bytes, (size_t)assembler->body_bytes_max);
+	if (assembler->spooled_body == NULL)
+		return false;
+	buffer_deinit(&assembler->body);
+	return true;
+}
+
 void
 http_assembler_drop_body(struct http_assembler *assembler)
 {
 	if (assembler->phase != PHASE_DONE)
 		return;
 	assembler->request.body = SLICE_EMPTY;
-	buffer_clear(&assembler->body, KEPT_BYTES_MAX);
+	body_clear(assembler);
 }
 
 bool
@@ -168,7 +202,7 @@ start(struct http_assembler *assembler)
 	assembler->parser.data = assembler;
 	assembler->parsed_bytes = 0;
 	buffer_clear(&assembler->head, KEPT_BYTES_MAX);
-	buffer_clear(&assembler->body, KEPT_BYTES_MAX);
+	body_clear(assembler);
 	assembler->body_left = 0;
 	assembler->body_bytes = 0;
 	assembler->is_skipping = false;
@@ -476,7 +510,7 @@ body_refuse(struct http_assembler *assembler)
 	    is_raw ? "the value" : "the body", assembler->body_bytes_max);
 	assembler->is_refused = true;
 	assembler->is_skipping = true;
-	buffer_deinit(&assembler->body);
+	body_clear(assembler);
 }
 
 /* Decides how the body is taken; false if the problem is the end. */
@@ -522,6 +556,11 @@ body_add(struct http_assembler *assembler, struct slice piece)
 	if (!assembler->is_skipping &&
 	    assembler->body_bytes > assembler->body_bytes_max)
 		body_refuse(assembler);
+	if (assembler->spooled_body != NULL)
+		return spool_buffer_append(assembler->spooled_body, piece) ||
+		    http_problem_set(&assembler->problem, 503,
+			"not applied: the disk has no room for the request "
+			"body");
 	if (!assembler->is_skipping) {
 		buffer_append_slice(&assembler->body, piece);
 		return true;
@@ -542,7 +581,8 @@ take_sized(
 	if (piece.size > assembler->body_left)
 		piece.size = (size_t)assembler->body_left;
 	*consumed = piece.size;
-	if (piece.size == assembler->body_left && assembler->body_bytes == 0) {
+	if (piece.size == assembler->body_left && assembler->body_bytes == 0 &&
+	    assembler->spooled_body == NULL) {
 		if (!assembler->is_skipping)
 			assembler->request.body = piece;
 		return done(assembler);
@@ -552,7 +592,7 @@ take_sized(
 		return broken(assembler);
 	if (assembler->body_left > 0)
 		return HTTP_ASSEMBLED_MORE;
-	assembler->request.body = buffer_slice(&assembler->body);
+	assembler->request.body = body_of(assembler);
 	return done(assembler);
 }
 
@@ -572,7 +612,7 @@ take_chunked(
 	*consumed = input.size - rest.size;
 	switch (step) {
 	case HTTP_CHUNKS_END:
-		assembler->request.body = buffer_slice(&assembler->body);
+		assembler->request.body = body_of(assembler);
 		return done(assembler);
 	case HTTP_CHUNKS_MORE:
 		return HTTP_ASSEMBLED_MORE;
@@ -618,7 +658,7 @@ http_assembler_keep(struct http_assembler *assembler)
 	if (assembler->phase == PHASE_BROKEN)
 		return; /* the problem is all there is */
 	head_keep(assembler);
-	if (body->size > 0 && buffer_size(&assembler->body) == 0) {
+	if (body->size > 0 && body_of(assembler).size == 0) {
 		buffer_append_slice(&assembler->body, *body);
 		*body = buffer_slice(&assembler->body);
 	}

@@ -49,6 +49,7 @@ enum http_assembled {
 };
 
 struct http_assembler;
+struct spool;
 
 /* `limits` is borrowed. */
 struct http_assembler *http_assembler_create(const struct http_limits *limits);
@@ -74,9 +75,17 @@ size_t http_assembler_pending_bytes(const struct http_assembler *assembler);
 
 /*
  * Bytes that the body of the request that has begun to come takes in memory:
- * all of it where its size is known, else what has come and is about to.
+ * all of it where its size is known, else what has come and is about to. 0 for
+ * a spooled body.
  */
 size_t http_assembler_body_bytes(const struct http_assembler *assembler);
+
+/*
+ * Moves an incomplete body to the spool (common/net/spool.h), where its rest
+ * follows. Returns false if the body stays where it is.
+ */
+bool http_assembler_spool(struct http_assembler *assembler, struct spool *spool,
+    size_t expected_bytes);
 
 /* Frees the body of a request that has been dealt with. */
 void http_assembler_drop_body(struct http_assembler *assembler);

@@ -304,6 +304,15 @@ http_on_finish(struct session *session)
 	http_watch_finish(((struct http *)session->protocol_state)->call.watch);
 }
 
+static bool
+http_spool_request(struct session *session, size_t expected_bytes)
+{
+	struct http *http = session->protocol_state;
+
+	return http_assembler_spool(
+	    http->assembler, session->front->spool, expected_bytes);
+}
+
 static const struct session_protocol http_protocol = {
     .metric = METRIC_PROTOCOL_HTTP,
     .keeps_pace = true,
@@ -315,6 +324,7 @@ static const struct session_protocol http_protocol = {
     .reply = http_reply,
     .refuse = http_refuse,
     .keep = http_keep,
+    .spool_request = http_spool_request,
     .describe = http_describe,
     .on_room = http_on_room,
     .on_finish = http_on_finish,

@@ -228,6 +228,8 @@ resp_parse(struct session *session, struct request *request)
 		find(resp, request);
 		return true;
 	case RESP_PARSED_MORE:
+		session->parser_bytes =
+		    resp->parser.capacity * sizeof(struct slice);
 		break;
 	case RESP_PARSED_ERROR:
 		resp_write_error(request->out, "ERR %s", err.text);

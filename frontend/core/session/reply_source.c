@@ -6,6 +6,7 @@
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/metrics/metrics.h"
+#include "common/net/stream_spool.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/session/session_memory.h"
 
@@ -59,14 +60,38 @@ evict_claim(struct memory_claim *claim)
 	stream_close(source->session->stream);
 }
 
+static bool
+is_claim_slow(struct memory_claim *claim)
+{
+	return stream_is_slow(
+	    source_at(claim, offsetof(struct reply_source, claim))
+		->session->stream);
+}
+
 static void
-evict_snapshot_if_stalled(struct snapshot *snapshot)
+spool_chunk(struct memory_claim *claim)
+{
+	struct reply_source *source =
+	    source_at(claim, offsetof(struct reply_source, claim));
+	struct session *session = source->session;
+
+	if (!source->has_used_claim || !stream_spool_output(session->stream))
+		return;
+	source->has_used_claim = false;
+	memory_quota_release(&session->front->chunks, claim);
+}
+
+/* A slow client gets the rest of its reply from the spool. */
+static void
+release_snapshot(struct snapshot *snapshot)
 {
 	struct reply_source *source =
 	    source_at(snapshot, offsetof(struct reply_source, snapshot));
 
 	if (is_client_stalled(source))
 		stream_close(source->session->stream);
+	else
+		stream_spool_sources(source->session->stream);
 }
 
 /* Each chunk queues for memory again, so that clients take turns. */
@@ -160,11 +185,13 @@ reply_source_init(struct reply_source *source, struct session *session,
 {
 	*source = (struct reply_source){
 	    .stream = {.fill = fill, .close = close_source},
-	    .snapshot.evict_if_stalled = evict_snapshot_if_stalled,
+	    .snapshot.release_soon = release_snapshot,
 	    .session = session,
 	    .claim = {.on_grant = on_grant,
 		.is_stalled = is_claim_stalled,
-		.evict = evict_claim},
+		.evict = evict_claim,
+		.is_slow = is_claim_slow,
+		.spool = spool_chunk},
 	    .cold.on_read = on_disk_read,
 	};
 	snapshot_init(

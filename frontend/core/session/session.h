@@ -147,6 +147,12 @@ struct session_protocol {
 	bool (*describe_call)(
 	    struct session *session, struct trace_words *words);
 
+	/*
+	 * Moves the incomplete request to the spool, and returns true if it
+	 * did. NULL if such a request stays in the stream's input.
+	 */
+	bool (*spool_request)(struct session *session, size_t expected_bytes);
+
 	/* The client has read all events: see session_tell(). */
 	void (*on_room)(struct session *session);
 
@@ -203,6 +209,9 @@ struct session {
 	struct memory_claim
 	    request_claim; /* of a large one, until its result */
 	size_t kept_bytes; /* of requests that were taken and wait for others */
+	/* The parser's memory for the incomplete request; it is not spooled. */
+	size_t parser_bytes;
+	struct memory_claim copy_claim; /* session_claim_copy() */
 	struct session_replies replies;
 	struct read_permit permit;
 	struct cold_wait cold;

@@ -8,6 +8,9 @@
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_private.h"
 
+/* A connection has this long to log in before another may take its place. */
+#define LOGIN_GRACE_MS 1000u
+
 /* The read that waits may be answered, or fails. */
 static void
 on_permit(struct read_permit *permit)
@@ -103,4 +106,27 @@ session_accept_operator(struct stream *stream, void *context)
 	struct front *front = context;
 
 	return accept_stream(front, stream, front->role->protocol, true);
+}
+
+bool
+session_make_room(void *context)
+{
+	struct front *front = context;
+	uint64_t now_ms = loop_now_ms(front->loop);
+	struct session *session;
+	struct error ignored;
+
+	TAILQ_FOREACH(session, &front->sessions, link) {
+		if (now_ms - session->accepted_ms < LOGIN_GRACE_MS)
+			break;
+		if (session->identity.user != NULL ||
+		    session->state != SESSION_OPEN ||
+		    !session_is_idle(session) ||
+		    stream_is_ending(session->stream) ||
+		    identity_rights(&session->identity, &ignored) != NULL)
+			continue;
+		stream_close(session->stream);
+		return true;
+	}
+	return false;
 }

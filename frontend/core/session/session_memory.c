@@ -6,6 +6,8 @@
 #include "common/command/limits.h"
 #include "common/metrics/metrics.h"
 #include "common/net/stream.h"
+#include "common/net/stream_source.h"
+#include "common/net/stream_spool.h"
 #include "frontend/core/session/session.h"
 
 /* In steps, so that few of the requests and replies have to ask. */
@@ -69,8 +71,46 @@ evict_request(struct memory_claim *claim)
 	stream_close(of_request(claim)->stream);
 }
 
-bool
-session_claim(struct session *session, size_t bytes)
+static bool
+is_request_slow(struct memory_claim *claim)
+{
+	struct session *session = of_request(claim);
+
+	return session_is_idle(session) && stream_is_slow(session->stream);
+}
+
+/* Returns the memory that a session needs while its request is spooled. */
+static size_t
+unspooled_bytes(const struct session *session)
+{
+	size_t bytes = session->kept_bytes + session->parser_bytes;
+
+	return bytes > LARGE_REQUEST_BYTES ? in_steps(bytes) : 0;
+}
+
+/* The client continues its upload, also if it was waiting for memory. */
+static void
+spool_request(struct memory_claim *claim)
+{
+	struct session *session = of_request(claim);
+	const struct session_protocol *protocol = session->protocol;
+	size_t remaining = unspooled_bytes(session);
+	size_t expected = claim->wanted - session->kept_bytes;
+
+	if (session->stream == NULL || session->writes.count > 0 ||
+	    (!claim->waits && !session_is_idle(session)) ||
+	    session->state == SESSION_BUSY || claim->wanted <= remaining)
+		return;
+	if (protocol->spool_request != NULL
+		? !protocol->spool_request(session, expected)
+		: !stream_spool_input(session->stream, expected))
+		return;
+	memory_quota_shrink(&session->front->requests, claim, remaining);
+	session_wake(session);
+}
+
+static bool
+claim_request(struct session *session, size_t bytes)
 {
 	return session->request_claim.bytes >= bytes ||
 	    memory_quota_ask(
@@ -78,10 +118,34 @@ session_claim(struct session *session, size_t bytes)
 }
 
 bool
+session_claim(struct session *session, size_t bytes)
+{
+	return claim_request(session,
+	    stream_input_is_spooled(session->stream) ? unspooled_bytes(session)
+						     : bytes);
+}
+
+static void
+on_copy_grant(struct memory_claim *claim)
+{
+	session_wake((struct session *)((char *)claim -
+	    offsetof(struct session, copy_claim)));
+}
+
+bool
+session_claim_copy(struct session *session)
+{
+	return !stream_input_is_spooled(session->stream) ||
+	    session->copy_claim.bytes > 0 ||
+	    memory_quota_ask(&session->front->copies, &session->copy_claim,
+		stream_input(session->stream).size);
+}
+
+bool
 session_keep(struct session *session, size_t bytes)
 {
 	if (UNLIKELY(bytes > LARGE_REQUEST_BYTES) &&
-	    !session_claim(session, in_steps(bytes)))
+	    !claim_request(session, in_steps(bytes)))
 		return false;
 	session->kept_bytes = bytes;
 	return true;
@@ -90,6 +154,9 @@ session_keep(struct session *session, size_t bytes)
 void
 session_unclaim(struct session *session)
 {
+	if (UNLIKELY(session->copy_claim.is_listed))
+		memory_quota_release(
+		    &session->front->copies, &session->copy_claim);
 	if (UNLIKELY(session->request_claim.is_listed) &&
 	    session->kept_bytes <= LARGE_REQUEST_BYTES)
 		memory_quota_release(
@@ -132,6 +199,27 @@ is_reply_stalled(struct memory_claim *claim)
 	    session->stream, session_stall_ms(session));
 }
 
+static bool
+is_reply_slow(struct memory_claim *claim)
+{
+	return stream_is_slow(of_replies(claim)->stream);
+}
+
+static void
+spool_replies(struct memory_claim *claim)
+{
+	struct session *session = of_replies(claim);
+	struct stream *stream = session->stream;
+
+	if (!stream_is_slow(stream) || !stream_spool_output(stream))
+		return;
+	/* Replies that follow a streamed one can only move after it. */
+	if (stream_output_waiting(stream) > SOURCE_DRAINED_BYTES)
+		stream_spool_sources(stream);
+	else if (session_replies_drained(session))
+		session_wake(session);
+}
+
 void
 session_memory_init(struct session *session)
 {
@@ -139,6 +227,11 @@ session_memory_init(struct session *session)
 	session->request_claim.on_late = on_late_request;
 	session->request_claim.is_stalled = is_request_stalled;
 	session->request_claim.evict = evict_request;
+	session->request_claim.is_slow = is_request_slow;
+	session->request_claim.spool = spool_request;
+	session->copy_claim.on_grant = on_copy_grant;
+	session->replies.claim.is_slow = is_reply_slow;
+	session->replies.claim.spool = spool_replies;
 	session->replies.claim.on_grant = on_reply_grant;
 	session->replies.claim.on_late = on_late_reply;
 	session->replies.claim.is_stalled = is_reply_stalled;

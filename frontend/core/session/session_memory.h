@@ -9,7 +9,8 @@
  * waiting output above LARGE_REPLY_BYTES, from what the frontend has for all
  * (memory_quota.h). Where that is used up a reply is taken back, and its
  * request waits in the input until others have taken theirs. Small replies to
- * clients that take them never wait.
+ * clients that take them never wait. A slow client does not keep its claims
+ * while others wait: its buffers move to the spool (common/net/spool.h).
  *
  * A request whose reply was taken back is run again, so it is for those that
  * change nothing. Replies to writes are never taken back: where they may be
@@ -32,8 +33,18 @@ void session_memory_init(struct session *session);
  */
 uint64_t session_stall_ms(const struct session *session);
 
-/* Claims `bytes` for a request. Returns false if the request has to wait. */
+/*
+ * Claims `bytes` for an incomplete request and the kept ones; less if it is
+ * spooled. Returns false if the request has to wait.
+ */
 bool session_claim(struct session *session, size_t bytes);
+
+/*
+ * Call before the current request is copied to a queue that has no limit of its
+ * own. A spooled request has no claim, so it needs one for that copy. Returns
+ * false if the request has to wait.
+ */
+bool session_claim_copy(struct session *session);
 
 /* The requests that it claimed memory for have their results. */
 void session_unclaim(struct session *session);

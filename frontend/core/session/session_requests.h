@@ -49,6 +49,12 @@ void *session_accept_sentinel(struct stream *stream, void *context);
 void *session_accept_operator(struct stream *stream, void *context);
 extern const struct stream_handlers session_handlers;
 
+/*
+ * The listener's make_room() if login is required: closes the oldest connection
+ * that has had time to log in, and has not.
+ */
+bool session_make_room(void *context);
+
 /* Runs each BUSY session once. */
 void session_on_busy(void *context);
 

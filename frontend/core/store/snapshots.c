@@ -165,7 +165,7 @@ snapshots_are_full(const struct snapshots *snapshots)
 }
 
 void
-snapshots_evict_stalled(struct snapshots *snapshots)
+snapshots_release_pinned(struct snapshots *snapshots)
 {
 	const struct view_description *now =
 	    view_reader_describe(snapshots->current);
@@ -178,6 +178,6 @@ snapshots_evict_stalled(struct snapshots *snapshots)
 
 		find_pinned(snapshot, now, &pinned);
 		if (pinned.count > 0)
-			snapshot->evict_if_stalled(snapshot);
+			snapshot->release_soon(snapshot);
 	}
 }

@@ -11,8 +11,8 @@
  * Two rules bound the pinned memory. A snapshot that serves a single key moves
  * to the current view for as long as that key is unchanged. And while
  * SNAPSHOT_MEMTABLES_MAX flushed memtables are pinned, the frontend starts no
- * further reply from a snapshot, and disconnects the stalled clients that pin
- * them.
+ * further reply from a snapshot, and has the replies that pin them end without
+ * waiting for their clients.
  *
  * Ownership  All snapshots are closed before the set, and the set before the
  *            reader.
@@ -39,8 +39,8 @@ struct view_reader;
 struct snapshot {
 	/* Replaced when the snapshot moves, so do not keep the pointer. */
 	struct view_reader *reader;
-	/* Disconnects the client if it is stalled. Set by the owner. */
-	void (*evict_if_stalled)(struct snapshot *snapshot);
+	/* Asks the owner to finish, but not within this call. */
+	void (*release_soon)(struct snapshot *snapshot);
 	/* Only the set uses these fields. */
 	struct snapshots *set;
 	unsigned database;
@@ -71,7 +71,7 @@ void snapshots_update(struct snapshots *snapshots);
 /* Whether the last update found too many pinned memtables. */
 bool snapshots_are_full(const struct snapshots *snapshots);
 
-/* If they are full, calls evict_if_stalled of each that pins a memtable. */
-void snapshots_evict_stalled(struct snapshots *snapshots);
+/* If they are full, calls release_soon of each that pins a memtable. */
+void snapshots_release_pinned(struct snapshots *snapshots);
 
 #endif

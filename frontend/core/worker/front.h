@@ -52,6 +52,7 @@ struct session;
 struct session_protocol;
 struct settings;
 struct snapshots;
+struct spool;
 struct stream;
 struct trace;
 struct watch;
@@ -187,6 +188,9 @@ struct front {
 	struct memory_quota replies; /* that wait for their clients */
 	struct memory_quota chunks; /* of streamed replies: reply_source.h */
 	struct log_limiter abort_log; /* for those that fail */
+	struct spool *spool; /* for slow clients; NULL if unavailable */
+	struct loop_timer *spool_timer; /* runs while a quota is exhausted */
+	struct memory_quota copies; /* of spooled requests, for scripts */
 	size_t event_bytes; /* sent since session_limit_events() added up */
 	struct buffer aside; /* for replies that are lost */
 	bool is_fresh; /* the reader was refreshed for what has come */

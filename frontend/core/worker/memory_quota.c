@@ -111,7 +111,17 @@ memory_quota_ask(
     struct memory_quota *quota, struct memory_claim *claim, size_t bytes)
 {
 	set_wanted(quota, claim, bytes);
-	return try_grant(quota, claim);
+	if (!try_grant(quota, claim) && quota->on_exhausted != NULL)
+		quota->on_exhausted(quota->context);
+	return !claim->waits;
+}
+
+/* A single claim may have any size. */
+static bool
+is_exceeded(const struct memory_quota *quota)
+{
+	return quota->bytes - quota->reserve_bytes > quota->bytes_max &&
+	    quota->bytes > TAILQ_FIRST(&quota->claims)->bytes;
 }
 
 void
@@ -122,6 +132,8 @@ memory_quota_take(
 	claim->waits = false;
 	set_granted(quota, claim, claim->wanted,
 	    claim->is_in_reserve && fits_reserve(quota, claim));
+	if (is_exceeded(quota) && quota->on_exhausted != NULL)
+		quota->on_exhausted(quota->context);
 }
 
 void
@@ -133,6 +145,58 @@ memory_quota_renew(
 	claim->wanted = bytes;
 	claim->since_ms = 0;
 	grant_waiting(quota);
+}
+
+void
+memory_quota_shrink(
+    struct memory_quota *quota, struct memory_claim *claim, size_t bytes)
+{
+	if (bytes == 0 || claim->bytes == 0) {
+		memory_quota_release(quota, claim);
+		return;
+	}
+	claim->wanted = bytes < claim->bytes ? bytes : claim->bytes;
+	claim->waits = false;
+	set_granted(quota, claim, claim->wanted, claim->is_in_reserve);
+	grant_waiting(quota);
+}
+
+static bool
+has_waiting(const struct memory_quota *quota)
+{
+	const struct memory_claim *claim;
+
+	TAILQ_FOREACH(claim, &quota->claims, link)
+		if (claim->waits)
+			return true;
+	return false;
+}
+
+bool
+memory_quota_spool_slow(struct memory_quota *quota)
+{
+	struct memory_claim *claim;
+	struct memory_claim *next;
+	bool has_slow = false;
+
+	if (!has_waiting(quota) && !is_exceeded(quota))
+		return false;
+	/* Decide first: spooling one claim grants others. */
+	TAILQ_FOREACH(claim, &quota->claims, link) {
+		bool is_slow = claim->bytes > 0 && claim->is_slow != NULL &&
+		    claim->is_slow(claim);
+
+		claim->must_spool =
+		    is_slow || (claim->waits && claim->spool != NULL);
+		has_slow |= is_slow;
+	}
+	for (claim = TAILQ_FIRST(&quota->claims); has_slow && claim != NULL;
+	     claim = next) {
+		next = TAILQ_NEXT(claim, link);
+		if (claim->must_spool)
+			claim->spool(claim);
+	}
+	return true;
 }
 
 static struct memory_claim *
@@ -177,10 +241,8 @@ memory_quota_check(
 {
 	struct memory_claim *claim;
 	struct memory_claim *next;
-	bool some_wait = false;
+	bool some_wait = has_waiting(quota);
 
-	TAILQ_FOREACH(claim, &quota->claims, link)
-		some_wait |= claim->waits;
 	for (claim = TAILQ_FIRST(&quota->claims); claim != NULL; claim = next) {
 		next = TAILQ_NEXT(claim, link);
 		if (claim->waits || claim->on_late == NULL)

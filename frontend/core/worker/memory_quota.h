@@ -11,8 +11,12 @@
  * The oldest claim is always granted, whatever its size, so that the worker
  * makes progress. The others wait in the order of their arrival, but a claim
  * that holds nothing goes before one that wants to grow. Small claims can also
- * use a reserve, so they do not wait for large ones. While claims wait, stalled
- * clients are disconnected, and later also those that are merely slow.
+ * use a reserve, so they do not wait for large ones.
+ *
+ * Slow clients cannot keep the quota from others. While it is exhausted, their
+ * buffers move to the spool (common/net/spool.h), and they return their claims.
+ * If the spool has no room, stalled clients are disconnected, and later also
+ * those that are merely slow.
  *
  * Ownership  A claim belongs to its owner, which releases it before freeing it.
  * Threads    All on the loop's thread.
@@ -38,6 +42,10 @@ struct memory_claim {
 	bool (*is_stalled)(struct memory_claim *claim);
 	/* Disconnects a stalled client; the claim is released later. */
 	void (*evict)(struct memory_claim *claim);
+	/* Whether the memory is held at a slow client's pace. May be NULL. */
+	bool (*is_slow)(struct memory_claim *claim);
+	/* Moves the buffer to the spool. May shrink or release this claim. */
+	void (*spool)(struct memory_claim *claim);
 	/* Only the quota writes these fields. */
 	uint64_t since_ms; /* first seen with something granted; 0: not yet */
 	TAILQ_ENTRY(memory_claim) link;
@@ -47,6 +55,7 @@ struct memory_claim {
 	bool waits;
 	bool is_in_reserve;
 	bool is_evictable;
+	bool must_spool;
 };
 
 struct memory_quota {
@@ -55,6 +64,9 @@ struct memory_quota {
 	size_t small_bytes_max; /* of a claim that may use the reserve */
 	size_t bytes; /* of all claims */
 	size_t reserve_bytes; /* the part of `bytes` that is in the reserve */
+	/* A claim has to wait, or exceeds the quota. May be NULL. */
+	void (*on_exhausted)(void *context);
+	void *context;
 	TAILQ_HEAD(, memory_claim) claims; /* oldest first */
 };
 
@@ -81,6 +93,17 @@ void memory_quota_take(
  */
 void memory_quota_renew(
     struct memory_quota *quota, struct memory_claim *claim, size_t bytes);
+
+/* A claim keeps at most `bytes`, and no longer waits for more. */
+void memory_quota_shrink(
+    struct memory_quota *quota, struct memory_claim *claim, size_t bytes);
+
+/*
+ * If the quota is exhausted, calls `spool` of the slow claims, and if there are
+ * any, also of the waiting ones. Returns false if it was not exhausted. Call it
+ * periodically from on_exhausted until then.
+ */
+bool memory_quota_spool_slow(struct memory_quota *quota);
 
 /*
  * Evicts stalled claims, largest first, until the waiting claims of the other

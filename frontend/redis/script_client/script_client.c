@@ -14,6 +14,7 @@
 #include "common/worker/settings.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/store/write_status.h"
+#include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_reads.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/script_client/script_commit.h"
@@ -298,7 +299,8 @@ submit_call(struct resp *resp, struct script_request *request,
 	}
 	/* Writes in front come first, and scripts of which some were sent. */
 	if (resp->session->writes.count > due ||
-	    (due > 0 && scripts->last == NULL) || !has_keys(resp))
+	    (due > 0 && scripts->last == NULL) || !has_keys(resp) ||
+	    !session_claim_copy(resp->session))
 		return ANSWER_WAITS;
 	if (add_user(resp->session, request, &user, &err) != STATUS_OK) {
 		buffer_deinit(&user);

@@ -1,6 +1,7 @@
 #include "frontend/redis/script_client/script_gate.h"
 
 #include "common/net/stream.h"
+#include "common/net/stream_spool.h"
 #include "frontend/redis/server/resp_state.h"
 
 static void
@@ -55,7 +56,8 @@ has_backlog(const struct script_call *call)
 	const struct stream *stream = call->resp->session->stream;
 
 	return stream != NULL &&
-	    stream_output_waiting(stream) > CLIENT_REPLIES_BYTES_MAX;
+	    stream_output_waiting(stream) + stream_output_spooled(stream) >
+	    CLIENT_REPLIES_BYTES_MAX;
 }
 
 bool

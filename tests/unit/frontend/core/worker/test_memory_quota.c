@@ -10,6 +10,9 @@ struct owner {
 	unsigned lates;
 	bool is_stalled;
 	bool is_evicted;
+	struct memory_quota *quota;
+	bool is_slow;
+	bool is_spooled;
 };
 
 static void
@@ -206,6 +209,64 @@ only_as_many_stalled_claims_are_evicted_as_others_need(void)
 	CU_ASSERT_EQUAL(owners[3].grants, 1);
 }
 
+static bool
+is_slow(struct memory_claim *claim)
+{
+	return ((struct owner *)claim)->is_slow;
+}
+
+static void
+spool(struct memory_claim *claim)
+{
+	struct owner *owner = (struct owner *)claim;
+
+	owner->is_spooled = true;
+	memory_quota_shrink(owner->quota, claim, 5);
+}
+
+static void
+count_call(void *context)
+{
+	(*(unsigned *)context)++;
+}
+
+static void
+slow_claims_are_spooled_only_while_the_quota_is_exhausted(void)
+{
+	struct owner owners[OWNERS];
+	struct memory_quota quota;
+	unsigned exhausted_count = 0;
+
+	owners_init(owners);
+	memory_quota_init(&quota, 100);
+	quota.on_exhausted = count_call;
+	quota.context = &exhausted_count;
+	for (int i = 0; i < 3; i++) {
+		owners[i].quota = &quota;
+		owners[i].claim.is_slow = is_slow;
+		owners[i].claim.spool = spool;
+	}
+	owners[0].is_slow = true;
+	CU_ASSERT_TRUE(memory_quota_ask(&quota, &owners[0].claim, 60));
+	CU_ASSERT_TRUE(memory_quota_ask(&quota, &owners[1].claim, 40));
+	CU_ASSERT_FALSE(memory_quota_spool_slow(&quota));
+	CU_ASSERT_FALSE(memory_quota_ask(&quota, &owners[2].claim, 70));
+	CU_ASSERT_EQUAL(exhausted_count, 1);
+	owners[0].is_slow = false;
+	CU_ASSERT_TRUE(memory_quota_spool_slow(&quota));
+	CU_ASSERT_FALSE(owners[0].is_spooled || owners[2].is_spooled);
+	owners[0].is_slow = true;
+	CU_ASSERT_TRUE(memory_quota_spool_slow(&quota));
+	CU_ASSERT_TRUE(owners[0].is_spooled && owners[2].is_spooled);
+	CU_ASSERT_FALSE(owners[1].is_spooled);
+	CU_ASSERT_EQUAL(quota.bytes, 45);
+	CU_ASSERT_FALSE(memory_quota_spool_slow(&quota));
+	/* A result that could not wait exhausts the quota, too. */
+	memory_quota_take(&quota, &owners[2].claim, 70);
+	CU_ASSERT_EQUAL(exhausted_count, 2);
+	CU_ASSERT_TRUE(memory_quota_spool_slow(&quota));
+}
+
 static void
 everybody_is_served_within_the_bound(void)
 {
@@ -250,6 +311,8 @@ main(int argc, char **argv)
 	    SUITE_CASE(small_claims_use_the_reserve),
 	    SUITE_CASE(a_new_claim_goes_before_a_growing_one),
 	    SUITE_CASE(only_as_many_stalled_claims_are_evicted_as_others_need),
+	    SUITE_CASE(
+		slow_claims_are_spooled_only_while_the_quota_is_exhausted),
 	    SUITE_CASE(everybody_is_served_within_the_bound),
 	};
 

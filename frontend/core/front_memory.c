@@ -1,0 +1,91 @@
+#include "frontend/core/front_memory.h"
+
+#include "common/base/memory_budget.h"
+#include "common/loop/loop.h"
+#include "common/net/spool.h"
+#include "common/net/stream_spool.h"
+#include "common/worker/settings.h"
+#include "frontend/core/session/reply_source.h"
+#include "frontend/core/worker/front.h"
+
+/* Requests and replies each have a reserve for those of up to about 1 MiB. */
+#define RESERVE_BYTES (8u << 20)
+#define RESERVE_CLAIM_BYTES_MAX ((1u << 20) + 2 * LARGE_REQUEST_BYTES)
+
+static void
+schedule_spooling(void *context)
+{
+	struct front *front = context;
+
+	if (front->spool != NULL && !loop_timer_is_running(front->spool_timer))
+		loop_timer_start(front->spool_timer, STREAM_PACE_MS);
+}
+
+static void
+spool_slow_clients(void *context)
+{
+	struct front *front = context;
+	bool is_exhausted = memory_quota_spool_slow(&front->requests);
+
+	is_exhausted |= memory_quota_spool_slow(&front->replies);
+	is_exhausted |= memory_quota_spool_slow(&front->chunks);
+	if (is_exhausted)
+		schedule_spooling(front);
+}
+
+static void
+quota_init(struct front *front, struct memory_quota *quota, size_t bytes_max)
+{
+	memory_quota_init(quota, bytes_max);
+	quota->on_exhausted = schedule_spooling;
+	quota->context = front;
+}
+
+void
+front_memory_open(struct front *front)
+{
+	size_t reserve = memory_budget(BUDGET_SMALL_RESERVE, RESERVE_BYTES);
+	struct error err;
+
+	quota_init(front, &front->requests,
+	    memory_budget(BUDGET_REQUESTS, LARGE_REQUESTS_BYTES_MAX));
+	quota_init(front, &front->replies,
+	    memory_budget(BUDGET_REPLIES, LARGE_REPLIES_BYTES_MAX));
+	quota_init(front, &front->chunks,
+	    memory_budget(BUDGET_REPLY_CHUNKS, REPLY_CHUNKS_BYTES_MAX));
+	memory_quota_set_reserve(
+	    &front->requests, reserve, RESERVE_CLAIM_BYTES_MAX);
+	memory_quota_set_reserve(
+	    &front->replies, reserve, RESERVE_CLAIM_BYTES_MAX);
+	memory_quota_init(&front->copies, reserve);
+	front->spool_timer =
+	    loop_timer_create(front->loop, spool_slow_clients, front);
+	if (!front->role->has_no_store &&
+	    spool_open(settings_string(front->settings, "data_dir"),
+		&front->spool, &err) != STATUS_OK)
+		log_event(
+		    LOG_WARN, "spool_unavailable", "reason=\"%s\"", err.text);
+}
+
+void
+front_memory_close(struct front *front)
+{
+	loop_timer_close(front->spool_timer);
+	spool_close(front->spool);
+}
+
+void
+front_memory_tick(struct front *front)
+{
+	uint64_t now_ms = loop_now_ms(front->loop);
+
+	metrics_set(METRIC_REPLY_BYTES, 0, 0,
+	    front->replies.bytes + front->chunks.bytes +
+		net_output_spooled(front->net));
+	metrics_set(METRIC_SPOOL_BYTES, 0, 0, spool_bytes(front->spool));
+	memory_quota_evict_stalled(&front->requests);
+	memory_quota_evict_stalled(&front->replies);
+	memory_quota_evict_stalled(&front->chunks);
+	memory_quota_check(&front->requests, now_ms, front->limits.request_ms);
+	memory_quota_check(&front->replies, now_ms, front->limits.request_ms);
+}
