@@ -86,11 +86,15 @@ static const char *
 no_room(const struct listener *listener, int fd)
 {
 	const struct net *net = listener->net;
-	unsigned kept = listener->options.connections_kept;
+	const struct listener_options *options = &listener->options;
+	unsigned kept = options->connections_kept;
+	bool has_descriptor = fd < net->fd_end + (int)kept;
 
-	if (net->stream_count >= net->options.connections_max + kept)
+	if (net->stream_count >= net->options.connections_max + kept &&
+	    !(has_descriptor && options->make_room != NULL &&
+		options->make_room(options->context)))
 		return "limits.connections is reached";
-	if (fd >= net->fd_end + (int)kept)
+	if (!has_descriptor)
 		return "the remaining file descriptors are reserved for files; "
 		       "raise ulimit -n";
 	return NULL;
