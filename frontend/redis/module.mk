@@ -50,6 +50,7 @@ $(call library,frontend/redis,\
     script_client/script_stats.c script_client/script_system_writes.c \
     script_client/staging.c script_client/value_builder.c \
     sentinel/isolation.c sentinel/resp_sentinel.c sentinel/sentinel.c \
+    sentinel/role_change.c sentinel/sentinel_gate.c \
     sentinel/sentinel_events.c sentinel/sentinel_failover.c \
     server/client_address.c server/client_memory.c server/latency.c \
     server/cursor_writer.c \

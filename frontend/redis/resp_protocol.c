@@ -21,6 +21,7 @@
 #include "frontend/redis/resp_exec.h"
 #include "frontend/redis/resp_route.h"
 #include "frontend/redis/sentinel/sentinel.h"
+#include "frontend/redis/sentinel/sentinel_gate.h"
 #include "frontend/redis/server/cursor_writer.h"
 #include "frontend/redis/tracking/hearers.h"
 #include "frontend/redis/pubsub/resp_messages.h"
@@ -250,7 +251,9 @@ is_allowed(struct resp *resp)
 {
 	struct resp_transaction *transaction = resp->client.transaction;
 
-	if (resp_access_allows(&resp->call))
+	if ((UNLIKELY(resp->client.is_sentinel) &&
+		sentinel_gate_is_public(resp)) ||
+	    resp_access_allows(&resp->call))
 		return true;
 	if (transaction != NULL && identity_is_current(resp->call.identity))
 		resp_transaction_break(transaction);
@@ -692,6 +695,8 @@ sentinel_open(struct session *session)
 	struct resp *resp = resp_open(session);
 
 	resp->client.is_sentinel = true;
+	session->identity.may_be_anonymous =
+	    resp->tcp->sentinel->allows_anonymous;
 	return resp;
 }
 
@@ -714,16 +719,22 @@ sentinel_parse(struct session *session, struct request *request)
 }
 
 /*
- * A node that cannot verify a login closes the connection, because some clients
- * try the next Sentinel only then.
+ * A node that cannot confirm a leader or verify a login closes the connection,
+ * because some clients try the next Sentinel only then.
  */
 static enum answer
 sentinel_answer(struct session *session, struct request *request)
 {
-	enum answer answer = listener_answer(session, request);
+	enum read_verdict verdict =
+	    sentinel_gate_confirm_leader(session->protocol_state, request);
 	struct buffer *out = request->out;
-	struct slice reply = buffer_slice(out);
+	enum answer answer;
+	struct slice reply;
 
+	if (verdict != READ_GOES)
+		return verdict == READ_WAITS ? ANSWER_WAITS : ANSWER_CLOSE;
+	answer = listener_answer(session, request);
+	reply = buffer_slice(out);
 	if (!request->is_error ||
 	    !slice_starts_with(slice_of(reply.data + request->mark,
 				   reply.size - request->mark),

@@ -9,7 +9,9 @@
 #include "common/os/clock.h"
 #include "common/revision/revision.h"
 #include "frontend/core/store/write_status.h"
+#include "frontend/redis/cluster/cluster_map.h"
 #include "frontend/redis/cluster/node_role.h"
+#include "frontend/redis/commands/resp_access.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/pubsub/resp_messages.h"
 #include "frontend/redis/sentinel/sentinel.h"
@@ -192,6 +194,26 @@ tell_stats(struct telling *telling)
 	    usage[METRIC_USAGE_TRACKED_PREFIXES]);
 }
 
+/* A follower's reads wait for the latest write, so it has the same offset. */
+static void
+write_replicas(
+    struct telling *telling, const struct cluster_map *map, uint64_t offset)
+{
+	struct buffer lines = {0};
+	size_t count = 0;
+
+	for (size_t i = 0; map != NULL && i < map->count; i++)
+		if (cluster_map_is_replica(map, i))
+			buffer_printf(&lines,
+			    "slave%zu:ip=%s,port=%u,state=online,offset=" NUMBER
+			    ",lag=0\r\n",
+			    count++, map->nodes[i].host, map->nodes[i].port,
+			    offset);
+	line(telling, "connected_slaves", count);
+	buffer_append_slice(&telling->text, buffer_slice(&lines));
+	buffer_deinit(&lines);
+}
+
 static void
 tell_replication(struct telling *telling)
 {
@@ -202,14 +224,15 @@ tell_replication(struct telling *telling)
 		buffer_printf(&telling->text,
 		    "role:slave\r\nmaster_host:%s\r\nmaster_port:%u\r\n"
 		    "master_link_status:%s\r\nmaster_sync_in_progress:0\r\n"
-		    "slave_repl_offset:" NUMBER "\r\nslave_read_only:1\r\n",
+		    "slave_repl_offset:" NUMBER "\r\nslave_read_only:%d\r\n",
 		    role.master_host, role.master_port,
 		    role.is_linked ? "up" : "down",
-		    view_reader_sequence(front->reader));
+		    view_reader_sequence(front->reader), !role.accepts_writes);
 	else
 		fixed(telling, "role:master\r\n");
+	write_replicas(
+	    telling, role.replicas, view_reader_sequence(front->reader));
 	buffer_printf(&telling->text,
-	    "connected_slaves:0\r\n"
 	    "master_failover_state:no-failover\r\nmaster_replid:%s"
 	    "00000000\r\n"
 	    "master_repl_offset:" NUMBER "\r\nsecond_repl_offset:-1\r\n"
@@ -391,11 +414,42 @@ count_databases(struct resp_call *call)
 	return STATUS_OK;
 }
 
+/* Returns true if only tcp.sentinel_anonymous lets the client run INFO. */
+static bool
+is_public_call(struct resp_call *call)
+{
+	const struct user *user;
+	struct slice object;
+	struct error ignored;
+
+	if (!call->identity->may_be_anonymous)
+		return false;
+	user = identity_rights(call->identity, &ignored);
+	return user == NULL ||
+	    resp_access_judge(call, user, &object) != ACCESS_GRANTED;
+}
+
+/* Clients recognize a Sentinel by these lines, whichever section they name. */
+static enum answer
+reply_public_info(struct resp_call *call)
+{
+	struct buffer text = {0};
+
+	buffer_printf(&text,
+	    "# Server\r\nredis_version:%s\r\nredis_mode:%s\r\n"
+	    "\r\n# Sentinel\r\n",
+	    RESP_REDIS_VERSION, resp_server_mode(call->session));
+	sentinel_write_info(call, &text);
+	return resp_reply_text(call, &text);
+}
+
 enum answer
 resp_run_info(struct resp_call *call)
 {
 	struct telling telling = {.call = call};
 
+	if (is_public_call(call))
+		return reply_public_info(call);
 	if (is_wanted(call, &sections[SECTIONS - 1]) &&
 	    count_databases(call) == STATUS_BUSY)
 		return ANSWER_AGAIN;

@@ -14,6 +14,7 @@
 #include "common/os/clock.h"
 #include "common/worker/settings.h"
 #include "frontend/core/session/identity.h"
+#include "frontend/redis/cluster/cluster_map.h"
 #include "frontend/redis/cluster/node_role.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/sentinel/sentinel.h"
@@ -87,6 +88,28 @@ resp_run_hello(struct resp_call *call)
 	return resp_greet(call, node_role_of(call).is_replica);
 }
 
+/* A follower's reads wait for the latest write, so it has the same offset. */
+static void
+write_replicas(
+    struct buffer *out, const struct cluster_map *map, int64_t offset)
+{
+	size_t count = 0;
+	char text[24];
+
+	for (size_t i = 0; map != NULL && i < map->count; i++)
+		count += cluster_map_is_replica(map, i);
+	resp_write_array(out, count);
+	for (size_t i = 0; map != NULL && i < map->count; i++) {
+		if (!cluster_map_is_replica(map, i))
+			continue;
+		resp_write_array(out, 3);
+		snprintf(text, sizeof(text), "%u", map->nodes[i].port);
+		resp_write_pair(out, map->nodes[i].host, text);
+		snprintf(text, sizeof(text), "%" PRId64, offset);
+		resp_write_bulk_string(out, text);
+	}
+}
+
 enum answer
 resp_run_role(struct resp_call *call)
 {
@@ -105,7 +128,7 @@ resp_run_role(struct resp_call *call)
 	} else {
 		resp_write_array(call->out, 3);
 		resp_write_number(call->out, "master", offset);
-		resp_write_array(call->out, 0);
+		write_replicas(call->out, role.replicas, offset);
 	}
 	return ANSWER_REPLIED;
 }

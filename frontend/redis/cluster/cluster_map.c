@@ -58,36 +58,85 @@ text(const json_t *object, const char *name)
 	return found != NULL ? found : "";
 }
 
-/* Skips members that are down, or whose release has no cluster port. */
-static void
-take_member(struct cluster_map *map, const json_t *report, const json_t *member)
+static bool
+is_set(const json_t *object, const char *name)
 {
-	bool is_self = json_is_true(json_object_get(member, "self"));
-	bool is_up = json_is_true(json_object_get(member, "up"));
-	bool is_leader = text(report, "leader")[0] != '\0' &&
-	    strcmp(text(member, "name"), text(report, "leader")) == 0;
-	size_t place = is_self ? 0 : map->count;
-	struct cluster_map_node *node = &map->nodes[place];
-	const char *port;
+	return json_is_true(json_object_get(object, name));
+}
 
-	map->has_leader |= is_leader && is_up;
-	if (!is_self &&
-	    (map->count == CLUSTER_MAP_NODES_MAX || !is_up ||
-		!host_split(text(member, map->address_key), node->host,
-		    sizeof(node->host), &port)))
-		return;
+static bool
+is_leader(const json_t *report, const json_t *member)
+{
+	return text(report, "leader")[0] != '\0' &&
+	    strcmp(text(member, "name"), text(report, "leader")) == 0;
+}
+
+static void
+decode_member(
+    const json_t *report, const json_t *member, struct cluster_map_node *node)
+{
 	snprintf(node->id, sizeof(node->id), "%.16s%.24s", text(member, "id"),
 	    text(report, "cluster"));
 	snprintf(node->name, sizeof(node->name), "%s", text(member, "name"));
 	node->server_id = strtoull(text(member, "id"), NULL, 16);
 	node->is_voter = strcmp(text(member, "role"), "voter") == 0;
-	node->is_leader = is_leader;
-	if (is_leader)
-		map->leader = place;
-	if (is_self)
-		return;
+	node->is_leader = is_leader(report, member);
+	node->is_up = is_set(member, "up");
+	node->reports_replica = is_set(member, "reports_replica") &&
+	    strcmp(text(member, "role"), "spare") != 0;
+}
+
+/* Returns false if the member does not have the port, or the map is full. */
+static bool
+decode_peer(struct cluster_map *map, const json_t *report, const json_t *member)
+{
+	size_t index = map->count + map->down_count;
+	struct cluster_map_node *node = &map->nodes[index];
+	const char *port;
+
+	if (index == CLUSTER_MAP_NODES_MAX ||
+	    !host_split(text(member, map->address_key), node->host,
+		sizeof(node->host), &port))
+		return false;
 	node->port = (unsigned)strtoul(port, NULL, 10);
-	map->count++;
+	decode_member(report, member, node);
+	return true;
+}
+
+static void
+add_if_up(struct cluster_map *map, const json_t *report, const json_t *member)
+{
+	map->has_leader |= is_leader(report, member) && is_set(member, "up");
+	if (is_set(member, "self")) {
+		decode_member(report, member, &map->nodes[0]);
+	} else if (is_set(member, "up") && decode_peer(map, report, member)) {
+		if (is_leader(report, member))
+			map->leader = map->count;
+		map->count++;
+	}
+}
+
+static void
+add_if_down(struct cluster_map *map, const struct cluster_map *previous,
+    const json_t *report, const json_t *member)
+{
+	struct cluster_map_node *node;
+
+	if (is_set(member, "self") || is_set(member, "up"))
+		return;
+	if (!decode_peer(map, report, member)) {
+		map->unknown_count += text(member, "version")[0] == '\0';
+		return;
+	}
+	node = &map->nodes[map->count + map->down_count++];
+	node->down_since_ms = map->looked_ms;
+	for (size_t i = 0; i < previous->down_count; i++) {
+		const struct cluster_map_node *known =
+		    &previous->nodes[previous->count + i];
+
+		if (known->server_id == node->server_id)
+			node->down_since_ms = known->down_since_ms;
+	}
 }
 
 void
@@ -95,8 +144,8 @@ cluster_map_take(struct cluster_map *map, struct slice text_of_report)
 {
 	json_t *report = json_loadb(
 	    (const char *)text_of_report.data, text_of_report.size, 0, NULL);
-	const json_t *member;
-	size_t i;
+	const json_t *members = json_object_get(report, "members");
+	const struct cluster_map previous = *map;
 
 	/*
 	 * Without a known leader, this node serves all slots: a write waits
@@ -104,17 +153,25 @@ cluster_map_take(struct cluster_map *map, struct slice text_of_report)
 	 * forth gives up.
 	 */
 	map->count = 1;
+	map->down_count = map->unknown_count = 0;
 	map->leader = 0;
 	map->has_leader = false;
 	map->quorum_size = (uint64_t)json_integer_value(
 	    json_object_get(report, "quorum_size"));
 	map->epoch =
 	    (uint64_t)json_integer_value(json_object_get(report, "term"));
-	json_array_foreach(json_object_get(report, "members"), i, member)
-	{
-		take_member(map, report, member);
-	}
+	for (size_t i = 0; i < json_array_size(members); i++)
+		add_if_up(map, report, json_array_get(members, i));
+	for (size_t i = 0; i < json_array_size(members); i++)
+		add_if_down(map, &previous, report, json_array_get(members, i));
 	json_decref(report);
+}
+
+bool
+cluster_map_is_replica(const struct cluster_map *map, size_t index)
+{
+	return map->has_leader && map->nodes[map->leader].is_leader &&
+	    index != map->leader && map->nodes[index].reports_replica;
 }
 
 void

@@ -36,11 +36,17 @@ struct cluster_map_node {
 	char name[CLUSTER_NAME_BYTES_MAX + 1];
 	bool is_voter;
 	bool is_leader;
+	bool is_up;
+	uint64_t down_since_ms; /* on the loop's clock */
+	/* As a follower, it reports the role of a replica at its regular port. */
+	bool reports_replica;
 };
 
 struct cluster_map {
 	struct cluster_map_node nodes[CLUSTER_MAP_NODES_MAX]; /* this first */
-	size_t count;
+	size_t count; /* of the nodes that are up */
+	size_t down_count; /* of the nodes after those, which are down */
+	size_t unknown_count; /* of members not heard from since the start */
 	size_t leader; /* index of the node that owns the slots */
 	bool has_leader; /* a leader is reachable, whether listed or not */
 	uint64_t quorum_size;
@@ -73,6 +79,12 @@ void cluster_map_take(struct cluster_map *map, struct slice report);
  * that is this node, or if no leader is known.
  */
 const struct cluster_map_node *cluster_map_leader(struct cluster_map *map);
+
+/*
+ * Returns true if the node at `index`, which may be down, is a follower that
+ * reports the leader of this map as its master.
+ */
+bool cluster_map_is_replica(const struct cluster_map *map, size_t index);
 
 /* Reads the replicator's report if it has changed. */
 void cluster_map_poll(struct cluster_map *map);

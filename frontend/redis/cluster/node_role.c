@@ -2,6 +2,7 @@
 
 #include "frontend/core/session/session_reads.h"
 #include "frontend/redis/cluster/cluster_map.h"
+#include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
 
 /* A command that has waited for a read barrier goes by its outcome. */
@@ -15,23 +16,63 @@ lacks_majority(const struct resp_call *call)
 	return reads_is_isolated(resp->tcp->front->reads);
 }
 
-struct node_role
-node_role_of(const struct resp_call *call)
+static struct node_role
+replica_of(const struct cluster_map_node *leader)
 {
-	const struct cluster_map_node *leader = NULL;
-
-	/* Script workers and unit tests have no connection. */
-	if (resp_runs_with_scripts(call) || call->identity->session == NULL)
-		return (struct node_role){.is_replica = false};
-	if (lacks_majority(call))
+	if (leader == NULL)
 		return (struct node_role){
 		    .is_replica = true, .master_host = "?"};
-	if (call->session->is_cluster)
-		leader = cluster_map_leader(resp_of(call)->tcp->cluster);
-	if (leader == NULL)
-		return (struct node_role){.is_replica = false};
 	return (struct node_role){.is_replica = true,
 	    .is_linked = true,
 	    .master_host = leader->host,
 	    .master_port = leader->port};
+}
+
+static struct node_role
+role_at_cluster_port(struct cluster_map *map)
+{
+	const struct cluster_map_node *leader = cluster_map_leader(map);
+
+	return leader != NULL ? replica_of(leader) : (struct node_role){0};
+}
+
+static struct node_role
+role_at_regular_port(struct cluster_map *map)
+{
+	struct node_role role;
+
+	if (map == NULL)
+		return (struct node_role){0};
+	/* Another node's Sentinel may have just named this node. */
+	cluster_map_poll(map);
+	if (map->has_leader && map->leader == 0)
+		return (struct node_role){.replicas = map};
+	role = replica_of(map->has_leader ? &map->nodes[map->leader] : NULL);
+	role.accepts_writes = true;
+	return role;
+}
+
+struct node_role
+node_role_of(const struct resp_call *call)
+{
+	struct node_role role;
+	struct resp *resp;
+
+	/* Script workers and unit tests have no connection. */
+	if (resp_runs_with_scripts(call) || call->identity->session == NULL ||
+	    call->session->is_sentinel)
+		return (struct node_role){0};
+	resp = resp_of(call);
+	if (lacks_majority(call))
+		role = replica_of(NULL);
+	else if (call->session->is_cluster)
+		role = role_at_cluster_port(resp->tcp->cluster);
+	else
+		role = role_at_regular_port(resp->tcp->resp->replicas);
+	if (!call->session->is_cluster) {
+		resp->reported_role =
+		    role.is_replica ? REPORTED_REPLICA : REPORTED_MASTER;
+		resp->tcp->resp->reported_roles |= resp->reported_role;
+	}
+	return role;
 }

@@ -31,7 +31,9 @@ should_disconnect(
 	const struct session *session = resp->session;
 	bool reads_locally = resp_reads_locally(resp);
 
-	if (resp->client.is_sentinel || session->identity.is_operator ||
+	if (resp->client.is_sentinel)
+		return resp->client.is_subscriber;
+	if (session->identity.is_operator ||
 	    resp->client.consistency == CONSISTENCY_LOCAL)
 		return false;
 	if (session->writes.count > 0 && resp->waiter == NULL)

@@ -8,6 +8,9 @@
  * reads stays connected. A client with pending writes first gets their results,
  * if these arrive soon, so that it knows which writes were not applied.
  *
+ * Subscribers at the Sentinel port are disconnected too, because they would
+ * miss the next +switch-master.
+ *
  * Threads  All on the loop's thread.
  */
 #ifndef FRONTEND_REDIS_SENTINEL_ISOLATION_H

@@ -1,11 +1,11 @@
 /*
  * SENTINEL and its subcommands, with the replies of Redis Sentinel. The queries
- * for the master take the read route: the read barrier proves that a leader has
- * a majority.
+ * for addresses run only after sentinel_gate.h has confirmed a leader.
  */
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/loop/loop.h"
 #include "frontend/core/session/session_reads.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/sentinel/sentinel.h"
@@ -16,9 +16,10 @@
 	"NOQUORUM this node has no contact with a majority of its cluster; " \
 	"ask another Sentinel"
 
-/* The fields that masters and Sentinels share, and those of a master alone. */
+/* The fields that all instances have, and the further fields of each kind. */
 #define INSTANCE_FIELDS 6
 #define MASTER_FIELDS 5
+#define REPLICA_FIELDS 6
 
 /* Returns the worker's state, with the addresses as this client sees them. */
 static struct sentinel *
@@ -62,6 +63,26 @@ master_of(const struct sentinel *sentinel)
 	return &sentinel->masters->nodes[sentinel->masters->leader];
 }
 
+static size_t
+count_replicas(const struct sentinel *sentinel)
+{
+	const struct cluster_map *map = sentinel->masters;
+	size_t count = 0;
+
+	for (size_t i = 0; i < map->count + map->down_count; i++)
+		count += sentinel_lists_replica(sentinel, i);
+	return count;
+}
+
+/* Includes this node, and members that are down. */
+static size_t
+count_sentinels(const struct sentinel *sentinel)
+{
+	const struct cluster_map *map = sentinel->sentinels;
+
+	return map->count + map->down_count + map->unknown_count;
+}
+
 /* Sentinel sends numbers as strings. */
 static void
 write_decimal(struct buffer *out, uint64_t number)
@@ -79,16 +100,36 @@ write_field(struct buffer *out, const char *name, uint64_t number)
 	write_decimal(out, number);
 }
 
+struct instance {
+	const struct cluster_map_node *node;
+	const char *name;
+	const char *kind;
+	bool is_down;
+	size_t further_fields; /* that the caller writes */
+};
+
+/* Some clients read the first five fields by their position. */
 static void
-write_instance(struct buffer *out, const char *name,
-    const struct cluster_map_node *node, const char *flags)
+write_instance(struct resp_call *call, struct instance instance)
 {
-	resp_write_pair(out, "name", name);
+	const struct cluster_map_node *node = instance.node;
+	struct buffer *out = call->out;
+	char flags[32];
+
+	snprintf(flags, sizeof(flags),
+	    instance.is_down ? "s_down,%s,disconnected" : "%s", instance.kind);
+	resp_write_map(out, resp_protocol(call),
+	    INSTANCE_FIELDS + instance.is_down + instance.further_fields);
+	resp_write_pair(out, "name", instance.name);
 	resp_write_pair(out, "ip", node->host);
 	write_field(out, "port", node->port);
 	resp_write_pair(out, "runid", node->id);
 	resp_write_pair(out, "flags", flags);
 	write_field(out, "link-pending-commands", 0);
+	if (instance.is_down)
+		write_field(out, "s-down-time",
+		    loop_now_ms(resp_of(call)->tcp->front->loop) -
+			node->down_since_ms);
 }
 
 static void
@@ -96,15 +137,42 @@ write_master(struct resp_call *call, const struct sentinel *sentinel)
 {
 	struct buffer *out = call->out;
 
-	resp_write_map(
-	    out, resp_protocol(call), INSTANCE_FIELDS + MASTER_FIELDS);
-	write_instance(
-	    out, sentinel->master_name, master_of(sentinel), "master");
+	write_instance(call,
+	    (struct instance){.node = master_of(sentinel),
+		.name = sentinel->master_name,
+		.kind = "master",
+		.further_fields = MASTER_FIELDS});
 	resp_write_pair(out, "role-reported", "master");
 	write_field(out, "config-epoch", sentinel->masters->epoch);
-	write_field(out, "num-slaves", 0);
-	write_field(out, "num-other-sentinels", sentinel->sentinels->count - 1);
+	write_field(out, "num-slaves", count_replicas(sentinel));
+	write_field(out, "num-other-sentinels", count_sentinels(sentinel) - 1);
 	write_field(out, "quorum", sentinel->masters->quorum_size);
+}
+
+static void
+write_replica(
+    struct resp_call *call, const struct sentinel *sentinel, size_t index)
+{
+	const struct cluster_map *map = sentinel->masters;
+	const struct cluster_map_node *node = &map->nodes[index];
+	bool is_down = index >= map->count;
+	char name[CLUSTER_MAP_HOST_BYTES + 16];
+	struct buffer *out = call->out;
+
+	snprintf(name, sizeof(name), "%s:%u", node->host, node->port);
+	write_instance(call,
+	    (struct instance){.node = node,
+		.name = name,
+		.kind = "slave",
+		.is_down = is_down,
+		.further_fields = REPLICA_FIELDS});
+	resp_write_pair(out, "role-reported", "slave");
+	resp_write_pair(out, "master-link-status", is_down ? "err" : "ok");
+	resp_write_pair(out, "master-host", master_of(sentinel)->host);
+	write_field(out, "master-port", master_of(sentinel)->port);
+	/* Redis's default, and its value for a replica that is never promoted. */
+	write_field(out, "slave-priority", node->is_voter ? 100 : 0);
+	write_field(out, "slave-repl-offset", is_down ? 0 : map->sequence);
 }
 
 enum answer
@@ -112,8 +180,7 @@ resp_run_sentinel_get_master(struct resp_call *call)
 {
 	const struct sentinel *sentinel = refresh_sentinel(call);
 
-	if (!is_master_name(sentinel, call->arguments[2]) ||
-	    !has_majority(call)) {
+	if (!is_master_name(sentinel, call->arguments[2])) {
 		resp_write_null_array(call->out, resp_protocol(call));
 		return ANSWER_REPLIED;
 	}
@@ -128,31 +195,32 @@ resp_run_sentinel_master(struct resp_call *call)
 {
 	const struct sentinel *sentinel = find_named(call);
 
-	if (sentinel == NULL)
-		return ANSWER_REPLIED;
-	if (!has_majority(call))
-		return resp_refuse(call, ERROR_NO_QUORUM);
-	write_master(call, sentinel);
+	if (sentinel != NULL)
+		write_master(call, sentinel);
 	return ANSWER_REPLIED;
 }
 
 enum answer
 resp_run_sentinel_masters(struct resp_call *call)
 {
-	bool has_master = has_majority(call);
-
-	resp_write_array(call->out, has_master);
-	if (has_master)
-		write_master(call, refresh_sentinel(call));
+	resp_write_array(call->out, 1);
+	write_master(call, refresh_sentinel(call));
 	return ANSWER_REPLIED;
 }
 
-/* No port of a follower both serves all reads and reports the role slave. */
 enum answer
 resp_run_sentinel_replicas(struct resp_call *call)
 {
-	if (find_named(call) != NULL)
-		resp_write_array(call->out, 0);
+	const struct sentinel *sentinel = find_named(call);
+	const struct cluster_map *map;
+
+	if (sentinel == NULL)
+		return ANSWER_REPLIED;
+	map = sentinel->masters;
+	resp_write_array(call->out, count_replicas(sentinel));
+	for (size_t i = 0; i < map->count + map->down_count; i++)
+		if (sentinel_lists_replica(sentinel, i))
+			write_replica(call, sentinel, i);
 	return ANSWER_REPLIED;
 }
 
@@ -165,12 +233,13 @@ resp_run_sentinel_sentinels(struct resp_call *call)
 	if (sentinel == NULL)
 		return ANSWER_REPLIED;
 	map = sentinel->sentinels;
-	resp_write_array(call->out, map->count - 1);
-	for (size_t i = 1; i < map->count; i++) {
-		resp_write_map(call->out, resp_protocol(call), INSTANCE_FIELDS);
-		write_instance(
-		    call->out, map->nodes[i].id, &map->nodes[i], "sentinel");
-	}
+	resp_write_array(call->out, map->count + map->down_count - 1);
+	for (size_t i = 1; i < map->count + map->down_count; i++)
+		write_instance(call,
+		    (struct instance){.node = &map->nodes[i],
+			.name = map->nodes[i].id,
+			.kind = "sentinel",
+			.is_down = i >= map->count});
 	return ANSWER_REPLIED;
 }
 
@@ -265,10 +334,10 @@ sentinel_write_info(const struct resp_call *call, struct buffer *text)
 	    has_master);
 	if (has_master)
 		buffer_printf(text,
-		    "master0:name=%s,status=ok,address=%s:%u,slaves=0,"
+		    "master0:name=%s,status=ok,address=%s:%u,slaves=%zu,"
 		    "sentinels=%zu\r\n",
 		    sentinel->master_name, master->host, master->port,
-		    sentinel->sentinels->count);
+		    count_replicas(sentinel), count_sentinels(sentinel));
 }
 
 void

@@ -3,6 +3,8 @@
 #include "common/base/mem.h"
 #include "common/loop/loop.h"
 #include "common/worker/settings.h"
+#include "frontend/redis/sentinel/role_change.h"
+#include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
 
 #define POLL_MS 100
@@ -17,6 +19,7 @@ on_timer(void *context)
 	sentinel_events_publish(sentinel);
 	sentinel_failover_poll(&sentinel->failover);
 	isolation_poll(&sentinel->isolation, sentinel->tcp->front);
+	role_change_poll(sentinel);
 	loop_timer_start(sentinel->timer, POLL_MS);
 }
 
@@ -34,6 +37,10 @@ sentinel_create(struct tcp_shared *tcp)
 	    settings_string(front->settings, "sentinel_master");
 	sentinel->masters = cluster_map_create(front, "master_addr");
 	sentinel->sentinels = cluster_map_create(front, "sentinel_addr");
+	sentinel->allows_anonymous =
+	    settings_has(front->settings, "sentinel_anonymous");
+	if (settings_has(front->settings, "sentinel_replicas"))
+		tcp->resp->replicas = sentinel->masters;
 	sentinel->failover.front = front;
 	sentinel->timer = loop_timer_create(front->loop, on_timer, sentinel);
 	loop_timer_start(sentinel->timer, 0);
@@ -47,9 +54,17 @@ sentinel_close(struct sentinel *sentinel)
 		return;
 	loop_timer_close(sentinel->timer);
 	sentinel_failover_deinit(&sentinel->failover);
+	sentinel->tcp->resp->replicas = NULL;
 	cluster_map_close(sentinel->masters);
 	cluster_map_close(sentinel->sentinels);
 	mem_free(sentinel);
+}
+
+bool
+sentinel_lists_replica(const struct sentinel *sentinel, size_t index)
+{
+	return sentinel->tcp->resp->replicas != NULL &&
+	    cluster_map_is_replica(sentinel->masters, index);
 }
 
 void

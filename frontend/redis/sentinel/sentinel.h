@@ -4,7 +4,8 @@
  * The master is the Raft leader, at its regular port. If the leader announces
  * no address, because it runs an older release or has no Sentinel port, this
  * node names itself and forwards the writes. A timer follows the replicator's
- * report, publishes the events, and disconnects clients from an isolated node.
+ * report, publishes the events, and disconnects clients from a node that is
+ * isolated or has changed its role.
  *
  * Ownership  The worker's shared state is borrowed.
  * Threads    All on the loop's thread.
@@ -24,6 +25,7 @@ struct tcp_shared;
 struct sentinel {
 	struct tcp_shared *tcp;
 	const char *master_name;
+	bool allows_anonymous; /* tcp.sentinel_anonymous */
 	struct cluster_map *masters; /* the regular ports of the nodes */
 	struct cluster_map *sentinels; /* their Sentinel ports */
 	struct sentinel_events events;
@@ -37,6 +39,9 @@ struct sentinel *sentinel_create(struct tcp_shared *tcp);
 
 /* Accepts NULL. */
 void sentinel_close(struct sentinel *sentinel);
+
+/* Returns true if the node at `index` of `masters` is listed as a replica. */
+bool sentinel_lists_replica(const struct sentinel *sentinel, size_t index);
 
 /* Call when a connection to the Sentinel port ends. */
 void sentinel_forget(struct resp *resp);

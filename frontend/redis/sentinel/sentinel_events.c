@@ -1,5 +1,7 @@
 #include "frontend/redis/sentinel/sentinel_events.h"
 
+#include <string.h>
+
 #include "frontend/redis/pubsub/resp_messages.h"
 #include "frontend/redis/pubsub/subscribers.h"
 #include "frontend/redis/sentinel/sentinel.h"
@@ -69,6 +71,19 @@ publish_event(const struct sentinel *sentinel, const char *channel,
 	buffer_deinit(&text);
 }
 
+/*
+ * A node can return at another address. This node's host depends on the client,
+ * and its worker restarts when the configured address changes.
+ */
+static bool
+is_same_instance(const struct sentinel *sentinel,
+    const struct cluster_map_node *a, const struct cluster_map_node *b)
+{
+	return a->server_id == b->server_id &&
+	    (a->server_id == sentinel->masters->nodes[0].server_id ||
+		(a->port == b->port && strcmp(a->host, b->host) == 0));
+}
+
 static void
 publish_master(struct sentinel *sentinel)
 {
@@ -88,45 +103,92 @@ publish_master(struct sentinel *sentinel)
 	if (!had_master) {
 		publish_event(
 		    sentinel, "+switch-master", format_switch, &events->master);
-	} else if (events->master.server_id != previous.server_id) {
+	} else if (!is_same_instance(sentinel, &events->master, &previous)) {
 		publish_event(
 		    sentinel, "+switch-master", format_switch, &previous);
-		publish_event(sentinel, "+slave", format_replica, &previous);
+		/* publish_replicas() reports a node that is listed. */
+		if (sentinel->tcp->resp->replicas == NULL ||
+		    !previous.reports_replica ||
+		    previous.server_id == events->master.server_id)
+			publish_event(
+			    sentinel, "+slave", format_replica, &previous);
 	} else if (events->is_master_down != was_down) {
 		publish_event(sentinel, was_down ? "-sdown" : "+sdown",
 		    format_master, &previous);
 	}
 }
 
-static bool
-is_known_sentinel(const struct sentinel_events *events, uint64_t server_id)
+static const struct cluster_map_node *
+find_instance(const struct sentinel *sentinel,
+    const struct sentinel_instances *instances,
+    const struct cluster_map_node *node)
 {
-	for (size_t i = 0; i < events->sentinel_count; i++)
-		if (events->sentinel_ids[i] == server_id)
-			return true;
-	return false;
+	for (size_t i = 0; i < instances->count; i++)
+		if (is_same_instance(sentinel, &instances->nodes[i], node))
+			return &instances->nodes[i];
+	return NULL;
+}
+
+/* Publishes how `now` differs from `known`, and then updates `known`. */
+static void
+publish_changes(const struct sentinel *sentinel,
+    struct sentinel_instances *known, const struct sentinel_instances *now,
+    const char *added_channel, event_format *format)
+{
+	for (size_t i = 0; i < known->count; i++) {
+		const struct cluster_map_node *node = &known->nodes[i];
+
+		if (node->is_up && find_instance(sentinel, now, node) == NULL &&
+		    !is_same_instance(sentinel, node, &sentinel->events.master))
+			publish_event(sentinel, "+sdown", format, node);
+	}
+	for (size_t i = 0; i < now->count; i++) {
+		const struct cluster_map_node *node = &now->nodes[i];
+		const struct cluster_map_node *before =
+		    find_instance(sentinel, known, node);
+
+		if (before != NULL && before->is_up == node->is_up)
+			continue;
+		if (before != NULL && node->is_up)
+			publish_event(sentinel, "-sdown", format, node);
+		publish_event(sentinel, node->is_up ? added_channel : "+sdown",
+		    format, node);
+	}
+	*known = *now;
+}
+
+static void
+publish_replicas(struct sentinel *sentinel)
+{
+	const struct cluster_map *map = sentinel->masters;
+	struct sentinel_instances now = {0};
+
+	for (size_t i = 0; i < map->count + map->down_count; i++)
+		if (sentinel_lists_replica(sentinel, i))
+			now.nodes[now.count++] = map->nodes[i];
+	publish_changes(sentinel, &sentinel->events.replicas, &now, "+slave",
+	    format_replica);
 }
 
 static void
 publish_sentinels(struct sentinel *sentinel)
 {
 	const struct cluster_map *map = sentinel->sentinels;
-	struct sentinel_events *events = &sentinel->events;
+	struct sentinel_instances now = {0};
 
 	/* The first node of a map is this one. */
-	for (size_t i = 1; i < map->count; i++)
-		if (!is_known_sentinel(events, map->nodes[i].server_id))
-			publish_event(sentinel, "+sentinel", format_sentinel,
-			    &map->nodes[i]);
-	for (size_t i = 0; i < map->count; i++)
-		events->sentinel_ids[i] = map->nodes[i].server_id;
-	events->sentinel_count = map->count;
+	for (size_t i = 1; i < map->count + map->down_count; i++)
+		now.nodes[now.count++] = map->nodes[i];
+	publish_changes(sentinel, &sentinel->events.sentinels, &now,
+	    "+sentinel", format_sentinel);
 }
 
 void
 sentinel_events_publish(struct sentinel *sentinel)
 {
 	publish_master(sentinel);
+	if (sentinel->masters->has_leader)
+		publish_replicas(sentinel);
 	if (sentinel->events.has_master)
 		publish_sentinels(sentinel);
 }

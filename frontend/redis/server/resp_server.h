@@ -27,6 +27,7 @@
 #define RESP_WORKER_NUMBERS 1000000000000u
 
 struct notices;
+struct cluster_map;
 struct resp;
 struct resp_call;
 struct resp_command;
@@ -53,6 +54,9 @@ struct resp_server {
 	struct subscribers *sentinel_subscribers; /* at the Sentinel port */
 	struct notices *notices;
 	struct resp *publisher; /* of the current message, if it is local */
+	/* For node_role.h: */
+	struct cluster_map *replicas; /* NULL without tcp.sentinel_replicas */
+	unsigned reported_roles; /* to any client */
 };
 
 /* Makes a number of this worker one that no other worker of the node has. */

@@ -1,0 +1,47 @@
+#include "frontend/redis/sentinel/role_change.h"
+
+#include "frontend/redis/cluster/node_role.h"
+#include "frontend/redis/sentinel/sentinel.h"
+#include "frontend/redis/server/resp_server.h"
+#include "frontend/redis/server/resp_state.h"
+
+static bool
+depends_on_role(const struct resp *resp)
+{
+	const struct session *session = resp->session;
+
+	return session->stream != NULL && !stream_is_ending(session->stream) &&
+	    !session->identity.is_operator &&
+	    resp->client.consistency != CONSISTENCY_LOCAL;
+}
+
+void
+role_change_poll(const struct sentinel *sentinel)
+{
+	struct tcp_shared *tcp = sentinel->tcp;
+	unsigned stale =
+	    tcp->resp->replicas != NULL && sentinel->masters->leader != 0
+	    ? REPORTED_MASTER
+	    : REPORTED_REPLICA;
+	struct session *session;
+
+	/* The role is undecided during an election. */
+	if ((tcp->resp->reported_roles & stale) == 0 ||
+	    !sentinel->masters->has_leader ||
+	    reads_is_isolated(tcp->front->reads))
+		return;
+	tcp->resp->reported_roles &= ~stale;
+	TAILQ_FOREACH(session, &tcp->front->sessions, link) {
+		const struct resp *resp = resp_state(session);
+
+		if (resp == NULL || resp->reported_role != stale ||
+		    !depends_on_role(resp))
+			continue;
+		if (session->writes.count > 0)
+			tcp->resp->reported_roles |= stale;
+		else if (session_is_idle(session))
+			stream_finish(session->stream);
+		else
+			stream_close(session->stream);
+	}
+}
