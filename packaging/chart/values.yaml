@@ -29,6 +29,13 @@ tls:
 sentinel:
   enabled: false
   master: mymaster
+  # The address that each pod announces, such as "$(POD_NAME).kv.example.com".
+  # Empty: the pod's IP address.
+  announce: ""
+  # Lists the followers as replicas, for clients that read from replicas.
+  replicas: false
+  # Names addresses without the password, which some clients cannot send here.
+  anonymous: false
 
 # Port 7000, for clients in Redis Cluster mode.
 redisCluster:

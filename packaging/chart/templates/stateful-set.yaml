@@ -73,6 +73,22 @@ spec:
               value: ":26379"
             - name: KVSTORE_TCP_SENTINEL_MASTER
               value: {{ .Values.sentinel.master | quote }}
+            {{- with .Values.sentinel.announce }}
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: KVSTORE_TCP_SENTINEL_ANNOUNCE
+              value: {{ . | quote }}
+            {{- end }}
+            {{- if .Values.sentinel.replicas }}
+            - name: KVSTORE_TCP_SENTINEL_REPLICAS
+              value: "yes"
+            {{- end }}
+            {{- if .Values.sentinel.anonymous }}
+            - name: KVSTORE_TCP_SENTINEL_ANONYMOUS
+              value: "yes"
+            {{- end }}
             {{- end }}
             {{- if .Values.redisCluster.enabled }}
             - name: KVSTORE_TCP_CLUSTER_ADDR
