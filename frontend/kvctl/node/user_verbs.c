@@ -31,15 +31,19 @@
  * some of the keys does not see what others do, nor hinder them.
  */
 #define RULES_ALL "+@all -acl +acl|whoami +acl|cat +acl|genpass +acl|help"
-#define RULES_READ_ONLY                                                   \
+#define RULES_READ_DATA                                                   \
 	"+@all -@write -@admin +config|get +role +lastsave +client|list " \
 	"+module|list +slowlog -slowlog|reset +latency -latency|reset"
+#define RULES_READ_ONLY \
+	RULES_READ_DATA " -script|flush -script|kill -function|kill"
 static const struct {
 	const char *of_all_keys;
 	const char *of_some;
 } standards[] = {
     {RULES_ALL, "+@all -@admin +config|get"},
     {RULES_READ_ONLY, "+@all -@write -@admin +config|get"},
+    /* The read-only users of releases before 0.5.0. */
+    {RULES_READ_DATA, "+@all -@write -@admin +config|get"},
 };
 
 /* "2026-12-31" */
