@@ -63,29 +63,6 @@ reader_ask(void *context, unsigned database, struct slice key,
 	return STATUS_OK;
 }
 
-static enum status
-reader_get_at(void *context, unsigned database, struct slice key,
-    uint64_t sequence, struct tcp_entry *out, bool *found, struct error *err)
-{
-	struct tcp_reader *reader = context;
-	struct entry entry;
-	struct error ignored;
-
-	if (view_reader_refresh(reader->keys.view, err) != STATUS_OK)
-		return err->code;
-	/* A flush drops old versions, but the newest may be old enough. */
-	if (key_reader_get_at(&reader->keys, database, key, sequence, &entry,
-		found, err) != STATUS_OK &&
-	    (err->code != STATUS_CONFLICT ||
-		key_reader_get(&reader->keys, database, key, &entry, found,
-		    &ignored) != STATUS_OK ||
-		!*found || entry.sequence > sequence))
-		return err->code;
-	if (*found)
-		*out = entry_of(reader->keys.view, &entry);
-	return STATUS_OK;
-}
-
 static void
 reader_prefetch(
     void *context, unsigned database, const struct slice *keys, size_t count)
@@ -202,7 +179,6 @@ tcp_reader_store(struct tcp_reader *reader)
 	    .context = reader,
 	    .get = reader_get,
 	    .ask = reader_ask,
-	    .get_at = reader_get_at,
 	    .prefetch = reader_prefetch,
 	    .scan = reader_scan,
 	    .count = reader_count,

@@ -63,14 +63,6 @@ struct tcp_store {
 	    struct tcp_entry *out, bool *found, struct error *err);
 
 	/*
-	 * The same as it was behind the write of `sequence`, whose result has
-	 * come; CONFLICT if that is not known any more.
-	 */
-	enum status (*get_at)(void *context, unsigned database,
-	    struct slice key, uint64_t sequence, struct tcp_entry *out,
-	    bool *found, struct error *err);
-
-	/*
 	 * Tells which keys are looked up next, at most TCP_PREFETCH_MAX, which
 	 * makes it quicker. Means nothing else; NULL where it is of no use.
 	 */

@@ -221,19 +221,6 @@ view_reader_find_at(struct view_reader *reader, struct slice key,
 	return find(reader, key, sequence, out, found, err);
 }
 
-enum status
-view_reader_get_at(struct view_reader *reader, struct slice key,
-    uint64_t sequence, struct entry *out, enum lookup *found, struct error *err)
-{
-	if (!reader->is_fresh || sequence >= reader->state.published_sequence)
-		return view_reader_get(reader, key, out, found, err);
-	if (view_reader_horizon(reader).sequence > sequence)
-		return error_set(err, STATUS_CONFLICT,
-		    "the version of the data at that sequence is no "
-		    "longer available");
-	return look_up(reader, key, sequence, out, found, err);
-}
-
 struct table_misses *
 view_reader_defer(struct view_reader *reader, struct table_misses *misses)
 {

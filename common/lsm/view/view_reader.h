@@ -150,15 +150,6 @@ struct table_misses *
 view_reader_defer(struct view_reader *reader, struct table_misses *misses);
 
 /*
- * The same as it was behind the write of `sequence`, whatever came later.
- * Tables hold just the newest version of a key, so that goes back only as far
- * as memtables do: CONFLICT if a table has what came later.
- */
-enum status view_reader_get_at(struct view_reader *reader, struct slice key,
-    uint64_t sequence, struct entry *out, enum lookup *found,
-    struct error *err) MUST_CHECK;
-
-/*
  * Tells that these keys (VIEW_PREFETCH_MAX at a time) are about to be looked
  * up: several in one go then take about half the time. Changes nothing else.
  */

@@ -77,23 +77,6 @@ key_reader_get(struct key_reader *reader, unsigned database, struct slice key,
 	return status;
 }
 
-enum status
-key_reader_get_at(struct key_reader *reader, unsigned database,
-    struct slice key, uint64_t sequence, struct entry *out, bool *found,
-    struct error *err)
-{
-	struct table_misses *misses = view_reader_defer(reader->view, NULL);
-	enum lookup lookup = LOOKUP_ABSENT;
-	enum status status = STATUS_OK;
-
-	if (place(reader, database, &key))
-		status = view_reader_get_at(
-		    reader->view, key, sequence, out, &lookup, err);
-	(void)view_reader_defer(reader->view, misses);
-	*found = lookup == LOOKUP_FOUND;
-	return status;
-}
-
 void
 key_reader_prefetch(struct key_reader *reader, unsigned database,
     const struct slice *keys, size_t count)

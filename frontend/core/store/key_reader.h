@@ -57,11 +57,6 @@ enum status
 key_reader_get(struct key_reader *reader, unsigned database, struct slice key,
     struct entry *out, bool *found, struct error *err) MUST_CHECK;
 
-/* Like key_reader_get(), as of the write `sequence`: view_reader_get_at(). */
-enum status key_reader_get_at(struct key_reader *reader, unsigned database,
-    struct slice key, uint64_t sequence, struct entry *out, bool *found,
-    struct error *err) MUST_CHECK;
-
 /* Hints that these keys are looked up next. */
 void key_reader_prefetch(struct key_reader *reader, unsigned database,
     const struct slice *keys, size_t count);

@@ -123,6 +123,8 @@ struct resp_call {
 	const struct resp_command *command; /* set by resp_call_find() */
 	uint32_t cold; /* the argument whose key is on the disk; 0: none */
 	bool is_script; /* a script has called it */
+	/* Its MULTI has committed, so its reply must not be refused. */
+	bool is_committed;
 	bool is_published; /* PUBLISH: its transaction has sent the message */
 	/*
 	 * What goes over much holds up all clients of this worker: it may move

@@ -227,7 +227,8 @@ resp_run_mget(struct resp_call *call)
 			resp_write_null(gathered, resp_protocol(call));
 		if (resp_multi_get_defers(call, i + 1, buffer_size(gathered)))
 			return resp_defer_strings(call, i + 1);
-		if (buffer_size(gathered) > RESP_REPLY_BYTES_MAX)
+		if (buffer_size(gathered) > RESP_REPLY_BYTES_MAX &&
+		    !call->is_committed)
 			return refuse_large(call);
 	}
 	task->next = end;

@@ -16,13 +16,6 @@
 #include "frontend/redis/commands/resp_watch.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
-/* No result of a batch contains a deadline. */
-static bool
-reads_deadline(const struct resp_command *command)
-{
-	return (command->flags & CMD_READS_DEADLINE) != 0;
-}
-
 /* Returns true for EXISTS and TOUCH, which do not access the values. */
 static bool
 is_existence_check(const struct resp_command *command)
@@ -42,8 +35,9 @@ resp_transaction_has_result(const struct resp_call *read)
 	const struct resp_command *command = read->command;
 
 	if (!has_elements(command))
-		return !reads_deadline(command) && command->container == NULL &&
-		    (command->flags & CMD_READS_ANY_TYPE) == 0;
+		return command->container == NULL &&
+		    (command->flags &
+			(CMD_READS_DEADLINE | CMD_READS_ANY_TYPE)) == 0;
 	if ((command->flags & CMD_MEMBERS) != 0)
 		return !value_type_is_ordered(resp_value_type(command));
 	return (command->flags & CMD_READS_LENGTH) != 0;
@@ -73,9 +67,8 @@ add_reads(struct resp_call *call)
 		    : slice_of_string("unused");
 		struct command read = has_elements(command)
 		    ? resp_elements_command(call, key, buffer_slice(&list))
-		    : read_command(call->database, key,
-			  !is_existence_check(command) &&
-			      !reads_deadline(command));
+		    : read_command(
+			  call->database, key, !is_existence_check(command));
 
 		has_room = batch_builder_add(call->batch, &read);
 		if (has_room)
@@ -131,23 +124,18 @@ add_step(struct resp_transaction *transaction, struct step *step,
 static bool find_value(struct resp_transaction *transaction, struct slice key,
     struct tcp_entry *out, bool *found);
 
-/*
- * Returns the value from the result of the batch. Otherwise reads the store at
- * the command's sequence number, which works only until the next flush.
- */
+/* Returns a value from the results: see resp_transaction_has_result(). */
 static enum status
 past_get(void *context, unsigned database, struct slice key,
     struct tcp_entry *out, bool *found, struct error *err)
 {
 	struct resp_transaction *transaction = context;
-	const struct tcp_store *store = transaction->store;
 
 	return database == transaction->call.database &&
-		!reads_deadline(transaction->call.command) &&
 		find_value(transaction, key, out, found)
 	    ? STATUS_OK
-	    : store->get_at(store->context, database, key,
-		  transaction->sequence, out, found, err);
+	    : error_set(err, STATUS_INVALID,
+		  "the results of the transaction lack this value");
 }
 
 static struct tcp_time
@@ -203,7 +191,7 @@ read_group_result(const struct resp_call *call, struct step_result *result,
 	if (result->group.result == GROUP_WRONG_TYPE) {
 		out->type = (enum value_type)result->group.reason;
 		*found = true;
-		return resp_transaction_has_result(call);
+		return true;
 	}
 	if (!has_elements(command)) {
 		*found =
@@ -311,7 +299,7 @@ resp_transaction_begin(struct resp_transaction *transaction,
 		}
 		(void)reply_cursor_next_group(&result->cursor, &result->group);
 	}
-	transaction->sequence = result->group.sequence - 1;
+	transaction->call.is_committed = true;
 	resp_write_array(out, transaction->count);
 	return true;
 }
@@ -329,8 +317,6 @@ advance_groups(struct resp_transaction *transaction, const struct step *step)
 		(void)reply_cursor_next_group(&result->cursor, &result->group);
 	transaction->current_group = *result;
 	(void)reply_cursor_next_group(&result->cursor, &result->group);
-	transaction->sequence = transaction->current_group.group.sequence +
-	    transaction->current_group.group.command_count - 1;
 }
 
 bool

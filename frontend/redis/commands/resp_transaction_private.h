@@ -73,8 +73,7 @@ struct resp_transaction {
 
 	/* The write route: */
 	bool has_watch_group; /* the first group checks the watched keys */
-	struct tcp_store past; /* the store as it was at `sequence` */
-	uint64_t sequence; /* of the last command that has its reply */
+	struct tcp_store past; /* the values in the results of the batch */
 	struct step_result next_group;
 	struct step_result first_group; /* of the current command */
 	struct step_result current_group;

@@ -306,18 +306,6 @@ read_get(void *context, unsigned database, struct slice key,
 	return failing(store, err);
 }
 
-/* There are no old versions: of a key that was written since, none is known. */
-static enum status
-read_get_at(void *context, unsigned database, struct slice key,
-    uint64_t sequence, struct tcp_entry *out, bool *found, struct error *err)
-{
-	if (read_get(context, database, key, out, found, err) != STATUS_OK)
-		return err->code;
-	return *found && out->sequence > sequence
-	    ? error_set(err, STATUS_CONFLICT, "it was written since")
-	    : STATUS_OK;
-}
-
 /* Where a scan begins; from store->count on: there is nothing. */
 static size_t
 first_place(const struct memory_store *store, const struct key_range *keys,
@@ -439,7 +427,6 @@ memory_store_reads(struct memory_store *store)
 	    .context = store,
 	    .get = read_get,
 	    .ask = read_get,
-	    .get_at = read_get_at,
 	    .scan = read_scan,
 	    .count = read_count,
 	    .random_place = read_random_place,

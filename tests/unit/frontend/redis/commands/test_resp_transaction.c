@@ -179,38 +179,18 @@ reads_see_the_writes_in_front_of_them(void)
 	    "$3\r\none\r\n$-1\r\n:0\r\n:0\r\n$-1\r\n");
 }
 
-/* Of the commands that read named keys; try_without_example() has others. */
+/* Reads that take the write route; try_without_example() has others. */
 static const char *const key_reads[] = {"GET a", "MGET b a none a b",
-    "EXISTS a x", "TOUCH x a a", "TTL a", "PTTL x", "EXPIRETIME a",
-    "PEXPIRETIME a", "STRLEN b", "TYPE a", "GETRANGE b 1 3", "SUBSTR b 0 1",
-    "LCS b a IDX", "GETBIT b 3", "BITCOUNT b 0 1", "BITPOS b 1",
-    "BITFIELD_RO b GET u8 0", "DUMP b", "OBJECT ENCODING a",
-    "OBJECT IDLETIME a", "OBJECT FREQ x", "OBJECT REFCOUNT b", "MEMORY USAGE b",
-    "HGET h g", "HMGET h x f g", "HGETALL h", "HKEYS h", "HVALS none", "HLEN h",
-    "HSTRLEN h g", "HEXISTS h x", "HSCAN h 0 MATCH f",
-    "HRANDFIELD h 5 WITHVALUES", "SMEMBERS s", "SISMEMBER s 2",
-    "SMISMEMBER s 1 9", "SCARD s", "SRANDMEMBER s 5", "SSCAN s 0",
-    "SINTER s t s", "SUNION none t s", "SDIFF s t", "SINTERCARD 2 s t",
-    "PFCOUNT none a", "LLEN l", "LINDEX l -1", "LRANGE l 1 5", "LPOS l 2",
-    "ZCARD z", "ZSCORE z b", "ZMSCORE z a x b", "ZCOUNT z (1 5",
-    "ZLEXCOUNT z - [b", "ZRANK z b", "ZREVRANK z a", "ZRANGE z 0 -1 WITHSCORES",
-    "ZREVRANGE z 0 0", "ZRANGEBYSCORE z 2 3", "ZREVRANGEBYSCORE z 3 2",
-    "ZRANGEBYLEX z [b +", "ZREVRANGEBYLEX z + -", "XLEN x1", "XRANGE x1 - +",
-    "XREVRANGE x1 5 2 COUNT 1", "XREAD COUNT 1 STREAMS x1 none x1 0 0 2",
-    "XINFO STREAM x1", "ZRANDMEMBER z 3", "ZSCAN z 0",
-    "ZUNION 2 z s WITHSCORES", "ZINTER 2 z none", "ZDIFF 2 z s",
-    "ZINTERCARD 2 z z", "SORT_RO l", "GEODIST z a b", "GEOHASH z a",
-    "GEOPOS z a x", "GEOSEARCH z FROMMEMBER a BYRADIUS 1 km",
-    "GEORADIUS_RO z 1 1 1 km", "GEORADIUSBYMEMBER_RO z a 1 km",
-    "HTTL h FIELDS 2 f x", "HPTTL h FIELDS 1 f", "HEXPIRETIME h FIELDS 1 g",
-    "HPEXPIRETIME none FIELDS 1 f", "XPENDING x1 g", "XINFO GROUPS x1",
-    "XINFO CONSUMERS x1 idle"};
+    "EXISTS a x", "TOUCH x a a", "STRLEN b", "TYPE a", "GETRANGE b 1 3",
+    "SUBSTR b 0 1", "LCS b a IDX", "GETBIT b 3", "BITCOUNT b 0 1", "BITPOS b 1",
+    "BITFIELD_RO b GET u8 0", "HGET h g", "HMGET h x f g", "HLEN h",
+    "HSTRLEN h g", "HEXISTS h x", "SISMEMBER s 2", "SMISMEMBER s 1 9",
+    "SCARD s", "PFCOUNT none a", "LLEN l", "ZCARD z", "XLEN x1"};
 
 /* The same where the value has another type. */
 static const char *const reads_of_others[] = {"GET h", "MGET a h", "TYPE h",
-    "TYPE s", "EXISTS h", "STRLEN s", "LCS a h", "DUMP s", "OBJECT ENCODING h",
-    "MEMORY USAGE s", "HGET a f", "SMEMBERS h", "SINTER s h", "LLEN s",
-    "ZCARD s", "XLEN s", "XREAD STREAMS x1 h 0 0", "XINFO STREAM a"};
+    "TYPE s", "EXISTS h", "STRLEN s", "LCS a h", "HGET a f", "LLEN s",
+    "ZCARD s", "XLEN s"};
 
 /* Whether it has one reply among reads alone, and where there is a write. */
 static bool
@@ -286,6 +266,8 @@ every_read_says_the_same_among_writes(void)
 		if (resp_commands[i].class == REQUEST_READ &&
 		    (resp_commands[i].first_key > 0 ||
 			(resp_commands[i].flags & CMD_MOVABLEKEYS) != 0) &&
+		    resp_transaction_has_result(
+			&(struct resp_call){.command = &resp_commands[i]}) &&
 		    strcmp(resp_commands[i].name, "watch") != 0)
 			try_without_example(&fixture, &resp_commands[i]);
 	for (size_t i = 0; i < SUITE_COUNT(reads_of_others); i++)
@@ -328,21 +310,6 @@ reads_alone_are_answered_from_the_store(void)
 	CU_ASSERT_STRING_EQUAL(execute(&fixture),
 	    "*4\r\n:10\r\n:2\r\n*1\r\n$1\r\nb\r\n*2\r\n$1\r\n1\r\n$1\r\n2\r\n");
 	fixture_deinit(&fixture);
-}
-
-/* The memory store keeps no old versions: one that was overwritten is lost. */
-static void
-times_to_live_are_those_of_their_place(void)
-{
-	static const char *const commands[] = {
-	    "TTL b", "SET a 1 EX 10", "TTL a", "PTTL a", "SET b 1", "TTL b"};
-	static const char *const lost[] = {"SET a 1 EX 10", "TTL a", "SET a 2"};
-
-	RUN(commands,
-	    "*6\r\n"
-	    "-ERR it was written since\r\n+OK\r\n:10\r\n:10000\r\n"
-	    "+OK\r\n:-1\r\n");
-	RUN(lost, "*3\r\n+OK\r\n-ERR it was written since\r\n+OK\r\n");
 }
 
 static void
@@ -527,7 +494,6 @@ main(int argc, char **argv)
 	    SUITE_CASE(every_read_says_the_same_among_writes),
 	    SUITE_CASE(commands_about_the_connection_keep_their_place),
 	    SUITE_CASE(reads_alone_are_answered_from_the_store),
-	    SUITE_CASE(times_to_live_are_those_of_their_place),
 	    SUITE_CASE(what_cannot_be_done_is_refused_while_queueing),
 	    SUITE_CASE(the_commands_determine_the_route),
 	    SUITE_CASE(what_is_queued_is_bounded),
