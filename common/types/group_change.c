@@ -1,7 +1,13 @@
 #include "common/types/group_change.h"
 
 #include "common/codec/append.h"
+#include "common/types/elements.h"
 #include "common/types/stream_groups.h"
+
+/* XAUTOCLAIM examines this many pending entries for each one of COUNT ... */
+#define ATTEMPTS_PER_COUNT 10
+/* ... and no more than this. */
+#define ATTEMPTS_MAX 100000
 
 static void
 append_text(struct buffer *out, struct slice text)
@@ -78,6 +84,26 @@ group_change_open(
 	return options <= GROUP_OPTIONS_ALL &&
 	    out->group.size <= GROUP_NAME_BYTES_MAX &&
 	    out->consumer.size <= GROUP_NAME_BYTES_MAX && are_ids(out->ids);
+}
+
+bool
+group_change_encode_deletion(struct slice mutation, struct buffer *out)
+{
+	if (elements_list_type(mutation) != VALUE_STREAM ||
+	    (int)elements_list_op(mutation) != ORDERED_ACK ||
+	    elements_list_flags(mutation) == ACK_ONLY)
+		return false;
+	group_change_encode(
+	    &(struct group_change){.op = ORDERED_DELETE_ACKED}, out);
+	return true;
+}
+
+int64_t
+group_autoclaim_attempts(const struct group_change *change)
+{
+	return change->count < ATTEMPTS_MAX / ATTEMPTS_PER_COUNT
+	    ? change->count * ATTEMPTS_PER_COUNT
+	    : ATTEMPTS_MAX;
 }
 
 void

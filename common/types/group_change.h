@@ -52,6 +52,12 @@ enum group_option {
 
 #define GROUP_OPTIONS_ALL ((1u << 11) - 1)
 
+/*
+ * All other writes wait while a mutation is applied. So a delivery that has no
+ * list of ids ends early, once its result and its edits have this size.
+ */
+#define DELIVERY_BYTES_MAX (4u << 20)
+
 struct group_change {
 	enum ordered_op op;
 	enum group_variant variant;
@@ -78,6 +84,15 @@ group_change_encode(const struct group_change *change, struct buffer *mutation);
 /* Returns false unless `ordered` is a valid mutation of consumer groups. */
 bool group_change_open(
     const struct ordered_change *ordered, struct group_change *out);
+
+/*
+ * XACKDEL and XDELEX are two mutations. If `mutation` is the first of them,
+ * appends the second to `out`, and returns true.
+ */
+bool group_change_encode_deletion(struct slice mutation, struct buffer *out);
+
+/* Returns how many pending entries an XAUTOCLAIM examines at most. */
+int64_t group_autoclaim_attempts(const struct group_change *change);
 
 /* The first byte of a result. A skipped mutation has no result. */
 enum group_status {

@@ -173,6 +173,25 @@ stream_rank(const struct tree *tree, struct stream_id id, uint64_t *rank,
 	return STATUS_OK;
 }
 
+enum status
+stream_find_entry(const struct tree *tree, struct stream_id id,
+    struct element *out, struct error *err)
+{
+	struct element entry;
+	uint64_t rank;
+
+	*out = (struct element){0};
+	if (stream_rank(tree, id, &rank, err) != STATUS_OK)
+		return err->code;
+	if (rank >= stream_count(tree))
+		return STATUS_OK;
+	if (tree_at(tree, rank, &entry, err) != STATUS_OK)
+		return err->code;
+	if (stream_id_compare(stream_id_load(entry.member.data), id) == 0)
+		*out = entry;
+	return STATUS_OK;
+}
+
 bool
 stream_text_take(struct slice *fields, struct slice *out)
 {

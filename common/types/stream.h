@@ -91,6 +91,10 @@ bool stream_entry_take(
 enum status stream_rank(const struct tree *tree, struct stream_id id,
     uint64_t *rank, struct error *err) MUST_CHECK;
 
+/* Finds an entry of the stream. Its value is empty if there is none. */
+enum status stream_find_entry(const struct tree *tree, struct stream_id id,
+    struct element *out, struct error *err) MUST_CHECK;
+
 struct record_position {
 	uint64_t rank; /* of the first record that is not before the key */
 	uint64_t first; /* the rank of the first element of the key's leaf */

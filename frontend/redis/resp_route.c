@@ -13,10 +13,14 @@
 #include "frontend/redis/resp_prefix_delete.h"
 #include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/server/resp_state.h"
+#include "frontend/tcp/delivery_budget.h"
 #include "frontend/tcp/tcp_ahead.h"
 
 /* A larger MULTI goes to a script worker only if it needs one. */
 #define MULTI_BYTES_SMALL (256u << 10)
+
+/* A delivery that returns no more never waits for reply memory. */
+#define DELIVERED_BYTES_SMALL 4096U
 
 /* Choosing the route */
 
@@ -133,6 +137,43 @@ choose_route(struct resp *resp, const struct request *request)
 							     : ROUTE_WRITE;
 }
 
+/* Returns false if a queued request has no XREADGROUP, XCLAIM or XAUTOCLAIM. */
+static inline bool
+may_deliver(const struct resp *resp, const struct request *request)
+{
+	uint8_t form = resp->call.pending->form;
+
+	return delivery_budget_is_needed(request->batch) &&
+	    (resp->is_in_multi || form == PENDING_GROUP_READ ||
+		form == PENDING_CLAIMED || form == PENDING_AUTOCLAIMED);
+}
+
+/*
+ * Fits the deliveries of a queued request into a batch, and has the session
+ * reserve memory for their reply.
+ */
+static __attribute__((noinline)) enum answer
+limit_deliveries(struct resp *resp, struct request *request)
+{
+	const struct tcp_store *store = resp->call.store;
+	struct delivery_budget budget = {0};
+	struct error ignored;
+
+	if (session_refresh(resp->tcp->front, &ignored) != STATUS_OK)
+		return ANSWER_QUEUED;
+	if (resp->is_in_multi) {
+		delivery_budget_apply_blocking(
+		    &budget, store, request->batch, &request->begun);
+	} else if (!delivery_budget_apply(
+		       &budget, store, request->batch, &request->begun)) {
+		batch_builder_rewind(request->batch, &request->begun);
+		return ANSWER_WAITS;
+	}
+	if (budget.reply_bytes > DELIVERED_BYTES_SMALL)
+		request->old_bytes += budget.reply_bytes;
+	return ANSWER_QUEUED;
+}
+
 /*
  * The routes. Every request that touches data enters through one of these three
  * functions, so a check that applies to a whole route belongs at its top.
@@ -154,9 +195,13 @@ run_read(struct resp *resp, struct request *request)
 static inline enum answer
 run_write(struct resp *resp, struct request *request)
 {
-	if (UNLIKELY(resp->is_in_multi))
-		return resp_exec_write(resp, request);
-	return resp_call_run(&resp->call);
+	enum answer answer = UNLIKELY(resp->is_in_multi)
+	    ? resp_exec_write(resp, request)
+	    : resp_call_run(&resp->call);
+
+	return answer == ANSWER_QUEUED && UNLIKELY(may_deliver(resp, request))
+	    ? limit_deliveries(resp, request)
+	    : answer;
 }
 
 static __attribute__((noinline)) enum answer

@@ -18,6 +18,7 @@
 #include "frontend/script/call_stats.h"
 #include "frontend/script/command_events.h"
 #include "frontend/script/overlay.h"
+#include "frontend/tcp/delivery_budget.h"
 
 struct script_commands {
 	struct overlay *overlay;
@@ -32,6 +33,7 @@ struct script_commands {
 	bool has_hit_limit;
 	struct error limit; /* the first */
 	struct resp_staging staging;
+	struct delivery_budget deliveries;
 };
 
 struct script_commands *
@@ -74,6 +76,7 @@ script_commands_reset(
 {
 	buffer_deinit(&commands->staging.request);
 	commands->staging = *staging;
+	commands->deliveries = (struct delivery_budget){0};
 	commands->has_effects = false;
 	commands->has_hit_limit = false;
 }
@@ -187,6 +190,16 @@ find(const struct script_commands *commands, struct resp_call *call)
 	return denial(commands, call);
 }
 
+/* Returns true if the command will run again, and then stage its value. */
+static bool
+request_fallback(struct resp_staging *staging)
+{
+	if (!staging->has_fallback || staging->needs_fallback)
+		return false;
+	staging->needs_fallback = true;
+	return true;
+}
+
 /* Unless the group applies, it discards the reply that begins at `mark`. */
 static void
 write_group(
@@ -201,10 +214,17 @@ write_group(
 	    : EVENT_LABEL_NONE;
 	struct error err;
 
+	if (delivery_budget_is_needed(&commands->batch))
+		delivery_budget_apply_blocking(&commands->deliveries,
+		    &commands->store, &commands->batch,
+		    &(struct batch_mark){0});
 	if (overlay_write(commands->overlay, &commands->batch, label, &reply,
 		&err) != STATUS_OK) {
-		script_commands_abort(commands, err.text);
 		call->out->end = call->out->start + mark;
+		/* A rebuild needs no room in the overlay. */
+		if (err.code == STATUS_INVALID && request_fallback(staging))
+			return;
+		script_commands_abort(commands, err.text);
 		resp_pending_fail(&err, false, call->out);
 		return;
 	}
@@ -212,11 +232,8 @@ write_group(
 	CHECK(reply_cursor_next_group(&cursor, &group));
 	if (group.result != GROUP_APPLIED)
 		call->out->end = call->out->start + mark;
-	if (group.result == GROUP_TOO_LARGE && staging->has_fallback &&
-	    !staging->needs_fallback) {
-		staging->needs_fallback = true;
+	if (group.result == GROUP_TOO_LARGE && request_fallback(staging))
 		return;
-	}
 	commands->has_effects |= group.result == GROUP_APPLIED;
 	call->hit_limit = resp_pending_hit_limit(call->pending, &group);
 	resp_pending_reply(call->pending, &group, &cursor, call->out);
@@ -294,7 +311,7 @@ run_found(struct script_commands *commands, struct resp_call *call)
 	else if (answer > ANSWER_QUEUED)
 		(void)resp_refuse_limit(call,
 		    "ERR not applied: the command exceeds the batch size "
-		    "limit");
+		    "limit of 64 MiB");
 	if (tcp_task_has_begun(call->task))
 		tcp_task_deinit(call->task);
 }

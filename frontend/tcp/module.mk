@@ -1,4 +1,5 @@
-$(call library,frontend/tcp,count_cache.c key_counter.c \
+$(call library,frontend/tcp,count_cache.c delivery_budget.c delivery_size.c \
+    key_counter.c \
     resp_selection.c tcp_ahead.c tcp_call.c \
     tcp_copies.c tcp_elements.c tcp_reader.c tcp_shared.c,\
     common/base common/codec common/os common/command common/lsm/view\

@@ -89,7 +89,7 @@ choose_deletion(struct group_work *work, struct stream_id id,
 	if (!found)
 		return STATUS_OK;
 	if (visit_references(work, id, &is_needed, err) != STATUS_OK ||
-	    group_find_entry(work, id, &entry, err) != STATUS_OK)
+	    stream_find_entry(&work->value->tree, id, &entry, err) != STATUS_OK)
 		return err->code;
 	found =
 	    entry.value.size > 0 && name_table_find(chosen, 0, name) == NULL;

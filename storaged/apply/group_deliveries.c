@@ -1,17 +1,6 @@
 /* Applies XREADGROUP, XCLAIM and XAUTOCLAIM. */
 #include "storaged/apply/group_value.h"
 
-/*
- * All other writes wait while a mutation is applied. So one that has no list of
- * ids ends early, once its result and its edits have this size.
- */
-#define DELIVERY_BYTES_MAX (4u << 20)
-
-/* XAUTOCLAIM examines this many pending entries for each one of COUNT ... */
-#define ATTEMPTS_PER_COUNT 10
-/* ... and no more than this. */
-#define ATTEMPTS_MAX 100000
-
 /* Pending ids are read from the tree in chunks of this many. */
 #define CHUNK_IDS 16u
 
@@ -216,7 +205,7 @@ read_history(struct delivery *delivery, struct error *err)
 	     delivery->count++) {
 		if (next_listed_id(delivery, &list, &pending.id, err) !=
 			STATUS_OK ||
-		    group_find_entry(work, pending.id, &entry, err) !=
+		    stream_find_entry(tree, pending.id, &entry, err) !=
 			STATUS_OK)
 			return err->code;
 		add_item(work, entry.value.size > 0 ? ITEM_ENTRY : ITEM_DELETED,
@@ -279,7 +268,7 @@ claim_id(struct delivery *delivery, struct stream_id id, struct error *err)
 		pending.consumer.data =
 		    memcpy(name, pending.consumer.data, owner.size);
 	}
-	if (group_find_entry(work, id, &entry, err) != STATUS_OK)
+	if (stream_find_entry(&work->value->tree, id, &entry, err) != STATUS_OK)
 		return err->code;
 	if (found && entry.value.size == 0) {
 		group_delete_pending(work, pending);
@@ -304,6 +293,14 @@ claim_id(struct delivery *delivery, struct stream_id id, struct error *err)
 	return STATUS_OK;
 }
 
+/* Returns what XCLAIM is charged for before its edits are applied. */
+static size_t
+charged_bytes(const struct group_work *work)
+{
+	return ordered_counts_once(work->value) ? buffer_size(&work->items)
+						: buffered_bytes(work);
+}
+
 static enum status
 claim_named(struct delivery *delivery, struct error *err)
 {
@@ -322,11 +319,11 @@ claim_named(struct delivery *delivery, struct error *err)
 			return err->code;
 		if (!has_id)
 			return STATUS_OK;
-		before = buffered_bytes(work);
+		before = charged_bytes(work);
 		if (claim_id(delivery, id, err) != STATUS_OK)
 			return err->code;
 		/* The batch's limit bounds the memory for large entries. */
-		ordered_expand(work->value, buffered_bytes(work) - before);
+		ordered_expand(work->value, charged_bytes(work) - before);
 	}
 }
 
@@ -335,10 +332,7 @@ claim_idle(struct delivery *delivery, struct error *err)
 {
 	struct group_work *work = delivery->work;
 	const struct group_record first = pending_of(work, work->change.id);
-	int64_t attempts =
-	    work->change.count < ATTEMPTS_MAX / ATTEMPTS_PER_COUNT
-	    ? work->change.count * ATTEMPTS_PER_COUNT
-	    : ATTEMPTS_MAX;
+	int64_t attempts = group_autoclaim_attempts(&work->change);
 	struct stream_id id = {0};
 	struct tree_range list;
 

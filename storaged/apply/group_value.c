@@ -178,6 +178,10 @@ write_result(struct group_work *work)
 	    .key = key_space_strip(step->evaluation->spaces,
 		step->command.database, step->command.key),
 	    .group = work->change.group};
+	/* XCLAIM is charged for each entry as it claims it. */
+	bool is_charged = ordered_counts_once(work->value) &&
+	    work->change.op == ORDERED_DELIVER &&
+	    work->change.variant == DELIVER_CLAIM;
 	struct buffer bytes = {0};
 
 	step->taken->lacks_group = work->status != GROUP_DONE;
@@ -187,7 +191,8 @@ write_result(struct group_work *work)
 		return;
 	group_outcome_begin(&outcome, &bytes);
 	buffer_append_slice(&bytes, buffer_slice(&work->items));
-	ordered_expand(work->value, buffer_size(&bytes));
+	if (!is_charged)
+		ordered_expand(work->value, buffer_size(&bytes));
 	if (work->value->result == GROUP_APPLIED)
 		ordered_reply_bytes(work->value, buffer_slice(&bytes));
 	buffer_deinit(&bytes);

@@ -29,26 +29,6 @@ group_next_id(struct group_work *work, struct stream_id *id, bool *has_id,
 	return STATUS_OK;
 }
 
-enum status
-group_find_entry(struct group_work *work, struct stream_id id,
-    struct element *out, struct error *err)
-{
-	const struct tree *tree = &work->value->tree;
-	struct element entry;
-	uint64_t rank;
-
-	*out = (struct element){0};
-	if (stream_rank(tree, id, &rank, err) != STATUS_OK)
-		return err->code;
-	if (rank >= stream_count(tree))
-		return STATUS_OK;
-	if (tree_at(tree, rank, &entry, err) != STATUS_OK)
-		return err->code;
-	if (stream_id_compare(stream_id_load(entry.member.data), id) == 0)
-		*out = entry;
-	return STATUS_OK;
-}
-
 void
 group_delete_pending(struct group_work *work, struct group_record pending)
 {

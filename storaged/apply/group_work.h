@@ -39,10 +39,6 @@ enum status group_flush(struct group_work *work, struct error *err) MUST_CHECK;
 enum status group_next_id(struct group_work *work, struct stream_id *id,
     bool *has_id, struct error *err) MUST_CHECK;
 
-/* Finds an entry of the stream. Its value is empty if there is none. */
-enum status group_find_entry(struct group_work *work, struct stream_id id,
-    struct element *out, struct error *err) MUST_CHECK;
-
 /* Deletes a PENDING record, and its OWNED one. */
 void group_delete_pending(struct group_work *work, struct group_record pending);
 

@@ -105,6 +105,29 @@ ordered_expand(struct ordered *value, size_t size)
 		value->result = step_expand(value->step, size);
 }
 
+bool
+ordered_counts_once(const struct ordered *value)
+{
+	return value->step->evaluation->is_apply_v2 &&
+	    !large_has_buckets(value->tree.type);
+}
+
+/* The write set keeps only a command's last version of a node. */
+static size_t
+uncounted_bytes(
+    const struct ordered *value, const struct known_node *node, size_t size)
+{
+	const struct step *step = value->step;
+	struct entry written;
+
+	if (!ordered_counts_once(value) ||
+	    write_set_find(step->evaluation->writes, node->place, node->hash,
+		&written) != LOOKUP_FOUND ||
+	    written.sequence != step->sequence)
+		return size;
+	return size > written.value.size ? size - written.value.size : 0;
+}
+
 static void
 put_node(void *context, uint32_t number, struct slice bytes)
 {
@@ -117,7 +140,7 @@ put_node(void *context, uint32_t number, struct slice bytes)
 	    .kind = ENTRY_PUT,
 	    .type = value->tree.type};
 
-	ordered_expand(value, bytes.size);
+	ordered_expand(value, uncounted_bytes(value, node, bytes.size));
 	value->is_large = true;
 	node->bytes = bytes;
 	write_set_put_part(value->step->evaluation->writes, &entry, node->hash);
@@ -167,7 +190,8 @@ count_inserted(struct ordered *value, size_t size)
 	}
 	value->bytes += size;
 	value->is_changed = true;
-	ordered_expand(value, size);
+	if (!ordered_counts_once(value))
+		ordered_expand(value, size);
 	return true;
 }
 
@@ -301,7 +325,9 @@ start_anew(struct ordered *value, uint64_t from, struct error *err)
 	if (removed_elements_fit(&remainder.all))
 		return ordered_splice(value, &splice, err);
 	/* Fails the command as inserting the elements would. */
-	(void)count_inserted(value, remainder.all.size);
+	if (count_inserted(value, remainder.all.size) &&
+	    ordered_counts_once(value))
+		ordered_expand(value, remainder.all.size);
 	return STATUS_OK;
 }
 

@@ -95,6 +95,12 @@ enum status ordered_remove_first(
 /* Marks the value as changed, so that it is rewritten. */
 enum status ordered_touch(struct ordered *value, struct error *err) MUST_CHECK;
 
+/*
+ * Returns true if the command is charged once for each node that it writes, and
+ * not for the elements that it inserts: FORMAT.md, "Trees".
+ */
+bool ordered_counts_once(const struct ordered *value);
+
 /* Charges bytes to the batch's limit: step_expand(). */
 void ordered_expand(struct ordered *value, size_t size);
 

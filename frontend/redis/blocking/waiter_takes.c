@@ -21,6 +21,7 @@
 #include "frontend/redis/blocking/waiter_claims.h"
 #include "frontend/redis/blocking/waiters_private.h"
 #include "frontend/redis/blocking/wakeup_barrier.h"
+#include "frontend/tcp/delivery_budget.h"
 #include "frontend/write_client/write_client.h"
 
 /* Delay before retrying a pop that the store cannot accept now. */
@@ -188,6 +189,23 @@ reserve_reply(struct waiter *waiter, size_t bytes)
 	return false;
 }
 
+/* Estimates the reply to the client's group, and limits a consumer's. */
+static size_t
+limit_reply(const struct waiter *waiter, struct batch_builder *batch,
+    const struct batch_mark *begun)
+{
+	struct tcp_shared *tcp = waiter->resp->tcp;
+	struct delivery_budget budget = {0};
+	struct error ignored;
+
+	if (!waiter->is_consumer)
+		return tcp_popped_bytes(tcp, batch_builder_since(batch, begun));
+	if (session_refresh(tcp->front, &ignored) == STATUS_OK)
+		delivery_budget_apply_blocking(
+		    &budget, &tcp->store, batch, begun);
+	return budget.reply_bytes;
+}
+
 bool
 waiter_send(struct waiter *waiter, struct wait_place *place)
 {
@@ -210,9 +228,8 @@ waiter_send(struct waiter *waiter, struct wait_place *place)
 	}
 	waiter->claimed = place->key;
 	is_reserved = !commits_must_wait(waiters->front, batch, &begun) &&
-	    reserve_reply(waiter,
-		tcp_popped_bytes(
-		    waiter->resp->tcp, batch_builder_since(batch, &begun)));
+	    reserve_reply(waiter, limit_reply(waiter, batch, &begun));
+	waiter->wants_reply = !is_reserved;
 	place->key->has_reservations |= waiter->reply_bytes > 0;
 	if (!is_reserved) {
 		batch_builder_rewind(batch, &begun);
@@ -279,8 +296,10 @@ visit_clients(struct wait_key *key, enum value_type type, uint64_t count)
 		if (waiter->claimed != key)
 			continue;
 		if (waiter->state == WAITER_WAITS &&
-		    (count == 0 || type != waiter->type))
+		    (count == 0 || type != waiter->type ||
+			(waiter->is_consumer && !waiter->wants_reply)))
 			release_reply(waiter);
+		waiter->wants_reply = false;
 		key->has_reservations |= waiter->reply_bytes > 0;
 	}
 }
@@ -357,6 +376,8 @@ waiters_on_commit(
 {
 	struct waiters *waiters = context;
 	uint64_t chained_count = waiters->chained_count;
+	/* Each group gets a copy, for which it can reserve memory only later. */
+	bool is_large = commands.end - commands.next > LARGE_REPLY_BYTES;
 	struct push pushes[PUSHED_MAX];
 	unsigned count = 0;
 	bool is_served = true;
@@ -374,7 +395,9 @@ waiters_on_commit(
 		if (push->key == NULL)
 			continue;
 		push->count = brought(&command, &push->type);
-		if (push->count > 0)
+		if (is_large && wait_key_has_consumers(push->key))
+			is_served = false;
+		else if (push->count > 0)
 			count++;
 		else if (command.op == COMMAND_COPY ||
 		    (wait_key_has_consumers(push->key) &&

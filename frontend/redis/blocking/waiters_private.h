@@ -77,6 +77,8 @@ struct waiter {
 	struct resp_pending pending;
 	size_t charged_bytes; /* client_memory.h */
 	size_t reply_bytes; /* of a large reply that memory is claimed for */
+	/* It has asked for that memory since `claimed` was last served. */
+	bool wants_reply;
 	const struct wait_key *claimed; /* the key of that reply, for a pop */
 	struct arena memory; /* what follows, and their bytes */
 	struct command *commands; /* the group that pops */
