@@ -189,8 +189,12 @@ bool
 elements_cut(struct slice mutation, struct elements_cut *out)
 {
 	struct ordered_change change;
+	struct element arguments;
 
 	out->rest = elements_named(mutation);
+	if (op_of(mutation)->has_argument_element &&
+	    !packed_next(&out->rest, &arguments))
+		return false;
 	out->head =
 	    slice_of(mutation.data, mutation.size - out->rest.elements.size);
 	return op_of(mutation)->is_splittable &&

@@ -38,6 +38,8 @@ struct mutation_op {
 	} variants[MUTATION_VARIANTS];
 	/* The elements are independent, so a long mutation can be split. */
 	bool is_splittable;
+	/* Its first element holds arguments, which each part repeats. */
+	bool has_argument_element;
 	/* Consumers remove items with it: common/command/growth.h. */
 	bool drains;
 	bool is_silent; /* it has no keyspace event */

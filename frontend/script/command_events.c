@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/command/batch.h"
+#include "common/command/key_space.h"
 
 struct command_event {
 	const char *command;
@@ -45,6 +46,33 @@ static const struct command_event events[] = {
     {"zunionstore", EVENT_LABEL_ZUNIONSTORE, false},
 };
 
+/* These need a label only if they move a rebuilt stream into place. */
+static const struct command_event stream_events[] = {
+    {"xack", EVENT_LABEL_SILENT, true},
+    {"xackdel", EVENT_LABEL_XDEL, true},
+    {"xclaim", EVENT_LABEL_SILENT, true},
+    {"xdel", EVENT_LABEL_XDEL, true},
+    {"xdelex", EVENT_LABEL_XDEL, true},
+};
+
+static enum event_label
+find_stream_label(const char *name, const struct batch_builder *group)
+{
+	const size_t count = sizeof(stream_events) / sizeof(stream_events[0]);
+	struct batch_cursor cursor =
+	    batch_builder_since(group, &(struct batch_mark){0});
+	struct command first;
+	bool is_end;
+
+	if (!batch_cursor_next(&cursor, &first, &is_end) ||
+	    first.database != SYSTEM_DATABASE)
+		return EVENT_LABEL_NONE;
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(stream_events[i].command, name) == 0)
+			return stream_events[i].label;
+	return EVENT_LABEL_NONE;
+}
+
 enum event_label
 command_events_label(const char *name, const struct batch_builder *group)
 {
@@ -57,5 +85,6 @@ command_events_label(const char *name, const struct batch_builder *group)
 			    ? EVENT_LABEL_NONE
 			    : event->label;
 	}
-	return EVENT_LABEL_NONE;
+	return name[0] == 'x' ? find_stream_label(name, group)
+			      : EVENT_LABEL_NONE;
 }

@@ -3,6 +3,7 @@
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/types/elements.h"
+#include "common/types/group_change.h"
 #include "common/types/value_parts.h"
 
 /* A chunk usually fits in one mutation. */
@@ -98,6 +99,16 @@ add_mutation(struct recipe_steps *steps, struct recipe_step *step)
 	buffer_clear(&steps->mutation, ELEMENTS_BYTES_MAX);
 }
 
+/* Adds a part of the recipe's mutation, and the deletion that it prepares. */
+static void
+add_part(struct recipe_steps *steps, struct recipe_step *step)
+{
+	add_mutation(steps, step);
+	if (group_change_encode_deletion(
+		steps->recipe->mutation, &steps->mutation))
+		add_mutation(steps, step);
+}
+
 static void
 add_chunk(struct recipe_steps *steps, struct recipe_step *step)
 {
@@ -139,7 +150,7 @@ recipe_steps_next(struct recipe_steps *steps,
 			next_part_bytes(&steps->cut), &steps->mutation))
 			return error_set(
 			    err, STATUS_INVALID, "the mutation is malformed");
-		add_mutation(steps, step);
+		add_part(steps, step);
 		return STATUS_OK;
 	}
 	if (read_chunk(steps, built, err) != STATUS_OK)

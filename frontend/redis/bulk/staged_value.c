@@ -76,6 +76,7 @@ build_receipt_encode(const struct build_receipt *receipt, struct buffer *out)
 	buffer_append_byte(out, receipt->is_mutated);
 	u64_append(out, receipt->count);
 	buffer_append_slice(out, staged_key_slice(&receipt->key));
+	buffer_append_slice(out, receipt->results);
 }
 
 bool
@@ -89,5 +90,8 @@ build_receipt_decode(struct slice bytes, struct build_receipt *out)
 		return false;
 	out->has_value = has_value != 0;
 	out->is_mutated = is_mutated != 0;
-	return decode_key(&bytes, &out->key) && bytes.size == 0;
+	if (!decode_key(&bytes, &out->key))
+		return false;
+	out->results = bytes;
+	return true;
 }

@@ -7,7 +7,8 @@
  * Both keys are in SYSTEM_DATABASE, where clients cannot see them, and expire.
  *
  *     request: receipt key, u32 ordinal, u32 size and the keys, the recipe
- *     receipt: u8 has_value, u8 is_mutated, u64 count, key of the collection
+ *     receipt: u8 has_value, u8 is_mutated, u64 count, key of the collection,
+ *              the results
  *
  * Ownership  Decoded values borrow their bytes.
  */
@@ -65,7 +66,12 @@ struct build_receipt {
 	bool is_mutated; /* the recipe's mutation has changed something */
 	uint64_t count; /* the reply to that mutation */
 	struct staged_key key;
+	/* The bytes that the parts of the mutation returned: sized_take(). */
+	struct slice results;
 };
+
+/* A receipt is one value of the store. */
+#define RECEIPT_RESULTS_BYTES_MAX (15U << 20)
 
 void
 build_receipt_encode(const struct build_receipt *receipt, struct buffer *out);

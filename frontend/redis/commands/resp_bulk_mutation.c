@@ -2,9 +2,13 @@
 
 #include <sys/resource.h>
 
+#include "common/base/check.h"
+#include "common/codec/append.h"
+#include "common/command/reply.h"
 #include "common/types/elements.h"
 #include "common/types/tree_splice.h"
 #include "frontend/redis/commands/resp_collections.h"
+#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/resp_staged.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
@@ -15,6 +19,9 @@
 
 /* A pushed element is written to an end of its list, and then to a leaf. */
 #define REWRITES_PER_PUSH 3U
+
+/* XCLAIM changes three records for each id, and XACKDEL as many elements. */
+#define REWRITES_PER_ID 3U
 
 /* A frontend holds this many copies of a request that a worker runs. */
 #define REQUEST_COPIES 6U
@@ -53,6 +60,9 @@ scattered_bytes(const struct collection_view *view, struct mutation_size size)
 	uint64_t levels = view->is_large ? view->buckets.large.level : 0;
 	uint64_t member = bucket;
 
+	if (view->type == VALUE_STREAM)
+		return size.count * REWRITES_PER_ID *
+		    (view->is_large ? (levels + 1) * TREE_NODE_BYTES_MAX : 0);
 	if (!large_has_buckets(view->type))
 		return REWRITES_PER_PUSH * size.bytes;
 	if (levels < TREE_LEVELS_MIN)
@@ -63,7 +73,7 @@ scattered_bytes(const struct collection_view *view, struct mutation_size size)
 	return size.count * member + 2 * size.bytes;
 }
 
-/* Each part of a mutation rewrites the collection at most once. */
+/* Each part of a mutation rewrites a collection with buckets at most once. */
 static bool
 fits_in_place(const struct collection_view *view, struct mutation_size size)
 {
@@ -73,7 +83,8 @@ fits_in_place(const struct collection_view *view, struct mutation_size size)
 					    : REWRITES_PER_PART);
 
 	return scattered_bytes(view, size) <= REWRITTEN_BYTES_MAX ||
-	    parts * per_part <= REWRITTEN_BYTES_MAX;
+	    (view->type != VALUE_STREAM &&
+		parts * per_part <= REWRITTEN_BYTES_MAX);
 }
 
 bool
@@ -115,6 +126,38 @@ size_of_mutation(struct slice mutation)
 	return size;
 }
 
+/* Writes the reply that the mutation's results would have had in place. */
+static void
+reply_with_results(struct resp_call *call, struct slice results)
+{
+	const struct resp_pending pending = {
+	    .form = call->form, .is_resp3 = call->session->is_resp3};
+	struct reply_command result = {.has_old = true};
+	struct reply_builder builder;
+	struct reply_cursor cursor;
+	struct reply_group group;
+	struct buffer bytes = {0};
+	struct reply reply;
+	struct error err;
+	uint32_t count = 1;
+
+	for (struct slice rest = results; sized_take(&rest, &result.old);)
+		count++;
+	reply_builder_start(&builder, &bytes, 1, 1, 1);
+	reply_builder_begin_group(&builder, count);
+	/* A group cannot be empty, but the results can. */
+	reply_builder_add(&builder, &(struct reply_command){0});
+	while (sized_take(&results, &result.old))
+		reply_builder_add(&builder, &result);
+	reply_builder_end_group(&builder);
+	CHECK(reply_decode(reply_builder_finish(&builder), &reply, &err) ==
+	    STATUS_OK);
+	cursor = reply_cursor_at_start(&reply);
+	CHECK(reply_cursor_next_group(&cursor, &group));
+	resp_pending_reply(&pending, &group, &cursor, call->out);
+	buffer_deinit(&bytes);
+}
+
 static enum answer
 rebuild_with_mutation(struct resp_call *call, const struct recipe *recipe)
 {
@@ -124,7 +167,10 @@ rebuild_with_mutation(struct resp_call *call, const struct recipe *recipe)
 
 	if (!resp_staged_find(call, recipe, &value))
 		return ANSWER_REPLIED;
-	if (call->form != PENDING_OK && call->form != PENDING_REPLIED) {
+	if (call->form == PENDING_CLAIMED || call->form == PENDING_DELETIONS) {
+		reply_with_results(call, value.receipt.results);
+		call->form = PENDING_REPLIED;
+	} else if (call->form != PENDING_OK && call->form != PENDING_REPLIED) {
 		resp_write_integer(call->out,
 		    (int64_t)(call->form == PENDING_LENGTH
 			    ? value.count
@@ -161,9 +207,12 @@ resp_bulk_mutate(
 		return false;
 	/* Only trying shows if the members of a small change share buckets. */
 	if (!staging->needs_fallback &&
-	    (fits_in_place(&input.view, size) || staging->is_disk_short ||
+	    (type == VALUE_STREAM || fits_in_place(&input.view, size) ||
+		staging->is_disk_short ||
 		input.view.bytes > REBUILD_RATIO_MAX * size.bytes)) {
-		staging->has_fallback = true;
+		/* A rebuild cannot help an XCLAIM of a few large entries. */
+		staging->has_fallback =
+		    type != VALUE_STREAM || !fits_in_place(&input.view, size);
 		return false;
 	}
 	*answer = rebuild_with_mutation(call, &recipe);

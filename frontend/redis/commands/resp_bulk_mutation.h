@@ -1,6 +1,6 @@
 /*
- * resp_bulk_mutation - SADD, HSET, ZADD, RPUSH and their siblings with very
- * many arguments.
+ * resp_bulk_mutation - SADD, HSET, ZADD, RPUSH, XACK and their siblings with
+ * very many arguments.
  *
  * storaged counts each bucket and tree node that a group rewrites, and refuses
  * the group at 64 MiB. These functions estimate that cost. If it is too high, a

@@ -1,12 +1,15 @@
 /* XGROUP, XREADGROUP, XACK, XCLAIM, XAUTOCLAIM, XACKDEL and XDELEX. */
+#include "common/base/check.h"
 #include "common/codec/decimal.h"
 #include "common/command/batch.h"
+#include "common/types/elements.h"
+#include "frontend/redis/commands/resp_bulk_mutation.h"
 #include "frontend/redis/commands/resp_groups.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
 /* More ids are split among several mutations: ELEMENTS_BYTES_MAX. */
-#define MUTATION_IDS_MAX 8192u
+#define MUTATION_ID_BYTES_MAX (8192u * (1 + STREAM_ID_BYTES))
 
 #define AUTOCLAIM_COUNT 100
 #define AUTOCLAIM_COUNT_MAX (INT64_MAX / 16)
@@ -26,45 +29,62 @@ check_names(struct resp_call *call, const struct group_change *change)
 
 /* Returns false if the batch has no room. */
 static bool
+add_mutation(struct resp_call *call, uint32_t key_index, struct slice mutation)
+{
+	const struct command command =
+	    resp_elements_command(call, call->arguments[key_index], mutation);
+
+	return batch_builder_add(call->batch, &command);
+}
+
+static bool
 add_change(struct resp_call *call, uint32_t key_index,
     const struct group_change *change)
 {
 	struct buffer mutation = {0};
-	struct command command;
 	bool has_room;
 
 	group_change_encode(change, &mutation);
-	command = resp_elements_command(
-	    call, call->arguments[key_index], buffer_slice(&mutation));
-	has_room = batch_builder_add(call->batch, &command);
+	has_room = add_mutation(call, key_index, buffer_slice(&mutation));
 	buffer_deinit(&mutation);
 	return has_room;
 }
 
 /* Adds the creation of the consumer, which has its own keyspace event. */
 static bool
-add_consumer(
-    struct resp_call *call, uint32_t key_index, struct group_change *change)
+add_consumer(struct resp_call *call, uint32_t key_index,
+    const struct group_change *change, uint32_t options)
 {
 	const struct group_change create = {.op = ORDERED_CONSUMER,
-	    .options = change->options & GROUP_CONTINUES,
+	    .options = options,
 	    .group = change->group,
 	    .consumer = change->consumer};
 
-	change->options |= GROUP_CONTINUES;
 	return add_change(call, key_index, &create);
 }
 
-/* Returns the first argument from `first` on that is not an id, or `end`. */
-static uint32_t
-skip_ids(const struct resp_call *call, uint32_t first, uint32_t end)
+/* Adds a mutation in parts, each with the deletion that it prepares. */
+static bool
+add_parts(struct resp_call *call, struct slice mutation)
 {
-	struct stream_id id;
+	struct buffer deletion = {0};
+	bool deletes = group_change_encode_deletion(mutation, &deletion);
+	struct buffer part = {0};
+	struct elements_cut cut;
+	bool has_room;
 
-	while (
-	    first < end && resp_parse_stream_id(call->arguments[first], 0, &id))
-		first++;
-	return first;
+	CHECK(elements_cut(mutation, &cut));
+	do {
+		buffer_clear(&part, SIZE_MAX);
+		(void)elements_cut_next(
+		    &cut, cut.head.size + MUTATION_ID_BYTES_MAX, &part);
+		has_room = add_mutation(call, 1, buffer_slice(&part)) &&
+		    (!deletes ||
+			add_mutation(call, 1, buffer_slice(&deletion)));
+	} while (has_room && cut.rest.elements.size > 0);
+	buffer_deinit(&part);
+	buffer_deinit(&deletion);
+	return has_room;
 }
 
 /* Queues a change of the key at argument 1, with the ids in these arguments. */
@@ -72,29 +92,23 @@ static enum answer
 queue_change(struct resp_call *call, struct group_change change, uint32_t first,
     uint32_t end)
 {
-	const struct group_change deletion = {.op = ORDERED_DELETE_ACKED};
-	bool deletes = change.op == ORDERED_ACK && change.variant != ACK_ONLY;
-	struct buffer ids = {0};
-	struct stream_id id;
-	bool has_room;
+	bool delivers = change.op == ORDERED_DELIVER;
+	struct buffer mutation = {0};
+	enum answer answer;
 
 	if (!resp_check_key(call, 1) || !check_names(call, &change))
 		return ANSWER_REPLIED;
-	has_room =
-	    change.op != ORDERED_DELIVER || add_consumer(call, 1, &change);
-	do {
-		buffer_clear(&ids, SIZE_MAX);
-		for (uint32_t i = 0; i < MUTATION_IDS_MAX && first < end; i++) {
-			(void)resp_parse_stream_id(
-			    call->arguments[first++], 0, &id);
-			stream_entry_append(&ids, id, SLICE_EMPTY);
-		}
-		change.ids = buffer_slice(&ids);
-		has_room = has_room && add_change(call, 1, &change) &&
-		    (!deletes || add_change(call, 1, &deletion));
-	} while (has_room && first < end);
-	buffer_deinit(&ids);
-	return resp_queued(call, has_room);
+	change.options |= delivers ? GROUP_CONTINUES : 0;
+	group_change_encode(&change, &mutation);
+	/* The order of the ids matters only where the reply lists them. */
+	resp_append_stream_ids(
+	    call, first, end, call->form == PENDING_INTEGER, &mutation);
+	if (!resp_bulk_mutate(call, buffer_slice(&mutation), &answer))
+		answer = resp_queued(call,
+		    (!delivers || add_consumer(call, 1, &change, 0)) &&
+			add_parts(call, buffer_slice(&mutation)));
+	buffer_deinit(&mutation);
+	return answer;
 }
 
 /* Ends a call whose syntax error begins at `mark`: see resp_groups.h. */
@@ -373,8 +387,9 @@ resp_read_group(struct resp_call *call, const struct group_read *read)
 	}
 	for (uint32_t i = 0; i < read->streams && has_room; i++) {
 		(void)parse_read_id(call, read, i, &change);
-		change.options |= continues;
-		has_room = add_consumer(call, read->first + i, &change) &&
+		change.options |= GROUP_CONTINUES;
+		has_room =
+		    add_consumer(call, read->first + i, &change, continues) &&
 		    add_change(call, read->first + i, &change);
 	}
 	return resp_queued(call, has_room);
@@ -389,7 +404,7 @@ resp_run_xack(struct resp_call *call)
 	    .op = ORDERED_ACK, .group = call->arguments[2]};
 	struct resp_group group;
 
-	if (skip_ids(call, 3, call->count) == call->count)
+	if (resp_skip_stream_ids(call, 3, call->count) == call->count)
 		return queue_change(call, change, 3, call->count);
 	if (resp_may_write(call))
 		return ANSWER_READS;
@@ -456,7 +471,7 @@ resp_run_xdelex(struct resp_call *call)
 		return resp_unread(call);
 	if (!parse_deletion(call, is_ack ? 3 : 2, &change, &first, &end))
 		return refuse_after_lookup(call, mark);
-	if (skip_ids(call, first, end) == end)
+	if (resp_skip_stream_ids(call, first, end) == end)
 		return queue_change(call, change, first, end);
 	if (resp_may_write(call))
 		return ANSWER_READS;
@@ -527,7 +542,7 @@ parse_claim_option(
 enum answer
 resp_run_xclaim(struct resp_call *call)
 {
-	uint32_t end = skip_ids(call, 5, call->count);
+	uint32_t end = resp_skip_stream_ids(call, 5, call->count);
 	size_t mark = buffer_size(call->out);
 	struct group_change change;
 	struct resp_group group;

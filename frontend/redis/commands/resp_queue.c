@@ -1,6 +1,7 @@
 #include "frontend/redis/commands/resp_queue.h"
 
 #include "common/command/batch.h"
+#include "common/command/limits.h"
 #include "frontend/redis/commands/resp_bulk_mutation.h"
 #include "frontend/redis/commands/resp_handlers.h"
 
@@ -16,8 +17,10 @@ resp_queued(struct resp_call *call, bool has_room)
 	batch_builder_discard_group(call->batch);
 	if (call->batch->end.group_count > 0)
 		return ANSWER_FULL;
-	return resp_refuse_limit(
-	    call, "ERR not applied: the request exceeds the batch size limit");
+	return resp_refuse_limit(call,
+	    "ERR not applied: the request exceeds the batch size limit of "
+	    "64 MiB or %u commands",
+	    BATCH_COMMANDS_MAX);
 }
 
 enum answer

@@ -141,9 +141,10 @@ find_value(const struct tcp_store *store, struct staged_value *value,
 }
 
 static enum status
-find_receipt(const struct tcp_store *store, struct staged_value *value,
+find_receipt(const struct resp_call *call, struct staged_value *value,
     bool *found, struct error *err)
 {
+	const struct tcp_store *store = call->store;
 	struct tcp_entry entry;
 
 	if (store->get(store->context, SYSTEM_DATABASE,
@@ -151,6 +152,9 @@ find_receipt(const struct tcp_store *store, struct staged_value *value,
 		err) != STATUS_OK)
 		return err->code;
 	*found = *found && build_receipt_decode(entry.value, &value->receipt);
+	/* The next lookup invalidates the entry. */
+	value->receipt.results =
+	    arena_dup(&call->task->memory, value->receipt.results);
 	return *found && value->receipt.has_value
 	    ? find_value(store, value, found, err)
 	    : STATUS_OK;
@@ -167,7 +171,7 @@ resp_staged_find(struct resp_call *call, const struct recipe *recipe,
 
 	*out = (struct staged_value){
 	    .receipt_key = encode_request(call, recipe, &request)};
-	if (find_receipt(call->store, out, &found, &err) != STATUS_OK) {
+	if (find_receipt(call, out, &found, &err) != STATUS_OK) {
 		found = false;
 		(void)resp_reply_failure(call, &err);
 	} else if (found) {

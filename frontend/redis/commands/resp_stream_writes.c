@@ -207,6 +207,40 @@ resp_run_xtrim(struct resp_call *call)
 					    : ANSWER_REPLIED;
 }
 
+uint32_t
+resp_skip_stream_ids(const struct resp_call *call, uint32_t first, uint32_t end)
+{
+	struct stream_id id;
+
+	while (
+	    first < end && resp_parse_stream_id(call->arguments[first], 0, &id))
+		first++;
+	return first;
+}
+
+/* Encoded ids are big-endian. */
+static int
+compare_encoded_ids(const void *a, const void *b)
+{
+	return memcmp(a, b, 1 + STREAM_ID_BYTES);
+}
+
+void
+resp_append_stream_ids(const struct resp_call *call, uint32_t first,
+    uint32_t end, bool sorts, struct buffer *mutation)
+{
+	size_t start = buffer_size(mutation);
+	struct stream_id id;
+
+	for (uint32_t i = first; i < end; i++) {
+		(void)resp_parse_stream_id(call->arguments[i], 0, &id);
+		stream_entry_append(mutation, id, SLICE_EMPTY);
+	}
+	if (sorts)
+		qsort(mutation->data + mutation->start + start, end - first,
+		    1 + STREAM_ID_BYTES, compare_encoded_ids);
+}
+
 /* An invalid ID is an error only if the stream exists. */
 static enum answer
 refuse_id(struct resp_call *call)
@@ -229,16 +263,11 @@ resp_run_xdel(struct resp_call *call)
 	const struct ordered_change change = {
 	    .type = resp_value_type(call->command), .op = ORDERED_REMOVE};
 	struct buffer list = {0};
-	struct stream_id id;
 
+	if (resp_skip_stream_ids(call, 2, call->count) < call->count)
+		return refuse_id(call);
 	ordered_begin(&list, &change);
-	for (uint32_t i = 2; i < call->count; i++) {
-		if (!resp_parse_stream_id(call->arguments[i], 0, &id)) {
-			buffer_deinit(&list);
-			return refuse_id(call);
-		}
-		stream_entry_append(&list, id, SLICE_EMPTY);
-	}
+	resp_append_stream_ids(call, 2, call->count, true, &list);
 	return resp_queue_elements(call, &list);
 }
 
@@ -273,6 +302,33 @@ take_state(struct resp_call *call, struct stream_id last, int64_t *added,
 	return true;
 }
 
+/*
+ * Refuses an id below a deleted one, which XADD would then assign again. The
+ * log's operation lacks this rule, so XSETID is an optimistic transaction.
+ */
+static bool
+check_deleted_id(struct resp_call *call, struct stream_id last)
+{
+	struct batch_builder *batch = call->batch;
+	struct stream_state state;
+	struct resp_ordered stream;
+	struct error err;
+	bool is_open;
+
+	/* The overlay has the transaction's own writes. */
+	call->batch = NULL;
+	is_open = resp_open_stream(call, 1, &stream);
+	call->batch = batch;
+	if (!is_open)
+		return false;
+	if (stream_state_find(&stream.tree, &state, &err) != STATUS_OK)
+		return resp_ordered_fail(call, 1, &err);
+	return stream_id_compare(last, state.deleted) >= 0 ||
+	    resp_reject(call,
+		"ERR The ID specified in XSETID is smaller than current "
+		"max_deleted_entry_id");
+}
+
 enum answer
 resp_run_xsetid(struct resp_call *call)
 {
@@ -285,7 +341,8 @@ resp_run_xsetid(struct resp_call *call)
 	struct stream_id last;
 
 	if (!resp_take_stream_id(call, 2, 0, &last) ||
-	    !take_state(call, last, &change.first, &deleted))
+	    !take_state(call, last, &change.first, &deleted) ||
+	    !check_deleted_id(call, last))
 		return ANSWER_REPLIED;
 	stream_id_store(bytes, deleted);
 	ordered_begin(&list, &change);

@@ -79,4 +79,15 @@ enum answer resp_write_stream_news(struct resp_call *call,
 /* XREAD as far as it does not wait: in a MULTI and in scripts that is all. */
 enum answer resp_read_streams(struct resp_call *call);
 
+/* Returns the first argument from `first` on that is not an id, or `end`. */
+uint32_t resp_skip_stream_ids(
+    const struct resp_call *call, uint32_t first, uint32_t end);
+
+/*
+ * Appends the ids in these arguments, which are valid. If they are sorted, the
+ * parts of a long mutation rewrite different nodes of the stream.
+ */
+void resp_append_stream_ids(const struct resp_call *call, uint32_t first,
+    uint32_t end, bool sorts, struct buffer *mutation);
+
 #endif

@@ -66,6 +66,7 @@ struct value_builder {
 	uint64_t step_count;
 	struct buffer built_value; /* the staged key's value before the step */
 	struct build_receipt receipt;
+	struct buffer results; /* of the receipt */
 	uint64_t sequence; /* of the last step that was applied */
 	uint64_t reserved_ms; /* when the reservation was last renewed */
 	struct loop_timer *timer;
@@ -86,6 +87,7 @@ builder_free(struct value_builder *builder)
 	recipe_steps_close(builder->steps);
 	buffer_deinit(&builder->step.mutations);
 	buffer_deinit(&builder->built_value);
+	buffer_deinit(&builder->results);
 	arena_deinit(&builder->memory);
 	mem_free(builder);
 }
@@ -234,8 +236,8 @@ send_group(struct value_builder *builder)
 			break;
 		write_client_turn(client);
 	}
-	(void)error_set(
-	    &err, STATUS_INVALID, "an element exceeds the batch size limit");
+	(void)error_set(&err, STATUS_INVALID,
+	    "an element exceeds the batch size limit of 64 MiB");
 	fail_with_error(builder, &err);
 }
 
@@ -263,8 +265,12 @@ count_results(struct value_builder *builder, const struct write_result *result)
 		} else if (i >= first && builder->step.is_counted) {
 			receipt->is_mutated |= command.affected;
 			receipt->count += (uint64_t)resp_count_of(&command);
+			if (command.old.size > 0 &&
+			    builder->recipe.expression.type == VALUE_STREAM)
+				sized_append(&builder->results, command.old);
 		}
 	}
+	receipt->results = buffer_slice(&builder->results);
 	builder->sequence = result->group.sequence + last;
 }
 
@@ -329,7 +335,8 @@ read_step(struct value_builder *builder, struct error *err)
 	while (sized_take(&rest, &mutation))
 		if (!elements_fit(mutation) || !elements_check(mutation))
 			return error_set(err, STATUS_INVALID,
-			    "an element is too large, or malformed");
+			    "an element has over %u bytes, or is malformed",
+			    ELEMENT_BYTES_MAX);
 	return STATUS_OK;
 }
 
@@ -379,6 +386,14 @@ continue_build(void *context)
 	enum status status;
 	struct error err;
 
+	if (builder->receipt.results.size > RECEIPT_RESULTS_BYTES_MAX) {
+		(void)error_set(&err, STATUS_INVALID,
+		    "a command that builds a new copy of its key returns at "
+		    "most %u bytes; split it",
+		    RECEIPT_RESULTS_BYTES_MAX);
+		fail_with_error(builder, &err);
+		return;
+	}
 	if (loop_now_ms(front->loop) >= builder->reserved_ms + RENEW_MS)
 		renew_reservation(builder);
 	if (recipe_steps_are_done(builder->steps)) {
