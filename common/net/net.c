@@ -16,6 +16,11 @@ net_work(struct net *net)
 	struct stream *stream;
 
 	net->unsent_count = 0;
+	while ((stream = TAILQ_FIRST(&net->first)) != NULL) {
+		TAILQ_REMOVE(&net->first, stream, first_link);
+		stream->is_first = false;
+		stream_take_due_turn(stream);
+	}
 	/* What is queued meanwhile has its turn in the next round. */
 	TAILQ_CONCAT(&work, &net->work, work_link);
 	while ((stream = TAILQ_FIRST(&work)) != NULL) {
@@ -93,6 +98,7 @@ net_create(struct loop *loop, const struct net_options *options)
 	net->read_bytes = mem_new(NET_READ_BYTES);
 	TAILQ_INIT(&net->streams);
 	TAILQ_INIT(&net->work);
+	TAILQ_INIT(&net->first);
 	return net;
 }
 
@@ -130,6 +136,16 @@ net_queue(struct net *net, struct stream *stream)
 	stream->is_queued = true;
 	TAILQ_INSERT_TAIL(&net->work, stream, work_link);
 	loop_defer(net->loop, &net->work_task);
+}
+
+void
+stream_take_turn_first(struct stream *stream)
+{
+	if (stream->is_first)
+		return;
+	stream->is_first = true;
+	TAILQ_INSERT_TAIL(&stream->net->first, stream, first_link);
+	net_queue(stream->net, stream);
 }
 
 void

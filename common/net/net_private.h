@@ -55,6 +55,7 @@ struct stream {
 	bool tells_drained; /* on_drained is due once no output waits */
 	bool wants_turn; /* on_data is due, though no byte has come */
 	bool is_queued; /* in the net's work */
+	bool is_first; /* in the net's `first` */
 	/*
 	 * Input is in one of two places: bytes that were read in this turn
 	 * are still in the net's own memory, what was left of earlier turns
@@ -98,6 +99,7 @@ struct stream {
 	uint64_t number;
 	TAILQ_ENTRY(stream) link; /* among the net's open ones */
 	TAILQ_ENTRY(stream) work_link;
+	TAILQ_ENTRY(stream) first_link;
 	bool is_public;
 };
 
@@ -114,6 +116,8 @@ struct net {
 	uint64_t spooled_output_bytes;
 	/* Streams whose output, turn or end is due at the end of the turn. */
 	struct stream_list work;
+	struct stream_list
+	    first; /* of those, the ones whose turn comes first */
 	struct loop_task work_task;
 	struct loop_timer *sweep_timer;
 	uint8_t *read_bytes; /* NET_READ_BYTES, shared by all streams */
@@ -132,6 +136,9 @@ void net_queue(struct net *net, struct stream *stream);
 
 /* Does what is due for all of them; no owner is being called. */
 void net_work(struct net *net);
+
+/* Calls on_data if that is due. */
+void stream_take_due_turn(struct stream *stream);
 
 /* Does what is due for a stream that was queued; may free it. */
 void stream_work(struct stream *stream);

@@ -140,6 +140,8 @@ stream_free(struct stream *stream)
 		stream->handlers->on_closed(
 		    stream, stream->context, stream->end);
 	TAILQ_REMOVE(&net->streams, stream, link);
+	if (stream->is_first)
+		TAILQ_REMOVE(&net->first, stream, first_link);
 	net->stream_count--;
 	if (stream->cipher != NULL)
 		net->options.cipher->close(stream->cipher);
@@ -157,19 +159,25 @@ input_is_empty(const struct stream *stream)
 }
 
 void
-stream_work(struct stream *stream)
+stream_take_due_turn(struct stream *stream)
 {
 	bool wants_turn = stream->wants_turn;
 
-	if (stream->state == STREAM_CLOSED) {
-		stream_free(stream);
-		return;
-	}
 	stream->wants_turn = false;
 	if (UNLIKELY(stream->spooled_input != NULL))
 		spooled_settle_input(stream);
 	if (wants_turn && stream_takes(stream) && !input_is_empty(stream))
 		stream_turn(stream);
+}
+
+void
+stream_work(struct stream *stream)
+{
+	if (stream->state == STREAM_CLOSED) {
+		stream_free(stream);
+		return;
+	}
+	stream_take_due_turn(stream);
 	stream_flush(stream);
 	end_tell(stream);
 }

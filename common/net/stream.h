@@ -247,6 +247,12 @@ void stream_pause(struct stream *stream);
 void stream_resume(struct stream *stream);
 
 /*
+ * Call after stream_resume(). The streams get their on_data in the order of
+ * these calls, and before the others whose turn is due.
+ */
+void stream_take_turn_first(struct stream *stream);
+
+/*
  * The pause may be long: until its end the stream ends when the peer does, even
  * if that has just said that it sends no more.
  */

@@ -144,6 +144,18 @@ write_client_has_room(struct write_client *client)
 	return has_room;
 }
 
+bool
+write_client_admit_step(struct write_client *client)
+{
+	if (write_client_has_room(client))
+		return true;
+	if (client->has_extra_step ||
+	    client->waiting_bytes >= client->options.bytes_max)
+		return false;
+	client->has_extra_step = true;
+	return true;
+}
+
 static void
 bytes_move(struct write_client *client, size_t added, size_t removed)
 {
@@ -161,6 +173,7 @@ room_tell(struct write_client *client)
 	if (!client->lacks_room || !write_client_has_room(client))
 		return;
 	client->lacks_room = false;
+	client->has_extra_step = false;
 	if (client->options.on_room != NULL)
 		client->options.on_room(client->options.context);
 }

@@ -50,6 +50,7 @@ struct write_client {
 	struct loop_timer *gathered; /* the next batch has waited long enough */
 	size_t waiting_bytes;
 	bool lacks_room; /* reported to the owner */
+	bool has_extra_step; /* was admitted since the room ran out */
 	uint8_t writer[WRITER_ID_BYTES];
 	bool is_registered;
 	uint64_t next_number; /* of the next batch that is sent */

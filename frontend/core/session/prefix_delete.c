@@ -265,7 +265,7 @@ on_timer(void *context)
 	if (deletion->failure.code != STATUS_OK ||
 	    cold_wait_is_on(&deletion->cold))
 		return;
-	if (!write_client_has_room(client) && write_client_is_open(client)) {
+	if (!write_client_admit_step(client) && write_client_is_open(client)) {
 		loop_timer_start(deletion->timer, PAUSE_MS);
 		return;
 	}

@@ -1,5 +1,8 @@
 #include "frontend/core/session/session.h"
 
+#include <stdlib.h>
+
+#include "common/base/mem.h"
 #include "common/base/memory_budget.h"
 #include "frontend/core/session/session_private.h"
 
@@ -55,11 +58,17 @@ session_drain(struct front *front)
 	}
 }
 
+static bool
+can_wake(const struct session *session)
+{
+	return session->state == SESSION_WAITING && session->stream != NULL &&
+	    session->writes.count == 0;
+}
+
 void
 session_wake(struct session *session)
 {
-	if (session->state != SESSION_WAITING || session->stream == NULL ||
-	    session->writes.count > 0)
+	if (!can_wake(session))
 		return;
 	session_move(session, session->rest);
 	session_go_on(session);
@@ -73,17 +82,45 @@ session_set_paused(struct session *session, bool is_paused)
 	session->is_paused = is_paused;
 }
 
+static int
+compare_delays(const void *left, const void *right)
+{
+	uint64_t left_ns = (*(struct session *const *)left)->delayed_ns;
+	uint64_t right_ns = (*(struct session *const *)right)->delayed_ns;
+
+	return (left_ns > right_ns) - (left_ns < right_ns);
+}
+
+/*
+ * The first sessions to run may use up the room again, so those that have waited
+ * longest go first. Otherwise busy writers would starve the later connections.
+ */
 void
 session_on_room(void *context)
 {
 	struct front *front = context;
+	struct session **waiting;
 	struct session *session;
+	size_t count = 0;
 
 	if (!front->needs_room)
 		return;
 	front->needs_room = false;
 	TAILQ_FOREACH(session, &front->sessions, link)
-		session_wake(session);
+		count += can_wake(session);
+	if (count == 0)
+		return;
+	waiting = mem_new_array(count, sizeof(*waiting));
+	count = 0;
+	TAILQ_FOREACH(session, &front->sessions, link)
+		if (can_wake(session))
+			waiting[count++] = session;
+	qsort(waiting, count, sizeof(*waiting), compare_delays);
+	for (size_t i = 0; i < count; i++) {
+		session_wake(waiting[i]);
+		stream_take_turn_first(waiting[i]->stream);
+	}
+	mem_free(waiting);
 }
 
 void
