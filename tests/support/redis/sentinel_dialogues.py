@@ -45,7 +45,8 @@ def address_in(entry: list | dict) -> Address:
 
 
 def info(client: RespClient, *sections: str) -> dict[str, str]:
-    lines = client.call("INFO", *sections).decode().splitlines()
+    text = client.call("INFO", *sections).decode()
+    lines = text.removeprefix("txt:").splitlines()
     return dict(line.split(":", 1) for line in lines if ":" in line)
 
 
