@@ -28,8 +28,9 @@ enum answer http_access_log_in(struct identity *identity,
 
 /*
  * Judges a request that was found. `credentials` are the connection's: those by
- * which its user came in. DONE: it may, and the call has its type filter. DENIED: the call's problem is set.
- * WAITS: the session is woken; then judge it again.
+ * which its user came in. DONE: it may, and the call has its type filter.
+ * DENIED: the call's problem is set. WAITS: the session is woken; then judge it
+ * again.
  */
 enum answer
 http_access_judge(struct identity *identity, struct buffer *credentials,

@@ -129,9 +129,9 @@ enum resp_use {
 	USE_NOT_KEY = 1 << 9, /* not a key, but it has a hash slot */
 	/* A write, or WATCH, never creates it. COMMAND does not report this. */
 	USE_NO_CREATE = 1 << 10,
-	/* It is read and written, although Redis's flags say only one. */
+	/* Needs both key permissions, although Redis's flags imply only one. */
 	USE_READ_WRITE = 1 << 11,
-	USE_INCREMENTED = 1 << 12, /* and then returned, with the option INCR */
+	USE_INCREMENTED = 1 << 12, /* needs both with the option INCR */
 	/* The command names no key, but uses all with argument 1 as prefix. */
 	USE_PREFIX = 1 << 15,
 	/* Nor these, whose options may need a worker: resp_conditional.h. */
