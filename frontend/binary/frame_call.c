@@ -664,7 +664,7 @@ run_write(struct frame_call *call)
 		if (call->batch->end.group_count > 0)
 			return ANSWER_FULL;
 		return refuse(call, FRAME_STATUS_TOO_LARGE, 0,
-		    "the request exceeds the batch size limit");
+		    "the request exceeds the batch size limit of 64 MiB");
 	}
 	batch_builder_end_group(call->batch);
 	return ANSWER_QUEUED;

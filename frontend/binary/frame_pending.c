@@ -135,13 +135,14 @@ frame_pending_reply(const struct frame_pending *pending,
 	    [GROUP_OVERFLOW] = {FRAME_STATUS_OVERFLOW,
 		"the sum would overflow a 64-bit integer"},
 	    [GROUP_TOO_LARGE] = {FRAME_STATUS_TOO_LARGE,
-		"the data to return or rewrite exceeds the batch size limit"},
+		"the data to return or rewrite exceeds the batch size limit "
+		"of 64 MiB"},
 	    [GROUP_NO_PLACE] = {FRAME_STATUS_KEY_SIZE, GROUP_NO_PLACE_TEXT},
 	    [GROUP_WRONG_TYPE] = {FRAME_STATUS_WRONG_TYPE, ""},
 	    [GROUP_REFUSED] = {FRAME_STATUS_INVALID,
 		"the change cannot be applied to the current elements"},
 	    [GROUP_REPLY_FULL] = {FRAME_STATUS_TOO_LARGE,
-		"the data to return exceeds the batch size limit"},
+		"the data to return exceeds the batch size limit of 64 MiB"},
 	};
 	struct frame_failure failure = {.index = group->failed};
 	char type[80];

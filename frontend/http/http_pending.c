@@ -57,7 +57,8 @@ judged_problem(struct http_problem *problem, const struct http_pending *pending,
 		break;
 	case GROUP_TOO_LARGE:
 		http_problem_set(problem, 413,
-		    "the batch rewrites too much existing data; split it");
+		    "the batch rewrites over 64 MiB of existing data; split "
+		    "it");
 		break;
 	default:
 		http_problem_set(

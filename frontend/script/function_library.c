@@ -160,8 +160,11 @@ register_function(lua_State *lua)
 	/* The records are outside Lua's memory limit. */
 	if (buffer_size(loader->records) + function.description.size >
 	    FUNCTION_CATALOG_BYTES_MAX)
-		return refuse(
-		    lua, "the names and descriptions exceed their size limit");
+		return refuse(lua,
+		    lua_pushfstring(lua,
+			"the names and descriptions exceed their size limit of "
+			"%d bytes",
+			(int)FUNCTION_CATALOG_BYTES_MAX));
 	function_record_add(loader->records, &function);
 	lua_getfield(lua, LUA_REGISTRYINDEX, CALLBACKS);
 	lua_pushvalue(lua, NAME);

@@ -333,7 +333,8 @@ check_size(
     lua_State *lua, const struct lua_reply_form *form, const struct buffer *out)
 {
 	if (buffer_size(out) > form->end_max)
-		luaL_error(lua, "the reply is too large");
+		luaL_error(lua,
+		    "the reply is too large: a script returns at most 64 MiB");
 }
 
 /* Pops the value. */

@@ -197,9 +197,10 @@ overlay_set_disk_short(struct overlay *overlay, bool is_short)
 }
 
 void
-overlay_set_chunks_strings(struct overlay *overlay, bool chunks_strings)
+overlay_set_features(struct overlay *overlay, uint32_t features)
 {
-	overlay->chunks_strings = chunks_strings;
+	overlay->chunks_strings = (features & FEATURE_CHUNKED_STRINGS) != 0;
+	overlay->is_apply_v2 = (features & FEATURE_APPLY_V2) != 0;
 }
 
 bool

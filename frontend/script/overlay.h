@@ -91,8 +91,8 @@ overlay_write(struct overlay *overlay, const struct batch_builder *builder,
  */
 void overlay_set_disk_short(struct overlay *overlay, bool is_short);
 
-/* Sets whether the snapshot has FEATURE_CHUNKED_STRINGS. */
-void overlay_set_chunks_strings(struct overlay *overlay, bool chunks_strings);
+/* Sets the format features of the snapshot, by which writes are evaluated. */
+void overlay_set_features(struct overlay *overlay, uint32_t features);
 
 /* Returns true if the current script would have used that feature. */
 bool overlay_wants_chunks(const struct overlay *overlay);

@@ -89,6 +89,7 @@ struct overlay {
 	bool is_disk_short;
 	bool has_events;
 	bool chunks_strings;
+	bool is_apply_v2;
 	bool wants_chunks; /* overlay_wants_chunks() */
 	/* Keys */
 	struct arena names;

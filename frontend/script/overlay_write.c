@@ -396,6 +396,7 @@ evaluate_group(struct group *group, struct reply *out, struct error *err)
 	    .spaces = &spaces,
 	    .rules = ELEMENTS_RULES_MAX,
 	    .chunks_strings = overlay->chunks_strings,
+	    .is_apply_v2 = overlay->is_apply_v2,
 	    .seed = SEED,
 	    .writes = overlay->writes,
 	    .expansion_bytes = &group->expansion_bytes};

@@ -24,7 +24,7 @@
 #define SCRIPT_CALLED_BYTES_MAX (2u << 20)
 
 #define SCRIPT_ERROR_SIZE \
-	"the script's writes and reply exceed the batch size limit"
+	"the script's writes and reply exceed the batch size limit of 64 MiB"
 #define SCRIPT_ERROR_TIME "the script was killed: it exceeded its time limit"
 
 struct call_stats;

@@ -633,8 +633,7 @@ script_round_set_shortage(
 void
 script_round_set_features(struct script_round *round, uint32_t features)
 {
-	overlay_set_chunks_strings(
-	    round->overlay, (features & FEATURE_CHUNKED_STRINGS) != 0);
+	overlay_set_features(round->overlay, features);
 }
 
 void

@@ -221,8 +221,8 @@ submit_page(struct prefix_delete *deletion, const struct view_scan_page *page,
 		}
 		write_client_turn(client);
 	}
-	return error_set(
-	    err, STATUS_LIMITED, "the keys exceed the batch size limit");
+	return error_set(err, STATUS_LIMITED,
+	    "the keys exceed the batch size limit of 64 MiB");
 }
 
 /* Deletes the next page of the current keys. */

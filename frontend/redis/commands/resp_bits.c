@@ -12,6 +12,8 @@
 #include "frontend/redis/protocol/resp_writer.h"
 
 #define ERROR_OFFSET "ERR bit offset is not an integer or out of range"
+#define ERROR_OFFSET_LIMIT \
+	ERROR_OFFSET ": a string has at most %zu bytes (limits.value_size)"
 #define ERROR_BIT "ERR bit is not an integer or out of range"
 #define ERROR_WIDTH                                                            \
 	"ERR Invalid bitfield type. Use something like i16 u8. Note that u64 " \
@@ -100,7 +102,8 @@ resp_run_setbit(struct resp_call *call)
 	if (!take_offset(call, 2, 0, &field.offset))
 		return ANSWER_REPLIED;
 	if (field.offset >= value_bits(call))
-		return resp_refuse_limit(call, ERROR_OFFSET);
+		return resp_refuse_limit(
+		    call, ERROR_OFFSET_LIMIT, call->server->value_bytes_max);
 	if (!decimal_parse(call->arguments[3], &field.number) ||
 	    (field.number & ~1) != 0)
 		return resp_refuse(call, ERROR_BIT);
@@ -187,7 +190,8 @@ take_fields(struct resp_call *call, struct buffer *list, bool *writes)
 	}
 	if (!*writes || end <= value_bits(call))
 		return true;
-	return resp_reject_limit(call, ERROR_OFFSET);
+	return resp_reject_limit(
+	    call, ERROR_OFFSET_LIMIT, call->server->value_bytes_max);
 }
 
 static enum answer
@@ -265,8 +269,10 @@ resp_run_bitop(struct resp_call *call)
 	command.value = buffer_slice(&list);
 	answer = command.value.size <= VALUE_BYTES_MAX
 	    ? resp_queue(call, &command, 1)
-	    : resp_refuse_limit(
-		  call, "ERR not applied: there are too many keys");
+	    : resp_refuse_limit(call,
+		  "ERR not applied: the names of BITOP's sources have at most "
+		  "%u bytes in total",
+		  VALUE_BYTES_MAX);
 	buffer_deinit(&list);
 	return answer;
 }

@@ -437,7 +437,7 @@ parse_listing(struct resp_call *call, struct listing *out)
 		}
 	}
 	return glob_is_allowed(out->pattern) ||
-	    resp_reject_limit(call, "ERR the pattern is too long");
+	    resp_reject_limit(call, GLOB_ERROR_LIMIT);
 }
 
 static struct slice

@@ -345,7 +345,7 @@ resp_pending_reply(const struct resp_pending *pending,
 	case GROUP_REPLY_FULL:
 		resp_write_error(out,
 		    "ERR not applied: the data to return or rewrite exceeds "
-		    "the batch size limit");
+		    "the batch size limit of 64 MiB");
 		break;
 	}
 }

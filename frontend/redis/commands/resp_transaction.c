@@ -14,6 +14,7 @@
 #include "frontend/redis/commands/script_text.h"
 #include "frontend/redis/commands/stored_parameters.h"
 #include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/tcp/tcp_call.h"
 
 /*
  * The reads of one EXEC may take this many runs of TCP_STEPS_MAX. They cannot
@@ -401,8 +402,10 @@ transaction_run_step(struct resp_transaction *transaction,
 		if (++transaction->run_count < RUNS_MAX)
 			continue;
 		resp_write_error(out,
-		    "ERR '%s' goes over too many keys for a MULTI",
-		    call->command->name);
+		    "ERR '%s' goes over too many keys for a MULTI, whose "
+		    "commands "
+		    "visit about %u in total",
+		    call->command->name, RUNS_MAX * TCP_STEPS_MAX);
 		break;
 	}
 	tcp_task_deinit(call->task);

@@ -484,7 +484,7 @@ submit_commands(
 		write_client_turn(client);
 	}
 	return error_set(err, STATUS_INVALID,
-	    "the script's writes exceed the batch size limit");
+	    "the script's writes exceed the batch size limit of 64 MiB");
 }
 
 /* Called when staging ends. If it failed, nothing else is written either. */

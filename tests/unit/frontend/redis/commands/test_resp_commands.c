@@ -705,8 +705,9 @@ requests_larger_than_a_batch_are_refused(void)
 	buffer_consume(&request, 3);
 	memory_door_feed(fixture.door, buffer_slice(&request), &fixture.out);
 	CU_ASSERT_TRUE(slice_equal(buffer_slice(&fixture.out),
-	    slice_of_string("+OK\r\n-ERR not applied: the request exceeds the "
-			    "batch size limit\r\n")));
+	    slice_of_string(
+		"+OK\r\n-ERR not applied: the request exceeds the "
+		"batch size limit of 64 MiB or 1048576 commands\r\n")));
 	CU_ASSERT_STRING_EQUAL(ask(&fixture, "DBSIZE"), ":1\r\n");
 	buffer_deinit(&request);
 	fixture_close(&fixture);
