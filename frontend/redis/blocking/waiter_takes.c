@@ -216,6 +216,8 @@ waiter_send(struct waiter *waiter, struct wait_place *place)
 	struct error ignored;
 	bool is_reserved;
 
+	if (!waiter_is_authorized(waiter))
+		return false;
 	for (bool has_room = false; !has_room;) {
 		if (write_client_begin(client, &batch, &ignored) != STATUS_OK) {
 			retry_later(waiters);
@@ -520,7 +522,8 @@ read_again(struct waiter *waiter)
 	uint32_t found = 0;
 	struct slice reply;
 
-	if (!reserve_reply(waiter, waiter->reply_bytes))
+	if (!waiter_is_authorized(waiter) ||
+	    !reserve_reply(waiter, waiter->reply_bytes))
 		return;
 	call.batch = NULL;
 	call.task = &task;

@@ -11,9 +11,11 @@
 #include "common/os/random.h"
 #include "common/types/ordered_change.h"
 #include "frontend/core/worker/front.h"
+#include "frontend/core/session/identity.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/watch/watch.h"
+#include "frontend/redis/commands/resp_access.h"
 #include "frontend/redis/commands/resp_streams.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/client_memory.h"
@@ -195,11 +197,26 @@ waiter_answer_nothing(struct waiter *waiter)
 		session_replies_release(waiter->resp->session);
 	if (waiter->end == WAITER_UNBLOCKED)
 		resp_write_error(&waiter->reply, UNBLOCKED_TEXT);
-	else if (waiter->pending.is_resp3)
-		resp_write_null(&waiter->reply, 3);
-	else
-		buffer_append(&waiter->reply, "*-1\r\n", 5);
+	else if (waiter->end != WAITER_DENIED)
+		resp_write_null_array(
+		    &waiter->reply, waiter->pending.is_resp3 ? 3 : 2);
 	waiter_answer(waiter);
+}
+
+bool
+waiter_is_authorized(struct waiter *waiter)
+{
+	struct resp_call *call = &waiter->call;
+
+	if (waiter->end == WAITER_DENIED)
+		return false;
+	call->out = &waiter->reply;
+	if (LIKELY(!identity_is_limited(call->identity)) ||
+	    resp_access_allows(call))
+		return true;
+	waiter->end = WAITER_DENIED;
+	waiter_note(waiter);
+	return false;
 }
 
 /*
@@ -233,7 +250,8 @@ on_timeout(void *context)
 {
 	struct waiter *waiter = context;
 
-	waiter->end = WAITER_TIMED_OUT;
+	if (waiter->end != WAITER_DENIED)
+		waiter->end = WAITER_TIMED_OUT;
 	if (waiter->state == WAITER_WAITS)
 		waiter_answer_nothing(waiter);
 }
@@ -330,6 +348,20 @@ waiter_create(struct resp_call *call, uint64_t timeout_ms)
 	return waiter;
 }
 
+/* Keeps the command beyond its request. Returns the copied arguments. */
+static struct slice *
+copy_call(struct waiter *waiter, const struct resp_call *call)
+{
+	struct slice *arguments =
+	    arena_new(&waiter->memory, call->count * sizeof(*arguments));
+
+	for (uint32_t i = 0; i < call->count; i++)
+		arguments[i] = arena_dup(&waiter->memory, call->arguments[i]);
+	waiter->call = *call;
+	waiter->call.arguments = arguments;
+	return arguments;
+}
+
 enum answer
 waiters_enter(
     struct resp_call *call, const struct batch_mark *mark, uint64_t timeout_ms)
@@ -346,6 +378,7 @@ waiters_enter(
 	if (timeout_ms > 0 && timeout_ms < FIRST_LOOK_MS)
 		loop_timer_start(waiter->timer, FIRST_LOOK_MS);
 	copy_group(waiter, call->batch, mark);
+	(void)copy_call(waiter, call);
 	if (waiter->destination.key != NULL)
 		wakeup_barrier_arm(waiter->resp);
 	batch_builder_rewind(call->batch, mark);
@@ -358,32 +391,22 @@ static void
 copy_read(struct waiter *waiter, const struct resp_call *call,
     const struct resp_stream_read *read, const struct resp_stream_news *news)
 {
-	struct slice *arguments =
-	    arena_new(&waiter->memory, call->count * sizeof(*arguments));
+	struct slice *arguments = copy_call(waiter, call);
 	uint32_t ids = read->first + read->streams;
 	char id[STREAM_ID_TEXT_BYTES];
 
 	waiter->places =
 	    arena_new(&waiter->memory, read->streams * sizeof(*waiter->places));
-	for (uint32_t i = 0; i < call->count; i++) {
-		struct slice argument = call->arguments[i];
-
-		if (i >= ids) {
-			snprintf(id, sizeof(id), "%" PRIu64 "-%" PRIu64,
-			    news[i - ids].behind.ms,
-			    news[i - ids].behind.number);
-			argument = slice_of_string(id);
-		}
-		arguments[i] = arena_dup(&waiter->memory, argument);
-	}
 	for (uint32_t i = 0; i < read->streams; i++) {
+		snprintf(id, sizeof(id), "%" PRIu64 "-%" PRIu64,
+		    news[i].behind.ms, news[i].behind.number);
+		arguments[ids + i] =
+		    arena_dup(&waiter->memory, slice_of_string(id));
 		wait_table_add(&waiter->waiters->table,
 		    &waiter->places[waiter->place_count++], waiter,
 		    call->database, arguments[read->first + i]);
 		waiter->places[i].key->reader_count++;
 	}
-	waiter->call = *call;
-	waiter->call.arguments = arguments;
 }
 
 enum answer

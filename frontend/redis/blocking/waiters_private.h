@@ -55,6 +55,7 @@ enum waiter_end {
 	WAITER_STAYS,
 	WAITER_TIMED_OUT,
 	WAITER_UNBLOCKED,
+	WAITER_DENIED, /* `reply` has the error */
 	WAITER_GONE,
 };
 
@@ -90,7 +91,7 @@ struct waiter {
 	struct wait_place source; /* of a BLMOVE: in its destination's groups */
 	enum value_type type;
 	uint64_t count; /* elements to pop */
-	struct resp_call call; /* of an XREAD */
+	struct resp_call call; /* with arguments in `memory` */
 	struct wait_place *aimed; /* SENT: the key that had elements */
 	struct loop_timer *timer;
 	uint64_t timeout_ms; /* 0: none */
@@ -164,6 +165,12 @@ void waiter_answer(struct waiter *waiter);
 
 /* Like waiter_answer(), for a wait that ends without elements. */
 void waiter_answer_nothing(struct waiter *waiter);
+
+/*
+ * Checks the client's permissions again before it is served. If they have been
+ * revoked, returns false and schedules the error reply.
+ */
+bool waiter_is_authorized(struct waiter *waiter);
 
 /* waiter_takes.c: does what is due, for a struct waiters. */
 void waiters_run(void *context);
