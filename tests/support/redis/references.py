@@ -59,7 +59,7 @@ ROWS = [
 
 # Redis 7.0 does not let scripts call these.
 NOSCRIPT_IN_7_0 = (b"blmove", b"blpop", b"brpop", b"brpoplpush", b"bzpopmax",
-                 b"bzpopmin")
+                   b"bzpopmin")
 
 
 @functools.cache
