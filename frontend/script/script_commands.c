@@ -90,6 +90,12 @@ script_commands_hit_limit(struct script_commands *commands, const char *why)
 }
 
 void
+script_commands_assume_effects(struct script_commands *commands)
+{
+	commands->has_effects = true;
+}
+
+void
 script_commands_abort(struct script_commands *commands, const char *why)
 {
 	script_commands_hit_limit(commands, why);

@@ -71,6 +71,9 @@ void script_commands_reset(
 void
 script_commands_hit_limit(struct script_commands *commands, const char *why);
 
+/* Makes any limit refuse the request, as a MULTI needs. */
+void script_commands_assume_effects(struct script_commands *commands);
+
 /* The request is refused even if it has not written. */
 void script_commands_abort(struct script_commands *commands, const char *why);
 

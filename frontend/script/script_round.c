@@ -378,6 +378,8 @@ run_multi(struct script_round *round, const struct script_request *multi,
 		}
 	client->is_multi = true;
 	if (!multi->is_command) {
+		/* Its frontend may run further commands after the commit. */
+		script_commands_assume_effects(round->commands);
 		overlay_keep_commands(round->overlay);
 		resp_write_array(&round->replies, count_commands(commands));
 	}
