@@ -7,9 +7,9 @@ import random
 import time
 from contextlib import closing
 
-from support.clients.resp_client import RespClient, RespError
+from support.clients.resp_client import RespClient
 from support.nodes.node import PATIENCE
-from support.values.caches import kvctl, transact
+from support.values.caches import OOM, kvctl, reply, run_all, transact
 from support.values.long_strings import INLINE_MAX
 
 # AllTypes and the clients of test_upgrade use the databases 0, 1 and 3.
@@ -44,17 +44,12 @@ class LaterFeatures:
         self.text = bytearray()
         self.expired_ms = 0  # when the last short deadline has passed
 
-    def run(self, client, commands):
-        replies = list(client.pipeline(commands, 64))
-        self.test.assertEqual(
-            [reply for reply in replies if isinstance(reply, RespError)], [])
-
     def change_groups(self, client):
         if self.round == 1:
             client.call("XGROUP", "CREATE", "jobs", "g", "$", "MKSTREAM")
         ids = [b"%d-%d" % (self.round, n) for n in range(ENTRIES)]
-        self.run(client, [("XADD", "jobs", id, "body",
-                           self.random.randbytes(100)) for id in ids])
+        run_all(client, [("XADD", "jobs", id, "body",
+                          self.random.randbytes(100)) for id in ids])
         consumer = b"consumer%d" % self.round
         (_, entries), = client.call("XREADGROUP", "GROUP", "g", consumer,
                                     "STREAMS", "jobs", ">")
@@ -99,8 +94,8 @@ class LaterFeatures:
             self.text += more
             start = self.random.randrange(len(self.text) - 4)
             self.text[start:start + 4] = b"edit"
-            self.run(client, [("APPEND", "text", more),
-                              ("SETRANGE", "text", start, "edit")])
+            run_all(client, [("APPEND", "text", more),
+                             ("SETRANGE", "text", start, "edit")])
 
     def change_function(self, client):
         client.call("FUNCTION", "LOAD", "REPLACE", LIBRARY % self.round)
@@ -109,12 +104,7 @@ class LaterFeatures:
 
     def fill_limits(self, node):
         def write(client):
-            return list(client.pipeline(
-                ("SET", self.random.randbytes(8), bytes(1000))
-                for _ in range(100)))[-1]
-
-        def is_full(client):
-            return str(write(client)).startswith("OOM")
+            return reply(client, "SET", self.random.randbytes(8), bytes(10000))
 
         if self.round == 1:
             for words in (CACHE, "allkeys-lru"), (QUOTA, "noeviction"):
@@ -122,12 +112,12 @@ class LaterFeatures:
                              str(LIMIT_BYTES), words[1])
                 self.test.assertEqual(done.returncode, 0, done.stderr)
         with connect(node, QUOTA) as client:
-            node.wait_for(lambda: is_full(client))
+            node.wait_for(lambda: str(write(client)) == OOM)
         with connect(node, CACHE) as client:
-            for _ in range(6):
+            for _ in range(60):
                 node.wait_for(lambda: write(client) == b"OK")
             node.wait_for(
-                lambda: client.call("DBSIZE") < 2 * LIMIT_BYTES // 1000)
+                lambda: client.call("DBSIZE") < 2 * LIMIT_BYTES // 10000)
 
     def change(self, node):
         """Uses each feature through `node`."""
