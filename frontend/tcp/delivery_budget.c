@@ -169,11 +169,13 @@ precedes_delivery(const struct command *command, struct batch_cursor rest)
 	    (change.options & GROUP_CHECK_ONLY) == 0;
 }
 
-/* Copies the groups, with lower counts unless `plan` is NULL. */
+/* Copies the groups of a request, with lower counts unless `plan` is NULL. */
 static bool
 add_groups(
     struct plan *plan, struct batch_cursor cursor, struct batch_builder *batch)
 {
+	const struct batch_mark begun = batch_builder_mark(batch);
+	bool is_joined = batch_cursor_transaction_size(cursor) > 1;
 	struct group_change change;
 	struct command creation;
 	struct command command;
@@ -194,7 +196,7 @@ add_groups(
 		if (is_end)
 			batch_builder_end_group(batch);
 	}
-	return true;
+	return !is_joined || batch_builder_join(batch, &begun);
 }
 
 static void
