@@ -372,10 +372,10 @@ can_continue(const struct value_builder *builder)
 {
 	struct front *front = builder->front;
 
-	return (write_client_has_room(front->write_client) ||
-		   !write_client_is_open(front->write_client)) &&
-	    element_rules_settle(front->element_rules) &&
-	    view_reader_sequence(front->reader) >= builder->sequence;
+	return element_rules_settle(front->element_rules) &&
+	    view_reader_sequence(front->reader) >= builder->sequence &&
+	    (write_client_admit_step(front->write_client) ||
+		!write_client_is_open(front->write_client));
 }
 
 static void

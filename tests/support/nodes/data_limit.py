@@ -4,7 +4,7 @@ import os
 import resource
 import subprocess
 
-from support.nodes.node import SLOWNESS
+from support.nodes.node import SLOWNESS, Node
 
 # As `ulimit -d 225000`. A sanitizer maps far more than that for itself.
 DATA_BYTES = 225000 * 1024
@@ -18,6 +18,16 @@ def limit_data(node, is_limited=True):
         resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
         if is_limited and SLOWNESS == 1:
             resource.setrlimit(resource.RLIMIT_DATA, (DATA_BYTES, DATA_BYTES))
+    node.prepare = prepare
+    return node
+
+
+def disable_spool(node: Node) -> Node:
+    """Limits the size of files, so that the frontends cannot use a spool."""
+    def prepare() -> None:
+        other_limits()
+        resource.setrlimit(resource.RLIMIT_FSIZE, (1 << 30, 1 << 30))
+    other_limits = node.prepare
     node.prepare = prepare
     return node
 
