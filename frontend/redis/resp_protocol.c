@@ -207,6 +207,8 @@ find(struct resp *resp, struct request *request)
 	if (LIKELY(answer == ANSWER_AGAIN)) {
 		if (UNLIKELY(resp_needs_no_majority(call->command)))
 			request->needs_no_majority = true;
+		request->may_only_read =
+		    (call->command->flags & CMD_WRITE) == 0;
 		return;
 	}
 	request->class = REQUEST_REFUSED;

@@ -11,6 +11,7 @@
 #include "frontend/core/session/session_reads.h"
 #include "frontend/core/session/trace.h"
 #include "frontend/core/session/write_quota.h"
+#include "frontend/core/store/write_status.h"
 #include "frontend/write_client/write_client.h"
 
 /* Memory kept for the replies that are built while writes are pending. */
@@ -334,6 +335,17 @@ submitted(struct session *session, struct request *request)
 	return taken(session, request);
 }
 
+/* A local read must not wait for queued writes, which may lack a quorum. */
+static bool
+skips_write_queue(const struct front *front, const struct request *request)
+{
+	return request->may_only_read && front->reads != NULL &&
+	    write_status_refuses(
+		front->write_status, loop_now_ms(front->loop)) &&
+	    reads_resolve(front->reads, request->consistency) ==
+	    CONSISTENCY_LOCAL;
+}
+
 /* Puts a write into the batch; it does not wait for those before it. */
 static bool
 run_write(struct session *session, struct request *request)
@@ -345,7 +357,8 @@ run_write(struct session *session, struct request *request)
 		return session_hold(session, SESSION_WAITING);
 	/* A closed write client will never have room, so do not wait for it. */
 	if (UNLIKELY(!write_client_has_room(front->write_client) &&
-		write_client_is_open(front->write_client))) {
+		write_client_is_open(front->write_client)) &&
+	    !skips_write_queue(front, request)) {
 		front->needs_room = true;
 		return session_hold(session, SESSION_WAITING);
 	}

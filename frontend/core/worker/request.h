@@ -78,6 +78,8 @@ struct request {
 	bool is_certain;
 	/* READ: it is answered even if no leader confirms the read barrier. */
 	bool needs_no_majority;
+	/* WRITE: it may only read, like a script or a large read. */
+	bool may_only_read;
 	bool is_excess; /* refused, since its client has asked for too much */
 	bool is_denied; /* the client may not do that */
 	bool is_long; /* it has taken several runs, and does not run anew */
