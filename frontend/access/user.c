@@ -250,7 +250,8 @@ add_channels(struct user *user, struct slice rule, struct error *err)
 		    "a pattern must be a channel, or a channel prefix followed "
 		    "by *");
 	if (user->channel_count >= USER_RULES_MAX)
-		return error_set(err, STATUS_INVALID, "Syntax error");
+		return error_set(err, STATUS_INVALID,
+		    "a user has at most %u channel patterns", USER_RULES_MAX);
 	if (user->has_all_channels)
 		return error_set(err, STATUS_INVALID,
 		    "Adding a pattern after the * pattern (or the "
@@ -409,9 +410,15 @@ apply_word(struct user *user, struct slice rule)
 enum status
 user_apply(struct user *user, struct slice rule, struct error *err)
 {
-	if (rule.size == 0 || rule.size > USER_RULE_BYTES_MAX ||
-	    user->key_count + user->secret_count >= USER_RULES_MAX)
+	if (rule.size == 0)
 		return error_set(err, STATUS_INVALID, "Syntax error");
+	if (rule.size > USER_RULE_BYTES_MAX)
+		return error_set(err, STATUS_INVALID,
+		    "a rule has at most %u bytes", USER_RULE_BYTES_MAX);
+	if (user->key_count + user->secret_count >= USER_RULES_MAX)
+		return error_set(err, STATUS_INVALID,
+		    "a user has at most %u key patterns and secrets",
+		    USER_RULES_MAX);
 	if (apply_word(user, rule))
 		return STATUS_OK;
 	switch (rule.data[0]) {

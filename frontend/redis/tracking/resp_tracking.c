@@ -239,8 +239,9 @@ switch_on(struct resp_call *call, const struct tracking_options *options)
 
 	if (call->count > ARGUMENTS_MAX)
 		return resp_refuse(call,
-		    "ERR a client may track at most %u prefixes",
-		    TRACKER_PREFIXES_MAX);
+		    "ERR a client may track at most %u prefixes, and CLIENT "
+		    "TRACKING takes at most %u arguments",
+		    TRACKER_PREFIXES_MAX, ARGUMENTS_MAX);
 	if (fault != NULL)
 		return resp_refuse(call, "ERR %s", fault);
 	if (!admit_prefixes(call, resp->tracker) ||
