@@ -233,10 +233,6 @@ class Grammar:
         if name == b"SPOP" or name in (b"XADD", b"XTRIM") and \
                 options & {b"*", b"~"}:
             return [Aid([b"DEL", key]) for key in command[1:2]]
-        # Only the newer servers refuse an id below that of a deleted entry.
-        if name == b"XSETID" and references.current() in references.NEWER and \
-                (is_spoilt or not re.fullmatch(rb"[1-9]\d*-[09]", command[2])):
-            return [Aid([b"DEL", key]) for key in command[1:2]]
         if name.startswith(b"GEO") and b"ANY" in options and (
                 name == b"GEOSEARCHSTORE" or
                 options & {b"STORE", b"STOREDIST"}):
@@ -263,9 +259,19 @@ class Grammar:
                 self.left_out.add(command[0].decode().lower())
                 continue
             commands += filter(references.is_available, self.before(command))
+            if references.current() == "7.0" and \
+                    self.may_set_low_id(command, is_spoilt):
+                commands += [Aid(aid) for key in command[1:2] for aid in (
+                    [b"DEL", key], [b"XADD", key, b"1-1", b"f", b"v"])]
             commands.append(command)
             commands += self.after(command, is_spoilt)
         return commands
+
+    @staticmethod
+    def may_set_low_id(command, is_spoilt):
+        """Redis 7.0 accepts an XSETID below the id of a deleted entry."""
+        return command[0] == b"XSETID" and (
+            is_spoilt or not re.fullmatch(rb"[1-9]\d*-[09]", command[2]))
 
     @staticmethod
     def presence(key):
