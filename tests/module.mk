@@ -195,6 +195,7 @@ test-mixed: deps-upgrade ## test clusters that mix earlier releases with this on
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_functions
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_field_expiry
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_long_strings
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_sentinel
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_apply_version
 
 test-page: ## test the console and other pages in Chromium (installs it)

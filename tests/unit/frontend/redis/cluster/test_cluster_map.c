@@ -69,6 +69,55 @@ this_node_has_them_while_no_leader_can_be_reached(void)
 	}
 }
 
+#define DOWN MEMBER("n2", "2", "\"cluster_addr\":\"h:2\",\"version\":\"0.5.0\"")
+#define UNKNOWN MEMBER("n4", "4", "\"version\":\"\"")
+#define WITHOUT_PORT MEMBER("n5", "5", "\"version\":\"0.5.0\"")
+
+static void
+nodes_that_are_down_come_last(void)
+{
+	static const char report[] = REPORT("n3",
+	    DOWN "," UNKNOWN "," WITHOUT_PORT "," SELF
+		 "," MEMBER("n3", "3", AT("h:3")));
+	struct cluster_map map = {
+	    .address_key = "cluster_addr", .looked_ms = 100};
+
+	cluster_map_take(&map, slice_of_string(report));
+	map.looked_ms = 200;
+	cluster_map_take(&map, slice_of_string(report));
+	CU_ASSERT_EQUAL(map.count, 2);
+	CU_ASSERT_EQUAL(map.leader, 1);
+	CU_ASSERT_EQUAL(map.down_count, 1);
+	CU_ASSERT_EQUAL(map.unknown_count, 1);
+	CU_ASSERT_EQUAL(map.nodes[2].port, 2);
+	CU_ASSERT_EQUAL(map.nodes[2].down_since_ms, 100);
+}
+
+#define REPLICA(name, id, role) \
+	MEMBER(name, id,        \
+	    AT("h:2") ",\"reports_replica\":true,\"role\":\"" role "\"")
+
+static void
+a_replica_follows_a_listed_leader(void)
+{
+	static const char *const reports[] = {
+	    REPORT("n1", SELF "," REPLICA("n2", "2", "standby")),
+	    REPORT("n1", SELF "," REPLICA("n2", "2", "spare")),
+	    REPORT("n1", SELF "," MEMBER("n2", "2", AT("h:2"))),
+	    REPORT("n2", SELF "," REPLICA("n2", "2", "voter")),
+	    REPORT("", SELF "," REPLICA("n2", "2", "voter")),
+	    REPORT("n3",
+		SELF
+		"," REPLICA("n2", "2", "voter") "," MEMBER("n3", "3", AT(""))),
+	};
+
+	for (size_t i = 0; i < SUITE_COUNT(reports); i++) {
+		struct cluster_map map = take(reports[i]);
+
+		CU_ASSERT_EQUAL(cluster_map_is_replica(&map, 1), i == 0);
+	}
+}
+
 static void
 a_node_without_a_cluster_is_alone(void)
 {
@@ -90,6 +139,8 @@ main(int argc, char **argv)
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(the_leader_has_the_slots),
 	    SUITE_CASE(this_node_has_them_while_no_leader_can_be_reached),
+	    SUITE_CASE(nodes_that_are_down_come_last),
+	    SUITE_CASE(a_replica_follows_a_listed_leader),
 	    SUITE_CASE(a_node_without_a_cluster_is_alone),
 	};
 
