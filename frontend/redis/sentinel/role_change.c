@@ -15,6 +15,15 @@ depends_on_role(const struct resp *resp)
 	    resp->client.consistency != CONSISTENCY_LOCAL;
 }
 
+/* A client that reads without a pause may never be seen idle. */
+static bool
+awaits_only_barrier(const struct session *session)
+{
+	return session->writes.count == 0 &&
+	    session->permit.state == READ_ASKED &&
+	    buffer_size(stream_output(session->stream)) == 0;
+}
+
 void
 role_change_poll(const struct sentinel *sentinel)
 {
@@ -37,11 +46,11 @@ role_change_poll(const struct sentinel *sentinel)
 		if (resp == NULL || resp->reported_role != stale ||
 		    !depends_on_role(resp))
 			continue;
-		if (session->writes.count > 0)
-			tcp->resp->reported_roles |= stale;
-		else if (session_is_idle(session))
+		if (session_is_idle(session))
 			stream_finish(session->stream);
-		else
+		else if (awaits_only_barrier(session))
 			stream_close(session->stream);
+		else
+			tcp->resp->reported_roles |= stale;
 	}
 }

@@ -39,7 +39,9 @@ sentinel_create(struct tcp_shared *tcp)
 	sentinel->sentinels = cluster_map_create(front, "sentinel_addr");
 	sentinel->allows_anonymous =
 	    settings_has(front->settings, "sentinel_anonymous");
-	if (settings_has(front->settings, "sentinel_replicas"))
+	/* A node that serves its data alone has no leader, but is a master. */
+	if (settings_has(front->settings, "sentinel_replicas") &&
+	    front->reads != NULL)
 		tcp->resp->replicas = sentinel->masters;
 	sentinel->failover.front = front;
 	sentinel->timer = loop_timer_create(front->loop, on_timer, sentinel);
