@@ -81,9 +81,11 @@ http_result_problem(
 	http_problem_set(problem, status, "%s", result->reason);
 	problem->outcome =
 	    is_unknown ? HTTP_OUTCOME_UNKNOWN : HTTP_OUTCOME_NOT_APPLIED;
-	http_problem_add(problem,
-	    is_unknown ? "; the write may or may not have been applied"
-		       : "; the write was not applied");
+	/* Only this status can have either outcome. */
+	if (status == 503)
+		http_problem_add(problem,
+		    is_unknown ? "; the write may or may not have been applied"
+			       : "; the write was not applied");
 }
 
 /* The response to a group that was applied; false if the problem is it. */
