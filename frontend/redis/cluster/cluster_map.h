@@ -38,7 +38,7 @@ struct cluster_map_node {
 	bool is_leader;
 	bool is_up;
 	uint64_t down_since_ms; /* on the loop's clock */
-	/* As a follower, it reports the role of a replica at its regular port. */
+	/* As a follower, it reports the role slave at its regular port. */
 	bool reports_replica;
 };
 
@@ -46,7 +46,7 @@ struct cluster_map {
 	struct cluster_map_node nodes[CLUSTER_MAP_NODES_MAX]; /* this first */
 	size_t count; /* of the nodes that are up */
 	size_t down_count; /* of the nodes after those, which are down */
-	size_t unknown_count; /* of members not heard from since the start */
+	size_t unknown_count; /* of members whose ports are not known yet */
 	size_t leader; /* index of the node that owns the slots */
 	bool has_leader; /* a leader is reachable, whether listed or not */
 	uint64_t quorum_size;

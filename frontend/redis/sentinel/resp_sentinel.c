@@ -170,7 +170,7 @@ write_replica(
 	resp_write_pair(out, "master-link-status", is_down ? "err" : "ok");
 	resp_write_pair(out, "master-host", master_of(sentinel)->host);
 	write_field(out, "master-port", master_of(sentinel)->port);
-	/* Redis's default, and its value for a replica that is never promoted. */
+	/* In Redis 100 is the default, and 0 is never promoted. */
 	write_field(out, "slave-priority", node->is_voter ? 100 : 0);
 	write_field(out, "slave-repl-offset", is_down ? 0 : map->sequence);
 }

@@ -21,7 +21,7 @@ awaits_only_barrier(const struct session *session)
 {
 	return session->writes.count == 0 &&
 	    session->permit.state == READ_ASKED &&
-	    buffer_size(stream_output(session->stream)) == 0;
+	    stream_output_waiting(session->stream) == 0;
 }
 
 void

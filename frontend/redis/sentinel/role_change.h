@@ -4,8 +4,8 @@
  *
  * Clients check a node's role once, when they connect, and rely on Redis
  * Sentinel to disconnect them from a node that it promotes or demotes. Here a
- * client that has never asked for the role stays connected, and so does one that
- * has chosen local reads. Pending writes get their results first.
+ * client that has never asked for the role stays connected, and so does one
+ * that has chosen local reads. Pending writes get their results first.
  *
  * Threads  All on the loop's thread.
  */
