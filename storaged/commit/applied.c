@@ -412,8 +412,9 @@ publish_spaces(struct commit *commit)
 {
 	control_publish_spaces(tree_control(commit->tree),
 	    key_spaces_encode(apply_spaces(commit->apply)));
-	control_set_features(
-	    tree_control(commit->tree), apply_features(commit->apply));
+	control_set_features(tree_control(commit->tree),
+	    apply_features(commit->apply) |
+		commit->config->options.first_features);
 }
 
 /* After the sequence, so that a scan can read the state that was counted. */

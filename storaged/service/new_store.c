@@ -4,14 +4,15 @@
 
 #include "common/command/apply_upgrade.h"
 #include "common/command/batch.h"
+#include "common/command/features.h"
 #include "common/os/random.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
 #include "storaged/engine.h"
 
 enum status
-new_store_init(struct new_store *store, const struct engine_options *options,
-    struct error *err)
+new_store_init(
+    struct new_store *store, struct engine_options *options, struct error *err)
 {
 	const char *directory = options->data_directory;
 
@@ -24,6 +25,8 @@ new_store_init(struct new_store *store, const struct engine_options *options,
 		err) != STATUS_OK)
 		return err->code;
 	store->awaits_write = store_has(directory, STORE_UNWRITTEN_NAME);
+	if (store->awaits_write)
+		options->first_features = FEATURE_APPLY_V2;
 	return STATUS_OK;
 }
 

@@ -24,9 +24,9 @@ struct new_store {
 	bool awaits_write;
 };
 
-/* Call before the engine is opened. */
+/* Call before the engine is opened. Sets options->first_features. */
 enum status new_store_init(struct new_store *store,
-    const struct engine_options *options, struct error *err) MUST_CHECK;
+    struct engine_options *options, struct error *err) MUST_CHECK;
 
 /*
  * Call while `awaits_write`, before the engine gets these requests. If the disk

@@ -518,9 +518,10 @@ start(struct service *service, const struct engine_options *options,
 	    .on_turn_end = on_turn_end,
 	    .context = service,
 	};
+	struct engine_options completed = *options;
 
-	if (new_store_init(&service->new_store, options, err) != STATUS_OK ||
-	    open_engine(service, options, err) != STATUS_OK)
+	if (new_store_init(&service->new_store, &completed, err) != STATUS_OK ||
+	    open_engine(service, &completed, err) != STATUS_OK)
 		return err->code;
 	service->tick = loop_timer_create(loop, on_tick, service);
 	service->delay = loop_timer_create(loop, on_delay, service);

@@ -42,7 +42,7 @@ bool write_status_allows_cursors(struct write_status *status);
  */
 bool write_status_admits_chunks(struct write_status *status, uint64_t now_ms);
 
-/* Returns true only after the store has got FEATURE_APPLY_V2. */
+/* Returns true if the store has FEATURE_APPLY_V2, or is new and will get it. */
 bool write_status_has_apply_v2(struct write_status *status, uint64_t now_ms);
 
 #endif
