@@ -48,6 +48,7 @@ static const struct command_event events[] = {
 
 /* These need a label only if they move a rebuilt stream into place. */
 static const struct command_event stream_events[] = {
+    {"delconsumer", EVENT_LABEL_DELCONSUMER, true},
     {"xack", EVENT_LABEL_SILENT, true},
     {"xackdel", EVENT_LABEL_XDEL, true},
     {"xclaim", EVENT_LABEL_SILENT, true},
@@ -85,6 +86,5 @@ command_events_label(const char *name, const struct batch_builder *group)
 			    ? EVENT_LABEL_NONE
 			    : event->label;
 	}
-	return name[0] == 'x' ? find_stream_label(name, group)
-			      : EVENT_LABEL_NONE;
+	return find_stream_label(name, group);
 }

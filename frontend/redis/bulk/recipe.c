@@ -26,6 +26,16 @@ recipe_copy(uint8_t database, const struct set_input *input)
 		.type = input->view.type, .inputs = input, .input_count = 1}};
 }
 
+bool
+recipe_open_deletion(const struct recipe *recipe, struct group_change *out)
+{
+	struct ordered_change ordered;
+
+	return ordered_open(recipe->mutation, &ordered) &&
+	    ordered.type == VALUE_STREAM && group_change_open(&ordered, out) &&
+	    out->op == ORDERED_CONSUMER && out->variant == CONSUMER_DELETE;
+}
+
 static void
 encode_input(const struct set_input *input, struct buffer *out)
 {
@@ -100,7 +110,8 @@ are_inputs_valid(const struct recipe *recipe)
 	const struct set_expression *expression = &recipe->expression;
 	const struct collection_view *first = &expression->inputs[0].view;
 
-	if (recipe->kind == RECIPE_COPY)
+	if (recipe->kind == RECIPE_COPY ||
+	    recipe->kind == RECIPE_WITHOUT_CONSUMER)
 		return first->type == expression->type;
 	if (recipe->kind != RECIPE_EXPRESSION)
 		return first->type == VALUE_SORTED_SET &&
@@ -118,8 +129,12 @@ are_inputs_valid(const struct recipe *recipe)
 static bool
 is_mutation_valid(const struct recipe *recipe)
 {
+	struct group_change deletion;
 	struct elements_cut cut;
 
+	if (recipe->kind == RECIPE_WITHOUT_CONSUMER)
+		return recipe->expression.type == VALUE_STREAM &&
+		    recipe_open_deletion(recipe, &deletion);
 	return recipe->mutation.size == 0 ||
 	    (elements_list_type(recipe->mutation) ==
 		    value_type_stored(recipe->expression.type) &&
@@ -137,7 +152,7 @@ recipe_decode(struct slice bytes, const struct tcp_store *store,
 	*out = (struct recipe){0};
 	if (!bytes_take(&bytes, HEADER_BYTES, &header) ||
 	    header.data[HEADER_FORMAT] != RECIPE_FORMAT ||
-	    header.data[HEADER_KIND] > RECIPE_EXPRESSION ||
+	    header.data[HEADER_KIND] > RECIPE_WITHOUT_CONSUMER ||
 	    header.data[HEADER_OPERATION] > SET_DIFFERENCE ||
 	    header.data[HEADER_AGGREGATE] > SET_AGGREGATE_MAX ||
 	    !u64_take(&bytes, &out->from) || !u64_take(&bytes, &out->end) ||

@@ -27,6 +27,7 @@
 #include <stdint.h>
 
 #include "common/base/arena.h"
+#include "common/types/group_change.h"
 #include "frontend/redis/bulk/set_algebra.h"
 
 enum recipe_kind {
@@ -35,6 +36,8 @@ enum recipe_kind {
 	RECIPE_RANGE, /* its ranks from `from` up to, not including, `end` */
 	RECIPE_REMAINDER, /* all its other ranks */
 	RECIPE_EXPRESSION, /* the result of the expression */
+	/* A stream without the consumer that `mutation` would delete. */
+	RECIPE_WITHOUT_CONSUMER,
 };
 
 struct recipe {
@@ -50,6 +53,10 @@ struct recipe {
 
 /* Returns a recipe that copies `input`, which it borrows. */
 struct recipe recipe_copy(uint8_t database, const struct set_input *input);
+
+/* Decodes the mutation of a RECIPE_WITHOUT_CONSUMER. */
+bool
+recipe_open_deletion(const struct recipe *recipe, struct group_change *out);
 
 void recipe_encode(const struct recipe *recipe, struct buffer *out);
 

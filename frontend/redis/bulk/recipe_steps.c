@@ -1,9 +1,11 @@
 #include "frontend/redis/bulk/recipe_steps.h"
 
+#include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/types/elements.h"
 #include "common/types/group_change.h"
+#include "common/types/stream_groups.h"
 #include "common/types/value_parts.h"
 
 /* A chunk usually fits in one mutation. */
@@ -29,10 +31,12 @@ recipe_steps_create(const struct recipe *recipe)
 	struct recipe_steps *steps = mem_new(sizeof(*steps));
 
 	steps->recipe = recipe;
-	if (recipe->mutation.size > 0)
+	if (recipe->mutation.size > 0 &&
+	    recipe->kind != RECIPE_WITHOUT_CONSUMER)
 		(void)elements_cut(recipe->mutation, &steps->cut);
 	switch (recipe->kind) {
 	case RECIPE_COPY:
+	case RECIPE_WITHOUT_CONSUMER:
 		steps->cursors[0] = collection_view_all(first);
 		break;
 	case RECIPE_RANGE:
@@ -68,6 +72,28 @@ recipe_steps_are_done(const struct recipe_steps *steps)
 	return steps->has_read_all && steps->cut.rest.elements.size == 0;
 }
 
+/* Removes the records of the deleted consumer from the chunk. */
+static void
+drop_consumer(struct recipe_steps *steps)
+{
+	struct slice rest = buffer_slice(&steps->chunk);
+	struct group_change deletion;
+	struct group_record record;
+	struct buffer kept = {0};
+	struct element element;
+
+	CHECK(recipe_open_deletion(steps->recipe, &deletion));
+	while (element_take(&rest, VALUE_STREAM, &element))
+		if (!group_record_open(&element, &record) ||
+		    record.kind == RECORD_GROUP ||
+		    !slice_equal(record.group, deletion.group) ||
+		    !slice_equal(record.consumer, deletion.consumer))
+			ordered_add(
+			    &kept, VALUE_STREAM, element.member, element.value);
+	buffer_deinit(&steps->chunk);
+	steps->chunk = kept;
+}
+
 static enum status
 read_chunk(struct recipe_steps *steps, const struct collection_view *built,
     struct error *err)
@@ -89,6 +115,8 @@ read_chunk(struct recipe_steps *steps, const struct collection_view *built,
 		return err->code;
 	steps->has_read_all = collection_cursor_is_done(cursors[0]) &&
 	    collection_cursor_is_done(cursors[1]);
+	if (steps->recipe->kind == RECIPE_WITHOUT_CONSUMER)
+		drop_consumer(steps);
 	return STATUS_OK;
 }
 

@@ -2,6 +2,7 @@
 
 #include "common/codec/decimal.h"
 #include "common/command/limits.h"
+#include "common/types/stream_groups.h"
 #include "frontend/redis/commands/resp_bulk_pop.h"
 #include "frontend/redis/commands/resp_collections.h"
 #include "frontend/redis/commands/resp_elements.h"
@@ -15,6 +16,9 @@
 
 /* With pending writes, a SPOP of more members may find a much larger set. */
 #define BLIND_POP_COUNT_MAX 128U
+
+/* So many pending entries can be deleted in place, however scattered. */
+#define QUICK_PENDING_COUNT_MAX 4096U
 
 /* Ranges of sorted sets */
 
@@ -149,6 +153,67 @@ resp_bulk_store_range(
 	return true;
 }
 
+/* XGROUP DELCONSUMER */
+
+/* A stream that cannot be read is left to storaged, which reports that. */
+static uint64_t
+count_pending(
+    const struct resp_call *call, const struct collection_view *stream)
+{
+	const struct group_record list = {.kind = RECORD_OWNED,
+	    .group = call->arguments[3],
+	    .consumer = call->arguments[4]};
+	struct buckets buckets = stream->buckets;
+	const struct tree_nodes nodes = {
+	    .context = &buckets, .get = buckets_get_node};
+	struct tree_range ranks;
+	struct error ignored;
+	struct tree tree;
+
+	if (!stream->is_large || list.group.size > GROUP_NAME_BYTES_MAX ||
+	    list.consumer.size > GROUP_NAME_BYTES_MAX)
+		return 0;
+	tree = large_tree(&buckets.large, &nodes);
+	return stream_groups_list(&tree, &list, &ranks, &ignored) == STATUS_OK
+	    ? ranks.end - ranks.from
+	    : 0;
+}
+
+bool
+resp_bulk_delete_consumer(
+    struct resp_call *call, struct slice mutation, enum answer *answer)
+{
+	struct set_input input = {0};
+	struct staged_value value;
+	struct command target;
+	struct recipe recipe;
+	uint64_t count;
+
+	if (call->staging == NULL)
+		return false;
+	*answer = ANSWER_REPLIED;
+	if (!resp_open_collection(call, 2, 1U << VALUE_STREAM, &input.view))
+		return true;
+	count = count_pending(call, &input.view);
+	recipe = recipe_copy(call->database, &input);
+	recipe.kind = RECIPE_WITHOUT_CONSUMER;
+	recipe.mutation = mutation;
+	if (count <= QUICK_PENDING_COUNT_MAX ||
+	    !resp_staged_is_possible(call, &recipe))
+		return false;
+	/* Only trying shows how scattered the pending entries are. */
+	call->staging->has_fallback = true;
+	if (!call->staging->needs_fallback)
+		return false;
+	if (!resp_staged_find(call, &recipe, &value))
+		return true;
+	target = resp_staged_replacement(call, &input.view);
+	resp_write_integer(call->out, (int64_t)count);
+	call->form = PENDING_REPLIED;
+	*answer = resp_staged_queue_move(call, &value, &target);
+	return true;
+}
+
 /* COPY */
 
 static enum answer
@@ -177,7 +242,7 @@ copy_in_memory(struct resp_call *call, const struct collection_view *source,
 }
 
 /*
- * Opens the key of argument 1 without writing errors. A value that has another
+ * Opens the command's first key without writing errors. A value that has another
  * type, or cannot be read, counts as empty.
  */
 static void
@@ -186,7 +251,7 @@ peek_collection(const struct resp_call *call, struct arena *memory,
 {
 	enum value_type type = resp_value_type(call->command);
 	const struct tcp_store *store = call->store;
-	struct slice key = call->arguments[1];
+	struct slice key = call->arguments[call->command->first_key];
 	struct tcp_entry entry;
 	struct error ignored;
 	bool found;
@@ -272,6 +337,8 @@ resp_is_bulk(const struct resp_call *call, struct bulk_conditions conditions)
 		    call, &view, conditions.has_pending_writes);
 	else if ((flags & CMD_COPIES) != 0)
 		is_bulk = view.is_large || conditions.has_pending_writes;
+	else if (view.type == VALUE_STREAM)
+		is_bulk = count_pending(call, &view) > QUICK_PENDING_COUNT_MAX;
 	else if (view.type == VALUE_SET)
 		is_bulk = pops_bulk(call, &view, conditions);
 	else

@@ -48,4 +48,8 @@ bool resp_bulk_store_range(
 bool resp_bulk_remove_range(struct resp_call *call,
     const struct resp_range *range, enum answer *answer);
 
+/* XGROUP DELCONSUMER, which `mutation` encodes. */
+bool resp_bulk_delete_consumer(
+    struct resp_call *call, struct slice mutation, enum answer *answer);
+
 #endif

@@ -3,7 +3,7 @@
 #include "common/codec/decimal.h"
 #include "common/command/batch.h"
 #include "common/types/elements.h"
-#include "frontend/redis/commands/resp_bulk_mutation.h"
+#include "frontend/redis/commands/resp_bulk.h"
 #include "frontend/redis/commands/resp_groups.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
@@ -217,17 +217,34 @@ resp_run_xgroup_destroy(struct resp_call *call)
 		.group = call->arguments[3]});
 }
 
-/* XGROUP CREATECONSUMER and DELCONSUMER */
 enum answer
-resp_run_xgroup_consumer(struct resp_call *call)
+resp_run_xgroup_createconsumer(struct resp_call *call)
 {
 	return queue_xgroup(call,
 	    &(struct group_change){.op = ORDERED_CONSUMER,
-		.variant = resp_is_called(call, "delconsumer")
-		    ? CONSUMER_DELETE
-		    : CONSUMER_CREATE,
+		.variant = CONSUMER_CREATE,
 		.group = call->arguments[3],
 		.consumer = call->arguments[4]});
+}
+
+enum answer
+resp_run_xgroup_delconsumer(struct resp_call *call)
+{
+	const struct group_change change = {.op = ORDERED_CONSUMER,
+	    .variant = CONSUMER_DELETE,
+	    .group = call->arguments[3],
+	    .consumer = call->arguments[4]};
+	struct buffer mutation = {0};
+	enum answer answer;
+
+	if (!resp_check_key(call, 2) || !check_names(call, &change))
+		return ANSWER_REPLIED;
+	group_change_encode(&change, &mutation);
+	if (!resp_bulk_delete_consumer(call, buffer_slice(&mutation), &answer))
+		answer = resp_queued(
+		    call, add_mutation(call, 2, buffer_slice(&mutation)));
+	buffer_deinit(&mutation);
+	return answer;
 }
 
 /* XREADGROUP */
