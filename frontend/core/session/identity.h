@@ -79,7 +79,7 @@ bool identity_is_current(const struct identity *identity);
 /* Returns true if the client's requests need ACL checks. */
 bool identity_is_limited(const struct identity *identity);
 
-/* Returns true if the client uses its port without the login that data needs. */
+/* Returns true if the client relies on `may_be_anonymous`, without a login. */
 bool identity_is_anonymous(struct identity *identity);
 
 /*
