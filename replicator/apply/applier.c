@@ -433,7 +433,7 @@ tell_answers(struct applier *applier, const struct apply_entry *entry,
 		return err->code;
 	writes_on_applied(
 	    applier->writes, bundle.stamp_ms, bundle_origins_features(bundle));
-	writes_on_bundle(applier->writes, entry->bundle);
+	writes_on_bundle(applier->writes, entry->term, entry->bundle);
 	while (has_answers && bundle_origins_next(&bundle, &origin)) {
 		enum status status;
 		struct slice content;

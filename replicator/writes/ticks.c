@@ -18,15 +18,6 @@ struct ticks {
 	struct deadlines deadlines;
 };
 
-static bool
-is_leader(const struct ticks *ticks)
-{
-	struct replicator_status status;
-
-	replicator_status(ticks->replicator, &status);
-	return status.role == REPLICATOR_LEADER;
-}
-
 static void
 await_deadline(struct ticks *ticks, uint64_t now_ms)
 {
@@ -91,11 +82,13 @@ ticks_note_batch(struct ticks *ticks, const struct batch *batch)
 }
 
 void
-ticks_note_bundle(struct ticks *ticks, struct slice bundle)
+ticks_note_bundle(struct ticks *ticks, uint64_t term, struct slice bundle)
 {
+	struct replicator_status status;
 	struct error ignored;
 
-	if (is_leader(ticks) ||
+	replicator_status(ticks->replicator, &status);
+	if ((status.role == REPLICATOR_LEADER && status.term == term) ||
 	    bundle_decode(bundle, &ticks->bundle, &ignored) != STATUS_OK)
 		return;
 	for (uint32_t i = 0; i < ticks->bundle.batch_count; i++)
@@ -105,7 +98,11 @@ ticks_note_bundle(struct ticks *ticks, struct slice bundle)
 void
 ticks_propose(struct ticks *ticks)
 {
-	if (!is_leader(ticks) || !proposals_may_begin(ticks->proposals))
+	struct replicator_status status;
+
+	replicator_status(ticks->replicator, &status);
+	if (status.role != REPLICATOR_LEADER ||
+	    !proposals_may_begin(ticks->proposals))
 		return;
 	(void)proposals_begin(ticks->proposals);
 	proposals_submit(ticks->proposals);

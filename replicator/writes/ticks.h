@@ -10,6 +10,8 @@
 #ifndef REPLICATOR_WRITES_TICKS_H
 #define REPLICATOR_WRITES_TICKS_H
 
+#include <stdint.h>
+
 #include "common/base/slice.h"
 
 struct batch;
@@ -28,8 +30,8 @@ void ticks_close(struct ticks *ticks);
 /* Notes the deadlines of a batch that is about to be proposed. */
 void ticks_note_batch(struct ticks *ticks, const struct batch *batch);
 
-/* Notes those of a bundle that was applied, unless this node leads. */
-void ticks_note_bundle(struct ticks *ticks, struct slice bundle);
+/* Notes those of a bundle that was applied, unless this node proposed it. */
+void ticks_note_bundle(struct ticks *ticks, uint64_t term, struct slice bundle);
 
 /* Proposes a tick now, if this node leads and has room for a proposal. */
 void ticks_propose(struct ticks *ticks);

@@ -16,6 +16,7 @@
 #include "replicator/node/replicator.h"
 #include "replicator/protocol/forward.h"
 #include "replicator/writes/admission.h"
+#include "replicator/writes/deadlines.h"
 #include "replicator/writes/forwarding.h"
 #include "replicator/writes/members.h"
 #include "replicator/writes/proposals.h"
@@ -67,6 +68,7 @@ struct write {
 	struct slice batch; /* the request's; of another node's, a copy */
 	struct batch_origin origin;
 	bool is_in_doubt; /* it may be in a log, or get there */
+	bool may_set_deadlines;
 	uint64_t due_ms;
 	struct forwarding forwarding; /* FORWARDED: how */
 	const struct proposal *proposal; /* PROPOSED: in which */
@@ -194,8 +196,8 @@ insert(struct writes *writes, struct write *write, const struct batch *batch,
 	write->origin = batch->origin;
 	writes->bytes[WRITE_WAITING] += bytes.size;
 	TAILQ_INSERT_TAIL(&writes->all, write, link);
+	write->may_set_deadlines = deadlines_may_be_in(batch);
 	run_scripts(writes, write, batch);
-	ticks_note_batch(writes->ticks, batch);
 }
 
 static void
@@ -366,9 +368,9 @@ writes_on_applied(struct writes *writes, uint64_t stamp_ms, uint32_t features)
 }
 
 void
-writes_on_bundle(struct writes *writes, struct slice bundle)
+writes_on_bundle(struct writes *writes, uint64_t term, struct slice bundle)
 {
-	ticks_note_bundle(writes->ticks, bundle);
+	ticks_note_bundle(writes->ticks, term, bundle);
 }
 
 uint32_t
@@ -531,6 +533,10 @@ fill(struct writes *writes, struct proposal *proposal)
 		if (write->state != WRITE_WAITING ||
 		    !proposal_add(proposal, write->batch))
 			continue;
+		/* A time to live counts from the stamp, not from the arrival. */
+		if (write->may_set_deadlines &&
+		    batch_decode(write->batch, &batch, &ignored) == STATUS_OK)
+			ticks_note_batch(writes->ticks, &batch);
 		move(writes, write, WRITE_PROPOSED);
 		write->proposal = proposal;
 	}

@@ -93,8 +93,9 @@ void writes_on_answer(struct writes *writes, uint64_t index,
 void
 writes_on_applied(struct writes *writes, uint64_t stamp_ms, uint32_t features);
 
-/* This bundle was applied. */
-void writes_on_bundle(struct writes *writes, struct slice bundle);
+/* This bundle, from an entry of `term`, was applied. */
+void
+writes_on_bundle(struct writes *writes, uint64_t term, struct slice bundle);
 
 /* This node's storaged has applied so much of the log. */
 void writes_on_index(struct writes *writes, uint64_t index);
