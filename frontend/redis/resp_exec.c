@@ -237,7 +237,8 @@ send_batch(struct resp *resp, struct request *request)
 		batch_builder_rewind(batch, &request->begun);
 		return ANSWER_READS;
 	}
-	if (!(can_join ? batch_builder_join(batch, &request->begun)
+	if (resp_transaction_route(client->transaction, false) != ROUTE_WRITE ||
+	    !(can_join ? batch_builder_join(batch, &request->begun)
 		       : is_whole_unjoined(front, batch)) ||
 	    prefers_worker(resp, request))
 		return offload(resp, request);

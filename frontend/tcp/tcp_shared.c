@@ -70,8 +70,8 @@ tcp_old_bytes(struct tcp_shared *tcp, const struct request *request)
 	if (tcp_estimate(tcp, request, &copies, &err) == STATUS_OK)
 		return copies.returned;
 	/*
-	 * Whoever applies it will say what is wrong. What is on the disk, the
-	 * session waits for.
+	 * The session waits for values on the disk. The store reports any other
+	 * failure.
 	 */
 	tcp->reader.failure = STATUS_OK;
 	return 0;

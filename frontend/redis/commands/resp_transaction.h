@@ -112,6 +112,7 @@ bool resp_transaction_has_result(const struct resp_call *read);
  * Adds the groups, possibly none, to call->batch. With `watches` the first
  * group checks the watched keys, and the others depend on it. Returns INVALID
  * if the batch is full or a command hits a limit; the caller then rewinds it.
+ * The encoding may change resp_transaction_route().
  */
 enum status resp_transaction_encode(struct resp_transaction *transaction,
     const struct resp_call *call, const struct resp_watches *watches,
