@@ -7,10 +7,10 @@
 
 /* The sizes are those of delivery_size.h. */
 
-/* What the streams of one command, or of one MULTI in a batch, share. */
+/* The total for the streams of one command, or of one MULTI in a batch. */
 #define SHARED_BYTES_MAX (8U << 20)
 
-/* What the commands of one script, or of one MULTI in a worker, share. */
+/* The total for the commands of one script, or of one MULTI in a worker. */
 #define TRANSACTION_BYTES_MAX (16U << 20)
 
 /*

@@ -17,7 +17,7 @@
 /* With pending writes, a SPOP of more members may find a much larger set. */
 #define BLIND_POP_COUNT_MAX 128U
 
-/* So many pending entries can be deleted in place, however scattered. */
+/* This many pending entries can be deleted in place, however scattered. */
 #define QUICK_PENDING_COUNT_MAX 4096U
 
 /* Ranges of sorted sets */
