@@ -10,7 +10,7 @@
 #include "common/metrics/metrics.h"
 #include "common/os/clock.h"
 #include "common/types/hash_fields.h"
-#include "frontend/access/rights.h"
+#include "frontend/access/user.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/messaging/messages.h"
 #include "frontend/core/session/session_reads.h"
@@ -182,8 +182,9 @@ may_hear(struct tracker *tracker, unsigned database, struct slice key)
 		tracker->rights = identity->changes;
 		tell(tracker, NULL);
 	}
+	/* The client may have cached the key by any command, such as HGET. */
 	return tracker->mode != TRACKER_PREFIXES ||
-	    rights_read(user, database, key) == ACCESS_GRANTED;
+	    user_may_use(user, database, key, KEY_READ);
 }
 
 static void
