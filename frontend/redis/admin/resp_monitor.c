@@ -8,6 +8,7 @@
 #include "frontend/core/session/identity.h"
 #include "frontend/core/trace/trace_words.h"
 #include "frontend/redis/commands/resp_access.h"
+#include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
@@ -25,7 +26,9 @@ resp_describe(struct session *session, const struct request *request,
 	if (command == NULL || (command->flags & CMD_ADMIN) != 0 ||
 	    (request->is_denied && (command->flags & CMD_LOGS_IN) == 0))
 		return false;
-	words->database = call->database;
+	words->database = resp->client.transaction != NULL
+	    ? resp_transaction_database(resp->client.transaction)
+	    : call->database;
 	words->is_behind_calls = (command->flags & CMD_EXEC) != 0;
 	words->has_no_calls =
 	    resp->waiter != NULL || resp->prefix_delete != NULL;
