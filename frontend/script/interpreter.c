@@ -231,7 +231,7 @@ choose_globals(lua_State *lua)
 	    "setmetatable", "tonumber", "tostring", "type", "unpack", "xpcall",
 	    "_VERSION"};
 	static const char *const libraries[] = {"bit", "cjson", "cmsgpack",
-	    "coroutine", "math", "redis", "string", "struct", "table"};
+	    "coroutine", "math", "os", "redis", "string", "struct", "table"};
 
 	lua_newtable(lua);
 	for (size_t i = 0; i < sizeof(functions) / sizeof(functions[0]); i++) {

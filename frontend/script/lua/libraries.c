@@ -10,5 +10,6 @@ lua_libraries_open(struct lua_State *lua)
 	library_open_bit(lua);
 	library_open_cjson(lua);
 	library_open_cmsgpack(lua);
+	library_open_os(lua);
 	library_open_struct(lua);
 }

@@ -1,6 +1,6 @@
 /*
- * libraries - what Redis 7.0 gives to scripts beside Lua's own libraries:
- * cjson, cmsgpack, struct and bit.
+ * libraries - what Redis gives to scripts beside Lua's own libraries:
+ * cjson, cmsgpack, struct, bit, and os.clock().
  *
  * They answer with the bytes, and fail with the errors, of Redis'. All of their
  * memory is the Lua state's, so a limit on its allocator holds for them, too.

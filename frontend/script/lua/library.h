@@ -14,6 +14,7 @@ struct lua_State;
 void library_open_bit(struct lua_State *lua);
 void library_open_cjson(struct lua_State *lua);
 void library_open_cmsgpack(struct lua_State *lua);
+void library_open_os(struct lua_State *lua);
 void library_open_struct(struct lua_State *lua);
 
 /* Numbers as C has them in memory: a float, if it is `narrow`, or a double. */
