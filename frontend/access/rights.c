@@ -165,6 +165,26 @@ uses_of(struct slice list)
 	}
 }
 
+static bool
+may_mutate(const struct user *user, const struct command *command)
+{
+	struct slice mutation = command->value;
+	enum value_type type = elements_list_type(mutation);
+	enum elements_op op = elements_list_op(mutation);
+	bool overwrites = op == ELEMENTS_REPLACE ||
+	    (type == VALUE_STREAM && (enum ordered_op)op == ORDERED_LOAD);
+
+	/* Only DEL and SET can discard whatever a key holds. */
+	if (overwrites && (command->flags & COMMAND_IF_ABSENT) == 0 &&
+	    !may_run(user, "del") && !may_run(user, "set"))
+		return false;
+	if (type == VALUE_HASH && op == ELEMENTS_POP)
+		return may_run(user, "hgetdel");
+	if (type == VALUE_TIMED_HASH && op == ELEMENTS_PUT)
+		return may_run(user, "hsetex");
+	return may_run(user, elements_word(mutation));
+}
+
 /* Returns true if the user may run the Redis commands that do the same. */
 static bool
 may_run_equivalent(const struct user *user, const struct command *command)
@@ -188,10 +208,7 @@ may_run_equivalent(const struct user *user, const struct command *command)
 			return may_run(user, "flushdb");
 		break;
 	case COMMAND_ELEMENTS:
-		if (elements_list_type(value) == VALUE_HASH &&
-		    elements_list_op(value) == ELEMENTS_POP)
-			return may_run(user, "hgetdel");
-		return may_run(user, elements_word(value));
+		return may_mutate(user, command);
 	default:
 		break;
 	}

@@ -45,3 +45,10 @@ def foreign_positions(arguments, placeholders):
                  if word in placeholders]
     return list(dict.fromkeys(
         [*((position,) for position in positions), tuple(positions)]))
+
+
+def replaced_operands(arguments, placeholders, replacement):
+    """Each operand that is not a placeholder is replaced in turn."""
+    return [(*arguments[:index], replacement, *arguments[index + 1:])
+            for index, word in enumerate(arguments)
+            if word not in placeholders and not is_option(word)]
