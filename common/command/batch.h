@@ -158,8 +158,8 @@ void batch_builder_rewind(
 
 /*
  * Joins the groups after the mark into a transaction (FORMAT.md), which needs
- * FEATURE_APPLY_V2. Returns false, and changes nothing, if the batch has no room
- * to announce that feature.
+ * FEATURE_APPLY_V2. Returns false, and changes nothing, if the batch has no
+ * room to announce that feature.
  */
 bool batch_builder_join(
     struct batch_builder *builder, const struct batch_mark *mark) MUST_CHECK;

@@ -90,7 +90,6 @@ enum resp_flag {
 #define CMD_BIT_FIELDS CMD_BIT(47) /* writes unless all operations are GET */
 
 /* Properties that determine the route of a MULTI with the command. */
-#define CMD_RENAMES CMD_BIT(48) /* moves the value of argument 1 */
 #define CMD_RESTORES CMD_BIT(49) /* stores an argument as a value of any type */
 #define CMD_SIZE_LIMITED CMD_BIT(50) /* fails if a stored value is too large */
 #define CMD_POPS CMD_BIT(51) /* the same, if it has a count in argument 2 */

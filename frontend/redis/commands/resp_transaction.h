@@ -119,8 +119,8 @@ enum status resp_transaction_encode(struct resp_transaction *transaction,
     struct error *err) MUST_CHECK;
 
 /*
- * Fails with the cause if a command has hit a limit in the store, which has then
- * applied nothing of the transaction. The arguments are as below.
+ * Fails with the cause if a command has hit a limit in the store, which has
+ * then applied nothing of the transaction. The arguments are as below.
  */
 enum status resp_transaction_check_limits(struct resp_transaction *transaction,
     const struct reply_group *group, const struct reply_cursor *cursor,

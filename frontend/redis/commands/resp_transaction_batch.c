@@ -4,9 +4,9 @@
  * Each write becomes a group of its own in one batch. Readers see the whole
  * batch or nothing of it. A group that fails as in Redis does not affect the
  * others, but one that hits a limit aborts them all (common/command/FORMAT.md,
- * "Transactions"). A read becomes one group for each of its keys, which returns the
- * value at that point of the batch (common/command/read.h). After the commit
- * the read's handler runs on those values.
+ * "Transactions"). A read becomes one group for each of its keys, which returns
+ * the value at that point of the batch (common/command/read.h). After the
+ * commit the read's handler runs on those values.
  */
 #include "common/command/read.h"
 #include "frontend/redis/commands/resp_elements.h"
