@@ -457,8 +457,32 @@ look_first(struct waiter *waiter)
 		}
 	}
 	note_keys(waiter);
-	if (!has_some)
+	if (has_some)
+		waiter_set_undecided(waiter, true);
+	else
 		stay(waiter);
+}
+
+/* Blocks the new clients whose keys were served, and had no element left. */
+static void
+block_passed_over(struct waiters *waiters)
+{
+	struct waiter *waiter = TAILQ_FIRST(&waiters->undecided);
+	struct waiter *next;
+
+	for (; waiter != NULL; waiter = next) {
+		bool has_due_key = false;
+
+		next = TAILQ_NEXT(waiter, undecided_link);
+		for (uint32_t i = 0; i < waiter->place_count; i++)
+			has_due_key |= waiter->places[i].key->is_due;
+		if (has_due_key && waiter->state == WAITER_WAITS)
+			continue;
+		waiter_set_undecided(waiter, false);
+		if (waiter->state == WAITER_WAITS &&
+		    waiter->end == WAITER_STAYS)
+			stay(waiter);
+	}
 }
 
 /*
@@ -593,6 +617,7 @@ waiters_run(void *context)
 		serve(waiters, key);
 	}
 	waiter_groups_send_new(waiters);
+	block_passed_over(waiters);
 	run_waiters(waiters);
 	wakeup_barrier_release(waiters, has_chained);
 }
@@ -716,6 +741,8 @@ waiter_on_result(struct write_waiter *write, const struct write_result *result)
 		waiter->is_wary |= judgement == MEETS_OTHERS;
 		/* Another worker was faster, which may call for a claim. */
 		waiter->aimed->key->has_news = true;
+		if (waiter->end == WAITER_STAYS)
+			stay(waiter);
 		go_on(waiter);
 		return;
 	}

@@ -61,6 +61,7 @@ leave(struct waiter *waiter)
 	struct waiters *waiters = waiter->waiters;
 	struct session *session = waiter->resp->session;
 
+	waiter_set_undecided(waiter, false);
 	if (waiter->is_consumer)
 		waiter_groups_leave(waiter);
 	for (uint32_t i = 0; i < waiter->place_count; i++) {
@@ -511,6 +512,7 @@ waiters_create(struct front *front)
 	TAILQ_INIT(&waiters->held);
 	TAILQ_INIT(&waiters->due);
 	TAILQ_INIT(&waiters->unsent);
+	TAILQ_INIT(&waiters->undecided);
 	TAILQ_INIT(&waiters->answered);
 	waiters->returns = returns_create(front);
 	waiters->turns = wait_turns_create(front);

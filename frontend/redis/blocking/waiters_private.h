@@ -71,6 +71,7 @@ struct waiter {
 	bool reads; /* XREAD: reads streams, and pops nothing */
 	bool is_consumer; /* XREADGROUP: waiter_groups.c */
 	bool must_send; /* in `unsent` */
+	bool is_undecided; /* in `undecided` */
 	struct group_change delivery; /* its group and consumer */
 	bool has_waited; /* the first check found nothing */
 	bool is_wary; /* some key may have a value of another type */
@@ -105,6 +106,7 @@ struct waiter {
 	uint64_t moved; /* or, for BLMOVE, the sequence of the push */
 	TAILQ_ENTRY(waiter) link;
 	TAILQ_ENTRY(waiter) unsent_link;
+	TAILQ_ENTRY(waiter) undecided_link;
 };
 
 TAILQ_HEAD(waiter_list, waiter);
@@ -117,6 +119,8 @@ struct waiters {
 	struct waiter_list due;
 	/* New consumers whose first check found something to write. */
 	struct waiter_list unsent;
+	/* New clients that saw elements, which older ones may still get. */
+	struct waiter_list undecided;
 	struct waiter_list answered;
 	struct returns *returns;
 	struct wait_turns *turns;
@@ -158,6 +162,18 @@ waiter_note(struct waiter *waiter)
 	waiter->is_due = true;
 	TAILQ_INSERT_TAIL(&waiter->waiters->due, waiter, link);
 	waiters_run_soon(waiter->waiters);
+}
+
+static inline void
+waiter_set_undecided(struct waiter *waiter, bool is_undecided)
+{
+	struct waiter_list *list = &waiter->waiters->undecided;
+
+	if (is_undecided && !waiter->is_undecided)
+		TAILQ_INSERT_TAIL(list, waiter, undecided_link);
+	else if (!is_undecided && waiter->is_undecided)
+		TAILQ_REMOVE(list, waiter, undecided_link);
+	waiter->is_undecided = is_undecided;
 }
 
 /* waiters.c: sends the reply. This call may free the session. */
