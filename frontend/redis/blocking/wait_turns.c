@@ -22,36 +22,62 @@
 /* Aims to keep any client from waiting a second while others are served. */
 #define OVERDUE_MS 800u
 
+TAILQ_HEAD(claim_list, claim);
+
+/* The claims on one key, or on one group of a key. It has at least one. */
+struct claimed_queue {
+	struct named named; /* by space_of() and append_name() */
+	struct claim_list claims; /* the oldest first */
+};
+
 /* A claim from another worker. */
 struct claim {
-	unsigned database;
-	struct buffer key;
-	bool has_group;
-	struct buffer group;
+	struct claimed_queue *queue;
 	uint64_t count; /* elements still to leave to that worker */
 	uint64_t since_ms;
 	/* At the time of the claim; it may have been served since. */
 	uint64_t waited_ms;
 	uint64_t end_ms;
 	TAILQ_ENTRY(claim) link;
+	TAILQ_ENTRY(claim) queue_link;
 };
 
 struct wait_turns {
 	struct front *front;
-	TAILQ_HEAD(, claim) claims; /* the oldest first */
+	struct name_table queues;
+	struct claim_list claims; /* the oldest first */
 	unsigned count;
 	bool is_speaking;
 	struct buffer text;
 };
 
+/* Frees the queue with its last claim. */
 static void
 claim_free(struct wait_turns *turns, struct claim *claim)
 {
+	struct claimed_queue *queue = claim->queue;
+
 	TAILQ_REMOVE(&turns->claims, claim, link);
+	TAILQ_REMOVE(&queue->claims, claim, queue_link);
 	turns->count--;
-	buffer_deinit(&claim->key);
-	buffer_deinit(&claim->group);
 	mem_free(claim);
+	if (TAILQ_EMPTY(&queue->claims))
+		name_table_remove(&turns->queues, &queue->named);
+}
+
+static unsigned
+space_of(unsigned database, bool has_group)
+{
+	return 2 * database + has_group;
+}
+
+static void
+append_name(struct buffer *out, const struct wait_key *key,
+    const struct wait_key *group)
+{
+	if (group != NULL)
+		sized_append(out, group->named.name);
+	buffer_append_slice(out, key->named.name);
 }
 
 void
@@ -68,9 +94,7 @@ wait_turns_claim(struct wait_turns *turns, const struct wait_key *key,
 	varint_append(&turns->text, key->named.space);
 	varint_append(&turns->text, count);
 	varint_append(&turns->text, loop_now_ms(turns->front->loop) - since_ms);
-	if (group != NULL)
-		sized_append(&turns->text, group->named.name);
-	buffer_append_slice(&turns->text, key->named.name);
+	append_name(&turns->text, key, group);
 	message.text = buffer_slice(&turns->text);
 	turns->is_speaking = true;
 	messages_publish(turns->front->messages, &message);
@@ -91,15 +115,14 @@ goes_first(const struct claim *claim, uint64_t since_ms, uint64_t now_ms)
 		now_ms - claim->since_ms >= OVERDUE_MS);
 }
 
-static bool
-is_claim_for(const struct claim *claim, const struct wait_key *key,
-    const struct wait_key *group)
+/* Returns the oldest claim on a queue, or NULL. */
+static struct claim *
+find_first_claim(struct wait_turns *turns, unsigned space, struct slice name)
 {
-	return claim->database == key->named.space &&
-	    slice_equal(buffer_slice(&claim->key), key->named.name) &&
-	    claim->has_group == (group != NULL) &&
-	    (group == NULL ||
-		slice_equal(buffer_slice(&claim->group), group->named.name));
+	struct claimed_queue *queue =
+	    name_table_find(&turns->queues, space, name);
+
+	return queue != NULL ? TAILQ_FIRST(&queue->claims) : NULL;
 }
 
 uint64_t
@@ -107,24 +130,57 @@ wait_turns_leave(struct wait_turns *turns, const struct wait_key *key,
     const struct wait_key *group, uint64_t count, uint64_t since_ms)
 {
 	uint64_t now_ms = loop_now_ms(turns->front->loop);
-	struct claim *claim = TAILQ_FIRST(&turns->claims);
+	struct claim *claim;
 	uint64_t left = 0;
 
+	if (turns->count == 0)
+		return 0;
+	buffer_clear(&turns->text, 4096);
+	append_name(&turns->text, key, group);
+	claim =
+	    find_first_claim(turns, space_of(key->named.space, group != NULL),
+		buffer_slice(&turns->text));
 	while (claim != NULL && left < count) {
-		struct claim *next = TAILQ_NEXT(claim, link);
+		struct claim *next = TAILQ_NEXT(claim, queue_link);
 		uint64_t most = count - left;
 
-		if (claim->end_ms <= now_ms || claim->count == 0) {
-			claim_free(turns, claim);
-		} else if (goes_first(claim, since_ms, now_ms) &&
-		    is_claim_for(claim, key, group)) {
+		if (goes_first(claim, since_ms, now_ms)) {
 			most = claim->count < most ? claim->count : most;
 			claim->count -= most;
 			left += most;
 		}
+		if (claim->end_ms <= now_ms || claim->count == 0)
+			claim_free(turns, claim);
 		claim = next;
 	}
 	return left;
+}
+
+/* Returns a new, zeroed claim, which replaces the expired ones of its queue. */
+static struct claim *
+add_claim(struct wait_turns *turns, unsigned space, struct slice name)
+{
+	uint64_t now_ms = loop_now_ms(turns->front->loop);
+	struct claimed_queue *queue;
+	struct claim *claim;
+
+	while ((claim = find_first_claim(turns, space, name)) != NULL &&
+	    claim->end_ms <= now_ms)
+		claim_free(turns, claim);
+	if (turns->count == CLAIMS_MAX)
+		claim_free(turns, TAILQ_FIRST(&turns->claims));
+	queue = name_table_find(&turns->queues, space, name);
+	if (queue == NULL) {
+		queue =
+		    name_table_add(&turns->queues, space, name, sizeof(*queue));
+		TAILQ_INIT(&queue->claims);
+	}
+	claim = mem_new(sizeof(*claim));
+	claim->queue = queue;
+	TAILQ_INSERT_TAIL(&queue->claims, claim, queue_link);
+	TAILQ_INSERT_TAIL(&turns->claims, claim, link);
+	turns->count++;
+	return claim;
 }
 
 bool
@@ -134,7 +190,6 @@ wait_turns_hear(struct wait_turns *turns, const struct message *message)
 	bool has_group =
 	    slice_equal(message->channel, slice_of_string(GROUP_CHANNEL));
 	struct slice text = message->text;
-	struct slice group = SLICE_EMPTY;
 	struct claim *claim;
 	uint64_t database;
 	uint64_t waited_ms;
@@ -146,22 +201,14 @@ wait_turns_hear(struct wait_turns *turns, const struct message *message)
 		return false;
 	if (turns->is_speaking || !varint_take(&text, &database) ||
 	    !varint_take(&text, &count) || !varint_take(&text, &waited_ms) ||
-	    waited_ms > now_ms || (has_group && !sized_take(&text, &group)))
+	    waited_ms > now_ms)
 		return true;
-	if (turns->count == CLAIMS_MAX)
-		claim_free(turns, TAILQ_FIRST(&turns->claims));
-	claim = mem_new(sizeof(*claim));
-	claim->database = (unsigned)database;
+	claim = add_claim(turns, space_of((unsigned)database, has_group), text);
 	/* Leave twice as many: the claimant learns of some too late. */
 	claim->count = 2 * count;
 	claim->since_ms = now_ms - waited_ms;
 	claim->waited_ms = waited_ms;
 	claim->end_ms = now_ms + WAIT_CLAIM_MS;
-	buffer_append_slice(&claim->key, text);
-	claim->has_group = has_group;
-	buffer_append_slice(&claim->group, group);
-	TAILQ_INSERT_TAIL(&turns->claims, claim, link);
-	turns->count++;
 	return true;
 }
 
@@ -182,6 +229,7 @@ wait_turns_close(struct wait_turns *turns)
 		return;
 	while (!TAILQ_EMPTY(&turns->claims))
 		claim_free(turns, TAILQ_FIRST(&turns->claims));
+	name_table_deinit(&turns->queues);
 	buffer_deinit(&turns->text);
 	mem_free(turns);
 }

@@ -36,7 +36,11 @@ struct wait_turns;
  */
 #define WAIT_LONG_MS 200u
 
-/* A claim expires after this time, and must then be repeated. */
+/*
+ * A claim expires after this time, and must then be repeated. A claimant repeats
+ * it only after the next element, which may come much later. So an expired
+ * claim still counts for one push, unless a newer claim has replaced it.
+ */
 #define WAIT_CLAIM_MS 200u
 
 struct wait_turns *wait_turns_create(struct front *front);

@@ -85,6 +85,11 @@ waiter_claims_defer(struct waiters *waiters, struct wait_key *key,
 			claim_if_starving(waiters, key, group);
 		return false;
 	}
+	/* The elements may have arrived at a third worker. */
+	if (key->has_news && queue->left_until_ms == 0 && !queue->will_leave)
+		queue->will_leave =
+		    wait_turns_leave(waiters->turns, key, group, 1,
+			TAILQ_FIRST(&queue->places)->waiter->since_ms) > 0;
 	/* Further pushes do not extend the time, so no element stays unused. */
 	if (queue->left_until_ms == 0 && queue->will_leave)
 		queue->left_until_ms = now_ms + LEAVE_MS;

@@ -43,8 +43,9 @@ hear(struct waiters *waiters, const struct watch_event *event)
 		return;
 	key->has_news = true;
 	wait_table_note(&waiters->table, key);
-	waiters->is_claiming |=
-	    key->will_leave || now_ms - key->claimed_ms < WAIT_CLAIM_MS;
+	waiters->is_claiming |= key->will_leave ||
+	    now_ms - key->claimed_ms < WAIT_CLAIM_MS ||
+	    key->claimed_ms > TAILQ_FIRST(&key->places)->waiter->since_ms;
 }
 
 /*
