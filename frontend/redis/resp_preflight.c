@@ -1,13 +1,14 @@
 #include "frontend/redis/resp_preflight.h"
 
 #include "common/base/arena.h"
+#include "common/types/elements.h"
 #include "common/types/members.h"
 #include "frontend/redis/commands/resp_bulk.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/pubsub/resp_messages.h"
 
-/* Up to this size, the names of a lookup fit into one command of a batch. */
-#define LOOKUP_BYTES_MAX (1u << 20)
+/* The most that the length of a name takes in a mutation. */
+#define NAME_LENGTH_BYTES_MAX 4u
 
 static bool
 is_keyed_read(const struct resp_command *command)
@@ -55,13 +56,21 @@ repeats_field(const struct resp_call *call)
 	return !is_new;
 }
 
+/* Returns true if the names of a lookup fit into one command of a batch. */
+static bool
+names_fit(const struct resp_call *call)
+{
+	return argument_bytes(call) +
+	    (size_t)NAME_LENGTH_BYTES_MAX * call->count <=
+	    ELEMENTS_BYTES_MAX;
+}
+
 static bool
 read_may_fail(const struct resp_call *call)
 {
 	return !resp_transaction_has_result(call) ||
 	    ((call->command->flags & CMD_MEMBERS) != 0 &&
-		(argument_bytes(call) + call->count > LOOKUP_BYTES_MAX ||
-		    repeats_field(call)));
+		(!names_fit(call) || repeats_field(call)));
 }
 
 static bool

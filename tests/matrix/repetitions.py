@@ -7,7 +7,7 @@ a candidate, and the server decides by accepting a few repetitions of it.
 import functools
 import itertools
 from dataclasses import dataclass, replace
-from typing import Callable, Iterator, Optional
+from typing import Callable, Iterator, Optional, Union
 
 from matrix.commands import Example
 from matrix.values import member
@@ -20,6 +20,8 @@ STRIDE = 7919
 
 # Returns the word for the n-th of the distinct repetitions.
 Series = Callable[[int], bytes]
+# The values of one argument in all repetitions; bytes are an encoded constant.
+Column = Union[Series, bytes]
 
 
 def is_number(word: str) -> bool:
@@ -47,6 +49,15 @@ def bulk(word: object) -> bytes:
 def encoded_series(series: Series, count: int) -> list[bytes]:
     words = (series(1 + number * STRIDE % count) for number in range(count))
     return [b"$%d\r\n%s\r\n" % (len(word), word) for word in words]
+
+
+@functools.lru_cache(maxsize=32)
+def encoded_runs(columns: tuple[Column, ...], count: int) -> bytes:
+    if not any(map(callable, columns)):
+        return b"".join(columns) * count
+    return b"".join(itertools.chain.from_iterable(zip(*(
+        encoded_series(column, count) if callable(column) else [column] * count
+        for column in columns))))
 
 
 @dataclass(frozen=True)
@@ -78,13 +89,12 @@ class Repetition:
                 "key" if word in KEYS else
                 "number" if is_number(word) else word)
 
-    def column(self, index: int, word: object, count: int) -> list[bytes]:
+    def column(self, index: int, word: object) -> Column:
         placeholder = self.example.arguments[index]
         if self.numbers and placeholder in KEYS:
-            return encoded_series(other_key, count)
-        if self.numbers and is_number(placeholder):
-            return encoded_series(self.numbers, count)
-        return [bulk(word)] * count
+            return other_key
+        return self.numbers if self.numbers and is_number(placeholder) \
+            else bulk(word)
 
     def encode(self, words: tuple, count: int) -> bytes:
         """`words` is the example without placeholders."""
@@ -93,14 +103,14 @@ class Repetition:
         if self.counter is not None:
             head[name + self.counter] = \
                 int(head[name + self.counter]) + count - 1
-        columns = [self.column(index, words[name + index], count)
-                   for index in range(self.first, self.end)]
+        columns = tuple(self.column(index, words[name + index])
+                        for index in range(self.first, self.end))
+        runs = [(column,) for column in columns] if self.is_in_columns \
+            else [columns]
         total = len(head) + count * len(columns) + len(tail)
         return b"".join([
             b"*%d\r\n" % total, *map(bulk, head),
-            *itertools.chain.from_iterable(
-                columns if self.is_in_columns else zip(*columns)),
-            *map(bulk, tail)])
+            *(encoded_runs(run, count) for run in runs), *map(bulk, tail)])
 
     def distinct_forms(self) -> list["Repetition"]:
         """The ways to vary the repeated words, the most telling first."""
