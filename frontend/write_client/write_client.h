@@ -145,9 +145,9 @@ void write_client_turn(struct write_client *client);
 bool write_client_has_room(struct write_client *client);
 
 /*
- * Like write_client_has_room(), for the next step of a long job that polls. Busy
- * clients use up the room as soon as it returns, so each time one step may
- * exceed the half.
+ * Like write_client_has_room(), for the next step of a long job that polls.
+ * Busy clients use up the room as soon as it returns, so each time one step
+ * may exceed the half.
  */
 bool write_client_admit_step(struct write_client *client);
 

@@ -92,8 +92,8 @@ compare_delays(const void *left, const void *right)
 }
 
 /*
- * The first sessions to run may use up the room again, so those that have waited
- * longest go first. Otherwise busy writers would starve the later connections.
+ * The first sessions to run may use up the room again, so those that have
+ * waited longest go first. Otherwise busy writers would starve the others.
  */
 void
 session_on_room(void *context)

@@ -37,9 +37,9 @@ struct wait_turns;
 #define WAIT_LONG_MS 200u
 
 /*
- * A claim expires after this time, and must then be repeated. A claimant repeats
- * it only after the next element, which may come much later. So an expired
- * claim still counts for one push, unless a newer claim has replaced it.
+ * A claim expires after this time, and must then be repeated. A claimant
+ * repeats it only after the next element, which may come much later. So an
+ * expired claim still counts for one push, unless a newer one has replaced it.
  */
 #define WAIT_CLAIM_MS 200u
 

@@ -378,7 +378,7 @@ waiters_on_commit(
 {
 	struct waiters *waiters = context;
 	uint64_t chained_count = waiters->chained_count;
-	/* Each group gets a copy, for which it can reserve memory only later. */
+	/* Each group gets a copy, and can reserve its memory only later. */
 	bool is_large = commands.end - commands.next > LARGE_REPLY_BYTES;
 	struct push pushes[PUSHED_MAX];
 	unsigned count = 0;
