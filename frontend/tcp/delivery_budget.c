@@ -99,7 +99,7 @@ measure_all(struct plan *plan, struct batch_cursor cursor)
 	}
 }
 
-/* Gives a stream an equal part of what is left. Returns false to leave it out. */
+/* Gives a stream an equal part of the rest. Returns false to leave it out. */
 static bool
 share_with(struct plan *plan, const struct command *command,
     struct group_change *change)

@@ -242,8 +242,8 @@ copy_in_memory(struct resp_call *call, const struct collection_view *source,
 }
 
 /*
- * Opens the command's first key without writing errors. A value that has another
- * type, or cannot be read, counts as empty.
+ * Opens the command's first key without writing errors. A value that has
+ * another type, or cannot be read, counts as empty.
  */
 static void
 peek_collection(const struct resp_call *call, struct arena *memory,
