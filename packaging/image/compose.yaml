@@ -2,7 +2,7 @@
 #   docker load -i kvstore-image-amd64.tar    # or -arm64.tar
 #   openssl rand -hex 16 >password.txt
 # Clients in other containers or on other hosts log in with that password:
-#   redis-cli -a "$(cat password.txt)" set a b
+#   redis-cli -p 9090 -a "$(cat password.txt)" set a b
 #   curl -u "default:$(cat password.txt)" localhost:8080/a
 # The file must be world-readable, so that the container's user can read it.
 services:
