@@ -75,13 +75,18 @@ build: deps-build #! build bin/server, bin/kvctl and the workers
 programs: $(PROGRAMS)
 	@ln -sfn $(BUILD)/bin bin
 
-# What users type stands first: it is marked by #!.
+# The targets that users need are marked by #!, and come first. The name of any
+# other target selects its heading.
 help: ## list the targets
-	@for mark in '#!' '##'; do \
-	    sed -n "s/^\([a-z0-9-]*\):[^#]*$$mark \(.*\)/  \1: \2/p" \
-		$(filter Makefile %.mk,$(MAKEFILE_LIST)); \
-	done | awk '{ sub(/:$$/, "", $$1); target = $$1; $$1 = ""; \
-	    printf "  %-16s%s\n", target, $$0 }'
+	@awk -F ':[^#]*#[#!] ' '/^[a-z0-9-]+:[^#]*#[#!] / { \
+	    group = /#! / ? 1 : /^(test|unit)/ ? 3 : /^(torture|fuzz)/ ? 4 : \
+		/^bench/ ? 5 : 2; \
+	    rows[group] = rows[group] sprintf("  %-16s %s\n", $$1, $$2) } \
+	    END { count = split("Getting started,Development,Tests," \
+		"Stress tests and fuzzing,Benchmarks", headings, ","); \
+	    for (i = 1; i <= count; i++) \
+		printf "%s%s:\n%s", (i > 1 ? "\n" : ""), headings[i], \
+		    rows[i] }' $(filter Makefile %.mk,$(MAKEFILE_LIST))
 
 deps: ## install what test-all, tidy and lint need (Debian)
 	@./tests/support/deps.sh all tidy lint
