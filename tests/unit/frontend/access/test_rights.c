@@ -7,9 +7,11 @@
 
 /* What a user with these rules, and all keys unless they say which, may do. */
 static enum access
-judge_list(const char *rule, const char *keys, struct slice list)
+judge_with_flags(
+    const char *rule, const char *keys, struct slice list, uint32_t flags)
 {
 	const struct command command = {.op = COMMAND_ELEMENTS,
+	    .flags = flags,
 	    .key = slice_of("k", 1),
 	    .value = list,
 	    .delta = elements_rules(list)};
@@ -22,6 +24,13 @@ judge_list(const char *rule, const char *keys, struct slice list)
 	access = rights_write(user, &command);
 	user_close(user);
 	return access;
+}
+
+/* The mutation applies only to an absent key, so it discards no value. */
+static enum access
+judge_list(const char *rule, const char *keys, struct slice list)
+{
+	return judge_with_flags(rule, keys, list, COMMAND_IF_ABSENT);
 }
 
 static enum access
@@ -145,6 +154,27 @@ ordered_values_need_those_of_their_commands(void)
 		}
 }
 
+static void
+overwriting_a_stream_needs_more_than_xadd(void)
+{
+	static const enum ordered_op ops[] = {ORDERED_REPLACE, ORDERED_LOAD};
+
+	for (size_t i = 0; i < SUITE_COUNT(ops); i++) {
+		const struct ordered_change change = {
+		    .type = VALUE_STREAM, .op = ops[i]};
+		struct buffer list = {0};
+
+		ordered_begin(&list, &change);
+		CU_ASSERT_EQUAL(
+		    judge_with_flags("+xadd", "~*", buffer_slice(&list), 0),
+		    ACCESS_NO_COMMAND);
+		CU_ASSERT_EQUAL(
+		    judge_with_flags("+@write", "~*", buffer_slice(&list), 0),
+		    ACCESS_GRANTED);
+		buffer_deinit(&list);
+	}
+}
+
 int
 main(int argc, char **argv)
 {
@@ -152,6 +182,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(elements_need_the_rights_of_their_type),
 	    SUITE_CASE(only_what_replies_elements_reads_the_key),
 	    SUITE_CASE(ordered_values_need_those_of_their_commands),
+	    SUITE_CASE(overwriting_a_stream_needs_more_than_xadd),
 	};
 
 	return suite_run("rights", cases, SUITE_COUNT(cases), argc, argv);
