@@ -1,13 +1,13 @@
 /*
- * bench_messages - publishes to many subscribers, and counts what reaches them.
+ * bench_messages - publishes to many subscribers, and counts the deliveries.
  *
  *     bench_messages SUBSCRIBERS RATE SECONDS BYTES PORT...
  *
- * Subscribers and publishers, one of these for each port, are shared out among
- * the ports. The publishers send RATE messages a second together, each with a
- * text of BYTES, as far as the servers take them. Prints how many messages were
- * published, delivered and lost, the seconds from the first one sent to the
- * last one heard, and those that this program had a processor.
+ * Subscribers are spread over the ports, and each port has one publisher.
+ * Together the publishers send RATE messages a second of BYTES each, as far as
+ * the servers accept them. Prints the number of messages published, delivered
+ * and lost, the seconds from the first send to the last delivery, and this
+ * program's CPU seconds.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -32,7 +32,7 @@
 #define SILENCE_MS 3000
 #define SETTLE_US 500000
 
-/* What a publisher has not sent yet; then the servers are the slower ones. */
+/* A publisher's backlog limit. Reaching it means the servers are too slow. */
 #define UNSENT_BYTES_MAX (256u << 10)
 
 struct publisher {
@@ -48,7 +48,7 @@ struct load {
 	struct pollfd *polled; /* subscribers, then publishers */
 	uint64_t *heard_bytes; /* by subscriber */
 	struct buffer request;
-	size_t message_bytes; /* as a subscriber hears it */
+	size_t message_bytes; /* as a subscriber receives it */
 	uint64_t rate;
 	uint64_t published;
 	uint64_t begun_ns;
@@ -147,7 +147,7 @@ publish(struct load *load, uint64_t end_ns)
 		flush(&load->publishers[i]);
 }
 
-/* Takes what has come; who was cut off hears no more. */
+/* Reads the available input. A disconnected client receives no more. */
 static void
 hear(struct load *load)
 {

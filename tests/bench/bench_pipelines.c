@@ -1,15 +1,15 @@
 /*
- * bench_pipelines - sends the same commands of the Redis protocol again and
- * again over many connections, which redis-benchmark can do with one alone.
+ * bench_pipelines - repeats a sequence of Redis commands over many connections.
+ * redis-benchmark can repeat only a single command.
  *
  *     bench_pipelines [-k KEYS] [-s SEED] [-r RATE]
  *         PORT CONNECTIONS DEPTH UNITS COMMANDS
  *
- * A unit is what COMMANDS has: words parted by blanks, commands by ";". In a
- * word, %k stands for one of KEYS keys at random, %d for its number, %t for the
- * time in microseconds, and %w for the time a second earlier. DEPTH units go at
- * once on a connection, then their replies are awaited. Prints the units a
- * second. An error reply ends the program.
+ * A unit is the contents of COMMANDS: words separated by blanks, commands by
+ * ";". In a word, %k expands to a random one of KEYS keys, %d to its number, %t
+ * to the time in microseconds, and %w to the time a second earlier. A
+ * connection sends DEPTH units at once, then awaits their replies. Prints the
+ * units per second. An error reply ends the program.
  *
  * With RATE, pipelines are due at that many a second, and the program prints
  * the 99.9th percentile of their latency in milliseconds. Latency counts from
@@ -214,7 +214,7 @@ is_busy(const struct client *client)
 	return client->awaited + client->nested + client->skip > 0;
 }
 
-/* Sends the next units of a client who has all replies; false if he waits. */
+/* Sends a client's next units once it has all replies; false if it waits. */
 static bool
 go_on(struct load *load, struct client *client)
 {

@@ -1,14 +1,14 @@
 /*
- * What tests/system/integrations/test_library compiles as users do, as C and
- * as C++:
+ * The program that tests/system/integrations/test_library compiles as a user
+ * would, as C and as C++:
  *
  *     libkvstore ENDPOINT calls           every call, each with its result
  *     libkvstore ENDPOINT count N         N increments; prints how many were
- *                                         done, and of how many that is unknown
+ *                                         applied, and how many are in doubt
  *     libkvstore ENDPOINT watch           prints how often that went up, when
  *                                         it is deleted
  *     libkvstore ENDPOINT ping [USER [SECRET [AUTHORITY]]]
- *                                         prints what is wrong; exits by status
+ *                                         prints any error; exits by status
  */
 #include <kvstore.h>
 #include <stdio.h>
@@ -151,7 +151,7 @@ count(struct kvstore *store, int times)
 	printf("%d %d\n", done, unknown);
 }
 
-/* What is done to a key and a range is told, and can be read. */
+/* Changes to a key and to a range are reported, and visible to reads. */
 static void
 watch_calls(struct kvstore *store)
 {

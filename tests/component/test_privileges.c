@@ -1,6 +1,6 @@
 /*
- * What each worker may do once it is restricted: a process enters the sandbox
- * of every role, tries each operation, and tells what came of it.
+ * The privileges of each restricted worker: a process enters the sandbox of
+ * every role, tries each operation, and reports the result.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -250,7 +250,7 @@ run_program(void)
 {
 	char *const nothing[] = {NULL};
 
-	/* Whoever may is told that there is none. */
+	/* A process that may exec gets ENOENT. */
 	(void)execve("/no/such/program", nothing, nothing);
 	return errno == ENOENT ? 0 : errno;
 }
@@ -555,7 +555,7 @@ refused_call_is_named_in_the_log_once(void)
 	scratch_deinit(&scratch);
 }
 
-/* In a process of its own: it holds for good. */
+/* Runs in a child process, because the restriction is irreversible. */
 static bool
 is_restricted_as(const char *role, enum process_rank expected)
 {

@@ -1,7 +1,7 @@
 /*
- * What is done to the elements of values. The input is a value, maybe damaged,
- * and lists that are applied to it one after the other. What comes of a whole
- * value is a whole one, within its limit; nothing reaches beyond bytes.
+ * Operations on the elements of values. The input is a possibly corrupt value,
+ * and mutations that are applied to it in order. An intact value must stay
+ * intact and within its limit, and no access may go out of bounds.
  */
 #include "common/base/arena.h"
 #include "common/base/mem.h"

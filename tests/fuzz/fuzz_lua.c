@@ -1,8 +1,8 @@
 /*
- * What scripts hand to the decoders of their libraries: the input as JSON and
- * as MessagePack, and its first bytes as the format of what comes behind them.
- * JSON that was decoded and encoded keeps its size when that is done again, and
- * struct finds no more bytes than there are.
+ * The decoders of the script libraries. The input is decoded as JSON and as
+ * MessagePack, and its first bytes serve as the struct format for the rest.
+ * JSON that was decoded and encoded keeps its size in a second round trip, and
+ * struct never consumes more bytes than there are.
  */
 #include <lua5.1/lauxlib.h>
 #include <lua5.1/lua.h>

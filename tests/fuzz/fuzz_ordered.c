@@ -1,8 +1,8 @@
 /*
- * What is done to a list, a sorted set or a stream whose nodes may be damaged.
- * The input says which lists are applied to one key, and which nodes have other
- * bytes than were written, or are missing. Then a command is refused and a read
- * fails; where nothing is damaged, all elements are there.
+ * Operations on a list, sorted set or stream whose nodes may be corrupt. The
+ * input selects the mutations that are applied to one key, and the nodes that
+ * are altered or missing. With corruption, a command is refused and a read
+ * fails; without it, all elements are present.
  */
 #include <string.h>
 
@@ -38,7 +38,7 @@ static struct {
 	uint8_t change; /* of the bits of that byte; 0: none */
 } damages[PLACES];
 
-/* What stands beside keys, behind the mark and the byte of that space. */
+/* Matches element entries, which follow the mark and their space's byte. */
 static bool
 is_beside(struct slice key, uint32_t *number)
 {
@@ -57,7 +57,7 @@ get(void *context, const struct apply_key *key, struct entry *out, bool *found,
 		return status;
 	number = number / 2 % PLACES;
 	*found = !are_lost[number];
-	/* It is lent, and nobody else's. */
+	/* The value is borrowed, but not shared. */
 	if (damages[number].place < out->value.size)
 		((uint8_t *)(uintptr_t)
 			out->value.data)[damages[number].place] ^=

@@ -1,6 +1,6 @@
 /*
- * RDB files, as kvctl import reads them: the same in pieces, and nothing but
- * writes that a node takes.
+ * RDB files as kvctl import reads them: reading in pieces gives the same
+ * result, and yields only writes that a node accepts.
  */
 #include <string.h>
 
@@ -14,7 +14,7 @@
 
 #define NOW_MS UINT64_C(1000000000000)
 
-/* A few bytes make hashes of as many fields as they say, so many times. */
+/* A few input bytes can declare many hashes with many fields each. */
 #define SEEN_BYTES_MAX (1u << 20)
 
 struct pieces {

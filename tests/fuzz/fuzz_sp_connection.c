@@ -1,6 +1,6 @@
 /*
- * What a worker's socket is sent, by whomever. Each message that is given out
- * lies in what was sent, behind all before it, and the rest ends the
+ * Arbitrary input to a worker's socket. Each delivered message is a part of the
+ * input that follows all earlier messages. The remainder either closes the
  * connection or waits for more.
  */
 #include <sys/socket.h>
@@ -11,7 +11,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #define BODY_BYTES_MAX 1000
-/* What the kernel takes at once. */
+/* The most that the kernel accepts in one write. */
 #define INPUT_BYTES_MAX 65536
 #define GREETING_BYTES 8
 #define HEADER_BYTES 13

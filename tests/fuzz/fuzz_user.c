@@ -1,6 +1,6 @@
 /*
- * A user as it is stored, and rules, one in a line, as clients send them. What
- * is taken comes back the same from the store.
+ * A stored user, and rules as clients send them, one per line. An accepted user
+ * survives a round trip through its stored form.
  */
 #include <string.h>
 

@@ -21,8 +21,8 @@ note(struct buffer *seen, enum import_found found,
 }
 
 /*
- * Shows the text in steps of so many bytes. Each time it lies elsewhere, and
- * ends where memory does.
+ * Feeds the text in pieces of `step` bytes. Each time it is at a new address,
+ * and ends exactly at the end of its allocation.
  */
 static void
 run(const struct import_pieces_reader *reader, struct slice all, size_t step,

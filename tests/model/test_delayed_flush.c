@@ -1,6 +1,6 @@
 /*
- * Where commands on a large value fill memtables quickly, a flush waits for
- * some more of them: but not for long, and never when somebody asks for it.
+ * When commands on a large value fill memtables quickly, a flush waits for a
+ * few more memtables, but only briefly, and never if the flush was requested.
  */
 #include <stdio.h>
 

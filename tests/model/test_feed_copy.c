@@ -1,6 +1,6 @@
 /*
- * test_feed_copy - who follows all changes of an engine and does them to a copy
- * has what the store has, over flushes, compactions, expiry and restarts.
+ * test_feed_copy - a copy that applies all changes from an engine's feed
+ * matches the store, across flushes, compactions, expiry and restarts.
  *
  * TEST_SEED picks the run, TEST_ROUNDS its length.
  */
@@ -156,7 +156,7 @@ disturb(struct stage *stage)
 		ASSERT_OK(engine_flush(driver->engine, &err), &err);
 		break;
 	case 1:
-		/* What was applied since the last flush comes once more. */
+		/* Writes since the last flush are replayed. */
 		engine_driver_stop(driver);
 		ASSERT_OK(engine_driver_reopen(driver, &err), &err);
 		CU_ASSERT_TRUE(feed_is_current(stage->feed));

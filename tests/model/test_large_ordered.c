@@ -1,7 +1,7 @@
 /*
  * test_large_ordered - random commands on lists and sorted sets that are small,
- * large and both in turn, beside arrays: elements, ranks, heads, nodes and
- * hashes must be what these say, and behind the janitor nothing is left over.
+ * large, or alternate, compared with arrays. Elements, ranks, heads, nodes and
+ * hashes must match, and nothing may remain after garbage collection.
  *
  * TEST_SEED picks the run, TEST_ROUNDS its length.
  */
@@ -25,7 +25,7 @@
 #define STEPS 700
 #define DAY_MS (24u * 60 * 60 * 1000)
 
-/* What a key has: a packed value of any size; empty: nothing. */
+/* A key's value, in the packed encoding at any size; empty if absent. */
 struct model {
 	enum value_type type;
 	uint64_t deadline_ms;

@@ -1,7 +1,7 @@
 /*
- * test_large_values - random commands on hashes that are small, large and both
- * in turn, and on a table of plain values: replies, elements, heads and buckets
- * must be what the table says, and behind the janitor nothing is left over.
+ * test_large_values - random commands on hashes that are small, large, or
+ * alternate, compared with a table of plain values. Replies, elements, heads
+ * and buckets must match, and nothing may remain after garbage collection.
  *
  * TEST_SEED picks the run, TEST_ROUNDS its length.
  */
@@ -23,7 +23,7 @@
 #define FIELDS 600
 #define DAY_MS (24u * 60 * 60 * 1000)
 
-/* What a key has: of each field a number from which its value follows. */
+/* A key's contents: for each field, a number that determines its value. */
 struct model {
 	bool is_string;
 	uint64_t deadline_ms;
@@ -580,7 +580,7 @@ collect(void)
 	return true;
 }
 
-/* Whoever writes nothing for a day is forgotten. */
+/* A writer that is idle for a day is forgotten. */
 static void
 pass_time(uint64_t ms)
 {

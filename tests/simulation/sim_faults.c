@@ -1,11 +1,11 @@
-/* sim_faults - what goes wrong. */
+/* sim_faults - the faults that the simulation injects. */
 #include <string.h>
 
 #include "tests/simulation/sim.h"
 
-/* Nothing else goes wrong for so long behind what is to be lived through. */
+/* No other fault is injected for this long after one that must be survived. */
 #define CALM_MS 5000
-/* A copy of a disk that was made so long ago is old. */
+/* A copy of a disk counts as old after this time. */
 #define OLD_MS 1500
 
 static void
@@ -108,7 +108,7 @@ start_all(struct sim *sim)
 	}
 }
 
-/* What it held of what is committed. */
+/* Returns the last committed index that the server has on disk. */
 static uint64_t
 held_index(const struct sim_server *server)
 {
@@ -131,7 +131,7 @@ prepare_put_back(struct sim *sim, struct sim_server *server)
 
 	if (sim->voters == 1 || sim->forgotten_index != 0 || leader == NULL)
 		return;
-	/* Who has come since is not asked, and who has gone does not answer. */
+	/* Members added since are not asked; removed ones do not answer. */
 	if (sim->older_id == 0 ||
 	    sim->older_members != core_configuration_index(leader->core)) {
 		if (server->core == NULL ||
@@ -158,9 +158,10 @@ prepare_put_back(struct sim *sim, struct sim_server *server)
 }
 
 /*
- * Of five voters the leader is lost at the same time, and another one that has
- * what is committed is stopped, for less than others are waited for. Who has
- * forgotten it may not make a majority with the two that never had it.
+ * With five voters, the leader is lost at the same time, and another voter that
+ * has the committed entries is stopped for less than the wait for voters. The
+ * server that lost them must not form a majority with the two that never had
+ * them.
  */
 void
 sim_put_back(struct sim *sim)

@@ -1,10 +1,12 @@
-/* sim_hello - what servers tell of their disks, as nodes do in HELLOs. */
+/*
+ * sim_hello - servers report the state of their disks, as nodes do in HELLOs.
+ */
 #include <string.h>
 
 #include "common/base/check.h"
 #include "tests/simulation/sim.h"
 
-/* A link that was silent for so long counts as down. */
+/* A link that was silent for this long counts as down. */
 #define SILENT_MS 1000
 
 static void

@@ -1,13 +1,12 @@
 /*
- * cold_disk - a disk that takes its time, below tables of which nothing is in
- * memory at first: loaded into all processes of a node before the C library
- * (LD_PRELOAD).
+ * cold_disk - simulates a slow disk under tables that are initially not in
+ * memory. It is preloaded into all processes of a node (LD_PRELOAD).
  *
- * The file that COLD_DISK names begins with how many microseconds a read takes
- * (64 bits, signed, this machine's byte order), which may be written at any
- * time. A negative number: reads hang until it is another one. What one process
- * has read is in memory for all, until much else was. What is read through a
- * mapping takes no time, nor does the end of a file, which is read when it is
+ * The file that COLD_DISK names begins with the duration of a read in
+ * microseconds (64 bits, signed, native byte order), which may be changed at
+ * any time. While it is negative, reads hang. Data that one process has read is
+ * in memory for all, until many other reads evict it. Reads through a mapping
+ * take no time, and neither does the end of a file, which is read when it is
  * opened.
  */
 #include <dlfcn.h>

@@ -1,8 +1,8 @@
 /*
  * lua_chunks - runs chunks of Lua with the libraries of scripts, in one state.
  *
- * Each chunk comes on stdin as its size in decimal, a newline and so many
- * bytes; the string that it returns, or its error, goes to stdout likewise.
+ * Each chunk arrives on stdin as its size in decimal, a newline and its bytes.
+ * The string that it returns, or its error, goes to stdout in the same format.
  */
 #include <lua5.1/lauxlib.h>
 #include <lua5.1/lua.h>

@@ -63,7 +63,7 @@ insert_at(struct row *row, int64_t place, struct element element)
 	row->count++;
 }
 
-/* Takes so many from an end; false if none goes. */
+/* Pops the requested count from one end; false if none was removed. */
 static bool
 take(struct row *row, const struct ordered_change *change)
 {

@@ -9,7 +9,7 @@
 
 #define COUNT_MAX 4
 
-/* Ordered values are cut to so many: then they stay small. */
+/* Ordered values are trimmed to this length, to keep them small. */
 #define LENGTH_MAX 30
 
 static struct slice

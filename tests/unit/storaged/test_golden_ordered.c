@@ -1,8 +1,8 @@
 /*
- * Golden files of values whose elements have an order: a batch that changes
- * them in every way, the applied state behind it, and all entries. Replicas
- * must have the same nodes, and no release may make anything else of the batch.
- * With GOLDEN_WRITE=1 they are written anew.
+ * Golden files of ordered values: a batch that changes them in every way, the
+ * applied state after it, and all entries. Replicas must have identical nodes,
+ * and every release must apply the batch identically. GOLDEN_WRITE=1 rewrites
+ * the files.
  */
 #include <stdio.h>
 

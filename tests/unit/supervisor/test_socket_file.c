@@ -157,7 +157,7 @@ file_goes_though_others_have_the_socket_open(void)
 	scratch_deinit(&fixture.scratch);
 }
 
-/* Somebody has removed ours, and put his there. */
+/* Another program has replaced our socket with its own. */
 static void
 what_is_another_ones_by_now_is_not_removed(void)
 {

@@ -1,4 +1,4 @@
-/* test_bit_field - integers among the bits of a value. */
+/* test_bit_field - integers within the bits of a value. */
 #include <string.h>
 
 #include "common/command/bit_field.h"
@@ -107,7 +107,7 @@ numbers_that_do_not_fit_are_treated_as_told(void)
 	    {{BIT_FIELD_GET, BIT_FIELD_WRAP, true, 1, 0, 0}, -1},
 	    {{BIT_FIELD_SET, BIT_FIELD_WRAP, true, 64, 16, INT64_MAX}, 0},
 	    {{BIT_FIELD_ADD, BIT_FIELD_WRAP, true, 64, 16, 1}, INT64_MIN},
-	    /* What is behind the end is 0. */
+	    /* Bits past the end read as 0. */
 	    {{BIT_FIELD_GET, BIT_FIELD_WRAP, false, 63, 72, 0}, 0},
 	};
 	uint8_t bytes[10] = {0};

@@ -1,4 +1,4 @@
-/* test_command - what version 2 of a batch has beside databases. */
+/* test_command - the features of batch version 2 other than databases. */
 #include "common/command/batch.h"
 #include "common/command/command.h"
 #include "common/command/limits.h"
@@ -167,7 +167,7 @@ finds(const struct batch_builder *builder, const char *key)
 	    slice_equal(command.value, slice_of_string(key));
 }
 
-/* Only what surely is so behind the batch is told. */
+/* A write is found only if it certainly holds after the batch. */
 static void
 recent_plain_writes_are_found(void)
 {
@@ -192,7 +192,7 @@ recent_plain_writes_are_found(void)
 	}
 	CU_ASSERT_TRUE(finds(&builder, "x"));
 	CU_ASSERT_FALSE(finds(&builder, "a"));
-	/* What was overwritten is not known any more. */
+	/* Overwritten entries are forgotten. */
 	batch_builder_rewind(&builder, &mark);
 	CU_ASSERT_FALSE(finds(&builder, "x") || finds(&builder, "a"));
 	add_put(&builder, "a", 0);

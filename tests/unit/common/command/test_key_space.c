@@ -1,6 +1,6 @@
 /*
- * test_key_space - places of keys against their meaning: each database in its
- * order, and none within the bounds of another.
+ * test_key_space - stored keys keep each database in order, and never fall
+ * within the bounds of another database.
  */
 #include "common/command/key_space.h"
 
@@ -119,7 +119,7 @@ longest_keys_have_a_place_or_none(void)
 	CU_ASSERT_TRUE(key_space_place(&spaces, 0, key, &memory, &place));
 	CU_ASSERT_FALSE(key_space_place(&spaces, 1, key, &memory, &place));
 	CU_ASSERT_FALSE(key_space_place(&none, 1, key, &memory, &place));
-	/* The longest that there can be lies before one that is longer. */
+	/* The longest possible key sorts before a longer bound. */
 	CU_ASSERT_TRUE(key_space_range(&spaces, 1, &range, &memory, &range));
 	CU_ASSERT_TRUE(range.start.size <= KEY_BYTES_MAX);
 	key.size = DATABASE_KEY_BYTES_MAX;

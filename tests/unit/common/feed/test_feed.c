@@ -43,7 +43,7 @@ tick(struct stage *stage, uint64_t ms)
 	    &stage->err);
 }
 
-/* A store at sequence 100, whose changes somebody follows. */
+/* Opens a store at sequence 100, whose feed has a listener. */
 static struct stage
 open_stage(void)
 {
@@ -170,7 +170,7 @@ it_is_written_only_while_somebody_listens(void)
 	tick(&stage, 100);
 	CU_ASSERT_TRUE_FATAL(feed_is_live(stage.feed, &sequence));
 	CU_ASSERT_EQUAL(sequence, 100);
-	/* Who left may be back in a minute, and goes on where he was. */
+	/* A reader that left can return within a minute and resume. */
 	feed_close(stage.feed);
 	add(&stage, 101, "a", "1");
 	publish(&stage, 101);
@@ -209,7 +209,7 @@ a_new_incarnation_goes_on_without_a_gap(void)
 	CU_ASSERT_TRUE(is_next(reader, 101, "a"));
 	CU_ASSERT_TRUE(is_next(reader, 102, "b"));
 	CU_ASSERT_EQUAL(ends(reader, &sequence), FEED_NOTHING);
-	/* What is in tables is applied no more: nobody can be told of it. */
+	/* Changes that are in tables are not replayed, so readers get a gap. */
 	open_writer(&stage, 200);
 	publish(&stage, 210);
 	CU_ASSERT_EQUAL(ends(reader, &sequence), FEED_GAP);
@@ -274,7 +274,7 @@ too_much_at_once_is_a_gap(void)
 	close_stage(&stage);
 }
 
-/* A full ring moves on while somebody looks for his place in it. */
+/* A full ring advances while a reader searches for its position. */
 static void
 a_place_is_found_while_old_changes_go(void)
 {

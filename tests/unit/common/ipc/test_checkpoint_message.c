@@ -1,4 +1,4 @@
-/* test_checkpoint_message - what releases tell each other of a checkpoint. */
+/* test_checkpoint_message - the checkpoint message across releases. */
 #include "common/ipc/checkpoint_message.h"
 #include "tests/support/suite.h"
 
@@ -20,7 +20,7 @@ every_release_understands_it(void)
 	CU_ASSERT_TRUE(checkpoint_message_decode(buffer_slice(&bytes), &found));
 	CU_ASSERT_EQUAL(memcmp(&message, &found, sizeof(found)), 0);
 	buffer_deinit(&bytes);
-	/* One that tells more. */
+	/* A message with additional fields. */
 	CU_ASSERT_TRUE(checkpoint_message_decode(
 	    slice_of_string("{\"sequence\":1,\"store_clock_ms\":2,\"tables\":3,"
 			    "\"table_bytes\":4,\"applied_index\":7,"

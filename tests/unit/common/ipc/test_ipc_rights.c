@@ -14,7 +14,7 @@
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
 
-/* What a frontend may ask, and what it may not. */
+/* The requests that a frontend may send, and those that it may not. */
 static const enum ipc_type common[] = {IPC_WRITE, IPC_READ, IPC_STATUS};
 static const enum ipc_type others[] = {IPC_FLUSH, IPC_COMPACT, IPC_CHECKPOINT,
     IPC_APPLY, IPC_STATE, IPC_ADOPT, IPC_CLUSTER};
@@ -88,9 +88,9 @@ serve(const char *path)
 }
 
 /*
- * In a process of its own, since a rank is for good: 0 if a server whose
- * process has a higher one refuses what it is to refuse, and nothing else.
- * The rank is taken after the client has connected, as workers do.
+ * Runs in a child process, since a rank is permanent. Returns 0 if a server
+ * with a higher rank refuses exactly the requests that it should. As in a
+ * worker, the rank is lowered after the client has connected.
  */
 static int
 ask_as(const char *path, enum process_rank rank)

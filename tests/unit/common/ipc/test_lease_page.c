@@ -83,7 +83,7 @@ a_page_that_is_none_is_refused_and_replaced(void)
 }
 
 static uint64_t now_ns;
-static struct lease_page *restarting; /* while the time is told */
+static struct lease_page *restarting; /* during a clock read */
 
 static uint64_t
 tell_ns(const struct clock *clock)
@@ -119,7 +119,7 @@ a_lease_holds_until_its_time(void)
 	CU_ASSERT_EQUAL(lease_page_leased_index(reader, &clock), 0);
 	lease_page_update(writer, 11, 6000);
 	CU_ASSERT_EQUAL(lease_page_leased_index(reader, &clock), 11);
-	/* The replicator begins anew while somebody reads. */
+	/* The replicator restarts during a read. */
 	restarting = writer;
 	CU_ASSERT_EQUAL(lease_page_leased_index(reader, &clock), 0);
 	restarting = NULL;

@@ -34,7 +34,7 @@ is_known_again_and_fails_first(void)
 	batch = decode(&builder);
 	CU_ASSERT_TRUE(script_batch_find(&batch, &scripts));
 	CU_ASSERT_TRUE(slice_equal(scripts, slice_of_string("two")));
-	/* Nobody writes that key: each PUT of it stands behind this. */
+	/* The key is never written: this condition guards each PUT of it. */
 	cursor = batch_cursor_at_start(&batch);
 	CU_ASSERT_TRUE(batch_cursor_next(&cursor, &command, &group_end));
 	CU_ASSERT_EQUAL(command.flags, COMMAND_IF_PRESENT);

@@ -99,7 +99,7 @@ fixture_deinit(struct fixture *fixture)
 	loop_close(fixture->loop);
 }
 
-/* What has arrived is dealt with. */
+/* Processes the input that has arrived. */
 static void
 turn(struct fixture *fixture)
 {
@@ -251,7 +251,7 @@ peer_that_cannot_be_told_at_once_is_lost(void)
 		for (int i = 0; i < 3; i++)
 			sp_connection_send_at_once(
 			    fixture.connection, 8, SLICE_EMPTY, SLICE_EMPTY);
-		/* The loop tells of it, and not the call. */
+		/* The loop reports the loss, not the call. */
 		CU_ASSERT_EQUAL(fixture.lost, 0);
 		turn(&fixture);
 		CU_ASSERT_EQUAL(fixture.lost, 1);

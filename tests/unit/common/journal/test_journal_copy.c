@@ -125,7 +125,7 @@ segments_that_are_given_up_wait_to_be_copied(void)
 	CU_ASSERT_EQUAL(copies.missing_before, 0);
 	CU_ASSERT_EQUAL(copies_read(&copies),
 	    journal_last_sequence(copies.fixture.journal));
-	/* What was copied does not stay. */
+	/* Copied segments are removed. */
 	copies_run(&copies);
 	for (unsigned i = 1; i < 60; i++) {
 		char path[PATH_BYTES_MAX];
@@ -267,13 +267,13 @@ a_copy_that_was_removed_is_made_anew(void)
 #define ROUNDS 24
 #define LATER_SALT 77
 
-/* What had come about when so many calls had been made. */
+/* The state after a given number of calls. */
 struct moment {
 	uint64_t calls;
 	uint64_t released; /* the recovery point to open with */
 };
 
-/* Records of before the power cut, and others behind them. */
+/* Records from before the power cut, followed by newer ones. */
 struct both {
 	struct journal_fixture fixture;
 	uint64_t last_before;

@@ -166,7 +166,7 @@ fixture_deinit(struct fixture *fixture)
 	CU_ASSERT_EQUAL(open_sessions, 0);
 }
 
-/* Sends the bytes, and gathers what comes until there are so many. */
+/* Sends the bytes, and collects the reply until it has `wanted` bytes. */
 static void
 talk(struct fixture *fixture, struct slice bytes, size_t wanted,
     struct buffer *out)
@@ -213,7 +213,7 @@ who_speaks_in_the_clear_is_answered_so(void)
 	fixture_init(&fixture);
 	expect(&fixture, "abc", "abc");
 	CU_ASSERT_FALSE(stream_is_encrypted(fixture.stream));
-	/* Only the first byte tells. */
+	/* Only the first byte decides. */
 	expect(&fixture, "Sabc", "Sabc");
 	expect(&fixture, "dq", "d");
 	fixture_deinit(&fixture);
@@ -265,7 +265,7 @@ bytes_that_are_no_such_text_end_it(void)
 	buffer_deinit(&out);
 }
 
-/* Whoever says that nothing follows may wait for the same. */
+/* A peer that sends a close notification may wait for one in return. */
 static void
 last_words_are_answered_behind_all_others(void)
 {

@@ -126,7 +126,7 @@ port_close(void)
 	scratch_deinit(&port.scratch);
 }
 
-/* Has so many clients come at once, and waits until all are accepted. */
+/* Connects `count` clients at once, and waits until all are accepted. */
 static void
 connect_all(int *clients, unsigned count)
 {

@@ -102,7 +102,7 @@ a_new_folder_belongs_to_whom_that_around_it_does(void)
 	    owner_give(scratch_path(&scratch, "root's/new"), source, &err),
 	    &err);
 	CU_ASSERT_TRUE(is_given("root's/new"));
-	/* Somebody's stays his. */
+	/* A directory that already has a non-root owner keeps it. */
 	CU_ASSERT_EQUAL(chown(scratch_path(&scratch, "root's"), 7, 7), 0);
 	ASSERT_OK(
 	    owner_give(scratch_path(&scratch, "root's/new"), NULL, &err), &err);

@@ -8,7 +8,7 @@
 #define NAMES 200u
 #define OTHERS 3u
 
-/* What the tables should say. */
+/* The expected contents of the tables. */
 struct model {
 	uint64_t own[SUBSCRIPTION_KINDS][NAMES];
 	uint64_t others[OTHERS][SUBSCRIPTION_KINDS][NAMES];

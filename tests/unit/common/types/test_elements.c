@@ -1,4 +1,4 @@
-/* test_elements - what lists of elements make of hashes and sets. */
+/* test_elements - the effect of mutations on hashes and sets. */
 #include <stdio.h>
 #include <string.h>
 
@@ -16,7 +16,7 @@ struct plain {
 	char values[NAMES][24];
 };
 
-/* What a key has between lists. */
+/* A key's value between mutations. */
 struct key {
 	struct arena memory;
 	enum value_type type;
@@ -33,7 +33,7 @@ apply(struct key *key, const struct buffer *list, struct elements_edit *edit)
 	CU_ASSERT_TRUE_FATAL(elements_check(bytes));
 	result = elements_apply(bytes, key->type,
 	    key->value.size > 0 ? &key->value : NULL, &key->memory, edit);
-	/* What is handed out is rounded up, a few times. */
+	/* Several allocations are rounded up. */
 	CU_ASSERT_TRUE(key->memory.size_bytes - before <=
 	    elements_result_bytes_max(bytes, key->value.size) * 2 + 128);
 	if (result != ELEMENTS_APPLIED || !edit->is_change)

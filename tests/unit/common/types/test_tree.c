@@ -1,4 +1,4 @@
-/* Trees of elements beside plain arrays, through random changes. */
+/* Random changes to trees of elements, compared with plain arrays. */
 #include <stdio.h>
 #include <string.h>
 
@@ -108,7 +108,7 @@ count_removed(void *context, struct slice elements)
 	}
 }
 
-/* What the key has of a tree outlasts the memory in which it was changed. */
+/* Copies the tree's head, which must outlive the memory of the change. */
 static void
 keep_head(struct trial *trial)
 {
@@ -348,7 +348,7 @@ a_sorted_set_finds_by_order(void)
 	}
 }
 
-/* What goes through at the ends leaves leaves that are full, but for two. */
+/* Pushing and popping at the ends keeps all but two leaves full. */
 static void
 a_queue_has_full_nodes(void)
 {
@@ -374,7 +374,7 @@ a_queue_has_full_nodes(void)
 	}
 }
 
-/* After 2^31 of them numbers begin anew, and pass by those that are in use. */
+/* Node numbers wrap around after 2^31, and skip those in use. */
 static void
 numbers_go_round(void)
 {

@@ -88,7 +88,7 @@ what_is_no_name_changes_nothing(void)
 		CU_ASSERT_EQUAL(set.bits[i], 0);
 }
 
-/* A category that COMMAND tells of and ACL does not know would be no right. */
+/* A category that COMMAND reports but ACL lacks could not be granted. */
 static void
 every_command_has_categories_that_there_are(void)
 {

@@ -5,7 +5,7 @@
 #include "frontend/access/user.h"
 #include "tests/support/suite.h"
 
-/* What a user with these rules, and all keys unless they say which, may do. */
+/* Checks a mutation for a user with these rules; by default on all keys. */
 static enum access
 judge_with_flags(
     const char *rule, const char *keys, struct slice list, uint32_t flags)

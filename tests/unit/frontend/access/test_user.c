@@ -39,7 +39,7 @@ user_of(const char *rules)
 	return user;
 }
 
-/* What the rules come to, as text. */
+/* Checks the user's resulting rules, as text. */
 static void
 check_rules(const struct user *user, const char *wanted)
 {
@@ -291,7 +291,7 @@ users_come_back_from_the_store(void)
 	}
 }
 
-/* Who knows the first format alone refuses what he cannot verify. */
+/* A release with only the first format refuses secrets it cannot verify. */
 static void
 a_secret_that_names_its_cost_makes_the_second_format(void)
 {

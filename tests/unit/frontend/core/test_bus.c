@@ -32,7 +32,7 @@ struct fixture {
 
 static const char *const names[WORKERS] = {"tcp-0", "tcp-1", "http-0"};
 
-/* Who is asked for "many" parts needs as many turns. */
+/* A request for "many" parts takes one loop iteration per part. */
 static bool
 answer(void *context, const struct slice *words, uint32_t count,
     uint64_t *place, struct buffer *part)
@@ -128,7 +128,7 @@ fixture_deinit(struct fixture *fixture)
 	scratch_deinit(&fixture->scratch);
 }
 
-/* Runs the loop for so long, or until others may have had their turn. */
+/* Runs the loop for `ms`, or long enough for the others to run. */
 static void
 turn(struct fixture *fixture, uint64_t ms)
 {
@@ -170,7 +170,7 @@ ask_all(struct fixture *fixture, size_t size, unsigned missing)
 	return loop_now_ms(fixture->loop) - begun_ms;
 }
 
-/* Puts a socket in the place of tcp-1 that nobody answers at. */
+/* Replaces the socket of tcp-1 with one that never answers. */
 static void
 replace_worker(struct fixture *fixture)
 {
@@ -221,7 +221,7 @@ who_hangs_is_waited_for_once_and_back_when_it_answers(void)
 		CU_ASSERT_TRUE(ask_all(&fixture, 1, 1) < BUS_WAIT_MS / 2);
 	fd = accept(fixture.listener, NULL, NULL);
 	CHECK(fd >= 0 && recv(fd, asked, sizeof(asked), 0) > 0);
-	/* The late answer itself is nobody's, and the next one counts. */
+	/* The late answer is discarded, and the next one counts. */
 	CHECK(send(fd, end, sizeof(end), MSG_NOSIGNAL) == sizeof(end));
 	CHECK(recv(fd, asked, 1, MSG_DONTWAIT) < 0);
 	while (recv(fd, asked, 1, MSG_DONTWAIT) != 0)
@@ -254,7 +254,7 @@ who_breaks_off_or_is_of_an_older_release_is_missing(void)
 	fd = accept(fixture.listener, NULL, NULL);
 	close(fd);
 	expect(&fixture, question, 0, 2);
-	/* It has ended: there is nobody to be missed. */
+	/* The worker has exited, so it does not count as missing. */
 	close(fixture.listener);
 	fixture.listener = -1;
 	(void)ask_all(&fixture, 1, 0);
@@ -302,7 +302,7 @@ events_come_from_all_roles_and_from_who_comes_again(void)
 		worker_start(&fixture, 2);
 	}
 	bus_question_close(question);
-	/* Who has nobody to tell does no work for it. */
+	/* A worker without a subscriber does no tracing work. */
 	while (
 	    fixture.fronts[0].trace != NULL || fixture.fronts[1].trace != NULL)
 		(void)ask_all(&fixture, 2, 0);
@@ -342,7 +342,7 @@ questions_beyond_the_limit_wait(void)
 		questions[i] = ask(&fixture, "one");
 	CU_ASSERT_PTR_NULL(ask(&fixture, "one"));
 	CU_ASSERT_TRUE(fixture.fronts[0].needs_room);
-	/* Whoever waits is woken. */
+	/* Waiting clients are woken. */
 	while (fixture.fronts[0].needs_room)
 		turn(&fixture, 1);
 	for (unsigned i = 0; i < BUS_QUESTIONS_MAX; i++)

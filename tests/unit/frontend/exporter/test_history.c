@@ -11,7 +11,7 @@
 struct fixture {
 	struct node_fixture node;
 	struct history *history;
-	json_t *json; /* what it has told last */
+	json_t *json; /* its last output */
 };
 
 static void

@@ -35,7 +35,7 @@ count_samples(const json_t *json)
 	    "samples"));
 }
 
-/* What is advised about somebody or something; NULL: nothing is. */
+/* Returns the advice about this subject; NULL if there is none. */
 static const json_t *
 find_advice(const json_t *json, const char *about)
 {

@@ -1,4 +1,4 @@
-/* What kvctl does with several keys at once. */
+/* kvctl's operations on several keys at once. */
 #include "tests/unit/frontend/kvctl/fixture.h"
 
 static void
@@ -117,7 +117,7 @@ run_prefix(struct fixture *fixture)
 			    "--yes", "-o", "json"),
 	    EXIT_DONE);
 	EXPECT_OUT("{\"would_delete\":10}\n");
-	/* Without a terminal nobody can be asked. */
+	/* Without a terminal there is no prompt. */
 	CU_ASSERT_EQUAL(RUN("delete", "--prefix", "cart:"), EXIT_REFUSED);
 	CU_ASSERT_PTR_NOT_NULL(
 	    strstr(fixture->err, "5500 keys begin with cart:; nothing"));

@@ -83,7 +83,7 @@ conditions_compare_with_what_was_read(void)
 	struct kvstore_bytes value;
 	uint64_t sequence;
 
-	/* Who has read that there is no key has the sequence of that. */
+	/* A read of an absent key returns the sequence that means absent. */
 	ASSERT_STATUS(kvstore_get(store, text("k"), &value), KVSTORE_NOT_FOUND);
 	sequence = kvstore_last_result(store)->sequence;
 	CU_ASSERT_EQUAL(sequence, KVSTORE_IF_ABSENT);
@@ -429,7 +429,7 @@ the_next_endpoint_is_asked_when_one_is_away(void)
 	struct kvstore *store;
 	char endpoints[100];
 
-	/* Nobody listens at port 1. */
+	/* Nothing listens on port 1. */
 	snprintf(endpoints, sizeof(endpoints), " 127.0.0.1:1, %s,%s\n",
 	    memory_server_endpoint(fixture.server),
 	    memory_server_endpoint(other.server));

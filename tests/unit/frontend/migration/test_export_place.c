@@ -15,7 +15,7 @@ place_at(const char *feed)
 	return place;
 }
 
-/* A later release reads what this one has left at somebody's Redis. */
+/* A later release must read the mark that this one left in a Redis. */
 static void
 it_is_written_as_specified_and_read_again(void)
 {
@@ -132,7 +132,7 @@ a_gap_while_keys_are_gone_over_takes_another_round(void)
 	export_place_end_round(&place);
 	CU_ASSERT_EQUAL(place.since, EXPORT_NOT);
 
-	/* What was sent of another store counts for nothing. */
+	/* Progress in exporting another store is discarded. */
 	place.since = 70;
 	place.database = 2;
 	export_place_miss(&place, slice_of_string(OTHER_HISTORY "-9"), STORE);

@@ -118,7 +118,7 @@ some_keys_come_alone(void)
 	check(&scope, rows, sizeof(rows) / sizeof(rows[0]));
 }
 
-/* Parted anywhere, a batch goes on with the rest. */
+/* A batch that is split at any cut continues with the rest. */
 static void
 a_batch_is_parted_at_its_cuts(void)
 {

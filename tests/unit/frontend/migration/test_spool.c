@@ -47,7 +47,7 @@ begin(struct spool *spool, const struct copy_name *copy)
 	ASSERT_OK(spool_finish_copy(spool, &err), &err);
 }
 
-/* The byte of the stream that stands behind `position` others. */
+/* Returns the byte of the stream at offset `position`. */
 static uint8_t
 byte_at(uint64_t position)
 {
@@ -207,7 +207,7 @@ another_copy_ends_what_was_read(void)
 	spool_reader_deinit(&reader);
 	buffer_deinit(&bytes);
 
-	/* One that has been applied goes on from where that was. */
+	/* A spool that has been applied resumes from that position. */
 	ASSERT_OK(spool_resume(spool, &first, second.id, 5000, &err), &err);
 	append(spool, 10);
 	spool_close(spool);

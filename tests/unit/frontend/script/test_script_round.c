@@ -1,4 +1,4 @@
-/* test_script_round - scripts on a store in memory, and what is written. */
+/* test_script_round - scripts on an in-memory store, and their writes. */
 #include "frontend/script/script_round.h"
 
 #include <stdio.h>
@@ -188,7 +188,7 @@ a_round_that_goes_on_sees_what_the_last_one_wrote(void)
 	    apply(&fixture, buffer_slice(&batches[0])), GROUP_APPLIED);
 	CU_ASSERT_EQUAL(
 	    apply(&fixture, buffer_slice(&batches[1])), GROUP_APPLIED);
-	/* What the store had is a condition of each. */
+	/* The store's original value is a condition of each. */
 	memory_store_put(
 	    fixture.store, slice_of_string("guard"), slice_of_string("1"));
 	CU_ASSERT_EQUAL(
@@ -242,7 +242,7 @@ those_of_one_client_hang_together(void)
 	tear_down(&fixture);
 }
 
-/* What is read without being written is a condition, too. */
+/* A key that is read but not written is a condition, too. */
 static void
 a_group_hangs_on_all_that_was_read(void)
 {
@@ -265,7 +265,7 @@ a_group_hangs_on_all_that_was_read(void)
 	tear_down(&fixture);
 }
 
-/* The leader runs the scripts of several nodes in rounds that go on. */
+/* The leader runs the scripts of several nodes in continued rounds. */
 static void
 a_round_that_goes_on_does_not_see_discarded_writes(void)
 {
@@ -286,7 +286,7 @@ a_round_that_goes_on_does_not_see_discarded_writes(void)
 	tear_down(&fixture);
 }
 
-/* A lock that is taken and released: nobody can tell that it was. */
+/* A lock that is taken and released leaves no trace. */
 static void
 what_is_as_it_was_is_not_written(void)
 {
@@ -302,7 +302,7 @@ what_is_as_it_was_is_not_written(void)
 	expect(&reply, ":1\r\n");
 	script_batch_take(&reply, &batch);
 	CU_ASSERT_EQUAL(batch.size, 0);
-	/* Somebody else takes it: a round that goes on has to see that. */
+	/* Another client takes it: a continued round must see that. */
 	memory_store_put(
 	    fixture.store, slice_of_string("lock"), slice_of_string("other"));
 	fixture.goes_on = true;
@@ -514,7 +514,7 @@ what_its_user_may_not_do_is_told(void)
 	CU_ASSERT_EQUAL(refusal.access, ACCESS_NO_KEY);
 	CU_ASSERT_TRUE(slice_equal(refusal.object, slice_of_string("b")));
 	expect_only_counts(list);
-	/* The next round begins anew. */
+	/* The next round starts afresh. */
 	add(&fixture, 1, "return 1");
 	reply = run(&fixture);
 	CU_ASSERT_EQUAL(fixture.refusals.size, 0);
@@ -560,7 +560,7 @@ messages_are_told_of_those_that_had_room(void)
 	tear_down(&fixture);
 }
 
-/* Adds one whose calls are to be told. */
+/* Adds a script whose calls are to be reported. */
 static void
 add_traced(struct fixture *fixture, bool is_multi, struct slice text)
 {
@@ -573,7 +573,9 @@ add_traced(struct fixture *fixture, bool is_multi, struct slice text)
 	fixture->count++;
 }
 
-/* The next call has these two words, or nothing: so many were left out. */
+/*
+ * Expects a call with these two words, or a note of `left_out` omitted calls.
+ */
 static void
 expect_call(struct slice *notes, unsigned database, const char *name,
     const char *key, uint32_t left_out)
@@ -629,7 +631,7 @@ what_was_called_is_told_to_who_asks(void)
 	expect_call(&notes, 2, "select", "2", 0);
 	expect_call(&notes, 2, "publish", "c", 0);
 	CU_ASSERT_FALSE(script_called_take(&notes, &called));
-	/* Those that stand in the MULTI itself are known. */
+	/* The MULTI's own commands are already known, and not reported. */
 	notes = script_refusals_take(&fixture.refusals);
 	expect_call(&notes, 0, "incr", "b", 0);
 	CU_ASSERT_FALSE(script_called_take(&notes, &called));
@@ -654,7 +656,7 @@ calls_without_room_are_counted(void)
 		expect_call(&notes, 0, "set", "k", 0);
 	expect_call(&notes, 0, NULL, NULL, 6);
 	CU_ASSERT_FALSE(script_called_take(&notes, &called));
-	/* What the script writes and returns has almost all there is. */
+	/* The script's writes and reply take almost all of the room. */
 	add_traced(&fixture, false,
 	    slice_of_string("local s = string.rep('x', 524288) "
 			    "for i = 1, 122 do redis.call('set', i, s) end "

@@ -1,4 +1,4 @@
-/* What a write client and its sibling wait for of each other. */
+/* When a write client and its sibling wait for each other. */
 #include <stdio.h>
 
 #include "common/loop/loop.h"
@@ -103,7 +103,7 @@ have_kept(struct fixture *fixture, int client)
 	await_count(fixture, &fixture->sink.batches, before + 1);
 }
 
-/* What was kept comes again, and is applied. */
+/* The batch that the sink kept is resent, and applied. */
 static void
 restart_sink(struct fixture *fixture)
 {
@@ -146,7 +146,7 @@ neither_overtakes_what_is_unknown_of_the_other(void)
 		await_count(&fixture, &fixture.done, 2);
 		CU_ASSERT_EQUAL(fixture.outcomes[1], WRITE_NOT_APPLIED);
 		CU_ASSERT_EQUAL(fixture.sink.batches, 1);
-		/* It goes on by itself once that is answered. */
+		/* The client continues by itself once that is answered. */
 		submit(&fixture, 1 - slow);
 		restart_sink(&fixture);
 		await_count(&fixture, &fixture.done, 3);

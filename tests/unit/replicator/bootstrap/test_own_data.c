@@ -1,4 +1,4 @@
-/* What a server has that is in no cluster yet, told by its files. */
+/* The data of a server outside a cluster, detected from its files. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -58,7 +58,7 @@ data_are_tables_or_a_journal(void)
 	CU_ASSERT_TRUE(look(&scratch, &place).exists);
 	CU_ASSERT_FALSE(look(&scratch, &place).is_served);
 	CU_ASSERT_EQUAL(look(&scratch, &place).written_ms, 1000);
-	/* Who is served has what no copy has. */
+	/* A served store has data that no copy has. */
 	put(&scratch, "shard-0/journal/0000000000000001.log", "");
 	CU_ASSERT_TRUE(look(&scratch, &place).is_served);
 	CU_ASSERT_EQUAL(look(&scratch, &place).digest, 0);

@@ -164,7 +164,7 @@ what_waits_is_bounded(void)
 		kept++;
 	}
 	CU_ASSERT_EQUAL(kept, 15);
-	/* One that is larger passes, and tells what was lost. */
+	/* A larger message passes, and reveals the loss. */
 	message.events = slice_of(bytes, 2 * INBOX_BYTES_MAX);
 	inbox_add(&inbox, &message, 0);
 	CU_ASSERT_EQUAL(inbox_next(&inbox, INBOX_GAP_MS, &next), INBOX_READY);

@@ -1,4 +1,4 @@
-/* When the next key ends, as far as it was told. */
+/* The time of the next expiry, among the deadlines that were noted. */
 #include "common/command/batch.h"
 #include "common/types/field_change.h"
 #include "common/types/hash_fields.h"

@@ -1,5 +1,7 @@
-/* test_scripts - scripts that run where the log is written, by a worker that
- * does what the test says. */
+/*
+ * test_scripts - scripts that run at the leader, on a worker that the test
+ * controls.
+ */
 #include "replicator/writes/scripts.h"
 
 #include <stdio.h>
@@ -248,7 +250,7 @@ each_takes_effect_only_behind_the_one_before(void)
 	CU_ASSERT_EQUAL(first[1].database, SYSTEM_DATABASE);
 	CU_ASSERT_EQUAL(first[2].op, COMMAND_CHECK);
 	CU_ASSERT_EQUAL(first[2].flags, COMMAND_RETURN_OLD);
-	/* What it returns is the reply, with nothing left to write. */
+	/* Its return value is the reply, with nothing left to write. */
 	reply = buffer_slice(&fixture.mark);
 	ASSERT_OK(script_reply_check(reply, 1, &refusals, &err), &err);
 	script_result_take(&reply, &result);
@@ -293,7 +295,7 @@ they_run_on_all_that_was_in_the_log(void)
 	set_up(&fixture, 1, PATIENCE_MS, PATIENCE_MS);
 	CU_ASSERT_TRUE(add(&fixture, 1));
 	CU_ASSERT_TRUE(scripts_go_on(fixture.scripts, 6, 7, true));
-	/* What has come since does not matter. */
+	/* Entries appended since then do not matter. */
 	CU_ASSERT_TRUE(scripts_go_on(fixture.scripts, 6, 9, true));
 	turn(&fixture, 10);
 	CU_ASSERT_PTR_NULL(fixture.request);

@@ -1,4 +1,4 @@
-/* Lists through random commands, beside a plain array. */
+/* Random commands on lists, compared with a plain array. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,7 +26,7 @@ static struct model model;
 static struct buffer list;
 static struct rng rng;
 
-/* The state in which somebody has looked for elements. */
+/* The state in which a reader has searched for elements. */
 static struct {
 	struct model model;
 	struct large large;

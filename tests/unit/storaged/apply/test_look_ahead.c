@@ -1,4 +1,6 @@
-/* What the store is told ahead is what it is then asked for, and given. */
+/*
+ * The keys that the store prefetches are those that it then reads and writes.
+ */
 #include <stdio.h>
 
 #include "common/types/ordered_change.h"

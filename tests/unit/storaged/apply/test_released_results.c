@@ -1,7 +1,7 @@
 /*
  * Large removals, and batches near the limits of the reply and of expansion:
- * they need little memory, and give what release 0.3.0 gave. So do pipelines
- * of commands with one element.
+ * they need little memory, and give the same results as release 0.3.0. So do
+ * pipelines of commands with one element.
  *
  * Each case ends with a digest of all writes and replies. The expected digests
  * come from this program linked with the libraries of 0.3.0. They must never
@@ -81,7 +81,7 @@ end_group(void)
 	batch_builder_end_group(&builder);
 }
 
-/* What the group has written is undone, but still counts as expansion. */
+/* The group's writes are undone, but still count as expansion. */
 static void
 fail_group(void)
 {

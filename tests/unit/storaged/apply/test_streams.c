@@ -1,4 +1,4 @@
-/* Streams beside a plain array of entries, through random changes. */
+/* Random changes to streams, compared with a plain array of entries. */
 #include <stdio.h>
 #include <string.h>
 
@@ -346,7 +346,7 @@ streams_are_what_a_plain_array_is(void)
 	run(suite_seed(), 5000);
 }
 
-/* What goes is left to be collected, and what is left is as it was. */
+/* Removed entries await collection, and the others are unchanged. */
 static void
 a_few_of_many_become_a_new_value(void)
 {
@@ -453,7 +453,7 @@ a_list_has_the_elements_that_it_needs(void)
 	buffer_deinit(&id);
 }
 
-/* What a client may send by other protocols is a stream, or refused. */
+/* A value sent through another protocol must be a valid stream. */
 static void
 a_value_that_is_none_is_refused(void)
 {

@@ -1,4 +1,4 @@
-/* Values that are no strings, and the commands that are for strings alone. */
+/* Non-string values, and the commands that apply only to strings. */
 #include <string.h>
 
 #include "common/base/buffer.h"
@@ -231,7 +231,7 @@ a_type_expires_with_its_value(void)
 	stop();
 }
 
-/* The last key of all tells a repair what the state does. */
+/* The last key of all gives a repair the same information as the state. */
 static void
 the_store_knows_its_rules_from_the_first_list_on(void)
 {

@@ -1,11 +1,11 @@
-/* What a batch writes again and again comes into the store once. */
+/* A key that a batch writes repeatedly reaches the store once. */
 #include "common/base/arena.h"
 #include "common/codec/checksum.h"
 #include "storaged/apply/apply.h"
 #include "storaged/apply/write_set.h"
 #include "tests/support/suite.h"
 
-/* The sequences that the store was given, and those it was told alone. */
+/* The sequences that were put in the store, and the count only passed on. */
 struct seen {
 	uint64_t put[8];
 	unsigned put_count;

@@ -8,9 +8,9 @@
 #define START INT64_C(1797847200) /* 10:00 */
 
 /*
- * A batch each second from 10:00 on; between two of them the clock is ahead by
- * so much. Each counts as of when it was written, but for the seconds that
- * nobody can know of, at a leap.
+ * One batch per second from 10:00 on; between two of them the clock is ahead by
+ * `ahead_s`. Each batch gets its true time, except for the seconds that cannot
+ * be known at a jump.
  */
 static void
 expect(size_t count, size_t wrong_from, size_t wrong_to, int64_t ahead_s)

@@ -16,7 +16,7 @@
 
 static char archive[PATH_BYTES_MAX];
 
-/* Segment `number` of somebody's timeline, last written to at that time. */
+/* Creates segment `number` of the owner's timeline, modified at `time_s`. */
 static void
 make_segment_of(
     const char *owner, const char *timeline, unsigned number, uint64_t time_s)

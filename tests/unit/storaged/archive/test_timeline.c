@@ -115,7 +115,7 @@ open_ok(struct timeline *timeline, const char *reason)
 	journal_copy_close(copy);
 }
 
-/* What a copy of the machine has of how the journal was copied. */
+/* Copies the journal's copy state, as cloning the machine would. */
 static void
 copy_notes(const struct fixture *f)
 {
@@ -198,7 +198,7 @@ a_copy_of_a_running_node_sees_that_it_writes(void)
 	scratch_deinit(&f.scratch);
 }
 
-/* As from a snapshot of the disk: nobody else ever took another token. */
+/* As after a disk snapshot is restored: no other node took a token. */
 static void
 data_that_are_older_than_the_timeline_leave_it_alone(void)
 {
@@ -298,7 +298,7 @@ an_archive_that_was_moved_is_begun_anew(void)
 	CU_ASSERT_EQUAL(timeline_keep(&f.node, &f.err), STATUS_CONFLICT);
 	open_ok(&f.node, "the timeline was moved or removed");
 	CU_ASSERT_TRUE(path_exists(f.node.path));
-	/* Unless it is told where it is now. */
+	/* Unless the new location is configured. */
 	memcpy(f.archive, elsewhere, PATH_BYTES_MAX);
 	open_ok(&f.node, "");
 	ASSERT_OK(path_rename(file_system_real(), elsewhere,
@@ -310,7 +310,7 @@ an_archive_that_was_moved_is_begun_anew(void)
 	scratch_deinit(&f.scratch);
 }
 
-/* To begin anew would fill what the disk is mounted on. */
+/* Starting over would fill the disk under the mount point. */
 static void
 an_archive_whose_disk_is_gone_is_waited_for(void)
 {
@@ -338,7 +338,7 @@ an_archive_whose_disk_is_gone_is_waited_for(void)
 	ASSERT_OK(path_rename(file_system_real(), elsewhere, f.archive, &f.err),
 	    &f.err);
 	open_ok(&f.node, NULL);
-	/* Who has lost it makes its folder. */
+	/* If the disk is lost, the operator recreates the directory. */
 	ASSERT_OK(path_rename(file_system_real(), f.archive, elsewhere, &f.err),
 	    &f.err);
 	ASSERT_OK(directory_create(file_system_real(), f.archive, 0750, &f.err),

@@ -55,7 +55,7 @@ equal_tables_are_linked_and_others_copied(void)
 	write_table(from.path, "b.sst", 1);
 	write_table(base.path, "b.sst", 2);
 	write_table(from.path, "c.sst", 1);
-	/* What is no table may change. */
+	/* Files other than tables may change. */
 	write_table(from.path, "current", 1);
 	write_table(base.path, "current", 1);
 	ASSERT_OK(backup_copy_run(&copy, &err), &err);

@@ -58,7 +58,7 @@ expect(const char *const *names, size_t count)
 }
 
 /*
- * A clock that was ahead, by a century and by less, and one that began anew in
+ * A clock that was ahead, by a century and by less, and one that was reset to
  * 1970. The store was once restored to an earlier sequence.
  */
 static void

@@ -76,7 +76,7 @@ a_scan_in_several_runs_is_repeated_after_writes(void)
 	size_tracker_limit(&tracker, NOW_MS);
 	run(&tracker, 20, SCAN_PARTIAL);
 	CU_ASSERT_EQUAL(pause_ms(&tracker, TIME_MS), 0);
-	/* One of these lies ahead of the cursor, and one behind it. */
+	/* One of these keys is after the cursor, and one before it. */
 	size_tracker_count(&tracker, 1, 10, 0);
 	size_tracker_count(&tracker, 1, 10, 0);
 	run(&tracker, 20, SCAN_COMPLETE);

@@ -57,7 +57,7 @@ put(struct fixture *fixture, const char *key, size_t size, uint64_t deadline_ms)
 	    deadline_ms);
 }
 
-/* Makes tables of all there is, and goes on with a new memtable. */
+/* Flushes everything to tables, and continues with a new memtable. */
 static void
 flush(struct fixture *fixture)
 {

@@ -1,4 +1,4 @@
-/* Each password that has to be hashed takes its time: so there are few. */
+/* Hashing a password is slow, so these tests use few. */
 #include <string.h>
 
 #include "common/codec/append.h"
@@ -24,7 +24,7 @@ struct stage {
 		uint64_t network;
 	} askers[ASKERS_MAX];
 	size_t count;
-	/* Who was answered, in this order. */
+	/* The requests that were answered, in order. */
 	const struct asker *told[ASKERS_MAX];
 	size_t told_count;
 	size_t awaited_count;
@@ -41,7 +41,7 @@ on_known(void *context)
 		loop_stop(stage->loop);
 }
 
-/* Asks whether this is one of his secrets; *is_right once it is known. */
+/* Checks the password against the user's secrets; sets *is_right if known. */
 static enum password_answer
 ask(struct asker *asker, bool *is_right)
 {
@@ -67,7 +67,7 @@ ask(struct asker *asker, bool *is_right)
 	return answer;
 }
 
-/* Somebody new. */
+/* Adds a new request. */
 static struct asker *
 add(struct stage *stage, const char *password, uint64_t network)
 {
@@ -122,7 +122,7 @@ what_was_hashed_once_is_known(void)
 	check(right, true);
 	check(same, true);
 	check(add(&stage, "geheim", 3), true);
-	/* At the end nobody is left to wait. */
+	/* At shutdown no request is left waiting. */
 	CU_ASSERT_EQUAL(ask(add(&stage, "1", 1), &unused), PASSWORDS_WAIT);
 	late = add(&stage, "2", 1);
 	CU_ASSERT_EQUAL(ask(late, &unused), PASSWORDS_WAIT);

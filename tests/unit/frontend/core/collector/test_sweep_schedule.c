@@ -5,7 +5,7 @@
 #define NS_PER_MS UINT64_C(1000000)
 #define NEVER UINT64_MAX
 
-/* After a first sweep that spent so long on values in use. */
+/* Returns a schedule after a first sweep that took this long on live values. */
 static struct sweep_schedule
 swept(uint64_t cpu_ms, uint64_t elapsed_ms)
 {

@@ -325,7 +325,7 @@ who_hangs_loses_messages_and_holds_up_nobody(void)
 		buffer_clear(&fixture.heard[1], 0);
 		buffer_clear(&fixture.heard[2], 0);
 	}
-	/* What waits for it is bounded. */
+	/* The output buffered for the slow reader is bounded. */
 	for (size_t got = 0;;) {
 		ssize_t part = recv(fd, bytes, size, MSG_DONTWAIT);
 

@@ -6,7 +6,7 @@
 #include "frontend/core/messaging/messages.h"
 #include "tests/support/suite.h"
 
-/* A worker that reserves, and another one that hears it. */
+/* A worker that reserves, and another that receives its messages. */
 struct fixture {
 	struct loop *loop;
 	struct settings *settings;

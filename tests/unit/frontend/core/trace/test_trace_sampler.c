@@ -6,7 +6,7 @@ struct outcome {
 	uint64_t requests; /* that they stand for */
 };
 
-/* So many requests in each of some slots. */
+/* Samples `per_slot` requests in each of `slots` slots. */
 static struct outcome
 run(struct trace_sampler *sampler, unsigned slots, unsigned per_slot)
 {

@@ -1,4 +1,4 @@
-/* Who follows the store, beside a writer of the feed on the same loop. */
+/* Watchers of the store, with a feed writer on the same loop. */
 #include "frontend/core/watch/watch.h"
 
 #include <inttypes.h>
@@ -32,13 +32,13 @@ struct fixture {
 	struct session session;
 };
 
-/* One who follows, and all that he was told. */
+/* A watcher, and all the events that it has received. */
 struct listener {
 	struct fixture *fixture;
 	struct watcher *watcher;
 	struct watch_place place; /* the last one */
 	unsigned events;
-	unsigned events_max; /* that he takes at a time; 0: all */
+	unsigned events_max; /* consumed at a time; 0: all */
 	struct buffer heard;
 };
 
@@ -231,7 +231,7 @@ await(struct listener *listener, unsigned events)
 		loop_run(listener->fixture->loop);
 }
 
-/* All that he has been told since is this. */
+/* Asserts the events received since the last check. */
 static void
 expect(struct listener *listener, const char *expected)
 {
@@ -306,7 +306,7 @@ changes_below_the_prefix_are_told_in_order(void)
 	fixture_deinit(&fixture);
 }
 
-/* Its place is told also where the last change is not for him. */
+/* The cursor is reported even if the last change is filtered out. */
 static void
 the_worker_itself_hears_of_all_databases(void)
 {
@@ -334,7 +334,7 @@ the_worker_itself_hears_of_all_databases(void)
 	fixture_deinit(&fixture);
 }
 
-/* Of the store's own database a client is told nothing. */
+/* A client gets no events from the store's own database. */
 static void
 a_client_may_follow_the_keys_of_all_databases(void)
 {
@@ -370,7 +370,7 @@ a_client_may_follow_the_keys_of_all_databases(void)
 	expect(&listener,
 	    " put ba= set @1 delete bb= del @2 delete bb= del db7 @3"
 	    " range b=c delete-range db255 @5 range b=c delete-range db3 @6");
-	/* That he has all of it he learns soon. */
+	/* The client soon learns that it is up to date. */
 	deletion.database = SYSTEM_DATABASE;
 	change(&fixture, deletion);
 	publish(&fixture);
@@ -474,7 +474,7 @@ who_comes_again_goes_on_at_his_place(void)
 	leave(&listener);
 	put(&fixture, "a", "2", true);
 	publish(&fixture);
-	/* Another storaged goes on with the ring. */
+	/* Another storaged takes over the ring. */
 	begin_feed(&fixture);
 	put(&fixture, "a", "3", true);
 	publish(&fixture);
@@ -482,7 +482,7 @@ who_comes_again_goes_on_at_his_place(void)
 	await(&listener, 3);
 	expect(&listener, " place @1 put a=2 set @2 put a=3 set @3");
 	leave(&listener);
-	/* What is no place here, or none yet, is a gap. */
+	/* A cursor from the future, or from another store, gives a gap. */
 	place.sequence = 4;
 	listen(&fixture, &listener, "", &place);
 	await(&listener, 1);

@@ -9,7 +9,7 @@
 static const struct client_rates rates = {
     .connections = 2, .requests = 100, .bytes = 1000};
 
-/* How many requests of so many bytes are taken at once. */
+/* Returns how many requests of this size are accepted at once. */
 static unsigned
 ask(struct client_limits *limits, struct client_use *use, uint64_t bytes,
     uint64_t now_ns)

@@ -1,4 +1,4 @@
-/* Where kvctl connects: options, variables, and the user's file. */
+/* kvctl's connection settings: options, variables, and the user's file. */
 #include <sys/stat.h>
 
 #include "frontend/kvctl/cli/arguments.h"
@@ -172,7 +172,7 @@ run_order(struct fixture *fixture)
 	expect(&config, CLIENT_SECRET_FILE,
 	    scratch_path(&fixture->scratch, "kvstore/shop.txt"), "kvctl.yaml");
 	client_config_deinit(&config);
-	/* His secret is not for another user. */
+	/* One user's secret is not used for another. */
 	setenv("KVSTORE_USER", "other", 1);
 	ASSERT_OK(client_config_load(&arguments, &config, &err), &err);
 	expect(&config, CLIENT_USER, "other", "KVSTORE_USER");

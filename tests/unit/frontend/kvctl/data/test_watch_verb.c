@@ -23,7 +23,7 @@ make_hash(uint8_t bytes[PACKED_HEAD_BYTES_MAX + 16])
 	    element_store(elements, VALUE_HASH, &element), VALUE_HASH, 1);
 }
 
-/* Tells a few changes from the start on, or a gap behind any place. */
+/* Sends a few changes from the start, or a gap after any cursor. */
 static bool
 tell(struct memory_watch *watch, const struct frame_request *request,
     struct buffer *out)

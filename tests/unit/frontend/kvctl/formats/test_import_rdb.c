@@ -1,4 +1,4 @@
-/* test_import_rdb - values that take several writes, and damage in them. */
+/* test_import_rdb - values that take several writes, and corruption in them. */
 #include "frontend/kvctl/formats/import_rdb.h"
 
 #include <stdio.h>
@@ -53,7 +53,7 @@ add_string(struct buffer *file, const char *key, const char *value)
 	rdb_append_bytes(file, slice_of_string(value));
 }
 
-/* Elements "0", "1" and so on; of the one with this number so many bytes. */
+/* Elements "0", "1" and so on; the one at `large` has `large_bytes` bytes. */
 static void
 add_list(struct buffer *file, unsigned large, size_t large_bytes)
 {

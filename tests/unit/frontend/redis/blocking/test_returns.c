@@ -75,7 +75,7 @@ fixture_deinit(struct fixture *fixture)
 	loop_close(fixture->front.loop);
 }
 
-/* Runs until so many groups are applied, or time is over. */
+/* Runs until `wanted` groups are applied, or the timeout. */
 static void
 run(struct fixture *fixture, size_t wanted)
 {

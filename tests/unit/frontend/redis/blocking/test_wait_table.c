@@ -47,7 +47,7 @@ a_key_is_looked_at_once(void)
 	wait_table_note(&table, places[1].key);
 	wait_table_note_all(&table);
 	CU_ASSERT_PTR_EQUAL(wait_table_next(&table), places[1].key);
-	/* One that nobody waits for any more is none of them. */
+	/* A key without blocked clients is not returned. */
 	wait_table_remove(&table, &places[0]);
 	CU_ASSERT_PTR_EQUAL(wait_table_next(&table), places[2].key);
 	CU_ASSERT_PTR_NULL(wait_table_next(&table));

@@ -7,7 +7,7 @@
 #include "frontend/redis/blocking/wait_table.h"
 #include "tests/support/suite.h"
 
-/* A worker that speaks, and another one that hears it. */
+/* A worker that broadcasts claims, and another that receives them. */
 struct fixture {
 	struct loop *loop;
 	struct loop_timer *timer;
@@ -71,7 +71,7 @@ who_has_waited_longest_is_left_some(void)
 
 	fixture_init(&fixture);
 	wait_turns_claim(fixture.claims, &key, 2, fixture.now_ms - 500);
-	/* Whoever came first here goes before him. */
+	/* A local client that blocked earlier has priority. */
 	CU_ASSERT_EQUAL(
 	    wait_turns_leave(fixture.turns, &key, 10, fixture.now_ms - 600), 0);
 	/* Twice as many as wait there, and no more of them than there are. */
@@ -120,7 +120,7 @@ nobody_leaves_anything_to_himself_or_for_another_key(void)
 	fixture_deinit(&fixture);
 }
 
-/* Who died after he had said it must not keep elements from others. */
+/* A worker that dies after a claim must not keep elements from others. */
 static void
 a_claim_ends(void)
 {

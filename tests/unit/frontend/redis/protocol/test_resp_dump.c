@@ -1,4 +1,4 @@
-/* test_resp_dump - values as Redis 7.0.15 has dumped them. */
+/* test_resp_dump - values as dumped by Redis 7.0.15. */
 #include <string.h>
 
 #include "common/base/rng.h"
@@ -402,7 +402,7 @@ elements_are_read_and_written(void)
 		struct buffer dump = as_version(typed[i].dump, 10);
 		struct arena memory = {0};
 
-		/* What is dumped is read again. */
+		/* A dumped value is read back. */
 		for (int round = 0; round < 2; round++) {
 			struct buffer list = {0};
 			struct buffer text = {0};

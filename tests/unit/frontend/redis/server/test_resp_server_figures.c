@@ -59,7 +59,7 @@ errors_are_counted_by_code(void)
 	resp_stats_deinit(&stats);
 }
 
-/* Clients can make up no codes, but somebody may add many. */
+/* Clients cannot invent error codes, but many codes may be added. */
 static void
 errors_without_a_place_of_their_own_are_counted_together(void)
 {

@@ -79,7 +79,7 @@ who_has_seen_the_change_is_not_told(void)
 	begin(&tracking);
 	tracked_keys_note(&tracking, &clients[0], 0, text("a"), 6, 0);
 	tracked_keys_note(&tracking, &clients[1], 0, text("a"), 7, 0);
-	/* He may have kept what he has read first. */
+	/* The client may have cached its first read. */
 	tracked_keys_note(&tracking, &clients[0], 0, text("a"), 7, 0);
 	tracked_keys_change(&tracking, 0, text("a"), 7);
 	CU_ASSERT_EQUAL(told[0], 1);
@@ -101,7 +101,7 @@ who_follows_a_prefix_is_told_of_each_change(void)
 	tracked_keys_follow(&tracking, &clients[0], text("news:"));
 	tracked_keys_follow(&tracking, &clients[1], SLICE_EMPTY);
 	CU_ASSERT_EQUAL(tracking.prefixes.count, 3);
-	/* It is no second reason to tell him. */
+	/* Reading the key causes no second invalidation. */
 	tracked_keys_note(&tracking, &clients[0], 0, text("user:1"), 0, 5);
 	tracked_keys_change(&tracking, 0, text("user:1"), 1);
 	tracked_keys_change(&tracking, 0, text("user:1"), 1);
@@ -133,7 +133,7 @@ keys_expire_in_the_order_of_their_deadlines(void)
 	CU_ASSERT_EQUAL(told[0], 0);
 	CU_ASSERT_TRUE(tracked_keys_expire(&tracking, 10));
 	CU_ASSERT_EQUAL(told[0], 1);
-	/* No change tells him of that. */
+	/* No change would invalidate that. */
 	CU_ASSERT_EQUAL(told[1], 1);
 	CU_ASSERT_EQUAL(tracked_keys_deadline_ns(&tracking), 30);
 	CU_ASSERT_TRUE(tracked_keys_expire(&tracking, UINT64_MAX - 1));
