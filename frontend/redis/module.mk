@@ -36,7 +36,7 @@ $(call library,frontend/redis,\
     commands/resp_sort.c commands/resp_sorted_set_reads.c \
     commands/resp_sorted_set_writes.c commands/resp_stream_info.c \
     commands/resp_stream_writes.c commands/resp_streams.c \
-    commands/resp_string.c \
+    commands/resp_string.c commands/write_intent.c \
     commands/resp_table.c commands/resp_transaction.c \
     commands/resp_transaction_batch.c commands/resp_transaction_worker.c \
     commands/resp_values.c \

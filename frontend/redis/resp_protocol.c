@@ -17,6 +17,7 @@
 #include "frontend/redis/commands/resp_slots.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/commands/script_text.h"
+#include "frontend/redis/commands/write_intent.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/resp_exec.h"
 #include "frontend/redis/resp_route.h"
@@ -207,8 +208,7 @@ find(struct resp *resp, struct request *request)
 	if (LIKELY(answer == ANSWER_AGAIN)) {
 		if (UNLIKELY(resp_needs_no_majority(call->command)))
 			request->needs_no_majority = true;
-		request->may_only_read =
-		    (call->command->flags & CMD_WRITE) == 0;
+		request->may_only_read = !write_intent_exists(call);
 		return;
 	}
 	request->class = REQUEST_REFUSED;

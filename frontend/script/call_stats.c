@@ -7,6 +7,7 @@
 #include "common/os/clock.h"
 #include "frontend/access/command_set.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/write_intent.h"
 #include "frontend/tcp/tcp_store.h"
 
 /* Commands have fewer error codes, and shorter ones, than this. */
@@ -30,6 +31,7 @@ struct call_stats {
 	uint16_t used[COMMAND_SET_MAX]; /* the commands that have counts */
 	unsigned used_count;
 	uint64_t call_count;
+	uint64_t read_form_count;
 	uint64_t first_call_ns;
 	struct code_count codes[CODES_MAX];
 	unsigned code_count;
@@ -83,9 +85,11 @@ find_code(struct call_stats *stats, struct slice reply)
 }
 
 void
-call_stats_add(struct call_stats *stats, const struct resp_command *command,
+call_stats_add(struct call_stats *stats, const struct resp_call *call,
     bool is_rejected, struct slice reply)
 {
+	const struct resp_command *command =
+	    call != NULL ? call->command : NULL;
 	struct command_count *count;
 
 	stats->last_error = is_error(reply) ? find_code(stats, reply) : NULL;
@@ -105,6 +109,8 @@ call_stats_add(struct call_stats *stats, const struct resp_command *command,
 		stats->first_call_ns = clock_monotonic_ns(&clock_system);
 	count->calls++;
 	count->failed += is_error(reply);
+	stats->read_form_count +=
+	    !is_error(reply) && write_intent_is_read_form(call);
 }
 
 static void
@@ -158,6 +164,9 @@ static void
 add_notes(const struct call_stats *stats, struct buffer *notes)
 {
 	add_commands(stats, notes);
+	add_note(notes,
+	    &(struct script_count){.kind = SCRIPT_COUNT_READ_FORMS,
+		.count = stats->read_form_count});
 	for (unsigned i = 0; i < stats->code_count; i++) {
 		const struct code_count *code = &stats->codes[i];
 
@@ -183,6 +192,7 @@ call_stats_finish(
 		stats->commands[stats->used[i]] = (struct command_count){0};
 	stats->used_count = 0;
 	stats->call_count = 0;
+	stats->read_form_count = 0;
 	stats->code_count = 0;
 	stats->last_error = NULL;
 	if (stats->lookups != NULL)

@@ -15,7 +15,7 @@
 
 struct call_stats;
 struct lookups;
-struct resp_command;
+struct resp_call;
 
 /* Borrows `lookups`, where reads count their lookups; it may be NULL. */
 struct call_stats *call_stats_create(const struct lookups *lookups);
@@ -23,10 +23,10 @@ void call_stats_close(struct call_stats *stats);
 
 /*
  * Counts a command that has run, or was rejected, with its RESP reply. With a
- * NULL command only an error is counted.
+ * NULL call only an error is counted.
  */
-void call_stats_add(struct call_stats *stats,
-    const struct resp_command *command, bool is_rejected, struct slice reply);
+void call_stats_add(struct call_stats *stats, const struct resp_call *call,
+    bool is_rejected, struct slice reply);
 
 /*
  * Appends the counts to `notes` (common/ipc/script_counts.h), and resets them.

@@ -327,7 +327,7 @@ static void
 count_call(struct script_commands *commands, const struct resp_call *call,
     bool is_rejected, size_t mark)
 {
-	call_stats_add(commands->stats, call->is_script ? call->command : NULL,
+	call_stats_add(commands->stats, call->is_script ? call : NULL,
 	    is_rejected, text_behind(buffer_slice(call->out), mark));
 }
 

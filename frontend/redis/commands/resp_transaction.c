@@ -13,6 +13,7 @@
 #include "frontend/redis/commands/resp_watch.h"
 #include "frontend/redis/commands/script_text.h"
 #include "frontend/redis/commands/stored_parameters.h"
+#include "frontend/redis/commands/write_intent.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/tcp_call.h"
 
@@ -242,8 +243,9 @@ classify(struct resp_transaction *transaction, const struct resp_call *call)
 	transaction->needs_worker |= command->route == ROUTE_TRANSACTION ||
 	    (flags & CMD_SCRIPT_CACHE) != 0 ||
 	    (call->count > 3 && resp_options_need_worker(call));
-	transaction->writes |=
-	    transaction->needs_worker || transaction_step_writes(call);
+	transaction->writes |= transaction->needs_worker ||
+	    (transaction_step_writes(call) && !write_intent_is_read_form(call));
+	transaction->has_write_intent |= write_intent_exists(call);
 	transaction->scans_keys |= !is_local && command->route == ROUTE_READ &&
 	    (flags &
 		(CMD_LISTS | CMD_COUNTS | CMD_ALL_KEYS | CMD_SCANS_SLOT)) != 0;

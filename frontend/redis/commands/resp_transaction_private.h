@@ -52,6 +52,7 @@ struct resp_transaction {
 
 	/* Properties of the queued commands: */
 	bool writes;
+	bool has_write_intent; /* write_intent.h */
 	bool needs_worker;
 	bool scans_keys;
 	bool copies;

@@ -16,6 +16,7 @@
 #include "frontend/core/store/write_status.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/redis/commands/write_intent.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/script_client/script_commit.h"
 #include "frontend/redis/script_client/script_gate.h"
@@ -310,9 +311,8 @@ submit_call(struct resp *resp, struct script_request *request,
 	call = script_call_new(
 	    &resp->tcp->scripts->pool, resp, request, arguments);
 	call->system_writes = system_writes;
-	call->consistency = script_gate_consistency(resp,
-	    request->only_loads ||
-		(resp->call.command->flags & CMD_WRITE) != 0);
+	call->consistency = script_gate_consistency(
+	    resp, request->only_loads || write_intent_exists(&resp->call));
 	/*
 	 * An earlier release refuses a whole message for an extended request,
 	 * and a leader would commit without the system writes.

@@ -56,6 +56,8 @@ script_stats_add(struct tcp_shared *tcp, struct slice notes)
 		case SCRIPT_COUNT_ERRORS:
 			resp_stats_add_errors(stats, count.name, count.count);
 			break;
+		case SCRIPT_COUNT_READ_FORMS:
+			break;
 		case SCRIPT_COUNT_LOOKUPS:
 			lookups_add_totals(&tcp->front->tally.lookups,
 			    (struct lookup_counts){
@@ -69,17 +71,20 @@ bool
 script_stats_has_write(struct slice notes)
 {
 	struct script_count count;
+	uint64_t read_forms = 0;
+	uint64_t writes = 0;
 
 	while (script_count_next(&notes, &count)) {
 		int number;
 
-		if (count.kind != SCRIPT_COUNT_CALLS ||
-		    count.count == count.failed)
+		if (count.kind == SCRIPT_COUNT_READ_FORMS)
+			read_forms += count.count;
+		if (count.kind != SCRIPT_COUNT_CALLS)
 			continue;
 		number = find_number(count.name);
 		if (number < 0 ||
 		    (resp_commands[number].flags & CMD_WRITE) != 0)
-			return true;
+			writes += count.count - count.failed;
 	}
-	return false;
+	return writes > read_forms;
 }
