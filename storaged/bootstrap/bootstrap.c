@@ -205,21 +205,42 @@ prepare(struct bootstrap *bootstrap, struct error *err)
 	return leave_journal(bootstrap, err);
 }
 
+static void
+bootstrap_init(
+    struct bootstrap *bootstrap, const struct engine_options *options)
+{
+	*bootstrap = (struct bootstrap){0};
+	shard_config_init(&bootstrap->config, options);
+	bootstrap->journal = (struct journal_options){
+	    .fs = bootstrap->config.options.fs,
+	    .directory = bootstrap->config.journal_directory,
+	    .store_id = bootstrap->config.options.store_id,
+	    .shard = options->shard,
+	};
+}
+
+bool
+bootstrap_has_data(const struct engine_options *options)
+{
+	struct bootstrap bootstrap;
+	struct error ignored;
+	bool found;
+
+	bootstrap_init(&bootstrap, options);
+	found = look(&bootstrap, &ignored) == STATUS_OK && has_data(&bootstrap);
+	catalog_deinit(&bootstrap.catalog);
+	return found;
+}
+
 enum status
 bootstrap_prepare(const struct engine_options *options, struct error *err)
 {
-	struct bootstrap bootstrap = {0};
+	struct bootstrap bootstrap;
 	enum status status;
 
 	if (store_is_member(options->data_directory))
 		return STATUS_OK;
-	shard_config_init(&bootstrap.config, options);
-	bootstrap.journal = (struct journal_options){
-	    .fs = bootstrap.config.options.fs,
-	    .directory = bootstrap.config.journal_directory,
-	    .store_id = bootstrap.config.options.store_id,
-	    .shard = options->shard,
-	};
+	bootstrap_init(&bootstrap, options);
 	status = prepare(&bootstrap, err);
 	catalog_deinit(&bootstrap.catalog);
 	return status;

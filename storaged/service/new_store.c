@@ -8,6 +8,7 @@
 #include "common/os/random.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
+#include "storaged/bootstrap/bootstrap.h"
 #include "storaged/engine.h"
 
 enum status
@@ -17,7 +18,11 @@ new_store_init(
 	const char *directory = options->data_directory;
 
 	snprintf(store->directory, sizeof(store->directory), "%s", directory);
-	if (options->replicated)
+	/* An earlier release may have written the store, and left the marker. */
+	if (options->replicated ||
+	    (store_has(directory, STORE_UNWRITTEN_NAME) &&
+		!store_has(directory, STORE_UNUSED_NAME) &&
+		bootstrap_has_data(options)))
 		return store_mark_remove(
 		    file_system_real(), directory, STORE_UNWRITTEN_NAME, err);
 	if (store_has(directory, STORE_UNUSED_NAME) &&
@@ -68,7 +73,7 @@ new_store_upgrade(struct new_store *store, struct engine *engine,
 	if (status == STATUS_OK &&
 	    steps[APPLY_UPGRADE_WRITE].status == STATUS_OK) {
 		store->awaits_write = false;
-		/* A marker that stays only repeats the upgrade after a restart. */
+		/* The next start removes a marker that stays. */
 		(void)!store_mark_remove(file_system_real(), store->directory,
 		    STORE_UNWRITTEN_NAME, &ignored);
 	}
