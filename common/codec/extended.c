@@ -16,7 +16,7 @@
 /* Decimal places: beyond these there is nothing, or too much. */
 #define PLACES_MIN (-60)
 #define PLACES_MAX 310
-/* What a long double has no number for Redis refuses. */
+/* Redis rejects numbers that a long double cannot represent. */
 #define PLACES_TINY (-4950)
 
 /* 10^(DIGITS_MAX - PLACES_MIN), and as many bits again to divide by it. */
@@ -149,7 +149,7 @@ scale(struct natural *number, int exponent, bool has_more)
 	return round_natural(number, -(int)limbs * 32, has_more);
 }
 
-/* What is left of a text. */
+/* The unparsed remainder of a string. */
 struct text {
 	const uint8_t *next;
 	const uint8_t *end;
@@ -332,7 +332,10 @@ extended_add(const struct extended *a, const struct extended *b)
 	if (a->is_negative == b->is_negative)
 		great += small;
 	else
-		/* What is cut off makes the difference a little smaller. */
+		/*
+		 * The bits that were shifted out make the difference slightly
+		 * smaller.
+		 */
 		great -= small + has_more;
 	out = round_bits(great, a->exponent - 62, has_more);
 	out.is_negative = a->is_negative && out.mantissa != 0;
@@ -396,7 +399,7 @@ extended_format(const struct extended *number, char bytes[EXTENDED_BYTES_MAX])
 		return 1;
 	size = number->exponent >= 0 ? format_large(number, bytes + sign)
 				     : format_small(number, bytes + sign);
-	/* What was rounded to zero has no sign. */
+	/* A number that was rounded to zero has no sign. */
 	if (size == 1 && bytes[sign] == '0') {
 		bytes[0] = '0';
 		return 1;

@@ -66,7 +66,7 @@ void *
 name_table_add(
     struct name_table *table, unsigned space, struct slice name, size_t size)
 {
-	/* Its name lies behind it. */
+	/* The name is stored directly after the struct. */
 	struct named *thing = mem_new(size + name.size);
 	uint8_t *bytes = (uint8_t *)thing + size;
 

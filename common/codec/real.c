@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* So many digits tell all numbers apart, and so few are right in all. */
+/* 17 digits distinguish all doubles, and 15 are accurate for every double. */
 #define DIGITS_MAX 17
 #define DIGITS_MIN 15
 
-/* Of a text that is taken; nobody writes a number that is longer. */
+/* The longest string that is parsed; no realistic number is longer. */
 #define TEXT_BYTES_MAX 400
 
 size_t

@@ -4,10 +4,10 @@
 #include "common/codec/integer.h"
 #include "common/command/batch.h"
 
-/* What stands behind the mark. */
+/* The byte that follows the mark. */
 enum space {
 	SPACE_DATABASE_0 = 0,
-	SPACE_DATABASES = 1, /* with the number behind it */
+	SPACE_DATABASES = 1, /* followed by the database number */
 	SPACE_ELEMENTS = 2,
 	SPACE_OTHERS = 3,
 };
@@ -92,7 +92,7 @@ put_prefix(
 	return (size_t)(end - out);
 }
 
-/* What stands before a key of the database; returns the size. */
+/* Writes the prefix of a key in this database, and returns its size. */
 static size_t
 prefix_of(const struct key_spaces *spaces, unsigned database, struct slice key,
     uint8_t out[PREFIX_BYTES_MAX])

@@ -21,7 +21,7 @@
 struct feed {
 	char path[PATH_BYTES_MAX];
 	struct file *file;
-	const struct feed_page *page; /* mapped, with the ring behind it */
+	const struct feed_page *page; /* mapped; the ring follows it */
 	const uint8_t *ring;
 	uint32_t bytes;
 };
@@ -30,7 +30,7 @@ struct feed_reader {
 	const struct feed *feed; /* borrowed */
 	uint64_t position; /* of the next record */
 	uint64_t end; /* up to which there were some */
-	uint64_t after; /* what comes behind this sequence is told */
+	uint64_t after; /* changes after this sequence are returned */
 	bool has_told; /* one of them */
 	struct feed_record record; /* the last one */
 	uint8_t *bytes; /* all of it; grows, as there may be many readers */
@@ -135,8 +135,8 @@ feed_history(const struct feed *feed)
 }
 
 /*
- * A wake that the writer saved itself was within a millisecond of another one:
- * so who has just seen something new looks again before he waits for good.
+ * The writer skips a wakeup only within a millisecond of another one. A reader
+ * that has just seen a change therefore checks again before its long wait.
  */
 void
 feed_wait(const struct feed *feed, uint32_t *seen)
@@ -256,7 +256,7 @@ take_record(struct feed_reader *reader)
 	if (record->kind != FEED_PAD) {
 		copy_out(reader->bytes, place, sizeof(*record));
 		memcpy(record, reader->bytes, sizeof(*record));
-		/* Those in front of his place are passed over. */
+		/* Records before the reader's position are skipped. */
 		if (record->sequence > reader->after && has_sense(reader))
 			copy_whole(reader, place);
 	}
@@ -290,8 +290,9 @@ decode(const struct feed_reader *reader, struct change *out)
 }
 
 /*
- * Who looks for his place begins where all is there, and that moves on: then he
- * looks from there. False: his place is lost, or what stands there is nonsense.
+ * A reader searches for its position from the start of the ring, which may
+ * advance meanwhile; the search then restarts there. Returns false if the
+ * position is lost or the record at it is malformed.
  */
 static bool
 look_again(struct feed_reader *reader)
@@ -317,7 +318,9 @@ feed_reader_next(
 
 	for (;;) {
 		if (reader->position == reader->end) {
-			/* Behind it, since it is stored behind it. */
+			/*
+			 * Load `sequence` before `end`, which is stored first.
+			 */
 			*sequence = atomic_load(&page->sequence);
 			reader->end = atomic_load(&page->end);
 		}

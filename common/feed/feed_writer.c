@@ -14,7 +14,7 @@
 #include "common/os/path.h"
 #include "common/os/random.h"
 
-/* It goes on for so long behind the last listener: he may come again. */
+/* Keep writing for this long after the last listener, which may reconnect. */
 #define LINGER_MS 60000u
 
 /* More wakes than that cost more than they gain: feed_wait() knows of it. */
@@ -22,7 +22,7 @@
 
 struct feed_writer {
 	struct file *file;
-	struct feed_page *page; /* mapped, with the ring behind it */
+	struct feed_page *page; /* mapped; the ring follows it */
 	uint8_t *ring;
 	uint32_t bytes;
 	uint64_t head; /* where the next record goes */
@@ -30,9 +30,9 @@ struct feed_writer {
 	uint64_t last_change; /* its sequence, or that of one before */
 	uint64_t sequence; /* of the last one that was shown */
 	bool is_live;
-	/* What comes next cannot stand behind what is there. */
+	/* The next change is not contiguous with the ring's contents. */
 	bool is_torn;
-	uint64_t heard_ms; /* when somebody listened last */
+	uint64_t heard_ms; /* when there last was a listener */
 	uint64_t woken_ms;
 	uint8_t record[FEED_RECORD_BYTES_MAX + 8];
 };
@@ -60,7 +60,7 @@ map(struct feed_writer *writer, struct error *err)
 	return STATUS_OK;
 }
 
-/* Whether the page is one that this writer can go on with. */
+/* Returns true if this writer can continue with the existing page. */
 static bool
 fits(const struct feed_writer *writer, const uint8_t *store_id)
 {
@@ -108,7 +108,7 @@ replace(struct feed_writer *writer, const char *path, const uint8_t *store_id,
 		err) != STATUS_OK ||
 	    file_open_writable(file_system_real(), path, &writer->file, err) !=
 		STATUS_OK ||
-	    /* It takes memory when somebody listens. */
+	    /* Memory is allocated only once there is a listener. */
 	    file_truncate(writer->file,
 		FEED_PAGE_BYTES + (uint64_t)writer->bytes, err) != STATUS_OK)
 		return err->code;
@@ -135,7 +135,7 @@ feed_writer_open(const struct feed_writer_options *options, uint64_t sequence,
 	writer->last = writer->head;
 	writer->sequence = atomic_load(&writer->page->sequence);
 	writer->is_live = atomic_load(&writer->page->is_live) != 0;
-	/* What was applied in between is in tables, and is not told again. */
+	/* Changes applied in between are in tables, and are not replayed. */
 	writer->is_torn = sequence > writer->sequence;
 	*out = writer;
 	return STATUS_OK;
@@ -156,7 +156,7 @@ feed_writer_is_live(const struct feed_writer *writer)
 	return writer->is_live;
 }
 
-/* Begins anew behind `sequence`: whoever reads has a gap there. */
+/* Restarts the ring after `sequence`. Every reader sees a gap there. */
 static void
 forget(struct feed_writer *writer, uint64_t sequence)
 {
@@ -252,7 +252,7 @@ make_room(struct feed_writer *writer, uint64_t end)
 		struct feed_record record;
 
 		memcpy(&record, place_of(writer, begin), FEED_PAD_BYTES);
-		/* Somebody else has written here. */
+		/* Another process has written here. */
 		if (record.size == 0)
 			return false;
 		if (record.kind != FEED_PAD) {
@@ -363,7 +363,7 @@ feed_writer_end_group(struct feed_writer *writer)
 {
 	uint8_t *record = place_of(writer, writer->last);
 
-	/* Nobody looks at it yet. */
+	/* The record is not visible to readers yet. */
 	if (writer->last != writer->head && !writer->is_torn)
 		record[offsetof(struct feed_record, is_last)] = true;
 	writer->last = writer->head;

@@ -44,7 +44,7 @@ ipc_socket_connect(const struct sockaddr_un *address)
 	return -1;
 }
 
-/* Whether the path is one that nobody listens at any more. */
+/* Returns true if no process listens on the path any more. */
 static bool
 is_stale(const struct sockaddr_un *address)
 {
@@ -82,7 +82,7 @@ ipc_socket_listen(
 	int errnum = fd < 0 ? errno : socket_bind(fd, address);
 
 	*out = -1;
-	/* Nobody can connect before it listens. */
+	/* No client can connect before listen(). */
 	if (errnum == 0 &&
 	    (chmod(address->sun_path, SOCKET_MODE) != 0 ||
 		listen(fd, BACKLOG) != 0))

@@ -28,7 +28,7 @@ enum {
 #define BUILD_MARK_BITS UINT32_C(0xfff00000)
 #define CLIENT_OFFSET 2
 
-/* What stands before the user, the text and the arguments. */
+/* The size of the fields before the user, the text and the arguments. */
 #define HEAD_BYTES (2 + 3 * sizeof(uint32_t))
 
 static int

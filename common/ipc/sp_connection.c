@@ -17,7 +17,7 @@
 #define HEADER_BYTES 13
 #define NUMBER_BYTES 4
 
-/* One read takes at least so much, and more of a message that has more. */
+/* The minimum size of one read. A larger message gets larger reads. */
 #define READ_BYTES_MIN (16 * 1024)
 /* Memory that is kept for the next message. */
 #define KEEP_BYTES_MAX (1024 * 1024)
@@ -30,7 +30,7 @@
 enum connection_state {
 	CONNECTION_GREETING,
 	CONNECTION_OPEN,
-	CONNECTION_LOST, /* on_lost is due, or was told */
+	CONNECTION_LOST, /* on_lost is due, or was called */
 };
 
 struct sp_connection {
@@ -82,8 +82,8 @@ sp_connection_create(
 }
 
 /*
- * Whoever does not read what he is sent is not listened to, or what waits for
- * him would grow for as long as he asks.
+ * Stop reading from a peer that does not read its replies. Otherwise its output
+ * buffer would grow for as long as it sends requests.
  */
 static bool
 may_take(const struct sp_connection *connection)
@@ -369,7 +369,7 @@ sp_connection_send_at_once(struct sp_connection *connection, uint32_t number,
 	if (connection->state == CONNECTION_LOST)
 		return;
 	frame_init(&frame, number, head, rest);
-	/* What was interrupted may hold memory: the loop does the rest. */
+	/* Interrupted code may be in malloc: let the loop clean up. */
 	if (buffer_size(&connection->output) > 0 ||
 	    frame_send(connection, &frame) != (ssize_t)frame.size)
 		(void)shutdown(connection->fd, SHUT_RDWR);

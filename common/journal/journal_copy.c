@@ -1,9 +1,9 @@
 /*
- * A segment is whole once the next one has its header. Until then its records
- * are copied as they come. It is copied anew where it is another file than
- * before: recovery writes the last one afresh, and may have lost what no sync
- * had covered. That may even be the next one's header, so that a segment which
- * counted as whole is written to again.
+ * A segment is complete once the next one has its header. Until then its
+ * records are copied as they arrive. It is copied again from the start if its
+ * file was replaced: recovery rewrites the last segment, and may have lost
+ * unsynced data. That may include the next segment's header, so a segment that
+ * counted as complete can be written to again.
  */
 #include "common/journal/journal_copy.h"
 
@@ -165,7 +165,7 @@ source_open(const struct journal_copy *copy, uint64_t number,
 	return status;
 }
 
-/* All before this segment is copied, or lost for good. */
+/* Records that all earlier segments are copied or permanently lost. */
 static enum status
 note(struct journal_copy *copy, uint64_t number, struct error *err)
 {
@@ -239,7 +239,7 @@ give_name(struct journal_copy *copy, struct error *err)
 	return STATUS_OK;
 }
 
-/* Somebody has removed it: what is written there would be nowhere. */
+/* Returns true if the target was unlinked, so that writes would be lost. */
 static bool
 is_removed(const struct journal_copy *copy)
 {
@@ -250,7 +250,7 @@ is_removed(const struct journal_copy *copy)
 	    info.st_nlink == 0;
 }
 
-/* After a failure nothing is known of the copy: it is made anew. */
+/* After a failure the state of the copy is unknown, so it is recreated. */
 static enum status
 copy_records(struct journal_copy *copy, const struct source *source,
     struct journal_copied *out, struct error *err)
@@ -283,7 +283,7 @@ pick(struct journal_copy *copy, struct journal_copied *out, uint64_t *number,
 	uint64_t copied = copy->note.number;
 	struct numbers numbers = {.copy = copy, .first = UINT64_MAX};
 
-	/* The one that is at hand, unless it is whole. */
+	/* Start at the current segment, unless it is complete. */
 	numbers.from = copy->number > copied ? copy->number : copied + 1;
 	if (directory_list(copy->journal, on_name, &numbers, err) != STATUS_OK)
 		return err->code;

@@ -7,7 +7,7 @@
 #include "common/os/path.h"
 #include "common/store/store_files.h"
 
-/* While pages are found, nobody else can map or unmap any: not for long. */
+/* Prefaulting blocks other threads' mmap and munmap, so keep it short. */
 #define PREFAULT_BYTES ((size_t)256 << 10)
 
 /* One does what the writer is about to need, the other waits for the disk. */

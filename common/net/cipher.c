@@ -1,8 +1,8 @@
-/* Encrypted streams: what stream.c does in the clear. */
+/* Encrypted streams: the counterpart of the plaintext code in stream.c. */
 #include "common/base/check.h"
 #include "common/net/net_private.h"
 
-/* So much of the output is encrypted at a time, before it is sent. */
+/* The most output that is encrypted at a time, before it is sent. */
 #define SEAL_BYTES_MAX (64u << 10)
 
 void

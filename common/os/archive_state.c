@@ -2,7 +2,7 @@
 
 #include "common/os/time_note.h"
 
-/* A disk that somebody changes may be away for so long. */
+/* A disk that is being replaced may be unavailable for this long. */
 #define BEHIND_S_MAX 300
 
 void

@@ -73,7 +73,7 @@ join(char out[PATH_BYTES_MAX], const char *folder, const char *name,
 static enum status
 walk_folder(const struct walk *walk, const char *folder, struct error *err);
 
-/* Tells of `name` if it is of the kind that has its turn. */
+/* Visits `name` if it is of the kind that this pass handles. */
 static enum status
 visit(const struct walk *walk, const char *folder, const char *name,
     bool folders, struct error *err)

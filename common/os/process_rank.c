@@ -53,7 +53,7 @@ process_rank_is_lower(pid_t pid)
 	struct rlimit ours;
 	struct rlimit theirs;
 
-	/* Who is outside of our PID namespace has the number 0. */
+	/* A process outside our PID namespace has pid 0. */
 	if (pid == 0 || getrlimit(RLIMIT_LOCKS, &ours) != 0)
 		return false;
 	if (prlimit(pid, RLIMIT_LOCKS, NULL, &theirs) != 0)

@@ -11,7 +11,7 @@
 static uint64_t
 read_quota(const char *folder)
 {
-	/* Of each period it may use so much, both in microseconds. */
+	/* The quota per period, and the period, both in microseconds. */
 	long long used = 0;
 	long long period = 0;
 	char text[64];

@@ -95,7 +95,9 @@ add_rule(struct program *program, const struct syscall_rule *rule)
 		end_with_error(program, rule->errnum);
 		return;
 	}
-	/* What is behind the test is as long for all but two of them. */
+	/*
+	 * The code after this jump has the same length for all but two tests.
+	 */
 	add(program, BPF_JMP | BPF_JEQ, number, 0,
 	    rule->test == SYSCALL_NULL         ? 6
 		: rule->test == SYSCALL_ALL_OF ? 5

@@ -96,7 +96,7 @@ subscriptions_tell(struct subscriptions *subscriptions, enum subscriber whose,
 	uint64_t before = subscriptions_count(told, kind, name, whose);
 	uint64_t all = subscriptions_count(subscriptions, kind, name, whose);
 
-	/* `name` may be that of the entry in `told`, which goes last. */
+	/* `name` may point into the peer's table, so update that last. */
 	set(subscriptions, kind, name, whose, all - before + count);
 	set(told, kind, name, whose, count);
 }

@@ -60,7 +60,7 @@ static const struct stream_cipher cipher = {
     .close = tls_session_close,
 };
 
-/* What is wrong with what is in use, as far as it can be told here. */
+/* Logs any problem with the certificate in use that can be detected locally. */
 static void
 log_doubt(const struct tls *tls)
 {

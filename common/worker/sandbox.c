@@ -91,7 +91,7 @@ static const struct {
     /* Threads, not processes; clone3() hides its flags from a filter. */
     TESTED(ALL, clone, 0, ANY_OF, CLONE_THREAD, 0),
     TESTED(SANITIZED, clone, 0, ALWAYS, 0, 0),
-    /* fork() blocks the signal that tells of other refusals: it would kill. */
+    /* fork() blocks the signal that reports refusals, so it would kill. */
     TESTED(ALL, clone, 0, ALWAYS, 0, EPERM),
     TESTED(ALL, clone3, 0, ALWAYS, 0, ENOSYS),
     TESTED(ALL, prctl, 0, EQUAL, PR_SET_NAME, 0),
@@ -115,7 +115,7 @@ static const struct {
 #ifdef __x86_64__
     OPENING(open, 1, WRITERS | FRONTEND),
 #endif
-    /* It is under no Landlock: it changes no file, and connects to nobody. */
+    /* The exporter has no Landlock: forbid writing files and connecting. */
     TESTED(EXPORTER, sendto, 3, NONE_OF, MSG_FASTOPEN, 0),
     TESTED(EXPORTER, sendmsg, 2, NONE_OF, MSG_FASTOPEN, 0),
     TESTED(EXPORTER, openat, 2, NONE_OF, O_ACCMODE | O_CREAT | O_TRUNC, 0),
@@ -177,7 +177,7 @@ call_name(int number)
 	return "?";
 }
 
-/* In a signal handler, which log_event() can bear. Each call is told once. */
+/* Runs in a signal handler, where log_event() is safe. Logs each call once. */
 static void
 on_refused(int number)
 {
@@ -251,8 +251,9 @@ restrict_writers(
 }
 
 /*
- * Who serves clients writes to the file of its metrics alone. If its former
- * process still has that, it goes on in it later, and may have to make it anew.
+ * A frontend writes only to its metrics file. If the draining process still
+ * holds that file, the new one takes it over later, and may have to recreate
+ * it.
  */
 static enum status
 restrict_frontend(const struct settings *settings, struct error *err)

@@ -3,7 +3,7 @@
 #include "common/base/attributes.h"
 #include "common/lsm/memtable/memtable_reader.h"
 
-/* Some may be newer than `newest`: then the next lookup begins anew. */
+/* If some ranges are newer than `newest`, the next lookup rebuilds the set. */
 static enum status
 make_set(struct memtable_cover *cover, const struct memtable_reader *memtable,
     struct error *err)

@@ -33,7 +33,7 @@ struct view_largest {
 	uint64_t sequence_max;
 	uint64_t now_ms;
 	enum step step;
-	size_t index; /* of the memtable, table or candidate at hand */
+	size_t index; /* of the current memtable, table or candidate */
 	struct iterator *it; /* over the memtable; NULL: it was not begun */
 	uint64_t block; /* of the table */
 	struct table_pin pin;
