@@ -43,7 +43,7 @@ find_folder(const char *path, char out[PATH_MAX])
 	return ends_in(whole, MAIN_FILE);
 }
 
-/* What is written to be read here, under a right name or a wrong one. */
+/* Matches files that look like drop-ins, whether or not correctly named. */
 static int
 is_meant(const struct dirent *entry)
 {

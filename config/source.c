@@ -11,11 +11,11 @@
 #include "common/codec/utf16.h"
 #include "config/value.h"
 
-/* The end of a long path is what tells files apart. */
+/* Long paths are distinguished by their ends. */
 #define SHOWN_PATH_BYTES_MAX 100
 #define LINE_BYTES_MAX 1000
 
-/* What the parser says where a line begins further to the right than others. */
+/* The parser's message for a line that is indented more than its siblings. */
 #define NO_SECTION "did not find expected key"
 
 enum status
@@ -131,7 +131,7 @@ count_characters(const char *text, size_t size)
 	return count;
 }
 
-/* What nobody sees in a line, or takes for a part of it; NULL: nothing. */
+/* Finds content that is invisible or easily misread in a line; NULL if none. */
 static const char *
 find_in_line(char *line, bool may_have_tabs, const char **advice)
 {
