@@ -142,7 +142,7 @@ ordered_uses(enum value_type type, enum ordered_op op, uint32_t flags)
 	    : KEY_WRITE;
 }
 
-/* What a list of elements does to a key: it may reply what was there. */
+/* Returns how a mutation uses its key. Its reply may reveal old contents. */
 static unsigned
 uses_of(struct slice list)
 {

@@ -15,7 +15,7 @@
 
 #define HASH_BYTES (SECRET_HASH_DIGITS / 2)
 
-/* What a stored text may ask for at most. */
+/* The highest cost that a stored hash may specify. */
 #define SCRYPT_BYTES_MAX (260ull << 20)
 #define SCRYPT_P_MAX 16
 
@@ -147,7 +147,7 @@ take_number(struct slice *text, uint32_t *out)
 	return *out > 0;
 }
 
-/* What it costs to tell a password by this text, which may not name it. */
+/* Parses the scrypt cost of a stored hash, or uses the default if omitted. */
 static bool
 take_cost(struct slice *text, struct cost *cost)
 {

@@ -22,7 +22,10 @@ user_needs_hash(struct slice rules)
 	return false;
 }
 
-/* Two texts for each: the secret that it is, and as what it is kept anew. */
+/*
+ * Outputs two strings per password: the stored secret that it matches, and its
+ * new hash.
+ */
 void
 user_hash(struct slice secrets, struct slice rules, struct buffer *out)
 {

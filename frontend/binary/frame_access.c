@@ -85,7 +85,7 @@ judge_batch(const struct frame_request *request, const struct user *user,
 	return access;
 }
 
-/* Who may list the keys may also be told what becomes of them. */
+/* A user that may scan the keys may also watch them. */
 static enum access
 judge_prefix(const struct frame_request *request, const struct user *user)
 {
@@ -143,7 +143,7 @@ log_change(const struct identity *identity, const struct frame_request *request)
 	    identity, user_is_name(name) ? name : slice_of_string("*"));
 }
 
-/* Whoever changes users so is told of as who does it by ACL. */
+/* Logs changes to users in the same way as the ACL command does. */
 static void
 log_changes(
     const struct identity *identity, const struct frame_request *request)

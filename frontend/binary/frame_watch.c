@@ -29,7 +29,7 @@ ttl_of(struct front *front, const struct change *change)
 
 	if (change->deadline_ms == 0)
 		return 0;
-	/* Its clock stands still while nobody reads. */
+	/* The reader's clock advances only when it is refreshed. */
 	(void)!session_refresh(front, &ignored);
 	now_ms = view_reader_shown_ms(front->reader);
 	return change->deadline_ms > now_ms ? change->deadline_ms - now_ms : 1;
@@ -78,7 +78,7 @@ event_of(struct front *front, const struct watch_event *event,
 	return out;
 }
 
-/* He may not scan these keys any more. */
+/* Reports that the client may not scan these keys any more. */
 static void
 write_denial(const struct frame_watch *watch, struct buffer *out)
 {

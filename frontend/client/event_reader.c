@@ -11,7 +11,7 @@
 /* Of a connection over which nothing comes any more, not even a place. */
 #define SILENCE_NS (2 * UINT64_C(1000000) * FRAME_WATCH_SILENCE_MS_MAX)
 
-/* Before a node is asked anew that has just ended a connection. */
+/* The delay before reconnecting to a node that has just disconnected. */
 #define PAUSE_MS 100
 #define SHORT_NS UINT64_C(1000000000)
 

@@ -14,7 +14,7 @@
 
 #define NS_PER_SECOND UINT64_C(1000000000)
 
-/* Somebody may have asked for so many; more are told of, for a while. */
+/* This many restarts may be deliberate; more are reported for a while. */
 #define RESTARTS_MAX 3
 #define RESTART_S 600
 /* As alerts.yaml has it. */

@@ -260,7 +260,7 @@ history_take(struct history *history, const struct node_state *node)
 			continue;
 		count(node, &now);
 		now.peers = history->peers;
-		/* Where the clock was set back it begins anew. */
+		/* If the clock was set back, start over. */
 		if (track->last.at_ms != 0 && now.at_ms > track->last.at_ms) {
 			sample->at_ms = now.at_ms;
 			measure_rates(&now, &track->last, sample->values);

@@ -41,7 +41,7 @@ struct pages {
 	struct buffer page;
 };
 
-/* What is kept of a session. */
+/* The protocol state of a session. */
 struct connection {
 	struct http_assembler *assembler;
 	enum http_assembled assembled; /* last */
@@ -162,7 +162,7 @@ choose(const struct session *session, struct http_problem *problem)
 	return page;
 }
 
-/* How an answer to the request at hand is framed. */
+/* Returns the framing of the response to the current request. */
 static struct http_reply
 reply_start(const struct session *session, struct buffer *out, bool closes)
 {

@@ -12,7 +12,7 @@
 
 struct scrape_token {
 	char *path;
-	char secret[SECRET_TEXT_BYTES_MAX]; /* "": nobody is let in */
+	char secret[SECRET_TEXT_BYTES_MAX]; /* "": all requests are denied */
 	bool is_unreadable; /* and that was logged */
 };
 

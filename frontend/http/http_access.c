@@ -44,7 +44,7 @@ conclude(struct identity *identity, enum identity_verdict verdict,
 	    problem, "unknown user, or wrong or expired secret");
 }
 
-/* Makes the client the one that this request names, or nobody. */
+/* Authenticates the client as this request's user, or as no user. */
 static enum answer
 log_in(struct identity *identity, struct buffer *kept, struct slice field,
     struct http_problem *problem)

@@ -6,7 +6,7 @@
 #include "common/base/text.h"
 #include "common/codec/base64.h"
 
-/* What stands behind the scheme; empty if it is another one. */
+/* Returns the part after the scheme; empty if the scheme differs. */
 static struct slice
 behind_scheme(struct slice field, const char *scheme)
 {

@@ -11,12 +11,12 @@
 #include "frontend/http/http_list.h"
 #include "frontend/write_client/write_client.h"
 
-/* What a group that was judged and not applied gets. */
+/* Sets the error for a group that the store evaluated and rejected. */
 static void
 judged_problem(struct http_problem *problem, const struct http_pending *pending,
     const struct reply_group *group)
 {
-	/* What goes by the type is an increment, or about a field. */
+	/* A type-dependent command is an increment or a field operation. */
 	bool is_sum = pending->ops != NULL &&
 	    pending->ops[group->failed] == COMMAND_INCREMENT;
 	char which[48] = "";

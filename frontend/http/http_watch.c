@@ -39,7 +39,7 @@ struct http_watch {
 	bool has_place;
 	struct watch_place after;
 	bool is_event_stream;
-	bool has_begun; /* some event was told */
+	bool has_begun; /* an event has been sent */
 	struct http_reply reply;
 	struct http_date date;
 	struct loop_timer *timer;
@@ -51,13 +51,13 @@ struct http_watch {
 	bool is_denied; /* and none is to follow */
 };
 
-/* What is asked for */
+/* Request parameters */
 
 static bool
 after_take(
     struct http_watch *watch, struct slice text, struct http_problem *problem)
 {
-	/* So nobody needs two forms of the first request. */
+	/* Accept an empty value, so the first request needs no special form. */
 	if (text.size == 0)
 		return true;
 	watch->has_place = watch_place_parse(text, &watch->after);
@@ -92,8 +92,8 @@ parameter_take(void *context, const struct http_parameter *parameter,
 }
 
 /*
- * A browser comes again by the same address, and says here how far it got. What
- * is no place of ours is one that nothing is known of.
+ * A browser reconnects to the same URL, with its cursor in Last-Event-ID. An
+ * invalid cursor is treated as an unknown position.
  */
 static void
 take_last_event(struct http_watch *watch, struct slice text)
@@ -270,7 +270,7 @@ print(struct http_watch *watch, const struct watch_event *event,
 		add(out, place);
 		buffer_append_byte(out, '\n');
 	}
-	/* Without data nobody hears of it, but that the id is noted. */
+	/* An event without data is not dispatched, but its id is noted. */
 	if (event->kind == WATCH_PLACE && !is_first) {
 		add(out, ":\n\n");
 		return;
@@ -362,7 +362,7 @@ deny(struct http_watch *watch)
 	conclude(watch);
 }
 
-/* Whether there is room for more; if not, it goes on when there is. */
+/* Returns true if there is room; if not, the watch resumes on drain. */
 static bool
 has_room(struct http_watch *watch)
 {
@@ -374,7 +374,7 @@ has_room(struct http_watch *watch)
 	return false;
 }
 
-/* The output stays alone until there is an event: most are not for him. */
+/* Touches the output only if there is an event; most changes do not match. */
 static void
 send_events(struct http_watch *watch)
 {
@@ -428,7 +428,7 @@ gather_events(struct http_watch *watch)
 		/* The time is over where nothing else follows. */
 		if (event.kind == WATCH_PLACE && watch->count == 0)
 			continue;
-		/* A group is told as a whole, but not with all its values. */
+		/* A group is sent in full, but some values are omitted. */
 		if (buffer_size(&watch->body) >= BODY_BYTES_MAX)
 			event.change.has_value = false;
 		print(watch, &event, &watch->body);

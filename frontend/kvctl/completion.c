@@ -1,7 +1,7 @@
 /*
- * What may stand where a line with kvctl is being typed: from the table of
- * verbs, their usage and what their help says of options. An answer is a line:
- * the word, a tab, what it is; or :files or :folders, which the shell lists.
+ * Shell completion for kvctl, derived from the table of verbs, their usage, and
+ * the options in their help. Each output line is a word, a tab and a
+ * description; or :files or :folders, which the shell lists.
  */
 #include <ctype.h>
 #include <stddef.h>
@@ -93,7 +93,7 @@ static const struct {
 	const char *text;
 } scripts[] = {{"bash", bash}, {"zsh", zsh}, {"fish", fish}};
 
-/* Nobody waits longer for a key to take effect. */
+/* The longest acceptable delay after a keystroke. */
 #define PATIENCE_MS 1000
 
 struct line {
@@ -105,7 +105,7 @@ struct line {
 	size_t kept; /* bytes of it before what is completed: "--output=" */
 };
 
-/* One answer, if it goes on as what was begun; up to the end of a line. */
+/* Prints one candidate if it matches the typed prefix; up to a line's end. */
 static void
 offer(const struct line *line, struct slice word, const char *what)
 {
@@ -161,8 +161,8 @@ offer_nodes(const struct line *line, const char *list, const char *what)
 }
 
 /*
- * What a usage or a help calls "FILE" or "quorum|lease": words in small letters
- * are to be typed as they are.
+ * Completes a placeholder from a usage or help text, such as "FILE" or
+ * "quorum|lease". Lower-case words are literals.
  */
 static void
 offer_kind(const struct line *line, struct slice kind, const char *separators)

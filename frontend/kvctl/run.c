@@ -1,4 +1,4 @@
-/* From a command line to its verb. */
+/* Dispatches a command line to its verb. */
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -65,8 +65,8 @@ keys_deinit(struct kvctl_keys *keys)
 }
 
 /*
- * What a loop over the lines of a Windows file hands over is taken byte by
- * byte, and hardly meant.
+ * A shell loop over the lines of a Windows file passes stray bytes. They are
+ * kept as part of the argument, which is rarely intended.
  */
 static void
 note_line_ends(const struct arguments *arguments)

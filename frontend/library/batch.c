@@ -6,7 +6,7 @@
 #include "frontend/library/store.h"
 #include "frontend/protocol/frame_format.h"
 
-/* What a pipeline sends before it waits for replies. */
+/* The most that a pipeline sends before it waits for replies. */
 #define IN_FLIGHT_COUNT_MAX 1000
 #define IN_FLIGHT_BYTES_MAX (1u << 20)
 
@@ -125,7 +125,7 @@ kvstore_batch_result(const struct kvstore_batch *batch, size_t index)
 	return index < batch->count ? &batch->items[index].result : &none;
 }
 
-/* A copy, with a NUL behind it, that lasts as long as the results. */
+/* Returns a NUL-terminated copy that lives as long as the results. */
 static struct kvstore_bytes
 keep(struct kvstore_batch *batch, struct slice bytes)
 {

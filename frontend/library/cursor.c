@@ -54,7 +54,7 @@ kvstore_cursor_reverse(struct kvstore_cursor *cursor)
 	cursor->is_reverse = true;
 }
 
-/* Goes on from there with the next page. */
+/* Makes the next page start at `next`. */
 static void
 cut_range(struct kvstore_cursor *cursor, struct slice next)
 {
@@ -99,7 +99,7 @@ read_page(struct kvstore_cursor *cursor, bool wants_keys_only)
 	return true;
 }
 
-/* Forgets the page, to go on behind the key that was returned last. */
+/* Discards the page, to resume after the last key returned. */
 static void
 leave_page(struct kvstore_cursor *cursor)
 {
@@ -109,7 +109,7 @@ leave_page(struct kvstore_cursor *cursor)
 	cursor->is_last = false;
 	if (last.size == 0)
 		return;
-	/* With the NUL that stands behind it, it is the very next one. */
+	/* With its trailing NUL, the key is its own immediate successor. */
 	if (cursor->is_reverse)
 		last.size--;
 	cut_range(cursor, last);

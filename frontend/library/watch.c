@@ -87,7 +87,7 @@ kvstore_watch_next(struct kvstore_watcher *watcher,
 		return store->result.status;
 	if (timeout_ms > WAIT_MS_MAX)
 		timeout_ms = WAIT_MS_MAX;
-	/* What was set since is for the next connection. */
+	/* Options changed since the last call apply to the next connection. */
 	watcher->nodes.options = store->nodes.options;
 	status = event_reader_next(&watcher->reader,
 	    now_ns + timeout_ms * 1000000, &next, &failure, &err);

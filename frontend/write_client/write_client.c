@@ -511,8 +511,8 @@ on_hold_over(void *context)
 }
 
 /*
- * Nothing is written while the disk is full, and nobody is to wait for that.
- * What waits for a registration was never sent.
+ * Nothing is written while the disk is full, so fail all writes instead of
+ * letting them wait. Batches that await a registration were never sent.
  */
 static void
 drop_all(struct write_client *client, enum status status, struct slice payload)
@@ -620,8 +620,8 @@ on_answered(struct write_client *client, struct write_batch *batch,
 }
 
 /*
- * The sink does not know this writer, or misses batches of it: it has lost
- * its memory, or has another one. As a new writer we go on.
+ * The sink does not know this writer, or lacks some of its batches: it has lost
+ * its state, or has different state. Continue as a new writer.
  */
 static void
 on_writer_refused(struct write_client *client, struct write_batch *batch,
@@ -654,7 +654,7 @@ on_refused(
 	if (batch->is_resent && status != STATUS_BUSY)
 		return;
 	batch->is_in_doubt = false;
-	/* Whoever was waiting has given up. */
+	/* The batch's owners have stopped waiting. */
 	if (!batch->is_reported || batch->begun != NULL)
 		return;
 	batch_remove(client, batch);
@@ -662,8 +662,8 @@ on_refused(
 }
 
 /*
- * What was refused was not applied, and without the owners from `first` on the
- * others may be taken: they go again in two batches.
+ * The refused batch was not applied, but it may be accepted without the owners
+ * from `first` on. Split it there and resend both parts.
  */
 static void
 on_refused_in_part(struct write_client *client, struct write_batch *batch,
@@ -693,7 +693,7 @@ on_batch_reply(
 		hold(client, status, payload);
 		on_refused(client, batch, status);
 		return;
-	case STATUS_NOT_LEADER: /* nor will it be heard by one again */
+	case STATUS_NOT_LEADER: /* and no leader will receive it later */
 		client_move(client, CLIENT_IDLE);
 		/* The sink's reason does not cover an earlier sending. */
 		if (batch->is_resent)
@@ -719,7 +719,7 @@ on_batch_reply(
 	case STATUS_IO:
 	case STATUS_VERSION:
 		client_move(client, CLIENT_IDLE);
-		/* One group is what nobody can take: halving finds it. */
+		/* One of the groups is unacceptable: bisect to find it. */
 		on_refused_in_part(client, batch, (batch->token_count + 1) / 2,
 		    status, reason);
 		break;
@@ -729,7 +729,7 @@ on_batch_reply(
 		on_writer_refused(client, batch, status, reason);
 		break;
 	default:
-		/* Applied, its results lost (UNKNOWN); or nobody can tell. */
+		/* Applied with its results lost (UNKNOWN), or in doubt. */
 		client_move(client, CLIENT_IDLE);
 		/*
 		 * Without a reason: other replies of its log entry left no room

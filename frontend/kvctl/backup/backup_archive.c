@@ -73,9 +73,9 @@ find_folder(const char *path, char out[PATH_BYTES_MAX])
 }
 
 /*
- * The newest backup that holds nothing of the moment or later; if one of them
- * is named, that. The oldest may be from when the clock was ahead: what follows
- * on it tells (archive_restore.h).
+ * Finds the newest backup that holds only data from before `until_ms`, or the
+ * backup that `path` names. The oldest may date from when the clock was ahead;
+ * the records that follow it reveal that (archive_restore.h).
  */
 static enum status
 find_backup(const char *path, const char *folder, uint64_t until_ms,
@@ -107,7 +107,7 @@ find_backup(const char *path, const char *folder, uint64_t until_ms,
 	return err->code;
 }
 
-/* A copy of the machine goes on from the same backups. */
+/* A clone of the machine continues from the same backups. */
 static void
 note_others(const struct archive_list *list,
     const struct archive_timeline *timeline,
@@ -126,7 +126,7 @@ note_others(const struct archive_list *list,
 	}
 }
 
-/* The timeline that goes on from the backup up to the moment. */
+/* Finds the timeline that continues the backup up to `until_ms`. */
 static enum status
 find_timeline(const char *archive, const struct archive_backup *backup,
     uint64_t until_ms, struct archive_timeline *out, struct error *err)
@@ -256,7 +256,7 @@ backup_archive_restore(
 	return STATUS_OK;
 }
 
-/* Backups that go on to the same end: the first of them is of use. */
+/* Backups that can be rolled forward to the same end; the first one counts. */
 struct range {
 	const struct archive_timeline *timeline; /* NULL: there is none yet */
 	uint64_t gap_s; /* what may end it */

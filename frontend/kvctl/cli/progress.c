@@ -22,7 +22,7 @@ progress_show(struct progress *progress)
 	uint64_t now_ms = moment_ms();
 	double seconds = progress_seconds(progress);
 
-	/* What is done at once needs none. */
+	/* A short operation shows no progress. */
 	if (progress->next_ms == 0)
 		progress->next_ms = progress->started_ms + SHOW_MS;
 	if (now_ms < progress->next_ms || !isatty(STDERR_FILENO))

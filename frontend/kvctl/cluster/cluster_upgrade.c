@@ -1,4 +1,6 @@
-/* kvctl cluster upgrade: node after node, so that the cluster serves on. */
+/*
+ * kvctl cluster upgrade: one node at a time, so that the cluster keeps serving.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -207,7 +209,7 @@ restart_member(const struct kvctl *kvctl, const json_t *status,
 {
 	const json_t *successor;
 
-	/* Alone it has nobody to hand over to. */
+	/* A sole member cannot transfer leadership. */
 	if (field_is(status, "leader", field_text(member, "name")) &&
 	    json_array_size(json_object_get(status, "members")) > 1) {
 		successor = cluster_find_successor(status, err);
@@ -216,7 +218,7 @@ restart_member(const struct kvctl *kvctl, const json_t *status,
 			STATUS_OK)
 			return err->code;
 	}
-	/* The answer may be lost; what the node does next tells, too. */
+	/* The reply may be lost; the node's next state shows the outcome. */
 	if (cluster_ask(kvctl, CLUSTER_RESTART, member, "", err) == STATUS_OK ||
 	    err->code == STATUS_UNKNOWN)
 		return STATUS_OK;
@@ -249,7 +251,7 @@ renew(const struct kvctl *kvctl, const char *name, struct error *err)
 	return after;
 }
 
-/* What was done, or would be; the versions are those before and now. */
+/* Prints the actual or planned action, with the old and new versions. */
 static void
 print_node(const struct kvctl *kvctl, const char *name, const struct look *look,
     const char *before, const char *version)

@@ -57,7 +57,7 @@ find_endpoint(
 		  "the node serves only HTTP: -tcp-addr is off");
 }
 
-/* As failover_call(); where nobody is there, it says what would help. */
+/* Like failover_call(), but adds a hint if no node is reachable. */
 static enum status
 ask(struct node_client *node, const struct frame_request *request,
     struct frame_reply *out, struct error *err)
@@ -102,7 +102,7 @@ is_for_server(const struct node_client *node)
 		getenv("KVSTORE_PASSWORD_FILE") != NULL);
 }
 
-/* Who is to log in; nobody, if nothing says so. */
+/* Sets the user to log in as; none unless one is configured. */
 static enum status
 take_user(struct node_client *node, struct error *err)
 {
@@ -305,9 +305,10 @@ port_of(const char *endpoint)
 }
 
 /*
- * Where users have to log in, or no more connections are taken, the node's own
- * user is let in: workers have a socket for him. True if that is to be asked.
- * The node must be the one that was asked before.
+ * If authentication is required or the connection limit is reached, the node's
+ * own system user can still connect, through a socket that workers keep for it.
+ * Returns true if the request should be retried there. It must be the same node
+ * as before.
  */
 static bool
 become_operator(struct node_client *node)

@@ -1,9 +1,9 @@
 /*
- * kvctl delete: of a key, of several, and of all that begin alike.
+ * kvctl delete: one key, several keys, or all keys with a prefix.
  *
- * A prefix is deleted key by key, in groups, and not as a range: so what was
- * deleted is counted by those who did it, whoever writes meanwhile, and others
- * have their turn between two groups.
+ * A prefix is deleted key by key, in groups, and not as a range. The count then
+ * comes from the deletions themselves, even with concurrent writers, and other
+ * clients can run between two groups.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -23,8 +23,8 @@
 #include "frontend/protocol/frame_request.h"
 
 /*
- * So many groups are sent together, and share the time that the disk needs.
- * Each has the keys of a page, some two thousand.
+ * This many groups are sent together, and share one disk sync. Each holds the
+ * keys of one page, about two thousand.
  */
 #define GROUPS 4
 
@@ -335,7 +335,7 @@ delete_prefix(const struct kvctl *kvctl)
 {
 	struct slice prefix = buffer_slice(&kvctl->keys.prefix);
 	struct sweep sweep = {.kvctl = kvctl,
-	    /* What was acknowledged before is deleted, whoever is asked. */
+	    /* Covers every acknowledged write, on any node. */
 	    .scan.request = {
 		.flags = FRAME_KEYS_ONLY | FRAME_CONSISTENCY_QUORUM,
 		.count_max = FRAME_COUNT_MAX}};

@@ -1,4 +1,4 @@
-/* kvctl watch: what changes in the store, as a node tells it. */
+/* kvctl watch: prints the changes to the store that a node reports. */
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
@@ -37,8 +37,9 @@ struct watch {
 };
 
 /*
- * The node leaves out a value that is long. What the key has by now will do:
- * the changes that made it come later. OK without one: the key has gone.
+ * The node omits long values. Fetching the current value is enough, since the
+ * changes that produced it follow later. Returns OK without a value if the key
+ * is gone.
  */
 static enum status
 ask_value(struct watch *watch, struct frame_event *event, struct error *err)

@@ -1,4 +1,4 @@
-/* kvctl db dump: a line of JSON for each entry. */
+/* kvctl db dump: one line of JSON for each entry. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +22,7 @@
 #include "storaged/inspect/data_folder.h"
 #include "storaged/inspect/db_dump.h"
 
-/* Whose line it is: what stands before the value. */
+/* Builds the members before the value, which identify the entry. */
 static json_t *
 make_front(const struct db_dump_entry *entry)
 {
@@ -61,7 +61,7 @@ make_back(const struct db_dump_entry *entry, bool is_raw)
 	return object;
 }
 
-/* What is stored of a large value at its key. */
+/* Adds the metadata that a large value stores at its key. */
 static void
 set_head(json_t *object, const struct large *large)
 {

@@ -254,7 +254,7 @@ export_redis_run(const struct kvctl *kvctl)
 		redis_address_deinit(&address);
 		return kvctl_say(EXIT_MISUSED, "%s", err.text);
 	}
-	/* It also finds out as whom the node lets him in. */
+	/* This request also finds out which user the node accepts. */
 	code = node_client_ask(kvctl, &hello, &reply);
 	if (code == EXIT_DONE) {
 		options.nodes = node_client_nodes(kvctl);

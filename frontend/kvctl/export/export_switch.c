@@ -1,6 +1,6 @@
 /*
- * The switch back to a Redis: writes at the node wait until that has
- * everything; then clients go there, and the export has ended.
+ * The cutover back to a Redis. Writes at the node are paused until the Redis
+ * has caught up; then clients are redirected, and the export ends.
  */
 #include <inttypes.h>
 
@@ -15,7 +15,7 @@
 #include "frontend/migration/redis_source.h"
 #include "frontend/migration/write_gate.h"
 
-/* So long may the rest take; else clients go on, and it is tried again. */
+/* Time limit for the final catch-up; then clients resume, and it is retried. */
 #define REST_MS 5000
 #define TRIES_MAX 20
 /*
@@ -75,7 +75,7 @@ release(struct switching *switching)
 			    WRITE_GATE_HOLD_MS, err.text);
 }
 
-/* Goes on with the export while writes wait. */
+/* Continues the export while writes are paused. */
 static enum status
 step(struct switching *switching, struct error *err)
 {
@@ -90,8 +90,8 @@ step(struct switching *switching, struct error *err)
 }
 
 /*
- * Has the Redis have all that was written here. What was under way when writes
- * were held may still be done: so until nothing has come meanwhile.
+ * Exports all remaining writes. Writes that were in flight at the pause may
+ * still complete, so this repeats until no new one has arrived.
  */
 static enum status
 take_rest(struct switching *switching, struct error *err)

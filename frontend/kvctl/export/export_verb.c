@@ -1,4 +1,4 @@
-/* kvctl export: from a node to a file of JSON lines, or an RDB file. */
+/* kvctl export: writes a node's data as JSON lines or as an RDB file. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdbool.h>
@@ -35,14 +35,14 @@
 #include "frontend/redis/protocol/crc64.h"
 #include "frontend/redis/protocol/function_dump.h"
 
-/* Entries whose time is left to the node, in a page of so many bytes. */
+/* The size limits of one page of the scan. */
 #define PAGE_BYTES (4u << 20)
 #define PAGE_COUNT FRAME_SCAN_COUNT_MAX
 
 /*
- * Lines go to FILE.part, which becomes FILE, on disk, when it is complete: so
- * nobody takes half of them for all. What is no regular file, such as a pipe,
- * is written as it is.
+ * Lines go to FILE.part, which is durably renamed to FILE once complete, so
+ * that a partial export cannot be mistaken for a full one. A target that is not
+ * a regular file, such as a pipe, is written directly.
  */
 struct target {
 	struct file *file; /* FILE.part; NULL: stdout, or in its place */
@@ -88,7 +88,7 @@ open_part(struct target *target, bool continues, struct buffer *last_line,
 	struct file_system *fs = file_system_real();
 	enum status status;
 
-	/* Whoever writes there has locked it, and is not to be cut short. */
+	/* Do not truncate: a running export may hold a lock on the file. */
 	status = file_open_writable(fs, target->part, &target->file, err);
 	if (status == STATUS_NOT_FOUND)
 		status = file_create(fs, target->part, &target->file, err);
@@ -356,7 +356,7 @@ export_libraries(struct export *export, struct error *err)
 	return status == STATUS_OK ? flush_lines(export, err) : status;
 }
 
-/* Goes on behind the key of the last line that is in the file. */
+/* Resumes after the key on the file's last line. */
 static enum status
 take_up(struct export *export, struct slice line, struct error *err)
 {

@@ -18,7 +18,7 @@
 #define BULK_BYTES_MAX (2 * VALUE_BYTES_MAX)
 #define REQUEST_BYTES_MAX (64u << 20)
 
-/* What a time among the arguments is. */
+/* The unit of a time argument. */
 enum unit {
 	UNIT_S,
 	UNIT_MS,
@@ -295,7 +295,7 @@ take_single(struct import_commands *commands, struct import_text *text,
 	return found;
 }
 
-/* What has gathered is written before another command is taken. */
+/* Writes the accumulated data before it consumes another command. */
 static enum import_found
 take_command(struct import_commands *commands, struct import_text *text,
     struct frame_request *out, struct error *err)

@@ -15,7 +15,7 @@
 	"{key_b64: .key, value_b64: (.value // \"\")}' converts it to " \
 	"entries"
 
-/* What has to come next among the members of an object ... */
+/* The next token that is expected among the members of an object ... */
 enum due {
 	NAME,
 	COLON,
@@ -132,7 +132,7 @@ take_apart(struct import_json *json, struct slice text, size_t *size,
 	return IMPORT_ITEM;
 }
 
-/* What stands in the quotes of a name. */
+/* Returns a name without its quotes. */
 static struct slice
 inside(struct slice name)
 {
@@ -308,7 +308,7 @@ read_elements(enum import_field field, bool is_hash_b64, struct slice json,
 	return status;
 }
 
-/* What the member says becomes a part of the write. */
+/* Adds the member's value to the write. */
 static enum status
 read_member(struct import_json *json, enum import_field field,
     struct slice token, struct frame_request *out, struct error *err)
@@ -447,7 +447,7 @@ take_object(struct import_json *json, struct import_text *text,
 {
 	size_t size;
 	enum import_found found = take_apart(json, text->rest, &size, err);
-	/* An object without a member of an entry's in so much text is a map. */
+	/* An object this long without any member of an entry is a map. */
 	bool is_long = found == IMPORT_MORE && json->count > 2 &&
 	    (size > BYTES_SEEN_MAX || json->count == IMPORT_JSON_TOKENS_MAX);
 

@@ -30,7 +30,7 @@ struct import_rdb {
 	size_t list_bytes_max;
 	bool goes_on;
 	bool has_more;
-	/* What is wrong with a key that was written in part; OK: nothing. */
+	/* The error of a partly written key; OK if there is none. */
 	struct error failure;
 	enum import_found failed;
 };

@@ -23,8 +23,8 @@ struct import_reader {
 	int fd;
 	uint64_t read_bytes;
 	/*
-	 * What was read of a text in UTF-16 and is not decoded: its mark, and
-	 * what may be the half of a character. Empty: it is in UTF-8.
+	 * Undecoded UTF-16 input: the byte-order mark, and possibly half a
+	 * character. Empty if the input is UTF-8.
 	 */
 	struct buffer raw;
 	struct buffer text; /* behind what the readers have taken */
@@ -161,7 +161,7 @@ begins_with_command(struct slice line)
 	return text_cut(&line, ' ', &name) && import_command_find(name) >= 0;
 }
 
-/* What the text is, whose first byte is no blank; UNKNOWN: a table or none. */
+/* Guesses the format from text without leading blanks. UNKNOWN may be CSV. */
 static enum import_form
 guess_form(struct slice text)
 {
@@ -340,7 +340,7 @@ read_more(struct import_reader *reader, struct error *err)
 		return IMPORT_BROKEN;
 	}
 	if (reader->is_whole) {
-		/* What is missing then is missing at the beginning. */
+		/* Report anything missing at the first line. */
 		reader->line = 1;
 		return import_csv_end(&reader->csv, err);
 	}

@@ -155,7 +155,7 @@ read_databases(void *out, struct redis_client *client, struct error *err)
 	return redis_server_databases(client, out, err);
 }
 
-/* Finds out where to go on, or that the node is free for it. */
+/* Finds where to resume, or checks that the node is free for the import. */
 static enum status
 begin(struct aof_import *import, struct error *err)
 {

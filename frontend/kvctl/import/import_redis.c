@@ -1,4 +1,4 @@
-/* kvctl import redis://...: what it is told, and what it looks at before. */
+/* kvctl import redis://...: its options, and its preflight checks. */
 #include "frontend/kvctl/import/import_redis.h"
 
 #include <inttypes.h>

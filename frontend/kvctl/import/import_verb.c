@@ -1,4 +1,4 @@
-/* kvctl import: its options, and what it says in the end. */
+/* kvctl import: its options, and its final report. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -106,8 +106,8 @@ print_summary(
 }
 
 /*
- * Reads an RDB file to its end before anything is written: so nobody finds out
- * halfway that it is damaged, or what does not come along.
+ * Reads a whole RDB file before writing anything, so that corruption, or data
+ * that cannot be imported, is not discovered halfway through.
  */
 static enum exit_code
 read_first(struct import_options *options, bool *is_aof)

@@ -50,7 +50,7 @@ live_import_leave_stream(struct live_import *live)
 	buffer_deinit(&live->bytes);
 }
 
-/* Waits for the copy, and has the node follow behind it. */
+/* Waits for the full copy, and then has the node follow the stream. */
 static enum status
 settle(struct live_import *live, struct error *err)
 {
@@ -75,7 +75,7 @@ settle(struct live_import *live, struct error *err)
 		else
 			spool_await(
 			    live->spool, &extent.copy, extent.end, TURN_MS);
-		/* The source may have begun anew once more meanwhile. */
+		/* The source may have started another full resync meanwhile. */
 		if (status != STATUS_OK && status != STATUS_CONFLICT)
 			return status;
 		live_import_show(live);
@@ -89,7 +89,7 @@ catch_up(struct live_import *live, uint64_t timeout_ms, struct error *err)
 	struct replica_state state;
 	struct spool_extent extent;
 
-	/* What is not here yet comes later than now. */
+	/* Data that has not arrived yet is received after this time. */
 	live->received_ms = clock_wall_ms(&clock_system);
 	extent = spool_look(live->spool);
 	stream_applier_set_id(live->applier, extent.id);

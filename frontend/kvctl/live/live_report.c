@@ -1,4 +1,4 @@
-/* What a live import says while it runs. */
+/* The progress messages of a live import. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>

@@ -24,13 +24,14 @@
 #include "frontend/migration/write_gate.h"
 
 /*
- * Deadlines that are further away are true before the switch already, so that
- * little is left to do behind it. It has to be over by then.
+ * Deadlines beyond this horizon get their real values before the cutover, so
+ * that little work remains after it. The cutover must finish within the
+ * horizon.
  */
 #define HORIZON_MS UINT64_C(3600000)
 #define MARGIN_MS UINT64_C(60000)
 
-/* So long may the rest take; else clients go on, and it is tried again. */
+/* Time limit for the final catch-up; then clients resume, and it is retried. */
 #define REST_MS 1000
 #define TRIES_MAX 20
 #define TURN_MS 20

@@ -1,4 +1,4 @@
-/* kvctl doctor: whether a node is kept as it should be, at a glance. */
+/* kvctl doctor: a quick check that a node is operated correctly. */
 #include <errno.h>
 #include <limits.h>
 #include <linux/seccomp.h>
@@ -124,8 +124,8 @@ doctor_kernel_has_filters(void)
 struct doctor {
 	bool has_filters; /* of this kernel */
 	unsigned landlock_version;
-	json_t *faults; /* what somebody has to see to */
-	json_t *notes; /* what he may want to know */
+	json_t *faults; /* problems that need attention */
+	json_t *notes; /* informational findings */
 	json_t *processes;
 };
 

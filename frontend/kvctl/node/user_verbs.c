@@ -1,6 +1,6 @@
 /*
- * The verbs of kvctl about users and their secrets. They change the entries
- * that users are (frontend/access/user.h), as ACL SETUSER does.
+ * The kvctl verbs for users and their secrets. Like ACL SETUSER, they change
+ * the entries that store the users (frontend/access/user.h).
  */
 #include <stdio.h>
 #include <string.h>
@@ -23,12 +23,12 @@
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 
-/* How often a change is made anew that somebody else was faster than. */
+/* The number of attempts at a change that conflicts with another client's. */
 #define TRIES 5
 
 /*
- * What users may do if nothing else is said: nothing with users. Who has but
- * some of the keys does not see what others do, nor hinder them.
+ * The default permissions, which exclude user management. A user that is
+ * limited to some keys can neither observe nor hinder other users.
  */
 #define RULES_ALL "+@all -acl +acl|whoami +acl|cat +acl|genpass +acl|help"
 #define RULES_READ_DATA                                                   \
@@ -49,7 +49,7 @@ static const struct {
 /* "2026-12-31" */
 #define DAY_BYTES 16
 
-/* What is to become of a user. */
+/* A requested change to a user. */
 struct change {
 	struct slice name;
 	bool is_new;
@@ -260,7 +260,7 @@ read_user(struct node_client *node, const struct change *change,
 	return user_decode(reply.entry.value, out, err);
 }
 
-/* Makes the change once; CONFLICT: somebody else was faster. */
+/* Makes one attempt. Returns CONFLICT after a concurrent change. */
 static enum status
 try_change(
     struct node_client *node, const struct change *change, struct error *err)
@@ -302,7 +302,7 @@ make_change(const struct kvctl *kvctl, const struct change *change)
 	return status == STATUS_OK ? EXIT_DONE : kvctl_fail(&err);
 }
 
-/* Says so where a user changes nothing yet, since nobody has to log in. */
+/* Warns that users have no effect yet if authentication is not required. */
 static void
 note_access(const struct kvctl *kvctl)
 {
@@ -460,7 +460,7 @@ name_secret(
 	strftime(day, DAY_BYTES, "%Y-%m-%d", gmtime_r(&time, &date));
 }
 
-/* Appends his secrets to `list`; NULL: prints them. */
+/* Appends the user's secrets to `list`, or prints them if it is NULL. */
 static void
 tell_secrets(const struct user *user, json_t *list)
 {

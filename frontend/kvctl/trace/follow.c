@@ -77,7 +77,7 @@ follow_open(const struct kvctl *kvctl, const struct slice *words, size_t count,
 	struct follow *follow;
 	struct frame_reply reply;
 	struct error err;
-	/* It also finds out by which way the node lets him in. */
+	/* This request also finds out how the node can be accessed. */
 	enum exit_code code = node_client_ask(kvctl, &info, &reply);
 
 	*out = NULL;

@@ -4,7 +4,7 @@
 
 #include "frontend/kvctl/trace/trace_line.h"
 
-/* A worker tells of itself each second. */
+/* A worker reports its state every second. */
 #define SILENT_MS 5000u
 
 void
@@ -75,7 +75,7 @@ worker_of(struct top_model *model, struct slice name)
 			return &model->workers[i];
 	if (model->worker_count == TOP_WORKERS_MAX)
 		return NULL;
-	/* They stand in the order of their names. */
+	/* Workers are sorted by name. */
 	worker = &model->workers[model->worker_count++];
 	for (; worker > model->workers &&
 	     slice_compare(slice_of_string(worker[-1].name), name) > 0;
@@ -87,7 +87,7 @@ worker_of(struct top_model *model, struct slice name)
 	return worker;
 }
 
-/* Which share of the time a total has grown by; -1 of one that began anew. */
+/* Returns a total's growth in percent of the time; -1 if it was reset. */
 static int
 percent(uint64_t before_us, uint64_t now_us, uint64_t elapsed_ms)
 {

@@ -12,12 +12,12 @@
 
 #define ROWS_DEFAULT 10u
 
-/* With so many rows there are blank ones between the sections. */
+/* With at least this many rows, blank lines separate the sections. */
 #define ROWS_LOOSE 36u
 
 #define JSON_ROWS_MAX 20u
 
-/* A worker waits for a core now and then; so many per cent are worth a word. */
+/* Workers often wait briefly for a core; report it from this percentage. */
 #define DELAYED_MIN 10
 
 struct page {
@@ -104,7 +104,7 @@ per_second(const struct page *page, uint64_t count)
 	    : 0;
 }
 
-/* So many a second; few are not rounded to none. */
+/* Formats a rate per second. A small rate is not rounded to zero. */
 static void
 write_rate(const struct page *page, uint64_t count, char out[AMOUNT_TEXT_BYTES])
 {
@@ -215,7 +215,7 @@ set_client_name(json_t *object, struct slice name)
 	output_set(object, "protocol", name);
 }
 
-/* What is counted by names, and how these are shown. */
+/* The tables of counts by name, and how each displays its names. */
 static const struct table {
 	const char *word;
 	const char *heading;

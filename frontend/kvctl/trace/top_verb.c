@@ -1,4 +1,4 @@
-/* kvctl top: what a node is busy with, refreshed in place. */
+/* kvctl top: a node's current activity, refreshed in place. */
 #include <poll.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -32,7 +32,7 @@
 #define ENTER "\x1b[?1049h\x1b[?25l"
 #define LEAVE "\x1b[?25h\x1b[?1049l"
 
-/* What a terminal that knows it shows at once; others ignore it. */
+/* Synchronized output: drawn at once, or ignored if unsupported. */
 #define BEGIN "\x1b[?2026h\x1b[H"
 #define END "\x1b[J\x1b[?2026l"
 
