@@ -7,7 +7,7 @@
 
 #include "common/base/version.h"
 
-/* How far a line is indented that goes on with the one before. */
+/* The indentation of a continuation line. */
 #define CONTINUATION 4
 
 void

@@ -1,9 +1,9 @@
 /*
- * Linked into the programs of the tarball, which have a C library of their own.
+ * Linked into the programs of the tarball, which have their own C library.
  *
- * That would load the host's modules for looking up names, as its
- * /etc/nsswitch.conf says, and each of these needs the host's C library: two
- * in one process do not get on. What it looks up itself is all that is needed.
+ * That library would load the host's name service modules as /etc/nsswitch.conf
+ * specifies. Each of them needs the host's C library, and two C libraries
+ * cannot coexist in one process. The built-in lookups are sufficient.
  */
 #include <nss.h>
 
