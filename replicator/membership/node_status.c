@@ -88,7 +88,7 @@ measure_clock(struct node_status *status)
 		    error_ms, own_ms > wall_ms ? "ahead of" : "behind");
 }
 
-/* Time is told as finely as this is called. */
+/* The lag's resolution is the interval between calls. */
 static uint64_t
 measure_lag(struct lag_mark *mark, const struct replicator_member *member,
     uint64_t last_index, uint64_t now_ms)
@@ -184,7 +184,7 @@ measure(struct node_status *status)
 		    METRIC_REPLICATION_ROLE, i, 0, i == (unsigned)node.role);
 	metrics_set(METRIC_REPLICATION_TERM, 0, 0, node.term);
 	metrics_set(METRIC_QUORUM_SIZE, 0, 0, node.quorum_size);
-	/* One that serves its data alone waits for nobody. */
+	/* A standalone node does not wait for a leader. */
 	has_leader = node.hello->data == UINT64_MAX ||
 	    (node.leader != 0 && node.is_leader_up && !node.is_removed);
 	metrics_set(METRIC_HAS_LEADER, 0, 0, has_leader);
@@ -193,7 +193,7 @@ measure(struct node_status *status)
 	    node.hello->certificate_end_s * 1000 * NS_PER_MS);
 	metrics_set(METRIC_COMMIT_INDEX, 0, 0, node.commit_index);
 	metrics_set(METRIC_APPLIED_INDEX, 0, 0, applied);
-	/* What is applied may be ahead of what is known after a start. */
+	/* After a start, `applied` may exceed the known commit index. */
 	metrics_set(METRIC_APPLY_LAG, 0, 0,
 	    node.commit_index > applied ? node.commit_index - applied : 0);
 	metrics_set(METRIC_WRITES_WAITING, 0, 0, writes_count(parts->writes));
@@ -209,7 +209,7 @@ measure(struct node_status *status)
 	}
 }
 
-/* Whoever finds an old one says that nothing is known. */
+/* Writes the report. Its readers treat a stale one as unknown state. */
 static void
 put_report(struct node_status *status)
 {

@@ -1,16 +1,16 @@
 /*
- * divergence - whether this node's log has others' entries in it, or rather
- * its own, where the majority has different ones.
+ * divergence - detects whether this node's log has different entries than the
+ * majority's.
  *
- * Consensus keeps that from happening while disks keep what was acknowledged.
- * Where a voter came back with an older copy of its disk, and nobody was there
- * who remembers (vote_guard.h), it may have voted twice in a term: then two
- * leaders wrote entries of one index and term, and neither log is cut when
- * their voters meet again. So each member tells the others its newest entry,
- * and the last one before its present leader, and whoever has another one there
- * says so. If a majority has, this node begins anew: storaged puts the store
- * aside, the log is given up that far, and all that is copied from another
- * member.
+ * Consensus prevents this as long as disks keep what was acknowledged. But if a
+ * voter came back with an older copy of its disk, and no member that remembers
+ * it was up (vote_guard.h), it may have voted twice in a term. Two leaders then
+ * wrote entries with the same index and term, and neither log is truncated when
+ * their voters meet again. Each member therefore sends the others its newest
+ * entry, and the last one before its current leader, and a member with a
+ * different entry there reports that. If a majority does, this node starts
+ * over: storaged sets the store aside, the log is discarded up to that point,
+ * and the data is copied from another member.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -105,7 +105,7 @@ divergence_on_append(struct replicator *replicator, uint64_t index)
 	if (term == replicator->followed_term)
 		return;
 	replicator->followed_term = term;
-	/* What is in question is not to be forgotten. */
+	/* Keep the mark while another member disputes it. */
 	if (count_others(replicator) == 0)
 		replicator->end = mark_at(replicator, index - 1);
 }

@@ -20,9 +20,9 @@ elections_deadline_ms(const struct elections *elections)
 }
 
 /*
- * A node that was busy or stopped for long finds its deadline missed, and
- * what has come meanwhile behind it: that is heard first, or it would blame a
- * leader for its own silence. A leader is due itself.
+ * A node that was busy or stopped for long finds its deadline missed, with
+ * input still unread. It processes that input first; otherwise it would blame
+ * the leader for its own delay. A leader's deadline is never postponed.
  */
 static bool
 is_late(const struct elections *elections, uint64_t now_ms)
@@ -48,9 +48,10 @@ elections_time_out(struct elections *elections)
 		return false;
 	}
 	/*
-	 * It does not stand before it knows that it has all that it once had.
-	 * A leader that is silent is given up all the same, or it could not
-	 * vote for another: elections_pass() keeps it from standing then.
+	 * Do not campaign until this node knows that it has all the entries it
+	 * once had. A silent leader is abandoned regardless, or the node could
+	 * not vote for another; elections_pass() then keeps it from
+	 * campaigning.
 	 */
 	if (core_leader(core) == 0 &&
 	    !vote_guard_allows(&guard, core_last_index(core))) {
@@ -89,7 +90,7 @@ elections_pass(const struct elections *elections, struct slice frame)
 
 	if (!core_frame_elects(frame, &last_index))
 		return true;
-	/* Who is called to take over stands with the log that it has. */
+	/* The target of a leadership transfer campaigns with its own log. */
 	if (last_index == UINT64_MAX)
 		last_index = core_last_index(elections->core);
 	elections->survey(elections->context, &guard);

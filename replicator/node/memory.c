@@ -1,4 +1,4 @@
-/* memory - what members remember of each other's disks: see vote_guard.h. */
+/* memory - what members remember about each other's disks: see vote_guard.h. */
 #include <inttypes.h>
 
 #include "common/os/small_file.h"
@@ -87,8 +87,8 @@ memory_recall(struct replicator *replicator)
 }
 
 /*
- * What was lost stays so when nobody is there who remembers: it is noted, and
- * no later start forgets it.
+ * A loss persists even when no member that remembers it is up, so it is
+ * recorded on disk for all later starts.
  */
 enum status
 memory_compare(

@@ -34,7 +34,7 @@ inbox_deinit(struct inbox *inbox)
 		drop(inbox, item);
 }
 
-/* What was sent before it, in its run. */
+/* Returns the number of events that precede the message in its run. */
 static uint64_t
 place_of(const struct pubsub_message *message)
 {
@@ -81,17 +81,17 @@ inbox_add(
 		TAILQ_INSERT_AFTER(&inbox->items, before, item, link);
 }
 
-/* What is before the message was missed, or will not come any more. */
+/* Skips to the message. Earlier events were missed or will never arrive. */
 static void
 go_on_at(struct inbox *inbox, const struct pubsub_message *message)
 {
 	if (message->run != inbox->run) {
-		/* At the start nobody knows since when it has been missed. */
+		/* On first contact, the number missed is unknown. */
 		if (inbox->run != 0)
 			inbox->lost += message->messages;
 		inbox->former_run = inbox->run;
 		inbox->run = message->run;
-		/* At the start of a run nobody has subscribed. */
+		/* A run starts with no subscriptions. */
 		inbox->has_table = message->changes == 0;
 	} else {
 		inbox->lost += message->messages - inbox->messages;

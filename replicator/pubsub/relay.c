@@ -17,13 +17,13 @@
 
 #define TICK_MS 500
 
-/* So long after it has spoken a node says how many events there were. */
+/* For this long after sending, a node announces its event count. */
 #define SIGNS_MS 10000
 
 /* Of events that go to other nodes together. */
 #define GATHERED_BYTES_MAX ((size_t)256 << 10)
 
-/* Of the subscriptions that another node is told, and one more. */
+/* Limits the subscriptions sent to another node; one more may exceed it. */
 #define TABLE_BYTES_MAX ((size_t)32 << 20)
 
 /* Releases without this feature do not know the pub/sub messages either. */
@@ -43,7 +43,7 @@ struct speaker {
 	uint64_t id; /* 0: there is none in this place */
 	uint64_t heard_ms;
 	uint64_t asked_ms; /* for its subscriptions */
-	uint64_t run; /* whose subscriptions `told` has */
+	uint64_t run; /* the run that the subscription table is from */
 	struct subscriptions *told;
 	struct inbox inbox;
 	uint64_t lost; /* of inbox.lost, what was reported */
@@ -69,7 +69,7 @@ struct relay {
 	struct buffer body;
 	uint64_t spoke_ms;
 	struct loop_timer *tick;
-	/* So that this node hears at once what is committed. */
+	/* Makes this node learn the commit index without delay. */
 	struct read_request read;
 	bool is_reading;
 	uint64_t read_ms;
@@ -90,7 +90,7 @@ send_to(struct relay *relay, const struct pubsub_message *message, uint64_t to)
 	for (size_t i = 0; i < count; i++) {
 		const struct replicator_member *member = &members[i];
 
-		/* What is not sent the receiver counts as lost. */
+		/* The receiver counts unsent events as lost. */
 		if (!member->is_self && member->is_up &&
 		    (to == 0 || to == member->server->id) &&
 		    (hello_features(member->hello) & RELAY_FEATURE) != 0 &&
@@ -168,7 +168,7 @@ answer(struct relay *relay, uint64_t to)
 	send_to(relay, &message, to);
 }
 
-/* What one side has is told to the other. */
+/* Forwards a count from the workers to the other nodes, or vice versa. */
 static void
 on_count(void *context, enum subscription kind, struct slice name,
     enum subscriber whose, uint64_t count)
@@ -314,7 +314,9 @@ on_read(void *context, enum status status, uint64_t index)
 	relay->is_reading = false;
 }
 
-/* Who reads hears from the leader at once what is committed, for a second. */
+/*
+ * For a second after a read, the leader reports commits to this node at once.
+ */
 static void
 await_index(struct speaker *speaker, uint64_t index)
 {

@@ -86,7 +86,7 @@ on_ready(void *context, uint64_t incarnation)
 	change(context);
 }
 
-/* To the next one: this one has somebody's slow script, or does not answer. */
+/* Moves to the next worker: this one runs a slow script, or does not answer. */
 static void
 connect_next(struct scripts *scripts)
 {
@@ -149,7 +149,7 @@ on_silence(void *context)
 	struct scripts *scripts = context;
 	struct part *part;
 
-	/* It ends a script for which nobody waits. */
+	/* A worker aborts a script once its caller has disconnected. */
 	if (scripts->running != NULL || !is_there(scripts))
 		connect_next(scripts);
 	else
@@ -402,7 +402,7 @@ scripts_are_done(const struct scripts *scripts)
 	return scripts->state == ROUND_DONE;
 }
 
-/* Adds the last command, and leaves no mark for nobody. */
+/* Adds the last command, which deletes the mark if no later batch needs it. */
 static struct slice
 finish(struct scripts *scripts, struct part *part)
 {
