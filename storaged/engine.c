@@ -220,9 +220,9 @@ engine_log_state(const struct engine *engine, struct engine_log_state *out)
 }
 
 /*
- * The runtime directory is a folder like others, and somebody may clean it up.
- * Who has a file open reads on in it, and nobody else will: then the files are
- * made anew, with what the journal has for them.
+ * The runtime directory is an ordinary directory, and may get cleaned up.
+ * Readers with an open file keep reading it, but no new reader can. The files
+ * are then recreated from the journal.
  */
 static enum status
 check_ground(struct engine *engine, uint64_t now_ms, struct error *err)
@@ -246,7 +246,7 @@ check_ground(struct engine *engine, uint64_t now_ms, struct error *err)
 	    "%s was removed while it was in use", path);
 }
 
-/* Tells readers and clients how writes are taken. */
+/* Publishes to readers and clients whether and how writes are accepted. */
 static void
 publish_write_state(struct engine *engine)
 {
@@ -298,7 +298,7 @@ publish_metrics(const struct engine *engine)
 	metrics_set(METRIC_SEQUENCE, 0, 0, status.sequence);
 }
 
-/* What the store does by itself, in this order. */
+/* Runs the store's background work, in this order. */
 static enum status
 step(struct engine *engine, uint64_t now_ms, struct error *err)
 {

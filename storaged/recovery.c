@@ -86,9 +86,9 @@ note_use(const struct shard_config *config, struct error *err)
 }
 
 /*
- * In an order in which each beginning can be told from a store that has lost
- * the rest: the manifest of an empty one; the journal; and only then is a
- * manifest written to.
+ * The order lets recovery distinguish each partial creation from a store that
+ * has lost files: first the manifest of an empty store, then the journal, and
+ * only then any write to a manifest.
  */
 enum status
 recovery_begin_store(const struct shard_config *config,

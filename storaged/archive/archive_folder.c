@@ -16,7 +16,7 @@
 #include "common/store/store_files.h"
 #include "storaged/inspect/data_folder.h"
 
-/* By so much the clock of the archive's disk may be ahead: one elsewhere. */
+/* The clock of a remote archive's disk may be ahead by this much. */
 #define CLOCKS_APART_S 3600
 
 struct pruning {
@@ -26,9 +26,10 @@ struct pruning {
 };
 
 /*
- * Whether a segment has nothing that follows on the backup: of the store's own
- * journal the next one's beginning tells, whatever clocks say. A log counts
- * otherwise; of its records none came after it was last written to.
+ * Returns true if a segment has no records after the backup. For the store's
+ * own journal, the next segment's header decides, regardless of clocks. A
+ * replicated log is numbered differently, but none of a segment's records is
+ * newer than its modification time.
  */
 static bool
 is_passed(const struct pruning *pruning, const char *path, const char *next)
@@ -45,7 +46,7 @@ is_passed(const struct pruning *pruning, const char *path, const char *next)
 	    (uint64_t)info.st_mtime + CLOCKS_APART_S < pruning->time_s;
 }
 
-/* The last segment stays: it is written to, or tells where the next begins. */
+/* Keeps the last segment, which is in use or marks where the next begins. */
 static enum status
 prune_timeline(const struct pruning *pruning, size_t *count, struct error *err)
 {

@@ -11,7 +11,7 @@
 #include "common/store/store_files.h"
 #include "storaged/inspect/data_folder.h"
 
-/* How sure it is that a backup goes on in a timeline. */
+/* How certain it is that a timeline continues a backup. */
 enum match {
 	MATCH_NONE,
 	MATCH_POSSIBLE, /* its last batch is not there to be compared */
@@ -196,7 +196,7 @@ match(const struct archive_list *list, const struct archive_timeline *timeline,
 	/* Whether what is missing was ever there, reading it will say. */
 	if (timeline->origin.first_sequence > backup->sequence + 1)
 		return is_earlier ? MATCH_POSSIBLE : MATCH_NONE;
-	/* What the backup ends with has been pruned. */
+	/* The backup's last batch has been pruned. */
 	if (timeline->origin.first_sequence == backup->sequence + 1)
 		return MATCH_CERTAIN;
 	if (backup->sequence > 0)

@@ -12,7 +12,10 @@
 /* Where an entry took the place of others: they are gone from there on. */
 struct cut {
 	uint64_t sequence; /* of the record */
-	uint64_t index; /* at or, once all are known, behind it: the least */
+	/*
+	 * The lowest index at this cut or, once all are known, at or after it.
+	 */
+	uint64_t index;
 };
 
 struct reading {
@@ -23,7 +26,7 @@ struct reading {
 	/* Of a replicated log: */
 	struct cut *cuts; /* owned */
 	size_t cut_count;
-	size_t next_cut; /* the first behind the record at hand */
+	size_t next_cut; /* the first cut after the current record */
 	uint64_t index; /* of the last entry */
 	uint64_t stamp_ms; /* time does not go back there */
 	struct bundle bundle;

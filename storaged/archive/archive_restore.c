@@ -22,7 +22,7 @@
 #define FOLDER_MODE 0750
 #define SEGMENT_BYTES ((uint64_t)16 << 20)
 #define COMMIT_BYTES ((uint64_t)1 << 20)
-/* So long behind the moment it is looked whether the clock was wrong. */
+/* How far past the target time to search for signs of a wrong clock. */
 #define DOUBT_MS ((uint64_t)24 * 3600 * 1000)
 
 struct run {
@@ -31,7 +31,7 @@ struct run {
 	uint64_t passed_ms; /* since the moment, as the clock had it */
 	struct journal *journal;
 	uint64_t gathered; /* bytes since the last commit */
-	uint64_t time_ms; /* of the batch at hand */
+	uint64_t time_ms; /* of the current batch */
 	struct buffer held; /* batches of the moment, each behind its size */
 };
 
@@ -238,8 +238,9 @@ give_away(void *context, const char *name, struct error *err)
 }
 
 /*
- * The store clock of the backup may be from when the clock was ahead; what
- * follows tells. A damaged place further on is met again, if it is needed.
+ * The backup's store clock may date from when the clock was ahead; later
+ * records reveal that. Corruption further on is found again if that part is
+ * needed.
  */
 static enum status
 settle_times(

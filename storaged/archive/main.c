@@ -1,16 +1,16 @@
 /*
  * archiver - copies the journal, or a cluster's log, to an archive.
  *
- * Job         Every few seconds it copies what was written since, so that
- *             `kvctl backup restore --until` can apply it to a backup.
- * Peers       The supervisor over descriptor 3; nobody else: it reads the
- *             files of the journal. Whoever writes them waits for nothing, and
- *             keeps what is not copied up to a bound (journal_kept.h).
- * Privileges  Those of storaged, and writes the folder around the archive
- *             (common/worker/sandbox.h).
+ * Job         Copies new records every few seconds, so that `kvctl backup
+ *             restore --until` can apply them to a backup.
+ * Peers       Only the supervisor, over descriptor 3; the archiver reads the
+ *             journal's files. Their writer never waits, and retains uncopied
+ *             segments up to a limit (journal_kept.h).
+ * Privileges  Those of storaged, and write access to the archive's parent
+ *             directory (common/worker/sandbox.h).
  * Files       DATA/shard-0/journal or DATA/log/journal; the archive;
  *             DATA/archived and DATA/archive-gap (common/os/archive_state.h).
- * Signals     SIGTERM asks for a restart; SIGINT and SIGHUP are ignored.
+ * Signals     SIGTERM requests a restart; SIGINT and SIGHUP are ignored.
  * Exit codes  sysexits: 0 after STOP.
  */
 #include <inttypes.h>
@@ -34,8 +34,8 @@
 #define NICE 15
 
 /*
- * So long a timeline is watched for another writer: for two of his rounds, if
- * they are as long as these, and a bit; but not for ever.
+ * How long a timeline is watched for another writer: two of its rounds,
+ * assuming they are as long as ours, plus a margin, up to a limit.
  */
 #define PATIENCE_MS 2000
 #define PATIENCE_MS_MAX 60000
@@ -89,7 +89,7 @@ look_around(const struct archiver *archiver)
 	return stat(path, &info) == 0 ? info : (struct stat){0};
 }
 
-/* Backups that were made before cannot go on: somebody has to know. */
+/* Records that earlier backups cannot be rolled forward, for the operator. */
 static enum status
 note_gap(const struct archiver *archiver, uint64_t time_s, struct error *err)
 {
@@ -113,7 +113,7 @@ tell_begun(const struct timeline *timeline)
 		    timeline->path, timeline->former, timeline->reason);
 }
 
-/* The copy that is at hand, if its place is as it was left, or a new one. */
+/* Keeps the current copy if its timeline is unchanged, or opens a new one. */
 static enum status
 open_copy(struct archiver *archiver, struct error *err)
 {
@@ -129,7 +129,7 @@ open_copy(struct archiver *archiver, struct error *err)
 	if (timeline_open(timeline, err) != STATUS_OK)
 		return err->code;
 	if (timeline->reason != NULL) {
-		/* Who has read the log finds it in the status, too. */
+		/* Show in the status what the log reports. */
 		status = note_gap(archiver, archiver->begun_ms / 1000, err);
 		tell_begun(timeline);
 		if (status != STATUS_OK)
@@ -141,8 +141,9 @@ open_copy(struct archiver *archiver, struct error *err)
 }
 
 /*
- * The timeline says, too, since when no older backup goes on, before it gets
- * what was written then. The replicator may have noted it.
+ * Records the gap in the timeline too, before the timeline receives the writes
+ * of that time. Older backups cannot be rolled forward past it. The replicator
+ * may have noted the gap.
  */
 static enum status
 carry_gap(struct archiver *archiver, struct error *err)

@@ -1,8 +1,9 @@
 /*
- * The journal's folder has the token by which this node wrote last, and the
- * one before: a crash may come between the two files. Who has the right token
- * may still be a copy of a machine that writes on, if it runs elsewhere than
- * before: then the timeline is watched first.
+ * The journal's directory holds the token that this node last wrote with, and
+ * the previous one, since a crash may occur between writing the two files. A
+ * node with the right token that runs on another host than before may still be
+ * a clone of a machine that is still writing. The timeline is then watched
+ * first.
  */
 #include "storaged/archive/timeline.h"
 
@@ -109,7 +110,7 @@ is_in(const char *archive, const char *path)
 	    backup_is_name(path + size + 1);
 }
 
-/* Takes a token for it, which nobody has who was copied from this node. */
+/* Claims the timeline with a new token, which no clone of this node has. */
 static enum status
 take(struct timeline *timeline, uint64_t token_before, struct error *err)
 {
@@ -228,9 +229,9 @@ device_below(const char *folder)
 }
 
 /*
- * Why a timeline is not there, if its disk is; NULL: that is gone, too. A
- * device may have another number after the machine's next start: then nobody
- * knows.
+ * Returns why a timeline is missing although its disk is present, or NULL if
+ * the disk is gone too. After a reboot the device may have another number, and
+ * then the reason is unknown.
  */
 static const char *
 find_reason(const struct timeline_options *options, const struct hold *hold)
@@ -259,7 +260,7 @@ open_missing(
 {
 	const char *reason = find_reason(&timeline->options, hold);
 
-	/* To begin anew there would fill what the disk is mounted on. */
+	/* Starting over there would fill the disk under the mount point. */
 	return reason == NULL
 	    ? error_set(err, STATUS_NOT_FOUND,
 		  "%s is gone: mount its disk, or create the directory again",
@@ -279,7 +280,7 @@ is_empty(const char *path)
 	return is_empty;
 }
 
-/* OK: nobody has written there for as long as it takes to see it. */
+/* Returns OK once the timeline has stayed unwritten for long enough. */
 static enum status
 watch(struct timeline *timeline, const struct timeline_writer *writer,
     struct error *err)

@@ -11,7 +11,7 @@
 /* Some 80,000 of them. */
 #define FILE_BYTES_MAX ((size_t)1 << 20)
 
-/* The first one behind that time; UINT64_MAX: there is none. */
+/* Returns the first gap after `time_s`; UINT64_MAX if there is none. */
 static uint64_t
 find_behind(struct buffer *text, uint64_t time_s)
 {

@@ -46,7 +46,7 @@ look(struct bootstrap *bootstrap, struct error *err)
 		return err->code;
 	if (!path_exists(config->journal_directory))
 		return STATUS_OK;
-	/* What is missing there is told by whoever opens it. */
+	/* Missing data is reported when the store is opened. */
 	return journal_check(&bootstrap->journal,
 	    bootstrap->catalog.recovery.sequence, &bootstrap->segment_count,
 	    missing, err);
@@ -163,7 +163,7 @@ give_place(struct bootstrap *bootstrap, struct error *err)
 	struct recovery_point *point = &bootstrap->catalog.recovery;
 	uint64_t index = point->applied_index;
 
-	/* Some of the entry behind it, each batch of which is whole. */
+	/* Part of the next entry was applied, in whole batches. */
 	if (point->applied_batches > 0)
 		index++;
 	if (index < BOOTSTRAP_INDEX)

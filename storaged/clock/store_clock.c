@@ -18,14 +18,17 @@
 
 #define SECOND_MS 1000
 
-/* So long after the machine's start its clock may still have to be set. */
+/* For this long after boot, the machine's clock may not be set yet. */
 #define YOUNG_MS 600000
 
-/* So long what expired by a leap ahead is kept; and while the disk is short. */
+/*
+ * How long keys that expired by a forward jump are kept: normally, and while
+ * the disk is short.
+ */
 #define DOUBT_MS 86400000
 #define DOUBT_MS_SHORT 600000
 
-/* What is noted of lifetimes; those behind that are not moved. */
+/* The limit on recorded TTLs. Deadlines beyond it are not moved. */
 #define NOTES_BYTES_MAX (4u << 20)
 
 /* A deadline, the size of the key, which follows, and its database. */
@@ -224,7 +227,7 @@ store_clock_now(struct store_clock *clock, uint64_t sequence)
 	clock->seen_ms = monotonic_ms;
 	if (clock->config->options.replicated)
 		return 0;
-	/* What is being dropped by a later time must not come back. */
+	/* Keys being dropped as of a later time must not reappear. */
 	stamp->stays = clock->is_young ||
 	    (stamp->leap_ms < 0 &&
 		scheduler_drops_beyond_hold(clock->scheduler));
@@ -332,7 +335,7 @@ store_clock_begin(struct store_clock *clock, const struct recovery_point *point)
 		&err) != STATUS_OK)
 		log_event(LOG_WARN, "leap_unknown", "error=\"%s\"", err.text);
 	control_load(tree_control(clock->tree), &shown);
-	/* A worker began anew, and time goes on where readers are. */
+	/* A worker was restarted: continue from the time that readers see. */
 	if (shown.clock_offset_ms != 0)
 		wall_ms = stamp_predict(
 		    monotonic_ms + (uint64_t)shown.clock_offset_ms, wall_ms);

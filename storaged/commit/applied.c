@@ -1,4 +1,7 @@
-/* applied - what was applied, from where on, and when a memtable ends. */
+/*
+ * applied - tracks what was applied and from where, and when a memtable is
+ * frozen.
+ */
 #include <inttypes.h>
 
 #include "common/base/mem.h"
@@ -49,7 +52,7 @@ commit_count_expired(struct commit *commit, uint64_t now_ms)
 {
 	uint64_t count = expired_keys_count(commit->tree, now_ms);
 
-	/* What is applied again after a start was counted before. */
+	/* Writes that are replayed after a start were already counted. */
 	if (count > 0 && tree_is_live(commit->tree))
 		metrics_add(METRIC_EXPIRED_KEYS, 0, 0, count);
 }
@@ -68,8 +71,8 @@ freeze(struct commit *commit, const struct apply_need *need, struct error *err)
 }
 
 /*
- * Nobody else makes room in recovery, when what readers see is still there as
- * well: if the next memtable finds none, the full one goes first.
+ * During recovery nothing else frees memory, and the memtables that readers see
+ * still exist too. If the next memtable does not fit, flush the full one first.
  */
 static enum status
 freeze_in_recovery(
@@ -133,7 +136,7 @@ store_reserve(void *context, const struct apply_need *need, struct error *err)
 	return status;
 }
 
-/* Has the journal take a batch, which cannot be refused behind that. */
+/* Appends a batch to the journal. After that it cannot be refused. */
 static enum status
 store_keep(void *context, const struct batch *batch, struct error *err)
 {
@@ -210,7 +213,7 @@ store_put(void *context, const struct entry *entry, uint64_t hash)
 		changes_put(&commit->changes, entry);
 }
 
-/* Who follows the store is told of each command. */
+/* Reports each command to the feed, if it has listeners. */
 static void
 store_pass(void *context, const struct entry *entry)
 {
@@ -427,8 +430,8 @@ publish_usage(struct commit *commit)
 }
 
 /*
- * Readers go on in what the last incarnation left until this one has caught up
- * with it, for which a replicated store needs the log.
+ * Readers keep using the state of the last incarnation until this one has
+ * caught up with it, for which a replicated store needs the log.
  */
 static enum status
 go_live(struct commit *commit, struct error *err)

@@ -181,7 +181,7 @@ finish_command(struct changes *changes)
 	changes->is_group_end = false;
 }
 
-/* Goes on to the command of that sequence; false if no command has it. */
+/* Advances to the command with that sequence; false if there is none. */
 static bool
 go_to(struct changes *changes, uint64_t sequence)
 {
@@ -289,7 +289,7 @@ changes_end(struct changes *changes)
 void
 changes_show(struct changes *changes, uint64_t sequence)
 {
-	/* The clock costs something, and nobody is woken. */
+	/* Skip reading the clock if there is no listener to wake. */
 	uint64_t now_ms =
 	    changes_are_told(changes) ? clock_monotonic_ms(changes->clock) : 0;
 

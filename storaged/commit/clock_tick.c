@@ -1,8 +1,8 @@
 /*
- * clock_tick - what a store writes by itself as time goes by: the time, where
- * deadlines pass and nobody writes, and new deadlines for keys that were given
- * a time to live before the machine's clock was set. All of it by ordinary
- * batches in the journal.
+ * clock_tick - the writes that a store makes by itself as time passes: the
+ * time, when deadlines pass without other writes, and new deadlines for keys
+ * that got a TTL before the machine's clock was set. All are ordinary batches
+ * in the journal.
  */
 #include <inttypes.h>
 
@@ -17,7 +17,7 @@
 #include "storaged/scheduler/scheduler.h"
 #include "storaged/tree/tree.h"
 
-/* A batch has so many commands at most, for values of so many bytes or one. */
+/* A batch's limits on commands and on value bytes. One value always fits. */
 #define BATCH_KEYS_MAX 256
 #define BATCH_VALUE_BYTES_MAX (16u << 20)
 
@@ -30,7 +30,7 @@ struct mover {
 	uint64_t moved;
 };
 
-/* What is refused keeps its deadline. */
+/* If the batch is refused, its keys keep their deadlines. */
 static enum status
 write_batch(struct mover *mover, struct error *err)
 {
@@ -131,10 +131,10 @@ follow_machine(struct commit *commit, uint64_t now_ms, struct error *err)
 }
 
 /*
- * Deadlines that pass while nobody writes: the store clock must get there,
- * and then the recovery point, or nothing would ever be reclaimed. A clock
- * that was moved counts as a write, so that the memtable gets old and goes.
- * One that goes back does so at once, for readers to see.
+ * When deadlines pass without any writes, the store clock and then the recovery
+ * point must still reach them, or nothing would ever be reclaimed. Moving the
+ * clock counts as a write, so that the memtable ages and is flushed. A clock
+ * that goes back does so at once, so that readers see it.
  */
 static enum status
 move_store_clock(struct commit *commit, uint64_t time_ms, struct error *err)

@@ -1,10 +1,10 @@
 /*
- * entry - the path of an entry of a replicated log: check, apply,
- * publish. That it is on disk is the matter of who keeps the log.
+ * entry - the path of an entry of a replicated log: check, apply, publish. The
+ * log's owner is responsible for its durability.
  *
- * Each entry takes one sequence for itself, behind those of its batches, so
- * that no two indices end at the same sequence: wherever a recovery point
- * lies, its index says exactly what it holds.
+ * Each entry takes one sequence for itself, after those of its batches, so that
+ * no two indices end at the same sequence. The index of a recovery point
+ * therefore always identifies its contents exactly.
  */
 #include <inttypes.h>
 
@@ -19,8 +19,8 @@
 #include "storaged/tree/tree.h"
 
 /*
- * So many entries that write nothing, barriers and ticks, may stand behind the
- * recovery point: then it moves all the same, and the log can be cut there.
+ * After this many entries that write nothing, such as barriers and ticks, the
+ * recovery point advances anyway, so that the log can be truncated.
  */
 #define IDLE_ENTRIES_MAX 2048
 

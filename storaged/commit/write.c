@@ -107,9 +107,9 @@ write_one(struct commit *commit, struct engine_request *request,
 }
 
 /*
- * Each batch is applied before the next is judged, and all are synced as one.
- * Readers see none of it until then, and nobody is answered: a crash takes what
- * only memtables have, and those go with this incarnation.
+ * Each batch is applied before the next is evaluated, and all are synced
+ * together. Until then readers see none of them and no client is answered. A
+ * crash loses data that is only in memtables, which die with this incarnation.
  */
 enum status
 commit_write(struct commit *commit, struct engine_request *requests,

@@ -219,8 +219,8 @@ on_entry(void *context, const struct entry *entry)
 	    count_elements(check, &found, &check->failure) != STATUS_OK)
 		return false;
 	/*
-	 * What is prepared there for a script outlives a deletion of
-	 * everything, which takes its elements, and expires.
+	 * A value staged there for a script survives a deletion of all keys,
+	 * which removes its elements, and later expires.
 	 */
 	if (check->database == SYSTEM_DATABASE && !is_noted)
 		return true;
@@ -249,7 +249,7 @@ check_heads(struct large_check *check, struct error *err)
 	return offline_store_scan(check->store, &scan, err);
 }
 
-/* What is beside them */
+/* Auxiliary entries */
 
 static bool
 on_due(void *context, const struct entry *entry)
@@ -350,7 +350,7 @@ large_check_run(const struct offline_store *store,
 	return status;
 }
 
-/* What is said behind the key. */
+/* Formats the description that follows the key. */
 static void
 fault_text(const struct large_finding *finding, char *out, size_t size)
 {

@@ -191,7 +191,7 @@ add_entry(struct rebuild *rebuild, struct large_key key)
 	return &out->entries[out->count++];
 }
 
-/* What is there goes, unless something takes its place. */
+/* Deletes each existing entry, unless a new one replaces it. */
 static bool
 on_entry(void *context, const struct entry *entry)
 {

@@ -17,10 +17,7 @@ struct walk {
 	void *context;
 	struct offline_tree *found;
 	struct name_table seen; /* numbers of nodes */
-	/*
-	 * Of ordered elements: none may stand before the last one, or the
-	 * bound.
-	 */
+	/* Sorted elements must not precede the last element or the bound. */
 	struct buffer last;
 	struct element last_element;
 	struct element bound;
@@ -55,7 +52,7 @@ has_keys(const struct walk *walk)
 	return type_layout(walk->large->type)->tree_key != TREE_KEY_NONE;
 }
 
-/* Whether the next element may stand there. */
+/* Returns true if the element may come next. */
 static bool
 is_in_order(const struct walk *walk, const struct element *element)
 {
@@ -114,7 +111,7 @@ read_leaf(struct walk *walk, struct packed leaf)
 static enum status read_row(
     struct walk *walk, struct slice row, uint32_t level, struct error *err);
 
-/* What a node of that level has; *is_right: it can be read. */
+/* Reads a node of that level. *is_right is set if it is readable. */
 static enum status
 read_node(struct walk *walk, struct slice node, uint32_t level, bool *is_right,
     struct error *err)
@@ -187,7 +184,7 @@ read_row(struct walk *walk, struct slice row, uint32_t level, struct error *err)
 	return STATUS_OK;
 }
 
-/* Elements that stand in the head. */
+/* Reads the elements that are stored in the head. */
 static void
 read_loose(struct walk *walk, struct slice row)
 {

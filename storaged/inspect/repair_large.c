@@ -1,9 +1,9 @@
 /*
- * repair_large - makes the heads of large values count what is left of them,
- * and notes anew what stands beside the buckets.
+ * repair_large - corrects the counts in the heads of large values to match
+ * their surviving elements, and rewrites the entries beside the buckets.
  *
- * This is about the tables alone. The journal is applied to what they have, and
- * changes what a head counts by what it changes in the buckets.
+ * Only the tables are repaired. The journal is applied on top of them, and
+ * adjusts a head's counts by its changes to the buckets.
  */
 #include <stdlib.h>
 
@@ -29,7 +29,7 @@
 /* When it is looked whether a value that was lost sight of is in use. */
 #define LOOK_MS (5u * 60 * 1000)
 
-/* Entries in the order of their keys, which are as they stand in the store. */
+/* Entries sorted by key, with the keys in their stored form. */
 struct entry_list {
 	struct entry *entries;
 	size_t count;
@@ -79,7 +79,7 @@ change(struct corrections *corrections, unsigned database, struct entry entry,
 	list_add(&corrections->changed, &entry);
 }
 
-/* Beside the heads: in the place of the entry of that sequence; 0: anew. */
+/* Puts an auxiliary entry, replacing that of `sequence`, or new if it is 0. */
 static void
 put(struct corrections *corrections, struct large_key key, uint64_t sequence,
     enum value_type type, struct slice value)
@@ -167,7 +167,7 @@ correct_bucket(void *context, const struct offline_part *bucket)
 	return true;
 }
 
-/* Makes a value anew whose elements have an order. */
+/* Rebuilds a value whose elements are ordered. */
 static void
 correct_order(struct corrections *corrections)
 {

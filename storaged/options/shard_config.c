@@ -135,7 +135,7 @@ find_room(struct shard_config *config, uint64_t *room, struct error *err)
 	};
 	struct directory_space space;
 
-	/* What the last incarnation has left there will go. */
+	/* The last incarnation's files there will be removed. */
 	if (memtable_place_sweep(&place, err) != STATUS_OK ||
 	    directory_space(fs, config->runtime_directory, &space, err) !=
 		STATUS_OK ||

@@ -82,7 +82,7 @@ compaction_job_init(struct compaction_job *compaction,
 	compaction->space = space;
 	compaction->damage = damage;
 	task_init(&compaction->rewrite.task, group, "compaction", run);
-	/* A memtable is made anew by recovery; a table is left alone. */
+	/* Recovery rebuilds a memtable; a table is left alone. */
 	compaction->rewrite.task.outlives_damage = true;
 }
 

@@ -20,7 +20,7 @@
 /* Idle readers have left the tables that a compaction has replaced by then. */
 #define READERS_HOLD_MS 2000
 
-/* What the reserve holds steps of, so that it is not changed for nothing. */
+/* The reserve changes in steps of this size, to avoid needless resizing. */
 #define RESERVE_STEP_BYTES 65536u
 
 /* For the manifest, folders and what else comes in small pieces. */
@@ -36,7 +36,7 @@ struct disk_space {
 	const struct shard_config *config; /* borrowed */
 	struct space_limits limits;
 	enum space_state state;
-	uint64_t hard_ms; /* so much is left since then; 0: more */
+	uint64_t hard_ms; /* since when only the hard limit is left; else 0 */
 	struct file *reserve; /* owned */
 	uint64_t held_bytes; /* by it */
 	uint64_t free_bytes; /* the reserve not among them */
@@ -86,7 +86,7 @@ left_bytes(const struct disk_space *space)
 	return space->free_bytes + space->held_bytes;
 }
 
-/* What the file system has really set aside: a copy of it may be sparse. */
+/* Measures the blocks really allocated: a copy of the file may be sparse. */
 static enum status
 measure_reserve(struct disk_space *space, struct error *err)
 {

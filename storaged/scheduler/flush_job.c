@@ -81,7 +81,7 @@ has_room(const struct flush_job *flush, uint64_t bytes)
 	    disk_space_budget(flush->space) >= bytes + bytes / 8;
 }
 
-/* Takes the oldest, and those behind it that there is room for. */
+/* Selects the oldest frozen memtable, and as many later ones as fit. */
 static void
 prepare(struct flush_job *flush, const struct hold *hold)
 {

@@ -30,8 +30,8 @@ rewrite_job_prepare(
 }
 
 /*
- * Where nobody knows whether the manifest has it, the disk is no more to be
- * trusted than after a failed sync.
+ * If it is unknown whether the manifest has the edit, the disk is as
+ * untrustworthy as after a failed sync.
  */
 void
 rewrite_job_note_recorded(struct rewrite_job *job, enum status status)

@@ -30,14 +30,14 @@
 #define LEVEL0_COUNT_DUE 16
 #define LEVEL0_COUNT_MAX 48
 
-/* So long after the last flush none is taken to follow soon. */
+/* This long after the last flush, no other is expected soon. */
 #define QUIET_MS 10000
 
 #define RECLAIM_MS 500
 
 /*
- * What the log may hold for a memtable, in memtables: writes that change
- * nothing fill the one and never the other.
+ * The log size allowed per memtable, in multiples of a memtable. Writes that
+ * change nothing grow the log, but never fill the memtable.
  */
 #define LOG_MEMTABLES_MAX 4
 
@@ -88,7 +88,7 @@ struct scheduler {
 	struct damage_list damage; /* tables that were found damaged */
 	struct pick_options pick;
 	bool keeps_tables; /* see engine_options.h */
-	/* What was applied since the last memtable was frozen. */
+	/* The writes applied since the last memtable was frozen. */
 	struct {
 		uint64_t since_ms; /* monotonic; 0: nothing was */
 		uint64_t log_bytes; /* that it took of the log */
@@ -251,8 +251,8 @@ take_flush(struct scheduler *scheduler, struct error *err)
 }
 
 /*
- * While the next view cannot have its file no flush or compaction is begun:
- * readers could not be told of what comes of it.
+ * No flush or compaction starts while the next view's file cannot be allocated,
+ * because its result could not be published to readers.
  */
 static bool
 can_change_view(struct scheduler *scheduler)
@@ -357,7 +357,7 @@ step_jobs(struct scheduler *scheduler, struct error *err)
 	return STATUS_OK;
 }
 
-/* Nobody is to wait for a compaction that damage makes impossible. */
+/* Writes must not wait for a compaction that corruption makes impossible. */
 static void
 watch_damage(struct scheduler *scheduler)
 {
@@ -397,7 +397,7 @@ watch_reclaim(struct scheduler *scheduler)
 	metrics_set(METRIC_EXPIRED_BYTES, 0, 0, debt.expired_bytes);
 	metrics_set(
 	    METRIC_RECLAIM_LAG, 0, 0, scheduler->reclaim_lag_ms * 1000000);
-	/* What the store clock has not reached, no flush can reclaim. */
+	/* A flush cannot reclaim keys that expire after the store clock. */
 	scheduler->waiting_bytes = reclaim_waiting_bytes(
 	    catalog, &scheduler->pick.hold, shown.store_clock_ms);
 	if (bytes != scheduler->unfrozen.bytes) {
@@ -493,7 +493,7 @@ scheduler_check_space(struct scheduler *scheduler, uint64_t now_ms)
 
 	if (!disk_space_check(space, &demand, now_ms))
 		return;
-	/* What has failed for want of space is tried again once there is. */
+	/* Retry jobs that failed for lack of space, now that there is some. */
 	scheduler->group.now_ms = now_ms;
 	scheduler->group.free_bytes = disk_space_free_bytes(space);
 	task_hurry(&scheduler->flush.rewrite.task);
