@@ -17,7 +17,7 @@
 
 #define FILE_VARIABLE "KVSTORE_CONFIG"
 
-/* What is no setting's name may be a slip, or another program's. */
+/* An unknown variable may be a typo, or belong to another program. */
 static void
 warn_of_variables(void)
 {

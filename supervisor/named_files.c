@@ -116,7 +116,7 @@ check_is_there(
 		close(fd);
 		return STATUS_OK;
 	}
-	/* Once there is a user nobody reads it any more. */
+	/* The file is not read any more once a user exists. */
 	if (key == CONFIG_PASSWORD_FILE && errnum == ENOENT)
 		return STATUS_OK;
 	config_name(config, key, name);

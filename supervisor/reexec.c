@@ -36,10 +36,10 @@
 #define JUDGE_MS 10000
 /* How much longer than its workers the server process may be silent. */
 #define SILENCE_S 5
-/* What a judgement begins with; that of an older program does not. */
+/* The start of a configuration check's output. Older programs lack it. */
 #define CHANGES ",\"wait\":["
 
-/* What a crash, or silence, of a new program looks like. */
+/* The signals that indicate a crash or a hang of the new program. */
 static const int fatal[] = {
     SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT, SIGSYS, SIGALRM};
 
@@ -281,7 +281,7 @@ on_fatal(int number)
 static void
 set_fatal(void (*handler)(int))
 {
-	/* What is blocked in the handler would be in the former program. */
+	/* Signals blocked in the handler would stay blocked after the exec. */
 	struct sigaction action = {
 	    .sa_handler = handler, .sa_flags = SA_NODEFER};
 
@@ -318,7 +318,7 @@ reexec_patience_ms(const struct config *config)
 	return config_number(config, CONFIG_HEARTBEAT_TIMEOUT) / 2;
 }
 
-/* Tells who has asked for the new program. */
+/* Replies to the client that requested the new program. */
 static void
 answer(const struct reexec *reexec)
 {
@@ -507,7 +507,7 @@ reexec_judge(const struct supervisor *supervisor, int next,
 	return result;
 }
 
-/* What is executed keeps the copy open. */
+/* The duplicate stays open across the exec. */
 static void
 leave(struct buffer *text, size_t *count, const char *name, int fd)
 {

@@ -142,8 +142,8 @@ check_files(struct supervisor *supervisor, struct error *err)
 }
 
 /*
- * Has the server's own new program go on in this process. VERSION: it cannot,
- * and nothing was done.
+ * Continues with the new server program in this process. Returns VERSION, and
+ * does nothing, if that is not possible.
  */
 static enum status
 renew(struct supervisor *supervisor, bool is_dry, struct buffer *answer,
@@ -193,7 +193,7 @@ refuse(struct buffer *answer, const struct error *err)
 	answer_refuse(answer, err->text);
 }
 
-/* The same server goes on, with what it has read. */
+/* Keeps the same server program, and applies the configuration it read. */
 static void
 reload(struct supervisor *supervisor, bool is_dry, bool server_waits,
     struct buffer *answer)

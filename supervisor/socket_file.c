@@ -35,7 +35,7 @@ make_room(const struct sockaddr_un *address, struct error *err)
 	const char *path = address->sun_path;
 	struct stat info;
 
-	/* Whatever else is wrong with the path, bind() tells. */
+	/* bind() reports any other problem with the path. */
 	if (lstat(path, &info) != 0)
 		return STATUS_OK;
 	if (!S_ISSOCK(info.st_mode))
@@ -80,7 +80,7 @@ socket_file_listen(const char *path, mode_t mode, int *out, struct error *err)
 	    make_room(&address, err) != STATUS_OK)
 		return err->code;
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	/* Nobody can connect before it listens. */
+	/* No client can connect before listen(). */
 	if (fd >= 0 &&
 	    bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0 &&
 	    chmod(path, mode) == 0 && listen(fd, BACKLOG) == 0) {
@@ -103,7 +103,7 @@ socket_file_remove(int fd)
 	if (fd < 0)
 		return;
 	CHECK(getsockname(fd, (struct sockaddr *)&address, &size) == 0);
-	/* From now on it refuses, whoever else has it open. */
+	/* Refuse connections, even if other processes still have it open. */
 	(void)shutdown(fd, SHUT_RDWR);
 	(void)!make_room(&address, &ignored);
 }

@@ -1,4 +1,7 @@
-/* supervisor: what it opens before it runs workers, and gives back at last. */
+/*
+ * supervisor: the resources that it opens before it runs workers, and releases
+ * at exit.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -86,8 +89,9 @@ open_directories(struct supervisor *supervisor, struct error *err)
 }
 
 /*
- * What is typed before an address to set it. Who has given no flag may have no
- * place for one, as in `make run`; a variable can stand before any command.
+ * Formats the text to type before an address to set it. A user who gave no flag
+ * may be unable to add one, as with `make run`, but an environment variable can
+ * precede any command.
  */
 static void
 write_typed(const struct config *config, enum config_key key,
@@ -204,7 +208,7 @@ open_children(struct supervisor *supervisor, struct error *err)
 			&supervisor->metrics_fds[i], err) != STATUS_OK)
 			return err->code;
 		supervisor->process_count = ++supervisor->child_count;
-		/* One that is missing is told of when it is to start. */
+		/* A missing program is reported when it is started. */
 		(void)programs_find(&supervisor->programs, plan->program);
 		if (child_init(&supervisor->children[i], plan, &policy,
 			supervisor->metrics_fds[i], err) != STATUS_OK)
@@ -303,7 +307,7 @@ supervisor_open(struct supervisor *supervisor, const struct config *config,
 	    path, requests_answer, supervisor, &supervisor->control, err);
 }
 
-/* After an early failure there may be processes that nobody waited for. */
+/* An early failure may leave child processes that were never reaped. */
 static void
 reap_all(struct supervisor *supervisor)
 {
@@ -330,7 +334,7 @@ supervisor_close(struct supervisor *supervisor)
 		if (supervisor->metrics_fds[i] >= 0)
 			close(supervisor->metrics_fds[i]);
 	}
-	/* Another program goes on with it. */
+	/* After an exec, the next program keeps using the socket. */
 	if (supervisor->reexec->next < 0)
 		socket_file_remove(supervisor->listeners[LISTENER_SOCKET][0]);
 	for (size_t i = 0; i < LISTENER_COUNT; i++)

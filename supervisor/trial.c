@@ -94,7 +94,7 @@ look_for_late(struct supervisor *supervisor)
 	}
 }
 
-/* All of them serve, and nobody is served as before. */
+/* Returns true if all new workers serve and no old process is left. */
 static bool
 is_settled(const struct supervisor *supervisor)
 {
@@ -136,7 +136,7 @@ go_back(struct supervisor *supervisor)
 
 		if (!trial->concerns[i])
 			continue;
-		/* One that starts serves nobody: it is not waited for. */
+		/* A starting worker has no clients, so do not wait for it. */
 		if (child->state == CHILD_STARTING)
 			child_stop(child, true, now_ms, now_ms);
 		else
