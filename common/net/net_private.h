@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 
 #include "common/loop/loop.h"
-#include "common/net/spool.h"
+#include "common/net/spool_file.h"
 #include "common/net/stream.h"
 #include "common/net/stream_source.h"
 

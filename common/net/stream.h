@@ -38,7 +38,7 @@ struct loop;
 struct net;
 struct listener;
 struct sockaddr_storage;
-struct spool;
+struct spool_file;
 struct stream;
 struct tls_session;
 
@@ -81,7 +81,7 @@ struct stream_cipher {
 struct net_options {
 	const struct stream_cipher *cipher; /* NULL: none */
 	void *cipher_context;
-	struct spool *spool; /* for stream_spool.h; borrowed, or NULL */
+	struct spool_file *spool; /* for stream_spool.h; borrowed, or NULL */
 	/* Fewer where the process may not have so many descriptors. */
 	unsigned connections_max;
 	/* Unconsumed input at which a connection is ended. */

@@ -1,7 +1,7 @@
 #include "common/net/stream_spool.h"
 
 #include "common/net/net_private.h"
-#include "common/net/spool.h"
+#include "common/net/spool_file.h"
 
 /* An older measurement of the pace is not about the current request. */
 #define PACE_STALE_MS 2000u

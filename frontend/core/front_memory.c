@@ -2,7 +2,7 @@
 
 #include "common/base/memory_budget.h"
 #include "common/loop/loop.h"
-#include "common/net/spool.h"
+#include "common/net/spool_file.h"
 #include "common/net/stream_spool.h"
 #include "common/worker/settings.h"
 #include "frontend/core/session/reply_source.h"
@@ -61,7 +61,7 @@ front_memory_open(struct front *front)
 	front->spool_timer =
 	    loop_timer_create(front->loop, spool_slow_clients, front);
 	if (!front->role->has_no_store &&
-	    spool_open(settings_string(front->settings, "data_dir"),
+	    spool_file_open(settings_string(front->settings, "data_dir"),
 		&front->spool, &err) != STATUS_OK)
 		log_event(
 		    LOG_WARN, "spool_unavailable", "reason=\"%s\"", err.text);
@@ -71,7 +71,7 @@ void
 front_memory_close(struct front *front)
 {
 	loop_timer_close(front->spool_timer);
-	spool_close(front->spool);
+	spool_file_close(front->spool);
 }
 
 void
@@ -82,7 +82,7 @@ front_memory_tick(struct front *front)
 	metrics_set(METRIC_REPLY_BYTES, 0, 0,
 	    front->replies.bytes + front->chunks.bytes +
 		net_output_spooled(front->net));
-	metrics_set(METRIC_SPOOL_BYTES, 0, 0, spool_bytes(front->spool));
+	metrics_set(METRIC_SPOOL_BYTES, 0, 0, spool_file_bytes(front->spool));
 	memory_quota_evict_stalled(&front->requests);
 	memory_quota_evict_stalled(&front->replies);
 	memory_quota_evict_stalled(&front->chunks);

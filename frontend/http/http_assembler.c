@@ -8,7 +8,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/word.h"
-#include "common/net/spool.h"
+#include "common/net/spool_file.h"
 #include "frontend/http/http_chunks.h"
 #include "frontend/http/http_hosts.h"
 
@@ -150,7 +150,7 @@ http_assembler_body_bytes(const struct http_assembler *assembler)
 }
 
 bool
-http_assembler_spool(struct http_assembler *assembler, struct spool *spool,
+http_assembler_spool(struct http_assembler *assembler, struct spool_file *spool,
     size_t expected_bytes)
 {
 	if (http_assembler_body_bytes(assembler) == 0)

@@ -49,7 +49,7 @@ enum http_assembled {
 };
 
 struct http_assembler;
-struct spool;
+struct spool_file;
 
 /* `limits` is borrowed. */
 struct http_assembler *http_assembler_create(const struct http_limits *limits);
@@ -81,11 +81,11 @@ size_t http_assembler_pending_bytes(const struct http_assembler *assembler);
 size_t http_assembler_body_bytes(const struct http_assembler *assembler);
 
 /*
- * Moves an incomplete body to the spool (common/net/spool.h), where its rest
+ * Moves an incomplete body to the spool (common/net/spool_file.h), where its rest
  * follows. Returns false if the body stays where it is.
  */
-bool http_assembler_spool(struct http_assembler *assembler, struct spool *spool,
-    size_t expected_bytes);
+bool http_assembler_spool(struct http_assembler *assembler,
+    struct spool_file *spool, size_t expected_bytes);
 
 /* Frees the body of a request that has been dealt with. */
 void http_assembler_drop_body(struct http_assembler *assembler);

@@ -10,7 +10,7 @@
  * (memory_quota.h). Where that is used up a reply is taken back, and its
  * request waits in the input until others have taken theirs. Small replies to
  * clients that take them never wait. A slow client does not keep its claims
- * while others wait: its buffers move to the spool (common/net/spool.h).
+ * while others wait: its buffers move to the spool (common/net/spool_file.h).
  *
  * A request whose reply was taken back is run again, so it is for those that
  * change nothing. Replies to writes are never taken back: where they may be

@@ -52,7 +52,7 @@ struct session;
 struct session_protocol;
 struct settings;
 struct snapshots;
-struct spool;
+struct spool_file;
 struct stream;
 struct trace;
 struct watch;
@@ -188,7 +188,7 @@ struct front {
 	struct memory_quota replies; /* that wait for their clients */
 	struct memory_quota chunks; /* of streamed replies: reply_source.h */
 	struct log_limiter abort_log; /* for those that fail */
-	struct spool *spool; /* for slow clients; NULL if unavailable */
+	struct spool_file *spool; /* for slow clients; NULL if unavailable */
 	struct loop_timer *spool_timer; /* runs while a quota is exhausted */
 	struct memory_quota copies; /* of spooled requests, for scripts */
 	size_t event_bytes; /* sent since session_limit_events() added up */

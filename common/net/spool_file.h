@@ -1,5 +1,5 @@
 /*
- * spool - a temporary file for the bytes of slow connections.
+ * spool_file - a temporary file for the bytes of slow connections.
  *
  * A slow client needs its buffer for a long time. Moved to the spool, the
  * buffer is in the page cache, which the kernel can write out and reclaim, and
@@ -17,8 +17,8 @@
  * Limits     SPOOL_BYTES_MAX, and 1/SPOOL_DISK_DIVISOR of the free disk space.
  *            SPOOL_BUFFERS_MAX buffers, each for SPOOL_REGION_BYTES in total.
  */
-#ifndef COMMON_NET_SPOOL_H
-#define COMMON_NET_SPOOL_H
+#ifndef COMMON_NET_SPOOL_FILE_H
+#define COMMON_NET_SPOOL_FILE_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -33,31 +33,31 @@
 #define SPOOL_BUFFERS_MAX 4096u
 #define SPOOL_REGION_BYTES (UINT64_C(2) << 30)
 
-struct spool;
+struct spool_file;
 struct spool_buffer;
 
 /* Creates the file in `directory`. Call before the sandbox is entered. */
-enum status spool_open(
-    const char *directory, struct spool **out, struct error *err) MUST_CHECK;
+enum status spool_file_open(const char *directory, struct spool_file **out,
+    struct error *err) MUST_CHECK;
 
 /* Accepts NULL. */
-void spool_close(struct spool *spool);
+void spool_file_close(struct spool_file *spool);
 
 /* Returns the bytes that count towards the limit; 0 for NULL. */
-uint64_t spool_bytes(const struct spool *spool);
+uint64_t spool_file_bytes(const struct spool_file *spool);
 
 /*
  * Returns an empty queue of bytes, for spool_buffer_read(). Returns NULL if
  * `spool` is NULL or full.
  */
-struct spool_buffer *spool_buffer_create(struct spool *spool);
+struct spool_buffer *spool_buffer_create(struct spool_file *spool);
 
 /*
  * Returns a buffer for spool_buffer_slice() that begins with `bytes`. At once,
  * `expected_bytes` count towards the limit, so that other buffers cannot take
  * that room. It can grow to `bytes_max`. Returns NULL as spool_buffer_create().
  */
-struct spool_buffer *spool_buffer_create_mapped(struct spool *spool,
+struct spool_buffer *spool_buffer_create_mapped(struct spool_file *spool,
     struct slice bytes, size_t expected_bytes, size_t bytes_max);
 
 /* Accepts NULL. */

@@ -3,7 +3,7 @@
 #include "common/base/buffer.h"
 #include "common/base/check.h"
 #include "common/base/rng.h"
-#include "common/net/spool.h"
+#include "common/net/spool_file.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
 
@@ -12,7 +12,7 @@
 
 struct fixture {
 	struct scratch scratch;
-	struct spool *spool;
+	struct spool_file *spool;
 };
 
 static void
@@ -21,7 +21,7 @@ fixture_init(struct fixture *fixture)
 	struct error err;
 
 	scratch_init(&fixture->scratch);
-	ASSERT_OK(spool_open(scratch_path(&fixture->scratch, "."),
+	ASSERT_OK(spool_file_open(scratch_path(&fixture->scratch, "."),
 		      &fixture->spool, &err),
 	    &err);
 }
@@ -29,8 +29,8 @@ fixture_init(struct fixture *fixture)
 static void
 fixture_deinit(struct fixture *fixture)
 {
-	CU_ASSERT_EQUAL(spool_bytes(fixture->spool), 0);
-	spool_close(fixture->spool);
+	CU_ASSERT_EQUAL(spool_file_bytes(fixture->spool), 0);
+	spool_file_close(fixture->spool);
 	scratch_deinit(&fixture->scratch);
 }
 
@@ -72,7 +72,7 @@ queues_keep_their_bytes_and_return_their_room(void)
 			buffer_consume(model, size);
 		}
 		CU_ASSERT_EQUAL(spool_buffer_size(queue), buffer_size(model));
-		CU_ASSERT_TRUE(spool_bytes(fixture.spool) <= 2 * MIB);
+		CU_ASSERT_TRUE(spool_file_bytes(fixture.spool) <= 2 * MIB);
 	}
 	for (int i = 0; i < QUEUES; i++) {
 		spool_buffer_close(queues[i]);
@@ -91,13 +91,13 @@ a_mapped_buffer_grows_to_its_limit(void)
 	fixture_init(&fixture);
 	buffer = spool_buffer_create_mapped(
 	    fixture.spool, slice_of_string("ab"), MIB / 2, MIB);
-	CU_ASSERT_EQUAL(spool_bytes(fixture.spool), MIB / 2);
+	CU_ASSERT_EQUAL(spool_file_bytes(fixture.spool), MIB / 2);
 	CU_ASSERT_FALSE(spool_buffer_append(buffer, slice_of(zeros, MIB)));
 	CU_ASSERT_TRUE(spool_buffer_append(buffer, slice_of_string("c")));
 	CU_ASSERT_TRUE(
 	    slice_equal(spool_buffer_slice(buffer), slice_of_string("abc")));
 	CU_ASSERT_TRUE(spool_buffer_append(buffer, slice_of(zeros, MIB - 3)));
-	CU_ASSERT_EQUAL(spool_bytes(fixture.spool), MIB);
+	CU_ASSERT_EQUAL(spool_file_bytes(fixture.spool), MIB);
 	spool_buffer_close(buffer);
 	fixture_deinit(&fixture);
 }
@@ -114,7 +114,7 @@ the_total_is_limited(void)
 		buffers[i] = spool_buffer_create_mapped(
 		    fixture.spool, SLICE_EMPTY, size, size);
 	CU_ASSERT_PTR_NULL(buffers[16]);
-	CU_ASSERT_TRUE(spool_bytes(fixture.spool) <= SPOOL_BYTES_MAX);
+	CU_ASSERT_TRUE(spool_file_bytes(fixture.spool) <= SPOOL_BYTES_MAX);
 	for (size_t i = 0; i < SUITE_COUNT(buffers); i++)
 		spool_buffer_close(buffers[i]);
 	fixture_deinit(&fixture);

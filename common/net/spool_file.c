@@ -1,4 +1,4 @@
-#include "common/net/spool.h"
+#include "common/net/spool_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,7 +16,7 @@
 /* Room is reserved and returned in multiples of this. */
 #define STEP_BYTES (256u << 10)
 
-struct spool {
+struct spool_file {
 	int fd;
 	uint64_t bytes; /* reserved by all buffers */
 	unsigned region_count;
@@ -26,7 +26,7 @@ struct spool {
 
 /* Offsets within the region: freed <= start <= end <= reserved <= capacity. */
 struct spool_buffer {
-	struct spool *spool;
+	struct spool_file *spool;
 	unsigned region;
 	uint64_t freed;
 	uint64_t start;
@@ -56,7 +56,8 @@ count_regions(void)
 }
 
 enum status
-spool_open(const char *directory, struct spool **out, struct error *err)
+spool_file_open(
+    const char *directory, struct spool_file **out, struct error *err)
 {
 	int fd = open(directory, O_TMPFILE | O_EXCL | O_RDWR | O_CLOEXEC, 0600);
 
@@ -76,7 +77,7 @@ spool_open(const char *directory, struct spool **out, struct error *err)
 }
 
 void
-spool_close(struct spool *spool)
+spool_file_close(struct spool_file *spool)
 {
 	if (spool == NULL)
 		return;
@@ -86,7 +87,7 @@ spool_close(struct spool *spool)
 }
 
 uint64_t
-spool_bytes(const struct spool *spool)
+spool_file_bytes(const struct spool_file *spool)
 {
 	return spool != NULL ? spool->bytes : 0;
 }
@@ -104,7 +105,7 @@ file_offset(const struct spool_buffer *buffer, uint64_t offset)
 }
 
 static bool
-has_room(const struct spool *spool, uint64_t bytes)
+has_room(const struct spool_file *spool, uint64_t bytes)
 {
 	uint64_t total = spool->bytes + bytes;
 	struct statvfs disk;
@@ -144,7 +145,7 @@ release(struct spool_buffer *buffer, uint64_t end)
 }
 
 struct spool_buffer *
-spool_buffer_create(struct spool *spool)
+spool_buffer_create(struct spool_file *spool)
 {
 	for (unsigned i = 0; spool != NULL && i < spool->region_count; i++) {
 		struct spool_buffer *buffer;
@@ -173,7 +174,7 @@ map_region(struct spool_buffer *buffer)
 }
 
 struct spool_buffer *
-spool_buffer_create_mapped(struct spool *spool, struct slice bytes,
+spool_buffer_create_mapped(struct spool_file *spool, struct slice bytes,
     size_t expected_bytes, size_t bytes_max)
 {
 	struct spool_buffer *buffer = spool_buffer_create(spool);
@@ -239,7 +240,7 @@ spool_buffer_slice(const struct spool_buffer *buffer)
 struct slice
 spool_buffer_read(struct spool_buffer *buffer)
 {
-	struct spool *spool = buffer->spool;
+	struct spool_file *spool = buffer->spool;
 	size_t size = spool_buffer_size(buffer);
 	ssize_t got;
 
