@@ -70,17 +70,18 @@ who_has_waited_longest_is_left_some(void)
 	struct fixture fixture;
 
 	fixture_init(&fixture);
-	wait_turns_claim(fixture.claims, &key, 2, fixture.now_ms - 500);
+	wait_turns_claim(fixture.claims, &key, NULL, 2, fixture.now_ms - 500);
 	/* A local client that blocked earlier has priority. */
-	CU_ASSERT_EQUAL(
-	    wait_turns_leave(fixture.turns, &key, 10, fixture.now_ms - 600), 0);
+	CU_ASSERT_EQUAL(wait_turns_leave(fixture.turns, &key, NULL, 10,
+			    fixture.now_ms - 600),
+	    0);
 	/* Twice as many as wait there, and no more of them than there are. */
 	CU_ASSERT_EQUAL(
-	    wait_turns_leave(fixture.turns, &key, 1, fixture.now_ms), 1);
+	    wait_turns_leave(fixture.turns, &key, NULL, 1, fixture.now_ms), 1);
 	CU_ASSERT_EQUAL(
-	    wait_turns_leave(fixture.turns, &key, 10, fixture.now_ms), 3);
+	    wait_turns_leave(fixture.turns, &key, NULL, 10, fixture.now_ms), 3);
 	CU_ASSERT_EQUAL(
-	    wait_turns_leave(fixture.turns, &key, 10, fixture.now_ms), 0);
+	    wait_turns_leave(fixture.turns, &key, NULL, 10, fixture.now_ms), 0);
 	fixture_deinit(&fixture);
 }
 
@@ -91,14 +92,17 @@ where_all_wait_long_only_who_is_overdue_is_left_some(void)
 	struct fixture fixture;
 
 	fixture_init(&fixture);
-	wait_turns_claim(fixture.claims, &key, 1, fixture.now_ms - 500);
-	CU_ASSERT_EQUAL(
-	    wait_turns_leave(fixture.turns, &key, 1, fixture.now_ms - 300), 0);
-	CU_ASSERT_EQUAL(
-	    wait_turns_leave(fixture.turns, &key, 9, fixture.now_ms - 200), 2);
-	wait_turns_claim(fixture.claims, &key, 1, fixture.now_ms - 850);
-	CU_ASSERT_EQUAL(
-	    wait_turns_leave(fixture.turns, &key, 9, fixture.now_ms - 700), 2);
+	wait_turns_claim(fixture.claims, &key, NULL, 1, fixture.now_ms - 500);
+	CU_ASSERT_EQUAL(wait_turns_leave(
+			    fixture.turns, &key, NULL, 1, fixture.now_ms - 300),
+	    0);
+	CU_ASSERT_EQUAL(wait_turns_leave(
+			    fixture.turns, &key, NULL, 9, fixture.now_ms - 200),
+	    2);
+	wait_turns_claim(fixture.claims, &key, NULL, 1, fixture.now_ms - 850);
+	CU_ASSERT_EQUAL(wait_turns_leave(
+			    fixture.turns, &key, NULL, 9, fixture.now_ms - 700),
+	    2);
 	fixture_deinit(&fixture);
 }
 
@@ -110,12 +114,12 @@ nobody_leaves_anything_to_himself_or_for_another_key(void)
 	struct fixture fixture;
 
 	fixture_init(&fixture);
-	wait_turns_claim(fixture.claims, &key, 1, fixture.now_ms - 500);
+	wait_turns_claim(fixture.claims, &key, NULL, 1, fixture.now_ms - 500);
 	CU_ASSERT_EQUAL(
-	    wait_turns_leave(fixture.claims, &key, 1, fixture.now_ms), 0);
+	    wait_turns_leave(fixture.claims, &key, NULL, 1, fixture.now_ms), 0);
 	for (unsigned i = 0; i < 2; i++)
-		CU_ASSERT_EQUAL(wait_turns_leave(fixture.turns, &others[i], 1,
-				    fixture.now_ms),
+		CU_ASSERT_EQUAL(wait_turns_leave(fixture.turns, &others[i],
+				    NULL, 1, fixture.now_ms),
 		    0);
 	fixture_deinit(&fixture);
 }
@@ -128,13 +132,17 @@ a_claim_ends(void)
 	struct fixture fixture;
 
 	fixture_init(&fixture);
-	wait_turns_claim(fixture.claims, &key, 1, fixture.now_ms - 500);
+	wait_turns_claim(fixture.claims, &key, NULL, 1, fixture.now_ms - 500);
 	messages_close(fixture.speaker.messages);
 	fixture.speaker.messages = NULL;
 	loop_timer_start(fixture.timer, WAIT_CLAIM_MS + 1);
 	loop_run(fixture.loop);
-	CU_ASSERT_EQUAL(
-	    wait_turns_leave(fixture.turns, &key, 1, loop_now_ms(fixture.loop)),
+	/* An expired claim counts for one more push. */
+	CU_ASSERT_EQUAL(wait_turns_leave(fixture.turns, &key, NULL, 1,
+			    loop_now_ms(fixture.loop)),
+	    1);
+	CU_ASSERT_EQUAL(wait_turns_leave(fixture.turns, &key, NULL, 1,
+			    loop_now_ms(fixture.loop)),
 	    0);
 	fixture_deinit(&fixture);
 }
