@@ -24,7 +24,7 @@ enum script_count_kind {
 	SCRIPT_COUNT_REJECTIONS = 1, /* of calls of it, before they ran */
 	SCRIPT_COUNT_ERRORS = 2, /* with the named code */
 	SCRIPT_COUNT_LOOKUPS = 3, /* of keys; those that failed are misses */
-	/* Successful calls of write commands that only read, such as SORT. */
+	/* Calls of write commands that only read, such as SORT. */
 	SCRIPT_COUNT_READ_FORMS = 4,
 };
 

@@ -109,8 +109,7 @@ call_stats_add(struct call_stats *stats, const struct resp_call *call,
 		stats->first_call_ns = clock_monotonic_ns(&clock_system);
 	count->calls++;
 	count->failed += is_error(reply);
-	stats->read_form_count +=
-	    !is_error(reply) && write_intent_is_read_form(call);
+	stats->read_form_count += write_intent_is_read_form(call);
 }
 
 static void

@@ -84,7 +84,7 @@ script_stats_has_write(struct slice notes)
 		number = find_number(count.name);
 		if (number < 0 ||
 		    (resp_commands[number].flags & CMD_WRITE) != 0)
-			writes += count.count - count.failed;
+			writes += count.count;
 	}
 	return writes > read_forms;
 }

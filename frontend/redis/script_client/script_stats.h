@@ -14,7 +14,7 @@ struct tcp_shared;
 /* `notes` are those of a script that has taken effect. */
 void script_stats_add(struct tcp_shared *tcp, struct slice notes);
 
-/* Returns true if the notes count a write that has not failed. */
+/* Returns true if the notes count a write, also one that has failed. */
 bool script_stats_has_write(struct slice notes);
 
 #endif
