@@ -1,5 +1,6 @@
 #include "frontend/redis/sentinel/role_change.h"
 
+#include "common/net/stream_spool.h"
 #include "frontend/redis/cluster/node_role.h"
 #include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/server/resp_server.h"
@@ -21,7 +22,8 @@ awaits_only_barrier(const struct session *session)
 {
 	return session->writes.count == 0 &&
 	    session->permit.state == READ_ASKED &&
-	    stream_output_waiting(session->stream) == 0;
+	    stream_output_waiting(session->stream) == 0 &&
+	    stream_output_spooled(session->stream) == 0;
 }
 
 void
