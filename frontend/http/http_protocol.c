@@ -3,6 +3,9 @@
 #include "common/base/mem.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/os/clock.h"
+#include "frontend/core/eviction/evictor.h"
+#include "frontend/core/messaging/messages.h"
+#include "frontend/core/session/reservations.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/trace/trace_words.h"
 #include "frontend/http/http_access.h"
@@ -34,6 +37,7 @@ _Static_assert(sizeof(struct http_pending) <= WRITE_NOTE_BYTES,
 
 /* What all sessions share. */
 struct http_shared {
+	struct front *front;
 	struct http_tools tools;
 	struct http_hosts *hosts; /* NULL: any name will do */
 	struct http_date date;
@@ -330,12 +334,38 @@ static const struct session_protocol http_protocol = {
     .on_finish = http_on_finish,
 };
 
+static void
+on_message(void *context, const struct message *message)
+{
+	struct front *front = context;
+
+	if (message->loss == MESSAGE_NOT_LOST &&
+	    !evictor_receive(front->evictor, message))
+		(void)reservations_hear(front->reservations, message);
+}
+
+static void
+on_keys_free(void *context)
+{
+	session_on_room(context);
+}
+
 static void *
 role_open(struct front *front, struct net_options *options)
 {
 	const struct front_limits *limits = &front->limits;
 	struct http_shared *shared = mem_new(sizeof(*shared));
 
+	shared->front = front;
+	/*
+	 * On a node without TCP workers, this one collects and evicts. That
+	 * needs the reservations and the reports of the other nodes.
+	 */
+	if (front->janitor != NULL && front->reads != NULL) {
+		front->messages = messages_create(front, on_message, front);
+		front->reservations =
+		    reservations_create(front, on_keys_free, front);
+	}
 	shared->hosts = http_hosts_open(front->settings);
 	shared->tools = (struct http_tools){
 	    .keys = {.view = front->reader},
@@ -356,6 +386,8 @@ role_close(void *context)
 {
 	struct http_shared *shared = context;
 
+	reservations_close(shared->front->reservations);
+	messages_close(shared->front->messages);
 	http_hosts_close(shared->hosts);
 	key_reader_deinit(&shared->tools.keys);
 	buffer_deinit(&shared->tools.scratch);

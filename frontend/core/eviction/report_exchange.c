@@ -82,9 +82,8 @@ report_exchange_step(struct report_exchange *exchange, uint64_t *log_position)
 		(report->is_disk_low ? LOW_REPEAT_MS : TARGET_REPEAT_MS))
 		return;
 	exchange->sent_ms = now_ms;
-	if ((list_targets(front->usage.page, report) || report->is_disk_low ||
-		report->hash_count > 0) &&
-	    front->messages != NULL)
+	if (list_targets(front->usage.page, report) || report->is_disk_low ||
+	    report->hash_count > 0)
 		send_report(exchange);
 }
 

@@ -7,7 +7,6 @@
  * all nodes hold the writes to caches. That ends before they time out, since
  * one full disk must not stop a cluster.
  *
- * Failure    A node without a TCP port neither sends nor receives.
  * Threads    All on the loop's thread.
  */
 #ifndef FRONTEND_CORE_EVICTION_REPORT_EXCHANGE_H

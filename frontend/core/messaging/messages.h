@@ -30,7 +30,7 @@
 struct front;
 struct messages_listener;
 struct stream;
-struct messages; /* front->messages, made by the tcp role */
+struct messages; /* front->messages, made by the role */
 
 /* The prefix of the sharded channels that workers use and clients may not. */
 #define MESSAGES_OWN_PREFIX "\377kvstore\377"

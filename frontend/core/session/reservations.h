@@ -7,7 +7,7 @@
  * continue. Of two reservations of a key, the older has priority.
  *
  * Reservations are broadcast as pub/sub messages (messages.h) to the workers of
- * every node. HTTP workers do not receive them.
+ * every node. An HTTP worker receives them only if it runs the collector.
  *
  * Failure    A reservation is a lease, which its worker renews. If that worker
  *            dies or hangs, or the release message is lost, the reservation
@@ -33,7 +33,7 @@
 
 struct front;
 struct message;
-struct reservations; /* front->reservations, made by the tcp role */
+struct reservations; /* front->reservations, made by the role */
 
 /* on_end comes when one or more have ended, never from inside a call. */
 struct reservations *reservations_create(
