@@ -441,7 +441,9 @@ note_stranger(struct replicator *replicator, const struct envelope *envelope,
 	place->heard_ms = now_ms;
 	place->data = hello->data;
 	place->written_ms = hello->written_ms;
-	place->features = hello_features(hello);
+	/* The first HELLO to a node has no features, but names the release. */
+	if (!hello_release_features(hello->software, &place->features))
+		place->features = FEATURES_KNOWN;
 	place->reads_entry_checksums = hello_reads_entry_checksums(hello);
 	memcpy(place->name, hello->name, sizeof(place->name));
 	/* An answer to us says less than what it says by itself. */
