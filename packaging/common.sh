@@ -1,4 +1,4 @@
-# For the scripts that make what others run: sourced, with their own set -eu.
+# Helpers for the packaging scripts. Source this file after set -eu.
 
 programs_of_node='server storaged frontend exporter replicator script archiver'
 
@@ -27,14 +27,15 @@ query_packages() { # ARGUMENT...
 	dpkg-query --admindir="$sysroot/var/lib/dpkg" "$@"
 }
 
-# When the sources were last changed, in seconds since 1970. So whoever builds
-# them again gets the same bytes. Where there is no history, an archive had them.
+# Prints the time of the last source change, in seconds since 1970, so that
+# builds are reproducible. Without git history, the sources came from an
+# archive, and a file's time is used.
 source_date() {
 	[ -z "${SOURCE_DATE_EPOCH:-}" ] || {
 		echo "$SOURCE_DATE_EPOCH"
 		return
 	}
-	# Root may build what is somebody else's.
+	# Root may build a tree that another user owns.
 	git -c safe.directory='*' log -1 --format=%ct 2>/dev/null ||
 		date -r LICENSE +%s
 }
@@ -87,7 +88,7 @@ copy_licences() ( # FOLDER PACKAGE...
 	done
 )
 
-# An archive that has the same bytes whoever packs the same files, and when.
+# Packs a reproducible archive: its bytes depend on neither user nor time.
 pack() ( # FOLDER NAME...
 	folder=$1
 	shift

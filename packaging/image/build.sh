@@ -1,14 +1,14 @@
 #!/bin/sh
-# Makes a container image out of built programs:
+# Builds a container image from compiled programs:
 #
 #   build.sh [-r] [-s] PROGRAMS... FILE
 #
-# Each directory PROGRAMS is of another architecture. FILE is an OCI archive
-# with all of them. For Docker's older image store, which cannot choose, it also
-# has a manifest.json with the first one. IMAGE_PREFIX replaces "localhost" in
-# its name. packaging/README.md explains the names.
+# Each PROGRAMS directory is for a different architecture. FILE is an OCI
+# archive with all of them. For Docker's older image store, which cannot choose,
+# it also has a manifest.json with the first one. IMAGE_PREFIX replaces
+# "localhost" in the image's name. packaging/README.md explains the names.
 #
-#   -r  the image is kvstore:redis, which stands in for Redis's image
+#   -r  the image is kvstore:redis, a drop-in replacement for Redis's image
 #   -s  also write a separate Docker archive for each architecture: for
 #       NAME.tar, NAME-amd64.tar and NAME-arm64.tar
 set -eu

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Fills the root directory of an image: root.sh [-r] PROGRAMS ROOT.
-# -r adds what stands in for Redis's image.
+# Fills the root directory of an image: root.sh [-r] PROGRAMS ROOT. -r adds the
+# files that make it a replacement for Redis's image.
 set -eu
 is_redis=
 [ "$1" != -r ] || {

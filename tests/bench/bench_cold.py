@@ -1,15 +1,14 @@
 #!/usr/bin/python3
-"""A node whose store is on the disk and not in memory: how much 50 clients get
-of it, and how long who asks for hot keys waits beside them.
+"""A node whose store is on disk and not in memory: the throughput of 50
+clients, and the latency of a concurrent client that reads hot keys.
 
     bench_cold.py BUILD [KEYS]
 
-Each key has a counter and, between that and the next one, a value of 1000
-bytes. The first table is of this machine's disk, asked by redis-benchmark
-after compaction has ended and the tables' pages were dropped from the cache:
-its requests fetch the indexes, too. In the second each read takes 1 ms
-(tests/support/disk/cold_disk.c), and one client asks for a key that is in
-memory.
+Each key has a counter, and a value of 1000 bytes separates it from the next.
+The first table measures this machine's disk with redis-benchmark, after
+compaction has ended and the tables' pages were dropped from the cache, so
+requests fetch the indexes too. In the second, each read takes 1 ms
+(tests/support/disk/cold_disk.c), and one client reads a key that is in memory.
 """
 
 import os
@@ -69,7 +68,7 @@ def settle(folder):
 
 
 def drop_pages(folder):
-    """Of files that nobody has mapped."""
+    """Drops the cached pages of files that are not mapped."""
     for path, _, names in os.walk(folder):
         for name in names:
             with open(os.path.join(path, name), "rb") as file:

@@ -1,11 +1,11 @@
 #!/usr/bin/python3
-"""Messages to many subscribers over three nodes: how many are published,
-delivered and lost, and what CPU one delivery costs.
+"""Messages to many subscribers on three nodes: how many are published,
+delivered and lost, and the CPU cost of one delivery.
 
     bench_messages.py BUILD [--rates N...] [--subscribers N] [--bytes N]
         [--seconds N]
 
-After `make bench-programs`. README.md tells how to read that.
+Run `make bench-programs` first. README.md explains the output.
 """
 
 import argparse

@@ -1,12 +1,12 @@
 #!/usr/bin/python3
-"""Where the time of a cluster's puts goes, one under way on each connection.
+"""Where a cluster spends the time of a put, with one in flight per connection.
 
     bench_puts.py BUILD [--connections N...] [--rounds N] [--seconds N]
 
-Three nodes are measured in turn with what does less: one node, one that never
-syncs, and nginx, which answers a constant. Then each process of the cluster
-has its CPU, its waits and its system calls for one put. README.md tells how to
-read that.
+Three nodes are measured in turn with servers that do less: one node, one that
+never syncs, and nginx returning a constant. Then the CPU time, waits and system
+calls per put are shown for each process of the cluster. README.md explains the
+output.
 """
 
 import argparse

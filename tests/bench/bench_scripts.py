@@ -102,7 +102,7 @@ def main():
         for _ in range(ROUNDS):
             for name, run in rows.items():
                 figures[name].append(run())
-                # A frontend goes on sending scripts to the leader so long.
+                # A frontend keeps sending scripts to the leader for this long.
                 time.sleep(1)
         print("%-28s %9s %8s" % ("", "scripts/s", "99 %, ms"))
         for name, each in figures.items():

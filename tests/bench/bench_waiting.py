@@ -1,11 +1,11 @@
 #!/usr/bin/python3
-"""Elements that go to clients who wait for them (BRPOP): how many a second, on
-a node, on three, and on a Redis beside them.
+"""Elements delivered per second to clients blocked in BRPOP: on one node, on
+three, and on a Redis for comparison.
 
     bench_waiting.py BUILD [--waiters N] [--pushers N] [--seconds N]
 
-Each pusher sends its next LPUSH when the last one is answered, and each waiter
-its next BRPOP when it has an element. They are processes of their own.
+Each pusher sends its next LPUSH when the last one is answered, and each blocked
+client its next BRPOP when it has an element. They run in separate processes.
 """
 
 import argparse
@@ -40,7 +40,7 @@ from support.clients.resp_client import connect, encode
 
 
 def ask_again(addresses, count, request, answered, end):
-    """So many clients, each of which asks again once it has its answer."""
+    """Runs `count` clients, each repeating the request after its reply."""
     poll = select.epoll()
     clients = {}
     for i in range(count):

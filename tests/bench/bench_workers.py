@@ -1,14 +1,15 @@
 #!/usr/bin/python3
-"""What a request costs each process of a node, by how many workers a port has.
+"""The cost of a request in each process of a node, by workers per port.
 
     bench_workers.py BUILD [ROUNDS [WORKERS]]
 
-With WORKERS, the rows of bench_servers.py instead: a node with so many for
-each port beside one with a single one.
+With WORKERS, prints the rows of bench_servers.py instead, comparing a node with
+that many workers per port to a node with one.
 
-From 50 connections, which the workers share, over the Redis protocol and HTTP.
-Writes are synced. Each figure is the median of the rounds, in microseconds of
-CPU. Rates are not shown: clients and servers share this machine's processors.
+The load comes from 50 connections, which the workers share, over the Redis
+protocol and HTTP. Writes are synced. Each figure is the median of the rounds,
+in microseconds of CPU. Rates are not shown, because clients and servers share
+this machine's processors.
 """
 
 import os
@@ -64,7 +65,7 @@ def start(folder, name, count, **settings):
 
 
 def beside_one(folder, count):
-    """The rows, of a node with so many workers and of one with a single one."""
+    """The rows for a node with `count` workers and for a node with one."""
     os.sched_setaffinity(0, CORES[HALF:] or CORES)
     many, one = ({sync: start(folder, "%d-%s" % (workers, sync), workers,
                               KVSTORE_JOURNAL_SYNC=sync)

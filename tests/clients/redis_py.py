@@ -1,4 +1,4 @@
-"""What redis-py is used for every day: redis_py.py PORT [scripts]"""
+"""Everyday uses of redis-py: redis_py.py PORT [scripts]"""
 
 import sys
 
@@ -30,7 +30,7 @@ def pipelines(client):
 
     def add(pipe):
         number = int(pipe.get("n"))
-        if number < 5:  # somebody else is quicker
+        if number < 5:  # a concurrent write wins
             client.incr("n")
         pipe.multi()
         pipe.set("n", 10 * number)

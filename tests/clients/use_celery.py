@@ -1,7 +1,7 @@
 """Celery's results: use_celery.py PORT
 
-A worker in a thread takes the tasks from this program's memory. The results go
-through the server: who waits for one has subscribed to its key.
+A worker thread takes the tasks from this program's memory. The results go
+through the server: a client that waits for one subscribes to its key.
 """
 
 import sys
@@ -32,7 +32,7 @@ def divide(a, b):
 
 @app.task(bind=True)
 def count(self, last):
-    """Tells how far it is, until somebody has seen that."""
+    """Reports its progress, and waits until that has been seen."""
     self.update_state(state="PROGRESS", meta={"done": 1, "of": last})
     wait_for(lambda: store.exists("seen"))
     return last

@@ -1,6 +1,6 @@
-"""Django Channels' layer on messages: use_channels.py PORT
+"""The pub/sub layer of Django Channels: use_channels.py PORT
 
-A chat of two servers, each with a layer and connections of its own.
+A chat between two servers, each with its own layer and connections.
 """
 
 import asyncio
@@ -75,7 +75,7 @@ class Browser:
 
 
 async def subscribers(expected):
-    """Waits until the group has so many servers: a layer does not."""
+    """Waits until the group has `expected` servers; a layer does not wait."""
     for _ in range(PATIENCE_S * 100):
         if store.pubsub_numsub("asgi__group__lobby")[0][1] == expected:
             return

@@ -1,14 +1,15 @@
 #!/usr/bin/python3
-"""Leaders are lost while a follower is behind; somebody else has to lead soon.
+"""Leaders are lost while a follower lags; another node must take over soon.
 
     DEATHS=200 SEED=1 lost_leaders.py
 
 A follower is cut off from the leader and misses 1 to 1,000 entries. Then the
-leader is lost, and the follower is heard again: the others have what it lacks.
-Clusters of three and of five nodes lose their leaders in turn by a kill, by a
-cut link, by a pause, and by a kill while every link loses 3 % of its packets.
-What counts is the time until a write that began after the loss is acknowledged
-by another node. The exit code is 0 if none took more than LIMIT_S.
+leader is lost and the follower is reconnected; the other nodes have the entries
+that it lacks. Clusters of three and of five nodes lose their leaders in turn by
+a kill, by a cut link, by a pause, and by a kill while every link loses 3 % of
+its packets. The test measures the time until a write that began after the loss
+is acknowledged by another node. The exit code is 0 if none took more than
+LIMIT_S.
 """
 
 import collections
@@ -44,7 +45,7 @@ class LostLeaders:
             return RespClient(self.cluster.door(place, "tcp"), PATIENCE)
 
     def write(self, place, count):
-        """So many writes, by several clients of a node."""
+        """Makes `count` writes through several clients of a node."""
         def work(share):
             client = self.connect(place)
             for _ in range(share):

@@ -97,8 +97,8 @@ def build(release):
 
 
 class Container:
-    """A system with systemd as process 1. What is changed in it goes with it,
-    and it has a network of its own."""
+    """A system with systemd as process 1 and its own network. Changes to it are
+    discarded at the end."""
 
     def __init__(self, test, root, *command):
         with open("/proc/mounts") as mounts:
@@ -143,8 +143,8 @@ class Container:
         raise AssertionError("waited in vain")
 
     def run(self, command, code=0):
-        """What a command says; None stands for any exit code, with which it
-        says nothing if that is not 0."""
+        """Returns a command's output. code=None accepts any exit code, and the
+        output is then empty unless the code is 0."""
         done = subprocess.run(
             ["nsenter", "-t", self.init, "-a", "env", "-i", "LANG=C.UTF-8",
              "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "SYSTEMD_PAGER=cat",

@@ -24,8 +24,8 @@ class Framework:
     # Whether a job that a worker has taken is lost with the worker, or with
     # the answer that brings it.
     may_lose: bool = False
-    # Its workers look for what dead ones left when they start, and seldom
-    # later: so they start anew when nothing has been done for so long.
+    # The workers look for the jobs of dead workers at startup, and rarely
+    # later. They are restarted after this long without progress.
     restart_s: int = None
     # Its workers note each delivery and acknowledgement of a consumer group.
     notes_acks: bool = False

@@ -1,5 +1,5 @@
-"""What the programs in Python share: the jobs that are put in, and the files
-that tell what became of them (README.md)."""
+"""Shared by the Python programs: the jobs to enqueue, and the files that record
+their outcomes (README.md)."""
 
 import glob
 import hashlib
@@ -41,8 +41,8 @@ def insist(number, do):
 
 
 def produce(add):
-    """Puts in each job by add(number, text, delay in seconds). What fails is
-    put in again, as one who is told so would do."""
+    """Enqueues each job with add(number, text, delay in seconds). A failed call
+    is retried, as an application would do."""
     for number, text, due in all_jobs():
         insist(number, lambda: add(number, text,
                                    max(0, due / 1000 - time.time())))
@@ -63,7 +63,7 @@ def share(worker, workers, do):
 
 
 def work(number, text):
-    """What a worker does with a job."""
+    """Processes a job in a worker."""
     digest = hashlib.md5(text.encode()).hexdigest()
     say("done." + os.environ["QUEUE_WORKER"],
         "%d %s %d" % (number, digest, time.time() * 1000))

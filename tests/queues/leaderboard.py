@@ -1,7 +1,7 @@
 """A game's leaderboard by redis-py: leaderboard.py work WORKER WORKERS, or
 check.
 
-Each job is a game, whose player wins some points.
+Each job is a game in which a player wins some points.
 """
 
 import collections
@@ -31,8 +31,8 @@ def play(number, text):
 
 
 def look(player, score):
-    """What a page shows: the first ten, and the player among his neighbours.
-    Others play on meanwhile."""
+    """Reads a page: the top ten, and the player with the neighbouring ranks.
+    Other games continue meanwhile."""
     top = store.zrevrange("board", 0, 9, withscores=True)
     assert top == sorted(top, key=lambda one: (one[1], one[0]), reverse=True)
     assert store.zscore("board", player) >= score
@@ -43,7 +43,7 @@ def look(player, score):
 
 
 def sums(pattern):
-    """What the games in these files add up to for each player."""
+    """Returns each player's total from the games in these files."""
     points = collections.Counter()
     for path in jobs.files(pattern):
         with open(path) as lines:
@@ -54,7 +54,7 @@ def sums(pattern):
 
 
 def check():
-    """What was answered counts once, and what was not at most once."""
+    """An acknowledged game counts once, and any other at most once."""
     least, most = sums("done.*"), sums("begun")
     board = store.zrange("board", 0, -1, withscores=True)
     assert board == sorted(board, key=lambda one: (one[1], one[0]))

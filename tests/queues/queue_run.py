@@ -1,5 +1,5 @@
-"""One run of a framework: jobs are put in, workers take them, faults come and
-go, and what became of each job is compared with what was promised."""
+"""One run of a framework: jobs are enqueued and processed while faults come and
+go, and each job's outcome is compared with the framework's guarantees."""
 
 import collections
 import glob
@@ -22,7 +22,7 @@ PRODUCER_WIDTH = 20
 SILENCE_S = 2 * PATIENCE
 # Long enough to look at one job's result.
 CHECK_S = 0.01
-# Jobs that are due at one moment are so long after the first.
+# Jobs that are due together are due this long after the first.
 RUSH_S = 8
 
 
@@ -204,8 +204,8 @@ class Run:
         return len(acked)
 
     def judge(self, may_lose_all=False):
-        """What was lost and what was done again: no more than is promised,
-        unless all may be lost."""
+        """Checks that lost and repeated jobs stay within the guarantees, unless
+        all may be lost."""
         test = self.test
         done = self.done()
         with open(self.path("jobs")) as jobs:

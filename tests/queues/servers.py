@@ -1,5 +1,5 @@
-"""What the frameworks run on: a node or a cluster, or Redis, and the faults
-that each has. Clients reach them through a forwarder."""
+"""The servers that the frameworks run on, and their faults: a node, a cluster,
+or Redis. Clients reach them through a forwarder."""
 
 import os
 import random

@@ -1,5 +1,5 @@
-"""Celery: use_celery.py produce, and `celery -A use_celery worker` runs its
-tasks; use_celery.py check MISSING looks at their results."""
+"""Celery: use_celery.py produce enqueues tasks, `celery -A use_celery worker`
+runs them, and use_celery.py check MISSING verifies their results."""
 
 import sys
 
@@ -38,8 +38,8 @@ def produce():
 
 
 def check(missing):
-    """Each job that was done has its result, but for so many whose workers may
-    have been killed in between."""
+    """Every finished job has a result, except for up to `missing` whose workers
+    may have been killed in between."""
     for path in jobs.files("done.*"):
         with open(path) as lines:
             for line in lines:

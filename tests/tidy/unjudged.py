@@ -1,11 +1,11 @@
 #!/usr/bin/python3
-"""Which C files clang-tidy has not judged yet, as they are now.
+"""Lists the C files that clang-tidy has not checked in their current state.
 
     unjudged.py CACHE CHECKS <FILES
 
-prints a line "KEY FILE" for each. A key follows from the checks, the file and
-all headers of ours that it includes, directly or not; whoever finds nothing
-wrong with the file makes an empty file CACHE/KEY.
+prints a line "KEY FILE" for each. A key is derived from the checks, the file,
+and all project headers that it includes, directly or not. If the file passes,
+the caller creates an empty file CACHE/KEY.
 """
 
 import functools

@@ -1,4 +1,4 @@
-"""Who follows changes over HTTP, and keeps a copy of the keys by that."""
+"""A client that watches changes over HTTP, and maintains a copy of the keys."""
 
 import http.client
 import json
@@ -43,7 +43,7 @@ class Watch:
         return json.loads(line)
 
     def changes(self, count):
-        """So many, without what else is told."""
+        """Returns the next `count` changes, skipping cursor events."""
         found = []
         while len(found) < count:
             event = self.next()
@@ -53,7 +53,7 @@ class Watch:
 
 
 class Copy:
-    """The keys with a prefix, as somebody has them who was told."""
+    """A copy of the keys with a prefix, built from watch events."""
 
     def __init__(self, prefix=""):
         self.prefix = prefix

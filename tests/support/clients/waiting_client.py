@@ -1,13 +1,12 @@
-"""A client that may wait for the reply to a blocking command while others go
-on."""
+"""A client that can wait in a blocking command while the test continues."""
 
 import select
 import time
 
 from support.clients.resp_client import RespClient, RespError, encode
 
-# For how long nothing must come for a client to be taken as waiting, and when a
-# server that does not say who waits is taken to have heard it.
+# After this long without a reply, a client counts as blocked. A server that
+# does not list blocked clients is assumed to have read the request by then.
 SILENCE = 0.1
 
 

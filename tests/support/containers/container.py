@@ -1,5 +1,5 @@
-"""Containers of an image, as engines run them: each with namespaces of its own,
-a root that can only be read, and an address at the network of the test.
+"""Containers of an image, run as an engine would: each with its own namespaces,
+a read-only root, and an address on the test's network.
 
 They need root, and no engine. They end with the test that started them.
 """
@@ -128,7 +128,8 @@ class Container:
         test.addCleanup(self.kill)
 
     def as_user(self, words):
-        """The words, to be run inside by the user with his environment."""
+        """Returns the command that runs `words` inside, as the user and with
+        the user's environment."""
         return ["env", "-i", *self.variables,
                 os.path.join(HERE, "become_user.py"), self.image.root,
                 self.image.config["config"]["WorkingDir"], self.user, *words]

@@ -1,7 +1,7 @@
-"""What files for Compose and Kubernetes say, as containers (container.py).
+"""Runs Compose and Kubernetes files as containers (container.py).
 
-Who reads them here knows just what the project's files use: anything else in
-them is an error, and so never passes without having been tried.
+The parser supports only the features that the project's files use. Anything
+else is an error, so nothing passes untested.
 """
 
 import os
@@ -31,8 +31,8 @@ def folder_in(parent, name, uid=0, gid=0, mode=0o755):
 
 
 class Compose:
-    """The services of a file, by name, which lies in its folder with what it
-    names."""
+    """The services of a file, by name. The file and the files that it
+    references are in the folder."""
 
     def __init__(self, path, folder):
         with open(path) as file:
@@ -124,7 +124,7 @@ class RedisCompose(Compose):
 
 
 class StatefulSet:
-    """The pods of a file's StatefulSet; volumes lie in the folder."""
+    """The pods of a file's StatefulSet. Volumes are stored in the folder."""
 
     def __init__(self, path, folder):
         with open(path) as file:
@@ -145,7 +145,7 @@ class StatefulSet:
         return "%s-%d %s-%d.%s" % (self.name, place, self.name, place, service)
 
     def mount(self, volume, place, group):
-        """What a kubelet makes of a volume: the group may use it."""
+        """Prepares a volume as a kubelet does, accessible to the group."""
         kind, = set(volume) - {"name"}
         if kind == "secret":
             secret = self.named["Secret", volume[kind]["secretName"]]

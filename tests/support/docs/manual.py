@@ -1,9 +1,9 @@
 """The examples of the README and the manual: every block of code there.
 
-Each has a name of its page's own, in a comment before it: `<!-- grow -->`. A
-test that runs one gets it by example("docs/cluster.md", "grow"); a script by
-`manual.py docs/cluster.md grow`. tests/component/test_examples finds those
-that nobody runs.
+Each has a name that is unique in its page, in a comment before it: `<!-- grow
+-->`. A test gets one with example("docs/cluster.md", "grow"), and a script with
+`manual.py docs/cluster.md grow`. tests/component/test_examples finds the
+examples that no test runs.
 """
 
 import glob

@@ -1,9 +1,9 @@
-"""What lists of elements do to large values, by common/types/FORMAT.md.
+"""The effect of mutations on large values, per common/types/FORMAT.md.
 
-Written from that text, as format_reader.py is: that it comes to the same
-entries as the engine shows that another program could apply the same log. It
-knows what tests/golden/batch-large has: groups that succeed, by the second
-rules.
+Like format_reader.py, this is written from the specification. That it produces
+the same entries as the engine shows that another program could apply the same
+log. It covers the contents of tests/golden/batch-large: successful groups, in
+collection format version 2.
 """
 
 import struct
@@ -184,7 +184,7 @@ class Store:
 
     @staticmethod
     def halves(buckets):
-        """Of so many, those two that were one of one less."""
+        """The two halves of the split that raised the count to `buckets`."""
         level = (buckets - 1).bit_length() - 1
         first = buckets - 1 - (1 << level) << 32 - level
         return first, first + (1 << 31 - level)

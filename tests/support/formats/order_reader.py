@@ -1,8 +1,9 @@
-"""Lists, sorted sets and streams, by common/types/FORMAT.md: what a store has
-of them, and what becomes of them by a batch.
+"""Lists, sorted sets and streams, per common/types/FORMAT.md: how a store holds
+them, and how a batch changes them.
 
-Written from that text, as format_reader.py is. What a list does is done here to
-plain Python lists, so that it shows whether trees and heads have the same.
+Like format_reader.py, this is written from the specification. Mutations are
+applied to plain Python lists, to check that trees and heads have the same
+contents.
 """
 
 import struct
@@ -162,7 +163,7 @@ def read_value(entry, entries, mark):
 
 
 def cut(row, first, last):
-    """What is from one rank to another, and what is not."""
+    """Returns the elements between two ranks, and the rest."""
     first += len(row) if first < 0 else 0
     last += len(row) if last < 0 else 0
     first, last = max(first, 0), min(last, len(row) - 1)

@@ -1,4 +1,4 @@
-"""TCP ports for programs that cannot be told to listen on port 0."""
+"""TCP ports for programs that cannot listen on port 0."""
 
 import contextlib
 import random

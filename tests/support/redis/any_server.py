@@ -1,5 +1,5 @@
-"""A server of the Redis protocol: a node, or with SERVER=redis a redis-server,
-so that a test can be tried on what it was written after."""
+"""A server of the Redis protocol: a node or, with SERVER=redis, a redis-server,
+so that a test can be checked against the behaviour that it describes."""
 
 import os
 import signal
@@ -33,8 +33,8 @@ def start_server(test, settings=""):
 
 
 def disturb(server, number):
-    """Kills the store, or starts the node anew: what was acknowledged is there
-    afterwards. Clients connect again. A redis-server goes on."""
+    """Kills the store or restarts the node. Acknowledged writes survive, and
+    clients reconnect. A redis-server is left running."""
     if IS_REDIS:
         return
     if number % 2 == 0:

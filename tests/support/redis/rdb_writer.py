@@ -1,5 +1,5 @@
-"""RDB files, byte by byte: in the forms in which releases of Redis have written
-them that no test can run."""
+"""Writes RDB files byte by byte, in the formats of Redis releases that the
+tests cannot run."""
 
 import struct
 
@@ -123,7 +123,7 @@ def listpack(*items):
     for item in items:
         entry = listpack_entry(item)
         parts.append(entry)
-        # Its size stands behind it, to be read backwards.
+        # The entry is followed by its size, which is read backwards.
         length = len(entry)
         back = [length & 0x7f]
         while length > 127:

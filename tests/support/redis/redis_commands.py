@@ -1,11 +1,11 @@
-"""The commands of Redis that tests send at random, by what they work on.
+"""The Redis commands that tests send at random, grouped by data type.
 
-Name, arguments by kind: k the key of a string, H of a hash, S a set, K any,
-v a value, m a member or field, L a long one, i an integer, s a small one, b
-a part of BITFIELD, d a DUMP, M many members, G thousands; words in lower case
-are methods of TypeWords. What stands in <> is taken as it is, one of what is
-parted by |, [] makes it optional, {} repeats it, and a comma joins what comes
-together there.
+Each has a name and arguments by kind: k the key of a string, H of a hash, S of
+a set, K of any type, v a value, m a member or field, L a long one, i an
+integer, s a small one, b a part of BITFIELD, d a DUMP, M many members, G
+thousands; lower-case words are methods of TypeWords. <> encloses a literal, |
+separates alternatives, [] marks an optional part, {} a repeated one, and a
+comma joins arguments that go together there.
 """
 
 STRINGS = """

@@ -1,5 +1,5 @@
-"""Counts which commands and options of Redis have said something: with more
-than an error, nil, 0 or nothing at all. Redis itself tells which there are."""
+"""Counts the Redis commands and options that have returned something other than
+an error, nil, 0 or an empty reply. The full list comes from Redis itself."""
 
 import collections
 import re

@@ -1,4 +1,4 @@
-"""Random commands of Redis, right and wrong, on few keys."""
+"""Random Redis commands, valid and invalid, on a few keys."""
 
 import os
 import re
@@ -24,7 +24,7 @@ TYPES = os.environ.get("TYPES", ",".join(PARTS)).split(",")
 WITHOUT = os.environ.get("WITHOUT", "").split(",")  # commands
 GROUPS = [group for name in TYPES for group in PARTS[name]]
 
-# What a script may not call, or what ends it.
+# Commands that a script may not call, or that abort it.
 NOT_IN_SCRIPTS = (b"WATCH", b"UNWATCH", b"MULTI", b"EXEC", b"DISCARD",
                   b"SELECT", b"FOO")
 # Where the time for which to wait stands, if not at the end.
@@ -37,7 +37,7 @@ GROUP_WRITES = (b"XGROUP", b"XREADGROUP", b"XACK", b"XCLAIM", b"XAUTOCLAIM",
 # A random word in their arguments could be an idle time of a few milliseconds.
 NOT_SPOILT = (b"SORT", b"XCLAIM", b"XAUTOCLAIM", b"XPENDING")
 
-# Calls one command after the other: each stands behind how many words it has.
+# Calls the commands in order. Each is preceded by its number of words.
 SCRIPT = b"""
 local replies, at = {}, 1
 while at <= #ARGV do
@@ -243,7 +243,8 @@ class Grammar:
         return []
 
     def some(self, least, most, without=()):
-        """So many commands, and what goes with them."""
+        """Returns `least` to `most` commands, with their supporting
+        commands."""
         commands = []
         for _ in range(self.chosen.randint(least, most)):
             command = self.command()
@@ -296,8 +297,8 @@ class Grammar:
         return commands
 
     def commands(self):
-        """What is sent in one go: one, several, a script, or some that take
-        effect as one."""
+        """Returns one unit to send: a command, several, a script, or a
+        transaction."""
         dice = self.chosen.random()
         if dice < 0.35:
             return self.some(1, 1)

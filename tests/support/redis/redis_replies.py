@@ -1,5 +1,5 @@
-"""Replies of a node and of a redis-server, side by side: as the bytes that they
-came in, and what may differ in them."""
+"""Compares the replies of a node and a redis-server as raw bytes, and defines
+the permitted differences."""
 
 import re
 
@@ -34,7 +34,7 @@ class Connection:
         return line
 
     def ask(self, data, count):
-        """The replies to so many commands."""
+        """Sends the data, and returns `count` replies."""
         self.socket.sendall(data)
         return [self.reply() for _ in range(count)]
 
@@ -55,7 +55,7 @@ SHAPES = {
                            rb"(int|embstr|raw|intset|listpack(ex)?|hashtable|"
                            rb"quicklist|skiplist|stream)\r\n|"
                            rb"\*\d+\r\n(\+.*\r\n)+"), b"about it\r\n"),
-    # What is said to people.
+    # Human-readable notes.
     b"command": (re.compile(rb"\*8\r\n\$5\r\nnotes\r\n\$\d+\r\n.*\r\n"),
                  b"*6\r\n"),
     b"xadd": (re.compile(rb"\d{13}-\d+"), b"now"),
@@ -73,7 +73,7 @@ REWORDED_ERROR = re.compile(
     rb"-ERR (Unbalanced|The \+ ID|Invalid stream ID).*\r\n")
 MINUS_ZERO = re.compile(rb"(\$\d\r\n|,)-?0\r\n")
 
-# Whose elements come in any order, so many in each.
+# Commands with unordered replies, and the number of items per element.
 UNORDERED = {b"smembers": 1, b"sinter": 1, b"sunion": 1, b"sdiff": 1,
              b"hkeys": 1, b"hvals": 1, b"hgetall": 2, b"keys": 1,
              b"places": 1, b"unsorted": 1}
@@ -85,8 +85,8 @@ SCANS = {b"scan": 1, b"sscan": 1, b"hscan": 2, b"zscan": 2}
 
 
 def outline_of(command):
-    """What was asked: the name of a command, or those that a script calls. One
-    whose options leave open what it replies has a name for that."""
+    """Returns the name of a command, or of those that a script calls. A command
+    whose options leave its reply unspecified gets a special name."""
     if command[0] == b"EVAL":
         return tuple(map(outline_of, calls_of(command)))
     name = command[0].lower()

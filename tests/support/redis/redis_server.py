@@ -1,5 +1,5 @@
-"""A redis-server of the test's own, to compare with: in a folder that goes with
-the test, on a port that nobody else has, without files."""
+"""A private redis-server to compare with. It runs in the test's temporary
+directory, on an unused port, without persistence."""
 
 import os
 import shutil

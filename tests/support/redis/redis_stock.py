@@ -1,6 +1,6 @@
-"""What random commands are to find: most say little of an absent key, and keys
-that got another type on the way are errors for good. So now and then a key is
-filled anew before a command that names it."""
+"""The data that random commands work on. Most commands return little for an
+absent key, and always fail once a key has changed its type. A key is therefore
+occasionally refilled before a command that names it."""
 
 import itertools
 
@@ -47,7 +47,7 @@ class Stock:
         return []
 
     def pages(self, key):
-        """A stream of so many that some are easily cut off."""
+        """A stream that is long enough to be trimmed easily."""
         dumps = self.words.kept_dumps.get(STREAMS)
         return [Aid([b"RESTORE", key, b"0", max(dumps, key=len), b"REPLACE"])] \
             if dumps and "keys" in self.types else []
@@ -99,8 +99,8 @@ class Stock:
         return commands
 
     def deck(self, options):
-        """What SORT is to sort: the greatest weight is nobody else's, and what
-        goes by no order has one."""
+        """The input for SORT. The greatest weight is unique, and even an
+        unsorted result has a defined order."""
         chosen = self.chosen
         numbers = [b"%d" % i for i in range(10)]
         chosen.shuffle(numbers)

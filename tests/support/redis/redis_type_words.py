@@ -1,5 +1,5 @@
-"""Arguments of the commands on lists, sorted sets, places and streams, one or
-several at a time. redis_commands.py names them."""
+"""Generates arguments for the list, sorted set, geo and stream commands, one or
+several at a time. redis_commands.py refers to them by name."""
 
 from support.redis.redis_words import (
     GEOS, LEXES, LISTS, SETS, STREAMS, ZSETS, Words, pick)
@@ -218,7 +218,7 @@ class TypeWords(Words):
             else [b"BYBOX", self.length(), *self.reach()]
 
     def shown(self):
-        """What is wanted beside the names."""
+        """The fields to return besides the names."""
         return [word for word in (b"WITHCOORD", b"WITHDIST", b"WITHHASH")
                 if self.chosen.random() < 0.4]
 
@@ -302,8 +302,8 @@ class TypeWords(Words):
     # Blocking.
 
     def wait(self):
-        """In seconds: too short to matter, or for ever, which only somebody in
-        a MULTI may say."""
+        """A timeout in seconds: negligibly short, or infinite, which is safe
+        only in a MULTI."""
         return self.rarely((b"0.001", b"0.01", b"0", b"1e-3"),
                            (b"x", b"-1", b"inf", b"nan", b"99999999999999999"))
 

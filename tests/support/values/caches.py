@@ -1,4 +1,4 @@
-"""What the tests of size limits and eviction share."""
+"""Helpers for the tests of size limits and eviction."""
 
 import json
 import os
@@ -22,7 +22,8 @@ def kvctl(node, *arguments):
 
 
 def figures(node, database):
-    """What the status page shows of a database; empty if it is not listed."""
+    """Returns a database's row on the status page; empty if it is not
+    listed."""
     with urllib.request.urlopen(
             "http://%s:%d/status.json" % node.address("exporter"),
             timeout=PATIENCE) as answer:

@@ -1,4 +1,4 @@
-"""Hashes and sets that are in buckets, for tests of all that shows them."""
+"""Bucketed hashes and sets, for the tests of everything that reads them."""
 
 from support.values.typed_values import takes_large
 
@@ -6,7 +6,7 @@ FIELDS_PER_WRITE = 5000
 
 
 def fields_of(count, size=12):
-    """So many fields with values of so many bytes."""
+    """Returns `count` fields with values of `size` bytes."""
     return {"field:%06d" % number: str(number).rjust(size, ".")
             for number in range(count)}
 

@@ -1,6 +1,6 @@
-"""Values of a node beside a model of them: a dictionary of bytes, dictionaries,
-frozen sets and, for lists and sorted sets, tuples, whose values are never
-changed, so that a copy of the model stays what it was."""
+"""A node's values and a model of them. The model is a dictionary of bytes,
+dictionaries, frozen sets and, for lists and sorted sets, tuples. Its values are
+never modified, so a copy of the model is a snapshot."""
 
 import itertools
 import time
@@ -10,7 +10,7 @@ from support.clients.resp_client import RespError
 # An element is no longer: at first a hash or a set has up to 64 KiB.
 ELEMENT_BYTES = 1000
 
-# So many of 50 bytes are a large value, where there are any.
+# This many elements of 50 bytes make a large value, where those are supported.
 MANY = 60
 
 READERS = {b"string": (["GET"], lambda value: value),
@@ -49,7 +49,7 @@ def elements_of(key, value):
 
 
 def put_ordered(client, model, key, elements):
-    """A list that is made anew, or members with scores."""
+    """Recreates a list, or writes members with scores."""
     if key[-1] % 8 == 3:
         members = list(elements.values())
         for _ in client.pipeline([("MULTI",), ("DEL", key),
@@ -104,7 +104,7 @@ def take(client, model, key):
 
 
 def read_all(client):
-    """What a model would have of the database."""
+    """Reads the whole database in the form of a model."""
     keys = client.call("KEYS", "*")
     readers = [READERS[kind] for kind in
                client.pipeline([("TYPE", key) for key in keys])]
