@@ -6,12 +6,8 @@
 #include "common/types/elements.h"
 #include "common/types/ordered_change.h"
 
-/*
- * Trimming does not count, nor does deleting a key or a field: producers do
- * that with each job that they add.
- */
-static bool
-is_removal(const struct command *command)
+bool
+growth_is_removal(const struct command *command)
 {
 	return command->op == COMMAND_ELEMENTS &&
 	    elements_drain(command->value);
@@ -82,7 +78,7 @@ growth_count_add(
 	if (count->copied_key.size > 0)
 		finish_copy(count, command);
 	if (!command_adds(command, now_ms)) {
-		count->removal_count += is_removal(command);
+		count->removal_count += growth_is_removal(command);
 	} else if (command->op == COMMAND_COPY) {
 		count->copied_key = command->value;
 		count->copied_database = command->source_database;

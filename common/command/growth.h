@@ -53,6 +53,13 @@ struct growth_count {
 };
 
 /*
+ * Returns true if the command allows GROWTH_BYTES_PER_REMOVAL. Trimming does
+ * not count, nor does deleting a key or a field: producers do that with each
+ * job that they add.
+ */
+bool growth_is_removal(const struct command *command);
+
+/*
  * Returns true for the PUT by which the janitor writes a tombstone over a key
  * that has expired.
  */
