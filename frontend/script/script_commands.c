@@ -257,10 +257,11 @@ publish(struct script_commands *commands, struct resp_call *call)
 	    .is_sharded = call->command->first_key > 0,
 	    .channel = call->arguments[1],
 	    .text = call->arguments[2]};
+	/* The size of a MULTI already bounds the total of its messages. */
+	size_t before = client->is_multi ? 0 : buffer_size(client->published);
 
 	commands->has_effects = true;
-	if (buffer_size(client->published) + publication.channel.size +
-		publication.text.size >
+	if (before + publication.channel.size + publication.text.size >
 	    SCRIPT_PUBLISHED_BYTES_MAX) {
 		(void)resp_refuse_limit(call,
 		    "ERR scripts may publish at most %u bytes",

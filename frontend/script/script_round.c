@@ -285,6 +285,17 @@ run_queued_script(struct script_round *round,
 	return goes_on;
 }
 
+/*
+ * Returns true for a command that the write route runs without a time limit. It
+ * gets none here either, so that a MULTI does not fail because of its route.
+ */
+static bool
+is_untimed(const struct resp_command *command)
+{
+	return command != NULL &&
+	    (command->route == ROUTE_WRITE || (command->flags & CMD_FAST) != 0);
+}
+
 /* Runs one command of a MULTI. False if it was ended. */
 static bool
 run_queued(struct script_round *round, const struct script_request *multi,
@@ -299,6 +310,8 @@ run_queued(struct script_round *round, const struct script_request *multi,
 	    ? call.command->flags
 	    : 0;
 
+	script_watchdog_set_exempt(
+	    !multi->is_command && is_untimed(call.command));
 	if ((flags & CMD_SCRIPT) != 0)
 		return run_queued_script(round, multi, client, &call, number);
 	if ((flags & CMD_FLUSHES_SCRIPTS) != 0) {

@@ -28,9 +28,11 @@ static struct {
 	struct script_watchdog_options options;
 	volatile sig_atomic_t stage;
 	volatile sig_atomic_t is_late;
+	volatile sig_atomic_t is_exempt;
 	uint64_t started_ms; /* the first script */
 	uint64_t begun_ms; /* the one that runs; 0: no tick has seen it */
-	uint64_t slow_cpu_ms; /* used when it was found to be slow */
+	uint64_t tick_cpu_ms; /* used at the last tick */
+	uint64_t charged_ms; /* of CPU time, since it was found to be slow */
 	uint64_t ends_cpu_ms;
 } watchdog;
 
@@ -57,14 +59,17 @@ look(void)
 		return;
 	if (watchdog.begun_ms == 0)
 		watchdog.begun_ms = now_ms;
+	if (!watchdog.is_exempt)
+		watchdog.charged_ms += used_ms - watchdog.tick_cpu_ms;
+	watchdog.tick_cpu_ms = used_ms;
 	if (watchdog.stage == STAGE_RUNS &&
 	    now_ms >= watchdog.begun_ms + SCRIPT_SLOW_MS) {
 		watchdog.stage = STAGE_SLOW;
-		watchdog.slow_cpu_ms = used_ms;
+		watchdog.charged_ms = 0;
 		options->on_slow(options->context);
 	}
 	if (watchdog.stage == STAGE_SLOW &&
-	    (used_ms - watchdog.slow_cpu_ms >= options->limit_ms ||
+	    (watchdog.charged_ms >= options->limit_ms ||
 		!options->is_wanted(options->context))) {
 		watchdog.stage = STAGE_ENDS;
 		watchdog.ends_cpu_ms = used_ms + GRACE_MS;
@@ -130,7 +135,14 @@ void
 script_watchdog_begin(void)
 {
 	watchdog.begun_ms = 0;
+	watchdog.is_exempt = 0;
 	watchdog.stage = STAGE_RUNS;
+}
+
+void
+script_watchdog_set_exempt(bool is_exempt)
+{
+	watchdog.is_exempt = is_exempt;
 }
 
 void

@@ -41,4 +41,7 @@ bool script_watchdog_is_late(void);
 void script_watchdog_begin(void);
 void script_watchdog_end(void);
 
+/* While a script is exempt, its CPU time does not count towards the limit. */
+void script_watchdog_set_exempt(bool is_exempt);
+
 #endif
