@@ -18,7 +18,7 @@ new_store_init(
 	const char *directory = options->data_directory;
 
 	snprintf(store->directory, sizeof(store->directory), "%s", directory);
-	/* An earlier release may have written the store, and left the marker. */
+	/* An earlier release leaves the marker when it writes the store. */
 	if (options->replicated ||
 	    (store_has(directory, STORE_UNWRITTEN_NAME) &&
 		!store_has(directory, STORE_UNUSED_NAME) &&

@@ -7,7 +7,7 @@ write_intent_is_read_form(const struct resp_call *call)
 {
 	const struct resp_command *command = call->command;
 
-	/* These commands read their first key, and may name another to write. */
+	/* These commands read their first key, and may write another. */
 	if ((command->flags & CMD_WRITE) == 0 ||
 	    (command->flags & (CMD_MOVABLEKEYS | CMD_BIT_FIELDS)) == 0 ||
 	    command->first_key != 1 ||
