@@ -1,4 +1,4 @@
-/* What hiredis is used for every day: hiredis PORT [scripts] */
+/* Everyday uses of hiredis: hiredis PORT [scripts] */
 #include <hiredis/hiredis.h>
 #include <stdarg.h>
 #include <stdio.h>

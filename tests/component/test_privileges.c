@@ -315,7 +315,7 @@ signal_itself(void)
 	return kill(getpid(), 0) == 0 ? 0 : errno;
 }
 
-/* What /proc shows of a process where it hides it from strangers. */
+/* Reads a part of /proc that is hidden from unprivileged processes. */
 static int
 look_into_parent(void)
 {
@@ -374,7 +374,9 @@ use_ring(void)
 	    : errno;
 }
 
-/* From which version of Landlock on it is so, and of whom nothing is said. */
+/*
+ * `landlock` is the version that enforces a rule; `unsure` roles are skipped.
+ */
 static const struct {
 	const char *name;
 	int (*try)(void);
@@ -436,7 +438,7 @@ enter(const char *role)
 	buffer_deinit(&text);
 }
 
-/* What each operation returns in the role; what the process logs, to `log`. */
+/* Collects each operation's result in the role. The process logs to `log`. */
 static void
 try_all(const char *role, int results[OPERATIONS], int log)
 {

@@ -1,4 +1,4 @@
-/* Events of channels, one behind the other. What makes sense encodes again. */
+/* A sequence of pub/sub events. Each valid one can be encoded again. */
 #include "common/pubsub/pubsub_event.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -67,7 +67,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	CHECK(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends) == 0);
 	connection = sp_connection_create(taken.loop, ends[0], &options);
 	CHECK(size == 0 || send(ends[1], data, size, 0) == (ssize_t)size);
-	/* Its end comes behind everything. */
+	/* The end of the input follows all the data. */
 	CHECK(shutdown(ends[1], SHUT_WR) == 0);
 	loop_run(taken.loop);
 	CHECK(taken.lost == 1);

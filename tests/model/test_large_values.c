@@ -656,7 +656,7 @@ assert_nothing_stays(void)
 	CU_ASSERT_EQUAL_FATAL(fixture.map.record_count, 1);
 }
 
-/* A value that is only being made stands where clients' keys do not. */
+/* A staged value is stored outside the clients' key space. */
 static void
 what_is_staged_fails_when_all_is_deleted(void)
 {

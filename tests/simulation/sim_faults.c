@@ -221,7 +221,7 @@ go_wrong(struct sim *sim)
 	case 0:
 		crash_one(sim, &sim->servers[a], 1500);
 		return;
-	case 1: /* back before anybody has missed it */
+	case 1: /* back before it is missed */
 		crash_one(sim, &sim->servers[a], 40);
 		return;
 	case 6: /* from each other alone */

@@ -72,7 +72,7 @@ crash_command(struct rng *rng, bool has_databases, struct crash_bytes *bytes)
 	} else if (dice < 75) {
 		command.op = COMMAND_DELETE;
 	} else if (dice < 86) {
-		/* Other values are no numbers. */
+		/* Other values are not numbers. */
 		command.op = COMMAND_INCREMENT;
 		command.key = random_key(rng, bytes->key, "n");
 		command.delta = (int64_t)rng_below(rng, 1000) - 300;

@@ -31,7 +31,7 @@ allocate(void *context, void *block, size_t old_size, size_t size)
 	return realloc(block, size);
 }
 
-/* What pcall returns, with the value or the error on the stack. */
+/* Returns pcall's status, with the value or the error on the stack. */
 static int
 run(lua_State *lua, const char *expression, long *left, long allocations)
 {

@@ -189,7 +189,7 @@ put_scored(struct row *row, const struct element *element, struct arena *memory,
 	return true;
 }
 
-/* Removes what lies between two scores, both included. */
+/* Removes the elements between two scores, both included. */
 static bool
 cut_scores(struct row *row, const struct ordered_change *change)
 {

@@ -54,7 +54,7 @@ fields_that_make_no_sense_are_refused(void)
 	}
 }
 
-/* Reading behind the largest value is no error, and writing there is. */
+/* Reading past the largest value is allowed, but writing there is an error. */
 static void
 only_reads_go_behind_the_largest_value(void)
 {

@@ -12,7 +12,7 @@
 
 static const struct batch_origin origin = {.writer = {1}, .number = 1};
 
-/* What version 2 has. */
+/* The commands that need version 2. */
 static const struct command newer[] = {
     {.op = COMMAND_CHECK,
 	.flags = COMMAND_IF_SEQUENCE,

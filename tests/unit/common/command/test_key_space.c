@@ -142,7 +142,7 @@ no_bounds_are_all_databases(void)
 	CU_ASSERT_TRUE(key_space_locate(&spaces, &command, &memory));
 	CU_ASSERT_EQUAL(command.key.size, 0);
 	CU_ASSERT_TRUE(slice_equal(command.value, slice_of("\xff\x01\xff", 3)));
-	/* Those of database 0 alone begin behind a key that cannot be. */
+	/* A range of database 0 alone starts after the impossible empty key. */
 	command = (struct command){
 	    .op = COMMAND_DELETE_RANGE, .key = slice_of("", 1)};
 	CU_ASSERT_TRUE(key_space_locate(&spaces, &command, &memory));

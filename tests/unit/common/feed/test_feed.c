@@ -189,7 +189,7 @@ it_is_written_only_while_somebody_listens(void)
 	close_stage(&stage);
 }
 
-/* Each incarnation applies again what is behind the last recovery point. */
+/* Each incarnation replays the changes after the last recovery point. */
 static void
 a_new_incarnation_goes_on_without_a_gap(void)
 {
@@ -296,7 +296,7 @@ a_place_is_found_while_old_changes_go(void)
 		CU_ASSERT_TRUE(is_next(reader, i, "key"));
 	CU_ASSERT_EQUAL(ends(reader, &sequence), FEED_NOTHING);
 	feed_reader_close(reader);
-	/* It is gone before anybody has looked. */
+	/* The change is overwritten before it is read. */
 	reader = follow(&stage, last - 100);
 	for (unsigned i = 0; i < 20000; i++) {
 		add(&stage, ++last, "key", "value");

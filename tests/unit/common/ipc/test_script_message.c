@@ -1,4 +1,4 @@
-/* test_script_message - scripts on their way, and what came of them. */
+/* test_script_message - the encoding of scripts and of their outcomes. */
 #include <string.h>
 
 #include "common/codec/append.h"
@@ -150,7 +150,7 @@ what_was_published_stands_among_the_refusals(void)
 	CU_ASSERT_TRUE(slice_equal(publication.text, slice_of_string("text")));
 	/* The other one is damaged. */
 	CU_ASSERT_FALSE(script_publication_take(&rest, &publication));
-	/* Who knows of refusals alone sees one of an unknown kind. */
+	/* A release that knows only refusals sees one of an unknown kind. */
 	rest = buffer_slice(&bytes);
 	CU_ASSERT_TRUE(script_refusal_take(&rest, &refusal));
 	CU_ASSERT_TRUE(script_refusal_take(&rest, &refusal));

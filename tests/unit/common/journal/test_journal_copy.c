@@ -161,7 +161,7 @@ another_copier_goes_on(void)
 	copies_deinit(&copies);
 }
 
-/* What no sync had covered was copied, is lost, and others come instead. */
+/* Unsynced records were copied, are lost, and are replaced by others. */
 static void
 a_tail_that_was_lost_is_copied_anew(void)
 {
@@ -342,7 +342,7 @@ live(struct copies *copies, struct fault_file_system *fault,
 		    round == 0 ? 0 : moments[round - 1].released;
 
 		journal_fixture_fill(f, 1 + round % 5);
-		/* Who releases has that point on disk before. */
+		/* The caller makes that point durable before it releases. */
 		if (round % 4 == 3)
 			released = journal_last_sequence(f->journal) - 2;
 		moments[round] =

@@ -14,9 +14,9 @@
 #define LARGE (1u << 20)
 
 /*
- * The cipher of these tests: a connection that begins with 'S' is encrypted.
- * Its next byte agrees, and is answered with '!'; from then on every byte is
- * changed. A zero byte is no such text, and 1 says that nothing follows.
+ * The test cipher: a connection that begins with 'S' is encrypted. Its next
+ * byte is the handshake, and is answered with '!'; from then on every byte is
+ * changed. A zero byte is invalid ciphertext, and 1 is the close notification.
  */
 struct tls_session {
 	unsigned taken;
@@ -97,7 +97,7 @@ end(struct tls_session *session)
 static const struct stream_cipher cipher = {
     begin, is_ready, has_ended, decrypt, encrypt, name, finish, end};
 
-/* Sends everything back; 'q' ends the connection behind what came before. */
+/* Echoes its input; 'q' closes the connection after the preceding bytes. */
 static void
 on_data(struct stream *stream, void *context)
 {

@@ -28,7 +28,7 @@ names_tell_kind_and_number(void)
 	CU_ASSERT_TRUE(store_file_is(path + 2, STORE_MANIFEST, &number));
 	CU_ASSERT_EQUAL(number, UINT64_MAX);
 	CU_ASSERT_FALSE(store_file_is(path + 2, STORE_MEMTABLE, &number));
-	/* Nothing but what is written: digits, capitals, what comes behind. */
+	/* Only the exact format matches: digit count, case, and suffix. */
 	CU_ASSERT_FALSE(store_file_is("ab.log", STORE_SEGMENT, &number));
 	CU_ASSERT_FALSE(
 	    store_file_is("00000000000000AB.log", STORE_SEGMENT, &number));

@@ -1,4 +1,4 @@
-/* Counts are near what they should be, and values are those of Redis. */
+/* Counts are close to the truth, and values equal those of Redis. */
 #include <stdio.h>
 #include <string.h>
 
@@ -6,7 +6,7 @@
 #include "common/types/hyperloglog.h"
 #include "tests/support/suite.h"
 
-/* What Redis 7.0.15 has after PFADD h. */
+/* The value in Redis 7.0.15 after PFADD h. */
 static const uint8_t empty[] = {
     'H', 'Y', 'L', 'L', 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x80, 0x7f, 0xff};
 

@@ -1,4 +1,4 @@
-/* Where the elements of a large value are, and its head. */
+/* The layout of a large value's elements and head. */
 #include <string.h>
 
 #include "common/base/rng.h"
@@ -76,7 +76,7 @@ a_list_has_its_ends_in_its_head(void)
 	    out.last.count == 0 && slice_equal(out.root, large.root));
 }
 
-/* One behind the other they cover all hashes, however many there are. */
+/* Any number of consecutive buckets covers all hashes. */
 static void
 buckets_lie_side_by_side(void)
 {

@@ -65,7 +65,7 @@ commands_that_only_redis_has_are_names(void)
 		    strncmp(command_set_name(i), "client", 6) == 0);
 }
 
-/* One that comes to be served is no other command any more. */
+/* A command that becomes supported must leave other_commands.def. */
 static void
 each_name_is_there_once(void)
 {

@@ -93,7 +93,7 @@ only_what_replies_elements_reads_the_key(void)
 	    judge("+@all", "%R~k", ELEMENTS_PUT, VALUE_SET), ACCESS_NO_KEY);
 }
 
-/* The same for ordered values, where flags tell one command from another. */
+/* Likewise for ordered values, whose commands are distinguished by flags. */
 static void
 ordered_values_need_those_of_their_commands(void)
 {

@@ -81,7 +81,7 @@ a_password_of_another_cost_is_known(void)
 	CU_ASSERT_FALSE(secret_matches(text(rows[0].kept), text("Geheim")));
 }
 
-/* A text is no way to have the node run out of memory, or hash for ever. */
+/* A stored hash must not exhaust the node's memory, or hash forever. */
 static void
 costs_that_nobody_can_pay_are_refused(void)
 {

@@ -69,7 +69,7 @@ append(struct spool *spool, size_t size)
 	free(bytes);
 }
 
-/* Reads all behind a position, and drops what has been read now and then. */
+/* Reads everything after a position, and drops the read part now and then. */
 static void
 check_stream(struct spool *spool, const struct copy_name *copy,
     uint64_t position, uint64_t end)
@@ -130,7 +130,7 @@ a_stream_is_read_from_any_place_and_goes(void)
 	scratch_deinit(&scratch);
 }
 
-/* What came last may be cut off, or other bytes, when a machine went down. */
+/* After a machine crash, the last data may be truncated or garbage. */
 static void
 what_a_crash_leaves_half_of_comes_again(void)
 {

@@ -1,4 +1,4 @@
-/* When a server may have a part in an election. */
+/* When a server may take part in an election. */
 #include "replicator/node/vote_guard.h"
 #include "tests/support/suite.h"
 
@@ -39,7 +39,7 @@ nobody_is_elected_who_lacks_what_was_acknowledged(void)
 
 	CU_ASSERT_FALSE(allows(VOTE_GUARD_MS, peers, 2, 1999));
 	CU_ASSERT_TRUE(allows(VOTE_GUARD_MS, peers, 2, 2000));
-	/* One that is away cannot be asked, and must not stop the others. */
+	/* A peer that is down cannot be asked, and must not stop the others. */
 	peers[0].is_up = false;
 	CU_ASSERT_TRUE(allows(VOTE_GUARD_MS, peers, 2, 1000));
 }

@@ -97,7 +97,7 @@ changes_that_are_missed_want_a_table_of_their_moment(void)
 	CU_ASSERT_FALSE(inbox.has_table);
 	CU_ASSERT_EQUAL(inbox.lost, 0);
 	inbox_take(&inbox);
-	/* The table comes behind the events that it is before. */
+	/* The table arrives after the events that it precedes. */
 	message.changes = 7;
 	inbox_add(&inbox, &message, 0);
 	message.step = PUBSUB_TABLE;

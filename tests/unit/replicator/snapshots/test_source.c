@@ -1,4 +1,4 @@
-/* Whom a node asks for a snapshot: it lacks much, or is to be repaired. */
+/* The choice of a snapshot source, for a node that lags or needs repair. */
 #include "replicator/snapshots/source.h"
 
 #include <string.h>

@@ -184,7 +184,7 @@ take(struct fixture *fixture, uint8_t writer, struct command *commands,
 	CU_ASSERT_EQUAL(batch.group_count, 1);
 	CU_ASSERT_EQUAL_FATAL(batch.command_count, count);
 	cursor = batch_cursor_at_start(&batch);
-	/* What they point to goes with the next one that is taken. */
+	/* The commands' data is valid until the next batch is taken. */
 	for (; batch_cursor_next(&cursor, commands, &group_end); commands++)
 		if (commands->database == SYSTEM_DATABASE &&
 		    commands->op == COMMAND_PUT) {
@@ -381,7 +381,7 @@ a_worker_that_dies_takes_no_script_with_it(void)
 	fixture.worker = NULL;
 	turn(&fixture, PATIENCE_MS);
 	CU_ASSERT_TRUE(scripts_are_done(fixture.scripts));
-	/* What had run before is of use all the same, and leaves no mark. */
+	/* The script that had already run is still used, and leaves no mark. */
 	take(&fixture, 1, (struct command[3]){0}, 3);
 	take_nothing(&fixture, 2);
 	expect_end(&fixture);

@@ -1,7 +1,7 @@
 /*
- * Sorted sets through random commands, beside a plain array. What they hold is
- * seen by what commands reply: the order by what is taken, and scores, which a
- * large set finds by its hash, by adding nothing to them.
+ * Random commands on sorted sets, compared with a plain array. The contents are
+ * checked through replies: the order by popping, and the scores, which a large
+ * set finds through its hash, by incrementing them by zero.
  */
 #include <string.h>
 

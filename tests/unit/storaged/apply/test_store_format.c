@@ -51,7 +51,7 @@ take(struct buffer *bytes)
 	return store_format_take(&rest, &out, &clock_ms, &err);
 }
 
-/* Another release is no damage. */
+/* Another release's format is not corruption. */
 static void
 later_rules_are_told_from_damage(void)
 {

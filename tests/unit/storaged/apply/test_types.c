@@ -68,7 +68,7 @@ a_value_lives_as_long_as_its_elements(void)
 	start();
 	CU_ASSERT_TRUE(is_set("s", 0));
 	sequence = entry.sequence;
-	/* What changes nothing writes nothing. */
+	/* A command that changes nothing writes nothing. */
 	CU_ASSERT_EQUAL(change(ELEMENTS_PUT, "a"), GROUP_APPLIED);
 	CU_ASSERT_FALSE(result.affected);
 	CU_ASSERT_TRUE(is_set("s", 0));
@@ -212,7 +212,7 @@ elements_are_for_their_own_type(void)
 	stop();
 }
 
-/* Who expired may be there yet or not: nothing of it counts. */
+/* An expired value may or may not still be stored; it never counts. */
 static void
 a_type_expires_with_its_value(void)
 {

@@ -95,7 +95,7 @@ what_no_backup_needs_goes(void)
 	scratch_deinit(&scratch);
 }
 
-/* The backup has all up to sequence 2; the clock was behind, and ahead. */
+/* The backup covers up to sequence 2; the clock was behind, and ahead. */
 static void
 what_follows_on_a_backup_stays_whatever_the_clocks_say(void)
 {

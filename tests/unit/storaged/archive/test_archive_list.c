@@ -148,7 +148,7 @@ of_two_copies_the_backup_says_whose_it_is(void)
 	scratch_deinit(&f.scratch);
 }
 
-/* As long as its writer is not named, a log may be anybody's. */
+/* Until its writer is recorded, a log may belong to any store. */
 static void
 the_log_of_a_cluster_is_its_nodes(void)
 {

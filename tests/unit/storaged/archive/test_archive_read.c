@@ -188,7 +188,9 @@ entries_that_others_took_the_place_of_are_left_out(void)
 	ASSERT_OK(read_after(&f, NULL), &f.err);
 	CU_ASSERT_STRING_EQUAL(f.values, "abcde");
 	CU_ASSERT_EQUAL(f.ticks, 5);
-	/* Of the entry behind the recovery point a batch is applied already. */
+	/*
+	 * One batch of the entry after the recovery point is already applied.
+	 */
 	ASSERT_OK(read_after(&f, &after), &f.err);
 	CU_ASSERT_STRING_EQUAL(f.values, "de");
 	CU_ASSERT_EQUAL(f.ticks, 3);

@@ -181,7 +181,7 @@ a_copy_that_starts_later_gets_a_timeline_of_its_own(void)
 	scratch_deinit(&f.scratch);
 }
 
-/* It has the right token, and so has who still writes. */
+/* The clone has the right token, and so has the node that still writes. */
 static void
 a_copy_of_a_running_node_sees_that_it_writes(void)
 {

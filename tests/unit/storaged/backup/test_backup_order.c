@@ -92,7 +92,7 @@ of_an_older_release_the_sequence_tells(void)
 		if (i > 0)
 			expect(names, i + 1);
 	}
-	/* In a century the name is no more from the future. */
+	/* Recorded, since in a century the name will not be in the future. */
 	CU_ASSERT(
 	    path_exists(scratch_path(&scratch, "2021-05-05T10-00-00Z/order")));
 	scratch_deinit(&scratch);

@@ -113,7 +113,7 @@ what_was_hashed_once_is_known(void)
 	await(&stage, 1);
 	check(wrong, false);
 	check(add(&stage, "old", 2), false);
-	/* Two who wait for the same have one answer. */
+	/* Two requests for the same password share one answer. */
 	right = add(&stage, "geheim", 1);
 	same = add(&stage, "geheim", 2);
 	CU_ASSERT_EQUAL(ask(right, &unused), PASSWORDS_WAIT);

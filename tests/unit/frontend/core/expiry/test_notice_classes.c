@@ -1,7 +1,7 @@
 #include "frontend/core/expiry/notice_classes.h"
 #include "tests/support/suite.h"
 
-/* As redis-server 7.0 answers CONFIG GET behind CONFIG SET. */
+/* The replies of redis-server 7.0 to CONFIG GET after CONFIG SET. */
 static const struct {
 	const char *given;
 	const char *shown;

@@ -46,7 +46,7 @@ samples_of_many_are_few_and_stand_for_all(void)
 	outcome = run(&sampler, 20, 20000);
 	CU_ASSERT(outcome.samples > 20 * SAMPLER_PER_SLOT / 2);
 	CU_ASSERT(outcome.samples < 2 * 20 * SAMPLER_PER_SLOT);
-	/* But for those behind the last sample. */
+	/* Except for those after the last sample. */
 	CU_ASSERT(outcome.requests <= 400000);
 	CU_ASSERT(outcome.requests > 399000);
 }

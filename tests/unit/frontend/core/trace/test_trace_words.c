@@ -107,7 +107,7 @@ elements_are_words_of_redis(void)
 	batch_builder_deinit(&batch);
 }
 
-/* Between the key and the elements stands what Redis wants there. */
+/* The arguments between the key and the elements are as in Redis. */
 static void
 ordered_values_have_their_places(void)
 {

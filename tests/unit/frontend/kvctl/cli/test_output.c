@@ -25,7 +25,7 @@ nothing_that_is_shown_controls_a_terminal(void)
 	expect("\xc3\xa9", 2, "\xc3\xa9", 2);
 	expect("\xc3", 1, "\\xc3", 1);
 	expect("\xf0\x9f\x98\x80", 4, "\xf0\x9f\x98\x80", 4);
-	/* What begins a sequence in eight bits, and what turns a line round. */
+	/* An 8-bit control sequence introducer, and bidirectional controls. */
 	expect("\xc2\x9b", 2, "\\xc2", 1);
 	expect("\xc2\xa0", 2, "\xc2\xa0", 2);
 	expect("\xe2\x80\xae", 3, "\\xe2", 1);

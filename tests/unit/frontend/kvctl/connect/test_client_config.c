@@ -189,7 +189,7 @@ options_win_over_variables_over_the_file(void)
 	with_fixture(run_order);
 }
 
-/* What may have been written by one node is not sent to another. */
+/* A write that one node may have applied is not sent to another. */
 static void
 run_two(struct fixture *fixture)
 {

@@ -128,7 +128,7 @@ a_large_value_comes_in_parts_that_go_on_with_each_other(void)
 	buffer_deinit(&file);
 }
 
-/* Reads on until something is no item; the last one before deletes the key. */
+/* Reads until the first failure. The last item before it deletes the key. */
 static enum import_found
 read_to_failure(struct import_rdb *rdb, struct error *err)
 {
@@ -184,7 +184,7 @@ an_element_that_is_too_large_leaves_nothing_of_its_value(void)
 	rdb = import_rdb_create(
 	    read_slice, &rest, &(struct import_rdb_options){.now_ms = NOW_MS});
 	CU_ASSERT_EQUAL(read_to_failure(rdb, &err), IMPORT_WRONG);
-	/* What follows is read. */
+	/* The following keys are read. */
 	CU_ASSERT_EQUAL(import_rdb_next(rdb, &request, &err), IMPORT_ITEM);
 	CU_ASSERT_TRUE(slice_equal(request.key, slice_of_string("a")));
 	import_rdb_close(rdb);

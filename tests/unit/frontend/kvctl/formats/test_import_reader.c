@@ -283,7 +283,7 @@ commands_are_read_in_both_of_their_forms(void)
 	check_rows(rows, SUITE_COUNT(rows));
 }
 
-/* Its characters of two units come to lie on all borders between reads. */
+/* Surrogate pairs straddle the boundaries between reads in every way. */
 static void
 utf16_of_any_length_is_read(void)
 {

@@ -35,7 +35,7 @@ names_are_sorted_by_what_is_asked(void)
 	top_counts_sort(counts, false);
 	CU_ASSERT_EQUAL_FATAL(counts->table.count, 2);
 	expect(counts->table.all[0], "keys", 2);
-	/* They are found where they stand now. */
+	/* The entries are found at their new positions. */
 	add(counts, "get", 1, 10);
 	add(counts, "keys", 1, 10);
 	top_counts_sort(counts, true);

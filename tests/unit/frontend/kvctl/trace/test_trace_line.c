@@ -65,7 +65,7 @@ others_are_told_apart(void)
 	buffer_deinit(&memory);
 }
 
-/* Whatever is cut off, or comes from a later release. */
+/* Truncated lines, and lines from a later release. */
 static void
 what_makes_no_sense_is_left_out(void)
 {

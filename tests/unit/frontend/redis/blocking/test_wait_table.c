@@ -56,7 +56,7 @@ a_key_is_looked_at_once(void)
 	wait_table_deinit(&table);
 }
 
-/* Against a plain count of who waits for what. */
+/* Compares with a plain count of the clients blocked on each key. */
 static void
 many_come_and_go(void)
 {

@@ -324,7 +324,7 @@ static const struct {
 	"stream 1-1 a 1 3-0 b 2 c 3 4-0 a y last 5-0 deleted 0-0 added 3"},
 };
 
-/* An entry, or the mark behind all. */
+/* Shows an entry, or the state marker after the last one. */
 static void
 show_entry(const struct element *element, bool is_last, struct buffer *out)
 {

@@ -48,7 +48,7 @@ a_name_has_its_subscribers_in_their_order(void)
 	subscribers_deinit(&subscribers);
 }
 
-/* Against a plain table of who has subscribed to what. */
+/* Compares with a plain table of each client's subscriptions. */
 static void
 many_come_and_go(void)
 {

@@ -188,7 +188,7 @@ who_has_forgotten_all_is_told_of_what_he_reads_then(void)
 	end(&tracking);
 }
 
-/* Against a plain table of who has read what. */
+/* Compares with a plain table of the keys that each client has read. */
 static void
 many_read_and_forget(void)
 {
