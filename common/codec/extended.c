@@ -6,11 +6,9 @@
 
 #include "common/base/check.h"
 
-#define EXPONENT_MAX 1024 /* of the bit behind the highest */
+#define EXPONENT_MAX 1024 /* of the bit above the highest */
 
-/*
- * Digits that are looked at; of those behind counts only whether one is not 0.
- */
+/* The significant digits; for later ones only a nonzero digit matters. */
 #define DIGITS_MAX 800
 
 /* Decimal places: beyond these there is nothing, or too much. */
@@ -186,7 +184,7 @@ digit_of(uint8_t byte, unsigned base)
 	return base == 16 && byte >= 'a' && byte <= 'f' ? byte - 'a' + 10 : -1;
 }
 
-/* Takes an exponent behind its letter; false if it has no digits. */
+/* Parses the exponent after its letter; false if it has no digits. */
 static bool
 take_exponent(struct text *text, int *exponent)
 {
@@ -241,7 +239,7 @@ take_digits(struct text *text, unsigned base, struct natural *number,
 	return has_digit;
 }
 
-/* Takes digits, and behind its letter an exponent. */
+/* Parses the digits, and an optional exponent after its letter. */
 static bool
 parse_number(struct text *text, unsigned base, struct extended *out)
 {

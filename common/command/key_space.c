@@ -18,7 +18,7 @@ static const char last_name[] = "\xfespaces";
 #define PREFIX_BYTES_MAX (KEY_MARK_BYTES_MAX + 2)
 #define MARK_BITS 8
 
-/* A bound that was cut has a zero byte behind. */
+/* A truncated bound gets a zero byte appended. */
 _Static_assert(PREFIX_BYTES_MAX + DATABASE_KEY_BYTES_MAX + 1 == KEY_BYTES_MAX,
     "every place has room");
 _Static_assert(DATABASE_KEY_BYTES_MAX == 65400 && KEY_MARK_BYTES_MAX == 132,
@@ -149,8 +149,8 @@ key_space_place(const struct key_spaces *spaces, unsigned database,
 }
 
 /*
- * A bound that no key is as long as stands between the same keys as what is
- * left of it with a zero byte behind.
+ * A bound that is longer than any key sorts between the same keys as its
+ * truncated form with a zero byte appended.
  */
 static struct slice
 place_bound(const struct key_spaces *spaces, unsigned database,

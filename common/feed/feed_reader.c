@@ -165,7 +165,7 @@ feed_reader_open(struct feed *feed, uint64_t sequence, struct feed_reader **out)
 	uint64_t end = atomic_load(&page->end);
 	bool is_at_end = atomic_load(&page->last_change) <= sequence;
 	uint64_t begin = atomic_load(&page->begin);
-	/* Loaded behind the beginning, it belongs to that or to a later one. */
+	/* Loaded after `begin`, so it belongs to that one or a later one. */
 	uint64_t known_after = atomic_load(&page->known_after);
 	uint64_t last = atomic_load(&page->sequence);
 

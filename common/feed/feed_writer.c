@@ -221,7 +221,7 @@ feed_writer_tick(struct feed_writer *writer, uint64_t now_ms, struct error *err)
 {
 	bool heard = is_heard(writer);
 
-	/* Who listened to the last incarnation has as much time. */
+	/* Listeners of the last incarnation get the same grace period. */
 	if (heard || writer->heard_ms == 0)
 		writer->heard_ms = now_ms;
 	if (writer->is_live && now_ms >= writer->heard_ms + LINGER_MS)
@@ -271,7 +271,7 @@ make_room(struct feed_writer *writer, uint64_t end)
 	return true;
 }
 
-/* Word by word, each behind what was stored before it: feed_format.h. */
+/* Copies word by word, each ordered after earlier stores: feed_format.h. */
 static void
 copy_in(uint8_t *to, const uint8_t *from, size_t size)
 {

@@ -178,7 +178,7 @@ give_message(struct sp_connection *connection, size_t size)
 	connection->is_inside = true;
 	connection->options.on_message(connection->options.context,
 	    be32toh(number) & SP_NUMBER_MAX, &body);
-	/* What memory is left serves for the next one. */
+	/* Reuse the remaining memory for the next message. */
 	buffer_clear(&body, KEEP_BYTES_MAX);
 	if (input->data == NULL)
 		*input = body;
@@ -290,7 +290,7 @@ task_run(void *context)
 	(void)inside_end(connection);
 }
 
-/* Keeps what is behind the first `sent` bytes of the parts. */
+/* Buffers the parts' data after the first `sent` bytes. */
 static void
 keep_unsent(
     struct sp_connection *connection, const struct iovec parts[3], size_t sent)

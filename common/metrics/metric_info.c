@@ -15,7 +15,7 @@
 #define LABEL_NAME_LEVEL "level"
 #define LABEL_NAME_PEER "peer"
 
-/* The words of each label's values, one label behind the other. */
+/* The names of each label's values, one label after the other. */
 enum label_words {
 	WORDS_OPERATION,
 	WORDS_PROTOCOL = WORDS_OPERATION + METRIC_OPERATION_COUNT,

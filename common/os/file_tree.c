@@ -143,7 +143,7 @@ file_tree_remove(const char *root, struct error *err)
 		bool is_folder =
 		    entry->fts_info == FTS_DP || entry->fts_info == FTS_DNR;
 
-		/* A folder comes again behind what is in it. */
+		/* A directory is visited again after its contents. */
 		if (entry->fts_info != FTS_D &&
 		    (is_folder ? rmdir(entry->fts_path)
 			       : fs->unlink(fs, entry->fts_path)) != 0 &&

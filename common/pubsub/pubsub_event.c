@@ -178,7 +178,7 @@ pubsub_stream_send(
 void
 pubsub_stream_tell(struct stream *stream, struct slice changes)
 {
-	/* Messages leave as much room again; the first telling has it all. */
+	/* Messages leave half of this free; the initial table has it all. */
 	if (stream_output_waiting(stream) >
 	    2 * PUBSUB_WAITING_BYTES_MAX + PUBSUB_EVENT_BYTES_MAX)
 		stream_close(stream);

@@ -83,7 +83,7 @@ store_files_read(const char *folder, enum store_file kind,
 	struct listing listing = {kind, out};
 
 	*out = (struct number_list){0};
-	/* One that may not be looked into is no empty one. */
+	/* An unreadable directory does not count as empty. */
 	if (access(folder, F_OK) != 0 && errno == ENOENT)
 		return STATUS_OK;
 	if (directory_list(folder, add_name, &listing, err) != STATUS_OK) {

@@ -77,8 +77,9 @@ static const struct {
 		}                                                       \
 	}
 /*
- * Which files may be written to, Landlock says. Before version 3 it lets pass
- * who empties one without opening it for writing, as both bits together do.
+ * Landlock decides which files are writable. Before version 3 it allows
+ * truncating a file without opening it for writing, which is also what both
+ * bits together do.
  */
 #define OPENING(name, index, who)                                       \
 	TESTED(who, name, index, NONE_OF, O_TRUNC, 0),                  \
@@ -104,7 +105,7 @@ static const struct {
     TESTED(REPLICATOR, socket, 0, EQUAL, AF_INET, 0),
     TESTED(REPLICATOR, socket, 0, EQUAL, AF_INET6, 0),
 #ifdef __x86_64__
-    /* Its socket stays behind at the end; the next one takes its place. */
+    /* Its socket remains at exit, and the next worker replaces it. */
     TESTED(SCRIPT, unlink, 0, ALWAYS, 0, EPERM),
 #endif
     TESTED(SCRIPT, unlinkat, 0, ALWAYS, 0, EPERM),
@@ -213,8 +214,8 @@ filter_calls(unsigned role, struct error *err)
 }
 
 /*
- * Parts of the data directory may lie elsewhere, behind symbolic links: the
- * kernel goes by where they lie.
+ * Parts of the data directory may be symbolic links to other places, and the
+ * kernel checks the real location.
  */
 static enum status
 restrict_writers(
@@ -305,7 +306,7 @@ sandbox_enter(const struct settings *settings)
 	if (role == 0)
 		return;
 	CHECK(prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0);
-	/* Who cannot be dumped at all is closed to the exporter, too. */
+	/* A non-dumpable process would be hidden from the exporter, too. */
 	(void)setrlimit(RLIMIT_CORE, &no_core);
 	version = restrict_files(settings, role);
 	process_rank_take(

@@ -32,7 +32,7 @@ heap_add(struct memtable_deadline_list *heap,
 	heap->all[at] = *deadline;
 }
 
-/* The last one takes the place of the first, and sinks behind those before. */
+/* Replaces the first element with the last, and sifts that down. */
 static void
 heap_remove_first(struct memtable_deadline_list *heap)
 {

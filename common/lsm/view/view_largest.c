@@ -11,7 +11,7 @@
 #include "common/lsm/view/view_private.h"
 #include "common/os/bus_guard.h"
 
-/* What one run looks at. */
+/* The limits on the work of one run. */
 #define BLOCKS_PER_RUN 16384u
 #define ENTRIES_PER_RUN 2048u
 
