@@ -21,7 +21,7 @@
 /* The working memory for one hash of a password, with its thread. */
 #define PASSWORD_BYTES (132 * MIB)
 
-/* That for the largest value: in each frontend, and behind the frontends. */
+/* Working memory for the largest value: per frontend, and in the store. */
 #define FRONTEND_BYTES_MIN (32 * MIB)
 #define STORE_BYTES_MIN (36 * MIB)
 

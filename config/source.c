@@ -178,7 +178,7 @@ source_find_unseen(
 	return false;
 }
 
-/* Where the byte at `offset` stands. */
+/* Returns the line and column of the byte at `offset`. */
 static yaml_mark_t
 mark_of(const struct source *source, size_t offset)
 {
