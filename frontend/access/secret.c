@@ -23,7 +23,7 @@
 #define MEMORY_TRIES 100
 #define MEMORY_TRY_NS 100000000
 
-/* What scrypt costs: N is 2 to the power of `ln`. */
+/* The cost of scrypt: N is 2 to the power of `ln`. */
 struct cost {
 	uint32_t ln;
 	uint32_t r;
@@ -41,7 +41,7 @@ struct parts {
 	struct cost cost;
 	const char *salt;
 	const char *hash;
-	struct slice end; /* what is behind the hash */
+	struct slice end; /* the text after the hash */
 };
 
 static void

@@ -336,7 +336,7 @@ change_command(struct user *user, struct slice rule, struct error *err)
 
 /* Rules */
 
-/* What stands for other rules, with blanks between, or for none. */
+/* Aliases, each for a blank-separated list of rules, which may be empty. */
 static const struct {
 	const char *word;
 	const char *rules;

@@ -129,7 +129,7 @@ judge(const struct frame_request *request, const struct user *user,
 	}
 }
 
-/* The user whom a write changes; several are "*". */
+/* Logs the user that a write changes, or "*" for several. */
 static void
 log_change(const struct identity *identity, const struct frame_request *request)
 {

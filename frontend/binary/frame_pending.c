@@ -66,8 +66,8 @@ frame_result_of(const struct reply_command *command, uint64_t sequence)
 }
 
 /*
- * Whether a list that reads all elements came upon a large value, of which it
- * has the head alone; then the cursor is behind the group.
+ * Returns true if a mutation that reads all elements met a large value, and got
+ * only its head. The cursor is then moved past the group.
  */
 static bool
 find_head(const struct reply_group *group, struct reply_cursor *cursor,

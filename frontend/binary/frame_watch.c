@@ -20,7 +20,7 @@ struct frame_watch {
 	uint64_t id; /* of the request */
 };
 
-/* What remains by now, as every other reply has it. */
+/* Returns the TTL that remains now, as in every other reply. */
 static uint64_t
 ttl_of(struct front *front, const struct change *change)
 {

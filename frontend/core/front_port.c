@@ -204,7 +204,7 @@ quotas_open(struct front *front)
 	front->tally.lookups.log = front->access_log;
 }
 
-/* What reads and writes go by. */
+/* Opens the components that reads and writes depend on. */
 static enum status
 store_open(struct front *front, struct error *err)
 {

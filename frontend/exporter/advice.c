@@ -62,7 +62,7 @@ advise_on_check(struct buffer *out, const struct health_check *check)
 	    check->reason);
 }
 
-/* In words for people, who see the numbers beside it. */
+/* Gives the advice in words; the page shows the numbers next to it. */
 static void
 advise_on_writes(struct buffer *out, const struct node_state *node,
     const struct health_check *check)
@@ -100,7 +100,7 @@ advise_on_health(struct buffer *out, const struct node_state *node)
 	for (size_t i = 0; i < health.check_count; i++) {
 		const struct health_check *check = &health.checks[i];
 
-		/* Of roles the workers tell, below. */
+		/* Roles are covered by the advice on workers, below. */
 		if ((check->passes && !check->warns) ||
 		    health_has_role(node, check->name))
 			continue;

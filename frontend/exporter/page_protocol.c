@@ -22,14 +22,14 @@
 #include "frontend/http/http_reply.h"
 
 #define INPUT_BYTES_MAX 65536
-/* Who takes pages slowly gets the next one later. */
+/* A client that reads pages slowly gets the next one later. */
 #define OUTPUT_BYTES_HIGH 65536
 /* Silence in a request is a late request first, which gets an answer. */
 #define STALL_EXTRA_MS 2000
 /* Memory for a page that is kept from one to the next. */
 #define PAGE_BYTES_KEPT (1u << 20)
 
-/* What all sessions share. */
+/* The state shared by all sessions. */
 struct pages {
 	struct node_probe *probe;
 	struct group_monitor *groups; /* NULL: they are not measured */

@@ -119,7 +119,7 @@ commands_append(struct buffer *out, const struct node_state *node)
 	mem_free(sums);
 }
 
-/* The number behind "after="; 0: there is none. */
+/* Returns the number after "after="; 0 if there is none. */
 static uint64_t
 after_ms(struct slice query)
 {

@@ -280,7 +280,7 @@ print(struct http_watch *watch, const struct watch_event *event,
 	buffer_append_byte(out, '\n');
 }
 
-/* What both ways have */
+/* Common to both kinds of response */
 
 /* Gives the reply the time, and the place where it goes. */
 static void

@@ -221,7 +221,7 @@ offer_options(const struct line *line, const struct verb *verb)
 	}
 }
 
-/* The words that a verb begins with, behind those that are there. */
+/* Offers the next word of a verb, after the words already typed. */
 static void
 offer_verbs(const struct line *line, const char *const *words, size_t count)
 {
@@ -242,7 +242,7 @@ offer_verbs(const struct line *line, const char *const *words, size_t count)
 	}
 }
 
-/* The next word behind a verb, as its usage has it. */
+/* Offers the next argument of a verb, according to its usage. */
 static void
 offer_argument(const struct line *line, const struct verb *verb)
 {

@@ -166,7 +166,7 @@ check_options(const struct kvctl *kvctl)
 	return EXIT_DONE;
 }
 
-/* Redis has the time to live behind the value: SET KEY VALUE EX 60. */
+/* Redis puts the TTL after the value: SET KEY VALUE EX 60. */
 static bool
 has_redis_ttl(const struct kvctl *kvctl, const struct verb *verb)
 {
@@ -175,7 +175,7 @@ has_redis_ttl(const struct kvctl *kvctl, const struct verb *verb)
 		strcasecmp(kvctl->words[2], "px") == 0);
 }
 
-/* Says how the verb is called, to one who has given too few words or more. */
+/* Prints the verb's usage after too few or too many arguments. */
 static enum exit_code
 wrong_count(const struct kvctl *kvctl, const struct verb *verb)
 {

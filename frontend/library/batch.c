@@ -165,7 +165,7 @@ check_requests(struct kvstore *store, const struct kvstore_batch *batch)
 	return KVSTORE_OK;
 }
 
-/* In a batch that is applied, only a check can tell what was there. */
+/* In a committed batch, only a check can return the current value. */
 static struct frame_request
 committed_request(const struct item *item)
 {

@@ -33,7 +33,7 @@ read_from(
 enum kvstore_status
 kvstore_ping(struct kvstore *store)
 {
-	/* Unlike a ping, this is only for those who may come in. */
+	/* Unlike a ping, this request requires authentication. */
 	struct frame_request request = {.opcode = FRAME_OPCODE_INFO};
 	struct frame_reply reply;
 

@@ -62,7 +62,7 @@ request_set_condition(struct frame_request *request, uint64_t condition)
 enum kvstore_status
 request_check(const struct frame_request *request, const char **why)
 {
-	/* The key right behind the longest one is a bound, too. */
+	/* The successor of the longest key is a valid bound, too. */
 	if (request->key.size > KEY_BYTES_MAX ||
 	    request->start.size > KEY_BYTES_MAX + 1 ||
 	    request->end.size > KEY_BYTES_MAX + 1) {

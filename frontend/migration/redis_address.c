@@ -12,7 +12,7 @@
 #define SENTINEL_PORT ":26379"
 #define DATABASE_MAX 65535
 
-/* Appends a part of the URL, decoded, with a NUL behind unless it is empty. */
+/* Appends a decoded part of the URL, NUL-terminated unless it is empty. */
 static enum status
 take_part(struct slice part, struct buffer *out, struct error *err)
 {

@@ -122,7 +122,7 @@ redis_export_compare(struct redis_export *export, struct error *err)
 	return STATUS_OK;
 }
 
-/* What all keys between two bounds begin with. */
+/* Returns the common prefix of all keys between two bounds. */
 static struct slice
 common_prefix(const struct changed_range *range)
 {

@@ -85,8 +85,8 @@ redis_export_large_end(struct export_large *large)
 }
 
 /*
- * Writes elements as they were read, but scores before their members; those of
- * a stream's entry behind its id.
+ * Writes elements in the order read, but scores before their members, and the
+ * fields of a stream entry after its id.
  */
 static void
 put_elements(struct redis_export *export, const struct redis_reply *id,

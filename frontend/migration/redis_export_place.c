@@ -132,8 +132,8 @@ refuse_circle(struct redis_export *export, struct error *err)
 		database > 0 ? (unsigned)database : 0, &reply,
 		err) != STATUS_OK)
 		/*
-		 * A user who is restricted to a prefix cannot see marks, and
-		 * runs no import.
+		 * A user restricted to a prefix sees no marks, and runs no
+		 * import.
 		 */
 		return reply.failure.status == FRAME_STATUS_FORBIDDEN
 		    ? STATUS_OK

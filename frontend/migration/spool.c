@@ -33,7 +33,7 @@ struct spool {
 	pthread_mutex_t mutex;
 	pthread_cond_t has_changed; /* the extent */
 	struct spool_extent extent; /* under the mutex */
-	/* Whose receives: */
+	/* Used by the receiving thread: */
 	struct file *copy; /* NULL: none is coming */
 	uint64_t copy_bytes;
 	struct file *segment; /* NULL: there is no stream */
@@ -267,7 +267,7 @@ create_segment(struct spool *spool, uint64_t begin, struct error *err)
 	return file_create(spool->fs, path, &spool->segment, err);
 }
 
-/* Removes all that came, and what others have noted beside it. */
+/* Removes all received data, and the notes that others stored with it. */
 static enum status
 drop_all(struct spool *spool, struct error *err)
 {

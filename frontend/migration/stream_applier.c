@@ -52,7 +52,7 @@ struct stream_applier {
 	int database;
 	bool is_in_multi;
 	uint64_t multi_position; /* before it */
-	int batch_database; /* selected behind the batch */
+	int batch_database; /* selected after the batch */
 	int known_database; /* the highest that the node is known to have */
 	struct stream_counts counts;
 	struct left_out left_out[LEFT_OUT_MAX];

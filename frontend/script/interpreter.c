@@ -574,7 +574,7 @@ interpreter_find_function(
 
 /* Running */
 
-/* What run() has as upvalues. */
+/* The upvalues of run(). */
 enum {
 	FUNCTIONS = lua_upvalueindex(1),
 	GLOBALS = lua_upvalueindex(2),

@@ -1,14 +1,14 @@
 /*
- * script - runs the scripts of clients of the Redis protocol.
+ * script - runs the scripts of Redis clients.
  *
- * Job         Takes scripts from frontends, runs them on the store as it is,
- *             and answers with what is to be written for them. It writes
- *             nothing: the frontend does, under the condition that what the
- *             script has read is still so.
+ * Job         Receives scripts from frontends, runs them on the current store,
+ *             and replies with their writes. It writes nothing itself: the
+ *             frontend does, on the condition that the data that the script
+ *             read is unchanged.
  * Peers       The supervisor over descriptor 3; frontends on its socket.
  * Privileges  Reads the data and the runtime directory; cannot write a file,
- *             connect to anybody or start anything (common/worker/sandbox.h).
- * Signals     SIGTERM asks for a restart; SIGINT and SIGHUP are ignored.
+ *             connect to a socket or start a program (common/worker/sandbox.h).
+ * Signals     SIGTERM requests a restart; SIGINT and SIGHUP are ignored.
  * Exit codes  sysexits: 0 after STOP; 75 a script did not end at its limit.
  */
 #include <stdio.h>

@@ -51,7 +51,7 @@ client_move(struct write_client *client, enum client_state to)
 	client->state = to;
 }
 
-/* Another instance, as far as the sink can tell. */
+/* Becomes a new writer instance, from the sink's point of view. */
 static void
 writer_renew(struct write_client *client)
 {
@@ -644,8 +644,8 @@ on_writer_refused(struct write_client *client, struct write_batch *batch,
 }
 
 /*
- * BUSY is said after the sink has looked whether it knows the batch; the other
- * refusals tell nothing of what became of an earlier sending.
+ * The sink returns BUSY only after checking whether it knows the batch. Other
+ * refusals reveal nothing about the outcome of an earlier attempt.
  */
 static void
 on_refused(

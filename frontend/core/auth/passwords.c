@@ -272,7 +272,7 @@ task_done(struct executor_job *job)
 	run_next(passwords);
 }
 
-/* What holds it up: others from there were wrong. NULL: nothing. */
+/* Returns the failed logins from its network that delay the task, or NULL. */
 static const struct guess *
 guess_before(
     const struct passwords *passwords, const struct password_task *task)

@@ -228,7 +228,7 @@ skip_reserved_keys(const struct front *front, struct garbage_round *round)
 	}
 	batch_builder_deinit(&round->writes);
 	round->writes = kept;
-	/* The same fields are due again, which is no reason to hurry. */
+	/* The same fields will be due again, so do not hurry. */
 	if (kept.end.group_count == 0)
 		round->field_count = 0;
 }

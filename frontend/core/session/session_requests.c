@@ -632,7 +632,7 @@ const struct stream_handlers session_handlers = {
     .on_drained = on_drained,
 };
 
-/* What sessions wait for */
+/* Waiting sessions */
 
 /* The last result that was due has come. */
 static void

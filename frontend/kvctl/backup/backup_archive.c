@@ -455,7 +455,7 @@ print_deletion(
 	printf("\n");
 }
 
-/* What kvctl backup log reads. */
+/* The state of kvctl backup log. */
 struct log_run {
 	const struct kvctl *kvctl;
 	const char *folder;

@@ -36,7 +36,7 @@ find_data(
 		  err, STATUS_INVALID, "%.100s...: the path is too long", out);
 }
 
-/* What root makes there belongs to the node's user. */
+/* If root creates the note, it is given to the node's user. */
 static enum status
 open_note(const char *data, int *out, struct error *err)
 {

@@ -1,4 +1,4 @@
-/* The verbs of kvctl that make, keep and use copies of a store. */
+/* The kvctl verbs that create, manage and use copies of a store. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -398,7 +398,7 @@ kvctl_backup_prune(const struct kvctl *kvctl)
 	return has_left ? EXIT_REFUSED : EXIT_DONE;
 }
 
-/* A new volume has a folder lost+found, which is no content. */
+/* Ignores lost+found, which a new volume has. */
 static enum status
 count_names(const char *folder, size_t *count, struct error *err)
 {
@@ -450,7 +450,7 @@ tell_rest(const char *target)
 		(void)kvctl_refuse(&ignored);
 }
 
-/* A server runs as the user to whom its data belong. */
+/* A server runs as the owner of its data. */
 static void
 note_root(const char *target)
 {

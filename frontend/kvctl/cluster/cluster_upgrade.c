@@ -77,7 +77,7 @@ judge(const json_t *status, const json_t *awaited, struct error *err)
 	return STATUS_OK;
 }
 
-/* Whether all of the node's workers serve; an older one does not tell. */
+/* Checks that all of the node's workers serve. Older nodes do not report it. */
 static enum status
 judge_workers(
     const struct kvctl *kvctl, const json_t *member, struct error *err)
@@ -123,7 +123,7 @@ await_all(const struct kvctl *kvctl, const json_t *awaited, struct error *err)
 	}
 }
 
-/* What there is to do */
+/* Planning */
 
 /* A release reads what all before it wrote, and what the next one writes. */
 static bool

@@ -198,7 +198,7 @@ take_file(
 	}
 }
 
-/* What others can do with a file that decides where secrets are sent. */
+/* Warns if others can access this file, which decides where secrets go. */
 static void
 note_mode(const struct client_config *config)
 {
@@ -251,7 +251,7 @@ load_file(struct client_config *config, struct error *err)
 	source_close(&source);
 	if (status == STATUS_OK)
 		note_mode(config);
-	/* A secret is not for a user whom something else names. */
+	/* The file's secret is not used for a user that is set elsewhere. */
 	for (int i = CLIENT_SECRET; i <= CLIENT_SECRET_FILE; i++)
 		if (config->is_for_other &&
 		    config->values[i].origin == config->path)

@@ -295,7 +295,7 @@ node_client_close(struct node_client *node)
 	mem_free(node);
 }
 
-/* What of an endpoint is the same however its host is named. */
+/* Returns the part of an endpoint that does not depend on the host's name. */
 static const char *
 port_of(const char *endpoint)
 {

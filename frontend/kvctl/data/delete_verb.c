@@ -106,7 +106,7 @@ delete_keys(const struct kvctl *kvctl)
 	return code;
 }
 
-/* Takes the next keys: OK, and reply->count is 0 only behind the last. */
+/* Fetches the next keys. On OK, reply->count is 0 only after the last. */
 static enum status
 next_keys(struct sweep *sweep, struct frame_reply *reply, struct error *err)
 {
@@ -132,7 +132,7 @@ count_keys(struct sweep *sweep, struct error *err)
 	return STATUS_OK;
 }
 
-/* Makes groups of the next keys; *more is false behind the last. */
+/* Builds groups from the next keys; *more is false after the last. */
 static enum status
 gather(struct sweep *sweep, bool *more, struct error *err)
 {
@@ -281,7 +281,7 @@ print_outcome(const struct sweep *sweep)
 	output_json(object);
 }
 
-/* What came in between, and what is known of the keys. */
+/* Reports the error, and what is known about the keys. */
 static enum exit_code
 tell_failure(const struct sweep *sweep, const struct error *err)
 {

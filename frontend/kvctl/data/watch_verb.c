@@ -14,7 +14,7 @@
 #include "frontend/kvctl/data/watch_command.h"
 #include "frontend/protocol/frame_format.h"
 
-/* So often it is looked whether anybody reads the output. */
+/* The interval of checking that the output still has a reader. */
 #define WAIT_NS 1000000000u
 
 /* By the names of the HTTP route. */
@@ -233,7 +233,7 @@ kvctl_watch(const struct kvctl *kvctl)
 		return kvctl_misuse(kvctl,
 		    "--exec prints no changes, so it cannot be combined with "
 		    "-o json");
-	/* By then it is known who asks. */
+	/* This request also settles which user logs in. */
 	code = node_client_ask(kvctl, &hello, &reply);
 	if (code != EXIT_DONE)
 		return code;

@@ -107,7 +107,7 @@ struct part_output {
 	bool is_text;
 	bool is_first;
 	struct buffer hidden; /* the records and the trailer */
-	struct buffer rest; /* what comes behind the elements */
+	struct buffer rest; /* the output after the elements */
 	struct buffer deadlines; /* of fields */
 };
 

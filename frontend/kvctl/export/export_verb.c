@@ -53,7 +53,7 @@ struct target {
 	char gap_flag[PATH_BYTES_MAX];
 };
 
-/* Cuts what is behind the last whole line, and hands that out. */
+/* Truncates the file after its last complete line, and returns that line. */
 static enum status
 keep_lines(struct target *target, struct buffer *last_line, struct error *err)
 {
@@ -267,7 +267,7 @@ export_database(
 
 		export->has_answered = true;
 		if (is_older) {
-			/* It does not tell deadlines, but what is left. */
+			/* This node returns only TTLs, not deadlines. */
 			export->scan.request.flags &=
 			    (uint8_t)~FRAME_WITH_DEADLINES;
 			reply->more = true;

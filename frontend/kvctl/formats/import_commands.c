@@ -65,7 +65,7 @@ static const struct command {
     {"echo", SHAPE_NOTHING, UNIT_S, 2, 2, 0},
 };
 
-/* Words behind what a SET or an EXPIRE needs. */
+/* The options after the required arguments of SET or EXPIRE. */
 static const struct option {
 	const char *name;
 	enum shape shape;
@@ -312,7 +312,7 @@ take_command(struct import_commands *commands, struct import_text *text,
 	    : take_single(commands, text, out, err);
 }
 
-/* Takes a line that is no command, so that the next one is seen. */
+/* Skips a line that is not a command, so that the next one is parsed. */
 static enum import_found
 pass_over_line(struct import_commands *commands, struct import_text *text)
 {

@@ -107,7 +107,7 @@ take_apart(struct import_json *json, struct slice text, size_t *size,
 			    "a string has no closing quote on its line");
 			return IMPORT_WRONG;
 		}
-		/* People leave a comma behind the last member. */
+		/* Accept a trailing comma after the last member. */
 		if (depth == 1 &&
 		    (byte != '}' || due == COLON || due == VALUE)) {
 			if (!is_due(due, byte)) {
@@ -146,7 +146,7 @@ has_elements(enum import_field field)
 	return field >= IMPORT_HASH && field <= IMPORT_STREAM_STATE;
 }
 
-/* Says how a value that is no text, but has values in it, can be taken. */
+/* Explains how to import a value that is not a string but has nested values. */
 static enum status
 check_values(const struct import_json *json, struct error *err)
 {
@@ -381,8 +381,8 @@ read_pair(
 }
 
 /*
- * What cannot be read ends the whole, unless each line is an object: then the
- * next one is.
+ * A parse error ends the import, unless each line is an object: then parsing
+ * continues with the next line.
  */
 static enum import_found
 pass_over_line(const struct import_json *json, struct import_text *text)
@@ -476,7 +476,7 @@ take_object(struct import_json *json, struct import_text *text,
 	    : IMPORT_WRONG;
 }
 
-/* Takes what stands between items: blanks and commas, up to a line's end. */
+/* Skips the blanks and commas between items, up to the end of a line. */
 static bool
 take_between(struct import_text *text)
 {

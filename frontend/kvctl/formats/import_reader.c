@@ -16,7 +16,7 @@
 #include "frontend/kvctl/formats/import_rdb.h"
 
 #define READ_BYTES_MIN (1u << 20)
-#define BEGINNING_BYTES 16u /* that tell what a file is */
+#define BEGINNING_BYTES 16u /* enough to detect the format */
 #define MARK_BYTES 2u /* of the byte-order mark of UTF-16 */
 
 struct import_reader {
@@ -27,9 +27,9 @@ struct import_reader {
 	 * character. Empty if the input is UTF-8.
 	 */
 	struct buffer raw;
-	struct buffer text; /* behind what the readers have taken */
+	struct buffer text; /* not yet consumed by the readers */
 	bool is_begun; /* its beginning was looked at */
-	bool is_whole; /* nothing comes behind the text */
+	bool is_whole; /* no more input follows the text */
 	enum import_form form;
 	uint64_t line;
 	uint64_t next_line;

@@ -409,7 +409,7 @@ import_aof(const struct kvctl *kvctl, const char *path)
 			   .is_patient = true},
 		.mark_key = MARK_KEY},
 	    .progress.started_ms = moment_ms()};
-	/* What says which entries are written does not hold for commands. */
+	/* Options that select entries do not apply to commands. */
 	static const enum option others[] = {OPTION_PREFIX, OPTION_START,
 	    OPTION_END, OPTION_CONTINUE, OPTION_IF_ABSENT, OPTION_DB,
 	    OPTION_COUNT};

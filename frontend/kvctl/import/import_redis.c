@@ -356,7 +356,7 @@ kvctl_import_redis(const struct kvctl *kvctl, const char *url)
 	struct live_import pattern = {.kvctl = kvctl};
 	struct live_group group = {0};
 	struct error err;
-	/* What says which entries are written does not hold for a stream. */
+	/* Options that select entries do not apply to a stream. */
 	static const enum option others[] = {OPTION_CONTINUE, OPTION_IF_ABSENT,
 	    OPTION_FORMAT, OPTION_PARTIAL, OPTION_COUNT};
 	static const enum option with_source[] = {

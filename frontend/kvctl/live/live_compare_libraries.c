@@ -71,7 +71,7 @@ compare_lists(struct comparison *comparison, const struct lists *lists)
 			report(comparison, library.name, "is only on the node");
 }
 
-/* A user who may not list the libraries can compare a source that has none. */
+/* Without the right to list libraries, only a source with none compares. */
 static enum status
 check_hidden(struct comparison *comparison, struct error *err)
 {

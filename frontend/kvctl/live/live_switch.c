@@ -169,8 +169,8 @@ stand_still(struct live_group *group, struct error *err)
 }
 
 /*
- * Waits until clients were led to the node, while the source stands still; OK
- * if they were.
+ * Waits, with the source paused, until clients are redirected to the node.
+ * Returns OK if they were.
  */
 static enum status
 await_clients(struct live_group *group, struct error *err)
@@ -380,7 +380,7 @@ go_back(struct live_group *group, const struct error *failure)
 	return EXIT_REFUSED;
 }
 
-/* What changes at the node behind the switch can be sent to the source. */
+/* Prepares for exporting the changes after the cutover back to the source. */
 static void
 prepare_way_back(struct live_import *live)
 {

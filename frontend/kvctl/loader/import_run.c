@@ -85,7 +85,7 @@ tell_wrong(struct import *import, uint64_t line, const struct error *err)
 	const char *path = import->options->path;
 
 	import->counts->wrong++;
-	/* A trial counts on, but that many tell enough. */
+	/* A dry run keeps counting, but reports only this many. */
 	if (import->counts->wrong - 1 > import->options->errors_max)
 		return;
 	import_say("%s, %s %" PRIu64 ": %s",
@@ -164,8 +164,8 @@ take_position(struct import *import, struct error *err)
 }
 
 /*
- * It is behind what was done by a second at most; what is done twice gives the
- * same. So a folder where it cannot be kept is no failure.
+ * The position lags by at most a second, and repeated writes give the same
+ * result. Failing to store it is therefore not an error.
  */
 static void
 keep_position(const struct import *import)

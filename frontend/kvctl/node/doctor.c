@@ -47,7 +47,7 @@ limit_of(const char *text)
 	return text[0] == 'u' ? UINT64_MAX : strtoull(text, NULL, 10);
 }
 
-/* Takes a line of /proc/PID/status, or of limits beside it. */
+/* Parses a line of /proc/PID/status or /proc/PID/limits. */
 static void
 take_line(const char *line, struct doctor_process *out)
 {

@@ -42,8 +42,9 @@ struct top {
 	const struct kvctl *kvctl;
 	struct follow *follow;
 	/*
-	 * Reports are refreshed in place, on the other screen of a terminal,
-	 * and keys need no Enter; else they go one behind another.
+	 * With a terminal, reports are refreshed in place on the alternate
+	 * screen, and keys need no Enter. Otherwise they are printed in
+	 * sequence.
 	 */
 	bool has_terminal;
 	bool has_keys;
@@ -209,7 +210,7 @@ draw(struct top *top)
 static void
 report(struct top *top)
 {
-	/* A report that stands alone is whole. */
+	/* A report that is not refreshed in place must be complete. */
 	if (!top->has_terminal && !top->model.has_largest)
 		take_largest(top, moment_ns_after(top->kvctl->timeout_ms));
 	if (!top->kvctl->is_json) {

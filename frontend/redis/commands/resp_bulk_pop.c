@@ -16,7 +16,7 @@
 /* A larger share of the members is picked in one pass over all of them. */
 #define SAMPLED_SHARE 8U
 
-/* What RESP adds to a member, and its size in the set, on average. */
+/* The average bytes that RESP adds to a member's size in the set. */
 #define FRAMING_BYTES 7U
 
 /* After this many failed draws in a row, members must be lost. */

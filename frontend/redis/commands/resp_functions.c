@@ -18,7 +18,7 @@
 #define SHOWN(text) \
 	(int)((text).size < 128 ? (text).size : 128), (const char *)(text).data
 
-/* What happens to the stored libraries when others are added. */
+/* The treatment of the stored libraries when others are added. */
 enum policy {
 	POLICY_APPEND, /* they stay; an equal name is an error */
 	POLICY_REPLACE, /* those with an equal name are deleted */

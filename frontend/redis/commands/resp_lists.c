@@ -69,7 +69,7 @@ resp_run_lrange(struct resp_call *call)
 	    : resp_unread(call);
 }
 
-/* What LPOS looks for. */
+/* The state of an LPOS search. */
 struct search {
 	struct slice wanted;
 	int64_t rank; /* of the first match that counts; < 0: from the end */

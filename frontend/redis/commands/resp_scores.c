@@ -313,7 +313,7 @@ resp_take_range(struct resp_call *call, uint32_t index, enum range_kind kind,
 	    call, index + is_swapped, index + !is_swapped, kind, range);
 }
 
-/* What LIMIT leaves of a range. */
+/* Applies LIMIT to a range. */
 static void
 cut_range(const struct resp_range *range, struct tree_range *out)
 {

@@ -1,8 +1,8 @@
 /*
  * SORT and SORT_RO.
  *
- * They may look up keys that no argument names, one for each element. SORT may
- * store what it finds: so the workers for scripts run it.
+ * These commands may look up keys that no argument names, one for each element,
+ * and SORT may store its result. They therefore run in script workers.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -149,7 +149,7 @@ take_elements(struct resp_call *call, struct sorting *out)
 	return true;
 }
 
-/* What LIMIT leaves. */
+/* Applies LIMIT to the items. */
 static void
 cut_items(struct sorting *sorting)
 {

@@ -1,4 +1,4 @@
-/* The commands of the Redis protocol that look into values, and carry them. */
+/* The Redis commands that inspect values, and transfer them. */
 #include <inttypes.h>
 
 #include "common/base/mem.h"
@@ -18,7 +18,7 @@
 /* Redis shares the objects of integers below this. */
 #define SHARED_INTEGERS 10000
 
-/* What an entry takes beside its key and value, about. */
+/* The approximate overhead of an entry besides its key and value. */
 #define ENTRY_BYTES 48
 
 enum answer

@@ -322,7 +322,7 @@ staging_add(const struct staging *staging, unsigned databases,
 		bool is_staged =
 		    take_run(&cursor, &command) >= STAGED_BYTES_MIN;
 
-		/* What scripts write is clients' data. */
+		/* Scripts may write only client data. */
 		if ((command.database >= databases &&
 			!staged_key_is_target(&command) &&
 			!command_is_on_functions(&command)) ||
