@@ -47,7 +47,7 @@ mark_at(struct replicator *replicator, uint64_t index)
 		return *known;
 	if (entry_log_entry(log, index, &entry, &ignored) != STATUS_OK)
 		return (struct log_mark){.index = 0};
-	/* Who sent the first batch, and which it was, tell entries apart. */
+	/* The first batch's writer and number distinguish entries. */
 	size = entry.kind != LOG_ENTRY_COMMANDS  ? 0
 	    : entry.data.size < DIGEST_BYTES_MAX ? entry.data.size
 						 : DIGEST_BYTES_MAX;
@@ -94,7 +94,7 @@ divergence_on_append(struct replicator *replicator, uint64_t index)
 {
 	uint64_t term;
 
-	/* What stood there is cut off. */
+	/* The entries from there on have been truncated. */
 	for (size_t i = 0; i < MARKS_KNOWN; i++)
 		if (replicator->marks[i].index >= index)
 			replicator->marks[i].index = 0;

@@ -1,6 +1,6 @@
 #include "replicator/node/elections.h"
 
-/* How long until a server that does not stand yet asks itself again. */
+/* How long until a server that may not campaign yet checks again. */
 #define DOUBT_MS 50
 
 static void

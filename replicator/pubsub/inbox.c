@@ -5,7 +5,7 @@
 #include "common/base/mem.h"
 
 struct inbox_item {
-	struct pubsub_message message; /* its events are behind the item */
+	struct pubsub_message message; /* its events follow the item */
 	uint64_t arrived_ms;
 	TAILQ_ENTRY(inbox_item) link;
 };

@@ -47,7 +47,7 @@ struct speaker {
 	struct subscriptions *told;
 	struct inbox inbox;
 	uint64_t lost; /* of inbox.lost, what was reported */
-	struct applied_wait wait; /* for what the next message may tell of */
+	struct applied_wait wait; /* for the next message's index */
 	bool waits;
 };
 
@@ -157,7 +157,7 @@ answer(struct relay *relay, uint64_t to)
 	struct pubsub_message message = {
 	    .step = PUBSUB_TABLE, .run = relay->next.run};
 
-	/* So it is of the moment behind all that was sent. */
+	/* Flush first, so that the table reflects all events sent. */
 	speak(relay);
 	message.messages = relay->next.messages;
 	message.changes = relay->next.changes;
@@ -350,7 +350,7 @@ report_gap(struct speaker *speaker)
 	buffer_deinit(&bytes);
 }
 
-/* Takes what is there, as far as this node has applied what it may tell of. */
+/* Delivers the available messages whose index this node has applied. */
 static void
 go_on(struct speaker *speaker)
 {
@@ -392,7 +392,7 @@ speaker_end(struct speaker *speaker)
 	*speaker = (struct speaker){0};
 }
 
-/* There is a place for each member: who was silent for longest is none. */
+/* Each member has a slot. The longest-silent node is not a member any more. */
 static struct speaker *
 speaker_of(struct relay *relay, uint64_t id)
 {

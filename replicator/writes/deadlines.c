@@ -98,7 +98,7 @@ deadlines_next_ms(const struct deadlines *deadlines)
 				    : deadlines->next * DEADLINE_SLOT_MS;
 }
 
-/* The first slot that is set behind those that are over; 0: none is. */
+/* Returns the first set slot after those that have passed; 0 if none. */
 static uint64_t
 find_next(struct deadlines *deadlines)
 {

@@ -54,7 +54,7 @@ struct scripts {
 	struct ipc_client *worker;
 	unsigned place; /* of that worker */
 	struct damage_reporter *damage; /* for tables that workers name */
-	struct loop_timer *silence; /* of it, or of who applies the log */
+	struct loop_timer *silence; /* of that worker, or of the applier */
 	struct part_list parts; /* those that have run are in front */
 	size_t count;
 	struct part *running;
@@ -266,7 +266,7 @@ scripts_go_on(
 	return scripts->state == ROUND_OPEN && scripts->holds;
 }
 
-/* What they have come to */
+/* Outcomes */
 
 /* The key of the mark that is left at that place of the round. */
 static struct slice
@@ -297,7 +297,7 @@ add_group(struct batch_builder *outcome, struct slice bytes)
 		return false;
 	cursor = batch_cursor_at_start(&batch);
 	while (batch_cursor_next(&cursor, &command, &group_end))
-		/* What scripts write is clients' data. */
+		/* Scripts may write only client data. */
 		if (command.database == SYSTEM_DATABASE ||
 		    !batch_builder_add(outcome, &command))
 			return false;
