@@ -29,9 +29,9 @@
 #define GROUND_MS 1000
 
 /*
- * Who answers clients goes first: a lane gets a seventh of the weight. What
- * lags behind then is debt, and admission spreads that over the writers. They
- * wait for flushes first, so these go before the rest.
+ * Threads that answer clients have priority: a lane gets a seventh of their
+ * weight. The resulting backlog is debt, which admission spreads over the
+ * writers. Writers wait for flushes first, so flushes precede the other lanes.
  */
 static const int lane_nice[LANE_COUNT] = {[LANE_FLUSH] = 9,
     [LANE_GATHER] = 12,

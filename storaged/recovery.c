@@ -50,7 +50,7 @@ recovery_check(const struct shard_config *config, struct shard_files *files,
 	    : err->code;
 }
 
-/* Has `commit` apply what the journal holds behind `after_sequence`. */
+/* Replays the journal's records after `after_sequence` through `commit`. */
 static enum status
 open_journal(const struct shard_config *config, uint64_t after_sequence,
     struct commit *commit, struct journal **out, struct error *err)
@@ -104,7 +104,7 @@ recovery_begin_store(const struct shard_config *config,
 	    manifest_create(options->fs, config->directory, options->store_id,
 		1, &empty, err) != STATUS_OK)
 		return error_wrap(err, "new store");
-	/* It has no records yet for anybody to apply. */
+	/* The new journal has no records to apply. */
 	if (files->begins_journal &&
 	    open_journal(config, files->sequence, NULL, journal, err) !=
 		STATUS_OK)

@@ -42,9 +42,7 @@ overwrite(const struct command *command, const struct slice *old,
 	return GROUP_APPLIED;
 }
 
-/*
- * Bits that stay as they were are no change, unless the value grows for them.
- */
+/* Unchanged bits are not a change, unless the value grows for them. */
 static enum group_result
 change_bits(const struct command *command, const struct slice *old,
     struct arena *memory, struct edit *out, struct reply_command *reply)

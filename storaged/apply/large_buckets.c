@@ -394,8 +394,8 @@ large_buckets_are_full(
 }
 
 /*
- * What belongs to one bucket, or to several once there are more: two elements
- * that are large may have no room in one.
+ * Applies the part for one bucket, or for several after a split: two large
+ * elements may not fit in one.
  */
 static enum status
 change_part(struct bucket_change *change, uint32_t bucket, struct slice part,

@@ -104,7 +104,7 @@ archive_prune(const char *archive, const struct archive_backup *oldest,
 	return err->code;
 }
 
-/* What root has written there is for the node's user. */
+/* Gives files that root has written there to the node's user. */
 static void
 give_back(const char *folder)
 {

@@ -114,7 +114,9 @@ archive_list_is_of(const struct archive_list *list,
 		return is_id(timeline->writer.store_id, store_id);
 	if (is_id(timeline->origin.owner, store_id))
 		return true;
-	/* A replicated log has an owner of its own, whom a later one names. */
+	/*
+	 * A replicated log has its own owner id, which a later timeline maps.
+	 */
 	for (size_t i = 0; i < list->count; i++) {
 		const struct archive_timeline *other = &list->timelines[i];
 

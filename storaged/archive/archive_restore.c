@@ -32,7 +32,7 @@ struct run {
 	struct journal *journal;
 	uint64_t gathered; /* bytes since the last commit */
 	uint64_t time_ms; /* of the current batch */
-	struct buffer held; /* batches of the moment, each behind its size */
+	struct buffer held; /* size-prefixed batches of the target time */
 };
 
 /* The first reading: how the clock has leapt. */
@@ -112,8 +112,9 @@ hold_start(struct run *run, const struct batch *batch)
 }
 
 /*
- * Only the next batches tell whether a range was deleted in the moment's own
- * millisecond, and with it whether those before the deletion stay.
+ * Only the next batches show whether a range was deleted in the target
+ * millisecond itself, and thus whether the batches before the deletion are
+ * kept.
  */
 static enum status
 on_batch(void *context, uint64_t first_sequence, const struct batch *batch,
@@ -217,7 +218,7 @@ write_journal(struct run *run, struct archive_source *source,
 
 	if (status == STATUS_OK)
 		status = archive_read(source, on_batch, run, err);
-	/* Damage behind the moment takes nothing away. */
+	/* Corruption after the target time loses nothing. */
 	if ((status == STATUS_SHUTDOWN || status == STATUS_CORRUPT) &&
 	    run->restore->next_ms > 0)
 		status = STATUS_OK;
@@ -227,7 +228,7 @@ write_journal(struct run *run, struct archive_source *source,
 	return status;
 }
 
-/* What root makes belongs to whom the folder around it belongs. */
+/* Gives a file that root created to the parent directory's owner. */
 static enum status
 give_away(void *context, const char *name, struct error *err)
 {

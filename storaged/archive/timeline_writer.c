@@ -11,7 +11,7 @@
 
 #define NAME "writer"
 
-/* Where each part begins: numbers of 16 digits, with blanks behind. */
+/* The offset of each part. Numbers have 16 digits, followed by a blank. */
 #define ROUND_DIGITS 16
 #define OFFSET_TOKEN 17
 #define OFFSET_STORE 34

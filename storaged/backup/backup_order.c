@@ -12,7 +12,7 @@
 
 #define NAME "order"
 
-/* 0 of one that is no time, like the 99th of a month. */
+/* Returns 0 for an invalid time, such as the 99th of a month. */
 static uint64_t
 time_of_name(const char *name)
 {

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #define BLOCK_BYTES 512
-/* More than eleven octal digits tell. */
+/* The largest size that fits in eleven octal digits. */
 #define OCTAL_SIZE_MAX (((uint64_t)1 << 33) - 1)
 
 /* All numbers are octal, as text. */

@@ -66,7 +66,7 @@ on_record(void *context, uint64_t first_sequence, uint32_t count,
 	    : STATUS_OK;
 }
 
-/* What cannot be read may be data, too. */
+/* An unreadable journal may hold data, too. */
 static bool
 has_data(const struct bootstrap *bootstrap)
 {

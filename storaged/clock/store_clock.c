@@ -123,7 +123,7 @@ store_clock_note(struct store_clock *clock, const struct batch *batch,
 		note_lifetimes(&clock->lifetimes, batch, point->clock_ms);
 }
 
-/* What compactions and flushes must keep at `now_ms`. */
+/* Returns the data that compactions and flushes must keep at `now_ms`. */
 static struct hold
 find_hold(const struct store_clock *clock, uint64_t now_ms)
 {

@@ -21,7 +21,7 @@
 #define BATCH_KEYS_MAX 256
 #define BATCH_VALUE_BYTES_MAX (16u << 20)
 
-/* Who writes the commands, and those that are not yet written. */
+/* The writer of the commands, and the pending ones. */
 struct mover {
 	struct commit *commit;
 	struct batch_builder builder;

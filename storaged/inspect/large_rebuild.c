@@ -75,7 +75,7 @@ compare_members(const void *a, const void *b)
 	const struct found *y = b;
 	int order = slice_compare(x->element.member, y->element.member);
 
-	/* What counts comes first. */
+	/* The version that wins sorts first. */
 	return order != 0 ? order : y->is_in_hash - x->is_in_hash;
 }
 

@@ -122,7 +122,7 @@ fit_feed(uint64_t total_bytes, size_t wanted_bytes)
 	return bytes < FEED_BYTES_MIN ? 0 : bytes;
 }
 
-/* What memtables can have of the runtime directory. */
+/* Computes the space for memtables in the runtime directory. */
 static enum status
 find_room(struct shard_config *config, uint64_t *room, struct error *err)
 {

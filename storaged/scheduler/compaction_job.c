@@ -183,8 +183,8 @@ find_failed_bytes(const struct compaction_job *compaction)
 }
 
 /*
- * What to compact: when the disk is short, or has no room for all that the
- * next compaction might write, one that gives space back.
+ * Picks a compaction. If the disk is short, or has no room for all that the
+ * next compaction might write, it picks one that frees space.
  */
 static struct pick
 choose(struct compaction_job *compaction, const struct pick_options *options)
@@ -218,7 +218,7 @@ choose(struct compaction_job *compaction, const struct pick_options *options)
 	/* The next time the great ones have another chance. */
 	if (better.kind == PICK_NOTHING)
 		compaction->failed_bytes = 0;
-	/* What needs no space is never in vain. */
+	/* A compaction that needs no space is never wasted. */
 	if (better.kind == PICK_NOTHING && fits)
 		return pick;
 	compaction_pick_deinit(&pick);
@@ -236,7 +236,9 @@ compaction_job_start(struct compaction_job *compaction,
 		struct pick pick = choose(compaction, options);
 
 		if (pick.kind == PICK_NOTHING) {
-			/* What once failed is no longer to be done. */
+			/*
+			 * The work that failed earlier is not needed any more.
+			 */
 			task_went_well(task);
 			return STATUS_OK;
 		}
@@ -261,7 +263,7 @@ compaction_job_start(struct compaction_job *compaction,
 	return STATUS_OK;
 }
 
-/* What there is to gather, if the disk has room for it. */
+/* Picks small tables to merge, if the disk has room for it. */
 static struct pick
 choose_small(
     const struct compaction_job *compaction, const struct pick_options *options)
@@ -326,7 +328,7 @@ take_failed(struct compaction_job *compaction, struct error *err)
 	mem_free(compaction->found);
 	compaction->found = NULL;
 	compaction_pick_deinit(pick);
-	/* What can be done without those is begun at once. */
+	/* Work that avoids the corrupt tables starts at once. */
 	return is_damaged ? STATUS_OK : task_failed(task, err);
 }
 

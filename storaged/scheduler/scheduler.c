@@ -228,7 +228,7 @@ take_spares(struct scheduler *scheduler, struct error *err)
 	return STATUS_OK;
 }
 
-/* The journal is cut where the recovery point lies by now. */
+/* Truncates the journal at the new recovery point. */
 static enum status
 take_flush(struct scheduler *scheduler, struct error *err)
 {
@@ -242,7 +242,7 @@ take_flush(struct scheduler *scheduler, struct error *err)
 		return STATUS_OK;
 	scheduler->flushed_ms = scheduler->group.now_ms;
 	sequence = tree_catalog(scheduler->tree)->recovery.sequence;
-	/* What cannot be released now is released with the next flush. */
+	/* Segments that cannot be released now go with the next flush. */
 	if (scheduler->journal != NULL &&
 	    journal_release(scheduler->journal, sequence, &kept) != STATUS_OK)
 		log_event(LOG_WARN, "journal_release_failed", "error=\"%s\"",
@@ -275,7 +275,7 @@ can_change_view(struct scheduler *scheduler)
 }
 
 /* Takes in what jobs have made, and begins those that are due. */
-/* It never waits where that would delay writes, or anybody who asked. */
+/* A flush is never postponed if that would delay writes or a request. */
 static bool
 is_flush_due(const struct scheduler *scheduler)
 {
@@ -583,7 +583,7 @@ void
 scheduler_request_flush(struct scheduler *scheduler, uint64_t sequence)
 {
 	scheduler->wanted_sequence = sequence;
-	/* Who asks may have made room: what failed is tried again at once. */
+	/* The caller may have freed space, so retry failed jobs at once. */
 	task_forget(&scheduler->flush.rewrite.task);
 	task_forget(&scheduler->gathering.rewrite.task);
 	task_forget(&scheduler->compaction.rewrite.task);

@@ -172,7 +172,7 @@ usage_put_system(struct usage *usage, struct slice stored_key)
 		usage->must_load_limits = true;
 }
 
-/* An empty end is no bound. */
+/* An empty end means unbounded. */
 static bool
 is_before_end(struct slice key, struct slice end)
 {
