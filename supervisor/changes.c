@@ -6,7 +6,7 @@
 #include "supervisor/answer.h"
 #include "supervisor/programs.h"
 
-/* What follows from them is made once. */
+/* The resources for these settings are created only once. */
 static const enum config_key fixed[] = {CONFIG_DATA_DIR, CONFIG_RUNTIME_DIR,
     CONFIG_NODE_ID, CONFIG_HTTP_ADDR, CONFIG_HTTP_WORKERS, CONFIG_TCP_ADDR,
     CONFIG_TCP_CLUSTER_ADDR, CONFIG_TCP_SENTINEL_ADDR, CONFIG_TCP_SOCKET,

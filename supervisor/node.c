@@ -243,7 +243,7 @@ supervisor_raise_limits(const struct config *config)
 	if (limit.rlim_max < wanted) {
 		struct rlimit higher = {wanted, wanted};
 
-		/* Root may; anybody else takes what there is. */
+		/* Only root may raise the hard limit; others keep it. */
 		if (setrlimit(RLIMIT_NOFILE, &higher) == 0)
 			return;
 		log_event(LOG_WARN, "few_descriptors",

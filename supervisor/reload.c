@@ -35,7 +35,7 @@ is_same(const struct buffer *a, const struct buffer *b)
 	return slice_equal(buffer_slice(a), buffer_slice(b));
 }
 
-/* Marks whom to restart: by the settings in `plan`, or a new program. */
+/* Marks the workers to restart, for settings in `plan` or a new program. */
 static void
 list_workers(struct reload *reload, const struct plan *plan, bool concerned[])
 {

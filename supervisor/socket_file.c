@@ -12,7 +12,7 @@
 #include "common/ipc/ipc_socket.h"
 #include "supervisor/notify.h"
 
-/* As for ports: who connects while no worker accepts waits here. */
+/* As for ports, connections queue here while no worker accepts. */
 #define BACKLOG 4096
 
 #define SETTING "tcp.socket"
