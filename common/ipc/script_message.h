@@ -22,12 +22,15 @@
  *
  * The text of a MULTI is its commands: each u32 arguments, and these as above.
  * Its arguments are the keys that its client watches, each behind u8 database
- * and u64 version, 0 for a key that was absent. Bit 128 marks an extended
- * MULTI, which may have SELECT, HELLO, SCRIPT LOAD, EXISTS and FLUSH, and the
- * CLUSTER commands on the keys of a slot. Releases before 0.4.0 would run those
- * wrongly, and refuse the bit. So any request may have it, to keep the whole
- * message from them. A script with the bits 1, 16 and 128 is an FCALL: its text
- * is the name of a function.
+ * and u64 version, 0 for a key that was absent. A version with the bit
+ * SCRIPT_WATCH_DEADLINE has no key. Its other bits are a time, after which the
+ * MULTI is aborted; releases before 0.5.0 always abort it.
+ *
+ * Bit 128 marks an extended MULTI, which may have SELECT, HELLO, SCRIPT LOAD,
+ * EXISTS and FLUSH, and the CLUSTER commands on the keys of a slot. Releases
+ * before 0.4.0 would run those wrongly, and refuse the bit. So any request may
+ * have it, to keep the whole message from them. A script with the bits 1, 16
+ * and 128 is an FCALL: its text is the name of a function.
  *
  * The reply has, for each of them in the same order:
  *
@@ -81,6 +84,7 @@
 
 #define SCRIPTS_MAX 4096u
 #define SCRIPT_ARGUMENTS_MAX (1u << 20)
+#define SCRIPT_WATCH_DEADLINE (UINT64_C(1) << 63)
 
 struct script_request {
 	bool by_digest;

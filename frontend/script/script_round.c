@@ -252,6 +252,9 @@ holds(struct script_round *round, struct slice watched)
 
 	if (!u8_take(&watched, &database) || !u64_take(&watched, &sequence))
 		return false;
+	if ((sequence & SCRIPT_WATCH_DEADLINE) != 0)
+		return store.time(store.context).shown_ms <
+		    (sequence & ~SCRIPT_WATCH_DEADLINE);
 	return store.get(store.context, database, watched, &entry, &found,
 		   &err) == STATUS_OK &&
 	    found == (sequence != 0) && (!found || entry.sequence == sequence);

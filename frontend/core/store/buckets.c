@@ -35,32 +35,23 @@ buckets_count_live(struct buckets *buckets, struct error *err)
 	return STATUS_OK;
 }
 
-static bool
-load_deadline(void *context, uint64_t rank, const struct element *field)
-{
-	*(uint64_t *)context = (uint64_t)score_load(field->value);
-	return false;
-}
-
 enum status
-buckets_next_deadline(struct buckets *buckets, uint64_t *out, struct error *err)
+buckets_visit_next_expiring(struct buckets *buckets, tree_visitor *visit,
+    void *context, struct error *err)
 {
 	const struct tree_nodes nodes = {
 	    .context = buckets, .get = buckets_get_node};
 	const struct large *large = &buckets->large;
 	const struct tree tree = large_deadline_tree(large, &nodes);
-	struct tree_range live = {.end = tree.count};
+	struct tree_range next = {0};
 
-	*out = large->deadlines.first_ms;
-	if (*out > buckets->now_ms)
-		return STATUS_OK;
-	*out = 0;
 	if (hash_count_expired(
-		large, &nodes, buckets->now_ms, &live.from, err) != STATUS_OK)
+		large, &nodes, buckets->now_ms, &next.from, err) != STATUS_OK)
 		return err->code;
-	return live.from == live.end
+	next.end = next.from + 1;
+	return next.from == tree.count
 	    ? STATUS_OK
-	    : tree_visit(&tree, &live, load_deadline, out, err);
+	    : tree_visit(&tree, &next, visit, context, err);
 }
 
 enum status

@@ -44,9 +44,12 @@ struct buckets {
 enum status
 buckets_count_live(struct buckets *buckets, struct error *err) MUST_CHECK;
 
-/* Finds the earliest field deadline after `now_ms`, or 0, in a large hash. */
-enum status buckets_next_deadline(
-    struct buckets *buckets, uint64_t *out, struct error *err) MUST_CHECK;
+/*
+ * Calls `visit` for the first field of a large hash that expires after
+ * `now_ms`, if there is one. Its value is the deadline, as a score.
+ */
+enum status buckets_visit_next_expiring(struct buckets *buckets,
+    tree_visitor *visit, void *context, struct error *err) MUST_CHECK;
 
 /* Finds an element; false in *found if there is none of that name. */
 enum status buckets_find(const struct buckets *buckets, struct slice member,

@@ -168,7 +168,12 @@ resp_transaction_encode(struct resp_transaction *transaction,
 	    .lookups = call->store->lookups};
 	transaction->has_watch_group = watches != NULL;
 	if (watches != NULL) {
-		if (!resp_watches_check(watches, batch))
+		bool has_room;
+
+		if (resp_watches_check(watches, call, &has_room, err) !=
+		    STATUS_OK)
+			return err->code;
+		if (!has_room)
 			return no_room(err);
 		batch->flags = COMMAND_IF_CHECKED;
 	}

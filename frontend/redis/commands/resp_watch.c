@@ -1,25 +1,31 @@
 #include "frontend/redis/commands/resp_watch.h"
 
+#include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/command/key_space.h"
-#include "common/os/clock.h"
+#include "common/ipc/script_message.h"
+#include "common/types/field_change.h"
 #include "common/types/hash_fields.h"
 #include "frontend/core/store/buckets.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/tcp_store.h"
 
 struct resp_watches {
-	struct buffer items; /* as common/ipc/script_message.h has them */
-	uint32_t count;
-	/* When a field expires, by the monotonic clock; UINT64_MAX: never. */
-	uint64_t field_expiry_ms;
-	struct buffer failing_item; /* its hash, with SEQUENCE_NEVER */
+	/* As in common/ipc/script_message.h: the deadline, then the keys. */
+	struct buffer items;
+	uint32_t count; /* of keys */
+	uint64_t deadline_ms; /* of the first field to expire; 0: none does */
+	size_t hash_offset; /* of the item of that field's hash */
 };
 
-/* No write has this sequence. */
-#define SEQUENCE_NEVER ((uint64_t)INT64_MAX)
+/* The first field of a hash to expire after some time. */
+struct next_field {
+	uint64_t deadline_ms; /* 0: there is none */
+	struct buffer *mutation; /* gets its name; or NULL */
+};
 
 /* Beside its key. */
 #define WATCH_BYTES (sizeof(uint32_t) + 1 + sizeof(uint64_t))
@@ -48,11 +54,26 @@ append_item(struct buffer *items, const struct watch *watch)
 	buffer_append_slice(items, watch->key);
 }
 
-static bool
-has_expired_field(const struct resp_watches *watches)
+static struct slice
+items_from(const struct resp_watches *watches, size_t offset)
 {
-	return watches->field_expiry_ms != UINT64_MAX &&
-	    watches->field_expiry_ms <= clock_monotonic_ms(&clock_system);
+	struct slice items = buffer_slice(&watches->items);
+
+	return slice_of(items.data + offset, items.size - offset);
+}
+
+static struct slice
+key_items(const struct resp_watches *watches)
+{
+	return items_from(watches, WATCH_BYTES);
+}
+
+static void
+reset_watches(struct resp_watches *watches)
+{
+	buffer_deinit(&watches->items);
+	*watches = (struct resp_watches){0};
+	append_item(&watches->items, &(struct watch){0});
 }
 
 void
@@ -61,17 +82,17 @@ resp_watches_close(struct resp_watches *watches)
 	if (watches == NULL)
 		return;
 	buffer_deinit(&watches->items);
-	buffer_deinit(&watches->failing_item);
 	mem_free(watches);
 }
 
 struct slice
 resp_watches_encoded(const struct resp_watches *watches, uint32_t *count)
 {
-	bool fails = has_expired_field(watches);
+	bool has_deadline = watches->deadline_ms != 0;
 
-	*count = fails ? 1 : watches->count;
-	return buffer_slice(fails ? &watches->failing_item : &watches->items);
+	*count = watches->count + has_deadline;
+	return has_deadline ? buffer_slice(&watches->items)
+			    : key_items(watches);
 }
 
 static enum status
@@ -102,10 +123,38 @@ get_node(void *context, struct slice key, struct slice *value, bool *found,
 	return status;
 }
 
-/* Finds the earliest field deadline after `now_ms`, or 0. */
+static void
+set_next_field(struct next_field *next, struct slice name, uint64_t deadline_ms)
+{
+	next->deadline_ms = deadline_ms;
+	if (next->mutation != NULL)
+		elements_add(next->mutation, name, SLICE_EMPTY);
+}
+
+static bool
+on_next_field(void *context, uint64_t rank, const struct element *field)
+{
+	set_next_field(
+	    context, field->member, (uint64_t)score_load(field->value));
+	return false;
+}
+
+static void
+find_next_inline(struct packed fields, uint64_t now_ms, struct next_field *next)
+{
+	uint64_t deadline_ms = hash_fields_next_deadline(fields, now_ms);
+	struct hash_field field;
+
+	while (next->deadline_ms != deadline_ms &&
+	    hash_field_next(&fields, &field))
+		if (field.deadline_ms == deadline_ms)
+			set_next_field(next, field.name, deadline_ms);
+}
+
+/* Finds the first field to expire after `now_ms`, if the entry is a hash. */
 static enum status
-find_field_deadline(const struct tcp_store *store, struct slice hash,
-    uint64_t now_ms, uint64_t *out, struct error *err)
+find_next_field(const struct tcp_store *store, const struct tcp_entry *entry,
+    uint64_t now_ms, struct next_field *next, struct error *err)
 {
 	struct buckets buckets = {.context = (void *)(uintptr_t)store,
 	    .get = get_node,
@@ -114,43 +163,22 @@ find_field_deadline(const struct tcp_store *store, struct slice hash,
 	enum status status = STATUS_OK;
 	struct packed fields;
 
-	*out = 0;
-	if (packed_open(hash, &fields))
-		*out = hash_fields_next_deadline(fields, now_ms);
-	else if (large_open(arena_dup(&memory, hash), &buckets.large))
-		status = buckets_next_deadline(&buckets, out, err);
+	if (!hash_has_deadlines(entry->type, entry->value))
+		return STATUS_OK;
+	if (packed_open(entry->value, &fields))
+		find_next_inline(fields, now_ms, next);
+	else if (large_open(arena_dup(&memory, entry->value), &buckets.large))
+		status = buckets_visit_next_expiring(
+		    &buckets, on_next_field, next, err);
 	arena_deinit(&memory);
 	return status;
-}
-
-/* Records when the next field of the watched hash expires. */
-static enum status
-watch_fields(struct resp_watches *watches, const struct tcp_store *store,
-    struct watch watch, struct slice hash, struct error *err)
-{
-	uint64_t expiry_ms = clock_monotonic_ms(&clock_system);
-	struct tcp_time time = store->time(store->context);
-	uint64_t deadline_ms;
-
-	if (find_field_deadline(store, hash, time.now_ms, &deadline_ms, err) !=
-	    STATUS_OK)
-		return err->code;
-	/* The two clocks may round a millisecond apart. */
-	if (deadline_ms > time.shown_ms)
-		expiry_ms += deadline_ms - time.shown_ms - 1;
-	if (deadline_ms == 0 || expiry_ms >= watches->field_expiry_ms)
-		return STATUS_OK;
-	watches->field_expiry_ms = expiry_ms;
-	watch.sequence = SEQUENCE_NEVER;
-	buffer_clear(&watches->failing_item, 0);
-	append_item(&watches->failing_item, &watch);
-	return STATUS_OK;
 }
 
 static enum status
 add_watch(struct resp_watches *watches, const struct tcp_store *store,
     struct watch watch, struct error *err)
 {
+	struct next_field next = {0};
 	struct tcp_entry entry;
 	bool found;
 
@@ -158,9 +186,18 @@ add_watch(struct resp_watches *watches, const struct tcp_store *store,
 		&found, err) != STATUS_OK)
 		return err->code;
 	watch.sequence = found ? entry.sequence : 0;
-	if (found && hash_has_deadlines(entry.type, entry.value) &&
-	    watch_fields(watches, store, watch, entry.value, err) != STATUS_OK)
+	if (found &&
+	    find_next_field(store, &entry, store->time(store->context).now_ms,
+		&next, err) != STATUS_OK)
 		return err->code;
+	if (next.deadline_ms != 0 &&
+	    (watches->deadline_ms == 0 ||
+		next.deadline_ms < watches->deadline_ms)) {
+		watches->deadline_ms = next.deadline_ms;
+		watches->hash_offset = buffer_size(&watches->items);
+		u64_store(watches->items.data + WATCH_BYTES - sizeof(uint64_t),
+		    SCRIPT_WATCH_DEADLINE | next.deadline_ms);
+	}
 	watches->count++;
 	append_item(&watches->items, &watch);
 	return STATUS_OK;
@@ -170,7 +207,7 @@ add_watch(struct resp_watches *watches, const struct tcp_store *store,
 static bool
 has(const struct resp_watches *watches, unsigned database, struct slice key)
 {
-	struct slice rest = buffer_slice(&watches->items);
+	struct slice rest = key_items(watches);
 	struct watch watch;
 
 	while (take(&rest, &watch))
@@ -193,8 +230,7 @@ watch_key(struct resp_call *call, uint32_t index)
 	if (has(watches, call->database, key))
 		return true;
 	if (watches->count == WATCHED_KEYS_MAX ||
-	    buffer_size(&watches->items) - watches->count * WATCH_BYTES +
-		    key.size >
+	    key_items(watches).size - watches->count * WATCH_BYTES + key.size >
 		WATCHED_BYTES_MAX)
 		return resp_reject(call,
 		    "ERR WATCH is limited to %u keys and %u bytes in total",
@@ -223,9 +259,7 @@ resp_run_watch(struct resp_call *call)
 	if (session->watches == NULL)
 		session->watches = mem_new(sizeof(*session->watches));
 	if (!session->is_watching) {
-		buffer_deinit(&session->watches->items);
-		session->watches->count = 0;
-		session->watches->field_expiry_ms = UINT64_MAX;
+		reset_watches(session->watches);
 		session->has_lost_watch = false;
 	}
 	session->is_watching = true;
@@ -242,10 +276,11 @@ enum status
 resp_watches_hold(const struct resp_watches *watches,
     const struct tcp_store *store, bool *holds, struct error *err)
 {
-	struct slice rest = buffer_slice(&watches->items);
+	struct slice rest = key_items(watches);
 	struct watch watch;
 
-	*holds = !has_expired_field(watches);
+	*holds = watches->deadline_ms == 0 ||
+	    store->time(store->context).shown_ms < watches->deadline_ms;
 	while (*holds && take(&rest, &watch)) {
 		uint64_t sequence = 0;
 
@@ -257,15 +292,52 @@ resp_watches_hold(const struct resp_watches *watches,
 	return STATUS_OK;
 }
 
-bool
-resp_watches_check(
-    const struct resp_watches *watches, struct batch_builder *batch)
+/*
+ * Adds a command that fails once the first field has expired. A hash that lacks
+ * the field has changed, and so fails its CHECK.
+ */
+static enum status
+require_field(const struct resp_watches *watches, const struct resp_call *call,
+    bool *has_room, struct error *err)
 {
-	uint32_t count;
-	struct slice rest = resp_watches_encoded(watches, &count);
+	const struct tcp_store *store = call->store;
+	struct slice item = items_from(watches, watches->hash_offset);
+	struct buffer mutation = {0};
+	struct next_field next = {.mutation = &mutation};
+	struct tcp_entry entry;
+	enum status status;
+	struct watch hash;
+	bool found;
+
+	CHECK(take(&item, &hash));
+	field_change_begin(&mutation,
+	    &(struct field_change){
+		.op = ELEMENTS_REQUIRE_FIELDS, .flags = FIELD_IF_SOME});
+	status = store->get(
+	    store->context, hash.database, hash.key, &entry, &found, err);
+	if (status == STATUS_OK && found && entry.sequence == hash.sequence)
+		status = find_next_field(
+		    store, &entry, watches->deadline_ms - 1, &next, err);
+	if (status == STATUS_OK && next.deadline_ms != 0) {
+		struct command command = resp_elements_command(
+		    call, hash.key, buffer_slice(&mutation));
+
+		command.database = hash.database;
+		*has_room = batch_builder_add(call->batch, &command);
+	}
+	buffer_deinit(&mutation);
+	return status;
+}
+
+enum status
+resp_watches_check(const struct resp_watches *watches,
+    const struct resp_call *call, bool *has_room, struct error *err)
+{
+	struct slice rest = key_items(watches);
 	struct watch watch;
 
-	while (take(&rest, &watch)) {
+	*has_room = true;
+	while (*has_room && take(&rest, &watch)) {
 		struct command check = {.op = COMMAND_CHECK,
 		    .database = watch.database,
 		    .flags = watch.sequence == 0 ? COMMAND_IF_ABSENT
@@ -273,9 +345,12 @@ resp_watches_check(
 		    .key = watch.key,
 		    .sequence = watch.sequence};
 
-		if (!batch_builder_add(batch, &check))
-			return false;
+		*has_room = batch_builder_add(call->batch, &check);
 	}
-	batch_builder_end_group(batch);
-	return true;
+	if (*has_room && watches->deadline_ms != 0 &&
+	    require_field(watches, call, has_room, err) != STATUS_OK)
+		return err->code;
+	if (*has_room)
+		batch_builder_end_group(call->batch);
+	return STATUS_OK;
 }

@@ -7,7 +7,8 @@
  * reads.
  *
  * A hash keeps its sequence when a field expires. So the first deadline of a
- * field in any watched hash is recorded too, and a later EXEC is aborted.
+ * field in any watched hash is recorded too. The store checks that this field
+ * still exists, and the other routes compare the deadline with their time.
  *
  * Limits     WATCHED_KEYS_MAX, WATCHED_BYTES_MAX.
  */
@@ -23,6 +24,7 @@
 #define WATCHED_KEYS_MAX 2048u
 #define WATCHED_BYTES_MAX (1u << 20)
 
+struct resp_call;
 struct resp_session;
 struct resp_watches;
 struct tcp_store;
@@ -38,8 +40,8 @@ resp_watches_encoded(const struct resp_watches *watches, uint32_t *count);
 enum status resp_watches_hold(const struct resp_watches *watches,
     const struct tcp_store *store, bool *holds, struct error *err) MUST_CHECK;
 
-/* Adds a group that checks them. False if there is no room for it. */
-bool resp_watches_check(
-    const struct resp_watches *watches, struct batch_builder *batch) MUST_CHECK;
+/* Adds a group that checks them to call->batch, if that has room. */
+enum status resp_watches_check(const struct resp_watches *watches,
+    const struct resp_call *call, bool *has_room, struct error *err) MUST_CHECK;
 
 #endif
