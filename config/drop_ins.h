@@ -1,10 +1,10 @@
 /*
- * drop_ins - the files in which settings stand beside the main one, so that no
- * new release of that one meets them.
+ * drop_ins - configuration files beside the main one, whose settings survive
+ * when a new release replaces the main file.
  *
- * Beside kvstore/kvstore.yaml, wherever that folder is, these are
- * conf.d/NAME.yaml. A file that is called otherwise has none: a folder conf.d
- * beside it may be another program's.
+ * For kvstore/kvstore.yaml, wherever that directory is, they are
+ * conf.d/NAME.yaml. A main file with another name has no drop-ins, because a
+ * conf.d beside it may belong to another program.
  */
 #ifndef CONFIG_DROP_INS_H
 #define CONFIG_DROP_INS_H
@@ -12,13 +12,12 @@
 #include "common/base/status.h"
 
 /*
- * Calls `on_file` for each file of the configuration: that at `path`, then its
- * drop-ins in the order of their names. The first status that is not OK ends
- * that and is returned.
+ * Calls `on_file` for each configuration file: first `path`, then its drop-ins
+ * in name order. Stops at the first status that is not OK, and returns it.
  *
- * Failure  STATUS_INVALID: a file whose name only nearly ends in .yaml, as of
- *          somebody who means it to be read. What editors and package managers
- *          leave is passed over.
+ * Failure  STATUS_INVALID for a file whose name almost ends in .yaml, and that
+ *          was probably meant to be read. Files left by editors and package
+ *          managers are skipped.
  */
 enum status drop_ins_list(const char *path,
     enum status (*on_file)(void *context, const char *path, struct error *err),

@@ -16,9 +16,9 @@ enum status config_load_environment(struct config *config,
     char *const *environment, struct error *err) MUST_CHECK;
 
 /*
- * Appends a line for each variable that has the name of no setting. They are
- * no errors: Kubernetes makes some for a service that is called kvstore, which
- * are left out here.
+ * Appends a line for each variable that does not name a setting. These are not
+ * errors. The variables that Kubernetes creates for a service called kvstore
+ * are omitted.
  */
 void environment_list_ignored(char *const *environment, struct buffer *out);
 

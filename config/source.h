@@ -1,9 +1,9 @@
 /*
  * source - a configuration file as a stream of YAML events.
  *
- * It may be UTF-8 or UTF-16, with a byte-order mark or without. Where it is no
- * YAML, the text of the error names what people overlook: a tab, a no-break
- * space, another encoding.
+ * The file may be UTF-8 or UTF-16, with or without a byte-order mark. If it is
+ * not valid YAML, the error names causes that are easy to overlook: a tab, a
+ * no-break space, another encoding.
  *
  * Failure  STATUS_INVALID with "file:line:column: " before the text, both
  *          counted from 1; STATUS_NOT_FOUND or STATUS_IO if it cannot be read.
@@ -35,8 +35,9 @@ enum status source_next(
     struct source *source, yaml_event_t *event, struct error *err) MUST_CHECK;
 
 /*
- * Says why this process cannot read the file or folder, by errno. What root has
- * made for a service is often closed to its user: then also how to open it.
+ * Explains from errno why this process cannot read the file or directory. Files
+ * that root created for a service are often closed to its user; the message
+ * then includes the remedy.
  */
 enum status source_fail_read(const char *path, int errnum, struct error *err);
 
@@ -45,8 +46,9 @@ enum status source_refuse(const struct source *source, const yaml_mark_t *mark,
     struct error *err, const char *format, ...) PRINTF_LIKE(4, 5);
 
 /*
- * False if nothing unseen stands in the lines up to that of `mark`, by which
- * they mean something else than they seem to; else `err` says what and where.
+ * Looks for invisible characters that change the meaning of the lines up to
+ * that of `mark`. Returns false if there are none; otherwise `err` has the
+ * character and its location.
  */
 bool source_find_unseen(
     const struct source *source, const yaml_mark_t *mark, struct error *err);

@@ -1,9 +1,9 @@
 /*
- * recovery - from what a store's folder holds to an engine that can go on:
- * finds out what is there, makes what a new store lacks, and has the journal
- * applied from the recovery point on.
+ * recovery - turns the contents of a store's directory into a running engine:
+ * inspects the files, creates those that a new store lacks, and replays the
+ * journal from the recovery point.
  *
- * Failure  CORRUPT names what is missing or damaged, and nothing was changed.
+ * Failure  CORRUPT names the missing or corrupt file, and nothing was changed.
  */
 #ifndef STORAGED_RECOVERY_H
 #define STORAGED_RECOVERY_H
@@ -29,9 +29,9 @@ enum status recovery_begin_store(const struct shard_config *config,
     struct error *err) MUST_CHECK;
 
 /*
- * Has `commit` apply what the journal holds behind the recovery point, and
- * gives out the journal, if it is not there already. For a replicated store
- * only looks whether it is one: the log is applied by engine_apply().
+ * Replays the journal after the recovery point through `commit`, and returns
+ * the journal unless it is already open. For a replicated store this only
+ * checks that it is one: the log is applied by engine_apply().
  */
 enum status recovery_replay(const struct shard_config *config,
     const struct tree *tree, struct commit *commit, struct journal **journal,

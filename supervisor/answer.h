@@ -1,12 +1,12 @@
 /*
- * answer - parts of the JSON texts by which the supervisor answers.
+ * answer - builds parts of the supervisor's JSON replies.
  */
 #ifndef SUPERVISOR_ANSWER_H
 #define SUPERVISOR_ANSWER_H
 
 #include "common/base/buffer.h"
 
-/* Appends the beginning of a list, behind other members; add its "]". */
+/* Appends the start of an array, after other members; the caller adds "]". */
 void answer_list_begin(struct buffer *out, const char *name);
 void answer_list_add(struct buffer *out, const char *text);
 

@@ -1,5 +1,5 @@
 /*
- * changes - what another configuration means for a server that runs.
+ * changes - the effect of a new configuration on a running server.
  */
 #ifndef SUPERVISOR_CHANGES_H
 #define SUPERVISOR_CHANGES_H
@@ -21,8 +21,8 @@ enum status changes_keep_fixed(const struct config *now, struct config *next,
     bool waits[CONFIG_KEY_COUNT], struct error *err) MUST_CHECK;
 
 /*
- * Appends the members "wait" and "changed" of a JSON object, behind others.
- * `server_waits`: its program does, too.
+ * Appends the members "wait" and "changed" of a JSON object, after others.
+ * `server_waits` means that the server's program awaits a restart, too.
  */
 void changes_list(const struct config *now, const struct config *next,
     const bool waits[CONFIG_KEY_COUNT], bool server_waits, struct buffer *out);

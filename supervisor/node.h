@@ -1,6 +1,6 @@
 /*
- * node - what the supervisor keeps of its node, and what it does to workers:
- * starting, restarting and ending them.
+ * node - the supervisor's state for its node, and the starting, restarting and
+ * stopping of workers.
  */
 #ifndef SUPERVISOR_NODE_H
 #define SUPERVISOR_NODE_H
@@ -46,15 +46,16 @@ struct supervisor {
 	char node_id[CLUSTER_NODE_ID_BYTES];
 	struct data_directory *data;
 	struct runtime_directory *runtime;
-	struct log_limiter runtime_log; /* its loss is not told at each look */
+	/* Limits the log lines about its loss. */
+	struct log_limiter runtime_log;
 	/* As plan.h numbers them; -1 where there is none. */
 	int listeners[LISTENER_COUNT][LISTEN_FDS];
 	int metrics_fds[PLAN_WORKERS_MAX]; /* by worker */
 	struct plan *plan;
 	struct node_resources resources; /* as the plan has them */
 	enum plan_standing standing; /* as the plan has it */
-	bool is_bootstrapping; /* frontends are yet to hear of the cluster */
-	/* As in the plan; behind them those for former processes. */
+	bool is_bootstrapping; /* frontends are not aware of the cluster yet */
+	/* In plan order, followed by the slots for draining processes. */
 	struct child children[2 * PLAN_WORKERS_MAX];
 	size_t child_count;
 	size_t process_count; /* with the latter */
@@ -63,7 +64,7 @@ struct supervisor {
 	bool has_terminal; /* which may hang up */
 	uint64_t started_ms;
 	uint64_t looked_ms; /* when it was last seen to what is due */
-	uint64_t alive_due_ms; /* when the service manager must hear of us */
+	uint64_t alive_due_ms; /* when to ping the service manager next */
 	uint64_t kill_ms; /* STOPPING: when patience ends */
 	uint64_t kill_soon_ms; /* the same for workers without data */
 	unsigned stop_step;
@@ -81,7 +82,7 @@ node_now(void)
 /* The plan that follows from the configuration. */
 struct plan *supervisor_make_plan(const struct supervisor *supervisor);
 
-/* From their next start on the workers are told so. */
+/* Workers get the new state from their next start on. */
 void supervisor_change_standing(
     struct supervisor *supervisor, enum plan_standing standing);
 
@@ -91,7 +92,7 @@ void supervisor_change_standing(
  */
 void supervisor_raise_limits(const struct config *config);
 
-/* When a worker is killed that is told to stop now. */
+/* Returns the time at which a worker that is stopped now will be killed. */
 uint64_t supervisor_patience_end_ms(const struct supervisor *supervisor);
 
 /* True if all workers serve. */
@@ -103,9 +104,7 @@ void supervisor_start_child(struct supervisor *supervisor, struct child *child);
 /* Begins an orderly end. `exit_code` is what the server ends with. */
 void supervisor_stop(struct supervisor *supervisor, int exit_code);
 
-/*
- * The node does not come up: it ends, or the program before this one goes on.
- */
+/* The node failed to start: exit, or return to the previous program. */
 void supervisor_give_up(
     struct supervisor *supervisor, int exit_code, const char *reason);
 
@@ -117,9 +116,9 @@ void supervisor_fail_start(
 void supervisor_kill_all(struct supervisor *supervisor);
 
 /*
- * Tells a worker to stop and starts it again when it has; one that clients
- * connect to is told to when its successor is ready, so that they find one at
- * any time.
+ * Stops a worker, and starts it again once it has exited. A worker that clients
+ * connect to is stopped only when its successor is ready, so that one is always
+ * available.
  */
 void supervisor_restart(struct supervisor *supervisor, struct child *child);
 

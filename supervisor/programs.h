@@ -1,7 +1,7 @@
 /*
- * programs - the executables of one release, opened when the server starts: so
- * a worker that dies is started from the same one, whatever lies at its path by
- * then.
+ * programs - the executables of one release, opened when the server starts. A
+ * worker that dies is restarted from the same executable, even if the file at
+ * its path has been replaced.
  */
 #ifndef SUPERVISOR_PROGRAMS_H
 #define SUPERVISOR_PROGRAMS_H
@@ -13,7 +13,7 @@
 
 #define PROGRAMS_MAX 16
 #define PROGRAM_NAME_BYTES_MAX 24
-/* The server's own, beside which the others lie. */
+/* The server's own program. The others are in the same directory. */
 #define PROGRAM_SERVER "server"
 
 struct program {
@@ -40,10 +40,10 @@ void programs_add(struct programs *programs, const char *name, int fd);
  */
 int programs_find(struct programs *programs, const char *name);
 
-/* Whether another file lies at its path by now. */
+/* Returns true if the file at the program's path has been replaced. */
 bool programs_is_replaced(const struct programs *programs, const char *name);
 
-/* Has the workers' programs that lie there now; *former gets what it had. */
+/* Opens the current worker programs, and moves the old ones to *former. */
 void programs_renew(struct programs *programs, struct programs *former);
 
 void programs_close(struct programs *programs);

@@ -1,17 +1,17 @@
 /*
- * reexec - puts another program of the server in this one's place: in the same
- * process, with its listening sockets and the lock of the data directory.
+ * reexec - replaces the server's program in the same process, keeping its
+ * listening sockets and the lock on the data directory.
  *
- * The new program first judges the configuration, in a process of its own.
- * Then all workers end in order, the new program is executed, and starts its
- * own. One that refuses to start, is not ready in time, or crashes until then,
- * executes the former program again, which goes on as before. Who has asked for
- * it gets the answer from the one that serves in the end.
+ * The new program first validates the configuration, in a separate process.
+ * Then all workers stop in order, and the new program is executed and starts
+ * its own. If it refuses to start, is not ready in time, or crashes before it
+ * is ready, it executes the previous program again, which continues as before.
+ * The requesting client gets its reply from the program that serves in the end.
  *
- * What a program leaves to the next is in a file in memory, as lines of
- * key=value; README.md, "A new server program", has the keys.
+ * A program passes its state to the next in an in-memory file, as key=value
+ * lines. README.md, "A new server program", lists the keys.
  *
- * Threads  One struct reexec in a process, for its only thread.
+ * Threads  One struct reexec per process, for its only thread.
  */
 #ifndef SUPERVISOR_REEXEC_H
 #define SUPERVISOR_REEXEC_H
@@ -33,11 +33,11 @@ struct supervisor;
 struct reexec {
 	char **arguments; /* main's, borrowed */
 	int argument_count;
-	char **environment; /* as it was at the start, behind `variable` */
+	char **environment; /* as at the start, preceded by `variable` */
 	char variable[32]; /* says which descriptor is `file` */
 	int file; /* what was left to this program, or is to the next */
 	struct settings *left; /* NULL: nothing, or no longer needed */
-	struct buffer changes; /* for who only asks what would follow */
+	struct buffer changes; /* the output of a dry run */
 	int next; /* to be executed when all workers have ended; -1: none */
 	char path[PATH_BYTES_MAX]; /* where that lay; "" if no longer there */
 };
@@ -47,8 +47,8 @@ void reexec_open(struct reexec *reexec, int count, char **arguments);
 void reexec_close(struct reexec *reexec);
 
 /*
- * As configuration_load(); what a server cannot change while it runs is as it
- * was, and all of it where the former program goes on.
+ * Like configuration_load(), but settings that cannot change at run time keep
+ * their values. After a return to the previous program, all settings do.
  */
 int reexec_load(struct reexec *reexec, struct config *config,
     struct arguments *arguments, struct error *err);
@@ -60,7 +60,7 @@ int reexec_take(const struct reexec *reexec, const char *name);
 bool reexec_take_listeners(
     const struct reexec *reexec, enum worker_role role, int fds[LISTEN_FDS]);
 
-/* Where the former program goes on, so do its workers' programs. */
+/* After a return to the previous program, restores its workers' programs. */
 bool
 reexec_take_programs(const struct reexec *reexec, struct programs *programs);
 
@@ -74,8 +74,8 @@ uint64_t reexec_patience_ms(const struct config *config);
 void reexec_guard(struct supervisor *supervisor);
 
 /*
- * This program is ready: if there was one before it, that is forgotten, and who
- * has asked for it is told. False if there was none.
+ * Call when this program is ready. Forgets the previous program and replies to
+ * the requesting client. Returns false if there was no previous program.
  */
 bool reexec_settle(struct reexec *reexec);
 
@@ -87,16 +87,17 @@ enum status reexec_judge(const struct supervisor *supervisor, int next,
     struct buffer *changes, struct error *err) MUST_CHECK;
 
 /*
- * Leaves all that `next`, which is taken, needs to go on, and the answer that
- * it is to give to `client` (taken, or -1). Then the workers are to end.
+ * Saves the state that `next` needs to continue, and the reply that it must
+ * send to `client` (or -1). Takes ownership of both descriptors. The caller
+ * then stops the workers.
  */
 void reexec_prepare(
     struct supervisor *supervisor, int next, int client, struct slice answer);
 
-/* Has the former program go on when the workers have ended, if there is one. */
+/* Returns to the previous program, if any, once the workers have exited. */
 bool reexec_return(struct reexec *reexec, const char *reason);
 
-/* The server is to end for good; false if that was so. */
+/* Cancels a pending exec, so that the server exits; false if none was due. */
 bool reexec_cancel(struct reexec *reexec);
 
 /* Executes the next program, if there is one; returns if none can be. */

@@ -1,13 +1,13 @@
 /*
- * reload - takes changed settings and changed programs into use.
+ * reload - puts changed settings and changed programs into effect.
  *
- * The configuration is read as at the start. Workers whose settings come out
- * differently, or whose program was replaced, are restarted: clients see what
- * they see of `kvctl worker restart`. Settings of the server's own sockets and
- * folders stay as they are until it is started anew, and are named.
+ * The configuration is read as at startup. Workers whose settings have changed,
+ * or whose program was replaced, are restarted; to clients this looks like
+ * `kvctl worker restart`. Settings for the server's own sockets and directories
+ * take effect only when it is restarted, and are reported.
  *
- * Failure  A configuration changes nothing that is wrong, names files that are,
- *          or with which a worker does not come up (trial.h).
+ * Failure  The old configuration stays in force if the new one is invalid,
+ *          names an invalid file, or keeps a worker from starting (trial.h).
  */
 #ifndef SUPERVISOR_RELOAD_H
 #define SUPERVISOR_RELOAD_H
@@ -19,13 +19,14 @@
 struct supervisor;
 
 /*
- * Appends what would be done, as a JSON object, or why nothing will be. Without
- * `is_dry` it is done, and who has asked gets the object when that has ended.
+ * Appends the planned actions as a JSON object, or the reason for doing
+ * nothing. Without `is_dry` they are carried out, and the client gets the
+ * object when they have finished.
  */
 void
 reload_run(struct supervisor *supervisor, bool is_dry, struct buffer *answer);
 
-/* The same where nobody waits for the answer; after one that is under way. */
+/* Reloads without a client to reply to, after any reload in progress. */
 void reload_unheard(struct supervisor *supervisor);
 
 #endif

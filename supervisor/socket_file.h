@@ -1,10 +1,10 @@
 /*
- * socket_file - the UNIX socket that clients of this host connect to, which
- * workers inherit as they do those of the ports.
+ * socket_file - the UNIX socket for local clients. Workers inherit it like the
+ * sockets of the ports.
  *
  * Failure  STATUS_UNAVAILABLE: another program listens there. STATUS_INVALID:
- *          what lies there is no socket, or none can be made. The text names
- *          the path and the remedy.
+ *          the path exists and is not a socket, or no socket can be created.
+ *          The message names the path and the remedy.
  */
 #ifndef SUPERVISOR_SOCKET_FILE_H
 #define SUPERVISOR_SOCKET_FILE_H
@@ -14,15 +14,15 @@
 #include "common/base/status.h"
 
 /*
- * Listens at `path`, where `mode` says who may connect; replaces the file of a
- * server that is gone. The socket is non-blocking and close-on-exec.
+ * Listens at `path` with the permissions `mode`, replacing the file of a dead
+ * server. The socket is non-blocking and close-on-exec.
  */
 enum status socket_file_listen(
     const char *path, mode_t mode, int *fd, struct error *err) MUST_CHECK;
 
 /*
- * Ends the listening of all who have this socket, and removes its file, unless
- * that is another one's by now. Closes nothing; -1 is allowed.
+ * Stops listening in all processes that share this socket, and removes its file
+ * unless another socket has replaced it. Closes nothing. Accepts -1.
  */
 void socket_file_remove(int fd);
 

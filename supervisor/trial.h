@@ -1,13 +1,13 @@
 /*
- * trial - changed settings and programs from the moment that workers are
- * restarted for them until it is known whether they serve.
+ * trial - a reload attempt: changed settings and programs, from the restart of
+ * the workers until it is known whether they serve.
  *
- * Who has asked for the reload gets its answer then. If a worker does not come
- * up, all of them get back what they had.
+ * The client that requested the reload gets its reply at that point. If one
+ * worker fails to start, all are rolled back.
  *
- *         trial_begin()           all serve, no former process is left
+ *         trial_begin()           all serve, no old process is left
  *   NONE --------------> TRYING --------------------------------------> NONE
- *                          | one does not come up                        ^
+ *                          | one fails to start                          ^
  *                          v                                             |
  *                      RETURNING ----------------------------------------+
  */
@@ -33,21 +33,21 @@ enum trial_state {
 struct trial {
 	enum trial_state state;
 	bool concerns[PLAN_WORKERS_MAX]; /* which workers */
-	/* What there was before. */
+	/* The previous state. */
 	const struct config *config;
 	struct config *reloaded; /* as the supervisor's; owned */
 	struct programs programs;
-	int client; /* who waits for the answer; -1: nobody */
+	int client; /* awaits the reply; -1: none */
 	struct buffer answer; /* if all goes well */
 	char reason[200]; /* why it does not; "" */
-	const struct child *failed; /* who has not come up in this state */
+	const struct child *failed; /* the worker that failed to start */
 	bool is_asked_again; /* by a signal, meanwhile */
 };
 
 /*
- * Restarts the workers that `concerns` marks, with the programs that lie there
- * now and the settings of `plan`, which follows from `config`. Both are taken,
- * and so is `client`, who gets the answer.
+ * Restarts the workers marked in `concerns`, with the current programs and the
+ * settings of `plan`, which is derived from `config`. Takes ownership of both,
+ * and of `client`, which gets the reply.
  */
 void trial_begin(struct supervisor *supervisor, struct config *config,
     struct plan *plan, const bool concerns[PLAN_WORKERS_MAX], int client,
@@ -57,8 +57,8 @@ void trial_begin(struct supervisor *supervisor, struct config *config,
 void trial_on_failure(struct supervisor *supervisor, const struct child *child);
 
 /*
- * Goes on as soon as it can; called in each turn. True: it is over, and another
- * reload was asked for meanwhile.
+ * Advances the attempt; call it in every loop iteration. Returns true if it is
+ * over and another reload was requested meanwhile.
  */
 bool trial_watch(struct supervisor *supervisor);
 

@@ -1,7 +1,7 @@
 /*
- * text - takes texts apart: into lines and words, and what escapes stand for.
+ * text - splits strings into lines and words, and decodes escape sequences.
  *
- * Ownership  Parts are borrowed from the text.
+ * Ownership  Parts are borrowed from the input string.
  * Threads    Pure.
  */
 #ifndef COMMON_BASE_TEXT_H
@@ -14,7 +14,7 @@
 
 #include "common/base/slice.h"
 
-/* What follows the first `size` bytes, which it has. */
+/* Returns the text after its first `size` bytes, which must exist. */
 static inline struct slice
 text_behind(struct slice text, size_t size)
 {
@@ -22,8 +22,8 @@ text_behind(struct slice text, size_t size)
 }
 
 /*
- * Takes off what stands before the first `end`, and that byte. False if there
- * is none: then all that is left is taken.
+ * Consumes the bytes before the first `end` into `part`, and skips that byte.
+ * Returns false if there is no `end`; `part` is then the whole remainder.
  */
 static inline bool
 text_cut(struct slice *text, char end, struct slice *part)
@@ -109,8 +109,9 @@ text_hex_byte(struct slice text)
 }
 
 /*
- * Takes what stands behind a backslash, xHH or one of `letters` as C has them,
- * and returns the byte that it means; -1, and nothing is taken, for all else.
+ * Consumes the escape sequence after a backslash, either xHH or one of the C
+ * escapes in `letters`, and returns its byte. For anything else, returns -1 and
+ * consumes nothing.
  */
 static inline int
 text_take_escape(struct slice *text, const char *letters)

@@ -1,12 +1,12 @@
 /*
- * extended - numbers with a mantissa of 64 bits, as INCRBYFLOAT adds them.
+ * extended - floating-point numbers with a 64-bit mantissa, for INCRBYFLOAT.
  *
- * Redis reckons INCRBYFLOAT in the long double of x86. All nodes and every
- * recovery must come to the same digits, whatever processor they have, so this
- * does it by integers: rounded to the nearest, ties to even, as there.
+ * Redis computes INCRBYFLOAT in x86 long double. Every node and every recovery
+ * must produce the same digits on any processor, so this module emulates it
+ * with integers. Like x86, it rounds to nearest, ties to even.
  *
- * Limits  Numbers below 2^1024 (1.8e308): a text of a greater one is none. What
- *         is below 1e-60 is taken for 0: it changes no digit that is written.
+ * Limits  Numbers below 2^1024 (1.8e308); larger ones do not parse. Numbers
+ *         below 1e-60 are treated as 0, which changes no printed digit.
  */
 #ifndef COMMON_CODEC_EXTENDED_H
 #define COMMON_CODEC_EXTENDED_H
@@ -17,7 +17,7 @@
 
 #include "common/base/slice.h"
 
-/* Of a text that is taken, and of one that is made: 309 digits, 17 behind. */
+/* The longest input, and the longest output: 309 digits and 17 decimals. */
 #define EXTENDED_TEXT_BYTES_MAX 5119u
 #define EXTENDED_BYTES_MAX 340u
 
@@ -38,7 +38,7 @@ bool extended_parse(struct slice text, struct extended *out);
 struct extended
 extended_add(const struct extended *a, const struct extended *b);
 
-/* Writes it with as many as 17 digits behind the point; returns the size. */
+/* Formats the number with up to 17 decimals, and returns the size. */
 size_t
 extended_format(const struct extended *number, char bytes[EXTENDED_BYTES_MAX]);
 

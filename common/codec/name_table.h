@@ -1,12 +1,12 @@
 /*
- * name_table - things that are found by a name, such as channels and keys.
+ * name_table - a table of objects looked up by name, such as channels and keys.
  *
- * The same bytes name another thing in each space: a database, a kind of
- * subscription. A thing is a struct of the caller's that begins with a struct
+ * Each space, such as a database or a kind of subscription, is a separate
+ * namespace. An object is a caller-defined struct that begins with a struct
  * named.
  *
- * Ownership  Things and the copies of their names belong to the table.
- * Limits     None of its own: whoever adds names from outside bounds them.
+ * Ownership  The table owns the objects and the copies of their names.
+ * Limits     None. A caller that adds names from clients must bound them.
  */
 #ifndef COMMON_CODEC_NAME_TABLE_H
 #define COMMON_CODEC_NAME_TABLE_H

@@ -1,7 +1,7 @@
 /*
- * real - floating numbers as the shortest text that tells each from all others.
+ * real - formats doubles as the shortest string that identifies them uniquely.
  *
- * Infinite ones are "inf" and "-inf".
+ * Infinities are "inf" and "-inf".
  */
 #ifndef COMMON_CODEC_REAL_H
 #define COMMON_CODEC_REAL_H

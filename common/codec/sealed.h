@@ -14,7 +14,7 @@
 
 #define SEALED_MAGIC_BYTES 8
 
-/* Appends the checksum of what stands from `start` on. */
+/* Appends the checksum of the bytes from `start` on. */
 void sealed_end(struct buffer *out, size_t start);
 
 /* Takes the checksum off the end; false if it is another one. */

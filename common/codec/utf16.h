@@ -1,5 +1,5 @@
 /*
- * utf16 - texts that Windows has saved, as UTF-8.
+ * utf16 - converts text that Windows has saved to UTF-8.
  *
  * Threads  Pure.
  */
@@ -18,8 +18,8 @@
 bool utf16_is(struct slice text);
 
 /*
- * Appends such a text as UTF-8, without its byte-order mark. Half a surrogate
- * pair becomes bytes that are no UTF-8.
+ * Appends UTF-16 text as UTF-8, without its byte-order mark. An unpaired
+ * surrogate becomes bytes that are not valid UTF-8.
  */
 void utf16_to_utf8(struct slice text, struct buffer *out);
 

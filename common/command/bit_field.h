@@ -1,8 +1,9 @@
 /*
- * bit_field - integers of any width among the bits of a value, and what a
- * COMMAND_BITS does with them, one after the other.
+ * bit_field - integers of any width within the bits of a value, and the
+ * operations that a COMMAND_BITS applies to them in order.
  *
- * Bit 0 is the highest of the first byte. Bytes: FORMAT.md, "Bits".
+ * Bit 0 is the most significant bit of the first byte. Encoding: FORMAT.md,
+ * "Bits".
  */
 #ifndef COMMON_COMMAND_BIT_FIELD_H
 #define COMMON_COMMAND_BIT_FIELD_H
@@ -21,7 +22,7 @@ enum bit_field_op {
 	BIT_FIELD_ADD = 2, /* the result is the sum */
 };
 
-/* What becomes of a number that does not fit. */
+/* The handling of a number that does not fit. */
 enum bit_field_overflow {
 	BIT_FIELD_WRAP = 0,
 	BIT_FIELD_SATURATE = 1,
@@ -44,10 +45,13 @@ struct bit_field {
 /* Appends one to the value of a command. */
 void bit_field_append(struct buffer *out, const struct bit_field *field);
 
-/* Takes the next one; false if it makes no sense. */
+/* Decodes the next field; false if it is malformed. */
 bool bit_field_take(struct slice *list, struct bit_field *out);
 
-/* The bytes that a value has at least behind it; 0 if it writes nothing. */
+/*
+ * Returns the minimum size of the value after the operation; 0 if the operation
+ * does not write.
+ */
 size_t bit_field_end(const struct bit_field *field);
 
 /* The most bytes that a field can overlap. */
@@ -59,7 +63,7 @@ size_t bit_field_end(const struct bit_field *field);
  */
 size_t bit_field_isolate(struct bit_field *field, size_t *size);
 
-/* What stands there; 0 for bits behind the end of the value. */
+/* Returns the field's value. Bits past the end of the value read as 0. */
 int64_t bit_field_read(struct slice value, const struct bit_field *field);
 
 /*

@@ -18,9 +18,9 @@
 #include "common/command/batch.h"
 
 /*
- * What a write may add for each command that takes elements out of a list, set,
- * sorted set or stream, or delivers them to a consumer: a job's lock, state,
- * result and events.
+ * The bytes that a write may add for each command that removes elements from a
+ * list, set, sorted set or stream, or delivers them to a consumer. This leaves
+ * room for a job's lock, state, result and events.
  */
 #define GROWTH_BYTES_PER_REMOVAL 8192u
 
@@ -32,8 +32,8 @@ enum growth {
 	GROWTH_COLLECTS,
 	GROWTH_NONE, /* only reads and removes */
 	/*
-	 * What draining a queue needs: moves (LMOVE, RENAME), removals with
-	 * their bookkeeping, and the texts of scripts.
+	 * The writes that draining a queue needs: moves (LMOVE, RENAME),
+	 * removals with their bookkeeping, and the texts of scripts.
 	 */
 	GROWTH_DRAINS,
 	GROWTH_ADDS,

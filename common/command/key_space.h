@@ -1,25 +1,25 @@
 /*
- * key_space - where the keys of each database stand in the one ordered store.
+ * key_space - maps the keys of each database into the single ordered store.
  *
- * A key of database 0 is stored as it is, and at first nothing else is. When
- * another space is first written to, the store chooses its mark: one byte 0xff
- * more than any key has in front at that moment. From then on
+ * Keys of database 0 are stored unchanged, and a new store holds no others. On
+ * the first write to another space, the store chooses its mark: a run of 0xff
+ * bytes, one longer than the longest that any key starts with at that time. The
+ * layout is then:
  *
- *     0xff ... 0x00 KEY           is a key of database 0 that begins with the
- *                                 mark
- *     0xff ... 0x01 NUMBER KEY    is one of database 1 to 254, or of 255, which
- *                                 has the store's own entries
- *     0xff ... 0x02 ...           belongs to large values: ELEMENTS_DATABASE
- *     0xff ... 0x03 and greater   open what is no database
- *     0xff ... 0xfe "spaces"      is the last key of all, from which the mark
- *                                 can be told if everything else is lost
+ *     0xff ... 0x00 KEY           a key of database 0 that begins with the mark
+ *     0xff ... 0x01 NUMBER KEY    a key of database 1 to 254, or of 255, which
+ *                                 holds the store's own entries
+ *     0xff ... 0x02 ...           entries of large values: ELEMENTS_DATABASE
+ *     0xff ... 0x03 and greater   spaces that are not databases
+ *     0xff ... 0xfe "spaces"      the last key of all, from which the mark can
+ *                                 be recovered if everything else is lost
  *
- * So no key has to be moved, however many begin with 0xff; each database is one
- * range, in the order of its keys; and who reads database 0 up to the mark and
- * 0x01 sees nothing else. In most stores the mark is a single byte.
+ * No key has to be moved, however many begin with 0xff. Each database is one
+ * range, in key order, and a scan of database 0 that ends at the mark and 0x01
+ * sees no other space. In most stores the mark is a single byte.
  *
- * A command carries the number of its database and the key as the user has it.
- * Whoever applies it, and whoever reads, finds the place here.
+ * A command carries its database number and the user's key. Both the code that
+ * applies it and readers use this module to find the stored key.
  */
 #ifndef COMMON_COMMAND_KEY_SPACE_H
 #define COMMON_COMMAND_KEY_SPACE_H
@@ -50,7 +50,7 @@
 /* With more bytes 0xff in front of a key there can be no other spaces. */
 #define KEY_MARK_BYTES_MAX 132u
 
-/* What is said of GROUP_NO_PLACE. */
+/* The error message for GROUP_NO_PLACE. */
 #define GROUP_NO_PLACE_TEXT                                                  \
 	"keys outside database 0 are limited to 65400 bytes, and cannot be " \
 	"written while any key starts with 132 0xff bytes"
@@ -81,7 +81,7 @@ unsigned key_spaces_of_last_key(struct slice key);
 /* How many bytes 0xff the key begins with. */
 size_t key_mark_size(struct slice key);
 
-/* Whether the key stands in the store as it is, whatever spaces there are. */
+/* Returns true if the key is stored unchanged, whichever spaces exist. */
 static inline bool
 key_is_plain(unsigned database, struct slice key)
 {
@@ -89,8 +89,8 @@ key_is_plain(unsigned database, struct slice key)
 }
 
 /*
- * Where the key stands, in `memory` unless as it is. False if it has no place:
- * it is too long there, or there is no such space.
+ * Computes the stored key, in `memory` unless it is unchanged. Returns false if
+ * the key is too long for its space, or the space does not exist.
  */
 bool key_space_place(const struct key_spaces *spaces, unsigned database,
     struct slice key, struct arena *memory, struct slice *out);
@@ -102,8 +102,9 @@ struct key_range {
 };
 
 /*
- * The same for a part of a database. False if no key can be there, since there
- * is no such space. Bounds that are too long are cut, which no key can tell.
+ * Computes the stored bounds of a range in a database. Returns false if the
+ * space does not exist, so that the range is empty. Overlong bounds are
+ * truncated, which does not change the keys in the range.
  */
 bool key_space_range(const struct key_spaces *spaces, unsigned database,
     const struct key_range *range, struct arena *memory, struct key_range *out);
@@ -120,8 +121,8 @@ key_space_start(unsigned database)
 }
 
 /*
- * What a stored key of that database is for its user, or a bound between two of
- * them; a part of it.
+ * Returns the user's key for a stored key of that database, or for a bound
+ * between two such keys. The result points into `stored`.
  */
 struct slice key_space_strip(
     const struct key_spaces *spaces, unsigned database, struct slice stored);
@@ -134,8 +135,8 @@ bool key_space_locate(const struct key_spaces *spaces, struct command *command,
     struct arena *memory);
 
 /*
- * The most that the keys and bounds of a batch grow by where they stand, and
- * the last key, which the first batch with a second space brings.
+ * Returns the most that a batch's keys and bounds grow in stored form, plus the
+ * last key, which the first batch with a second space adds.
  */
 size_t
 key_space_growth(const struct key_spaces *spaces, const struct batch *batch);

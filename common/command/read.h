@@ -1,10 +1,10 @@
 /*
- * read - a read among writes: a group that tells what its key has at its place
- * in the batch, and changes nothing.
+ * read - a read among writes: a group that returns the value of its key at that
+ * position in the batch, and changes nothing.
  *
- * The first release has no operation that only reads, and may be a member of
- * the same cluster. So it stands as a DELETE on the condition that the key is
- * absent: where there is one the group fails, and that tells its value.
+ * The first release has no read-only operation, and may be a member of the same
+ * cluster. A read is therefore encoded as a DELETE on the condition that the
+ * key is absent. If the key exists, the group fails and returns its value.
  */
 #ifndef COMMON_COMMAND_READ_H
 #define COMMON_COMMAND_READ_H
@@ -13,7 +13,7 @@
 #include "common/command/reply.h"
 #include "common/types/elements.h"
 
-/* Without `with_value` it only tells whether there is such a key. */
+/* Without `with_value`, the result only reports whether the key exists. */
 static inline struct command
 read_command(uint8_t database, struct slice key, bool with_value)
 {

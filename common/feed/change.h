@@ -1,5 +1,5 @@
 /*
- * change - what one command changed, as those who follow the store are told.
+ * change - the effect of one command, as reported to readers of the feed.
  */
 #ifndef COMMON_FEED_CHANGE_H
 #define COMMON_FEED_CHANGE_H
@@ -25,15 +25,15 @@ enum change_kind {
 	 */
 	CHANGE_DELETE_RANGE,
 	/*
-	 * The time of the key has passed, behind which nothing has come. It is
-	 * told only while somebody wants it: frontend/core/expiry/expiries.h.
+	 * The key has expired, and has not been written since. Reported only
+	 * while there is a subscriber: frontend/core/expiry/expiries.h.
 	 */
 	CHANGE_EXPIRED,
 };
 
 /*
- * The key in the store's own database whose value names a key that has expired:
- * its database, a byte, and the key. Who writes there has it told.
+ * A key in the store's own database. Its value names an expired key: one byte
+ * for the database, then the key. Writing it reports the expiry.
  */
 #define CHANGE_EXPIRED_KEY "expired"
 
@@ -49,10 +49,10 @@ enum change_kind {
 #define CHANGE_EVENT_CLASSES_KEY "notify-keyspace-events"
 #define CHANGE_EXPIRY_GAP_KEY "expiry:gap"
 
-/* What the operation alone does not say. */
+/* Details that the operation alone does not convey. */
 enum change_variant {
 	CHANGE_PLAIN,
-	CHANGE_AT_END, /* an OVERWRITE behind what was there */
+	CHANGE_AT_END, /* an OVERWRITE that appends */
 	CHANGE_WITH_DEADLINE, /* a PUT that says until when */
 	/* A DELETE: the COPY before it has put all that elsewhere. */
 	CHANGE_MOVED,
@@ -64,7 +64,7 @@ struct change {
 	/* Of the command: they count up, and an entry has that of its last. */
 	uint64_t sequence;
 	enum change_kind kind;
-	/* What did it: PUT of a value is no other change than ADD to one. */
+	/* The cause. A PUT of a value and an ADD to one are the same kind. */
 	enum command_op op;
 	enum elements_op elements_op; /* if that is ELEMENTS */
 	uint8_t elements_flags; /* elements_list_flags() */

@@ -1,21 +1,22 @@
 /*
- * feed_format - the ring of changes, as it lies in the file `feed`.
+ * feed_format - the layout of the ring of changes in the file `feed`.
  *
- * The first page says where the ring stands; behind it are feed_page.bytes of
- * records. Positions in the ring count all bytes ever written, and the place of
- * one is that modulo the ring's bytes; a record lies in one piece, and what
- * would not fit at the end is filled by a record of kind FEED_PAD.
+ * The first page holds the state of the ring, and is followed by
+ * feed_page.bytes of records. A position counts all bytes ever written; its
+ * offset is the position modulo the ring's size. A record never wraps: if it
+ * does not fit at the end, a FEED_PAD record fills the rest.
  *
  *        begin                 end            head (known to the writer alone)
- *          | changes, shown      | not yet      |
+ *          | changes, published  | not yet      |
  *
  * The file never leaves the machine, so numbers are in its own byte order.
  *
- * How a reader can read what the writer writes over. Before the writer touches
- * a record that was shown, it says in `known_after` which sequence it gives up,
- * then moves `begin` behind it. The reader copies a record and then looks at
- * `begin`: if that is still at or before his place, the copy is whole. Both do
- * so word by word, in order (release stores, acquire loads).
+ * Readers detect overwritten records as follows. Before the writer overwrites a
+ * published record, it stores the sequence that it drops in `known_after`, then
+ * moves `begin` past the record. A reader copies a record and then checks
+ * `begin`: if that is still at or before the reader's position, the copy is
+ * intact. Both sides work word by word, in order (release stores, acquire
+ * loads).
  */
 #ifndef COMMON_FEED_FEED_FORMAT_H
 #define COMMON_FEED_FEED_FORMAT_H
@@ -42,7 +43,7 @@ struct feed_page {
 	uint64_t unused[2];
 	/* On a cache line of their own: */
 	_Atomic uint64_t begin;
-	/* Changes behind this sequence are between begin and end. */
+	/* Changes after this sequence are between begin and end. */
 	_Atomic uint64_t known_after;
 	_Atomic uint64_t end;
 	/* Changes up to this sequence are before the end. */

@@ -1,17 +1,18 @@
 /*
- * feed_reader - follows what changes in a store, in the order of its log.
+ * feed_reader - reads the changes to a store, in log order.
  *
- * `storaged` writes each change into a ring, the file `feed` of the runtime
- * directory (feed_format.h), but only while somebody listens, and for a minute
- * after that. Each reader has a place of its own there, and costs the writer
- * nothing. Who is too slow loses his place to newer changes, and is told so.
+ * `storaged` writes each change into a ring, the file `feed` in the runtime
+ * directory (feed_format.h), but only while there is a listener and for a
+ * minute afterwards. Each reader keeps its own position and costs the writer
+ * nothing. If a reader is too slow, newer changes overwrite its position, and
+ * it gets a gap.
  *
- * What is in the ring can be read from the store: a reader of it that is
- * refreshed after a change was taken from here shows that, or what came later.
+ * Every change in the ring is visible in the store: a store reader that is
+ * refreshed after a change was read here sees that change or a later one.
  *
- * Failure    Whatever is in the file, reading it harms nobody: what makes no
- *            sense is a gap.
- * Threads    A reader belongs to one thread, feed_wait() aside.
+ * Failure  Reading is safe whatever the file contains: malformed data is
+ *          reported as a gap.
+ * Threads  A reader belongs to one thread, except for feed_wait().
  */
 #ifndef COMMON_FEED_FEED_READER_H
 #define COMMON_FEED_FEED_READER_H
@@ -38,18 +39,18 @@ feed_open(const char *folder, struct feed **out, struct error *err) MUST_CHECK;
 /* Listens no more. Its readers are closed before. NULL is allowed. */
 void feed_close(struct feed *feed);
 
-/* False once another ring, or none, stands in the folder: open that. */
+/* Returns false once the ring file was replaced or removed; reopen the feed. */
 bool feed_is_current(const struct feed *feed);
 
 /*
- * Whether changes are being written, and the sequence up to which all have
- * been: a place to begin at, for who then reads the whole store.
+ * Returns true if changes are being written. Sets the sequence up to which all
+ * have been, where a client can start before it reads the whole store.
  */
 bool feed_is_live(const struct feed *feed, uint64_t *sequence);
 
 /*
- * By what the sequences are told from those of another store, borrowed. It
- * lasts as long as the machine's memory, and may be another one behind a gap.
+ * Returns the id that distinguishes these sequences from those of another store
+ * (borrowed). The id does not survive a reboot, and may differ after a gap.
  */
 const uint8_t *feed_history(const struct feed *feed);
 
@@ -60,8 +61,8 @@ const uint8_t *feed_history(const struct feed *feed);
 void feed_wait(const struct feed *feed, uint32_t *seen);
 
 /*
- * A reader behind `sequence`: the first change it finds is the next one. False
- * if that is no longer known, or not yet.
+ * Opens a reader whose first change is the one after `sequence`. Returns false
+ * if that position is not in the ring any more, or not yet.
  */
 bool feed_reader_open(
     struct feed *feed, uint64_t sequence, struct feed_reader **out);

@@ -1,13 +1,13 @@
 /*
- * feed_writer - the other end of feed_reader.h: belongs to `storaged`.
+ * feed_writer - the writing side of feed_reader.h, used by `storaged`.
  *
- * A change is written when its command is applied, and shown by
- * feed_writer_publish() when readers of the store can see it. A new incarnation
- * takes the ring over, and what it applies again goes on behind what was shown:
- * so a kill leaves no gap.
+ * A change is written when its command is applied, and published by
+ * feed_writer_publish() once readers of the store can see it. A new incarnation
+ * takes over the ring and, as it replays, continues after the last published
+ * change. A kill therefore leaves no gap.
  *
- * Failure    None for the store: without memory for a ring nobody follows it.
- * Threads    Belongs to the thread that applies.
+ * Failure  Never affects the store. Without memory for a ring there is no feed.
+ * Threads  Belongs to the thread that applies.
  */
 #ifndef COMMON_FEED_FEED_WRITER_H
 #define COMMON_FEED_FEED_WRITER_H
@@ -28,8 +28,8 @@ struct feed_writer_options {
 };
 
 /*
- * Opens the ring as a new incarnation, which goes on behind `sequence`; if the
- * ring does not reach that far, nothing before it is known any more.
+ * Opens the ring as a new incarnation that continues after `sequence`. If the
+ * ring does not reach that far, all earlier changes are discarded.
  */
 enum status feed_writer_open(const struct feed_writer_options *options,
     uint64_t sequence, struct feed_writer **out, struct error *err) MUST_CHECK;
@@ -38,8 +38,8 @@ enum status feed_writer_open(const struct feed_writer_options *options,
 void feed_writer_close(struct feed_writer *writer);
 
 /*
- * Looks who listens; to be called every 100 ms or so. A failure: somebody does,
- * and there is no memory for a ring.
+ * Checks for listeners; call it about every 100 ms. Fails if there is a
+ * listener but no memory for a ring.
  */
 enum status feed_writer_tick(
     struct feed_writer *writer, uint64_t now_ms, struct error *err) MUST_CHECK;
@@ -60,10 +60,10 @@ bool feed_writer_is_live(const struct feed_writer *writer);
  */
 void feed_writer_add(struct feed_writer *writer, const struct change *change);
 
-/* What was added since the last call took effect together. */
+/* Marks the changes added since the last call as one atomic group. */
 void feed_writer_end_group(struct feed_writer *writer);
 
-/* Shows all up to `sequence`, which never falls, and wakes who waits. */
+/* Publishes the changes up to `sequence`, which never falls; wakes readers. */
 void feed_writer_publish(
     struct feed_writer *writer, uint64_t sequence, uint64_t now_ms);
 

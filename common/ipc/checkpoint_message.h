@@ -1,7 +1,7 @@
 /*
- * checkpoint_message - what storaged answers to CHECKPOINT: a JSON object of
- * numbers in this order, behind which a later release may add others. People
- * read it by kvctl, and a replicator reads which entry of the log it holds.
+ * checkpoint_message - storaged's reply to CHECKPOINT: a JSON object of numbers
+ * in this order, to which a later release may append others. kvctl displays it,
+ * and a replicator reads from it which log entry the checkpoint holds.
  */
 #ifndef COMMON_IPC_CHECKPOINT_MESSAGE_H
 #define COMMON_IPC_CHECKPOINT_MESSAGE_H

@@ -1,16 +1,16 @@
 /*
- * cluster_report - where a node's replicator says how the cluster is, as this
- * node sees it, for those beside it who may ask nobody.
+ * cluster_report - the state of the cluster as this node's replicator sees it,
+ * for local processes that may not send requests.
  *
- * A file of the runtime directory: the JSON object of
- * replicator/membership/node_report.h, put there anew once a second.
+ * The report is a file in the runtime directory. It holds the JSON object of
+ * replicator/membership/node_report.h, and is rewritten once a second.
  */
 #ifndef COMMON_IPC_CLUSTER_REPORT_H
 #define COMMON_IPC_CLUSTER_REPORT_H
 
 #define CLUSTER_REPORT_NAME "cluster.json"
 
-/* An older one tells nothing of now. */
+/* A report older than this is stale. */
 #define CLUSTER_REPORT_FRESH_MS 10000u
 
 #endif

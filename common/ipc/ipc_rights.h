@@ -1,5 +1,5 @@
 /*
- * ipc_rights - which requests a process may send, by who it is.
+ * ipc_rights - which requests a process may send, according to its rank.
  *
  * A process of a lower rank than ours (common/os/process_rank.h) is one that
  * clients connect to. It may write, read, ask for the state, and request a
@@ -14,7 +14,7 @@
 
 #include "common/ipc/message.h"
 
-/* True for a request that everybody may send. */
+/* Returns true for a request that any process may send. */
 bool ipc_rights_is_common(const struct ipc_message *request);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * ipc_socket - the addresses of workers: UNIX sockets by their paths.
+ * ipc_socket - the addresses of workers: UNIX sockets, named by path.
  *
- * What is returned neither blocks nor survives an exec.
+ * Returned descriptors are non-blocking and close-on-exec.
  */
 #ifndef COMMON_IPC_IPC_SOCKET_H
 #define COMMON_IPC_IPC_SOCKET_H
@@ -16,7 +16,7 @@
 enum status ipc_socket_address(
     const char *path, struct sockaddr_un *out, struct error *err) MUST_CHECK;
 
-/* A connected descriptor; -1 with errno if nobody accepts one now. */
+/* Returns a connected descriptor, or -1 and errno if it is not accepted now. */
 int ipc_socket_connect(const struct sockaddr_un *address);
 
 /*

@@ -1,14 +1,15 @@
 /*
- * script_batch - scripts on their way through the write sink, for a frontend
- * whose scripts lose to other writers.
+ * script_batch - carries scripts through the write sink, for a frontend whose
+ * scripts conflict with other writers.
  *
- * By itself such a batch changes nothing: its only group fails by a condition
- * that never holds. So a sink that knows nothing of scripts, an earlier release
- * among them, has them run again, as if somebody else had been faster. A leader
- * that can has them run itself, and puts their outcome in its place, under the
- * same number (replicator/writes/scripts.h): so they take effect once.
+ * By itself such a batch changes nothing: its only group has a condition that
+ * never holds. With a sink that does not support scripts, such as an earlier
+ * release, the scripts are therefore retried as after a conflict. A leader that
+ * supports them runs them itself and replaces the batch with their outcome,
+ * under the same number (replicator/writes/scripts.h), so they take effect
+ * once.
  *
- * Ownership  What is taken borrows the batch, or the reply.
+ * Ownership  Decoded values borrow the batch or the reply.
  */
 #ifndef COMMON_IPC_SCRIPT_BATCH_H
 #define COMMON_IPC_SCRIPT_BATCH_H
@@ -34,7 +35,7 @@ bool script_batch_add(struct batch_builder *batch, struct slice scripts);
 /* Whether the batch is such a one, and what it has. */
 bool script_batch_find(const struct batch *batch, struct slice *scripts);
 
-/* Whether the group failed as it was sent: nobody has run the scripts. */
+/* Returns true if the group failed as sent, so the scripts have not run. */
 bool script_batch_is_untouched(const struct reply_group *group);
 
 /*

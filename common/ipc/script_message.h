@@ -1,76 +1,78 @@
 /*
- * script_message - the payloads of SCRIPT: scripts on their way from a
- * frontend to the worker that runs them, and what came of each. All integers
- * are little-endian.
+ * script_message - the payloads of SCRIPT: the scripts that a frontend sends to
+ * a script worker, and the outcome of each. All integers are little-endian.
  *
- * The request begins with its number, u64, which no other has; unless it goes
- * on with the one just before it: its scripts see what those have written, and
- * what comes of them is right only behind that. Then it has, for each script:
+ * A request begins with a u64 number. The number is unique, unless the request
+ * continues the previous one: then its scripts see the writes of that request,
+ * and its results are valid only after those. For each script there follows:
  *
- *     u8   bits: 1 its text is a digest, by which it was kept; 2 it may only
- *          read; 4 its client speaks RESP3; 8 its client may not do everything;
- *          16 it is not to run, just to be compiled: the reply is its digest;
- *          32 it is a MULTI: see below; 64 the same, but of one command,
- *          whose reply stands by itself; 64 without 32, or 1 with it: what it
- *          calls is to be told, which earlier releases pass over
- *     u8   the database that its client has selected
- *     u32  its client: the same number for those of one
- *     u32  how many of the arguments are keys
- *     u32  how many arguments there are
+ *     u8   bits: 1 the text is the digest of a cached script; 2 read-only;
+ *          4 the client speaks RESP3; 8 the client has restricted rights;
+ *          16 compile only, and reply with the digest;
+ *          32 a MULTI, see below; 64 a MULTI of one command, whose reply is
+ *          not wrapped; 64 without 32, or 1 with 32: report the commands that
+ *          it calls, which earlier releases ignore
+ *     u8   the database that the client has selected
+ *     u32  the client: the same number for all scripts of one client
+ *     u32  the number of arguments that are keys
+ *     u32  the number of arguments
  *     then u32 size and bytes each: the client's user, encoded without secrets
  *     (frontend/access/user.h), the text, and the arguments
  *
- * The text of a MULTI is its commands: each u32 arguments, and these as above.
- * Its arguments are the keys that its client watches, each behind u8 database
- * and u64 version, 0 for a key that was absent. A version with the bit
- * SCRIPT_WATCH_DEADLINE has no key. Its other bits are a time, after which the
- * MULTI is aborted; releases before 0.5.0 always abort it.
+ * The text of a MULTI is its commands: for each, a u32 argument count and the
+ * arguments as above. Its arguments are the keys that its client watches, each
+ * preceded by u8 database and u64 version (0 for a key that was absent). A
+ * version with the bit SCRIPT_WATCH_DEADLINE has no key. Its other bits are a
+ * time, after which the MULTI is aborted; releases before 0.5.0 always abort
+ * it.
  *
- * Bit 128 marks an extended MULTI, which may have SELECT, HELLO, SCRIPT LOAD,
- * EXISTS and FLUSH, and the CLUSTER commands on the keys of a slot. Releases
- * before 0.4.0 would run those wrongly, and refuse the bit. So any request may
- * have it, to keep the whole message from them. A script with the bits 1, 16
- * and 128 is an FCALL: its text is the name of a function.
+ * Bit 128 marks an extended MULTI, which may contain SELECT, HELLO, SCRIPT
+ * LOAD, EXISTS and FLUSH, and the CLUSTER commands on the keys of a slot.
+ * Releases before 0.4.0 would run those wrongly, and refuse the bit. Any
+ * request may therefore set it to keep the whole message from them. A script
+ * with the bits 1, 16 and 128 is an FCALL: its text is the name of a function.
  *
- * The reply has, for each of them in the same order:
+ * The reply contains, for each script in the same order:
  *
  *     u8   enum script_outcome
- *     u32  its set, from 0 on
- *     u32  size, and so many bytes: its reply as the client has it
- *     u32  size, and so many bytes: the name under which its text is to be
- *          kept, or nothing
+ *     u32  the script's set, counted from 0
+ *     u32  size, then the bytes: the reply as it is sent to the client
+ *     u32  size, then the bytes: the name under which to cache the script's
+ *          text, or empty
  *
- * then, for each set, u32 size and so many bytes: a batch of one group, which
- * is to take effect before its scripts have their replies, or nothing. Scripts
- * of a set share keys or a client: they are answered together, or run again.
+ * Then follow, for each set, u32 size and bytes: a batch of one group, which
+ * must take effect before the set's scripts are answered, or empty. The scripts
+ * of a set share keys or a client, and are answered or retried together.
  *
- * If a script had commands refused that its user may not run, the reply goes on
- * with u32 size and so many bytes for each script, in the same order: what was
- * refused, each u8 enum access (frontend/access/rights.h), u32 size and so many
- * bytes of the command or the key. Earlier releases neither send nor read that.
- * What a script has published stands there, too, and goes out when what it
- * wrote has taken effect: u8 SCRIPT_PUBLISHED, u32 size, and so many bytes: u8
- * 1 for a sharded channel, u32 size and so many bytes of the channel, the text.
- * So do the commands that it has called, if that was asked for: u8
- * SCRIPT_CALLED, u32 size, and so many bytes: u8 the database, u32 how many
- * commands were left out since there is no room for them, then u32 size and
- * bytes for each word, which there are only where none was. A table in which
- * the worker has found damage is in any script's part: u8 SCRIPT_DAMAGE, u32 8,
- * and u64 its number, which is valid only on the worker's node. A script's
- * statistics are in its part too: script_counts.h.
+ * If a script called commands that its user may not run, the reply continues
+ * with u32 size and bytes for each script, in the same order. Earlier releases
+ * neither send nor read this part. It holds these records:
+ *
+ *   - A refusal: u8 enum access (frontend/access/rights.h), u32 size, and the
+ *     command or the key.
+ *   - A published message, which is sent once the script's writes have taken
+ *     effect: u8 SCRIPT_PUBLISHED, u32 size, and then u8 1 for a sharded
+ *     channel, u32 size and bytes of the channel, and the text.
+ *   - A called command, if requested: u8 SCRIPT_CALLED, u32 size, and then u8
+ *     database, u32 number of commands omitted for lack of room, and, only if
+ *     that is 0, u32 size and bytes for each word.
+ *   - A table that the worker found corrupt, in any script's part: u8
+ *     SCRIPT_DAMAGE, u32 8, and the u64 table number, which is valid only on
+ *     the worker's node.
+ *   - The script's statistics: script_counts.h.
  *
  * A script that needs a large collection built is aborted, with a note: u8
  * SCRIPT_BUILD, u32 size, and the request (frontend/redis/bulk/staged_value.h).
  * A frontend allows that by a mark in the upper 12 bits of the client's number.
  * Earlier releases only compare these numbers, so they accept the mark.
  *
- * Where a script takes long, BUSY comes instead, with its number among them as
- * u32, from 0 on: the others are to be sent again, elsewhere. What comes of it
- * is the reply, for it alone, to a request that has nothing but the number of
- * the first.
+ * If a script runs for long, the worker sends BUSY instead, with the script's
+ * u32 index, counted from 0. The other scripts must be resent to another
+ * worker. The outcome of the slow script alone is the reply to a request that
+ * contains only the number of the original request.
  *
- * Failure    INVALID for bytes that are not as above.
- * Ownership  What is decoded borrows the bytes.
+ * Failure    INVALID for malformed bytes.
+ * Ownership  Decoded values borrow the bytes.
  */
 #ifndef COMMON_IPC_SCRIPT_MESSAGE_H
 #define COMMON_IPC_SCRIPT_MESSAGE_H
@@ -131,8 +133,8 @@ struct script_publication {
 #define SCRIPT_CALLED 254
 
 struct script_called {
-	uint8_t database; /* selected behind it */
-	uint32_t left_out; /* so many are not told, in place of one that is */
+	uint8_t database; /* selected after the script */
+	uint32_t left_out; /* omitted calls; replaces a call */
 	struct slice words; /* encoded: sized_take() */
 };
 
@@ -200,7 +202,7 @@ bool script_request_next(struct slice *bytes, struct script_request *out);
 void script_result_add(struct buffer *out, const struct script_result *result);
 
 /*
- * Checks the whole reply to `count` scripts. What they were refused is in
+ * Validates the whole reply to `count` scripts. Their refusals are returned in
  * *refusals, for script_refusals_take().
  */
 enum status script_reply_check(struct slice bytes, uint32_t count,
@@ -226,7 +228,7 @@ uint64_t script_refusals_find_damage(struct slice refusals);
 /* Finds the SCRIPT_BUILD in the notes of one script. */
 bool script_notes_find_build(struct slice notes, struct slice *request);
 
-/* Takes what the next script was refused: nothing, where that is not told. */
+/* Consumes the next script's refusals; empty if the reply has none. */
 struct slice script_refusals_take(struct slice *refusals);
 
 void

@@ -1,17 +1,17 @@
 /*
- * sp_connection - one connection of an nng socket of the kind ipc://, spoken
- * by the loop itself.
+ * sp_connection - one connection of an nng ipc:// socket, handled directly on
+ * the event loop.
  *
- * The library hands each message through threads of its own, which costs more
- * than the message. What it writes is simple, and specified ("SP over IPC"):
- * each side introduces itself with 0, 'S', 'P', 0, its protocol as u16 and two
- * zeroes. Then come messages: a 1, the size of what follows as u64, the
- * number of the request as u32 with its highest bit set, which the reply
- * repeats, and the body. All integers are big-endian.
+ * nng passes each message through its own threads, which costs more than the
+ * message itself. Its wire format is simple, and specified ("SP over IPC").
+ * Each side first sends 0, 'S', 'P', 0, its protocol as u16 and two zeroes.
+ * Each message then consists of a 1, the size of the rest as u64, the request
+ * number as u32 with its highest bit set, which the reply repeats, and the
+ * body. All integers are big-endian.
  *
- * Failure    on_lost, once, says why the connection is gone.
- * Ownership  The descriptor is taken. A body is borrowed for the length of
- *            on_message, unless the owner puts another buffer in its place.
+ * Failure    on_lost is called once, with the reason for the disconnect.
+ * Ownership  The connection owns the descriptor. A body is borrowed for the
+ *            duration of on_message, unless the owner swaps in another buffer.
  * Threads    All on the loop's thread.
  */
 #ifndef COMMON_IPC_SP_CONNECTION_H
@@ -66,10 +66,10 @@ void sp_connection_send_at_once(struct sp_connection *connection,
 void sp_connection_pause(struct sp_connection *connection);
 void sp_connection_resume(struct sp_connection *connection);
 
-/* Whether the peer has hung up, also before that was told. */
+/* Returns true if the peer has hung up, even before on_lost is called. */
 bool sp_connection_has_ended(const struct sp_connection *connection);
 
-/* What is on its way out is lost. NULL is allowed. */
+/* Discards unsent output. Accepts NULL. */
 void sp_connection_close(struct sp_connection *connection);
 
 #endif

@@ -1,15 +1,16 @@
 /*
- * journal_copy - copies a journal to another folder while it is written.
+ * journal_copy - copies a journal to another directory while it is written.
  *
- * The copy is a journal that journal_read() reads: the same segments, each as
- * far as it holds records, the last one up to the moment of the call. It needs
- * no word from who writes the journal, and does not hold him up; what he gives
- * up before it was copied waits for it (journal_kept.h).
+ * The copy is a journal that journal_read() can read: the same segments, each
+ * up to its last record, and the last segment up to the time of the call.
+ * Copying needs no messages from the journal's writer and does not delay it.
+ * Segments that the writer releases before they are copied are retained
+ * (journal_kept.h).
  *
- * Durability  What a step has copied is on disk when it returns.
- * Failure     A failed step may be tried again: it goes on where the last one
- *             that succeeded had come to.
- * Ownership   The folder of the copies is one of its own.
+ * Durability  The data that a step has copied is on disk when it returns.
+ * Failure     A failed step may be retried. It resumes where the last
+ *             successful step ended.
+ * Ownership   The target directory is used for nothing else.
  * Threads     One at a time.
  */
 #ifndef COMMON_JOURNAL_JOURNAL_COPY_H
@@ -29,8 +30,8 @@ void journal_copy_target(
     struct file_system *fs, const char *journal, char out[PATH_BYTES_MAX]);
 
 /*
- * From now on it is copied to that folder, anew; or, where the one before has
- * moved, on from where that has come to.
+ * Sets the target directory. Copying starts from the beginning or, if the
+ * previous target has moved there, resumes where it stopped.
  */
 enum status journal_copy_aim(struct file_system *fs, const char *journal,
     const char *target, bool has_moved, struct error *err) MUST_CHECK;
@@ -43,9 +44,9 @@ struct journal_copied {
 	uint64_t bytes; /* by this step */
 	bool has_more; /* another segment can be copied at once */
 	/*
-	 * Segments before this one are gone, and were not copied; 0: none. This
-	 * step has copied nothing, so that whoever notes a gap has done so
-	 * before it is passed.
+	 * Segments before this one were removed without being copied; 0 if
+	 * none. In that case the step has copied nothing, so that the caller
+	 * can record the gap before copying continues past it.
 	 */
 	uint64_t missing_before;
 };

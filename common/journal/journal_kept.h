@@ -1,14 +1,15 @@
 /*
- * journal_kept - segments that were given up before somebody had copied them.
+ * journal_kept - retains segments that were released before they were copied.
  *
- * Whoever copies a journal (journal_copy.h) notes in its folder, in the file
- * "copied", up to which segment he has it. One that is given up before that
- * gets the name "<number>.kept", and is his to remove.
+ * The copier of a journal (journal_copy.h) records the last segment that it has
+ * copied in the file "copied" in the journal's directory. A segment that is
+ * released before it is copied is renamed to "<number>.kept", and the copier
+ * must remove it.
  *
  * Inside common/journal only.
  *
- * Failure  Nothing here stops a journal: what cannot be kept is given up.
- * Limits   kept_bytes_max in the journal's options: the oldest go first.
+ * Failure  Never stops a journal: a segment that cannot be kept is released.
+ * Limits   kept_bytes_max in the journal's options; the oldest go first.
  */
 #ifndef COMMON_JOURNAL_JOURNAL_KEPT_H
 #define COMMON_JOURNAL_JOURNAL_KEPT_H
@@ -19,10 +20,13 @@
 #include "common/base/status.h"
 #include "common/journal/journal_options.h"
 
-/* Up to where nobody needs the segments; UINT64_MAX where nobody copies. */
+/*
+ * Returns the last segment that the copier is done with; UINT64_MAX if there is
+ * no copier.
+ */
 uint64_t journal_copied(const struct journal_options *options);
 
-/* Keeps a segment; false: it is to be given up as if nobody copied. */
+/* Keeps a segment. If it returns false, release the segment as usual. */
 bool journal_keep(const struct journal_options *options, uint64_t number);
 
 struct journal_copied_note {
@@ -30,7 +34,7 @@ struct journal_copied_note {
 	char target[PATH_BYTES_MAX]; /* the folder with the copies */
 };
 
-/* Zeroed where nobody has noted anything yet. */
+/* Reads the copier's note; `out` is zeroed if there is none yet. */
 void journal_copied_read(struct file_system *fs, const char *directory,
     struct journal_copied_note *out);
 enum status journal_copied_write(struct file_system *fs, const char *directory,

@@ -1,5 +1,6 @@
 /*
- * journal_options - what a journal is opened with, and what recovery tells.
+ * journal_options - the options for opening a journal, and the results of
+ * recovery.
  */
 #ifndef COMMON_JOURNAL_JOURNAL_OPTIONS_H
 #define COMMON_JOURNAL_JOURNAL_OPTIONS_H
@@ -36,13 +37,14 @@ struct journal_options {
 	/* Of mapped ones: threads do what the writer need not wait for. */
 	bool helped;
 	/*
-	 * The segments are being copied (journal_copy.h): what is given up
-	 * before that stays, up to so many bytes. 0: nobody copies them.
+	 * While the segments are being copied (journal_copy.h), up to this many
+	 * bytes of released but uncopied segments are retained. 0 if there is
+	 * no copier.
 	 */
 	uint64_t kept_bytes_max;
 };
 
-/* Where a record stands: how journal_lookup.h finds it again. */
+/* A record's position, by which journal_lookup.h finds it again. */
 struct journal_position {
 	uint64_t segment; /* its number, from 1 */
 	uint32_t offset; /* in its file */
@@ -53,20 +55,20 @@ struct journal_position {
 typedef enum status journal_on_record(void *context, uint64_t first_sequence,
     uint32_t count, struct slice payload, struct error *err);
 
-/* What recovery found. */
+/* The results of recovery. */
 struct journal_recovery {
 	uint64_t record_count; /* given to on_record */
 	uint64_t payload_bytes;
 	uint64_t segment_count; /* files read */
 	/*
-	 * While a record is given to on_record: where it stands in the journal
-	 * as it is when opened; for journal_read(), as it is.
+	 * During on_record: the record's position in the journal as it will be
+	 * once opened, or, for journal_read(), as it is now.
 	 */
 	struct journal_position position;
 	/*
-	 * The journal ended in the middle of a write, as after a crash:
-	 * something stood behind the last record, at `torn_offset` in
-	 * `torn_path`, that is not a whole one.
+	 * The journal ended in the middle of a write, as after a crash: an
+	 * incomplete record followed the last one, at `torn_offset` in
+	 * `torn_path`.
 	 */
 	bool torn;
 	uint64_t torn_offset;

@@ -1,16 +1,16 @@
 /*
- * journal_work - what the kernel does for a segment while the writer goes on.
+ * journal_work - runs the slow system calls on a segment in the background.
  *
- * For one that is written through a mapping that takes the thread that asks for
- * it a microsecond a page or many milliseconds at a time: finding pages for
- * what is written next, handing what was written to the disk, unmapping,
- * removing, the syncs of a change of segment. Nobody waits for an answer but
- * that of the last, so the journal's executor does it, if it has threads.
+ * With a memory-mapped segment, these calls cost the calling thread a
+ * microsecond a page, or many milliseconds at a time: prefaulting the next
+ * pages, starting writeback, unmapping, removing, and the syncs of a segment
+ * switch. Only the last has a result that the writer waits for, so the
+ * journal's executor runs them, if it has threads.
  *
  * Inside common/journal only.
  *
- * Ownership  A file and its mapping stay as they are until the work with them
- *            is done: journal_work_leave() comes last.
+ * Ownership  A file and its mapping must stay unchanged until their work is
+ *            done: call journal_work_leave() last.
  */
 #ifndef COMMON_JOURNAL_JOURNAL_WORK_H
 #define COMMON_JOURNAL_JOURNAL_WORK_H
@@ -51,11 +51,12 @@ void journal_work_remove(
     struct executor *executor, struct file_system *fs, const char *path);
 
 /*
- * A change of segment: all of a segment is on disk before the next one has its
- * name. Who does not sync each commit goes on at once, in a file with a passing
- * name, and the rest follows here: the old segment's sync, the name, the
- * folder's sync. Until then recovery takes both files for one segment, of which
- * nothing that stands in the second was promised to survive a power cut.
+ * A segment switch. A segment must be fully on disk before the next one gets
+ * its name. A writer that does not sync each commit continues at once, in a
+ * file with a temporary name, and this job does the rest: it syncs the old
+ * segment, renames the new one, and syncs the directory. Until then recovery
+ * treats both files as one segment, and nothing in the second is guaranteed to
+ * survive a power cut.
  */
 struct journal_change {
 	struct executor_job job; /* first: a job is cast back */

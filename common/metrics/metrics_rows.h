@@ -1,13 +1,13 @@
 /*
- * metrics_rows - what is counted under names that come up as a worker runs: by
- * the commands of the Redis protocol, and the codes of its errors.
+ * metrics_rows - counters whose names appear at run time: one row per Redis
+ * command, and per error code.
  *
- * The rows are one metric. They are filled from the first on, and a name keeps
- * its row as long as the node runs. Processes of all builds read them: numbers
- * may be added at the end only together with another name of the metric.
+ * The rows form one metric. They are filled in order, and a name keeps its row
+ * as long as the node runs. Processes of all builds read them, so fields may be
+ * appended only if the metric is renamed too.
  *
- * Limits   METRICS_ROWS; the last row also has all that come beyond.
- * Threads  One thread of the worker counts; others may read beside it.
+ * Limits   METRICS_ROWS; the last row also counts all further names.
+ * Threads  One thread of the worker counts; others may read concurrently.
  */
 #ifndef COMMON_METRICS_METRICS_ROWS_H
 #define COMMON_METRICS_METRICS_ROWS_H
@@ -43,7 +43,7 @@ struct metrics_row *metrics_row_add(struct metrics_row *rows, const char *name,
 /* How many there are in its histogram. */
 uint64_t metrics_row_calls(const struct metrics_row *row);
 
-/* `count` things took so long, each. */
+/* Records `count` events that took `elapsed_ns` each. */
 static inline void
 metrics_row_observe(
     struct metrics_row *row, uint64_t elapsed_ns, uint64_t count)

@@ -2,16 +2,16 @@
  * connection_share - spreads connections over the processes that accept from
  * one socket.
  *
- * Whoever wakes first would take all that is there, and clients keep what they
- * have for hours. So each process shows in a page of shared memory how many it
- * has, and leaves a connection to others for a moment while one of them has
- * fewer (listener_options.leave_ms). Nobody waits longer than that for a
- * process that hangs or is gone.
+ * The first process to wake would accept all pending connections, and clients
+ * keep their connections for hours. Each process therefore publishes its
+ * connection count in a page of shared memory, and briefly delays accepting
+ * while another process has fewer (listener_options.leave_ms). A hung or dead
+ * process delays a client by no more than that.
  *
- * A spare process counts as one that has some already: it gets connections when
- * each of the others has as many.
+ * A spare process starts with a nonzero count: it gets connections once each of
+ * the others has reached that count.
  *
- * Threads  None inside; the page is shared by processes.
+ * Threads  No internal locking; the page is shared by processes.
  */
 #ifndef COMMON_NET_CONNECTION_SHARE_H
 #define COMMON_NET_CONNECTION_SHARE_H
@@ -34,8 +34,8 @@ enum status connection_share_open(const char *path, unsigned number,
     struct error *err) MUST_CHECK;
 
 /*
- * This process has so many now. For how long it leaves the next one to others,
- * who have fewer; 0: nobody has.
+ * Publishes this process's connection count. Returns how long to leave the next
+ * connection to processes that have fewer; 0 if there are none.
  */
 unsigned connection_share_leave_ms(
     struct connection_share *share, unsigned connection_count);

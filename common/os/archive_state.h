@@ -1,6 +1,6 @@
 /*
- * archive_state - how the archive of a node is, as notes in its data directory
- * say: the archiver writes them, the exporter and kvctl judge by them.
+ * archive_state - the state of a node's archive, as recorded in files in its
+ * data directory. The archiver writes them; the exporter and kvctl check them.
  */
 #ifndef COMMON_OS_ARCHIVE_STATE_H
 #define COMMON_OS_ARCHIVE_STATE_H
@@ -10,7 +10,8 @@
 /* Notes in the data directory (time_note.h). */
 #define ARCHIVED_NAME "archived" /* up to when the archive has every write */
 #define ARCHIVE_INTERVAL_NAME "archive-interval" /* how often that changes */
-#define ARCHIVE_GAP_NAME "archive-gap" /* no older backup goes on to now */
+/* Older backups cannot reach the present. */
+#define ARCHIVE_GAP_NAME "archive-gap"
 #define BACKUP_NOTE_NAME "backup" /* when the last good one was made */
 
 struct archive_state {
@@ -25,7 +26,7 @@ struct archive_state {
 
 void archive_state_read(const char *data_directory, struct archive_state *out);
 
-/* What somebody has to see to; empty: nothing. */
+/* Returns a problem that needs an operator's attention; empty if none. */
 const char *
 archive_state_trouble(const struct archive_state *state, uint64_t now_ms);
 

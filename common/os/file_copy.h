@@ -1,7 +1,8 @@
 /*
- * file_copy - the bytes of a file on their way elsewhere, a piece at a time.
+ * file_copy - copies the bytes of a file in chunks.
  *
- * Failure  The first one is told of. STATUS_CORRUPT: the file ends before.
+ * Failure  The first failure is reported. STATUS_CORRUPT if the file is too
+ *          short.
  */
 #ifndef COMMON_OS_FILE_COPY_H
 #define COMMON_OS_FILE_COPY_H
@@ -13,7 +14,7 @@
 
 struct file;
 
-/* Takes what stands at `offset`. */
+/* Receives the bytes at `offset`. */
 typedef enum status file_on_piece(
     void *context, uint64_t offset, struct slice bytes, struct error *err);
 

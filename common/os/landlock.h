@@ -1,11 +1,11 @@
 /*
- * landlock - takes from this process what it may do to files, for good.
+ * landlock - permanently restricts this process's access to files.
  *
- * From then on it writes, makes and removes files in the folders that are
- * named, and runs no program; newer kernels also keep it from TCP and from
- * signals to others. Reading stays as it is, and so do files that are open.
+ * Afterwards the process can write, create and remove files only in the named
+ * directories, and cannot run programs. Newer kernels also block TCP and
+ * signals to other processes. Reading and already open files are unaffected.
  *
- * Threads  Holds for the calling thread and those that it starts.
+ * Threads  Applies to the calling thread and the threads that it starts.
  */
 #ifndef COMMON_OS_LANDLOCK_H
 #define COMMON_OS_LANDLOCK_H

@@ -1,19 +1,21 @@
 /*
- * owner_files - gives what root has made in somebody's folder to him.
+ * owner_files - gives files that root created in a user's directory to that
+ * user.
  *
- * A release that worked as root left files that the owner cannot open. What is
- * given away is what a server makes: files and folders of root, in mode and
- * group as it makes them. Whoever owns the folder may have put something else
- * of root's there, to get at it; so symbolic links are not followed, other file
- * systems not entered, and a file with several names is given only where the
- * kernel lets nobody name files that are not his (fs.protected_hardlinks).
+ * A release that ran as root left files that the owner cannot open. Only files
+ * that a server would create are given away: files and directories owned by
+ * root, with the server's mode and group. The directory's owner may have
+ * planted another of root's files there to gain access to it. Symbolic links
+ * are therefore not followed, other file systems are not entered, and a file
+ * with several hard links is given away only if the kernel forbids linking to
+ * other users' files (fs.protected_hardlinks).
  */
 #ifndef COMMON_OS_OWNER_FILES_H
 #define COMMON_OS_OWNER_FILES_H
 
 #include <sys/types.h>
 
-/* What cannot be given stays as it is. Nothing happens where it is not root. */
+/* Files that cannot be given away are skipped. Does nothing unless root. */
 void owner_files_give(const char *folder, uid_t user, gid_t group);
 
 #endif

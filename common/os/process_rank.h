@@ -1,11 +1,11 @@
 /*
- * process_rank - how much a process may ask of others, and how it is
- * restricted, in a place that it cannot change again.
+ * process_rank - a process's privileges towards other processes, and its
+ * restrictions, stored where it cannot undo them.
  *
- * Both stand in its limit of file locks (RLIMIT_LOCKS), at which no kernel
- * since 2.4.25 looks. The kernel lets a hard limit go down, never up, and
- * shows it to processes of the same user; so who has taken a lower rank keeps
- * it, whatever code runs in him. Without a call a process has the highest one.
+ * Both are encoded in its limit on file locks (RLIMIT_LOCKS), which no kernel
+ * since 2.4.25 enforces. A hard limit can be lowered but never raised, and is
+ * visible to processes of the same user. A process that has lowered its rank
+ * therefore keeps it, whatever code it runs. The default is the highest rank.
  */
 #ifndef COMMON_OS_PROCESS_RANK_H
 #define COMMON_OS_PROCESS_RANK_H
@@ -26,16 +26,16 @@ enum process_rank {
  */
 void process_rank_take(enum process_rank rank, unsigned landlock_version);
 
-/* What the soft and the hard limit of a process say of it. */
+/* Decodes the soft and the hard limit of a process. */
 enum process_rank
 process_rank_of(uint64_t soft, uint64_t hard, unsigned *landlock_version);
 
-/* Who has connected to a UNIX socket; 0: nobody that can be seen from here. */
+/* Returns the pid of a UNIX socket's peer; 0 if it is not visible here. */
 pid_t process_rank_peer(int fd);
 
 /*
- * Whether that process has a lower rank than this one. One that has ended has;
- * one of another user, whom only root can be, has not.
+ * Returns true if that process has a lower rank than this one, or has exited. A
+ * process of another user, which can only be root, does not.
  */
 bool process_rank_is_lower(pid_t pid);
 

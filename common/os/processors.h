@@ -1,7 +1,7 @@
 /*
- * processors - how many processors this process may use: by its affinity, and
- * by the quotas of its control groups (versions 1 and 2), which containers and
- * services have. Parts of one count as one.
+ * processors - the number of processors that this process may use, by its
+ * affinity and by the quotas of its control groups (versions 1 and 2), as in
+ * containers and services. A fraction is rounded up.
  */
 #ifndef COMMON_OS_PROCESSORS_H
 #define COMMON_OS_PROCESSORS_H
@@ -10,8 +10,9 @@
 unsigned processors_usable(void);
 
 /*
- * The least quota of a group and those above it, or 0 without any. `groups` is
- * a file as /proc/self/cgroup, `root` where the groups lie.
+ * Returns the smallest quota of a group and its ancestors, or 0 if there is
+ * none. `groups` is a file like /proc/self/cgroup, and `root` is the directory
+ * of the groups.
  */
 unsigned processors_quota(const char *groups, const char *root);
 

@@ -1,5 +1,5 @@
 /*
- * small_file - a file of a folder that is read and written as a whole.
+ * small_file - a file in a directory that is read and written as a whole.
  */
 #ifndef COMMON_OS_SMALL_FILE_H
 #define COMMON_OS_SMALL_FILE_H
@@ -20,8 +20,8 @@ enum status small_file_replace(struct file_system *fs, const char *folder,
     const char *name, struct buffer *bytes, struct error *err) MUST_CHECK;
 
 /*
- * The beginning of a file that tells no size, as those of /proc, with a zero
- * behind it; "" where it cannot be read.
+ * Reads the start of a file that reports no size, such as one in /proc, as a
+ * NUL-terminated string; "" if it cannot be read.
  */
 void
 small_file_text(const char *folder, const char *name, char *out, size_t size);

@@ -1,13 +1,12 @@
 /*
- * syscall_filter - takes system calls away from this process, for good.
+ * syscall_filter - permanently restricts this process's system calls.
  *
- * A list says what is left. Who makes another call gets an error and lives on:
- * EPERM, and on_refused() hears of it; ENOSYS for calls that are younger than
- * this file, which libraries try before older ones.
+ * An allowlist names the permitted calls. Any other call fails without killing
+ * the process: with EPERM, which is reported to on_refused(), or with ENOSYS
+ * for calls newer than this file, which libraries try before older ones.
  *
- * Threads  Holds for all threads, those there are and those to come. Call it
- *          once. on_refused() is called in a signal handler, at the call that
- *          was refused.
+ * Threads  Applies to all current and future threads. Call it once.
+ *          on_refused() runs in a signal handler, at the refused call.
  */
 #ifndef COMMON_OS_SYSCALL_FILTER_H
 #define COMMON_OS_SYSCALL_FILTER_H
@@ -27,8 +26,8 @@ enum syscall_test {
 };
 
 /*
- * The first rule that fits a call decides. Those that come first are found
- * first, and cost nothing where the kernel can tell that they always hold.
+ * The first matching rule decides. Earlier rules are found faster, and cost
+ * nothing if the kernel can prove that they always hold.
  */
 struct syscall_rule {
 	int number;
@@ -38,7 +37,7 @@ struct syscall_rule {
 	int errnum; /* what the call fails with, quietly; 0: it is made */
 };
 
-/* UNAVAILABLE: this kernel, or who started us, does not let us. */
+/* UNAVAILABLE: the kernel or the parent process does not allow the filter. */
 enum status syscall_filter_enter(const struct syscall_rule *rules, size_t count,
     void (*on_refused)(int number), struct error *err) MUST_CHECK;
 

@@ -1,8 +1,8 @@
 /*
- * time_note - a time in seconds, mostly since 1970, as all that is in a file:
- * 12 digits and a line feed.
+ * time_note - a file that holds only a time in seconds, usually since 1970: 12
+ * digits and a line feed.
  *
- * So a node's other processes learn when something was last true.
+ * A node's other processes use it to learn when something was last true.
  */
 #ifndef COMMON_OS_TIME_NOTE_H
 #define COMMON_OS_TIME_NOTE_H
@@ -30,7 +30,7 @@ void time_note_write(struct file_system *fs, const char *folder,
 enum status time_note_write_synced(struct file_system *fs, const char *folder,
     const char *name, uint64_t time_s, struct error *err) MUST_CHECK;
 
-/* Makes it anew; it is on disk when this returns OK. */
+/* Replaces the note. It is on disk when this returns OK. */
 enum status time_note_replace(struct file_system *fs, const char *folder,
     const char *name, uint64_t time_s, struct error *err) MUST_CHECK;
 

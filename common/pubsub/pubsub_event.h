@@ -1,23 +1,23 @@
 /*
- * pubsub_event - what workers and nodes tell one another of channels, as bytes.
+ * pubsub_event - the encoding of pub/sub events between workers and nodes.
  *
  * Little-endian:
  *
- *     u32  size of what follows
- *     u8   type; one that the reader does not know is passed over
- *     u8   of a MESSAGE or LOST 1 if it is sharded, of a COUNT its kind
+ *     u32  size of the rest
+ *     u8   type; readers skip unknown types
+ *     u8   for MESSAGE and LOST, 1 if sharded; for COUNT, its kind
  *     u64  number
- *     u32  size, and so many bytes: the channel, or the name
- *          the text: all that is left
+ *     u32  size, then the bytes: the channel, or the name
+ *          the text: all remaining bytes
  *
- * Between workers of a node they follow one another on a UNIX socket: first who
- * speaks, then the subscriptions that there are, then messages and changes as
- * they come. A reader that is too slow gets a LOST in place of a message. It is
- * disconnected before it would lose a change, and may connect again.
+ * Between the workers of a node, events are streamed over a UNIX socket: first
+ * the sender's id, then the existing subscriptions, then messages and changes
+ * as they occur. A reader that is too slow gets a LOST instead of a message. It
+ * is disconnected before it would lose a change, and may reconnect.
  *
- * Ownership  What is taken borrows the bytes.
+ * Ownership  Decoded events borrow the bytes.
  * Limits     PUBSUB_EVENT_BYTES_MAX; PUBSUB_WAITING_BYTES_MAX for one reader,
- *            and as much again of LOSTs.
+ *            plus the same amount of LOST events.
  */
 #ifndef COMMON_PUBSUB_PUBSUB_EVENT_H
 #define COMMON_PUBSUB_PUBSUB_EVENT_H
@@ -40,9 +40,9 @@ struct stream;
 #define PUBSUB_REPLICATOR "replicator"
 
 enum pubsub_event_type {
-	PUBSUB_SPEAKER = 1, /* who speaks: a number that he drew */
+	PUBSUB_SPEAKER = 1, /* the sender's random id */
 	PUBSUB_MESSAGE = 2, /* number: its publisher, if TOTALs count it */
-	PUBSUB_COUNT = 3, /* so many have subscribed to the name by now */
+	PUBSUB_COUNT = 3, /* the name's current subscriber count */
 	PUBSUB_NOTICE = 4, /* for one client: the number */
 	/* A message of the channel was dropped; of any, if the number is 1. */
 	PUBSUB_LOST = 5,
@@ -84,8 +84,8 @@ void pubsub_event_append_all(struct buffer *out,
     size_t bytes_max);
 
 /*
- * Takes one off the front, and its bytes as they are. False when it is cut
- * short; what makes no sense has type 0.
+ * Consumes the next event, and also returns its raw bytes. Returns false if it
+ * is truncated. A malformed event has type 0.
  */
 bool pubsub_event_take(
     struct slice *input, struct pubsub_event *out, struct slice *bytes);

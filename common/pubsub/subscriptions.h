@@ -1,14 +1,13 @@
 /*
- * subscriptions - how many there are of each name: of channels, of patterns,
- * and of channels that SPUBLISH reaches.
+ * subscriptions - counts the subscriptions to each channel, pattern, and
+ * SPUBLISH channel.
  *
- * They are counted apart for who has them: the process that counts, others of
- * its node, other nodes. What another one has he tells himself, as the number
- * that it is now; a table of its own keeps that, so that it can be taken back
- * when he is gone.
+ * Counts are kept separately for this process, the node's other processes, and
+ * other nodes. Each peer reports its own current counts. They are kept in a
+ * table per peer, so that they can be subtracted when the peer disconnects.
  *
  * Threads  One table belongs to one thread.
- * Limits   None of its own: whoever subscribes bounds them.
+ * Limits   None. The code that subscribes must bound them.
  */
 #ifndef COMMON_PUBSUB_SUBSCRIPTIONS_H
 #define COMMON_PUBSUB_SUBSCRIPTIONS_H
@@ -27,7 +26,7 @@ enum subscription {
 };
 #define SUBSCRIPTION_KINDS 3u
 
-/* Whose they are. */
+/* The location of a subscriber. */
 enum subscriber {
 	SUBSCRIBER_OWN,
 	SUBSCRIBER_NODE,
@@ -38,8 +37,8 @@ enum subscriber {
 struct subscriptions;
 
 /*
- * `on_change`, or NULL, is told each number that has changed, before anything
- * else is done; it changes nothing here.
+ * `on_change`, which may be NULL, is called immediately for each count that
+ * changes. It must not modify the table.
  */
 struct subscriptions *subscriptions_create(
     void (*on_change)(void *context, enum subscription kind, struct slice name,
@@ -69,12 +68,12 @@ bool subscriptions_next(const struct subscriptions *subscriptions,
 /* Returns about how much memory the names take. */
 size_t subscriptions_bytes(const struct subscriptions *subscriptions);
 
-/* Another one, whose table is `told`, has `count` of this name now. */
+/* Sets a peer's count for this name, in the totals and in the peer's table. */
 void subscriptions_tell(struct subscriptions *subscriptions,
     enum subscriber whose, struct subscriptions *told, enum subscription kind,
     struct slice name, uint64_t count);
 
-/* He has none any more. */
+/* Subtracts all subscriptions in a peer's table from the totals. */
 void subscriptions_forget(struct subscriptions *subscriptions,
     enum subscriber whose, struct subscriptions *told);
 

@@ -20,7 +20,7 @@
 #include "common/quota/shared_file.h"
 #include "common/quota/size_limit.h"
 
-/* What happens to a write that adds data. */
+/* The treatment of a write that adds data. */
 enum quota_state {
 	QUOTA_OPEN,
 	QUOTA_WAIT, /* for eviction, disk space or a measurement */

@@ -1,6 +1,6 @@
 /*
- * store_files - files whose names tell a number: 16 hexadecimal digits, with
- * what says their kind around them. The one place where such a name is spelt.
+ * store_files - numbered files. A name has 16 hexadecimal digits, with a prefix
+ * and suffix for its kind. Only this module builds such names.
  */
 #ifndef COMMON_STORE_STORE_FILES_H
 #define COMMON_STORE_STORE_FILES_H

@@ -1,9 +1,9 @@
 /*
- * store_layout - where the parts of a store lie in its data directory.
+ * store_layout - the paths of a store's parts within its data directory.
  *
- * Beside the files named here it has a folder `shard-N` for each shard, with
- * the manifest, the tables and the journal (storaged/FORMAT.md). The runtime
- * directory has a folder of the same name for each.
+ * Besides the files named here, each shard has a directory `shard-N` with the
+ * manifest, the tables and the journal (storaged/FORMAT.md). The runtime
+ * directory has a directory of the same name for each shard.
  */
 #ifndef COMMON_STORE_STORE_LAYOUT_H
 #define COMMON_STORE_STORE_LAYOUT_H
@@ -18,7 +18,7 @@
 #define STORE_UNUSED_NAME "unused" /* until the store was first opened */
 #define STORE_UNWRITTEN_NAME "unwritten" /* storaged/service/new_store.h */
 #define REPLICA_FILE_NAME "replica" /* of a node that may be in a cluster */
-/* Whoever finds it makes the node a cluster of one. */
+/* If this file exists, the node is turned into a one-node cluster. */
 #define STORE_BOOTSTRAP_NAME "founding"
 #define STORE_LOG_JOURNAL "log/journal" /* of a node in a cluster */
 #define STORE_OUTGOING "outgoing" /* checkpoints that others copy */
@@ -33,11 +33,11 @@
 /* The manifest that a new store begins with, and the only one of a copy. */
 #define STORE_FIRST_MANIFEST 1
 
-/* The one shard that there is: nobody else knows its number, nor its folder. */
+/* The only shard. No other code knows its number or its directory. */
 #define STORE_ONLY_SHARD 0
 #define STORE_ONLY_SHARD_NAME "shard-0"
 
-/* What is called `name` in the shard's folder; "" is the folder itself. */
+/* Builds the path of `name` in the shard's directory; "" is the directory. */
 void store_path(char out[PATH_BYTES_MAX], const char *directory, unsigned shard,
     const char *name);
 
@@ -46,8 +46,8 @@ void store_damaged_path(
     char out[PATH_BYTES_MAX], const char *directory, unsigned shard);
 
 /*
- * Removes a copy of a store that nobody has opened, as far as it can. The
- * folder stays if it holds something else, and that with it.
+ * Removes as much as possible of a copy of a store that is not open. Unrelated
+ * files are kept, and so is the directory if it has any.
  */
 void store_remove(const char *directory);
 

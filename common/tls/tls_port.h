@@ -1,10 +1,10 @@
 /*
- * tls_port - TLS for the clients of a port, who may also speak in the clear:
- * the first byte tells.
+ * tls_port - TLS on a port that may also accept plaintext clients. The first
+ * byte of a connection decides.
  *
- * Failure    New files that cannot be used are logged, and the former ones stay
- *            in use.
- * Threads    All on the loop's thread.
+ * Failure  If new files are unusable, that is logged and the previous ones stay
+ *          in use.
+ * Threads  All on the loop's thread.
  */
 #ifndef COMMON_TLS_TLS_PORT_H
 #define COMMON_TLS_TLS_PORT_H
@@ -18,10 +18,10 @@ struct settings;
 struct tls;
 
 /*
- * Has the streams of a net that is still to be created speak TLS, by the files
- * that a worker's settings name. With an authority clients may show a
- * certificate of it, which names them: stream_certified_name(). *out is for
- * tls_close(), behind the net.
+ * Enables TLS for the streams of a net that is yet to be created, with the
+ * files that a worker's settings name. If a CA is configured, clients may
+ * present a certificate from it, which names them: stream_certified_name().
+ * Pass *out to tls_close() after the net is closed.
  */
 enum status
 tls_port_open(const struct settings *settings, struct net_options *options,

@@ -1,12 +1,12 @@
 /*
- * sandbox - takes from a worker all rights that its role has no use for.
+ * sandbox - drops all privileges that a worker's role does not need.
  *
- * docs/security.md says what is left to whom. A kernel that lacks one of the
- * means is no reason not to serve: a line in the log says so, and `kvctl
- * doctor` does.
+ * docs/security.md lists the privileges of each role. If the kernel lacks one
+ * of the mechanisms, the worker still serves; the log and `kvctl doctor` report
+ * it.
  *
- * Threads  Holds for the calling thread and those that it starts: call it
- *          before there are others.
+ * Threads  Applies to the calling thread and the threads that it starts. Call
+ *          it before starting any.
  */
 #ifndef COMMON_WORKER_SANDBOX_H
 #define COMMON_WORKER_SANDBOX_H
@@ -22,7 +22,7 @@ struct settings;
  */
 bool sandbox_is_for_start(const struct settings *settings);
 
-/* For good. Does nothing for settings that name no role. */
+/* Irreversible. Does nothing if the settings name no role. */
 void sandbox_enter(const struct settings *settings);
 
 #endif

@@ -1,10 +1,9 @@
 /*
- * command_set - which commands a user may run, by their names in the Redis
- * protocol and by its categories. Other protocols ask for the command that does
- * the same.
+ * command_set - the commands that a user may run, by Redis command name and
+ * category. Other protocols check the equivalent Redis command.
  *
- * Rules may name every command of Redis 7.0, as those of its tools' manuals do;
- * a right to one that is not served here changes nothing.
+ * Rules may name any command of Redis 7.0, as the rules in the manuals of Redis
+ * tools do. Allowing an unsupported command has no effect.
  */
 #ifndef FRONTEND_ACCESS_COMMAND_SET_H
 #define FRONTEND_ACCESS_COMMAND_SET_H
@@ -22,13 +21,13 @@ struct command_set {
 };
 
 /*
- * The number of a command ("get") or subcommand ("client|id"), in lower case:
- * its place in redis_commands.def, commands first, and behind them in
- * other_commands.def. -1 if there is none.
+ * Returns the number of a lower-case command ("get") or subcommand
+ * ("client|id"), or -1 if it is unknown. The number is its index in
+ * redis_commands.def, commands first, followed by other_commands.def.
  */
 int command_set_find(struct slice name);
 
-/* The name of a command; NULL behind the last. */
+/* Returns the name of a command; NULL after the last. */
 const char *command_set_name(unsigned number);
 
 /* How many are served here. */

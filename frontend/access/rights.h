@@ -1,6 +1,6 @@
 /*
- * rights - what a user may do by other protocols than that of Redis: they need
- * the rights that the Redis command needs which does the same.
+ * rights - a user's permissions in the non-Redis protocols. A request needs the
+ * same rights as the equivalent Redis command.
  */
 #ifndef FRONTEND_ACCESS_RIGHTS_H
 #define FRONTEND_ACCESS_RIGHTS_H
@@ -12,7 +12,7 @@
 struct command;
 struct user;
 
-/* Workers tell one another these numbers. */
+/* These numbers are sent between workers. */
 enum access {
 	ACCESS_GRANTED,
 	ACCESS_NO_LOGIN, /* the name, or the secret, is wrong */
@@ -22,7 +22,7 @@ enum access {
 	ACCESS_NO_CHANNEL,
 };
 
-/* Why not, for people, behind "user NAME ". */
+/* Returns the reason for a refusal, to follow "user NAME " in a message. */
 const char *access_text(enum access access);
 
 /*

@@ -1,19 +1,20 @@
 /*
- * secret - what is kept of a password or a token.
+ * secret - the stored form of a password or a token.
  *
- * A token is made here and has 256 random bits: one fast hash tells whether it
- * is the one. A password is what people think of, and gets a slow one, scrypt,
- * at the cost that OWASP asks for: some 0.4 s and 128 MiB. As text:
+ * A token is generated here and has 256 random bits, so one fast hash verifies
+ * it. A password is chosen by a person, and gets a slow hash: scrypt, at the
+ * cost that OWASP recommends, about 0.4 s and 128 MiB. The text forms are:
  *
  *     #HASH                            64 hexadecimal digits: SHA-256, as
- *                                      Redis has it
+ *                                      in Redis
  *     $scrypt$ln=17,r=8,p=1$SALT$HASH  32 and 64 digits: scrypt with N = 2^17
- *     $SALT$HASH                       the same with ln=14,r=8,p=1, as releases
- *                                      before have kept passwords
+ *     $SALT$HASH                       the same with ln=14,r=8,p=1, as earlier
+ *                                      releases stored passwords
  *
- * and behind each, if it ends, @ and the seconds since 1970 when it does.
+ * A secret that expires is followed by @ and its expiry time in seconds since
+ * 1970.
  *
- * Failure  Hashing that finds no memory waits for it, and aborts after 10 s.
+ * Failure  If hashing cannot allocate memory, it waits, and aborts after 10 s.
  */
 #ifndef FRONTEND_ACCESS_SECRET_H
 #define FRONTEND_ACCESS_SECRET_H
@@ -27,10 +28,10 @@
 #define SECRET_HASH_DIGITS 64u
 #define SECRET_SALT_DIGITS 32u
 
-/* What a token is behind its user's name and a dot. */
+/* The length of a token after the user name and the dot. */
 #define TOKEN_DIGITS 64u
 
-/* Write what is kept, with a NUL behind. `end_s` 0: it does not end. */
+/* These write the stored form, NUL-terminated. `end_s` 0: no expiry. */
 void secret_keep_token(
     struct slice token, uint64_t end_s, char out[SECRET_TEXT_BYTES_MAX]);
 void
@@ -39,7 +40,7 @@ secret_keep_password(struct slice password, char out[SECRET_TEXT_BYTES_MAX]);
 /* Whether it is one of these texts, to the letter. */
 bool secret_is_text(struct slice text);
 
-/* Whether it takes the slow hash to tell. */
+/* Returns true if verifying this secret needs the slow hash. */
 bool secret_is_slow(struct slice text);
 
 /* Whether it has a form that releases before do not know. */
@@ -61,7 +62,7 @@ struct slice secret_find(struct slice texts, struct slice given);
 #define SECRET_NAME_DIGITS 8u
 void secret_name(struct slice text, char out[SECRET_NAME_DIGITS + 1]);
 
-/* Random hexadecimal digits, with a NUL behind. */
+/* Writes random hexadecimal digits, NUL-terminated. */
 void secret_random(char *out, unsigned digits);
 
 #endif

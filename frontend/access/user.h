@@ -1,14 +1,15 @@
 /*
- * user - who somebody is, by what secrets, and what he may do: as a value, and
- * as the rules that make it.
+ * user - a user account with its secrets and permissions, as a value and as the
+ * rules that define it.
  *
- * Rules are those of ACL SETUSER in Redis 7.0, with these differences: a
- * pattern is a key, or the beginning of keys with * behind it, and other ones
- * are refused; so it is with channels; "db:N" allows a database, where without
- * such a rule all are; selectors are refused, and so are rules on a command's
- * first argument (+select|0).
+ * The rules are those of ACL SETUSER in Redis 7.0, with these differences. A
+ * key or channel pattern is either a literal name or a prefix followed by *;
+ * other patterns are refused. "db:N" allows a database, and without such a rule
+ * all are allowed. Selectors are refused, and so are rules on a command's first
+ * argument (+select|0).
  *
- * Ownership  A user owns all it has; what is borrowed lasts until it changes.
+ * Ownership  A user owns all its data. Borrowed data is valid until the user
+ *            changes.
  * Limits     USER_RULES_MAX rules of USER_RULE_BYTES_MAX.
  */
 #ifndef FRONTEND_ACCESS_USER_H
@@ -71,13 +72,13 @@ bool user_is_name(struct slice name);
 
 /* The key of a user's entry in SYSTEM_DATABASE. */
 #define USER_KEY_PREFIX "user/"
-#define USER_KEYS_END "user0" /* is behind them all */
+#define USER_KEYS_END "user0" /* sorts after all user keys */
 #define USER_KEY_BYTES_MAX (sizeof(USER_KEY_PREFIX) + USER_NAME_BYTES_MAX)
 struct slice user_key(struct slice name, char memory[USER_KEY_BYTES_MAX]);
 
 /*
- * Applies a rule. INVALID, with Redis's words for it, and nothing changed, if
- * it is none. Passwords are no rules, but the secrets made of them are.
+ * Applies a rule. An invalid rule changes nothing, and returns INVALID with
+ * Redis's message. Plain passwords are not rules here, but their hashes are.
  */
 enum status
 user_apply(struct user *user, struct slice rule, struct error *err) MUST_CHECK;
@@ -86,7 +87,7 @@ user_apply(struct user *user, struct slice rule, struct error *err) MUST_CHECK;
 void user_add_secret(struct user *user, struct slice text);
 
 /*
- * The place of such a secret; SIZE_MAX if it is none of his. NULL is allowed.
+ * Returns the secret's index, or SIZE_MAX if the user lacks it. Accepts NULL.
  */
 size_t user_find_secret(const struct user *user, struct slice text);
 /* Forgets the one at that place. */
@@ -95,8 +96,8 @@ void user_drop_secret(struct user *user, size_t at);
 void user_list_secrets(const struct user *user, struct buffer *out);
 
 /*
- * Append the rules that make him, or those on keys or channels, each with `end`
- * behind.
+ * These append the user's rules, or only those on keys or channels, each
+ * followed by `end`.
  */
 void user_describe(const struct user *user, char end, struct buffer *out);
 void user_describe_keys(const struct user *user, char end, struct buffer *out);
@@ -109,8 +110,8 @@ enum status user_decode(
     struct slice bytes, struct user **out, struct error *err) MUST_CHECK;
 
 /*
- * Whether he may do that with the key; `uses` are of enum key_use. None:
- * whether it is any of his, as EXISTS asks.
+ * Returns true if the user may use the key in these ways (enum key_use). With
+ * no `uses`, any access to the key suffices, as for EXISTS.
  */
 bool user_may_use(const struct user *user, unsigned database, struct slice key,
     unsigned uses);
@@ -122,8 +123,8 @@ bool user_may_use_range(const struct user *user, unsigned database,
 bool user_may_select(const struct user *user, unsigned database);
 
 /*
- * Whether he may use the channel, or all that match the pattern, which begin
- * with `start`.
+ * Returns true if the user may use the channel or, for a pattern, all matching
+ * channels, which begin with `start`.
  */
 bool user_may_hear(
     const struct user *user, struct slice channel, struct slice start);

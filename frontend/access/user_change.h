@@ -1,13 +1,13 @@
 /*
- * user_change - changes a user by rules, passwords included: the one way for
- * all who do, be it by ACL SETUSER, kvctl or the settings.
+ * user_change - applies rules to a user, including passwords. ACL SETUSER,
+ * kvctl and the settings all use this module.
  *
- *     read his entry -> user_hash() -> user_change() -> write his entry
+ *     read the entry -> user_hash() -> user_change() -> write the entry
  *
- * A password is a rule, too: ">secret" adds it and "<secret" removes it. Each
- * takes some 0.4 s to hash, so that is a step of its own, which can run on a
- * thread. The entry is written on the condition that it is still the one that
- * was read: whoever was slower begins anew.
+ * A password is also a rule: ">secret" adds it and "<secret" removes it. Each
+ * takes about 0.4 s to hash, so hashing is a separate step that can run on a
+ * thread. The entry is written on the condition that it is unchanged since it
+ * was read; after a conflict the caller starts again.
  */
 #ifndef FRONTEND_ACCESS_USER_CHANGE_H
 #define FRONTEND_ACCESS_USER_CHANGE_H

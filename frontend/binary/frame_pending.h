@@ -1,5 +1,5 @@
 /*
- * frame_pending - the reply to a write of the binary protocol, by its result.
+ * frame_pending - builds the reply to a binary-protocol write from its result.
  */
 #ifndef FRONTEND_BINARY_FRAME_PENDING_H
 #define FRONTEND_BINARY_FRAME_PENDING_H
@@ -14,7 +14,7 @@
 struct reply_cursor;
 struct reply_group;
 
-/* What the reply to a write needs; a plain value. */
+/* The state needed to reply to a write; a plain value. */
 struct frame_pending {
 	uint64_t id;
 	uint8_t opcode;
@@ -22,7 +22,7 @@ struct frame_pending {
 	bool reads_whole; /* all elements of a hash or set */
 };
 
-/* The status under which the protocol tells a failure of ours. */
+/* Maps an internal status to the protocol's status. */
 enum frame_status frame_pending_status(enum status status);
 
 /*

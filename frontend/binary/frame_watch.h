@@ -1,9 +1,9 @@
 /*
- * frame_watch - a client of the binary protocol who follows changes: sends him
- * what core/watch.h has for him, as fast as he takes it.
+ * frame_watch - a watch in the binary protocol: sends the client its events
+ * from core/watch.h, as fast as it reads them.
  *
- * Limits     WATCH_WAITING_BYTES_MAX of events wait for him, and one more
- *            frame; all later ones are in the feed.
+ * Limits  WATCH_WAITING_BYTES_MAX of events, plus one frame, are buffered for a
+ *         client; later events stay in the feed.
  */
 #ifndef FRONTEND_BINARY_FRAME_WATCH_H
 #define FRONTEND_BINARY_FRAME_WATCH_H

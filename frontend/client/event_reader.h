@@ -1,14 +1,14 @@
 /*
- * event_reader - what changes below a prefix, as one of several nodes tells it.
+ * event_reader - reads the changes under a prefix from one of several nodes.
  *
- * When a connection ends, or is silent for too long, the next one goes on
- * behind the last event that was taken, or says what is missing. Only of a
- * group in the middle of which that was, the first events come twice.
+ * When a connection closes or is silent for too long, the next one resumes
+ * after the last event that was returned, or reports the gap. Events are
+ * repeated only if the connection broke in the middle of a group: its first
+ * events then arrive twice.
  *
- * Failure    TIMEOUT: nothing has come by then. UNAVAILABLE: no node was there
- *            for as long as the options' `timeout_ms` says; `failure` tells
- *            more of a refusal. The next call tries again, behind the last
- *            event.
+ * Failure    TIMEOUT: no event arrived in time. UNAVAILABLE: no node was
+ *            reachable within the options' `timeout_ms`; `failure` has the
+ *            details of a refusal. The next call retries, after the last event.
  * Ownership  The nodes are borrowed, and used for nothing else. An event is
  *            borrowed until the next call.
  */
@@ -31,9 +31,9 @@ struct event_reader {
 	uint8_t database;
 	uint8_t flags; /* of the WATCH: frame_format.h */
 	struct buffer prefix;
-	struct buffer place; /* behind the last event; empty: from now on */
+	struct buffer place; /* after the last event; empty: from now on */
 	struct slice rest; /* events that have come, and were not taken */
-	bool is_begun; /* the connection is one that tells them */
+	bool is_begun; /* the connection is streaming events */
 	uint64_t begun_ns; /* since when */
 	uint64_t heard_ns; /* when something last came */
 };

@@ -1,12 +1,12 @@
 /*
  * failover - a client of one or more nodes that serve the same keys.
  *
- * It connects when a request needs it. A request that was certainly not applied
- * because its node is away goes to the next endpoint; once any node has
- * answered, also to the first again, until the time is over.
+ * The client connects on demand. If a request was certainly not applied because
+ * its node is unreachable, it goes to the next endpoint. Once any node has
+ * answered, retries wrap around to the first endpoint until the timeout.
  *
- * Failure    As client.h has it; `failure` of the reply tells more, also of a
- *            connection that could not be made: its opcode is 0 then.
+ * Failure    As in client.h. The reply's `failure` has details, also for a
+ *            failed connection attempt, where its opcode is 0.
  * Ownership  The strings of the options are borrowed, and so are replies until
  *            the next call.
  */
@@ -35,7 +35,7 @@ void
 failover_init_like(struct failover *failover, const struct failover *other);
 void failover_deinit(struct failover *failover);
 
-/* The next call connects anew, as the options are then. */
+/* Disconnects. The next call reconnects with the options current then. */
 void failover_disconnect(struct failover *failover);
 
 /* The same, beginning with the next endpoint. */

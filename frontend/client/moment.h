@@ -1,6 +1,6 @@
 /*
- * moment - the monotonic time of the system, for programs that block and wait
- * by it: clients have no other clock.
+ * moment - the system's monotonic time, for programs that block on it. Clients
+ * have no other clock.
  */
 #ifndef FRONTEND_CLIENT_MOMENT_H
 #define FRONTEND_CLIENT_MOMENT_H
@@ -21,7 +21,7 @@ moment_ns(void)
 	return clock_monotonic_ns(&clock_system);
 }
 
-/* The deadline for what may take so long from now on. */
+/* Returns the deadline that is `timeout_ms` from now. */
 static inline uint64_t
 moment_ns_after(uint64_t timeout_ms)
 {

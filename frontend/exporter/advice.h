@@ -1,7 +1,8 @@
 /*
- * advice - what somebody has to see to, and what he types against it.
+ * advice - problems that need an operator, and the commands that fix them.
  *
- * Pure: what /readyz warns of or fails for, and what it does not judge.
+ * Pure. Covers the warnings and failures of /readyz, and conditions that it
+ * does not check.
  */
 #ifndef FRONTEND_EXPORTER_ADVICE_H
 #define FRONTEND_EXPORTER_ADVICE_H
@@ -11,8 +12,8 @@
 struct node_state;
 
 /*
- * Appends a JSON array of objects: `about` what or whom, `text`, `command`, and
- * `is_severe` where the node does not serve for it.
+ * Appends a JSON array of objects with the subject in `about`, `text`,
+ * `command`, and `is_severe` if the problem keeps the node from serving.
  */
 void advice_append(struct buffer *out, const struct node_state *node);
 

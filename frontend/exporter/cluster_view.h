@@ -1,8 +1,8 @@
 /*
- * cluster_view - how the node's cluster is, as its own replicator has last
- * said (common/ipc/cluster_report.h).
+ * cluster_view - the state of the cluster, as last reported by this node's
+ * replicator (common/ipc/cluster_report.h).
  *
- * Failure  A report that is missing, old or none tells nothing.
+ * Failure  A missing, stale or malformed report yields no information.
  */
 #ifndef FRONTEND_EXPORTER_CLUSTER_VIEW_H
 #define FRONTEND_EXPORTER_CLUSTER_VIEW_H
@@ -27,7 +27,7 @@ struct peer_load {
 struct cluster_view {
 	struct slice report; /* a JSON object; empty: nothing is known */
 	size_t peer_count; /* members beside this node */
-	size_t up_count; /* of those, who answers */
+	size_t up_count; /* the reachable peers */
 	char away[CLUSTER_VIEW_NAME_BYTES_MAX + 1]; /* one that does not */
 	bool awaits_promotion; /* it has a members file, and is not a voter */
 	struct peer_load load; /* the sum of the peers that answer */

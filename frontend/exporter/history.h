@@ -2,11 +2,11 @@
  * history - rates, latencies and levels of the node over the last hour, for
  * the charts of the status page.
  *
- * Two tracks of samples: a fine one of the last minutes and a coarse one of the
- * hour. A sample is made of what has been counted since the one before it.
+ * There are two tracks of samples: a fine one for the last minutes and a coarse
+ * one for the hour. A sample covers the counts since the previous sample.
  *
  * Threads  All on one thread.
- * Limits   46 KB; it is empty again when the exporter starts.
+ * Limits   46 KB; the history is lost when the exporter restarts.
  */
 #ifndef FRONTEND_EXPORTER_HISTORY_H
 #define FRONTEND_EXPORTER_HISTORY_H
@@ -24,9 +24,9 @@ struct history *history_create(void);
 void history_take(struct history *history, const struct node_state *node);
 
 /*
- * Appends a JSON object: the names of the values, and each track with its
- * interval and its samples after that moment, as lists that begin with their
- * time. What was not to be measured is null.
+ * Appends a JSON object with the names of the values and, for each track, its
+ * interval and its samples after `after_ms`. A sample is an array that begins
+ * with its time. Values that could not be measured are null.
  */
 void history_append(
     struct buffer *out, const struct history *history, uint64_t after_ms);

@@ -1,19 +1,20 @@
 /*
- * page_protocol - the role `exporter` of a frontend: pages on sessions.
+ * page_protocol - the role `exporter` of a frontend: serves pages on sessions.
  *
- * Every answer is made at once from what a probe finds, so that nothing waits
- * between a request and its answer. GET and HEAD; anything else, and what is
- * no request, is answered with a problem (RFC 9457).
+ * Every response is built at once from the results of a probe, so a request
+ * never waits. GET and HEAD are supported. Any other method, or a malformed
+ * request, gets a problem document (RFC 9457).
  *
- * Limits  PAGE_CONNECTIONS_MAX at once, or fewer by the settings; a request as
- *         http_assembler.h says, within request_timeout_ms from its first byte.
+ * Limits  PAGE_CONNECTIONS_MAX at once, or fewer by the settings. A request is
+ *         limited as in http_assembler.h, and must arrive within
+ *         request_timeout_ms of its first byte.
  */
 #ifndef FRONTEND_EXPORTER_PAGE_PROTOCOL_H
 #define FRONTEND_EXPORTER_PAGE_PROTOCOL_H
 
 #include "frontend/core/worker/front.h"
 
-/* Those who scrape are few; a page waits for each that takes it slowly. */
+/* There are few scrapers, and a page is buffered for each slow one. */
 #define PAGE_CONNECTIONS_MAX 256
 
 extern const struct front_role exporter_role;

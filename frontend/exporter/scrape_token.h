@@ -1,8 +1,8 @@
 /*
- * scrape_token - the secret by which other hosts may read the metrics: a line
- * of a file, which is read anew when it changes.
+ * scrape_token - the secret that lets other hosts read the metrics: one line of
+ * a file, which is reloaded when it changes.
  *
- * Failure    While the file cannot be read nobody is let in.
+ * Failure  While the file cannot be read, all requests are denied.
  */
 #ifndef FRONTEND_EXPORTER_SCRAPE_TOKEN_H
 #define FRONTEND_EXPORTER_SCRAPE_TOKEN_H

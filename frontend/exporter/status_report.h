@@ -1,5 +1,5 @@
 /*
- * status_report - how the node is, as JSON, for the script of the status page.
+ * status_report - the node's state as JSON, for the status page's script.
  */
 #ifndef FRONTEND_EXPORTER_STATUS_REPORT_H
 #define FRONTEND_EXPORTER_STATUS_REPORT_H
@@ -9,8 +9,8 @@
 #include "frontend/exporter/node_state.h"
 
 /*
- * Appends the object that web/status.js calls Status. Of the history it has
- * what is newer than the milliseconds since 1970 behind `after=` in `query`.
+ * Appends the object that web/status.js calls Status. It includes the history
+ * that is newer than the `after=` of `query`, in milliseconds since 1970.
  */
 void status_report_append(
     struct buffer *out, const struct node_state *node, struct slice query);

@@ -1,9 +1,9 @@
 /*
- * http_access - who asks, by the field Authorization, and whether he may do
- * that (frontend/access/rights.h).
+ * http_access - authenticates a request by its Authorization header, and
+ * authorizes it (frontend/access/rights.h).
  *
- * Each request stands for itself: proxies send those of many users on one
- * connection. What holds no data is for everybody.
+ * Each request is authenticated separately, because proxies send the requests
+ * of many users on one connection. Routes that expose no data are public.
  */
 #ifndef FRONTEND_HTTP_HTTP_ACCESS_H
 #define FRONTEND_HTTP_HTTP_ACCESS_H

@@ -1,5 +1,5 @@
 /*
- * http_pending - the response to a write, by its result.
+ * http_pending - builds the response to a write from its result.
  */
 #ifndef FRONTEND_HTTP_HTTP_PENDING_H
 #define FRONTEND_HTTP_HTTP_PENDING_H
@@ -14,7 +14,7 @@
 
 struct write_result;
 
-/* What the response to a write needs beside its result. */
+/* The state that the response to a write needs besides the result. */
 struct http_pending {
 	/* Owned: those of a batch, as http_batch.h names them; else NULL. */
 	uint8_t *ops;
@@ -26,7 +26,7 @@ struct http_pending {
 	bool closes;
 };
 
-/* What is wrong with a write that was not applied, or may not have been. */
+/* Sets the error for a write that was not applied, or may not have been. */
 void http_result_problem(
     struct http_problem *problem, const struct write_result *result);
 

@@ -1,5 +1,5 @@
 /*
- * http_sweep - DELETE /-/keys?prefix=cart: deletes all keys that begin so.
+ * http_sweep - DELETE /-/keys?prefix=cart: deletes all keys with a prefix.
  *
  * The deletion itself is in frontend/core/session/prefix_delete.h.
  *
@@ -8,10 +8,10 @@
  *     write -> http_sweep_start -> a group, its result, the next group ...
  *          -> session_fill_slot -> http_sweep_reply
  *
- * Failure    The first group that is not applied ends it. The response then
- *            tells how many keys were deleted before.
- * Ownership  A sweep is its call's. Once started it may be closed when the
- *            session has had its result, or the write client has gone.
+ * Failure    The sweep stops at the first group that is not applied. The
+ *            response then reports how many keys were deleted.
+ * Ownership  A sweep belongs to its call. Once started, it may be closed only
+ *            after the session has its result or the write client is gone.
  * Threads    All on the loop's thread.
  */
 #ifndef FRONTEND_HTTP_HTTP_SWEEP_H

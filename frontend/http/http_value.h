@@ -1,12 +1,12 @@
 /*
- * http_value - what a write stores, as members of a JSON object have it.
+ * http_value - parses the value of a write from the members of a JSON object.
  *
- *     "value":"text"           a string; "value_b64" if it is no UTF-8
+ *     "value":"text"           a string; "value_b64" if it is not UTF-8
  *     "hash":{"field":"text"}  a hash, a set: as reads show them (value_json.h)
  *     "set":["member"]         a list, a sorted set: likewise
  *
- * Limits  Of elements those of a list (elements_fit()); that of strings is
- *         the caller's.
+ * Limits  Elements must fit in one mutation (elements_fit()). The caller limits
+ *         strings.
  */
 #ifndef FRONTEND_HTTP_HTTP_VALUE_H
 #define FRONTEND_HTTP_HTTP_VALUE_H
@@ -41,9 +41,9 @@ bool http_value_take(const json_t *object, struct arena *arena,
     struct command *command, struct http_problem *problem);
 
 /*
- * Has a PUT of a string, or a DELETE, be about a field of the hash that the key
- * has. That the field be absent is a condition of a PUT which the reply tells:
- * then the command affects nothing.
+ * Turns a PUT of a string, or a DELETE, into an operation on a field of the
+ * hash at the key. If a PUT requires the field to be absent and it exists, the
+ * reply shows that by affecting nothing.
  */
 bool http_field_take(struct slice field, struct arena *arena,
     struct command *command, struct http_problem *problem);

@@ -1,19 +1,20 @@
 /*
  * http_watch - GET /-/watch: what changes in the store, as it happens.
  *
- * Each event is a JSON object, in one of three ways:
+ * Each event is a JSON object, delivered in one of three ways:
  *
- *   a line each, for ever           unless something else is asked for
- *   server-sent events, for ever    Accept: text/event-stream
+ *   one per line, endless           the default
+ *   server-sent events, endless     Accept: text/event-stream
  *   an ordinary response            ?wait=SECONDS: at the first change, with
- *                                   all there are, or when the time is over
+ *                                   all available events, or at the timeout
  *
- * A response that has no end takes the whole connection. It ends when its
- * client goes, when he may not scan the keys any more, and with the worker: he
- * comes again and names the last place that he was told.
+ * An endless response occupies the whole connection. It ends when the client
+ * disconnects or loses the permission to scan the keys, or when the worker
+ * exits. The client then reconnects with the last cursor that it received.
  *
- * Limits     HTTP_WATCH_BYTES_MAX wait for a client, but for the last event.
- *            An ordinary response ends behind as many, where a group does.
+ * Limits  HTTP_WATCH_BYTES_MAX, plus one event, are buffered for a client. An
+ *         ordinary response ends at the first group boundary after that many
+ *         bytes.
  */
 #ifndef FRONTEND_HTTP_HTTP_WATCH_H
 #define FRONTEND_HTTP_HTTP_WATCH_H
@@ -52,7 +53,7 @@ struct key_range http_watch_range(const struct http_watch *watch);
 void http_watch_start(struct http_watch *watch, struct session *session,
     const struct http_reply *reply);
 
-/* The client has taken what waited for him. */
+/* Called when the client has read its buffered output. */
 void http_watch_on_room(struct http_watch *watch);
 
 /* The connection ends: writes what is left to say. */

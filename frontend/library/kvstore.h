@@ -11,20 +11,20 @@
  *             printf("%s\n", value.data);
  *     kvstore_close(store);
  *
- * Connection  Made by the first call, and again when it was lost. A call that
- *             was not applied because its node is away is repeated, on the next
- *             endpoint if there are several, until the timeout.
+ * Connection  Opened by the first call, and reopened if it was lost. A call
+ *             that was not applied because its node is unreachable is retried
+ *             until the timeout, on the next endpoint if there are several.
  * Failure     KVSTORE_UNKNOWN: a write may or may not have been applied. After
- *             every other failure it was not, also after those that later
- *             releases add. Memory that is exhausted aborts the program.
+ *             any other failure, including those that later releases add, it
+ *             was not applied. Running out of memory aborts the program.
  * Ownership   Arguments are copied. Bytes that a call returns are valid until
  *             the next call with the same store, cursor or batch.
  * Threads     A store, with its cursors and watchers, belongs to one thread at
- *             a time, a batch too; several stores know nothing of each other. A
- *             child of fork() opens its own.
- * Later       Functions, and numbers of the enums, are only added. So are
- *             members at the end of struct kvstore_result and kvstore_event,
- *             which only the library makes.
+ *             a time, and so does a batch. Separate stores are independent. A
+ *             child of fork() must open its own.
+ * Stability   Later releases only add: functions, enum values, and members at
+ *             the end of struct kvstore_result and kvstore_event, which only
+ *             the library allocates.
  */
 #ifndef KVSTORE_H
 #define KVSTORE_H
@@ -64,7 +64,7 @@ enum kvstore_status {
 	KVSTORE_UNKNOWN = 256 /* whether the write was applied */
 };
 
-/* Keys and values are any bytes. What a call returns has a NUL behind it. */
+/* Keys and values are arbitrary bytes. Returned bytes are followed by a NUL. */
 struct kvstore_bytes {
 	const char *data;
 	size_t size;
@@ -88,9 +88,9 @@ kvstore_text(const char *text)
 /* -- The store and its settings, which hold from the next connection on. -- */
 
 /*
- * `endpoints`: "host:port", "host" with port 9090, the path of a UNIX socket,
- * or several with commas between them; NULL is this host. Never fails:
- * kvstore_ping() tells whether a node answers.
+ * `endpoints` is "host:port", "host" for port 9090, the path of a UNIX socket,
+ * or a comma-separated list of these; NULL means this host. Never fails: use
+ * kvstore_ping() to check that a node answers.
  */
 struct kvstore *kvstore_open(const char *endpoints);
 
@@ -102,9 +102,9 @@ void
 kvstore_set_user(struct kvstore *store, const char *user, const char *secret);
 
 /*
- * Speaks TLS. Paths of PEM files, each may be NULL: who signed the node's
- * certificate (NULL: the authorities of the system), and a certificate that
- * logs in, with its key.
+ * Enables TLS. The arguments are paths of PEM files, and each may be NULL: the
+ * CA that signed the node's certificate (NULL: the system's CAs), and a client
+ * certificate to log in with, and its key.
  */
 void kvstore_set_tls(struct kvstore *store, const char *authority,
     const char *certificate, const char *key);
@@ -115,7 +115,7 @@ void kvstore_set_timeout(struct kvstore *store, uint64_t timeout_ms);
 /* Of all keys from the next call on; 0 by default. */
 void kvstore_set_database(struct kvstore *store, unsigned database);
 
-/* What reads must see in a cluster; by default as the node is set. */
+/* The consistency of reads in a cluster; by default the node's setting. */
 enum kvstore_consistency {
 	KVSTORE_CONSISTENCY_DEFAULT = 0,
 	KVSTORE_CONSISTENCY_LOCAL = 1, /* what the node has */
@@ -134,7 +134,7 @@ enum kvstore_status kvstore_ping(struct kvstore *store);
 enum kvstore_status kvstore_get(struct kvstore *store, struct kvstore_bytes key,
     struct kvstore_bytes *value);
 
-/* What remains to a key; 0: it never expires. Or NOT_FOUND. */
+/* Gets a key's remaining TTL, 0 if it never expires; or returns NOT_FOUND. */
 enum kvstore_status
 kvstore_ttl(struct kvstore *store, struct kvstore_bytes key, uint64_t *ttl_ms);
 
@@ -143,7 +143,7 @@ kvstore_ttl(struct kvstore *store, struct kvstore_bytes key, uint64_t *ttl_ms);
 enum kvstore_status kvstore_put(struct kvstore *store, struct kvstore_bytes key,
     struct kvstore_bytes value, uint64_t ttl_ms);
 
-/* OK also if there was no such key: `affected` of the result tells. */
+/* Returns OK even if the key did not exist: see the result's `affected`. */
 enum kvstore_status
 kvstore_delete(struct kvstore *store, struct kvstore_bytes key);
 
@@ -172,8 +172,8 @@ enum kvstore_status
 kvstore_persist(struct kvstore *store, struct kvstore_bytes key);
 
 /*
- * Deletes the keys from `start` on, up to and without `end`; an empty one is no
- * bound. An empty prefix is INVALID.
+ * Deletes the keys from `start` up to but excluding `end`. An empty bound means
+ * unbounded. An empty prefix is INVALID.
  */
 enum kvstore_status kvstore_delete_range(struct kvstore *store,
     struct kvstore_bytes start, struct kvstore_bytes end);
@@ -246,20 +246,20 @@ enum kvstore_status kvstore_cursor_close(struct kvstore_cursor *cursor);
  *             printf("%s: %s\n", event->cause, event->key.data);
  *     kvstore_watch_close(watcher);
  *
- * It has a connection of its own, so that the store may be used meanwhile, and
- * makes it anew where it ends: then it goes on behind the last event. What is
- * told can be read.
+ * A watcher has its own connection, so the store can be used meanwhile. If the
+ * connection is lost, the watcher reconnects and resumes after the last event.
+ * A reported change is already visible to reads.
  */
 enum kvstore_event_kind {
 	/* Nothing has changed up to here: the first event, and now and then. */
 	KVSTORE_EVENT_PLACE = 0,
-	/* Changes are missing here: who keeps a copy reads all of it again. */
+	/* Changes were missed here: a client with a copy must reload it. */
 	KVSTORE_EVENT_GAP = 1,
 	KVSTORE_EVENT_PUT = 2, /* the key has a new value, or another ttl */
 	KVSTORE_EVENT_DELETE = 3,
 	/* The keys from `key` up to, without, `end`; an empty one: no bound. */
 	KVSTORE_EVENT_DELETE_RANGE = 4,
-	/* Its ttl is over. Only told while the store notes that. */
+	/* The ttl ran out. Reported only while the store tracks expiries. */
 	KVSTORE_EVENT_EXPIRED = 5
 };
 
@@ -267,32 +267,33 @@ struct kvstore_event {
 	enum kvstore_event_kind kind;
 	struct kvstore_bytes key;
 	struct kvstore_bytes end; /* of a range */
-	/* Of a put; without one, kvstore_get() tells what the key has. */
+	/* The value of a put. If it is omitted, fetch it with kvstore_get(). */
 	struct kvstore_bytes value;
 	bool has_value;
 	uint64_t sequence; /* with the value: for kvstore_put_if() */
 	uint64_t ttl_ms; /* of a put; 0: it never expires */
 	const char *cause; /* the command that did it: "set", "del" */
 	/*
-	 * What kvstore_watch() takes to go on behind this event, also in
-	 * another process. "" within a commit, whose last event has it: one
-	 * that is interrupted there comes again from its beginning.
+	 * The cursor to pass to kvstore_watch() to resume after this event,
+	 * also in another process. It is "" for all but the last event of a
+	 * commit, so an interrupted commit is delivered again from its start.
 	 */
 	const char *place;
 };
 
 /*
- * Watches the keys that begin with `prefix`, all if it is empty. `after`: a
- * place, or NULL to be told what changes from now on. Never fails.
+ * Watches the keys that begin with `prefix`, or all keys if it is empty.
+ * `after` is the `place` of an event, or NULL to get the changes from now on.
+ * Never fails.
  */
 struct kvstore_watcher *kvstore_watch(
     struct kvstore *store, struct kvstore_bytes prefix, const char *after);
 
 /*
- * Waits for the next event, which is valid until the next call. NOT_FOUND: none
- * has come within `timeout_ms`. After any other failure, too, the next call
- * goes on behind the last event; UNAVAILABLE comes when no node was there for
- * as long as kvstore_set_timeout() says.
+ * Waits for the next event, which is valid until the next call. Returns
+ * NOT_FOUND if none arrived within `timeout_ms`, and UNAVAILABLE if no node was
+ * reachable within the time set by kvstore_set_timeout(). After any failure,
+ * the next call resumes after the last event.
  */
 enum kvstore_status kvstore_watch_next(struct kvstore_watcher *watcher,
     const struct kvstore_event **event, uint64_t timeout_ms);
@@ -339,7 +340,7 @@ kvstore_commit(struct kvstore *store, struct kvstore_batch *batch);
 enum kvstore_status
 kvstore_pipeline(struct kvstore *store, struct kvstore_batch *batch);
 
-/* What the request has done that was added as number `index`, from 0. */
+/* Returns the result of the request that was added at `index`, from 0. */
 const struct kvstore_result *
 kvstore_batch_result(const struct kvstore_batch *batch, size_t index);
 

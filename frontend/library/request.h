@@ -1,8 +1,8 @@
 /*
- * request - what the arguments of kvstore.h are in the binary protocol, and
- * what a write's result is in kvstore.h.
+ * request - converts the arguments of kvstore.h to the binary protocol, and a
+ * write's result to the form of kvstore.h.
  *
- * The same for a call and for a request in a batch.
+ * Single calls and requests in a batch share this code.
  */
 #ifndef FRONTEND_LIBRARY_REQUEST_H
 #define FRONTEND_LIBRARY_REQUEST_H
@@ -39,8 +39,8 @@ struct frame_request request_put(
 void request_set_condition(struct frame_request *request, uint64_t condition);
 
 /*
- * OK, or what is wrong with the sizes: what is beyond the format's is never
- * sent. Lower limits are the node's to tell.
+ * Checks the sizes against the format's limits, so that an oversized request is
+ * never sent. The node enforces any lower limits.
  */
 enum kvstore_status
 request_check(const struct frame_request *request, const char **why);

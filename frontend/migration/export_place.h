@@ -25,7 +25,7 @@
 
 struct export_place {
 	char owner[EXPORT_OWNER_BYTES + 1]; /* the process that writes there */
-	/* The place behind the last change; "": from now on. */
+	/* The cursor after the last change; "": from now on. */
 	char feed[FRAME_PLACE_BYTES_MAX + 1];
 	char store[EXPORT_STORE_BYTES + 1]; /* the id of the node's */
 	/* Keys are to be deleted there that are not here: it is "all". */

@@ -1,6 +1,6 @@
 /*
- * key_range - which commands of a source concern the keys that are imported,
- * where these are not all.
+ * key_range - selects the commands of a source that concern the imported keys,
+ * when only some keys are imported.
  */
 #ifndef FRONTEND_MIGRATION_KEY_RANGE_H
 #define FRONTEND_MIGRATION_KEY_RANGE_H
@@ -29,7 +29,7 @@ slot_set_add(struct slot_set *set, unsigned slot)
 	set->bits[slot / 8] |= (uint8_t)(1u << slot % 8);
 }
 
-/* The keys in [start, end), where an empty bound is no bound. */
+/* The keys in [start, end). An empty bound means unbounded. */
 struct key_range {
 	struct slice start;
 	struct slice end;

@@ -12,7 +12,7 @@
 #include "frontend/migration/deadline.h"
 #include "frontend/migration/key_range.h"
 
-/* What of a source is imported, and where it goes. */
+/* The part of a source that is imported, and its destination. */
 struct import_scope {
 	int database; /* of the source; -1: all */
 	int target; /* where that one goes */

@@ -73,7 +73,7 @@ enum status
 redis_client_await(struct redis_client *client, uint64_t deadline_ns,
     const struct redis_reply **out, struct error *err) MUST_CHECK;
 
-/* -- For what is no reply: what comes behind PSYNC. -- */
+/* -- For input that is not a reply: the stream after PSYNC. -- */
 
 /* Returns the input that is not consumed yet, borrowed. */
 struct slice redis_client_input(const struct redis_client *client);
@@ -82,8 +82,8 @@ struct slice redis_client_input(const struct redis_client *client);
 void redis_client_take(struct redis_client *client, size_t size);
 
 /*
- * Sends what is queued and waits for more input, until `deadline_ns` of the
- * monotonic clock: TIMEOUT is no failure then. OK once something was moved.
+ * Sends the queued output and waits for input, until `deadline_ns` of the
+ * monotonic clock. TIMEOUT is not fatal here. Returns OK after any transfer.
  */
 enum status redis_client_move(struct redis_client *client, uint64_t deadline_ns,
     struct error *err) MUST_CHECK;

@@ -27,7 +27,7 @@ struct redis_export;
 /* The key of the export's position in the Redis. A prefix is appended to it. */
 #define EXPORT_KEY "kvctl:export"
 
-/* What an export does that finds no place there. */
+/* How an export starts if the Redis holds no position. */
 enum redis_export_start {
 	EXPORT_INTO_EMPTY, /* it copies all, if no key is there */
 	EXPORT_REPLACES, /* it copies all, and deletes what the node has not */

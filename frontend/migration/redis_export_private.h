@@ -48,7 +48,7 @@ struct redis_export {
 	struct failover told_by; /* the node that sends the events ... */
 	struct node_link node; /* ... and the one that is read */
 	struct redis_target target; /* closed: the export has to begin */
-	char owner[EXPORT_OWNER_BYTES + 1]; /* who this is */
+	char owner[EXPORT_OWNER_BYTES + 1]; /* this export's id */
 	char store[EXPORT_STORE_BYTES + 1]; /* the id of the node's */
 	struct event_reader reader;
 	bool has_begun; /* once; what is at the target is ours to replace */

@@ -95,8 +95,8 @@ void spool_await(struct spool *spool, const struct copy_name *copy,
     uint64_t position, uint64_t timeout_ms);
 
 /*
- * The path of a copy, which is there while has_copy says so. No other one ever
- * has that, so that what is noted beside it cannot be taken for another's.
+ * Builds the path of a copy, which exists while has_copy is set. The path is
+ * unique, so notes stored with it cannot be mistaken for another copy's.
  */
 void spool_copy_path(const struct spool *spool, const struct copy_name *copy,
     char out[PATH_BYTES_MAX]);

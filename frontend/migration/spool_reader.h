@@ -12,14 +12,14 @@
 
 struct spool_reader {
 	struct spool *spool;
-	struct copy_name copy; /* behind which it reads */
+	struct copy_name copy; /* the copy that the stream follows */
 	uint64_t position;
 	struct file *file; /* NULL: to be found */
 	uint64_t file_position; /* of the next piece ... */
 	uint64_t piece_position; /* ... whose first byte is at that one */
 };
 
-/* Begins behind `position`, which the spool has. */
+/* Starts after `position`, which must be in the spool. */
 void spool_reader_init(struct spool_reader *reader, struct spool *spool,
     const struct copy_name *copy, uint64_t position);
 void spool_reader_deinit(struct spool_reader *reader);

@@ -1,9 +1,9 @@
 /*
- * frame_event - what a client who follows changes is told: the items in the
- * replies to a WATCH.
+ * frame_event - the change events that a watching client receives: the items in
+ * the replies to a WATCH.
  *
- * Each says how long it is, so that later versions may add to it: older clients
- * take what they know.
+ * Each event carries its length, so that later versions can extend it. Older
+ * clients decode the fields that they know.
  *
  * Ownership  A decoded event borrows every slice from the frame.
  */
@@ -23,11 +23,11 @@ struct frame_event {
 	bool has_value; /* PUT; else it has to be asked for */
 	uint64_t sequence; /* PUT: as GET has it; 0 without the value */
 	uint64_t ttl_ms; /* PUT: that remain; 0: it never expires */
-	struct slice place; /* behind it; empty within a group */
+	struct slice place; /* cursor after it; empty within a group */
 	struct slice cause; /* the command that did it */
 	struct slice key; /* DELETE_RANGE: the first; empty: no bound */
 	struct slice
-	    value; /* DELETE_RANGE: the key behind the last, as above */
+	    value; /* DELETE_RANGE: the exclusive end; empty: no bound */
 };
 
 void frame_event_append(struct buffer *out, const struct frame_event *event);

@@ -1,8 +1,8 @@
 /*
- * tcp_elements - large values as the protocols of the TCP port read them.
+ * tcp_elements - how the protocols of the TCP port read large values.
  *
- * Where a struct tcp_store finds such a value, it shows the head alone: most
- * commands need no more.
+ * For such a value, a struct tcp_store returns only the head, which is all that
+ * most commands need.
  */
 #ifndef FRONTEND_TCP_TCP_ELEMENTS_H
 #define FRONTEND_TCP_TCP_ELEMENTS_H
@@ -31,7 +31,7 @@ enum status tcp_elements_complete_string(const struct tcp_store *store,
     struct tcp_entry *entry, struct buffer *memory,
     struct error *err) MUST_CHECK;
 
-/* The bytes of the whole value, which a head tells. */
+/* Returns the size of the whole value, as recorded in its head. */
 size_t
 tcp_elements_size(const struct tcp_store *store, const struct tcp_entry *entry);
 

@@ -1,5 +1,6 @@
 /*
- * tcp_shared - what all sessions of the role `tcp` share, whatever they speak.
+ * tcp_shared - the state shared by all sessions of the role `tcp`, in any
+ * protocol.
  */
 #ifndef FRONTEND_TCP_TCP_SHARED_H
 #define FRONTEND_TCP_TCP_SHARED_H
@@ -15,7 +16,7 @@ extern const struct session_protocol binary_protocol;
 extern const struct session_protocol redis_protocol;
 extern const struct session_protocol redis_cluster_protocol;
 extern const struct session_protocol redis_sentinel_protocol;
-/* Who has subscribed to something, or tracks, at either port. */
+/* For clients that subscribe or use CLIENT TRACKING, on either port. */
 extern const struct session_protocol redis_listener_protocol;
 
 struct client_memory;
@@ -27,7 +28,7 @@ struct sentinel;
 struct trackers;
 struct waiters;
 
-/* What all sessions share. */
+/* The state shared by all sessions. */
 struct tcp_shared {
 	struct front *front;
 	struct tcp_server server;
@@ -36,8 +37,8 @@ struct tcp_shared {
 	struct frame_limits frame_limits;
 	char run_id[41];
 	struct resp_server *resp; /* what clients of the Redis protocol share */
-	struct trackers *trackers; /* who are told what is stale */
-	struct waiters *waiters; /* who wait for elements */
+	struct trackers *trackers; /* clients that get invalidations */
+	struct waiters *waiters; /* blocked clients */
 	struct client_memory *client_memory;
 	struct cursor_writer *cursor_writer;
 	struct script_client *scripts;
@@ -52,8 +53,9 @@ void tcp_update(struct tcp_shared *tcp);
 void tcp_set_error(struct tcp_shared *tcp, struct request *request);
 
 /*
- * Has the store prepare the GET at hand and those that follow it in the input,
- * whose keys `find` finds (tcp_ahead.h); *ahead, of the session, counts them.
+ * Prefetches the key of the current GET, and of the GETs that follow it in the
+ * input, whose keys `find` extracts (tcp_ahead.h). The session's *ahead counts
+ * them.
  */
 void tcp_look_ahead(struct tcp_shared *tcp, unsigned database, uint32_t *ahead,
     const struct request *request,

@@ -1,6 +1,5 @@
 /*
- * roff - manual pages, written from the texts by which programs explain
- * themselves.
+ * roff - generates manual pages from the programs' help texts.
  */
 #ifndef PACKAGING_MANUAL_ROFF_H
 #define PACKAGING_MANUAL_ROFF_H
@@ -15,12 +14,12 @@ void roff_slice(struct slice text);
 void roff_text(const char *text);
 
 /*
- * The lines of a help text: "  --option VALUE  what it does" becomes an entry
- * of a list, which far indented lines go on; others become paragraphs.
+ * Converts a help text. A line "  --option VALUE  what it does" becomes a list
+ * item, which deeply indented lines continue. Other lines become paragraphs.
  */
 void roff_help(const char *text);
 
-/* Writes what stands there out; the exit code of the program. */
+/* Flushes the output, and returns the program's exit code. */
 int roff_end(void);
 
 #endif

@@ -1,14 +1,15 @@
 /*
- * own_data - what a server has that is in no cluster yet: nothing, as a new
- * one, or the data of a node that stood alone, or of a checkpoint.
+ * own_data - the data of a server that is not in a cluster yet: none if it is
+ * new, or else that of a standalone node or of a checkpoint.
  *
- * Whoever has data never forms a cluster with others: an empty majority could
- * go on without them. It founds one alone (`kvctl cluster found`), and takes
- * the others in. Only copies of the data that a cluster was founded with may
- * join it, since people put a backup on all hosts: they are known by a digest,
- * which is the second half of the cluster's id.
+ * A server with data never forms a cluster together with others, because an
+ * empty majority could continue without that data. It creates a one-node
+ * cluster (`kvctl cluster found`) and then adds the others. Among servers with
+ * data, only copies of the cluster's initial data may join, since operators
+ * restore one backup on all hosts. They are recognized by a digest, which is
+ * the second half of the cluster's id.
  *
- * Threads  Any; nothing is changed.
+ * Threads  Any; nothing is modified.
  */
 #ifndef REPLICATOR_BOOTSTRAP_OWN_DATA_H
 #define REPLICATOR_BOOTSTRAP_OWN_DATA_H
@@ -23,17 +24,17 @@
 struct own_data {
 	bool exists; /* there are tables, or a journal */
 	/*
-	 * Somebody may write them, and no other server has the same: the node
-	 * has a journal, and serves clients alone.
+	 * Clients may write to the data, and no other server has a copy: the
+	 * node has a journal, and serves standalone.
 	 */
 	bool is_served;
-	bool founds; /* it is to be a cluster of one, as somebody has asked */
+	bool founds; /* a one-node cluster was requested */
 	uint64_t digest; /* of tables and place; 0: not known, or served */
 	uint64_t written_ms; /* the time of the last write, since 1970 */
-	uint64_t applied_index; /* what its log is to begin behind */
+	uint64_t applied_index; /* its log must begin after this */
 };
 
-/* What who applies the log says of the store. */
+/* The store's position, as reported by the applier. */
 struct store_place {
 	uint64_t sequence;
 	uint64_t applied_index;

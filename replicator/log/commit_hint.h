@@ -7,7 +7,7 @@
  * has that entry with that term. The bytes are specified in
  * replicator/FORMAT.md, "committed".
  *
- * Failure  A file that is missing, damaged or another server's is no hint.
+ * Failure  A missing or corrupt file, or another server's, is ignored.
  */
 #ifndef REPLICATOR_LOG_COMMIT_HINT_H
 #define REPLICATOR_LOG_COMMIT_HINT_H

@@ -1,9 +1,9 @@
 /*
- * admin_actions - does what kvctl asks of the cluster, step by step, on the
- * node that can: the leader, or the one that it is about.
+ * admin_actions - performs kvctl's cluster requests step by step, on the
+ * responsible node: the leader, or the node concerned.
  *
- * Each call looks at how things are, and does the next thing that brings them
- * nearer to what was asked for.
+ * Each call inspects the current state, and takes the next step towards the
+ * requested one.
  *
  * Threads  The loop's.
  */
@@ -23,7 +23,7 @@ struct replicator_status;
 struct worker;
 struct writes;
 
-/* What it does that with; borrowed, but for the last. */
+/* The context of the actions. All but the last member are borrowed. */
 struct admin_actions {
 	struct replicator *replicator;
 	const struct writes *writes;
@@ -31,7 +31,7 @@ struct admin_actions {
 	const struct node_status *status;
 	bool is_restarting; /* the supervisor was asked to */
 	bool is_asking; /* it how the node is */
-	struct buffer node; /* its answer, until somebody gets that; owned */
+	struct buffer node; /* its reply, until it is collected; owned */
 };
 
 /*

@@ -1,5 +1,5 @@
 /*
- * node_report - how a node stands in its cluster, as JSON.
+ * node_report - a node's state in its cluster, as JSON.
  */
 #ifndef REPLICATOR_MEMBERSHIP_NODE_REPORT_H
 #define REPLICATOR_MEMBERSHIP_NODE_REPORT_H

@@ -1,9 +1,9 @@
 /*
- * node_status - how this node stands in its cluster: its metrics, kept up to
- * date, and what `kvctl cluster status` and the status page show.
+ * node_status - this node's state in its cluster: keeps its metrics current,
+ * and supplies `kvctl cluster status` and the status page.
  *
- * How far peers are behind is known to the leader alone, so each is in one
- * node's metrics at a time.
+ * Only the leader knows the lag of its peers, so each peer's lag is in the
+ * metrics of one node at a time.
  *
  * Ownership  The parts are borrowed.
  * Threads    All on the loop's thread.
@@ -23,7 +23,7 @@ struct fetcher;
 struct settings;
 struct writes;
 
-/* Of the node, whom it asks. */
+/* The components of the node that the status is read from. */
 struct node_parts {
 	const char *name; /* the node's */
 	const char *runtime_directory; /* gets common/ipc/cluster_report.h */

@@ -1,13 +1,13 @@
 /*
- * elections - what stands between the core and the elections: whether its
- * timer counts, which requests for votes pass, and what is remembered of disks.
+ * elections - the guard between the core and elections: whether the core's
+ * timer counts, which vote requests pass, and what is remembered about disks.
  *
- * The core decides by what it is fed. A node that was too busy to hear its
- * leader, or whose disk is an older copy (vote_guard.h), must not act on its
- * timer; yet a leader that is lost has to be given up by everybody, or nobody
- * is elected. Nodes and simulated clusters run the same code.
+ * The core acts only on its input. A node that was too busy to read its
+ * leader's messages, or whose disk is an older copy (vote_guard.h), must not
+ * act on its timer. Yet every node must abandon a lost leader, or no new one is
+ * elected. Real nodes and simulated clusters run the same code.
  *
- * Threads  Pure: the time, and what is known of the others, come from survey().
+ * Threads  Pure: the time and the state of the other voters come from survey().
  */
 #ifndef REPLICATOR_NODE_ELECTIONS_H
 #define REPLICATOR_NODE_ELECTIONS_H
@@ -17,7 +17,7 @@
 
 struct elections {
 	struct core *core; /* borrowed; NULL until it has started */
-	/* What is known of the other voters now. */
+	/* Returns the currently known state of the other voters. */
 	void (*survey)(void *context, struct vote_guard *out);
 	void *context;
 	unsigned heartbeat_ms;
@@ -35,8 +35,9 @@ uint64_t elections_deadline_ms(const struct elections *elections);
 bool elections_time_out(struct elections *elections);
 
 /*
- * Whom this server follows, or has given up in this term: that one may still
- * lead, and be silent since something large of it is on its way. 0: nobody.
+ * Returns the leader that this server follows, or has abandoned in this term; 0
+ * if none. An abandoned leader may still lead, and be silent only because it is
+ * sending a large message.
  */
 uint64_t elections_leader(const struct elections *elections);
 
@@ -44,8 +45,9 @@ uint64_t elections_leader(const struct elections *elections);
 void elections_wait(struct elections *elections, uint64_t until_ms);
 
 /*
- * Whether a frame passes, from or to this server. One that would have somebody
- * elected who lacks what was acknowledged is dropped, as if lost on the way.
+ * Returns true if a frame from or to this server may pass. A frame that would
+ * help elect a server that lacks acknowledged entries is dropped, as if it were
+ * lost in transit.
  */
 bool elections_pass(const struct elections *elections, struct slice frame);
 

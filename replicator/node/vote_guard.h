@@ -1,16 +1,17 @@
 /*
- * vote_guard - what a server makes sure of before it votes or stands: that its
- * disk is not an older copy, as when a machine's snapshot was put back.
+ * vote_guard - before a server votes or campaigns, checks that its disk is not
+ * an older copy, as after a machine's snapshot was restored.
  *
- * Consensus counts on what a server has acknowledged. One that has lost some
- * of it, and does not know, can make a majority with another that never had
- * it, and drop what clients were told is written. Others remember: each says
- * in its HELLO up to where it has on disk what is committed, and tells whom it
- * answers what it has heard of it.
+ * Consensus relies on the entries that a server has acknowledged. A server that
+ * has unknowingly lost some can form a majority with another that never had
+ * them, and drop writes that were acknowledged to clients. The other members
+ * remember: each announces in its HELLO the last committed index on its disk,
+ * and includes in its reply the last index that it has seen from that peer.
  *
- * So after a start a server first hears the other voters, for a moment; and it
- * has no part in electing anybody who lacks what a voter that is up knows to
- * be committed. Where each majority has that, somebody can always be elected.
+ * After a start, a server therefore first waits briefly for the other voters.
+ * It never helps elect a candidate that lacks entries that a live voter knows
+ * to be committed. As long as every majority has those entries, some candidate
+ * can always be elected.
  *
  * Threads  Pure.
  */
@@ -24,8 +25,8 @@
 #include "replicator/log/configuration.h"
 
 /*
- * So long after its start a server waits for voters that do not answer: a dead
- * one must not keep the others from electing somebody.
+ * How long after its start a server waits for voters that do not answer. A dead
+ * voter must not keep the others from electing a leader.
  */
 #define VOTE_GUARD_MS 1000
 
@@ -43,7 +44,7 @@ struct vote_guard {
 	size_t count;
 };
 
-/* Whether somebody may be elected whose log ends with `last_index`. */
+/* Returns true if a candidate whose log ends at `last_index` may be elected. */
 bool vote_guard_allows(const struct vote_guard *guard, uint64_t last_index);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * pubsub_message - what clients of a node tell those of others: the body of a
- * PUBSUB.
+ * pubsub_message - pub/sub traffic between the clients of different nodes: the
+ * body of a PUBSUB.
  *
  * The bytes are specified in replicator/PROTOCOL.md.
  *
@@ -39,7 +39,7 @@ struct pubsub_message {
 void
 pubsub_message_encode(const struct pubsub_message *message, struct buffer *out);
 
-/* False for bytes that are no such body. */
+/* Returns false if the body is malformed. */
 bool
 pubsub_message_decode(struct slice body, struct pubsub_message *out) MUST_CHECK;
 

@@ -1,12 +1,12 @@
 /*
- * inbox - what another node says of channels, in its order and once, whatever
- * the network does to it.
+ * inbox - delivers another node's pub/sub events in order and at most once,
+ * whatever the network does to them.
  *
- * What overtook others waits for them, INBOX_GAP_MS at most; then they are
- * lost. What comes later than that, or twice, is passed over.
+ * Events that arrive early wait up to INBOX_GAP_MS for the missing ones, which
+ * then count as lost. Later arrivals and duplicates are ignored.
  *
  * Threads  Pure.
- * Limits   INBOX_BYTES_MAX wait; what else comes meanwhile is lost.
+ * Limits   INBOX_BYTES_MAX are buffered; further events are lost meanwhile.
  */
 #ifndef REPLICATOR_PUBSUB_INBOX_H
 #define REPLICATOR_PUBSUB_INBOX_H

@@ -1,18 +1,20 @@
 /*
- * relay - carries what clients publish to the other nodes, and what is said
- * there to this node's workers.
+ * relay - forwards published messages to the other nodes, and theirs to this
+ * node's workers.
  *
- * Workers connect to its socket (common/pubsub/pubsub_event.h), and get the
- * messages of other nodes and the number of subscriptions there. Other nodes
- * get the same of this one, in PUBSUBs (replicator/PROTOCOL.md). Messages carry
- * how far this node had applied the log, and are handed on where that is
- * applied: who hears of a write can read it.
+ * Workers connect to the relay's socket (common/pubsub/pubsub_event.h), and
+ * receive the messages and subscription counts of other nodes. Other nodes
+ * receive this node's in PUBSUB frames (replicator/PROTOCOL.md). A message
+ * carries the sender's applied index, and is delivered once the receiver has
+ * applied that index. A subscriber that is notified of a write can therefore
+ * read it.
  *
- * Failure    None: what is lost is counted. A node that is silent for
- *            RELAY_SILENCE_MS has no subscriptions until it is heard again.
- * Threads    All on the loop's thread.
- * Limits     INBOX_BYTES_MAX of another node wait here, RELAY_WAITING_BYTES_MAX
- *            for one, PUBSUB_WAITING_BYTES_MAX for a worker.
+ * Failure  None: losses are counted. A node that is silent for RELAY_SILENCE_MS
+ *          has no subscriptions until its next message.
+ * Threads  All on the loop's thread.
+ * Limits   Buffers INBOX_BYTES_MAX from each other node,
+ *          RELAY_WAITING_BYTES_MAX to each, and PUBSUB_WAITING_BYTES_MAX to
+ *          each worker.
  */
 #ifndef REPLICATOR_PUBSUB_RELAY_H
 #define REPLICATOR_PUBSUB_RELAY_H

@@ -1,5 +1,5 @@
 /*
- * source - whom a snapshot is fetched from.
+ * source - chooses the member to fetch a snapshot from.
  *
  * Threads  Pure.
  */
@@ -12,9 +12,10 @@
 struct replicator_member;
 
 /*
- * The leader first, then the others that are there, another one with each
- * attempt; none whose store is known to be damaged or wrong. 0: nobody is
- * there. A leader may be no member yet, as far as a node knows that lacks much.
+ * Returns the leader first, then a different live member on each attempt,
+ * skipping those whose store is known to be corrupt or wrong. Returns 0 if
+ * there is none. A node that lags far behind may not know the leader as a
+ * member yet.
  */
 uint64_t source_pick(const struct replicator_member *members, size_t count,
     uint64_t leader, unsigned attempt);

@@ -1,10 +1,11 @@
 /*
- * deadlines - when the keys and hash fields expire that recent batches have
- * given a deadline, for ticks.h.
+ * deadlines - the expiry times of the keys and hash fields that recent batches
+ * have given a deadline, for ticks.h.
  *
  * Threads  Pure.
- * Limits   Told to DEADLINE_SLOT_MS, and not of what ends later than
- *          DEADLINE_SLOTS of these, nearly a day: there it matters less.
+ * Limits   The resolution is DEADLINE_SLOT_MS. Deadlines more than
+ *          DEADLINE_SLOTS slots away, nearly a day, matter less and are not
+ *          tracked.
  */
 #ifndef REPLICATOR_WRITES_DEADLINES_H
 #define REPLICATOR_WRITES_DEADLINES_H

@@ -1,24 +1,24 @@
 /*
- * scripts - runs scripts where the log is written.
+ * scripts - runs scripts at the leader, where the log is written.
  *
- * A script takes effect if all that it has read is as it was. One that loses
- * to other writers again and again comes to the leader, in a batch
- * (common/ipc/script_batch.h). No other write gets into the log there until
- * the script has run on all that is in it, and its outcome is behind that. All
- * such batches that wait, of whatever nodes, run in one round, each on what
- * those before it have left.
+ * A script takes effect if all the data that it read is unchanged. A script
+ * that conflicts repeatedly is sent to the leader, in a batch
+ * (common/ipc/script_batch.h). The leader appends no other write until the
+ * script has run on the whole log and its outcome has been appended. All such
+ * waiting batches, from any node, run in one round, each on the results of the
+ * previous ones.
  *
- * The outcome of a batch is one group, under the conditions that any script
- * has. What it has of the batch before it no condition can tell: so each leaves
- * a mark, without which the next one takes no effect.
+ * The outcome of a batch is one group, with the usual conditions of a script.
+ * No condition can express its dependency on the previous batch, so each batch
+ * writes a mark, without which the next one has no effect.
  *
- * Failure    A batch without an outcome is proposed as it is, which has its
- *            scripts run again elsewhere.
- * Threads    All on the loop's thread.
- * Limits     Others are held back for `hold_ms` at most; where that was not
- *            enough not again for 100 ms, in which scripts run all the same.
- *            No script waits for more than `silence_ms` in which nothing
- *            happens. SCRIPT_BATCHES_MAX.
+ * Failure  A batch without an outcome is proposed unchanged, so that its
+ *          scripts are retried elsewhere.
+ * Threads  All on the loop's thread.
+ * Limits   Other writes are held for at most `hold_ms`. If that was not enough,
+ *          they are not held again for 100 ms, during which scripts still run.
+ *          No script waits longer than `silence_ms` without progress.
+ *          SCRIPT_BATCHES_MAX.
  */
 #ifndef REPLICATOR_WRITES_SCRIPTS_H
 #define REPLICATOR_WRITES_SCRIPTS_H
@@ -38,8 +38,8 @@ struct scripts_options {
 	const char *runtime_directory; /* borrowed */
 	const char *storaged; /* the path of its socket; copied */
 	unsigned worker_count; /* of role `script` */
-	uint64_t hold_ms; /* for so long others are held back at most */
-	uint64_t silence_ms; /* then a worker hangs, or who applies the log */
+	uint64_t hold_ms; /* the longest that other writes are held */
+	uint64_t silence_ms; /* then a worker or the applier counts as hung */
 	void (*on_change)(void *context); /* scripts_go_on() has to do */
 	void *context;
 };
@@ -52,8 +52,9 @@ bool scripts_add(struct scripts *scripts, const struct batch_origin *origin,
     struct slice request);
 
 /*
- * Begins a round if it may, and goes on with it: this node has applied the log
- * up to `applied`, and it goes up to `last`. True: other writes are to wait.
+ * Starts a round if allowed, and advances it. This node has applied the log up
+ * to `applied`, and the log ends at `last`. Returns true if other writes must
+ * wait.
  */
 bool scripts_go_on(
     struct scripts *scripts, uint64_t applied, uint64_t last, bool may_begin);

@@ -27,7 +27,7 @@ struct expansion {
 	size_t group_bytes; /* in this one */
 };
 
-/* What earlier commands of the group have left for later ones. */
+/* The data that earlier commands of the group pass to later ones. */
 struct taken {
 	enum value_type type; /* of the popped elements */
 	struct slice elements;

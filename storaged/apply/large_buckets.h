@@ -83,7 +83,7 @@ enum status large_buckets_change(struct bucket_change *change,
 enum status
 large_buckets_fit(struct bucket_change *change, struct error *err) MUST_CHECK;
 
-/* What several buckets reply, together. */
+/* The combined replies of several buckets. */
 struct bucket_replies {
 	uint64_t count; /* the sum of counts */
 	struct buffer elements; /* those of packed values */

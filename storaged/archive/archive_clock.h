@@ -1,14 +1,16 @@
 /*
- * archive_clock - when batches were written, also while the clock was wrong.
+ * archive_clock - the times at which batches were written, corrected for a
+ * wrong clock.
  *
- * A node that stands alone follows its wall clock when that is set back
- * (common/command/TIME.md), so that stamps repeat. Here time never goes back:
- * between a leap ahead and the next one back by as much the clock was ahead, in
- * the reverse case behind; where only the second leap is known, it was ahead
- * from the beginning. What was stamped meanwhile is moved by that much.
+ * A standalone node follows its wall clock when that is set back
+ * (common/command/TIME.md), so stamps can repeat. Here time never goes back.
+ * Between a forward jump and the next backward jump of the same size the clock
+ * was ahead; in the reverse case it was behind. If only the second jump is
+ * known, it was ahead from the start. Stamps in that interval are shifted by
+ * the jump.
  *
  * Call archive_clock_note() for each batch, in order, then
- * archive_clock_settle(), then ask.
+ * archive_clock_settle(), and then query.
  */
 #ifndef STORAGED_ARCHIVE_ARCHIVE_CLOCK_H
 #define STORAGED_ARCHIVE_ARCHIVE_CLOCK_H
@@ -17,7 +19,7 @@
 #include <stdint.h>
 
 struct archive_leap {
-	uint64_t sequence; /* of the first batch behind it */
+	uint64_t sequence; /* of the first batch after it */
 	int64_t ms;
 };
 

@@ -1,6 +1,6 @@
 /*
- * archive_folder - keeps an archive: what it still lacks, and what nobody needs
- * any more.
+ * archive_folder - maintains an archive: finds what it still lacks, and prunes
+ * data that is not needed any more.
  */
 #ifndef STORAGED_ARCHIVE_ARCHIVE_FOLDER_H
 #define STORAGED_ARCHIVE_ARCHIVE_FOLDER_H
@@ -12,7 +12,7 @@
 
 struct archive_backup;
 
-/* The name of an archive that lies in a folder of backups. */
+/* The name of an archive inside a directory of backups. */
 #define ARCHIVE_NAME "archive"
 
 /*
@@ -24,9 +24,9 @@ enum status
 archive_complete(const char *data_directory, struct error *err) MUST_CHECK;
 
 /*
- * Removes what was written before the oldest backup of a store, which was made
- * at `time_ms`, and all its records with it; *count is how many segments that
- * were. What other stores write stays, and so does what is still written.
+ * Removes the records from before the oldest backup of a store, which was made
+ * at `time_ms`, in whole segments, and sets *count to their number. Segments of
+ * other stores, and those still being written, are kept.
  */
 enum status
 archive_prune(const char *archive, const struct archive_backup *oldest,

@@ -1,11 +1,11 @@
 /*
- * archive_list - the timelines of an archive, and which of them a backup goes
- * on in.
+ * archive_list - the timelines of an archive, and which of them continues a
+ * backup.
  *
- * Several nodes may write to one archive, and two of them may be copies of one
- * machine, whose stores have one id. So a backup belongs to the timeline that
- * has the last batch of the backup at its sequence; times only decide where
- * several have it, or none.
+ * Several nodes may write to one archive, and two of them may be clones of one
+ * machine, with the same store id. A backup therefore belongs to the timeline
+ * that has the backup's last batch at its sequence. Times decide only if
+ * several timelines have it, or none.
  *
  * Ownership  The list owns its timelines.
  */
@@ -22,7 +22,7 @@
 #include "storaged/archive/timeline_writer.h"
 #include "storaged/backup/backup_folder.h"
 
-/* Whose journal a timeline is a copy of, and where it begins. */
+/* The journal that a timeline is a copy of, and where it begins. */
 struct archive_origin {
 	uint8_t owner[JOURNAL_STORE_ID_BYTES];
 	uint32_t shard;
@@ -36,7 +36,7 @@ struct archive_timeline {
 	char path[PATH_BYTES_MAX];
 	char name[BACKUP_NAME_BYTES]; /* when it began */
 	struct archive_origin origin;
-	bool has_writer; /* an older release does not say who writes it */
+	bool has_writer; /* an older release does not record the writer */
 	struct timeline_writer writer;
 	uint64_t complete_ms; /* up to then it has every write; 0: unknown */
 };
@@ -52,7 +52,7 @@ enum status archive_list_read(const char *archive, struct archive_list *out,
     struct error *err) MUST_CHECK;
 void archive_list_deinit(struct archive_list *list);
 
-/* Where a backup stands. */
+/* The position of a backup. */
 struct archive_backup {
 	char name[BACKUP_NAME_BYTES]; /* when it was made */
 	uint8_t store_id[STORE_ID_BYTES];
@@ -60,7 +60,7 @@ struct archive_backup {
 	uint64_t clock_ms;
 };
 
-/* The timeline that goes on from it; NULL: none does. */
+/* Returns the timeline that continues the backup; NULL if none does. */
 const struct archive_timeline *archive_list_find(
     const struct archive_list *list, const struct archive_backup *backup);
 

@@ -1,13 +1,14 @@
 /*
- * archive_read - the batches in a timeline, as a store's journal has them.
+ * archive_read - reads the batches of a timeline, in the form of a store's
+ * journal.
  *
- * A timeline has a store's journal, or the replicated log that it applies. Of
- * the latter each entry becomes what applying it does (commit/entry.c): its
- * batches, and a tick for the sequence that it takes for itself. Entries that
- * others took the place of are left out.
+ * A timeline holds a store's journal, or the replicated log that the store
+ * applies. A log entry is converted as applying it would (commit/entry.c): to
+ * its batches, plus a tick for the entry's own sequence. Entries that were
+ * overwritten by others are skipped.
  *
- * Failure    STATUS_CORRUPT where something is missing or damaged: what stands
- *            before it has been given.
+ * Failure    STATUS_CORRUPT if data is missing or corrupt. The batches before
+ *            that point have been delivered.
  * Ownership  Everything is borrowed.
  */
 #ifndef STORAGED_ARCHIVE_ARCHIVE_READ_H
@@ -31,7 +32,7 @@ struct archive_entry {
 struct archive_source {
 	const char *timeline;
 	const uint8_t *store_id; /* 16 bytes */
-	/* What follows on this is read; NULL: all there is. */
+	/* Records after this point are read; NULL: all records. */
 	const struct recovery_point *after;
 	/* Of a record of the replicated log. */
 	enum status (*decode_entry)(

@@ -1,14 +1,14 @@
 /*
- * archive_restore - has a backup go on with what came after it.
+ * archive_restore - rolls a backup forward with the writes that followed it.
  *
- * What a timeline has up to a moment becomes the journal of a new data
- * directory, which the store applies when it is opened. The moment is that of
- * the batches' stamps, in milliseconds. Where a range of keys was deleted in
- * that millisecond, what was written in it before the first deletion stays.
+ * The contents of a timeline up to a target time become the journal of a new
+ * data directory, which the store applies when it is opened. The time refers to
+ * the batches' stamps, in milliseconds. If a range of keys was deleted in that
+ * millisecond, that millisecond's writes before the first deletion are kept.
  *
  * Durability  On STATUS_OK the journal is on disk.
- * Failure     What was written stays: the directory is no store without the
- *             backup itself, which is copied there afterwards.
+ * Failure     Partial output is left in place. The directory is not a store
+ *             without the backup itself, which is copied there afterwards.
  */
 #ifndef STORAGED_ARCHIVE_ARCHIVE_RESTORE_H
 #define STORAGED_ARCHIVE_ARCHIVE_RESTORE_H
@@ -33,7 +33,7 @@ struct archive_restore {
 enum status archive_restore_run(
     struct archive_restore *restore, struct error *err) MUST_CHECK;
 
-/* Where the backup `name` in a folder stands. */
+/* Reads the position of the backup `name` in a directory. */
 enum status archive_backup_read(const char *folder, const char *name,
     struct archive_backup *out, struct error *err) MUST_CHECK;
 

@@ -1,11 +1,13 @@
 /*
- * timeline - a folder with the copy of one journal, in the archive of a node.
+ * timeline - a directory in a node's archive that holds the copy of one
+ * journal.
  *
- * An archive holds timelines, each named by when it began, like a backup. A
- * journal goes on in its own, and nobody else writes there. One that is begun
- * anew, as that of a restored store, begins another: it has sequences that the
- * one before had, too. So does one whose timeline was moved or removed, or is
- * written by somebody else, as by the copy of a machine.
+ * An archive holds timelines, each named after its start time, like a backup. A
+ * journal continues in its own timeline, which has no other writer. A journal
+ * that starts over, such as that of a restored store, begins a new timeline,
+ * because it reuses sequences of the previous one. So does a journal whose
+ * timeline was moved or removed, or has another writer, such as a clone of the
+ * machine.
  *
  * Ownership  Strings in the options are borrowed.
  * Threads    One at a time.
@@ -22,7 +24,7 @@
 
 struct clock;
 
-/* So long may the path of an archive be. */
+/* The maximum length of an archive's path. */
 #define ARCHIVE_PATH_BYTES_MAX (PATH_BYTES_MAX - 100)
 
 struct timeline_options {
@@ -31,7 +33,7 @@ struct timeline_options {
 	const char *archive;
 	const char *data_directory;
 	const char *journal; /* in it */
-	/* Within that time whoever else writes there calls timeline_keep(). */
+	/* Any other writer calls timeline_keep() within this time. */
 	uint64_t patience_ms;
 	/* How the node is called, and whose journal it is. */
 	const char *node;
@@ -42,8 +44,9 @@ struct timeline {
 	struct timeline_options options;
 	char path[PATH_BYTES_MAX]; /* once it is open */
 	/*
-	 * Why the last timeline_open() has begun this one; NULL: it goes on,
-	 * and backups that were made before go on in it.
+	 * Why the last timeline_open() began a new timeline. NULL if it
+	 * continued the old one, so that earlier backups can be rolled forward
+	 * in it.
 	 */
 	const char *reason;
 	char former[PATH_BYTES_MAX]; /* where it was copied before; or empty */
@@ -52,22 +55,22 @@ struct timeline {
 	dev_t device;
 	ino_t inode;
 	uint64_t synced_s; /* by timeline_mark_archived(); 0: not yet */
-	/* Of one that somebody else may write to. */
+	/* The round of a timeline that may have another writer. */
 	uint64_t watched_round;
 	uint64_t watched_since_ms; /* 0: not watched */
 };
 
 /*
- * Finds the folder to which the journal is to be copied; it is made if need be,
- * and so is the archive. NOT_FOUND: the disk of the one that it was copied to
- * is gone. BUSY: it is not known yet whether somebody else writes there.
+ * Finds the directory to copy the journal to, and creates it and the archive if
+ * necessary. NOT_FOUND: the disk of the previous timeline is gone. BUSY: it is
+ * not known yet whether the timeline has another writer.
  */
 enum status
 timeline_open(struct timeline *timeline, struct error *err) MUST_CHECK;
 
 /*
- * To be called before each time that something is written to an open one.
- * CONFLICT: it is no longer there, or another's; open it anew.
+ * Call before each write to an open timeline. CONFLICT: the timeline is gone or
+ * has another writer; reopen it.
  */
 enum status
 timeline_keep(struct timeline *timeline, struct error *err) MUST_CHECK;
@@ -81,8 +84,8 @@ enum status timeline_mark_archived(
     struct timeline *timeline, uint64_t time_s, struct error *err) MUST_CHECK;
 
 /*
- * CONFLICT: somebody else has written to the timeline since the journal was
- * last copied there.
+ * Returns CONFLICT if another node has written to the timeline since the
+ * journal was last copied there.
  */
 enum status timeline_check(const char *data_directory, const char *journal,
     const char *path, struct error *err) MUST_CHECK;

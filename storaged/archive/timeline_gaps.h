@@ -1,9 +1,10 @@
 /*
- * timeline_gaps - the file in a timeline that says from when on a backup can go
- * on in it. One that was made before may lack what follows on it: the journal
- * gave that up before it was copied, or never had it. Reading will tell.
+ * timeline_gaps - the file in a timeline that records from which time on a
+ * backup can be rolled forward in it. The writes that follow an older backup
+ * may be missing: the journal released them before they were copied, or never
+ * had them. Only reading the timeline shows whether they are.
  *
- * The bytes: FORMAT.md.
+ * Encoding: FORMAT.md.
  */
 #ifndef STORAGED_ARCHIVE_TIMELINE_GAPS_H
 #define STORAGED_ARCHIVE_TIMELINE_GAPS_H
@@ -18,7 +19,7 @@ struct file_system;
 enum status timeline_gaps_add(struct file_system *fs, const char *timeline,
     uint64_t time_s, struct error *err) MUST_CHECK;
 
-/* The first one behind a backup of that time; UINT64_MAX: there is none. */
+/* Returns the first gap after a backup of that time; UINT64_MAX if none. */
 uint64_t timeline_gaps_find(const char *timeline, uint64_t backup_s);
 
 #endif

@@ -1,10 +1,10 @@
 /*
- * timeline_writer - the file in a timeline that says who writes it.
+ * timeline_writer - the file in a timeline that identifies its writer.
  *
- * Two machines may have the same data, and so the same ids: one is a copy of
- * the other. So whoever begins to write takes a random token, and changes
- * another number with each round: who finds one that is not his is not alone.
- * The bytes: FORMAT.md.
+ * If one machine is a clone of another, both have the same data and ids. A
+ * writer therefore starts by choosing a random token, and changes a second
+ * number in each round. If it finds a value that it did not write, there is
+ * another writer. Encoding: FORMAT.md.
  */
 #ifndef STORAGED_ARCHIVE_TIMELINE_WRITER_H
 #define STORAGED_ARCHIVE_TIMELINE_WRITER_H
@@ -25,7 +25,7 @@ struct timeline_writer {
 	char node[TIMELINE_NODE_BYTES_MAX + 1]; /* its name, for people */
 };
 
-/* NOT_FOUND: a release wrote it that does not say who, or nobody yet. */
+/* NOT_FOUND: there is no writer yet, or its release did not record one. */
 enum status timeline_writer_read(const char *timeline,
     struct timeline_writer *out, struct error *err) MUST_CHECK;
 

@@ -1,9 +1,9 @@
 /*
- * backup_copy - copies a store that nobody changes: a checkpoint, a backup.
+ * backup_copy - copies an unchanging store, such as a checkpoint or a backup.
  *
- * Durability  On STATUS_OK all of it is on disk but the name of the target.
- *             A failure leaves what was copied so far, without the identity.
- * Ownership   What root makes belongs to whom the folder around it belongs.
+ * Durability  On STATUS_OK everything is on disk except the target's name. A
+ *             failure leaves the partial copy, without the identity.
+ * Ownership   Files created by root belong to the parent directory's owner.
  */
 #ifndef STORAGED_BACKUP_BACKUP_COPY_H
 #define STORAGED_BACKUP_BACKUP_COPY_H

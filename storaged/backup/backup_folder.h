@@ -1,8 +1,8 @@
 /*
- * backup_folder - a folder with backups, of one store or of several.
+ * backup_folder - a directory with the backups of one or more stores.
  *
- * Each is a folder named by the time at which it was made, UTC. What else lies
- * there is left alone.
+ * Each backup is a directory named after its creation time in UTC. Other
+ * entries are left alone.
  */
 #ifndef STORAGED_BACKUP_BACKUP_FOLDER_H
 #define STORAGED_BACKUP_BACKUP_FOLDER_H
@@ -18,7 +18,7 @@
 
 #define BACKUP_NAME_BYTES sizeof("2026-12-31T23-59-59Z")
 
-/* So long may the path of the folder be. */
+/* The maximum length of the directory's path. */
 #define BACKUP_FOLDER_BYTES_MAX (PATH_BYTES_MAX - 200)
 
 /* The name of one that is made now. */
@@ -27,7 +27,7 @@ bool backup_is_name(const char *name);
 
 struct backup {
 	char name[BACKUP_NAME_BYTES];
-	uint64_t made_s; /* by its name; 0: that is no time */
+	uint64_t made_s; /* from its name; 0: not a valid time */
 	uint64_t order; /* the greater, the later it was made */
 	/* Zeroes: its identity is damaged, or it is closed to us. */
 	uint8_t store_id[STORE_ID_BYTES];

@@ -1,10 +1,11 @@
 /*
- * backup_order - in which order backups were made, though the clock was wrong.
+ * backup_order - the order in which backups were made, even if the clock was
+ * wrong.
  *
- * Their names tell it, in seconds since 1970. A backup that is made beside one
- * whose name is later has a file `order`, which counts instead (README.md).
- * Older releases do not write it: of a backup whose name is from the
- * future the store's sequence tells.
+ * Normally their names give the order, in seconds since 1970. A backup that is
+ * made beside one with a later name gets a file `order`, which takes precedence
+ * (README.md). Older releases do not write it, so a backup whose name is in the
+ * future is ordered by the store's sequence.
  */
 #ifndef STORAGED_BACKUP_BACKUP_ORDER_H
 #define STORAGED_BACKUP_BACKUP_ORDER_H

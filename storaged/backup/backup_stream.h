@@ -1,10 +1,10 @@
 /*
  * backup_stream - writes a tar archive.
  *
- * POSIX.1-1988 (ustar), with sizes above 8 GiB as GNU and libarchive write
- * them. What is in it lies in a folder of the given name.
+ * The format is POSIX.1-1988 (ustar), with sizes above 8 GiB encoded as by GNU
+ * tar and libarchive. All members are in a directory of the given name.
  *
- * Failure  STATUS_UNAVAILABLE: whoever reads it has gone away.
+ * Failure  STATUS_UNAVAILABLE: the reader has closed the stream.
  */
 #ifndef STORAGED_BACKUP_BACKUP_STREAM_H
 #define STORAGED_BACKUP_BACKUP_STREAM_H

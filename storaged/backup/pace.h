@@ -1,7 +1,7 @@
 /*
- * pace - so many bytes a second, by waiting.
+ * pace - limits a rate in bytes per second by waiting.
  *
- * The time is the caller's clock. What was not used is not saved up, but for
+ * The caller supplies the time. Unused allowance accumulates for at most
  * PACE_BURST_MS.
  */
 #ifndef STORAGED_BACKUP_PACE_H
@@ -16,7 +16,7 @@ struct pace {
 	uint64_t next_ns; /* when the next bytes are due; 0 at first */
 };
 
-/* How long to wait from now on, before or after so many bytes. */
+/* Returns how long to wait from now, before or after transferring `bytes`. */
 uint64_t pace_wait_ns(struct pace *pace, uint64_t bytes, uint64_t now_ns);
 
 /* Waits so, by the system's clock. */

@@ -1,23 +1,22 @@
 /*
- * bootstrap - makes the store of a node that stands alone, or of a checkpoint,
- * one that applies a replicated log, before the node is in a cluster.
+ * bootstrap - converts the store of a standalone node, or of a checkpoint, to
+ * one that applies a replicated log, before the node joins a cluster.
  *
- * What was written without a log gets a place in one: an index and a term, in
- * the recovery point. The log that is begun for it has nothing up to there, so
- * that whoever joins later has to copy the tables.
+ * Data that was written without a log is assigned a log position, an index and
+ * a term, in the recovery point. The new log has no entries up to there, so any
+ * member that joins later has to copy the tables.
  *
- * A store with a journal is a node's that may go on alone. It is changed only
- * where the data directory has the file STORE_BOOTSTRAP_NAME, by which somebody
- * has asked for it; or where it holds nothing: neither tables nor a client's
- * write.
- * A checkpoint has no journal, and opens alone as well as here.
+ * A store with a journal belongs to a node that may continue standalone. It is
+ * converted only if that was requested by the file STORE_BOOTSTRAP_NAME in the
+ * data directory, or if it is empty, with neither tables nor client writes. A
+ * checkpoint has no journal, and can be opened either way.
  *
  * Durability  On STATUS_OK the store can be opened as a replicated one. After a
- *             crash at any point it is what it was, or that; then it is to be
- *             called again.
- * Failure     INVALID: the store stands alone, and nothing was changed. Others
- *             as they come, the data intact.
- * Threads     Any; nobody has the store open.
+ *             crash at any point it is either unchanged or converted; call this
+ *             again.
+ * Failure     INVALID: the store is standalone, and nothing was changed. Other
+ *             errors are passed on, with the data intact.
+ * Threads     Any; the store must not be open.
  */
 #ifndef STORAGED_BOOTSTRAP_BOOTSTRAP_H
 #define STORAGED_BOOTSTRAP_BOOTSTRAP_H

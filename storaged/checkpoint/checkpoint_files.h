@@ -1,19 +1,19 @@
 /*
- * checkpoint_files - makes a data directory of its own from a catalog.
+ * checkpoint_files - creates a separate data directory from a catalog.
  *
- * Tables never change, so hard links of them (copies, where the file system has
- * no links), a fresh manifest and the identity are a whole store; there is no
+ * Tables never change, so hard links to them (copies, if the file system has no
+ * links), a fresh manifest and the identity form a complete store. There is no
  * journal, since the recovery point says that the tables hold everything. The
- * store's id stays the same: it stands in every table. A server empties its
- * runtime directory before it uses it, so that the copy may take the place of
- * the original, or run beside it.
+ * store id is kept, because every table contains it. A server empties its
+ * runtime directory before using it, so the copy can replace the original or
+ * run beside it.
  *
- * Durability  On STATUS_OK all of it is on disk. A crash before leaves no
- *             folder of the target's name, perhaps one named TARGET.partial,
+ * Durability  On STATUS_OK everything is on disk. An earlier crash leaves no
+ *             directory with the target's name, but may leave TARGET.partial,
  *             which the next checkpoint to that target replaces.
- * Failure     Whatever was made is removed again. STATUS_INVALID: not an
- *             absolute path, or on another file system; STATUS_CONFLICT: the
- *             target exists; STATUS_NOT_FOUND: the folder around it does not.
+ * Failure     Partial output is removed. STATUS_INVALID: the path is not
+ *             absolute, or is on another file system. STATUS_CONFLICT: the
+ *             target exists. STATUS_NOT_FOUND: its parent directory does not.
  * Threads     Any. The files of the catalog's tables must keep their names.
  */
 #ifndef STORAGED_CHECKPOINT_CHECKPOINT_FILES_H

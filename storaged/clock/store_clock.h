@@ -1,10 +1,10 @@
 /*
- * store_clock - what time it is for a store, for how long what has expired is
- * kept in case that is wrong, and what is to be made good once the machine's
- * clock has been set: common/command/TIME.md.
+ * store_clock - a store's current time, how long expired keys are kept in case
+ * that time is wrong, and the corrections once the machine's clock has been
+ * set: common/command/TIME.md.
  *
- * A store that applies a replicated log goes by the log's stamps alone, on all
- * nodes alike: its clock says 0.
+ * A store that applies a replicated log uses only the log's stamps, identically
+ * on all nodes, and its clock returns 0.
  *
  * Threads  The engine's thread alone.
  */
@@ -35,12 +35,12 @@ void store_clock_begin(
     struct store_clock *clock, const struct recovery_point *point);
 
 /*
- * The time for the batch behind `sequence`, also set for readers to go by: not
- * before the store clock, unless that is to be set back.
+ * Returns the time for the batch after `sequence`, and publishes it to readers.
+ * It is not before the store clock, unless that is to be set back.
  */
 uint64_t store_clock_now(struct store_clock *clock, uint64_t sequence);
 
-/* The log has set the time: readers can tell for how long it stands still. */
+/* The log has set the time, so readers can measure how long it has stalled. */
 void store_clock_on_entry(struct store_clock *clock);
 
 /* When one of these was last called, by the monotonic clock. */
@@ -58,12 +58,13 @@ enum status store_clock_step(struct store_clock *clock, uint64_t time_ms,
     bool *is_second, struct error *err) MUST_CHECK;
 
 /*
- * The first leap soon after the machine's start is no pause, but its clock
- * being set: what was given a time to live before must have all of it. True
- * once when that has come, or will not: then the caller moves the deadlines in
- * *lifetimes (his to free) by *leap_ms, which may be 0, and calls
- * store_clock_follow(): behind it if the clock went back, so that the earlier
- * of the two times, by which all of them live, is that of the moves.
+ * The first jump soon after boot is not a pause, but the clock being set, and
+ * keys that got a TTL before it must keep their full TTL. Returns true once,
+ * when that jump has happened or is ruled out. The caller then moves the
+ * deadlines in *lifetimes (which it must free) by *leap_ms, which may be 0, and
+ * calls store_clock_follow(). If the clock went back, that call comes after the
+ * moves, so that they happen at the earlier of the two times, when all the keys
+ * are live.
  */
 bool store_clock_was_set(struct store_clock *clock, uint64_t now_ms,
     int64_t *leap_ms, struct buffer *lifetimes);

@@ -1,10 +1,10 @@
 /*
- * changes - tells the feed (common/feed/feed_writer.h) what each batch changed.
+ * changes - reports each batch's changes to the feed
+ * (common/feed/feed_writer.h).
  *
- * A write of the store has the sequence of the command that made it: by that
- * both are brought together again. What the commands of the store itself write,
- * and the entries beside large values, nobody is told; change.h names the
- * exceptions.
+ * A write to the store has the sequence of the command that made it, which is
+ * how the two are matched. Writes by the store's own commands, and the element
+ * entries of large values, are not reported; change.h names the exceptions.
  *
  * Threads  The engine's thread alone.
  */
@@ -28,10 +28,10 @@ struct shard_config;
 struct tree;
 
 struct changes {
-	struct feed_writer *feed; /* owned; NULL: nobody can be told */
+	struct feed_writer *feed; /* owned; NULL: there is no feed */
 	const struct clock *clock; /* borrowed */
 	struct log_limiter log;
-	/* Of the batch at hand: */
+	/* The current batch: */
 	const struct key_spaces *spaces;
 	uint64_t now_ms;
 	struct batch_cursor cursor;
@@ -45,17 +45,17 @@ struct changes {
 	bool is_touched; /* it has written beside its key */
 };
 
-/* Goes on behind `sequence`, to which the store was recovered. */
+/* Continues after `sequence`, to which the store was recovered. */
 void changes_init(struct changes *changes, const struct shard_config *config,
     uint64_t sequence);
 void changes_deinit(struct changes *changes);
 
-/* Whether anybody follows the store. */
+/* Returns true if the feed has a listener. */
 bool changes_are_told(const struct changes *changes);
 
 /*
- * The batch whose writes come next, the first of them behind `sequence`. Its
- * time is `now_ms`.
+ * Sets the batch whose writes come next, starting after `sequence`. Its time is
+ * `now_ms`.
  */
 void changes_begin(struct changes *changes, const struct batch *batch,
     uint64_t sequence, const struct key_spaces *spaces, uint64_t now_ms);
@@ -76,7 +76,7 @@ void changes_end(struct changes *changes);
 /* Readers of the store see all up to `sequence`. */
 void changes_show(struct changes *changes, uint64_t sequence);
 
-/* Looks whether somebody follows the store. */
+/* Checks whether the feed has listeners. */
 void changes_tick(struct changes *changes, uint64_t now_ms);
 
 #endif

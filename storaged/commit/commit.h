@@ -1,11 +1,12 @@
 /*
- * commit - the way of a write through the engine: check, admit, stamp, apply,
- * sync, publish, answer. In a store that applies a replicated log, its entries
- * take the place of the journal.
+ * commit - the path of a write through the engine: check, admit, stamp, apply,
+ * sync, publish, answer. In a store that applies a replicated log, the log's
+ * entries replace the journal.
  *
- * Durability  commit_write() answers only what is on disk, in sync mode always.
- * Failure     Requests and entries are refused one by one. A call that itself
- *             fails has left what was not answered in doubt: the engine ends.
+ * Durability  In sync mode always, commit_write() answers only writes that are
+ *             on disk.
+ * Failure     Requests and entries are refused individually. If a call itself
+ *             fails, the unanswered ones are in doubt, and the engine stops.
  * Threads     The engine's thread alone.
  */
 #ifndef STORAGED_COMMIT_COMMIT_H
@@ -31,8 +32,8 @@ struct tree;
 struct usage;
 
 /*
- * Continues from the tree's recovery point; borrows all. CORRUPT: that makes no
- * sense.
+ * Continues from the tree's recovery point, and borrows all arguments. Returns
+ * CORRUPT if the recovery point is malformed.
  */
 enum status commit_create(const struct shard_config *config, struct tree *tree,
     struct scheduler *scheduler, struct store_clock *clock, struct commit **out,
@@ -55,7 +56,7 @@ enum status commit_replay(void *context, uint64_t first_sequence,
 enum status commit_begin(struct commit *commit, struct journal *journal,
     struct usage *usage, struct error *err) MUST_CHECK;
 
-/* What has been applied: a recovery point without the writers' state. */
+/* Returns the applied position: a recovery point without the writers' state. */
 const struct recovery_point *commit_point(const struct commit *commit);
 uint32_t commit_features(const struct commit *commit);
 size_t commit_writer_count(const struct commit *commit);
@@ -67,10 +68,10 @@ enum status commit_entry(struct commit *commit,
     const struct engine_entry *entry, const struct engine_results *results,
     struct error *refusal, struct error *err) MUST_CHECK;
 
-/* Changes are told while somebody follows them: see common/feed. */
+/* Changes are reported only while there is a listener: see common/feed. */
 void commit_look_for_followers(struct commit *commit, uint64_t now_ms);
 
-/* Writes what follows from the time, though nobody writes. */
+/* Makes the time-driven writes, even if no client writes. */
 enum status commit_follow_time(
     struct commit *commit, uint64_t now_ms, struct error *err) MUST_CHECK;
 

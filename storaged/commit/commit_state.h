@@ -1,8 +1,8 @@
 /*
- * commit_state - what the files of the commit pipeline share. Each calls only
- * those before it: applied.c applies and freezes, write.c is the path of a
- * batch, entry.c that of an entry of a replicated log, clock_tick.c writes what
- * follows from the time. Nobody else includes this.
+ * commit_state - the state shared by the files of the commit pipeline, and
+ * private to them. Each file calls only those listed before it: applied.c
+ * applies and freezes, write.c handles a batch, entry.c handles an entry of a
+ * replicated log, and clock_tick.c makes the time-driven writes.
  */
 #ifndef STORAGED_COMMIT_COMMIT_STATE_H
 #define STORAGED_COMMIT_COMMIT_STATE_H
@@ -29,9 +29,9 @@ struct commit {
 	struct apply *apply; /* owned */
 	struct apply_store store; /* how `apply` sees the tree */
 	struct recovery_point point; /* see commit_point() */
-	struct changes changes; /* for who follows the store */
+	struct changes changes; /* for the feed's listeners */
 	struct bundle bundle; /* of the last entry; kept for its memory */
-	/* What failed was more than a batch: the engine has to end. */
+	/* More than a single batch has failed: the engine must stop. */
 	bool has_failed;
 };
 

@@ -1,6 +1,6 @@
 /*
- * engine_request - what an engine is handed to write or to apply, and how its
- * answers are told. See engine_write() and engine_apply().
+ * engine_request - the requests that an engine writes or applies, and how it
+ * returns their results. See engine_write() and engine_apply().
  */
 #ifndef STORAGED_COMMIT_ENGINE_REQUEST_H
 #define STORAGED_COMMIT_ENGINE_REQUEST_H
@@ -29,8 +29,8 @@ struct engine_entry {
 };
 
 /*
- * Is told of each batch of an entry, in order: its encoded reply if the status
- * is OK, else why there is none, as text. Borrowed for the call.
+ * Called for each batch of an entry, in order, with the encoded reply if the
+ * status is OK, or else the error message. Both are borrowed for the call.
  */
 struct engine_results {
 	void *context;

@@ -1,13 +1,13 @@
 /*
- * large_check - whether large values are whole, and looked after
- * (common/types/large.h).
+ * large_check - checks that large values are complete, and tracked for garbage
+ * collection (common/types/large.h).
  *
- * Where tables were lost, elements are missing, or older buckets and nodes
- * show, from before they were halved or joined. And what stands beside the
- * buckets may be lost: whose they are, without which they would be collected,
- * and when that is to be looked at, without which they never are.
+ * If tables were lost, elements are missing, or older buckets and nodes
+ * reappear from before a split or merge. The entries beside the buckets may be
+ * lost too: the owner entry, without which the buckets would be collected, and
+ * the due entry, without which they never are.
  *
- * Failure  That of the store; what was found before is right.
+ * Failure  The store's errors. Earlier findings remain valid.
  */
 #ifndef STORAGED_INSPECT_LARGE_CHECK_H
 #define STORAGED_INSPECT_LARGE_CHECK_H
@@ -26,8 +26,8 @@ struct offline_store;
 enum large_fault {
 	LARGE_ELEMENTS, /* they are not as the head and the nodes have them */
 	LARGE_UNOWNED, /* its key is not noted: it passes for garbage */
-	LARGE_UNLISTED, /* nobody will look whether it has expired */
-	LARGE_GARBAGE, /* no key has it, and nobody collects the buckets */
+	LARGE_UNLISTED, /* its expiry will never be checked */
+	LARGE_GARBAGE, /* buckets without a key, never to be collected */
 	LARGE_UNSCHEDULED, /* a hash, of any size, that no RECLAIM will visit */
 };
 
@@ -40,8 +40,8 @@ struct large_finding {
 	struct large head; /* garbage: its version alone */
 	uint64_t count; /* what the buckets have; garbage: how many they are */
 	uint64_t bytes;
-	uint64_t stray_count; /* elements in buckets where nobody looks */
-	/* Of a tree; one that differs from the hash beside it counts, too. */
+	uint64_t stray_count; /* elements in buckets that are never read */
+	/* Of a tree. A mismatch with the sorted set's hash counts, too. */
 	uint64_t damaged_nodes;
 	bool has_deadlines; /* of fields, in the metadata or in a bucket */
 };

@@ -1,9 +1,9 @@
 /*
- * large_rebuild - a large list, sorted set or stream made anew of the elements
- * that are left of it, in their order.
+ * large_rebuild - rebuilds a large list, sorted set or stream from its
+ * surviving elements, in order.
  *
- * Of a sorted set what either its tree or its hash still has counts; where they
- * differ, the score in the hash.
+ * A sorted set keeps the members that survive in either its tree or its hash.
+ * If their scores differ, the hash wins.
  */
 #ifndef STORAGED_INSPECT_LARGE_REBUILD_H
 #define STORAGED_INSPECT_LARGE_REBUILD_H
@@ -31,7 +31,7 @@ struct rebuilt {
 	size_t count;
 };
 
-/* What it makes is in `memory`; out->entries are to be freed, in any case. */
+/* The result is allocated in `memory`. Always free out->entries. */
 enum status
 large_rebuild(const struct offline_store *store, const struct large *head,
     struct arena *memory, struct rebuilt *out, struct error *err) MUST_CHECK;

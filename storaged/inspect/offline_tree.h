@@ -2,8 +2,8 @@
  * offline_tree - the elements of a large list, sorted set or stream, as far as
  * its tree can be read (common/types/tree.h).
  *
- * Where tables were lost, nodes are missing, or are shown as they were before.
- * What is left is gone over in order; no node is believed twice.
+ * If tables were lost, nodes are missing or appear in an older version. The
+ * remaining nodes are walked in order, and none is trusted twice.
  */
 #ifndef STORAGED_INSPECT_OFFLINE_TREE_H
 #define STORAGED_INSPECT_OFFLINE_TREE_H
@@ -16,7 +16,7 @@
 #include "common/types/packed.h"
 #include "storaged/inspect/offline_store.h"
 
-/* What was found, and how much is wrong with it. */
+/* The totals of the walk, and the amount of damage found. */
 struct offline_tree {
 	uint64_t count; /* of elements */
 	uint64_t record_count; /* of these: common/types/tree_record.h */
@@ -34,7 +34,7 @@ enum status offline_tree_read(const struct offline_store *store,
     const struct large *large, offline_on_part *on_leaf, void *context,
     struct offline_tree *out, struct error *err) MUST_CHECK;
 
-/* What the element adds to a digest. */
+/* Returns the element's contribution to a digest. */
 uint64_t offline_tree_digest(const struct element *element);
 
 #endif

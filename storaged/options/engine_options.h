@@ -1,5 +1,5 @@
 /*
- * engine_options - what an engine is opened with: a plain value.
+ * engine_options - the options for opening an engine: a plain value.
  */
 #ifndef STORAGED_OPTIONS_ENGINE_OPTIONS_H
 #define STORAGED_OPTIONS_ENGINE_OPTIONS_H
@@ -37,12 +37,12 @@ struct engine_options {
 	uint64_t manifest_bytes_min; /* 1 MiB; a shorter one is not renewed */
 	size_t block_bytes; /* as table_builder.h has it */
 	size_t cache_bytes; /* 32 MiB of decompressed blocks */
-	/* Of the last changes, for who follows them; less in little memory. */
+	/* The feed of recent changes; smaller if memory is scarce. */
 	size_t feed_bytes;
 	/* Of disk space: options/space.h; by default by the disk's size. */
 	uint64_t disk_soft_bytes; /* less left: only deletes are taken */
 	uint64_t disk_hard_bytes; /* less left: only reads */
-	uint64_t disk_reserve_bytes; /* held back for what must go on */
+	uint64_t disk_reserve_bytes; /* reserved for essential work */
 	uint64_t scrub_bytes_per_s; /* 0: tables are not read for damage */
 	uint64_t scrub_interval_ms; /* between rounds; 1 day */
 	uint64_t memtable_age_ms_max; /* 60 s; older ones are flushed */

@@ -1,9 +1,9 @@
 /*
- * shard_config - what the modules of an engine are told: the options it was
- * opened with, made definite, and where its files are.
+ * shard_config - the configuration of an engine's modules: the resolved options
+ * that the engine was opened with, and the paths of its files.
  *
- * Ownership  The engine's. It is filled in while the engine opens and stays as
- *            it is from then on, at its place; modules borrow it.
+ * Ownership  The engine's. It is filled in while the engine opens, and neither
+ *            changes nor moves afterwards. Modules borrow it.
  */
 #ifndef STORAGED_OPTIONS_SHARD_CONFIG_H
 #define STORAGED_OPTIONS_SHARD_CONFIG_H
@@ -32,9 +32,9 @@ void shard_config_init(
     struct shard_config *config, const struct engine_options *options);
 
 /*
- * Makes smaller what the disk, or the runtime directory, has no room for: of
- * that there is often little, as in a container, where /dev/shm has 64 MiB
- * unless somebody says otherwise. Both folders exist.
+ * Reduces the sizes that do not fit on the disk or in the runtime directory.
+ * The latter is often small: in a container, /dev/shm has 64 MiB by default.
+ * Both directories must exist.
  */
 enum status
 shard_config_fit(struct shard_config *config, struct error *err) MUST_CHECK;

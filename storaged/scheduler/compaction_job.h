@@ -1,10 +1,10 @@
 /*
- * compaction_job - has the next compaction run: the one that is due, or, while
- * the disk is short, one that gives space back.
+ * compaction_job - runs the next compaction: the one that is due or, while the
+ * disk is short, one that frees space.
  *
- * What needs no reading, moves and drops of tables, is done at once. A table
- * that cannot be read is marked in the list of damage, and what lies around it
- * is compacted without it.
+ * Moves and drops of tables need no reading, and are done at once. A table that
+ * cannot be read is marked in the damage list, and its neighbours are compacted
+ * without it.
  *
  * Threads  The engine's; tables are merged on the lane of compactions.
  */

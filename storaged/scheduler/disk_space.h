@@ -1,11 +1,11 @@
 /*
- * disk_space - how much is left of the disk, which writes that allows, and
- * when the reserve is given up and taken again. What it decides by is space.h.
+ * disk_space - tracks the free disk space, which writes it allows, and when the
+ * reserve is released and reacquired. The policy is in space.h.
  *
- * The reserve is a file, DATA/shard-N/reserve, that has no content, only
- * blocks: while others fill the disk it keeps them, and what must go on
- * (flushes, the manifest, compactions) gets them when it is cut back. Removing
- * it by hand does no harm.
+ * The reserve is a file, DATA/shard-N/reserve, with allocated blocks but no
+ * content. It keeps those blocks while others fill the disk, and is shrunk to
+ * give them to essential work (flushes, the manifest, compactions). Removing it
+ * by hand does no harm.
  *
  * Threads  The engine's thread alone.
  */
@@ -28,7 +28,7 @@ enum status disk_space_open(const struct shard_config *config,
 /* NULL is allowed. */
 void disk_space_close(struct disk_space *space);
 
-/* What the store is about to take. */
+/* The disk space that the store is about to use. */
 struct disk_demand {
 	uint64_t owed_bytes; /* for what memtables hold */
 	uint64_t table_bytes; /* that it has already */
@@ -93,10 +93,10 @@ void disk_space_set_care(struct disk_space *space, struct disk_care care);
 /* Returns true if the disk is short, or space is reclaimed early. */
 bool disk_space_is_tight(const struct disk_space *space);
 
-/* With so many bytes free at least, all writes are taken. */
+/* Returns the free bytes that are needed for all writes to be accepted. */
 uint64_t disk_space_floor(const struct disk_space *space, uint64_t owed_bytes);
 
-/* So many bytes a compaction has to leave free. */
+/* Returns the bytes that a compaction must leave free. */
 uint64_t disk_space_compaction_floor(const struct disk_space *space);
 
 /*

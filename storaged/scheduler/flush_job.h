@@ -1,10 +1,10 @@
 /*
  * flush_job - makes a table of level 0 from the frozen memtables.
  *
- * All that wait go into one: a disk that is behind then syncs once for them,
- * and what was overwritten meanwhile is not written at all. Where large values
- * fill three memtables quickly, a flush for each cost a pipelined ZADD less
- * than 10 % more CPU time, which is close to the noise.
+ * All waiting memtables go into one table. A lagging disk then syncs once for
+ * them, and overwritten entries are not written at all. Where large values fill
+ * three memtables quickly, a flush for each cost a pipelined ZADD less than 10
+ * % more CPU time, which is close to the noise.
  *
  * Threads  The engine's; the table is written on the flush lane.
  */

@@ -1,9 +1,9 @@
 /*
- * rewrite_job - what a flush and a compaction have in common: off the engine's
- * thread tables are made and recorded in the manifest, and on it they are taken
- * into the tree.
+ * rewrite_job - the common part of a flush and a compaction. Tables are written
+ * and recorded in the manifest off the engine's thread, and then added to the
+ * tree on it.
  *
- * Threads  The engine's, but for rewrite_job_note_recorded().
+ * Threads  The engine's, except for rewrite_job_note_recorded().
  */
 #ifndef STORAGED_SCHEDULER_REWRITE_JOB_H
 #define STORAGED_SCHEDULER_REWRITE_JOB_H
@@ -33,8 +33,8 @@ void rewrite_job_prepare(
 void rewrite_job_note_recorded(struct rewrite_job *job, enum status status);
 
 /*
- * True once for each end. What was made is in the manifest already, and waits
- * here until readers can be told of it.
+ * Returns true once per finished job. Its output is already in the manifest,
+ * and waits here until it can be published to readers.
  */
 bool rewrite_job_take_end(struct rewrite_job *job);
 

@@ -1,13 +1,13 @@
 /*
- * scheduler - what a store does beside its writes, in which order, and what
- * writes have to wait for: memtables are frozen and flushed, tables compacted
- * and read for damage, memtables and segments made ahead, and all of it takes
- * memory and disk space.
+ * scheduler - a store's background work, its order, and when writes must wait
+ * for it. Memtables are frozen and flushed, tables are compacted and checked
+ * for corruption, and memtables and segments are preallocated. All of this
+ * needs memory and disk space.
  *
- * Failure  A job that fails is tried again after a while, each time after a
- *          longer one, and tables that a compaction finds damaged are left out
- *          from then on. What another try cannot mend (a failed sync, a damaged
- *          memtable) is returned by scheduler_step() and ends the engine.
+ * Failure  A failed job is retried with growing delays, and tables that a
+ *          compaction finds corrupt are excluded from then on. Errors that a
+ *          retry cannot fix (a failed sync, a corrupt memtable) are returned by
+ *          scheduler_step() and stop the engine.
  * Threads  The engine's thread; jobs run on the executor's.
  */
 #ifndef STORAGED_SCHEDULER_SCHEDULER_H
@@ -64,9 +64,9 @@ struct disk_space *scheduler_space(const struct scheduler *scheduler);
 /* Looks at the disk, if it is time to: see disk_space_check(). */
 void scheduler_check_space(struct scheduler *scheduler, uint64_t now_ms);
 
-/* What must be true before a write is taken: */
+/* The preconditions for accepting a write: */
 
-/* What admission is judged by. */
+/* Returns the load that admission is based on. */
 struct admission_load scheduler_load(const struct scheduler *scheduler);
 
 /* BUSY if too much waits to be flushed. */
@@ -87,12 +87,12 @@ bool scheduler_lacks_memory(struct scheduler *scheduler);
 /* Freezing: */
 
 /*
- * What was applied, from a log of which it took `log_bytes`, is to be in
- * tables before long, whether or not it wrote anything to the memtable: the
- * log is cut where the recovery point lies.
+ * Notes applied writes that took `log_bytes` of the log. They must be flushed
+ * soon, even if they added nothing to the memtable, because the log is
+ * truncated at the recovery point.
  */
 void scheduler_note_applied(struct scheduler *scheduler, size_t log_bytes);
-/* What keeps_tables holds back may go on. */
+/* Allows the work that keeps_tables holds back. */
 void scheduler_begin_compacting(struct scheduler *scheduler);
 bool scheduler_has_unfrozen(const struct scheduler *scheduler);
 
@@ -104,30 +104,30 @@ bool scheduler_wants_freeze(
     const struct scheduler *scheduler, uint64_t now_ms) MUST_CHECK;
 
 /*
- * Freezes the active memtable behind `point`, whose buffer is taken, and goes
- * on in one with room for `need`: see tree_rotate().
+ * Freezes the active memtable after `point`, taking ownership of its buffer,
+ * and continues in one with room for `need`: see tree_rotate().
  */
 enum status
 scheduler_freeze(struct scheduler *scheduler, struct recovery_point *point,
     const struct apply_need *need, struct error *err) MUST_CHECK;
 
 /*
- * For recovery, when nobody else flushes: flushes all frozen memtables before
- * it returns, on this thread, if so many wait that there should not be more, or
- * if there `must` be room.
+ * For recovery, when no background flush runs. Flushes all frozen memtables on
+ * this thread before it returns, if their number has reached the limit or if
+ * `must` is set.
  */
 enum status scheduler_flush_in_recovery(
     struct scheduler *scheduler, bool must, struct error *err) MUST_CHECK;
 
 /* Dropping what has expired: */
 
-/* What the next jobs must keep. */
+/* Sets which data the next jobs must keep. */
 void scheduler_set_hold(struct scheduler *scheduler, const struct hold *hold);
 
 /* True while a job is under way that drops what is to be kept by now. */
 bool scheduler_drops_beyond_hold(const struct scheduler *scheduler);
 
-/* What goes wrong and is tried again; "" if nothing does. */
+/* Returns the error of a job that is being retried; "" if there is none. */
 const char *scheduler_trouble(const struct scheduler *scheduler);
 /* The same of flushing alone, and of views; nothing is frozen meanwhile. */
 const char *scheduler_flush_trouble(const struct scheduler *scheduler);

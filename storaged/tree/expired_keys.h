@@ -1,11 +1,11 @@
 /*
- * expired_keys - counts keys when their time has come.
+ * expired_keys - counts keys as they expire.
  *
- * Nothing is done to an entry then: readers pass over it, and the next flush or
- * compaction leaves it out. The active memtable knows its deadlines: what has
- * expired in it is looked at before anything else is written, and counts if it
- * still is what its key has. What is in tables by then counts when compaction
- * leaves it out.
+ * Expiry does not touch an entry: readers skip it, and the next flush or
+ * compaction drops it. The active memtable knows its deadlines. Its expired
+ * entries are examined before any other write, and count if they are still the
+ * current version of their key. Entries that are in tables by then count when a
+ * compaction drops them.
  */
 #ifndef STORAGED_TREE_EXPIRED_KEYS_H
 #define STORAGED_TREE_EXPIRED_KEYS_H

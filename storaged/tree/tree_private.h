@@ -1,6 +1,6 @@
 /*
- * tree_private - the tree, as its own files see it: tree.c has memtables and
- * views, tree_manifest.c what makes changes durable.
+ * tree_private - the tree's internals. tree.c manages memtables and views, and
+ * tree_manifest.c makes changes durable.
  */
 #ifndef STORAGED_TREE_TREE_PRIVATE_H
 #define STORAGED_TREE_TREE_PRIVATE_H
@@ -44,7 +44,7 @@ struct tree {
 	uint64_t store_clock_ms;
 };
 
-/* Makes `edit` durable. What it changes in the catalog is yet to follow. */
+/* Makes `edit` durable, but does not yet apply it to the catalog. */
 enum status tree_record_edit(
     struct tree *tree, const struct edit *edit, struct error *err) MUST_CHECK;
 

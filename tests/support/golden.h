@@ -9,8 +9,8 @@
 #define GOLDEN "tests/golden/"
 
 /*
- * Asserts that the bytes are those of the file `name`. With GOLDEN_WRITE=1 it
- * is written anew.
+ * Asserts that the bytes equal the file `name`. With GOLDEN_WRITE=1 the file is
+ * rewritten.
  */
 void golden_compare(const char *name, struct slice bytes);
 

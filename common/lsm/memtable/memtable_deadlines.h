@@ -1,10 +1,11 @@
 /*
- * memtable_deadlines - when the entries of a memtable expire, the first first.
+ * memtable_deadlines - the expiry times of a memtable's entries, earliest
+ * first.
  *
- * For who asks for each soon after it has passed. No memtable gets old, so
- * deadlines that are far ahead are not kept.
+ * The caller is expected to fetch each deadline soon after it has passed.
+ * Memtables are short-lived, so distant deadlines are not kept.
  *
- * Ownership  Zeroed: there are none. Memory of the writer, 16 bytes for each.
+ * Ownership  A zeroed one is empty. Uses the writer's memory, 16 bytes each.
  * Threads    The writer's.
  */
 #ifndef COMMON_LSM_MEMTABLE_MEMTABLE_DEADLINES_H

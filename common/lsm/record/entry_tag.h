@@ -1,9 +1,9 @@
 /*
- * entry_tag - the number in which memtables and tables keep an entry's sequence
- * and, in its lowest byte, what the entry is.
+ * entry_tag - the number in which memtables and tables store an entry's
+ * sequence and, in the lowest byte, its kind.
  *
- * A value that is no string has a kind of its own there: earlier releases know
- * none of it, and their readers take it for damage rather than for a string.
+ * Values other than strings have their own kinds. Earlier releases do not know
+ * these, so their readers report corruption instead of returning a string.
  */
 #ifndef COMMON_LSM_RECORD_ENTRY_TAG_H
 #define COMMON_LSM_RECORD_ENTRY_TAG_H
@@ -15,7 +15,7 @@
 #include "common/lsm/record/entry.h"
 
 #define ENTRY_TAG_SEQUENCE_SHIFT 8
-#define ENTRY_TAG_DEADLINE 0x04u /* a deadline stands beside it */
+#define ENTRY_TAG_DEADLINE 0x04u /* the entry has a deadline */
 #define ENTRY_TAG_TYPE_SHIFT 3
 
 /* In place of enum entry_kind: a value, and its type in the bits above. */
@@ -35,7 +35,7 @@ entry_tag(const struct entry *entry)
 	return entry->sequence << ENTRY_TAG_SEQUENCE_SHIFT | flags;
 }
 
-/* Takes sequence, kind and type from it; false if it makes no sense. */
+/* Decodes the sequence, kind and type; false if the tag is malformed. */
 static inline bool
 entry_tag_take(uint64_t tag, struct entry *out)
 {

@@ -1,10 +1,10 @@
 /*
  * block_cursor - verified entries of one block of a table, for an iterator.
  *
- * An iterator can stand on an entry for a long time, so it must not point into
+ * An iterator can stay on an entry for a long time, so it must not point into
  * the mapping. The cursor copies each entry that it reads to the same position
- * in memory of its pin, and then verifies the entry. The array of positions
- * has no checksum of its own. Instead, entries that the array leads to must be
+ * in memory of its pin, and then verifies the entry. The array of positions has
+ * no checksum of its own. Instead, entries that the array leads to must be
  * adjacent to each other.
  *
  * Failure    STATUS_CORRUPT, without the file's path.

@@ -1,14 +1,14 @@
 /*
- * table_misses - pages of tables that lookups need and that are not in memory.
+ * table_misses - the table pages that lookups need but that are not in memory.
  *
- * Who must not wait for the disk gives the pin of a lookup such a list. Where
- * pages are missing, the lookup adds them and ends in STATUS_COLD. Behind
- * table_misses_read() it is done again, and finds them, unless they were pushed
- * out by others: then it adds them once more.
+ * A caller that must not block on the disk attaches such a list to the pin of a
+ * lookup. If pages are missing, the lookup adds them and returns STATUS_COLD.
+ * After table_misses_read() the caller retries, and the lookup finds the pages.
+ * If they were evicted meanwhile, it adds them again.
  *
- * Ownership  A miss keeps its file open, also when the table is closed.
- * Threads    All on the thread of the tables but table_misses_read(), while
- *            nobody else uses the list.
+ * Ownership  A miss keeps its file open, even after the table is closed.
+ * Threads    All on the tables' thread, except table_misses_read(), which needs
+ *            exclusive use of the list.
  */
 #ifndef COMMON_LSM_TABLE_TABLE_MISSES_H
 #define COMMON_LSM_TABLE_TABLE_MISSES_H
@@ -45,7 +45,7 @@ struct table_misses {
 	bool is_new; /* set with each miss; its user resets it */
 	/* Set likewise by a scan that has gone on before it came to them. */
 	bool has_moved;
-	/* So many more times keys are not prepared, which would wait. */
+	/* How many more times to skip preparing keys, which would block. */
 	unsigned wary_count;
 };
 
@@ -55,7 +55,7 @@ void table_misses_deinit(struct table_misses *misses);
 void table_misses_add(struct table_misses *misses, struct table_file *file,
     uint64_t offset, uint64_t size_bytes);
 
-/* Puts all of them behind those of `into`. */
+/* Moves all misses to the end of `into`. */
 void table_misses_move(struct table_misses *misses, struct table_misses *into);
 
 /* Reads them into the page cache. Needs bus_guard_install() before it. */

@@ -1,14 +1,14 @@
 /*
- * memtable_cover - the range tombstones of a memtable, made ready for lookups.
+ * memtable_cover - indexes the range tombstones of a memtable for lookups.
  *
- * A memtable has them as a list, the newest first, which a lookup that none of
- * them concerns would have to go through as a whole. So who looks keys up gets
- * them as a range_set once it is worth making one: a key is then compared with
- * one of them where it lies in front of all, else with a few.
+ * A memtable keeps them in a list, newest first, which a lookup that matches
+ * none would have to scan in full. Once it pays off, they are therefore
+ * converted to a range_set. A key that sorts before all ranges then costs one
+ * comparison, and any other key a few.
  *
- * Failure    STATUS_CORRUPT where the memtable's bytes make no sense.
- * Ownership  A zeroed one knows nothing yet. It copies what it keeps.
- * Threads    None inside.
+ * Failure    STATUS_CORRUPT if the memtable's bytes are malformed.
+ * Ownership  A zeroed cover is empty. A cover copies the data that it keeps.
+ * Threads    No internal locking.
  */
 #ifndef COMMON_LSM_VIEW_MEMTABLE_COVER_H
 #define COMMON_LSM_VIEW_MEMTABLE_COVER_H
@@ -22,7 +22,7 @@
 struct memtable_query;
 struct memtable_reader;
 
-/* So many lookups go through a list before a set is made of it. */
+/* The number of lookups that scan the list before a set is built. */
 #define MEMTABLE_COVER_LOOKUPS 64u
 
 struct memtable_cover {

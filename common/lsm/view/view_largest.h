@@ -1,16 +1,15 @@
 /*
- * view_largest - the largest entries of a view, found without reading it.
+ * view_largest - finds the largest entries of a view without reading it all.
  *
- * An entry of more than a block has one for itself, and a table lists the sizes
- * of its blocks: 16 bytes each are all that is looked at. What is smaller than
- * LARGEST_BYTES_MIN is not told apart. Memtables are walked through, without
- * their values. An entry that something newer has replaced is left out.
+ * An entry larger than a block gets its own block, and a table lists the sizes
+ * of its blocks, so only 16 bytes per block are examined. Entries smaller than
+ * LARGEST_BYTES_MIN are not distinguished. Memtables are scanned without their
+ * values. Entries that a newer one has replaced are omitted.
  *
  * Ownership  A search keeps its view open until it is closed.
- * Threads    That of the view.
- * Limits     LARGEST_COUNT_MAX results. Of as many more candidates as
- *            LARGEST_CANDIDATES allows, those that are replaced may crowd out
- *            smaller ones that are not.
+ * Threads    The view's thread.
+ * Limits     LARGEST_COUNT_MAX results, out of LARGEST_CANDIDATES candidates.
+ *            Replaced candidates may crowd out smaller live ones.
  */
 #ifndef COMMON_LSM_VIEW_VIEW_LARGEST_H
 #define COMMON_LSM_VIEW_VIEW_LARGEST_H
@@ -30,7 +29,7 @@ struct view;
 struct view_largest;
 
 struct large_entry {
-	struct slice key; /* as it stands in the store */
+	struct slice key; /* the stored key */
 	uint64_t bytes; /* of its value */
 };
 
@@ -40,7 +39,7 @@ view_largest_create(struct view *view, uint64_t sequence_max, uint64_t now_ms);
 /* NULL is allowed. */
 void view_largest_close(struct view_largest *largest);
 
-/* Goes on for a moment; *is_done once there is nothing left to look at. */
+/* Runs one short step. Sets *is_done when the search is complete. */
 enum status view_largest_run(
     struct view_largest *largest, bool *is_done, struct error *err) MUST_CHECK;
 

@@ -56,7 +56,7 @@ struct identity {
 	bool is_current;
 };
 
-/* What all sessions of a front share. */
+/* Creates the state that all sessions of a front share. */
 struct identities *identities_create(struct front *front);
 /* NULL is allowed. */
 void identities_close(struct identities *identities);

@@ -1,11 +1,11 @@
 /*
- * buckets - the elements of a large value (common/types/large.h), in whatever
- * store they are found.
+ * buckets - reads the elements of a large value (common/types/large.h) from any
+ * store.
  *
- * Failure    That of the store. STATUS_COLD: it has been asked for all that is
- *            needed next, too. Elements that are missing are absent; in an
- *            ordered value they are damage: CORRUPT.
- * Ownership  What is found is borrowed until the next call on the store.
+ * Failure    The store's errors. With STATUS_COLD, the data that is needed next
+ *            has been requested too. Missing elements are absent, except in an
+ *            ordered value, where they mean CORRUPT.
+ * Ownership  Results are borrowed until the next call on the store.
  */
 #ifndef FRONTEND_CORE_STORE_BUCKETS_H
 #define FRONTEND_CORE_STORE_BUCKETS_H
@@ -73,7 +73,7 @@ enum status buckets_pick(const struct buckets *buckets, struct rng *rng,
 bool
 buckets_pick_in(struct packed packed, struct rng *rng, struct element *out);
 
-/* What struct tree_nodes has for get(), with the buckets as its context. */
+/* The get() of struct tree_nodes, with the buckets as its context. */
 enum status buckets_get_node(void *context, uint32_t number, struct slice *node,
     struct error *err) MUST_CHECK;
 

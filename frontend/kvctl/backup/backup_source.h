@@ -1,9 +1,10 @@
 /*
  * backup_source - a checkpoint of the node on this host, for a backup.
  *
- * It lies in the data directory, and takes next to no space while the backup
- * is made. The file DATA/backup is locked meanwhile, so that there is one at a
- * time, and has the time of the last that was good, which the exporter tells.
+ * The checkpoint is in the data directory, and takes almost no space while the
+ * backup is made. The file DATA/backup is locked meanwhile, so that only one
+ * backup runs at a time. It holds the time of the last successful backup, which
+ * the exporter reports.
  */
 #ifndef FRONTEND_KVCTL_BACKUP_BACKUP_SOURCE_H
 #define FRONTEND_KVCTL_BACKUP_BACKUP_SOURCE_H

@@ -1,6 +1,6 @@
 /*
- * progress - how far a verb on many keys has come, in the terminal's current
- * line, if a person looks on.
+ * progress - shows the progress of a verb on many keys in the terminal's
+ * current line, if standard error is a terminal.
  */
 #ifndef FRONTEND_KVCTL_CLI_PROGRESS_H
 #define FRONTEND_KVCTL_CLI_PROGRESS_H
@@ -20,9 +20,9 @@ struct progress {
 /* Shows it now and then. */
 void progress_show(struct progress *progress);
 /*
- * Standard error has one current line, whoever writes there. The first says
- * that it has something now, and returns whether it had; the second empties it
- * if so, as kvctl_say() does, too.
+ * All writers share the current line of standard error. The first function
+ * marks it as used, and returns whether it already was. The second clears it if
+ * it is used, as kvctl_say() also does.
  */
 bool progress_take_line(void);
 void progress_clear(void);

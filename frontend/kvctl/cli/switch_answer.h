@@ -1,6 +1,6 @@
 /*
- * switch_answer - whether clients were led to the other side of a switch, for
- * which writes wait: by the exit code of --exec, by --yes, or as it is typed.
+ * switch_answer - confirms that clients were redirected in a cutover, while
+ * writes are paused: by the exit code of --exec, by --yes, or at a prompt.
  */
 #ifndef FRONTEND_KVCTL_CLI_SWITCH_ANSWER_H
 #define FRONTEND_KVCTL_CLI_SWITCH_ANSWER_H
@@ -11,7 +11,7 @@
 #include "frontend/kvctl/cli/kvctl.h"
 
 struct switch_question {
-	const char *command; /* NULL: somebody types it */
+	const char *command; /* NULL: prompt the user */
 	pid_t pid;
 	bool is_answered; /* with go: at first by --yes */
 };

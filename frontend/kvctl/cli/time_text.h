@@ -1,7 +1,7 @@
 /*
- * time_text - moments as people write and read them.
+ * time_text - parses and formats human-readable times.
  *
- * Without a zone a moment is meant in that of whoever calls.
+ * A time without a zone is in the caller's time zone.
  */
 #ifndef FRONTEND_KVCTL_CLI_TIME_TEXT_H
 #define FRONTEND_KVCTL_CLI_TIME_TEXT_H

@@ -1,13 +1,13 @@
 /*
- * client_config - where kvctl connects, and as whom: by an option, a variable,
- * or the user's own file, in this order.
+ * client_config - the endpoint and user that kvctl connects with. Precedence,
+ * highest first: option, environment variable, the user's own file.
  *
  * The file is kvstore/kvctl.yaml in $XDG_CONFIG_HOME, or else in ~/.config. Its
- * keys are the names of the options with underscores, and `secret`. Paths in it
- * begin at its folder, or at ~.
+ * keys are the option names with underscores, and `secret`. Paths in it are
+ * relative to its directory, or start with ~.
  *
- * Failure    STATUS_INVALID: the file has what it should not; the text says
- *            where. That there is none is no failure.
+ * Failure  STATUS_INVALID: the file is invalid, and the message has the
+ *          location. A missing file is not an error.
  */
 #ifndef FRONTEND_KVCTL_CONNECT_CLIENT_CONFIG_H
 #define FRONTEND_KVCTL_CONNECT_CLIENT_CONFIG_H
@@ -37,7 +37,7 @@ struct client_config {
 	} values[CLIENT_SETTING_COUNT];
 	char path[PATH_BYTES_MAX]; /* of the file; "": it could have no place */
 	bool has_file;
-	bool is_for_other; /* its user is not the one who is to log in */
+	bool is_for_other; /* a user other than the file's logs in */
 };
 
 /* The caller deinits *out whatever the status is. */
@@ -47,7 +47,7 @@ enum status client_config_load(const struct arguments *arguments,
 /* Leaves no secret in memory. */
 void client_config_deinit(struct client_config *config);
 
-/* What is set, or NULL. Borrowed. */
+/* Returns the setting's value, borrowed, or NULL if it is unset. */
 const char *client_config_text(
     const struct client_config *config, enum client_setting setting);
 

@@ -1,9 +1,10 @@
 /*
- * node_client - a node's TCP port, as the verbs on data use it.
+ * node_client - the client of a node's TCP port that the data verbs use.
  *
- * What was certainly not applied is asked again of the other endpoints, and of
- * a node that has answered and is away for as long as --timeout says, since
- * workers and nodes are restarted (frontend/client/failover.h).
+ * A request that was certainly not applied is retried on the other endpoints. A
+ * node that has answered before and is now unreachable is retried until
+ * --timeout, since workers and nodes get restarted
+ * (frontend/client/failover.h).
  *
  * Ownership  Replies are borrowed until the next call.
  */
@@ -66,15 +67,16 @@ enum status node_scan_next(struct node_scan *scan, const struct kvctl *kvctl,
     struct frame_reply *out, struct error *err) MUST_CHECK;
 
 /*
- * Whether the next page failed since it begins with a value that no reply has
- * room for. Then the scan goes on behind that, after a line about it.
+ * Returns true if the next page failed because its first value is too large for
+ * any reply. In that case it prints a warning, and the scan continues after
+ * that value.
  */
 bool node_scan_leave_out(
     struct node_scan *scan, const struct kvctl *kvctl, struct frame_reply *out);
 
 /*
- * Whether the node did nothing, and wants to be asked again after a while, as
- * where one client may ask only so much; that while is over then.
+ * Returns true, after waiting, if the node did nothing and asked for a delayed
+ * retry, as under a per-client rate limit.
  */
 bool node_client_waits(
     enum status status, const struct frame_reply *reply, uint64_t end_ms);

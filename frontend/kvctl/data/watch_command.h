@@ -1,8 +1,9 @@
 /*
  * watch_command - the command that kvctl watch runs for each change.
  *
- * The shell gets it as its user wrote it. What comes from the store is in the
- * environment and at stdin alone, where no shell reads it as a command.
+ * The shell receives the command exactly as the user wrote it. Data from the
+ * store is passed only in the environment and on stdin, where the shell cannot
+ * interpret it as a command.
  */
 #ifndef FRONTEND_KVCTL_DATA_WATCH_COMMAND_H
 #define FRONTEND_KVCTL_DATA_WATCH_COMMAND_H

@@ -1,6 +1,6 @@
 /*
- * export_redis - kvctl export redis://...: from a node to a Redis, once, or as
- * long as there are changes, or until clients go there, too.
+ * export_redis - kvctl export redis://...: copies a node to a Redis, either
+ * once, or continuously, or until a cutover.
  */
 #ifndef FRONTEND_KVCTL_EXPORT_EXPORT_REDIS_H
 #define FRONTEND_KVCTL_EXPORT_EXPORT_REDIS_H
@@ -32,8 +32,8 @@ struct export_run {
 };
 
 /*
- * Does a part of it, and shows how far that is; OK also while one side is away
- * that can be waited for.
+ * Runs one step, and shows the progress. Also returns OK while one side is down
+ * but can be waited for.
  */
 enum status export_run_step(
     struct export_run *run, bool *is_current, struct error *err) MUST_CHECK;

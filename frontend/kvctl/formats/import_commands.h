@@ -1,12 +1,12 @@
 /*
- * import_commands - writes out of commands of the Redis protocol: arrays of
- * bulk strings as `redis-cli --pipe` takes them, and lines such as SET a 1.
+ * import_commands - converts commands of the Redis protocol to writes: arrays
+ * of bulk strings, as for `redis-cli --pipe`, and lines such as SET a 1.
  *
- * Taken are those that can be repeated without harm, since an import goes on
- * after a failure by sending again what may be lost; and those that add
- * elements, as import_rows.h says.
+ * Idempotent commands are accepted, because after a failure an import resends
+ * whatever may have been lost. So are commands that add elements: see
+ * import_rows.h.
  *
- * Ownership  Only after IMPORT_MORE may the text have moved.
+ * Ownership  The input text may move only after IMPORT_MORE.
  */
 #ifndef FRONTEND_KVCTL_FORMATS_IMPORT_COMMANDS_H
 #define FRONTEND_KVCTL_FORMATS_IMPORT_COMMANDS_H

@@ -1,5 +1,6 @@
 /*
- * import_contents - what an RDB file has, and what of it does not come along.
+ * import_contents - a summary of an RDB file, including the parts that are not
+ * imported.
  */
 #ifndef FRONTEND_KVCTL_FORMATS_IMPORT_CONTENTS_H
 #define FRONTEND_KVCTL_FORMATS_IMPORT_CONTENTS_H
@@ -22,7 +23,7 @@ struct import_contents {
 	char writer[IMPORT_WRITER_BYTES]; /* "redis-ver 7.0.15", or "" */
 	uint64_t size; /* of the RDB part ... */
 	bool has_commands; /* ... which is followed by others, as in an AOF */
-	int stream_database; /* that is selected behind a replica's copy */
+	int stream_database; /* selected after a replica's full sync */
 	uint64_t keys[DATABASE_MAX + 1][VALUE_TYPE_COUNT];
 	bool has_field_deadlines;
 	uint64_t libraries; /* of functions */

@@ -1,10 +1,10 @@
 /*
- * import_csv - entries out of tables as spreadsheets and people save them.
+ * import_csv - reads entries from tables saved by spreadsheets or by hand.
  *
- * A header names the columns: key and value; ttl, deadline, deadline_ms and db
- * if there are such. They are parted by commas, semicolons, tabs or bars;
- * fields may stand in quotes. What stands above the header is passed over.
- * Options name other columns, or those of a file without a header.
+ * A header names the columns: key and value, and optionally ttl, deadline,
+ * deadline_ms and db. Columns are separated by commas, semicolons, tabs or
+ * bars, and fields may be quoted. Lines above the header are skipped. Options
+ * can name other columns, or those of a file without a header.
  */
 #ifndef FRONTEND_KVCTL_FORMATS_IMPORT_CSV_H
 #define FRONTEND_KVCTL_FORMATS_IMPORT_CSV_H
@@ -31,7 +31,7 @@ struct import_csv {
 	struct import_csv_options options;
 	struct buffer names; /* of the columns, by sized_append() */
 	char delimiter; /* 0: the header is still to come */
-	bool trims; /* blanks beside a delimiter are no part of a field */
+	bool trims; /* blanks around a delimiter are not part of a field */
 	unsigned rows_above; /* the header */
 	enum import_field columns[IMPORT_COLUMNS_MAX];
 	unsigned column_count;

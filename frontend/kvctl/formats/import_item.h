@@ -1,9 +1,10 @@
 /*
- * import_item - what the readers of foreign files have in common: the text
- * they take, what they find in it, and the fields of entries.
+ * import_item - the types shared by the readers of foreign files: their input,
+ * their results, and the fields of entries.
  *
- * What is found is a write as the binary protocol has it. Its keys and values
- * are borrowed from the text and from the reader, until its next call.
+ * A result is a write in the form of the binary protocol. Its keys and values
+ * are borrowed from the input and from the reader, until the reader's next
+ * call.
  */
 #ifndef FRONTEND_KVCTL_FORMATS_IMPORT_ITEM_H
 #define FRONTEND_KVCTL_FORMATS_IMPORT_ITEM_H
@@ -31,7 +32,7 @@ enum import_found {
 	IMPORT_BROKEN, /* the same, and what follows cannot be understood */
 };
 
-/* Where a reader is, behind what it has found last. */
+/* A reader's position, after its last result. */
 struct import_place {
 	/* Where that begins: a line from 1 on, or of an RDB file a byte. */
 	uint64_t line;
@@ -40,7 +41,7 @@ struct import_place {
 	bool goes_on; /* it is of the same key as that before it */
 	bool has_more; /* more of this key will be found */
 	bool is_command; /* which means more than that there is an entry */
-	/* The item is no write: its value is the code of a function library. */
+	/* The item is not a write: its value is a function library's code. */
 	bool is_library;
 };
 
@@ -50,7 +51,7 @@ enum import_found import_cut(const struct import_text *text, struct error *err);
 /* The number of leading bytes of the text that are line ends and blanks. */
 size_t import_blanks(struct slice text);
 
-/* What an entry has, by the names of JSON's members and a table's columns. */
+/* The fields of an entry, named like JSON members and table columns. */
 enum import_field {
 	IMPORT_KEY,
 	IMPORT_KEY_B64,
@@ -68,7 +69,7 @@ enum import_field {
 	IMPORT_STREAM,
 	IMPORT_STREAM_B64,
 	IMPORT_FIELD_DEADLINES, /* after the hash */
-	IMPORT_STREAM_STATE, /* behind the stream */
+	IMPORT_STREAM_STATE, /* after the stream */
 	IMPORT_TTL, /* "90", "1h30m"; here and below: "never", "-1" and "" */
 	IMPORT_TTL_MS,
 	IMPORT_DEADLINE, /* "2026-12-21 10:00:05", seconds since 1970 */

@@ -1,10 +1,10 @@
 /*
- * import_json - entries out of JSON, as it is saved in many ways.
+ * import_json - reads entries from JSON in its common layouts.
  *
- * Lines as `kvctl export`, `kvctl db dump` and `kvctl scan -o json` write them;
- * the same objects spread over lines, or in a list; and objects whose members
- * are keys with their values: {"a": "1", "b": "2"}. A list and such an object
- * may be longer than memory. Numbers stay as they are written.
+ * It accepts lines as written by `kvctl export`, `kvctl db dump` and `kvctl
+ * scan -o json`; the same objects spread over lines, or in an array; and
+ * objects that map keys to values: {"a": "1", "b": "2"}. An array or such an
+ * object may be larger than memory. Numbers keep their original text.
  */
 #ifndef FRONTEND_KVCTL_FORMATS_IMPORT_JSON_H
 #define FRONTEND_KVCTL_FORMATS_IMPORT_JSON_H
@@ -24,7 +24,7 @@ struct import_json {
 	bool is_library; /* the last item; its key is the name */
 	bool in_list;
 	bool in_map; /* of keys and values */
-	/* Of the object at hand: names and values in turn, as they stand. */
+	/* The current object's names and values, alternating, as raw text. */
 	struct slice tokens[IMPORT_JSON_TOKENS_MAX];
 	unsigned count;
 	json_t *texts; /* what jansson has made of those with escapes */

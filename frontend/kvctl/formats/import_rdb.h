@@ -1,8 +1,8 @@
 /*
- * import_rdb - writes out of an RDB file of Redis or Valkey.
+ * import_rdb - converts an RDB file of Redis or Valkey to writes.
  *
- * A large value takes several writes, which go on with each other. If it turns
- * out to be wrong in the middle, the last of them deletes the key.
+ * A large value takes several consecutive writes. If it turns out to be invalid
+ * partway through, the last write deletes the key.
  */
 #ifndef FRONTEND_KVCTL_FORMATS_IMPORT_RDB_H
 #define FRONTEND_KVCTL_FORMATS_IMPORT_RDB_H
@@ -49,7 +49,7 @@ enum import_found import_rdb_next(
 /* Its line is where the key begins that was found last, or the damage. */
 struct import_place import_rdb_place(const struct import_rdb *rdb);
 
-/* What the file has, as far as it was read. */
+/* Returns a summary of the file's contents read so far. */
 const struct import_contents *import_rdb_contents(struct import_rdb *rdb);
 
 #endif

@@ -1,9 +1,10 @@
 /*
- * import_reader - the writes that a foreign file says, one after another, with
- * the line of each.
+ * import_reader - reads the writes in a foreign file one at a time, each with
+ * its line number.
  *
- * Which of the forms a file has is told from its beginning, unless it is named.
- * UTF-16 is read as UTF-8. What is packed is refused, with what unpacks it.
+ * Unless it is specified, the format is detected from the start of the file.
+ * UTF-16 is converted to UTF-8. A compressed file is refused, with the command
+ * that unpacks it.
  */
 #ifndef FRONTEND_KVCTL_FORMATS_IMPORT_READER_H
 #define FRONTEND_KVCTL_FORMATS_IMPORT_READER_H
@@ -20,7 +21,7 @@ struct import_contents;
 struct import_reader;
 
 enum import_form {
-	IMPORT_FORM_UNKNOWN, /* to be told from the beginning */
+	IMPORT_FORM_UNKNOWN, /* detect from the start of the file */
 	IMPORT_FORM_JSON,
 	IMPORT_FORM_CSV,
 	IMPORT_FORM_COMMANDS,
@@ -52,7 +53,7 @@ void import_reader_close(struct import_reader *reader);
 enum import_found import_reader_next(
     struct import_reader *reader, struct frame_request *out, struct error *err);
 
-/* What an RDB file has, as far as it was read; NULL: it is none. */
+/* Returns the summary of an RDB file so far; NULL for other formats. */
 const struct import_contents *
 import_reader_contents(const struct import_reader *reader);
 

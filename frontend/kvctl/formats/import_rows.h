@@ -1,12 +1,12 @@
 /*
- * import_rows - values out of commands that add elements, as Redis's AOF has
- * them: all of a key in a row.
+ * import_rows - builds values from commands that add elements, as in Redis's
+ * AOF, where all those of a key are consecutive: a row.
  *
- * A row becomes one write of the whole value, which can be repeated as often as
- * an import has to. What adds to a hash, a set or a sorted set once more can
- * be, too; a second row for a list or a stream is refused.
+ * A row becomes one write of the whole value, which is idempotent. So are
+ * further additions to a hash, set or sorted set. A second row for a list or a
+ * stream is refused.
  *
- * Ownership  What is taken is borrowed until the next row begins.
+ * Ownership  Results are borrowed until the next row begins.
  */
 #ifndef FRONTEND_KVCTL_FORMATS_IMPORT_ROWS_H
 #define FRONTEND_KVCTL_FORMATS_IMPORT_ROWS_H
@@ -38,7 +38,7 @@ struct import_rows {
 
 void import_rows_deinit(struct import_rows *rows);
 
-/* The type that the command adds elements to; STRING if it is no such one. */
+/* Returns the type that the command adds elements to; STRING if none. */
 enum value_type import_rows_type(struct slice command);
 
 /* Whether the command is one of the row under way. */

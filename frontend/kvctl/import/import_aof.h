@@ -1,4 +1,4 @@
-/* import_aof - brings all that an append-only file of Redis has to a node. */
+/* import_aof - imports a whole Redis append-only file into a node. */
 #ifndef FRONTEND_KVCTL_IMPORT_IMPORT_AOF_H
 #define FRONTEND_KVCTL_IMPORT_IMPORT_AOF_H
 
@@ -19,10 +19,10 @@ enum status import_aof_base(const struct kvctl *kvctl, const char *path,
     char out[PATH_BYTES_MAX], struct error *err) MUST_CHECK;
 
 /*
- * Its commands cannot be repeated, such as INCR. So the node has a mark of how
- * far they are done, with which the same call goes on after any death; and its
- * databases must be empty, or are cleared by --replace once the whole AOF has
- * been read.
+ * Commands such as INCR are not idempotent. The node therefore stores a
+ * progress mark, from which the same call resumes after any crash. The target
+ * databases must be empty, or --replace clears them once the whole AOF has been
+ * read.
  */
 enum exit_code import_aof(const struct kvctl *kvctl, const char *path);
 

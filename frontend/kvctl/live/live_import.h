@@ -1,10 +1,10 @@
 /*
- * live_import - a running Redis comes over while it is used: its copy, then
- * what changes, and in the end its clients.
+ * live_import - migrates a running Redis while it is in use: first a full copy,
+ * then its changes, and finally its clients.
  *
- * What has come waits in a spool (frontend/migration/spool.h), and the node has
- * a mark of what was written there. So it may be ended at any moment, and the
- * same command goes on.
+ * Received data is buffered in a spool (frontend/migration/spool.h), and the
+ * node stores a mark of what has been written to it. The import can therefore
+ * be stopped at any time, and the same command resumes it.
  */
 #ifndef FRONTEND_KVCTL_LIVE_LIVE_IMPORT_H
 #define FRONTEND_KVCTL_LIVE_LIVE_IMPORT_H
@@ -39,7 +39,7 @@ struct live_import {
 	struct source_facts facts;
 	struct import_scope scope;
 	struct pace pace;
-	unsigned compared; /* of 10,000 keys so many, when all is there */
+	unsigned compared; /* keys per 10,000 to compare once caught up */
 	uint64_t errors_max; /* keys and commands that may be left out */
 	uint64_t losses_left; /* commands that still may */
 	uint8_t last_database; /* of the targets, which begin at scope.target */
@@ -133,15 +133,15 @@ enum status
 live_import_begin(struct live_import *live, struct error *err) MUST_CHECK;
 
 /*
- * Has the node hold the deadlines before the horizon, and no others: all keys
- * are gone over, while the stream goes on.
+ * Makes the node hold exactly the deadlines before the horizon (deadline.h).
+ * This scans all keys while the stream continues.
  */
 enum status live_import_set_horizon(struct live_import *live,
     uint64_t horizon_ms, struct error *err) MUST_CHECK;
 
 /*
- * Does what has come of the stream, or waits up to `timeout_ms` for more. When
- * the source had to begin anew, that is done first.
+ * Applies the received part of the stream, or waits up to `timeout_ms` for
+ * more. If the source has started a full resync, that is handled first.
  */
 enum status live_import_step(struct live_import *live, uint64_t timeout_ms,
     struct error *err) MUST_CHECK;

@@ -1,11 +1,10 @@
 /*
- * import_run - writes what a foreign file has to a node.
+ * import_run - writes the contents of a foreign file to a node.
  *
- * FILE.position has how far that has come, so that it can go on where it was
- * ended, by a signal, too: what was written last is written once more then,
- * which gives the same.
+ * FILE.position records the progress, so that an interrupted import can resume,
+ * also after a signal. The last writes are then repeated, with the same result.
  *
- * Entries that are wrong, and what is waited for, are told on stderr.
+ * Invalid entries, and the reasons for waiting, are reported on stderr.
  */
 #ifndef FRONTEND_KVCTL_LOADER_IMPORT_RUN_H
 #define FRONTEND_KVCTL_LOADER_IMPORT_RUN_H
@@ -22,7 +21,7 @@ struct import_scope;
 struct node_writer;
 struct progress;
 
-/* What is not named is zero. */
+/* Omitted options are zero. */
 struct import_options {
 	/* The node, --timeout, and which keys and database its options name. */
 	const struct kvctl *kvctl;
@@ -36,7 +35,8 @@ struct import_options {
 	bool only_absent;
 	bool is_base; /* commands may follow it, as in an AOF */
 	bool goes_on; /* where the last run on this file was ended */
-	bool is_known; /* what is wrong in the file was told, and is counted */
+	/* The file's errors were already reported; only count them. */
+	bool is_known;
 
 	/* Selects a source database and slots. NULL: all. */
 	const struct import_scope *scope;
@@ -46,7 +46,7 @@ struct import_options {
 	bool holds_deadlines;
 
 	void *context;
-	/* What an RDB file has, of which version 0 is none; NULL likewise. */
+	/* Receives an RDB file's summary; version 0 if not RDB. May be NULL. */
 	struct import_contents *contents;
 	/* Now and then. NULL: it is shown in the terminal's current line. */
 	void (*on_progress)(void *context, const struct progress *progress);

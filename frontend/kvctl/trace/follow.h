@@ -1,12 +1,12 @@
 /*
- * follow - what a node tells of its requests, line by line, over a connection
- * that speaks the Redis protocol.
+ * follow - reads a node's trace of its requests, line by line, over a
+ * connection that speaks the Redis protocol.
  *
- * When the worker ends to which it is connected, another one goes on, behind a
- * TRACE_LINE_GAP.
+ * When the connected worker exits, the trace continues from another worker,
+ * after a TRACE_LINE_GAP.
  *
- * Failure    TIMEOUT: nothing has come by then. Else there was no node for as
- *            long as --timeout says.
+ * Failure    TIMEOUT: no line arrived in time. Otherwise no node was reachable
+ *            within --timeout.
  * Ownership  A line is borrowed until the next call.
  */
 #ifndef FRONTEND_KVCTL_TRACE_FOLLOW_H
@@ -24,9 +24,9 @@
 struct follow;
 
 /*
- * Begins to follow what up to FOLLOW_WORDS_MAX words say, as trace_follow()
- * takes them behind "details"; they are borrowed until it closes. DONE, or why
- * not, after it has said so.
+ * Starts a trace with up to FOLLOW_WORDS_MAX words, which trace_follow() gets
+ * after "details". They are borrowed until it is closed. Returns DONE, or
+ * prints the error and returns its exit code.
  */
 #define FOLLOW_WORDS_MAX 6u
 enum exit_code follow_open(const struct kvctl *kvctl, const struct slice *words,

@@ -1,8 +1,8 @@
 /*
- * top_counts - requests added up by a name: of a command, a client, a key.
+ * top_counts - request totals by name: per command, client or key.
  *
  * Ownership  Names are copied.
- * Limits     TOP_NAMES_MAX; what comes beyond is counted under no name.
+ * Limits     TOP_NAMES_MAX; further names are counted together, unnamed.
  */
 #ifndef FRONTEND_KVCTL_TRACE_TOP_COUNTS_H
 #define FRONTEND_KVCTL_TRACE_TOP_COUNTS_H
@@ -55,7 +55,7 @@ void top_counts_add(struct top_counts *counts, struct slice name,
  */
 void top_counts_sort(struct top_counts *counts, bool is_by_traffic);
 
-/* Which time so many of a thousand requests did not exceed; needs steps. */
+/* Returns the latency quantile, given in thousandths. Requires steps. */
 uint64_t
 top_count_quantile(const struct top_count *count, unsigned thousandths);
 

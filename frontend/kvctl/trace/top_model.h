@@ -1,9 +1,10 @@
 /*
- * top_model - what `kvctl top` knows of a node: the requests of an interval,
- * its workers, the largest values.
+ * top_model - the data of `kvctl top` for a node: the requests of an interval,
+ * the workers, and the largest values.
  *
- * Names in the counts have parts: of a client his user, his address and his
- * protocol, parted by zero bytes; of a key its database, in one byte.
+ * Names in the counts are composite. A client's name is its user, address and
+ * protocol, separated by zero bytes. A key's name includes its database, in one
+ * byte.
  */
 #ifndef FRONTEND_KVCTL_TRACE_TOP_MODEL_H
 #define FRONTEND_KVCTL_TRACE_TOP_MODEL_H
@@ -20,7 +21,7 @@
 
 struct trace_line;
 
-/* What requests are counted by. */
+/* The dimensions by which requests are counted. */
 enum top_table {
 	TOP_COMMANDS, /* these alone with their times */
 	TOP_CLIENTS,

@@ -1,6 +1,6 @@
 /*
- * top_report - what `kvctl top` shows of its model: as text that fits into a
- * terminal, or as JSON.
+ * top_report - renders the model of `kvctl top`, as text that fits a terminal
+ * or as JSON.
  */
 #ifndef FRONTEND_KVCTL_TRACE_TOP_REPORT_H
 #define FRONTEND_KVCTL_TRACE_TOP_REPORT_H
@@ -18,7 +18,7 @@ struct top_page {
 	size_t columns; /* 0: lines may have any length */
 	size_t rows; /* 0: there is room for ten of each */
 	const char *head; /* the first line; NULL: none */
-	bool is_terminal; /* headings stand out, and each line ends what was */
+	bool is_terminal; /* highlight headings, and clear each line's rest */
 };
 
 void top_report_text(

@@ -1,9 +1,9 @@
 /*
- * trace_line - a line of those by which a node tells of its requests, as
- * frontend/core/session/trace.h has them.
+ * trace_line - one line of a node's request trace, in the format of
+ * frontend/core/session/trace.h.
  *
- * Ownership  What was parsed is borrowed from the line and from `memory`, until
- *            either is used again.
+ * Ownership  Parsed values are borrowed from the line and from `memory`, until
+ *            either is reused.
  */
 #ifndef FRONTEND_KVCTL_TRACE_TRACE_LINE_H
 #define FRONTEND_KVCTL_TRACE_TRACE_LINE_H
@@ -57,7 +57,7 @@ struct trace_line {
 	uint64_t lost;
 };
 
-/* Takes it without its "+" and its end. Whatever makes no sense is OTHER. */
+/* Parses a line without its "+" and line end. A malformed line is OTHER. */
 void trace_line_parse(
     struct slice line, struct buffer *memory, struct trace_line *out);
 

@@ -19,7 +19,7 @@
 /* HSET and its siblings are small with at most this many short arguments. */
 #define BULK_ARGUMENTS_MIN 16U
 
-/* What one group may rewrite, less a margin for the error of an estimate. */
+/* The bytes that one group may rewrite, less a margin for estimation error. */
 #define REWRITTEN_BYTES_MAX ((uint64_t)BATCH_EXPANSION_BYTES_MAX / 4 * 3)
 
 /*

@@ -101,7 +101,7 @@ enum status
 resp_part_open(struct resp_part *part, const struct tcp_store *store,
     struct buckets *out, struct error *err) MUST_CHECK;
 
-/* Drops the output after offset `mark`, and the parts that lie within it. */
+/* Drops the output after offset `mark`, and the deferred parts within it. */
 void resp_take_back(struct resp_call *call, size_t mark);
 
 #endif

@@ -49,7 +49,7 @@ bool resp_find(struct resp_call *call, uint32_t index,
     const struct resp_value *value, struct slice member, struct element *out,
     bool *found);
 
-/* What of an element is shown. */
+/* The parts of an element that a reply includes. */
 enum element_parts {
 	PART_MEMBER = 1,
 	PART_VALUE = 2,

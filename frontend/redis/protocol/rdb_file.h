@@ -52,7 +52,7 @@ struct rdb_file {
 	bool is_library;
 	struct buffer library; /* its code; empty if over value.bytes_max */
 
-	/* What there was besides keys, and has no place here. */
+	/* Contents other than keys, which are not supported. */
 	uint64_t module_data; /* that belongs to no key */
 };
 

@@ -21,7 +21,7 @@ struct resp;
 struct script_request;
 struct write_result;
 
-/* What value_builder.h has done for a call. */
+/* The values that value_builder.h has staged for a call. */
 struct staged_values {
 	struct buffer keys; /* of the values and their receipts */
 	struct buffer reserved; /* reservation_key_add() */

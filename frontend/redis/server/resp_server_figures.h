@@ -24,7 +24,7 @@ struct loop_timer;
 struct metrics_segment;
 
 struct resp_figures {
-	/* What resp_figures_refresh() has found. */
+	/* The results of resp_figures_refresh(). */
 	uint64_t worker_count; /* without those that hang */
 	uint64_t client_count;
 	uint64_t usage[METRIC_USAGE_COUNT]; /* of "..._MAX" the greatest */

@@ -1,8 +1,8 @@
 /*
- * crash_command - what a crash_workload writes: random commands on few keys.
+ * crash_command - the writes of a crash_workload: random commands on few keys.
  *
- * Strings, numbers, hashes and sets have keys of their own, so that no command
- * is refused.
+ * Strings, numbers, hashes and sets use separate keys, so that no command is
+ * refused.
  */
 #ifndef TESTS_SUPPORT_ENGINE_CRASH_COMMAND_H
 #define TESTS_SUPPORT_ENGINE_CRASH_COMMAND_H
@@ -13,13 +13,13 @@
 #include "common/base/rng.h"
 #include "common/command/command.h"
 
-#define CRASH_KEYS 150 /* "key-000" and on, and as many with an "n" behind */
+#define CRASH_KEYS 150 /* "key-000" and on, and as many with a suffix "n" */
 #define CRASH_VALUE_BYTES 500
 
 /* About the time from one step of the workload to the next. */
 #define CRASH_STEP_MS 90
 
-/* What a command borrows. */
+/* The memory that a command borrows. */
 struct crash_bytes {
 	char key[32];
 	char end[32];

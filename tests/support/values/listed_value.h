@@ -1,6 +1,6 @@
 /*
- * listed_value - the value that a list makes which replaces one
- * (common/types/elements.h), without a store. Elements stand as they are named.
+ * listed_value - computes the value that a replacing mutation creates
+ * (common/types/elements.h), without a store. Elements keep the given order.
  */
 #ifndef TESTS_SUPPORT_VALUES_LISTED_VALUE_H
 #define TESTS_SUPPORT_VALUES_LISTED_VALUE_H

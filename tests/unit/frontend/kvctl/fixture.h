@@ -35,7 +35,7 @@ fixture_init(struct fixture *fixture)
 	fixture->store = memory_store_create();
 	fixture->server = memory_server_start(fixture->store);
 	scratch_init(&fixture->scratch);
-	/* Nobody's own settings have a say. */
+	/* Ignore the developer's own settings. */
 	setenv("XDG_CONFIG_HOME", fixture->scratch.path, 1);
 }
 
