@@ -362,9 +362,11 @@ commit_apply(struct commit *commit, const struct batch *batch,
 	store_clock_note(commit->clock, batch, point, before_ms);
 	/*
 	 * The first release takes such a batch in a journal for damage, and
-	 * the recovery point that comes with a flush for what it is.
+	 * the recovery point that comes with a flush for what it is. A store
+	 * that gets APPLY_V2 already has a manifest which that release refuses.
 	 */
-	if (commit_features(commit) != features)
+	if (commit_features(commit) != features &&
+	    (commit_features(commit) & ~features & FEATURE_APPLY_V2) == 0)
 		scheduler_request_flush(commit->scheduler, point->sequence);
 	if (batch->kind != BATCH_TICK)
 		scheduler_note_applied(commit->scheduler, batch->bytes.size);
