@@ -12,8 +12,8 @@
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
-#include "frontend/tcp/tcp_elements.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_elements.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* When a client may try a read again that could not be made. */
 #define READ_RETRY_MS 100

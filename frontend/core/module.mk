@@ -17,6 +17,7 @@ $(call library,frontend/core,\
     session/session_reads.c session/session_requests.c session/trace.c \
     session/write_quota.c \
     store/buckets.c store/cold_reads.c store/key_reader.c store/reads.c \
+    store/collection_view.c store/tcp_elements.c store/tcp_reader.c \
     store/snapshots.c store/stored_tree.c store/write_status.c \
     trace/trace_sampler.c trace/trace_words.c \
     watch/feed_waiter.c watch/watch.c watch/watch_cause.c watch/watch_place.c \
@@ -31,5 +32,6 @@ $(call unit_tests,frontend/core,\
     eviction/test_use_counts \
     expiry/test_notice_classes messaging/test_message_audit \
     messaging/test_messages session/test_reservations store/test_reads \
+    store/test_tcp_reader \
     test_bus trace/test_trace_sampler trace/test_trace_words \
     watch/test_watch worker/test_client_limits worker/test_memory_quota)

@@ -11,7 +11,7 @@ $(call library,frontend/redis,\
     blocking/waiter_claims.c \
     blocking/waiter_groups.c \
     blocking/waiters.c blocking/wakeup_barrier.c \
-    bulk/collection_view.c bulk/recipe.c bulk/recipe_steps.c \
+    bulk/recipe.c bulk/recipe_steps.c \
     bulk/set_algebra.c bulk/staged_value.c \
     cluster/cluster_map.c cluster/cluster_replies.c cluster/cluster_route.c \
     cluster/node_role.c cluster/resp_cluster.c \

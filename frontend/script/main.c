@@ -31,7 +31,7 @@
 #include "frontend/script/script_round.h"
 #include "frontend/script/script_watchdog.h"
 #include "frontend/tcp/tcp_call.h"
-#include "frontend/tcp/tcp_reader.h"
+#include "frontend/core/store/tcp_reader.h"
 #include "storaged/apply/store_format.h"
 
 #define TICK_MS 1000

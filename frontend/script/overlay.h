@@ -26,7 +26,7 @@
 #include "common/base/status.h"
 #include "common/command/event_label.h"
 #include "common/command/reply.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* Keys that are read or written, and written parts of large collections. */
 #define OVERLAY_KEYS_MAX 2000000u

@@ -10,7 +10,7 @@
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/script/interpreter.h"
 #include "frontend/script/overlay.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* A round looks up and hashes each of these scripts only once. */
 #define RECENT_SCRIPTS 16u

@@ -3,7 +3,7 @@
 #include "common/base/check.h"
 #include "common/types/elements.h"
 #include "frontend/tcp/delivery_size.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* The sizes are those of delivery_size.h. */
 

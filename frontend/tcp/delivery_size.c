@@ -3,8 +3,8 @@
 #include "common/base/arena.h"
 #include "common/types/stream_groups.h"
 #include "common/types/tree_splice.h"
-#include "frontend/tcp/tcp_elements.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_elements.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* See the definition of a size in delivery_size.h. */
 #define NODE_BYTES_DIVISOR 3U

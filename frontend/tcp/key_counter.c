@@ -2,7 +2,7 @@
 
 #include "frontend/tcp/count_cache.h"
 #include "frontend/tcp/tcp_call.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* A sample costs about as much as counting 16 entries. */
 #define SAMPLES_PER_RUN (TCP_STEPS_MAX / 16)

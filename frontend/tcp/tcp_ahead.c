@@ -3,7 +3,7 @@
 #include "common/codec/integer.h"
 #include "frontend/protocol/frame.h"
 #include "frontend/protocol/frame_format.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* "*2\r\n$3\r\nGET\r\n$" */
 #define RESP_HEAD_BYTES 14

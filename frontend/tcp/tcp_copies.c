@@ -8,7 +8,7 @@
 #include "common/types/large.h"
 #include "common/types/ordered_change.h"
 #include "common/types/tree_splice.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 #define SIZES_MIN 16
 

@@ -10,7 +10,7 @@
 #include "frontend/protocol/frame_request.h"
 #include "frontend/tcp/tcp_call.h"
 #include "frontend/tcp/tcp_copies.h"
-#include "frontend/tcp/tcp_reader.h"
+#include "frontend/core/store/tcp_reader.h"
 
 extern const struct session_protocol binary_protocol;
 extern const struct session_protocol redis_protocol;

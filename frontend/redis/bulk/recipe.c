@@ -2,7 +2,7 @@
 
 #include "common/codec/append.h"
 #include "common/types/elements.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 #define RECIPE_FORMAT 1
 #define INPUT_BYTES_MIN (2 + SCORE_BYTES + sizeof(uint32_t))

@@ -20,7 +20,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "frontend/redis/bulk/collection_view.h"
+#include "frontend/core/store/collection_view.h"
 
 enum set_operation {
 	SET_UNION,

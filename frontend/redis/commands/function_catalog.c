@@ -7,7 +7,7 @@
 #include "common/codec/integer.h"
 #include "common/command/command.h"
 #include "common/command/key_space.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* Stored with the flags of a function. */
 #define HAS_DESCRIPTION 0x80u

@@ -20,7 +20,7 @@
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 #define GENPASS_BITS_MAX 4096
 

@@ -9,7 +9,7 @@
 #include "frontend/redis/commands/resp_scores.h"
 #include "frontend/redis/commands/resp_staged.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* storaged deletes this many buckets and leaves in about 100 ms. */
 #define QUICK_REMOVAL_ENTRIES_MAX 40000U

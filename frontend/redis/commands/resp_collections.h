@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "frontend/redis/bulk/collection_view.h"
+#include "frontend/core/store/collection_view.h"
 
 struct resp_call;
 

@@ -6,7 +6,7 @@
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/resp_string.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* The operators on a first key X and the other keys Y. */
 enum bit_operator {

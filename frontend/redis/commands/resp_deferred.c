@@ -2,8 +2,8 @@
 
 #include "common/base/mem.h"
 #include "frontend/core/session/session.h"
-#include "frontend/tcp/tcp_elements.h"
-#include "frontend/tcp/tcp_reader.h"
+#include "frontend/core/store/tcp_elements.h"
+#include "frontend/core/store/tcp_reader.h"
 
 #define INLINE_BYTES (256u << 10)
 

@@ -12,8 +12,8 @@
 #include "frontend/redis/commands/glob.h"
 #include "frontend/redis/commands/resp_ordered.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_elements.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_elements.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* The least that an element takes in a reply. */
 #define SHORTEST_BULK 6

@@ -13,7 +13,7 @@
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_elements.h"
+#include "frontend/core/store/tcp_elements.h"
 
 typedef bool field_parser(struct resp_call *call, struct field_options *out);
 

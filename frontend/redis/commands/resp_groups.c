@@ -4,7 +4,7 @@
 #include "common/command/reply.h"
 #include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* Of a key or a group in an error message. */
 #define SHOWN_BYTES_MAX 128

@@ -9,7 +9,7 @@
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/tcp_call.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /*
  * Takes what the key at an argument has; an absent one has had no element.

@@ -7,7 +7,7 @@
 #include "frontend/redis/commands/resp_deferred.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* A smaller reply is not worth the second pass. */
 #define GATHERED_BYTES_MIN (1u << 20)

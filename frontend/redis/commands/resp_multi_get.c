@@ -5,8 +5,8 @@
 #include "frontend/redis/commands/resp_deferred.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_elements.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_elements.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* Replies of a few megabytes are common, and are not worth a snapshot. */
 #define GATHERED_BYTES_MIN (4u << 20)

@@ -12,7 +12,7 @@
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_elements.h"
+#include "frontend/core/store/tcp_elements.h"
 
 /*
  * More bytes of elements are not read where clients wait for each other.

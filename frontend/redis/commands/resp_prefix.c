@@ -17,7 +17,7 @@
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/type_resp.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_elements.h"
+#include "frontend/core/store/tcp_elements.h"
 
 /* The limits of a page are those of HTTP. A page has at least one key. */
 #define LIMIT_DEFAULT 100

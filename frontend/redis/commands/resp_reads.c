@@ -8,7 +8,7 @@
 #include "frontend/redis/commands/resp_string.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/key_counter.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 enum answer
 resp_unread(struct resp_call *call)

@@ -38,7 +38,7 @@
 #include "frontend/redis/commands/scan_cursor.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/tcp/resp_selection.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 #define COUNT_DEFAULT 10
 #define PAGE_KEYS_MIN 2000u

@@ -13,8 +13,8 @@
 #include "frontend/redis/commands/resp_ordered.h"
 #include "frontend/redis/commands/resp_scores.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_elements.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_elements.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* An item is small, because there is one for each element. */
 struct item {

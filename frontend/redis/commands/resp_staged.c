@@ -9,7 +9,7 @@
 #include "common/types/ordered_change.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* storaged applies this much in some tens of milliseconds. */
 #define UNSTAGED_BYTES_MAX (256U << 10U)

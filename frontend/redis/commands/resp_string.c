@@ -2,7 +2,7 @@
 
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_opened.h"
-#include "frontend/tcp/tcp_elements.h"
+#include "frontend/core/store/tcp_elements.h"
 
 bool
 resp_string_open(

@@ -8,7 +8,7 @@
 #include "common/command/reply.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_transaction.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* Commands with at most this many arguments need no allocation. */
 #define INLINE_ARGUMENTS 4

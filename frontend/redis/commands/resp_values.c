@@ -10,8 +10,8 @@
 #include "frontend/redis/commands/type_resp.h"
 #include "frontend/redis/protocol/resp_dump.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_elements.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_elements.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* The longest string for which Redis uses the embstr encoding. */
 #define EMBEDDED_BYTES_MAX 44

@@ -11,7 +11,7 @@
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 struct resp_watches {
 	/* As in common/ipc/script_message.h: the deadline, then the keys. */

@@ -14,7 +14,7 @@
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* Redis refuses longer strings too, by default. */
 #define REDIS_STRING_BYTES_MAX (INT64_C(512) << 20)

@@ -8,7 +8,7 @@
 #include "common/command/key_space.h"
 #include "frontend/redis/commands/cursor_cache.h"
 #include "frontend/tcp/resp_selection.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 #define NUMBER_MIN (UINT64_C(1) << RESP_POSITION_BITS)
 #define POSITION_SHIFT (RESP_POSITION_BITS - SCAN_CURSOR_POSITION_BITS)

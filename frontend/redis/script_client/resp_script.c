@@ -15,7 +15,7 @@
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/tcp/tcp_shared.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 enum answer
 resp_run_as_transaction(struct resp_call *call)

@@ -19,7 +19,7 @@
 #include "frontend/redis/server/client_memory.h"
 #include "frontend/redis/tracking/hearers.h"
 #include "frontend/redis/server/resp_state.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* Changes handled in one loop iteration, so that other work is not starved. */
 #define CHANGES_AT_ONCE 2048

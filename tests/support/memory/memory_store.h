@@ -10,7 +10,7 @@
 #include "common/base/slice.h"
 #include "common/base/status.h"
 #include "common/command/reply.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 struct batch_builder;
 struct memory_store;

@@ -8,7 +8,7 @@
 #include "frontend/tcp/count_cache.h"
 #include "frontend/tcp/key_counter.h"
 #include "frontend/tcp/tcp_call.h"
-#include "frontend/tcp/tcp_reader.h"
+#include "frontend/core/store/tcp_reader.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
 #include "tests/unit/common/lsm/view/mini_store.h"

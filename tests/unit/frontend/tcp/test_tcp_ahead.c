@@ -5,7 +5,7 @@
 #include "common/base/rng.h"
 #include "frontend/protocol/frame_request.h"
 #include "frontend/tcp/tcp_ahead.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 #include "tests/support/suite.h"
 
 static size_t

@@ -1,4 +1,4 @@
-#include "frontend/tcp/tcp_reader.h"
+#include "frontend/core/store/tcp_reader.h"
 
 #include "common/lsm/view/view_reader.h"
 #include "common/lsm/view/view_scan.h"

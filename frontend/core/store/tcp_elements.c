@@ -1,4 +1,4 @@
-#include "frontend/tcp/tcp_elements.h"
+#include "frontend/core/store/tcp_elements.h"
 
 #include <inttypes.h>
 

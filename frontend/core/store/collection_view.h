@@ -11,8 +11,8 @@
  *            what is missing, and the same call can be retried.
  * Ownership  A view borrows the store, and the key and value of its entry.
  */
-#ifndef FRONTEND_REDIS_BULK_COLLECTION_VIEW_H
-#define FRONTEND_REDIS_BULK_COLLECTION_VIEW_H
+#ifndef FRONTEND_CORE_STORE_COLLECTION_VIEW_H
+#define FRONTEND_CORE_STORE_COLLECTION_VIEW_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
-#include "frontend/redis/bulk/collection_view.h"
+#include "frontend/core/store/collection_view.h"
 
 #include "common/types/hash_fields.h"
-#include "frontend/tcp/tcp_elements.h"
+#include "frontend/core/store/tcp_elements.h"
 
 /* After a cache miss, this many buckets are requested from the disk at once. */
 #define READ_AHEAD_BUCKETS 1024U

@@ -4,15 +4,15 @@
  * For such a value, a struct tcp_store returns only the head, which is all that
  * most commands need.
  */
-#ifndef FRONTEND_TCP_TCP_ELEMENTS_H
-#define FRONTEND_TCP_TCP_ELEMENTS_H
+#ifndef FRONTEND_CORE_STORE_TCP_ELEMENTS_H
+#define FRONTEND_CORE_STORE_TCP_ELEMENTS_H
 
 #include <stdbool.h>
 
 #include "common/base/status.h"
 #include "common/types/chunked_string.h"
 #include "frontend/core/store/buckets.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 /* Whether the entry is a head; then *out is what belongs to it. */
 bool tcp_elements_open(const struct tcp_store *store,

@@ -3,11 +3,11 @@
  *
  * The owner refreshes the view_reader (view_reader.h says when).
  */
-#ifndef FRONTEND_TCP_TCP_READER_H
-#define FRONTEND_TCP_TCP_READER_H
+#ifndef FRONTEND_CORE_STORE_TCP_READER_H
+#define FRONTEND_CORE_STORE_TCP_READER_H
 
 #include "frontend/core/store/key_reader.h"
-#include "frontend/tcp/tcp_store.h"
+#include "frontend/core/store/tcp_store.h"
 
 struct tcp_reader {
 	struct key_reader keys;

@@ -5,8 +5,8 @@
  * protocols are plain functions over bytes. Slices that are returned are
  * borrowed until the next call.
  */
-#ifndef FRONTEND_TCP_TCP_STORE_H
-#define FRONTEND_TCP_TCP_STORE_H
+#ifndef FRONTEND_CORE_STORE_TCP_STORE_H
+#define FRONTEND_CORE_STORE_TCP_STORE_H
 
 #include <stdbool.h>
 #include <stddef.h>

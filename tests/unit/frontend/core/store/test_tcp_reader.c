@@ -1,7 +1,7 @@
 #include <stdio.h>
 
 #include "common/os/clock.h"
-#include "frontend/tcp/tcp_reader.h"
+#include "frontend/core/store/tcp_reader.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
 #include "tests/unit/common/lsm/view/mini_store.h"
