@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "common/base/slice.h"
-#include "frontend/redis/protocol/key_slot.h"
+#include "common/codec/key_slot.h"
 
 /* Hash slots of a Redis Cluster. */
 struct slot_set {

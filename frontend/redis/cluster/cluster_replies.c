@@ -2,8 +2,8 @@
 
 #include <inttypes.h>
 
+#include "common/codec/key_slot.h"
 #include "frontend/redis/cluster/cluster_map.h"
-#include "frontend/redis/protocol/key_slot.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/protocol/resp_writer.h"
 

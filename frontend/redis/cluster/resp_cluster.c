@@ -1,9 +1,9 @@
 /* CLUSTER and what else only clients in Redis Cluster mode ask for. */
 #include <string.h>
 
+#include "common/codec/key_slot.h"
 #include "frontend/redis/cluster/cluster_map.h"
 #include "frontend/redis/cluster/cluster_replies.h"
-#include "frontend/redis/protocol/key_slot.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
 

@@ -1,6 +1,6 @@
 #include "frontend/redis/commands/resp_slots.h"
 
-#include "frontend/redis/protocol/key_slot.h"
+#include "common/codec/key_slot.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_transaction.h"
 

@@ -1,9 +1,9 @@
 $(call library,frontend/redis/protocol,\
     crc64.c dump_stream.c rdb.c rdb_file.c rdb_input.c rdb_value.c \
     redis_pack.c resp_dump.c resp_inline.c resp_parser.c resp_reply.c resp_writer.c \
-    resp_stream_id.c function_dump.c key_slot.c dump_groups.c type_rdb.c \
+    resp_stream_id.c function_dump.c dump_groups.c type_rdb.c \
     grisu.c resp_number.c,\
     common/base common/codec common/types,)
 $(call unit_tests,frontend/redis/protocol,\
-    test_key_slot test_resp_dump test_resp_number test_resp_parser\
+    test_resp_dump test_resp_number test_resp_parser\
     test_resp_reply test_resp_writer)

@@ -1,4 +1,4 @@
-#include "frontend/redis/protocol/key_slot.h"
+#include "common/codec/key_slot.h"
 #include "tests/support/suite.h"
 
 /* As Redis 7.0.15 has them. */

@@ -1,4 +1,4 @@
-#include "frontend/redis/protocol/key_slot.h"
+#include "common/codec/key_slot.h"
 
 #include <stdint.h>
 #include <string.h>

@@ -5,8 +5,8 @@
  * A hash tag is the text between the first '{' and the next '}', unless that is
  * empty. Clients use it to keep related keys in one slot.
  */
-#ifndef FRONTEND_REDIS_PROTOCOL_KEY_SLOT_H
-#define FRONTEND_REDIS_PROTOCOL_KEY_SLOT_H
+#ifndef COMMON_CODEC_KEY_SLOT_H
+#define COMMON_CODEC_KEY_SLOT_H
 
 #include "common/base/slice.h"
 
