@@ -46,7 +46,7 @@ MODULES := common/base common/revision common/executor common/log \
     frontend frontend/write_client frontend/access frontend/core frontend/protocol frontend/client \
     frontend/library \
     frontend/exporter frontend/http frontend/tcp \
-    frontend/binary frontend/redis/protocol frontend/redis \
+    frontend/binary frontend/redis/protocol frontend/redis/table frontend/redis \
     frontend/script/lua frontend/script \
     replicator/protocol replicator/log replicator/bootstrap \
     frontend/migration frontend/kvctl packaging/redis replicator/transport \

@@ -3,32 +3,26 @@
 #include <stdint.h>
 
 #include "common/base/word.h"
-#include "common/codec/decimal.h"
 
-/* The fixed positions of keys, as COMMAND reports them. */
 static const struct row {
 	const char *name;
-	int first; /* 0: there are none */
-	int last; /* below 0: counted from the end */
-	int step;
+	const char *subcommand; /* or NULL */
+	struct key_spec keys[KEY_SPECS_MAX];
 } rows[] = {
-#define RESP_COMMAND(name, handler, arity, class, operation, flags, \
-    categories, tips, first, last, step, ...)                       \
-	{name, first, last, step},
+#define RESP_KEY_SUBCOMMAND(                                             \
+    container, name, handler, arity, flags, categories, tips, keys, ...) \
+	{container, name, {keys}},
+#define RESP_WRITE_SUBCOMMAND(                                \
+    container, name, handler, arity, reply, flags, keys, ...) \
+	{container, name, {keys}},
 #include "frontend/redis/table/redis_commands.def"
-};
-
-/* In these commands, further keys follow their count in the third word ... */
-#define COUNTING "zunionstore zinterstore zdiffstore eval evalsha"
-/* ... and in these they follow STORE or STOREDIST. */
-#define STORING "sort georadius georadiusbymember"
-/* The node lacks these commands, whose first argument is their key. */
-#define UNLISTED "xnack restore-asking"
-
-struct tally {
-	const struct key_range *range;
-	size_t within;
-	size_t outside;
+#define RESP_COMMAND(name, handler, arity, route, operation, flags, \
+    categories, tips, keys, ...)                                    \
+	{name, NULL, {keys}},
+#include "frontend/redis/table/redis_commands.def"
+    /* The node lacks these commands. */
+    {"xnack", NULL, {{USE_RW, SPEC_RANGE, 1, 1, 1}}},
+    {"restore-asking", NULL, {{USE_OW, SPEC_RANGE, 1, 1, 1}}},
 };
 
 bool
@@ -46,37 +40,18 @@ command_names_have(const char *names, struct slice name)
 	return false;
 }
 
-static void
-count_key(struct tally *tally, struct slice key)
+struct resp_keys
+command_find_keys(const struct slice *words, size_t count)
 {
-	if (key_range_has(tally->range, key))
-		tally->within++;
-	else
-		tally->outside++;
-}
-
-static void
-count_others(struct tally *tally, const struct slice *words, size_t count)
-{
-	bool stores = command_names_have(STORING, words[0]);
-	int64_t number;
-
-	if (command_names_have(COUNTING, words[0]) && count > 3 &&
-	    decimal_parse(words[2], &number))
-		for (size_t i = 3; i < count && number > 0; i++, number--)
-			count_key(tally, words[i]);
-	for (size_t i = 2; stores && i + 1 < count; i++)
-		if (command_names_have("STORE STOREDIST", words[i]))
-			count_key(tally, words[i + 1]);
-}
-
-static const struct row *
-find_row(struct slice name)
-{
+	/* Subcommands come before their containers. */
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
-		if (slice_is_word(name, rows[i].name))
-			return &rows[i];
-	return NULL;
+		if (slice_is_word(words[0], rows[i].name) &&
+		    (rows[i].subcommand == NULL ||
+			(count > 1 &&
+			    slice_is_word(words[1], rows[i].subcommand))))
+			return key_specs_find(
+			    rows[i].keys, words, (uint32_t)count);
+	return (struct resp_keys){0};
 }
 
 size_t
@@ -98,29 +73,22 @@ key_range_share(
     const struct key_range *range, struct slice *words, size_t *word_count)
 {
 	size_t count = *word_count;
-	const struct row *row = find_row(words[0]);
-	struct tally tally = {.range = range};
+	struct resp_keys keys = command_find_keys(words, count);
+	bool has_inside = false;
+	bool has_outside = false;
 
-	if (row != NULL && row->first > 0) {
-		size_t end = row->last < 0 ? count - (size_t)-row->last + 1
-					   : (size_t)row->last + 1;
-
-		for (size_t i = (size_t)row->first; i < end && i < count;
-		     i += (size_t)row->step)
-			count_key(&tally, words[i]);
-	}
-	if (count > 2 && slice_is_word(words[0], "XGROUP"))
-		count_key(&tally, words[2]);
-	if (count > 1 && command_names_have(UNLISTED, words[0]))
-		count_key(&tally, words[1]);
-	count_others(&tally, words, count);
-	if (tally.outside == 0)
+	for (uint32_t i = 0; (i = resp_keys_next(&keys, i)) != 0;)
+		if (key_range_has(range, words[i]))
+			has_inside = true;
+		else
+			has_outside = true;
+	if (!has_outside)
 		return KEYS_ALL;
-	if (tally.within == 0)
+	if (!has_inside)
 		return KEYS_NONE;
-	if (row == NULL || !command_names_have("DEL UNLINK MSET", words[0]))
+	if (!command_names_have("DEL UNLINK MSET", words[0]))
 		return KEYS_MIXED;
 	*word_count =
-	    1 + key_range_keep(range, words + 1, count - 1, (size_t)row->step);
+	    1 + key_range_keep(range, words + 1, count - 1, keys.step);
 	return KEYS_SOME;
 }

@@ -11,6 +11,7 @@
 
 #include "common/base/slice.h"
 #include "common/codec/key_slot.h"
+#include "frontend/redis/table/key_spec.h"
 
 /* Hash slots of a Redis Cluster. */
 struct slot_set {
@@ -54,6 +55,9 @@ key_range_has(const struct key_range *range, struct slice key)
 
 /* Returns true if `names`, such as "XGROUP,XACK" or NULL, includes `name`. */
 bool command_names_have(const char *names, struct slice name);
+
+/* Finds the keys of a command. An unknown command has none. */
+struct resp_keys command_find_keys(const struct slice *words, size_t count);
 
 enum key_share {
 	KEYS_ALL, /* of the command are in the range; or it has none */

@@ -33,7 +33,7 @@ $(call library,frontend/migration,\
     stream_applier.c\
     value_digest.c\
     write_gate.c,\
-    common/base common/codec common/os common/tls common/types frontend/protocol frontend/client frontend/redis/protocol,)
+    common/base common/codec common/os common/tls common/types frontend/protocol frontend/client frontend/redis/protocol frontend/redis/table,)
 $(call unit_tests,frontend/migration,\
     test_backoff\
     test_change_set\

@@ -125,14 +125,11 @@ static enum key_share
 keep_msetex_keys(struct node_command *out, const struct key_range *range)
 {
 	struct slice *words = out->words;
-	int64_t keys;
-	size_t end;
+	size_t end = command_find_keys(words, out->count).end;
 	size_t kept;
 
-	if (out->count < 2 || !decimal_parse(words[1], &keys) || keys < 1 ||
-	    (uint64_t)keys > (out->count - 2) / 2)
+	if (end <= 2)
 		return KEYS_ALL;
-	end = 2 + 2 * (size_t)keys;
 	kept = key_range_keep(range, words + 2, end - 2, 2);
 	words[1] = slice_of(
 	    out->key_count, decimal_format((int64_t)kept / 2, out->key_count));

@@ -58,7 +58,7 @@ $(call library,frontend/redis,\
     server/resp_server_stats.c server/slowlog.c \
     tracking/hearers.c tracking/resp_tracking.c tracking/tracked_keys.c \
     tracking/tracker.c,\
-    common/revision frontend/tcp frontend/redis/protocol,-ljansson)
+    common/revision frontend/tcp frontend/redis/protocol frontend/redis/table,-ljansson)
 $(call unit_tests,frontend/redis,\
     blocking/test_wait_table blocking/test_wait_turns \
     cluster/test_cluster_map cluster/test_cluster_replies \

@@ -29,7 +29,7 @@ resp_exec_takes(const struct resp_call *call)
 {
 	const struct resp_session *session = call->session;
 
-	if ((call->command->flags & CMD_EXEC) != 0)
+	if (call->command->kind == KIND_EXEC)
 		return !resp_transaction_is_broken(session->transaction) &&
 		    !(session->is_watching && session->has_lost_watch);
 	return (call->command->flags & CMD_AT_ONCE) == 0;
@@ -38,7 +38,7 @@ resp_exec_takes(const struct resp_call *call)
 enum request_class
 resp_exec_class(const struct resp_call *call)
 {
-	if ((call->command->flags & CMD_EXEC) == 0)
+	if (call->command->kind != KIND_EXEC)
 		return REQUEST_LOCAL;
 	return resp_transaction_route(call->session->transaction, false) ==
 		ROUTE_READ

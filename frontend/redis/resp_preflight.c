@@ -13,9 +13,7 @@
 static bool
 is_keyed_read(const struct resp_command *command)
 {
-	return command->class == REQUEST_READ &&
-	    (command->first_key > 0 ||
-		(command->flags & CMD_MOVABLEKEYS) != 0) &&
+	return command->class == REQUEST_READ && resp_names_keys(command) &&
 	    (command->flags & CMD_PUBSUB) == 0;
 }
 
@@ -80,7 +78,7 @@ needs_worker(const struct resp_call *call)
 
 	if (depends_on_size(call))
 		return true;
-	if ((command->flags & CMD_PUBLISHES) != 0)
+	if (command->kind == KIND_PUBLISH)
 		return argument_bytes(call) > MESSAGE_BYTES_MAX;
 	if (is_keyed_read(command))
 		return read_may_fail(call);

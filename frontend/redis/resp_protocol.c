@@ -91,7 +91,7 @@ on_taken(struct session *session)
 	struct resp *resp = session->protocol_state;
 
 	if (resp->call.command != NULL &&
-	    (resp->call.command->flags & CMD_EXEC) != 0 &&
+	    resp->call.command->kind == KIND_EXEC &&
 	    resp->client.transaction != NULL)
 		resp_exec_end(resp);
 	resp->queued++;
@@ -191,8 +191,8 @@ find(struct resp *resp, struct request *request)
 	    resp_is_for_scripts(call->command))
 		request->class = REQUEST_WRITE;
 	request->is_certain = UNLIKELY(transaction != NULL)
-	    ? resp->is_in_multi && (call->command->flags & CMD_EXEC) == 0
-	    : answer == ANSWER_AGAIN && (call->command->flags & CMD_MULTI) != 0;
+	    ? resp->is_in_multi && call->command->kind != KIND_EXEC
+	    : answer == ANSWER_AGAIN && call->command->kind == KIND_MULTI;
 	request->operation =
 	    UNLIKELY(call->command == NULL) || request->class == REQUEST_LOCAL
 	    ? METRIC_OPERATION_OTHER
@@ -275,7 +275,7 @@ run_allowed(struct resp *resp, struct session *session, struct request *request)
 		resp->rights = identity->changes;
 	/* What was queued may be forbidden by now. */
 	if (resp->rights != identity->changes &&
-	    (resp->call.command->flags & CMD_EXEC) != 0) {
+	    resp->call.command->kind == KIND_EXEC) {
 		resp_transaction_break(transaction);
 		return resp_run_exec(&resp->call);
 	}
@@ -378,8 +378,8 @@ ask_for_keys(const struct resp_call *call, uint32_t after)
 		keys.end = after + TCP_STEPS_MAX;
 	for (uint32_t i = 0; (i = resp_keys_next(&keys, i)) != 0;)
 		if (i > after &&
-		    (resp_key_uses(
-			 call->command, call->arguments, call->count, i) &
+		    (key_specs_uses(
+			 call->command->keys, call->arguments, call->count, i) &
 			(USE_RO | USE_RW | USE_RM | USE_INSERT)) != 0)
 			(void)tcp_store_has(
 			    call->store, call->database, call->arguments[i]);
@@ -486,7 +486,7 @@ resp_fail(
 	else
 		resp_read_fail(err, request->out);
 	if (resp->call.command != NULL &&
-	    (resp->call.command->flags & CMD_WATCHES) != 0)
+	    resp->call.command->kind == KIND_WATCH)
 		resp->client.is_watching = resp->client.has_lost_watch = true;
 	finish(resp, request);
 }

@@ -28,7 +28,7 @@
 static bool
 lacks_block_option(const struct resp_call *call)
 {
-	if ((call->command->flags & CMD_KEYS_AFTER_STREAMS) == 0)
+	if (call->command->keys[0].form != SPEC_STREAMS)
 		return false;
 	for (uint32_t i = 1; i < call->count; i++)
 		if (resp_is_word(call->arguments[i], "block"))
@@ -212,7 +212,7 @@ run_transaction(struct resp *resp, struct request *request)
 	if (resp->is_in_multi)
 		return resp_exec_in_worker(resp, request);
 	/* Only inside a transaction must a prefix be deleted atomically. */
-	if ((call->command->uses & USE_PREFIX) != 0 &&
+	if (call->command->keys[0].form == SPEC_PREFIX &&
 	    call->command->route == ROUTE_TRANSACTION &&
 	    !resp_prefix_is_dry_run(call))
 		return resp_prefix_delete_start(resp, request);

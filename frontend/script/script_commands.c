@@ -190,7 +190,7 @@ find(const struct script_commands *commands, struct resp_call *call)
 		(row->flags & (CMD_SCANS_SLOT | CMD_SCRIPT_CACHE)) != 0))
 		return "ERR This Redis command is not allowed from script";
 	if (commands->client->only_reads &&
-	    (row->class == REQUEST_WRITE || (row->flags & CMD_PUBLISHES) != 0))
+	    (row->class == REQUEST_WRITE || row->kind == KIND_PUBLISH))
 		return "ERR Write commands are not allowed from read-only "
 		       "scripts.";
 	return denial(commands, call);
@@ -254,7 +254,7 @@ publish(struct script_commands *commands, struct resp_call *call)
 {
 	struct script_client *client = commands->client;
 	const struct script_publication publication = {
-	    .is_sharded = call->command->first_key > 0,
+	    .is_sharded = resp_names_keys(call->command),
 	    .channel = call->arguments[1],
 	    .text = call->arguments[2]};
 	/* The size of a MULTI already bounds the total of its messages. */
@@ -300,7 +300,7 @@ run_found(struct script_commands *commands, struct resp_call *call)
 	size_t mark = buffer_size(call->out);
 	enum answer answer;
 
-	if ((call->command->flags & CMD_PUBLISHES) != 0) {
+	if (call->command->kind == KIND_PUBLISH) {
 		publish(commands, call);
 		return;
 	}

@@ -308,22 +308,22 @@ run_queued(struct script_round *round, const struct script_request *multi,
 	const struct resp_call call = {.arguments = words,
 	    .count = count,
 	    .command = resp_command_of(words, count)};
-	uint64_t flags =
-	    call.command != NULL && resp_command_takes(call.command, count)
-	    ? call.command->flags
-	    : 0;
+	bool is_valid =
+	    call.command != NULL && resp_command_takes(call.command, count);
+	uint64_t flags = is_valid ? call.command->flags : 0;
+	enum resp_kind kind = is_valid ? call.command->kind : KIND_OTHER;
 
 	script_watchdog_set_exempt(
 	    !multi->is_command && is_untimed(call.command));
 	if ((flags & CMD_SCRIPT) != 0)
 		return run_queued_script(round, multi, client, &call, number);
-	if ((flags & CMD_FLUSHES_SCRIPTS) != 0) {
+	if (kind == KIND_SCRIPT_FLUSH) {
 		script_cache_flush(round->cache);
 		resp_write_simple(&round->replies, "OK");
 	} else if ((flags & CMD_LIBRARIES) == CMD_SCRIPT_CACHE) {
 		script_cache_write_exists(
 		    round->cache, words + 2, count - 2, &round->replies);
-	} else if ((flags & CMD_SETS_PROTOCOL) != 0) {
+	} else if (kind == KIND_HELLO) {
 		client->is_resp3 = resp_is_word(words[count - 1], "3");
 		resp_write_simple(&round->replies, "OK");
 	} else {

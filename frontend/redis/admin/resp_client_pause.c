@@ -57,7 +57,8 @@ check_may_write(void *context, const struct resp_call *call)
 	    CMD_SCRIPT)
 		*may_write |= !declares_no_writes(call);
 	else
-		*may_write |= (flags & (CMD_WRITE | CMD_PUBLISHES)) != 0;
+		*may_write |= (flags & CMD_WRITE) != 0 ||
+		    call->command->kind == KIND_PUBLISH;
 }
 
 bool
@@ -69,11 +70,11 @@ resp_pause_holds(struct resp *resp)
 	/* CLIENT PAUSE itself is retried once the other workers answer. */
 	if (resp->tcp->front->pause == FRONT_PAUSES_NONE ||
 	    resp->question != NULL || resp->client.is_sentinel ||
-	    (call->command->flags & CMD_UNPAUSES) != 0)
+	    call->command->kind == KIND_CLIENT_UNPAUSE)
 		return false;
 	if (!resp->is_in_multi)
 		check_may_write(&may_write, call);
-	else if ((call->command->flags & CMD_EXEC) != 0)
+	else if (call->command->kind == KIND_EXEC)
 		resp_transaction_show(resp->client.transaction, call,
 		    check_may_write, &may_write);
 	return session_is_paused(resp->session, may_write);

@@ -29,7 +29,7 @@ resp_describe(struct session *session, const struct request *request,
 	words->database = resp->client.transaction != NULL
 	    ? resp_transaction_database(resp->client.transaction)
 	    : call->database;
-	words->is_behind_calls = (command->flags & CMD_EXEC) != 0;
+	words->is_behind_calls = command->kind == KIND_EXEC;
 	words->has_no_calls =
 	    resp->waiter != NULL || resp->prefix_delete != NULL;
 	keys = resp_keys_find(command, call->arguments, call->count);

@@ -28,7 +28,7 @@ is_for_leader(const struct resp *resp)
 	const struct resp_command *command = resp->call.command;
 
 	if (client->transaction != NULL || client->is_watching ||
-	    (command->flags & (CMD_WATCHES | CMD_SCRIPT)) != 0)
+	    command->kind == KIND_WATCH || (command->flags & CMD_SCRIPT) != 0)
 		return false;
 	return (command->flags & CMD_WRITE) != 0 ||
 	    (!client->is_readonly && !resp_reads_locally(resp));

@@ -87,9 +87,9 @@ rights_on_key(const struct resp_call *call, uint32_t index)
 {
 	const struct resp_command *command = call->command;
 	unsigned rights = rights_for(
-	    resp_key_uses(command, call->arguments, call->count, index));
+	    key_specs_uses(command->keys, call->arguments, call->count, index));
 
-	if ((command->uses & USE_INCREMENTED) != 0 &&
+	if ((command->keys[0].uses & USE_INCREMENTED) != 0 &&
 	    resp_zadd_increments(call))
 		rights |= KEY_READ;
 	return rights;
@@ -99,12 +99,13 @@ static bool
 may_use_keys(
     struct resp_call *call, const struct user *user, struct slice *object)
 {
-	uint64_t flags = call->command->flags;
+	const struct resp_command *command = call->command;
 	struct resp_keys keys =
-	    resp_keys_find(call->command, call->arguments, call->count);
+	    resp_keys_find(command, call->arguments, call->count);
 
 	/* The patterns of BY and GET can reach any key. */
-	if ((flags & CMD_SORTS) != 0 && resp_sort_has_patterns(call) &&
+	if (command->keys[1].form == SPEC_SORT_PATTERNS &&
+	    resp_sort_has_patterns(call) &&
 	    !may_use_prefix(call, user, SLICE_EMPTY, KEY_READ))
 		return false;
 	for (uint32_t i = 0; (i = resp_keys_next(&keys, i)) != 0;) {
@@ -113,7 +114,7 @@ may_use_keys(
 			user, call->database, *object, rights_on_key(call, i)))
 			return false;
 	}
-	return (flags & (CMD_COPIES | CMD_DB_ARGUMENT)) == 0 ||
+	return (command->kind != KIND_COPY && command->kind != KIND_MOVE) ||
 	    may_write_target(call, user, object);
 }
 
@@ -125,16 +126,16 @@ check_data(
 	uint8_t database;
 	bool is_allowed;
 
-	if ((command->flags & CMD_SELECTS) != 0)
+	if (command->kind == KIND_SELECT)
 		return !resp_take_database(call, 1, &database) ||
 			user_may_select(user, database)
 		    ? ACCESS_GRANTED
 		    : ACCESS_NO_DATABASE;
-	if ((command->uses & USE_PREFIX) != 0) {
+	if (command->keys[0].form == SPEC_PREFIX) {
 		*object = call->arguments[1];
 		is_allowed = may_use_prefix(
-		    call, user, *object, rights_for(command->uses));
-	} else if (command->uses == 0) {
+		    call, user, *object, rights_for(command->keys[0].uses));
+	} else if (!resp_names_keys(command)) {
 		is_allowed = may_run_whole(call, user);
 	} else {
 		is_allowed = may_use_keys(call, user, object);
@@ -167,7 +168,7 @@ check_parsed(
 static bool
 is_forbidden_limit(const struct resp_call *call, const struct user *user)
 {
-	return (call->command->flags & CMD_CONFIGURES) != 0 &&
+	return call->command->kind == KIND_CONFIG_SET &&
 	    stored_parameters_set_limit(call) &&
 	    rights_on_system(user) != ACCESS_GRANTED;
 }
@@ -183,11 +184,11 @@ static enum access
 judge_channels(
     const struct resp_call *call, const struct user *user, struct slice *object)
 {
-	uint64_t flags = call->command->flags;
-	uint32_t end = (flags & CMD_PUBLISHES) != 0 ? 2 : call->count;
+	enum resp_kind kind = call->command->kind;
+	uint32_t end = kind == KIND_PUBLISH ? 2 : call->count;
 
 	/* The channels of the Sentinel port carry only addresses. */
-	if ((flags & (CMD_PUBLISHES | CMD_SUBSCRIBES)) == 0 ||
+	if ((kind != KIND_PUBLISH && kind != KIND_SUBSCRIBE) ||
 	    (call->session != NULL && call->session->is_sentinel))
 		return ACCESS_GRANTED;
 	for (uint32_t i = 1; i < end; i++) {

@@ -251,7 +251,7 @@ peek_collection(const struct resp_call *call, struct arena *memory,
 {
 	enum value_type type = resp_value_type(call->command);
 	const struct tcp_store *store = call->store;
-	struct slice key = call->arguments[call->command->first_key];
+	struct slice key = call->arguments[resp_first_key(call->command)];
 	struct tcp_entry entry;
 	struct error ignored;
 	bool found;
@@ -329,13 +329,13 @@ resp_is_bulk(const struct resp_call *call, struct bulk_conditions conditions)
 	struct collection_view view;
 	bool is_bulk;
 
-	if ((flags & CMD_RESTORES) != 0)
+	if (call->command->kind == KIND_RESTORE)
 		return restores_bulk(call);
 	peek_collection(call, &memory, &view);
 	if ((flags & CMD_BULK_BY_ARGUMENTS) != 0)
 		is_bulk = resp_has_bulk_arguments(
 		    call, &view, conditions.has_pending_writes);
-	else if ((flags & CMD_COPIES) != 0)
+	else if (call->command->kind == KIND_COPY)
 		is_bulk = view.is_large || conditions.has_pending_writes;
 	else if (view.type == VALUE_STREAM)
 		is_bulk = count_pending(call, &view) > QUICK_PENDING_COUNT_MAX;

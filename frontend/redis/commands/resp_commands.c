@@ -224,11 +224,11 @@ check_arity(struct resp_call *call)
 	if (resp_command_takes(command, call->count))
 		return true;
 	/* Such an EXEC discards, even where there is nothing. */
-	if ((command->flags & CMD_EXEC) != 0)
+	if (command->kind == KIND_EXEC)
 		call->session->is_watching = false;
 	return resp_reject(call,
 	    "%s wrong number of arguments for '%s' command",
-	    (command->flags & CMD_EXEC) != 0 ? EXEC_ABORTED : "ERR",
+	    command->kind == KIND_EXEC ? EXEC_ABORTED : "ERR",
 	    command_set_name(resp_number(command)));
 }
 
@@ -308,8 +308,8 @@ find_empty_key(
 {
 	for (uint32_t i = last; (i = resp_keys_next(keys, i)) != 0;)
 		if (call->arguments[i].size == 0 &&
-		    (resp_key_uses(
-			 call->command, call->arguments, call->count, i) &
+		    (key_specs_uses(
+			 call->command->keys, call->arguments, call->count, i) &
 			USE_NO_CREATE) != 0)
 			return i;
 	return 0;
@@ -351,8 +351,9 @@ enum answer
 resp_call_run(struct resp_call *call)
 {
 	call->form = call->command->form;
-	if (UNLIKELY((call->command->uses &
-			 USES_DIFFER(USE_NO_CREATE, USE_NO_CREATE)) != 0))
+	if (UNLIKELY(
+		((call->command->keys[0].uses | call->command->keys[1].uses) &
+		    USE_NO_CREATE) != 0))
 		return run_without_empty_keys(call);
 	return call->command->run(call);
 }

@@ -46,9 +46,9 @@ resp_options_need_worker(const struct resp_call *call)
 {
 	const struct resp_command *command = call->command;
 
-	if ((command->uses & USE_COMBINED) != 0)
+	if ((command->keys[0].uses & USE_COMBINED) != 0)
 		return find_bit_operator(call->arguments[1]) != BIT_OPERATORS;
-	return (command->uses & USE_COMPARED) != 0 &&
+	return (command->keys[0].uses & USE_COMPARED) != 0 &&
 	    resp_has_comparison(call->arguments, call->count);
 }
 

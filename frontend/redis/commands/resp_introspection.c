@@ -58,27 +58,33 @@ write_bits(struct resp_call *call, unsigned bits, const char *const *words,
 			resp_write_simple(call->out, words[i]);
 }
 
+/* Returns the number of key specifications that COMMAND reports. */
+static size_t
+spec_count(const struct resp_command *row)
+{
+	size_t count = 0;
+
+	while (count < KEY_SPECS_MAX && row->keys[count].form >= SPEC_RANGE)
+		count++;
+	return count;
+}
+
 /* What is told of a command, in the order of enum resp_flag. */
 static void
 write_flags(struct resp_call *call, const struct resp_command *row)
 {
 	static const char *const words[] = {"write", "readonly", "denyoom",
-	    "admin", "pubsub", "noscript", "loading", "stale", "skip_monitor",
-	    "skip_slowlog", "fast", "no_auth", "no_async_loading", "no_multi",
-	    "no_mandatory_keys", "allow_busy", "movablekeys"};
-	const unsigned count = sizeof(words) / sizeof(words[0]);
-	unsigned bits = row->flags & ((1u << count) - 1);
-	bool is_blocking = (row->flags & CMD_BLOCKING) != 0;
+	    "admin", "pubsub", "noscript", "blocking", "loading", "stale",
+	    "skip_monitor", "skip_slowlog", "fast", "no_auth",
+	    "no_async_loading", "no_multi", "no_mandatory_keys", "allow_busy",
+	    "movablekeys"};
+	const unsigned movable = CMD_ALLOW_BUSY << 1;
+	unsigned bits = row->flags & (movable - 1);
 
-	resp_write_set(call->out, resp_protocol(call),
-	    (size_t)__builtin_popcount(bits) + is_blocking);
-	for (unsigned i = 0; i < count; i++) {
-		if ((bits >> i & 1) != 0)
-			resp_write_simple(call->out, words[i]);
-		/* Redis has it behind "noscript". */
-		if (is_blocking && CMD_NOSCRIPT == 1 << i)
-			resp_write_simple(call->out, "blocking");
-	}
+	for (size_t i = 0; i < KEY_SPECS_MAX; i++)
+		if (row->keys[i].form > SPEC_RANGE)
+			bits |= movable;
+	write_bits(call, bits, words, sizeof(words) / sizeof(words[0]));
 }
 
 /* What is done with a key, in the order of enum resp_use. */
@@ -130,125 +136,77 @@ write_others(struct resp_call *call, int last, int step, int limit)
 }
 
 static void
-write_key_range(
-    struct resp_call *call, unsigned uses, int first, int last, int step)
+begin_at_index(struct resp_call *call, const struct key_spec *spec)
 {
-	begin_key_spec(call, uses, "index");
+	begin_key_spec(call, spec->uses, "index");
 	resp_write_map(call->out, resp_protocol(call), 1);
-	resp_write_number(call->out, "index", first);
-	write_others(call, last, step, 0);
+	resp_write_number(call->out, "index", spec->index);
 }
 
-/* Behind an argument that says how many there are. */
 static void
-write_key_count(struct resp_call *call, unsigned uses, int index, int step)
+begin_at_keyword(
+    struct resp_call *call, const struct key_spec *spec, const char *keyword)
 {
-	begin_key_spec(call, uses, "index");
-	resp_write_map(call->out, resp_protocol(call), 1);
-	resp_write_number(call->out, "index", index);
-	begin_find_keys(call, "keynum", 3);
-	resp_write_number(call->out, "keynumidx", 0);
-	resp_write_number(call->out, "firstkey", 1);
-	resp_write_number(call->out, "keystep", step > 1 ? step : 1);
-}
-
-/* Behind a word; behind STREAMS half of the arguments. */
-static void
-write_key_word(
-    struct resp_call *call, unsigned uses, const char *word, int first)
-{
-	begin_key_spec(call, uses, "keyword");
+	begin_key_spec(call, spec->uses, "keyword");
 	resp_write_map(call->out, resp_protocol(call), 2);
-	resp_write_pair(call->out, "keyword", word);
-	resp_write_number(call->out, "startfrom", first);
-	if (strcmp(word, "STREAMS") == 0)
+	resp_write_pair(call->out, "keyword", keyword);
+	resp_write_number(call->out, "startfrom", spec->index);
+}
+
+static void
+write_key_spec(struct resp_call *call, const struct key_spec *spec)
+{
+	switch (spec->form) {
+	case SPEC_RANGE:
+		begin_at_index(call, spec);
+		write_others(call,
+		    spec->last < 0 ? spec->last : spec->last - spec->index,
+		    spec->step, 0);
+		break;
+	case SPEC_COUNTED:
+		begin_at_index(call, spec);
+		begin_find_keys(call, "keynum", 3);
+		resp_write_number(call->out, "keynumidx", 0);
+		resp_write_number(call->out, "firstkey", 1);
+		resp_write_number(call->out, "keystep", spec->step);
+		break;
+	case SPEC_STREAMS:
+		begin_at_keyword(call, spec, "STREAMS");
 		write_others(call, -1, 1, 2);
-	else
+		break;
+	case SPEC_GEO_STORE:
+	case SPEC_GEO_STOREDIST:
+		begin_at_keyword(call, spec,
+		    spec->form == SPEC_GEO_STORE ? "STORE" : "STOREDIST");
 		write_others(call, 0, 1, 0);
-}
-
-/* Those of patterns, and behind words that may stand anywhere. */
-static void
-write_unknown_keys(struct resp_call *call, unsigned uses)
-{
-	begin_key_spec(call, uses, "unknown");
-	resp_write_map(call->out, resp_protocol(call), 0);
-	begin_find_keys(call, "unknown", 0);
-}
-
-/* A command with a key, and others that its words name. */
-static void
-write_named_keys(struct resp_call *call, const struct resp_command *row)
-{
-	unsigned uses = resp_keys_uses(row, true);
-	unsigned others = resp_keys_uses(row, false);
-	bool is_sort = (row->flags & CMD_SORTS) != 0;
-
-	resp_write_set(call->out, resp_protocol(call),
-	    (row->flags & CMD_WRITE) == 0 || (uses & USE_OW) != 0 ? 2 : 3);
-	write_key_range(call, uses, row->first_key, 0, 1);
-	if ((uses & USE_OW) != 0) {
-		write_key_count(call, others, row->first_key + 1, 1);
-		return;
-	}
-	if (is_sort)
-		write_unknown_keys(call, uses);
-	if ((row->flags & CMD_WRITE) == 0)
-		return;
-	if (is_sort) {
-		write_unknown_keys(call, others);
-		return;
-	}
-	write_key_word(call, others, "STORE", -row->arity);
-	write_key_word(call, others, "STOREDIST", -row->arity);
-}
-
-/* Where the keys of a command are, in the newer of the two forms. */
-static void
-write_key_specs(struct resp_call *call, const struct resp_command *row)
-{
-	unsigned uses = resp_keys_uses(row, true);
-	unsigned others = resp_keys_uses(row, false);
-	int first = row->first_key;
-	int last = row->last_key < 0 ? row->last_key : row->last_key - first;
-
-	if (uses == 0 || (uses & USE_PREFIX) != 0) {
-		resp_write_set(call->out, resp_protocol(call), 0);
-		return;
-	}
-	if (first > 0 && (row->flags & CMD_MOVABLEKEYS) != 0) {
-		write_named_keys(call, row);
-		return;
-	}
-	resp_write_set(call->out, resp_protocol(call), uses == others ? 1 : 2);
-	if ((row->flags & CMD_KEYS_AFTER_STREAMS) != 0) {
-		write_key_word(call, uses, "STREAMS",
-		    (row->flags & CMD_WRITE) != 0 ? 4 : 1);
-	} else if (first == 0) {
-		write_key_count(
-		    call, uses, (int)resp_key_count_at(row), row->key_step);
-	} else if (uses == others) {
-		write_key_range(call, uses, first, last, row->key_step);
-	} else {
-		write_key_range(call, uses, first, 0, 1);
-		write_key_range(
-		    call, others, first + 1, last < 0 ? last : last - 1, 1);
+		break;
+	default:
+		begin_key_spec(call, spec->uses, "unknown");
+		resp_write_map(call->out, resp_protocol(call), 0);
+		begin_find_keys(call, "unknown", 0);
 	}
 }
 
 static void
 write_facts(struct resp_call *call, const struct resp_command *row)
 {
+	/* The older fields describe only the keys at fixed positions. */
+	const struct key_spec *last =
+	    &row->keys[row->keys[1].form == SPEC_RANGE];
+	uint32_t first = resp_first_key(row);
+
 	resp_write_array(call->out, 10);
 	resp_write_number(
 	    call->out, command_set_name(resp_number(row)), row->arity);
 	write_flags(call, row);
-	resp_write_integer(call->out, row->first_key);
-	resp_write_integer(call->out, row->last_key);
-	resp_write_integer(call->out, row->first_key > 0 ? row->key_step : 0);
+	resp_write_integer(call->out, first);
+	resp_write_integer(call->out, last->last);
+	resp_write_integer(call->out, first > 0 ? last->step : 0);
 	write_words(call, row->categories, true);
 	write_words(call, row->tips, false);
-	write_key_specs(call, row);
+	resp_write_set(call->out, resp_protocol(call), spec_count(row));
+	for (size_t i = 0; i < spec_count(row); i++)
+		write_key_spec(call, &row->keys[i]);
 }
 
 static size_t
@@ -425,8 +383,7 @@ resp_run_command_getkeys(struct resp_call *call)
 	row = resp_command_of(named.arguments, named.count);
 	if (row == NULL || resp_is_unnamed(row, named.count))
 		return resp_refuse(&named, "ERR Invalid command specified");
-	if (row->uses == 0 || row->uses == USE_NOT_KEY ||
-	    (row->uses & USE_PREFIX) != 0)
+	if (!resp_names_keys(row) || row->keys[0].uses == USE_NOT_KEY)
 		return resp_refuse(
 		    &named, "ERR The command has no key arguments");
 	if (!resp_command_takes(row, named.count))
@@ -442,8 +399,8 @@ resp_run_command_getkeys(struct resp_call *call)
 		resp_write_bulk(call->out, named.arguments[i]);
 		if (with_uses)
 			write_uses(&named,
-			    resp_key_uses(
-				row, named.arguments, named.count, i));
+			    key_specs_uses(
+				row->keys, named.arguments, named.count, i));
 	}
 	return ANSWER_REPLIED;
 }

@@ -107,8 +107,8 @@ bool
 transaction_step_writes(const struct resp_call *call)
 {
 	return call->command->class == REQUEST_WRITE ||
-	    (call->command->flags & CMD_FLUSHES_SCRIPTS) != 0 ||
-	    ((call->command->flags & CMD_CONFIGURES) != 0 &&
+	    call->command->kind == KIND_SCRIPT_FLUSH ||
+	    (call->command->kind == KIND_CONFIG_SET &&
 		stored_parameters_are_set(call));
 }
 
@@ -119,7 +119,8 @@ transaction_step_is_local(const struct resp_call *call)
 
 	if ((flags & CMD_SCANS_SLOT) != 0)
 		return !call->session->is_cluster;
-	if ((flags & (CMD_SELECTS | CMD_FLUSHES_SCRIPTS)) != 0)
+	if (call->command->kind == KIND_SELECT ||
+	    call->command->kind == KIND_SCRIPT_FLUSH)
 		return true;
 	return (flags & (CMD_SCRIPT | CMD_SCRIPT_CACHE)) == 0 &&
 	    !resp_is_for_scripts(call->command);
@@ -132,7 +133,7 @@ find_forbidden(const struct resp_call *call)
 	const struct resp_command *command = call->command;
 	uint64_t flags = command->flags;
 	bool logs_in =
-	    (flags & (CMD_LOGS_IN | CMD_SETS_PROTOCOL)) == CMD_LOGS_IN;
+	    (flags & CMD_LOGS_IN) != 0 && command->kind != KIND_HELLO;
 
 	for (uint32_t i = 2; (flags & CMD_LOGS_IN) != 0 && i < call->count; i++)
 		logs_in |= resp_is_word(call->arguments[i], "auth");
@@ -141,12 +142,12 @@ find_forbidden(const struct resp_call *call)
 		strcmp(command->container, "acl") == 0))
 		return "what concerns users";
 	/* It always fails, and the commands after it would hit other data. */
-	if ((flags & CMD_NEVER_QUEUED) != 0)
+	if (command->kind == KIND_SWAPDB)
 		return "SWAPDB";
 	if ((flags & CMD_PUSHES) != 0)
 		return "subscribing";
 	/* The reply to EXEC would have fewer elements than it announces. */
-	if ((flags & CMD_SETS_REPLY_MODE) != 0 &&
+	if (command->kind == KIND_CLIENT_REPLY &&
 	    (resp_is_word(call->arguments[2], "off") ||
 		resp_is_word(call->arguments[2], "skip")))
 		return "CLIENT REPLY OFF or SKIP";
@@ -160,7 +161,7 @@ check_queueable(const struct resp_transaction *transaction,
 {
 	const struct resp_command *command = call->command;
 	const char *forbidden =
-	    command->first_key > 0 && (command->flags & CMD_PUBSUB) == 0
+	    resp_names_keys(command) && (command->flags & CMD_PUBSUB) == 0
 	    ? NULL
 	    : find_forbidden(call);
 
@@ -249,8 +250,8 @@ classify(struct resp_transaction *transaction, const struct resp_call *call)
 	transaction->scans_keys |= !is_local && command->route == ROUTE_READ &&
 	    (flags &
 		(CMD_LISTS | CMD_COUNTS | CMD_ALL_KEYS | CMD_SCANS_SLOT)) != 0;
-	transaction->copies |= (flags & CMD_COPIES) != 0;
-	transaction->publishes |= (flags & CMD_PUBLISHES) != 0;
+	transaction->copies |= command->kind == KIND_COPY;
+	transaction->publishes |= command->kind == KIND_PUBLISH;
 	transaction->has_frontend_steps |= is_local;
 	transaction->has_extended_steps |= (flags & CMD_SCRIPT_CACHE) != 0 ||
 	    (!is_local && (flags & CMD_SCANS_SLOT) != 0);
@@ -268,7 +269,7 @@ follow_settings(struct resp_transaction *transaction, struct resp_call *call)
 	struct resp_hello hello;
 
 	call->out = &ignored;
-	if ((call->command->flags & CMD_SELECTS) != 0)
+	if (call->command->kind == KIND_SELECT)
 		(void)resp_parse_select(call, &transaction->next_database);
 	else if (resp_parse_hello(call, &hello) && hello.protocol != 0)
 		transaction->next_is_resp3 = hello.protocol == 3;
@@ -293,7 +294,8 @@ resp_transaction_queue(
 		append_step(transaction, call, size);
 		classify(transaction, call);
 	}
-	if ((call->command->flags & (CMD_SELECTS | CMD_SETS_PROTOCOL)) != 0)
+	if (call->command->kind == KIND_SELECT ||
+	    call->command->kind == KIND_HELLO)
 		follow_settings(transaction, call);
 	resp_write_simple(call->out, "QUEUED");
 }

@@ -20,7 +20,8 @@
 static bool
 is_existence_check(const struct resp_command *command)
 {
-	return command->last_key < 0 && (command->uses & USE_ACCESS) == 0;
+	return command->keys[0].last < 0 &&
+	    (command->keys[0].uses & USE_ACCESS) == 0;
 }
 
 static bool

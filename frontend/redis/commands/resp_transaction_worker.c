@@ -101,17 +101,15 @@ static void
 add_step(
     struct request_builder *builder, struct step *step, struct resp_call *call)
 {
-	uint64_t flags = call->command->flags;
-
 	step->result_count = 0;
 	step->form = STEP_RUN;
 	if (!transaction_step_is_local(call)) {
-		if ((flags & CMD_PUBLISHES) == 0)
+		if (call->command->kind != KIND_PUBLISH)
 			step->form = STEP_WORKER;
 		add_command(builder, step, call);
 	} else if (transaction_step_writes(call) &&
 	    add_system_write(builder->transaction, step, call) &&
-	    (flags & CMD_FLUSHES_SCRIPTS) != 0) {
+	    call->command->kind == KIND_SCRIPT_FLUSH) {
 		/* The later commands must not find the flushed scripts. */
 		add_command(builder, step, call);
 	}

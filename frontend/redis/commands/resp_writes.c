@@ -552,7 +552,7 @@ copy_of(const struct resp_call *call, struct slice key, uint8_t database)
 bool
 resp_parse_copy(struct resp_call *call, struct command *copy)
 {
-	if ((call->command->flags & CMD_DB_ARGUMENT) != 0) {
+	if (call->command->kind == KIND_MOVE) {
 		*copy = copy_of(call, call->arguments[1], call->database);
 		return resp_take_database(call, 2, &copy->database);
 	}

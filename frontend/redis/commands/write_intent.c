@@ -8,13 +8,10 @@ write_intent_is_read_form(const struct resp_call *call)
 	const struct resp_command *command = call->command;
 
 	/* These commands read their first key, and may write another. */
-	if ((command->flags & CMD_WRITE) == 0 ||
-	    (command->flags & (CMD_MOVABLEKEYS | CMD_BIT_FIELDS)) == 0 ||
-	    command->first_key != 1 ||
-	    (resp_key_uses(command, call->arguments, call->count, 1) &
-		USE_RO) == 0)
-		return false;
-	return resp_keys_find(command, call->arguments, call->count).other == 0;
+	return (command->flags & CMD_READ_FORM) != 0 &&
+	    (key_specs_uses(command->keys, call->arguments, call->count, 1) &
+		USE_RO) != 0 &&
+	    resp_keys_find(command, call->arguments, call->count).other == 0;
 }
 
 bool

@@ -26,11 +26,10 @@ write_intent_exists(const struct resp_call *call)
 {
 	uint64_t flags = call->command->flags;
 
-	if ((flags & (CMD_EXEC | CMD_MOVABLEKEYS | CMD_BIT_FIELDS)) == 0)
-		return (flags & CMD_WRITE) != 0;
-	if ((flags & CMD_EXEC) != 0)
-		return write_intent_is_queued(call);
-	return (flags & CMD_WRITE) != 0 && !write_intent_is_read_form(call);
+	if ((flags & CMD_WRITE) == 0)
+		return call->command->kind == KIND_EXEC &&
+		    write_intent_is_queued(call);
+	return (flags & CMD_READ_FORM) == 0 || !write_intent_is_read_form(call);
 }
 
 #endif

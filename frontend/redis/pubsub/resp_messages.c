@@ -355,7 +355,7 @@ resp_run_publish(struct resp_call *call)
 {
 	struct resp *resp = resp_of(call);
 	const struct message message = {
-	    .is_sharded = call->command->first_key > 0,
+	    .is_sharded = resp_names_keys(call->command),
 	    .channel = call->arguments[1],
 	    .text = call->arguments[2]};
 
@@ -576,7 +576,7 @@ resp_messages_allow(struct resp_call *call)
 	    "%s Can't execute '%s': only (P|S)SUBSCRIBE / "
 	    "(P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this "
 	    "context",
-	    (command->flags & CMD_EXEC) != 0
+	    command->kind == KIND_EXEC
 		? "EXECABORT Transaction discarded because of:"
 		: "ERR",
 	    command_set_name(resp_number(command)));

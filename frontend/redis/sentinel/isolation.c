@@ -19,8 +19,7 @@ needs_majority(const struct resp *resp, bool reads_locally)
 
 	if (command == NULL || resp_needs_no_majority(command))
 		return false;
-	return command->class == REQUEST_WRITE ||
-	    (command->flags & CMD_EXEC) != 0 ||
+	return command->class == REQUEST_WRITE || command->kind == KIND_EXEC ||
 	    (command->class == REQUEST_READ && !reads_locally);
 }
 

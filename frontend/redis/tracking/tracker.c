@@ -637,7 +637,7 @@ reads(const struct resp *resp)
 	const struct resp_command *command = resp->call.command;
 
 	return resp->client.transaction != NULL
-	    ? (command->flags & CMD_EXEC) != 0
+	    ? command->kind == KIND_EXEC
 	    : (command->flags & (CMD_READONLY | CMD_SCRIPT)) != 0;
 }
 

@@ -21,10 +21,10 @@ HEADER = "| command | group | differences |\n"
 # The preprocessor expands the table's own macros into these rows.
 TABLE = """
 #define RESP_COMMAND(name, handler, arity, class, operation, flags, \\
-    categories, tips, first, last, step, uses, since, group, summary) \\
+    categories, tips, keys, since, group, ...) \\
     ROW "" name handler group
 #define RESP_SUBCOMMAND(parent, name, handler, arity, class, flags, \\
-    categories, tips, since, group, summary) ROW parent name handler group
+    categories, tips, since, group, ...) ROW parent name handler group
 #include "frontend/redis/table/redis_commands.def"
 #define OTHER_COMMAND(name, categories) MISSING name
 #include "frontend/redis/table/other_commands.def"

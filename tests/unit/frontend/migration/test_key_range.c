@@ -28,6 +28,12 @@ commands_are_taken_by_their_keys(void)
 	    {"SORT a STORE s:1", KEYS_MIXED, ""},
 	    {"EVAL text 1 s:1 t", KEYS_ALL, ""},
 	    {"EVAL text 2 s:1 t", KEYS_MIXED, ""},
+	    {"SORT s:1 GET store ALPHA", KEYS_ALL, ""},
+	    {"GEORADIUS s:1 0 0 1 km STOREDIST t", KEYS_MIXED, ""},
+	    {"LMPOP 2 a t LEFT", KEYS_NONE, ""},
+	    {"XGROUP CREATE t s:1 0", KEYS_NONE, ""},
+	    {"XGROUP", KEYS_ALL, ""},
+	    {"XNACK t s:1", KEYS_NONE, ""},
 	    {"NOSUCH t", KEYS_ALL, ""},
 	};
 	const struct key_range range = {

@@ -234,7 +234,8 @@ try_without_example(struct fixture *fixture, const struct resp_command *command)
 			return;
 		}
 	buffer_append_byte(&read, 'b');
-	for (int i = command->first_key + 1; i < abs(command->arity); i++)
+	for (int i = (int)resp_first_key(command) + 1; i < abs(command->arity);
+	     i++)
 		buffer_append(&read, " 1", 2);
 	buffer_append_byte(&read, 0);
 	CU_ASSERT_TRUE(says_the_same(fixture, (const char *)read.data));
@@ -264,8 +265,7 @@ every_read_says_the_same_among_writes(void)
 	/* WATCH is never queued. */
 	for (unsigned i = 0; i < RESP_ROWS; i++)
 		if (resp_commands[i].class == REQUEST_READ &&
-		    (resp_commands[i].first_key > 0 ||
-			(resp_commands[i].flags & CMD_MOVABLEKEYS) != 0) &&
+		    resp_names_keys(&resp_commands[i]) &&
 		    resp_transaction_has_result(
 			&(struct resp_call){.command = &resp_commands[i]}) &&
 		    strcmp(resp_commands[i].name, "watch") != 0)
