@@ -264,7 +264,8 @@ elements_check(struct slice mutation)
 	if (!elements_fit(mutation) || !order_take(mutation, &order) ||
 	    op_of(mutation)->command == NULL)
 		return false;
-	if (UNLIKELY(order.type > VALUE_SET || order.op >= ELEMENTS_COLLECT))
+	if (UNLIKELY(
+		order.type == VALUE_TIMED_HASH || order.op >= ELEMENTS_COLLECT))
 		return !elements_are_internal(mutation) &&
 		    field_change_is_valid(mutation);
 	if (order.op == ELEMENTS_POP)

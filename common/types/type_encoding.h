@@ -92,8 +92,9 @@ struct type_encoding {
 	void (*repair_records)(struct slice elements, struct buffer *out);
 };
 
-#define TYPE(type, name) extern const struct type_encoding name##_encoding;
-COLLECTION_TYPES(TYPE)
+#define TYPE(type, number, module, name) \
+	extern const struct type_encoding module##_encoding;
+ELEMENT_ENCODINGS(TYPE)
 #undef TYPE
 
 /* Accepts any number: other types than collections have an empty table. */
@@ -102,8 +103,8 @@ type_encoding(enum value_type type)
 {
 	static const struct type_encoding none;
 	static const struct type_encoding *const tables[] = {
-#define TYPE(type, name) [type] = &name##_encoding,
-	    COLLECTION_TYPES(TYPE)
+#define TYPE(type, number, module, name) [type] = &module##_encoding,
+	    ELEMENT_ENCODINGS(TYPE)
 #undef TYPE
 	};
 

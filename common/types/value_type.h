@@ -6,7 +6,9 @@
  * code calls through it. The layout is plain data in this header, so that the
  * compiler can specialize the loops that decode elements.
  *
- * The type numbers are stored in the tag of every memtable and table entry.
+ * Clients see types. An encoding is another way to store values of a type, and
+ * has its own layout. Both are stored in the same fields of entries, values and
+ * mutations, so they share the numbers 0 to 15: FORMAT.md, "Type numbers".
  */
 #ifndef COMMON_TYPES_VALUE_TYPE_H
 #define COMMON_TYPES_VALUE_TYPE_H
@@ -16,36 +18,48 @@
 
 #include "common/base/slice.h"
 
+/*
+ * TYPE(constant, number, module, name): the name is the one that TYPE returns.
+ * Each layer builds its array of tables from these rows, so a new type does not
+ * link until every layer has a module for it.
+ */
+#define COLLECTION_TYPES(TYPE)                        \
+	TYPE(VALUE_HASH, 1, hash, "hash")             \
+	TYPE(VALUE_SET, 2, set, "set")                \
+	TYPE(VALUE_LIST, 4, list, "list")             \
+	TYPE(VALUE_SORTED_SET, 3, sorted_set, "zset") \
+	TYPE(VALUE_STREAM, 5, stream, "stream")
+
+/*
+ * The encodings of elements: one for each collection type, and one for hashes
+ * with field deadlines (hash_fields.h), which no entry has as its type.
+ */
+#define ELEMENT_ENCODINGS(TYPE) \
+	COLLECTION_TYPES(TYPE)  \
+	TYPE(VALUE_TIMED_HASH, 6, timed_hash, "hash")
+
 enum value_type {
 	VALUE_STRING = 0,
-	VALUE_HASH = 1,
-	VALUE_SET = 2,
-	VALUE_SORTED_SET = 3,
-	VALUE_LIST = 4,
-	VALUE_STREAM = 5,
-	/* An encoding of hashes, and never an entry's type: hash_fields.h. */
-	VALUE_TIMED_HASH = 6,
-	/* The metadata of a string, never shown to clients: chunked_string.h */
+	/* An encoding of strings, whose entry is metadata: chunked_string.h. */
 	VALUE_CHUNKED_STRING = 7,
+#define TYPE(type, number, ...) type = (number),
+	ELEMENT_ENCODINGS(TYPE)
+#undef TYPE
 };
 
-#define VALUE_TYPE_COUNT 6u /* that this release knows */
-#define VALUE_TYPE_MAX 7u /* that a tag can hold */
+/* Sets of numbers, with a bit for each. */
+#define VALUE_BIT(type, ...) | 1u << (type)
+#define VALUE_TYPES (1u << VALUE_STRING COLLECTION_TYPES(VALUE_BIT))
+#define VALUE_ELEMENT_ENCODINGS (0u ELEMENT_ENCODINGS(VALUE_BIT))
+
+/* The highest number that this release knows. */
+#define VALUE_TYPE_MAX 7u
+_Static_assert(
+    VALUE_TYPE_MAX < 16 && VALUE_ELEMENT_ENCODINGS >> VALUE_TYPE_MAX <= 1,
+    "VALUE_TYPE_MAX must cover all rows, and fit the header of a mutation");
 
 /* The bits of a collection's first byte that hold its encoding. */
 #define VALUE_HEAD_TYPE 0x1fu
-
-/*
- * Each layer builds its array of tables from this list, so a new type does not
- * link until every layer has a module for it.
- */
-#define COLLECTION_TYPES(TYPE)             \
-	TYPE(VALUE_HASH, hash)             \
-	TYPE(VALUE_SET, set)               \
-	TYPE(VALUE_SORTED_SET, sorted_set) \
-	TYPE(VALUE_LIST, list)             \
-	TYPE(VALUE_STREAM, stream)         \
-	TYPE(VALUE_TIMED_HASH, timed_hash)
 
 #define SCORE_BYTES 8u
 #define STREAM_ID_BYTES 16u
@@ -58,7 +72,6 @@ enum tree_key {
 };
 
 struct type_layout {
-	const char *name; /* as TYPE returns it */
 	/* An element is a member and a value. At least one size is stored. */
 	uint8_t member_bytes; /* 0: the size is stored */
 	uint8_t value_bytes; /* if the size is fixed */
@@ -82,43 +95,42 @@ static inline const struct type_layout *
 type_layout(enum value_type type)
 {
 	static const struct type_layout layouts[VALUE_TYPE_MAX + 2] = {
-	    [VALUE_STRING] = {.name = "string"},
-	    [VALUE_HASH] = {.name = "hash",
-		.has_value_size = true,
-		.bucket_type = VALUE_HASH},
-	    [VALUE_SET] = {.name = "set", .bucket_type = VALUE_SET},
-	    [VALUE_SORTED_SET] = {.name = "zset",
-		.value_bytes = SCORE_BYTES,
+	    [VALUE_HASH] = {.has_value_size = true, .bucket_type = VALUE_HASH},
+	    [VALUE_SET] = {.bucket_type = VALUE_SET},
+	    [VALUE_SORTED_SET] = {.value_bytes = SCORE_BYTES,
 		.bucket_type = VALUE_HASH,
 		.has_tree = true,
 		.tree_key = TREE_KEY_ELEMENT},
-	    [VALUE_LIST] = {.name = "list",
-		.has_tree = true,
+	    [VALUE_LIST] = {.has_tree = true,
 		.has_ends = true,
 		.is_sequence = true},
-	    [VALUE_STREAM] = {.name = "stream",
-		.member_bytes = STREAM_ID_BYTES,
+	    [VALUE_STREAM] = {.member_bytes = STREAM_ID_BYTES,
 		.has_value_size = true,
 		.has_tree = true,
 		.tree_key = TREE_KEY_MEMBER,
 		.has_trailer = true,
 		.has_records = true,
 		.is_sequence = true},
-	    [VALUE_TIMED_HASH] = {.name = "hash",
-		.has_value_size = true,
+	    [VALUE_TIMED_HASH] = {.has_value_size = true,
 		.bucket_type = VALUE_HASH},
-	    [VALUE_CHUNKED_STRING] = {.name = "string"},
-	    [VALUE_TYPE_MAX + 1] = {.name = "unknown"},
 	};
 
 	return &layouts[type <= VALUE_TYPE_MAX ? type : VALUE_TYPE_MAX + 1];
 }
 
-/* Returns false for strings, and for the types of a later release. */
+/* Returns false for encodings, and for the types of a later release. */
+static inline bool
+value_type_is_visible(enum value_type type)
+{
+	return type <= VALUE_TYPE_MAX && (VALUE_TYPES >> type & 1) != 0;
+}
+
+/* Returns true for a known encoding of elements, and so for a collection. */
 static inline bool
 value_type_is_collection(enum value_type type)
 {
-	return type > VALUE_STRING && type <= VALUE_TIMED_HASH;
+	return type <= VALUE_TYPE_MAX &&
+	    (VALUE_ELEMENT_ENCODINGS >> type & 1) != 0;
 }
 
 /* Returns the type that clients see of an entry of this type. */
@@ -147,11 +159,8 @@ value_type_is_ordered(enum value_type type)
 	return type_layout(type)->has_tree;
 }
 
-static inline const char *
-value_type_name(enum value_type type)
-{
-	return type_layout(type)->name;
-}
+/* Accepts any number. An encoding has the name of its type. */
+const char *value_type_name(enum value_type type);
 
 /* Finds a type by its name, in any case. Returns false if there is none. */
 bool value_type_find(struct slice name, enum value_type *out);

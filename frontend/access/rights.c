@@ -70,7 +70,7 @@ rights_type_filter(const struct user *user, unsigned database)
 		return filter;
 	for (unsigned i = 0; i <= VALUE_TYPE_MAX; i++)
 		if (!may_read_type(user, (enum value_type)i))
-			filter.hidden |= (uint8_t)(1u << i);
+			filter.hidden |= 1u << i;
 	return filter;
 }
 
@@ -104,8 +104,9 @@ rights_read(const struct user *user, unsigned database, struct slice key)
 {
 	bool has_command = false;
 
-	for (unsigned i = 0; !has_command && i < VALUE_TYPE_COUNT; i++)
-		has_command = may_read_type(user, (enum value_type)i);
+	for (unsigned i = 0; !has_command && i <= VALUE_TYPE_MAX; i++)
+		has_command = value_type_is_visible(i) &&
+		    may_read_type(user, (enum value_type)i);
 	return check_read(user, has_command, database, key);
 }
 

@@ -44,7 +44,7 @@ rights_read_field(const struct user *user, unsigned database, struct slice key);
 
 /* The types of values that a user may not read. Zeroed: it may read all. */
 struct type_filter {
-	uint8_t hidden; /* a bit for each enum value_type */
+	unsigned hidden; /* a bit for each enum value_type */
 	/* The command that a failed check has missed; otherwise NULL. */
 	const char *missing;
 };

@@ -37,8 +37,9 @@ struct type_apply {
 	    struct error *err);
 };
 
-#define TYPE(type, name) extern const struct type_apply name##_apply;
-COLLECTION_TYPES(TYPE)
+#define TYPE(type, number, module, name) \
+	extern const struct type_apply module##_apply;
+ELEMENT_ENCODINGS(TYPE)
 #undef TYPE
 
 /* `type` is a collection type, as in every validated mutation. */
@@ -46,8 +47,8 @@ static inline const struct type_apply *
 type_apply(enum value_type type)
 {
 	static const struct type_apply *const tables[] = {
-#define TYPE(type, name) [type] = &name##_apply,
-	    COLLECTION_TYPES(TYPE)
+#define TYPE(type, number, module, name) [type] = &module##_apply,
+	    ELEMENT_ENCODINGS(TYPE)
 #undef TYPE
 	};
 

@@ -40,8 +40,9 @@ struct type_json {
 	const char *write_hint;
 };
 
-#define TYPE(type, name) extern const struct type_json name##_json;
-COLLECTION_TYPES(TYPE)
+#define TYPE(type, number, module, name) \
+	extern const struct type_json module##_json;
+ELEMENT_ENCODINGS(TYPE)
 #undef TYPE
 
 /* An unknown type is treated as a set, as in type_layout(). */
@@ -49,8 +50,8 @@ static inline const struct type_json *
 type_json(enum value_type type)
 {
 	static const struct type_json *const tables[] = {
-#define TYPE(type, name) [type] = &name##_json,
-	    COLLECTION_TYPES(TYPE)
+#define TYPE(type, number, module, name) [type] = &module##_json,
+	    ELEMENT_ENCODINGS(TYPE)
 #undef TYPE
 	};
 

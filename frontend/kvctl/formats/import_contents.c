@@ -31,7 +31,7 @@ count_keys(const struct import_contents *contents, unsigned database)
 {
 	uint64_t count = 0;
 
-	for (unsigned type = 0; type < VALUE_TYPE_COUNT; type++)
+	for (unsigned type = 0; type <= VALUE_TYPE_MAX; type++)
 		count += contents->keys[database][type];
 	return count;
 }
@@ -40,15 +40,18 @@ static void
 print_keys(const struct import_contents *contents)
 {
 	printf("%8s", "database");
-	for (unsigned type = 0; type < VALUE_TYPE_COUNT; type++)
-		printf(" %10s", value_type_name(type));
+	for (unsigned type = 0; type <= VALUE_TYPE_MAX; type++)
+		if (value_type_is_visible(type))
+			printf(" %10s", value_type_name(type));
 	putchar('\n');
 	for (unsigned database = 0; database <= DATABASE_MAX; database++) {
 		if (count_keys(contents, database) == 0)
 			continue;
 		printf("%8u", database);
-		for (unsigned type = 0; type < VALUE_TYPE_COUNT; type++)
-			printf(" %10" PRIu64, contents->keys[database][type]);
+		for (unsigned type = 0; type <= VALUE_TYPE_MAX; type++)
+			if (value_type_is_visible(type))
+				printf(" %10" PRIu64,
+				    contents->keys[database][type]);
 		putchar('\n');
 	}
 }
@@ -114,7 +117,7 @@ import_contents_json(const struct import_contents *contents)
 		json_t *types = json_object();
 		char name[8];
 
-		for (unsigned type = 0; type < VALUE_TYPE_COUNT; type++)
+		for (unsigned type = 0; type <= VALUE_TYPE_MAX; type++)
 			if (contents->keys[database][type] > 0)
 				output_set_number(types, value_type_name(type),
 				    contents->keys[database][type]);

@@ -24,7 +24,7 @@ struct import_contents {
 	uint64_t size; /* of the RDB part ... */
 	bool has_commands; /* ... which is followed by others, as in an AOF */
 	int stream_database; /* selected after a replica's full sync */
-	uint64_t keys[DATABASE_MAX + 1][VALUE_TYPE_COUNT];
+	uint64_t keys[DATABASE_MAX + 1][VALUE_TYPE_MAX + 1];
 	bool has_field_deadlines;
 	uint64_t libraries; /* of functions */
 

@@ -35,8 +35,9 @@ struct type_resp {
 	struct compact_encoding compact[TYPE_COMPACT_ENCODINGS_MAX];
 };
 
-#define TYPE(type, name) extern const struct type_resp name##_resp;
-COLLECTION_TYPES(TYPE)
+#define TYPE(type, number, module, name) \
+	extern const struct type_resp module##_resp;
+ELEMENT_ENCODINGS(TYPE)
 #undef TYPE
 
 /* Accepts any number. */
@@ -45,8 +46,8 @@ type_resp(enum value_type type)
 {
 	static const struct type_resp unknown = {.encoding = "hashtable"};
 	static const struct type_resp *const tables[] = {
-#define TYPE(type, name) [type] = &name##_resp,
-	    COLLECTION_TYPES(TYPE)
+#define TYPE(type, number, module, name) [type] = &module##_resp,
+	    ELEMENT_ENCODINGS(TYPE)
 #undef TYPE
 	};
 

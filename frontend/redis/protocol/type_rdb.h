@@ -45,8 +45,9 @@ struct type_rdb {
 	enum rdb_element_value element_value;
 };
 
-#define TYPE(type, name) extern const struct type_rdb name##_rdb;
-COLLECTION_TYPES(TYPE)
+#define TYPE(type, number, module, name) \
+	extern const struct type_rdb module##_rdb;
+ELEMENT_ENCODINGS(TYPE)
 #undef TYPE
 
 /* An unknown type is treated as a list, so it is written without elements. */
@@ -54,8 +55,8 @@ static inline const struct type_rdb *
 type_rdb(enum value_type type)
 {
 	static const struct type_rdb *const tables[] = {
-#define TYPE(type, name) [type] = &name##_rdb,
-	    COLLECTION_TYPES(TYPE)
+#define TYPE(type, number, module, name) [type] = &module##_rdb,
+	    ELEMENT_ENCODINGS(TYPE)
 #undef TYPE
 	};
 

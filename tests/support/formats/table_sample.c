@@ -72,7 +72,7 @@ random_entry(struct sample *sample, struct rng *rng, unsigned shape,
 		entry.deadline_ms = 1 + rng_below(rng, UINT64_MAX - 1);
 	if (rng_below(rng, 3) == 0)
 		entry.type =
-		    (enum value_type)rng_below(rng, VALUE_TYPE_MAX + 1);
+		    (enum value_type)rng_below(rng, VALUE_CHUNKED_STRING + 1);
 	if (rng_below(rng, 10) != 0)
 		entry.value = random_bytes(&sample->arena, rng,
 		    rng_below(

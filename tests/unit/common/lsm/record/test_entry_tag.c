@@ -38,7 +38,7 @@ other_values_have_a_kind_that_older_readers_refuse(void)
 	assert_tag(&entry, 0x10f);
 	entry.type = VALUE_SET;
 	assert_tag(&entry, 0x117);
-	entry.type = (enum value_type)VALUE_TYPE_MAX;
+	entry.type = VALUE_CHUNKED_STRING;
 	assert_tag(&entry, 0x13f);
 }
 
