@@ -178,8 +178,8 @@ elements_replace(struct buffer *mutation, struct slice value)
 	return true;
 }
 
-static const struct mutation_op *
-op_of(struct slice mutation)
+const struct mutation_op *
+mutation_op_of(struct slice mutation)
 {
 	return &type_encoding(elements_list_type(mutation))
 		    ->ops[elements_list_op(mutation)];
@@ -192,12 +192,12 @@ elements_cut(struct slice mutation, struct elements_cut *out)
 	struct element arguments;
 
 	out->rest = elements_named(mutation);
-	if (op_of(mutation)->has_argument_element &&
+	if (mutation_op_of(mutation)->has_argument_element &&
 	    !packed_next(&out->rest, &arguments))
 		return false;
 	out->head =
 	    slice_of(mutation.data, mutation.size - out->rest.elements.size);
-	return op_of(mutation)->is_splittable &&
+	return mutation_op_of(mutation)->is_splittable &&
 	    (!value_type_is_ordered(elements_list_type(mutation)) ||
 		ordered_open(mutation, &change));
 }
@@ -262,7 +262,7 @@ elements_check(struct slice mutation)
 		return elements_fit(mutation) &&
 		    ordered_open(mutation, &change);
 	if (!elements_fit(mutation) || !order_take(mutation, &order) ||
-	    op_of(mutation)->command == NULL)
+	    mutation_op_of(mutation)->command.name == NULL)
 		return false;
 	if (UNLIKELY(
 		order.type == VALUE_TIMED_HASH || order.op >= ELEMENTS_COLLECT))
@@ -289,7 +289,7 @@ elements_check(struct slice mutation)
 bool
 elements_are_internal(struct slice mutation)
 {
-	return op_of(mutation)->is_internal;
+	return mutation_op_of(mutation)->is_internal;
 }
 
 bool
@@ -309,7 +309,7 @@ elements_add_bytes(struct slice mutation)
 bool
 elements_drain(struct slice mutation)
 {
-	return op_of(mutation)->drains;
+	return mutation_op_of(mutation)->drains;
 }
 
 static unsigned
@@ -321,7 +321,7 @@ features_of(struct slice mutation)
 		type_layout(type)->has_records &&
 		tree_record_count(type, elements_named(mutation).elements) > 0
 	    ? ELEMENTS_GROUPS
-	    : op_of(mutation)->features;
+	    : mutation_op_of(mutation)->features;
 }
 
 unsigned
@@ -365,32 +365,36 @@ elements_list_flags(struct slice mutation)
 	return (uint8_t)flags;
 }
 
-const char *
-elements_op_word(enum elements_op op, enum value_type type, uint8_t flags)
+const struct mutation_command *
+mutation_command_find(enum value_type type, unsigned op, uint8_t flags)
 {
 	const struct mutation_op *found =
 	    &type_encoding(type)->ops[op % MUTATION_OPS];
 
-	/* Access checks need a name before a malformed mutation is refused. */
-	if (found->command == NULL)
+	if (found->command.name == NULL)
 		found = &hash_encoding
 			     .ops[op > ELEMENTS_COLLECT ? ELEMENTS_PUT : op];
 	for (unsigned i = 0; i < MUTATION_VARIANTS; i++)
-		if ((flags & found->variants[i].flag) != 0)
-			return found->variants[i].command;
-	return found->command;
+		if ((flags & found->variants[i].flags) != 0)
+			return &found->variants[i].command;
+	return &found->command;
+}
+
+const struct mutation_command *
+mutation_command_of(struct slice mutation)
+{
+	struct order order = {0};
+
+	return order_take(mutation, &order)
+	    ? mutation_command_find(
+		  order.type, order.op, elements_list_flags(mutation))
+	    : mutation_command_find(VALUE_HASH, ELEMENTS_PUT, 0);
 }
 
 const char *
 elements_word(struct slice mutation)
 {
-	struct order order = {0};
-
-	/* A malformed mutation is refused later. */
-	if (!order_take(mutation, &order))
-		return elements_op_word(ELEMENTS_PUT, VALUE_HASH, 0);
-	return elements_op_word(
-	    order.op, order.type, elements_list_flags(mutation));
+	return mutation_command_of(mutation)->name;
 }
 
 struct packed

@@ -214,8 +214,6 @@ uint8_t elements_list_flags(struct slice mutation);
 
 /* Returns the name of the equivalent Redis command, in lower case. */
 const char *elements_word(struct slice mutation);
-const char *
-elements_op_word(enum elements_op op, enum value_type type, uint8_t flags);
 
 /*
  * Returns the elements of a mutation, for packed_next(). They are encoded as a

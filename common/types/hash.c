@@ -3,50 +3,70 @@
 #include "common/types/field_change.h"
 #include "common/types/type_encoding.h"
 
+/* clang-format off */
 /* HDEL does not count as draining: producers also delete fields. */
 const struct type_encoding hash_encoding = {
-    .ops =
-	{
-	    [ELEMENTS_PUT] = {.command = "hset", .is_splittable = true},
-	    [ELEMENTS_PUT_NEW] = {.command = "hsetnx"},
-	    [ELEMENTS_REMOVE] = {.command = "hdel", .is_splittable = true},
-	    [ELEMENTS_TAKE] = {.command = "hdel"},
-	    [ELEMENTS_ADD] = {.command = "hincrby"},
-	    [ELEMENTS_ADD_FLOAT] = {.command = "hincrbyfloat"},
-	    [ELEMENTS_POP] = {.command = "hdel"},
-	    [ELEMENTS_READ] = {.command = "hgetall"},
-	    [ELEMENTS_REPLACE] = {.command = "hset"},
-	    [ELEMENTS_COLLECT] = {.command = "hdel", .is_internal = true},
-	    [ELEMENTS_SET_FIELDS] = {.command = "hsetex",
-		.is_splittable = true,
-		.features = ELEMENTS_FIELD_EXPIRY},
-	    [ELEMENTS_EXPIRE_FIELDS] = {.command = "hexpire",
-		.variants = {{FIELD_PERSIST, "hpersist"}},
-		.is_splittable = true,
-		.features = ELEMENTS_FIELD_EXPIRY},
-	    [ELEMENTS_GET_FIELDS] = {.command = "hgetex",
-		.is_splittable = true,
-		.features = ELEMENTS_FIELD_EXPIRY},
-	    [ELEMENTS_REQUIRE_FIELDS] = {.command = "hsetex",
-		.is_splittable = true,
-		.features = ELEMENTS_FIELD_EXPIRY},
-	    [ELEMENTS_RECLAIM] = {.command = "hexpired",
-		.is_internal = true,
-		.features = ELEMENTS_FIELD_EXPIRY},
-	    [ELEMENTS_FIELD_CLOCK] = {.command = "hexpire",
-		.is_internal = true,
-		.features = ELEMENTS_FIELD_EXPIRY},
-	},
+	.ops[ELEMENTS_PUT] = {
+	    .command = {"hset", MUTATION_WRITE, "hset"},
+	    .is_splittable = true},
+	.ops[ELEMENTS_PUT_NEW] = {
+	    .command = {"hsetnx", MUTATION_WRITE, "hset"}},
+	.ops[ELEMENTS_REMOVE] = {
+	    .command = {"hdel", MUTATION_WRITE, "hdel"},
+	    .is_splittable = true},
+	.ops[ELEMENTS_TAKE] = {
+	    .command = {"hdel", MUTATION_WRITE, "hdel"}},
+	.ops[ELEMENTS_ADD] = {
+	    .command = {"hincrby", MUTATION_READ_WRITE, "hincrby"}},
+	.ops[ELEMENTS_ADD_FLOAT] = {
+	    .command = {"hincrbyfloat", MUTATION_READ_WRITE, "hincrbyfloat"}},
+	.ops[ELEMENTS_POP] = {
+	    .command = {"hdel", MUTATION_READ_WRITE, "hdel"},
+	    .permission = "hgetdel"},
+	.ops[ELEMENTS_READ] = {
+	    .command = {"hgetall", MUTATION_READ, MUTATION_NO_EVENT}},
+	.ops[ELEMENTS_REPLACE] = {
+	    .command = {"hset", MUTATION_OVERWRITE, "hset"}},
+	.ops[ELEMENTS_COLLECT] = {
+	    .command = {"hdel", MUTATION_WRITE, MUTATION_NO_EVENT},
+	    .is_internal = true},
+	.ops[ELEMENTS_SET_FIELDS] = {
+	    .command = {"hsetex", MUTATION_WRITE, "hset"},
+	    .is_splittable = true, .features = ELEMENTS_FIELD_EXPIRY},
+	.ops[ELEMENTS_EXPIRE_FIELDS] = {
+	    .command = {"hexpire", MUTATION_WRITE, "hexpire"},
+	    .variants[0] = {FIELD_PERSIST,
+		{"hpersist", MUTATION_WRITE, "hpersist"}},
+	    .variants[1] = {FIELD_PAST, {"hexpire", MUTATION_WRITE, "hdel"}},
+	    .is_splittable = true, .features = ELEMENTS_FIELD_EXPIRY},
+	.ops[ELEMENTS_GET_FIELDS] = {
+	    .command = {"hgetex", MUTATION_READ_WRITE, "hpersist"},
+	    .variants[0] = {FIELD_PAST,
+		{"hgetex", MUTATION_READ_WRITE, "hdel"}},
+	    .variants[1] = {FIELD_HAS_TIME,
+		{"hgetex", MUTATION_READ_WRITE, "hexpire"}},
+	    .is_splittable = true, .features = ELEMENTS_FIELD_EXPIRY},
+	.ops[ELEMENTS_REQUIRE_FIELDS] = {
+	    .command = {"hsetex", MUTATION_WRITE, MUTATION_NO_EVENT},
+	    .is_splittable = true, .features = ELEMENTS_FIELD_EXPIRY},
+	.ops[ELEMENTS_RECLAIM] = {
+	    .command = {"hexpired", MUTATION_WRITE, "hexpired"},
+	    .is_internal = true, .features = ELEMENTS_FIELD_EXPIRY},
+	.ops[ELEMENTS_FIELD_CLOCK] = {
+	    .command = {"hexpire", MUTATION_WRITE, MUTATION_NO_EVENT},
+	    .is_internal = true, .features = ELEMENTS_FIELD_EXPIRY},
+	.event_class = 'h',
 };
 
 /* These build a hash from fields that carry their deadlines. */
 const struct type_encoding timed_hash_encoding = {
-    .ops =
-	{
-	    [ELEMENTS_PUT] = {.command = "hset",
-		.is_splittable = true,
-		.features = ELEMENTS_FIELD_EXPIRY},
-	    [ELEMENTS_REPLACE] = {.command = "hset",
-		.features = ELEMENTS_FIELD_EXPIRY},
-	},
+	.ops[ELEMENTS_PUT] = {
+	    .command = {"hset", MUTATION_WRITE, "hset"},
+	    .permission = "hsetex", .is_splittable = true,
+	    .features = ELEMENTS_FIELD_EXPIRY},
+	.ops[ELEMENTS_REPLACE] = {
+	    .command = {"hset", MUTATION_OVERWRITE, "hset"},
+	    .features = ELEMENTS_FIELD_EXPIRY},
+	.event_class = 'h',
 };
+/* clang-format on */

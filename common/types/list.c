@@ -2,32 +2,36 @@
 #include "common/types/ordered_change.h"
 #include "common/types/type_encoding.h"
 
+/* clang-format off */
 /* The last element of a REMOVE or an INSERT is optional: list_hints.h. */
 const struct type_encoding list_encoding = {
-    .ops =
-	{
-	    [ORDERED_PUT] = {.command = "lpush",
-		.variants = {{LIST_RIGHT, "rpush"}},
-		.is_splittable = true,
-		.elements_max = UINT64_MAX},
-	    [ORDERED_TAKE] = {.command = "lpop",
-		.variants = {{TAKE_LAST, "rpop"}},
-		.drains = true},
-	    [ORDERED_REMOVE] = {.command = "lrem",
-		.drains = true,
-		.elements_min = 1,
-		.elements_max = 2},
-	    [ORDERED_CUT] = {.command = "ltrim"},
-	    [ORDERED_SET] = {.command = "lset",
-		.elements_min = 1,
-		.elements_max = 1},
-	    [ORDERED_INSERT] = {.command = "linsert",
-		.elements_min = 2,
-		.elements_max = 3,
-		.extra_bytes_max = SIZE_MAX},
-	    [ORDERED_READ] = {.command = "lrange"},
-	    [ORDERED_REPLACE] = {.command = "rpush",
-		.elements_max = UINT64_MAX},
-	},
-    .append_flags = LIST_RIGHT,
+	.ops[ORDERED_PUT] = {
+	    .command = {"lpush", MUTATION_WRITE, "lpush"},
+	    .variants[0] = {LIST_RIGHT, {"rpush", MUTATION_WRITE, "rpush"}},
+	    .is_splittable = true, .elements_max = UINT64_MAX},
+	.ops[ORDERED_TAKE] = {
+	    .command = {"lpop", MUTATION_READ_WRITE, "lpop"},
+	    .variants[0] = {TAKE_LAST, {"rpop", MUTATION_READ_WRITE, "rpop"}},
+	    .drains = true},
+	.ops[ORDERED_REMOVE] = {
+	    .command = {"lrem", MUTATION_WRITE, "lrem"},
+	    .drains = true, .elements_min = 1, .elements_max = 2,
+	    .edits_middle = true},
+	.ops[ORDERED_CUT] = {
+	    .command = {"ltrim", MUTATION_WRITE, "ltrim"}},
+	.ops[ORDERED_SET] = {
+	    .command = {"lset", MUTATION_WRITE, "lset"},
+	    .elements_min = 1, .elements_max = 1, .edits_middle = true},
+	.ops[ORDERED_INSERT] = {
+	    .command = {"linsert", MUTATION_WRITE, "linsert"},
+	    .elements_min = 2, .elements_max = 3, .extra_bytes_max = SIZE_MAX,
+	    .edits_middle = true},
+	.ops[ORDERED_READ] = {
+	    .command = {"lrange", MUTATION_READ, MUTATION_NO_EVENT}},
+	.ops[ORDERED_REPLACE] = {
+	    .command = {"rpush", MUTATION_OVERWRITE, "rpush"},
+	    .elements_max = UINT64_MAX},
+	.event_class = 'l',
+	.append_flags = LIST_RIGHT,
 };
+/* clang-format on */

@@ -13,4 +13,4 @@ $(call library,common/types,\
     -ljansson -lm)
 $(call unit_tests,common/types,\
     json/test_elements_json test_elements test_hyperloglog test_large \
-    test_members test_packed test_tree test_value_parts)
+    test_members test_packed test_tree test_type_encoding test_value_parts)

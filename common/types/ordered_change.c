@@ -67,7 +67,7 @@ ordered_open(struct slice mutation, struct ordered_change *out)
 	    .elements = mutation};
 	encoding = type_encoding(out->type);
 	op = &encoding->ops[out->op];
-	return value_type_is_ordered(out->type) && op->command != NULL &&
+	return value_type_is_ordered(out->type) && op->command.name != NULL &&
 	    count_elements(out->type, mutation, &count) &&
 	    count >= op->elements_min && count <= op->elements_max &&
 	    (encoding->is_valid == NULL || encoding->is_valid(out, count));

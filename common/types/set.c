@@ -2,18 +2,29 @@
 #include "common/types/elements.h"
 #include "common/types/type_encoding.h"
 
+/* clang-format off */
 const struct type_encoding set_encoding = {
-    .ops =
-	{
-	    [ELEMENTS_PUT] = {.command = "sadd", .is_splittable = true},
-	    [ELEMENTS_PUT_NEW] = {.command = "sadd"},
-	    [ELEMENTS_REMOVE] = {.command = "srem",
-		.is_splittable = true,
-		.drains = true},
-	    [ELEMENTS_TAKE] = {.command = "srem", .drains = true},
-	    [ELEMENTS_POP] = {.command = "spop", .drains = true},
-	    [ELEMENTS_READ] = {.command = "smembers"},
-	    [ELEMENTS_REPLACE] = {.command = "sadd"},
-	    [ELEMENTS_COLLECT] = {.command = "srem", .is_internal = true},
-	},
+	.ops[ELEMENTS_PUT] = {
+	    .command = {"sadd", MUTATION_WRITE, "sadd"},
+	    .is_splittable = true},
+	.ops[ELEMENTS_PUT_NEW] = {
+	    .command = {"sadd", MUTATION_WRITE, "sadd"}},
+	.ops[ELEMENTS_REMOVE] = {
+	    .command = {"srem", MUTATION_WRITE, "srem"},
+	    .is_splittable = true, .drains = true},
+	.ops[ELEMENTS_TAKE] = {
+	    .command = {"srem", MUTATION_WRITE, "srem"},
+	    .drains = true},
+	.ops[ELEMENTS_POP] = {
+	    .command = {"spop", MUTATION_READ_WRITE, "spop"},
+	    .drains = true},
+	.ops[ELEMENTS_READ] = {
+	    .command = {"smembers", MUTATION_READ, MUTATION_NO_EVENT}},
+	.ops[ELEMENTS_REPLACE] = {
+	    .command = {"sadd", MUTATION_OVERWRITE, "sadd"}},
+	.ops[ELEMENTS_COLLECT] = {
+	    .command = {"srem", MUTATION_WRITE, MUTATION_NO_EVENT},
+	    .is_internal = true},
+	.event_class = 's',
 };
+/* clang-format on */

@@ -94,31 +94,39 @@ first_key(const struct element *first)
 	return (struct element){.value = first->value};
 }
 
+/* clang-format off */
 const struct type_encoding sorted_set_encoding = {
-    .ops =
-	{
-	    [ORDERED_PUT] = {.command = "zadd",
-		.variants = {{ZSET_ADD, "zincrby"}},
-		.is_splittable = true,
-		.elements_min = 1,
-		.elements_max = UINT64_MAX},
-	    [ORDERED_TAKE] = {.command = "zpopmin",
-		.variants = {{TAKE_LAST, "zpopmax"}},
-		.drains = true},
-	    [ORDERED_REMOVE] = {.command = "zrem",
-		.is_splittable = true,
-		.drains = true,
-		.elements_min = 1,
-		.elements_max = UINT64_MAX},
-	    [ORDERED_CUT] = {.command = "zremrangebyrank",
-		.variants = {{ZSET_BY_MEMBER, "zremrangebylex"},
-		    {ZSET_BY_SCORE, "zremrangebyscore"}},
-		.elements_max = 2},
-	    [ORDERED_READ] = {.command = "zrange"},
-	    [ORDERED_REPLACE] = {.command = "zadd", .elements_max = UINT64_MAX},
-	},
-    .is_valid = is_valid_mutation,
-    .compare = sorted_set_compare,
-    .separator = separator,
-    .first_key = first_key,
+	.ops[ORDERED_PUT] = {
+	    .command = {"zadd", MUTATION_WRITE, "zadd"},
+	    .variants[0] = {ZSET_ADD,
+		{"zincrby", MUTATION_READ_WRITE, "zincr"}},
+	    .is_splittable = true, .elements_min = 1,
+	    .elements_max = UINT64_MAX},
+	.ops[ORDERED_TAKE] = {
+	    .command = {"zpopmin", MUTATION_READ_WRITE, "zpopmin"},
+	    .variants[0] = {TAKE_LAST,
+		{"zpopmax", MUTATION_READ_WRITE, "zpopmax"}},
+	    .drains = true},
+	.ops[ORDERED_REMOVE] = {
+	    .command = {"zrem", MUTATION_WRITE, "zrem"},
+	    .is_splittable = true, .drains = true, .elements_min = 1,
+	    .elements_max = UINT64_MAX, .edits_middle = true},
+	.ops[ORDERED_CUT] = {
+	    .command = {"zremrangebyrank", MUTATION_WRITE, "zremrangebyrank"},
+	    .variants[0] = {ZSET_BY_MEMBER,
+		{"zremrangebylex", MUTATION_WRITE, "zremrangebylex"}},
+	    .variants[1] = {ZSET_BY_SCORE,
+		{"zremrangebyscore", MUTATION_WRITE, "zremrangebyscore"}},
+	    .elements_max = 2},
+	.ops[ORDERED_READ] = {
+	    .command = {"zrange", MUTATION_READ, MUTATION_NO_EVENT}},
+	.ops[ORDERED_REPLACE] = {
+	    .command = {"zadd", MUTATION_OVERWRITE, "zadd"},
+	    .elements_max = UINT64_MAX},
+	.event_class = 'z',
+	.is_valid = is_valid_mutation,
+	.compare = sorted_set_compare,
+	.separator = separator,
+	.first_key = first_key,
 };
+/* clang-format on */

@@ -219,63 +219,79 @@ repair_records(struct slice elements, struct buffer *out)
 	group_table_deinit(&table);
 }
 
-#define GROUP_OP .features = ELEMENTS_GROUPS, .elements_max = UINT64_MAX
+#define GROUP_OP                                           \
+	.features = ELEMENTS_GROUPS, .edits_middle = true, \
+	.elements_max = UINT64_MAX
 
+/* clang-format off */
 const struct type_encoding stream_encoding = {
-    .ops =
-	{
-	    [ORDERED_PUT] = {.command = "xadd",
-		.elements_min = 1,
-		.elements_max = UINT64_MAX,
-		.extra_bytes_max = 1 + STREAM_ID_BYTES},
-	    [ORDERED_REMOVE] = {.command = "xdel",
-		.is_splittable = true,
-		.drains = true,
-		.elements_min = 1,
-		.elements_max = UINT64_MAX},
-	    [ORDERED_CUT] = {.command = "xtrim", .elements_max = 1},
-	    [ORDERED_SET] = {.command = "xsetid",
-		.elements_min = 1,
-		.elements_max = 1},
-	    [ORDERED_READ] = {.command = "xrange"},
-	    [ORDERED_REPLACE] = {.command = "xadd", .elements_max = UINT64_MAX},
-	    [ORDERED_GROUP] = {.command = "xgroup|create",
-		.variants = {{GROUP_SET_ID, "xgroup|setid"},
-		    {GROUP_DESTROY, "xgroup|destroy"}},
-		GROUP_OP},
-	    [ORDERED_CONSUMER] = {.command = "xgroup|createconsumer",
-		.variants = {{CONSUMER_DELETE, "xgroup|delconsumer"}},
-		GROUP_OP},
-	    /*
-	     * A delivery adds pending entries. It follows the creation of its
-	     * consumer, so the two are a removal with its bookkeeping.
-	     */
-	    [ORDERED_DELIVER] = {.command = "xreadgroup",
-		.variants = {{DELIVER_CLAIM, "xclaim"},
-		    {DELIVER_AUTOCLAIM, "xautoclaim"}},
-		.is_splittable = true,
-		.has_argument_element = true,
-		.drains = true,
-		.is_silent = true,
-		GROUP_OP},
-	    [ORDERED_ACK] = {.command = "xack",
-		.variants = {{ACK_AND_DELETE, "xackdel"},
-		    {ACK_DELETE_ONLY, "xdelex"}},
-		.is_splittable = true,
-		.has_argument_element = true,
-		.drains = true,
-		.is_silent = true,
-		GROUP_OP},
-	    [ORDERED_DELETE_ACKED] = {.command = "xdel", GROUP_OP},
-	    [ORDERED_LOAD] = {.command = "xadd", .is_silent = true, GROUP_OP},
-	},
-    .is_valid = is_valid_mutation,
-    .fix_time = fix_time,
-    .compare = compare_elements,
-    .separator = separator,
-    .first_key = first_key,
-    .is_trailer = is_trailer,
-    .derive_trailer = derive_trailer,
-    .restore_trailer = restore_trailer,
-    .repair_records = repair_records,
+	.ops[ORDERED_PUT] = {
+	    .command = {"xadd", MUTATION_WRITE, "xadd"},
+	    .elements_min = 1, .elements_max = UINT64_MAX,
+	    .extra_bytes_max = 1 + STREAM_ID_BYTES},
+	.ops[ORDERED_REMOVE] = {
+	    .command = {"xdel", MUTATION_WRITE, "xdel"},
+	    .is_splittable = true, .drains = true, .elements_min = 1,
+	    .elements_max = UINT64_MAX, .edits_middle = true},
+	.ops[ORDERED_CUT] = {
+	    .command = {"xtrim", MUTATION_WRITE, "xtrim"},
+	    .elements_max = 1},
+	.ops[ORDERED_SET] = {
+	    .command = {"xsetid", MUTATION_WRITE, "xsetid"},
+	    .elements_min = 1, .elements_max = 1, .edits_middle = true},
+	.ops[ORDERED_READ] = {
+	    .command = {"xrange", MUTATION_READ, MUTATION_NO_EVENT}},
+	.ops[ORDERED_REPLACE] = {
+	    .command = {"xadd", MUTATION_OVERWRITE, "xadd"},
+	    .elements_max = UINT64_MAX},
+	.ops[ORDERED_GROUP] = {
+	    .command = {"xgroup|create", MUTATION_WRITE, "xgroup-create"},
+	    .variants[0] = {GROUP_SET_ID,
+		{"xgroup|setid", MUTATION_WRITE, "xgroup-setid"}},
+	    .variants[1] = {GROUP_DESTROY,
+		{"xgroup|destroy", MUTATION_WRITE, "xgroup-destroy"}},
+	    GROUP_OP},
+	.ops[ORDERED_CONSUMER] = {
+	    .command = {"xgroup|createconsumer", MUTATION_WRITE,
+		"xgroup-createconsumer"},
+	    .variants[0] = {CONSUMER_DELETE,
+		{"xgroup|delconsumer", MUTATION_WRITE, "xgroup-delconsumer"}},
+	    GROUP_OP},
+	/*
+	 * A delivery adds pending entries. It follows the creation of its
+	 * consumer, so the two are a removal with its bookkeeping.
+	 */
+	.ops[ORDERED_DELIVER] = {
+	    .command = {"xreadgroup", MUTATION_READ_WRITE, MUTATION_NO_EVENT},
+	    .variants[0] = {DELIVER_CLAIM,
+		{"xclaim", MUTATION_READ_WRITE, MUTATION_NO_EVENT}},
+	    .variants[1] = {DELIVER_AUTOCLAIM,
+		{"xautoclaim", MUTATION_READ_WRITE, MUTATION_NO_EVENT}},
+	    .is_splittable = true, .has_argument_element = true,
+	    .drains = true, GROUP_OP},
+	.ops[ORDERED_ACK] = {
+	    .command = {"xack", MUTATION_WRITE, MUTATION_NO_EVENT},
+	    .variants[0] = {ACK_AND_DELETE,
+		{"xackdel", MUTATION_WRITE, MUTATION_NO_EVENT}},
+	    .variants[1] = {ACK_DELETE_ONLY,
+		{"xdelex", MUTATION_WRITE, MUTATION_NO_EVENT}},
+	    .is_splittable = true, .has_argument_element = true,
+	    .drains = true, GROUP_OP},
+	.ops[ORDERED_DELETE_ACKED] = {
+	    .command = {"xdel", MUTATION_WRITE, "xdel"},
+	    GROUP_OP},
+	.ops[ORDERED_LOAD] = {
+	    .command = {"xadd", MUTATION_OVERWRITE, MUTATION_NO_EVENT},
+	    GROUP_OP},
+	.event_class = 't',
+	.is_valid = is_valid_mutation,
+	.fix_time = fix_time,
+	.compare = compare_elements,
+	.separator = separator,
+	.first_key = first_key,
+	.is_trailer = is_trailer,
+	.derive_trailer = derive_trailer,
+	.restore_trailer = restore_trailer,
+	.repair_records = repair_records,
 };
+/* clang-format on */

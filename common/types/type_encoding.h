@@ -27,27 +27,49 @@ struct ordered_change;
 #define MUTATION_OPS 16u
 #define MUTATION_VARIANTS 2u
 
+/* How a mutation uses its key. Permissions are checked against this. */
+enum mutation_access {
+	MUTATION_READ = 1,
+	MUTATION_WRITE,
+	MUTATION_READ_WRITE, /* the reply reveals old contents */
+	MUTATION_OVERWRITE, /* a write that can discard what the key holds */
+};
+
+#define MUTATION_NO_EVENT ""
+
+/*
+ * The Redis command that is equivalent to a mutation. Tables initialize it by
+ * position, so that the compiler reports a missing field.
+ */
+struct mutation_command {
+	const char *name;
+	enum mutation_access access;
+	const char *event; /* the keyspace event, or MUTATION_NO_EVENT */
+};
+
 /* One operation of one type. */
 struct mutation_op {
-	/* The equivalent Redis command; NULL: the type lacks the operation. */
-	const char *command;
-	/* The first variant whose flag is set replaces that command. */
+	/* Without a name, the type lacks the operation. */
+	struct mutation_command command;
+	/* The first variant with one of its flags set replaces that command. */
 	struct {
-		uint32_t flag;
-		const char *command;
+		uint32_t flags;
+		struct mutation_command command;
 	} variants[MUTATION_VARIANTS];
+	/* The command that a user must be allowed to run, if it is another. */
+	const char *permission;
 	/* The elements are independent, so a long mutation can be split. */
 	bool is_splittable;
 	/* Its first element holds arguments, which each part repeats. */
 	bool has_argument_element;
 	/* Consumers remove items with it: common/command/growth.h. */
 	bool drains;
-	bool is_silent; /* it has no keyspace event */
 	/* Only the server's own workers may send it. */
 	bool is_internal;
 	/* The format features that it needs, as elements_rules() has them. */
 	unsigned features;
 	/* The rest is for ordered types. */
+	bool edits_middle; /* scripts track such edits: overlay_private.h */
 	uint64_t elements_min;
 	uint64_t elements_max;
 	/* Bytes that may follow an element that exceeds ELEMENTS_BYTES_MAX. */
@@ -56,6 +78,7 @@ struct mutation_op {
 
 struct type_encoding {
 	struct mutation_op ops[MUTATION_OPS];
+	char event_class; /* a letter of notify-keyspace-events */
 
 	/* Ordered types. A function may be NULL if it has nothing to do. */
 	uint32_t append_flags; /* make ORDERED_PUT add at the end */
@@ -110,5 +133,16 @@ type_encoding(enum value_type type)
 
 	return value_type_is_collection(type) ? tables[type] : &none;
 }
+
+/* Returns the operation of a mutation. It is zeroed if the type lacks it. */
+const struct mutation_op *mutation_op_of(struct slice mutation);
+
+/*
+ * Both return the equivalent command. For a malformed mutation that is a
+ * command of hashes, because permissions are checked before validity.
+ */
+const struct mutation_command *mutation_command_of(struct slice mutation);
+const struct mutation_command *
+mutation_command_find(enum value_type type, unsigned op, uint8_t flags);
 
 #endif

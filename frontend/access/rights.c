@@ -5,7 +5,7 @@
 #include "common/command/command.h"
 #include "common/command/key_space.h"
 #include "common/types/elements.h"
-#include "common/types/ordered_change.h"
+#include "common/types/type_encoding.h"
 #include "frontend/access/user.h"
 
 const char *
@@ -44,7 +44,7 @@ read_command(enum value_type type)
 {
 	return value_type_is_string(type)
 	    ? "get"
-	    : elements_op_word(ELEMENTS_READ, type, 0);
+	    : mutation_command_find(type, ELEMENTS_READ, 0)->name;
 }
 
 static bool
@@ -132,58 +132,32 @@ rights_scan(const struct user *user, unsigned database, struct slice start,
 }
 
 static unsigned
-ordered_uses(enum value_type type, enum ordered_op op, uint32_t flags)
+uses_of(struct slice mutation)
 {
-	if (op == ORDERED_READ)
-		return KEY_READ;
-	return op == ORDERED_TAKE || op == ORDERED_DELIVER ||
-		(type == VALUE_SORTED_SET && op == ORDERED_PUT &&
-		    (flags & ZSET_ADD) != 0)
-	    ? KEY_READ | KEY_WRITE
-	    : KEY_WRITE;
-}
+	static const unsigned uses[] = {
+	    [MUTATION_READ] = KEY_READ,
+	    [MUTATION_WRITE] = KEY_WRITE,
+	    [MUTATION_READ_WRITE] = KEY_READ | KEY_WRITE,
+	    [MUTATION_OVERWRITE] = KEY_WRITE,
+	};
 
-/* Returns how a mutation uses its key. Its reply may reveal old contents. */
-static unsigned
-uses_of(struct slice list)
-{
-	enum value_type type = elements_list_type(list);
-
-	if (value_type_is_ordered(type))
-		return ordered_uses(type,
-		    (enum ordered_op)elements_list_op(list),
-		    elements_list_flags(list));
-	switch (elements_list_op(list)) {
-	case ELEMENTS_READ:
-		return KEY_READ;
-	case ELEMENTS_ADD:
-	case ELEMENTS_ADD_FLOAT:
-	case ELEMENTS_POP:
-	case ELEMENTS_GET_FIELDS:
-		return KEY_READ | KEY_WRITE;
-	default:
-		return KEY_WRITE;
-	}
+	return uses[mutation_command_of(mutation)->access];
 }
 
 static bool
 may_mutate(const struct user *user, const struct command *command)
 {
-	struct slice mutation = command->value;
-	enum value_type type = elements_list_type(mutation);
-	enum elements_op op = elements_list_op(mutation);
-	bool overwrites = op == ELEMENTS_REPLACE ||
-	    (type == VALUE_STREAM && (enum ordered_op)op == ORDERED_LOAD);
+	const struct mutation_command *equivalent =
+	    mutation_command_of(command->value);
+	const char *permission = mutation_op_of(command->value)->permission;
 
 	/* Only DEL and SET can discard whatever a key holds. */
-	if (overwrites && (command->flags & COMMAND_IF_ABSENT) == 0 &&
+	if (equivalent->access == MUTATION_OVERWRITE &&
+	    (command->flags & COMMAND_IF_ABSENT) == 0 &&
 	    !may_run(user, "del") && !may_run(user, "set"))
 		return false;
-	if (type == VALUE_HASH && op == ELEMENTS_POP)
-		return may_run(user, "hgetdel");
-	if (type == VALUE_TIMED_HASH && op == ELEMENTS_PUT)
-		return may_run(user, "hsetex");
-	return may_run(user, elements_word(mutation));
+	return may_run(
+	    user, permission != NULL ? permission : equivalent->name);
 }
 
 /* Returns true if the user may run the Redis commands that do the same. */

@@ -3,6 +3,7 @@
 #include "common/types/elements.h"
 #include "common/types/ordered_change.h"
 #include "common/types/value_parts.h"
+#include "common/types/type_encoding.h"
 #include "frontend/script/mutation_writer.h"
 #include "frontend/script/overlay_private.h"
 
@@ -192,8 +193,10 @@ add_collection(const struct net_change *change, struct batch_builder *out,
 {
 	const struct overlay_key *key = change->key;
 	bool is_rebuild = change->form == NET_REBUILD;
-	enum event_label label = event_label_find(elements_op_word(
-	    ELEMENTS_PUT, key->type, key->type == VALUE_LIST ? LIST_RIGHT : 0));
+	enum event_label label =
+	    event_label_find(mutation_command_find(key->type, ELEMENTS_PUT,
+		(uint8_t)type_encoding(key->type)->append_flags)
+				 ->event);
 	bool has_room = !is_rebuild || add_label(change, label, out);
 	struct mutation_writer writer;
 	enum status status;

@@ -12,6 +12,7 @@
 #include "common/types/hash_fields.h"
 #include "common/types/large.h"
 #include "common/types/ordered_change.h"
+#include "common/types/type_encoding.h"
 #include "frontend/script/mutation_writer.h"
 #include "frontend/script/overlay_private.h"
 #include "storaged/apply/apply.h"
@@ -206,32 +207,14 @@ add_mutation_traits(struct group_traits *traits, struct slice mutation)
 	unsigned flags = elements_list_flags(mutation);
 
 	traits->replaces |= op == ELEMENTS_REPLACE;
-	if (!value_type_is_ordered(type)) {
+	traits->edits_middle |= mutation_op_of(mutation)->edits_middle;
+	if (!value_type_is_ordered(type))
 		traits->pops_randomly |= op == ELEMENTS_POP;
-		return;
-	}
-	switch ((enum ordered_op)op) {
-	case ORDERED_PUT:
+	else if ((enum ordered_op)op == ORDERED_PUT)
 		traits->links |=
 		    type == VALUE_LIST && (flags & LIST_TAKEN) != 0;
-		break;
-	case ORDERED_TAKE:
+	else if ((enum ordered_op)op == ORDERED_TAKE)
 		traits->links |= (flags & TAKE_ONCE) != 0;
-		break;
-	case ORDERED_REMOVE:
-	case ORDERED_SET:
-	case ORDERED_INSERT:
-	case ORDERED_GROUP:
-	case ORDERED_CONSUMER:
-	case ORDERED_DELIVER:
-	case ORDERED_ACK:
-	case ORDERED_DELETE_ACKED:
-	case ORDERED_LOAD:
-		traits->edits_middle = true;
-		break;
-	default:
-		break;
-	}
 }
 
 static struct group_traits

@@ -2,7 +2,7 @@
 #include "frontend/core/watch/watch.h"
 
 #include "common/command/command.h"
-#include "common/types/elements.h"
+#include "common/types/type_encoding.h"
 
 const char *
 watch_cause(const struct change *change)
@@ -13,8 +13,9 @@ watch_cause(const struct change *change)
 	if (change->label == EVENT_LABEL_EVICTED)
 		return "evicted";
 	if (change->op == COMMAND_ELEMENTS)
-		return elements_op_word(
-		    change->elements_op, change->type, change->elements_flags);
+		return mutation_command_find(
+		    change->type, change->elements_op, change->elements_flags)
+		    ->name;
 	return change->variant == CHANGE_AT_END ? "append"
 						: command_word(change->op);
 }

@@ -1,7 +1,5 @@
-#include "common/types/type_encoding.h"
 #include "frontend/redis/pubsub/notices.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "common/base/buffer.h"
@@ -12,6 +10,7 @@
 #include "common/loop/loop.h"
 #include "common/types/field_change.h"
 #include "common/types/ordered_change.h"
+#include "common/types/type_encoding.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/expiry/notice_classes.h"
 #include "frontend/core/session/session.h"
@@ -136,64 +135,32 @@ tell_moved_within(struct notices *notices, const struct change *change)
 	    change->database, change->key);
 }
 
-/* HEXPIRE and related commands name their events after their effect. */
+/* Sends the event of the operation `op` for this change, if it has one. */
 static void
-send_field_events(struct notices *notices, const struct change *change)
+send_mutation_event(
+    struct notices *notices, const struct change *change, enum elements_op op)
 {
-	unsigned flags = change->elements_flags;
-	bool sets = change->elements_op == ELEMENTS_SET_FIELDS;
-	const char *event = NULL;
+	const char *letter = &type_encoding(change->type)->event_class;
+	const char *event =
+	    mutation_command_find(change->type, op, change->elements_flags)
+		->event;
+	unsigned class;
 
-	if (change->elements_op == ELEMENTS_RECLAIM)
-		event = "hexpired";
-	else if ((flags & FIELD_HAS_TIME) != 0)
-		event = (flags & FIELD_PAST) != 0 ? "hdel" : "hexpire";
-	else if (!sets)
-		event = "hpersist";
-	if (sets)
-		tell(notices, NOTICE_HASH, "hset", change->database,
-		    change->key);
-	if (event != NULL)
-		tell(
-		    notices, NOTICE_HASH, event, change->database, change->key);
+	if (strcmp(event, MUTATION_NO_EVENT) != 0 &&
+	    notice_classes_parse(slice_of(letter, 1), &class))
+		tell(notices, class, event, change->database, change->key);
 }
 
 static void
 tell_elements(struct notices *notices, const struct change *change)
 {
-	static const unsigned classes[VALUE_TYPE_MAX + 1] = {
-	    [VALUE_HASH] = NOTICE_HASH,
-	    [VALUE_SET] = NOTICE_SET,
-	    [VALUE_SORTED_SET] = NOTICE_ZSET,
-	    [VALUE_LIST] = NOTICE_LIST,
-	    [VALUE_STREAM] = NOTICE_STREAM,
-	};
-	const char *event = watch_cause(change);
-	char subcommand[32];
-
-	if (type_encoding(change->type)
-		->ops[change->elements_op % MUTATION_OPS]
-		.is_silent)
-		return;
-	if (strchr(event, '|') != NULL) {
-		snprintf(subcommand, sizeof(subcommand), "%s", event);
-		*strchr(subcommand, '|') = '-';
-		event = subcommand;
-	}
-	if (change->type == VALUE_HASH &&
-	    change->elements_op >= ELEMENTS_SET_FIELDS) {
-		send_field_events(notices, change);
-		return;
-	}
-	/* The events that are not named after their commands. */
-	if (strcmp(event, "zincrby") == 0)
-		event = "zincr";
-	else if (strcmp(event, "hsetnx") == 0)
-		event = "hset";
 	tell_moved_within(notices, change);
-	tell(notices,
-	    change->type <= VALUE_TYPE_MAX ? classes[change->type] : 0, event,
-	    change->database, change->key);
+	send_mutation_event(notices, change, change->elements_op);
+	/* HSETEX with a time also has the event of HEXPIRE. */
+	if (change->type == VALUE_HASH &&
+	    change->elements_op == ELEMENTS_SET_FIELDS &&
+	    (change->elements_flags & FIELD_HAS_TIME) != 0)
+		send_mutation_event(notices, change, ELEMENTS_EXPIRE_FIELDS);
 }
 
 static void

@@ -1,6 +1,7 @@
 #include "common/command/command.h"
 #include "common/types/elements.h"
 #include "common/types/ordered_change.h"
+#include "common/types/type_encoding.h"
 #include "frontend/access/rights.h"
 #include "frontend/access/user.h"
 #include "tests/support/suite.h"
@@ -175,6 +176,32 @@ overwriting_a_stream_needs_more_than_xadd(void)
 	}
 }
 
+static void
+assert_is_redis_command(const char *name)
+{
+	CU_ASSERT_TRUE(
+	    name == NULL || command_set_find(slice_of_string(name)) >= 0);
+}
+
+/* No user could be allowed an operation whose command does not exist. */
+static void
+every_operation_of_clients_needs_a_known_command(void)
+{
+	for (enum value_type type = 0; type <= VALUE_TYPE_MAX; type++)
+		for (unsigned number = 0; number < MUTATION_OPS; number++) {
+			const struct mutation_op *op =
+			    &type_encoding(type)->ops[number];
+
+			if (op->is_internal)
+				continue;
+			assert_is_redis_command(op->command.name);
+			assert_is_redis_command(op->permission);
+			for (unsigned i = 0; i < MUTATION_VARIANTS; i++)
+				assert_is_redis_command(
+				    op->variants[i].command.name);
+		}
+}
+
 int
 main(int argc, char **argv)
 {
@@ -183,6 +210,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(only_what_replies_elements_reads_the_key),
 	    SUITE_CASE(ordered_values_need_those_of_their_commands),
 	    SUITE_CASE(overwriting_a_stream_needs_more_than_xadd),
+	    SUITE_CASE(every_operation_of_clients_needs_a_known_command),
 	};
 
 	return suite_run("rights", cases, SUITE_COUNT(cases), argc, argv);
