@@ -1,34 +1,13 @@
 #include "frontend/http/http_value.h"
 
 #include "common/base/buffer.h"
-#include "common/base/check.h"
 #include "common/types/elements.h"
-#include "common/types/json/elements_json.h"
-#include "common/types/json/hash_json.h"
-#include "common/types/json/stream_json.h"
 #include "common/types/json/type_json.h"
 #include "frontend/http/http_json.h"
 
-/*
- * In pairs: what is text, and the same in base64. The last two have none, and
- * belong to a stream and to a hash.
- */
 static const char *const names[] = {HTTP_VALUE_NAMES};
 
 #define NAME_COUNT (sizeof(names) / sizeof(names[0]))
-#define PAIRED_COUNT (NAME_COUNT - 2)
-#define STATE_AT PAIRED_COUNT
-#define ELEMENTS_AT 2u
-
-/* The first name of a pair of elements is the name of their type. */
-static enum value_type
-type_of_name(size_t name)
-{
-	enum value_type type;
-
-	CHECK(value_type_find(slice_of_string(names[name - name % 2]), &type));
-	return type;
-}
 
 bool
 http_value_is_name(struct slice name)
@@ -58,43 +37,42 @@ set_list(struct command *command, struct slice list)
 
 /* False, and the problem is set, if a list is longer than one may be. */
 static bool
-check_list(struct slice list, size_t name, struct http_problem *problem)
+check_list(struct slice list, const char *name, struct http_problem *problem)
 {
 	const struct type_json *json = type_json(elements_list_type(list));
 
 	if (elements_fit(list))
 		return true;
 	http_problem_set_limit(
-	    problem, 413, names[name], json->noun, ELEMENTS_BYTES_MAX);
+	    problem, 413, name, json->noun, ELEMENTS_BYTES_MAX);
 	http_problem_add(problem, "; write it in parts, with ");
 	http_problem_add(problem, json->write_hint);
 	return false;
 }
 
-/* Elements, the member `name` of the object. */
+/* Reads the collection in `member`, and the object's extra members. */
 static bool
-elements_take(const json_t *object, size_t name, struct arena *arena,
-    struct command *command, struct http_problem *problem)
+elements_take(const json_t *object, const struct json_member *member,
+    struct arena *arena, struct command *command, struct http_problem *problem)
 {
-	const json_t *json = json_object_get(object, names[name]);
-	const json_t *state = json_object_get(object, names[STATE_AT]);
-	const json_t *deadlines = json_object_get(object, HASH_JSON_DEADLINES);
-	enum value_type type = type_of_name(name);
 	struct buffer list = {0};
 	struct error err;
-	bool ok = elements_json_read(json, type, name % 2 != 0, &list, &err) ==
-	    STATUS_OK;
+	bool ok = elements_json_read(json_object_get(object, member->name),
+		      member->type, member->is_b64, &list, &err) == STATUS_OK;
 
-	if (ok && state != NULL)
-		ok = stream_json_read_state(state, &list, &err) == STATUS_OK;
-	if (ok && deadlines != NULL)
-		ok = hash_json_read_deadlines(
-			 deadlines, name % 2 != 0, &list, &err) == STATUS_OK;
+	for (const struct json_member *extra = member;
+	     ok && extra->name != NULL; extra++) {
+		const json_t *json = json_object_get(object, extra->name);
+
+		if (extra->is_extra && json != NULL)
+			ok = elements_json_read_extra(json, extra->type,
+				 member->is_b64, &list, &err) == STATUS_OK;
+	}
 	if (!ok)
 		http_problem_set_field(
-		    problem, 400, names[name], "%s", err.text);
+		    problem, 400, member->name, "%s", err.text);
 	else
-		ok = check_list(buffer_slice(&list), name, problem);
+		ok = check_list(buffer_slice(&list), member->name, problem);
 	if (ok)
 		set_list(command, arena_dup(arena, buffer_slice(&list)));
 	buffer_deinit(&list);
@@ -105,19 +83,27 @@ bool
 http_value_take(const json_t *object, struct arena *arena,
     struct command *command, struct http_problem *problem)
 {
-	size_t found = NAME_COUNT;
+	const struct json_member *collection = NULL;
+	const char *found = NULL;
 
-	for (size_t i = 0; i < PAIRED_COUNT; i++) {
+	for (size_t i = 0; i < NAME_COUNT; i++) {
+		const struct json_member *member;
+
 		if (json_object_get(object, names[i]) == NULL)
 			continue;
-		if (found < NAME_COUNT)
-			return http_problem_set_field(problem, 400,
-			    names[found], "%s and %s are mutually exclusive",
-			    names[found], names[i]);
-		found = i;
+		member = elements_json_find(slice_of_string(names[i]));
+		if (member != NULL && member->is_extra)
+			continue;
+		if (found != NULL)
+			return http_problem_set_field(problem, 400, found,
+			    "%s and %s are mutually exclusive", found,
+			    names[i]);
+		found = names[i];
+		collection = member;
 	}
-	if (found >= ELEMENTS_AT && found < NAME_COUNT)
-		return elements_take(object, found, arena, command, problem);
+	if (collection != NULL)
+		return elements_take(
+		    object, collection, arena, command, problem);
 	command->op = COMMAND_PUT;
 	return http_json_bytes(
 	    object, names[0], names[1], arena, &command->value, problem);

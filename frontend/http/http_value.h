@@ -18,13 +18,11 @@
 #include "common/base/arena.h"
 #include "common/base/slice.h"
 #include "common/command/command.h"
+#include "common/types/json/elements_json.h"
 #include "frontend/http/http_problem.h"
 
 /* The names of these members, to be listed among others. */
-#define HTTP_VALUE_NAMES                                                    \
-	"value", "value_b64", "hash", "hash_b64", "set", "set_b64", "list", \
-	    "list_b64", "zset", "zset_b64", "stream", "stream_b64",         \
-	    "stream_state", "field_deadlines_ms"
+#define HTTP_VALUE_NAMES "value", "value_b64" ELEMENTS_JSON_NAMES
 
 /* Whether a name is one of them. */
 bool http_value_is_name(struct slice name);

@@ -1,12 +1,18 @@
-/* A hash in JSON: {"field":"value"}. hash_json.h has its field deadlines. */
-#include "common/types/json/hash_json.h"
-
+/*
+ * A hash in JSON.
+ *
+ *     "hash":{"a":"1","b":"2"},"field_deadlines_ms":{"a":1798761600000}
+ *
+ * The second member is present only if a field has a deadline. Its names are in
+ * base64 if those of the hash are.
+ */
 #include <inttypes.h>
 
 #include "common/codec/base64.h"
 #include "common/types/elements.h"
 #include "common/types/hash_fields.h"
 #include "common/types/json/element_json.h"
+#include "common/types/json/elements_json.h"
 #include "common/types/json/type_json.h"
 
 static bool
@@ -60,17 +66,6 @@ read_hash(json_t *hash, bool is_b64, struct buffer *mutation, struct error *err)
 	return STATUS_OK;
 }
 
-const struct type_json hash_json = {
-    .brackets = "{}",
-    .is_text = field_is_text,
-    .append_element = append_field,
-    .read = read_hash,
-    .noun = "the hash",
-    .read_hint = "single fields with ?field=, or pages with the Redis "
-		 "command HSCAN",
-    .write_hint = "?field=",
-};
-
 /* Field deadlines */
 
 static struct element
@@ -99,24 +94,12 @@ append_timed_field(
 	append_field(out, &field, is_text);
 }
 
-const struct type_json timed_hash_json = {
-    .brackets = "{}",
-    .is_text = timed_field_is_text,
-    .append_element = append_timed_field,
-    .read = read_hash,
-    .noun = "the hash",
-    .read_hint = "single fields with ?field=",
-    .write_hint = "the Redis command HSETEX",
-};
-
-void
-hash_json_append_deadlines(
-    struct buffer *members, struct packed fields, bool is_text)
+static void
+collect_deadlines(struct buffer *members, struct packed fields, bool is_text)
 {
 	struct hash_field field;
 
-	while (fields.type == VALUE_TIMED_HASH &&
-	    hash_field_next(&fields, &field)) {
+	while (hash_field_next(&fields, &field)) {
 		if (field.deadline_ms == 0)
 			continue;
 		if (buffer_size(members) > 0)
@@ -126,11 +109,9 @@ hash_json_append_deadlines(
 	}
 }
 
-void
-hash_json_finish_deadlines(struct buffer *out, struct slice members)
+static void
+append_deadlines(struct buffer *out, struct slice members)
 {
-	if (members.size == 0)
-		return;
 	buffer_printf(out, ",\"" HASH_JSON_DEADLINES "\":{");
 	buffer_append_slice(out, members);
 	buffer_append_byte(out, '}');
@@ -159,9 +140,9 @@ add_timed_field(const json_t *deadlines, struct hash_field field, bool is_b64,
 		field.deadline_ms <= FIELD_DEADLINE_MS_MAX);
 }
 
-enum status
-hash_json_read_deadlines(const json_t *deadlines, bool is_b64,
-    struct buffer *mutation, struct error *err)
+static enum status
+read_deadlines(const json_t *deadlines, bool is_b64, struct buffer *mutation,
+    struct error *err)
 {
 	struct packed fields = elements_named(buffer_slice(mutation));
 	bool is_valid = json_is_object(deadlines) && fields.type == VALUE_HASH;
@@ -185,3 +166,28 @@ hash_json_read_deadlines(const json_t *deadlines, bool is_b64,
 		  HASH_JSON_DEADLINES " must follow a hash, and map some of "
 				      "its fields to milliseconds since 1970");
 }
+
+const struct type_json hash_json = {
+    .brackets = "{}",
+    .is_text = field_is_text,
+    .append_element = append_field,
+    .read = read_hash,
+    .append_extra = append_deadlines,
+    .read_extra = read_deadlines,
+    .noun = "the hash",
+    .read_hint = "single fields with ?field=, or pages with the Redis "
+		 "command HSCAN",
+    .write_hint = "?field=",
+};
+
+const struct type_json timed_hash_json = {
+    .brackets = "{}",
+    .is_text = timed_field_is_text,
+    .append_element = append_timed_field,
+    .read = read_hash,
+    .collect_extra = collect_deadlines,
+    .append_extra = append_deadlines,
+    .noun = "the hash",
+    .read_hint = "single fields with ?field=",
+    .write_hint = "the Redis command HSETEX",
+};

@@ -1,5 +1,13 @@
-#include "common/types/json/stream_json.h"
-
+/*
+ * A stream in JSON.
+ *
+ *     "stream":[{"id":"1-0","fields":{"name":"text"}}]
+ *     "stream_state":{"last_id":"1-0","deleted_id":"0-0","added":1}
+ *
+ * Where a field comes twice, an entry has "pairs":[["name","text"],...]
+ * instead. The state is optional on input, and is then derived from the
+ * entries. It also has the consumer groups: stream_groups_json.h.
+ */
 #include <inttypes.h>
 
 #include "common/base/check.h"
@@ -7,9 +15,12 @@
 #include "common/codec/base64.h"
 #include "common/types/elements.h"
 #include "common/types/json/element_json.h"
+#include "common/types/json/elements_json.h"
 #include "common/types/json/stream_groups_json.h"
 #include "common/types/json/type_json.h"
+#include "common/types/json/value_json.h"
 #include "common/types/stream.h"
+#include "common/types/type_encoding.h"
 
 /* Writing */
 
@@ -74,18 +85,32 @@ append_entry(struct buffer *out, const struct element *entry, bool is_text)
 }
 
 static void
-append_state(
-    struct buffer *out, struct slice records, const struct element *trailer)
+collect_hidden(struct buffer *hidden, struct packed part, bool is_text)
 {
-	struct stream_state state;
+	buffer_append_slice(hidden, value_json_hidden(part));
+}
 
-	CHECK(stream_state_take(trailer, &state));
+/* `hidden` has the records, and then the trailer unless the value is cut. */
+static void
+append_state(struct buffer *out, struct slice hidden)
+{
+	struct packed rest = {VALUE_STREAM, UINT32_MAX, hidden};
+	struct stream_state state;
+	struct element last;
+
+	do {
+		if (!packed_next(&rest, &last))
+			return;
+	} while (rest.elements.size > 0);
+	if (!stream_encoding.is_trailer(&last))
+		return;
+	CHECK(stream_state_take(&last, &state));
 	buffer_printf(out,
-	    "\"stream_state\":{\"last_id\":\"%" PRIu64 "-%" PRIu64
+	    ",\"" STREAM_JSON_STATE "\":{\"last_id\":\"%" PRIu64 "-%" PRIu64
 	    "\",\"deleted_id\":\"%" PRIu64 "-%" PRIu64 "\",\"added\":%" PRIu64,
 	    state.last.ms, state.last.number, state.deleted.ms,
 	    state.deleted.number, state.added);
-	stream_groups_json_append(out, records);
+	stream_groups_json_append(out, hidden);
 	buffer_append_byte(out, '}');
 }
 
@@ -210,9 +235,9 @@ cut_mark(struct buffer *mutation, struct stream_state *out)
 		mutation->end -= left;
 }
 
-enum status
-stream_json_read_state(
-    const json_t *json, struct buffer *mutation, struct error *err)
+static enum status
+read_state(
+    const json_t *json, bool is_b64, struct buffer *mutation, struct error *err)
 {
 	const json_t *added = json_object_get(json, "added");
 	struct stream_state found = {0};
@@ -245,8 +270,10 @@ const struct type_json stream_json = {
     .brackets = "[]",
     .is_text = entry_is_text,
     .append_element = append_entry,
-    .append_trailer = append_state,
     .read = read_stream,
+    .collect_extra = collect_hidden,
+    .append_extra = append_state,
+    .read_extra = read_state,
     .noun = "the stream",
     .read_hint = "ranges with the Redis command XRANGE",
     .write_hint = "the Redis command XADD",

@@ -24,15 +24,21 @@ struct type_json {
 	bool (*is_text)(const struct element *element);
 	void (*append_element)(
 	    struct buffer *out, const struct element *element, bool is_text);
-	/*
-	 * Types with a trailer: appends it, with the encoded records that
-	 * precede it, as a member of the outer object.
-	 */
-	void (*append_trailer)(struct buffer *out, struct slice records,
-	    const struct element *trailer);
 	/* Validates the JSON, and appends its elements to the mutation. */
 	enum status (*read)(json_t *json, bool is_b64, struct buffer *mutation,
 	    struct error *err);
+
+	/*
+	 * Types with an extra member after the elements (elements_json.h).
+	 * collect_extra() is called for each part of a value. If it has
+	 * collected anything, append_extra() appends a comma and the member.
+	 */
+	void (*collect_extra)(
+	    struct buffer *collected, struct packed part, bool is_text);
+	void (*append_extra)(struct buffer *out, struct slice collected);
+	/* Adds the member to the mutation that has the elements. */
+	enum status (*read_extra)(const json_t *json, bool is_b64,
+	    struct buffer *mutation, struct error *err);
 
 	/* For error messages about a value that is too large for a request. */
 	const char *noun;

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "common/types/json/element_json.h"
-#include "common/types/json/hash_json.h"
 #include "common/types/json/type_json.h"
 #include "common/types/packed.h"
 #include "common/types/tree_record.h"
@@ -38,18 +37,11 @@ value_json_is_text(struct packed packed)
 
 /* `rest` has the elements after `element`. */
 static bool
-is_trailer(const struct packed *rest, const struct element *element)
-{
-	return rest->elements.size == 0 &&
-	    type_layout(rest->type)->has_trailer &&
-	    type_encoding(rest->type)->is_trailer(element);
-}
-
-static bool
 is_hidden(const struct packed *rest, const struct element *element)
 {
 	return element_is_record(rest->type, element) ||
-	    is_trailer(rest, element);
+	    (rest->elements.size == 0 && type_layout(rest->type)->has_trailer &&
+		type_encoding(rest->type)->is_trailer(element));
 }
 
 struct slice
@@ -66,43 +58,47 @@ value_json_hidden(struct packed packed)
 	return SLICE_EMPTY;
 }
 
-void
-value_json_append_rest(struct buffer *out, struct packed packed)
+struct value_json_writer
+value_json_begin(struct buffer *out, enum value_type type, bool is_text)
 {
-	struct slice hidden = value_json_hidden(packed);
+	buffer_printf(out, "\"%s%s\":%c", value_type_name(type),
+	    is_text ? "" : "_b64", type_json(type)->brackets[0]);
+	return (struct value_json_writer){.type = type, .is_text = is_text};
+}
+
+void
+value_json_add(
+    struct value_json_writer *writer, struct buffer *out, struct packed part)
+{
+	const struct type_json *json = type_json(part.type);
 	struct element element;
 
-	packed = (struct packed){packed.type, UINT32_MAX, hidden};
-	while (packed_next(&packed, &element)) {
-		if (!is_trailer(&packed, &element))
-			continue;
-		buffer_append_byte(out, ',');
-		type_json(packed.type)->append_trailer(out, hidden, &element);
+	if (json->collect_extra != NULL)
+		json->collect_extra(&writer->extra, part, writer->is_text);
+	while (packed_next(&part, &element) && !is_hidden(&part, &element)) {
+		if (writer->has_elements)
+			buffer_append_byte(out, ',');
+		json->append_element(out, &element, writer->is_text);
+		writer->has_elements = true;
 	}
 }
 
 void
-value_json_append_elements(
-    struct buffer *out, struct packed packed, bool is_text, bool is_first)
+value_json_finish(struct value_json_writer *writer, struct buffer *out)
 {
-	const struct type_json *json = type_json(packed.type);
-	struct element element;
+	const struct type_json *json = type_json(writer->type);
 
-	for (; packed_next(&packed, &element) && !is_hidden(&packed, &element);
-	     is_first = false) {
-		if (!is_first)
-			buffer_append_byte(out, ',');
-		json->append_element(out, &element, is_text);
-	}
+	buffer_append_byte(out, (uint8_t)json->brackets[1]);
+	if (buffer_size(&writer->extra) > 0 && json->append_extra != NULL)
+		json->append_extra(out, buffer_slice(&writer->extra));
+	buffer_deinit(&writer->extra);
 }
 
 void
 value_json_append(struct buffer *out, enum value_type type, struct slice value)
 {
-	const char *brackets = type_json(type)->brackets;
-	struct buffer deadlines = {0};
+	struct value_json_writer writer;
 	struct packed packed;
-	bool is_text;
 
 	if (type == VALUE_STRING) {
 		value_json_append_text(out, "value", value);
@@ -113,13 +109,7 @@ value_json_append(struct buffer *out, enum value_type type, struct slice value)
 		buffer_printf(out, "\"type\":\"unknown\"");
 		return;
 	}
-	is_text = value_json_is_text(packed);
-	buffer_printf(out, "\"%s%s\":%c", value_type_name(type),
-	    is_text ? "" : "_b64", brackets[0]);
-	value_json_append_elements(out, packed, is_text, true);
-	buffer_append_byte(out, (uint8_t)brackets[1]);
-	value_json_append_rest(out, packed);
-	hash_json_append_deadlines(&deadlines, packed, is_text);
-	hash_json_finish_deadlines(out, buffer_slice(&deadlines));
-	buffer_deinit(&deadlines);
+	writer = value_json_begin(out, type, value_json_is_text(packed));
+	value_json_add(&writer, out, packed);
+	value_json_finish(&writer, out);
 }

@@ -9,8 +9,6 @@
 #include "common/base/buffer.h"
 #include "common/base/check.h"
 #include "common/os/clock.h"
-#include "common/types/json/hash_json.h"
-#include "common/types/json/type_json.h"
 #include "common/types/large.h"
 #include "common/types/packed.h"
 #include "common/types/json/value_json.h"
@@ -103,28 +101,27 @@ find_other_bytes(void *context, const struct packed *part)
 	return *is_text;
 }
 
+/* Prints the text, and empties it. */
+static void
+print_text(struct buffer *text)
+{
+	if (buffer_size(text) > 0)
+		fwrite(buffer_slice(text).data, 1, buffer_size(text), stdout);
+	buffer_clear(text, SIZE_MAX);
+}
+
 struct part_output {
-	bool is_text;
-	bool is_first;
-	struct buffer hidden; /* the records and the trailer */
-	struct buffer rest; /* the output after the elements */
-	struct buffer deadlines; /* of fields */
+	struct value_json_writer writer;
+	struct buffer text; /* not printed yet */
 };
 
 static bool
 print_part(void *context, const struct packed *part)
 {
 	struct part_output *output = context;
-	struct buffer text = {0};
 
-	value_json_append_elements(
-	    &text, *part, output->is_text, output->is_first);
-	if (buffer_size(&text) > 0)
-		fwrite(text.data, 1, buffer_size(&text), stdout);
-	buffer_deinit(&text);
-	output->is_first = false;
-	buffer_append_slice(&output->hidden, value_json_hidden(*part));
-	hash_json_append_deadlines(&output->deadlines, *part, output->is_text);
+	value_json_add(&output->writer, &output->text, *part);
+	print_text(&output->text);
 	return ferror(stdout) == 0;
 }
 
@@ -133,35 +130,26 @@ static bool
 print_large(
     const struct db_dump_entry *entry, const json_t *front, const json_t *back)
 {
-	const char *brackets = type_json(entry->type)->brackets;
-	struct part_output output = {.is_text = true, .is_first = true};
+	struct part_output output = {0};
+	bool is_text = true;
 	char *texts[2];
 	bool is_done;
 
-	if (!db_dump_elements(
-		entry->elements, find_other_bytes, &output.is_text))
+	if (!db_dump_elements(entry->elements, find_other_bytes, &is_text))
 		return false;
 	texts[0] = json_dumps(front, JSON_COMPACT);
 	texts[1] = json_dumps(back, JSON_COMPACT);
 	CHECK(texts[0] != NULL && texts[1] != NULL);
 	/* Both are objects, which become one. */
-	printf("%.*s,\"%s%s\":%c", (int)strlen(texts[0]) - 1, texts[0],
-	    value_type_name(entry->type), output.is_text ? "" : "_b64",
-	    brackets[0]);
+	printf("%.*s,", (int)strlen(texts[0]) - 1, texts[0]);
+	output.writer = value_json_begin(&output.text, entry->type, is_text);
+	print_text(&output.text);
 	is_done = db_dump_elements(entry->elements, print_part, &output);
-	value_json_append_rest(&output.rest,
-	    (struct packed){
-		entry->type, UINT32_MAX, buffer_slice(&output.hidden)});
-	buffer_deinit(&output.hidden);
-	hash_json_finish_deadlines(
-	    &output.rest, buffer_slice(&output.deadlines));
-	buffer_deinit(&output.deadlines);
+	value_json_finish(&output.writer, &output.text);
+	buffer_printf(&output.text, ",%s\n", texts[1] + 1);
 	if (is_done)
-		printf("%c%.*s,%s\n", brackets[1],
-		    (int)buffer_size(&output.rest),
-		    (const char *)buffer_slice(&output.rest).data,
-		    texts[1] + 1);
-	buffer_deinit(&output.rest);
+		print_text(&output.text);
+	buffer_deinit(&output.text);
 	free(texts[0]);
 	free(texts[1]);
 	return is_done;

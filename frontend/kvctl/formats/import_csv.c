@@ -123,7 +123,7 @@ value_name(const struct import_csv_options *options)
 	return options->value_column != NULL ? options->value_column : "value";
 }
 
-/* IMPORT_HASH stands for a field of the hash. */
+/* IMPORT_ELEMENTS stands for a field of the hash. */
 static enum import_field
 find_column(const struct import_csv_options *options, struct slice name)
 {
@@ -139,7 +139,7 @@ find_column(const struct import_csv_options *options, struct slice name)
 		return IMPORT_VALUE;
 	if (slice_is_word(name, "ttl"))
 		return IMPORT_TTL;
-	return options->is_hash ? IMPORT_HASH : IMPORT_IGNORED;
+	return options->is_hash ? IMPORT_ELEMENTS : IMPORT_IGNORED;
 }
 
 /* Returns true if the row names the required columns. */
@@ -154,7 +154,7 @@ is_header(struct import_csv *csv)
 		found |= 1u << csv->columns[i];
 	}
 	return (found >> IMPORT_KEY & 1) != 0 &&
-	    (found >> (csv->options.is_hash ? IMPORT_HASH : IMPORT_VALUE) &
+	    (found >> (csv->options.is_hash ? IMPORT_ELEMENTS : IMPORT_VALUE) &
 		1) != 0;
 }
 
@@ -310,7 +310,7 @@ make_hash(struct import_csv *csv, struct frame_request *out, struct error *err)
 	buffer_clear(mutation, SIZE_MAX);
 	elements_begin_value(mutation, VALUE_HASH, false);
 	for (unsigned i = 0; sized_take(&names, &name); i++)
-		if (csv->columns[i] == IMPORT_HASH)
+		if (csv->columns[i] == IMPORT_ELEMENTS)
 			elements_add(mutation, name, csv->fields[i]);
 	out->opcode = FRAME_OPCODE_ELEMENTS;
 	out->value = buffer_slice(mutation);
@@ -339,7 +339,7 @@ read_row(struct import_csv *csv, struct frame_request *out, struct error *err)
 		has_value |= field == IMPORT_VALUE;
 		if (!is_bytes)
 			text = text_trim(text);
-		if (field == IMPORT_HASH || field == IMPORT_IGNORED ||
+		if (field == IMPORT_ELEMENTS || field == IMPORT_IGNORED ||
 		    (!is_bytes && text.size == 0))
 			continue;
 		if (field == IMPORT_UNKNOWN)

@@ -8,6 +8,7 @@
 #include "common/codec/base64.h"
 #include "common/codec/decimal.h"
 #include "common/command/limits.h"
+#include "common/types/json/elements_json.h"
 #include "config/value.h"
 #include "frontend/kvctl/cli/time_text.h"
 #include "frontend/protocol/frame_format.h"
@@ -27,18 +28,6 @@ static const struct {
     {"ttl_ms", IMPORT_TTL_MS},
     {"key_b64", IMPORT_KEY_B64},
     {"value_b64", IMPORT_VALUE_B64},
-    {"hash", IMPORT_HASH},
-    {"hash_b64", IMPORT_HASH_B64},
-    {"set", IMPORT_SET},
-    {"set_b64", IMPORT_SET_B64},
-    {"list", IMPORT_LIST},
-    {"list_b64", IMPORT_LIST_B64},
-    {"zset", IMPORT_SORTED_SET},
-    {"zset_b64", IMPORT_SORTED_SET_B64},
-    {"stream", IMPORT_STREAM},
-    {"stream_b64", IMPORT_STREAM_B64},
-    {"field_deadlines_ms", IMPORT_FIELD_DEADLINES},
-    {"stream_state", IMPORT_STREAM_STATE},
     {"ttl", IMPORT_TTL},
     {"deadline", IMPORT_DEADLINE},
     {"database", IMPORT_DB},
@@ -178,7 +167,8 @@ import_field_find(struct slice name)
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
 		if (slice_is_word(name, fields[i].name))
 			return fields[i].field;
-	return IMPORT_UNKNOWN;
+	return elements_json_find(name) != NULL ? IMPORT_ELEMENTS
+						: IMPORT_UNKNOWN;
 }
 
 const char *

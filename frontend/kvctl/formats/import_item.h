@@ -57,19 +57,7 @@ enum import_field {
 	IMPORT_KEY_B64,
 	IMPORT_VALUE,
 	IMPORT_VALUE_B64,
-	/* These are in JSON alone, in pairs: value_json.h. */
-	IMPORT_HASH,
-	IMPORT_HASH_B64,
-	IMPORT_SET,
-	IMPORT_SET_B64,
-	IMPORT_LIST,
-	IMPORT_LIST_B64,
-	IMPORT_SORTED_SET,
-	IMPORT_SORTED_SET_B64,
-	IMPORT_STREAM,
-	IMPORT_STREAM_B64,
-	IMPORT_FIELD_DEADLINES, /* after the hash */
-	IMPORT_STREAM_STATE, /* after the stream */
+	IMPORT_ELEMENTS, /* any member of elements_json.h */
 	IMPORT_TTL, /* "90", "1h30m"; here and below: "never", "-1" and "" */
 	IMPORT_TTL_MS,
 	IMPORT_DEADLINE, /* "2026-12-21 10:00:05", seconds since 1970 */

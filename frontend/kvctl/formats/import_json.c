@@ -1,11 +1,8 @@
 #include "frontend/kvctl/formats/import_json.h"
 
-#include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/codec/json_text.h"
 #include "common/types/json/elements_json.h"
-#include "common/types/json/hash_json.h"
-#include "common/types/json/stream_json.h"
 #include "frontend/protocol/frame_request.h"
 
 #define BYTES_SEEN_MAX (64u << 10)
@@ -139,13 +136,6 @@ inside(struct slice name)
 	return slice_of(name.data + 1, name.size - 2);
 }
 
-/* Whether the field's value has others in it. */
-static bool
-has_elements(enum import_field field)
-{
-	return field >= IMPORT_HASH && field <= IMPORT_STREAM_STATE;
-}
-
 /* Explains how to import a value that is not a string but has nested values. */
 static enum status
 check_values(const struct import_json *json, struct error *err)
@@ -156,7 +146,7 @@ check_values(const struct import_json *json, struct error *err)
 		bool is_list = json->tokens[i].data[0] == '[';
 
 		if ((!is_list && json->tokens[i].data[0] != '{') ||
-		    (!json->in_map && has_elements(import_field_find(name))))
+		    (!json->in_map && elements_json_find(name) != NULL))
 			continue;
 		first = text_behind(first, import_blanks(first));
 		if (slice_equal(name, slice_of_string("kvs")) ||
@@ -263,68 +253,64 @@ has(const struct import_json *json, enum import_field first,
 	return false;
 }
 
-/* The first field of each pair has the name of its type. */
-static enum value_type
-type_of_field(enum import_field field)
+/* Returns true if the object has the elements of this type in base64. */
+static bool
+has_b64(const struct import_json *json, enum value_type type)
 {
-	enum value_type type;
+	for (unsigned i = 0; i < json->count; i += 2) {
+		const struct json_member *member =
+		    elements_json_find(inside(json->tokens[i]));
 
-	if (field == IMPORT_STREAM_STATE)
-		field = IMPORT_STREAM;
-	if (field == IMPORT_FIELD_DEADLINES)
-		field = IMPORT_HASH;
-	field -= (field - IMPORT_HASH) % 2;
-	CHECK(
-	    value_type_find(slice_of_string(import_field_name(field)), &type));
-	return type;
+		if (member != NULL && member->type == type && member->is_b64)
+			return true;
+	}
+	return false;
 }
 
 /* Parses a collection as value_json.h writes it into a mutation. */
 static enum status
-read_elements(enum import_field field, bool is_hash_b64, struct slice json,
-    struct buffer *list, struct error *err)
+read_elements(struct import_json *json, const struct json_member *member,
+    struct slice token, struct frame_request *out, struct error *err)
 {
-	bool is_b64 = (field - IMPORT_HASH) % 2 != 0;
-	enum value_type type = type_of_field(field);
+	struct buffer *mutation = &json->entry.value;
 	json_error_t error;
-	json_t *elements = json_loadb((const char *)json.data, json.size,
+	json_t *value = json_loadb((const char *)token.data, token.size,
 	    JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
 	enum status status;
 
-	if (elements == NULL)
+	if (value == NULL)
 		return error_set(err, STATUS_INVALID,
-		    "the %s is not valid JSON: %s", value_type_name(type),
-		    error.text);
-	if (field == IMPORT_STREAM_STATE) {
-		status = stream_json_read_state(elements, list, err);
-	} else if (field == IMPORT_FIELD_DEADLINES) {
-		status =
-		    hash_json_read_deadlines(elements, is_hash_b64, list, err);
+		    "the %s is not valid JSON: %s",
+		    value_type_name(member->type), error.text);
+	if (member->is_extra) {
+		status = elements_json_read_extra(value, member->type,
+		    has_b64(json, member->type), mutation, err);
 	} else {
-		buffer_clear(list, SIZE_MAX);
-		status = elements_json_read(elements, type, is_b64, list, err);
+		buffer_clear(mutation, SIZE_MAX);
+		status = elements_json_read(
+		    value, member->type, member->is_b64, mutation, err);
 	}
-	json_decref(elements);
+	json_decref(value);
+	out->opcode = FRAME_OPCODE_ELEMENTS;
+	out->value = buffer_slice(mutation);
 	return status;
 }
 
-/* Adds the member's value to the write. */
+/* Adds the value of the member whose name is at `index` to the write. */
 static enum status
-read_member(struct import_json *json, enum import_field field,
-    struct slice token, struct frame_request *out, struct error *err)
+read_member(struct import_json *json, enum import_field field, unsigned index,
+    struct frame_request *out, struct error *err)
 {
+	struct slice name = inside(json->tokens[index]);
+	struct slice token = json->tokens[index + 1];
 	struct slice text;
 
-	if (!has_elements(field))
-		return read_text(json, token, &text, err) == STATUS_OK
-		    ? import_entry_set(&json->entry, field, text, out, err)
-		    : err->code;
-	out->opcode = FRAME_OPCODE_ELEMENTS;
-	if (read_elements(field, has(json, IMPORT_HASH_B64, IMPORT_HASH_B64),
-		token, &json->entry.value, err) != STATUS_OK)
-		return err->code;
-	out->value = buffer_slice(&json->entry.value);
-	return STATUS_OK;
+	if (field == IMPORT_ELEMENTS)
+		return read_elements(
+		    json, elements_json_find(name), token, out, err);
+	return read_text(json, token, &text, err) == STATUS_OK
+	    ? import_entry_set(&json->entry, field, text, out, err)
+	    : err->code;
 }
 
 static enum status
@@ -346,8 +332,7 @@ read_entry(
 			    "unknown member \"%.*s\"; the valid members are "
 			    "key, value, ttl, deadline_ms and db",
 			    TEXT_SHOWN(name, 40));
-		if (read_member(json, field, json->tokens[i + 1], out, err) !=
-		    STATUS_OK)
+		if (read_member(json, field, i, out, err) != STATUS_OK)
 			return err->code;
 	}
 	if (json->is_library &&
@@ -358,7 +343,7 @@ read_entry(
 	if (!json->is_library && !has(json, IMPORT_KEY, IMPORT_KEY_B64))
 		return error_set(
 		    err, STATUS_INVALID, "the entry has no \"key\" member");
-	if (!has(json, IMPORT_VALUE, IMPORT_STREAM_STATE))
+	if (!has(json, IMPORT_VALUE, IMPORT_ELEMENTS))
 		return error_set(err, STATUS_INVALID,
 		    "the entry has no \"value\" member; kvctl scan --keys does "
 		    "not print values");
@@ -456,7 +441,7 @@ take_object(struct import_json *json, struct import_text *text,
 	if (found == IMPORT_WRONG || check_values(json, err) != STATUS_OK)
 		return pass_over_line(json, text);
 	if (!json->in_map && !has(json, IMPORT_KEY, IMPORT_KEY_B64) &&
-	    !has(json, IMPORT_VALUE, IMPORT_STREAM_STATE)) {
+	    !has(json, IMPORT_VALUE, IMPORT_ELEMENTS)) {
 		found = is_long || json->count == 0
 		    ? IMPORT_NOTHING
 		    : refuse_row(json, text, size, err);
