@@ -16,7 +16,10 @@
 
 #define ENTRY_TAG_SEQUENCE_SHIFT 8
 #define ENTRY_TAG_DEADLINE 0x04u /* the entry has a deadline */
+
+/* The type has bits 3 to 5, and 7. Tables use bit 6 for TABLE_TAG_CHECKSUM. */
 #define ENTRY_TAG_TYPE_SHIFT 3
+#define ENTRY_TAG_RESERVED 0x40u
 
 /* In place of enum entry_kind: a value, and its type in the bits above. */
 #define ENTRY_TAG_TYPED 3u
@@ -29,7 +32,8 @@ entry_tag(const struct entry *entry)
 
 	if (UNLIKELY(entry->type != VALUE_STRING))
 		flags = ENTRY_TAG_TYPED |
-		    (uint64_t)entry->type << ENTRY_TAG_TYPE_SHIFT;
+		    ((entry->type & 7u) | (entry->type & 8u) << 1)
+			<< ENTRY_TAG_TYPE_SHIFT;
 	if (entry->deadline_ms != 0)
 		flags |= ENTRY_TAG_DEADLINE;
 	return entry->sequence << ENTRY_TAG_SEQUENCE_SHIFT | flags;
@@ -48,9 +52,11 @@ entry_tag_take(uint64_t tag, struct entry *out)
 	if (LIKELY(flags == ENTRY_PUT || flags == ENTRY_TOMBSTONE))
 		return out->sequence > 0;
 	out->kind = ENTRY_PUT;
-	out->type = (enum value_type)(flags >> ENTRY_TAG_TYPE_SHIFT);
+	out->type = (enum value_type)((flags >> ENTRY_TAG_TYPE_SHIFT & 7) |
+	    (flags >> (ENTRY_TAG_TYPE_SHIFT + 1) & 8));
 	return out->sequence > 0 &&
-	    (flags & ENTRY_TAG_KIND) == ENTRY_TAG_TYPED &&
+	    (flags & (ENTRY_TAG_KIND | ENTRY_TAG_RESERVED)) ==
+	    ENTRY_TAG_TYPED &&
 	    out->type != VALUE_STRING && out->type <= VALUE_TYPE_MAX;
 }
 

@@ -43,6 +43,21 @@ other_values_have_a_kind_that_older_readers_refuse(void)
 }
 
 static void
+types_from_8_on_leave_the_checksum_bit_alone(void)
+{
+	struct entry entry = {.sequence = 1, .kind = ENTRY_PUT};
+	struct entry again;
+
+	for (unsigned type = 8; type < 16; type++) {
+		entry.type = (enum value_type)type;
+		CU_ASSERT_EQUAL(entry_tag(&entry), 0x183 | (type - 8) << 3);
+		CU_ASSERT_EQUAL(entry_tag_take(entry_tag(&entry), &again),
+		    type <= VALUE_TYPE_MAX);
+		CU_ASSERT_EQUAL(again.type, type);
+	}
+}
+
+static void
 tags_that_make_no_sense_are_refused(void)
 {
 	unsigned valid_count = 0;
@@ -50,8 +65,8 @@ tags_that_make_no_sense_are_refused(void)
 
 	for (unsigned flags = 0; flags < 256; flags++)
 		valid_count += entry_tag_take(0x100 | flags, &entry);
-	/* String, tombstone, seven types; with a deadline and without. */
-	CU_ASSERT_EQUAL(valid_count, 18);
+	/* String, tombstone, and each type; with a deadline and without. */
+	CU_ASSERT_EQUAL(valid_count, 2 * (2 + VALUE_TYPE_MAX));
 	CU_ASSERT_FALSE(entry_tag_take(ENTRY_PUT, &entry));
 	CU_ASSERT_FALSE(entry_tag_take(0x0b, &entry));
 }
@@ -62,6 +77,7 @@ main(int argc, char **argv)
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(strings_and_tombstones_are_as_every_release_has_them),
 	    SUITE_CASE(other_values_have_a_kind_that_older_readers_refuse),
+	    SUITE_CASE(types_from_8_on_leave_the_checksum_bit_alone),
 	    SUITE_CASE(tags_that_make_no_sense_are_refused),
 	};
 
