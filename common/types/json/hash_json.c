@@ -175,8 +175,8 @@ const struct type_json hash_json = {
     .append_extra = append_deadlines,
     .read_extra = read_deadlines,
     .noun = "the hash",
-    .read_hint = "single fields with ?field=, or pages with the Redis "
-		 "command HSCAN",
+    .read_hint = "pages with the Redis command HSCAN, or single fields over "
+		 "HTTP with ?field=",
     .write_hint = "?field=",
 };
 
@@ -188,6 +188,5 @@ const struct type_json timed_hash_json = {
     .collect_extra = collect_deadlines,
     .append_extra = append_deadlines,
     .noun = "the hash",
-    .read_hint = "single fields with ?field=",
     .write_hint = "the Redis command HSETEX",
 };

@@ -417,12 +417,13 @@ node_scan_leave_out(
 
 	if (out->failure.status != FRAME_STATUS_TOO_LARGE)
 		return false;
-	request.flags |= FRAME_KEYS_ONLY;
+	request.flags |= FRAME_KEYS_ONLY | FRAME_WITH_TYPES;
 	request.count_max = 1;
 	if (node_client_call(*kvctl->node, &request, out, &err) != STATUS_OK ||
 	    !frame_reply_next_entry(&out->list, &entry))
 		return false;
 	kvctl_say_bytes("skipped, too large for a reply: ", entry.key);
+	scan->left_out_type = entry.type;
 	buffer_clear(&scan->next, SIZE_MAX);
 	buffer_append_slice(&scan->next, out->next);
 	return true;

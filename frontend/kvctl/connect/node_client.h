@@ -56,6 +56,7 @@ struct node_scan {
 	struct frame_request request; /* zeroed: whole entries, forwards */
 	bool is_patient; /* while no node can know what is newest, too */
 	struct buffer next; /* where the next page begins */
+	uint8_t left_out_type; /* of the last value that was too large */
 };
 
 /* Begins to read them from the first one on. */

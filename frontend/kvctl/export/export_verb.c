@@ -15,6 +15,7 @@
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
+#include "common/types/json/type_json.h"
 #include "common/types/json/value_json.h"
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/amount_text.h"
@@ -245,6 +246,10 @@ write_page(struct export *export, struct frame_reply *reply, struct error *err)
 static enum status
 record_left_out(struct export *export, struct error *err)
 {
+	enum value_type type = (enum value_type) export->scan.left_out_type;
+
+	(void)kvctl_say(EXIT_REFUSED, "to get this %s, read %s",
+	    value_type_name(type), type_json(type)->read_hint);
 	export->left_out++;
 	if (export->target.file == NULL ||
 	    file_replace(file_system_real(), export->target.gap_flag,
@@ -467,8 +472,7 @@ finish(struct export *export, enum status status, struct error *err)
 	if (export->left_out == 0)
 		return EXIT_DONE;
 	return kvctl_say(EXIT_REFUSED,
-	    "%" PRIu64 " hashes and sets were too large and were left out; "
-	    "read them with HSCAN and SSCAN",
+	    "%" PRIu64 " values were too large and were left out",
 	    export->left_out);
 }
 
