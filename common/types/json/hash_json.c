@@ -167,6 +167,10 @@ read_deadlines(const json_t *deadlines, bool is_b64, struct buffer *mutation,
 				      "its fields to milliseconds since 1970");
 }
 
+#define READ_HINT                                                              \
+	"pages with the Redis command HSCAN, or single fields over HTTP with " \
+	"?field="
+
 const struct type_json hash_json = {
     .brackets = "{}",
     .is_text = field_is_text,
@@ -175,8 +179,7 @@ const struct type_json hash_json = {
     .append_extra = append_deadlines,
     .read_extra = read_deadlines,
     .noun = "the hash",
-    .read_hint = "pages with the Redis command HSCAN, or single fields over "
-		 "HTTP with ?field=",
+    .read_hint = READ_HINT,
     .write_hint = "?field=",
 };
 
@@ -188,5 +191,6 @@ const struct type_json timed_hash_json = {
     .collect_extra = collect_deadlines,
     .append_extra = append_deadlines,
     .noun = "the hash",
+    .read_hint = READ_HINT,
     .write_hint = "the Redis command HSETEX",
 };
