@@ -22,7 +22,7 @@
 #include "frontend/core/session/identity.h"
 #include "frontend/core/store/reads.h"
 #include "frontend/core/session/session_requests.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 
 #define FILE_BYTES_MAX 4096u
 #define RETRY_MS 200
@@ -155,16 +155,11 @@ write_user(struct first_user *first)
 	    .flags = COMMAND_IF_ABSENT,
 	    .key = user_key(first->name, memory),
 	    .value = buffer_slice(&first->entry)};
-	struct batch_builder *batch;
-	struct error unsaid;
+	struct error ignored;
 
-	if (write_client_begin(client, &batch, &unsaid) != STATUS_OK ||
-	    !batch_builder_add(batch, &command)) {
+	if (write_submit_group(client, &command, 1, &first->waiter, &ignored) !=
+	    STATUS_OK)
 		loop_timer_start(first->timer, RETRY_MS);
-		return;
-	}
-	batch_builder_end_group(batch);
-	(void)write_client_commit(client, &first->waiter);
 }
 
 static void

@@ -114,13 +114,6 @@ enum status write_client_begin(struct write_client *client,
  */
 uint32_t write_client_commit(struct write_client *client, void *token);
 
-/*
- * Commits a copy of the groups in `groups`, which has at least one. Returns
- * false if the client takes no writes now, or if its open batch has no room.
- */
-bool write_client_submit(struct write_client *client,
-    const struct batch_builder *groups, void *token);
-
 /* Returns true if no batch up to that number waits for its results. */
 bool
 write_client_has_answered(const struct write_client *client, uint32_t batch);

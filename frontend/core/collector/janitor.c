@@ -22,7 +22,7 @@
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/collector/sweep_schedule.h"
 #include "frontend/core/store/write_status.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 
 /* Between rounds, more for each range, and where there is nothing to do. */
 #define BUSY_MS 2
@@ -248,7 +248,7 @@ on_round_done(struct executor_job *job)
 		    element_rules_ask(janitor->front, &janitor->waiter);
 	} else if (work->round.writes.end.group_count > 0) {
 		janitor->is_writing =
-		    write_client_submit(janitor->front->write_client,
+		    write_submit_batch(janitor->front->write_client,
 			&work->round.writes, &janitor->waiter);
 		if (!janitor->is_writing)
 			sweep_schedule_repeat(&work->schedule);

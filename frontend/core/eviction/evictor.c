@@ -16,7 +16,7 @@
 #include "frontend/core/store/key_reader.h"
 #include "frontend/core/store/reads.h"
 #include "frontend/core/worker/front.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 
 /* Between looks: shortly after any activity, else, and if nothing evicts. */
 #define BUSY_MS 2
@@ -135,7 +135,7 @@ send_deletions(struct evictor *evictor)
 	struct write_client *client =
 	    write_client_sibling(evictor->front->write_client);
 
-	if (!write_client_submit(
+	if (!write_submit_batch(
 		client, &evictor->round.writes, &evictor->waiter))
 		return false;
 	write_client_turn(client);

@@ -8,7 +8,7 @@
 #include "common/feed/change.h"
 #include "common/lsm/view/view_scan.h"
 #include "frontend/core/store/cold_reads.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 
 #define BY_KEY "expiry:k"
 #define BY_TIME "expiry:t"
@@ -83,35 +83,38 @@ add(struct expiry_index *index, enum command_op op, struct slice key,
 
 	/* A batch has room for far more than the limits allow. */
 	CHECK(batch_builder_add(&index->batch, &command));
+	/* A cursor reads only ended groups. add_write() merges them again. */
+	batch_builder_end_group(&index->batch);
+}
+
+struct index_write {
+	const struct command *first;
+	struct batch_cursor rest;
+};
+
+static bool
+add_write(struct batch_builder *batch, const void *source)
+{
+	struct index_write write = *(const struct index_write *)source;
+	bool fits = batch_builder_add(batch, write.first);
+	struct command command;
+	bool is_end;
+
+	while (fits && batch_cursor_next(&write.rest, &command, &is_end))
+		fits = batch_builder_add(batch, &command);
+	return fits;
 }
 
 bool
 expiry_index_send(struct expiry_index *index, struct write_client *client,
     const struct command *place, void *token)
 {
-	struct batch_cursor gathered;
-	struct batch_builder *batch;
-	struct command command;
+	const struct index_write write = {
+	    place, batch_builder_since(&index->batch, &index->begun)};
 	struct error ignored;
-	bool is_end;
-	bool fits;
 
-	if (write_client_begin(client, &batch, &ignored) != STATUS_OK)
-		return false;
-	if (!expiry_index_is_empty(index))
-		batch_builder_end_group(&index->batch);
-	gathered = batch_builder_since(&index->batch, &index->begun);
-	fits = batch_builder_add(batch, place);
-	while (fits && batch_cursor_next(&gathered, &command, &is_end))
-		fits = batch_builder_add(batch, &command);
-	if (!fits) {
-		batch_builder_discard_group(batch);
-		write_client_turn(client);
-		return false;
-	}
-	batch_builder_end_group(batch);
-	(void)write_client_commit(client, token);
-	return true;
+	return write_submit(client, add_write, &write, token, &ignored) ==
+	    STATUS_OK;
 }
 
 /* Keys */

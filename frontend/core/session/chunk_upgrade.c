@@ -7,7 +7,7 @@
 #include "frontend/core/store/key_reader.h"
 #include "frontend/core/store/write_status.h"
 #include "frontend/core/worker/front.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 
 /* The time until a request that has not succeeded is repeated. */
 #define RETRY_MS 1000u
@@ -44,14 +44,11 @@ send_upgrade(void *context)
 	struct chunk_upgrade *upgrade = context;
 	struct write_client *client = upgrade->front->write_client;
 	const struct command command = command_enable_chunks();
-	struct batch_builder *batch;
 	struct error ignored;
 
-	if (write_client_begin(client, &batch, &ignored) != STATUS_OK ||
-	    !batch_builder_add(batch, &command))
-		return;
-	batch_builder_end_group(batch);
-	(void)write_client_commit(client, &upgrade->waiter);
+	/* After a refusal, a later request tries again. */
+	(void)!write_submit_group(
+	    client, &command, 1, &upgrade->waiter, &ignored);
 }
 
 static bool

@@ -9,7 +9,7 @@
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/session_requests.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 
 struct element_rules {
 	struct write_waiter waiter; /* first */
@@ -58,23 +58,16 @@ element_rules_ask(struct front *front, struct write_waiter *waiter)
 	    .database = SYSTEM_DATABASE,
 	    .key = slice_of_string("rules"),
 	    .delta = ELEMENTS_RULES_MAX};
-	struct batch_builder *batch;
 	struct buffer list = {0};
 	struct error ignored;
-	bool has_room;
+	enum status status;
 
-	if (write_client_begin(front->write_client, &batch, &ignored) !=
-	    STATUS_OK)
-		return false;
 	elements_begin(&list, ELEMENTS_READ, VALUE_HASH);
 	command.value = buffer_slice(&list);
-	has_room = batch_builder_add(batch, &command);
+	status = write_submit_group(
+	    front->write_client, &command, 1, waiter, &ignored);
 	buffer_deinit(&list);
-	if (!has_room)
-		return false;
-	batch_builder_end_group(batch);
-	(void)write_client_commit(front->write_client, waiter);
-	return true;
+	return status == STATUS_OK;
 }
 
 static void

@@ -11,7 +11,7 @@
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/store/key_reader.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 
 /* The size of a group bounds how long other writes wait. */
 #define GROUP_BYTES_MAX (1u << 20)
@@ -158,23 +158,24 @@ advance(struct prefix_delete *deletion)
 	}
 }
 
-/* Adds a group that deletes the page; false if there is no room for it. */
-static bool
-add_group(const struct prefix_delete *deletion,
-    const struct view_scan_page *page, struct batch_builder *batch)
-{
-	struct command command = {
-	    .op = COMMAND_DELETE, .database = deletion->database};
+struct page_deletion {
+	const struct prefix_delete *deletion;
+	const struct view_scan_page *page;
+};
 
-	for (size_t i = 0; i < page->count; i++) {
-		command.key = key_reader_strip(
-		    deletion->reader, deletion->database, page->entries[i].key);
-		if (!batch_builder_add(batch, &command)) {
-			batch_builder_discard_group(batch);
+static bool
+add_deletes(struct batch_builder *batch, const void *source)
+{
+	const struct page_deletion *keys = source;
+	struct command command = {
+	    .op = COMMAND_DELETE, .database = keys->deletion->database};
+
+	for (size_t i = 0; i < keys->page->count; i++) {
+		command.key = key_reader_strip(keys->deletion->reader,
+		    command.database, keys->page->entries[i].key);
+		if (!batch_builder_add(batch, &command))
 			return false;
-		}
 	}
-	batch_builder_end_group(batch);
 	return true;
 }
 
@@ -204,25 +205,17 @@ submit_page(struct prefix_delete *deletion, const struct view_scan_page *page,
     struct error *err)
 {
 	struct write_client *client = deletion->session->front->write_client;
-	struct batch_builder *batch;
-	struct batch_mark mark;
+	const struct page_deletion keys = {deletion, page};
+	struct write_draft draft;
 
-	/* A group that does not fit the open batch fits an empty one. */
-	for (int attempt = 0; attempt < 2; attempt++) {
-		if (write_client_begin(client, &batch, err) != STATUS_OK)
-			return err->code;
-		mark = batch_builder_mark(batch);
-		if (add_group(deletion, page, batch)) {
-			if (!are_keys_in_memory(deletion, page, batch, &mark))
-				return STATUS_OK;
-			(void)write_client_commit(client, &deletion->waiter);
-			deletion->due++;
-			return STATUS_OK;
-		}
-		write_client_turn(client);
+	if (write_submit_draft(client, add_deletes, &keys, &draft, err) !=
+	    STATUS_OK)
+		return err->code;
+	if (are_keys_in_memory(deletion, page, draft.batch, &draft.begun)) {
+		(void)write_client_commit(client, &deletion->waiter);
+		deletion->due++;
 	}
-	return error_set(err, STATUS_LIMITED,
-	    "the keys exceed the batch size limit of 64 MiB");
+	return STATUS_OK;
 }
 
 /* Deletes the next page of the current keys. */

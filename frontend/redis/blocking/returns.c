@@ -11,7 +11,7 @@
 #include "common/types/ordered_change.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/session.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 
 #define RETRY_MS 20u
 
@@ -44,47 +44,17 @@ returned_free(struct returned *returned)
 	mem_free(returned);
 }
 
-static bool
-add_group(const struct returned *returned, struct batch_builder *batch)
-{
-	for (unsigned i = 0; i < returned->count; i++)
-		if (!batch_builder_add(batch, &returned->commands[i])) {
-			batch_builder_discard_group(batch);
-			return false;
-		}
-	batch_builder_end_group(batch);
-	return true;
-}
-
-/* False: there is no room now. */
-static bool
-send(struct returned *returned)
-{
-	struct write_client *client = returned->returns->front->write_client;
-
-	for (unsigned i = 0; i < 2; i++) {
-		struct batch_builder *batch;
-		struct error ignored;
-
-		if (write_client_begin(client, &batch, &ignored) != STATUS_OK)
-			return false;
-		if (add_group(returned, batch)) {
-			(void)write_client_commit(client, &returned->write);
-			return true;
-		}
-		write_client_turn(client);
-	}
-	return false;
-}
-
 static void
 send_due(void *context)
 {
 	struct returns *returns = context;
 	struct returned *returned;
+	struct error ignored;
 
 	while ((returned = TAILQ_FIRST(&returns->due)) != NULL) {
-		if (!send(returned)) {
+		if (write_submit_group(returns->front->write_client,
+			returned->commands, returned->count, &returned->write,
+			&ignored) != STATUS_OK) {
 			loop_timer_start(returns->timer, RETRY_MS);
 			return;
 		}

@@ -22,7 +22,7 @@
 #include "frontend/redis/blocking/waiters_private.h"
 #include "frontend/redis/blocking/wakeup_barrier.h"
 #include "frontend/tcp/delivery_budget.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 
 /* Delay before retrying a pop that the store cannot accept now. */
 #define RETRY_MS 20u
@@ -122,17 +122,16 @@ is_other(const struct waiter *waiter, uint32_t index)
  * the right type. So the group is never empty, and BLMOVE never lacks its pop.
  */
 static bool
-add_group(const struct waiter *waiter, const struct wait_place *aimed,
-    struct batch_builder *batch)
+add_group(struct batch_builder *batch, const void *source)
 {
+	const struct wait_place *aimed = source;
+	const struct waiter *waiter = aimed->waiter;
+
 	for (uint32_t i = 0; i < waiter->command_count; i++)
 		if (!(waiter->is_wary && i < waiter->place_count &&
 			&waiter->places[i] != aimed && is_other(waiter, i)) &&
-		    !batch_builder_add(batch, &waiter->commands[i])) {
-			batch_builder_discard_group(batch);
+		    !batch_builder_add(batch, &waiter->commands[i]))
 			return false;
-		}
-	batch_builder_end_group(batch);
 	return true;
 }
 
@@ -211,34 +210,30 @@ waiter_send(struct waiter *waiter, struct wait_place *place)
 {
 	struct waiters *waiters = waiter->waiters;
 	struct write_client *client = waiters->front->write_client;
-	struct batch_builder *batch;
-	struct batch_mark begun;
+	struct write_draft draft;
 	struct error ignored;
 	bool is_reserved;
 
 	if (!waiter_is_authorized(waiter))
 		return false;
-	for (bool has_room = false; !has_room;) {
-		if (write_client_begin(client, &batch, &ignored) != STATUS_OK) {
-			retry_later(waiters);
-			return false;
-		}
-		begun = batch_builder_mark(batch);
-		has_room = add_group(waiter, place, batch);
-		if (!has_room)
-			write_client_turn(client);
-	}
-	waiter->claimed = place->key;
-	is_reserved = !commits_must_wait(waiters->front, batch, &begun) &&
-	    reserve_reply(waiter, limit_reply(waiter, batch, &begun));
-	waiter->wants_reply = !is_reserved;
-	place->key->has_reservations |= waiter->reply_bytes > 0;
-	if (!is_reserved) {
-		batch_builder_rewind(batch, &begun);
+	if (write_submit_draft(client, add_group, place, &draft, &ignored) !=
+	    STATUS_OK) {
 		retry_later(waiters);
 		return false;
 	}
-	if (!is_prepared(waiter, batch, &begun))
+	waiter->claimed = place->key;
+	is_reserved =
+	    !commits_must_wait(waiters->front, draft.batch, &draft.begun) &&
+	    reserve_reply(
+		waiter, limit_reply(waiter, draft.batch, &draft.begun));
+	waiter->wants_reply = !is_reserved;
+	place->key->has_reservations |= waiter->reply_bytes > 0;
+	if (!is_reserved) {
+		batch_builder_rewind(draft.batch, &draft.begun);
+		retry_later(waiters);
+		return false;
+	}
+	if (!is_prepared(waiter, draft.batch, &draft.begun))
 		return false;
 	(void)write_client_commit(client, &waiter->write);
 	waiters->sent++;

@@ -15,7 +15,7 @@
 #include "frontend/redis/pubsub/resp_messages.h"
 #include "frontend/redis/script_client/script_stats.h"
 #include "frontend/redis/server/resp_state.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 
 /* Limits of the pool: the number of calls, and the size of each buffer kept. */
 #define POOL_CALLS_MAX 4096
@@ -153,27 +153,28 @@ ignore_result(struct write_waiter *waiter, const struct write_result *result)
 {
 }
 
+static bool
+add_deletes(struct batch_builder *batch, const void *keys)
+{
+	struct slice rest = buffer_slice(keys);
+	struct command deletion = {
+	    .op = COMMAND_DELETE, .database = SYSTEM_DATABASE};
+
+	while (bytes_take(&rest, STAGED_KEY_BYTES, &deletion.key))
+		if (!batch_builder_add(batch, &deletion))
+			return false;
+	return true;
+}
+
 /* Deletes what value_builder.h has left over; otherwise it expires. */
 static void
 delete_staged_values(const struct script_call *call)
 {
 	static struct write_waiter waiter = {.on_result = ignore_result};
-	struct write_client *client = call->resp->tcp->front->write_client;
-	struct slice rest = buffer_slice(&call->staged.keys);
-	struct command deletion = {
-	    .op = COMMAND_DELETE, .database = SYSTEM_DATABASE};
-	struct batch_builder *batch;
 	struct error ignored;
 
-	if (write_client_begin(client, &batch, &ignored) != STATUS_OK)
-		return;
-	while (bytes_take(&rest, STAGED_KEY_BYTES, &deletion.key))
-		if (!batch_builder_add(batch, &deletion)) {
-			batch_builder_discard_group(batch);
-			return;
-		}
-	batch_builder_end_group(batch);
-	(void)write_client_commit(client, &waiter);
+	(void)!write_submit(call->resp->tcp->front->write_client, add_deletes,
+	    &call->staged.keys, &waiter, &ignored);
 }
 
 void

@@ -30,7 +30,7 @@
 #include "frontend/redis/server/cursor_writer.h"
 #include "frontend/redis/script_client/value_builder.h"
 #include "frontend/redis/server/resp_state.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 
 /* A group of this size reserves its keys after its first conflict. */
 #define HEAVY_COMMANDS 512U
@@ -227,19 +227,11 @@ send_barrier(struct script_set *set,
     void (*on_done)(
 	struct write_waiter *waiter, const struct write_result *result))
 {
-	struct write_client *client = set->commits->front->write_client;
-	const struct command nothing = {
-	    .op = COMMAND_CHECK, .key = slice_of_string("barrier")};
-	struct batch_builder *batch;
-	struct error ignored;
-
-	if (write_client_begin(client, &batch, &ignored) != STATUS_OK ||
-	    !batch_builder_add(batch, &nothing))
+	if (!write_submit_barrier(
+		set->commits->front->write_client, &set->waiter))
 		return false;
-	batch_builder_end_group(batch);
 	set->waiter.on_result = on_done;
 	set->commits->due++;
-	(void)write_client_commit(client, &set->waiter);
 	return true;
 }
 
@@ -430,11 +422,18 @@ check_chunk_request(const struct script_commits *commits, struct slice notes)
 			chunk_upgrade_request(commits->front->chunk_upgrade);
 }
 
+struct set_write {
+	const struct script_set *set;
+	const struct batch *commands;
+};
+
 /* Adds the group of a set; false if there is no room for it. */
 static bool
-add_group(const struct script_set *set, const struct batch *commands,
-    struct batch_builder *batch)
+add_group(struct batch_builder *batch, const void *source)
 {
+	const struct set_write *write = source;
+	const struct script_set *set = write->set;
+	const struct batch *commands = write->commands;
 	struct batch_cursor cursor = batch_cursor_at_start(commands);
 	const struct script_call *call;
 	struct command command;
@@ -454,7 +453,6 @@ add_group(const struct script_set *set, const struct batch *commands,
 	TAILQ_FOREACH(call, &set->calls, link)
 		if (!script_system_writes_add(call, batch))
 			return false;
-	batch_builder_end_group(batch);
 	return true;
 }
 
@@ -463,28 +461,22 @@ static enum status
 submit_commands(
     struct script_set *set, const struct batch *commands, struct error *err)
 {
-	struct write_client *client = set->commits->front->write_client;
-	struct batch_builder *batch;
+	struct front *front = set->commits->front;
+	const struct set_write write = {set, commands};
+	struct write_draft draft;
+	enum status status = write_submit_draft(
+	    front->write_client, add_group, &write, &draft, err);
 
-	for (int attempt = 0; attempt < 2; attempt++) {
-		struct batch_mark begun;
-
-		if (write_client_begin(client, &batch, err) != STATUS_OK)
-			return err->code;
-		begun = batch_builder_mark(batch);
-		if (add_group(set, commands, batch)) {
-			set->commits->due++;
-			(void)commits_send(set->commits->front, &set->waiter,
-			    NULL, batch, &begun);
-			return STATUS_OK;
-		}
-		batch_builder_discard_group(batch);
-		if (batch->end.group_count == 0)
-			break;
-		write_client_turn(client);
-	}
-	return error_set(err, STATUS_INVALID,
-	    "the script's writes exceed the batch size limit of 64 MiB");
+	if (status == STATUS_INVALID)
+		return error_set(err, status,
+		    "the script's writes exceed the batch size limit of 64 "
+		    "MiB");
+	if (status != STATUS_OK)
+		return status;
+	set->commits->due++;
+	(void)commits_send(
+	    front, &set->waiter, NULL, draft.batch, &draft.begun);
+	return STATUS_OK;
 }
 
 /* Called when staging ends. If it failed, nothing else is written either. */
@@ -546,9 +538,11 @@ submit(struct script_set *set, struct slice bytes, struct error *err)
 		    &set->keys, batch_cursor_at_start(&commands));
 	if (!staging_helps(&commands))
 		return submit_commands(set, &commands, err);
-	step_aside(set);
 	set->staging =
-	    staging_start(set->commits->front, &commands, on_staged, set);
+	    staging_start(set->commits->front, &commands, on_staged, set, err);
+	if (set->staging == NULL)
+		return err->code;
+	step_aside(set);
 	return STATUS_OK;
 }
 
@@ -747,6 +741,12 @@ on_leaders_result(
 	mem_free(set);
 }
 
+static bool
+add_scripts(struct batch_builder *batch, const void *scripts)
+{
+	return script_batch_add(batch, *(const struct slice *)scripts);
+}
+
 void
 script_commit_by_leader(struct script_commits *commits,
     struct script_calls *calls, struct slice scripts)
@@ -758,21 +758,19 @@ script_commit_by_leader(struct script_commits *commits,
 	struct write_client *client =
 	    write_client_sibling(commits->front->write_client);
 	struct script_set *set = mem_new(sizeof(*set));
-	struct batch_builder *batch;
 	struct error ignored;
 
 	set->waiter.on_result = on_leaders_result;
 	set->commits = commits;
 	TAILQ_INIT(&set->calls);
 	TAILQ_CONCAT(&set->calls, calls, link);
-	if (write_client_begin(client, &batch, &ignored) != STATUS_OK ||
-	    !script_batch_add(batch, scripts)) {
+	if (write_submit(client, add_scripts, &scripts, &set->waiter,
+		&ignored) != STATUS_OK) {
 		refuse(set);
 		mem_free(set);
 		return;
 	}
 	commits->due++;
-	(void)write_client_commit(client, &set->waiter);
 	/* Keep the groups of other clients out of this batch. */
 	write_client_turn(client);
 }

@@ -4,14 +4,13 @@
 #include "common/base/mem.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
-#include "common/loop/loop.h"
 #include "common/os/random.h"
 #include "common/types/elements.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/redis/bulk/staged_value.h"
 #include "frontend/redis/commands/function_catalog.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 
 /* A smaller value is applied in one step. */
 #define STAGED_BYTES_MIN (256u << 10)
@@ -35,8 +34,6 @@ struct staging {
 	uint64_t random; /* in the keys */
 	void (*on_done)(void *context, const struct write_result *failure);
 	void *context;
-	struct loop_task task; /* reports that the next piece was refused */
-	struct error refusal;
 };
 
 /*
@@ -170,8 +167,8 @@ cut(struct staging *staging)
 	return buffer_size(&staging->piece) > 0;
 }
 
-static void
-send_piece(struct staging *staging)
+static enum status
+send_piece(struct staging *staging, struct error *err)
 {
 	struct write_client *client = staging->front->write_client;
 	struct staged_key key;
@@ -180,37 +177,12 @@ send_piece(struct staging *staging)
 	    .key = key_of(staging, staging->runs - 1, &key),
 	    .value = buffer_slice(&staging->piece),
 	    .delta = elements_rules(buffer_slice(&staging->piece))};
-	struct batch_builder *batch;
-	struct error err = {0};
 
 	if (elements_list_op(command.value) == ELEMENTS_REPLACE) {
 		command.flags = COMMAND_EXPIRY_RELATIVE;
 		command.expiry_ms = STAGED_TTL_MS;
 	}
-	if (write_client_begin(client, &batch, &err) == STATUS_OK &&
-	    !batch_builder_add(batch, &command)) {
-		write_client_turn(client);
-		if (write_client_begin(client, &batch, &err) == STATUS_OK)
-			CHECK(batch_builder_add(batch, &command));
-	}
-	if (err.code == STATUS_OK) {
-		batch_builder_end_group(batch);
-		(void)write_client_commit(client, &staging->waiter);
-	} else {
-		(void)error_copy(&staging->refusal, &err);
-		loop_defer(staging->front->loop, &staging->task);
-	}
-}
-
-static void
-on_refusal(void *context)
-{
-	struct staging *staging = context;
-	const struct write_result failure = {.outcome = WRITE_NOT_APPLIED,
-	    .status = staging->refusal.code,
-	    .reason = staging->refusal.text};
-
-	staging->on_done(staging->context, &failure);
+	return write_submit_group(client, &command, 1, &staging->waiter, err);
 }
 
 struct write_result
@@ -230,29 +202,31 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 	struct staging *staging = (struct staging *)waiter;
 	bool is_written = result->outcome == WRITE_JUDGED &&
 	    result->group.result == GROUP_APPLIED;
+	struct error err;
 
 	if (!is_written) {
 		const struct write_result failure = staging_failure(result);
 
 		staging->on_done(staging->context, &failure);
-	} else if (cut(staging)) {
-		send_piece(staging);
-	} else {
+	} else if (!cut(staging)) {
 		staging->on_done(staging->context, NULL);
+	} else if (send_piece(staging, &err) != STATUS_OK) {
+		staging->on_done(staging->context,
+		    &(struct write_result){.outcome = WRITE_NOT_APPLIED,
+			.status = err.code,
+			.reason = err.text});
 	}
 }
 
 struct staging *
 staging_start(struct front *front, const struct batch *commands,
     void (*on_done)(void *context, const struct write_result *failure),
-    void *context)
+    void *context, struct error *err)
 {
 	struct staging *staging = mem_new(sizeof(*staging));
 	struct slice bytes;
 
 	staging->waiter.on_result = on_result;
-	staging->task =
-	    (struct loop_task){.run = on_refusal, .context = staging};
 	staging->front = front;
 	staging->on_done = on_done;
 	staging->context = context;
@@ -262,8 +236,10 @@ staging_start(struct front *front, const struct batch *commands,
 	staging->cursor =
 	    (struct batch_cursor){bytes.data, bytes.data + bytes.size};
 	CHECK(begin_run(staging) && cut(staging));
-	send_piece(staging);
-	return staging;
+	if (send_piece(staging, err) == STATUS_OK)
+		return staging;
+	staging_close(staging);
+	return NULL;
 }
 
 void
@@ -271,7 +247,6 @@ staging_close(struct staging *staging)
 {
 	if (staging == NULL)
 		return;
-	loop_task_cancel(staging->front->loop, &staging->task);
 	buffer_deinit(&staging->piece);
 	buffer_deinit(&staging->bytes);
 	mem_free(staging);

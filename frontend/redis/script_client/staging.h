@@ -19,6 +19,7 @@
 
 struct batch;
 struct batch_builder;
+struct error;
 struct front;
 struct staging;
 struct write_result;
@@ -29,10 +30,11 @@ bool staging_helps(const struct batch *commands);
 /*
  * Starts writing the pieces of such values. `commands` is copied. on_done is
  * called later, with NULL or with the result of a piece that was not applied.
+ * Returns NULL if the write client refuses the first piece.
  */
 struct staging *staging_start(struct front *front, const struct batch *commands,
     void (*on_done)(void *context, const struct write_result *failure),
-    void *context);
+    void *context, struct error *err);
 void staging_close(struct staging *staging);
 
 /* Adds the commands to `batch`, with a move in place of each staged value. */

@@ -19,7 +19,7 @@
 #include "frontend/redis/script_client/script_call.h"
 #include "frontend/redis/script_client/staging.h"
 #include "frontend/redis/server/resp_state.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 
 #define RETRY_MS 2U
 
@@ -195,8 +195,9 @@ add_receipt(const struct value_builder *builder, struct batch_builder *batch)
  * deadline, and its result shows whether the value exists.
  */
 static bool
-add_group(const struct value_builder *builder, struct batch_builder *batch)
+add_group(struct batch_builder *batch, const void *source)
 {
+	const struct value_builder *builder = source;
 	const struct staged_key *key = &builder->receipt.key;
 	const struct command renewal = expiring_command(COMMAND_EXPIRE, key);
 	struct command first = renewal;
@@ -217,27 +218,14 @@ add_group(const struct value_builder *builder, struct batch_builder *batch)
 static void
 send_group(struct value_builder *builder)
 {
-	struct write_client *client = builder->front->write_client;
-	struct batch_builder *batch;
 	struct error err;
 
-	for (int attempt = 0; attempt < 2; attempt++) {
-		if (write_client_begin(client, &batch, &err) != STATUS_OK) {
-			fail_with_error(builder, &err);
-			return;
-		}
-		if (add_group(builder, batch)) {
-			batch_builder_end_group(batch);
-			(void)write_client_commit(client, &builder->waiter);
-			return;
-		}
-		batch_builder_discard_group(batch);
-		if (batch->end.group_count == 0)
-			break;
-		write_client_turn(client);
-	}
-	(void)error_set(&err, STATUS_INVALID,
-	    "an element exceeds the batch size limit of 64 MiB");
+	if (write_submit(builder->front->write_client, add_group, builder,
+		&builder->waiter, &err) == STATUS_OK)
+		return;
+	if (err.code == STATUS_INVALID)
+		(void)error_set(&err, STATUS_INVALID,
+		    "an element exceeds the batch size limit of 64 MiB");
 	fail_with_error(builder, &err);
 }
 

@@ -12,7 +12,7 @@
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/commands/scan_cursor.h"
 #include "frontend/redis/server/resp_state.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 
 /* A SCAN waits at most this long, and notices a lost leader at each poll. */
 #define TIMEOUT_MS 5000
@@ -154,42 +154,10 @@ on_poll(void *context)
 	finish_waiting(write, SCAN_CURSOR_FAILED);
 }
 
-/*
- * Submits the group that add() builds, in the open batch or else in an empty
- * one. Returns false if the write client does not accept it.
- */
-static bool
-submit_group(const struct cursor_writer *writer,
-    bool (*add)(struct batch_builder *batch, const void *source),
-    const void *source, struct write_waiter *waiter)
-{
-	struct write_client *client = writer->tcp->front->write_client;
-	struct batch_builder *batch;
-	struct error ignored;
-
-	while (write_client_begin(client, &batch, &ignored) == STATUS_OK) {
-		if (add(batch, source)) {
-			batch_builder_end_group(batch);
-			(void)write_client_commit(client, waiter);
-			return true;
-		}
-		batch_builder_discard_group(batch);
-		if (batch->end.group_count == 0)
-			break;
-		write_client_turn(client);
-	}
-	return false;
-}
-
-/* Without a cursor, adds a command that does nothing but pass the log. */
 static bool
 add_cursor(struct batch_builder *batch, const void *cursor)
 {
-	const struct command barrier = {
-	    .op = COMMAND_CHECK, .key = slice_of_string("barrier")};
-
-	return cursor != NULL ? scan_cursor_add(batch, cursor)
-			      : batch_builder_add(batch, &barrier);
+	return scan_cursor_add(batch, cursor);
 }
 
 static enum scan_cursor_progress
@@ -198,8 +166,14 @@ start_write(struct cursor_writer *writer, struct resp *resp,
 {
 	struct loop *loop = writer->tcp->front->loop;
 	struct cursor_write *write = mem_new(sizeof(*write));
+	struct write_client *client = writer->tcp->front->write_client;
+	struct error ignored;
+	bool is_sent = cursor == NULL
+	    ? write_submit_barrier(client, &write->waiter)
+	    : write_submit(client, add_cursor, cursor, &write->waiter,
+		  &ignored) == STATUS_OK;
 
-	if (!submit_group(writer, add_cursor, cursor, &write->waiter)) {
+	if (!is_sent) {
 		mem_free(write);
 		return SCAN_CURSOR_FAILED;
 	}
@@ -290,6 +264,7 @@ cursor_writer_save_notes(struct cursor_writer *writer, struct slice notes)
 	struct slice rest = notes;
 	struct scan_cursor cursor;
 	struct slice bytes;
+	struct error ignored;
 	bool has_cursors = false;
 
 	/* The script's reply has the cursors even if their write fails. */
@@ -299,7 +274,8 @@ cursor_writer_save_notes(struct cursor_writer *writer, struct slice notes)
 			(void)cursor_cache_add(writer->cache, &cursor);
 	}
 	return has_cursors && can_write(writer) &&
-	    submit_group(writer, add_notes, &notes, &writer->unwatched);
+	    write_submit(writer->tcp->front->write_client, add_notes, &notes,
+		&writer->unwatched, &ignored) == STATUS_OK;
 }
 
 static void

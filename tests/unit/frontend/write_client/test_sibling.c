@@ -2,9 +2,8 @@
 #include <stdio.h>
 
 #include "common/loop/loop.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 #include "tests/support/sink/scripted_sink.h"
-#include "tests/support/sink/submit_group.h"
 #include "tests/support/suite.h"
 
 #define PATIENCE_MS 20000
@@ -77,7 +76,7 @@ submit(struct fixture *fixture, int client)
 
 	snprintf(key, sizeof(key), "%u", fixture->submitted);
 	command.key = slice_of_string(key);
-	ASSERT_OK(submit_group(fixture->clients[client], &command, 1,
+	ASSERT_OK(write_submit_group(fixture->clients[client], &command, 1,
 		      &fixture->outcomes[fixture->submitted++], &err),
 	    &err);
 }

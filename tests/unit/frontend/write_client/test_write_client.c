@@ -6,9 +6,8 @@
 #include "common/base/rng.h"
 #include "common/command/batch.h"
 #include "common/loop/loop.h"
-#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 #include "tests/support/sink/scripted_sink.h"
-#include "tests/support/sink/submit_group.h"
 #include "tests/support/suite.h"
 
 #define GROUPS_MAX SINK_GROUPS_MAX
@@ -130,7 +129,7 @@ submit_key(struct fixture *fixture, const char *prefix, size_t value_size)
 	CHECK(fixture->submitted < GROUPS_MAX);
 	snprintf(key, sizeof(key), "%s%u", prefix, fixture->submitted);
 	command.key = slice_of_string(key);
-	status = submit_group(fixture->client, &command, 1,
+	status = write_submit_group(fixture->client, &command, 1,
 	    (void *)(uintptr_t)fixture->submitted, &err);
 	if (status == STATUS_OK)
 		fixture->submitted++;
@@ -601,7 +600,7 @@ what_no_batch_holds_is_split_or_refused(void)
 		snprintf(key, sizeof(key), "%u", i);
 		ranges[0] = (struct command){
 		    .op = COMMAND_DELETE_RANGE, .key = slice_of_string(key)};
-		ASSERT_OK(submit_group(fixture.client, ranges, 1,
+		ASSERT_OK(write_submit_group(fixture.client, ranges, 1,
 			      (void *)(uintptr_t)fixture.submitted++, &err),
 		    &err);
 	}
@@ -610,11 +609,37 @@ what_no_batch_holds_is_split_or_refused(void)
 	check_applied(&fixture, 0);
 	for (unsigned i = 0; i <= BATCH_RANGES_MAX; i++)
 		ranges[i] = ranges[0];
-	CU_ASSERT_EQUAL(submit_group(fixture.client, ranges,
+	CU_ASSERT_EQUAL(write_submit_group(fixture.client, ranges,
 			    BATCH_RANGES_MAX + 1, NULL, &err),
 	    STATUS_INVALID);
 	submit(&fixture, 1);
 	await_all(&fixture);
+	fixture_deinit(&fixture);
+}
+
+/* Groups that were built together stay together, in the next batch. */
+static void
+copied_groups_move_to_a_new_batch_as_a_whole(void)
+{
+	struct batch_builder groups = {0};
+	struct fixture fixture;
+	struct command range = {.op = COMMAND_DELETE_RANGE};
+	struct batch_builder *open;
+	struct error err;
+
+	fixture_init(&fixture, LONG_MS, 1 << 20);
+	range.key = slice_of_string("0");
+	for (unsigned i = 0; i < BATCH_RANGES_MAX - 1; i++) {
+		CU_ASSERT_TRUE(batch_builder_add(&groups, &range));
+		batch_builder_end_group(&groups);
+	}
+	CU_ASSERT_TRUE(write_submit_batch(fixture.client, &groups, NULL));
+	ASSERT_OK(write_client_begin(fixture.client, &open, &err), &err);
+	CU_ASSERT_TRUE(write_submit_batch(fixture.client, &groups, NULL));
+	CU_ASSERT_EQUAL(open->end.command_count, BATCH_RANGES_MAX - 1);
+	ASSERT_OK(write_client_begin(fixture.client, &open, &err), &err);
+	CU_ASSERT_EQUAL(open->end.group_count, BATCH_RANGES_MAX - 1);
+	batch_builder_deinit(&groups);
 	fixture_deinit(&fixture);
 }
 
@@ -774,6 +799,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(bytes_that_wait_are_bounded),
 	    SUITE_CASE(groups_without_room_in_the_reply_go_again),
 	    SUITE_CASE(what_no_batch_holds_is_split_or_refused),
+	    SUITE_CASE(copied_groups_move_to_a_new_batch_as_a_whole),
 	    SUITE_CASE(groups_that_the_owner_encodes_go_like_others),
 	    SUITE_CASE(no_group_is_begun_without_room_or_sink),
 	    SUITE_CASE(
