@@ -9,7 +9,7 @@
 #include "common/command/batch_format.h"
 #include "common/command/bit_field.h"
 #include "common/command/limits.h"
-#include "common/command/script_key.h"
+#include "common/command/system_keys.h"
 #include "common/types/elements.h"
 #include "common/types/field_change.h"
 #include "common/types/ordered_change.h"
@@ -183,7 +183,7 @@ command_enable_chunks(void)
 {
 	return (struct command){.op = COMMAND_OVERWRITE,
 	    .database = SYSTEM_DATABASE,
-	    .key = slice_of_string("chunked-strings")};
+	    .key = slice_of_string(CHUNKED_STRINGS_KEY)};
 }
 
 struct command
@@ -191,7 +191,7 @@ command_enable_apply_v2(void)
 {
 	return (struct command){.op = COMMAND_OVERWRITE,
 	    .database = SYSTEM_DATABASE,
-	    .key = slice_of_string("apply-v2")};
+	    .key = slice_of_string(APPLY_V2_KEY)};
 }
 
 static bool

@@ -1,8 +1,7 @@
 #include "common/command/growth.h"
 
 #include "common/command/key_space.h"
-#include "common/command/limit_key.h"
-#include "common/command/script_key.h"
+#include "common/command/system_keys.h"
 #include "common/types/elements.h"
 #include "common/types/ordered_change.h"
 

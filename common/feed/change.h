@@ -10,6 +10,7 @@
 #include "common/base/slice.h"
 #include "common/command/command.h"
 #include "common/command/event_label.h"
+#include "common/command/system_keys.h"
 #include "common/types/elements.h"
 #include "common/types/value_type.h"
 
@@ -32,22 +33,17 @@ enum change_kind {
 };
 
 /*
- * A key in the store's own database. Its value names an expired key: one byte
- * for the database, then the key. Writing it reports the expiry.
- */
-#define CHANGE_EXPIRED_KEY "expired"
-
-/*
- * The only keys of SYSTEM_DATABASE whose writes are in the feed as such. The
- * first is the parameter that selects keyspace events. A write of the second
- * announces that a CHANGE_EXPIRED may be missing.
+ * Writes of three keys of SYSTEM_DATABASE reach the feed (system_keys.h).
  *
- * A write of the parameter starts the feed, unless its value is empty. The
- * deadline_ms of that change is a lower bound of the future deadlines in the
- * store: UINT64_MAX if there is none, 0 if that is not known.
+ * A write of CHANGE_EXPIRED_KEY becomes a CHANGE_EXPIRED. Its value names the
+ * expired key: one byte for the database, then the key. The other two appear as
+ * ordinary writes. CHANGE_EXPIRY_GAP_KEY announces that a CHANGE_EXPIRED may be
+ * missing.
+ *
+ * A write of CHANGE_EVENT_CLASSES_KEY starts the feed, unless its value is
+ * empty. The deadline_ms of that change is a lower bound of the future
+ * deadlines in the store: UINT64_MAX if there is none, 0 if that is not known.
  */
-#define CHANGE_EVENT_CLASSES_KEY "notify-keyspace-events"
-#define CHANGE_EXPIRY_GAP_KEY "expiry:gap"
 
 /* Details that the operation alone does not convey. */
 enum change_variant {

@@ -3,9 +3,7 @@
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
 #include "common/command/reply.h"
-
-/* No entry of the store ever has this key. */
-#define KEY "scripts"
+#include "common/command/system_keys.h"
 
 /* Of the group. An outcome that can fail has more. */
 #define COMMANDS 2
@@ -16,7 +14,7 @@ script_batch_add(struct batch_builder *batch, struct slice scripts)
 	struct command never = {.op = COMMAND_CHECK,
 	    .flags = COMMAND_IF_PRESENT,
 	    .database = SYSTEM_DATABASE,
-	    .key = slice_of_string(KEY)};
+	    .key = slice_of_string(SCRIPT_BATCH_KEY)};
 	struct command command = {.op = COMMAND_PUT,
 	    .database = SYSTEM_DATABASE,
 	    .key = never.key,
@@ -47,7 +45,7 @@ script_batch_find(const struct batch *batch, struct slice *scripts)
 	if (command.op != COMMAND_CHECK ||
 	    command.flags != COMMAND_IF_PRESENT ||
 	    command.database != SYSTEM_DATABASE ||
-	    !slice_equal(command.key, slice_of_string(KEY)))
+	    !slice_equal(command.key, slice_of_string(SCRIPT_BATCH_KEY)))
 		return false;
 	(void)batch_cursor_next(&cursor, &command, &group_end);
 	*scripts = command.value;

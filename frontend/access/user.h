@@ -22,6 +22,7 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
+#include "common/command/system_keys.h"
 #include "frontend/access/command_set.h"
 
 #define USER_NAME_BYTES_MAX 64u
@@ -71,8 +72,6 @@ void user_close(struct user *user);
 bool user_is_name(struct slice name);
 
 /* The key of a user's entry in SYSTEM_DATABASE. */
-#define USER_KEY_PREFIX "user/"
-#define USER_KEYS_END "user0" /* sorts after all user keys */
 #define USER_KEY_BYTES_MAX (sizeof(USER_KEY_PREFIX) + USER_NAME_BYTES_MAX)
 struct slice user_key(struct slice name, char memory[USER_KEY_BYTES_MAX]);
 

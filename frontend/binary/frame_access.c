@@ -5,7 +5,7 @@
 #include "common/base/text.h"
 #include "common/command/command.h"
 #include "common/command/key_space.h"
-#include "common/command/limit_key.h"
+#include "common/command/system_keys.h"
 #include "frontend/access/rights.h"
 #include "frontend/binary/frame_call.h"
 #include "frontend/core/session/identity.h"

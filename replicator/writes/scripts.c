@@ -8,6 +8,7 @@
 #include "common/codec/append.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
+#include "common/command/system_keys.h"
 #include "common/ipc/damage_reporter.h"
 #include "common/ipc/ipc_client.h"
 #include "common/ipc/script_batch.h"
@@ -22,8 +23,7 @@
 
 /* A mark is gone by itself, if no batch has come to take it away. */
 #define MARK_MS 1000
-#define MARK_PREFIX "scripts/"
-#define MARK_BYTES (sizeof(MARK_PREFIX) - 1 + 2 * sizeof(uint64_t))
+#define MARK_BYTES (sizeof(SCRIPT_MARK_KEY_PREFIX) - 1 + 2 * sizeof(uint64_t))
 
 /* A batch. */
 struct part {
@@ -273,9 +273,10 @@ static struct slice
 mark_of(
     const struct scripts *scripts, uint64_t place, uint8_t memory[MARK_BYTES])
 {
-	uint8_t *number = memory + sizeof(MARK_PREFIX) - 1;
+	uint8_t *number = memory + sizeof(SCRIPT_MARK_KEY_PREFIX) - 1;
 
-	memcpy(memory, MARK_PREFIX, sizeof(MARK_PREFIX) - 1);
+	memcpy(
+	    memory, SCRIPT_MARK_KEY_PREFIX, sizeof(SCRIPT_MARK_KEY_PREFIX) - 1);
 	u64_store(number, scripts->round);
 	u64_store(number + sizeof(uint64_t), place);
 	return slice_of(memory, MARK_BYTES);

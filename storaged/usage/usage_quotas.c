@@ -6,7 +6,7 @@
 
 #include "common/base/arena.h"
 #include "common/codec/checksum.h"
-#include "common/command/limit_key.h"
+#include "common/command/system_keys.h"
 #include "common/log/log.h"
 #include "storaged/options/shard_config.h"
 #include "storaged/scheduler/disk_space.h"

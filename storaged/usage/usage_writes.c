@@ -3,7 +3,7 @@
 
 #include "common/base/arena.h"
 #include "common/codec/checksum.h"
-#include "common/command/limit_key.h"
+#include "common/command/system_keys.h"
 #include "common/lsm/view/view.h"
 #include "common/quota/key_size.h"
 #include "storaged/tree/tree.h"

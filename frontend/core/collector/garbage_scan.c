@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/command/key_space.h"
+#include "common/command/system_keys.h"
 #include "common/lsm/record/range_set.h"
 #include "common/lsm/view/control_monitor.h"
 #include "common/lsm/view/view_reader.h"
@@ -235,7 +236,7 @@ add_collect(struct garbage_round *round, const struct collection *collection)
 {
 	struct command command = {.op = COMMAND_ELEMENTS,
 	    .database = SYSTEM_DATABASE,
-	    .key = slice_of_string("janitor"),
+	    .key = slice_of_string(COLLECT_KEY),
 	    .delta = LARGE_RULES};
 	struct buffer mutation = {0};
 

@@ -5,6 +5,7 @@
 
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
+#include "common/command/system_keys.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/os/random.h"
@@ -34,7 +35,6 @@
 #define PLACE_AGE_MAX 4096u
 
 /* The saved cursor: history, sequence, writer, is_whole. */
-#define PLACE_KEY "expiry:place"
 #define PLACE_BYTES 25
 #define PLACE_SEQUENCE 8
 #define PLACE_WRITER 16
@@ -404,7 +404,8 @@ read_place(struct expiries *expiries, bool *is_kept, struct error *err)
 	bool found;
 
 	if (key_reader_ask(&expiries->index.keys, SYSTEM_DATABASE,
-		slice_of_string(PLACE_KEY), &entry, &found, err) != STATUS_OK)
+		slice_of_string(EXPIRY_CURSOR_KEY), &entry, &found,
+		err) != STATUS_OK)
 		return err->code;
 	memset(expiries->stored, 0, PLACE_BYTES);
 	if (found && entry.value.size == PLACE_BYTES) {
@@ -489,7 +490,7 @@ send(struct expiries *expiries, enum command_op op)
 						    : COMMAND_IF_SEQUENCE,
 	    .sequence = expiries->stored_sequence,
 	    .database = SYSTEM_DATABASE,
-	    .key = slice_of_string(PLACE_KEY),
+	    .key = slice_of_string(EXPIRY_CURSOR_KEY),
 	    .value = op == COMMAND_PUT ? slice_of(expiries->next, PLACE_BYTES)
 				       : SLICE_EMPTY};
 

@@ -27,13 +27,6 @@
 #ifndef FRONTEND_CORE_EXPIRY_EXPIRIES_H
 #define FRONTEND_CORE_EXPIRY_EXPIRIES_H
 
-/*
- * A key of SYSTEM_DATABASE that exists while the event `expired` is enabled.
- * Only the CONFIG SET that enables the event writes it, right before the
- * parameter.
- */
-#define EXPIRIES_ENABLED_KEY "expiry:enabled"
-
 struct expiries;
 struct front;
 

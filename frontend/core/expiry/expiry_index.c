@@ -5,17 +5,13 @@
 #include "common/base/check.h"
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
-#include "common/feed/change.h"
+#include "common/command/system_keys.h"
 #include "common/lsm/view/view_scan.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/write_client/write_submit.h"
 
-#define BY_KEY "expiry:k"
-#define BY_TIME "expiry:t"
-#define HEAD_BYTES 8u
-/* Exclusive upper bounds of the two key ranges. */
-#define BY_KEY_END "expiry:l"
-#define BY_TIME_END "expiry:u"
+/* The size of both prefixes. */
+#define HEAD_BYTES (sizeof(EXPIRY_BY_KEY_PREFIX) - 1)
 
 /* Entries that one page of a scan inspects. */
 #define STEPS_MAX 4096u
@@ -134,7 +130,7 @@ name(struct expiry_index *index, const char *head, struct slice time,
 static struct slice
 by_key(struct expiry_index *index, unsigned database, struct slice key)
 {
-	return name(index, BY_KEY, SLICE_EMPTY, database, key);
+	return name(index, EXPIRY_BY_KEY_PREFIX, SLICE_EMPTY, database, key);
 }
 
 static struct slice
@@ -143,14 +139,15 @@ by_time(struct expiry_index *index, uint64_t deadline_ms, unsigned database,
 {
 	uint64_t big = htobe64(deadline_ms);
 
-	return name(index, BY_TIME, slice_of(&big, sizeof(big)), database, key);
+	return name(index, EXPIRY_BY_TIME_PREFIX, slice_of(&big, sizeof(big)),
+	    database, key);
 }
 
 struct key_range
 expiry_index_by_key(void)
 {
-	return (struct key_range){
-	    slice_of_string(BY_KEY), slice_of_string(BY_KEY_END)};
+	return (struct key_range){slice_of_string(EXPIRY_BY_KEY_PREFIX),
+	    slice_of_string(EXPIRY_BY_KEY_END)};
 }
 
 struct slice
@@ -314,10 +311,10 @@ expiry_index_forget(struct expiry_index *index, unsigned database,
 void
 expiry_index_clear(struct expiry_index *index)
 {
-	delete_range(
-	    index, slice_of_string(BY_KEY), slice_of_string(BY_KEY_END));
-	delete_range(
-	    index, slice_of_string(BY_TIME), slice_of_string(BY_TIME_END));
+	delete_range(index, slice_of_string(EXPIRY_BY_KEY_PREFIX),
+	    slice_of_string(EXPIRY_BY_KEY_END));
+	delete_range(index, slice_of_string(EXPIRY_BY_TIME_PREFIX),
+	    slice_of_string(EXPIRY_BY_TIME_END));
 }
 
 /* Scans */

@@ -3,6 +3,7 @@
 #include "common/base/mem.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
+#include "common/command/system_keys.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/types/elements.h"
@@ -56,7 +57,7 @@ element_rules_ask(struct front *front, struct write_waiter *waiter)
 	/* A read of no elements, which only carries the version. */
 	struct command command = {.op = COMMAND_ELEMENTS,
 	    .database = SYSTEM_DATABASE,
-	    .key = slice_of_string("rules"),
+	    .key = slice_of_string(ELEMENT_RULES_KEY),
 	    .delta = ELEMENTS_RULES_MAX};
 	struct buffer list = {0};
 	struct error ignored;

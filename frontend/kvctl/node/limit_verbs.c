@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/command/key_space.h"
-#include "common/command/limit_key.h"
+#include "common/command/system_keys.h"
 #include "config/size_limits.h"
 #include "config/value.h"
 #include "frontend/kvctl/cli/amount_text.h"

@@ -20,11 +20,11 @@
 
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
+#include "common/command/system_keys.h"
 
 /* An abandoned staged value expires this long after its last write. */
 #define STAGED_TTL_MS (10 * 60 * 1000)
 
-#define STAGED_KEY_PREFIX "staged:"
 #define STAGED_KEY_BYTES (sizeof(STAGED_KEY_PREFIX) - 1 + 2 * sizeof(uint64_t))
 
 struct command;

@@ -21,7 +21,7 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
-#include "common/command/script_key.h"
+#include "common/command/system_keys.h"
 
 struct command;
 struct tcp_store;

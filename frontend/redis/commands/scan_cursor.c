@@ -6,6 +6,7 @@
 #include "common/codec/append.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
+#include "common/command/system_keys.h"
 #include "frontend/redis/commands/cursor_cache.h"
 #include "frontend/tcp/resp_selection.h"
 #include "frontend/core/store/tcp_store.h"
@@ -43,7 +44,8 @@ scan_cursor_split(uint64_t number, uint64_t *id, uint64_t *position)
 static struct slice
 format_key(unsigned database, uint64_t id, char key[ENTRY_KEY_BYTES])
 {
-	snprintf(key, ENTRY_KEY_BYTES, "scan/%u/%010" PRIx64, database, id);
+	snprintf(key, ENTRY_KEY_BYTES, SCAN_CURSOR_KEY_PREFIX "%u/%010" PRIx64,
+	    database, id);
 	return slice_of_string(key);
 }
 

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "common/base/slice.h"
-#include "common/command/script_key.h"
+#include "common/command/system_keys.h"
 #include "common/ipc/script_message.h"
 #include "frontend/redis/commands/resp_table.h"
 

@@ -1,0 +1,64 @@
+/*
+ * system_keys - all keys of SYSTEM_DATABASE (key_space.h).
+ *
+ * These names are stored and replicated, so none may change. A new key must not
+ * start with a prefix of this list. Each comment names the module that defines
+ * the rest of the key, and the value.
+ */
+#ifndef COMMON_COMMAND_SYSTEM_KEYS_H
+#define COMMON_COMMAND_SYSTEM_KEYS_H
+
+/* Configuration, which applies to all client keys */
+
+/* A user account, by name: frontend/access/user.h. */
+#define USER_KEY_PREFIX "user/"
+#define USER_KEYS_END "user0" /* sorts after all user keys */
+/* A size limit, by name: common/quota/size_limit.h. */
+#define LIMIT_KEY_PREFIX "limit/"
+/* The text of a script, by SHA-1: frontend/redis/commands/script_text.h. */
+#define SCRIPT_KEY_PREFIX "script/"
+/* The catalog of libraries, and their code by name: function_catalog.h. */
+#define FUNCTION_CATALOG_KEY "function/"
+/* The parameter that selects keyspace events: common/feed/change.h. */
+#define CHANGE_EVENT_CLASSES_KEY "notify-keyspace-events"
+/*
+ * Exists while the event `expired` is enabled. Only the CONFIG SET that enables
+ * the event writes it, right before the parameter.
+ */
+#define EXPIRIES_ENABLED_KEY "expiry:enabled"
+
+/* State that refers to the client keys or to the log of this store */
+
+/* The deadlines of keys, by key and by time: expiry_index.h. */
+#define EXPIRY_BY_KEY_PREFIX "expiry:k"
+#define EXPIRY_BY_KEY_END "expiry:l"
+#define EXPIRY_BY_TIME_PREFIX "expiry:t"
+#define EXPIRY_BY_TIME_END "expiry:u"
+/* The feed cursor at which that index is valid: expiries.h. */
+#define EXPIRY_CURSOR_KEY "expiry:place"
+/* A write reports an expired key, or a gap in the reports: change.h. */
+#define CHANGE_EXPIRED_KEY "expired"
+#define CHANGE_EXPIRY_GAP_KEY "expiry:gap"
+
+/* Temporary entries, which expire */
+
+/* A stored cursor of SCAN: frontend/redis/commands/scan_cursor.h. */
+#define SCAN_CURSOR_KEY_PREFIX "scan/"
+/* A large value before its move to a client key: staged_value.h. */
+#define STAGED_KEY_PREFIX "staged:"
+/* The reply of scripts that the leader ran: replicator/writes/README.md. */
+#define SCRIPT_MARK_KEY_PREFIX "scripts/"
+
+/* Keys that only give a command its meaning, and are never stored */
+
+/* An OVERWRITE enables the format feature of that name: FORMAT.md. */
+#define CHUNKED_STRINGS_KEY "chunked-strings"
+#define APPLY_V2_KEY "apply-v2"
+/* A READ carries the version of the collection rules: element_rules.h. */
+#define ELEMENT_RULES_KEY "rules"
+/* A COLLECT deletes the entries of a large value: garbage_scan.h. */
+#define COLLECT_KEY "janitor"
+/* A group carries scripts to the leader: common/ipc/script_batch.h. */
+#define SCRIPT_BATCH_KEY "scripts"
+
+#endif
