@@ -1,20 +1,14 @@
 #include "frontend/exporter/group_monitor.h"
 
 #include "common/base/mem.h"
-#include "common/executor/executor.h"
 #include "common/loop/loop.h"
-#include "common/loop/loop_executor.h"
 #include "common/lsm/view/view_reader.h"
-#include "common/os/clock.h"
 #include "common/types/stream_groups.h"
-#include "common/worker/settings.h"
-#include "frontend/core/store/key_reader.h"
 #include "frontend/core/store/stored_tree.h"
-#include "frontend/core/worker/front.h"
+#include "frontend/core/worker/periodic_job.h"
 #include "frontend/exporter/group_stats.h"
 #include "frontend/exporter/stream_search.h"
 
-#define CACHE_BYTES (1u << 20)
 #define INTERVAL_MS 1000
 
 /* The workers that serve clients get the CPU first. */
@@ -22,17 +16,13 @@
 
 /* The thread owns this while the job runs. */
 struct measurement {
-	struct key_reader keys; /* owns its view_reader */
+	struct key_reader *keys; /* of the job */
 	struct stream_search search;
 	struct group_stats stats;
 };
 
 struct group_monitor {
-	struct loop *loop;
-	struct loop_timer *timer;
-	struct executor *executor; /* NULL until the first measurement */
-	struct loop_watch *watch;
-	struct executor_job job;
+	struct periodic_job job;
 	struct measurement work;
 	struct group_stats stats;
 };
@@ -85,7 +75,7 @@ measure_stream(struct measurement *work, const struct named *key)
 	struct tree_range groups = {0};
 	struct stored_tree stream;
 	struct error ignored;
-	bool is_read = stored_tree_open(&work->keys, key->space, key->name,
+	bool is_read = stored_tree_open(work->keys, key->space, key->name,
 			   &stream, &ignored) == STATUS_OK &&
 	    stream_groups_list(&stream.tree, &all, &groups, &ignored) ==
 		STATUS_OK;
@@ -108,9 +98,9 @@ run_measurement(struct executor_job *job)
 	struct name_table *streams = &work->search.streams;
 	struct error ignored;
 
-	if (view_reader_idle_refresh(work->keys.view, &ignored) != STATUS_OK)
+	if (view_reader_idle_refresh(work->keys->view, &ignored) != STATUS_OK)
 		return;
-	work->stats.is_complete = stream_search_step(&work->search, &work->keys,
+	work->stats.is_complete = stream_search_step(&work->search, work->keys,
 				      &ignored) == STATUS_OK &&
 	    stream_search_is_complete(&work->search);
 	/* A removal moves the last stream into the gap. */
@@ -132,45 +122,29 @@ on_measured(struct executor_job *job)
 	monitor->stats = monitor->work.stats;
 	monitor->work.stats =
 	    (struct group_stats){.has_names = monitor->stats.has_names};
-	loop_timer_start(monitor->timer, INTERVAL_MS);
+	loop_timer_start(monitor->job.timer, INTERVAL_MS);
 }
 
 static void
 on_timer(void *context)
 {
-	static const int nice_of[] = {THREAD_NICE};
-	struct group_monitor *monitor = context;
-
-	/* A thread started before the loop would be outside the sandbox. */
-	if (monitor->executor == NULL) {
-		monitor->executor = executor_create(nice_of, 1);
-		monitor->watch =
-		    loop_executor_start(monitor->loop, monitor->executor);
-	}
-	executor_submit(monitor->executor, 0, &monitor->job);
+	periodic_job_run_round(&((struct group_monitor *)context)->job);
 }
 
 struct group_monitor *
 group_monitor_start(struct front *front, bool shows_names)
 {
-	const struct view_reader_options options = {
-	    .runtime_directory =
-		settings_string(front->settings, "runtime_dir"),
-	    .data_directory = settings_string(front->settings, "data_dir"),
-	    .clock = &clock_system,
-	    .cache_bytes = CACHE_BYTES,
-	};
 	struct group_monitor *monitor = mem_new(sizeof(*monitor));
 
-	monitor->loop = front->loop;
-	monitor->job = (struct executor_job){.name = "groups",
+	monitor->job.nice = THREAD_NICE;
+	monitor->job.round = (struct executor_job){.name = "groups",
 	    .run = run_measurement,
 	    .on_done = on_measured,
 	    .context = monitor};
-	monitor->work.keys.view = view_reader_create(&options);
+	monitor->work.keys = &monitor->job.keys;
 	monitor->work.stats.has_names = shows_names;
-	monitor->timer = loop_timer_create(front->loop, on_timer, monitor);
-	loop_timer_start(monitor->timer, 0);
+	periodic_job_start(&monitor->job, front, on_timer, 0);
+	periodic_job_open_reader(&monitor->job);
 	return monitor;
 }
 
@@ -185,11 +159,7 @@ group_monitor_close(struct group_monitor *monitor)
 {
 	if (monitor == NULL)
 		return;
-	loop_watch_close(monitor->watch);
-	executor_close(monitor->executor);
-	loop_timer_close(monitor->timer);
-	key_reader_deinit(&monitor->work.keys);
-	view_reader_close(monitor->work.keys.view);
+	periodic_job_deinit(&monitor->job);
 	stream_search_deinit(&monitor->work.search);
 	group_stats_deinit(&monitor->work.stats);
 	group_stats_deinit(&monitor->stats);

@@ -15,8 +15,6 @@
 #include "frontend/core/session/element_rules.h"
 #include "frontend/core/store/key_reader.h"
 
-#define CACHE_BYTES (1u << 20)
-
 /* A round ends at the first of these limits. */
 #define ROUND_VALUES_MAX 1024u
 #define ROUND_ENTRIES_MAX 4096u
@@ -41,7 +39,7 @@
 #define PURGE_DELAY_MS 4000u
 
 struct garbage_scan {
-	struct key_reader keys; /* owns its view_reader */
+	struct key_reader *keys; /* borrowed */
 	struct control_monitor *store; /* NULL in a cluster */
 	struct control_expiry expiry;
 	struct buffer owner; /* the stored key of the current value */
@@ -60,19 +58,12 @@ enum verdict {
 };
 
 struct garbage_scan *
-garbage_scan_create(const char *runtime_directory, const char *data_directory,
-    bool is_replicated)
+garbage_scan_create(
+    struct key_reader *keys, const char *runtime_directory, bool is_replicated)
 {
 	struct garbage_scan *scan = mem_new(sizeof(*scan));
-	const struct view_reader_options options = {
-	    .runtime_directory = runtime_directory,
-	    .data_directory = data_directory,
-	    .clock = &clock_system,
-	    .goes_by_store_clock = is_replicated,
-	    .cache_bytes = CACHE_BYTES,
-	};
 
-	scan->keys.view = view_reader_create(&options);
+	scan->keys = keys;
 	if (!is_replicated)
 		scan->store = control_monitor_create(runtime_directory, 0);
 	return scan;
@@ -83,8 +74,6 @@ garbage_scan_close(struct garbage_scan *scan)
 {
 	if (scan == NULL)
 		return;
-	key_reader_deinit(&scan->keys);
-	view_reader_close(scan->keys.view);
 	control_monitor_close(scan->store);
 	buffer_deinit(&scan->owner);
 	buffer_deinit(&scan->entries);
@@ -115,7 +104,7 @@ enum status
 garbage_scan_refresh(
     struct garbage_scan *scan, struct garbage_view *out, struct error *err)
 {
-	struct view_reader *view = scan->keys.view;
+	struct view_reader *view = scan->keys->view;
 	uint64_t now_ms = clock_monotonic_ms(&clock_system);
 
 	if (view_reader_idle_refresh(view, err) != STATUS_OK ||
@@ -136,12 +125,6 @@ garbage_scan_refresh(
 		    : 0;
 	}
 	return find_range_sequence(view, &out->range_sequence, err);
-}
-
-struct key_reader *
-garbage_scan_keys(struct garbage_scan *scan)
-{
-	return &scan->keys;
 }
 
 static enum verdict
@@ -165,15 +148,15 @@ check_owner(struct garbage_scan *scan, uint64_t version, enum verdict *out,
     uint64_t *deadline_ms, struct error *err)
 {
 	struct large_key key = large_owner_key(version);
-	struct view_reader *view = scan->keys.view;
+	struct view_reader *view = scan->keys->view;
 	struct entry entry;
 	enum lookup lookup;
 	bool found;
 
 	*out = VERDICT_GARBAGE;
 	buffer_clear(&scan->owner, SIZE_MAX);
-	if (key_reader_ask(&scan->keys, ELEMENTS_DATABASE,
-		large_key_slice(&key), &entry, &found, err) != STATUS_OK)
+	if (key_reader_ask(scan->keys, ELEMENTS_DATABASE, large_key_slice(&key),
+		&entry, &found, err) != STATUS_OK)
 		return err->code;
 	if (!found)
 		return STATUS_OK;
@@ -212,7 +195,7 @@ list_entries(struct garbage_scan *scan, uint64_t version)
 	bool is_complete;
 	size_t bytes = 0;
 
-	if (key_reader_scan(&scan->keys, ELEMENTS_DATABASE, &range, &entries,
+	if (key_reader_scan(scan->keys, ELEMENTS_DATABASE, &range, &entries,
 		&ignored) != STATUS_OK)
 		return false;
 	is_complete =
@@ -220,7 +203,7 @@ list_entries(struct garbage_scan *scan, uint64_t version)
 	    page.is_end;
 	for (size_t i = 0; is_complete && i < page.count; i++) {
 		struct slice key = key_reader_strip(
-		    &scan->keys, ELEMENTS_DATABASE, page.entries[i].key);
+		    scan->keys, ELEMENTS_DATABASE, page.entries[i].key);
 		uint32_t number;
 
 		bytes += page.entries[i].value.size;
@@ -253,7 +236,7 @@ add_collect(struct garbage_round *round, const struct collection *collection)
 static bool
 add_purge(const struct garbage_scan *scan, struct garbage_round *round)
 {
-	struct key_spaces spaces = view_reader_spaces(scan->keys.view);
+	struct key_spaces spaces = view_reader_spaces(scan->keys->view);
 	struct slice stored = buffer_slice(&scan->owner);
 	int database = key_space_database(&spaces, stored);
 	struct command command = {.op = COMMAND_PUT,
@@ -316,7 +299,7 @@ check_value(
 	round->has_leftovers |= verdict == VERDICT_HELD;
 	/* COLLECT gives a value in use a new due time, at most its deadline. */
 	if (verdict == VERDICT_OWNED &&
-	    (collection.due_ms <= view_reader_now_ms(scan->keys.view) ||
+	    (collection.due_ms <= view_reader_now_ms(scan->keys->view) ||
 		(deadline_ms != 0 &&
 		    collection.due_ms > large_due_ms(deadline_ms, true)))) {
 		add_collect(round, &collection);
@@ -343,7 +326,7 @@ check_page(struct garbage_scan *scan, const struct view_scan_page *page,
 
 	while (done < page->count && !is_round_full(round, end_ms))
 		check_value(scan,
-		    key_reader_strip(&scan->keys, ELEMENTS_DATABASE,
+		    key_reader_strip(scan->keys, ELEMENTS_DATABASE,
 			page->entries[done++].key),
 		    round);
 	return done;
@@ -369,14 +352,14 @@ garbage_scan_run(struct garbage_scan *scan, struct garbage_pass *pass,
 
 	if (buffer_size(&pass->cursor) > 0)
 		range.start = buffer_slice(&pass->cursor);
-	if (key_reader_scan(&scan->keys, ELEMENTS_DATABASE, &range, &due,
+	if (key_reader_scan(scan->keys, ELEMENTS_DATABASE, &range, &due,
 		&ignored) == STATUS_OK &&
 	    view_scan_read(due, &limits, &page, &ignored) == STATUS_OK) {
 		size_t done = check_page(scan, &page, round);
 
 		if (done < page.count || !page.is_end)
 			buffer_append_slice(&cursor,
-			    key_reader_strip(&scan->keys, ELEMENTS_DATABASE,
+			    key_reader_strip(scan->keys, ELEMENTS_DATABASE,
 				done < page.count ? page.entries[done].key
 						  : view_scan_resume_key(due)));
 	} else {

@@ -3,8 +3,8 @@
  * and builds the commands that delete them (common/types/FORMAT.md, "COLLECT").
  *
  * Every large value has an entry in the list of due times. A scan goes through
- * that list in rounds of bounded work. It has its own reader and waits for the
- * disk, so it belongs on a thread that serves no clients.
+ * that list in rounds of bounded work. It waits for the disk, so it belongs on
+ * a thread that serves no clients.
  *
  * Failure    A value that cannot be read is skipped, and reported as left over.
  * Threads    One thread at a time.
@@ -51,8 +51,9 @@ struct garbage_round {
 	bool has_leftovers; /* possible garbage that cannot be deleted yet */
 };
 
-struct garbage_scan *garbage_scan_create(const char *runtime_directory,
-    const char *data_directory, bool is_replicated);
+/* Borrows `keys`, and refreshes its view_reader. */
+struct garbage_scan *garbage_scan_create(
+    struct key_reader *keys, const char *runtime_directory, bool is_replicated);
 
 /* NULL is allowed. */
 void garbage_scan_close(struct garbage_scan *scan);
@@ -60,9 +61,6 @@ void garbage_scan_close(struct garbage_scan *scan);
 /* Moves on to the current state of the store. */
 enum status garbage_scan_refresh(struct garbage_scan *scan,
     struct garbage_view *out, struct error *err) MUST_CHECK;
-
-/* Returns the reader that a refresh has moved on. Borrowed. */
-struct key_reader *garbage_scan_keys(struct garbage_scan *scan);
 
 /* Begins or continues the pass, after a refresh. A failure ends the pass. */
 void garbage_scan_run(struct garbage_scan *scan, struct garbage_pass *pass,

@@ -4,9 +4,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/executor/executor.h"
 #include "common/loop/loop.h"
-#include "common/loop/loop_executor.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/metrics/metrics.h"
 #include "common/os/clock.h"
@@ -22,6 +20,7 @@
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/collector/sweep_schedule.h"
 #include "frontend/core/store/write_status.h"
+#include "frontend/core/worker/periodic_job.h"
 #include "frontend/write_client/write_submit.h"
 
 /* Between rounds, more for each range, and where there is nothing to do. */
@@ -39,6 +38,7 @@
 
 /* The state that a round uses. The thread owns it while the round runs. */
 struct janitor_work {
+	struct key_reader *keys; /* of the job */
 	struct garbage_scan *scan; /* NULL while there is no need for one */
 	struct garbage_pass due;
 	struct garbage_pass sweep;
@@ -55,10 +55,7 @@ struct janitor_work {
 struct janitor {
 	struct write_waiter waiter; /* first */
 	struct front *front;
-	struct loop_timer *timer;
-	struct executor *executor; /* NULL until the first round */
-	struct loop_watch *watch;
-	struct executor_job job;
+	struct periodic_job job;
 	struct janitor_work work;
 	bool is_writing; /* the result of a write is due */
 };
@@ -90,8 +87,8 @@ run_sweep(struct janitor_work *work, uint64_t cutoff_ms)
 	if (!is_under_way(&work->field_sweep))
 		garbage_scan_run(work->scan, &work->sweep, &work->round);
 	if (!is_under_way(&work->sweep))
-		(void)field_scan_run(garbage_scan_keys(work->scan), cutoff_ms,
-		    &work->field_sweep, &work->round);
+		(void)field_scan_run(
+		    work->keys, cutoff_ms, &work->field_sweep, &work->round);
 	elapsed_ns = clock_monotonic_ns(&clock_system) - elapsed_ns;
 	cpu_us = cpu_time_used_us() - cpu_us;
 	checked = round->checked_count > 0 ? round->checked_count : 1;
@@ -131,8 +128,7 @@ run_fields(struct janitor_work *work, uint64_t cutoff_ms)
 		work->fields_from_ms =
 		    cutoff_ms > DUE_OVERLAP_MS ? cutoff_ms - DUE_OVERLAP_MS : 0;
 	}
-	first_ms = field_scan_run(
-	    garbage_scan_keys(work->scan), cutoff_ms, pass, &work->round);
+	first_ms = field_scan_run(work->keys, cutoff_ms, pass, &work->round);
 	if (first_ms < work->fields_from_ms)
 		work->fields_from_ms = first_ms;
 }
@@ -192,11 +188,11 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 	if (result->outcome == WRITE_JUDGED) {
 		metrics_add(
 		    METRIC_LARGE_COLLECTED, 0, 0, work->round.collected_count);
-		loop_timer_start(janitor->timer, pause_ms(work));
+		loop_timer_start(janitor->job.timer, pause_ms(work));
 		return;
 	}
 	sweep_schedule_repeat(&work->schedule);
-	loop_timer_start(janitor->timer,
+	loop_timer_start(janitor->job.timer,
 	    work->rules == ELEMENTS_RULES ? REFUSED_MS : IDLE_MS);
 }
 
@@ -254,31 +250,25 @@ on_round_done(struct executor_job *job)
 			sweep_schedule_repeat(&work->schedule);
 	}
 	loop_timer_start(
-	    janitor->timer, janitor->is_writing ? IDLE_MS : pause_ms(work));
+	    janitor->job.timer, janitor->is_writing ? IDLE_MS : pause_ms(work));
 }
 
 static void
 start_round(struct janitor *janitor)
 {
-	static const int nice_of[1];
 	const struct front *front = janitor->front;
 	struct janitor_work *work = &janitor->work;
 
-	if (janitor->executor == NULL) {
-		janitor->executor = executor_create(nice_of, 1);
-		janitor->watch =
-		    loop_executor_start(front->loop, janitor->executor);
-	}
+	periodic_job_open_reader(&janitor->job);
 	if (work->scan == NULL)
-		work->scan = garbage_scan_create(
+		work->scan = garbage_scan_create(work->keys,
 		    settings_string(front->settings, "runtime_dir"),
-		    settings_string(front->settings, "data_dir"),
 		    front->reads != NULL);
 	batch_builder_deinit(&work->round.writes);
 	work->round = (struct garbage_round){0};
 	work->is_disk_short = write_status_is_short(
 	    front->write_status, loop_now_ms(front->loop));
-	executor_submit(janitor->executor, 0, &janitor->job);
+	periodic_job_run_round(&janitor->job);
 }
 
 static void
@@ -293,10 +283,10 @@ on_timer(void *context)
 		start_round(janitor);
 		return;
 	}
-	/* An idle reader would keep the space of tables that are gone. */
+	periodic_job_close_reader(&janitor->job);
 	garbage_scan_close(janitor->work.scan);
 	janitor->work.scan = NULL;
-	loop_timer_start(janitor->timer, IDLE_MS);
+	loop_timer_start(janitor->job.timer, IDLE_MS);
 }
 
 struct janitor *
@@ -306,12 +296,12 @@ janitor_start(struct front *front)
 
 	janitor->waiter.on_result = on_result;
 	janitor->front = front;
-	janitor->job = (struct executor_job){.name = "janitor",
+	janitor->work.keys = &janitor->job.keys;
+	janitor->job.round = (struct executor_job){.name = "janitor",
 	    .run = run_round,
 	    .on_done = on_round_done,
 	    .context = janitor};
-	janitor->timer = loop_timer_create(front->loop, on_timer, janitor);
-	loop_timer_start(janitor->timer, IDLE_MS);
+	periodic_job_start(&janitor->job, front, on_timer, IDLE_MS);
 	return janitor;
 }
 
@@ -320,9 +310,7 @@ janitor_close(struct janitor *janitor)
 {
 	if (janitor == NULL)
 		return;
-	loop_watch_close(janitor->watch);
-	executor_close(janitor->executor);
-	loop_timer_close(janitor->timer);
+	periodic_job_deinit(&janitor->job);
 	garbage_scan_close(janitor->work.scan);
 	batch_builder_deinit(&janitor->work.round.writes);
 	buffer_deinit(&janitor->work.due.cursor);

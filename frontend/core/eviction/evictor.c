@@ -2,20 +2,16 @@
 
 #include "common/base/mem.h"
 #include "common/base/memory_budget.h"
-#include "common/executor/executor.h"
 #include "common/loop/loop.h"
-#include "common/loop/loop_executor.h"
 #include "common/lsm/view/view_reader.h"
-#include "common/os/clock.h"
 #include "common/quota/access_log.h"
-#include "common/worker/settings.h"
 #include "frontend/core/eviction/clock_sweep.h"
 #include "frontend/core/eviction/report_exchange.h"
 #include "frontend/core/eviction/use_counts.h"
 #include "frontend/core/session/session.h"
-#include "frontend/core/store/key_reader.h"
 #include "frontend/core/store/reads.h"
 #include "frontend/core/worker/front.h"
+#include "frontend/core/worker/periodic_job.h"
 #include "frontend/write_client/write_submit.h"
 
 /* Between looks: shortly after any activity, else, and if nothing evicts. */
@@ -37,7 +33,6 @@
 #define HYSTERESIS_DIVISOR 64
 
 #define COUNTS_BYTES_MAX (256u << 20)
-#define READER_CACHE_BYTES (1u << 20)
 
 /* The thread owns this while a round runs. */
 struct eviction_round {
@@ -45,7 +40,6 @@ struct eviction_round {
 	uint64_t log_position;
 	struct use_counts counts;
 	uint64_t key_count;
-	struct key_reader keys; /* owns its view_reader, or has none */
 	struct clock_hand hands[SIZE_LIMIT_COUNT];
 	unsigned quota;
 	struct sweep_order order; /* with 0 bytes the round only counts */
@@ -56,10 +50,7 @@ struct eviction_round {
 struct evictor {
 	struct write_waiter waiter; /* first */
 	struct front *front;
-	struct loop_timer *timer;
-	struct executor *executor; /* NULL until the first round */
-	struct loop_watch *watch;
-	struct executor_job job;
+	struct periodic_job job;
 	struct eviction_round round;
 	struct report_exchange exchange;
 	uint64_t retry_ms[SIZE_LIMIT_COUNT]; /* no round for it before */
@@ -89,27 +80,22 @@ count_uses(struct eviction_round *round)
 static void
 run_round(struct executor_job *job)
 {
-	struct eviction_round *round = &((struct evictor *)job->context)->round;
+	struct evictor *evictor = job->context;
+	struct eviction_round *round = &evictor->round;
+	struct key_reader *keys = &evictor->job.keys;
 	struct error ignored;
 
 	count_uses(round);
 	if (round->order.bytes == 0)
 		return;
 	round->has_failed =
-	    view_reader_idle_refresh(round->keys.view, &ignored) != STATUS_OK;
+	    view_reader_idle_refresh(keys->view, &ignored) != STATUS_OK;
 	if (!round->has_failed)
 		clock_sweep_run(&round->hands[round->quota], &round->order,
-		    &round->keys, &round->counts, &round->writes);
+		    keys, &round->counts, &round->writes);
 }
 
 /* The leader */
-
-static void
-close_reader(struct eviction_round *round)
-{
-	view_reader_close(round->keys.view);
-	round->keys.view = NULL;
-}
 
 static void
 end_round(struct evictor *evictor, bool has_failed)
@@ -119,7 +105,7 @@ end_round(struct evictor *evictor, bool has_failed)
 	if (has_failed || clock_hand_is_exhausted(&round->hands[round->quota]))
 		evictor->retry_ms[round->quota] =
 		    loop_now_ms(evictor->front->loop) + RETRY_MS;
-	loop_timer_start(evictor->timer, 0);
+	loop_timer_start(evictor->job.timer, 0);
 }
 
 static void
@@ -149,7 +135,7 @@ on_round_done(struct executor_job *job)
 	const struct eviction_round *round = &evictor->round;
 
 	if (round->order.bytes == 0)
-		loop_timer_start(evictor->timer, BUSY_MS);
+		loop_timer_start(evictor->job.timer, BUSY_MS);
 	else if (round->writes.end.group_count == 0)
 		end_round(evictor, round->has_failed);
 	else if (!send_deletions(evictor))
@@ -215,29 +201,12 @@ plan_round(struct evictor *evictor, uint64_t now_ms)
 static void
 start_round(struct evictor *evictor, uint64_t now_ms)
 {
-	static const int nice_of[1];
-	const struct front *front = evictor->front;
-	struct eviction_round *round = &evictor->round;
-	const struct view_reader_options options = {
-	    .runtime_directory =
-		settings_string(front->settings, "runtime_dir"),
-	    .data_directory = settings_string(front->settings, "data_dir"),
-	    .clock = &clock_system,
-	    .goes_by_store_clock = front->reads != NULL,
-	    .cache_bytes = READER_CACHE_BYTES};
-
-	if (evictor->executor == NULL) {
-		evictor->executor = executor_create(nice_of, 1);
-		evictor->watch =
-		    loop_executor_start(front->loop, evictor->executor);
-	}
-	if (round->order.bytes > 0) {
+	if (evictor->round.order.bytes > 0) {
 		evictor->swept_ms = now_ms;
-		if (round->keys.view == NULL)
-			round->keys.view = view_reader_create(&options);
+		periodic_job_open_reader(&evictor->job);
 	}
-	batch_builder_reset(&round->writes);
-	executor_submit(evictor->executor, 0, &evictor->job);
+	batch_builder_reset(&evictor->round.writes);
+	periodic_job_run_round(&evictor->job);
 }
 
 bool
@@ -304,13 +273,13 @@ on_timer(void *context)
 	if (front->access_log->is_leader != leads)
 		front->access_log->is_leader = leads;
 	if (now_ms - evictor->swept_ms >= READER_IDLE_MS)
-		close_reader(&evictor->round);
+		periodic_job_close_reader(&evictor->job);
 	if (!is_on) {
 		front->access_log->holds_caches = false;
 		use_counts_deinit(&evictor->round.counts);
-		loop_timer_start(evictor->timer, OFF_MS);
+		loop_timer_start(evictor->job.timer, OFF_MS);
 	} else if (!do_due_work(evictor, leads, now_ms)) {
-		loop_timer_start(evictor->timer,
+		loop_timer_start(evictor->job.timer,
 		    now_ms - evictor->active_ms < STAYS_BUSY_MS ? BUSY_MS
 								: IDLE_MS);
 	}
@@ -325,12 +294,11 @@ evictor_start(struct front *front)
 	evictor->front = front;
 	evictor->round.log = front->access_log;
 	evictor->exchange.front = front;
-	evictor->job = (struct executor_job){.name = "evictor",
+	evictor->job.round = (struct executor_job){.name = "evictor",
 	    .run = run_round,
 	    .on_done = on_round_done,
 	    .context = evictor};
-	evictor->timer = loop_timer_create(front->loop, on_timer, evictor);
-	loop_timer_start(evictor->timer, 0);
+	periodic_job_start(&evictor->job, front, on_timer, 0);
 	return evictor;
 }
 
@@ -339,11 +307,7 @@ evictor_close(struct evictor *evictor)
 {
 	if (evictor == NULL)
 		return;
-	loop_watch_close(evictor->watch);
-	executor_close(evictor->executor);
-	loop_timer_close(evictor->timer);
-	close_reader(&evictor->round);
-	key_reader_deinit(&evictor->round.keys);
+	periodic_job_deinit(&evictor->job);
 	use_counts_deinit(&evictor->round.counts);
 	for (unsigned i = 0; i < SIZE_LIMIT_COUNT; i++)
 		buffer_deinit(&evictor->round.hands[i].key);

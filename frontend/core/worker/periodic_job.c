@@ -1,0 +1,65 @@
+#include "frontend/core/worker/periodic_job.h"
+
+#include "common/loop/loop.h"
+#include "common/loop/loop_executor.h"
+#include "common/lsm/view/view_reader.h"
+#include "common/os/clock.h"
+#include "common/worker/settings.h"
+#include "frontend/core/worker/front.h"
+
+#define READER_CACHE_BYTES (1u << 20)
+
+void
+periodic_job_start(struct periodic_job *job, const struct front *front,
+    void (*on_timer)(void *context), uint64_t delay_ms)
+{
+	job->front = front;
+	job->timer =
+	    loop_timer_create(front->loop, on_timer, job->round.context);
+	loop_timer_start(job->timer, delay_ms);
+}
+
+void
+periodic_job_deinit(struct periodic_job *job)
+{
+	loop_watch_close(job->watch);
+	executor_close(job->executor);
+	loop_timer_close(job->timer);
+	periodic_job_close_reader(job);
+}
+
+void
+periodic_job_open_reader(struct periodic_job *job)
+{
+	const struct front *front = job->front;
+	const struct view_reader_options options = {
+	    .runtime_directory =
+		settings_string(front->settings, "runtime_dir"),
+	    .data_directory = settings_string(front->settings, "data_dir"),
+	    .clock = &clock_system,
+	    .goes_by_store_clock = front->reads != NULL,
+	    .cache_bytes = READER_CACHE_BYTES};
+
+	if (job->keys.view == NULL)
+		job->keys.view = view_reader_create(&options);
+}
+
+void
+periodic_job_close_reader(struct periodic_job *job)
+{
+	key_reader_deinit(&job->keys);
+	view_reader_close(job->keys.view);
+	job->keys = (struct key_reader){0};
+}
+
+void
+periodic_job_run_round(struct periodic_job *job)
+{
+	/* A thread started before the loop would be outside the sandbox. */
+	if (job->executor == NULL) {
+		job->executor = executor_create(&job->nice, 1);
+		job->watch =
+		    loop_executor_start(job->front->loop, job->executor);
+	}
+	executor_submit(job->executor, 0, &job->round);
+}
