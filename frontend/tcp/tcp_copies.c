@@ -1,7 +1,7 @@
 #include "frontend/tcp/tcp_copies.h"
 
-#include "common/base/mem.h"
 #include "common/codec/checksum.h"
+#include "common/codec/hash_table.h"
 #include "common/command/read.h"
 #include "common/types/chunked_string.h"
 #include "common/types/elements.h"
@@ -10,10 +10,8 @@
 #include "common/types/tree_splice.h"
 #include "frontend/core/store/tcp_store.h"
 
-#define SIZES_MIN 16
-
 struct tcp_size {
-	uint64_t hash; /* of the key; 0: none. Two with the same are as one */
+	uint64_t hash; /* of the key and its database */
 	size_t bytes; /* of the value; of a large one, of its head */
 	bool is_large;
 	bool is_chunked; /* a string; `bytes` is its length */
@@ -24,9 +22,7 @@ struct tcp_size {
 
 struct estimate {
 	struct tcp_copies total;
-	struct tcp_size *sizes; /* by key, after the commands so far */
-	size_t size_count;
-	size_t size_capacity; /* a power of two, or 0 */
+	struct hash_table sizes; /* of tcp_size, after the commands so far */
 };
 
 /* Beside twice what a bucket or a leaf of a large value has on average. */
@@ -36,44 +32,11 @@ struct estimate {
 #define ROOT_BYTES TREE_ROOT_CHILDREN_BYTES_MAX
 #define PATH_BYTES ((size_t)5 * TREE_NODE_BYTES_MAX)
 
-/* Where the key's size is or will be; half of the places stay free. */
-static struct tcp_size *
-find(struct estimate *copies, uint64_t hash)
-{
-	size_t mask = copies->size_capacity - 1;
-	size_t at = hash & mask;
-
-	while (copies->sizes[at].hash != 0 && copies->sizes[at].hash != hash)
-		at = (at + 1) & mask;
-	return &copies->sizes[at];
-}
-
-static void
-grow(struct estimate *copies)
-{
-	struct estimate old = *copies;
-
-	copies->size_capacity =
-	    old.size_capacity == 0 ? SIZES_MIN : 2 * old.size_capacity;
-	copies->sizes = mem_new(copies->size_capacity * sizeof(*old.sizes));
-	for (size_t i = 0; i < old.size_capacity; i++)
-		if (old.sizes[i].hash != 0)
-			*find(copies, old.sizes[i].hash) = old.sizes[i];
-	mem_free(old.sizes);
-}
-
 static struct tcp_size *
 size_of(struct estimate *copies, uint8_t database, struct slice key)
 {
-	uint64_t hash = (hash64(key) + database) | 1;
-	struct tcp_size *size;
-
-	if (2 * copies->size_count >= copies->size_capacity)
-		grow(copies);
-	size = find(copies, hash);
-	copies->size_count += size->hash == 0;
-	size->hash = hash;
-	return size;
+	return hash_table_add(
+	    &copies->sizes, hash64(key) + database, sizeof(struct tcp_size));
 }
 
 static void
@@ -105,12 +68,12 @@ static enum status
 look_up(struct estimate *copies, const struct tcp_store *store,
     uint8_t database, struct slice key, size_t *bytes, struct error *err)
 {
-	size_t known = copies->size_count;
+	size_t known = copies->sizes.count;
 	struct tcp_size *size = size_of(copies, database, key);
 	struct tcp_entry entry;
 	bool found;
 
-	if (copies->size_count > known) {
+	if (copies->sizes.count > known) {
 		if (store->ask(store->context, database, key, &entry, &found,
 			err) != STATUS_OK)
 			return err->code;
@@ -291,7 +254,7 @@ tcp_copies_estimate(struct batch_cursor commands, const struct tcp_store *store,
 	while (status == STATUS_OK &&
 	    batch_cursor_next(&commands, &command, &group_end))
 		status = add(&copies, store, &command, err);
-	mem_free(copies.sizes);
+	hash_table_deinit(&copies.sizes);
 	*out = copies.total;
 	return status;
 }

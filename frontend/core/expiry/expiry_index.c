@@ -16,6 +16,12 @@
 /* Entries that one page of a scan inspects. */
 #define STEPS_MAX 4096u
 
+/* A key whose deadline the next write changes. */
+struct indexed {
+	uint64_t hash; /* of key and database */
+	uint64_t deadline_ms; /* 0: none */
+};
+
 void
 expiry_index_init(struct expiry_index *index, struct view_reader *view,
     struct cold_reads *cold)
@@ -29,6 +35,7 @@ expiry_index_deinit(struct expiry_index *index)
 {
 	key_reader_deinit(&index->keys);
 	batch_builder_deinit(&index->batch);
+	hash_table_deinit(&index->indexed);
 	buffer_deinit(&index->key);
 	buffer_deinit(&index->value);
 }
@@ -48,9 +55,7 @@ expiry_index_begin(struct expiry_index *index)
 {
 	batch_builder_reset(&index->batch);
 	index->begun = batch_builder_mark(&index->batch);
-	if (index->indexed_count > 0)
-		memset(index->indexed, 0, sizeof(index->indexed));
-	index->indexed_count = 0;
+	hash_table_deinit(&index->indexed);
 	index->has_range = false;
 	index->earliest_ms = UINT64_MAX;
 	begin_part(index);
@@ -191,35 +196,17 @@ expiry_take_due(struct slice key, struct expiry *out)
 
 /* Deadlines */
 
-/* Returns the slot that has the key, or the empty one where it belongs. */
-static struct indexed *
-find_slot(struct expiry_index *index, uint64_t hash)
-{
-	size_t at = (hash >> 1) % (size_t)EXPIRY_SLOTS;
-
-	while (index->indexed[at].hash != 0 && index->indexed[at].hash != hash)
-		at = (at + 1) % (size_t)EXPIRY_SLOTS;
-	return &index->indexed[at];
-}
-
-/* Odd, and so never that of an empty slot. */
-static uint64_t
-hash_key(unsigned database, struct slice key)
-{
-	return (hash64(key) + database) << 1 | 1;
-}
-
 enum status
 expiry_index_find(struct expiry_index *index, unsigned database,
     struct slice key, uint64_t *out, struct error *err)
 {
 	const struct indexed *indexed =
-	    find_slot(index, hash_key(database, key));
+	    hash_table_find(&index->indexed, hash64(key) + database);
 	struct entry entry;
 	bool found;
 
-	*out = indexed->deadline_ms;
-	if (indexed->hash != 0)
+	*out = indexed != NULL ? indexed->deadline_ms : 0;
+	if (indexed != NULL)
 		return STATUS_OK;
 	if (key_reader_ask(&index->keys, SYSTEM_DATABASE,
 		by_key(index, database, key), &entry, &found, err) != STATUS_OK)
@@ -233,14 +220,14 @@ void
 expiry_index_change(struct expiry_index *index, unsigned database,
     struct slice key, uint64_t old_ms, uint64_t new_ms)
 {
-	uint64_t hash = hash_key(database, key);
-	struct indexed *indexed = find_slot(index, hash);
+	struct indexed *indexed = hash_table_add(
+	    &index->indexed, hash64(key) + database, sizeof(*indexed));
 	uint8_t value[8];
 
-	index->indexed_count += indexed->hash == 0;
-	CHECK(index->indexed_count <= EXPIRY_PARTS_MAX * EXPIRY_KEYS_MAX);
+	CHECK(
+	    index->indexed.count <= (size_t)EXPIRY_PARTS_MAX * EXPIRY_KEYS_MAX);
 	index->part_keys++;
-	*indexed = (struct indexed){hash, new_ms};
+	indexed->deadline_ms = new_ms;
 	if (old_ms != 0)
 		add(index, COMMAND_DELETE,
 		    by_time(index, old_ms, database, key), SLICE_EMPTY);

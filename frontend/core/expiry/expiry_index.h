@@ -23,6 +23,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
+#include "common/codec/hash_table.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
 #include "frontend/core/store/key_reader.h"
@@ -34,25 +35,15 @@
 /* Longer keys are in no index. */
 #define EXPIRY_KEY_BYTES_MAX 65000u
 
-/* Of the hash table of the keys in one write; most stay empty. */
-#define EXPIRY_SLOTS (8 * EXPIRY_KEYS_MAX)
-
 struct cold_reads;
 struct write_client;
-
-/* A key whose deadline the next write changes. */
-struct indexed {
-	uint64_t hash; /* of key and database; 0: an empty slot */
-	uint64_t deadline_ms; /* 0: none */
-};
 
 struct expiry_index {
 	struct key_reader keys;
 	struct cold_reads *cold; /* borrowed */
 	struct batch_builder batch; /* the next write */
 	struct batch_mark begun;
-	struct indexed indexed[EXPIRY_SLOTS];
-	unsigned indexed_count;
+	struct hash_table indexed; /* the keys whose deadlines it changes */
 	unsigned part_keys; /* changed by the current part */
 	size_t part_offset; /* of that part in the batch */
 	uint64_t earliest_ms; /* of the deadlines added; UINT64_MAX: none */

@@ -1,6 +1,5 @@
 #include "frontend/kvctl/formats/import_rows.h"
 
-#include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/codec/append.h"
@@ -17,48 +16,18 @@ import_rows_deinit(struct import_rows *rows)
 {
 	buffer_deinit(&rows->key);
 	buffer_deinit(&rows->list);
-	mem_free(rows->seen);
+	hash_table_deinit(&rows->seen);
 	*rows = (struct import_rows){0};
-}
-
-/* False if the key has had a row. */
-static bool
-note_key(struct import_rows *rows, uint64_t hash)
-{
-	size_t slot;
-
-	if (2 * rows->seen_count >= rows->seen_capacity) {
-		struct import_rows larger = {
-		    .seen_capacity =
-			rows->seen_capacity > 0 ? 2 * rows->seen_capacity : 64};
-
-		larger.seen =
-		    mem_new_array(larger.seen_capacity, sizeof(*larger.seen));
-		for (size_t i = 0; i < rows->seen_capacity; i++)
-			if (rows->seen[i] != 0)
-				(void)note_key(&larger, rows->seen[i]);
-		mem_free(rows->seen);
-		rows->seen = larger.seen;
-		rows->seen_capacity = larger.seen_capacity;
-	}
-	hash += hash == 0;
-	slot = hash & (rows->seen_capacity - 1);
-	while (rows->seen[slot] != 0) {
-		if (rows->seen[slot] == hash)
-			return false;
-		slot = (slot + 1) & (rows->seen_capacity - 1);
-	}
-	rows->seen[slot] = hash;
-	rows->seen_count++;
-	return true;
 }
 
 static enum status
 begin(struct import_rows *rows, uint8_t database, enum value_type type,
     struct slice key, struct error *err)
 {
-	bool is_new = note_key(rows, checksum64(key, database));
+	uint64_t hash = checksum64(key, database);
+	bool is_new = hash_table_find(&rows->seen, hash) == NULL;
 
+	(void)hash_table_add(&rows->seen, hash, sizeof(hash));
 	if (!is_new && (type_layout(type)->is_sequence))
 		return error_set(err, STATUS_INVALID,
 		    "the %s appeared earlier in the file; its commands must be "

@@ -17,6 +17,7 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
+#include "common/codec/hash_table.h"
 #include "common/types/stream.h"
 #include "common/types/value_type.h"
 
@@ -30,10 +31,7 @@ struct import_rows {
 	struct buffer key;
 	struct buffer list;
 	struct stream_state state; /* of a stream */
-	/* Keys that have had a row, by their hashes: open addressing. */
-	uint64_t *seen;
-	size_t seen_capacity;
-	size_t seen_count;
+	struct hash_table seen; /* the keys that have had a row */
 };
 
 void import_rows_deinit(struct import_rows *rows);

@@ -1,0 +1,79 @@
+#include "common/codec/hash_table.h"
+
+#include <string.h>
+
+#include "common/base/mem.h"
+
+#define CAPACITY_MIN 16
+
+void
+hash_table_deinit(struct hash_table *table)
+{
+	mem_free(table->slots);
+	*table = (struct hash_table){0};
+}
+
+static uint64_t *
+slot_at(const struct hash_table *table, size_t index)
+{
+	return table->slots +
+	    (index & (table->capacity - 1)) *
+	    (table->entry_bytes / sizeof(uint64_t));
+}
+
+/* The hash 0 marks a free slot, so it is stored as 1. */
+static uint64_t
+nonzero(uint64_t hash)
+{
+	return hash != 0 ? hash : 1;
+}
+
+/* Returns the slot that has the hash, or the free one where it belongs. */
+static uint64_t *
+probe(const struct hash_table *table, uint64_t hash)
+{
+	for (size_t index = hash;; index++) {
+		uint64_t *slot = slot_at(table, index);
+
+		if (*slot == 0 || *slot == hash)
+			return slot;
+	}
+}
+
+void *
+hash_table_find(const struct hash_table *table, uint64_t hash)
+{
+	uint64_t *slot = table->count > 0 ? probe(table, nonzero(hash)) : NULL;
+
+	return slot != NULL && *slot != 0 ? slot : NULL;
+}
+
+static void
+grow(struct hash_table *table, size_t entry_bytes)
+{
+	const struct hash_table old = *table;
+
+	table->entry_bytes = entry_bytes;
+	table->capacity = old.capacity > 0 ? 2 * old.capacity : CAPACITY_MIN;
+	table->slots = mem_new_array(table->capacity, entry_bytes);
+	for (size_t i = 0; i < old.capacity; i++) {
+		const uint64_t *slot = slot_at(&old, i);
+
+		if (*slot != 0)
+			memcpy(probe(table, *slot), slot, entry_bytes);
+	}
+	mem_free(old.slots);
+}
+
+void *
+hash_table_add(struct hash_table *table, uint64_t hash, size_t entry_bytes)
+{
+	uint64_t *slot;
+
+	if (2 * table->count >= table->capacity)
+		grow(table, entry_bytes);
+	slot = probe(table, nonzero(hash));
+	table->count += *slot == 0;
+	*slot = nonzero(hash);
+	return slot;
+}
