@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "config/config.h"
 
@@ -38,24 +39,6 @@ struct counts {
 };
 
 static uint64_t
-larger(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
-
-static uint64_t
-smaller(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
-static uint64_t
-excess(uint64_t a, uint64_t b)
-{
-	return a > b ? a - b : 0;
-}
-
-static uint64_t
 count_port(const struct config *config, enum config_key key, unsigned automatic)
 {
 	return config_is(config, key, "auto") ? automatic
@@ -67,7 +50,8 @@ count_workers(const struct config *config, unsigned automatic)
 {
 	struct counts counts = {
 	    .frontends = count_port(config, CONFIG_TCP_WORKERS, automatic),
-	    .scripts = larger(1, config_number(config, CONFIG_SCRIPT_WORKERS))};
+	    .scripts =
+		u64_max(1, config_number(config, CONFIG_SCRIPT_WORKERS))};
 
 	if (!config_address(config, CONFIG_HTTP_ADDR).is_off)
 		counts.frontends +=
@@ -86,7 +70,7 @@ fit(const struct config *config, enum config_key key, uint64_t room)
 
 	CHECK(value_parse_size(schema_key(key)->fallback, &default_bytes,
 		  &err) == STATUS_OK);
-	return bytes > default_bytes ? bytes : smaller(bytes, room);
+	return bytes > default_bytes ? bytes : u64_min(bytes, room);
 }
 
 /* Gives the caches a quarter of `spare`, and the history an eighth. */
@@ -111,8 +95,8 @@ working_minimum(const struct config *config, const struct counts *counts)
 	    counts->frontends * FRONTEND_BYTES_MIN +
 	    BACKLOG_MEMTABLES_MIN * config_number(config, CONFIG_MAX_MEM_SIZE);
 
-	return larger(PASSWORD_BYTES,
-	    larger(for_writes, counts->scripts * SCRIPT_BYTES_MIN));
+	return u64_max(PASSWORD_BYTES,
+	    u64_max(for_writes, counts->scripts * SCRIPT_BYTES_MIN));
 }
 
 static uint64_t
@@ -134,12 +118,12 @@ memory_plan_resources(
 	    ? inherited_bytes
 	    : config_number(config, CONFIG_MEMORY_LIMIT);
 	uint64_t by_memory =
-	    1 + excess(limit, minimum_of(config, 1)) / AUTO_WORKER_BYTES;
+	    1 + u64_excess(limit, minimum_of(config, 1)) / AUTO_WORKER_BYTES;
 
 	return (struct node_resources){.memory_bytes = limit,
 	    .processors = processors,
-	    .auto_workers = (unsigned)smaller(larger(1, processors / 2),
-		smaller(by_memory, AUTO_WORKERS_MAX))};
+	    .auto_workers = (unsigned)u64_min(u64_max(1, processors / 2),
+		u64_min(by_memory, AUTO_WORKERS_MAX))};
 }
 
 struct memory_plan
@@ -151,13 +135,13 @@ memory_plan_make(
 	struct memory_plan plan = {
 	    .minimum_bytes = minimum_of(config, resources->auto_workers)};
 	uint64_t resident = plan_resident(
-	    config, &counts, excess(limit, plan.minimum_bytes), &plan);
+	    config, &counts, u64_excess(limit, plan.minimum_bytes), &plan);
 
 	/* Large caches and memtables must not starve scripts. */
 	if (config_is(config, CONFIG_MEMORY_LIMIT, "auto"))
-		resident = smaller(resident, limit / 2);
-	plan.working_bytes =
-	    larger(excess(limit, resident), working_minimum(config, &counts));
+		resident = u64_min(resident, limit / 2);
+	plan.working_bytes = u64_max(
+	    u64_excess(limit, resident), working_minimum(config, &counts));
 	plan.frontend_bytes = plan.working_bytes / counts.frontends;
 	plan.script_bytes = plan.working_bytes / counts.scripts;
 	plan.park_bytes =
@@ -165,8 +149,8 @@ memory_plan_make(
 	plan.client_bytes =
 	    fit(config, CONFIG_CLIENT_MEMORY, plan.frontend_bytes / 2);
 	plan.password_hashes =
-	    (unsigned)smaller(plan.working_bytes / PASSWORD_BYTES,
-		larger(2, resources->processors));
+	    (unsigned)u64_min(plan.working_bytes / PASSWORD_BYTES,
+		u64_max(2, resources->processors));
 	return plan;
 }
 

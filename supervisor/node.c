@@ -5,6 +5,7 @@
 #include <sysexits.h>
 #include <unistd.h>
 
+#include "common/base/arithmetic.h"
 #include "common/log/log.h"
 #include "common/os/host.h"
 #include "config/config.h"
@@ -73,12 +74,6 @@ supervisor_patience_end_ms(const struct supervisor *supervisor)
 	    config_number(supervisor->config, CONFIG_STOP_TIMEOUT);
 }
 
-static uint64_t
-least(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 void
 supervisor_stop(struct supervisor *supervisor, int exit_code)
 {
@@ -90,7 +85,7 @@ supervisor_stop(struct supervisor *supervisor, int exit_code)
 	supervisor->kill_soon_ms = supervisor->kill_ms;
 	if (supervisor->reexec->next >= 0) {
 		supervisor->kill_soon_ms =
-		    least(supervisor->kill_ms, node_now() + SOON_MS);
+		    u64_min(supervisor->kill_ms, node_now() + SOON_MS);
 		notify_enter(&supervisor->notify, NOTIFY_RELOADING,
 		    "upgrading to a new binary");
 		log_event(LOG_INFO, "stopping",
@@ -112,7 +107,7 @@ supervisor_give_up(
 	/* Clients wait: whatever hangs is not waited for. */
 	if (returns)
 		supervisor->kill_ms = supervisor->kill_soon_ms =
-		    least(supervisor->kill_ms, node_now() + FAILED_MS);
+		    u64_min(supervisor->kill_ms, node_now() + FAILED_MS);
 }
 
 void

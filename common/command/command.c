@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdbool.h>
 
+#include "common/base/arithmetic.h"
 #include "common/codec/append.h"
 #include "common/codec/extended.h"
 #include "common/codec/integer.h"
@@ -284,12 +285,6 @@ command_list_take(struct slice *list, struct slice *key)
 	    size <= KEY_BYTES_MAX && bytes_take(list, (size_t)size, key);
 }
 
-static size_t
-larger(size_t a, size_t b)
-{
-	return a > b ? a : b;
-}
-
 size_t
 command_result_bytes(const struct command *command, size_t old_bytes)
 {
@@ -300,10 +295,10 @@ command_result_bytes(const struct command *command, size_t old_bytes)
 	case COMMAND_OVERWRITE:
 		return command->delta == COMMAND_AT_END
 		    ? old_bytes + list.size
-		    : larger(old_bytes, (size_t)command->delta + list.size);
+		    : u64_max(old_bytes, (size_t)command->delta + list.size);
 	case COMMAND_BITS:
 		while (bit_field_take(&list, &field))
-			old_bytes = larger(old_bytes, bit_field_end(&field));
+			old_bytes = u64_max(old_bytes, bit_field_end(&field));
 		return old_bytes;
 	case COMMAND_ADD:
 		return EXTENDED_BYTES_MAX;

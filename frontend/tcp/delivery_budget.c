@@ -1,5 +1,6 @@
 #include "frontend/tcp/delivery_budget.h"
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/types/elements.h"
 #include "frontend/tcp/delivery_size.h"
@@ -31,12 +32,6 @@ struct plan {
 	bool is_cut;
 	bool is_cold;
 };
-
-static size_t
-bytes_left(size_t limit, size_t spent)
-{
-	return spent < limit ? limit - spent : 0;
-}
 
 static bool
 open_change(const struct command *command, struct group_change *out)
@@ -91,7 +86,7 @@ measure_all(struct plan *plan, struct batch_cursor cursor)
 		if (!open_delivery(plan, &command, &change))
 			continue;
 		size = measure_delivery(plan, &command, &change,
-		    bytes_left(plan->shared_bytes, plan->spent_bytes));
+		    u64_excess(plan->shared_bytes, plan->spent_bytes));
 		plan->spent_bytes += size.bytes;
 		plan->reply_bytes += size.reply_bytes;
 		plan->busy_count += size.count > 0;
@@ -104,7 +99,7 @@ static bool
 share_with(struct plan *plan, const struct command *command,
     struct group_change *change)
 {
-	size_t left = bytes_left(plan->shared_bytes, plan->spent_bytes);
+	size_t left = u64_excess(plan->shared_bytes, plan->spent_bytes);
 	struct delivery_size size = measure_delivery(plan, command, change,
 	    plan->busy_count > 0 ? left / plan->busy_count : left);
 
@@ -227,7 +222,7 @@ delivery_budget_apply(struct delivery_budget *budget,
     const struct tcp_store *store, struct batch_builder *batch,
     const struct batch_mark *begun)
 {
-	size_t left = bytes_left(TRANSACTION_BYTES_MAX, budget->spent_bytes);
+	size_t left = u64_excess(TRANSACTION_BYTES_MAX, budget->spent_bytes);
 	struct plan plan = {.store = store,
 	    .shared_bytes = left < SHARED_BYTES_MAX ? left : SHARED_BYTES_MAX};
 

@@ -1,5 +1,7 @@
 #include "replicator/node/elections.h"
 
+#include "common/base/arithmetic.h"
+
 /* How long until a server that may not campaign yet checks again. */
 #define DOUBT_MS 50
 
@@ -97,12 +99,6 @@ elections_pass(const struct elections *elections, struct slice frame)
 	return vote_guard_allows(&guard, last_index);
 }
 
-static uint64_t
-least(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 uint64_t
 elections_held(const struct elections *elections, uint64_t handed_index)
 {
@@ -111,7 +107,7 @@ elections_held(const struct elections *elections, uint64_t handed_index)
 	/* At its start the core does not know yet what was handed out. */
 	if (committed < handed_index)
 		committed = handed_index;
-	return least(core_stored_index(elections->core), committed);
+	return u64_min(core_stored_index(elections->core), committed);
 }
 
 uint64_t
@@ -122,7 +118,7 @@ elections_known(const struct elections *elections, uint64_t id, uint64_t said)
 
 	if (core_state(core) != CORE_LEADER)
 		return said;
-	match = least(core_match_index(core, id), core_commit_index(core));
+	match = u64_min(core_match_index(core, id), core_commit_index(core));
 	return match > said ? match : said;
 }
 

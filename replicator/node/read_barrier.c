@@ -1,5 +1,6 @@
 #include "replicator/node/read_barrier.h"
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 
 void
@@ -300,12 +301,6 @@ read_barrier_settle(
 	}
 }
 
-static uint64_t
-earlier(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 uint64_t
 read_barrier_due_ms(const struct read_barrier *barrier)
 {
@@ -314,12 +309,12 @@ read_barrier_due_ms(const struct read_barrier *barrier)
 	uint64_t due_ms = UINT64_MAX;
 
 	if (asked != NULL)
-		due_ms = earlier(
+		due_ms = u64_min(
 		    asked->due_ms, barrier->asked_ms + barrier->repeat_ms);
 	if (gathering != NULL)
-		due_ms = earlier(due_ms, gathering->due_ms);
+		due_ms = u64_min(due_ms, gathering->due_ms);
 	if (barrier->current.count > 0)
 		due_ms =
-		    earlier(due_ms, barrier->round_ms + barrier->repeat_ms);
+		    u64_min(due_ms, barrier->round_ms + barrier->repeat_ms);
 	return due_ms;
 }

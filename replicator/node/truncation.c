@@ -1,15 +1,11 @@
 #include "replicator/node/truncation.h"
 
-static uint64_t
-least(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
+#include "common/base/arithmetic.h"
 
 uint64_t
 truncation_pick(const struct truncation_view *view)
 {
-	uint64_t first = least(view->tail_index, view->durable_index + 1);
+	uint64_t first = u64_min(view->tail_index, view->durable_index + 1);
 
 	if (view->slowest_index < first) {
 		/*
@@ -19,7 +15,7 @@ truncation_pick(const struct truncation_view *view)
 		first = view->slowest_index + 1;
 		if (first < view->bound_index)
 			first =
-			    least(view->bound_index, view->durable_index + 1);
+			    u64_min(view->bound_index, view->durable_index + 1);
 	}
 	return first < view->first_index ? view->first_index : first;
 }

@@ -1,14 +1,9 @@
 #include "storaged/options/space.h"
 
+#include "common/base/arithmetic.h"
 #include "common/os/path.h"
 
 #define MIB ((uint64_t)1 << 20)
-
-static uint64_t
-least_of(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
 
 void
 space_fit(struct space_sizes *sizes)
@@ -34,20 +29,20 @@ space_choose(const struct space_limits *wanted, const struct space_sizes *sizes)
 	 * a small disk it must not be most of it.
 	 */
 	if (limits.reserve_bytes == 0)
-		limits.reserve_bytes = least_of(disk / 16,
+		limits.reserve_bytes = u64_min(disk / 16,
 		    2 * sizes->memtable_bytes + sizes->segment_bytes + 8 * MIB);
 	/* Nothing but the reserve is left, and what a moment may take. */
 	if (limits.hard_bytes == 0)
-		limits.hard_bytes = least_of(disk / 8,
+		limits.hard_bytes = u64_min(disk / 8,
 		    limits.reserve_bytes + sizes->memtable_bytes + 4 * MIB);
 	/* Between them is the room in which compaction gives space back. */
 	if (limits.soft_bytes == 0)
 		limits.soft_bytes = limits.hard_bytes +
-		    least_of(disk / 20, 256 * MIB + 4 * sizes->memtable_bytes);
-	limits.hard_bytes = least_of(limits.hard_bytes, limits.soft_bytes);
+		    u64_min(disk / 20, 256 * MIB + 4 * sizes->memtable_bytes);
+	limits.hard_bytes = u64_min(limits.hard_bytes, limits.soft_bytes);
 	/* A manifest, and the journal's tail beside the old one. */
-	limits.start_bytes = least_of(limits.reserve_bytes,
-	    sizes->segment_bytes + least_of(disk / 128, MIB / 2));
+	limits.start_bytes = u64_min(limits.reserve_bytes,
+	    sizes->segment_bytes + u64_min(disk / 128, MIB / 2));
 	return limits;
 }
 
@@ -94,7 +89,7 @@ space_drain_bytes(
 {
 	uint64_t hard = limits->hard_bytes;
 	uint64_t kept = hard + owed_bytes +
-	    least_of((limits->soft_bytes - hard) / 4, hard / 2);
+	    u64_min((limits->soft_bytes - hard) / 4, hard / 2);
 
 	return left_bytes > kept ? left_bytes - kept : 0;
 }

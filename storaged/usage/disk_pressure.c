@@ -1,5 +1,7 @@
 #include "storaged/usage/disk_pressure.h"
 
+#include "common/base/arithmetic.h"
+
 #define CUSHION_DIVISOR 16
 #define CUSHION_BYTES_MAX (UINT64_C(2) << 30)
 
@@ -21,22 +23,10 @@
 /* A full cache swings by less than this share, which must not lower its cap. */
 #define SWING_DIVISOR 16
 
-static uint64_t
-smaller(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
-static uint64_t
-larger(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
-
 static int64_t
 find_cushion(const struct disk_facts *facts)
 {
-	return (int64_t)smaller(
+	return (int64_t)u64_min(
 	    facts->disk_bytes / CUSHION_DIVISOR, CUSHION_BYTES_MAX);
 }
 
@@ -51,7 +41,7 @@ find_merge_bytes(const struct disk_facts *facts)
 	uint64_t cushion = (uint64_t)find_cushion(facts);
 
 	return (int64_t)(cushion +
-	    smaller(MERGE_BYTES_MAX, larger(facts->cache_bytes, cushion)));
+	    u64_min(MERGE_BYTES_MAX, u64_max(facts->cache_bytes, cushion)));
 }
 
 static int64_t
@@ -135,7 +125,7 @@ find_shrink_share(struct disk_pressure *pressure,
 	/* An evicted byte also needs no room in the merge. */
 	if (facts->cache_bytes < MERGE_BYTES_MAX)
 		missing /= 2;
-	return (double)smaller(missing, facts->cache_bytes) /
+	return (double)u64_min(missing, facts->cache_bytes) /
 	    (double)facts->cache_bytes;
 }
 
@@ -169,9 +159,10 @@ disk_pressure_cap(
 	uint64_t grown = bytes + action->grow_bytes;
 
 	if (action->shrink_share > 0)
-		return smaller(cap_bytes,
+		return u64_min(cap_bytes,
 		    (uint64_t)((double)bytes * (1 - action->shrink_share)));
 	if (action->grow_bytes > 0 && grown > cap_bytes)
 		return grown;
-	return smaller(cap_bytes, larger(grown, bytes + bytes / SWING_DIVISOR));
+	return u64_min(
+	    cap_bytes, u64_max(grown, bytes + bytes / SWING_DIVISOR));
 }

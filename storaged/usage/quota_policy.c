@@ -1,14 +1,10 @@
 #include "storaged/usage/quota_policy.h"
 
+#include "common/base/arithmetic.h"
+
 /* Writes in flight may exceed a limit by these shares of it. */
 #define EVICTING_SLACK_DIVISOR 20
 #define REFUSING_SLACK_DIVISOR 64
-
-static uint64_t
-excess(uint64_t a, uint64_t b)
-{
-	return a > b ? a - b : 0;
-}
 
 static struct quota_verdict
 judge_evicting(const struct quota_facts *facts, uint64_t target)
@@ -23,7 +19,7 @@ judge_evicting(const struct quota_facts *facts, uint64_t target)
 							       : QUOTA_OPEN,
 	    .waits_for_disk = waits_for_disk,
 	    .target_bytes = target,
-	    .room_bytes = excess(ceiling, facts->bytes),
+	    .room_bytes = u64_excess(ceiling, facts->bytes),
 	    /* A size that is always stale must not stop the writers. */
 	    .may_evict =
 		facts->accuracy == SIZE_CURRENT || facts->bytes >= ceiling};
@@ -34,8 +30,8 @@ judge_refusing(const struct quota_facts *facts, uint64_t target)
 {
 	uint64_t limit = facts->limit_bytes;
 	struct quota_verdict verdict = {.target_bytes = target,
-	    .room_bytes =
-		excess(limit + limit / REFUSING_SLACK_DIVISOR, facts->bytes)};
+	    .room_bytes = u64_excess(
+		limit + limit / REFUSING_SLACK_DIVISOR, facts->bytes)};
 
 	if (facts->bytes >= limit)
 		verdict.state =

@@ -2,6 +2,7 @@
 
 #include <stdbool.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/loop/loop.h"
@@ -104,10 +105,8 @@ run_due(struct janitor_work *work, uint64_t now_ms)
 	struct garbage_pass *due = &work->due;
 
 	if (!is_under_way(due)) {
-		uint64_t last_ms = due->end_ms < now_ms ? due->end_ms : now_ms;
-
 		due->from_ms =
-		    last_ms > DUE_OVERLAP_MS ? last_ms - DUE_OVERLAP_MS : 0;
+		    u64_excess(u64_min(due->end_ms, now_ms), DUE_OVERLAP_MS);
 		due->end_ms = now_ms + 1;
 	}
 	garbage_scan_run(work->scan, due, &work->round);
@@ -122,11 +121,8 @@ run_fields(struct janitor_work *work, uint64_t cutoff_ms)
 
 	if (!is_under_way(pass)) {
 		pass->end_ms = cutoff_ms + 1;
-		pass->from_ms = work->fields_from_ms < cutoff_ms
-		    ? work->fields_from_ms
-		    : cutoff_ms;
-		work->fields_from_ms =
-		    cutoff_ms > DUE_OVERLAP_MS ? cutoff_ms - DUE_OVERLAP_MS : 0;
+		pass->from_ms = u64_min(work->fields_from_ms, cutoff_ms);
+		work->fields_from_ms = u64_excess(cutoff_ms, DUE_OVERLAP_MS);
 	}
 	first_ms = field_scan_run(work->keys, cutoff_ms, pass, &work->round);
 	if (first_ms < work->fields_from_ms)

@@ -1,5 +1,7 @@
 #include "frontend/core/collector/sweep_schedule.h"
 
+#include "common/base/arithmetic.h"
+
 #define NS_PER_MS 1000000u
 
 /* Ordinarily sweeps take 2 % of a processor, and a tenth of the time. */
@@ -13,24 +15,18 @@
 #define URGENT_PAUSE_PER_ELAPSED 10u
 
 static uint64_t
-greater_of(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
-
-static uint64_t
 pause_ms(const struct sweep_schedule *schedule, bool is_urgent)
 {
 	uint64_t urgent_ms =
 	    URGENT_PAUSE_PER_ELAPSED * schedule->elapsed_ns / NS_PER_MS;
-	uint64_t usual_ns = greater_of(PAUSE_PER_CPU * schedule->cpu_ns,
+	uint64_t usual_ns = u64_max(PAUSE_PER_CPU * schedule->cpu_ns,
 	    PAUSE_PER_ELAPSED * schedule->elapsed_ns);
 
 	if (!is_urgent)
-		return greater_of(PAUSE_MS_MIN, usual_ns / NS_PER_MS);
+		return u64_max(PAUSE_MS_MIN, usual_ns / NS_PER_MS);
 	return urgent_ms > URGENT_PAUSE_MS_MAX
 	    ? URGENT_PAUSE_MS_MAX
-	    : greater_of(URGENT_PAUSE_MS_MIN, urgent_ms);
+	    : u64_max(URGENT_PAUSE_MS_MIN, urgent_ms);
 }
 
 bool
@@ -38,7 +34,7 @@ sweep_schedule_start(
     struct sweep_schedule *schedule, const struct sweep_facts *facts)
 {
 	uint64_t newest =
-	    greater_of(schedule->newest_range_sequence, facts->range_sequence);
+	    u64_max(schedule->newest_range_sequence, facts->range_sequence);
 	bool is_urgent =
 	    facts->is_disk_short || newest > schedule->range_sequence;
 
