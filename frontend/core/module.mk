@@ -30,7 +30,8 @@ $(call library,frontend/core,\
 $(call unit_tests,frontend/core,\
     auth/test_guesses auth/test_hash_slots auth/test_passwords collector/test_sweep_schedule \
     eviction/test_use_counts \
-    expiry/test_notice_classes messaging/test_message_audit \
+    expiry/test_expiry_index expiry/test_notice_classes \
+    messaging/test_message_audit \
     messaging/test_messages session/test_reservations store/test_reads \
     store/test_tcp_reader \
     test_bus trace/test_trace_sampler trace/test_trace_words \
