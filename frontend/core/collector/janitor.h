@@ -9,8 +9,8 @@
  * DEL and most other commands make a value due at once. The other, a sweep,
  * checks all values (sweep_schedule.h).
  *
- * Both also reclaim the expired fields of hashes (field_scan.h), except those of
- * a key that a transaction has reserved (reservations.h).
+ * Both also reclaim the expired fields of hashes (field_scan.h), except those
+ * of a key that a transaction has reserved (reservations.h).
  *
  * The janitor also retries the format upgrade that large values need, if it was
  * refused at first (element_rules.h).

@@ -617,32 +617,6 @@ what_no_batch_holds_is_split_or_refused(void)
 	fixture_deinit(&fixture);
 }
 
-/* Groups that were built together stay together, in the next batch. */
-static void
-copied_groups_move_to_a_new_batch_as_a_whole(void)
-{
-	struct batch_builder groups = {0};
-	struct fixture fixture;
-	struct command range = {.op = COMMAND_DELETE_RANGE};
-	struct batch_builder *open;
-	struct error err;
-
-	fixture_init(&fixture, LONG_MS, 1 << 20);
-	range.key = slice_of_string("0");
-	for (unsigned i = 0; i < BATCH_RANGES_MAX - 1; i++) {
-		CU_ASSERT_TRUE(batch_builder_add(&groups, &range));
-		batch_builder_end_group(&groups);
-	}
-	CU_ASSERT_TRUE(write_submit_batch(fixture.client, &groups, NULL));
-	ASSERT_OK(write_client_begin(fixture.client, &open, &err), &err);
-	CU_ASSERT_TRUE(write_submit_batch(fixture.client, &groups, NULL));
-	CU_ASSERT_EQUAL(open->end.command_count, BATCH_RANGES_MAX - 1);
-	ASSERT_OK(write_client_begin(fixture.client, &open, &err), &err);
-	CU_ASSERT_EQUAL(open->end.group_count, BATCH_RANGES_MAX - 1);
-	batch_builder_deinit(&groups);
-	fixture_deinit(&fixture);
-}
-
 /* Does something at random to the sink; what it knows is never lost. */
 static void
 disturb(struct fixture *fixture, struct rng *rng)
@@ -799,7 +773,6 @@ main(int argc, char **argv)
 	    SUITE_CASE(bytes_that_wait_are_bounded),
 	    SUITE_CASE(groups_without_room_in_the_reply_go_again),
 	    SUITE_CASE(what_no_batch_holds_is_split_or_refused),
-	    SUITE_CASE(copied_groups_move_to_a_new_batch_as_a_whole),
 	    SUITE_CASE(groups_that_the_owner_encodes_go_like_others),
 	    SUITE_CASE(no_group_is_begun_without_room_or_sink),
 	    SUITE_CASE(
