@@ -357,15 +357,8 @@ role_open(struct front *front, struct net_options *options)
 	struct http_shared *shared = mem_new(sizeof(*shared));
 
 	shared->front = front;
-	/*
-	 * On a node without TCP workers, this one collects and evicts. That
-	 * needs the reservations and the reports of the other nodes.
-	 */
-	if (front->janitor != NULL && front->reads != NULL) {
-		front->messages = messages_create(front, on_message, front);
-		front->reservations =
-		    reservations_create(front, on_keys_free, front);
-	}
+	front->messages = messages_create(front, on_message, front);
+	front->reservations = reservations_create(front, on_keys_free, front);
 	shared->hosts = http_hosts_open(front->settings);
 	shared->tools = (struct http_tools){
 	    .keys = {.view = front->reader},

@@ -31,6 +31,7 @@ struct messages_listener {
 	struct stream *stream;
 	/* Of the worker; empty: the replicator, for other nodes. */
 	char name[FRONT_WORKER_BYTES_MAX];
+	bool is_http; /* has no subscribers, so gets only internal messages */
 	bool has_lost_all; /* for pubsub_stream_send() */
 	TAILQ_ENTRY(messages_listener) link;
 };
@@ -90,12 +91,15 @@ on_count(void *context, enum subscription kind, struct slice name,
 	buffer_clear(&messages->scratch, SCRATCH_BYTES_MAX);
 	pubsub_event_append(&messages->scratch, &event);
 	TAILQ_FOREACH(listener, &messages->listeners, link)
-		pubsub_stream_tell(
-		    listener->stream, buffer_slice(&messages->scratch));
+		if (!listener->is_http)
+			pubsub_stream_tell(
+			    listener->stream, buffer_slice(&messages->scratch));
 }
 
+/* `name` is empty for the replicator. */
 static struct messages_listener *
-add_listener(struct messages *messages, struct stream *stream)
+add_listener(
+    struct messages *messages, struct stream *stream, struct slice name)
 {
 	const struct pubsub_event speaker = {
 	    .type = PUBSUB_SPEAKER, .number = messages->id};
@@ -104,10 +108,14 @@ add_listener(struct messages *messages, struct stream *stream)
 
 	listener->messages = messages;
 	listener->stream = stream;
+	snprintf(listener->name, sizeof(listener->name), "%.*s", (int)name.size,
+	    (const char *)name.data);
+	listener->is_http = slice_starts_with(name, slice_of_string("http-"));
 	TAILQ_INSERT_TAIL(&messages->listeners, listener, link);
 	pubsub_event_append(out, &speaker);
-	pubsub_event_append_all(
-	    out, messages->subscriptions, SUBSCRIBER_OWN, SIZE_MAX);
+	if (!listener->is_http)
+		pubsub_event_append_all(
+		    out, messages->subscriptions, SUBSCRIBER_OWN, SIZE_MAX);
 	return listener;
 }
 
@@ -191,10 +199,10 @@ void
 messages_publish(struct messages *messages, const struct message *message)
 {
 	bool is_cluster = messages->front->reads != NULL;
-	bool is_counted = is_cluster &&
-	    !(message->is_sharded &&
-		slice_starts_with(
-		    message->channel, slice_of_string(MESSAGES_OWN_PREFIX)));
+	bool is_internal = message->is_sharded &&
+	    slice_starts_with(
+		message->channel, slice_of_string(MESSAGES_OWN_PREFIX));
+	bool is_counted = is_cluster && !is_internal;
 	const struct pubsub_event event = {.type = PUBSUB_MESSAGE,
 	    .is_sharded = message->is_sharded,
 	    .number = is_counted ? messages->id : 0,
@@ -206,13 +214,15 @@ messages_publish(struct messages *messages, const struct message *message)
 	if (is_counted)
 		count_published(messages);
 	metrics_add(METRIC_MESSAGES_SENT, 0, 0, 1);
-	if (!TAILQ_EMPTY(&messages->listeners)) {
-		buffer_clear(&messages->scratch, SCRATCH_BYTES_MAX);
-		pubsub_event_append(&messages->scratch, &event);
-	}
-	TAILQ_FOREACH(listener, &messages->listeners, link)
+	buffer_clear(&messages->scratch, SCRATCH_BYTES_MAX);
+	TAILQ_FOREACH(listener, &messages->listeners, link) {
+		if (listener->is_http && !is_internal)
+			continue;
+		if (buffer_size(&messages->scratch) == 0)
+			pubsub_event_append(&messages->scratch, &event);
 		lost += !pubsub_stream_send(listener->stream,
 		    buffer_slice(&messages->scratch), &listener->has_lost_all);
+	}
 	if (lost > 0)
 		metrics_add(METRIC_MESSAGES_LOST, 0, 0, lost);
 	messages->on_message(messages->context, message);
@@ -386,9 +396,7 @@ messages_listen(struct messages *messages, struct stream *stream,
 	if (count != 2 || words[0].size >= sizeof(listener->name) ||
 	    words[1].size != 8)
 		return NULL;
-	listener = add_listener(messages, stream);
-	snprintf(listener->name, sizeof(listener->name), "%.*s",
-	    (int)words[0].size, (const char *)words[0].data);
+	listener = add_listener(messages, stream, words[0]);
 	TAILQ_FOREACH(speaker, &messages->speakers, link)
 		if (speaker->id == u64_load(words[1].data))
 			return listener;
@@ -397,7 +405,7 @@ messages_listen(struct messages *messages, struct stream *stream,
 	return listener;
 }
 
-/* A worker of this role has a socket of its name. */
+/* Each TCP and HTTP worker has a socket of its name. */
 static enum status
 on_name(void *context, const char *name, struct error *err)
 {
@@ -406,7 +414,8 @@ on_name(void *context, const char *name, struct error *err)
 	const struct speaker *speaker;
 	char worker[FRONT_WORKER_BYTES_MAX];
 
-	if (!front_worker_of(name, front->role->name, ".bus", worker) ||
+	if ((!front_worker_of(name, "tcp", ".bus", worker) &&
+		!front_worker_of(name, "http", ".bus", worker)) ||
 	    strcmp(worker, settings_string(front->settings, "name")) == 0)
 		return STATUS_OK;
 	TAILQ_FOREACH(speaker, &messages->speakers, link)
@@ -436,7 +445,8 @@ on_look(void *context)
 	if (speaker == NULL)
 		loop_timer_start(messages->look, LOOK_MS);
 	else
-		speaker->listener = add_listener(messages, speaker->stream);
+		speaker->listener = add_listener(
+		    messages, speaker->stream, slice_of_string(""));
 }
 
 /* Subscriptions */

@@ -3,10 +3,11 @@
  * never stored: a publisher waits for nothing, and a client that subscribes
  * later misses them.
  *
- * Each worker receives the messages of the other workers of its role and node
- * over the bus (bus.h). It exchanges messages with other nodes through the
- * replicator (common/pubsub/pubsub_event.h). So there is one path from any
- * worker to any other, and a worker's messages arrive in order.
+ * Each worker receives the messages of the other workers of its node over the
+ * bus (bus.h); an HTTP worker only those of MESSAGES_OWN_PREFIX. It exchanges
+ * messages with other nodes through the replicator
+ * (common/pubsub/pubsub_event.h). So there is one path from any worker to any
+ * other, and a worker's messages arrive in order.
  *
  * Failure    A message is dropped for a worker whose queue is full, and that
  *            worker learns of the loss. It is lost to other nodes while a

@@ -7,7 +7,7 @@
  * continue. Of two reservations of a key, the older has priority.
  *
  * Reservations are broadcast as pub/sub messages (messages.h) to the workers of
- * every node. An HTTP worker receives them only if it runs the collector.
+ * every node.
  *
  * Failure    A reservation is a lease, which its worker renews. If that worker
  *            dies or hangs, or the release message is lost, the reservation
