@@ -1,7 +1,11 @@
 #include "common/types/hash_fields.h"
 
 #include "common/codec/append.h"
+#include "common/codec/checksum.h"
 #include "common/types/large.h"
+
+/* Above the sequences in use, and small enough for a double to hold a tag. */
+#define EXPIRED_TAG_MIN ((uint64_t)1 << 52)
 
 bool
 hash_field_decode(enum value_type encoding, const struct element *element,
@@ -163,5 +167,32 @@ hash_count_expired(const struct large *large, const struct tree_nodes *nodes,
 		return err->code;
 	if (place.rank < tree.count)
 		*out = place.rank;
+	return STATUS_OK;
+}
+
+enum status
+hash_tag(struct slice value, const struct tree_nodes *nodes, uint64_t now_ms,
+    uint64_t *sequence, struct error *err)
+{
+	uint8_t bytes[2 * sizeof(uint64_t)];
+	struct hash_field field;
+	struct packed fields;
+	struct large large;
+	uint64_t expired = 0;
+
+	if (large_open(value, &large)) {
+		if (hash_count_expired(&large, nodes, now_ms, &expired, err) !=
+		    STATUS_OK)
+			return err->code;
+	} else if (packed_open(value, &fields)) {
+		while (hash_field_next(&fields, &field))
+			expired += hash_field_is_expired(&field, now_ms);
+	}
+	if (expired == 0)
+		return STATUS_OK;
+	u64_store(bytes, *sequence);
+	u64_store(bytes + sizeof(uint64_t), expired);
+	*sequence = EXPIRED_TAG_MIN +
+	    hash64(slice_of(bytes, sizeof(bytes))) % EXPIRED_TAG_MIN;
 	return STATUS_OK;
 }

@@ -93,4 +93,15 @@ enum status
 hash_count_expired(const struct large *large, const struct tree_nodes *nodes,
     uint64_t now_ms, uint64_t *out, struct error *err) MUST_CHECK;
 
+/* In the sequence of an IF_SEQUENCE: the other bits are a hash_tag(). */
+#define SEQUENCE_IS_TAG ((uint64_t)1 << 62)
+
+/*
+ * Turns the sequence of a hash with deadlines into its tag, which changes
+ * whenever a field expires (common/command/FORMAT.md, "Tags"). Only a large
+ * hash uses `nodes`.
+ */
+enum status hash_tag(struct slice value, const struct tree_nodes *nodes,
+    uint64_t now_ms, uint64_t *sequence, struct error *err) MUST_CHECK;
+
 #endif

@@ -8,7 +8,9 @@
 #include "common/command/key_space.h"
 #include "common/quota/usage_page.h"
 #include "common/types/elements.h"
+#include "common/types/hash_fields.h"
 #include "frontend/binary/frame_pending.h"
+#include "frontend/core/store/entity_tags.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
@@ -203,6 +205,21 @@ complete(
 	    bytes_max - bytes_max / 64, &call->task->whole, err);
 }
 
+/* Finds a key's entry, with its tag as the sequence. */
+static inline enum status
+look_up(const struct frame_call *call, struct slice key, struct tcp_entry *out,
+    bool *found, struct error *err)
+{
+	if (tcp_store_look_up(call->store, call->request->database, key, out,
+		found, err) != STATUS_OK)
+		return err->code;
+	if (*found && UNLIKELY(hash_has_deadlines(out->type, out->value)) &&
+	    call->tags != NULL)
+		return entity_tags_read(
+		    call->tags, &out->value, &out->sequence, err);
+	return STATUS_OK;
+}
+
 /* GET and STAT. */
 static enum answer
 run_get(struct frame_call *call)
@@ -213,8 +230,7 @@ run_get(struct frame_call *call)
 	struct error err;
 	bool is_found;
 
-	if (tcp_store_look_up(call->store, request->database, request->key,
-		&found, &is_found, &err) != STATUS_OK)
+	if (look_up(call, request->key, &found, &is_found, &err) != STATUS_OK)
 		return fail(call, &err);
 	if (!is_found)
 		return refuse(call, FRAME_STATUS_NOT_FOUND, 0, "");
@@ -316,8 +332,7 @@ read_value(struct frame_call *call, struct slice key, size_t bytes_max,
 	bool is_found;
 
 	*out = (struct frame_entry){.state = FRAME_KEY_ABSENT};
-	if (tcp_store_look_up(call->store, call->request->database, key, &found,
-		&is_found, err) != STATUS_OK)
+	if (look_up(call, key, &found, &is_found, err) != STATUS_OK)
 		return err->code;
 	if (!is_found)
 		return STATUS_OK;
@@ -608,6 +623,18 @@ note(struct frame_pending *pending, const struct command *command)
 	    elements_named(command->value).elements.size == 0;
 }
 
+static bool
+add_command(struct frame_call *call, const struct frame_request *request)
+{
+	struct command command =
+	    frame_call_command(request, call->request->database);
+
+	note(call->pending, &command);
+	if (call->tags != NULL)
+		entity_tags_require(call->tags, &command);
+	return batch_builder_add(call->batch, &command);
+}
+
 /* Adds the request's commands to the open group; false if there is no room. */
 static bool
 add_commands(struct frame_call *call)
@@ -615,19 +642,12 @@ add_commands(struct frame_call *call)
 	const struct frame_request *request = call->request;
 	struct slice list = request->list;
 	struct frame_request item;
-	struct command command;
 
-	if (request->opcode != FRAME_OPCODE_BATCH) {
-		command = frame_call_command(request, request->database);
-		note(call->pending, &command);
-		return batch_builder_add(call->batch, &command);
-	}
-	while (frame_list_next_command(&list, &item)) {
-		command = frame_call_command(&item, request->database);
-		note(call->pending, &command);
-		if (!batch_builder_add(call->batch, &command))
+	if (request->opcode != FRAME_OPCODE_BATCH)
+		return add_command(call, request);
+	while (frame_list_next_command(&list, &item))
+		if (!add_command(call, &item))
 			return false;
-	}
 	return true;
 }
 

@@ -20,6 +20,7 @@
 
 struct batch_builder;
 struct command;
+struct entity_tags;
 struct frame_pending;
 struct frame_request;
 struct tcp_store;
@@ -31,6 +32,7 @@ struct frame_call {
 	const char *user; /* who asks */
 	struct type_filter types; /* of that user */
 	const struct usage_page *usage; /* NULL: no database has a limit */
+	struct entity_tags *tags; /* NULL: every tag is a sequence */
 	const struct tcp_store *store; /* READ */
 	struct tcp_task *task; /* READ; deinit it when it is done */
 	struct batch_builder *batch; /* WRITE */

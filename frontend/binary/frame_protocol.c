@@ -7,6 +7,7 @@
 #include "frontend/binary/frame_pending.h"
 #include "frontend/binary/frame_watch.h"
 #include "frontend/core/store/cold_reads.h"
+#include "frontend/core/store/entity_tags.h"
 #include "frontend/core/trace/trace_words.h"
 #include "frontend/protocol/frame.h"
 #include "frontend/protocol/frame_format.h"
@@ -26,6 +27,7 @@ struct frames {
 	struct tcp_shared *tcp;
 	struct frame_request request; /* at hand */
 	struct tcp_task task; /* of it, if it takes several runs */
+	struct entity_tags tags;
 	uint32_t ahead;
 	struct frame_watch *watch; /* NULL: he follows nothing */
 };
@@ -36,6 +38,7 @@ frame_open(struct session *session)
 	struct frames *frames = mem_new(sizeof(*frames));
 
 	frames->tcp = session->front->context;
+	frames->tags.front = session->front;
 	return frames;
 }
 
@@ -46,6 +49,7 @@ frame_close(void *state)
 
 	frame_watch_close(frames->watch);
 	tcp_task_deinit(&frames->task);
+	entity_tags_deinit(&frames->tags);
 	mem_free(frames);
 }
 
@@ -141,6 +145,7 @@ frame_answer(struct session *session, struct request *request)
 	    .server = &tcp->server,
 	    .user = identity_name(&session->identity),
 	    .usage = tcp->front->usage.page,
+	    .tags = &frames->tags,
 	    .store = &tcp->store,
 	    .task = &frames->task,
 	    .batch = request->batch,

@@ -16,7 +16,8 @@ $(call library,frontend/core,\
     session/session_accept.c session/session_limits.c session/session_memory.c \
     session/session_reads.c session/session_requests.c session/trace.c \
     session/write_quota.c \
-    store/buckets.c store/cold_reads.c store/key_reader.c store/reads.c \
+    store/buckets.c store/cold_reads.c store/entity_tags.c \
+    store/key_reader.c store/reads.c \
     store/collection_view.c store/tcp_elements.c store/tcp_reader.c \
     store/snapshots.c store/stored_tree.c store/write_status.c \
     trace/trace_sampler.c trace/trace_words.c \

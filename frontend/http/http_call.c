@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/base/word.h"
 #include "common/lsm/view/view_reader.h"
+#include "common/types/hash_fields.h"
 #include "common/types/json/value_json.h"
 #include "frontend/core/worker/tally.h"
 #include "frontend/http/http_conditions.h"
@@ -52,35 +53,11 @@ http_call_refuse(struct http_call *call, struct request *request)
 	return reply_problem(call, request);
 }
 
-static void
-failure_set(struct http_problem *problem, const struct error *err)
-{
-	switch (err->code) {
-	case STATUS_BUSY:
-	case STATUS_UNAVAILABLE:
-	case STATUS_TIMEOUT:
-	case STATUS_NOT_LEADER:
-	case STATUS_SHUTDOWN:
-		http_problem_set(problem, 503, "%s", err->text);
-		break;
-	case STATUS_LIMITED:
-		http_problem_set(problem, 429, "%s", err->text);
-		problem->retry_after_s = HTTP_RETRY_AFTER_S;
-		break;
-	case STATUS_NO_SPACE:
-	case STATUS_OVER_QUOTA:
-		http_problem_set(problem, 507, "%s", err->text);
-		break;
-	default:
-		http_problem_set(problem, 500, "%s", err->text);
-	}
-}
-
 enum answer
 http_call_fail(
     struct http_call *call, struct request *request, const struct error *err)
 {
-	failure_set(&call->problem, err);
+	http_problem_set_error(&call->problem, err);
 	if (request->class == REQUEST_WRITE)
 		call->problem.outcome = HTTP_OUTCOME_NOT_APPLIED;
 	(void)http_call_refuse(call, request);
@@ -395,6 +372,10 @@ look_up(struct http_call *call, struct slice key, struct entry *out,
 	if (key_reader_ask(&tools->keys, call->target.database, key, out, found,
 		err) != STATUS_OK)
 		return err->code;
+	if (*found && UNLIKELY(hash_has_deadlines(out->type, out->value)) &&
+	    entity_tags_read(&tools->tags, &out->value, &out->sequence, err) !=
+		STATUS_OK)
+		return err->code;
 	lookups_add(tools->lookups, call->target.database, key, *found);
 	return STATUS_OK;
 }
@@ -541,9 +522,13 @@ queue(struct http_call *call, struct request *request,
 		call->http->fields[HTTP_FIELD_IF_NONE_MATCH].data != NULL};
 	size_t done = 0;
 
-	while (
-	    done < count && batch_builder_add(request->batch, &commands[done]))
-		done++;
+	for (; done < count; done++) {
+		struct command command = commands[done];
+
+		entity_tags_require(&call->tools->tags, &command);
+		if (!batch_builder_add(request->batch, &command))
+			break;
+	}
 	if (done < count) {
 		batch_builder_discard_group(request->batch);
 		if (request->batch->end.group_count > 0)

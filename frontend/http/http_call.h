@@ -14,6 +14,7 @@
 #include "common/base/buffer.h"
 #include "common/base/status.h"
 #include "frontend/access/rights.h"
+#include "frontend/core/store/entity_tags.h"
 #include "frontend/core/store/key_reader.h"
 #include "frontend/core/worker/request.h"
 #include "frontend/http/http_batch.h"
@@ -32,6 +33,7 @@ struct session;
 /* What all calls share. */
 struct http_tools {
 	struct key_reader keys;
+	struct entity_tags tags;
 	struct lookups *lookups; /* where they are counted, or NULL */
 	struct http_limits limits;
 	struct buffer scratch; /* what a target decodes to */

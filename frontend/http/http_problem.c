@@ -84,3 +84,27 @@ http_problem_add(struct http_problem *problem, const char *text)
 	snprintf(
 	    problem->detail + size, sizeof(problem->detail) - size, "%s", text);
 }
+
+void
+http_problem_set_error(struct http_problem *problem, const struct error *err)
+{
+	switch (err->code) {
+	case STATUS_BUSY:
+	case STATUS_UNAVAILABLE:
+	case STATUS_TIMEOUT:
+	case STATUS_NOT_LEADER:
+	case STATUS_SHUTDOWN:
+		http_problem_set(problem, 503, "%s", err->text);
+		break;
+	case STATUS_LIMITED:
+		http_problem_set(problem, 429, "%s", err->text);
+		problem->retry_after_s = HTTP_RETRY_AFTER_S;
+		break;
+	case STATUS_NO_SPACE:
+	case STATUS_OVER_QUOTA:
+		http_problem_set(problem, 507, "%s", err->text);
+		break;
+	default:
+		http_problem_set(problem, 500, "%s", err->text);
+	}
+}

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "common/base/attributes.h"
+#include "common/base/status.h"
 
 #define HTTP_DETAIL_BYTES_MAX 320
 /* When a client may try again what failed for a while. */
@@ -56,5 +57,9 @@ void http_problem_add(struct http_problem *problem, const char *text);
 
 /* "Not Found" for 404; "" for a status that we do not use. */
 const char *http_status_title(unsigned status);
+
+/* Sets the problem of a request that the node could not serve. */
+void
+http_problem_set_error(struct http_problem *problem, const struct error *err);
 
 #endif

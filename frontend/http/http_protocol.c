@@ -362,6 +362,7 @@ role_open(struct front *front, struct net_options *options)
 	shared->hosts = http_hosts_open(front->settings);
 	shared->tools = (struct http_tools){
 	    .keys = {.view = front->reader},
+	    .tags = {.front = front},
 	    .lookups = &front->tally.lookups,
 	    .limits = {.hosts = shared->hosts,
 		.databases = limits->databases,
@@ -383,6 +384,7 @@ role_close(void *context)
 	messages_close(shared->front->messages);
 	http_hosts_close(shared->hosts);
 	key_reader_deinit(&shared->tools.keys);
+	entity_tags_deinit(&shared->tools.tags);
 	buffer_deinit(&shared->tools.scratch);
 	buffer_deinit(&shared->tools.aside);
 	buffer_deinit(&shared->tools.whole);

@@ -228,3 +228,24 @@ deadline_index_commit(
 	return deadline_at(
 	    &tree, tree.count - 1, &large->deadlines.last_ms, err);
 }
+
+enum status
+deadline_index_find_tag(struct step *step, uint64_t *out, struct error *err)
+{
+	struct deadline_index index;
+	struct large large;
+	bool has_failed;
+
+	/* The lookups of nodes invalidate a borrowed value. */
+	if (!step->lasts)
+		step->entry.value = arena_dup(step->memory, step->entry.value);
+	(void)large_open(step->entry.value, &large);
+	deadline_index_init(&index, step, &large);
+	*out = step->entry.sequence;
+	if (hash_tag(step->entry.value, &index.nodes, step_field_time(step),
+		out, err) != STATUS_OK)
+		*out = 0;
+	has_failed = index.has_failed;
+	deadline_index_deinit(&index);
+	return has_failed ? err->code : STATUS_OK;
+}

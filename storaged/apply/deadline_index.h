@@ -42,4 +42,11 @@ void deadline_index_move(struct deadline_index *index, struct slice name,
 enum status deadline_index_commit(struct deadline_index *index,
     enum group_result *result, struct error *err) MUST_CHECK;
 
+/*
+ * Finds the tag of the step's key, which is a hash with deadlines. It is 0 if
+ * the tree is damaged.
+ */
+enum status deadline_index_find_tag(
+    struct step *step, uint64_t *out, struct error *err) MUST_CHECK;
+
 #endif

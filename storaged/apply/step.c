@@ -14,6 +14,7 @@
 #include "common/types/hash_fields.h"
 #include "storaged/apply/apply.h"
 #include "storaged/apply/chunked_value.h"
+#include "storaged/apply/deadline_index.h"
 #include "storaged/apply/edits.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/evaluate_private.h"
@@ -99,6 +100,22 @@ look_up(struct step *step, struct error *err)
 	step->version = large_version(step->entry.value);
 	if (UNLIKELY(hash_has_deadlines(step->entry.type, step->entry.value)))
 		check_fields(step);
+	return STATUS_OK;
+}
+
+/* Replaces the tag of an IF_SEQUENCE by the key's sequence if it is current. */
+static __attribute__((noinline)) enum status
+resolve_tag(struct step *step, struct error *err)
+{
+	uint64_t tag = step->entry.sequence;
+
+	if (!step->evaluation->is_apply_v2 || !step->present)
+		return STATUS_OK;
+	if (step->field_due_ms != 0 &&
+	    deadline_index_find_tag(step, &tag, err) != STATUS_OK)
+		return err->code;
+	if (tag != 0 && step->command.sequence == (tag | SEQUENCE_IS_TAG))
+		step->command.sequence = step->entry.sequence;
 	return STATUS_OK;
 }
 
@@ -585,6 +602,9 @@ step_evaluate(struct step *step, enum group_result *result, struct error *err)
 	if (step->command.op != COMMAND_DELETE_RANGE)
 		step->hash = hash64(step->command.key);
 	if (command_reads(&step->command) && look_up(step, err) != STATUS_OK)
+		return err->code;
+	if (UNLIKELY(step->command.sequence >= SEQUENCE_IS_TAG) &&
+	    resolve_tag(step, err) != STATUS_OK)
 		return err->code;
 	*result = evaluate_command(step);
 	/* RETURN_OLD. A deleted string keeps its chunks until a COLLECT. */

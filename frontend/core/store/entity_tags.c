@@ -1,0 +1,60 @@
+#include "frontend/core/store/entity_tags.h"
+
+#include "common/command/command.h"
+#include "common/loop/loop.h"
+#include "common/lsm/view/view_reader.h"
+#include "common/types/hash_fields.h"
+#include "frontend/core/store/buckets.h"
+#include "frontend/core/store/key_reader.h"
+#include "frontend/core/store/write_status.h"
+#include "frontend/core/worker/front.h"
+
+void
+entity_tags_deinit(struct entity_tags *tags)
+{
+	buffer_deinit(&tags->value);
+}
+
+static bool
+store_compares_tags(const struct front *front)
+{
+	return write_status_has_apply_v2(
+	    front->write_status, loop_now_ms(front->loop));
+}
+
+enum status
+entity_tags_read(struct entity_tags *tags, struct slice *value,
+    uint64_t *sequence, struct error *err)
+{
+	struct key_reader keys = {.view = tags->front->reader};
+	struct buckets buckets = {
+	    .context = &keys, .get = key_reader_get_elements};
+	const struct tree_nodes nodes = {
+	    .context = &buckets, .get = buckets_get_node};
+	uint64_t now_ms = view_reader_now_ms(keys.view);
+	enum status status;
+
+	if (hash_first_deadline(*value) > now_ms ||
+	    !store_compares_tags(tags->front))
+		return STATUS_OK;
+	if (large_open(*value, &buckets.large)) {
+		buffer_clear(&tags->value, 0);
+		buffer_append_slice(&tags->value, *value);
+		*value = buffer_slice(&tags->value);
+	}
+	status = hash_tag(*value, &nodes, now_ms, sequence, err);
+	key_reader_deinit(&keys);
+	return status;
+}
+
+void
+entity_tags_require(const struct entity_tags *tags, struct command *command)
+{
+	if ((command->flags & COMMAND_IF_SEQUENCE) == 0)
+		return;
+	/* No key has so large a tag, and none has the sequence 0. */
+	if (command->sequence >= SEQUENCE_IS_TAG)
+		command->sequence = 0;
+	else if (store_compares_tags(tags->front))
+		command->sequence |= SEQUENCE_IS_TAG;
+}
