@@ -1,5 +1,5 @@
 /*
- * stream_spool - moves the buffers of a slow stream to the spool (spool_file.h).
+ * stream_spool - moves the buffers of a slow stream to the spool file.
  *
  * Spooled output extends the socket's buffer: it is sent before all other
  * output, and is not part of stream_output_waiting(). It still counts towards

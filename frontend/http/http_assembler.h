@@ -81,7 +81,7 @@ size_t http_assembler_pending_bytes(const struct http_assembler *assembler);
 size_t http_assembler_body_bytes(const struct http_assembler *assembler);
 
 /*
- * Moves an incomplete body to the spool (common/net/spool_file.h), where its rest
+ * Moves an incomplete body to the spool (spool_file.h), where its rest
  * follows. Returns false if the body stays where it is.
  */
 bool http_assembler_spool(struct http_assembler *assembler,

@@ -533,7 +533,7 @@ fill(struct writes *writes, struct proposal *proposal)
 		if (write->state != WRITE_WAITING ||
 		    !proposal_add(proposal, write->batch))
 			continue;
-		/* A time to live counts from the stamp, not from the arrival. */
+		/* A time to live counts from the stamp, not the arrival. */
 		if (write->may_set_deadlines &&
 		    batch_decode(write->batch, &batch, &ignored) == STATUS_OK)
 			ticks_note_batch(writes->ticks, &batch);

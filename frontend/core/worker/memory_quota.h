@@ -14,7 +14,7 @@
  * use a reserve, so they do not wait for large ones.
  *
  * Slow clients cannot keep the quota from others. While it is exhausted, their
- * buffers move to the spool (common/net/spool_file.h), and they return their claims.
+ * buffers move to the spool (spool_file.h), and they return their claims.
  * If the spool has no room, stalled clients are disconnected, and later also
  * those that are merely slow.
  *

@@ -160,7 +160,7 @@ is_clustered(struct resp_call *call)
 {
 	const struct settings *settings = call->server->settings;
 
-	/* Frontends of a cluster have the first key, script workers the other. */
+	/* Cluster frontends have the first key, script workers the other. */
 	return settings != NULL &&
 	    (settings_has(settings, "read_consistency") ||
 		settings_has(settings, "replicated"));

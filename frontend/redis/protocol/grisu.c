@@ -92,8 +92,8 @@ scale(uint64_t significand, int exponent)
 
 /*
  * Returns how often to subtract `unit` from a candidate to bring it closest to
- * the number, within the interval. `candidate`, `number` and `low` are distances
- * below the upper bound.
+ * the number, within the interval. `candidate`, `number` and `low` are
+ * distances below the upper bound.
  */
 static unsigned
 count_corrections(
@@ -124,7 +124,7 @@ shorten(const struct interval *interval)
 	    interval->high >> interval->point, -interval->power};
 
 	if (rest <= width) {
-		/* The integer part suffices, perhaps without its last digits. */
+		/* The integer part suffices, perhaps only its first digits. */
 		while (result.significand >= 10 &&
 		    rest + result.significand % 10 * unit <= width) {
 			rest += result.significand % 10 * unit;

@@ -131,8 +131,8 @@ void tracker_taken(struct resp *resp);
 void tracker_replied(struct resp *resp);
 
 /*
- * Call before the reply to a write is built. Consumes the change feed up to that
- * write or, if the feed lags too far, invalidates all of the client's keys.
+ * Call before the reply to a write is built. Consumes the change feed up to
+ * that write or, if the feed lags too far, invalidates all the client's keys.
  */
 void tracker_catch_up(struct resp *resp);
 
