@@ -17,7 +17,7 @@
 static const struct op {
 	const char *name;
 	enum command_op op;
-	const char *const names[28];
+	const char *const names[HTTP_VALUE_NAME_COUNT + 11];
 } ops[] = {
     {"put", COMMAND_PUT,
 	{"op", "key", "key_b64", "field", "field_b64", HTTP_VALUE_NAMES, "ttl",

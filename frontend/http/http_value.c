@@ -7,12 +7,10 @@
 
 static const char *const names[] = {HTTP_VALUE_NAMES};
 
-#define NAME_COUNT (sizeof(names) / sizeof(names[0]))
-
 bool
 http_value_is_name(struct slice name)
 {
-	for (size_t i = 0; i < NAME_COUNT; i++)
+	for (size_t i = 0; i < HTTP_VALUE_NAME_COUNT; i++)
 		if (slice_equal(name, slice_of_string(names[i])))
 			return true;
 	return false;
@@ -21,7 +19,7 @@ http_value_is_name(struct slice name)
 bool
 http_value_is_in(const json_t *object)
 {
-	for (size_t i = 0; i < NAME_COUNT; i++)
+	for (size_t i = 0; i < HTTP_VALUE_NAME_COUNT; i++)
 		if (json_object_get(object, names[i]) != NULL)
 			return true;
 	return false;
@@ -86,7 +84,7 @@ http_value_take(const json_t *object, struct arena *arena,
 	const struct json_member *collection = NULL;
 	const char *found = NULL;
 
-	for (size_t i = 0; i < NAME_COUNT; i++) {
+	for (size_t i = 0; i < HTTP_VALUE_NAME_COUNT; i++) {
 		const struct json_member *member;
 
 		if (json_object_get(object, names[i]) == NULL)

@@ -23,6 +23,8 @@
 
 /* The names of these members, to be listed among others. */
 #define HTTP_VALUE_NAMES "value", "value_b64" ELEMENTS_JSON_NAMES
+#define HTTP_VALUE_NAME_COUNT \
+	(sizeof((const char *[]){HTTP_VALUE_NAMES}) / sizeof(const char *))
 
 /* Whether a name is one of them. */
 bool http_value_is_name(struct slice name);
