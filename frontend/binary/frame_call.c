@@ -8,13 +8,12 @@
 #include "common/command/key_space.h"
 #include "common/quota/usage_page.h"
 #include "common/types/elements.h"
-#include "common/types/hash_fields.h"
 #include "frontend/binary/frame_pending.h"
 #include "frontend/core/store/entity_tags.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
-#include "frontend/core/store/tcp_elements.h"
 #include "frontend/core/store/tcp_store.h"
 
 /* When a client may try a read again that could not be made. */
@@ -184,7 +183,7 @@ whole_size(const struct frame_call *call, const struct tcp_entry *entry)
 {
 	return LIKELY(entry->type == VALUE_STRING)
 	    ? entry->value.size
-	    : tcp_elements_size(call->store, entry);
+	    : value_size(call->store, entry);
 }
 
 /*
@@ -199,10 +198,9 @@ complete(
 
 	if (LIKELY(entry->type == VALUE_STRING) || !takes(call, entry->type))
 		return STATUS_OK;
-	return ((call->request->flags & FRAME_WITH_DEADLINES) != 0
-		? tcp_elements_complete_timed
-		: tcp_elements_complete)(call->store, entry,
-	    bytes_max - bytes_max / 64, &call->task->whole, err);
+	return value_complete(call->store, entry, bytes_max - bytes_max / 64,
+	    (call->request->flags & FRAME_WITH_DEADLINES) != 0,
+	    &call->task->whole, err);
 }
 
 /* Finds a key's entry, with its tag as the sequence. */
@@ -213,8 +211,7 @@ look_up(const struct frame_call *call, struct slice key, struct tcp_entry *out,
 	if (tcp_store_look_up(call->store, call->request->database, key, out,
 		found, err) != STATUS_OK)
 		return err->code;
-	if (*found && UNLIKELY(hash_has_deadlines(out->type, out->value)) &&
-	    call->tags != NULL)
+	if (*found && UNLIKELY(out->type == VALUE_HASH) && call->tags != NULL)
 		return entity_tags_read(
 		    call->tags, &out->value, &out->sequence, err);
 	return STATUS_OK;

@@ -7,8 +7,7 @@
 #include "common/command/key_space.h"
 #include "common/command/reply.h"
 #include "common/types/elements.h"
-#include "common/types/large.h"
-#include "frontend/core/store/buckets.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 
@@ -75,13 +74,12 @@ find_head(const struct reply_group *group, struct reply_cursor *cursor,
 {
 	struct reply_cursor rest = *cursor;
 	struct reply_command command;
-	struct large large;
 	bool is_found = false;
 
 	for (uint32_t i = 0; i < group->command_count; i++) {
 		CHECK(reply_cursor_next_command(&rest, &command));
 		if (is_found || !command.has_old || command.affected ||
-		    !large_open(command.old, &large))
+		    !value_result_is_large(command.old))
 			continue;
 		is_found = true;
 		*index = i;

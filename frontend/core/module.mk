@@ -18,8 +18,8 @@ $(call library,frontend/core,\
     session/write_quota.c \
     store/buckets.c store/cold_reads.c store/entity_tags.c \
     store/key_reader.c store/reads.c \
-    store/collection_view.c store/tcp_elements.c store/tcp_reader.c \
-    store/snapshots.c store/stored_tree.c store/write_status.c \
+    store/tcp_reader.c store/value_chunks.c store/value_view.c \
+    store/snapshots.c store/write_status.c \
     trace/trace_sampler.c trace/trace_words.c \
     watch/feed_waiter.c watch/watch.c watch/watch_cause.c watch/watch_place.c \
     worker/client_limits.c worker/cpu_time.c worker/front.c worker/lookups.c \

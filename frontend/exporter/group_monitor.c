@@ -4,7 +4,7 @@
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/types/stream_groups.h"
-#include "frontend/core/store/stored_tree.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/core/worker/periodic_job.h"
 #include "frontend/exporter/group_stats.h"
 #include "frontend/exporter/stream_search.h"
@@ -44,7 +44,7 @@ count_records(const struct tree *tree, enum group_record_kind kind,
 
 static enum status
 measure_group(struct group_stats *stats, const struct named *key,
-    struct stored_tree *stream, uint64_t rank, struct error *err)
+    struct value_tree *stream, uint64_t rank, struct error *err)
 {
 	const struct tree *tree = &stream->tree;
 	uint64_t gauges[GROUP_GAUGE_COUNT] = {0};
@@ -73,9 +73,9 @@ measure_stream(struct measurement *work, const struct named *key)
 	const struct group_record all = {.kind = RECORD_GROUP};
 	struct group_stats *stats = &work->stats;
 	struct tree_range groups = {0};
-	struct stored_tree stream;
+	struct value_tree stream;
 	struct error ignored;
-	bool is_read = stored_tree_open(work->keys, key->space, key->name,
+	bool is_read = value_tree_load(work->keys, key->space, key->name,
 			   &stream, &ignored) == STATUS_OK &&
 	    stream_groups_list(&stream.tree, &all, &groups, &ignored) ==
 		STATUS_OK;
@@ -85,7 +85,7 @@ measure_stream(struct measurement *work, const struct named *key)
 		is_read = stats->group_count < GROUP_STATS_MAX &&
 		    measure_group(stats, key, &stream, rank++, &ignored) ==
 			STATUS_OK;
-	stored_tree_close(&stream);
+	value_tree_close(&stream);
 	stats->is_complete &= is_read;
 	return !is_read || groups.end > groups.from;
 }

@@ -7,7 +7,7 @@
 #include "common/os/clock.h"
 #include "frontend/core/session/element_rules.h"
 #include "frontend/core/store/key_reader.h"
-#include "frontend/core/store/stored_tree.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/exporter/group_stats.h"
 #include "storaged/apply/store_format.h"
 
@@ -35,7 +35,7 @@ check_stream(struct stream_search *search, struct key_reader *keys,
 {
 	const struct key_spaces spaces = view_reader_spaces(keys->view);
 	int database = key_space_database(&spaces, stored);
-	struct stored_tree stream;
+	struct value_tree stream;
 	enum status status;
 	struct slice key;
 
@@ -44,7 +44,7 @@ check_stream(struct stream_search *search, struct key_reader *keys,
 	key = key_space_strip(&spaces, (unsigned)database, stored);
 	if (name_table_find(&search->streams, (unsigned)database, key) != NULL)
 		return STATUS_OK;
-	status = stored_tree_open(keys, (unsigned)database, key, &stream, err);
+	status = value_tree_load(keys, (unsigned)database, key, &stream, err);
 	if (stream.tree.record_count > 0) {
 		if (search->streams.count < GROUP_STATS_MAX)
 			(void)name_table_add(&search->streams,
@@ -52,7 +52,7 @@ check_stream(struct stream_search *search, struct key_reader *keys,
 		else
 			search->has_overflow = true;
 	}
-	stored_tree_close(&stream);
+	value_tree_close(&stream);
 	return status;
 }
 

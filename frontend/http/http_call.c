@@ -5,13 +5,12 @@
 #include "common/base/mem.h"
 #include "common/base/word.h"
 #include "common/lsm/view/view_reader.h"
-#include "common/types/hash_fields.h"
 #include "common/types/json/value_json.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/core/worker/tally.h"
 #include "frontend/http/http_conditions.h"
 #include "frontend/http/http_consistency.h"
 #include "frontend/http/http_console.h"
-#include "frontend/http/http_elements.h"
 #include "frontend/http/http_list.h"
 #include "frontend/http/http_pending.h"
 #include "frontend/http/http_sweep.h"
@@ -372,7 +371,7 @@ look_up(struct http_call *call, struct slice key, struct entry *out,
 	if (key_reader_ask(&tools->keys, call->target.database, key, out, found,
 		err) != STATUS_OK)
 		return err->code;
-	if (*found && UNLIKELY(hash_has_deadlines(out->type, out->value)) &&
+	if (*found && UNLIKELY(out->type == VALUE_HASH) &&
 	    entity_tags_read(&tools->tags, &out->value, &out->sequence, err) !=
 		STATUS_OK)
 		return err->code;
@@ -397,6 +396,7 @@ unread(struct http_call *call, struct request *request, const struct error *err)
 static enum answer
 find_field(struct http_call *call, struct request *request, struct entry *entry)
 {
+	struct value_view hash;
 	struct element field;
 	struct error err;
 	bool found;
@@ -407,8 +407,13 @@ find_field(struct http_call *call, struct request *request, struct entry *entry)
 		    value_type_name(entry->type));
 		return reply_problem(call, request);
 	}
-	if (http_elements_find(&call->tools->keys, entry, call->target.field,
-		&field, &found, &err) != STATUS_OK)
+	if (!value_view_open_entry(&call->tools->keys, entry, &hash)) {
+		(void)error_set(&err, STATUS_CORRUPT,
+		    "the hash is damaged, or written by a later release");
+		return unread(call, request, &err);
+	}
+	if (value_view_find(&hash, call->target.field, &field, &found, &err) !=
+	    STATUS_OK)
 		return unread(call, request, &err);
 	if (!found) {
 		http_problem_set_field(
@@ -428,8 +433,8 @@ reply_elements(
 	struct http_tools *tools = call->tools;
 	struct error err;
 
-	if (http_elements_complete(&tools->keys, entry, &tools->whole, &err) ==
-	    STATUS_OK) {
+	if (value_complete_entry(&tools->keys, entry, HTTP_ELEMENTS_BYTES_MAX,
+		&tools->whole, &err) == STATUS_OK) {
 		http_reply_entry(&call->reply, entry,
 		    view_reader_shown_ms(tools->keys.view));
 		buffer_clear(&tools->whole, HTTP_LIST_BYTES_MAX);
@@ -446,6 +451,7 @@ static enum answer
 run_get(struct http_call *call, struct request *request)
 {
 	enum answer answer = ANSWER_DONE;
+	struct value_view view;
 	struct entry entry;
 	struct error err;
 	bool found;
@@ -477,7 +483,8 @@ run_get(struct http_call *call, struct request *request)
 	case HTTP_VERDICT_FAILED:
 		return reply_problem(call, request);
 	case HTTP_VERDICT_NOT_MODIFIED:
-		if (http_elements_have_expired(&call->tools->keys, &entry))
+		if (value_view_open_entry(&call->tools->keys, &entry, &view) &&
+		    value_view_has_expired(&view))
 			break;
 		http_reply_empty(&call->reply, 304, entry.sequence);
 		return ANSWER_REPLIED;
@@ -567,12 +574,12 @@ complete(struct http_tools *tools, struct entry *entry, bool *is_omitted,
     struct error *err)
 {
 	size_t taken = buffer_size(&tools->aside);
-	size_t size = http_elements_size(entry);
+	size_t size = value_size_entry(&tools->keys, entry);
 
 	*is_omitted = size > 0 && taken + size > VALUES_BYTES_MAX;
-	return *is_omitted
-	    ? STATUS_OK
-	    : http_elements_complete(&tools->keys, entry, &tools->whole, err);
+	return *is_omitted ? STATUS_OK
+			   : value_complete_entry(&tools->keys, entry,
+				 HTTP_ELEMENTS_BYTES_MAX, &tools->whole, err);
 }
 
 /* One result of a list of reads. */
@@ -619,12 +626,12 @@ ask_ahead(struct http_call *call, size_t next)
 			&ignored) != STATUS_OK ||
 		    !found)
 			continue;
-		size = http_elements_size(&entry);
+		size = value_size_entry(&tools->keys, &entry);
 		if (size > left)
 			return;
 		left -= size;
-		(void)!http_elements_complete(
-		    &tools->keys, &entry, &tools->whole, &ignored);
+		(void)!value_complete_entry(&tools->keys, &entry,
+		    HTTP_ELEMENTS_BYTES_MAX, &tools->whole, &ignored);
 	}
 }
 

@@ -9,8 +9,8 @@
 #include "common/types/json/value_json.h"
 #include "frontend/access/rights.h"
 #include "frontend/core/store/key_reader.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/http/http_consistency.h"
-#include "frontend/http/http_elements.h"
 #include "frontend/http/http_reply.h"
 #include "frontend/http/http_request.h"
 #include "frontend/http/http_target.h"
@@ -199,15 +199,15 @@ static enum taking
 entry_take(struct http_list *list, struct key_reader *reader, struct slice key,
     struct entry entry, struct error *err)
 {
-	size_t size = http_elements_size(&entry);
+	size_t size = value_size_entry(reader, &entry);
 
 	if (size > HTTP_ELEMENTS_BYTES_MAX)
 		entry.value = SLICE_EMPTY;
 	else if (list->count > 0 &&
 	    list->bytes + entry.key.size + size > HTTP_LIST_BYTES_MAX)
 		return TAKES_NO_MORE;
-	else if (http_elements_complete(reader, &entry, &list->whole, err) !=
-	    STATUS_OK)
+	else if (value_complete_entry(reader, &entry, HTTP_ELEMENTS_BYTES_MAX,
+		     &list->whole, err) != STATUS_OK)
 		return err->code == STATUS_COLD ? TAKES_LATER : TAKES_FAILED;
 	entry_add(list, key, &entry, view_reader_shown_ms(reader->view));
 	buffer_clear(&list->last, KEY_BYTES_MAX);
@@ -224,14 +224,14 @@ ask_ahead(struct http_list *list, struct key_reader *reader,
 
 	for (; next < page->count; next++) {
 		struct entry entry = page->entries[next];
-		size_t size = http_elements_size(&entry);
+		size_t size = value_size_entry(reader, &entry);
 		struct error ignored;
 
 		if (size > left)
 			return;
 		left -= size;
-		(void)!http_elements_complete(
-		    reader, &entry, &list->whole, &ignored);
+		(void)!value_complete_entry(reader, &entry,
+		    HTTP_ELEMENTS_BYTES_MAX, &list->whole, &ignored);
 	}
 }
 

@@ -23,6 +23,9 @@
 #define HTTP_LIST_COUNT_MAX 10000u
 #define HTTP_LIST_BYTES_MAX (1u << 20)
 
+/* The limit of a collection that is returned whole: that of a string. */
+#define HTTP_ELEMENTS_BYTES_MAX (16u << 20)
+
 struct http_list;
 struct http_target;
 struct key_reader;

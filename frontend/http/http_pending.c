@@ -6,7 +6,7 @@
 #include "common/command/command.h"
 #include "common/command/key_space.h"
 #include "common/types/elements.h"
-#include "frontend/core/store/buckets.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/http/http_batch.h"
 #include "frontend/http/http_list.h"
 #include "frontend/write_client/write_client.h"

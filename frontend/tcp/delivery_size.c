@@ -3,8 +3,8 @@
 #include "common/base/arena.h"
 #include "common/types/stream_groups.h"
 #include "common/types/tree_splice.h"
-#include "frontend/core/store/tcp_elements.h"
 #include "frontend/core/store/tcp_store.h"
+#include "frontend/core/store/value_view.h"
 
 /* See the definition of a size in delivery_size.h. */
 #define NODE_BYTES_DIVISOR 3U
@@ -281,13 +281,10 @@ delivery_size_measure(const struct tcp_store *store,
 	struct measurement measurement = {.query = query,
 	    .change = query->change,
 	    .now_ms = store->time(store->context).now_ms};
-	struct buckets buckets;
-	const struct tree_nodes nodes = {
-	    .context = &buckets, .get = buckets_get_node};
+	struct value_tree stream;
 	enum status status = STATUS_OK;
 	struct arena memory = {0};
 	struct tcp_entry entry;
-	struct packed packed;
 	bool found;
 
 	*out = (struct delivery_size){0};
@@ -297,10 +294,8 @@ delivery_size_measure(const struct tcp_store *store,
 	if (!found || entry.type != VALUE_STREAM)
 		return STATUS_OK;
 	entry.value = arena_dup(&memory, entry.value);
-	if (tcp_elements_open(store, &entry, &buckets))
-		measurement.tree = large_tree(&buckets.large, &nodes);
-	else if (packed_open(entry.value, &packed))
-		measurement.tree = tree_of_packed(&packed);
+	if (value_view_open(store, &entry, &stream.view))
+		measurement.tree = *value_tree_open(&stream);
 	if (measurement.tree.count > 0)
 		status = measure_stream(&measurement, err);
 	if (status == STATUS_OK)

@@ -8,7 +8,7 @@
 #include "common/types/large.h"
 #include "common/types/ordered_change.h"
 #include "common/types/tree_splice.h"
-#include "frontend/core/store/tcp_store.h"
+#include "frontend/core/store/value_view.h"
 
 struct tcp_size {
 	uint64_t hash; /* of the key and its database */
@@ -40,27 +40,23 @@ size_of(struct estimate *copies, uint8_t database, struct slice key)
 }
 
 static void
-measure(struct tcp_size *size, const struct tcp_entry *entry)
+measure(struct tcp_size *size, const struct tcp_store *store,
+    const struct tcp_entry *entry)
 {
-	struct packed packed;
-	struct large large;
+	struct value_view view;
 
 	size->bytes = entry->value.size;
-	if (entry->type == VALUE_STRING)
+	if (entry->type == VALUE_STRING ||
+	    !value_view_open(store, entry, &view))
 		return;
-	if (entry->type == VALUE_CHUNKED_STRING) {
-		size->is_chunked = large_open(entry->value, &large);
-		size->bytes = (size_t)large.bytes;
+	if (view.type == VALUE_STRING) {
+		size->is_chunked = true;
+		size->bytes = (size_t)view.bytes;
 		return;
 	}
-	size->is_large = large_open(entry->value, &large);
-	if (size->is_large) {
-		size->count = large.count;
-		size->elements_bytes = large.bytes;
-	} else if (packed_open(entry->value, &packed)) {
-		size->count = packed.count;
-		size->elements_bytes = packed.elements.size;
-	}
+	size->is_large = view.is_large;
+	size->count = view.count;
+	size->elements_bytes = view.bytes;
 }
 
 /* Makes *bytes that of the key's value, if it is larger. */
@@ -78,7 +74,7 @@ look_up(struct estimate *copies, const struct tcp_store *store,
 			err) != STATUS_OK)
 			return err->code;
 		if (found)
-			measure(size, &entry);
+			measure(size, store, &entry);
 	}
 	if (size->bytes > *bytes)
 		*bytes = size->bytes;

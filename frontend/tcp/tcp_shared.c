@@ -2,9 +2,9 @@
 
 #include "common/lsm/view/view_reader.h"
 #include "common/types/elements.h"
-#include "common/types/large.h"
 #include "common/types/ordered_change.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/tcp/tcp_ahead.h"
 
 /* A pop that returns no more never waits for reply memory. */
@@ -110,7 +110,7 @@ tcp_popped_bytes(struct tcp_shared *tcp, struct batch_cursor commands)
 	while (batch_cursor_next(&commands, &command, &is_end)) {
 		uint64_t count = count_popped(&command);
 		struct entry entry;
-		struct large large;
+		struct value_view view;
 		uint64_t bytes;
 		bool found;
 
@@ -119,12 +119,13 @@ tcp_popped_bytes(struct tcp_shared *tcp, struct batch_cursor commands)
 			command.key, &entry, &found, &ignored) != STATUS_OK ||
 		    !found || value_type_is_string(entry.type))
 			continue;
-		if (!large_open(entry.value, &large))
+		(void)value_view_open_entry(&tcp->reader.keys, &entry, &view);
+		if (!view.is_large)
 			bytes = entry.value.size;
 		else
-			bytes = count >= large.count
-			    ? large.bytes
-			    : large.bytes / large.count * count;
+			bytes = count >= view.count
+			    ? view.bytes
+			    : view.bytes / view.count * count;
 		most = bytes > most ? bytes : most;
 	}
 	if (most <= POPPED_BYTES_SMALL)

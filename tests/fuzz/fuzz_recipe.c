@@ -22,7 +22,7 @@ has_large_input(const struct recipe *recipe)
 static void
 run_steps(const struct recipe *recipe, size_t size)
 {
-	const struct collection_view built = {.type = recipe->expression.type};
+	const struct value_view built = {.type = recipe->expression.type};
 	struct recipe_steps *steps = recipe_steps_create(recipe);
 	size_t steps_max = has_large_input(recipe) ? STEPS_MAX : size;
 	struct recipe_step step = {0};

@@ -28,6 +28,15 @@ FNR == 1 {
 	if (!(room in allowed))
 		print FILENAME ":1: its folder is not in tests/tidy/layers"
 }
+# Other headers include these too, so their names are checked as well.
+allowed[room] ~ / -encodings / &&
+    (/^#include ".*\/(large|hash_fields|chunked_string|buckets)\.h"/ ||
+    /(^|[^a-z_])(large|buckets|chunked_string|hash_fields?)_[a-z_]+\(/ ||
+    /(^|[^a-z_])hash_(has_deadlines|is_expired|first_deadline)\(/ ||
+    /packed_(open|[a-z]+_live)\(|view_reader_(get|find|find_at|scan)\(/ ||
+    /VALUE_(TIMED_HASH|CHUNKED_STRING)|[.>]buckets[.,)]/) {
+	print FILENAME ":" FNR ": " room " must read values through value_view.h"
+}
 /^#include "/ {
 	split($0, quoted, "\"")
 	path = quoted[2]

@@ -1,7 +1,6 @@
 #include "frontend/core/store/buckets.h"
 
 #include "common/codec/integer.h"
-#include "common/types/chunked_string.h"
 #include "common/types/hash_fields.h"
 
 /* Elements being collected, after the space reserved for their header. */
@@ -14,81 +13,23 @@ struct gathering {
 /* Buckets to prefetch when one of them is not in memory. */
 #define ASK_MAX 1024
 
-/* Empty buckets that a random pick passes over. */
-#define PICK_BUCKETS_MAX 2048
-
-enum status
-buckets_count_live(struct buckets *buckets, struct error *err)
-{
-	const struct tree_nodes nodes = {
-	    .context = buckets, .get = buckets_get_node};
-	struct large *large = &buckets->large;
-	uint64_t expired;
-
-	if (!large_has_deadlines(large) || large->deadlines.counted_ms != 0)
-		return STATUS_OK;
-	if (hash_count_expired(large, &nodes, buckets->now_ms, &expired, err) !=
-	    STATUS_OK)
-		return err->code;
-	large->count -= expired;
-	large->deadlines.counted_ms = buckets->now_ms;
-	return STATUS_OK;
-}
-
-enum status
-buckets_visit_next_expiring(struct buckets *buckets, tree_visitor *visit,
-    void *context, struct error *err)
-{
-	const struct tree_nodes nodes = {
-	    .context = buckets, .get = buckets_get_node};
-	const struct large *large = &buckets->large;
-	const struct tree tree = large_deadline_tree(large, &nodes);
-	struct tree_range next = {0};
-
-	if (hash_count_expired(
-		large, &nodes, buckets->now_ms, &next.from, err) != STATUS_OK)
-		return err->code;
-	next.end = next.from + 1;
-	return next.from == tree.count
-	    ? STATUS_OK
-	    : tree_visit(&tree, &next, visit, context, err);
-}
-
 enum status
 buckets_open(const struct buckets *buckets, uint32_t bucket, struct packed *out,
     struct error *err)
 {
 	struct large_key key = large_bucket_key(buckets->large.version, bucket);
+	enum value_type type = large_counted_type(buckets->large.type);
 	struct slice value;
 	bool found;
 
-	*out = (struct packed){.type = buckets->large.type};
+	*out = (struct packed){.type = type};
 	if (buckets->get(buckets->context, large_key_slice(&key), &value,
 		&found, err) != STATUS_OK)
 		return err->code;
 	if (found &&
-	    (!packed_open(value, out) ||
-		(out->type != buckets->large.type &&
-		    value_type_stored(out->type) != buckets->large.type)))
+	    (!packed_open(value, out) || value_type_stored(out->type) != type))
 		return error_set(err, STATUS_CORRUPT,
 		    "some elements of the value cannot be read");
-	return STATUS_OK;
-}
-
-enum status
-buckets_find(const struct buckets *buckets, struct slice member,
-    struct element *out, bool *found, struct error *err)
-{
-	const struct large *large = &buckets->large;
-	struct packed packed;
-
-	if (buckets_open(buckets,
-		large_bucket(large->buckets, large_hash(large->seed, member)),
-		&packed, err) != STATUS_OK)
-		return err->code;
-	*found = LIKELY(packed.type != VALUE_TIMED_HASH)
-	    ? packed_find(&packed, member, out)
-	    : packed_find_live(&packed, member, buckets->now_ms, out);
 	return STATUS_OK;
 }
 
@@ -105,55 +46,6 @@ buckets_prefetch(const struct buckets *buckets, uint64_t bucket)
 			(void)!buckets_open(
 			    buckets, (uint32_t)bucket, &packed, &ignored);
 	}
-}
-
-bool
-buckets_pick_in(struct packed packed, struct rng *rng, struct element *out)
-{
-	uint64_t passed = packed.count == 0 ? 0 : rng_below(rng, packed.count);
-	bool found;
-
-	do
-		found = packed_next(&packed, out);
-	while (found && passed-- > 0);
-	return found;
-}
-
-static bool
-pick_live(
-    struct packed fields, uint64_t now_ms, struct rng *rng, struct element *out)
-{
-	struct element field;
-	uint64_t seen = 0;
-
-	while (packed_next_live(&fields, now_ms, &field))
-		if (rng_below(rng, ++seen) == 0)
-			*out = field;
-	return seen > 0;
-}
-
-enum status
-buckets_pick(const struct buckets *buckets, struct rng *rng,
-    struct element *out, bool *found, struct error *err)
-{
-	uint32_t count = buckets->large.buckets;
-	uint32_t bucket = large_bucket(count, (uint32_t)(rng_next(rng) >> 32));
-	/* Any number of buckets may have only expired fields. */
-	uint32_t looks_max =
-	    large_has_deadlines(&buckets->large) ? count : PICK_BUCKETS_MAX;
-
-	*found = false;
-	for (uint32_t i = 0; i < looks_max && !*found; i++) {
-		struct packed packed;
-
-		if (buckets_open(buckets, bucket, &packed, err) != STATUS_OK)
-			return err->code;
-		*found = packed.type == VALUE_TIMED_HASH
-		    ? pick_live(packed, buckets->now_ms, rng, out)
-		    : buckets_pick_in(packed, rng, out);
-		bucket = (uint32_t)large_bucket_end(count, bucket);
-	}
-	return STATUS_OK;
 }
 
 enum status
@@ -254,16 +146,13 @@ finish_gathering(const struct gathering *gathering)
 	out->start = all.size == 0 ? out->end : (size_t)(all.data - out->data);
 }
 
-static enum status
-gather_string(
-    const struct buckets *buckets, struct buffer *out, struct error *err)
+struct chunked_string
+buckets_string(const struct buckets *buckets)
 {
-	const struct chunked_string string = {.version = buckets->large.version,
+	return (struct chunked_string){.version = buckets->large.version,
 	    .size = (size_t)buckets->large.bytes,
 	    .context = buckets->context,
 	    .get = buckets->get};
-
-	return chunked_string_append(&string, out, err);
 }
 
 static enum status
@@ -288,21 +177,21 @@ enum status
 buckets_gather(
     const struct buckets *buckets, struct buffer *out, struct error *err)
 {
+	const struct chunked_string string = buckets_string(buckets);
+
 	return buckets->large.type == VALUE_CHUNKED_STRING
-	    ? gather_string(buckets, out, err)
+	    ? chunked_string_append(&string, out, err)
 	    : gather_collection(buckets, out, err);
 }
 
 void
 buckets_gather_inline(
-    const struct buckets *buckets, struct slice value, struct buffer *out)
+    const struct buckets *buckets, struct packed fields, struct buffer *out)
 {
 	struct gathering gathering = begin_gathering(
 	    buckets->keeps_deadlines ? VALUE_TIMED_HASH : VALUE_HASH,
-	    value.size, out);
-	struct packed fields = {0};
+	    fields.elements.size, out);
 
-	(void)packed_open(value, &fields);
 	gathering.count =
 	    hash_fields_append(out, gathering.type, fields, buckets->now_ms);
 	finish_gathering(&gathering);

@@ -1,6 +1,6 @@
 /*
  * buckets - reads the elements of a large value (common/types/large.h) from any
- * store.
+ * store. Protocols use value_view.h instead.
  *
  * Failure    The store's errors. With STATUS_COLD, the data that is needed next
  *            has been requested too. Missing elements are absent, except in an
@@ -17,13 +17,9 @@
 #include "common/base/buffer.h"
 #include "common/base/rng.h"
 #include "common/base/status.h"
+#include "common/types/chunked_string.h"
 #include "common/types/large.h"
 #include "common/types/packed.h"
-
-/* The message for ELEMENTS_TOO_LARGE, for a client that may retry. */
-#define LARGE_REFUSED_TEXT                                                   \
-	"hashes and sets of over 65536 bytes need a newer release on every " \
-	"node"
 
 struct buckets {
 	struct large large;
@@ -37,41 +33,12 @@ struct buckets {
 	bool keeps_deadlines;
 };
 
-/*
- * Makes large.count the number of fields that have not expired at `now_ms`.
- * large.root must still be valid. Does nothing without field deadlines.
- */
-enum status
-buckets_count_live(struct buckets *buckets, struct error *err) MUST_CHECK;
-
-/*
- * Calls `visit` for the first field of a large hash that expires after
- * `now_ms`, if there is one. Its value is the deadline, as a score.
- */
-enum status buckets_visit_next_expiring(struct buckets *buckets,
-    tree_visitor *visit, void *context, struct error *err) MUST_CHECK;
-
-/* Finds an element; false in *found if there is none of that name. */
-enum status buckets_find(const struct buckets *buckets, struct slice member,
-    struct element *out, bool *found, struct error *err) MUST_CHECK;
-
-/* The stored elements of one bucket. For a hash use packed_next_live(). */
+/* The stored elements of one bucket. A sorted set has those of a hash. */
 enum status buckets_open(const struct buckets *buckets, uint32_t bucket,
     struct packed *out, struct error *err) MUST_CHECK;
 
 /* After STATUS_COLD: requests the buckets after `bucket` from the disk too. */
 void buckets_prefetch(const struct buckets *buckets, uint64_t bucket);
-
-/*
- * Picks a random element of the first bucket, from a random one on, that has
- * elements. *found is false if many buckets in a row are lost.
- */
-enum status buckets_pick(const struct buckets *buckets, struct rng *rng,
-    struct element *out, bool *found, struct error *err) MUST_CHECK;
-
-/* Picks a random element of one bucket or small value; false if it is empty. */
-bool
-buckets_pick_in(struct packed packed, struct rng *rng, struct element *out);
 
 /* The get() of struct tree_nodes, with the buckets as its context. */
 enum status buckets_get_node(void *context, uint32_t number, struct slice *node,
@@ -86,6 +53,9 @@ enum status buckets_gather(const struct buckets *buckets, struct buffer *out,
 
 /* As buckets_gather(), for an inline hash with deadlines. Ignores `large`. */
 void buckets_gather_inline(
-    const struct buckets *buckets, struct slice value, struct buffer *out);
+    const struct buckets *buckets, struct packed fields, struct buffer *out);
+
+/* Returns the reader of a chunked string. */
+struct chunked_string buckets_string(const struct buckets *buckets);
 
 #endif

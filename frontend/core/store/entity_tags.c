@@ -31,9 +31,12 @@ entity_tags_read(struct entity_tags *tags, struct slice *value,
 	    .context = &keys, .get = key_reader_get_elements};
 	const struct tree_nodes nodes = {
 	    .context = &buckets, .get = buckets_get_node};
-	uint64_t now_ms = view_reader_now_ms(keys.view);
 	enum status status;
+	uint64_t now_ms;
 
+	if (!hash_has_deadlines(VALUE_HASH, *value))
+		return STATUS_OK;
+	now_ms = view_reader_now_ms(keys.view);
 	if (hash_first_deadline(*value) > now_ms ||
 	    !store_compares_tags(tags->front))
 		return STATUS_OK;

@@ -28,8 +28,8 @@ struct entity_tags {
 void entity_tags_deinit(struct entity_tags *tags);
 
 /*
- * Turns the sequence of a hash with field deadlines into its tag. That may take
- * lookups, so *value may become a copy, which is valid until the next call.
+ * Turns the sequence of a hash into its tag. That may take lookups, so *value
+ * may become a copy, which is valid until the next call.
  */
 enum status entity_tags_read(struct entity_tags *tags, struct slice *value,
     uint64_t *sequence, struct error *err) MUST_CHECK;

@@ -13,11 +13,10 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/metrics/metrics.h"
 #include "common/os/path.h"
-#include "common/types/hash_fields.h"
 #include "common/worker/settings.h"
 #include "frontend/access/rights.h"
-#include "frontend/core/store/buckets.h"
 #include "frontend/core/store/cold_reads.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/core/watch/feed_waiter.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/store/key_reader.h"
@@ -478,8 +477,7 @@ static enum status
 read_value(struct watcher *watcher, struct change *change, struct error *err)
 {
 	struct watch *watch = watcher->watch;
-	struct buckets buckets = {
-	    .context = &watch->keys, .get = key_reader_get_elements};
+	struct value_view view;
 	struct entry entry;
 	bool found;
 
@@ -492,23 +490,17 @@ read_value(struct watcher *watcher, struct change *change, struct error *err)
 	if (change->variant == CHANGE_ELEMENTS_ONLY)
 		change->deadline_ms = entry.deadline_ms;
 	buffer_clear(&watch->value, VALUE_BYTES_KEPT);
-	buckets.now_ms = view_reader_now_ms(watch->keys.view);
-	if (entry.type != VALUE_STRING &&
-	    large_open(entry.value, &buckets.large)) {
-		if (large_packed_size(&buckets.large) > WATCH_VALUE_BYTES_MAX)
-			return STATUS_OK;
-		if (buckets_gather(&buckets, &watch->value, err) != STATUS_OK)
-			return err->code;
-	} else if (hash_has_deadlines(entry.type, entry.value)) {
-		buckets_gather_inline(&buckets, entry.value, &watch->value);
-	} else if (entry.value.size <= WATCH_VALUE_BYTES_MAX) {
-		buffer_append_slice(&watch->value, entry.value);
-	} else {
+	(void)value_view_open_entry(&watch->keys, &entry, &view);
+	if (value_view_size(&view) > WATCH_VALUE_BYTES_MAX)
 		return STATUS_OK;
-	}
+	if (!view.is_large && !view.has_deadlines)
+		buffer_append_slice(&watch->value, view.value);
+	else if (value_view_gather(
+		     &view, SIZE_MAX, false, &watch->value, err) != STATUS_OK)
+		return err->code;
 	change->has_value = true;
 	change->sequence = entry.sequence;
-	change->type = value_type_visible(entry.type);
+	change->type = view.type;
 	change->deadline_ms = entry.deadline_ms;
 	change->value = buffer_slice(&watch->value);
 	return STATUS_OK;

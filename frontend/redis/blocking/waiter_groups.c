@@ -7,7 +7,7 @@
  * that disconnects: its entries stay pending.
  */
 #include "common/lsm/view/view_reader.h"
-#include "frontend/core/store/stored_tree.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/redis/blocking/waiter_claims.h"
 #include "frontend/redis/blocking/waiters_private.h"
 #include "frontend/redis/commands/resp_groups.h"
@@ -46,12 +46,12 @@ waiter_groups_leave(struct waiter *waiter)
 
 /* A key that is not a stream, or cannot be read, has no groups. */
 static void
-open_stream(struct waiters *waiters, const struct wait_key *key,
-    struct stored_tree *out)
+open_stream(
+    struct waiters *waiters, const struct wait_key *key, struct value_tree *out)
 {
 	struct error ignored;
 
-	(void)!stored_tree_open(
+	(void)!value_tree_load(
 	    &waiters->keys, key->named.space, key->named.name, out, &ignored);
 }
 
@@ -75,7 +75,7 @@ waiter_groups_look_first(struct waiter *waiter)
 	bool has_some = false;
 
 	for (uint32_t i = 0; i < waiter->place_count; i++) {
-		struct stored_tree stream;
+		struct value_tree stream;
 		struct group_poll poll;
 
 		open_stream(waiter->waiters, waiter->places[i].key, &stream);
@@ -83,7 +83,7 @@ waiter_groups_look_first(struct waiter *waiter)
 		has_some |= poll.backlog > 0;
 		if (poll.backlog > 0 || poll.touches_consumer)
 			set_must_send(waiter, true);
-		stored_tree_close(&stream);
+		value_tree_close(&stream);
 	}
 	return has_some;
 }
@@ -126,7 +126,7 @@ waiter_groups_serve(
     struct waiters *waiters, struct wait_key *key, uint64_t pushed)
 {
 	const struct name_table *groups = &key->groups.keys;
-	struct stored_tree stream = {0};
+	struct value_tree stream = {0};
 	bool is_done = true;
 
 	if (groups->count == 0)
@@ -145,7 +145,7 @@ waiter_groups_serve(
 		    !waiter_claims_defer(waiters, key, group, backlog))
 			is_done = serve_group(group, backlog, pushed > 0);
 	}
-	stored_tree_close(&stream);
+	value_tree_close(&stream);
 	return is_done;
 }
 

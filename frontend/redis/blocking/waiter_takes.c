@@ -6,10 +6,10 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/net/stream.h"
 #include "common/types/elements.h"
-#include "common/types/large.h"
 #include "common/types/ordered_change.h"
 #include "frontend/core/session/commits.h"
 #include "frontend/core/session/element_rules.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_reads.h"
@@ -56,9 +56,8 @@ static enum status
 read_contents(struct waiters *waiters, const struct wait_key *key,
     struct key_contents *out, struct error *err)
 {
-	struct packed packed;
+	struct value_view view;
 	struct entry entry;
-	struct large large;
 	bool found;
 
 	*out = (struct key_contents){.type = VALUE_STRING};
@@ -67,14 +66,10 @@ read_contents(struct waiters *waiters, const struct wait_key *key,
 		return err->code;
 	if (!found)
 		return STATUS_OK;
-	out->type = value_type_visible(entry.type);
-	out->sequence = entry.sequence;
-	if (out->type == VALUE_STRING)
-		out->count = 1;
-	else if (large_open(entry.value, &large))
-		out->count = large.count;
-	else if (packed_open(entry.value, &packed))
-		out->count = packed.count;
+	(void)value_view_open_entry(&waiters->keys, &entry, &view);
+	out->type = view.type;
+	out->sequence = view.sequence;
+	out->count = view.count;
 	return STATUS_OK;
 }
 
@@ -673,8 +668,9 @@ keep(struct waiter *waiter, const struct reply_group *group, struct slice taken)
 	if (!waiter->borrows_taken)
 		taken = arena_dup(&waiter->memory, taken);
 	CHECK(varint_take(&taken, &size) &&
-	    bytes_take(&taken, (size_t)size, &waiter->taken_from) &&
-	    packed_open(taken, &waiter->taken));
+	    bytes_take(&taken, (size_t)size, &waiter->taken_from));
+	waiter->taken = value_result_elements(taken);
+	CHECK(waiter->taken.count > 0);
 }
 
 /* Keeps the client blocked, unless its wait ended during the pop. */

@@ -39,7 +39,7 @@ recipe_open_deletion(const struct recipe *recipe, struct group_change *out)
 static void
 encode_input(const struct set_input *input, struct buffer *out)
 {
-	const struct collection_view *view = &input->view;
+	const struct value_view *view = &input->view;
 	uint8_t weight[SCORE_BYTES];
 
 	score_store(weight, input->weight);
@@ -96,11 +96,11 @@ decode_input(
 	entry.type = (enum value_type)type;
 	out->weight = score_load(weight);
 	if (is_large == 0)
-		return collection_view_of_elements(
+		return value_view_of_elements(
 		    entry.type, entry.value, &out->view);
 	return u64_take(bytes, &entry.sequence) &&
 	    sized_take(bytes, &entry.key) &&
-	    collection_view_open(store, &entry, &out->view) &&
+	    value_view_open_copy(store, &entry, &out->view) &&
 	    out->view.is_large;
 }
 
@@ -108,7 +108,7 @@ static bool
 are_inputs_valid(const struct recipe *recipe)
 {
 	const struct set_expression *expression = &recipe->expression;
-	const struct collection_view *first = &expression->inputs[0].view;
+	const struct value_view *first = &expression->inputs[0].view;
 
 	if (recipe->kind == RECIPE_COPY ||
 	    recipe->kind == RECIPE_WITHOUT_CONSUMER)
@@ -180,7 +180,7 @@ recipe_check_inputs(const struct recipe *recipe, const struct tcp_store *store,
     struct error *err)
 {
 	for (uint32_t i = 0; i < recipe->expression.input_count; i++) {
-		const struct collection_view *view =
+		const struct value_view *view =
 		    &recipe->expression.inputs[i].view;
 		struct tcp_entry entry;
 		bool found;

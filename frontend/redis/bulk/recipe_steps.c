@@ -27,7 +27,7 @@ struct recipe_steps {
 struct recipe_steps *
 recipe_steps_create(const struct recipe *recipe)
 {
-	const struct collection_view *first = &recipe->expression.inputs->view;
+	const struct value_view *first = &recipe->expression.inputs->view;
 	struct recipe_steps *steps = mem_new(sizeof(*steps));
 
 	steps->recipe = recipe;
@@ -37,7 +37,7 @@ recipe_steps_create(const struct recipe *recipe)
 	switch (recipe->kind) {
 	case RECIPE_COPY:
 	case RECIPE_WITHOUT_CONSUMER:
-		steps->cursors[0] = collection_view_all(first);
+		steps->cursors[0] = value_chunks_all(first);
 		break;
 	case RECIPE_RANGE:
 		steps->cursors[0] =
@@ -95,7 +95,7 @@ drop_consumer(struct recipe_steps *steps)
 }
 
 static enum status
-read_chunk(struct recipe_steps *steps, const struct collection_view *built,
+read_chunk(struct recipe_steps *steps, const struct value_view *built,
     struct error *err)
 {
 	struct collection_cursor *cursors = steps->cursors;
@@ -109,7 +109,7 @@ read_chunk(struct recipe_steps *steps, const struct collection_view *built,
 		    set_algebra_progress(steps->algebra).is_done;
 		return STATUS_OK;
 	}
-	if (collection_view_read(&steps->recipe->expression.inputs->view,
+	if (value_chunks_read(&steps->recipe->expression.inputs->view,
 		&cursors[collection_cursor_is_done(cursors[0])],
 		CHUNK_ELEMENTS_MAX, &steps->chunk, err) != STATUS_OK)
 		return err->code;
@@ -167,9 +167,8 @@ next_part_bytes(const struct elements_cut *cut)
 }
 
 enum status
-recipe_steps_next(struct recipe_steps *steps,
-    const struct collection_view *built, struct recipe_step *step,
-    struct error *err)
+recipe_steps_next(struct recipe_steps *steps, const struct value_view *built,
+    struct recipe_step *step, struct error *err)
 {
 	buffer_clear(&step->mutations, ELEMENTS_BYTES_MAX);
 	step->is_counted = steps->has_read_all;

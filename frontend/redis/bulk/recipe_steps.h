@@ -5,7 +5,7 @@
  * the recipe describes. A step reads one chunk of the inputs, so its time and
  * memory do not depend on their size.
  *
- * Failure    That of collection_view.h. A failed step changes nothing.
+ * Failure    That of value_view.h. A failed step changes nothing.
  * Ownership  The recipe is borrowed.
  */
 #ifndef FRONTEND_REDIS_BULK_RECIPE_STEPS_H
@@ -33,8 +33,8 @@ bool recipe_steps_are_done(const struct recipe_steps *steps);
  * Replaces the contents of `step` with the next step. `built` is the result of
  * all earlier steps, in the same snapshot as the inputs.
  */
-enum status recipe_steps_next(struct recipe_steps *steps,
-    const struct collection_view *built, struct recipe_step *step,
-    struct error *err) MUST_CHECK;
+enum status
+recipe_steps_next(struct recipe_steps *steps, const struct value_view *built,
+    struct recipe_step *step, struct error *err) MUST_CHECK;
 
 #endif

@@ -172,7 +172,7 @@ plan_difference(struct set_algebra *algebra)
 
 	qsort(operands + 1, count - 1, sizeof(*operands), compare_operands);
 	for (; loaded + 1 < count; loaded++) {
-		const struct collection_view *view =
+		const struct value_view *view =
 		    &operands[loaded + 1].input->view;
 
 		if ((view->is_large && view->count > first.input->view.count) ||
@@ -214,8 +214,7 @@ set_algebra_create(const struct set_expression *expression)
 		plan_difference(algebra);
 	else
 		plan_union(algebra);
-	algebra->cursor =
-	    collection_view_all(&algebra->operands[0].input->view);
+	algebra->cursor = value_chunks_all(&algebra->operands[0].input->view);
 	return algebra;
 }
 
@@ -260,7 +259,7 @@ find_score(struct set_algebra *algebra, const struct operand *operand,
 		return STATUS_OK;
 	}
 	algebra->progress.cost += input->view.is_large ? LOOKUP_COST : 0;
-	if (collection_view_find(&input->view, member, &element, found, err) !=
+	if (value_view_find(&input->view, member, &element, found, err) !=
 	    STATUS_OK)
 		return err->code;
 	*score = *found ? weighted_score(input, &element) : 0;
@@ -315,16 +314,15 @@ load_member(struct set_algebra *algebra, struct slice member, double score)
 
 /* Appends a member of a union, with the score that it has so far. */
 static enum status
-update_member(struct set_algebra *algebra,
-    const struct collection_view *written, struct slice member, double score,
-    struct buffer *out, struct error *err)
+update_member(struct set_algebra *algebra, const struct value_view *written,
+    struct slice member, double score, struct buffer *out, struct error *err)
 {
 	struct element element;
 	bool found = false;
 
 	if (algebra->expression.type == VALUE_SORTED_SET &&
 	    algebra->current > 0 &&
-	    collection_view_find(written, member, &element, &found, err) !=
+	    value_view_find(written, member, &element, &found, err) !=
 		STATUS_OK)
 		return err->code;
 	if (found)
@@ -367,9 +365,8 @@ chunk_elements_max(const struct set_algebra *algebra)
 
 /* After a cache miss it continues, so that the disk reads for all at once. */
 static enum status
-process_chunk(struct set_algebra *algebra,
-    const struct collection_view *written, struct buffer *out,
-    struct error *err)
+process_chunk(struct set_algebra *algebra, const struct value_view *written,
+    struct buffer *out, struct error *err)
 {
 	const struct set_input *input =
 	    algebra->operands[algebra->current].input;
@@ -409,22 +406,20 @@ advance(struct set_algebra *algebra, struct collection_cursor cursor)
 	if (algebra->progress.is_done || !collection_cursor_is_done(cursor))
 		return;
 	algebra->current++;
-	algebra->cursor = collection_view_all(
-	    &algebra->operands[algebra->current].input->view);
+	algebra->cursor =
+	    value_chunks_all(&algebra->operands[algebra->current].input->view);
 }
 
 enum status
 set_algebra_next_update(struct set_algebra *algebra,
-    const struct collection_view *written, struct buffer *out,
-    struct error *err)
+    const struct value_view *written, struct buffer *out, struct error *err)
 {
 	const struct set_progress before = algebra->progress;
 	struct collection_cursor cursor = algebra->cursor;
 	size_t size = buffer_size(out);
 
-	if (collection_view_read(
-		&algebra->operands[algebra->current].input->view, &cursor,
-		chunk_elements_max(algebra), &algebra->chunk,
+	if (value_chunks_read(&algebra->operands[algebra->current].input->view,
+		&cursor, chunk_elements_max(algebra), &algebra->chunk,
 		err) != STATUS_OK ||
 	    process_chunk(algebra, written, out, err) != STATUS_OK) {
 		algebra->progress = before;

@@ -11,7 +11,7 @@
  * score 1. Scores are aggregated in Redis's order, from the smallest input to
  * the largest, so that sums round as they do in Redis.
  *
- * Failure    That of collection_view.h. A failed step changes nothing.
+ * Failure    That of value_view.h. A failed step changes nothing.
  * Ownership  The inputs are borrowed.
  */
 #ifndef FRONTEND_REDIS_BULK_SET_ALGEBRA_H
@@ -20,7 +20,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "frontend/core/store/collection_view.h"
+#include "frontend/core/store/value_chunks.h"
 
 enum set_operation {
 	SET_UNION,
@@ -35,7 +35,7 @@ enum set_aggregate {
 };
 
 struct set_input {
-	struct collection_view view;
+	struct value_view view;
 	double weight;
 };
 
@@ -71,7 +71,7 @@ enum status set_algebra_next(struct set_algebra *algebra, struct buffer *out,
  * member again, with a score that replaces the earlier one.
  */
 enum status set_algebra_next_update(struct set_algebra *algebra,
-    const struct collection_view *written, struct buffer *out,
+    const struct value_view *written, struct buffer *out,
     struct error *err) MUST_CHECK;
 
 struct set_progress {

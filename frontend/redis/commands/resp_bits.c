@@ -411,6 +411,8 @@ find_bit(struct slice value, const struct part *part, int64_t wanted)
 	return part->end;
 }
 
+#define FIRST_PIECE_BITS 16384
+
 /*
  * Like find_bit(), but reads the string in pieces of doubling size, so that an
  * early match is cheap. Returns false as resp_look_up() does.
@@ -419,7 +421,7 @@ static bool
 search_string(struct resp_call *call, const struct resp_string *string,
     const struct part *part, int64_t wanted, int64_t *position)
 {
-	int64_t bits = (int64_t)STRING_CHUNK_BYTES * 8;
+	int64_t bits = FIRST_PIECE_BITS;
 
 	for (*position = part->start; *position < part->end; bits *= 2) {
 		struct part piece = {.start = *position,

@@ -29,10 +29,9 @@ enum range_removal {
 };
 
 static enum range_removal
-choose_removal(
-    const struct collection_view *set, uint64_t count, bool is_disk_short)
+choose_removal(const struct value_view *set, uint64_t count, bool is_disk_short)
 {
-	uint64_t all_buckets = set->buckets.large.buckets;
+	uint64_t all_buckets = value_view_shape(set).bucket_count;
 	uint64_t buckets = count < all_buckets ? count : all_buckets;
 	/* Leaves have about twice the size of buckets. */
 	uint64_t leaves = count * all_buckets / set->count / 2;
@@ -51,28 +50,24 @@ choose_removal(
 
 /* A range that cannot be read is left to storaged, which reports that. */
 static enum range_removal
-plan_removal(const struct collection_view *set, const struct resp_range *range,
+plan_removal(const struct value_view *set, const struct resp_range *range,
     bool is_disk_short, struct tree_range *ranks)
 {
-	struct buckets buckets = set->buckets;
-	const struct tree_nodes nodes = {
-	    .context = &buckets, .get = buckets_get_node};
+	struct value_tree value = {.view = *set};
 	struct error ignored;
-	struct tree tree;
 
 	if (!set->is_large ||
 	    choose_removal(set, set->count, false) == REMOVAL_IN_PLACE)
 		return REMOVAL_IN_PLACE;
-	tree = large_tree(&buckets.large, &nodes);
-	if (sorted_set_find_range(&tree, &range->range, ranks, &ignored) !=
-	    STATUS_OK)
+	if (sorted_set_find_range(value_tree_open(&value), &range->range, ranks,
+		&ignored) != STATUS_OK)
 		return REMOVAL_IN_PLACE;
 	return choose_removal(set, ranks->end - ranks->from, is_disk_short);
 }
 
 static bool
-removes_bulk_range(const struct resp_call *call,
-    const struct collection_view *set, struct bulk_conditions conditions)
+removes_bulk_range(const struct resp_call *call, const struct value_view *set,
+    struct bulk_conditions conditions)
 {
 	struct resp_call parser = *call;
 	struct buffer ignored = {0};
@@ -157,24 +152,20 @@ resp_bulk_store_range(
 
 /* A stream that cannot be read is left to storaged, which reports that. */
 static uint64_t
-count_pending(
-    const struct resp_call *call, const struct collection_view *stream)
+count_pending(const struct resp_call *call, const struct value_view *stream)
 {
 	const struct group_record list = {.kind = RECORD_OWNED,
 	    .group = call->arguments[3],
 	    .consumer = call->arguments[4]};
-	struct buckets buckets = stream->buckets;
-	const struct tree_nodes nodes = {
-	    .context = &buckets, .get = buckets_get_node};
+	struct value_tree value = {.view = *stream};
 	struct tree_range ranks;
 	struct error ignored;
-	struct tree tree;
 
 	if (!stream->is_large || list.group.size > GROUP_NAME_BYTES_MAX ||
 	    list.consumer.size > GROUP_NAME_BYTES_MAX)
 		return 0;
-	tree = large_tree(&buckets.large, &nodes);
-	return stream_groups_list(&tree, &list, &ranks, &ignored) == STATUS_OK
+	return stream_groups_list(value_tree_open(&value), &list, &ranks,
+		   &ignored) == STATUS_OK
 	    ? ranks.end - ranks.from
 	    : 0;
 }
@@ -217,11 +208,11 @@ resp_bulk_delete_consumer(
 /* COPY */
 
 static enum answer
-copy_in_memory(struct resp_call *call, const struct collection_view *source,
+copy_in_memory(struct resp_call *call, const struct value_view *source,
     const struct command *target)
 {
 	struct buffer whole = {0};
-	struct packed value;
+	struct value_view view = *source;
 	enum answer answer;
 	struct error err;
 
@@ -231,12 +222,12 @@ copy_in_memory(struct resp_call *call, const struct collection_view *source,
 		    "of "
 		    "over %u bytes that it has changed; use COPY alone",
 		    RESP_REPLY_BYTES_MAX);
-	if (buckets_gather(&source->buckets, &whole, &err) != STATUS_OK)
+	if (value_view_gather(&view, SIZE_MAX, true, &whole, &err) != STATUS_OK)
 		answer = resp_reply_failure(call, &err);
-	else if (!packed_open(buffer_slice(&whole), &value))
+	else if (view.count == 0)
 		answer = resp_refuse_limit(call, RESP_ERROR_DAMAGED);
 	else
-		answer = resp_queue_whole(call, *target, value);
+		answer = resp_queue_whole(call, *target, view.packed);
 	buffer_deinit(&whole);
 	return answer;
 }
@@ -246,8 +237,8 @@ copy_in_memory(struct resp_call *call, const struct collection_view *source,
  * another type, or cannot be read, counts as empty.
  */
 static void
-peek_collection(const struct resp_call *call, struct arena *memory,
-    struct collection_view *out)
+peek_collection(
+    const struct resp_call *call, struct arena *memory, struct value_view *out)
 {
 	enum value_type type = resp_value_type(call->command);
 	const struct tcp_store *store = call->store;
@@ -263,10 +254,10 @@ peek_collection(const struct resp_call *call, struct arena *memory,
 	    (type == VALUE_STRING || entry.type == type)) {
 		entry.key = key;
 		entry.value = arena_dup(memory, entry.value);
-		if (collection_view_open(store, &entry, out))
+		if (value_view_open_copy(store, &entry, out))
 			return;
 	}
-	*out = (struct collection_view){.type = type};
+	*out = value_view_empty(type);
 }
 
 /* storaged can move a large collection, but cannot copy it. */
@@ -299,7 +290,7 @@ resp_bulk_copy(
 /* Routing */
 
 static bool
-pops_bulk(const struct resp_call *call, const struct collection_view *set,
+pops_bulk(const struct resp_call *call, const struct value_view *set,
     struct bulk_conditions conditions)
 {
 	int64_t count = 1;
@@ -326,7 +317,7 @@ resp_is_bulk(const struct resp_call *call, struct bulk_conditions conditions)
 {
 	uint64_t flags = call->command->flags;
 	struct arena memory = {0};
-	struct collection_view view;
+	struct value_view view;
 	bool is_bulk;
 
 	if (call->command->kind == KIND_RESTORE)

@@ -52,18 +52,18 @@ resp_has_long_arguments(const struct resp_call *call)
  * member of a sorted set may also move from one leaf of the tree to another.
  */
 static uint64_t
-scattered_bytes(const struct collection_view *view, struct mutation_size size)
+scattered_bytes(const struct value_view *view, struct mutation_size size)
 {
 	uint64_t average =
 	    (view->bytes + size.bytes) / (view->count + size.count);
 	uint64_t bucket = 2 * (average > BUCKET_BYTES ? average : BUCKET_BYTES);
-	uint64_t levels = view->is_large ? view->buckets.large.level : 0;
+	uint64_t levels = value_view_shape(view).levels;
 	uint64_t member = bucket;
 
 	if (view->type == VALUE_STREAM)
 		return size.count * REWRITES_PER_ID *
 		    (view->is_large ? (levels + 1) * TREE_NODE_BYTES_MAX : 0);
-	if (!large_has_buckets(view->type))
+	if (type_layout(view->type)->bucket_type == VALUE_STRING)
 		return REWRITES_PER_PUSH * size.bytes;
 	if (levels < TREE_LEVELS_MIN)
 		levels = TREE_LEVELS_MIN;
@@ -75,7 +75,7 @@ scattered_bytes(const struct collection_view *view, struct mutation_size size)
 
 /* Each part of a mutation rewrites a collection with buckets at most once. */
 static bool
-fits_in_place(const struct collection_view *view, struct mutation_size size)
+fits_in_place(const struct value_view *view, struct mutation_size size)
 {
 	uint64_t parts = size.bytes / ELEMENTS_BYTES_MAX + 1;
 	uint64_t per_part = (view->bytes + size.bytes) *
@@ -98,7 +98,7 @@ resp_has_memory_to_offload(uint64_t bytes)
 
 bool
 resp_has_bulk_arguments(const struct resp_call *call,
-    const struct collection_view *view, bool has_pending_writes)
+    const struct value_view *view, bool has_pending_writes)
 {
 	bool has_pairs = type_layout(view->type)->bucket_type == VALUE_HASH &&
 	    (call->command->flags & CMD_DENYOOM) != 0;

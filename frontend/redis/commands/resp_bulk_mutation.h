@@ -28,7 +28,7 @@
  */
 #define REBUILD_RATIO_MAX 4U
 
-struct collection_view;
+struct value_view;
 
 /* Returns true if the arguments are long enough for a bulk write. */
 bool resp_has_long_arguments(const struct resp_call *call);
@@ -50,7 +50,7 @@ bool resp_has_memory_to_offload(uint64_t bytes);
 
 /* Returns true if the call, applied to `view`, needs a transaction worker. */
 bool resp_has_bulk_arguments(const struct resp_call *call,
-    const struct collection_view *view, bool has_pending_writes);
+    const struct value_view *view, bool has_pending_writes);
 
 /*
  * Applies a mutation to a copy of the key at argument 1. Returns false, and

@@ -23,14 +23,14 @@
 #define MISSES_MAX 65536U
 
 struct picker {
-	const struct collection_view *set;
+	const struct value_view *set;
 	struct rng rng;
 	uint64_t wanted; /* members that are still to be picked */
 	struct buffer removal; /* a mutation with the picked members */
 };
 
 bool
-resp_pop_is_bulk(const struct collection_view *set, uint64_t count)
+resp_pop_is_bulk(const struct value_view *set, uint64_t count)
 {
 	if (count > set->count)
 		count = set->count;
@@ -63,7 +63,7 @@ report_lost_members(struct error *err)
 static enum status
 pick_in_one_pass(struct picker *picker, struct error *err)
 {
-	struct collection_cursor cursor = collection_view_all(picker->set);
+	struct collection_cursor cursor = value_chunks_all(picker->set);
 	uint64_t left = picker->set->count;
 	enum status status = STATUS_OK;
 	struct buffer chunk = {0};
@@ -74,7 +74,7 @@ pick_in_one_pass(struct picker *picker, struct error *err)
 
 		status = collection_cursor_is_done(cursor)
 		    ? report_lost_members(err)
-		    : collection_view_read(picker->set, &cursor,
+		    : value_chunks_read(picker->set, &cursor,
 			  CHUNK_ELEMENTS_MAX, &chunk, err);
 		rest = buffer_slice(&chunk);
 		while (status == STATUS_OK && picker->wanted > 0 &&
@@ -91,23 +91,23 @@ static enum status
 draw_member(struct picker *picker, struct members *drawn, struct arena *memory,
     struct error *err)
 {
-	const struct buckets *buckets = &picker->set->buckets;
-	uint32_t position[2] = {large_bucket(
-	    buckets->large.buckets, (uint32_t)(rng_next(&picker->rng) >> 32U))};
+	uint32_t cursor = (uint32_t)(rng_next(&picker->rng) >> 32U);
+	uint32_t position[2];
 	const struct slice name = slice_of(position, sizeof(position));
 	struct element element = {0};
-	struct packed bucket;
+	struct value_page page;
 	bool is_new;
 
-	if (buckets_open(buckets, position[0], &bucket, err) != STATUS_OK)
+	if (value_view_page(picker->set, cursor, &page, err) != STATUS_OK)
 		return err->code;
-	if (bucket.count == 0)
+	if (page.rest.count == 0)
 		return STATUS_OK;
-	position[1] = (uint32_t)rng_below(&picker->rng, bucket.count);
+	position[0] = (uint32_t)page.next;
+	position[1] = (uint32_t)rng_below(&picker->rng, page.rest.count);
 	if (members_find(drawn, name) != MEMBER_NONE)
 		return STATUS_OK;
 	for (uint32_t i = 0; i <= position[1]; i++)
-		if (!packed_next(&bucket, &element))
+		if (!value_page_next(&page, &element))
 			return report_lost_members(err);
 	(void)members_add(drawn, arena_dup(memory, name), &is_new);
 	pick_member(picker, element.member);
@@ -136,7 +136,7 @@ pick_by_draws(struct picker *picker, struct error *err)
 }
 
 static enum answer
-refuse_count(struct resp_call *call, const struct collection_view *set)
+refuse_count(struct resp_call *call, const struct value_view *set)
 {
 	return resp_refuse_limit(call,
 	    "ERR not applied: the reply would have over %u bytes; pop at most "
@@ -171,7 +171,7 @@ remove_and_reply(
  */
 static enum answer
 pop_members(
-    struct resp_call *call, const struct collection_view *set, uint64_t count)
+    struct resp_call *call, const struct value_view *set, uint64_t count)
 {
 	struct picker picker = {.set = set,
 	    .rng = rng_seeded(checksum64(set->value, set->sequence)),
@@ -197,7 +197,7 @@ pop_members(
 bool
 resp_bulk_pop(struct resp_call *call, uint64_t count, enum answer *answer)
 {
-	struct collection_view set;
+	struct value_view set;
 
 	if (call->staging == NULL)
 		return false;

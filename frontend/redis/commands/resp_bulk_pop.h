@@ -15,10 +15,10 @@
 
 #include "frontend/redis/commands/resp_handlers.h"
 
-struct collection_view;
+struct value_view;
 
 /* Returns true if storaged might refuse to pop `count` members of the set. */
-bool resp_pop_is_bulk(const struct collection_view *set, uint64_t count);
+bool resp_pop_is_bulk(const struct value_view *set, uint64_t count);
 
 /* Runs such a SPOP; otherwise as the functions of resp_bulk.h. */
 bool resp_bulk_pop(struct resp_call *call, uint64_t count, enum answer *answer);

@@ -5,7 +5,7 @@
 
 bool
 resp_open_collection(struct resp_call *call, uint32_t index, unsigned types,
-    struct collection_view *out)
+    struct value_view *out)
 {
 	struct batch_builder *batch = call->batch;
 	struct arena *memory = &call->task->memory;
@@ -32,6 +32,6 @@ resp_open_collection(struct resp_call *call, uint32_t index, unsigned types,
 		return resp_reject(call, RESP_ERROR_TYPE);
 	entry.key = call->arguments[index];
 	entry.value = arena_dup(memory, entry.value);
-	return collection_view_open(call->store, &entry, out) ||
+	return value_view_open_copy(call->store, &entry, out) ||
 	    resp_reject_limit(call, RESP_ERROR_DAMAGED);
 }

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "frontend/core/store/collection_view.h"
+#include "frontend/core/store/value_chunks.h"
 
 struct resp_call;
 
@@ -18,6 +18,6 @@ struct resp_call;
  * worker. Returns false as resp_look_up() does.
  */
 bool resp_open_collection(struct resp_call *call, uint32_t index,
-    unsigned types, struct collection_view *out);
+    unsigned types, struct value_view *out);
 
 #endif

@@ -2,8 +2,8 @@
 
 #include "common/base/mem.h"
 #include "frontend/core/session/session.h"
-#include "frontend/core/store/tcp_elements.h"
 #include "frontend/core/store/tcp_reader.h"
+#include "frontend/core/store/value_view.h"
 
 #define INLINE_BYTES (256u << 10)
 
@@ -127,7 +127,7 @@ resp_defer(struct resp_call *call, const struct resp_part_options *options)
 
 enum status
 resp_part_open(struct resp_part *part, const struct tcp_store *store,
-    struct buckets *out, struct error *err)
+    struct value_view *out, struct error *err)
 {
 	struct tcp_entry entry;
 	bool found;
@@ -141,7 +141,7 @@ resp_part_open(struct resp_part *part, const struct tcp_store *store,
 		buffer_append_slice(&part->position, entry.value);
 		entry.value = buffer_slice(&part->position);
 	}
-	return found && tcp_elements_open(store, &entry, out)
+	return found && value_view_open(store, &entry, out) && out->is_large
 	    ? STATUS_OK
 	    : error_set(err, STATUS_CORRUPT,
 		  "the snapshot no longer has the collection");

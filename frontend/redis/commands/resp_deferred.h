@@ -24,8 +24,8 @@
 #include "frontend/core/session/reply_source.h"
 #include "frontend/redis/commands/resp_commands.h"
 
-struct buckets;
 struct resp_part;
+struct value_view;
 
 /* As reply_source.step(); `store` shows the snapshot. */
 typedef enum status
@@ -99,7 +99,7 @@ resp_defer(struct resp_call *call, const struct resp_part_options *options);
  */
 enum status
 resp_part_open(struct resp_part *part, const struct tcp_store *store,
-    struct buckets *out, struct error *err) MUST_CHECK;
+    struct value_view *out, struct error *err) MUST_CHECK;
 
 /* Drops the output after offset `mark`, and the deferred parts within it. */
 void resp_take_back(struct resp_call *call, size_t mark);

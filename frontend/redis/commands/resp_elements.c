@@ -5,14 +5,12 @@
 
 #include "common/base/rng.h"
 #include "common/os/random.h"
-#include "common/types/hash_fields.h"
 #include "common/types/members.h"
 #include "common/types/ordered_change.h"
 #include "common/types/sorted_set.h"
 #include "frontend/redis/commands/glob.h"
 #include "frontend/redis/commands/resp_ordered.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/core/store/tcp_elements.h"
 #include "frontend/core/store/tcp_store.h"
 
 /* The least that an element takes in a reply. */
@@ -23,80 +21,51 @@
 
 /* Reading */
 
-/* Opens a hash with deadlines, as if it had only its live fields. */
-static __attribute__((noinline)) bool
-open_live_fields(struct resp_call *call, uint32_t index,
-    struct tcp_entry *entry, struct resp_value *out)
-{
-	struct error err;
-
-	if (out->is_large) {
-		if (buckets_count_live(&out->buckets, &err) != STATUS_OK)
-			return resp_ordered_fail(call, index, &err);
-		out->count = out->buckets.large.count;
-		return true;
-	}
-	if (tcp_elements_complete(call->store, entry, RESP_REPLY_BYTES_MAX,
-		&call->task->whole, &err) != STATUS_OK ||
-	    !packed_open(entry->value, &out->packed))
-		return resp_reject_limit(call, RESP_ERROR_DAMAGED);
-	out->count = out->packed.count;
-	return true;
-}
-
 bool
 resp_open_value(struct resp_call *call, uint32_t index, enum value_type type,
-    struct resp_value *out)
+    struct value_view *out)
 {
 	struct tcp_entry entry;
+	struct error err;
 	bool found;
 
-	*out = (struct resp_value){.type = type, .packed.type = type};
 	if (!resp_look_up(call, index, &entry, &found))
 		return false;
-	if (!found)
+	if (!found) {
+		*out = value_view_empty(type);
 		return true;
+	}
 	if (entry.type != type)
 		return resp_reject(call, RESP_ERROR_TYPE);
-	out->is_large = tcp_elements_open(call->store, &entry, &out->buckets);
-	if (UNLIKELY(hash_has_deadlines(type, entry.value)))
-		return open_live_fields(call, index, &entry, out);
-	if (out->is_large) {
-		out->count = out->buckets.large.count;
-		resp_view_as_hash(&out->buckets);
-		return true;
-	}
-	if (packed_open(entry.value, &out->packed) &&
-	    out->packed.type == type) {
-		out->count = out->packed.count;
-		return true;
-	}
-	return resp_reject_limit(call, RESP_ERROR_DAMAGED);
+	if (!value_view_open(call->store, &entry, out))
+		return resp_reject_limit(call, RESP_ERROR_DAMAGED);
+	return LIKELY(!out->has_deadlines) ||
+	    value_view_count(out, &err) == STATUS_OK ||
+	    resp_ordered_fail(call, index, &err);
 }
 
 /* Replaces a large value's head by the whole value. False on error or wait. */
 static bool
 complete(struct resp_call *call, uint32_t index, struct tcp_entry *entry)
 {
-	struct buckets buckets;
+	struct value_view view;
 	struct error err;
+	uint64_t bytes;
 
-	if (!tcp_elements_open(call->store, entry, &buckets))
-		buckets.large.bytes = 0;
-	if (buckets.large.bytes > HERE_BYTES_MAX && call->may_move &&
+	(void)value_view_open(call->store, entry, &view);
+	bytes = view.is_large ? view.bytes : 0;
+	if (bytes > HERE_BYTES_MAX && call->may_move &&
 	    call->server->has_scripts) {
 		call->moves = true;
 		return false;
 	}
-	if (buckets.large.bytes > RESP_REPLY_BYTES_MAX)
+	if (bytes > RESP_REPLY_BYTES_MAX)
 		return resp_reject_limit(call,
 		    "ERR the collection has %" PRIu64 " bytes, but '%s' reads "
 		    "at most %u; read it with a range or a scan command",
-		    buckets.large.bytes, call->command->name,
-		    RESP_REPLY_BYTES_MAX);
-	return tcp_elements_complete_timed(call->store, entry,
-		   RESP_REPLY_BYTES_MAX, &call->task->whole,
-		   &err) == STATUS_OK ||
+		    bytes, call->command->name, RESP_REPLY_BYTES_MAX);
+	return value_complete(call->store, entry, RESP_REPLY_BYTES_MAX, true,
+		   &call->task->whole, &err) == STATUS_OK ||
 	    resp_ordered_fail(call, index, &err);
 }
 
@@ -109,49 +78,34 @@ resp_look_up_whole(
 }
 
 bool
-resp_open(struct resp_call *call, uint32_t index, enum value_type type,
-    struct packed *out)
-{
-	struct resp_value value;
-	struct tcp_entry entry;
-	bool found;
-
-	if (!resp_open_value(call, index, type, &value))
-		return false;
-	*out = value.packed;
-	return !value.is_large ||
-	    (resp_look_up_whole(call, index, &entry, &found) &&
-		packed_open(entry.value, out));
-}
-
-bool
 resp_open_any(struct resp_call *call, uint32_t index, unsigned types,
     struct arena *memory, struct packed *out)
 {
+	struct value_view view;
 	struct tcp_entry entry;
 	bool found;
 
 	if (!resp_look_up_whole(call, index, &entry, &found))
 		return false;
-	if (found && (types >> entry.type & 1) == 0)
+	if (!found)
+		return true;
+	if ((types >> entry.type & 1) == 0)
 		return resp_reject(call, RESP_ERROR_TYPE);
-	return !found || packed_open(arena_dup(memory, entry.value), out) ||
-	    resp_reject_limit(call, RESP_ERROR_DAMAGED);
+	entry.value = arena_dup(memory, entry.value);
+	if (!value_view_open(call->store, &entry, &view))
+		return resp_reject_limit(call, RESP_ERROR_DAMAGED);
+	*out = view.packed;
+	return true;
 }
 
 bool
 resp_find(struct resp_call *call, uint32_t index,
-    const struct resp_value *value, struct slice member, struct element *out,
+    const struct value_view *value, struct slice member, struct element *out,
     bool *found)
 {
 	struct error err;
 
-	if (!value->is_large) {
-		*found = packed_find(&value->packed, member, out);
-		return true;
-	}
-	return buckets_find(&value->buckets, member, out, found, &err) ==
-	    STATUS_OK ||
+	return value_view_find(value, member, out, found, &err) == STATUS_OK ||
 	    resp_ordered_fail(call, index, &err);
 }
 
@@ -180,7 +134,7 @@ resp_write_elements(
 }
 
 enum answer
-resp_reply_all(struct resp_call *call, const struct resp_value *value,
+resp_reply_all(struct resp_call *call, const struct value_view *value,
     size_t mark, resp_element_writer *write)
 {
 	const struct resp_listing listing = {1, mark, write};
@@ -192,7 +146,7 @@ resp_reply_all(struct resp_call *call, const struct resp_value *value,
 
 /* Each is in a bucket of its own; the disk is asked for all at once. */
 static enum answer
-run_each_apart(struct resp_call *call, const struct resp_value *value,
+run_each_apart(struct resp_call *call, const struct value_view *value,
     resp_field_writer *write)
 {
 	struct buffer replies = {0};
@@ -234,7 +188,7 @@ run_each_apart(struct resp_call *call, const struct resp_value *value,
 /* Goes over the elements once, however many are asked for. */
 static void
 run_each_packed(
-    struct resp_call *call, struct packed packed, resp_field_writer *write)
+    struct resp_call *call, struct value_page page, resp_field_writer *write)
 {
 	uint32_t count = call->count - 2;
 	size_t mark = buffer_size(call->out);
@@ -250,7 +204,7 @@ run_each_packed(
 	memset(values, 0, count * sizeof(*values));
 	for (uint32_t i = 2; i < call->count; i++)
 		(void)members_add(&named, call->arguments[i], &is_new);
-	while (packed_next(&packed, &element)) {
+	while (value_page_next(&page, &element)) {
 		uint32_t number = members_find(&named, element.member);
 
 		if (number != MEMBER_NONE)
@@ -277,13 +231,13 @@ enum answer
 resp_run_each(
     struct resp_call *call, enum value_type type, resp_field_writer *write)
 {
-	struct resp_value value;
+	struct value_view value;
 
 	if (!resp_open_value(call, 1, type, &value))
 		return resp_unread(call);
 	if (value.is_large)
 		return run_each_apart(call, &value, write);
-	run_each_packed(call, value.packed, write);
+	run_each_packed(call, value_view_only_page(&value), write);
 	return ANSWER_REPLIED;
 }
 
@@ -312,35 +266,31 @@ scan_element(struct scan_page *page, const struct element *element)
 }
 
 /*
- * Scans the buckets from the cursor on, until COUNT elements were examined.
+ * Scans the pages from the cursor on, until COUNT elements were examined.
  * Part of the first bucket may have been returned before it was merged with
  * another.
  */
 static bool
-scan_buckets(
-    struct scan_page *page, const struct resp_value *value, uint64_t *cursor)
+scan_pages(
+    struct scan_page *page, const struct value_view *value, uint64_t *cursor)
 {
-	const struct large *large = &value->buckets.large;
-	uint32_t from = (uint32_t)*cursor;
 	uint64_t seen = 0;
 	struct error err;
 
 	for (unsigned i = 0; i < TCP_STEPS_MAX && *cursor <= UINT32_MAX &&
 	     seen < (uint64_t)page->options.count;
 	     i++) {
-		uint32_t bucket =
-		    large_bucket(large->buckets, (uint32_t)*cursor);
+		struct value_page stored;
 		struct element element;
-		struct packed rest;
 
-		if (buckets_open(&value->buckets, bucket, &rest, &err) !=
+		if (value_view_page(value, (uint32_t)*cursor, &stored, &err) !=
 		    STATUS_OK)
 			return resp_ordered_fail(page->call, 1, &err);
-		seen += rest.count;
-		while (packed_next_live(&rest, value->buckets.now_ms, &element))
-			if (large_hash(large->seed, element.member) >= from)
-				scan_element(page, &element);
-		*cursor = large_bucket_end(large->buckets, bucket);
+		stored.from = (uint32_t)*cursor;
+		seen += stored.rest.count;
+		while (value_page_next(&stored, &element))
+			scan_element(page, &element);
+		*cursor = stored.next;
 		if (buffer_size(&page->shown) > RESP_REPLY_BYTES_MAX / 2)
 			break;
 	}
@@ -365,10 +315,9 @@ enum answer
 resp_scan_elements(struct resp_call *call, enum value_type type, unsigned parts)
 {
 	struct scan_page page = {.call = call, .parts = parts};
-	struct resp_value value;
-	struct element element;
-	uint64_t cursor = 0;
-	bool is_read = true;
+	struct value_view value;
+	uint64_t cursor;
+	bool is_read;
 
 	if (!resp_take_cursor(call, 2, &page.options) ||
 	    !resp_open_value(call, 1, type, &value))
@@ -378,13 +327,8 @@ resp_scan_elements(struct resp_call *call, enum value_type type, unsigned parts)
 		return ANSWER_REPLIED;
 	if (page.options.without_values)
 		page.parts = PART_MEMBER;
-	if (value.is_large && page.options.cursor <= UINT32_MAX) {
-		cursor = page.options.cursor;
-		is_read = scan_buckets(&page, &value, &cursor);
-	} else if (!value.is_large) {
-		while (packed_next(&value.packed, &element))
-			scan_element(&page, &element);
-	}
+	cursor = value.is_large ? page.options.cursor : 0;
+	is_read = scan_pages(&page, &value, &cursor);
 	if (is_read)
 		write_page(&page, cursor > UINT32_MAX ? 0 : cursor);
 	buffer_deinit(&page.shown);
@@ -405,15 +349,14 @@ rng_new(void)
 	return rng;
 }
 
-/* As buckets_pick(); false as resp_open_value(). */
+/* As value_view_pick(); false as resp_open_value(). */
 static bool
-pick(struct resp_call *call, const struct resp_value *value, struct rng *rng,
+pick(struct resp_call *call, const struct value_view *value, struct rng *rng,
     struct element *out, bool *found)
 {
 	struct error err;
 
-	return buckets_pick(&value->buckets, rng, out, found, &err) ==
-	    STATUS_OK ||
+	return value_view_pick(value, rng, out, found, &err) == STATUS_OK ||
 	    resp_ordered_fail(call, 1, &err);
 }
 
@@ -421,15 +364,13 @@ enum answer
 resp_run_random(struct resp_call *call, enum value_type type)
 {
 	struct rng rng = rng_new();
-	struct resp_value value;
+	struct value_view value;
 	struct element element;
 	bool found;
 
 	if (!resp_open_value(call, 1, type, &value))
 		return resp_unread(call);
-	if (!value.is_large)
-		found = buckets_pick_in(value.packed, &rng, &element);
-	else if (!pick(call, &value, &rng, &element, &found))
+	if (!pick(call, &value, &rng, &element, &found))
 		return resp_unread(call);
 	if (found)
 		resp_write_bulk(call->out, element.member);
@@ -464,7 +405,7 @@ write_randoms_header(struct resp_call *call, uint64_t count, unsigned parts)
 
 /* Replies with `count` random elements, which may repeat. */
 static enum answer
-write_any(struct resp_call *call, struct packed packed, uint64_t count,
+write_any(struct resp_call *call, struct value_page page, uint64_t count,
     unsigned parts)
 {
 	struct rng rng = rng_new();
@@ -473,8 +414,8 @@ write_any(struct resp_call *call, struct packed packed, uint64_t count,
 	size_t mark = buffer_size(call->out);
 	uint32_t known = 0;
 
-	elements = arena_new(&memory, packed.count * sizeof(*elements));
-	while (packed_next(&packed, &elements[known]))
+	elements = arena_new(&memory, page.rest.count * sizeof(*elements));
+	while (value_page_next(&page, &elements[known]))
 		known++;
 	write_randoms_header(call, count, parts);
 	for (; count > 0 && known > 0 &&
@@ -492,7 +433,7 @@ write_any(struct resp_call *call, struct packed packed, uint64_t count,
 
 /* Picks `count` distinct elements of a large value, which has many more. */
 static enum answer
-write_picked(struct resp_call *call, const struct resp_value *value,
+write_picked(struct resp_call *call, const struct value_view *value,
     uint64_t count, unsigned parts)
 {
 	struct rng rng = rng_new();
@@ -538,17 +479,16 @@ write_picked(struct resp_call *call, const struct resp_value *value,
 #define PICKED_BYTES_MAX (8u << 20)
 
 static bool
-is_few(const struct resp_value *value, uint64_t count)
+is_few(const struct value_view *value, uint64_t count)
 {
 	return count < value->count / PICKED_SHARE &&
 	    count <= PICKED_COUNT_MAX &&
-	    value->buckets.large.bytes / value->count * count <=
-	    PICKED_BYTES_MAX;
+	    value->bytes / value->count * count <= PICKED_BYTES_MAX;
 }
 
 /* A negative count allows repetitions. */
 static enum answer
-write_randoms(struct resp_call *call, const struct resp_value *value,
+write_randoms(struct resp_call *call, const struct value_view *value,
     int64_t count, unsigned parts)
 {
 	const struct resp_listing listing = {
@@ -557,7 +497,8 @@ write_randoms(struct resp_call *call, const struct resp_value *value,
 	bool repeats = count < 0 && value->count > 0;
 
 	if (repeats && !value->is_large)
-		return write_any(call, value->packed, wanted, parts);
+		return write_any(
+		    call, value_view_only_page(value), wanted, parts);
 	if (!repeats && value->is_large && is_few(value, wanted))
 		return write_picked(call, value, wanted, parts);
 	if (!repeats && wanted > value->count)
@@ -572,7 +513,7 @@ write_randoms(struct resp_call *call, const struct resp_value *value,
 enum answer
 resp_run_randoms(struct resp_call *call, enum value_type type, unsigned parts)
 {
-	struct resp_value value;
+	struct value_view value;
 	int64_t count;
 
 	if (!resp_take_integer(call, 2, &count))

@@ -13,10 +13,9 @@
 #include "common/command/command.h"
 #include "common/types/elements.h"
 #include "common/types/packed.h"
-#include "frontend/core/store/buckets.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_multi_get.h"
-#include "frontend/redis/commands/resp_opened.h"
 #include "frontend/redis/commands/resp_ranges.h"
 
 struct tcp_entry;
@@ -27,18 +26,14 @@ struct tcp_entry;
  * resp_unread().
  */
 bool resp_open_value(struct resp_call *call, uint32_t index,
-    enum value_type type, struct resp_value *out);
+    enum value_type type, struct value_view *out);
 
 /* As resp_look_up(), with all elements of a hash or set in its value. */
 bool resp_look_up_whole(
     struct resp_call *call, uint32_t index, struct tcp_entry *out, bool *found);
 
-/* Like resp_look_up_whole(), and opens the packed value. */
-bool resp_open(struct resp_call *call, uint32_t index, enum value_type type,
-    struct packed *out);
-
 /*
- * Like resp_open(), for any of the types in the bit mask `types`. The value is
+ * Gathers a value of any of the types in the bit mask `types`. The value is
  * copied into `memory`. `out` is unchanged if the key is absent.
  */
 bool resp_open_any(struct resp_call *call, uint32_t index, unsigned types,
@@ -46,7 +41,7 @@ bool resp_open_any(struct resp_call *call, uint32_t index, unsigned types,
 
 /* Finds an element of the value that was opened last; false likewise. */
 bool resp_find(struct resp_call *call, uint32_t index,
-    const struct resp_value *value, struct slice member, struct element *out,
+    const struct value_view *value, struct slice member, struct element *out,
     bool *found);
 
 /* The parts of an element that a reply includes. */
@@ -66,7 +61,7 @@ void resp_write_elements(
  * their header at offset `mark` of the output.
  */
 enum answer resp_reply_all(struct resp_call *call,
-    const struct resp_value *value, size_t mark, resp_element_writer *write);
+    const struct value_view *value, size_t mark, resp_element_writer *write);
 
 /* Replies to each argument from 2 on what the value has for it, or NULL. */
 enum answer resp_run_each(

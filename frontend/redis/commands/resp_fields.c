@@ -7,13 +7,11 @@
  */
 #include "common/command/batch.h"
 #include "common/command/reply.h"
-#include "common/types/hash_fields.h"
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/resp_field_options.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/core/store/tcp_elements.h"
 
 typedef bool field_parser(struct resp_call *call, struct field_options *out);
 
@@ -74,7 +72,7 @@ run_write(
 {
 	struct field_options options = {.change = change};
 	size_t mark = buffer_size(call->out);
-	struct resp_value hash;
+	struct value_view hash;
 
 	if (!resp_may_write(call)) {
 		if (!resp_open_value(call, 1, VALUE_HASH, &hash))
@@ -184,60 +182,6 @@ resp_result_field_values(const struct resp_pending *pending,
 
 /* Reads */
 
-/* A hash whose fields are read with their deadlines. */
-struct timed_hash {
-	bool is_large;
-	struct buckets buckets;
-	struct packed fields; /* unless it is large */
-	struct tcp_time time; /* zero if no field has a deadline */
-};
-
-static bool
-open_timed(struct resp_call *call, struct timed_hash *out)
-{
-	const struct tcp_store *store = call->store;
-	struct tcp_entry entry;
-	bool found;
-
-	*out = (struct timed_hash){.fields.type = VALUE_HASH};
-	if (!resp_look_up(call, 1, &entry, &found))
-		return false;
-	if (!found)
-		return true;
-	if (entry.type != VALUE_HASH)
-		return resp_reject(call, RESP_ERROR_TYPE);
-	if (hash_has_deadlines(entry.type, entry.value))
-		out->time = store->time(store->context);
-	out->is_large = tcp_elements_open(store, &entry, &out->buckets);
-	return out->is_large || packed_open(entry.value, &out->fields) ||
-	    resp_reject_limit(call, RESP_ERROR_DAMAGED);
-}
-
-/* Sets *out to the field's deadline, or to a negative enum field_result. */
-static enum status
-find_deadline(const struct timed_hash *hash, struct slice name, int64_t *out,
-    struct error *err)
-{
-	const struct large *large = &hash->buckets.large;
-	struct packed fields = hash->fields;
-	struct element element;
-	struct hash_field field;
-
-	if (hash->is_large &&
-	    buckets_open(&hash->buckets,
-		large_bucket(large->buckets, large_hash(large->seed, name)),
-		&fields, err) != STATUS_OK)
-		return err->code;
-	if (!packed_find(&fields, name, &element) ||
-	    !hash_field_decode(fields.type, &element, &field) ||
-	    hash_field_is_expired(&field, hash->time.now_ms))
-		*out = FIELD_ABSENT;
-	else
-		*out = field.deadline_ms == 0 ? FIELD_HAS_NO_DEADLINE
-					      : (int64_t)field.deadline_ms;
-	return STATUS_OK;
-}
-
 /* HTTL, HPTTL, HEXPIRETIME, HPEXPIRETIME. Seconds are rounded up. */
 enum answer
 resp_run_httl(struct resp_call *call)
@@ -246,26 +190,31 @@ resp_run_httl(struct resp_call *call)
 	int64_t unit_ms = call->command->name[1] == 'p' ? 1 : 1000;
 	size_t mark = buffer_size(call->out);
 	struct field_options options = {0};
-	struct timed_hash hash;
+	struct value_view hash;
 	struct error err;
 
-	if (!open_timed(call, &hash) || !resp_parse_field_list(call, &options))
+	if (!resp_open_value(call, 1, VALUE_HASH, &hash) ||
+	    !resp_parse_field_list(call, &options))
 		return resp_unread(call);
 	resp_write_array(call->out, options.count);
 	for (uint32_t i = options.first; i < call->count; i++) {
-		int64_t base_ms = is_ttl ? (int64_t)hash.time.shown_ms : 0;
-		int64_t time = 0;
+		struct field_expiry expiry;
+		int64_t time;
+		bool found;
 
-		if (find_deadline(&hash, call->arguments[i], &time, &err) !=
-		    STATUS_OK) {
+		if (value_view_find_expiry(&hash, call->arguments[i], &expiry,
+			&found, &err) != STATUS_OK) {
 			call->out->end = call->out->start + mark;
 			(void)resp_ordered_fail(call, 1, &err);
 			return resp_unread(call);
 		}
-		if (time > 0)
-			time = time <= base_ms
-			    ? 1
-			    : (time - base_ms + unit_ms - 1) / unit_ms;
+		time = (int64_t)(is_ttl ? expiry.ttl_ms : expiry.deadline_ms);
+		if (!found)
+			time = FIELD_ABSENT;
+		else if (time == 0)
+			time = FIELD_HAS_NO_DEADLINE;
+		else
+			time = (time + unit_ms - 1) / unit_ms;
 		resp_write_integer(call->out, time);
 	}
 	return ANSWER_REPLIED;

@@ -120,7 +120,7 @@ enum answer
 resp_run_geodist(struct resp_call *call)
 {
 	struct geo_place places[2];
-	struct resp_ordered set;
+	struct value_tree set;
 	double unit = 1;
 
 	if (call->count > 5)

@@ -31,7 +31,7 @@ struct search {
 	struct resp_call *call;
 	enum form form;
 	uint32_t key; /* the argument */
-	struct resp_ordered set;
+	struct value_tree set;
 	struct geo_area area;
 	double unit;
 	bool has_middle;

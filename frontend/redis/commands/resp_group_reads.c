@@ -155,7 +155,7 @@ write_collected(struct buffer *out, int64_t count, struct buffer *items)
 
 static bool
 write_pending_range(const struct listing *listing,
-    const struct resp_ordered *stream, const struct pending_query *query)
+    const struct value_tree *stream, const struct pending_query *query)
 {
 	struct tree_range list = {0};
 	struct buffer items = {0};

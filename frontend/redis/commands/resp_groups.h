@@ -26,7 +26,7 @@ void resp_write_group_error(enum group_error error,
 
 /* A stream and one of its groups. Must not be copied. */
 struct resp_group {
-	struct resp_ordered stream;
+	struct value_tree stream;
 	struct group_record record;
 	enum group_status status;
 	uint32_t key_index;

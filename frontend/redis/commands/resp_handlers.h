@@ -163,6 +163,21 @@ enum answer resp_reply_text(struct resp_call *call, struct buffer *text);
 /* Ends the call with the error for a read that failed. */
 enum answer resp_reply_failure(struct resp_call *call, const struct error *err);
 
+/*
+ * Handles a failure to read the elements of the key at argument `index`: writes
+ * the error, or makes resp_unread() wait for the disk. Returns false.
+ */
+static inline bool
+resp_ordered_fail(
+    struct resp_call *call, uint32_t index, const struct error *err)
+{
+	if (err->code == STATUS_COLD)
+		call->cold = index;
+	else
+		(void)resp_reply_failure(call, err);
+	return false;
+}
+
 /* Writes an error and ends the call. */
 enum answer
 resp_refuse(struct resp_call *call, const char *format, ...) PRINTF_LIKE(2, 3);

@@ -5,17 +5,16 @@
 
 #include "common/codec/decimal.h"
 #include "common/codec/extended.h"
-#include "common/types/hash_fields.h"
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/type_resp.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
-/* Finds the field of argument 2; false as resp_open(). */
+/* Finds the field of argument 2; false as resp_open_value(). */
 static bool
 look_at(struct resp_call *call, struct element *field, bool *found)
 {
-	struct resp_value hash;
+	struct value_view hash;
 
 	return resp_open_value(
 		   call, 1, resp_value_type(call->command), &hash) &&
@@ -79,7 +78,7 @@ resp_run_hmget(struct resp_call *call)
 enum answer
 resp_run_hlen(struct resp_call *call)
 {
-	struct resp_value value;
+	struct value_view value;
 
 	if (!resp_open_value(call, 1, resp_value_type(call->command), &value))
 		return resp_unread(call);
@@ -91,7 +90,7 @@ enum answer
 resp_run_hgetall(struct resp_call *call)
 {
 	size_t mark = buffer_size(call->out);
-	struct resp_value hash;
+	struct value_view hash;
 
 	if (!resp_open_value(call, 1, VALUE_HASH, &hash))
 		return resp_unread(call);
@@ -104,7 +103,7 @@ enum answer
 resp_run_hkeys(struct resp_call *call)
 {
 	size_t mark = buffer_size(call->out);
-	struct resp_value hash;
+	struct value_view hash;
 
 	if (!resp_open_value(call, 1, VALUE_HASH, &hash))
 		return resp_unread(call);
@@ -184,18 +183,9 @@ const struct type_resp hash_resp = {
 	.accepts = type_resp_fits_listpack}},
 };
 
-static bool
-is_timed_field_compact(const struct element *element)
-{
-	struct hash_field field;
-
-	return hash_field_decode(VALUE_TIMED_HASH, element, &field) &&
-	    type_resp_fits_listpack(&(struct element){field.name, field.value});
-}
-
 const struct type_resp timed_hash_resp = {
     .encoding = "hashtable",
     .compact = {{.name = "listpackex",
 	.count_max = 512,
-	.accepts = is_timed_field_compact}},
+	.accepts = type_resp_fits_listpack}},
 };

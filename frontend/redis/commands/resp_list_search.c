@@ -61,7 +61,7 @@ next_range(
 
 /* The list that is long enough to be searched, or none. */
 static bool
-open_list(struct resp_call *call, struct resp_ordered *list)
+open_list(struct resp_call *call, struct value_tree *list)
 {
 	const struct slice *key = &call->arguments[1];
 	struct batch_builder *batch = call->batch;
@@ -73,8 +73,8 @@ open_list(struct resp_call *call, struct resp_ordered *list)
 	call->batch = NULL;
 	call->out = &ignored;
 	is_open = key->size > 0 &&
-	    resp_open_ordered(call, 1, VALUE_LIST, list) && list->is_large &&
-	    list->tree.count > SHORT_COUNT;
+	    resp_open_ordered(call, 1, VALUE_LIST, list) &&
+	    list->view.is_large && list->tree.count > SHORT_COUNT;
 	call->batch = batch;
 	call->out = out;
 	buffer_deinit(&ignored);
@@ -82,7 +82,7 @@ open_list(struct resp_call *call, struct resp_ordered *list)
 }
 
 static struct resp_list_search *
-begin(struct resp_call *call, const struct resp_ordered *list, int64_t count)
+begin(struct resp_call *call, const struct value_tree *list, int64_t count)
 {
 	struct tcp_task *task = call->task;
 	struct resp_list_search *search =
@@ -91,8 +91,7 @@ begin(struct resp_call *call, const struct resp_ordered *list, int64_t count)
 	*search = (struct resp_list_search){.count = list->tree.count,
 	    .left = count == 0 ? UINT64_MAX
 			       : (uint64_t)(count < 0 ? -count : count)};
-	search->hints.version = list->buckets.large.version;
-	search->hints.past = list->buckets.large.past;
+	search->hints = value_view_list_state(&list->view);
 	search->ranks = &task->gathered;
 	task->list_search = search;
 	return search;
@@ -100,7 +99,7 @@ begin(struct resp_call *call, const struct resp_ordered *list, int64_t count)
 
 /* Goes over the next elements. False: some are on the disk. */
 static bool
-take_turn(struct resp_list_search *search, const struct resp_ordered *list,
+take_turn(struct resp_list_search *search, const struct value_tree *list,
     bool is_backwards)
 {
 	const struct tree_range range =
@@ -123,7 +122,7 @@ take_turn(struct resp_list_search *search, const struct resp_ordered *list,
 
 /* Whether the list is still the one in which the search began. */
 static bool
-is_same(const struct resp_list_search *search, const struct large *now)
+is_same(const struct resp_list_search *search, const struct list_hints *now)
 {
 	return search->hints.version == now->version &&
 	    search->hints.past.middle == now->past.middle;
@@ -134,7 +133,8 @@ static enum answer
 search_on(struct resp_call *call, struct slice wanted, int64_t count)
 {
 	struct resp_list_search *search = call->task->list_search;
-	struct resp_ordered list;
+	struct list_hints now;
+	struct value_tree list;
 
 	if (!open_list(call, &list)) {
 		if (call->cold != 0)
@@ -146,11 +146,11 @@ search_on(struct resp_call *call, struct slice wanted, int64_t count)
 	if (search == NULL)
 		search = begin(call, &list, count);
 	search->wanted = wanted;
-	search->is_lost |= !is_same(search, &list.buckets.large);
+	now = value_view_list_state(&list.view);
+	search->is_lost |= !is_same(search, &now);
 	if (search->is_lost)
 		return ANSWER_WRITES;
-	search->shift =
-	    list_past_shift(&search->hints.past, &list.buckets.large.past);
+	search->shift = list_past_shift(&search->hints.past, &now.past);
 	if (!take_turn(search, &list, count < 0))
 		return ANSWER_AGAIN;
 	search->is_lost |= buffer_size(search->ranks) > HINT_BYTES_MAX;
@@ -179,7 +179,7 @@ resp_queue_search(struct resp_call *call, const struct ordered_change *change,
     uint32_t first, int64_t count)
 {
 	struct buffer list = {0};
-	struct resp_ordered found;
+	struct value_tree found;
 	enum answer answer;
 
 	if (call->batch == NULL)

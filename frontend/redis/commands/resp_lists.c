@@ -14,7 +14,7 @@
 enum answer
 resp_run_llen(struct resp_call *call)
 {
-	struct resp_ordered list;
+	struct value_tree list;
 
 	if (!resp_open_ordered(call, 1, VALUE_LIST, &list))
 		return resp_unread(call);
@@ -25,7 +25,7 @@ resp_run_llen(struct resp_call *call)
 enum answer
 resp_run_lindex(struct resp_call *call)
 {
-	struct resp_ordered list;
+	struct value_tree list;
 	struct element element;
 	struct error err;
 	int64_t index;
@@ -51,7 +51,7 @@ resp_run_lindex(struct resp_call *call)
 enum answer
 resp_run_lrange(struct resp_call *call)
 {
-	struct resp_ordered list;
+	struct value_tree list;
 	struct tree_range range;
 	struct resp_span span;
 	const struct resp_listing listing = {
@@ -139,7 +139,7 @@ look_at(void *context, uint64_t rank, const struct element *element)
 enum answer
 resp_run_lpos(struct resp_call *call)
 {
-	struct resp_ordered list;
+	struct value_tree list;
 	struct search search;
 	struct tree_range range = {0};
 	struct error err;
@@ -188,7 +188,7 @@ resp_run_push(struct resp_call *call)
 static enum answer
 refuse_index(struct resp_call *call)
 {
-	struct resp_ordered list;
+	struct value_tree list;
 
 	if (resp_may_write(call))
 		return ANSWER_READS;

@@ -1,11 +1,10 @@
 #include "frontend/redis/commands/resp_multi_get.h"
 
 #include "common/codec/append.h"
-#include "frontend/core/store/buckets.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/redis/commands/resp_deferred.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/core/store/tcp_elements.h"
 #include "frontend/core/store/tcp_store.h"
 
 /* Replies of a few megabytes are common, and are not worth a snapshot. */
@@ -39,8 +38,7 @@ write_string(const struct resp_part *part, const struct tcp_store *store,
 		err) != STATUS_OK)
 		return err->code;
 	if (found && value_type_is_string(entry.type)) {
-		status =
-		    tcp_elements_complete_string(store, &entry, &whole, err);
+		status = value_complete_string(store, &entry, &whole, err);
 		if (status == STATUS_OK)
 			resp_write_bulk(out, entry.value);
 		buffer_deinit(&whole);
@@ -51,13 +49,13 @@ write_string(const struct resp_part *part, const struct tcp_store *store,
 }
 
 static enum status
-write_field(const struct names_part *names, const struct buckets *buckets,
+write_field(const struct names_part *names, const struct value_view *view,
     struct slice field, struct buffer *out, struct error *err)
 {
 	struct element element;
 	bool found;
 
-	if (buckets_find(buckets, field, &element, &found, err) != STATUS_OK)
+	if (value_view_find(view, field, &element, &found, err) != STATUS_OK)
 		return err->code;
 	names->write(out, names->part.protocol, found ? &element.value : NULL);
 	return STATUS_OK;
@@ -69,17 +67,17 @@ step_names(struct resp_part *part, const struct tcp_store *store,
 {
 	const struct names_part *names = (struct names_part *)part;
 	struct slice rest = buffer_slice(&part->arguments);
-	struct buckets buckets;
+	struct value_view view;
 	struct slice name;
 
 	if (names->write != NULL &&
-	    resp_part_open(part, store, &buckets, err) != STATUS_OK)
+	    resp_part_open(part, store, &view, err) != STATUS_OK)
 		return err->code;
 	for (unsigned i = 0; i < TCP_STEPS_MAX &&
 	     buffer_size(out) < REPLY_CHUNK_BYTES && sized_take(&rest, &name);
 	     i++) {
 		enum status status = names->write != NULL
-		    ? write_field(names, &buckets, name, out, err)
+		    ? write_field(names, &view, name, out, err)
 		    : write_string(part, store, name, out, err);
 
 		if (status != STATUS_OK)

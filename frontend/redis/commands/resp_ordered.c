@@ -12,7 +12,6 @@
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/core/store/tcp_elements.h"
 
 /*
  * More bytes of elements are not read where clients wait for each other.
@@ -30,14 +29,13 @@
 
 bool
 resp_open_ordered(struct resp_call *call, uint32_t index, enum value_type type,
-    struct resp_ordered *out)
+    struct value_tree *out)
 {
-	struct packed packed = {.type = type};
 	struct tcp_entry entry;
 	struct error err;
 	bool found;
 
-	*out = (struct resp_ordered){0};
+	*out = (struct value_tree){.view = value_view_empty(type)};
 	if (resp_check_collected(call->task->memory.size_bytes, &err) !=
 	    STATUS_OK)
 		return resp_ordered_fail(call, index, &err);
@@ -47,20 +45,10 @@ resp_open_ordered(struct resp_call *call, uint32_t index, enum value_type type,
 		return resp_reject(call, RESP_ERROR_TYPE);
 	if (found)
 		entry.value = arena_dup(&call->task->memory, entry.value);
-	out->is_large =
-	    found && tcp_elements_open(call->store, &entry, &out->buckets);
-	out->nodes = (struct tree_nodes){
-	    .context = &out->buckets, .get = buckets_get_node};
-	if (out->is_large) {
-		out->tree = large_tree(&out->buckets.large, &out->nodes);
-		return true;
-	}
-	if (!found ||
-	    (packed_open(entry.value, &packed) && packed.type == type)) {
-		out->tree = tree_of_packed(&packed);
-		return true;
-	}
-	return resp_reject_limit(call, RESP_ERROR_DAMAGED);
+	if (found && !value_view_open(call->store, &entry, &out->view))
+		return resp_reject_limit(call, RESP_ERROR_DAMAGED);
+	(void)value_tree_open(out);
+	return true;
 }
 
 /* A visitor whose output is bounded. */
@@ -96,12 +84,12 @@ resp_collect(const struct tree *tree, const struct tree_range *range,
 
 bool
 resp_may_read(
-    struct resp_call *call, const struct resp_ordered *value, uint64_t count)
+    struct resp_call *call, const struct value_tree *value, uint64_t count)
 {
-	const struct large *large = &value->buckets.large;
+	const struct value_view *view = &value->view;
 
-	if (!value->is_large || !call->may_move || !call->server->has_scripts ||
-	    (double)large->bytes / (double)large->count * (double)count <=
+	if (!view->is_large || !call->may_move || !call->server->has_scripts ||
+	    (double)view->bytes / (double)view->count * (double)count <=
 		HERE_BYTES_MAX)
 		return true;
 	call->moves = true;
@@ -205,7 +193,7 @@ pop_limit(const struct resp_call *call, uint32_t index, uint64_t count)
 	struct slice key = call->arguments[index];
 	struct tcp_entry entry;
 	struct error ignored;
-	struct large large;
+	struct value_view view;
 	uint64_t bytes;
 	bool found;
 
@@ -213,15 +201,15 @@ pop_limit(const struct resp_call *call, uint32_t index, uint64_t count)
 	    store->ask(store->context, call->database, key, &entry, &found,
 		&ignored) != STATUS_OK ||
 	    !found || entry.type != resp_value_type(call->command) ||
-	    !large_open(entry.value, &large))
+	    !value_view_open(store, &entry, &view) || !view.is_large)
 		return 0;
-	bytes = large.bytes / large.count;
+	bytes = view.bytes / view.count;
 	/* The average says too little about the elements that would go. */
 	if (bytes > SMALL_ELEMENT_BYTES_MAX)
 		bytes = 0;
 	bytes += entry.type == VALUE_LIST ? ELEMENT_FRAMING_BYTES
 					  : MEMBER_FRAMING_BYTES;
-	count = count < large.count ? count : large.count;
+	count = count < view.count ? count : view.count;
 	return count * bytes > POP_REPLY_BYTES_MAX ? POP_REPLY_BYTES_MAX / bytes
 						   : 0;
 }
@@ -373,9 +361,10 @@ resp_result_taken_with_key(const struct resp_pending *pending,
 	struct slice key = SLICE_EMPTY;
 	uint64_t size;
 
-	if (!varint_take(&reply, &size) ||
-	    !bytes_take(&reply, (size_t)size, &key) ||
-	    !packed_open(reply, &taken)) {
+	if (varint_take(&reply, &size) &&
+	    bytes_take(&reply, (size_t)size, &key))
+		taken = value_result_elements(reply);
+	if (taken.count == 0) {
 		write_null_array(pending, out);
 		return;
 	}
@@ -407,9 +396,8 @@ resp_result_taken(const struct resp_pending *pending,
     struct reply_cursor *results, struct buffer *out)
 {
 	struct reply_command result = resp_result_with_bytes(results);
-	struct packed taken = {0};
+	struct packed taken = value_result_elements(result.old);
 
-	(void)packed_open(result.old, &taken);
 	if (pending->form == PENDING_TAKEN_SOME && result.integer == 0)
 		write_null_array(pending, out);
 	else if (pending->form == PENDING_TAKEN_SOME)

@@ -13,9 +13,8 @@
 
 #include "common/types/ordered_change.h"
 #include "common/types/tree.h"
-#include "frontend/core/store/buckets.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/commands/resp_opened.h"
 
 /*
  * Opens the value of the key at argument `index`. It is valid until the call
@@ -23,7 +22,7 @@
  * resp_unread().
  */
 bool resp_open_ordered(struct resp_call *call, uint32_t index,
-    enum value_type type, struct resp_ordered *out);
+    enum value_type type, struct value_tree *out);
 
 /* Where a visitor of elements writes: to `out`, from `mark` on. */
 struct resp_collection {
@@ -41,7 +40,7 @@ resp_collect(const struct tree *tree, const struct tree_range *range,
 
 /* Whether they are few enough for this worker. False: another one replies. */
 bool resp_may_read(
-    struct resp_call *call, const struct resp_ordered *value, uint64_t count);
+    struct resp_call *call, const struct value_tree *value, uint64_t count);
 
 /* An index that counts from the end where it is negative, as Redis has it. */
 struct resp_span {

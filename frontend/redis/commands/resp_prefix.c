@@ -12,12 +12,12 @@
 #include "common/codec/append.h"
 #include "common/command/batch.h"
 #include "common/base/mem.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/redis/commands/resp_prefix.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/type_resp.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/core/store/tcp_elements.h"
 
 /* The limits of a page are those of HTTP. A page has at least one key. */
 #define LIMIT_DEFAULT 100
@@ -222,7 +222,7 @@ append_string(struct resp_call *call, struct tcp_entry entry)
 	struct buffer whole = {0};
 	struct error err;
 	enum status status =
-	    tcp_elements_complete_string(call->store, &entry, &whole, &err);
+	    value_complete_string(call->store, &entry, &whole, &err);
 
 	if (status == STATUS_OK)
 		resp_write_bulk(&call->task->gathered, entry.value);
@@ -241,7 +241,7 @@ append_entry(struct resp_call *call, const struct list_options *options,
 	struct tcp_task *task = call->task;
 	struct buffer *out = &task->gathered;
 	size_t value_bytes =
-	    options->has_values ? tcp_elements_size(call->store, entry) : 0;
+	    options->has_values ? value_size(call->store, entry) : 0;
 	bool is_omitted = value_type_is_collection(entry->type) &&
 	    value_bytes > COLLECTION_BYTES_MAX;
 

@@ -2,9 +2,9 @@
 
 #include "common/base/rng.h"
 #include "common/os/random.h"
-#include "common/types/hash_fields.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/redis/commands/resp_deferred.h"
-#include "frontend/redis/commands/resp_opened.h"
+#include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
 /* A step charges these to its budget, in addition to the elements' bytes. */
@@ -36,7 +36,7 @@ struct cursor {
 /* One step of a cursor over an opened collection. */
 struct step {
 	struct cursor *cursor;
-	const struct buckets *buckets;
+	const struct value_view *view;
 	const struct tree *tree; /* RANGE */
 	struct buffer *out;
 	size_t budget_bytes;
@@ -157,9 +157,9 @@ stop_visit(void *context, uint64_t rank, const struct element *element)
 static void
 prefetch_range(const struct step *step)
 {
-	const struct large *large = &step->buckets->large;
+	const struct value_view *view = step->view;
 	uint64_t stride =
-	    1 + PREFETCH_STRIDE_BYTES / (1 + large->bytes / large->count);
+	    1 + PREFETCH_STRIDE_BYTES / (1 + view->bytes / view->count);
 	struct error ignored;
 
 	for (uint64_t i = 1;
@@ -190,14 +190,12 @@ step_range(struct step *step, struct error *err)
 
 /* Selection sampling: every subset of the wanted size is equally likely. */
 static void
-sample_bucket(struct step *step, struct packed bucket)
+sample_page(struct step *step, struct value_page *page)
 {
 	struct cursor *cursor = step->cursor;
-	uint64_t now_ms = step->buckets->now_ms;
 	struct element element;
 
-	for (;
-	     cursor->wanted > 0 && packed_next_live(&bucket, now_ms, &element);
+	for (; cursor->wanted > 0 && value_page_next(page, &element);
 	     cursor->unseen--) {
 		if (cursor->wanted == cursor->unseen ||
 		    rng_below(&cursor->rng, cursor->unseen) < cursor->wanted)
@@ -213,20 +211,19 @@ step_sample(struct step *step, struct error *err)
 
 	while (cursor->wanted > 0 && step->budget_bytes > 0) {
 		uint32_t number = (uint32_t)cursor->bucket;
-		struct packed bucket;
+		struct value_page page;
 
 		if (cursor->bucket > UINT32_MAX)
 			return fail_lost(err);
-		if (buckets_open(step->buckets, number, &bucket, err) !=
+		if (value_view_page(step->view, number, &page, err) !=
 		    STATUS_OK) {
 			if (err->code == STATUS_COLD)
-				buckets_prefetch(step->buckets, number);
+				value_view_prefetch(step->view, number);
 			return err->code;
 		}
-		sample_bucket(step, bucket);
+		sample_page(step, &page);
 		charge(step, BUCKET_COST_BYTES);
-		cursor->bucket =
-		    large_bucket_end(step->buckets->large.buckets, number);
+		cursor->bucket = page.next;
 	}
 	return STATUS_OK;
 }
@@ -242,7 +239,7 @@ step_picks(struct step *step, struct error *err)
 		struct element element;
 		bool found;
 
-		if (buckets_pick(step->buckets, &rng, &element, &found, err) !=
+		if (value_view_pick(step->view, &rng, &element, &found, err) !=
 		    STATUS_OK)
 			return err->code;
 		if (!found)
@@ -274,18 +271,13 @@ step_part(struct resp_part *part, const struct tcp_store *store,
     struct buffer *out, bool *is_end, struct error *err)
 {
 	struct cursor *cursor = &((struct cursor_part *)part)->cursor;
-	struct buckets buckets;
-	const struct tree_nodes nodes = {
-	    .context = &buckets, .get = buckets_get_node};
-	struct tree tree;
-	struct step step = {cursor, &buckets, &tree, out, 0};
+	struct value_tree value;
+	struct step step = {cursor, &value.view, &value.tree, out, 0};
 
-	if (resp_part_open(part, store, &buckets, err) != STATUS_OK)
+	if (resp_part_open(part, store, &value.view, err) != STATUS_OK)
 		return err->code;
 	if (cursor->kind == CURSOR_RANGE)
-		tree = large_tree(&buckets.large, &nodes);
-	else
-		resp_view_as_hash(&buckets);
+		(void)value_tree_open(&value);
 	if (run_step(&step, REPLY_CHUNK_BYTES, err) != STATUS_OK)
 		return err->code;
 	*is_end = cursor->wanted == 0;
@@ -313,7 +305,7 @@ reply_bytes_max(const struct resp_call *call, const struct step *step)
 {
 	bool is_transaction = resp_runs_with_scripts(call) && !call->is_script;
 	bool is_over = step->cursor->kind != CURSOR_RANGE &&
-	    step->buckets->large.bytes > RESP_REPLY_BYTES_MAX;
+	    step->view->bytes > RESP_REPLY_BYTES_MAX;
 
 	return is_transaction || is_over ? RESP_REPLY_BYTES_MAX
 					 : RESP_COLLECTED_BYTES_MAX;
@@ -353,8 +345,7 @@ write_in_memory(const struct resp_call *call, struct step *step, size_t bytes,
 	struct cursor start = *step->cursor;
 
 	/* Only these can come near the limit, framing included. */
-	if ((start.kind == CURSOR_PICKS ||
-		step->buckets->large.bytes > bytes_max / 4) &&
+	if ((start.kind == CURSOR_PICKS || step->view->bytes > bytes_max / 4) &&
 	    run_all_steps(step, bytes, bytes_max, false, err) != STATUS_OK)
 		return err->code;
 	*step->cursor = start;
@@ -400,44 +391,43 @@ write_listing(struct resp_call *call, const struct resp_listing *listing,
 
 bool
 resp_write_range(struct resp_call *call, const struct resp_listing *listing,
-    const struct resp_ordered *value, const struct tree_range *range)
+    const struct value_tree *value, const struct tree_range *range)
 {
 	struct cursor cursor = {.kind = CURSOR_RANGE,
 	    .wanted = range->end - range->from,
 	    .range = *range};
-	struct step step = {.cursor = &cursor,
-	    .buckets = &value->buckets,
-	    .tree = &value->tree};
+	struct step step = {
+	    .cursor = &cursor, .view = &value->view, .tree = &value->tree};
 
-	return write_listing(call, listing, &step, value->is_large);
+	return write_listing(call, listing, &step, value->view.is_large);
 }
 
 bool
 resp_write_sample(struct resp_call *call, const struct resp_listing *listing,
-    const struct resp_value *value, uint64_t count)
+    const struct value_view *value, uint64_t count)
 {
 	struct cursor cursor = {.kind = CURSOR_SAMPLE,
 	    .write = listing->write,
 	    .protocol = resp_protocol(call),
 	    .wanted = count,
 	    .unseen = value->count};
-	struct step step = {
-	    .cursor = &cursor, .buckets = &value->buckets, .out = call->out};
+	struct step step = {.cursor = &cursor, .view = value, .out = call->out};
+	struct value_page page = value_view_only_page(value);
 
 	if (count < value->count)
 		random_fill(&cursor.rng, sizeof(cursor.rng));
 	if (value->is_large)
 		return write_listing(call, listing, &step, true);
-	sample_bucket(&step, value->packed);
+	sample_page(&step, &page);
 	return true;
 }
 
 bool
 resp_write_picks(struct resp_call *call, const struct resp_listing *listing,
-    const struct resp_value *value, uint64_t count)
+    const struct value_view *value, uint64_t count)
 {
 	struct cursor cursor = {.kind = CURSOR_PICKS, .wanted = count};
-	struct step step = {.cursor = &cursor, .buckets = &value->buckets};
+	struct step step = {.cursor = &cursor, .view = value};
 
 	random_fill(&cursor.rng, sizeof(cursor.rng));
 	return write_listing(call, listing, &step, true);

@@ -22,8 +22,8 @@
 #include "common/types/tree.h"
 #include "frontend/redis/commands/resp_commands.h"
 
-struct resp_ordered;
-struct resp_value;
+struct value_tree;
+struct value_view;
 
 /* Writes one element in RESP2 or RESP3. */
 typedef void resp_element_writer(
@@ -47,7 +47,7 @@ struct resp_listing {
 /* Writes a range of a list, a sorted set or a stream. */
 bool
 resp_write_range(struct resp_call *call, const struct resp_listing *listing,
-    const struct resp_ordered *value, const struct tree_range *range);
+    const struct value_tree *value, const struct tree_range *range);
 
 /*
  * Writes `count` distinct elements of a value, in the order of its buckets.
@@ -55,11 +55,11 @@ resp_write_range(struct resp_call *call, const struct resp_listing *listing,
  */
 bool
 resp_write_sample(struct resp_call *call, const struct resp_listing *listing,
-    const struct resp_value *value, uint64_t count);
+    const struct value_view *value, uint64_t count);
 
 /* Writes `count` random elements of a large value, which may repeat. */
 bool
 resp_write_picks(struct resp_call *call, const struct resp_listing *listing,
-    const struct resp_value *value, uint64_t count);
+    const struct value_view *value, uint64_t count);
 
 #endif

@@ -91,7 +91,7 @@ resp_look_up_string(
 		return false;
 	if (LIKELY(!*found || out->type == VALUE_STRING))
 		return true;
-	return out->type == VALUE_CHUNKED_STRING
+	return value_type_is_string(out->type)
 	    ? resp_string_complete(call, index, out)
 	    : resp_reject(call, RESP_ERROR_TYPE);
 }
@@ -216,7 +216,7 @@ resp_run_mget(struct resp_call *call)
 
 		prepare(call, i, end);
 		if (!resp_look_up(call, i, &entry, &found) ||
-		    (found && UNLIKELY(entry.type == VALUE_CHUNKED_STRING) &&
+		    (found && UNLIKELY(entry.type != VALUE_STRING) &&
 			!resp_string_complete(call, i, &entry))) {
 			gathered->end = gathered->start + mark;
 			return resp_unread(call);

@@ -6,7 +6,7 @@
 #include "common/command/key_space.h"
 #include "common/command/reply.h"
 #include "common/types/elements.h"
-#include "common/types/large.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
@@ -205,10 +205,9 @@ resp_result_popped(const struct resp_pending *pending,
     struct reply_cursor *results, struct buffer *out)
 {
 	unsigned protocol = resp_pending_protocol(pending);
-	struct packed popped = {0};
+	struct packed popped = value_result_elements(last_result(results).old);
 	struct element element;
 
-	(void)packed_open(last_result(results).old, &popped);
 	if (pending->form == PENDING_POPPED_SOME)
 		resp_write_set(out, protocol, popped.count);
 	else if (popped.count == 0)

@@ -100,25 +100,15 @@ resp_store_scored(
 
 bool
 resp_find_score(struct resp_call *call, uint32_t index,
-    const struct resp_ordered *set, struct slice member, double *score,
+    const struct value_tree *set, struct slice member, double *score,
     bool *found)
 {
-	struct buckets hash = set->buckets;
-	struct slice rest = set->tree.root;
 	struct element element;
 	struct error err;
 
-	*found = false;
-	if (set->tree.level > 0) {
-		hash.large.type = VALUE_HASH;
-		if (buckets_find(&hash, member, &element, found, &err) !=
-		    STATUS_OK)
-			return resp_ordered_fail(call, index, &err);
-	} else {
-		while (
-		    !*found && element_take(&rest, VALUE_SORTED_SET, &element))
-			*found = slice_equal(element.member, member);
-	}
+	if (value_view_find(&set->view, member, &element, found, &err) !=
+	    STATUS_OK)
+		return resp_ordered_fail(call, index, &err);
 	if (*found)
 		*score = score_load(element.value);
 	return true;
@@ -128,7 +118,7 @@ const struct resp_score *
 resp_find_scores(struct resp_call *call)
 {
 	struct resp_score *scores;
-	struct resp_ordered set;
+	struct value_tree set;
 	bool is_read = true;
 
 	if (!resp_open_ordered(call, 1, VALUE_SORTED_SET, &set))
@@ -336,7 +326,7 @@ cut_range(const struct resp_range *range, struct tree_range *out)
 
 bool
 resp_find_range(struct resp_call *call, uint32_t index,
-    const struct resp_ordered *set, const struct resp_range *range,
+    const struct value_tree *set, const struct resp_range *range,
     struct tree_range *out)
 {
 	bool is_by_rank =

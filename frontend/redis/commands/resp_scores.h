@@ -39,7 +39,7 @@ enum answer resp_store_scored(
 
 /* Finds a member of the set at an argument; false as resp_open_ordered(). */
 bool resp_find_score(struct resp_call *call, uint32_t index,
-    const struct resp_ordered *set, struct slice member, double *score,
+    const struct value_tree *set, struct slice member, double *score,
     bool *found);
 
 struct resp_score {
@@ -92,7 +92,7 @@ bool resp_parse_removed_range(struct resp_call *call, struct resp_range *out);
 
 /* Which elements the range is of a set: false as resp_open_ordered(). */
 bool resp_find_range(struct resp_call *call, uint32_t index,
-    const struct resp_ordered *set, const struct resp_range *range,
+    const struct value_tree *set, const struct resp_range *range,
     struct tree_range *out);
 
 #endif

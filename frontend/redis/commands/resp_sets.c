@@ -12,7 +12,7 @@
 static enum answer
 write_membership(struct resp_call *call, uint32_t index)
 {
-	struct resp_value set;
+	struct value_view set;
 	struct element element;
 	bool found;
 
@@ -39,7 +39,7 @@ enum answer
 resp_run_smembers(struct resp_call *call)
 {
 	size_t mark = buffer_size(call->out);
-	struct resp_value set;
+	struct value_view set;
 
 	if (!resp_open_value(call, 1, VALUE_SET, &set))
 		return resp_unread(call);

@@ -8,12 +8,11 @@
 #include <stdlib.h>
 
 #include "common/base/arena.h"
-#include "common/types/hash_fields.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/resp_ordered.h"
 #include "frontend/redis/commands/resp_scores.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/core/store/tcp_elements.h"
 #include "frontend/core/store/tcp_store.h"
 
 /* An item is small, because there is one for each element. */
@@ -199,21 +198,11 @@ find_field(const struct resp_call *call, const struct tcp_entry *entry,
     struct slice field, struct slice *out, bool *found, struct error *err)
 {
 	struct element element = {0};
-	struct buckets buckets;
-	struct packed packed;
+	struct value_view hash;
 
-	*found = false;
-	if (tcp_elements_open(call->store, entry, &buckets)) {
-		if (buckets_find(&buckets, field, &element, found, err) !=
-		    STATUS_OK)
-			return err->code;
-	} else if (packed_open(entry->value, &packed)) {
-		*found = packed_find_live(&packed, field,
-		    packed.type == VALUE_TIMED_HASH
-			? call->store->time(call->store->context).now_ms
-			: 0,
-		    &element);
-	}
+	(void)value_view_open(call->store, entry, &hash);
+	if (value_view_find(&hash, field, &element, found, err) != STATUS_OK)
+		return err->code;
 	*out = element.value;
 	return STATUS_OK;
 }
@@ -246,7 +235,7 @@ look_up(struct resp_call *call, struct sorting *sorting, struct slice pattern,
 	if (tcp_store_look_up(call->store, call->database, key, &entry, &found,
 		err) != STATUS_OK ||
 	    (found && field.size == 0 &&
-		tcp_elements_complete_string(
+		value_complete_string(
 		    call->store, &entry, &call->task->whole, err) != STATUS_OK))
 		return err->code;
 	if (!found ||

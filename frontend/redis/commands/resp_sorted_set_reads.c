@@ -16,7 +16,7 @@ write_score(struct resp_call *call, double score, bool found)
 enum answer
 resp_run_zcard(struct resp_call *call)
 {
-	struct resp_ordered set;
+	struct value_tree set;
 
 	if (!resp_open_ordered(call, 1, VALUE_SORTED_SET, &set))
 		return resp_unread(call);
@@ -27,7 +27,7 @@ resp_run_zcard(struct resp_call *call)
 enum answer
 resp_run_zscore(struct resp_call *call)
 {
-	struct resp_ordered set;
+	struct value_tree set;
 	double score = 0;
 	bool found;
 
@@ -55,7 +55,7 @@ static enum answer
 write_rank(struct resp_call *call, bool is_backwards)
 {
 	struct tree_place place;
-	struct resp_ordered set;
+	struct value_tree set;
 	uint8_t bytes[SCORE_BYTES];
 	const struct tree_target target = {
 	    {call->arguments[2], slice_of(bytes, sizeof(bytes))}, TREE_BY_BOTH,
@@ -111,7 +111,7 @@ static enum answer
 count(struct resp_call *call, enum range_kind kind)
 {
 	struct resp_range range = {.limit = -1};
-	struct resp_ordered set;
+	struct value_tree set;
 	struct tree_range found;
 
 	if (!resp_take_bounds(call, 2, 3, kind, &range))
@@ -142,7 +142,7 @@ write_range(struct resp_call *call, const struct resp_range *wanted)
 {
 	const struct resp_listing listing = {1, buffer_size(call->out),
 	    wanted->has_scores ? resp_write_score_pair : resp_write_member};
-	struct resp_ordered set;
+	struct value_tree set;
 	struct tree_range range;
 	uint64_t found;
 
@@ -175,7 +175,7 @@ add_element(void *context, uint64_t rank, const struct element *element)
 }
 
 static enum answer
-store_range(struct resp_call *call, const struct resp_ordered *set,
+store_range(struct resp_call *call, const struct value_tree *set,
     struct tree_range range)
 {
 	struct buffer row = {0};
@@ -197,7 +197,7 @@ enum answer
 resp_run_zrangestore(struct resp_call *call)
 {
 	struct batch_builder *batch = call->batch;
-	struct resp_ordered set;
+	struct value_tree set;
 	struct resp_range wanted;
 	struct tree_range range;
 	bool is_found;

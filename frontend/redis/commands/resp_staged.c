@@ -45,7 +45,7 @@ resp_are_elements_small(struct packed value)
 
 struct command
 resp_staged_replacement(
-    const struct resp_call *call, const struct collection_view *view)
+    const struct resp_call *call, const struct value_view *view)
 {
 	return (struct command){.database = call->database,
 	    .key = view->key,
@@ -59,7 +59,7 @@ fits_in_request(const struct recipe *recipe)
 	uint64_t bytes = recipe->mutation.size;
 
 	for (uint32_t i = 0; i < recipe->expression.input_count; i++) {
-		const struct collection_view *view =
+		const struct value_view *view =
 		    &recipe->expression.inputs[i].view;
 
 		bytes += (view->is_large ? view->value.size : view->bytes) +
@@ -121,23 +121,19 @@ static enum status
 find_value(const struct tcp_store *store, struct staged_value *value,
     bool *found, struct error *err)
 {
-	struct collection_view view;
+	struct value_view view;
 	struct tcp_entry entry;
-	struct large_key owner;
 
 	if (store->get(store->context, SYSTEM_DATABASE,
 		staged_key_slice(&value->receipt.key), &entry, found,
 		err) != STATUS_OK)
 		return err->code;
-	*found = *found && collection_view_open(store, &entry, &view);
+	*found = *found && value_view_open_copy(store, &entry, &view);
 	if (!*found)
 		return STATUS_OK;
 	value->count = view.count;
-	if (!view.is_large)
-		return STATUS_OK;
-	owner = large_owner_key(view.buckets.large.version);
-	return store->get(store->context, ELEMENTS_DATABASE,
-	    large_key_slice(&owner), &entry, found, err);
+	value_view_block(&view);
+	return value_view_find_contents(&view, found, err);
 }
 
 static enum status

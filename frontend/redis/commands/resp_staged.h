@@ -54,7 +54,7 @@ bool resp_are_elements_small(struct packed value);
 
 /* Returns the target that replaces a collection, and keeps its deadline. */
 struct command resp_staged_replacement(
-    const struct resp_call *call, const struct collection_view *view);
+    const struct resp_call *call, const struct value_view *view);
 
 /*
  * Returns false outside a transaction worker, if the recipe is too large to

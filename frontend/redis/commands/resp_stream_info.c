@@ -9,7 +9,7 @@
 #define NODE_ENTRIES 100
 
 struct stream_info {
-	struct resp_ordered stream;
+	struct value_tree stream;
 	struct stream_state state;
 	struct stream_id first; /* 0-0 without entries */
 	bool is_full;

@@ -245,7 +245,7 @@ resp_append_stream_ids(const struct resp_call *call, uint32_t first,
 static enum answer
 refuse_id(struct resp_call *call)
 {
-	struct resp_ordered stream;
+	struct value_tree stream;
 
 	if (resp_may_write(call))
 		return ANSWER_READS;
@@ -311,7 +311,7 @@ check_deleted_id(struct resp_call *call, struct stream_id last)
 {
 	struct batch_builder *batch = call->batch;
 	struct stream_state state;
-	struct resp_ordered stream;
+	struct value_tree stream;
 	struct error err;
 	bool is_open;
 

@@ -7,8 +7,7 @@
 #include "frontend/redis/protocol/resp_writer.h"
 
 bool
-resp_open_stream(
-    struct resp_call *call, uint32_t index, struct resp_ordered *out)
+resp_open_stream(struct resp_call *call, uint32_t index, struct value_tree *out)
 {
 	return resp_open_ordered(
 	    call, index, resp_value_type(call->command), out);
@@ -65,7 +64,7 @@ resp_write_stream_entry(
 
 bool
 resp_write_stream_entries(struct resp_call *call, uint32_t index, size_t mark,
-    const struct resp_ordered *stream, const struct tree_range *range)
+    const struct value_tree *stream, const struct tree_range *range)
 {
 	const struct resp_listing listing = {
 	    index, mark, resp_write_stream_entry};
@@ -92,7 +91,7 @@ limit_range(struct tree_range *range, int64_t count)
 enum answer
 resp_run_xlen(struct resp_call *call)
 {
-	struct resp_ordered stream;
+	struct value_tree stream;
 
 	if (!resp_open_stream(call, 1, &stream))
 		return resp_unread(call);
@@ -152,7 +151,7 @@ resp_run_xrange(struct resp_call *call)
 {
 	bool is_backwards = resp_is_called(call, "xrevrange");
 	struct tree_range range = {.is_backwards = is_backwards};
-	struct resp_ordered stream;
+	struct value_tree stream;
 	struct stream_id first = {0};
 	struct stream_id last = {0};
 	int64_t count = -1;

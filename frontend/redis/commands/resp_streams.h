@@ -23,7 +23,7 @@ bool resp_take_stream_bound(
 
 /* Opens the stream at argument `index`, as resp_open_ordered() does. */
 bool resp_open_stream(
-    struct resp_call *call, uint32_t index, struct resp_ordered *out);
+    struct resp_call *call, uint32_t index, struct value_tree *out);
 
 #define RESP_ERROR_STREAM_ID \
 	"ERR Invalid stream ID specified as stream command argument"
@@ -39,7 +39,7 @@ resp_element_writer resp_write_stream_entry;
  */
 bool
 resp_write_stream_entries(struct resp_call *call, uint32_t index, size_t mark,
-    const struct resp_ordered *stream, const struct tree_range *range);
+    const struct value_tree *stream, const struct tree_range *range);
 
 /* XREAD: reading the entries after given IDs */
 
@@ -59,7 +59,7 @@ resp_take_stream_read(struct resp_call *call, struct resp_stream_read *out);
 struct resp_stream_news {
 	/* That of the argument; for $ the last that the stream had. */
 	struct stream_id behind;
-	struct resp_ordered stream;
+	struct value_tree stream;
 	struct tree_range range; /* empty if there is nothing */
 };
 

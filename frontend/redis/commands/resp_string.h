@@ -1,6 +1,5 @@
 /*
- * resp_string - reads parts of a string, which may be inline or chunked
- * (common/types/chunked_string.h).
+ * resp_string - reads parts of a string of any size.
  *
  * Failure    Each function returns false as resp_look_up() does.
  * Ownership  Bytes are borrowed until the next lookup or read.
@@ -13,17 +12,15 @@
 #include <stdint.h>
 
 #include "common/base/slice.h"
-#include "common/types/chunked_string.h"
+#include "frontend/core/store/value_view.h"
 
 struct resp_call;
-struct tcp_entry;
 
 struct resp_string {
 	bool is_found;
 	size_t size; /* 0 if the key is absent */
 	uint32_t index; /* of the key among the arguments */
-	const uint8_t *bytes; /* of an inline string */
-	struct chunked_string chunked; /* if its get() is set */
+	struct value_view view; /* if it is found */
 };
 
 /* Looks up the key in an argument, and refuses any other type than a string. */
@@ -34,7 +31,7 @@ bool resp_string_open(
 bool resp_string_read(struct resp_call *call, const struct resp_string *string,
     size_t offset, size_t size, struct slice *out);
 
-/* Calls tcp_elements_complete_string() for the key in argument `index`. */
+/* Calls value_complete_string() for the key in argument `index`. */
 bool resp_string_complete(
     struct resp_call *call, uint32_t index, struct tcp_entry *entry);
 

@@ -4,13 +4,13 @@
 #include "common/base/mem.h"
 #include "common/codec/decimal.h"
 #include "common/command/command.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/resp_string.h"
 #include "frontend/redis/commands/type_resp.h"
 #include "frontend/redis/protocol/resp_dump.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/core/store/tcp_elements.h"
 #include "frontend/core/store/tcp_store.h"
 
 /* The longest string for which Redis uses the embstr encoding. */
@@ -284,52 +284,53 @@ static bool
 may_be_compact(const struct resp_call *call, const struct tcp_entry *entry)
 {
 	const struct type_resp *type = type_resp(entry->type);
-	struct buckets buckets;
+	struct value_view view;
 
-	if (!tcp_elements_open(call->store, entry, &buckets))
+	if (!value_view_open(call->store, entry, &view) || !view.is_large)
 		return type->compact[0].name != NULL;
 	for (size_t i = 0; i < TYPE_COMPACT_ENCODINGS_MAX; i++)
-		if (has_room(&type->compact[i], buckets.large.count,
-			large_packed_size(&buckets.large)))
+		if (has_room(
+			&type->compact[i], view.count, value_view_size(&view)))
 			return true;
 	return false;
 }
 
 static bool
-accepts_all(const struct compact_encoding *encoding, struct packed packed)
+accepts_all(const struct compact_encoding *encoding, struct value_page page)
 {
 	struct element element;
 
-	while (encoding->accepts != NULL && packed_next(&packed, &element))
+	while (encoding->accepts != NULL && value_page_next(&page, &element))
 		if (!encoding->accepts(&element))
 			return false;
 	return true;
 }
 
 static const char *
-encoding_of_elements(const struct tcp_entry *entry)
+encoding_of_elements(const struct value_view *view)
 {
-	struct packed packed = {.type = entry->type};
-	bool is_inline = packed_open(entry->value, &packed);
-	const struct type_resp *type = type_resp(packed.type);
+	const struct type_resp *type = type_resp(view->packed.type);
 
-	for (size_t i = 0; is_inline && i < TYPE_COMPACT_ENCODINGS_MAX; i++)
+	for (size_t i = 0;
+	     view->packed.count > 0 && i < TYPE_COMPACT_ENCODINGS_MAX; i++)
 		if (has_room(
-			&type->compact[i], packed.count, entry->value.size) &&
-		    accepts_all(&type->compact[i], packed))
+			&type->compact[i], view->count, view->value.size) &&
+		    accepts_all(&type->compact[i], value_view_only_page(view)))
 			return type->compact[i].name;
 	return type->encoding;
 }
 
 static const char *
-encoding_of(const struct tcp_entry *entry)
+encoding_of(const struct resp_call *call, const struct tcp_entry *entry)
 {
+	struct value_view view;
 	int64_t number;
 
-	if (entry->type == VALUE_CHUNKED_STRING)
+	(void)value_view_open(call->store, entry, &view);
+	if (view.type != VALUE_STRING)
+		return encoding_of_elements(&view);
+	if (view.is_large)
 		return "raw";
-	if (entry->type != VALUE_STRING)
-		return encoding_of_elements(entry);
 	if (decimal_parse(entry->value, &number))
 		return "int";
 	return entry->value.size <= EMBEDDED_BYTES_MAX ? "embstr" : "raw";
@@ -345,7 +346,7 @@ resp_run_object_encoding(struct resp_call *call)
 	    (may_be_compact(call, &entry) &&
 		!resp_look_up_whole(call, 2, &entry, &found)))
 		return resp_unread(call);
-	resp_write_bulk_string(call->out, encoding_of(&entry));
+	resp_write_bulk_string(call->out, encoding_of(call, &entry));
 	return ANSWER_REPLIED;
 }
 
@@ -393,7 +394,8 @@ enum answer
 resp_run_memory_usage(struct resp_call *call)
 {
 	struct tcp_entry entry;
-	struct buckets buckets;
+	struct value_shape shape;
+	struct value_view view;
 	uint64_t bytes;
 	int64_t samples;
 
@@ -409,9 +411,11 @@ resp_run_memory_usage(struct resp_call *call)
 	if (!look_at(call, &entry))
 		return resp_unread(call);
 	bytes = call->arguments[2].size + entry.value.size + ENTRY_BYTES;
-	if (tcp_elements_open(call->store, &entry, &buckets))
-		bytes += buckets.large.bytes +
-		    (buckets.large.buckets + buckets.large.next) * ENTRY_BYTES;
+	(void)value_view_open(call->store, &entry, &view);
+	shape = value_view_shape(&view);
+	if (view.is_large)
+		bytes += view.bytes +
+		    (shape.bucket_count + shape.node_count) * ENTRY_BYTES;
 	resp_write_integer(call->out, (int64_t)bytes);
 	return ANSWER_REPLIED;
 }

@@ -6,8 +6,7 @@
 #include "common/command/key_space.h"
 #include "common/ipc/script_message.h"
 #include "common/types/field_change.h"
-#include "common/types/hash_fields.h"
-#include "frontend/core/store/buckets.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
@@ -109,46 +108,15 @@ look_up(const struct tcp_store *store, unsigned database, struct slice key,
 	return STATUS_OK;
 }
 
-/* Like the lookup of the key, this one waits for the disk. */
-static enum status
-get_node(void *context, struct slice key, struct slice *value, bool *found,
-    struct error *err)
-{
-	const struct tcp_store *store = context;
-	struct tcp_entry entry = {0};
-	enum status status = store->get(
-	    store->context, ELEMENTS_DATABASE, key, &entry, found, err);
-
-	*value = entry.value;
-	return status;
-}
-
-static void
-set_next_field(struct next_field *next, struct slice name, uint64_t deadline_ms)
-{
-	next->deadline_ms = deadline_ms;
-	if (next->mutation != NULL)
-		elements_add(next->mutation, name, SLICE_EMPTY);
-}
-
 static bool
 on_next_field(void *context, uint64_t rank, const struct element *field)
 {
-	set_next_field(
-	    context, field->member, (uint64_t)score_load(field->value));
+	struct next_field *next = context;
+
+	next->deadline_ms = (uint64_t)score_load(field->value);
+	if (next->mutation != NULL)
+		elements_add(next->mutation, field->member, SLICE_EMPTY);
 	return false;
-}
-
-static void
-find_next_inline(struct packed fields, uint64_t now_ms, struct next_field *next)
-{
-	uint64_t deadline_ms = hash_fields_next_deadline(fields, now_ms);
-	struct hash_field field;
-
-	while (next->deadline_ms != deadline_ms &&
-	    hash_field_next(&fields, &field))
-		if (field.deadline_ms == deadline_ms)
-			set_next_field(next, field.name, deadline_ms);
 }
 
 /* Finds the first field to expire after `now_ms`, if the entry is a hash. */
@@ -156,22 +124,13 @@ static enum status
 find_next_field(const struct tcp_store *store, const struct tcp_entry *entry,
     uint64_t now_ms, struct next_field *next, struct error *err)
 {
-	struct buckets buckets = {.context = (void *)(uintptr_t)store,
-	    .get = get_node,
-	    .now_ms = now_ms};
-	struct arena memory = {0};
-	enum status status = STATUS_OK;
-	struct packed fields;
+	struct value_view view;
 
-	if (!hash_has_deadlines(entry->type, entry->value))
-		return STATUS_OK;
-	if (packed_open(entry->value, &fields))
-		find_next_inline(fields, now_ms, next);
-	else if (large_open(arena_dup(&memory, entry->value), &buckets.large))
-		status = buckets_visit_next_expiring(
-		    &buckets, on_next_field, next, err);
-	arena_deinit(&memory);
-	return status;
+	(void)value_view_open(store, entry, &view);
+	/* Like the lookup of the key, these wait for the disk. */
+	value_view_block(&view);
+	return value_view_visit_expiring(
+	    &view, now_ms, on_next_field, next, err);
 }
 
 static enum status

@@ -42,8 +42,7 @@ resp_queue_whole(
 
 	if (!resp_are_elements_small(value))
 		return resp_refuse_list(call);
-	if (!collection_view_of_elements(
-		value.type, value.elements, &input.view))
+	if (!value_view_of_elements(value.type, value.elements, &input.view))
 		return resp_refuse_limit(call, RESP_ERROR_DAMAGED);
 	recipe = recipe_copy(call->database, &input);
 	if (resp_staged_is_large(input.view.count, input.view.bytes) &&

@@ -283,8 +283,8 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 /* Reading */
 
 static enum status
-open_built_value(struct value_builder *builder, struct collection_view *out,
-    struct error *err)
+open_built_value(
+    struct value_builder *builder, struct value_view *out, struct error *err)
 {
 	const struct tcp_store *store = builder->store;
 	struct tcp_entry entry = {.type = builder->recipe.expression.type};
@@ -301,7 +301,7 @@ open_built_value(struct value_builder *builder, struct collection_view *out,
 	buffer_clear(&builder->built_value, SIZE_MAX);
 	buffer_append_slice(&builder->built_value, entry.value);
 	entry.value = buffer_slice(&builder->built_value);
-	return collection_view_open(store, &entry, out)
+	return value_view_open_copy(store, &entry, out)
 	    ? STATUS_OK
 	    : error_set(err, STATUS_CORRUPT, "the staged value cannot be read");
 }
@@ -309,7 +309,7 @@ open_built_value(struct value_builder *builder, struct collection_view *out,
 static enum status
 read_step(struct value_builder *builder, struct error *err)
 {
-	struct collection_view built;
+	struct value_view built;
 	struct slice mutation;
 	struct slice rest;
 

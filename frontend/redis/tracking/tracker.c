@@ -9,11 +9,11 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/metrics/metrics.h"
 #include "common/os/clock.h"
-#include "common/types/hash_fields.h"
 #include "frontend/access/user.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/messaging/messages.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/core/store/value_view.h"
 #include "frontend/core/watch/watch.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/server/client_memory.h"
@@ -528,26 +528,17 @@ tracker_forget(struct resp *resp)
 
 /* Requests */
 
-/*
- * Returns the time until a cached read of the key is stale; 0: never. A large
- * hash that awaits a RECLAIM has no known next deadline, and is stale soon.
- */
+/* Returns the time until a cached read of the key is stale; 0: never. */
 static uint64_t
 fresh_ms(const struct tcp_store *store, const struct tcp_entry *entry)
 {
-	struct tcp_time time;
-	struct packed fields;
+	struct value_view view;
 	uint64_t next_ms;
 
-	if (!hash_has_deadlines(entry->type, entry->value))
-		return entry->ttl_ms;
-	time = store->time(store->context);
-	next_ms = packed_open(entry->value, &fields)
-	    ? hash_fields_next_deadline(fields, time.now_ms)
-	    : hash_first_deadline(entry->value);
+	(void)value_view_open(store, entry, &view);
+	next_ms = value_view_fresh_ms(&view);
 	if (next_ms == 0)
 		return entry->ttl_ms;
-	next_ms = next_ms > time.shown_ms ? next_ms - time.shown_ms : 1;
 	return entry->ttl_ms > 0 && entry->ttl_ms < next_ms ? entry->ttl_ms
 							    : next_ms;
 }
