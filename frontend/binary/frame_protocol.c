@@ -38,7 +38,9 @@ frame_open(struct session *session)
 	struct frames *frames = mem_new(sizeof(*frames));
 
 	frames->tcp = session->front->context;
-	frames->tags.front = session->front;
+	frames->tags = (struct entity_tags){.loop = session->front->loop,
+	    .reader = session->front->reader,
+	    .write_status = session->front->write_status};
 	return frames;
 }
 

@@ -362,7 +362,9 @@ role_open(struct front *front, struct net_options *options)
 	shared->hosts = http_hosts_open(front->settings);
 	shared->tools = (struct http_tools){
 	    .keys = {.view = front->reader},
-	    .tags = {.front = front},
+	    .tags = {.loop = front->loop,
+		.reader = front->reader,
+		.write_status = front->write_status},
 	    .lookups = &front->tally.lookups,
 	    .limits = {.hosts = shared->hosts,
 		.databases = limits->databases,

@@ -7,7 +7,6 @@
 #include "frontend/core/store/buckets.h"
 #include "frontend/core/store/key_reader.h"
 #include "frontend/core/store/write_status.h"
-#include "frontend/core/worker/front.h"
 
 void
 entity_tags_deinit(struct entity_tags *tags)
@@ -16,17 +15,17 @@ entity_tags_deinit(struct entity_tags *tags)
 }
 
 static bool
-store_compares_tags(const struct front *front)
+store_compares_tags(const struct entity_tags *tags)
 {
 	return write_status_has_apply_v2(
-	    front->write_status, loop_now_ms(front->loop));
+	    tags->write_status, loop_now_ms(tags->loop));
 }
 
 enum status
 entity_tags_read(struct entity_tags *tags, struct slice *value,
     uint64_t *sequence, struct error *err)
 {
-	struct key_reader keys = {.view = tags->front->reader};
+	struct key_reader keys = {.view = tags->reader};
 	struct buckets buckets = {
 	    .context = &keys, .get = key_reader_get_elements};
 	const struct tree_nodes nodes = {
@@ -37,8 +36,7 @@ entity_tags_read(struct entity_tags *tags, struct slice *value,
 	if (!hash_has_deadlines(VALUE_HASH, *value))
 		return STATUS_OK;
 	now_ms = view_reader_now_ms(keys.view);
-	if (hash_first_deadline(*value) > now_ms ||
-	    !store_compares_tags(tags->front))
+	if (hash_first_deadline(*value) > now_ms || !store_compares_tags(tags))
 		return STATUS_OK;
 	if (large_open(*value, &buckets.large)) {
 		buffer_clear(&tags->value, 0);
@@ -58,6 +56,6 @@ entity_tags_require(const struct entity_tags *tags, struct command *command)
 	/* No key has so large a tag, and none has the sequence 0. */
 	if (command->sequence >= SEQUENCE_IS_TAG)
 		command->sequence = 0;
-	else if (store_compares_tags(tags->front))
+	else if (store_compares_tags(tags))
 		command->sequence |= SEQUENCE_IS_TAG;
 }

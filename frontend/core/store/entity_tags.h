@@ -18,10 +18,14 @@
 #include "common/base/status.h"
 
 struct command;
-struct front;
+struct loop;
+struct view_reader;
+struct write_status;
 
 struct entity_tags {
-	struct front *front;
+	struct loop *loop;
+	struct view_reader *reader;
+	struct write_status *write_status;
 	struct buffer value; /* the copy that entity_tags_read() has made */
 };
 
