@@ -19,10 +19,10 @@ $(call library,frontend/core,\
     store/buckets.c store/cold_reads.c store/entity_tags.c \
     store/key_reader.c store/reads.c \
     store/tcp_reader.c store/value_chunks.c store/value_view.c \
-    store/snapshots.c store/write_status.c \
+    store/lookups.c store/snapshots.c store/write_status.c \
     trace/trace_sampler.c trace/trace_words.c \
     watch/feed_waiter.c watch/watch.c watch/watch_cause.c watch/watch_place.c \
-    worker/client_limits.c worker/cpu_time.c worker/front.c worker/lookups.c \
+    worker/client_limits.c worker/cpu_time.c worker/front.c \
     worker/memory_quota.c worker/periodic_job.c worker/tally.c,\
     common/base common/log common/codec common/types common/command common/os\
     common/lsm/table common/lsm/view common/metrics common/loop common/net common/tls common/worker\

@@ -18,7 +18,7 @@
 #include "common/base/status.h"
 #include "common/lsm/record/key_count.h"
 #include "common/types/value_type.h"
-#include "frontend/core/worker/lookups.h"
+#include "frontend/core/store/lookups.h"
 
 struct count_cache;
 

@@ -16,7 +16,7 @@
 #include "common/base/slice.h"
 #include "common/command/batch.h"
 #include "common/metrics/metrics.h"
-#include "frontend/core/worker/lookups.h"
+#include "frontend/core/store/lookups.h"
 #include "frontend/protocol/consistency.h"
 
 /* What a request needs before it can be answered, beside its turn. */

@@ -12,7 +12,7 @@
 #include "common/base/status.h"
 #include "common/loop/loop.h"
 #include "common/metrics/metrics.h"
-#include "frontend/core/worker/lookups.h"
+#include "frontend/core/store/lookups.h"
 
 struct write_result;
 struct pending_write;

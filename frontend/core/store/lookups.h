@@ -6,8 +6,8 @@
  * counted. Successive lookups in a database that does not evict only add to the
  * totals, which are attributed to that database later.
  */
-#ifndef FRONTEND_CORE_WORKER_LOOKUPS_H
-#define FRONTEND_CORE_WORKER_LOOKUPS_H
+#ifndef FRONTEND_CORE_STORE_LOOKUPS_H
+#define FRONTEND_CORE_STORE_LOOKUPS_H
 
 #include <stdbool.h>
 #include <stddef.h>

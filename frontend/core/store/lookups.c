@@ -1,4 +1,4 @@
-#include "frontend/core/worker/lookups.h"
+#include "frontend/core/store/lookups.h"
 
 #include <limits.h>
 
