@@ -18,7 +18,7 @@ buckets_open(const struct buckets *buckets, uint32_t bucket, struct packed *out,
     struct error *err)
 {
 	struct large_key key = large_bucket_key(buckets->large.version, bucket);
-	enum value_type type = large_counted_type(buckets->large.type);
+	enum value_type type = type_layout(buckets->large.type)->bucket_type;
 	struct slice value;
 	bool found;
 
@@ -27,7 +27,8 @@ buckets_open(const struct buckets *buckets, uint32_t bucket, struct packed *out,
 		&found, err) != STATUS_OK)
 		return err->code;
 	if (found &&
-	    (!packed_open(value, out) || value_type_stored(out->type) != type))
+	    (!packed_open(value, out) ||
+		(out->type != type && value_type_stored(out->type) != type)))
 		return error_set(err, STATUS_CORRUPT,
 		    "some elements of the value cannot be read");
 	return STATUS_OK;

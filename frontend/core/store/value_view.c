@@ -67,8 +67,10 @@ decode(const struct tcp_entry *entry, struct value_view *out)
 	out->buckets.now_ms = 0;
 	if (type == VALUE_STRING)
 		return true;
-	if (packed_open(entry->value, &packed)) {
-		if (value_type_stored(packed.type) != type)
+	/* Only metadata has further bits in its first byte. */
+	if (entry->value.size > 0 && entry->value.data[0] <= VALUE_HEAD_TYPE) {
+		if (!packed_open(entry->value, &packed) ||
+		    value_type_stored(packed.type) != type)
 			return false;
 		out->packed = packed;
 		out->count = packed.count;

@@ -45,7 +45,7 @@ struct value_view {
 	struct slice value; /* as stored; empty if the key is absent */
 	uint64_t count; /* of elements: see value_view_count(). A string is 1 */
 	uint64_t bytes; /* of all stored elements, or of the string */
-	/* Unless it is large. Read a hash by pages, which skip expired fields. */
+	/* Unless it is large. Read a hash by pages, to skip expired fields. */
 	struct packed packed;
 	/* Private: */
 	uint64_t shown_ms;

@@ -303,7 +303,7 @@ struct bit_range {
 	bool has_end;
 };
 
-/* Parses the arguments from `index` on. Returns false after writing the error. */
+/* Parses the arguments from `index` on. False after writing the error. */
 static bool
 parse_range(struct resp_call *call, uint32_t index, struct bit_range *out)
 {
