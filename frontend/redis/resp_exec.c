@@ -175,9 +175,26 @@ is_whole_unjoined(const struct front *front, const struct batch_builder *batch)
 		view_reader_spaces(front->reader).mark_bytes > 0);
 }
 
-/* Returns true if the encoded transaction is cheaper in a script worker. */
+/*
+ * Returns true if the transaction is unbounded, and both it and the store have
+ * the format of release 0.1.0. A script worker's commit has a later format,
+ * which a member of that release refuses, and which ends a rollback to it. So
+ * the estimate decides whether the transaction fits into a batch.
+ */
 static bool
-prefers_worker(struct resp *resp, struct request *request)
+needs_estimate(const struct front *front, const struct batch_builder *batch)
+{
+	return batch->end.features == 0 &&
+	    view_reader_spaces(front->reader).mark_bytes == 0 &&
+	    !batch_builder_is_bounded(batch);
+}
+
+/*
+ * Returns true if the encoded transaction is cheaper in a script worker or, if
+ * `must_fit`, may be too large for a batch.
+ */
+static bool
+prefers_worker(struct resp *resp, struct request *request, bool must_fit)
 {
 	struct tcp_copies copies = {0};
 	struct error ignored;
@@ -195,6 +212,9 @@ prefers_worker(struct resp *resp, struct request *request)
 	request->old_bytes = copies.returned < REPLY_BYTES_MAX
 	    ? copies.returned
 	    : REPLY_BYTES_MAX;
+	if (must_fit)
+		return copies.returned > REWRITTEN_BYTES_BATCHED_MAX ||
+		    copies.rewritten > REWRITTEN_BYTES_BATCHED_MAX;
 	return resp->tcp->server.has_scripts &&
 	    (copies.reads_chunks ||
 		copies.rewritten > REWRITTEN_BYTES_BATCHED_MAX);
@@ -221,6 +241,7 @@ send_batch(struct resp *resp, struct request *request)
 	bool can_join = write_status_has_apply_v2(
 	    front->write_status, loop_now_ms(front->loop));
 	struct error err;
+	bool must_fit;
 
 	if (resp_transaction_encode(client->transaction, &resp->call,
 		client->is_watching ? client->watches : NULL,
@@ -237,10 +258,19 @@ send_batch(struct resp *resp, struct request *request)
 		batch_builder_rewind(batch, &request->begun);
 		return ANSWER_READS;
 	}
+	must_fit = !can_join && needs_estimate(front, batch);
+	/* The estimate covers neither other groups nor unanswered writes. */
+	if (must_fit &&
+	    (request->begun.group_count > 0 ||
+		resp->session->writes.count > 0)) {
+		batch_builder_rewind(batch, &request->begun);
+		return request->begun.group_count > 0 ? ANSWER_FULL
+						      : ANSWER_WAITS;
+	}
 	if (resp_transaction_route(client->transaction, false) != ROUTE_WRITE ||
 	    !(can_join ? batch_builder_join(batch, &request->begun)
-		       : is_whole_unjoined(front, batch)) ||
-	    prefers_worker(resp, request))
+		       : must_fit || is_whole_unjoined(front, batch)) ||
+	    prefers_worker(resp, request, must_fit))
 		return offload(resp, request);
 	*resp->call.pending = (struct resp_pending){0};
 	hand_over(resp, request);

@@ -2,7 +2,8 @@
  * tcp_copies - estimates the stored bytes that commands return or rewrite.
  *
  * The estimate reserves reply memory, and chooses the better route for a MULTI.
- * No guarantee depends on it: the store enforces its limits when it applies.
+ * The store enforces its limits when it applies. Only a store in the format of
+ * release 0.1.0 depends on the estimate (frontend/redis/resp_exec.c).
  */
 #ifndef FRONTEND_TCP_TCP_COPIES_H
 #define FRONTEND_TCP_TCP_COPIES_H
