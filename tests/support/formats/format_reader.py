@@ -177,14 +177,17 @@ def read_state(data):
     """Of the writers it has id, last number and replies."""
     fields = Input(data)
     version, rules = fields.number(1), fields.number(1)
-    need(version in (1, 2, 3, 4, 5), "applied state: version")
-    need(rules == max(version - 2, 0), "applied state: rules")
-    need(fields.bytes(6) == bytes(6), "applied state: zeroes")
+    need(version in (1, 2, 3, 4, 5, 6), "applied state: version")
+    need(fields.bytes(2) == bytes(2), "applied state: zeroes")
+    features = fields.u32()
+    need((features != 0) == (version == 6), "applied state: features")
+    features = features or (1 << version - 1) - 1
+    need(rules == (features >> 1 & 7).bit_length(), "applied state: rules")
     clock = fields.u64()
     spaces = fields.u64() if version >= 2 else 0
     need((spaces & 0xff > 0) == (version >= 2), "applied state: spaces")
-    seed = fields.bytes(8) if version >= 3 else b""
-    need(version < 3 or any(seed), "applied state: seed")
+    seed = fields.bytes(8) if rules > 0 else b""
+    need(rules == 0 or any(seed), "applied state: seed")
     writers = []
     for _ in range(fields.u32()):
         identity, last, answered, seen = (
