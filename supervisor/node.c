@@ -50,7 +50,7 @@ supervisor_make_plan(const struct supervisor *supervisor)
 }
 
 void
-supervisor_change_standing(
+supervisor_set_cluster_state(
     struct supervisor *supervisor, enum plan_standing standing)
 {
 	supervisor->standing = standing;
@@ -68,7 +68,7 @@ supervisor_is_whole(const struct supervisor *supervisor)
 }
 
 uint64_t
-supervisor_patience_end_ms(const struct supervisor *supervisor)
+supervisor_kill_deadline_ms(const struct supervisor *supervisor)
 {
 	return node_now() +
 	    config_number(supervisor->config, CONFIG_STOP_TIMEOUT);
@@ -81,7 +81,7 @@ supervisor_stop(struct supervisor *supervisor, int exit_code)
 		return;
 	supervisor->state = SUPERVISOR_STOPPING;
 	supervisor->exit_code = exit_code;
-	supervisor->kill_ms = supervisor_patience_end_ms(supervisor);
+	supervisor->kill_ms = supervisor_kill_deadline_ms(supervisor);
 	supervisor->kill_soon_ms = supervisor->kill_ms;
 	if (supervisor->reexec->next >= 0) {
 		supervisor->kill_soon_ms =
@@ -203,7 +203,7 @@ supervisor_restart(struct supervisor *supervisor, struct child *child)
 {
 	if (child->former == NULL || child->state != CHILD_READY) {
 		child_stop(child, true, node_now(),
-		    supervisor_patience_end_ms(supervisor));
+		    supervisor_kill_deadline_ms(supervisor));
 		return;
 	}
 	/* One former process at a time: until it has ended, this one waits. */

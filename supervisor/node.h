@@ -83,7 +83,7 @@ node_now(void)
 struct plan *supervisor_make_plan(const struct supervisor *supervisor);
 
 /* Workers get the new state from their next start on. */
-void supervisor_change_standing(
+void supervisor_set_cluster_state(
     struct supervisor *supervisor, enum plan_standing standing);
 
 /*
@@ -93,7 +93,7 @@ void supervisor_change_standing(
 void supervisor_raise_limits(const struct config *config);
 
 /* Returns the time at which a worker that is stopped now will be killed. */
-uint64_t supervisor_patience_end_ms(const struct supervisor *supervisor);
+uint64_t supervisor_kill_deadline_ms(const struct supervisor *supervisor);
 
 /* True if all workers serve. */
 bool supervisor_is_whole(const struct supervisor *supervisor);

@@ -298,7 +298,7 @@ reexec_guard(struct supervisor *supervisor)
 	guarded = supervisor;
 	guarded_pid = getpid();
 	set_fatal(on_fatal);
-	(void)alarm((unsigned)(reexec_patience_ms(supervisor->config) / 1000) +
+	(void)alarm((unsigned)(reexec_timeout_ms(supervisor->config) / 1000) +
 	    SILENCE_S);
 }
 
@@ -313,7 +313,7 @@ end_guard(void)
 }
 
 uint64_t
-reexec_patience_ms(const struct config *config)
+reexec_timeout_ms(const struct config *config)
 {
 	return config_number(config, CONFIG_HEARTBEAT_TIMEOUT) / 2;
 }
@@ -418,7 +418,7 @@ judge(const struct supervisor *supervisor, int next, int out, int complaints)
 
 /* Waits until it has ended; false if it had to be killed. */
 static bool
-await_judge(pid_t pid, int *status)
+await_config_check(pid_t pid, int *status)
 {
 	static const struct timespec pause = {0, 1000000};
 
@@ -467,7 +467,7 @@ complain(int complaints, int status, struct error *err)
 }
 
 enum status
-reexec_judge(const struct supervisor *supervisor, int next,
+reexec_check_config(const struct supervisor *supervisor, int next,
     struct buffer *changes, struct error *err)
 {
 	struct buffer text = {0};
@@ -485,7 +485,7 @@ reexec_judge(const struct supervisor *supervisor, int next,
 		judge(supervisor, next, out, complaints);
 	if (pid < 0)
 		result = error_set_errno(err, errno, "fork");
-	else if (!await_judge(pid, &status))
+	else if (!await_config_check(pid, &status))
 		result = error_set(err, STATUS_INVALID,
 		    "the installed server does not respond");
 	else if (status != 0)

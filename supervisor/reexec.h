@@ -68,7 +68,7 @@ reexec_take_programs(const struct reexec *reexec, struct programs *programs);
 bool reexec_is_on_trial(const struct reexec *reexec);
 
 /* How long it does. */
-uint64_t reexec_patience_ms(const struct config *config);
+uint64_t reexec_timeout_ms(const struct config *config);
 
 /* While it does, a crash of this process executes it, too. */
 void reexec_guard(struct supervisor *supervisor);
@@ -83,7 +83,7 @@ bool reexec_settle(struct reexec *reexec);
  * Has the program `next`, borrowed, judge the configuration, and appends what
  * would follow. VERSION: it is too old to take another one's place.
  */
-enum status reexec_judge(const struct supervisor *supervisor, int next,
+enum status reexec_check_config(const struct supervisor *supervisor, int next,
     struct buffer *changes, struct error *err) MUST_CHECK;
 
 /*

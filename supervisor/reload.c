@@ -133,7 +133,7 @@ static enum status
 check_files(struct supervisor *supervisor, struct error *err)
 {
 	struct buffer changes = {0};
-	enum status status = reexec_judge(supervisor,
+	enum status status = reexec_check_config(supervisor,
 	    programs_find(&supervisor->programs, PROGRAM_SERVER), &changes,
 	    err);
 
@@ -162,7 +162,7 @@ renew(struct supervisor *supervisor, bool is_dry, struct buffer *answer,
 		return error_set_errno(err, errno, "open %.200s", path);
 	buffer_printf(
 	    &text, "{\"ok\":true,\"dry_run\":%s", is_dry ? "true" : "false");
-	if (reexec_judge(supervisor, next, &text, err) != STATUS_OK) {
+	if (reexec_check_config(supervisor, next, &text, err) != STATUS_OK) {
 		close(next);
 		buffer_deinit(&text);
 		return err->code;
@@ -237,7 +237,7 @@ reload_run(struct supervisor *supervisor, bool is_dry, struct buffer *answer)
 }
 
 void
-reload_unheard(struct supervisor *supervisor)
+reload_without_client(struct supervisor *supervisor)
 {
 	struct buffer answer = {0};
 

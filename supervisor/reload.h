@@ -27,6 +27,6 @@ void
 reload_run(struct supervisor *supervisor, bool is_dry, struct buffer *answer);
 
 /* Reloads without a client to reply to, after any reload in progress. */
-void reload_unheard(struct supervisor *supervisor);
+void reload_without_client(struct supervisor *supervisor);
 
 #endif

@@ -50,7 +50,7 @@ found(struct supervisor *supervisor, struct buffer *answer)
 	log_event(LOG_INFO, "bootstrap",
 	    "text=\"converting this node to a one-node cluster, as "
 	    "requested\"");
-	supervisor_change_standing(supervisor, PLAN_FORMING);
+	supervisor_set_cluster_state(supervisor, PLAN_FORMING);
 	supervisor->is_bootstrapping = true;
 	supervisor_restart_roles(supervisor, WORKER_STORAGED, WORKER_SCRIPT);
 	buffer_printf(answer, "{\"ok\":true}");

@@ -50,7 +50,7 @@ go_on_alone(struct supervisor *supervisor, struct child *child)
 	    "text=\"this node has existing data, and serves it standalone; run "
 	    "'kvctl cluster found' to make it the first member of a cluster, "
 	    "then 'kvctl cluster add' for the other nodes\"");
-	supervisor_change_standing(supervisor, PLAN_ALONE);
+	supervisor_set_cluster_state(supervisor, PLAN_ALONE);
 	child_stop(child, true, node_now(), node_now());
 }
 
@@ -148,7 +148,7 @@ on_signals(struct supervisor *supervisor)
 		if (info.ssi_signo == SIGCHLD)
 			continue;
 		if (info.ssi_signo == SIGHUP && !supervisor->has_terminal) {
-			reload_unheard(supervisor);
+			reload_without_client(supervisor);
 			continue;
 		}
 		on_stop_signal(supervisor);
@@ -182,7 +182,7 @@ on_child_ready(struct supervisor *supervisor, const struct child *child)
 	}
 	if (child->former != NULL)
 		child_stop(child->former, false, node_now(),
-		    supervisor_patience_end_ms(supervisor));
+		    supervisor_kill_deadline_ms(supervisor));
 	/* The others read what storaged has published. */
 	if (supervisor->state == SUPERVISOR_STARTING &&
 	    child->plan->role == WORKER_STORAGED) {
@@ -253,7 +253,7 @@ restart_all(struct supervisor *supervisor, struct child *asking)
 		return;
 	log_event(LOG_INFO, "restarting",
 	    "text=\"restarting all workers, as requested\"");
-	reload_unheard(supervisor);
+	reload_without_client(supervisor);
 	/* Those that it had no reason to restart. */
 	for (size_t i = 0; i < supervisor->child_count; i++)
 		if (supervisor->state == SUPERVISOR_SERVING &&
@@ -314,7 +314,7 @@ supervisor_run(struct supervisor *supervisor)
 		log_tell_dropped();
 		notify_again(&supervisor->notify);
 		if (trial_watch(supervisor))
-			reload_unheard(supervisor);
+			reload_without_client(supervisor);
 		timeout_ms = timers_run(supervisor);
 		if (supervisor->state == SUPERVISOR_STOPPING &&
 		    advance_stop(supervisor))

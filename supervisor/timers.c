@@ -110,7 +110,7 @@ timers_run(struct supervisor *supervisor)
 	if (supervisor->state == SUPERVISOR_STARTING &&
 	    reexec_is_on_trial(supervisor->reexec)) {
 		uint64_t due_ms = supervisor->started_ms +
-		    reexec_patience_ms(supervisor->config);
+		    reexec_timeout_ms(supervisor->config);
 
 		if (now_ms >= due_ms)
 			supervisor_give_up(supervisor, EX_SOFTWARE,

@@ -81,7 +81,7 @@ static void
 look_for_late(struct supervisor *supervisor)
 {
 	uint64_t now_ms = node_now();
-	uint64_t patience_ms = reexec_patience_ms(supervisor->config);
+	uint64_t patience_ms = reexec_timeout_ms(supervisor->config);
 
 	for (size_t i = 0; i < supervisor->child_count; i++) {
 		const struct child *child = &supervisor->children[i];
@@ -145,7 +145,7 @@ go_back(struct supervisor *supervisor)
 }
 
 static void
-tell_client(struct trial *trial)
+reply_to_client(struct trial *trial)
 {
 	struct buffer text = {0};
 	char reason[sizeof(trial->reason) + 160];
@@ -188,7 +188,7 @@ trial_watch(struct supervisor *supervisor)
 	if (trial->state == TRIAL_TRYING)
 		log_event(
 		    LOG_INFO, "reloaded", "text=\"the changes are in effect\"");
-	tell_client(trial);
+	reply_to_client(trial);
 	trial_deinit(trial);
 	*trial = (struct trial){.client = -1};
 	return is_asked_again;

@@ -114,7 +114,7 @@ text_hex_byte(struct slice text)
  * consumes nothing.
  */
 static inline int
-text_take_escape(struct slice *text, const char *letters)
+text_parse_escape(struct slice *text, const char *letters)
 {
 	static const char names[] = "abtnr";
 	int first = text->size > 0 ? text->data[0] : 0;

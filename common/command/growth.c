@@ -71,7 +71,7 @@ growth_count_add(
     struct growth_count *count, const struct command *command, uint64_t now_ms)
 {
 	if (is_collect(command) || growth_is_purge(command))
-		count->has_janitor_command = true;
+		count->has_gc_command = true;
 	else
 		count->has_other_command = true;
 	if (count->copied_key.size > 0)
@@ -98,7 +98,7 @@ growth_of_count(const struct growth_count *count)
 	    count->added_bytes >
 		count->removal_count * GROWTH_BYTES_PER_REMOVAL)
 		return GROWTH_ADDS;
-	if (count->has_janitor_command && !count->has_other_command)
+	if (count->has_gc_command && !count->has_other_command)
 		return GROWTH_COLLECTS;
 	return count->added_bytes > 0 || count->has_exempt ? GROWTH_DRAINS
 							   : GROWTH_NONE;

@@ -43,7 +43,7 @@ enum growth {
 struct growth_count {
 	uint64_t added_bytes;
 	uint64_t removal_count;
-	bool has_janitor_command;
+	bool has_gc_command;
 	bool has_other_command;
 	bool has_exempt; /* a move, or the text of a script */
 	bool is_unbounded; /* a command writes more than it carries */

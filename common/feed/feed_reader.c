@@ -31,7 +31,7 @@ struct feed_reader {
 	uint64_t position; /* of the next record */
 	uint64_t end; /* up to which there were some */
 	uint64_t after; /* changes after this sequence are returned */
-	bool has_told; /* one of them */
+	bool has_returned_change; /* one of them */
 	struct feed_record record; /* the last one */
 	uint8_t *bytes; /* all of it; grows, as there may be many readers */
 	size_t capacity;
@@ -208,7 +208,7 @@ copy_out(uint8_t *to, const uint8_t *from, size_t size)
 
 /* Whether there may be a record as long as it says. */
 static bool
-has_sense(const struct feed_reader *reader)
+is_well_formed(const struct feed_reader *reader)
 {
 	const struct feed_record *record = &reader->record;
 	uint64_t rest =
@@ -251,17 +251,17 @@ take_record(struct feed_reader *reader)
 
 	copy_out(reader->bytes, place, FEED_PAD_BYTES);
 	memcpy(record, reader->bytes, FEED_PAD_BYTES);
-	if (!has_sense(reader))
+	if (!is_well_formed(reader))
 		return false;
 	if (record->kind != FEED_PAD) {
 		copy_out(reader->bytes, place, sizeof(*record));
 		memcpy(record, reader->bytes, sizeof(*record));
 		/* Records before the reader's position are skipped. */
-		if (record->sequence > reader->after && has_sense(reader))
+		if (record->sequence > reader->after && is_well_formed(reader))
 			copy_whole(reader, place);
 	}
 	return atomic_load(&feed->page->begin) <= reader->position &&
-	    has_sense(reader) && has_sizes(record);
+	    is_well_formed(reader) && has_sizes(record);
 }
 
 static void
@@ -300,7 +300,7 @@ look_again(struct feed_reader *reader)
 	const struct feed_page *page = reader->feed->page;
 	uint64_t begin = atomic_load(&page->begin);
 
-	if (reader->has_told || begin == reader->position ||
+	if (reader->has_returned_change || begin == reader->position ||
 	    reader->after < atomic_load(&page->known_after))
 		return false;
 	reader->position = begin;
@@ -338,7 +338,7 @@ feed_reader_next(
 		    record->sequence <= reader->after)
 			continue;
 		decode(reader, out);
-		reader->has_told = true;
+		reader->has_returned_change = true;
 		*sequence = record->sequence;
 		return FEED_CHANGE;
 	}

@@ -17,8 +17,8 @@ enum {
 	IS_COMMAND = 64,
 	IS_EXTENDED = 128,
 	/* These mean nothing else there. */
-	TELLS_CALLS = IS_COMMAND,
-	MULTI_TELLS_CALLS = BY_DIGEST,
+	REPORTS_CALLS = IS_COMMAND,
+	MULTI_REPORTS_CALLS = BY_DIGEST,
 	MULTI_TAKES_NAMES = ONLY_LOADS,
 	IS_FUNCTION = BY_DIGEST | ONLY_LOADS | IS_EXTENDED,
 };
@@ -34,7 +34,7 @@ enum {
 static int
 calls_bit(bool is_multi)
 {
-	return is_multi ? MULTI_TELLS_CALLS : TELLS_CALLS;
+	return is_multi ? MULTI_REPORTS_CALLS : REPORTS_CALLS;
 }
 
 void
@@ -51,7 +51,7 @@ script_request_add(struct buffer *out, const struct script_request *request)
 	    (request->is_command ? IS_COMMAND : 0) |
 	    (request->is_extended ? IS_EXTENDED : 0) |
 	    (request->is_function ? IS_FUNCTION : 0) |
-	    (request->tells_calls ? calls_bit(request->is_multi) : 0) |
+	    (request->reports_calls ? calls_bit(request->is_multi) : 0) |
 	    (request->takes_names ? MULTI_TAKES_NAMES : 0));
 	head[1] = request->database;
 	u32_store(head + CLIENT_OFFSET, request->client);
@@ -132,7 +132,7 @@ script_request_next(struct slice *bytes, struct script_request *out)
 	out->only_loads = !out->is_multi && (bits & ONLY_LOADS) != 0;
 	out->takes_names = out->is_multi && (bits & MULTI_TAKES_NAMES) != 0;
 	out->is_command = out->is_multi && (bits & IS_COMMAND) != 0;
-	out->tells_calls = (bits & calls_bit(out->is_multi)) != 0;
+	out->reports_calls = (bits & calls_bit(out->is_multi)) != 0;
 	out->arguments = *bytes;
 	for (uint32_t i = 0; i < out->argument_count; i++)
 		if (!sized_take(bytes, &argument))
@@ -268,7 +268,7 @@ script_notes_find_build(struct slice notes, struct slice *request)
 }
 
 struct slice
-script_refusals_take(struct slice *refusals)
+script_refusals_decode(struct slice *refusals)
 {
 	struct slice list = SLICE_EMPTY;
 
@@ -372,7 +372,7 @@ script_reply_add_damage(struct buffer *reply, uint32_t count, uint64_t table)
 	if (refusals.size == 0)
 		u32_append(reply, 0);
 	while (refusals.size > 0)
-		last = script_refusals_take(&refusals);
+		last = script_refusals_decode(&refusals);
 	/* The last script's part ends the reply, so it can grow in place. */
 	u32_store(reply->data + reply->end - last.size - sizeof(uint32_t),
 	    (uint32_t)(last.size + note_bytes));
@@ -384,7 +384,7 @@ uint64_t
 script_refusals_find_damage(struct slice refusals)
 {
 	while (refusals.size > 0) {
-		struct slice part = script_refusals_take(&refusals);
+		struct slice part = script_refusals_decode(&refusals);
 		struct script_refusal note;
 		uint64_t table;
 

@@ -96,7 +96,7 @@ struct script_request {
 	bool only_loads;
 	bool is_multi;
 	bool is_command; /* is_multi, too */
-	bool tells_calls; /* script_called_take(); not if it is_command */
+	bool reports_calls; /* script_called_take(); not if it is_command */
 	bool takes_names; /* is_multi: of all scripts in it that are new */
 	bool is_extended; /* see above */
 	bool is_function; /* FCALL */
@@ -203,7 +203,7 @@ void script_result_add(struct buffer *out, const struct script_result *result);
 
 /*
  * Validates the whole reply to `count` scripts. Their refusals are returned in
- * *refusals, for script_refusals_take().
+ * *refusals, for script_refusals_decode().
  */
 enum status script_reply_check(struct slice bytes, uint32_t count,
     struct slice *refusals, struct error *err) MUST_CHECK;
@@ -229,7 +229,7 @@ uint64_t script_refusals_find_damage(struct slice refusals);
 bool script_notes_find_build(struct slice notes, struct slice *request);
 
 /* Consumes the next script's refusals; empty if the reply has none. */
-struct slice script_refusals_take(struct slice *refusals);
+struct slice script_refusals_decode(struct slice *refusals);
 
 void
 script_refusal_add(struct buffer *out, const struct script_refusal *refusal);

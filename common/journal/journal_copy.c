@@ -61,7 +61,7 @@ journal_copy_target(
 }
 
 enum status
-journal_copy_aim(struct file_system *fs, const char *journal,
+journal_copy_set_target(struct file_system *fs, const char *journal,
     const char *target, bool has_moved, struct error *err)
 {
 	struct journal_copied_note note;

@@ -33,7 +33,7 @@ void journal_copy_target(
  * Sets the target directory. Copying starts from the beginning or, if the
  * previous target has moved there, resumes where it stopped.
  */
-enum status journal_copy_aim(struct file_system *fs, const char *journal,
+enum status journal_copy_set_target(struct file_system *fs, const char *journal,
     const char *target, bool has_moved, struct error *err) MUST_CHECK;
 
 /* Both folders exist. The strings are copied. */

@@ -105,7 +105,7 @@ decode(struct slice bytes, struct pubsub_event *out)
 }
 
 bool
-pubsub_event_take(
+pubsub_event_decode(
     struct slice *input, struct pubsub_event *out, struct slice *bytes)
 {
 	const uint8_t *start = input->data;
@@ -131,7 +131,7 @@ pubsub_stream_read(struct stream *stream,
 	while (stream_takes(stream)) {
 		struct slice input = stream_input(stream);
 
-		if (!pubsub_event_take(&input, &event, &bytes))
+		if (!pubsub_event_decode(&input, &event, &bytes))
 			return;
 		on_event(context, &event, bytes);
 		stream_consume(stream, bytes.size);
@@ -145,7 +145,7 @@ report_loss(struct stream *stream, struct slice message, bool *has_lost_all)
 	struct pubsub_event event;
 	struct slice bytes;
 
-	if (!pubsub_event_take(&message, &event, &bytes) ||
+	if (!pubsub_event_decode(&message, &event, &bytes) ||
 	    event.type == PUBSUB_NOTICE)
 		return;
 	event.type = PUBSUB_LOST;
@@ -176,7 +176,7 @@ pubsub_stream_send(
 }
 
 void
-pubsub_stream_tell(struct stream *stream, struct slice changes)
+pubsub_stream_send_counts(struct stream *stream, struct slice changes)
 {
 	/* Messages leave half of this free; the initial table has it all. */
 	if (stream_output_waiting(stream) >

@@ -87,7 +87,7 @@ void pubsub_event_append_all(struct buffer *out,
  * Consumes the next event, and also returns its raw bytes. Returns false if it
  * is truncated. A malformed event has type 0.
  */
-bool pubsub_event_take(
+bool pubsub_event_decode(
     struct slice *input, struct pubsub_event *out, struct slice *bytes);
 
 /* Of such streams: each side may have to send while the other one does. */
@@ -108,6 +108,6 @@ bool pubsub_stream_send(
     struct stream *stream, struct slice message, bool *has_lost_all);
 
 /* Sends changes. */
-void pubsub_stream_tell(struct stream *stream, struct slice changes);
+void pubsub_stream_send_counts(struct stream *stream, struct slice changes);
 
 #endif

@@ -89,9 +89,9 @@ subscriptions_bytes(const struct subscriptions *subscriptions)
 }
 
 void
-subscriptions_tell(struct subscriptions *subscriptions, enum subscriber whose,
-    struct subscriptions *told, enum subscription kind, struct slice name,
-    uint64_t count)
+subscriptions_set_peer_count(struct subscriptions *subscriptions,
+    enum subscriber whose, struct subscriptions *told, enum subscription kind,
+    struct slice name, uint64_t count)
 {
 	uint64_t before = subscriptions_count(told, kind, name, whose);
 	uint64_t all = subscriptions_count(subscriptions, kind, name, whose);
@@ -111,7 +111,7 @@ subscriptions_forget(struct subscriptions *subscriptions, enum subscriber whose,
 		while (names->count > 0) {
 			const struct named *last = names->all[names->count - 1];
 
-			subscriptions_tell(
+			subscriptions_set_peer_count(
 			    subscriptions, whose, told, kind, last->name, 0);
 		}
 	}

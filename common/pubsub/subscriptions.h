@@ -69,7 +69,7 @@ bool subscriptions_next(const struct subscriptions *subscriptions,
 size_t subscriptions_bytes(const struct subscriptions *subscriptions);
 
 /* Sets a peer's count for this name, in the totals and in the peer's table. */
-void subscriptions_tell(struct subscriptions *subscriptions,
+void subscriptions_set_peer_count(struct subscriptions *subscriptions,
     enum subscriber whose, struct subscriptions *told, enum subscription kind,
     struct slice name, uint64_t count);
 

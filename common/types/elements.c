@@ -148,7 +148,7 @@ elements_begin_records(struct buffer *mutation, enum value_type type)
 }
 
 bool
-elements_go_on(struct slice mutation)
+elements_continue(struct slice mutation)
 {
 	enum value_type type = elements_list_type(mutation);
 	struct ordered_change next = next_part(type);

@@ -146,7 +146,7 @@ void elements_begin_value(
 void elements_begin_records(struct buffer *mutation, enum value_type type);
 
 /* Returns true if the mutation continues a value in that way. */
-bool elements_go_on(struct slice mutation);
+bool elements_continue(struct slice mutation);
 
 /* Encodes a REPLACE from an inline value; false if that is malformed. */
 bool elements_replace(struct buffer *mutation, struct slice value);

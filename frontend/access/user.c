@@ -596,7 +596,8 @@ user_may_select(const struct user *user, unsigned database)
 }
 
 bool
-user_may_hear(const struct user *user, struct slice channel, struct slice start)
+user_may_subscribe(
+    const struct user *user, struct slice channel, struct slice start)
 {
 	for (size_t i = 0; i < user->channel_count; i++) {
 		struct slice text = buffer_slice(&user->channels[i].text);

@@ -125,7 +125,7 @@ bool user_may_select(const struct user *user, unsigned database);
  * Returns true if the user may use the channel or, for a pattern, all matching
  * channels, which begin with `start`.
  */
-bool user_may_hear(
+bool user_may_subscribe(
     const struct user *user, struct slice channel, struct slice start);
 
 #endif

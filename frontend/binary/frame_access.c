@@ -55,7 +55,7 @@ log_in(struct identity *identity, const struct frame_request *request,
 }
 
 static enum access
-judge_keys(const struct frame_request *request, const struct user *user,
+check_keys(const struct frame_request *request, const struct user *user,
     struct slice *object)
 {
 	struct slice list = request->list;
@@ -67,7 +67,7 @@ judge_keys(const struct frame_request *request, const struct user *user,
 }
 
 static enum access
-judge_batch(const struct frame_request *request, const struct user *user,
+check_batch(const struct frame_request *request, const struct user *user,
     struct slice *object)
 {
 	struct slice list = request->list;
@@ -87,7 +87,7 @@ judge_batch(const struct frame_request *request, const struct user *user,
 
 /* A user that may scan the keys may also watch them. */
 static enum access
-judge_prefix(const struct frame_request *request, const struct user *user)
+check_prefix(const struct frame_request *request, const struct user *user)
 {
 	struct buffer end = {0};
 	enum access access;
@@ -113,16 +113,16 @@ judge(const struct frame_request *request, const struct user *user,
 	case FRAME_OPCODE_STAT:
 		return rights_read(user, request->database, request->key);
 	case FRAME_OPCODE_MULTI_GET:
-		return judge_keys(request, user, object);
+		return check_keys(request, user, object);
 	case FRAME_OPCODE_SCAN:
 		*object = request->start;
 		return rights_scan(
 		    user, request->database, request->start, request->end);
 	case FRAME_OPCODE_WATCH:
 		*object = request->start;
-		return judge_prefix(request, user);
+		return check_prefix(request, user);
 	case FRAME_OPCODE_BATCH:
-		return judge_batch(request, user, object);
+		return check_batch(request, user, object);
 	default:
 		command = frame_call_command(request, request->database);
 		return rights_write(user, &command);
@@ -164,7 +164,7 @@ log_changes(
 }
 
 enum answer
-frame_access_judge(struct identity *identity, struct frame_call *call)
+frame_access_check(struct identity *identity, struct frame_call *call)
 {
 	const struct frame_request *request = call->request;
 	struct buffer *out = call->out;

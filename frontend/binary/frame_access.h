@@ -16,7 +16,7 @@ struct identity;
  * be verified.
  */
 enum answer
-frame_access_judge(struct identity *identity, struct frame_call *call);
+frame_access_check(struct identity *identity, struct frame_call *call);
 
 /* Writes the reply to a call whose type filter has refused a value. */
 void frame_access_refuse_type(

@@ -162,7 +162,7 @@ frame_answer(struct session *session, struct request *request)
 	if (UNLIKELY(identity_is_limited(&session->identity) ||
 		frames->request.opcode == FRAME_OPCODE_AUTH ||
 		frames->request.database == SYSTEM_DATABASE))
-		answer = frame_access_judge(&session->identity, &call);
+		answer = frame_access_check(&session->identity, &call);
 	if (UNLIKELY(answer != ANSWER_DONE)) {
 		if (answer == ANSWER_WAITS)
 			return answer;
@@ -260,7 +260,7 @@ frame_reply(struct session *session, const struct pending_write *write,
 	struct error err;
 
 	memcpy(&pending, write->note, sizeof(pending));
-	if (LIKELY(result->outcome == WRITE_JUDGED)) {
+	if (LIKELY(result->outcome == WRITE_EVALUATED)) {
 		frame_pending_reply(&pending, &result->group, &cursor, out);
 		return;
 	}
@@ -345,7 +345,7 @@ frame_on_room(struct session *session)
 {
 	const struct frames *frames = session->protocol_state;
 
-	frame_watch_go_on(frames->watch);
+	frame_watch_resume(frames->watch);
 }
 
 const struct session_protocol binary_protocol = {

@@ -125,7 +125,7 @@ write_events(struct frame_watch *watch, bool is_reply, struct buffer *out)
 static void
 on_event(void *context)
 {
-	frame_watch_go_on(context);
+	frame_watch_resume(context);
 }
 
 enum answer
@@ -167,7 +167,7 @@ frame_watch_begin(struct session *session, const struct frame_request *request,
 }
 
 void
-frame_watch_go_on(struct frame_watch *watch)
+frame_watch_resume(struct frame_watch *watch)
 {
 	struct stream *stream = watch != NULL ? watch->session->stream : NULL;
 	struct buffer frame = {0};
@@ -181,7 +181,7 @@ frame_watch_go_on(struct frame_watch *watch)
 	}
 	has_more = write_events(watch, false, &frame);
 	if (buffer_size(&frame) > 0)
-		(void)session_tell(watch->session, buffer_slice(&frame));
+		(void)session_push(watch->session, buffer_slice(&frame));
 	buffer_deinit(&frame);
 	if (has_more)
 		stream_tell_drained(stream);

@@ -26,7 +26,7 @@ frame_watch_begin(struct session *session, const struct frame_request *request,
     struct frame_watch **watch, struct buffer *out);
 
 /* The client has read all that was sent. NULL is allowed, as below. */
-void frame_watch_go_on(struct frame_watch *watch);
+void frame_watch_resume(struct frame_watch *watch);
 
 void frame_watch_close(struct frame_watch *watch);
 

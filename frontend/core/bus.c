@@ -370,7 +370,7 @@ bus_ask(struct bus *bus, const struct bus_request *request)
 }
 
 void
-bus_tell(struct bus *bus, const struct bus_request *request)
+bus_broadcast(struct bus *bus, const struct bus_request *request)
 {
 	struct bus_question *question = question_create(bus, request);
 

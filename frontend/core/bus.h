@@ -75,7 +75,7 @@ struct bus_question *
 bus_ask(struct bus *bus, const struct bus_request *request);
 
 /* Sends a request without waiting for its answers. */
-void bus_tell(struct bus *bus, const struct bus_request *request);
+void bus_broadcast(struct bus *bus, const struct bus_request *request);
 
 /* Returns NULL while answers are pending, or if `question` is NULL. */
 const struct bus_answers *

@@ -36,7 +36,7 @@ struct first_user {
 	uint64_t reads; /* that were asked for */
 	struct buffer password; /* as configured; freed when it is not needed */
 	struct buffer entry; /* the encoded user; empty if users existed */
-	struct password_asker asker;
+	struct password_request asker;
 	struct loop_timer *timer;
 };
 
@@ -229,7 +229,7 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 	struct first_user *first = (struct first_user *)waiter;
 	struct front *front = first->front;
 
-	if (result->outcome != WRITE_JUDGED) {
+	if (result->outcome != WRITE_EVALUATED) {
 		loop_timer_start(first->timer, RETRY_MS);
 		return;
 	}
@@ -267,8 +267,8 @@ first_user_start(
 	first->front = front;
 	first->name = slice_of_string(settings_string(settings, "first_user"));
 	first->permit.on_settled = on_permit;
-	first->asker =
-	    (struct password_asker){.on_known = on_verified, .context = first};
+	first->asker = (struct password_request){
+	    .on_known = on_verified, .context = first};
 	first->timer = loop_timer_create(front->loop, run, first);
 	if (!has_users && !user_is_name(first->name))
 		return error_set(err, STATUS_INVALID,

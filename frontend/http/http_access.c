@@ -158,7 +158,7 @@ judge(const struct http_call *call, const struct request *request,
 }
 
 enum answer
-http_access_judge(struct identity *identity, struct buffer *credentials,
+http_access_check(struct identity *identity, struct buffer *credentials,
     struct http_call *call, const struct request *request)
 {
 	enum answer access;

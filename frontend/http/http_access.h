@@ -20,7 +20,7 @@ struct user;
 /*
  * Logs the client in as the user that its request names, and returns that
  * user's rights in *user. Other arguments and results are those of
- * http_access_judge().
+ * http_access_check().
  */
 enum answer http_access_log_in(struct identity *identity,
     struct buffer *credentials, const struct http_request *http,
@@ -33,7 +33,7 @@ enum answer http_access_log_in(struct identity *identity,
  * again.
  */
 enum answer
-http_access_judge(struct identity *identity, struct buffer *credentials,
+http_access_check(struct identity *identity, struct buffer *credentials,
     struct http_call *call, const struct request *request);
 
 /* Sets the problem of a call whose type filter has refused a value. */

@@ -8,7 +8,7 @@
 
 /* Returns the part after the scheme; empty if the scheme differs. */
 static struct slice
-behind_scheme(struct slice field, const char *scheme)
+after_scheme(struct slice field, const char *scheme)
 {
 	size_t size = strlen(scheme);
 
@@ -32,9 +32,9 @@ take_basic(struct slice text, struct http_credentials *out)
 bool
 http_credentials_take(struct slice field, struct http_credentials *out)
 {
-	struct slice basic = behind_scheme(field, "basic ");
+	struct slice basic = after_scheme(field, "basic ");
 
-	*out = (struct http_credentials){
-	    .secret = behind_scheme(field, "bearer ")};
+	*out =
+	    (struct http_credentials){.secret = after_scheme(field, "bearer ")};
 	return basic.size > 0 ? take_basic(basic, out) : out->secret.size > 0;
 }

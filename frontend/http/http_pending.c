@@ -13,8 +13,8 @@
 
 /* Sets the error for a group that the store evaluated and rejected. */
 static void
-judged_problem(struct http_problem *problem, const struct http_pending *pending,
-    const struct reply_group *group)
+rejected_group_problem(struct http_problem *problem,
+    const struct http_pending *pending, const struct reply_group *group)
 {
 	/* A type-dependent command is an increment or a field operation. */
 	bool is_sum = pending->ops != NULL &&
@@ -134,10 +134,10 @@ http_pending_reply(const struct http_pending *pending,
 {
 	struct http_problem problem;
 
-	if (result->outcome != WRITE_JUDGED)
+	if (result->outcome != WRITE_EVALUATED)
 		http_result_problem(&problem, result);
 	else if (result->group.result != GROUP_APPLIED)
-		judged_problem(&problem, pending, &result->group);
+		rejected_group_problem(&problem, pending, &result->group);
 	else if (reply_applied(
 		     pending, operation, result, aside, reply, &problem))
 		return;

@@ -189,7 +189,7 @@ answer_limited(struct session *session, struct request *request)
 {
 	struct http *http = session->protocol_state;
 	struct http_call *call = &http->call;
-	enum answer answer = http_access_judge(
+	enum answer answer = http_access_check(
 	    &session->identity, &http->credentials, call, request);
 
 	if (answer == ANSWER_DONE) {
@@ -341,7 +341,7 @@ on_message(void *context, const struct message *message)
 
 	if (message->loss == MESSAGE_NOT_LOST &&
 	    !evictor_receive(front->evictor, message))
-		(void)reservations_hear(front->reservations, message);
+		(void)reservations_on_message(front->reservations, message);
 }
 
 static void

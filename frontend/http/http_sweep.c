@@ -108,7 +108,7 @@ http_sweep_reply(const struct http_sweep *sweep,
 	char text[96];
 	int size;
 
-	if (result->outcome == WRITE_JUDGED) {
+	if (result->outcome == WRITE_EVALUATED) {
 		size = snprintf(text, sizeof(text), "{\"%s\":%" PRIu64 "}\n",
 		    sweep->is_dry ? "would_delete" : "deleted", count);
 		http_reply_body(reply, slice_of(text, (size_t)size));

@@ -88,7 +88,7 @@ on_line(struct session *session, struct slice line)
 	session->front->is_fresh = false;
 	if (!may_trace(&session->identity))
 		stream_close(session->stream);
-	else if (session_tell(session, text_behind(line, 1)))
+	else if (session_push(session, text_behind(line, 1)))
 		session_limit_events(session->front, NULL);
 	else
 		bus_question_hold(call->trace->question, true);

@@ -405,7 +405,7 @@ node_writer_put(struct node_writer *writer, const struct frame_request *request,
 	size_t size = entry.key.size + entry.value.size;
 	bool appends = entry.opcode == FRAME_OPCODE_ELEMENTS &&
 	    type_layout(elements_list_type(entry.value))->is_sequence &&
-	    elements_go_on(entry.value);
+	    elements_continue(entry.value);
 	struct frame_reply reply;
 
 	if (await_results(writer, appends ? 0 : PIPELINE_COUNT_MAX - 1,

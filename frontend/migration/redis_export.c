@@ -98,7 +98,7 @@ redis_export_prepare(
 	enum status status;
 	bool is_current;
 
-	anew.start = EXPORT_ANEW;
+	anew.start = EXPORT_FROM_START;
 	export = redis_export_create(&anew);
 	/* The first step keeps the place. */
 	status = redis_export_step(export, &is_current, err);
@@ -106,10 +106,10 @@ redis_export_prepare(
 	return status;
 }
 
-struct redis_export_figures
-redis_export_figures(const struct redis_export *export)
+struct redis_export_stats
+redis_export_stats(const struct redis_export *export)
 {
-	struct redis_export_figures figures = export->figures;
+	struct redis_export_stats figures = export->figures;
 	const struct export_place *reached = &export->reached;
 
 	figures.behind_ms =

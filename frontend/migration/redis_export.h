@@ -32,7 +32,7 @@ enum redis_export_start {
 	EXPORT_INTO_EMPTY, /* it copies all, if no key is there */
 	EXPORT_REPLACES, /* it copies all, and deletes what the node has not */
 	EXPORT_FROM_NOW, /* both are equal: only changes are sent */
-	EXPORT_ANEW, /* the same, also where it finds one */
+	EXPORT_FROM_START, /* the same, also where it finds one */
 };
 
 struct redis_export_options {
@@ -55,7 +55,7 @@ struct redis_export_options {
 enum status redis_export_prepare(
     const struct redis_export_options *options, struct error *err) MUST_CHECK;
 
-struct redis_export_figures {
+struct redis_export_stats {
 	uint64_t written; /* keys */
 	uint64_t deleted;
 	uint64_t bytes; /* of values */
@@ -97,7 +97,6 @@ redis_export_forget(struct redis_export *export, struct error *err) MUST_CHECK;
 enum status redis_export_count_evicted(
     struct redis_export *export, uint64_t *out, struct error *err) MUST_CHECK;
 
-struct redis_export_figures
-redis_export_figures(const struct redis_export *export);
+struct redis_export_stats redis_export_stats(const struct redis_export *export);
 
 #endif

@@ -102,7 +102,7 @@ load(struct redis_export *export, bool *found, struct error *err)
 	if (redis_target_read_mark(&export->target, &mark, err) != STATUS_OK)
 		return err->code;
 	*found = mark->type == REDIS_REPLY_TEXT &&
-	    (export->options.start != EXPORT_ANEW || export->has_begun);
+	    (export->options.start != EXPORT_FROM_START || export->has_begun);
 	if (!*found || export_place_decode(mark->text, &export->now))
 		return STATUS_OK;
 	return error_set(err, STATUS_INVALID,
@@ -126,7 +126,7 @@ refuse_circle(struct redis_export *export, struct error *err)
 	struct frame_entry entry;
 	struct import_mark mark;
 
-	if (export->options.start == EXPORT_ANEW)
+	if (export->options.start == EXPORT_FROM_START)
 		return STATUS_OK;
 	if (import_mark_list(&export->node.nodes,
 		database > 0 ? (unsigned)database : 0, &reply,

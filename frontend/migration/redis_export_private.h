@@ -65,7 +65,7 @@ struct redis_export {
 	struct export_place reached; /* all of that is at the target */
 	uint64_t saved_ms;
 	uint64_t allowed_ms; /* when the next bytes may be sent */
-	struct redis_export_figures figures;
+	struct redis_export_stats figures;
 	uint64_t evicted_before; /* by the target, when the export began */
 };
 

@@ -56,7 +56,7 @@ $(call library,frontend/redis,\
     server/cursor_writer.c \
     server/resp_server.c server/resp_server_figures.c \
     server/resp_server_stats.c server/slowlog.c \
-    tracking/hearers.c tracking/resp_tracking.c tracking/tracked_keys.c \
+    tracking/invalidation_targets.c tracking/resp_tracking.c tracking/tracked_keys.c \
     tracking/tracker.c,\
     common/revision frontend/tcp frontend/redis/protocol frontend/redis/table,-ljansson)
 $(call unit_tests,frontend/redis,\

@@ -358,7 +358,7 @@ resp_exec_reply(struct resp *resp, const struct resp_pending *pending,
 	front->is_fresh = false;
 	(void)!session_refresh(front, &err);
 	resp->is_replying = true;
-	if (result->outcome != WRITE_JUDGED) {
+	if (result->outcome != WRITE_EVALUATED) {
 		error_set(&err, result->status, "%s", result->reason);
 		resp_exec_fail(&err, result->outcome == WRITE_UNKNOWN, out);
 	} else if (pending->form != PENDING_SCRIPT) {

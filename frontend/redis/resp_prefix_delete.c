@@ -14,7 +14,7 @@ static void
 write_reply(
     uint64_t count, const struct write_result *result, struct buffer *out)
 {
-	if (result->outcome == WRITE_JUDGED)
+	if (result->outcome == WRITE_EVALUATED)
 		resp_write_integer(out, (int64_t)count);
 	else
 		resp_write_error(out,
@@ -27,7 +27,7 @@ static void
 on_done(
     struct session *session, uint32_t slot, const struct write_result *result)
 {
-	static const struct write_result replied = {.outcome = WRITE_JUDGED};
+	static const struct write_result replied = {.outcome = WRITE_EVALUATED};
 	struct resp *resp = session->protocol_state;
 	struct prefix_delete *deletion = resp->prefix_delete;
 	uint64_t count = prefix_delete_count(deletion);

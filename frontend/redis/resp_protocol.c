@@ -24,7 +24,7 @@
 #include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/sentinel/sentinel_gate.h"
 #include "frontend/redis/server/cursor_writer.h"
-#include "frontend/redis/tracking/hearers.h"
+#include "frontend/redis/tracking/invalidation_targets.h"
 #include "frontend/redis/pubsub/resp_messages.h"
 #include "frontend/redis/admin/resp_client_pause.h"
 #include "frontend/redis/admin/resp_monitor.h"
@@ -538,17 +538,17 @@ resp_reply(struct session *session, const struct pending_write *write,
 	struct error err;
 
 	memcpy(&pending, write->note, sizeof(pending));
-	if (UNLIKELY(result->outcome != WRITE_JUDGED))
+	if (UNLIKELY(result->outcome != WRITE_EVALUATED))
 		error_set(&err, result->status, "%s", result->reason);
 	if (UNLIKELY(pending.transaction != NULL))
 		resp_exec_reply(session->protocol_state, &pending, result, out);
 	else if (UNLIKELY(pending.form == PENDING_SCRIPT) &&
-	    result->outcome == WRITE_JUDGED)
+	    result->outcome == WRITE_EVALUATED)
 		reply_to_script(session->protocol_state, result, out);
 	else if (UNLIKELY(pending.form == PENDING_WAITED) &&
-	    result->outcome == WRITE_JUDGED)
+	    result->outcome == WRITE_EVALUATED)
 		waiters_write_reply(resp->waited, out);
-	else if (LIKELY(result->outcome == WRITE_JUDGED))
+	else if (LIKELY(result->outcome == WRITE_EVALUATED))
 		resp_pending_reply(&pending, &result->group, &cursor, out);
 	else
 		resp_pending_fail(&err, result->outcome == WRITE_UNKNOWN, out);
@@ -656,7 +656,7 @@ may_have_written(const struct resp *resp, const struct resp_pending *pending,
 {
 	struct slice reply;
 
-	if (result->outcome != WRITE_JUDGED)
+	if (result->outcome != WRITE_EVALUATED)
 		return false;
 	if (pending->form != PENDING_WAITED)
 		return true;
@@ -752,8 +752,9 @@ resp_on_room(struct session *session)
 {
 	struct resp *resp = session->protocol_state;
 
-	monitor_go_on(session);
-	hearers_go_on(trackers_hearers(resp->tcp->trackers), resp);
+	monitor_resume(session);
+	invalidation_targets_resume(
+	    trackers_targets(resp->tcp->trackers), resp);
 }
 
 #define REDIS_PROTOCOL(open_it, parse_it, answer_it, reply_it)             \

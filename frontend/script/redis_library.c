@@ -286,7 +286,7 @@ redis_acl_check_cmd(lua_State *lua)
 	bool may = false;
 
 	if (fault == NULL &&
-	    !script_commands_judge(
+	    !script_commands_check(
 		library->commands, library->arguments, count, &may))
 		fault = "ERR Invalid command passed to redis.acl_check_cmd()";
 	if (fault != NULL)

@@ -141,7 +141,7 @@ judge(const struct script_commands *commands, const struct resp_call *call,
 {
 	return commands->client->user == NULL
 	    ? ACCESS_GRANTED
-	    : resp_access_judge(call, commands->client->user, object);
+	    : resp_access_check(call, commands->client->user, object);
 }
 
 /* Returns the error for an ACL denial, which is also noted, or NULL. */
@@ -392,7 +392,7 @@ script_commands_run(struct script_commands *commands,
 }
 
 bool
-script_commands_judge(struct script_commands *commands,
+script_commands_check(struct script_commands *commands,
     const struct slice *arguments, uint32_t count, bool *may)
 {
 	struct resp_call call = {.arguments = arguments,

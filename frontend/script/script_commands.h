@@ -95,7 +95,7 @@ void script_commands_run(struct script_commands *commands,
     const struct slice *arguments, uint32_t count, struct buffer *out);
 
 /* Checks the ACL for a command. Returns false if there is no such command. */
-bool script_commands_judge(struct script_commands *commands,
+bool script_commands_check(struct script_commands *commands,
     const struct slice *arguments, uint32_t count, bool *may);
 
 #endif

@@ -230,7 +230,7 @@ run_script(struct script_round *round, const struct script_request *request,
 	}
 	reader.is_multi = false;
 	reader.is_resp3 = false;
-	reader.called = request->tells_calls ? &round->called : NULL;
+	reader.called = request->reports_calls ? &round->called : NULL;
 	script_commands_begin(round->commands, &reader);
 	goes_on =
 	    interpreter_run(round->interpreter, &running, &round->replies);
@@ -280,7 +280,7 @@ run_queued_script(struct script_round *round,
 		return true;
 	}
 	request.is_resp3 = client->is_resp3;
-	request.tells_calls = multi->tells_calls;
+	request.reports_calls = multi->reports_calls;
 	goes_on = run_script(round, &request, client,
 	    call->arguments + SCRIPT_ARGUMENTS, &script);
 	if (multi->takes_names)

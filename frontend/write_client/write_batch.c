@@ -239,7 +239,7 @@ write_batch_deliver(const struct write_batch *batch, const struct reply *reply,
     void *context)
 {
 	struct reply_cursor start = reply_cursor_at_start(reply);
-	struct write_result result = {.outcome = WRITE_JUDGED};
+	struct write_result result = {.outcome = WRITE_EVALUATED};
 	const struct reply_cursor *next = &start;
 	struct write_part *part = batch->begun;
 	struct reply_cursor cursor;

@@ -39,7 +39,7 @@ struct write_client;
 struct loop;
 
 enum write_outcome {
-	WRITE_JUDGED, /* by the store: applied, or not, as it says */
+	WRITE_EVALUATED, /* by the store: applied, or not, as it says */
 	WRITE_NOT_APPLIED, /* surely; it may be tried again */
 	WRITE_UNKNOWN, /* applied or not */
 };

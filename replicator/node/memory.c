@@ -57,7 +57,7 @@ memory_survey(void *context, struct vote_guard *out)
 }
 
 static void
-tell_loss(const struct replicator *replicator)
+log_loss(const struct replicator *replicator)
 {
 	log_event(LOG_ERROR, "disk_is_older",
 	    "held=%" PRIu64
@@ -83,7 +83,7 @@ memory_recall(struct replicator *replicator)
 	if (replicator->lost_index == 0)
 		return;
 	replicator->is_removed = true;
-	tell_loss(replicator);
+	log_loss(replicator);
 }
 
 /*
@@ -102,7 +102,7 @@ memory_compare(
 	replicator->lost_index = hello->known_index;
 	replicator->is_removed = true;
 	loop_timer_stop(replicator->alarm);
-	tell_loss(replicator);
+	log_loss(replicator);
 	replicator_wake(replicator);
 	/* The index up to which it once had the log. */
 	buffer_printf(&text, "%" PRIu64 "\n", replicator->lost_index);

@@ -60,7 +60,7 @@ inbox_add(
 	uint8_t *events;
 
 	/* One may be larger than that, if it is alone. */
-	if (message->run == inbox->former_run ||
+	if (message->run == inbox->previous_run ||
 	    (inbox->bytes > 0 &&
 		inbox->bytes + message->events.size > INBOX_BYTES_MAX))
 		return;
@@ -83,13 +83,13 @@ inbox_add(
 
 /* Skips to the message. Earlier events were missed or will never arrive. */
 static void
-go_on_at(struct inbox *inbox, const struct pubsub_message *message)
+skip_to(struct inbox *inbox, const struct pubsub_message *message)
 {
 	if (message->run != inbox->run) {
 		/* On first contact, the number missed is unknown. */
 		if (inbox->run != 0)
 			inbox->lost += message->messages;
-		inbox->former_run = inbox->run;
+		inbox->previous_run = inbox->run;
 		inbox->run = message->run;
 		/* A run starts with no subscriptions. */
 		inbox->has_table = message->changes == 0;
@@ -119,7 +119,7 @@ inbox_next(
 		    now_ms - item->arrived_ms < INBOX_GAP_MS)
 			return INBOX_GAP;
 		if (message->run != inbox->run || place_of(message) > place)
-			go_on_at(inbox, message);
+			skip_to(inbox, message);
 		*out = message;
 		return INBOX_READY;
 	}

@@ -25,7 +25,7 @@ struct inbox_item;
 
 struct inbox {
 	uint64_t run; /* of the node that speaks; 0: it has not yet */
-	uint64_t former_run;
+	uint64_t previous_run;
 	uint64_t messages; /* of that run, that came or are lost */
 	uint64_t changes;
 	bool has_table; /* no change is missing */

@@ -191,7 +191,7 @@ on_count(void *context, enum subscription kind, struct slice name,
 		return;
 	}
 	TAILQ_FOREACH(worker, &relay->workers, link)
-		pubsub_stream_tell(
+		pubsub_stream_send_counts(
 		    worker->stream, buffer_slice(&relay->scratch));
 }
 
@@ -216,8 +216,9 @@ on_event(void *context, const struct pubsub_event *event, struct slice bytes)
 		gather(relay, bytes);
 		break;
 	case PUBSUB_COUNT:
-		subscriptions_tell(relay->subscriptions, SUBSCRIBER_NODE,
-		    worker->told, event->kind, event->name, event->number);
+		subscriptions_set_peer_count(relay->subscriptions,
+		    SUBSCRIBER_NODE, worker->told, event->kind, event->name,
+		    event->number);
 		break;
 	}
 }
@@ -280,7 +281,7 @@ pass_total(struct relay *relay, struct slice total)
 	const struct worker *worker;
 
 	TAILQ_FOREACH(worker, &relay->workers, link)
-		pubsub_stream_tell(worker->stream, total);
+		pubsub_stream_send_counts(worker->stream, total);
 }
 
 static void
@@ -294,13 +295,13 @@ take(struct speaker *speaker, const struct pubsub_message *message)
 	if (speaker->run != message->run || message->step == PUBSUB_TABLE)
 		subscriptions_forget(all, SUBSCRIBER_CLUSTER, speaker->told);
 	speaker->run = message->run;
-	while (pubsub_event_take(&events, &event, &bytes)) {
+	while (pubsub_event_decode(&events, &event, &bytes)) {
 		if (event.type == PUBSUB_MESSAGE || event.type == PUBSUB_LOST)
 			hand_over(speaker->relay, bytes);
 		else if (event.type == PUBSUB_TOTAL)
 			pass_total(speaker->relay, bytes);
 		else if (event.type == PUBSUB_COUNT)
-			subscriptions_tell(all, SUBSCRIBER_CLUSTER,
+			subscriptions_set_peer_count(all, SUBSCRIBER_CLUSTER,
 			    speaker->told, event.kind, event.name,
 			    event.number);
 	}

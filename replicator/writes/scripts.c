@@ -245,7 +245,7 @@ run_next(struct scripts *scripts)
 }
 
 bool
-scripts_go_on(
+scripts_advance(
     struct scripts *scripts, uint64_t applied, uint64_t last, bool may_begin)
 {
 	if (scripts->state == ROUND_IDLE && may_begin &&
@@ -313,7 +313,7 @@ has_build_request(struct slice notes)
 
 	while (notes.size > 0)
 		if (script_notes_find_build(
-			script_refusals_take(&notes), &request))
+			script_refusals_decode(&notes), &request))
 			return true;
 	return false;
 }

@@ -40,7 +40,7 @@ struct scripts_options {
 	unsigned worker_count; /* of role `script` */
 	uint64_t hold_ms; /* the longest that other writes are held */
 	uint64_t silence_ms; /* then a worker or the applier counts as hung */
-	void (*on_change)(void *context); /* scripts_go_on() has to do */
+	void (*on_change)(void *context); /* scripts_advance() has to do */
 	void *context;
 };
 
@@ -56,7 +56,7 @@ bool scripts_add(struct scripts *scripts, const struct batch_origin *origin,
  * to `applied`, and the log ends at `last`. Returns true if other writes must
  * wait.
  */
-bool scripts_go_on(
+bool scripts_advance(
     struct scripts *scripts, uint64_t applied, uint64_t last, bool may_begin);
 
 /* The round is over: there is something to take. */

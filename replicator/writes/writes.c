@@ -501,7 +501,7 @@ await_scripts(struct writes *writes)
 		return false;
 	replicator_status(writes->options.replicator, &status);
 	/* While bundles are under way, others wait for more anyway. */
-	return scripts_go_on(writes->scripts, writes->applied_index,
+	return scripts_advance(writes->scripts, writes->applied_index,
 	    status.last_index,
 	    proposals_count(writes->proposals) == 0 ||
 		writes->bytes[WRITE_WAITING] >= BUNDLE_BYTES_MIN);

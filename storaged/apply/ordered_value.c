@@ -299,7 +299,7 @@ add_to_remainder(void *context, uint64_t rank, const struct element *element)
  * Copies the elements from a rank on to a new version, and drops the old one.
  */
 static enum status
-start_anew(struct ordered *value, uint64_t from, struct error *err)
+restart_value(struct ordered *value, uint64_t from, struct error *err)
 {
 	const struct tree_range range = {from, value->tree.count, false};
 	enum value_type type = value->tree.type;
@@ -339,7 +339,7 @@ ordered_remove_first(struct ordered *value, uint64_t count, struct error *err)
 	return value->was_large && count >= MANY_ELEMENTS &&
 		left <= MANY_ELEMENTS &&
 		value->bytes / value->tree.count * left <= FEW_BYTES
-	    ? start_anew(value, count, err)
+	    ? restart_value(value, count, err)
 	    : ordered_remove(value, 0, count, err);
 }
 

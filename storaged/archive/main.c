@@ -98,7 +98,7 @@ note_gap(const struct archiver *archiver, uint64_t time_s, struct error *err)
 }
 
 static void
-tell_begun(const struct timeline *timeline)
+log_new_timeline(const struct timeline *timeline)
 {
 	if (timeline->reason[0] == '\0')
 		log_event(LOG_INFO, "archive_begun",
@@ -131,7 +131,7 @@ open_copy(struct archiver *archiver, struct error *err)
 	if (timeline->reason != NULL) {
 		/* Show in the status what the log reports. */
 		status = note_gap(archiver, archiver->begun_ms / 1000, err);
-		tell_begun(timeline);
+		log_new_timeline(timeline);
 		if (status != STATUS_OK)
 			return status;
 	}

@@ -169,8 +169,8 @@ begin(struct timeline *timeline, const char *reason, struct error *err)
 	if (make_folder(timeline, err) != STATUS_OK)
 		return err->code;
 	if (take(timeline, 0, err) != STATUS_OK ||
-	    journal_copy_aim(options->fs, options->journal, timeline->path,
-		false, err) != STATUS_OK) {
+	    journal_copy_set_target(options->fs, options->journal,
+		timeline->path, false, err) != STATUS_OK) {
 		(void)!file_tree_remove(timeline->path, &ignored);
 		return err->code;
 	}
@@ -196,7 +196,7 @@ follow(struct timeline *timeline, const struct hold *hold)
 	path_join(path, options->archive, slash + 1);
 	if (timeline_writer_read(path, &writer, &ignored) != STATUS_OK ||
 	    !is_held(hold, &writer) ||
-	    journal_copy_aim(options->fs, options->journal, path, true,
+	    journal_copy_set_target(options->fs, options->journal, path, true,
 		&ignored) != STATUS_OK)
 		return false;
 	memcpy(timeline->path, path, PATH_BYTES_MAX);

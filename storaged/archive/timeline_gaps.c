@@ -13,7 +13,7 @@
 
 /* Returns the first gap after `time_s`; UINT64_MAX if there is none. */
 static uint64_t
-find_behind(struct buffer *text, uint64_t time_s)
+find_after(struct buffer *text, uint64_t time_s)
 {
 	uint64_t first_s = UINT64_MAX;
 	char *next;
@@ -41,7 +41,7 @@ timeline_gaps_add(struct file_system *fs, const char *timeline, uint64_t time_s,
 	    small_file_read(fs, timeline, NAME, FILE_BYTES_MAX, &text, err);
 
 	if ((status == STATUS_OK || status == STATUS_NOT_FOUND) &&
-	    find_behind(&text, time_s - 1) != time_s) {
+	    find_after(&text, time_s - 1) != time_s) {
 		buffer_printf(&text, "%012" PRIu64 "\n", time_s);
 		return small_file_replace(fs, timeline, NAME, &text, err);
 	}
@@ -58,7 +58,7 @@ timeline_gaps_find(const char *timeline, uint64_t backup_s)
 
 	(void)!small_file_read(file_system_real(), timeline, NAME,
 	    FILE_BYTES_MAX, &text, &ignored);
-	gap_s = find_behind(&text, backup_s);
+	gap_s = find_after(&text, backup_s);
 	buffer_deinit(&text);
 	return gap_s;
 }

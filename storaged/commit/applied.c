@@ -209,7 +209,7 @@ store_put(void *context, const struct entry *entry, uint64_t hash)
 	if (UNLIKELY(!key_is_plain(0, entry->key)) &&
 	    put_system_entry(commit, entry))
 		return;
-	if (changes_are_told(&commit->changes))
+	if (changes_have_listeners(&commit->changes))
 		changes_put(&commit->changes, entry);
 }
 
@@ -219,7 +219,7 @@ store_pass(void *context, const struct entry *entry)
 {
 	struct commit *commit = context;
 
-	if (changes_are_told(&commit->changes))
+	if (changes_have_listeners(&commit->changes))
 		changes_put(&commit->changes, entry);
 }
 
@@ -231,7 +231,7 @@ store_delete_range(void *context, const struct range_tombstone *range)
 	tree_add_range(commit->tree, range);
 	if (commit->usage != NULL)
 		usage_delete_range(commit->usage, range);
-	if (changes_are_told(&commit->changes))
+	if (changes_have_listeners(&commit->changes))
 		changes_delete_range(&commit->changes, range);
 }
 
@@ -355,7 +355,7 @@ commit_apply(struct commit *commit, const struct batch *batch,
 	if (apply_batch(commit->apply, batch, first_sequence, &commit->store,
 		result, err) != STATUS_OK)
 		return err->code;
-	if (changes_are_told(&commit->changes))
+	if (changes_have_listeners(&commit->changes))
 		changes_end(&commit->changes);
 	point->sequence = first_sequence + batch->command_count;
 	point->clock_ms = apply_clock_ms(commit->apply);

@@ -41,7 +41,7 @@ changes_deinit(struct changes *changes)
 }
 
 bool
-changes_are_told(const struct changes *changes)
+changes_have_listeners(const struct changes *changes)
 {
 	return UNLIKELY(changes->feed != NULL) &&
 	    feed_writer_is_live(changes->feed);
@@ -258,7 +258,7 @@ changes_put_event_classes(
 		changes->feed, entry->sequence - 1, now_ms, &err) != STATUS_OK)
 		log_failure(changes, now_ms, &err);
 	classes.deadline_ms = tree_least_deadline(tree, changes->now_ms);
-	if (changes_are_told(changes))
+	if (changes_have_listeners(changes))
 		changes_put(changes, &classes);
 	return true;
 }
@@ -290,8 +290,9 @@ void
 changes_show(struct changes *changes, uint64_t sequence)
 {
 	/* Skip reading the clock if there is no listener to wake. */
-	uint64_t now_ms =
-	    changes_are_told(changes) ? clock_monotonic_ms(changes->clock) : 0;
+	uint64_t now_ms = changes_have_listeners(changes)
+	    ? clock_monotonic_ms(changes->clock)
+	    : 0;
 
 	if (changes->feed != NULL)
 		feed_writer_publish(changes->feed, sequence, now_ms);

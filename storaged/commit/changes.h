@@ -51,7 +51,7 @@ void changes_init(struct changes *changes, const struct shard_config *config,
 void changes_deinit(struct changes *changes);
 
 /* Returns true if the feed has a listener. */
-bool changes_are_told(const struct changes *changes);
+bool changes_have_listeners(const struct changes *changes);
 
 /*
  * Sets the batch whose writes come next, starting after `sequence`. Its time is

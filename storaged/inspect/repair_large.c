@@ -462,7 +462,7 @@ add_table(const struct corrections *corrections, struct error *err)
 }
 
 static void
-say_findings(const struct corrections *corrections)
+print_findings(const struct corrections *corrections)
 {
 	struct repair *repair = corrections->repair;
 
@@ -495,7 +495,7 @@ repair_store(struct repair *repair, struct error *err)
 	if (status == STATUS_OK)
 		status = find_corrections(&corrections, err);
 	if (status == STATUS_OK)
-		say_findings(&corrections);
+		print_findings(&corrections);
 	if (status == STATUS_OK && repair->options->apply &&
 	    corrections.changed.count > 0)
 		status = repair_sift_tables(

@@ -7,7 +7,7 @@
 #define REFUSING_SLACK_DIVISOR 64
 
 static struct quota_verdict
-judge_evicting(const struct quota_facts *facts, uint64_t target)
+check_evicting(const struct quota_facts *facts, uint64_t target)
 {
 	uint64_t ceiling = target + target / EVICTING_SLACK_DIVISOR + 1;
 	/* A cache that can give up nothing gets the short disk's own error. */
@@ -26,7 +26,7 @@ judge_evicting(const struct quota_facts *facts, uint64_t target)
 }
 
 static struct quota_verdict
-judge_refusing(const struct quota_facts *facts, uint64_t target)
+check_refusing(const struct quota_facts *facts, uint64_t target)
 {
 	uint64_t limit = facts->limit_bytes;
 	struct quota_verdict verdict = {.target_bytes = target,
@@ -40,7 +40,7 @@ judge_refusing(const struct quota_facts *facts, uint64_t target)
 }
 
 struct quota_verdict
-quota_judge(const struct quota_facts *facts)
+quota_check(const struct quota_facts *facts)
 {
 	uint64_t cap = facts->disk_cap_bytes > TARGET_BYTES_MIN
 	    ? facts->disk_cap_bytes
@@ -50,6 +50,6 @@ quota_judge(const struct quota_facts *facts)
 	if (facts->accuracy == SIZE_PENDING)
 		return (struct quota_verdict){
 		    .state = QUOTA_WAIT, .target_bytes = target};
-	return facts->has_evictable_keys ? judge_evicting(facts, target)
-					 : judge_refusing(facts, target);
+	return facts->has_evictable_keys ? check_evicting(facts, target)
+					 : check_refusing(facts, target);
 }

@@ -44,6 +44,6 @@ struct quota_verdict {
 	bool waits_for_disk;
 };
 
-struct quota_verdict quota_judge(const struct quota_facts *facts);
+struct quota_verdict quota_check(const struct quota_facts *facts);
 
 #endif

@@ -191,7 +191,7 @@ publish_quota(struct usage *usage, unsigned number, struct summary *summary)
 
 	if (facts.limit_bytes == 0)
 		return;
-	verdict = quota_judge(&facts);
+	verdict = quota_check(&facts);
 	PUBLISH(published->bytes, quota->bytes);
 	PUBLISH(published->target_bytes, verdict.target_bytes);
 	PUBLISH(published->room_bytes, verdict.room_bytes);

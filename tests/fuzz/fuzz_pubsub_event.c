@@ -10,7 +10,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct pubsub_event event;
 	struct slice bytes;
 
-	while (pubsub_event_take(&input, &event, &bytes)) {
+	while (pubsub_event_decode(&input, &event, &bytes)) {
 		if (event.type == 0)
 			continue;
 		if (event.type == PUBSUB_TOTAL)

@@ -72,7 +72,7 @@ take_reply(struct slice input)
 	(void)script_refusals_find_damage(refusals);
 	for (; count > 0; count--) {
 		script_result_take(&input, &result);
-		of_one = script_refusals_take(&refusals);
+		of_one = script_refusals_decode(&refusals);
 		notes = of_one;
 		while (script_called_take(&notes, &called))
 			while (sized_take(&called.words, &batch))

@@ -51,7 +51,7 @@ table_file_release(struct table_file *file)
 void
 table_misses_init(struct table_misses *misses)
 {
-	*misses = (struct table_misses){.wary_count = WARY_COUNT};
+	*misses = (struct table_misses){.skip_prefetch_count = WARY_COUNT};
 	STAILQ_INIT(&misses->list);
 }
 
@@ -78,7 +78,7 @@ table_misses_add(struct table_misses *misses, struct table_file *file,
 	    .file = file, .offset = offset, .size_bytes = size_bytes};
 	STAILQ_INSERT_TAIL(&misses->list, miss, link);
 	misses->is_new = true;
-	misses->wary_count = WARY_COUNT;
+	misses->skip_prefetch_count = WARY_COUNT;
 }
 
 void

@@ -46,7 +46,7 @@ struct table_misses {
 	/* Set likewise by a scan that has gone on before it came to them. */
 	bool has_moved;
 	/* How many more times to skip preparing keys, which would block. */
-	unsigned wary_count;
+	unsigned skip_prefetch_count;
 };
 
 void table_misses_init(struct table_misses *misses);

@@ -24,7 +24,7 @@ struct candidate {
 enum step {
 	STEP_MEMTABLES,
 	STEP_TABLES,
-	STEP_JUDGE, /* which candidates nothing newer has replaced */
+	STEP_VERIFY, /* which candidates nothing newer has replaced */
 	STEP_DONE,
 };
 

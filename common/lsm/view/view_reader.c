@@ -241,9 +241,9 @@ view_reader_prefetch(
 	if (!reader->is_fresh)
 		return;
 	/* What is not in memory would be waited for. */
-	if (UNLIKELY(
-		reader->misses != NULL && reader->misses->wary_count > 0)) {
-		reader->misses->wary_count--;
+	if (UNLIKELY(reader->misses != NULL &&
+		reader->misses->skip_prefetch_count > 0)) {
+		reader->misses->skip_prefetch_count--;
 		return;
 	}
 	if (count > VIEW_PREFETCH_MAX)

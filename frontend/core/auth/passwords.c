@@ -36,7 +36,7 @@ struct password_task {
 	struct executor_job job;
 	TAILQ_ENTRY(password_task) link; /* while it waits */
 	struct passwords *passwords;
-	struct password_asker *asker; /* NULL if the caller has gone */
+	struct password_request *asker; /* NULL if the caller has gone */
 	enum task_state state;
 	enum lane lane; /* where it runs */
 	struct buffer question; /* as encode() makes it */
@@ -424,7 +424,7 @@ is_pending(const struct passwords *passwords, const struct buffer *question)
 
 /* Takes `bytes`, the question as it is encoded. */
 static void
-task_begin(struct passwords *passwords, struct password_asker *asker,
+task_begin(struct passwords *passwords, struct password_request *asker,
     const struct password_question *question, struct buffer bytes,
     bool is_duplicate)
 {
@@ -451,7 +451,7 @@ task_begin(struct passwords *passwords, struct password_asker *asker,
 
 /* Takes the answer that the asker's last question has; false: it has none. */
 static bool
-take_answer(struct password_asker *asker, const struct buffer *question,
+take_answer(struct password_request *asker, const struct buffer *question,
     enum password_answer *answer, struct buffer *out)
 {
 	struct password_task *task = asker->task;
@@ -472,7 +472,7 @@ take_answer(struct password_asker *asker, const struct buffer *question,
 }
 
 enum password_answer
-passwords_ask(struct passwords *passwords, struct password_asker *asker,
+passwords_ask(struct passwords *passwords, struct password_request *asker,
     const struct password_question *question, struct buffer *out)
 {
 	struct buffer bytes = {0};
@@ -504,7 +504,7 @@ passwords_refuse(struct passwords *passwords)
 }
 
 void
-password_asker_deinit(struct password_asker *asker)
+password_asker_deinit(struct password_request *asker)
 {
 	if (asker->task == NULL)
 		return;

@@ -8,7 +8,7 @@
  * hash.
  *
  * Threads    All on the loop's thread, except the hashing itself.
- * Ownership  The caller owns its password_asker, and may release it at any
+ * Ownership  The caller owns its password_request, and may release it at any
  *            time.
  * Limits     Two hashes run at a time, if the node has slots for them
  *            (hash_slots.h). PASSWORDS_WAITING_MAX different requests wait.
@@ -31,7 +31,7 @@ struct password_task;
 struct passwords;
 
 /* The caller's state, for one request at a time. */
-struct password_asker {
+struct password_request {
 	void (*on_known)(void *context); /* repeat the request */
 	void *context;
 	struct password_task *task; /* under way, or done; else NULL */
@@ -67,13 +67,13 @@ void passwords_close(struct passwords *passwords);
  * appends the result of user_hash().
  */
 enum password_answer
-passwords_ask(struct passwords *passwords, struct password_asker *asker,
+passwords_ask(struct passwords *passwords, struct password_request *asker,
     const struct password_question *question, struct buffer *out);
 
 /* Refuses all that wait, as the process ends. */
 void passwords_refuse(struct passwords *passwords);
 
 /* Cancels the pending request, if any. on_known is no longer called. */
-void password_asker_deinit(struct password_asker *asker);
+void password_asker_deinit(struct password_request *asker);
 
 #endif

@@ -181,7 +181,7 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 	struct janitor_work *work = &janitor->work;
 
 	janitor->is_writing = false;
-	if (result->outcome == WRITE_JUDGED) {
+	if (result->outcome == WRITE_EVALUATED) {
 		metrics_add(
 		    METRIC_LARGE_COLLECTED, 0, 0, work->round.collected_count);
 		loop_timer_start(janitor->job.timer, pause_ms(work));

@@ -111,7 +111,7 @@ end_round(struct evictor *evictor, bool has_failed)
 static void
 on_result(struct write_waiter *waiter, const struct write_result *result)
 {
-	end_round((struct evictor *)waiter, result->outcome != WRITE_JUDGED);
+	end_round((struct evictor *)waiter, result->outcome != WRITE_EVALUATED);
 }
 
 /* The deletions get a batch of their own, ahead of the clients' queue. */

@@ -116,7 +116,7 @@ follow_key(
 		return STATUS_OK;
 	/* The change has replaced a key that had expired. */
 	if (had_expired || (old_ms != 0 && old_ms <= change->time_ms))
-		expiry_index_tell(index, change->database, change->key);
+		expiry_index_report(index, change->database, change->key);
 	expiry_index_change(
 	    index, change->database, change->key, old_ms, new_ms);
 	return STATUS_OK;
@@ -260,7 +260,7 @@ expire_entry(void *context, const struct entry *entry, struct error *err)
 	if (deadline_ms == due.deadline_ms) {
 		deadline_ms = 0;
 		if (is_told)
-			expiry_index_tell(index, due.database, due.key);
+			expiry_index_report(index, due.database, due.key);
 	}
 	expiry_index_change(
 	    index, due.database, due.key, due.deadline_ms, deadline_ms);
@@ -595,8 +595,8 @@ static void
 on_result(struct write_waiter *waiter, const struct write_result *result)
 {
 	struct expiries *expiries = (struct expiries *)waiter;
-	bool is_applied =
-	    result->outcome == WRITE_JUDGED && result->worst == GROUP_APPLIED;
+	bool is_applied = result->outcome == WRITE_EVALUATED &&
+	    result->worst == GROUP_APPLIED;
 
 	/* Another worker has written the cursor, or the outcome is unknown. */
 	if (!is_applied)

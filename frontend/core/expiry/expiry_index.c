@@ -246,7 +246,7 @@ expiry_index_change(struct expiry_index *index, unsigned database,
 }
 
 void
-expiry_index_tell(
+expiry_index_report(
     struct expiry_index *index, unsigned database, struct slice key)
 {
 	buffer_clear(&index->value, EXPIRY_BYTES_MAX);

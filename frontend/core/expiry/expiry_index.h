@@ -79,7 +79,7 @@ void expiry_index_change(struct expiry_index *index, unsigned database,
     struct slice key, uint64_t old_ms, uint64_t new_ms);
 
 /* Announces that the key has expired. */
-void expiry_index_tell(
+void expiry_index_report(
     struct expiry_index *index, unsigned database, struct slice key);
 
 /* Announces that some expired keys may go unreported. */

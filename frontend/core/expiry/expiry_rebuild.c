@@ -132,7 +132,7 @@ index_entry(void *context, const struct entry *entry, struct error *err)
 	if (known_ms == entry->deadline_ms)
 		return STATUS_OK;
 	if (is_due)
-		expiry_index_tell(index, rebuild->database, entry->key);
+		expiry_index_report(index, rebuild->database, entry->key);
 	expiry_index_change(index, rebuild->database, entry->key, known_ms,
 	    is_due ? 0 : entry->deadline_ms);
 	return STATUS_OK;

@@ -92,7 +92,7 @@ on_count(void *context, enum subscription kind, struct slice name,
 	pubsub_event_append(&messages->scratch, &event);
 	TAILQ_FOREACH(listener, &messages->listeners, link)
 		if (!listener->is_http)
-			pubsub_stream_tell(
+			pubsub_stream_send_counts(
 			    listener->stream, buffer_slice(&messages->scratch));
 }
 
@@ -154,7 +154,7 @@ send_total(struct messages *messages, const struct speaker *replicator)
 	messages->total_sent_ms = now_ms;
 	buffer_clear(&messages->scratch, SCRATCH_BYTES_MAX);
 	pubsub_total_append(&messages->scratch, &total);
-	pubsub_stream_tell(
+	pubsub_stream_send_counts(
 	    replicator->stream, buffer_slice(&messages->scratch));
 }
 
@@ -314,8 +314,9 @@ on_event(void *context, const struct pubsub_event *event, struct slice bytes)
 		messages->on_message(messages->context, &message);
 		break;
 	case PUBSUB_COUNT:
-		subscriptions_tell(messages->subscriptions, speaker->whose,
-		    speaker->told, event->kind, event->name, event->number);
+		subscriptions_set_peer_count(messages->subscriptions,
+		    speaker->whose, speaker->told, event->kind, event->name,
+		    event->number);
 		break;
 	case PUBSUB_TOTAL:
 		break;

@@ -34,7 +34,7 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 {
 	struct chunk_upgrade *upgrade = (struct chunk_upgrade *)waiter;
 
-	upgrade->is_done |= result->outcome == WRITE_JUDGED &&
+	upgrade->is_done |= result->outcome == WRITE_EVALUATED &&
 	    result->group.result == GROUP_APPLIED;
 }
 

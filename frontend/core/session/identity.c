@@ -533,7 +533,7 @@ identity_log_in(struct identity *identity, struct slice name,
 }
 
 enum identity_verdict
-identities_verify(struct identities *identities, struct password_asker *asker,
+identities_verify(struct identities *identities, struct password_request *asker,
     struct slice name, struct slice password)
 {
 	struct password_question question = {

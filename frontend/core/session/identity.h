@@ -40,7 +40,7 @@ struct session;
 struct identity {
 	struct front *front;
 	struct session *session;
-	struct password_asker asker;
+	struct password_request asker;
 	struct known_user *user; /* NULL if not logged in as a named user */
 	char *secret; /* used to log in, in its stored form; or NULL */
 	uint64_t sequence; /* of the store at the last check */
@@ -113,7 +113,7 @@ enum identity_verdict identity_log_in(struct identity *identity,
  * on_known ends a wait.
  */
 enum identity_verdict identities_verify(struct identities *identities,
-    struct password_asker *asker, struct slice name, struct slice password);
+    struct password_request *asker, struct slice name, struct slice password);
 
 /* Logs in by a token alone, which begins with the user's name and a dot. */
 enum identity_verdict identity_log_in_token(

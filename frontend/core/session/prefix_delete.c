@@ -284,7 +284,7 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 	struct reply_command command;
 
 	deletion->due--;
-	if (result->outcome != WRITE_JUDGED)
+	if (result->outcome != WRITE_EVALUATED)
 		record_failure(
 		    deletion, result->outcome, result->status, result->reason);
 	else if (result->group.result != GROUP_APPLIED)

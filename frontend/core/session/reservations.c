@@ -207,7 +207,7 @@ reservations_end(struct reservations *reservations, uint64_t ticket)
 }
 
 bool
-reservations_hear(
+reservations_on_message(
     struct reservations *reservations, const struct message *message)
 {
 	struct slice keys = message->text;

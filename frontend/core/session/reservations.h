@@ -67,7 +67,7 @@ bool reservations_hold(const struct reservations *reservations,
     struct batch_cursor commands, uint64_t ticket);
 
 /* Handles a reservation message. Returns false for any other message. */
-bool reservations_hear(
+bool reservations_on_message(
     struct reservations *reservations, const struct message *message);
 
 #endif

@@ -71,7 +71,7 @@ session_wake(struct session *session)
 	if (!can_wake(session))
 		return;
 	session_move(session, session->rest);
-	session_go_on(session);
+	session_resume(session);
 }
 
 void
@@ -140,11 +140,11 @@ session_listen_no_more(struct session *session)
 {
 	session_listen(session, false);
 	stream_pause(session->stream);
-	session_go_on(session);
+	session_resume(session);
 }
 
 bool
-session_tell(struct session *session, struct slice event)
+session_push(struct session *session, struct slice event)
 {
 	struct stream *stream = session->stream;
 

@@ -153,7 +153,7 @@ struct session_protocol {
 	 */
 	bool (*spool_request)(struct session *session, size_t expected_bytes);
 
-	/* The client has read all events: see session_tell(). */
+	/* The client has read all events: see session_push(). */
 	void (*on_room)(struct session *session);
 
 	/*
@@ -290,7 +290,7 @@ void session_listen_no_more(struct session *session);
  * Sends an event, which its client has not asked for. False: too much waits for
  * a client that reads slowly, so this was the last one until on_room() comes.
  */
-bool session_tell(struct session *session, struct slice event);
+bool session_push(struct session *session, struct slice event);
 
 /*
  * Disconnects the clients with the most unsent events, while all together have

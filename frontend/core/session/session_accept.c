@@ -33,7 +33,7 @@ on_read(struct cold_wait *wait)
 		session_queue_busy(session);
 	} else if (session->state == SESSION_WAITING) {
 		session_move(session, session->rest);
-		session_go_on(session);
+		session_resume(session);
 	}
 }
 

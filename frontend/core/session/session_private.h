@@ -84,7 +84,7 @@ session_finish_idle(struct session *session)
 
 /* Resumes the processing of buffered and new input. */
 static inline void
-session_go_on(struct session *session)
+session_resume(struct session *session)
 {
 	stream_resume(session->stream);
 	session_set_silence(session);

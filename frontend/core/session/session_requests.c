@@ -40,7 +40,7 @@ last(struct session *session, const struct request *request)
 
 /* Returns true if the client must log in before it may do anything. */
 static bool
-is_stranger(struct session *session)
+is_unauthenticated(struct session *session)
 {
 	const struct session_protocol *protocol = session->protocol;
 	struct error err;
@@ -73,7 +73,7 @@ await_rest(struct session *session, const struct request *request)
 
 	if (UNLIKELY(session->front->needs_names) &&
 	    (request->input.size > STRANGER_BYTES_MAX || is_large) &&
-	    is_stranger(session))
+	    is_unauthenticated(session))
 		return turn_away(session, STATUS_INVALID,
 		    "the request is too large for an unauthenticated client: "
 		    "log in first");
@@ -130,7 +130,7 @@ taken(struct session *session, const struct request *request)
  * fewer registers.
  */
 static __attribute__((noinline)) bool
-run_anew(struct session *session, const struct request *request)
+rerun_request(struct session *session, const struct request *request)
 {
 	session->front->tally.lookups.totals = request->lookups;
 	return session_hold(session, SESSION_WAITING);
@@ -224,7 +224,7 @@ run_read(struct session *session, struct request *request)
 
 	if (UNLIKELY(session->writes.count > 0)) {
 		if (!session_answer_ahead(session, request))
-			return run_anew(session, request);
+			return rerun_request(session, request);
 		if (UNLIKELY(session->front->trace != NULL))
 			trace_answered(session, request);
 		return taken(session, request);
@@ -254,7 +254,7 @@ await(struct session *session, struct request *request, enum answer answer)
 	struct front *front = session->front;
 
 	if (answer != ANSWER_WAITS || !cold_reads_miss(front->cold))
-		return run_anew(session, request);
+		return rerun_request(session, request);
 	front->tally.lookups.totals = request->lookups;
 	if (session->protocol->ask_ahead != NULL)
 		session->protocol->ask_ahead(session, request);
@@ -270,7 +270,7 @@ not_admitted(struct session *session, struct request *request,
 {
 	batch_builder_rewind(request->batch, &request->begun);
 	if (admission == WRITE_HELD)
-		return run_anew(session, request);
+		return rerun_request(session, request);
 	/* There is no result to pause for. */
 	if (request->is_pause)
 		request->is_last = request->is_pause = false;
@@ -288,7 +288,7 @@ submit(struct session *session, struct request *request)
 	if (commits_must_wait(front, request->batch, &request->begun)) {
 		batch_builder_rewind(request->batch, &request->begun);
 		front->needs_room = true;
-		return run_anew(session, request);
+		return rerun_request(session, request);
 	}
 	if (request->batch->end.read_count > request->begun.read_count &&
 	    UNLIKELY(!session_is_prepared(session, request))) {
@@ -409,7 +409,7 @@ answered(struct session *session, struct request *request, enum answer answer)
 		session_reply_count(session);
 		request->is_last |= answer == ANSWER_CLOSE;
 	} else if (UNLIKELY(!session_reply_fits(session, request->mark))) {
-		return run_anew(session, request);
+		return rerun_request(session, request);
 	}
 	tally_add(&front->tally, request->operation);
 	if (UNLIKELY(front->trace != NULL))
@@ -481,8 +481,8 @@ run_again(struct session *session)
 		CHECK(session->protocol->parse(session, &request));
 	}
 	if (run_read(session, &request))
-		session_go_on(session);
-	tally_tell(
+		session_resume(session);
+	tally_flush(
 	    &front->tally, session->protocol->metric, session->arrived_ns);
 }
 
@@ -530,7 +530,7 @@ take_delayed_requests(struct session *session)
 	    stream_received_bytes(stream) - stream_input(stream).size <
 		session->delayed_end)
 		continues = take_request(session);
-	tally_tell(&session->front->tally, session->protocol->metric,
+	tally_flush(&session->front->tally, session->protocol->metric,
 	    session->delayed_ns);
 	if (session->state == session->rest)
 		session->delayed_ns = 0;
@@ -551,7 +551,7 @@ on_data(struct stream *stream, void *context)
 	if (LIKELY(session->delayed_ns == 0) || take_delayed_requests(session))
 		while (stream_takes(stream) && take_request(session))
 			continue;
-	tally_tell(
+	tally_flush(
 	    &front->tally, session->protocol->metric, loop_now_ns(front->loop));
 	session_set_silence(session);
 	if (UNLIKELY(front->stage >= FRONT_ENDS_IDLE))
@@ -690,7 +690,7 @@ fill_oldest_slot(struct session *session, const struct write_result *result,
 
 	CHECK(write.is_submitted == is_submitted);
 	session->protocol->reply(session, &write, result, out);
-	session->lost_write |= result->outcome != WRITE_JUDGED ||
+	session->lost_write |= result->outcome != WRITE_EVALUATED ||
 	    result->worst == GROUP_NO_PLACE ||
 	    result->worst == GROUP_REPLY_FULL;
 	tally_result(&front->tally, session->protocol->metric, &write, result);
@@ -749,7 +749,7 @@ session_end_strangers(struct front *front)
 		    !session->identity.may_be_anonymous &&
 		    session_is_idle(session) &&
 		    now_ms - session->accepted_ms > STRANGER_MS &&
-		    is_stranger(session))
+		    is_unauthenticated(session))
 			(void)turn_away(
 			    session, STATUS_INVALID, "log in first");
 }

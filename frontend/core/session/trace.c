@@ -672,7 +672,7 @@ trace_result(struct session *session, const struct write_result *result)
 	struct traced_write *write = pop(session);
 	struct event event = event_of(session, write);
 
-	if (result->outcome != WRITE_JUDGED)
+	if (result->outcome != WRITE_EVALUATED)
 		event.result = name_of(tally_reason(result->status));
 	else if (result->worst > GROUP_CONDITION_FAILED)
 		event.result = name_of(METRIC_REASON_INVALID);

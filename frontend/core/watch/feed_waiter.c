@@ -35,7 +35,7 @@ static void *
 waiter_main(void *argument)
 {
 	static const struct timespec pause = {
-	    .tv_nsec = FEED_NEWS_MS * 1000000l};
+	    .tv_nsec = FEED_POLL_MS * 1000000l};
 	struct feed_waiter *waiter = argument;
 	uint32_t seen = 0;
 

@@ -63,7 +63,7 @@ struct watcher {
 	struct watch_place place; /* after the last group consumed */
 	uint64_t question; /* the read barrier that covers `place` */
 	uint64_t told_ms;
-	uint64_t told_sequence; /* of the last cursor sent */
+	uint64_t reported_sequence; /* of the last cursor sent */
 	bool is_in_group;
 	bool owes_place; /* after the group's sent events */
 	bool is_denied;
@@ -314,7 +314,7 @@ tell(struct watcher *watcher, enum watch_event_kind kind, bool has_place,
 	out->place = watcher->place;
 	watcher->owes_place = !has_place;
 	if (has_place)
-		watcher->told_sequence = watcher->place.sequence;
+		watcher->reported_sequence = watcher->place.sequence;
 	watcher->told_ms = loop_now_ms(watcher->watch->front->loop);
 	if (kind == WATCH_GAP)
 		metrics_add(METRIC_WATCH_GAPS, 0, 0, 1);
@@ -526,7 +526,7 @@ complete(struct watcher *watcher, struct change *change)
 }
 
 enum step {
-	STEP_TOLD, /* *out is an event */
+	STEP_DELIVERED, /* *out is an event */
 	STEP_ON, /* no event; the next step may have one */
 	STEP_NONE, /* as yet */
 };
@@ -546,11 +546,11 @@ pass_change(struct watcher *watcher, bool is_told, struct watch_event *out)
 		(void)tell(watcher, WATCH_PLACE, true, out);
 	else
 		return STEP_ON;
-	return STEP_TOLD;
+	return STEP_DELIVERED;
 }
 
 static bool
-tell_denied(struct watcher *watcher, struct watch_event *out)
+report_denied(struct watcher *watcher, struct watch_event *out)
 {
 	watcher->is_denied = true;
 	return tell(watcher, WATCH_DENIED, false, out);
@@ -575,8 +575,8 @@ run_change(struct watcher *watcher, struct watch_event *out)
 	case UNKNOWN:
 		return STEP_NONE;
 	case DENIED:
-		(void)tell_denied(watcher, out);
-		return STEP_TOLD;
+		(void)report_denied(watcher, out);
+		return STEP_DELIVERED;
 	case GRANTED:
 		break;
 	}
@@ -598,7 +598,7 @@ is_quiet(const struct watcher *watcher)
 	uint64_t quiet_ms =
 	    loop_now_ms(watcher->watch->front->loop) - watcher->told_ms;
 	bool is_behind = watcher->keys_only &&
-	    watcher->place.sequence > watcher->told_sequence;
+	    watcher->place.sequence > watcher->reported_sequence;
 
 	return !watcher->is_in_group && !watcher->is_denied &&
 	    quiet_ms >= (is_behind ? TICK_MS : QUIET_MS);
@@ -612,7 +612,7 @@ take_step(struct watcher *watcher, struct watch_event *out)
 	if (watcher->is_denied || cold_wait_is_on(&watcher->cold))
 		return STEP_NONE;
 	if (watcher->reader == NULL)
-		return begin(watcher, out) ? STEP_TOLD : STEP_NONE;
+		return begin(watcher, out) ? STEP_DELIVERED : STEP_NONE;
 	if (watcher->has_change)
 		return run_change(watcher, out);
 	switch (
@@ -639,7 +639,7 @@ tell_quiet(struct watcher *watcher, struct watch_event *out)
 	case GRANTED:
 		return tell(watcher, WATCH_PLACE, true, out);
 	case DENIED:
-		return tell_denied(watcher, out);
+		return report_denied(watcher, out);
 	case UNKNOWN:
 		break;
 	}
@@ -658,12 +658,12 @@ watcher_next(struct watcher *watcher, struct watch_event *out)
 	*out = (struct watch_event){0};
 	for (unsigned i = 0; i < STEPS_MAX && step == STEP_ON; i++)
 		step = take_step(watcher, out);
-	if (step == STEP_TOLD && watcher->session != NULL) {
+	if (step == STEP_DELIVERED && watcher->session != NULL) {
 		front->event_bytes += sizeof(*out) + out->change.key.size +
 		    out->change.value.size;
 		session_limit_events(front, watcher->session);
 	}
-	if (step == STEP_TOLD)
+	if (step == STEP_DELIVERED)
 		return true;
 	if (watcher->reader != NULL && is_quiet(watcher) &&
 	    tell_quiet(watcher, out))

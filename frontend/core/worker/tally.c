@@ -68,7 +68,7 @@ tally_deinit(struct tally *tally)
 }
 
 void
-tally_tell(
+tally_flush(
     struct tally *tally, enum metric_protocol protocol, uint64_t since_ns)
 {
 	uint64_t elapsed_ns;
@@ -96,7 +96,7 @@ tally_tell(
 static void
 count_failure(enum metric_protocol protocol, const struct write_result *result)
 {
-	if (UNLIKELY(result->outcome != WRITE_JUDGED))
+	if (UNLIKELY(result->outcome != WRITE_EVALUATED))
 		tally_error(tally_reason(result->status), protocol);
 	else if (UNLIKELY(result->worst == GROUP_TOO_LARGE))
 		tally_error(METRIC_REASON_TOO_LARGE, protocol);

@@ -20,7 +20,7 @@ struct pending_write;
 struct tally {
 	struct loop *loop;
 	uint64_t total; /* requests that were ever answered */
-	/* Answered since tally_tell(); the last one is of those not counted. */
+	/* Answered since tally_flush(); the last is for uncounted requests. */
 	uint32_t answered[METRIC_OPERATION_COUNT + 1];
 	uint32_t answered_count;
 	/* Results alike that came one after the other. */
@@ -48,7 +48,7 @@ tally_add(struct tally *tally, enum metric_operation operation)
 }
 
 /* Tells of those that were added, all of which arrived at `since_ns`. */
-void tally_tell(
+void tally_flush(
     struct tally *tally, enum metric_protocol protocol, uint64_t since_ns);
 
 /* Counts a write whose result has come, and whether that is a failure. */

@@ -146,7 +146,7 @@ key_text_decode(struct slice text, struct buffer *out, struct error *err)
 	struct slice plain;
 
 	while (text_cut(&text, '\\', &plain)) {
-		int byte = text_take_escape(&text, "tnr\\");
+		int byte = text_parse_escape(&text, "tnr\\");
 
 		if (byte < 0)
 			return error_set(err, STATUS_INVALID,

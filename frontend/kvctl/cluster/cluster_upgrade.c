@@ -29,7 +29,7 @@ struct look {
  * other incarnation is none.
  */
 static enum status
-judge_member(const json_t *status, const json_t *member, const json_t *awaited,
+check_member(const json_t *status, const json_t *member, const json_t *awaited,
     struct error *err)
 {
 	const char *name = field_text(member, "name");
@@ -71,7 +71,7 @@ judge(const json_t *status, const json_t *awaited, struct error *err)
 		    "there is no leader: see kvctl cluster status");
 	json_array_foreach(json_object_get(status, "members"), i, member)
 	{
-		if (judge_member(status, member, awaited, err) != STATUS_OK)
+		if (check_member(status, member, awaited, err) != STATUS_OK)
 			return err->code;
 	}
 	return STATUS_OK;
@@ -79,7 +79,7 @@ judge(const json_t *status, const json_t *awaited, struct error *err)
 
 /* Checks that all of the node's workers serve. Older nodes do not report it. */
 static enum status
-judge_workers(
+check_workers(
     const struct kvctl *kvctl, const json_t *member, struct error *err)
 {
 	json_t *node = cluster_ask_node(kvctl, member, err);
@@ -113,7 +113,7 @@ await_all(const struct kvctl *kvctl, const json_t *awaited, struct error *err)
 						   : err->code;
 
 		if (found == STATUS_OK && awaited != NULL)
-			found = judge_workers(kvctl, awaited, err);
+			found = check_workers(kvctl, awaited, err);
 		if (found == STATUS_OK)
 			return status;
 		json_decref(status);

@@ -230,7 +230,7 @@ delete_all(struct sweep *sweep, struct error *err)
 
 /* "7 keys begin with cart:" */
 static void
-say_count(const struct sweep *sweep, struct slice prefix)
+print_count(const struct sweep *sweep, struct slice prefix)
 {
 	fprintf(stderr, "%" PRIu64 " key%s with ", sweep->counted,
 	    sweep->counted == 1 ? " begins" : "s begin");
@@ -245,13 +245,13 @@ ask_person(const struct sweep *sweep, struct slice prefix)
 
 	if (!isatty(STDIN_FILENO)) {
 		fputs("kvctl: ", stderr);
-		say_count(sweep, prefix);
+		print_count(sweep, prefix);
 		fputs("; nothing was deleted: stdin is not a terminal, so "
 		      "confirm with --yes\n",
 		    stderr);
 		return EXIT_REFUSED;
 	}
-	say_count(sweep, prefix);
+	print_count(sweep, prefix);
 	fputs(". Delete them? [y/N] ", stderr);
 	if (fgets(answer, sizeof(answer), stdin) != NULL) {
 		answer[strcspn(answer, "\r\n")] = '\0';

@@ -41,20 +41,21 @@ on_refused(
 	fprintf(
 	    stderr, ": %.*s\n", (int)reason.size, (const char *)reason.data);
 	if (count == NAMED_MAX)
-		import_say("further values that are left out are counted, but "
-			   "not listed");
+		import_print(
+		    "further values that are left out are counted, but "
+		    "not listed");
 }
 
 /* Shows the progress: in the terminal's current line, or as lines of JSON. */
 static void
 show(struct export_run *run)
 {
-	struct redis_export_figures now = redis_export_figures(run->export);
+	struct redis_export_stats now = redis_export_stats(run->export);
 	char count[AMOUNT_TEXT_BYTES];
 
 	if (run->follows && run->figures.is_copying && !now.is_copying &&
 	    !run->kvctl->is_json)
-		import_say("the target has all keys; following changes");
+		import_print("the target has all keys; following changes");
 	if (now.lacks_libraries && !run->figures.lacks_libraries)
 		export_note_hidden_libraries();
 	run->figures = now;
@@ -85,7 +86,7 @@ waits(struct export_run *run, struct error *err)
 	if (!run->has_begun || !failover_is_passing(err->code))
 		return false;
 	if (run->backoff.delay_ms == 0)
-		import_say("%s; retrying", err->text);
+		import_print("%s; retrying", err->text);
 	return backoff_wait(&run->backoff,
 	    run->follows ? UINT64_MAX : run->kvctl->timeout_ms, err);
 }
@@ -104,7 +105,7 @@ fail(const struct error *err)
 static enum exit_code
 finish(struct export_run *run)
 {
-	const struct redis_export_figures figures = run->figures;
+	const struct redis_export_stats figures = run->figures;
 	struct error err;
 	uint64_t evicted;
 
@@ -154,7 +155,7 @@ is_opened(struct export_run *run, const struct error *failure)
 
 	redis_source_deinit(&source);
 	if (is_opened)
-		import_say(
+		import_print(
 		    "the Redis has refused writes since the cutover; restored "
 		    "its settings (%s), so it accepts writes from any client",
 		    facts.undo);
@@ -168,7 +169,7 @@ export_run_step(struct export_run *run, bool *is_current, struct error *err)
 
 	if (status == STATUS_OK) {
 		if (run->backoff.delay_ms > 0)
-			import_say("the export has resumed");
+			import_print("the export has resumed");
 		run->has_begun = true;
 		run->backoff = (struct backoff){0};
 	} else if (!is_opened(run, err) && !waits(run, err)) {
@@ -228,7 +229,7 @@ take_options(const struct kvctl *kvctl, const struct redis_address *address,
 void
 export_note_hidden_libraries(void)
 {
-	import_say(
+	import_print(
 	    "note: function libraries are not exported, because the node "
 	    "refuses FUNCTION LIST to this user");
 }

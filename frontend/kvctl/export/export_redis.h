@@ -28,7 +28,7 @@ struct export_run {
 	uint64_t shown_ms;
 	struct backoff backoff;
 	bool has_begun;
-	struct redis_export_figures figures; /* after the last step */
+	struct redis_export_stats figures; /* after the last step */
 };
 
 /*

@@ -70,8 +70,9 @@ release(struct switching *switching)
 	for (size_t i = 0; i < switching->count; i++)
 		if (write_gate_let_go(&switching->nodes[i].gate, &err) !=
 		    STATUS_OK)
-			import_say("cannot resume writes on the node now; they "
-				   "resume automatically within %d ms: %s",
+			import_print(
+			    "cannot resume writes on the node now; they "
+			    "resume automatically within %d ms: %s",
 			    WRITE_GATE_HOLD_MS, err.text);
 }
 
@@ -96,7 +97,7 @@ step(struct switching *switching, struct error *err)
 static enum status
 take_rest(struct switching *switching, struct error *err)
 {
-	const struct redis_export_figures *figures = &switching->run->figures;
+	const struct redis_export_stats *figures = &switching->run->figures;
 	uint64_t end_ms = moment_ms() + REST_MS;
 	uint64_t wanted;
 	uint64_t sequence = 0;
@@ -118,7 +119,7 @@ take_rest(struct switching *switching, struct error *err)
 	} while (wanted != sequence);
 	if (redis_export_libraries(switching->run->export, err) != STATUS_OK)
 		return err->code = STATUS_TIMEOUT;
-	switching->run->figures = redis_export_figures(switching->run->export);
+	switching->run->figures = redis_export_stats(switching->run->export);
 	if (figures->refused > 0)
 		return error_set(err, STATUS_INVALID,
 		    "the Redis has refused %" PRIu64 " values",
@@ -133,7 +134,7 @@ take_rest(struct switching *switching, struct error *err)
 static enum status
 stand_still(struct switching *switching, struct error *err)
 {
-	const struct redis_export_figures *figures = &switching->run->figures;
+	const struct redis_export_stats *figures = &switching->run->figures;
 	enum status status = STATUS_TIMEOUT;
 	bool is_current;
 
@@ -169,14 +170,14 @@ await_clients(struct switching *switching, struct error *err)
 		return err->code;
 	/* A full cache always evicts, and must still be able to go back. */
 	if (evicted > 0)
-		import_say("warning: the Redis has evicted %" PRIu64
-			   " keys during the export (maxmemory)",
+		import_print("warning: the Redis has evicted %" PRIu64
+			     " keys during the export (maxmemory)",
 		    evicted);
-	import_say(
+	import_print(
 	    "now: the Redis has everything, and writes at the node are paused");
 	switch_question_ask(&question, switching->run->kvctl);
 	if (question.command == NULL && !question.is_answered)
-		import_say(
+		import_print(
 		    "point your clients to the Redis, then type go, or back to "
 		    "cancel");
 	do {
@@ -213,7 +214,7 @@ export_switch(struct export_run *run)
 	if (status == STATUS_OK)
 		status = redis_export_forget(run->export, &err);
 	if (status == STATUS_OK)
-		import_say(
+		import_print(
 		    "switched: writes waited for %" PRIu64
 		    " ms. Stop the node: later writes to it do not reach the "
 		    "Redis",

@@ -424,8 +424,9 @@ note_form(const char *path)
 
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
 		if (ending != NULL && strcmp(ending, others[i]) == 0)
-			import_say("note: %s contains uncompressed JSON lines, "
-				   "regardless of its name",
+			import_print(
+			    "note: %s contains uncompressed JSON lines, "
+			    "regardless of its name",
 			    path);
 }
 
@@ -439,7 +440,8 @@ fail(const struct export *export, const struct error *err)
 		(void)unlink(export->target.part);
 		(void)unlink(export->target.gap_flag);
 	} else if (export->target.file != NULL && export->progress.keys > 0)
-		import_say("the export is not complete; --continue resumes it");
+		import_print(
+		    "the export is not complete; --continue resumes it");
 	return export->is_unwritable ? EXIT_NO_OUTPUT : code;
 }
 
@@ -456,7 +458,7 @@ finish(struct export *export, enum status status, struct error *err)
 		return fail(export, err);
 	}
 	if (export->forbidden_count > 0)
-		import_say("note: %u databases are left out: %s",
+		import_print("note: %u databases are left out: %s",
 		    export->forbidden_count, export->forbidden.text);
 	if (export->target.file != NULL) {
 		print_summary(export);

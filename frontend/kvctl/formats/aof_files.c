@@ -132,7 +132,7 @@ add_base(struct aof_files *files, const char *name, struct error *err)
 	char path[PATH_BYTES_MAX];
 
 	path_join(path, files->folder, name);
-	if (import_rdb_is(path)) {
+	if (import_rdb_detect(path)) {
 		memcpy(files->base, path, sizeof(path));
 		return STATUS_OK;
 	}

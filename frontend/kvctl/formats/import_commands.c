@@ -142,7 +142,7 @@ static enum status
 take_time(const struct import_commands *commands, struct slice text,
     enum unit unit, struct frame_request *out, struct error *err)
 {
-	bool is_moment = unit == UNIT_AT_S || unit == UNIT_AT_MS;
+	bool is_absolute_time = unit == UNIT_AT_S || unit == UNIT_AT_MS;
 	int64_t limit = (int64_t)FRAME_TTL_MS_MAX;
 	int64_t time;
 
@@ -154,7 +154,7 @@ take_time(const struct import_commands *commands, struct slice text,
 	time = time < -limit ? -limit : time > limit ? limit : time;
 	if (unit == UNIT_S || unit == UNIT_AT_S)
 		time = time > limit / MS_PER_S ? limit : time * MS_PER_S;
-	if (!is_moment)
+	if (!is_absolute_time)
 		time += (int64_t)commands->now_ms;
 	/* One in the past deletes the key, as it does in Redis. */
 	import_set_deadline(out, time > 0 ? (uint64_t)time : 1);
@@ -302,7 +302,7 @@ take_command(struct import_commands *commands, struct import_text *text,
 {
 	const struct resp_parser *parser = &commands->parser;
 
-	if (!import_rows_go_on(&commands->rows, commands->database,
+	if (!import_rows_continues(&commands->rows, commands->database,
 		parser->arguments, parser->count) &&
 	    import_rows_take(&commands->rows, out))
 		return import_check(out, err) == STATUS_OK ? IMPORT_ITEM

@@ -53,7 +53,7 @@ take_row(struct import_csv *csv, struct slice *text, char delimiter,
 	enum {
 		PLAIN,
 		QUOTED,
-		BEHIND_QUOTES
+		AFTER_QUOTES
 	} state = PLAIN;
 	enum row row = ROW_TAKEN;
 	size_t start = 0;
@@ -69,7 +69,7 @@ take_row(struct import_csv *csv, struct slice *text, char delimiter,
 
 		if (state == QUOTED) {
 			if (byte == '"' && next != '"') {
-				state = BEHIND_QUOTES;
+				state = AFTER_QUOTES;
 				continue;
 			}
 			at += byte == '"';
@@ -84,7 +84,7 @@ take_row(struct import_csv *csv, struct slice *text, char delimiter,
 			at += byte == '\r' && next == '\n' ? 2 : 1;
 			*text = slice_of(text->data + at, text->size - at);
 			return row;
-		} else if (state == BEHIND_QUOTES) {
+		} else if (state == AFTER_QUOTES) {
 			if (is_blank(byte))
 				continue;
 			error_set(err, STATUS_INVALID,

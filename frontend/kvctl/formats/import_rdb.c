@@ -36,7 +36,7 @@ struct import_rdb {
 };
 
 bool
-import_rdb_is(const char *path)
+import_rdb_detect(const char *path)
 {
 	uint8_t magic[RDB_MAGIC_BYTES];
 	struct stat info;

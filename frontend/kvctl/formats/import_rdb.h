@@ -31,7 +31,7 @@ struct import_rdb_options {
 };
 
 /* Whether there is such a file, by its beginning. */
-bool import_rdb_is(const char *path);
+bool import_rdb_detect(const char *path);
 
 /* Gets the bytes from `read`, as in rdb_input.h. */
 struct import_rdb *

@@ -181,7 +181,7 @@ import_rows_type(struct slice name)
 }
 
 bool
-import_rows_go_on(const struct import_rows *rows, uint8_t database,
+import_rows_continues(const struct import_rows *rows, uint8_t database,
     const struct slice *arguments, uint32_t count)
 {
 	return rows->is_under_way && count > 1 && rows->database == database &&
@@ -198,7 +198,7 @@ import_rows_add(struct import_rows *rows, uint8_t database,
 	if (count < 3)
 		return error_set(
 		    err, STATUS_INVALID, "the command lacks elements");
-	if (!import_rows_go_on(rows, database, arguments, count) &&
+	if (!import_rows_continues(rows, database, arguments, count) &&
 	    begin(rows, database, import_rows_type(arguments[0]), arguments[1],
 		err) != STATUS_OK)
 		return err->code;

@@ -40,7 +40,7 @@ void import_rows_deinit(struct import_rows *rows);
 enum value_type import_rows_type(struct slice command);
 
 /* Whether the command is one of the row under way. */
-bool import_rows_go_on(const struct import_rows *rows, uint8_t database,
+bool import_rows_continues(const struct import_rows *rows, uint8_t database,
     const struct slice *arguments, uint32_t count);
 
 /* Adds the elements of a command; INVALID if it is not as an AOF has it. */

@@ -367,7 +367,7 @@ run(struct aof_import *import)
 	progress_clear();
 	if (status == STATUS_OK)
 		return report_result(import);
-	import_say("the import is not complete; run it again to resume");
+	import_print("the import is not complete; run it again to resume");
 	return kvctl_fail(&err);
 }
 

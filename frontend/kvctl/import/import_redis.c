@@ -60,9 +60,9 @@ report_backlog(const struct source_facts *facts)
 		snprintf(seconds, sizeof(seconds),
 		    " (about %" PRIu64 " s at the current rate)",
 		    facts->backlog_bytes / facts->bytes_per_s);
-	import_say("the source's repl-backlog-size covers an interruption "
-		   "of %.1f MB of writes%s; a longer one causes a full "
-		   "resync",
+	import_print("the source's repl-backlog-size covers an interruption "
+		     "of %.1f MB of writes%s; a longer one causes a full "
+		     "resync",
 	    (double)facts->backlog_bytes / 1e6, seconds);
 }
 
@@ -76,16 +76,16 @@ restore_source(struct live_import *live, struct error *err)
 		return STATUS_OK;
 	if (live->writer.mark.phase != IMPORT_FOLLOWING ||
 	    live->writer.mark.horizon_ms == DEADLINE_HORIZON_NONE) {
-		import_say("the source refuses writes since an earlier "
-			   "cutover; %s undoes that",
+		import_print("the source refuses writes since an earlier "
+			     "cutover; %s undoes that",
 		    facts->undo);
 		return STATUS_OK;
 	}
 	if (redis_source_allow_writes(&live->source, err) != STATUS_OK)
 		return err->code;
 	facts->refuses_writes = false;
-	import_say("an interrupted cutover had left the source refusing "
-		   "writes; restored its settings (%s)",
+	import_print("an interrupted cutover had left the source refusing "
+		     "writes; restored its settings (%s)",
 	    facts->undo);
 	return STATUS_OK;
 }
@@ -107,7 +107,7 @@ survey(struct live_import *live, struct error *err)
 	    source_check_cutover(&live->source, facts,
 		!live->gate.must_not_pause, err) != STATUS_OK)
 		return err->code;
-	import_say(
+	import_print(
 	    "%s is a %s %s with %" PRIu64
 	    " keys in %.1f MB of memory. The spool directory %s needs about as "
 	    "much (%.1f MB are free)",
@@ -242,7 +242,7 @@ run_check(struct live_group *group)
 		enum exit_code code;
 
 		if (group->count > 1)
-			import_say("checking %s", live->address.endpoint);
+			import_print("checking %s", live->address.endpoint);
 		if (source_check_replication(
 			&live->source, &live->facts, &err) != STATUS_OK ||
 		    source_check_later_steps(
@@ -280,7 +280,7 @@ begin(struct live_group *group)
 	FOR_EACH_IMPORT(live, group)
 		if (live_import_begin(live, &err) != STATUS_OK)
 			return kvctl_fail(&err);
-	import_say("following %s", group->address.endpoint);
+	import_print("following %s", group->address.endpoint);
 	return EXIT_DONE;
 }
 

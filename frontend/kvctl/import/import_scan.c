@@ -102,12 +102,12 @@ copy(const struct kvctl *kvctl, const struct redis_address *address,
 	if (find_place(kvctl, address, out, shard_path, err) != STATUS_OK)
 		return err->code;
 	if (out->was_there) {
-		import_say("resuming from the copy made at %s; delete %s to "
-			   "make a new one",
+		import_print("resuming from the copy made at %s; delete %s to "
+			     "make a new one",
 		    out->begun, out->path);
 		return STATUS_OK;
 	}
-	import_say(
+	import_print(
 	    "copying key by key; changes on %s from now on may be missed",
 	    address->endpoint);
 	status = redis_scan_copy(&options, &counts, err);
@@ -116,8 +116,9 @@ copy(const struct kvctl *kvctl, const struct redis_address *address,
 		return status;
 	out->is_part = true;
 	memcpy(out->path, shard_path, PATH_BYTES_MAX);
-	import_say("%s is a node of a Redis Cluster and has only a part of its "
-		   "keys; also import each other master",
+	import_print(
+	    "%s is a node of a Redis Cluster and has only a part of its "
+	    "keys; also import each other master",
 	    address->endpoint);
 	return STATUS_OK;
 }
@@ -143,6 +144,6 @@ void
 import_scan_end(const struct import_scan *scan)
 {
 	unlink(scan->path);
-	import_say(
+	import_print(
 	    "changes on the source since %s may be missing", scan->begun);
 }

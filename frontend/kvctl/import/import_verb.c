@@ -148,14 +148,14 @@ write_file(struct import_options *options, struct import_counts *counts)
 
 	if (!options->is_trial && !options->goes_on &&
 	    !arguments_has(kvctl->arguments, OPTION_PARTIAL) &&
-	    import_rdb_is(options->path))
+	    import_rdb_detect(options->path))
 		code = read_first(options, &is_aof);
 	if (code != EXIT_DONE)
 		return code;
 	if (is_aof)
 		return import_aof(kvctl, options->path);
 	if (arguments_has(kvctl->arguments, OPTION_REPLACE))
-		import_say(
+		import_print(
 		    "note: --replace applies only to an AOF and to a live "
 		    "import; the node's other keys stay");
 	code = import_run(options, counts);
@@ -182,8 +182,8 @@ import_by_scan(struct import_options *options)
 	options->path = scan.path;
 	options->goes_on = scan.was_there;
 	code = write_file(options, &counts);
-	if (counts.can_go_on)
-		import_say(
+	if (counts.can_resume)
+		import_print(
 		    "the import is not complete; run it again to resume");
 	else if (counts.is_read || options->is_trial)
 		import_scan_end(&scan);
@@ -203,12 +203,12 @@ import_file(struct import_options *options)
 	enum exit_code code;
 
 	if (strcmp(options->path, "-") == 0 && isatty(STDIN_FILENO))
-		import_say("type entries, such as SET a 1, then Ctrl-D (or "
-			   "give a file: kvctl import FILE)");
+		import_print("type entries, such as SET a 1, then Ctrl-D (or "
+			     "give a file: kvctl import FILE)");
 	code = write_file(options, &counts);
-	if (counts.can_go_on)
-		import_say("the import is not complete; kvctl import %s "
-			   "--continue resumes it",
+	if (counts.can_resume)
+		import_print("the import is not complete; kvctl import %s "
+			     "--continue resumes it",
 		    options->path);
 	return code;
 }
@@ -234,7 +234,7 @@ kvctl_import(const struct kvctl *kvctl)
 		options.path = kvctl->words[0];
 	is_url = redis_address_is_url(options.path);
 	if ((is_url || import_aof_is(kvctl, options.path) ||
-		import_rdb_is(options.path)) &&
+		import_rdb_detect(options.path)) &&
 	    kvctl_exclude(kvctl, csv_options, "is for a CSV file") != EXIT_DONE)
 		return EXIT_MISUSED;
 	if (is_url && !arguments_has(kvctl->arguments, OPTION_SCAN))

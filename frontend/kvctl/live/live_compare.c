@@ -247,7 +247,7 @@ report(const struct comparison *comparison)
 			    value_kind_name((enum value_kind)i));
 		count += comparison->keys[i];
 	}
-	import_say("compared %" PRIu64 " keys (%.*s): %" PRIu64 " differ",
+	import_print("compared %" PRIu64 " keys (%.*s): %" PRIu64 " differ",
 	    count, (int)buffer_size(&text),
 	    (const char *)buffer_slice(&text).data, comparison->different);
 	buffer_deinit(&text);

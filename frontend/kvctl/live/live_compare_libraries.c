@@ -43,7 +43,7 @@ static void
 report(struct comparison *comparison, struct slice name, const char *difference)
 {
 	comparison->different++;
-	import_say("function library %.*s %s", (int)name.size,
+	import_print("function library %.*s %s", (int)name.size,
 	    (const char *)name.data, difference);
 }
 

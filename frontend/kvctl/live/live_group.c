@@ -284,8 +284,8 @@ live_group_adopt(struct live_import *live, struct error *err)
 	while (frame_reply_next_entry(&reply.list, &entry)) {
 		if (!continues_mark(live, &entry, &source, name))
 			continue;
-		import_say("continuing the import from %s, which has the "
-			   "same replication history",
+		import_print("continuing the import from %s, which has the "
+			     "same replication history",
 		    name);
 		name_mark(live, name);
 		if (live->group->count == 1)

@@ -43,7 +43,7 @@ live_import_leave_stream(struct live_import *live)
 	stream_applier_describe_left_out(
 	    live->applier, left_out, sizeof(left_out));
 	if (left_out[0] != '\0')
-		import_say("commands left out: %s", left_out);
+		import_print("commands left out: %s", left_out);
 	stream_applier_close(live->applier);
 	live->applier = NULL;
 	spool_reader_deinit(&live->reader);
@@ -260,16 +260,16 @@ needs_snapshot(const struct live_import *live)
 		return false;
 	if (mark->failed_count > 0 &&
 	    arguments_has(live->kvctl->arguments, OPTION_REPLACE)) {
-		import_say("\"%s\" failed in an earlier run; copying all "
-			   "keys again",
+		import_print("\"%s\" failed in an earlier run; copying all "
+			     "keys again",
 		    mark->failed_command);
 		return true;
 	}
 	/* Keys may have expired here whose TTL the source has extended. */
 	if (clock_wall_ms(&clock_system) < mark->horizon_ms)
 		return false;
-	import_say("the interrupted cutover is too old to resume; copying "
-		   "all keys again");
+	import_print("the interrupted cutover is too old to resume; copying "
+		     "all keys again");
 	return true;
 }
 

@@ -19,9 +19,9 @@
 void
 live_import_hint_finish(void)
 {
-	import_say("if the source is permanently lost, run the import with "
-		   "--finish to keep the node's keys and restore their "
-		   "deadlines");
+	import_print("if the source is permanently lost, run the import with "
+		     "--finish to keep the node's keys and restore their "
+		     "deadlines");
 }
 
 struct live_lag

@@ -173,8 +173,8 @@ clear_target(struct live_import *live, const struct copy_name *copy,
 	    .holds_fields = contents->has_field_deadlines};
 
 	if (live->writer.mark.copy.id[0] != '\0')
-		import_say("the source started a full resync; discarding "
-			   "the previous copy");
+		import_print("the source started a full resync; discarding "
+			     "the previous copy");
 	if (key_range_is_all(&live->scope.keys))
 		return node_writer_mark(&live->writer, &mark,
 		    live->scope.database < 0 ? "FLUSHALL" : "FLUSHDB", err);
@@ -252,7 +252,7 @@ write_snapshot(struct live_import *live, const struct import_options *options,
 		return error_set(err, STATUS_INVALID,
 		    "the snapshot was not written completely; run the same "
 		    "command to resume");
-	import_say("the copy is written: %" PRIu64 " keys in %.1f s",
+	import_print("the copy is written: %" PRIu64 " keys in %.1f s",
 	    counts.written, counts.seconds);
 	mark.phase = IMPORT_FOLLOWING;
 	memcpy(mark.id, copy->id, sizeof(mark.id));

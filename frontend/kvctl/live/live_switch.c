@@ -54,7 +54,7 @@ reopen(struct live_import *live)
 	struct error err;
 
 	if (write_gate_open(&live->gate, &err) != STATUS_OK)
-		import_say(
+		import_print(
 		    "cannot restore the source's settings: %s. If it refuses "
 		    "writes, run %s there",
 		    err.text, live->facts.undo);
@@ -179,7 +179,7 @@ await_clients(struct live_group *group, struct error *err)
 	struct switch_question question;
 
 	switch_question_ask(&question, live->kvctl);
-	import_say(
+	import_print(
 	    "now: the node has everything, and writes at the source %s%s",
 	    live->gate.is_refusing ? "are refused" : "are paused",
 	    question.command == NULL && !question.is_answered
@@ -248,7 +248,7 @@ end_import(struct live_import *live, struct error *err)
 		words, 3, &reply, err) != STATUS_OK)
 		return err->code;
 	if (spool_remove(live->spool, err) != STATUS_OK)
-		import_say("%s", err->text);
+		import_print("%s", err->text);
 	live->spool = NULL;
 	return STATUS_OK;
 }
@@ -271,8 +271,8 @@ live_import_finish(struct live_group *group)
 
 	if (end_group(group, &err) != STATUS_OK)
 		return kvctl_fail(&err);
-	import_say("done: keys expire at their true deadlines again, and "
-		   "the import from %s has ended",
+	import_print("done: keys expire at their true deadlines again, and "
+		     "the import from %s has ended",
 	    group->address.endpoint);
 	return EXIT_DONE;
 }
@@ -314,9 +314,9 @@ live_import_finish_alone(struct live_group *group)
 	FOR_EACH_IMPORT(live, group) {
 		is_whole &= live->writer.mark.phase == IMPORT_FOLLOWING;
 		if (live->writer.mark.phase == IMPORT_FOLLOWING)
-			import_say("the node has the source's writes up to "
-				   "replication offset %" PRIu64
-				   "; any later ones are lost",
+			import_print("the node has the source's writes up to "
+				     "replication offset %" PRIu64
+				     "; any later ones are lost",
 			    live->writer.mark.position);
 	}
 	if (is_whole)
@@ -364,17 +364,17 @@ go_back(struct live_group *group, const struct error *failure)
 	if (first->has_export_key &&
 	    redis_source_delete(&first->source, database, EXPORT_KEY, &err) !=
 		STATUS_OK)
-		import_say("cannot delete the key " EXPORT_KEY
-			   " from the source: %s",
+		import_print("cannot delete the key " EXPORT_KEY
+			     " from the source: %s",
 		    err.text);
-	import_say("the cutover is cancelled: %s", failure->text);
+	import_print("the cutover is cancelled: %s", failure->text);
 	if (stops)
-		import_say("run the import again within an hour to resume "
-			   "it without a full resync");
+		import_print("run the import again within an hour to resume "
+			     "it without a full resync");
 	else if (for_all(group, hold_all_deadlines, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	else
-		import_say("run the import again to resume it");
+		import_print("run the import again to resume it");
 	if (failover_is_passing(failure->code))
 		live_import_hint_finish();
 	return EXIT_REFUSED;
@@ -393,8 +393,8 @@ prepare_way_back(struct live_import *live)
 	if (redis_export_prepare(&options, &err) == STATUS_OK)
 		live->has_export_key = true;
 	else
-		import_say("kvctl export will not be able to resume from "
-			   "the cutover: %s",
+		import_print("kvctl export will not be able to resume from "
+			     "the cutover: %s",
 		    err.text);
 }
 
@@ -417,8 +417,8 @@ begin_cutover(struct live_import *live, struct error *err)
 		return err->code;
 	live->replica_count = facts->replication.replica_count;
 	live->gate.was_refusing = facts->refuses_writes;
-	import_say("the cutover will raise min-replicas-to-write on %s, "
-		   "so that it refuses writes%s; %s undoes that",
+	import_print("the cutover will raise min-replicas-to-write on %s, "
+		     "so that it refuses writes%s; %s undoes that",
 	    live->master.endpoint,
 	    live->scope.database < 0 && !kvctl_has_key_range(live->kvctl)
 		? ""
@@ -435,8 +435,8 @@ release_source(struct live_import *live)
 	struct error err;
 
 	if (write_gate_let_go(&live->gate, &err) != STATUS_OK)
-		import_say("%s", err.text);
-	import_say("switched: writes waited for %" PRIu64 " ms, and %s %s",
+		import_print("%s", err.text);
+	import_print("switched: writes waited for %" PRIu64 " ms, and %s %s",
 	    moment_ms() - begun_ms, live->master.endpoint,
 	    live->gate.is_long
 		? "pauses them for an hour; stop it before then"

@@ -22,7 +22,7 @@ check_memory(const struct source_facts *facts, struct error *err)
 	if (facts->evicts &&
 	    facts->backlog_bytes <=
 		facts->used_bytes_max / 100 * EVICTED_PERCENT_MAX) {
-		import_say(
+		import_print(
 		    "warning: the source is at its maxmemory, and will evict "
 		    "up to %.1f MB of keys for its replication backlog",
 		    backlog_mb);
@@ -45,7 +45,7 @@ source_check_replication(
 	    check_memory(out, err) != STATUS_OK)
 		return err->code;
 	if (out->needs_replicas)
-		import_say(
+		import_print(
 		    "warning: the source counts this import as a replica for "
 		    "min-replicas-to-write, so it accepts writes with one real "
 		    "replica fewer than that setting asks for");
@@ -106,14 +106,14 @@ source_check_later_steps(struct redis_source *source,
 		source->address->lookup != REDIS_SENTINEL, err) != STATUS_OK) {
 		if (err->code != STATUS_INVALID)
 			return err->code;
-		import_say("note: %s", err->text);
+		import_print("note: %s", err->text);
 	}
 	for (size_t i = 0; i < sizeof(rights) / sizeof(rights[0]); i++) {
 		if (redis_source_allows(
 			source, rights[i].probe, &is_allowed, err) != STATUS_OK)
 			return err->code;
 		if (!is_allowed)
-			import_say("note: %s refuses %s",
+			import_print("note: %s refuses %s",
 			    source->address->endpoint, rights[i].note);
 	}
 	return STATUS_OK;

@@ -63,7 +63,7 @@ struct import {
 };
 
 void
-import_say(const char *format, ...)
+import_print(const char *format, ...)
 {
 	char text[PATH_BYTES_MAX + ERROR_TEXT_BYTES_MAX];
 	va_list arguments;
@@ -80,7 +80,7 @@ import_say(const char *format, ...)
 }
 
 static void
-tell_wrong(struct import *import, uint64_t line, const struct error *err)
+report_invalid(struct import *import, uint64_t line, const struct error *err)
 {
 	const char *path = import->options->path;
 
@@ -88,7 +88,7 @@ tell_wrong(struct import *import, uint64_t line, const struct error *err)
 	/* A dry run keeps counting, but reports only this many. */
 	if (import->counts->wrong - 1 > import->options->errors_max)
 		return;
-	import_say("%s, %s %" PRIu64 ": %s",
+	import_print("%s, %s %" PRIu64 ": %s",
 	    strcmp(path, "-") == 0 ? "standard input" : path,
 	    import_reader_contents(import->reader) != NULL ? "byte" : "line",
 	    line, err->text);
@@ -109,7 +109,7 @@ on_answer(
 	} else if (import->failure.code == STATUS_CONFLICT) {
 		import->counts->present++;
 	} else {
-		tell_wrong(import, line, &import->failure);
+		report_invalid(import, line, &import->failure);
 		import->has_refusal = true;
 	}
 	/* Otherwise --continue would skip that entry and report success. */
@@ -197,11 +197,11 @@ import_open_writer(const struct kvctl *kvctl, struct node_writer *writer)
 
 	if (writer->link.report != NULL)
 		return code;
-	writer->link.report = import_say;
+	writer->link.report = import_print;
 	if (!import_is_check(kvctl))
 		code = node_client_log_in(kvctl);
 	else if (node_client_probe(kvctl, &err) != STATUS_OK)
-		import_say("note: the node's size limits are not checked: %s",
+		import_print("note: the node's size limits are not checked: %s",
 		    err.text);
 	if (*kvctl->node != NULL) {
 		failover_init_like(
@@ -288,7 +288,7 @@ is_wanted(struct import *import, struct frame_request *request, uint64_t number)
 		return false;
 	if (set_database(import, request, &err) != STATUS_OK ||
 	    set_condition(import, request, &err) != STATUS_OK) {
-		tell_wrong(import, import->place.line, &err);
+		report_invalid(import, import->place.line, &err);
 		return false;
 	}
 	/* A command with a deadline in the past deletes its key. */
@@ -383,7 +383,7 @@ take_library(struct import *import, struct slice code, struct error *err)
 	error_wrap(err,
 	    "the node refuses a function library (--skip FUNCTION imports "
 	    "none)");
-	tell_wrong(import, import->place.line, err);
+	report_invalid(import, import->place.line, err);
 	return STATUS_OK;
 }
 
@@ -426,7 +426,7 @@ take_all(struct import *import, struct error *err)
 		if (found != IMPORT_ITEM && import->options->is_known)
 			import->counts->wrong++;
 		else if (found != IMPORT_ITEM)
-			tell_wrong(import, import->place.line, err);
+			report_invalid(import, import->place.line, err);
 		else if ((import->place.is_library
 				 ? take_library(import, request.value, err)
 				 : take_item(import, &request, number, err)) !=
@@ -488,15 +488,15 @@ finish(struct import *import, enum status status, const struct error *err)
 		*import->options->contents = *contents;
 	progress_clear();
 	if (import->skipped_libraries > 0 && !import->options->is_trial)
-		import_say("note: %" PRIu64
-			   " function libraries are not imported, "
-			   "because of the key range or --skip",
+		import_print("note: %" PRIu64
+			     " function libraries are not imported, "
+			     "because of the key range or --skip",
 		    import->skipped_libraries);
 	counts->seconds = progress_seconds(&import->progress);
 	/* A resumed import would skip the keys that were evicted. */
-	counts->can_go_on = !counts->is_read && has_position &&
+	counts->can_resume = !counts->is_read && has_position &&
 	    !import->options->writer->has_eviction;
-	if (counts->can_go_on)
+	if (counts->can_resume)
 		keep_position(import);
 	else if (has_position)
 		(void)unlink(import->position_path);

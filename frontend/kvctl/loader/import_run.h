@@ -62,7 +62,7 @@ struct import_counts {
 	double seconds;
 	bool is_read; /* as far as the file allows, and all has its answer */
 	bool is_whole; /* and that was up to its end */
-	bool can_go_on; /* it is not, but `goes_on` does the rest */
+	bool can_resume; /* it is not, but `goes_on` does the rest */
 };
 
 /* Returns false with a key range, and with --skip FUNCTION. */
@@ -72,7 +72,7 @@ bool import_takes_libraries(const struct kvctl *kvctl);
 bool import_is_check(const struct kvctl *kvctl);
 
 /* Prints a line to stderr, and escapes what a file or a server has put in. */
-void import_say(const char *format, ...) PRINTF_LIKE(1, 2);
+void import_print(const char *format, ...) PRINTF_LIKE(1, 2);
 
 /* Logs in to the node. --check continues without one, after a note. */
 enum exit_code

@@ -158,7 +158,7 @@ lacks_landlock(const struct doctor *doctor, const char *role,
 }
 
 static void
-judge_worker(struct doctor *doctor, const char *name, const char *role,
+check_worker(struct doctor *doctor, const char *name, const char *role,
     const struct doctor_process *process)
 {
 	if (!process->has_no_new_privs)
@@ -198,7 +198,7 @@ look_at(struct doctor *doctor, const char *name, const char *role, pid_t pid)
 		return;
 	}
 	if (role[0] != '\0')
-		judge_worker(doctor, name, role, &process);
+		check_worker(doctor, name, role, &process);
 	if (is_program_gone(pid))
 		add(doctor->notes,
 		    "%s still runs a program that has been replaced: restart "

@@ -462,7 +462,7 @@ name_secret(
 
 /* Appends the user's secrets to `list`, or prints them if it is NULL. */
 static void
-tell_secrets(const struct user *user, json_t *list)
+print_secrets(const struct user *user, json_t *list)
 {
 	for (size_t i = 0; i < user->secret_count; i++) {
 		char name[SECRET_NAME_DIGITS + 1];
@@ -493,13 +493,13 @@ print_user(
 
 		output_set(object, "user", name);
 		output_set(object, "rules", buffer_slice(&rules));
-		tell_secrets(user, secrets);
+		print_secrets(user, secrets);
 		json_object_set_new(object, "secrets", secrets);
 		output_json(object);
 	} else {
 		printf("%-16.*s  ", (int)name.size, (const char *)name.data);
 		output_escaped(buffer_slice(&rules));
-		tell_secrets(user, NULL);
+		print_secrets(user, NULL);
 		putchar('\n');
 	}
 	buffer_deinit(&rules);

@@ -57,7 +57,7 @@ take_quoted(struct slice *line, struct buffer *memory, struct slice *text)
 		byte = line->data[0];
 		*line = slice_of(line->data + 1, line->size - 1);
 		if (byte == '\\')
-			byte = text_take_escape(line, "abtnr\"\\");
+			byte = text_parse_escape(line, "abtnr\"\\");
 		if (byte < 0)
 			return false;
 		buffer_append_byte(memory, (uint8_t)byte);

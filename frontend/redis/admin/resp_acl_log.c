@@ -95,7 +95,7 @@ resp_run_acl_log(struct resp_call *call)
 	if (call->count > 3)
 		return resp_refuse(call, RESP_ERROR_SYNTAX);
 	if (call->count == 3 && resp_is_word(call->arguments[2], "reset"))
-		return resp_server_tell(
+		return resp_server_broadcast(
 		    call, resp_part_refusals_reset, NULL, 0);
 	if (call->count == 3 && !resp_take_integer(call, 2, &wanted))
 		return ANSWER_REPLIED;

@@ -141,7 +141,7 @@ enum client_type {
 	CLIENT_ANY,
 	CLIENT_NORMAL,
 	CLIENT_PUBSUB,
-	CLIENT_NOBODY,
+	CLIENT_NONE,
 };
 
 /* Which clients are meant; what is zero does not matter. */
@@ -153,7 +153,7 @@ struct filter {
 	struct slice user;
 	enum client_type type;
 	int64_t age_min_s; /* MAXAGE, or 0 */
-	bool spares_asker;
+	bool spares_caller;
 };
 
 static enum client_type
@@ -206,8 +206,8 @@ take_type(struct slice word, struct filter *filter, struct error *err)
 {
 	filter->type = resp_is_word(word, "normal") ? CLIENT_NORMAL
 	    : resp_is_word(word, "pubsub")          ? CLIENT_PUBSUB
-						    : CLIENT_NOBODY;
-	if (filter->type != CLIENT_NOBODY || resp_is_word(word, "master") ||
+						    : CLIENT_NONE;
+	if (filter->type != CLIENT_NONE || resp_is_word(word, "master") ||
 	    resp_is_word(word, "replica") || resp_is_word(word, "slave"))
 		return STATUS_OK;
 	return error_set(err, STATUS_INVALID, "ERR Unknown client type '%.*s'",
@@ -281,7 +281,7 @@ resp_run_client_list(struct resp_call *call)
 	} else if (call->count > 2) {
 		return resp_refuse(call, RESP_ERROR_SYNTAX);
 	}
-	if (filter.type != CLIENT_NOBODY &&
+	if (filter.type != CLIENT_NONE &&
 	    !resp_server_ask(call, resp_part_clients, ids, id_count, &answers))
 		return ANSWER_WAITS;
 	resp_write_verbatim(call->out, resp_protocol(call), answers);
@@ -306,7 +306,7 @@ take_filter(const struct slice *options, uint32_t count, struct filter *filter,
 {
 	int64_t id;
 
-	*filter = (struct filter){.spares_asker = true};
+	*filter = (struct filter){.spares_caller = true};
 	for (uint32_t i = 0; i + 1 < count; i += 2) {
 		struct slice word = options[i];
 		const struct slice *value = &options[i + 1];
@@ -337,7 +337,7 @@ take_filter(const struct slice *options, uint32_t count, struct filter *filter,
 		} else if (resp_is_word(word, "skipme") &&
 		    (resp_is_word(*value, "yes") ||
 			resp_is_word(*value, "no"))) {
-			filter->spares_asker = resp_is_word(*value, "yes");
+			filter->spares_caller = resp_is_word(*value, "yes");
 		} else {
 			return error_set(
 			    err, STATUS_INVALID, "%s", RESP_ERROR_SYNTAX);
@@ -371,7 +371,7 @@ resp_part_kill(struct resp_server *server, const struct slice *arguments,
 		if (number_of(server, session) != (uint64_t)asker) {
 			buffer_append_byte(out, KILLED);
 			stream_close(session->stream);
-		} else if (!filter.spares_asker) {
+		} else if (!filter.spares_caller) {
 			buffer_append_byte(out, KILLED_ASKER);
 		}
 	}
@@ -389,7 +389,7 @@ resp_run_client_kill(struct resp_call *call)
 	struct filter filter;
 	struct slice killed;
 	struct error err;
-	bool kills_asker;
+	bool kills_caller;
 	char own[32];
 
 	if (count > CLIENT_KILL_WORDS_MAX)
@@ -401,7 +401,7 @@ resp_run_client_kill(struct resp_call *call)
 	memcpy(&words[1], options, count * sizeof(*words));
 	if (!resp_server_ask(call, resp_part_kill, words, count + 1, &killed))
 		return ANSWER_WAITS;
-	kills_asker = killed.size > 0 &&
+	kills_caller = killed.size > 0 &&
 	    memchr(killed.data, KILLED_ASKER, killed.size) != NULL;
 	if (!is_old)
 		resp_write_integer(call->out, (int64_t)killed.size);
@@ -409,7 +409,7 @@ resp_run_client_kill(struct resp_call *call)
 		resp_write_error(call->out, "ERR No such client");
 	else
 		resp_write_simple(call->out, "OK");
-	return kills_asker ? ANSWER_CLOSE : ANSWER_REPLIED;
+	return kills_caller ? ANSWER_CLOSE : ANSWER_REPLIED;
 }
 
 enum answer

@@ -113,13 +113,13 @@ resp_run_client_pause(struct resp_call *call)
 	if (!resp_is_word(words[1], "write") && !resp_is_word(words[1], "all"))
 		return resp_refuse(
 		    call, "ERR CLIENT PAUSE mode must be WRITE or ALL");
-	return resp_server_tell(call, resp_part_pause, words, 2);
+	return resp_server_broadcast(call, resp_part_pause, words, 2);
 }
 
 enum answer
 resp_run_client_unpause(struct resp_call *call)
 {
-	return resp_server_tell(call, resp_part_pause, NULL, 0);
+	return resp_server_broadcast(call, resp_part_pause, NULL, 0);
 }
 
 static enum answer

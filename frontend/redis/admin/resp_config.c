@@ -325,7 +325,7 @@ resp_run_config_set(struct resp_call *call)
 	for (uint32_t i = 2; i + 1 < call->count; i += 2)
 		if (refuse(call, call->arguments[i], call->arguments[i + 1]))
 			return ANSWER_REPLIED;
-	return resp_server_tell(
+	return resp_server_broadcast(
 	    call, resp_part_configure, &call->arguments[2], call->count - 2);
 }
 

@@ -29,7 +29,7 @@
 /* The state for writing the sections. */
 struct telling {
 	struct resp_call *call;
-	struct resp_figures *figures;
+	struct resp_usage_stats *figures;
 	struct buffer text;
 };
 
@@ -63,7 +63,7 @@ size_lines(struct telling *telling, const char *name, uint64_t bytes)
 }
 
 static void
-tell_server(struct telling *telling)
+write_server(struct telling *telling)
 {
 	const struct tcp_server *server = telling->call->server;
 	const struct front *front = resp_of(telling->call)->tcp->front;
@@ -87,7 +87,7 @@ tell_server(struct telling *telling)
 }
 
 static void
-tell_clients(struct telling *telling)
+write_clients(struct telling *telling)
 {
 	const struct front *front = resp_of(telling->call)->tcp->front;
 
@@ -107,7 +107,7 @@ tell_clients(struct telling *telling)
 }
 
 static void
-tell_memory(struct telling *telling)
+write_memory(struct telling *telling)
 {
 	const struct usage_quota *shared =
 	    &resp_of(telling->call)
@@ -139,7 +139,7 @@ tell_memory(struct telling *telling)
 
 /* Acknowledged writes are on disk, so there are never unsaved changes. */
 static void
-tell_persistence(struct telling *telling)
+write_persistence(struct telling *telling)
 {
 	const struct front *front = resp_of(telling->call)->tcp->front;
 	bool is_away = !write_client_is_open(front->write_client);
@@ -161,7 +161,7 @@ tell_persistence(struct telling *telling)
 }
 
 static void
-tell_stats(struct telling *telling)
+write_stats(struct telling *telling)
 {
 	const struct front *front = resp_of(telling->call)->tcp->front;
 	const uint64_t *usage = telling->figures->usage;
@@ -215,7 +215,7 @@ write_replicas(
 }
 
 static void
-tell_replication(struct telling *telling)
+write_replication(struct telling *telling)
 {
 	const struct front *front = resp_of(telling->call)->tcp->front;
 	struct node_role role = node_role_of(telling->call);
@@ -242,7 +242,7 @@ tell_replication(struct telling *telling)
 }
 
 static void
-tell_cpu(struct telling *telling)
+write_cpu(struct telling *telling)
 {
 	static const char *const names[] = {"used_cpu_sys", "used_cpu_user",
 	    "used_cpu_sys_main_thread", "used_cpu_user_main_thread"};
@@ -255,12 +255,12 @@ tell_cpu(struct telling *telling)
 }
 
 static void
-tell_nothing(struct telling *telling)
+write_nothing(struct telling *telling)
 {
 }
 
 static void
-tell_commands(struct telling *telling)
+write_commands(struct telling *telling)
 {
 	const struct metrics_row *row = telling->figures->rows;
 
@@ -281,7 +281,7 @@ tell_commands(struct telling *telling)
 }
 
 static void
-tell_errors(struct telling *telling)
+write_errors(struct telling *telling)
 {
 	const struct metrics_row *row = telling->figures->rows;
 
@@ -293,7 +293,7 @@ tell_errors(struct telling *telling)
 }
 
 static void
-tell_latencies(struct telling *telling)
+write_latencies(struct telling *telling)
 {
 	const struct metrics_row *row = telling->figures->rows;
 
@@ -311,20 +311,20 @@ tell_latencies(struct telling *telling)
 }
 
 static void
-tell_cluster(struct telling *telling)
+write_cluster(struct telling *telling)
 {
 	line(telling, "cluster_enabled", telling->call->session->is_cluster);
 }
 
 static void
-tell_keyspace(struct telling *telling)
+write_keyspace(struct telling *telling)
 {
 	buffer_append_slice(
 	    &telling->text, buffer_slice(&telling->call->task->gathered));
 }
 
 static void
-tell_sentinel(struct telling *telling)
+write_sentinel(struct telling *telling)
 {
 	sentinel_write_info(telling->call, &telling->text);
 }
@@ -343,20 +343,20 @@ static const struct section {
 	bool is_detail; /* shown only if named, or with "all" */
 	enum section_ports ports;
 } sections[] = {
-    {"server", "Server", tell_server, false, ALL_PORTS},
-    {"clients", "Clients", tell_clients, false, ALL_PORTS},
-    {"memory", "Memory", tell_memory, false, DATA_PORTS},
-    {"persistence", "Persistence", tell_persistence, false, DATA_PORTS},
-    {"stats", "Stats", tell_stats, false, ALL_PORTS},
-    {"replication", "Replication", tell_replication, false, DATA_PORTS},
-    {"cpu", "CPU", tell_cpu, false, ALL_PORTS},
-    {"modules", "Modules", tell_nothing, false, DATA_PORTS},
-    {"commandstats", "Commandstats", tell_commands, true, DATA_PORTS},
-    {"errorstats", "Errorstats", tell_errors, false, DATA_PORTS},
-    {"latencystats", "Latencystats", tell_latencies, true, DATA_PORTS},
-    {"cluster", "Cluster", tell_cluster, false, DATA_PORTS},
-    {"sentinel", "Sentinel", tell_sentinel, false, SENTINEL_PORT},
-    {"keyspace", "Keyspace", tell_keyspace, false, DATA_PORTS},
+    {"server", "Server", write_server, false, ALL_PORTS},
+    {"clients", "Clients", write_clients, false, ALL_PORTS},
+    {"memory", "Memory", write_memory, false, DATA_PORTS},
+    {"persistence", "Persistence", write_persistence, false, DATA_PORTS},
+    {"stats", "Stats", write_stats, false, ALL_PORTS},
+    {"replication", "Replication", write_replication, false, DATA_PORTS},
+    {"cpu", "CPU", write_cpu, false, ALL_PORTS},
+    {"modules", "Modules", write_nothing, false, DATA_PORTS},
+    {"commandstats", "Commandstats", write_commands, true, DATA_PORTS},
+    {"errorstats", "Errorstats", write_errors, false, DATA_PORTS},
+    {"latencystats", "Latencystats", write_latencies, true, DATA_PORTS},
+    {"cluster", "Cluster", write_cluster, false, DATA_PORTS},
+    {"sentinel", "Sentinel", write_sentinel, false, SENTINEL_PORT},
+    {"keyspace", "Keyspace", write_keyspace, false, DATA_PORTS},
 };
 
 #define SECTIONS (sizeof(sections) / sizeof(sections[0]))
@@ -426,7 +426,7 @@ is_public_call(struct resp_call *call)
 		return false;
 	user = identity_rights(call->identity, &ignored);
 	return user == NULL ||
-	    resp_access_judge(call, user, &object) != ACCESS_GRANTED;
+	    resp_access_check(call, user, &object) != ACCESS_GRANTED;
 }
 
 /* Clients recognize a Sentinel by these lines, whichever section they name. */

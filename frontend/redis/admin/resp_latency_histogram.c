@@ -59,7 +59,7 @@ is_wanted(const struct resp_call *call, const struct metrics_row *row)
 enum answer
 resp_run_latency_histogram(struct resp_call *call)
 {
-	struct resp_figures *figures = resp_server_of(call)->figures;
+	struct resp_usage_stats *figures = resp_server_of(call)->figures;
 	const struct metrics_row *rows = figures->rows;
 	size_t count = 0;
 

@@ -75,7 +75,7 @@ on_event(struct session *session, struct slice line)
 	/* The ACL may change during MONITOR. */
 	if (identity_is_limited(identity) && !resp_access_sees_all(identity))
 		stream_close(session->stream);
-	else if (session_tell(session, line))
+	else if (session_push(session, line))
 		session_limit_events(session->front, NULL);
 	else if (resp->is_plain)
 		stream_close(session->stream);
@@ -84,7 +84,7 @@ on_event(struct session *session, struct slice line)
 }
 
 void
-monitor_go_on(struct session *session)
+monitor_resume(struct session *session)
 {
 	const struct resp *resp = session->protocol_state;
 

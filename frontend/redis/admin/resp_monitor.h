@@ -24,7 +24,7 @@ bool resp_describe(struct session *session, const struct request *request,
 bool resp_describe_call(struct session *session, struct trace_words *words);
 
 /* Resumes the lines that were held back while the client's output was full. */
-void monitor_go_on(struct session *session);
+void monitor_resume(struct session *session);
 
 /* Stops tracing. Call while one of the client's requests is running. */
 void monitor_end(struct resp *resp);

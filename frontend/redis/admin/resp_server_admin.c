@@ -258,7 +258,7 @@ resp_part_purge(struct resp_server *server, const struct slice *arguments,
 enum answer
 resp_run_memory_purge(struct resp_call *call)
 {
-	return resp_server_tell(call, resp_part_purge, NULL, 0);
+	return resp_server_broadcast(call, resp_part_purge, NULL, 0);
 }
 
 enum answer
@@ -293,7 +293,7 @@ resp_run_memory_stats(struct resp_call *call)
 	    {"allocator.resident", METRIC_USAGE_RESIDENT},
 	};
 	size_t count = sizeof(lines) / sizeof(lines[0]);
-	struct resp_figures *figures = resp_server_of(call)->figures;
+	struct resp_usage_stats *figures = resp_server_of(call)->figures;
 
 	resp_figures_refresh(figures);
 	resp_write_map(call->out, resp_protocol(call), count);
@@ -307,7 +307,7 @@ resp_run_memory_stats(struct resp_call *call)
 enum answer
 resp_run_memory_doctor(struct resp_call *call)
 {
-	struct resp_figures *figures = resp_server_of(call)->figures;
+	struct resp_usage_stats *figures = resp_server_of(call)->figures;
 	struct buffer text = {0};
 	uint64_t heap;
 	uint64_t used;

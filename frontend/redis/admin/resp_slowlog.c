@@ -166,5 +166,5 @@ resp_run_slowlog_len(struct resp_call *call)
 enum answer
 resp_run_slowlog_reset(struct resp_call *call)
 {
-	return resp_server_tell(call, resp_part_slowlog_reset, NULL, 0);
+	return resp_server_broadcast(call, resp_part_slowlog_reset, NULL, 0);
 }

@@ -100,7 +100,7 @@ resp_run_xread(struct resp_call *call)
 {
 	struct resp_call reading = *call;
 	struct resp_stream_read read;
-	struct resp_stream_news *news;
+	struct resp_stream_entries *news;
 	uint32_t found;
 
 	if (!may_wait(call))

@@ -24,7 +24,7 @@ wait_table_find(
 }
 
 void
-wait_table_add(struct wait_table *table, struct wait_place *place,
+wait_table_add(struct wait_table *table, struct blocked_key_link *place,
     struct waiter *waiter, uint8_t database, struct slice name)
 {
 	struct wait_key *key = wait_table_find(table, database, name);
@@ -41,7 +41,7 @@ wait_table_add(struct wait_table *table, struct wait_place *place,
 }
 
 void
-wait_table_remove(struct wait_table *table, struct wait_place *place)
+wait_table_remove(struct wait_table *table, struct blocked_key_link *place)
 {
 	struct wait_key *key = place->key;
 

@@ -2,7 +2,7 @@
  * wait_table - maps each key to the clients blocked on it, in arrival order.
  *
  * Ownership  A key exists as long as a client is blocked on it, and its name is
- *            copied. A wait_place belongs to the blocked client.
+ *            copied. A blocked_key_link belongs to the blocked client.
  */
 #ifndef FRONTEND_REDIS_BLOCKING_WAIT_TABLE_H
 #define FRONTEND_REDIS_BLOCKING_WAIT_TABLE_H
@@ -24,7 +24,7 @@ struct wait_table {
 
 struct wait_key {
 	struct named named; /* its space is the database */
-	TAILQ_HEAD(, wait_place) places; /* oldest first */
+	TAILQ_HEAD(, blocked_key_link) places; /* oldest first */
 	/* Pops in flight for this key's elements. */
 	uint32_t sent;
 	uint64_t served_sequence; /* of the value that was served last */
@@ -48,10 +48,10 @@ struct wait_key {
 };
 
 /* Links a blocked client to one of its keys. */
-struct wait_place {
+struct blocked_key_link {
 	struct wait_key *key;
 	struct waiter *waiter;
-	TAILQ_ENTRY(wait_place) link;
+	TAILQ_ENTRY(blocked_key_link) link;
 };
 
 void wait_table_init(struct wait_table *table);
@@ -70,10 +70,11 @@ struct wait_key *wait_table_find(
     const struct wait_table *table, unsigned database, struct slice name);
 
 /* Appends the client to the key's queue. */
-void wait_table_add(struct wait_table *table, struct wait_place *place,
+void wait_table_add(struct wait_table *table, struct blocked_key_link *place,
     struct waiter *waiter, uint8_t database, struct slice name);
 
-void wait_table_remove(struct wait_table *table, struct wait_place *place);
+void
+wait_table_remove(struct wait_table *table, struct blocked_key_link *place);
 
 /* Queues the key to be checked. */
 void wait_table_note(struct wait_table *table, struct wait_key *key);

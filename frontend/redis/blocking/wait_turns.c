@@ -184,7 +184,7 @@ add_claim(struct wait_turns *turns, unsigned space, struct slice name)
 }
 
 bool
-wait_turns_hear(struct wait_turns *turns, const struct message *message)
+wait_turns_on_message(struct wait_turns *turns, const struct message *message)
 {
 	uint64_t now_ms = loop_now_ms(turns->front->loop);
 	bool has_group =

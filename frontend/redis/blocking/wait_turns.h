@@ -60,6 +60,7 @@ uint64_t wait_turns_leave(struct wait_turns *turns, const struct wait_key *key,
     const struct wait_key *group, uint64_t count, uint64_t since_ms);
 
 /* Handles a claim. Returns false for any other message. */
-bool wait_turns_hear(struct wait_turns *turns, const struct message *message);
+bool
+wait_turns_on_message(struct wait_turns *turns, const struct message *message);
 
 #endif

@@ -54,7 +54,7 @@ claim_if_starving(
 	uint64_t interval_ms = waited_ms < WAIT_LONG_MS + WAIT_CLAIM_MS
 	    ? WAIT_CLAIM_MS
 	    : CLAIM_AGAIN_MS;
-	const struct wait_place *place;
+	const struct blocked_key_link *place;
 	uint32_t count = 0;
 
 	if (first->reads || first->is_consumer != (group != NULL) ||

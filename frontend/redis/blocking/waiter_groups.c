@@ -89,7 +89,7 @@ waiter_groups_look_first(struct waiter *waiter)
 }
 
 static bool
-send_delivery(struct waiter *waiter, struct wait_place *place)
+send_delivery(struct waiter *waiter, struct blocked_key_link *place)
 {
 	if (!waiter_send(waiter, place))
 		return false;
@@ -101,7 +101,7 @@ send_delivery(struct waiter *waiter, struct wait_place *place)
 static bool
 serve_group(const struct wait_key *group, uint64_t backlog, bool is_pushed)
 {
-	struct wait_place *place = TAILQ_FIRST(&group->places);
+	struct blocked_key_link *place = TAILQ_FIRST(&group->places);
 
 	for (; place != NULL && backlog > 0; place = TAILQ_NEXT(place, link)) {
 		struct waiter *waiter = place->waiter;

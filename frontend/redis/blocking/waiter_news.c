@@ -68,7 +68,7 @@ look_soon(struct waiters *waiters)
 }
 
 void
-waiters_on_news(void *context)
+waiters_on_key_ready(void *context)
 {
 	struct waiters *waiters = context;
 	struct watch_event event;
@@ -114,7 +114,7 @@ waiters_follow(struct waiters *waiters)
 {
 	const struct watcher_options options = {
 	    .front = waiters->front,
-	    .on_event = waiters_on_news,
+	    .on_event = waiters_on_key_ready,
 	    .context = waiters,
 	};
 

@@ -119,11 +119,11 @@ is_other(const struct waiter *waiter, uint32_t index)
 static bool
 add_group(struct batch_builder *batch, const void *source)
 {
-	const struct wait_place *aimed = source;
+	const struct blocked_key_link *aimed = source;
 	const struct waiter *waiter = aimed->waiter;
 
 	for (uint32_t i = 0; i < waiter->command_count; i++)
-		if (!(waiter->is_wary && i < waiter->place_count &&
+		if (!(waiter->may_have_wrong_type && i < waiter->place_count &&
 			&waiter->places[i] != aimed && is_other(waiter, i)) &&
 		    !batch_builder_add(batch, &waiter->commands[i]))
 			return false;
@@ -201,7 +201,7 @@ limit_reply(const struct waiter *waiter, struct batch_builder *batch,
 }
 
 bool
-waiter_send(struct waiter *waiter, struct wait_place *place)
+waiter_send(struct waiter *waiter, struct blocked_key_link *place)
 {
 	struct waiters *waiters = waiter->waiters;
 	struct write_client *client = waiters->front->write_client;
@@ -248,7 +248,7 @@ waiter_send(struct waiter *waiter, struct wait_place *place)
 static bool
 take_for_first(struct wait_key *key, enum value_type type, uint64_t count)
 {
-	struct wait_place *place;
+	struct blocked_key_link *place;
 
 	if (type == VALUE_STRING || type_layout(type)->has_records)
 		return true;
@@ -275,7 +275,7 @@ take_for_first(struct wait_key *key, enum value_type type, uint64_t count)
 static void
 visit_clients(struct wait_key *key, enum value_type type, uint64_t count)
 {
-	const struct wait_place *place;
+	const struct blocked_key_link *place;
 
 	key->has_reservations = false;
 	TAILQ_FOREACH(place, &key->places, link) {
@@ -439,7 +439,7 @@ look_first(struct waiter *waiter)
 		if (contents.type == waiter->type) {
 			has_some = true;
 		} else if (has_some) {
-			waiter->is_wary = true;
+			waiter->may_have_wrong_type = true;
 		} else {
 			resp_write_error(&waiter->reply, RESP_ERROR_TYPE);
 			waiter_answer(waiter);
@@ -531,7 +531,7 @@ read_again(struct waiter *waiter)
 	struct cold_reads *cold = waiter->waiters->front->cold;
 	struct resp_call call = waiter->call;
 	struct resp_stream_read read;
-	struct resp_stream_news *news;
+	struct resp_stream_entries *news;
 	struct tcp_task task = {0};
 	uint32_t found = 0;
 	struct slice reply;
@@ -726,10 +726,10 @@ waiter_on_result(struct write_waiter *write, const struct write_result *result)
 
 	count_result(waiter);
 	waiter->state = WAITER_WAITS;
-	if (result->outcome == WRITE_JUDGED)
+	if (result->outcome == WRITE_EVALUATED)
 		judgement = judge(waiter, result, &taken);
 	if (judgement == TAKES_NOTHING || judgement == MEETS_OTHERS) {
-		waiter->is_wary |= judgement == MEETS_OTHERS;
+		waiter->may_have_wrong_type |= judgement == MEETS_OTHERS;
 		/* Another worker was faster, which may call for a claim. */
 		waiter->aimed->key->has_news = true;
 		if (waiter->end == WAITER_STAYS)
@@ -747,7 +747,7 @@ waiter_on_result(struct write_waiter *write, const struct write_result *result)
 		keep(waiter, &result->group, taken);
 	/* There may be more, for others. */
 	wait_table_note(&waiter->waiters->table, waiter->aimed->key);
-	if (result->outcome == WRITE_JUDGED) {
+	if (result->outcome == WRITE_EVALUATED) {
 		resp_pending_reply(
 		    &waiter->pending, &result->group, &cursor, &waiter->reply);
 	} else {

@@ -171,7 +171,7 @@ waiters_write_reply(struct buffer *reply, struct buffer *out)
 void
 waiter_answer(struct waiter *waiter)
 {
-	static const struct write_result judged = {.outcome = WRITE_JUDGED};
+	static const struct write_result judged = {.outcome = WRITE_EVALUATED};
 	bool has_taken = waiter->taken.count > 0 || waiter->moved != 0;
 	struct resp *resp = waiter->resp;
 	struct session *session = resp->session;
@@ -390,7 +390,7 @@ waiters_enter(
 /* Copies the arguments, with $ replaced by the ID that it has now. */
 static void
 copy_read(struct waiter *waiter, const struct resp_call *call,
-    const struct resp_stream_read *read, const struct resp_stream_news *news)
+    const struct resp_stream_read *read, const struct resp_stream_entries *news)
 {
 	struct slice *arguments = copy_call(waiter, call);
 	uint32_t ids = read->first + read->streams;
@@ -412,7 +412,7 @@ copy_read(struct waiter *waiter, const struct resp_call *call,
 
 enum answer
 waiters_enter_read(struct resp_call *call, const struct resp_stream_read *read,
-    const struct resp_stream_news *news)
+    const struct resp_stream_entries *news)
 {
 	struct waiter *waiter = waiter_create(call, (uint64_t)read->block_ms);
 
@@ -474,9 +474,9 @@ waiters_on_gone(struct session *session, uint64_t sent_bytes)
 }
 
 bool
-waiters_hear(struct waiters *waiters, const struct message *message)
+waiters_on_message(struct waiters *waiters, const struct message *message)
 {
-	return wait_turns_hear(waiters->turns, message);
+	return wait_turns_on_message(waiters->turns, message);
 }
 
 void
@@ -525,7 +525,7 @@ waiters_create(struct front *front)
 	waiters->retry = loop_timer_create(front->loop, waiters_run, waiters);
 	waiters->settle = loop_timer_create(front->loop, settle, waiters);
 	waiters->news =
-	    loop_timer_create(front->loop, waiters_on_news, waiters);
+	    loop_timer_create(front->loop, waiters_on_key_ready, waiters);
 	return waiters;
 }
 

@@ -31,7 +31,7 @@ struct front;
 struct message;
 struct resp;
 struct resp_call;
-struct resp_stream_news;
+struct resp_stream_entries;
 struct resp_stream_read;
 struct waiters;
 
@@ -53,8 +53,9 @@ enum answer waiters_enter(
  * Like waiters_enter(), for an XREAD that found nothing. It runs again when
  * there may be new entries.
  */
-enum answer waiters_enter_read(struct resp_call *call,
-    const struct resp_stream_read *read, const struct resp_stream_news *news);
+enum answer
+waiters_enter_read(struct resp_call *call, const struct resp_stream_read *read,
+    const struct resp_stream_entries *news);
 
 /* CLIENT UNBLOCK: ends the client's wait, as a timeout or with an error. */
 bool waiters_unblock(struct resp *resp, bool is_error);
@@ -63,7 +64,7 @@ bool waiters_unblock(struct resp *resp, bool is_error);
 void waiters_on_gone(struct session *session, uint64_t sent_bytes);
 
 /* Handles a claim from another worker. Returns false for any other message. */
-bool waiters_hear(struct waiters *waiters, const struct message *message);
+bool waiters_on_message(struct waiters *waiters, const struct message *message);
 
 /* Call when the session is freed. */
 void waiters_forget(struct resp *resp);

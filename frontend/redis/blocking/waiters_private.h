@@ -74,7 +74,8 @@ struct waiter {
 	bool is_undecided; /* in `undecided` */
 	struct group_change delivery; /* its group and consumer */
 	bool has_waited; /* the first check found nothing */
-	bool is_wary; /* some key may have a value of another type */
+	bool
+	    may_have_wrong_type; /* some key may have a value of another type */
 	struct read_permit permit; /* for the first check of its keys */
 	struct resp_pending pending;
 	size_t charged_bytes; /* client_memory.h */
@@ -85,15 +86,18 @@ struct waiter {
 	struct arena memory; /* what follows, and their bytes */
 	struct command *commands; /* the group that pops */
 	uint32_t command_count;
-	struct wait_place *places; /* the keys that it is blocked on */
+	struct blocked_key_link *places; /* the keys that it is blocked on */
 	uint32_t place_count;
-	struct wait_place *group_places; /* of a consumer: one for each key */
-	struct wait_place destination; /* of a BLMOVE; else its key is NULL */
-	struct wait_place source; /* of a BLMOVE: in its destination's groups */
+	struct blocked_key_link
+	    *group_places; /* of a consumer: one for each key */
+	struct blocked_key_link
+	    destination; /* of a BLMOVE; else its key is NULL */
+	struct blocked_key_link
+	    source; /* of a BLMOVE: in its destination's groups */
 	enum value_type type;
 	uint64_t count; /* elements to pop */
 	struct resp_call call; /* with arguments in `memory` */
-	struct wait_place *aimed; /* SENT: the key that had elements */
+	struct blocked_key_link *aimed; /* SENT: the key that had elements */
 	struct loop_timer *timer;
 	uint64_t timeout_ms; /* 0: none */
 	uint64_t since_ms;
@@ -211,10 +215,10 @@ void waiters_follow(struct waiters *waiters);
 
 /* Timer callbacks. The context is a struct waiters. */
 void waiters_on_poll(void *context);
-void waiters_on_news(void *context);
+void waiters_on_key_ready(void *context);
 
 /* Sends the client's write, for the key of `place`. False: not now. */
-bool waiter_send(struct waiter *waiter, struct wait_place *place);
+bool waiter_send(struct waiter *waiter, struct blocked_key_link *place);
 
 /* waiter_groups.c: queues a consumer in its group, on each of its keys. */
 void waiter_groups_enter(struct waiter *waiter);

@@ -47,7 +47,7 @@ is_allowed(struct resp *resp)
 		return true;
 	user = identity_rights(identity, &err);
 	return user != NULL &&
-	    resp_access_judge(&resp->call, user, &object) == ACCESS_GRANTED;
+	    resp_access_check(&resp->call, user, &object) == ACCESS_GRANTED;
 }
 
 bool

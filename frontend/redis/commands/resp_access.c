@@ -174,14 +174,16 @@ is_forbidden_limit(const struct resp_call *call, const struct user *user)
 }
 
 bool
-resp_access_hears(const struct user *user, struct slice name, bool is_pattern)
+resp_access_may_subscribe(
+    const struct user *user, struct slice name, bool is_pattern)
 {
-	return user_may_hear(user, name, is_pattern ? glob_prefix(name) : name);
+	return user_may_subscribe(
+	    user, name, is_pattern ? glob_prefix(name) : name);
 }
 
 /* Ending a subscription, and asking which there are, need no channel. */
 static enum access
-judge_channels(
+check_channels(
     const struct resp_call *call, const struct user *user, struct slice *object)
 {
 	enum resp_kind kind = call->command->kind;
@@ -193,7 +195,7 @@ judge_channels(
 		return ACCESS_GRANTED;
 	for (uint32_t i = 1; i < end; i++) {
 		*object = call->arguments[i];
-		if (!resp_access_hears(
+		if (!resp_access_may_subscribe(
 			user, *object, resp_is_called(call, "psubscribe")))
 			return ACCESS_NO_CHANNEL;
 	}
@@ -220,7 +222,7 @@ resp_access_reads_all(struct identity *identity)
 }
 
 enum access
-resp_access_judge(
+resp_access_check(
     const struct resp_call *call, const struct user *user, struct slice *object)
 {
 	const struct resp_command *command = call->command;
@@ -238,7 +240,7 @@ resp_access_judge(
 	if (is_forbidden_limit(call, user))
 		return ACCESS_NO_COMMAND;
 	if ((command->flags & CMD_PUBSUB) != 0)
-		return judge_channels(call, user, object);
+		return check_channels(call, user, object);
 	if (user->has_all_keys && user->has_all_databases)
 		return ACCESS_GRANTED;
 	return check_parsed(call, user, object);
@@ -294,7 +296,7 @@ resp_access_allows(struct resp_call *call)
 			resp_read_fail(&err, call->out);
 		return false;
 	}
-	access = resp_access_judge(call, user, &object);
+	access = resp_access_check(call, user, &object);
 	if (access == ACCESS_GRANTED)
 		return true;
 	refusals_note(call->identity, access,

@@ -21,15 +21,15 @@ struct identity;
 struct user;
 
 /* Checks a parsed call. On denial, *object is the key or command at fault. */
-enum access resp_access_judge(const struct resp_call *call,
+enum access resp_access_check(const struct resp_call *call,
     const struct user *user, struct slice *object);
 
 /* Checks the call for its own client. Returns false after writing the error. */
 bool resp_access_allows(struct resp_call *call);
 
 /* Returns true if the user may subscribe to the channel or pattern. */
-bool
-resp_access_hears(const struct user *user, struct slice name, bool is_pattern);
+bool resp_access_may_subscribe(
+    const struct user *user, struct slice name, bool is_pattern);
 
 /*
  * Returns true if the client may run every command on every key, and so may see

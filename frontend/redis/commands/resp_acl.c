@@ -458,7 +458,7 @@ write_denial(struct resp_call *call, const struct resp_call *tried,
 {
 	struct buffer text = {0};
 	struct slice object;
-	enum access access = resp_access_judge(tried, user, &object);
+	enum access access = resp_access_check(tried, user, &object);
 
 	if (access == ACCESS_GRANTED) {
 		resp_write_simple(call->out, "OK");

@@ -236,7 +236,7 @@ resp_take_stream_read(struct resp_call *call, struct resp_stream_read *out)
 /* Finds the entries of the stream at argument `index` after the ID at `id`. */
 static bool
 find_news(struct resp_call *call, uint32_t index, uint32_t id,
-    struct resp_stream_news *out)
+    struct resp_stream_entries *out)
 {
 	struct tree *tree = &out->stream.tree;
 	struct slice text = call->arguments[id];
@@ -277,16 +277,16 @@ find_news(struct resp_call *call, uint32_t index, uint32_t id,
 	return true;
 }
 
-struct resp_stream_news *
+struct resp_stream_entries *
 resp_find_stream_news(struct resp_call *call,
     const struct resp_stream_read *read, uint32_t *found)
 {
-	struct resp_stream_news *all =
+	struct resp_stream_entries *all =
 	    arena_new(&call->task->memory, read->streams * sizeof(*all));
 
 	*found = 0;
 	for (uint32_t i = 0; i < read->streams; i++) {
-		struct resp_stream_news *news = &all[i];
+		struct resp_stream_entries *news = &all[i];
 
 		if (!find_news(call, read->first + i,
 			read->first + read->streams + i, news))
@@ -299,7 +299,7 @@ resp_find_stream_news(struct resp_call *call,
 
 enum answer
 resp_write_stream_news(struct resp_call *call,
-    const struct resp_stream_read *read, const struct resp_stream_news *news,
+    const struct resp_stream_read *read, const struct resp_stream_entries *news,
     uint32_t found)
 {
 	size_t mark = buffer_size(call->out);
@@ -325,7 +325,7 @@ enum answer
 resp_read_streams(struct resp_call *call)
 {
 	struct resp_stream_read read;
-	struct resp_stream_news *news;
+	struct resp_stream_entries *news;
 	uint32_t found;
 
 	if (!resp_take_stream_read(call, &read))

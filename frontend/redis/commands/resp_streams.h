@@ -56,7 +56,7 @@ bool
 resp_take_stream_read(struct resp_call *call, struct resp_stream_read *out);
 
 /* The entries of a stream after an ID. */
-struct resp_stream_news {
+struct resp_stream_entries {
 	/* That of the argument; for $ the last that the stream had. */
 	struct stream_id behind;
 	struct value_tree stream;
@@ -68,12 +68,12 @@ struct resp_stream_news {
  * NULL after it has written an error, or when resp_unread() says what to do.
  * *found is how many have something. They stay until the call is over.
  */
-struct resp_stream_news *resp_find_stream_news(struct resp_call *call,
+struct resp_stream_entries *resp_find_stream_news(struct resp_call *call,
     const struct resp_stream_read *read, uint32_t *found);
 
 /* Writes them as XREAD does; `found` is not 0. */
 enum answer resp_write_stream_news(struct resp_call *call,
-    const struct resp_stream_read *read, const struct resp_stream_news *news,
+    const struct resp_stream_read *read, const struct resp_stream_entries *news,
     uint32_t found);
 
 /* XREAD as far as it does not wait: in a MULTI and in scripts that is all. */

@@ -13,7 +13,7 @@ static uint8_t *
 unescape(uint8_t *from, const uint8_t *end, uint8_t *byte)
 {
 	struct slice rest = slice_of(from + 1, (size_t)(end - from) - 1);
-	int meant = text_take_escape(&rest, "abtnr");
+	int meant = text_parse_escape(&rest, "abtnr");
 
 	/* Any other byte stands for itself. */
 	*byte = meant >= 0 ? (uint8_t)meant : from[1];

@@ -124,7 +124,7 @@ string_event(const struct change *change)
 
 /* LMOVE within one list: Redis sends the push event before the pop event. */
 static void
-tell_moved_within(struct notices *notices, const struct change *change)
+notify_moved_within(struct notices *notices, const struct change *change)
 {
 	if (change->elements_op != (enum elements_op)ORDERED_TAKE ||
 	    change->type != VALUE_LIST ||
@@ -152,9 +152,9 @@ send_mutation_event(
 }
 
 static void
-tell_elements(struct notices *notices, const struct change *change)
+notify_elements(struct notices *notices, const struct change *change)
 {
-	tell_moved_within(notices, change);
+	notify_moved_within(notices, change);
 	send_mutation_event(notices, change, change->elements_op);
 	/* HSETEX with a time also has the event of HEXPIRE. */
 	if (change->type == VALUE_HASH &&
@@ -164,10 +164,10 @@ tell_elements(struct notices *notices, const struct change *change)
 }
 
 static void
-tell_put(struct notices *notices, const struct change *change)
+notify_put(struct notices *notices, const struct change *change)
 {
 	if (change->op == COMMAND_ELEMENTS) {
-		tell_elements(notices, change);
+		notify_elements(notices, change);
 	} else if (change->op == COMMAND_EXPIRE ||
 	    change->op == COMMAND_PERSIST) {
 		tell(notices, NOTICE_GENERIC, watch_cause(change),
@@ -182,12 +182,12 @@ tell_put(struct notices *notices, const struct change *change)
 }
 
 static void
-tell_delete(struct notices *notices, const struct change *change)
+notify_delete(struct notices *notices, const struct change *change)
 {
 	/* The last element was removed, unless an empty result was stored. */
 	if (change->op == COMMAND_ELEMENTS &&
 	    change->elements_op != ELEMENTS_REPLACE)
-		tell_elements(notices, change);
+		notify_elements(notices, change);
 	tell(notices, NOTICE_GENERIC, "del", change->database, change->key);
 }
 
@@ -195,7 +195,7 @@ tell_delete(struct notices *notices, const struct change *change)
  * Sends the events of the pending copy. `next` decides whether it was a move.
  */
 static void
-tell_copy(struct notices *notices, const struct change *next)
+notify_copy(struct notices *notices, const struct change *next)
 {
 	bool is_move = next != NULL && next->variant == CHANGE_MOVED;
 	struct slice key = buffer_slice(&notices->copy_key);
@@ -244,7 +244,7 @@ keep_taken(struct notices *notices, const struct change *change)
 }
 
 static void
-tell_taken(struct notices *notices)
+notify_taken(struct notices *notices)
 {
 	const char *event = notices->taken_event;
 	struct slice key = buffer_slice(&notices->taken_key);
@@ -276,12 +276,12 @@ send_labeled(struct notices *notices, const struct change *change)
 }
 
 static void
-tell_change(struct notices *notices, const struct change *change)
+notify_change(struct notices *notices, const struct change *change)
 {
 	bool is_told = notices->has_copy && change->variant == CHANGE_MOVED;
 
 	if (notices->has_copy)
-		tell_copy(notices, change);
+		notify_copy(notices, change);
 	if (change->label != EVENT_LABEL_NONE) {
 		send_labeled(notices, change);
 		return;
@@ -293,10 +293,10 @@ tell_change(struct notices *notices, const struct change *change)
 		if (change->op == COMMAND_COPY)
 			keep_copy(notices, change);
 		else
-			tell_put(notices, change);
+			notify_put(notices, change);
 		break;
 	case CHANGE_DELETE:
-		tell_delete(notices, change);
+		notify_delete(notices, change);
 		break;
 	case CHANGE_EXPIRED:
 		tell(notices, NOTICE_EXPIRED, "expired", change->database,
@@ -305,9 +305,9 @@ tell_change(struct notices *notices, const struct change *change)
 	case CHANGE_DELETE_RANGE:
 		break;
 	}
-	tell_taken(notices);
+	notify_taken(notices);
 	if (notices->has_copy && change->is_last)
-		tell_copy(notices, NULL);
+		notify_copy(notices, NULL);
 }
 
 /* Following the change feed */
@@ -392,8 +392,8 @@ static void
 on_system_change(struct notices *notices, const struct change *change)
 {
 	if (notices->has_copy)
-		tell_copy(notices, NULL);
-	tell_taken(notices);
+		notify_copy(notices, NULL);
+	notify_taken(notices);
 	if (slice_equal(change->key, slice_of_string(NOTICES_KEY)))
 		(void)notice_classes_parse(change->value, &notices->classes);
 	else if (notice_classes_send(notices->classes, NOTICE_EXPIRED))
@@ -415,7 +415,7 @@ handle_event(struct notices *notices, const struct watch_event *event)
 	} else if (event->change.database == SYSTEM_DATABASE) {
 		on_system_change(notices, &event->change);
 	} else {
-		tell_change(notices, &event->change);
+		notify_change(notices, &event->change);
 	}
 }
 

@@ -54,7 +54,7 @@ is_connected(const struct resp_subscriber *subscriber)
 
 /* Returns true if the subscriber's ACL still allows all its subscriptions. */
 static bool
-may_hear(struct resp_subscriber *subscriber)
+may_subscribe(struct resp_subscriber *subscriber)
 {
 	struct session *session = subscriber->resp->session;
 	struct identity *identity = &session->identity;
@@ -74,7 +74,8 @@ may_hear(struct resp_subscriber *subscriber)
 	for (unsigned kind = 0; kind < SUBSCRIPTION_KINDS; kind++)
 		TAILQ_FOREACH(
 		    hearing, &subscriber->hearings[kind], of_subscriber)
-			if (!resp_access_hears(user, hearing->topic->named.name,
+			if (!resp_access_may_subscribe(user,
+				hearing->topic->named.name,
 				kind == SUBSCRIPTION_PATTERN))
 				return false;
 	subscriber->rights = identity->changes;
@@ -111,7 +112,7 @@ tell(struct resp_server *server, struct resp_subscriber *subscriber,
 {
 	struct session *session = subscriber->resp->session;
 
-	if (!may_hear(subscriber)) {
+	if (!may_subscribe(subscriber)) {
 		stream_close(session->stream);
 		return;
 	}
@@ -120,7 +121,7 @@ tell(struct resp_server *server, struct resp_subscriber *subscriber,
 			buffer_append_slice(&subscriber->owed, event);
 		return;
 	}
-	if (!session_tell(session, event))
+	if (!session_push(session, event))
 		session_cut_off(session, publishing(server));
 	session_limit_events(session->front, publishing(server));
 }
@@ -276,7 +277,7 @@ resp_on_message(void *context, const struct message *message)
 	    message->channel);
 
 	if (message->client != 0) {
-		trackers_hear(server->tcp->trackers, message);
+		trackers_on_message(server->tcp->trackers, message);
 		return;
 	}
 	if (message->loss == MESSAGE_LOST_ANY) {
@@ -285,9 +286,10 @@ resp_on_message(void *context, const struct message *message)
 		return;
 	}
 	if (message->loss == MESSAGE_NOT_LOST &&
-	    (waiters_hear(server->tcp->waiters, message) ||
+	    (waiters_on_message(server->tcp->waiters, message) ||
 		evictor_receive(server->tcp->front->evictor, message) ||
-		reservations_hear(server->tcp->front->reservations, message)))
+		reservations_on_message(
+		    server->tcp->front->reservations, message)))
 		return;
 	if (topic != NULL)
 		deliver(server, topic, message);
@@ -322,7 +324,7 @@ resp_messages_settle(struct resp *resp)
 
 	if (subscriber == NULL || buffer_size(&subscriber->owed) == 0)
 		return;
-	if (!session_tell(session, buffer_slice(&subscriber->owed)))
+	if (!session_push(session, buffer_slice(&subscriber->owed)))
 		stream_close(session->stream);
 	buffer_clear(&subscriber->owed, 0);
 }

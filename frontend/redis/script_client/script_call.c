@@ -60,7 +60,7 @@ script_call_new(struct script_call_pool *pool, struct resp *resp,
 		request.text = buffer_slice(words);
 	}
 	request.client = script_client_number(resp->client.id);
-	request.tells_calls = UNLIKELY(front->trace != NULL) &&
+	request.reports_calls = UNLIKELY(front->trace != NULL) &&
 	    !script->is_command && trace_shows_calls(front->trace);
 	script_request_add(&call->request, &request);
 	if (!script->is_command && arguments != NULL)
@@ -193,7 +193,7 @@ script_call_deliver(struct script_call *call, const struct write_result *result)
 	if (scripts->slow == call)
 		scripts->slow = NULL;
 	scripts->reply = buffer_slice(&call->reply);
-	scripts->notes = result->outcome == WRITE_JUDGED &&
+	scripts->notes = result->outcome == WRITE_EVALUATED &&
 		result->group.result == GROUP_APPLIED
 	    ? buffer_slice(&call->notes)
 	    : SLICE_EMPTY;

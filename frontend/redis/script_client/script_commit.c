@@ -62,7 +62,7 @@ struct script_set {
 	TAILQ_ENTRY(script_set) link; /* in `held` or `done` */
 };
 
-static const struct write_result done = {.outcome = WRITE_JUDGED};
+static const struct write_result done = {.outcome = WRITE_EVALUATED};
 
 /* State while a worker's reply is split into sets. */
 struct sorting {
@@ -78,7 +78,7 @@ struct sorting {
 static bool
 has_lost(const struct write_result *result)
 {
-	return result->outcome == WRITE_JUDGED &&
+	return result->outcome == WRITE_EVALUATED &&
 	    result->group.result == GROUP_CONDITION_FAILED;
 }
 
@@ -92,7 +92,7 @@ came_early(const struct script_set *set, const struct write_result *result)
 	const struct reply_group *group = &result->group;
 
 	/* In the older format, each command rewrites the whole value. */
-	return result->outcome == WRITE_JUDGED &&
+	return result->outcome == WRITE_EVALUATED &&
 	    (group->result == GROUP_TOO_LARGE ||
 		(group->result == GROUP_REFUSED &&
 		    group->reason == ELEMENTS_TOO_LARGE)) &&
@@ -270,7 +270,7 @@ static bool
 separate(struct script_set *set, const struct write_result *result)
 {
 	struct script_call *call = TAILQ_FIRST(&set->calls);
-	bool is_refused = result->outcome == WRITE_JUDGED
+	bool is_refused = result->outcome == WRITE_EVALUATED
 	    ? result->group.result != GROUP_APPLIED
 	    : result->outcome == WRITE_NOT_APPLIED &&
 		(result->status == STATUS_CORRUPT ||
@@ -653,7 +653,7 @@ take_apart(struct script_commits *commits, struct script_calls *calls,
 	while ((call = TAILQ_FIRST(calls)) != NULL) {
 		TAILQ_REMOVE(calls, call, link);
 		script_result_take(&reply, &result);
-		notes = script_refusals_take(&refusals);
+		notes = script_refusals_decode(&refusals);
 		if (TAILQ_EMPTY(&sorting.again))
 			note_refusals(call, notes);
 		check_chunk_request(commits, notes);
@@ -724,7 +724,7 @@ on_leaders_result(
 		count++;
 	count_result(commits);
 	if (result->outcome == WRITE_NOT_APPLIED ||
-	    (result->outcome == WRITE_JUDGED &&
+	    (result->outcome == WRITE_EVALUATED &&
 		script_batch_is_untouched(&result->group)))
 		refuse(set);
 	else if (has_lost(result))

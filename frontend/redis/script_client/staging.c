@@ -56,7 +56,7 @@ take_run(struct batch_cursor *cursor, struct command *first)
 	bytes = first->value.size;
 	for (next = *cursor; batch_cursor_next(&next, &command, &group_end) &&
 	     command.op == COMMAND_ELEMENTS && command.flags == 0 &&
-	     elements_go_on(command.value) &&
+	     elements_continue(command.value) &&
 	     elements_list_type(command.value) ==
 		 elements_list_type(first->value) &&
 	     command.database == first->database &&
@@ -200,7 +200,7 @@ static void
 on_result(struct write_waiter *waiter, const struct write_result *result)
 {
 	struct staging *staging = (struct staging *)waiter;
-	bool is_written = result->outcome == WRITE_JUDGED &&
+	bool is_written = result->outcome == WRITE_EVALUATED &&
 	    result->group.result == GROUP_APPLIED;
 	struct error err;
 

@@ -266,7 +266,7 @@ static void
 on_result(struct write_waiter *waiter, const struct write_result *result)
 {
 	struct value_builder *builder = (struct value_builder *)waiter;
-	bool is_evaluated = result->outcome == WRITE_JUDGED;
+	bool is_evaluated = result->outcome == WRITE_EVALUATED;
 
 	if (is_evaluated && result->group.result == GROUP_CONDITION_FAILED) {
 		discard_value(builder);

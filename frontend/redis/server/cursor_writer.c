@@ -121,7 +121,7 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 {
 	struct cursor_write *write = (struct cursor_write *)waiter;
 	struct cursor_writer *writer = write->writer;
-	bool is_applied = result->outcome == WRITE_JUDGED &&
+	bool is_applied = result->outcome == WRITE_EVALUATED &&
 	    result->group.result == GROUP_APPLIED;
 
 	LIST_REMOVE(write, link);

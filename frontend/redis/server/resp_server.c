@@ -87,7 +87,7 @@ resp_server_ask(struct resp_call *call, resp_part *part,
 }
 
 enum answer
-resp_server_tell(struct resp_call *call, resp_part *part,
+resp_server_broadcast(struct resp_call *call, resp_part *part,
     const struct slice *arguments, uint32_t count)
 {
 	const struct session *session = call->identity->session;
@@ -103,7 +103,7 @@ resp_server_tell(struct resp_call *call, resp_part *part,
 	} else if (session != NULL) {
 		/* This worker does it once more, like the others. */
 		request = request_of(resp_of(call), part, arguments, count);
-		bus_tell(session->front->bus, &request);
+		bus_broadcast(session->front->bus, &request);
 	}
 	if (missing > 0)
 		resp_write_error(call->out,

@@ -31,7 +31,7 @@ struct cluster_map;
 struct resp;
 struct resp_call;
 struct resp_command;
-struct resp_figures;
+struct resp_usage_stats;
 struct session;
 struct subscribers;
 struct tcp_shared;
@@ -39,7 +39,7 @@ struct tcp_shared;
 struct resp_server {
 	struct tcp_shared *tcp;
 	unsigned worker; /* the number in its name */
-	struct resp_figures *figures;
+	struct resp_usage_stats *figures;
 	struct resp_stats stats;
 	struct slowlog slowlog;
 	struct latency latency;
@@ -124,7 +124,7 @@ bool resp_server_ask(struct resp_call *call, resp_part *part,
     const struct slice *arguments, uint32_t count, struct slice *answers);
 
 /* Like resp_server_ask(), for a broadcast. Returns the command's result. */
-enum answer resp_server_tell(struct resp_call *call, resp_part *part,
+enum answer resp_server_broadcast(struct resp_call *call, resp_part *part,
     const struct slice *arguments, uint32_t count);
 
 /* As struct front_role has it. */

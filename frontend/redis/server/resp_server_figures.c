@@ -124,7 +124,7 @@ tell_all(const struct front *front)
 static void
 on_second(void *context)
 {
-	struct resp_figures *figures = context;
+	struct resp_usage_stats *figures = context;
 	const struct front *front = figures->front;
 	const uint64_t now[] = {front->tally.total,
 	    net_received_bytes(front->net), net_sent_bytes(front->net)};
@@ -137,10 +137,10 @@ on_second(void *context)
 	loop_timer_start(figures->second, SECOND_MS);
 }
 
-struct resp_figures *
+struct resp_usage_stats *
 resp_figures_open(struct front *front)
 {
-	struct resp_figures *figures = mem_new(sizeof(*figures));
+	struct resp_usage_stats *figures = mem_new(sizeof(*figures));
 	const struct settings *settings = front->settings;
 	/*
 	 * An earlier release's supervisor passes only the worker's own segment.
@@ -169,7 +169,7 @@ resp_figures_open(struct front *front)
 }
 
 void
-resp_figures_close(struct resp_figures *figures)
+resp_figures_close(struct resp_usage_stats *figures)
 {
 	if (figures == NULL)
 		return;
@@ -194,7 +194,7 @@ value_of(const struct metrics_segment *segment, enum metric metric)
 }
 
 static void
-add_counters(struct resp_figures *figures, const char *runtime_directory)
+add_counters(struct resp_usage_stats *figures, const char *runtime_directory)
 {
 	for (size_t i = 0; i < sizeof(counters) / sizeof(counters[0]); i++) {
 		enum metric metric = counters[i].metric;
@@ -214,7 +214,8 @@ add_counters(struct resp_figures *figures, const char *runtime_directory)
 
 /* Adds up what a worker has counted by name. */
 static void
-add_rows(struct resp_figures *figures, const struct metrics_segment *segment)
+add_rows(
+    struct resp_usage_stats *figures, const struct metrics_segment *segment)
 {
 	const struct metrics_row *row =
 	    (const void *)metrics_segment_cells(segment, METRIC_ROWS, 0, 0);
@@ -233,7 +234,8 @@ add_rows(struct resp_figures *figures, const struct metrics_segment *segment)
 
 /* Adds the gauges of a worker, which count only while it is alive. */
 static void
-add_usage(struct resp_figures *figures, const struct metrics_segment *segment)
+add_usage(
+    struct resp_usage_stats *figures, const struct metrics_segment *segment)
 {
 	uint64_t told_ms = metrics_segment_value(
 	    segment, METRIC_USAGE, METRIC_USAGE_TOLD_MS, 0);
@@ -258,7 +260,7 @@ add_usage(struct resp_figures *figures, const struct metrics_segment *segment)
 }
 
 void
-resp_figures_refresh(struct resp_figures *figures)
+resp_figures_refresh(struct resp_usage_stats *figures)
 {
 	const char *runtime_directory =
 	    settings_string(figures->front->settings, "runtime_dir");
@@ -287,7 +289,7 @@ resp_figures_refresh(struct resp_figures *figures)
 }
 
 void
-resp_figures_reset(struct resp_figures *figures)
+resp_figures_reset(struct resp_usage_stats *figures)
 {
 	const struct metrics_row *row = figures->rows;
 

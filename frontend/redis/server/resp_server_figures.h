@@ -23,7 +23,7 @@ struct front;
 struct loop_timer;
 struct metrics_segment;
 
-struct resp_figures {
+struct resp_usage_stats {
 	/* The results of resp_figures_refresh(). */
 	uint64_t worker_count; /* without those that hang */
 	uint64_t client_count;
@@ -42,15 +42,15 @@ struct resp_figures {
 	size_t segment_count;
 };
 
-struct resp_figures *resp_figures_open(struct front *front);
+struct resp_usage_stats *resp_figures_open(struct front *front);
 
 /* NULL is allowed. */
-void resp_figures_close(struct resp_figures *figures);
+void resp_figures_close(struct resp_usage_stats *figures);
 
 /* Reads the current values. */
-void resp_figures_refresh(struct resp_figures *figures);
+void resp_figures_refresh(struct resp_usage_stats *figures);
 
 /* CONFIG RESETSTAT: restarts all counters from zero. */
-void resp_figures_reset(struct resp_figures *figures);
+void resp_figures_reset(struct resp_usage_stats *figures);
 
 #endif

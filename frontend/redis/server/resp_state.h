@@ -87,10 +87,10 @@ struct resp {
 	struct wakeup_barrier barrier;
 	/* For tracker.h: */
 	struct tracker *tracker; /* NULL: it does not track */
-	/* For hearers.h: */
-	bool hears_for_others;
+	/* For invalidation_targets.h: */
+	bool is_redirect_target;
 	bool owes_all; /* there was no room to tell what is stale */
-	TAILQ_ENTRY(resp) hearer_link;
+	TAILQ_ENTRY(resp) target_link;
 };
 
 /* Whether the command at hand may wait for others: it is none of a MULTI. */
@@ -118,7 +118,7 @@ resp_listen(struct resp *resp)
 		    : resp->client.is_cluster         ? &redis_cluster_protocol
 						      : &redis_protocol;
 	session_listen(resp->session,
-	    is_listener || resp->hears_for_others || resp->feed != NULL);
+	    is_listener || resp->is_redirect_target || resp->feed != NULL);
 }
 
 /* NULL if it does not speak this protocol. */

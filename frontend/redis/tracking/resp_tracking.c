@@ -4,7 +4,7 @@
 
 #include "common/codec/decimal.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/redis/tracking/hearers.h"
+#include "frontend/redis/tracking/invalidation_targets.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/redis/tracking/tracker.h"
@@ -183,8 +183,8 @@ resp_part_hearer(struct resp_server *server, const struct slice *arguments,
 	int64_t number;
 
 	if (count == 1 && decimal_parse(arguments[0], &number) &&
-	    hearers_add(
-		trackers_hearers(server->tcp->trackers), (uint64_t)number))
+	    invalidation_targets_add(
+		trackers_targets(server->tcp->trackers), (uint64_t)number))
 		buffer_append_byte(out, '+');
 }
 
@@ -193,7 +193,7 @@ resp_part_hearer(struct resp_server *server, const struct slice *arguments,
  * the command must return.
  */
 static enum answer
-find_hearer(struct resp_call *call, const struct tracking_options *options)
+find_target(struct resp_call *call, const struct tracking_options *options)
 {
 	char number[DECIMAL_BYTES_MAX + 1];
 	struct slice argument;
@@ -267,7 +267,7 @@ switch_on(struct resp_call *call, const struct tracking_options *options)
 	case TRACKERS_BEGIN:
 		break;
 	}
-	answer = find_hearer(call, options);
+	answer = find_target(call, options);
 	if (answer != ANSWER_DONE)
 		return answer;
 	begin(call, options);

@@ -17,7 +17,7 @@
 #include "frontend/core/watch/watch.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/server/client_memory.h"
-#include "frontend/redis/tracking/hearers.h"
+#include "frontend/redis/tracking/invalidation_targets.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/core/store/tcp_store.h"
 
@@ -42,7 +42,7 @@
 #define TTL_MS_MAX (1ull << 40)
 
 struct trackers {
-	struct hearers hearers;
+	struct invalidation_targets targets;
 	struct front *front;
 	struct tracked_keys table;
 	TAILQ_HEAD(, tracker) all;
@@ -72,23 +72,24 @@ static void
 break_redirect(struct tracker *tracker)
 {
 	if (!tracker->is_broken)
-		hearers_tell_broken(&tracker->resp->tcp->trackers->hearers,
-		    tracker->resp, tracker->redirect);
+		invalidation_targets_push_broken(
+		    &tracker->resp->tcp->trackers->targets, tracker->resp,
+		    tracker->redirect);
 	tracker->is_broken = true;
 }
 
 /* Invalidates the key at once, or all keys if it is NULL. */
 static void
-tell_now(struct tracker *tracker, const struct slice *key)
+invalidate_now(struct tracker *tracker, const struct slice *key)
 {
 	struct resp *resp = tracker->resp;
-	struct hearers *hearers = &resp->tcp->trackers->hearers;
+	struct invalidation_targets *targets = &resp->tcp->trackers->targets;
 
 	if (tracker->redirect == 0) {
-		hearers_tell(hearers, resp, key);
+		invalidation_targets_push(targets, resp, key);
 	} else if (!tracker->is_broken &&
-	    !hearers_tell_other(
-		hearers, tracker->redirect, resp->client.id, key)) {
+	    !invalidation_targets_push_other(
+		targets, tracker->redirect, resp->client.id, key)) {
 		break_redirect(tracker);
 		/* RESP2 cannot report a broken redirect, so disconnect. */
 		if (!resp->client.is_resp3 && resp->session->stream != NULL)
@@ -111,13 +112,13 @@ take_held(struct slice *held, struct held_event *out)
 
 /* Sends an invalidation, or holds it if the reply to a read is pending. */
 static void
-tell(struct tracker *tracker, const struct slice *key)
+push(struct tracker *tracker, const struct slice *key)
 {
 	if (!tracker->is_at_hand && tracker->asked == tracker->answered) {
-		tell_now(tracker, key);
+		invalidate_now(tracker, key);
 		return;
 	}
-	if (buffer_size(&tracker->held) > HEARER_BYTES_MAX) {
+	if (buffer_size(&tracker->held) > INVALIDATION_BYTES_MAX) {
 		buffer_clear(&tracker->held, 0);
 		tracker->flushed_bytes = 0;
 		key = NULL;
@@ -138,7 +139,7 @@ release(struct tracker *tracker)
 
 	while (take_held(&rest, &event) &&
 	    (int32_t)(event.number - tracker->answered) <= 0) {
-		tell_now(tracker, event.is_all ? NULL : &event.key);
+		invalidate_now(tracker, event.is_all ? NULL : &event.key);
 		held = rest;
 	}
 	released_bytes = buffer_size(&tracker->held) - held.size;
@@ -149,10 +150,10 @@ release(struct tracker *tracker)
 }
 
 static void
-tell_all(struct trackers *trackers, struct tracker *tracker)
+invalidate_all(struct trackers *trackers, struct tracker *tracker)
 {
 	tracked_keys_forget(&trackers->table, &tracker->client);
-	tell(tracker, NULL);
+	push(tracker, NULL);
 }
 
 /*
@@ -180,7 +181,7 @@ may_hear(struct tracker *tracker, unsigned database, struct slice key)
 	 */
 	if (tracker->rights != identity->changes) {
 		tracker->rights = identity->changes;
-		tell(tracker, NULL);
+		push(tracker, NULL);
 	}
 	/* The client may have cached the key by any command, such as HGET. */
 	return tracker->mode != TRACKER_PREFIXES ||
@@ -194,27 +195,28 @@ on_stale(void *context, struct tracked_client *client, unsigned database,
 	struct tracker *tracker = (struct tracker *)client;
 
 	if (may_hear(tracker, database, key))
-		tell(tracker, &key);
+		push(tracker, &key);
 }
 
-/* Breaks the redirect of `client`, or of all clients if 0, to `hearer`. */
+/* Breaks the redirect of `client`, or of all clients if 0, to `target`. */
 static void
-lose(struct trackers *trackers, uint64_t client, uint64_t hearer)
+lose(struct trackers *trackers, uint64_t client, uint64_t target)
 {
 	struct tracker *tracker;
 
 	TAILQ_FOREACH(tracker, &trackers->all, link)
-		if (tracker->redirect == hearer &&
+		if (tracker->redirect == target &&
 		    (client == 0 || tracker->resp->client.id == client))
 			break_redirect(tracker);
 }
 
 void
-trackers_hear(struct trackers *trackers, const struct message *message)
+trackers_on_message(struct trackers *trackers, const struct message *message)
 {
 	uint64_t gone;
 
-	if (!hearers_hear(&trackers->hearers, message, &gone))
+	if (!invalidation_targets_on_message(
+		&trackers->targets, message, &gone))
 		lose(trackers, message->client, gone);
 }
 
@@ -267,7 +269,7 @@ take_event(struct trackers *trackers, const struct watch_event *event)
 	TAILQ_FOREACH(tracker, &trackers->all, link)
 		if (event->kind != WATCH_CHANGE ||
 		    change->sequence > tracker->begun_sequence)
-			tell_all(trackers, tracker);
+			invalidate_all(trackers, tracker);
 }
 
 /*
@@ -331,7 +333,7 @@ fail(struct trackers *trackers)
 	TAILQ_FOREACH(tracker, &trackers->all, link) {
 		struct stream *stream = tracker->resp->session->stream;
 
-		tell_all(trackers, tracker);
+		invalidate_all(trackers, tracker);
 		if (stream != NULL)
 			stream_close(stream);
 	}
@@ -371,7 +373,7 @@ check_feed(struct trackers *trackers)
 
 /* For INFO. */
 static void
-tell_figures(const struct trackers *trackers)
+publish_metrics(const struct trackers *trackers)
 {
 	const uint64_t figures[] = {trackers->count,
 	    trackers->table.names.count, trackers->table.note_count,
@@ -392,7 +394,7 @@ on_tick(void *context)
 	is_done &= tracked_keys_tidy(&trackers->table);
 	if (trackers->watcher != NULL)
 		check_feed(trackers);
-	tell_figures(trackers);
+	publish_metrics(trackers);
 	if (trackers->watcher != NULL || !is_done)
 		schedule(trackers, is_done ? TICK_MS : 0);
 }
@@ -403,7 +405,7 @@ trackers_create(struct front *front, unsigned worker)
 	struct trackers *trackers = mem_new(sizeof(*trackers));
 
 	trackers->front = front;
-	hearers_init(&trackers->hearers, front, worker);
+	invalidation_targets_init(&trackers->targets, front, worker);
 	tracked_keys_init(&trackers->table, on_stale, trackers);
 	TAILQ_INIT(&trackers->all);
 	trackers->more = loop_timer_create(front->loop, on_changes, trackers);
@@ -411,10 +413,10 @@ trackers_create(struct front *front, unsigned worker)
 	return trackers;
 }
 
-struct hearers *
-trackers_hearers(struct trackers *trackers)
+struct invalidation_targets *
+trackers_targets(struct trackers *trackers)
 {
-	return &trackers->hearers;
+	return &trackers->targets;
 }
 
 void
@@ -426,7 +428,7 @@ trackers_close(struct trackers *trackers)
 	loop_timer_close(trackers->more);
 	loop_timer_close(trackers->tick);
 	tracked_keys_deinit(&trackers->table);
-	hearers_deinit(&trackers->hearers);
+	invalidation_targets_deinit(&trackers->targets);
 	mem_free(trackers);
 }
 
@@ -521,8 +523,8 @@ tracker_forget(struct resp *resp)
 	struct trackers *trackers = resp->tcp->trackers;
 
 	close_tracker(resp);
-	hearers_forget(&trackers->hearers, resp);
-	if (resp->hears_for_others)
+	invalidation_targets_forget(&trackers->targets, resp);
+	if (resp->is_redirect_target)
 		lose(trackers, 0, resp->client.id);
 }
 
@@ -559,7 +561,7 @@ note_key(struct tracker *tracker, const struct tcp_store *store,
 
 	if (store->get(store->context, database, key, &entry, &found,
 		&ignored) != STATUS_OK) {
-		tell(tracker, &key);
+		push(tracker, &key);
 		return;
 	}
 	if (found)
@@ -617,7 +619,7 @@ note_request(struct tracker *tracker)
 	else
 		note_call(&reading, &resp->call);
 	if (reading.count > KEYS_AT_ONCE_MAX)
-		tell_all(trackers, tracker);
+		invalidate_all(trackers, tracker);
 	schedule(trackers, TICK_MS);
 }
 
@@ -698,13 +700,13 @@ tracker_catch_up(struct resp *resp)
 	if (!trackers->is_live ||
 	    !consume_feed(trackers, CATCH_UP_CHANGES_MAX, resp->session) ||
 	    !watcher_place(trackers->watcher, &ignored))
-		tell_all(trackers, resp->tracker);
+		invalidate_all(trackers, resp->tracker);
 }
 
 void
 tracker_flush(struct resp *resp)
 {
-	struct hearers *hearers = &resp->tcp->trackers->hearers;
+	struct invalidation_targets *targets = &resp->tcp->trackers->targets;
 	struct tracker *tracker = resp->tracker;
 	struct slice rest =
 	    text_behind(buffer_slice(&tracker->held), tracker->flushed_bytes);
@@ -712,10 +714,10 @@ tracker_flush(struct resp *resp)
 
 	/* They stay held, because they must also follow the pending reads. */
 	while (take_held(&rest, &event))
-		tell_now(tracker, event.is_all ? NULL : &event.key);
+		invalidate_now(tracker, event.is_all ? NULL : &event.key);
 	tracker->flushed_bytes = buffer_size(&tracker->held);
 	if (tracker->redirect == 0)
-		hearers_flush(hearers, resp);
+		invalidation_targets_flush(targets, resp);
 	else
-		hearers_flush_other(hearers, tracker->redirect);
+		invalidation_targets_flush_other(targets, tracker->redirect);
 }

@@ -26,9 +26,10 @@
  * clients need no tracking checks.
  *
  * Threads    All on the loop's thread.
- * Limits     TRACKING_BYTES_MAX for the table, and those of hearers.h. The
- *            prefixes of one client: TRACKER_PREFIXES_MAX with
- *            TRACKER_PREFIX_BYTES_MAX in all, and client_memory.h.
+ * Limits     TRACKING_BYTES_MAX for the table, and those of
+ *            invalidation_targets.h. The prefixes of one client:
+ *            TRACKER_PREFIXES_MAX with TRACKER_PREFIX_BYTES_MAX in all, and
+ *            client_memory.h.
  */
 #ifndef FRONTEND_REDIS_TRACKING_TRACKER_H
 #define FRONTEND_REDIS_TRACKING_TRACKER_H
@@ -47,7 +48,7 @@
 #define TRACKER_PREFIX_BYTES_MAX (1u << 20)
 
 struct front;
-struct hearers;
+struct invalidation_targets;
 struct message;
 struct resp;
 struct trackers; /* those of a worker */
@@ -139,9 +140,10 @@ void tracker_catch_up(struct resp *resp);
 /* Call after that reply. Sends the invalidations that are still held back. */
 void tracker_flush(struct resp *resp);
 
-struct hearers *trackers_hearers(struct trackers *trackers);
+struct invalidation_targets *trackers_targets(struct trackers *trackers);
 
 /* Handles another worker's message for a client of this one. */
-void trackers_hear(struct trackers *trackers, const struct message *message);
+void
+trackers_on_message(struct trackers *trackers, const struct message *message);
 
 #endif

@@ -55,7 +55,7 @@ escapes_are_taken_whole_or_not_at_all(void)
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct slice text = slice_of_string(rows[i].text);
 
-		CU_ASSERT_EQUAL(text_take_escape(&text, "tn\\"), rows[i].byte);
+		CU_ASSERT_EQUAL(text_parse_escape(&text, "tn\\"), rows[i].byte);
 		CU_ASSERT_TRUE(is(text, rows[i].rest));
 	}
 }

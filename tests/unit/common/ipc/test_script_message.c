@@ -114,13 +114,13 @@ what_was_refused_follows_for_each_script(void)
 	sized_append(&bytes, buffer_slice(&list));
 	ASSERT_OK(
 	    script_reply_check(buffer_slice(&bytes), 2, &refusals, &err), &err);
-	CU_ASSERT_EQUAL(script_refusals_take(&refusals).size, 0);
-	of_one = script_refusals_take(&refusals);
+	CU_ASSERT_EQUAL(script_refusals_decode(&refusals).size, 0);
+	of_one = script_refusals_decode(&refusals);
 	CU_ASSERT_TRUE(script_refusal_take(&of_one, &refusal));
 	CU_ASSERT_EQUAL(refusal.access, 2);
 	CU_ASSERT_TRUE(slice_equal(refusal.object, slice_of_string("incr")));
 	CU_ASSERT_FALSE(script_refusal_take(&of_one, &refusal));
-	CU_ASSERT_EQUAL(script_refusals_take(&refusals).size, 0);
+	CU_ASSERT_EQUAL(script_refusals_decode(&refusals).size, 0);
 	bytes.end--;
 	CU_ASSERT_EQUAL(
 	    script_reply_check(buffer_slice(&bytes), 2, &refusals, &err),
@@ -166,9 +166,9 @@ who_asks_for_calls_is_understood_by_all(void)
 		struct script_request request;
 		uint8_t bits;
 	} cases[] = {
-	    {{.tells_calls = true}, 64},
-	    {{.tells_calls = true, .by_digest = true}, 65},
-	    {{.tells_calls = true, .is_multi = true}, 33},
+	    {{.reports_calls = true}, 64},
+	    {{.reports_calls = true, .by_digest = true}, 65},
+	    {{.reports_calls = true, .is_multi = true}, 33},
 	    {{.is_multi = true, .is_command = true}, 96},
 	};
 
@@ -182,7 +182,7 @@ who_asks_for_calls_is_understood_by_all(void)
 		rest = buffer_slice(&bytes);
 		CU_ASSERT_EQUAL(rest.data[0], cases[i].bits);
 		CU_ASSERT_TRUE_FATAL(script_request_next(&rest, &request));
-		CU_ASSERT_EQUAL(request.tells_calls, wanted->tells_calls);
+		CU_ASSERT_EQUAL(request.reports_calls, wanted->reports_calls);
 		CU_ASSERT_EQUAL(request.by_digest, wanted->by_digest);
 		CU_ASSERT_EQUAL(request.is_multi, wanted->is_multi);
 		CU_ASSERT_EQUAL(request.is_command, wanted->is_command);
@@ -252,7 +252,7 @@ a_damaged_table_is_added_with_or_without_other_notes(void)
 		CU_ASSERT_EQUAL(script_refusals_find_damage(refusals), 77);
 		for (unsigned i = 0; i < parts; i++)
 			CU_ASSERT_TRUE(
-			    slice_starts_with(script_refusals_take(&refusals),
+			    slice_starts_with(script_refusals_decode(&refusals),
 				buffer_slice(&part)));
 		buffer_deinit(&part);
 		buffer_deinit(&bytes);

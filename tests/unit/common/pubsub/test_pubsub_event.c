@@ -30,20 +30,20 @@ bytes_are_as_specified(void)
 	pubsub_event_append(&bytes, &event);
 	rest = buffer_slice(&bytes);
 	CU_ASSERT_TRUE(slice_equal(rest, slice_of(golden, sizeof(golden) - 1)));
-	CU_ASSERT_TRUE_FATAL(pubsub_event_take(&rest, &event, &one));
+	CU_ASSERT_TRUE_FATAL(pubsub_event_decode(&rest, &event, &one));
 	CU_ASSERT_EQUAL(one.size, 24);
 	CU_ASSERT_EQUAL(event.type, PUBSUB_MESSAGE);
 	CU_ASSERT_TRUE(event.is_sharded);
 	CU_ASSERT_TRUE(slice_equal(event.name, slice_of_string("news")));
 	CU_ASSERT_TRUE(slice_equal(event.text, slice_of_string("hi")));
-	CU_ASSERT_TRUE_FATAL(pubsub_event_take(&rest, &event, &one));
+	CU_ASSERT_TRUE_FATAL(pubsub_event_decode(&rest, &event, &one));
 	CU_ASSERT_EQUAL(event.type, PUBSUB_COUNT);
 	CU_ASSERT_EQUAL(event.kind, SUBSCRIPTION_PATTERN);
 	CU_ASSERT_EQUAL(event.number, 7);
-	CU_ASSERT_TRUE_FATAL(pubsub_event_take(&rest, &event, &one));
+	CU_ASSERT_TRUE_FATAL(pubsub_event_decode(&rest, &event, &one));
 	CU_ASSERT_EQUAL(event.type, PUBSUB_NOTICE);
 	CU_ASSERT_EQUAL(event.number, 8);
-	CU_ASSERT_FALSE(pubsub_event_take(&rest, &event, &one));
+	CU_ASSERT_FALSE(pubsub_event_decode(&rest, &event, &one));
 	buffer_deinit(&bytes);
 }
 
@@ -63,7 +63,7 @@ a_total_is_as_specified(void)
 	pubsub_total_append(&bytes, &total);
 	rest = buffer_slice(&bytes);
 	CU_ASSERT_TRUE(slice_equal(rest, slice_of(golden, sizeof(golden) - 1)));
-	CU_ASSERT_TRUE_FATAL(pubsub_event_take(&rest, &event, &one));
+	CU_ASSERT_TRUE_FATAL(pubsub_event_decode(&rest, &event, &one));
 	CU_ASSERT_TRUE_FATAL(pubsub_total_decode(&event, &decoded));
 	CU_ASSERT_EQUAL(memcmp(&decoded, &total, sizeof(total)), 0);
 	event.text.size--;
@@ -87,9 +87,9 @@ what_is_cut_short_waits_and_nonsense_is_passed_over(void)
 		struct slice rest = slice_of(bytes, sizeof(bytes) - 1);
 
 		memcpy(bytes + 4, nonsense[i], 14);
-		CU_ASSERT_FALSE(pubsub_event_take(&rest, &event, &one));
+		CU_ASSERT_FALSE(pubsub_event_decode(&rest, &event, &one));
 		rest = slice_of(bytes, sizeof(bytes));
-		CU_ASSERT_TRUE(pubsub_event_take(&rest, &event, &one));
+		CU_ASSERT_TRUE(pubsub_event_decode(&rest, &event, &one));
 		CU_ASSERT_EQUAL(event.type, 0);
 		CU_ASSERT_EQUAL(rest.size, 0);
 	}
@@ -109,7 +109,7 @@ loss_has_its_bytes(void)
 	pubsub_event_append(&bytes, &event);
 	rest = buffer_slice(&bytes);
 	CU_ASSERT_TRUE(slice_equal(rest, slice_of(golden, sizeof(golden) - 1)));
-	CU_ASSERT_TRUE_FATAL(pubsub_event_take(&rest, &event, &one));
+	CU_ASSERT_TRUE_FATAL(pubsub_event_decode(&rest, &event, &one));
 	CU_ASSERT_EQUAL(event.type, PUBSUB_LOST);
 	CU_ASSERT_TRUE(event.is_sharded);
 	buffer_deinit(&bytes);

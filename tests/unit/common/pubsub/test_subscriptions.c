@@ -89,8 +89,8 @@ counts_follow_every_change_and_who_leaves(void)
 		char text[16];
 
 		change_own(all, &model, &rng);
-		subscriptions_tell(all, subscribers[other], told[other], kind,
-		    name_of(number, text), count);
+		subscriptions_set_peer_count(all, subscribers[other],
+		    told[other], kind, name_of(number, text), count);
 		model.others[other][kind][number] = count;
 		if (rng_below(&rng, 500) == 0) {
 			subscriptions_forget(

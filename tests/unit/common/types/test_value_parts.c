@@ -69,7 +69,7 @@ parts_are_the_whole(void)
 			CU_ASSERT_EQUAL(
 			    elements_list_op(bytes) == ELEMENTS_REPLACE,
 			    lists == 0);
-			CU_ASSERT_TRUE(lists == 0 || elements_go_on(bytes));
+			CU_ASSERT_TRUE(lists == 0 || elements_continue(bytes));
 			CU_ASSERT_TRUE(bytes.size <= 1000 || named.size > 5000);
 			buffer_append_slice(&all, named);
 			buffer_clear(&list, SIZE_MAX);

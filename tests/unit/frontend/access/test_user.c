@@ -157,12 +157,12 @@ channels_are_allowed_by_name_or_beginning(void)
 	};
 
 	for (size_t i = 0; i < SUITE_COUNT(rows); i++)
-		CU_ASSERT_EQUAL(user_may_hear(user, text(rows[i].channel),
+		CU_ASSERT_EQUAL(user_may_subscribe(user, text(rows[i].channel),
 				    text(rows[i].start)),
 		    rows[i].may);
 	user_close(user);
 	user = user_of("&*");
-	CU_ASSERT_TRUE(user_may_hear(user, text("x"), text("x")));
+	CU_ASSERT_TRUE(user_may_subscribe(user, text("x"), text("x")));
 	user_close(user);
 }
 

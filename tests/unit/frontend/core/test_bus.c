@@ -324,7 +324,7 @@ nobody_waits_for_what_is_told(void)
 
 	fixture_init(&fixture);
 	for (unsigned i = 0; i < 2 * BUS_QUESTIONS_MAX; i++)
-		bus_tell(fixture.fronts[0].bus, &request);
+		bus_broadcast(fixture.fronts[0].bus, &request);
 	CU_ASSERT_EQUAL(fixture.told, 0);
 	while (fixture.told < 4 * BUS_QUESTIONS_MAX)
 		turn(&fixture, 1);

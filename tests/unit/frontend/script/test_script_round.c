@@ -504,9 +504,9 @@ what_its_user_may_not_do_is_told(void)
 	reply = run(&fixture);
 	expect(&reply, ":1\r\n");
 	expect(&reply, "$-1\r\n");
-	list = script_refusals_take(&fixture.refusals);
+	list = script_refusals_decode(&fixture.refusals);
 	expect_only_counts(list);
-	list = script_refusals_take(&fixture.refusals);
+	list = script_refusals_decode(&fixture.refusals);
 	CU_ASSERT_TRUE(script_refusal_take(&list, &refusal));
 	CU_ASSERT_EQUAL(refusal.access, ACCESS_NO_COMMAND);
 	CU_ASSERT_TRUE(slice_equal(refusal.object, slice_of_string("incr")));
@@ -538,12 +538,12 @@ messages_are_told_of_those_that_had_room(void)
 	reply = run(&fixture);
 	expect(&reply, ":0\r\n");
 	expect(&reply, ":0\r\n");
-	list = script_refusals_take(&fixture.refusals);
+	list = script_refusals_decode(&fixture.refusals);
 	CU_ASSERT_TRUE_FATAL(script_publication_take(&list, &publication));
 	CU_ASSERT_FALSE(publication.is_sharded);
 	CU_ASSERT_TRUE(slice_equal(publication.text, slice_of_string("x")));
 	CU_ASSERT_FALSE(script_publication_take(&list, &publication));
-	list = script_refusals_take(&fixture.refusals);
+	list = script_refusals_decode(&fixture.refusals);
 	CU_ASSERT_TRUE_FATAL(script_publication_take(&list, &publication));
 	CU_ASSERT_TRUE(publication.is_sharded);
 	CU_ASSERT_TRUE(slice_equal(publication.channel, slice_of_string("b")));
@@ -555,7 +555,7 @@ messages_are_told_of_those_that_had_room(void)
 	script_result_take(&reply, &result);
 	CU_ASSERT_TRUE(
 	    slice_starts_with(result.reply, slice_of_string("-ERR ")));
-	list = script_refusals_take(&fixture.refusals);
+	list = script_refusals_decode(&fixture.refusals);
 	CU_ASSERT_FALSE(script_publication_take(&list, &publication));
 	tear_down(&fixture);
 }
@@ -566,7 +566,7 @@ add_traced(struct fixture *fixture, bool is_multi, struct slice text)
 {
 	struct script_request request = {.client = 1,
 	    .is_multi = is_multi,
-	    .tells_calls = true,
+	    .reports_calls = true,
 	    .text = text};
 
 	script_request_add(&fixture->scripts, &request);
@@ -625,14 +625,14 @@ what_was_called_is_told_to_who_asks(void)
 			    "redis.call('publish', 'c', 'x')"));
 	add_traced(&fixture, true, buffer_slice(&commands));
 	(void)run(&fixture);
-	expect_only_counts(script_refusals_take(&fixture.refusals));
-	notes = script_refusals_take(&fixture.refusals);
+	expect_only_counts(script_refusals_decode(&fixture.refusals));
+	notes = script_refusals_decode(&fixture.refusals);
 	expect_call(&notes, 0, "Set", "a", 0);
 	expect_call(&notes, 2, "select", "2", 0);
 	expect_call(&notes, 2, "publish", "c", 0);
 	CU_ASSERT_FALSE(script_called_take(&notes, &called));
 	/* The MULTI's own commands are already known, and not reported. */
-	notes = script_refusals_take(&fixture.refusals);
+	notes = script_refusals_decode(&fixture.refusals);
 	expect_call(&notes, 0, "incr", "b", 0);
 	CU_ASSERT_FALSE(script_called_take(&notes, &called));
 	buffer_deinit(&commands);
@@ -651,7 +651,7 @@ calls_without_room_are_counted(void)
 	    slice_of_string("for i = 1, 9 do redis.call('set', 'k', "
 			    "string.rep('x', 524288)) end"));
 	(void)run(&fixture);
-	notes = script_refusals_take(&fixture.refusals);
+	notes = script_refusals_decode(&fixture.refusals);
 	for (unsigned i = 0; i < 3; i++)
 		expect_call(&notes, 0, "set", "k", 0);
 	expect_call(&notes, 0, NULL, NULL, 6);
@@ -662,7 +662,7 @@ calls_without_room_are_counted(void)
 			    "for i = 1, 122 do redis.call('set', i, s) end "
 			    "return s .. s .. s .. s"));
 	(void)run(&fixture);
-	notes = script_refusals_take(&fixture.refusals);
+	notes = script_refusals_decode(&fixture.refusals);
 	expect_call(&notes, 0, NULL, NULL, 122);
 	CU_ASSERT_FALSE(script_called_take(&notes, &called));
 	CU_ASSERT_TRUE(buffer_size(&fixture.reply) > 60u << 20);

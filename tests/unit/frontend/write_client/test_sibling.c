@@ -149,7 +149,7 @@ neither_overtakes_what_is_unknown_of_the_other(void)
 		submit(&fixture, 1 - slow);
 		restart_sink(&fixture);
 		await_count(&fixture, &fixture.done, 3);
-		CU_ASSERT_EQUAL(fixture.outcomes[2], WRITE_JUDGED);
+		CU_ASSERT_EQUAL(fixture.outcomes[2], WRITE_EVALUATED);
 		CU_ASSERT_EQUAL(fixture.sink.applied_count, 2);
 		CU_ASSERT_EQUAL(fixture.sink.applied[0], 0);
 		CU_ASSERT_EQUAL(fixture.sink.applied[1], 2);

@@ -45,7 +45,7 @@ on_result(void *context, void *token, const struct write_result *result)
 	fixture->is_done[number] = true;
 	fixture->outcomes[number] = result->outcome;
 	fixture->statuses[number] = result->status;
-	if (result->outcome == WRITE_JUDGED) {
+	if (result->outcome == WRITE_EVALUATED) {
 		fixture->results[number] = result->group.result;
 		CU_ASSERT_TRUE(reply_cursor_next_command(&commands, &command));
 		CU_ASSERT_EQUAL(
@@ -181,7 +181,7 @@ check_applied(struct fixture *fixture, unsigned first)
 
 	CU_ASSERT_TRUE_FATAL(sink->applied_count >= count);
 	for (size_t i = 0; i < count; i++) {
-		CU_ASSERT_EQUAL(fixture->outcomes[first + i], WRITE_JUDGED);
+		CU_ASSERT_EQUAL(fixture->outcomes[first + i], WRITE_EVALUATED);
 		CU_ASSERT_EQUAL(
 		    sink->applied[sink->applied_count - count + i], first + i);
 	}
@@ -222,7 +222,7 @@ results_of_the_store_come_through(void)
 	CU_ASSERT_EQUAL(submit_key(&fixture, "f", 1), STATUS_OK);
 	submit(&fixture, 1);
 	await_all(&fixture);
-	CU_ASSERT_EQUAL(fixture.outcomes[1], WRITE_JUDGED);
+	CU_ASSERT_EQUAL(fixture.outcomes[1], WRITE_EVALUATED);
 	CU_ASSERT_EQUAL(fixture.results[0], GROUP_APPLIED);
 	CU_ASSERT_EQUAL(fixture.results[1], GROUP_CONDITION_FAILED);
 	CU_ASSERT_EQUAL(fixture.results[2], GROUP_APPLIED);
@@ -346,7 +346,7 @@ time_is_bounded_and_its_end_tells_the_truth(void)
 	await_batches(&fixture, 2);
 	submit(&fixture, 1);
 	await_all(&fixture);
-	CU_ASSERT_EQUAL(fixture.outcomes[2], WRITE_JUDGED);
+	CU_ASSERT_EQUAL(fixture.outcomes[2], WRITE_EVALUATED);
 	CU_ASSERT_EQUAL(fixture.sink.applied_count, 2);
 	CU_ASSERT_EQUAL(fixture.sink.applied[0], 0);
 	CU_ASSERT_EQUAL(fixture.sink.applied[1], 2);
@@ -408,7 +408,7 @@ busy_sink_is_asked_again_until_the_time_is_up(void)
 	sink_script(&fixture.sink, DEED_REFUSE, 100000);
 	submit(&fixture, 1);
 	await_all(&fixture);
-	CU_ASSERT_NOT_EQUAL(fixture.outcomes[5], WRITE_JUDGED);
+	CU_ASSERT_NOT_EQUAL(fixture.outcomes[5], WRITE_EVALUATED);
 	if (fixture.outcomes[5] == WRITE_NOT_APPLIED) {
 		CU_ASSERT_EQUAL(fixture.statuses[5], STATUS_BUSY);
 		CU_ASSERT_STRING_EQUAL(fixture.reason, "no, because");
@@ -505,7 +505,7 @@ check_one_that_cannot_be_read(enum status refusal)
 	CU_ASSERT_EQUAL(fixture.statuses[0], refusal);
 	CU_ASSERT_STRING_EQUAL(fixture.reason, "no, because");
 	for (int i = 1; i < 4; i++)
-		CU_ASSERT_EQUAL(fixture.outcomes[i], WRITE_JUDGED);
+		CU_ASSERT_EQUAL(fixture.outcomes[i], WRITE_EVALUATED);
 	CU_ASSERT_EQUAL(fixture.sink.batches, 5);
 	CU_ASSERT_EQUAL(fixture.sink.applied_count, 3);
 	fixture_deinit(&fixture);

@@ -136,7 +136,7 @@ add(struct fixture *fixture, uint8_t writer)
 static void
 run(struct fixture *fixture)
 {
-	CU_ASSERT_TRUE(scripts_go_on(fixture->scripts, 7, 7, true));
+	CU_ASSERT_TRUE(scripts_advance(fixture->scripts, 7, 7, true));
 	turn(fixture, PATIENCE_MS);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(fixture->request);
 }
@@ -228,16 +228,16 @@ each_takes_effect_only_behind_the_one_before(void)
 	struct error err;
 
 	set_up(&fixture, 1, PATIENCE_MS, PATIENCE_MS);
-	CU_ASSERT_FALSE(scripts_go_on(fixture.scripts, 7, 7, true));
+	CU_ASSERT_FALSE(scripts_advance(fixture.scripts, 7, 7, true));
 	CU_ASSERT_TRUE(add(&fixture, 1));
-	CU_ASSERT_FALSE(scripts_go_on(fixture.scripts, 7, 7, false));
+	CU_ASSERT_FALSE(scripts_advance(fixture.scripts, 7, 7, false));
 	run(&fixture);
 	/* One that comes meanwhile goes with it. */
 	CU_ASSERT_TRUE(add(&fixture, 2));
 	answer(&fixture, 0);
 	run(&fixture);
 	answer(&fixture, 0);
-	CU_ASSERT_FALSE(scripts_go_on(fixture.scripts, 7, 7, true));
+	CU_ASSERT_FALSE(scripts_advance(fixture.scripts, 7, 7, true));
 	CU_ASSERT_TRUE(scripts_are_done(fixture.scripts));
 	/* So the worker lets the second see what the first has written. */
 	CU_ASSERT_EQUAL_FATAL(buffer_size(&fixture.rounds), 16);
@@ -294,12 +294,12 @@ they_run_on_all_that_was_in_the_log(void)
 
 	set_up(&fixture, 1, PATIENCE_MS, PATIENCE_MS);
 	CU_ASSERT_TRUE(add(&fixture, 1));
-	CU_ASSERT_TRUE(scripts_go_on(fixture.scripts, 6, 7, true));
+	CU_ASSERT_TRUE(scripts_advance(fixture.scripts, 6, 7, true));
 	/* Entries appended since then do not matter. */
-	CU_ASSERT_TRUE(scripts_go_on(fixture.scripts, 6, 9, true));
+	CU_ASSERT_TRUE(scripts_advance(fixture.scripts, 6, 9, true));
 	turn(&fixture, 10);
 	CU_ASSERT_PTR_NULL(fixture.request);
-	CU_ASSERT_TRUE(scripts_go_on(fixture.scripts, 7, 9, true));
+	CU_ASSERT_TRUE(scripts_advance(fixture.scripts, 7, 9, true));
 	turn(&fixture, PATIENCE_MS);
 	CU_ASSERT_PTR_NOT_NULL(fixture.request);
 	tear_down(&fixture);
@@ -312,18 +312,18 @@ others_wait_only_so_long(void)
 
 	set_up(&fixture, 1, 1, PATIENCE_MS);
 	CU_ASSERT_TRUE(add(&fixture, 1));
-	CU_ASSERT_TRUE(scripts_go_on(fixture.scripts, 6, 7, true));
+	CU_ASSERT_TRUE(scripts_advance(fixture.scripts, 6, 7, true));
 	/* That is over, and then the time in which none is held back. */
 	for (int i = 0; i < 2; i++) {
 		turn(&fixture, PATIENCE_MS);
-		CU_ASSERT_FALSE(scripts_go_on(fixture.scripts, 6, 7, true));
+		CU_ASSERT_FALSE(scripts_advance(fixture.scripts, 6, 7, true));
 	}
 	/* It runs even so. */
-	CU_ASSERT_FALSE(scripts_go_on(fixture.scripts, 7, 7, true));
+	CU_ASSERT_FALSE(scripts_advance(fixture.scripts, 7, 7, true));
 	turn(&fixture, PATIENCE_MS);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(fixture.request);
 	answer(&fixture, 0);
-	CU_ASSERT_FALSE(scripts_go_on(fixture.scripts, 7, 7, true));
+	CU_ASSERT_FALSE(scripts_advance(fixture.scripts, 7, 7, true));
 	CU_ASSERT_TRUE(scripts_are_done(fixture.scripts));
 	tear_down(&fixture);
 }
@@ -338,7 +338,7 @@ a_worker_that_hangs_is_left(void)
 	CU_ASSERT_TRUE(add(&fixture, 2));
 	run(&fixture);
 	turn(&fixture, PATIENCE_MS);
-	CU_ASSERT_FALSE(scripts_go_on(fixture.scripts, 7, 7, true));
+	CU_ASSERT_FALSE(scripts_advance(fixture.scripts, 7, 7, true));
 	CU_ASSERT_TRUE(scripts_are_done(fixture.scripts));
 	take_nothing(&fixture, 1);
 	take_nothing(&fixture, 2);
@@ -357,9 +357,9 @@ a_log_that_is_not_applied_is_not_waited_for(void)
 
 	set_up(&fixture, 1, PATIENCE_MS, 50);
 	CU_ASSERT_TRUE(add(&fixture, 1));
-	CU_ASSERT_TRUE(scripts_go_on(fixture.scripts, 6, 7, true));
+	CU_ASSERT_TRUE(scripts_advance(fixture.scripts, 6, 7, true));
 	turn(&fixture, PATIENCE_MS);
-	CU_ASSERT_FALSE(scripts_go_on(fixture.scripts, 6, 7, true));
+	CU_ASSERT_FALSE(scripts_advance(fixture.scripts, 6, 7, true));
 	CU_ASSERT_TRUE(scripts_are_done(fixture.scripts));
 	take_nothing(&fixture, 1);
 	expect_end(&fixture);
@@ -421,7 +421,7 @@ who_leads_no_more_forgets_them(void)
 	run(&fixture);
 	scripts_forget(fixture.scripts);
 	answer(&fixture, 0);
-	CU_ASSERT_FALSE(scripts_go_on(fixture.scripts, 7, 7, true));
+	CU_ASSERT_FALSE(scripts_advance(fixture.scripts, 7, 7, true));
 	expect_end(&fixture);
 	CU_ASSERT_TRUE(add(&fixture, 2));
 	run(&fixture);

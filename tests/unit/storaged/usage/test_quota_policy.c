@@ -18,13 +18,13 @@ a_quota_is_full_only_at_a_current_size(void)
 	struct quota_facts facts = facts_at(100 * MB - 1, false);
 
 	facts.is_disk_low = true;
-	CU_ASSERT_EQUAL(quota_judge(&facts).state, QUOTA_OPEN);
-	CU_ASSERT_TRUE(quota_judge(&facts).room_bytes > 0);
+	CU_ASSERT_EQUAL(quota_check(&facts).state, QUOTA_OPEN);
+	CU_ASSERT_TRUE(quota_check(&facts).room_bytes > 0);
 	facts.bytes++;
-	CU_ASSERT_EQUAL(quota_judge(&facts).state, QUOTA_FULL);
-	CU_ASSERT_FALSE(quota_judge(&facts).may_evict);
+	CU_ASSERT_EQUAL(quota_check(&facts).state, QUOTA_FULL);
+	CU_ASSERT_FALSE(quota_check(&facts).may_evict);
 	facts.accuracy = SIZE_STALE;
-	CU_ASSERT_EQUAL(quota_judge(&facts).state, QUOTA_WAIT);
+	CU_ASSERT_EQUAL(quota_check(&facts).state, QUOTA_WAIT);
 }
 
 static void
@@ -33,11 +33,11 @@ writers_wait_only_when_eviction_can_run(void)
 	struct quota_facts facts = facts_at(105 * MB, true);
 
 	facts.accuracy = SIZE_STALE;
-	CU_ASSERT_EQUAL(quota_judge(&facts).state, QUOTA_OPEN);
-	CU_ASSERT_FALSE(quota_judge(&facts).may_evict);
+	CU_ASSERT_EQUAL(quota_check(&facts).state, QUOTA_OPEN);
+	CU_ASSERT_FALSE(quota_check(&facts).may_evict);
 	facts.bytes++;
-	CU_ASSERT_EQUAL(quota_judge(&facts).state, QUOTA_WAIT);
-	CU_ASSERT_TRUE(quota_judge(&facts).may_evict);
+	CU_ASSERT_EQUAL(quota_check(&facts).state, QUOTA_WAIT);
+	CU_ASSERT_TRUE(quota_check(&facts).may_evict);
 }
 
 static void
@@ -47,10 +47,10 @@ a_short_disk_leaves_a_small_cache_its_own_error(void)
 
 	facts.disk_cap_bytes = 0;
 	facts.is_disk_low = facts.is_disk_short = true;
-	CU_ASSERT_EQUAL(quota_judge(&facts).target_bytes, TARGET_BYTES_MIN);
-	CU_ASSERT_TRUE(quota_judge(&facts).waits_for_disk);
+	CU_ASSERT_EQUAL(quota_check(&facts).target_bytes, TARGET_BYTES_MIN);
+	CU_ASSERT_TRUE(quota_check(&facts).waits_for_disk);
 	facts.bytes = TARGET_BYTES_MIN;
-	CU_ASSERT_EQUAL(quota_judge(&facts).state, QUOTA_OPEN);
+	CU_ASSERT_EQUAL(quota_check(&facts).state, QUOTA_OPEN);
 }
 
 int

@@ -19,7 +19,7 @@ struct stage {
 	struct passwords *passwords;
 	struct asker {
 		struct stage *stage;
-		struct password_asker part;
+		struct password_request part;
 		const char *password;
 		uint64_t network;
 	} askers[ASKERS_MAX];

@@ -20,8 +20,9 @@ on_message(void *context, const struct message *message)
 	struct fixture *fixture = context;
 
 	CU_ASSERT_TRUE(
-	    reservations_hear(fixture->holder.reservations, message));
-	CU_ASSERT_TRUE(reservations_hear(fixture->other.reservations, message));
+	    reservations_on_message(fixture->holder.reservations, message));
+	CU_ASSERT_TRUE(
+	    reservations_on_message(fixture->other.reservations, message));
 }
 
 static void
@@ -162,7 +163,8 @@ one_that_is_not_renewed_ends(void)
 
 	fixture_init(&fixture);
 	begun_ms = loop_now_ms(fixture.loop);
-	CU_ASSERT_TRUE(reservations_hear(fixture.other.reservations, &message));
+	CU_ASSERT_TRUE(
+	    reservations_on_message(fixture.other.reservations, &message));
 	CU_ASSERT_TRUE(fixture.other.has_reservations);
 	loop_run(fixture.loop);
 	CU_ASSERT_FALSE(fixture.other.has_reservations);
@@ -170,7 +172,7 @@ one_that_is_not_renewed_ends(void)
 	    loop_now_ms(fixture.loop) >= begun_ms + RESERVATION_LEASE_MS);
 	message.is_sharded = false;
 	CU_ASSERT_FALSE(
-	    reservations_hear(fixture.other.reservations, &message));
+	    reservations_on_message(fixture.other.reservations, &message));
 	fixture_deinit(&fixture);
 }
 

@@ -83,7 +83,7 @@ check_part(struct slice list, bool is_first, unsigned *next)
 	struct element element;
 
 	CU_ASSERT_TRUE(elements_check(list));
-	CU_ASSERT_EQUAL(elements_go_on(list), !is_first);
+	CU_ASSERT_EQUAL(elements_continue(list), !is_first);
 	while (packed_next(&rest, &element)) {
 		char text[16];
 

@@ -14,7 +14,7 @@ text(const char *string)
 static void
 who_came_first_stands_first(void)
 {
-	struct wait_place places[3];
+	struct blocked_key_link places[3];
 	struct wait_table table;
 	struct wait_key *key;
 
@@ -37,7 +37,7 @@ who_came_first_stands_first(void)
 static void
 a_key_is_looked_at_once(void)
 {
-	struct wait_place places[3];
+	struct blocked_key_link places[3];
 	struct wait_table table;
 
 	wait_table_init(&table);
@@ -60,7 +60,7 @@ a_key_is_looked_at_once(void)
 static void
 many_come_and_go(void)
 {
-	static struct wait_place places[WAITERS];
+	static struct blocked_key_link places[WAITERS];
 	static unsigned waits_for[WAITERS];
 	static unsigned counts[NAMES];
 	struct rng rng = rng_seeded(suite_seed());

@@ -23,8 +23,8 @@ on_message(void *context, const struct message *message)
 {
 	struct fixture *fixture = context;
 
-	CU_ASSERT_TRUE(wait_turns_hear(fixture->claims, message));
-	CU_ASSERT_TRUE(wait_turns_hear(fixture->turns, message));
+	CU_ASSERT_TRUE(wait_turns_on_message(fixture->claims, message));
+	CU_ASSERT_TRUE(wait_turns_on_message(fixture->turns, message));
 }
 
 static void
@@ -155,7 +155,7 @@ other_messages_are_none_of_its(void)
 	struct fixture fixture;
 
 	fixture_init(&fixture);
-	CU_ASSERT_FALSE(wait_turns_hear(fixture.turns, &message));
+	CU_ASSERT_FALSE(wait_turns_on_message(fixture.turns, &message));
 	fixture_deinit(&fixture);
 }
 
