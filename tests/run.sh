@@ -14,6 +14,8 @@ build=$1
 shift
 logs=$build/test-logs
 export KVSTORE_BUILD="$build"
+# The same commit gives the same run. make torture draws new seeds.
+export TEST_SEED="${TEST_SEED:-1}"
 
 # Prints "SECONDS SUITE PROGRAM" for the tests in these directories. They are
 # found by their sources, since a build may still have programs of deleted ones.
@@ -76,9 +78,13 @@ run_one() { # PROGRAM
 	# unittest gives the reason for a skip only with this option.
 	verbose=
 	head -c 20 "$1" 2>/dev/null | grep -aq '^#!.*python' && verbose=-v
+	TEST_NODE_LOGS=$(realpath "${log%.log}.nodes")
+	export TEST_NODE_LOGS
+	rm -rf "$TEST_NODE_LOGS"
 	started=$(date +%s)
 	if $wrapper timeout -k 5 900 "$1" $verbose >"$log" 2>&1; then
 		result=PASS
+		rm -rf "$TEST_NODE_LOGS"
 	else
 		result=FAIL
 	fi
@@ -89,6 +95,8 @@ run_one() { # PROGRAM
 		echo "$line"
 		report_skips "$log"
 		[ $result = PASS ] || tail -n 60 "$log" | sed 's/^/    /'
+		[ ! -d "$TEST_NODE_LOGS" ] ||
+		    echo "    The logs of its nodes are in $TEST_NODE_LOGS."
 	)"
 }
 

@@ -19,6 +19,7 @@ import subprocess
 import tempfile
 import termios
 import time
+from unittest import TestCase
 
 BUILD = os.path.abspath(os.environ.get("KVSTORE_BUILD", "build/release"))
 PROGRAMS = os.path.join(BUILD, "bin")
@@ -177,6 +178,8 @@ class Node:
         with open(self.config, "w") as config:
             config.write(settings)
         self.process = None
+        self.test = test
+        test.addCleanup(self.keep_log)
         test.addCleanup(self.finish)
         if self.mounts:
             # The mounts last as long as this process.
@@ -215,6 +218,7 @@ class Node:
 
     def start(self, *flags, env=None, wait=True):
         """Starts it; call it on the main thread, whose end ends it too."""
+        self.keep_log()
         self.errors = open(os.path.join(self.folder, "stderr"), "w+")
         self.process = subprocess.Popen(
             [os.path.join(self.programs, "server"), "-config", self.config,
@@ -269,6 +273,21 @@ class Node:
         with open(os.path.join(self.folder, "stderr"),
                   errors="replace") as file:
             return file.read()
+
+    def keep_log(self):
+        """Appends the log of its last run to a file in $TEST_NODE_LOGS, which
+        tests/run.sh removes unless the test fails."""
+        folder = os.environ.get("TEST_NODE_LOGS")
+        if not folder or self.process is None:
+            return
+        case = self.test.id() if isinstance(self.test, TestCase) else "shared"
+        name = "%s.%s.log" % (case, os.path.basename(self.folder))
+        # A test may have removed the log, or dropped its privileges.
+        with contextlib.suppress(OSError), \
+                open(os.path.join(self.folder, "stderr"), "rb") as log:
+            os.makedirs(folder, exist_ok=True)
+            with open(os.path.join(folder, name), "ab") as kept:
+                shutil.copyfileobj(log, kept)
 
     def ask(self, line):
         with open(self.inside(os.path.join(self.data, "runtime"))) as file:
