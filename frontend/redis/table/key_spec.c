@@ -58,8 +58,8 @@ find_store(bool is_sort, const struct slice *arguments, uint32_t count)
 }
 
 struct resp_keys
-key_specs_find(const struct key_spec specs[KEY_SPECS_MAX],
-    const struct slice *arguments, uint32_t count)
+key_specs_find(
+    const struct key_spec *specs, const struct slice *arguments, uint32_t count)
 {
 	struct resp_keys keys = {1, 1, .step = 1};
 
@@ -120,8 +120,8 @@ resp_has_comparison(const struct slice *arguments, uint32_t count)
 }
 
 unsigned
-key_specs_uses(const struct key_spec specs[KEY_SPECS_MAX],
-    const struct slice *arguments, uint32_t count, uint32_t index)
+key_specs_uses(const struct key_spec *specs, const struct slice *arguments,
+    uint32_t count, uint32_t index)
 {
 	unsigned uses = specs[0].uses;
 

@@ -90,12 +90,15 @@ resp_keys_next(const struct resp_keys *keys, uint32_t last)
 	return next < keys->end ? next : 0;
 }
 
-/* Finds the keys of a call. Its arguments need not be valid. */
-struct resp_keys key_specs_find(const struct key_spec specs[KEY_SPECS_MAX],
+/*
+ * Finds the keys of a call. `specs` has KEY_SPECS_MAX elements. The arguments
+ * need not be valid.
+ */
+struct resp_keys key_specs_find(const struct key_spec *specs,
     const struct slice *arguments, uint32_t count);
 
 /* Returns how a call uses the key at `index`. */
-unsigned key_specs_uses(const struct key_spec specs[KEY_SPECS_MAX],
+unsigned key_specs_uses(const struct key_spec *specs,
     const struct slice *arguments, uint32_t count, uint32_t index);
 
 /* Returns true for the word IFEQ or IFNE. */
