@@ -178,7 +178,7 @@ stream_find_entry(const struct tree *tree, struct stream_id id,
     struct element *out, struct error *err)
 {
 	struct element entry;
-	uint64_t rank;
+	uint64_t rank = 0;
 
 	*out = (struct element){0};
 	if (stream_rank(tree, id, &rank, err) != STATUS_OK)

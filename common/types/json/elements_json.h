@@ -25,7 +25,7 @@
 	EXTRA(VALUE_HASH, HASH_JSON_DEADLINES)
 
 /* The names of all members, each after a comma. */
-#define ELEMENTS_JSON_PAIR(type, number, module, name) , name, name "_b64"
+#define ELEMENTS_JSON_PAIR(type, number, module, name) , name, (name "_b64")
 #define ELEMENTS_JSON_EXTRA(type, name) , name
 #define ELEMENTS_JSON_NAMES                  \
 	COLLECTION_TYPES(ELEMENTS_JSON_PAIR) \
