@@ -3,6 +3,25 @@
 #include <stdint.h>
 #include <string.h>
 
+/* x^16 + x^12 + x^5 + 1 */
+#define POLYNOMIAL 0x1021u
+
+/* remainders[n][byte] is the CRC of that byte and n zero bytes after it. */
+static uint16_t remainders[8][256];
+
+static __attribute__((constructor)) void
+fill_remainders(void)
+{
+	for (unsigned byte = 0; byte < 256; byte++) {
+		unsigned crc = byte << 8;
+
+		for (unsigned bit = 0; bit < 64; bit++) {
+			crc = crc << 1 ^ ((crc & 0x8000) != 0 ? POLYNOMIAL : 0);
+			remainders[bit / 8][byte] = (uint16_t)crc;
+		}
+	}
+}
+
 struct slice
 key_tag(struct slice key)
 {
@@ -21,15 +40,17 @@ int
 key_slot(struct slice key)
 {
 	struct slice tag = key_tag(key);
-	uint16_t crc = 0;
+	const uint8_t *next = tag.data;
+	size_t left = tag.size;
+	unsigned crc = 0;
 
-	/* The polynomial x^16 + x^12 + x^5 + 1, for eight bits at once. */
-	for (size_t i = 0; i < tag.size; i++) {
-		unsigned byte = (crc >> 8) ^ tag.data[i];
-
-		byte ^= byte >> 4;
-		crc = (uint16_t)((unsigned)crc << 8 ^ byte << 12 ^ byte << 5 ^
-		    byte);
-	}
-	return crc % KEY_SLOTS;
+	for (; left >= 8; left -= 8, next += 8)
+		crc = remainders[7][next[0] ^ crc >> 8] ^
+		    remainders[6][next[1] ^ (crc & 0xff)] ^
+		    remainders[5][next[2]] ^ remainders[4][next[3]] ^
+		    remainders[3][next[4]] ^ remainders[2][next[5]] ^
+		    remainders[1][next[6]] ^ remainders[0][next[7]];
+	for (; left > 0; left--, next++)
+		crc = (crc & 0xff) << 8 ^ remainders[0][*next ^ crc >> 8];
+	return (int)(crc % KEY_SLOTS);
 }

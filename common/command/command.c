@@ -117,12 +117,24 @@ flags_fit(enum command_op op, uint32_t flags)
 }
 
 static enum status
+check_slots(const struct command *command, struct error *err)
+{
+	return command->database == SYSTEM_DATABASE &&
+		slice_equal(command->key, slice_of_string(SLOTS_KEY)) &&
+		command->delta == SLOTS_ASSIGN
+	    ? STATUS_OK
+	    : error_set(err, STATUS_INVALID,
+		  "SLOTS has the wrong key, or an unknown step");
+}
+
+static enum status
 check_sizes(const struct command *command, struct error *err)
 {
 	bool is_range = command->op == COMMAND_DELETE_RANGE;
 	bool has_second_key = is_range || command->op == COMMAND_COPY;
 	bool changes = command_is(command->op, COMMAND_CHANGES);
-	bool has_value = command->op == COMMAND_PUT || changes;
+	bool is_slots = command->op == COMMAND_SLOTS;
+	bool has_value = command->op == COMMAND_PUT || changes || is_slots;
 	size_t value_bytes_max = has_value ? VALUE_BYTES_MAX
 	    : has_second_key               ? KEY_BYTES_MAX
 					   : 0;
@@ -141,6 +153,8 @@ check_sizes(const struct command *command, struct error *err)
 	if (is_range && command->value.size > 0 &&
 	    slice_compare(command->key, command->value) >= 0)
 		return error_set(err, STATUS_INVALID, "an empty range");
+	if (is_slots)
+		return check_slots(command, err);
 	return changes ? check_edit(command, err) : STATUS_OK;
 }
 
@@ -211,6 +225,9 @@ command_system_features(const struct command *command)
 		return FEATURES_NUMBERED | FEATURE_CHUNKED_STRINGS;
 	if (is_same_switch(command, command_enable_apply_v2()))
 		return FEATURE_SPACES | FEATURE_APPLY_V2;
+	/* A foreign key must abort a transaction, whose groups are joined. */
+	if (command->op == COMMAND_SLOTS)
+		return FEATURE_SPACES | FEATURE_APPLY_V2 | FEATURE_SHARDS;
 	return FEATURE_SPACES;
 }
 

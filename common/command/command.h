@@ -59,6 +59,11 @@ enum command_combination {
 	COMBINE_NOT = 3, /* of one key */
 };
 
+/* What SLOTS does; these numbers are part of the encoding. */
+enum command_slots_step {
+	SLOTS_ASSIGN = 1, /* stores the slot table that `value` is */
+};
+
 /* These bits are part of the encoding: FORMAT.md, "Batch". */
 enum command_flag {
 	/* At most one of these three, on all operations but DELETE_RANGE. */
@@ -105,7 +110,7 @@ struct command {
 	struct slice value;
 	uint64_t sequence; /* COMMAND_IF_SEQUENCE */
 	int64_t expiry_ms; /* may be negative: then it is past */
-	int64_t delta; /* INCREMENT, OVERWRITE, COMBINE, ELEMENTS */
+	int64_t delta; /* INCREMENT, OVERWRITE, COMBINE, ELEMENTS, SLOTS */
 };
 
 /*

@@ -72,7 +72,8 @@ group_hit_limit(enum group_result result, uint8_t reason, bool is_overwrite)
 	case GROUP_REFUSED:
 		return reason == ELEMENTS_TOO_LARGE ||
 		    reason == ELEMENTS_UNKNOWN_FORM ||
-		    reason == ELEMENTS_TOO_MANY || reason == ELEMENTS_LARGE;
+		    reason == ELEMENTS_TOO_MANY || reason == ELEMENTS_LARGE ||
+		    reason == ELEMENTS_FOREIGN_KEY;
 	default:
 		return false;
 	}

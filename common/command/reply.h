@@ -35,7 +35,7 @@ enum group_result {
 	GROUP_NO_PLACE = 5,
 	/* The value is none that the command takes; `reason` is its type. */
 	GROUP_WRONG_TYPE = 6,
-	GROUP_REFUSED = 7, /* by an ELEMENTS; `reason` says why */
+	GROUP_REFUSED = 7, /* `reason` says why */
 	/* Not encoded. The batch is full; send it and all later ones again. */
 	GROUP_REPLY_FULL = 8,
 };
@@ -63,9 +63,9 @@ struct reply_group {
 };
 
 /*
- * Returns true if a group failed at a limit of the store, or on a value that
- * cannot be read. Such a failure aborts a transaction, so this is part of the
- * format. `is_overwrite`: the failed command is an OVERWRITE.
+ * Returns true if a group failed at a limit of the store, on a value that
+ * cannot be read, or on a key of another shard. Such a failure aborts a
+ * transaction, so this is part of the format. `is_overwrite`: the failed command is an OVERWRITE.
  */
 bool
 group_hit_limit(enum group_result result, uint8_t reason, bool is_overwrite);

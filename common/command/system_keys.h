@@ -39,6 +39,11 @@
 /* A write reports an expired key, or a gap in the reports: change.h. */
 #define CHANGE_EXPIRED_KEY "expired"
 #define CHANGE_EXPIRY_GAP_KEY "expiry:gap"
+/* The slots of this shard: common/shard/slot_table.h. */
+#define SLOTS_KEY "slots"
+/* A row of the map of shards, by number: common/shard/shard_info.h. */
+#define SHARD_KEY_PREFIX "shard/"
+#define SHARD_KEYS_END "shard0" /* sorts after all rows */
 
 /* Temporary entries, which expire */
 
@@ -56,6 +61,8 @@
 #define APPLY_V2_KEY "apply-v2"
 /* A READ carries the version of the collection rules: collection_version.h. */
 #define COLLECTION_VERSION_KEY "rules"
+/* A CHECK or a read only takes a position in a batch. */
+#define PLACEHOLDER_KEY "placeholder"
 /* A COLLECT deletes the entries of a large value: garbage_scan.h. */
 #define COLLECT_KEY "janitor"
 /* A group carries scripts to the leader: common/ipc/script_batch.h. */

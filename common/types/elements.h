@@ -119,6 +119,9 @@ enum elements_reason {
 	ELEMENTS_ID_TOO_SMALL = 11, /* a stream has later entries */
 	ELEMENTS_NO_ID = 12, /* the stream has used the greatest id */
 	ELEMENTS_ADDED_TOO_FEW = 13, /* the stream has more entries */
+	/* Of any operation: common/command/FORMAT.md, "Shards". */
+	ELEMENTS_FOREIGN_KEY = 14,
+	ELEMENTS_WRONG_SLOT_TABLE = 15,
 };
 
 /* Begins a mutation of a hash or a set. */

@@ -41,6 +41,7 @@
 #include "frontend/core/watch/watch.h"
 #include "frontend/core/store/snapshots.h"
 #include "frontend/core/store/write_status.h"
+#include "frontend/core/worker/front_shard.h"
 #include "frontend/write_client/write_client.h"
 
 #define TICK_MS 1000
@@ -209,6 +210,7 @@ static enum status
 store_open(struct front *front, struct error *err)
 {
 	reader_open(front);
+	front_shard_open(front);
 	quotas_open(front);
 	front->identities = identities_create(front);
 	if (write_client_open(front, err) != STATUS_OK ||
@@ -558,6 +560,7 @@ on_close(void *context)
 	loop_timer_close(front->pause_timer);
 	front_memory_close(front);
 	write_status_close(front->write_status);
+	front_shard_close(front);
 	snapshots_close(front->snapshots);
 	cold_reads_close(front->cold);
 	damage_reporter_close(front->damage);
@@ -583,9 +586,10 @@ refresh_reader(struct front *front)
 	uint64_t suppressed;
 	struct error err;
 
-	if (view_reader_idle_refresh(front->reader, &err) != STATUS_OK &&
-	    log_limiter_pass(
-		&front->refresh_log, loop_now_ms(front->loop), &suppressed))
+	if (view_reader_idle_refresh(front->reader, &err) == STATUS_OK)
+		front_shard_update(front);
+	else if (log_limiter_pass(&front->refresh_log, loop_now_ms(front->loop),
+		     &suppressed))
 		log_event(LOG_WARN, "store_not_readable",
 		    "reason=\"%s\" suppressed=%" PRIu64, err.text, suppressed);
 	tell_total(METRIC_VIEW_REFRESHES, &front->told_view,

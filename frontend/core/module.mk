@@ -12,7 +12,7 @@ $(call library,frontend/core,\
     messaging/message_audit.c messaging/messages.c \
     session/chunk_upgrade.c \
     session/collection_version.c session/identity.c session/pending_writes.c \
-    session/prefix_delete.c \
+    session/prefix_delete.c session/routing.c \
     session/refusals.c session/reply_source.c session/reservations.c \
     session/session.c \
     session/session_accept.c session/session_limits.c session/session_memory.c \
@@ -20,14 +20,14 @@ $(call library,frontend/core,\
     session/write_quota.c \
     store/buckets.c store/cold_reads.c store/entity_tags.c \
     store/element_walk.c store/queue_probe.c store/write_effect.c \
-    store/key_reader.c store/reads.c \
+    store/key_reader.c store/reads.c store/stored_map.c \
     store/tcp_reader.c store/value_chunks.c store/value_view.c \
     store/lookups.c store/snapshots.c store/write_status.c \
     trace/trace_sampler.c trace/trace_words.c \
     watch/feed_waiter.c watch/watch.c watch/watch_cause.c watch/watch_cursor.c \
-    worker/client_limits.c worker/cpu_time.c worker/front.c \
+    worker/client_limits.c worker/cpu_time.c worker/front.c worker/front_shard.c \
     worker/memory_quota.c worker/periodic_job.c worker/tally.c,\
-    common/base common/log common/codec common/types common/command common/os\
+    common/base common/log common/codec common/types common/command common/shard common/os\
     common/lsm/table common/lsm/view common/metrics common/loop common/net common/tls common/worker\
     common/ipc common/pubsub common/feed common/quota common/executor frontend/write_client frontend/protocol\
     frontend/access,)

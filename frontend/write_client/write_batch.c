@@ -3,6 +3,8 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/command/growth.h"
+#include "common/shard/slot.h"
+#include "common/types/elements.h"
 #include "frontend/write_client/write_client.h"
 
 #define TOKENS_MIN 64
@@ -232,6 +234,53 @@ weight(enum group_result result)
 	    : result;
 }
 
+static inline bool
+is_foreign(const struct reply_group *group)
+{
+	return group->result == GROUP_REFUSED &&
+	    group->reason == ELEMENTS_FOREIGN_KEY;
+}
+
+/* Finds the commands that the store has refused, in ascending order. */
+struct refusal_search {
+	struct batch_cursor commands;
+	uint64_t sequence; /* of the next command */
+	struct error error; /* of the last refusal */
+};
+
+/* Returns the result of an owner of whose `count` groups one is foreign. */
+static __attribute__((noinline)) struct write_result
+translate_refusal(struct refusal_search *search,
+    const struct write_result *evaluated, size_t count)
+{
+	struct reply_cursor results = evaluated->commands;
+	struct reply_group group = evaluated->group;
+	struct command command = {0};
+	/* An earlier batch has taken some of the owner's groups. */
+	bool has_effect = group.sequence < search->sequence;
+	uint64_t refused = 0;
+	bool is_group_end;
+
+	for (size_t i = 0; i < count; i++) {
+		CHECK(i == 0 || reply_cursor_next_group(&results, &group));
+		has_effect |= group.result == GROUP_APPLIED;
+		if (refused == 0 && is_foreign(&group))
+			refused = group.sequence + group.failed;
+	}
+	if (has_effect)
+		return (struct write_result){.outcome = WRITE_UNKNOWN,
+		    .status = STATUS_UNKNOWN,
+		    .reason = "some of the keys belong to another shard"};
+	for (; search->sequence <= refused; search->sequence++)
+		CHECK(batch_cursor_next(
+		    &search->commands, &command, &is_group_end));
+	slot_set_moved(
+	    &search->error, slot_of_key(command.database, command.key));
+	return (struct write_result){.outcome = WRITE_NOT_APPLIED,
+	    .status = STATUS_MOVED,
+	    .reason = search->error.text};
+}
+
 void
 write_batch_deliver(const struct write_batch *batch, const struct reply *reply,
     void (*on_result)(
@@ -242,10 +291,14 @@ write_batch_deliver(const struct write_batch *batch, const struct reply *reply,
 	struct write_result result = {.outcome = WRITE_EVALUATED};
 	const struct reply_cursor *next = &start;
 	struct write_part *part = batch->begun;
+	struct refusal_search search;
 	struct reply_cursor cursor;
 
 	if (batch->is_reported)
 		return;
+	search.commands =
+	    batch_builder_since(&batch->builder, &(struct batch_mark){0});
+	search.sequence = reply->first_sequence + 1;
 	for (; UNLIKELY(part != NULL); part = part->before) {
 		part->results.next = next;
 		next = &part->results;
@@ -255,15 +308,25 @@ write_batch_deliver(const struct write_batch *batch, const struct reply *reply,
 	for (size_t i = 0; i < batch->token_count; i++) {
 		struct write_token token = batch->tokens[i];
 		struct reply_group group;
+		bool has_foreign_key;
 
 		CHECK(reply_cursor_next_group(&cursor, &result.group));
+		has_foreign_key = is_foreign(&result.group);
 		result.commands = cursor;
 		result.worst = result.group.result;
 		for (; UNLIKELY(token.groups > 1); token.groups--) {
 			CHECK(reply_cursor_next_group(&cursor, &group));
 			if (weight(group.result) > weight(result.worst))
 				result.worst = group.result;
+			has_foreign_key |= is_foreign(&group);
 		}
-		on_result(context, token.owner, &result);
+		if (UNLIKELY(has_foreign_key)) {
+			const struct write_result refusal = translate_refusal(
+			    &search, &result, batch->tokens[i].groups);
+
+			on_result(context, token.owner, &refusal);
+		} else {
+			on_result(context, token.owner, &result);
+		}
 	}
 }

@@ -50,7 +50,10 @@ struct write_result {
 	struct reply_group group;
 	struct reply_cursor commands;
 	enum group_result worst; /* of all groups */
-	/* If not: BUSY, NO_SPACE, TIMEOUT, UNAVAILABLE, INVALID, UNKNOWN. */
+	/*
+	 * If not: BUSY, NO_SPACE, TIMEOUT, UNAVAILABLE, INVALID, UNKNOWN, or
+	 * MOVED for a foreign key (common/shard/slot.h).
+	 */
 	enum status status;
 	/*
 	 * The cause, borrowed for the length of the call. It never states the

@@ -1,5 +1,7 @@
 #include "frontend/write_client/write_submit.h"
 
+#include "common/command/system_keys.h"
+
 enum status
 write_submit_draft(struct write_client *client, write_add_fn *add,
     const void *source, struct write_draft *out, struct error *err)
@@ -90,8 +92,9 @@ write_submit_batch(struct write_client *client,
 bool
 write_submit_barrier(struct write_client *client, void *token)
 {
-	const struct command check = {
-	    .op = COMMAND_CHECK, .key = slice_of_string("barrier")};
+	const struct command check = {.op = COMMAND_CHECK,
+	    .database = SYSTEM_DATABASE,
+	    .key = slice_of_string(PLACEHOLDER_KEY)};
 	struct error ignored;
 
 	return write_submit_group(client, &check, 1, token, &ignored) ==

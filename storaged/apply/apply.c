@@ -13,6 +13,7 @@
 #include "common/lsm/record/entry.h"
 #include "common/types/elements.h"
 #include "storaged/apply/evaluate.h"
+#include "storaged/apply/ownership.h"
 #include "storaged/apply/store_format.h"
 #include "storaged/apply/write_set.h"
 
@@ -23,6 +24,7 @@ struct apply {
 	uint64_t clock_ms;
 	bool leaps_back; /* see apply_allow_leaps() */
 	struct store_format format;
+	struct ownership ownership;
 	struct writers *writers; /* owned */
 	struct write_set *writes; /* owned; empty between batches */
 	struct buffer reply_buffer; /* the last reply */
@@ -51,6 +53,7 @@ apply_close(struct apply *apply)
 {
 	if (apply == NULL)
 		return;
+	ownership_deinit(&apply->ownership);
 	writers_close(apply->writers);
 	write_set_close(apply->writes);
 	buffer_deinit(&apply->reply_buffer);
@@ -226,11 +229,18 @@ apply_writes(struct apply *apply, const struct batch *batch,
 	evaluation.is_apply_v2 =
 	    (apply->format.features & FEATURE_APPLY_V2) != 0;
 	evaluation.seed = u64_load(apply->format.seed);
+	if (UNLIKELY((apply->format.features & FEATURE_SHARDS) != 0))
+		evaluation.ownership = &apply->ownership;
 	buffer_clear(&apply->reply_buffer, REPLY_KEEP_BYTES_MAX);
-	if (batch->reads ||
+	if (evaluation.ownership != NULL &&
+	    ownership_load(&evaluation, err) != STATUS_OK)
+		status = err->code;
+	else if (batch->reads ||
 	    UNLIKELY(needs_format && apply->format.spaces.mark_bytes == 0) ||
 	    UNLIKELY(
-		batch->range_count > 0 && evaluation.rules > ELEMENTS_RULES))
+		batch->range_count > 0 && evaluation.rules > ELEMENTS_RULES) ||
+	    (evaluation.ownership != NULL &&
+		!ownership_admits_batch(&evaluation)))
 		status =
 		    evaluate_reading(&evaluation, &apply->reply_buffer, err);
 	else
@@ -309,6 +319,12 @@ uint32_t
 apply_features(const struct apply *apply)
 {
 	return apply->format.features;
+}
+
+uint64_t
+apply_shards_sequence(const struct apply *apply)
+{
+	return apply->ownership.changed_sequence;
 }
 
 size_t

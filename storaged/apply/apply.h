@@ -87,6 +87,12 @@ const struct key_spaces *apply_spaces(const struct apply *apply);
 /* Returns the format features that the store has used. */
 uint32_t apply_features(const struct apply *apply);
 
+/*
+ * Returns the first sequence of the last batch that may have changed the slot
+ * table or the map of shards; 0 if this process has applied none.
+ */
+uint64_t apply_shards_sequence(const struct apply *apply);
+
 /* How many writers are known. */
 size_t apply_writer_count(const struct apply *apply);
 

@@ -9,9 +9,11 @@
 #include "common/command/read.h"
 #include "common/command/reply.h"
 #include "common/lsm/record/entry.h"
+#include "common/types/elements.h"
 #include "storaged/apply/apply.h"
 #include "storaged/apply/evaluate_private.h"
 #include "storaged/apply/held_value.h"
+#include "storaged/apply/ownership.h"
 #include "storaged/apply/write_set.h"
 
 /* More than a group's head and failure take, old values not included. */
@@ -28,6 +30,7 @@ struct state {
 	struct reply_builder reply;
 	uint64_t sequence; /* of the next command */
 	bool checks_failed; /* the last group that others hang on did */
+	bool ends_batch; /* later groups need the next slot table */
 	struct look_ahead *ahead;
 	struct taken taken;
 	struct arena *memory; /* of a step */
@@ -275,6 +278,17 @@ is_for_all(const struct command *command)
 	    command->key.size + command->value.size == 0;
 }
 
+/* Returns false, with the reason in its reply, if the step has a foreign key. */
+static __attribute__((noinline)) bool
+is_owned(struct state *state, struct step *step)
+{
+	state->ends_batch |= step->command.op == COMMAND_SLOTS;
+	if (ownership_admits(state->evaluation, &step->command))
+		return true;
+	step->reply.reason = ELEMENTS_FOREIGN_KEY;
+	return false;
+}
+
 /* Takes one command of a group; *result is APPLIED if it went well. */
 static enum status
 take_step(struct state *state, struct batch_cursor *cursor, struct step *step,
@@ -304,6 +318,11 @@ take_step(struct state *state, struct batch_cursor *cursor, struct step *step,
 	if (state->checks_failed &&
 	    (step->command.flags & COMMAND_IF_CHECKED) != 0) {
 		*result = GROUP_CONDITION_FAILED;
+		return STATUS_OK;
+	}
+	if (UNLIKELY(state->evaluation->ownership != NULL) &&
+	    !is_owned(state, step)) {
+		*result = GROUP_REFUSED;
 		return STATUS_OK;
 	}
 	if (!locate(state->evaluation, &step->command)) {
@@ -513,7 +532,7 @@ evaluate_groups(struct state *state, struct error *err)
 	enum status status = STATUS_OK;
 
 	while (cursor.next < cursor.end && status == STATUS_OK &&
-	    failure.result != GROUP_REPLY_FULL) {
+	    failure.result != GROUP_REPLY_FULL && !state->ends_batch) {
 		uint32_t count =
 		    may_join ? batch_cursor_transaction_size(cursor) : 1;
 

@@ -11,6 +11,7 @@
 struct apply_store;
 struct batch;
 struct key_spaces;
+struct ownership;
 struct write_set;
 
 struct evaluation {
@@ -22,6 +23,7 @@ struct evaluation {
 	unsigned rules; /* for values that are no strings */
 	bool chunks_strings; /* the store has FEATURE_CHUNKED_STRINGS */
 	bool is_apply_v2; /* the store has FEATURE_APPLY_V2 */
+	struct ownership *ownership; /* NULL without FEATURE_SHARDS */
 	uint64_t seed; /* of new large ones */
 	struct slice last_key; /* to be written first; or empty */
 	struct slice last_value;

@@ -6,13 +6,13 @@ $(call library,storaged/apply,\
     large_value.c list_search.c list_value.c look_ahead.c member_scores.c \
     ordered_value.c removed_elements.c score_range.c sorted_set_value.c step.c \
     bucket_merge.c large_nodes.c node_pool.c open_head.c part_prefetch.c \
-    held_value.c inline_value.c \
+    held_value.c inline_value.c ownership.c \
     undo_log.c store_format.c stream_value.c write_set.c writers.c,\
-    common/base common/codec common/types common/command common/lsm/record,)
+    common/base common/codec common/types common/command common/shard common/lsm/record,)
 $(call unit_tests,storaged/apply,\
     test_chunked_value test_group_references \
     test_apply test_apply_limits test_commands test_groups test_list_value \
-    test_in_place test_node_pool \
+    test_in_place test_node_pool test_ownership \
     test_look_ahead test_released_results test_replay \
     test_sorted_set_value test_store_format test_streams \
     test_timed_hash test_transactions test_types test_write_set \

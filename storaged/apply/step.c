@@ -21,6 +21,7 @@
 #include "storaged/apply/field_schedule.h"
 #include "storaged/apply/large_value.h"
 #include "storaged/apply/open_head.h"
+#include "storaged/apply/ownership.h"
 #include "storaged/apply/type_apply.h"
 #include "storaged/apply/write_set.h"
 
@@ -633,6 +634,8 @@ evaluate_command(struct step *step)
 		return evaluate_persist(step);
 	case COMMAND_DELETE_RANGE:
 		return evaluate_delete_range(step);
+	case COMMAND_SLOTS:
+		return ownership_assign(step);
 	case COMMAND_OVERWRITE:
 	case COMMAND_BITS:
 	case COMMAND_ADD:

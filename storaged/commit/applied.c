@@ -4,6 +4,7 @@
  */
 #include <inttypes.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/command/batch.h"
@@ -287,7 +288,7 @@ commit_create(const struct shard_config *config, struct tree *tree,
 	    .pass = store_pass,
 	    .delete_range = store_delete_range,
 	};
-	commit->point.sequence = point->sequence;
+	commit->point.sequence = commit->opened_sequence = point->sequence;
 	if (is_replicated) {
 		commit->point.applied_index = point->applied_index;
 		commit->point.applied_term = point->applied_term;
@@ -393,10 +394,12 @@ commit_apply(struct commit *commit, const struct batch *batch,
 	/*
 	 * The first release takes such a batch in a journal for damage, and
 	 * the recovery point that comes with a flush for what it is. A store
-	 * that gets APPLY_V2 already has a manifest which that release refuses.
+	 * that gets APPLY_V2 without SHARDS already has a manifest which that
+	 * release refuses.
 	 */
 	if (commit_features(commit) != features &&
-	    (commit_features(commit) & ~features & FEATURE_APPLY_V2) == 0)
+	    (commit_features(commit) & ~features &
+		(FEATURE_APPLY_V2 | FEATURE_SHARDS)) != FEATURE_APPLY_V2)
 		scheduler_request_flush(commit->scheduler, point->sequence);
 	if (batch->kind != BATCH_TICK)
 		scheduler_note_applied(commit->scheduler, batch->bytes.size);
@@ -450,6 +453,11 @@ publish_spaces(struct commit *commit)
 	control_set_features(tree_control(commit->tree),
 	    apply_features(commit->apply) |
 		commit->config->options.first_features);
+	/* The tables may hold changes that readers have not seen. */
+	if (UNLIKELY((apply_features(commit->apply) & FEATURE_SHARDS) != 0))
+		control_publish_shards(tree_control(commit->tree),
+		    u64_max(apply_shards_sequence(commit->apply),
+			commit->opened_sequence));
 }
 
 /* After the sequence, so that a scan can read the state that was counted. */

@@ -123,6 +123,8 @@ control_load(const struct control *control, struct control_state *out)
 	    &block->published_sequence, memory_order_acquire);
 	out->spaces =
 	    atomic_load_explicit(&block->spaces, memory_order_acquire);
+	out->shards_sequence =
+	    atomic_load_explicit(&block->shards_sequence, memory_order_acquire);
 	out->view_number =
 	    atomic_load_explicit(&block->view_number, memory_order_acquire);
 	out->incarnation =
@@ -209,6 +211,13 @@ control_publish_spaces(struct control *control, uint64_t spaces)
 {
 	atomic_store_explicit(
 	    &control->block->spaces, spaces, memory_order_release);
+}
+
+void
+control_publish_shards(struct control *control, uint64_t sequence)
+{
+	atomic_store_explicit(
+	    &control->block->shards_sequence, sequence, memory_order_release);
 }
 
 void

@@ -70,6 +70,7 @@ struct control_state {
 	uint64_t store_clock_ms; /* the greatest stamp published */
 	uint64_t published_sequence; /* the greatest one that may be read */
 	uint64_t spaces; /* common/command/key_space.h, as one word */
+	uint64_t shards_sequence; /* control_publish_shards() */
 	uint64_t view_number; /* 0: none yet; may have CONTROL_RETIRED */
 	uint64_t incarnation; /* how often the block was created */
 	int64_t clock_offset_ms; /* monotonic clock to this node's */
@@ -120,6 +121,13 @@ void control_publish_index(struct control *control, uint64_t index);
  * after this. A release store.
  */
 void control_publish_spaces(struct control *control, uint64_t spaces);
+
+/*
+ * Tells readers to load the slot table again. Neither the table nor the map of
+ * shards has changed after the batch that has `sequence`, which is published
+ * after this. The word is 0 in a store without FEATURE_SHARDS. A release store.
+ */
+void control_publish_shards(struct control *control, uint64_t sequence);
 
 /* Sets what readers add to the monotonic clock to know the time. */
 void control_set_clock_offset(struct control *control, int64_t offset_ms);

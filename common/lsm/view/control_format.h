@@ -13,8 +13,8 @@
  * view number keeps its place in all versions: who puts another block under
  * the name stores 0 there, which sends the readers of this one to look.
  *
- * The third line is not needed to read. A release that does not know it leaves
- * it as it is, at first zeroes.
+ * A release that does not know a later word leaves it as it is, at first zero.
+ * Of those, readers need only shards_sequence.
  */
 #ifndef COMMON_LSM_VIEW_CONTROL_FORMAT_H
 #define COMMON_LSM_VIEW_CONTROL_FORMAT_H
@@ -53,9 +53,10 @@ struct control_block {
 	_Atomic uint64_t has_new_table_format;
 	_Atomic uint64_t features; /* 0 from a storaged before 0.5.0 */
 	_Atomic uint64_t is_space_for_compaction;
+	_Atomic uint64_t shards_sequence; /* control_publish_shards() */
 };
 
-_Static_assert(sizeof(struct control_block) == 200, "layout");
+_Static_assert(sizeof(struct control_block) == 208, "layout");
 _Static_assert(sizeof(_Atomic uint64_t) == 8, "layout");
 
 #endif

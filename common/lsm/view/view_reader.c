@@ -4,9 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/arena.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
+#include "common/command/system_keys.h"
 #include "common/lsm/record/live_entry.h"
 #include "common/lsm/table/block_cache.h"
 #include "common/lsm/table/table_misses.h"
@@ -20,6 +22,7 @@
 #include "common/os/bus_guard.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
+#include "common/shard/slot_table.h"
 #include "common/store/store_layout.h"
 
 /* Views that may come and go while one refresh tries to open them. */
@@ -27,6 +30,9 @@
 
 /* A view that cannot be opened is not tried again at once for each request. */
 #define RETRY_INTERVAL_NS (10 * UINT64_C(1000000))
+
+/* Equals no word of a control block, so the next refresh loads the table. */
+#define SHARDS_SEQUENCE_UNKNOWN UINT64_MAX
 
 struct view_reader {
 	char runtime[PATH_BYTES_MAX];
@@ -40,6 +46,9 @@ struct view_reader {
 	struct table_misses *misses; /* of lookups; NULL: they wait */
 	uint64_t view_number; /* of `view` under `control`; 0: neither */
 	struct control_state state; /* at the last refresh */
+	struct slot_table *slots; /* retained; NULL: the store has none */
+	uint64_t shards_sequence; /* the word for which `slots` is current */
+	uint64_t shards_version;
 	uint64_t adopted_count;
 	uint64_t now_ms; /* 0: not asked for since the refresh */
 	bool is_fresh; /* the last refresh succeeded */
@@ -50,6 +59,7 @@ struct view_reader {
 };
 
 static enum status move_on(struct view_reader *reader, struct error *err);
+static enum status load_slots(struct view_reader *reader, struct error *err);
 static enum status load_state(struct view_reader *reader, struct error *err);
 static enum status load_guarded(void *context, struct error *err);
 static enum status find_control(struct view_reader *reader, struct error *err);
@@ -87,6 +97,7 @@ view_reader_pin(struct view_reader *reader)
 
 	CHECK(reader->is_fresh);
 	pinned->view = view_retain(reader->view);
+	pinned->slots = slot_table_retain(reader->slots);
 	pinned->now_ms = now_ms;
 	pinned->control = NULL;
 	pinned->cache = NULL;
@@ -98,10 +109,22 @@ view_reader_close(struct view_reader *reader)
 {
 	if (reader == NULL)
 		return;
+	slot_table_close(reader->slots);
 	view_close(reader->view);
 	control_close(reader->control);
 	block_cache_close(reader->cache);
 	mem_free(reader);
+}
+
+/* Completes a refresh, after the view and the sequence agree. */
+static inline enum status
+finish_refresh(struct view_reader *reader, struct error *err)
+{
+	reader->now_ms = 0;
+	reader->is_fresh = true;
+	return LIKELY(reader->state.shards_sequence == reader->shards_sequence)
+	    ? STATUS_OK
+	    : load_slots(reader, err);
 }
 
 enum status
@@ -113,11 +136,8 @@ view_reader_refresh(struct view_reader *reader, struct error *err)
 	 */
 	if (LIKELY(reader->view_number != 0) &&
 	    LIKELY(load_state(reader, err) == STATUS_OK) &&
-	    LIKELY(reader->state.view_number == reader->view_number)) {
-		reader->now_ms = 0;
-		reader->is_fresh = true;
-		return STATUS_OK;
-	}
+	    LIKELY(reader->state.view_number == reader->view_number))
+		return finish_refresh(reader, err);
 	return move_on(reader, err);
 }
 
@@ -356,6 +376,18 @@ view_reader_spaces(const struct view_reader *reader)
 	return spaces;
 }
 
+struct slot_table *
+view_reader_slots(const struct view_reader *reader)
+{
+	return reader->slots;
+}
+
+uint64_t
+view_reader_shards_version(const struct view_reader *reader)
+{
+	return reader->shards_version;
+}
+
 uint64_t
 view_reader_sequence(const struct view_reader *reader)
 {
@@ -424,7 +456,9 @@ view_reader_sample(struct view_reader *reader, struct slice start,
 	const struct view_scan_options options = {.start = start,
 	    .end = end,
 	    .sequence_max = reader->state.published_sequence,
-	    .now_ms = view_reader_now_ms(reader)};
+	    .now_ms = view_reader_now_ms(reader),
+	    .slots = reader->slots,
+	    .spaces = view_reader_spaces(reader)};
 
 	if (reader->is_fresh)
 		view_sample(reader->view, &options, count, estimate, visitor);
@@ -510,10 +544,8 @@ move_on(struct view_reader *reader, struct error *err)
 		if (try_view(reader, number, &is_final, err) == STATUS_OK) {
 			if (!is_final)
 				continue;
-			reader->now_ms = 0;
-			reader->is_fresh = true;
 			reader->failed_number = 0;
-			return STATUS_OK;
+			return finish_refresh(reader, err);
 		}
 		if (is_final)
 			return give_up(reader, number, err);
@@ -521,6 +553,41 @@ move_on(struct view_reader *reader, struct error *err)
 	error_set(err, STATUS_UNAVAILABLE,
 	    "the view changed %d times while it was being opened", RELOADS_MAX);
 	return give_up(reader, number, err);
+}
+
+/* Blocks on the disk: no key can be read without the table. */
+static enum status
+load_slots(struct view_reader *reader, struct error *err)
+{
+	const struct control_state *state = &reader->state;
+	struct key_spaces spaces = view_reader_spaces(reader);
+	struct table_misses *misses = view_reader_defer(reader, NULL);
+	enum lookup found = LOOKUP_ABSENT;
+	enum status status = STATUS_OK;
+	struct arena memory = {0};
+	struct entry entry;
+	struct slice key;
+
+	if (state->shards_sequence != 0 &&
+	    key_space_place(&spaces, SYSTEM_DATABASE,
+		slice_of_string(SLOTS_KEY), &memory, &key))
+		status = view_reader_get(reader, key, &entry, &found, err);
+	if (status == STATUS_OK) {
+		slot_table_close(reader->slots);
+		reader->slots = found == LOOKUP_FOUND
+		    ? slot_table_decode_stored(entry.value)
+		    : NULL;
+		/* The word may announce a batch that is not published yet. */
+		reader->shards_sequence =
+		    state->shards_sequence <= state->published_sequence
+		    ? state->shards_sequence
+		    : SHARDS_SEQUENCE_UNKNOWN;
+		reader->shards_version++;
+	}
+	arena_deinit(&memory);
+	(void)view_reader_defer(reader, misses);
+	return status == STATUS_OK ? STATUS_OK
+				   : give_up(reader, reader->view_number, err);
 }
 
 /* A block whose page cannot be read is let go of. */
@@ -596,6 +663,7 @@ find_control(struct view_reader *reader, struct error *err)
 	reader->control = found;
 	reader->view_number = 0;
 	reader->failed_number = 0;
+	reader->shards_sequence = SHARDS_SEQUENCE_UNKNOWN;
 	reader->is_fresh = false;
 	return STATUS_OK;
 }

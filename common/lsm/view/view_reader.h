@@ -69,6 +69,7 @@
 struct buffer;
 struct clock;
 struct range_set;
+struct slot_table;
 struct table_misses;
 struct view;
 struct view_description;
@@ -190,6 +191,15 @@ uint64_t view_reader_lag_ms(const struct view_reader *reader);
 /* In which spaces keys stand, at that sequence. */
 struct key_spaces view_reader_spaces(const struct view_reader *reader);
 
+/*
+ * Returns the slot table at that sequence, or NULL if the store has none. It is
+ * borrowed until the next refresh.
+ */
+struct slot_table *view_reader_slots(const struct view_reader *reader);
+
+/* Grows whenever the slot table or the map of shards may have changed. */
+uint64_t view_reader_shards_version(const struct view_reader *reader);
+
 /* The sequence up to which reads see everything. */
 uint64_t view_reader_sequence(const struct view_reader *reader);
 
@@ -215,7 +225,10 @@ uint64_t view_reader_take_damaged(struct view_reader *reader);
 uint64_t view_reader_key_estimate(
     struct view_reader *reader, struct slice start, struct slice end);
 
-/* Adds `count` samples of that range to the estimate: see view_sample(). */
+/*
+ * Adds `count` samples of that range to the estimate: see view_sample(). A
+ * foreign key is no hit.
+ */
 void view_reader_sample(struct view_reader *reader, struct slice start,
     struct slice end, size_t count, struct key_estimate *estimate,
     const struct view_sample_visitor *visitor);

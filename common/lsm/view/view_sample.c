@@ -8,6 +8,7 @@
 #include "common/lsm/view/view.h"
 #include "common/lsm/view/view_private.h"
 #include "common/os/bus_guard.h"
+#include "common/shard/slot_table.h"
 
 /* Multiples of 2^64 / phi spread evenly, however many of them are used. */
 #define GOLDEN_STEP UINT64_C(0x9e3779b97f4a7c15)
@@ -175,7 +176,10 @@ is_live_in_range(
 	return entry_is_live(entry, options->now_ms) &&
 	    slice_compare(entry->key, options->start) >= 0 &&
 	    (options->end.size == 0 ||
-		slice_compare(entry->key, options->end) < 0);
+		slice_compare(entry->key, options->end) < 0) &&
+	    (options->slots == NULL || !options->slots->stores_foreign_keys ||
+		!slot_table_is_foreign_stored(
+		    options->slots, &options->spaces, entry->key));
 }
 
 static enum status

@@ -15,6 +15,7 @@
 #include "common/lsm/view/view.h"
 #include "common/lsm/view/view_private.h"
 #include "common/os/bus_guard.h"
+#include "common/shard/slot_table.h"
 
 /* What is kept from one page to the next, and from a scan to another. */
 #define BYTES_KEEP_MAX (1u << 20)
@@ -31,6 +32,8 @@ struct view_scan {
 	uint64_t sequence_max;
 	uint64_t now_ms;
 	struct table_misses *misses; /* borrowed; NULL: it waits for the disk */
+	struct slot_table *slots; /* retained; NULL: no key is foreign */
+	struct key_spaces spaces;
 	bool is_reverse;
 	struct buffer bound; /* the end; backwards the first key to be shown */
 	struct iterator *it; /* made by the first call, under the guard */
@@ -102,6 +105,7 @@ view_scan_create(struct view *view, const struct view_scan_options *options)
 	    slice_compare(options->start, options->end) >= 0;
 	buffer_append_slice(&scan->resume, options->start);
 	buffer_append_slice(&scan->bound, options->end);
+	view_scan_hide_foreign(scan, options->slots, &options->spaces);
 	return scan;
 }
 
@@ -132,6 +136,17 @@ view_scan_since(struct view_scan *scan, uint64_t sequence)
 }
 
 void
+view_scan_hide_foreign(struct view_scan *scan, struct slot_table *slots,
+    const struct key_spaces *spaces)
+{
+	CHECK(scan->it == NULL && scan->slots == NULL);
+	if (slots == NULL || !slots->stores_foreign_keys)
+		return;
+	scan->slots = slot_table_retain(slots);
+	scan->spaces = *spaces;
+}
+
+void
 view_scan_close(struct view_scan *scan)
 {
 	struct view *view;
@@ -139,6 +154,7 @@ view_scan_close(struct view_scan *scan)
 	if (scan == NULL)
 		return;
 	view = scan->view;
+	slot_table_close(scan->slots);
 	if (scan->it != NULL && !scan->is_failed && scan->since == 0)
 		scan->spare_it = scan->it;
 	else
@@ -499,7 +515,10 @@ is_live(struct view_scan *scan, const struct entry *entry)
 	if (entry->kind != ENTRY_PUT ||
 	    (scan->since > 0 && entry->sequence <= scan->since) ||
 	    (!entry_is_live(entry, scan->now_ms) &&
-		!has_damaged_fields(scan, entry)))
+		!has_damaged_fields(scan, entry)) ||
+	    (UNLIKELY(scan->slots != NULL) &&
+		slot_table_is_foreign_stored(
+		    scan->slots, &scan->spaces, entry->key)))
 		return false;
 	if (range_set_is_empty(&scan->ranges))
 		return true;

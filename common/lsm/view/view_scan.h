@@ -27,9 +27,11 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
+#include "common/command/key_space.h"
 #include "common/lsm/record/entry.h"
 #include "common/lsm/record/key_count.h"
 
+struct slot_table;
 struct view;
 struct view_scan;
 
@@ -41,6 +43,9 @@ struct view_scan_options {
 	struct slice end; /* the first that is not; empty: none */
 	uint64_t sequence_max;
 	uint64_t now_ms;
+	/* If not NULL, the keys that are foreign by this table are hidden. */
+	struct slot_table *slots;
+	struct key_spaces spaces; /* needed with `slots` */
 };
 
 struct view_scan_limits {
@@ -81,6 +86,10 @@ view_scan_backdate(struct view_scan *scan, uint64_t sequence, uint64_t now_ms);
  * after `sequence`. It does not read the tables that have no such entry.
  */
 void view_scan_since(struct view_scan *scan, uint64_t sequence);
+
+/* Makes a scan that was just begun hide foreign keys. `slots` may be NULL. */
+void view_scan_hide_foreign(struct view_scan *scan, struct slot_table *slots,
+    const struct key_spaces *spaces);
 
 /* NULL is allowed. */
 void view_scan_close(struct view_scan *scan);

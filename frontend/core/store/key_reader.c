@@ -4,6 +4,7 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/lsm/view/view_scan.h"
 #include "common/os/random.h"
+#include "common/shard/slot_table.h"
 
 void
 key_reader_deinit(struct key_reader *reader)
@@ -24,8 +25,8 @@ place(struct key_reader *reader, unsigned database, struct slice *key)
 	return key_space_place(&spaces, database, *key, &reader->memory, key);
 }
 
-enum status
-key_reader_ask(struct key_reader *reader, unsigned database, struct slice key,
+static inline enum status
+look_up(struct key_reader *reader, unsigned database, struct slice key,
     struct entry *out, bool *found, struct error *err)
 {
 	enum lookup lookup = LOOKUP_ABSENT;
@@ -38,13 +39,39 @@ key_reader_ask(struct key_reader *reader, unsigned database, struct slice key,
 	return STATUS_OK;
 }
 
+/* A key that exists is this shard's, unless the shard stores foreign keys. */
+static __attribute__((noinline)) enum status
+look_up_owned(struct key_reader *reader, unsigned database, struct slice key,
+    struct entry *out, bool *found, struct error *err)
+{
+	const struct slot_table *slots = view_reader_slots(reader->view);
+	enum status status = look_up(reader, database, key, out, found, err);
+
+	if ((status == STATUS_OK && *found && !slots->stores_foreign_keys) ||
+	    !slot_table_is_foreign(slots, database, key))
+		return status;
+	*found = false;
+	return slot_set_moved(err, slot_of_key(database, key));
+}
+
+enum status
+key_reader_ask(struct key_reader *reader, unsigned database, struct slice key,
+    struct entry *out, bool *found, struct error *err)
+{
+	return UNLIKELY(view_reader_slots(reader->view) != NULL)
+	    ? look_up_owned(reader, database, key, out, found, err)
+	    : look_up(reader, database, key, out, found, err);
+}
+
 enum status
 key_reader_find(struct key_reader *reader, unsigned database, struct slice key,
     uint64_t sequence, struct entry *out, bool *found, struct error *err)
 {
+	const struct slot_table *slots = view_reader_slots(reader->view);
 	enum lookup lookup = LOOKUP_ABSENT;
 
-	if (place(reader, database, &key) &&
+	if ((slots == NULL || !slot_table_is_foreign(slots, database, key)) &&
+	    place(reader, database, &key) &&
 	    view_reader_find_at(
 		reader->view, key, sequence, out, &lookup, err) != STATUS_OK)
 		return err->code;
@@ -117,6 +144,7 @@ key_reader_scan(struct key_reader *reader, unsigned database,
 	/* A bucket of expired fields looks like an expired hash to a scan. */
 	if (database == ELEMENTS_DATABASE)
 		view_scan_backdate(*out, UINT64_MAX, 0);
+	view_scan_hide_foreign(*out, view_reader_slots(reader->view), &spaces);
 	return STATUS_OK;
 }
 

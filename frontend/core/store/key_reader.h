@@ -32,7 +32,8 @@ void key_reader_deinit(struct key_reader *reader);
 
 /*
  * Finds what the key has; its own bytes are not in *out. STATUS_COLD where that
- * would wait for the disk, if the view_reader's lookups do not.
+ * would wait for the disk, if the view_reader's lookups do not. STATUS_MOVED
+ * if another shard serves the key.
  */
 enum status
 key_reader_ask(struct key_reader *reader, unsigned database, struct slice key,
@@ -40,7 +41,7 @@ key_reader_ask(struct key_reader *reader, unsigned database, struct slice key,
 
 /*
  * Like key_reader_ask(), as of the write `sequence`, and including expired
- * entries: view_reader_find_at().
+ * entries: view_reader_find_at(). A foreign key is absent.
  */
 enum status key_reader_find(struct key_reader *reader, unsigned database,
     struct slice key, uint64_t sequence, struct entry *out, bool *found,
@@ -63,7 +64,7 @@ void key_reader_prefetch(struct key_reader *reader, unsigned database,
 
 /*
  * Begins a scan. It returns stored keys: see key_reader_strip(). No entry of
- * ELEMENTS_DATABASE counts as expired.
+ * ELEMENTS_DATABASE counts as expired. Foreign keys are skipped.
  */
 enum status key_reader_scan(struct key_reader *reader, unsigned database,
     const struct key_range *range, struct view_scan **out,

@@ -42,6 +42,7 @@ struct evictor;
 struct expiries;
 struct first_user;
 struct front;
+struct front_shard;
 struct identities;
 struct collector;
 struct messages;
@@ -171,6 +172,8 @@ struct front {
 	void *follower;
 	int64_t blocked_count; /* clients: on keys, or by CLIENT PAUSE */
 	struct reads *reads; /* NULL: the node stands alone */
+	struct front_shard *shard;
+	bool is_sharded; /* requests must pass routing_check() */
 	struct net *net;
 	struct tls *tls; /* NULL: clients speak in the clear */
 	uint64_t certificate_end_s; /* since 1970; 0 without one */

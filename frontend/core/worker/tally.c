@@ -139,6 +139,8 @@ tally_reason(enum status status)
 	case STATUS_CONFLICT:
 	case STATUS_NOT_FOUND:
 	case STATUS_VERSION:
+	case STATUS_MOVED:
+	case STATUS_CROSS_SLOT:
 		return METRIC_REASON_INVALID;
 	case STATUS_BUSY:
 	case STATUS_LIMITED:

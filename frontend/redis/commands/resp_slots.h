@@ -11,11 +11,8 @@
 
 #include <stdbool.h>
 
+#include "common/shard/slot.h"
 #include "frontend/redis/commands/resp_commands.h"
-
-/* In place of a slot: there is no key, or there are keys in several. */
-#define SLOT_NONE (-1)
-#define SLOT_SEVERAL (-2)
 
 /* The slot of all keys of a found call. */
 int resp_slot_of(const struct resp_call *call);

@@ -46,12 +46,29 @@ a_tag_alone_decides(void)
 		    key_slot(slice_of_string(whole[i].key)), whole[i].slot);
 }
 
+/* Eight bytes are taken at a time, and the rest one by one. */
+static void
+every_length_agrees_with_the_bitwise_crc(void)
+{
+	uint8_t key[40];
+	unsigned crc = 0;
+
+	for (size_t size = 1; size <= sizeof(key); size++) {
+		key[size - 1] = (uint8_t)(0x80 | size * 37);
+		crc ^= (unsigned)key[size - 1] << 8;
+		for (int bit = 0; bit < 8; bit++)
+			crc = crc << 1 ^ ((crc & 0x8000) != 0 ? 0x1021 : 0);
+		CU_ASSERT_EQUAL(key_slot(slice_of(key, size)), crc % KEY_SLOTS);
+	}
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(keys_are_in_the_slots_of_redis),
 	    SUITE_CASE(a_tag_alone_decides),
+	    SUITE_CASE(every_length_agrees_with_the_bitwise_crc),
 	};
 
 	return suite_run("key_slot", cases, SUITE_COUNT(cases), argc, argv);

@@ -1,0 +1,3 @@
+$(call library,common/shard,shard_info.c shard_map.c slot.c slot_table.c,\
+    common/base common/codec common/command,)
+$(call unit_tests,common/shard,test_shard_map test_slot test_slot_table)

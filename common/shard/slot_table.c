@@ -1,0 +1,240 @@
+#include "common/shard/slot_table.h"
+
+#include <string.h>
+
+#include "common/base/buffer.h"
+#include "common/base/check.h"
+#include "common/base/mem.h"
+#include "common/codec/append.h"
+#include "common/codec/integer.h"
+
+#define TABLE_VERSION 1u
+
+static void
+mark_served(struct slot_table *table, unsigned slot)
+{
+	table->served[slot / 64] |= UINT64_C(1) << (slot % 64);
+}
+
+static void
+derive(struct slot_table *table)
+{
+	memset(table->served, 0, sizeof(table->served));
+	table->served_count = 0;
+	table->stores_foreign_keys = table->shard == 0;
+	for (size_t i = 0; i < table->range_count; i++) {
+		const struct slot_range *range = &table->ranges[i];
+
+		if (range->state != SLOTS_SERVED) {
+			table->stores_foreign_keys = true;
+			continue;
+		}
+		for (unsigned slot = range->first; slot <= range->last; slot++)
+			mark_served(table, slot);
+		table->served_count += range->last - range->first + 1U;
+	}
+	if (table->shard == 1)
+		mark_served(table, SLOT_OTHER_DATABASES);
+	table->is_whole = table->shard == 1 && table->served_count == KEY_SLOTS;
+}
+
+struct slot_table *
+slot_table_create(const uint8_t deployment_id[DEPLOYMENT_ID_BYTES],
+    unsigned shard, uint64_t instance_id)
+{
+	struct slot_table *table = mem_new(sizeof(*table));
+
+	memcpy(table->deployment_id, deployment_id, DEPLOYMENT_ID_BYTES);
+	table->shard = shard;
+	table->instance_id = instance_id;
+	table->references = 1;
+	derive(table);
+	return table;
+}
+
+struct slot_table *
+slot_table_retain(struct slot_table *table)
+{
+	if (table != NULL)
+		table->references++;
+	return table;
+}
+
+void
+slot_table_close(struct slot_table *table)
+{
+	if (table == NULL || --table->references > 0)
+		return;
+	mem_free(table->ranges);
+	mem_free(table);
+}
+
+static bool
+continues(const struct slot_range *before, const struct slot_range *range)
+{
+	return before->last + 1 == range->first &&
+	    before->state == range->state && before->epoch == range->epoch;
+}
+
+/* Appends the slots of `range` from `first` to `last`, if it has any. */
+static void
+append_part(struct slot_table *table, const struct slot_range *range, int first,
+    int last)
+{
+	struct slot_range *end = table->ranges + table->range_count;
+	struct slot_range part = *range;
+
+	if (first > range->last || last < range->first)
+		return;
+	if (first > range->first)
+		part.first = (uint16_t)first;
+	if (last < range->last)
+		part.last = (uint16_t)last;
+	if (table->range_count > 0 && continues(end - 1, &part))
+		end[-1].last = part.last;
+	else
+		table->ranges[table->range_count++] = part;
+}
+
+void
+slot_table_set(struct slot_table *table, const struct slot_range *range)
+{
+	struct slot_range *old = table->ranges;
+	size_t old_count = table->range_count;
+
+	CHECK(table->references == 1 && range->first <= range->last &&
+	    range->last < KEY_SLOTS && range->epoch > 0);
+	table->ranges = mem_new_array(old_count + 2, sizeof(*old));
+	table->range_count = 0;
+	for (size_t i = 0; i < old_count; i++)
+		append_part(table, &old[i], 0, range->first - 1);
+	append_part(table, range, 0, KEY_SLOTS);
+	for (size_t i = 0; i < old_count; i++)
+		append_part(table, &old[i], range->last + 1, KEY_SLOTS);
+	mem_free(old);
+	derive(table);
+}
+
+const struct slot_range *
+slot_table_seek(const struct slot_table *table, int slot)
+{
+	size_t low = 0;
+	size_t high = table->range_count;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (table->ranges[middle].last < slot)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low < table->range_count ? &table->ranges[low] : NULL;
+}
+
+void
+slot_table_encode(const struct slot_table *table, struct buffer *out)
+{
+	buffer_append_byte(out, TABLE_VERSION);
+	buffer_append(out, table->deployment_id, DEPLOYMENT_ID_BYTES);
+	varint_append(out, table->shard);
+	u64_append(out, table->instance_id);
+	varint_append(out, table->range_count);
+	for (size_t i = 0; i < table->range_count; i++) {
+		const struct slot_range *range = &table->ranges[i];
+
+		varint_append(out, range->first);
+		varint_append(out, range->last);
+		buffer_append_byte(out, (uint8_t)range->state);
+		varint_append(out, range->epoch);
+	}
+}
+
+/* `before` is the previous range, or NULL. */
+static bool
+take_range(struct slice *input, const struct slot_range *before,
+    struct slot_range *out)
+{
+	uint64_t first;
+	uint64_t last;
+	uint64_t epoch;
+	uint8_t state;
+
+	if (!varint_take(input, &first) || !varint_take(input, &last) ||
+	    !u8_take(input, &state) || !varint_take(input, &epoch) ||
+	    first > last || last >= KEY_SLOTS || epoch == 0 ||
+	    (state != SLOTS_SERVED && state != SLOTS_RELEASED))
+		return false;
+	*out = (struct slot_range){
+	    (uint16_t)first, (uint16_t)last, (enum slot_state)state, epoch};
+	return before == NULL ||
+	    (before->last < out->first && !continues(before, out));
+}
+
+static bool
+take_ranges(struct slice input, struct slot_table *table)
+{
+	uint64_t count;
+
+	if (!varint_take(&input, &count) || count > KEY_SLOTS)
+		return false;
+	table->ranges = mem_new_array(count + 1, sizeof(*table->ranges));
+	for (size_t i = 0; i < count; i++)
+		if (!take_range(&input, i > 0 ? &table->ranges[i - 1] : NULL,
+			&table->ranges[i]))
+			return false;
+	table->range_count = count;
+	derive(table);
+	return input.size == 0;
+}
+
+enum status
+slot_table_decode(
+    struct slice bytes, struct slot_table **out, struct error *err)
+{
+	struct slice deployment_id;
+	uint64_t instance_id;
+	uint64_t shard;
+	uint8_t version = 0;
+
+	*out = NULL;
+	if (u8_take(&bytes, &version) && version > TABLE_VERSION)
+		return error_set(err, STATUS_VERSION,
+		    "slot table: version %u, this release supports %u", version,
+		    TABLE_VERSION);
+	if (version == TABLE_VERSION &&
+	    bytes_take(&bytes, DEPLOYMENT_ID_BYTES, &deployment_id) &&
+	    varint_take(&bytes, &shard) && shard >= 1 &&
+	    shard <= SHARD_NUMBER_MAX && u64_take(&bytes, &instance_id)) {
+		*out = slot_table_create(
+		    deployment_id.data, (unsigned)shard, instance_id);
+		if (take_ranges(bytes, *out))
+			return STATUS_OK;
+	}
+	slot_table_close(*out);
+	*out = NULL;
+	return error_set(err, STATUS_INVALID, "the slot table is malformed");
+}
+
+struct slot_table *
+slot_table_decode_stored(struct slice bytes)
+{
+	static const uint8_t no_deployment[DEPLOYMENT_ID_BYTES];
+	struct slot_table *table;
+	struct error ignored;
+
+	return slot_table_decode(bytes, &table, &ignored) == STATUS_OK
+	    ? table
+	    : slot_table_create(no_deployment, 0, 0);
+}
+
+bool
+slot_table_is_foreign_stored(const struct slot_table *table,
+    const struct key_spaces *spaces, struct slice stored)
+{
+	int database = key_space_database(spaces, stored);
+
+	return database >= 0 && database < (int)SYSTEM_DATABASE &&
+	    slot_table_is_foreign(table, (unsigned)database,
+		key_space_strip(spaces, (unsigned)database, stored));
+}

@@ -1,0 +1,34 @@
+/*
+ * routing - decides whether this shard serves a request, for all protocols.
+ *
+ * A protocol asks while front->is_sharded is set, after it has checked the
+ * client's permissions: a client that may not run a request learns no address.
+ * The slot table may be a second old. The store checks every key again, so
+ * that costs a late redirect at worst (common/shard/README.md).
+ */
+#ifndef FRONTEND_CORE_SESSION_ROUTING_H
+#define FRONTEND_CORE_SESSION_ROUTING_H
+
+#include "common/base/status.h"
+#include "common/shard/slot.h"
+
+struct request;
+struct session;
+
+enum routing_verdict {
+	ROUTING_HERE,
+	ROUTING_WAITS, /* the protocol returns ANSWER_WAITS */
+	ROUTING_REFUSED,
+};
+
+/*
+ * `slot` is any value of slot.h. A refusal has one of these statuses:
+ *
+ *   MOVED       another shard has the slot: see front_shard_redirect()
+ *   CROSS_SLOT  SLOT_SEVERAL or SLOT_EVERY, and there are several shards
+ *   any other   this shard serves no keys now; the message says why
+ */
+enum routing_verdict routing_check(struct session *session,
+    const struct request *request, int slot, struct error *err);
+
+#endif

@@ -1,0 +1,103 @@
+#include "frontend/core/worker/front_shard.h"
+
+#include "common/base/mem.h"
+#include "common/lsm/view/view_reader.h"
+#include "common/metrics/metrics.h"
+#include "common/worker/settings.h"
+#include "frontend/core/store/reads.h"
+#include "frontend/core/worker/front.h"
+
+static const struct {
+	const char *setting;
+	enum metric_protocol protocol;
+} ports[SHARD_PORT_COUNT] = {
+    [SHARD_PORT_TCP] = {"tcp.addr", METRIC_PROTOCOL_BINARY},
+    [SHARD_PORT_CLUSTER] = {"tcp.cluster_addr", METRIC_PROTOCOL_RESP},
+    [SHARD_PORT_HTTP] = {"http.addr", METRIC_PROTOCOL_HTTP},
+    [SHARD_PORT_STATUS] = {"metrics.addr", METRIC_PROTOCOL_HTTP},
+};
+
+void
+front_shard_open(struct front *front)
+{
+	front->shard = mem_new(sizeof(*front->shard));
+	front->shard->is_enabled = settings_has(front->settings, "shards");
+	if (settings_has(front->settings, "instance_id"))
+		front->shard->instance_id =
+		    settings_u64(front->settings, "instance_id");
+	/* Until the store has been read, it may have a slot table. */
+	front->is_sharded = true;
+}
+
+void
+front_shard_close(struct front *front)
+{
+	if (front->shard == NULL)
+		return;
+	stored_map_deinit(&front->shard->stored);
+	mem_free(front->shard);
+}
+
+void
+front_shard_update(struct front *front)
+{
+	front->is_sharded = front->shard->is_enabled ||
+	    view_reader_slots(front->reader) != NULL;
+}
+
+uint64_t
+front_shard_instance_id(struct front *front)
+{
+	if (front->reads != NULL)
+		front->shard->instance_id = reads_history(front->reads);
+	return front->shard->instance_id;
+}
+
+const struct shard_map *
+front_shard_map(struct front *front)
+{
+	struct error ignored;
+
+	(void)!stored_map_update(
+	    &front->shard->stored, front->reader, &ignored);
+	return &front->shard->stored.map;
+}
+
+static const char *
+refuse_unowned(int slot, struct error *err)
+{
+	if (slot == SLOT_OTHER_DATABASES)
+		error_set(err, STATUS_UNAVAILABLE,
+		    "only shard 1 serves the databases other than 0, and its "
+		    "address is not known here");
+	else
+		error_set(err, STATUS_UNAVAILABLE,
+		    "no other shard is known to serve slot %d; see 'kvctl "
+		    "shard status'",
+		    slot);
+	return NULL;
+}
+
+const char *
+front_shard_redirect(
+    struct front *front, int slot, enum shard_port port, struct error *err)
+{
+	const struct shard_info *owner;
+	const struct shard_node *node;
+
+	/* The store may have refused a write by a newer table. */
+	(void)!front_refresh(front, err);
+	owner = slot < 0 ? NULL : shard_map_owner(front_shard_map(front), slot);
+	if (owner == NULL || owner->table == view_reader_slots(front->reader))
+		return refuse_unowned(slot, err);
+	node = shard_info_choose_node(owner, port);
+	if (node == NULL) {
+		error_set(err, STATUS_UNAVAILABLE,
+		    "the key belongs to shard %u, where no node is known to "
+		    "have %s set",
+		    owner->table->shard, ports[port].setting);
+		return NULL;
+	}
+	metrics_add(METRIC_SHARD_REDIRECTS, ports[port].protocol, 0, 1);
+	return node->addresses[port];
+}

@@ -1,0 +1,46 @@
+/*
+ * front_shard - what a frontend knows about its place in a sharded deployment.
+ *
+ * Threads  All on the loop's thread.
+ */
+#ifndef FRONTEND_CORE_WORKER_FRONT_SHARD_H
+#define FRONTEND_CORE_WORKER_FRONT_SHARD_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "frontend/core/store/stored_map.h"
+
+struct front;
+
+struct front_shard {
+	bool is_enabled; /* shards.enabled */
+	uint64_t instance_id; /* 0 until it is known */
+	struct stored_map stored;
+};
+
+/* Sets front->shard and front->is_sharded. */
+void front_shard_open(struct front *front);
+void front_shard_close(struct front *front);
+
+/* Updates front->is_sharded. Call after a successful refresh of the reader. */
+void front_shard_update(struct front *front);
+
+/* Returns the id of this cluster or single node; 0 if it is not known yet. */
+uint64_t front_shard_instance_id(struct front *front);
+
+/*
+ * Returns the map as of the reader's last refresh, or the previous map if the
+ * store cannot be read. It is borrowed until the next call.
+ */
+const struct shard_map *front_shard_map(struct front *front);
+
+/*
+ * Counts a redirect, and returns the address of a port of the shard that serves
+ * `slot`, borrowed like the map. If there is none, returns NULL and sets
+ * STATUS_UNAVAILABLE with the cause.
+ */
+const char *front_shard_redirect(
+    struct front *front, int slot, enum shard_port port, struct error *err);
+
+#endif

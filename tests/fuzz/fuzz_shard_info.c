@@ -1,0 +1,47 @@
+/* A slot table encodes to the same bytes, and a map of a row has every slot. */
+#include "common/shard/shard_map.h"
+#include "tests/fuzz/fuzz.h"
+
+static void
+check_table(struct slice input)
+{
+	struct buffer again = {0};
+	struct slot_table *table;
+	struct error err;
+
+	if (slot_table_decode(input, &table, &err) != STATUS_OK)
+		return;
+	slot_table_encode(table, &again);
+	CHECK(slice_equal(buffer_slice(&again), input));
+	slot_table_close(table);
+	buffer_deinit(&again);
+}
+
+static void
+check_info(struct slice input)
+{
+	struct shard_map map = {0};
+	struct shard_info info;
+	struct slot_run run = {.last = -1};
+	struct error err;
+	unsigned owned_count = 0;
+
+	if (shard_info_decode(input, &info, &err) != STATUS_OK)
+		return;
+	shard_map_put(&map, &info);
+	while (run.last + 1 < KEY_SLOTS) {
+		run = shard_map_run(&map, run.last + 1);
+		if (run.owner != NULL)
+			owned_count += (unsigned)(run.last - run.first + 1);
+	}
+	CHECK(owned_count == map.shards[0].table->served_count);
+	shard_map_deinit(&map);
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	check_table(slice_of(data, size));
+	check_info(slice_of(data, size));
+	return 0;
+}
