@@ -1,7 +1,7 @@
 /*
  * manual_clock - a clock that only the test moves.
  *
- * Threads  None; for code that runs on the test's thread.
+ * Threads  Any thread may read it, as the engine's background jobs do.
  */
 #ifndef TESTS_SUPPORT_ENGINE_MANUAL_CLOCK_H
 #define TESTS_SUPPORT_ENGINE_MANUAL_CLOCK_H
@@ -10,8 +10,8 @@
 
 struct manual_clock {
 	struct clock clock; /* to give to the code under test */
-	uint64_t now_ms; /* the wall clock; moves with the other */
-	uint64_t since_boot_ms;
+	_Atomic uint64_t now_ms; /* the wall clock; moves with the other */
+	_Atomic uint64_t since_boot_ms;
 };
 
 void manual_clock_init(struct manual_clock *clock, uint64_t now_ms);
