@@ -74,18 +74,20 @@ measure_stream(struct measurement *work, const struct named *key)
 	struct group_stats *stats = &work->stats;
 	struct tree_range groups = {0};
 	struct value_tree stream;
-	struct error ignored;
+	struct error err = {0};
 	bool is_read = value_tree_load(work->keys, key->space, key->name,
-			   &stream, &ignored) == STATUS_OK &&
-	    stream_groups_list(&stream.tree, &all, &groups, &ignored) ==
-		STATUS_OK;
+			   &stream, &err) == STATUS_OK &&
+	    stream_groups_list(&stream.tree, &all, &groups, &err) == STATUS_OK;
 	uint64_t rank = groups.from;
 
 	while (is_read && rank < groups.end)
 		is_read = stats->group_count < GROUP_STATS_MAX &&
-		    measure_group(stats, key, &stream, rank++, &ignored) ==
+		    measure_group(stats, key, &stream, rank++, &err) ==
 			STATUS_OK;
 	value_tree_close(&stream);
+	/* Another shard reports the groups of a foreign stream. */
+	if (err.code == STATUS_MOVED)
+		return false;
 	stats->is_complete &= is_read;
 	return !is_read || groups.end > groups.from;
 }

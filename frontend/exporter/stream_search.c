@@ -5,6 +5,7 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/lsm/view/view_scan.h"
 #include "common/os/clock.h"
+#include "common/shard/slot_table.h"
 #include "frontend/core/session/collection_version.h"
 #include "frontend/core/store/key_reader.h"
 #include "frontend/core/store/value_view.h"
@@ -98,6 +99,7 @@ continue_pass(struct stream_search *search, struct key_reader *keys,
 	if (status != STATUS_OK)
 		return status;
 	view_scan_since(scan, search->searched_sequence);
+	view_scan_hide_foreign(scan, view_reader_slots(keys->view), &spaces);
 	do {
 		status = search_page(search, keys, scan, is_end, err);
 	} while (status == STATUS_OK && !*is_end &&
@@ -149,18 +151,27 @@ stream_search_step(
     struct stream_search *search, struct key_reader *keys, struct error *err)
 {
 	uint64_t incarnation = view_reader_describe(keys->view)->incarnation;
+	const struct slot_table *slots = view_reader_slots(keys->view);
+	uint64_t slots_version = slots != NULL && slots->stores_foreign_keys
+	    ? view_reader_shards_version(keys->view)
+	    : 0;
 	uint64_t began_ms = clock_monotonic_ms(&clock_system);
 	uint32_t features = 0;
 	uint64_t now_ms;
 	bool is_end = true;
 
-	/* A new storaged may have a store that was copied from a peer. */
+	/*
+	 * A new storaged may have a store that was copied from a peer, and a new
+	 * slot table may reveal streams that were hidden.
+	 */
 	if (incarnation != search->incarnation ||
+	    slots_version != search->slots_version ||
 	    (search->has_overflow && search->is_searched &&
 		search->streams.count < GROUP_STATS_MAX &&
 		began_ms >= search->next_full_pass_ms))
 		restart_search(search);
 	search->incarnation = incarnation;
+	search->slots_version = slots_version;
 	if (!search->is_running) {
 		if (began_ms < search->next_pass_ms)
 			return STATUS_OK;

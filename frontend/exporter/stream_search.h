@@ -29,6 +29,7 @@ struct stream_search {
 	struct name_table streams;
 	bool has_overflow; /* a stream was left out, for lack of room */
 	uint64_t incarnation; /* of storaged */
+	uint64_t slots_version; /* 0 while no stream can be hidden */
 	bool is_searched; /* the full pass has ended */
 	uint64_t searched_sequence; /* the writes up to it were searched */
 	bool is_running; /* a pass has begun, and not ended */

@@ -11,6 +11,7 @@
 #include "common/lsm/view/view.h"
 #include "common/lsm/view/view_private.h"
 #include "common/os/bus_guard.h"
+#include "common/shard/slot_table.h"
 #include "common/types/large.h"
 
 /* The limits on the work of one run. */
@@ -33,6 +34,7 @@ enum step {
 struct view_largest {
 	struct view *view; /* retained */
 	struct key_spaces spaces;
+	struct slot_table *slots; /* retained; NULL: no key is foreign */
 	uint64_t sequence_max;
 	uint64_t now_ms;
 	enum step step;
@@ -50,12 +52,13 @@ struct view_largest {
 
 struct view_largest *
 view_largest_create(struct view *view, struct key_spaces spaces,
-    uint64_t sequence_max, uint64_t now_ms)
+    struct slot_table *slots, uint64_t sequence_max, uint64_t now_ms)
 {
 	struct view_largest *largest = mem_new(sizeof(*largest));
 
 	largest->view = view_retain(view);
 	largest->spaces = spaces;
+	largest->slots = slot_table_retain(slots);
 	largest->sequence_max = sequence_max;
 	largest->now_ms = now_ms;
 	return largest;
@@ -71,6 +74,7 @@ view_largest_close(struct view_largest *largest)
 	for (size_t i = 0; i < LARGEST_CANDIDATES; i++)
 		buffer_deinit(&largest->candidates[i].key);
 	arena_deinit(&largest->memory);
+	slot_table_close(largest->slots);
 	view_close(largest->view);
 	mem_free(largest);
 }
@@ -84,6 +88,13 @@ least(const struct view_largest *largest)
 	    : LARGEST_BYTES_MIN;
 }
 
+static bool
+is_foreign(const struct view_largest *largest, struct slice key)
+{
+	return largest->slots != NULL &&
+	    slot_table_is_foreign_stored(largest->slots, &largest->spaces, key);
+}
+
 static void
 consider(struct view_largest *largest, const struct entry *entry)
 {
@@ -92,7 +103,8 @@ consider(struct view_largest *largest, const struct entry *entry)
 	size_t place;
 
 	if (entry->kind != ENTRY_PUT || entry->value.size <= least(largest) ||
-	    entry_is_expired(entry, largest->now_ms))
+	    entry_is_expired(entry, largest->now_ms) ||
+	    is_foreign(largest, entry->key))
 		return;
 	if (largest->count < LARGEST_CANDIDATES)
 		largest->count++;
@@ -226,7 +238,7 @@ judge(struct view_largest *largest, struct error *err)
 		(int)ELEMENTS_DATABASE &&
 	    find_string_key(largest, &key, err) != STATUS_OK)
 		return err->code;
-	if (key.size > 0)
+	if (key.size > 0 && !is_foreign(largest, key))
 		largest->found[largest->found_count++] =
 		    (struct large_entry){key, candidate->bytes};
 	return STATUS_OK;

@@ -27,6 +27,7 @@
 #define LARGEST_COUNT_MAX 10u
 #define LARGEST_CANDIDATES 40u
 
+struct slot_table;
 struct view;
 struct view_largest;
 
@@ -35,8 +36,10 @@ struct large_entry {
 	uint64_t bytes; /* of its value */
 };
 
-struct view_largest *view_largest_create(struct view *view,
-    struct key_spaces spaces, uint64_t sequence_max, uint64_t now_ms);
+/* If `slots` is not NULL, the keys that are foreign by it are left out. */
+struct view_largest *
+view_largest_create(struct view *view, struct key_spaces spaces,
+    struct slot_table *slots, uint64_t sequence_max, uint64_t now_ms);
 
 /* NULL is allowed. */
 void view_largest_close(struct view_largest *largest);

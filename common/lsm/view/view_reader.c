@@ -324,7 +324,8 @@ view_reader_largest(
 		return error_set(
 		    err, STATUS_UNAVAILABLE, "no current view is open");
 	*out = view_largest_create(reader->view, view_reader_spaces(reader),
-	    reader->state.published_sequence, view_reader_now_ms(reader));
+	    reader->slots, reader->state.published_sequence,
+	    view_reader_now_ms(reader));
 	return STATUS_OK;
 }
 
@@ -380,6 +381,15 @@ struct slot_table *
 view_reader_slots(const struct view_reader *reader)
 {
 	return reader->slots;
+}
+
+bool
+view_reader_is_foreign(const struct view_reader *reader, struct slice stored)
+{
+	struct key_spaces spaces = view_reader_spaces(reader);
+
+	return reader->slots != NULL &&
+	    slot_table_is_foreign_stored(reader->slots, &spaces, stored);
 }
 
 uint64_t

@@ -197,6 +197,10 @@ struct key_spaces view_reader_spaces(const struct view_reader *reader);
  */
 struct slot_table *view_reader_slots(const struct view_reader *reader);
 
+/* Returns true if that table makes a key, in its stored form, foreign. */
+bool
+view_reader_is_foreign(const struct view_reader *reader, struct slice stored);
+
 /* Grows whenever the slot table or the map of shards may have changed. */
 uint64_t view_reader_shards_version(const struct view_reader *reader);
 

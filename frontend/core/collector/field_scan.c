@@ -150,9 +150,14 @@ check_page(struct key_reader *keys, const struct view_scan_page *page,
 			key_reader_strip(keys, ELEMENTS_DATABASE, entry->key),
 			&reclaim.due_ms))
 			continue;
+		round->checked_count++;
+		/* A sweep finds the hash if its slot is served again. */
+		if (view_reader_is_foreign(keys->view, entry->value)) {
+			round->kept_count++;
+			continue;
+		}
 		if (reclaim.due_ms < *first_ms)
 			*first_ms = reclaim.due_ms;
-		round->checked_count++;
 		if (check_hash(keys, entry->value, &reclaim, round, &ignored) !=
 		    STATUS_OK)
 			round->has_leftovers = true;

@@ -55,6 +55,7 @@ enum verdict {
 	 * entry, which setting the clock back would revive.
 	 */
 	VERDICT_EXPIRED,
+	VERDICT_FOREIGN, /* like EXPIRED, but this shard may not write the key */
 	VERDICT_HELD, /* expired, by a clock that may be wrong */
 };
 
@@ -171,6 +172,9 @@ check_owner(struct garbage_scan *scan, uint64_t version, enum verdict *out,
 	*out = entry_is_expired(&entry, view_reader_now_ms(view))
 	    ? check_expired(scan, &entry)
 	    : VERDICT_OWNED;
+	if (*out == VERDICT_EXPIRED &&
+	    view_reader_is_foreign(view, buffer_slice(&scan->owner)))
+		*out = VERDICT_FOREIGN;
 	return STATUS_OK;
 }
 

@@ -56,15 +56,17 @@ static void
 read_state(struct estimate *estimate, unsigned database, struct slice key,
     struct key_state *state)
 {
-	struct error ignored;
+	struct error err;
 	struct entry entry;
 	uint64_t bytes;
 	bool found;
 
 	state->is_read = true;
 	if (key_reader_get(estimate->keys, database, key, &entry, &found,
-		&ignored) != STATUS_OK) {
-		state->peak_bytes += VALUE_BYTES_MAX;
+		&err) != STATUS_OK) {
+		/* The client of a foreign key needs the store's redirect. */
+		if (err.code != STATUS_MOVED)
+			state->peak_bytes += VALUE_BYTES_MAX;
 		return;
 	}
 	if (!found)
