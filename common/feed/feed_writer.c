@@ -359,6 +359,12 @@ feed_writer_add(struct feed_writer *writer, const struct change *change)
 }
 
 void
+feed_writer_add_gap(struct feed_writer *writer, uint64_t sequence)
+{
+	writer->is_torn |= sequence > writer->sequence;
+}
+
+void
 feed_writer_end_group(struct feed_writer *writer)
 {
 	uint8_t *record = place_of(writer, writer->last);

@@ -60,6 +60,12 @@ bool feed_writer_is_live(const struct feed_writer *writer);
  */
 void feed_writer_add(struct feed_writer *writer, const struct change *change);
 
+/*
+ * Makes every reader see a gap when the next changes are published, unless the
+ * ring has had `sequence` before.
+ */
+void feed_writer_add_gap(struct feed_writer *writer, uint64_t sequence);
+
 /* Marks the changes added since the last call as one atomic group. */
 void feed_writer_end_group(struct feed_writer *writer);
 

@@ -2,8 +2,8 @@
 
 #include <sys/stat.h>
 
-#include "common/base/arithmetic.h"
 #include "common/codec/integer.h"
+#include "common/command/sequence_jump.h"
 #include "common/ipc/ipc_socket.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
@@ -138,8 +138,8 @@ save_count_changes(
 {
 	/* Nothing is known about a file that the saver has not written. */
 	if (!save_is_running(state) && save_file_ms(path) != state->file_ms)
-		return sequence;
-	return u64_excess(sequence, state->sequence);
+		return sequence_distance(0, sequence);
+	return sequence_distance(state->sequence, sequence);
 }
 
 uint64_t

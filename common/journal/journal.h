@@ -81,7 +81,7 @@ void journal_close(struct journal *journal);
  * where the next one cannot be had: the record is not in it, the rest goes on.
  */
 enum status journal_append(struct journal *journal, uint64_t first_sequence,
-    uint32_t count, struct slice payload, struct error *err) MUST_CHECK;
+    uint64_t count, struct slice payload, struct error *err) MUST_CHECK;
 
 /*
  * Writes what was gathered, and starts its writeback, so that the caller can do

@@ -98,7 +98,7 @@ journal_record_header_encode(uint8_t bytes[JOURNAL_RECORD_HEADER_BYTES_MAX],
 	uint64_t hash;
 
 	CHECK(payload.size > 0 && payload.size <= UINT32_MAX);
-	CHECK(record->count > 0);
+	CHECK(record->count > 0 && record->count <= JOURNAL_RECORD_COUNT_MAX);
 	CHECK(record->durable_bytes <= offset);
 	CHECK(record->first_sequence >= base->first_sequence);
 	head |= record->count == COUNT_USUAL ? 0 : HEAD_COUNT;
@@ -133,7 +133,7 @@ take_numbers(struct slice *input, const struct journal_base *base,
 	    head >> HEAD_BITS > UINT32_MAX ||
 	    ((head & HEAD_COUNT) != 0 &&
 		(!varint_take(input, &count) || count == 0 ||
-		    count > UINT32_MAX)) ||
+		    count > JOURNAL_RECORD_COUNT_MAX)) ||
 	    !varint_take(input, &sequence) ||
 	    sequence > UINT64_MAX - base->first_sequence)
 		return false;
@@ -155,7 +155,7 @@ take_numbers(struct slice *input, const struct journal_base *base,
 		return false;
 	}
 	record->payload_bytes = (uint32_t)(head >> HEAD_BITS);
-	record->count = (uint32_t)count;
+	record->count = count;
 	record->first_sequence = base->first_sequence + sequence;
 	record->durable_bytes = (uint32_t)durable;
 	return record->first_sequence > 0 &&

@@ -16,7 +16,8 @@
 #define JOURNAL_FORMAT_VERSION 1
 #define JOURNAL_PAGE_BYTES 4096
 #define JOURNAL_SEGMENT_HEADER_BYTES 64
-#define JOURNAL_RECORD_HEADER_BYTES_MAX 36
+#define JOURNAL_RECORD_HEADER_BYTES_MAX 38
+#define JOURNAL_RECORD_COUNT_MAX ((UINT64_C(1) << 56) - 1)
 #define JOURNAL_FORMAT_STORE_ID_BYTES 16
 
 struct journal_segment_header {
@@ -36,7 +37,7 @@ struct journal_base {
 
 struct journal_record_header {
 	uint32_t payload_bytes;
-	uint32_t count;
+	uint64_t count;
 	uint64_t first_sequence;
 	/* Of this segment, when it was written; rounded down when decoded. */
 	uint32_t durable_bytes;

@@ -53,7 +53,7 @@ struct journal_position {
 
 /* Takes a record that recovery has read; another status ends the opening. */
 typedef enum status journal_on_record(void *context, uint64_t first_sequence,
-    uint32_t count, struct slice payload, struct error *err);
+    uint64_t count, struct slice payload, struct error *err);
 
 /* The results of recovery. */
 struct journal_recovery {

@@ -68,7 +68,7 @@ struct journal_position journal_writer_position(
  */
 void
 journal_writer_append(struct journal_writer *writer, uint64_t first_sequence,
-    uint32_t count, struct slice payload, uint64_t durable_bytes);
+    uint64_t count, struct slice payload, uint64_t durable_bytes);
 
 /* Writes what is gathered. */
 enum status journal_writer_flush(

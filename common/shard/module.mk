@@ -1,3 +1,5 @@
-$(call library,common/shard,shard_info.c shard_map.c slot.c slot_table.c,\
+$(call library,common/shard,batch_sequences.c shard_info.c shard_map.c\
+    slot.c slot_table.c,\
     common/base common/codec common/command,)
-$(call unit_tests,common/shard,test_shard_map test_slot test_slot_table)
+$(call unit_tests,common/shard,test_batch_sequences test_shard_map\
+    test_slot test_slot_table)

@@ -12,7 +12,7 @@
 #define NS_PER_MS 1000000
 
 static enum status
-take_first_stamp(void *context, uint64_t first_sequence, uint32_t count,
+take_first_stamp(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	uint64_t *stamp_ms = context;

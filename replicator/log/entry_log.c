@@ -91,7 +91,7 @@ load_mark(struct entry_log *log, struct error *err)
 
 /* A record of the journal: an entry, which cuts off those it replaces. */
 static enum status
-on_record(void *context, uint64_t first_sequence, uint32_t count,
+on_record(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct entry_log *log = context;

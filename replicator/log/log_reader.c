@@ -33,7 +33,7 @@ struct replay {
 };
 
 static enum status
-index_record(void *context, uint64_t sequence, uint32_t count,
+index_record(void *context, uint64_t sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct log_reader *reader = context;
@@ -132,7 +132,7 @@ log_reader_term(const struct log_reader *reader, uint64_t index)
 }
 
 static enum status
-replay_record(void *context, uint64_t sequence, uint32_t count,
+replay_record(void *context, uint64_t sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct replay *replay = context;

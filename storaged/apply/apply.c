@@ -11,6 +11,7 @@
 #include "common/command/reply.h"
 #include "common/command/stamp.h"
 #include "common/lsm/record/entry.h"
+#include "common/shard/batch_sequences.h"
 #include "common/types/elements.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/ownership.h"
@@ -269,13 +270,14 @@ apply_judge(struct apply *apply, const struct batch *batch)
 }
 
 enum status
-apply_decode_record(uint64_t first_sequence, uint32_t count,
+apply_decode_record(uint64_t first_sequence, uint64_t count,
     struct slice payload, uint64_t sequence, struct batch *out,
     struct error *err)
 {
 	enum status status = batch_decode(payload, out, err);
 
-	if (status == STATUS_OK && out->command_count + 1 == count &&
+	if (status == STATUS_OK &&
+	    batch_sequences(out, first_sequence) == count &&
 	    first_sequence == sequence + 1)
 		return STATUS_OK;
 	if (status == STATUS_VERSION)
@@ -325,6 +327,12 @@ uint64_t
 apply_shards_sequence(const struct apply *apply)
 {
 	return apply->ownership.changed_sequence;
+}
+
+uint64_t
+apply_reassigned_sequence(const struct apply *apply)
+{
+	return apply->ownership.reassigned_sequence;
 }
 
 size_t

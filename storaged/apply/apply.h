@@ -71,7 +71,7 @@ void apply_allow_leaps(struct apply *apply);
  * on and with `count` of them. CORRUPT if it is none that follows `sequence`,
  * VERSION if another release wrote it.
  */
-enum status apply_decode_record(uint64_t first_sequence, uint32_t count,
+enum status apply_decode_record(uint64_t first_sequence, uint64_t count,
     struct slice payload, uint64_t sequence, struct batch *out,
     struct error *err) MUST_CHECK;
 
@@ -92,6 +92,9 @@ uint32_t apply_features(const struct apply *apply);
  * table or the map of shards; 0 if this process has applied none.
  */
 uint64_t apply_shards_sequence(const struct apply *apply);
+
+/* Likewise for the last batch that may have changed which slots are served. */
+uint64_t apply_reassigned_sequence(const struct apply *apply);
 
 /* How many writers are known. */
 size_t apply_writer_count(const struct apply *apply);

@@ -112,15 +112,28 @@ may_replace(const struct slot_table *old, const struct slot_table *table)
 		    DEPLOYMENT_ID_BYTES) == 0);
 }
 
+/* A store without a table serves all slots. */
+static bool
+serves_same_slots(const struct slot_table *old, const struct slot_table *table)
+{
+	return old == NULL
+	    ? table->is_whole
+	    : memcmp(old->served, table->served, sizeof(old->served)) == 0;
+}
+
 enum group_result
 ownership_assign(struct step *step)
 {
+	struct ownership *ownership = step->evaluation->ownership;
 	struct slot_table *table;
 	struct error ignored;
 	bool is_valid = slot_table_decode(step->command.value, &table,
 			    &ignored) == STATUS_OK &&
-	    may_replace(step->evaluation->ownership->table, table);
+	    may_replace(ownership->table, table);
 
+	if (is_valid && !serves_same_slots(ownership->table, table))
+		ownership->reassigned_sequence =
+		    step->evaluation->first_sequence;
 	slot_table_close(table);
 	if (!is_valid) {
 		step->reply.reason = ELEMENTS_WRONG_SLOT_TABLE;

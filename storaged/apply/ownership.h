@@ -27,6 +27,8 @@ struct ownership {
 	bool is_loaded;
 	/* Of the last batch that may have changed the table or the map. */
 	uint64_t changed_sequence;
+	/* Of the last batch that may have changed which slots are served. */
+	uint64_t reassigned_sequence;
 };
 
 void ownership_deinit(struct ownership *ownership);

@@ -136,7 +136,7 @@ struct probe {
 };
 
 static enum status
-on_record(void *context, uint64_t first_sequence, uint32_t count,
+on_record(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct probe *probe = context;

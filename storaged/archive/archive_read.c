@@ -6,6 +6,7 @@
 #include "common/base/mem.h"
 #include "common/command/bundle.h"
 #include "common/journal/journal.h"
+#include "common/shard/batch_sequences.h"
 #include "storaged/archive/archive_list.h"
 #include "storaged/manifest/catalog.h"
 
@@ -34,7 +35,7 @@ struct reading {
 };
 
 static enum status
-on_journal_record(void *context, uint64_t first_sequence, uint32_t count,
+on_journal_record(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct reading *reading = context;
@@ -46,7 +47,7 @@ on_journal_record(void *context, uint64_t first_sequence, uint32_t count,
 }
 
 static enum status
-note_cut(void *context, uint64_t first_sequence, uint32_t count,
+note_cut(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct reading *reading = context;
@@ -69,7 +70,7 @@ give(struct reading *reading, const struct batch *batch, struct error *err)
 {
 	uint64_t first_sequence = reading->sequence + 1;
 
-	reading->sequence += 1 + batch->command_count;
+	reading->sequence += batch_sequences(batch, first_sequence);
 	return reading->on_batch(reading->context, first_sequence, batch, err);
 }
 
@@ -101,7 +102,7 @@ give_entry(struct reading *reading, const struct archive_entry *entry,
 }
 
 static enum status
-on_log_record(void *context, uint64_t first_sequence, uint32_t count,
+on_log_record(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct reading *reading = context;

@@ -12,6 +12,7 @@
 #include "common/command/stamp.h"
 #include "common/journal/journal.h"
 #include "common/os/owner.h"
+#include "common/shard/batch_sequences.h"
 #include "common/store/store_layout.h"
 #include "storaged/archive/archive_clock.h"
 #include "storaged/backup/backup_folder.h"
@@ -60,7 +61,8 @@ append(struct run *run, uint64_t first_sequence, const struct batch *batch,
 		run->restore->last_ms = run->time_ms;
 	}
 	if (journal_append(run->journal, first_sequence,
-		1 + batch->command_count, batch->bytes, err) != STATUS_OK)
+		batch_sequences(batch, first_sequence), batch->bytes,
+		err) != STATUS_OK)
 		return err->code;
 	run->gathered += batch->bytes.size;
 	if (run->gathered < COMMIT_BYTES)

@@ -2,7 +2,7 @@ $(call library,storaged/archive,archive_clock.c archive_folder.c archive_list.c 
     archive_read.c archive_restore.c spool_limit.c timeline.c timeline_gaps.c \
     timeline_writer.c,storaged storaged/backup storaged/inspect\
     common/base common/executor common/codec common/os common/store common/command\
-    common/journal,)
+    common/shard common/journal,)
 $(call program,archiver,storaged/archive,main.c,\
     storaged/archive common/worker)
 $(call unit_tests,storaged/archive,test_archive_clock test_archive_folder \

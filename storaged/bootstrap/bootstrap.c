@@ -53,7 +53,7 @@ look(struct bootstrap *bootstrap, struct error *err)
 }
 
 static enum status
-on_record(void *context, uint64_t first_sequence, uint32_t count,
+on_record(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct batch batch;

@@ -14,6 +14,7 @@
 #include "common/lsm/view/view.h"
 #include "common/metrics/metrics.h"
 #include "common/os/progress.h"
+#include "common/shard/batch_sequences.h"
 #include "storaged/clock/store_clock.h"
 #include "storaged/commit/commit_state.h"
 #include "storaged/options/shard_config.h"
@@ -163,7 +164,7 @@ store_keep(void *context, const struct batch *batch, struct error *err)
 {
 	struct commit *commit = context;
 	uint64_t first_sequence = commit->point.sequence + 1;
-	uint32_t count = batch->command_count + 1;
+	uint64_t count = batch_sequences(batch, first_sequence);
 	enum status status;
 
 	if (commit->journal == NULL)
@@ -388,7 +389,10 @@ commit_apply(struct commit *commit, const struct batch *batch,
 		usage_end_batch(commit->usage);
 	if (changes_have_listeners(&commit->changes))
 		changes_end(&commit->changes);
-	point->sequence = first_sequence + batch->command_count;
+	if (UNLIKELY((batch->features & FEATURE_SHARDS) != 0) &&
+	    apply_reassigned_sequence(commit->apply) == first_sequence)
+		changes_report_gap(&commit->changes, first_sequence);
+	point->sequence += batch_sequences(batch, first_sequence);
 	point->clock_ms = apply_clock_ms(commit->apply);
 	store_clock_note(commit->clock, batch, point, before_ms);
 	/*
@@ -408,7 +412,7 @@ commit_apply(struct commit *commit, const struct batch *batch,
 }
 
 enum status
-commit_replay(void *context, uint64_t first_sequence, uint32_t count,
+commit_replay(void *context, uint64_t first_sequence, uint64_t count,
     struct slice record, struct error *err)
 {
 	struct commit *commit = context;

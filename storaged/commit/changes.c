@@ -287,6 +287,13 @@ changes_end(struct changes *changes)
 }
 
 void
+changes_report_gap(struct changes *changes, uint64_t sequence)
+{
+	if (changes_have_listeners(changes))
+		feed_writer_add_gap(changes->feed, sequence);
+}
+
+void
 changes_show(struct changes *changes, uint64_t sequence)
 {
 	/* Skip reading the clock if there is no listener to wake. */

@@ -73,6 +73,9 @@ void changes_delete_range(
     struct changes *changes, const struct range_tombstone *range);
 void changes_end(struct changes *changes);
 
+/* The batch at `sequence` has hidden or revealed keys without writing them. */
+void changes_report_gap(struct changes *changes, uint64_t sequence);
+
 /* Readers of the store see all up to `sequence`. */
 void changes_show(struct changes *changes, uint64_t sequence);
 

@@ -46,7 +46,7 @@ void commit_close(struct commit *commit);
  * do not have yet. The context is the commit.
  */
 enum status commit_replay(void *context, uint64_t first_sequence,
-    uint32_t count, struct slice record, struct error *err) MUST_CHECK;
+    uint64_t count, struct slice record, struct error *err) MUST_CHECK;
 
 /*
  * Recovery is over: shows readers what there is, as soon as it is as much as

@@ -221,7 +221,7 @@ data_folder_close(struct data_folder *folder)
 }
 
 enum status
-data_folder_on_record(void *context, uint64_t first_sequence, uint32_t count,
+data_folder_on_record(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct records_read *read = context;

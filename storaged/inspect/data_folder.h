@@ -94,7 +94,7 @@ struct records_read {
 
 /* Checks what journal_read() gives, and adds it to a struct records_read. */
 enum status data_folder_on_record(void *context, uint64_t first_sequence,
-    uint32_t count, struct slice payload, struct error *err) MUST_CHECK;
+    uint64_t count, struct slice payload, struct error *err) MUST_CHECK;
 
 /* What the header of a segment of the journal says; false if it is damaged. */
 bool

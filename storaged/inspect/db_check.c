@@ -11,6 +11,7 @@
 #include "common/lsm/table/table_reader.h"
 #include "common/os/bus_guard.h"
 #include "common/os/file.h"
+#include "common/shard/slot_table.h"
 #include "common/store/store_files.h"
 #include "common/store/store_layout.h"
 #include "storaged/apply/apply.h"
@@ -255,6 +256,30 @@ check_log(struct check *check)
 		find_log_error(check, &err);
 }
 
+static enum status
+check_slots(
+    struct check *check, const struct offline_store *store, struct error *err)
+{
+	struct slot_table *table;
+
+	if (offline_store_slots(store, &table, err) != STATUS_OK)
+		return err->code;
+	if (table != NULL && table->shard == 0)
+		find(check, true,
+		    "the slot table is malformed, so this shard serves no "
+		    "keys; restore its backup, and run kvctl shard rejoin");
+	else if (table != NULL)
+		find(check, false,
+		    "this store is shard %u of a deployment, and serves %u "
+		    "slots%s",
+		    table->shard, table->served_count,
+		    table->stores_foreign_keys
+			? "; it may also store keys of released slots"
+			: "");
+	slot_table_close(table);
+	return STATUS_OK;
+}
+
 /* What only shows when all files are read as one store. */
 static void
 check_store(struct check *check)
@@ -264,13 +289,14 @@ check_store(struct check *check)
 	enum status status;
 
 	if (check->folder->log == NULL &&
-	    (check->read.features & FEATURE_BUCKETS) == 0)
+	    (check->read.features & (FEATURE_BUCKETS | FEATURE_SHARDS)) == 0)
 		return;
 	status = offline_store_open(check->folder, NULL, &store, &err);
 	if (status == STATUS_OK &&
 	    offline_store_check_log(store, &err) != STATUS_OK)
 		find_log_error(check, &err);
 	else if (status != STATUS_OK ||
+	    check_slots(check, store, &err) != STATUS_OK ||
 	    large_check_run(store, on_large_finding, check, &err) != STATUS_OK)
 		find_error(check, &err);
 	if (store != NULL && check->folder->log != NULL)

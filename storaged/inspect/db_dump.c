@@ -9,6 +9,7 @@
 #include "common/lsm/record/range_set.h"
 #include "common/lsm/table/table_reader.h"
 #include "common/os/bus_guard.h"
+#include "common/shard/slot_table.h"
 #include "common/store/store_layout.h"
 #include "common/types/chunked_string.h"
 #include "common/types/hash_fields.h"
@@ -30,6 +31,7 @@ struct dump {
 	const struct db_dump_options *options;
 	struct data_folder *folder;
 	struct offline_store *store;
+	struct slot_table *slots; /* NULL: no key is foreign */
 	struct buffer start; /* of keys shown */
 	struct buffer end;
 	unsigned database; /* under way */
@@ -197,6 +199,7 @@ dump_database(struct dump *dump, struct error *err)
 	    /* As a node that were started now would have it. */
 	    .now_ms =
 		stamp_start_alone(clock_ms, dump->options->now_ms, 0).last_ms,
+	    .slots = dump->slots,
 	    .on_entry = on_live_entry,
 	    .context = dump,
 	    .failure = &dump->elements.failure,
@@ -211,12 +214,14 @@ dump_live(struct dump *dump, struct error *err)
 {
 	int wanted = dump->options->database;
 	unsigned last = wanted == DB_DUMP_ALL ? DATABASE_MAX : (unsigned)wanted;
-	enum status status = STATUS_OK;
+	enum status status =
+	    offline_store_slots(dump->store, &dump->slots, err);
 
 	for (dump->database = wanted == DB_DUMP_ALL ? 0 : last;
 	     status == STATUS_OK && !dump->ended && dump->database <= last;
 	     dump->database++)
 		status = dump_database(dump, err);
+	slot_table_close(dump->slots);
 	return status;
 }
 

@@ -8,10 +8,12 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/command/features.h"
 #include "common/os/bus_guard.h"
 #include "common/os/file.h"
 #include "common/store/store_files.h"
 #include "common/store/store_layout.h"
+#include "storaged/apply/apply.h"
 #include "storaged/inspect/repair_state.h"
 #include "storaged/manifest/manifest.h"
 
@@ -280,6 +282,23 @@ plan(struct repair *repair, struct error *err)
 				      : STATUS_OK;
 }
 
+/* Finds the format features that the store has at its recovery point. */
+static enum status
+find_features(const struct repair *repair, uint32_t *out, struct error *err)
+{
+	const struct recovery_point *recovery = &repair->catalog.recovery;
+	struct apply *state;
+
+	if (recovery->sequence == 0)
+		return STATUS_OK;
+	if (apply_decode(buffer_slice(&recovery->writers), &state, err) !=
+	    STATUS_OK)
+		return error_wrap(err, "recovery point");
+	*out = apply_features(state);
+	apply_close(state);
+	return STATUS_OK;
+}
+
 enum status
 db_repair_run(struct data_folder *folder,
     const struct db_repair_options *options, struct db_repair_report *out,
@@ -290,13 +309,21 @@ db_repair_run(struct data_folder *folder,
 	    .options = options,
 	    .report = out,
 	};
+	uint32_t features = 0;
 	enum status status;
 
 	*out = (struct db_repair_report){0};
 	bus_guard_install();
 	status = plan(&repair, err);
 	if (status == STATUS_OK)
+		status = find_features(&repair, &features, err);
+	if (status == STATUS_OK && (features & FEATURE_BUCKETS) != 0)
 		status = repair_large_values(&repair, err);
+	if (status == STATUS_OK && out->damage_count > 0 &&
+	    ((features | repair.kept.features) & FEATURE_SHARDS) != 0)
+		repair_say(&repair, DB_REPAIR_DOUBT,
+		    "this store is a shard, and its slot table may be lost or "
+		    "outdated: run kvctl shard status before clients connect");
 	if (status == STATUS_OK && options->apply && out->damage_count > 0)
 		status = apply(&repair, err);
 	catalog_deinit(&repair.catalog);

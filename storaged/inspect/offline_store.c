@@ -10,6 +10,7 @@
 #include "common/base/mem.h"
 #include "common/command/batch.h"
 #include "common/command/bundle.h"
+#include "common/command/system_keys.h"
 #include "common/journal/journal.h"
 #include "common/lsm/memtable/memtable_reader.h"
 #include "common/lsm/memtable/memtable_writer.h"
@@ -17,6 +18,8 @@
 #include "common/lsm/view/view_scan.h"
 #include "common/lsm/view/view_description.h"
 #include "common/os/bus_guard.h"
+#include "common/shard/batch_sequences.h"
+#include "common/shard/slot_table.h"
 #include "common/types/large.h"
 #include "storaged/apply/apply.h"
 #include "storaged/inspect/data_folder.h"
@@ -192,7 +195,7 @@ store_delete_range(void *context, const struct range_tombstone *range)
 }
 
 static enum status
-on_record(void *context, uint64_t first_sequence, uint32_t count,
+on_record(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct offline_store *store = context;
@@ -217,7 +220,7 @@ apply_log_batch(
 	if (apply_batch(store->apply, batch, store->sequence + 1, &store->store,
 		&result, err) != STATUS_OK)
 		return err->code;
-	store->sequence += batch->command_count + 1u;
+	store->sequence += batch_sequences(batch, store->sequence + 1);
 	return STATUS_OK;
 }
 
@@ -403,7 +406,9 @@ scan_range(const struct offline_store *store, const struct offline_scan *scan,
 	    &(struct view_scan_options){.start = range->start,
 		.end = range->end,
 		.sequence_max = UINT64_MAX,
-		.now_ms = scan->now_ms});
+		.now_ms = scan->now_ms,
+		.slots = scan->slots,
+		.spaces = *apply_spaces(store->apply)});
 	struct view_scan_page page = {0};
 	enum status status = STATUS_OK;
 	bool goes_on = true;
@@ -462,6 +467,33 @@ offline_store_get(const struct offline_store *store, struct large_key key,
 
 	memcpy(end, key.bytes, key.size);
 	return offline_store_scan(store, &scan, err);
+}
+
+static bool
+decode_slots(void *context, const struct entry *entry)
+{
+	struct slot_table **out = context;
+
+	*out = slot_table_decode_stored(entry->value);
+	return false;
+}
+
+enum status
+offline_store_slots(const struct offline_store *store, struct slot_table **out,
+    struct error *err)
+{
+	const struct offline_scan scan = {
+	    .database = SYSTEM_DATABASE,
+	    .range = {slice_of_string(SLOTS_KEY),
+		slice_of(SLOTS_KEY, sizeof(SLOTS_KEY))},
+	    .on_entry = decode_slots,
+	    .context = out,
+	};
+
+	*out = NULL;
+	return (apply_features(store->apply) & FEATURE_SHARDS) != 0
+	    ? offline_store_scan(store, &scan, err)
+	    : STATUS_OK;
 }
 
 struct bucket_scan {

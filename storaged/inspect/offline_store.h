@@ -29,6 +29,7 @@ struct data_folder;
 struct entry;
 struct memtable_reader;
 struct offline_store;
+struct slot_table;
 
 /* With `tables`, of these alone and without the journal; else of all. */
 enum status
@@ -58,6 +59,7 @@ struct offline_scan {
 	unsigned database; /* or ELEMENTS_DATABASE */
 	struct key_range range; /* of keys as its users have them */
 	uint64_t now_ms;
+	struct slot_table *slots; /* if not NULL, foreign keys are skipped */
 	/* Gets the live entries, in order, with such keys; false ends it. */
 	bool (*on_entry)(void *context, const struct entry *entry);
 	void *context;
@@ -71,6 +73,13 @@ enum status offline_store_scan(const struct offline_store *store,
 /* Appends the value of a key in ELEMENTS_DATABASE; nothing if it has none. */
 enum status offline_store_get(const struct offline_store *store,
     struct large_key key, struct buffer *value, struct error *err) MUST_CHECK;
+
+/*
+ * Reads the slot table as slot_table_decode_stored() does. *out is NULL if the
+ * store has none. The caller closes it.
+ */
+enum status offline_store_slots(const struct offline_store *store,
+    struct slot_table **out, struct error *err) MUST_CHECK;
 
 /* A bucket; or a leaf of a tree, of which the elements alone are told. */
 struct offline_part {

@@ -98,7 +98,7 @@ struct copying {
 };
 
 static enum status
-on_copied(void *context, uint64_t first_sequence, uint32_t count,
+on_copied(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct copying *copying = context;
@@ -112,7 +112,7 @@ on_copied(void *context, uint64_t first_sequence, uint32_t count,
 }
 
 static enum status
-no_record(void *context, uint64_t first_sequence, uint32_t count,
+no_record(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	return error_set(err, STATUS_CONFLICT,
@@ -226,7 +226,7 @@ note_writer(struct survey *survey, const struct batch *batch)
 }
 
 static enum status
-on_surveyed(void *context, uint64_t first_sequence, uint32_t count,
+on_surveyed(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct survey *survey = context;

@@ -11,7 +11,6 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
-#include "common/command/features.h"
 #include "common/lsm/record/iterator.h"
 #include "common/lsm/record/range_set.h"
 #include "common/lsm/table/table_builder.h"
@@ -19,7 +18,6 @@
 #include "common/os/bus_guard.h"
 #include "common/store/store_layout.h"
 #include "common/types/hash_fields.h"
-#include "storaged/apply/apply.h"
 #include "storaged/inspect/deadline_check.h"
 #include "storaged/inspect/large_check.h"
 #include "storaged/inspect/large_rebuild.h"
@@ -509,32 +507,9 @@ repair_store(struct repair *repair, struct error *err)
 	return status;
 }
 
-static enum status
-has_large_values(const struct repair *repair, bool *has_any, struct error *err)
-{
-	const struct recovery_point *recovery = &repair->catalog.recovery;
-	struct apply *apply;
-
-	*has_any = false;
-	if (recovery->sequence == 0)
-		return STATUS_OK;
-	if (apply_decode(buffer_slice(&recovery->writers), &apply, err) !=
-	    STATUS_OK)
-		return error_wrap(err, "recovery point");
-	*has_any = (apply_features(apply) & FEATURE_BUCKETS) != 0;
-	apply_close(apply);
-	return STATUS_OK;
-}
-
 enum status
 repair_large_values(struct repair *repair, struct error *err)
 {
-	bool has_any;
-
-	if (has_large_values(repair, &has_any, err) != STATUS_OK)
-		return err->code;
-	if (!has_any)
-		return STATUS_OK;
 	if (repair->options->apply || repair->report->damage_count == 0)
 		return repair_store(repair, err);
 	/* The tables that are to be read do not exist yet. */

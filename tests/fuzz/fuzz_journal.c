@@ -37,7 +37,7 @@ struct records {
 };
 
 static enum status
-on_record(void *context, uint64_t first_sequence, uint32_t count,
+on_record(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct records *records = context;
@@ -51,7 +51,7 @@ on_record(void *context, uint64_t first_sequence, uint32_t count,
 		CHECK(first_sequence == records->next);
 	records->next = first_sequence + count;
 	u64_append(&records->all, first_sequence);
-	u32_append(&records->all, count);
+	u64_append(&records->all, count);
 	sized_append(&records->all, payload);
 	return STATUS_OK;
 }

@@ -12,7 +12,7 @@
 static const uint8_t store_id[JOURNAL_STORE_ID_BYTES] = "0123456789abcdef";
 
 static enum status
-ignore(void *context, uint64_t first_sequence, uint32_t count,
+ignore(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	return STATUS_OK;

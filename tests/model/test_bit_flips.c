@@ -392,7 +392,7 @@ struct records {
 };
 
 static enum status
-on_record(void *context, uint64_t first_sequence, uint32_t count,
+on_record(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct records *records = context;

@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
 #include "common/command/key_space.h"
+#include "common/command/sequence_jump.h"
 #include "common/feed/feed_reader.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
@@ -274,11 +275,11 @@ find_lag(const struct watch *watch)
 		return 0;
 	for (unsigned i = 0; i < TURN_COUNT; i++)
 		TAILQ_FOREACH(watcher, &watch->watchers[i], link) {
-			uint64_t passed = watcher->place.sequence;
+			uint64_t distance = sequence_distance(
+			    watcher->place.sequence, sequence);
 
-			if (watcher->reader != NULL && passed < sequence &&
-			    sequence - passed > lag)
-				lag = sequence - passed;
+			if (watcher->reader != NULL && distance > lag)
+				lag = distance;
 		}
 	return lag;
 }
@@ -480,9 +481,12 @@ read_value(struct watcher *watcher, struct change *change, struct error *err)
 	struct entry entry;
 	bool found;
 
-	if (show(watch->front, change->sequence, err) != STATUS_OK ||
-	    key_reader_ask(&watch->keys, change->database, change->key, &entry,
-		&found, err) != STATUS_OK)
+	if (show(watch->front, change->sequence, err) != STATUS_OK)
+		return err->code;
+	/* A gap follows the changes of a key whose slot was released. */
+	if (key_reader_ask(&watch->keys, change->database, change->key, &entry,
+		&found, err) != STATUS_OK &&
+	    err->code != STATUS_MOVED)
 		return err->code;
 	if (!found)
 		return STATUS_OK;

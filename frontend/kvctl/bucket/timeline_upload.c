@@ -305,7 +305,7 @@ open_segment(struct timeline_upload *upload, uint64_t number, struct error *err)
 }
 
 static enum status
-on_first_entry(void *context, uint64_t first_sequence, uint32_t count,
+on_first_entry(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct log_entry entry;

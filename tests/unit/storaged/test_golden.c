@@ -429,7 +429,7 @@ bundle(void)
 }
 
 static enum status
-count_record(void *context, uint64_t first_sequence, uint32_t count,
+count_record(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	*(uint64_t *)context +=

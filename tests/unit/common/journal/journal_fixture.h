@@ -70,7 +70,7 @@ journal_fixture_payload(const struct journal_fixture *fixture,
 
 static inline enum status
 journal_fixture_on_record(void *context, uint64_t first_sequence,
-    uint32_t count, struct slice payload, struct error *err)
+    uint64_t count, struct slice payload, struct error *err)
 {
 	struct journal_fixture *fixture = context;
 	struct buffer expected = {0};

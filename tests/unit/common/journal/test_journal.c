@@ -246,7 +246,7 @@ record_larger_than_a_segment_gets_its_own_that_is_not_recycled(void)
 
 /* Takes one record of the greatest size, all the same bytes. */
 static enum status
-on_largest(void *context, uint64_t first_sequence, uint32_t count,
+on_largest(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	CU_ASSERT_EQUAL(first_sequence, 1);
@@ -379,7 +379,7 @@ given_spare_becomes_the_next_segment(void)
 }
 
 static enum status
-refuse(void *context, uint64_t first_sequence, uint32_t count,
+refuse(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	return error_set(err, STATUS_SHUTDOWN, "not now");

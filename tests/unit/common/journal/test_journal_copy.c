@@ -280,7 +280,7 @@ struct both {
 };
 
 static enum status
-on_either(void *context, uint64_t first_sequence, uint32_t count,
+on_either(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct both *both = context;

@@ -84,7 +84,7 @@ check_all(struct lookup_fixture *l)
 }
 
 static enum status
-note_position(void *context, uint64_t first_sequence, uint32_t count,
+note_position(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct lookup_fixture *l = context;

@@ -1,4 +1,6 @@
 /* test_write_batch - a batch that is taken apart when space is short. */
+#include "common/shard/slot.h"
+#include "common/types/elements.h"
 #include "frontend/write_client/write_batch.h"
 #include "frontend/write_client/write_client.h"
 #include "tests/support/suite.h"
@@ -114,6 +116,16 @@ on_result(void *context, void *owner, const struct write_result *result)
 	size_t size = strlen(told);
 
 	(void)context;
+	if (result->outcome != WRITE_EVALUATED) {
+		CU_ASSERT_EQUAL(result->status,
+		    result->outcome == WRITE_UNKNOWN ? STATUS_UNKNOWN
+						     : STATUS_MOVED);
+		snprintf(told + size, sizeof(told) - size, "%d: %s %d\n",
+		    (int)((int *)owner - tokens),
+		    result->outcome == WRITE_UNKNOWN ? "unknown" : "moved",
+		    slot_parse_moved(result->reason));
+		return;
+	}
 	size += (size_t)snprintf(told + size, sizeof(told) - size,
 	    "%d:", (int)((int *)owner - tokens));
 	do {
@@ -133,6 +145,8 @@ answer(struct write_batch *batch, uint64_t sequence, uint32_t count,
     const enum group_result *results)
 {
 	static const struct reply_command command;
+	static const struct reply_command foreign = {
+	    .reason = ELEMENTS_FOREIGN_KEY};
 	struct write_batch *rest = write_batch_create();
 	struct reply_builder builder;
 	struct buffer bytes = {0};
@@ -146,8 +160,8 @@ answer(struct write_batch *batch, uint64_t sequence, uint32_t count,
 		if (results[i] == GROUP_APPLIED)
 			reply_builder_add(&builder, &command);
 		else
-			reply_builder_fail_group(
-			    &builder, results[i], 0, &command);
+			reply_builder_fail_group(&builder, results[i], 0,
+			    results[i] == GROUP_REFUSED ? &foreign : &command);
 		reply_builder_end_group(&builder);
 	}
 	ASSERT_OK(
@@ -207,6 +221,57 @@ a_transaction_that_has_done_nothing_goes_again_with_its_checks(void)
 	write_batch_close(batch);
 }
 
+/* Takes one group for each letter, which is its key. */
+static void
+take_keys(struct write_batch *batch, size_t place, const char *letters)
+{
+	for (; *letters != '\0'; letters++) {
+		struct command command = {
+		    .op = COMMAND_PUT, .key = slice_of(letters, 1)};
+
+		CU_ASSERT_TRUE(batch_builder_add(&batch->builder, &command));
+		batch_builder_end_group(&batch->builder);
+	}
+	write_batch_take(batch, &tokens[place]);
+}
+
+/* The slots of "a", "b" and "c" are 15495, 3300 and 7365. */
+static void
+each_owner_of_a_foreign_key_gets_its_slot(void)
+{
+	static const enum group_result results[] = {GROUP_REFUSED,
+	    GROUP_CONDITION_FAILED, GROUP_REFUSED, GROUP_REFUSED,
+	    GROUP_APPLIED};
+	struct write_batch *batch = write_batch_create();
+
+	take_keys(batch, 0, "a");
+	take_keys(batch, 1, "bca");
+	take_keys(batch, 2, "b");
+	write_batch_close(answer(batch, 10, 5, results));
+	CU_ASSERT_STRING_EQUAL(
+	    told, "0: moved 15495\n1: moved 7365\n2: 0@14\n");
+}
+
+static void
+a_foreign_key_beside_an_applied_group_is_an_unknown_outcome(void)
+{
+	static const enum group_result results[] = {
+	    GROUP_APPLIED, GROUP_REFUSED, GROUP_REFUSED};
+	struct write_batch *batch = write_batch_create();
+
+	take_keys(batch, 0, "ba");
+	take_keys(batch, 1, "c");
+	write_batch_close(answer(batch, 10, 3, results));
+	CU_ASSERT_STRING_EQUAL(told, "0: unknown -1\n1: moved 7365\n");
+	/* The first group is in an earlier batch than the refused one. */
+	batch = write_batch_create();
+	take_keys(batch, 0, "ba");
+	take_keys(batch, 1, "c");
+	batch = answer(batch, 10, 1, results);
+	write_batch_close(answer(batch, 20, 2, results + 1));
+	CU_ASSERT_STRING_EQUAL(told, "0: unknown -1\n1: moved 7365\n");
+}
+
 int
 main(int argc, char **argv)
 {
@@ -216,6 +281,9 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_transaction_is_told_whole_though_replies_lack_room),
 	    SUITE_CASE(
 		a_transaction_that_has_done_nothing_goes_again_with_its_checks),
+	    SUITE_CASE(each_owner_of_a_foreign_key_gets_its_slot),
+	    SUITE_CASE(
+		a_foreign_key_beside_an_applied_group_is_an_unknown_outcome),
 	};
 
 	return suite_run("write_batch", cases, SUITE_COUNT(cases), argc, argv);

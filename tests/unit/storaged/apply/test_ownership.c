@@ -4,6 +4,7 @@
 #include "common/shard/slot_table.h"
 #include "common/types/elements.h"
 #include "tests/support/apply/apply_fixture.h"
+#include "tests/support/golden.h"
 #include "tests/support/suite.h"
 
 /* The slot of OWN is 3300, and that of FOREIGN is 15495. */
@@ -212,6 +213,22 @@ deleting_everything_keeps_the_table(void)
 	finish();
 }
 
+/* A batch with SLOTS, a reply with a foreign key, and the applied state. */
+static void
+the_encodings_are_those_of_the_golden_file(void)
+{
+	struct buffer transcript = {0};
+
+	start();
+	buffer_append_slice(&transcript, buffer_slice(&fixture.batch_bytes));
+	expect(put(0, FOREIGN), ELEMENTS_FOREIGN_KEY);
+	buffer_append_slice(&transcript, fixture.reply.bytes);
+	apply_encode(fixture.apply, &transcript);
+	golden_compare("batch-shards", buffer_slice(&transcript));
+	buffer_deinit(&transcript);
+	finish();
+}
+
 int
 main(int argc, char **argv)
 {
@@ -223,6 +240,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_shard_keeps_its_number),
 	    SUITE_CASE(the_cached_table_follows_every_write_of_its_entry),
 	    SUITE_CASE(deleting_everything_keeps_the_table),
+	    SUITE_CASE(the_encodings_are_those_of_the_golden_file),
 	};
 
 	return suite_run("ownership", cases, SUITE_COUNT(cases), argc, argv);

@@ -115,7 +115,7 @@ fixture_deinit(struct fixture *f)
 }
 
 static enum status
-on_record(void *context, uint64_t first_sequence, uint32_t count,
+on_record(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)
 {
 	struct fixture *f = context;
