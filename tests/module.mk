@@ -66,6 +66,14 @@ $(call test_program,component/test_catch_up,common/ipc common/worker \
     $(WRITING_CLUSTER) tests/support/cluster/slow_link.c)
 $(call mortal_worker,storaged,storaged/service)
 $(call mortal_worker,replicator,replicator/service)
+
+# A frontend that routes nothing: tests/support/nodes/unrouted.py.
+UNROUTED := $(BUILD)/tests/support/unrouted/frontend
+TEST_PROGRAMS += $(UNROUTED)
+$(UNROUTED): LDFLAGS += -Wl,--wrap=routing_check
+$(eval $(call link_rule,$(UNROUTED),$(addprefix $(BUILD)/,frontend/main.o\
+    frontend/tcp_role.o tests/support/nodes/unrouted.o),frontend/core\
+    frontend/http frontend/binary frontend/redis))
 $(call test_program,component/test_crash_in_file_calls,common/ipc common/worker \
     common/lsm/view tests/support/ipc tests/support/transport,\
     $(WRITING_CLUSTER) tests/support/disk/last_call.c)
