@@ -222,6 +222,14 @@ reads_time(void *context)
 	return (struct tcp_time){overlay->now_ms, overlay->shown_ms};
 }
 
+static const struct slot_table *
+reads_slots(void *context)
+{
+	const struct overlay *overlay = context;
+
+	return tcp_store_slots(&overlay->snapshot);
+}
+
 struct tcp_store
 overlay_reads(struct overlay *overlay)
 {
@@ -234,5 +242,6 @@ overlay_reads(struct overlay *overlay)
 	    .random_place = reads_random_place,
 	    .estimate = reads_estimate,
 	    .time = reads_time,
+	    .slots = reads_slots,
 	};
 }

@@ -172,6 +172,14 @@ reader_time(void *context)
 	    view_reader_shown_ms(reader->keys.view)};
 }
 
+static const struct slot_table *
+reader_slots(void *context)
+{
+	const struct tcp_reader *reader = context;
+
+	return view_reader_slots(reader->keys.view);
+}
+
 struct tcp_store
 tcp_reader_store(struct tcp_reader *reader)
 {
@@ -185,5 +193,6 @@ tcp_reader_store(struct tcp_reader *reader)
 	    .random_place = reader_random_place,
 	    .estimate = reader_estimate,
 	    .time = reader_time,
+	    .slots = reader_slots,
 	};
 }

@@ -21,6 +21,7 @@
 #include "frontend/core/store/lookups.h"
 
 struct count_cache;
+struct slot_table;
 
 /* Keys that are told to be looked up next. */
 #define TCP_PREFETCH_MAX 32u
@@ -103,6 +104,9 @@ struct tcp_store {
 	/* For field deadlines, and the idle times of consumer groups. */
 	struct tcp_time (*time)(void *context);
 
+	/* As view_reader_slots(). NULL in a store that is never a shard. */
+	const struct slot_table *(*slots)(void *context);
+
 	/* Recent key counts of this store; NULL: none are kept. */
 	struct count_cache *counts;
 
@@ -134,6 +138,13 @@ tcp_store_has(
 
 	return store->ask(store->context, database, key, &entry, &found,
 		   &err) != STATUS_COLD;
+}
+
+/* Returns NULL if the store has no slot table. */
+static inline const struct slot_table *
+tcp_store_slots(const struct tcp_store *store)
+{
+	return store->slots != NULL ? store->slots(store->context) : NULL;
 }
 
 static inline void
