@@ -58,3 +58,20 @@ announce_parse(const char *text, struct announce *out, struct error *err)
 	    "HOST:PORT or HOST:PORT:SENTINEL_PORT, or off",
 	    text);
 }
+
+enum status
+announce_parse_shard(const char *text, struct announce *out, struct error *err)
+{
+	const char *rest = text;
+
+	*out = (struct announce){0};
+	if (strcmp(text, "off") == 0 ||
+	    (parse_host(&rest, out->host) && parse_port(&rest, &out->port) &&
+		parse_port(&rest, &out->cluster_port) &&
+		parse_port(&rest, &out->http_port) && *rest == '\0'))
+		return STATUS_OK;
+	return error_set(err, STATUS_INVALID,
+	    "\"%.60s\" is not an address that clients can connect to; use "
+	    "HOST[:PORT[:CLUSTER_PORT[:HTTP_PORT]]], or off",
+	    text);
+}

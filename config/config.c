@@ -347,6 +347,8 @@ config_print(const struct config *config, struct buffer *out)
 		const char *point = strchr(path, '.');
 		struct slice mine =
 		    slice_of(path, point == NULL ? 0 : (size_t)(point - path));
+		bool is_secret =
+		    i == CONFIG_PASSWORD || i == CONFIG_SHARDS_PASSWORD;
 		size_t start;
 
 		if (mine.size > 0 && !slice_equal(mine, section))
@@ -355,12 +357,12 @@ config_print(const struct config *config, struct buffer *out)
 		start = buffer_size(out);
 		buffer_printf(out, "%s%s: ", point == NULL ? "" : "  ",
 		    point == NULL ? path : point + 1);
-		print_scalar(out, i == CONFIG_PASSWORD ? "none" : value->text);
+		print_scalar(out, is_secret ? "none" : value->text);
 		while (buffer_size(out) < start + COMMENT_COLUMN)
 			buffer_append_byte(out, ' ');
 		buffer_printf(out, " # %s%s%s\n", origins[value->origin],
 		    value->place,
-		    i == CONFIG_PASSWORD && strcmp(value->text, "none") != 0
+		    is_secret && strcmp(value->text, "none") != 0
 			? ", not shown"
 			: "");
 	}

@@ -265,3 +265,19 @@ cluster:
   # the same without a round trip to the other nodes, provided that their clocks
   # run at the same rate. local: reads this node's copy.
   read_consistency: quorum
+
+shards:
+  # yes: the node belongs to a sharded deployment, and serves keys only after
+  # kvctl shard init.
+  enabled: no
+  # HOST[:PORT[:CLUSTER_PORT[:HTTP_PORT]]] at which other shards and redirected
+  # clients reach this node. off: the listen addresses.
+  announce: off
+  # The login at other shards. The defaults are auth.user and its password.
+  user: auto
+  password_file: none
+  password: none
+  # TLS to other shards. auto: if tls.certificate or tls_authority is set. The
+  # default CA is tls.authority, or else those of the system.
+  tls: auto
+  tls_authority: none

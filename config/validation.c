@@ -181,6 +181,30 @@ check_rdb_file(const struct config *config, struct error *err)
 	return STATUS_OK;
 }
 
+static enum status
+check_shards(const struct config *config, struct error *err)
+{
+	char name[CONFIG_NAME_BYTES_MAX];
+	struct announce announce;
+
+	if (announce_parse_shard(config_text(config, CONFIG_SHARDS_ANNOUNCE),
+		&announce, err) != STATUS_OK) {
+		config_name(config, CONFIG_SHARDS_ANNOUNCE, name);
+		return error_wrap(err, "%s", name);
+	}
+	if (!config_is(config, CONFIG_SHARDS_PASSWORD, "none") &&
+	    !config_is(config, CONFIG_SHARDS_PASSWORD_FILE, "none"))
+		return error_set(err, STATUS_INVALID,
+		    "shards.password and shards.password_file are both set; "
+		    "remove one");
+	if (config_is(config, CONFIG_SHARDS_ENABLED, "yes") &&
+	    config_address(config, CONFIG_TCP_ADDR).is_off)
+		return error_set(err, STATUS_INVALID,
+		    "shards.enabled requires tcp.addr, to which the other "
+		    "shards connect, but tcp.addr is off");
+	return STATUS_OK;
+}
+
 enum status
 config_check(const struct config *config, struct error *err)
 {
@@ -200,6 +224,7 @@ config_check(const struct config *config, struct error *err)
 	    check_addresses(config, err) != STATUS_OK ||
 	    check_socket(config, err) != STATUS_OK ||
 	    check_rdb_file(config, err) != STATUS_OK ||
+	    check_shards(config, err) != STATUS_OK ||
 	    memory_plan_check(config, err) != STATUS_OK ||
 	    check_size_limits(config, err) != STATUS_OK ||
 	    check_order(config, CONFIG_RESTART_DELAY, CONFIG_RESTART_DELAY_MAX,

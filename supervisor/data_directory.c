@@ -9,6 +9,8 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/codec/integer.h"
+#include "common/log/log.h"
 #include "common/os/file.h"
 #include "common/os/owner.h"
 #include "common/os/random.h"
@@ -21,6 +23,7 @@
 
 /* One that nobody has reaped yet looks alive: it gets the benefit of doubt. */
 #define LOCK_DOUBT_MS 1000
+#define INSTANCE_NAME "instance"
 /* Long paths are cut in messages, so that the remedy behind them fits. */
 #define SHOWN "%.100s"
 
@@ -30,13 +33,15 @@ struct data_directory {
 	int left_lock; /* held since an earlier program; else -1 */
 	uint8_t store_id[STORE_ID_BYTES];
 	char store_id_hex[STORE_ID_HEX_BYTES];
+	uint64_t instance_id; /* 0 until it is on disk */
 };
 
 static enum status
 check_is_ours_or_empty(void *context, const char *name, struct error *err)
 {
 	static const char *const ours[] = {STORE_LOCK_NAME, "runtime",
-	    "runtime.new", "store.new", STORE_UNUSED_NAME, "lost+found"};
+	    "runtime.new", "store.new", STORE_UNUSED_NAME, INSTANCE_NAME,
+	    "lost+found"};
 	const char *path = context;
 
 	for (size_t i = 0; i < sizeof(ours) / sizeof(ours[0]); i++) {
@@ -165,6 +170,9 @@ identity_create(struct data_directory *directory, struct error *err)
 	path_join(path, directory->path, "..");
 	if (directory_sync(file_system_real(), path, err) != STATUS_OK)
 		return err->code;
+	/* A new store is a new instance. */
+	path_join(path, directory->path, INSTANCE_NAME);
+	(void)unlink(path);
 	/* Before the identity, which without it tells of a store. */
 	if (store_mark_set(file_system_real(), directory->path,
 		STORE_UNUSED_NAME, err) != STATUS_OK)
@@ -248,6 +256,54 @@ const char *
 data_directory_store_id(const struct data_directory *directory)
 {
 	return directory->store_id_hex;
+}
+
+/* Sets *id to 0 if the file is missing or malformed. */
+static enum status
+read_instance_id(const char *path, uint64_t *id, struct error *err)
+{
+	struct buffer bytes = {0};
+	enum status status =
+	    file_read_whole(file_system_real(), path, 4096, &bytes, err);
+
+	*id = status == STATUS_OK && buffer_size(&bytes) == sizeof(*id)
+	    ? u64_load(buffer_slice(&bytes).data)
+	    : 0;
+	buffer_deinit(&bytes);
+	return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum status
+create_instance_id(const char *path, uint64_t *id, struct error *err)
+{
+	uint8_t bytes[sizeof(*id)] = {0};
+
+	while (u64_load(bytes) == 0)
+		random_fill(bytes, sizeof(bytes));
+	if (file_replace(file_system_real(), path,
+		slice_of(bytes, sizeof(bytes)), err) != STATUS_OK)
+		return err->code;
+	*id = u64_load(bytes);
+	return STATUS_OK;
+}
+
+uint64_t
+data_directory_instance_id(struct data_directory *directory)
+{
+	uint64_t *id = &directory->instance_id;
+	char path[PATH_BYTES_MAX];
+	struct error err;
+
+	if (*id != 0)
+		return *id;
+	path_join(path, directory->path, INSTANCE_NAME);
+	if (read_instance_id(path, id, &err) != STATUS_OK ||
+	    (*id == 0 && create_instance_id(path, id, &err) != STATUS_OK))
+		log_event(LOG_WARN, "instance_id_missing",
+		    "reason=\"%s\" text=\"a single node cannot be a shard "
+		    "until a reload has stored its id\"",
+		    err.text);
+	return *id;
 }
 
 int

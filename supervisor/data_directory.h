@@ -42,6 +42,12 @@ const char *data_directory_path(const struct data_directory *directory);
 /* The id as hexadecimal text. Borrowed. */
 const char *data_directory_store_id(const struct data_directory *directory);
 
+/*
+ * Returns the random id of this directory, which no backup carries, and creates
+ * it if necessary. Returns 0 if it cannot be stored, as on a full disk.
+ */
+uint64_t data_directory_instance_id(struct data_directory *directory);
+
 /* The locked descriptor, for workers to inherit. Borrowed. */
 int data_directory_lock_fd(const struct data_directory *directory);
 

@@ -30,11 +30,14 @@ supervisor_make_plan(const struct supervisor *supervisor)
 	const struct config *config = supervisor->config;
 	uint64_t heartbeat_ms =
 	    config_number(config, CONFIG_HEARTBEAT_TIMEOUT) / 4;
+	char host_name[ADDRESS_HOST_BYTES_MAX] = "";
 	struct plan_facts facts = {
 	    .data_path = data_directory_path(supervisor->data),
 	    .runtime_path = runtime_directory_path(supervisor->runtime),
 	    .store_id = data_directory_store_id(supervisor->data),
+	    .instance_id = data_directory_instance_id(supervisor->data),
 	    .node_id = supervisor->node_id,
+	    .host_name = host_name,
 	    .heartbeat_ms = u64_min(heartbeat_ms, HEARTBEAT_MS_MAX),
 	    .resources = supervisor->resources,
 	    .standing = supervisor->standing,
@@ -44,6 +47,7 @@ supervisor_make_plan(const struct supervisor *supervisor)
 		facts.ports[i] = host_local_port(supervisor->listeners[i][0]);
 		facts.has_listener_2[i] = supervisor->listeners[i][1] >= 0;
 	}
+	(void)gethostname(host_name, sizeof(host_name) - 1);
 	named_files_find_copied(config, facts.copied_ns);
 	return plan_create(config, &facts);
 }

@@ -195,6 +195,95 @@ add_advertised(
 	add_address(draft, key, address.host, draft->facts->ports[listener]);
 }
 
+static struct announce
+get_shard_announce(const struct draft *draft)
+{
+	struct announce announce;
+	struct error err;
+
+	CHECK(announce_parse_shard(
+		  config_text(draft->config, CONFIG_SHARDS_ANNOUNCE), &announce,
+		  &err) == STATUS_OK);
+	return announce;
+}
+
+/* Adds the address of a port, as shards.announce has it. */
+static void
+add_shard_address(struct draft *draft, const char *key, unsigned listener)
+{
+	struct announce announce = get_shard_announce(draft);
+	const uint16_t ports[LISTENER_COUNT] = {[WORKER_TCP] = announce.port,
+	    [LISTENER_CLUSTER] = announce.cluster_port,
+	    [WORKER_HTTP] = announce.http_port};
+
+	if (!has_port(draft, listener))
+		return;
+	if (announce.host[0] == '\0')
+		add_advertised(draft, key, listener, listener);
+	else
+		add_address(draft, key, announce.host,
+		    ports[listener] != 0 ? ports[listener]
+					 : draft->facts->ports[listener]);
+}
+
+/* The host for a wildcard address, if no connection shows a better one. */
+static void
+add_default_host(struct draft *draft)
+{
+	struct address peers = {0};
+	const char *host = draft->facts->host_name;
+
+	if (cluster_is_wanted(draft->config))
+		peers = config_address(draft->config, CONFIG_REPLICATION_ADDR);
+	if (!host_is_wildcard(peers.host))
+		host = peers.host;
+	if (host == NULL || host[0] == '\0' ||
+	    is(draft, CONFIG_ACCESS, "local"))
+		host = "127.0.0.1";
+	settings_add(draft->settings, "default_host", "%s", host);
+}
+
+/* Adds what a worker needs to describe this node as part of a shard. */
+static void
+add_shard(struct draft *draft)
+{
+	if (is(draft, CONFIG_SHARDS_ENABLED, "yes"))
+		add_u64(draft, "shards", 1);
+	add_shard_address(draft, "tcp_addr", WORKER_TCP);
+	add_shard_address(draft, "cluster_addr", LISTENER_CLUSTER);
+	add_shard_address(draft, "http_addr", WORKER_HTTP);
+	add_shard_address(draft, "status_addr", WORKER_EXPORTER);
+	if (draft->worker->role == WORKER_REPLICATOR)
+		return;
+	add_default_host(draft);
+	if (draft->facts->instance_id != 0)
+		add_u64(draft, "instance_id", draft->facts->instance_id);
+}
+
+/* Returns the setting with the password for other shards, if there is one. */
+static enum config_key
+find_shard_password(const struct draft *draft)
+{
+	static const enum config_key keys[] = {CONFIG_SHARDS_PASSWORD_FILE,
+	    CONFIG_SHARDS_PASSWORD, CONFIG_PASSWORD_FILE, CONFIG_PASSWORD};
+	size_t count = is(draft, CONFIG_ACCESS, "users") ? 4 : 2;
+
+	for (size_t i = 0; i < count; i++)
+		if (!is(draft, keys[i], "none"))
+			return keys[i];
+	return CONFIG_KEY_COUNT;
+}
+
+static void
+add_shard_user(struct draft *draft)
+{
+	if (is(draft, CONFIG_SHARDS_ENABLED, "yes") &&
+	    find_shard_password(draft) != CONFIG_KEY_COUNT)
+		add_text(draft, "shards_user",
+		    is(draft, CONFIG_SHARDS_USER, "auto") ? CONFIG_FIRST_USER
+							  : CONFIG_SHARDS_USER);
+}
+
 static void
 add_announced(struct draft *draft)
 {
@@ -213,13 +302,10 @@ add_announced(struct draft *draft)
 }
 
 static void
-add_client_addresses(struct draft *draft)
+add_sentinel_addresses(struct draft *draft)
 {
 	struct address tcp = config_address(draft->config, CONFIG_TCP_ADDR);
 
-	if (has_port(draft, LISTENER_CLUSTER))
-		add_advertised(
-		    draft, "cluster_addr", LISTENER_CLUSTER, LISTENER_CLUSTER);
 	if (!has_port(draft, LISTENER_SENTINEL))
 		return;
 	if (is(draft, CONFIG_TCP_SENTINEL_REPLICAS, "yes"))
@@ -423,10 +509,8 @@ add_replicator(struct draft *draft)
 	add_socket(draft, "storaged", is_alone ? "sink-0" : "storaged-0");
 	settings_add(draft->settings, "server_version", "%s", KVSTORE_VERSION);
 	add_text(draft, "replication_addr", CONFIG_REPLICATION_ADDR);
-	add_client_addresses(draft);
-	if (has_port(draft, WORKER_EXPORTER))
-		add_advertised(
-		    draft, "status_addr", WORKER_EXPORTER, WORKER_EXPORTER);
+	add_sentinel_addresses(draft);
+	add_shard(draft);
 	add_peers(draft);
 	if (!is(draft, CONFIG_MEMBERS_FILE, "none"))
 		add_text(draft, "members_file", CONFIG_MEMBERS_FILE);
@@ -568,7 +652,8 @@ add_redis(struct draft *draft)
 		if (is(draft, CONFIG_TCP_SENTINEL_ANONYMOUS, "yes"))
 			add_u64(draft, "sentinel_anonymous", 1);
 	}
-	add_client_addresses(draft);
+	add_sentinel_addresses(draft);
+	add_shard_user(draft);
 	if (has_socket(draft)) {
 		add_listener(draft, "socket_fd", LISTENER_SOCKET);
 		add_text(draft, "socket", CONFIG_TCP_SOCKET);
@@ -607,6 +692,7 @@ add_frontends(struct draft *draft, enum worker_role role)
 			settings_add(draft->settings, "spare", "1");
 		add_socket(draft, "sink", "sink-0");
 		add_first_user(draft, i);
+		add_shard(draft);
 		if (i == 0 && (!is_http || !is_served(draft, WORKER_TCP)))
 			settings_add(draft->settings, "janitor", "1");
 		add_u64(draft, "cache_bytes", draft->memory.cache_bytes);
@@ -660,6 +746,7 @@ add_exporter(struct draft *draft)
 	add_text(draft, "consumer_groups", CONFIG_METRICS_CONSUMER_GROUPS);
 	add_password_limits(draft);
 	add_first_user(draft, 0);
+	add_shard(draft);
 	add_segments(draft);
 }
 

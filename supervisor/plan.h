@@ -86,7 +86,9 @@ struct plan_facts {
 	const char *data_path;
 	const char *runtime_path;
 	const char *store_id;
+	uint64_t instance_id; /* of the data directory; 0: it has none */
 	const char *node_id;
+	const char *host_name; /* of the machine */
 	uint64_t heartbeat_ms;
 	struct node_resources resources;
 	enum plan_standing standing; /* if the settings are a cluster's */

@@ -77,6 +77,7 @@ enum metric_place {
 	METRIC_PLACE_STORAGED,
 	METRIC_PLACE_REPLICATOR,
 	METRIC_PLACE_NONE, /* a worker with no metrics of its own */
+	METRIC_PLACE_SHARDER,
 };
 
 /* How many values each label has. */

@@ -1,4 +1,4 @@
-$(call library,common/shard,batch_sequences.c shard_info.c shard_map.c\
+$(call library,common/shard,batch_sequences.c shard_info.c shard_map.c shard_message.c shard_report.c\
     slot.c slot_table.c,\
     common/base common/codec common/command,)
 $(call unit_tests,common/shard,test_batch_sequences test_shard_map\

@@ -12,6 +12,8 @@
 
 #define NODE_IS_UP 0x01u
 #define NODE_IS_LEADER 0x02u
+#define NODE_KNOWS_SHARDS 0x04u
+#define NODE_IS_ENABLED 0x08u
 
 void
 shard_info_deinit(struct shard_info *info)
@@ -62,12 +64,52 @@ shard_info_choose_node(const struct shard_info *info, enum shard_port port)
 	return best;
 }
 
+const char *
+shard_problem_name(enum shard_problem problem)
+{
+	static const char *const names[] = {
+	    [SHARD_REACHED] = "reached",
+	    [SHARD_UNREACHABLE] = "unreachable",
+	    [SHARD_LOGIN_REFUSED] = "login_refused",
+	    [SHARD_TLS_FAILED] = "tls_failed",
+	    [SHARD_MISMATCH] = "mismatch",
+	    [SHARD_NOT_JOINED] = "not_joined",
+	};
+
+	return problem <= SHARD_NOT_JOINED ? names[problem] : "unknown";
+}
+
+static void
+set_problem_text(struct shard_info *info, struct slice text)
+{
+	size_t size = 0;
+
+	for (; size < text.size && size < SHARD_PROBLEM_BYTES - 1; size++) {
+		uint8_t byte = text.data[size];
+
+		info->problem_text[size] =
+		    (char)(byte >= ' ' && byte <= '~' ? byte : '?');
+	}
+	info->problem_text[size] = '\0';
+}
+
+void
+shard_info_set_problem(struct shard_info *info, enum shard_problem problem,
+    uint64_t since_ms, const char *text)
+{
+	info->problem = problem;
+	info->problem_since_ms = since_ms;
+	set_problem_text(info, slice_of_string(text));
+}
+
 static void
 encode_node(const struct shard_node *node, struct buffer *out)
 {
 	buffer_append_byte(out,
 	    (node->is_up ? NODE_IS_UP : 0) |
-		(node->is_leader ? NODE_IS_LEADER : 0));
+		(node->is_leader ? NODE_IS_LEADER : 0) |
+		(node->knows_shards ? NODE_KNOWS_SHARDS : 0) |
+		(node->is_enabled ? NODE_IS_ENABLED : 0));
 	varint_sized_append(out, slice_of_string(node->id));
 	varint_sized_append(out, slice_of_string(node->name));
 	for (size_t port = 0; port < SHARD_PORT_COUNT; port++)
@@ -80,7 +122,8 @@ shard_info_encode(const struct shard_info *info, struct buffer *out)
 {
 	struct buffer part = {0};
 
-	slot_table_encode(info->table, &part);
+	if (info->table != NULL)
+		slot_table_encode(info->table, &part);
 	varint_sized_append(out, buffer_slice(&part));
 	varint_append(out, info->term);
 	varint_sized_append(out, slice_of_string(info->contact));
@@ -91,6 +134,9 @@ shard_info_encode(const struct shard_info *info, struct buffer *out)
 		varint_sized_append(out, buffer_slice(&part));
 	}
 	buffer_deinit(&part);
+	buffer_append_byte(out, (uint8_t)info->problem);
+	varint_append(out, info->problem_since_ms);
+	varint_sized_append(out, slice_of_string(info->problem_text));
 }
 
 static bool
@@ -119,10 +165,27 @@ take_node(struct slice *input, struct shard_node *node)
 		return false;
 	node->is_up = (flags & NODE_IS_UP) != 0;
 	node->is_leader = (flags & NODE_IS_LEADER) != 0;
+	node->knows_shards = (flags & NODE_KNOWS_SHARDS) != 0;
+	node->is_enabled = (flags & NODE_IS_ENABLED) != 0;
 	for (size_t port = 0; port < SHARD_PORT_COUNT; port++)
 		if (!take_text(
 			&bytes, node->addresses[port], SHARD_ADDRESS_BYTES))
 			return false;
+	return true;
+}
+
+static bool
+decode_problem(struct slice input, struct shard_info *info)
+{
+	struct slice text;
+	uint8_t problem;
+
+	if (!u8_take(&input, &problem) ||
+	    !varint_take(&input, &info->problem_since_ms) ||
+	    !varint_sized_take(&input, &text))
+		return false;
+	info->problem = (enum shard_problem)problem;
+	set_problem_text(info, text);
 	return true;
 }
 
@@ -138,17 +201,19 @@ take_nodes(struct slice input, struct shard_info *info)
 	for (; count > 0; count--)
 		if (!take_node(&input, shard_info_add_node(info)))
 			return false;
-	return true;
+	return decode_problem(input, info);
 }
 
 enum status
-shard_info_decode(struct slice bytes, struct shard_info *out, struct error *err)
+shard_info_decode_any(
+    struct slice bytes, struct shard_info *out, struct error *err)
 {
 	struct slice table;
 
 	*out = (struct shard_info){0};
 	if (varint_sized_take(&bytes, &table)) {
-		if (slot_table_decode(table, &out->table, err) != STATUS_OK)
+		if (table.size > 0 &&
+		    slot_table_decode(table, &out->table, err) != STATUS_OK)
 			return err->code;
 		if (take_nodes(bytes, out))
 			return STATUS_OK;
@@ -156,6 +221,18 @@ shard_info_decode(struct slice bytes, struct shard_info *out, struct error *err)
 	shard_info_deinit(out);
 	return error_set(
 	    err, STATUS_INVALID, "the description of a shard is malformed");
+}
+
+enum status
+shard_info_decode(struct slice bytes, struct shard_info *out, struct error *err)
+{
+	if (shard_info_decode_any(bytes, out, err) != STATUS_OK)
+		return err->code;
+	if (out->table != NULL)
+		return STATUS_OK;
+	shard_info_deinit(out);
+	return error_set(err, STATUS_INVALID,
+	    "the description of a shard has no slot table");
 }
 
 struct slice

@@ -25,6 +25,7 @@
 #define SHARD_NODE_NAME_BYTES 64
 #define SHARD_ADDRESS_BYTES 328
 #define SHARD_CONTACT_BYTES 1024
+#define SHARD_PROBLEM_BYTES 256
 #define SHARD_ROW_KEY_BYTES 16
 
 /* The order is part of the encoding. */
@@ -36,12 +37,24 @@ enum shard_port {
 	SHARD_PORT_COUNT
 };
 
+/* Why a row is not being refreshed. These numbers are part of the encoding. */
+enum shard_problem {
+	SHARD_REACHED,
+	SHARD_UNREACHABLE,
+	SHARD_LOGIN_REFUSED,
+	SHARD_TLS_FAILED,
+	SHARD_MISMATCH, /* another deployment, shard or instance answers */
+	SHARD_NOT_JOINED, /* it has no table, or was restored */
+};
+
 /* All strings are printable ASCII without spaces: shard_text_is_valid(). */
 struct shard_node {
 	char id[SHARD_NODE_ID_BYTES]; /* as CLUSTER MYID returns it */
 	char name[SHARD_NODE_NAME_BYTES];
 	bool is_up;
 	bool is_leader;
+	bool knows_shards; /* its release has the format feature SHARDS */
+	bool is_enabled; /* it has shards.enabled */
 	/* "host:port", or empty if the node does not have the port. */
 	char addresses[SHARD_PORT_COUNT][SHARD_ADDRESS_BYTES];
 };
@@ -58,6 +71,10 @@ struct shard_info {
 	char contact[SHARD_CONTACT_BYTES];
 	struct shard_node *nodes;
 	size_t node_count;
+	/* Only in a row, and set by the sharder that stores it: */
+	enum shard_problem problem;
+	uint64_t problem_since_ms; /* since 1970 */
+	char problem_text[SHARD_PROBLEM_BYTES]; /* printable ASCII */
 };
 
 void shard_info_deinit(struct shard_info *info);
@@ -75,10 +92,22 @@ struct shard_node *shard_info_add_node(struct shard_info *info);
 const struct shard_node *
 shard_info_choose_node(const struct shard_info *info, enum shard_port port);
 
+/* Returns a word such as "login_refused". */
+const char *shard_problem_name(enum shard_problem problem);
+
+/* Sets the problem. `text` is cut to size, and made printable. */
+void shard_info_set_problem(struct shard_info *info, enum shard_problem problem,
+    uint64_t since_ms, const char *text);
+
+/* The table may be NULL. */
 void shard_info_encode(const struct shard_info *info, struct buffer *out);
 
 /* Fails like slot_table_decode(), and then leaves *out zeroed. */
 enum status shard_info_decode(
+    struct slice bytes, struct shard_info *out, struct error *err) MUST_CHECK;
+
+/* Like shard_info_decode(), but also accepts a store without a table. */
+enum status shard_info_decode_any(
     struct slice bytes, struct shard_info *out, struct error *err) MUST_CHECK;
 
 /* Returns the key of a shard's row in SYSTEM_DATABASE, stored in `key`. */

@@ -109,7 +109,12 @@ judge(const struct frame_request *request, const struct user *user,
 	*object = request->key;
 	switch (request->opcode) {
 	case FRAME_OPCODE_INFO:
+	case FRAME_OPCODE_SHARD:
 		return ACCESS_GRANTED;
+	case FRAME_OPCODE_PUBLISH:
+	case FRAME_OPCODE_SLOTS:
+		*object = slice_of_string(frame_opcode_name(request->opcode));
+		return rights_on_system(user);
 	case FRAME_OPCODE_GET:
 	case FRAME_OPCODE_STAT:
 		return rights_read(user, request->database, request->key);
@@ -142,7 +147,8 @@ log_change(const struct identity *identity, const struct frame_request *request)
 	struct slice name = request->key;
 
 	if (request->opcode != FRAME_OPCODE_DELETE_RANGE &&
-	    slice_starts_with(name, slice_of_string(LIMIT_KEY_PREFIX)))
+	    (slice_starts_with(name, slice_of_string(LIMIT_KEY_PREFIX)) ||
+		slice_starts_with(name, slice_of_string(SHARD_KEY_PREFIX))))
 		return;
 	(void)text_take(&name, USER_KEY_PREFIX);
 	identity_log_change(
@@ -159,6 +165,7 @@ log_changes(
 
 	if (request->database != SYSTEM_DATABASE ||
 	    request->opcode == FRAME_OPCODE_CHECK ||
+	    request->opcode == FRAME_OPCODE_SLOTS ||
 	    !frame_opcode_is_write((uint8_t)request->opcode))
 		return;
 	if (request->opcode != FRAME_OPCODE_BATCH)

@@ -8,6 +8,7 @@
 #include "common/base/mem_release.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
+#include "common/command/system_keys.h"
 #include "common/quota/usage_page.h"
 #include "common/types/elements.h"
 #include "frontend/binary/frame_pending.h"
@@ -30,7 +31,9 @@ frame_call_class(const struct frame_request *request)
 	case FRAME_OPCODE_INFO:
 	case FRAME_OPCODE_AUTH:
 	case FRAME_OPCODE_WATCH:
+	case FRAME_OPCODE_PUBLISH:
 		return REQUEST_LOCAL;
+	case FRAME_OPCODE_SHARD:
 	case FRAME_OPCODE_GET:
 	case FRAME_OPCODE_STAT:
 	case FRAME_OPCODE_MULTI_GET:
@@ -602,6 +605,12 @@ frame_call_command(const struct frame_request *request, uint8_t database)
 	case FRAME_OPCODE_ELEMENTS:
 		command.op = COMMAND_ELEMENTS;
 		command.delta = elements_rules(request->value);
+		command.value = request->value;
+		break;
+	case FRAME_OPCODE_SLOTS:
+		command.op = COMMAND_SLOTS;
+		command.key = slice_of_string(SLOTS_KEY);
+		command.delta = 1;
 		command.value = request->value;
 		break;
 	case FRAME_OPCODE_EXPIRE:

@@ -5,6 +5,7 @@
 #include "frontend/binary/frame_access.h"
 #include "frontend/binary/frame_call.h"
 #include "frontend/binary/frame_pending.h"
+#include "frontend/binary/frame_shard.h"
 #include "frontend/binary/frame_snapshot.h"
 #include "frontend/binary/frame_watch.h"
 #include "frontend/core/store/cold_reads.h"
@@ -61,6 +62,8 @@ static const uint8_t operations[] = {
     [FRAME_OPCODE_PING] = METRIC_OPERATION_OTHER,
     [FRAME_OPCODE_INFO] = METRIC_OPERATION_OTHER,
     [FRAME_OPCODE_AUTH] = METRIC_OPERATION_OTHER,
+    [FRAME_OPCODE_SHARD] = METRIC_OPERATION_COUNT,
+    [FRAME_OPCODE_PUBLISH] = METRIC_OPERATION_COUNT,
     [FRAME_OPCODE_GET] = METRIC_OPERATION_GET,
     [FRAME_OPCODE_STAT] = METRIC_OPERATION_GET,
     [FRAME_OPCODE_MULTI_GET] = METRIC_OPERATION_GET,
@@ -73,6 +76,7 @@ static const uint8_t operations[] = {
     [FRAME_OPCODE_EXPIRE] = METRIC_OPERATION_EXPIRE,
     [FRAME_OPCODE_PERSIST] = METRIC_OPERATION_EXPIRE,
     [FRAME_OPCODE_DELETE_RANGE] = METRIC_OPERATION_DELETE_RANGE,
+    [FRAME_OPCODE_SLOTS] = METRIC_OPERATION_OTHER,
     [FRAME_OPCODE_BATCH] = METRIC_OPERATION_BATCH,
 };
 
@@ -106,7 +110,7 @@ frame_parse(struct session *session, struct request *request)
 		request->class = frame_call_class(&frames->request);
 		request->consistency =
 		    frame_request_consistency(&frames->request);
-		request->operation = operations[frame.opcode];
+		request->operation = operations[frames->request.opcode];
 		return true;
 	}
 	failure.text = slice_of_string(err.text);
@@ -138,6 +142,17 @@ end_call(struct frames *frames)
 	}
 }
 
+/* Returns ANSWER_DONE if the request is still to be answered. */
+static enum answer
+check_access(struct session *session, struct frame_call *call)
+{
+	enum answer answer = frame_access_check(&session->identity, call);
+
+	if (answer != ANSWER_DONE || call->request->database != SYSTEM_DATABASE)
+		return answer;
+	return frame_shard_intercept(session, call);
+}
+
 static enum answer
 frame_answer(struct session *session, struct request *request)
 {
@@ -159,14 +174,16 @@ frame_answer(struct session *session, struct request *request)
 	enum answer answer = ANSWER_DONE;
 
 	if (UNLIKELY(
-		session_is_paused(session, request->class == REQUEST_WRITE)))
+		session_is_paused(session, request->class == REQUEST_WRITE)) &&
+	    frames->request.opcode != FRAME_OPCODE_SHARD &&
+	    frames->request.opcode != FRAME_OPCODE_PUBLISH)
 		return ANSWER_WAITS;
 	if (UNLIKELY(identity_is_limited(&session->identity) ||
 		frames->request.opcode == FRAME_OPCODE_AUTH ||
 		frames->request.database == SYSTEM_DATABASE))
-		answer = frame_access_check(&session->identity, &call);
+		answer = check_access(session, &call);
 	if (UNLIKELY(answer != ANSWER_DONE)) {
-		if (answer == ANSWER_WAITS)
+		if (answer == ANSWER_WAITS || answer == ANSWER_AGAIN)
 			return answer;
 		end_call(frames);
 		if (is_failure(request))
@@ -176,6 +193,8 @@ frame_answer(struct session *session, struct request *request)
 	if (frames->request.opcode == FRAME_OPCODE_GET)
 		tcp_look_ahead(tcp, frames->request.database, &frames->ahead,
 		    request, tcp_ahead_frame);
+	else if (UNLIKELY(frames->request.opcode == FRAME_OPCODE_PUBLISH))
+		return frame_shard_publish(session, &call);
 	else if (request->class == REQUEST_LOCAL)
 		tcp_update(tcp);
 	else if (UNLIKELY(frames->request.opcode == FRAME_OPCODE_EXPORT))
@@ -205,6 +224,8 @@ reads_key(const struct frame_request *request)
 {
 	struct command command;
 
+	if (request->opcode == FRAME_OPCODE_SHARD)
+		return false;
 	if (request->key.size == 0 ||
 	    frame_call_class(request) != REQUEST_WRITE)
 		return frame_call_class(request) == REQUEST_READ;
@@ -337,6 +358,10 @@ frame_describe(struct session *session, const struct request *request,
 	const struct frame_request *asked = &frames->request;
 
 	if (request->is_denied && asked->opcode != FRAME_OPCODE_AUTH)
+		return false;
+	/* Other shards send these all the time. */
+	if (asked->opcode == FRAME_OPCODE_SHARD ||
+	    asked->opcode == FRAME_OPCODE_PUBLISH)
 		return false;
 	if (request->class == REQUEST_WRITE && !request->is_error)
 		trace_words_add_written(words, request);

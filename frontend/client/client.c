@@ -284,6 +284,10 @@ status_of(const struct frame_failure *failure)
 		return STATUS_UNAVAILABLE;
 	case FRAME_STATUS_NO_SPACE:
 		return STATUS_NO_SPACE;
+	case FRAME_STATUS_MOVED:
+		return STATUS_MOVED;
+	case FRAME_STATUS_CROSS_SLOT:
+		return STATUS_CROSS_SLOT;
 	case FRAME_STATUS_INTERNAL:
 		break;
 	}
@@ -339,6 +343,8 @@ take_reply(
 		return taken;
 	if (frame_reply_decode(&frame, out, err) != STATUS_OK)
 		return FRAME_BROKEN;
+	/* The refusal of a request that was not understood repeats its bits. */
+	out->opcode &= (uint8_t)~FRAME_LOCAL;
 	if (out->id != due->id || out->opcode != due->opcode) {
 		/* So a server refuses a stream, or a whole connection. */
 		client->is_refused =

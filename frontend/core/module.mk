@@ -26,7 +26,7 @@ $(call library,frontend/core,\
     trace/trace_sampler.c trace/trace_words.c \
     watch/feed_waiter.c watch/watch.c watch/watch_cause.c watch/watch_cursor.c \
     worker/client_limits.c worker/cpu_time.c worker/front.c worker/front_shard.c \
-    worker/memory_quota.c worker/periodic_job.c worker/tally.c,\
+    worker/memory_quota.c worker/own_nodes.c worker/periodic_job.c worker/tally.c,\
     common/base common/log common/codec common/types common/command common/shard common/os\
     common/lsm/table common/lsm/view common/metrics common/loop common/net common/tls common/worker\
     common/ipc common/pubsub common/feed common/quota common/executor frontend/write_client frontend/protocol\

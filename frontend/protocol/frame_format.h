@@ -91,6 +91,16 @@
  */
 #define FRAME_IN_DATABASE 0x80u
 
+/*
+ * In the opcode of a SCAN, EXPORT, DELETE_RANGE or WATCH: only the keys of this
+ * shard are meant. A scan has no free bit in its flags.
+ */
+#define FRAME_LOCAL 0x80u
+
+/* Flags of SHARD. */
+#define FRAME_WITH_MAP 0x01u
+#define FRAME_WITH_EMPTINESS 0x02u
+
 /* What an error says about the write it answers. */
 #define FRAME_OUTCOME_NOT_APPLIED 0u
 #define FRAME_OUTCOME_APPLIED 1u

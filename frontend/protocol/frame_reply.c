@@ -54,12 +54,19 @@ begin(struct buffer *out, uint8_t opcode, uint64_t id)
 }
 
 void
-frame_reply_ping(struct buffer *out, uint64_t id, struct slice bytes)
+frame_reply_bytes(
+    struct buffer *out, uint8_t opcode, uint64_t id, struct slice bytes)
 {
-	size_t mark = begin(out, FRAME_OPCODE_PING, id);
+	size_t mark = begin(out, opcode, id);
 
 	buffer_append_slice(out, bytes);
 	frame_end(out, mark);
+}
+
+void
+frame_reply_ping(struct buffer *out, uint64_t id, struct slice bytes)
+{
+	frame_reply_bytes(out, FRAME_OPCODE_PING, id, bytes);
 }
 
 void
@@ -304,6 +311,8 @@ take_success(struct slice *payload, struct frame_reply *out)
 	switch (out->opcode) {
 	case FRAME_OPCODE_PING:
 	case FRAME_OPCODE_AUTH:
+	case FRAME_OPCODE_SHARD:
+	case FRAME_OPCODE_PUBLISH:
 		return bytes_take(payload, payload->size, &out->bytes);
 	case FRAME_OPCODE_GET:
 		return take_entry(payload, &out->entry);

@@ -54,6 +54,10 @@ struct frame_result {
 void frame_reply_failure(struct buffer *out, uint8_t opcode, uint64_t id,
     const struct frame_failure *failure);
 
+/* A whole reply to SHARD or PUBLISH. */
+void frame_reply_bytes(
+    struct buffer *out, uint8_t opcode, uint64_t id, struct slice bytes);
+
 /* A whole reply to PING, AUTH, GET, STAT or a single write. */
 void frame_reply_ping(struct buffer *out, uint64_t id, struct slice bytes);
 void frame_reply_auth(struct buffer *out, uint64_t id, const char *name);
@@ -107,7 +111,7 @@ struct frame_reply {
 	struct frame_entry entry; /* GET; STAT without a value */
 	uint64_t value_bytes; /* STAT */
 	struct frame_result result; /* a single write */
-	struct slice bytes; /* PING; the name of an AUTH */
+	struct slice bytes; /* PING, SHARD, PUBLISH; the name of an AUTH */
 	uint32_t count; /* items in `list` */
 	struct slice list;
 	bool more; /* SCAN */

@@ -27,6 +27,7 @@ enum {
 	HAS_LIST = 128,
 	HAS_ECHO = 256,
 	HAS_LOGIN = 512,
+	IS_SYSTEM = 2048, /* no field: its database is SYSTEM_DATABASE */
 	HAS_PREFIX = 1024, /* behind the place from which on it counts */
 };
 #define HAS_KEYS (HAS_KEY | HAS_RANGE | HAS_LIST | HAS_PREFIX)
@@ -41,6 +42,9 @@ static const struct shape shapes[256] = {
     [FRAME_OPCODE_PING] = {HAS_ECHO, 0, false},
     [FRAME_OPCODE_INFO] = {0, 0, false},
     [FRAME_OPCODE_AUTH] = {HAS_LOGIN, 0, false},
+    [FRAME_OPCODE_SHARD] = {IS_SYSTEM,
+	FRAME_WITH_MAP | FRAME_WITH_EMPTINESS | READ_FLAGS, false},
+    [FRAME_OPCODE_PUBLISH] = {IS_SYSTEM | HAS_SEQUENCE | HAS_ECHO, 0, false},
     [FRAME_OPCODE_GET] = {HAS_KEY,
 	FRAME_WITH_DEADLINES | FRAME_WITH_TYPES | READ_FLAGS, false},
     [FRAME_OPCODE_STAT] = {HAS_KEY, READ_FLAGS, false},
@@ -71,6 +75,8 @@ static const struct shape shapes[256] = {
     [FRAME_OPCODE_CHECK] = {HAS_SEQUENCE | HAS_KEY,
 	WRITE_FLAGS | FRAME_RETURN_OLD, true},
     [FRAME_OPCODE_ELEMENTS] = {HAS_SEQUENCE | HAS_KEY | HAS_VALUE, WRITE_FLAGS,
+	true},
+    [FRAME_OPCODE_SLOTS] = {IS_SYSTEM | HAS_SEQUENCE | HAS_VALUE, WRITE_FLAGS,
 	true},
     [FRAME_OPCODE_BATCH] = {HAS_LIST, 0, true},
 };
@@ -150,10 +156,10 @@ frame_request_encode(struct buffer *out, const struct frame_request *request)
 {
 	bool has_database = request->database != 0 &&
 	    (shapes[request->opcode].fields & HAS_KEYS) != 0;
-	size_t mark =
-	    frame_begin(out, FRAME_MAGIC_REQUEST, (uint8_t)request->opcode,
-		request->flags | (has_database ? FRAME_IN_DATABASE : 0),
-		request->id);
+	size_t mark = frame_begin(out, FRAME_MAGIC_REQUEST,
+	    (uint8_t)(request->opcode | (request->is_local ? FRAME_LOCAL : 0)),
+	    request->flags | (has_database ? FRAME_IN_DATABASE : 0),
+	    request->id);
 
 	CHECK(opcode_is_known((uint8_t)request->opcode));
 	if (has_database)
@@ -357,7 +363,7 @@ check_request(const struct frame_request *request,
 		status = check_key(request->key, limits, err);
 	if (status != FRAME_STATUS_OK)
 		return status;
-	if ((fields & HAS_VALUE) &&
+	if ((fields & (HAS_VALUE | IS_SYSTEM)) == HAS_VALUE &&
 	    request->value.size > limits->value_bytes_max)
 		return refuse(FRAME_STATUS_VALUE_SIZE, err,
 		    "the value has %zu bytes; the limit is %zu",
@@ -369,7 +375,7 @@ check_request(const struct frame_request *request,
 	}
 	if (fields & HAS_PREFIX)
 		return check_prefix(request, limits, err);
-	if ((fields & HAS_ECHO) && request->value.size > FRAME_PING_BYTES_MAX)
+	if (fields == HAS_ECHO && request->value.size > FRAME_PING_BYTES_MAX)
 		return refuse(FRAME_STATUS_INVALID, err,
 		    "a ping carries at most 1024 bytes");
 	return FRAME_STATUS_OK;
@@ -388,7 +394,8 @@ take_command(struct slice *list, struct frame_request *out, struct error *err)
 	if (!u8_take(list, &opcode) || !u8_take(list, &out->flags))
 		return refuse(FRAME_STATUS_INVALID, err,
 		    "the frame ends within a command");
-	if (!frame_opcode_is_write(opcode) || opcode == FRAME_OPCODE_BATCH)
+	if (!frame_opcode_is_write(opcode) || opcode == FRAME_OPCODE_BATCH ||
+	    opcode == FRAME_OPCODE_SLOTS)
 		return refuse(FRAME_STATUS_UNKNOWN_OPCODE, err,
 		    "operation 0x%02x is not allowed in a batch", opcode);
 	out->opcode = (enum frame_opcode)opcode;
@@ -439,9 +446,12 @@ take_flags(struct slice *payload, const struct frame *frame,
     const struct frame_limits *limits, struct frame_request *out,
     struct error *err)
 {
+	unsigned fields = shapes[out->opcode].fields;
+
 	out->flags = frame->code;
-	if ((frame->code & FRAME_IN_DATABASE) == 0 ||
-	    (shapes[frame->opcode].fields & HAS_KEYS) == 0)
+	if (UNLIKELY(fields & IS_SYSTEM))
+		out->database = SYSTEM_DATABASE;
+	if ((frame->code & FRAME_IN_DATABASE) == 0 || (fields & HAS_KEYS) == 0)
 		return FRAME_STATUS_OK;
 	out->flags &= (uint8_t)~FRAME_IN_DATABASE;
 	if (!u8_take(payload, &out->database))
@@ -472,14 +482,19 @@ frame_request_decode(const struct frame *frame,
 		    frame->version, FRAME_VERSION);
 		return FRAME_STATUS_VERSION;
 	}
-	if (!opcode_is_known(frame->opcode))
-		return refuse(FRAME_STATUS_UNKNOWN_OPCODE, err,
-		    "unknown operation 0x%02x", frame->opcode);
 	out->opcode = (enum frame_opcode)frame->opcode;
+	if (UNLIKELY(!opcode_is_known(frame->opcode))) {
+		out->opcode = (enum frame_opcode)(frame->opcode & ~FRAME_LOCAL);
+		out->is_local = true;
+		if ((shapes[out->opcode].fields & (HAS_RANGE | HAS_PREFIX)) ==
+		    0)
+			return refuse(FRAME_STATUS_UNKNOWN_OPCODE, err,
+			    "unknown operation 0x%02x", frame->opcode);
+	}
 	status = take_flags(&payload, frame, limits, out, err);
 	if (status != FRAME_STATUS_OK)
 		return status;
-	if (!take_fields(&payload, shapes[frame->opcode].fields, out))
+	if (!take_fields(&payload, shapes[out->opcode].fields, out))
 		return refuse(
 		    FRAME_STATUS_INVALID, err, "the frame ends within a field");
 	if (payload.size != 0)
@@ -487,7 +502,7 @@ frame_request_decode(const struct frame *frame,
 		    "the frame has trailing bytes after its last field");
 	status = check_request(out, limits, err);
 	if (status == FRAME_STATUS_OK &&
-	    (shapes[frame->opcode].fields & HAS_LIST))
+	    (shapes[out->opcode].fields & HAS_LIST))
 		status = check_list(out, limits, index, err);
 	return status;
 }

@@ -25,6 +25,7 @@ struct frame_request {
 	enum frame_opcode opcode;
 	uint8_t flags; /* but for FRAME_IN_DATABASE */
 	uint8_t database; /* of the keys; not in a list */
+	bool is_local; /* FRAME_LOCAL; not in a list */
 	uint64_t ttl_ms; /* PUT, EXPIRE */
 	uint64_t sequence; /* PUT, DELETE, INCREMENT with FRAME_IF_SEQUENCE */
 	int64_t delta; /* INCREMENT */
@@ -50,7 +51,7 @@ struct frame_limits {
 void
 frame_request_encode(struct buffer *out, const struct frame_request *request);
 
-/* Append one key, or one write (never a BATCH), to a list. */
+/* Append one key, or one write (not a BATCH or SLOTS), to a list. */
 void frame_list_add_key(struct buffer *list, struct slice key);
 void frame_list_add_command(
     struct buffer *list, const struct frame_request *request);
@@ -75,7 +76,7 @@ bool frame_list_next_command(struct slice *list, struct frame_request *out);
 enum consistency frame_request_consistency(const struct frame_request *request);
 uint8_t frame_consistency_flag(enum consistency consistency);
 
-/* True for the operations that a batch may have, and for the batch. */
+/* True for the operations that a batch may have, BATCH and SLOTS. */
 bool frame_opcode_is_write(uint8_t opcode);
 
 #endif

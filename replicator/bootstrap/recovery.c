@@ -5,9 +5,6 @@
 #include "common/os/random.h"
 #include "replicator/bootstrap/first_log.h"
 
-/* The log's owner knows the first half of a cluster's id: that stays. */
-#define CLUSTER_ID_KEPT_BYTES 8
-
 #define SEGMENT_BYTES ((uint64_t)1 << 20)
 
 struct open_log {
@@ -96,12 +93,13 @@ be_alone(struct remains *remains)
 {
 	struct replica *replica = &remains->replica;
 	struct server self = {.id = replica->id, .role = SERVER_VOTER};
+	uint32_t salt;
 
 	memcpy(self.name, replica->name, sizeof(replica->name));
 	remains->members =
 	    (struct configuration){.servers = {self}, .count = 1};
-	random_fill(replica->charter.cluster_id + CLUSTER_ID_KEPT_BYTES,
-	    CLUSTER_ID_BYTES - CLUSTER_ID_KEPT_BYTES);
+	random_fill(&salt, sizeof(salt));
+	cluster_id_renew(replica->charter.cluster_id, salt);
 	replica->charter.count = 1;
 	replica->charter.founders[0].id = replica->id;
 	memcpy(replica->charter.founders[0].name, replica->name,

@@ -53,6 +53,21 @@ describe_load(const struct client_load *load, struct buffer *json)
 }
 
 static void
+describe_ports(const struct hello *hello, struct buffer *json)
+{
+	json_member_text(json, "cluster_addr", hello->cluster_address);
+	json_member_text(json, "sentinel_addr", hello->sentinel_address);
+	json_member_text(json, "master_addr", hello->master_address);
+	json_member_text(json, "status_addr", hello->status_address);
+	json_member_text(json, "tcp_addr", hello->tcp_address);
+	json_member_text(json, "http_addr", hello->http_address);
+	if ((hello_features(hello) & FEATURE_SHARDS) != 0)
+		buffer_printf(json, ",\"knows_shards\":true");
+	if (hello->has_shards_enabled)
+		buffer_printf(json, ",\"shards_enabled\":true");
+}
+
+static void
 describe_members(const struct node_parts *parts, const struct hello *own,
     const uint64_t *lags_ms, struct buffer *json)
 {
@@ -79,14 +94,7 @@ describe_members(const struct node_parts *parts, const struct hello *own,
 		    json, "health", health_words[member.hello->health]);
 		append_id(json, "incarnation", member.incarnation);
 		json_member_text(json, "version", member.hello->software);
-		json_member_text(
-		    json, "cluster_addr", member.hello->cluster_address);
-		json_member_text(
-		    json, "sentinel_addr", member.hello->sentinel_address);
-		json_member_text(
-		    json, "master_addr", member.hello->master_address);
-		json_member_text(
-		    json, "status_addr", member.hello->status_address);
+		describe_ports(member.hello, json);
 		if (member.hello->is_partial)
 			buffer_printf(json, ",\"partial\":true");
 		if (member.hello->reports_replica)

@@ -403,6 +403,8 @@ complete_client_addresses(
 	    hello->master_address, known->master_address, host);
 	complete_client_address(
 	    hello->status_address, known->status_address, host);
+	complete_client_address(hello->tcp_address, known->tcp_address, host);
+	complete_client_address(hello->http_address, known->http_address, host);
 }
 
 static void

@@ -79,8 +79,20 @@ introduce(struct replicator *replicator)
 
 	transport_set_self(replicator->transport, cluster_id, replica->id);
 	if (replicator->options.lease_page != NULL)
-		lease_page_set_history(
-		    replicator->options.lease_page, u64_load(cluster_id));
+		lease_page_set_history(replicator->options.lease_page,
+		    cluster_id_history(cluster_id));
+}
+
+static void
+describe_ports(const struct replicator_options *options, struct hello *hello)
+{
+	hello_set_client_addresses(hello, options->cluster_address,
+	    options->sentinel_address, options->master_address,
+	    options->status_address);
+	hello_set_shard_addresses(
+	    hello, options->tcp_address, options->http_address);
+	hello->reports_replica = options->reports_replica;
+	hello->has_shards_enabled = options->has_shards_enabled;
 }
 
 /* There may be a charter now, on disk. */
@@ -484,13 +496,8 @@ load_identity(struct replicator *replicator, struct error *err)
 	if (bootstrap_create(&options, &host, &replica, &replicator->bootstrap,
 		err) != STATUS_OK)
 		return err->code;
-	hello_set_client_addresses(bootstrap_own_hello(replicator->bootstrap),
-	    replicator->options.cluster_address,
-	    replicator->options.sentinel_address,
-	    replicator->options.master_address,
-	    replicator->options.status_address);
-	bootstrap_own_hello(replicator->bootstrap)->reports_replica =
-	    replicator->options.reports_replica;
+	describe_ports(
+	    &replicator->options, bootstrap_own_hello(replicator->bootstrap));
 	return STATUS_OK;
 }
 

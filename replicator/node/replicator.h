@@ -92,6 +92,9 @@ struct replicator_options {
 	const char *sentinel_address;
 	const char *master_address;
 	const char *status_address;
+	const char *tcp_address;
+	const char *http_address;
+	bool has_shards_enabled;
 	bool reports_replica; /* as in struct hello */
 	const struct tls_files *tls; /* NULL: plain TCP */
 	bool may_be_clear; /* with TLS: peers may speak without it, too */

@@ -5,6 +5,8 @@
 #include "common/base/check.h"
 #include "common/codec/append.h"
 
+#define RECOVERED_MARK 0x76636572u /* "recv" */
+
 void
 charter_encode(const struct charter *charter, struct buffer *out)
 {
@@ -106,4 +108,20 @@ charter_names(const struct charter *charter, struct name_set *out)
 	for (size_t i = 0; i < charter->count; i++)
 		memcpy(out->names[i], charter->founders[i].name,
 		    sizeof(out->names[i]));
+}
+
+void
+cluster_id_renew(uint8_t id[CLUSTER_ID_BYTES], uint32_t salt)
+{
+	u32_store(id + 8, RECOVERED_MARK);
+	u32_store(id + 12, salt);
+}
+
+/* Any other cluster has the history that members of release 0.4.0 compute. */
+uint64_t
+cluster_id_history(const uint8_t id[CLUSTER_ID_BYTES])
+{
+	return u32_load(id + 8) == RECOVERED_MARK
+	    ? u64_load(id) ^ u64_load(id + 8)
+	    : u64_load(id);
 }

@@ -56,4 +56,16 @@ charter_find(const struct charter *charter, const char *name);
 
 void charter_names(const struct charter *charter, struct name_set *out);
 
+/*
+ * Makes the id that of a recovered cluster, with a random `salt`. Its first half
+ * stays, because the files of the log name it.
+ */
+void cluster_id_renew(uint8_t id[CLUSTER_ID_BYTES], uint32_t salt);
+
+/*
+ * Returns the number that distinguishes the cluster's log from all others, also
+ * from the log that it was recovered from. Returns 0 for an id that is not set.
+ */
+uint64_t cluster_id_history(const uint8_t id[CLUSTER_ID_BYTES]);
+
 #endif

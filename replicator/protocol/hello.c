@@ -103,6 +103,14 @@ hello_set_client_addresses(struct hello *hello, const char *cluster,
 	set_address(hello->status_address, status);
 }
 
+void
+hello_set_shard_addresses(
+    struct hello *hello, const char *tcp, const char *http)
+{
+	set_address(hello->tcp_address, tcp);
+	set_address(hello->http_address, http);
+}
+
 static void
 mark_append(struct buffer *out, const struct log_mark *mark)
 {
@@ -117,6 +125,8 @@ encode_optional_fields(const struct hello *hello, struct buffer *out)
 {
 	bool has_addresses =
 	    hello->sentinel_address[0] != '\0' || hello->load.is_known;
+	bool has_ports =
+	    hello->tcp_address[0] != '\0' || hello->http_address[0] != '\0';
 
 	if (hello->later_features == 0 && !has_addresses)
 		return;
@@ -133,12 +143,18 @@ encode_optional_fields(const struct hello *hello, struct buffer *out)
 	sized_append(out, slice_of_string(hello->status_address));
 	for (size_t i = 0; i < LOAD_FIGURE_COUNT; i++)
 		u64_append(out, hello->load.figures[i]);
-	if (hello->reports_replica || hello->limits.configured != 0)
+	if (hello->reports_replica || hello->limits.configured != 0 ||
+	    has_ports)
 		u64_append(out, hello->reports_replica);
-	if (hello->limits.configured == 0)
+	if (hello->limits.configured == 0 && !has_ports)
 		return;
 	u64_append(out, hello->limits.configured);
 	u64_append(out, hello->limits.effective);
+	if (!has_ports)
+		return;
+	sized_append(out, slice_of_string(hello->tcp_address));
+	sized_append(out, slice_of_string(hello->http_address));
+	u64_append(out, hello->has_shards_enabled);
 }
 
 void
@@ -233,7 +249,7 @@ decode_load(struct slice *body, struct client_load *out)
 }
 
 static bool
-decode_reports_replica(struct slice *body, bool *out)
+decode_flag(struct slice *body, bool *out)
 {
 	uint64_t value = 0;
 
@@ -280,8 +296,11 @@ later_take(struct slice body, struct hello *out)
 	    decode_address(&body, out->master_address) &&
 	    decode_address(&body, out->status_address) &&
 	    decode_load(&body, &out->load) &&
-	    decode_reports_replica(&body, &out->reports_replica) &&
-	    fields_take(&body, limits, 2);
+	    decode_flag(&body, &out->reports_replica) &&
+	    fields_take(&body, limits, 2) &&
+	    decode_address(&body, out->tcp_address) &&
+	    decode_address(&body, out->http_address) &&
+	    decode_flag(&body, &out->has_shards_enabled);
 }
 
 enum status

@@ -147,6 +147,10 @@ struct hello {
 	 */
 	bool reports_replica;
 	struct limit_digests limits; /* sent only with a known load */
+	/* Its TCP and HTTP ports; "": none. Sent only with a known load. */
+	char tcp_address[HELLO_ADDRESS_BYTES_MAX + 1];
+	char http_address[HELLO_ADDRESS_BYTES_MAX + 1];
+	bool has_shards_enabled; /* sent only with those */
 	/*
 	 * Set by decoding: the sender did not know our release yet, so it left
 	 * out its ports and all else that 0.1.0 cannot read.
@@ -163,6 +167,10 @@ bool hello_limits_differ(const struct hello *a, const struct hello *b);
 /* Sets the addresses at which clients reach the sender; NULL: none. */
 void hello_set_client_addresses(struct hello *hello, const char *cluster,
     const char *sentinel, const char *master, const char *status);
+
+/* Like hello_set_client_addresses(), for the ports that redirects name. */
+void hello_set_shard_addresses(
+    struct hello *hello, const char *tcp, const char *http);
 
 /* The sender's room for writes that drain a queue; UINT64_MAX if unknown. */
 uint64_t hello_drain_bytes(const struct hello *hello);

@@ -341,6 +341,9 @@ start_node(struct service *service, uint64_t applied_index, struct error *err)
 	    .sentinel_address = optional_text(service, "sentinel_addr"),
 	    .master_address = optional_text(service, "master_addr"),
 	    .status_address = optional_text(service, "status_addr"),
+	    .tcp_address = optional_text(service, "tcp_addr"),
+	    .http_address = optional_text(service, "http_addr"),
+	    .has_shards_enabled = settings_has(service->settings, "shards"),
 	    .reports_replica =
 		settings_has(service->settings, "sentinel_replicas"),
 	    .tls = service->tls.certificate[0] == '\0' ? NULL : &service->tls,

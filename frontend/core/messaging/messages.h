@@ -7,7 +7,8 @@
  * bus (bus.h); an HTTP worker only those of MESSAGES_OWN_PREFIX. It exchanges
  * messages with other nodes through the replicator
  * (common/pubsub/pubsub_event.h). So there is one path from any worker to any
- * other, and a worker's messages arrive in order.
+ * other, and a worker's messages arrive in order. With shards.enabled, a TCP
+ * worker also sends its clients' messages to the sharder, for the other shards.
  *
  * Failure    A message is dropped for a worker whose queue is full, and that
  *            worker learns of the loss. It is lost to other nodes while a
@@ -46,6 +47,7 @@ enum message_loss {
 struct message {
 	enum message_loss loss;
 	bool is_sharded; /* SPUBLISH: delivered to SSUBSCRIBE only */
+	bool is_forwarded; /* another shard has sent it */
 	struct slice channel;
 	struct slice text;
 	uint64_t client; /* the target of messages_notify(); else 0 */

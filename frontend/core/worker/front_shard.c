@@ -6,6 +6,7 @@
 #include "common/worker/settings.h"
 #include "frontend/core/store/reads.h"
 #include "frontend/core/worker/front.h"
+#include "frontend/core/worker/own_nodes.h"
 
 static const struct {
 	const char *setting;
@@ -25,6 +26,7 @@ front_shard_open(struct front *front)
 	if (settings_has(front->settings, "instance_id"))
 		front->shard->instance_id =
 		    settings_u64(front->settings, "instance_id");
+	front->shard->nodes = own_nodes_create(front->settings);
 	/* Until the store has been read, it may have a slot table. */
 	front->is_sharded = true;
 }
@@ -35,6 +37,7 @@ front_shard_close(struct front *front)
 	if (front->shard == NULL)
 		return;
 	stored_map_deinit(&front->shard->stored);
+	own_nodes_close(front->shard->nodes);
 	mem_free(front->shard);
 }
 

@@ -12,11 +12,13 @@
 #include "frontend/core/store/stored_map.h"
 
 struct front;
+struct own_nodes;
 
 struct front_shard {
 	bool is_enabled; /* shards.enabled */
 	uint64_t instance_id; /* 0 until it is known */
 	struct stored_map stored;
+	struct own_nodes *nodes;
 };
 
 /* Sets front->shard and front->is_sharded. */

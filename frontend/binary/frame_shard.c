@@ -1,0 +1,277 @@
+#include "frontend/binary/frame_shard.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/codec/integer.h"
+#include "common/command/command.h"
+#include "common/command/system_keys.h"
+#include "common/lsm/view/view_reader.h"
+#include "common/os/clock.h"
+#include "common/shard/shard_message.h"
+#include "common/shard/shard_report.h"
+#include "common/worker/settings.h"
+#include "frontend/core/messaging/messages.h"
+#include "frontend/core/session/session.h"
+#include "frontend/core/store/reads.h"
+#include "frontend/core/store/tcp_store.h"
+#include "frontend/core/worker/front_shard.h"
+#include "frontend/core/worker/own_nodes.h"
+#include "frontend/protocol/frame_format.h"
+#include "frontend/protocol/frame_reply.h"
+#include "frontend/protocol/frame_request.h"
+
+/* Bits of task->count. */
+#define FOUND_KEYS 1u
+#define FOUND_OTHER_KEYS 2u
+
+static enum answer
+refuse_request(
+    const struct frame_call *call, enum frame_status status, const char *text)
+{
+	const struct frame_failure failure = {
+	    .status = status, .text = slice_of_string(text)};
+
+	frame_reply_failure(call->out, (uint8_t)call->request->opcode,
+	    call->request->id, &failure);
+	return ANSWER_REPLIED;
+}
+
+static enum answer
+fail_read(const struct frame_call *call, const struct error *err)
+{
+	if (err->code == STATUS_COLD)
+		return ANSWER_WAITS;
+	frame_read_fail(call->request, err, call->out);
+	return ANSWER_REPLIED;
+}
+
+/* SHARD */
+
+static void
+note_key(void *visitor, const struct tcp_entry *entry)
+{
+	struct tcp_task *task = visitor;
+
+	task->count |= task->next == 0 ? FOUND_KEYS : FOUND_OTHER_KEYS;
+}
+
+/*
+ * Looks for one key in each database, from task->next on. Returns ANSWER_DONE
+ * when task->count has the result.
+ */
+static enum answer
+look_for_keys(const struct frame_call *call)
+{
+	struct tcp_task *task = call->task;
+
+	while (task->next < SYSTEM_DATABASE &&
+	    (task->count & FOUND_OTHER_KEYS) == 0) {
+		const struct tcp_range range = {.database = task->next,
+		    .start = buffer_slice(&task->resume),
+		    .keys_only = true,
+		    .steps_max = TCP_STEPS_MAX,
+		    .entries_max = 1,
+		    .bytes_max = SIZE_MAX};
+		uint64_t before = task->count;
+		struct buffer resume = {0};
+		struct error err;
+		bool is_end;
+
+		if (call->store->scan(call->store->context, &range, note_key,
+			task, &resume, &is_end, &err) != STATUS_OK) {
+			buffer_deinit(&resume);
+			return fail_read(call, &err);
+		}
+		buffer_deinit(&task->resume);
+		task->resume = resume;
+		if (!is_end && task->count == before)
+			return ANSWER_AGAIN;
+		buffer_deinit(&task->resume);
+		task->next++;
+	}
+	return ANSWER_DONE;
+}
+
+static void
+describe_node(struct session *session, struct shard_report *report)
+{
+	struct front *front = session->front;
+	struct slot_table *table = view_reader_slots(front->reader);
+
+	report->is_enabled = front->shard->is_enabled;
+	report->instance_id = front_shard_instance_id(front);
+	report->serves_keys = !report->is_enabled ||
+	    (table != NULL && table->instance_id == report->instance_id);
+	report->is_cluster = front->reads != NULL;
+	report->is_leader = front->reads == NULL || reads_leads(front->reads);
+	report->map_version = view_reader_shards_version(front->reader);
+	if (settings_has(front->settings, "shards_user"))
+		snprintf(report->user, sizeof(report->user), "%s",
+		    settings_string(front->settings, "shards_user"));
+	/* The table of a malformed entry has no encoding. */
+	if (table != NULL && table->shard != 0)
+		report->info.table = slot_table_retain(table);
+	report->self =
+	    own_nodes_describe(front->shard->nodes, report->is_cluster,
+		session->stream != NULL ? stream_fd(session->stream) : -1,
+		&report->info);
+}
+
+static enum answer
+answer_shard(struct session *session, const struct frame_call *call)
+{
+	const struct frame_request *request = call->request;
+	const struct shard_map *map = front_shard_map(session->front);
+	struct shard_report report = {0};
+	struct buffer bytes = {0};
+	struct tcp_entry entry;
+	struct error err;
+	bool is_found;
+
+	if ((request->flags & FRAME_WITH_EMPTINESS) != 0) {
+		enum answer answer = look_for_keys(call);
+
+		if (answer != ANSWER_DONE)
+			return answer;
+		report.has_keys = (call->task->count & FOUND_KEYS) != 0;
+		report.has_other_keys =
+		    (call->task->count & FOUND_OTHER_KEYS) != 0;
+	}
+	if (call->store->ask(call->store->context, SYSTEM_DATABASE,
+		slice_of_string(SLOTS_KEY), &entry, &is_found,
+		&err) != STATUS_OK)
+		return fail_read(call, &err);
+	report.table_sequence = is_found ? entry.sequence : 0;
+	describe_node(session, &report);
+	for (size_t i = 0; i < map->count; i++)
+		shard_set_add(&report.known, map->shards[i].table->shard);
+	if ((request->flags & FRAME_WITH_MAP) != 0 && report.info.table != NULL)
+		report.map = *map; /* borrowed */
+	shard_report_encode(&report, &bytes);
+	frame_reply_bytes(
+	    call->out, FRAME_OPCODE_SHARD, request->id, buffer_slice(&bytes));
+	shard_info_deinit(&report.info);
+	buffer_deinit(&bytes);
+	return ANSWER_REPLIED;
+}
+
+/* PUBLISH */
+
+static enum answer
+check_publish(const struct frame_call *call)
+{
+	struct slice rest = call->request->value;
+	struct shard_message message;
+
+	while (rest.size > 0)
+		if (!shard_message_decode(&rest, &message) ||
+		    (message.is_sharded &&
+			slice_starts_with(message.channel,
+			    slice_of_string(MESSAGES_OWN_PREFIX))))
+			return refuse_request(call, FRAME_STATUS_INVALID,
+			    "a message is malformed, or its channel is "
+			    "reserved");
+	return ANSWER_DONE;
+}
+
+enum answer
+frame_shard_publish(struct session *session, struct frame_call *call)
+{
+	const struct frame_request *request = call->request;
+	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	struct slice rest = request->value;
+	struct shard_message message;
+	uint8_t reply[8];
+
+	/* The request would run again after the pending writes. */
+	if (session->writes.count > 0)
+		return ANSWER_WAITS;
+	/* The sender has given up, and may have sent later ones elsewhere. */
+	if (request->sequence != 0 && now_ms > request->sequence)
+		return refuse_request(call, FRAME_STATUS_UNAVAILABLE,
+		    "the messages have arrived after their deadline");
+	while (shard_message_decode(&rest, &message))
+		messages_publish(session->front->messages,
+		    &(struct message){.is_sharded = message.is_sharded,
+			.is_forwarded = true,
+			.channel = message.channel,
+			.text = message.text});
+	u64_store(reply, now_ms);
+	frame_reply_bytes(call->out, FRAME_OPCODE_PUBLISH, request->id,
+	    slice_of(reply, sizeof(reply)));
+	return ANSWER_DONE;
+}
+
+/* Writes */
+
+/* Applying would refuse these too, but a new shard number moves the sequence. */
+static enum answer
+check_slots(const struct slot_table *old, const struct frame_call *call)
+{
+	struct slot_table *table;
+	struct error err;
+	bool is_same_shard;
+
+	if (slot_table_decode(call->request->value, &table, &err) != STATUS_OK)
+		return refuse_request(call, FRAME_STATUS_INVALID, err.text);
+	is_same_shard = old == NULL || old->shard == 0 ||
+	    (old->shard == table->shard &&
+		memcmp(old->deployment_id, table->deployment_id,
+		    DEPLOYMENT_ID_BYTES) == 0);
+	slot_table_close(table);
+	if (is_same_shard)
+		return ANSWER_DONE;
+	return refuse_request(call, FRAME_STATUS_INVALID,
+	    "the store is already another shard, or in another deployment");
+}
+
+static bool
+writes_slot_table(const struct frame_request *write, bool has_table)
+{
+	struct slice key = slice_of_string(SLOTS_KEY);
+
+	if (write->opcode != FRAME_OPCODE_DELETE_RANGE)
+		return write->opcode != FRAME_OPCODE_CHECK &&
+		    slice_equal(write->key, key);
+	return has_table && slice_compare(write->start, key) <= 0 &&
+	    (write->end.size == 0 || slice_compare(key, write->end) < 0);
+}
+
+static enum answer
+check_write(struct front *front, const struct frame_call *call)
+{
+	const struct frame_request *request = call->request;
+	struct slice list = request->list;
+	const struct slot_table *table;
+	struct frame_request item;
+	struct error ignored;
+	bool is_refused;
+
+	(void)!front_refresh(front, &ignored);
+	table = view_reader_slots(front->reader);
+	if (request->opcode == FRAME_OPCODE_SLOTS)
+		return check_slots(table, call);
+	is_refused = writes_slot_table(request, table != NULL);
+	while (!is_refused && frame_list_next_command(&list, &item))
+		is_refused = writes_slot_table(&item, table != NULL);
+	if (!is_refused)
+		return ANSWER_DONE;
+	return refuse_request(call, FRAME_STATUS_FORBIDDEN,
+	    "only the operation 'slots' may change the key \"" SLOTS_KEY
+	    "\" of database 255");
+}
+
+enum answer
+frame_shard_intercept(struct session *session, struct frame_call *call)
+{
+	enum frame_opcode opcode = call->request->opcode;
+
+	if (opcode == FRAME_OPCODE_SHARD)
+		return answer_shard(session, call);
+	if (opcode == FRAME_OPCODE_PUBLISH)
+		return check_publish(call);
+	return frame_opcode_is_write((uint8_t)opcode)
+	    ? check_write(session->front, call)
+	    : ANSWER_DONE;
+}

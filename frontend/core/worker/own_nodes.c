@@ -1,0 +1,219 @@
+#include "frontend/core/worker/own_nodes.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+
+#include <jansson.h>
+
+#include "common/base/mem.h"
+#include "common/ipc/cluster_report.h"
+#include "common/net/stream.h"
+#include "common/os/file.h"
+#include "common/os/host.h"
+#include "common/os/path.h"
+#include "common/shard/shard_info.h"
+#include "common/worker/settings.h"
+
+#define REPORT_BYTES_MAX (1u << 18)
+#define HOST_BYTES 256
+
+/* In the settings, and for each member in the report. */
+static const char *const address_keys[SHARD_PORT_COUNT] = {
+    [SHARD_PORT_TCP] = "tcp_addr",
+    [SHARD_PORT_CLUSTER] = "cluster_addr",
+    [SHARD_PORT_HTTP] = "http_addr",
+    [SHARD_PORT_STATUS] = "status_addr",
+};
+
+struct own_nodes {
+	const struct settings *settings;
+	struct stat seen; /* the report that was read last */
+	struct shard_info members; /* from it; none unless this node is one */
+	size_t self;
+};
+
+struct own_nodes *
+own_nodes_create(const struct settings *settings)
+{
+	struct own_nodes *nodes = mem_new(sizeof(*nodes));
+
+	nodes->settings = settings;
+	return nodes;
+}
+
+void
+own_nodes_close(struct own_nodes *nodes)
+{
+	if (nodes == NULL)
+		return;
+	shard_info_deinit(&nodes->members);
+	mem_free(nodes);
+}
+
+/* Leaves `out` empty if a row could not hold the text. */
+static void
+copy_text(char *out, size_t size, const char *text)
+{
+	size_t length = strlen(text);
+
+	out[0] = '\0';
+	if (length < size && shard_text_is_valid(slice_of(text, length)))
+		memcpy(out, text, length + 1);
+}
+
+static const char *
+get_text(const json_t *object, const char *name)
+{
+	const char *found = json_string_value(json_object_get(object, name));
+
+	return found != NULL ? found : "";
+}
+
+static bool
+get_flag(const json_t *object, const char *name)
+{
+	return json_is_true(json_object_get(object, name));
+}
+
+static void
+decode_member(
+    const json_t *report, const json_t *member, struct shard_node *node)
+{
+	snprintf(node->id, sizeof(node->id), "%.16s%.24s",
+	    get_text(member, "id"), get_text(report, "cluster"));
+	copy_text(node->name, sizeof(node->name), get_text(member, "name"));
+	node->is_up = get_flag(member, "up");
+	node->is_leader = get_text(report, "leader")[0] != '\0' &&
+	    strcmp(get_text(member, "name"), get_text(report, "leader")) == 0;
+	node->knows_shards = get_flag(member, "knows_shards");
+	node->is_enabled = get_flag(member, "shards_enabled");
+	for (size_t port = 0; port < SHARD_PORT_COUNT; port++)
+		copy_text(node->addresses[port], SHARD_ADDRESS_BYTES,
+		    get_text(member, address_keys[port]));
+}
+
+static void
+decode_report(struct own_nodes *nodes, struct slice text)
+{
+	json_t *report =
+	    json_loadb((const char *)text.data, text.size, 0, NULL);
+	const json_t *members = json_object_get(report, "members");
+
+	shard_info_deinit(&nodes->members);
+	nodes->members.term =
+	    (uint64_t)json_integer_value(json_object_get(report, "term"));
+	nodes->self = SIZE_MAX;
+	for (size_t i = 0; i < json_array_size(members) && i < SHARD_NODES_MAX;
+	     i++) {
+		const json_t *member = json_array_get(members, i);
+
+		decode_member(
+		    report, member, shard_info_add_node(&nodes->members));
+		if (get_flag(member, "self"))
+			nodes->self = i;
+	}
+	if (nodes->self == SIZE_MAX)
+		shard_info_deinit(&nodes->members);
+	json_decref(report);
+}
+
+static void
+refresh_members(struct own_nodes *nodes)
+{
+	char path[PATH_BYTES_MAX];
+	struct buffer report = {0};
+	struct error ignored;
+	struct stat file;
+
+	path_join(path, settings_string(nodes->settings, "runtime_dir"),
+	    CLUSTER_REPORT_NAME);
+	if (stat(path, &file) != 0 ||
+	    (file.st_ino == nodes->seen.st_ino &&
+		file.st_mtim.tv_sec == nodes->seen.st_mtim.tv_sec &&
+		file.st_mtim.tv_nsec == nodes->seen.st_mtim.tv_nsec))
+		return;
+	if (file_read_whole(file_system_real(), path, REPORT_BYTES_MAX, &report,
+		&ignored) == STATUS_OK) {
+		decode_report(nodes, buffer_slice(&report));
+		nodes->seen = file;
+	}
+	buffer_deinit(&report);
+}
+
+/* A supervisor of an earlier release passes fewer settings. */
+static const char *
+get_setting(const struct settings *settings, const char *key)
+{
+	return settings_has(settings, key) ? settings_string(settings, key)
+					   : "";
+}
+
+static void
+find_own_host(const struct settings *settings, int fd, char host[HOST_BYTES])
+{
+	struct sockaddr_storage local = {.ss_family = AF_UNSPEC};
+	char address[STREAM_PEER_BYTES_MAX];
+	socklen_t size = sizeof(local);
+	const char *port;
+
+	if (fd >= 0 && getsockname(fd, (struct sockaddr *)&local, &size) == 0 &&
+	    (local.ss_family == AF_INET || local.ss_family == AF_INET6)) {
+		stream_print_address(&local, address);
+		if (host_split(address, host, HOST_BYTES, &port))
+			return;
+	}
+	copy_text(host, HOST_BYTES, get_setting(settings, "default_host"));
+}
+
+static void
+describe_self(const struct settings *settings, int fd, struct shard_node *node)
+{
+	char own_host[HOST_BYTES] = "";
+
+	node->is_up = node->knows_shards = true;
+	node->is_enabled = settings_has(settings, "shards");
+	for (size_t i = 0; i < SHARD_PORT_COUNT; i++) {
+		const char *address = get_setting(settings, address_keys[i]);
+		char host[HOST_BYTES];
+		const char *port;
+
+		copy_text(node->addresses[i], SHARD_ADDRESS_BYTES, address);
+		if (!host_split(address, host, sizeof(host), &port) ||
+		    !host_is_wildcard(host))
+			continue;
+		if (own_host[0] == '\0')
+			find_own_host(settings, fd, own_host);
+		snprintf(node->addresses[i], SHARD_ADDRESS_BYTES,
+		    strchr(own_host, ':') != NULL ? "[%s]:%.5s" : "%s:%.5s",
+		    own_host, port);
+	}
+}
+
+size_t
+own_nodes_describe(struct own_nodes *nodes, bool is_cluster, int client_fd,
+    struct shard_info *info)
+{
+	const struct settings *settings = nodes->settings;
+	size_t self = 0;
+
+	if (is_cluster)
+		refresh_members(nodes);
+	if (is_cluster && nodes->members.node_count > 0) {
+		self = nodes->self;
+		info->term = nodes->members.term;
+		for (size_t i = 0; i < nodes->members.node_count; i++)
+			*shard_info_add_node(info) = nodes->members.nodes[i];
+	} else {
+		struct shard_node *node = shard_info_add_node(info);
+
+		snprintf(node->id, sizeof(node->id), "%.32s00000000",
+		    settings_string(settings, "store_id"));
+		copy_text(node->name, sizeof(node->name),
+		    settings_string(settings, "node_id"));
+		node->is_leader = !is_cluster;
+	}
+	describe_self(settings, client_fd, &info->nodes[self]);
+	return self;
+}
