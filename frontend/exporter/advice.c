@@ -11,6 +11,7 @@
 #include "frontend/exporter/worker_metrics.h"
 
 #define LIST_WORKERS "kvctl worker list"
+#define SHARD_STATUS "kvctl shard status"
 #define READ_LOG "journalctl -u kvstore -p warning"
 
 #define NS_PER_SECOND UINT64_C(1000000000)
@@ -183,11 +184,78 @@ advise_on_data(struct buffer *out, const struct node_state *node)
 		    "differs from the other nodes: check time synchronization");
 }
 
+static const char *
+describe_shard_problem(enum shard_problem problem)
+{
+	switch (problem) {
+	case SHARD_LOGIN_REFUSED:
+		return "refuses this shard's login: check shards.user and "
+		       "shards.password_file";
+	case SHARD_TLS_FAILED:
+		return "cannot be reached with TLS: check shards.tls, "
+		       "shards.tls_authority and the names in its certificate";
+	case SHARD_MISMATCH:
+		return "another store answers at its address";
+	case SHARD_NOT_JOINED:
+		return "serves no keys: if its data is lost, restore its "
+		       "backup; then run kvctl shard rejoin there";
+	default:
+		return "unreachable: requests for its keys may fail, and it "
+		       "misses published messages";
+	}
+}
+
+static void
+advise_on_other_shards(struct buffer *out, const struct shard_view *view)
+{
+	for (size_t i = 0; i < view->map->count; i++) {
+		const struct shard_info *row = &view->map->shards[i];
+		char about[32];
+
+		if (row->problem == SHARD_REACHED)
+			continue;
+		snprintf(about, sizeof(about), "shard %u", row->table->shard);
+		advise(out, false, about, SHARD_STATUS, "%s",
+		    describe_shard_problem(row->problem));
+	}
+}
+
+static void
+advise_on_shards(struct buffer *out, const struct node_state *node)
+{
+	const struct shard_view *view = &node->shards;
+	unsigned unowned = shard_view_unowned_slots(view);
+
+	if (view->wait == SHARD_WAITS_INIT)
+		advise(out, true, "shards", "kvctl shard init ADDRESS...",
+		    "this store is not a shard, and serves no keys. If it has "
+		    "lost its data, restore its backup and run kvctl shard "
+		    "rejoin; for a new deployment, run");
+	if (view->wait == SHARD_WAITS_REJOIN)
+		advise(out, true, "shards", "kvctl shard rejoin",
+		    "shard %u was restored or recovered, and serves no keys "
+		    "until it has rejoined",
+		    view->table->shard);
+	if (view->table == NULL || view->wait != SHARD_WAITS_NOT)
+		return;
+	if (!view->is_enabled && !view->table->is_whole)
+		advise(out, false, "shards.enabled", SHARD_STATUS,
+		    "is not set on this node, so it neither updates the map of "
+		    "shards nor forwards messages: set it, and restart");
+	if (unowned > 0)
+		advise(out, true, "slots", SHARD_STATUS,
+		    "%u of %d have no known owner, so requests for their keys "
+		    "fail here",
+		    unowned, KEY_SLOTS);
+	advise_on_other_shards(out, view);
+}
+
 void
 advice_append(struct buffer *out, const struct node_state *node)
 {
 	buffer_append_byte(out, '[');
 	advise_on_health(out, node);
+	advise_on_shards(out, node);
 	advise_on_limits(out, node);
 	advise_on_workers(out, node);
 	advise_on_data(out, node);

@@ -1,5 +1,6 @@
-# Example alerting rules for Prometheus: first for a node, then for a cluster.
-# The nodes of a cluster are expected to be the targets of one job.
+# Example alerting rules for Prometheus: for a node, a cluster, and shards.
+# The nodes of a cluster are expected to be the targets of one job. Shards may
+# share a job: kvstore_shard_info then says which nodes form a cluster.
 # "page": data or service is at risk now; "ticket": needs attention soon.
 groups:
 - name: kvstore-node
@@ -69,24 +70,41 @@ groups:
 - name: kvstore-cluster
   rules:
   - alert: KvstoreNoLeader
-    expr: max by (job) (kvstore_replication_role{role="leader"}) == 0
+    expr: max by (job, deployment_id, shard_number) (
+        kvstore_replication_role{role="leader"}
+          * on (job, instance) group_left (deployment_id, shard_number)
+          kvstore_shard_info
+        or kvstore_replication_role{role="leader"}
+          unless on (job, instance) kvstore_shard_waiting) == 0
     for: 15s
     labels: {severity: page}
     annotations:
-      summary: "{{ $labels.job }} has no leader, so writes are unavailable"
+      summary: "{{ $labels.job }}{{ with $labels.shard_number }}, shard
+        {{ . }},{{ end }} has no leader, so writes are unavailable"
   - alert: KvstoreReplicasDiffer
-    expr: max by (job) (kvstore_replication_differing_nodes) > 0
+    expr: max by (job, deployment_id, shard_number) (
+        kvstore_replication_differing_nodes
+          * on (job, instance) group_left (deployment_id, shard_number)
+          kvstore_shard_info
+        or kvstore_replication_differing_nodes
+          unless on (job, instance) kvstore_shard_waiting) > 0
     labels: {severity: page}
     annotations:
-      summary: "nodes of {{ $labels.job }} hold different data: kvctl cluster
-        status names them"
+      summary: "nodes of {{ $labels.job }}{{ with $labels.shard_number }}, shard
+        {{ . }},{{ end }} hold different data: kvctl cluster status names them"
   - alert: KvstoreLimitsDiffer
-    expr: max by (job) (kvstore_replication_differing_limits_nodes) > 0
+    expr: max by (job, deployment_id, shard_number) (
+        kvstore_replication_differing_limits_nodes
+          * on (job, instance) group_left (deployment_id, shard_number)
+          kvstore_shard_info
+        or kvstore_replication_differing_limits_nodes
+          unless on (job, instance) kvstore_shard_waiting) > 0
     for: 10m
     labels: {severity: ticket}
     annotations:
-      summary: "nodes of {{ $labels.job }} are configured with different size
-        limits: kvctl cluster status names them"
+      summary: "nodes of {{ $labels.job }}{{ with $labels.shard_number }}, shard
+        {{ . }},{{ end }} are configured with different size limits:
+        kvctl cluster status names them"
   - alert: KvstoreHealed
     expr: increase(kvstore_replication_healed_total[1d]) > 0
     labels: {severity: ticket}
@@ -94,14 +112,17 @@ groups:
       summary: "{{ $labels.instance }} has repaired damaged or diverged data
         from a peer: check its disk and memory"
   - alert: KvstoreReplicasNotCompared
-    expr: max by (job)
-      (kvstore_replication_audit_last_round_timestamp_seconds) > 0 and
-      time() - max by (job)
-      (kvstore_replication_audit_last_round_timestamp_seconds) > 3 * 86400
+    expr: time() - (max by (job, deployment_id, shard_number) (
+        kvstore_replication_audit_last_round_timestamp_seconds
+          * on (job, instance) group_left (deployment_id, shard_number)
+          kvstore_shard_info
+        or kvstore_replication_audit_last_round_timestamp_seconds
+          unless on (job, instance) kvstore_shard_waiting) > 0) > 3 * 86400
     labels: {severity: ticket}
     annotations:
-      summary: "the replicas of {{ $labels.job }} have not been compared for
-        days: is a node down, or cluster.audit_rate too low?"
+      summary: "replicas of {{ $labels.job }}{{ with $labels.shard_number }}, shard
+        {{ . }},{{ end }} have not been compared for days: is a node down, or
+        cluster.audit_rate too low?"
   - alert: KvstoreNodeBehind
     expr: kvstore_replication_apply_lag_entries > 10000
     for: 10m
@@ -159,3 +180,35 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} sees frequent leader changes: check the
         network and the disks, or raise cluster.election_timeout"
+- name: kvstore-shards
+  rules:
+  - alert: KvstoreShardWaits
+    expr: kvstore_shard_waiting > 0
+    for: 5m
+    labels: {severity: page}
+    annotations:
+      summary: "{{ $labels.instance }} serves no keys, and waits for kvctl shard
+        {{ $labels.command }}: see its status page"
+  - alert: KvstoreSlotsUnowned
+    expr: max by (job) (kvstore_shard_unowned_slots) > 0
+    for: 1m
+    labels: {severity: page}
+    annotations:
+      summary: "{{ $value }} slots have no owner in a map of {{ $labels.job }},
+        so requests for their keys fail: see kvctl shard status"
+  # One alert for each unreachable shard, however many shards report it.
+  - alert: KvstoreShardUnreachable
+    expr: max by (deployment_id, peer_shard) (
+        (kvstore_shard_row_age_seconds > 30)
+          * on (job, instance) group_left (deployment_id) kvstore_shard_info)
+    for: 1m
+    labels: {severity: page}
+    annotations:
+      summary: "another shard cannot reach shard {{ $labels.peer_shard }}, or
+        log in to it, so its map is stale: see kvctl shard status"
+  - alert: KvstoreShardMessagesLost
+    expr: increase(kvstore_shard_messages_lost_total[15m]) > 0
+    labels: {severity: ticket}
+    annotations:
+      summary: "{{ $labels.instance }} could not forward published messages to
+        another shard: see kvctl shard status"

@@ -63,6 +63,7 @@ judge_roles(const struct node_state *node, struct health *health)
 		if (strcmp(role, ROLE_EXPORTER) == 0 ||
 		    strcmp(role, ROLE_ARCHIVER) == 0 ||
 		    strcmp(role, ROLE_SAVER) == 0 ||
+		    strcmp(role, ROLE_SHARDER) == 0 ||
 		    strcmp(role, ROLE_SCRIPT) == 0)
 			continue;
 		while (k < health->check_count &&

@@ -24,6 +24,7 @@
 #define ROLE_ARCHIVER "archiver"
 #define ROLE_SAVER "saver"
 #define ROLE_SCRIPT "script"
+#define ROLE_SHARDER "sharder"
 
 #define HEALTH_CHECKS_MAX 12
 #define HEALTH_REASON_BYTES_MAX 320

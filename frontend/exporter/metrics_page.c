@@ -4,6 +4,7 @@
 #include "frontend/exporter/exposition.h"
 #include "frontend/exporter/group_stats.h"
 #include "frontend/exporter/health.h"
+#include "frontend/exporter/shard_report.h"
 #include "frontend/exporter/worker_metrics.h"
 
 #define NS_PER_MS UINT64_C(1000000)
@@ -189,6 +190,7 @@ metrics_page_append(struct buffer *out, const struct node_state *node)
 	processes_append(out, node);
 	store_append(out, &node->store);
 	database_metrics_append(out, node->databases, node->database_count);
+	shard_report_append_metrics(out, &node->shards, node->now_ms);
 	worker_metrics_append(out, node);
 	if (node->groups != NULL)
 		group_stats_append(out, node->groups);

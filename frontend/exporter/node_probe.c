@@ -23,6 +23,7 @@ struct node_probe {
 	struct node_worker *workers;
 	struct history *history;
 	struct buffer cluster; /* what the state's view of it borrows */
+	struct shard_source shards;
 	struct usage_reader usage;
 	struct access_log *access_log;
 	struct database_figures databases[SHARED_LIMIT];
@@ -78,6 +79,11 @@ node_probe_open(const struct node_probe_options *options)
 	    .databases = probe->databases,
 	    .history = probe->history,
 	    .groups = options->groups,
+	};
+	probe->shards = (struct shard_source){
+	    .runtime_directory = options->runtime_directory,
+	    .is_enabled = options->has_shards,
+	    .instance_id = options->instance_id,
 	};
 	bus_guard_install();
 	probe->reader = view_reader_create(&reader);
@@ -187,6 +193,7 @@ node_probe_look(struct node_probe *probe)
 	look_at_store(probe, &state->store);
 	usage_reader_refresh(&probe->usage);
 	state->store.view = probe->reader;
+	shard_view_read(&probe->shards, state, &state->shards);
 	if (state->store.view_error.code == STATUS_OK)
 		state->store.database_count = probe->usage.page->database_count;
 	state->database_count = database_figures_list(
@@ -213,6 +220,7 @@ node_probe_close(struct node_probe *probe)
 {
 	if (probe == NULL)
 		return;
+	shard_source_deinit(&probe->shards);
 	view_reader_close(probe->reader);
 	access_log_close(probe->access_log);
 	usage_reader_deinit(&probe->usage);

@@ -14,7 +14,9 @@
 #ifndef FRONTEND_EXPORTER_NODE_PROBE_H
 #define FRONTEND_EXPORTER_NODE_PROBE_H
 
+#include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "common/base/status.h"
 #include "frontend/exporter/node_state.h"
@@ -33,6 +35,8 @@ struct node_probe_options {
 	const int *segment_fds; /* of all workers, when it is opened */
 	size_t segment_count;
 	const struct group_stats *groups; /* for node_state; may be NULL */
+	bool has_shards; /* shards.enabled */
+	uint64_t instance_id; /* of a single node; 0: unknown */
 };
 
 struct node_probe *node_probe_open(const struct node_probe_options *options);

@@ -17,6 +17,7 @@
 #include "common/quota/database_figures.h"
 #include "frontend/exporter/cluster_view.h"
 #include "frontend/exporter/process_usage.h"
+#include "frontend/exporter/shard_view.h"
 
 struct group_stats;
 struct history;
@@ -56,6 +57,7 @@ struct node_state {
 	const struct node_worker *workers;
 	size_t worker_count;
 	struct node_store store;
+	struct shard_view shards;
 	const struct database_figures *databases; /* borrowed */
 	size_t database_count;
 	const struct history *history; /* borrowed */

@@ -12,6 +12,7 @@
 #include "frontend/exporter/health.h"
 #include "frontend/exporter/history.h"
 #include "frontend/exporter/import_report.h"
+#include "frontend/exporter/shard_report.h"
 #include "frontend/exporter/worker_metrics.h"
 
 #define NS_PER_MS 1000000u
@@ -169,6 +170,8 @@ status_report_append(
 		buffer_printf(out, "null");
 	else
 		buffer_append_slice(out, node->cluster.report);
+	buffer_printf(out, ",\"deployment\":");
+	shard_report_append_json(out, &node->shards, node->now_ms);
 	buffer_printf(out, ",\"history\":");
 	history_append(out, node->history, after_ms(query));
 	buffer_append_byte(out, '}');

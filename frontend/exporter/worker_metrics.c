@@ -171,7 +171,7 @@ type_of(enum metric metric)
 	    : EXPOSITION_HISTOGRAM;
 }
 
-/* A node that is in no cluster has no replicator. */
+/* Only a cluster's node has a replicator, and only a shard's a sharder. */
 static bool
 is_anywhere(const struct node_state *node, const struct metric_info *info)
 {
@@ -180,6 +180,20 @@ is_anywhere(const struct node_state *node, const struct metric_info *info)
 			return true;
 	}
 	return false;
+}
+
+static bool
+is_exposed(const struct node_state *node, enum metric metric)
+{
+	const struct metric_info *info = metric_info(metric);
+
+	if (info->help == NULL)
+		return false;
+	if (info->place == METRIC_PLACE_REPLICATOR ||
+	    info->place == METRIC_PLACE_SHARDER)
+		return is_anywhere(node, info);
+	return metric != METRIC_SHARD_REDIRECTS ||
+	    shard_view_is_sharded(&node->shards);
 }
 
 void
@@ -191,9 +205,7 @@ worker_metrics_append(struct buffer *out, const struct node_state *node)
 		    .metric = (enum metric)metric,
 		    .info = metric_info((enum metric)metric)};
 
-		if (family.info->help == NULL ||
-		    (family.info->place == METRIC_PLACE_REPLICATOR &&
-			!is_anywhere(node, family.info)))
+		if (!is_exposed(node, family.metric))
 			continue;
 		exposition_family(out, family.info->name,
 		    type_of(family.metric), family.info->help);

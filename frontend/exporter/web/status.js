@@ -22,6 +22,12 @@
  * @typedef {{name: string, address: string}} Stranger
  * @typedef {{role: string, node: string, leader: string, members: Member[],
  *     strangers: Stranger[]}} Cluster
+ * @typedef {{name: string, up: boolean, is_leader: boolean,
+ *     status_addr: string}} ShardNode
+ * @typedef {{number: number, slots: number, ranges: [number, number][],
+ *     nodes: ShardNode[], age_ms: number, problem?: string}} Shard
+ * @typedef {{id: string, number: number, is_waiting: boolean,
+ *     shards: Shard[]}} Deployment
  * @typedef {{verified_s: number, table_keys?: number, memory_entries: number,
  *     memory_bytes: number, tables: number, table_bytes: number,
  *     debt_bytes: number}} Store
@@ -35,7 +41,7 @@
  *     commands: Command[], imports: Import[],
  *     backup: {last_s: number, archived_s?: number},
  *     is_in_cluster: boolean, cluster: Cluster | null,
- *     history: History}} Status
+ *     deployment: Deployment | null, history: History}} Status
  *
  * @typedef {{label: string, leader?: string, name: string,
  *     cluster?: boolean}} Line
@@ -56,6 +62,7 @@ const SPANS_MS = {fine: 300000, coarse: 3600000};
 const SHORTEST_MS = 60000;
 const COMMANDS_WINDOW_MS = 30000;
 const COMMANDS_MAX = 8;
+const RANGES_MAX = 3;
 
 /** @param {number} ratio */
 const percent = (ratio) => Math.round(ratio * 100) + " %";
@@ -318,7 +325,7 @@ function stateOf(member, leader) {
 
 /**
  * Links to a member's status page, unless this browser cannot reach it.
- * @param {Member} member
+ * @param {Pick<Member, "name" | "self" | "up" | "status_addr">} member
  */
 function nameOf({name, self, up, status_addr: address = ""}) {
 	const loopback = /^(localhost|127\.[\d.]+|\[::1\])(:|$)/;
@@ -381,6 +388,51 @@ function describeMembers(now) {
 			stranger.name + " is waiting to join: ",
 			make("code", "", "kvctl cluster add " + stranger.name))),
 		...(note ? [make("p", "note", note)] : [])];
+}
+
+/** @param {Shard} shard */
+function describeSlots({ranges, slots}) {
+	const shown = ranges.slice(0, RANGES_MAX).map(
+		([first, last]) => first === last ? String(first) : first + "–" + last);
+	if (ranges.length > RANGES_MAX)
+		shown.push("…");
+	return slots === 0 ? "none" : `${shown.join(", ")} (${slots})`;
+}
+
+/**
+ * Returns a class and a description.
+ * @param {Shard} shard
+ * @param {Deployment} deployment
+ * @returns {[string, string]}
+ */
+function shardState(shard, deployment) {
+	const upCount = shard.nodes.filter((node) => node.up).length;
+	if (shard.number === deployment.number)
+		return deployment.is_waiting ? ["bad", "this shard, waiting to rejoin"]
+			: ["good", "this shard"];
+	if (shard.problem !== undefined)
+		return ["bad", shard.problem.replaceAll("_", " ")];
+	return [upCount < shard.nodes.length ? "warn" : "good",
+		`${upCount} of ${shard.nodes.length} up`];
+}
+
+/** @param {Deployment} deployment @param {Status} now */
+function describeShards(deployment, now) {
+	const rows = deployment.shards.map((shard) => {
+		const [tone, words] = shardState(shard, deployment);
+		const isOwn = shard.number === deployment.number;
+		const leader = shard.nodes.find((node) => node.is_leader);
+		const ownLeader = now.is_in_cluster ? now.cluster?.leader : now.node;
+		return ["Shard " + shard.number, make("span", "state " + tone, words),
+			describeSlots(shard),
+			(isOwn ? ownLeader : leader && nameOf({...leader, self: false})) ||
+				"–",
+			shard.problem === undefined ? "now"
+				: duration(shard.age_ms / 1000) + " ago"];
+	});
+	return [table(["Shard", "State", "Slots", "Leader", "Last read"], rows),
+		make("p", "note", "The rest of this page shows only shard " +
+			deployment.number + ".")];
 }
 
 /** @param {Database} database */
@@ -539,9 +591,13 @@ function show(now) {
 	at("node").textContent = now.node;
 	at("product").textContent = now.cluster !== null && now.cluster.leader
 		? "kvstore cluster, led by " + now.cluster.leader
-		: now.is_in_cluster ? "kvstore" : "kvstore, standalone";
+		: now.is_in_cluster || now.deployment ? "kvstore"
+		: "kvstore, standalone";
+	if (now.deployment)
+		at("product").append(", shard " + now.deployment.number);
 	at("release").textContent = "Version " + now.version + " (commit " +
-		now.commit + "), store " + now.store_id;
+		now.commit + "), store " + now.store_id +
+		(now.deployment ? ", deployment " + now.deployment.id : "");
 	if (!now.is_ready)
 		tellVerdict("Not ready", "bad");
 	else if (now.advice.length > 0)
@@ -550,6 +606,9 @@ function show(now) {
 		tellVerdict("Healthy", "good");
 	renew(at("advice"), now.advice.map(describeAdvice));
 	renew(at("databases"), describeDatabases(now));
+	at("deployment").hidden = !now.deployment;
+	renew(at("shards"),
+		now.deployment ? describeShards(now.deployment, now) : []);
 	at("cluster").hidden = !now.is_in_cluster;
 	renew(at("members"), describeMembers(now));
 	at("importing").hidden = now.imports.length === 0;
