@@ -12,6 +12,7 @@
 #include "common/quota/usage_page.h"
 #include "common/types/elements.h"
 #include "frontend/binary/frame_pending.h"
+#include "frontend/binary/frame_route.h"
 #include "frontend/core/store/entity_tags.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/protocol/frame_format.h"
@@ -83,7 +84,12 @@ fail(struct frame_call *call, const struct error *err)
 	/* Of a value that no reply has room for. */
 	if (err->code == STATUS_LIMITED)
 		return refuse(call, FRAME_STATUS_TOO_LARGE, 0, err->text);
-	frame_read_fail(call->request, err, call->out);
+	if (err->code == STATUS_MOVED)
+		(void)frame_route_redirect(call->front,
+		    (uint8_t)call->request->opcode, call->request->id,
+		    err->text, call->out);
+	else
+		frame_read_fail(call->request, err, call->out);
 	return ANSWER_REPLIED;
 }
 

@@ -23,11 +23,13 @@ struct command;
 struct entity_tags;
 struct frame_pending;
 struct frame_request;
+struct front;
 struct tcp_store;
 struct usage_page;
 
 struct frame_call {
 	const struct frame_request *request;
+	struct front *front; /* for a redirect */
 	const struct tcp_server *server;
 	const char *user; /* who asks */
 	struct type_filter types; /* of that user */

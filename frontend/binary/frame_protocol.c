@@ -5,6 +5,7 @@
 #include "frontend/binary/frame_access.h"
 #include "frontend/binary/frame_call.h"
 #include "frontend/binary/frame_pending.h"
+#include "frontend/binary/frame_route.h"
 #include "frontend/binary/frame_shard.h"
 #include "frontend/binary/frame_snapshot.h"
 #include "frontend/binary/frame_watch.h"
@@ -121,15 +122,19 @@ frame_parse(struct session *session, struct request *request)
 	return true;
 }
 
-/* Whether the reply that begins behind the mark is one. */
-static bool
-is_failure(const struct request *request)
+/* Marks the request as failed if its reply is an error. A redirect is not. */
+static inline void
+note_failure(struct tcp_shared *tcp, struct request *request)
 {
 	const struct buffer *out = request->out;
 	uint8_t status =
 	    out->data[out->start + request->mark + FRAME_CODE_OFFSET];
 
-	return status != FRAME_STATUS_OK && status != FRAME_STATUS_NOT_FOUND;
+	if (LIKELY(status == FRAME_STATUS_OK) ||
+	    status == FRAME_STATUS_NOT_FOUND)
+		return;
+	tcp_set_error(tcp, request);
+	request->is_error = status != FRAME_STATUS_MOVED;
 }
 
 /* Drops what a finished call has kept between its runs. */
@@ -153,6 +158,23 @@ check_access(struct session *session, struct frame_call *call)
 	return frame_shard_intercept(session, call);
 }
 
+/* Returns ANSWER_DONE if this shard serves the request. */
+static __attribute__((noinline)) enum answer
+route_call(struct session *session, struct request *request)
+{
+	struct frames *frames = session->protocol_state;
+	enum answer answer;
+
+	/* Its first run has routed all keys, and each lookup checks its key. */
+	if (request->is_long &&
+	    frames->request.opcode == FRAME_OPCODE_MULTI_GET)
+		return ANSWER_DONE;
+	answer = frame_route_check(session, &frames->request, request);
+	if (answer == ANSWER_REPLIED)
+		end_call(frames);
+	return answer;
+}
+
 static enum answer
 frame_answer(struct session *session, struct request *request)
 {
@@ -161,6 +183,7 @@ frame_answer(struct session *session, struct request *request)
 	struct frame_pending pending = {0};
 	struct frame_call call = {
 	    .request = &frames->request,
+	    .front = session->front,
 	    .server = &tcp->server,
 	    .user = identity_name(&session->identity),
 	    .usage = tcp->front->usage.page,
@@ -186,10 +209,12 @@ frame_answer(struct session *session, struct request *request)
 		if (answer == ANSWER_WAITS || answer == ANSWER_AGAIN)
 			return answer;
 		end_call(frames);
-		if (is_failure(request))
-			tcp_set_error(tcp, request);
+		note_failure(tcp, request);
 		return answer;
 	}
+	if (UNLIKELY(session->front->is_sharded) &&
+	    (answer = route_call(session, request)) != ANSWER_DONE)
+		return answer;
 	if (frames->request.opcode == FRAME_OPCODE_GET)
 		tcp_look_ahead(tcp, frames->request.database, &frames->ahead,
 		    request, tcp_ahead_frame);
@@ -207,8 +232,8 @@ frame_answer(struct session *session, struct request *request)
 		memcpy(request->write.note, &pending, sizeof(pending));
 		if (UNLIKELY(pending.returns_old))
 			request->old_bytes = tcp_old_bytes(tcp, request);
-	} else if (answer == ANSWER_REPLIED && UNLIKELY(is_failure(request))) {
-		tcp_set_error(tcp, request);
+	} else if (answer == ANSWER_REPLIED) {
+		note_failure(tcp, request);
 	} else if (UNLIKELY(answer == ANSWER_DENIED)) {
 		frame_access_refuse_type(&session->identity, &call);
 		tcp_set_error(tcp, request);
@@ -287,6 +312,12 @@ frame_reply(struct session *session, const struct pending_write *write,
 	memcpy(&pending, write->note, sizeof(pending));
 	if (LIKELY(result->outcome == WRITE_EVALUATED)) {
 		frame_pending_reply(&pending, &result->group, &cursor, out);
+		return;
+	}
+	if (result->outcome == WRITE_NOT_APPLIED &&
+	    result->status == STATUS_MOVED) {
+		(void)frame_route_redirect(session->front, pending.opcode,
+		    pending.id, result->reason, out);
 		return;
 	}
 	error_set(&err, result->status, "%s", result->reason);

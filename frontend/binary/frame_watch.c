@@ -14,6 +14,8 @@
 #define FRAME_EVENTS_MAX 1000u
 #define FRAME_EVENTS_BYTES_MAX (64u << 10)
 
+#define RETRY_AFTER_MS 100
+
 struct frame_watch {
 	struct session *session;
 	struct watcher *watcher;
@@ -78,14 +80,21 @@ event_of(struct front *front, const struct watch_event *event,
 	return out;
 }
 
-/* Reports that the client may not scan these keys any more. */
+/* Ends the watch: the client or the shard has lost its right to the keys. */
 static void
-write_denial(const struct frame_watch *watch, struct buffer *out)
+write_denial(
+    const struct frame_watch *watch, bool is_foreign, struct buffer *out)
 {
 	struct frame_failure failure = {.status = FRAME_STATUS_FORBIDDEN,
 	    .text = slice_of_string(
 		"the permission to scan these keys was revoked")};
 
+	if (is_foreign)
+		failure = (struct frame_failure){
+		    .status = FRAME_STATUS_UNAVAILABLE,
+		    .retry_after_ms = RETRY_AFTER_MS,
+		    .text = slice_of_string("the slots of this shard have "
+					    "changed; start the watch again")};
 	frame_reply_failure(out, FRAME_OPCODE_WATCH, watch->id, &failure);
 }
 
@@ -118,7 +127,7 @@ write_events(struct frame_watch *watch, bool is_reply, struct buffer *out)
 	if (list.count == 0 && !is_reply)
 		out->end = out->start + before;
 	if (event.kind == WATCH_DENIED)
-		write_denial(watch, out);
+		write_denial(watch, event.is_foreign, out);
 	return is_full;
 }
 
@@ -134,6 +143,7 @@ frame_watch_begin(struct session *session, const struct frame_request *request,
 {
 	struct watcher_options options = {.database = request->database,
 	    .is_everywhere = request->flags & FRAME_ALL_DATABASES,
+	    .is_local = request->is_local,
 	    .keys_only = request->flags & FRAME_KEYS_ONLY,
 	    .prefix = request->start,
 	    .on_event = on_event};

@@ -9,9 +9,10 @@ LIBKVSTORE := $(BUILD)/lib/libkvstore
 LIBKVSTORE_SOURCES := \
     $(patsubst %,common/base/%.c,arena buffer check mem memory_budget \
 	spill status) \
+    common/codec/key_slot.c common/shard/slot.c \
     $(patsubst %,common/os/%.c,clock host) \
     $(patsubst %,common/tls/%.c,credentials tls) \
-    $(patsubst %,frontend/protocol/%.c,consistency frame frame_event frame_export frame_reply frame_request) \
+    $(patsubst %,frontend/protocol/%.c,consistency frame frame_event frame_export frame_reply frame_request frame_slots) \
     $(patsubst %,frontend/client/%.c,client connection event_reader failover) \
     $(patsubst %,frontend/library/%.c,batch calls cursor request store watch)
 LIBKVSTORE_OBJECTS := $(LIBKVSTORE_SOURCES:%.c=$(BUILD)/lib/%.o)

@@ -179,7 +179,8 @@ frame_list_add_command(struct buffer *list, const struct frame_request *request)
 {
 	CHECK(frame_opcode_is_write((uint8_t)request->opcode));
 	CHECK(request->opcode != FRAME_OPCODE_BATCH);
-	buffer_append_byte(list, (uint8_t)request->opcode);
+	buffer_append_byte(list,
+	    (uint8_t)(request->opcode | (request->is_local ? FRAME_LOCAL : 0)));
 	buffer_append_byte(list, request->flags);
 	encode_payload(list, request);
 }
@@ -394,6 +395,9 @@ take_command(struct slice *list, struct frame_request *out, struct error *err)
 	if (!u8_take(list, &opcode) || !u8_take(list, &out->flags))
 		return refuse(FRAME_STATUS_INVALID, err,
 		    "the frame ends within a command");
+	out->is_local = opcode == (FRAME_OPCODE_DELETE_RANGE | FRAME_LOCAL);
+	if (out->is_local)
+		opcode = FRAME_OPCODE_DELETE_RANGE;
 	if (!frame_opcode_is_write(opcode) || opcode == FRAME_OPCODE_BATCH ||
 	    opcode == FRAME_OPCODE_SLOTS)
 		return refuse(FRAME_STATUS_UNKNOWN_OPCODE, err,

@@ -25,7 +25,7 @@ struct frame_request {
 	enum frame_opcode opcode;
 	uint8_t flags; /* but for FRAME_IN_DATABASE */
 	uint8_t database; /* of the keys; not in a list */
-	bool is_local; /* FRAME_LOCAL; not in a list */
+	bool is_local; /* FRAME_LOCAL */
 	uint64_t ttl_ms; /* PUT, EXPIRE */
 	uint64_t sequence; /* PUT, DELETE, INCREMENT with FRAME_IF_SEQUENCE */
 	int64_t delta; /* INCREMENT */

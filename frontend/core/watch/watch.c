@@ -19,6 +19,7 @@
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/core/watch/feed_waiter.h"
+#include "frontend/core/watch/watch_scope.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/store/key_reader.h"
 #include "frontend/core/store/reads.h"
@@ -52,6 +53,7 @@ struct watcher {
 	void (*on_event)(void *context);
 	void *context;
 	uint8_t database;
+	int slot; /* of its keys: watch_scope.h */
 	bool is_everywhere;
 	bool keys_only;
 	bool has_system_keys;
@@ -659,6 +661,11 @@ watcher_next(struct watcher *watcher, struct watch_event *out)
 		move(watcher, TURN_OWNER);
 	buffer_clear(&watcher->watch->value, VALUE_BYTES_KEPT);
 	*out = (struct watch_event){0};
+	out->is_foreign = watcher->session != NULL && !watcher->is_denied &&
+	    !watch_scope_is_served(
+		view_reader_slots(front->reader), watcher->slot);
+	if (out->is_foreign)
+		return report_denied(watcher, out);
 	for (unsigned i = 0; i < STEPS_MAX && step == STEP_ON; i++)
 		step = take_step(watcher, out);
 	if (step == STEP_DELIVERED && watcher->session != NULL) {
@@ -744,6 +751,7 @@ watcher_create(struct session *session, const struct watcher_options *options)
 	watcher->on_event = options->on_event;
 	watcher->context = options->context;
 	watcher->database = options->database;
+	watcher->slot = watch_scope_slot(options);
 	watcher->is_everywhere = options->is_everywhere;
 	watcher->keys_only = options->keys_only;
 	watcher->has_system_keys = options->has_system_keys;

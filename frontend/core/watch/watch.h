@@ -41,7 +41,10 @@ enum watch_event_kind {
 	 */
 	WATCH_GAP,
 	WATCH_CHANGE,
-	/* The client may not scan these keys any more: no other event comes. */
+	/*
+	 * The client may not scan these keys any more, or another shard has
+	 * some of them. No other event comes.
+	 */
 	WATCH_DENIED,
 };
 
@@ -49,6 +52,7 @@ struct watch_event {
 	enum watch_event_kind kind;
 	/* False within a group, all of which took effect at once. */
 	bool has_place;
+	bool is_foreign; /* WATCH_DENIED: the shard's slots are the cause */
 	struct watch_cursor place;
 	/*
 	 * A deleted range is clipped to the watched keys. Its database is
@@ -68,6 +72,7 @@ struct watcher_options {
 	struct front *front; /* if there is no session */
 	uint8_t database;
 	bool is_everywhere; /* in all databases that clients have */
+	bool is_local; /* the client wants only the keys of this shard */
 	/*
 	 * Values are neither read nor sent, and idle cursors are sent sooner.
 	 */

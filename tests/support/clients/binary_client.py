@@ -14,11 +14,12 @@ IF_ABSENT, IF_PRESENT, IF_SEQUENCE, KEEP_TTL, RETURN_OLD, TTL_IS_DEADLINE = (
     0x01, 0x02, 0x04, 0x08, 0x10, 0x20)
 KEYS_ONLY, WITH_TYPES, REVERSE = 0x01, 0x04, 0x08
 IN_DATABASE = 0x80
+LOCAL = 0x80  # in the opcode
 CONSISTENCIES = {"local": 0x10, "lease": 0x20, "quorum": 0x40}
 STATUSES = ("ok", "not_found", "condition_failed", "not_integer", "overflow",
             "invalid", "unknown_opcode", "version", "key_size", "value_size",
             "too_large", "busy", "unavailable", "no_space", "forbidden",
-            "internal", "wrong_type")
+            "internal", "wrong_type", "moved", "cross_slot")
 NOT_APPLIED, APPLIED, UNKNOWN = 0, 1, 2
 # What ELEMENTS does: common/types/FORMAT.md.
 PUT_NEW, REMOVE, ADD = 1, 2, 4
@@ -179,7 +180,7 @@ class BinaryClient:
 
     def send(self, opcode, payload=b"", flags=0):
         self.last_id += 1
-        self.waiting.append((opcode, self.last_id))
+        self.waiting.append((opcode & ~LOCAL, self.last_id))
         if self.database and opcode not in (PING, INFO, AUTH):
             flags |= IN_DATABASE
             payload = bytes([self.database]) + payload
@@ -197,7 +198,8 @@ class BinaryClient:
         """The next reply, whatever its status."""
         self.flush()
         reply = self.receive_frame()
-        assert (reply.opcode, reply.id) == self.waiting.popleft(), reply
+        assert (reply.opcode & ~LOCAL, reply.id) == self.waiting.popleft(), \
+            reply
         return reply
 
     def receive_frame(self):
