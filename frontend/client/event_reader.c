@@ -65,6 +65,7 @@ begin(struct event_reader *reader, struct frame_reply *reply, struct error *err)
 	struct frame_request request = {.opcode = FRAME_OPCODE_WATCH,
 	    .database = reader->database,
 	    .flags = reader->flags,
+	    .is_local = reader->is_local,
 	    .value = buffer_slice(&reader->place),
 	    .start = buffer_slice(&reader->prefix)};
 	uint64_t now_ns = moment_ns();

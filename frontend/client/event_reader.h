@@ -4,7 +4,8 @@
  * When a connection closes or is silent for too long, the next one resumes
  * after the last event that was returned, or reports the gap. Events are
  * repeated only if the connection broke in the middle of a group: its first
- * events then arrive twice.
+ * events then arrive twice. A prefix with a whole hash tag is followed to its
+ * shard.
  *
  * Failure    TIMEOUT: no event arrived in time. UNAVAILABLE: no node was
  *            reachable within the options' `timeout_ms`; `failure` has the
@@ -30,6 +31,7 @@ struct event_reader {
 	struct failover *nodes;
 	uint8_t database;
 	uint8_t flags; /* of the WATCH: frame_format.h */
+	bool is_local; /* only the keys of the nodes' own shard */
 	struct buffer prefix;
 	struct buffer place; /* after the last event; empty: from now on */
 	struct slice rest; /* events that have come, and were not taken */

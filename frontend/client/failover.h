@@ -5,6 +5,11 @@
  * its node is unreachable, it goes to the next endpoint. Once any node has
  * answered, retries wrap around to the first endpoint until the timeout.
  *
+ * In a sharded deployment the client follows the status `moved`. It remembers
+ * the slots and the nodes of each shard, and keeps a connection to each. While
+ * a shard is unreachable, it asks the others for that shard's addresses.
+ * Requests without a slot, such as local ones, go to the client's endpoints.
+ *
  * Failure    As in client.h. The reply's `failure` has details, also for a
  *            failed connection attempt, where its opcode is 0.
  * Ownership  The strings of the options are borrowed, and so are replies until
@@ -15,12 +20,18 @@
 
 #include "frontend/client/client.h"
 
+struct failover_routes;
+
 struct failover {
-	struct client_options options; /* `endpoint` is the one in use */
+	struct client_options options; /* `endpoint` is that of the last call */
 	char **endpoints; /* each with a port */
 	size_t endpoint_count;
 	size_t endpoint_index; /* the one in use, or to be tried next */
-	struct client *client; /* NULL: not connected */
+	/* Of the last call, which may have gone to any shard; or NULL. */
+	struct client *client;
+	struct client *own_client; /* to one of `endpoints`; or NULL */
+	struct failover_routes *routes; /* NULL until the first redirect */
+	bool is_pinned; /* a call returns STATUS_MOVED instead of following */
 	bool has_answered; /* any node, ever: it is worth while to wait */
 };
 
@@ -30,7 +41,7 @@ struct failover {
  * fill in: `timeout_ms` is for a whole call.
  */
 void failover_init(struct failover *failover, const char *endpoints);
-/* With the endpoints and the options of another one. */
+/* With the endpoints, the options and the known shards of another one. */
 void
 failover_init_like(struct failover *failover, const struct failover *other);
 void failover_deinit(struct failover *failover);
@@ -45,6 +56,16 @@ void failover_leave(struct failover *failover);
 enum status
 failover_call(struct failover *failover, const struct frame_request *request,
     struct frame_reply *out, struct error *err) MUST_CHECK;
+
+/*
+ * For pipelines: returns the number of the shard to which failover_call() would
+ * send a request first, or 0 for the client's own endpoints.
+ */
+unsigned failover_find_shard(
+    const struct failover *failover, const struct frame_request *request);
+
+/* Returns the connection for such a number, or NULL if there is none. */
+struct client *failover_shard_client(struct failover *failover, unsigned shard);
 
 /* Whether the node may do later what has failed so, or another one of them. */
 static inline bool

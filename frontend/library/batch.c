@@ -2,6 +2,7 @@
 #include "common/base/array.h"
 #include "common/base/mem.h"
 #include "common/command/limits.h"
+#include "common/shard/slot_table.h"
 #include "frontend/library/request.h"
 #include "frontend/library/store.h"
 #include "frontend/protocol/frame_format.h"
@@ -13,6 +14,9 @@
 struct item {
 	struct frame_request request;
 	struct kvstore_result result;
+	/* In a pipeline: */
+	struct client *client; /* on which it is in flight; or NULL */
+	bool is_done;
 };
 
 struct kvstore_batch {
@@ -165,11 +169,25 @@ check_requests(struct kvstore *store, const struct kvstore_batch *batch)
 	return KVSTORE_OK;
 }
 
-/* In a committed batch, only a check can return the current value. */
+/* Returns the item's request with the store's settings. */
 static struct frame_request
-committed_request(const struct item *item)
+prepare_request(const struct kvstore *store, const struct item *item)
 {
 	struct frame_request request = item->request;
+
+	request.database = (uint8_t)store->database;
+	if (request.opcode == FRAME_OPCODE_GET)
+		request.flags = store->read_flags;
+	else if (request.opcode == FRAME_OPCODE_DELETE_RANGE)
+		request.is_local = store->is_local;
+	return request;
+}
+
+/* In a committed batch, only a check can return the current value. */
+static struct frame_request
+committed_request(const struct kvstore *store, const struct item *item)
+{
+	struct frame_request request = prepare_request(store, item);
 
 	if (request.opcode == FRAME_OPCODE_GET) {
 		request.opcode = FRAME_OPCODE_CHECK;
@@ -211,7 +229,8 @@ kvstore_commit(struct kvstore *store, struct kvstore_batch *batch)
 	for (size_t i = 0; i < batch->count && status == KVSTORE_OK &&
 	     buffer_size(&list) <= BATCH_BYTES_MAX;
 	     i++) {
-		struct frame_request item = committed_request(&batch->items[i]);
+		struct frame_request item =
+		    committed_request(store, &batch->items[i]);
 
 		frame_list_add_command(&list, &item);
 	}
@@ -233,26 +252,45 @@ kvstore_commit(struct kvstore *store, struct kvstore_batch *batch)
 	return status;
 }
 
-/* Takes the reply to a request of a pipeline. */
+/*
+ * A pipeline runs in rounds. A round stops sending at a redirect, or at a
+ * request whose shard has no connection. When all replies have arrived, the
+ * first request that is left runs alone, which finds its shard. So requests for
+ * one key are never in flight on two connections.
+ */
+struct pipeline {
+	struct kvstore *store;
+	struct kvstore_batch *batch;
+	size_t next; /* the item that the round sends next */
+	size_t count_in_flight;
+	size_t bytes_in_flight;
+	bool is_stopped;
+	/* By shard: */
+	struct client *clients[SHARD_NUMBER_MAX + 1]; /* used in this round */
+	const char *losses[SHARD_NUMBER_MAX + 1]; /* why it is unreachable */
+};
+
 static void
-receive(struct kvstore *store, struct kvstore_batch *batch, size_t index)
+record_result(struct pipeline *pipeline, size_t index, enum status status,
+    const struct frame_reply *reply)
 {
+	struct kvstore_batch *batch = pipeline->batch;
 	struct item *item = &batch->items[index];
 	struct kvstore_result *result = &item->result;
-	struct frame_reply reply;
 
-	if (client_receive(store->nodes.client, &reply, &store->err) !=
-	    STATUS_OK) {
-		request_take_failure(&reply.failure, result);
+	item->is_done = true;
+	if (status != STATUS_OK) {
+		request_take_failure(&reply->failure, result);
 		result->index = index;
 		result->error =
-		    keep(batch, slice_of_string(store->err.text)).data;
+		    keep(batch, slice_of_string(pipeline->store->err.text))
+			.data;
 	} else if (item->request.opcode == FRAME_OPCODE_GET) {
-		result->sequence = reply.entry.sequence;
-		result->ttl_ms = reply.entry.ttl_ms;
-		result->value = keep(batch, reply.entry.value);
+		result->sequence = reply->entry.sequence;
+		result->ttl_ms = reply->entry.ttl_ms;
+		result->value = keep(batch, reply->entry.value);
 	} else {
-		request_take_result(&item->request, &reply.result, result);
+		request_take_result(&item->request, &reply->result, result);
 	}
 }
 
@@ -262,31 +300,140 @@ bytes_of(const struct frame_request *request)
 	return request->key.size + request->value.size;
 }
 
+/* Returns the round's connection to a shard, or NULL if there is none. */
+static struct client *
+find_client(struct pipeline *pipeline, unsigned shard)
+{
+	struct failover *nodes = &pipeline->store->nodes;
+	struct client *client = failover_shard_client(nodes, shard);
+
+	if (pipeline->clients[shard] == NULL && client != NULL &&
+	    client_is_connected(client)) {
+		client_set_timeout(client, nodes->options.timeout_ms);
+		pipeline->clients[shard] = client;
+	}
+	return pipeline->clients[shard];
+}
+
+/* Returns false if the request has to run alone. */
+static bool
+send_request(struct pipeline *pipeline, size_t index)
+{
+	const struct failover *nodes = &pipeline->store->nodes;
+	struct item *item = &pipeline->batch->items[index];
+	struct frame_request request = prepare_request(pipeline->store, item);
+	unsigned shard = failover_find_shard(nodes, &request);
+
+	if (pipeline->losses[shard] != NULL) {
+		item->is_done = true;
+		item->result.status = KVSTORE_UNAVAILABLE;
+		item->result.error = pipeline->losses[shard];
+		item->result.index = index;
+		return true;
+	}
+	/* Its keys may be in flight on another connection to the same shard. */
+	if (request.is_local && nodes->routes != NULL)
+		return false;
+	item->client = find_client(pipeline, shard);
+	if (item->client == NULL)
+		return false;
+	client_send(item->client, &request);
+	pipeline->count_in_flight++;
+	pipeline->bytes_in_flight += bytes_of(&request);
+	return true;
+}
+
+/* Refills the window once it is half empty, so that requests share packets. */
+static void
+send_requests(struct pipeline *pipeline)
+{
+	const struct kvstore_batch *batch = pipeline->batch;
+	size_t first = pipeline->next;
+	struct error ignored;
+
+	if (pipeline->count_in_flight > IN_FLIGHT_COUNT_MAX / 2 ||
+	    pipeline->bytes_in_flight > IN_FLIGHT_BYTES_MAX / 2)
+		return;
+	while (!pipeline->is_stopped && pipeline->next < batch->count &&
+	    pipeline->count_in_flight < IN_FLIGHT_COUNT_MAX &&
+	    pipeline->bytes_in_flight < IN_FLIGHT_BYTES_MAX) {
+		if (batch->items[pipeline->next].is_done ||
+		    send_request(pipeline, pipeline->next))
+			pipeline->next++;
+		else
+			pipeline->is_stopped = true;
+	}
+	if (pipeline->next == first || pipeline->store->nodes.routes == NULL)
+		return;
+	/* The shards then work in parallel. Receiving reports any failure. */
+	for (unsigned shard = 0; shard <= SHARD_NUMBER_MAX; shard++)
+		if (pipeline->clients[shard] != NULL)
+			(void)!client_flush(pipeline->clients[shard], &ignored);
+}
+
+static void
+receive_reply(struct pipeline *pipeline, size_t index)
+{
+	struct item *item = &pipeline->batch->items[index];
+	struct frame_reply reply;
+	enum status status =
+	    client_receive(item->client, &reply, &pipeline->store->err);
+
+	item->client = NULL;
+	pipeline->count_in_flight--;
+	pipeline->bytes_in_flight -= bytes_of(&item->request);
+	if (status == STATUS_MOVED)
+		pipeline->is_stopped = true;
+	else
+		record_result(pipeline, index, status, &reply);
+}
+
+static void
+run_round(struct pipeline *pipeline, size_t first)
+{
+	memset(pipeline->clients, 0, sizeof(pipeline->clients));
+	pipeline->next = first;
+	pipeline->is_stopped = false;
+	send_requests(pipeline);
+	for (size_t i = first; i < pipeline->next; i++) {
+		if (pipeline->batch->items[i].client != NULL)
+			receive_reply(pipeline, i);
+		send_requests(pipeline);
+	}
+}
+
+static void
+run_alone(struct pipeline *pipeline, size_t index)
+{
+	struct kvstore *store = pipeline->store;
+	const struct item *item = &pipeline->batch->items[index];
+	struct frame_request request = prepare_request(store, item);
+	struct frame_reply reply;
+	enum status status =
+	    failover_call(&store->nodes, &request, &reply, &store->err);
+	unsigned shard = failover_find_shard(&store->nodes, &request);
+
+	record_result(pipeline, index, status, &reply);
+	/* The shard's other requests must not each wait for the timeout. */
+	if (status != STATUS_OK && status != STATUS_UNKNOWN &&
+	    failover_shard_client(&store->nodes, shard) == NULL)
+		pipeline->losses[shard] = item->result.error;
+}
+
 static void
 run_pipeline(struct kvstore *store, struct kvstore_batch *batch)
 {
-	size_t bytes_in_flight = 0;
-	size_t sent = 0;
+	struct pipeline pipeline = {.store = store, .batch = batch};
+	size_t first = 0;
 
-	client_set_timeout(
-	    store->nodes.client, store->nodes.options.timeout_ms);
-	for (size_t i = 0; i < batch->count; i++) {
-		while (sent < batch->count &&
-		    (sent == i ||
-			(sent - i < IN_FLIGHT_COUNT_MAX &&
-			    bytes_in_flight < IN_FLIGHT_BYTES_MAX))) {
-			struct frame_request request =
-			    batch->items[sent].request;
-
-			request.database = (uint8_t)store->database;
-			if (request.opcode == FRAME_OPCODE_GET)
-				request.flags = store->read_flags;
-			client_send(store->nodes.client, &request);
-			bytes_in_flight += bytes_of(&request);
-			sent++;
-		}
-		receive(store, batch, i);
-		bytes_in_flight -= bytes_of(&batch->items[i].request);
+	for (size_t i = 0; i < batch->count; i++)
+		batch->items[i].is_done = false;
+	while (first < batch->count) {
+		run_round(&pipeline, first);
+		while (first < batch->count && batch->items[first].is_done)
+			first++;
+		if (first < batch->count)
+			run_alone(&pipeline, first++);
 	}
 }
 
@@ -298,8 +445,11 @@ kvstore_pipeline(struct kvstore *store, struct kvstore_batch *batch)
 
 	clear_results(batch, KVSTORE_OK);
 	status = check_requests(store, batch);
+	/* With shards, the pipeline may not need the store's own endpoints. */
 	if (status == KVSTORE_OK)
-		status = store_call(store, NULL, &reply);
+		status = store->nodes.routes == NULL
+		    ? store_call(store, NULL, &reply)
+		    : store_check(store, store->database, NULL);
 	if (status != KVSTORE_OK) {
 		clear_results(batch, status);
 		return status;

@@ -120,7 +120,10 @@ enum kvstore_status
 kvstore_delete_range(
     struct kvstore *store, struct kvstore_bytes start, struct kvstore_bytes end)
 {
-	return write_to(store, request_delete_range(start, end));
+	struct frame_request request = request_delete_range(start, end);
+
+	request.is_local = store->is_local;
+	return write_to(store, request);
 }
 
 enum kvstore_status

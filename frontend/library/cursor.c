@@ -9,6 +9,7 @@
 struct kvstore_cursor {
 	struct kvstore *store;
 	unsigned database; /* that the store had at the beginning */
+	bool is_local; /* likewise */
 	struct buffer start; /* of what is left */
 	struct buffer end;
 	bool is_reverse;
@@ -31,6 +32,7 @@ kvstore_scan(
 
 	cursor->store = store;
 	cursor->database = store->database;
+	cursor->is_local = store->is_local;
 	buffer_append_slice(&cursor->start, request_slice(start));
 	buffer_append_slice(&cursor->end, request_slice(end));
 	cursor->result.error = cursor->err.text;
@@ -72,6 +74,7 @@ read_page(struct kvstore_cursor *cursor, bool wants_keys_only)
 	    .flags = store->read_flags |
 		(wants_keys_only ? FRAME_KEYS_ONLY : 0) |
 		(cursor->is_reverse ? FRAME_REVERSE : 0),
+	    .is_local = cursor->is_local,
 	    .start = buffer_slice(&cursor->start),
 	    .end = buffer_slice(&cursor->end),
 	    .count_max = cursor->has_begun ? 0 : FIRST_PAGE_COUNT};

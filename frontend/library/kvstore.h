@@ -14,6 +14,11 @@
  * Connection  Opened by the first call, and reopened if it was lost. A call
  *             that was not applied because its node is unreachable is retried
  *             until the timeout, on the next endpoint if there are several.
+ * Shards      The endpoints may be those of any shards. A call goes to the
+ *             shard of its keys, over a connection that is kept. The keys of a
+ *             commit must be on one shard, and a scan, range deletion or watch
+ *             needs a prefix with a whole {tag}, or kvstore_set_local().
+ *             Otherwise the call fails with KVSTORE_CROSS_SLOT.
  * Failure     KVSTORE_UNKNOWN: a write may or may not have been applied. After
  *             any other failure, including those that later releases add, it
  *             was not applied. Running out of memory aborts the program.
@@ -61,6 +66,8 @@ enum kvstore_status {
 	KVSTORE_NO_SPACE = 13,
 	KVSTORE_FORBIDDEN = 14, /* not logged in, or not allowed */
 	KVSTORE_INTERNAL = 15, /* the node's log says more */
+	KVSTORE_MOVED = 17, /* the shards keep redirecting to each other */
+	KVSTORE_CROSS_SLOT = 18, /* the keys may be on several shards */
 	KVSTORE_UNKNOWN = 256 /* whether the write was applied */
 };
 
@@ -114,6 +121,13 @@ void kvstore_set_timeout(struct kvstore *store, uint64_t timeout_ms);
 
 /* Of all keys from the next call on; 0 by default. */
 void kvstore_set_database(struct kvstore *store, unsigned database);
+
+/*
+ * Limits scans, range deletions and watches of database 0, from the next one
+ * on, to the keys of the endpoints' own shard. All endpoints must then be nodes
+ * of one shard, of release 0.5.0 or later. Off by default.
+ */
+void kvstore_set_local(struct kvstore *store, bool is_local);
 
 /* The consistency of reads in a cluster; by default the node's setting. */
 enum kvstore_consistency {
@@ -334,8 +348,9 @@ kvstore_commit(struct kvstore *store, struct kvstore_batch *batch);
 
 /*
  * Pipelines them: each is for itself, in their order, and none waits for the
- * reply to another. Returns the first failure but NOT_FOUND; nothing is
- * repeated once the first request was sent.
+ * reply to another. Returns the first failure but NOT_FOUND. Once the first
+ * request was sent, only redirected ones are repeated. Requests for different
+ * shards may be applied in any order.
  */
 enum kvstore_status
 kvstore_pipeline(struct kvstore *store, struct kvstore_batch *batch);

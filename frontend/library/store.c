@@ -79,6 +79,12 @@ kvstore_set_database(struct kvstore *store, unsigned database)
 }
 
 void
+kvstore_set_local(struct kvstore *store, bool is_local)
+{
+	store->is_local = is_local;
+}
+
+void
 kvstore_set_consistency(
     struct kvstore *store, enum kvstore_consistency consistency)
 {

@@ -19,6 +19,7 @@ struct frame_request;
 struct kvstore {
 	struct failover nodes; /* the strings of its options are owned here */
 	unsigned database;
+	bool is_local;
 	uint8_t read_flags; /* its consistency */
 	struct kvstore_result result;
 	struct error err; /* whose text the result has */

@@ -32,6 +32,7 @@ kvstore_watch(
 	    request_slice(prefix), request_slice(kvstore_text(after)));
 	watcher->database = store->database;
 	watcher->reader.database = (uint8_t)store->database;
+	watcher->reader.is_local = store->is_local;
 	return watcher;
 }
 
