@@ -4,12 +4,14 @@
 
 #include "common/base/mem.h"
 #include "common/lsm/view/view_reader.h"
+#include "common/shard/slot.h"
 #include "frontend/core/store/element_walk.h"
 #include "frontend/http/http_call.h"
 #include "frontend/http/http_elements.h"
 #include "frontend/http/http_groups.h"
 #include "frontend/http/http_page.h"
 #include "frontend/http/http_search.h"
+#include "frontend/http/http_shards.h"
 
 struct http_browse {
 	struct http_page_query query;
@@ -46,7 +48,7 @@ http_browse_find(struct http_call *call, struct request *request)
 		&call->problem))
 		return false;
 	request->consistency = query->consistency;
-	if (route == HTTP_PAGE_SEARCH || route == HTTP_PAGE_SIZES)
+	if (http_page_has_range(route))
 		call->browse->search = http_search_create(query);
 	return true;
 }
@@ -64,6 +66,8 @@ http_browse_check(const struct http_browse *browse, const struct user *user,
 	struct key_range range;
 
 	*object = query->key;
+	if (query->route == HTTP_PAGE_SHARDS)
+		return ACCESS_GRANTED;
 	if (query->route == HTTP_PAGE_ELEMENTS)
 		return rights_read(user, query->database, query->key);
 	if (browse->search == NULL)
@@ -72,6 +76,19 @@ http_browse_check(const struct http_browse *browse, const struct user *user,
 	range = http_search_range(browse->search);
 	*object = range.start;
 	return rights_scan(user, query->database, range.start, range.end);
+}
+
+int
+http_browse_slot(const struct http_call *call)
+{
+	const struct http_browse *browse = call->browse;
+
+	if (browse->search != NULL)
+		return http_target_prefix_slot(
+		    &call->target, http_search_prefix(browse->search));
+	return browse->query.route == HTTP_PAGE_SHARDS
+	    ? SLOT_NONE
+	    : slot_of_key(browse->query.database, browse->query.key);
 }
 
 /* Refuses the request, or lets it wait for the disk. */
@@ -180,6 +197,17 @@ run_search(struct http_call *call, struct request *request)
 	return ANSWER_REPLIED;
 }
 
+static enum answer
+reply_shards(struct http_call *call)
+{
+	struct buffer *body = &call->tools->aside;
+
+	buffer_clear(body, HTTP_PAGE_BYTES);
+	http_shards_append(body, call->session);
+	http_reply_body(&call->reply, buffer_slice(body));
+	return ANSWER_REPLIED;
+}
+
 enum answer
 http_browse_run(struct http_call *call, struct request *request)
 {
@@ -189,6 +217,8 @@ http_browse_run(struct http_call *call, struct request *request)
 
 	if (call->browse->search != NULL)
 		return run_search(call, request);
+	if (call->browse->query.route == HTTP_PAGE_SHARDS)
+		return reply_shards(call);
 	answer = reply_page(call, request, &value, &bounds);
 	page_bounds_deinit(&bounds);
 	value_tree_close(&value);

@@ -1,10 +1,10 @@
 /*
  * http_browse - the routes that read the store page by page: /-/elements,
- * /-/groups, /-/consumers, /-/pending, /-/search and /-/sizes.
+ * /-/groups, /-/consumers, /-/pending, /-/search, /-/sizes and /-/shards.
  *
  * This module parses their queries, checks permissions and responds. The body
- * comes from http_elements.h, http_groups.h or http_search.h. A request does
- * bounded work, and its cursor is valid on every node.
+ * comes from http_elements.h, http_groups.h, http_search.h or http_shards.h. A
+ * request does bounded work, and its cursor is valid on every node.
  *
  * Private to frontend/http.
  */
@@ -26,6 +26,9 @@ bool http_browse_find(struct http_call *call, struct request *request);
 /* Checks the user's permission. *object is the key or prefix, for the log. */
 enum access http_browse_check(const struct http_browse *browse,
     const struct user *user, struct slice *object);
+
+/* Returns the slot of the call's keys (common/shard/slot.h). */
+int http_browse_slot(const struct http_call *call);
 
 /* As http_call_run(). */
 enum answer http_browse_run(struct http_call *call, struct request *request);

@@ -14,6 +14,7 @@
 #include "frontend/http/http_console.h"
 #include "frontend/http/http_list.h"
 #include "frontend/http/http_pending.h"
+#include "frontend/http/http_redirect.h"
 #include "frontend/http/http_sweep.h"
 #include "frontend/http/http_trace.h"
 #include "frontend/http/http_value.h"
@@ -60,10 +61,14 @@ http_call_fail(
     struct http_call *call, struct request *request, const struct error *err)
 {
 	http_problem_set_error(&call->problem, err);
+	if (err->code == STATUS_MOVED)
+		http_redirect_set(call->session, call->http, err->text,
+		    &call->tools->redirect, &call->problem);
 	if (request->class == REQUEST_WRITE)
 		call->problem.outcome = HTTP_OUTCOME_NOT_APPLIED;
 	(void)http_call_refuse(call, request);
 	request_set_error(request, tally_reason(err->code));
+	request->is_error = call->problem.redirect == NULL;
 	return ANSWER_REPLIED;
 }
 

@@ -41,10 +41,12 @@ struct http_tools {
 	struct buffer aside; /* bodies of responses */
 	struct buffer whole; /* a large hash or set, in one piece */
 	struct arena arena; /* what a body decodes to */
+	struct http_redirect redirect; /* of the last problem that has one */
 };
 
 struct http_call {
 	struct http_tools *tools;
+	struct session *session;
 	const struct http_request *http; /* as it came */
 	struct http_reply reply;
 	struct http_target target;
@@ -73,7 +75,7 @@ enum answer http_call_run(
 /* Responds with the call's problem, and counts the request as none. */
 enum answer http_call_refuse(struct http_call *call, struct request *request);
 
-/* The same, with a failure of ours. */
+/* The same, with a failure of ours, or a redirect for STATUS_MOVED. */
 enum answer http_call_fail(
     struct http_call *call, struct request *request, const struct error *err);
 

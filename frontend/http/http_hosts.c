@@ -58,18 +58,34 @@ http_hosts_create(const char *names, const char *own)
 	}
 }
 
+static void
+add_setting(
+    struct http_hosts *hosts, const struct settings *settings, const char *key)
+{
+	if (settings_has(settings, key))
+		add(hosts,
+		    name_of(slice_of_string(settings_string(settings, key))));
+}
+
 struct http_hosts *
 http_hosts_open(const struct settings *settings)
 {
 	char own[HTTP_HOST_BYTES_MAX + 1] = "";
+	struct http_hosts *hosts;
 
 	if (!settings_has(settings, "allowed_hosts"))
 		return NULL;
 	/* A name that is cut off would be another one. */
 	if (gethostname(own, sizeof(own)) != 0)
 		own[0] = '\0';
-	return http_hosts_create(
-	    settings_string(settings, "allowed_hosts"), own);
+	hosts =
+	    http_hosts_create(settings_string(settings, "allowed_hosts"), own);
+	/* Other shards redirect their clients to one of these. */
+	if (settings_has(settings, "shards")) {
+		add_setting(hosts, settings, "http_addr");
+		add_setting(hosts, settings, "default_host");
+	}
+	return hosts;
 }
 
 void

@@ -26,6 +26,7 @@ struct http_list {
 	uint8_t database;
 	unsigned count_max;
 	enum consistency consistency;
+	bool is_local;
 	bool has_values;
 	bool is_reverse;
 	size_t count;
@@ -63,7 +64,7 @@ parameter_take(void *context, const struct http_parameter *parameter,
 		    value, "reverse", &list->is_reverse, problem);
 	return http_problem_set_field(problem, 400, "query",
 	    "the parameters are prefix, start_after, limit, values, reverse, "
-	    "consistency and db");
+	    "consistency, local and db");
 }
 
 /* The keys with the prefix that come behind `last`, if there is one. */
@@ -97,6 +98,7 @@ http_list_create(const struct http_target *target, struct buffer *scratch,
 	struct http_list *list = mem_new(sizeof(*list));
 
 	list->database = target->database;
+	list->is_local = target->is_local;
 	list->count_max = HTTP_LIST_COUNT_DEFAULT;
 	if (!http_query_take(
 		target->query, scratch, parameter_take, list, problem)) {
@@ -121,6 +123,12 @@ http_list_close(struct http_list *list)
 	buffer_deinit(&list->body);
 	buffer_deinit(&list->whole);
 	mem_free(list);
+}
+
+struct slice
+http_list_prefix(const struct http_list *list)
+{
+	return buffer_slice(&list->prefix);
 }
 
 struct key_range
@@ -167,6 +175,8 @@ finish(struct http_list *list, bool is_end)
 	buffer_printf(body, "],\"next\":\"?limit=%u", list->count_max);
 	if (list->database != 0)
 		buffer_printf(body, "&db=%u", list->database);
+	if (list->is_local)
+		buffer_printf(body, "&local=true");
 	if (list->has_values)
 		buffer_printf(body, "&values=true");
 	if (list->is_reverse)

@@ -42,6 +42,8 @@ http_list_create(const struct http_target *target, struct buffer *scratch,
 /* NULL is allowed. */
 void http_list_close(struct http_list *list);
 
+struct slice http_list_prefix(const struct http_list *list);
+
 /* The keys that it goes over. */
 struct key_range http_list_range(const struct http_list *list);
 

@@ -23,8 +23,9 @@ static const struct {
     [HTTP_PAGE_GROUPS] = {"-/groups", "key, " PAGING},
     [HTTP_PAGE_CONSUMERS] = {"-/consumers", "key, group, " PAGING},
     [HTTP_PAGE_PENDING] = {"-/pending", "key, group, consumer, " PAGING},
-    [HTTP_PAGE_SEARCH] = {"-/search", "match, cursor, limit, "},
-    [HTTP_PAGE_SIZES] = {"-/sizes", "prefix, cursor, "},
+    [HTTP_PAGE_SEARCH] = {"-/search", "match, cursor, limit, local, "},
+    [HTTP_PAGE_SIZES] = {"-/sizes", "prefix, cursor, local, "},
+    [HTTP_PAGE_SHARDS] = {"-/shards", ""},
 };
 
 enum http_page_route

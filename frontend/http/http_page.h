@@ -34,6 +34,7 @@ enum http_page_route {
 	HTTP_PAGE_PENDING,
 	HTTP_PAGE_SEARCH,
 	HTTP_PAGE_SIZES,
+	HTTP_PAGE_SHARDS,
 	HTTP_PAGE_ROUTES
 };
 
@@ -62,6 +63,13 @@ struct http_page_query {
 
 /* Returns HTTP_PAGE_ROUTES if the path, such as "-/search", is not a route. */
 enum http_page_route http_page_route_of(struct slice path);
+
+/* Returns true if the route reads a range of keys. */
+static inline bool
+http_page_has_range(enum http_page_route route)
+{
+	return route == HTTP_PAGE_SEARCH || route == HTTP_PAGE_SIZES;
+}
 
 /*
  * Parses the query for out->route. Returns false, and sets the problem, if it

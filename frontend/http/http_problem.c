@@ -14,6 +14,7 @@ static const struct {
     {201, "Created"},
     {204, "No Content"},
     {304, "Not Modified"},
+    {307, "Temporary Redirect"},
     {400, "Bad Request"},
     {401, "Unauthorized"},
     {403, "Forbidden"},
@@ -54,6 +55,7 @@ http_problem_set_field(struct http_problem *problem, unsigned status,
 	problem->status = status;
 	problem->allow = NULL;
 	problem->field = field;
+	problem->redirect = NULL;
 	problem->limit = 0;
 	problem->hides_prompt = false;
 	problem->outcome = HTTP_OUTCOME_NONE;

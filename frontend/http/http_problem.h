@@ -10,7 +10,9 @@
 #include <stdint.h>
 
 #include "common/base/attributes.h"
+#include "common/base/slice.h"
 #include "common/base/status.h"
+#include "common/shard/shard_info.h"
 
 #define HTTP_DETAIL_BYTES_MAX 320
 /* When a client may try again what failed for a while. */
@@ -25,10 +27,20 @@ enum http_outcome {
 	HTTP_OUTCOME_UNKNOWN,
 };
 
+#define HTTP_ORIGIN_BYTES (sizeof("https://") + SHARD_ADDRESS_BYTES)
+
+/* The shard that serves a request's keys. */
+struct http_redirect {
+	unsigned shard;
+	char origin[HTTP_ORIGIN_BYTES]; /* "http://host:port" */
+	struct slice target; /* the path and the query, as they came */
+};
+
 struct http_problem {
 	unsigned status;
 	const char *allow; /* 405: the methods; else NULL */
 	const char *field; /* the part that is wrong; NULL: not told */
+	const struct http_redirect *redirect; /* borrowed; or NULL */
 	uint64_t limit; /* the limit that was exceeded; 0: none */
 	enum http_outcome outcome;
 	unsigned retry_after_s; /* 0: not told */

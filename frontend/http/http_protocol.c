@@ -1,6 +1,9 @@
 #include "frontend/http/http_protocol.h"
 
+#include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/codec/append.h"
+#include "common/codec/integer.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/os/clock.h"
 #include "frontend/core/eviction/evictor.h"
@@ -15,6 +18,8 @@
 #include "frontend/http/http_describe.h"
 #include "frontend/http/http_hosts.h"
 #include "frontend/http/http_pending.h"
+#include "frontend/http/http_redirect.h"
+#include "frontend/http/http_route.h"
 #include "frontend/http/http_sweep.h"
 #include "frontend/http/http_trace.h"
 #include "frontend/http/http_watch.h"
@@ -31,6 +36,9 @@
  * each so many bytes.
  */
 #define SLOWEST_BYTES_PER_MS 16u
+
+/* Above this size of the kept targets, a write waits for earlier results. */
+#define TARGETS_BYTES_MAX (64u << 10)
 
 _Static_assert(sizeof(struct http_pending) <= WRITE_NOTE_BYTES,
     "a note holds what the response to a write needs");
@@ -53,8 +61,13 @@ struct http {
 	size_t size;
 	bool is_held; /* it had to wait, and is still in the input */
 	bool invites; /* the client waits for a word before it sends the rest */
+	bool is_head_routed; /* it was tried to redirect before the body */
+	bool routes_head; /* the current run is that attempt */
 	uint64_t began_ms; /* when the request began to come; 0: none has */
 	struct buffer credentials; /* by which the user at hand came */
+	/* Of the pending writes of a shard, which the store may redirect. */
+	struct buffer targets;
+	size_t attempt_bytes; /* at its end: of a write that is not sent yet */
 };
 
 static void *
@@ -64,6 +77,7 @@ http_open(struct session *session)
 
 	http->shared = session->front->context;
 	http->call.tools = &http->shared->tools;
+	http->call.session = session;
 	http->assembler = http_assembler_create(&http->shared->tools.limits);
 	http->call.http = http_assembler_request(http->assembler);
 	return http;
@@ -75,6 +89,7 @@ http_close(void *state)
 	struct http *http = state;
 
 	buffer_forget(&http->credentials);
+	buffer_deinit(&http->targets);
 	http_call_deinit(&http->call);
 	http_assembler_close(http->assembler);
 	mem_free(http);
@@ -137,6 +152,28 @@ on_taken(struct session *session)
 
 	http_assembler_drop_body(http->assembler);
 	http->call.ops = NULL;
+	http->attempt_bytes = 0;
+}
+
+/*
+ * Returns true if the client waits for "100 Continue" before it sends the value
+ * of a foreign key. The head then runs as a request of its own: answer_head().
+ */
+static bool
+prepare_head(struct session *session, struct request *request)
+{
+	struct http *http = session->protocol_state;
+
+	if (http->is_head_routed || !session->front->is_sharded ||
+	    !http_route_is_foreign_put(&http->call))
+		return false;
+	prepare(session, request);
+	http->routes_head = true;
+	http->call.reply.closes = true;
+	request->is_last = false;
+	request->class = REQUEST_LOCAL;
+	request->operation = METRIC_OPERATION_COUNT;
+	return true;
 }
 
 static bool
@@ -153,11 +190,14 @@ http_parse(struct session *session, struct request *request)
 		http->assembled = http_assembler_next(
 		    http->assembler, request->input, &http->size);
 		http->invites = http_assembler_takes_continue(http->assembler);
+		http->is_head_routed = false;
 	}
-	http->is_held = false;
+	http->is_held = http->routes_head = false;
 	request->size = http->size;
 	session->has_part = http->assembled == HTTP_ASSEMBLED_MORE;
 	if (session->has_part && !is_late(session, http)) {
+		if (http->invites && prepare_head(session, request))
+			return true;
 		request->memory_bytes =
 		    http_assembler_body_bytes(http->assembler);
 		if (http->invites)
@@ -183,6 +223,47 @@ http_parse(struct session *session, struct request *request)
 	return true;
 }
 
+static void
+keep_target(struct http *http, struct request *request)
+{
+	size_t before = buffer_size(&http->targets);
+	struct http_pending pending;
+
+	sized_append(&http->targets, http->call.http->target);
+	http->attempt_bytes = buffer_size(&http->targets) - before;
+	memcpy(&pending, request->write.note, sizeof(pending));
+	pending.has_target = true;
+	memcpy(request->write.note, &pending, sizeof(pending));
+	request->on_taken = on_taken;
+}
+
+static __attribute__((noinline)) enum answer
+run_sharded(struct session *session, struct request *request)
+{
+	struct http *http = session->protocol_state;
+	enum answer answer = ANSWER_DONE;
+
+	if (buffer_size(&http->targets) > TARGETS_BYTES_MAX)
+		return ANSWER_WAITS;
+	if (request->class != REQUEST_LOCAL)
+		answer = http_route_check(&http->call, request);
+	if (answer == ANSWER_DONE)
+		answer = http_call_run(&http->call, session, request);
+	if (answer == ANSWER_QUEUED)
+		keep_target(http, request);
+	return answer;
+}
+
+static inline enum answer
+run_permitted(struct session *session, struct request *request)
+{
+	struct http *http = session->protocol_state;
+
+	return UNLIKELY(session->front->is_sharded)
+	    ? run_sharded(session, request)
+	    : http_call_run(&http->call, session, request);
+}
+
 /* Runs the request of a client that needs access checks. */
 static enum answer
 answer_limited(struct session *session, struct request *request)
@@ -193,7 +274,7 @@ answer_limited(struct session *session, struct request *request)
 	    &session->identity, &http->credentials, call, request);
 
 	if (answer == ANSWER_DONE) {
-		answer = http_call_run(call, session, request);
+		answer = run_permitted(session, request);
 		if (answer == ANSWER_DENIED)
 			http_access_refuse_type(&session->identity, call);
 	}
@@ -207,10 +288,57 @@ answer_limited(struct session *session, struct request *request)
 static void
 drop_attempt(struct http *http)
 {
-	if (LIKELY(http->call.ops == NULL))
+	if (LIKELY(http->call.ops == NULL && http->attempt_bytes == 0))
 		return;
 	mem_free(http->call.ops);
 	http->call.ops = NULL;
+	http->targets.end -= http->attempt_bytes;
+	http->attempt_bytes = 0;
+}
+
+static void
+http_keep(struct session *session)
+{
+	struct http *http = session->protocol_state;
+
+	http_assembler_keep(http->assembler);
+	http->is_held = true;
+	http->began_ms = 0;
+}
+
+/*
+ * Redirects a PUT by its head, and closes the connection. If the permission may
+ * depend on the body, or the key is not foreign after all, the head stays in
+ * the input and is parsed again as an incomplete request.
+ */
+static __attribute__((noinline)) enum answer
+answer_head(struct session *session, struct request *request)
+{
+	struct http *http = session->protocol_state;
+	struct http_call *call = &http->call;
+	const struct command put = {.op = COMMAND_PUT,
+	    .database = call->target.database,
+	    .key = call->target.key};
+	const struct user *user = NULL;
+	enum answer answer = ANSWER_DONE;
+
+	if (identity_is_limited(&session->identity))
+		answer = http_access_log_in(&session->identity,
+		    &http->credentials, call->http, &user, &call->problem);
+	if (answer == ANSWER_DENIED) {
+		request->is_last = true;
+		(void)http_call_refuse(call, request);
+	}
+	if (answer != ANSWER_DONE)
+		return answer;
+	if (user == NULL || rights_write(user, &put) == ACCESS_GRANTED)
+		answer = http_route_check(call, request);
+	if (answer != ANSWER_DONE)
+		return answer == ANSWER_REPLIED ? ANSWER_CLOSE : answer;
+	http_keep(session);
+	http->is_head_routed = true;
+	request->size = 0;
+	return ANSWER_DONE;
 }
 
 static enum answer
@@ -225,9 +353,11 @@ http_answer(struct session *session, struct request *request)
 	    session->permit.consistency == CONSISTENCY_LOCAL;
 	if (reply->has_lag)
 		reply->lag_ms = view_reader_lag_ms(session->front->reader);
+	if (UNLIKELY(http->routes_head))
+		return answer_head(session, request);
 	if (UNLIKELY(identity_is_limited(&session->identity)))
 		return answer_limited(session, request);
-	return http_call_run(&http->call, session, request);
+	return run_permitted(session, request);
 }
 
 static void
@@ -246,7 +376,9 @@ http_reply(struct session *session, const struct pending_write *write,
     const struct write_result *result, struct buffer *out)
 {
 	struct http_shared *shared = session->front->context;
-	const struct http *http = session->protocol_state;
+	struct http *http = session->protocol_state;
+	struct slice targets = buffer_slice(&http->targets);
+	struct slice target = SLICE_EMPTY;
 	struct http_pending pending;
 	struct http_reply reply = {
 	    .out = out, .date = date_of(shared, session->front->loop)};
@@ -256,12 +388,21 @@ http_reply(struct session *session, const struct pending_write *write,
 	reply.is_raw = pending.is_raw;
 	reply.is_doubtful = pending.is_doubtful;
 	reply.closes = pending.closes || session_ends(session);
+	if (UNLIKELY(pending.has_target))
+		CHECK(sized_take(&targets, &target));
 	if (write->operation == METRIC_OPERATION_DELETE_RANGE)
 		http_sweep_reply(http->call.sweep, result, &reply);
+	else if (UNLIKELY(pending.has_target) &&
+	    result->outcome == WRITE_NOT_APPLIED &&
+	    result->status == STATUS_MOVED)
+		http_redirect_write(session, target, result->reason, &reply);
 	else
 		http_pending_reply(&pending, write->operation, result,
 		    &shared->tools.aside, &reply);
 	mem_free(pending.ops);
+	if (UNLIKELY(pending.has_target))
+		buffer_consume(
+		    &http->targets, buffer_size(&http->targets) - targets.size);
 }
 
 static void
@@ -279,23 +420,13 @@ http_refuse(struct session *session, enum status status, const char *why,
 	http_reply_problem(&reply, &problem);
 }
 
-static void
-http_keep(struct session *session)
-{
-	struct http *http = session->protocol_state;
-
-	http_assembler_keep(http->assembler);
-	http->is_held = true;
-	http->began_ms = 0;
-}
-
 static bool
 http_describe(struct session *session, const struct request *request,
     struct trace_words *words)
 {
 	const struct http *http = session->protocol_state;
 
-	if (request->is_denied)
+	if (request->is_denied || http->routes_head)
 		return false;
 	if (request->class == REQUEST_WRITE && !request->is_error &&
 	    http->call.target.resource != HTTP_RESOURCE_KEYS) {

@@ -360,6 +360,12 @@ problem_write(struct buffer *body, const struct http_problem *problem)
 	json_text_append(body, slice_of_string(problem->detail));
 	if (problem->field != NULL)
 		buffer_printf(body, ",\"field\":\"%s\"", problem->field);
+	if (problem->redirect != NULL) {
+		buffer_printf(body,
+		    ",\"shard\":%u,\"origin\":", problem->redirect->shard);
+		json_text_append(
+		    body, slice_of_string(problem->redirect->origin));
+	}
 	if (problem->limit != 0)
 		buffer_printf(body, ",\"limit\":%" PRIu64, problem->limit);
 	if (problem->outcome != HTTP_OUTCOME_NONE)
@@ -381,6 +387,11 @@ http_reply_problem(
 	problem_write(&body, problem);
 	append_start(reply, problem->status);
 	append(reply, "Content-Type: application/problem+json\r\n" NO_STORE);
+	if (problem->status == 307) {
+		buffer_printf(out, "Location: %s", problem->redirect->origin);
+		buffer_append_slice(out, problem->redirect->target);
+		append(reply, "\r\n");
+	}
 	if (problem->allow != NULL)
 		buffer_printf(out, "Allow: %s\r\n", problem->allow);
 	if (problem->status == 401 && !problem->hides_prompt)

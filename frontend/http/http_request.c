@@ -98,15 +98,27 @@ http_request_wants_events(const struct http_request *request)
 	return false;
 }
 
-bool
-http_request_has_login_form(const struct http_request *request)
+static bool
+has_accept_parameter(const struct http_request *request, const char *parameter)
 {
 	struct slice parameters = request->fields[HTTP_FIELD_ACCEPT];
 
 	while (parameters.size > 0)
-		if (slice_is_word(take_until(&parameters, ';'), "login=form"))
+		if (slice_is_word(take_until(&parameters, ';'), parameter))
 			return true;
 	return false;
+}
+
+bool
+http_request_has_login_form(const struct http_request *request)
+{
+	return has_accept_parameter(request, "login=form");
+}
+
+bool
+http_request_declines_redirects(const struct http_request *request)
+{
+	return has_accept_parameter(request, "redirect=none");
 }
 
 /* Without the port that the scheme has by itself. */

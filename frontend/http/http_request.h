@@ -77,6 +77,12 @@ bool http_request_wants_events(const struct http_request *request);
  */
 bool http_request_has_login_form(const struct http_request *request);
 
+/*
+ * Returns true for "Accept: application/json; redirect=none". A script in a
+ * browser cannot read a redirect, so the console asks for an error instead.
+ */
+bool http_request_declines_redirects(const struct http_request *request);
+
 /* A page of another site is behind the request, as far as a browser tells. */
 bool http_request_is_foreign(const struct http_request *request);
 

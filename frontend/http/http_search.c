@@ -19,6 +19,7 @@
 
 struct http_search {
 	const struct http_page_query *query;
+	struct buffer prefix; /* of all keys in the range */
 	struct buffer start;
 	struct buffer end; /* empty: no bound */
 	struct buffer body;
@@ -61,12 +62,13 @@ http_search_create(const struct http_page_query *query)
 
 	search->query = query;
 	if (query->route == HTTP_PAGE_SIZES) {
-		buffer_append_slice(&search->start, query->prefix);
+		buffer_append_slice(&search->prefix, query->prefix);
 		search->sizes = http_sizes_create(query->prefix.size);
 	} else {
-		append_literal_start(&search->start, query->match);
+		append_literal_start(&search->prefix, query->match);
 	}
-	buffer_append_prefix_end(&search->end, buffer_slice(&search->start));
+	buffer_append_slice(&search->start, buffer_slice(&search->prefix));
+	buffer_append_prefix_end(&search->end, buffer_slice(&search->prefix));
 	if (slice_compare(query->cursor, buffer_slice(&search->start)) > 0)
 		buffer_replace(&search->start, query->cursor);
 	buffer_printf(&search->body, "{\"keys\":[");
@@ -78,11 +80,18 @@ http_search_close(struct http_search *search)
 {
 	if (search == NULL)
 		return;
+	buffer_deinit(&search->prefix);
 	buffer_deinit(&search->start);
 	buffer_deinit(&search->end);
 	buffer_deinit(&search->body);
 	http_sizes_close(search->sizes);
 	mem_free(search);
+}
+
+struct slice
+http_search_prefix(const struct http_search *search)
+{
+	return buffer_slice(&search->prefix);
 }
 
 struct key_range

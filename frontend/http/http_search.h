@@ -38,4 +38,7 @@ enum status http_search_run(struct http_search *search,
     struct key_reader *reader, struct type_filter *types, struct slice *body,
     struct error *err) MUST_CHECK;
 
+/* Returns the prefix that all keys of the range have. */
+struct slice http_search_prefix(const struct http_search *search);
+
 #endif

@@ -36,8 +36,8 @@ parameter_take(void *context, const struct http_parameter *parameter,
 	if (slice_is_word(parameter->name, "dry_run"))
 		return http_switch_take(
 		    value, "dry_run", &sweep->is_dry, problem);
-	return http_problem_set_field(
-	    problem, 400, "query", "the parameters are prefix, dry_run and db");
+	return http_problem_set_field(problem, 400, "query",
+	    "the parameters are prefix, dry_run, local and db");
 }
 
 struct http_sweep *
@@ -75,6 +75,12 @@ bool
 http_sweep_is_dry(const struct http_sweep *sweep)
 {
 	return sweep->is_dry;
+}
+
+struct slice
+http_sweep_prefix(const struct http_sweep *sweep)
+{
+	return buffer_slice(&sweep->prefix);
 }
 
 struct key_range

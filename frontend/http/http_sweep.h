@@ -44,6 +44,8 @@ void http_sweep_close(struct http_sweep *sweep);
 /* Whether it shall only count. */
 bool http_sweep_is_dry(const struct http_sweep *sweep);
 
+struct slice http_sweep_prefix(const struct http_sweep *sweep);
+
 /* The keys that it goes over. */
 struct key_range http_sweep_range(const struct http_sweep *sweep);
 

@@ -6,6 +6,7 @@
 #include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/codec/decimal.h"
+#include "common/shard/slot.h"
 #include "frontend/http/http_page.h"
 #include "frontend/http/http_request.h"
 
@@ -41,9 +42,8 @@ decode(uint8_t *to, struct slice text, bool plus_is_blank)
 	return to - start;
 }
 
-/* Cuts off the scheme and host of a target as proxies get it. */
-static struct slice
-origin_form(struct slice target)
+struct slice
+http_target_origin_form(struct slice target)
 {
 	static const char scheme[] = "http://";
 	const uint8_t *slash;
@@ -95,8 +95,7 @@ find_other(
 	return http_problem_set(problem, 404,
 	    "/-/ is the console; the other paths under it are kv/{key}, keys, "
 	    "batch, watch, trace, elements, groups, consumers, pending, "
-	    "search, "
-	    "sizes and openapi.json");
+	    "search, sizes, shards and openapi.json");
 }
 
 /* Finds out what a decoded path names. */
@@ -145,7 +144,7 @@ http_target_parse(struct slice target, size_t key_bytes_max,
     struct buffer *scratch, struct http_target *out,
     struct http_problem *problem)
 {
-	struct slice path = origin_form(target);
+	struct slice path = http_target_origin_form(target);
 	ssize_t size;
 
 	if (path.size == 0 || path.data[0] != '/' || is_unclean(path))
@@ -153,6 +152,7 @@ http_target_parse(struct slice target, size_t key_bytes_max,
 		    "the target must be an absolute path, with special "
 		    "characters encoded as %%XX");
 	out->database = 0;
+	out->is_local = false;
 	out->field = SLICE_EMPTY;
 	out->query = text_behind(path, 1);
 	(void)text_cut(&out->query, '?', &path);
@@ -219,6 +219,40 @@ field_take(struct http_target *target, struct slice text,
 	return true;
 }
 
+static bool
+has_range(const struct http_target *target)
+{
+	switch (target->resource) {
+	case HTTP_RESOURCE_KEYS:
+	case HTTP_RESOURCE_ROOT:
+	case HTTP_RESOURCE_WATCH:
+		return true;
+	case HTTP_RESOURCE_BROWSE:
+		return http_page_has_range(http_page_route_of(target->key));
+	default:
+		return false;
+	}
+}
+
+static bool
+parse_local(
+    struct http_target *target, struct slice text, struct http_problem *problem)
+{
+	if (!has_range(target))
+		return http_problem_set_field(problem, 400, "local",
+		    "local applies only to /-/keys, /-/watch, /-/search and "
+		    "/-/sizes");
+	return http_switch_take(text, "local", &target->is_local, problem);
+}
+
+int
+http_target_prefix_slot(const struct http_target *target, struct slice prefix)
+{
+	return target->is_local && target->database == 0
+	    ? SLOT_LOCAL
+	    : slot_of_prefix(target->database, prefix);
+}
+
 bool
 http_target_take_place(struct http_target *target, unsigned databases,
     struct buffer *scratch, struct http_problem *problem)
@@ -238,6 +272,9 @@ http_target_take_place(struct http_target *target, unsigned databases,
 				return false;
 		} else {
 			is_alone = false;
+			if (text_take(&pair, "local=") &&
+			    !parse_local(target, pair, problem))
+				return false;
 		}
 	}
 	if (is_alone)
@@ -257,7 +294,7 @@ http_query_take(struct slice query, struct buffer *scratch,
 		buffer_reserve(scratch, query.size);
 		(void)text_cut(&query, '&', pair);
 		if (pair->size == 0 || text_take(pair, "db=") ||
-		    text_take(pair, "field="))
+		    text_take(pair, "field=") || text_take(pair, "local="))
 			continue;
 		(void)text_cut(pair, '=', &parameter.name);
 		if (!query_decode(&parameter.name, scratch) ||

@@ -34,6 +34,7 @@ struct http_target {
 	 */
 	struct slice key;
 	uint8_t database; /* that the query names */
+	bool is_local; /* local=true: only the keys of this shard */
 	struct slice
 	    field; /* of its hash, that the query names; no data: none */
 	struct slice query; /* as it came, without the '?' */
@@ -44,6 +45,9 @@ struct http_parameter {
 	struct slice value;
 };
 
+/* Cuts off the scheme and host of a target as proxies get it. */
+struct slice http_target_origin_form(struct slice target);
+
 /* False, and the problem is set, if the target names nothing. */
 bool http_target_parse(struct slice target, size_t key_bytes_max,
     struct buffer *scratch, struct http_target *out,
@@ -51,12 +55,16 @@ bool http_target_parse(struct slice target, size_t key_bytes_max,
 
 /*
  * Takes the parameters that say where something is, and which nobody sees in
- * the query from then on: `db`, which all requests with keys have, and `field`,
- * with a single key. What is decoded goes to the end of `scratch`. False, and
- * the problem is set, if one is wrong.
+ * the query from then on: `db`, which all requests with keys have; `field`,
+ * with a single key; and `local`, with a range. What is decoded goes to the end
+ * of `scratch`. False, and the problem is set, if one is wrong.
  */
 bool http_target_take_place(struct http_target *target, unsigned databases,
     struct buffer *scratch, struct http_problem *problem);
+
+/* Returns the slot (common/shard/slot.h) of a request for a prefix. */
+int
+http_target_prefix_slot(const struct http_target *target, struct slice prefix);
 
 /* All of these: false, and the problem is set, if something is wrong. */
 typedef bool http_parameter_take(void *context,

@@ -35,6 +35,7 @@ struct http_watch {
 	struct buffer prefix;
 	struct buffer end;
 	uint8_t database;
+	bool is_local;
 	enum consistency consistency;
 	bool has_place;
 	struct watch_cursor after;
@@ -49,6 +50,7 @@ struct http_watch {
 	unsigned count; /* of the events in it */
 	bool is_whole; /* the last one has a place */
 	bool is_denied; /* and none is to follow */
+	bool is_foreign; /* because the shard's slots have changed */
 };
 
 /* Request parameters */
@@ -88,7 +90,8 @@ parameter_take(void *context, const struct http_parameter *parameter,
 		return http_consistency_parse(
 		    parameter->value, &watch->consistency, problem);
 	return http_problem_set_field(problem, 400, "query",
-	    "the parameters are prefix, after, wait, consistency and db");
+	    "the parameters are prefix, after, wait, consistency, local and "
+	    "db");
 }
 
 /*
@@ -113,6 +116,7 @@ http_watch_create(const struct http_request *request,
 	struct http_watch *watch = mem_new(sizeof(*watch));
 
 	watch->database = target->database;
+	watch->is_local = target->is_local;
 	watch->is_event_stream = http_request_wants_events(request);
 	if (!http_query_take(
 		target->query, scratch, parameter_take, watch, problem)) {
@@ -308,7 +312,12 @@ refuse(struct http_watch *watch, unsigned status, const char *why)
 static void
 refuse_denied(struct http_watch *watch)
 {
-	refuse(watch, 403, "the permission to list these keys was revoked");
+	if (watch->is_foreign)
+		refuse(watch, 503,
+		    "the slots of this shard have changed; repeat the request");
+	else
+		refuse(watch, 403,
+		    "the permission to list these keys was revoked");
 }
 
 static void
@@ -352,8 +361,9 @@ end_chunk(struct buffer *out, size_t start)
 
 /* The client may not follow these keys any more. */
 static void
-deny(struct http_watch *watch)
+deny(struct http_watch *watch, const struct watch_event *event)
 {
+	watch->is_foreign = event->is_foreign;
 	prepare(watch);
 	if (watch->has_begun)
 		http_watch_finish(watch);
@@ -386,7 +396,7 @@ send_events(struct http_watch *watch)
 	if (!is_any)
 		return;
 	if (event.kind == WATCH_DENIED) {
-		deny(watch);
+		deny(watch, &event);
 		return;
 	}
 	prepare(watch);
@@ -406,7 +416,7 @@ send_events(struct http_watch *watch)
 	if (!watch->reply.is_old)
 		end_chunk(out, start);
 	if (is_any)
-		deny(watch);
+		deny(watch, &event);
 }
 
 /* Ordinary responses */
@@ -423,6 +433,7 @@ gather_events(struct http_watch *watch)
 			return;
 		if (event.kind == WATCH_DENIED) {
 			watch->is_denied = true;
+			watch->is_foreign = event.is_foreign;
 			return;
 		}
 		/* The time is over where nothing else follows. */
@@ -518,6 +529,7 @@ http_watch_start(struct http_watch *watch, struct session *session,
 {
 	const struct watcher_options options = {
 	    .database = watch->database,
+	    .is_local = watch->is_local,
 	    .prefix = buffer_slice(&watch->prefix),
 	    .after = watch->has_place ? &watch->after : NULL,
 	    .on_event = on_event,

@@ -8,6 +8,7 @@
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/lsm/view/view_scan.h"
+#include "common/shard/slot_table.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/store/key_reader.h"
@@ -22,6 +23,8 @@
 /* The delay before checking again whether there is room for writes. */
 #define PAUSE_MS 20u
 
+#define SLOTS_CHANGED_TEXT "the slots of this shard changed during the deletion"
+
 struct prefix_delete {
 	struct write_waiter waiter; /* first: the token of a group */
 	struct buffer start; /* of the next page */
@@ -33,6 +36,7 @@ struct prefix_delete {
 	uint32_t slot; /* of the reply */
 	struct session *session;
 	struct key_reader *reader;
+	struct slot_table *slots; /* at the start; retained, or NULL */
 	void (*on_done)(struct session *session, uint32_t slot,
 	    const struct write_result *result);
 	struct loop_timer *timer; /* sends the next group */
@@ -60,6 +64,7 @@ prefix_delete_close(struct prefix_delete *deletion)
 	if (deletion == NULL)
 		return;
 	loop_timer_close(deletion->timer);
+	slot_table_close(deletion->slots);
 	cold_reads_release(&deletion->cold);
 	buffer_deinit(&deletion->start);
 	buffer_deinit(&deletion->end);
@@ -129,6 +134,11 @@ static void
 record_failure(struct prefix_delete *deletion, enum write_outcome outcome,
     enum status status, const char *reason)
 {
+	if (status == STATUS_MOVED) {
+		outcome = WRITE_UNKNOWN;
+		status = STATUS_UNKNOWN;
+		reason = SLOTS_CHANGED_TEXT;
+	}
 	if (deletion->failure.code == STATUS_OK) {
 		deletion->outcome = outcome;
 		error_set(&deletion->failure, status, "%s", reason);
@@ -218,18 +228,43 @@ submit_page(struct prefix_delete *deletion, const struct view_scan_page *page,
 	return STATUS_OK;
 }
 
+/* Epochs are compared too, because a slot may have left and returned. */
+static bool
+has_same_slots(const struct slot_table *old, const struct slot_table *now)
+{
+	if (old == NULL || now == NULL)
+		return (old == NULL || old->is_whole) &&
+		    (now == NULL || now->is_whole);
+	if (old->range_count != now->range_count)
+		return false;
+	for (size_t i = 0; i < old->range_count; i++) {
+		const struct slot_range *before = &old->ranges[i];
+		const struct slot_range *after = &now->ranges[i];
+
+		if (before->first != after->first ||
+		    before->last != after->last ||
+		    before->state != after->state ||
+		    before->epoch != after->epoch)
+			return false;
+	}
+	return true;
+}
+
 /* Deletes the next page of the current keys. */
 static enum status
 delete_page(struct prefix_delete *deletion, struct error *err)
 {
+	struct view_reader *view = deletion->session->front->reader;
 	struct view_scan_page page;
 	struct view_scan *scan;
 	enum status status = STATUS_OK;
 
-	if (view_reader_refresh(deletion->session->front->reader, err) !=
-		STATUS_OK ||
-	    read_page(deletion, deletion->reader, &scan, &page, err) !=
-		STATUS_OK)
+	if (view_reader_refresh(view, err) != STATUS_OK)
+		return err->code;
+	if (!has_same_slots(deletion->slots, view_reader_slots(view)))
+		return error_set(err, STATUS_MOVED, SLOTS_CHANGED_TEXT);
+	if (read_page(deletion, deletion->reader, &scan, &page, err) !=
+	    STATUS_OK)
 		return err->code;
 	if (page.count > 0)
 		status = submit_page(deletion, &page, err);
@@ -308,6 +343,8 @@ prefix_delete_start(struct prefix_delete *deletion, struct session *session,
 	deletion->session = session;
 	deletion->slot = session_next_slot(session);
 	deletion->reader = reader;
+	deletion->slots =
+	    slot_table_retain(view_reader_slots(session->front->reader));
 	deletion->timer =
 	    loop_timer_create(session->front->loop, on_timer, deletion);
 	loop_timer_start(deletion->timer, 0);

@@ -7,7 +7,8 @@
  * meanwhile may remain.
  *
  * Failure    The first group that is not applied ends the deletion. Earlier
- *            groups stay applied, and are counted.
+ *            groups stay applied, and are counted. If the shard's slots change,
+ *            the deletion ends with WRITE_UNKNOWN: keys may have been missed.
  * Ownership  Once started, it may be closed in or after on_done(), or after the
  *            write client was closed.
  * Threads    All on the loop's thread.

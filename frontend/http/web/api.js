@@ -19,10 +19,12 @@ export class ApiError extends Error {
 	/**
 	 * @param {number} status 0 if there was no response
 	 * @param {string} message
+	 * @param {string} [origin] of the other shard that has the key
 	 */
-	constructor(status, message) {
+	constructor(status, message, origin) {
 		super(message);
 		this.status = status;
+		this.origin = origin;
 	}
 }
 
@@ -39,6 +41,9 @@ export const denials = new EventTarget();
 /** @param {Response} response */
 async function errorOf(response) {
 	const problem = await response.json().catch(() => ({}));
+	if (problem.origin !== undefined)
+		return new ApiError(response.status, "This data is on shard " +
+			problem.shard + ", which has its own console.", problem.origin);
 	const detail = problem.detail || "the server responded with status " +
 		response.status;
 	return new ApiError(response.status, detail[0].toUpperCase() +
@@ -51,7 +56,8 @@ async function errorOf(response) {
  * @param {RequestInit} options
  */
 async function request(path, options) {
-	const headers = {Accept: "application/json; login=form", ...credentials};
+	const headers =
+		{Accept: "application/json; login=form; redirect=none", ...credentials};
 	const response = await fetch(path, {...options, headers}).catch(() => {
 		throw new ApiError(0, "The node did not respond.");
 	});
@@ -91,11 +97,8 @@ export async function logIn(name, secret) {
 	credentials = {Authorization: name === "" ? "Bearer " + fromText(secret)
 		: "Basic " + btoa(fromText(name + ":" + secret))};
 	try {
-		await request("keys?limit=1", {});
+		await request("shards", {});
 	} catch (error) {
-		// The user exists, but may not list all keys.
-		if (error instanceof ApiError && error.status === 403)
-			return;
 		logOut();
 		throw error;
 	}
@@ -112,7 +115,7 @@ export const bytesOf = (json, name) => name in json ? fromText(json[name])
 
 /** @type {(path: string, db: number, prefix: Bytes) => string} */
 export const withPrefix = (path, db, prefix) =>
-	`${path}?db=${db}&prefix=${toUrl(prefix)}`;
+	`${path}?db=${db}&local=true&prefix=${toUrl(prefix)}`;
 
 /**
  * Reads a route that returns JSON. Undefined parameters are left out.
@@ -141,7 +144,8 @@ export async function* listKeys(db, prefix, isGrouped, signal) {
 	let group = "";
 	for (;;) {
 		const page = await get("keys",
-			{db, prefix, limit: PAGE_KEYS, start_after: after}, signal);
+			{db, prefix, local: true, limit: PAGE_KEYS, start_after: after},
+			signal);
 		for (const entry of page.keys) {
 			after = bytesOf(entry, "key");
 			const end =
@@ -228,7 +232,7 @@ export async function follow(path, signal, onLine, onState) {
 			await readLines(response, onLine);
 		} catch (error) {
 			if (error instanceof ApiError) {
-				if ([400, 401, 403].includes(error.status))
+				if ([400, 401, 403, 421].includes(error.status))
 					throw error;
 				reason = error.message;
 			}

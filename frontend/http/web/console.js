@@ -8,6 +8,7 @@ import {at, make} from "./common.js";
 import {errorMessage, hrefOf, navigate} from "./forms.js";
 import {keyList, markOpenKey} from "./key_list.js";
 import {keyView} from "./key_view.js";
+import {showShards} from "./shard_bar.js";
 import {sizesView} from "./size_view.js";
 
 /** @typedef {import("./forms.js").Route} Route */
@@ -147,6 +148,7 @@ async function submitLogin(event) {
 	at("account").textContent = "Log out";
 	at("account").hidden = false;
 	showLogin(false);
+	showShards();
 	reload();
 }
 
@@ -171,4 +173,5 @@ at("view").addEventListener("keydown", (event) => {
 });
 at("host").textContent = location.host;
 document.title = location.host + " – kvstore console";
+showShards();
 show();

@@ -50,6 +50,18 @@ export function link(route, ...content) {
 }
 
 /**
+ * A link to the console of another shard.
+ * @param {string} origin
+ * @param {string} text
+ * @param {string} fragment
+ */
+export function shardLink(origin, text, fragment) {
+	const element = make("a", "", text);
+	element.setAttribute("href", origin + "/-/" + fragment);
+	return element;
+}
+
+/**
  * @param {string} text
  * @param {() => unknown} onClick
  */
@@ -64,6 +76,9 @@ export function button(text, onClick, className = "") {
 export function errorMessage(error) {
 	const element = make("p", "error",
 		error instanceof Error ? error.message : String(error));
+	if (error instanceof ApiError && error.origin !== undefined)
+		element.append(" ",
+			shardLink(error.origin, "Open it there", location.hash));
 	element.setAttribute("role", "alert");
 	return element;
 }

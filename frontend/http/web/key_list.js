@@ -8,6 +8,7 @@ import {breadcrumbs, button, errorMessage, hrefOf, input, link, listingError,
 	statusLine} from "./forms.js";
 import {searchKeys} from "./pages.js";
 import {openNewKey} from "./row_dialogs.js";
+import {isOneOfSeveralShards} from "./shard_bar.js";
 
 /**
  * @typedef {import("./api.js").Listed} Listed
@@ -36,6 +37,7 @@ async function confirmDeletion(route, status) {
 			content: [make("p", "", `This deletes all keys of database ${db} ` +
 				"that begin with ",
 					make("code", "", showLong(prefix, 256, false)),
+			isOneOfSeveralShards() ? ", on this shard only" : "",
 			". It cannot be undone.")],
 			action: "Delete " + countKeys(count), isDestructive: true,
 			submit: async () => {

@@ -159,7 +159,8 @@ function patternOf(search, prefix) {
 async function* matchKeys(db, match, signal) {
 	let examined = 0;
 	for (let cursor = ""; cursor !== null;) {
-		const json = await get("search", {db, match, cursor}, signal);
+		const json =
+			await get("search", {db, match, cursor, local: true}, signal);
 		yield examined += json.examined;
 		for (const entry of json.keys)
 			yield {name: bytesOf(entry, "key"), type: entry.type,
@@ -216,7 +217,7 @@ export class Sizes {
 	/** @param {AbortSignal} signal */
 	async step(signal) {
 		const json = await get("sizes",
-			{...this.query, cursor: this.cursor ?? ""}, signal);
+			{...this.query, cursor: this.cursor ?? "", local: true}, signal);
 		const totals = this.open;
 		for (const total of json.prefixes) {
 			const name = bytesOf(total, "prefix");
