@@ -271,9 +271,10 @@ translate_refusal(struct refusal_search *search,
 		return (struct write_result){.outcome = WRITE_UNKNOWN,
 		    .status = STATUS_UNKNOWN,
 		    .reason = "some of the keys belong to another shard"};
-	for (; search->sequence <= refused; search->sequence++)
-		CHECK(batch_cursor_next(
-		    &search->commands, &command, &is_group_end));
+	/* The leader replaces a group of scripts with their longer commit. */
+	while (search->sequence <= refused &&
+	    batch_cursor_next(&search->commands, &command, &is_group_end))
+		search->sequence++;
 	slot_set_moved(
 	    &search->error, slot_of_key(command.database, command.key));
 	return (struct write_result){.outcome = WRITE_NOT_APPLIED,
