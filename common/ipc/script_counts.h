@@ -26,6 +26,8 @@ enum script_count_kind {
 	SCRIPT_COUNT_LOOKUPS = 3, /* of keys; those that failed are misses */
 	/* Calls of write commands that only read, such as SORT. */
 	SCRIPT_COUNT_READ_FORMS = 4,
+	/* Calls of the named command that used several hash slots. */
+	SCRIPT_COUNT_CROSS_SLOT = 5,
 };
 
 struct script_count {

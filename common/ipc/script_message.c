@@ -24,8 +24,11 @@ enum {
 };
 
 /* In the number of the client. */
-#define BUILD_MARK UINT32_C(0xb1d00000)
-#define BUILD_MARK_BITS UINT32_C(0xfff00000)
+#define CLIENT_ID_BITS UINT32_C(0x000fffff)
+#define MARK_BITS UINT32_C(0xffc00000)
+#define MARK UINT32_C(0xb1c00000)
+#define ALLOWS_BUILDS UINT32_C(0x00100000)
+#define REFUSES_CROSS_SLOT UINT32_C(0x00200000)
 #define CLIENT_OFFSET 2
 
 /* The size of the fields before the user, the text and the arguments. */
@@ -64,15 +67,29 @@ script_request_add(struct buffer *out, const struct script_request *request)
 }
 
 uint32_t
-script_client_number(uint64_t client_id)
+script_client_number(uint64_t client_id, bool refuses_cross_slot)
 {
-	return BUILD_MARK | ((uint32_t)client_id & ~BUILD_MARK_BITS);
+	return MARK | ALLOWS_BUILDS |
+	    (refuses_cross_slot ? REFUSES_CROSS_SLOT : 0) |
+	    ((uint32_t)client_id & CLIENT_ID_BITS);
+}
+
+static bool
+has_client_flag(const struct script_request *request, uint32_t flag)
+{
+	return (request->client & (MARK_BITS | flag)) == (MARK | flag);
 }
 
 bool
 script_request_allows_builds(const struct script_request *request)
 {
-	return (request->client & BUILD_MARK_BITS) == BUILD_MARK;
+	return has_client_flag(request, ALLOWS_BUILDS);
+}
+
+bool
+script_request_refuses_cross_slot(const struct script_request *request)
+{
+	return has_client_flag(request, REFUSES_CROSS_SLOT);
 }
 
 void
@@ -80,7 +97,7 @@ script_request_forbid_builds(struct buffer *request)
 {
 	uint8_t *client = request->data + request->start + CLIENT_OFFSET;
 
-	u32_store(client, u32_load(client) & ~BUILD_MARK_BITS);
+	u32_store(client, u32_load(client) & ~ALLOWS_BUILDS);
 }
 
 void

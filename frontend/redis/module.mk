@@ -15,7 +15,8 @@ $(call library,frontend/redis,\
     bulk/recipe.c bulk/recipe_steps.c \
     bulk/set_algebra.c bulk/staged_value.c \
     cluster/cluster_map.c cluster/cluster_replies.c cluster/cluster_route.c \
-    cluster/node_role.c cluster/resp_cluster.c \
+    cluster/cluster_topology.c cluster/node_role.c cluster/resp_cluster.c \
+    cluster/shard_route.c \
     commands/function_catalog.c commands/resp_functions.c \
     commands/geo.c commands/resp_access.c \
     commands/resp_acl.c commands/resp_algebra.c commands/resp_bits.c \

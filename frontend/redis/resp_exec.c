@@ -9,6 +9,7 @@
 #include "frontend/core/worker/front.h"
 #include "frontend/core/store/write_status.h"
 #include "frontend/redis/commands/resp_results.h"
+#include "frontend/redis/commands/resp_slots.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/commands/resp_watch.h"
 #include "frontend/redis/protocol/resp_writer.h"
@@ -108,6 +109,35 @@ refuse_exec(struct request *request, const struct error *err)
 
 /* The read route */
 
+struct owner_check {
+	const struct slot_table *table;
+	enum status status;
+	struct error *err;
+};
+
+static void
+check_command_owner(void *context, const struct resp_call *call)
+{
+	struct owner_check *check = context;
+
+	if (check->status == STATUS_OK)
+		check->status =
+		    resp_slots_check_owner(call, check->table, check->err);
+}
+
+/* A foreign key must redirect the whole EXEC, before any command has run. */
+static enum status
+check_owner(struct resp *resp, struct error *err)
+{
+	struct owner_check check = {
+	    resp_slots_if_spread(resp->call.store), STATUS_OK, err};
+
+	if (check.table != NULL)
+		resp_transaction_show(resp->client.transaction, &resp->call,
+		    check_command_owner, &check);
+	return check.status;
+}
+
 enum answer
 resp_exec_read(struct resp *resp, struct request *request)
 {
@@ -120,6 +150,8 @@ resp_exec_read(struct resp *resp, struct request *request)
 	resp->is_sent = false;
 	if (!has_keys_in_memory(resp))
 		return ANSWER_WAITS;
+	if (check_owner(resp, &err) != STATUS_OK)
+		return refuse_exec(request, &err);
 	/* A SCAN may have to store its cursor, which needs a commit. */
 	if (resp->tcp->server.has_scripts && cursor_writer_needs_worker(resp))
 		return ANSWER_WRITES;

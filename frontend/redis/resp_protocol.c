@@ -13,6 +13,7 @@
 #include "frontend/core/session/prefix_delete.h"
 #include "frontend/core/session/session_reads.h"
 #include "frontend/redis/cluster/cluster_route.h"
+#include "frontend/redis/cluster/shard_route.h"
 #include "frontend/redis/commands/resp_access.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_slots.h"
@@ -112,12 +113,17 @@ on_taken(struct session *session)
 static __attribute__((noinline)) void
 note_error(struct resp *resp, struct request *request)
 {
+	bool is_redirect =
+	    shard_route_complete(resp->tcp->front, request->out, request->mark);
+
 	/* One that was refused has not run. */
 	(void)resp_count_error(resp->tcp->resp,
 	    resp->call.command != NULL ? resp->stat : NULL,
-	    request->class == REQUEST_REFUSED ? ROW_REJECTED : ROW_FAILED,
+	    request->class == REQUEST_REFUSED || is_redirect ? ROW_REJECTED
+							     : ROW_FAILED,
 	    request->out, request->mark);
 	tcp_set_error(resp->tcp, request);
+	request->is_error = !is_redirect;
 }
 
 /* Returns true if the output is push messages, which CLIENT REPLY lets pass. */
@@ -329,7 +335,7 @@ run_across(struct resp *resp, struct session *session, struct request *request)
 	else
 		answer = resp_slots_refuse(&resp->call);
 	if (has_run(session, request, &resp->call, answer))
-		metrics_add(METRIC_CROSS_SLOT, resp->stat->command - 1u, 0, 1);
+		resp_stat_add_cross_slot(resp->stat, 1);
 	return answer;
 }
 
@@ -513,7 +519,7 @@ reply_to_script(
 /* A write has its reply. */
 static void
 note_result(const struct session *session, const struct pending_write *write,
-    const struct resp_pending *pending, const struct buffer *out, size_t mark)
+    const struct resp_pending *pending, struct buffer *out, size_t mark)
 {
 	const struct resp *resp = session->protocol_state;
 	struct resp_server *server = resp->tcp->resp;
@@ -521,13 +527,17 @@ note_result(const struct session *session, const struct pending_write *write,
 	uint64_t elapsed_ns =
 	    loop_now_ns(session->front->loop) - write->arrived_ns;
 
-	if (!resp_count_error(resp->tcp->resp, stat, ROW_FAILED, out, mark) &&
-	    UNLIKELY(pending->form == PENDING_OLD))
+	if (UNLIKELY(buffer_size(out) > mark &&
+		out->data[out->start + mark] == '-')) {
+		(void)shard_route_complete(session->front, out, mark);
+		(void)resp_count_error(server, stat, ROW_FAILED, out, mark);
+	} else if (UNLIKELY(pending->form == PENDING_OLD)) {
 		/* The old value, or null. */
 		lookups_add(&session->front->tally.lookups,
 		    resp->client.database, SLICE_EMPTY,
 		    out->data[out->start + mark] == '$' &&
 			out->data[out->start + mark + 1] != '-');
+	}
 	metrics_row_observe(resp_stat_row(&server->stats, stat), elapsed_ns, 1);
 	latency_note(&server->latency, LATENCY_WRITE, elapsed_ns);
 }

@@ -4,6 +4,7 @@
 #include "frontend/core/worker/front.h"
 #include "frontend/core/store/write_status.h"
 #include "frontend/redis/blocking/wakeup_barrier.h"
+#include "frontend/redis/cluster/shard_route.h"
 #include "frontend/redis/commands/resp_bulk.h"
 #include "frontend/redis/commands/resp_conditional.h"
 #include "frontend/redis/commands/resp_prefix.h"
@@ -225,6 +226,13 @@ run_transaction(struct resp *resp, struct request *request)
 enum answer
 resp_route(struct resp *resp, struct request *request)
 {
+	if (UNLIKELY(resp->tcp->front->is_sharded)) {
+		enum routing_verdict verdict = shard_route(resp, request);
+
+		if (verdict != ROUTING_HERE)
+			return verdict == ROUTING_WAITS ? ANSWER_WAITS
+							: ANSWER_REPLIED;
+	}
 	/* The commit hook is set only while this worker has blocked clients. */
 	if (UNLIKELY(resp->tcp->front->on_commit != NULL) &&
 	    request->class != REQUEST_LOCAL &&

@@ -18,6 +18,7 @@ struct command_count {
 	uint64_t calls;
 	uint64_t failed;
 	uint64_t rejected;
+	uint64_t cross_slot;
 };
 
 struct code_count {
@@ -84,6 +85,25 @@ find_code(struct call_stats *stats, struct slice reply)
 	return found;
 }
 
+/* Returns the counts of a command. The caller must raise one of them. */
+static struct command_count *
+use_counts(struct call_stats *stats, const struct resp_command *command)
+{
+	struct command_count *count = &stats->commands[resp_number(command)];
+
+	if (count->calls + count->rejected + count->cross_slot == 0)
+		stats->used[stats->used_count++] =
+		    (uint16_t)resp_number(command);
+	return count;
+}
+
+void
+call_stats_add_cross_slot(
+    struct call_stats *stats, const struct resp_command *command)
+{
+	use_counts(stats, command)->cross_slot++;
+}
+
 void
 call_stats_add(struct call_stats *stats, const struct resp_call *call,
     bool is_rejected, struct slice reply)
@@ -97,10 +117,7 @@ call_stats_add(struct call_stats *stats, const struct resp_call *call,
 		stats->last_error->count++;
 	if (command == NULL)
 		return;
-	count = &stats->commands[resp_number(command)];
-	if (count->calls + count->rejected == 0)
-		stats->used[stats->used_count++] =
-		    (uint16_t)resp_number(command);
+	count = use_counts(stats, command);
 	if (is_rejected) {
 		count->rejected++;
 		return;
@@ -144,6 +161,10 @@ add_commands(const struct call_stats *stats, struct buffer *notes)
 		    &(struct script_count){.kind = SCRIPT_COUNT_REJECTIONS,
 			.name = name,
 			.count = count->rejected});
+		add_note(notes,
+		    &(struct script_count){.kind = SCRIPT_COUNT_CROSS_SLOT,
+			.name = name,
+			.count = count->cross_slot});
 	}
 }
 

@@ -16,6 +16,7 @@
 struct call_stats;
 struct lookups;
 struct resp_call;
+struct resp_command;
 
 /* Borrows `lookups`, where reads count their lookups; it may be NULL. */
 struct call_stats *call_stats_create(const struct lookups *lookups);
@@ -27,6 +28,10 @@ void call_stats_close(struct call_stats *stats);
  */
 void call_stats_add(struct call_stats *stats, const struct resp_call *call,
     bool is_rejected, struct slice reply);
+
+/* Counts a command that has used keys in several hash slots. */
+void call_stats_add_cross_slot(
+    struct call_stats *stats, const struct resp_command *command);
 
 /*
  * Appends the counts to `notes` (common/ipc/script_counts.h), and resets them.

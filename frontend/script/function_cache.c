@@ -37,7 +37,7 @@ look_up_function(const struct tcp_store *store, struct slice name,
 	copy_text(copy->name, library.name);
 	copy_text(copy->digest, library.digest);
 	copy_text(found->name, function.name);
-	found->only_reads = (function.flags & SCRIPT_FLAG_NO_WRITES) != 0;
+	found->flags = function.flags;
 	return STATUS_OK;
 }
 
@@ -71,7 +71,7 @@ find_function(const struct tcp_store *store, struct interpreter *interpreter,
 	if (look_up_function(store, request->text, &library, found, err) !=
 	    STATUS_OK)
 		return err->code;
-	if (request->only_reads && !found->only_reads)
+	if (request->only_reads && (found->flags & SCRIPT_FLAG_NO_WRITES) == 0)
 		return error_set(err, STATUS_INVALID,
 		    "Can not execute a script with write flag using *_ro "
 		    "command.");

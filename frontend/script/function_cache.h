@@ -19,7 +19,7 @@ struct script_request;
 
 struct cached_function {
 	char name[FUNCTION_NAME_BYTES_MAX + 1];
-	bool only_reads;
+	unsigned flags; /* script_header.h */
 	int function; /* of the interpreter */
 };
 

@@ -171,7 +171,7 @@ script_cache_find(struct script_cache *cache,
 	    .text = request->text, .by_digest = request->by_digest};
 	if (!find_text(cache, request, script, &text, out))
 		return false;
-	if (script_header_check(text, &script->only_reads, &err) != STATUS_OK) {
+	if (script_header_check(text, &script->flags, &err) != STATUS_OK) {
 		resp_write_error(out, "ERR %s", err.text);
 	} else if (interpreter_load(cache->interpreter, script->name, text,
 		       &script->function, &err) != STATUS_OK) {

@@ -27,7 +27,7 @@ struct tcp_store;
 struct cached_script {
 	struct slice text; /* or the digest, as in the request */
 	bool by_digest;
-	bool only_reads;
+	unsigned flags; /* script_header.h */
 	bool is_new; /* the frontend has to store the text */
 	char name[SCRIPT_NAME_BYTES];
 	int function; /* of the interpreter */

@@ -205,6 +205,22 @@ find(const struct script_commands *commands, struct resp_call *call)
 	return denial(commands, call);
 }
 
+/* Returns false after writing the error. A foreign key aborts the request. */
+static bool
+check_slots(struct script_commands *commands, const struct resp_call *call)
+{
+	struct error err;
+	enum status status = script_slots_check_call(
+	    &commands->client->slots, call, commands->stats, &err);
+
+	if (status == STATUS_MOVED)
+		script_commands_abort(commands, err.text);
+	if (status != STATUS_OK)
+		resp_write_error(call->out, "%s%s",
+		    status == STATUS_MOVED ? "ERR " : "", err.text);
+	return status == STATUS_OK;
+}
+
 /* Returns true if the command will run again, and then stage its value. */
 static bool
 request_fallback(struct resp_staging *staging)
@@ -382,8 +398,9 @@ script_commands_run(struct script_commands *commands,
 	struct error err;
 
 	commands->session.is_resp3 = commands->client->is_resp3;
-	if (refusal != NULL) {
+	if (refusal != NULL)
 		resp_write_error(out, "%s", refusal);
+	if (refusal != NULL || !check_slots(commands, &call)) {
 		count_call(commands, &call, true, mark);
 		return;
 	}

@@ -15,6 +15,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
+#include "frontend/script/script_slots.h"
 
 /* ACL denials beyond this size are not reported for ACL LOG. */
 #define SCRIPT_REFUSALS_BYTES_MAX (64u << 10)
@@ -47,6 +48,7 @@ struct script_client {
 	bool only_reads;
 	bool is_multi; /* the commands are not called by Lua */
 	bool is_resp3; /* for replies to commands; redis.setresp() changes it */
+	struct script_slots slots;
 	/* Notes for the frontend are appended to these: script_message.h. */
 	struct buffer *refusals;
 	struct buffer *published;

@@ -13,8 +13,10 @@
 #include "common/ipc/script_message.h"
 #include "frontend/access/user.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/resp_slots.h"
 #include "frontend/redis/commands/resp_staged.h"
 #include "frontend/redis/commands/resp_transaction.h"
+#include "frontend/redis/commands/script_header.h"
 #include "frontend/redis/commands/script_text.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/script/call_stats.h"
@@ -155,6 +157,9 @@ take_client(struct script_round *round, const struct script_request *request,
 
 	*client = (struct script_client){.database = request->database,
 	    .is_resp3 = request->is_resp3,
+	    .slots.table = resp_slots_if_spread(&round->store),
+	    .slots.refuses_cross_slot =
+		script_request_refuses_cross_slot(request),
 	    .cursors = script_cursors_begin(round->cursors),
 	    .refusals = &round->refusals,
 	    .published = &round->published};
@@ -197,6 +202,21 @@ note_left_out(struct buffer *called, uint32_t count)
 		script_called_add(called, &rest, NULL, 0);
 }
 
+/* Returns false after writing a redirect, which also discards a MULTI. */
+static bool
+owns_keys(struct script_round *round, const struct script_client *client,
+    const struct slice *keys, uint32_t count)
+{
+	struct error err;
+
+	if (script_slots_check_keys(&client->slots, client->database, keys,
+		count, &err) == STATUS_OK)
+		return true;
+	script_commands_abort(round->commands, err.text);
+	resp_read_fail(&err, &round->replies);
+	return false;
+}
+
 /* Runs one script and writes its reply. False if it was ended. */
 static bool
 run_script(struct script_round *round, const struct script_request *request,
@@ -211,23 +231,34 @@ run_script(struct script_round *round, const struct script_request *request,
 	    .argument_count = request->argument_count,
 	    .is_resp3 = request->is_resp3};
 	struct cached_function function;
+	struct error err;
+	unsigned flags;
 	bool goes_on;
 
+	if (!owns_keys(round, client, arguments, request->key_count))
+		return true;
 	if (request->is_function) {
 		if (!function_cache_find(round->overlay, round->interpreter,
 			request, &function, &round->replies))
 			return true;
 		running.function = function.function;
 		running.name = function.name;
-		reader.only_reads = function.only_reads;
+		flags = function.flags;
 	} else {
 		if (!script_cache_find(
 			round->cache, request, script, &round->replies))
 			return true;
 		running.function = script->function;
 		running.name = script->name;
-		reader.only_reads = request->only_reads || script->only_reads;
+		flags = script->flags;
 	}
+	if (script_slots_begin(
+		&reader.slots, request, flags, arguments, &err) != STATUS_OK) {
+		resp_read_fail(&err, &round->replies);
+		return true;
+	}
+	reader.only_reads =
+	    request->only_reads || (flags & SCRIPT_FLAG_NO_WRITES) != 0;
 	reader.is_multi = false;
 	reader.is_resp3 = false;
 	reader.called = request->reports_calls ? &round->called : NULL;
@@ -241,13 +272,12 @@ run_script(struct script_round *round, const struct script_request *request,
 
 /* Returns true if a watched key is unchanged, also by earlier scripts. */
 static bool
-holds(struct script_round *round, struct slice watched)
+holds(struct script_round *round, struct slice watched, struct error *err)
 {
 	struct tcp_store store = overlay_reads(round->overlay);
 	struct tcp_entry entry = {0};
 	uint64_t sequence;
 	uint8_t database;
-	struct error err;
 	bool found;
 
 	if (!u8_take(&watched, &database) || !u64_take(&watched, &sequence))
@@ -256,7 +286,7 @@ holds(struct script_round *round, struct slice watched)
 		return store.time(store.context).shown_ms <
 		    (sequence & ~SCRIPT_WATCH_DEADLINE);
 	return store.get(store.context, database, watched, &entry, &found,
-		   &err) == STATUS_OK &&
+		   err) == STATUS_OK &&
 	    found == (sequence != 0) && (!found || entry.sequence == sequence);
 }
 
@@ -279,6 +309,7 @@ run_queued_script(struct script_round *round,
 		resp_write_error(&round->replies, "%s", fault);
 		return true;
 	}
+	request.database = client->database;
 	request.is_resp3 = client->is_resp3;
 	request.reports_calls = multi->reports_calls;
 	goes_on = run_script(round, &request, client,
@@ -358,6 +389,7 @@ is_discarded(struct script_round *round, const struct script_request *multi,
 	struct script_commands *commands = round->commands;
 	struct buffer *replies = &round->replies;
 	const char *refusal;
+	struct error err;
 
 	if (buffer_size(replies) - mark > RESP_REPLY_BYTES_MAX)
 		script_commands_abort(commands,
@@ -369,8 +401,13 @@ is_discarded(struct script_round *round, const struct script_request *multi,
 	if (refusal == NULL)
 		return false;
 	replies->end = replies->start + mark;
-	resp_write_error(replies, "%sERR not applied: %s",
-	    multi->is_command ? "" : EXEC_ABORTED, refusal);
+	if (slot_parse_moved(refusal) != SLOT_NONE) {
+		(void)slot_set_moved(&err, slot_parse_moved(refusal));
+		resp_exec_fail(&err, false, replies);
+	} else {
+		resp_write_error(replies, "%sERR not applied: %s",
+		    multi->is_command ? "" : EXEC_ABORTED, refusal);
+	}
 	return true;
 }
 
@@ -386,12 +423,19 @@ run_multi(struct script_round *round, const struct script_request *multi,
 	uint32_t number = 0;
 	uint32_t count;
 
-	while (sized_take(&watches, &watched))
-		if (!holds(round, watched)) {
+	while (sized_take(&watches, &watched)) {
+		struct error err;
+
+		err.code = STATUS_OK;
+		if (holds(round, watched, &err))
+			continue;
+		if (err.code == STATUS_MOVED)
+			resp_exec_fail(&err, false, &round->replies);
+		else
 			resp_write_null_array(
 			    &round->replies, multi->is_resp3 ? 3 : 2);
-			return true;
-		}
+		return true;
+	}
 	client->is_multi = true;
 	if (!multi->is_command) {
 		/* Its frontend may run further commands after the commit. */

@@ -17,6 +17,13 @@ has_joined(const struct front_shard *shard, const struct slot_table *table)
 	    : table->instance_id == shard->instance_id || !shard->is_enabled;
 }
 
+bool
+routing_has_joined(struct front *front)
+{
+	(void)front_shard_instance_id(front);
+	return has_joined(front->shard, view_reader_slots(front->reader));
+}
+
 static inline bool
 serves(const struct slot_table *table, int slot)
 {

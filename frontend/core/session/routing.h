@@ -9,9 +9,12 @@
 #ifndef FRONTEND_CORE_SESSION_ROUTING_H
 #define FRONTEND_CORE_SESSION_ROUTING_H
 
+#include <stdbool.h>
+
 #include "common/base/status.h"
 #include "common/shard/slot.h"
 
+struct front;
 struct request;
 struct session;
 
@@ -30,5 +33,8 @@ enum routing_verdict {
  */
 enum routing_verdict routing_check(struct session *session,
     const struct request *request, int slot, struct error *err);
+
+/* Returns false if the store serves no keys until it joins a deployment. */
+bool routing_has_joined(struct front *front);
 
 #endif

@@ -98,13 +98,16 @@ tally_flush(
 static void
 count_failure(enum metric_protocol protocol, const struct write_result *result)
 {
-	if (UNLIKELY(result->outcome != WRITE_EVALUATED))
-		tally_error(tally_reason(result->status), protocol);
-	else if (UNLIKELY(result->worst == GROUP_TOO_LARGE))
+	if (UNLIKELY(result->outcome != WRITE_EVALUATED)) {
+		/* A redirect is not an error. */
+		if (result->status != STATUS_MOVED)
+			tally_error(tally_reason(result->status), protocol);
+	} else if (UNLIKELY(result->worst == GROUP_TOO_LARGE)) {
 		tally_error(METRIC_REASON_TOO_LARGE, protocol);
-	/* A condition that does not hold is an answer like others. */
-	else if (UNLIKELY(result->worst > GROUP_CONDITION_FAILED))
+	} else if (UNLIKELY(result->worst > GROUP_CONDITION_FAILED)) {
+		/* A condition that does not hold is an answer like others. */
 		tally_error(METRIC_REASON_INVALID, protocol);
+	}
 }
 
 void

@@ -24,7 +24,7 @@ declares_no_writes(const struct resp_call *call)
 	char name[SCRIPT_NAME_BYTES];
 	char key[SCRIPT_KEY_BYTES];
 	struct tcp_entry entry;
-	bool only_reads = false;
+	unsigned flags;
 	bool found = false;
 	struct error ignored;
 
@@ -42,9 +42,9 @@ declares_no_writes(const struct resp_call *call)
 			return false;
 		script.text = entry.value;
 	}
-	return script_header_check(script.text, &only_reads, &ignored) ==
+	return script_header_check(script.text, &flags, &ignored) ==
 	    STATUS_OK &&
-	    only_reads;
+	    (flags & SCRIPT_FLAG_NO_WRITES) != 0;
 }
 
 static void

@@ -8,6 +8,7 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/os/clock.h"
 #include "common/revision/revision.h"
+#include "common/shard/slot_table.h"
 #include "frontend/core/store/write_status.h"
 #include "frontend/redis/admin/resp_save.h"
 #include "frontend/redis/cluster/cluster_map.h"
@@ -319,7 +320,11 @@ write_latencies(struct telling *telling)
 static void
 write_cluster(struct telling *telling)
 {
+	const struct slot_table *table = tcp_store_slots(telling->call->store);
+
 	line(telling, "cluster_enabled", telling->call->session->is_cluster);
+	if (table != NULL)
+		line(telling, "kvstore_shard", table->shard);
 }
 
 static void

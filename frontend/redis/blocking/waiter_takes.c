@@ -337,11 +337,14 @@ serve(struct waiters *waiters, struct wait_key *key)
 {
 	struct key_contents contents;
 	enum value_type type;
-	struct error ignored;
+	struct error err;
 	uint64_t count;
 
-	if (read_contents(waiters, key, &contents, &ignored) != STATUS_OK) {
-		retry_later(waiters);
+	if (read_contents(waiters, key, &contents, &err) != STATUS_OK) {
+		if (err.code == STATUS_MOVED)
+			waiters_fail_key(key, &err);
+		else
+			retry_later(waiters);
 		return;
 	}
 	type = contents.type;

@@ -226,6 +226,23 @@ waiter_answer_nothing(struct waiter *waiter)
 	waiter_answer(waiter);
 }
 
+void
+waiters_fail_key(const struct wait_key *key, const struct error *err)
+{
+	const struct blocked_key_link *place;
+
+	TAILQ_FOREACH(place, &key->places, link) {
+		struct waiter *waiter = place->waiter;
+
+		if (waiter->state != WAITER_WAITS || waiter->is_early ||
+		    waiter->end != WAITER_STAYS)
+			continue;
+		resp_read_fail(err, &waiter->reply);
+		waiter->end = WAITER_DENIED;
+		waiter_note(waiter);
+	}
+}
+
 bool
 waiter_is_authorized(struct waiter *waiter)
 {

@@ -186,6 +186,9 @@ void waiter_answer(struct waiter *waiter);
 /* Like waiter_answer(), for a wait that ends without elements. */
 void waiter_answer_nothing(struct waiter *waiter);
 
+/* Schedules the error for each client of the key that has no pop in flight. */
+void waiters_fail_key(const struct wait_key *key, const struct error *err);
+
 /*
  * Checks the client's permissions again before it is served. If they have been
  * revoked, returns false and schedules the error reply.

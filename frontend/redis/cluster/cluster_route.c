@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/shard/slot_table.h"
 #include "common/worker/settings.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/redis/cluster/cluster_map.h"
@@ -55,12 +56,15 @@ cluster_route(struct resp *resp, struct buffer *out)
 {
 	const struct cluster_map_node *leader =
 	    cluster_map_leader(resp->tcp->cluster);
+	const struct slot_table *table;
 	int slot;
 
 	if (leader == NULL || !is_for_leader(resp))
 		return false;
 	slot = resp_slot_of(&resp->call);
-	if (slot < 0 || !is_allowed(resp))
+	table = resp_slots_if_spread(resp->call.store);
+	if (slot < 0 || (table != NULL && !slot_table_serves(table, slot)) ||
+	    !is_allowed(resp))
 		return false;
 	resp_write_error(
 	    out, "MOVED %d %s:%u", slot, leader->host, leader->port);

@@ -3,7 +3,7 @@
  *
  * Only single commands are sent there. A client that has begun a MULTI or a
  * WATCH, or runs a script, is served here: some clients never recover from a
- * MOVED in the middle of those.
+ * MOVED in the middle of those. Keys of other shards are left to shard_route.h.
  */
 #ifndef FRONTEND_REDIS_CLUSTER_CLUSTER_ROUTE_H
 #define FRONTEND_REDIS_CLUSTER_CLUSTER_ROUTE_H

@@ -2,8 +2,12 @@
 #include <string.h>
 
 #include "common/codec/key_slot.h"
-#include "frontend/redis/cluster/cluster_map.h"
+#include "common/lsm/view/view_reader.h"
+#include "frontend/core/session/routing.h"
+#include "frontend/core/worker/front.h"
+#include "frontend/core/worker/front_shard.h"
 #include "frontend/redis/cluster/cluster_replies.h"
+#include "frontend/redis/cluster/cluster_topology.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
 
@@ -104,6 +108,44 @@ set_mode(struct resp_call *call)
 	return ANSWER_REPLIED;
 }
 
+static enum answer
+refuse_change(struct resp_call *call)
+{
+	return resp_refuse(call,
+	    "ERR nodes and slots cannot be changed with CLUSTER commands: use "
+	    "`kvctl cluster` to create and change clusters");
+}
+
+static void
+load_topology(struct resp *resp, struct cluster_topology *topology)
+{
+	struct front *front = resp->tcp->front;
+	const struct slot_table *table;
+	struct error ignored;
+
+	(void)!front_refresh(front, &ignored);
+	cluster_map_refresh(resp->tcp->cluster, resp->session);
+	table = view_reader_slots(front->reader);
+	cluster_topology_init(topology, resp->tcp->cluster,
+	    table != NULL || front->shard->is_enabled ? front_shard_map(front)
+						      : NULL,
+	    table != NULL ? table->shard : 0);
+	topology->is_down = !routing_has_joined(front);
+}
+
+static enum answer
+list_replicas(struct resp_call *call)
+{
+	struct cluster_topology topology;
+
+	if (!resp_of(call)->tcp->front->is_sharded)
+		return refuse_change(call);
+	load_topology(resp_of(call), &topology);
+	cluster_reply_replicas(&topology, call->arguments[2], call->out);
+	cluster_topology_deinit(&topology);
+	return ANSWER_REPLIED;
+}
+
 static const struct {
 	const char *name;
 	resp_handler *run;
@@ -118,13 +160,16 @@ static const struct {
     {"nodes", NULL, cluster_reply_nodes},
     {"readonly", set_mode, NULL},
     {"readwrite", set_mode, NULL},
+    {"replicas", list_replicas, NULL},
     {"shards", NULL, cluster_reply_shards},
+    {"slaves", list_replicas, NULL},
     {"slots", NULL, cluster_reply_slots},
 };
 
 enum answer
 resp_run_cluster(struct resp_call *call)
 {
+	struct cluster_topology topology;
 	size_t i = 0;
 
 	/* Redis's exact text, by which clients detect a non-cluster server. */
@@ -135,15 +180,11 @@ resp_run_cluster(struct resp_call *call)
 	    strcmp(served[i].name, call->command->name) != 0)
 		i++;
 	if (i == sizeof(served) / sizeof(served[0]))
-		return resp_refuse(call,
-		    "ERR nodes and slots cannot be changed with CLUSTER "
-		    "commands: use `kvctl cluster` to create and change "
-		    "clusters");
+		return refuse_change(call);
 	if (served[i].run != NULL)
 		return served[i].run(call);
-	cluster_map_refresh(
-	    resp_of(call)->tcp->cluster, resp_of(call)->session);
-	served[i].reply(
-	    resp_of(call)->tcp->cluster, resp_protocol(call), call->out);
+	load_topology(resp_of(call), &topology);
+	served[i].reply(&topology, resp_protocol(call), call->out);
+	cluster_topology_deinit(&topology);
 	return ANSWER_REPLIED;
 }

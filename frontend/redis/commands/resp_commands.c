@@ -9,12 +9,14 @@
 #include "common/codec/decimal.h"
 #include "common/command/key_space.h"
 #include "common/os/random.h"
+#include "common/shard/slot.h"
 #include "frontend/access/command_set.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
 #define NAME_BYTES_MAX 24
 #define RANDOM_NAME_BYTES 16
+#define EMPTY_KEY_TAG "{06S}" /* has the slot of the empty key: 0 */
 #define ERROR_ARGUMENT_BYTES_MAX 128
 #define EXEC_ABORTED "EXECABORT Transaction discarded because of:"
 
@@ -330,6 +332,7 @@ run_without_empty_keys(struct resp_call *call)
 	if (LIKELY(index == 0))
 		return call->command->run(call);
 	random_fill(name, sizeof(name));
+	memcpy(name, EMPTY_KEY_TAG, sizeof(EMPTY_KEY_TAG) - 1);
 	replaced = mem_new_array(call->count, sizeof(*replaced));
 	memcpy(replaced, original, call->count * sizeof(*replaced));
 	for (; index != 0; index = find_empty_key(call, &keys, index))
@@ -393,6 +396,21 @@ code_word(enum status status)
 	}
 }
 
+/*
+ * Writes a redirect without its address, which shard_route_complete() adds. A
+ * client would follow it into database 0, so the other databases get none.
+ */
+static void
+write_moved(const struct error *err, struct buffer *out)
+{
+	int slot = slot_parse_moved(err->text);
+
+	if (slot >= 0 && slot < KEY_SLOTS)
+		resp_write_error(out, "MOVED %d", slot);
+	else
+		resp_write_error(out, "ERR %s", err->text);
+}
+
 void
 resp_pending_fail(const struct error *err, bool is_unknown, struct buffer *out)
 {
@@ -401,6 +419,8 @@ resp_pending_fail(const struct error *err, bool is_unknown, struct buffer *out)
 		resp_write_error(out,
 		    "UNKNOWN the write may or may not have been applied: %s",
 		    err->text);
+	else if (err->code == STATUS_MOVED)
+		write_moved(err, out);
 	else if (err->code == STATUS_OVER_QUOTA)
 		resp_write_error(out, ERROR_OOM);
 	else
@@ -416,6 +436,8 @@ resp_exec_fail(const struct error *err, bool is_unknown, struct buffer *out)
 		    "UNKNOWN the transaction may or may not have been applied, "
 		    "as a whole: %s",
 		    err->text);
+	else if (err->code == STATUS_MOVED)
+		write_moved(err, out);
 	else if (err->code == STATUS_OVER_QUOTA)
 		resp_write_error(out, EXEC_ABORTED " " ERROR_OOM);
 	else
@@ -426,5 +448,8 @@ resp_exec_fail(const struct error *err, bool is_unknown, struct buffer *out)
 void
 resp_read_fail(const struct error *err, struct buffer *out)
 {
-	resp_write_error(out, "%s %s", code_word(err->code), err->text);
+	if (err->code == STATUS_MOVED)
+		write_moved(err, out);
+	else
+		resp_write_error(out, "%s %s", code_word(err->code), err->text);
 }

@@ -128,6 +128,12 @@ bool resp_parse_copy(struct resp_call *call, struct command *copy);
  */
 bool resp_sort_has_patterns(struct resp_call *call);
 
+/*
+ * Returns false if the pattern of a BY or GET may name a key of database 0
+ * outside the slot of the sorted key. Writes no error.
+ */
+bool resp_sort_stays_in_slot(const struct resp_call *call);
+
 /* Returns true for a ZADD with the option INCR. */
 bool resp_zadd_increments(const struct resp_call *call);
 

@@ -69,6 +69,36 @@ parse_limit(struct resp_call *call, uint32_t index, int64_t *out)
 	    resp_reject(call, "ERR LIMIT must be 1 to %d", LIMIT_MAX);
 }
 
+static bool
+has_operand(struct slice option)
+{
+	return resp_is_word(option, "from") || resp_is_word(option, "to") ||
+	    resp_is_word(option, "after") || resp_is_word(option, "limit");
+}
+
+static bool
+has_option(const struct resp_call *call, const char *option)
+{
+	for (uint32_t i = 2; i < call->count; i++) {
+		if (resp_is_word(call->arguments[i], option))
+			return true;
+		i += has_operand(call->arguments[i]);
+	}
+	return false;
+}
+
+bool
+resp_prefix_is_dry_run(const struct resp_call *call)
+{
+	return has_option(call, "dryrun");
+}
+
+bool
+resp_prefix_is_local(const struct resp_call *call)
+{
+	return has_option(call, "local");
+}
+
 /* Returns false after writing the error. */
 static bool
 parse_list_options(struct resp_call *call, struct list_options *out)
@@ -93,7 +123,7 @@ parse_list_options(struct resp_call *call, struct list_options *out)
 			is_valid = parse_bound(call, ++i, &out->after);
 		else if (has_value && resp_is_word(word, "limit"))
 			is_valid = parse_limit(call, ++i, &out->limit);
-		else
+		else if (!resp_is_word(word, "local"))
 			is_valid = resp_reject(call, RESP_ERROR_SYNTAX);
 	}
 	return is_valid;
@@ -365,8 +395,8 @@ add_deletion(void *context, const struct tcp_entry *entry)
 bool
 resp_prefix_check_deletion(struct resp_call *call)
 {
-	if (call->count > 3 ||
-	    (call->count == 3 && !resp_is_word(call->arguments[2], "dryrun")))
+	if (call->count !=
+	    2U + resp_prefix_is_dry_run(call) + resp_prefix_is_local(call))
 		return resp_reject(call, RESP_ERROR_SYNTAX);
 	if (call->arguments[1].size == 0)
 		return resp_reject(call,

@@ -1,5 +1,5 @@
 /*
- * resp_prefix - the arguments of KV.DELPREFIX, for both of its routes.
+ * resp_prefix - the arguments of KV.LIST and KV.DELPREFIX, for routing.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_RESP_PREFIX_H
 #define FRONTEND_REDIS_COMMANDS_RESP_PREFIX_H
@@ -9,11 +9,9 @@
 /* Returns false after writing the error. */
 bool resp_prefix_check_deletion(struct resp_call *call);
 
-/* DRYRUN is the only option. */
-static inline bool
-resp_prefix_is_dry_run(const struct resp_call *call)
-{
-	return call->count > 2;
-}
+bool resp_prefix_is_dry_run(const struct resp_call *call);
+
+/* Returns true if the command has the option LOCAL: only this shard's keys. */
+bool resp_prefix_is_local(const struct resp_call *call);
 
 #endif

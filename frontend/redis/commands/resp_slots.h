@@ -1,10 +1,9 @@
 /*
- * resp_slots - checks whether the keys of a command are in one Redis Cluster
- * hash slot (key_slot.h).
+ * resp_slots - finds the Redis Cluster hash slot of a command (key_slot.h).
  *
- * This server does not require that. But clients in Redis Cluster mode get the
- * CROSSSLOT error that Redis would give, and so do all clients if the settings
- * say so.
+ * Several shards require that the keys of a command share a slot, and a single
+ * store does not. But clients in Redis Cluster mode get the CROSSSLOT error that
+ * Redis would give, and so do all clients if the settings say so.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_RESP_SLOTS_H
 #define FRONTEND_REDIS_COMMANDS_RESP_SLOTS_H
@@ -13,6 +12,26 @@
 
 #include "common/shard/slot.h"
 #include "frontend/redis/commands/resp_commands.h"
+#include "frontend/redis/commands/resp_table.h"
+
+#define RESP_ERROR_CROSS_SLOT \
+	"CROSSSLOT Keys in request don't hash to the same slot"
+#define RESP_ERROR_EVERY_SHARD                                            \
+	"CROSSSLOT the prefix has no whole {tag}, so its keys may be on " \
+	"every "                                                          \
+	"shard; add the option LOCAL, and send the command to each shard"
+
+struct slot_table;
+
+/* Returns true if the command has one key, which is at keys[0].index. */
+static inline bool
+resp_has_one_key(const struct resp_command *command)
+{
+	return command->keys[0].form == SPEC_RANGE &&
+	    command->keys[0].last == (int8_t)command->keys[0].index &&
+	    command->keys[1].form == SPEC_NONE &&
+	    (command->keys[0].uses & USE_NOT_KEY) == 0;
+}
 
 /* The slot of all keys of a found call. */
 int resp_slot_of(const struct resp_call *call);
@@ -32,5 +51,24 @@ resp_slots_matter(const struct resp_call *call)
 
 /* Does so: a MULTI that the call is in will not be executed. */
 enum answer resp_slots_refuse(struct resp_call *call);
+
+/* Returns the slot table if the store is one of several shards, or NULL. */
+const struct slot_table *resp_slots_if_spread(const struct tcp_store *store);
+
+/*
+ * Returns the value of slot.h by which a sharded deployment routes the call.
+ * Channels have no slot, because every shard receives every message.
+ */
+int resp_shard_slot(const struct resp_call *call);
+
+/*
+ * Returns the error for options that reach beyond that slot, or NULL: the
+ * patterns of SORT, and the target database of MOVE and COPY.
+ */
+const char *resp_slots_check_options(const struct resp_call *call);
+
+/* Returns MOVED unless the table has every slot that the call names. */
+enum status resp_slots_check_owner(const struct resp_call *call,
+    const struct slot_table *table, struct error *err) MUST_CHECK;
 
 #endif

@@ -9,6 +9,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/arithmetic.h"
+#include "common/shard/slot.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/resp_ordered.h"
@@ -109,6 +110,36 @@ resp_sort_has_patterns(struct resp_call *call)
 		has_patterns |= find_star(sorting.gets[i]) != NULL;
 	arena_deinit(&sorting.memory);
 	return is_valid && has_patterns;
+}
+
+static bool
+stays_in_slot(struct slice pattern, int slot)
+{
+	const uint8_t *star = find_star(pattern);
+
+	return star == NULL ||
+	    slot_of_prefix(0,
+		slice_of(pattern.data, (size_t)(star - pattern.data))) == slot;
+}
+
+bool
+resp_sort_stays_in_slot(const struct resp_call *call)
+{
+	int slot = key_slot(call->arguments[1]);
+	struct resp_call parsed = *call;
+	struct sorting sorting = {0};
+	struct buffer ignored = {0};
+	bool is_valid;
+	bool stays;
+
+	parsed.out = &ignored;
+	is_valid = parse_options(&parsed, &sorting);
+	stays = stays_in_slot(sorting.by, slot);
+	for (uint32_t i = 0; i < sorting.get_count; i++)
+		stays = stays && stays_in_slot(sorting.gets[i], slot);
+	arena_deinit(&sorting.memory);
+	buffer_deinit(&ignored);
+	return stays || !is_valid;
 }
 
 /* Elements */

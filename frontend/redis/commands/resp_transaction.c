@@ -197,7 +197,9 @@ leaves_slot(struct resp_transaction *transaction, struct resp_call *call)
 		return false;
 	transaction->slot = SLOT_SEVERAL;
 	metrics_add(METRIC_CROSS_SLOT, METRIC_COMMAND_EXEC, 0, 1);
-	if (!resp_slots_matter(call))
+	/* With several shards, EXEC is refused, as in Redis Cluster. */
+	if (!resp_slots_matter(call) ||
+	    resp_slots_if_spread(call->store) != NULL)
 		return false;
 	(void)resp_slots_refuse(call);
 	return true;

@@ -9,6 +9,7 @@
  * commit the read's handler runs on those values.
  */
 #include "common/command/read.h"
+#include "common/command/system_keys.h"
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/resp_results.h"
@@ -44,6 +45,25 @@ resp_transaction_has_result(const struct resp_call *read)
 	return (command->flags & CMD_READS_LENGTH) != 0;
 }
 
+/*
+ * Returns the read of a key. The group of the empty key only keeps its position.
+ * A shard may not own that group's key unless it is in the system database, and
+ * other stores avoid that database, which needs a newer format.
+ */
+static struct command
+read_of_key(const struct resp_call *call, struct slice key, struct slice list)
+{
+	if (key.size == 0 && tcp_store_slots(call->store) != NULL)
+		return read_command(
+		    SYSTEM_DATABASE, slice_of_string(PLACEHOLDER_KEY), false);
+	if (key.size == 0)
+		key = slice_of_string("unused");
+	return has_elements(call->command)
+	    ? resp_elements_command(call, key, list)
+	    : read_command(
+		  call->database, key, !is_existence_check(call->command));
+}
+
 /* Adds a group that reads each key. Returns false if the batch is full. */
 static bool
 add_reads(struct resp_call *call)
@@ -62,14 +82,8 @@ add_reads(struct resp_call *call)
 		resp_elements_read(call, &list);
 	for (uint32_t i = keys.first; i < keys.end && has_room;
 	     i += keys.step) {
-		/* The group of the empty key only keeps its position. */
-		struct slice key = call->arguments[i].size > 0
-		    ? call->arguments[i]
-		    : slice_of_string("unused");
-		struct command read = has_elements(command)
-		    ? resp_elements_command(call, key, buffer_slice(&list))
-		    : read_command(
-			  call->database, key, !is_existence_check(command));
+		struct command read =
+		    read_of_key(call, call->arguments[i], buffer_slice(&list));
 
 		has_room = batch_builder_add(call->batch, &read);
 		if (has_room)
@@ -240,10 +254,13 @@ find_value(struct resp_transaction *transaction, struct slice key,
 			(void)reply_cursor_next_group(
 			    &transaction->current_group.cursor,
 			    &transaction->current_group.group);
-		if (slice_equal(
+		if (!slice_equal(
 			call->arguments[keys.first + at * keys.step], key))
-			return read_group_result(
-			    call, &transaction->current_group, out, found);
+			continue;
+		*found = false;
+		return key.size == 0 ||
+		    read_group_result(
+			call, &transaction->current_group, out, found);
 	}
 	return false;
 }

@@ -5,6 +5,7 @@
 #include "common/codec/append.h"
 #include "common/command/key_space.h"
 #include "common/ipc/script_message.h"
+#include "common/shard/slot.h"
 #include "common/types/field_change.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/redis/commands/resp_handlers.h"
@@ -92,6 +93,18 @@ resp_watches_encoded(const struct resp_watches *watches, uint32_t *count)
 	*count = watches->count + has_deadline;
 	return has_deadline ? buffer_slice(&watches->items)
 			    : key_items(watches);
+}
+
+int
+resp_watches_slot(const struct resp_watches *watches)
+{
+	struct slice rest = key_items(watches);
+	struct watch watch;
+	int slot = SLOT_NONE;
+
+	while (take(&rest, &watch))
+		slot = slot_join(slot, slot_of_key(watch.database, watch.key));
+	return slot;
 }
 
 static enum status

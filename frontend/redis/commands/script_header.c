@@ -13,32 +13,35 @@ refuse(const char *why, struct slice word, struct error *err)
 }
 
 static enum status
-check_flags(struct slice flags, bool *only_reads, struct error *err)
+check_flags(struct slice names, unsigned *flags, struct error *err)
 {
-	while (flags.size > 0) {
+	while (names.size > 0) {
 		struct slice flag;
 		size_t i = 0;
 
-		(void)text_cut(&flags, ',', &flag);
+		(void)text_cut(&names, ',', &flag);
 		while (i < SCRIPT_FLAG_COUNT &&
 		    !slice_equal(flag, slice_of_string(script_flag_names[i])))
 			i++;
 		if (i == SCRIPT_FLAG_COUNT)
 			return refuse(
 			    "Unexpected flag in script shebang: ", flag, err);
-		*only_reads |= i == 0;
+		*flags |= 1U << i;
 	}
 	return STATUS_OK;
 }
 
 enum status
-script_header_check(struct slice text, bool *only_reads, struct error *err)
+script_header_check(struct slice text, unsigned *flags, struct error *err)
 {
 	struct slice line;
 	struct slice word;
 
-	if (!slice_starts_with(text, slice_of_string("#!")))
+	*flags = 0;
+	if (!slice_starts_with(text, slice_of_string("#!"))) {
+		*flags = SCRIPT_FLAG_ALLOW_CROSS_SLOT;
 		return STATUS_OK;
+	}
 	if (!text_cut(&text, '\n', &line))
 		return error_set(err, STATUS_INVALID, "Invalid script shebang");
 	(void)text_cut(&line, ' ', &word);
@@ -50,7 +53,7 @@ script_header_check(struct slice text, bool *only_reads, struct error *err)
 		if (word.size > 0 && !text_take(&word, "flags="))
 			return refuse(
 			    "Unknown lua shebang option: ", word, err);
-		if (check_flags(word, only_reads, err) != STATUS_OK)
+		if (check_flags(word, flags, err) != STATUS_OK)
 			return err->code;
 	}
 	return STATUS_OK;

@@ -10,15 +10,20 @@
 #include "common/base/slice.h"
 #include "common/base/status.h"
 
-/* The flags of a script or function. Only no-writes has an effect. */
+/* The flags of a script or function. allow-oom and allow-stale do nothing. */
 #define SCRIPT_FLAG_COUNT 5u
 #define SCRIPT_FLAG_NO_WRITES 1u
+#define SCRIPT_FLAG_NO_CLUSTER 8u
+#define SCRIPT_FLAG_ALLOW_CROSS_SLOT 16u
 
 /* By bit. The order is stored with functions, and is that of FUNCTION LIST. */
 extern const char *const script_flag_names[SCRIPT_FLAG_COUNT];
 
-/* INVALID says what is wrong with it; sets *only_reads if it says so. */
+/*
+ * Sets *flags, or fails with INVALID. As in Redis, a script without such a line
+ * has allow-cross-slot-keys.
+ */
 enum status script_header_check(
-    struct slice text, bool *only_reads, struct error *err) MUST_CHECK;
+    struct slice text, unsigned *flags, struct error *err) MUST_CHECK;
 
 #endif

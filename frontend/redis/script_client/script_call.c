@@ -12,6 +12,7 @@
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/session/trace.h"
 #include "frontend/redis/bulk/staged_value.h"
+#include "frontend/redis/commands/resp_slots.h"
 #include "frontend/redis/pubsub/resp_messages.h"
 #include "frontend/redis/script_client/script_stats.h"
 #include "frontend/redis/server/resp_state.h"
@@ -59,7 +60,8 @@ script_call_new(struct script_call_pool *pool, struct resp *resp,
 		append_words(words, arguments, script->argument_count);
 		request.text = buffer_slice(words);
 	}
-	request.client = script_client_number(resp->client.id);
+	request.client = script_client_number(
+	    resp->client.id, resp_slots_matter(&resp->call));
 	request.reports_calls = UNLIKELY(front->trace != NULL) &&
 	    !script->is_command && trace_shows_calls(front->trace);
 	script_request_add(&call->request, &request);

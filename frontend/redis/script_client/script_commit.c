@@ -236,9 +236,7 @@ send_barrier(struct script_set *set,
 	return true;
 }
 
-/*
- * Reserves the keys for the set's first script. Returns false if it does not.
- */
+/* Reserves the keys for the set's first script. Returns true if it does. */
 static bool
 reserve(struct script_set *set)
 {
@@ -267,19 +265,20 @@ reserve(struct script_set *set)
  * Whether the store refused a group that several scripts share. The scripts
  * then run separately, so that only the one that caused the error gets it.
  * A single script is also retried once: its database may have become full after
- * it ran, and only then is its commit encoded to show what it removes.
+ * it ran, and only then is its commit encoded to show what it removes. If a slot
+ * has moved, the next run finds out whether the script had declared the key.
  */
 static bool
 separate(struct script_set *set, const struct write_result *result)
 {
 	struct script_call *call = TAILQ_FIRST(&set->calls);
+	enum status cause =
+	    result->outcome == WRITE_NOT_APPLIED ? result->status : STATUS_OK;
+	bool is_new = cause == STATUS_OVER_QUOTA || cause == STATUS_MOVED;
 	bool is_refused = result->outcome == WRITE_EVALUATED
 	    ? result->group.result != GROUP_APPLIED
-	    : result->outcome == WRITE_NOT_APPLIED &&
-		(result->status == STATUS_CORRUPT ||
-		    result->status == STATUS_OVER_QUOTA);
-	bool may_retry = result->outcome == WRITE_NOT_APPLIED &&
-	    result->status == STATUS_OVER_QUOTA && !call->runs_alone;
+	    : cause == STATUS_CORRUPT || is_new;
+	bool may_retry = is_new && !call->runs_alone;
 
 	if (!is_refused || (TAILQ_NEXT(call, link) == NULL && !may_retry))
 		return false;

@@ -41,6 +41,15 @@ add_command(struct resp_stats *stats, const struct script_count *count)
 	row->numbers[ROW_FAILED] += count->failed;
 }
 
+static void
+add_cross_slot(const struct resp_stats *stats, const struct script_count *count)
+{
+	int number = find_number(count->name);
+
+	if (number >= 0)
+		resp_stat_add_cross_slot(&stats->rows[number], count->count);
+}
+
 void
 script_stats_add(struct tcp_shared *tcp, struct slice notes)
 {
@@ -57,6 +66,9 @@ script_stats_add(struct tcp_shared *tcp, struct slice notes)
 			resp_stats_add_errors(stats, count.name, count.count);
 			break;
 		case SCRIPT_COUNT_READ_FORMS:
+			break;
+		case SCRIPT_COUNT_CROSS_SLOT:
+			add_cross_slot(stats, &count);
 			break;
 		case SCRIPT_COUNT_LOOKUPS:
 			lookups_add_totals(&tcp->front->tally.lookups,

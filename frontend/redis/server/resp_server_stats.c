@@ -67,6 +67,13 @@ resp_stats_turn(struct resp_stats *stats, uint64_t elapsed_ns)
 }
 
 void
+resp_stat_add_cross_slot(const struct resp_stat *stat, uint64_t count)
+{
+	if (stat->command > 0)
+		metrics_add(METRIC_CROSS_SLOT, stat->command - 1U, 0, count);
+}
+
+void
 resp_stats_add_errors(
     struct resp_stats *stats, struct slice code, uint64_t count)
 {

@@ -76,6 +76,9 @@ void resp_stats_turn(struct resp_stats *stats, uint64_t elapsed_ns);
 void resp_stats_error(struct resp_stats *stats, struct resp_stat *stat,
     enum metrics_row_number how, struct slice text);
 
+/* Counts calls that used several hash slots, if the command can do that. */
+void resp_stat_add_cross_slot(const struct resp_stat *stat, uint64_t count);
+
 /* Counts errors with this code, for no command. */
 void resp_stats_add_errors(
     struct resp_stats *stats, struct slice code, uint64_t count);

@@ -1,0 +1,170 @@
+#include "frontend/redis/cluster/shard_route.h"
+
+#include "common/base/text.h"
+#include "common/codec/decimal.h"
+#include "common/lsm/view/view_reader.h"
+#include "common/os/host.h"
+#include "frontend/core/worker/front.h"
+#include "frontend/core/worker/front_shard.h"
+#include "frontend/redis/commands/resp_slots.h"
+#include "frontend/redis/commands/resp_transaction.h"
+#include "frontend/redis/commands/resp_watch.h"
+#include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/redis/server/resp_state.h"
+
+static void
+join_queued(void *context, const struct resp_call *call)
+{
+	int *slot = context;
+
+	*slot = slot_join(*slot, resp_shard_slot(call));
+}
+
+/* Returns the slot of the watched keys, joined with `slot`. */
+static int
+join_watched(const struct resp_session *client, int slot)
+{
+	return client->is_watching && !client->has_lost_watch
+	    ? slot_join(slot, resp_watches_slot(client->watches))
+	    : slot;
+}
+
+static int
+slot_of_exec(struct resp *resp)
+{
+	int slot = SLOT_NONE;
+
+	resp_transaction_show(
+	    resp->client.transaction, &resp->call, join_queued, &slot);
+	return join_watched(&resp->client, slot);
+}
+
+/* `cross_slot` is the error for STATUS_CROSS_SLOT. */
+static enum routing_verdict
+check_slot(struct resp *resp, struct request *request, int slot,
+    const char *cross_slot)
+{
+	struct error err;
+	enum routing_verdict verdict =
+	    routing_check(resp->session, request, slot, &err);
+
+	if (verdict != ROUTING_REFUSED)
+		return verdict;
+	/* The reply would be discarded, and the redirect counted twice. */
+	if (resp->session->writes.count > 0 && !request->is_certain)
+		return ROUTING_WAITS;
+	if (err.code == STATUS_MOVED)
+		resp_read_fail(&err, request->out);
+	else if (err.code == STATUS_CROSS_SLOT)
+		resp_write_error(request->out, "%s", cross_slot);
+	else
+		resp_write_error(request->out, "CLUSTERDOWN %s", err.text);
+	if (resp->client.transaction != NULL)
+		resp_transaction_break(resp->client.transaction);
+	return ROUTING_REFUSED;
+}
+
+/* Redis would accept these keys, so the client may rely on their protection. */
+static enum routing_verdict
+check_watched(struct resp *resp, struct request *request, int slot)
+{
+	enum routing_verdict verdict = check_slot(resp, request,
+	    join_watched(&resp->client, slot), RESP_ERROR_CROSS_SLOT);
+
+	resp->client.has_lost_watch |= verdict == ROUTING_REFUSED;
+	return verdict;
+}
+
+static __attribute__((noinline)) enum routing_verdict
+route_command(struct resp *resp, struct request *request)
+{
+	struct resp_call call = resp->call;
+	enum routing_verdict verdict;
+	const char *conflict;
+	int slot;
+
+	if (resp->is_in_multi && call.command->kind == KIND_EXEC)
+		return check_slot(
+		    resp, request, slot_of_exec(resp), RESP_ERROR_CROSS_SLOT);
+	if (resp->is_in_multi)
+		call.database =
+		    resp_transaction_database(resp->client.transaction);
+	slot = resp_shard_slot(&call);
+	verdict = check_slot(resp, request, slot,
+	    slot == SLOT_EVERY ? RESP_ERROR_EVERY_SHARD
+			       : RESP_ERROR_CROSS_SLOT);
+	if (verdict != ROUTING_HERE)
+		return verdict;
+	if (call.command->kind == KIND_WATCH &&
+	    resp->client.transaction == NULL)
+		return check_watched(resp, request, slot);
+	conflict = resp_slots_check_options(&call);
+	return conflict != NULL
+	    ? check_slot(resp, request, SLOT_SEVERAL, conflict)
+	    : ROUTING_HERE;
+}
+
+enum routing_verdict
+shard_route(struct resp *resp, struct request *request)
+{
+	const struct resp_call *call = &resp->call;
+	const struct resp_command *command = call->command;
+
+	if (LIKELY(resp_has_one_key(command) && command->kind == KIND_OTHER &&
+		!resp->is_in_multi))
+		return check_slot(resp, request,
+		    slot_of_key(call->database,
+			call->arguments[command->keys[0].index]),
+		    RESP_ERROR_CROSS_SLOT);
+	return route_command(resp, request);
+}
+
+/* Returns the slot of a MOVED without an address, or SLOT_NONE. */
+static int
+parse_incomplete(struct slice reply)
+{
+	struct slice number;
+	int64_t slot;
+
+	return text_take(&reply, "-MOVED ") &&
+		text_cut(&reply, '\r', &number) &&
+		decimal_parse(number, &slot) && slot >= 0 && slot < KEY_SLOTS
+	    ? (int)slot
+	    : SLOT_NONE;
+}
+
+/* Redis writes an IPv6 address without brackets, and clients expect that. */
+static void
+write_redirect(struct buffer *out, int slot, const char *address)
+{
+	char host[SHARD_ADDRESS_BYTES] = "";
+	const char *port = "";
+
+	(void)host_split(address, host, sizeof(host), &port);
+	resp_write_error(out, "MOVED %d %s:%s", slot, host, port);
+}
+
+bool
+shard_route_complete(struct front *front, struct buffer *out, size_t mark)
+{
+	int slot = parse_incomplete(text_behind(buffer_slice(out), mark));
+	const char *address;
+	struct error err;
+
+	if (slot == SLOT_NONE)
+		return false;
+	/* The store or a script worker may have gone by a newer table. */
+	front->is_fresh = false;
+	/* Without a table, the error is one that a script has made up. */
+	if (front_refresh(front, &err) == STATUS_OK &&
+	    view_reader_slots(front->reader) == NULL)
+		return false;
+	address = front_shard_redirect(front, slot, SHARD_PORT_CLUSTER, &err);
+	out->end = out->start + mark;
+	if (address == NULL)
+		resp_write_error(
+		    out, "CLUSTERDOWN Hash slot not served: %s", err.text);
+	else
+		write_redirect(out, slot, address);
+	return address != NULL;
+}
