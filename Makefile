@@ -47,7 +47,7 @@ MODULES := common/base common/revision common/executor common/log \
     frontend/library frontend/s3 \
     frontend/exporter frontend/http frontend/tcp \
     frontend/binary frontend/redis/protocol frontend/redis/table frontend/redis \
-    frontend/script/lua frontend/script frontend/saver \
+    frontend/script/lua frontend/script frontend/saver frontend/sharder \
     replicator/protocol replicator/log replicator/bootstrap \
     frontend/migration frontend/kvctl packaging/redis replicator/transport \
     replicator/core replicator/node replicator/audit replicator/writes \

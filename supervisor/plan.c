@@ -7,15 +7,14 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/version.h"
-#include "common/os/host.h"
 #include "common/store/store_layout.h"
 #include "common/worker/control_message.h"
 #include "common/worker/settings.h"
-#include "config/announce.h"
 #include "config/cluster.h"
 #include "config/config.h"
 #include "config/peers.h"
 #include "config/size_limits.h"
+#include "supervisor/plan_addresses.h"
 
 /* Of a port. More than these make each other wake for fewer requests. */
 #define WORKERS_PER_PROCESSOR 2
@@ -30,6 +29,7 @@ static const struct {
     [WORKER_REPLICATOR] = {"replicator", "replicator", 1},
     [WORKER_ARCHIVER] = {"archiver", "archiver", 3},
     [WORKER_SAVER] = {"saver", "saver", 1},
+    [WORKER_SHARDER] = {"sharder", "sharder", 1},
     [WORKER_SCRIPT] = {"script", "script", 1},
     [WORKER_HTTP] = {"http", "frontend", 0, CONFIG_HTTP_ADDR},
     [WORKER_TCP] = {"tcp", "frontend", 0, CONFIG_TCP_ADDR},
@@ -172,90 +172,17 @@ has_port(const struct draft *draft, unsigned listener)
 	return !config_address(draft->config, roles[listener].address).is_off;
 }
 
-static void
-add_address(
-    struct draft *draft, const char *key, const char *host, unsigned port)
-{
-	settings_add(draft->settings, key,
-	    strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, port);
-}
-
-/*
- * Adds the address that clients are sent to: the port of `listener`, at the
- * host that the configuration gives for `host_of`. A name is not resolved,
- * because certificates are issued for names.
- */
-static void
-add_advertised(
-    struct draft *draft, const char *key, unsigned listener, unsigned host_of)
-{
-	struct address address =
-	    config_address(draft->config, roles[host_of].address);
-
-	add_address(draft, key, address.host, draft->facts->ports[listener]);
-}
-
-static struct announce
-get_shard_announce(const struct draft *draft)
-{
-	struct announce announce;
-	struct error err;
-
-	CHECK(announce_parse_shard(
-		  config_text(draft->config, CONFIG_SHARDS_ANNOUNCE), &announce,
-		  &err) == STATUS_OK);
-	return announce;
-}
-
-/* Adds the address of a port, as shards.announce has it. */
-static void
-add_shard_address(struct draft *draft, const char *key, unsigned listener)
-{
-	struct announce announce = get_shard_announce(draft);
-	const uint16_t ports[LISTENER_COUNT] = {[WORKER_TCP] = announce.port,
-	    [LISTENER_CLUSTER] = announce.cluster_port,
-	    [WORKER_HTTP] = announce.http_port};
-
-	if (!has_port(draft, listener))
-		return;
-	if (announce.host[0] == '\0')
-		add_advertised(draft, key, listener, listener);
-	else
-		add_address(draft, key, announce.host,
-		    ports[listener] != 0 ? ports[listener]
-					 : draft->facts->ports[listener]);
-}
-
-/* The host for a wildcard address, if no connection shows a better one. */
-static void
-add_default_host(struct draft *draft)
-{
-	struct address peers = {0};
-	const char *host = draft->facts->host_name;
-
-	if (cluster_is_wanted(draft->config))
-		peers = config_address(draft->config, CONFIG_REPLICATION_ADDR);
-	if (!host_is_wildcard(peers.host))
-		host = peers.host;
-	if (host == NULL || host[0] == '\0' ||
-	    is(draft, CONFIG_ACCESS, "local"))
-		host = "127.0.0.1";
-	settings_add(draft->settings, "default_host", "%s", host);
-}
-
 /* Adds what a worker needs to describe this node as part of a shard. */
 static void
 add_shard(struct draft *draft)
 {
 	if (is(draft, CONFIG_SHARDS_ENABLED, "yes"))
 		add_u64(draft, "shards", 1);
-	add_shard_address(draft, "tcp_addr", WORKER_TCP);
-	add_shard_address(draft, "cluster_addr", LISTENER_CLUSTER);
-	add_shard_address(draft, "http_addr", WORKER_HTTP);
-	add_shard_address(draft, "status_addr", WORKER_EXPORTER);
+	plan_addresses_add_ports(draft->config, draft->facts, draft->settings);
 	if (draft->worker->role == WORKER_REPLICATOR)
 		return;
-	add_default_host(draft);
+	plan_addresses_add_default_host(
+	    draft->config, draft->facts, draft->settings);
 	if (draft->facts->instance_id != 0)
 		add_u64(draft, "instance_id", draft->facts->instance_id);
 }
@@ -282,42 +209,6 @@ add_shard_user(struct draft *draft)
 		add_text(draft, "shards_user",
 		    is(draft, CONFIG_SHARDS_USER, "auto") ? CONFIG_FIRST_USER
 							  : CONFIG_SHARDS_USER);
-}
-
-static void
-add_announced(struct draft *draft)
-{
-	const struct plan_facts *facts = draft->facts;
-	struct announce announce;
-	struct error err;
-
-	CHECK(announce_parse(
-		  config_text(draft->config, CONFIG_TCP_SENTINEL_ANNOUNCE),
-		  &announce, &err) == STATUS_OK);
-	add_address(draft, "sentinel_addr", announce.host,
-	    announce.sentinel_port != 0 ? announce.sentinel_port
-					: facts->ports[LISTENER_SENTINEL]);
-	add_address(draft, "master_addr", announce.host,
-	    announce.port != 0 ? announce.port : facts->ports[WORKER_TCP]);
-}
-
-static void
-add_sentinel_addresses(struct draft *draft)
-{
-	struct address tcp = config_address(draft->config, CONFIG_TCP_ADDR);
-
-	if (!has_port(draft, LISTENER_SENTINEL))
-		return;
-	if (is(draft, CONFIG_TCP_SENTINEL_REPLICAS, "yes"))
-		add_u64(draft, "sentinel_replicas", 1);
-	if (!is(draft, CONFIG_TCP_SENTINEL_ANNOUNCE, "off")) {
-		add_announced(draft);
-		return;
-	}
-	add_advertised(
-	    draft, "sentinel_addr", LISTENER_SENTINEL, LISTENER_SENTINEL);
-	add_advertised(draft, "master_addr", WORKER_TCP,
-	    host_is_wildcard(tcp.host) ? LISTENER_SENTINEL : WORKER_TCP);
 }
 
 static bool
@@ -412,7 +303,7 @@ add_worker(struct draft *draft, enum worker_role role, unsigned index)
 	worker->role = role;
 	worker->program = roles[role].program;
 	if (role == WORKER_EXPORTER || role == WORKER_ARCHIVER ||
-	    role == WORKER_SAVER)
+	    role == WORKER_SAVER || role == WORKER_SHARDER)
 		snprintf(
 		    worker->name, sizeof(worker->name), "%s", roles[role].name);
 	else
@@ -509,7 +400,8 @@ add_replicator(struct draft *draft)
 	add_socket(draft, "storaged", is_alone ? "sink-0" : "storaged-0");
 	settings_add(draft->settings, "server_version", "%s", KVSTORE_VERSION);
 	add_text(draft, "replication_addr", CONFIG_REPLICATION_ADDR);
-	add_sentinel_addresses(draft);
+	plan_addresses_add_sentinel(
+	    draft->config, draft->facts, draft->settings);
 	add_shard(draft);
 	add_peers(draft);
 	if (!is(draft, CONFIG_MEMBERS_FILE, "none"))
@@ -569,6 +461,29 @@ add_saver(struct draft *draft)
 		return;
 	add_worker(draft, WORKER_SAVER, 0);
 	add_rdb_file(draft);
+}
+
+static void
+add_sharder(struct draft *draft)
+{
+	enum config_key password = find_shard_password(draft);
+	bool has_authority = !is(draft, CONFIG_SHARDS_TLS_AUTHORITY, "none");
+	bool has_tls = is(draft, CONFIG_SHARDS_TLS, "auto")
+	    ? has_authority || !is(draft, CONFIG_PORT_TLS_CERTIFICATE, "none")
+	    : is(draft, CONFIG_SHARDS_TLS, "yes");
+
+	if (!is(draft, CONFIG_SHARDS_ENABLED, "yes"))
+		return;
+	add_worker(draft, WORKER_SHARDER, 0);
+	add_shard_user(draft);
+	if (password == CONFIG_SHARDS_PASSWORD || password == CONFIG_PASSWORD)
+		add_text(draft, "password", password);
+	else if (password != CONFIG_KEY_COUNT)
+		add_file(draft, "password_file", password);
+	if (has_tls)
+		add_file(draft, "tls_authority",
+		    has_authority ? CONFIG_SHARDS_TLS_AUTHORITY
+				  : CONFIG_PORT_TLS_AUTHORITY);
 }
 
 /* Without Lua, one worker still runs commands such as PFADD and SORT. */
@@ -652,7 +567,8 @@ add_redis(struct draft *draft)
 		if (is(draft, CONFIG_TCP_SENTINEL_ANONYMOUS, "yes"))
 			add_u64(draft, "sentinel_anonymous", 1);
 	}
-	add_sentinel_addresses(draft);
+	plan_addresses_add_sentinel(
+	    draft->config, draft->facts, draft->settings);
 	add_shard_user(draft);
 	if (has_socket(draft)) {
 		add_listener(draft, "socket_fd", LISTENER_SOCKET);
@@ -723,6 +639,7 @@ add_segments(struct draft *draft)
 			char key[32];
 
 			if ((role == WORKER_ARCHIVER || role == WORKER_SAVER ||
+				role == WORKER_SHARDER ||
 				role == WORKER_SCRIPT) != is_newer)
 				continue;
 			snprintf(key, sizeof(key), "segment_%zu_fd", count++);
@@ -787,6 +704,7 @@ plan_create(const struct config *config, const struct plan_facts *facts)
 	add_replicator(&draft);
 	add_archiver(&draft);
 	add_saver(&draft);
+	add_sharder(&draft);
 	add_scripts(&draft);
 	add_frontends(&draft, WORKER_HTTP);
 	add_frontends(&draft, WORKER_TCP);

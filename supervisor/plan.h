@@ -20,12 +20,13 @@ enum worker_role {
 	WORKER_REPLICATOR,
 	WORKER_ARCHIVER,
 	WORKER_SAVER,
+	WORKER_SHARDER,
 	WORKER_SCRIPT,
 	WORKER_HTTP,
 	WORKER_TCP,
 	WORKER_EXPORTER,
 };
-#define WORKER_ROLE_COUNT 8
+#define WORKER_ROLE_COUNT 9
 
 /*
  * Where the node listens: for each role from WORKER_HTTP on, by its number, and
@@ -38,10 +39,10 @@ enum worker_role {
 #define LISTENER_COUNT (WORKER_ROLE_COUNT + 3)
 
 /*
- * storaged, the replicator or the saver, archiver, 16 script, 64 http, 64 tcp,
+ * storaged, the replicator or the saver, archiver, sharder, 16 script, 64 http, 64 tcp,
  * exporter.
  */
-#define PLAN_WORKERS_MAX 148
+#define PLAN_WORKERS_MAX 149
 /*
  * Lock, metrics, seven listeners and four files, and for the exporter each
  * one's metrics.

@@ -38,6 +38,8 @@ struct stream;
 
 /* The replicator's socket for workers, in the runtime directory. */
 #define PUBSUB_REPLICATOR "replicator"
+/* Likewise the sharder's, which gets only messages, and sends nothing. */
+#define PUBSUB_SHARDER "sharder"
 
 enum pubsub_event_type {
 	PUBSUB_PEER = 1, /* the sender's random id */

@@ -30,8 +30,10 @@
 #define FRONTEND 4u
 #define EXPORTER 8u
 #define SCRIPT 16u
+#define SHARDER 32u
+#define DIALERS (REPLICATOR | SHARDER)
 #define WRITERS (STORAGED | REPLICATOR)
-#define ALL (WRITERS | FRONTEND | EXPORTER | SCRIPT)
+#define ALL (WRITERS | FRONTEND | EXPORTER | SCRIPT | SHARDER)
 
 /* A limit of one byte: the kernel starts no program to take a core, either. */
 #define NO_CORE 1
@@ -61,6 +63,7 @@ static const struct {
     {"tcp", FRONTEND},
     {"exporter", EXPORTER},
     {"script", SCRIPT},
+    {"sharder", SHARDER},
 };
 
 static const struct {
@@ -102,18 +105,18 @@ static const struct {
     TESTED(ALL, ioctl, 1, EQUAL, FIONREAD, 0),
     TESTED(ALL, ioctl, 1, EQUAL, FIONBIO, 0),
     TESTED(ALL, ioctl, 1, EQUAL, TCGETS, ENOTTY),
-    TESTED(WRITERS | FRONTEND, socket, 0, EQUAL, AF_UNIX, 0),
-    TESTED(REPLICATOR, socket, 0, EQUAL, AF_INET, 0),
-    TESTED(REPLICATOR, socket, 0, EQUAL, AF_INET6, 0),
+    TESTED(WRITERS | FRONTEND | SHARDER, socket, 0, EQUAL, AF_UNIX, 0),
+    TESTED(DIALERS, socket, 0, EQUAL, AF_INET, 0),
+    TESTED(DIALERS, socket, 0, EQUAL, AF_INET6, 0),
 #ifdef __x86_64__
     /* Its socket remains at exit, and the next worker replaces it. */
-    TESTED(SCRIPT, unlink, 0, ALWAYS, 0, EPERM),
+    TESTED(SCRIPT | SHARDER, unlink, 0, ALWAYS, 0, EPERM),
 #endif
-    TESTED(SCRIPT, unlinkat, 0, ALWAYS, 0, EPERM),
+    TESTED(SCRIPT | SHARDER, unlinkat, 0, ALWAYS, 0, EPERM),
     /* To look up names, and the network of a link-local address. */
-    TESTED(REPLICATOR, socket, 0, EQUAL, AF_NETLINK, 0),
-    TESTED(REPLICATOR, ioctl, 1, EQUAL, SIOCGIFINDEX, 0),
-    OPENING(openat, 2, WRITERS | FRONTEND | SCRIPT),
+    TESTED(DIALERS, socket, 0, EQUAL, AF_NETLINK, 0),
+    TESTED(DIALERS, ioctl, 1, EQUAL, SIOCGIFINDEX, 0),
+    OPENING(openat, 2, WRITERS | FRONTEND | SCRIPT | SHARDER),
 #ifdef __x86_64__
     OPENING(open, 1, WRITERS | FRONTEND),
 #endif
@@ -261,11 +264,13 @@ restrict_writers(
  * it.
  */
 static enum status
-restrict_frontend(const struct settings *settings, struct error *err)
+restrict_frontend(
+    const struct settings *settings, unsigned role, struct error *err)
 {
 	char name[128];
 	char path[PATH_BYTES_MAX];
-	struct landlock_options options = {.file = path};
+	struct landlock_options options = {
+	    .file = path, .has_network = role == SHARDER};
 	int fd;
 
 	snprintf(name, sizeof(name), "%s.metrics",
@@ -290,8 +295,8 @@ restrict_files(const struct settings *settings, unsigned role)
 
 	if (role == EXPORTER)
 		return 0;
-	status = (role & (FRONTEND | SCRIPT)) != 0
-	    ? restrict_frontend(settings, &err)
+	status = (role & (FRONTEND | SCRIPT | SHARDER)) != 0
+	    ? restrict_frontend(settings, role, &err)
 	    : restrict_writers(settings, role, &err);
 	if (status == STATUS_OK)
 		return landlock_version();

@@ -1,5 +1,6 @@
 /* A slot table encodes to the same bytes, and a map of a row has every slot. */
-#include "common/shard/shard_map.h"
+#include "common/shard/shard_message.h"
+#include "common/shard/shard_report.h"
 #include "tests/fuzz/fuzz.h"
 
 static void
@@ -38,10 +39,41 @@ check_info(struct slice input)
 	shard_map_deinit(&map);
 }
 
+static void
+check_report(struct slice input)
+{
+	struct shard_report report;
+	struct buffer again = {0};
+	struct error err;
+
+	if (shard_report_decode(input, &report, &err) != STATUS_OK)
+		return;
+	CHECK(report.self < report.info.node_count);
+	shard_report_encode(&report, &again);
+	shard_report_deinit(&report);
+	CHECK(shard_report_decode(buffer_slice(&again), &report, &err) ==
+	    STATUS_OK);
+	shard_report_deinit(&report);
+	buffer_deinit(&again);
+}
+
+static void
+check_messages(struct slice input)
+{
+	struct shard_message message;
+	size_t size = input.size;
+
+	for (; shard_message_decode(&input, &message); size = input.size)
+		CHECK(message.channel.size + message.text.size <
+		    size - input.size);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	check_table(slice_of(data, size));
 	check_info(slice_of(data, size));
+	check_report(slice_of(data, size));
+	check_messages(slice_of(data, size));
 	return 0;
 }

@@ -32,6 +32,7 @@ struct messages_listener {
 	/* Of the worker; empty: the replicator, for other nodes. */
 	char name[FRONT_WORKER_BYTES_MAX];
 	bool is_http; /* has no subscribers, so gets only internal messages */
+	bool is_sharder; /* gets only the messages for other shards */
 	bool has_lost_all; /* for pubsub_stream_send() */
 	TAILQ_ENTRY(messages_listener) link;
 };
@@ -47,7 +48,7 @@ struct peer {
 	uint64_t id; /* 0 until the peer has identified itself */
 	enum subscriber whose;
 	struct subscriptions *told;
-	struct messages_listener *listener; /* the replicator also receives */
+	struct messages_listener *listener; /* of the replicator or sharder */
 	TAILQ_ENTRY(peer) link;
 };
 
@@ -57,6 +58,7 @@ struct messages {
 	void *context;
 	uint64_t id; /* identifies this worker to its peers */
 	struct subscriptions *subscriptions; /* of all */
+	bool forwards; /* to other shards */
 	struct net *net;
 	struct loop_timer *look;
 	struct buffer scratch;
@@ -91,7 +93,7 @@ on_count(void *context, enum subscription kind, struct slice name,
 	buffer_clear(&messages->scratch, SCRATCH_BYTES_MAX);
 	pubsub_event_append(&messages->scratch, &event);
 	TAILQ_FOREACH(listener, &messages->listeners, link)
-		if (!listener->is_http)
+		if (!listener->is_http && !listener->is_sharder)
 			pubsub_stream_send_counts(
 			    listener->stream, buffer_slice(&messages->scratch));
 }
@@ -111,9 +113,11 @@ add_listener(
 	snprintf(listener->name, sizeof(listener->name), "%.*s", (int)name.size,
 	    (const char *)name.data);
 	listener->is_http = slice_starts_with(name, slice_of_string("http-"));
+	listener->is_sharder =
+	    slice_equal(name, slice_of_string(PUBSUB_SHARDER));
 	TAILQ_INSERT_TAIL(&messages->listeners, listener, link);
 	pubsub_event_append(out, &peer);
-	if (!listener->is_http)
+	if (!listener->is_http && !listener->is_sharder)
 		pubsub_event_append_all(
 		    out, messages->subscriptions, SUBSCRIBER_OWN, SIZE_MAX);
 	return listener;
@@ -138,6 +142,17 @@ find_replicator(const struct messages *messages)
 		if (peer->whose == SUBSCRIBER_CLUSTER)
 			break;
 	return peer;
+}
+
+static bool
+has_sharder(const struct messages *messages)
+{
+	const struct messages_listener *listener;
+
+	TAILQ_FOREACH(listener, &messages->listeners, link)
+		if (listener->is_sharder)
+			return true;
+	return false;
 }
 
 static void
@@ -203,6 +218,8 @@ messages_publish(struct messages *messages, const struct message *message)
 	    slice_starts_with(
 		message->channel, slice_of_string(MESSAGES_OWN_PREFIX));
 	bool is_counted = is_cluster && !is_internal;
+	bool forwards =
+	    messages->forwards && !is_internal && !message->is_forwarded;
 	const struct pubsub_event event = {.type = PUBSUB_MESSAGE,
 	    .is_sharded = message->is_sharded,
 	    .number = is_counted ? messages->id : 0,
@@ -213,10 +230,14 @@ messages_publish(struct messages *messages, const struct message *message)
 
 	if (is_counted)
 		count_published(messages);
-	metrics_add(METRIC_MESSAGES_SENT, 0, 0, 1);
+	if (forwards && !has_sharder(messages))
+		lost++;
+	if (!message->is_forwarded)
+		metrics_add(METRIC_MESSAGES_SENT, 0, 0, 1);
 	buffer_clear(&messages->scratch, SCRATCH_BYTES_MAX);
 	TAILQ_FOREACH(listener, &messages->listeners, link) {
-		if (listener->is_http && !is_internal)
+		if ((listener->is_http && !is_internal) ||
+		    (listener->is_sharder && !forwards))
 			continue;
 		if (buffer_size(&messages->scratch) == 0)
 			pubsub_event_append(&messages->scratch, &event);
@@ -336,7 +357,7 @@ on_peer_gone(struct stream *stream, void *context, enum stream_end why)
 	struct messages *messages = peer->messages;
 
 	/* The peer may still be running, or may restart: reconnect later. */
-	if (peer->id != 0 || peer->whose == SUBSCRIBER_CLUSTER)
+	if (peer->id != 0 || peer->listener != NULL)
 		loop_timer_start(messages->look, LOOK_MS);
 	TAILQ_REMOVE(&messages->peers, peer, link);
 	messages_leave(peer->listener);
@@ -424,6 +445,20 @@ on_name(void *context, const char *name, struct error *err)
 	return STATUS_OK;
 }
 
+/* Connects to the replicator or the sharder, or tries again later. */
+static void
+connect_relay(struct messages *messages, const char *name,
+    enum subscriber whose, const char *listener_name)
+{
+	struct peer *peer = add_peer(messages, name, whose);
+
+	if (peer == NULL)
+		loop_timer_start(messages->look, LOOK_MS);
+	else
+		peer->listener = add_listener(
+		    messages, peer->stream, slice_of_string(listener_name));
+}
+
 /*
  * Connects to the peers that are running. A worker that starts later connects
  * to this one, and is discovered that way.
@@ -433,19 +468,16 @@ on_look(void *context)
 {
 	struct messages *messages = context;
 	const struct front *front = messages->front;
-	struct peer *peer;
 	struct error ignored;
 
 	(void)!directory_list(settings_string(front->settings, "runtime_dir"),
 	    on_name, messages, &ignored);
-	if (front->reads == NULL || find_replicator(messages) != NULL)
-		return;
-	peer = add_peer(messages, PUBSUB_REPLICATOR, SUBSCRIBER_CLUSTER);
-	if (peer == NULL)
-		loop_timer_start(messages->look, LOOK_MS);
-	else
-		peer->listener =
-		    add_listener(messages, peer->stream, slice_of_string(""));
+	if (front->reads != NULL && find_replicator(messages) == NULL)
+		connect_relay(
+		    messages, PUBSUB_REPLICATOR, SUBSCRIBER_CLUSTER, "");
+	if (messages->forwards && !has_sharder(messages))
+		connect_relay(
+		    messages, PUBSUB_SHARDER, SUBSCRIBER_NODE, PUBSUB_SHARDER);
 }
 
 /* Subscriptions */
@@ -523,6 +555,8 @@ messages_create(struct front *front,
 	messages->front = front;
 	messages->on_message = on_message;
 	messages->context = context;
+	messages->forwards = settings_has(front->settings, "shards") &&
+	    strcmp(settings_string(front->settings, "role"), "tcp") == 0;
 	while (messages->id == 0)
 		random_fill(&messages->id, sizeof(messages->id));
 	messages->subscriptions = subscriptions_create(on_count, messages);

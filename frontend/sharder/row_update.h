@@ -1,0 +1,22 @@
+/*
+ * row_update - decides whether a shard's report may replace its row of the map.
+ */
+#ifndef FRONTEND_SHARDER_ROW_UPDATE_H
+#define FRONTEND_SHARDER_ROW_UPDATE_H
+
+#include "common/shard/shard_report.h"
+
+/*
+ * Returns SHARD_REACHED if the report is from the shard of `row`, and is at
+ * least as recent. Otherwise err->text says what is wrong with the node.
+ */
+enum shard_problem row_update_check(const struct shard_info *row,
+    const struct shard_report *report, struct error *err);
+
+/*
+ * Returns true if the node that answered knows a leader that is up. Without one
+ * it may be cut off, and its view of the other nodes is not stored.
+ */
+bool row_update_has_leader(const struct shard_report *report);
+
+#endif

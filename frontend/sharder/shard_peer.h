@@ -1,0 +1,46 @@
+/*
+ * shard_peer - a connection to one node of another shard.
+ *
+ * Every call blocks, for a few seconds at most.
+ *
+ * Failure  A call returns the kind of its problem, and describes it in err->text.
+ *          The caller then disconnects.
+ */
+#ifndef FRONTEND_SHARDER_SHARD_PEER_H
+#define FRONTEND_SHARDER_SHARD_PEER_H
+
+#include "common/shard/shard_report.h"
+
+struct client;
+struct settings;
+
+/* Zeroed: not connected. */
+struct shard_peer {
+	struct client *client;
+	/* The node's monotonic clock in its last reply, and ours then. */
+	uint64_t clock_ms;
+	uint64_t replied_ms;
+};
+
+/* Connects and logs in, as the worker's settings say. */
+enum shard_problem shard_peer_connect(struct shard_peer *peer,
+    const struct settings *settings, const char *address, struct error *err);
+
+void shard_peer_disconnect(struct shard_peer *peer);
+
+/* Fetches the node's report, also if its shard has no majority. */
+enum shard_problem shard_peer_describe(struct shard_peer *peer, bool with_map,
+    struct shard_report *out, struct error *err);
+
+/*
+ * Call before messages are taken for shard_peer_publish(): finds out whether the
+ * connection works, and whether the user may forward messages.
+ */
+enum shard_problem
+shard_peer_prepare(struct shard_peer *peer, struct error *err);
+
+/* After a failure the messages may have been delivered, but will not be later. */
+enum shard_problem shard_peer_publish(
+    struct shard_peer *peer, struct slice messages, struct error *err);
+
+#endif

@@ -1,0 +1,297 @@
+#include "frontend/sharder/sharder_state.h"
+
+#include <pthread.h>
+#include <time.h>
+
+#include "common/base/check.h"
+#include "common/base/mem.h"
+#include "common/metrics/metrics.h"
+#include "frontend/client/moment.h"
+
+/* The copies of large messages that all links may hold together. */
+#define LARGE_BYTES_MAX ((size_t)16 << 20)
+
+struct shard_state {
+	struct stored_row row; /* no bytes: the shard gets no link */
+	struct stored_row proposal;
+	struct message_cursor cursor;
+};
+
+struct sharder_state {
+	pthread_mutex_t mutex;
+	pthread_cond_t changed; /* for links */
+	pthread_cond_t stopped; /* for the map keeper */
+	bool is_stopping;
+	bool is_leader;
+	struct shard_set known;
+	struct message_queue queue;
+	struct message_cursor trim_limit;
+	size_t large_bytes;
+	struct shard_state shards[SHARD_NUMBER_MAX + 1];
+};
+
+static void
+lock_state(struct sharder_state *state)
+{
+	CHECK(pthread_mutex_lock(&state->mutex) == 0);
+}
+
+static void
+unlock_state(struct sharder_state *state)
+{
+	CHECK(pthread_mutex_unlock(&state->mutex) == 0);
+}
+
+/* Returns false at the deadline. */
+static bool
+wait_until(struct sharder_state *state, pthread_cond_t *cond, uint64_t until_ms)
+{
+	const struct timespec until = {.tv_sec = (time_t)(until_ms / 1000),
+	    .tv_nsec = (long)(until_ms % 1000 * 1000000)};
+
+	return pthread_cond_timedwait(cond, &state->mutex, &until) == 0;
+}
+
+struct sharder_state *
+sharder_state_create(void)
+{
+	struct sharder_state *state = mem_new(sizeof(*state));
+	pthread_condattr_t attributes;
+
+	CHECK(pthread_mutex_init(&state->mutex, NULL) == 0);
+	CHECK(pthread_condattr_init(&attributes) == 0);
+	CHECK(pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0);
+	CHECK(pthread_cond_init(&state->changed, &attributes) == 0);
+	CHECK(pthread_cond_init(&state->stopped, &attributes) == 0);
+	CHECK(pthread_condattr_destroy(&attributes) == 0);
+	return state;
+}
+
+void
+sharder_state_close(struct sharder_state *state)
+{
+	for (unsigned i = 0; i <= SHARD_NUMBER_MAX; i++) {
+		buffer_deinit(&state->shards[i].row.bytes);
+		buffer_deinit(&state->shards[i].proposal.bytes);
+	}
+	message_queue_deinit(&state->queue);
+	CHECK(pthread_cond_destroy(&state->changed) == 0);
+	CHECK(pthread_cond_destroy(&state->stopped) == 0);
+	CHECK(pthread_mutex_destroy(&state->mutex) == 0);
+	mem_free(state);
+}
+
+void
+sharder_state_wake(struct sharder_state *state)
+{
+	CHECK(pthread_cond_broadcast(&state->changed) == 0);
+}
+
+void
+sharder_state_stop(struct sharder_state *state)
+{
+	lock_state(state);
+	state->is_stopping = true;
+	unlock_state(state);
+	CHECK(pthread_cond_broadcast(&state->stopped) == 0);
+	sharder_state_wake(state);
+}
+
+/* All threads poll at the same moment, so the processes wake less often. */
+uint64_t
+sharder_state_next_poll_ms(void)
+{
+	return (moment_ms() / SHARDER_POLL_MS + 1) * SHARDER_POLL_MS;
+}
+
+void
+sharder_state_push(
+    struct sharder_state *state, const struct shard_message *message)
+{
+	lock_state(state);
+	message_queue_push(&state->queue, message);
+	unlock_state(state);
+}
+
+bool
+sharder_state_sleep(struct sharder_state *state)
+{
+	uint64_t until_ms = sharder_state_next_poll_ms();
+	bool is_stopping;
+
+	lock_state(state);
+	while (
+	    !state->is_stopping && wait_until(state, &state->stopped, until_ms))
+		continue;
+	is_stopping = state->is_stopping;
+	unlock_state(state);
+	return !is_stopping;
+}
+
+void
+sharder_state_set_leader(struct sharder_state *state, bool is_leader)
+{
+	lock_state(state);
+	state->is_leader = is_leader;
+	unlock_state(state);
+}
+
+static void
+copy_row(struct stored_row *to, const struct stored_row *from)
+{
+	buffer_clear(&to->bytes, SIZE_MAX);
+	buffer_append_slice(&to->bytes, buffer_slice(&from->bytes));
+	to->sequence = from->sequence;
+}
+
+static bool
+has_row(const struct shard_state *shard)
+{
+	return buffer_size(&shard->row.bytes) > 0;
+}
+
+void
+sharder_state_set_rows(struct sharder_state *state, unsigned own,
+    const struct stored_row rows[SHARD_NUMBER_MAX + 1])
+{
+	static const struct stored_row none;
+
+	lock_state(state);
+	state->known = (struct shard_set){0};
+	for (unsigned i = 1; i <= SHARD_NUMBER_MAX; i++) {
+		struct shard_state *shard = &state->shards[i];
+
+		/* A new shard has not lost the messages before its time. */
+		if (!has_row(shard))
+			(void)message_queue_skip_dropped(
+			    &state->queue, &shard->cursor);
+		copy_row(&shard->row, own == 0 || i == own ? &none : &rows[i]);
+		if (has_row(shard) || i == own)
+			shard_set_add(&state->known, i);
+	}
+	unlock_state(state);
+}
+
+bool
+sharder_state_take_proposal(
+    struct sharder_state *state, unsigned shard, struct stored_row *out)
+{
+	lock_state(state);
+	*out = state->shards[shard].proposal;
+	state->shards[shard].proposal = (struct stored_row){0};
+	unlock_state(state);
+	return buffer_size(&out->bytes) > 0;
+}
+
+void
+sharder_state_trim(struct sharder_state *state)
+{
+	struct message_cursor limit;
+
+	lock_state(state);
+	limit = state->trim_limit;
+	for (unsigned i = 1; i <= SHARD_NUMBER_MAX; i++)
+		if (has_row(&state->shards[i]) &&
+		    state->shards[i].cursor.count < limit.count)
+			limit = state->shards[i].cursor;
+	message_queue_trim(&state->queue, limit);
+	state->trim_limit = state->queue.end;
+	unlock_state(state);
+}
+
+void
+sharder_state_await(struct sharder_state *state, unsigned number,
+    uint64_t until_ms, bool wakes_for_messages, struct link_work *work)
+{
+	const struct shard_state *shard = &state->shards[number];
+
+	lock_state(state);
+	while (!state->is_stopping && has_row(shard) &&
+	    !(wakes_for_messages &&
+		shard->cursor.count < state->queue.end.count) &&
+	    wait_until(state, &state->changed, until_ms))
+		continue;
+	work->has_messages = shard->cursor.count < state->queue.end.count;
+	work->is_wanted =
+	    has_row(shard) && (!state->is_stopping || work->has_messages);
+	work->is_leader = state->is_leader && !state->is_stopping;
+	work->known = state->known;
+	if (work->row.sequence != shard->row.sequence)
+		copy_row(&work->row, &shard->row);
+	unlock_state(state);
+}
+
+void
+sharder_state_propose(struct sharder_state *state, const struct shard_info *row,
+    uint64_t sequence)
+{
+	struct stored_row *proposal =
+	    &state->shards[row->table->shard].proposal;
+
+	lock_state(state);
+	buffer_clear(&proposal->bytes, SIZE_MAX);
+	shard_info_encode(row, &proposal->bytes);
+	proposal->sequence = sequence;
+	unlock_state(state);
+}
+
+static size_t
+large_size(size_t size)
+{
+	return size > MESSAGE_BATCH_BYTES_MAX ? size : 0;
+}
+
+void
+sharder_state_take_batch(
+    struct sharder_state *state, unsigned shard, struct message_batch *out)
+{
+	struct message_cursor *cursor = &state->shards[shard].cursor;
+	struct message_cursor after;
+	struct slice bytes;
+
+	lock_state(state);
+	for (;;) {
+		metrics_add(METRIC_SHARD_MESSAGES_LOST, 0, 0,
+		    message_queue_skip_dropped(&state->queue, cursor));
+		bytes = message_queue_peek(&state->queue, *cursor, &after);
+		if (state->large_bytes == 0 || large_size(bytes.size) == 0 ||
+		    state->large_bytes + bytes.size <= LARGE_BYTES_MAX)
+			break;
+		CHECK(pthread_cond_wait(&state->changed, &state->mutex) == 0);
+	}
+	state->large_bytes += large_size(bytes.size);
+	*out = (struct message_batch){.count = after.count - cursor->count};
+	buffer_append_slice(&out->bytes, bytes);
+	*cursor = after;
+	unlock_state(state);
+}
+
+void
+sharder_state_end_batch(
+    struct sharder_state *state, struct message_batch *batch, bool is_forwarded)
+{
+	size_t size = large_size(buffer_size(&batch->bytes));
+
+	metrics_add(is_forwarded ? METRIC_SHARD_MESSAGES_FORWARDED
+				 : METRIC_SHARD_MESSAGES_LOST,
+	    0, 0, batch->count);
+	buffer_deinit(&batch->bytes);
+	if (size == 0)
+		return;
+	lock_state(state);
+	state->large_bytes -= size;
+	unlock_state(state);
+	sharder_state_wake(state);
+}
+
+void
+sharder_state_drop_messages(struct sharder_state *state, unsigned shard)
+{
+	struct message_cursor *cursor = &state->shards[shard].cursor;
+
+	lock_state(state);
+	metrics_add(METRIC_SHARD_MESSAGES_LOST, 0, 0,
+	    state->queue.end.count - cursor->count);
+	*cursor = state->queue.end;
+	unlock_state(state);
+}

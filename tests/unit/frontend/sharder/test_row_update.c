@@ -1,0 +1,72 @@
+#include "frontend/sharder/row_update.h"
+#include "tests/support/suite.h"
+
+struct description {
+	uint8_t deployment;
+	unsigned shard; /* 0: no table */
+	uint64_t table_instance;
+	uint64_t node_instance;
+	uint64_t term;
+	uint64_t epochs[2]; /* of two ranges */
+};
+
+static struct shard_info
+make_info(const struct description *from)
+{
+	const uint8_t id[DEPLOYMENT_ID_BYTES] = {from->deployment};
+	struct shard_info info = {.term = from->term};
+
+	if (from->shard == 0)
+		return info;
+	info.table = slot_table_create(id, from->shard, from->table_instance);
+	slot_table_set(info.table,
+	    &(struct slot_range){0, 9, SLOTS_SERVED, from->epochs[0]});
+	slot_table_set(info.table,
+	    &(struct slot_range){10, 19, SLOTS_SERVED, from->epochs[1]});
+	return info;
+}
+
+static void
+only_a_current_report_of_the_shard_replaces_its_row(void)
+{
+	static const struct description stored = {1, 2, 7, 7, 5, {3, 3}};
+	static const struct {
+		struct description report;
+		enum shard_problem expected;
+	} cases[] = {
+	    {{1, 2, 7, 7, 5, {3, 3}}, SHARD_REACHED},
+	    {{1, 2, 7, 7, 6, {3, 4}}, SHARD_REACHED},
+	    {{1, 2, 7, 7, 4, {3, 3}}, SHARD_UNREACHABLE},
+	    {{1, 2, 7, 7, 5, {3, 2}}, SHARD_UNREACHABLE},
+	    {{9, 2, 7, 7, 5, {3, 3}}, SHARD_MISMATCH},
+	    {{1, 3, 7, 7, 5, {3, 3}}, SHARD_MISMATCH},
+	    {{1, 0, 0, 8, 0, {0, 0}}, SHARD_NOT_JOINED},
+	    {{1, 2, 7, 8, 9, {3, 3}}, SHARD_NOT_JOINED},
+	    {{1, 2, 8, 8, 1, {4, 4}}, SHARD_REACHED},
+	    {{1, 2, 6, 6, 9, {3, 3}}, SHARD_MISMATCH},
+	    {{1, 2, 6, 6, 9, {4, 2}}, SHARD_MISMATCH},
+	};
+	struct shard_info row = make_info(&stored);
+	struct error err;
+
+	for (size_t i = 0; i < SUITE_COUNT(cases); i++) {
+		struct shard_report report = {
+		    .instance_id = cases[i].report.node_instance,
+		    .info = make_info(&cases[i].report)};
+
+		CU_ASSERT_EQUAL(
+		    row_update_check(&row, &report, &err), cases[i].expected);
+		shard_report_deinit(&report);
+	}
+	shard_info_deinit(&row);
+}
+
+int
+main(int argc, char **argv)
+{
+	static const struct suite_case cases[] = {
+	    SUITE_CASE(only_a_current_report_of_the_shard_replaces_its_row),
+	};
+
+	return suite_run("row_update", cases, SUITE_COUNT(cases), argc, argv);
+}
