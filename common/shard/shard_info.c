@@ -23,6 +23,17 @@ shard_info_deinit(struct shard_info *info)
 	*info = (struct shard_info){0};
 }
 
+void
+shard_info_copy(const struct shard_info *info, struct shard_info *out)
+{
+	*out = *info;
+	out->table = slot_table_retain(info->table);
+	out->nodes = NULL;
+	out->node_count = 0;
+	for (size_t i = 0; i < info->node_count; i++)
+		*shard_info_add_node(out) = info->nodes[i];
+}
+
 bool
 shard_text_is_valid(struct slice text)
 {

@@ -79,6 +79,9 @@ struct shard_info {
 
 void shard_info_deinit(struct shard_info *info);
 
+/* The copy shares the table. */
+void shard_info_copy(const struct shard_info *info, struct shard_info *out);
+
 /* Returns true if the text can be a string of a shard or of a node. */
 bool shard_text_is_valid(struct slice text);
 

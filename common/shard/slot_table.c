@@ -150,6 +150,23 @@ slot_table_encode(const struct slot_table *table, struct buffer *out)
 	}
 }
 
+bool
+slot_table_equal(const struct slot_table *a, const struct slot_table *b)
+{
+	struct buffer bytes[2] = {{0}};
+	bool is_equal;
+
+	if (a == NULL || b == NULL)
+		return a == b;
+	slot_table_encode(a, &bytes[0]);
+	slot_table_encode(b, &bytes[1]);
+	is_equal =
+	    slice_equal(buffer_slice(&bytes[0]), buffer_slice(&bytes[1]));
+	buffer_deinit(&bytes[0]);
+	buffer_deinit(&bytes[1]);
+	return is_equal;
+}
+
 /* `before` is the previous range, or NULL. */
 static bool
 take_range(struct slice *input, const struct slot_range *before,

@@ -74,6 +74,9 @@ void slot_table_set(struct slot_table *table, const struct slot_range *range);
 const struct slot_range *
 slot_table_seek(const struct slot_table *table, int slot);
 
+/* Either table may be NULL. */
+bool slot_table_equal(const struct slot_table *a, const struct slot_table *b);
+
 void slot_table_encode(const struct slot_table *table, struct buffer *out);
 
 /* INVALID if the bytes are malformed, VERSION if a later release wrote them. */

@@ -33,9 +33,12 @@ $(call library,frontend/kvctl,\
     loader/import_run.c \
     node/doctor.c node/limit_verbs.c \
     node/node_verbs.c node/table_verbs.c node/user_verbs.c \
+    shard/deployment.c shard/shard_addresses.c shard/shard_init.c shard/shard_link.c \
+    shard/shard_problems.c shard/shard_rejoin.c shard/shard_settings.c \
+    shard/shard_status.c shard/shard_sync.c shard/shard_writes.c \
     trace/follow.c trace/top_counts.c trace/top_model.c trace/top_report.c \
     trace/top_verb.c trace/trace_line.c trace/trace_verb.c,common/base common/revision common/log\
-    common/codec common/os common/loop common/ipc config\
+    common/shard common/codec common/os common/loop common/ipc config\
     frontend/access frontend/client frontend/protocol frontend/redis/protocol frontend/migration frontend/s3 storaged/inspect storaged/backup storaged/archive replicator/bootstrap,-ljansson -lnng -l:liblua5.1.a -lm)
 $(call program,kvctl,frontend/kvctl,main.c,frontend/kvctl)
 $(call unit_tests,frontend/kvctl,\

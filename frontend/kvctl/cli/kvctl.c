@@ -35,8 +35,8 @@ kvctl_say_bytes(const char *text, struct slice bytes)
 	fputc('\n', stderr);
 }
 
-static enum exit_code
-code_of(enum status status)
+enum exit_code
+kvctl_exit_code(enum status status)
 {
 	switch (status) {
 	case STATUS_NOT_FOUND:
@@ -55,7 +55,7 @@ code_of(enum status status)
 enum exit_code
 kvctl_fail(const struct error *err)
 {
-	return kvctl_say(code_of(err->code), "%s", err->text);
+	return kvctl_say(kvctl_exit_code(err->code), "%s", err->text);
 }
 
 enum exit_code

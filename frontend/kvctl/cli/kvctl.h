@@ -68,7 +68,10 @@ enum exit_code kvctl_run(int argc, char **argv);
 enum exit_code
 kvctl_say(enum exit_code code, const char *format, ...) PRINTF_LIKE(2, 3);
 
-/* The same with an error; the exit code for its status. */
+/* Returns the exit code for a failure. */
+enum exit_code kvctl_exit_code(enum status status);
+
+/* Like kvctl_say(), with an error; the exit code for its status. */
 enum exit_code kvctl_fail(const struct error *err);
 
 /* Writes a line with bytes of others behind the text, escaped. */

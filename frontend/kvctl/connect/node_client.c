@@ -90,6 +90,12 @@ node_client_nodes(const struct kvctl *kvctl)
 	return &(*kvctl->node)->nodes;
 }
 
+struct failover *
+node_client_failover(struct node_client *node)
+{
+	return &node->nodes;
+}
+
 /*
  * In a container KVSTORE_USER may be the server's: it names the first user, and
  * the node's own user needs no secret.
@@ -282,6 +288,20 @@ node_client_log_in(const struct kvctl *kvctl)
 	if (code == EXIT_DONE)
 		(void)!node_client_call(*kvctl->node, &info, &reply, &ignored);
 	return code;
+}
+
+struct node_client *
+node_client_create_other(const struct kvctl *kvctl, const char *endpoints)
+{
+	struct node_client *node = mem_new(sizeof(*node));
+
+	node->kvctl = (*kvctl->node)->kvctl;
+	node->is_told = true;
+	failover_init(&node->nodes, endpoints);
+	node->nodes.is_pinned = true;
+	node->nodes.options = (*kvctl->node)->nodes.options;
+	node->nodes.options.timeout_ms = kvctl->timeout_ms;
+	return node;
 }
 
 void

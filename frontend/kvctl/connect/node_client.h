@@ -43,6 +43,14 @@ node_client_probe(const struct kvctl *kvctl, struct error *err) MUST_CHECK;
 enum exit_code node_client_ask(const struct kvctl *kvctl,
     const struct frame_request *request, struct frame_reply *reply);
 
+/*
+ * Returns a client of other endpoints, with the login and options of
+ * *kvctl->node, which must outlive it. It connects at its first call, and does
+ * not follow redirects.
+ */
+struct node_client *
+node_client_create_other(const struct kvctl *kvctl, const char *endpoints);
+
 /* NULL is allowed. */
 void node_client_close(struct node_client *node);
 
@@ -87,6 +95,9 @@ bool node_client_waits(
  * to them; borrowed until it closes.
  */
 struct failover *node_client_nodes(const struct kvctl *kvctl);
+
+/* Like node_client_nodes(), for any client. */
+struct failover *node_client_failover(struct node_client *node);
 
 /*
  * The connection itself, for requests in a pipeline (frontend/client/client.h);

@@ -34,10 +34,13 @@ def connect(address, timeout):
 
 
 class RespClient:
-    """One connection. `user` is (name, secret)."""
+    """One connection. `user` is (name, secret), and `tls` an SSLContext."""
 
-    def __init__(self, address, timeout=60, database=0, user=None):
+    def __init__(self, address, timeout=60, database=0, user=None, tls=None):
         self.socket = connect(address, timeout)
+        if tls is not None:
+            self.socket = tls.wrap_socket(self.socket,
+                                          server_hostname=address[0])
         self.input = self.socket.makefile("rb", 1 << 18)
         if user is not None:
             try:

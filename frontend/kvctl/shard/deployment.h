@@ -1,0 +1,61 @@
+/*
+ * deployment - finds the shards of the addressed node, and connects to each.
+ *
+ * The maps only supply addresses. What a link says about a shard comes from
+ * that shard, unless it cannot be reached.
+ *
+ * Threads  Shards are contacted in parallel, but only within these calls.
+ */
+#ifndef FRONTEND_KVCTL_SHARD_DEPLOYMENT_H
+#define FRONTEND_KVCTL_SHARD_DEPLOYMENT_H
+
+#include "frontend/kvctl/cli/kvctl.h"
+#include "frontend/kvctl/shard/shard_link.h"
+
+struct deployment {
+	struct shard_link *shards; /* by ascending number */
+	size_t count;
+	/*
+	 * False if the addressed store has no slot table, or a whole one. It is
+	 * then the only shard, and its `node` is *kvctl->node.
+	 */
+	bool is_sharded;
+	struct shard_map map; /* a copy of each link's `info` */
+};
+
+/*
+ * Connects *kvctl->node and all other shards. Fails, and prints why, only if
+ * the addressed node does. The caller deinits *out in either case.
+ */
+enum exit_code
+deployment_open(const struct kvctl *kvctl, struct deployment *out);
+
+/*
+ * Like deployment_open(), but the verb's words are addresses of shards, which
+ * replace those in the maps. Each must be a shard of one deployment.
+ */
+enum exit_code
+deployment_open_at_words(const struct kvctl *kvctl, struct deployment *out);
+
+void deployment_deinit(struct deployment *deployment);
+
+/* Fails, and prints why, if a shard has failed or a slot has no owner. */
+enum exit_code deployment_require_all(const struct deployment *deployment);
+
+/* Asks each shard again. Fails, and prints why, if its slots have changed. */
+enum exit_code deployment_check_unchanged(struct deployment *deployment);
+
+/* Returns a copy whose requests go to the shard, which must be connected. */
+struct kvctl
+deployment_kvctl(const struct kvctl *kvctl, struct shard_link *link);
+
+/* These return NULL if there is no such shard. */
+struct shard_link *
+deployment_find(const struct deployment *deployment, unsigned number);
+struct shard_link *
+deployment_owner(const struct deployment *deployment, int slot);
+
+/* Returns the link whose `node` is *kvctl->node. */
+struct shard_link *deployment_addressed(const struct deployment *deployment);
+
+#endif

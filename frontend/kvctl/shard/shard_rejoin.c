@@ -1,0 +1,458 @@
+/*
+ * kvctl shard rejoin. README.md explains the order of its writes.
+ */
+#include <string.h>
+
+#include "common/base/arithmetic.h"
+#include "common/base/text.h"
+#include "common/codec/decimal.h"
+#include "frontend/kvctl/shard/shard_addresses.h"
+#include "frontend/kvctl/shard/shard_status.h"
+#include "frontend/kvctl/shard/shard_sync.h"
+#include "frontend/kvctl/shard/shard_writes.h"
+
+struct rejoin {
+	const struct kvctl *kvctl;
+	struct deployment deployment;
+	struct shard_link *own; /* the addressed store */
+	unsigned number; /* the shard that it becomes */
+	unsigned empty_number; /* of --empty, or 0 */
+	struct shard_set lost; /* of --lost */
+};
+
+static bool
+parse_number(struct slice text, unsigned *out)
+{
+	int64_t number;
+
+	if (!decimal_parse(text, &number) || number < 1 ||
+	    number > SHARD_NUMBER_MAX)
+		return false;
+	*out = (unsigned)number;
+	return true;
+}
+
+static enum exit_code
+parse_options(struct rejoin *rejoin)
+{
+	const struct kvctl *kvctl = rejoin->kvctl;
+	const char *empty = kvctl->arguments->options[OPTION_EMPTY];
+	const char *lost = kvctl->arguments->options[OPTION_LOST];
+	struct slice rest = slice_of_string(lost != NULL ? lost : "");
+	struct slice item;
+	unsigned number;
+
+	if (empty != NULL &&
+	    !parse_number(slice_of_string(empty), &rejoin->empty_number))
+		return kvctl_misuse(
+		    kvctl, "--empty takes the number of a shard");
+	if (empty != NULL && kvctl->word_count == 0)
+		return kvctl_misuse(
+		    kvctl, "--empty needs the address of another shard");
+	while (rest.size > 0) {
+		(void)text_cut(&rest, ',', &item);
+		if (!parse_number(item, &number))
+			return kvctl_misuse(kvctl,
+			    "--lost takes numbers of shards, such as 3 or 3,4");
+		shard_set_add(&rejoin->lost, number);
+	}
+	return EXIT_DONE;
+}
+
+/* Checks */
+
+static bool
+is_other(const struct rejoin *rejoin, const struct shard_link *link)
+{
+	return link != rejoin->own && link->number != rejoin->number;
+}
+
+static enum exit_code
+check_empty_store(const struct rejoin *rejoin)
+{
+	const struct shard_link *own = rejoin->own;
+
+	if (rejoin->empty_number == 0)
+		return kvctl_say(EXIT_REFUSED,
+		    "this store is not a shard: restore the shard's backup "
+		    "first, or, if there is none, see --empty in kvctl shard "
+		    "rejoin --help");
+	if (own->report.has_keys || own->report.has_other_keys)
+		return kvctl_say(EXIT_REFUSED,
+		    "this store has keys, but --empty needs an empty one");
+	if (shard_map_find(&rejoin->deployment.map, rejoin->number) == NULL)
+		return kvctl_say(EXIT_REFUSED,
+		    "the deployment has no shard %u; see kvctl shard status",
+		    rejoin->number);
+	return EXIT_DONE;
+}
+
+static enum exit_code
+check_own_store(struct rejoin *rejoin)
+{
+	struct shard_link *own = rejoin->own;
+	const struct shard_info *row;
+	struct error err;
+
+	if (shard_link_inspect(own, &err) != STATUS_OK)
+		return shard_link_fail(own, &err);
+	rejoin->number = own->number != 0 ? own->number : rejoin->empty_number;
+	if (own->number == 0)
+		return check_empty_store(rejoin);
+	if (rejoin->empty_number != 0 &&
+	    (rejoin->empty_number != own->number || own->state != SHARD_UP))
+		return kvctl_say(EXIT_REFUSED,
+		    "this store already has the data of shard %u; omit --empty",
+		    own->number);
+	row = shard_map_find(&own->report.map, own->number);
+	if (!own->info.table->is_whole && rejoin->kvctl->word_count == 0 &&
+	    (row == NULL || row->node_count == 0))
+		return kvctl_say(EXIT_REFUSED,
+		    "this shard does not know the other shards: repeat kvctl "
+		    "shard init if it was interrupted, or give their "
+		    "addresses");
+	return EXIT_DONE;
+}
+
+static enum exit_code
+check_other_shards(const struct rejoin *rejoin)
+{
+	enum exit_code code = EXIT_DONE;
+
+	for (size_t i = 0; i < rejoin->deployment.count; i++) {
+		const struct shard_link *link = &rejoin->deployment.shards[i];
+
+		if (is_other(rejoin, link) && link->state == SHARD_DOWN &&
+		    !shard_set_has(&rejoin->lost, link->number))
+			code = shard_link_fail(link, &link->failure);
+	}
+	if (code == EXIT_DONE)
+		return code;
+	return kvctl_say(code,
+	    "rejoin needs all other shards; give the address of each that has "
+	    "moved, and see --lost in kvctl shard rejoin --help");
+}
+
+/* Another restored copy is harmless, unless it has begun to rejoin. */
+static bool
+is_old_instance(const struct rejoin *rejoin, const struct shard_report *report,
+    const struct slot_table *recorded)
+{
+	const struct slot_table *table = report->info.table;
+
+	if (report->instance_id == rejoin->own->report.instance_id)
+		return false;
+	if (report->instance_id == recorded->instance_id)
+		return true;
+	return table != NULL && table->shard == recorded->shard &&
+	    memcmp(table->deployment_id, recorded->deployment_id,
+		DEPLOYMENT_ID_BYTES) == 0 &&
+	    (report->instance_id == table->instance_id ||
+		report->instance_id == 0);
+}
+
+static enum exit_code
+check_old_address(const struct rejoin *rejoin, const char *address,
+    const struct slot_table *recorded)
+{
+	struct shard_report report;
+	struct error err;
+	enum status status =
+	    shard_link_probe(rejoin->kvctl, address, &report, &err);
+	bool is_old =
+	    status == STATUS_OK && is_old_instance(rejoin, &report, recorded);
+
+	shard_report_deinit(&report);
+	if (is_old)
+		return kvctl_say(EXIT_REFUSED,
+		    "another instance of shard %u still answers at %s; stop "
+		    "all its nodes for good first, because both would accept "
+		    "writes",
+		    rejoin->number, address);
+	if (status == STATUS_BUSY || status == STATUS_INVALID)
+		return kvctl_say(EXIT_REFUSED,
+		    "a node at %s, an address of shard %u, may be its old "
+		    "instance; stop it first (%s)",
+		    address, rejoin->number, err.text);
+	return EXIT_DONE;
+}
+
+static enum exit_code
+check_old_instance(const struct rejoin *rejoin)
+{
+	enum exit_code code = EXIT_DONE;
+	struct buffer tried = {0};
+
+	for (size_t i = 0; i < rejoin->deployment.count; i++) {
+		const struct shard_info *row = shard_map_find(
+		    &rejoin->deployment.shards[i].report.map, rejoin->number);
+		char address[SHARD_ADDRESS_BYTES];
+		struct buffer known = {0};
+		struct buffer untried = {0};
+		struct slice rest;
+
+		if (row == NULL ||
+		    row->table->instance_id == rejoin->own->report.instance_id)
+			continue;
+		address_list_add_shard(&known, row);
+		address_list_add(&untried, buffer_slice(&known), &tried);
+		address_list_add(&tried, buffer_slice(&untried), NULL);
+		rest = buffer_slice(&untried);
+		while (code == EXIT_DONE && address_list_next(&rest, address))
+			code = check_old_address(rejoin, address, row->table);
+		buffer_deinit(&known);
+		buffer_deinit(&untried);
+	}
+	buffer_deinit(&tried);
+	return code;
+}
+
+/* The slots */
+
+/* Returns NULL if the table does not have the slot. */
+static const struct slot_range *
+find_range(const struct slot_table *table, int slot)
+{
+	const struct slot_range *range = slot_table_seek(table, slot);
+
+	return range != NULL && range->first <= slot ? range : NULL;
+}
+
+/* A slot's epochs in other shards' tables, and in their rows for this one. */
+struct slot_history {
+	uint64_t epoch; /* the highest */
+	uint64_t
+	    served_epoch; /* the highest at which another shard serves it */
+};
+
+static struct slot_history
+find_history(const struct rejoin *rejoin, int slot)
+{
+	struct slot_history history = {0};
+
+	for (size_t i = 0; i < rejoin->deployment.count; i++) {
+		const struct shard_link *link = &rejoin->deployment.shards[i];
+		const struct shard_info *row;
+		const struct slot_range *range;
+
+		if (!is_other(rejoin, link))
+			continue;
+		range = find_range(link->info.table, slot);
+		if (range != NULL && range->epoch > history.epoch)
+			history.epoch = range->epoch;
+		if (range != NULL && range->state == SLOTS_SERVED &&
+		    range->epoch > history.served_epoch)
+			history.served_epoch = range->epoch;
+		row = shard_map_find(&link->report.map, rejoin->number);
+		range = row != NULL ? find_range(row->table, slot) : NULL;
+		if (range != NULL && range->epoch > history.epoch)
+			history.epoch = range->epoch;
+	}
+	return history;
+}
+
+/* Returns the slot's new state and epoch. An epoch of 0 means none. */
+static struct slot_range
+decide_slot(const struct rejoin *rejoin, const struct slot_table *old, int slot)
+{
+	const struct slot_range *range = find_range(old, slot);
+	struct slot_history history = find_history(rejoin, slot);
+	struct slot_range result = {.state = SLOTS_RELEASED};
+	bool is_owned_elsewhere;
+
+	if (range != NULL)
+		result = *range;
+	result.first = result.last = (uint16_t)slot;
+	is_owned_elsewhere = history.served_epoch == history.epoch &&
+	    history.epoch > 0 && history.epoch >= result.epoch;
+	if (is_owned_elsewhere && history.epoch == result.epoch)
+		return (struct slot_range){0};
+	if (history.epoch > result.epoch)
+		result.state = SLOTS_RELEASED;
+	if (result.state == SLOTS_RELEASED && !is_owned_elsewhere &&
+	    arguments_has(rejoin->kvctl->arguments, OPTION_CLAIM)) {
+		result.state = SLOTS_SERVED;
+		result.epoch = u64_max(result.epoch, history.epoch) + 1;
+	}
+	return result;
+}
+
+static struct slot_table *
+decide_table(const struct rejoin *rejoin)
+{
+	const struct slot_table *old = rejoin->own->info.table != NULL
+	    ? rejoin->own->info.table
+	    : shard_map_find(&rejoin->deployment.map, rejoin->number)->table;
+	struct slot_table *table = slot_table_create(old->deployment_id,
+	    rejoin->number, rejoin->own->report.instance_id);
+	struct slot_range run = {0};
+	unsigned yielded_count = 0;
+
+	for (int slot = 0; slot < KEY_SLOTS; slot++) {
+		struct slot_range range = decide_slot(rejoin, old, slot);
+
+		yielded_count +=
+		    slot_table_serves(old, slot) && range.state != SLOTS_SERVED;
+		if (range.epoch == run.epoch && range.state == run.state) {
+			run.last = range.last;
+			continue;
+		}
+		if (run.epoch > 0)
+			slot_table_set(table, &run);
+		run = range;
+	}
+	if (run.epoch > 0)
+		slot_table_set(table, &run);
+	if (yielded_count > 0)
+		(void)kvctl_say(EXIT_DONE,
+		    "note: shard %u yields %u slots, whose owner has changed "
+		    "since its backup",
+		    rejoin->number, yielded_count);
+	return table;
+}
+
+/* Changes */
+
+/*
+ * Returns the shard whose settings this one gets, or NULL. A restored shard 1
+ * keeps its own, because it is their source.
+ */
+static const struct shard_link *
+find_source(const struct rejoin *rejoin)
+{
+	bool is_empty = rejoin->own->info.table == NULL;
+
+	for (size_t i = 0; i < rejoin->deployment.count; i++) {
+		const struct shard_link *link = &rejoin->deployment.shards[i];
+
+		if (rejoin->own->state == SHARD_WAITING &&
+		    is_other(rejoin, link) && link->state == SHARD_UP &&
+		    (is_empty || link->number == 1))
+			return link;
+	}
+	return NULL;
+}
+
+static enum exit_code
+fail_unfinished(const struct shard_link *link, const struct error *err)
+{
+	if (err != NULL)
+		(void)shard_link_fail(link, err);
+	return kvctl_say(EXIT_OUTCOME_UNKNOWN,
+	    "the shard has not rejoined yet; run the same command again");
+}
+
+static enum exit_code
+write_rejoined(struct rejoin *rejoin, json_t *changes)
+{
+	struct deployment *deployment = &rejoin->deployment;
+	const struct shard_link *source = find_source(rejoin);
+	const struct shard_link *own = rejoin->own;
+	const struct shard_info *row;
+	struct shard_info info;
+	struct error err;
+
+	shard_info_copy(&own->info, &info);
+	slot_table_close(info.table);
+	info.table = decide_table(rejoin);
+	shard_map_put(&deployment->map, &info);
+	row = shard_map_find(&deployment->map, rejoin->number);
+	for (size_t i = 0; i < deployment->count; i++) {
+		const struct shard_link *link = &deployment->shards[i];
+
+		if (is_other(rejoin, link) && link->state != SHARD_DOWN &&
+		    shard_write_row(link, row, &err) != STATUS_OK)
+			return fail_unfinished(link, &err);
+	}
+	if (source != NULL &&
+	    shard_sync_copy(source, own, 1,
+		own->info.table == NULL ? SETTING_KIND_COUNT
+					: SETTING_USERS + 1,
+		changes) != EXIT_DONE)
+		return fail_unfinished(own, NULL);
+	if (shard_write_map(own, &deployment->map, &err) != STATUS_OK ||
+	    shard_write_table(own, row->table, &err) != STATUS_OK)
+		return fail_unfinished(own, &err);
+	return EXIT_DONE;
+}
+
+static enum exit_code
+check_own_addresses(struct rejoin *rejoin)
+{
+	const struct deployment *deployment = &rejoin->deployment;
+	struct shard_link *own = rejoin->own;
+	bool is_remote =
+	    shard_addresses_are_remote(deployment->shards, deployment->count);
+
+	if (own->number == 0)
+		memcpy(own->info.contact,
+		    shard_map_find(&deployment->map, rejoin->number)->contact,
+		    SHARD_CONTACT_BYTES);
+	own->number = rejoin->number;
+	shard_addresses_set_contact(own, is_remote);
+	return deployment->map.count > 1
+	    ? shard_addresses_check(own, rejoin->kvctl, is_remote)
+	    : EXIT_DONE;
+}
+
+static enum exit_code
+check_permissions(const struct rejoin *rejoin)
+{
+	const struct shard_link *source = find_source(rejoin);
+	enum exit_code code = EXIT_DONE;
+
+	/* Without targets, only the permission is checked. */
+	for (size_t i = 0; code == EXIT_DONE && i < rejoin->deployment.count;
+	     i++)
+		if (rejoin->deployment.shards[i].state != SHARD_DOWN)
+			code = shard_sync_check(
+			    &rejoin->deployment.shards[i], NULL, 0);
+	return code == EXIT_DONE && source != NULL
+	    ? shard_sync_check(source, rejoin->own, 1)
+	    : code;
+}
+
+static enum exit_code
+check_rejoin(struct rejoin *rejoin)
+{
+	enum exit_code code = check_own_store(rejoin);
+
+	if (code == EXIT_DONE)
+		code = check_other_shards(rejoin);
+	if (code == EXIT_DONE)
+		code = check_old_instance(rejoin);
+	if (code == EXIT_DONE)
+		code = check_own_addresses(rejoin);
+	if (code == EXIT_DONE)
+		code = check_permissions(rejoin);
+	if (code != EXIT_DONE || rejoin->own->info.table != NULL ||
+	    arguments_has(rejoin->kvctl->arguments, OPTION_YES))
+		return code;
+	return kvctl_say(EXIT_REFUSED,
+	    "this gives up all keys of shard %u%s for good, and its slots "
+	    "start empty; to do that, add --yes",
+	    rejoin->number,
+	    rejoin->number == 1 ? ", and all databases other than 0," : "");
+}
+
+enum exit_code
+kvctl_shard_rejoin(const struct kvctl *kvctl)
+{
+	struct rejoin rejoin = {.kvctl = kvctl};
+	enum exit_code code = parse_options(&rejoin);
+	json_t *changes = json_array();
+
+	if (code == EXIT_DONE)
+		code = deployment_open_at_words(kvctl, &rejoin.deployment);
+	if (code == EXIT_DONE) {
+		rejoin.own = deployment_addressed(&rejoin.deployment);
+		code = check_rejoin(&rejoin);
+	}
+	if (code == EXIT_DONE)
+		code = write_rejoined(&rejoin, changes);
+	if (code == EXIT_DONE)
+		code = shard_status_verify(kvctl, changes, rejoin.number);
+	deployment_deinit(&rejoin.deployment);
+	json_decref(changes);
+	return code;
+}

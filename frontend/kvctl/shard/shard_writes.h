@@ -1,0 +1,27 @@
+/*
+ * shard_writes - stores slot tables and the rows of maps.
+ */
+#ifndef FRONTEND_KVCTL_SHARD_SHARD_WRITES_H
+#define FRONTEND_KVCTL_SHARD_SHARD_WRITES_H
+
+#include "frontend/kvctl/shard/shard_link.h"
+
+/*
+ * Stores the table, unless the shard has it. Returns STATUS_CONFLICT if another
+ * table has been stored since the link's last report.
+ */
+enum status shard_write_table(const struct shard_link *link,
+    const struct slot_table *table, struct error *err) MUST_CHECK;
+
+/* Stores all rows of the map, atomically. */
+enum status shard_write_map(const struct shard_link *link,
+    const struct shard_map *map, struct error *err) MUST_CHECK;
+
+/*
+ * Stores one row. Returns STATUS_CONFLICT if the stored row names an instance
+ * that is neither the one in the link's last report nor the new one.
+ */
+enum status shard_write_row(const struct shard_link *link,
+    const struct shard_info *row, struct error *err) MUST_CHECK;
+
+#endif
