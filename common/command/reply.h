@@ -65,7 +65,8 @@ struct reply_group {
 /*
  * Returns true if a group failed at a limit of the store, on a value that
  * cannot be read, or on a key of another shard. Such a failure aborts a
- * transaction, so this is part of the format. `is_overwrite`: the failed command is an OVERWRITE.
+ * transaction, so this is part of the format. `is_overwrite`: the failed
+ * command is an OVERWRITE.
  */
 bool
 group_hit_limit(enum group_result result, uint8_t reason, bool is_overwrite);

@@ -161,8 +161,8 @@ stream_search_step(
 	bool is_end = true;
 
 	/*
-	 * A new storaged may have a store that was copied from a peer, and a new
-	 * slot table may reveal streams that were hidden.
+	 * A new storaged may have a store that was copied from a peer, and a
+	 * new slot table may reveal streams that were hidden.
 	 */
 	if (incarnation != search->incarnation ||
 	    slots_version != search->slots_version ||

@@ -14,7 +14,7 @@ $(call library,frontend/kvctl,\
     connect/client_config.c connect/control.c connect/node_client.c \
     connect/redis_login.c connect/sink.c \
     data/data_verbs.c data/delete_verb.c data/watch_command.c \
-    data/watch_verb.c \
+    data/merged_scan.c data/watch_verb.c \
     db/cluster_log.c db/db_verbs.c db/dump_verb.c \
     export/export_redis.c export/export_switch.c export/export_verb.c \
     export/export_json.c export/export_libraries.c export/export_pipe.c \
@@ -35,7 +35,7 @@ $(call library,frontend/kvctl,\
     node/node_verbs.c node/table_verbs.c node/user_verbs.c \
     shard/deployment.c shard/shard_addresses.c shard/shard_init.c shard/shard_link.c \
     shard/shard_problems.c shard/shard_rejoin.c shard/shard_settings.c \
-    shard/shard_status.c shard/shard_sync.c shard/shard_writes.c \
+    shard/shard_status.c shard/shard_sync.c shard/shard_writes.c shard/shard_selection.c \
     trace/follow.c trace/top_counts.c trace/top_model.c trace/top_report.c \
     trace/top_verb.c trace/trace_line.c trace/trace_verb.c,common/base common/revision common/log\
     common/shard common/codec common/os common/loop common/ipc config\

@@ -278,7 +278,7 @@ is_for_all(const struct command *command)
 	    command->key.size + command->value.size == 0;
 }
 
-/* Returns false, with the reason in its reply, if the step has a foreign key. */
+/* Returns false, with the reason in its reply, for a foreign key. */
 static __attribute__((noinline)) bool
 is_owned(struct state *state, struct step *step)
 {

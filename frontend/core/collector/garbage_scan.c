@@ -55,7 +55,7 @@ enum verdict {
 	 * entry, which setting the clock back would revive.
 	 */
 	VERDICT_EXPIRED,
-	VERDICT_FOREIGN, /* like EXPIRED, but this shard may not write the key */
+	VERDICT_FOREIGN, /* expired, but this shard may not write the key */
 	VERDICT_HELD, /* expired, by a clock that may be wrong */
 };
 

@@ -242,13 +242,10 @@ node_client_probe(const struct kvctl *kvctl, struct error *err)
 	return err->code;
 }
 
-/*
- * A read of what turns out to be no string asks for types then: earlier
- * releases do not know that, and have nothing else.
- */
-static enum status
-call_typed(struct node_client *node, const struct frame_request *request,
-    struct frame_reply *reply, struct error *err)
+enum status
+node_client_call_typed(struct node_client *node,
+    const struct frame_request *request, struct frame_reply *reply,
+    struct error *err)
 {
 	enum status status = node_client_call(node, request, reply, err);
 	struct frame_request typed = *request;
@@ -270,7 +267,8 @@ node_client_ask(const struct kvctl *kvctl, const struct frame_request *request,
 
 	if (code != EXIT_DONE)
 		return code;
-	if (call_typed(*kvctl->node, request, reply, &err) == STATUS_OK)
+	if (node_client_call_typed(*kvctl->node, request, reply, &err) ==
+	    STATUS_OK)
 		return EXIT_DONE;
 	return err.code == STATUS_NOT_FOUND ? kvctl_not_found()
 					    : kvctl_fail(&err);
@@ -414,7 +412,8 @@ node_scan_next(struct node_scan *scan, const struct kvctl *kvctl,
 
 	*moving_bound(&scan->request) = buffer_slice(&scan->next);
 	do {
-		status = call_typed(*kvctl->node, &scan->request, out, err);
+		status = node_client_call_typed(
+		    *kvctl->node, &scan->request, out, err);
 		if (scan->is_patient && status == STATUS_UNAVAILABLE &&
 		    out->failure.retry_after_ms > 0)
 			status = STATUS_BUSY;
@@ -426,11 +425,10 @@ node_scan_next(struct node_scan *scan, const struct kvctl *kvctl,
 }
 
 bool
-node_scan_leave_out(
-    struct node_scan *scan, const struct kvctl *kvctl, struct frame_reply *out)
+node_scan_skip(struct node_scan *scan, const struct kvctl *kvctl,
+    struct frame_reply *out, struct frame_entry *skipped)
 {
 	struct frame_request request = scan->request;
-	struct frame_entry entry;
 	struct error err;
 
 	if (out->failure.status != FRAME_STATUS_TOO_LARGE)
@@ -438,10 +436,8 @@ node_scan_leave_out(
 	request.flags |= FRAME_KEYS_ONLY | FRAME_WITH_TYPES;
 	request.count_max = 1;
 	if (node_client_call(*kvctl->node, &request, out, &err) != STATUS_OK ||
-	    !frame_reply_next_entry(&out->list, &entry))
+	    !frame_reply_next_entry(&out->list, skipped))
 		return false;
-	kvctl_say_bytes("skipped, too large for a reply: ", entry.key);
-	scan->left_out_type = entry.type;
 	buffer_replace(&scan->next, out->next);
 	return true;
 }

@@ -17,6 +17,7 @@
 struct client;
 struct failover;
 struct node_client;
+struct frame_entry;
 struct frame_reply;
 
 /*
@@ -59,12 +60,19 @@ enum status
 node_client_call(struct node_client *node, const struct frame_request *request,
     struct frame_reply *out, struct error *err) MUST_CHECK;
 
+/*
+ * Like node_client_call(), but repeats a read of a collection with
+ * FRAME_WITH_TYPES, which the releases without collections do not know.
+ */
+enum status node_client_call_typed(struct node_client *node,
+    const struct frame_request *request, struct frame_reply *reply,
+    struct error *err) MUST_CHECK;
+
 /* The keys that the command line names, page by page. */
 struct node_scan {
 	struct frame_request request; /* zeroed: whole entries, forwards */
 	bool is_patient; /* while no node can know what is newest, too */
 	struct buffer next; /* where the next page begins */
-	uint8_t left_out_type; /* of the last value that was too large */
 };
 
 /* Begins to read them from the first one on. */
@@ -77,11 +85,14 @@ enum status node_scan_next(struct node_scan *scan, const struct kvctl *kvctl,
 
 /*
  * Returns true if the next page failed because its first value is too large for
- * any reply. In that case it prints a warning, and the scan continues after
- * that value.
+ * any reply. *skipped then has its key and type, and the scan continues after
+ * it.
  */
-bool node_scan_leave_out(
-    struct node_scan *scan, const struct kvctl *kvctl, struct frame_reply *out);
+bool node_scan_skip(struct node_scan *scan, const struct kvctl *kvctl,
+    struct frame_reply *out, struct frame_entry *skipped);
+
+/* Begins the warning about such a key. */
+#define NODE_SCAN_SKIPPED_TEXT "skipped, too large for a reply: "
 
 /*
  * Returns true, after waiting, if the node did nothing and asked for a delayed

@@ -13,6 +13,8 @@
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/output.h"
+#include "frontend/kvctl/data/merged_scan.h"
+#include "frontend/kvctl/shard/shard_selection.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
@@ -268,6 +270,22 @@ print_values(const struct kvctl *kvctl, struct frame_reply *reply,
 	return code;
 }
 
+/* Requests the keys that are left, or only the first if `is_one_by_one`. */
+static enum status
+request_values(const struct kvctl *kvctl, const struct frame_request *left,
+    bool is_one_by_one, struct frame_reply *reply, struct error *err)
+{
+	struct frame_request request = *left;
+	struct slice rest = left->list;
+	struct slice key;
+
+	if (is_one_by_one && frame_list_next_key(&rest, &key)) {
+		request.count = 1;
+		request.list.size -= rest.size;
+	}
+	return node_client_call_typed(*kvctl->node, &request, reply, err);
+}
+
 /* A line for each key that is there, as those of a scan. */
 static enum exit_code
 get_several(const struct kvctl *kvctl)
@@ -278,13 +296,22 @@ get_several(const struct kvctl *kvctl)
 	struct buffer list = {0};
 	enum exit_code code = data_take_keys(kvctl, frame_list_add_key, &list);
 	enum exit_code found = EXIT_DONE;
-	struct frame_reply reply;
+	bool spans_shards = false;
 
 	request.list = buffer_slice(&list);
+	if (code == EXIT_DONE)
+		code = node_client_open(kvctl);
 	while (code == EXIT_DONE && request.count > 0) {
-		code = node_client_ask(kvctl, &request, &reply);
-		if (code == EXIT_DONE &&
-		    print_values(kvctl, &reply, &request) != EXIT_DONE)
+		struct frame_reply reply;
+		struct error err;
+		enum status status =
+		    request_values(kvctl, &request, spans_shards, &reply, &err);
+
+		if (status == STATUS_CROSS_SLOT && !spans_shards)
+			spans_shards = true;
+		else if (status != STATUS_OK)
+			code = kvctl_fail(&err);
+		else if (print_values(kvctl, &reply, &request) != EXIT_DONE)
 			found = EXIT_NOT_FOUND;
 	}
 	buffer_deinit(&list);
@@ -381,34 +408,37 @@ note_pattern(struct slice prefix)
 		    (int)prefix.size, (const char *)prefix.data);
 }
 
-/* Prints page by page; what is printed was read, whatever comes next. */
+/* Prints entry by entry; what is printed was read, whatever comes next. */
 static enum exit_code
-print_scan(const struct kvctl *kvctl, struct node_scan *scan, uint64_t limit)
+print_scan(const struct kvctl *kvctl, struct shard_selection *shards,
+    uint8_t flags, uint64_t limit)
 {
-	bool has_values = !(scan->request.flags & FRAME_KEYS_ONLY);
-	struct frame_reply reply = {.more = true};
-	enum exit_code code = node_client_open(kvctl);
+	struct merged_scan *scan = merged_scan_create(shards, flags);
+	enum merged_result result = MERGED_ENTRY;
+	enum exit_code code = EXIT_DONE;
 	bool is_whole = true;
 	uint64_t left = limit;
-	struct error err;
 
-	while (code == EXIT_DONE && reply.more && left > 0 && !ferror(stdout)) {
+	while (code == EXIT_DONE && result != MERGED_END && left > 0 &&
+	    !ferror(stdout)) {
 		struct frame_entry entry;
+		struct error err;
 
-		scan->request.count_max = left < FRAME_SCAN_COUNT_DEFAULT
-		    ? (uint32_t)left
-		    : FRAME_SCAN_COUNT_DEFAULT;
-		if (node_scan_next(scan, kvctl, &reply, &err) != STATUS_OK) {
-			is_whole = false;
-			if (node_scan_leave_out(scan, kvctl, &reply))
-				continue;
+		if (merged_scan_next(scan, left, &entry, &result, &err) !=
+		    STATUS_OK) {
 			code = kvctl_fail(&err);
-			break;
+		} else if (result == MERGED_ENTRY) {
+			print_entry(
+			    kvctl, &entry, (flags & FRAME_KEYS_ONLY) == 0);
+			left--;
+		} else if (result == MERGED_TOO_LARGE) {
+			kvctl_say_bytes(NODE_SCAN_SKIPPED_TEXT, entry.key);
+			is_whole = false;
 		}
-		while (frame_reply_next_entry(&reply.list, &entry))
-			print_entry(kvctl, &entry, has_values);
-		left -= reply.count;
 	}
+	merged_scan_close(scan);
+	if (code == EXIT_DONE)
+		code = shard_selection_confirm(shards);
 	if (code == EXIT_DONE && left == limit && is_whole)
 		note_pattern(buffer_slice(&kvctl->keys.prefix));
 	return code == EXIT_DONE && !is_whole ? EXIT_REFUSED : code;
@@ -419,8 +449,9 @@ kvctl_scan(const struct kvctl *kvctl)
 {
 	const char *const *options = kvctl->arguments->options;
 	struct slice prefix = buffer_slice(&kvctl->keys.prefix);
-	struct node_scan scan = {0};
+	struct shard_selection shards;
 	uint64_t limit = UINT64_MAX;
+	uint8_t flags = 0;
 	enum exit_code code;
 	struct error err;
 
@@ -428,15 +459,19 @@ kvctl_scan(const struct kvctl *kvctl)
 	    value_parse_count(options[OPTION_LIMIT], &limit, &err) != STATUS_OK)
 		return kvctl_say(EXIT_MISUSED, "--limit %s", err.text);
 	if (options[OPTION_KEYS] != NULL)
-		scan.request.flags = FRAME_KEYS_ONLY;
+		flags = FRAME_KEYS_ONLY;
 	if (options[OPTION_REVERSE] != NULL)
-		scan.request.flags |= FRAME_REVERSE;
-	node_scan_init(&scan, kvctl);
-	code = print_scan(kvctl, &scan, limit);
-	node_scan_deinit(&scan);
+		flags |= FRAME_REVERSE;
+	code = shard_selection_open(kvctl, false, &shards);
+	if (code == EXIT_DONE)
+		code = print_scan(kvctl, &shards, flags, limit);
 	/* No line must not be taken for no keys. */
 	if (code == EXIT_UNREACHABLE && prefix.size > 0)
 		kvctl_say_bytes(
 		    "the listing is incomplete for the prefix ", prefix);
+	else if (code != EXIT_DONE && shards.has_every_shard)
+		(void)kvctl_say(code,
+		    "the listing is incomplete; --shard N lists one shard");
+	shard_selection_deinit(&shards);
 	return code;
 }

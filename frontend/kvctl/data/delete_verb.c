@@ -18,6 +18,7 @@
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/cli/progress.h"
+#include "frontend/kvctl/shard/shard_selection.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
@@ -35,7 +36,9 @@ struct group {
 
 struct sweep {
 	const struct kvctl *kvctl;
-	struct node_scan scan; /* of the keys alone */
+	struct shard_selection shards;
+	const struct selected_shard *shard; /* the current one */
+	struct node_scan scan; /* of its keys alone */
 	struct group groups[GROUPS];
 	uint64_t counted; /* before the question; 0: none was asked */
 	uint64_t unknown; /* keys that a lost answer was about */
@@ -70,6 +73,23 @@ add_deletion(struct buffer *list, struct slice key)
 	frame_list_add_command(list, &command);
 }
 
+static enum exit_code
+send_deletions(const struct kvctl *kvctl, const struct frame_request *request,
+    struct frame_reply *reply)
+{
+	enum exit_code code = node_client_open(kvctl);
+	struct error err;
+
+	if (code != EXIT_DONE ||
+	    node_client_call(*kvctl->node, request, reply, &err) == STATUS_OK)
+		return code;
+	if (err.code != STATUS_CROSS_SLOT)
+		return kvctl_fail(&err);
+	return kvctl_say(EXIT_REFUSED,
+	    "nothing was deleted: keys on different shards cannot be deleted "
+	    "atomically; delete them one at a time");
+}
+
 /* Several keys, together or not at all. */
 static enum exit_code
 delete_keys(const struct kvctl *kvctl)
@@ -84,7 +104,7 @@ delete_keys(const struct kvctl *kvctl)
 
 	request.list = buffer_slice(&list);
 	if (code == EXIT_DONE)
-		code = node_client_ask(kvctl, &request, &reply);
+		code = send_deletions(kvctl, &request, &reply);
 	if (code != EXIT_DONE)
 		reply.list = SLICE_EMPTY;
 	while (frame_reply_next_result(&reply.list, &result) &&
@@ -111,8 +131,8 @@ static enum status
 next_keys(struct sweep *sweep, struct frame_reply *reply, struct error *err)
 {
 	do {
-		if (node_scan_next(&sweep->scan, sweep->kvctl, reply, err) !=
-		    STATUS_OK)
+		if (node_scan_next(&sweep->scan, &sweep->shard->kvctl, reply,
+			err) != STATUS_OK)
 			return err->code;
 	} while (reply->count == 0 && reply->more);
 	return STATUS_OK;
@@ -128,7 +148,6 @@ count_keys(struct sweep *sweep, struct error *err)
 			return err->code;
 		sweep->counted += reply.count;
 	}
-	node_scan_init(&sweep->scan, sweep->kvctl);
 	return STATUS_OK;
 }
 
@@ -161,7 +180,7 @@ take_result(struct sweep *sweep, struct group *group, uint64_t end_ms,
 	struct frame_result result;
 	struct frame_reply reply;
 	enum status status = client_receive(
-	    node_client_connection(*sweep->kvctl->node), &reply, err);
+	    node_client_connection(*sweep->shard->kvctl.node), &reply, err);
 
 	if (node_client_waits(status, &reply, end_ms))
 		return STATUS_OK;
@@ -193,7 +212,8 @@ delete_groups(struct sweep *sweep, struct error *err)
 
 			if (group->count == 0)
 				continue;
-			client_send(node_client_connection(*sweep->kvctl->node),
+			client_send(
+			    node_client_connection(*sweep->shard->kvctl.node),
 			    &request);
 			sent++;
 		}
@@ -217,7 +237,6 @@ delete_all(struct sweep *sweep, struct error *err)
 	enum status status = STATUS_OK;
 	bool more = true;
 
-	sweep->progress.started_ms = moment_ms();
 	while (more && status == STATUS_OK) {
 		status = gather(sweep, &more, err);
 		if (status == STATUS_OK)
@@ -226,6 +245,23 @@ delete_all(struct sweep *sweep, struct error *err)
 	}
 	progress_clear();
 	return status;
+}
+
+/* Runs `visit` on each shard in turn, with a scan from the first key on. */
+static enum status
+visit_shards(struct sweep *sweep,
+    enum status (*visit)(struct sweep *sweep, struct error *err),
+    struct error *err)
+{
+	sweep->progress.started_ms = moment_ms();
+	for (size_t i = 0; i < sweep->shards.count; i++) {
+		sweep->shard = &sweep->shards.shards[i];
+		sweep->scan.request.is_local = sweep->shard->number != 0;
+		node_scan_init(&sweep->scan, sweep->kvctl);
+		if (visit(sweep, err) != STATUS_OK)
+			return selected_shard_wrap(sweep->shard, err);
+	}
+	return STATUS_OK;
 }
 
 /* "7 keys begin with cart:" */
@@ -281,12 +317,10 @@ print_outcome(const struct sweep *sweep)
 	output_json(object);
 }
 
-/* Reports the error, and what is known about the keys. */
+/* After a failure with that exit code, reports what is known about the keys. */
 static enum exit_code
-tell_failure(const struct sweep *sweep, const struct error *err)
+tell_failure(const struct sweep *sweep, enum exit_code code)
 {
-	enum exit_code code = kvctl_fail(err);
-
 	if (sweep->progress.keys == 0 && sweep->unknown == 0)
 		return code;
 	print_outcome(sweep);
@@ -307,8 +341,11 @@ run_sweep(struct sweep *sweep, struct slice prefix)
 	struct error err;
 
 	if (is_dry || !arguments_has(arguments, OPTION_YES)) {
-		if (count_keys(sweep, &err) != STATUS_OK)
-			return kvctl_fail(&err);
+		code = visit_shards(sweep, count_keys, &err) == STATUS_OK
+		    ? shard_selection_confirm(&sweep->shards)
+		    : kvctl_fail(&err);
+		if (code != EXIT_DONE)
+			return code;
 		if (is_dry && sweep->kvctl->is_json) {
 			output_json(json_pack("{s:I}", "would_delete",
 			    (json_int_t)sweep->counted));
@@ -324,8 +361,11 @@ run_sweep(struct sweep *sweep, struct slice prefix)
 		if (code != EXIT_DONE)
 			return code;
 	}
-	if (delete_all(sweep, &err) != STATUS_OK)
-		return tell_failure(sweep, &err);
+	code = visit_shards(sweep, delete_all, &err) == STATUS_OK
+	    ? shard_selection_confirm(&sweep->shards)
+	    : kvctl_fail(&err);
+	if (code != EXIT_DONE)
+		return tell_failure(sweep, code);
 	print_outcome(sweep);
 	return EXIT_DONE;
 }
@@ -349,10 +389,10 @@ delete_prefix(const struct kvctl *kvctl)
 		return kvctl_misuse(kvctl,
 		    "an empty prefix matches all keys; to delete them all, use "
 		    "redis-cli -p 9090 flushdb");
-	node_scan_init(&sweep.scan, kvctl);
-	code = node_client_open(kvctl);
+	code = shard_selection_open(kvctl, false, &sweep.shards);
 	if (code == EXIT_DONE)
 		code = run_sweep(&sweep, prefix);
+	shard_selection_deinit(&sweep.shards);
 	node_scan_deinit(&sweep.scan);
 	for (size_t i = 0; i < GROUPS; i++)
 		buffer_deinit(&sweep.groups[i].list);
@@ -370,6 +410,8 @@ kvctl_delete(const struct kvctl *kvctl)
 		return kvctl_misuse(kvctl, "KEY or --prefix TEXT is required");
 	if (arguments_has(arguments, OPTION_DRY_RUN))
 		return kvctl_misuse(kvctl, "--dry-run requires --prefix");
+	if (arguments_has(arguments, OPTION_SHARD))
+		return kvctl_misuse(kvctl, "--shard requires --prefix");
 	if (kvctl->word_count == 1)
 		return delete_key(kvctl);
 	if (arguments_has(arguments, OPTION_IF_SEQUENCE))

@@ -12,6 +12,7 @@
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/data/watch_command.h"
+#include "frontend/kvctl/shard/shard_selection.h"
 #include "frontend/protocol/frame_format.h"
 
 /* The interval of checking that the output still has a reader. */
@@ -202,7 +203,12 @@ follow(struct watch *watch)
 			status = take(watch, &event, &err);
 		if (status == STATUS_OK || status == STATUS_TIMEOUT)
 			continue;
-		code = kvctl_fail(&err);
+		code = status != STATUS_CROSS_SLOT
+		    ? kvctl_fail(&err)
+		    : kvctl_say(EXIT_REFUSED,
+			  "a watch covers one shard: use a prefix with a whole "
+			  "hash tag, such as {user:7}, or watch each shard "
+			  "with --shard N");
 		if (watch->is_begun && buffer_size(place) > 0)
 			fprintf(stderr, "kvctl: to resume, use --after %.*s\n",
 			    (int)buffer_size(place),
@@ -212,16 +218,33 @@ follow(struct watch *watch)
 	return EXIT_DONE;
 }
 
+static enum exit_code
+watch_shard(struct watch *watch, const struct kvctl *kvctl, bool is_local)
+{
+	const char *after = kvctl->arguments->options[OPTION_AFTER];
+	struct failover *nodes = node_client_nodes(kvctl);
+	enum exit_code code;
+
+	failover_init_like(&watch->values, nodes);
+	event_reader_init(&watch->reader, nodes,
+	    buffer_slice(&kvctl->keys.prefix),
+	    slice_of_string(after != NULL ? after : ""));
+	watch->reader.database = kvctl->database;
+	watch->reader.is_local = is_local;
+	code = follow(watch);
+	event_reader_deinit(&watch->reader);
+	failover_deinit(&watch->values);
+	return code;
+}
+
 enum exit_code
 kvctl_watch(const struct kvctl *kvctl)
 {
-	const char *const *options = kvctl->arguments->options;
-	const char *after = options[OPTION_AFTER];
 	struct frame_request hello = {.opcode = FRAME_OPCODE_INFO};
 	struct watch watch = {.kvctl = kvctl,
-	    .command = options[OPTION_EXEC],
+	    .command = kvctl->arguments->options[OPTION_EXEC],
 	    .left = UINT64_MAX};
-	struct failover *nodes;
+	struct shard_selection shards;
 	struct frame_reply reply;
 	struct error err;
 	enum exit_code code;
@@ -237,14 +260,11 @@ kvctl_watch(const struct kvctl *kvctl)
 	code = node_client_ask(kvctl, &hello, &reply);
 	if (code != EXIT_DONE)
 		return code;
-	nodes = node_client_nodes(kvctl);
-	failover_init_like(&watch.values, nodes);
-	event_reader_init(&watch.reader, nodes,
-	    buffer_slice(&kvctl->keys.prefix),
-	    slice_of_string(after != NULL ? after : ""));
-	watch.reader.database = kvctl->database;
-	code = follow(&watch);
-	event_reader_deinit(&watch.reader);
-	failover_deinit(&watch.values);
+	if (!arguments_has(kvctl->arguments, OPTION_SHARD))
+		return watch_shard(&watch, kvctl, false);
+	code = shard_selection_open(kvctl, false, &shards);
+	if (code == EXIT_DONE)
+		code = watch_shard(&watch, &shards.shards[0].kvctl, true);
+	shard_selection_deinit(&shards);
 	return code;
 }

@@ -16,6 +16,7 @@
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/connect/redis_login.h"
 #include "frontend/kvctl/loader/import_run.h"
+#include "frontend/kvctl/shard/shard_selection.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/migration/redis_export.h"
 #include "frontend/migration/redis_source.h"
@@ -257,6 +258,10 @@ export_redis_run(const struct kvctl *kvctl)
 	}
 	/* This request also finds out which user the node accepts. */
 	code = node_client_ask(kvctl, &hello, &reply);
+	if (code == EXIT_DONE)
+		code = shard_selection_refuse(kvctl,
+		    "an export to a running Redis needs a single shard; export "
+		    "an RDB file instead, with kvctl export FILE.rdb");
 	if (code == EXIT_DONE) {
 		options.nodes = node_client_nodes(kvctl);
 		run.export = redis_export_create(&options);

@@ -47,11 +47,13 @@ write_page(
 }
 
 static enum status
-record_left_out(struct export_scan *scan, struct error *err)
+record_left_out(struct export_scan *scan, const struct frame_entry *skipped,
+    struct error *err)
 {
-	enum value_type type = (enum value_type)scan->pages.left_out_type;
+	enum value_type type = (enum value_type)skipped->type;
 	struct export_writer *writer = scan->source->writer;
 
+	kvctl_say_bytes(NODE_SCAN_SKIPPED_TEXT, skipped->key);
 	(void)kvctl_say(EXIT_REFUSED,
 	    "to get this %s, upgrade the node, or read %s",
 	    value_type_name(type), type_json(type)->read_hint);
@@ -70,6 +72,7 @@ scan_database(
     struct export_scan *scan, struct frame_reply *reply, struct error *err)
 {
 	const struct kvctl *kvctl = scan->source->kvctl;
+	struct frame_entry skipped;
 
 	do {
 		enum status status =
@@ -86,8 +89,8 @@ scan_database(
 			continue;
 		}
 		if (status != STATUS_OK &&
-		    node_scan_leave_out(&scan->pages, kvctl, reply)) {
-			if (record_left_out(scan, err) != STATUS_OK)
+		    node_scan_skip(&scan->pages, kvctl, reply, &skipped)) {
+			if (record_left_out(scan, &skipped, err) != STATUS_OK)
 				return err->code;
 			continue;
 		}

@@ -7,6 +7,7 @@
 #include "frontend/kvctl/export/export_redis.h"
 #include "frontend/kvctl/export/export_writer.h"
 #include "frontend/kvctl/loader/import_run.h"
+#include "frontend/kvctl/shard/shard_selection.h"
 #include "frontend/migration/function_libraries.h"
 #include "frontend/migration/node_link.h"
 #include "frontend/protocol/frame_format.h"
@@ -17,6 +18,7 @@
 /* One attempt to read a snapshot. */
 struct attempt {
 	struct export_source *source;
+	const struct selected_shard *shard; /* the current one */
 	bool has_libraries; /* the export includes them */
 	struct function_libraries libraries;
 	struct frame_reply reply;
@@ -43,7 +45,7 @@ static enum status
 read_libraries(const struct attempt *attempt, struct function_libraries *out,
     struct error *err)
 {
-	const struct kvctl *kvctl = attempt->source->kvctl;
+	const struct kvctl *kvctl = &attempt->source->shards->shards[0].kvctl;
 	struct node_link node = {.consistency = kvctl->consistency};
 	enum status status;
 
@@ -71,23 +73,38 @@ confirm_libraries(struct attempt *attempt, struct error *err)
 	    : status;
 }
 
+/* Returns true if the shard has the key after which the export resumes. */
+static bool
+has_resume_key(
+    const struct export_source *source, const struct selected_shard *shard)
+{
+	struct slice key = buffer_slice(&source->resume_key);
+
+	return key.size > 0 &&
+	    selected_shard_serves(
+		shard, source->database, slice_of(key.data, key.size - 1));
+}
+
 /* Receives the first reply. It waits for a node that can serve the read. */
 static enum status
 request_snapshot(struct attempt *attempt, struct error *err)
 {
 	const struct export_source *source = attempt->source;
-	const struct kvctl *kvctl = source->kvctl;
+	const struct kvctl *kvctl = &attempt->shard->kvctl;
 	struct frame_request request = {.opcode = FRAME_OPCODE_EXPORT,
+	    .is_local = attempt->shard->number != 0,
 	    .flags = frame_consistency_flag(kvctl->consistency),
 	    .database = (uint8_t)source->database,
-	    .value = buffer_slice(&source->resume_key),
 	    .start = buffer_slice(&kvctl->keys.start),
 	    .end = buffer_slice(&kvctl->keys.end)};
 	uint64_t end_ms = moment_ms() + kvctl->timeout_ms;
 	struct frame_reply *reply = &attempt->reply;
 	enum status status;
 
-	if (!arguments_has(kvctl->arguments, OPTION_DB))
+	if (has_resume_key(source, attempt->shard))
+		request.value = buffer_slice(&source->resume_key);
+	if (!arguments_has(kvctl->arguments, OPTION_DB) &&
+	    attempt->shard->number <= 1)
 		request.flags |= FRAME_ALL_DATABASES;
 	do {
 		status = node_client_call(*kvctl->node, &request, reply, err);
@@ -102,7 +119,7 @@ request_snapshot(struct attempt *attempt, struct error *err)
 static enum status
 receive_reply(struct attempt *attempt, struct error *err)
 {
-	const struct kvctl *kvctl = attempt->source->kvctl;
+	const struct kvctl *kvctl = &attempt->shard->kvctl;
 	enum status status =
 	    client_receive_event(node_client_connection(*kvctl->node),
 		moment_ns_after(kvctl->timeout_ms), &attempt->reply, err);
@@ -145,6 +162,13 @@ write_snapshot(struct attempt *attempt, struct error *err)
 			if (item.kind == FRAME_EXPORT_END)
 				return check_forbidden(
 				    source, item.database, err);
+			/* The user could read database 0 on other shards. */
+			if (item.kind == FRAME_EXPORT_FORBIDDEN &&
+			    item.database == 0 && source->shards->count > 1)
+				return error_set(err, STATUS_INVALID,
+				    "forbidden: %.*s; see kvctl shard sync",
+				    TEXT_SHOWN(
+					item.value, ERROR_TEXT_BYTES_MAX));
 			if (item.kind == FRAME_EXPORT_FORBIDDEN)
 				record_forbidden(source, item.value);
 			if (export_writer_add(source->writer, &item, err) !=
@@ -157,26 +181,51 @@ write_snapshot(struct attempt *attempt, struct error *err)
 }
 
 static enum status
-run_attempt(struct attempt *attempt, struct error *err)
+read_shard(struct attempt *attempt, struct error *err)
 {
-	struct export_source *source = attempt->source;
-	struct export_writer *writer = source->writer;
-
-	if (read_libraries(attempt, &attempt->libraries, err) != STATUS_OK ||
-	    export_writer_begin(writer,
-		writer->is_rdb ? fetch_store_id(source->kvctl) : SLICE_EMPTY,
-		&attempt->libraries, err) != STATUS_OK)
-		return err->code;
-	if (attempt->libraries.is_hidden)
-		export_note_hidden_libraries();
 	if (request_snapshot(attempt, err) != STATUS_OK)
 		return attempt->reply.failure.status ==
 			FRAME_STATUS_UNKNOWN_OPCODE
-		    ? export_source_scan(source, err)
+		    ? export_source_scan(attempt->source, err)
 		    : err->code;
 	return confirm_libraries(attempt, err) == STATUS_OK
 	    ? write_snapshot(attempt, err)
 	    : err->code;
+}
+
+/* Returns how many shards, from shard 1 on, the file does not have in full. */
+static size_t
+count_remaining(const struct export_source *source)
+{
+	for (size_t i = 0; i < source->shards->count; i++)
+		if (has_resume_key(source, &source->shards->shards[i]))
+			return i + 1;
+	return source->shards->count;
+}
+
+static enum status
+run_attempt(struct attempt *attempt, struct error *err)
+{
+	struct export_source *source = attempt->source;
+	struct export_writer *writer = source->writer;
+	const struct selected_shard *shards = source->shards->shards;
+
+	/* A dump of several shards is not that of any one store. */
+	if (read_libraries(attempt, &attempt->libraries, err) != STATUS_OK ||
+	    export_writer_begin(writer,
+		writer->is_rdb && source->shards->count == 1
+		    ? fetch_store_id(&shards[0].kvctl)
+		    : SLICE_EMPTY,
+		&attempt->libraries, err) != STATUS_OK)
+		return err->code;
+	if (attempt->libraries.is_hidden)
+		export_note_hidden_libraries();
+	for (size_t i = count_remaining(source); i-- > 0;) {
+		attempt->shard = &shards[i];
+		if (read_shard(attempt, err) != STATUS_OK)
+			return selected_shard_wrap(attempt->shard, err);
+	}
+	return STATUS_OK;
 }
 
 enum status
@@ -196,7 +245,9 @@ export_source_read(struct export_source *source, struct error *err)
 		    (target->file == NULL && target->size_bytes > 0))
 			return status;
 		import_print("%s; starting over", err->text);
-		failover_disconnect(node_client_nodes(source->kvctl));
+		for (size_t i = 0; i < source->shards->count; i++)
+			failover_disconnect(node_client_nodes(
+			    &source->shards->shards[i].kvctl));
 		if (export_writer_rewind(source->writer, kept_bytes, err) !=
 		    STATUS_OK)
 			return err->code;

@@ -4,6 +4,9 @@
  * The node sends them from one snapshot. If that is lost with the connection,
  * an export to a file starts over. A node before release 0.5.0 is scanned page
  * by page instead, and a value that exceeds its replies is left out.
+ *
+ * Shards are read one after the other, each from its own snapshot. Shard 1 is
+ * last, because it has the other databases, and databases must ascend.
  */
 #ifndef FRONTEND_KVCTL_EXPORT_EXPORT_SOURCE_H
 #define FRONTEND_KVCTL_EXPORT_EXPORT_SOURCE_H
@@ -16,9 +19,11 @@
 
 struct export_writer;
 struct kvctl;
+struct shard_selection;
 
 struct export_source {
 	const struct kvctl *kvctl; /* logged in */
+	const struct shard_selection *shards; /* of `kvctl` */
 	struct export_writer *writer;
 	unsigned database; /* the first one */
 	struct buffer resume_key; /* its first key; empty: that of the range */

@@ -18,6 +18,7 @@
 #include "frontend/kvctl/export/export_writer.h"
 #include "frontend/kvctl/formats/import_json.h"
 #include "frontend/kvctl/loader/import_run.h"
+#include "frontend/kvctl/shard/shard_selection.h"
 #include "frontend/migration/redis_address.h"
 #include "frontend/redis/protocol/type_rdb.h"
 
@@ -28,6 +29,7 @@ struct export
 {
 	const struct kvctl *kvctl;
 	const char *path; /* "-": stdout */
+	struct shard_selection shards;
 	struct export_source source;
 	struct export_writer writer;
 };
@@ -54,7 +56,10 @@ take_up(struct export *export, struct buffer *line, struct error *err)
 	    import_json_next(&json, &text, &last, err) == IMPORT_ITEM &&
 	    kvctl_has_key(kvctl, last.key) &&
 	    (!arguments_has(kvctl->arguments, OPTION_DB) ||
-		last.database == kvctl->database);
+		last.database == kvctl->database) &&
+	    (export->shards.has_every_shard ||
+		selected_shard_serves(
+		    export->shards.shards, last.database, last.key));
 	if (is_in_range) {
 		export->source.database = last.database;
 		buffer_replace(&export->source.resume_key, last.key);
@@ -117,16 +122,25 @@ note_requirements(const struct export_writer *writer)
 			: "7.4 or later, for the deadlines of hash fields");
 }
 
+/* Removes a partial file that cannot be resumed. */
+static void
+discard(const struct export *export)
+{
+	if (export->writer.target.file == NULL)
+		return;
+	(void)unlink(export->writer.target.part);
+	(void)unlink(export->writer.target.gap_flag);
+}
+
 /* Says why it is not complete. */
 static enum exit_code
 fail(const struct export *export, const struct error *err)
 {
 	enum exit_code code = kvctl_fail(err);
 
-	if (export->writer.target.file != NULL && export->writer.is_rdb) {
-		(void)unlink(export->writer.target.part);
-		(void)unlink(export->writer.target.gap_flag);
-	} else if (export->writer.target.file != NULL &&
+	if (export->writer.is_rdb)
+		discard(export);
+	else if (export->writer.target.file != NULL &&
 	    export->writer.progress.keys > 0)
 		import_print(
 		    "the export is not complete; --continue resumes it");
@@ -179,6 +193,10 @@ run(struct export *export)
 	enum status status;
 	struct error err;
 
+	if (code == EXIT_DONE)
+		code = shard_selection_open(kvctl,
+		    !arguments_has(kvctl->arguments, OPTION_DB),
+		    &export->shards);
 	if (code != EXIT_DONE)
 		return code;
 	status = export_target_open(&export->writer.target, export->path,
@@ -193,6 +211,12 @@ run(struct export *export)
 			     "snapshot than its beginning");
 	export->writer.progress.started_ms = moment_ms();
 	status = export_source_read(&export->source, &err);
+	if (status == STATUS_OK &&
+	    (code = shard_selection_confirm(&export->shards)) != EXIT_DONE) {
+		discard(export);
+		return kvctl_say(
+		    code, "the export may lack keys; run it again");
+	}
 	if (status == STATUS_OK)
 		status = export_writer_finish(&export->writer, &err);
 	return finish(export, status, &err);
@@ -233,10 +257,11 @@ kvctl_export(const struct kvctl *kvctl)
 	struct export export = {.kvctl = kvctl,
 	    .path = kvctl->word_count > 0 ? kvctl->words[0] : "-",
 	    .source = {.kvctl = kvctl,
+		.shards = &export.shards,
 		.writer = &export.writer,
 		.database = kvctl->database}};
 	static const enum option of_files[] = {
-	    OPTION_FORMAT, OPTION_FOR, OPTION_SKIP, OPTION_COUNT};
+	    OPTION_FORMAT, OPTION_FOR, OPTION_SKIP, OPTION_SHARD, OPTION_COUNT};
 	enum exit_code code;
 
 	if (redis_address_is_url(export.path)) {
@@ -256,6 +281,7 @@ kvctl_export(const struct kvctl *kvctl)
 	code = choose_format(&export);
 	if (code == EXIT_DONE)
 		code = run(&export);
+	shard_selection_deinit(&export.shards);
 	export_writer_deinit(&export.writer);
 	buffer_deinit(&export.source.resume_key);
 	return code;

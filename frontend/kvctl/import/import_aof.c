@@ -412,7 +412,7 @@ import_aof(const struct kvctl *kvctl, const char *path)
 	/* Options that select entries do not apply to commands. */
 	static const enum option others[] = {OPTION_PREFIX, OPTION_START,
 	    OPTION_END, OPTION_CONTINUE, OPTION_IF_ABSENT, OPTION_DB,
-	    OPTION_COUNT};
+	    OPTION_SHARD, OPTION_COUNT};
 	enum exit_code code = kvctl_exclude(kvctl, others,
 	    "cannot be used with an AOF, whose commands are all applied in "
 	    "order");

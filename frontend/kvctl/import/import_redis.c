@@ -358,7 +358,7 @@ kvctl_import_redis(const struct kvctl *kvctl, const char *url)
 	struct error err;
 	/* Options that select entries do not apply to a stream. */
 	static const enum option others[] = {OPTION_CONTINUE, OPTION_IF_ABSENT,
-	    OPTION_FORMAT, OPTION_PARTIAL, OPTION_COUNT};
+	    OPTION_FORMAT, OPTION_PARTIAL, OPTION_SHARD, OPTION_COUNT};
 	static const enum option with_source[] = {
 	    OPTION_COMPARE, OPTION_EXEC, OPTION_COUNT};
 	enum exit_code code = kvctl_exclude(

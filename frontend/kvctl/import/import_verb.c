@@ -8,6 +8,7 @@
 
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/cli/temporary_file.h"
+#include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/import/import_aof.h"
 #include "frontend/kvctl/formats/import_contents.h"
 #include "frontend/kvctl/formats/import_rdb.h"
@@ -15,6 +16,7 @@
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/import/import_scan.h"
 #include "frontend/kvctl/cli/output.h"
+#include "frontend/kvctl/shard/shard_selection.h"
 #include "frontend/migration/node_writer.h"
 #include "frontend/migration/redis_address.h"
 
@@ -82,6 +84,9 @@ print_summary(
 		if (counts->libraries > 0)
 			output_set_number(
 			    json, "function_libraries", counts->libraries);
+		if (options->shard != NULL)
+			output_set_number(
+			    json, "other_shards", counts->foreign);
 		if (has_contents)
 			json_object_set_new(
 			    json, "file", import_contents_json(contents));
@@ -101,6 +106,8 @@ print_summary(
 		printf(", %" PRIu64 " left as they are", counts->present);
 	if (counts->expired > 0)
 		printf(", %" PRIu64 " have expired", counts->expired);
+	if (counts->foreign > 0)
+		printf(", %" PRIu64 " belong to other shards", counts->foreign);
 	if (counts->wrong > 0)
 		printf(", %" PRIu64 " wrong", counts->wrong);
 	printf(" (%.1f s)\n", counts->seconds);
@@ -170,14 +177,28 @@ write_file(struct import_options *options, struct import_counts *counts)
 	return code;
 }
 
+/* Refuses several shards before the whole source is read. */
+static enum exit_code
+check_scan_target(const struct kvctl *kvctl)
+{
+	struct error ignored;
+
+	if (arguments_has(kvctl->arguments, OPTION_SHARD))
+		return kvctl_misuse(kvctl, "--shard is for files");
+	return node_client_probe(kvctl, &ignored) == STATUS_OK
+	    ? import_refuse_shards(kvctl)
+	    : EXIT_DONE;
+}
+
 static enum exit_code
 import_by_scan(struct import_options *options)
 {
 	struct import_counts counts = {0};
 	struct import_scan scan;
-	enum exit_code code =
-	    import_scan_copy(options->kvctl, options->path, &scan);
+	enum exit_code code = check_scan_target(options->kvctl);
 
+	if (code == EXIT_DONE)
+		code = import_scan_copy(options->kvctl, options->path, &scan);
 	if (code != EXIT_DONE)
 		return code;
 	options->path = scan.path;
@@ -198,8 +219,9 @@ import_by_scan(struct import_options *options)
 }
 
 static enum exit_code
-import_file(struct import_options *options)
+read_file(struct import_options *options)
 {
+	const char *shard = options->kvctl->arguments->options[OPTION_SHARD];
 	struct import_counts counts = {0};
 	enum exit_code code;
 
@@ -209,8 +231,28 @@ import_file(struct import_options *options)
 	code = write_file(options, &counts);
 	if (counts.can_resume)
 		import_print("the import is not complete; kvctl import %s "
-			     "--continue resumes it",
-		    options->path);
+			     "--continue%s%s resumes it",
+		    options->path, shard != NULL ? " --shard " : "",
+		    shard != NULL ? shard : "");
+	return code;
+}
+
+static enum exit_code
+import_file(struct import_options *options)
+{
+	struct import_options of_shard = *options;
+	struct shard_selection shards;
+	enum exit_code code;
+
+	if (!arguments_has(options->kvctl->arguments, OPTION_SHARD))
+		return read_file(options);
+	code = shard_selection_open(options->kvctl, true, &shards);
+	if (code == EXIT_DONE) {
+		of_shard.kvctl = &shards.shards[0].kvctl;
+		of_shard.shard = &shards.shards[0];
+		code = read_file(&of_shard);
+	}
+	shard_selection_deinit(&shards);
 	return code;
 }
 
@@ -249,11 +291,14 @@ kvctl_import(const struct kvctl *kvctl)
 	if (!is_url && import_aof_is(kvctl, options.path)) {
 		if (!import_is_check(kvctl))
 			return import_aof(kvctl, options.path);
-		(void)import_open_writer(kvctl, &writer);
-		if (node_writer_add_targets(&writer, 0, DATABASE_MAX, &err) !=
-			STATUS_OK ||
-		    import_aof_base(kvctl, options.path, base, &err) !=
-			STATUS_OK)
+		code = arguments_has(kvctl->arguments, OPTION_SHARD)
+		    ? kvctl_misuse(kvctl, "--shard cannot be used with an AOF")
+		    : import_open_writer(kvctl, &writer);
+		if (code == EXIT_DONE &&
+		    (node_writer_add_targets(&writer, 0, DATABASE_MAX, &err) !=
+			    STATUS_OK ||
+			import_aof_base(kvctl, options.path, base, &err) !=
+			    STATUS_OK))
 			code = kvctl_refuse(&err);
 		options.path = base;
 	}

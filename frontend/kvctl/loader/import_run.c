@@ -17,6 +17,7 @@
 #include "frontend/kvctl/formats/import_contents.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/progress.h"
+#include "frontend/kvctl/shard/shard_selection.h"
 #include "frontend/migration/function_libraries.h"
 #include "frontend/migration/node_command.h"
 #include "frontend/migration/node_writer.h"
@@ -125,6 +126,7 @@ take_position(struct import *import, struct error *err)
 	const char *path = import->options->path;
 	struct position *position = &import->position;
 	struct position kept = {0};
+	char shard[sizeof(".shard-4294967295")] = "";
 	struct stat info;
 	FILE *file;
 	int count;
@@ -138,8 +140,11 @@ take_position(struct import *import, struct error *err)
 	}
 	import->progress.bytes_all = position->size_bytes;
 	import->progress.started_ms = moment_ms();
-	if (snprintf(import->position_path, PATH_BYTES_MAX, "%s.position",
-		path) >= PATH_BYTES_MAX)
+	if (import->options->shard != NULL)
+		snprintf(shard, sizeof(shard), ".shard-%u",
+		    import->options->shard->number);
+	if (snprintf(import->position_path, PATH_BYTES_MAX, "%s%s.position",
+		path, shard) >= PATH_BYTES_MAX)
 		import->position_path[0] = '\0';
 	file = import->options->goes_on ? fopen(import->position_path, "re")
 					: NULL;
@@ -190,6 +195,14 @@ import_is_check(const struct kvctl *kvctl)
 }
 
 enum exit_code
+import_refuse_shards(const struct kvctl *kvctl)
+{
+	return shard_selection_refuse(kvctl,
+	    "import a file once for each shard, with --shard N. For an AOF or "
+	    "a running Redis, first save its data as an RDB file");
+}
+
+enum exit_code
 import_open_writer(const struct kvctl *kvctl, struct node_writer *writer)
 {
 	enum exit_code code = EXIT_DONE;
@@ -203,6 +216,9 @@ import_open_writer(const struct kvctl *kvctl, struct node_writer *writer)
 	else if (node_client_probe(kvctl, &err) != STATUS_OK)
 		import_print("note: the node's size limits are not checked: %s",
 		    err.text);
+	if (*kvctl->node != NULL && code == EXIT_DONE &&
+	    !arguments_has(kvctl->arguments, OPTION_SHARD))
+		code = import_refuse_shards(kvctl);
 	if (*kvctl->node != NULL) {
 		failover_init_like(
 		    &writer->link.nodes, node_client_nodes(kvctl));
@@ -289,6 +305,12 @@ is_wanted(struct import *import, struct frame_request *request, uint64_t number)
 	if (set_database(import, request, &err) != STATUS_OK ||
 	    set_condition(import, request, &err) != STATUS_OK) {
 		report_invalid(import, import->place.line, &err);
+		return false;
+	}
+	if (options->shard != NULL &&
+	    !selected_shard_serves(
+		options->shard, request->database, request->key)) {
+		import->counts->foreign++;
 		return false;
 	}
 	/* A command with a deadline in the past deletes its key. */

@@ -20,6 +20,7 @@ struct import_contents;
 struct import_scope;
 struct node_writer;
 struct progress;
+struct selected_shard;
 
 /* Omitted options are zero. */
 struct import_options {
@@ -40,6 +41,8 @@ struct import_options {
 
 	/* Selects a source database and slots. NULL: all. */
 	const struct import_scope *scope;
+	/* Selects the keys that this shard serves, after --db. NULL: all. */
+	const struct selected_shard *shard;
 	bool skips_libraries; /* another shard provides them */
 
 	/* The source still expires the keys (frontend/migration/deadline.h). */
@@ -57,6 +60,7 @@ struct import_counts {
 	uint64_t libraries; /* of functions, which `written` does not count */
 	uint64_t present; /* and left as they were */
 	uint64_t expired; /* and left out */
+	uint64_t foreign; /* of other shards, and left out */
 	uint64_t wrong;
 	uint64_t skipped; /* written by a run before */
 	double seconds;
@@ -74,7 +78,13 @@ bool import_is_check(const struct kvctl *kvctl);
 /* Prints a line to stderr, and escapes what a file or a server has put in. */
 void import_print(const char *format, ...) PRINTF_LIKE(1, 2);
 
-/* Logs in to the node. --check continues without one, after a note. */
+/* Fails with advice if the connected node is one of several shards. */
+enum exit_code import_refuse_shards(const struct kvctl *kvctl);
+
+/*
+ * Logs in to the node. --check continues without one, after a note. Several
+ * shards need --shard, with which `kvctl` must address that shard.
+ */
 enum exit_code
 import_open_writer(const struct kvctl *kvctl, struct node_writer *writer);
 

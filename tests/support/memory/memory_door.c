@@ -306,10 +306,13 @@ run_frame(
 
 	failure.status = frame_request_decode(
 	    frame, &limits, &request, &failure.index, &err);
-	/* An export needs snapshots, so the door answers as 0.4.0 does. */
-	if (frame->opcode == FRAME_OPCODE_EXPORT) {
+	/* These need a real worker, so the door answers as 0.4.0 does. */
+	if (frame->opcode == FRAME_OPCODE_EXPORT ||
+	    frame->opcode == FRAME_OPCODE_SHARD ||
+	    frame->opcode == FRAME_OPCODE_PUBLISH) {
 		failure.status = FRAME_STATUS_UNKNOWN_OPCODE;
-		error_set(&err, STATUS_INVALID, "operation 0x15 is not known");
+		error_set(&err, STATUS_INVALID, "operation 0x%02x is not known",
+		    frame->opcode);
 	}
 	if (failure.status != FRAME_STATUS_OK) {
 		failure.text = slice_of_string(err.text);
