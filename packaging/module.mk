@@ -82,6 +82,8 @@ test-chart: deps-chart build ## test the Helm chart in Kubernetes (installs it; 
 	@KVSTORE_BUILD=$(BUILD) KVSTORE_MODULES=$(SCHEMAS) \
 	    KVSTORE_TARBALL=$$(ls -t build/kvstore-*.tar.gz | head -n 1) \
 	    KVSTORE_KUBERNETES=$(KUBERNETES_TOOLS)/bin ./tests/packages/test_chart
+	@KVSTORE_BUILD=$(BUILD) KVSTORE_KUBERNETES=$(KUBERNETES_TOOLS)/bin \
+	    ./tests/packages/test_chart_shards
 
 test-image: deps-images image ## test the image: reproducibility, container tools, schemas
 	$(install_schemas)

@@ -64,6 +64,18 @@ sentinel:
 redisCluster:
   enabled: false
 
+# Makes this release one shard of a deployment, and opens port 7000. Install one
+# release for each shard, all with the same password: docs/shards.md.
+shards:
+  enabled: false
+  # The user with which this shard logs in to the others, and a Secret with its
+  # key "password". Empty: "default", with the password of auth.
+  user: ""
+  existingSecret: ""
+  # The key of clientTls.existingSecret that has the CA of all shards'
+  # certificates. Empty: the image's CA certificates.
+  caKey: ca.crt
+
 # Further settings as environment variables, such as KVSTORE_MAXMEMORY: 4GB.
 env: {}
 

@@ -45,7 +45,7 @@ redis: 9090
 {{- if .Values.sentinel.enabled }}
 sentinel: 26379
 {{- end }}
-{{- if .Values.redisCluster.enabled }}
+{{- if or .Values.redisCluster.enabled (.Values.shards).enabled }}
 redis-cluster: 7000
 {{- end }}
 {{- end -}}

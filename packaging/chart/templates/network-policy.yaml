@@ -28,4 +28,12 @@ spec:
         {{- toYaml .Values.networkPolicy.metrics | nindent 8 }}
       ports:
         - port: 2112
+    {{- if (.Values.shards).enabled }}
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "kvstore.shardLabel" . | nindent 14 }}
+      ports:
+        - port: 9090
+    {{- end }}
 {{- end }}

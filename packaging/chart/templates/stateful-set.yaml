@@ -32,6 +32,9 @@ spec:
     metadata:
       labels:
         {{- include "kvstore.selector" . | nindent 8 }}
+        {{- if (.Values.shards).enabled }}
+        {{- include "kvstore.shardLabel" . | nindent 8 }}
+        {{- end }}
       annotations:
         checksum/pod: {{ $checksum | quote }}
     spec:
@@ -53,6 +56,8 @@ spec:
 {{- $name := include "kvstore.name" . }}
 {{- $clientTls := .Values.clientTls | default dict }}
 {{- $hasBucket := (.Values.backup.bucket).url }}
+{{- $isShard := (.Values.shards).enabled }}
+{{- $hasShardLogin := and $isShard .Values.shards.existingSecret }}
 {{- $isHttps := and (include "kvstore.requiresTls" .) (not .Values.maintenance) }}
 {{- $scheme := empty $isHttps | ternary "HTTP" "HTTPS" }}
 {{ include "kvstore.podFields" . }}
@@ -110,16 +115,18 @@ containers:
         value: "yes"
       {{- end }}
       {{- end }}
+      {{- if or $isShard (and .Values.sentinel.enabled .Values.sentinel.announce) }}
+      - name: POD_NAME
+        valueFrom:
+          fieldRef:
+            fieldPath: metadata.name
+      {{- end }}
       {{- if .Values.sentinel.enabled }}
       - name: KVSTORE_TCP_SENTINEL_ADDR
         value: ":26379"
       - name: KVSTORE_TCP_SENTINEL_MASTER
         value: {{ .Values.sentinel.master | quote }}
       {{- with .Values.sentinel.announce }}
-      - name: POD_NAME
-        valueFrom:
-          fieldRef:
-            fieldPath: metadata.name
       - name: KVSTORE_TCP_SENTINEL_ANNOUNCE
         value: {{ . | quote }}
       {{- end }}
@@ -132,9 +139,12 @@ containers:
         value: "yes"
       {{- end }}
       {{- end }}
-      {{- if .Values.redisCluster.enabled }}
+      {{- if or .Values.redisCluster.enabled $isShard }}
       - name: KVSTORE_TCP_CLUSTER_ADDR
         value: ":7000"
+      {{- end }}
+      {{- if $isShard }}
+      {{- include "kvstore.shardVariables" . | nindent 6 }}
       {{- end }}
       {{- if and $hasBucket (not (.Values.env).KVSTORE_BACKUP_ARCHIVE) }}
       - name: KVSTORE_BACKUP_ARCHIVE
@@ -203,6 +213,11 @@ containers:
         mountPath: /run/secrets/client-tls
         readOnly: true
       {{- end }}
+      {{- if $hasShardLogin }}
+      - name: shards
+        mountPath: /run/secrets/shards
+        readOnly: true
+      {{- end }}
       {{- if .Values.backup.existingClaim }}
       - name: backups
         mountPath: /backups
@@ -232,6 +247,12 @@ volumes:
   - name: client-tls
     secret:
       secretName: {{ include "kvstore.clientTlsSecret" . | quote }}
+      defaultMode: 288 # 0440
+  {{- end }}
+  {{- if $hasShardLogin }}
+  - name: shards
+    secret:
+      secretName: {{ .Values.shards.existingSecret | quote }}
       defaultMode: 288 # 0440
   {{- end }}
   {{- if $hasBucket }}

@@ -35,6 +35,10 @@ def is_job(document):
     return document["spec"]["restartPolicy"] == "Never"
 
 
+def expand(text: str, variables: dict[str, str]) -> str:
+    return re.sub(r"\$\((\w+)\)", lambda found: variables[found[1]], text)
+
+
 class Probe:
     def __init__(self, spec, ports, address):
         get, self.period_s, self.timeout_s, self.failures_max, successes = take(
@@ -123,8 +127,7 @@ class Pod:
             self.kubelet.network.PREFIX + str(next(HOST_NUMBERS)))
         values = self.environment(variables)
         self.sidecar.command = [
-            re.sub(r"\$\((\w+)\)", lambda found: values[found[1]], word)
-            for word in command + arguments]
+            expand(word, values) for word in command + arguments]
         self.sidecar.start()
 
     def environment(self, variables: list[dict]) -> dict[str, str]:
@@ -133,7 +136,7 @@ class Pod:
             name, value, source = take(variable, "name", "value", "valueFrom")
             if source:
                 assert source["fieldRef"]["fieldPath"] == "metadata.name"
-            values[name] = self.name if source else value
+            values[name] = self.name if source else expand(value, values)
         return values
 
     def empty_directory(self, name: str, spec: dict) -> str:
@@ -304,9 +307,10 @@ class Kubelet:
                 for port in part["ports"]:
                     endpoints.setdefault((service, port["name"]), []).append(
                         (address, port["port"]))
-                if "hostname" in endpoint:
-                    lines.append("%s %s.%s\n" % (
-                        address, endpoint["hostname"], service))
+                # There is no proxy, so a Service's name leads to its pods.
+                name = ".".join(
+                    filter(None, (endpoint.get("hostname"), service)))
+                lines.append(f"{address} {name} {name}.default.svc\n")
         self.endpoints = endpoints
         # In place, because the containers have mounted this very file.
         with open(self.hosts, "r+") as file:
