@@ -387,6 +387,11 @@ bench-cluster: ## compare three nodes with etcd and one node: ratios and goals
 	@$(MAKE) --no-print-directory -j$$(nproc) programs
 	@./tests/bench/bench_cluster.py $(BUILD) $(BENCH_CLUSTER)
 
+bench-shards: deps-test ## compare the CPU time of a SET on 1, 2 and 4 shards, and on Valkey
+	@./tests/support/newer_servers.sh $(NEWER_SERVERS)
+	@$(MAKE) --no-print-directory build
+	@./tests/bench/bench_shards.py $(BUILD) $(or $(ROUNDS),5) $(BENCH_SHARDS)
+
 bench-puts: deps-bench ## break down the time of a cluster's puts by process
 	@$(MAKE) --no-print-directory -j$$(nproc) programs
 	@./tests/bench/bench_puts.py $(BUILD) $(BENCH_PUTS)

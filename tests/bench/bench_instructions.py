@@ -1,33 +1,39 @@
 #!/usr/bin/python3
-"""Counts the instructions of one GET, HGET and SET, and of a GET in a database
-that evicts. Needs valgrind.
+"""Counts the instructions of one GET, HGET and SET, of a GET in a database that
+evicts, and of a GET and a SET on a shard with half of the slots. Needs
+valgrind.
 
 Each figure is the difference between two runs with different numbers of
 requests, so it excludes the start. It includes all threads of the frontend, and
 for SET those of storaged. One client sends pipelines of 16 commands, so every
-run has the same batches.
+run has the same batches. The baseline of a sharded row has no shards.
 """
 
 import argparse
+import contextlib
+import itertools
 import os
+import random
 import re
 import shutil
-import subprocess
 import sys
 import unittest
 from typing import NamedTuple
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
+from support.clients.resp_client import RespClient, RespError, encode
+from support.nodes.deployment import SLOTS, Deployment, key_slot
 from support.nodes.node import PROGRAMS, Node
 
 KEYS = 1000
+DEPTH = 16
 WRAPPER = """#!/bin/sh
 exec valgrind --quiet --tool=callgrind --vgdb=no \\
     --callgrind-out-file="%s/callgrind.%%p" "%s" "$@"
 """
 WORKERS = {"frontend": "tcp-0", "storaged": "storaged-0"}
-KEY = "key:__rand_int__"
+KEY = "KEY"
 SET = ("SET", KEY, "v" * 100)
 
 
@@ -36,6 +42,7 @@ class Row(NamedTuple):
     command: tuple[str, ...]
     programs: tuple[str, ...] = ("frontend",)
     flags: tuple[str, ...] = ()
+    is_sharded: bool = False
 
 
 ROWS = {
@@ -45,14 +52,26 @@ ROWS = {
     "HGET": Row(("HSET", KEY, "a", "v" * 50, "b", "v" * 50),
                 ("HGET", KEY, "b")),
     "SET": Row(SET, SET, ("frontend", "storaged")),
+    "GET, sharded": Row(SET, ("GET", KEY), is_sharded=True),
+    "SET, sharded": Row(SET, SET, ("frontend", "storaged"), is_sharded=True),
 }
 
 
-def run_load(node: Node, command: tuple[str, ...], count: int) -> None:
-    subprocess.run(
-        ["redis-benchmark", "-p", str(node.address("tcp")[1]), "-r", str(KEYS),
-         "-n", str(count), "-c", "1", "-P", "16", *command],
-        check=True, capture_output=True)
+def run_load(address: tuple[str, int], command: tuple[str, ...],
+             count: int) -> None:
+    """All rows use keys of the first of two shards."""
+    names = ("key:%012d" % number for number in itertools.count())
+    keys = (name for name in names if key_slot(name) < SLOTS // 2)
+    requests = itertools.cycle([
+        encode([key if word == KEY else word for word in command])
+        for key in random.Random(1).sample(
+            list(itertools.islice(keys, KEYS)), KEYS)])
+    with contextlib.closing(RespClient(address)) as client:
+        for _ in range(count // DEPTH):
+            client.socket.sendall(b"".join(itertools.islice(requests, DEPTH)))
+            for _ in range(DEPTH):
+                if isinstance(reply := client.receive(), RespError):
+                    raise reply
 
 
 def read_total(node: Node, pid: int) -> int:
@@ -63,16 +82,23 @@ def read_total(node: Node, pid: int) -> int:
 def count_instructions(programs: str, row: Row, requests: int) -> int:
     case = unittest.TestCase()
     try:
-        node = Node(case, "tcp: {workers: 1}", row.flags)
+        deployment = Deployment(case, 2) if row.is_sharded else None
+        node = (deployment.shard(1).nodes[0] if deployment
+                else Node(case, "tcp: {workers: 1}", row.flags))
         node.programs = shutil.copytree(programs, node.folder + "/bin")
         for name in row.programs:
             with open(os.path.join(node.programs, name), "w") as file:
                 file.write(WRAPPER % (
                     node.folder, os.path.abspath(os.path.join(programs, name))))
-        node.start()
+        if deployment:
+            address = deployment.start().shard(1).address("cluster")
+            # Its requests for the map would be counted too.
+            deployment.shard(2).kill()
+        else:
+            address = node.start().address("tcp")
         pids = [node.worker(WORKERS[name])["pid"] for name in row.programs]
-        run_load(node, row.fill, 12 * KEYS)
-        run_load(node, row.command, requests)
+        run_load(address, row.fill, 12 * KEYS)
+        run_load(address, row.command, requests)
         node.end()
         return sum(read_total(node, pid) for pid in pids)
     finally:
@@ -100,7 +126,8 @@ def main() -> None:
         count = measure(PROGRAMS, row, options.requests)
         comparison = " | "
         if options.baseline:
-            baseline = measure(options.baseline, row, options.requests)
+            baseline = measure(options.baseline, row._replace(is_sharded=False),
+                               options.requests)
             comparison = "%.0f | %.3f" % (baseline, count / baseline)
         print("| %s | %.0f | %s |" % (name, count, comparison), flush=True)
 
