@@ -61,13 +61,16 @@ include systemd/module.mk
 include packaging/module.mk
 include tests/module.mk
 
-.PHONY: help build run run-cluster test test-all unit bench tidy lint fmt deps install \
+.PHONY: help build run run-cluster run-shards test test-all unit bench tidy lint fmt deps install \
     clean
 run: deps-run build #! build, and start a node on ./data (ARGS="-http-addr :8081")
 	@exec ./bin/server -data-dir ./data $(ARGS)
 
 run-cluster: deps-run build #! run three nodes on this host, and demonstrate a failover
 	@exec ./tests/support/cluster/run_cluster.sh
+
+run-shards: deps-run build #! run three shards on this host
+	@exec ./tests/support/cluster/run_shards.sh
 
 build: deps-build #! build bin/server, bin/kvctl and the workers
 	@$(MAKE) --no-print-directory -j$$(nproc) programs
