@@ -16,6 +16,7 @@
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
+#include "frontend/sharder/row_update.h"
 #include "frontend/sharder/shard_link.h"
 #include "frontend/sharder/sharder_state.h"
 
@@ -165,6 +166,7 @@ propose_own_row(struct map_keeper *keeper)
 	if (shard_info_decode(buffer_slice(&stored->bytes), &old, &ignored) ==
 	    STATUS_OK)
 		memcpy(wanted.contact, old.contact, sizeof(wanted.contact));
+	row_update_keep_addresses(&old, &wanted);
 	shard_info_encode(&wanted, &bytes);
 	if (!slice_equal(buffer_slice(&bytes), buffer_slice(&stored->bytes)))
 		sharder_state_propose(keeper->state, &wanted, stored->sequence);

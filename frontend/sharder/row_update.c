@@ -87,3 +87,26 @@ row_update_has_leader(const struct shard_report *report)
 			return true;
 	return false;
 }
+
+void
+row_update_keep_addresses(
+    const struct shard_info *row, struct shard_info *fresh)
+{
+	for (size_t i = 0; i < fresh->node_count; i++) {
+		struct shard_node *node = &fresh->nodes[i];
+
+		if (node->addresses[SHARD_PORT_TCP][0] != '\0')
+			continue;
+		for (size_t k = 0; k < row->node_count; k++) {
+			const struct shard_node *old = &row->nodes[k];
+
+			if (strcmp(old->id, node->id) != 0 ||
+			    old->addresses[SHARD_PORT_TCP][0] == '\0')
+				continue;
+			memcpy(node->addresses, old->addresses,
+			    sizeof(node->addresses));
+			node->knows_shards = old->knows_shards;
+			node->is_enabled = old->is_enabled;
+		}
+	}
+}

@@ -19,4 +19,11 @@ enum shard_problem row_update_check(const struct shard_info *row,
  */
 bool row_update_has_leader(const struct shard_report *report);
 
+/*
+ * Gives each node of `fresh` that has no TCP address what `row` knows about it.
+ * A node that has restarted learns a member's addresses only from that member.
+ */
+void row_update_keep_addresses(
+    const struct shard_info *row, struct shard_info *fresh);
+
 #endif

@@ -284,6 +284,7 @@ propose_row(struct shard_link *link)
 	struct shard_info wanted = *row; /* borrows */
 
 	if (row_update_has_leader(&link->report)) {
+		row_update_keep_addresses(row, &link->report.info);
 		wanted.table = link->report.info.table;
 		wanted.term = link->report.info.term;
 		wanted.nodes = link->report.info.nodes;

@@ -175,6 +175,7 @@ class Deployment:
         authority.certify("localhost")
         self.authority_file = authority.path("ours", "pem")
         self.variables.update(
+            KVSTORE_SHARDS_TLS_AUTHORITY=self.authority_file,
             KVSTORE_TLS_CERTIFICATE=authority.path("localhost", "pem"),
             KVSTORE_TLS_KEY=authority.path("localhost", "key"))
 

@@ -61,11 +61,29 @@ only_a_current_report_of_the_shard_replaces_its_row(void)
 	shard_info_deinit(&row);
 }
 
+static void
+a_member_without_addresses_keeps_those_of_the_row(void)
+{
+	struct shard_node old[] = {{.id = "a", .addresses = {"a:1"}},
+	    {.id = "b", .is_up = true, .addresses = {"b:1", "b:2"}}};
+	struct shard_node nodes[] = {
+	    {.id = "b"}, {.id = "a", .addresses = {"new:1"}}, {.id = "c"}};
+	const struct shard_info row = {.nodes = old, .node_count = 2};
+	struct shard_info fresh = {.nodes = nodes, .node_count = 3};
+
+	row_update_keep_addresses(&row, &fresh);
+	CU_ASSERT_STRING_EQUAL(nodes[0].addresses[SHARD_PORT_CLUSTER], "b:2");
+	CU_ASSERT_FALSE(nodes[0].is_up);
+	CU_ASSERT_STRING_EQUAL(nodes[1].addresses[SHARD_PORT_TCP], "new:1");
+	CU_ASSERT_STRING_EQUAL(nodes[2].addresses[SHARD_PORT_TCP], "");
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(only_a_current_report_of_the_shard_replaces_its_row),
+	    SUITE_CASE(a_member_without_addresses_keeps_those_of_the_row),
 	};
 
 	return suite_run("row_update", cases, SUITE_COUNT(cases), argc, argv);
