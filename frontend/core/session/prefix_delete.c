@@ -232,22 +232,8 @@ submit_page(struct prefix_delete *deletion, const struct view_scan_page *page,
 static bool
 has_same_slots(const struct slot_table *old, const struct slot_table *now)
 {
-	if (old == NULL || now == NULL)
-		return (old == NULL || old->is_whole) &&
-		    (now == NULL || now->is_whole);
-	if (old->range_count != now->range_count)
-		return false;
-	for (size_t i = 0; i < old->range_count; i++) {
-		const struct slot_range *before = &old->ranges[i];
-		const struct slot_range *after = &now->ranges[i];
-
-		if (before->first != after->first ||
-		    before->last != after->last ||
-		    before->state != after->state ||
-		    before->epoch != after->epoch)
-			return false;
-	}
-	return true;
+	return old == now || slot_table_equal(old, now) ||
+	    (old == NULL && now->is_whole);
 }
 
 /* Deletes the next page of the current keys. */
