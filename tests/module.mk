@@ -240,6 +240,7 @@ test-page: ## test the console and other pages in Chromium (installs it)
 	@$(MAKE) --no-print-directory -j$$(nproc) programs
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/console/test_console_modules
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/console/test_console_page
+	@KVSTORE_BUILD=$(BUILD) ./tests/system/shards/test_features_console
 	@KVSTORE_BUILD=$(BUILD) ELEMENTS=1000000 \
 	    ./tests/system/console/test_console_queues
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/monitoring/test_status_page
@@ -314,6 +315,7 @@ test-upgrade: deps-upgrade ## upgrade from each release and roll back, under loa
 	@KVSTORE_BUILD=$(BUILD) BASELINE=0.4.0 ./tests/compare/test_same_entries
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_upgrade
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_released_kvctl
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_released_clients_on_shards
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_large_removals
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_leaked_space
 

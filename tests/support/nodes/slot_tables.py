@@ -36,12 +36,17 @@ def read_ids(node: Node) -> tuple[bytes, bytes] | None:
     return entry.value[1:17], struct.pack("<Q", fields.take("<Q"))
 
 
-def assign(node: Node, shard: int, ranges: Sequence[Range]) -> None:
-    """Replaces the ranges. A first table gets ids that no instance has, which
-    only a node with shards.enabled minds."""
+def encode_request(node: Node, shard: int, ranges: Sequence[Range]) -> bytes:
+    """Returns the payload of SLOTS. A first table gets ids that no instance
+    has, which only a node with shards.enabled minds."""
     deployment, instance = read_ids(node) or (b"d" * 16, b"i" * 8)
     table = b"\1" + deployment + varint(shard) + instance + varint(len(ranges))
     for first, last, state, epoch in ranges:
         table += varint(first) + varint(last) + bytes([state]) + varint(epoch)
+    return struct.pack("<Q", 0) + packed(table)
+
+
+def assign(node: Node, shard: int, ranges: Sequence[Range]) -> None:
+    """Replaces the ranges."""
     with closing(BinaryClient(node.address("tcp"), PATIENCE)) as client:
-        client.call(SLOTS, struct.pack("<Q", 0) + packed(table))
+        client.call(SLOTS, encode_request(node, shard, ranges))
