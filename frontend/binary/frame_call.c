@@ -11,6 +11,7 @@
 #include "common/command/system_keys.h"
 #include "common/quota/usage_page.h"
 #include "common/types/elements.h"
+#include "common/worker/settings.h"
 #include "frontend/binary/frame_pending.h"
 #include "frontend/binary/frame_route.h"
 #include "frontend/core/store/entity_tags.h"
@@ -159,6 +160,9 @@ run_info(struct frame_call *call)
 	frame_reply_list_add_pair(&list, "password_cost",
 	    slice_of_string(hashing.is_small ? "small" : "standard"));
 	add_number(&list, "password_bytes_max", hashing.bytes_max);
+	if (server->settings != NULL &&
+	    settings_has(server->settings, "sentinel_fd"))
+		add_number(&list, "sentinel", 1);
 	frame_reply_list_end(&list);
 	return ANSWER_REPLIED;
 }

@@ -33,6 +33,7 @@ $(call library,frontend/kvctl,\
     loader/import_run.c \
     node/doctor.c node/limit_verbs.c \
     node/node_verbs.c node/table_verbs.c node/user_verbs.c \
+    shard/local_shard.c shard/shard_change.c \
     shard/deployment.c shard/shard_addresses.c shard/shard_init.c shard/shard_link.c \
     shard/shard_problems.c shard/shard_rejoin.c shard/shard_settings.c \
     shard/shard_status.c shard/shard_sync.c shard/shard_writes.c shard/shard_selection.c \

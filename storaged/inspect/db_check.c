@@ -271,11 +271,15 @@ check_slots(
 	else if (table != NULL)
 		find(check, false,
 		    "this store is shard %u of a deployment, and serves %u "
-		    "slots%s",
+		    "slots%s%s",
 		    table->shard, table->served_count,
 		    table->stores_foreign_keys
 			? "; it may also store keys of released slots"
-			: "");
+			: "",
+		    table->is_whole
+			? ""
+			: "; the other shards' keys are not in it, and a "
+			  "restored copy needs kvctl shard rejoin");
 	slot_table_close(table);
 	return STATUS_OK;
 }

@@ -17,6 +17,7 @@
 #include "frontend/kvctl/backup/backup_source.h"
 #include "frontend/kvctl/backup/backup_tar.h"
 #include "frontend/kvctl/cli/kvctl.h"
+#include "frontend/kvctl/shard/local_shard.h"
 #include "frontend/s3/s3_client.h"
 #include "storaged/backup/backup_check.h"
 #include "storaged/backup/backup_copy.h"
@@ -162,6 +163,7 @@ kvctl_backup_create(const struct kvctl *kvctl)
 		return kvctl_refuse(&err);
 	if (backup_source_open(kvctl, &source, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
+	local_shard_note_backup(kvctl);
 	if (is_stream)
 		status = create_as_stream(&source, &pace, &err);
 	else if (s3_is_url(kvctl->words[0]))

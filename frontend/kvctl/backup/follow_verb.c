@@ -27,6 +27,7 @@
 #include "frontend/kvctl/cli/field.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/connect/control.h"
+#include "frontend/kvctl/shard/local_shard.h"
 #include "frontend/s3/s3_client.h"
 #include "frontend/s3/s3_credentials.h"
 
@@ -192,6 +193,7 @@ create_backup(const struct follower *follower, struct error *err)
 	patient.timeout_ms = CHECKPOINT_TIMEOUT_MS;
 	if (backup_source_open(&patient, &source, err) != STATUS_OK)
 		return err->code;
+	local_shard_note_backup(&patient);
 	status = backup_bucket_create(
 	    follower->kvctl, &source, follower->bytes_per_s, err);
 	if (status == STATUS_OK)

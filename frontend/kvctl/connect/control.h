@@ -14,6 +14,9 @@
 #include "common/base/status.h"
 #include "common/os/path.h"
 
+/* In the runtime directory: the TCP port for the node's own system user. */
+#define CONTROL_OPERATOR_SOCKET "tcp-0.sock"
+
 struct kvctl;
 
 /* Puts the runtime directory of the node into `path`; UNAVAILABLE: none. */

@@ -347,7 +347,7 @@ become_operator(struct node_client *node)
 		return false;
 	mem_free(*own);
 	*own = mem_new(PATH_BYTES_MAX);
-	path_join(*own, runtime, "tcp-0.sock");
+	path_join(*own, runtime, CONTROL_OPERATOR_SOCKET);
 	failover_disconnect(&node->nodes);
 	return true;
 }

@@ -23,6 +23,7 @@
 #include "frontend/kvctl/cli/field.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/output.h"
+#include "frontend/kvctl/shard/local_shard.h"
 
 #define TEXT_BYTES_MAX 400
 
@@ -262,6 +263,7 @@ look_at_node(struct doctor *doctor, const struct kvctl *kvctl, json_t *answer)
 		    "to go back to that release, run: kvctl upgrade-format");
 	if (archive[0] != '\0')
 		add(doctor->faults, "archive: %s", archive);
+	local_shard_examine(kvctl, doctor->faults, doctor->notes);
 	look_at_folder(doctor, field_text(answer, "data_dir"));
 	look_at(doctor, "server", "", (pid_t)field_number(answer, "pid"));
 	json_array_foreach(json_object_get(answer, "workers"), i, worker)

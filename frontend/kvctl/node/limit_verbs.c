@@ -13,6 +13,8 @@
 #include "frontend/kvctl/cli/field.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/connect/node_client.h"
+#include "frontend/kvctl/shard/shard_change.h"
+#include "frontend/kvctl/shard/shard_link.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 
@@ -24,27 +26,38 @@ is_shared(const struct kvctl *kvctl)
 	return strcmp(kvctl->words[0], MAXMEMORY_NAME) == 0;
 }
 
-/* Builds the key of a database's limit, if the node has that database. */
-static enum exit_code
-find_database_key(const struct kvctl *kvctl, char key[KEY_BYTES])
+struct limit_change {
+	uint8_t database; /* 0 for maxmemory */
+	struct frame_request batch;
+};
+
+/* Fails if the node does not have the database. Only shard 1 can say that. */
+static enum status
+check_database(struct shard_change *spread, const struct shard_link *link,
+    struct error *err)
 {
-	struct frame_request empty_scan = {.opcode = FRAME_OPCODE_SCAN,
+	const struct limit_change *change = spread->context;
+	const struct frame_request empty_scan = {.opcode = FRAME_OPCODE_SCAN,
+	    .database = change->database,
 	    .start = slice_of("", 1),
 	    .end = slice_of("\0", 2),
 	    .count_max = 1};
 	struct frame_reply reply;
-	uint64_t database;
-	struct error err;
 
-	if (value_parse_count(kvctl->words[0], &database, &err) != STATUS_OK ||
-	    database >= SYSTEM_DATABASE)
-		return kvctl_say(EXIT_MISUSED,
-		    "\"%.40s\" is neither the number of a database nor "
-		    "\"" MAXMEMORY_NAME "\"",
-		    kvctl->words[0]);
-	snprintf(key, KEY_BYTES, LIMIT_KEY_PREFIX "%u", (uint8_t)database);
-	empty_scan.database = (uint8_t)database;
-	return node_client_ask(kvctl, &empty_scan, &reply);
+	if (change->database == 0 || link->number > 1 ||
+	    link->state != SHARD_UP)
+		return STATUS_OK;
+	return node_client_call(link->node, &empty_scan, &reply, err);
+}
+
+static enum status
+send_batch(struct shard_change *spread, const struct shard_link *link,
+    struct error *err)
+{
+	const struct limit_change *change = spread->context;
+	struct frame_reply reply;
+
+	return node_client_call(link->node, &change->batch, &reply, err);
 }
 
 static void
@@ -62,13 +75,16 @@ add_write(struct buffer *list, const char *key, struct slice value)
 static enum exit_code
 write_limit(const struct kvctl *kvctl, const struct size_limit *limit)
 {
-	struct frame_request request = {
-	    .opcode = FRAME_OPCODE_BATCH, .database = SYSTEM_DATABASE};
+	struct limit_change change = {.batch = {.opcode = FRAME_OPCODE_BATCH,
+					  .database = SYSTEM_DATABASE}};
+	struct shard_change spread = {
+	    .prepare = check_database, .apply = send_batch, .context = &change};
 	char text[SIZE_LIMIT_TEXT_BYTES] = "";
-	enum exit_code code = EXIT_DONE;
 	struct buffer list = {0};
-	struct frame_reply reply;
 	char key[KEY_BYTES];
+	enum exit_code code;
+	uint64_t database;
+	struct error err;
 
 	if (is_shared(kvctl)) {
 		if (limit != NULL)
@@ -78,16 +94,25 @@ write_limit(const struct kvctl *kvctl, const struct size_limit *limit)
 		add_write(&list, LIMIT_KEY_PREFIX MAXMEMORY_POLICY_NAME,
 		    limit != NULL ? eviction_policy_name(limit->policy)
 				  : SLICE_EMPTY);
-		request.count = 2;
-	} else if ((code = find_database_key(kvctl, key)) == EXIT_DONE) {
+		change.batch.count = 2;
+	} else if (value_parse_count(kvctl->words[0], &database, &err) ==
+		STATUS_OK &&
+	    database < SYSTEM_DATABASE) {
+		change.database = (uint8_t)database;
+		snprintf(
+		    key, KEY_BYTES, LIMIT_KEY_PREFIX "%u", change.database);
 		if (limit != NULL)
 			size_limit_format(*limit, text);
 		add_write(&list, key, slice_of_string(text));
-		request.count = 1;
+		change.batch.count = 1;
+	} else {
+		return kvctl_say(EXIT_MISUSED,
+		    "\"%.40s\" is neither the number of a database nor "
+		    "\"" MAXMEMORY_NAME "\"",
+		    kvctl->words[0]);
 	}
-	request.list = buffer_slice(&list);
-	if (code == EXIT_DONE)
-		code = node_client_ask(kvctl, &request, &reply);
+	change.batch.list = buffer_slice(&list);
+	code = shard_change_run(kvctl, &spread);
 	buffer_deinit(&list);
 	return code;
 }

@@ -22,6 +22,8 @@
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/cli/secret_file.h"
+#include "frontend/kvctl/shard/shard_change.h"
+#include "frontend/kvctl/shard/shard_link.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
@@ -59,6 +61,7 @@ static const struct {
 struct change {
 	struct slice name;
 	bool is_new;
+	bool is_revocation; /* each shard applies it to its own entry */
 	struct buffer rules; /* made by sized_append(); with passwords */
 	bool gives_back; /* all keys, or all databases */
 	struct secret_limits limits;
@@ -182,16 +185,17 @@ take_change(const struct kvctl *kvctl, struct change *change)
 	return file == NULL ? EXIT_DONE : take_password(file, change);
 }
 
+/* A password that `known` has keeps its hash. */
 static enum status
 apply_rules(const struct buffer *list, const struct secret_limits *limits,
-    struct user *user, struct error *err)
+    const struct user *known, struct user *user, struct error *err)
 {
 	struct buffer secrets = {0};
 	struct buffer hashed = {0};
 	struct slice wrong;
 	enum status status;
 
-	user_list_secrets(user, &secrets);
+	user_list_secrets(known, &secrets);
 	status = user_check_memory(
 	    buffer_slice(&secrets), buffer_slice(list), limits, err);
 	if (status == STATUS_OK) {
@@ -208,12 +212,13 @@ apply_rules(const struct buffer *list, const struct secret_limits *limits,
 }
 
 static enum status
-apply(const struct change *change, struct user *user, struct error *err)
+apply(const struct change *change, const struct user *known, struct user *user,
+    struct error *err)
 {
 	struct buffer rules = {0};
 	enum status status;
 
-	if (apply_rules(&change->rules, &change->limits, user, err) !=
+	if (apply_rules(&change->rules, &change->limits, known, user, err) !=
 	    STATUS_OK)
 		return err->code;
 	for (size_t i = 0; i < sizeof(standards) / sizeof(standards[0]); i++) {
@@ -230,7 +235,7 @@ apply(const struct change *change, struct user *user, struct error *err)
 			break;
 		}
 	}
-	status = apply_rules(&rules, &change->limits, user, err);
+	status = apply_rules(&rules, &change->limits, known, user, err);
 	buffer_deinit(&rules);
 	return status;
 }
@@ -244,7 +249,7 @@ request_for(enum frame_opcode opcode, struct slice name,
 	    .key = user_key(name, memory)};
 }
 
-/* Reads the user, or begins a new one; *sequence is 0 then. */
+/* Reads the stored user. *out is NULL if a new one does not exist yet. */
 static enum status
 read_user(struct node_client *node, const struct change *change,
     struct user **out, uint64_t *sequence, struct error *err)
@@ -256,93 +261,129 @@ read_user(struct node_client *node, const struct change *change,
 	enum status status = node_client_call(node, &request, &reply, err);
 
 	*sequence = 0;
-	if (status == STATUS_NOT_FOUND && change->is_new) {
-		*out = user_create();
+	if (status == STATUS_NOT_FOUND && change->is_new)
 		return STATUS_OK;
-	}
 	if (status == STATUS_NOT_FOUND)
 		return error_set(err, STATUS_NOT_FOUND,
 		    "user %.*s does not exist", (int)change->name.size,
 		    (const char *)change->name.data);
 	if (status != STATUS_OK)
 		return status;
-	if (change->is_new)
-		return error_set(err, STATUS_INVALID,
-		    "user %.*s already exists; change it with kvctl user set",
-		    (int)change->name.size, (const char *)change->name.data);
 	*sequence = reply.entry.sequence;
 	return user_decode(reply.entry.value, out, err);
 }
 
+/* An equal command may have added the user, but not to all shards. */
+static enum status
+refuse_existing(struct shard_change *spread, const struct shard_link *link,
+    const struct user *stored, struct error *err)
+{
+	const struct change *change = spread->context;
+	struct user *user = user_create();
+	struct buffer entry = {0};
+
+	if (link->number != 0 &&
+	    apply(change, stored, user, err) == STATUS_OK) {
+		user_encode(stored, &entry);
+		user_encode(user, &spread->value);
+		spread->is_redundant = slice_equal(
+		    buffer_slice(&entry), buffer_slice(&spread->value));
+	}
+	buffer_deinit(&entry);
+	user_close(user);
+	return error_set(err, STATUS_INVALID,
+	    "user %.*s already exists; change it with kvctl user set",
+	    (int)change->name.size, (const char *)change->name.data);
+}
+
 /* Makes one attempt. Returns CONFLICT after a concurrent change. */
 static enum status
-try_change(
-    struct node_client *node, const struct change *change, struct error *err)
+try_change(struct shard_change *spread, const struct shard_link *link,
+    struct error *err)
 {
+	const struct change *change = spread->context;
 	char memory[USER_KEY_BYTES_MAX];
 	struct frame_request request =
 	    request_for(FRAME_OPCODE_PUT, change->name, memory);
 	struct frame_reply reply;
-	struct buffer value = {0};
 	struct user *user = NULL;
 	enum status status =
-	    read_user(node, change, &user, &request.sequence, err);
+	    read_user(link->node, change, &user, &request.sequence, err);
 
-	if (status == STATUS_OK)
-		status = apply(change, user, err);
+	buffer_clear(&spread->value, SIZE_MAX);
+	if (status == STATUS_OK && user == NULL)
+		user = user_create();
+	else if (status == STATUS_OK && change->is_new)
+		status = refuse_existing(spread, link, user, err);
 	if (status == STATUS_OK) {
-		user_encode(user, &value);
-		request.value = buffer_slice(&value);
+		status = apply(change, user, user, err);
+		spread->is_redundant =
+		    change->is_revocation && status != STATUS_OK;
+	}
+	if (status == STATUS_OK) {
+		user_encode(user, &spread->value);
+		request.value = buffer_slice(&spread->value);
 		request.flags =
 		    request.sequence == 0 ? FRAME_IF_ABSENT : FRAME_IF_SEQUENCE;
-		status = node_client_call(node, &request, &reply, err);
+		status = node_client_call(link->node, &request, &reply, err);
 	}
-	buffer_deinit(&value);
+	spread->is_redundant |=
+	    change->is_revocation && status == STATUS_NOT_FOUND;
 	user_close(user);
 	return status;
 }
 
-/*
- * The node must be able to verify a new hash. kvctl may also share the node's
- * container, or have a small one of its own.
- */
 static enum status
-find_limits(
-    struct node_client *node, struct secret_limits *out, struct error *err)
+change_user(struct shard_change *spread, const struct shard_link *link,
+    struct error *err)
+{
+	enum status status = STATUS_CONFLICT;
+
+	for (int i = 0; i < TRIES && status == STATUS_CONFLICT; i++)
+		status = try_change(spread, link, err);
+	return status;
+}
+
+/* Every shard must be able to verify a new hash. */
+static enum status
+lower_limits(struct shard_change *spread, const struct shard_link *link,
+    struct error *err)
 {
 	const struct frame_request request = {.opcode = FRAME_OPCODE_INFO};
-	uint64_t own_bytes = usable_memory_bytes();
+	struct change *change = spread->context;
+	struct secret_limits *limits = &change->limits;
 	struct frame_reply reply;
 	int64_t bytes;
 
-	*out = secret_limits_in_process((struct secret_limits){
-	    .is_small = own_bytes < STANDARD_HASH_LIMIT_MIN,
-	    .bytes_max = own_bytes});
-	if (node_client_call(node, &request, &reply, err) != STATUS_OK)
+	if (node_client_call(link->node, &request, &reply, err) != STATUS_OK)
 		return err->code;
-	out->is_small |=
+	limits->is_small |=
 	    slice_is_word(frame_reply_info(&reply, "password_cost"), "small");
 	if (decimal_parse(
 		frame_reply_info(&reply, "password_bytes_max"), &bytes))
-		out->bytes_max = u64_min(out->bytes_max, (uint64_t)bytes);
+		limits->bytes_max = u64_min(limits->bytes_max, (uint64_t)bytes);
 	return STATUS_OK;
 }
 
 static enum exit_code
 make_change(const struct kvctl *kvctl, struct change *change)
 {
-	enum status status = STATUS_CONFLICT;
-	enum exit_code code = node_client_open(kvctl);
-	struct error err;
+	struct shard_change spread = {.apply = change_user, .context = change};
+	char memory[USER_KEY_BYTES_MAX];
 
-	if (code != EXIT_DONE)
-		return code;
-	if (user_needs_hash(buffer_slice(&change->rules)) &&
-	    find_limits(*kvctl->node, &change->limits, &err) != STATUS_OK)
-		return kvctl_fail(&err);
-	for (int i = 0; i < TRIES && status == STATUS_CONFLICT; i++)
-		status = try_change(*kvctl->node, change, &err);
-	return status == STATUS_OK ? EXIT_DONE : kvctl_fail(&err);
+	if (!change->is_revocation)
+		spread.key = user_key(change->name, memory);
+	if (user_needs_hash(buffer_slice(&change->rules))) {
+		/* kvctl may share the node's container, or have a small one. */
+		uint64_t own_bytes = usable_memory_bytes();
+
+		change->limits =
+		    secret_limits_in_process((struct secret_limits){
+			.is_small = own_bytes < STANDARD_HASH_LIMIT_MIN,
+			.bytes_max = own_bytes});
+		spread.prepare = lower_limits;
+	}
+	return shard_change_run(kvctl, &spread);
 }
 
 /* Warns that users have no effect yet if authentication is not required. */
@@ -397,19 +438,35 @@ kvctl_user_set(const struct kvctl *kvctl)
 	return run_change(kvctl, false);
 }
 
+static enum status
+delete_user(struct shard_change *spread, const struct shard_link *link,
+    struct error *err)
+{
+	const struct change *change = spread->context;
+	char memory[USER_KEY_BYTES_MAX];
+	struct frame_request request =
+	    request_for(FRAME_OPCODE_DELETE, change->name, memory);
+	struct frame_reply reply;
+
+	if (node_client_call(link->node, &request, &reply, err) != STATUS_OK)
+		return err->code;
+	spread->is_redundant = !reply.result.affected;
+	return reply.result.affected
+	    ? STATUS_OK
+	    : error_set(err, STATUS_NOT_FOUND, "user %.*s does not exist",
+		  TEXT_SHOWN(change->name, 100));
+}
+
 enum exit_code
 kvctl_user_delete(const struct kvctl *kvctl)
 {
-	char memory[USER_KEY_BYTES_MAX];
-	struct frame_request request = request_for(
-	    FRAME_OPCODE_DELETE, slice_of_string(kvctl->words[0]), memory);
-	struct frame_reply reply;
-	enum exit_code code = node_client_ask(kvctl, &request, &reply);
+	struct change change = {.name = slice_of_string(kvctl->words[0])};
+	struct shard_change spread = {.apply = delete_user, .context = &change};
 
-	return code != EXIT_DONE || reply.result.affected
-	    ? code
-	    : kvctl_say(EXIT_NOT_FOUND, "user %.100s does not exist",
-		  kvctl->words[0]);
+	if (change.name.size > USER_NAME_BYTES_MAX)
+		return kvctl_say(EXIT_NOT_FOUND, "user %.100s does not exist",
+		    kvctl->words[0]);
+	return shard_change_run(kvctl, &spread);
 }
 
 /* Tokens */
@@ -473,6 +530,7 @@ kvctl_token_revoke(const struct kvctl *kvctl)
 	struct buffer rule = {0};
 	enum exit_code code;
 
+	change.is_revocation = true;
 	buffer_printf(&rule, "!%s", kvctl->words[1]);
 	sized_append(&change.rules, buffer_slice(&rule));
 	code = make_change(kvctl, &change);

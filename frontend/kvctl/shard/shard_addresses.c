@@ -190,6 +190,7 @@ check_destination(const struct shard_link *link, const struct kvctl *kvctl,
 	struct error err;
 	enum status status = shard_link_probe(kvctl, address, &report, &err);
 	uint64_t instance_id = report.instance_id;
+	bool is_enabled = report.is_enabled;
 
 	shard_report_deinit(&report);
 	if (status != STATUS_OK &&
@@ -205,6 +206,11 @@ check_destination(const struct shard_link *link, const struct kvctl *kvctl,
 		return kvctl_say(EXIT_REFUSED,
 		    "shard %u: its address %s leads to another store; commas "
 		    "separate the nodes of one shard, and spaces the shards",
+		    link->number, address);
+	if (status == STATUS_OK && !is_enabled)
+		return kvctl_say(EXIT_REFUSED,
+		    "shard %u: the node at %s does not have shards.enabled: "
+		    "set it, and restart the node",
 		    link->number, address);
 	return EXIT_DONE;
 }
@@ -234,10 +240,10 @@ static enum exit_code
 check_node(const struct shard_link *link, const struct kvctl *kvctl,
     const struct shard_node *node, bool is_remote)
 {
-	if (!node->is_enabled)
+	if (node->addresses[SHARD_PORT_TCP][0] == '\0')
 		return kvctl_say(EXIT_REFUSED,
-		    "shard %u: node %s does not have shards.enabled: set it, "
-		    "and restart the node",
+		    "shard %u: node %s has not reported a tcp.addr, which the "
+		    "other shards need",
 		    link->number, node->name);
 	for (size_t port = 0; port < SHARD_PORT_STATUS; port++) {
 		const char *address = node->addresses[port];
@@ -273,6 +279,12 @@ shard_addresses_check(
 		return kvctl_say(EXIT_REFUSED,
 		    "shard %u: auth.access is local, so it refuses the shards "
 		    "on other hosts",
+		    link->number);
+	if (link->has_sentinel)
+		(void)kvctl_say(EXIT_DONE,
+		    "warning: shard %u has a Sentinel port, but clients in "
+		    "Sentinel mode reach only one shard; for database 0 they "
+		    "need Redis Cluster mode",
 		    link->number);
 	for (size_t i = 0; code == EXIT_DONE && i < link->info.node_count; i++)
 		if (link->info.nodes[i].is_up)

@@ -22,6 +22,15 @@ struct plan {
 	struct shard_map map; /* the result, in the order of the links */
 };
 
+/* Cluster clients also need distinct node ids, which a restore keeps. */
+static bool
+is_same_store(const struct shard_link *a, const struct shard_link *b)
+{
+	return a->report.instance_id == b->report.instance_id ||
+	    (a->info.node_count > 0 && b->info.node_count > 0 &&
+		strcmp(a->info.nodes[0].id, b->info.nodes[0].id) == 0);
+}
+
 static enum exit_code
 connect_stores(struct plan *plan)
 {
@@ -43,10 +52,10 @@ connect_stores(struct plan *plan)
 			    i == 0 ? "the addressed node" : kvctl->words[i - 1],
 			    err.text);
 		for (size_t j = 0; j < i; j++)
-			if (plan->links[j].report.instance_id ==
-			    link->report.instance_id)
+			if (is_same_store(&plan->links[j], link))
 				return kvctl_say(EXIT_REFUSED,
-				    "%.200s is the same store as shard %zu%s; "
+				    "%.200s is the same store as shard %zu%s, "
+				    "or a copy of its data directory; "
 				    "name each other shard once",
 				    kvctl->words[i - 1], j + 1,
 				    j == 0 ? ", the addressed node" : "");

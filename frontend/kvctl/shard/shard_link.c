@@ -105,6 +105,7 @@ read_login(struct shard_link *link, struct error *err)
 	    link->user, sizeof(link->user), frame_reply_info(&reply, "user"));
 	link->needs_login = slice_is_word(access, "users");
 	link->admits_only_its_host = slice_is_word(access, "local");
+	link->has_sentinel = frame_reply_info(&reply, "sentinel").size > 0;
 	return STATUS_OK;
 }
 
@@ -174,8 +175,7 @@ shard_link_open_addressed(
 	link->is_addressed = true;
 	/* A store that is not sharded does not wait for its leader here. */
 	status = read_report(link, CONSISTENCY_LOCAL, 0, err);
-	link->is_too_old = status == STATUS_VERSION;
-	if (link->is_too_old) {
+	if (status == STATUS_VERSION) {
 		link->state = SHARD_UP;
 		return STATUS_OK;
 	}

@@ -32,11 +32,11 @@ struct shard_link {
 	/* As the shard reported it, or else its row; with a contact. */
 	struct shard_info info;
 	struct shard_report report; /* without `info` */
-	bool is_too_old; /* its release does not support shards */
 	/* From INFO; not read for an addressed store that is not sharded: */
 	char user[SHARD_USER_BYTES]; /* as which kvctl is logged in */
 	bool needs_login;
 	bool admits_only_its_host;
+	bool has_sentinel;
 };
 
 /* A member's settings and addresses are missing in its first seconds. */

@@ -9,8 +9,8 @@
 /* The number of attempts at a row that the sharder rewrites meanwhile. */
 #define ATTEMPTS_MAX 10
 
-static enum status
-read_entry(const struct shard_link *link, struct slice key,
+enum status
+shard_read_entry(const struct shard_link *link, struct slice key,
     struct frame_entry *out, struct error *err)
 {
 	const struct frame_request request = {.opcode = FRAME_OPCODE_GET,
@@ -22,6 +22,20 @@ read_entry(const struct shard_link *link, struct slice key,
 
 	*out = status == STATUS_OK ? reply.entry : (struct frame_entry){0};
 	return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status
+shard_write_entry(const struct shard_link *link, struct slice key,
+    struct slice value, struct error *err)
+{
+	const struct frame_request request = {
+	    .opcode = value.size > 0 ? FRAME_OPCODE_PUT : FRAME_OPCODE_DELETE,
+	    .database = SYSTEM_DATABASE,
+	    .key = key,
+	    .value = value};
+	struct frame_reply reply;
+
+	return shard_link_call(link, &request, &reply, err);
 }
 
 /* `sequence` is 0 if the entry must be absent. */
@@ -54,8 +68,8 @@ shard_write_table(const struct shard_link *link, const struct slot_table *table,
 	    link, &request, link->report.table_sequence, err);
 	/* The reply may be lost, or a concurrent run may have been faster. */
 	if (status != STATUS_OK &&
-	    read_entry(link, slice_of_string(SLOTS_KEY), &stored, &ignored) ==
-		STATUS_OK &&
+	    shard_read_entry(link, slice_of_string(SLOTS_KEY), &stored,
+		&ignored) == STATUS_OK &&
 	    stored.sequence != link->report.table_sequence)
 		status = slice_equal(stored.value, request.value)
 		    ? STATUS_OK
@@ -127,7 +141,7 @@ shard_write_row(const struct shard_link *link, const struct shard_info *row,
 	shard_info_encode(row, &bytes);
 	put.value = buffer_slice(&bytes);
 	for (int i = 0; i < ATTEMPTS_MAX && status == STATUS_CONFLICT; i++) {
-		status = read_entry(link, put.key, &stored, err);
+		status = shard_read_entry(link, put.key, &stored, err);
 		if (status != STATUS_OK)
 			break;
 		if (!may_replace_row(link, stored.value, row->table)) {

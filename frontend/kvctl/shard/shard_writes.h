@@ -1,10 +1,21 @@
 /*
- * shard_writes - stores slot tables and the rows of maps.
+ * shard_writes - stores slot tables, the rows of maps, and other entries of a
+ * shard's system database.
  */
 #ifndef FRONTEND_KVCTL_SHARD_SHARD_WRITES_H
 #define FRONTEND_KVCTL_SHARD_SHARD_WRITES_H
 
 #include "frontend/kvctl/shard/shard_link.h"
+
+struct frame_entry;
+
+/* Leaves *out zeroed if the entry is absent. Borrows it until the next call. */
+enum status shard_read_entry(const struct shard_link *link, struct slice key,
+    struct frame_entry *out, struct error *err) MUST_CHECK;
+
+/* An empty value deletes the entry. */
+enum status shard_write_entry(const struct shard_link *link, struct slice key,
+    struct slice value, struct error *err) MUST_CHECK;
 
 /*
  * Stores the table, unless the shard has it. Returns STATUS_CONFLICT if another

@@ -1,0 +1,97 @@
+#include "frontend/kvctl/shard/local_shard.h"
+
+#include "frontend/client/client.h"
+#include "frontend/client/shard_call.h"
+#include "frontend/kvctl/cli/kvctl.h"
+#include "frontend/kvctl/connect/control.h"
+#include "frontend/protocol/frame_format.h"
+#include "frontend/protocol/frame_request.h"
+
+#define TIMEOUT_MS 5000
+
+/* Leaves *out zeroed after a failure. */
+static void
+read_report(const struct kvctl *kvctl, struct shard_report *out)
+{
+	char runtime[PATH_BYTES_MAX];
+	char path[PATH_BYTES_MAX];
+	const struct client_options options = {
+	    .endpoint = path, .timeout_ms = TIMEOUT_MS};
+	struct client *client;
+	struct error ignored;
+
+	*out = (struct shard_report){0};
+	if (control_find_runtime(kvctl, runtime, &ignored) != STATUS_OK)
+		return;
+	path_join(path, runtime, CONTROL_OPERATOR_SOCKET);
+	if (client_open(&options, &client, &ignored) != STATUS_OK)
+		return;
+	(void)!shard_call(client,
+	    FRAME_WITH_MAP | frame_consistency_flag(CONSISTENCY_LOCAL), out,
+	    &ignored);
+	client_close(client);
+}
+
+static void
+examine_map(const struct shard_map *map, json_t *faults)
+{
+	for (size_t i = 0; i < map->count; i++)
+		if (map->shards[i].problem != SHARD_REACHED)
+			json_array_append_new(faults,
+			    json_sprintf("this shard cannot reach shard %u: %s",
+				map->shards[i].table->shard,
+				map->shards[i].problem_text));
+}
+
+void
+local_shard_examine(const struct kvctl *kvctl, json_t *faults, json_t *notes)
+{
+	const struct slot_table *table;
+	struct shard_report report;
+	bool has_others;
+
+	read_report(kvctl, &report);
+	table = report.info.table;
+	has_others = table != NULL && !table->is_whole;
+	if (table == NULL && report.is_enabled)
+		json_array_append_new(faults,
+		    json_string("shards.enabled is set, but the store is not a "
+				"shard, and serves no keys: run kvctl shard "
+				"init, or see kvctl shard rejoin --help"));
+	else if (table != NULL && (has_others || report.is_enabled) &&
+	    report.instance_id != 0 && report.instance_id != table->instance_id)
+		json_array_append_new(faults,
+		    json_sprintf("shard %u was restored or recovered, and "
+				 "waits for kvctl shard rejoin",
+			table->shard));
+	else if (report.is_enabled)
+		examine_map(&report.map, faults);
+	if (has_others && !report.is_enabled)
+		json_array_append_new(faults,
+		    json_sprintf("the store is shard %u of a deployment, but "
+				 "this node does not have shards.enabled: set "
+				 "it, and restart the node",
+			table->shard));
+	if (has_others)
+		json_array_append_new(notes,
+		    json_sprintf("this covers only a node of shard %u; kvctl "
+				 "shard status checks the deployment",
+			table->shard));
+	shard_report_deinit(&report);
+}
+
+void
+local_shard_note_backup(const struct kvctl *kvctl)
+{
+	const struct slot_table *table;
+	struct shard_report report;
+
+	read_report(kvctl, &report);
+	table = report.info.table;
+	if (table != NULL && !table->is_whole)
+		(void)kvctl_say(EXIT_DONE,
+		    "note: this covers only shard %u, which has %u of %d "
+		    "slots; each other shard needs its own backups",
+		    table->shard, table->served_count, KEY_SLOTS);
+	shard_report_deinit(&report);
+}
