@@ -29,8 +29,9 @@ enum status new_store_init(struct new_store *store,
     struct engine_options *options, struct error *err) MUST_CHECK;
 
 /*
- * Call while `awaits_write`, before the engine gets these requests. If the disk
- * refuses the upgrade, the next call retries it. Fails only if the engine has.
+ * Call while `awaits_write`, or if the requests need the feature first, before
+ * the engine gets them. If the disk refuses the upgrade, the next call retries
+ * it. Fails only if the engine has.
  */
 enum status new_store_upgrade(struct new_store *store, struct engine *engine,
     const struct engine_request *requests, size_t count,

@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
 #include "common/codec/json_text.h"
+#include "common/command/batch.h"
 #include "common/command/features.h"
 #include "common/ipc/adopt_message.h"
 #include "common/ipc/ipc_server.h"
@@ -67,10 +68,37 @@ reply_error(struct ipc_request *request, const struct error *err)
 	ipc_request_reply(request, err->code, slice_of_string(err->text));
 }
 
+/*
+ * Release 0.4.0 would take the journal record of a jump of sequences for a torn
+ * tail, and drop it. An earlier record with APPLY_V2 makes it refuse the store.
+ */
+static bool
+needs_upgrade_for_shards(const struct service *service, size_t count)
+{
+	struct engine_log_state state;
+
+	engine_log_state(service->engine, &state);
+	if (LIKELY((state.features & FEATURE_APPLY_V2) != 0))
+		return false;
+	for (size_t i = 0; i < count; i++) {
+		struct slice bytes = slice_of(service->requests[i].batch,
+		    service->requests[i].batch_size);
+		struct batch_origin origin;
+		struct error ignored;
+
+		if (batch_decode_origin(bytes, &origin, &ignored) ==
+			STATUS_OK &&
+		    (batch_features(bytes) & FEATURE_SHARDS) != 0)
+			return true;
+	}
+	return false;
+}
+
 static enum status
 write_standalone(struct service *service, size_t count, struct error *err)
 {
-	if (service->new_store.awaits_write &&
+	if ((service->new_store.awaits_write ||
+		needs_upgrade_for_shards(service, count)) &&
 	    new_store_upgrade(&service->new_store, service->engine,
 		service->requests, count, err) != STATUS_OK)
 		return err->code;
