@@ -233,7 +233,12 @@ test-mixed: deps-upgrade ## test clusters that mix earlier releases with this on
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_long_strings
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_sentinel
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_apply_version
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_shard_format
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_passwords
+
+test-shards: deps-test ## run the tests of shards at their full size
+	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@KVSTORE_BUILD=$(BUILD) MEGABYTES=400 ./tests/system/shards/test_capacity
 
 test-page: ## test the console and other pages in Chromium (installs it)
 	@./tests/support/deps.sh page
