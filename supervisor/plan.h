@@ -39,8 +39,8 @@ enum worker_role {
 #define LISTENER_COUNT (WORKER_ROLE_COUNT + 3)
 
 /*
- * storaged, the replicator or the saver, archiver, sharder, 16 script, 64 http, 64 tcp,
- * exporter.
+ * storaged, the replicator or the saver, archiver, sharder, 16 script, 64 http,
+ * 64 tcp, exporter.
  */
 #define PLAN_WORKERS_MAX 149
 /*

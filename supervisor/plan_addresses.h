@@ -1,5 +1,5 @@
 /*
- * plan_addresses - the addresses that a node advertises, as settings of a worker.
+ * plan_addresses - the addresses that a node advertises, as worker settings.
  */
 #ifndef SUPERVISOR_PLAN_ADDRESSES_H
 #define SUPERVISOR_PLAN_ADDRESSES_H

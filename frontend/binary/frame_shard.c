@@ -205,7 +205,7 @@ frame_shard_publish(struct session *session, struct frame_call *call)
 
 /* Writes */
 
-/* Applying would refuse these too, but a new shard number moves the sequence. */
+/* Applying refuses these too, but a new shard number moves the sequence. */
 static enum answer
 check_slots(const struct slot_table *old, const struct frame_call *call)
 {

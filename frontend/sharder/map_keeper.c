@@ -32,7 +32,7 @@ struct map_keeper {
 	struct client *client; /* NULL: not connected */
 	struct shard_report report; /* of this node */
 	bool has_rows; /* they are those of report.map_version */
-	/* A malformed row, or one of another deployment, has only its sequence. */
+	/* A malformed or foreign row has only its sequence. */
 	struct stored_row rows[SHARD_NUMBER_MAX + 1];
 	struct shard_link *links[SHARD_NUMBER_MAX + 1];
 	uint64_t succeeded_ms;
@@ -92,7 +92,7 @@ scan_rows(struct map_keeper *keeper, struct error *err)
 	struct frame_entry entry;
 
 	do {
-		/* The request is encoded before the previous reply is dropped. */
+		/* This encodes the request before it drops the last reply. */
 		if (client_call(keeper->client, &request, &reply, err) !=
 		    STATUS_OK)
 			return err->code;
@@ -193,7 +193,7 @@ send_row(struct map_keeper *keeper, unsigned shard,
 		client_send(keeper->client, &request);
 }
 
-/* A proposal that fails is made again after the next poll, if it still holds. */
+/* A proposal that fails is made again by the next poll, if it still holds. */
 static enum status
 write_rows(struct map_keeper *keeper, struct error *err)
 {

@@ -19,7 +19,7 @@
 #define ADDRESSES_MAX (2 * SHARD_NODES_MAX)
 /* A shorter problem, such as an election, is neither stored nor logged. */
 #define GRACE_MS 2000u
-/* A login or a handshake is costly, so one that is refused is retried slowly. */
+/* Logins and handshakes are costly, so refused ones are retried slowly. */
 #define RETRY_MS_MAX 4000u
 /* A node that knows no leader for this long may be cut off. */
 #define LEADERLESS_MS 1200u
@@ -50,7 +50,7 @@ struct shard_link {
 	struct log_limiter log_limiter;
 };
 
-/* The TCP addresses of a shard, without repetitions. They borrow from its row. */
+/* The distinct TCP addresses of a shard. They borrow from its row. */
 struct addresses {
 	struct slice list[ADDRESSES_MAX];
 	size_t count;
@@ -241,8 +241,8 @@ connect_peer(struct shard_link *link)
 }
 
 /*
- * Makes the connection ready for messages. A user that may not forward them is a
- * problem, but its connection still refreshes the row.
+ * Makes the connection ready for messages. A user that may not forward them is
+ * a problem, but its connection still refreshes the row.
  */
 static bool
 prepare_forwarding(struct shard_link *link)

@@ -22,7 +22,7 @@
 #define SILENCE_MS 1000u
 #define PASSWORD_FILE_BYTES_MAX 4096u
 
-/* The client has no status for TLS, but its messages and the server's name it. */
+/* TLS has no status, but the client's and the server's messages name it. */
 static enum shard_problem
 classify_failure(const struct error *err)
 {
@@ -90,14 +90,18 @@ shard_peer_connect(struct shard_peer *peer, const struct settings *settings,
 	    .tls_authority = settings_has(settings, "tls_authority")
 		? settings_string(settings, "tls_authority")
 		: NULL};
+	enum shard_problem problem;
 
 	if (client_open(&options, &peer->client, err) != STATUS_OK) {
-		/* An invalid address or CA file is not a refused login. */
-		if (err->code == STATUS_INVALID)
-			return options.tls_authority != NULL
+		problem = classify_failure(err);
+		/* The CA file or the address is invalid; there was no login. */
+		if (problem == SHARD_LOGIN_REFUSED)
+			problem = options.tls_authority != NULL
 			    ? SHARD_TLS_FAILED
 			    : SHARD_UNREACHABLE;
-		return classify_failure(err);
+		if (problem == SHARD_TLS_FAILED)
+			error_wrap(err, "shards.tls_authority");
+		return problem;
 	}
 	return settings_has(settings, "shards_user")
 	    ? log_in(peer->client, settings, err)

@@ -3,8 +3,8 @@
  *
  * Every call blocks, for a few seconds at most.
  *
- * Failure  A call returns the kind of its problem, and describes it in err->text.
- *          The caller then disconnects.
+ * Failure  A call returns the kind of its problem, and describes it in
+ *          err->text. The caller then disconnects.
  */
 #ifndef FRONTEND_SHARDER_SHARD_PEER_H
 #define FRONTEND_SHARDER_SHARD_PEER_H
@@ -33,13 +33,13 @@ enum shard_problem shard_peer_describe(struct shard_peer *peer, bool with_map,
     struct shard_report *out, struct error *err);
 
 /*
- * Call before messages are taken for shard_peer_publish(): finds out whether the
- * connection works, and whether the user may forward messages.
+ * Call before messages are taken for shard_peer_publish(): finds out whether
+ * the connection works, and whether the user may forward messages.
  */
 enum shard_problem
 shard_peer_prepare(struct shard_peer *peer, struct error *err);
 
-/* After a failure the messages may have been delivered, but will not be later. */
+/* Failed messages may have been delivered, but will not be delivered later. */
 enum shard_problem shard_peer_publish(
     struct shard_peer *peer, struct slice messages, struct error *err);
 

@@ -3,7 +3,7 @@
  *
  * The inbox adds messages. The map keeper publishes the stored rows, and writes
  * the rows that links propose. Each link reads its row, and takes messages.
- * Rows are passed in their encoding, because a slot table belongs to one thread.
+ * Rows are passed as bytes, because a slot table belongs to one thread.
  *
  * Threads  Any. No function holds the lock during I/O.
  */
@@ -30,7 +30,7 @@ struct message_batch {
 	uint64_t count;
 };
 
-/* What a link has to do next. */
+/* The next tasks of a link. */
 struct link_work {
 	bool is_wanted; /* false: the link ends */
 	bool is_leader; /* this node leads, so the link refreshes the row */
@@ -67,7 +67,7 @@ void sharder_state_set_leader(struct sharder_state *state, bool is_leader);
 void sharder_state_set_rows(struct sharder_state *state, unsigned own,
     const struct stored_row rows[SHARD_NUMBER_MAX + 1]);
 
-/* Moves the proposal for a shard's row to *out. Returns false if there is none. */
+/* Moves the proposed row of a shard to *out; returns false without one. */
 bool sharder_state_take_proposal(
     struct sharder_state *state, unsigned shard, struct stored_row *out);
 
@@ -80,15 +80,15 @@ void sharder_state_trim(struct sharder_state *state);
 /* -- For links. -- */
 
 /*
- * Updates *work. It first waits until `until_ms`, unless the link is not wanted,
+ * Updates *work. It first waits until `until_ms`, unless the link must end,
  * or `wakes_for_messages` is set and there are some.
  */
 void sharder_state_await(struct sharder_state *state, unsigned shard,
     uint64_t until_ms, bool wakes_for_messages, struct link_work *work);
 
 /*
- * Proposes a row. `sequence` is that of the row which it is based on, or 0 for a
- * shard that was not known.
+ * Proposes a row. `sequence` is that of the row which it is based on, or 0 for
+ * a shard that was not known.
  */
 void sharder_state_propose(struct sharder_state *state,
     const struct shard_info *row, uint64_t sequence);

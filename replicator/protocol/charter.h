@@ -57,8 +57,8 @@ charter_find(const struct charter *charter, const char *name);
 void charter_names(const struct charter *charter, struct name_set *out);
 
 /*
- * Makes the id that of a recovered cluster, with a random `salt`. Its first half
- * stays, because the files of the log name it.
+ * Makes the id that of a recovered cluster, with a random `salt`. Its first
+ * half stays, because the files of the log name it.
  */
 void cluster_id_renew(uint8_t id[CLUSTER_ID_BYTES], uint32_t salt);
 

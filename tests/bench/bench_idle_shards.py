@@ -87,10 +87,11 @@ def measure(test: unittest.TestCase) -> None:
         print("%-8s %6.2f %% of a core and %5.1f MiB for each shard" %
               (name, 100 * cores[name] / count,
                read_private_mib(pids[name]) / count))
+    # The projection treats all time of these two as the cost of polling.
     polling = cores["sharder"] + cores["tcp-0"]
     pair = polling / (count * (count - 1))
     rest = (cores["all"] - polling) / count
-    print("together %.2f cores; projected for %d shards: %.2f cores, or "
+    print("together %.2f cores; %d shards would take at most %.2f cores, or "
           "%.2f %% of a core for each" %
           (cores["all"], LARGEST, LARGEST * (rest + (LARGEST - 1) * pair),
            100 * (rest + (LARGEST - 1) * pair)))

@@ -37,8 +37,10 @@
 #define REPLICATOR 2u
 #define FRONTEND 4u
 #define EXPORTER 8u
+#define SHARDER 16u
+#define DIALERS (REPLICATOR | SHARDER)
 #define WRITERS (STORAGED | REPLICATOR)
-#define ALL (WRITERS | FRONTEND | EXPORTER)
+#define ALL (WRITERS | FRONTEND | EXPORTER | SHARDER)
 
 /* Sanitizers need some of what is taken away, in all roles. */
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
@@ -56,6 +58,7 @@ static const struct {
     {"http", FRONTEND},
     {"tcp", FRONTEND},
     {"exporter", EXPORTER},
+    {"sharder", SHARDER},
 };
 
 /* Folders with a file "old" each, and what was open before. */
@@ -388,7 +391,8 @@ static const struct {
     {"read elsewhere", read_elsewhere, ALL, 0, 0},
     {"write data", write_data, WRITERS, 1, 0},
     {"write runtime", write_runtime, WRITERS, 1, 0},
-    {"write its metrics", write_own_metrics, WRITERS | FRONTEND, 0, 0},
+    {"write its metrics", write_own_metrics, WRITERS | FRONTEND | SHARDER, 0,
+	0},
     {"write elsewhere", write_elsewhere, 0, 2, 0},
     {"empty elsewhere", empty_elsewhere, 0, 0, 0},
     {"empty by both bits", empty_by_both_bits, 0, 0, 0},
@@ -396,14 +400,13 @@ static const struct {
     {"make elsewhere", make_elsewhere, 0, 2, 0},
     {"move within data", move_within_data, WRITERS, 0, 0},
     {"remove elsewhere", remove_elsewhere, 0, 2, 0},
-    {"open a UNIX socket", open_unix, WRITERS | FRONTEND, 0, 0},
-    {"open a TCP socket", open_tcp, REPLICATOR, 0, 0},
-    {"find an interface", find_interface, REPLICATOR, 0, 0},
+    {"open a UNIX socket", open_unix, WRITERS | FRONTEND | SHARDER, 0, 0},
+    {"open a TCP socket", open_tcp, DIALERS, 0, 0},
+    {"find an interface", find_interface, DIALERS, 0, 0},
     {"listen in runtime", listen_unix, WRITERS, 0, 0},
-    {"connect by TCP", connect_inherited, REPLICATOR, 4, 0},
+    {"connect by TCP", connect_inherited, DIALERS, 4, 0},
     /* Not every Landlock looks at this. */
-    {"connect by sending", connect_by_sending, REPLICATOR, 0,
-	STORAGED | FRONTEND},
+    {"connect by sending", connect_by_sending, DIALERS, 0, STORAGED | FRONTEND},
     {"run a program", run_program, 0, 0, 0},
     {"start a process", start_process, 0, 0, SANITIZED},
     {"spawn a program", spawn_program, 0, 0, SANITIZED},

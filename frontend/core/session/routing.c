@@ -62,7 +62,7 @@ refuse_slot(int slot, struct error *err)
 	return ROUTING_REFUSED;
 }
 
-/* A refusal rests on the current table, and not on the last one that was read. */
+/* A refusal rests on the current table, not on the last one that was read. */
 static __attribute__((noinline)) enum routing_verdict
 check_again(struct session *session, const struct request *request, int slot,
     struct error *err)

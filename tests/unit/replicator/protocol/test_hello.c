@@ -350,10 +350,38 @@ a_hello_may_grow(void)
 	buffer_deinit(&body);
 }
 
+static void
+hello_ends_with_the_ports_for_shards(void)
+{
+	static const char tail[] = "\3\0\0\0h:1\3\0\0\0h:2\1\0\0\0\0\0\0\0";
+	struct hello hello = sample_hello();
+	struct buffer body = {0};
+	struct hello out;
+	struct error err;
+
+	hello_set_shard_addresses(&hello, "h:1", "h:2");
+	hello.has_shards_enabled = true;
+	hello.load.is_known = true;
+	hello_encode(&hello, "0.4.0", &body);
+	CU_ASSERT_EQUAL(memcmp(body.data + body.end - (sizeof(tail) - 1), tail,
+			    sizeof(tail) - 1),
+	    0);
+	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
+	CU_ASSERT_STRING_EQUAL(out.tcp_address, "h:1");
+	CU_ASSERT_STRING_EQUAL(out.http_address, "h:2");
+	CU_ASSERT_TRUE(out.has_shards_enabled);
+	body.end -= sizeof(tail) - 1;
+	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
+	CU_ASSERT_STRING_EQUAL(out.tcp_address, "");
+	CU_ASSERT_FALSE(out.has_shards_enabled);
+	buffer_deinit(&body);
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
+	    SUITE_CASE(hello_ends_with_the_ports_for_shards),
 	    SUITE_CASE(hello_is_as_agreed),
 	    SUITE_CASE(the_first_hello_is_taken),
 	    SUITE_CASE(each_release_has_its_features),
