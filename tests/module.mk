@@ -239,6 +239,9 @@ test-mixed: deps-upgrade ## test clusters that mix earlier releases with this on
 test-shards: deps-test ## run the tests of shards at their full size
 	@$(MAKE) --no-print-directory -j$$(nproc) programs
 	@KVSTORE_BUILD=$(BUILD) MEGABYTES=400 ./tests/system/shards/test_capacity
+	@KVSTORE_BUILD=$(BUILD) SHARDS=10 \
+	    ./tests/system/shards/test_features_messages
+	@./tests/bench/bench_idle_shards.py $(BUILD)
 
 test-page: ## test the console and other pages in Chromium (installs it)
 	@./tests/support/deps.sh page

@@ -133,8 +133,8 @@ settings_name_each_descriptor_by_its_place(void)
 	struct settings *settings;
 	struct error err;
 
-	/* All but the replicator and the archiver. */
-	CU_ASSERT_EQUAL(plan->worker_count, PLAN_WORKERS_MAX - 2);
+	/* All but the replicator, the archiver and the sharder. */
+	CU_ASSERT_EQUAL(plan->worker_count, PLAN_WORKERS_MAX - 3);
 	ASSERT_OK(
 	    settings_parse(buffer_slice(&exporter->settings), &settings, &err),
 	    &err);
@@ -512,6 +512,59 @@ a_file_that_the_workers_may_not_read_is_a_descriptor(void)
 	config_deinit(&config);
 }
 
+/* Returns a setting of the sharder, or "absent". */
+static const char *
+get_sharder_setting(const struct config *config, const char *key)
+{
+	static char value[64];
+	struct plan *plan = plan_create(config, &facts);
+	struct settings *settings;
+	struct error err;
+
+	CU_ASSERT_EQUAL_FATAL(plan->workers[1].role, WORKER_SHARDER);
+	ASSERT_OK(settings_parse(buffer_slice(&plan->workers[1].settings),
+		      &settings, &err),
+	    &err);
+	snprintf(value, sizeof(value), "%s",
+	    settings_has(settings, key) ? settings_string(settings, key)
+					: "absent");
+	settings_close(settings);
+	plan_close(plan);
+	return value;
+}
+
+static void
+the_sharder_defaults_to_the_login_and_the_ca_of_its_node(void)
+{
+	static const struct {
+		enum config_key key; /* stays set for the later steps */
+		const char *value;
+		const char *setting;
+		const char *expected;
+	} steps[] = {
+	    {CONFIG_SHARDS_ENABLED, "yes", "shards_user", "absent"},
+	    {CONFIG_ACCESS, "users", "tls_authority", "absent"},
+	    {CONFIG_PASSWORD, "first", "password", "first"},
+	    {CONFIG_FIRST_USER, "admin", "shards_user", "admin"},
+	    {CONFIG_SHARDS_USER, "link", "shards_user", "link"},
+	    {CONFIG_SHARDS_PASSWORD_FILE, "/file", "password", "absent"},
+	    {CONFIG_PORT_TLS_CERTIFICATE, "/pem", "tls_authority", ""},
+	    {CONFIG_PORT_TLS_AUTHORITY, "/ca", "tls_authority", "/ca"},
+	    {CONFIG_SHARDS_TLS_AUTHORITY, "/own", "tls_authority", "/own"},
+	    {CONFIG_SHARDS_TLS, "no", "tls_authority", "absent"},
+	};
+	struct config config;
+
+	config_init(&config);
+	for (size_t i = 0; i < SUITE_COUNT(steps); i++) {
+		set(&config, steps[i].key, steps[i].value);
+		CU_ASSERT_STRING_EQUAL(
+		    get_sharder_setting(&config, steps[i].setting),
+		    steps[i].expected);
+	}
+	config_deinit(&config);
+}
+
 /* The worker with the password; the others only know of the user. */
 static const char *
 who_makes_the_first_user(const char *tcp_address)
@@ -573,6 +626,8 @@ main(int argc, char **argv)
 	    SUITE_CASE(
 		workers_follow_the_processors_where_nobody_says_how_many),
 	    SUITE_CASE(more_than_two_workers_for_a_processor_are_spare),
+	    SUITE_CASE(
+		the_sharder_defaults_to_the_login_and_the_ca_of_its_node),
 	    SUITE_CASE(settings_name_each_descriptor_by_its_place),
 	    SUITE_CASE(settings_carry_numbers_in_base_units),
 	    SUITE_CASE(workers_of_the_tcp_port_serve_the_cluster_port_too),
