@@ -3,15 +3,23 @@
  * run concurrently.
  */
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/mem.h"
 #include "common/codec/digest.h"
 #include "common/codec/integer.h"
+#include "common/os/clock.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/shard/shard_addresses.h"
 #include "frontend/kvctl/shard/shard_status.h"
 #include "frontend/kvctl/shard/shard_sync.h"
 #include "frontend/kvctl/shard/shard_writes.h"
+
+/* A row has this problem until a sharder has tried the shard's addresses. */
+#define NOT_CONTACTED "it has not been contacted yet"
+#define CONTACT_TIMEOUT_MS 10000
+#define POLL_US 50000
 
 _Static_assert(DIGEST_BYTES == DEPLOYMENT_ID_BYTES, "the id is a digest");
 
@@ -122,6 +130,9 @@ divide_slots(struct plan *plan)
 		row.table = slot_table_create(
 		    id, link->number, link->report.instance_id);
 		slot_table_set(row.table, &range);
+		if (plan->count > 1)
+			shard_info_set_problem(&row, SHARD_NOT_JOINED,
+			    clock_wall_ms(&clock_system), NOT_CONTACTED);
 		shard_map_put(&plan->map, &row);
 	}
 }
@@ -312,6 +323,43 @@ write_deployment(const struct plan *plan, json_t *changes)
 	return EXIT_DONE;
 }
 
+static bool
+has_tried_all(const struct shard_map *map)
+{
+	for (size_t i = 0; i < map->count; i++)
+		if (strcmp(map->shards[i].problem_text, NOT_CONTACTED) == 0)
+			return false;
+	return true;
+}
+
+/*
+ * A firewall or a wrong password may separate shards that kvctl reaches. They
+ * serve their keys nevertheless.
+ */
+static void
+warn_of_separated_shards(const struct plan *plan)
+{
+	uint64_t end_ms = moment_ms() + CONTACT_TIMEOUT_MS;
+	struct error ignored;
+
+	for (size_t i = 0; plan->count > 1 && i < plan->count; i++) {
+		struct shard_link *link = &plan->links[i];
+		const struct shard_map *map = &link->report.map;
+
+		while (shard_link_refresh(link, &ignored) == STATUS_OK &&
+		    !has_tried_all(map) && moment_ms() < end_ms)
+			usleep(POLL_US);
+		for (size_t j = 0; j < map->count; j++)
+			if (j != i && map->shards[j].problem != SHARD_REACHED)
+				(void)kvctl_say(EXIT_DONE,
+				    "warning: shard %u cannot reach shard %u, "
+				    "so it neither forwards messages nor "
+				    "learns new addresses: %s",
+				    link->number, map->shards[j].table->shard,
+				    map->shards[j].problem_text);
+	}
+}
+
 static enum exit_code
 run_plan(struct plan *plan, json_t *changes)
 {
@@ -343,8 +391,10 @@ kvctl_shard_init(const struct kvctl *kvctl)
 	changes = json_array();
 	plan.links = mem_new_array(plan.count, sizeof(*plan.links));
 	code = run_plan(&plan, changes);
-	if (code == EXIT_DONE)
+	if (code == EXIT_DONE) {
+		warn_of_separated_shards(&plan);
 		code = shard_status_verify(kvctl, changes, 0);
+	}
 	for (size_t i = 0; i < plan.count; i++)
 		shard_link_deinit(&plan.links[i]);
 	mem_free(plan.links);
