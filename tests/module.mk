@@ -232,6 +232,7 @@ test-mixed: deps-upgrade ## test clusters that mix earlier releases with this on
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_field_expiry
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_long_strings
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_sentinel
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_shards
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_apply_version
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_shard_format
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_passwords
@@ -241,6 +242,11 @@ test-shards: deps-test ## run the tests of shards at their full size
 	@KVSTORE_BUILD=$(BUILD) MEGABYTES=400 ./tests/system/shards/test_capacity
 	@KVSTORE_BUILD=$(BUILD) SHARDS=10 \
 	    ./tests/system/shards/test_features_messages
+	@KVSTORE_BUILD=$(BUILD) SHARDS=10 \
+	    ./tests/system/shards/test_features_settings
+	@KVSTORE_BUILD=$(BUILD) WRITES=200 \
+	    ./tests/system/shards/test_failover_tools
+	@KVSTORE_BUILD=$(BUILD) ./tests/system/shards/test_rejoin
 	@./tests/bench/bench_idle_shards.py $(BUILD)
 
 test-page: ## test the console and other pages in Chromium (installs it)
