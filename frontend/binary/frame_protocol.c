@@ -122,13 +122,19 @@ frame_parse(struct session *session, struct request *request)
 	return true;
 }
 
+static inline uint8_t
+reply_status(const struct request *request)
+{
+	const struct buffer *out = request->out;
+
+	return out->data[out->start + request->mark + FRAME_CODE_OFFSET];
+}
+
 /* Marks the request as failed if its reply is an error. A redirect is not. */
 static inline void
 note_failure(struct tcp_shared *tcp, struct request *request)
 {
-	const struct buffer *out = request->out;
-	uint8_t status =
-	    out->data[out->start + request->mark + FRAME_CODE_OFFSET];
+	uint8_t status = reply_status(request);
 
 	if (LIKELY(status == FRAME_STATUS_OK) ||
 	    status == FRAME_STATUS_NOT_FOUND)
@@ -389,6 +395,10 @@ frame_describe(struct session *session, const struct request *request,
 	const struct frame_request *asked = &frames->request;
 
 	if (request->is_denied && asked->opcode != FRAME_OPCODE_AUTH)
+		return false;
+	/* The shard that serves a redirected request shows it. */
+	if (buffer_size(request->out) > request->mark &&
+	    reply_status(request) == FRAME_STATUS_MOVED)
 		return false;
 	/* Other shards send these all the time. */
 	if (asked->opcode == FRAME_OPCODE_SHARD ||

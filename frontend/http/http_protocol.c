@@ -193,6 +193,7 @@ http_parse(struct session *session, struct request *request)
 		http->is_head_routed = false;
 	}
 	http->is_held = http->routes_head = false;
+	call->problem.redirect = NULL;
 	request->size = http->size;
 	session->has_part = http->assembled == HTTP_ASSEMBLED_MORE;
 	if (session->has_part && !is_late(session, http)) {
@@ -426,7 +427,9 @@ http_describe(struct session *session, const struct request *request,
 {
 	const struct http *http = session->protocol_state;
 
-	if (request->is_denied || http->routes_head)
+	/* The shard that serves a redirected request shows it. */
+	if (request->is_denied || http->routes_head ||
+	    http->call.problem.redirect != NULL)
 		return false;
 	if (request->class == REQUEST_WRITE && !request->is_error &&
 	    http->call.target.resource != HTTP_RESOURCE_KEYS) {
