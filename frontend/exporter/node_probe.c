@@ -15,6 +15,7 @@
 #include "common/quota/usage_page.h"
 #include "common/store/store_layout.h"
 #include "frontend/exporter/history.h"
+#include "frontend/exporter/shard_source.h"
 
 struct node_probe {
 	struct node_probe_options options;
@@ -193,7 +194,7 @@ node_probe_look(struct node_probe *probe)
 	look_at_store(probe, &state->store);
 	usage_reader_refresh(&probe->usage);
 	state->store.view = probe->reader;
-	shard_view_read(&probe->shards, state, &state->shards);
+	shard_source_read(&probe->shards, state, &state->shards);
 	if (state->store.view_error.code == STATUS_OK)
 		state->store.database_count = probe->usage.page->database_count;
 	state->database_count = database_figures_list(
