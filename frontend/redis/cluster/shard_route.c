@@ -39,8 +39,26 @@ slot_of_exec(struct resp *resp)
 	return join_watched(&resp->client, slot);
 }
 
+static __attribute__((noinline)) enum routing_verdict
+refuse_request(struct resp *resp, struct request *request,
+    const struct error *err, const char *cross_slot)
+{
+	/* The reply would be discarded, and the redirect counted twice. */
+	if (resp->session->writes.count > 0 && !request->is_certain)
+		return ROUTING_WAITS;
+	if (err->code == STATUS_MOVED)
+		resp_read_fail(err, request->out);
+	else if (err->code == STATUS_CROSS_SLOT)
+		resp_write_error(request->out, "%s", cross_slot);
+	else
+		resp_write_error(request->out, "CLUSTERDOWN %s", err->text);
+	if (resp->client.transaction != NULL)
+		resp_transaction_break(resp->client.transaction);
+	return ROUTING_REFUSED;
+}
+
 /* `cross_slot` is the error for STATUS_CROSS_SLOT. */
-static enum routing_verdict
+static inline enum routing_verdict
 check_slot(struct resp *resp, struct request *request, int slot,
     const char *cross_slot)
 {
@@ -48,20 +66,9 @@ check_slot(struct resp *resp, struct request *request, int slot,
 	enum routing_verdict verdict =
 	    routing_check(resp->session, request, slot, &err);
 
-	if (verdict != ROUTING_REFUSED)
-		return verdict;
-	/* The reply would be discarded, and the redirect counted twice. */
-	if (resp->session->writes.count > 0 && !request->is_certain)
-		return ROUTING_WAITS;
-	if (err.code == STATUS_MOVED)
-		resp_read_fail(&err, request->out);
-	else if (err.code == STATUS_CROSS_SLOT)
-		resp_write_error(request->out, "%s", cross_slot);
-	else
-		resp_write_error(request->out, "CLUSTERDOWN %s", err.text);
-	if (resp->client.transaction != NULL)
-		resp_transaction_break(resp->client.transaction);
-	return ROUTING_REFUSED;
+	return UNLIKELY(verdict == ROUTING_REFUSED)
+	    ? refuse_request(resp, request, &err, cross_slot)
+	    : verdict;
 }
 
 /* Redis would accept these keys, so the client may rely on their protection. */
@@ -109,14 +116,20 @@ shard_route(struct resp *resp, struct request *request)
 {
 	const struct resp_call *call = &resp->call;
 	const struct resp_command *command = call->command;
+	int slot;
 
-	if (LIKELY(resp_has_one_key(command) && command->kind == KIND_OTHER &&
-		!resp->is_in_multi))
-		return check_slot(resp, request,
-		    slot_of_key(call->database,
-			call->arguments[command->keys[0].index]),
-		    RESP_ERROR_CROSS_SLOT);
-	return route_command(resp, request);
+	if (UNLIKELY(resp->is_in_multi))
+		return route_command(resp, request);
+	/* GET leaves its key to the lookup, which hashes it only after a miss. */
+	if ((command->flags & CMD_PREFETCHES) != 0 &&
+	    call->arguments[1].size > 0)
+		slot = SLOT_LOCAL;
+	else if (resp_has_one_key(command) && command->kind == KIND_OTHER)
+		slot = slot_of_key(
+		    call->database, call->arguments[command->keys[0].index]);
+	else
+		return route_command(resp, request);
+	return check_slot(resp, request, slot, RESP_ERROR_CROSS_SLOT);
 }
 
 /* Returns the slot of a MOVED without an address, or SLOT_NONE. */
