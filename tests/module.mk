@@ -247,6 +247,8 @@ test-shards: deps-test ## run the tests of shards at their full size
 	@KVSTORE_BUILD=$(BUILD) WRITES=200 \
 	    ./tests/system/shards/test_failover_tools
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/shards/test_rejoin
+	@$(MAKE) --no-print-directory $(UNROUTED)
+	@KVSTORE_BUILD=$(BUILD) ./tests/system/shards/test_redis_routing
 	@./tests/bench/bench_idle_shards.py $(BUILD)
 
 test-page: ## test the console and other pages in Chromium (installs it)
