@@ -385,7 +385,7 @@ record_redirect(
 	if (failover->routes == NULL)
 		failover->routes = mem_new(sizeof(*failover->routes));
 	memset(&failover->routes->owners[redirect.first], (int)redirect.shard,
-	    (size_t)(redirect.last - redirect.first + 1));
+	    (size_t)(redirect.last - redirect.first) + 1);
 	set_addresses(failover, redirect.shard, redirect.addresses);
 	reply->failure.text = SLICE_EMPTY;
 	/* The address that was called now belongs to another shard's node. */
