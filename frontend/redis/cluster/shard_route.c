@@ -120,8 +120,8 @@ shard_route(struct resp *resp, struct request *request)
 
 	if (UNLIKELY(resp->is_in_multi))
 		return route_command(resp, request);
-	/* GET leaves its key to the lookup, which hashes it only after a miss. */
-	if ((command->flags & CMD_PREFETCHES) != 0 &&
+	/* A GET from the store is checked by its lookup, only after a miss. */
+	if ((command->flags & CMD_PREFETCHES) != 0 && request->batch == NULL &&
 	    call->arguments[1].size > 0)
 		slot = SLOT_LOCAL;
 	else if (resp_has_one_key(command) && command->kind == KIND_OTHER)
