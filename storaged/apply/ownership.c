@@ -102,7 +102,7 @@ ownership_admits_batch(const struct evaluation *evaluation)
 	return true;
 }
 
-/* A shard keeps its deployment and its number for good. */
+/* The deployment and the number of a shard never change. */
 static bool
 may_replace(const struct slot_table *old, const struct slot_table *table)
 {

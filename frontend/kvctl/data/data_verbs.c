@@ -470,8 +470,9 @@ kvctl_scan(const struct kvctl *kvctl)
 		kvctl_say_bytes(
 		    "the listing is incomplete for the prefix ", prefix);
 	else if (code != EXIT_DONE && shards.has_every_shard)
-		(void)kvctl_say(code,
-		    "the listing is incomplete; --shard N lists one shard");
+		(void)kvctl_say(code, "the listing is incomplete%s",
+		    code == EXIT_UNREACHABLE ? "; --shard N lists one shard"
+					     : "");
 	shard_selection_deinit(&shards);
 	return code;
 }
