@@ -1,8 +1,8 @@
 /*
  * deployment - finds the shards of the addressed node, and connects to each.
  *
- * The maps only supply addresses. What a link says about a shard comes from
- * that shard, unless it cannot be reached.
+ * The maps only supply addresses. A link has the shard's own report, unless the
+ * shard cannot be reached.
  *
  * Threads  Shards are contacted in parallel, but only within these calls.
  */

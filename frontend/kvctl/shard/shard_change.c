@@ -203,8 +203,8 @@ report_partial_change(const struct spread *spread)
 	if (changed_count == 0)
 		return code;
 	return kvctl_say(EXIT_OUTCOME_UNKNOWN,
-	    "the shards may differ now; run the command again when all are "
-	    "available");
+	    "the shards may differ now; fix the cause, and run the command "
+	    "again");
 }
 
 static enum exit_code

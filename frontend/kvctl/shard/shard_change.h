@@ -20,14 +20,14 @@ struct shard_change {
 	    const struct shard_link *link, struct error *err);
 	void *context;
 	/*
-	 * Set by an apply() that fails because the shard has the change already.
-	 * That is an error only if it holds for all shards.
+	 * Set by an apply() that fails because the shard has the change
+	 * already. That is an error only if it holds for all shards.
 	 */
 	bool is_redundant;
 	/*
-	 * For a change with a random part, such as a salt: the key of its entry.
-	 * apply() then runs only on the first shard that is up, and sets `value`
-	 * to the entry, also if it is redundant. The others get a copy.
+	 * For a change with a random part, such as a salt: the key of its
+	 * entry. apply() then runs only on the first shard that is up, and sets
+	 * `value`, also if the change is redundant. The others get a copy.
 	 */
 	struct slice key;
 	struct buffer value;

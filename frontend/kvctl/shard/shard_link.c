@@ -276,6 +276,11 @@ shard_link_find(struct shard_link *link, const struct kvctl *kvctl,
 		shard_report_deinit(&report);
 		if (failover_is_passing(err->code))
 			break;
+		if (reply.failure.status == FRAME_STATUS_FORBIDDEN &&
+		    nodes->options.secret == NULL)
+			error_set(err, STATUS_INVALID,
+			    "other shards need a login: use --user and "
+			    "--secret-file");
 		error_wrap(err, "%s", nodes->options.endpoint);
 		failover_leave(nodes);
 	}

@@ -166,7 +166,8 @@ check_old_address(const struct rejoin *rejoin, const char *address,
 	if (is_old)
 		return kvctl_say(EXIT_REFUSED,
 		    "another instance of shard %u still answers at %s; stop "
-		    "all its nodes for good first, because both would accept "
+		    "all its nodes permanently first, because both would "
+		    "accept "
 		    "writes",
 		    rejoin->number, address);
 	if (status == STATUS_BUSY || status == STATUS_INVALID)
@@ -429,7 +430,7 @@ check_rejoin(struct rejoin *rejoin)
 	    arguments_has(rejoin->kvctl->arguments, OPTION_YES))
 		return code;
 	return kvctl_say(EXIT_REFUSED,
-	    "this gives up all keys of shard %u%s for good, and its slots "
+	    "this gives up all keys of shard %u%s permanently, and its slots "
 	    "start empty; to do that, add --yes",
 	    rejoin->number,
 	    rejoin->number == 1 ? ", and all databases other than 0," : "");

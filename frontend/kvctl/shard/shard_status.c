@@ -23,7 +23,7 @@ static const char *const port_names[SHARD_PORT_COUNT] = {
     [SHARD_PORT_STATUS] = "status",
 };
 
-/* What a map says about the nodes of a shard that is down may be outdated. */
+/* The nodes of a shard that is down come from a row, which may be outdated. */
 static json_t *
 describe_node(const struct shard_link *link, const struct shard_node *node)
 {
