@@ -2,9 +2,9 @@
  * script_slots - checks the hash slots of a script's keys.
  *
  * The rules are those of Redis Cluster. One call must stay in one slot. So must
- * all calls of a script that has a shebang line, or of a function, unless it has
- * the flag allow-cross-slot-keys. A violation is always counted, and refused if
- * there are several shards or the request asks for that.
+ * all calls of a script that has a shebang line, or of a function, unless it
+ * has the flag allow-cross-slot-keys. A violation is always counted. It is
+ * refused if there are several shards or the request asks for that.
  *
  * A key of another shard always ends the script without any effect.
  */

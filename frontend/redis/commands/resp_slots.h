@@ -2,8 +2,8 @@
  * resp_slots - finds the Redis Cluster hash slot of a command (key_slot.h).
  *
  * Several shards require that the keys of a command share a slot, and a single
- * store does not. But clients in Redis Cluster mode get the CROSSSLOT error that
- * Redis would give, and so do all clients if the settings say so.
+ * store does not. But clients in Redis Cluster mode get the CROSSSLOT error
+ * that Redis would give, and so do all clients if the settings say so.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_RESP_SLOTS_H
 #define FRONTEND_REDIS_COMMANDS_RESP_SLOTS_H

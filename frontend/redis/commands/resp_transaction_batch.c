@@ -46,7 +46,7 @@ resp_transaction_has_result(const struct resp_call *read)
 }
 
 /*
- * Returns the read of a key. The group of the empty key only keeps its position.
+ * Returns the read of a key. The empty key's group only keeps its position.
  * A shard may not own that group's key unless it is in the system database, and
  * other stores avoid that database, which needs a newer format.
  */

@@ -265,8 +265,8 @@ reserve(struct script_set *set)
  * Whether the store refused a group that several scripts share. The scripts
  * then run separately, so that only the one that caused the error gets it.
  * A single script is also retried once: its database may have become full after
- * it ran, and only then is its commit encoded to show what it removes. If a slot
- * has moved, the next run finds out whether the script had declared the key.
+ * it ran, and only then is its commit encoded to show what it removes. After
+ * MOVED, the next run finds out whether the script had declared the key.
  */
 static bool
 separate(struct script_set *set, const struct write_result *result)
