@@ -29,10 +29,17 @@
 /* The time that another shard has to name the owner of a slot. */
 #define PROBE_MS 1000
 
+/*
+ * The least time that a write has at another shard, within the call's timeout.
+ * A write that times out is not retried, and the caller has not chosen the
+ * number of that shard's addresses.
+ */
+#define SHARD_WRITE_MS_MIN 5000
+
 /* What redirects have revealed. Shard 0 stands for the client's endpoints. */
 struct failover_routes {
 	uint8_t owners[SLOT_OTHER_DATABASES + 1];
-	/* Only their endpoints and their own_client are used. */
+	/* Only their endpoints, own_client and has_failed are used. */
 	struct failover *shards[SHARD_NUMBER_MAX + 1];
 	unsigned last_probed;
 };
@@ -182,14 +189,38 @@ failover_leave(struct failover *failover)
 			leave_node(failover, find_nodes(failover, i));
 }
 
+void
+failover_leave_shard(struct failover *failover, unsigned shard)
+{
+	struct failover *nodes = find_nodes(failover, shard);
+
+	leave_node(failover, nodes);
+	nodes->has_failed = true;
+}
+
+/* Returns at least 1. */
+static uint64_t
+remaining_ms(const struct call *call)
+{
+	return u64_max(u64_excess(call->until_ms, moment_ms()), 1);
+}
+
 /* The time that a node has, so that others can be asked before it is over. */
 static uint64_t
 share_ms(const struct call *call, const struct failover *nodes)
 {
-	uint64_t now_ms = moment_ms();
-
-	return u64_min(call->until_ms > now_ms ? call->until_ms - now_ms : 1,
+	return u64_min(remaining_ms(call),
 	    call->failover->options.timeout_ms / nodes->endpoint_count + 1);
+}
+
+static uint64_t
+reply_timeout_ms(const struct call *call, const struct failover *nodes)
+{
+	if (nodes == call->failover ||
+	    !frame_opcode_is_write((uint8_t)call->request->opcode))
+		return share_ms(call, nodes);
+	return u64_max(share_ms(call, nodes),
+	    u64_min(remaining_ms(call), SHARD_WRITE_MS_MIN));
 }
 
 static enum status
@@ -245,11 +276,14 @@ call_node(const struct call *call, struct failover *nodes)
 		status = connect_client(call, nodes);
 	failover->client = nodes->own_client;
 	if (status == STATUS_OK && call->request != NULL) {
-		client_set_timeout(failover->client, share_ms(call, nodes));
+		client_set_timeout(
+		    failover->client, reply_timeout_ms(call, nodes));
 		status = client_call(
 		    failover->client, call->request, call->out, call->err);
 		failover->has_answered |= !is_unreachable(call->out);
 	}
+	nodes->has_failed =
+	    is_unreachable(call->out) || status == STATUS_UNKNOWN;
 	/* A shard's node that hangs must not get the next write too. */
 	if (nodes->endpoint_count > 1 &&
 	    (is_unreachable(call->out) ||
@@ -413,7 +447,8 @@ choose_other_shard(struct failover *failover, unsigned except)
 /*
  * Asks a node of another shard for the owner of the call's slot, because the
  * nodes of `shard` are unreachable. The probe is a local read, so it changes
- * nothing and needs no quorum. Returns the shard to try next.
+ * nothing and needs no quorum. It leaves the call at least half of its time.
+ * Returns the shard to try next.
  */
 static unsigned
 probe_owner(const struct call *call, unsigned shard)
@@ -425,7 +460,7 @@ probe_owner(const struct call *call, unsigned shard)
 	struct error ignored;
 	const struct call probe = {.failover = failover,
 	    .request = &stat,
-	    .until_ms = u64_min(call->until_ms, moment_ms() + PROBE_MS),
+	    .until_ms = moment_ms() + u64_min(remaining_ms(call) / 2, PROBE_MS),
 	    .out = &reply,
 	    .err = &ignored};
 	int slot = find_slot(failover, call->request, &stat.key);
@@ -444,6 +479,10 @@ probe_owner(const struct call *call, unsigned shard)
 		failover->routes->owners[slot] = (uint8_t)other;
 		return other;
 	}
+	/* The user may not read the key, so the request itself has to ask. */
+	if (reply.failure.status == FRAME_STATUS_FORBIDDEN &&
+	    failover->client != NULL)
+		return other;
 	return status == STATUS_MOVED &&
 		record_redirect(failover, &reply, &other)
 	    ? other
@@ -464,6 +503,9 @@ failover_call(struct failover *failover, const struct frame_request *request,
 	unsigned hops = 0;
 	struct slice key;
 
+	/* Addresses that never respond leave no time for a probe afterwards. */
+	if (find_nodes(failover, shard)->has_failed)
+		shard = probe_owner(&call, shard);
 	for (;;) {
 		enum status status = call_shard(&call, shard);
 
@@ -483,7 +525,9 @@ failover_call(struct failover *failover, const struct frame_request *request,
 		poll(NULL, 0, pause_ms);
 		if (pause_ms < PAUSE_MS_MAX)
 			pause_ms *= 2;
-		if (status != STATUS_MOVED)
+		if (status != STATUS_MOVED) {
 			shard = probe_owner(&call, shard);
+			hops = 0;
+		}
 	}
 }

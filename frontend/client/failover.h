@@ -32,6 +32,7 @@ struct failover {
 	struct client *own_client; /* to one of `endpoints`; or NULL */
 	struct failover_routes *routes; /* NULL until the first redirect */
 	bool is_pinned; /* a call returns STATUS_MOVED instead of following */
+	bool has_failed; /* the last attempt at one of `endpoints` */
 	bool has_answered; /* any node, ever: it is worth while to wait */
 };
 
@@ -66,6 +67,9 @@ unsigned failover_find_shard(
 
 /* Returns the connection for such a number, or NULL if there is none. */
 struct client *failover_shard_client(struct failover *failover, unsigned shard);
+
+/* Reports that the node at that connection has failed, and disconnects. */
+void failover_leave_shard(struct failover *failover, unsigned shard);
 
 /* Whether the node may do later what has failed so, or another one of them. */
 static inline bool

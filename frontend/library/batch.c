@@ -16,6 +16,7 @@ struct item {
 	struct kvstore_result result;
 	/* In a pipeline: */
 	struct client *client; /* on which it is in flight; or NULL */
+	unsigned shard; /* of that connection */
 	bool is_done;
 };
 
@@ -252,6 +253,12 @@ kvstore_commit(struct kvstore *store, struct kvstore_batch *batch)
 	return status;
 }
 
+/* The result of the remaining requests for a shard that cannot be used. */
+struct shard_loss {
+	enum kvstore_status status; /* KVSTORE_OK: it can */
+	const char *error;
+};
+
 /*
  * A pipeline runs in rounds. A round stops sending at a redirect, or at a
  * request whose shard has no connection. When all replies have arrived, the
@@ -267,7 +274,8 @@ struct pipeline {
 	bool is_stopped;
 	/* By shard: */
 	struct client *clients[SHARD_NUMBER_MAX + 1]; /* used in this round */
-	const char *losses[SHARD_NUMBER_MAX + 1]; /* why it is unreachable */
+	bool has_failed[SHARD_NUMBER_MAX + 1]; /* its node, in this round */
+	struct shard_loss losses[SHARD_NUMBER_MAX + 1];
 };
 
 static void
@@ -324,10 +332,10 @@ send_request(struct pipeline *pipeline, size_t index)
 	struct frame_request request = prepare_request(pipeline->store, item);
 	unsigned shard = failover_find_shard(nodes, &request);
 
-	if (pipeline->losses[shard] != NULL) {
+	if (pipeline->losses[shard].status != KVSTORE_OK) {
 		item->is_done = true;
-		item->result.status = KVSTORE_UNAVAILABLE;
-		item->result.error = pipeline->losses[shard];
+		item->result.status = pipeline->losses[shard].status;
+		item->result.error = pipeline->losses[shard].error;
 		item->result.index = index;
 		return true;
 	}
@@ -337,6 +345,7 @@ send_request(struct pipeline *pipeline, size_t index)
 	item->client = find_client(pipeline, shard);
 	if (item->client == NULL)
 		return false;
+	item->shard = shard;
 	client_send(item->client, &request);
 	pipeline->count_in_flight++;
 	pipeline->bytes_in_flight += bytes_of(&request);
@@ -379,6 +388,9 @@ receive_reply(struct pipeline *pipeline, size_t index)
 	enum status status =
 	    client_receive(item->client, &reply, &pipeline->store->err);
 
+	if (status != STATUS_OK &&
+	    reply.failure.status == FRAME_STATUS_UNAVAILABLE)
+		pipeline->has_failed[item->shard] = true;
 	item->client = NULL;
 	pipeline->count_in_flight--;
 	pipeline->bytes_in_flight -= bytes_of(&item->request);
@@ -392,6 +404,7 @@ static void
 run_round(struct pipeline *pipeline, size_t first)
 {
 	memset(pipeline->clients, 0, sizeof(pipeline->clients));
+	memset(pipeline->has_failed, 0, sizeof(pipeline->has_failed));
 	pipeline->next = first;
 	pipeline->is_stopped = false;
 	send_requests(pipeline);
@@ -400,6 +413,9 @@ run_round(struct pipeline *pipeline, size_t first)
 			receive_reply(pipeline, i);
 		send_requests(pipeline);
 	}
+	for (unsigned shard = 0; shard <= SHARD_NUMBER_MAX; shard++)
+		if (pipeline->has_failed[shard])
+			failover_leave_shard(&pipeline->store->nodes, shard);
 }
 
 static void
@@ -415,9 +431,15 @@ run_alone(struct pipeline *pipeline, size_t index)
 
 	record_result(pipeline, index, status, &reply);
 	/* The shard's other requests must not each wait for the timeout. */
-	if (status != STATUS_OK && status != STATUS_UNKNOWN &&
-	    failover_shard_client(&store->nodes, shard) == NULL)
-		pipeline->losses[shard] = item->result.error;
+	if (status == STATUS_UNKNOWN)
+		pipeline->losses[shard] = (struct shard_loss){
+		    KVSTORE_UNAVAILABLE,
+		    "not sent: an earlier write to the same shard has failed"};
+	else if (status != STATUS_OK && status != STATUS_MOVED &&
+	    (item->result.status == KVSTORE_UNAVAILABLE ||
+		store->nodes.client == NULL))
+		pipeline->losses[shard] = (struct shard_loss){
+		    item->result.status, item->result.error};
 }
 
 static void

@@ -45,11 +45,21 @@ is(const char *word, const char *other)
 	return strcmp(word, other) == 0;
 }
 
+static void
+log_in(void)
+{
+	const char *user = next_word();
+
+	kvstore_set_user(store, user, next_word());
+}
+
 static bool
 run_setting(const char *verb)
 {
 	if (is(verb, "user"))
 		kvstore_set_user(store, "default", next_word());
+	else if (is(verb, "login"))
+		log_in();
 	else if (is(verb, "tls"))
 		kvstore_set_tls(store, next_word(), NULL, NULL);
 	else if (is(verb, "timeout"))
