@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "common/base/check.h"
+#include "common/base/text.h"
 #include "common/codec/base64.h"
 #include "common/codec/decimal.h"
 #include "common/codec/json_text.h"
@@ -377,6 +378,46 @@ problem_write(struct buffer *body, const struct http_problem *problem)
 	buffer_append(body, "}\n", 2);
 }
 
+static bool
+has_dot_segment(struct slice path)
+{
+	struct slice segment;
+
+	while (path.size > 0) {
+		(void)text_cut(&path, '/', &segment);
+		if (slice_equal(segment, slice_of_string(".")) ||
+		    slice_equal(segment, slice_of_string("..")))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A client removes the segments "." and ".." from a Location, even if it has
+ * sent them itself, and would then name another key. So they are encoded.
+ */
+static void
+append_location(struct buffer *out, const struct http_redirect *redirect)
+{
+	struct slice query = redirect->target;
+	struct slice path;
+	bool encodes;
+
+	(void)text_cut(&query, '?', &path);
+	encodes = has_dot_segment(path);
+	buffer_printf(out, "Location: %s", redirect->origin);
+	for (size_t i = 0; i < redirect->target.size; i++) {
+		uint8_t byte = redirect->target.data[i];
+
+		if (encodes && i > 0 && i < path.size &&
+		    (byte == '.' || byte == '/'))
+			buffer_printf(out, "%%%02X", byte);
+		else
+			buffer_append_byte(out, byte);
+	}
+	buffer_printf(out, "\r\n");
+}
+
 void
 http_reply_problem(
     const struct http_reply *reply, const struct http_problem *problem)
@@ -387,11 +428,8 @@ http_reply_problem(
 	problem_write(&body, problem);
 	append_start(reply, problem->status);
 	append(reply, "Content-Type: application/problem+json\r\n" NO_STORE);
-	if (problem->status == 307) {
-		buffer_printf(out, "Location: %s", problem->redirect->origin);
-		buffer_append_slice(out, problem->redirect->target);
-		append(reply, "\r\n");
-	}
+	if (problem->status == 307)
+		append_location(out, problem->redirect);
 	if (problem->allow != NULL)
 		buffer_printf(out, "Allow: %s\r\n", problem->allow);
 	if (problem->status == 401 && !problem->hides_prompt)
