@@ -112,6 +112,9 @@ frame_parse(struct session *session, struct request *request)
 		request->consistency =
 		    frame_request_consistency(&frames->request);
 		request->operation = operations[frames->request.opcode];
+		if (UNLIKELY(session->front->is_sharded))
+			frame_route_prepare(
+			    session->front, &frames->request, request);
 		return true;
 	}
 	failure.text = slice_of_string(err.text);

@@ -140,6 +140,18 @@ find_owner(struct front *front, int slot)
 	return owner != NULL ? owner->table->shard : 0;
 }
 
+void
+frame_route_prepare(struct front *front, const struct frame_request *asked,
+    struct request *request)
+{
+	struct frame_slots slots = frame_slots_begin(asked);
+	int slot;
+
+	if (request->class == REQUEST_READ && routing_is_isolated(front) &&
+	    frame_slots_next(&slots, &slot))
+		routing_prepare_redirect(front, request, slot);
+}
+
 enum answer
 frame_route_check(struct session *session, const struct frame_request *asked,
     struct request *request)
@@ -168,10 +180,11 @@ frame_route_check(struct session *session, const struct frame_request *asked,
 		else if (owner != first_owner)
 			return refuse_cross_slot(asked, request, i,
 			    "the keys are on several shards: give them the "
-			    "same "
-			    "{tag}, or split the request");
+			    "same {tag}, or split the request");
 	}
-	return LIKELY(first_owner == 0)
-	    ? ANSWER_DONE
-	    : refuse_request(session, asked, request, 0, &err);
+	if (LIKELY(first_owner == 0 && !request->needs_no_majority))
+		return ANSWER_DONE;
+	if (first_owner == 0)
+		routing_fail_isolated(&err);
+	return refuse_request(session, asked, request, 0, &err);
 }

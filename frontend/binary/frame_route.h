@@ -14,6 +14,10 @@ struct frame_request;
 struct front;
 struct session;
 
+/* Call after parsing, so that a redirect does not wait for a majority. */
+void frame_route_prepare(struct front *front, const struct frame_request *asked,
+    struct request *request);
+
 /*
  * Returns ANSWER_DONE if this shard serves the request. Otherwise the request
  * waits, or has its reply. Call after the permission check.

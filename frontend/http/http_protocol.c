@@ -220,6 +220,8 @@ http_parse(struct session *session, struct request *request)
 	if (!is_found) {
 		request->class = REQUEST_REFUSED;
 		(void)http_call_refuse(call, request);
+	} else if (UNLIKELY(session->front->is_sharded)) {
+		http_route_prepare(call, request);
 	}
 	return true;
 }

@@ -66,6 +66,15 @@ refuse_cross_slot(struct http_call *call, struct request *request)
 	return http_call_refuse(call, request);
 }
 
+void
+http_route_prepare(const struct http_call *call, struct request *request)
+{
+	struct front *front = call->session->front;
+
+	if (request->class == REQUEST_READ && routing_is_isolated(front))
+		routing_prepare_redirect(front, request, find_slot(call));
+}
+
 enum answer
 http_route_check(struct http_call *call, struct request *request)
 {
@@ -73,7 +82,10 @@ http_route_check(struct http_call *call, struct request *request)
 
 	switch (routing_check(call->session, request, find_slot(call), &err)) {
 	case ROUTING_HERE:
-		return ANSWER_DONE;
+		if (!request->needs_no_majority)
+			return ANSWER_DONE;
+		routing_fail_isolated(&err);
+		break;
 	case ROUTING_WAITS:
 		return ANSWER_WAITS;
 	case ROUTING_REFUSED:

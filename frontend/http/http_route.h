@@ -13,6 +13,9 @@
 
 struct http_call;
 
+/* Call after parsing, so that a redirect does not wait for a majority. */
+void http_route_prepare(const struct http_call *call, struct request *request);
+
 /*
  * Returns ANSWER_DONE if this shard serves the call. Otherwise the call waits,
  * or has its response. Call after the permission check.

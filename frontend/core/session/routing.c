@@ -3,6 +3,7 @@
 #include "common/lsm/view/view_reader.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/core/store/reads.h"
 #include "frontend/core/worker/front_shard.h"
 
 /*
@@ -31,6 +32,31 @@ serves(const struct slot_table *table, int slot)
 		return true;
 	return slot >= 0 ? slot_table_serves(table, slot)
 			 : slot == SLOT_LOCAL || table->is_whole;
+}
+
+bool
+routing_is_isolated(struct front *front)
+{
+	struct error ignored;
+
+	return reads_is_isolated(front->reads) &&
+	    front_refresh(front, &ignored) == STATUS_OK &&
+	    routing_has_joined(front);
+}
+
+void
+routing_prepare_redirect(
+    const struct front *front, struct request *request, int slot)
+{
+	request->needs_no_majority =
+	    slot >= 0 && !serves(view_reader_slots(front->reader), slot);
+}
+
+void
+routing_fail_isolated(struct error *err)
+{
+	error_set(err, STATUS_UNAVAILABLE,
+	    "the slots of this shard have changed; repeat the request");
 }
 
 static enum routing_verdict

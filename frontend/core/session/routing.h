@@ -34,6 +34,20 @@ enum routing_verdict {
 enum routing_verdict routing_check(struct session *session,
     const struct request *request, int slot, struct error *err);
 
+/* Returns true if the store has joined, but the node lacks a majority. */
+bool routing_is_isolated(struct front *front);
+
+/*
+ * For a parser, if routing_is_isolated(). If `slot` is foreign, the read gets
+ * its redirect instead of waiting for a majority. The protocol must never serve
+ * such a read, which has `needs_no_majority`, even if the table has changed.
+ */
+void routing_prepare_redirect(
+    const struct front *front, struct request *request, int slot);
+
+/* Sets the error of such a read that routing_check() has not refused. */
+void routing_fail_isolated(struct error *err);
+
 /* Returns false if the store serves no keys until it joins a deployment. */
 bool routing_has_joined(struct front *front);
 
