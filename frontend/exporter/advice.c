@@ -247,7 +247,8 @@ advise_on_shards(struct buffer *out, const struct node_state *node)
 		    "%u of %d have no known owner, so requests for their keys "
 		    "fail here",
 		    unowned, KEY_SLOTS);
-	advise_on_other_shards(out, view);
+	if (!view->is_map_frozen)
+		advise_on_other_shards(out, view);
 }
 
 void

@@ -110,8 +110,8 @@ judge_archive(const struct node_state *node, struct health_check *check)
 			 : "up to date, except for the last few seconds");
 }
 
-static bool
-has_leader(const struct node_state *node)
+bool
+health_has_leader(const struct node_state *node)
 {
 	return worker_metrics_sum(node, METRIC_HAS_LEADER, 0, 0) != 0;
 }
@@ -134,7 +134,8 @@ judge_writes(const struct node_state *node, struct health_check *check)
 		    "storaged is down; writes are waiting for it");
 		return;
 	}
-	if (health_has_role(node, ROLE_REPLICATOR) && !has_leader(node)) {
+	if (health_has_role(node, ROLE_REPLICATOR) &&
+	    !health_has_leader(node)) {
 		snprintf(reason, size, "not taken: waiting for a leader");
 		return;
 	}
@@ -187,7 +188,7 @@ has_certificate_ended(const struct node_state *node)
 static void
 judge_cluster(const struct node_state *node, struct health_check *check)
 {
-	check->passes = has_leader(node);
+	check->passes = health_has_leader(node);
 	check->warns = has_certificate_ended(node);
 	snprintf(check->reason, sizeof(check->reason), "%s%s",
 	    check->passes ? "a leader is known"

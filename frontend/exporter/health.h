@@ -48,6 +48,9 @@ struct health {
  */
 bool health_has_role(const struct node_state *node, const char *role);
 
+/* Returns true if the node is in a cluster, and knows its leader. */
+bool health_has_leader(const struct node_state *node);
+
 /* Names are borrowed from `node`. */
 void health_judge(const struct node_state *node, struct health *out);
 

@@ -113,7 +113,8 @@ shard_report_append_metrics(
 	append_gauge(out, "kvstore_shard_unowned_slots",
 	    shard_view_unowned_slots(view),
 	    "Hash slots that have no owner in this shard's map.");
-	append_row_ages(out, view, now_ms);
+	if (!view->is_map_frozen)
+		append_row_ages(out, view, now_ms);
 }
 
 static void
@@ -177,9 +178,11 @@ shard_report_append_json(
 		return;
 	}
 	format_deployment(view->table, deployment);
-	buffer_printf(out, "{\"number\":%u,\"is_waiting\":%s",
+	buffer_printf(out,
+	    "{\"number\":%u,\"is_waiting\":%s,\"is_map_frozen\":%s",
 	    view->table->shard,
-	    view->wait != SHARD_WAITS_NOT ? "true" : "false");
+	    view->wait != SHARD_WAITS_NOT ? "true" : "false",
+	    view->is_map_frozen ? "true" : "false");
 	json_member_text(out, "id", deployment);
 	buffer_printf(out, ",\"shards\":[");
 	for (size_t i = 0; i < view->map->count; i++) {

@@ -56,4 +56,7 @@ shard_source_read(struct shard_source *source, const struct node_state *node,
 	out->map = &source->stored.map;
 	if (source->is_enabled)
 		out->wait = find_wait(source, node, out->table);
+	out->is_map_frozen = out->wait != SHARD_WAITS_NOT ||
+	    (health_has_role(node, ROLE_REPLICATOR) ? !health_has_leader(node)
+						    : !source->is_enabled);
 }

@@ -27,7 +27,7 @@
  * @typedef {{number: number, slots: number, ranges: [number, number][],
  *     nodes: ShardNode[], age_ms: number, problem?: string}} Shard
  * @typedef {{id: string, number: number, is_waiting: boolean,
- *     shards: Shard[]}} Deployment
+ *     is_map_frozen: boolean, shards: Shard[]}} Deployment
  * @typedef {{verified_s: number, table_keys?: number, memory_entries: number,
  *     memory_bytes: number, tables: number, table_bytes: number,
  *     debt_bytes: number}} Store
@@ -410,6 +410,8 @@ function shardState(shard, deployment) {
 	if (shard.number === deployment.number)
 		return deployment.is_waiting ? ["bad", "this shard, waiting to rejoin"]
 			: ["good", "this shard"];
+	if (deployment.is_map_frozen)
+		return ["warn", "unknown"];
 	if (shard.problem !== undefined)
 		return ["bad", shard.problem.replaceAll("_", " ")];
 	return [upCount < shard.nodes.length ? "warn" : "good",
@@ -427,7 +429,8 @@ function describeShards(deployment, now) {
 			describeSlots(shard),
 			(isOwn ? ownLeader : leader && nameOf({...leader, self: false})) ||
 				"–",
-			shard.problem === undefined ? "now"
+			deployment.is_map_frozen && !isOwn ? "–"
+				: shard.problem === undefined ? "now"
 				: duration(shard.age_ms / 1000) + " ago"];
 	});
 	return [table(["Shard", "State", "Slots", "Leader", "Last read"], rows),
