@@ -74,7 +74,7 @@ put() {
 
 mkdir -p "$folder"
 trap 'stop_all 1' EXIT
-trap stop_all INT TERM
+trap stop_all HUP INT TERM
 for node in 1 2 3; do
 	start "$node"
 done

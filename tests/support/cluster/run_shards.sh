@@ -40,7 +40,7 @@ wait_until_ready() {
 
 mkdir -p "$directory"
 trap 'stop_all 1' EXIT
-trap stop_all INT TERM
+trap stop_all HUP INT TERM
 for shard in 1 2 3; do
 	start "$shard"
 	wait_until_ready "$shard" "$!"
