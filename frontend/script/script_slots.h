@@ -4,7 +4,7 @@
  * The rules are those of Redis Cluster. One call must stay in one slot. So must
  * all calls of a script that has a shebang line, or of a function, unless it
  * has the flag allow-cross-slot-keys. A violation is always counted. It is
- * refused if there are several shards or the request asks for that.
+ * refused if there are several shards, or by limits.cross_slot.
  *
  * A key of another shard always ends the script without any effect.
  */

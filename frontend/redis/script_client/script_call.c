@@ -60,8 +60,9 @@ script_call_new(struct script_call_pool *pool, struct resp *resp,
 		append_words(words, arguments, script->argument_count);
 		request.text = buffer_slice(words);
 	}
+	/* The cluster port checks only the keys that a script declares. */
 	request.client = script_client_number(
-	    resp->client.id, resp_slots_matter(&resp->call));
+	    resp->client.id, resp->call.server->refuses_cross_slot);
 	request.reports_calls = UNLIKELY(front->trace != NULL) &&
 	    !script->is_command && trace_shows_calls(front->trace);
 	script_request_add(&call->request, &request);
