@@ -272,6 +272,32 @@ a_foreign_key_beside_an_applied_group_is_an_unknown_outcome(void)
 	CU_ASSERT_STRING_EQUAL(told, "0: unknown -1\n1: moved 7365\n");
 }
 
+/* The leader replaces a group of scripts with their commit. */
+static void
+a_refused_group_may_be_longer_than_the_one_sent(void)
+{
+	static const struct reply_command foreign = {
+	    .reason = ELEMENTS_FOREIGN_KEY};
+	struct write_batch *batch = write_batch_create();
+	struct reply_builder builder;
+	struct buffer bytes = {0};
+	struct reply reply;
+	struct error err;
+
+	take_keys(batch, 0, "a");
+	reply_builder_start(&builder, &bytes, 1, 9, sent_commands(batch));
+	reply_builder_begin_group(&builder, 5);
+	reply_builder_fail_group(&builder, GROUP_REFUSED, 3, &foreign);
+	reply_builder_end_group(&builder);
+	ASSERT_OK(
+	    reply_decode(reply_builder_finish(&builder), &reply, &err), &err);
+	told[0] = '\0';
+	write_batch_deliver(batch, &reply, on_result, NULL);
+	CU_ASSERT_STRING_EQUAL(told, "0: moved 15495\n");
+	write_batch_close(batch);
+	buffer_deinit(&bytes);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -284,6 +310,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(each_owner_of_a_foreign_key_gets_its_slot),
 	    SUITE_CASE(
 		a_foreign_key_beside_an_applied_group_is_an_unknown_outcome),
+	    SUITE_CASE(a_refused_group_may_be_longer_than_the_one_sent),
 	};
 
 	return suite_run("write_batch", cases, SUITE_COUNT(cases), argc, argv);
