@@ -16,14 +16,21 @@ growth_is_removal(const struct command *command)
 	    elements_drain(command->value);
 }
 
-/* A script's text, or a size limit, which may be what frees the disk. */
+/*
+ * A script's text, or a size limit, which may be what frees the disk. Also the
+ * slot table and the map of shards, by which clients are redirected.
+ */
 static bool
 is_exempt_system_write(const struct command *command)
 {
+	if (command->op == COMMAND_SLOTS)
+		return true;
 	return command->op == COMMAND_PUT &&
 	    command->database == SYSTEM_DATABASE &&
 	    (slice_starts_with(
-		 command->key, slice_of_string(SCRIPT_KEY_PREFIX)) ||
+		 command->key, slice_of_string(SHARD_KEY_PREFIX)) ||
+		slice_starts_with(
+		    command->key, slice_of_string(SCRIPT_KEY_PREFIX)) ||
 		slice_starts_with(
 		    command->key, slice_of_string(LIMIT_KEY_PREFIX)));
 }
