@@ -42,6 +42,7 @@
 struct counts {
 	uint64_t frontends;
 	uint64_t scripts;
+	uint64_t sharders;
 	uint64_t caches;
 };
 
@@ -63,6 +64,7 @@ count_workers(const struct config *config, unsigned automatic)
 	if (!config_address(config, CONFIG_HTTP_ADDR).is_off)
 		counts.frontends +=
 		    count_port(config, CONFIG_HTTP_WORKERS, automatic);
+	counts.sharders = config_is(config, CONFIG_SHARDS_ENABLED, "yes");
 	counts.caches = counts.frontends + counts.scripts + 1;
 	return counts;
 }
@@ -93,7 +95,8 @@ plan_resident(const struct config *config, const struct counts *counts,
 	plan->history_bytes =
 	    fit(config, CONFIG_WATCH_HISTORY, HISTORY_BYTES_MIN + spare / 8);
 	return PROCESS_BYTES *
-	    (OTHER_PROCESSES + counts->frontends + counts->scripts) +
+	    (OTHER_PROCESSES + counts->frontends + counts->scripts +
+		counts->sharders) +
 	    MEMTABLES * plan->memtable_bytes +
 	    counts->caches * plan->cache_bytes + plan->history_bytes;
 }

@@ -1,6 +1,7 @@
 #include "frontend/sharder/message_queue.h"
 
 #include "common/base/check.h"
+#include "common/base/memory_budget.h"
 
 void
 message_queue_deinit(struct message_queue *queue)
@@ -24,6 +25,8 @@ void
 message_queue_push(
     struct message_queue *queue, const struct shard_message *message)
 {
+	size_t bytes_max =
+	    memory_budget(BUDGET_MESSAGE_QUEUE, MESSAGE_QUEUE_BYTES_MAX);
 	struct message_cursor kept = queue->start;
 	struct slice rest;
 
@@ -31,8 +34,7 @@ message_queue_push(
 	rest = buffer_slice(&queue->bytes);
 	queue->end.offset = queue->start.offset + rest.size;
 	queue->end.count++;
-	while (rest.size > MESSAGE_QUEUE_BYTES_MAX &&
-	    kept.count + 1 < queue->end.count)
+	while (rest.size > bytes_max && kept.count + 1 < queue->end.count)
 		step_over(&rest, &kept);
 	message_queue_trim(queue, kept);
 }

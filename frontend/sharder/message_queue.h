@@ -4,7 +4,8 @@
  * One copy of each message serves all shards: each has a cursor. A shard that
  * lags by more than the limit loses the oldest messages, and delays no other.
  *
- * Limits  MESSAGE_QUEUE_BYTES_MAX, or one message if that is larger.
+ * Limits  MESSAGE_QUEUE_BYTES_MAX, or less under a small `memory.limit`. One
+ *         message may exceed that.
  */
 #ifndef FRONTEND_SHARDER_MESSAGE_QUEUE_H
 #define FRONTEND_SHARDER_MESSAGE_QUEUE_H

@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "common/base/mem.h"
+#include "common/base/memory_budget.h"
 #include "frontend/sharder/message_queue.h"
 #include "tests/support/suite.h"
 
@@ -70,12 +71,26 @@ a_lagging_cursor_loses_the_oldest(void)
 	message_queue_deinit(&queue);
 }
 
+static void
+a_small_memory_limit_shortens_the_queue(void)
+{
+	struct message_queue queue = {0};
+
+	memory_budget_set_share((uint64_t)64 << 20);
+	for (int i = 0; i < 8; i++)
+		push_sized(&queue, 'a', 1000000);
+	CU_ASSERT_EQUAL(queue.end.count - queue.start.count, 4);
+	memory_budget_set_share(UINT64_MAX);
+	message_queue_deinit(&queue);
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(each_cursor_gets_every_message_once),
 	    SUITE_CASE(a_lagging_cursor_loses_the_oldest),
+	    SUITE_CASE(a_small_memory_limit_shortens_the_queue),
 	};
 
 	return suite_run(
