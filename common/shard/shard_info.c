@@ -148,6 +148,7 @@ shard_info_encode(const struct shard_info *info, struct buffer *out)
 	buffer_append_byte(out, (uint8_t)info->problem);
 	varint_append(out, info->problem_since_ms);
 	varint_sized_append(out, slice_of_string(info->problem_text));
+	varint_append(out, info->generation);
 }
 
 static bool
@@ -186,14 +187,14 @@ take_node(struct slice *input, struct shard_node *node)
 }
 
 static bool
-decode_problem(struct slice input, struct shard_info *info)
+take_problem(struct slice *input, struct shard_info *info)
 {
 	struct slice text;
 	uint8_t problem;
 
-	if (!u8_take(&input, &problem) ||
-	    !varint_take(&input, &info->problem_since_ms) ||
-	    !varint_sized_take(&input, &text))
+	if (!u8_take(input, &problem) ||
+	    !varint_take(input, &info->problem_since_ms) ||
+	    !varint_sized_take(input, &text))
 		return false;
 	info->problem = (enum shard_problem)problem;
 	set_problem_text(info, text);
@@ -212,7 +213,8 @@ take_nodes(struct slice input, struct shard_info *info)
 	for (; count > 0; count--)
 		if (!take_node(&input, shard_info_add_node(info)))
 			return false;
-	return decode_problem(input, info);
+	return take_problem(&input, info) &&
+	    varint_take(&input, &info->generation);
 }
 
 enum status

@@ -63,6 +63,8 @@ struct shard_node {
 struct shard_info {
 	struct slot_table *table;
 	uint64_t term; /* of its leader; 0 for a single node */
+	uint64_t
+	    generation; /* rises when another instance rejoins as the shard */
 	/*
 	 * The TCP addresses that the operator gave for the shard, separated by
 	 * commas. They find it after all its nodes have changed their

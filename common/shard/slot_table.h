@@ -24,6 +24,9 @@
 /* Shards are numbered from 1, and a number is never reused. */
 #define SHARD_NUMBER_MAX 255u
 
+/* The instance id in the table of a store that another one has replaced. */
+#define INSTANCE_REPLACED UINT64_MAX
+
 struct buffer;
 
 /* These numbers are part of the encoding. */

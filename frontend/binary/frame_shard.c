@@ -144,8 +144,14 @@ answer_shard(struct session *session, const struct frame_call *call)
 		return fail_read(call, &err);
 	report.table_sequence = is_found ? entry.sequence : 0;
 	describe_node(session, &report);
-	for (size_t i = 0; i < map->count; i++)
-		shard_set_add(&report.known, map->shards[i].table->shard);
+	for (size_t i = 0; i < map->count; i++) {
+		const struct shard_info *row = &map->shards[i];
+
+		shard_set_add(&report.known, row->table->shard);
+		if (report.info.table != NULL &&
+		    report.info.table->shard == row->table->shard)
+			report.info.generation = row->generation;
+	}
 	if ((request->flags & FRAME_WITH_MAP) != 0 && report.info.table != NULL)
 		report.map = *map; /* borrowed */
 	shard_report_encode(&report, &bytes);

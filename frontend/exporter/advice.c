@@ -231,7 +231,13 @@ advise_on_shards(struct buffer *out, const struct node_state *node)
 		    "this store is not a shard, and serves no keys. If it has "
 		    "lost its data, restore its backup and run kvctl shard "
 		    "rejoin; for a new deployment, run");
-	if (view->wait == SHARD_WAITS_REJOIN)
+	if (view->wait == SHARD_WAITS_REJOIN &&
+	    view->table->instance_id == INSTANCE_REPLACED)
+		advise(out, true, "shards", SHARD_STATUS,
+		    "another instance of shard %u has rejoined in the place of "
+		    "this one, which serves no keys: stop its nodes",
+		    view->table->shard);
+	else if (view->wait == SHARD_WAITS_REJOIN)
 		advise(out, true, "shards", "kvctl shard rejoin",
 		    "shard %u was restored or recovered, and serves no keys "
 		    "until it has rejoined",

@@ -164,8 +164,10 @@ propose_own_row(struct map_keeper *keeper)
 	if (!wanted.nodes[report->self].is_leader)
 		return;
 	if (shard_info_decode(buffer_slice(&stored->bytes), &old, &ignored) ==
-	    STATUS_OK)
+	    STATUS_OK) {
 		memcpy(wanted.contact, old.contact, sizeof(wanted.contact));
+		wanted.generation = old.generation;
+	}
 	row_update_keep_addresses(&old, &wanted);
 	shard_info_encode(&wanted, &bytes);
 	if (!slice_equal(buffer_slice(&bytes), buffer_slice(&stored->bytes)))
@@ -222,6 +224,45 @@ write_rows(struct map_keeper *keeper, struct error *err)
 	return read_node(keeper, err);
 }
 
+/*
+ * Takes this instance's id out of its slot table if another instance has
+ * rejoined in its place. All its nodes then refuse keys, also after a restart.
+ */
+static enum status
+fence_if_replaced(struct map_keeper *keeper, struct error *err)
+{
+	const struct shard_report *report = &keeper->report;
+	const struct slot_table *old = report->info.table;
+	struct recorded_instance latest =
+	    sharder_state_latest_instance(keeper->state);
+	struct frame_request request = {.opcode = FRAME_OPCODE_SLOTS,
+	    .flags = FRAME_IF_SEQUENCE,
+	    .sequence = report->table_sequence};
+	struct buffer bytes = {0};
+	struct frame_reply reply;
+	struct slot_table *table;
+	enum status status;
+
+	if (!report->is_leader || get_own_shard(report) == 0 ||
+	    latest.generation <= report->info.generation ||
+	    latest.id == report->instance_id)
+		return STATUS_OK;
+	table = slot_table_create(
+	    old->deployment_id, old->shard, INSTANCE_REPLACED);
+	for (size_t i = 0; i < old->range_count; i++)
+		slot_table_set(table, &old->ranges[i]);
+	slot_table_encode(table, &bytes);
+	slot_table_close(table);
+	request.value = buffer_slice(&bytes);
+	status = client_call(keeper->client, &request, &reply, err);
+	buffer_deinit(&bytes);
+	if (status != STATUS_OK)
+		return status;
+	log_event(LOG_ERROR, "shard_replaced", "shard=%u recorded_by=%u",
+	    old->shard, latest.recorded_by);
+	return read_node(keeper, err);
+}
+
 /* The thread */
 
 static enum status
@@ -239,6 +280,7 @@ update_map(struct map_keeper *keeper, struct error *err)
 			return err->code;
 	}
 	if (read_node(keeper, err) != STATUS_OK ||
+	    fence_if_replaced(keeper, err) != STATUS_OK ||
 	    start_links(keeper, err) != STATUS_OK)
 		return err->code;
 	sharder_state_trim(keeper->state);

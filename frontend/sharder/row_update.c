@@ -43,6 +43,11 @@ check_identity(const struct slot_table *known,
 		    table->shard);
 		return SHARD_MISMATCH;
 	}
+	if (table->instance_id == INSTANCE_REPLACED) {
+		error_set(err, STATUS_CONFLICT,
+		    "another instance of the shard has replaced the node's");
+		return SHARD_MISMATCH;
+	}
 	if (table->instance_id != report->instance_id) {
 		error_set(err, STATUS_CONFLICT,
 		    "the shard was restored or recovered: run 'kvctl shard "
@@ -63,8 +68,7 @@ row_update_check(const struct shard_info *row,
 		return problem;
 	if (table->instance_id != row->table->instance_id) {
 		/* The terms of two instances cannot be compared. */
-		if (has_higher_epoch(table, row->table) &&
-		    !has_higher_epoch(row->table, table))
+		if (report->info.generation > row->generation)
 			return SHARD_REACHED;
 		error_set(err, STATUS_CONFLICT,
 		    "the node belongs to another instance of the shard than "

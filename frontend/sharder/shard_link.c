@@ -37,6 +37,7 @@ struct shard_link {
 	struct shard_peer peer;
 	char address[SHARD_ADDRESS_BYTES]; /* that was tried last */
 	struct shard_report report; /* from the connected node */
+	uint64_t read_map_version; /* of that node's map, when it was read */
 	bool may_forward; /* the connected node has accepted `publish` */
 	uint64_t
 	    leave_ms; /* then, unless it knows a leader, another is tried */
@@ -144,6 +145,7 @@ disconnect_peer(struct shard_link *link)
 {
 	shard_peer_disconnect(&link->peer);
 	shard_report_deinit(&link->report);
+	link->read_map_version = 0;
 	link->may_forward = false;
 }
 
@@ -188,7 +190,7 @@ try_address(struct shard_link *link, struct slice address, struct error *err)
 	problem =
 	    shard_peer_connect(&link->peer, link->settings, link->address, err);
 	if (problem == SHARD_REACHED)
-		problem = fetch_report(link, false, err);
+		problem = fetch_report(link, link->work.is_leader, err);
 	link->leave_ms = moment_ms() + LEADERLESS_MS;
 	if (problem == SHARD_REACHED)
 		return problem;
@@ -286,6 +288,8 @@ propose_row(struct shard_link *link)
 	if (row_update_has_leader(&link->report)) {
 		row_update_keep_addresses(row, &link->report.info);
 		wanted.table = link->report.info.table;
+		wanted.generation =
+		    u64_max(row->generation, link->report.info.generation);
 		wanted.term = link->report.info.term;
 		wanted.nodes = link->report.info.nodes;
 		wanted.node_count = link->report.info.node_count;
@@ -310,6 +314,29 @@ knows_other_shards(const struct shard_link *link)
 		    0)
 			return true;
 	return false;
+}
+
+static bool
+needs_map(const struct shard_link *link)
+{
+	return link->work.is_leader &&
+	    (link->report.map_version != link->read_map_version ||
+		knows_other_shards(link));
+}
+
+static void
+note_own_instance(struct shard_link *link)
+{
+	const struct shard_info *row =
+	    shard_map_find(&link->report.map, link->work.own_shard);
+
+	if (link->report.map.count > 0)
+		link->read_map_version = link->report.map_version;
+	if (row != NULL)
+		sharder_state_note_instance(link->state,
+		    &(struct recorded_instance){.id = row->table->instance_id,
+			.generation = row->generation,
+			.recorded_by = link->shard});
 }
 
 static void
@@ -337,8 +364,7 @@ poll_shard(struct shard_link *link)
 	struct error ignored;
 
 	if (link->peer.client != NULL &&
-	    (fetch_report(link, knows_other_shards(link), &ignored) !=
-		    SHARD_REACHED ||
+	    (fetch_report(link, needs_map(link), &ignored) != SHARD_REACHED ||
 		moment_ms() >= link->leave_ms)) {
 		disconnect_peer(link);
 		may_retry = true;
@@ -351,6 +377,7 @@ poll_shard(struct shard_link *link)
 		delay_retry(link);
 	if (!link->work.is_leader)
 		return;
+	note_own_instance(link);
 	propose_unknown_shards(link);
 	propose_row(link);
 }

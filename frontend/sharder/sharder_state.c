@@ -5,6 +5,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/memory_budget.h"
 #include "common/metrics/metrics.h"
 #include "frontend/client/moment.h"
 
@@ -23,6 +24,8 @@ struct sharder_state {
 	pthread_cond_t stopped; /* for the map keeper */
 	bool is_stopping;
 	bool is_leader;
+	unsigned own_shard;
+	struct recorded_instance latest_instance;
 	struct shard_set known;
 	struct message_queue queue;
 	struct message_cursor trim_limit;
@@ -157,6 +160,7 @@ sharder_state_set_rows(struct sharder_state *state, unsigned own,
 	static const struct stored_row none;
 
 	lock_state(state);
+	state->own_shard = own;
 	state->known = (struct shard_set){0};
 	for (unsigned i = 1; i <= SHARD_NUMBER_MAX; i++) {
 		struct shard_state *shard = &state->shards[i];
@@ -170,6 +174,17 @@ sharder_state_set_rows(struct sharder_state *state, unsigned own,
 			shard_set_add(&state->known, i);
 	}
 	unlock_state(state);
+}
+
+struct recorded_instance
+sharder_state_latest_instance(struct sharder_state *state)
+{
+	struct recorded_instance instance;
+
+	lock_state(state);
+	instance = state->latest_instance;
+	unlock_state(state);
+	return instance;
 }
 
 bool
@@ -215,6 +230,7 @@ sharder_state_await(struct sharder_state *state, unsigned number,
 	work->is_wanted =
 	    has_row(shard) && (!state->is_stopping || work->has_messages);
 	work->is_leader = state->is_leader && !state->is_stopping;
+	work->own_shard = state->own_shard;
 	work->known = state->known;
 	if (work->row.sequence != shard->row.sequence)
 		copy_row(&work->row, &shard->row);
@@ -232,6 +248,16 @@ sharder_state_propose(struct sharder_state *state, const struct shard_info *row,
 	buffer_clear(&proposal->bytes, SIZE_MAX);
 	shard_info_encode(row, &proposal->bytes);
 	proposal->sequence = sequence;
+	unlock_state(state);
+}
+
+void
+sharder_state_note_instance(
+    struct sharder_state *state, const struct recorded_instance *instance)
+{
+	lock_state(state);
+	if (instance->generation > state->latest_instance.generation)
+		state->latest_instance = *instance;
 	unlock_state(state);
 }
 
@@ -255,7 +281,8 @@ sharder_state_take_batch(
 		    message_queue_skip_dropped(&state->queue, cursor));
 		bytes = message_queue_peek(&state->queue, *cursor, &after);
 		if (state->large_bytes == 0 || large_size(bytes.size) == 0 ||
-		    state->large_bytes + bytes.size <= LARGE_BYTES_MAX)
+		    state->large_bytes + bytes.size <=
+			memory_budget(BUDGET_MESSAGE_COPIES, LARGE_BYTES_MAX))
 			break;
 		CHECK(pthread_cond_wait(&state->changed, &state->mutex) == 0);
 	}

@@ -30,11 +30,19 @@ struct message_batch {
 	uint64_t count;
 };
 
+/* An instance of this shard, as the map of another shard names it. */
+struct recorded_instance {
+	uint64_t id;
+	uint64_t generation;
+	unsigned recorded_by; /* the other shard */
+};
+
 /* The next tasks of a link. */
 struct link_work {
 	bool is_wanted; /* false: the link ends */
 	bool is_leader; /* this node leads, so the link refreshes the row */
 	bool has_messages;
+	unsigned own_shard;
 	struct shard_set known; /* the shards that have a row, and this one */
 	struct stored_row row; /* copied when its sequence differs */
 };
@@ -67,6 +75,10 @@ void sharder_state_set_leader(struct sharder_state *state, bool is_leader);
 void sharder_state_set_rows(struct sharder_state *state, unsigned own,
     const struct stored_row rows[SHARD_NUMBER_MAX + 1]);
 
+/* Returns the noted instance with the highest generation; zeroed if none. */
+struct recorded_instance
+sharder_state_latest_instance(struct sharder_state *state);
+
 /* Moves the proposed row of a shard to *out; returns false without one. */
 bool sharder_state_take_proposal(
     struct sharder_state *state, unsigned shard, struct stored_row *out);
@@ -92,6 +104,9 @@ void sharder_state_await(struct sharder_state *state, unsigned shard,
  */
 void sharder_state_propose(struct sharder_state *state,
     const struct shard_info *row, uint64_t sequence);
+
+void sharder_state_note_instance(
+    struct sharder_state *state, const struct recorded_instance *instance);
 
 /* Takes the next messages for a shard, which are never handed out again. */
 void sharder_state_take_batch(

@@ -67,6 +67,11 @@ refuse_unjoined(const struct slot_table *table, struct error *err)
 		    "shards.enabled is set, but this store is not a shard: run "
 		    "'kvctl shard init' for a new deployment, or restore the "
 		    "shard's backup and run 'kvctl shard rejoin'");
+	else if (table->instance_id == INSTANCE_REPLACED)
+		error_set(err, STATUS_UNAVAILABLE,
+		    "another instance of shard %u has rejoined in the place of "
+		    "this one, which serves no keys; see 'kvctl shard status'",
+		    table->shard);
 	else
 		error_set(err, STATUS_UNAVAILABLE,
 		    "shard %u was restored or recovered, and serves no keys "

@@ -145,7 +145,7 @@ add_named_link(struct search *search, const char *addresses)
 	return code;
 }
 
-/* An instance that returns after `rejoin` replaced it still serves its keys. */
+/* A replaced instance serves until its sharder has reached another shard. */
 static void
 check_replaced(struct shard_link *link, const struct deployment *deployment)
 {
@@ -155,7 +155,7 @@ check_replaced(struct shard_link *link, const struct deployment *deployment)
 		    shard_map_find(&other->report.map, link->number);
 
 		if (link->state != SHARD_UP || other->state != SHARD_UP ||
-		    row == NULL ||
+		    row == NULL || row->generation < link->info.generation ||
 		    row->table->instance_id == link->report.instance_id)
 			continue;
 		link->state = SHARD_REPLACED;

@@ -58,6 +58,11 @@ local_shard_examine(const struct kvctl *kvctl, json_t *faults, json_t *notes)
 		    json_string("shards.enabled is set, but the store is not a "
 				"shard, and serves no keys: run kvctl shard "
 				"init, or see kvctl shard rejoin --help"));
+	else if (table != NULL && table->instance_id == INSTANCE_REPLACED)
+		json_array_append_new(faults,
+		    json_sprintf("another instance of shard %u has rejoined in "
+				 "the place of this one: stop its nodes",
+			table->shard));
 	else if (table != NULL && (has_others || report.is_enabled) &&
 	    report.instance_id != 0 && report.instance_id != table->instance_id)
 		json_array_append_new(faults,

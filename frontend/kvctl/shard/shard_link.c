@@ -47,8 +47,14 @@ set_state(struct shard_link *link)
 	const struct shard_report *report = &link->report;
 
 	link->number = table != NULL ? table->shard : 0;
-	link->state = SHARD_WAITING;
-	if (table == NULL && report->is_enabled)
+	link->state = table != NULL && table->instance_id == INSTANCE_REPLACED
+	    ? SHARD_REPLACED
+	    : SHARD_WAITING;
+	if (link->state == SHARD_REPLACED)
+		error_set(&link->failure, STATUS_CONFLICT,
+		    "another instance has rejoined in the place of this one: "
+		    "stop its nodes");
+	else if (table == NULL && report->is_enabled)
 		error_set(&link->failure, STATUS_CONFLICT,
 		    "shards.enabled is set, but the store is not a shard, and "
 		    "serves no keys: run kvctl shard init, or, if the shard "
@@ -223,9 +229,13 @@ shard_link_open(struct shard_link *link, const struct kvctl *kvctl,
 		    "a shard's addresses must be ASCII, and have fewer than %d "
 		    "bytes in total",
 		    SHARD_CONTACT_BYTES);
-	if (shard_link_refresh(link, err) != STATUS_OK)
-		return err->code;
-	return read_login(link, err);
+	if (shard_link_refresh(link, err) == STATUS_OK)
+		return read_login(link, err);
+	if (strstr(err->text, "closed by the server") != NULL)
+		error_wrap(err,
+		    "an address needs the port of tcp.addr, not that of "
+		    "tcp.cluster_addr");
+	return err->code;
 }
 
 static enum status
@@ -306,8 +316,9 @@ shard_link_probe(const struct kvctl *kvctl, const char *address,
 	enum status status;
 
 	begin_search(node, kvctl);
-	status = ask_report(
-	    node, frame_consistency_flag(CONSISTENCY_LOCAL), &reply, out, err);
+	status = ask_report(node,
+	    FRAME_WITH_MAP | frame_consistency_flag(CONSISTENCY_LOCAL), &reply,
+	    out, err);
 	/* The text of a failure is empty unless a node has sent it. */
 	if (failover_is_passing(status) && reply.failure.text.size > 0)
 		status = err->code = STATUS_BUSY;

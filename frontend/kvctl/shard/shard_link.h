@@ -20,7 +20,7 @@ enum shard_state {
 	SHARD_DOWN, /* it is unreachable, has no leader, or refuses kvctl */
 	SHARD_UP,
 	SHARD_WAITING, /* for kvctl shard init or rejoin */
-	SHARD_REPLACED, /* it serves, but other shards know another instance */
+	SHARD_REPLACED, /* another instance has rejoined in its place */
 };
 
 struct shard_link {

@@ -6,6 +6,8 @@
 /* The number of differing entries that a sentence names. */
 #define NAMES_MAX 5u
 
+#define MOVED_HINT "; if it has new addresses, run kvctl shard rejoin on it"
+
 #define ADD(list, ...) json_array_append_new(list, json_sprintf(__VA_ARGS__))
 
 static void
@@ -122,9 +124,12 @@ shard_problems_of_nodes(const struct deployment *deployment, json_t *out)
 
 			if (row->problem != SHARD_REACHED && other != NULL &&
 			    other->state == SHARD_UP)
-				ADD(out, "shard %u cannot reach shard %u: %s",
+				ADD(out, "shard %u cannot reach shard %u: %s%s",
 				    link->number, other->number,
-				    row->problem_text);
+				    row->problem_text,
+				    row->problem == SHARD_UNREACHABLE
+					? MOVED_HINT
+					: "");
 		}
 	}
 }

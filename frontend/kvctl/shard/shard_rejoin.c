@@ -133,6 +133,26 @@ check_other_shards(const struct rejoin *rejoin)
 	    "moved, and see --lost in kvctl shard rejoin --help");
 }
 
+/* Returns the TCP address that a single node has stored for itself. */
+static const char *
+find_stored_address(const struct shard_report *report, unsigned number)
+{
+	const struct shard_info *row = shard_map_find(&report->map, number);
+
+	return row != NULL && row->node_count > 0
+	    ? row->nodes[0].addresses[SHARD_PORT_TCP]
+	    : "";
+}
+
+/* A copied data directory keeps its instance id, but stores another address. */
+static bool
+is_clone(const struct rejoin *rejoin, const struct shard_report *report)
+{
+	return !report->is_cluster &&
+	    strcmp(find_stored_address(report, rejoin->number),
+		find_stored_address(&rejoin->own->report, rejoin->number)) != 0;
+}
+
 /* Another restored copy is harmless, unless it has begun to rejoin. */
 static bool
 is_old_instance(const struct rejoin *rejoin, const struct shard_report *report,
@@ -141,7 +161,7 @@ is_old_instance(const struct rejoin *rejoin, const struct shard_report *report,
 	const struct slot_table *table = report->info.table;
 
 	if (report->instance_id == rejoin->own->report.instance_id)
-		return false;
+		return is_clone(rejoin, report);
 	if (report->instance_id == recorded->instance_id)
 		return true;
 	return table != NULL && table->shard == recorded->shard &&
@@ -193,7 +213,9 @@ check_old_instance(const struct rejoin *rejoin)
 		struct slice rest;
 
 		if (row == NULL ||
-		    row->table->instance_id == rejoin->own->report.instance_id)
+		    (rejoin->own->report.is_cluster &&
+			row->table->instance_id ==
+			    rejoin->own->report.instance_id))
 			continue;
 		address_list_add_shard(&known, row);
 		address_list_add(&untried, buffer_slice(&known), &tried);
@@ -312,6 +334,25 @@ decide_table(const struct rejoin *rejoin)
 	return table;
 }
 
+/* Returns a generation above that of every other instance in any map. */
+static uint64_t
+decide_generation(const struct rejoin *rejoin)
+{
+	uint64_t generation = 0;
+
+	for (size_t i = 0; i < rejoin->deployment.count; i++) {
+		const struct shard_info *row = shard_map_find(
+		    &rejoin->deployment.shards[i].report.map, rejoin->number);
+
+		if (row != NULL)
+			generation = u64_max(generation,
+			    row->generation +
+				(row->table->instance_id !=
+				    rejoin->own->report.instance_id));
+	}
+	return generation;
+}
+
 /* Changes */
 
 /*
@@ -326,9 +367,8 @@ find_source(const struct rejoin *rejoin)
 	for (size_t i = 0; i < rejoin->deployment.count; i++) {
 		const struct shard_link *link = &rejoin->deployment.shards[i];
 
-		if (rejoin->own->state == SHARD_WAITING &&
-		    is_other(rejoin, link) && link->state == SHARD_UP &&
-		    (is_empty || link->number == 1))
+		if (rejoin->own->state != SHARD_UP && is_other(rejoin, link) &&
+		    link->state == SHARD_UP && (is_empty || link->number == 1))
 			return link;
 	}
 	return NULL;
@@ -356,6 +396,7 @@ write_rejoined(struct rejoin *rejoin, json_t *changes)
 	shard_info_copy(&own->info, &info);
 	slot_table_close(info.table);
 	info.table = decide_table(rejoin);
+	info.generation = decide_generation(rejoin);
 	shard_map_put(&deployment->map, &info);
 	row = shard_map_find(&deployment->map, rejoin->number);
 	for (size_t i = 0; i < deployment->count; i++) {

@@ -283,6 +283,5 @@ shard_status_verify(const struct kvctl *kvctl, json_t *changes, unsigned number)
 	if (is_done)
 		return EXIT_DONE;
 	return kvctl_say(EXIT_OUTCOME_UNKNOWN,
-	    "the changes were written, but their check has failed; see kvctl "
-	    "shard status");
+	    "the deployment has problems; see kvctl shard status");
 }

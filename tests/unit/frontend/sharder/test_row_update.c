@@ -8,13 +8,15 @@ struct description {
 	uint64_t node_instance;
 	uint64_t term;
 	uint64_t epochs[2]; /* of two ranges */
+	uint64_t generation;
 };
 
 static struct shard_info
 make_info(const struct description *from)
 {
 	const uint8_t id[DEPLOYMENT_ID_BYTES] = {from->deployment};
-	struct shard_info info = {.term = from->term};
+	struct shard_info info = {
+	    .term = from->term, .generation = from->generation};
 
 	if (from->shard == 0)
 		return info;
@@ -29,22 +31,23 @@ make_info(const struct description *from)
 static void
 only_a_current_report_of_the_shard_replaces_its_row(void)
 {
-	static const struct description stored = {1, 2, 7, 7, 5, {3, 3}};
+	static const struct description stored = {1, 2, 7, 7, 5, {3, 3}, 1};
 	static const struct {
 		struct description report;
 		enum shard_problem expected;
 	} cases[] = {
-	    {{1, 2, 7, 7, 5, {3, 3}}, SHARD_REACHED},
-	    {{1, 2, 7, 7, 6, {3, 4}}, SHARD_REACHED},
-	    {{1, 2, 7, 7, 4, {3, 3}}, SHARD_UNREACHABLE},
-	    {{1, 2, 7, 7, 5, {3, 2}}, SHARD_UNREACHABLE},
-	    {{9, 2, 7, 7, 5, {3, 3}}, SHARD_MISMATCH},
-	    {{1, 3, 7, 7, 5, {3, 3}}, SHARD_MISMATCH},
-	    {{1, 0, 0, 8, 0, {0, 0}}, SHARD_NOT_JOINED},
-	    {{1, 2, 7, 8, 9, {3, 3}}, SHARD_NOT_JOINED},
-	    {{1, 2, 8, 8, 1, {4, 4}}, SHARD_REACHED},
-	    {{1, 2, 6, 6, 9, {3, 3}}, SHARD_MISMATCH},
-	    {{1, 2, 6, 6, 9, {4, 2}}, SHARD_MISMATCH},
+	    {{1, 2, 7, 7, 5, {3, 3}, 1}, SHARD_REACHED},
+	    {{1, 2, 7, 7, 6, {3, 4}, 1}, SHARD_REACHED},
+	    {{1, 2, 7, 7, 4, {3, 3}, 1}, SHARD_UNREACHABLE},
+	    {{1, 2, 7, 7, 5, {3, 2}, 1}, SHARD_UNREACHABLE},
+	    {{9, 2, 7, 7, 5, {3, 3}, 1}, SHARD_MISMATCH},
+	    {{1, 3, 7, 7, 5, {3, 3}, 1}, SHARD_MISMATCH},
+	    {{1, 0, 0, 8, 0, {0, 0}, 1}, SHARD_NOT_JOINED},
+	    {{1, 2, 7, 8, 9, {3, 3}, 1}, SHARD_NOT_JOINED},
+	    {{1, 2, 8, 8, 1, {3, 3}, 2}, SHARD_REACHED},
+	    {{1, 2, INSTANCE_REPLACED, 7, 5, {3, 3}, 1}, SHARD_MISMATCH},
+	    {{1, 2, 6, 6, 9, {3, 3}, 1}, SHARD_MISMATCH},
+	    {{1, 2, 6, 6, 9, {4, 4}, 0}, SHARD_MISMATCH},
 	};
 	struct shard_info row = make_info(&stored);
 	struct error err;
