@@ -129,7 +129,9 @@ are_members_known(const struct shard_info *info)
 	for (size_t i = 0; i < info->node_count; i++) {
 		const struct shard_node *node = &info->nodes[i];
 
-		if (!node->is_up || !shard_node_is_described(node))
+		/* A member's first HELLO does not have its features yet. */
+		if (!node->is_up || !node->knows_shards ||
+		    !shard_node_is_described(node))
 			return false;
 		has_leader |= node->is_leader;
 	}
@@ -231,10 +233,12 @@ shard_link_open(struct shard_link *link, const struct kvctl *kvctl,
 		    SHARD_CONTACT_BYTES);
 	if (shard_link_refresh(link, err) == STATUS_OK)
 		return read_login(link, err);
-	if (strstr(err->text, "closed by the server") != NULL)
+	/* A cluster port waits for a Redis command, or closes the connection. */
+	if (strstr(err->text, "closed by the server") != NULL ||
+	    strstr(err->text, "waiting for a reply") != NULL)
 		error_wrap(err,
-		    "an address needs the port of tcp.addr, not that of "
-		    "tcp.cluster_addr");
+		    "no reply (is the port that of tcp.addr, not that of "
+		    "tcp.cluster_addr?)");
 	return err->code;
 }
 
