@@ -22,6 +22,7 @@
 #include "frontend/redis/server/resp_state.h"
 
 #define PARAMETER_BYTES_MAX 1024
+#define CLUSTER_ENABLED_NAME "cluster-enabled" /* "yes" at the cluster port */
 
 struct parameter {
 	const char *name;
@@ -196,7 +197,7 @@ set_latency(struct resp_server *server, int64_t value)
 static const struct parameter parameters[] = {
     PLACED("appendfsync", print_appendfsync, "journal.sync"),
     ALWAYS("appendonly", "yes"),
-    ALWAYS("cluster-enabled", "no"),
+    ALWAYS(CLUSTER_ENABLED_NAME, "no"),
     PLACED("databases", print_databases, "limits.databases"),
     PLACED("dbfilename", print_dbfilename, "backup.rdb_file"),
     PLACED("dir", print_dir, "data_dir"),
@@ -229,11 +230,14 @@ static const struct parameter parameters[] = {
 #define PARAMETERS (sizeof(parameters) / sizeof(parameters[0]))
 
 static void
-print_value(const struct resp_server *server, const struct parameter *parameter,
+print_value(struct resp_call *call, const struct parameter *parameter,
     char out[PARAMETER_BYTES_MAX])
 {
 	if (parameter->print != NULL)
-		parameter->print(server, out);
+		parameter->print(resp_server_of(call), out);
+	else if (call->session->is_cluster &&
+	    strcmp(parameter->name, CLUSTER_ENABLED_NAME) == 0)
+		snprintf(out, PARAMETER_BYTES_MAX, "yes");
 	else
 		snprintf(out, PARAMETER_BYTES_MAX, "%s", parameter->text);
 }
@@ -271,7 +275,7 @@ resp_run_config_get(struct resp_call *call)
 	for (size_t i = 0; i < PARAMETERS; i++) {
 		if (!is_wanted(call, &parameters[i], &name))
 			continue;
-		print_value(resp_server_of(call), &parameters[i], value);
+		print_value(call, &parameters[i], value);
 		resp_write_bulk(&pairs, name);
 		resp_write_bulk_string(&pairs, value);
 		count++;
@@ -306,7 +310,7 @@ refuse(struct resp_call *call, struct slice name, struct slice value)
 		    TEXT_SHOWN(name, 128));
 		return true;
 	}
-	print_value(resp_server_of(call), parameter, now);
+	print_value(call, parameter, now);
 	if (resp_is_word(value, now))
 		return false;
 	if (parameter->set == NULL) {

@@ -118,7 +118,8 @@ def describes(name):
     The oldest reference of the name without arguments has its metadata."""
     if name in (b"wait", b"waitaof", b"client|no-touch", b"client|setinfo"):
         return False  # Their flags are those of Redis 7.2.
-    if name in NOSCRIPT_IN_7_0:
+    # Redis 7.2 changed the request policies of the last three.
+    if name in (*NOSCRIPT_IN_7_0, b"msetnx", b"acl|setuser", b"acl|deluser"):
         return current() in REDIS_8
     return current() in references_of(name.split(b"|"))[:1]
 
