@@ -584,7 +584,15 @@ resp_messages_allow(struct resp_call *call)
 	    command_set_name(resp_number(command)));
 }
 
-/* PUBSUB: the subscriptions of all nodes */
+/* PUBSUB */
+
+/* The cluster clients of shards add up the replies of the nodes. */
+static bool
+covers_all_nodes(struct resp_call *call)
+{
+	return !call->session->is_cluster ||
+	    !resp_of(call)->tcp->front->is_sharded;
+}
 
 /* Names that match, and have subscribers. */
 enum answer
@@ -606,6 +614,8 @@ resp_run_pubsub_channels(struct resp_call *call)
 	if (call->count == 3 && !glob_is_allowed(call->arguments[2]))
 		return resp_refuse(call, GLOB_ERROR_LIMIT);
 	while (messages_next(messages, kind, &place, &name, &here, &all)) {
+		if (here == 0 && !covers_all_nodes(call))
+			continue;
 		if (call->count == 3 && !glob_matches(call->arguments[2], name))
 			continue;
 		resp_write_bulk(&names, name);
@@ -626,8 +636,8 @@ resp_run_pubsub_numsub(struct resp_call *call)
 	for (uint32_t i = 2; i < call->count; i++) {
 		resp_write_bulk(call->out, call->arguments[i]);
 		resp_write_integer(call->out,
-		    (int64_t)messages_count(
-			messages, kind, call->arguments[i], true));
+		    (int64_t)messages_count(messages, kind, call->arguments[i],
+			covers_all_nodes(call)));
 	}
 	return ANSWER_REPLIED;
 }
@@ -651,7 +661,7 @@ enum answer
 resp_run_pubsub_numpat(struct resp_call *call)
 {
 	resp_write_integer(call->out,
-	    (int64_t)resp_messages_names(
-		resp_of(call)->tcp->front, SUBSCRIPTION_PATTERN, true));
+	    (int64_t)resp_messages_names(resp_of(call)->tcp->front,
+		SUBSCRIPTION_PATTERN, covers_all_nodes(call)));
 	return ANSWER_REPLIED;
 }
