@@ -19,7 +19,7 @@ enum shard_wait {
 struct shard_view {
 	bool is_enabled; /* shards.enabled */
 	enum shard_wait wait;
-	/* No sharder updates the rows, so their state may be long out of date. */
+	/* No sharder updates the rows, so they may be long out of date. */
 	bool is_map_frozen;
 	const struct slot_table *table; /* NULL: the store has none */
 	const struct shard_map *map; /* set if `table` is */
