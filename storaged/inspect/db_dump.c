@@ -217,6 +217,9 @@ dump_live(struct dump *dump, struct error *err)
 	enum status status =
 	    offline_store_slots(dump->store, &dump->slots, err);
 
+	if (dump->options->shard != NULL && dump->slots != NULL &&
+	    !dump->slots->is_whole)
+		*dump->options->shard = dump->slots->shard;
 	for (dump->database = wanted == DB_DUMP_ALL ? 0 : last;
 	     status == STATUS_OK && !dump->ended && dump->database <= last;
 	     dump->database++)

@@ -61,6 +61,8 @@ struct db_dump_options {
 	/* False ends the dump. */
 	bool (*on_entry)(void *context, const struct db_dump_entry *entry);
 	void *context;
+	/* Gets the store's number if it is one of several shards; or NULL. */
+	unsigned *shard;
 };
 
 enum status db_dump_run(struct data_folder *folder,

@@ -180,6 +180,7 @@ enum exit_code
 kvctl_db_dump(const struct kvctl *kvctl)
 {
 	const char *limit = kvctl->arguments->options[OPTION_LIMIT];
+	unsigned shard = 0;
 	struct db_dump_options options = {
 	    .database = arguments_has(kvctl->arguments, OPTION_DB)
 		? kvctl->database
@@ -191,6 +192,7 @@ kvctl_db_dump(const struct kvctl *kvctl)
 	    .now_ms = clock_wall_ms(&clock_system),
 	    .on_entry = print_entry,
 	    .context = &options.raw,
+	    .shard = &shard,
 	};
 	struct data_folder *folder;
 	struct cluster_log log;
@@ -212,6 +214,10 @@ kvctl_db_dump(const struct kvctl *kvctl)
 		    "note: the dump includes the writes of %" PRIu64
 		    " log entries that may not be committed",
 		    log.unconfirmed_count);
+	if (shard != 0)
+		(void)kvctl_say(EXIT_DONE,
+		    "note: the dump covers only shard %u of a deployment",
+		    shard);
 	if (status == STATUS_OK)
 		return EXIT_DONE;
 	return kvctl_say(

@@ -8,6 +8,8 @@
 #include <unistd.h>
 
 #include "common/base/arithmetic.h"
+#include "common/codec/checksum.h"
+#include "common/codec/integer.h"
 #include "common/command/limits.h"
 #include "common/os/file.h"
 
@@ -99,9 +101,44 @@ export_target_open(struct export_target *target, const char *path,
 	    snprintf(target->part, PATH_BYTES_MAX, "%s.part", target->path) >=
 		PATH_BYTES_MAX ||
 	    snprintf(target->gap_flag, PATH_BYTES_MAX, "%s.part.gap",
+		target->path) >= PATH_BYTES_MAX ||
+	    snprintf(target->scope, PATH_BYTES_MAX, "%s.part.scope",
 		target->path) >= PATH_BYTES_MAX)
 		return error_set(err, STATUS_INVALID, "the path is too long");
 	return open_part(target, last_line, err);
+}
+
+enum status
+export_target_bind(
+    struct export_target *target, struct slice scope, struct error *err)
+{
+	struct file_system *fs = file_system_real();
+	struct buffer stored = {0};
+	uint8_t digest[sizeof(uint64_t)];
+	enum status status;
+
+	if (target->file == NULL)
+		return STATUS_OK;
+	u64_store(digest, hash64(scope));
+	scope = slice_of(digest, sizeof(digest));
+	if (target->size_bytes == 0)
+		return file_replace(fs, target->scope, scope, err);
+	status = file_read_whole(fs, target->scope, scope.size, &stored, err);
+	if (status == STATUS_OK && !slice_equal(buffer_slice(&stored), scope))
+		status = error_set(
+		    err, STATUS_CONFLICT, "%s is for other keys", target->part);
+	buffer_deinit(&stored);
+	return status;
+}
+
+void
+export_target_discard(const struct export_target *target)
+{
+	if (target->file == NULL)
+		return;
+	(void)unlink(target->part);
+	(void)unlink(target->gap_flag);
+	(void)unlink(target->scope);
 }
 
 enum status
@@ -137,8 +174,10 @@ export_target_complete(struct export_target *target, struct error *err)
 	if (target->file == NULL)
 		return export_pipe_flush(&target->pipe, err);
 	path_around(folder, target->path);
-	if (file_sync(target->file, err) != STATUS_OK ||
-	    path_rename(fs, target->part, target->path, err) != STATUS_OK ||
+	if (file_sync(target->file, err) != STATUS_OK)
+		return err->code;
+	(void)unlink(target->scope);
+	if (path_rename(fs, target->part, target->path, err) != STATUS_OK ||
 	    directory_sync(fs, folder, err) != STATUS_OK)
 		return err->code;
 	return STATUS_OK;

@@ -24,6 +24,7 @@ struct export_target {
 	char part[PATH_BYTES_MAX];
 	/* Exists while FILE.part lacks a value, for a later --continue. */
 	char gap_flag[PATH_BYTES_MAX];
+	char scope[PATH_BYTES_MAX]; /* see export_target_bind() */
 };
 
 /*
@@ -34,6 +35,17 @@ struct export_target {
 enum status export_target_open(struct export_target *target, const char *path,
     struct buffer *last_line, struct error *err) MUST_CHECK;
 void export_target_deinit(struct export_target *target);
+
+/*
+ * Records which keys FILE.part is for, as any bytes that identify them. Returns
+ * CONFLICT if the file has lines that were written for another scope, and
+ * NOT_FOUND if their scope was not recorded.
+ */
+enum status export_target_bind(struct export_target *target, struct slice scope,
+    struct error *err) MUST_CHECK;
+
+/* Removes FILE.part, so that it cannot be resumed. */
+void export_target_discard(const struct export_target *target);
 
 enum status export_target_write(struct export_target *target,
     struct slice bytes, struct error *err) MUST_CHECK;

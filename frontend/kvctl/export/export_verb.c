@@ -6,6 +6,8 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "common/codec/append.h"
+#include "common/shard/slot_table.h"
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/amount_text.h"
 #include "frontend/kvctl/cli/arguments.h"
@@ -34,6 +36,16 @@ struct export
 	struct export_writer writer;
 };
 
+static enum status
+refuse_part(const struct export *export, struct error *err)
+{
+	return error_set(err, STATUS_INVALID,
+	    "%s.part belongs to an export with other options%s; omit "
+	    "--continue to start over",
+	    export->path,
+	    export->shards.shards[0].number != 0 ? ", or of other shards" : "");
+}
+
 /* Resumes after the key on the file's last line. */
 static enum status
 take_up(struct export *export, struct buffer *line, struct error *err)
@@ -56,21 +68,49 @@ take_up(struct export *export, struct buffer *line, struct error *err)
 	    import_json_next(&json, &text, &last, err) == IMPORT_ITEM &&
 	    kvctl_has_key(kvctl, last.key) &&
 	    (!arguments_has(kvctl->arguments, OPTION_DB) ||
-		last.database == kvctl->database) &&
-	    (export->shards.has_every_shard ||
-		selected_shard_serves(
-		    export->shards.shards, last.database, last.key));
+		last.database == kvctl->database);
 	if (is_in_range) {
 		export->source.database = last.database;
 		buffer_replace(&export->source.resume_key, last.key);
 		buffer_append_byte(&export->source.resume_key, 0);
 	}
 	import_json_deinit(&json);
-	return is_in_range ? STATUS_OK
-			   : error_set(err, STATUS_INVALID,
-				 "%s.part belongs to an export with other "
-				 "options; omit --continue to start over",
-				 export->path);
+	return is_in_range ? STATUS_OK : refuse_part(export, err);
+}
+
+/*
+ * A resumed export takes the keys before the last line for written. That holds
+ * only for the same range, and for the same slots on the same shards.
+ */
+static enum status
+bind_scope(struct export *export, struct error *err)
+{
+	const struct kvctl *kvctl = export->kvctl;
+	const struct shard_selection *selection = &export->shards;
+	bool has_shards = selection->shards[0].number != 0;
+	struct buffer scope = {0};
+	enum status status;
+
+	buffer_append_byte(&scope, arguments_has(kvctl->arguments, OPTION_DB));
+	buffer_append_byte(&scope, (uint8_t)kvctl->database);
+	buffer_append_byte(&scope, import_takes_libraries(kvctl));
+	sized_append(&scope, buffer_slice(&kvctl->keys.start));
+	sized_append(&scope, buffer_slice(&kvctl->keys.end));
+	for (size_t i = 0; has_shards && i < selection->count; i++)
+		slot_table_encode(selection->shards[i].table, &scope);
+	status = export_target_bind(
+	    &export->writer.target, buffer_slice(&scope), err);
+	buffer_deinit(&scope);
+	if (export->writer.target.size_bytes == 0) {
+		export->writer.is_unwritable = status != STATUS_OK;
+		return status;
+	}
+	/* Releases before 0.5.0 record no scope, and have no shards. */
+	if (status == STATUS_NOT_FOUND && !has_shards)
+		return STATUS_OK;
+	return status == STATUS_NOT_FOUND || status == STATUS_CONFLICT
+	    ? refuse_part(export, err)
+	    : status;
 }
 
 static void
@@ -122,24 +162,12 @@ note_requirements(const struct export_writer *writer)
 			: "7.4 or later, for the deadlines of hash fields");
 }
 
-/* Removes a partial file that cannot be resumed. */
-static void
-discard(const struct export *export)
-{
-	if (export->writer.target.file == NULL)
-		return;
-	(void)unlink(export->writer.target.part);
-	(void)unlink(export->writer.target.gap_flag);
-}
-
-/* Says why it is not complete. */
+/* Ends an export whose failure was reported with that exit code. */
 static enum exit_code
-fail(const struct export *export, const struct error *err)
+abandon(const struct export *export, enum exit_code code)
 {
-	enum exit_code code = kvctl_fail(err);
-
 	if (export->writer.is_rdb)
-		discard(export);
+		export_target_discard(&export->writer.target);
 	else if (export->writer.target.file != NULL &&
 	    export->writer.progress.keys > 0)
 		import_print(
@@ -154,7 +182,7 @@ finish(struct export *export, enum status status, struct error *err)
 
 	progress_clear();
 	if (status != STATUS_OK)
-		return fail(export, err);
+		return abandon(export, kvctl_fail(err));
 	if (export->source.forbidden_count > 0)
 		import_print("note: %u databases are left out: %s",
 		    export->source.forbidden_count,
@@ -203,17 +231,24 @@ run(struct export *export)
 	    continues ? &last_line : NULL, &err);
 	if (status == STATUS_OK)
 		status = take_up(export, &last_line, &err);
+	if (status == STATUS_OK && !export->writer.is_rdb)
+		status = bind_scope(export, &err);
 	buffer_deinit(&last_line);
 	if (status != STATUS_OK)
-		return kvctl_refuse(&err);
+		return export->writer.is_unwritable
+		    ? kvctl_say(EXIT_NO_OUTPUT, "%s", err.text)
+		    : kvctl_refuse(&err);
 	if (export->writer.target.size_bytes > 0)
 		import_print("note: the rest of the export is from a later "
 			     "snapshot than its beginning");
 	export->writer.progress.started_ms = moment_ms();
 	status = export_source_read(&export->source, &err);
-	if (status == STATUS_OK &&
-	    (code = shard_selection_confirm(&export->shards)) != EXIT_DONE) {
-		discard(export);
+	if (status == STATUS_OK)
+		code = shard_selection_confirm(&export->shards);
+	if (code == EXIT_UNREACHABLE)
+		return abandon(export, code);
+	if (code != EXIT_DONE) {
+		export_target_discard(&export->writer.target);
 		return kvctl_say(
 		    code, "the export may lack keys; run it again");
 	}

@@ -50,7 +50,10 @@ select_named(const struct kvctl *kvctl, struct shard_selection *selection)
 		return kvctl_say(EXIT_REFUSED,
 		    "there is no shard %u; see kvctl shard status",
 		    (unsigned)number);
-	if (link->state != SHARD_UP)
+	/* Without shards.enabled, a restored copy serves its keys. */
+	if (link->state != SHARD_UP &&
+	    !(link->state == SHARD_WAITING && link->is_addressed &&
+		link->report.serves_keys))
 		return shard_link_fail(link, &link->failure);
 	select_links(kvctl, link, 1, selection);
 	return EXIT_DONE;
