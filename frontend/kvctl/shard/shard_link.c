@@ -233,7 +233,7 @@ shard_link_open(struct shard_link *link, const struct kvctl *kvctl,
 		    SHARD_CONTACT_BYTES);
 	if (shard_link_refresh(link, err) == STATUS_OK)
 		return read_login(link, err);
-	/* A cluster port waits for a Redis command, or closes the connection. */
+	/* A cluster port waits for a Redis command, or disconnects. */
 	if (strstr(err->text, "closed by the server") != NULL ||
 	    strstr(err->text, "waiting for a reply") != NULL)
 		error_wrap(err,
