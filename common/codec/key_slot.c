@@ -1,7 +1,10 @@
 #include "common/codec/key_slot.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
+
+#include "common/codec/integer.h"
 
 /* x^16 + x^12 + x^5 + 1 */
 #define POLYNOMIAL 0x1021u
@@ -36,21 +39,51 @@ key_tag(struct slice key)
 	return slice_of(open + 1, (size_t)(close - open - 1));
 }
 
-int
-key_slot(struct slice key)
+static inline bool
+has_open_brace(uint64_t word)
 {
-	struct slice tag = key_tag(key);
-	const uint8_t *next = tag.data;
-	size_t left = tag.size;
+	const uint64_t ones = UINT64_C(0x0101010101010101);
+	uint64_t others = word ^ ones * '{';
+
+	return ((others - ones) & ~others & ones << 7) != 0;
+}
+
+/* Returns the slot of all the bytes; -1 at a '{' if `stops_at_brace`. */
+static inline __attribute__((always_inline)) int
+hash_bytes(struct slice bytes, bool stops_at_brace)
+{
+	const uint8_t *next = bytes.data;
+	size_t left = bytes.size;
 	unsigned crc = 0;
 
-	for (; left >= 8; left -= 8, next += 8)
+	for (; left >= 8; left -= 8, next += 8) {
+		if (stops_at_brace && has_open_brace(u64_load(next)))
+			return -1;
 		crc = remainders[7][next[0] ^ crc >> 8] ^
 		    remainders[6][next[1] ^ (crc & 0xff)] ^
 		    remainders[5][next[2]] ^ remainders[4][next[3]] ^
 		    remainders[3][next[4]] ^ remainders[2][next[5]] ^
 		    remainders[1][next[6]] ^ remainders[0][next[7]];
-	for (; left > 0; left--, next++)
+	}
+	for (; left > 0; left--, next++) {
+		if (stops_at_brace && *next == '{')
+			return -1;
 		crc = (crc & 0xff) << 8 ^ remainders[0][*next ^ crc >> 8];
+	}
 	return (int)(crc % KEY_SLOTS);
+}
+
+static __attribute__((noinline)) int
+hash_tag(struct slice key)
+{
+	return hash_bytes(key_tag(key), false);
+}
+
+/* A key without a tag is read only once. */
+int
+key_slot(struct slice key)
+{
+	int slot = hash_bytes(key, true);
+
+	return slot >= 0 ? slot : hash_tag(key);
 }

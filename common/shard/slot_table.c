@@ -11,9 +11,12 @@
 #define TABLE_VERSION 1u
 
 static void
-mark_served(struct slot_table *table, unsigned slot)
+mark_served(struct slot_table *table, unsigned first, unsigned last)
 {
-	table->served[slot / 64] |= UINT64_C(1) << (slot % 64);
+	for (unsigned word = first / 64; word <= last / 64; word++)
+		table->served[word] |= UINT64_MAX
+			<< (word == first / 64 ? first % 64 : 0) &
+		    UINT64_MAX >> (word == last / 64 ? 63 - last % 64 : 0);
 }
 
 static void
@@ -29,12 +32,11 @@ derive(struct slot_table *table)
 			table->stores_foreign_keys = true;
 			continue;
 		}
-		for (unsigned slot = range->first; slot <= range->last; slot++)
-			mark_served(table, slot);
+		mark_served(table, range->first, range->last);
 		table->served_count += range->last - range->first + 1U;
 	}
 	if (table->shard == 1)
-		mark_served(table, SLOT_OTHER_DATABASES);
+		mark_served(table, SLOT_OTHER_DATABASES, SLOT_OTHER_DATABASES);
 	table->is_whole = table->shard == 1 && table->served_count == KEY_SLOTS;
 }
 

@@ -240,8 +240,7 @@ apply_writes(struct apply *apply, const struct batch *batch,
 	    UNLIKELY(needs_format && apply->format.spaces.mark_bytes == 0) ||
 	    UNLIKELY(
 		batch->range_count > 0 && evaluation.rules > ELEMENTS_RULES) ||
-	    (evaluation.ownership != NULL &&
-		!ownership_admits_batch(&evaluation)))
+	    (evaluation.ownership != NULL && ownership_may_undo(&evaluation)))
 		status =
 		    evaluate_reading(&evaluation, &apply->reply_buffer, err);
 	else

@@ -178,6 +178,15 @@ emit_plain(const struct evaluation *evaluation, const struct command *command,
 		emit_pending(store, puts);
 }
 
+static __attribute__((noinline)) void
+refuse_foreign(struct reply_builder *builder)
+{
+	const struct reply_command refusal = {.reason = ELEMENTS_FOREIGN_KEY};
+
+	reply_builder_fail_group(builder, GROUP_REFUSED, 0, &refusal);
+	reply_builder_end_group(builder);
+}
+
 enum status
 evaluate_plain(const struct evaluation *evaluation, struct buffer *reply,
     struct error *err)
@@ -220,6 +229,12 @@ evaluate_plain(const struct evaluation *evaluation, struct buffer *reply,
 		if (starts)
 			reply_builder_begin_group(&builder,
 			    group_end ? 1 : batch_cursor_group_size(here));
+		if (UNLIKELY(evaluation->ownership != NULL) &&
+		    !ownership_admits(evaluation, &command)) {
+			refuse_foreign(&builder);
+			sequence++;
+			continue;
+		}
 		/* Only a range may be where no key can. */
 		if (locate(evaluation, &command))
 			emit_plain(

@@ -33,7 +33,10 @@ evaluate_end(const struct apply_store *store, const struct batch *batch,
 enum status evaluate_reading(const struct evaluation *evaluation,
     struct buffer *reply, struct error *err) MUST_CHECK;
 
-/* The same for a batch that reads nothing: no group of it can fail. */
+/*
+ * The same for a batch that reads nothing. No group of it can fail, except a
+ * single command on a foreign key.
+ */
 enum status evaluate_plain(const struct evaluation *evaluation,
     struct buffer *reply, struct error *err) MUST_CHECK;
 

@@ -39,7 +39,7 @@ ownership_load(const struct evaluation *evaluation, struct error *err)
 	return status;
 }
 
-static void
+static __attribute__((noinline)) void
 note_system_command(
     const struct evaluation *evaluation, const struct command *command)
 {
@@ -51,7 +51,7 @@ note_system_command(
 	evaluation->ownership->changed_sequence = evaluation->first_sequence;
 }
 
-static bool
+static __attribute__((noinline)) bool
 has_foreign_source(
     const struct slot_table *table, const struct command *command)
 {
@@ -67,8 +67,9 @@ has_foreign_source(
 	return false;
 }
 
-static inline bool
-admits(const struct evaluation *evaluation, const struct command *command)
+bool
+ownership_admits(
+    const struct evaluation *evaluation, const struct command *command)
 {
 	const struct slot_table *table = evaluation->ownership->table;
 
@@ -83,23 +84,14 @@ admits(const struct evaluation *evaluation, const struct command *command)
 }
 
 bool
-ownership_admits(
-    const struct evaluation *evaluation, const struct command *command)
+ownership_may_undo(const struct evaluation *evaluation)
 {
-	return admits(evaluation, command);
-}
+	const struct slot_table *table = evaluation->ownership->table;
+	const struct batch *batch = evaluation->batch;
 
-bool
-ownership_admits_batch(const struct evaluation *evaluation)
-{
-	struct batch_cursor cursor = batch_cursor_at_start(evaluation->batch);
-	struct command command;
-	bool is_group_end;
-
-	while (batch_cursor_next(&cursor, &command, &is_group_end))
-		if (!admits(evaluation, &command))
-			return false;
-	return true;
+	return table != NULL && !table->is_whole &&
+	    (batch->command_count > batch->group_count ||
+		(batch->features & FEATURE_APPLY_V2) != 0);
 }
 
 /* The deployment and the number of a shard never change. */

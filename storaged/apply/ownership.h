@@ -47,8 +47,11 @@ enum status ownership_load(
 bool ownership_admits(
     const struct evaluation *evaluation, const struct command *command);
 
-/* Returns true if ownership_admits() every command of the batch. */
-bool ownership_admits_batch(const struct evaluation *evaluation);
+/*
+ * Returns true if a refusal could undo earlier commands of the batch, because
+ * it may have a group of several commands, or joined groups.
+ */
+bool ownership_may_undo(const struct evaluation *evaluation);
 
 /* Evaluates a SLOTS command whose key has been looked up. */
 enum group_result ownership_assign(struct step *step);

@@ -119,15 +119,20 @@ check_again(struct session *session, const struct request *request, int slot,
 	return serves(table, slot) ? ROUTING_HERE : refuse_slot(slot, err);
 }
 
+bool
+routing_is_here(const struct front *front, int slot)
+{
+	const struct slot_table *table = view_reader_slots(front->reader);
+
+	return (has_joined(front->shard, table) && serves(table, slot)) ||
+	    slot == SLOT_NONE;
+}
+
 enum routing_verdict
 routing_check(struct session *session, const struct request *request, int slot,
     struct error *err)
 {
-	const struct front *front = session->front;
-	const struct slot_table *table = view_reader_slots(front->reader);
-
-	if (LIKELY(has_joined(front->shard, table) && serves(table, slot)) ||
-	    slot == SLOT_NONE)
-		return ROUTING_HERE;
-	return check_again(session, request, slot, err);
+	return LIKELY(routing_is_here(session->front, slot))
+	    ? ROUTING_HERE
+	    : check_again(session, request, slot, err);
 }

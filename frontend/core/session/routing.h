@@ -34,6 +34,9 @@ enum routing_verdict {
 enum routing_verdict routing_check(struct session *session,
     const struct request *request, int slot, struct error *err);
 
+/* The fast path of routing_check(). If it returns false, call that. */
+bool routing_is_here(const struct front *front, int slot);
+
 /* Returns true if the store has joined, but the node lacks a majority. */
 bool routing_is_isolated(struct front *front);
 

@@ -25,42 +25,36 @@ place(struct key_reader *reader, unsigned database, struct slice *key)
 	return key_space_place(&spaces, database, *key, &reader->memory, key);
 }
 
-static inline enum status
-look_up(struct key_reader *reader, unsigned database, struct slice key,
-    struct entry *out, bool *found, struct error *err)
-{
-	enum lookup lookup = LOOKUP_ABSENT;
-
-	if (LIKELY(place(reader, database, &key)) &&
-	    UNLIKELY(view_reader_get(reader->view, key, out, &lookup, err) !=
-		STATUS_OK))
-		return err->code;
-	*found = lookup == LOOKUP_FOUND;
-	return STATUS_OK;
-}
-
-/* A key that exists is this shard's, unless the shard stores foreign keys. */
+/* Replaces the result of a lookup if the key is foreign. */
 static __attribute__((noinline)) enum status
-look_up_owned(struct key_reader *reader, unsigned database, struct slice key,
-    struct entry *out, bool *found, struct error *err)
+check_owner(const struct key_reader *reader, unsigned database,
+    struct slice key, enum status status, struct error *err)
 {
-	const struct slot_table *slots = view_reader_slots(reader->view);
-	enum status status = look_up(reader, database, key, out, found, err);
-
-	if ((status == STATUS_OK && *found && !slots->stores_foreign_keys) ||
-	    !slot_table_is_foreign(slots, database, key))
-		return status;
-	*found = false;
-	return slot_set_moved(err, slot_of_key(database, key));
+	return slot_table_is_foreign(
+		   view_reader_slots(reader->view), database, key)
+	    ? slot_set_moved(err, slot_of_key(database, key))
+	    : status;
 }
 
 enum status
 key_reader_ask(struct key_reader *reader, unsigned database, struct slice key,
     struct entry *out, bool *found, struct error *err)
 {
-	return UNLIKELY(view_reader_slots(reader->view) != NULL)
-	    ? look_up_owned(reader, database, key, out, found, err)
-	    : look_up(reader, database, key, out, found, err);
+	enum lookup lookup = LOOKUP_ABSENT;
+	enum status status = STATUS_OK;
+	const struct slot_table *slots;
+	struct slice stored = key;
+
+	if (LIKELY(place(reader, database, &stored)))
+		status =
+		    view_reader_get(reader->view, stored, out, &lookup, err);
+	slots = view_reader_slots(reader->view);
+	/* A key that exists is this shard's, unless it stores foreign keys. */
+	if (UNLIKELY(slots != NULL) &&
+	    (lookup != LOOKUP_FOUND || slots->stores_foreign_keys))
+		status = check_owner(reader, database, key, status, err);
+	*found = status == STATUS_OK && lookup == LOOKUP_FOUND;
+	return status;
 }
 
 enum status

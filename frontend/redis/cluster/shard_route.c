@@ -58,7 +58,7 @@ refuse_request(struct resp *resp, struct request *request,
 }
 
 /* `cross_slot` is the error for STATUS_CROSS_SLOT. */
-static inline enum routing_verdict
+static enum routing_verdict
 check_slot(struct resp *resp, struct request *request, int slot,
     const char *cross_slot)
 {
@@ -129,7 +129,9 @@ shard_route(struct resp *resp, struct request *request)
 		    call->database, call->arguments[command->keys[0].index]);
 	else
 		return route_command(resp, request);
-	return check_slot(resp, request, slot, RESP_ERROR_CROSS_SLOT);
+	return LIKELY(routing_is_here(resp->tcp->front, slot))
+	    ? ROUTING_HERE
+	    : route_command(resp, request);
 }
 
 /* Returns the slot of a MOVED without an address, or SLOT_NONE. */

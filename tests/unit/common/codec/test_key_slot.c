@@ -1,3 +1,5 @@
+#include <string.h>
+
 #include "common/codec/key_slot.h"
 #include "tests/support/suite.h"
 
@@ -62,12 +64,28 @@ every_length_agrees_with_the_bitwise_crc(void)
 	}
 }
 
+static void
+a_tag_is_found_at_every_offset(void)
+{
+	uint8_t key[24];
+
+	for (size_t offset = 0; offset + 3 <= sizeof(key); offset++) {
+		memset(key, 'z', sizeof(key));
+		key[offset] = '{';
+		key[offset + 1] = 'b';
+		key[offset + 2] = '}';
+		CU_ASSERT_EQUAL(key_slot(slice_of(key, offset + 3)), 3300);
+		CU_ASSERT_EQUAL(key_slot(slice_of(key, sizeof(key))), 3300);
+	}
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(keys_are_in_the_slots_of_redis),
 	    SUITE_CASE(a_tag_alone_decides),
+	    SUITE_CASE(a_tag_is_found_at_every_offset),
 	    SUITE_CASE(every_length_agrees_with_the_bitwise_crc),
 	};
 

@@ -73,7 +73,7 @@ only_shard_1_serves_other_databases(void)
 	}
 }
 
-#define MODEL_SLOTS 40
+#define MODEL_SLOTS 140
 
 static void
 check_against(const struct slot_table *table, const struct slot_range *model)

@@ -105,6 +105,18 @@ a_batch_of_plain_puts_loses_only_its_foreign_groups(void)
 }
 
 static void
+a_foreign_put_undoes_its_group(void)
+{
+	const struct command own = put(0, OWN);
+
+	start();
+	apply_fixture_add(&fixture, &own);
+	expect(put(0, FOREIGN), ELEMENTS_FOREIGN_KEY);
+	CU_ASSERT_FALSE(exists(OWN));
+	finish();
+}
+
+static void
 sources_must_be_served_too(void)
 {
 	struct command command = {.op = COMMAND_COPY,
@@ -234,6 +246,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(a_batch_of_plain_puts_loses_only_its_foreign_groups),
+	    SUITE_CASE(a_foreign_put_undoes_its_group),
 	    SUITE_CASE(sources_must_be_served_too),
 	    SUITE_CASE(a_foreign_key_aborts_its_transaction),
 	    SUITE_CASE(a_new_table_ends_its_batch),
