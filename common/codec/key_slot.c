@@ -9,7 +9,10 @@
 /* x^16 + x^12 + x^5 + 1 */
 #define POLYNOMIAL 0x1021u
 
-/* remainders[n][byte] is the CRC of that byte and n zero bytes after it. */
+/*
+ * remainders[n][byte] is the CRC of that byte and n zero bytes after it. Its
+ * two bytes are swapped, so that it lines up with a little-endian word.
+ */
 static uint16_t remainders[8][256];
 
 static __attribute__((constructor)) void
@@ -20,7 +23,8 @@ fill_remainders(void)
 
 		for (unsigned bit = 0; bit < 64; bit++) {
 			crc = crc << 1 ^ ((crc & 0x8000) != 0 ? POLYNOMIAL : 0);
-			remainders[bit / 8][byte] = (uint16_t)crc;
+			remainders[bit / 8][byte] =
+			    __builtin_bswap16((uint16_t)crc);
 		}
 	}
 }
@@ -39,38 +43,38 @@ key_tag(struct slice key)
 	return slice_of(open + 1, (size_t)(close - open - 1));
 }
 
+/* Returns true if a byte of the word is '{' or greater. */
 static inline bool
-has_open_brace(uint64_t word)
+may_have_brace(uint64_t word)
 {
 	const uint64_t ones = UINT64_C(0x0101010101010101);
-	uint64_t others = word ^ ones * '{';
 
-	return ((others - ones) & ~others & ones << 7) != 0;
+	return (((word + ones * (0x80 - '{')) | word) & ones << 7) != 0;
 }
 
-/* Returns the slot of all the bytes; -1 at a '{' if `stops_at_brace`. */
+/* Returns the slot of all the bytes, or -1 if `may_give_up` at a brace. */
 static inline __attribute__((always_inline)) int
-hash_bytes(struct slice bytes, bool stops_at_brace)
+hash_bytes(struct slice bytes, bool may_give_up)
 {
 	const uint8_t *next = bytes.data;
 	size_t left = bytes.size;
-	unsigned crc = 0;
+	uint16_t crc = 0;
 
 	for (; left >= 8; left -= 8, next += 8) {
-		if (stops_at_brace && has_open_brace(u64_load(next)))
+		if (may_give_up && may_have_brace(u64_load(next)))
 			return -1;
-		crc = remainders[7][next[0] ^ crc >> 8] ^
-		    remainders[6][next[1] ^ (crc & 0xff)] ^
+		crc ^= u16_load(next);
+		crc = remainders[7][crc & 0xff] ^ remainders[6][crc >> 8] ^
 		    remainders[5][next[2]] ^ remainders[4][next[3]] ^
 		    remainders[3][next[4]] ^ remainders[2][next[5]] ^
 		    remainders[1][next[6]] ^ remainders[0][next[7]];
 	}
 	for (; left > 0; left--, next++) {
-		if (stops_at_brace && *next == '{')
+		if (may_give_up && *next == '{')
 			return -1;
-		crc = (crc & 0xff) << 8 ^ remainders[0][*next ^ crc >> 8];
+		crc = crc >> 8 ^ remainders[0][(*next ^ crc) & 0xff];
 	}
-	return (int)(crc % KEY_SLOTS);
+	return __builtin_bswap16(crc) % KEY_SLOTS;
 }
 
 static __attribute__((noinline)) int
@@ -79,7 +83,7 @@ hash_tag(struct slice key)
 	return hash_bytes(key_tag(key), false);
 }
 
-/* A key without a tag is read only once. */
+/* An ASCII key without a tag is usually read only once. */
 int
 key_slot(struct slice key)
 {

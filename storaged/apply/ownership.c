@@ -39,7 +39,7 @@ ownership_load(const struct evaluation *evaluation, struct error *err)
 	return status;
 }
 
-static __attribute__((noinline)) void
+static void
 note_system_command(
     const struct evaluation *evaluation, const struct command *command)
 {
@@ -51,7 +51,7 @@ note_system_command(
 	evaluation->ownership->changed_sequence = evaluation->first_sequence;
 }
 
-static __attribute__((noinline)) bool
+static bool
 has_foreign_source(
     const struct slot_table *table, const struct command *command)
 {
@@ -67,9 +67,8 @@ has_foreign_source(
 	return false;
 }
 
-bool
-ownership_admits(
-    const struct evaluation *evaluation, const struct command *command)
+static __attribute__((noinline)) bool
+admits_any(const struct evaluation *evaluation, const struct command *command)
 {
 	const struct slot_table *table = evaluation->ownership->table;
 
@@ -81,6 +80,18 @@ ownership_admits(
 	return !slot_table_is_foreign(table, command->database, command->key) &&
 	    (LIKELY(!command_is(command->op, COMMAND_HAS_KEYS)) ||
 		!has_foreign_source(table, command));
+}
+
+bool
+ownership_admits(
+    const struct evaluation *evaluation, const struct command *command)
+{
+	const struct slot_table *table = evaluation->ownership->table;
+
+	if (UNLIKELY(command->op != COMMAND_PUT || command->database != 0 ||
+		table == NULL))
+		return admits_any(evaluation, command);
+	return slot_table_serves(table, key_slot(command->key));
 }
 
 bool

@@ -35,6 +35,7 @@
 #define SHARDS_SEQUENCE_UNKNOWN UINT64_MAX
 
 struct view_reader {
+	struct slot_table *slots; /* first; retained; NULL: there is none */
 	char runtime[PATH_BYTES_MAX];
 	char tables[PATH_BYTES_MAX];
 	unsigned shard;
@@ -46,7 +47,6 @@ struct view_reader {
 	struct table_misses *misses; /* of lookups; NULL: they wait */
 	uint64_t view_number; /* of `view` under `control`; 0: neither */
 	struct control_state state; /* at the last refresh */
-	struct slot_table *slots; /* retained; NULL: the store has none */
 	uint64_t shards_sequence; /* the word for which `slots` is current */
 	uint64_t shards_version;
 	uint64_t adopted_count;
@@ -375,12 +375,6 @@ view_reader_spaces(const struct view_reader *reader)
 	    reader->state.published_sequence < spaces.since)
 		return (struct key_spaces){0};
 	return spaces;
-}
-
-struct slot_table *
-view_reader_slots(const struct view_reader *reader)
-{
-	return reader->slots;
 }
 
 bool

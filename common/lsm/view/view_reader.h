@@ -195,7 +195,12 @@ struct key_spaces view_reader_spaces(const struct view_reader *reader);
  * Returns the slot table at that sequence, or NULL if the store has none. It is
  * borrowed until the next refresh.
  */
-struct slot_table *view_reader_slots(const struct view_reader *reader);
+static inline struct slot_table *
+view_reader_slots(const struct view_reader *reader)
+{
+	/* It is the first member, because every request asks for it. */
+	return *(struct slot_table *const *)reader;
+}
 
 /* Returns true if that table makes a key, in its stored form, foreign. */
 bool
