@@ -279,25 +279,17 @@ test-clients: deps-clients ## test Redis clients and frameworks (installs them)
 	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_sentinel_clients
 
 # Debian has no redis-py with sharded pub/sub, and its go-redis 5 has no streams.
-# WITHOUT= names the clients to omit, such as go-redis without a Go proxy.
 .PHONY: test-shard-clients
 test-shard-clients: deps-clients ## test cluster clients on shards (installs them)
 	@./tests/support/newer_servers.sh $(NEWER_SERVERS)
 	@$(MAKE) --no-print-directory -j$$(nproc) programs
-	@mkdir -p $(CLIENTS)/go
+	@mkdir -p $(CLIENTS)
 	@cp tests/clients/package.json $(CLIENTS)
 	@npm install --prefix $(CLIENTS) --no-audit --no-fund --silent
-ifeq ($(filter redis-py,$(WITHOUT)),)
 	@test -d $(CLIENTS)/redis-py || micromamba create --quiet --yes \
 	    --prefix $(abspath $(CLIENTS))/redis-py --override-channels \
 	    --channel conda-forge 'redis-py>=7'
-endif
-ifeq ($(filter go-redis,$(WITHOUT)),)
-	@cp tests/clients/shards/go.mod tests/clients/shards/go_redis.go $(CLIENTS)/go
-	@cd $(CLIENTS)/go && go build -mod=mod -o ../go_redis
-endif
-	@KVSTORE_BUILD=$(BUILD) WITHOUT='$(WITHOUT)' \
-	    ./tests/clients/test_shard_clients
+	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_shard_clients
 
 test-queues: deps-queues ## test job queues while nodes are killed (installs them)
 	@$(MAKE) --no-print-directory -j$$(nproc) programs

@@ -1,5 +1,0 @@
-module shards
-
-go 1.18
-
-require github.com/redis/go-redis/v9 v9.14.1
