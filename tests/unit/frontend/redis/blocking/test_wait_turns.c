@@ -2,6 +2,7 @@
 
 #include "common/base/buffer.h"
 #include "common/loop/loop.h"
+#include "common/worker/settings.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/messaging/messages.h"
 #include "frontend/redis/blocking/wait_table.h"
@@ -11,6 +12,7 @@
 struct fixture {
 	struct loop *loop;
 	struct loop_timer *timer;
+	struct settings *settings;
 	struct front peer;
 	struct front hearer;
 	struct wait_turns *claims;
@@ -36,7 +38,15 @@ stop(void *context)
 static void
 fixture_init(struct fixture *fixture)
 {
+	struct buffer text = {0};
+	struct error err;
+
 	*fixture = (struct fixture){.loop = loop_create()};
+	settings_add(&text, "runtime_dir", "%s", "/nonexistent");
+	ASSERT_OK(settings_parse(buffer_slice(&text), &fixture->settings, &err),
+	    &err);
+	buffer_deinit(&text);
+	fixture->peer.settings = fixture->settings;
 	fixture->timer = loop_timer_create(fixture->loop, stop, fixture->loop);
 	fixture->peer.loop = fixture->hearer.loop = fixture->loop;
 	fixture->peer.messages =
@@ -54,6 +64,7 @@ fixture_deinit(struct fixture *fixture)
 	messages_close(fixture->peer.messages);
 	loop_timer_close(fixture->timer);
 	loop_close(fixture->loop);
+	settings_close(fixture->settings);
 }
 
 static struct wait_key
