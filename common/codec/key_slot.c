@@ -58,7 +58,7 @@ hash_bytes(struct slice bytes, bool may_give_up)
 {
 	const uint8_t *next = bytes.data;
 	size_t left = bytes.size;
-	uint16_t crc = 0;
+	size_t crc = 0;
 
 	for (; left >= 8; left -= 8, next += 8) {
 		if (may_give_up && may_have_brace(u64_load(next)))
@@ -74,7 +74,7 @@ hash_bytes(struct slice bytes, bool may_give_up)
 			return -1;
 		crc = crc >> 8 ^ remainders[0][(*next ^ crc) & 0xff];
 	}
-	return __builtin_bswap16(crc) % KEY_SLOTS;
+	return __builtin_bswap16((uint16_t)crc) % KEY_SLOTS;
 }
 
 static __attribute__((noinline)) int

@@ -63,8 +63,19 @@ static enum status
 check_sizes(const struct command *command, struct error *err);
 static enum status check_edit(const struct command *command, struct error *err);
 
-enum status
-command_check(const struct command *command, struct error *err)
+/* The most frequent command, which needs only a few of the checks. */
+static inline bool
+is_valid_plain_put(const struct command *command)
+{
+	return command->op == COMMAND_PUT &&
+	    (command->flags | command->source_database | command->sequence |
+		(uint64_t)(command->expiry_ms | command->delta)) == 0 &&
+	    command->key.size - 1 < KEY_BYTES_MAX &&
+	    command->value.size <= VALUE_BYTES_MAX;
+}
+
+static __attribute__((noinline)) enum status
+check_any(const struct command *command, struct error *err)
 {
 	uint32_t flags = command->flags;
 
@@ -92,6 +103,13 @@ command_check(const struct command *command, struct error *err)
 		return error_set(
 		    err, STATUS_INVALID, "EXPIRE without an expiry time");
 	return check_sizes(command, err);
+}
+
+enum status
+command_check(const struct command *command, struct error *err)
+{
+	return is_valid_plain_put(command) ? STATUS_OK
+					   : check_any(command, err);
 }
 
 static bool

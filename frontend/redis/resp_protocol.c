@@ -590,7 +590,9 @@ resp_parse_cluster(struct session *session, struct request *request)
 
 	if (!resp_parse(session, request))
 		return false;
-	if ((request->class != REQUEST_READ &&
+	/* A single node has no leader to look for. */
+	if (session->front->reads == NULL ||
+	    (request->class != REQUEST_READ &&
 		request->class != REQUEST_WRITE) ||
 	    request->is_long || !cluster_route(resp, request->out))
 		return true;

@@ -51,8 +51,8 @@ is_allowed(struct resp *resp)
 	    resp_access_check(&resp->call, user, &object) == ACCESS_GRANTED;
 }
 
-static __attribute__((noinline)) bool
-redirect_to_leader(struct resp *resp, struct buffer *out)
+bool
+cluster_route(struct resp *resp, struct buffer *out)
 {
 	const struct cluster_map_node *leader =
 	    cluster_map_leader(resp->tcp->cluster);
@@ -69,11 +69,4 @@ redirect_to_leader(struct resp *resp, struct buffer *out)
 	resp_write_error(
 	    out, "MOVED %d %s:%u", slot, leader->host, leader->port);
 	return true;
-}
-
-bool
-cluster_route(struct resp *resp, struct buffer *out)
-{
-	/* A single node has no leader to look for. */
-	return resp->tcp->front->reads != NULL && redirect_to_leader(resp, out);
 }

@@ -11,6 +11,7 @@
 #include "frontend/redis/commands/resp_watch.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
+#include "frontend/redis/server/resp_server_stats.h"
 
 static void
 join_queued(void *context, const struct resp_call *call)
@@ -115,20 +116,17 @@ enum routing_verdict
 shard_route(struct resp *resp, struct request *request)
 {
 	const struct resp_call *call = &resp->call;
-	const struct resp_command *command = call->command;
+	const struct slice *key = &call->arguments[resp->stat->routing_key];
 	int slot;
 
-	if (UNLIKELY(resp->is_in_multi))
+	if (UNLIKELY(resp->is_in_multi || resp->stat->routing_key == 0))
 		return route_command(resp, request);
 	/* A GET from the store is checked by its lookup, only after a miss. */
-	if ((command->flags & CMD_PREFETCHES) != 0 && request->batch == NULL &&
-	    call->arguments[1].size > 0)
+	if (request->batch == NULL &&
+	    (call->command->flags & CMD_PREFETCHES) != 0 && key->size > 0)
 		slot = SLOT_LOCAL;
-	else if (resp_has_one_key(command) && command->kind == KIND_OTHER)
-		slot = slot_of_key(
-		    call->database, call->arguments[command->keys[0].index]);
 	else
-		return route_command(resp, request);
+		slot = slot_of_key(call->database, *key);
 	return LIKELY(routing_is_here(resp->tcp->front, slot))
 	    ? ROUTING_HERE
 	    : route_command(resp, request);

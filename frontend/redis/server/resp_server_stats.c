@@ -6,16 +6,21 @@
 #include "common/metrics/metrics.h"
 #include "frontend/access/command_set.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/resp_slots.h"
 
 void
 resp_stats_init(struct resp_stats *stats)
 {
 	*stats = (struct resp_stats){0};
 	stats->rows = mem_new_array(RESP_ROWS, sizeof(*stats->rows));
-	for (unsigned i = 0; i < RESP_ROWS; i++)
-		stats->rows[i].is_slow =
-		    resp_commands[i].class == REQUEST_READ &&
-		    (resp_commands[i].flags & CMD_FAST) == 0;
+	for (unsigned i = 0; i < RESP_ROWS; i++) {
+		const struct resp_command *command = &resp_commands[i];
+
+		stats->rows[i].is_slow = command->class == REQUEST_READ &&
+		    (command->flags & CMD_FAST) == 0;
+		if (resp_has_one_key(command) && command->kind == KIND_OTHER)
+			stats->rows[i].routing_key = command->keys[0].index;
+	}
 	/*
 	 * EXEC has no keys itself: its commands are checked as they are queued.
 	 */

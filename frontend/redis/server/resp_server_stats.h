@@ -28,6 +28,8 @@ struct resp_stat {
 	uint8_t command;
 	/* Slow or multi-key, or all are watched: resp_server_watch(). */
 	bool is_watched;
+	/* If not 0, this argument alone decides which shard serves it. */
+	uint8_t routing_key;
 	struct resp_stat *next; /* in the list `in_turn` */
 	struct metrics_row *const *row; /* NULL: it was never counted */
 };
