@@ -1,7 +1,7 @@
 /*
  * shard_map - the shards of a deployment, and which of them serves each slot.
  *
- * A map is a cache: it tells a client where to go, and never grants ownership.
+ * A map is a cache: it is used for redirects, and never grants ownership.
  *
  * Ownership  A map owns its shards. Pointers to them last until it is changed.
  */

@@ -123,7 +123,7 @@ void control_publish_index(struct control *control, uint64_t index);
 void control_publish_spaces(struct control *control, uint64_t spaces);
 
 /*
- * Tells readers to load the slot table again. Neither the table nor the map of
+ * Makes readers reload the slot table. Neither the table nor the map of
  * shards has changed after the batch that has `sequence`, which is published
  * after this. The word is 0 in a store without FEATURE_SHARDS. A release store.
  */
