@@ -3,6 +3,13 @@
 ENGINE_SUPPORT := tests/support/engine/engine_driver.c tests/support/engine/kv_model.c \
     tests/support/engine/manual_clock.c tests/support/engine/store_folders.c
 $(call test_program,model/test_engine_model,storaged,$(ENGINE_SUPPORT))
+MOVE_SUPPORT := tests/support/move/move_world.c tests/support/move/move_contents.c \
+    tests/support/move/move_writes.c tests/support/engine/manual_clock.c \
+    tests/support/engine/store_folders.c
+$(call test_program,model/test_move_model,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
+$(call test_program,model/test_move_rules,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
+$(call test_program,model/test_move_driver,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
+$(call test_program,model/test_move_types,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
 $(call test_program,model/test_large_values,storaged/apply tests/support/apply,)
 $(call test_program,model/test_large_ordered,storaged/apply tests/support/apply,)
 $(call test_program,model/test_feed_copy,storaged common/feed,$(ENGINE_SUPPORT))

@@ -134,15 +134,27 @@ flags_fit(enum command_op op, uint32_t flags)
 	    at_most_one(flags & greater_less);
 }
 
+/* A foreign key must abort a transaction, whose groups are joined. */
+static uint32_t
+slots_features(const struct command *command)
+{
+	struct slice value = command->value;
+	uint32_t imported = 0;
+
+	if (command_imports(command))
+		(void)u32_take(&value, &imported);
+	return imported | FEATURE_SPACES | FEATURE_APPLY_V2 | FEATURE_SHARDS;
+}
+
 static enum status
 check_slots(const struct command *command, struct error *err)
 {
-	return command->database == SYSTEM_DATABASE &&
-		slice_equal(command->key, slice_of_string(SLOTS_KEY)) &&
-		command->delta == SLOTS_ASSIGN
-	    ? STATUS_OK
-	    : error_set(err, STATUS_INVALID,
-		  "SLOTS has the wrong key, or an unknown step");
+	if (command->database != SYSTEM_DATABASE ||
+	    !slice_equal(command->key, slice_of_string(SLOTS_KEY)) ||
+	    command->delta < SLOTS_ASSIGN || command->delta > SLOTS_DROP)
+		return error_set(err, STATUS_INVALID,
+		    "SLOTS has the wrong key, or an unknown step");
+	return features_check_listed(slots_features(command), err);
 }
 
 static enum status
@@ -152,8 +164,9 @@ check_sizes(const struct command *command, struct error *err)
 	bool has_second_key = is_range || command->op == COMMAND_COPY;
 	bool changes = command_is(command->op, COMMAND_CHANGES);
 	bool is_slots = command->op == COMMAND_SLOTS;
-	bool has_value = command->op == COMMAND_PUT || changes || is_slots;
+	bool has_value = command->op == COMMAND_PUT || changes;
 	size_t value_bytes_max = has_value ? VALUE_BYTES_MAX
+	    : is_slots                     ? SLOTS_VALUE_BYTES_MAX
 	    : has_second_key               ? KEY_BYTES_MAX
 					   : 0;
 
@@ -243,9 +256,8 @@ command_system_features(const struct command *command)
 		return FEATURES_NUMBERED | FEATURE_CHUNKED_STRINGS;
 	if (is_same_switch(command, command_enable_apply_v2()))
 		return FEATURE_SPACES | FEATURE_APPLY_V2;
-	/* A foreign key must abort a transaction, whose groups are joined. */
 	if (command->op == COMMAND_SLOTS)
-		return FEATURE_SPACES | FEATURE_APPLY_V2 | FEATURE_SHARDS;
+		return slots_features(command);
 	return FEATURE_SPACES;
 }
 
@@ -344,7 +356,7 @@ command_adds(const struct command *command, uint64_t now_ms)
 	bool is_deadline = (command->flags & COMMAND_EXPIRY_ABSOLUTE) != 0;
 
 	if (!command_is(command->op, COMMAND_ADDS))
-		return false;
+		return command_imports(command);
 	if (command->op == COMMAND_ELEMENTS)
 		return elements_add_bytes(command->value);
 	/* A deadline that is past deletes. */

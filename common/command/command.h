@@ -62,6 +62,16 @@ enum command_combination {
 /* What SLOTS does; these numbers are part of the encoding. */
 enum command_slots_step {
 	SLOTS_ASSIGN = 1, /* stores the slot table that `value` is */
+	/* The steps of a move: common/shard/move_step.h. */
+	SLOTS_EXPORT = 2,
+	SLOTS_IMPORT = 3,
+	SLOTS_PIECE = 4,
+	SLOTS_RELEASE = 5,
+	SLOTS_ACQUIRE = 6,
+	SLOTS_DONE = 7,
+	SLOTS_PURGE = 8,
+	SLOTS_CANCEL = 9,
+	SLOTS_DROP = 10,
 };
 
 /* These bits are part of the encoding: FORMAT.md, "Batch". */
@@ -154,6 +164,17 @@ struct command command_enable_chunks(void);
 
 /* Returns a command that writes nothing, and only adds FEATURE_APPLY_V2. */
 struct command command_enable_apply_v2(void);
+
+/*
+ * Returns true for the steps of a move that bring data into a store. Their
+ * value begins with the format features of that data.
+ */
+static inline bool
+command_imports(const struct command *command)
+{
+	return command->op == COMMAND_SLOTS &&
+	    (command->delta == SLOTS_IMPORT || command->delta == SLOTS_PIECE);
+}
 
 /* Implements command_features() for a string command in SYSTEM_DATABASE. */
 uint32_t command_system_features(const struct command *command);

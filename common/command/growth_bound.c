@@ -74,6 +74,12 @@ bound_mutation(const struct command *command)
 	return bytes > 0 ? command->key.size + bytes : 0;
 }
 
+static uint64_t
+bound_piece(const struct command *command)
+{
+	return command->delta == SLOTS_PIECE ? command->value.size : 0;
+}
+
 uint64_t
 growth_bound(const struct command *command)
 {

@@ -20,6 +20,16 @@
  */
 uint64_t growth_bound(const struct command *command);
 
+/* Returns that database: a piece of a move adds to database 0. */
+static inline unsigned
+growth_database(const struct command *command)
+{
+	return UNLIKELY(command->op == COMMAND_SLOTS) &&
+		command->delta == SLOTS_PIECE
+	    ? 0
+	    : command->database;
+}
+
 /*
  * The second half of an LMOVE is unbounded by itself. Returns the bound of a
  * command that directly follows `last`, which is zeroed if there is none.

@@ -41,6 +41,8 @@
 #define CHANGE_EXPIRY_GAP_KEY "expiry:gap"
 /* The slots of this shard: common/shard/slot_table.h. */
 #define SLOTS_KEY "slots"
+/* The progress of a move of slots: common/shard/move_state.h. */
+#define MOVE_KEY_PREFIX "move/"
 /* A row of the map of shards, by number: common/shard/shard_info.h. */
 #define SHARD_KEY_PREFIX "shard/"
 #define SHARD_KEYS_END "shard0" /* sorts after all rows */

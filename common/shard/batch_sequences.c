@@ -16,7 +16,8 @@ find_shard(const struct batch *batch)
 	    shard == 0 && batch_cursor_next(&cursor, &command, &is_group_end)) {
 		struct slot_table *table;
 
-		if (command.op != COMMAND_SLOTS)
+		if (command.op != COMMAND_SLOTS ||
+		    command.delta != SLOTS_ASSIGN)
 			continue;
 		table = slot_table_decode_stored(command.value);
 		shard = table->shard;

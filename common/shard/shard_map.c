@@ -72,7 +72,11 @@ find_uniform_run(const struct shard_map *map, int slot)
 		}
 		if (range->last < run.last)
 			run.last = range->last;
-		is_served = range->state == SLOTS_SERVED;
+		/* An import that is open or was dropped has changed no owner. */
+		if (slot_state_is_import(range->state) ||
+		    range->state == SLOTS_PURGING)
+			continue;
+		is_served = slot_state_is_served(range->state);
 		if (range->epoch > run.epoch ||
 		    (range->epoch == run.epoch && !is_served)) {
 			run.epoch = range->epoch;

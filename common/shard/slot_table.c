@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/codec/integer.h"
+#include "common/shard/slot_set.h"
 
 #define TABLE_VERSION 1u
 
@@ -23,12 +24,13 @@ static void
 derive(struct slot_table *table)
 {
 	memset(table->served, 0, sizeof(table->served));
-	table->served_count = 0;
+	table->served_count = table->states = 0;
 	table->stores_foreign_keys = table->shard == 0;
 	for (size_t i = 0; i < table->range_count; i++) {
 		const struct slot_range *range = &table->ranges[i];
 
-		if (range->state != SLOTS_SERVED) {
+		table->states |= 1u << range->state;
+		if (!slot_state_is_served(range->state)) {
 			table->stores_foreign_keys = true;
 			continue;
 		}
@@ -117,6 +119,82 @@ slot_table_set(struct slot_table *table, const struct slot_range *range)
 	derive(table);
 }
 
+void
+slot_table_change(struct slot_table *table, const struct slot_set *slots,
+    enum slot_state state, uint64_t epoch)
+{
+	struct slot_range *old = table->ranges;
+	size_t old_count = table->range_count;
+	size_t next = 0;
+
+	CHECK(table->references == 1);
+	table->ranges = mem_resize(NULL, KEY_SLOTS * sizeof(*old));
+	table->range_count = 0;
+	for (int slot = 0; slot < KEY_SLOTS; slot++) {
+		struct slot_range one = {0};
+
+		if (next < old_count && old[next].last < slot)
+			next++;
+		if (next < old_count && old[next].first <= slot)
+			one = old[next];
+		one.first = one.last = (uint16_t)slot;
+		if (slot_set_has(slots, slot)) {
+			one.state = state;
+			one.epoch = epoch > 0 ? epoch : one.epoch;
+		}
+		if (one.state != SLOTS_ABSENT && one.epoch > 0)
+			append_part(table, &one, slot, slot);
+	}
+	mem_free(old);
+	derive(table);
+}
+
+enum slot_state
+slot_table_state(const struct slot_table *table, int slot)
+{
+	const struct slot_range *range = slot_table_seek(table, slot);
+
+	return range != NULL && range->first <= slot ? range->state
+						     : SLOTS_ABSENT;
+}
+
+enum slot_state
+slot_table_state_stored(const struct slot_table *table,
+    const struct key_spaces *spaces, struct slice stored)
+{
+	return key_space_database(spaces, stored) == 0
+	    ? slot_table_state(
+		  table, key_slot(key_space_strip(spaces, 0, stored)))
+	    : SLOTS_SERVED;
+}
+
+void
+slot_table_collect(
+    const struct slot_table *table, enum slot_state state, struct slot_set *out)
+{
+	*out = (struct slot_set){0};
+	for (size_t i = 0; i < table->range_count; i++)
+		if (table->ranges[i].state == state)
+			slot_set_add(
+			    out, table->ranges[i].first, table->ranges[i].last);
+}
+
+bool
+slot_table_must_wait(const struct slot_table *table, int slot)
+{
+	return slot_table_state(table, slot) == SLOTS_IMPORTED;
+}
+
+unsigned
+slot_table_successor(const struct slot_table *table, int slot)
+{
+	enum slot_state state = slot_table_state(table, slot);
+
+	return state == SLOTS_RELEASED || state == SLOTS_PURGING
+	    ? table->successor
+	    : 0;
+}
+
 const struct slot_range *
 slot_table_seek(const struct slot_table *table, int slot)
 {
@@ -150,6 +228,8 @@ slot_table_encode(const struct slot_table *table, struct buffer *out)
 		buffer_append_byte(out, (uint8_t)range->state);
 		varint_append(out, range->epoch);
 	}
+	if (table->successor != 0)
+		buffer_append_byte(out, (uint8_t)table->successor);
 }
 
 bool
@@ -182,7 +262,7 @@ take_range(struct slice *input, const struct slot_range *before,
 	if (!varint_take(input, &first) || !varint_take(input, &last) ||
 	    !u8_take(input, &state) || !varint_take(input, &epoch) ||
 	    first > last || last >= KEY_SLOTS || epoch == 0 ||
-	    (state != SLOTS_SERVED && state != SLOTS_RELEASED))
+	    state == SLOTS_ABSENT || state > SLOTS_PURGING)
 		return false;
 	*out = (struct slot_range){
 	    (uint16_t)first, (uint16_t)last, (enum slot_state)state, epoch};
@@ -204,7 +284,8 @@ take_ranges(struct slice input, struct slot_table *table)
 			return false;
 	table->range_count = count;
 	derive(table);
-	return input.size == 0;
+	table->successor = input.size == 1 ? input.data[0] : 0;
+	return input.size == 0 || table->successor != 0;
 }
 
 enum status

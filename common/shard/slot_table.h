@@ -28,12 +28,19 @@
 #define INSTANCE_REPLACED UINT64_MAX
 
 struct buffer;
+struct slot_set;
 
 /* These numbers are part of the encoding. */
 enum slot_state {
+	SLOTS_ABSENT = 0, /* the slot is in no range */
 	SLOTS_SERVED = 1,
 	/* The shard has given the slots up, and may still store their keys. */
 	SLOTS_RELEASED = 2,
+	/* The other states belong to a move: common/move/README.md. */
+	SLOTS_EXPORTING = 3, /* served */
+	SLOTS_IMPORTING = 4,
+	SLOTS_IMPORTED = 5, /* a round has ended, so ACQUIRE may be next */
+	SLOTS_PURGING = 6,
 };
 
 struct slot_range {
@@ -44,6 +51,25 @@ struct slot_range {
 	uint64_t epoch;
 };
 
+static inline bool
+slot_state_is_served(enum slot_state state)
+{
+	return state == SLOTS_SERVED || state == SLOTS_EXPORTING;
+}
+
+static inline bool
+slot_state_is_import(enum slot_state state)
+{
+	return state == SLOTS_IMPORTING || state == SLOTS_IMPORTED;
+}
+
+/* Returns true if the stored keys of a foreign slot may yet be served. */
+static inline bool
+slot_state_keeps_keys(enum slot_state state)
+{
+	return state != SLOTS_ABSENT && state != SLOTS_PURGING;
+}
+
 struct slot_table {
 	uint8_t deployment_id[DEPLOYMENT_ID_BYTES];
 	unsigned shard; /* 0 only in the table of a malformed entry */
@@ -51,7 +77,10 @@ struct slot_table {
 	uint64_t instance_id;
 	struct slot_range *ranges; /* ascending; a slot in none is foreign */
 	size_t range_count;
+	/* The shard to which a move has released slots; 0 after their purge. */
+	unsigned successor;
 	/* Derived from the ranges: */
+	unsigned states; /* a bit for each enum slot_state that a range has */
 	unsigned served_count; /* of the hash slots */
 	bool is_whole; /* it is shard 1, and serves every slot */
 	bool stores_foreign_keys; /* that may be so */
@@ -72,6 +101,50 @@ void slot_table_close(struct slot_table *table);
 
 /* Gives the slots of `range` its state and epoch. */
 void slot_table_set(struct slot_table *table, const struct slot_range *range);
+
+/*
+ * Gives the slots a state, and an epoch unless that is 0. A slot that is in no
+ * range needs an epoch.
+ */
+void slot_table_change(struct slot_table *table, const struct slot_set *slots,
+    enum slot_state state, uint64_t epoch);
+
+/* Returns the state of a hash slot. */
+enum slot_state slot_table_state(const struct slot_table *table, int slot);
+
+/* Returns the state of a stored key's slot; SERVED outside database 0. */
+enum slot_state slot_table_state_stored(const struct slot_table *table,
+    const struct key_spaces *spaces, struct slice stored);
+
+/* Replaces `out` by the slots that have a state other than SLOTS_ABSENT. */
+void slot_table_collect(const struct slot_table *table, enum slot_state state,
+    struct slot_set *out);
+
+static inline bool
+slot_table_has(const struct slot_table *table, enum slot_state state)
+{
+	return (table->states >> state & 1) != 0;
+}
+
+static inline bool
+slot_table_is_importing(const struct slot_table *table)
+{
+	return slot_table_has(table, SLOTS_IMPORTING) ||
+	    slot_table_has(table, SLOTS_IMPORTED);
+}
+
+/*
+ * Returns true if a request for a foreign slot must wait for the next table,
+ * because the source of a move may already redirect here. `slot` may be any
+ * value of slot.h.
+ */
+bool slot_table_must_wait(const struct slot_table *table, int slot);
+
+/*
+ * Returns the shard to which this one has just released a slot, or 0. The map
+ * of shards learns that later. `slot` may be any value of slot.h.
+ */
+unsigned slot_table_successor(const struct slot_table *table, int slot);
 
 /* Returns the first range that does not end before a hash slot, or NULL. */
 const struct slot_range *

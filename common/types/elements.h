@@ -122,6 +122,10 @@ enum elements_reason {
 	/* Of any operation: common/command/FORMAT.md, "Shards". */
 	ELEMENTS_FOREIGN_KEY = 14,
 	ELEMENTS_WRONG_SLOT_TABLE = 15,
+	/* A step does not fit the state of the move. It may be late or early. */
+	ELEMENTS_STALE_STEP = 16,
+	/* A range deletion meets an import that the source may have released. */
+	ELEMENTS_HANDOVER = 17,
 };
 
 /* Begins a mutation of a hash or a set. */

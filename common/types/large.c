@@ -261,6 +261,16 @@ large_head(const struct large *large, uint8_t *bytes)
 	return slice_of(bytes, size);
 }
 
+void
+large_rebase(
+    struct large *large, uint64_t version, uint64_t due_ms, uint64_t sequence)
+{
+	large->version = version;
+	large->due_ms = due_ms;
+	if (type_layout(large->type)->has_ends)
+		large->past.middle = sequence;
+}
+
 struct tree
 large_tree(const struct large *large, const struct tree_nodes *nodes)
 {

@@ -58,7 +58,8 @@ struct large_deadlines {
 struct large {
 	enum value_type type;
 	bool is_detached; /* a string whose only chunk holds all its bytes */
-	uint64_t version; /* the sequence that created it; unique */
+	uint64_t
+	    version; /* unique; the sequence that created it, unless moved */
 	uint64_t count; /* of elements, at least 1; or of chunks */
 	uint64_t
 	    bytes; /* element_size() of all; of a sorted set, in its hash */
@@ -126,6 +127,10 @@ uint64_t large_version(struct slice value);
 #define LARGE_HEAD_BYTES_MAX 160
 size_t large_head_bytes_max(const struct large *large);
 struct slice large_head(const struct large *large, uint8_t *bytes);
+
+/* Sets the fields that belong to one store: version, due_ms and past.middle. */
+void large_rebase(
+    struct large *large, uint64_t version, uint64_t due_ms, uint64_t sequence);
 
 /* The tree of an ordered value. */
 struct tree

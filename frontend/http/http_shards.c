@@ -35,7 +35,7 @@ append_slots(struct buffer *body, const struct slot_table *table)
 	for (size_t i = 0; i < table->range_count; i++) {
 		const struct slot_range *range = &table->ranges[i];
 
-		if (range->state != SLOTS_SERVED)
+		if (!slot_state_is_served(range->state))
 			continue;
 		buffer_printf(
 		    body, "%s[%u,%u]", separator, range->first, range->last);

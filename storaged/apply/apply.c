@@ -240,7 +240,8 @@ apply_writes(struct apply *apply, const struct batch *batch,
 	    UNLIKELY(needs_format && apply->format.spaces.mark_bytes == 0) ||
 	    UNLIKELY(
 		batch->range_count > 0 && evaluation.rules > ELEMENTS_RULES) ||
-	    (evaluation.ownership != NULL && ownership_may_undo(&evaluation)))
+	    (evaluation.ownership != NULL &&
+		ownership_needs_steps(&evaluation)))
 		status =
 		    evaluate_reading(&evaluation, &apply->reply_buffer, err);
 	else
@@ -332,6 +333,21 @@ uint64_t
 apply_reassigned_sequence(const struct apply *apply)
 {
 	return apply->ownership.reassigned_sequence;
+}
+
+enum status
+apply_find_export(struct apply *apply, const struct apply_store *store,
+    uint64_t *sequence, struct error *err)
+{
+	const struct evaluation evaluation = {.now_ms = apply->clock_ms,
+	    .store = store,
+	    .spaces = &apply->format.spaces,
+	    .writes = apply->writes};
+
+	*sequence = 0;
+	return (apply->format.features & FEATURE_SHARDS) != 0
+	    ? ownership_find_export(&evaluation, sequence, err)
+	    : STATUS_OK;
 }
 
 size_t

@@ -31,6 +31,7 @@ struct state {
 	uint64_t sequence; /* of the next command */
 	bool checks_failed; /* the last group that others hang on did */
 	bool ends_batch; /* later groups need the next slot table */
+	bool has_move_step;
 	struct look_ahead *ahead;
 	struct taken taken;
 	struct arena *memory; /* of a step */
@@ -230,7 +231,7 @@ evaluate_plain(const struct evaluation *evaluation, struct buffer *reply,
 			reply_builder_begin_group(&builder,
 			    group_end ? 1 : batch_cursor_group_size(here));
 		if (UNLIKELY(evaluation->ownership != NULL) &&
-		    !ownership_admits(evaluation, &command)) {
+		    !ownership_admits_plain(evaluation, &command)) {
 			refuse_foreign(&builder);
 			sequence++;
 			continue;
@@ -293,15 +294,21 @@ is_for_all(const struct command *command)
 	    command->key.size + command->value.size == 0;
 }
 
-/* Returns false, with the reason in its reply, for a foreign key. */
+/* Returns false, with the result, if the command must not be evaluated. */
 static __attribute__((noinline)) bool
-is_owned(struct state *state, struct step *step)
+is_owned(struct state *state, struct step *step, enum group_result *result)
 {
-	state->ends_batch |= step->command.op == COMMAND_SLOTS;
-	if (ownership_admits(state->evaluation, &step->command))
-		return true;
-	step->reply.reason = ELEMENTS_FOREIGN_KEY;
-	return false;
+	/* The rest of its group or transaction would use an outdated table. */
+	if (UNLIKELY(state->has_move_step)) {
+		step->reply.reason = ELEMENTS_WRONG_SLOT_TABLE;
+		*result = GROUP_REFUSED;
+		return false;
+	}
+	if (UNLIKELY(step->command.op == COMMAND_SLOTS)) {
+		state->ends_batch = true;
+		state->has_move_step = step->command.delta != SLOTS_ASSIGN;
+	}
+	return ownership_admits(step, result);
 }
 
 /* Takes one command of a group; *result is APPLIED if it went well. */
@@ -336,10 +343,8 @@ take_step(struct state *state, struct batch_cursor *cursor, struct step *step,
 		return STATUS_OK;
 	}
 	if (UNLIKELY(state->evaluation->ownership != NULL) &&
-	    !is_owned(state, step)) {
-		*result = GROUP_REFUSED;
+	    !is_owned(state, step, result))
 		return STATUS_OK;
-	}
 	if (!locate(state->evaluation, &step->command)) {
 		/* There is nothing to delete where no key can be. */
 		step->reply.affected = true;

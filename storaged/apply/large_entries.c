@@ -82,7 +82,12 @@ large_entry_find_loss(
 uint64_t
 large_entry_put_new(const struct step *step)
 {
-	uint64_t version = step->sequence;
+	return large_entry_put_version(step, step->sequence);
+}
+
+uint64_t
+large_entry_put_version(const struct step *step, uint64_t version)
+{
 	uint64_t due_ms = step->evaluation->now_ms + LOOK_MS_MIN;
 
 	large_entry_put_owner(step, version);

@@ -38,6 +38,9 @@ enum status large_entry_find_loss(const struct step *step, uint64_t version,
  */
 uint64_t large_entry_put_new(const struct step *step);
 
+/* Like large_entry_put_new(), for another unused version. */
+uint64_t large_entry_put_version(const struct step *step, uint64_t version);
+
 /*
  * Call when a large value has no entries left but its head, so that the
  * collector need not visit it.

@@ -11,6 +11,7 @@
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/field_schedule.h"
 #include "storaged/apply/large_entries.h"
+#include "storaged/apply/ownership.h"
 #include "storaged/apply/write_set.h"
 
 /* The longest interval between garbage checks of a value that is in use. */
@@ -28,12 +29,8 @@ large_value_move(struct step *step, const struct large *large, bool *is_lost,
 	return STATUS_OK;
 }
 
-/*
- * Returns true if the batch has room for another range deletion. If not, the
- * collector finds the garbage later.
- */
-static bool
-has_range(const struct evaluation *evaluation)
+bool
+large_value_has_range(const struct evaluation *evaluation)
 {
 	return write_set_range_count(evaluation->writes) +
 	    evaluation->batch->range_count <
@@ -48,7 +45,8 @@ large_value_clear(const struct step *step)
 	const struct key_range all = {0};
 	struct key_range placed;
 
-	if (evaluation->rules <= ELEMENTS_RULES || !has_range(evaluation))
+	if (evaluation->rules <= ELEMENTS_RULES ||
+	    !large_value_has_range(evaluation))
 		return;
 	CHECK(key_space_range(evaluation->spaces, ELEMENTS_DATABASE, &all,
 	    step->memory, &placed));
@@ -72,6 +70,7 @@ large_value_leave(const struct step *step)
 /* The key that the owner entry of a version names. */
 struct owner {
 	bool has_version; /* the key still holds the version's metadata */
+	bool is_imported; /* its slot is still being copied to this shard */
 	bool is_detached;
 	uint64_t deadline_ms;
 };
@@ -90,7 +89,9 @@ find_owner(const struct step *step, uint64_t version, struct owner *out,
 		large_entry_place(step, large_owner_key(version)), &entry,
 		&present, err) != STATUS_OK)
 		return err->code;
-	if (!present)
+	out->is_imported =
+	    present && ownership_is_imported(evaluation, entry.value);
+	if (!present || out->is_imported)
 		return STATUS_OK;
 	if (step_find(evaluation, arena_dup(step->memory, entry.value), &entry,
 		&present, err) != STATUS_OK)
@@ -162,11 +163,14 @@ large_value_collect(struct step *step, struct error *err)
 		return err->code;
 	/* An earlier COLLECT has done it, or no range deletion is left. */
 	if (!present || entry.value.size != sizeof(later_ms) ||
-	    (collection.has_all && !has_range(evaluation)))
+	    (collection.has_all && !large_value_has_range(evaluation)))
 		return STATUS_OK;
 	later_ms = u64_load(entry.value.data);
 	if (find_owner(step, collection.version, &owner, err) != STATUS_OK)
 		return err->code;
+	/* R14: the source may still send the key, or a later deadline. */
+	if (owner.is_imported)
+		return STATUS_OK;
 	step->reply.affected = !owner.has_version;
 	if (owner.has_version || collection.is_last)
 		large_entry_delete(step, due);

@@ -22,6 +22,12 @@
 enum status large_value_move(struct step *step, const struct large *large,
     bool *is_lost, struct error *err) MUST_CHECK;
 
+/*
+ * Returns true if the batch has room for another range deletion. If not, the
+ * collector finds the garbage later.
+ */
+bool large_value_has_range(const struct evaluation *evaluation);
+
 /* FLUSHALL: deletes the entries of all large values. */
 void large_value_clear(const struct step *step);
 

@@ -2,11 +2,11 @@
 
 #include <string.h>
 
-#include "common/command/system_keys.h"
-#include "common/shard/slot_table.h"
+#include "common/command/read.h"
 #include "common/types/elements.h"
-#include "storaged/apply/evaluate_private.h"
-#include "storaged/apply/write_set.h"
+#include "common/types/field_change.h"
+#include "storaged/apply/field_schedule.h"
+#include "storaged/apply/move_entries.h"
 
 void
 ownership_deinit(struct ownership *ownership)
@@ -39,16 +39,43 @@ ownership_load(const struct evaluation *evaluation, struct error *err)
 	return status;
 }
 
+enum status
+ownership_find_export(
+    const struct evaluation *evaluation, uint64_t *sequence, struct error *err)
+{
+	struct arena memory = {0};
+	const struct step step = {.evaluation = evaluation, .memory = &memory};
+	struct move_state state;
+	struct entry entry;
+	enum status status = move_entry_find(
+	    &step, slice_of_string(MOVE_STATE_KEY), &entry, err);
+
+	*sequence = status == STATUS_OK &&
+		move_state_decode(&entry.value, &state) &&
+		state.phase == MOVE_EXPORTING
+	    ? state.id.sequence
+	    : 0;
+	arena_deinit(&memory);
+	return status;
+}
+
+static void
+note_change(const struct evaluation *evaluation)
+{
+	evaluation->ownership->is_loaded = false;
+	evaluation->ownership->changed_sequence = evaluation->first_sequence;
+}
+
+/* SLOTS calls ownership_note_table(), because most pieces keep the table. */
 static void
 note_system_command(
     const struct evaluation *evaluation, const struct command *command)
 {
-	if (command->op != COMMAND_DELETE_RANGE &&
-	    !slice_equal(command->key, slice_of_string(SLOTS_KEY)) &&
-	    !slice_starts_with(command->key, slice_of_string(SHARD_KEY_PREFIX)))
-		return;
-	evaluation->ownership->is_loaded = false;
-	evaluation->ownership->changed_sequence = evaluation->first_sequence;
+	if (command->op == COMMAND_DELETE_RANGE ||
+	    (command->op != COMMAND_SLOTS &&
+		slice_equal(command->key, slice_of_string(SLOTS_KEY))) ||
+	    slice_starts_with(command->key, slice_of_string(SHARD_KEY_PREFIX)))
+		note_change(evaluation);
 }
 
 static bool
@@ -83,7 +110,69 @@ admits_any(const struct evaluation *evaluation, const struct command *command)
 }
 
 bool
-ownership_admits(
+ownership_is_moving(const struct evaluation *evaluation)
+{
+	const struct slot_table *table =
+	    evaluation->ownership != NULL ? evaluation->ownership->table : NULL;
+
+	return table != NULL &&
+	    (slot_table_has(table, SLOTS_EXPORTING) ||
+		slot_table_is_importing(table));
+}
+
+/* R4. A command that then changes nothing costs at most another round. */
+static __attribute__((noinline)) void
+note_write(const struct step *step, const struct slot_table *table)
+{
+	const struct command *command = &step->command;
+
+	if (command->database == 0 && command->op != COMMAND_DELETE_RANGE &&
+	    !command_is_read(command) &&
+	    slot_table_state(table, key_slot(command->key)) == SLOTS_EXPORTING)
+		move_entry_put(
+		    step, slice_of_string(MOVE_WRITTEN_KEY), SLICE_EMPTY);
+}
+
+/*
+ * R14: a RECLAIM for a key that this store will not serve again only deletes
+ * its entry of the schedule. Returns false for any other command.
+ */
+static bool
+unschedule(struct step *step, const struct slot_table *table)
+{
+	struct command *command = &step->command;
+	struct field_change change;
+
+	if (command->op != COMMAND_ELEMENTS || command->database != 0 ||
+	    !field_change_open(command->value, &change) ||
+	    change.op != ELEMENTS_RECLAIM ||
+	    slot_state_keeps_keys(
+		slot_table_state(table, key_slot(command->key))) ||
+	    !key_space_locate(step->evaluation->spaces, command, step->memory))
+		return false;
+	field_schedule_remove(step, change.due_ms);
+	return true;
+}
+
+bool
+ownership_admits(struct step *step, enum group_result *result)
+{
+	const struct slot_table *table = step->evaluation->ownership->table;
+
+	if (LIKELY(admits_any(step->evaluation, &step->command))) {
+		if (table != NULL &&
+		    UNLIKELY(slot_table_has(table, SLOTS_EXPORTING)))
+			note_write(step, table);
+		return true;
+	}
+	*result = unschedule(step, table) ? GROUP_APPLIED : GROUP_REFUSED;
+	if (*result == GROUP_REFUSED)
+		step->reply.reason = ELEMENTS_FOREIGN_KEY;
+	return false;
+}
+
+bool
+ownership_admits_plain(
     const struct evaluation *evaluation, const struct command *command)
 {
 	const struct slot_table *table = evaluation->ownership->table;
@@ -95,24 +184,25 @@ ownership_admits(
 }
 
 bool
-ownership_may_undo(const struct evaluation *evaluation)
+ownership_needs_steps(const struct evaluation *evaluation)
 {
 	const struct slot_table *table = evaluation->ownership->table;
 	const struct batch *batch = evaluation->batch;
 
+	if (UNLIKELY(ownership_is_moving(evaluation)) &&
+	    (batch->range_count > 0 || slot_table_has(table, SLOTS_EXPORTING)))
+		return true;
 	return table != NULL && !table->is_whole &&
 	    (batch->command_count > batch->group_count ||
 		(batch->features & FEATURE_APPLY_V2) != 0);
 }
 
-/* The deployment and the number of a shard never change. */
-static bool
-may_replace(const struct slot_table *old, const struct slot_table *table)
+bool
+ownership_is_imported(const struct evaluation *evaluation, struct slice stored)
 {
-	return old == NULL || old->shard == 0 ||
-	    (old->shard == table->shard &&
-		memcmp(old->deployment_id, table->deployment_id,
-		    DEPLOYMENT_ID_BYTES) == 0);
+	return ownership_is_moving(evaluation) &&
+	    slot_state_is_import(slot_table_state_stored(
+		evaluation->ownership->table, evaluation->spaces, stored));
 }
 
 /* A store without a table serves all slots. */
@@ -124,25 +214,13 @@ serves_same_slots(const struct slot_table *old, const struct slot_table *table)
 	    : memcmp(old->served, table->served, sizeof(old->served)) == 0;
 }
 
-enum group_result
-ownership_assign(struct step *step)
+void
+ownership_note_table(
+    const struct evaluation *evaluation, const struct slot_table *table)
 {
-	struct ownership *ownership = step->evaluation->ownership;
-	struct slot_table *table;
-	struct error ignored;
-	bool is_valid = slot_table_decode(step->command.value, &table,
-			    &ignored) == STATUS_OK &&
-	    may_replace(ownership->table, table);
+	struct ownership *ownership = evaluation->ownership;
 
-	if (is_valid && !serves_same_slots(ownership->table, table))
-		ownership->reassigned_sequence =
-		    step->evaluation->first_sequence;
-	slot_table_close(table);
-	if (!is_valid) {
-		step->reply.reason = ELEMENTS_WRONG_SLOT_TABLE;
-		return GROUP_REFUSED;
-	}
-	step_write_value(step, VALUE_STRING, step->command.value, 0);
-	step->reply.affected = true;
-	return GROUP_APPLIED;
+	note_change(evaluation);
+	if (!serves_same_slots(ownership->table, table))
+		ownership->reassigned_sequence = evaluation->first_sequence;
 }

@@ -1,6 +1,6 @@
 /*
- * ownership - refuses writes to the keys of other shards, and applies the
- * command SLOTS, which changes the slots of this one (common/shard/README.md).
+ * ownership - refuses writes to the keys of other shards
+ * (common/shard/README.md), and records writes to slots that are moving.
  *
  * The slot table is an entry of the store. Its decoded form is kept until a
  * command may have written that entry, so a replica that has just started and
@@ -40,20 +40,38 @@ void ownership_deinit(struct ownership *ownership);
 enum status ownership_load(
     const struct evaluation *evaluation, struct error *err) MUST_CHECK;
 
+/* Finds the sequence of the EXPORT whose slots are being copied; 0: none. */
+enum status ownership_find_export(const struct evaluation *evaluation,
+    uint64_t *sequence, struct error *err) MUST_CHECK;
+
 /*
- * Returns false if a command names a foreign key. It must see every command
- * that is evaluated, before the keys are converted to their stored form.
+ * Returns false, with its result, if a command names a foreign key. It must see
+ * every command that is evaluated, before the keys are converted to their
+ * stored form.
  */
-bool ownership_admits(
+bool ownership_admits(struct step *step, enum group_result *result);
+
+/*
+ * Returns true if even a batch that reads nothing needs ownership_admits(): it
+ * may affect a move, or a refusal could undo earlier commands.
+ */
+bool ownership_needs_steps(const struct evaluation *evaluation);
+
+/* Like ownership_admits(), for the commands of any other such batch. */
+bool ownership_admits_plain(
     const struct evaluation *evaluation, const struct command *command);
 
-/*
- * Returns true if a refusal could undo earlier commands of the batch, because
- * it may have a group of several commands, or joined groups.
- */
-bool ownership_may_undo(const struct evaluation *evaluation);
+/* Call when the batch stores a new table. */
+void ownership_note_table(
+    const struct evaluation *evaluation, const struct slot_table *table);
 
-/* Evaluates a SLOTS command whose key has been looked up. */
-enum group_result ownership_assign(struct step *step);
+/* These two also accept an evaluation without ownership. */
+
+/* Returns true if slots were being copied, to or from here, before the batch. */
+bool ownership_is_moving(const struct evaluation *evaluation);
+
+/* Returns true if a stored key is in a slot that is being imported. */
+bool
+ownership_is_imported(const struct evaluation *evaluation, struct slice stored);
 
 #endif

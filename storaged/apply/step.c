@@ -20,8 +20,8 @@
 #include "storaged/apply/evaluate_private.h"
 #include "storaged/apply/field_schedule.h"
 #include "storaged/apply/large_value.h"
+#include "storaged/apply/move_apply.h"
 #include "storaged/apply/open_head.h"
-#include "storaged/apply/ownership.h"
 #include "storaged/apply/type_apply.h"
 #include "storaged/apply/write_set.h"
 
@@ -581,6 +581,10 @@ evaluate_sources(
 		return evaluate_elements(step, result, err);
 	if (command_is(step->command.op, COMMAND_CHANGES))
 		return evaluate_edit(step, result, err);
+	if (UNLIKELY(step->command.op == COMMAND_DELETE_RANGE))
+		return move_apply_range_deletion(step, result, err);
+	if (UNLIKELY(step->command.op == COMMAND_SLOTS))
+		return move_apply_step(step, result, err);
 	return STATUS_OK;
 }
 
@@ -635,7 +639,6 @@ evaluate_command(struct step *step)
 	case COMMAND_DELETE_RANGE:
 		return evaluate_delete_range(step);
 	case COMMAND_SLOTS:
-		return ownership_assign(step);
 	case COMMAND_OVERWRITE:
 	case COMMAND_BITS:
 	case COMMAND_ADD:

@@ -261,6 +261,29 @@ store_delete_range(void *context, const struct range_tombstone *range)
 		changes_delete_range(&commit->changes, range);
 }
 
+/* R10 of common/move/README.md. If in doubt, keeps all tombstones. */
+static void
+keep_tombstones(struct commit *commit, uint64_t applied_sequence)
+{
+	uint64_t export_sequence;
+	struct error ignored;
+
+	if (apply_find_export(commit->apply, &commit->store, &export_sequence,
+		&ignored) != STATUS_OK)
+		export_sequence = 1;
+	scheduler_keep_tombstones(
+	    commit->scheduler, export_sequence, applied_sequence);
+}
+
+/* Call after a batch that may have changed the slot table. */
+static __attribute__((noinline)) void
+follow_slots(struct commit *commit, uint64_t first_sequence)
+{
+	if (apply_reassigned_sequence(commit->apply) == first_sequence)
+		changes_report_gap(&commit->changes, first_sequence);
+	keep_tombstones(commit, first_sequence);
+}
+
 enum status
 commit_create(const struct shard_config *config, struct tree *tree,
     struct scheduler *scheduler, struct store_clock *clock, struct commit **out,
@@ -304,6 +327,7 @@ commit_create(const struct shard_config *config, struct tree *tree,
 	commit->point.clock_ms = apply_clock_ms(commit->apply);
 	if (!is_replicated)
 		apply_allow_leaps(commit->apply);
+	keep_tombstones(commit, point->sequence);
 	changes_init(&commit->changes, config, point->sequence);
 	return STATUS_OK;
 }
@@ -389,9 +413,9 @@ commit_apply(struct commit *commit, const struct batch *batch,
 		usage_end_batch(commit->usage);
 	if (changes_have_listeners(&commit->changes))
 		changes_end(&commit->changes);
-	if (UNLIKELY((batch->features & FEATURE_SHARDS) != 0) &&
-	    apply_reassigned_sequence(commit->apply) == first_sequence)
-		changes_report_gap(&commit->changes, first_sequence);
+	if (UNLIKELY(((features | batch->features) & FEATURE_SHARDS) != 0) &&
+	    apply_shards_sequence(commit->apply) == first_sequence)
+		follow_slots(commit, first_sequence);
 	point->sequence += batch_sequences(batch, first_sequence);
 	point->clock_ms = apply_clock_ms(commit->apply);
 	store_clock_note(commit->clock, batch, point, before_ms);

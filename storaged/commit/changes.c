@@ -204,6 +204,7 @@ void
 changes_put(struct changes *changes, const struct entry *entry)
 {
 	struct large large;
+	int database;
 	struct change change = {
 	    .kind = entry->kind == ENTRY_PUT ? CHANGE_PUT : CHANGE_DELETE,
 	    .type = value_type_visible(entry->type),
@@ -215,9 +216,11 @@ changes_put(struct changes *changes, const struct entry *entry)
 	if (!go_to(changes, entry->sequence) ||
 	    growth_is_purge(&changes->command))
 		return;
-	changes->is_touched = true;
-	if (key_space_database(changes->spaces, entry->key) !=
-	    changes->command.database)
+	database = key_space_database(changes->spaces, entry->key);
+	/* During a move, a client's command also writes the system database. */
+	changes->is_touched |= database != (int)SYSTEM_DATABASE ||
+	    database == changes->command.database;
+	if (database != changes->command.database)
 		return;
 	change.key = changes->command.key;
 	change.has_value = entry->kind == ENTRY_PUT &&

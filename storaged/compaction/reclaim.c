@@ -111,6 +111,17 @@ hides_nothing(const struct catalog *catalog, const struct found *found,
 	return true;
 }
 
+bool
+reclaim_is_held(const struct catalog *catalog, const struct hold *hold,
+    const struct table_file *table, size_t place)
+{
+	static const struct found nothing = {0};
+
+	return hold_keeps_tombstone(hold, table->summary.sequence_max) &&
+	    table->summary.tombstone_count > 0 &&
+	    hides_nothing(catalog, &nothing, table, place);
+}
+
 struct table_file **
 reclaim_find_void(
     const struct catalog *catalog, const struct hold *hold, size_t *count)
@@ -126,6 +137,8 @@ reclaim_find_void(
 			struct table_file *table = level->tables[t];
 
 			if (!is_void(table, clock_of(table, hold, clock_ms)) ||
+			    hold_keeps_tombstone(
+				hold, table->summary.sequence_max) ||
 			    !hides_nothing(catalog, &found, table, t))
 				continue;
 			found.tables = mem_resize(found.tables,
@@ -196,7 +209,8 @@ reclaim_find_worth(const struct catalog *catalog, const struct hold *hold,
 			    (!quiet || table->summary.range_count == 0 ||
 				hides_nothing(catalog, &nothing, table, t)))
 				continue;
-			if (skipped-- == 0)
+			if (!reclaim_is_held(catalog, hold, table, t) &&
+			    skipped-- == 0)
 				return table;
 		}
 	}

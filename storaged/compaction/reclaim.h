@@ -52,4 +52,11 @@ struct table_file *reclaim_find_worth(const struct catalog *catalog,
 uint64_t reclaim_waiting_bytes(
     const struct catalog *catalog, const struct hold *hold, uint64_t now_ms);
 
+/*
+ * Returns true if rewriting a table may free nothing, because the hold keeps
+ * its tombstones and they hide no older table. `place` is its index in level 0.
+ */
+bool reclaim_is_held(const struct catalog *catalog, const struct hold *hold,
+    const struct table_file *table, size_t place);
+
 #endif

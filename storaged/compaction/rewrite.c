@@ -249,6 +249,7 @@ is_kept(struct rewrite *rewrite, struct entry *entry)
 		entry->deadline_ms = 0;
 	}
 	if (entry->kind == ENTRY_PUT ||
+	    hold_keeps_tombstone(&rewrite->options->hold, entry->sequence) ||
 	    older_may_hold(rewrite->older, entry->key))
 		return true;
 	if (!has_expired && !is_leaked)

@@ -1,6 +1,7 @@
 #include "storaged/compaction/shortage.h"
 
 #include "common/base/arithmetic.h"
+#include "storaged/compaction/reclaim.h"
 
 /* A rewrite for less than this share of its input is not worth it. */
 #define GAIN_DIVISOR_MAX 64
@@ -251,7 +252,8 @@ shortage_pick(const struct catalog *catalog, const struct pick_options *options,
 			struct table_file *table = level->tables[t];
 			struct pick pick;
 
-			if (!has_garbage(&table->summary, choice.clock_ms))
+			if (!has_garbage(&table->summary, choice.clock_ms) ||
+			    reclaim_is_held(catalog, &options->hold, table, t))
 				continue;
 			pick = compaction_pick_garbage(catalog, options, table);
 			consider(&choice, &pick);
@@ -291,7 +293,8 @@ estimate_deep_garbage(
 	while ((table = catalog_next(catalog, &cursor)) != NULL) {
 		struct pick pick;
 
-		if (!has_garbage(&table->summary, clock_ms))
+		if (!has_garbage(&table->summary, clock_ms) ||
+		    reclaim_is_held(catalog, &options->hold, table, 0))
 			continue;
 		pick = compaction_pick_garbage(catalog, options, table);
 		bytes += shortage_input_bytes(&pick) -

@@ -75,6 +75,7 @@ struct scheduler {
 	struct leak_search *leak_search;
 	struct damage_list damage; /* tables that were found damaged */
 	struct pick_options pick;
+	uint64_t export_end_sequence; /* UINT64_MAX while slots are copied */
 	bool keeps_tables; /* see engine_options.h */
 	/* The writes applied since the last memtable was frozen. */
 	struct {
@@ -691,7 +692,27 @@ scheduler_flush_in_recovery(
 void
 scheduler_set_hold(struct scheduler *scheduler, const struct hold *hold)
 {
+	uint64_t tombstones_after = scheduler->pick.hold.tombstones_after;
+
 	scheduler->pick.hold = *hold;
+	scheduler->pick.hold.tombstones_after = tombstones_after;
+	if (tree_catalog(scheduler->tree)->recovery.sequence >=
+	    scheduler->export_end_sequence)
+		scheduler->pick.hold.tombstones_after = 0;
+}
+
+void
+scheduler_keep_tombstones(
+    struct scheduler *scheduler, uint64_t after, uint64_t applied_sequence)
+{
+	uint64_t *kept = &scheduler->pick.hold.tombstones_after;
+
+	if (after != 0 && (*kept == 0 || after < *kept))
+		*kept = after;
+	if (after != 0)
+		scheduler->export_end_sequence = UINT64_MAX;
+	else if (scheduler->export_end_sequence == UINT64_MAX)
+		scheduler->export_end_sequence = applied_sequence;
 }
 
 bool

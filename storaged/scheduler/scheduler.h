@@ -127,6 +127,13 @@ enum status scheduler_flush_in_recovery(
 /* Sets which data the next jobs must keep. */
 void scheduler_set_hold(struct scheduler *scheduler, const struct hold *hold);
 
+/*
+ * Keeps the tombstones after a sequence. With 0, that ends once the recovery
+ * point has reached `applied_sequence`, so that no crash can reopen the move.
+ */
+void scheduler_keep_tombstones(
+    struct scheduler *scheduler, uint64_t after, uint64_t applied_sequence);
+
 /* True while a job is under way that drops what is to be kept by now. */
 bool scheduler_drops_beyond_hold(const struct scheduler *scheduler);
 

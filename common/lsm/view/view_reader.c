@@ -386,6 +386,16 @@ view_reader_is_foreign(const struct view_reader *reader, struct slice stored)
 	    slot_table_is_foreign_stored(reader->slots, &spaces, stored);
 }
 
+uint32_t
+view_reader_features(const struct view_reader *reader)
+{
+	struct control_status status = {0};
+
+	if (reader->control != NULL)
+		control_load_status(reader->control, &status);
+	return status.features;
+}
+
 uint64_t
 view_reader_shards_version(const struct view_reader *reader)
 {

@@ -15,6 +15,7 @@
 #include "common/lsm/view/view.h"
 #include "common/lsm/view/view_private.h"
 #include "common/os/bus_guard.h"
+#include "common/shard/slot_set.h"
 #include "common/shard/slot_table.h"
 
 /* What is kept from one page to the next, and from a scan to another. */
@@ -34,6 +35,9 @@ struct view_scan {
 	struct table_misses *misses; /* borrowed; NULL: it waits for the disk */
 	struct slot_table *slots; /* retained; NULL: no key is foreign */
 	struct key_spaces spaces;
+	bool is_stored; /* view_scan_stored(), with the next two */
+	uint64_t tombstones_after;
+	const struct slot_set *selected;
 	bool is_reverse;
 	struct buffer bound; /* the end; backwards the first key to be shown */
 	struct iterator *it; /* made by the first call, under the guard */
@@ -143,6 +147,17 @@ view_scan_hide_foreign(struct view_scan *scan, struct slot_table *slots,
 	if (slots == NULL || !slots->stores_foreign_keys)
 		return;
 	scan->slots = slot_table_retain(slots);
+	scan->spaces = *spaces;
+}
+
+void
+view_scan_stored(struct view_scan *scan, uint64_t tombstones_after,
+    const struct slot_set *slots, const struct key_spaces *spaces)
+{
+	CHECK(scan->it == NULL);
+	scan->is_stored = true;
+	scan->tombstones_after = tombstones_after;
+	scan->selected = slots;
 	scan->spaces = *spaces;
 }
 
@@ -509,16 +524,33 @@ has_damaged_fields(const struct view_scan *scan, const struct entry *entry)
 		entry->unverified_in, entry->value, &ignored) != STATUS_OK;
 }
 
+static __attribute__((noinline)) bool
+is_selected(const struct view_scan *scan, const struct entry *entry)
+{
+	return (entry->kind == ENTRY_PUT ||
+		   entry->sequence > scan->tombstones_after) &&
+	    (scan->selected == NULL ||
+		slot_set_has(scan->selected,
+		    key_slot(key_space_strip(&scan->spaces, 0, entry->key))));
+}
+
+static inline bool
+is_visible(const struct view_scan *scan, const struct entry *entry)
+{
+	return entry->kind == ENTRY_PUT &&
+	    (entry_is_live(entry, scan->now_ms) ||
+		has_damaged_fields(scan, entry)) &&
+	    (LIKELY(scan->slots == NULL) ||
+		!slot_table_is_foreign_stored(
+		    scan->slots, &scan->spaces, entry->key));
+}
+
 static bool
 is_live(struct view_scan *scan, const struct entry *entry)
 {
-	if (entry->kind != ENTRY_PUT ||
-	    (scan->since > 0 && entry->sequence <= scan->since) ||
-	    (!entry_is_live(entry, scan->now_ms) &&
-		!has_damaged_fields(scan, entry)) ||
-	    (UNLIKELY(scan->slots != NULL) &&
-		slot_table_is_foreign_stored(
-		    scan->slots, &scan->spaces, entry->key)))
+	if ((scan->since > 0 && entry->sequence <= scan->since) ||
+	    !(UNLIKELY(scan->is_stored) ? is_selected(scan, entry)
+					: is_visible(scan, entry)))
 		return false;
 	if (range_set_is_empty(&scan->ranges))
 		return true;

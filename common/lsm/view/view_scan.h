@@ -31,6 +31,7 @@
 #include "common/lsm/record/entry.h"
 #include "common/lsm/record/key_count.h"
 
+struct slot_set;
 struct slot_table;
 struct view;
 struct view_scan;
@@ -90,6 +91,15 @@ void view_scan_since(struct view_scan *scan, uint64_t sequence);
 /* Makes a scan that was just begun hide foreign keys. `slots` may be NULL. */
 void view_scan_hide_foreign(struct view_scan *scan, struct slot_table *slots,
     const struct key_spaces *spaces);
+
+/*
+ * Makes a scan that was just begun show what is stored: also expired entries,
+ * and the tombstones after the sequence `tombstones_after`. Deleted ranges stay
+ * hidden. Unless `slots` is NULL, the scan must be within database 0, and shows
+ * only the keys of those slots; they are borrowed.
+ */
+void view_scan_stored(struct view_scan *scan, uint64_t tombstones_after,
+    const struct slot_set *slots, const struct key_spaces *spaces);
 
 /* NULL is allowed. */
 void view_scan_close(struct view_scan *scan);

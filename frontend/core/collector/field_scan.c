@@ -3,6 +3,7 @@
 #include "common/base/check.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/lsm/view/view_scan.h"
+#include "common/shard/slot_table.h"
 #include "common/types/field_change.h"
 #include "common/types/hash_fields.h"
 #include "frontend/core/store/buckets.h"
@@ -131,6 +132,17 @@ check_hash(struct key_reader *keys, struct slice stored_key,
 	return STATUS_OK;
 }
 
+/* For any other foreign key, a RECLAIM deletes the entry of the schedule. */
+static bool
+is_kept_foreign(const struct view_reader *view, struct slice stored_key)
+{
+	const struct key_spaces spaces = view_reader_spaces(view);
+
+	return view_reader_is_foreign(view, stored_key) &&
+	    slot_state_keeps_keys(slot_table_state_stored(
+		view_reader_slots(view), &spaces, stored_key));
+}
+
 /* Checks the entries of a page while the round has room; returns how many. */
 static size_t
 check_page(struct key_reader *keys, const struct view_scan_page *page,
@@ -152,7 +164,7 @@ check_page(struct key_reader *keys, const struct view_scan_page *page,
 			continue;
 		round->checked_count++;
 		/* A sweep finds the hash if its slot is served again. */
-		if (view_reader_is_foreign(keys->view, entry->value)) {
+		if (is_kept_foreign(keys->view, entry->value)) {
 			round->kept_count++;
 			continue;
 		}

@@ -11,6 +11,7 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/lsm/view/view_scan.h"
 #include "common/os/clock.h"
+#include "common/shard/slot_table.h"
 #include "common/types/elements.h"
 #include "common/types/large.h"
 #include "frontend/core/session/collection_version.h"
@@ -55,7 +56,7 @@ enum verdict {
 	 * entry, which setting the clock back would revive.
 	 */
 	VERDICT_EXPIRED,
-	VERDICT_FOREIGN, /* expired, but this shard may not write the key */
+	VERDICT_FOREIGN, /* being imported; or expired, and not this shard's */
 	VERDICT_HELD, /* expired, by a clock that may be wrong */
 };
 
@@ -143,6 +144,18 @@ check_expired(const struct garbage_scan *scan, const struct entry *metadata)
 	    : VERDICT_HELD;
 }
 
+/* COLLECT spares such a value, and a sweep follows the end of the import. */
+static bool
+is_imported(const struct view_reader *view, struct slice stored_key)
+{
+	const struct slot_table *table = view_reader_slots(view);
+	const struct key_spaces spaces = view_reader_spaces(view);
+
+	return table != NULL && slot_table_is_importing(table) &&
+	    slot_state_is_import(
+		slot_table_state_stored(table, &spaces, stored_key));
+}
+
 /* Sets scan->owner, and the deadline of a value that is in use. */
 static enum status
 check_owner(struct garbage_scan *scan, uint64_t version, enum verdict *out,
@@ -162,6 +175,10 @@ check_owner(struct garbage_scan *scan, uint64_t version, enum verdict *out,
 	if (!found)
 		return STATUS_OK;
 	buffer_append_slice(&scan->owner, entry.value);
+	if (is_imported(view, buffer_slice(&scan->owner))) {
+		*out = VERDICT_FOREIGN;
+		return STATUS_OK;
+	}
 	if (view_reader_find(view, buffer_slice(&scan->owner), &entry, &lookup,
 		err) != STATUS_OK)
 		return err->code;

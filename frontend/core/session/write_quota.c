@@ -176,16 +176,17 @@ find_demands(struct write_quota *quota, struct quota_request *request)
 	bool group_end;
 
 	for (; batch_cursor_next(&rest, &command, &group_end); last = command) {
+		unsigned database = growth_database(&command);
 		uint64_t bytes;
 
-		if (command.database == SYSTEM_DATABASE ||
-		    !page->databases[command.database].is_limited)
+		if (database == SYSTEM_DATABASE ||
+		    !page->databases[database].is_limited)
 			continue;
 		request->has_condition |=
 		    (command.flags & COMMAND_IF_SEQUENCE) != 0;
 		bytes = growth_bound_after(&last, &command);
 		if (bytes > 0)
-			add_demand(quota, request, command.database, bytes);
+			add_demand(quota, request, database, bytes);
 	}
 }
 
@@ -243,7 +244,7 @@ count_growth(const struct write_quota *quota, struct batch_cursor commands,
 		if (growth_is_removal_marker(&command))
 			return (struct growth_count){0};
 		else if (usage_page_is_under(quota->front->usage.page,
-			     command.database, number) &&
+			     growth_database(&command), number) &&
 		    (!command_adds(&command, now_ms) ||
 			growth_bound(&command) > 0))
 			growth_count_add(&count, &command, now_ms);

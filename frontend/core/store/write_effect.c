@@ -231,7 +231,7 @@ add_command(struct estimate *estimate, const struct command *command)
 		bytes = u64_max(bytes, state->bytes);
 	else if (!copies && !replaces_value(command))
 		bytes += state->bytes;
-	set_size(estimate, command->database, state, bytes);
+	set_size(estimate, growth_database(command), state, bytes);
 }
 
 /* Within a quota, a rename adds only the bytes of a longer name. */

@@ -263,7 +263,7 @@ find_history(const struct rejoin *rejoin, int slot)
 		range = find_range(link->info.table, slot);
 		if (range != NULL && range->epoch > history.epoch)
 			history.epoch = range->epoch;
-		if (range != NULL && range->state == SLOTS_SERVED &&
+		if (range != NULL && slot_state_is_served(range->state) &&
 		    range->epoch > history.served_epoch)
 			history.served_epoch = range->epoch;
 		row = shard_map_find(&link->report.map, rejoin->number);

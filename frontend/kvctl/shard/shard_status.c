@@ -48,7 +48,7 @@ describe_slots(const struct slot_table *table)
 	for (size_t i = 0; i < table->range_count; i++) {
 		const struct slot_range *range = &table->ranges[i];
 
-		if (range->state == SLOTS_SERVED)
+		if (slot_state_is_served(range->state))
 			json_array_append_new(ranges,
 			    json_pack("{s:i, s:i, s:I}", "first", range->first,
 				"last", range->last, "epoch",
