@@ -8,7 +8,7 @@ MOVE_SUPPORT := tests/support/move/move_world.c tests/support/move/move_contents
     tests/support/engine/store_folders.c
 $(call test_program,model/test_move_model,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
 $(call test_program,model/test_move_rules,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
-$(call test_program,model/test_move_driver,storaged common/feed common/move tests/support/apply,$(MOVE_SUPPORT))
+$(call test_program,model/test_move_driver,storaged/inspect common/feed common/move tests/support/apply,$(MOVE_SUPPORT))
 $(call test_program,model/test_move_types,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
 $(call test_program,model/test_large_values,storaged/apply tests/support/apply,)
 $(call test_program,model/test_large_ordered,storaged/apply tests/support/apply,)
@@ -214,6 +214,10 @@ torture-raft: deps-unit ## simulate 100,000 clusters (RAFT_SEEDS=, RAFT_SEED=)
 	@RAFT_SEEDS=$${RAFT_SEEDS:-100000} \
 	    $(BUILD)/tests/model/test_raft_simulation
 	@REPLICATED_LOG_SEEDS=100 $(BUILD)/tests/model/test_replicated_log
+
+torture-move: deps-unit ## simulate moves of slots (MOVE_SEEDS=, MOVE_FIRST_SEED=)
+	@$(MAKE) --no-print-directory -j$$(nproc) $(BUILD)/tests/model/test_move_model
+	@MOVE_SEEDS=$${MOVE_SEEDS:-2000} $(BUILD)/tests/model/test_move_model
 
 torture-cluster: deps-torn ## inject faults into clusters (RUNS=, SECONDS=, SEED=, JOBS=)
 	@$(MAKE) --no-print-directory -j$$(nproc) programs \

@@ -59,6 +59,9 @@ enum command_combination {
 	COMBINE_NOT = 3, /* of one key */
 };
 
+/* A piece of a move may end with an entry of the largest size. */
+#define SLOTS_VALUE_BYTES_MAX (VALUE_BYTES_MAX + (1u << 20))
+
 /* What SLOTS does; these numbers are part of the encoding. */
 enum command_slots_step {
 	SLOTS_ASSIGN = 1, /* stores the slot table that `value` is */

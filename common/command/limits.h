@@ -17,9 +17,6 @@
 #define KEY_BYTES_MAX 65535u
 #define VALUE_BYTES_MAX (16u << 20)
 
-/* A piece of a move may end with an entry of the largest size. */
-#define SLOTS_VALUE_BYTES_MAX (VALUE_BYTES_MAX + (1u << 20))
-
 /* Databases 0 up to this; and a key of those behind 0, which has a prefix. */
 #define DATABASE_MAX 254u
 #define DATABASE_KEY_BYTES_MAX 65400u

@@ -19,7 +19,7 @@
 /* Under a rate limit, a piece has at most the bytes of this time. */
 #define PIECE_MS 100u
 
-/* What the driver remembers about one move. Zeroed for the next. */
+/* The timing of one move. Zeroed for the next. */
 struct pace {
 	struct move_id id;
 	enum move_cause cause; /* for a CANCEL that is due */

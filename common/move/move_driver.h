@@ -4,8 +4,8 @@
  *
  * The leader's sharder refreshes its reader, calls move_driver_next(), performs
  * the action, reports its result, and repeats. Every step follows from the two
- * logs (README.md, R20). The driver's own state only decides when to take it, so
- * a new driver continues any move, and a stale one does no harm.
+ * logs (README.md, R20). The driver's own state only decides when to take it,
+ * so a new driver continues any move, and a stale one does no harm.
  *
  * Threads  That of the reader.
  */
@@ -24,7 +24,7 @@
 enum move_action_kind {
 	MOVE_IDLE, /* until the slot table changes */
 	MOVE_WAIT, /* for `duration_ms` */
-	/* Get the target's status for `instance_id`: move_driver_on_status(). */
+	/* Gets the target's status, for move_driver_on_status(). */
 	MOVE_ASK,
 	/* The next three end with move_driver_on_outcome(). */
 	MOVE_SUBMIT, /* the command, to this shard */
@@ -40,7 +40,7 @@ struct move_action {
 	enum move_action_kind kind;
 	bool is_held; /* if not, end any hold before the action */
 	unsigned target; /* ASK, SEND: its shard number */
-	uint64_t instance_id; /* ASK */
+	uint64_t instance_id; /* ASK: for move_status_read() */
 	uint64_t duration_ms;
 	struct command command; /* borrowed until the next move_driver_next() */
 };

@@ -12,7 +12,7 @@
 /* Bounds the time of a piece for which few entries qualify. */
 #define PIECE_PAGES_MAX 32u
 
-/* What is kept from one piece to the next. */
+/* The memory that is kept from one piece to the next. */
 #define KEEP_BYTES_MAX (4 * MOVE_PIECE_BYTES)
 
 struct piece {

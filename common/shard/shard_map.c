@@ -72,7 +72,7 @@ find_uniform_run(const struct shard_map *map, int slot)
 		}
 		if (range->last < run.last)
 			run.last = range->last;
-		/* An import that is open or was dropped has changed no owner. */
+		/* An open or a dropped import has changed no owner. */
 		if (slot_state_is_import(range->state) ||
 		    range->state == SLOTS_PURGING)
 			continue;

@@ -122,9 +122,9 @@ enum elements_reason {
 	/* Of any operation: common/command/FORMAT.md, "Shards". */
 	ELEMENTS_FOREIGN_KEY = 14,
 	ELEMENTS_WRONG_SLOT_TABLE = 15,
-	/* A step does not fit the state of the move. It may be late or early. */
+	/* A step of a move is late or early. */
 	ELEMENTS_STALE_STEP = 16,
-	/* A range deletion meets an import that the source may have released. */
+	/* A range deletion meets an import that may be about to end. */
 	ELEMENTS_HANDOVER = 17,
 };
 

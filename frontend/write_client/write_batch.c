@@ -234,11 +234,13 @@ weight(enum group_result result)
 	    : result;
 }
 
+/* Returns true for a foreign key, and for a range deletion in a handover. */
 static inline bool
-is_foreign(const struct reply_group *group)
+is_slot_refusal(const struct reply_group *group)
 {
 	return group->result == GROUP_REFUSED &&
-	    group->reason == ELEMENTS_FOREIGN_KEY;
+	    (group->reason == ELEMENTS_FOREIGN_KEY ||
+		group->reason == ELEMENTS_HANDOVER);
 }
 
 /* Finds the commands that the store has refused, in ascending order. */
@@ -258,19 +260,26 @@ translate_refusal(struct refusal_search *search,
 	struct command command = {0};
 	/* An earlier batch has taken some of the owner's groups. */
 	bool has_effect = group.sequence < search->sequence;
+	bool is_handover = false;
 	uint64_t refused = 0;
 	bool is_group_end;
 
 	for (size_t i = 0; i < count; i++) {
 		CHECK(i == 0 || reply_cursor_next_group(&results, &group));
 		has_effect |= group.result == GROUP_APPLIED;
-		if (refused == 0 && is_foreign(&group))
+		if (refused == 0 && is_slot_refusal(&group)) {
 			refused = group.sequence + group.failed;
+			is_handover = group.reason == ELEMENTS_HANDOVER;
+		}
 	}
 	if (has_effect)
 		return (struct write_result){.outcome = WRITE_UNKNOWN,
 		    .status = STATUS_UNKNOWN,
 		    .reason = "some of the keys belong to another shard"};
+	if (is_handover)
+		return (struct write_result){.outcome = WRITE_NOT_APPLIED,
+		    .status = STATUS_BUSY,
+		    .reason = "this shard is taking over slots; try again"};
 	/* The leader replaces a group of scripts with their longer commit. */
 	while (search->sequence <= refused &&
 	    batch_cursor_next(&search->commands, &command, &is_group_end))
@@ -309,19 +318,19 @@ write_batch_deliver(const struct write_batch *batch, const struct reply *reply,
 	for (size_t i = 0; i < batch->token_count; i++) {
 		struct write_token token = batch->tokens[i];
 		struct reply_group group;
-		bool has_foreign_key;
+		bool has_refusal;
 
 		CHECK(reply_cursor_next_group(&cursor, &result.group));
-		has_foreign_key = is_foreign(&result.group);
+		has_refusal = is_slot_refusal(&result.group);
 		result.commands = cursor;
 		result.worst = result.group.result;
 		for (; UNLIKELY(token.groups > 1); token.groups--) {
 			CHECK(reply_cursor_next_group(&cursor, &group));
 			if (weight(group.result) > weight(result.worst))
 				result.worst = group.result;
-			has_foreign_key |= is_foreign(&group);
+			has_refusal |= is_slot_refusal(&group);
 		}
-		if (UNLIKELY(has_foreign_key)) {
+		if (UNLIKELY(has_refusal)) {
 			const struct write_result refusal = translate_refusal(
 			    &search, &result, batch->tokens[i].groups);
 

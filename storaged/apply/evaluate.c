@@ -13,7 +13,6 @@
 #include "storaged/apply/apply.h"
 #include "storaged/apply/evaluate_private.h"
 #include "storaged/apply/held_value.h"
-#include "storaged/apply/ownership.h"
 #include "storaged/apply/write_set.h"
 
 /* More than a group's head and failure take, old values not included. */
@@ -231,7 +230,7 @@ evaluate_plain(const struct evaluation *evaluation, struct buffer *reply,
 			reply_builder_begin_group(&builder,
 			    group_end ? 1 : batch_cursor_group_size(here));
 		if (UNLIKELY(evaluation->ownership != NULL) &&
-		    !ownership_admits_plain(evaluation, &command)) {
+		    !ownership_admits(evaluation, &command)) {
 			refuse_foreign(&builder);
 			sequence++;
 			continue;
@@ -308,7 +307,7 @@ is_owned(struct state *state, struct step *step, enum group_result *result)
 		state->ends_batch = true;
 		state->has_move_step = step->command.delta != SLOTS_ASSIGN;
 	}
-	return ownership_admits(step, result);
+	return step_is_owned(step, result);
 }
 
 /* Takes one command of a group; *result is APPLIED if it went well. */

@@ -79,6 +79,12 @@ struct step {
 enum status step_evaluate(
     struct step *step, enum group_result *result, struct error *err) MUST_CHECK;
 
+/*
+ * Call before the command's keys are converted to their stored form, if the
+ * evaluation has ownership. Returns false, with the result, for a foreign key.
+ */
+bool step_is_owned(struct step *step, enum group_result *result);
+
 #define COMMANDS_AHEAD 32u
 
 struct decoded_command {

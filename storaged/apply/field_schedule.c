@@ -2,7 +2,6 @@
 
 #include "common/codec/checksum.h"
 #include "common/command/key_space.h"
-#include "storaged/apply/evaluate.h"
 #include "storaged/apply/large_entries.h"
 #include "storaged/apply/write_set.h"
 

@@ -4,7 +4,6 @@
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
 #include "common/command/key_space.h"
-#include "storaged/apply/evaluate.h"
 #include "storaged/apply/write_set.h"
 
 /*

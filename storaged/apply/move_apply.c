@@ -431,6 +431,8 @@ run(struct step *step,
 
 	if (status == STATUS_OK)
 		status = change(&shard, err);
+	if (shard.has_new_table)
+		ownership_note_table(step->evaluation, shard.table);
 	move_shard_deinit(&shard);
 	step->reply.affected = step->reply.reason == 0;
 	*result = step->reply.affected ? GROUP_APPLIED : GROUP_REFUSED;

@@ -2,7 +2,6 @@
 
 #include "common/base/check.h"
 #include "storaged/apply/large_entries.h"
-#include "storaged/apply/ownership.h"
 
 struct slice
 move_entry_place(const struct step *step, struct slice name)
@@ -85,13 +84,13 @@ put_encoded(
 }
 
 void
-move_shard_put_table(const struct move_shard *shard)
+move_shard_put_table(struct move_shard *shard)
 {
 	struct buffer bytes = {0};
 
 	slot_table_encode(shard->table, &bytes);
 	put_encoded(shard, SLOTS_KEY, &bytes);
-	ownership_note_table(shard->step->evaluation, shard->table);
+	shard->has_new_table = true;
 }
 
 void

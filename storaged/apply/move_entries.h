@@ -20,6 +20,7 @@ struct move_shard {
 	struct move_state state;
 	struct move_cursor cursor;
 	bool has_cursor;
+	bool has_new_table; /* move_shard_put_table() was called */
 };
 
 /* Call move_shard_deinit() also after a failure. */
@@ -28,7 +29,7 @@ enum status move_shard_load(
 void move_shard_deinit(struct move_shard *shard);
 
 /* Each of these stores that member. */
-void move_shard_put_table(const struct move_shard *shard);
+void move_shard_put_table(struct move_shard *shard);
 void move_shard_put_state(const struct move_shard *shard);
 void move_shard_put_cursor(const struct move_shard *shard);
 

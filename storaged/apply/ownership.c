@@ -2,11 +2,9 @@
 
 #include <string.h>
 
-#include "common/command/read.h"
-#include "common/types/elements.h"
-#include "common/types/field_change.h"
-#include "storaged/apply/field_schedule.h"
-#include "storaged/apply/move_entries.h"
+#include "common/shard/move_state.h"
+#include "common/shard/slot_table.h"
+#include "storaged/apply/evaluate_private.h"
 
 void
 ownership_deinit(struct ownership *ownership)
@@ -14,49 +12,57 @@ ownership_deinit(struct ownership *ownership)
 	slot_table_close(ownership->table);
 }
 
+/* Looks up a key of SYSTEM_DATABASE. */
+static enum status
+find(const struct evaluation *evaluation, const char *name, struct entry *out,
+    bool *is_present, struct error *err)
+{
+	struct arena memory = {0};
+	enum status status = STATUS_OK;
+	struct slice key;
+
+	*is_present = false;
+	if (key_space_place(evaluation->spaces, SYSTEM_DATABASE,
+		slice_of_string(name), &memory, &key))
+		status = step_find(evaluation, key, out, is_present, err);
+	arena_deinit(&memory);
+	return status;
+}
+
 enum status
 ownership_load(const struct evaluation *evaluation, struct error *err)
 {
 	struct ownership *ownership = evaluation->ownership;
-	struct arena memory = {0};
-	enum status status = STATUS_OK;
-	bool is_present = false;
 	struct entry entry;
-	struct slice key;
+	bool is_present;
 
 	if (LIKELY(ownership->is_loaded))
 		return STATUS_OK;
-	if (key_space_place(evaluation->spaces, SYSTEM_DATABASE,
-		slice_of_string(SLOTS_KEY), &memory, &key))
-		status = step_find(evaluation, key, &entry, &is_present, err);
-	if (status == STATUS_OK) {
-		slot_table_close(ownership->table);
-		ownership->table =
-		    is_present ? slot_table_decode_stored(entry.value) : NULL;
-		ownership->is_loaded = true;
-	}
-	arena_deinit(&memory);
-	return status;
+	if (find(evaluation, SLOTS_KEY, &entry, &is_present, err) != STATUS_OK)
+		return err->code;
+	slot_table_close(ownership->table);
+	ownership->table =
+	    is_present ? slot_table_decode_stored(entry.value) : NULL;
+	ownership->is_loaded = true;
+	return STATUS_OK;
 }
 
 enum status
 ownership_find_export(
     const struct evaluation *evaluation, uint64_t *sequence, struct error *err)
 {
-	struct arena memory = {0};
-	const struct step step = {.evaluation = evaluation, .memory = &memory};
 	struct move_state state;
 	struct entry entry;
-	enum status status = move_entry_find(
-	    &step, slice_of_string(MOVE_STATE_KEY), &entry, err);
+	bool is_present;
 
-	*sequence = status == STATUS_OK &&
-		move_state_decode(&entry.value, &state) &&
+	if (find(evaluation, MOVE_STATE_KEY, &entry, &is_present, err) !=
+	    STATUS_OK)
+		return err->code;
+	*sequence = is_present && move_state_decode(&entry.value, &state) &&
 		state.phase == MOVE_EXPORTING
 	    ? state.id.sequence
 	    : 0;
-	arena_deinit(&memory);
-	return status;
+	return STATUS_OK;
 }
 
 static void
@@ -120,59 +126,8 @@ ownership_is_moving(const struct evaluation *evaluation)
 		slot_table_is_importing(table));
 }
 
-/* R4. A command that then changes nothing costs at most another round. */
-static __attribute__((noinline)) void
-note_write(const struct step *step, const struct slot_table *table)
-{
-	const struct command *command = &step->command;
-
-	if (command->database == 0 && command->op != COMMAND_DELETE_RANGE &&
-	    !command_is_read(command) &&
-	    slot_table_state(table, key_slot(command->key)) == SLOTS_EXPORTING)
-		move_entry_put(
-		    step, slice_of_string(MOVE_WRITTEN_KEY), SLICE_EMPTY);
-}
-
-/*
- * R14: a RECLAIM for a key that this store will not serve again only deletes
- * its entry of the schedule. Returns false for any other command.
- */
-static bool
-unschedule(struct step *step, const struct slot_table *table)
-{
-	struct command *command = &step->command;
-	struct field_change change;
-
-	if (command->op != COMMAND_ELEMENTS || command->database != 0 ||
-	    !field_change_open(command->value, &change) ||
-	    change.op != ELEMENTS_RECLAIM ||
-	    slot_state_keeps_keys(
-		slot_table_state(table, key_slot(command->key))) ||
-	    !key_space_locate(step->evaluation->spaces, command, step->memory))
-		return false;
-	field_schedule_remove(step, change.due_ms);
-	return true;
-}
-
 bool
-ownership_admits(struct step *step, enum group_result *result)
-{
-	const struct slot_table *table = step->evaluation->ownership->table;
-
-	if (LIKELY(admits_any(step->evaluation, &step->command))) {
-		if (table != NULL &&
-		    UNLIKELY(slot_table_has(table, SLOTS_EXPORTING)))
-			note_write(step, table);
-		return true;
-	}
-	*result = unschedule(step, table) ? GROUP_APPLIED : GROUP_REFUSED;
-	if (*result == GROUP_REFUSED)
-		step->reply.reason = ELEMENTS_FOREIGN_KEY;
-	return false;
-}
-
-bool
-ownership_admits_plain(
+ownership_admits(
     const struct evaluation *evaluation, const struct command *command)
 {
 	const struct slot_table *table = evaluation->ownership->table;

@@ -1,6 +1,6 @@
 /*
  * ownership - refuses writes to the keys of other shards
- * (common/shard/README.md), and records writes to slots that are moving.
+ * (common/shard/README.md), and knows which slots are moving.
  *
  * The slot table is an entry of the store. Its decoded form is kept until a
  * command may have written that entry, so a replica that has just started and
@@ -15,11 +15,9 @@
 #include "common/base/attributes.h"
 #include "common/base/status.h"
 #include "common/command/command.h"
-#include "common/command/reply.h"
 
 struct evaluation;
 struct slot_table;
-struct step;
 
 /* Zeroed: nothing was loaded yet. */
 struct ownership {
@@ -45,21 +43,17 @@ enum status ownership_find_export(const struct evaluation *evaluation,
     uint64_t *sequence, struct error *err) MUST_CHECK;
 
 /*
- * Returns false, with its result, if a command names a foreign key. It must see
- * every command that is evaluated, before the keys are converted to their
- * stored form.
+ * Returns false if a command names a foreign key. It must see every command
+ * that is evaluated, before the keys are converted to their stored form.
  */
-bool ownership_admits(struct step *step, enum group_result *result);
+bool ownership_admits(
+    const struct evaluation *evaluation, const struct command *command);
 
 /*
- * Returns true if even a batch that reads nothing needs ownership_admits(): it
+ * Returns true if even a batch that reads nothing needs step_is_owned(): it
  * may affect a move, or a refusal could undo earlier commands.
  */
 bool ownership_needs_steps(const struct evaluation *evaluation);
-
-/* Like ownership_admits(), for the commands of any other such batch. */
-bool ownership_admits_plain(
-    const struct evaluation *evaluation, const struct command *command);
 
 /* Call when the batch stores a new table. */
 void ownership_note_table(
@@ -67,7 +61,7 @@ void ownership_note_table(
 
 /* These two also accept an evaluation without ownership. */
 
-/* Returns true if slots were being copied, to or from here, before the batch. */
+/* Returns true if slots were being copied in or out before the batch. */
 bool ownership_is_moving(const struct evaluation *evaluation);
 
 /* Returns true if a stored key is in a slot that is being imported. */

@@ -8,6 +8,7 @@
 #include "common/base/number_list.h"
 #include "common/codec/integer.h"
 #include "common/command/key_space.h"
+#include "common/shard/slot_table.h"
 #include "common/types/chunked_string.h"
 #include "common/types/hash_fields.h"
 #include "common/types/packed.h"
@@ -20,6 +21,7 @@ struct large_check {
 	const struct offline_store *store;
 	large_check_callback *on_finding;
 	void *context;
+	struct slot_table *slots; /* owned; NULL: the store has none */
 	unsigned database; /* under way */
 	struct number_list listed; /* they will be looked at */
 	struct number_list owned; /* they have a key */
@@ -200,6 +202,17 @@ check_schedule(const struct large_check *check, struct large_finding *found,
 	return status;
 }
 
+/* A move copies a value in pieces, and may be cancelled between them. */
+static bool
+may_be_partial(const struct large_check *check, struct slice key)
+{
+	enum slot_state state = check->slots != NULL && check->database == 0
+	    ? slot_table_state(check->slots, key_slot(key))
+	    : SLOTS_SERVED;
+
+	return slot_state_is_import(state) || state == SLOTS_PURGING;
+}
+
 static bool
 on_entry(void *context, const struct entry *entry)
 {
@@ -214,6 +227,8 @@ on_entry(void *context, const struct entry *entry)
 	    !large_open(entry->value, &found.head))
 		return true;
 	number_list_add(&check->owned, found.head.version);
+	if (may_be_partial(check, entry->key))
+		return true;
 	if (find_owner(check, &found, &is_noted, &check->failure) !=
 		STATUS_OK ||
 	    count_elements(check, &found, &check->failure) != STATUS_OK)
@@ -333,8 +348,10 @@ large_check_run(const struct offline_store *store,
 {
 	struct large_check check = {
 	    .store = store, .on_finding = on_finding, .context = context};
-	enum status status = scan_beside(&check, true, err);
+	enum status status = offline_store_slots(store, &check.slots, err);
 
+	if (status == STATUS_OK)
+		status = scan_beside(&check, true, err);
 	number_list_sort(&check.listed);
 	for (; status == STATUS_OK && check.database <= SYSTEM_DATABASE;
 	     check.database++)
@@ -344,6 +361,7 @@ large_check_run(const struct offline_store *store,
 		status = scan_beside(&check, false, err);
 	if (status == STATUS_OK)
 		end_version(&check);
+	slot_table_close(check.slots);
 	number_list_deinit(&check.listed);
 	number_list_deinit(&check.owned);
 	buffer_deinit(&check.owner);

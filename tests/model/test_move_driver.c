@@ -11,7 +11,10 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/move/move_round.h"
 #include "common/shard/shard_map.h"
+#include "common/types/chunked_string.h"
 #include "common/types/elements.h"
+#include "storaged/inspect/data_folder.h"
+#include "storaged/inspect/db_check.h"
 #include "tests/support/move/move_contents.h"
 #include "tests/support/move/move_world.h"
 #include "tests/support/suite.h"
@@ -26,7 +29,7 @@ static struct world_shard *const target = &world.shards[1];
 static struct write_group group;
 
 static void
-fill(enum value_kind kind, const char *key, unsigned first, unsigned count)
+fill(enum sample_kind kind, const char *key, unsigned first, unsigned count)
 {
 	write_fill(&group, kind, key, first, count);
 	world_write(&world, &group);
@@ -157,7 +160,7 @@ a_piece_introduces_a_limited_number_of_large_values(void)
 		    &(struct command){.op = COMMAND_OVERWRITE,
 			.key = slice_of_string(key),
 			.value = slice_of_string("x"),
-			.delta = 100000},
+			.delta = 50 * STRING_CHUNK_BYTES},
 		    1);
 	}
 	CU_ASSERT_EQUAL(world_export(&world, 0), 0);
@@ -419,6 +422,52 @@ progress_and_routing_follow_the_steps(void)
 	finish(MOVE_CAUSE_NONE);
 }
 
+static void
+print_damage(void *context, bool is_damage, const char *text)
+{
+	if (is_damage)
+		fprintf(stderr, "%s\n", text);
+}
+
+static void
+expect_no_damage(const struct world_shard *shard)
+{
+	const struct db_check_options options = {.on_finding = print_damage};
+	struct db_check_report report;
+	struct data_folder *folder;
+	struct error err;
+
+	ASSERT_OK(data_folder_open(shard->folders.data, &folder, &err), &err);
+	ASSERT_OK(db_check_run(folder, &options, &report, &err), &err);
+	CU_ASSERT_EQUAL(report.damage_count, 0);
+	CU_ASSERT_EQUAL(
+	    report.last_sequence, view_reader_sequence(shard->reader));
+	data_folder_close(folder);
+}
+
+static void
+db_check_passes_during_and_after_a_move(void)
+{
+	struct saved_step piece;
+
+	world_open(&world, 0, 1024);
+	for (int i = 0; i < KIND_COUNT; i++)
+		fill((enum sample_kind)i, moving_keys[i], 0, 200);
+	for (int i = 0; i < 2; i++)
+		store_folders_identify(
+		    &world.shards[i].folders, world.shards[i].options.store_id);
+	CU_ASSERT_EQUAL(world_export(&world, 0), 0);
+	world_run_until(&world, source, SLOTS_PIECE, &piece);
+	CU_ASSERT_EQUAL(saved_step_deliver(&piece), 0);
+	saved_step_deinit(&piece);
+	CU_ASSERT_NOT_EQUAL(shard_status(target).cursor.version, 0);
+	expect_no_damage(target);
+	world_settle(&world);
+	expect_no_damage(source);
+	expect_no_damage(target);
+	finish(MOVE_CAUSE_NONE);
+}
+
 static struct feed *
 open_feed(const struct world_shard *shard)
 {
@@ -509,6 +558,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(an_assigned_table_ends_the_export),
 	    SUITE_CASE(the_source_keeps_keys_that_the_target_has_not_acquired),
 	    SUITE_CASE(progress_and_routing_follow_the_steps),
+	    SUITE_CASE(db_check_passes_during_and_after_a_move),
 	    SUITE_CASE(
 		the_feed_has_gaps_at_the_handover_and_no_pieces_or_purges),
 	};

@@ -23,7 +23,7 @@ struct run {
 	struct world world;
 	struct rng rng;
 	struct saved_step late[LATE_STEPS_MAX];
-	/* A former leader, which goes on with the view that it had. */
+	/* A former leader, which continues with the view that it had. */
 	struct world_shard *stale_shard;
 	struct view_reader *stale_reader;
 	struct move_driver *stale_driver;
@@ -58,7 +58,7 @@ write_random(struct run *run, const struct world_shard *owner)
 	const char *key = moving_keys[index];
 	const char *aside =
 	    one_in(run, 2) ? owner->local_key : owner->staged_key;
-	enum value_kind kind = (enum value_kind)(
+	enum sample_kind kind = (enum sample_kind)(
 	    one_in(run, 8) ? rng_below(rng, KIND_COUNT) : index % KIND_COUNT);
 	struct write_group group = {0};
 	uint64_t choice = rng_below(rng, 24);
@@ -266,7 +266,7 @@ run_seed(uint64_t seed)
 	for (int i = 0; i < MOVING_KEY_COUNT; i++) {
 		struct write_group group = {0};
 
-		write_fill(&group, (enum value_kind)(i % KIND_COUNT),
+		write_fill(&group, (enum sample_kind)(i % KIND_COUNT),
 		    moving_keys[i], 0, LARGE_ELEMENT_COUNT);
 		world_write(world, &group);
 	}

@@ -26,7 +26,7 @@ static struct write_group group;
 static struct saved_step saved;
 
 static void
-fill(enum value_kind kind, const char *key, unsigned first)
+fill(enum sample_kind kind, const char *key, unsigned first)
 {
 	write_fill(&group, kind, key, first, LARGE_ELEMENT_COUNT);
 	world_write(&world, &group);
@@ -41,7 +41,7 @@ write_one(enum command_op op, const char *key)
 
 /* The first key takes several pieces. */
 static void
-start(int64_t skew_ms, enum value_kind kind)
+start(int64_t skew_ms, enum sample_kind kind)
 {
 	world_open(&world, skew_ms, PIECE_BYTES);
 	fill(KIND_SET, FIRST_KEY, 0);
@@ -281,6 +281,24 @@ r10_compaction_keeps_them_after_a_restart(void)
 	check_deletions_arrive(COMMAND_DELETE, 0, true);
 }
 
+/* Its compactions must end, although they cannot drop the tombstones. */
+static void
+r10_a_short_disk_keeps_them_too(void)
+{
+	start(0, KIND_STRING);
+	write_many(COMMAND_PUT, 0);
+	move_until(SLOTS_RELEASE);
+	source->options.disk_soft_bytes = UINT64_C(1) << 50;
+	world_restart(&world, source);
+	write_many(COMMAND_DELETE, 0);
+	for (int i = 0; i < 3; i++) {
+		world_advance(&world, 2000);
+		shard_compact(source);
+	}
+	CU_ASSERT_EQUAL(count_tombstones(), MANY_COUNT);
+	finish(target);
+}
+
 static void
 r10_an_expired_key_leaves_a_tombstone(void)
 {
@@ -473,6 +491,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(r9_a_view_from_before_the_round_sends_nothing),
 	    SUITE_CASE(r10_compaction_keeps_the_tombstones_until_the_move_ends),
 	    SUITE_CASE(r10_compaction_keeps_them_after_a_restart),
+	    SUITE_CASE(r10_a_short_disk_keeps_them_too),
 	    SUITE_CASE(r10_an_expired_key_leaves_a_tombstone),
 	    SUITE_CASE(r11_a_range_deletion_at_the_source_cancels),
 	    SUITE_CASE(r11_a_range_deletion_at_the_target_cancels),

@@ -36,7 +36,7 @@ apply_checked(
 
 /* Returns a bit for each type in which the value had parts. */
 static unsigned
-check_kind(enum value_kind kind)
+check_kind(enum sample_kind kind)
 {
 	struct apply_fixture fixtures[2];
 	struct write_group group = {0};
@@ -78,7 +78,7 @@ a_value_is_its_entry_and_its_parts_and_they_change_together(void)
 	unsigned types = 1u << VALUE_STRING;
 
 	for (int kind = KIND_CHUNKED; kind < KIND_COUNT; kind++) {
-		unsigned large_types = check_kind((enum value_kind)kind);
+		unsigned large_types = check_kind((enum sample_kind)kind);
 
 		CU_ASSERT_NOT_EQUAL(large_types, 0);
 		types |= large_types;

@@ -11,7 +11,7 @@
 #include "tests/support/move/move_contents.h"
 #include "tests/support/suite.h"
 
-/* The tags a and c are in the slots 15495 and 7365; b is in 3300, d in 11298. */
+/* The slots of the tags a, b, c and d are 15495, 3300, 7365 and 11298. */
 const char *const moving_keys[MOVING_KEY_COUNT] = {"{a}0", "{a}1", "{a}2",
     "{a}3", "{a}4", "{c}5", "{c}6", "{c}7", "{c}8", "\xff{a}9"};
 #define MOVING_SLOT 15495

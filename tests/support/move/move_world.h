@@ -90,7 +90,7 @@ void world_write(struct world *world, struct write_group *group);
 /* FLUSHDB. Returns 0 if it is applied, or else the reason. */
 uint8_t world_flush(struct world *world, struct world_shard *shard);
 
-/* Sends each COLLECT and RECLAIM that the shard has scheduled, however early. */
+/* Sends each COLLECT and RECLAIM that is scheduled, however early. */
 void world_collect(struct world *world, struct world_shard *shard);
 
 /* Submits EXPORT at the owner. Returns 0 if it is applied, or the reason. */

@@ -141,7 +141,7 @@ deliver(struct write_group *group, const char *key, unsigned count)
 }
 
 static void
-fill_string(struct write_group *group, enum value_kind kind, const char *key,
+fill_string(struct write_group *group, enum sample_kind kind, const char *key,
     unsigned number)
 {
 	struct command *command = write_add(
@@ -157,7 +157,7 @@ fill_string(struct write_group *group, enum value_kind kind, const char *key,
 }
 
 void
-write_fill(struct write_group *group, enum value_kind kind, const char *key,
+write_fill(struct write_group *group, enum sample_kind kind, const char *key,
     unsigned first, unsigned count)
 {
 	enum value_type type = types[kind];
@@ -214,7 +214,7 @@ remove_elements(struct write_group *group, enum value_type type,
 }
 
 void
-write_change(struct write_group *group, enum value_kind kind, const char *key,
+write_change(struct write_group *group, enum sample_kind kind, const char *key,
     struct rng *rng)
 {
 	unsigned first = (unsigned)rng_below(rng, LARGE_ELEMENT_COUNT);

@@ -6,7 +6,7 @@
 #include "common/base/rng.h"
 #include "common/command/command.h"
 
-enum value_kind {
+enum sample_kind {
 	KIND_STRING,
 	KIND_CHUNKED,
 	KIND_DETACHED,
@@ -21,7 +21,7 @@ enum value_kind {
 
 #define FIELD_LIFETIME_MS 600
 
-/* A collection with so many elements is large. */
+/* A collection with this many elements is large. */
 #define LARGE_ELEMENT_COUNT 100u
 
 #define WRITE_COMMANDS_MAX 16
@@ -46,11 +46,11 @@ write_add(struct write_group *group, enum command_op op, const char *key);
 void write_features(struct write_group *group);
 
 /* Adds the elements `first` to `first + count - 1`, or writes a string. */
-void write_fill(struct write_group *group, enum value_kind kind,
+void write_fill(struct write_group *group, enum sample_kind kind,
     const char *key, unsigned first, unsigned count);
 
 /* Adds, changes or removes some of the elements. */
-void write_change(struct write_group *group, enum value_kind kind,
+void write_change(struct write_group *group, enum sample_kind kind,
     const char *key, struct rng *rng);
 
 void write_rename(struct write_group *group, const char *from, const char *to);

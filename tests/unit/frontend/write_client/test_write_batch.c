@@ -108,6 +108,8 @@ groups_taken_together_are_never_parted(void)
 /* What owners are told: for each group its result's number and sequence. */
 static char told[200];
 
+static uint8_t refusal_reason = ELEMENTS_FOREIGN_KEY;
+
 static void
 on_result(void *context, void *owner, const struct write_result *result)
 {
@@ -116,6 +118,12 @@ on_result(void *context, void *owner, const struct write_result *result)
 	size_t size = strlen(told);
 
 	(void)context;
+	if (result->outcome == WRITE_NOT_APPLIED &&
+	    result->status == STATUS_BUSY) {
+		snprintf(told + size, sizeof(told) - size, "%d: busy\n",
+		    (int)((int *)owner - tokens));
+		return;
+	}
 	if (result->outcome != WRITE_EVALUATED) {
 		CU_ASSERT_EQUAL(result->status,
 		    result->outcome == WRITE_UNKNOWN ? STATUS_UNKNOWN
@@ -145,8 +153,7 @@ answer(struct write_batch *batch, uint64_t sequence, uint32_t count,
     const enum group_result *results)
 {
 	static const struct reply_command command;
-	static const struct reply_command foreign = {
-	    .reason = ELEMENTS_FOREIGN_KEY};
+	const struct reply_command foreign = {.reason = refusal_reason};
 	struct write_batch *rest = write_batch_create();
 	struct reply_builder builder;
 	struct buffer bytes = {0};
@@ -298,6 +305,21 @@ a_refused_group_may_be_longer_than_the_one_sent(void)
 	buffer_deinit(&bytes);
 }
 
+static void
+a_write_that_meets_a_handover_may_be_retried(void)
+{
+	static const enum group_result results[] = {
+	    GROUP_REFUSED, GROUP_APPLIED};
+	struct write_batch *batch = write_batch_create();
+
+	take_keys(batch, 0, "a");
+	take_keys(batch, 1, "b");
+	refusal_reason = ELEMENTS_HANDOVER;
+	write_batch_close(answer(batch, 10, 2, results));
+	refusal_reason = ELEMENTS_FOREIGN_KEY;
+	CU_ASSERT_STRING_EQUAL(told, "0: busy\n1: 0@11\n");
+}
+
 int
 main(int argc, char **argv)
 {
@@ -308,6 +330,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(
 		a_transaction_that_has_done_nothing_goes_again_with_its_checks),
 	    SUITE_CASE(each_owner_of_a_foreign_key_gets_its_slot),
+	    SUITE_CASE(a_write_that_meets_a_handover_may_be_retried),
 	    SUITE_CASE(
 		a_foreign_key_beside_an_applied_group_is_an_unknown_outcome),
 	    SUITE_CASE(a_refused_group_may_be_longer_than_the_one_sent),
