@@ -18,13 +18,11 @@ growth_is_removal(const struct command *command)
 
 /*
  * A script's text, or a size limit, which may be what frees the disk. Also the
- * slot table and the map of shards, by which clients are redirected.
+ * map of shards, by which clients are redirected.
  */
 static bool
 is_exempt_system_write(const struct command *command)
 {
-	if (command->op == COMMAND_SLOTS)
-		return true;
 	return command->op == COMMAND_PUT &&
 	    command->database == SYSTEM_DATABASE &&
 	    (slice_starts_with(
