@@ -304,16 +304,19 @@ metrics_file_value(
     const char *runtime_directory, const char *worker, enum metric metric)
 {
 	struct metrics_worker owner = {.place = metric_info(metric)->place};
-	const _Atomic uint64_t *cell;
 	struct metrics_map map = {{0}};
 	struct buffer bytes = {0};
 	char path[PATH_BYTES_MAX];
-	uint64_t number;
+	uint64_t number = 0;
 
 	metrics_file_path(path, runtime_directory, worker);
 	metrics_map_copy(&map, path, &owner, &bytes);
-	cell = map.cells[metric_series_index(metric, 0, 0)];
-	number = cell == NULL ? 0 : *cell;
+	for (unsigned i = 0; i < metric_info(metric)->label_counts[0]; i++) {
+		const _Atomic uint64_t *cell =
+		    map.cells[metric_series_index(metric, i, 0)];
+
+		number += cell == NULL ? 0 : *cell;
+	}
 	buffer_deinit(&bytes);
 	return number;
 }

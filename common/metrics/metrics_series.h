@@ -80,8 +80,8 @@ void metrics_map_copy(struct metrics_map *map, const char *path,
     const struct metrics_worker *worker, struct buffer *bytes);
 
 /*
- * What a counter or gauge without labels has in the series file of a worker; 0
- * where there is none.
+ * Returns a counter or gauge from the series file of a worker, summed over its
+ * first label; 0 if the file does not have it.
  */
 uint64_t metrics_file_value(
     const char *runtime_directory, const char *worker, enum metric metric);

@@ -74,7 +74,8 @@ struct move_state {
 	unsigned target;
 	uint64_t epoch; /* of the slots at the target */
 	uint64_t bytes_per_s; /* the limit on the copy rate; 0: none */
-	uint64_t released_ms; /* the source's clock at RELEASE; else 0 */
+	/* The time of the last RELEASE of slots from or to this shard, or 0. */
+	uint64_t released_ms;
 	struct slot_set slots;
 };
 

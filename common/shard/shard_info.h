@@ -81,6 +81,14 @@ struct shard_info {
 
 void shard_info_deinit(struct shard_info *info);
 
+/* Returns true for the row that remains of a removed shard. */
+static inline bool
+shard_info_is_tombstone(const struct shard_info *info)
+{
+	return info->table->instance_id == INSTANCE_REPLACED &&
+	    info->table->range_count == 0 && info->node_count == 0;
+}
+
 /* The copy shares the table. */
 void shard_info_copy(const struct shard_info *info, struct shard_info *out);
 

@@ -12,6 +12,7 @@
 #include "common/quota/usage_page.h"
 #include "common/types/elements.h"
 #include "common/worker/settings.h"
+#include "frontend/binary/frame_figures.h"
 #include "frontend/binary/frame_pending.h"
 #include "frontend/binary/frame_route.h"
 #include "frontend/core/store/entity_tags.h"
@@ -131,6 +132,20 @@ add_size_limits(struct frame_reply_list *list, const struct usage_page *usage)
 	buffer_deinit(&text);
 }
 
+static void
+add_shard_figures(struct frame_reply_list *list, const struct frame_call *call)
+{
+	const struct frame_figures figures =
+	    frame_figures_read(call->server->settings, call->usage);
+
+	add_number(list, "database_0_bytes", figures.bytes);
+	add_number(list, "database_0_keys", figures.key_count);
+	if (figures.room_bytes != UINT64_MAX)
+		add_number(list, "database_0_room_bytes", figures.room_bytes);
+	add_number(list, "backup_time", figures.backup_s);
+	add_number(list, "cross_slot_total", figures.cross_slot_count);
+}
+
 static enum answer
 run_info(struct frame_call *call)
 {
@@ -163,6 +178,9 @@ run_info(struct frame_call *call)
 	if (server->settings != NULL &&
 	    settings_has(server->settings, "sentinel_fd"))
 		add_number(&list, "sentinel", 1);
+	if (server->settings != NULL && call->usage != NULL &&
+	    settings_has(server->settings, "shards"))
+		add_shard_figures(&list, call);
 	frame_reply_list_end(&list);
 	return ANSWER_REPLIED;
 }

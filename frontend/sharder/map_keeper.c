@@ -32,8 +32,9 @@ struct map_keeper {
 	struct client *client; /* NULL: not connected */
 	struct shard_report report; /* of this node */
 	bool has_rows; /* they are those of report.map_version */
-	/* A malformed or foreign row has only its sequence. */
+	/* A tombstone, or a malformed or foreign row, has only its sequence. */
 	struct stored_row rows[SHARD_NUMBER_MAX + 1];
+	struct shard_set removed; /* the shards with a tombstone */
 	struct shard_link *links[SHARD_NUMBER_MAX + 1];
 	uint64_t succeeded_ms;
 	struct log_limiter log_limiter;
@@ -66,8 +67,13 @@ add_row(struct map_keeper *keeper, const struct frame_entry *entry)
 	    info.table->shard == shard &&
 	    memcmp(info.table->deployment_id,
 		keeper->report.info.table->deployment_id,
-		DEPLOYMENT_ID_BYTES) == 0)
-		buffer_append_slice(&keeper->rows[shard].bytes, entry->value);
+		DEPLOYMENT_ID_BYTES) == 0) {
+		if (shard_info_is_tombstone(&info))
+			shard_set_add(&keeper->removed, shard);
+		else
+			buffer_append_slice(
+			    &keeper->rows[shard].bytes, entry->value);
+	}
 	shard_info_deinit(&info);
 }
 
@@ -78,6 +84,7 @@ clear_rows(struct map_keeper *keeper)
 		buffer_deinit(&keeper->rows[i].bytes);
 		keeper->rows[i] = (struct stored_row){0};
 	}
+	keeper->removed = (struct shard_set){0};
 }
 
 static enum status
@@ -208,7 +215,7 @@ write_rows(struct map_keeper *keeper, struct error *err)
 		propose_own_row(keeper);
 	for (unsigned i = 1; i <= SHARD_NUMBER_MAX; i++) {
 		if (sharder_state_take_proposal(keeper->state, i, &proposal) &&
-		    is_leader)
+		    is_leader && !shard_set_has(&keeper->removed, i))
 			send_row(keeper, i, &proposal);
 		buffer_deinit(&proposal.bytes);
 	}

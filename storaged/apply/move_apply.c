@@ -87,6 +87,7 @@ export_slots(struct move_shard *shard, const struct move_step *step)
 	    .target = step->target,
 	    .epoch = epoch + 1,
 	    .bytes_per_s = step->bytes_per_s,
+	    .released_ms = shard->state.released_ms,
 	    .slots = step->slots};
 	enter(shard, MOVE_EXPORTING);
 	change_slots(shard, SLOTS_EXPORTING, 0);
@@ -217,6 +218,7 @@ import_slots(
 	    .source = step->source,
 	    .target = step->target,
 	    .epoch = step->epoch,
+	    .released_ms = shard->state.released_ms,
 	    .slots = step->slots};
 	enter(shard, MOVE_IMPORTING);
 	change_slots(shard, SLOTS_IMPORTING, step->epoch);
@@ -263,6 +265,7 @@ acquire(struct move_shard *shard, const struct move_step *step)
 	    !move_cursor_is_complete(&shard->cursor) ||
 	    shard->step->evaluation->now_ms < step->released_ms)
 		return refuse(shard, ELEMENTS_STALE_STEP);
+	shard->state.released_ms = step->released_ms;
 	close_import(shard, true);
 	change_slots(shard, SLOTS_SERVED, shard->state.epoch);
 	return STATUS_OK;

@@ -21,7 +21,8 @@ add_row(struct shard_map *map, struct slot_table *own, struct slice row)
 
 	if (shard_info_decode(row, &info, &ignored) != STATUS_OK)
 		return;
-	if (memcmp(info.table->deployment_id, own->deployment_id,
+	if (shard_info_is_tombstone(&info) ||
+	    memcmp(info.table->deployment_id, own->deployment_id,
 		DEPLOYMENT_ID_BYTES) != 0) {
 		shard_info_deinit(&info);
 		return;
