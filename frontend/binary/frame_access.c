@@ -110,9 +110,11 @@ judge(const struct frame_request *request, const struct user *user,
 	switch (request->opcode) {
 	case FRAME_OPCODE_INFO:
 	case FRAME_OPCODE_SHARD:
+	case FRAME_OPCODE_MOVE:
 		return ACCESS_GRANTED;
 	case FRAME_OPCODE_PUBLISH:
 	case FRAME_OPCODE_SLOTS:
+	case FRAME_OPCODE_STEP:
 		*object = slice_of_string(frame_opcode_name(request->opcode));
 		return rights_on_system(user);
 	case FRAME_OPCODE_GET:
@@ -166,6 +168,7 @@ log_changes(
 	if (request->database != SYSTEM_DATABASE ||
 	    request->opcode == FRAME_OPCODE_CHECK ||
 	    request->opcode == FRAME_OPCODE_SLOTS ||
+	    request->opcode == FRAME_OPCODE_STEP ||
 	    !frame_opcode_is_write((uint8_t)request->opcode))
 		return;
 	if (request->opcode != FRAME_OPCODE_BATCH)

@@ -37,6 +37,7 @@ frame_call_class(const struct frame_request *request)
 	case FRAME_OPCODE_PUBLISH:
 		return REQUEST_LOCAL;
 	case FRAME_OPCODE_SHARD:
+	case FRAME_OPCODE_MOVE:
 	case FRAME_OPCODE_GET:
 	case FRAME_OPCODE_STAT:
 	case FRAME_OPCODE_MULTI_GET:
@@ -636,9 +637,12 @@ frame_call_command(const struct frame_request *request, uint8_t database)
 		command.value = request->value;
 		break;
 	case FRAME_OPCODE_SLOTS:
+	case FRAME_OPCODE_STEP:
 		command.op = COMMAND_SLOTS;
 		command.key = slice_of_string(SLOTS_KEY);
-		command.delta = 1;
+		command.delta = request->opcode == FRAME_OPCODE_STEP
+		    ? request->delta
+		    : SLOTS_ASSIGN;
 		command.value = request->value;
 		break;
 	case FRAME_OPCODE_EXPIRE:

@@ -48,6 +48,9 @@ frame_pending_fail(const struct frame_pending *pending, const struct error *err,
 	    .text = slice_of_string(err->text),
 	};
 
+	/* The source must cancel its move, and not wait for an upgrade. */
+	if (pending->opcode == FRAME_OPCODE_STEP && err->code == STATUS_VERSION)
+		failure.status = FRAME_STATUS_INVALID;
 	frame_reply_failure(out, pending->opcode, pending->id, &failure);
 }
 
@@ -113,6 +116,23 @@ reply_applied(const struct frame_pending *pending,
 	frame_reply_list_end(&list);
 }
 
+static void
+explain_refusal(unsigned reason, struct frame_failure *failure)
+{
+	if (reason == ELEMENTS_TOO_LARGE) {
+		failure->status = FRAME_STATUS_BUSY;
+		failure->retry_after_ms = LARGE_RETRY_MS;
+		failure->text = slice_of_string(LARGE_REFUSED_TEXT);
+	} else if (reason == ELEMENTS_STALE_STEP) {
+		failure->status = FRAME_STATUS_CONDITION_FAILED;
+		failure->text = slice_of_string(
+		    "the step does not follow from the state of the move");
+	} else if (reason == ELEMENTS_WRONG_SLOT_TABLE) {
+		failure->text = slice_of_string(
+		    "the request does not fit this shard's slot table");
+	}
+}
+
 void
 frame_pending_reply(const struct frame_pending *pending,
     const struct reply_group *group, struct reply_cursor *cursor,
@@ -155,12 +175,8 @@ frame_pending_reply(const struct frame_pending *pending,
 	}
 	failure.status = failures[group->result].status;
 	failure.text = slice_of_string(failures[group->result].text);
-	if (group->result == GROUP_REFUSED &&
-	    group->reason == ELEMENTS_TOO_LARGE) {
-		failure.status = FRAME_STATUS_BUSY;
-		failure.retry_after_ms = LARGE_RETRY_MS;
-		failure.text = slice_of_string(LARGE_REFUSED_TEXT);
-	}
+	if (group->result == GROUP_REFUSED)
+		explain_refusal(group->reason, &failure);
 	if (group->result == GROUP_WRONG_TYPE) {
 		snprintf(type, sizeof(type),
 		    "the operation does not support the value's type: %s",

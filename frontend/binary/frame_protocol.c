@@ -65,6 +65,7 @@ static const uint8_t operations[] = {
     [FRAME_OPCODE_AUTH] = METRIC_OPERATION_OTHER,
     [FRAME_OPCODE_SHARD] = METRIC_OPERATION_COUNT,
     [FRAME_OPCODE_PUBLISH] = METRIC_OPERATION_COUNT,
+    [FRAME_OPCODE_MOVE] = METRIC_OPERATION_COUNT,
     [FRAME_OPCODE_GET] = METRIC_OPERATION_GET,
     [FRAME_OPCODE_STAT] = METRIC_OPERATION_GET,
     [FRAME_OPCODE_MULTI_GET] = METRIC_OPERATION_GET,
@@ -78,6 +79,7 @@ static const uint8_t operations[] = {
     [FRAME_OPCODE_PERSIST] = METRIC_OPERATION_EXPIRE,
     [FRAME_OPCODE_DELETE_RANGE] = METRIC_OPERATION_DELETE_RANGE,
     [FRAME_OPCODE_SLOTS] = METRIC_OPERATION_OTHER,
+    [FRAME_OPCODE_STEP] = METRIC_OPERATION_OTHER,
     [FRAME_OPCODE_BATCH] = METRIC_OPERATION_BATCH,
 };
 
@@ -156,6 +158,14 @@ end_call(struct frames *frames)
 	}
 }
 
+/* Other shards send these all the time, and they change no data. */
+static bool
+is_between_shards(enum frame_opcode opcode)
+{
+	return opcode == FRAME_OPCODE_SHARD || opcode == FRAME_OPCODE_PUBLISH ||
+	    opcode == FRAME_OPCODE_MOVE;
+}
+
 /* Returns ANSWER_DONE if the request is still to be answered. */
 static enum answer
 check_access(struct session *session, struct frame_call *call)
@@ -207,8 +217,7 @@ frame_answer(struct session *session, struct request *request)
 
 	if (UNLIKELY(
 		session_is_paused(session, request->class == REQUEST_WRITE)) &&
-	    frames->request.opcode != FRAME_OPCODE_SHARD &&
-	    frames->request.opcode != FRAME_OPCODE_PUBLISH)
+	    !is_between_shards(frames->request.opcode))
 		return ANSWER_WAITS;
 	if (UNLIKELY(identity_is_limited(&session->identity) ||
 		frames->request.opcode == FRAME_OPCODE_AUTH ||
@@ -258,7 +267,7 @@ reads_key(const struct frame_request *request)
 {
 	struct command command;
 
-	if (request->opcode == FRAME_OPCODE_SHARD)
+	if (is_between_shards(request->opcode))
 		return false;
 	if (request->key.size == 0 ||
 	    frame_call_class(request) != REQUEST_WRITE)
@@ -403,9 +412,8 @@ frame_describe(struct session *session, const struct request *request,
 	if (buffer_size(request->out) > request->mark &&
 	    reply_status(request) == FRAME_STATUS_MOVED)
 		return false;
-	/* Other shards send these all the time. */
-	if (asked->opcode == FRAME_OPCODE_SHARD ||
-	    asked->opcode == FRAME_OPCODE_PUBLISH)
+	if (is_between_shards(asked->opcode) ||
+	    asked->opcode == FRAME_OPCODE_STEP)
 		return false;
 	if (request->class == REQUEST_WRITE && !request->is_error)
 		trace_words_add_written(words, request);

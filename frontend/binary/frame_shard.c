@@ -7,11 +7,14 @@
 #include "common/command/command.h"
 #include "common/command/system_keys.h"
 #include "common/lsm/view/view_reader.h"
+#include "common/move/move_status.h"
 #include "common/os/clock.h"
+#include "common/shard/move_step.h"
 #include "common/shard/shard_message.h"
 #include "common/shard/shard_report.h"
 #include "common/worker/settings.h"
 #include "frontend/core/messaging/messages.h"
+#include "frontend/core/session/routing.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/store/reads.h"
 #include "frontend/core/store/tcp_store.h"
@@ -20,6 +23,9 @@
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
+
+/* The first key after those under MOVE_KEY_PREFIX. */
+#define MOVE_KEYS_END "move0"
 
 /* Bits of task->count. */
 #define FOUND_KEYS 1u
@@ -162,6 +168,26 @@ answer_shard(struct session *session, const struct frame_call *call)
 	return ANSWER_REPLIED;
 }
 
+/* MOVE */
+
+static enum answer
+answer_move(struct front *front, const struct frame_call *call)
+{
+	const struct frame_request *request = call->request;
+	enum answer answer = ANSWER_REPLIED;
+	struct buffer bytes = {0};
+	struct error err;
+
+	if (move_status_read(front->reader, request->sequence, &bytes, &err) ==
+	    STATUS_OK)
+		frame_reply_bytes(call->out, FRAME_OPCODE_MOVE, request->id,
+		    buffer_slice(&bytes));
+	else
+		answer = fail_read(call, &err);
+	buffer_deinit(&bytes);
+	return answer;
+}
+
 /* PUBLISH */
 
 static enum answer
@@ -232,16 +258,49 @@ check_slots(const struct slot_table *old, const struct frame_call *call)
 	    "the store is already another shard, or in another deployment");
 }
 
-static bool
-writes_slot_table(const struct frame_request *write, bool has_table)
+static enum answer
+check_step(struct front *front, const struct frame_call *call)
 {
+	const struct command command =
+	    frame_call_command(call->request, SYSTEM_DATABASE);
+	struct move_step step;
+	struct error err;
+
+	if (command_check(&command, &err) != STATUS_OK)
+		return refuse_request(call, FRAME_STATUS_INVALID, err.text);
+	if (command.delta == SLOTS_ASSIGN || !move_step_decode(&command, &step))
+		return refuse_request(
+		    call, FRAME_STATUS_INVALID, "the step is malformed");
+	/* R19. The step would also give a store the format of shards. */
+	if (!front->shard->is_enabled || !routing_has_joined(front))
+		return refuse_request(call, FRAME_STATUS_UNAVAILABLE,
+		    "the store has not joined a deployment, or the node lacks "
+		    "shards.enabled");
+	return ANSWER_DONE;
+}
+
+static bool
+range_overlaps(
+    const struct frame_request *range, struct slice first, struct slice end)
+{
+	return slice_compare(range->start, end) < 0 &&
+	    (range->end.size == 0 || slice_compare(first, range->end) < 0);
+}
+
+static bool
+writes_shard_state(const struct frame_request *write, bool has_table)
+{
+	struct slice moves = slice_of_string(MOVE_KEY_PREFIX);
 	struct slice key = slice_of_string(SLOTS_KEY);
 
 	if (write->opcode != FRAME_OPCODE_DELETE_RANGE)
 		return write->opcode != FRAME_OPCODE_CHECK &&
-		    slice_equal(write->key, key);
-	return has_table && slice_compare(write->start, key) <= 0 &&
-	    (write->end.size == 0 || slice_compare(key, write->end) < 0);
+		    (slice_equal(write->key, key) ||
+			slice_starts_with(write->key, moves));
+	return has_table &&
+	    (range_overlaps(
+		 write, key, slice_of(SLOTS_KEY, sizeof(SLOTS_KEY))) ||
+		range_overlaps(write, moves, slice_of_string(MOVE_KEYS_END)));
 }
 
 static enum answer
@@ -258,14 +317,17 @@ check_write(struct front *front, const struct frame_call *call)
 	table = view_reader_slots(front->reader);
 	if (request->opcode == FRAME_OPCODE_SLOTS)
 		return check_slots(table, call);
-	is_refused = writes_slot_table(request, table != NULL);
+	if (request->opcode == FRAME_OPCODE_STEP)
+		return check_step(front, call);
+	is_refused = writes_shard_state(request, table != NULL);
 	while (!is_refused && frame_list_next_command(&list, &item))
-		is_refused = writes_slot_table(&item, table != NULL);
+		is_refused = writes_shard_state(&item, table != NULL);
 	if (!is_refused)
 		return ANSWER_DONE;
 	return refuse_request(call, FRAME_STATUS_FORBIDDEN,
 	    "only the operation 'slots' may change the key \"" SLOTS_KEY
-	    "\" of database 255");
+	    "\" of database 255, and only 'step' the keys under "
+	    "\"" MOVE_KEY_PREFIX "\"");
 }
 
 enum answer
@@ -275,6 +337,8 @@ frame_shard_intercept(struct session *session, struct frame_call *call)
 
 	if (opcode == FRAME_OPCODE_SHARD)
 		return answer_shard(session, call);
+	if (opcode == FRAME_OPCODE_MOVE)
+		return answer_move(session->front, call);
 	if (opcode == FRAME_OPCODE_PUBLISH)
 		return check_publish(call);
 	return frame_opcode_is_write((uint8_t)opcode)

@@ -1,6 +1,6 @@
 /*
  * frame_shard - the operations by which shards and kvctl manage a deployment:
- * SHARD, PUBLISH and SLOTS.
+ * SHARD, PUBLISH, MOVE, SLOTS and STEP.
  *
  * Both functions expect that the user's permissions have been checked.
  */
@@ -12,9 +12,9 @@
 struct session;
 
 /*
- * For a request in SYSTEM_DATABASE: answers SHARD, and refuses a malformed
- * PUBLISH and any write that may not change the slot table. Returns ANSWER_DONE
- * for all other requests, which are still to be answered.
+ * For a request in SYSTEM_DATABASE: answers SHARD and MOVE, and refuses a
+ * malformed PUBLISH and any write that may not change the slot table or a move.
+ * Returns ANSWER_DONE for all other requests, which are still to be answered.
  */
 enum answer
 frame_shard_intercept(struct session *session, struct frame_call *call);

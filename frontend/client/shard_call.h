@@ -1,12 +1,14 @@
 /*
- * shard_call - asks a node for the description of its shard.
+ * shard_call - asks a node about its shard, and sends it the steps of a move.
  */
 #ifndef FRONTEND_CLIENT_SHARD_CALL_H
 #define FRONTEND_CLIENT_SHARD_CALL_H
 
 #include "common/shard/shard_report.h"
+#include "frontend/protocol/frame_request.h"
 
 struct client;
+struct command;
 
 /*
  * `flags` may have FRAME_WITH_MAP, FRAME_WITH_EMPTINESS and a consistency.
@@ -16,5 +18,22 @@ struct client;
  */
 enum status shard_call(struct client *client, uint8_t flags,
     struct shard_report *out, struct error *err) MUST_CHECK;
+
+/*
+ * Gets the bytes of move_status_read() for the source with that instance id.
+ * They are borrowed like a reply. `flags` may have a consistency.
+ */
+enum status shard_call_move(struct client *client, uint8_t flags,
+    uint64_t instance_id, struct slice *out, struct error *err) MUST_CHECK;
+
+/* `step` is from move_step_encode(), and may have COMMAND_IF_SEQUENCE. */
+struct frame_request shard_step_request(const struct command *step);
+
+/*
+ * Fails like client_call(). STATUS_CONFLICT: the step is stale, or its
+ * condition does not hold. STATUS_INVALID: a retry would be refused too.
+ */
+enum status shard_call_step(struct client *client, const struct command *step,
+    struct error *err) MUST_CHECK;
 
 #endif

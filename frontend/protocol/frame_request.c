@@ -45,6 +45,7 @@ static const struct shape shapes[256] = {
     [FRAME_OPCODE_SHARD] = {IS_SYSTEM,
 	FRAME_WITH_MAP | FRAME_WITH_EMPTINESS | READ_FLAGS, false},
     [FRAME_OPCODE_PUBLISH] = {IS_SYSTEM | HAS_SEQUENCE | HAS_ECHO, 0, false},
+    [FRAME_OPCODE_MOVE] = {IS_SYSTEM | HAS_SEQUENCE, READ_FLAGS, false},
     [FRAME_OPCODE_GET] = {HAS_KEY,
 	FRAME_WITH_DEADLINES | FRAME_WITH_TYPES | READ_FLAGS, false},
     [FRAME_OPCODE_STAT] = {HAS_KEY, READ_FLAGS, false},
@@ -78,6 +79,8 @@ static const struct shape shapes[256] = {
 	true},
     [FRAME_OPCODE_SLOTS] = {IS_SYSTEM | HAS_SEQUENCE | HAS_VALUE, WRITE_FLAGS,
 	true},
+    [FRAME_OPCODE_STEP] = {IS_SYSTEM | HAS_SEQUENCE | HAS_DELTA | HAS_VALUE,
+	WRITE_FLAGS, true},
     [FRAME_OPCODE_BATCH] = {HAS_LIST, 0, true},
 };
 
@@ -399,7 +402,7 @@ take_command(struct slice *list, struct frame_request *out, struct error *err)
 	if (out->is_local)
 		opcode = FRAME_OPCODE_DELETE_RANGE;
 	if (!frame_opcode_is_write(opcode) || opcode == FRAME_OPCODE_BATCH ||
-	    opcode == FRAME_OPCODE_SLOTS)
+	    (shapes[opcode].fields & IS_SYSTEM) != 0)
 		return refuse(FRAME_STATUS_UNKNOWN_OPCODE, err,
 		    "operation 0x%02x is not allowed in a batch", opcode);
 	out->opcode = (enum frame_opcode)opcode;

@@ -28,7 +28,7 @@ struct frame_request {
 	bool is_local; /* FRAME_LOCAL */
 	uint64_t ttl_ms; /* PUT, EXPIRE */
 	uint64_t sequence; /* PUT, DELETE, INCREMENT with FRAME_IF_SEQUENCE */
-	int64_t delta; /* INCREMENT */
+	int64_t delta; /* INCREMENT; STEP: enum command_slots_step */
 	struct slice key; /* the name of an AUTH */
 	/* PUT; the bytes of a PING, the secret of an AUTH, a WATCH's place */
 	struct slice value;
@@ -51,7 +51,7 @@ struct frame_limits {
 void
 frame_request_encode(struct buffer *out, const struct frame_request *request);
 
-/* Append one key, or one write (not a BATCH or SLOTS), to a list. */
+/* Append one key, or one write (not a BATCH, SLOTS or STEP), to a list. */
 void frame_list_add_key(struct buffer *list, struct slice key);
 void frame_list_add_command(
     struct buffer *list, const struct frame_request *request);
@@ -76,7 +76,7 @@ bool frame_list_next_command(struct slice *list, struct frame_request *out);
 enum consistency frame_request_consistency(const struct frame_request *request);
 uint8_t frame_consistency_flag(enum consistency consistency);
 
-/* True for the operations that a batch may have, BATCH and SLOTS. */
+/* True for the operations that a batch may have, BATCH, SLOTS and STEP. */
 bool frame_opcode_is_write(uint8_t opcode);
 
 #endif

@@ -13,6 +13,7 @@
 #include "storaged/apply/apply.h"
 #include "storaged/apply/evaluate_private.h"
 #include "storaged/apply/held_value.h"
+#include "storaged/apply/ownership.h"
 #include "storaged/apply/write_set.h"
 
 /* More than a group's head and failure take, old values not included. */

@@ -309,6 +309,7 @@ run_frame(
 	/* These need a real worker, so the door answers as 0.4.0 does. */
 	if (frame->opcode == FRAME_OPCODE_EXPORT ||
 	    frame->opcode == FRAME_OPCODE_SHARD ||
+	    frame->opcode == FRAME_OPCODE_MOVE ||
 	    frame->opcode == FRAME_OPCODE_PUBLISH) {
 		failure.status = FRAME_STATUS_UNKNOWN_OPCODE;
 		error_set(&err, STATUS_INVALID, "operation 0x%02x is not known",
