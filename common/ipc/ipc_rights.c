@@ -15,6 +15,7 @@ ipc_rights_is_common(const struct ipc_message *request)
 	case IPC_STATUS:
 	case IPC_SCRIPT:
 	case IPC_DAMAGE:
+	case IPC_HOLD:
 		return true;
 	case IPC_CLUSTER:
 		return cluster_request_decode(

@@ -117,6 +117,9 @@ on_request(void *context, struct ipc_request *request, enum ipc_type type,
 	case IPC_WRITE:
 		writes_add(service->writes, request, payload);
 		break;
+	case IPC_HOLD:
+		writes_hold(service->writes, request, payload);
+		break;
 	case IPC_READ:
 		reads_add(service->reads, request, payload);
 		break;

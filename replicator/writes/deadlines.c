@@ -1,6 +1,7 @@
 #include "replicator/writes/deadlines.h"
 
 #include "common/command/batch.h"
+#include "common/shard/move_step.h"
 #include "common/types/field_change.h"
 #include "common/types/hash_fields.h"
 
@@ -62,10 +63,25 @@ note_fields(struct deadlines *deadlines, const struct note_time *time,
 	}
 }
 
+static void
+note_piece(struct deadlines *deadlines, const struct note_time *time,
+    const struct command *command)
+{
+	struct move_entry entry;
+	struct move_step step;
+
+	if (!move_step_decode(command, &step))
+		return;
+	while (
+	    step.entries.size > 0 && move_entry_decode(&step.entries, &entry))
+		note_deadline(deadlines, time, entry.deadline_ms);
+}
+
 bool
 deadlines_may_be_in(const struct batch *batch)
 {
-	return batch->expires || (batch->features & FEATURE_FIELD_EXPIRY) != 0;
+	return batch->expires ||
+	    (batch->features & (FEATURE_FIELD_EXPIRY | FEATURE_SHARDS)) != 0;
 }
 
 void
@@ -88,6 +104,9 @@ deadlines_note(struct deadlines *deadlines, const struct batch *batch,
 				(is_relative ? wall_ms : 0));
 		if (command.op == COMMAND_ELEMENTS)
 			note_fields(deadlines, &time, command.value);
+		else if (command.op == COMMAND_SLOTS &&
+		    command.delta == SLOTS_PIECE)
+			note_piece(deadlines, &time, &command);
 	}
 }
 

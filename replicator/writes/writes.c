@@ -11,6 +11,7 @@
 #include "common/ipc/ipc_server.h"
 #include "common/ipc/script_batch.h"
 #include "common/ipc/lease_page.h"
+#include "common/ipc/write_hold.h"
 #include "common/loop/loop.h"
 #include "common/os/clock.h"
 #include "replicator/node/replicator.h"
@@ -54,6 +55,7 @@
  */
 enum write_state {
 	WRITE_WAITING,
+	WRITE_HELD, /* until the hold of a move ends: then WAITING */
 	WRITE_RUNNING, /* its scripts do, here: it is to be PROPOSED then */
 	WRITE_PROPOSED,
 	WRITE_FORWARDED,
@@ -87,6 +89,8 @@ struct writes {
 	struct proposals *proposals;
 	struct scripts *scripts;
 	uint64_t applied_index; /* here */
+	struct write_hold *hold;
+	uint64_t hold_index; /* of the last write before it; 0: not known yet */
 	struct writers writers;
 	struct admission admission; /* as of the last tick */
 	struct write_list all; /* oldest first */
@@ -106,6 +110,7 @@ struct writes {
 
 static void on_tick(void *context);
 static void work_run(void *context);
+static void on_hold_end(void *context);
 static void
 on_proposal_done(void *context, struct proposal *proposal, enum status status);
 
@@ -145,6 +150,7 @@ writes_create(struct loop *loop, const struct writes_options *options)
 	writes->options.scripts.on_change = wake;
 	writes->options.scripts.context = writes;
 	writes->scripts = scripts_create(loop, &writes->options.scripts);
+	writes->hold = write_hold_create(loop, on_hold_end, writes);
 	TAILQ_INIT(&writes->all);
 	TAILQ_INIT(&writes->free);
 	for (size_t i = 0; i < IPC_REQUESTS_MAX; i++)
@@ -197,7 +203,11 @@ insert(struct writes *writes, struct write *write, const struct batch *batch,
 	writes->bytes[WRITE_WAITING] += bytes.size;
 	TAILQ_INSERT_TAIL(&writes->all, write, link);
 	write->may_set_deadlines = deadlines_may_be_in(batch);
-	run_scripts(writes, write, batch);
+	if (UNLIKELY(write_hold_is_on(writes->hold)) &&
+	    write_hold_delays(batch))
+		move(writes, write, WRITE_HELD);
+	else
+		run_scripts(writes, write, batch);
 }
 
 static void
@@ -451,6 +461,51 @@ forget(struct writes *writes, enum write_state state)
 	}
 }
 
+/* The hold of a move */
+
+static void
+on_hold_end(void *context)
+{
+	struct writes *writes = context;
+	struct error ignored;
+	struct write *write;
+	struct batch batch;
+
+	TAILQ_FOREACH(write, &writes->all, link) {
+		if (write->state != WRITE_HELD)
+			continue;
+		move(writes, write, WRITE_WAITING);
+		if (batch_decode(write->batch, &batch, &ignored) == STATUS_OK)
+			run_scripts(writes, write, &batch);
+	}
+	wake(writes);
+}
+
+void
+writes_hold(
+    struct writes *writes, struct ipc_request *request, struct slice payload)
+{
+	writes->hold_index = 0;
+	write_hold_add(writes->hold, request, payload);
+	wake(writes);
+}
+
+/* The writes that arrived before the hold still go into the log. */
+static void
+confirm_hold(struct writes *writes, uint64_t last_index)
+{
+	if (writes->bytes[WRITE_WAITING] + writes->bytes[WRITE_RUNNING] +
+		writes->bytes[WRITE_PROPOSED] >
+	    0)
+		return;
+	if (writes->hold_index == 0) {
+		writes->hold_index = last_index;
+		writes->options.on_await(writes->options.context);
+	}
+	if (writes->applied_index >= writes->hold_index)
+		write_hold_confirm(writes->hold);
+}
+
 /* Into the log */
 
 static void
@@ -488,7 +543,8 @@ writes_on_index(struct writes *writes, uint64_t index)
 bool
 writes_await_index(const struct writes *writes)
 {
-	return writes->bytes[WRITE_RUNNING] > 0;
+	return writes->bytes[WRITE_RUNNING] > 0 ||
+	    write_hold_is_pending(writes->hold);
 }
 
 /* Whether others are to wait for them. */
@@ -627,8 +683,11 @@ work_run(void *context)
 	replicator_status(writes->options.replicator, &status);
 	if (status.role == REPLICATOR_LEADER) {
 		propose(writes);
+		if (UNLIKELY(write_hold_is_pending(writes->hold)))
+			confirm_hold(writes, status.last_index);
 		return;
 	}
+	write_hold_end(writes->hold);
 	if (writes->bytes[WRITE_RUNNING] > 0)
 		forget_scripts(writes);
 	forget(writes, WRITE_WAITING);
@@ -758,6 +817,8 @@ writes_close(struct writes *writes)
 	/* All proposals have ended. */
 	forget_scripts(writes);
 	forget(writes, WRITE_WAITING);
+	forget(writes, WRITE_HELD);
+	write_hold_close(writes->hold);
 	for (size_t i = 0; i < IPC_REQUESTS_MAX; i++)
 		buffer_deinit(&writes->places[i].reply);
 	proposals_close(writes->proposals);

@@ -72,6 +72,10 @@ writes_create(struct loop *loop, const struct writes_options *options);
 void writes_add(
     struct writes *writes, struct ipc_request *request, struct slice payload);
 
+/* A HOLD (common/ipc/write_hold.h). Only the leader grants it. */
+void writes_hold(
+    struct writes *writes, struct ipc_request *request, struct slice payload);
+
 /* Batches that another node has forwarded: the body of a FORWARD. */
 void writes_receive(struct writes *writes, struct slice body);
 
@@ -100,7 +104,7 @@ writes_on_bundle(struct writes *writes, uint64_t term, struct slice bundle);
 /* This node's storaged has applied so much of the log. */
 void writes_on_index(struct writes *writes, uint64_t index);
 
-/* Whether scripts wait for that. */
+/* Whether scripts or a hold wait for that. */
 bool writes_await_index(const struct writes *writes);
 
 /* Returns the format features of the applied part of the log. */

@@ -12,6 +12,7 @@
 #include "common/command/features.h"
 #include "common/ipc/adopt_message.h"
 #include "common/ipc/ipc_server.h"
+#include "common/ipc/write_hold.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/control.h"
@@ -46,6 +47,12 @@ struct service {
 	struct ipc_request *writes[GROUP_MAX];
 	struct engine_request requests[GROUP_MAX];
 	size_t write_count;
+	struct write_hold *hold;
+	struct held_write {
+		struct ipc_request *request;
+		struct slice payload;
+	} held[GROUP_MAX];
+	size_t held_count;
 	struct waiting {
 		struct ipc_request *request;
 		uint64_t sequence; /* to be in tables */
@@ -176,6 +183,48 @@ add_write(
 	    .reply = reply,
 	};
 	service->writes[service->write_count++] = request;
+}
+
+/* Returns false unless the write waits for the end of a hold. */
+static bool
+hold_write(
+    struct service *service, struct ipc_request *request, struct slice payload)
+{
+	struct error ignored;
+	struct batch batch;
+
+	if (LIKELY(!write_hold_is_on(service->hold)) ||
+	    batch_decode(payload, &batch, &ignored) != STATUS_OK ||
+	    !write_hold_delays(&batch))
+		return false;
+	CHECK(service->held_count < GROUP_MAX);
+	service->held[service->held_count++] =
+	    (struct held_write){request, payload};
+	return true;
+}
+
+static void
+on_hold_end(void *context)
+{
+	struct service *service = context;
+
+	for (size_t i = 0; i < service->held_count; i++)
+		add_write(service, service->held[i].request,
+		    service->held[i].payload);
+	service->held_count = 0;
+	on_turn_end(service);
+}
+
+static void
+add_hold(
+    struct service *service, struct ipc_request *request, struct slice payload)
+{
+	write_hold_add(service->hold, request, payload);
+	if (!write_hold_is_pending(service->hold))
+		return;
+	loop_timer_stop(service->delay);
+	write_group(service);
+	write_hold_confirm(service->hold);
 }
 
 /* True if it has been answered. */
@@ -389,10 +438,16 @@ on_request(void *context, struct ipc_request *request, enum ipc_type type,
 	switch (type) {
 	case IPC_WRITE:
 	case IPC_APPLY:
-		if (service->replicated == (type == IPC_APPLY))
-			add_write(service, request, payload);
-		else
+		if (service->replicated != (type == IPC_APPLY))
 			refuse(service, request);
+		else if (!hold_write(service, request, payload))
+			add_write(service, request, payload);
+		break;
+	case IPC_HOLD:
+		if (service->replicated)
+			refuse(service, request);
+		else
+			add_hold(service, request, payload);
 		break;
 	case IPC_STATE:
 		/* Also of a store that stands alone: see supervisor/plan.h. */
@@ -553,6 +608,7 @@ start(struct service *service, const struct engine_options *options,
 		return err->code;
 	service->tick = loop_timer_create(loop, on_tick, service);
 	service->delay = loop_timer_create(loop, on_delay, service);
+	service->hold = write_hold_create(loop, on_hold_end, service);
 	watch_engine(service);
 	loop_timer_start(service->tick, TICK_MS);
 	return ipc_server_create(loop, &server, &service->server, err);
@@ -653,6 +709,7 @@ service_close(struct service *service)
 	if (service == NULL)
 		return;
 	ipc_server_close(service->server);
+	write_hold_close(service->hold);
 	loop_timer_close(service->tick);
 	loop_timer_close(service->delay);
 	loop_watch_close(service->watch);

@@ -1,5 +1,6 @@
 /* The time of the next expiry, among the deadlines that were noted. */
 #include "common/command/batch.h"
+#include "common/shard/move_step.h"
 #include "common/types/field_change.h"
 #include "common/types/hash_fields.h"
 #include "replicator/writes/deadlines.h"
@@ -119,6 +120,25 @@ the_deadlines_of_hash_fields_count(void)
 	expect_soon_after(&deadlines, 1300);
 }
 
+static void
+the_deadlines_of_imported_keys_count(void)
+{
+	struct move_step piece = {
+	    .kind = SLOTS_PIECE, .id = {1, 1}, .after = {.start = 1}};
+	struct deadlines deadlines = {.passed = 0};
+	struct buffer entries = {0};
+	struct buffer bytes = {0};
+
+	move_entry_encode(&(struct move_entry){.key = slice_of("k", 1),
+			      .deadline_ms = WALL_MS + 300},
+	    &entries);
+	piece.entries = buffer_slice(&entries);
+	note_command(&deadlines, move_step_encode(&piece, &bytes), 1000);
+	expect_soon_after(&deadlines, 1300);
+	buffer_deinit(&entries);
+	buffer_deinit(&bytes);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -126,6 +146,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(each_is_told_soon_after_its_end),
 	    SUITE_CASE(far_ones_and_past_ones_are_none),
 	    SUITE_CASE(the_deadlines_of_hash_fields_count),
+	    SUITE_CASE(the_deadlines_of_imported_keys_count),
 	};
 
 	return suite_run("deadlines", cases, SUITE_COUNT(cases), argc, argv);
