@@ -52,15 +52,27 @@ shard_map_put(struct shard_map *map, struct shard_info *info)
 	*info = (struct shard_info){0};
 }
 
+/* Returns the shard to which a move has released the range, or NULL. */
+static const struct shard_info *
+find_successor(const struct shard_map *map, const struct slot_table *table,
+    const struct slot_range *range)
+{
+	return map->follows_handovers
+	    ? shard_map_find(map, slot_table_successor(table, range->first))
+	    : NULL;
+}
+
 /* Returns a run from `slot` on in which no shard's range starts or ends. */
 static struct slot_run
 find_uniform_run(const struct shard_map *map, int slot)
 {
 	struct slot_run run = {.first = slot, .last = KEY_SLOTS - 1};
+	const struct shard_info *importer = NULL;
 
 	for (size_t i = 0; i < map->count; i++) {
 		const struct slot_table *table = map->shards[i].table;
 		const struct slot_range *range = slot_table_seek(table, slot);
+		const struct shard_info *successor;
 		bool is_served;
 
 		if (range == NULL)
@@ -72,19 +84,26 @@ find_uniform_run(const struct shard_map *map, int slot)
 		}
 		if (range->last < run.last)
 			run.last = range->last;
+		successor = find_successor(map, table, range);
+		if (slot_state_is_import(range->state))
+			importer = &map->shards[i];
 		/* An open or a dropped import has changed no owner. */
 		if (slot_state_is_import(range->state) ||
-		    range->state == SLOTS_PURGING)
+		    (range->state == SLOTS_PURGING && successor == NULL))
 			continue;
 		is_served = slot_state_is_served(range->state);
 		if (range->epoch > run.epoch ||
 		    (range->epoch == run.epoch && !is_served)) {
 			run.epoch = range->epoch;
-			run.owner = is_served ? &map->shards[i] : NULL;
+			run.owner = is_served ? &map->shards[i] : successor;
 		}
 	}
-	if (run.owner == NULL)
-		run.epoch = 0;
+	if (run.owner != NULL)
+		return run;
+	/* The source has purged the slots, and the target's row is older. */
+	if (map->follows_handovers)
+		run.owner = importer;
+	run.epoch = 0;
 	return run;
 }
 

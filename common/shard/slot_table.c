@@ -249,6 +249,33 @@ slot_table_equal(const struct slot_table *a, const struct slot_table *b)
 	return is_equal;
 }
 
+static uint64_t
+served_epoch(const struct slot_table *table, int slot)
+{
+	return slot_table_serves(table, slot)
+	    ? slot_table_seek(table, slot)->epoch
+	    : 0;
+}
+
+bool
+slot_table_same_owner(
+    const struct slot_table *a, const struct slot_table *b, int slot)
+{
+	const struct slot_table *both[] = {a, b};
+
+	if (slot >= 0 && slot < KEY_SLOTS)
+		return served_epoch(a, slot) == served_epoch(b, slot);
+	/* Any difference includes the first slot of some range, or of a gap. */
+	for (size_t i = 0; i < 2; i++)
+		for (size_t k = 0; k < both[i]->range_count; k++) {
+			int first = both[i]->ranges[k].first;
+
+			if (served_epoch(a, first) != served_epoch(b, first))
+				return false;
+		}
+	return memcmp(a->served, b->served, sizeof(a->served)) == 0;
+}
+
 /* `before` is the previous range, or NULL. */
 static bool
 take_range(struct slice *input, const struct slot_range *before,

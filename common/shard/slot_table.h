@@ -153,6 +153,13 @@ slot_table_seek(const struct slot_table *table, int slot);
 /* Either table may be NULL. */
 bool slot_table_equal(const struct slot_table *a, const struct slot_table *b);
 
+/*
+ * Returns true if both tables serve a hash slot in the same epoch, or neither
+ * serves it. Any other value of slot.h stands for all hash slots.
+ */
+bool slot_table_same_owner(
+    const struct slot_table *a, const struct slot_table *b, int slot);
+
 void slot_table_encode(const struct slot_table *table, struct buffer *out);
 
 /* INVALID if the bytes are malformed, VERSION if a later release wrote them. */

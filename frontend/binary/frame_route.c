@@ -51,7 +51,12 @@ static void
 find_run(const struct shard_map *map, const struct shard_info *owner,
     struct frame_redirect *redirect)
 {
-	int first = slot_table_seek(owner->table, redirect->slot)->first;
+	const struct slot_range *range =
+	    slot_table_seek(owner->table, redirect->slot);
+	/* The row of a move's target may still lack the slot. */
+	int first = range != NULL && range->first < redirect->slot
+	    ? range->first
+	    : redirect->slot;
 	struct slot_run run = shard_map_run(map, first);
 
 	while (run.last < redirect->slot)

@@ -30,6 +30,7 @@ struct prefix_delete {
 	struct buffer start; /* of the next page */
 	struct buffer end;
 	uint8_t database;
+	int hash_slot; /* of the prefix: common/shard/slot.h */
 	bool is_last; /* the last page was read */
 	uint64_t count;
 	/* Once started: */
@@ -53,6 +54,7 @@ prefix_delete_create(uint8_t database, struct slice prefix)
 	struct prefix_delete *deletion = mem_new(sizeof(*deletion));
 
 	deletion->database = database;
+	deletion->hash_slot = slot_of_prefix(database, prefix);
 	buffer_append_slice(&deletion->start, prefix);
 	buffer_append_prefix_end(&deletion->end, prefix);
 	return deletion;
@@ -230,10 +232,16 @@ submit_page(struct prefix_delete *deletion, const struct view_scan_page *page,
 
 /* Epochs are compared too, because a slot may have left and returned. */
 static bool
-has_same_slots(const struct slot_table *old, const struct slot_table *now)
+has_same_slots(
+    const struct prefix_delete *deletion, const struct slot_table *now)
 {
-	return old == now || slot_table_equal(old, now) ||
-	    (old == NULL && now->is_whole);
+	const struct slot_table *old = deletion->slots;
+
+	if (old == now || deletion->database != 0)
+		return true;
+	if (old == NULL || now == NULL)
+		return old == NULL && now->is_whole;
+	return slot_table_same_owner(old, now, deletion->hash_slot);
 }
 
 /* Deletes the next page of the current keys. */
@@ -247,7 +255,7 @@ delete_page(struct prefix_delete *deletion, struct error *err)
 
 	if (view_reader_refresh(view, err) != STATUS_OK)
 		return err->code;
-	if (!has_same_slots(deletion->slots, view_reader_slots(view)))
+	if (!has_same_slots(deletion, view_reader_slots(view)))
 		return error_set(err, STATUS_MOVED, SLOTS_CHANGED_TEXT);
 	if (read_page(deletion, deletion->reader, &scan, &page, err) !=
 	    STATUS_OK)

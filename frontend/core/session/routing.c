@@ -1,10 +1,19 @@
 #include "frontend/core/session/routing.h"
 
+#include "common/base/arithmetic.h"
+#include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/session/session_reads.h"
 #include "frontend/core/store/reads.h"
 #include "frontend/core/worker/front_shard.h"
+
+/* How often the table is read for waiting requests, and their time checked. */
+#define WAIT_POLL_MS 2u
+#define WAIT_WAKE_MS 100u
+
+/* After a move, the sharder needs two of its polls to find the new owner. */
+#define UNOWNED_WAIT_MS 2000u
 
 /*
  * Returns true if the store may serve keys. A restored or empty store may have
@@ -93,6 +102,79 @@ refuse_slot(int slot, struct error *err)
 	return ROUTING_REFUSED;
 }
 
+static void
+on_wait_timer(void *context)
+{
+	struct front *front = context;
+	struct front_shard *shard = front->shard;
+	struct error ignored;
+
+	front->is_fresh = false;
+	if (front_refresh(front, &ignored) == STATUS_OK &&
+	    view_reader_shards_version(front->reader) == shard->wait_version &&
+	    loop_now_ms(front->loop) < shard->wake_ms) {
+		loop_timer_start(shard->wait_timer, WAIT_POLL_MS);
+		return;
+	}
+	front->needs_room = true;
+	session_on_room(front);
+}
+
+/* Returns false if the request has already waited for `limit_ms`. */
+static bool
+wait_for_owner(
+    struct session *session, const struct request *request, uint64_t limit_ms)
+{
+	uint64_t received = stream_received_bytes(session->stream);
+	struct front *front = session->front;
+	struct front_shard *shard = front->shard;
+	uint64_t now_ms = loop_now_ms(front->loop);
+
+	if (received - request->input.size >= session->owner_wait_end) {
+		session->owner_wait_ms = now_ms;
+		session->owner_wait_end = received;
+	}
+	if (now_ms >= session->owner_wait_ms + limit_ms)
+		return false;
+	if (shard->wait_timer == NULL)
+		shard->wait_timer =
+		    loop_timer_create(front->loop, on_wait_timer, front);
+	if (!loop_timer_is_running(shard->wait_timer)) {
+		shard->wait_version = view_reader_shards_version(front->reader);
+		shard->wake_ms = now_ms + WAIT_WAKE_MS;
+		loop_timer_start(shard->wait_timer, WAIT_POLL_MS);
+	}
+	return true;
+}
+
+/* For a hash slot that this shard does not serve. */
+static enum routing_verdict
+route_foreign(struct session *session, const struct request *request, int slot,
+    struct error *err)
+{
+	struct front *front = session->front;
+	const struct slot_table *table = view_reader_slots(front->reader);
+	const struct shard_info *owner =
+	    shard_map_owner(front_shard_map(front), slot);
+	bool is_coming = slot_table_must_wait(table, slot) ||
+	    (owner != NULL && owner->table->shard == table->shard);
+	uint64_t limit_ms = front->limits.park_ms;
+
+	if (!is_coming &&
+	    (owner != NULL || slot_table_state(table, slot) != SLOTS_ABSENT))
+		return refuse_slot(slot, err);
+	if (wait_for_owner(session, request,
+		is_coming ? limit_ms : u64_min(limit_ms, UNOWNED_WAIT_MS)))
+		return ROUTING_WAITS;
+	if (!is_coming)
+		return refuse_slot(slot, err);
+	error_set(err, STATUS_UNAVAILABLE,
+	    "slot %d is moving to this shard, and its source has not handed it "
+	    "over in time; see 'kvctl shard status'",
+	    slot);
+	return ROUTING_REFUSED;
+}
+
 /* A refusal rests on the current table, not on the last one that was read. */
 static __attribute__((noinline)) enum routing_verdict
 check_again(struct session *session, const struct request *request, int slot,
@@ -116,7 +198,11 @@ check_again(struct session *session, const struct request *request, int slot,
 	table = view_reader_slots(front->reader);
 	if (!has_joined(front->shard, table))
 		return refuse_unjoined(table, err);
-	return serves(table, slot) ? ROUTING_HERE : refuse_slot(slot, err);
+	if (serves(table, slot))
+		return ROUTING_HERE;
+	return slot >= 0 && slot < KEY_SLOTS
+	    ? route_foreign(session, request, slot, err)
+	    : refuse_slot(slot, err);
 }
 
 bool

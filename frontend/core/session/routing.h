@@ -5,6 +5,9 @@
  * client's permissions: a client that may not run a request learns no address.
  * The slot table may be a second old. The store checks every key again, so
  * that costs a late redirect at worst (common/shard/README.md).
+ *
+ * A request waits while a move hands its slot over to this shard, for at most
+ * limits.park_timeout. It also waits briefly if the map has no owner.
  */
 #ifndef FRONTEND_CORE_SESSION_ROUTING_H
 #define FRONTEND_CORE_SESSION_ROUTING_H

@@ -215,6 +215,12 @@ struct session {
 	struct session_replies replies;
 	struct read_permit permit;
 	struct cold_wait cold;
+	/*
+	 * Requests that begin before stream offset `owner_wait_end` wait for the
+	 * owner of their slot since `owner_wait_ms` (routing.h).
+	 */
+	uint64_t owner_wait_ms;
+	uint64_t owner_wait_end;
 	/* BUSY */
 	struct request request;
 	uint64_t arrived_ns;

@@ -3,6 +3,7 @@
 #include "common/base/check.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/net/stream.h"
+#include "common/shard/slot_table.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/session/chunk_upgrade.h"
 #include "frontend/core/session/collection_version.h"
@@ -88,6 +89,19 @@ session_lacks_majority(const struct session *session)
 		reads_is_isolated(reads));
 }
 
+/* Returns true if a move may release slots before the open batch is applied. */
+static bool
+may_lose_slots(struct front *front)
+{
+	const struct slot_table *table;
+	struct error ignored;
+
+	if (front_refresh(front, &ignored) != STATUS_OK)
+		return true;
+	table = view_reader_slots(front->reader);
+	return table != NULL && slot_table_has(table, SLOTS_EXPORTING);
+}
+
 /*
  * Answers a read from the open batch, if that batch holds all the session's
  * pending writes and determines the values of the keys. The read takes effect
@@ -106,7 +120,9 @@ answer_from_writes(struct session *session, struct request *request)
 	if (batch == NULL || request->class != REQUEST_READ ||
 	    request->operation != METRIC_OPERATION_GET ||
 	    session->protocol->metric != METRIC_PROTOCOL_RESP ||
-	    !batch_builder_is_answerable(batch))
+	    !batch_builder_is_answerable(batch) ||
+	    (UNLIKELY(session->front->is_sharded) &&
+		may_lose_slots(session->front)))
 		return false;
 	request->batch = batch;
 	if (session->protocol->answer(session, request) != ANSWER_REPLIED)

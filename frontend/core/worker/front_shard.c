@@ -1,6 +1,7 @@
 #include "frontend/core/worker/front_shard.h"
 
 #include "common/base/mem.h"
+#include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/metrics/metrics.h"
 #include "common/worker/settings.h"
@@ -36,6 +37,7 @@ front_shard_close(struct front *front)
 {
 	if (front->shard == NULL)
 		return;
+	loop_timer_close(front->shard->wait_timer);
 	stored_map_deinit(&front->shard->stored);
 	own_nodes_close(front->shard->nodes);
 	mem_free(front->shard);
@@ -63,6 +65,7 @@ front_shard_map(struct front *front)
 
 	(void)!stored_map_update(
 	    &front->shard->stored, front->reader, &ignored);
+	front->shard->stored.map.follows_handovers = true;
 	return &front->shard->stored.map;
 }
 

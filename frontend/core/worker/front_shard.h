@@ -12,6 +12,7 @@
 #include "frontend/core/store/stored_map.h"
 
 struct front;
+struct loop_timer;
 struct own_nodes;
 
 struct front_shard {
@@ -19,6 +20,11 @@ struct front_shard {
 	uint64_t instance_id; /* 0 until it is known */
 	struct stored_map stored;
 	struct own_nodes *nodes;
+	/* For the requests that wait for the owner of their slot (routing.c): */
+	struct loop_timer *wait_timer; /* NULL before the first one */
+	uint64_t
+	    wait_version; /* of the table and the map that they have seen */
+	uint64_t wake_ms; /* at the latest */
 };
 
 /* Sets front->shard and front->is_sharded. */
@@ -33,7 +39,8 @@ uint64_t front_shard_instance_id(struct front *front);
 
 /*
  * Returns the map as of the reader's last refresh, or the previous map if the
- * store cannot be read. It is borrowed until the next call.
+ * store cannot be read. It follows handovers, and is borrowed until the next
+ * call.
  */
 const struct shard_map *front_shard_map(struct front *front);
 

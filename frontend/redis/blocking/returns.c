@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/command/batch.h"
 #include "common/loop/loop.h"
+#include "common/metrics/metrics.h"
 #include "common/types/elements.h"
 #include "common/types/ordered_change.h"
 #include "frontend/core/worker/front.h"
@@ -25,6 +26,7 @@ struct returned {
 	struct arena memory; /* for what follows */
 	struct command commands[2];
 	unsigned count;
+	uint32_t element_count; /* that are in no key until it is applied */
 	TAILQ_ENTRY(returned) link;
 };
 
@@ -68,9 +70,15 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 {
 	struct returned *returned = (struct returned *)waiter;
 	struct returns *returns = returned->returns;
+	bool is_moved = result->outcome == WRITE_NOT_APPLIED &&
+	    result->status == STATUS_MOVED;
 
 	TAILQ_REMOVE(&returns->sent, returned, link);
-	if (result->outcome != WRITE_NOT_APPLIED) {
+	/* A move has given the key to another shard. */
+	if (is_moved)
+		metrics_add(
+		    METRIC_MOVE_LOST_ELEMENTS, 0, 0, returned->element_count);
+	if (result->outcome != WRITE_NOT_APPLIED || is_moved) {
 		returned_free(returned);
 		return;
 	}
@@ -127,6 +135,7 @@ returns_add(struct returns *returns, uint8_t database, struct slice key,
 	struct element *elements =
 	    mem_new_array(taken.count, sizeof(*elements));
 	struct buffer list = {0};
+	uint32_t listed = 0;
 	uint32_t count = 0;
 	size_t size = 0;
 
@@ -136,15 +145,18 @@ returns_add(struct returns *returns, uint8_t database, struct slice key,
 	/* Push in reverse order: the last element popped was the innermost. */
 	while (count-- > 0) {
 		const struct element *element = &elements[count];
+		struct returned *returned;
 
+		listed++;
 		size += element_size(taken.type, element);
 		ordered_add(&list, taken.type, element->member, element->value);
 		if (size < LIST_BYTES && count > 0)
 			continue;
-		(void)add_command(
-		    begin(returns), database, key, buffer_slice(&list));
+		returned = begin(returns);
+		returned->element_count = listed;
+		(void)add_command(returned, database, key, buffer_slice(&list));
 		begin_list(&list, taken.type, is_end);
-		size = 0;
+		size = listed = 0;
 	}
 	buffer_deinit(&list);
 	mem_free(elements);

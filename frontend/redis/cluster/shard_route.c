@@ -112,6 +112,15 @@ route_command(struct resp *resp, struct request *request)
 	    : ROUTING_HERE;
 }
 
+/* A GET may then have to wait, which its lookup cannot. */
+static inline bool
+is_importing(const struct front *front)
+{
+	const struct slot_table *table = view_reader_slots(front->reader);
+
+	return table != NULL && slot_table_is_importing(table);
+}
+
 enum routing_verdict
 shard_route(struct resp *resp, struct request *request)
 {
@@ -123,7 +132,8 @@ shard_route(struct resp *resp, struct request *request)
 		return route_command(resp, request);
 	/* A GET from the store is checked by its lookup, only after a miss. */
 	if (request->batch == NULL &&
-	    (call->command->flags & CMD_PREFETCHES) != 0 && key->size > 0)
+	    (call->command->flags & CMD_PREFETCHES) != 0 && key->size > 0 &&
+	    !is_importing(resp->tcp->front))
 		slot = SLOT_LOCAL;
 	else
 		slot = slot_of_key(call->database, *key);

@@ -127,6 +127,29 @@ an_address_cannot_have_a_line_break(void)
 	buffer_deinit(&bytes);
 }
 
+static void
+redirects_follow_a_handover(void)
+{
+	struct shard_map map = {0};
+
+	put(&map, 1, (struct slot_range){0, 99, SLOTS_RELEASED, 1});
+	map.shards[0].table->successor = 2;
+	put(&map, 2, (struct slot_range){100, 199, SLOTS_SERVED, 1});
+	CU_ASSERT_STRING_EQUAL(describe(&map), "99:0 199:2 16383:0 ");
+	map.follows_handovers = true;
+	CU_ASSERT_STRING_EQUAL(describe(&map), "199:2 16383:0 ");
+	slot_table_set(
+	    map.shards[0].table, &(struct slot_range){0, 99, SLOTS_PURGING, 1});
+	CU_ASSERT_STRING_EQUAL(describe(&map), "199:2 16383:0 ");
+	/* The target has already passed some slots on. */
+	put(&map, 3, (struct slot_range){0, 49, SLOTS_SERVED, 3});
+	CU_ASSERT_STRING_EQUAL(describe(&map), "49:3 199:2 16383:0 ");
+	/* An import counts only where no shard serves the slots. */
+	put(&map, 3, (struct slot_range){150, 249, SLOTS_IMPORTING, 2});
+	CU_ASSERT_STRING_EQUAL(describe(&map), "199:2 249:3 16383:0 ");
+	shard_map_deinit(&map);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -134,6 +157,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(the_highest_epoch_wins),
 	    SUITE_CASE(clients_are_sent_to_the_leader_if_it_is_up),
 	    SUITE_CASE(an_address_cannot_have_a_line_break),
+	    SUITE_CASE(redirects_follow_a_handover),
 	};
 
 	return suite_run("shard_map", cases, SUITE_COUNT(cases), argc, argv);

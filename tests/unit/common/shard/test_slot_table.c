@@ -121,6 +121,28 @@ ranges_are_split_and_merged(void)
 	slot_table_close(table);
 }
 
+static void
+only_served_slots_and_their_epochs_are_ownership(void)
+{
+	const struct slot_range served = {0, 99, SLOTS_SERVED, 1};
+	struct slot_table *old = slot_table_create(deployment, 2, 7);
+	struct slot_table *now = slot_table_create(deployment, 2, 7);
+
+	slot_table_set(old, &served);
+	slot_table_set(now, &served);
+	slot_table_set(now, &(struct slot_range){10, 19, SLOTS_EXPORTING, 1});
+	slot_table_set(now, &(struct slot_range){200, 299, SLOTS_IMPORTED, 2});
+	CU_ASSERT_TRUE(slot_table_same_owner(old, now, SLOT_LOCAL));
+	slot_table_set(now, &(struct slot_range){10, 19, SLOTS_RELEASED, 1});
+	CU_ASSERT_FALSE(slot_table_same_owner(old, now, SLOT_LOCAL));
+	slot_table_set(now, &(struct slot_range){10, 19, SLOTS_SERVED, 3});
+	CU_ASSERT_FALSE(slot_table_same_owner(old, now, SLOT_LOCAL));
+	CU_ASSERT_FALSE(slot_table_same_owner(old, now, 19));
+	CU_ASSERT_TRUE(slot_table_same_owner(old, now, 20));
+	slot_table_close(old);
+	slot_table_close(now);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -129,6 +151,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_malformed_table_serves_nothing),
 	    SUITE_CASE(only_shard_1_serves_other_databases),
 	    SUITE_CASE(ranges_are_split_and_merged),
+	    SUITE_CASE(only_served_slots_and_their_epochs_are_ownership),
 	};
 
 	return suite_run("slot_table", cases, SUITE_COUNT(cases), argc, argv);
