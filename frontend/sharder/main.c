@@ -1,12 +1,14 @@
 /*
- * sharder - keeps the map of shards current, and forwards pub/sub messages.
+ * sharder - keeps the map of shards current, moves slots, and forwards messages.
  *
- * Job         Polls the other shards and stores their rows, on the leader. On
- *             every node it sends the clients' messages to the other shards.
+ * Job         On the leader, it polls the other shards, stores their rows, and
+ *             performs moves. On every node it sends the clients' messages to
+ *             the other shards.
  * Peers       The TCP workers, on RUNTIME/sharder.bus and RUNTIME/tcp-0.sock.
+ *             During a move, the write sink on RUNTIME/sink-0.sock.
  *             The TCP ports of the other shards, as an ordinary user.
  * Privileges  It may connect to other hosts (common/worker/sandbox.h).
- * Files       It reads a password and a CA, and writes only its metrics.
+ * Files       It reads a password, a CA and the store, and writes its metrics.
  * Signals     SIGTERM requests a restart; SIGINT and SIGHUP are ignored.
  * Exit codes  sysexits: 0 after STOP. It first forwards the queued messages,
  *             for up to STOP_MS.

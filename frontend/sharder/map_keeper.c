@@ -16,6 +16,7 @@
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
+#include "frontend/sharder/move_runner.h"
 #include "frontend/sharder/row_update.h"
 #include "frontend/sharder/shard_link.h"
 #include "frontend/sharder/sharder_state.h"
@@ -36,6 +37,9 @@ struct map_keeper {
 	struct stored_row rows[SHARD_NUMBER_MAX + 1];
 	struct shard_set removed; /* the shards with a tombstone */
 	struct shard_link *links[SHARD_NUMBER_MAX + 1];
+	struct move_runner *runner; /* NULL: none runs */
+	uint64_t runner_sequence; /* of the slot table when it started */
+	uint64_t idle_sequence; /* of a slot table that leaves it no work */
 	uint64_t succeeded_ms;
 	struct log_limiter log_limiter;
 };
@@ -152,6 +156,30 @@ start_links(struct map_keeper *keeper, struct error *err)
 			return error_set(err, STATUS_LIMITED,
 			    "cannot start a thread for shard %u", i);
 	}
+	return STATUS_OK;
+}
+
+/* Every move and every purge begins with a change of the slot table. */
+static enum status
+start_runner(struct map_keeper *keeper, struct error *err)
+{
+	const struct shard_report *report = &keeper->report;
+
+	if (keeper->runner != NULL && move_runner_has_ended(keeper->runner)) {
+		if (move_runner_close(keeper->runner))
+			keeper->idle_sequence = keeper->runner_sequence;
+		keeper->runner = NULL;
+	}
+	if (keeper->runner != NULL || !report->is_leader ||
+	    get_own_shard(report) == 0 ||
+	    report->table_sequence == keeper->idle_sequence)
+		return STATUS_OK;
+	keeper->runner_sequence = report->table_sequence;
+	keeper->runner =
+	    move_runner_start(keeper->state, keeper->settings, report);
+	if (keeper->runner == NULL)
+		return error_set(
+		    err, STATUS_LIMITED, "cannot start a thread for moves");
 	return STATUS_OK;
 }
 
@@ -288,7 +316,8 @@ update_map(struct map_keeper *keeper, struct error *err)
 	}
 	if (read_node(keeper, err) != STATUS_OK ||
 	    fence_if_replaced(keeper, err) != STATUS_OK ||
-	    start_links(keeper, err) != STATUS_OK)
+	    start_links(keeper, err) != STATUS_OK ||
+	    start_runner(keeper, err) != STATUS_OK)
 		return err->code;
 	sharder_state_trim(keeper->state);
 	return write_rows(keeper, err);
@@ -321,6 +350,7 @@ run_keeper(void *context)
 	} while (sharder_state_sleep(keeper->state));
 	for (unsigned i = 1; i <= SHARD_NUMBER_MAX; i++)
 		shard_link_close(keeper->links[i]);
+	(void)move_runner_close(keeper->runner);
 	client_close(keeper->client);
 	shard_report_deinit(&keeper->report);
 	clear_rows(keeper);

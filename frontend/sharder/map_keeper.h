@@ -4,7 +4,8 @@
  * It is a client of its own node, at the operator's socket of a TCP worker. It
  * starts a link for each row. On the leader it stores this shard's own row, and
  * those that links propose, each on the condition that the row is unchanged.
- * While the store has not joined a deployment, it does neither.
+ * While the store has not joined a deployment, it does neither. On the leader
+ * it also starts the move runner, whenever the slot table has changed.
  *
  * Ownership  The state and the settings are borrowed.
  */
@@ -20,7 +21,7 @@ struct sharder_state;
 struct map_keeper *
 map_keeper_start(struct sharder_state *state, const struct settings *settings);
 
-/* After sharder_state_stop(): returns true once it and all links have ended. */
+/* After sharder_state_stop(): returns true once all its threads have ended. */
 bool map_keeper_has_ended(struct map_keeper *keeper);
 
 /* Waits until it has ended. */

@@ -11,6 +11,10 @@ has_higher_epoch(const struct slot_table *a, const struct slot_table *b)
 		const struct slot_range *other =
 		    slot_table_seek(b, range->first);
 
+		/* An import may be dropped, and the next have a lower epoch. */
+		if (slot_state_is_import(range->state) ||
+		    range->state == SLOTS_PURGING)
+			continue;
 		for (; other != NULL && other < b->ranges + b->range_count &&
 		     other->first <= range->last;
 		     other++)

@@ -16,7 +16,6 @@
 #include "frontend/sharder/sharder_state.h"
 
 #define STACK_BYTES (512u << 10)
-#define ADDRESSES_MAX (2 * SHARD_NODES_MAX)
 /* A shorter problem, such as an election, is neither stored nor logged. */
 #define GRACE_MS 2000u
 /* Logins and handshakes are costly, so refused ones are retried slowly. */
@@ -49,12 +48,6 @@ struct shard_link {
 	uint64_t failing_since_ms;
 	enum shard_problem logged;
 	struct log_limiter log_limiter;
-};
-
-/* The distinct TCP addresses of a shard. They borrow from its row. */
-struct addresses {
-	struct slice list[ADDRESSES_MAX];
-	size_t count;
 };
 
 /* Problems */
@@ -105,40 +98,6 @@ set_problem(struct shard_link *link, enum shard_problem problem,
 }
 
 /* Connecting */
-
-static void
-add_address(struct addresses *addresses, struct slice address)
-{
-	/* The client would take a path for a socket of this host. */
-	if (address.size == 0 || address.size >= SHARD_ADDRESS_BYTES ||
-	    address.data[0] == '/' || addresses->count == ADDRESSES_MAX)
-		return;
-	for (size_t i = 0; i < addresses->count; i++)
-		if (slice_equal(addresses->list[i], address))
-			return;
-	addresses->list[addresses->count++] = address;
-}
-
-static void
-list_addresses(const struct shard_info *row, struct addresses *out)
-{
-	const struct shard_node *best =
-	    shard_info_choose_node(row, SHARD_PORT_TCP);
-
-	out->count = 0;
-	if (best != NULL)
-		add_address(
-		    out, slice_of_string(best->addresses[SHARD_PORT_TCP]));
-	for (size_t i = 0; i < row->node_count; i++)
-		add_address(out,
-		    slice_of_string(row->nodes[i].addresses[SHARD_PORT_TCP]));
-	for (const char *rest = row->contact; *rest != '\0';) {
-		size_t size = strcspn(rest, ",");
-
-		add_address(out, slice_of(rest, size));
-		rest += size + (rest[size] == ',');
-	}
-}
 
 static void
 disconnect_peer(struct shard_link *link)
@@ -217,10 +176,10 @@ connect_peer(struct shard_link *link)
 	struct error cause = {.code = STATUS_UNAVAILABLE,
 	    .text = "no address of the shard is known"};
 	enum shard_problem worst = SHARD_UNREACHABLE;
-	struct addresses addresses;
+	struct shard_addresses addresses;
 	size_t first = 0;
 
-	list_addresses(&link->row, &addresses);
+	shard_peer_list_addresses(&link->row, &addresses);
 	for (size_t i = 0; i < addresses.count; i++)
 		if (slice_equal(
 			addresses.list[i], slice_of_string(link->address)))

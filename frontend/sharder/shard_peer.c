@@ -4,6 +4,7 @@
 
 #include "common/base/buffer.h"
 #include "common/codec/integer.h"
+#include "common/command/command.h"
 #include "common/os/file.h"
 #include "common/worker/settings.h"
 #include "frontend/access/secret_line.h"
@@ -21,6 +22,41 @@
 /* After this much silence, a connection is tested before it gets messages. */
 #define SILENCE_MS 1000u
 #define PASSWORD_FILE_BYTES_MAX 4096u
+
+static void
+add_address(struct shard_addresses *addresses, struct slice address)
+{
+	/* The client would take a path for a socket of this host. */
+	if (address.size == 0 || address.size >= SHARD_ADDRESS_BYTES ||
+	    address.data[0] == '/' || addresses->count == SHARD_ADDRESSES_MAX)
+		return;
+	for (size_t i = 0; i < addresses->count; i++)
+		if (slice_equal(addresses->list[i], address))
+			return;
+	addresses->list[addresses->count++] = address;
+}
+
+void
+shard_peer_list_addresses(
+    const struct shard_info *row, struct shard_addresses *out)
+{
+	const struct shard_node *best =
+	    shard_info_choose_node(row, SHARD_PORT_TCP);
+
+	out->count = 0;
+	if (best != NULL)
+		add_address(
+		    out, slice_of_string(best->addresses[SHARD_PORT_TCP]));
+	for (size_t i = 0; i < row->node_count; i++)
+		add_address(out,
+		    slice_of_string(row->nodes[i].addresses[SHARD_PORT_TCP]));
+	for (const char *rest = row->contact; *rest != '\0';) {
+		size_t size = strcspn(rest, ",");
+
+		add_address(out, slice_of(rest, size));
+		rest += size + (rest[size] == ',');
+	}
+}
 
 /* TLS has no status, but the client's and the server's messages name it. */
 static enum shard_problem
@@ -164,4 +200,17 @@ shard_peer_publish(
 	}
 	peer->replied_ms = moment_ms();
 	return SHARD_REACHED;
+}
+
+enum status
+shard_peer_send_step(
+    struct shard_peer *peer, const struct command *step, struct error *err)
+{
+	enum status status;
+
+	client_set_timeout(
+	    peer->client, REPLY_MS + step->value.size / BYTES_PER_MS);
+	status = shard_call_step(peer->client, step, err);
+	client_set_timeout(peer->client, REPLY_MS);
+	return status;
 }

@@ -11,7 +11,10 @@
 
 #include "common/shard/shard_report.h"
 
+#define SHARD_ADDRESSES_MAX (2 * SHARD_NODES_MAX)
+
 struct client;
+struct command;
 struct settings;
 
 /* Zeroed: not connected. */
@@ -21,6 +24,16 @@ struct shard_peer {
 	uint64_t clock_ms;
 	uint64_t replied_ms;
 };
+
+/* The distinct TCP addresses of a shard. They borrow from its row. */
+struct shard_addresses {
+	struct slice list[SHARD_ADDRESSES_MAX];
+	size_t count;
+};
+
+/* The leader comes first, and the operator's contact addresses last. */
+void shard_peer_list_addresses(
+    const struct shard_info *row, struct shard_addresses *out);
 
 /* Connects and logs in, as the worker's settings say. */
 enum shard_problem shard_peer_connect(struct shard_peer *peer,
@@ -42,5 +55,9 @@ shard_peer_prepare(struct shard_peer *peer, struct error *err);
 /* Failed messages may have been delivered, but will not be delivered later. */
 enum shard_problem shard_peer_publish(
     struct shard_peer *peer, struct slice messages, struct error *err);
+
+/* Returns a status instead of a problem, like shard_call_step(). */
+enum status shard_peer_send_step(struct shard_peer *peer,
+    const struct command *step, struct error *err) MUST_CHECK;
 
 #endif

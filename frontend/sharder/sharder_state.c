@@ -214,6 +214,33 @@ sharder_state_trim(struct sharder_state *state)
 	unlock_state(state);
 }
 
+bool
+sharder_state_leads(struct sharder_state *state)
+{
+	bool leads;
+
+	lock_state(state);
+	leads =
+	    state->is_leader && state->own_shard != 0 && !state->is_stopping;
+	unlock_state(state);
+	return leads;
+}
+
+void
+sharder_state_copy_map(struct sharder_state *state, struct shard_map *out)
+{
+	struct shard_info info;
+	struct error ignored;
+
+	lock_state(state);
+	for (unsigned i = 1; i <= SHARD_NUMBER_MAX; i++)
+		if (has_row(&state->shards[i]) &&
+		    shard_info_decode(buffer_slice(&state->shards[i].row.bytes),
+			&info, &ignored) == STATUS_OK)
+			shard_map_put(out, &info);
+	unlock_state(state);
+}
+
 void
 sharder_state_await(struct sharder_state *state, unsigned number,
     uint64_t until_ms, bool wakes_for_messages, struct link_work *work)

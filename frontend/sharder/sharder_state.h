@@ -89,6 +89,14 @@ bool sharder_state_take_proposal(
  */
 void sharder_state_trim(struct sharder_state *state);
 
+/* -- For the move runner. -- */
+
+/* Returns true if this node leads a shard that has joined, and is not stopping. */
+bool sharder_state_leads(struct sharder_state *state);
+
+/* Adds the rows of the other shards to a map. */
+void sharder_state_copy_map(struct sharder_state *state, struct shard_map *out);
+
 /* -- For links. -- */
 
 /*

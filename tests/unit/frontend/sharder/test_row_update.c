@@ -81,12 +81,31 @@ a_member_without_addresses_keeps_those_of_the_row(void)
 	CU_ASSERT_STRING_EQUAL(nodes[2].addresses[SHARD_PORT_TCP], "");
 }
 
+static void
+the_epoch_of_a_dropped_import_does_not_block_a_row(void)
+{
+	static const struct description shard = {1, 2, 7, 7, 5, {3, 3}, 1};
+	struct shard_report report = {
+	    .instance_id = 7, .info = make_info(&shard)};
+	struct shard_info row = make_info(&shard);
+	struct error err;
+
+	slot_table_set(
+	    row.table, &(struct slot_range){20, 39, SLOTS_IMPORTING, 9});
+	slot_table_set(
+	    report.info.table, &(struct slot_range){20, 29, SLOTS_SERVED, 2});
+	CU_ASSERT_EQUAL(row_update_check(&row, &report, &err), SHARD_REACHED);
+	shard_report_deinit(&report);
+	shard_info_deinit(&row);
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(only_a_current_report_of_the_shard_replaces_its_row),
 	    SUITE_CASE(a_member_without_addresses_keeps_those_of_the_row),
+	    SUITE_CASE(the_epoch_of_a_dropped_import_does_not_block_a_row),
 	};
 
 	return suite_run("row_update", cases, SUITE_COUNT(cases), argc, argv);
