@@ -224,6 +224,21 @@ torture-cluster: deps-torn ## inject faults into clusters (RUNS=, SECONDS=, SEED
 	    $(BUILD)/tests/linear/check_history $(PRELOADED)
 	@KVSTORE_BUILD=$(BUILD) ./tests/nemesis/torture_cluster.py
 
+.PHONY: torture-torn-moves test-move-load
+torture-torn-moves: deps-torn ## move slots between two clusters with faults (MOVES=, SEED=)
+	@$(MAKE) --no-print-directory -j$$(nproc) programs \
+	    $(BUILD)/tests/linear/check_history $(PRELOADED)
+	@KVSTORE_BUILD=$(BUILD) ./tests/nemesis/torn_moves.py
+
+test-move-load: deps-test ## move slots under load and through failovers, at full size
+	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@KVSTORE_BUILD=$(BUILD) ELEMENTS=50000 ./tests/system/shards/test_move
+	@KVSTORE_BUILD=$(BUILD) ALL_STEPS=1 ./tests/system/shards/test_move_failover
+	@KVSTORE_BUILD=$(BUILD) ELEMENTS=300000 MEGABYTES=50 \
+	    ./tests/system/shards/test_move_spans
+	@KVSTORE_BUILD=$(BUILD) ELEMENTS=1000000 RATE=5000 MOVES=5 HOLD_MS_MAX=300 \
+	    MEGABYTES=60 ./tests/system/shards/test_move_limits
+
 torture-leaders: deps-torn ## kill leaders while a follower is lagging (DEATHS=)
 	@$(MAKE) --no-print-directory -j$$(nproc) programs
 	@KVSTORE_BUILD=$(BUILD) ./tests/nemesis/lost_leaders.py

@@ -48,8 +48,8 @@ def seen(value):
 
 
 def keys_of(key):
-    """What it is in the store."""
-    return [b"x" + key, b"y" + key] if key[0] == key[1] else [key]
+    """What it is in the store. The keys of a pair share a hash slot."""
+    return [b"x{%s}" % key, b"y{%s}" % key] if key[0] == key[1] else [key]
 
 
 def has_elements(key):

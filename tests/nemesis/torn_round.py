@@ -41,6 +41,8 @@ RECOVERY_S = 180  # for starting, recovering and judging, on a busy machine
 
 
 class Round:
+    extra_skew_ms = 0  # between the clocks of different shards
+
     def __init__(self, test, seed, nodes, seconds, has_namespaces=False,
                  faults=None):
         self.random = random.Random(seed)
@@ -85,7 +87,8 @@ class Round:
         if done < DONE_PER_SECOND_MIN * self.seconds:
             return "only %d operations were done" % done
         verdict = subprocess.run(
-            [JUDGE, "-early", str(EARLY_MS), "-late", str(LATE_MS), history],
+            [JUDGE, "-early", str(EARLY_MS + self.extra_skew_ms),
+             "-late", str(LATE_MS + self.extra_skew_ms), history],
             capture_output=True, text=True)
         return verdict.stdout + verdict.stderr if verdict.returncode else None
 

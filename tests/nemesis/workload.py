@@ -160,12 +160,14 @@ class Client:
 class Workload:
     """Clients of a cluster (torn_cluster.py), as many as are asked for."""
 
+    client_class = Client
+
     def __init__(self, cluster, clients, seed):
         self.cluster = cluster
         self.places = len(cluster.nodes)
         self.is_over = False
         self.begin = time.monotonic()
-        self.clients = [Client(self, i, "%s/%d" % (seed, i))
+        self.clients = [self.client_class(self, i, "%s/%d" % (seed, i))
                         for i in range(clients)]
         self.threads = [threading.Thread(target=client.run, daemon=True)
                         for client in self.clients]
