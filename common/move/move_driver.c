@@ -77,6 +77,12 @@ move_driver_close(struct move_driver *driver)
 	mem_free(driver);
 }
 
+void
+move_driver_set_piece_bytes(struct move_driver *driver, size_t bytes)
+{
+	driver->piece_bytes = bytes;
+}
+
 /* The functions below choose an action, and fill in the step if it has one. */
 
 static enum status

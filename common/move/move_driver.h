@@ -67,6 +67,9 @@ struct move_driver;
 struct move_driver *move_driver_create(size_t piece_bytes);
 void move_driver_close(struct move_driver *driver);
 
+/* For a target that takes only small requests; as in move_driver_create(). */
+void move_driver_set_piece_bytes(struct move_driver *driver, size_t bytes);
+
 /*
  * `now_ms` is monotonic. Fails if the store cannot be read; call it again
  * later. The caller must have checked R19.

@@ -166,6 +166,9 @@ ask_target(struct move_runner *runner)
 	if (move_target_ask(&runner->target, &runner->action, &status, &err) !=
 	    STATUS_OK)
 		note_failure(runner, &err);
+	else
+		move_driver_set_piece_bytes(
+		    runner->driver, runner->target.piece_bytes);
 	move_driver_on_status(runner->driver, status);
 	loop_timer_start(runner->turn, 0);
 }

@@ -2,8 +2,13 @@
 
 #include <stdio.h>
 
+#include "common/base/arithmetic.h"
+#include "common/codec/decimal.h"
+#include "common/move/move_round.h"
+#include "frontend/client/client.h"
 #include "frontend/client/shard_call.h"
 #include "frontend/protocol/frame_format.h"
+#include "frontend/protocol/frame_reply.h"
 #include "frontend/sharder/row_update.h"
 #include "frontend/sharder/sharder_state.h"
 
@@ -11,6 +16,25 @@ void
 move_target_disconnect(struct move_target *target)
 {
 	shard_peer_disconnect(&target->peer);
+}
+
+/* A piece exceeds its size by its last entry, and by two cursors. */
+static bool
+find_piece_bytes(struct move_target *target, struct error *err)
+{
+	const struct frame_request request = {.opcode = FRAME_OPCODE_INFO};
+	struct frame_reply reply;
+	int64_t bytes;
+
+	if (client_call(target->peer.client, &request, &reply, err) !=
+	    STATUS_OK)
+		return false;
+	target->piece_bytes = MOVE_PIECE_BYTES;
+	if (decimal_parse(
+		frame_reply_info(&reply, "payload_bytes_max"), &bytes))
+		target->piece_bytes =
+		    u64_min((uint64_t)bytes / 16 + 1, MOVE_PIECE_BYTES);
+	return true;
 }
 
 /* Applying a step checks the shard's number, but not its deployment. */
@@ -37,7 +61,8 @@ connect_to_row(
 			 address, err) == SHARD_REACHED &&
 	    shard_peer_describe(&target->peer, false, &report, err) ==
 		SHARD_REACHED &&
-	    row_update_check(row, &report, err) == SHARD_REACHED;
+	    row_update_check(row, &report, err) == SHARD_REACHED &&
+	    find_piece_bytes(target, err);
 	shard_report_deinit(&report);
 	return is_reached;
 }

@@ -19,6 +19,7 @@ struct move_target {
 	const struct settings *settings;
 	struct shard_peer peer;
 	unsigned shard; /* of the peer */
+	size_t piece_bytes; /* that fit its requests; 0 before a connection */
 	size_t next_address;
 };
 

@@ -323,7 +323,8 @@ db_repair_run(struct data_folder *folder,
 	    ((features | repair.kept.features) & FEATURE_SHARDS) != 0)
 		repair_say(&repair, DB_REPAIR_DOUBT,
 		    "this store is a shard, and its slot table may be lost or "
-		    "outdated: run kvctl shard status before clients connect");
+		    "outdated: run kvctl shard status before clients connect, "
+		    "and cancel a move that it shows");
 	if (status == STATUS_OK && options->apply && out->damage_count > 0)
 		status = apply(&repair, err);
 	catalog_deinit(&repair.catalog);
