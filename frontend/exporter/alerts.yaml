@@ -212,3 +212,18 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} could not forward published messages to
         another shard: see kvctl shard status"
+  # The source's leader takes the steps, and a shard purges by itself.
+  - alert: KvstoreMoveStalled
+    expr: max by (deployment_id, shard_number) (
+        (kvstore_move_slots{stage!="importing"} > 0)
+          * on (job, instance) group_left (deployment_id, shard_number)
+          kvstore_shard_info)
+      unless on (deployment_id, shard_number) (
+        (increase(kvstore_move_steps_total[5m]) > 0)
+          * on (job, instance) group_left (deployment_id, shard_number)
+          kvstore_shard_info)
+    for: 5m
+    labels: {severity: ticket}
+    annotations:
+      summary: "a move of {{ $value }} slots makes no progress at shard
+        {{ $labels.shard_number }}: see kvctl shard status"

@@ -5,7 +5,7 @@ $(call library,frontend/exporter,advice.c cluster_view.c \
     scrape_token.c shard_report.c shard_source.c shard_view.c \
     status_page.c status_report.c worker_metrics.c,\
     common/base common/loop common/lsm/view common/metrics common/net \
-    common/executor common/ipc common/shard common/types frontend/core storaged/apply \
+    common/executor common/ipc common/shard common/move common/types frontend/core storaged/apply \
     common/os common/revision common/tls frontend/access frontend/http,-ljansson -lm)
 $(call program,exporter,frontend/exporter,main.c,\
     frontend/exporter common/worker)

@@ -9,6 +9,14 @@
 #define DEPLOYMENT_TEXT_BYTES (2 * DEPLOYMENT_ID_BYTES + 1)
 #define NUMBER_TEXT_BYTES 12
 
+static const char *const stage_names[] = {
+    [SHARD_MOVE_EXPORTING] = "exporting",
+    [SHARD_MOVE_RELEASED] = "released",
+    [SHARD_MOVE_CANCELLED] = "cancelled",
+    [SHARD_MOVE_IMPORTING] = "importing",
+    [SHARD_MOVE_PURGING] = "purging",
+};
+
 static void
 format_deployment(
     const struct slot_table *table, char text[DEPLOYMENT_TEXT_BYTES])
@@ -96,6 +104,23 @@ append_row_ages(
 	}
 }
 
+static void
+append_move_slots(struct buffer *out, const struct shard_move *move)
+{
+	static const char name[] = "kvstore_move_slots";
+
+	exposition_family(out, name, EXPOSITION_GAUGE,
+	    "Hash slots in this shard's open move, by its stage here.");
+	for (enum shard_move_stage stage = SHARD_MOVE_EXPORTING;
+	     stage <= SHARD_MOVE_PURGING; stage++) {
+		struct exposition_labels labels = {0};
+
+		exposition_label_add(&labels, "stage", stage_names[stage]);
+		exposition_number(out, name, &labels,
+		    move->stage == stage ? move->slot_count : 0);
+	}
+}
+
 void
 shard_report_append_metrics(
     struct buffer *out, const struct shard_view *view, uint64_t now_ms)
@@ -113,6 +138,7 @@ shard_report_append_metrics(
 	append_gauge(out, "kvstore_shard_unowned_slots",
 	    shard_view_unowned_slots(view),
 	    "Hash slots that have no owner in this shard's map.");
+	append_move_slots(out, &view->move);
 	if (!view->is_map_frozen)
 		append_row_ages(out, view, now_ms);
 }
@@ -167,6 +193,17 @@ append_shard(struct buffer *out, const struct shard_info *info, uint64_t now_ms)
 	buffer_append_byte(out, '}');
 }
 
+static void
+append_move(struct buffer *out, const struct shard_move *move)
+{
+	buffer_printf(out, ",\"move\":{\"slots\":%u", move->slot_count);
+	json_member_text(out, "stage", stage_names[move->stage]);
+	json_member_number(out, "peer", move->peer);
+	json_member_number(out, "keys", move->key_count);
+	json_member_number(out, "bytes", move->bytes);
+	buffer_append_byte(out, '}');
+}
+
 void
 shard_report_append_json(
     struct buffer *out, const struct shard_view *view, uint64_t now_ms)
@@ -184,6 +221,8 @@ shard_report_append_json(
 	    view->wait != SHARD_WAITS_NOT ? "true" : "false",
 	    view->is_map_frozen ? "true" : "false");
 	json_member_text(out, "id", deployment);
+	if (view->move.stage != SHARD_MOVE_NONE)
+		append_move(out, &view->move);
 	buffer_printf(out, ",\"shards\":[");
 	for (size_t i = 0; i < view->map->count; i++) {
 		if (i > 0)

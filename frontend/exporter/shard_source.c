@@ -41,6 +41,21 @@ find_wait(struct shard_source *source, const struct node_state *node,
 						 : SHARD_WAITS_REJOIN;
 }
 
+static struct shard_move
+read_move(struct view_reader *reader)
+{
+	struct shard_move move = {0};
+	struct buffer bytes = {0};
+	struct move_status status;
+	struct error ignored;
+
+	if (move_status_read(reader, 0, &bytes, &ignored) == STATUS_OK &&
+	    move_status_decode(buffer_slice(&bytes), &status))
+		move = shard_view_describe_move(&status);
+	buffer_deinit(&bytes);
+	return move;
+}
+
 void
 shard_source_read(struct shard_source *source, const struct node_state *node,
     struct shard_view *out)
@@ -56,6 +71,8 @@ shard_source_read(struct shard_source *source, const struct node_state *node,
 	out->map = &source->stored.map;
 	if (source->is_enabled)
 		out->wait = find_wait(source, node, out->table);
+	if (out->table != NULL && out->wait == SHARD_WAITS_NOT)
+		out->move = read_move(reader);
 	out->is_map_frozen = out->wait != SHARD_WAITS_NOT ||
 	    (health_has_role(node, ROLE_REPLICATOR) ? !health_has_leader(node)
 						    : !source->is_enabled);

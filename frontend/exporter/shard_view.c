@@ -1,5 +1,30 @@
 #include "frontend/exporter/shard_view.h"
 
+struct shard_move
+shard_view_describe_move(const struct move_status *status)
+{
+	static const enum shard_move_stage stages[] = {
+	    [MOVE_EXPORTING] = SHARD_MOVE_EXPORTING,
+	    [MOVE_RELEASED] = SHARD_MOVE_RELEASED,
+	    [MOVE_CANCELLED] = SHARD_MOVE_CANCELLED,
+	    [MOVE_IMPORTING] = SHARD_MOVE_IMPORTING,
+	};
+	const struct move_state *state = &status->state;
+
+	if (status->purging_count > 0)
+		return (struct shard_move){.stage = SHARD_MOVE_PURGING,
+		    .slot_count = (unsigned)status->purging_count,
+		    .key_count = status->cursor.key_count};
+	if (state->phase == MOVE_NONE)
+		return (struct shard_move){0};
+	return (struct shard_move){.stage = stages[state->phase],
+	    .slot_count = slot_set_count(&state->slots),
+	    .peer =
+		state->phase == MOVE_IMPORTING ? state->source : state->target,
+	    .key_count = status->cursor.key_count,
+	    .bytes = status->cursor.bytes};
+}
+
 unsigned
 shard_view_served_slots(const struct shard_view *view)
 {

@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 
+#include "common/move/move_status.h"
 #include "common/shard/shard_map.h"
 
 /* The `kvctl shard` command without which the store serves no keys. */
@@ -13,6 +14,24 @@ enum shard_wait {
 	SHARD_WAITS_NOT,
 	SHARD_WAITS_INIT,
 	SHARD_WAITS_REJOIN
+};
+
+/* This shard's part in a move. */
+enum shard_move_stage {
+	SHARD_MOVE_NONE,
+	SHARD_MOVE_EXPORTING,
+	SHARD_MOVE_RELEASED,
+	SHARD_MOVE_CANCELLED,
+	SHARD_MOVE_IMPORTING,
+	SHARD_MOVE_PURGING,
+};
+
+struct shard_move {
+	enum shard_move_stage stage;
+	unsigned slot_count;
+	unsigned peer; /* the other shard; 0 while purging */
+	uint64_t key_count; /* that were imported or purged */
+	uint64_t bytes; /* that were imported */
 };
 
 /* Zeroed: a store without shards. */
@@ -23,7 +42,10 @@ struct shard_view {
 	bool is_map_frozen;
 	const struct slot_table *table; /* NULL: the store has none */
 	const struct shard_map *map; /* set if `table` is */
+	struct shard_move move;
 };
+
+struct shard_move shard_view_describe_move(const struct move_status *status);
 
 static inline bool
 shard_view_is_sharded(const struct shard_view *view)

@@ -26,8 +26,10 @@
  *     status_addr: string}} ShardNode
  * @typedef {{number: number, slots: number, ranges: [number, number][],
  *     nodes: ShardNode[], age_ms: number, problem?: string}} Shard
+ * @typedef {{stage: string, slots: number, peer: number, keys: number,
+ *     bytes: number}} Move
  * @typedef {{id: string, number: number, is_waiting: boolean,
- *     is_map_frozen: boolean, shards: Shard[]}} Deployment
+ *     is_map_frozen: boolean, shards: Shard[], move?: Move}} Deployment
  * @typedef {{verified_s: number, table_keys?: number, memory_entries: number,
  *     memory_bytes: number, tables: number, table_bytes: number,
  *     debt_bytes: number}} Store
@@ -418,6 +420,26 @@ function shardState(shard, deployment) {
 		`${upCount} of ${shard.nodes.length} up`];
 }
 
+/** @param {Move} move */
+function describeMove(move) {
+	const {stage, slots, peer, keys} = move;
+	switch (stage) {
+	case "exporting":
+		return `This shard is copying ${slots} slots to shard ${peer}. `;
+	case "released":
+		return `This shard is handing ${slots} slots over to shard ${peer}. `;
+	case "cancelled":
+		return `The move to shard ${peer} was cancelled, which that shard ` +
+			"has not confirmed yet. ";
+	case "importing":
+		return `This shard is receiving ${slots} slots from shard ${peer}: ` +
+			`${count(keys)} keys and ${bytes(move.bytes)} so far. `;
+	default:
+		return `This shard is deleting its copy of ${slots} slots: ` +
+			`${count(keys)} keys so far. `;
+	}
+}
+
 /** @param {Deployment} deployment @param {Status} now */
 function describeShards(deployment, now) {
 	const rows = deployment.shards.map((shard) => {
@@ -434,6 +456,8 @@ function describeShards(deployment, now) {
 				: duration(shard.age_ms / 1000) + " ago"];
 	});
 	return [table(["Shard", "State", "Slots", "Leader", "Last read"], rows),
+		...(deployment.move ? [make("p", "note", describeMove(deployment.move),
+			"See ", make("code", "", "kvctl shard status"), ".")] : []),
 		make("p", "note", "The rest of this page shows only shard " +
 			deployment.number + ".")];
 }
