@@ -34,17 +34,22 @@ $(call library,frontend/kvctl,\
     node/doctor.c node/limit_verbs.c \
     node/node_verbs.c node/table_verbs.c node/user_verbs.c \
     shard/local_shard.c shard/shard_change.c \
+    shard/move_cancel.c shard/move_checks.c shard/move_meter.c shard/move_plan.c \
+    shard/move_report.c shard/move_run.c shard/move_verbs.c shard/rejoin_moves.c \
+    shard/rejoin_slots.c shard/shard_add.c shard/shard_figures.c shard/shard_joining.c \
+    shard/shard_removal.c shard/slot_text.c \
     shard/deployment.c shard/shard_addresses.c shard/shard_init.c shard/shard_link.c \
     shard/shard_problems.c shard/shard_rejoin.c shard/shard_settings.c \
     shard/shard_status.c shard/shard_sync.c shard/shard_writes.c shard/shard_selection.c \
     trace/follow.c trace/top_counts.c trace/top_model.c trace/top_report.c \
     trace/top_verb.c trace/trace_line.c trace/trace_verb.c,common/base common/revision common/log\
-    common/shard common/codec common/os common/loop common/ipc config\
+    common/shard common/move common/codec common/os common/loop common/ipc config\
     frontend/access frontend/client frontend/protocol frontend/redis/protocol frontend/migration frontend/s3 storaged/inspect storaged/backup storaged/archive replicator/bootstrap,-ljansson -lnng -l:liblua5.1.a -lm)
 $(call program,kvctl,frontend/kvctl,main.c,frontend/kvctl)
 $(call unit_tests,frontend/kvctl,\
     bucket/test_bucket_index bucket/test_timeline_state \
     cli/test_output cli/test_time_text cluster/test_cluster_advice \
     connect/test_client_config data/test_watch_verb \
-    formats/test_import_rdb formats/test_import_reader test_keys \
+    formats/test_import_rdb formats/test_import_reader \
+    shard/test_move_plan shard/test_rejoin_slots test_keys \
     test_kvctl trace/test_top_counts trace/test_trace_line,tests/support/memory)

@@ -167,25 +167,35 @@ check_replaced(struct shard_link *link, const struct deployment *deployment)
 }
 
 static void
+build_map(struct deployment *deployment)
+{
+	shard_map_deinit(&deployment->map);
+	for (size_t i = 0; i < deployment->count; i++) {
+		struct shard_link *link = &deployment->shards[i];
+		struct shard_info info;
+
+		if (link->info.table == NULL)
+			continue;
+		deployment->is_sharded |= !link->info.table->is_whole;
+		shard_info_copy(&link->info, &info);
+		shard_map_put(&deployment->map, &info);
+	}
+	for (size_t i = 0; i < deployment->count; i++)
+		check_replaced(&deployment->shards[i], deployment);
+}
+
+static void
 finish_search(struct search *search, struct deployment *out)
 {
 	out->shards = mem_new_array(SHARD_NUMBER_MAX + 1, sizeof(*out->shards));
 	for (unsigned i = 0; i <= SHARD_NUMBER_MAX; i++) {
 		struct shard_link *link = &search->links[i];
-		struct shard_info info;
 
 		buffer_deinit(&search->tried[i]);
-		if (link->node == NULL && link->number == 0)
-			continue;
-		out->shards[out->count++] = *link;
-		if (link->info.table == NULL)
-			continue;
-		out->is_sharded |= !link->info.table->is_whole;
-		shard_info_copy(&link->info, &info);
-		shard_map_put(&out->map, &info);
+		if (link->node != NULL || link->number != 0)
+			out->shards[out->count++] = *link;
 	}
-	for (size_t i = 0; i < out->count; i++)
-		check_replaced(&out->shards[i], out);
+	build_map(out);
 }
 
 static enum exit_code
@@ -225,6 +235,105 @@ enum exit_code
 deployment_open_at_words(const struct kvctl *kvctl, struct deployment *out)
 {
 	return open_deployment(kvctl, kvctl->word_count, out);
+}
+
+enum exit_code
+deployment_open_joined(const struct kvctl *kvctl, struct deployment *out)
+{
+	enum exit_code code = deployment_open(kvctl, out);
+	const struct shard_link *addressed;
+
+	if (code != EXIT_DONE)
+		return code;
+	deployment_refresh(out);
+	addressed = deployment_addressed(out);
+	if (addressed->state != SHARD_UP)
+		return shard_link_fail(addressed, &addressed->failure);
+	if (addressed->info.table == NULL)
+		return kvctl_say(EXIT_REFUSED,
+		    "this store is not a shard: run kvctl shard init first, "
+		    "and then set shards.enabled on its nodes");
+	if (out->shards[0].number != 1)
+		return kvctl_say(EXIT_REFUSED,
+		    "this shard does not know shard 1: repeat the kvctl shard "
+		    "init or add that was interrupted");
+	return EXIT_DONE;
+}
+
+static bool
+is_reachable_shard(const struct shard_link *link)
+{
+	return link->state != SHARD_DOWN && link->info.table != NULL;
+}
+
+static void
+mark_down(struct shard_link *link, const struct error *err)
+{
+	link->state = SHARD_DOWN;
+	error_copy(&link->failure, err);
+}
+
+void
+deployment_read_moves(
+    struct deployment *deployment, enum consistency consistency)
+{
+	struct error err;
+
+	for (size_t i = 0; i < deployment->count; i++) {
+		struct shard_link *link = &deployment->shards[i];
+
+		if (is_reachable_shard(link) &&
+		    shard_link_read_move(link, consistency, &err) != STATUS_OK)
+			mark_down(link, &err);
+	}
+}
+
+/* A move that has ended between the two readings is in the tables. */
+void
+deployment_refresh(struct deployment *deployment)
+{
+	struct error err;
+
+	deployment_read_moves(deployment, CONSISTENCY_QUORUM);
+	for (size_t i = 0; i < deployment->count; i++) {
+		struct shard_link *link = &deployment->shards[i];
+
+		if (is_reachable_shard(link) &&
+		    shard_link_refresh(link, &err) != STATUS_OK)
+			mark_down(link, &err);
+	}
+	build_map(deployment);
+}
+
+struct shard_link *
+deployment_put(struct deployment *deployment, struct shard_link *link)
+{
+	struct shard_link *place = deployment_find(deployment, link->number);
+
+	if (place != NULL)
+		shard_link_deinit(place);
+	else
+		place = &deployment->shards[deployment->count++];
+	*place = *link;
+	*link = (struct shard_link){0};
+	return place;
+}
+
+void
+deployment_drop(struct deployment *deployment, const struct shard_set *shards)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < deployment->count; i++) {
+		struct shard_link *link = &deployment->shards[i];
+
+		if (shard_set_has(shards, link->number))
+			shard_link_deinit(link);
+		else
+			deployment->shards[count++] = *link;
+	}
+	deployment->count = count;
+	build_map(deployment);
 }
 
 void
@@ -279,13 +388,21 @@ deployment_check_unchanged(struct deployment *deployment)
 		if (shard_link_refresh(link, &err) != STATUS_OK)
 			return shard_link_fail(link, &err);
 		if (link->state != SHARD_UP ||
-		    !slot_table_equal(link->info.table, before->table))
+		    !deployment_has_same_slots(link->info.table, before->table))
 			return kvctl_say(EXIT_REFUSED,
 			    "the slots of shard %u changed while the command "
 			    "ran; run it again",
 			    before->table->shard);
 	}
 	return EXIT_DONE;
+}
+
+bool
+deployment_has_same_slots(
+    const struct slot_table *a, const struct slot_table *b)
+{
+	return a != NULL && b != NULL && a->instance_id == b->instance_id &&
+	    slot_table_same_owner(a, b, SLOT_LOCAL);
 }
 
 struct kvctl

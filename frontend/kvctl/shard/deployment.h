@@ -37,6 +37,31 @@ deployment_open(const struct kvctl *kvctl, struct deployment *out);
 enum exit_code
 deployment_open_at_words(const struct kvctl *kvctl, struct deployment *out);
 
+/*
+ * Like deployment_open() and deployment_refresh(). Also fails unless the
+ * addressed store is a shard that is up, and knows shard 1.
+ */
+enum exit_code
+deployment_open_joined(const struct kvctl *kvctl, struct deployment *out);
+
+/* Reads the `move` of each shard that is not down. One that fails is down. */
+void deployment_read_moves(
+    struct deployment *deployment, enum consistency consistency);
+
+/* Like deployment_read_moves(), and then reads the reports again. */
+void deployment_refresh(struct deployment *deployment);
+
+/*
+ * Takes a link whose number is above all others, or that of a link which it
+ * replaces. Zeroes *link, and returns its new place. The map does not change.
+ */
+struct shard_link *
+deployment_put(struct deployment *deployment, struct shard_link *link);
+
+/* Forgets these shards. Pointers to links become invalid. */
+void
+deployment_drop(struct deployment *deployment, const struct shard_set *shards);
+
 void deployment_deinit(struct deployment *deployment);
 
 /* Fails, and prints why, if a shard has failed or a slot has no owner. */
@@ -44,6 +69,10 @@ enum exit_code deployment_require_all(const struct deployment *deployment);
 
 /* Asks each shard again. Fails, and prints why, if its slots have changed. */
 enum exit_code deployment_check_unchanged(struct deployment *deployment);
+
+/* Returns true if one instance serves the same slots at the same epochs. */
+bool deployment_has_same_slots(
+    const struct slot_table *a, const struct slot_table *b);
 
 /* Returns a copy whose requests go to the shard, which must be connected. */
 struct kvctl

@@ -3,23 +3,16 @@
  * run concurrently.
  */
 #include <string.h>
-#include <unistd.h>
 
 #include "common/base/mem.h"
 #include "common/codec/digest.h"
 #include "common/codec/integer.h"
-#include "common/os/clock.h"
-#include "frontend/client/moment.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/shard/shard_addresses.h"
+#include "frontend/kvctl/shard/shard_joining.h"
 #include "frontend/kvctl/shard/shard_status.h"
 #include "frontend/kvctl/shard/shard_sync.h"
 #include "frontend/kvctl/shard/shard_writes.h"
-
-/* A row has this problem until a sharder has tried the shard's addresses. */
-#define NOT_CONTACTED "it has not been contacted yet"
-#define CONTACT_TIMEOUT_MS 10000
-#define POLL_US 50000
 
 _Static_assert(DIGEST_BYTES == DEPLOYMENT_ID_BYTES, "the id is a digest");
 
@@ -29,15 +22,6 @@ struct plan {
 	size_t count;
 	struct shard_map map; /* the result, in the order of the links */
 };
-
-/* Cluster clients also need distinct node ids, which a restore keeps. */
-static bool
-is_same_store(const struct shard_link *a, const struct shard_link *b)
-{
-	return a->report.instance_id == b->report.instance_id ||
-	    (a->info.node_count > 0 && b->info.node_count > 0 &&
-		strcmp(a->info.nodes[0].id, b->info.nodes[0].id) == 0);
-}
 
 static enum exit_code
 connect_stores(struct plan *plan)
@@ -60,7 +44,7 @@ connect_stores(struct plan *plan)
 			    i == 0 ? "the addressed node" : kvctl->words[i - 1],
 			    err.text);
 		for (size_t j = 0; j < i; j++)
-			if (is_same_store(&plan->links[j], link))
+			if (shard_joining_is_same_store(&plan->links[j], link))
 				return kvctl_say(EXIT_REFUSED,
 				    "%.200s is the same store as shard %zu%s, "
 				    "or a copy of its data directory; "
@@ -131,8 +115,7 @@ divide_slots(struct plan *plan)
 		    id, link->number, link->report.instance_id);
 		slot_table_set(row.table, &range);
 		if (plan->count > 1)
-			shard_info_set_problem(&row, SHARD_NOT_JOINED,
-			    clock_wall_ms(&clock_system), NOT_CONTACTED);
+			shard_joining_mark_row(&row);
 		shard_map_put(&plan->map, &row);
 	}
 }
@@ -154,8 +137,8 @@ check_table(const struct shard_link *link, const struct slot_table *planned)
 	if (table->is_whole)
 		return kvctl_say(EXIT_REFUSED,
 		    "shard %u: the store is already a deployment of one shard, "
-		    "whose slots init cannot divide; use a node with an empty "
-		    "data directory",
+		    "whose slots init cannot divide; see kvctl shard add "
+		    "--help",
 		    link->number);
 	return kvctl_say(EXIT_REFUSED,
 	    "shard %u: the store is already shard %u of another deployment. To "
@@ -163,26 +146,6 @@ check_table(const struct shard_link *link, const struct slot_table *planned)
 	    "order. For a shard that has lost its data, see kvctl shard rejoin "
 	    "--help",
 	    link->number, table->shard);
-}
-
-static enum exit_code
-check_members(const struct shard_link *link)
-{
-	for (size_t i = 0; i < link->info.node_count; i++) {
-		const struct shard_node *node = &link->info.nodes[i];
-
-		if (!node->is_up)
-			return kvctl_say(EXIT_REFUSED,
-			    "shard %u: node %s is down; start it, or remove it "
-			    "with kvctl cluster remove",
-			    link->number, node->name);
-		if (!node->knows_shards)
-			return kvctl_say(EXIT_REFUSED,
-			    "shard %u: node %s runs a release before 0.5.0, "
-			    "which does not support shards; upgrade it first",
-			    link->number, node->name);
-	}
-	return EXIT_DONE;
 }
 
 /* Shard 1 keeps the databases other than 0. */
@@ -197,22 +160,11 @@ check_emptiness(const struct shard_link *link)
 	    "shard %u: the store is not empty, and init divides the slots only "
 	    "among empty stores%s",
 	    link->number,
-	    link->number == 1 ? "; without addresses, it makes this store a "
-				"deployment of one shard"
-			      : "");
-}
-
-static enum exit_code
-check_sharder_login(const struct plan *plan, const struct shard_link *link)
-{
-	for (size_t i = 0; link->report.user[0] == '\0' && i < plan->count; i++)
-		if (&plan->links[i] != link && plan->links[i].needs_login)
-			return kvctl_say(EXIT_REFUSED,
-			    "shard %u cannot log in to shard %zu, which "
-			    "requires that: set shards.user and "
-			    "shards.password_file on its nodes",
-			    link->number, i + 1);
-	return EXIT_DONE;
+	    link->number == 1
+		? "; without addresses, it makes this store a "
+		  "deployment of one shard, to which kvctl shard add adds "
+		  "others"
+		: "");
 }
 
 static enum exit_code
@@ -223,7 +175,7 @@ check_stores(const struct plan *plan, bool is_remote)
 	for (size_t i = 0; code == EXIT_DONE && i < plan->count; i++) {
 		const struct shard_link *link = &plan->links[i];
 
-		code = check_members(link);
+		code = shard_joining_check_members(link);
 		if (code != EXIT_DONE || plan->count == 1)
 			break;
 		code = check_emptiness(link);
@@ -231,7 +183,8 @@ check_stores(const struct plan *plan, bool is_remote)
 			code =
 			    shard_addresses_check(link, plan->kvctl, is_remote);
 		if (code == EXIT_DONE)
-			code = check_sharder_login(plan, link);
+			code = shard_joining_check_login(
+			    link, plan->links, plan->count);
 	}
 	return code == EXIT_DONE
 	    ? shard_sync_check(&plan->links[0], plan->links, plan->count)
@@ -323,43 +276,6 @@ write_deployment(const struct plan *plan, json_t *changes)
 	return EXIT_DONE;
 }
 
-static bool
-has_tried_all(const struct shard_map *map)
-{
-	for (size_t i = 0; i < map->count; i++)
-		if (strcmp(map->shards[i].problem_text, NOT_CONTACTED) == 0)
-			return false;
-	return true;
-}
-
-/*
- * A firewall or a wrong password may separate shards that kvctl reaches. They
- * serve their keys nevertheless.
- */
-static void
-warn_of_separated_shards(const struct plan *plan)
-{
-	uint64_t end_ms = moment_ms() + CONTACT_TIMEOUT_MS;
-	struct error ignored;
-
-	for (size_t i = 0; plan->count > 1 && i < plan->count; i++) {
-		struct shard_link *link = &plan->links[i];
-		const struct shard_map *map = &link->report.map;
-
-		while (shard_link_refresh(link, &ignored) == STATUS_OK &&
-		    !has_tried_all(map) && moment_ms() < end_ms)
-			usleep(POLL_US);
-		for (size_t j = 0; j < map->count; j++)
-			if (j != i && map->shards[j].problem != SHARD_REACHED)
-				(void)kvctl_say(EXIT_DONE,
-				    "warning: shard %u cannot reach shard %u, "
-				    "so it neither forwards messages nor "
-				    "learns new addresses: %s",
-				    link->number, map->shards[j].table->shard,
-				    map->shards[j].problem_text);
-	}
-}
-
 static enum exit_code
 run_plan(struct plan *plan, json_t *changes)
 {
@@ -392,7 +308,7 @@ kvctl_shard_init(const struct kvctl *kvctl)
 	plan.links = mem_new_array(plan.count, sizeof(*plan.links));
 	code = run_plan(&plan, changes);
 	if (code == EXIT_DONE) {
-		warn_of_separated_shards(&plan);
+		shard_joining_warn_of_separation(plan.links, plan.count);
 		code = shard_status_verify(kvctl, changes, 0);
 	}
 	for (size_t i = 0; i < plan.count; i++)

@@ -121,6 +121,25 @@ shard_link_refresh(struct shard_link *link, struct error *err)
 	return read_report(link, CONSISTENCY_QUORUM, 0, err);
 }
 
+enum status
+shard_link_read_move(
+    struct shard_link *link, enum consistency consistency, struct error *err)
+{
+	const struct frame_request request = {.opcode = FRAME_OPCODE_MOVE,
+	    .flags = frame_consistency_flag(consistency)};
+	struct move_status status;
+	struct frame_reply reply;
+
+	if (shard_link_call(link, &request, &reply, err) != STATUS_OK)
+		return err->code;
+	if (!move_status_decode(reply.bytes, &status))
+		return error_set(
+		    err, STATUS_CORRUPT, "the status of its move is malformed");
+	status.cursor.key = SLICE_EMPTY;
+	link->move = status;
+	return STATUS_OK;
+}
+
 static bool
 are_members_known(const struct shard_info *info)
 {

@@ -10,6 +10,7 @@
 #ifndef FRONTEND_KVCTL_SHARD_SHARD_LINK_H
 #define FRONTEND_KVCTL_SHARD_SHARD_LINK_H
 
+#include "common/move/move_status.h"
 #include "common/shard/shard_report.h"
 #include "frontend/kvctl/cli/kvctl.h"
 
@@ -37,6 +38,7 @@ struct shard_link {
 	bool needs_login;
 	bool admits_only_its_host;
 	bool has_sentinel;
+	struct move_status move; /* by shard_link_read_move(); without a key */
 };
 
 /* A member's settings and addresses are missing in its first seconds. */
@@ -71,6 +73,10 @@ shard_link_refresh(struct shard_link *link, struct error *err) MUST_CHECK;
  */
 enum status
 shard_link_inspect(struct shard_link *link, struct error *err) MUST_CHECK;
+
+/* Reads the shard's part in its open or last move. */
+enum status shard_link_read_move(struct shard_link *link,
+    enum consistency consistency, struct error *err) MUST_CHECK;
 
 /*
  * Asks the node at one address for its own view. Returns STATUS_BUSY if a node

@@ -10,6 +10,21 @@
 
 #define ADD(list, ...) json_array_append_new(list, json_sprintf(__VA_ARGS__))
 
+/* The shards are not read at one moment, so a move may seem to overlap. */
+static bool
+owns_outside_move(const struct slot_table *table, int slot)
+{
+	return slot_table_serves(table, slot) &&
+	    slot_table_state(table, slot) == SLOTS_SERVED;
+}
+
+static bool
+is_in_move(const struct slot_table *table)
+{
+	return slot_table_has(table, SLOTS_EXPORTING) ||
+	    slot_table_is_importing(table) || table->successor != 0;
+}
+
 static void
 check_overlap(
     const struct slot_table *table, const struct slot_table *other, json_t *out)
@@ -17,8 +32,8 @@ check_overlap(
 	for (int slot = 0; slot < KEY_SLOTS; slot++) {
 		int first = slot;
 
-		while (slot < KEY_SLOTS && slot_table_serves(table, slot) &&
-		    slot_table_serves(other, slot))
+		while (slot < KEY_SLOTS && owns_outside_move(table, slot) &&
+		    owns_outside_move(other, slot))
 			slot++;
 		if (slot > first)
 			ADD(out, "shards %u and %u both claim the slots %d-%d",
@@ -36,11 +51,12 @@ check_row(
 	if (row == NULL)
 		ADD(out,
 		    "the map of shard %u lacks shard %u: repeat kvctl shard "
-		    "init, if it was interrupted",
+		    "init or add, if it was interrupted",
 		    link->number, other->number);
-	else if (other->state != SHARD_UP)
+	else if (other->state != SHARD_UP || is_in_move(row->table) ||
+	    is_in_move(other->info.table))
 		return;
-	else if (!slot_table_equal(row->table, other->info.table))
+	else if (!deployment_has_same_slots(row->table, other->info.table))
 		ADD(out,
 		    "the map of shard %u has outdated slots for shard %u: if "
 		    "this persists, see the log of its sharder",
@@ -71,6 +87,19 @@ shard_problems_of_maps(const struct deployment *deployment, json_t *out)
 	}
 }
 
+static bool
+is_in_handover(const struct deployment *deployment, int slot)
+{
+	for (size_t i = 0; i < deployment->count; i++) {
+		const struct shard_link *link = &deployment->shards[i];
+
+		if (link->state == SHARD_UP &&
+		    slot_table_successor(link->info.table, slot) != 0)
+			return true;
+	}
+	return false;
+}
+
 void
 shard_problems_of_unowned_slots(
     const struct deployment *deployment, json_t *out)
@@ -78,7 +107,9 @@ shard_problems_of_unowned_slots(
 	for (int slot = 0; deployment->is_sharded && slot < KEY_SLOTS;) {
 		struct slot_run run = shard_map_run(&deployment->map, slot);
 
-		if (run.owner == NULL)
+		if (run.owner == NULL &&
+		    !(is_in_handover(deployment, run.first) &&
+			is_in_handover(deployment, run.last)))
 			ADD(out,
 			    "no shard owns the slots %d-%d: repeat kvctl shard "
 			    "init if it was interrupted, or else see kvctl "

@@ -5,11 +5,14 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/text.h"
-#include "common/codec/decimal.h"
+#include "frontend/kvctl/shard/rejoin_moves.h"
+#include "frontend/kvctl/shard/rejoin_slots.h"
 #include "frontend/kvctl/shard/shard_addresses.h"
+#include "frontend/kvctl/shard/shard_removal.h"
 #include "frontend/kvctl/shard/shard_status.h"
 #include "frontend/kvctl/shard/shard_sync.h"
 #include "frontend/kvctl/shard/shard_writes.h"
+#include "frontend/kvctl/shard/slot_text.h"
 
 struct rejoin {
 	const struct kvctl *kvctl;
@@ -18,19 +21,8 @@ struct rejoin {
 	unsigned number; /* the shard that it becomes */
 	unsigned empty_number; /* of --empty, or 0 */
 	struct shard_set lost; /* of --lost */
+	struct shard_set removed; /* by kvctl shard remove */
 };
-
-static bool
-parse_number(struct slice text, unsigned *out)
-{
-	int64_t number;
-
-	if (!decimal_parse(text, &number) || number < 1 ||
-	    number > SHARD_NUMBER_MAX)
-		return false;
-	*out = (unsigned)number;
-	return true;
-}
 
 static enum exit_code
 parse_options(struct rejoin *rejoin)
@@ -43,7 +35,8 @@ parse_options(struct rejoin *rejoin)
 	unsigned number;
 
 	if (empty != NULL &&
-	    !parse_number(slice_of_string(empty), &rejoin->empty_number))
+	    !slot_text_parse_shard(
+		slice_of_string(empty), &rejoin->empty_number))
 		return kvctl_misuse(
 		    kvctl, "--empty takes the number of a shard");
 	if (empty != NULL && kvctl->word_count == 0)
@@ -51,7 +44,7 @@ parse_options(struct rejoin *rejoin)
 		    kvctl, "--empty needs the address of another shard");
 	while (rest.size > 0) {
 		(void)text_cut(&rest, ',', &item);
-		if (!parse_number(item, &number))
+		if (!slot_text_parse_shard(item, &number))
 			return kvctl_misuse(kvctl,
 			    "--lost takes numbers of shards, such as 3 or 3,4");
 		shard_set_add(&rejoin->lost, number);
@@ -111,6 +104,25 @@ check_own_store(struct rejoin *rejoin)
 		    "this shard does not know the other shards: repeat kvctl "
 		    "shard init if it was interrupted, or give their "
 		    "addresses");
+	return EXIT_DONE;
+}
+
+/* The restored map may have shards that were removed after the backup. */
+static enum exit_code
+drop_removed_shards(struct rejoin *rejoin)
+{
+	enum exit_code code =
+	    shard_removal_find(&rejoin->deployment, &rejoin->removed);
+
+	if (code != EXIT_DONE)
+		return code;
+	if (shard_set_has(&rejoin->removed, rejoin->number))
+		return kvctl_say(EXIT_REFUSED,
+		    "shard %u has been removed from the deployment, and cannot "
+		    "rejoin",
+		    rejoin->number);
+	deployment_drop(&rejoin->deployment, &rejoin->removed);
+	rejoin->own = deployment_addressed(&rejoin->deployment);
 	return EXIT_DONE;
 }
 
@@ -230,110 +242,6 @@ check_old_instance(const struct rejoin *rejoin)
 	return code;
 }
 
-/* The slots */
-
-/* Returns NULL if the table does not have the slot. */
-static const struct slot_range *
-find_range(const struct slot_table *table, int slot)
-{
-	const struct slot_range *range = slot_table_seek(table, slot);
-
-	return range != NULL && range->first <= slot ? range : NULL;
-}
-
-/* A slot's epochs in other shards' tables, and in their rows for this one. */
-struct slot_history {
-	uint64_t epoch; /* the highest */
-	uint64_t
-	    served_epoch; /* the highest at which another shard serves it */
-};
-
-static struct slot_history
-find_history(const struct rejoin *rejoin, int slot)
-{
-	struct slot_history history = {0};
-
-	for (size_t i = 0; i < rejoin->deployment.count; i++) {
-		const struct shard_link *link = &rejoin->deployment.shards[i];
-		const struct shard_info *row;
-		const struct slot_range *range;
-
-		if (!is_other(rejoin, link))
-			continue;
-		range = find_range(link->info.table, slot);
-		if (range != NULL && range->epoch > history.epoch)
-			history.epoch = range->epoch;
-		if (range != NULL && slot_state_is_served(range->state) &&
-		    range->epoch > history.served_epoch)
-			history.served_epoch = range->epoch;
-		row = shard_map_find(&link->report.map, rejoin->number);
-		range = row != NULL ? find_range(row->table, slot) : NULL;
-		if (range != NULL && range->epoch > history.epoch)
-			history.epoch = range->epoch;
-	}
-	return history;
-}
-
-/* Returns the slot's new state and epoch. An epoch of 0 means none. */
-static struct slot_range
-decide_slot(const struct rejoin *rejoin, const struct slot_table *old, int slot)
-{
-	const struct slot_range *range = find_range(old, slot);
-	struct slot_history history = find_history(rejoin, slot);
-	struct slot_range result = {.state = SLOTS_RELEASED};
-	bool is_owned_elsewhere;
-
-	if (range != NULL)
-		result = *range;
-	result.first = result.last = (uint16_t)slot;
-	is_owned_elsewhere = history.served_epoch == history.epoch &&
-	    history.epoch > 0 && history.epoch >= result.epoch;
-	if (is_owned_elsewhere && history.epoch == result.epoch)
-		return (struct slot_range){0};
-	if (history.epoch > result.epoch)
-		result.state = SLOTS_RELEASED;
-	if (result.state == SLOTS_RELEASED && !is_owned_elsewhere &&
-	    arguments_has(rejoin->kvctl->arguments, OPTION_CLAIM)) {
-		result.state = SLOTS_SERVED;
-		result.epoch = u64_max(result.epoch, history.epoch) + 1;
-	}
-	return result;
-}
-
-static struct slot_table *
-decide_table(const struct rejoin *rejoin)
-{
-	const struct slot_table *old = rejoin->own->info.table != NULL
-	    ? rejoin->own->info.table
-	    : shard_map_find(&rejoin->deployment.map, rejoin->number)->table;
-	struct slot_table *table = slot_table_create(old->deployment_id,
-	    rejoin->number, rejoin->own->report.instance_id);
-	struct slot_range run = {0};
-	unsigned yielded_count = 0;
-
-	for (int slot = 0; slot < KEY_SLOTS; slot++) {
-		struct slot_range range = decide_slot(rejoin, old, slot);
-
-		yielded_count +=
-		    slot_table_serves(old, slot) && range.state != SLOTS_SERVED;
-		if (range.epoch == run.epoch && range.state == run.state) {
-			run.last = range.last;
-			continue;
-		}
-		if (run.epoch > 0)
-			slot_table_set(table, &run);
-		run = range;
-	}
-	if (run.epoch > 0)
-		slot_table_set(table, &run);
-	if (yielded_count > 0)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: shard %u yields %u slots, whose owner has changed "
-		    "since its backup",
-		    rejoin->number, yielded_count);
-	return table;
-}
-
 /* Returns a generation above that of every other instance in any map. */
 static uint64_t
 decide_generation(const struct rejoin *rejoin)
@@ -383,6 +291,28 @@ fail_unfinished(const struct shard_link *link, const struct error *err)
 	    "the shard has not rejoined yet; run the same command again");
 }
 
+/* A shard that was up all along has lost no step of its move. */
+static enum exit_code
+end_moves(struct rejoin *rejoin)
+{
+	struct deployment *deployment = &rejoin->deployment;
+	const struct shard_link *own = rejoin->own;
+
+	deployment_refresh(deployment);
+	if (own->state == SHARD_DOWN)
+		return shard_link_fail(own, &own->failure);
+	if (arguments_has(rejoin->kvctl->arguments, OPTION_CLAIM) &&
+	    rejoin_slots_are_moving(deployment, own))
+		return kvctl_say(EXIT_REFUSED,
+		    "shard %u is in a move, and cannot claim slots until that "
+		    "has ended",
+		    own->number);
+	if (own->state != SHARD_UP &&
+	    rejoin_moves_end(deployment, rejoin->number) != EXIT_DONE)
+		return fail_unfinished(own, NULL);
+	return check_other_shards(rejoin);
+}
+
 static enum exit_code
 write_rejoined(struct rejoin *rejoin, json_t *changes)
 {
@@ -395,9 +325,11 @@ write_rejoined(struct rejoin *rejoin, json_t *changes)
 
 	shard_info_copy(&own->info, &info);
 	slot_table_close(info.table);
-	info.table = decide_table(rejoin);
+	info.table = rejoin_slots_decide(deployment, own,
+	    arguments_has(rejoin->kvctl->arguments, OPTION_CLAIM));
 	info.generation = decide_generation(rejoin);
 	shard_map_put(&deployment->map, &info);
+	shard_removal_put(&deployment->map, &rejoin->removed);
 	row = shard_map_find(&deployment->map, rejoin->number);
 	for (size_t i = 0; i < deployment->count; i++) {
 		const struct shard_link *link = &deployment->shards[i];
@@ -460,6 +392,8 @@ check_rejoin(struct rejoin *rejoin)
 	enum exit_code code = check_own_store(rejoin);
 
 	if (code == EXIT_DONE)
+		code = drop_removed_shards(rejoin);
+	if (code == EXIT_DONE)
 		code = check_other_shards(rejoin);
 	if (code == EXIT_DONE)
 		code = check_old_instance(rejoin);
@@ -490,6 +424,8 @@ kvctl_shard_rejoin(const struct kvctl *kvctl)
 		rejoin.own = deployment_addressed(&rejoin.deployment);
 		code = check_rejoin(&rejoin);
 	}
+	if (code == EXIT_DONE)
+		code = end_moves(&rejoin);
 	if (code == EXIT_DONE)
 		code = write_rejoined(&rejoin, changes);
 	if (code == EXIT_DONE)

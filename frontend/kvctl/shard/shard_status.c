@@ -3,11 +3,17 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/field.h"
 #include "frontend/kvctl/cli/output.h"
+#include "frontend/kvctl/shard/move_report.h"
 #include "frontend/kvctl/shard/shard_problems.h"
 #include "frontend/kvctl/shard/shard_sync.h"
+
+#define JOIN_TIMEOUT_MS 10000
+#define POLL_US 50000
 
 static const char *const state_names[] = {
     [SHARD_DOWN] = "down",
@@ -91,8 +97,9 @@ describe_deployment(const struct deployment *deployment)
 	for (size_t i = 0; table != NULL && i < deployment->count; i++)
 		json_array_append_new(
 		    shards, describe_shard(&deployment->shards[i]));
-	return json_pack("{s:s?, s:o, s:[], s:[]}", "deployment",
-	    table != NULL ? id : NULL, "shards", shards, "problems", "notes");
+	return json_pack("{s:s?, s:o, s:o, s:[], s:[]}", "deployment",
+	    table != NULL ? id : NULL, "shards", shards, "moves",
+	    move_report_describe_open(deployment), "problems", "notes");
 }
 
 static void
@@ -187,6 +194,7 @@ print_text(const json_t *report)
 		    field_text(report, "deployment"));
 		json_array_foreach(shards, i, shard) print_shard(shard);
 		print_nodes(shards);
+		move_report_print_open(json_object_get(report, "moves"));
 	}
 	print_sentences("problem", json_object_get(report, "problems"));
 	print_sentences("note", json_object_get(report, "notes"));
@@ -223,6 +231,8 @@ report_status(const struct kvctl *kvctl, const struct deployment *deployment)
 		    json_string("users, limits and functions were not "
 				"compared: that needs the permission for ACL "
 				"SETUSER"));
+	move_report_add_notes(
+	    kvctl, deployment, json_object_get(report, "notes"));
 	return print_report(kvctl, report) ? EXIT_DONE : EXIT_REFUSED;
 }
 
@@ -232,8 +242,13 @@ kvctl_shard_status(const struct kvctl *kvctl)
 	struct deployment deployment;
 	enum exit_code code = deployment_open(kvctl, &deployment);
 
-	if (code == EXIT_DONE)
+	if (code == EXIT_DONE) {
+		deployment_read_moves(&deployment,
+		    kvctl->consistency != CONSISTENCY_DEFAULT
+			? kvctl->consistency
+			: CONSISTENCY_QUORUM);
 		code = report_status(kvctl, &deployment);
+	}
 	deployment_deinit(&deployment);
 	return code;
 }
@@ -252,10 +267,25 @@ has_joined(const struct deployment *deployment, unsigned number)
 
 		if (other->state != SHARD_DOWN &&
 		    (row == NULL ||
-			!slot_table_equal(row->table, link->info.table)))
+			!deployment_has_same_slots(
+			    row->table, link->info.table)))
 			return false;
 	}
 	return true;
+}
+
+/* A sharder may have polled between the writes of a row and of its table. */
+static void
+wait_until_joined(struct deployment *deployment, unsigned number)
+{
+	uint64_t end_ms = moment_ms() + JOIN_TIMEOUT_MS;
+
+	deployment_read_moves(deployment, CONSISTENCY_QUORUM);
+	while (number != 0 && !has_joined(deployment, number) &&
+	    moment_ms() < end_ms) {
+		usleep(POLL_US);
+		deployment_refresh(deployment);
+	}
 }
 
 enum exit_code
@@ -267,9 +297,12 @@ shard_status_verify(const struct kvctl *kvctl, json_t *changes, unsigned number)
 	if (!kvctl->is_json)
 		shard_sync_print(changes, true);
 	if (deployment_open(kvctl, &deployment) == EXIT_DONE) {
-		json_t *report = describe_deployment(&deployment);
-		json_t *problems = json_object_get(report, "problems");
+		json_t *problems;
+		json_t *report;
 
+		wait_until_joined(&deployment, number);
+		report = describe_deployment(&deployment);
+		problems = json_object_get(report, "problems");
 		json_object_set(report, "changes", changes);
 		shard_problems_of_maps(&deployment, problems);
 		shard_problems_of_unowned_slots(&deployment, problems);

@@ -1,5 +1,6 @@
 /*
- * shard_status - prints a deployment, for kvctl shard status, init and rejoin.
+ * shard_status - prints a deployment, for kvctl shard status, init, add and
+ * rejoin.
  */
 #ifndef FRONTEND_KVCTL_SHARD_SHARD_STATUS_H
 #define FRONTEND_KVCTL_SHARD_SHARD_STATUS_H

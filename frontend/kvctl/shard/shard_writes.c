@@ -2,6 +2,8 @@
 
 #include "common/command/key_space.h"
 #include "common/command/system_keys.h"
+#include "common/shard/move_step.h"
+#include "frontend/client/shard_call.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
@@ -74,7 +76,23 @@ shard_write_table(const struct shard_link *link, const struct slot_table *table,
 		status = slice_equal(stored.value, request.value)
 		    ? STATUS_OK
 		    : error_set(err, STATUS_CONFLICT,
-			  "another kvctl has given it other slots meanwhile");
+			  "its slot table has changed meanwhile");
+	buffer_deinit(&bytes);
+	return status;
+}
+
+enum status
+shard_write_step(const struct shard_link *link, const struct move_step *step,
+    uint64_t table_sequence, struct error *err)
+{
+	struct buffer bytes = {0};
+	const struct command command = move_step_encode(step, &bytes);
+	struct frame_request request = shard_step_request(&command);
+	struct frame_reply reply;
+	enum status status = table_sequence != 0
+	    ? write_if_unchanged(link, &request, table_sequence, err)
+	    : shard_link_call(link, &request, &reply, err);
+
 	buffer_deinit(&bytes);
 	return status;
 }
@@ -146,7 +164,7 @@ shard_write_row(const struct shard_link *link, const struct shard_info *row,
 			break;
 		if (!may_replace_row(link, stored.value, row->table)) {
 			status = error_set(err, STATUS_CONFLICT,
-			    "another copy of shard %u has rejoined meanwhile",
+			    "another store has become shard %u meanwhile",
 			    row->table->shard);
 			break;
 		}

@@ -1,6 +1,6 @@
 /*
- * shard_writes - stores slot tables, the rows of maps, and other entries of a
- * shard's system database.
+ * shard_writes - stores slot tables, the steps of moves, the rows of maps, and
+ * other entries of a shard's system database.
  */
 #ifndef FRONTEND_KVCTL_SHARD_SHARD_WRITES_H
 #define FRONTEND_KVCTL_SHARD_SHARD_WRITES_H
@@ -8,6 +8,7 @@
 #include "frontend/kvctl/shard/shard_link.h"
 
 struct frame_entry;
+struct move_step;
 
 /* Leaves *out zeroed if the entry is absent. Borrows it until the next call. */
 enum status shard_read_entry(const struct shard_link *link, struct slice key,
@@ -23,6 +24,14 @@ enum status shard_write_entry(const struct shard_link *link, struct slice key,
  */
 enum status shard_write_table(const struct shard_link *link,
     const struct slot_table *table, struct error *err) MUST_CHECK;
+
+/*
+ * Returns STATUS_CONFLICT if the step is stale, or if `table_sequence` is
+ * neither 0 nor that of the slot table.
+ */
+enum status
+shard_write_step(const struct shard_link *link, const struct move_step *step,
+    uint64_t table_sequence, struct error *err) MUST_CHECK;
 
 /* Stores all rows of the map, atomically. */
 enum status shard_write_map(const struct shard_link *link,

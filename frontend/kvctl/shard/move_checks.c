@@ -1,0 +1,204 @@
+#include "frontend/kvctl/shard/move_checks.h"
+
+#include "common/base/arithmetic.h"
+#include "frontend/kvctl/cli/amount_text.h"
+#include "frontend/kvctl/shard/shard_figures.h"
+#include "frontend/kvctl/shard/shard_settings.h"
+
+static enum exit_code
+require_shard(const struct deployment *deployment, unsigned number)
+{
+	const struct shard_link *link = deployment_find(deployment, number);
+
+	if (link == NULL)
+		return kvctl_say(EXIT_REFUSED,
+		    "there is no shard %u; see kvctl shard status", number);
+	return link->state == SHARD_UP ? EXIT_DONE
+				       : shard_link_fail(link, &link->failure);
+}
+
+/* The sizes of a store include the slots that it does not serve. */
+static unsigned
+count_stored_slots(const struct slot_table *table)
+{
+	unsigned count = 0;
+
+	for (size_t i = 0; i < table->range_count; i++)
+		count += table->ranges[i].last - table->ranges[i].first + 1U;
+	return count;
+}
+
+static void
+estimate_move(const struct kvctl *kvctl, const struct shard_link *source,
+    struct planned_move *move)
+{
+	struct shard_figures figures = shard_figures_read(source, kvctl);
+	uint64_t count = slot_set_count(&move->slots);
+	uint64_t total = u64_max(count_stored_slots(source->info.table), count);
+
+	move->bytes = figures.bytes * count / total;
+	move->key_count = figures.key_count * count / total;
+}
+
+enum exit_code
+move_checks_estimate(const struct kvctl *kvctl,
+    const struct deployment *deployment, struct move_plan *plan)
+{
+	enum exit_code code = EXIT_DONE;
+
+	for (size_t i = 0; code == EXIT_DONE && i < plan->count; i++) {
+		struct planned_move *move = &plan->moves[i];
+
+		code = require_shard(deployment, move->source);
+		if (code == EXIT_DONE)
+			code = require_shard(deployment, move->target);
+		if (code == EXIT_DONE)
+			estimate_move(kvctl,
+			    deployment_find(deployment, move->source), move);
+	}
+	return code;
+}
+
+/* A leader without shards.enabled has no sharder, which takes the steps. */
+static enum exit_code
+check_nodes(const struct shard_link *link)
+{
+	for (size_t i = 0; i < link->info.node_count; i++) {
+		const struct shard_node *node = &link->info.nodes[i];
+
+		if (node->is_up && !node->is_enabled &&
+		    shard_node_is_described(node))
+			return kvctl_say(EXIT_REFUSED,
+			    "shard %u: node %s does not have shards.enabled: "
+			    "set it, and restart the node",
+			    link->number, node->name);
+	}
+	return EXIT_DONE;
+}
+
+static enum exit_code
+check_connection(
+    const struct shard_link *source, const struct shard_link *target)
+{
+	const struct shard_info *row =
+	    shard_map_find(&source->report.map, target->number);
+
+	if (row == NULL)
+		return kvctl_say(EXIT_REFUSED,
+		    "the map of shard %u lacks shard %u, which was removed, or "
+		    "whose kvctl shard add was interrupted",
+		    source->number, target->number);
+	if (row->problem != SHARD_REACHED)
+		(void)kvctl_say(EXIT_DONE,
+		    "warning: the move waits until shard %u reaches shard %u: "
+		    "%s",
+		    source->number, target->number, row->problem_text);
+	return EXIT_DONE;
+}
+
+/* Clients that follow the slots must find their logins and functions. */
+static enum exit_code
+check_settings(const struct shard_link *source, const struct shard_link *target)
+{
+	static const enum setting_kind kinds[] = {
+	    SETTING_USERS, SETTING_FUNCTIONS};
+	const struct shard_link *links[] = {source, target};
+	struct shard_settings settings[2] = {0};
+	enum exit_code code = EXIT_DONE;
+	struct error err;
+
+	for (size_t i = 0; code == EXIT_DONE && i < 2; i++)
+		if (shard_settings_read(links[i], SETTING_FUNCTIONS + 1,
+			&settings[i], &err) != STATUS_OK)
+			code = shard_link_fail(links[i], &err);
+	for (size_t i = 0; code == EXIT_DONE && i < 2; i++) {
+		json_t *changes = shard_settings_compare(
+		    &settings[0], &settings[1], kinds[i]);
+
+		if (json_array_size(changes) > 0)
+			code = kvctl_say(EXIT_REFUSED,
+			    "the %s of shards %u and %u differ; see kvctl "
+			    "shard sync --dry-run",
+			    setting_kind_name(kinds[i]), source->number,
+			    target->number);
+		json_decref(changes);
+	}
+	shard_settings_deinit(&settings[0]);
+	shard_settings_deinit(&settings[1]);
+	return code;
+}
+
+static enum exit_code
+check_old_keys(const struct shard_link *target, const struct slot_set *slots)
+{
+	const struct slot_table *table = target->info.table;
+
+	for (int slot = 0; slot < KEY_SLOTS; slot++)
+		if (slot_set_has(slots, slot) &&
+		    slot_table_state(table, slot) == SLOTS_RELEASED &&
+		    slot_table_successor(table, slot) == 0)
+			return kvctl_say(EXIT_REFUSED,
+			    "shard %u still stores outdated keys of slot %d; "
+			    "kvctl shard rejoin on that shard deletes them",
+			    target->number, slot);
+	return EXIT_DONE;
+}
+
+static enum exit_code
+check_move(const struct deployment *deployment, const struct planned_move *move)
+{
+	const struct shard_link *source =
+	    deployment_find(deployment, move->source);
+	const struct shard_link *target =
+	    deployment_find(deployment, move->target);
+	enum exit_code code = check_nodes(source);
+
+	if (code == EXIT_DONE)
+		code = check_nodes(target);
+	if (code == EXIT_DONE)
+		code = check_connection(source, target);
+	if (code == EXIT_DONE)
+		code = check_settings(source, target);
+	return code == EXIT_DONE ? check_old_keys(target, &move->slots) : code;
+}
+
+static enum exit_code
+check_room(const struct kvctl *kvctl, const struct shard_link *target,
+    const struct move_plan *plan)
+{
+	char needed[AMOUNT_TEXT_BYTES];
+	char room[AMOUNT_TEXT_BYTES];
+	uint64_t room_bytes;
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; i < plan->count; i++)
+		if (plan->moves[i].target == target->number &&
+		    !plan->moves[i].is_open)
+			bytes += plan->moves[i].bytes;
+	if (bytes == 0 || arguments_has(kvctl->arguments, OPTION_FORCE))
+		return EXIT_DONE;
+	room_bytes = shard_figures_read(target, kvctl).room_bytes;
+	if (bytes <= room_bytes)
+		return EXIT_DONE;
+	amount_text_size(bytes, needed);
+	amount_text_size(room_bytes, room);
+	return kvctl_say(EXIT_REFUSED,
+	    "shard %u would get about %s, but its disk and its size limit "
+	    "leave room for %s; make room, or add --force if these slots are "
+	    "smaller than the average",
+	    target->number, needed, room);
+}
+
+enum exit_code
+move_checks_run(const struct kvctl *kvctl, const struct deployment *deployment,
+    const struct move_plan *plan)
+{
+	enum exit_code code = EXIT_DONE;
+
+	for (size_t i = 0; code == EXIT_DONE && i < plan->count; i++)
+		if (!plan->moves[i].is_open)
+			code = check_move(deployment, &plan->moves[i]);
+	for (size_t i = 0; code == EXIT_DONE && i < deployment->count; i++)
+		code = check_room(kvctl, &deployment->shards[i], plan);
+	return code;
+}

@@ -1,0 +1,19 @@
+/* move_checks - what must hold before the first move of a plan begins. */
+#ifndef FRONTEND_KVCTL_SHARD_MOVE_CHECKS_H
+#define FRONTEND_KVCTL_SHARD_MOVE_CHECKS_H
+
+#include "frontend/kvctl/shard/deployment.h"
+#include "frontend/kvctl/shard/move_plan.h"
+
+/*
+ * Sets the estimates of the moves. They assume that the slots of a shard have
+ * equal sizes. Fails, and prints why, if a shard of a move is not up.
+ */
+enum exit_code move_checks_estimate(const struct kvctl *kvctl,
+    const struct deployment *deployment, struct move_plan *plan);
+
+/* Changes nothing. Fails, and prints why, if a move should not begin. */
+enum exit_code move_checks_run(const struct kvctl *kvctl,
+    const struct deployment *deployment, const struct move_plan *plan);
+
+#endif

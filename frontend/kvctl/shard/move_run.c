@@ -1,0 +1,242 @@
+#include "frontend/kvctl/shard/move_run.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/shard/move_step.h"
+#include "frontend/client/moment.h"
+#include "frontend/kvctl/cli/progress.h"
+#include "frontend/kvctl/shard/move_meter.h"
+#include "frontend/kvctl/shard/shard_writes.h"
+
+#define POLL_US 50000
+/* The number of times that EXPORT is sent while its outcome is not known. */
+#define ATTEMPTS_MAX 10
+#define MAPS_TIMEOUT_MS 10000
+
+struct run {
+	const struct kvctl *kvctl;
+	struct move_meter meter;
+	const struct planned_move *move;
+	struct shard_link *source;
+	struct shard_link *target;
+};
+
+static enum exit_code
+fail_unfinished(void)
+{
+	return kvctl_say(EXIT_OUTCOME_UNKNOWN,
+	    "a move that has begun continues by itself; run the same command "
+	    "again to finish the plan, or kvctl shard cancel");
+}
+
+static enum exit_code
+read_statuses(const struct run *run)
+{
+	struct shard_link *links[] = {run->source, run->target};
+	struct error err;
+
+	for (size_t i = 0; i < 2; i++) {
+		if (kvctl_is_interrupted())
+			return fail_unfinished();
+		if (shard_link_read_move(links[i], CONSISTENCY_QUORUM, &err) !=
+		    STATUS_OK) {
+			(void)shard_link_fail(links[i], &err);
+			return fail_unfinished();
+		}
+	}
+	return EXIT_DONE;
+}
+
+static bool
+is_free(const struct move_status *status)
+{
+	return status->state.phase == MOVE_NONE && status->purging_count == 0;
+}
+
+/* The move may also have been started by another kvctl. */
+static bool
+has_begun(const struct run *run, const struct move_id *previous)
+{
+	const struct move_state *state = &run->source->move.state;
+
+	return !move_id_equal(&state->id, previous) &&
+	    state->source == run->move->source &&
+	    state->target == run->move->target &&
+	    memcmp(&state->slots, &run->move->slots, sizeof(state->slots)) == 0;
+}
+
+/* The condition keeps a late copy of the step from starting another move. */
+static enum status
+send_export(const struct run *run, struct error *err)
+{
+	const struct move_step step = {.kind = SLOTS_EXPORT,
+	    .target = run->move->target,
+	    .bytes_per_s = run->move->bytes_per_s,
+	    .slots = run->move->slots};
+
+	return shard_write_step(
+	    run->source, &step, run->source->move.table_sequence, err);
+}
+
+static enum exit_code
+start_move(const struct run *run)
+{
+	const struct move_id previous = run->source->move.state.id;
+	unsigned attempt_count = 0;
+	bool has_waited = false;
+	enum exit_code code;
+	struct error err;
+
+	while ((code = read_statuses(run)) == EXIT_DONE &&
+	    !has_begun(run, &previous)) {
+		enum status status;
+
+		if (!is_free(&run->source->move) ||
+		    !is_free(&run->target->move)) {
+			if (!has_waited)
+				(void)kvctl_say(EXIT_DONE,
+				    "waiting for the previous move of shard %u "
+				    "to end",
+				    is_free(&run->source->move)
+					? run->move->target
+					: run->move->source);
+			has_waited = true;
+			usleep(POLL_US);
+			continue;
+		}
+		status = send_export(run, &err);
+		if (status == STATUS_OK)
+			continue;
+		error_wrap(&err, "cannot start the move");
+		if ((status != STATUS_CONFLICT && status != STATUS_UNKNOWN) ||
+		    ++attempt_count == ATTEMPTS_MAX)
+			return shard_link_fail(run->source, &err);
+	}
+	return code;
+}
+
+/* A rejoin may have undone the move, or another move replaced its state. */
+static enum exit_code
+check_new_owner(const struct run *run)
+{
+	struct error err;
+
+	if (shard_link_refresh(run->target, &err) != STATUS_OK) {
+		(void)shard_link_fail(run->target, &err);
+		return fail_unfinished();
+	}
+	for (int slot = 0; slot < KEY_SLOTS; slot++)
+		if (slot_set_has(&run->move->slots, slot) &&
+		    (run->target->state != SHARD_UP ||
+			!slot_table_serves(run->target->info.table, slot)))
+			return kvctl_say(EXIT_REFUSED,
+			    "the move has ended, but slot %d is not on shard "
+			    "%u; "
+			    "see kvctl shard status",
+			    slot, run->move->target);
+	return EXIT_DONE;
+}
+
+static enum exit_code
+watch_move(struct run *run, const struct move_id *id)
+{
+	const struct move_status *source = &run->source->move;
+	enum exit_code code;
+
+	while ((code = read_statuses(run)) == EXIT_DONE) {
+		struct move_progress progress =
+		    move_progress_of(source, &run->target->move);
+
+		if (!move_id_equal(&source->state.id, id))
+			return check_new_owner(run);
+		if (source->state.cause != MOVE_CAUSE_NONE)
+			return kvctl_say(EXIT_REFUSED,
+			    "the move from shard %u to shard %u was cancelled: "
+			    "%s; shard %u keeps the slots",
+			    run->move->source, run->move->target,
+			    move_cause_text(source->state.cause),
+			    run->move->source);
+		if (is_free(source))
+			return check_new_owner(run);
+		move_meter_show(&run->meter, run->move, &progress, moment_ms());
+		usleep(POLL_US);
+	}
+	return code;
+}
+
+static enum exit_code
+run_move(struct run *run, const struct move_id *open_id)
+{
+	const struct planned_move *move = run->move;
+	enum exit_code code = move->is_open ? EXIT_DONE : start_move(run);
+	const struct move_id id =
+	    move->is_open ? *open_id : run->source->move.state.id;
+
+	if (code == EXIT_DONE)
+		code = watch_move(run, &id);
+	progress_clear();
+	if (code == EXIT_DONE && !run->kvctl->is_json)
+		printf("moved %u slots from shard %u to shard %u\n",
+		    slot_set_count(&move->slots), move->source, move->target);
+	fflush(stdout);
+	return code;
+}
+
+static bool
+are_maps_current(const struct deployment *deployment)
+{
+	for (size_t i = 0; i < deployment->count; i++) {
+		const struct shard_link *link = &deployment->shards[i];
+
+		for (size_t j = 0;
+		     link->state == SHARD_UP && j < deployment->count; j++) {
+			const struct shard_link *other = &deployment->shards[j];
+			const struct shard_info *row =
+			    shard_map_find(&link->report.map, other->number);
+
+			if (other->state == SHARD_UP && row != NULL &&
+			    row->problem == SHARD_REACHED &&
+			    !deployment_has_same_slots(
+				row->table, other->info.table))
+				return false;
+		}
+	}
+	return true;
+}
+
+/* Afterwards no shard sends clients to a former owner, which may be stopped. */
+static void
+wait_for_maps(struct deployment *deployment)
+{
+	uint64_t end_ms = moment_ms() + MAPS_TIMEOUT_MS;
+
+	for (deployment_refresh(deployment); !are_maps_current(deployment) &&
+	     moment_ms() < end_ms && !kvctl_is_interrupted();
+	     deployment_refresh(deployment))
+		usleep(POLL_US);
+}
+
+enum exit_code
+move_run_plan(const struct kvctl *kvctl, struct deployment *deployment,
+    const struct move_plan *plan)
+{
+	struct run run = {.kvctl = kvctl, .meter = {.plan = plan}};
+	struct move_id open_ids[SHARD_NUMBER_MAX + 1] = {0};
+	enum exit_code code = EXIT_DONE;
+
+	for (size_t i = 0; i < deployment->count; i++)
+		open_ids[deployment->shards[i].number] =
+		    deployment->shards[i].move.state.id;
+	kvctl_catch_signals();
+	for (size_t i = 0; code == EXIT_DONE && i < plan->count; i++) {
+		run.move = &plan->moves[i];
+		run.source = deployment_find(deployment, run.move->source);
+		run.target = deployment_find(deployment, run.move->target);
+		code = run_move(&run, &open_ids[run.move->source]);
+	}
+	if (code == EXIT_DONE)
+		wait_for_maps(deployment);
+	return code;
+}

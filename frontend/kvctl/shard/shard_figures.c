@@ -1,0 +1,64 @@
+#include "frontend/kvctl/shard/shard_figures.h"
+
+#include "common/base/arithmetic.h"
+#include "common/codec/decimal.h"
+#include "frontend/client/failover.h"
+#include "frontend/kvctl/connect/node_client.h"
+#include "frontend/protocol/frame_format.h"
+#include "frontend/protocol/frame_reply.h"
+
+#define NODE_TIMEOUT_MS 5000
+
+static uint64_t
+find_number(const struct frame_reply *reply, const char *name, uint64_t absent)
+{
+	int64_t number;
+
+	return decimal_parse(frame_reply_info(reply, name), &number) &&
+		number >= 0
+	    ? (uint64_t)number
+	    : absent;
+}
+
+static void
+add_node(struct shard_figures *figures, struct node_client *node)
+{
+	const struct frame_request request = {.opcode = FRAME_OPCODE_INFO};
+	struct frame_reply reply;
+	struct error ignored;
+
+	if (node_client_call(node, &request, &reply, &ignored) != STATUS_OK)
+		return;
+	figures->bytes =
+	    u64_max(figures->bytes, find_number(&reply, "database_0_bytes", 0));
+	figures->key_count = u64_max(
+	    figures->key_count, find_number(&reply, "database_0_keys", 0));
+	figures->room_bytes = u64_min(figures->room_bytes,
+	    find_number(&reply, "database_0_room_bytes", UINT64_MAX));
+	figures->backup_s =
+	    u64_max(figures->backup_s, find_number(&reply, "backup_time", 0));
+	figures->cross_slot_count += find_number(&reply, "cross_slot_total", 0);
+}
+
+struct shard_figures
+shard_figures_read(const struct shard_link *link, const struct kvctl *kvctl)
+{
+	struct shard_figures figures = {.room_bytes = UINT64_MAX};
+
+	add_node(&figures, link->node);
+	for (size_t i = 0; i < link->info.node_count; i++) {
+		const struct shard_node *member = &link->info.nodes[i];
+		const char *address = member->addresses[SHARD_PORT_TCP];
+		struct node_client *node;
+
+		if (i == link->report.self || !member->is_up ||
+		    address[0] == '\0')
+			continue;
+		node = node_client_create_other(kvctl, address);
+		node_client_failover(node)->options.timeout_ms =
+		    NODE_TIMEOUT_MS;
+		add_node(&figures, node);
+		node_client_close(node);
+	}
+	return figures;
+}

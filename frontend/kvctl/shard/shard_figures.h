@@ -1,0 +1,22 @@
+/*
+ * shard_figures - the size, the room and the last backup of a shard, from the
+ * replies of its nodes to `info`. A node that does not reply is left out.
+ */
+#ifndef FRONTEND_KVCTL_SHARD_SHARD_FIGURES_H
+#define FRONTEND_KVCTL_SHARD_SHARD_FIGURES_H
+
+#include "frontend/kvctl/shard/shard_link.h"
+
+struct shard_figures {
+	uint64_t bytes; /* of database 0 */
+	uint64_t key_count;
+	uint64_t room_bytes; /* of the fullest node; UINT64_MAX: not known */
+	uint64_t backup_s; /* the latest of any node, since 1970; 0: none */
+	uint64_t cross_slot_count; /* of all nodes */
+};
+
+/* The link must be connected. */
+struct shard_figures
+shard_figures_read(const struct shard_link *link, const struct kvctl *kvctl);
+
+#endif

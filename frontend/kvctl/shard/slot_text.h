@@ -1,0 +1,16 @@
+/* slot_text - sets of hash slots as text, such as "0-4095,5000". */
+#ifndef FRONTEND_KVCTL_SHARD_SLOT_TEXT_H
+#define FRONTEND_KVCTL_SHARD_SLOT_TEXT_H
+
+#include "common/shard/slot_set.h"
+
+/* Adds the slots to *out. Returns false if the text is malformed or empty. */
+bool slot_text_parse(struct slice text, struct slot_set *out);
+
+/* Replaces the contents of `memory`, from which the result borrows. */
+const char *slot_text_format(const struct slot_set *set, struct buffer *memory);
+
+/* Returns false unless the text is the number of a shard. */
+bool slot_text_parse_shard(struct slice text, unsigned *out);
+
+#endif

@@ -1,0 +1,75 @@
+"""The base of tests that move slots with kvctl."""
+
+import json
+import subprocess
+import unittest
+
+from support.clients.cluster_pipeline import ClusterPipeline
+from support.nodes.deployment import Deployment, Shard
+from support.nodes.node import KVCTL, die_with_parent
+
+REFUSED, UNKNOWN = 2, 4
+KEYS = ["key:%d" % number for number in range(600)]
+# At this rate, half of the keys take longer than any test.
+SLOW = "200"
+
+
+def value_of(key: str) -> bytes:
+    return key.encode().ljust(200, b".")
+
+
+class MoveCase(unittest.TestCase):
+    def start(self, count: int, joined: int | None = None) -> list[Shard]:
+        """Starts single nodes. The first has all slots and KEYS, unless
+        `joined`, the number of stores that become shards, is 0."""
+        self.deployment = Deployment(self, count).start(init=False)
+        self.kvctl = self.deployment.kvctl_text
+        shards = self.deployment.shards
+        if joined != 0:
+            self.kvctl("shard", "init")
+            list(shards[0].client().pipeline(
+                ("SET", key, value_of(key)) for key in KEYS))
+        for shard in shards[1:joined]:
+            self.kvctl("shard", "add", shard.endpoint())
+        return shards
+
+    def launch(self, *words: str) -> subprocess.Popen:
+        """Starts kvctl. Its stdout includes stderr."""
+        process = subprocess.Popen(
+            [KVCTL, *words, "--endpoint", self.deployment.shard(1).endpoint()],
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+            preexec_fn=die_with_parent)
+        self.addCleanup(process.stdout.close)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+    def begin_slow_move(self, slots: str, target: int) -> None:
+        """Returns once the target has some keys. No kvctl watches the move."""
+        moving = self.launch("shard", "move", slots, "--to", str(target),
+                             "--rate", SLOW)
+        self.deployment.shard(1).nodes[0].wait_for(lambda: any(
+            move["keys"] > 0 for move in self.read_status()["moves"]))
+        moving.kill()
+
+    def read_status(self) -> dict:
+        return json.loads(
+            self.deployment.kvctl("shard", "status", "-o", "json").stdout)
+
+    def read_counts(self) -> dict[int, int]:
+        """Returns the number of slots of each shard."""
+        return {shard["shard"]: shard["slot_count"]
+                for shard in self.read_status()["shards"]}
+
+    def read_notes(self) -> str:
+        return "\n".join(self.read_status()["notes"])
+
+    def connect(self) -> ClusterPipeline:
+        client = ClusterPipeline([self.deployment.shard(1).address("cluster")])
+        self.addCleanup(client.close)
+        return client
+
+    def check_keys(self) -> None:
+        self.assertEqual(
+            self.connect().pipeline([("GET", key) for key in KEYS]),
+            [value_of(key) for key in KEYS])
