@@ -317,6 +317,18 @@ test-shard-clients: deps-clients ## test cluster clients on shards (installs the
 	    --channel conda-forge 'redis-py>=7'
 	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_shard_clients
 
+.PHONY: test-resharding
+test-resharding: deps-clients deps-upgrade ## grow and shrink a deployment under clients and job queues
+	@./tests/support/newer_servers.sh $(NEWER_SERVERS)
+	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@mkdir -p $(CLIENTS)
+	@cp tests/clients/package.json $(CLIENTS)
+	@npm install --prefix $(CLIENTS) --no-audit --no-fund --silent
+	@KVSTORE_BUILD=$(BUILD) KEYS=200000 \
+	    ./tests/system/shards/test_grow_and_shrink
+	@KVSTORE_BUILD=$(BUILD) JOBS=1000 ./tests/clients/test_split_queues
+	@KVSTORE_BUILD=$(BUILD) ./tests/system/shards/test_restore_moves
+
 test-queues: deps-queues ## test job queues while nodes are killed (installs them)
 	@$(MAKE) --no-print-directory -j$$(nproc) programs
 	@mkdir -p $(BUILD)/queues
@@ -448,6 +460,11 @@ bench-shards: deps-test ## compare the CPU time of a SET on 1, 2 and 4 shards, a
 	@./tests/support/newer_servers.sh $(NEWER_SERVERS)
 	@$(MAKE) --no-print-directory build
 	@./tests/bench/bench_shards.py $(BUILD) $(or $(ROUNDS),5) $(BENCH_SHARDS)
+
+bench-move: deps-test ## move half of 2 M keys under load, beside Valkey's atomic migration
+	@./tests/support/newer_servers.sh $(NEWER_SERVERS)
+	@$(MAKE) --no-print-directory build
+	@./tests/bench/bench_move.py $(BUILD) $(BENCH_MOVE)
 
 bench-puts: deps-bench ## break down the time of a cluster's puts by process
 	@$(MAKE) --no-print-directory -j$$(nproc) programs
