@@ -295,7 +295,8 @@ print_plan(const struct addition *addition, bool is_member, bool is_dry)
 		    number);
 	else
 		printf("%s %s shard %u, with the users, limits and functions "
-		       "of shard 1, and without slots\n",
+		       "of shard 1;\nit has no slots until kvctl shard balance "
+		       "or move\n",
 		    addition->kvctl->words[0],
 		    is_dry ? "would become" : "becomes", number);
 	fflush(stdout);

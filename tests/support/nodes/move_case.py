@@ -3,6 +3,7 @@
 import json
 import subprocess
 import unittest
+from collections.abc import Sequence
 
 from support.clients.cluster_pipeline import ClusterPipeline
 from support.nodes.deployment import Deployment, Shard
@@ -19,10 +20,11 @@ def value_of(key: str) -> bytes:
 
 
 class MoveCase(unittest.TestCase):
-    def start(self, count: int, joined: int | None = None) -> list[Shard]:
-        """Starts single nodes. The first has all slots and KEYS, unless
-        `joined`, the number of stores that become shards, is 0."""
-        self.deployment = Deployment(self, count).start(init=False)
+    def start(self, sizes: int | Sequence[int],
+              joined: int | None = None) -> list[Shard]:
+        """`sizes` is as for Deployment. The first store has all slots and KEYS,
+        unless `joined`, the number of stores that become shards, is 0."""
+        self.deployment = Deployment(self, sizes).start(init=False)
         self.kvctl = self.deployment.kvctl_text
         shards = self.deployment.shards
         if joined != 0:
