@@ -17,8 +17,8 @@ struct shard_map {
 	struct shard_info *shards; /* by ascending number */
 	size_t count;
 	/*
-	 * For redirects: a slot that a move has released counts as its target's,
-	 * which makes requests wait until it serves the slot.
+	 * For redirects: a slot that a move has released belongs to its
+	 * target, which makes requests wait until it serves the slot.
 	 */
 	bool follows_handovers;
 };

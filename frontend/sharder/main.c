@@ -1,5 +1,5 @@
 /*
- * sharder - keeps the map of shards current, moves slots, and forwards messages.
+ * sharder - keeps the map of shards, moves slots, and forwards messages.
  *
  * Job         On the leader, it polls the other shards, stores their rows, and
  *             performs moves. On every node it sends the clients' messages to

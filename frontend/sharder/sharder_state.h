@@ -91,7 +91,7 @@ void sharder_state_trim(struct sharder_state *state);
 
 /* -- For the move runner. -- */
 
-/* Returns true if this node leads a shard that has joined, and is not stopping. */
+/* Returns true if this node leads a joined shard, and is not stopping. */
 bool sharder_state_leads(struct sharder_state *state);
 
 /* Adds the rows of the other shards to a map. */

@@ -1,5 +1,5 @@
 $(call library,replicator/writes,admission.c deadlines.c forwarding.c members.c\
-    proposals.c round_quota.c scripts.c ticks.c writers.c writes.c,\
+    member_space.c proposals.c round_quota.c scripts.c ticks.c writers.c writes.c,\
     common/base common/log common/codec common/types\
     common/os common/command common/loop common/metrics common/ipc common/quota common/shard\
     replicator/protocol replicator/log replicator/node,)

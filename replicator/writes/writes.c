@@ -19,6 +19,7 @@
 #include "replicator/writes/admission.h"
 #include "replicator/writes/deadlines.h"
 #include "replicator/writes/forwarding.h"
+#include "replicator/writes/member_space.h"
 #include "replicator/writes/members.h"
 #include "replicator/writes/proposals.h"
 #include "replicator/writes/ticks.h"
@@ -713,49 +714,6 @@ writes_on_role(struct writes *writes)
 /* Time */
 
 static void
-judge_space(struct writes *writes, size_t quorum)
-{
-	struct admission_member members[CONFIGURATION_SERVERS_MAX];
-	struct replicator_member member;
-	struct lease_voters voters = {.quorum_size = (unsigned)quorum};
-	struct space_room room =
-	    writes->options.find_room(writes->options.context);
-	size_t count = 0;
-
-	/* A member that waits for a snapshot applies nothing to learn it. */
-	replicator_note_space(writes->options.replicator, room.state);
-	replicator_note_drain_room(
-	    writes->options.replicator, room.drain_bytes);
-	for (size_t i = 0;
-	     replicator_member(writes->options.replicator, i, &member); i++) {
-		members[count++] = (struct admission_member){
-		    .name = member.server->name,
-		    .space = member.hello->space,
-		    .drain_bytes = hello_drain_bytes(member.hello),
-		    .is_voter = member.server->role == SERVER_VOTER,
-		    .is_up = member.is_up,
-		    .is_self = member.is_self,
-		};
-		if (member.server->role != SERVER_VOTER)
-			continue;
-		voters.count++;
-		voters.down_count += !member.is_up;
-		if (member.is_self)
-			voters.own_id = member.server->id;
-	}
-	lease_page_set_voters(writes->options.lease_page, &voters);
-	/*
-	 * A member that followed until its disk was full could never compact
-	 * again. It falls behind earlier, if the cluster can do without it.
-	 */
-	replicator_pause_log(writes->options.replicator,
-	    room.is_for_compaction &&
-		admission_can_spare_self(members, count, quorum));
-	admission_judge(
-	    &writes->admission, members, count, quorum, now_ms(writes));
-}
-
-static void
 publish_refusal(const struct writes *writes, bool has_leader)
 {
 	enum lease_refusal refusal =
@@ -780,7 +738,8 @@ on_tick(void *context)
 	if (status.leader != 0)
 		writes->led_ms = time_ms;
 	is_leaderless = time_ms >= writes->led_ms + writes->options.wait_ms;
-	judge_space(writes, status.quorum_size);
+	member_space_judge(
+	    &writes->options, status.quorum_size, &writes->admission);
 	publish_refusal(writes, status.leader != 0 && !status.is_removed);
 	for (size_t i = 0; i < IPC_REQUESTS_MAX; i++) {
 		struct write *write = &writes->places[i];

@@ -197,17 +197,22 @@ class MoveRound(Round):
         self.workload.audit(3 * PATIENCE)
 
 
-class TornMoves(unittest.TestCase):
-    def test_round(self) -> None:
-        print("SEED=%d" % SEED, flush=True)
-        signal.signal(signal.SIGALRM, stop_hanging)
-        signal.alarm(MOVES * MOVE_S_MAX + RECOVERY_S)
-        torn = MoveRound(self)
-        try:
-            torn.run(os.path.join(BUILD, "torn", "moves-%d" % SEED))
-        finally:
-            print(*torn.happened, dict(torn.workload.count()), sep="\n")
+def main() -> None:
+    print("SEED=%d" % SEED, flush=True)
+    signal.signal(signal.SIGALRM, stop_hanging)
+    signal.alarm(MOVES * MOVE_S_MAX + RECOVERY_S)
+
+    class Torn(unittest.TestCase):
+        def test_round(self) -> None:
+            torn = MoveRound(self)
+            try:
+                torn.run(os.path.join(BUILD, "torn", "moves-%d" % SEED))
+            finally:
+                print(*torn.happened, dict(torn.workload.count()), sep="\n")
+
+    result = unittest.TextTestRunner(warnings="ignore").run(Torn("test_round"))
+    sys.exit(0 if result.wasSuccessful() else 1)
 
 
 if __name__ == "__main__":
-    unittest.main(warnings="ignore")
+    main()

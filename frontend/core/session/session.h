@@ -216,8 +216,8 @@ struct session {
 	struct read_permit permit;
 	struct cold_wait cold;
 	/*
-	 * Requests that begin before stream offset `owner_wait_end` wait for the
-	 * owner of their slot since `owner_wait_ms` (routing.h).
+	 * Requests that begin before stream offset `owner_wait_end` wait for
+	 * the owner of their slot since `owner_wait_ms` (routing.h).
 	 */
 	uint64_t owner_wait_ms;
 	uint64_t owner_wait_end;

@@ -20,10 +20,9 @@ struct front_shard {
 	uint64_t instance_id; /* 0 until it is known */
 	struct stored_map stored;
 	struct own_nodes *nodes;
-	/* For the requests that wait for the owner of their slot (routing.c): */
+	/* For requests that wait for the owner of their slot (routing.c): */
 	struct loop_timer *wait_timer; /* NULL before the first one */
-	uint64_t
-	    wait_version; /* of the table and the map that they have seen */
+	uint64_t wait_version; /* of the map that they have seen */
 	uint64_t wake_ms; /* at the latest */
 };
 
