@@ -192,7 +192,8 @@ is_exposed(const struct node_state *node, enum metric metric)
 	if (info->place == METRIC_PLACE_REPLICATOR ||
 	    info->place == METRIC_PLACE_SHARDER)
 		return is_anywhere(node, info);
-	return metric != METRIC_SHARD_REDIRECTS ||
+	return (metric != METRIC_SHARD_REDIRECTS &&
+		   metric != METRIC_MOVE_LOST_ELEMENTS) ||
 	    shard_view_is_sharded(&node->shards);
 }
 
