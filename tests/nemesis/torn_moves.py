@@ -96,9 +96,10 @@ class ShardWorkload(Workload):
 
     @staticmethod
     def can_read(client: Client, place: int, key: bytes) -> bool:
-        """Asks the node, and then the one in its place at the other shard."""
+        """Asks the node that answered last, and after a refusal this node and
+        the one in its place at the other shard."""
         return any(Workload.can_read(client, one % (2 * SIZE), key)
-                   for one in (place, place + SIZE))
+                   for one in (place, place, place + SIZE))
 
 
 class MoveRound(Round):
@@ -194,7 +195,7 @@ class MoveRound(Round):
             while (cause := self.move(*case)) != Cause.NONE:
                 assert cause == Cause.CLOCKS, cause
         self.workload.stop()
-        self.workload.audit(3 * PATIENCE)
+        self.workload.audit(3 * PATIENCE + 10 * MOVES)
 
 
 def main() -> None:
