@@ -32,7 +32,7 @@ from typing import NamedTuple
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
-from support.clients.cluster_pipeline import Address, ClusterPipeline
+from support.clients.cluster_client import Address, ClusterClient
 from support.clients.resp_client import RespClient, RespError
 from support.nodes.deployment import SLOTS, Deployment, key_slot
 from support.nodes.memory_sampler import MIB, Sampler
@@ -212,7 +212,7 @@ def write_values(seeds: list[Address], index: int, options: argparse.Namespace,
     """Overwrites its own keys. Reports its longest pause, its number of writes,
     and the number of keys that lack their last acknowledged value."""
     measuring, stopping = events
-    client = ClusterPipeline(seeds, timeout=PATIENCE)
+    client = ClusterClient(None, *seeds, timeout=PATIENCE)
     generator = random.Random(index)
     numbers = range(index, options.keys, options.clients)
     acknowledged, pause, count = {}, 0.0, 0
@@ -223,7 +223,7 @@ def write_values(seeds: list[Address], index: int, options: argparse.Namespace,
         began = time.monotonic()
         while True:
             try:
-                client.pipeline([("SET", *pair) for pair in values.items()])
+                client.scatter([("SET", *pair) for pair in values.items()])
                 break
             except (OSError, RespError):
                 time.sleep(0.01)
@@ -233,7 +233,7 @@ def write_values(seeds: list[Address], index: int, options: argparse.Namespace,
             count += len(values)
     keys, lost_count = iter(acknowledged), 0
     while batch := list(itertools.islice(keys, BATCH)):
-        stored = client.pipeline([("GET", key) for key in batch])
+        stored = client.scatter([("GET", key) for key in batch])
         lost_count += sum(value != acknowledged[key]
                           for key, value in zip(batch, stored))
     results.put((pause, count, lost_count))
@@ -241,9 +241,9 @@ def write_values(seeds: list[Address], index: int, options: argparse.Namespace,
 
 def fill(seeds: list[Address], count: int) -> None:
     generator = random.Random(1)
-    with contextlib.closing(ClusterPipeline(seeds)) as client:
+    with contextlib.closing(ClusterClient(None, *seeds)) as client:
         for first in range(0, count, BATCH):
-            client.pipeline([
+            client.scatter([
                 ("SET", key_of(number), generator.randbytes(VALUE_BYTES))
                 for number in range(first, min(count, first + BATCH))])
 

@@ -1,6 +1,7 @@
 """A Redis Cluster client that follows MOVED, and retries nothing else."""
 
 import threading
+from collections import defaultdict, deque
 from collections.abc import Callable, Sequence
 from typing import Any
 from unittest import TestCase
@@ -21,50 +22,102 @@ def redirect_of(reply: Any) -> Address | None:
     return host, int(port)
 
 
+def find_key(command: Sequence) -> str | bytes:
+    if command[0] == "XREADGROUP":
+        return command[-2]
+    return command[2 if command[0] == "XGROUP" else 1]
+
+
 class ClusterClient:
-    def __init__(self, test: TestCase, seed: Address) -> None:
-        self.seed = seed
+    """`options` are those of RespClient. Without a test, the caller closes the
+    client. A request raises the first error that is not a followed redirect."""
+
+    def __init__(self, test: TestCase | None, *seeds: Address,
+                 **options: Any) -> None:
+        self.seeds = deque(seeds)
+        self.options = {"timeout": 3 * PATIENCE, **options}
         self.owners: dict[int, Address] = {}
         self.connections: dict[Address, RespClient] = {}
         self.redirect_count = 0
-        test.addCleanup(self.close)
+        if test is not None:
+            test.addCleanup(self.close)
 
     def close(self) -> None:
-        """Also forgets the owners. The client can be used again."""
+        """Also forgets the owners. Another request starts at the next seed."""
         while self.connections:
             self.connections.popitem()[1].close()
         self.owners.clear()
+        self.seeds.rotate(-1)
 
-    def send(self, address: Address, commands: Sequence[Sequence]) -> list:
+    def connect(self, address: Address) -> RespClient:
         if address not in self.connections:
-            self.connections[address] = RespClient(address, 3 * PATIENCE)
-        client = self.connections[address]
-        client.socket.sendall(b"".join(map(encode, commands)))
-        return [client.receive() for _ in commands]
+            self.connections[address] = RespClient(address, **self.options)
+        return self.connections[address]
 
-    def pipeline(self, key: str, commands: Sequence[Sequence]) -> list:
+    def read_map(self, address: Address) -> None:
+        for first, last, master, *_ in self.connect(address).call(
+                "CLUSTER", "SLOTS"):
+            self.owners.update(dict.fromkeys(range(first, last + 1),
+                                             (master[0].decode(), master[1])))
+
+    def send(self, slots: Sequence[int], commands: Sequence[Sequence]) -> list:
+        """Sends each command once, to the known owner of its slot."""
+        addresses = [self.owners.get(slot, self.seeds[0]) for slot in slots]
+        requests = defaultdict(list)
+        for address, command in zip(addresses, commands):
+            requests[address].append(encode(command))
+        try:
+            for address, parts in requests.items():
+                self.connect(address).socket.sendall(b"".join(parts))
+            replies = [self.connections[address].receive()
+                       for address in addresses]
+            moved = {slot: owner for slot, reply in zip(slots, replies)
+                     if (owner := redirect_of(reply)) is not None}
+            if len(moved) > 1:
+                self.read_map(next(iter(moved.values())))
+        except OSError:
+            self.close()
+            raise
+        self.owners.update(moved)
+        self.redirect_count += len(moved)
+        return replies
+
+    def pipeline(self, key: str | bytes, commands: Sequence[Sequence]) -> list:
         """Sends commands of the key's slot, and repeats those from the first
-        redirect on; a transaction is repeated whole. Raises any other error."""
-        slot, results = key_slot(key), []
+        redirect on; a transaction is repeated whole."""
+        results = []
         for _ in range(REDIRECTS_MAX + 1):
-            replies = self.send(self.owners.get(slot, self.seed),
-                                commands[len(results):])
+            rest = commands[len(results):]
+            replies = self.send([key_slot(key)] * len(rest), rest)
             done = next((i for i, reply in enumerate(replies)
                          if isinstance(reply, RespError)), None)
             if done is None:
                 return results + replies
-            if (owner := redirect_of(replies[done])) is None:
+            if redirect_of(replies[done]) is None:
                 break
             if commands[0][0] != "MULTI":
                 assert all(map(redirect_of, replies[done:])), replies[done:]
                 results += replies[:done]
-            self.owners[slot] = owner
-            self.redirect_count += 1
         raise replies[done]
 
+    def scatter(self, commands: Sequence[Sequence]) -> list:
+        """Sends commands of any slots, and repeats the redirected ones."""
+        replies = [None] * len(commands)
+        pending = range(len(commands))
+        for _ in range(REDIRECTS_MAX + 1):
+            rest = [commands[i] for i in pending]
+            for i, reply in zip(pending, self.send(
+                    [key_slot(find_key(command)) for command in rest], rest)):
+                replies[i] = reply
+            if not (pending := [i for i in pending if redirect_of(replies[i])]):
+                break
+        for reply in replies:
+            if isinstance(reply, RespError):
+                raise reply
+        return replies
+
     def call(self, *command: Any) -> Any:
-        """For a command whose first argument is a key."""
-        return self.pipeline(command[1], [command])[0]
+        return self.pipeline(find_key(command), [command])[0]
 
 
 class Repeater:

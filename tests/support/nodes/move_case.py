@@ -5,7 +5,7 @@ import subprocess
 import unittest
 from collections.abc import Sequence
 
-from support.clients.cluster_pipeline import ClusterPipeline
+from support.clients.cluster_client import ClusterClient
 from support.nodes.deployment import Deployment, Shard
 from support.nodes.node import KVCTL, die_with_parent
 
@@ -66,12 +66,10 @@ class MoveCase(unittest.TestCase):
     def read_notes(self) -> str:
         return "\n".join(self.read_status()["notes"])
 
-    def connect(self) -> ClusterPipeline:
-        client = ClusterPipeline([self.deployment.shard(1).address("cluster")])
-        self.addCleanup(client.close)
-        return client
+    def connect(self) -> ClusterClient:
+        return ClusterClient(self, self.deployment.shard(1).address("cluster"))
 
     def check_keys(self) -> None:
         self.assertEqual(
-            self.connect().pipeline([("GET", key) for key in KEYS]),
+            self.connect().scatter([("GET", key) for key in KEYS]),
             [value_of(key) for key in KEYS])
