@@ -13,6 +13,12 @@
 /* Between the rounds that wait for the next hold. */
 #define ROUND_PAUSE_MS 20u
 
+/*
+ * R15: readings in a row, about 4 s, before differing clocks cancel. The clock
+ * of a cluster stands still during an election, and catches up afterwards.
+ */
+#define SKEWED_READINGS_MAX 24u
+
 #define RETRY_MS_MIN 2u
 #define RETRY_MS_MAX 250u
 
@@ -23,6 +29,7 @@
 struct pace {
 	struct move_id id;
 	enum move_cause cause; /* for a CANCEL that is due */
+	unsigned skewed_count; /* readings of the clocks in a row */
 	uint64_t next_piece_us; /* by the rate limit */
 	/* The round that this driver has begun, until it has ended: */
 	uint64_t round_start;
@@ -249,7 +256,10 @@ copy(struct move_driver *driver, struct view_reader *reader, struct error *err)
 	if (is_closed_at_target(driver))
 		return cancel(driver, MOVE_CAUSE_ABANDONED);
 	if (clocks_differ(driver))
-		return cancel(driver, MOVE_CAUSE_CLOCKS);
+		return ++driver->pace.skewed_count < SKEWED_READINGS_MAX
+		    ? back_off(driver)
+		    : cancel(driver, MOVE_CAUSE_CLOCKS);
+	driver->pace.skewed_count = 0;
 	if (target->state.phase != MOVE_IMPORTING ||
 	    !move_id_equal(&target->state.id, &driver->own.state.id))
 		return open_import(driver);

@@ -265,6 +265,22 @@ clocks_that_differ_by_over_a_second_cancel(void)
 	finish(MOVE_CAUSE_CLOCKS);
 }
 
+/* The clock of a cluster stands still while it has no leader. */
+static void
+a_clock_that_catches_up_does_not_cancel(void)
+{
+	const uint64_t lag_ms = MOVE_CLOCK_SKEW_MS_MAX + 100;
+
+	start(-(int64_t)lag_ms, 0);
+	for (int i = 0; i < 10; i++) {
+		const struct move_action action = world_next(&world, source);
+
+		world_perform(&world, source, source->driver, &action);
+	}
+	target->clock.now_ms += lag_ms / 2;
+	finish(MOVE_CAUSE_NONE);
+}
+
 static void
 a_piece_adds_to_database_0_and_a_full_target_cancels(void)
 {
@@ -552,6 +568,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(holds_that_keep_lapsing_cancel_the_move),
 	    SUITE_CASE(the_copy_keeps_to_its_rate),
 	    SUITE_CASE(clocks_that_differ_by_over_a_second_cancel),
+	    SUITE_CASE(a_clock_that_catches_up_does_not_cancel),
 	    SUITE_CASE(a_piece_adds_to_database_0_and_a_full_target_cancels),
 	    SUITE_CASE(a_source_at_its_soft_limit_gives_up_slots),
 	    SUITE_CASE(shards_that_export_to_each_other_do_not_wait),
