@@ -246,7 +246,6 @@ can_change_view(struct scheduler *scheduler)
 	return false;
 }
 
-/* Takes in what jobs have made, and begins those that are due. */
 /* A flush is never postponed if that would delay writes or a request. */
 static bool
 is_flush_due(const struct scheduler *scheduler)
@@ -260,7 +259,7 @@ is_flush_due(const struct scheduler *scheduler)
 		scheduler->config->frozen_count_max < FROZEN_COUNT_MAX ||
 		scheduler->wanted_sequence >
 		    tree_catalog(tree)->recovery.sequence ||
-		scheduler->lacks_memory ||
+		scheduler->lacks_memory || tree_is_backlog_large(tree) ||
 		disk_space_is_tight(scheduler->space));
 }
 
@@ -507,7 +506,9 @@ scheduler_check_load(const struct scheduler *scheduler, struct error *err)
 	size_t frozen = tree_frozen_count(scheduler->tree);
 	const char *trouble = scheduler_trouble(scheduler);
 
-	if (frozen >= scheduler->config->frozen_count_max)
+	/* If flushes fail, the refusal must match the published state. */
+	if (frozen >= scheduler->config->frozen_count_max ||
+	    (trouble[0] == '\0' && tree_is_backlog_large(scheduler->tree)))
 		return error_set(err, STATUS_BUSY,
 		    "%zu memtables are waiting to be flushed%s%s", frozen,
 		    trouble[0] == '\0' ? "" : ": ", trouble);

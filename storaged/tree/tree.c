@@ -27,6 +27,9 @@
 #include "storaged/tree/removal.h"
 #include "storaged/tree/tree_private.h"
 
+/* With small memtables too, three of the largest values may await a flush. */
+#define BACKLOG_BYTES_MIN (48u << 20)
+
 /*
  * File numbers are used freely below a ceiling that the manifest holds, so
  * that a number given out before a crash is never given out after it.
@@ -594,16 +597,34 @@ tree_has_deadline(const struct tree *tree, uint64_t after_ms, uint64_t until_ms)
 	return least != UINT64_MAX && least <= until_ms;
 }
 
-uint64_t
-tree_memtable_bytes(const struct tree *tree)
+static uint64_t
+frozen_bytes(const struct tree *tree)
 {
-	const struct memtable_stats *stats = tree_active_stats(tree);
-	uint64_t bytes = stats == NULL ? 0 : stats->used_bytes;
+	uint64_t bytes = 0;
 
 	for (size_t i = 0; i < tree->frozen_count; i++)
 		bytes +=
 		    memtable_writer_stats(tree->frozen[i].memtable)->used_bytes;
 	return bytes;
+}
+
+bool
+tree_is_backlog_large(const struct tree *tree)
+{
+	const struct shard_config *config = tree->config;
+	uint64_t bytes = frozen_bytes(tree);
+
+	return bytes >= BACKLOG_BYTES_MIN &&
+	    bytes >=
+	    config->frozen_count_max * config->options.grown_memtable_bytes;
+}
+
+uint64_t
+tree_memtable_bytes(const struct tree *tree)
+{
+	const struct memtable_stats *stats = tree_active_stats(tree);
+
+	return (stats == NULL ? 0 : stats->used_bytes) + frozen_bytes(tree);
 }
 
 enum status

@@ -178,6 +178,12 @@ const struct frozen_memtable *
 tree_frozen(const struct tree *tree, size_t index);
 size_t tree_frozen_count(const struct tree *tree);
 
+/*
+ * Returns true if the frozen memtables use all the memory for a backlog. A few
+ * can do so, because one that is made for a large batch exceeds the usual size.
+ */
+bool tree_is_backlog_large(const struct tree *tree);
+
 /* Up to where everything is in tables or waits to be flushed. */
 uint64_t tree_frozen_sequence(const struct tree *tree);
 

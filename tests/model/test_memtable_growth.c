@@ -300,6 +300,26 @@ a_backlog_stays_within_the_memory_budget(void)
 }
 
 static void
+writes_wait_for_a_backlog_of_large_values(void)
+{
+	static const uint8_t value[16u << 20];
+	const struct command put = {.op = COMMAND_PUT,
+	    .key = slice_of_string("key:0"),
+	    .value = slice_of(value, sizeof(value))};
+	struct error err;
+
+	set_up(folders.data, 8 * (uint64_t)DISK_BYTES);
+	/* Three wait for a flush, and the fourth is in the active memtable. */
+	for (int i = 0; i < 4; i++)
+		ASSERT_OK(engine_driver_send(&driver, &put, 1, &err), &err);
+	CU_ASSERT_EQUAL(
+	    engine_driver_send(&driver, &put, 1, &err), STATUS_BUSY);
+	tick_after(0);
+	ASSERT_OK(engine_driver_send(&driver, &put, 1, &err), &err);
+	tear_down();
+}
+
+static void
 a_backlog_of_grown_memtables_is_recovered_on_a_full_disk(void)
 {
 	struct error err;
@@ -332,6 +352,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_small_runtime_directory_has_reuse_without_growth),
 	    SUITE_CASE(memtables_do_not_grow_where_others_took_the_space),
 	    SUITE_CASE(a_backlog_stays_within_the_memory_budget),
+	    SUITE_CASE(writes_wait_for_a_backlog_of_large_values),
 	    SUITE_CASE(
 		a_backlog_of_grown_memtables_is_recovered_on_a_full_disk),
 	};
