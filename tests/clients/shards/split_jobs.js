@@ -1,6 +1,6 @@
-// Adds BullMQ jobs to the queues named in the arguments, and works on them: see
-// ../test_split_queues. Prints "added", "done" or "error" with a job or a text.
-// It stops adding at the end of its input. SEED is a cluster port.
+// Adds BullMQ jobs to the queue QUEUE of each hash tag in the arguments, and
+// works on them: see ../test_split_queues. Prints "added", "done" or "error" with
+// a job or a text. It stops adding at the end of its input. SEED is a cluster port.
 const { setTimeout: sleep } = require("timers/promises");
 const { Queue, Worker } = require("bullmq");
 const { Cluster } = require("ioredis");
@@ -12,8 +12,9 @@ const connect = () => new Cluster([{ host, port: Number(port) }], {
 }).on("error", report);
 let isAdding = true;
 
-async function use(name) {
-  const options = { prefix: `{${name}}`, stalledInterval: 1000, lockDuration: 5000 };
+async function use(tag) {
+  const name = process.env.QUEUE;
+  const options = { prefix: `{${tag}}`, stalledInterval: 1000, lockDuration: 5000 };
   const queue = new Queue(name, { ...options, connection: connect() }).on("error", report);
 
   if (process.env.WORKERS)
@@ -21,7 +22,7 @@ async function use(name) {
       { ...options, connection: connect(), runRetryDelay: 100, maxStalledCount: 100 })
       .on("error", report);
   for (let i = 0; isAdding; i++) {
-    const job = `${name}:${process.pid}:${i}`;
+    const job = `${tag}:${process.pid}:${i}`;
     await queue.add(job, {}, { delay: i % 5 === 0 ? 300 : 0, priority: i % 3 })
       .then(() => console.log("added", job), report);
     await sleep(20);
