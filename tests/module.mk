@@ -305,26 +305,26 @@ test-clients: deps-clients ## test Redis clients and frameworks (installs them)
 	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_sentinel_clients
 
 # Debian has no redis-py with sharded pub/sub, and its go-redis 5 has no streams.
-.PHONY: test-shard-clients
-test-shard-clients: deps-clients ## test cluster clients on shards (installs them)
+.PHONY: deps-shard-clients
+deps-shard-clients: deps-clients
 	@./tests/support/newer_servers.sh $(NEWER_SERVERS)
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
 	@mkdir -p $(CLIENTS)
 	@cp tests/clients/package.json $(CLIENTS)
 	@npm install --prefix $(CLIENTS) --no-audit --no-fund --silent
 	@test -d $(CLIENTS)/redis-py || micromamba create --quiet --yes \
 	    --prefix $(abspath $(CLIENTS))/redis-py --override-channels \
 	    --channel conda-forge 'redis-py>=7'
+
+.PHONY: test-shard-clients
+test-shard-clients: deps-shard-clients ## test cluster clients on shards (installs them)
+	@$(MAKE) --no-print-directory -j$$(nproc) programs
 	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_shard_clients
 
 .PHONY: test-resharding
-test-resharding: deps-clients deps-upgrade ## grow and shrink a deployment under clients and job queues
-	@./tests/support/newer_servers.sh $(NEWER_SERVERS)
+test-resharding: deps-shard-clients deps-upgrade ## grow and shrink a deployment under clients and job queues
 	@$(MAKE) --no-print-directory -j$$(nproc) programs
-	@mkdir -p $(CLIENTS)
-	@cp tests/clients/package.json $(CLIENTS)
-	@npm install --prefix $(CLIENTS) --no-audit --no-fund --silent
 	@KVSTORE_BUILD=$(BUILD) KEYS=200000 \
+	    LIBRARIES="redis-py ioredis node-redis" \
 	    ./tests/system/shards/test_grow_and_shrink
 	@KVSTORE_BUILD=$(BUILD) JOBS=1000 ./tests/clients/test_split_queues
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/shards/test_restore_moves
