@@ -314,6 +314,21 @@ end_moves(struct rejoin *rejoin)
 }
 
 static enum exit_code
+write_rows(const struct rejoin *rejoin, const struct shard_info *row)
+{
+	struct error err;
+
+	for (size_t i = 0; i < rejoin->deployment.count; i++) {
+		const struct shard_link *link = &rejoin->deployment.shards[i];
+
+		if (is_other(rejoin, link) && link->state != SHARD_DOWN &&
+		    shard_write_row(link, row, &err) != STATUS_OK)
+			return fail_unfinished(link, &err);
+	}
+	return EXIT_DONE;
+}
+
+static enum exit_code
 write_rejoined(struct rejoin *rejoin, json_t *changes)
 {
 	struct deployment *deployment = &rejoin->deployment;
@@ -331,13 +346,8 @@ write_rejoined(struct rejoin *rejoin, json_t *changes)
 	shard_map_put(&deployment->map, &info);
 	shard_removal_put(&deployment->map, &rejoin->removed);
 	row = shard_map_find(&deployment->map, rejoin->number);
-	for (size_t i = 0; i < deployment->count; i++) {
-		const struct shard_link *link = &deployment->shards[i];
-
-		if (is_other(rejoin, link) && link->state != SHARD_DOWN &&
-		    shard_write_row(link, row, &err) != STATUS_OK)
-			return fail_unfinished(link, &err);
-	}
+	if (write_rows(rejoin, row) != EXIT_DONE)
+		return EXIT_OUTCOME_UNKNOWN;
 	if (source != NULL &&
 	    shard_sync_copy(source, own, 1,
 		own->info.table == NULL ? SETTING_KIND_COUNT
@@ -347,7 +357,8 @@ write_rejoined(struct rejoin *rejoin, json_t *changes)
 	if (shard_write_map(own, &deployment->map, &err) != STATUS_OK ||
 	    shard_write_table(own, row->table, &err) != STATUS_OK)
 		return fail_unfinished(own, &err);
-	return EXIT_DONE;
+	/* This voids any update from a poll that preceded the new table. */
+	return write_rows(rejoin, row);
 }
 
 static enum exit_code
