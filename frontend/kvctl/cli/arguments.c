@@ -157,6 +157,20 @@ arguments_parse(int argc, char **argv, struct arguments *out, struct error *err)
 	return STATUS_OK;
 }
 
+/* A size, which may be followed by "/s". */
+static enum status
+parse_rate(const char *text, uint64_t *out, struct error *err)
+{
+	const char *slash = strrchr(text, '/');
+	char size[64];
+
+	if (slash == NULL || strcmp(slash, "/s") != 0 ||
+	    strlen(text) >= sizeof(size))
+		return value_parse_size(text, out, err);
+	snprintf(size, sizeof(size), "%.*s", (int)(slash - text), text);
+	return value_parse_size(size, out, err);
+}
+
 enum status
 arguments_number(const struct arguments *arguments, enum option option,
     uint64_t *out, struct error *err)
@@ -164,7 +178,7 @@ arguments_number(const struct arguments *arguments, enum option option,
 	const char *text = arguments->options[option];
 
 	if (text == NULL ||
-	    (option == OPTION_RATE ? value_parse_size : value_parse_count)(
+	    (option == OPTION_RATE ? parse_rate : value_parse_count)(
 		text, out, err) == STATUS_OK)
 		return STATUS_OK;
 	return error_wrap(err, "%s", rows[option].name);

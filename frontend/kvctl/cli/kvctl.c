@@ -109,10 +109,14 @@ void
 kvctl_catch_signals(void)
 {
 	struct sigaction action = {.sa_handler = on_signal};
+	struct sigaction hangup;
 
 	sigaction(SIGINT, &action, NULL);
 	sigaction(SIGTERM, &action, NULL);
-	sigaction(SIGHUP, &action, NULL);
+	/* Under nohup, the command must outlive its terminal. */
+	if (sigaction(SIGHUP, NULL, &hangup) != 0 ||
+	    hangup.sa_handler != SIG_IGN)
+		sigaction(SIGHUP, &action, NULL);
 }
 
 bool
