@@ -90,8 +90,7 @@ check_connection(
 		    source->number, target->number);
 	if (row->problem != SHARD_REACHED)
 		(void)kvctl_say(EXIT_DONE,
-		    "warning: the move waits until shard %u reaches shard %u: "
-		    "%s",
+		    "warning: shard %u cannot reach shard %u: %s",
 		    source->number, target->number, row->problem_text);
 	return EXIT_DONE;
 }
@@ -144,6 +143,25 @@ check_old_keys(const struct shard_link *target, const struct slot_set *slots)
 	return EXIT_DONE;
 }
 
+/* Even a cancelled move ends only when both of its shards have closed it. */
+static enum exit_code
+check_previous_move(
+    const struct deployment *deployment, const struct shard_link *link)
+{
+	const struct move_state *state = &link->move.state;
+	const struct shard_link *other = deployment_find(deployment,
+	    state->source == link->number ? state->target : state->source);
+
+	if (state->phase == MOVE_NONE || other == NULL ||
+	    other->state == SHARD_UP)
+		return EXIT_DONE;
+	(void)shard_link_fail(other, &other->failure);
+	return kvctl_say(EXIT_REFUSED,
+	    "shard %u cannot begin a move until shard %u has closed their last "
+	    "one: start or restore that shard, or remove it if it has no slots",
+	    link->number, other->number);
+}
+
 static enum exit_code
 check_move(const struct deployment *deployment, const struct planned_move *move)
 {
@@ -155,6 +173,10 @@ check_move(const struct deployment *deployment, const struct planned_move *move)
 
 	if (code == EXIT_DONE)
 		code = check_nodes(target);
+	if (code == EXIT_DONE)
+		code = check_previous_move(deployment, source);
+	if (code == EXIT_DONE)
+		code = check_previous_move(deployment, target);
 	if (code == EXIT_DONE)
 		code = check_connection(source, target);
 	if (code == EXIT_DONE)
@@ -189,6 +211,16 @@ check_room(const struct kvctl *kvctl, const struct shard_link *target,
 	    target->number, needed, room);
 }
 
+static void
+check_open_rate(const struct move_plan *plan, const struct planned_move *move)
+{
+	if (plan->bytes_per_s != 0 && plan->bytes_per_s != move->bytes_per_s)
+		(void)kvctl_say(EXIT_DONE,
+		    "warning: the open move from shard %u keeps its rate; to "
+		    "change that, run kvctl shard cancel first",
+		    move->source);
+}
+
 enum exit_code
 move_checks_run(const struct kvctl *kvctl, const struct deployment *deployment,
     const struct move_plan *plan)
@@ -196,7 +228,9 @@ move_checks_run(const struct kvctl *kvctl, const struct deployment *deployment,
 	enum exit_code code = EXIT_DONE;
 
 	for (size_t i = 0; code == EXIT_DONE && i < plan->count; i++)
-		if (!plan->moves[i].is_open)
+		if (plan->moves[i].is_open)
+			check_open_rate(plan, &plan->moves[i]);
+		else
 			code = check_move(deployment, &plan->moves[i]);
 	for (size_t i = 0; code == EXIT_DONE && i < deployment->count; i++)
 		code = check_room(kvctl, &deployment->shards[i], plan);

@@ -17,6 +17,7 @@ struct move_meter {
 	uint64_t sampled_ms;
 	/* Of the first rounds, while they were watched: */
 	uint64_t copied_count;
+	uint64_t copied_bytes;
 	uint64_t copying_ms;
 	uint64_t next_line_ms;
 };

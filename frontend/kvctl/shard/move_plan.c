@@ -69,6 +69,32 @@ move_plan_transfer(
 	}
 }
 
+void
+move_plan_drop_unrelated(struct move_plan *plan, const struct slot_set *slots)
+{
+	struct shard_set needed = {0};
+	size_t count = 0;
+
+	for (size_t i = 0; i < plan->count; i++) {
+		if (plan->moves[i].is_open)
+			continue;
+		shard_set_add(&needed, plan->moves[i].source);
+		shard_set_add(&needed, plan->moves[i].target);
+	}
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct planned_move *move = &plan->moves[i];
+		bool is_related = shard_set_has(&needed, move->source) ||
+		    shard_set_has(&needed, move->target);
+
+		for (int slot = 0; !is_related && slot < KEY_SLOTS; slot++)
+			is_related = slot_set_has(slots, slot) &&
+			    slot_set_has(&move->slots, slot);
+		if (is_related)
+			plan->moves[count++] = *move;
+	}
+	plan->count = count;
+}
+
 static void
 count_slots(const struct move_plan *plan, struct shares *out)
 {

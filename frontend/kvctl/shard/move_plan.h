@@ -37,6 +37,13 @@ void move_plan_add_open(struct move_plan *plan, const struct move_state *state);
 void move_plan_transfer(
     struct move_plan *plan, const struct slot_set *slots, unsigned target);
 
+/*
+ * Drops the open moves that have none of the slots, and no shard in common with
+ * a move that has not begun. The plan need not wait for them.
+ */
+void
+move_plan_drop_unrelated(struct move_plan *plan, const struct slot_set *slots);
+
 /* Gives a shard's slots to those of the `members` that have the fewest. */
 void move_plan_drain(
     struct move_plan *plan, unsigned shard, const struct shard_set *members);

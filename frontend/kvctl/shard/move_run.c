@@ -8,12 +8,14 @@
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/shard/move_meter.h"
+#include "frontend/kvctl/shard/shard_removal.h"
 #include "frontend/kvctl/shard/shard_writes.h"
 
 #define POLL_US 50000
 /* The number of times that EXPORT is sent while its outcome is not known. */
 #define ATTEMPTS_MAX 10
 #define MAPS_TIMEOUT_MS 10000
+#define ROW_POLL_MS 1000u
 
 struct run {
 	const struct kvctl *kvctl;
@@ -21,6 +23,9 @@ struct run {
 	const struct planned_move *move;
 	struct shard_link *source;
 	struct shard_link *target;
+	bool was_moved; /* by another command, before this one could start */
+	uint64_t next_row_poll_ms;
+	enum shard_problem problem; /* of the target's row at the source */
 };
 
 static enum exit_code
@@ -80,8 +85,55 @@ send_export(const struct run *run, struct error *err)
 	    run->source, &step, run->source->move.table_sequence, err);
 }
 
+/* Returns -1 if the shard serves all the slots. */
+static int
+find_missing_slot(const struct shard_link *link, const struct slot_set *slots)
+{
+	for (int slot = 0; slot < KEY_SLOTS; slot++)
+		if (slot_set_has(slots, slot) &&
+		    (link->state != SHARD_UP ||
+			!slot_table_serves(link->info.table, slot)))
+			return slot;
+	return -1;
+}
+
+/* Other commands may have run since the plan was made. */
 static enum exit_code
-start_move(const struct run *run)
+check_plan(struct run *run)
+{
+	const struct planned_move *move = run->move;
+	bool is_leaving = false;
+	struct error err;
+	int slot;
+
+	if (shard_link_refresh(run->source, &err) != STATUS_OK)
+		return shard_link_fail(run->source, &err);
+	if (shard_link_refresh(run->target, &err) != STATUS_OK ||
+	    shard_removal_read_leaving(run->target, &is_leaving, &err) !=
+		STATUS_OK)
+		return shard_link_fail(run->target, &err);
+	run->was_moved = find_missing_slot(run->target, &move->slots) < 0;
+	/* If the table has just changed, EXPORT fails by its condition. */
+	if (run->was_moved ||
+	    run->source->report.table_sequence !=
+		run->source->move.table_sequence)
+		return EXIT_DONE;
+	slot = find_missing_slot(run->source, &move->slots);
+	if (slot >= 0)
+		return kvctl_say(EXIT_REFUSED,
+		    "shard %u has lost slot %d since the plan was made; run "
+		    "the command again for a new plan",
+		    move->source, slot);
+	if (is_leaving)
+		return kvctl_say(EXIT_REFUSED,
+		    "shard %u has begun to leave since the plan was made; run "
+		    "the command again for a new plan",
+		    move->target);
+	return EXIT_DONE;
+}
+
+static enum exit_code
+start_move(struct run *run)
 {
 	const struct move_id previous = run->source->move.state.id;
 	unsigned attempt_count = 0;
@@ -106,6 +158,9 @@ start_move(const struct run *run)
 			usleep(POLL_US);
 			continue;
 		}
+		code = check_plan(run);
+		if (code != EXIT_DONE || run->was_moved)
+			return code;
 		status = send_export(run, &err);
 		if (status == STATUS_OK)
 			continue;
@@ -122,21 +177,41 @@ static enum exit_code
 check_new_owner(const struct run *run)
 {
 	struct error err;
+	int slot;
 
 	if (shard_link_refresh(run->target, &err) != STATUS_OK) {
 		(void)shard_link_fail(run->target, &err);
 		return fail_unfinished();
 	}
-	for (int slot = 0; slot < KEY_SLOTS; slot++)
-		if (slot_set_has(&run->move->slots, slot) &&
-		    (run->target->state != SHARD_UP ||
-			!slot_table_serves(run->target->info.table, slot)))
-			return kvctl_say(EXIT_REFUSED,
-			    "the move has ended, but slot %d is not on shard "
-			    "%u; "
-			    "see kvctl shard status",
-			    slot, run->move->target);
-	return EXIT_DONE;
+	slot = find_missing_slot(run->target, &run->move->slots);
+	if (slot < 0)
+		return EXIT_DONE;
+	return kvctl_say(EXIT_REFUSED,
+	    "the move has ended, but slot %d is not on shard %u; see kvctl "
+	    "shard status",
+	    slot, run->move->target);
+}
+
+/* kvctl may reach both shards while they cannot reach each other. */
+static void
+warn_of_separation(struct run *run)
+{
+	const struct shard_info *row;
+	struct error ignored;
+
+	if (moment_ms() < run->next_row_poll_ms ||
+	    shard_link_refresh(run->source, &ignored) != STATUS_OK)
+		return;
+	run->next_row_poll_ms = moment_ms() + ROW_POLL_MS;
+	row = shard_map_find(&run->source->report.map, run->move->target);
+	if (row == NULL || row->problem == run->problem)
+		return;
+	run->problem = row->problem;
+	if (row->problem != SHARD_REACHED)
+		(void)kvctl_say(EXIT_DONE,
+		    "warning: the move waits until shard %u reaches shard %u: "
+		    "%s",
+		    run->move->source, run->move->target, row->problem_text);
 }
 
 static enum exit_code
@@ -160,6 +235,7 @@ watch_move(struct run *run, const struct move_id *id)
 			    run->move->source);
 		if (is_free(source))
 			return check_new_owner(run);
+		warn_of_separation(run);
 		move_meter_show(&run->meter, run->move, &progress, moment_ms());
 		usleep(POLL_US);
 	}
@@ -174,7 +250,7 @@ run_move(struct run *run, const struct move_id *open_id)
 	const struct move_id id =
 	    move->is_open ? *open_id : run->source->move.state.id;
 
-	if (code == EXIT_DONE)
+	if (code == EXIT_DONE && !run->was_moved)
 		code = watch_move(run, &id);
 	progress_clear();
 	if (code == EXIT_DONE && !run->kvctl->is_json)
@@ -232,6 +308,9 @@ move_run_plan(const struct kvctl *kvctl, struct deployment *deployment,
 	kvctl_catch_signals();
 	for (size_t i = 0; code == EXIT_DONE && i < plan->count; i++) {
 		run.move = &plan->moves[i];
+		run.was_moved = false;
+		run.problem = SHARD_REACHED;
+		run.next_row_poll_ms = 0;
 		run.source = deployment_find(deployment, run.move->source);
 		run.target = deployment_find(deployment, run.move->target);
 		code = run_move(&run, &open_ids[run.move->source]);

@@ -115,6 +115,15 @@ present_and_run(struct job *job)
 	return move_run_plan(job->kvctl, &job->deployment, &job->plan);
 }
 
+static const char *
+describe_way_to_apply(const struct job *job)
+{
+	if (!arguments_has(job->kvctl->arguments, OPTION_DRY_RUN))
+		return "add --apply";
+	return job->number != 0 ? "omit --dry-run"
+				: "use --apply without --dry-run";
+}
+
 static enum exit_code
 run_job(struct job *job, enum exit_code (*run)(struct job *job))
 {
@@ -137,9 +146,7 @@ run_job(struct job *job, enum exit_code (*run)(struct job *job))
 			job->state));
 	else if (code == EXIT_DONE && job->is_dry && job->plan.count > 0)
 		printf("nothing was changed; to run this plan, %s\n",
-		    arguments_has(kvctl->arguments, OPTION_DRY_RUN)
-			? "omit --dry-run"
-			: "add --apply");
+		    describe_way_to_apply(job));
 	move_plan_deinit(&job->plan);
 	deployment_deinit(&job->deployment);
 	return code;
@@ -168,6 +175,7 @@ move_slots(struct job *job)
 		    "its address",
 		    job->number);
 	move_plan_transfer(&job->plan, &job->slots, job->number);
+	move_plan_drop_unrelated(&job->plan, &job->slots);
 	return present_and_run(job);
 }
 
@@ -207,7 +215,8 @@ enum exit_code
 kvctl_shard_balance(const struct kvctl *kvctl)
 {
 	struct job job = {.kvctl = kvctl,
-	    .is_dry = !arguments_has(kvctl->arguments, OPTION_APPLY)};
+	    .is_dry = !arguments_has(kvctl->arguments, OPTION_APPLY) ||
+		arguments_has(kvctl->arguments, OPTION_DRY_RUN)};
 
 	return run_job(&job, balance_slots);
 }

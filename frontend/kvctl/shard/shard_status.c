@@ -11,6 +11,7 @@
 #include "frontend/kvctl/shard/move_report.h"
 #include "frontend/kvctl/shard/shard_problems.h"
 #include "frontend/kvctl/shard/shard_sync.h"
+#include "frontend/kvctl/shard/slot_text.h"
 
 #define JOIN_TIMEOUT_MS 10000
 #define POLL_US 50000
@@ -105,15 +106,19 @@ describe_deployment(const struct deployment *deployment)
 static void
 print_shard(const json_t *shard)
 {
+	struct slot_set slots = {0};
+	struct buffer text = {0};
 	const json_t *range;
 	size_t i;
 
-	printf("%-5lld  %-8s  %5lld  ", field_number(shard, "shard"),
-	    field_text(shard, "state"), field_number(shard, "slot_count"));
+	/* Adjacent ranges may differ in their epochs, which are not shown. */
 	json_array_foreach(json_object_get(shard, "slots"), i, range)
-	    printf("%s%lld-%lld", i > 0 ? "," : "",
-		field_number(range, "first"), field_number(range, "last"));
-	puts(i == 0 ? "-" : "");
+	    slot_set_add(&slots, (int)field_number(range, "first"),
+		(int)field_number(range, "last"));
+	printf("%-5lld  %-8s  %5lld  %s\n", field_number(shard, "shard"),
+	    field_text(shard, "state"), field_number(shard, "slot_count"),
+	    i == 0 ? "-" : slot_text_format(&slots, &text));
+	buffer_deinit(&text);
 }
 
 static const char *

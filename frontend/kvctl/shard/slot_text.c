@@ -21,18 +21,28 @@ parse_range(struct slice text, struct slot_set *out)
 	return true;
 }
 
+static bool
+is_separator(uint8_t byte)
+{
+	return byte == ',' || byte == '[' || byte == ']' || isspace(byte);
+}
+
 bool
 slot_text_parse(struct slice text, struct slot_set *out)
 {
-	bool has_more = true;
-	struct slice item;
+	bool has_range = false;
 
-	while (has_more) {
-		has_more = text_cut(&text, ',', &item);
-		if (!parse_range(item, out))
+	while (text.size > 0) {
+		size_t size = 0;
+
+		while (size < text.size && !is_separator(text.data[size]))
+			size++;
+		if (size > 0 && !parse_range(slice_of(text.data, size), out))
 			return false;
+		has_range |= size > 0;
+		text = text_behind(text, size + (size < text.size));
 	}
-	return true;
+	return has_range;
 }
 
 const char *

@@ -4,7 +4,11 @@
 
 #include "common/shard/slot_set.h"
 
-/* Adds the slots to *out. Returns false if the text is malformed or empty. */
+/*
+ * Adds the slots to *out. Blanks and brackets also separate ranges, as in the
+ * output of CLUSTER NODES and redis-cli. Returns false if the text is malformed
+ * or has no slot.
+ */
 bool slot_text_parse(struct slice text, struct slot_set *out);
 
 /* Replaces the contents of `memory`, from which the result borrows. */

@@ -35,12 +35,14 @@ class MoveCase(unittest.TestCase):
             self.kvctl("shard", "add", shard.endpoint())
         return shards
 
-    def launch(self, *words: str) -> subprocess.Popen:
-        """Starts kvctl. Its stdout includes stderr."""
+    def launch(self, *words: str, prefix: Sequence[str] = (),
+               stderr: int = subprocess.STDOUT) -> subprocess.Popen:
+        """Starts kvctl, through the command `prefix` if there is one."""
         process = subprocess.Popen(
-            [KVCTL, *words, "--endpoint", self.deployment.shard(1).endpoint()],
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-            preexec_fn=die_with_parent)
+            [*prefix, KVCTL, *words, "--endpoint",
+             self.deployment.shard(1).endpoint()],
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=stderr,
+            text=True, preexec_fn=die_with_parent)
         self.addCleanup(process.stdout.close)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
@@ -51,7 +53,8 @@ class MoveCase(unittest.TestCase):
         moving = self.launch("shard", "move", slots, "--to", str(target),
                              "--rate", SLOW)
         self.deployment.shard(1).nodes[0].wait_for(lambda: any(
-            move["keys"] > 0 for move in self.read_status()["moves"]))
+            move["stage"] == "copying" and move["keys"] > 0
+            for move in self.read_status()["moves"]))
         moving.kill()
 
     def read_status(self) -> dict:

@@ -59,8 +59,8 @@ check_moves(struct move_plan *plan, const char *expected)
 static void
 malformed_slots_are_refused(void)
 {
-	static const char *const texts[] = {
-	    "", ",", "1,", "-1", "1-", "2-1", "16384", "0--1", "1-2-3", "a"};
+	static const char *const texts[] = {"", ", []", "1 - 5", "-1", "1-",
+	    "2-1", "16384", "0--1", "1-2-3", "a"};
 	struct slot_set slots = {0};
 
 	for (size_t i = 0; i < SUITE_COUNT(texts); i++)
@@ -79,6 +79,48 @@ a_transfer_has_one_move_for_each_other_owner(void)
 	check_moves(&plan, "1>2:50-99,300-350,399 3>2:200-299");
 	move_plan_transfer(&plan, &slots, 2);
 	check_moves(&plan, "");
+}
+
+static void
+slots_may_be_written_as_other_tools_print_them(void)
+{
+	static const char *const texts[] = {
+	    "0-5, 9", "0-5 9\n", "[0-5],[9]", "9,3-5,0-4,"};
+	struct buffer memory = {0};
+
+	for (size_t i = 0; i < SUITE_COUNT(texts); i++) {
+		const struct slot_set slots = parse_slots(texts[i]);
+
+		CU_ASSERT_STRING_EQUAL(
+		    slot_text_format(&slots, &memory), "0-5,9");
+	}
+	buffer_deinit(&memory);
+}
+
+static void
+a_transfer_waits_only_for_moves_of_its_slots_or_shards(void)
+{
+	static const struct {
+		const char *slots;
+		unsigned target;
+		const char *moves;
+	} cases[] = {{"200", 4, "3>4:200"}, {"200", 1, "1>2:0-9 3>1:200"},
+	    {"100", 4, "1>2:0-9 2>4:100"}, {"5", 2, "1>2:0-9"}, {"100", 2, ""}};
+	const struct move_state open = {.phase = MOVE_EXPORTING,
+	    .source = 1,
+	    .target = 2,
+	    .slots = parse_slots("0-9")};
+
+	for (size_t i = 0; i < SUITE_COUNT(cases); i++) {
+		struct move_plan plan = make_plan(
+		    (const char *[]){"0-99", "100-199", "200-299", NULL});
+		const struct slot_set slots = parse_slots(cases[i].slots);
+
+		move_plan_add_open(&plan, &open);
+		move_plan_transfer(&plan, &slots, cases[i].target);
+		move_plan_drop_unrelated(&plan, &slots);
+		check_moves(&plan, cases[i].moves);
+	}
 }
 
 static void
@@ -134,6 +176,8 @@ main(int argc, char **argv)
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(malformed_slots_are_refused),
 	    SUITE_CASE(a_transfer_has_one_move_for_each_other_owner),
+	    SUITE_CASE(slots_may_be_written_as_other_tools_print_them),
+	    SUITE_CASE(a_transfer_waits_only_for_moves_of_its_slots_or_shards),
 	    SUITE_CASE(balancing_moves_only_the_surplus),
 	    SUITE_CASE(
 		draining_fills_the_smallest_shards_and_takes_from_no_other),
