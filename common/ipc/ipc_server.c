@@ -70,12 +70,17 @@ struct ipc_server {
 	TAILQ_HEAD(, ipc_client_connection) clients;
 	struct request_list free;
 	struct request_list taken; /* by the owner */
+	/* Allocated copies, which use none of `requests`: */
+	struct request_list postponed;
+	struct request_list resumed; /* they wait for a free request */
+	struct loop_task resumption;
 	struct ipc_request requests[IPC_REQUESTS_MAX];
 };
 
 static void on_acceptable(void *context, unsigned ready);
 static void on_pause_over(void *context);
 static void turn_end_run(void *context);
+static void hand_over_resumed(void *context);
 
 enum status
 ipc_server_create(struct loop *loop, const struct ipc_server_options *options,
@@ -106,6 +111,10 @@ ipc_server_create(struct loop *loop, const struct ipc_server_options *options,
 	TAILQ_INIT(&server->clients);
 	TAILQ_INIT(&server->free);
 	TAILQ_INIT(&server->taken);
+	TAILQ_INIT(&server->postponed);
+	TAILQ_INIT(&server->resumed);
+	server->resumption.run = hand_over_resumed;
+	server->resumption.context = server;
 	for (int i = 0; i < IPC_REQUESTS_MAX; i++) {
 		server->requests[i].server = server;
 		TAILQ_INSERT_TAIL(&server->free, &server->requests[i], link);
@@ -240,6 +249,28 @@ turn_end_run(void *context)
 }
 
 static void
+free_copy(struct request_list *list, struct ipc_request *copy)
+{
+	TAILQ_REMOVE(list, copy, link);
+	buffer_deinit(&copy->message);
+	mem_free(copy);
+}
+
+static void
+drop_copies(
+    struct request_list *list, const struct ipc_client_connection *client)
+{
+	struct ipc_request *next;
+
+	for (struct ipc_request *copy = TAILQ_FIRST(list); copy != NULL;
+	     copy = next) {
+		next = TAILQ_NEXT(copy, link);
+		if (copy->from == client)
+			free_copy(list, copy);
+	}
+}
+
+static void
 client_close(struct ipc_client_connection *client)
 {
 	struct ipc_server *server = client->server;
@@ -249,6 +280,8 @@ client_close(struct ipc_client_connection *client)
 		if (request->from == client)
 			request->from = NULL;
 	}
+	drop_copies(&server->postponed, client);
+	drop_copies(&server->resumed, client);
 	TAILQ_REMOVE(&server->clients, client, link);
 	sp_connection_close(client->connection);
 	mem_free(client);
@@ -324,28 +357,74 @@ on_pause_over(void *context)
 	loop_watch_set(server->watch, LOOP_READ);
 }
 
+static void
+release(struct ipc_request *request)
+{
+	struct ipc_server *server = request->server;
+	bool was_full = TAILQ_EMPTY(&server->free);
+
+	buffer_clear(&request->message, KEEP_BYTES_MAX);
+	TAILQ_REMOVE(&server->taken, request, link);
+	TAILQ_INSERT_HEAD(&server->free, request, link);
+	if (!was_full)
+		return;
+	if (!TAILQ_EMPTY(&server->resumed))
+		loop_defer(server->loop, &server->resumption);
+	clients_resume(server);
+}
+
 void
 ipc_request_reply(
     struct ipc_request *request, enum status status, struct slice payload)
 {
-	struct ipc_server *server = request->server;
 	struct ipc_client_connection *client = request->from;
-	bool was_full = TAILQ_EMPTY(&server->free);
 
 	if (client != NULL && !request->is_answered)
 		reply_send(
 		    client, request->number, request->type, status, payload);
 	/* Only now: the payload may be borrowed from the request. */
-	buffer_clear(&request->message, KEEP_BYTES_MAX);
-	TAILQ_REMOVE(&server->taken, request, link);
-	TAILQ_INSERT_HEAD(&server->free, request, link);
-	if (client != NULL)
-		client->taken_count--;
-	if (was_full)
-		clients_resume(server);
-	else if (client != NULL &&
-	    client->taken_count == REQUESTS_OF_ONE_MAX - 1)
+	release(request);
+	if (client != NULL && --client->taken_count == REQUESTS_OF_ONE_MAX - 1)
 		sp_connection_resume(client->connection);
+}
+
+struct ipc_server *
+ipc_request_server(const struct ipc_request *request)
+{
+	return request->server;
+}
+
+void
+ipc_request_postpone(struct ipc_request *request)
+{
+	struct ipc_request *copy = mem_dup(request, sizeof(*request));
+
+	CHECK(request->from != NULL);
+	request->message = (struct buffer){0};
+	TAILQ_INSERT_TAIL(&request->server->postponed, copy, link);
+	release(request);
+}
+
+void
+ipc_server_resume(struct ipc_server *server)
+{
+	TAILQ_CONCAT(&server->resumed, &server->postponed, link);
+	loop_defer(server->loop, &server->resumption);
+}
+
+static void
+hand_over_resumed(void *context)
+{
+	struct ipc_server *server = context;
+	struct ipc_request *next;
+
+	for (struct ipc_request *copy = TAILQ_FIRST(&server->resumed);
+	     copy != NULL && !TAILQ_EMPTY(&server->free); copy = next) {
+		copy->from->taken_count--;
+		on_message(copy->from, copy->number, &copy->message);
+		next = TAILQ_NEXT(copy, link);
+		free_copy(&server->resumed, copy);
+	}
 }
 
 void
@@ -379,6 +458,7 @@ ipc_server_close(struct ipc_server *server)
 	for (int i = 0; i < IPC_REQUESTS_MAX; i++)
 		buffer_deinit(&server->requests[i].message);
 	loop_task_cancel(server->loop, &server->turn_end);
+	loop_task_cancel(server->loop, &server->resumption);
 	loop_timer_close(server->pause);
 	loop_watch_close(server->watch);
 	(void)unlink(server->address.sun_path);

@@ -12,7 +12,8 @@
  *            answered. Its payload is borrowed until then.
  * Threads    All on the loop's thread.
  * Limits     IPC_REQUESTS_MAX requests are handed over and unanswered; more
- *            wait in the sockets.
+ *            wait in the sockets. Postponed requests count only towards the
+ *            limit of their connection.
  */
 #ifndef COMMON_IPC_IPC_SERVER_H
 #define COMMON_IPC_IPC_SERVER_H
@@ -47,6 +48,17 @@ ipc_server_create(struct loop *loop, const struct ipc_server_options *options,
 /* Answers and forgets the request. */
 void ipc_request_reply(
     struct ipc_request *request, enum status status, struct slice payload);
+
+struct ipc_server *ipc_request_server(const struct ipc_request *request);
+
+/*
+ * Takes back the request that on_request is handling, which makes room for
+ * another. It is dropped if its client disconnects.
+ */
+void ipc_request_postpone(struct ipc_request *request);
+
+/* Hands the postponed requests over again, in order, after this call. */
+void ipc_server_resume(struct ipc_server *server);
 
 /*
  * For a signal handler that interrupts the owner, though no call of this

@@ -1,5 +1,6 @@
 #include "common/ipc/write_hold.h"
 
+#include "common/base/attributes.h"
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
 #include "common/command/batch.h"
@@ -9,6 +10,7 @@
 
 struct write_hold {
 	bool is_on;
+	struct ipc_server *server; /* that received the hold */
 	struct loop_timer *lapse;
 	struct ipc_request *request; /* NULL once it is answered */
 	void (*on_end)(void *context);
@@ -60,22 +62,32 @@ write_hold_add(
 		return;
 	}
 	hold->is_on = true;
+	hold->server = ipc_request_server(request);
 	hold->request = request;
 	loop_timer_start(hold->lapse, duration_ms);
 }
 
-bool
-write_hold_is_on(const struct write_hold *hold)
-{
-	return hold->is_on;
-}
-
 /* The sharder may have to register again before its next step. */
 bool
-write_hold_delays(const struct batch *batch)
+write_hold_delays(const struct write_hold *hold, const struct batch *batch)
 {
-	return batch->kind != BATCH_REGISTRATION &&
+	return hold->is_on && batch->kind != BATCH_REGISTRATION &&
 	    (batch->features & FEATURE_SHARDS) == 0;
+}
+
+bool
+write_hold_postpone(const struct write_hold *hold, struct ipc_request *request,
+    struct slice payload)
+{
+	struct error ignored;
+	struct batch batch;
+
+	if (LIKELY(!hold->is_on) ||
+	    batch_decode(payload, &batch, &ignored) != STATUS_OK ||
+	    !write_hold_delays(hold, &batch))
+		return false;
+	ipc_request_postpone(request);
+	return true;
 }
 
 bool
@@ -104,5 +116,7 @@ write_hold_end(struct write_hold *hold)
 	hold->request = NULL;
 	hold->is_on = false;
 	loop_timer_stop(hold->lapse);
-	hold->on_end(hold->context);
+	ipc_server_resume(hold->server);
+	if (hold->on_end != NULL)
+		hold->on_end(hold->context);
 }

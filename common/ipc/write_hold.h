@@ -20,7 +20,7 @@ struct ipc_request;
 struct loop;
 struct write_hold;
 
-/* `on_end` is called at the end of each hold, when the writes may continue. */
+/* `on_end` is called at the end of each hold. It may be NULL. */
 struct write_hold *write_hold_create(
     struct loop *loop, void (*on_end)(void *context), void *context);
 
@@ -31,10 +31,16 @@ void write_hold_close(struct write_hold *hold);
 void write_hold_add(
     struct write_hold *hold, struct ipc_request *request, struct slice payload);
 
-bool write_hold_is_on(const struct write_hold *hold);
+/* Returns true if the batch must wait for the end of the current hold. */
+bool
+write_hold_delays(const struct write_hold *hold, const struct batch *batch);
 
-/* Returns true if the batch must wait during a hold. */
-bool write_hold_delays(const struct batch *batch);
+/*
+ * Takes a WRITE. Returns true if it must wait: the server then hands it over
+ * again after the hold. So any number of writers leave room for the steps.
+ */
+bool write_hold_postpone(const struct write_hold *hold,
+    struct ipc_request *request, struct slice payload);
 
 /* Returns true until write_hold_confirm() has answered the current hold. */
 bool write_hold_is_pending(const struct write_hold *hold);

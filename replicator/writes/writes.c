@@ -56,7 +56,7 @@
  */
 enum write_state {
 	WRITE_WAITING,
-	WRITE_HELD, /* until the hold of a move ends: then WAITING */
+	WRITE_HELD, /* another node's, until the hold of a move ends */
 	WRITE_RUNNING, /* its scripts do, here: it is to be PROPOSED then */
 	WRITE_PROPOSED,
 	WRITE_FORWARDED,
@@ -204,8 +204,7 @@ insert(struct writes *writes, struct write *write, const struct batch *batch,
 	writes->bytes[WRITE_WAITING] += bytes.size;
 	TAILQ_INSERT_TAIL(&writes->all, write, link);
 	write->may_set_deadlines = deadlines_may_be_in(batch);
-	if (UNLIKELY(write_hold_is_on(writes->hold)) &&
-	    write_hold_delays(batch))
+	if (UNLIKELY(write_hold_delays(writes->hold, batch)))
 		move(writes, write, WRITE_HELD);
 	else
 		run_scripts(writes, write, batch);
@@ -293,6 +292,8 @@ writes_add(
 	struct error err;
 	struct write *write;
 
+	if (write_hold_postpone(writes->hold, request, payload))
+		return;
 	if (batch_decode(payload, &batch, &err) != STATUS_OK ||
 	    check(writes, &batch, &err) != STATUS_OK) {
 		ipc_request_reply(request, err.code, slice_of_string(err.text));

@@ -48,11 +48,6 @@ struct service {
 	struct engine_request requests[GROUP_MAX];
 	size_t write_count;
 	struct write_hold *hold;
-	struct held_write {
-		struct ipc_request *request;
-		struct slice payload;
-	} held[GROUP_MAX];
-	size_t held_count;
 	struct waiting {
 		struct ipc_request *request;
 		uint64_t sequence; /* to be in tables */
@@ -183,36 +178,6 @@ add_write(
 	    .reply = reply,
 	};
 	service->writes[service->write_count++] = request;
-}
-
-/* Returns false unless the write waits for the end of a hold. */
-static bool
-hold_write(
-    struct service *service, struct ipc_request *request, struct slice payload)
-{
-	struct error ignored;
-	struct batch batch;
-
-	if (LIKELY(!write_hold_is_on(service->hold)) ||
-	    batch_decode(payload, &batch, &ignored) != STATUS_OK ||
-	    !write_hold_delays(&batch))
-		return false;
-	CHECK(service->held_count < GROUP_MAX);
-	service->held[service->held_count++] =
-	    (struct held_write){request, payload};
-	return true;
-}
-
-static void
-on_hold_end(void *context)
-{
-	struct service *service = context;
-
-	for (size_t i = 0; i < service->held_count; i++)
-		add_write(service, service->held[i].request,
-		    service->held[i].payload);
-	service->held_count = 0;
-	on_turn_end(service);
 }
 
 static void
@@ -440,7 +405,7 @@ on_request(void *context, struct ipc_request *request, enum ipc_type type,
 	case IPC_APPLY:
 		if (service->replicated != (type == IPC_APPLY))
 			refuse(service, request);
-		else if (!hold_write(service, request, payload))
+		else if (!write_hold_postpone(service->hold, request, payload))
 			add_write(service, request, payload);
 		break;
 	case IPC_HOLD:
@@ -608,7 +573,7 @@ start(struct service *service, const struct engine_options *options,
 		return err->code;
 	service->tick = loop_timer_create(loop, on_tick, service);
 	service->delay = loop_timer_create(loop, on_delay, service);
-	service->hold = write_hold_create(loop, on_hold_end, service);
+	service->hold = write_hold_create(loop, NULL, NULL);
 	watch_engine(service);
 	loop_timer_start(service->tick, TICK_MS);
 	return ipc_server_create(loop, &server, &service->server, err);

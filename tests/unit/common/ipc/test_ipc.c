@@ -339,6 +339,77 @@ requests_beyond_the_limit_wait(void)
 	scratch_deinit(&scratch);
 }
 
+struct postponing {
+	struct loop *loop;
+	unsigned wanted_count; /* then it answers */
+	unsigned postponed_count;
+	unsigned answered_count;
+};
+
+static void
+postpone_or_echo(void *context, struct ipc_request *request, enum ipc_type type,
+    struct slice payload)
+{
+	struct postponing *owner = context;
+
+	if (owner->postponed_count == owner->wanted_count) {
+		owner->answered_count++;
+		ipc_request_reply(request, STATUS_OK, payload);
+		return;
+	}
+	ipc_request_postpone(request);
+	if (++owner->postponed_count == owner->wanted_count)
+		loop_stop(owner->loop);
+}
+
+static void
+postponed_requests_leave_room_and_return(void)
+{
+	struct asking asking[IPC_REQUESTS_MAX + CLIENTS];
+	const unsigned count = SUITE_COUNT(asking);
+	struct postponing owner = {
+	    .loop = loop_create(), .wanted_count = count - 1};
+	struct ipc_server_options options = {
+	    .on_request = postpone_or_echo, .context = &owner};
+	struct ipc_server *server;
+	struct scratch scratch;
+	struct error err;
+	unsigned left = count;
+
+	scratch_init(&scratch);
+	options.path = scratch_path(&scratch, "socket");
+	ASSERT_OK(ipc_server_create(owner.loop, &options, &server, &err), &err);
+	for (unsigned i = 0; i < count; i++) {
+		asking_init(&asking[i], owner.loop, options.path);
+		asking[i].done = &left;
+	}
+	asking_await(&asking[0]);
+	for (unsigned i = 1; i < count; i++)
+		ipc_client_send(
+		    asking[i].client, IPC_WRITE, slice_of(&i, sizeof(i)));
+	asking_await(&asking[0]);
+	asking_deinit(&asking[count - 1]);
+	/* By the second reply, the server has seen the disconnect. */
+	for (unsigned i = 0; i < 2; i++) {
+		left = 1;
+		ipc_client_send(asking[0].client, IPC_WRITE, SLICE_EMPTY);
+		asking_await(&asking[0]);
+	}
+	CU_ASSERT_EQUAL(owner.answered_count, 2);
+	left = count - 2;
+	ipc_server_resume(server);
+	asking_await(&asking[0]);
+	CU_ASSERT_EQUAL(owner.answered_count, count);
+	for (unsigned i = 0; i < count - 1; i++) {
+		CU_ASSERT_TRUE(slice_equal(buffer_slice(&asking[i].reply),
+		    i == 0 ? SLICE_EMPTY : slice_of(&i, sizeof(i))));
+		asking_deinit(&asking[i]);
+	}
+	ipc_server_close(server);
+	loop_close(owner.loop);
+	scratch_deinit(&scratch);
+}
+
 /* Sends one message as a client of the library would; its reply's status. */
 static enum status
 reply_to(const char *path, const void *bytes, size_t size)
@@ -535,6 +606,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(idle_client_learns_that_the_server_is_gone),
 	    SUITE_CASE(requests_of_many_clients_come_as_one_group),
 	    SUITE_CASE(requests_beyond_the_limit_wait),
+	    SUITE_CASE(postponed_requests_leave_room_and_return),
 	    SUITE_CASE(garbage_harms_nobody_else),
 	    SUITE_CASE(client_is_never_ready_with_a_server_that_makes_no_sense),
 	};
