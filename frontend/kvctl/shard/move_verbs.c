@@ -3,6 +3,7 @@
  * owners and the open moves, checks it, prints it, and runs it.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "common/shard/move_step.h"
 #include "frontend/kvctl/cli/output.h"
@@ -10,6 +11,7 @@
 #include "frontend/kvctl/shard/move_report.h"
 #include "frontend/kvctl/shard/move_run.h"
 #include "frontend/kvctl/shard/shard_removal.h"
+#include "frontend/kvctl/shard/shard_sync.h"
 #include "frontend/kvctl/shard/shard_writes.h"
 #include "frontend/kvctl/shard/slot_text.h"
 
@@ -78,14 +80,26 @@ require_owners(const struct job *job, const struct slot_set *slots)
 	return EXIT_DONE;
 }
 
-/* Fails unless all shards but job->number are up, and own all slots. */
+/* The slots of an open move count for its target. */
+static bool
+has_slots(const struct job *job, unsigned number)
+{
+	return memchr(job->plan.owners, (int)number, KEY_SLOTS) != NULL;
+}
+
+/*
+ * Fails unless all slots have owners, and all shards but job->number are up.
+ * For remove, those without slots may be down: they may be waiting for it too.
+ */
 static enum exit_code
 require_others(const struct job *job)
 {
 	for (size_t i = 0; i < job->deployment.count; i++) {
 		const struct shard_link *link = &job->deployment.shards[i];
 
-		if (link->state != SHARD_UP && link->number != job->number)
+		if (link->state != SHARD_UP && link->number != job->number &&
+		    (job->number == 0 || link->number == 1 ||
+			has_slots(job, link->number)))
 			return shard_link_fail(link, &link->failure);
 	}
 	return require_owners(job, NULL);
@@ -135,6 +149,10 @@ run_job(struct job *job, enum exit_code (*run)(struct job *job))
 		&job->plan.bytes_per_s, &err) != STATUS_OK)
 		return kvctl_misuse(kvctl, "%s", err.text);
 	code = deployment_open_joined(kvctl, &job->deployment);
+	/* Without targets, only the permission is checked. */
+	if (code == EXIT_DONE)
+		code = shard_sync_check(
+		    deployment_addressed(&job->deployment), NULL, 0);
 	if (code == EXIT_DONE)
 		code = begin_plan(job);
 	if (code == EXIT_DONE)
@@ -279,13 +297,12 @@ write_tombstone(
 static enum exit_code
 check_stopped_shard(const struct job *job, const struct shard_link *stopped)
 {
-	for (int slot = 0; slot < KEY_SLOTS; slot++)
-		if (job->plan.owners[slot] == job->number)
-			return kvctl_say(EXIT_REFUSED,
-			    "shard %u has slots, or a move to it is open, and "
-			    "it cannot be drained: %s",
-			    job->number, stopped->failure.text);
-	return EXIT_DONE;
+	if (!has_slots(job, job->number))
+		return EXIT_DONE;
+	return kvctl_say(EXIT_REFUSED,
+	    "shard %u has slots, or a move to it is open, and it cannot be "
+	    "drained: %s",
+	    job->number, stopped->failure.text);
 }
 
 static enum exit_code
@@ -314,7 +331,7 @@ forget_shard(struct job *job, const struct shard_link *stopped)
 	shard_removal_put(&deployment->map, &removed);
 	for (size_t i = 0;
 	     code == EXIT_DONE && !job->is_dry && i < deployment->count; i++)
-		if (&deployment->shards[i] != stopped)
+		if (deployment->shards[i].state == SHARD_UP)
 			code = write_tombstone(&deployment->shards[i],
 			    shard_map_find(&deployment->map, job->number));
 	return code;
