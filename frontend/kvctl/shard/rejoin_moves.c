@@ -1,58 +1,44 @@
 #include "frontend/kvctl/shard/rejoin_moves.h"
 
 #include "common/shard/move_step.h"
+#include "frontend/kvctl/shard/rejoin_slots.h"
 #include "frontend/kvctl/shard/shard_writes.h"
 
-/* Returns the state that a released slot gets at the source. */
-static enum slot_state
-settle_slot(const struct deployment *deployment, int slot, uint64_t epoch)
+#define READINGS_MAX 50
+
+/* Returns false if a slot table has changed since the previous reading. */
+static bool
+read_again(struct deployment *deployment)
 {
-	enum slot_state state = SLOTS_SERVED;
+	uint64_t sequences[SHARD_NUMBER_MAX + 1] = {0};
 
-	for (size_t i = 0; i < deployment->count; i++) {
-		const struct shard_link *link = &deployment->shards[i];
-		const struct slot_table *table = link->info.table;
-
-		if (table == NULL || !slot_table_serves(table, slot) ||
-		    slot_table_seek(table, slot)->epoch < epoch)
-			continue;
-		if (link->state != SHARD_DOWN)
-			return SLOTS_PURGING;
-		state = SLOTS_RELEASED;
-	}
-	return state;
+	for (size_t i = 0; i < deployment->count; i++)
+		sequences[i] = deployment->shards[i].report.table_sequence;
+	deployment_refresh(deployment);
+	for (size_t i = 0; i < deployment->count; i++)
+		if (sequences[i] != deployment->shards[i].report.table_sequence)
+			return false;
+	return true;
 }
 
-/*
- * The source still has all keys as of RELEASE. It serves them again, above the
- * epoch that the lost target may have had, unless the target's backup has them.
- */
+enum exit_code
+rejoin_moves_read(struct deployment *deployment)
+{
+	for (int i = 0; i < READINGS_MAX; i++)
+		if (read_again(deployment))
+			return EXIT_DONE;
+	return kvctl_say(EXIT_REFUSED,
+	    "the slots of the shards keep changing; wait for the open moves, "
+	    "or cancel them");
+}
+
 static enum status
 settle_release(const struct deployment *deployment,
     const struct shard_link *source, struct error *err)
 {
-	const struct move_state *state = &source->move.state;
-	const struct slot_table *old = source->info.table;
-	struct slot_table *table =
-	    slot_table_create(old->deployment_id, old->shard, old->instance_id);
-	struct slot_set served = {0};
-	struct slot_set purged = {0};
-	enum status status;
+	struct slot_table *table = rejoin_slots_settle(deployment, source);
+	enum status status = shard_write_table(source, table, err);
 
-	for (size_t i = 0; i < old->range_count; i++)
-		slot_table_set(table, &old->ranges[i]);
-	for (int slot = 0; slot < KEY_SLOTS; slot++) {
-		enum slot_state next = slot_set_has(&state->slots, slot)
-		    ? settle_slot(deployment, slot, state->epoch)
-		    : SLOTS_RELEASED;
-
-		if (next != SLOTS_RELEASED)
-			slot_set_add(next == SLOTS_SERVED ? &served : &purged,
-			    slot, slot);
-	}
-	slot_table_change(table, &served, SLOTS_SERVED, state->epoch + 1);
-	slot_table_change(table, &purged, SLOTS_PURGING, 0);
-	status = shard_write_table(source, table, err);
 	slot_table_close(table);
 	return status;
 }
@@ -93,6 +79,5 @@ rejoin_moves_end(struct deployment *deployment, unsigned number)
 		    "note: the move from shard %u to shard %u was ended",
 		    state->source, state->target);
 	}
-	deployment_refresh(deployment);
-	return EXIT_DONE;
+	return rejoin_moves_read(deployment);
 }

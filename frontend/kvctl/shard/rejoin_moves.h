@@ -8,9 +8,16 @@
 #include "frontend/kvctl/shard/deployment.h"
 
 /*
+ * Refreshes the deployment until its tables and moves are those of one moment.
+ * A slot that moves during a single reading could be missing from all tables.
+ * Prints any failure.
+ */
+enum exit_code rejoin_moves_read(struct deployment *deployment);
+
+/*
  * The old instance of shard `number` must have stopped, and the new one must
- * not serve yet. Needs each link's `move`, and refreshes the deployment. Prints
- * what it does, and any failure.
+ * not serve yet. Needs rejoin_moves_read(), and repeats it. Prints what it
+ * does, and any failure.
  */
 enum exit_code rejoin_moves_end(struct deployment *deployment, unsigned number);
 

@@ -16,7 +16,9 @@ struct slot_history {
 	uint64_t served_epoch; /* the highest at which another shard has it */
 	bool is_served; /* by a shard that is up */
 	uint64_t restored_epoch; /* the highest in a shard that waits */
-	bool is_moving; /* between two shards that are up */
+	uint64_t stored_epoch; /* the highest of a copy in one that answers */
+	bool is_imported; /* by a shard that is up */
+	bool is_released; /* by a shard that is up, and whose move is open */
 };
 
 /* Returns NULL if the table does not have the slot. */
@@ -35,13 +37,21 @@ is_partial(enum slot_state state)
 }
 
 static void
-note_epoch(struct slot_history *history, const struct slot_range *range)
+note_epoch(
+    struct slot_history *history, const struct slot_table *table, int slot)
 {
+	const struct slot_range *range = find_range(table, slot);
+	bool is_acquired;
+	uint64_t epoch;
+
 	if (range == NULL)
 		return;
-	history->highest_epoch = u64_max(history->highest_epoch, range->epoch);
-	if (!is_partial(range->state))
-		history->epoch = u64_max(history->epoch, range->epoch);
+	/* The target had a higher epoch, even if no row has recorded that. */
+	is_acquired = range->state == SLOTS_PURGING && table->successor != 0;
+	epoch = range->epoch + is_acquired;
+	history->highest_epoch = u64_max(history->highest_epoch, epoch);
+	if (is_acquired || !is_partial(range->state))
+		history->epoch = u64_max(history->epoch, epoch);
 }
 
 static void
@@ -50,11 +60,17 @@ note_shard(
 {
 	const struct slot_range *range = find_range(link->info.table, slot);
 
-	note_epoch(history, range);
+	note_epoch(history, link->info.table, slot);
 	if (range == NULL)
 		return;
-	history->is_moving |=
+	history->is_imported |=
 	    link->state == SHARD_UP && slot_state_is_import(range->state);
+	history->is_released |= link->state == SHARD_UP &&
+	    link->move.state.phase == MOVE_RELEASED &&
+	    slot_set_has(&link->move.state.slots, slot);
+	if (link->state != SHARD_DOWN && !is_partial(range->state))
+		history->stored_epoch =
+		    u64_max(history->stored_epoch, range->epoch);
 	if (!slot_state_is_served(range->state))
 		return;
 	history->served_epoch = u64_max(history->served_epoch, range->epoch);
@@ -80,7 +96,7 @@ find_history(const struct decision *decision, int slot)
 			continue;
 		note_shard(&history, link, slot);
 		if (row != NULL)
-			note_epoch(&history, find_range(row->table, slot));
+			note_epoch(&history, row->table, slot);
 	}
 	return history;
 }
@@ -120,10 +136,11 @@ decide_owner(const struct decision *decision, struct slot_range *range)
 		range->state = SLOTS_PURGING;
 		return;
 	}
-	if (history.epoch > range->epoch)
+	if (history.epoch > range->epoch || history.is_imported ||
+	    history.is_released)
 		range->state = SLOTS_RELEASED;
-	if (range->state != SLOTS_RELEASED || is_claimed || history.is_moving ||
-	    (range->epoch == 0 && history.restored_epoch > 0) ||
+	if (range->state != SLOTS_RELEASED || is_claimed ||
+	    history.is_imported || history.stored_epoch > range->epoch ||
 	    !(decision->claims || is_stranded(decision, range, &history)))
 		return;
 	range->state = SLOTS_SERVED;
@@ -152,14 +169,36 @@ decide_slot(const struct decision *decision, int slot)
 	return range;
 }
 
+/* Returns true if --claim has left the slot to a shard with a later copy. */
+static bool
+is_left(
+    const struct decision *decision, const struct slot_table *table, int slot)
+{
+	const struct slot_range *range = find_range(table, slot);
+	struct slot_history history = find_history(decision, slot);
+
+	return !slot_table_serves(table, slot) && !history.is_served &&
+	    !history.is_imported &&
+	    history.stored_epoch > (range != NULL ? range->epoch : 0);
+}
+
 static void
 print_notes(const struct decision *decision, const struct slot_table *table)
 {
 	unsigned yielded_count = 0;
+	unsigned left_count = 0;
 
-	for (int slot = 0; slot < KEY_SLOTS; slot++)
+	for (int slot = 0; slot < KEY_SLOTS; slot++) {
 		yielded_count += slot_table_serves(decision->old, slot) &&
 		    !slot_table_serves(table, slot);
+		left_count +=
+		    decision->claims && is_left(decision, table, slot);
+	}
+	if (left_count > 0)
+		(void)kvctl_say(EXIT_DONE,
+		    "note: shard %u does not claim %u slots, because another "
+		    "shard has newer keys for them; run rejoin there",
+		    table->shard, left_count);
 	if (yielded_count > 0)
 		(void)kvctl_say(EXIT_DONE,
 		    "note: shard %u yields %u slots, whose owner has changed "
@@ -179,9 +218,17 @@ rejoin_slots_are_moving(
 	const struct move_state *state = &own->move.state;
 	const struct shard_link *target =
 	    deployment_find(deployment, state->target);
+	const struct shard_link *source =
+	    deployment_find(deployment, state->source);
 
 	if (own->state != SHARD_UP)
 		return false;
+	/* The source may have rejoined without this shard. */
+	if (state->phase == MOVE_IMPORTING)
+		return source != NULL &&
+		    (source->state != SHARD_UP ||
+			(source->move.state.phase != MOVE_NONE &&
+			    move_id_equal(&source->move.state.id, &state->id)));
 	if (state->phase != MOVE_RELEASED)
 		return state->phase != MOVE_NONE ||
 		    own->info.table->successor != 0;
@@ -224,5 +271,82 @@ rejoin_slots_decide(const struct deployment *deployment,
 	if (run.epoch > 0)
 		slot_table_set(table, &run);
 	print_notes(&decision, table);
+	return table;
+}
+
+unsigned
+rejoin_slots_count_newer(
+    const struct deployment *deployment, const struct shard_link *own)
+{
+	const struct decision decision = {
+	    .deployment = deployment, .own = own, .old = own->info.table};
+	unsigned count = 0;
+
+	if (decision.old == NULL || rejoin_slots_are_moving(deployment, own))
+		return 0;
+	for (int slot = 0; slot < KEY_SLOTS; slot++) {
+		const struct slot_range *old = find_range(decision.old, slot);
+
+		if (old == NULL || is_partial(old->state) ||
+		    decide_slot(&decision, slot).state != SLOTS_PURGING)
+			continue;
+		count += (own->state == SHARD_UP &&
+			     slot_state_is_served(old->state)) ||
+		    old->epoch >= find_history(&decision, slot).served_epoch;
+	}
+	return count;
+}
+
+/* Returns the state that a released slot gets at the source. */
+static enum slot_state
+settle_slot(const struct deployment *deployment, int slot, uint64_t epoch)
+{
+	enum slot_state state = SLOTS_SERVED;
+
+	for (size_t i = 0; i < deployment->count; i++) {
+		const struct shard_link *link = &deployment->shards[i];
+		const struct slot_range *range = link->info.table != NULL
+		    ? find_range(link->info.table, slot)
+		    : NULL;
+
+		if (range == NULL || is_partial(range->state) ||
+		    range->epoch < epoch)
+			continue;
+		if (link->state != SHARD_DOWN &&
+		    slot_state_is_served(range->state))
+			return SLOTS_PURGING;
+		state = SLOTS_RELEASED;
+	}
+	return state;
+}
+
+/*
+ * The source still has all keys as of RELEASE. It serves them again, above the
+ * epoch that the lost target may have had, unless a shard has a later copy.
+ */
+struct slot_table *
+rejoin_slots_settle(
+    const struct deployment *deployment, const struct shard_link *source)
+{
+	const struct move_state *state = &source->move.state;
+	const struct slot_table *old = source->info.table;
+	struct slot_table *table =
+	    slot_table_create(old->deployment_id, old->shard, old->instance_id);
+	struct slot_set served = {0};
+	struct slot_set purged = {0};
+
+	for (size_t i = 0; i < old->range_count; i++)
+		slot_table_set(table, &old->ranges[i]);
+	for (int slot = 0; slot < KEY_SLOTS; slot++) {
+		enum slot_state next = slot_set_has(&state->slots, slot)
+		    ? settle_slot(deployment, slot, state->epoch)
+		    : SLOTS_RELEASED;
+
+		if (next != SLOTS_RELEASED)
+			slot_set_add(next == SLOTS_SERVED ? &served : &purged,
+			    slot, slot);
+	}
+	slot_table_change(table, &served, SLOTS_SERVED, state->epoch + 1);
+	slot_table_change(table, &purged, SLOTS_PURGING, 0);
 	return table;
 }

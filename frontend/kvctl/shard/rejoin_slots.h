@@ -21,4 +21,18 @@ bool rejoin_slots_are_moving(
 struct slot_table *rejoin_slots_decide(const struct deployment *deployment,
     const struct shard_link *own, bool claims);
 
+/*
+ * Returns the number of slots whose keys rejoin_slots_decide() would purge,
+ * although they may have writes that the other owner lacks.
+ */
+unsigned rejoin_slots_count_newer(
+    const struct deployment *deployment, const struct shard_link *own);
+
+/*
+ * Returns the table of a source that has released slots to a lost target. The
+ * caller closes it.
+ */
+struct slot_table *rejoin_slots_settle(
+    const struct deployment *deployment, const struct shard_link *source);
+
 #endif

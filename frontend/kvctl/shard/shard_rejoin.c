@@ -298,7 +298,8 @@ end_moves(struct rejoin *rejoin)
 	struct deployment *deployment = &rejoin->deployment;
 	const struct shard_link *own = rejoin->own;
 
-	deployment_refresh(deployment);
+	if (rejoin_moves_read(deployment) != EXIT_DONE)
+		return EXIT_REFUSED;
 	if (own->state == SHARD_DOWN)
 		return shard_link_fail(own, &own->failure);
 	if (arguments_has(rejoin->kvctl->arguments, OPTION_CLAIM) &&
@@ -326,6 +327,22 @@ write_rows(const struct rejoin *rejoin, const struct shard_info *row)
 			return fail_unfinished(link, &err);
 	}
 	return EXIT_DONE;
+}
+
+/* After cluster recover, or at a shard that is up, no backup has these keys. */
+static enum exit_code
+check_newer_keys(const struct rejoin *rejoin)
+{
+	unsigned count =
+	    rejoin_slots_count_newer(&rejoin->deployment, rejoin->own);
+
+	if (count == 0 || arguments_has(rejoin->kvctl->arguments, OPTION_YES))
+		return EXIT_DONE;
+	return kvctl_say(EXIT_REFUSED,
+	    "another shard has %u slots of shard %u, and may lack some of its "
+	    "writes; rejoin deletes their keys in shard %u, so back it up "
+	    "first, and add --yes",
+	    count, rejoin->number, rejoin->number);
 }
 
 static enum exit_code
@@ -437,6 +454,8 @@ kvctl_shard_rejoin(const struct kvctl *kvctl)
 	}
 	if (code == EXIT_DONE)
 		code = end_moves(&rejoin);
+	if (code == EXIT_DONE)
+		code = check_newer_keys(&rejoin);
 	if (code == EXIT_DONE)
 		code = write_rejoined(&rejoin, changes);
 	if (code == EXIT_DONE)
