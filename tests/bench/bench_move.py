@@ -5,16 +5,13 @@ migration. Every server syncs each write.
     bench_move.py BUILD [options]
 
 The first run has shards of one node. In the second, the source is replicated,
-and its leader is killed when half of the data has arrived. Valkey's migration
-is started again if it fails. The time ends when the target serves the slots.
-The pause is the longest time for which a client waited for one pipeline,
-including its retries. The memory is that of the largest node: what a container
-cannot reclaim for kvstore, and the PSS of the server and its forks for Valkey.
+and its leader is killed when half of the data has arrived. The method is in
+docs/performance.md. The exit status is 1 if kvstore misses a goal.
 """
 
 import argparse
 import contextlib
-import itertools
+import hashlib
 import multiprocessing
 import os
 import random
@@ -22,13 +19,12 @@ import re
 import subprocess
 import sys
 import tempfile
+import threading
 import time
-from collections.abc import Callable
-from multiprocessing.queues import Queue
-from multiprocessing.synchronize import Event
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from types import SimpleNamespace
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
@@ -49,27 +45,32 @@ KEY_BYTES, VALUE_BYTES = 16, 100
 BATCH = 2000
 MEMORY_LIMIT = 256 * 1000 * 1000
 TIME_RATIO_MAX = 2
-MOVE_SECONDS_MAX = 900
+SECONDS_MAX = 900
 
 
 class Result(NamedTuple):
     seconds: float
+    purged_seconds: float
     pause_ms: float
     memory_bytes: int
     writes_per_s: float
-    lost_count: int
+    wrong_count: int
     outcome: str
 
 
-def key_of(number: int) -> str:
-    return "key:%012d" % number
+def key_of(number: int) -> bytes:
+    return b"key:%012d" % number
 
 
-def wait_for(condition: Callable[[], object], seconds: float) -> None:
-    deadline = time.monotonic() + seconds
+def first_value(key: bytes) -> bytes:
+    return hashlib.shake_128(key).digest(VALUE_BYTES)
+
+
+def wait_for(condition: Callable[[], object]) -> None:
+    deadline = time.monotonic() + SECONDS_MAX
     while not condition():
         if time.monotonic() > deadline:
-            raise TimeoutError("no result after %d s" % seconds)
+            raise TimeoutError("no result after %d s" % SECONDS_MAX)
         time.sleep(0.02)
 
 
@@ -104,7 +105,6 @@ class Kvstore:
         for sampler in self.samplers:
             self.stack.callback(sampler.done.set)
             sampler.start()
-        self.began = time.monotonic()
         self.kvctl = subprocess.Popen(
             [*self.command, "move", "0-%d" % LAST_SLOT, "--to", "2"], text=True,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
@@ -123,11 +123,12 @@ class Kvstore:
             raise RuntimeError(self.kvctl.stdout.read())
 
     def finish(self) -> tuple[int, str]:
-        self.kvctl.wait(MOVE_SECONDS_MAX)
+        self.kvctl.wait(SECONDS_MAX)
         self.poll()
+        for sampler in self.samplers:
+            sampler.done.set()
         return (max(sum(sampler.peak.values()) for sampler in self.samplers),
-                "one move; the source had deleted its copy after %.1f s" %
-                (time.monotonic() - self.began))
+                "one move")
 
 
 def read_pss(pid: int) -> int:
@@ -157,7 +158,8 @@ class Valkey:
             SimpleNamespace(addCleanup=stack.callback), VALKEY, slots,
             "--appendonly", "yes", "--appendfsync", "always",
             "--auto-aof-rewrite-percentage", "0",
-            "--cluster-node-timeout", "1000")
+            # Only a failover gains from a short timeout. The default is 15 s.
+            *["--cluster-node-timeout", "1000"] * is_replicated)
         self.source, self.receiver, _, *self.replicas = self.servers
         for replica in self.replicas:
             call(replica, "CLUSTER", "REPLICATE",
@@ -169,7 +171,7 @@ class Valkey:
     def settle(self) -> None:
         for replica in self.replicas:
             wait_for(lambda: call(replica, "DBSIZE") ==
-                     call(self.source, "DBSIZE"), MOVE_SECONDS_MAX)
+                     call(self.source, "DBSIZE"))
         empty = int(read_info(self.receiver, b"used_memory"))
         full = int(read_info(self.source, b"used_memory_dataset"))
         self.halfway_bytes = empty + full // 4
@@ -184,6 +186,8 @@ class Valkey:
                              b"used_memory")) >= self.halfway_bytes
 
     def kill_leader(self) -> None:
+        self.peak_bytes = max(self.peak_bytes,
+                              read_pss(self.source.process.pid))
         self.source.process.kill()
         self.source, = self.replicas
 
@@ -201,123 +205,177 @@ class Valkey:
                 self.begin()
 
     def finish(self) -> tuple[int, str]:
+        wait_for(lambda: not any(
+            call(self.source, "CLUSTER", "COUNTKEYSINSLOT", slot)
+            for slot in (0, key_slot(PROBE), LAST_SLOT)))
         return self.peak_bytes, (
             "one migration" if self.attempt_count == 1 else
             "the migration failed, and was started %d times in all" %
             self.attempt_count)
 
 
-def write_values(seeds: list[Address], index: int, options: argparse.Namespace,
-                 events: tuple[Event, Event], results: Queue) -> None:
-    """Overwrites its own keys. Reports its longest pause, its number of writes,
-    and the number of keys that lack their last acknowledged value."""
-    measuring, stopping = events
-    client = ClusterClient(None, *seeds, timeout=PATIENCE)
-    generator = random.Random(index)
-    numbers = range(index, options.keys, options.clients)
-    acknowledged, pause, count = {}, 0.0, 0
-    die_with_parent()
-    while not stopping.is_set():
-        values = {key_of(number): generator.randbytes(VALUE_BYTES)
-                  for number in generator.sample(numbers, options.depth)}
-        began = time.monotonic()
+class Writer(multiprocessing.Process):
+    """Stores its share of the keys, overwrites them at its share of the rate,
+    and at last reads them all."""
+
+    def __init__(self, side: Kvstore | Valkey, index: int,
+                 options: argparse.Namespace) -> None:
+        super().__init__()
+        self.client = ClusterClient(None, *side.seeds, timeout=PATIENCE)
+        self.target = side.target
+        self.options = options
+        self.generator = random.Random(index)
+        self.numbers = range(index, options.keys, options.clients)
+        self.acknowledged: dict[bytes, bytes] = {}
+        self.parent, self.child = multiprocessing.Pipe()
+
+    def receive(self) -> Any:
+        """For the parent. Fails if the writer has failed."""
+        wait_for(lambda: self.parent.poll() or not self.is_alive())
+        if not self.parent.poll():
+            raise RuntimeError("a writer has failed")
+        return self.parent.recv()
+
+    def batches(self) -> Iterator[list[bytes]]:
+        for first in range(0, len(self.numbers), BATCH):
+            yield list(map(key_of, self.numbers[first:first + BATCH]))
+
+    def send(self, commands: list[tuple]) -> list:
+        deadline = time.monotonic() + SECONDS_MAX
         while True:
             try:
-                client.scatter([("SET", *pair) for pair in values.items()])
-                break
+                return self.client.scatter(commands)
             except (OSError, RespError):
+                if time.monotonic() > deadline:
+                    raise
                 time.sleep(0.01)
-        acknowledged.update(values)
-        if measuring.is_set():
-            pause = max(pause, time.monotonic() - began)
+
+    def overwrite(self) -> tuple[float, float]:
+        """Returns the longest pause in seconds, and the writes a second. Each
+        pipeline has the writes that are due, so both sides get one load."""
+        rate = self.options.rate / self.options.clients
+        began, count, pause = time.monotonic(), 0, 0.0
+        while not self.child.poll(0.005):
+            due_count = int((time.monotonic() - began) * rate) - count
+            values = {key_of(number): self.generator.randbytes(VALUE_BYTES)
+                      for number in self.generator.choices(
+                          self.numbers, k=min(due_count, BATCH))}
+            sent = time.monotonic()
+            self.send([("SET", *pair) for pair in values.items()])
+            pause = max(pause, time.monotonic() - sent)
+            self.acknowledged.update(values)
             count += len(values)
-    keys, lost_count = iter(acknowledged), 0
-    while batch := list(itertools.islice(keys, BATCH)):
-        stored = client.scatter([("GET", key) for key in batch])
-        lost_count += sum(value != acknowledged[key]
-                          for key, value in zip(batch, stored))
-    results.put((pause, count, lost_count))
+        return pause, count / (time.monotonic() - began)
+
+    def count_wrong_keys(self) -> int:
+        count = 0
+        for keys in self.batches():
+            values = self.send([("GET", key) for key in keys])
+            count += sum(
+                value != (self.acknowledged.get(key) or first_value(key))
+                for key, value in zip(keys, values))
+        self.client.read_map(self.target)
+        assert all(self.client.owners[slot] == self.target
+                   for slot in range(LAST_SLOT + 1))
+        return count
+
+    def run(self) -> None:
+        die_with_parent()
+        for keys in self.batches():
+            self.send([("SET", key, first_value(key)) for key in keys])
+        self.child.send("filled")
+        self.child.recv()
+        figures = self.overwrite()
+        self.child.send((*figures, self.count_wrong_keys()))
 
 
-def fill(seeds: list[Address], count: int) -> None:
-    generator = random.Random(1)
-    with contextlib.closing(ClusterClient(None, *seeds)) as client:
-        for first in range(0, count, BATCH):
-            client.scatter([
-                ("SET", key_of(number), generator.randbytes(VALUE_BYTES))
-                for number in range(first, min(count, first + BATCH))])
+class Probe(threading.Thread):
+    """Notes when the target first serves the slots. It is a thread, because
+    Valkey's source answers nothing while it deletes its keys."""
 
+    def __init__(self, target: Address) -> None:
+        super().__init__(daemon=True)
+        self.client = RespClient(target, SECONDS_MAX)
+        self.arrival_time: float | None = None
 
-def run_move(side: Kvstore | Valkey, kills: bool) -> float:
-    def has_arrived() -> bool:
-        side.poll()
+    def is_served(self) -> bool:
         try:
-            target.call("GET", PROBE)
+            self.client.call("GET", PROBE)
         except RespError:
             return False
         return True
 
-    assert key_slot(PROBE) <= LAST_SLOT
-    with contextlib.closing(RespClient(side.target)) as target:
-        began = time.monotonic()
-        side.begin()
-        if kills:
-            wait_for(lambda: side.poll() or side.is_halfway(), MOVE_SECONDS_MAX)
-            if has_arrived():
-                raise RuntimeError("the move was too short; use more --keys")
-            side.kill_leader()
-        wait_for(has_arrived, MOVE_SECONDS_MAX)
-        return time.monotonic() - began
+    def run(self) -> None:
+        with contextlib.closing(self.client):
+            wait_for(self.is_served)
+            self.arrival_time = time.monotonic()
+
+
+def run_move(side: Kvstore | Valkey, kills: bool) -> float:
+    """Returns the time at which the target began to serve the slots."""
+    probe = Probe(side.target)
+    assert key_slot(PROBE) <= LAST_SLOT and not probe.is_served()
+    probe.start()
+    side.begin()
+    if kills:
+        wait_for(lambda: side.poll() or side.is_halfway())
+        if not probe.is_alive():
+            raise RuntimeError("the move was too short; use more --keys")
+        side.kill_leader()
+    wait_for(lambda: not probe.is_alive() or side.poll())
+    return probe.arrival_time
 
 
 def measure(kind: type, kills: bool, options: argparse.Namespace) -> Result:
     with contextlib.ExitStack() as stack:
         side = kind(stack, kills, options)
-        fill(side.seeds, options.keys)
-        side.settle()
-        measuring, stopping = multiprocessing.Event(), multiprocessing.Event()
-        results = multiprocessing.Queue()
-        for index in range(options.clients):
-            writer = multiprocessing.Process(target=write_values, args=(
-                side.seeds, index, options, (measuring, stopping), results))
+        writers = [Writer(side, i, options) for i in range(options.clients)]
+        for writer in writers:
             writer.start()
+            stack.callback(writer.join)
             stack.callback(writer.kill)
+        for writer in writers:
+            writer.receive()
+        side.settle()
+        os.sync()
+        for writer in writers:
+            writer.parent.send("start")
         time.sleep(1)
-        measuring.set()
         began = time.monotonic()
-        seconds = run_move(side, kills)
+        seconds = run_move(side, kills) - began
         memory_bytes, outcome = side.finish()
-        # Valkey's source deletes its keys after the handover.
-        time.sleep(1)
-        stopping.set()
-        measured = time.monotonic() - began
-        pauses, counts, losses = zip(*(
-            results.get(timeout=MOVE_SECONDS_MAX)
-            for _ in range(options.clients)))
-    return Result(seconds, 1000 * max(pauses), memory_bytes,
-                  sum(counts) / measured, sum(losses), outcome)
+        purged_seconds = time.monotonic() - began
+        # The clients must meet the new owner while their pauses count.
+        time.sleep(0.5)
+        for writer in writers:
+            writer.parent.send("stop")
+        pauses, rates, wrong_counts = zip(*map(Writer.receive, writers))
+    return Result(seconds, purged_seconds, 1000 * max(pauses), memory_bytes,
+                  sum(rates), sum(wrong_counts), outcome)
 
 
-def report(kills: bool, options: argparse.Namespace) -> None:
-    print("\n%s\n\n| server | time, s | longest pause, ms | peak memory, MiB "
-          "| writes/s | lost writes | outcome |\n|---|---|---|---|---|---|---|"
-          % ("With the source's leader killed halfway" if kills else
-             "Half of %d keys" % options.keys), flush=True)
+def report(kills: bool, options: argparse.Namespace) -> bool:
+    """Returns whether all goals are met."""
+    print("\n%s\n\n| server | time, s | with the deletion, s | longest pause, "
+          "ms | peak memory, MiB | writes/s | wrong keys | outcome |\n%s|" % (
+              "With the source's leader killed halfway" if kills else
+              "Half of %d keys" % options.keys, "|---" * 8), flush=True)
     results = []
     for kind in Kvstore, Valkey:
         results.append(result := measure(kind, kills, options))
-        print("| %s | %.1f | %.0f | %d | %.0f | %d | %s |" % (
-            "kvstore" if kind is Kvstore else "Valkey", result.seconds,
-            result.pause_ms, result.memory_bytes // MIB, result.writes_per_s,
-            result.lost_count, result.outcome), flush=True)
+        print("| %s | %.1f | %.1f | %.0f | %d | %.0f | %d | %s |" % (
+            "kvstore" if kind is Kvstore else "Valkey",
+            *result._replace(memory_bytes=result.memory_bytes // MIB)),
+            flush=True)
     ours, theirs = results
-    goals = {"no lost write": ours.lost_count == 0,
+    goals = {"no wrong key": ours.wrong_count == 0,
              "at most 256 MB a node": ours.memory_bytes <= MEMORY_LIMIT}
     if not kills:
         goals["at most %d times Valkey's time" % TIME_RATIO_MAX] = (
             ours.seconds <= TIME_RATIO_MAX * theirs.seconds)
     for goal, is_met in goals.items():
         print("The goal, %s, is %s." % (goal, "met" if is_met else "MISSED"))
+    return all(goals.values())
 
 
 def main() -> None:
@@ -326,13 +384,12 @@ def main() -> None:
     parser.add_argument("build")
     parser.add_argument("--keys", type=int, default=2000000)
     parser.add_argument("--clients", type=int, default=2)
-    parser.add_argument("--depth", type=int, default=16,
-                        help="SETs in a pipeline")
+    parser.add_argument("--rate", type=int, default=5000,
+                        help="SETs a second, of all clients")
     options = parser.parse_args()
     # /tmp may be in memory, where a sync costs nothing.
     tempfile.tempdir = os.getcwd()
-    for kills in False, True:
-        report(kills, options)
+    sys.exit(not all([report(kills, options) for kills in (False, True)]))
 
 
 if __name__ == "__main__":
