@@ -44,17 +44,23 @@ note_deadline(struct deadlines *deadlines, const struct note_time *time,
 }
 
 static void
+note_each_field(struct deadlines *deadlines, const struct note_time *time,
+    struct packed fields)
+{
+	struct hash_field field;
+
+	while (hash_field_next(&fields, &field))
+		note_deadline(deadlines, time, field.deadline_ms);
+}
+
+static void
 note_fields(struct deadlines *deadlines, const struct note_time *time,
     struct slice mutation)
 {
 	struct field_change change;
-	struct hash_field field;
 
 	if (elements_list_type(mutation) == VALUE_TIMED_HASH) {
-		struct packed fields = elements_named(mutation);
-
-		while (hash_field_next(&fields, &field))
-			note_deadline(deadlines, time, field.deadline_ms);
+		note_each_field(deadlines, time, elements_named(mutation));
 	} else if (field_change_open(mutation, &change) &&
 	    change.op < ELEMENTS_RECLAIM &&
 	    (change.flags & FIELD_HAS_TIME) != 0) {
@@ -69,12 +75,18 @@ note_piece(struct deadlines *deadlines, const struct note_time *time,
 {
 	struct move_entry entry;
 	struct move_step step;
+	struct packed fields;
 
 	if (!move_step_decode(command, &step))
 		return;
 	while (
-	    step.entries.size > 0 && move_entry_decode(&step.entries, &entry))
+	    step.entries.size > 0 && move_entry_decode(&step.entries, &entry)) {
 		note_deadline(deadlines, time, entry.deadline_ms);
+		/* An inline hash, or a bucket of a large one. */
+		if (hash_has_deadlines(entry.type, entry.value) &&
+		    packed_open(entry.value, &fields))
+			note_each_field(deadlines, time, fields);
+	}
 }
 
 bool

@@ -5,7 +5,7 @@
  * Threads  Pure.
  * Limits   The resolution is DEADLINE_SLOT_MS. Deadlines more than
  *          DEADLINE_SLOTS slots away, nearly a day, matter less and are not
- *          tracked. Neither are those of the fields that a move imports.
+ *          tracked.
  */
 #ifndef REPLICATOR_WRITES_DEADLINES_H
 #define REPLICATOR_WRITES_DEADLINES_H

@@ -1,4 +1,6 @@
 /* The time of the next expiry, among the deadlines that were noted. */
+#include <string.h>
+
 #include "common/command/batch.h"
 #include "common/shard/move_step.h"
 #include "common/types/field_change.h"
@@ -120,23 +122,63 @@ the_deadlines_of_hash_fields_count(void)
 	expect_soon_after(&deadlines, 1300);
 }
 
+/* Notes a piece of a move at the time 1000. */
 static void
-the_deadlines_of_imported_keys_count(void)
+note_imported(struct deadlines *deadlines, const struct move_entry *entry)
 {
 	struct move_step piece = {
 	    .kind = SLOTS_PIECE, .id = {1, 1}, .after = {.start = 1}};
-	struct deadlines deadlines = {.passed = 0};
 	struct buffer entries = {0};
 	struct buffer bytes = {0};
 
-	move_entry_encode(&(struct move_entry){.key = slice_of("k", 1),
-			      .deadline_ms = WALL_MS + 300},
-	    &entries);
+	move_entry_encode(entry, &entries);
 	piece.entries = buffer_slice(&entries);
-	note_command(&deadlines, move_step_encode(&piece, &bytes), 1000);
-	expect_soon_after(&deadlines, 1300);
+	note_command(deadlines, move_step_encode(&piece, &bytes), 1000);
 	buffer_deinit(&entries);
 	buffer_deinit(&bytes);
+}
+
+static void
+the_deadlines_of_imported_keys_count(void)
+{
+	struct deadlines deadlines = {.passed = 0};
+
+	note_imported(&deadlines,
+	    &(struct move_entry){
+		.key = slice_of("k", 1), .deadline_ms = WALL_MS + 300});
+	expect_soon_after(&deadlines, 1300);
+}
+
+static void
+the_deadlines_of_imported_fields_count(void)
+{
+	static const uint8_t header[] = {VALUE_TIMED_HASH, 2};
+	struct move_entry inline_hash = {
+	    .key = slice_of("k", 1), .type = VALUE_HASH};
+	struct move_entry bucket = {.version = 7, .type = VALUE_HASH};
+	struct move_entry string = {.key = slice_of("k", 1)};
+	struct hash_field field = {
+	    .name = slice_of("f", 1), .deadline_ms = WALL_MS + 700};
+	struct deadlines deadlines = {.passed = 0};
+	struct buffer value = {0};
+
+	buffer_append_slice(&value, slice_of(header, sizeof(header)));
+	hash_field_append(&value, VALUE_TIMED_HASH, &field);
+	field.name = slice_of("g", 1);
+	field.deadline_ms = WALL_MS + 300;
+	hash_field_append(&value, VALUE_TIMED_HASH, &field);
+	inline_hash.value = bucket.value = string.value = buffer_slice(&value);
+
+	note_imported(&deadlines, &string);
+	CU_ASSERT_EQUAL(deadlines_next_ms(&deadlines), UINT64_MAX);
+	for (int i = 0; i < 2; i++) {
+		memset(&deadlines, 0, sizeof(deadlines));
+		note_imported(&deadlines, i == 0 ? &inline_hash : &bucket);
+		expect_soon_after(&deadlines, 1300);
+		deadlines_pass(&deadlines, 1400);
+		expect_soon_after(&deadlines, 1700);
+	}
+	buffer_deinit(&value);
 }
 
 int
@@ -147,6 +189,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(far_ones_and_past_ones_are_none),
 	    SUITE_CASE(the_deadlines_of_hash_fields_count),
 	    SUITE_CASE(the_deadlines_of_imported_keys_count),
+	    SUITE_CASE(the_deadlines_of_imported_fields_count),
 	};
 
 	return suite_run("deadlines", cases, SUITE_COUNT(cases), argc, argv);
