@@ -9,6 +9,7 @@ MOVE_SUPPORT := tests/support/move/move_world.c tests/support/move/move_contents
 $(call test_program,model/test_move_model,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
 $(call test_program,model/test_move_rules,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
 $(call test_program,model/test_move_driver,storaged/inspect common/feed common/move tests/support/apply,$(MOVE_SUPPORT))
+$(call test_program,model/test_move_collector,storaged frontend/core common/move tests/support/apply,$(MOVE_SUPPORT))
 $(call test_program,model/test_move_types,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
 $(call test_program,model/test_large_values,storaged/apply tests/support/apply,)
 $(call test_program,model/test_large_ordered,storaged/apply tests/support/apply,)

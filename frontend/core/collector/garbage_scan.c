@@ -4,6 +4,7 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/append.h"
+#include "common/codec/integer.h"
 #include "common/command/key_space.h"
 #include "common/command/system_keys.h"
 #include "common/lsm/record/range_set.h"
@@ -46,6 +47,7 @@ struct garbage_scan {
 	struct control_expiry expiry;
 	struct buffer owner; /* the stored key of the current value */
 	struct buffer entries; /* u32 each: its buckets and nodes */
+	struct buffer collected; /* u64 each: the versions of this round */
 };
 
 enum verdict {
@@ -80,6 +82,7 @@ garbage_scan_close(struct garbage_scan *scan)
 	control_monitor_close(scan->store);
 	buffer_deinit(&scan->owner);
 	buffer_deinit(&scan->entries);
+	buffer_deinit(&scan->collected);
 	mem_free(scan);
 }
 
@@ -270,6 +273,24 @@ add_purge(const struct garbage_scan *scan, struct garbage_round *round)
 	return batch_builder_add(&round->writes, &command);
 }
 
+/* A deleted value may have two due times, and is counted for the first. */
+static void
+count_collected(
+    struct garbage_scan *scan, uint64_t version, struct garbage_round *round)
+{
+	struct slice rest = buffer_slice(&scan->collected);
+	uint64_t other;
+
+	/* An earlier round has deleted the owner entry. */
+	if (buffer_size(&scan->owner) == 0)
+		return;
+	while (u64_take(&rest, &other))
+		if (other == version)
+			return;
+	u64_append(&scan->collected, version);
+	round->collected_count++;
+}
+
 static void
 add_deletion(struct garbage_scan *scan, struct collection collection,
     struct garbage_round *round)
@@ -283,8 +304,7 @@ add_deletion(struct garbage_scan *scan, struct collection collection,
 		rest = buffer_slice(&scan->entries);
 	round->range_count += collection.has_all;
 	round->entry_count += (unsigned)(rest.size / sizeof(uint32_t));
-	/* A second due time of a value that is gone has no owner entry. */
-	round->collected_count += buffer_size(&scan->owner) > 0;
+	count_collected(scan, collection.version, round);
 	while (rest.size > bytes_max) {
 		CHECK(bytes_take(&rest, bytes_max, &collection.buckets));
 		add_collect(round, &collection);
@@ -345,6 +365,7 @@ check_page(struct garbage_scan *scan, const struct view_scan_page *page,
 	uint64_t end_ms = clock_monotonic_ms(&clock_system) + ROUND_MS_MAX;
 	size_t done = 0;
 
+	buffer_clear(&scan->collected, SIZE_MAX);
 	while (done < page->count && !is_round_full(round, end_ms))
 		check_value(scan,
 		    key_reader_strip(scan->keys, ELEMENTS_DATABASE,
