@@ -1,6 +1,5 @@
 #include "frontend/core/session/routing.h"
 
-#include "common/base/arithmetic.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "frontend/core/session/session.h"
@@ -11,9 +10,6 @@
 /* How often the table is read for waiting requests, and their time checked. */
 #define WAIT_POLL_MS 2u
 #define WAIT_WAKE_MS 100u
-
-/* After a move, the sharder needs two of its polls to find the new owner. */
-#define UNOWNED_WAIT_MS 2000u
 
 /*
  * Returns true if the store may serve keys. A restored or empty store may have
@@ -120,10 +116,9 @@ on_wait_timer(void *context)
 	session_on_room(front);
 }
 
-/* Returns false if the request has already waited for `limit_ms`. */
+/* Returns false if the request has already waited for limits.park_timeout. */
 static bool
-wait_for_owner(
-    struct session *session, const struct request *request, uint64_t limit_ms)
+wait_for_owner(struct session *session, const struct request *request)
 {
 	uint64_t received = stream_received_bytes(session->stream);
 	struct front *front = session->front;
@@ -134,7 +129,7 @@ wait_for_owner(
 		session->owner_wait_ms = now_ms;
 		session->owner_wait_end = received;
 	}
-	if (now_ms >= session->owner_wait_ms + limit_ms)
+	if (now_ms >= session->owner_wait_ms + front->limits.park_ms)
 		return false;
 	if (shard->wait_timer == NULL)
 		shard->wait_timer =
@@ -147,7 +142,10 @@ wait_for_owner(
 	return true;
 }
 
-/* For a hash slot that this shard does not serve. */
+/*
+ * For a hash slot that this shard does not serve. A slot that no row has waits
+ * too, because the map may not have the target of a finished move yet.
+ */
 static enum routing_verdict
 route_foreign(struct session *session, const struct request *request, int slot,
     struct error *err)
@@ -158,13 +156,11 @@ route_foreign(struct session *session, const struct request *request, int slot,
 	    shard_map_owner(front_shard_map(front), slot);
 	bool is_coming = slot_table_must_wait(table, slot) ||
 	    (owner != NULL && owner->table->shard == table->shard);
-	uint64_t limit_ms = front->limits.park_ms;
 
 	if (!is_coming &&
 	    (owner != NULL || slot_table_state(table, slot) != SLOTS_ABSENT))
 		return refuse_slot(slot, err);
-	if (wait_for_owner(session, request,
-		is_coming ? limit_ms : u64_min(limit_ms, UNOWNED_WAIT_MS)))
+	if (wait_for_owner(session, request))
 		return ROUTING_WAITS;
 	if (!is_coming)
 		return refuse_slot(slot, err);
