@@ -19,7 +19,7 @@ Step = IntEnum("Step", "EXPORT IMPORT PIECE RELEASE ACQUIRE DONE PURGE CANCEL "
                "DROP", start=2)
 Phase = IntEnum("Phase", "NONE EXPORTING RELEASED CANCELLED IMPORTING", start=0)
 Cause = IntEnum("Cause", "NONE OPERATOR RANGE_DELETION ABANDONED TARGET_BUSY "
-                "TARGET_FULL REFUSED CLOCKS LAPSES", start=0)
+                "TARGET_FULL REFUSED CLOCKS LAPSES REPAIR", start=0)
 MOVE_PATIENCE = 10 * PATIENCE
 
 
@@ -51,8 +51,12 @@ def read_status(node: Node) -> Status:
                   instance + varint(fields.varint()))
 
 
+def encode_step(step: int, value: bytes) -> bytes:
+    return struct.pack("<Qq", 0, step) + packed(value)
+
+
 def submit(node: Node, step: int, value: bytes) -> None:
-    call(node, STEP, struct.pack("<Qq", 0, step) + packed(value))
+    call(node, STEP, encode_step(step, value))
 
 
 def export(node: Node, slots: range, target: int, rate: int = 0) -> None:

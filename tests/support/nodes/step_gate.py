@@ -88,8 +88,12 @@ class StepGate:
 
     def advance(self) -> None:
         """Lets the waiting steps pass, and stops the next one."""
+        self.advance_to(*self.point)
+
+    def advance_to(self, step: Step, is_applied: bool = False) -> None:
+        """Lets the waiting steps pass, and stops at this one."""
         opened = self.opened
-        self.close_at(*self.point)
+        self.close_at(step, is_applied)
         opened.set()
 
     def pass_on(self, request: bytes, is_applied: bool) -> None:
