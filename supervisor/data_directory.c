@@ -23,7 +23,6 @@
 
 /* One that nobody has reaped yet looks alive: it gets the benefit of doubt. */
 #define LOCK_DOUBT_MS 1000
-#define INSTANCE_NAME "instance"
 /* Long paths are cut in messages, so that the remedy behind them fits. */
 #define SHOWN "%.100s"
 
@@ -40,7 +39,7 @@ static enum status
 check_is_ours_or_empty(void *context, const char *name, struct error *err)
 {
 	static const char *const ours[] = {STORE_LOCK_NAME, "runtime",
-	    "runtime.new", "store.new", STORE_UNUSED_NAME, INSTANCE_NAME,
+	    "runtime.new", "store.new", STORE_UNUSED_NAME, STORE_INSTANCE_NAME,
 	    "lost+found"};
 	const char *path = context;
 
@@ -171,7 +170,7 @@ identity_create(struct data_directory *directory, struct error *err)
 	if (directory_sync(file_system_real(), path, err) != STATUS_OK)
 		return err->code;
 	/* A new store is a new instance. */
-	path_join(path, directory->path, INSTANCE_NAME);
+	path_join(path, directory->path, STORE_INSTANCE_NAME);
 	(void)unlink(path);
 	/* Before the identity, which without it tells of a store. */
 	if (store_mark_set(file_system_real(), directory->path,
@@ -296,7 +295,7 @@ data_directory_instance_id(struct data_directory *directory)
 
 	if (*id != 0)
 		return *id;
-	path_join(path, directory->path, INSTANCE_NAME);
+	path_join(path, directory->path, STORE_INSTANCE_NAME);
 	if (read_instance_id(path, id, &err) != STATUS_OK ||
 	    (*id == 0 && create_instance_id(path, id, &err) != STATUS_OK))
 		log_event(LOG_WARN, "instance_id_missing",

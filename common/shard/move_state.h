@@ -56,6 +56,7 @@ enum move_cause {
 	MOVE_CAUSE_REFUSED = 6, /* the target cannot take the slots or a key */
 	MOVE_CAUSE_CLOCKS = 7,
 	MOVE_CAUSE_LAPSES = 8, /* no round fits into a hold */
+	MOVE_CAUSE_REPAIR = 9, /* of the source's files */
 	MOVE_CAUSE_COUNT
 };
 

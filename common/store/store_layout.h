@@ -14,6 +14,7 @@
 
 #define STORE_LOCK_NAME "lock" /* held by the server and its workers */
 #define STORE_IDENTITY_NAME "store"
+#define STORE_INSTANCE_NAME "instance" /* supervisor/FORMAT.md */
 #define STORE_RESTORING_NAME "restoring" /* until it has all its parts */
 #define STORE_UNUSED_NAME "unused" /* until the store was first opened */
 #define STORE_UNWRITTEN_NAME "unwritten" /* storaged/service/new_store.h */

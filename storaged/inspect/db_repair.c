@@ -268,6 +268,7 @@ plan(struct repair *repair, struct error *err)
 	if (plan_identity(repair, err) != STATUS_OK ||
 	    find_manifest(repair, err) != STATUS_OK)
 		return err->code;
+	repair->doubts_slots = !repair->has_manifest;
 	if (repair->has_manifest) {
 		if (repair_tables(repair, err) != STATUS_OK)
 			return err->code;
@@ -299,6 +300,19 @@ find_features(const struct repair *repair, uint32_t *out, struct error *err)
 	return STATUS_OK;
 }
 
+/* For a shard that loses data. */
+static enum status
+repair_shard(struct repair *repair, struct error *err)
+{
+	repair_plan_shard(repair);
+	if (!repair->options->apply)
+		return STATUS_OK;
+	if (repair_fence_shard(repair, err) != STATUS_OK ||
+	    apply(repair, err) != STATUS_OK)
+		return err->code;
+	return repair_finish_shard(repair, err);
+}
+
 enum status
 db_repair_run(struct data_folder *folder,
     const struct db_repair_options *options, struct db_repair_report *out,
@@ -319,14 +333,13 @@ db_repair_run(struct data_folder *folder,
 		status = find_features(&repair, &features, err);
 	if (status == STATUS_OK && (features & FEATURE_BUCKETS) != 0)
 		status = repair_large_values(&repair, err);
-	if (status == STATUS_OK && out->damage_count > 0 &&
-	    ((features | repair.kept.features) & FEATURE_SHARDS) != 0)
-		repair_say(&repair, DB_REPAIR_DOUBT,
-		    "this store is a shard, and its slot table may be lost or "
-		    "outdated: run kvctl shard status before clients connect, "
-		    "and cancel a move that it shows");
-	if (status == STATUS_OK && options->apply && out->damage_count > 0)
-		status = apply(&repair, err);
+	if (status == STATUS_OK && out->damage_count > 0) {
+		if (((features | repair.kept.features) & FEATURE_SHARDS) != 0 &&
+		    out->lose_count + out->doubt_count > 0)
+			status = repair_shard(&repair, err);
+		else if (options->apply)
+			status = apply(&repair, err);
+	}
 	catalog_deinit(&repair.catalog);
 	number_list_deinit(&repair.replaced);
 	return status;

@@ -13,6 +13,7 @@
  *   journal    its intact beginning is kept
  *   elements   large hashes and sets count those that are left; whose they are,
  *              and when to look after them, is written anew
+ *   shard      a loss ends the open move, or the store must rejoin (README.md)
  *
  * What it cannot know it says. Where part of a table is gone, older tables may
  * show through: older values, and keys that had been deleted. Where the

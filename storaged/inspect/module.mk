@@ -2,4 +2,4 @@ $(call library,storaged/inspect,data_folder.c db_check.c db_dump.c \
     db_repair.c key_text.c deadline_check.c \
     large_check.c large_rebuild.c \
     offline_store.c offline_tree.c \
-    repair_journal.c repair_large.c repair_tables.c,storaged,)
+    repair_journal.c repair_large.c repair_shard.c repair_tables.c,storaged,)

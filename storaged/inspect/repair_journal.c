@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/check.h"
 #include "common/codec/append.h"
 #include "common/codec/checksum.h"
 #include "common/codec/name_table.h"
@@ -13,6 +14,8 @@
 #include "common/journal/journal_format.h"
 #include "common/lsm/table/table_reader.h"
 #include "common/os/file.h"
+#include "common/os/random.h"
+#include "common/shard/batch_sequences.h"
 #include "common/store/store_files.h"
 #include "storaged/apply/apply.h"
 #include "storaged/apply/store_format.h"
@@ -48,6 +51,7 @@ judge_missing_journal(struct repair *repair)
 	repair_say(repair, DB_REPAIR_DAMAGE, "%s: missing",
 	    data_folder_short(
 		repair->folder, repair->folder->journal_directory));
+	repair->doubts_slots = true;
 	repair_say(repair, DB_REPAIR_DO, "start a new journal");
 	repair_say(repair, DB_REPAIR_LOSE,
 	    "every write after sequence %" PRIu64
@@ -79,6 +83,7 @@ repair_read_journal(struct repair *repair, struct error *err)
 		return STATUS_OK;
 	if (data_folder_is_foreign(&repair->journal_damage, err))
 		return err->code;
+	repair->doubts_slots = true;
 	repair_say(repair, DB_REPAIR_DAMAGE, "%s", repair->journal_damage.text);
 	repair_say(repair, DB_REPAIR_DO,
 	    "keep the journal's %" PRIu64 " records up to sequence %" PRIu64,
@@ -189,6 +194,62 @@ repair_rewrite_journal(struct repair *repair, struct error *err)
 	if (copy_records(repair, old, err) != STATUS_OK)
 		return error_wrap(err, "new journal");
 	return STATUS_OK;
+}
+
+static enum status
+append_batch(struct journal *journal, struct slice bytes, struct error *err)
+{
+	uint64_t first_sequence = journal_last_sequence(journal) + 1;
+	struct batch batch;
+
+	if (batch_decode(bytes, &batch, err) != STATUS_OK)
+		return err->code;
+	return journal_append(journal, first_sequence,
+	    batch_sequences(&batch, first_sequence), bytes, err);
+}
+
+/* The command needs a writer, which first registers. */
+static enum status
+append_as_new_writer(struct journal *journal, const struct command *command,
+    uint64_t stamp_ms, struct error *err)
+{
+	struct batch_builder builder = {0};
+	struct batch_origin origin = {0};
+	enum status status;
+
+	random_fill(origin.writer, sizeof(origin.writer));
+	status = append_batch(
+	    journal, batch_builder_finish(&builder, &origin, stamp_ms), err);
+	batch_builder_reset(&builder);
+	CHECK(batch_builder_add(&builder, command));
+	batch_builder_end_group(&builder);
+	origin.number = 1;
+	if (status == STATUS_OK)
+		status = append_batch(journal,
+		    batch_builder_finish(&builder, &origin, stamp_ms), err);
+	batch_builder_deinit(&builder);
+	return status;
+}
+
+enum status
+repair_append_command(struct repair *repair, const struct command *command,
+    uint64_t stamp_ms, struct error *err)
+{
+	struct journal_options options = journal_options(repair);
+	struct records_read read = {
+	    .last_sequence = repair->catalog.recovery.sequence};
+	struct journal_recovery recovery;
+	struct journal *journal;
+	enum status status;
+
+	if (journal_open(&options, read.last_sequence, data_folder_on_record,
+		&read, &recovery, &journal, err) != STATUS_OK)
+		return err->code;
+	status = append_as_new_writer(journal, command, stamp_ms, err);
+	if (status == STATUS_OK)
+		status = journal_commit(journal, true, err);
+	journal_close(journal);
+	return status;
 }
 
 /* What the journal says about the time before it. */

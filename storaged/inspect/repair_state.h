@@ -1,7 +1,8 @@
 /*
  * repair_state - what the files of the repair share: db_repair.c decides and
  * carries out, repair_tables.c is about tables, repair_journal.c about the
- * journal, repair_large.c about large values. Nobody else includes this.
+ * journal, repair_large.c about large values, repair_shard.c about slots and
+ * moves. Nobody else includes this.
  */
 #ifndef STORAGED_INSPECT_REPAIR_STATE_H
 #define STORAGED_INSPECT_REPAIR_STATE_H
@@ -13,6 +14,8 @@
 #include "storaged/inspect/data_folder.h"
 #include "storaged/inspect/db_repair.h"
 #include "storaged/manifest/catalog.h"
+
+struct command;
 
 struct repair {
 	struct data_folder *folder;
@@ -30,6 +33,9 @@ struct repair {
 	bool journal_is_damaged;
 	struct error journal_damage;
 	struct records_read kept;
+	/* The slot table or the state of a move may be lost, or outdated. */
+	bool doubts_slots;
+	bool has_moved_instance; /* to lost+found-N */
 };
 
 void repair_say(struct repair *repair, enum db_repair_word word,
@@ -74,6 +80,25 @@ repair_begin_journal(struct repair *repair, struct error *err) MUST_CHECK;
 /* Replaces the journal by its intact beginning. */
 enum status
 repair_rewrite_journal(struct repair *repair, struct error *err) MUST_CHECK;
+
+/* Appends a group of one command to the repaired journal, and syncs it. */
+enum status
+repair_append_command(struct repair *repair, const struct command *command,
+    uint64_t stamp_ms, struct error *err) MUST_CHECK;
+
+/* Notes that the entries from `first` to `last`, stored keys, may be lost. */
+void repair_note_lost_keys(
+    struct repair *repair, struct slice first, struct slice last);
+
+/*
+ * The next three are for a shard that loses data, in this order: the report of
+ * the plan, the step before the first change, and the step after the last.
+ */
+void repair_plan_shard(struct repair *repair);
+enum status
+repair_fence_shard(struct repair *repair, struct error *err) MUST_CHECK;
+enum status
+repair_finish_shard(struct repair *repair, struct error *err) MUST_CHECK;
 
 /*
  * Finds the large values (common/types/large.h) that lack elements in the

@@ -32,6 +32,7 @@ repair_replace_table(struct repair *repair, uint64_t number)
 struct rescue {
 	struct repair *repair;
 	uint64_t number;
+	const struct table_file *known; /* from the manifest, or NULL */
 	struct table_builder *builder; /* NULL: only counting */
 	uint64_t entry_count;
 	uint64_t range_count;
@@ -54,13 +55,28 @@ say_gap(const struct rescue *rescue, const struct slice *next)
 	    next != NULL ? key_text(*next, before) : "");
 }
 
+/* Notes the keys after the last intact one as lost, up to `next` or the end. */
+static void
+note_gap(const struct rescue *rescue, const struct slice *next)
+{
+	const struct table_file *known = rescue->known;
+	struct slice last = buffer_slice(&rescue->last_key);
+
+	if (known != NULL && !slice_equal(last, table_file_last_key(known)))
+		repair_note_lost_keys(rescue->repair,
+		    last.size > 0 ? last : table_file_first_key(known),
+		    next != NULL ? *next : table_file_last_key(known));
+}
+
 static enum status
 on_entry(void *context, const struct entry *entry, struct error *err)
 {
 	struct rescue *rescue = context;
 
-	if (rescue->in_gap)
+	if (rescue->in_gap) {
 		say_gap(rescue, &entry->key);
+		note_gap(rescue, &entry->key);
+	}
 	rescue->in_gap = false;
 	rescue->entry_count++;
 	buffer_replace(&rescue->last_key, entry->key);
@@ -106,10 +122,13 @@ say_doubts(struct repair *repair, uint64_t number, bool ranges_lost)
  * that would be. *out is NULL where nothing is left (or nothing is written).
  */
 static enum status
-salvage(struct repair *repair, uint64_t number, enum compression compression,
-    unsigned level, struct table_file **out, struct error *err)
+salvage(struct repair *repair, uint64_t number, const struct table_file *known,
+    struct table_file **out, struct error *err)
 {
-	struct rescue rescue = {.repair = repair, .number = number};
+	struct rescue rescue = {
+	    .repair = repair, .number = number, .known = known};
+	enum compression compression =
+	    known != NULL ? known->compression : COMPRESSION_NONE;
 	char path[PATH_BYTES_MAX];
 	char new_path[PATH_BYTES_MAX];
 	struct table_options options = {
@@ -141,11 +160,13 @@ salvage(struct repair *repair, uint64_t number, enum compression compression,
 		status = table_salvage(&salvage_options, &found, err);
 	if (status == STATUS_OK && rescue.in_gap)
 		say_gap(&rescue, NULL);
+	note_gap(&rescue, NULL);
 	if (status == STATUS_OK && rescue.builder != NULL &&
 	    rescue.entry_count + rescue.range_count > 0) {
 		status = table_builder_finish(rescue.builder, &summary, err);
 		if (status == STATUS_OK)
-			*out = table_file_create(&summary, compression, level);
+			*out = table_file_create(&summary, compression,
+			    known != NULL ? known->level : 1);
 	}
 	table_builder_close(rescue.builder);
 	buffer_deinit(&rescue.last_key);
@@ -195,6 +216,8 @@ judge_table(void *context, const struct table_file *table, bool *keep,
 	store_table_path(path, repair->folder->shard_directory, number);
 	if (!path_exists(path)) {
 		say_missing(repair, table);
+		repair_note_lost_keys(repair, table_file_first_key(table),
+		    table_file_last_key(table));
 		repair->manifest_changes = true;
 		return STATUS_OK;
 	}
@@ -205,6 +228,8 @@ judge_table(void *context, const struct table_file *table, bool *keep,
 		table_reader_close(reader);
 		if (*keep)
 			return STATUS_OK;
+		repair_note_lost_keys(repair, table_file_first_key(table),
+		    table_file_last_key(table));
 		error_set(&found, STATUS_CORRUPT,
 		    "table %016" PRIx64 ": does not match the manifest",
 		    number);
@@ -212,8 +237,7 @@ judge_table(void *context, const struct table_file *table, bool *keep,
 	if (data_folder_is_foreign(&found, err))
 		return err->code;
 	repair_say(repair, DB_REPAIR_DAMAGE, "%s", found.text);
-	if (salvage(repair, number, table->compression, table->level, instead,
-		err) != STATUS_OK)
+	if (salvage(repair, number, table, instead, err) != STATUS_OK)
 		return err->code;
 	repair_replace_table(repair, number);
 	return STATUS_OK;
@@ -286,8 +310,7 @@ gather_table(struct repair *repair, uint64_t number, struct error *err)
 		return STATUS_OK;
 	} else {
 		repair_say(repair, DB_REPAIR_DAMAGE, "%s", found.text);
-		if (salvage(repair, number, COMPRESSION_NONE, 1, &table, err) !=
-		    STATUS_OK)
+		if (salvage(repair, number, NULL, &table, err) != STATUS_OK)
 			return err->code;
 		repair_replace_table(repair, number);
 	}
