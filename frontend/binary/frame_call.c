@@ -30,8 +30,10 @@ enum request_class
 frame_call_class(const struct frame_request *request)
 {
 	switch (request->opcode) {
-	case FRAME_OPCODE_PING:
 	case FRAME_OPCODE_INFO:
+		return (request->flags & FRAME_WITH_SIZE) != 0 ? REQUEST_READ
+							       : REQUEST_LOCAL;
+	case FRAME_OPCODE_PING:
 	case FRAME_OPCODE_AUTH:
 	case FRAME_OPCODE_WATCH:
 	case FRAME_OPCODE_PUBLISH:
@@ -139,8 +141,6 @@ add_shard_figures(struct frame_reply_list *list, const struct frame_call *call)
 	const struct frame_figures figures =
 	    frame_figures_read(call->server->settings, call->usage);
 
-	add_number(list, "database_0_bytes", figures.bytes);
-	add_number(list, "database_0_keys", figures.key_count);
 	if (figures.room_bytes != UINT64_MAX)
 		add_number(list, "database_0_room_bytes", figures.room_bytes);
 	add_number(list, "backup_time", figures.backup_s);
@@ -153,8 +153,15 @@ run_info(struct frame_call *call)
 	const struct tcp_server *server = call->server;
 	const struct secret_limits hashing =
 	    identities_hash_limits(server->settings);
+	bool is_shard = server->settings != NULL && call->usage != NULL &&
+	    settings_has(server->settings, "shards");
+	bool has_size =
+	    is_shard && (call->request->flags & FRAME_WITH_SIZE) != 0;
+	struct frame_size size = {0};
 	struct frame_reply_list list;
 
+	if (has_size && !frame_figures_estimate_size(call->front, &size))
+		return ANSWER_WAITS;
 	frame_reply_list_begin(
 	    &list, call->out, FRAME_OPCODE_INFO, call->request->id);
 	frame_reply_list_add_pair(
@@ -179,9 +186,12 @@ run_info(struct frame_call *call)
 	if (server->settings != NULL &&
 	    settings_has(server->settings, "sentinel_fd"))
 		add_number(&list, "sentinel", 1);
-	if (server->settings != NULL && call->usage != NULL &&
-	    settings_has(server->settings, "shards"))
+	if (is_shard)
 		add_shard_figures(&list, call);
+	if (has_size) {
+		add_number(&list, "database_0_bytes", size.bytes);
+		add_number(&list, "database_0_keys", size.key_count);
+	}
 	frame_reply_list_end(&list);
 	return ANSWER_REPLIED;
 }

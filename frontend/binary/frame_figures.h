@@ -5,14 +5,14 @@
 #ifndef FRONTEND_BINARY_FRAME_FIGURES_H
 #define FRONTEND_BINARY_FRAME_FIGURES_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
+struct front;
 struct settings;
 struct usage_page;
 
 struct frame_figures {
-	uint64_t bytes; /* of database 0 */
-	uint64_t key_count;
 	/* By how much database 0 can grow; UINT64_MAX if that is not known. */
 	uint64_t room_bytes;
 	uint64_t backup_s;
@@ -22,5 +22,13 @@ struct frame_figures {
 /* `settings` are those of a TCP worker. Reads small files. */
 struct frame_figures frame_figures_read(
     const struct settings *settings, const struct usage_page *usage);
+
+struct frame_size {
+	uint64_t bytes;
+	uint64_t key_count;
+};
+
+/* Of the served keys of database 0. False: the request waits for the disk. */
+bool frame_figures_estimate_size(struct front *front, struct frame_size *out);
 
 #endif

@@ -97,6 +97,9 @@
  */
 #define FRAME_LOCAL 0x80u
 
+/* The flag of INFO. */
+#define FRAME_WITH_SIZE 0x01u
+
 /* Flags of SHARD. */
 #define FRAME_WITH_MAP 0x01u
 #define FRAME_WITH_EMPTINESS 0x02u

@@ -40,7 +40,7 @@ struct shape {
 
 static const struct shape shapes[256] = {
     [FRAME_OPCODE_PING] = {HAS_ECHO, 0, false},
-    [FRAME_OPCODE_INFO] = {0, 0, false},
+    [FRAME_OPCODE_INFO] = {0, FRAME_WITH_SIZE, false},
     [FRAME_OPCODE_AUTH] = {HAS_LOGIN, 0, false},
     [FRAME_OPCODE_SHARD] = {IS_SYSTEM,
 	FRAME_WITH_MAP | FRAME_WITH_EMPTINESS | READ_FLAGS, false},

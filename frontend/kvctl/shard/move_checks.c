@@ -17,31 +17,19 @@ require_shard(const struct deployment *deployment, unsigned number)
 				       : shard_link_fail(link, &link->failure);
 }
 
-/* The sizes of a store include the slots that it does not serve. */
-static unsigned
-count_stored_slots(const struct slot_table *table)
-{
-	unsigned count = 0;
-
-	for (size_t i = 0; i < table->range_count; i++)
-		count += table->ranges[i].last - table->ranges[i].first + 1U;
-	return count;
-}
-
 static void
-estimate_move(const struct kvctl *kvctl, const struct shard_link *source,
-    struct planned_move *move)
+estimate_move(const struct shard_link *source, struct planned_move *move)
 {
-	struct shard_figures figures = shard_figures_read(source, kvctl);
+	struct shard_size size = shard_figures_read_size(source);
 	uint64_t count = slot_set_count(&move->slots);
-	uint64_t total = u64_max(count_stored_slots(source->info.table), count);
+	uint64_t total = u64_max(source->info.table->served_count, count);
 
-	move->bytes = figures.bytes * count / total;
-	move->key_count = figures.key_count * count / total;
+	move->bytes = size.bytes * count / total;
+	move->key_count = size.key_count * count / total;
 }
 
 enum exit_code
-move_checks_estimate(const struct kvctl *kvctl,
+move_checks_estimate(
     const struct deployment *deployment, struct move_plan *plan)
 {
 	enum exit_code code = EXIT_DONE;
@@ -53,7 +41,7 @@ move_checks_estimate(const struct kvctl *kvctl,
 		if (code == EXIT_DONE)
 			code = require_shard(deployment, move->target);
 		if (code == EXIT_DONE)
-			estimate_move(kvctl,
+			estimate_move(
 			    deployment_find(deployment, move->source), move);
 	}
 	return code;

@@ -9,7 +9,7 @@
  * Sets the estimates of the moves. They assume that the slots of a shard have
  * equal sizes. Fails, and prints why, if a shard of a move is not up.
  */
-enum exit_code move_checks_estimate(const struct kvctl *kvctl,
+enum exit_code move_checks_estimate(
     const struct deployment *deployment, struct move_plan *plan);
 
 /* Changes nothing. Fails, and prints why, if a move should not begin. */

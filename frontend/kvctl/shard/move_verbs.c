@@ -109,7 +109,7 @@ static enum exit_code
 present_plan(struct job *job)
 {
 	enum exit_code code =
-	    move_checks_estimate(job->kvctl, &job->deployment, &job->plan);
+	    move_checks_estimate(&job->deployment, &job->plan);
 
 	if (code != EXIT_DONE)
 		return code;

@@ -29,10 +29,6 @@ add_node(struct shard_figures *figures, struct node_client *node)
 
 	if (node_client_call(node, &request, &reply, &ignored) != STATUS_OK)
 		return;
-	figures->bytes =
-	    u64_max(figures->bytes, find_number(&reply, "database_0_bytes", 0));
-	figures->key_count = u64_max(
-	    figures->key_count, find_number(&reply, "database_0_keys", 0));
 	figures->room_bytes = u64_min(figures->room_bytes,
 	    find_number(&reply, "database_0_room_bytes", UINT64_MAX));
 	figures->backup_s =
@@ -61,4 +57,19 @@ shard_figures_read(const struct shard_link *link, const struct kvctl *kvctl)
 		node_client_close(node);
 	}
 	return figures;
+}
+
+struct shard_size
+shard_figures_read_size(const struct shard_link *link)
+{
+	const struct frame_request request = {
+	    .opcode = FRAME_OPCODE_INFO, .flags = FRAME_WITH_SIZE};
+	struct frame_reply reply;
+	struct error ignored;
+
+	if (node_client_call(link->node, &request, &reply, &ignored) !=
+	    STATUS_OK)
+		return (struct shard_size){0};
+	return (struct shard_size){find_number(&reply, "database_0_bytes", 0),
+	    find_number(&reply, "database_0_keys", 0)};
 }

@@ -8,8 +8,6 @@
 #include "frontend/kvctl/shard/shard_link.h"
 
 struct shard_figures {
-	uint64_t bytes; /* of database 0 */
-	uint64_t key_count;
 	uint64_t room_bytes; /* of the fullest node; UINT64_MAX: not known */
 	uint64_t backup_s; /* the latest of any node, since 1970; 0: none */
 	uint64_t cross_slot_count; /* of all nodes */
@@ -18,5 +16,13 @@ struct shard_figures {
 /* The link must be connected. */
 struct shard_figures
 shard_figures_read(const struct shard_link *link, const struct kvctl *kvctl);
+
+/* Of the keys that the shard serves in database 0; 0 if it does not reply. */
+struct shard_size {
+	uint64_t bytes;
+	uint64_t key_count;
+};
+
+struct shard_size shard_figures_read_size(const struct shard_link *link);
 
 #endif
