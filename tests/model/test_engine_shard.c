@@ -372,7 +372,7 @@ a_rebuilt_manifest_keeps_the_table_and_the_jump(void)
 			    &err);
 	ASSERT_OK(db_repair_run(folder, &options, &report, &err), &err);
 	data_folder_close(folder);
-	CU_ASSERT_PTR_NOT_NULL(strstr(seen, "kvctl shard status"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(seen, "kvctl shard rejoin"));
 	restart();
 	CU_ASSERT_STRING_EQUAL(scan_keys(driver.reader), "b");
 	CU_ASSERT_TRUE(view_reader_sequence(driver.reader) >= JUMPED + 6);
