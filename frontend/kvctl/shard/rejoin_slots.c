@@ -37,21 +37,13 @@ is_partial(enum slot_state state)
 }
 
 static void
-note_epoch(
-    struct slot_history *history, const struct slot_table *table, int slot)
+note_epoch(struct slot_history *history, const struct slot_range *range)
 {
-	const struct slot_range *range = find_range(table, slot);
-	bool is_acquired;
-	uint64_t epoch;
-
 	if (range == NULL)
 		return;
-	/* The target had a higher epoch, even if no row has recorded that. */
-	is_acquired = range->state == SLOTS_PURGING && table->successor != 0;
-	epoch = range->epoch + is_acquired;
-	history->highest_epoch = u64_max(history->highest_epoch, epoch);
-	if (is_acquired || !is_partial(range->state))
-		history->epoch = u64_max(history->epoch, epoch);
+	history->highest_epoch = u64_max(history->highest_epoch, range->epoch);
+	if (!is_partial(range->state))
+		history->epoch = u64_max(history->epoch, range->epoch);
 }
 
 static void
@@ -60,9 +52,14 @@ note_shard(
 {
 	const struct slot_range *range = find_range(link->info.table, slot);
 
-	note_epoch(history, link->info.table, slot);
+	note_epoch(history, range);
 	if (range == NULL)
 		return;
+	/* The target had a higher epoch, even if no row has recorded that. */
+	if (range->state == SLOTS_PURGING && link->info.table->successor != 0)
+		note_epoch(history,
+		    &(struct slot_range){
+			.state = SLOTS_SERVED, .epoch = range->epoch + 1});
 	history->is_imported |=
 	    link->state == SHARD_UP && slot_state_is_import(range->state);
 	history->is_released |= link->state == SHARD_UP &&
@@ -96,7 +93,7 @@ find_history(const struct decision *decision, int slot)
 			continue;
 		note_shard(&history, link, slot);
 		if (row != NULL)
-			note_epoch(&history, row->table, slot);
+			note_epoch(&history, find_range(row->table, slot));
 	}
 	return history;
 }
