@@ -69,6 +69,24 @@ front_shard_map(struct front *front)
 	return &front->shard->stored.map;
 }
 
+bool
+front_shard_find_waits(struct front *front)
+{
+	const struct slot_table *table = view_reader_slots(front->reader);
+	const struct shard_map *map = front_shard_map(front);
+	struct front_shard *shard = front->shard;
+	struct slot_run run = {.last = -1};
+
+	shard->waiting_slots_version = shard->stored.version;
+	shard->has_waiting_slots =
+	    table != NULL && slot_table_is_importing(table);
+	while (!shard->has_waiting_slots && run.last + 1 < KEY_SLOTS) {
+		run = shard_map_run(map, run.last + 1);
+		shard->has_waiting_slots = run.owner == NULL;
+	}
+	return shard->has_waiting_slots;
+}
+
 static const char *
 refuse_unowned(int slot, struct error *err)
 {

@@ -24,6 +24,9 @@ struct front_shard {
 	struct loop_timer *wait_timer; /* NULL before the first one */
 	uint64_t wait_version; /* of the map that they have seen */
 	uint64_t wake_ms; /* at the latest */
+	/* The result of front_shard_find_waits(), for that version of the map. */
+	bool has_waiting_slots;
+	uint64_t waiting_slots_version;
 };
 
 /* Sets front->shard and front->is_sharded. */
@@ -42,6 +45,12 @@ uint64_t front_shard_instance_id(struct front *front);
  * call.
  */
 const struct shard_map *front_shard_map(struct front *front);
+
+/*
+ * Returns true if requests for some slots may have to wait for an owner: this
+ * shard imports, or the map has slots without one.
+ */
+bool front_shard_find_waits(struct front *front);
 
 /*
  * Counts a redirect, and returns the address of a port of the shard that serves

@@ -114,11 +114,12 @@ route_command(struct resp *resp, struct request *request)
 
 /* A GET may then have to wait, which its lookup cannot. */
 static inline bool
-is_importing(const struct front *front)
+has_waiting_slots(struct front *front)
 {
-	const struct slot_table *table = view_reader_slots(front->reader);
-
-	return table != NULL && slot_table_is_importing(table);
+	return LIKELY(front->shard->waiting_slots_version ==
+		   view_reader_shards_version(front->reader))
+	    ? front->shard->has_waiting_slots
+	    : front_shard_find_waits(front);
 }
 
 enum routing_verdict
@@ -133,7 +134,7 @@ shard_route(struct resp *resp, struct request *request)
 	/* A GET from the store is checked by its lookup, only after a miss. */
 	if (request->batch == NULL &&
 	    (call->command->flags & CMD_PREFETCHES) != 0 && key->size > 0 &&
-	    !is_importing(resp->tcp->front))
+	    !has_waiting_slots(resp->tcp->front))
 		slot = SLOT_LOCAL;
 	else
 		slot = slot_of_key(call->database, *key);
