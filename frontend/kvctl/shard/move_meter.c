@@ -45,6 +45,12 @@ estimate_rest(const struct move_meter *meter)
 	    : 0;
 }
 
+static bool
+has_rate(const struct move_meter *meter)
+{
+	return meter->copying_ms >= MEASURED_MS_MIN && meter->copied_bytes > 0;
+}
+
 /* The time is that of the first rounds, which take the longest. */
 static void
 append_time_left(struct buffer *out, const struct move_meter *meter)
@@ -52,7 +58,7 @@ append_time_left(struct buffer *out, const struct move_meter *meter)
 	double rest = estimate_rest(meter);
 	double seconds = 1 + rest * (double)meter->copying_ms / 1000;
 
-	if (rest <= 0 || meter->copying_ms < MEASURED_MS_MIN)
+	if (rest <= 0 || !has_rate(meter))
 		return;
 	if (seconds < 120)
 		buffer_printf(out, ", about %.0f s left", seconds);
@@ -117,7 +123,7 @@ move_meter_show(struct move_meter *meter, const struct planned_move *move,
 {
 	bool is_same_stage =
 	    meter->move == move && meter->progress.stage == progress->stage;
-	bool had_rate = meter->copying_ms >= MEASURED_MS_MIN;
+	bool had_rate = has_rate(meter);
 	bool is_terminal = isatty(STDERR_FILENO);
 
 	if (is_same_stage && progress->stage == MOVE_STAGE_COPYING) {
@@ -135,7 +141,7 @@ move_meter_show(struct move_meter *meter, const struct planned_move *move,
 		meter->progress.key_estimate =
 		    u64_max(move->key_count, progress->key_count);
 	if (is_same_stage && now_ms < meter->next_line_ms &&
-	    had_rate == (meter->copying_ms >= MEASURED_MS_MIN))
+	    had_rate == has_rate(meter))
 		return;
 	meter->next_line_ms = now_ms + (is_terminal ? TERMINAL_MS : LINE_MS);
 	print_line(meter, is_terminal);
