@@ -11,6 +11,7 @@ $(call test_program,model/test_move_rules,storaged common/move tests/support/app
 $(call test_program,model/test_move_driver,storaged/inspect common/feed common/move tests/support/apply,$(MOVE_SUPPORT))
 $(call test_program,model/test_move_collector,storaged frontend/core common/move tests/support/apply,$(MOVE_SUPPORT))
 $(call test_program,model/test_move_types,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
+$(call test_program,model/test_move_pieces,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
 $(call test_program,model/test_large_values,storaged/apply tests/support/apply,)
 $(call test_program,model/test_large_ordered,storaged/apply tests/support/apply,)
 $(call test_program,model/test_feed_copy,storaged common/feed,$(ENGINE_SUPPORT))
@@ -217,8 +218,9 @@ torture-raft: deps-unit ## simulate 100,000 clusters (RAFT_SEEDS=, RAFT_SEED=)
 	@REPLICATED_LOG_SEEDS=100 $(BUILD)/tests/model/test_replicated_log
 
 torture-move: deps-unit ## simulate moves of slots (MOVE_SEEDS=, MOVE_FIRST_SEED=)
-	@$(MAKE) --no-print-directory -j$$(nproc) $(BUILD)/tests/model/test_move_model
+	@$(MAKE) --no-print-directory -j$$(nproc) $(BUILD)/tests/model/test_move_model $(BUILD)/tests/model/test_move_pieces
 	@MOVE_SEEDS=$${MOVE_SEEDS:-2000} $(BUILD)/tests/model/test_move_model
+	@MOVE_DAMAGES=5000 $(BUILD)/tests/model/test_move_pieces
 
 torture-cluster: deps-torn ## inject faults into clusters (RUNS=, SECONDS=, SEED=, JOBS=)
 	@$(MAKE) --no-print-directory -j$$(nproc) programs \

@@ -1,7 +1,6 @@
 #include "common/types/tree_splice.h"
 
 #include "common/base/arithmetic.h"
-#include "common/base/check.h"
 #include "common/codec/integer.h"
 #include "common/types/tree_cut.h"
 #include "common/types/tree_drop.h"
@@ -515,9 +514,10 @@ tree_splice(struct tree *tree, const struct tree_splice *splice,
 	struct row_edit edit;
 	enum status status;
 
-	CHECK(splice->from <= count && splice->removed <= count - splice->from);
 	work.splice = splice;
-	if (!count_inserted(&work))
+	/* The counts in the nodes of a corrupt value may exceed its own. */
+	if (splice->from > count || splice->removed > count - splice->from ||
+	    !count_inserted(&work))
 		return tree_fail(err);
 	status = tree->level == 0
 	    ? splice_leaf(&work, tree->root, 0, &count, true, &edit, err)

@@ -9,6 +9,7 @@
 #include "common/command/key_space.h"
 #include "common/command/limits.h"
 #include "common/types/chunked_string.h"
+#include "common/types/elements.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/large_entries.h"
 #include "storaged/apply/large_value.h"
@@ -55,18 +56,36 @@ get_chunk(void *context, struct slice key, struct slice *value, bool *found,
 	return STATUS_OK;
 }
 
-enum status
-chunked_value_gather(const struct step *step, struct arena *memory,
-    struct slice *value, struct error *err)
+/* A failure would stop every replica at this command, at every start. */
+static enum status
+borrow_detached(struct step *step, const struct chunked_string *string,
+    struct slice *value, enum group_result *result, struct error *err)
 {
-	struct chunked_string string = {
-	    .context = (void *)(uintptr_t)step, .get = get_chunk};
+	const struct large_key key = large_bucket_key(string->version, 0);
+	bool found;
+
+	if (get_chunk(step, large_key_slice(&key), value, &found, err) !=
+	    STATUS_OK)
+		return err->code;
+	if (!found || value->size != string->size) {
+		step->reply =
+		    (struct reply_command){.reason = ELEMENTS_UNKNOWN_FORM};
+		*result = GROUP_REFUSED;
+	}
+	return STATUS_OK;
+}
+
+enum status
+chunked_value_gather(struct step *step, struct arena *memory,
+    struct slice *value, enum group_result *result, struct error *err)
+{
+	struct chunked_string string = {.context = step, .get = get_chunk};
 	uint8_t *bytes;
 
 	if (chunked_string_open(*value, &string, err) != STATUS_OK)
 		return err->code;
 	if (string.is_detached && memory == step->memory)
-		return chunked_string_borrow(&string, value, err);
+		return borrow_detached(step, &string, value, result, err);
 	bytes = arena_new(memory, string.size);
 	*value = slice_of(bytes, string.size);
 	return chunked_string_read(&string, 0, string.size, bytes, err);
@@ -311,9 +330,11 @@ chunked_value_edit(
 	editor.was_detached = editor.large.is_detached;
 	editor.is_inline |= editor.was_detached;
 	if (editor.was_detached &&
-	    chunked_value_gather(step, step->memory, &step->entry.value, err) !=
-		STATUS_OK)
+	    chunked_value_gather(step, step->memory, &step->entry.value, result,
+		err) != STATUS_OK)
 		return err->code;
+	if (*result != GROUP_APPLIED)
+		return STATUS_OK;
 	if ((step->command.op == COMMAND_BITS
 		    ? change_bits(&editor, size, err)
 		    : overwrite(&editor, err)) != STATUS_OK)

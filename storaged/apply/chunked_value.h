@@ -28,8 +28,10 @@ void chunked_value_detach(const struct step *step, uint64_t deadline_ms);
 /*
  * Replaces the metadata of a string by all its bytes, which are in `memory`. If
  * that is step->memory, they may instead be borrowed until the next lookup.
+ * Sets *result only to refuse a detached string that lacks its bytes.
  */
-enum status chunked_value_gather(const struct step *step, struct arena *memory,
-    struct slice *value, struct error *err) MUST_CHECK;
+enum status chunked_value_gather(struct step *step, struct arena *memory,
+    struct slice *value, enum group_result *result,
+    struct error *err) MUST_CHECK;
 
 #endif

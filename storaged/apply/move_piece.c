@@ -3,6 +3,7 @@
 #include "common/base/arena_mark.h"
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
+#include "common/types/elements.h"
 #include "common/types/hash_fields.h"
 #include "storaged/apply/field_schedule.h"
 #include "storaged/apply/large_entries.h"
@@ -83,6 +84,25 @@ add_mapping(struct writer *writer)
 	    slice_of(value, sizeof(value)));
 }
 
+/*
+ * Commands choose their code by the type of an entry, and trust that its value
+ * has that type. Metadata must leave room for its numbers to grow.
+ */
+static bool
+is_well_formed(const struct move_entry *entry)
+{
+	struct packed packed;
+	struct large large;
+
+	if (entry->type == VALUE_STRING)
+		return true;
+	if (large_open(entry->value, &large))
+		return large.type == entry->type && large.version != 0 &&
+		    entry->value.size <= ELEMENT_BYTES_MAX;
+	return packed_open(entry->value, &packed) &&
+	    value_type_stored(packed.type) == entry->type;
+}
+
 /* Replaces the metadata of a large value by that of this store. */
 static enum status
 rebase(struct writer *writer, struct slice *value, struct error *err)
@@ -91,8 +111,7 @@ rebase(struct writer *writer, struct slice *value, struct error *err)
 	const struct mapping *mapping = &writer->mapping;
 	struct large large;
 
-	writer->is_valid = large_open(*value, &large);
-	if (!writer->is_valid)
+	if (!large_open(*value, &large))
 		return STATUS_OK;
 	if (find_mapping(writer, large.version, err) != STATUS_OK)
 		return err->code;
@@ -151,7 +170,8 @@ write_key(struct writer *writer, const struct move_entry *in, struct error *err)
 	    .kind = in->is_tombstone ? ENTRY_TOMBSTONE : ENTRY_PUT,
 	    .type = in->type};
 
-	writer->is_valid = slot_set_has(writer->slots, key_slot(in->key)) &&
+	writer->is_valid = is_well_formed(in) &&
+	    slot_set_has(writer->slots, key_slot(in->key)) &&
 	    key_space_place(
 		step->evaluation->spaces, 0, in->key, step->memory, &entry.key);
 	if (!writer->is_valid)
@@ -159,7 +179,7 @@ write_key(struct writer *writer, const struct move_entry *in, struct error *err)
 	step->command.key = entry.key;
 	step->hash = hash64(entry.key);
 	if (find_old_value(writer, err) != STATUS_OK ||
-	    (in->type != VALUE_STRING && large_version(in->value) != 0 &&
+	    (in->type != VALUE_STRING &&
 		rebase(writer, &entry.value, err) != STATUS_OK))
 		return err->code;
 	large_value_leave(step);

@@ -376,7 +376,7 @@ take_large(struct step *step, struct step *source, const struct large *large,
 		source->lasts = true;
 		return chunked_value_gather(step,
 		    write_set_memory(step->evaluation->writes),
-		    &source->entry.value, err);
+		    &source->entry.value, result, err);
 	}
 	if (!step->is_move) {
 		step->reply = (struct reply_command){.reason = ELEMENTS_LARGE};
@@ -521,8 +521,10 @@ combine(struct step *step, struct buffer *combined, enum group_result *result,
 		if (is_chunked(&source.entry)) {
 			source.entry.type = VALUE_STRING;
 			if (chunked_value_gather(step, step->memory,
-				&source.entry.value, err) != STATUS_OK)
+				&source.entry.value, result, err) != STATUS_OK)
 				return err->code;
+			if (*result != GROUP_APPLIED)
+				return STATUS_OK;
 		}
 		*result = source.entry.type != VALUE_STRING
 		    ? refuse_type(step, &source.entry)
@@ -665,8 +667,8 @@ step_evaluate(struct step *step, enum group_result *result, struct error *err)
 	/* RETURN_OLD. A deleted string keeps its chunks until a COLLECT. */
 	if (UNLIKELY(step->entry.type == VALUE_CHUNKED_STRING) &&
 	    step->reply.has_old &&
-	    chunked_value_gather(step, step->memory, &step->reply.old, err) !=
-		STATUS_OK)
+	    chunked_value_gather(
+		step, step->memory, &step->reply.old, result, err) != STATUS_OK)
 		return err->code;
 	return *result == GROUP_APPLIED ? evaluate_sources(step, result, err)
 					: STATUS_OK;
