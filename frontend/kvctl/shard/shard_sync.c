@@ -75,8 +75,12 @@ shard_sync_check(const struct shard_link *source,
 	struct error err;
 
 	if (shard_settings_read(
-		source, SETTING_USERS + 1, &pair.source, &err) != STATUS_OK)
+		source, SETTING_USERS + 1, &pair.source, &err) != STATUS_OK) {
+		if (err.code == STATUS_INVALID)
+			error_wrap(
+			    &err, "this needs the permission for ACL SETUSER");
 		code = shard_link_fail(source, &err);
+	}
 	for (size_t i = 0; code == EXIT_DONE && i < count; i++) {
 		if (!is_target(&targets[i], source))
 			continue;
