@@ -326,6 +326,7 @@ charge_node(struct large_nodes *nodes, uint32_t number, size_t size)
 	const struct slot_state *state = &slot->state;
 
 	nodes->has_written = true;
+	nodes->has_oversize |= size > VALUE_BYTES_MAX;
 	if (nodes->counts_once && state->write != NO_WRITE &&
 	    writes[state->write].sequence == step->sequence)
 		size = size > state->value.size ? size - state->value.size : 0;
@@ -384,4 +385,19 @@ large_nodes_init(struct large_nodes *nodes, const struct step *step,
 	    .step = step,
 	    .large = large,
 	    .type = type};
+}
+
+bool
+large_nodes_measure(const struct large_nodes *nodes)
+{
+	const struct step *step = nodes->step;
+	uint8_t *head =
+	    arena_new(step->memory, large_head_bytes_max(nodes->large));
+
+	for (const struct slot *slot = step->evaluation->writes->newest;
+	     slot != NULL; slot = slot->older)
+		if (slot->version == nodes->large->version &&
+		    slot->state.value.size > VALUE_BYTES_MAX)
+			return false;
+	return large_head(nodes->large, head).size <= VALUE_BYTES_MAX;
 }

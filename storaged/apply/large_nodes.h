@@ -11,6 +11,7 @@
 #ifndef STORAGED_APPLY_LARGE_NODES_H
 #define STORAGED_APPLY_LARGE_NODES_H
 
+#include "common/types/elements.h"
 #include "common/types/large.h"
 #include "common/types/tree_editor.h"
 #include "storaged/apply/evaluate_private.h"
@@ -63,6 +64,7 @@ struct large_nodes {
 	enum group_result *result;
 	bool counts_once; /* a node that the command has written is not again */
 	bool has_written;
+	bool has_oversize; /* a node has exceeded an entry, if only briefly */
 	bool has_failed; /* the store has failed, not the value */
 };
 
@@ -70,5 +72,20 @@ extern const struct tree_editor large_nodes_editor;
 
 void large_nodes_init(struct large_nodes *nodes, const struct step *step,
     const struct large *large, enum value_type type);
+
+/* The slow path of large_nodes_fit(). */
+bool large_nodes_measure(const struct large_nodes *nodes);
+
+/*
+ * Returns false if the metadata or a node is too large for an entry. Members
+ * with a long common prefix give inner nodes bounds of that length.
+ */
+static inline bool
+large_nodes_fit(const struct large_nodes *nodes)
+{
+	return LIKELY(!nodes->has_oversize &&
+		   nodes->large->root.size < ELEMENT_BYTES_MAX) ||
+	    large_nodes_measure(nodes);
+}
 
 #endif

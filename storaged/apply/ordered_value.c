@@ -343,6 +343,8 @@ write_large(struct ordered *value, uint64_t deadline_ms)
 	if (!value->was_large)
 		large->due_ms = large_entry_put_new(value->step);
 	ordered_expand(value, large_head_bytes_max(large));
+	if (value->result == GROUP_APPLIED && !large_nodes_fit(&value->nodes))
+		value->result = GROUP_TOO_LARGE;
 	open_head_write(value->step, large, deadline_ms);
 }
 

@@ -357,6 +357,8 @@ write_large(struct hash *hash, struct error *err)
 		return STATUS_OK;
 	if (large_buckets_fit(&hash->buckets, err) != STATUS_OK)
 		return err->code;
+	if (!large_nodes_fit(&hash->index.tree))
+		hash->result = GROUP_TOO_LARGE;
 	reschedule(hash->step, large->deadlines.first_ms);
 	open_head_write(hash->step, large, hash->deadline_ms);
 	return STATUS_OK;

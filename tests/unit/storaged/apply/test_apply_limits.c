@@ -4,6 +4,8 @@
 
 #include "common/base/mem.h"
 #include "common/command/limits.h"
+#include "common/types/field_change.h"
+#include "common/types/ordered_change.h"
 #include "tests/support/apply/apply_fixture.h"
 #include "tests/support/suite.h"
 
@@ -214,6 +216,64 @@ what_failed_groups_copied_counts_in_their_batch(void)
 	stop();
 }
 
+/* All members have the same score, or the same deadline. */
+static enum group_result
+add_member(enum value_type type, struct slice member)
+{
+	static const uint8_t score[SCORE_BYTES];
+	struct command command = command_on("a", COMMAND_ELEMENTS, 0);
+	struct buffer bytes = {0};
+	enum group_result outcome;
+
+	if (type == VALUE_HASH) {
+		field_change_begin(&bytes,
+		    &(struct field_change){.op = ELEMENTS_SET_FIELDS,
+			.flags = FIELD_RELATIVE,
+			.time_ms = 1000});
+		elements_add(&bytes, member, SLICE_EMPTY);
+	} else {
+		ordered_begin(&bytes,
+		    &(struct ordered_change){.type = type, .op = ORDERED_PUT});
+		ordered_add(&bytes, type, member, slice_of(score, SCORE_BYTES));
+	}
+	command.value = buffer_slice(&bytes);
+	command.delta = elements_rules(command.value);
+	outcome = apply_fixture_one(&fixture, &command, &result);
+	buffer_deinit(&bytes);
+	return outcome;
+}
+
+/* Three bounds of 6 MiB meet in the root, or after many members in a node. */
+static void
+check_long_bounds(enum value_type type, unsigned short_count)
+{
+	const size_t size = 6u << 20;
+	uint8_t *member = mem_new(size);
+
+	apply_fixture_init(&fixture, 1);
+	for (unsigned i = 1; i <= short_count; i++) {
+		snprintf((char *)member, size, "%04u", i);
+		CU_ASSERT_EQUAL(
+		    add_member(type, slice_of(member, 600)), GROUP_APPLIED);
+	}
+	for (uint8_t i = 0; i < 4; i++) {
+		member[size - 1] = i;
+		CU_ASSERT_EQUAL(add_member(type, slice_of(member, size)),
+		    i < 3 ? GROUP_APPLIED : GROUP_TOO_LARGE);
+	}
+	CU_ASSERT_EQUAL(add_member(type, slice_of_string("z")), GROUP_APPLIED);
+	mem_free(member);
+	stop();
+}
+
+static void
+bounds_that_fit_no_entry_are_too_large(void)
+{
+	check_long_bounds(VALUE_SORTED_SET, 0);
+	check_long_bounds(VALUE_SORTED_SET, 200);
+	check_long_bounds(VALUE_HASH, 0);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -224,6 +284,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(values_written_again_are_bounded_in_a_batch),
 	    SUITE_CASE(a_group_that_writes_too_much_again_is_too_large),
 	    SUITE_CASE(what_failed_groups_copied_counts_in_their_batch),
+	    SUITE_CASE(bounds_that_fit_no_entry_are_too_large),
 	};
 
 	return suite_run("apply_limits", cases, SUITE_COUNT(cases), argc, argv);
