@@ -244,6 +244,19 @@ a_purge_after_a_handover_proves_a_later_owner(void)
 	deployment_deinit(&deployment);
 }
 
+/* Both shards have returned to before the move that the row shows. */
+static void
+the_shards_own_later_purge_proves_nothing(void)
+{
+	static const struct situation at = {SHARD_WAITING, AT(SERVED, 1),
+	    MOVE_NONE, SHARD_UP, NONE, AT(PURGING, 1), AT(SERVED, 1), NONE};
+	struct deployment deployment = make_deployment(&at);
+
+	deployment.shards[1].report.map.shards[0].table->successor = 2;
+	check_decision(&deployment, false, at.result);
+	deployment_deinit(&deployment);
+}
+
 static unsigned
 count_newer(enum shard_state state, struct claim own, struct claim other)
 {
@@ -312,6 +325,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(only_the_shard_with_the_latest_copy_claims_a_slot),
 	    SUITE_CASE(a_backup_with_a_higher_epoch_yields_to_a_handover),
 	    SUITE_CASE(a_purge_after_a_handover_proves_a_later_owner),
+	    SUITE_CASE(the_shards_own_later_purge_proves_nothing),
 	    SUITE_CASE(
 		keys_count_as_newer_unless_the_owner_has_got_their_writes),
 	    SUITE_CASE(a_source_takes_slots_back_only_without_a_later_copy),
