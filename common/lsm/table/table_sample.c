@@ -33,6 +33,16 @@ expect_bytes(struct table_reader *reader, struct table_pin *pin,
 	return STATUS_OK;
 }
 
+/* A small value is part of the head, and has no checksum of its own. */
+static enum status
+verify_mapped(struct table_reader *reader, const uint8_t *bytes,
+    struct entry *entry, struct error *err)
+{
+	if (block_value_is_large(entry->value.size))
+		entry->unverified_in = reader;
+	return table_reader_verify_head(reader, bytes, entry, err);
+}
+
 static enum status
 read_at_offset(struct table_reader *reader, uint64_t offset,
     struct table_pin *pin, struct entry *out, struct error *err)
@@ -52,9 +62,7 @@ read_at_offset(struct table_reader *reader, uint64_t offset,
 	if (!block_entry_read(
 		blocks->data + offset, (uint32_t)size, 0, out, &next))
 		return error_set(err, STATUS_CORRUPT, "malformed entry");
-	out->unverified_in = reader;
-	return table_reader_verify_head(
-	    reader, blocks->data + offset, out, err);
+	return verify_mapped(reader, blocks->data + offset, out, err);
 }
 
 static enum status
@@ -74,10 +82,9 @@ read_in_block(struct table_reader *reader, uint32_t locator,
 		block.view.data, block.view.entries_size, position, out, &next))
 		return table_reader_block_error(
 		    locator >> bits, "malformed entry", err);
-	out->unverified_in = block.is_mapped ? reader : NULL;
-	return block.is_mapped ? table_reader_verify_head(reader,
-				     block.view.data + position, out, err)
-			       : STATUS_OK;
+	return block.is_mapped
+	    ? verify_mapped(reader, block.view.data + position, out, err)
+	    : STATUS_OK;
 }
 
 enum status

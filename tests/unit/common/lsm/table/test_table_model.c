@@ -85,6 +85,34 @@ check_gets(
 	arena_deinit(&arena);
 }
 
+static void
+check_samples(
+    struct table_reader *reader, const struct sample *sample, struct rng *rng)
+{
+	struct table_pin pin = {0};
+	struct entry entry;
+	enum lookup found;
+	struct error err;
+
+	for (int i = 0; i < 50; i++) {
+		size_t place;
+
+		ASSERT_OK(table_reader_sample(reader, rng_next(rng), &pin,
+			      &entry, &found, &err),
+		    &err);
+		if (found != LOOKUP_FOUND)
+			continue;
+		if (entry.unverified_in != NULL)
+			ASSERT_OK(table_reader_verify_value(
+				      reader, entry.value, &err),
+			    &err);
+		place = sample_find(sample, entry.key);
+		CU_ASSERT_TRUE_FATAL(place < sample->count &&
+		    sample_entry_equal(&entry, &sample->entries[place]));
+	}
+	table_pin_release(&pin);
+}
+
 /* Walks up to `steps` entries from the first >= `key`. */
 static void
 check_walk(struct iterator *it, const struct sample *sample, struct slice key,
@@ -266,6 +294,7 @@ check_one(
 	    &err);
 	check_summary(table_reader_summary(reader), &sample, rng);
 	check_gets(reader, &sample, rng);
+	check_samples(reader, &sample, rng);
 	check_walks(reader, &sample, rng);
 	check_ranges(reader, &sample, rng);
 	ASSERT_OK(table_reader_verify(reader, &err), &err);
