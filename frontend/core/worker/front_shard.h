@@ -24,7 +24,7 @@ struct front_shard {
 	struct loop_timer *wait_timer; /* NULL before the first one */
 	uint64_t wait_version; /* of the map that they have seen */
 	uint64_t wake_ms; /* at the latest */
-	/* The result of front_shard_find_waits(), for that version of the map. */
+	/* From front_shard_find_waits(), with the version of its map: */
 	bool has_waiting_slots;
 	uint64_t waiting_slots_version;
 };

@@ -29,6 +29,7 @@ class Status:
     phase: Phase = Phase.NONE
     cause: Cause = Cause.NONE
     move_id: bytes = b""
+    is_round_complete: bool = False
 
     def is_idle(self) -> bool:
         return self.phase == Phase.NONE and self.purging_count == 0
@@ -39,16 +40,22 @@ def call(node: Node, opcode: int, payload: bytes) -> Fields:
         return client.call(opcode, payload)
 
 
+def is_complete(cursor: Fields) -> bool:
+    _, start, _, _, _ = (cursor.varint() for _ in range(5))
+    return start > 0 and cursor.take("<B") == 0
+
+
 def read_status(node: Node) -> Status:
     fields = call(node, MOVE, bytes(8))
     _, _, purging_count, _, _ = (fields.varint() for _ in range(5))
-    _, state, _ = (take_sized(fields) for _ in range(3))
+    _, state, cursor = (take_sized(fields) for _ in range(3))
     if not state:
         return Status(purging_count)
     fields = Fields(state)
     _, phase, cause, _, _, instance = fields.take("<5B8s")
     return Status(purging_count, Phase(phase), Cause(cause),
-                  instance + varint(fields.varint()))
+                  instance + varint(fields.varint()),
+                  bool(cursor) and is_complete(Fields(cursor)))
 
 
 def encode_step(step: int, value: bytes) -> bytes:

@@ -63,6 +63,16 @@ class SharedMoveCase(unittest.TestCase):
         self.export()
         self.gate.wait()
 
+    def complete_round(self) -> None:
+        """Lets a stopped move continue until the target has a whole round."""
+        while not moves.read_status(self.target.nodes[0]).is_round_complete:
+            self.gate.advance_to(Step.PIECE, is_applied=True)
+            self.gate.wait()
+
+    def stop_after_round(self) -> None:
+        self.stop_after(Step.IMPORT)
+        self.complete_round()
+
     def release(self) -> None:
         """Lets a stopped move continue until RELEASE has been applied."""
         self.gate.advance_to(Step.ACQUIRE)
