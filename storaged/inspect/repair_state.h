@@ -2,7 +2,7 @@
  * repair_state - what the files of the repair share: db_repair.c decides and
  * carries out, repair_tables.c is about tables, repair_journal.c about the
  * journal, repair_large.c about large values, repair_shard.c about slots and
- * moves. Nobody else includes this.
+ * moves. No other file includes this.
  */
 #ifndef STORAGED_INSPECT_REPAIR_STATE_H
 #define STORAGED_INSPECT_REPAIR_STATE_H
