@@ -5,7 +5,7 @@
 
 Both servers get the same keys, in random order, with values of 100 bytes. The
 client parses only the head of each reply, so the time is that of the server and
-its round trips. CPU time is that of all processes of a server.
+its round trips. CPU time and memory are those of all processes of a server.
 """
 
 import os
@@ -59,13 +59,24 @@ def scan(port: int) -> list[int]:
     return pages
 
 
-def measure(server: Node | Peer) -> tuple[float, float, int]:
-    """Returns the seconds, the CPU seconds and the largest page."""
+def memory_megabytes(server: Node | Peer) -> float:
+    """Returns the anonymous and shared memory, without the page cache."""
+    kibibytes = 0
+    for pid in server.pids():
+        with open("/proc/%d/smaps_rollup" % pid) as lines:
+            kibibytes += sum(int(line.split()[1]) for line in lines
+                             if line.startswith(("Pss_Anon", "Pss_Shmem")))
+    return kibibytes * 1024 / 1e6
+
+
+def measure(server: Node | Peer) -> tuple[float, float, int, float]:
+    """Returns the seconds, the CPU seconds, the largest page and the memory."""
     cpu, begun = cpu_seconds(server.pids()), time.monotonic()
     pages = scan(server.port)
     seconds = time.monotonic() - begun
     assert sum(pages) == KEYS, sum(pages)
-    return seconds, cpu_seconds(server.pids()) - cpu, max(pages)
+    return (seconds, cpu_seconds(server.pids()) - cpu, max(pages),
+            memory_megabytes(server))
 
 
 def main() -> None:
@@ -86,9 +97,10 @@ def main() -> None:
         shutil.rmtree(folder)
     ours, theirs = ([statistics.median(column) for column in zip(*side)]
                     for side in zip(*rounds))
-    print("%-8s %8s %8s %13s" % ("", "seconds", "CPU", "largest page"))
-    print("%-8s %8.2f %8.2f %13d" % ("kvstore", *ours))
-    print("%-8s %8.2f %8.2f %13d" % ("peer", *theirs))
+    print("%-8s %8s %8s %13s %6s" % (
+        "", "seconds", "CPU", "largest page", "MB"))
+    print("%-8s %8.2f %8.2f %13d %6.0f" % ("kvstore", *ours))
+    print("%-8s %8.2f %8.2f %13d %6.0f" % ("peer", *theirs))
     print("%-8s %8.2f %8.2f" % ("ratio", ours[0] / theirs[0],
                                 ours[1] / theirs[1]))
 
