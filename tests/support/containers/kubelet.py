@@ -182,7 +182,9 @@ class Pod:
             else:
                 continue
             folder = folder_in(self.folder, volume["name"])
-            for key, text in self.kubelet.api.get(CORE + path)["data"].items():
+            # An uninstall may delete the object before the pod.
+            found = self.kubelet.api.get(CORE + path) or {"data": {}}
+            for key, text in found["data"].items():
                 if self.files.get((folder, key)) == text:
                     continue
                 self.files[folder, key] = text
