@@ -148,39 +148,51 @@ def as_map(items):
     return dict(zip(items[::2], items[1::2]))
 
 
-def read_stream(client, key):
-    info = as_map(client.call("XINFO", "STREAM", key, "FULL", "COUNT", 0))
+def read_command(kind, key):
+    return {b"stream": ("XINFO", "STREAM", key, "FULL", "COUNT", 0),
+            b"hash": ("HGETALL", key),
+            b"set": ("SMEMBERS", key),
+            b"zset": ("ZRANGE", key, 0, -1, "WITHSCORES"),
+            b"list": ("LRANGE", key, 0, -1)}.get(kind, ("GET", key))
+
+
+def parse_stream(reply):
+    info = as_map(reply)
     return info[b"entries"], info[b"last-generated-id"], [
         (group[b"name"], group[b"last-delivered-id"],
          [(entry[0], entry[1], entry[3]) for entry in group[b"pending"]])
         for group in map(as_map, info[b"groups"])]
 
 
-def read_hash(client, key, commands):
-    fields = as_map(client.call("HGETALL", key))
-    deadlines = [-1] * len(fields)
-    if b"hpexpiretime" in commands:
-        deadlines = client.call("HPEXPIRETIME", key, "FIELDS", len(fields),
-                                *fields)
-    return dict(zip(fields, zip(fields.values(), deadlines)))
-
-
-def read_value(client, key, commands):
-    kind = client.call("TYPE", key)
+def parse_value(kind, reply):
     if kind == b"stream":
-        return read_stream(client, key)
+        return parse_stream(reply)
     if kind == b"hash":
-        return read_hash(client, key, commands)
+        return as_map(reply)
     if kind == b"set":
-        return set(client.call("SMEMBERS", key))
+        return set(reply)
     if kind == b"zset":
-        scores = as_map(client.call("ZRANGE", key, 0, -1, "WITHSCORES"))
-        return {member: float(score) for member, score in scores.items()}
+        return {member: float(score) for member, score in as_map(reply).items()}
     if kind == b"list":
-        return client.call("LRANGE", key, 0, -1)
-    value = client.call("GET", key)
+        return reply
     # A HyperLogLog caches its count in these bytes.
-    return value[:8] + value[16:] if value.startswith(b"HYLL") else value
+    return reply[:8] + reply[16:] if reply.startswith(b"HYLL") else reply
+
+
+def read_values(client, keys, commands):
+    """Each field of a hash has its value and its deadline."""
+    kinds = list(client.pipeline(("TYPE", key) for key in keys))
+    replies = list(client.pipeline(map(read_command, kinds, keys)))
+    values = dict(zip(keys, map(parse_value, kinds, replies)))
+    hashes = [key for key, kind in zip(keys, kinds) if kind == b"hash"]
+    deadlines = [[-1] * len(values[key]) for key in hashes]
+    if b"hpexpiretime" in commands:
+        deadlines = list(client.pipeline(
+            ("HPEXPIRETIME", key, "FIELDS", len(values[key]), *values[key])
+            for key in hashes))
+    for key, times in zip(hashes, deadlines):
+        values[key] = dict(zip(values[key], zip(values[key].values(), times)))
+    return values
 
 
 def read_state(address, user=None, databases=range(4), exact_ttl=True):
@@ -195,11 +207,14 @@ def read_state(address, user=None, databases=range(4), exact_ttl=True):
             state["library", name] = library[b"library_code"]
     for database in databases:
         client.call("SELECT", database)
-        for key in set(client.scan("COUNT", 1000)) - {b"kvctl:export"}:
+        keys = sorted(set(client.scan("COUNT", 1000)) - {b"kvctl:export"})
+        values = read_values(client, keys, commands)
+        times = list(client.pipeline(
+            ("PEXPIRETIME" if exact_ttl else "TTL", key) for key in keys))
+        for key, expiry in zip(keys, times):
             state[database, key] = (
-                read_value(client, key, commands),
-                client.call("PEXPIRETIME", key) if exact_ttl else
-                client.call("TTL", key) // (365 * 86400))
+                values[key],
+                expiry if exact_ttl else expiry // (365 * 86400))
     client.close()
     return state
 
