@@ -74,6 +74,23 @@ accept_stream(struct front *front, struct stream *stream,
 	return session;
 }
 
+bool
+session_select_protocol(struct session *session)
+{
+	const struct front_role *role = session->front->role;
+	const struct session_protocol *spoken;
+
+	if (role->protocol_of == NULL)
+		return true;
+	spoken = role->protocol_of(stream_input(session->stream).data[0]);
+	if (session->protocol != NULL)
+		return spoken->metric == session->protocol->metric;
+	metrics_move(METRIC_CONNECTIONS, session_metric(session), 0, -1);
+	session_set_protocol(session, spoken);
+	metrics_move(METRIC_CONNECTIONS, session_metric(session), 0, 1);
+	return true;
+}
+
 void *
 session_accept(struct stream *stream, void *context)
 {

@@ -120,4 +120,10 @@ session_set_protocol(
 	metrics_add(METRIC_CONNECTIONS_TOTAL, protocol->metric, 0, 1);
 }
 
+/*
+ * Selects the protocol from the first byte of input. Returns false if the
+ * client speaks a protocol that its port does not serve.
+ */
+bool session_select_protocol(struct session *session);
+
 #endif

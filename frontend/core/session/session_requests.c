@@ -514,26 +514,17 @@ run_again(struct session *session)
 
 /* Input, and the end of a session */
 
-/*
- * Selects the protocol from the first bytes. Returns false if the client is
- * refused.
- */
+/* Runs at the first input. Returns false if the client is refused. */
 static bool
 admit(struct session *session)
 {
-	struct front *front = session->front;
-	const char *refusal = front_refusal(front, session->stream);
+	const char *refusal = front_refusal(session->front, session->stream);
 	struct error err;
 
 	session->is_admitted = true;
-	if (session->protocol == NULL) {
-		metrics_move(
-		    METRIC_CONNECTIONS, session_metric(session), 0, -1);
-		session_set_protocol(session,
-		    front->role->protocol_of(
-			stream_input(session->stream).data[0]));
-		metrics_move(METRIC_CONNECTIONS, session_metric(session), 0, 1);
-	}
+	if (!session_select_protocol(session) && refusal == NULL)
+		refusal = "this port serves only Redis clients: use the port "
+			  "of tcp.addr, 9090 by default";
 	if (refusal != NULL)
 		error_set(&err, STATUS_INVALID, "%s", refusal);
 	else if (!session_is_surplus(session, &err))

@@ -250,15 +250,9 @@ shard_link_open(struct shard_link *link, const struct kvctl *kvctl,
 		    "a shard's addresses must be ASCII, and have fewer than %d "
 		    "bytes in total",
 		    SHARD_CONTACT_BYTES);
-	if (shard_link_refresh(link, err) == STATUS_OK)
-		return read_login(link, err);
-	/* A cluster port waits for a Redis command, or disconnects. */
-	if (strstr(err->text, "closed by the server") != NULL ||
-	    strstr(err->text, "waiting for a reply") != NULL)
-		error_wrap(err,
-		    "no reply (is the port that of tcp.addr, not that of "
-		    "tcp.cluster_addr?)");
-	return err->code;
+	if (shard_link_refresh(link, err) != STATUS_OK)
+		return err->code;
+	return read_login(link, err);
 }
 
 static enum status
