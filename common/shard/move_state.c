@@ -17,8 +17,7 @@ move_cause_text(enum move_cause cause)
 	    [MOVE_CAUSE_RANGE_DELETION] =
 		"a range of database 0 was deleted, for example by FLUSHDB",
 	    [MOVE_CAUSE_ABANDONED] =
-		"the target ended it, after a range deletion, a repair or a "
-		"rejoin",
+		"the target had a range deletion, a repair or a rejoin",
 	    [MOVE_CAUSE_TARGET_BUSY] = "the target is in another move",
 	    [MOVE_CAUSE_TARGET_FULL] = "the target is full",
 	    [MOVE_CAUSE_REFUSED] = "the target refused the slots or their data",
