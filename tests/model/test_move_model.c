@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/log/log.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/types/large.h"
 #include "tests/support/move/move_contents.h"
@@ -316,5 +317,6 @@ main(int argc, char **argv)
 	    SUITE_CASE(the_owner_always_has_what_the_model_has),
 	};
 
+	log_open("test", LOG_ERROR);
 	return suite_run("move_model", cases, SUITE_COUNT(cases), argc, argv);
 }

@@ -10,6 +10,7 @@
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/command/limits.h"
+#include "common/log/log.h"
 #include "common/move/move_round.h"
 #include "common/types/elements.h"
 #include "common/types/large.h"
@@ -272,5 +273,6 @@ main(int argc, char **argv)
 	    SUITE_CASE(commands_refuse_a_detached_string_that_lacks_bytes),
 	};
 
+	log_open("test", LOG_ERROR);
 	return suite_run("move_pieces", cases, SUITE_COUNT(cases), argc, argv);
 }

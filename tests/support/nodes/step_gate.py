@@ -13,7 +13,7 @@ from support.clients.binary_client import HEADER
 from support.clients.relay import Relay
 from support.nodes.deployment import Deployment
 from support.nodes.kvctl import kvctl_text
-from support.nodes.moves import MOVE_PATIENCE, STEP, Step
+from support.nodes.moves import MOVE, MOVE_PATIENCE, STEP, Step
 from support.nodes.node import Node
 
 # A step, and whether the target has applied it.
@@ -28,6 +28,11 @@ def read_frame(source: BinaryIO) -> bytes:
     if len(header) < HEADER.size:
         raise ConnectionResetError
     return header + source.read(HEADER.unpack(header)[4])
+
+
+def is_sharders_question(request: bytes) -> bool:
+    """Unlike kvctl, a sharder names its instance when it asks for a status."""
+    return request[2] == MOVE and any(request[HEADER.size:])
 
 
 class StepRelay(Relay):
@@ -102,6 +107,9 @@ class StepGate:
                 struct.unpack_from("<q", request, HEADER.size + 8)[0],
                 is_applied):
             self.reached.set()
+            opened.wait()
+        elif self.reached.is_set() and is_sharders_question(request):
+            # A sharder that has timed out must not learn of the step this way.
             opened.wait()
         if self.is_parted:
             raise ConnectionResetError
