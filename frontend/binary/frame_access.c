@@ -110,8 +110,12 @@ judge(const struct frame_request *request, const struct user *user,
 	switch (request->opcode) {
 	case FRAME_OPCODE_INFO:
 	case FRAME_OPCODE_SHARD:
-	case FRAME_OPCODE_MOVE:
 		return ACCESS_GRANTED;
+	case FRAME_OPCODE_MOVE:
+		/* A source also gets the key of the cursor. */
+		*object = slice_of_string(frame_opcode_name(request->opcode));
+		return request->sequence == 0 ? ACCESS_GRANTED
+					      : rights_on_system(user);
 	case FRAME_OPCODE_PUBLISH:
 	case FRAME_OPCODE_SLOTS:
 	case FRAME_OPCODE_STEP:

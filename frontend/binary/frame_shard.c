@@ -170,6 +170,17 @@ answer_shard(struct session *session, const struct frame_call *call)
 
 /* MOVE */
 
+/* The key may be one that the user must not see. */
+static void
+hide_cursor_key(struct buffer *bytes)
+{
+	struct move_status status;
+	const struct slice *key = &status.cursor.key;
+
+	if (move_status_decode(buffer_slice(bytes), &status) && key->size > 0)
+		memset(bytes->data + (key->data - bytes->data), 0, key->size);
+}
+
 static enum answer
 answer_move(struct front *front, const struct frame_call *call)
 {
@@ -179,11 +190,14 @@ answer_move(struct front *front, const struct frame_call *call)
 	struct error err;
 
 	if (move_status_read(front->reader, request->sequence, &bytes, &err) ==
-	    STATUS_OK)
+	    STATUS_OK) {
+		if (request->sequence == 0)
+			hide_cursor_key(&bytes);
 		frame_reply_bytes(call->out, FRAME_OPCODE_MOVE, request->id,
 		    buffer_slice(&bytes));
-	else
+	} else {
 		answer = fail_read(call, &err);
+	}
 	buffer_deinit(&bytes);
 	return answer;
 }
