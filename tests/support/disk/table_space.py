@@ -12,8 +12,7 @@ FLUSH_INTERVAL_S = 0.5
 
 def table_bytes(node: Node) -> int:
     total = 0
-    for entry in os.scandir(
-            node.inside(os.path.join(node.data, "shard-0", "tables"))):
+    for entry in os.scandir(os.path.join(node.data, "shard-0", "tables")):
         with contextlib.suppress(FileNotFoundError):
             total += entry.stat().st_size
     return total
