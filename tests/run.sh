@@ -10,6 +10,7 @@
 #
 # Each test is a process of its own; its output is shown only if it fails.
 # The last line counts them, and the exit code follows from that count.
+# STALL names programs that sleep at random (tests/support/nodes/stalls.c).
 set -u
 build=$1
 shift
@@ -81,6 +82,11 @@ report_skips() { # LOG
 	    done
 }
 
+# Prints the end of a log, without the cases that passed.
+report_failure() { # LOG
+	grep -av ' \.\.\. ok$' "$1" | tail -n 60 | sed 's/^/    /'
+}
+
 run_one() { # PROGRAM[:CASE]
 	log=$logs/$(echo "$1" | tr /: _.).log
 	program=${1%:*}
@@ -96,9 +102,12 @@ run_one() { # PROGRAM[:CASE]
 	TEST_NODE_LOGS=$(realpath "${log%.log}.nodes")
 	export TEST_NODE_LOGS
 	rm -rf "$TEST_NODE_LOGS"
+	preload=
+	[ -z "${STALL:-}" ] ||
+	    preload=LD_PRELOAD=$(realpath "$build/tests/support/nodes/stalls.so")
 	started=$(date +%s)
-	if $wrapper timeout -k 5 900 "$program" $verbose ${only:+"${only#:}"} \
-	    >"$log" 2>&1; then
+	if $wrapper timeout -k 5 900 env ${preload:+"$preload"} "$program" \
+	    $verbose ${only:+"${only#:}"} >"$log" 2>&1; then
 		result=PASS
 		rm -rf "$TEST_NODE_LOGS"
 	else
@@ -110,7 +119,7 @@ run_one() { # PROGRAM[:CASE]
 	printf '%s\n' "$(
 		echo "$line"
 		report_skips "$log"
-		[ $result = PASS ] || tail -n 60 "$log" | sed 's/^/    /'
+		[ $result = PASS ] || report_failure "$log"
 		[ ! -d "$TEST_NODE_LOGS" ] ||
 		    echo "    The logs of its nodes are in $TEST_NODE_LOGS."
 	)"
@@ -139,6 +148,7 @@ for test in $(echo "$tests" | awk '$1 == "alone" { print $2 }'); do
 done
 passed=$(grep -c ^PASS "$logs/results")
 failed=$(($(echo "$tests" | grep -c .) - passed))
+grep ^FAIL "$logs/results"
 echo "The tests took $(($(date +%s) - begun)) s."
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]

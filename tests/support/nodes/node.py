@@ -37,6 +37,8 @@ SHM = "/dev/shm" if (os.access("/dev/shm", os.W_OK) and
 # Loaded into servers, it makes their clocks jump. Sanitizers want to be loaded
 # first, too.
 CLOCK = os.path.join(BUILD, "tests/support/nodes/jumping_clock.so")
+# Also preloaded, and so only where HAS_CLOCK is true.
+STALLS = os.path.join(BUILD, "tests/support/nodes/stalls.so")
 HAS_CLOCK = os.path.basename(BUILD) not in ("asan", "tsan")
 
 FINDS_LEAKS = os.path.basename(BUILD) == "asan"
