@@ -472,8 +472,11 @@ stream_send_bytes(struct stream *stream, struct slice bytes)
 static bool
 stream_send(struct stream *stream)
 {
+	const struct net_options *options = &stream->net->options;
 	struct buffer *bytes;
 
+	if (options->before_send != NULL)
+		options->before_send(options->before_send_context);
 	stream->is_write_awaited = false;
 	if (UNLIKELY(stream->spooled_output != NULL) && !spooled_send(stream))
 		return stream->state != STREAM_CLOSED;

@@ -103,6 +103,9 @@ struct net_options {
 	 * of a request also has to bring STREAM_REST_BYTES_MIN in that time.
 	 */
 	uint64_t stall_ms;
+	/* Called before a stream sends; it must not touch streams. Optional. */
+	void (*before_send)(void *context);
+	void *before_send_context;
 };
 
 /* What the owner of a stream waits for; decides which silence is too long. */

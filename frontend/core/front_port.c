@@ -357,6 +357,8 @@ port_open(struct front *front, struct error *err)
 	    .idle_ms = front->limits.idle_ms,
 	    .stall_ms = front->limits.request_ms,
 	    .spool = front->spool,
+	    .before_send = tally_flush_results,
+	    .before_send_context = &front->tally,
 	};
 	struct listener_options listener = {
 	    .context = front,

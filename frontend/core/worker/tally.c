@@ -35,8 +35,8 @@ lookups_tell(struct tally *tally, enum metric_protocol protocol)
 	tally->told_lookups = *now;
 }
 
-static void
-results_tell(void *context)
+void
+tally_flush_results(void *context)
 {
 	struct tally *tally = context;
 	uint64_t elapsed_ns;
@@ -59,8 +59,8 @@ results_tell(void *context)
 void
 tally_init(struct tally *tally, struct loop *loop)
 {
-	*tally = (struct tally){
-	    .loop = loop, .task = {.run = results_tell, .context = tally}};
+	*tally = (struct tally){.loop = loop,
+	    .task = {.run = tally_flush_results, .context = tally}};
 }
 
 void
@@ -119,7 +119,7 @@ tally_result(struct tally *tally, enum metric_protocol protocol,
 	    (tally->arrived_ns != write->arrived_ns ||
 		tally->operation != write->operation ||
 		tally->protocol != protocol))
-		results_tell(tally);
+		tally_flush_results(tally);
 	if (tally->result_count++ > 0)
 		return;
 	tally->arrived_ns = write->arrived_ns;

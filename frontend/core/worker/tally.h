@@ -55,6 +55,12 @@ void tally_flush(
 void tally_result(struct tally *tally, enum metric_protocol protocol,
     const struct pending_write *write, const struct write_result *result);
 
+/*
+ * Adds the results counted so far to the metrics. It runs at the end of a turn,
+ * and before each send: a client that has its reply finds the write counted.
+ */
+void tally_flush_results(void *context);
+
 /* Counts a GET whose reply waited for the last tally_result(). */
 static inline void
 tally_get_with_result(struct tally *tally)
