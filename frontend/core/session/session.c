@@ -41,13 +41,29 @@ session_ends(const struct session *session)
 		stream_input(session->stream).size == 0);
 }
 
+/*
+ * Returns true if the client's next request may be unread or on its way. After
+ * a close, the client could not tell whether that request has run.
+ */
+static bool
+expects_request(const struct session *session)
+{
+	const struct stream *stream = session->stream;
+
+	return session_is_idle(session) && session->rest != SESSION_LISTENING &&
+	    (stream_output_waiting(stream) > 0 ||
+		!stream_input_is_stalled(
+		    stream, session->front->role->late_ms));
+}
+
 void
 session_drain(struct front *front)
 {
 	struct session *session;
 
 	TAILQ_FOREACH(session, &front->sessions, link) {
-		session_finish_idle(session);
+		if (front->stage == FRONT_ENDS_ALL || !expects_request(session))
+			session_finish_idle(session);
 		if (session->is_parked && session->stream != NULL)
 			stream_close(session->stream);
 		/* Its event may never come, or its client never read it. */

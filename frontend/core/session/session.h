@@ -257,7 +257,10 @@ bool session_ends(const struct session *session);
 /* Nothing that it has asked for is left to do. */
 bool session_is_idle(const struct session *session);
 
-/* Ends all that ask for nothing, as the front's stage says. */
+/*
+ * Closes the idle sessions that the front's stage allows. In FRONT_ENDS_IDLE it
+ * spares those that were active within late_ms, and so must be called again.
+ */
 void session_drain(struct front *front);
 
 /* What it waited for may be there: its request is looked at again. */
