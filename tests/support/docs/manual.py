@@ -60,9 +60,10 @@ def example(page, name):
 
 
 def steady(shown):
-    """Without what time makes of it: seconds that are left, sequences."""
+    """Removes what depends on time: TTLs, sequences, erased progress lines."""
     if isinstance(shown, tuple):
         return shown[0], steady(shown[1])
+    shown = re.sub(r"(\r[^\r\n]*\x1b\[K)+\r\x1b\[K", "", shown)
     shown = re.sub(r'"etag":"\d+"', '"etag":"1"', shown)
     return re.sub(r'"ttl":3(600|59\d(\.\d+)?)', '"ttl":3600', shown)
 
