@@ -137,7 +137,8 @@ connect_all(int *clients, unsigned count)
 		CHECK(connect(clients[i], (struct sockaddr *)&port.address,
 			  sizeof(port.address)) == 0);
 	}
-	for (int i = 0; i < 1000 && port.accepted < before + count; i++) {
+	/* Time is virtual, so no deadline would leave the kernel any time. */
+	while (port.accepted < before + count) {
 		loop_timer_start(port.timer, 10);
 		loop_run(port.loop);
 	}

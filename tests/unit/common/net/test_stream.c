@@ -7,6 +7,7 @@
 #include "common/base/rng.h"
 #include "common/loop/loop.h"
 #include "common/net/stream.h"
+#include "tests/support/loop/virtual_time.h"
 #include "tests/support/suite.h"
 
 /*
@@ -690,7 +691,7 @@ on_crowd_data(struct stream *stream, void *context)
 	stream_consume(stream, stream_input(stream).size);
 	buffer_append_byte(stream_output(stream), 'x');
 	if (++crowd->answered == crowd->slow)
-		usleep(5000);
+		virtual_time_advance(5);
 	if (crowd->answered == 100)
 		loop_stop(crowd->loop);
 }

@@ -1,0 +1,1 @@
+$(call library,tests/support/loop,virtual_time.c,common/base,)
