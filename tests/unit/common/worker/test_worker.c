@@ -30,6 +30,7 @@ struct duty {
 	struct worker *worker;
 	struct loop_timer *timer;
 	const char *behaviour;
+	bool is_stopping;
 };
 
 static void
@@ -64,7 +65,8 @@ on_stop(void *context, struct worker *worker)
 {
 	struct duty *duty = context;
 
-	if (strcmp(duty->behaviour, "never_stops") != 0)
+	duty->is_stopping = true;
+	if (strcmp(duty->behaviour, "works") == 0)
 		loop_timer_start(duty->timer, 20);
 }
 
@@ -74,6 +76,9 @@ on_status(void *context, struct buffer *json)
 	struct duty *duty = context;
 
 	buffer_printf(json, "{\"behaviour\":\"%s\"}", duty->behaviour);
+	/* The behaviour "lingers" stops only now. */
+	if (duty->is_stopping)
+		loop_timer_start(duty->timer, 0);
 }
 
 static void
@@ -125,7 +130,8 @@ child_start(const char *behaviour, int metrics)
 	settings_add(&text, "name", "test-0");
 	settings_add(&text, "log_level", "warn");
 	settings_add(&text, "heartbeat_ms", "10");
-	settings_add(&text, "stop_ms", "100");
+	settings_add(&text, "stop_ms", "%d",
+	    strcmp(behaviour, "never_stops") == 0 ? 100 : PATIENCE_MS);
 	settings_add(&text, "behaviour", "%s", behaviour);
 	/* Its series file cannot be made there, which is no reason to end. */
 	settings_add(&text, "runtime_dir", "/proc/self/nothing");
@@ -185,7 +191,7 @@ child_exit_code(struct child *child)
 static void
 worker_gets_ready_beats_and_stops_when_told(void)
 {
-	struct child child = child_start("works", -1);
+	struct child child = child_start("lingers", -1);
 
 	child_await(&child, CONTROL_READY);
 	child_await(&child, CONTROL_HEARTBEAT);
@@ -193,20 +199,22 @@ worker_gets_ready_beats_and_stops_when_told(void)
 	child_tell(&child, CONTROL_STOP);
 	/* It still beats while it finishes. */
 	child_await(&child, CONTROL_HEARTBEAT);
+	child_tell(&child, CONTROL_STATUS);
 	CU_ASSERT_EQUAL(child_exit_code(&child), EX_OK);
 }
 
 static void
 worker_tells_its_status(void)
 {
-	struct child child = child_start("works", -1);
+	struct child child = child_start("lingers", -1);
 
 	child_await(&child, CONTROL_READY);
 	child_tell(&child, CONTROL_STATUS);
 	CU_ASSERT_TRUE(slice_equal(child_await(&child, CONTROL_STATUS_REPLY),
-	    slice_of_string("{\"behaviour\":\"works\"}")));
+	    slice_of_string("{\"behaviour\":\"lingers\"}")));
 	child_tell(&child, CONTROL_STOP);
 	child_tell(&child, CONTROL_STOP);
+	child_tell(&child, CONTROL_STATUS);
 	CU_ASSERT_EQUAL(child_exit_code(&child), EX_OK);
 }
 
