@@ -179,7 +179,7 @@ note(struct buffer *heard, const struct watch_event *event)
 		    (const char *)value.data, watch_cause(made));
 		break;
 	}
-	if (made->database != 0)
+	if (event->kind == WATCH_CHANGE && made->database != 0)
 		buffer_printf(heard, " db%u", made->database);
 	if (event->has_place)
 		buffer_printf(heard, " @%" PRIu64, event->place.sequence);
