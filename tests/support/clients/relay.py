@@ -1,5 +1,6 @@
 """A TCP relay before a server, in which a test can change what passes."""
 
+import contextlib
 import socket
 import threading
 
@@ -50,3 +51,26 @@ class Relay:
             replies.start()
             pump(client, server, edit_requests)
             replies.join()
+
+
+class HoldingRelay(Relay):
+    """Passes at most `size` bytes of requests until `released` is set, so that
+    a client cannot finish its work before the test has acted. Once released, it
+    closes new connections."""
+
+    def __init__(self, test, target, size):
+        self.left = size
+        self.released = threading.Event()
+        super().__init__(test, target)
+        test.addCleanup(self.released.set)
+
+    def hold(self, data):
+        self.left -= len(data)
+        if self.left < 0:
+            self.released.wait()
+        return data
+
+    def serve(self, client):
+        if not self.released.is_set():
+            with contextlib.suppress(ConnectionError):  # the server was killed
+                self.forward(client, self.hold)
