@@ -716,9 +716,10 @@ fill_oldest_slot(struct session *session, const struct write_result *result,
 	    result->worst == GROUP_REPLY_FULL;
 	tally_result(&front->tally, session->protocol->metric, &write, result);
 	if (UNLIKELY(write.reads > 0 || write.is_traced)) {
+		/* A trace may send, and the GETs must be counted by then. */
+		reply_to_reads(session, write.reads, out);
 		if (write.is_traced)
 			trace_result(session, result);
-		reply_to_reads(session, write.reads, out);
 	}
 	if (LIKELY(session->stream != NULL))
 		session_reply_count(session);
