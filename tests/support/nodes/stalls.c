@@ -3,10 +3,10 @@
  * sleeps after a system call, as if it had been preempted there. This exposes
  * tests that depend on which process runs first.
  *
- * It is preloaded into a test and all of its processes (LD_PRELOAD), and affects
- * the programs that STALL names, separated by commas. A thread sleeps for a
- * limited share of its lifetime, so a busy thread stalls at few of its calls,
- * and an idle one at most of them.
+ * It is preloaded into a test and all of its processes (LD_PRELOAD), and
+ * affects the programs that STALL names, separated by commas. A thread sleeps
+ * for a limited share of its lifetime, so a busy thread stalls at few of its
+ * calls, and an idle one at many.
  */
 #include <dlfcn.h>
 #include <errno.h>
