@@ -38,5 +38,6 @@ $(call unit_tests,frontend/core,\
     messaging/test_message_audit \
     messaging/test_messages session/test_reservations store/test_reads \
     store/test_tcp_reader \
-    test_bus trace/test_trace_sampler trace/test_trace_words \
+    trace/test_trace_sampler trace/test_trace_words \
     watch/test_watch worker/test_client_limits worker/test_memory_quota)
+$(call unit_tests,frontend/core,test_bus,tests/support/loop)
