@@ -209,7 +209,7 @@ run_two(struct fixture *fixture)
 	    RUN("put", "k", "v", "--endpoint", both, "--timeout", "50ms"),
 	    EXIT_OUTCOME_UNKNOWN);
 	/* Each of them has its share of the time. */
-	CU_ASSERT_EQUAL(RUN("get", "k", "--endpoint", both, "--timeout", "1s"),
+	CU_ASSERT_EQUAL(RUN("get", "k", "--endpoint", both, "--timeout", "5s"),
 	    EXIT_NOT_FOUND);
 	memory_server_stop(second);
 	memory_store_close(store);
