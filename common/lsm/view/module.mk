@@ -3,6 +3,6 @@ $(call library,common/lsm/view,control.c control_monitor.c memtable_cover.c memt
     view_reader.c view_sample.c view_scan.c,common/base common/codec common/command common/os \
     common/store common/types common/shard \
     common/lsm/record common/lsm/memtable common/lsm/table,)
-$(call unit_tests,common/lsm/view,test_control test_table_run test_view \
-    test_view_description test_view_largest test_view_reader \
-    test_view_scan)
+$(call unit_tests,common/lsm/view,test_concurrent_readers test_control \
+    test_table_run test_view test_view_description test_view_largest \
+    test_view_reader test_view_scan)

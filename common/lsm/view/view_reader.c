@@ -22,6 +22,7 @@
 #include "common/os/bus_guard.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
+#include "common/os/path.h"
 #include "common/shard/slot_table.h"
 #include "common/store/store_layout.h"
 
@@ -706,7 +707,8 @@ try_view(struct view_reader *reader, uint64_t number, bool *is_final,
 		path_join(path, reader->runtime, VIEW_CONTROL_NAME);
 		*is_final = load_state(reader, &unused) == STATUS_OK &&
 		    current_view(reader) == number &&
-		    control_is_at(reader->control, path);
+		    (control_is_at(reader->control, path) ||
+			!path_exists(path));
 		if (*is_final)
 			remember_failure(reader, number, err);
 		return err->code;
