@@ -261,6 +261,9 @@ def run_rounds(cleanups, nodes, folder):
     puts = [measure_puts(connections, depth,
                          sides(depth, **{"one node": alone}))
             for connections, depth in PUTS]
+    # Compactions of the puts would take the CPUs from the first reads.
+    for each in (*nodes.nodes, node):
+        each.wait_for_compactions()
     reads = [measure_reads(connections, depth, sides(depth))
              for connections, depth in READS]
     print("\n%-21s %9s %6s  %-8s %9s %6s %8s %6s" % (
