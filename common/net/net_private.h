@@ -16,6 +16,9 @@
 /* One read takes at most so much, so that no stream keeps the loop. */
 #define NET_READ_BYTES (64 * 1024)
 
+/* How long a closing connection waits for a peer that reads nothing. */
+#define LINGER_MS 1000
+
 /* As many outputs as are sent together (stream.c). */
 #define NET_SPARE_OUTPUTS 64
 
@@ -95,6 +98,7 @@ struct stream {
 	uint64_t active_ms; /* when bytes last went either way */
 	uint64_t received_bytes; /* ever */
 	uint64_t sent_bytes;
+	int queued_bytes; /* in the kernel, at the last stream_is_delivering() */
 	/* While the rest of a request is awaited: when some of it had come. */
 	struct {
 		uint64_t since_ms;
@@ -161,6 +165,12 @@ void hold_release(struct stream *stream);
 
 /* The callback of `hold_timer`; `context` is the net. */
 void hold_on_timer(void *context);
+
+static inline uint64_t
+stream_silence_ms(const struct stream *stream)
+{
+	return loop_now_ms(stream->net->loop) - stream->active_ms;
+}
 
 static inline bool
 stream_has_sources(const struct stream *stream)

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "common/base/arithmetic.h"
@@ -12,9 +13,6 @@
 #include "common/log/log.h"
 #include "common/net/net_private.h"
 #include "common/os/clock.h"
-
-/* How long a peer may take to read our last words. */
-#define LINGER_MS 1000
 
 /* Kept input grows by as much as there is, within these bounds. */
 #define READ_MORE_MIN (16 * 1024)
@@ -226,7 +224,8 @@ stream_sweep(struct stream *stream, uint64_t now_ms)
 		return;
 	}
 	if (stream->state == STREAM_LINGERING) {
-		if (silent_ms >= LINGER_MS)
+		if (!stream_is_delivering(stream) &&
+		    stream_silence_ms(stream) >= LINGER_MS)
 			stream_end(stream, STREAM_END_OURS);
 		return;
 	}
@@ -616,12 +615,6 @@ stream_send_now(struct stream *stream)
 		(void)stream_send(stream);
 }
 
-static uint64_t
-silence_ms(const struct stream *stream)
-{
-	return loop_now_ms(stream->net->loop) - stream->active_ms;
-}
-
 bool
 stream_output_is_stalled(struct stream *stream, uint64_t ms)
 {
@@ -632,7 +625,7 @@ stream_output_is_stalled(struct stream *stream, uint64_t ms)
 	 * An attempt to send also detects a peer that reads slowly.
 	 */
 	net_queue(stream->net, stream);
-	return stream_send(stream) && silence_ms(stream) >= ms;
+	return stream_send(stream) && stream_silence_ms(stream) >= ms;
 }
 
 bool
@@ -641,8 +634,23 @@ stream_input_is_stalled(const struct stream *stream, uint64_t ms)
 	struct pollfd input = {.fd = stream->fd, .events = POLLIN};
 
 	/* Bytes may have arrived while this process was not running. */
-	return stream->state == STREAM_OPEN && silence_ms(stream) >= ms &&
-	    poll(&input, 1, 0) == 0;
+	return stream->state == STREAM_OPEN &&
+	    stream_silence_ms(stream) >= ms && poll(&input, 1, 0) == 0;
+}
+
+bool
+stream_is_delivering(struct stream *stream)
+{
+	int queued_bytes;
+
+	if (stream->state == STREAM_CLOSED ||
+	    ioctl(stream->fd, TIOCOUTQ, &queued_bytes) != 0)
+		return false;
+	if (queued_bytes != stream->queued_bytes)
+		stream->active_ms = loop_now_ms(stream->net->loop);
+	stream->queued_bytes = queued_bytes;
+	return stream->is_write_awaited || stream_output_waiting(stream) > 0 ||
+	    (queued_bytes > 0 && stream_silence_ms(stream) < LINGER_MS);
 }
 
 void

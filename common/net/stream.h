@@ -232,6 +232,13 @@ void stream_send_now(struct stream *stream);
 bool stream_output_is_stalled(struct stream *stream, uint64_t ms);
 bool stream_input_is_stalled(const struct stream *stream, uint64_t ms);
 
+/*
+ * Returns true if closing the socket could lose output: some is unsent, or is
+ * in the kernel's queue while the peer keeps reading. Progress of that queue
+ * since the last call counts as activity.
+ */
+bool stream_is_delivering(struct stream *stream);
+
 /* Takes output back, all but the first `keep` bytes of what waits. */
 void stream_drop_output(struct stream *stream, size_t keep);
 

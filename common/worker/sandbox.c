@@ -104,6 +104,7 @@ static const struct {
     TESTED(ALL, prlimit64, 2, NULL, 0, 0),
     TESTED(ALL, ioctl, 1, EQUAL, FIONREAD, 0),
     TESTED(ALL, ioctl, 1, EQUAL, FIONBIO, 0),
+    TESTED(ALL, ioctl, 1, EQUAL, TIOCOUTQ, 0),
     TESTED(ALL, ioctl, 1, EQUAL, TCGETS, ENOTTY),
     TESTED(WRITERS | FRONTEND | SHARDER, socket, 0, EQUAL, AF_UNIX, 0),
     TESTED(DIALERS, socket, 0, EQUAL, AF_INET, 0),

@@ -482,7 +482,7 @@ on_end_check(void *context)
 {
 	struct front *front = context;
 
-	if (front->stage == FRONT_ENDS_IDLE)
+	if (front->stage >= FRONT_ENDS_IDLE)
 		session_drain(front);
 	if (net_stream_count(front->net) == 0 &&
 	    (front->role->has_no_store ||

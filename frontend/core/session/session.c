@@ -48,10 +48,11 @@ session_ends(const struct session *session)
 static bool
 expects_request(const struct session *session)
 {
-	const struct stream *stream = session->stream;
+	struct stream *stream = session->stream;
 
 	return session_is_idle(session) && session->rest != SESSION_LISTENING &&
-	    (stream_output_waiting(stream) > 0 ||
+	    !stream_is_ending(stream) &&
+	    (stream_is_delivering(stream) ||
 		!stream_input_is_stalled(
 		    stream, session->front->role->late_ms));
 }
@@ -64,7 +65,8 @@ session_drain(struct front *front)
 	TAILQ_FOREACH(session, &front->sessions, link) {
 		if (front->stage == FRONT_ENDS_ALL || !expects_request(session))
 			session_finish_idle(session);
-		if (session->is_parked && session->stream != NULL)
+		if (session->is_parked && session->stream != NULL &&
+		    !stream_is_delivering(session->stream))
 			stream_close(session->stream);
 		/* Its event may never come, or its client never read it. */
 		if (front->stage == FRONT_ENDS_ALL &&

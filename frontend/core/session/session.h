@@ -258,8 +258,8 @@ bool session_ends(const struct session *session);
 bool session_is_idle(const struct session *session);
 
 /*
- * Closes the idle sessions that the front's stage allows. In FRONT_ENDS_IDLE it
- * spares those that were active within late_ms, and so must be called again.
+ * Closes the idle and blocked sessions that the front's stage allows. It spares
+ * those that were just active or are still reading, so it must be repeated.
  */
 void session_drain(struct front *front);
 
