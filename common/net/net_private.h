@@ -98,7 +98,7 @@ struct stream {
 	uint64_t active_ms; /* when bytes last went either way */
 	uint64_t received_bytes; /* ever */
 	uint64_t sent_bytes;
-	int queued_bytes; /* in the kernel, at the last stream_is_delivering() */
+	int queued_bytes; /* in the kernel, when last checked */
 	/* While the rest of a request is awaited: when some of it had come. */
 	struct {
 		uint64_t since_ms;
