@@ -18,6 +18,8 @@ REPLICATION_PORT = 10000
 SETTINGS = """
 cluster: {election_timeout: %dms, heartbeat: %dms}
 """ % (500 * SLOWNESS, 50 * SLOWNESS)
+# Only the faults of a test change the leader, also on a busy machine.
+STEADY = "cluster: {election_timeout: %dms}\n" % (1500 * SLOWNESS)
 
 
 class Cluster:
