@@ -4,7 +4,7 @@
 #ifndef COMMON_BASE_VERSION_H
 #define COMMON_BASE_VERSION_H
 
-#define KVSTORE_VERSION "0.5.0"
+#define KVSTORE_VERSION "0.6.0"
 
 /* The first release, which does not always say so. */
 #define VERSION_FIRST "0.1.0"

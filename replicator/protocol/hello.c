@@ -15,6 +15,7 @@ static const struct {
     {"0.2.0", FEATURE_SPACES, false},
     {"0.3.0", FEATURES_NUMBERED, false},
     {"0.4.0", (FEATURE_CHUNKED_STRINGS << 1) - 1, true},
+    {"0.5.0", (FEATURE_SHARDS << 1) - 1, true},
     {KVSTORE_VERSION, FEATURES_KNOWN, true},
 };
 

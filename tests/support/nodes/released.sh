@@ -9,10 +9,11 @@ case $release in
 0.2.0) commit=c7cb051 ;;
 0.3.0) commit=e451124 ;;
 0.4.0) commit=b3ad4330 ;;
+0.5.0) commit=78025657 ;;
 *)
 	commit=$(git rev-parse --quiet --verify "$release^{commit}") || {
 		echo "released.sh: $release is neither a release from 0.1.0" \
-		    "to 0.4.0 nor a git revision" >&2
+		    "to 0.5.0 nor a git revision" >&2
 		exit 64
 	}
 	release=$commit

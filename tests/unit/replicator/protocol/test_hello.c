@@ -155,7 +155,7 @@ each_release_has_its_features(void)
 		const char *name;
 		uint32_t features;
 	} releases[] = {{"0.1.0", 0}, {"0.2.0", 1}, {"0.3.0", 15},
-	    {KVSTORE_VERSION, FEATURES_KNOWN}};
+	    {"0.4.0", 255}, {"0.5.0", 1023}, {KVSTORE_VERSION, FEATURES_KNOWN}};
 	uint32_t features;
 
 	for (size_t i = 0; i < SUITE_COUNT(releases); i++) {
