@@ -202,12 +202,11 @@ skip_reserved_keys(const struct front *front, struct garbage_round *round)
 	struct batch_cursor commands =
 	    batch_builder_since(&round->writes, &(struct batch_mark){0});
 	struct batch_builder kept = {0};
+	struct batch_mark begun = batch_builder_mark(&kept);
 	struct command command;
 	bool is_group_end;
 
 	while (batch_cursor_next(&commands, &command, &is_group_end)) {
-		struct batch_mark begun = batch_builder_mark(&kept);
-
 		CHECK(batch_builder_add(&kept, &command));
 		if (!is_group_end)
 			continue;
@@ -216,6 +215,7 @@ skip_reserved_keys(const struct front *front, struct garbage_round *round)
 		    elements_mutation_op(command.value) == ELEMENTS_RECLAIM &&
 		    commits_must_wait(front, &kept, &begun))
 			batch_builder_rewind(&kept, &begun);
+		begun = batch_builder_mark(&kept);
 	}
 	batch_builder_deinit(&round->writes);
 	round->writes = kept;
