@@ -179,10 +179,9 @@ add_shard(struct draft *draft)
 	if (is(draft, CONFIG_SHARDS_ENABLED, "yes"))
 		add_u64(draft, "shards", 1);
 	plan_addresses_add_ports(draft->config, draft->facts, draft->settings);
-	if (draft->worker->role == WORKER_REPLICATOR)
-		return;
-	plan_addresses_add_default_host(
-	    draft->config, draft->facts, draft->settings);
+	if (draft->worker->role != WORKER_REPLICATOR)
+		plan_addresses_add_default_host(
+		    draft->config, draft->facts, draft->settings);
 	if (draft->facts->instance_id != 0)
 		add_u64(draft, "instance_id", draft->facts->instance_id);
 }

@@ -82,6 +82,7 @@ own_data_note(struct own_data *data, const struct store_position *place)
 
 	data->written_ms = place->clock_ms;
 	data->applied_index = place->applied_index;
+	data->is_shard = place->is_shard;
 	if (!data->exists)
 		return;
 	u64_append(&bytes, place->sequence);
@@ -104,6 +105,8 @@ own_data_mark(const struct own_data *data, uint8_t cluster_id[CLUSTER_ID_BYTES])
 {
 	if (data->exists && data->digest != 0)
 		u64_store(cluster_id + DIGEST_OFFSET, data->digest);
+	if (data->is_shard && data->instance_id != 0)
+		u64_store(cluster_id, data->instance_id);
 }
 
 void

@@ -32,6 +32,8 @@ struct own_data {
 	uint64_t digest; /* of tables and place; 0: not known, or served */
 	uint64_t written_ms; /* the time of the last write, since 1970 */
 	uint64_t applied_index; /* its log must begin after this */
+	uint64_t instance_id; /* of the data directory; 0: it has none */
+	bool is_shard;
 };
 
 /* The store's position, as reported by the applier. */
@@ -39,6 +41,7 @@ struct store_position {
 	uint64_t sequence;
 	uint64_t applied_index;
 	uint64_t clock_ms;
+	bool is_shard;
 };
 
 /* Looks at the files; digest and place come with own_data_note(). */
@@ -51,7 +54,10 @@ void own_data_note(struct own_data *data, const struct store_position *place);
 bool
 own_data_founded(uint64_t digest, const uint8_t cluster_id[CLUSTER_ID_BYTES]);
 
-/* Makes the id of a cluster that is founded with them say so. */
+/*
+ * Makes the id of a cluster that is founded with them say so. The cluster of a
+ * shard also keeps the node's instance id, which its slot table names.
+ */
 void own_data_mark(
     const struct own_data *data, uint8_t cluster_id[CLUSTER_ID_BYTES]);
 

@@ -491,6 +491,7 @@ load_identity(struct replicator *replicator, struct error *err)
 		if (own_data_read(replicator->directory, &data, err) !=
 		    STATUS_OK)
 			return error_wrap(err, "store");
+		data.instance_id = replicator->options.instance_id;
 		options.data = &data;
 	}
 	if (bootstrap_create(&options, &host, &replica, &replicator->bootstrap,

@@ -95,6 +95,7 @@ struct replicator_options {
 	const char *tcp_address;
 	const char *http_address;
 	bool has_shards_enabled;
+	uint64_t instance_id; /* as in struct own_data */
 	bool reports_replica; /* as in struct hello */
 	const struct tls_files *tls; /* NULL: plain TCP */
 	bool may_be_clear; /* with TLS: peers may speak without it, too */

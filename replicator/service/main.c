@@ -347,6 +347,9 @@ start_node(struct service *service, uint64_t applied_index, struct error *err)
 	    .tcp_address = optional_text(service, "tcp_addr"),
 	    .http_address = optional_text(service, "http_addr"),
 	    .has_shards_enabled = settings_has(service->settings, "shards"),
+	    .instance_id = settings_has(service->settings, "instance_id")
+		? settings_u64(service->settings, "instance_id")
+		: 0,
 	    .reports_replica =
 		settings_has(service->settings, "sentinel_replicas"),
 	    .tls = service->tls.certificate[0] == '\0' ? NULL : &service->tls,
