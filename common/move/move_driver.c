@@ -58,6 +58,7 @@ struct move_driver {
 	/* The current action: */
 	uint64_t now_ms;
 	enum move_action_kind kind;
+	const char *obstacle;
 	struct move_step step;
 	struct move_round round;
 	struct buffer command_bytes;
@@ -117,6 +118,13 @@ back_off(struct move_driver *driver)
 	driver->retry_ms =
 	    u64_min(u64_max(2 * driver->retry_ms, RETRY_MS_MIN), RETRY_MS_MAX);
 	return wait_for(driver, driver->retry_ms);
+}
+
+static enum status
+wait_at(struct move_driver *driver, const char *obstacle)
+{
+	driver->obstacle = obstacle;
+	return back_off(driver);
 }
 
 static enum status
@@ -244,7 +252,8 @@ open_import(struct move_driver *driver)
 	if (phase == MOVE_EXPORTING || phase == MOVE_IMPORTING)
 		return cancel(driver, MOVE_CAUSE_TARGET_BUSY);
 	if (phase != MOVE_NONE || driver->target.purging_count > 0)
-		return back_off(driver);
+		return wait_at(
+		    driver, "the target has not finished its previous move");
 	return choose(driver, MOVE_SEND, SLOTS_IMPORT);
 }
 
@@ -265,7 +274,9 @@ copy(struct move_driver *driver, struct view_reader *reader, struct error *err)
 		return open_import(driver);
 	/* R9. */
 	if (view_reader_sequence(reader) < target->cursor.start)
-		return back_off(driver);
+		return wait_at(driver,
+		    "this node lacks writes that the target has already "
+		    "received from this shard");
 	return move_cursor_is_complete(&target->cursor)
 	    ? follow_round(driver, reader, err)
 	    : send_piece(driver, reader, err);
@@ -279,7 +290,9 @@ hand_over(struct move_driver *driver)
 		return choose(driver, MOVE_SEND, SLOTS_ACQUIRE);
 	return driver->target.closed.is_acquired
 	    ? choose(driver, MOVE_SUBMIT, SLOTS_DONE)
-	    : back_off(driver);
+	    : wait_at(driver,
+		  "the target has ended the import without taking the slots: "
+		  "run kvctl shard rejoin on the source");
 }
 
 static enum status
@@ -365,6 +378,7 @@ move_driver_next(struct move_driver *driver, struct view_reader *reader,
 	const struct move_state *state = &driver->own.state;
 
 	driver->now_ms = now_ms;
+	driver->obstacle = NULL;
 	buffer_clear(&driver->command_bytes, 4 * MOVE_PIECE_BYTES);
 	if (read_own_status(driver, reader, err) != STATUS_OK)
 		return err->code;
@@ -373,6 +387,7 @@ move_driver_next(struct move_driver *driver, struct view_reader *reader,
 		return err->code;
 	*out = (struct move_action){.kind = driver->kind,
 	    .is_held = driver->pace.is_held,
+	    .obstacle = driver->obstacle,
 	    .target = state->target,
 	    .instance_id = state->id.instance_id,
 	    .duration_ms =

@@ -42,6 +42,7 @@ struct move_action {
 	unsigned target; /* ASK, SEND: its shard number */
 	uint64_t instance_id; /* ASK: for move_status_read() */
 	uint64_t duration_ms;
+	const char *obstacle; /* WAIT: what the move waits for; or NULL */
 	struct command command; /* borrowed until the next move_driver_next() */
 };
 

@@ -100,9 +100,10 @@ move_status_decode(struct slice bytes, struct move_status *out)
 	struct slice closed;
 	struct slice state;
 	struct slice cursor;
+	bool is_valid;
 
 	*out = (struct move_status){0};
-	return varint_take(&bytes, &out->clock_ms) &&
+	is_valid = varint_take(&bytes, &out->clock_ms) &&
 	    out->clock_ms <= TIME_MS_MAX &&
 	    varint_take(&bytes, &out->key_estimate) &&
 	    varint_take(&bytes, &out->purging_count) &&
@@ -115,6 +116,9 @@ move_status_decode(struct slice bytes, struct move_status *out)
 	    (closed.size == 0 || move_closed_decode(&closed, &out->closed)) &&
 	    (state.size == 0 || move_state_decode(&state, &out->state)) &&
 	    (cursor.size == 0 || move_cursor_decode(&cursor, &out->cursor));
+	if (is_valid)
+		out->stall = move_stall_decode(&bytes);
+	return is_valid;
 }
 
 struct move_progress

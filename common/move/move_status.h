@@ -9,6 +9,7 @@
 
 #include "common/base/attributes.h"
 #include "common/base/status.h"
+#include "common/move/move_stall.h"
 #include "common/shard/move_state.h"
 
 struct view_reader;
@@ -22,6 +23,7 @@ struct move_status {
 	struct move_closed closed; /* of the source that has asked */
 	struct move_state state;
 	struct move_cursor cursor;
+	struct move_stall stall; /* if move_stall_encode() has appended one */
 };
 
 /*

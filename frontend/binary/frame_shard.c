@@ -191,8 +191,13 @@ answer_move(struct front *front, const struct frame_call *call)
 
 	if (move_status_read(front->reader, request->sequence, &bytes, &err) ==
 	    STATUS_OK) {
-		if (request->sequence == 0)
+		if (request->sequence == 0) {
+			const struct move_stall stall = move_stall_read(
+			    settings_string(front->settings, "runtime_dir"));
+
 			hide_cursor_key(&bytes);
+			move_stall_encode(&stall, &bytes);
+		}
 		frame_reply_bytes(call->out, FRAME_OPCODE_MOVE, request->id,
 		    buffer_slice(&bytes));
 	} else {

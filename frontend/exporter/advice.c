@@ -253,6 +253,10 @@ advise_on_shards(struct buffer *out, const struct node_state *node)
 		    "%u of %d have no known owner, so requests for their keys "
 		    "fail here",
 		    unowned, KEY_SLOTS);
+	if (move_stall_is_set(&view->stall))
+		advise(out, false, "move", SHARD_STATUS,
+		    "this shard cannot continue its move: %s",
+		    view->stall.cause);
 	if (!view->is_map_frozen)
 		advise_on_other_shards(out, view);
 }

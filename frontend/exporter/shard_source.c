@@ -73,6 +73,8 @@ shard_source_read(struct shard_source *source, const struct node_state *node,
 		out->wait = find_wait(source, node, out->table);
 	if (out->table != NULL && out->wait == SHARD_WAITS_NOT)
 		out->move = read_move(reader);
+	if (out->move.stage != SHARD_MOVE_NONE)
+		out->stall = move_stall_read(source->runtime_directory);
 	out->is_map_frozen = out->wait != SHARD_WAITS_NOT ||
 	    (health_has_role(node, ROLE_REPLICATOR) ? !health_has_leader(node)
 						    : !source->is_enabled);

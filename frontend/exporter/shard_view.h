@@ -43,6 +43,7 @@ struct shard_view {
 	const struct slot_table *table; /* NULL: the store has none */
 	const struct shard_map *map; /* set if `table` is */
 	struct shard_move move;
+	struct move_stall stall; /* only on the leader */
 };
 
 struct shard_move shard_view_describe_move(const struct move_status *status);

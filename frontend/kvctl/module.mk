@@ -35,7 +35,8 @@ $(call library,frontend/kvctl,\
     node/node_verbs.c node/table_verbs.c node/user_verbs.c \
     shard/local_shard.c shard/shard_change.c \
     shard/move_cancel.c shard/move_checks.c shard/move_meter.c shard/move_plan.c \
-    shard/move_report.c shard/move_run.c shard/move_verbs.c shard/rejoin_moves.c \
+    shard/move_report.c shard/move_run.c shard/move_stalls.c \
+    shard/move_verbs.c shard/rejoin_moves.c \
     shard/rejoin_slots.c shard/shard_add.c shard/shard_figures.c shard/shard_joining.c \
     shard/shard_removal.c shard/slot_text.c \
     shard/deployment.c shard/shard_addresses.c shard/shard_init.c shard/shard_link.c \

@@ -8,7 +8,8 @@
  *             During a move, the write sink on RUNTIME/sink-0.sock.
  *             The TCP ports of the other shards, as an ordinary user.
  * Privileges  It may connect to other hosts (common/worker/sandbox.h).
- * Files       It reads a password, a CA and the store, and writes its metrics.
+ * Files       It reads a password, a CA and the store. It writes its metrics
+ *             and RUNTIME/sharder.stall.
  * Signals     SIGTERM requests a restart; SIGINT and SIGHUP are ignored.
  * Exit codes  sysexits: 0 after STOP. It first forwards the queued messages,
  *             for up to STOP_MS.
@@ -18,6 +19,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/loop/loop.h"
+#include "common/move/move_stall.h"
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
 #include "frontend/sharder/inbox.h"
@@ -77,6 +79,8 @@ on_start(void *context, struct worker *worker, struct error *err)
 	if (inbox_create(loop, settings_string(settings, "runtime_dir"),
 		sharder->state, &sharder->inbox, err) != STATUS_OK)
 		return err->code;
+	sharder_state_set_stall_file(sharder->state,
+	    move_stall_create_file(settings_string(settings, "runtime_dir")));
 	/* This enters the sandbox, which only later threads inherit. */
 	worker_ready(worker);
 	sharder->keeper = map_keeper_start(sharder->state, settings);

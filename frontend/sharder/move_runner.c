@@ -3,9 +3,11 @@
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <string.h>
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/ipc/damage_reporter.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
@@ -13,6 +15,7 @@
 #include "common/move/move_driver.h"
 #include "common/move/move_round.h"
 #include "common/os/clock.h"
+#include "common/os/path.h"
 #include "common/worker/settings.h"
 #include "frontend/client/moment.h"
 #include "frontend/sharder/move_sink.h"
@@ -23,8 +26,10 @@
 #define CACHE_BYTES ((size_t)1 << 20)
 /* While the sink has not answered, or after the store could not be read. */
 #define CHECK_MS 100u
-/* A shorter problem, such as an election, is not logged. */
+/* A shorter problem, such as an election, is not reported. */
 #define GRACE_MS 5000u
+/* A failed step is retried sooner, so after this its problem has ended. */
+#define RECOVERED_MS 2000u
 #define LOG_INTERVAL_MS 60000u
 
 struct move_runner {
@@ -47,6 +52,9 @@ struct move_runner {
 	unsigned lapse_count; /* as the metric has it */
 	uint64_t handed_over_ms; /* or when this runner started */
 	uint64_t failing_since_ms; /* 0: the last step was applied */
+	uint64_t failed_ms; /* the last time */
+	struct move_stall stall; /* as published */
+	struct damage_reporter *damage; /* NULL until a read has failed */
 	struct log_limiter log_limiter;
 };
 
@@ -58,18 +66,71 @@ static const char *const step_names[] = {[SLOTS_IMPORT] = "import",
     [SLOTS_DROP] = "drop"};
 
 static void
-note_failure(struct move_runner *runner, const struct error *err)
+publish_stall(struct move_runner *runner, const struct move_stall *stall)
 {
-	uint64_t now_ms = moment_ms();
+	if (strcmp(stall->cause, runner->stall.cause) == 0)
+		return;
+	runner->stall = *stall;
+	move_stall_publish(sharder_state_stall_file(runner->state), stall);
+}
+
+static void
+note_stall(struct move_runner *runner, const char *cause, bool needs_repair)
+{
+	const struct move_stall stall =
+	    move_stall_of(slice_of_string(cause), needs_repair);
 	uint64_t suppressed;
 
+	runner->failed_ms = moment_ms();
 	if (runner->failing_since_ms == 0)
-		runner->failing_since_ms = now_ms;
-	if (now_ms >= runner->failing_since_ms + GRACE_MS &&
-	    log_limiter_pass(&runner->log_limiter, now_ms, &suppressed))
+		runner->failing_since_ms = runner->failed_ms;
+	if (runner->failed_ms < runner->failing_since_ms + GRACE_MS)
+		return;
+	publish_stall(runner, &stall);
+	if (log_limiter_pass(
+		&runner->log_limiter, runner->failed_ms, &suppressed))
 		log_event(LOG_WARN, "move_not_advanced",
-		    "target=%u reason=\"%s\"", runner->action.target,
-		    err->text);
+		    "target=%u reason=\"%s\"", runner->action.target, cause);
+}
+
+static void
+end_stall(struct move_runner *runner)
+{
+	runner->failing_since_ms = 0;
+	publish_stall(runner, &(struct move_stall){0});
+}
+
+/* The current action has failed, at this shard or at the target. */
+static void
+note_failure(struct move_runner *runner, const struct error *err)
+{
+	enum move_action_kind kind = runner->action.kind;
+	struct error cause = *err;
+
+	if (kind == MOVE_ASK || kind == MOVE_SEND)
+		error_wrap(&cause, "target shard %u", runner->action.target);
+	else
+		error_wrap(&cause, "it cannot write the next step");
+	note_stall(runner, cause.text, false);
+}
+
+/* Once the store knows of the damage, a cluster replaces the node's data. */
+static void
+note_damage(struct move_runner *runner, struct error *err)
+{
+	char path[PATH_BYTES_MAX];
+
+	path_join(path, settings_string(runner->settings, "runtime_dir"),
+	    "sink-0.sock");
+	if (runner->damage == NULL)
+		runner->damage = damage_reporter_create(runner->loop, path);
+	if (!damage_reporter_is_busy(runner->damage))
+		damage_reporter_send(
+		    runner->damage, view_reader_take_damaged(runner->reader));
+	error_wrap(err, "its store is damaged (%s)",
+	    runner->is_cluster ? "see kvctl cluster status"
+			       : "stop the node, and run kvctl db repair");
+	note_stall(runner, err->text, !runner->is_cluster);
 }
 
 static void
@@ -77,7 +138,7 @@ note_applied(struct move_runner *runner)
 {
 	const struct command *command = &runner->action.command;
 
-	runner->failing_since_ms = 0;
+	end_stall(runner);
 	if (runner->action.kind == MOVE_HOLD) {
 		runner->is_held = true;
 		runner->lapse_count =
@@ -180,6 +241,8 @@ perform(struct move_runner *runner)
 	struct error err;
 
 	if (action->kind == MOVE_WAIT) {
+		if (action->obstacle != NULL)
+			note_stall(runner, action->obstacle, false);
 		loop_timer_start(runner->turn, action->duration_ms);
 	} else if (action->kind == MOVE_ASK) {
 		ask_target(runner);
@@ -189,6 +252,10 @@ perform(struct move_runner *runner)
 	} else if (action->kind == MOVE_HOLD || !would_lose_owner(runner)) {
 		runner->awaits_sink = true;
 		move_sink_perform(runner->sink, action);
+	} else {
+		note_stall(runner,
+		    "its map does not show the new owner of the slots yet",
+		    false);
 	}
 }
 
@@ -236,10 +303,21 @@ on_turn(void *context)
 	struct error err;
 
 	loop_timer_start(runner->turn, CHECK_MS);
-	if (!sharder_state_leads(runner->state))
+	if (!sharder_state_leads(runner->state)) {
 		loop_stop(runner->loop);
-	else if (!runner->awaits_sink && take_turn(runner, &err) != STATUS_OK)
-		note_failure(runner, &err);
+		return;
+	}
+	if (runner->awaits_sink)
+		return;
+	/* Under a rate limit, the next step may not be due for a long time. */
+	if (moment_ms() >= runner->failed_ms + RECOVERED_MS)
+		end_stall(runner);
+	if (take_turn(runner, &err) == STATUS_OK)
+		return;
+	if (err.code == STATUS_CORRUPT)
+		note_damage(runner, &err);
+	else
+		note_stall(runner, err.text, false);
 }
 
 static void *
@@ -260,6 +338,8 @@ run_moves(void *context)
 	runner->driver = move_driver_create(MOVE_PIECE_BYTES);
 	loop_timer_start(runner->turn, 0);
 	loop_run(runner->loop);
+	end_stall(runner);
+	damage_reporter_close(runner->damage);
 	move_target_disconnect(&runner->target);
 	move_sink_close(runner->sink);
 	move_driver_close(runner->driver);

@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/base/memory_budget.h"
 #include "common/metrics/metrics.h"
+#include "common/os/file.h"
 #include "frontend/client/moment.h"
 
 /* The copies of large messages that all links may hold together. */
@@ -30,6 +31,7 @@ struct sharder_state {
 	struct message_queue queue;
 	struct message_cursor trim_limit;
 	size_t large_bytes;
+	struct file *stall_file;
 	struct shard_state shards[SHARD_NUMBER_MAX + 1];
 };
 
@@ -73,6 +75,7 @@ sharder_state_create(void)
 void
 sharder_state_close(struct sharder_state *state)
 {
+	file_close(state->stall_file);
 	for (unsigned i = 0; i <= SHARD_NUMBER_MAX; i++) {
 		buffer_deinit(&state->shards[i].row.bytes);
 		buffer_deinit(&state->shards[i].proposal.bytes);
@@ -212,6 +215,18 @@ sharder_state_trim(struct sharder_state *state)
 	message_queue_trim(&state->queue, limit);
 	state->trim_limit = state->queue.end;
 	unlock_state(state);
+}
+
+void
+sharder_state_set_stall_file(struct sharder_state *state, struct file *file)
+{
+	state->stall_file = file;
+}
+
+struct file *
+sharder_state_stall_file(const struct sharder_state *state)
+{
+	return state->stall_file;
 }
 
 bool

@@ -16,6 +16,7 @@
 /* The interval at which rows are refreshed. */
 #define SHARDER_POLL_MS 500u
 
+struct file;
 struct sharder_state;
 
 /* Zeroed: no row. */
@@ -90,6 +91,12 @@ bool sharder_state_take_proposal(
 void sharder_state_trim(struct sharder_state *state);
 
 /* -- For the move runner. -- */
+
+/* Takes the file of move_stall.h, or NULL, before any thread has started. */
+void
+sharder_state_set_stall_file(struct sharder_state *state, struct file *file);
+
+struct file *sharder_state_stall_file(const struct sharder_state *state);
 
 /* Returns true if this node leads a joined shard, and is not stopping. */
 bool sharder_state_leads(struct sharder_state *state);

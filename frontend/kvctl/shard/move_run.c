@@ -8,6 +8,7 @@
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/shard/move_meter.h"
+#include "frontend/kvctl/shard/move_stalls.h"
 #include "frontend/kvctl/shard/shard_removal.h"
 #include "frontend/kvctl/shard/shard_writes.h"
 
@@ -15,7 +16,9 @@
 /* The number of times that EXPORT is sent while its outcome is not known. */
 #define ATTEMPTS_MAX 10
 #define MAPS_TIMEOUT_MS 10000
-#define ROW_POLL_MS 1000u
+#define CAUSE_POLL_MS 1000u
+/* A cause that persists is repeated this often. */
+#define WARNING_INTERVAL_MS 60000u
 
 struct run {
 	const struct kvctl *kvctl;
@@ -24,7 +27,8 @@ struct run {
 	struct shard_link *source;
 	struct shard_link *target;
 	bool was_moved; /* by another command, before this one could start */
-	uint64_t next_row_poll_ms;
+	uint64_t next_cause_poll_ms;
+	uint64_t next_warning_ms[2]; /* about the source and the target */
 	enum shard_problem problem; /* of the target's row at the source */
 };
 
@@ -52,6 +56,62 @@ read_statuses(const struct run *run)
 		}
 	}
 	return EXIT_DONE;
+}
+
+/* kvctl may reach both shards while they cannot reach each other. */
+static void
+warn_of_separation(struct run *run)
+{
+	const struct shard_info *row =
+	    shard_map_find(&run->source->report.map, run->move->target);
+
+	if (row == NULL || row->problem == run->problem)
+		return;
+	run->problem = row->problem;
+	if (row->problem != SHARD_REACHED)
+		(void)kvctl_say(EXIT_DONE,
+		    "warning: the move waits until shard %u reaches shard %u: "
+		    "%s",
+		    run->move->source, run->move->target, row->problem_text);
+}
+
+/* Fails if waiting is futile, because the node must be stopped for a repair. */
+static enum exit_code
+warn_of_stall(
+    const struct run *run, const struct shard_link *link, uint64_t *next_ms)
+{
+	const struct move_stall stall = move_stalls_read(run->kvctl, link);
+
+	if (!move_stall_is_set(&stall)) {
+		*next_ms = 0;
+	} else if (stall.needs_repair) {
+		return kvctl_say(EXIT_OUTCOME_UNKNOWN, MOVE_STALL_FORMAT,
+		    link->number, stall.cause);
+	} else if (moment_ms() >= *next_ms) {
+		*next_ms = moment_ms() + WARNING_INTERVAL_MS;
+		(void)kvctl_say(EXIT_DONE, "warning: " MOVE_STALL_FORMAT,
+		    link->number, stall.cause);
+	}
+	return EXIT_DONE;
+}
+
+/* Says why the move does not advance, if either shard knows a cause. */
+static enum exit_code
+explain_wait(struct run *run)
+{
+	struct shard_link *links[] = {run->source, run->target};
+	enum exit_code code = EXIT_DONE;
+	struct error ignored;
+
+	if (moment_ms() < run->next_cause_poll_ms)
+		return EXIT_DONE;
+	for (size_t i = 0; code == EXIT_DONE && i < 2; i++)
+		if (shard_link_refresh(links[i], &ignored) == STATUS_OK)
+			code = warn_of_stall(
+			    run, links[i], &run->next_warning_ms[i]);
+	warn_of_separation(run);
+	run->next_cause_poll_ms = moment_ms() + CAUSE_POLL_MS;
+	return code;
 }
 
 static bool
@@ -155,6 +215,9 @@ start_move(struct run *run)
 					? run->move->target
 					: run->move->source);
 			has_waited = true;
+			code = explain_wait(run);
+			if (code != EXIT_DONE)
+				return code;
 			usleep(POLL_US);
 			continue;
 		}
@@ -192,28 +255,6 @@ check_new_owner(const struct run *run)
 	    slot, run->move->target);
 }
 
-/* kvctl may reach both shards while they cannot reach each other. */
-static void
-warn_of_separation(struct run *run)
-{
-	const struct shard_info *row;
-	struct error ignored;
-
-	if (moment_ms() < run->next_row_poll_ms ||
-	    shard_link_refresh(run->source, &ignored) != STATUS_OK)
-		return;
-	run->next_row_poll_ms = moment_ms() + ROW_POLL_MS;
-	row = shard_map_find(&run->source->report.map, run->move->target);
-	if (row == NULL || row->problem == run->problem)
-		return;
-	run->problem = row->problem;
-	if (row->problem != SHARD_REACHED)
-		(void)kvctl_say(EXIT_DONE,
-		    "warning: the move waits until shard %u reaches shard %u: "
-		    "%s",
-		    run->move->source, run->move->target, row->problem_text);
-}
-
 static enum exit_code
 watch_move(struct run *run, const struct move_id *id)
 {
@@ -235,7 +276,9 @@ watch_move(struct run *run, const struct move_id *id)
 			    run->move->source);
 		if (is_free(source))
 			return check_new_owner(run);
-		warn_of_separation(run);
+		code = explain_wait(run);
+		if (code != EXIT_DONE)
+			return code;
 		move_meter_show(&run->meter, run->move, &progress, moment_ms());
 		usleep(POLL_US);
 	}
@@ -310,7 +353,7 @@ move_run_plan(const struct kvctl *kvctl, struct deployment *deployment,
 		run.move = &plan->moves[i];
 		run.was_moved = false;
 		run.problem = SHARD_REACHED;
-		run.next_row_poll_ms = 0;
+		run.next_cause_poll_ms = 0;
 		run.source = deployment_find(deployment, run.move->source);
 		run.target = deployment_find(deployment, run.move->target);
 		code = run_move(&run, &open_ids[run.move->source]);

@@ -9,6 +9,7 @@
 #include "frontend/kvctl/cli/field.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/shard/move_report.h"
+#include "frontend/kvctl/shard/move_stalls.h"
 #include "frontend/kvctl/shard/shard_problems.h"
 #include "frontend/kvctl/shard/shard_sync.h"
 #include "frontend/kvctl/shard/slot_text.h"
@@ -231,6 +232,7 @@ report_status(const struct kvctl *kvctl, const struct deployment *deployment)
 	shard_problems_of_maps(deployment, problems);
 	shard_problems_of_unowned_slots(deployment, problems);
 	shard_problems_of_nodes(deployment, problems);
+	move_stalls_add_problems(kvctl, deployment, problems);
 	if (!shard_problems_of_settings(deployment, problems))
 		json_array_append_new(json_object_get(report, "notes"),
 		    json_string("users, limits and functions were not "
