@@ -166,6 +166,20 @@ reset_entries_read(struct node_command *out)
 }
 
 /*
+ * Redis up to 7.0 accepts an XSETID below the id of a deleted entry. The node
+ * does so if MAXDELETEDID 0-0, which changes nothing, is the first option.
+ */
+static void
+ignore_deleted_id(struct node_command *out)
+{
+	memmove(out->words + 5, out->words + 3,
+	    (out->count - 3) * sizeof(out->words[0]));
+	out->words[3] = slice_of_string("MAXDELETEDID");
+	out->words[4] = slice_of_string("0-0");
+	out->count += 2;
+}
+
+/*
  * ARGV: XNACK key group mode IDS count id... [RETRYCOUNT n] [FORCE]. As in a
  * snapshot (dump_groups.h), the entries go to the consumer with the empty name.
  */
@@ -265,6 +279,8 @@ node_command_make(struct node_command *out, const struct import_scope *scope,
 		out->count = reduce_options(out->words, out->count);
 	if (slice_is_word(name, "SET") && out->count > 3)
 		drop_comparison(out);
+	if (slice_is_word(name, "XSETID") && out->count >= 3)
+		ignore_deleted_id(out);
 	if (slice_is_word(name, "XNACK"))
 		make_script(out, xnack_script);
 	/*

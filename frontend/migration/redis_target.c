@@ -13,6 +13,7 @@
 #include "frontend/migration/redis_connect.h"
 #include "frontend/migration/redis_server.h"
 #include "frontend/migration/value_digest.h"
+#include "frontend/redis/protocol/resp_stream_id.h"
 #include "frontend/protocol/frame_request.h"
 #include "frontend/redis/protocol/resp_dump.h"
 #include "frontend/redis/protocol/type_rdb.h"
@@ -149,13 +150,27 @@ redis_target_delete(struct redis_target *target, struct slice key)
 	redis_client_send_on(redis_target_queue(target), key, "UNLINK @");
 }
 
+/* XSETID refuses a deleted id above the last one, which Redis 7.0 can leave. */
+static struct slice
+limit_deleted_id(struct slice deleted, struct slice last)
+{
+	struct stream_id ids[2];
+
+	return resp_parse_stream_id(deleted, 0, &ids[0]) &&
+		resp_parse_stream_id(last, 0, &ids[1]) &&
+		stream_id_compare(ids[0], ids[1]) > 0
+	    ? last
+	    : deleted;
+}
+
 void
 redis_target_set_stream(struct redis_target *target, struct slice key,
     const struct redis_reply *xinfo)
 {
-	const struct slice words[] = {key,
-	    redis_reply_find(xinfo, "last-generated-id")->text,
-	    redis_reply_find(xinfo, "max-deleted-entry-id")->text};
+	struct slice last = redis_reply_find(xinfo, "last-generated-id")->text;
+	const struct slice words[] = {key, last,
+	    limit_deleted_id(
+		redis_reply_find(xinfo, "max-deleted-entry-id")->text, last)};
 
 	if (target->rdb_version < RDB_VERSION_7_0)
 		redis_client_send_with(

@@ -301,6 +301,19 @@ take_state(struct resp_call *call, struct stream_id last, int64_t *added,
 }
 
 /*
+ * Returns true if the first option is MAXDELETEDID 0-0. An import adds it to an
+ * XSETID that its source has accepted, as Redis 7.0 does below a deleted id.
+ * Earlier releases ignore this option, whereas they would refuse a new one.
+ */
+static bool
+ignores_deleted_id(const struct resp_call *call)
+{
+	return call->count > 4 &&
+	    resp_is_word(call->arguments[3], "maxdeletedid") &&
+	    resp_is_word(call->arguments[4], "0-0");
+}
+
+/*
  * Refuses an id below a deleted one, which XADD would then assign again. The
  * log's operation lacks this rule, so XSETID is an optimistic transaction.
  */
@@ -322,6 +335,7 @@ check_deleted_id(struct resp_call *call, struct stream_id last)
 	if (stream_state_find(&stream.tree, &state, &err) != STATUS_OK)
 		return resp_ordered_fail(call, 1, &err);
 	return stream_id_compare(last, state.deleted) >= 0 ||
+	    ignores_deleted_id(call) ||
 	    resp_reject(call,
 		"ERR The ID specified in XSETID is smaller than current "
 		"max_deleted_entry_id");
