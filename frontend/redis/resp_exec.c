@@ -1,5 +1,7 @@
 #include "frontend/redis/resp_exec.h"
 
+#include <string.h>
+
 #include "common/base/arithmetic.h"
 #include "common/command/limits.h"
 #include "common/ipc/script_message.h"
@@ -26,6 +28,13 @@
  * which commits only the net change of its busiest keys.
  */
 #define REWRITTEN_BYTES_BATCHED_MAX (BATCH_EXPANSION_BYTES_MAX / 4 * 3)
+
+/*
+ * The estimate can be several times too low, as for new collections. So from
+ * this size on the client's next request waits for the result, which keeps a
+ * second attempt in a script worker possible.
+ */
+#define PIPELINED_BYTES_MAX (BATCH_EXPANSION_BYTES_MAX / 8)
 
 _Static_assert(SMALL_EDITS_REWRITTEN_BYTES_MAX <= REWRITTEN_BYTES_BATCHED_MAX,
     "a small transaction needs no estimate");
@@ -90,14 +99,14 @@ has_keys_in_memory(struct resp *resp)
 
 /* The transaction is under way, and now belongs to its pending reply. */
 static void
-hand_over(struct resp *resp, struct request *request)
+hand_over(struct resp *resp, struct request *request, bool pauses)
 {
 	struct resp_transaction *transaction = resp->client.transaction;
 
 	resp->call.pending->transaction = transaction;
 	resp->is_sent = true;
 	request->is_last = request->is_pause =
-	    resp_transaction_has_local_commands(transaction);
+	    pauses || resp_transaction_has_local_commands(transaction);
 }
 
 static enum answer
@@ -192,8 +201,32 @@ resp_exec_in_worker(struct resp *resp, struct request *request)
 		    client->watches, &multi.argument_count);
 	answer = script_client_submit_multi(resp, &multi, system_writes);
 	if (answer == ANSWER_SUBMITTED)
-		hand_over(resp, request);
+		hand_over(resp, request, false);
 	return answer;
+}
+
+bool
+resp_exec_resubmit(struct session *session, struct pending_write *write)
+{
+	struct resp *resp = session->protocol_state;
+	const struct batch_builder *system_writes;
+	struct script_request multi;
+	struct resp_pending pending;
+
+	memcpy(&pending, write->note, sizeof(pending));
+	if (pending.transaction == NULL || !resp->tcp->server.has_scripts)
+		return false;
+	system_writes =
+	    resp_transaction_request(pending.transaction, &resp->call, &multi);
+	/* Only the next WATCH replaces the keys, and it has not run. */
+	if (resp_transaction_was_watched(pending.transaction))
+		multi.arguments = resp_watches_encoded(
+		    resp->client.watches, &multi.argument_count);
+	if (!script_client_resubmit_multi(resp, &multi, system_writes))
+		return false;
+	pending.form = PENDING_SCRIPT;
+	memcpy(write->note, &pending, sizeof(pending));
+	return true;
 }
 
 /* The write route */
@@ -225,12 +258,9 @@ needs_estimate(const struct front *front, const struct batch_builder *batch)
 	    !batch_builder_is_bounded(batch);
 }
 
-/*
- * Returns true if the encoded transaction is cheaper in a script worker or, if
- * `must_fit`, may be too large for a batch.
- */
-static bool
-prefers_worker(struct resp *resp, struct request *request, bool must_fit)
+/* Returns zeroes for a small transaction, and if a lookup fails. */
+static struct tcp_copies
+estimate(struct resp *resp, const struct request *request)
 {
 	struct tcp_copies copies = {0};
 	struct error ignored;
@@ -239,22 +269,32 @@ prefers_worker(struct resp *resp, struct request *request, bool must_fit)
 	    small_edits_match(
 		batch_builder_since(request->batch, &request->begun),
 		&resp->tcp->store))
-		return false;
+		return copies;
 	/*
 	 * The session waits for values on the disk, and then retries EXEC. The
 	 * store reports any other failure.
 	 */
 	if (tcp_estimate(resp->tcp, request, &copies, &ignored) != STATUS_OK) {
 		resp->tcp->reader.failure = STATUS_OK;
-		return false;
+		return (struct tcp_copies){0};
 	}
-	request->old_bytes = u64_min(copies.returned, REPLY_BYTES_MAX);
+	return copies;
+}
+
+/*
+ * Returns true if the encoded transaction is cheaper in a script worker or, if
+ * `must_fit`, may be too large for a batch.
+ */
+static bool
+prefers_worker(
+    const struct resp *resp, const struct tcp_copies *copies, bool must_fit)
+{
 	if (must_fit)
-		return copies.returned > REWRITTEN_BYTES_BATCHED_MAX ||
-		    copies.rewritten > REWRITTEN_BYTES_BATCHED_MAX;
+		return copies->returned > REWRITTEN_BYTES_BATCHED_MAX ||
+		    copies->rewritten > REWRITTEN_BYTES_BATCHED_MAX;
 	return resp->tcp->server.has_scripts &&
-	    (copies.reads_chunks ||
-		copies.rewritten > REWRITTEN_BYTES_BATCHED_MAX);
+	    (copies->reads_chunks ||
+		copies->rewritten > REWRITTEN_BYTES_BATCHED_MAX);
 }
 
 /* Takes the encoded transaction out of the batch, for a script worker. */
@@ -277,6 +317,7 @@ send_batch(struct resp *resp, struct request *request)
 	struct front *front = resp->tcp->front;
 	bool can_join = write_status_has_apply_v2(
 	    front->write_status, loop_now_ms(front->loop));
+	struct tcp_copies copies;
 	struct error err;
 	bool must_fit;
 
@@ -310,11 +351,15 @@ send_batch(struct resp *resp, struct request *request)
 	}
 	if (resp_transaction_route(client->transaction, false) != ROUTE_WRITE ||
 	    !(can_join ? batch_builder_join(batch, &request->begun)
-		       : must_fit || is_whole_unjoined(front, batch)) ||
-	    prefers_worker(resp, request, must_fit))
+		       : must_fit || is_whole_unjoined(front, batch)))
 		return offload(resp, request);
+	copies = estimate(resp, request);
+	if (prefers_worker(resp, &copies, must_fit))
+		return offload(resp, request);
+	request->old_bytes = u64_min(copies.returned, REPLY_BYTES_MAX);
 	*resp->call.pending = (struct resp_pending){0};
-	hand_over(resp, request);
+	hand_over(resp, request,
+	    u64_max(copies.returned, copies.rewritten) > PIPELINED_BYTES_MAX);
 	return ANSWER_QUEUED;
 }
 

@@ -35,6 +35,12 @@ enum answer resp_exec_read(struct resp *resp, struct request *request);
 enum answer resp_exec_write(struct resp *resp, struct request *request);
 enum answer resp_exec_in_worker(struct resp *resp, struct request *request);
 
+/*
+ * The protocol's resubmit(): passes a transaction that the store has refused as
+ * too large on to a worker. Returns false for any other write.
+ */
+bool resp_exec_resubmit(struct session *session, struct pending_write *write);
+
 /* Call when EXEC will not be retried. The client may start the next MULTI. */
 void resp_exec_end(struct resp *resp);
 

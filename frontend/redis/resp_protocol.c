@@ -774,15 +774,15 @@ resp_on_room(struct session *session)
 	    trackers_targets(resp->tcp->trackers), resp);
 }
 
-#define REDIS_PROTOCOL(open_it, parse_it, answer_it, reply_it)             \
-	{                                                                  \
-		.metric = METRIC_PROTOCOL_RESP, .logs_in_once = true,      \
-		.open = open_it, .close = resp_close, .parse = parse_it,   \
-		.answer = answer_it, .fail = resp_fail, .reply = reply_it, \
-		.refuse = resp_refuse_client, .ask_ahead = resp_ask_ahead, \
-		.describe = resp_describe, .on_room = resp_on_room,        \
-		.describe_call = resp_describe_call,                       \
-		.on_gone = waiters_on_gone,                                \
+#define REDIS_PROTOCOL(open_it, parse_it, answer_it, reply_it)              \
+	{                                                                   \
+		.metric = METRIC_PROTOCOL_RESP, .logs_in_once = true,       \
+		.open = open_it, .close = resp_close, .parse = parse_it,    \
+		.answer = answer_it, .fail = resp_fail, .reply = reply_it,  \
+		.refuse = resp_refuse_client, .ask_ahead = resp_ask_ahead,  \
+		.describe = resp_describe, .on_room = resp_on_room,         \
+		.describe_call = resp_describe_call,                        \
+		.on_gone = waiters_on_gone, .resubmit = resp_exec_resubmit, \
 	}
 
 const struct session_protocol redis_protocol =

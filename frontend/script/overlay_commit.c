@@ -24,6 +24,15 @@
  */
 #define REPLAY_BYTES_MAX ((uint64_t)BATCH_EXPANSION_BYTES_MAX / 4 * 3)
 
+/*
+ * If the store would charge a commit more, even the keys that one command has
+ * written are merged, because their rebuilds can be staged.
+ */
+#define CHARGED_BYTES_MAX (BATCH_EXPANSION_BYTES_MAX - (512u << 10))
+
+/* About the most that the store charges for the rebuilds that are not staged. */
+#define UNSTAGED_BYTES_MAX (8u << 20)
+
 /* A larger replay is merged unless the commands themselves are wanted. */
 #define QUICK_REPLAY_BYTES_MAX (16u << 20)
 #define QUICK_REPLAY_ENTRIES_MAX 4096u
@@ -44,7 +53,8 @@ struct merge_rule {
 };
 
 static const struct merge_rule busy_keys = {64u << 10, 16, true};
-static const struct merge_rule all_keys = {0, 2, false};
+static const struct merge_rule repeated_keys = {0, 2, false};
+static const struct merge_rule all_keys = {0, 1, false};
 
 struct commit {
 	struct overlay *overlay;
@@ -53,6 +63,7 @@ struct commit {
 	uint32_t dirty_count; /* of keys and parts */
 	uint64_t replay_bytes; /* of the keys that are not merged */
 	uint64_t rebuild_bytes; /* of those that are */
+	uint64_t rewritten_bytes; /* by all keys, except for their rebuilds */
 	bool has_changes;
 	bool has_large;
 	bool has_merged_keys;
@@ -77,6 +88,7 @@ summarize(struct commit *commit)
 			continue;
 		commit->dirty_count++;
 		commit->replay_bytes += key->replay_bytes;
+		commit->rewritten_bytes += key->rewritten_bytes;
 		commit->has_changes |= overlay_key_is_changed(key);
 		commit->has_large |= key->is_large;
 	}
@@ -173,6 +185,7 @@ rebuild_room(const struct commit *commit)
 /* The costs of keys that are merged together or not at all. */
 struct candidate {
 	uint64_t replay_bytes;
+	uint64_t rewritten_bytes; /* by the replay */
 	uint64_t net_bytes;
 	uint64_t rebuild_bytes;
 	uint64_t chunked_bytes; /* of chunked strings */
@@ -189,6 +202,7 @@ add_to_candidate(const struct commit *commit, const struct overlay_key *key,
 	    commit->overlay, key, rebuild_room(commit), &change, err);
 
 	candidate->replay_bytes += key->replay_bytes;
+	candidate->rewritten_bytes += key->rewritten_bytes;
 	candidate->net_bytes += change.cost_bytes;
 	if (change.form == NET_REBUILD)
 		candidate->rebuild_bytes += change.cost_bytes;
@@ -218,6 +232,9 @@ accept_candidate(struct commit *commit, const struct merge_rule *rule,
 		return false;
 	commit->replay_bytes -= candidate->replay_bytes;
 	commit->rebuild_bytes += candidate->rebuild_bytes;
+	commit->rewritten_bytes -= candidate->rewritten_bytes;
+	commit->rewritten_bytes +=
+	    candidate->net_bytes - candidate->rebuild_bytes;
 	commit->has_merged_keys = true;
 	return true;
 }
@@ -255,6 +272,15 @@ merge_keys(
 	return STATUS_OK;
 }
 
+/* Estimates what counts towards the store's BATCH_EXPANSION_BYTES_MAX. */
+static uint64_t
+charged_bytes(const struct commit *commit)
+{
+	/* A new sorted set costs up to four times its size. */
+	return commit->rewritten_bytes +
+	    u64_min(4 * commit->rebuild_bytes, UNSTAGED_BYTES_MAX);
+}
+
 /* Returns true if the store would surely refuse the commands that are left. */
 static bool
 rewrites_too_much(const struct commit *commit)
@@ -280,6 +306,9 @@ choose_merged_keys(struct commit *commit, struct error *err)
 	    merge_keys(commit, &busy_keys, err) != STATUS_OK)
 		return err->code;
 	if (commit->replay_bytes > REPLAY_BYTES_MAX &&
+	    merge_keys(commit, &repeated_keys, err) != STATUS_OK)
+		return err->code;
+	if (charged_bytes(commit) > CHARGED_BYTES_MAX &&
 	    merge_keys(commit, &all_keys, err) != STATUS_OK)
 		return err->code;
 	if (rewrites_too_much(commit))

@@ -51,8 +51,9 @@ struct overlay_key {
 	uint32_t next; /* in its hash bucket */
 	uint32_t next_in_set; /* set by overlay_end() */
 	uint32_t script; /* one that has used the key, or NO_INDEX */
-	/* Of the logged groups that write the key, both saturating: */
+	/* Of the logged groups that write the key, all saturating: */
 	uint32_t replay_bytes; /* their cost */
+	uint32_t rewritten_bytes; /* the part of it that the store limits */
 	uint8_t group_count;
 	uint8_t type; /* enum value_type */
 	uint16_t database;

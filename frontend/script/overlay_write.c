@@ -281,9 +281,9 @@ update_keys(const struct group *group, const struct group_traits *traits)
 {
 	bool is_staged =
 	    traits->replaces && group->commands.size >= STAGED_BYTES_MIN;
+	size_t rewritten = is_staged ? 0 : group->expansion_bytes;
 	size_t cost = group->commands.size +
-	    (size_t)group->command_count * COMMAND_COST_BYTES +
-	    (is_staged ? 0 : group->expansion_bytes);
+	    (size_t)group->command_count * COMMAND_COST_BYTES + rewritten;
 
 	for (uint32_t i = 0; i < group->key_count; i++) {
 		const struct group_key used = group->overlay->group_keys[i];
@@ -302,6 +302,10 @@ update_keys(const struct group *group, const struct group_traits *traits)
 		if (__builtin_add_overflow(key->replay_bytes,
 			cost / group->written_count, &key->replay_bytes))
 			key->replay_bytes = UINT32_MAX;
+		if (__builtin_add_overflow(key->rewritten_bytes,
+			rewritten / group->written_count,
+			&key->rewritten_bytes))
+			key->rewritten_bytes = UINT32_MAX;
 	}
 }
 

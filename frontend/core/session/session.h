@@ -115,6 +115,13 @@ struct session_protocol {
 	    const struct pending_write *write,
 	    const struct write_result *result, struct buffer *out);
 
+	/*
+	 * The store has refused a batched write as too large, and no later
+	 * request has run. Returns true, with a new note, if the protocol has
+	 * submitted it elsewhere and will fill its slot. May be NULL.
+	 */
+	bool (*resubmit)(struct session *session, struct pending_write *write);
+
 	/* Writes why, whatever is asked, to one who is not let in. */
 	void (*refuse)(struct session *session, enum status status,
 	    const char *why, struct buffer *out);

@@ -7,6 +7,7 @@
 #include "common/net/stream_hold.h"
 #include "frontend/core/session/chunk_upgrade.h"
 #include "frontend/core/session/commits.h"
+#include "frontend/core/session/failed_write.h"
 #include "frontend/core/session/session_limits.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_private.h"
@@ -704,16 +705,18 @@ fill_oldest_slot(struct session *session, const struct write_result *result,
     bool is_submitted)
 {
 	struct front *front = session->front;
-	struct pending_write write = pending_writes_pop(&session->writes);
-	struct buffer *out = LIKELY(session->stream != NULL)
-	    ? stream_output(session->stream)
-	    : output_of(session);
+	struct pending_write write;
+	struct buffer *out;
 
+	if (UNLIKELY(result->outcome != WRITE_EVALUATED ||
+		result->worst > GROUP_CONDITION_FAILED) &&
+	    failed_write_handle(session, result))
+		return;
+	write = pending_writes_pop(&session->writes);
+	out = LIKELY(session->stream != NULL) ? stream_output(session->stream)
+					      : output_of(session);
 	CHECK(write.is_submitted == is_submitted);
 	session->protocol->reply(session, &write, result, out);
-	session->lost_write |= result->outcome != WRITE_EVALUATED ||
-	    result->worst == GROUP_NO_PLACE ||
-	    result->worst == GROUP_REPLY_FULL;
 	tally_result(&front->tally, session->protocol->metric, &write, result);
 	if (UNLIKELY(write.reads > 0 || write.is_traced)) {
 		/* A trace may send, and the GETs must be counted by then. */

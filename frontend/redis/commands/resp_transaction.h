@@ -115,6 +115,9 @@ enum status resp_transaction_encode(struct resp_transaction *transaction,
     const struct resp_call *call, const struct resp_watches *watches,
     struct error *err) MUST_CHECK;
 
+/* Returns true if the transaction was encoded with watched keys. */
+bool resp_transaction_was_watched(const struct resp_transaction *transaction);
+
 /*
  * Fails with the cause if a command has hit a limit in the store, which has
  * then applied nothing of the transaction. The arguments are as below.

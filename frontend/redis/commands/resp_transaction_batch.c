@@ -203,6 +203,12 @@ resp_transaction_encode(struct resp_transaction *transaction,
 	return status;
 }
 
+bool
+resp_transaction_was_watched(const struct resp_transaction *transaction)
+{
+	return transaction->has_watch_group;
+}
+
 /* Reads a key's value from a group. Returns false if the group lacks it. */
 static bool
 read_group_result(const struct resp_call *call, struct step_result *result,

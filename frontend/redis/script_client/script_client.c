@@ -257,6 +257,21 @@ add_user(struct session *session, struct script_request *request,
 	return STATUS_OK;
 }
 
+/* Returns NULL if the caller's ACL cannot be read. */
+static struct script_call *
+call_create(struct resp *resp, struct script_request *request,
+    const struct slice *arguments, struct error *err)
+{
+	struct script_call *call = NULL;
+	struct buffer user = {0};
+
+	if (add_user(resp->session, request, &user, err) == STATUS_OK)
+		call = script_call_new(
+		    &resp->tcp->scripts->pool, resp, request, arguments);
+	buffer_deinit(&user);
+	return call;
+}
+
 static void
 enqueue(struct script_client *client, struct script_call *call)
 {
@@ -289,7 +304,6 @@ submit_call(struct resp *resp, struct script_request *request,
 	const struct resp_scripts *scripts = &resp->scripts;
 	uint32_t due = scripts->taken - scripts->answered;
 	struct script_call *call;
-	struct buffer user = {0};
 	struct error err;
 
 	if (!resp->tcp->server.has_scripts) {
@@ -303,13 +317,11 @@ submit_call(struct resp *resp, struct script_request *request,
 	    (due > 0 && scripts->last == NULL) || !has_keys(resp) ||
 	    !session_claim_copy(resp->session))
 		return ANSWER_WAITS;
-	if (add_user(resp->session, request, &user, &err) != STATUS_OK) {
-		buffer_deinit(&user);
+	call = call_create(resp, request, arguments, &err);
+	if (call == NULL) {
 		resp_read_fail(&err, resp->call.out);
 		return ANSWER_REPLIED;
 	}
-	call = script_call_new(
-	    &resp->tcp->scripts->pool, resp, request, arguments);
 	call->system_writes = system_writes;
 	call->consistency = script_gate_consistency(
 	    resp, request->only_loads || write_intent_exists(&resp->call));
@@ -319,7 +331,6 @@ submit_call(struct resp *resp, struct script_request *request,
 	 */
 	call->runs_alone = request->is_extended || system_writes != NULL;
 	enqueue(resp->tcp->scripts, call);
-	buffer_deinit(&user);
 	*resp->call.pending = (struct resp_pending){.form = PENDING_SCRIPT};
 	return ANSWER_SUBMITTED;
 }
@@ -343,6 +354,25 @@ script_client_submit_multi(struct resp *resp,
 	struct script_request request = *multi;
 
 	return submit_call(resp, &request, NULL, system_writes);
+}
+
+bool
+script_client_resubmit_multi(struct resp *resp,
+    const struct script_request *multi,
+    const struct batch_builder *system_writes)
+{
+	struct script_request request = *multi;
+	struct error ignored;
+	struct script_call *call = call_create(resp, &request, NULL, &ignored);
+
+	if (call == NULL)
+		return false;
+	call->slot = resp->session->writes.oldest_slot;
+	call->system_writes = system_writes;
+	call->consistency = script_gate_consistency(resp, true);
+	call->runs_alone = true;
+	enqueue(resp->tcp->scripts, call);
+	return true;
 }
 
 /* Sending scripts to workers */

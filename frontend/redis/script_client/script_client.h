@@ -58,6 +58,14 @@ enum answer script_client_submit_multi(struct resp *resp,
     const struct script_request *multi,
     const struct batch_builder *system_writes);
 
+/*
+ * Like script_client_submit_multi(), for a MULTI that already has the session's
+ * only slot. Returns false if the user's permissions cannot be read.
+ */
+bool script_client_resubmit_multi(struct resp *resp,
+    const struct script_request *multi,
+    const struct batch_builder *system_writes);
+
 /* A reservation has ended: scripts that were held back by one run again. */
 void script_client_on_keys_free(struct script_client *client);
 

@@ -717,7 +717,7 @@ refuse(struct script_set *set)
 	commits->on_again(commits->context, &set->calls);
 }
 
-/* The scripts took longer than the leader holds other writes back. */
+/* The scripts were too slow for the leader, or their values need staging. */
 static void
 take_back(struct script_set *set)
 {
@@ -750,7 +750,8 @@ on_leaders_result(
 	    (result->outcome == WRITE_EVALUATED &&
 		script_batch_is_untouched(&result->group)))
 		refuse(set);
-	else if (has_lost(result))
+	else if (result->outcome == WRITE_EVALUATED &&
+	    (has_lost(result) || result->group.result == GROUP_TOO_LARGE))
 		take_back(set);
 	else if (result->outcome == WRITE_UNKNOWN ||
 	    result->group.result != GROUP_APPLIED)

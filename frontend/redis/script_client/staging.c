@@ -1,7 +1,10 @@
 #include "frontend/redis/script_client/staging.h"
 
+#include <string.h>
+
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/codec/append.h"
 #include "common/command/batch.h"
 #include "common/command/growth.h"
 #include "common/command/key_space.h"
@@ -16,6 +19,12 @@
 
 /* A smaller value is applied in one step. */
 #define STAGED_BYTES_MIN (256u << 10)
+/*
+ * If the smaller collections of a group have more in total, they are staged too,
+ * unless they are inline. Otherwise they could exceed the store's limit on
+ * rewritten bytes, which counts a new collection two to four times.
+ */
+#define UNSTAGED_BYTES_MAX (2u << 20)
 /* Approximate size of a piece: applying it takes a few milliseconds. */
 #define PIECE_BYTES (64u << 10)
 
@@ -24,6 +33,7 @@ struct staging {
 	struct front *front;
 	struct buffer bytes; /* of `commands` */
 	struct batch commands; /* only their bytes and their count */
+	size_t bytes_min; /* of a value that is staged */
 	bool is_removal; /* they have growth_removal_marker() */
 	/*
 	 * Pieces are cut on demand: cutting all at once would stall the loop.
@@ -35,6 +45,7 @@ struct staging {
 	bool goes_on; /* a piece of it is written */
 	struct buffer rest; /* unwritten elements of the begun commands */
 	struct buffer piece; /* encoded as a mutation */
+	struct buffer pieces; /* of the next group: key, size and mutation */
 	uint64_t random; /* in the keys */
 	void (*on_done)(void *context, const struct write_result *failure);
 	void *context;
@@ -42,11 +53,12 @@ struct staging {
 
 /*
  * A run is a REPLACE and the PUTs after it, which build one value. If `first`
- * begins a run that is large enough to be staged, consumes the rest of the run
- * and returns true.
+ * begins a run of at least `bytes_min`, consumes the rest of the run and returns
+ * true.
  */
 static bool
-take_run(const struct command *first, struct batch_cursor *cursor)
+take_run(
+    const struct command *first, size_t bytes_min, struct batch_cursor *cursor)
 {
 	struct batch_cursor end = *cursor;
 	size_t bytes = first->value.size;
@@ -66,22 +78,44 @@ take_run(const struct command *first, struct batch_cursor *cursor)
 	     slice_equal(command.key, first->key);
 	     end = next)
 		bytes += command.value.size;
-	if (bytes >= STAGED_BYTES_MIN)
+	if (bytes >= bytes_min)
 		*cursor = end;
-	return bytes >= STAGED_BYTES_MIN;
+	return bytes >= bytes_min;
 }
 
 /* Advances `cursor` to the next such run. Returns its end, or NULL. */
 static const uint8_t *
-find_run(struct batch_cursor *cursor, struct command *first)
+find_run(struct batch_cursor *cursor, size_t bytes_min, struct command *first)
 {
 	bool group_end;
 
 	for (struct batch_cursor next = *cursor;
 	     batch_cursor_next(&next, first, &group_end); *cursor = next)
-		if (take_run(first, &next))
+		if (take_run(first, bytes_min, &next))
 			return next.next;
 	return NULL;
+}
+
+/* Returns the size from which the values of these commands are staged. */
+static size_t
+staged_bytes_min(const struct batch *commands)
+{
+	struct batch_cursor cursor = batch_cursor_at_start(commands);
+	size_t unstaged_bytes = 0;
+	struct command first;
+	const uint8_t *end;
+
+	if (commands->commands.size <= UNSTAGED_BYTES_MAX)
+		return STAGED_BYTES_MIN;
+	while ((end = find_run(&cursor, SMALL_BYTES_MAX, &first)) != NULL) {
+		size_t bytes = (size_t)(end - first.value.data);
+
+		if (bytes < STAGED_BYTES_MIN)
+			unstaged_bytes += bytes;
+		cursor.next = end;
+	}
+	return unstaged_bytes > UNSTAGED_BYTES_MAX ? SMALL_BYTES_MAX
+						   : STAGED_BYTES_MIN;
 }
 
 bool
@@ -91,7 +125,7 @@ staging_helps(const struct batch *commands)
 	struct command first;
 
 	return commands->commands.size >= STAGED_BYTES_MIN &&
-	    find_run(&cursor, &first) != NULL;
+	    find_run(&cursor, staged_bytes_min(commands), &first) != NULL;
 }
 
 /* The key under which the value of the run that begins so is staged. */
@@ -108,7 +142,8 @@ begin_run(struct staging *staging)
 {
 	struct command first;
 
-	staging->run_end = find_run(&staging->cursor, &first);
+	staging->run_end =
+	    find_run(&staging->cursor, staging->bytes_min, &first);
 	if (staging->run_end == NULL)
 		return false;
 	staging->key = key_of(staging, &first);
@@ -124,7 +159,8 @@ take_list(struct staging *staging, struct slice *out)
 	struct command command;
 	bool group_end;
 
-	if (staging->cursor.next >= staging->run_end ||
+	if (staging->run_end == NULL ||
+	    staging->cursor.next >= staging->run_end ||
 	    !batch_cursor_next(&staging->cursor, &command, &group_end))
 		return false;
 	*out = command.value;
@@ -159,7 +195,7 @@ cut_run(struct staging *staging)
 
 /* Builds the next piece. Returns false if there is none. */
 static bool
-cut(struct staging *staging)
+cut_piece(struct staging *staging)
 {
 	buffer_clear(&staging->piece, 2 * (size_t)PIECE_BYTES);
 	do
@@ -168,17 +204,49 @@ cut(struct staging *staging)
 	return buffer_size(&staging->piece) > 0;
 }
 
-static enum status
-send_piece(struct staging *staging, struct error *err)
+/* Builds the next group, which small pieces share. False if there is none. */
+static bool
+cut(struct staging *staging)
 {
-	struct write_client *client = staging->front->write_client;
-	struct command commands[] = {
-	    staged_key_mutation(&staging->key, buffer_slice(&staging->piece)),
-	    growth_removal_marker()};
+	struct buffer *pieces = &staging->pieces;
 
-	if (elements_mutation_op(commands[0].value) == ELEMENTS_REPLACE)
-		commands[0] = staged_key_expiring(commands[0]);
-	return write_submit_group(client, commands, staging->is_removal ? 2 : 1,
+	buffer_clear(pieces, 2 * (size_t)PIECE_BYTES);
+	while (
+	    buffer_size(pieces) < PIECE_BYTES / 4 * 3 && cut_piece(staging)) {
+		buffer_append_slice(pieces, staged_key_slice(&staging->key));
+		sized_append(pieces, buffer_slice(&staging->piece));
+	}
+	return buffer_size(pieces) > 0;
+}
+
+static bool
+add_pieces(struct batch_builder *batch, const void *source)
+{
+	const struct staging *staging = source;
+	const struct command marker = growth_removal_marker();
+	struct slice rest = buffer_slice(&staging->pieces);
+	struct slice mutation;
+	struct slice name;
+
+	while (bytes_take(&rest, STAGED_KEY_BYTES, &name) &&
+	    sized_take(&rest, &mutation)) {
+		struct command command;
+		struct staged_key key;
+
+		memcpy(key.bytes, name.data, name.size);
+		command = staged_key_mutation(&key, mutation);
+		if (elements_mutation_op(mutation) == ELEMENTS_REPLACE)
+			command = staged_key_expiring(command);
+		if (!batch_builder_add(batch, &command))
+			return false;
+	}
+	return !staging->is_removal || batch_builder_add(batch, &marker);
+}
+
+static enum status
+send_pieces(struct staging *staging, struct error *err)
+{
+	return write_submit(staging->front->write_client, add_pieces, staging,
 	    &staging->waiter, err);
 }
 
@@ -218,7 +286,7 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 		staging->on_done(staging->context, &failure);
 	} else if (!cut(staging)) {
 		staging->on_done(staging->context, NULL);
-	} else if (send_piece(staging, &err) != STATUS_OK) {
+	} else if (send_pieces(staging, &err) != STATUS_OK) {
 		failure = script_call_refusal(&err);
 		staging->on_done(staging->context, &failure);
 	}
@@ -240,9 +308,10 @@ staging_start(struct front *front, const struct batch *commands,
 	staging->commands.command_count = commands->command_count;
 	staging->commands.commands = buffer_slice(&staging->bytes);
 	staging->cursor = batch_cursor_at_start(&staging->commands);
+	staging->bytes_min = staged_bytes_min(&staging->commands);
 	staging->is_removal = has_removal_marker(staging->cursor);
 	CHECK(begin_run(staging) && cut(staging));
-	if (send_piece(staging, err) == STATUS_OK)
+	if (send_pieces(staging, err) == STATUS_OK)
 		return staging;
 	staging_close(staging);
 	return NULL;
@@ -254,6 +323,7 @@ staging_close(struct staging *staging)
 	if (staging == NULL)
 		return;
 	buffer_deinit(&staging->piece);
+	buffer_deinit(&staging->pieces);
 	buffer_deinit(&staging->rest);
 	buffer_deinit(&staging->bytes);
 	mem_free(staging);
@@ -298,7 +368,7 @@ bool
 staging_add(const struct staging *staging, const struct command *command,
     struct batch_cursor *rest, struct batch_builder *batch)
 {
-	return staging != NULL && take_run(command, rest)
+	return staging != NULL && take_run(command, staging->bytes_min, rest)
 	    ? add_move(staging, command, batch)
 	    : batch_builder_add_valid(batch, command);
 }

@@ -1,6 +1,7 @@
 /*
  * staging - writes the large values of scripts in pieces, so that other writes
- * do not wait while one is applied as a whole.
+ * do not wait while one is applied as a whole, and so that they do not count
+ * towards the bytes that one batch may rewrite.
  *
  * The pieces go to a key that no client sees. The scripts' group then moves the
  * value to its real key, so their writes take effect atomically and under the

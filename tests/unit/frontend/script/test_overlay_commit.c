@@ -328,7 +328,7 @@ a_rename_beside_a_merged_key_does_not_copy(void)
 	tear_down(&fixture);
 }
 
-/* Each HSET rewrites a bucket of 1 MiB, and no key has commands to merge. */
+/* Each HGETEX counts 2 MiB, and a batch has room to rebuild only 63 keys. */
 static void
 rewriting_too_much_is_refused_before_the_commit(void)
 {
@@ -336,7 +336,7 @@ rewriting_too_much_is_refused_before_the_commit(void)
 	char text[256];
 
 	set_up(&fixture, false);
-	for (unsigned first = 0; first < 70; first += 14) {
+	for (unsigned first = 0; first < 98; first += 14) {
 		snprintf(text, sizeof(text),
 		    "local v = ('x'):rep(1024):rep(1024) "
 		    "for i = 1, 14 do c('hset', %u + i, 'f', v) end",
@@ -344,7 +344,8 @@ rewriting_too_much_is_refused_before_the_commit(void)
 		run_script(&fixture, text);
 		apply_commit(&fixture);
 	}
-	run_script(&fixture, "for i = 1, 70 do c('hset', i, 'g', 1) end");
+	run_script(&fixture,
+	    "for i = 1, 98 do c('hgetex', i, 'ex', 9, 'fields', 1, 'f') end");
 	CU_ASSERT_TRUE(slice_starts_with(fixture.reply,
 	    slice_of_string(
 		"-ERR not applied: the writes rewrite over 64 MiB")));

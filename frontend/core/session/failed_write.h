@@ -1,0 +1,21 @@
+/*
+ * failed_write - what a session does when its oldest write has an error.
+ *
+ * For session_requests.c.
+ */
+#ifndef FRONTEND_CORE_SESSION_FAILED_WRITE_H
+#define FRONTEND_CORE_SESSION_FAILED_WRITE_H
+
+#include <stdbool.h>
+
+struct session;
+struct write_result;
+
+/*
+ * Returns true if the write gets another attempt, and keeps its slot. Otherwise
+ * notes whether the reads that were answered from it are invalid.
+ */
+bool
+failed_write_handle(struct session *session, const struct write_result *result);
+
+#endif
