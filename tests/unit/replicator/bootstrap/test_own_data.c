@@ -9,7 +9,7 @@
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
 
-static const struct store_position place = {7, 2, 1000};
+static const struct store_position place = {7, 2, 1000, false};
 
 static void
 put(const struct scratch *scratch, const char *name, const char *text)
