@@ -264,6 +264,7 @@ enum child_exit
 child_on_exit(struct child *child, int status, uint64_t now_ms)
 {
 	uint64_t ready_ms = ready_for_ms(child, now_ms);
+	int pid = (int)child->pid;
 
 	describe_exit(child, status);
 	if (child->successor != NULL)
@@ -274,17 +275,18 @@ child_on_exit(struct child *child, int status, uint64_t now_ms)
 	child->ready_ms = 0;
 	note(child->successor != NULL ? child->successor : child, now_ms);
 	if (child->state == CHILD_STOPPING) {
-		log_event(LOG_INFO, "worker_stopped", "worker=%s exit=\"%s\"",
-		    child->plan->name, child->last_exit);
+		log_event(LOG_INFO, "worker_stopped",
+		    "worker=%s exit=\"%s\" pid=%d", child->plan->name,
+		    child->last_exit, pid);
 		child_move(child, CHILD_STOPPED);
 		return CHILD_EXIT_WANTED;
 	}
 	wait_after_failure(child, ready_ms, now_ms);
 	log_event(LOG_ERROR, "worker_died",
 	    "worker=%s exit=\"%s\" was_ready=%s failures=%u "
-	    "restart_in_ms=%" PRIu64,
+	    "restart_in_ms=%" PRIu64 " pid=%d",
 	    child->plan->name, child->last_exit, ready_ms > 0 ? "yes" : "no",
-	    child->policy.failures, child->due_ms - now_ms);
+	    child->policy.failures, child->due_ms - now_ms, pid);
 	if (child->successor != NULL)
 		child_move(child, CHILD_STOPPED);
 	return ready_ms == 0 && child->exit_code >= EX__BASE &&

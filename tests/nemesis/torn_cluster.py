@@ -58,6 +58,7 @@ class TornCluster(Cluster):
         node = self.nodes[place]
         log = os.path.join(node.folder, "stderr")
         if os.path.exists(log):
+            node.check_exits()
             os.rename(log, "%s-%d" % (log, len(glob.glob(log + "*"))))
         with self.network.inside(place):
             node.start(wait=False)

@@ -19,6 +19,7 @@ import unittest
 
 from support.nodes.node import (
     BUILD, LIBC, PATIENCE, die_with_parent, pause_polling)
+from support.nodes.worker_exits import check_exits
 from support.preconditions import require_program
 
 CLONE_NEWNET = 0x40000000
@@ -127,6 +128,8 @@ class Container:
         self.output = tempfile.TemporaryFile("w+")
         test.addCleanup(self.output.close)
         self.process = None
+        self.expected_exits = set()
+        test.addCleanup(lambda: check_exits(self.log(), self.expected_exits))
         test.addCleanup(self.kill)
 
     def as_user(self, words):

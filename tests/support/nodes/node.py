@@ -22,6 +22,7 @@ import time
 from unittest import TestCase
 
 from support.nodes.parent_death import LIBC, die_with_parent
+from support.nodes.worker_exits import check_exits
 
 BUILD = os.path.abspath(os.environ.get("KVSTORE_BUILD", "build/release"))
 PROGRAMS = os.path.join(BUILD, "bin")
@@ -53,7 +54,7 @@ PATIENCE = 20 * max(1, SLOWNESS - 1)
 
 # What no log of a healthy node has in it.
 COMPLAINTS = ("AddressSanitizer", "LeakSanitizer", "ThreadSanitizer",
-              "runtime error:", "CHECK failed")
+              "runtime error:", "event=check_failed")
 
 CLONE_NEWNS = 0x20000
 CLONE_NEWUSER = 0x10000000
@@ -164,6 +165,9 @@ class Node:
     `parent` is where that folder lies; `mounts` are folders, under it unless
     their paths are absolute, of so many bytes, which only the node sees
     (through inside() we do too).
+
+    The test fails if a worker exits that it has sent no signal. A test that
+    ends a worker by other means adds the worker's name to `expected_exits`.
     """
 
     programs = PROGRAMS
@@ -188,6 +192,8 @@ class Node:
             config.write(settings)
         self.process = None
         self.test = test
+        self.expected_exits = set()
+        test.addCleanup(self.check_exits)
         test.addCleanup(self.keep_log)
         test.addCleanup(self.finish)
         if self.mounts:
@@ -227,6 +233,7 @@ class Node:
 
     def start(self, *flags, env=None, wait=True):
         """Starts it; call it on the main thread, whose end ends it too."""
+        self.check_exits()
         self.keep_log()
         self.errors = open(os.path.join(self.folder, "stderr"), "w+")
         self.process = subprocess.Popen(
@@ -297,6 +304,12 @@ class Node:
             os.makedirs(folder, exist_ok=True)
             with open(os.path.join(folder, name), "ab") as kept:
                 shutil.copyfileobj(log, kept)
+
+    def check_exits(self):
+        """Checks the log of its last run."""
+        # A test may have removed the log, or dropped its privileges.
+        with contextlib.suppress(OSError):
+            check_exits(self.log(), self.expected_exits)
 
     def ask(self, line):
         with open(self.inside(os.path.join(self.data, "runtime"))) as file:

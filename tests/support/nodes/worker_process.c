@@ -136,7 +136,8 @@ worker_process_kill(struct worker_process *process)
 	if (process->pid == 0)
 		return;
 	CHECK(kill(process->pid, SIGKILL) == 0);
-	(void)end(process);
+	/* Any other status means that it had exited by itself. */
+	CU_ASSERT_EQUAL(end(process), SIGKILL);
 }
 
 void

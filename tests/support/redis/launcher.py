@@ -13,6 +13,7 @@ from support.nodes.connections import connect
 from support.nodes.node import (BUILD, COMPLAINTS, KVCTL, PATIENCE, SERVER,
                                 die_with_parent)
 from support.nodes.ports import free_port
+from support.nodes.worker_exits import check_exits
 from support.redis import redis_server
 
 LAUNCHER = os.path.abspath(os.path.join(BUILD, "packaging/redis/redis-server"))
@@ -30,8 +31,14 @@ class Launcher(unittest.TestCase):
         # run this build. A store's directory prevents that.
         os.mkdir(os.path.join(self.volume, "kvstore"))
         self.address = ("127.0.0.1", free_port())
+        self.addCleanup(self.check_exits)
+
+    def check_exits(self):
+        if os.path.exists(self.folder + "/log"):
+            check_exits(self.log())
 
     def launch(self, *arguments, **variables):
+        self.check_exits()
         with open(self.folder + "/log", "w") as log:
             self.process = subprocess.Popen(
                 [LAUNCHER, *arguments, "--bind", self.address[0], "--port",
