@@ -328,24 +328,21 @@ a_rename_beside_a_merged_key_does_not_copy(void)
 	tear_down(&fixture);
 }
 
-/* Each HGETEX counts 2 MiB, and a batch has room to rebuild only 63 keys. */
+/* Each LSET counts 2 MiB. The list has no delta, and no room for a rebuild. */
 static void
 rewriting_too_much_is_refused_before_the_commit(void)
 {
 	struct fixture fixture;
-	char text[256];
 
 	set_up(&fixture, false);
-	for (unsigned first = 0; first < 98; first += 14) {
-		snprintf(text, sizeof(text),
-		    "local v = ('x'):rep(1024):rep(1024) "
-		    "for i = 1, 14 do c('hset', %u + i, 'f', v) end",
-		    first);
-		run_script(&fixture, text);
+	for (unsigned i = 0; i < 66; i++) {
+		run_script(
+		    &fixture, "c('rpush', 'l', ('x'):rep(1024):rep(1024))");
 		apply_commit(&fixture);
 	}
 	run_script(&fixture,
-	    "for i = 1, 98 do c('hgetex', i, 'ex', 9, 'fields', 1, 'f') end");
+	    "local v = ('y'):rep(1024):rep(1024) "
+	    "for i = 1, 36 do c('lset', 'l', i, v) end");
 	CU_ASSERT_TRUE(slice_starts_with(fixture.reply,
 	    slice_of_string(
 		"-ERR not applied: the writes rewrite over 64 MiB")));
