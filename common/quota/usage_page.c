@@ -13,6 +13,18 @@ usage_page_read_limits(const struct usage_page *page, struct size_limits *out)
 		out->has_own[i] = page->databases[i].quota != SHARED_LIMIT;
 }
 
+struct size_limit
+usage_page_limit_of(const struct usage_page *page, unsigned database)
+{
+	unsigned number = usage_page_quota_of(page, database);
+	struct size_limit limit = {
+	    page->quotas[number].limit_bytes, page->quotas[number].policy};
+
+	return number == SHARED_LIMIT || limit.bytes > 0
+	    ? limit
+	    : (struct size_limit){0};
+}
+
 enum status
 usage_page_map(
     const char *runtime_directory, struct shared_file *out, struct error *err)

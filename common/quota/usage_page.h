@@ -80,6 +80,22 @@ struct usage_page {
 void
 usage_page_read_limits(const struct usage_page *page, struct size_limits *out);
 
+/*
+ * Returns the limit that governs a database: its own, or else `maxmemory`. An
+ * exempt database has the size 0 and the policy noeviction.
+ */
+struct size_limit
+usage_page_limit_of(const struct usage_page *page, unsigned database);
+
+/* Returns the number of that limit. */
+static inline unsigned
+usage_page_quota_of(const struct usage_page *page, unsigned database)
+{
+	/* The page is all zeroes until storaged has filled it. */
+	return database < page->database_count ? page->databases[database].quota
+					       : SHARED_LIMIT;
+}
+
 /* Returns true if the limit with that number applies to the database. */
 static inline bool
 usage_page_is_under(

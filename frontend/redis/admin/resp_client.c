@@ -421,6 +421,7 @@ resp_run_reset(struct resp_call *call)
 		struct resp *resp = resp_of(call);
 
 		resp->is_kept = resp->is_traceless = false;
+		resp->has_set_shared_limit = false;
 		monitor_end(resp);
 		resp_messages_end(resp);
 		tracker_end(resp);

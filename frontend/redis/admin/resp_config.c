@@ -26,7 +26,7 @@
 
 struct parameter {
 	const char *name;
-	/* Writes the value; NULL: it is `text`. */
+	/* Writes the value; NULL: it is `text`, or else part of a limit. */
 	void (*print)(const struct resp_server *server, char *out);
 	const char *text;
 	/* Takes another value, if it may be changed while the server runs. */
@@ -51,8 +51,6 @@ PRINT(save, "%s",
 	? settings_string(front->settings, "rdb_rules")
 	: "")
 PRINT(maxclients, "%u", front->limits.connections_max)
-PRINT(maxmemory, "%" PRIu64,
-    (uint64_t)front->usage.page->quotas[SHARED_LIMIT].limit_bytes)
 PRINT(port, "%u", server->tcp->server.tcp_port)
 PRINT(value_max, "%zu", front->limits.value_bytes_max)
 PRINT(timeout, "%" PRIu64, front->limits.idle_ms / 1000)
@@ -101,16 +99,6 @@ print_dbfilename(const struct resp_server *server, char *out)
 	    settings_has(settings, "rdb_file")
 		? strrchr(settings_string(settings, "rdb_file"), '/') + 1
 		: "");
-}
-
-static void
-print_policy(const struct resp_server *server, char *out)
-{
-	struct slice name = eviction_policy_name(
-	    server->tcp->front->usage.page->quotas[SHARED_LIMIT].policy);
-
-	snprintf(out, PARAMETER_BYTES_MAX, "%.*s", (int)name.size,
-	    (const char *)name.data);
 }
 
 /* A setting that is there only with a UNIX socket. */
@@ -207,8 +195,8 @@ static const struct parameter parameters[] = {
     ALWAYS("lazyfree-lazy-user-del", "no"),
     PLACED("loglevel", print_loglevel, "log.level"),
     PLACED("maxclients", print_maxclients, "limits.connections"),
-    {MAXMEMORY_NAME, print_maxmemory, NULL, NULL, 0, NULL},
-    {MAXMEMORY_POLICY_NAME, print_policy, NULL, NULL, 0, NULL},
+    {MAXMEMORY_NAME, NULL, NULL, NULL, 0, NULL},
+    {MAXMEMORY_POLICY_NAME, NULL, NULL, NULL, 0, NULL},
     {EVENT_CLASSES_KEY, print_event_classes, NULL, NULL, 0, NULL},
     PLACED("port", print_port, "tcp.addr"),
     PLACED("proto-max-bulk-len", print_value_max, "limits.value_size"),
@@ -230,11 +218,61 @@ static const struct parameter parameters[] = {
 #define PARAMETERS (sizeof(parameters) / sizeof(parameters[0]))
 
 static void
+print_limit(const struct parameter *parameter, struct size_limit limit,
+    char out[PARAMETER_BYTES_MAX])
+{
+	struct slice policy = eviction_policy_name(limit.policy);
+
+	if (strcmp(parameter->name, MAXMEMORY_NAME) == 0)
+		snprintf(out, PARAMETER_BYTES_MAX, "%" PRIu64, limit.bytes);
+	else
+		snprintf(out, PARAMETER_BYTES_MAX, "%.*s", (int)policy.size,
+		    (const char *)policy.data);
+}
+
+static bool
+is_limit(const struct parameter *parameter)
+{
+	return parameter->print == NULL && parameter->text == NULL;
+}
+
+static const struct usage_page *
+page_of(const struct resp_call *call)
+{
+	return resp_server_of(call)->tcp->front->usage.page;
+}
+
+static struct size_limit
+shared_limit(const struct resp_call *call)
+{
+	const struct usage_quota *shared = &page_of(call)->quotas[SHARED_LIMIT];
+
+	return (struct size_limit){shared->limit_bytes, shared->policy};
+}
+
+/*
+ * CONFIG SET changes the shared limit, also in a database that has its own. A
+ * client that verifies its change there must read back what it has set.
+ */
+static struct size_limit
+visible_limit(const struct resp_call *call)
+{
+	const struct resp *resp = resp_of(call);
+
+	return resp->has_set_shared_limit &&
+		resp->shared_limit_database == call->database
+	    ? shared_limit(call)
+	    : usage_page_limit_of(page_of(call), call->database);
+}
+
+static void
 print_value(struct resp_call *call, const struct parameter *parameter,
     char out[PARAMETER_BYTES_MAX])
 {
 	if (parameter->print != NULL)
 		parameter->print(resp_server_of(call), out);
+	else if (is_limit(parameter))
+		print_limit(parameter, visible_limit(call), out);
 	else if (call->session->is_cluster &&
 	    strcmp(parameter->name, CLUSTER_ENABLED_NAME) == 0)
 		snprintf(out, PARAMETER_BYTES_MAX, "yes");
@@ -295,12 +333,24 @@ find(struct slice name)
 	return NULL;
 }
 
+static bool
+has_value(struct resp_call *call, const struct parameter *parameter,
+    struct slice value)
+{
+	char now[PARAMETER_BYTES_MAX];
+
+	print_value(call, parameter, now);
+	/* CONFIG SET means the shared limit, which CONFIG GET may not show. */
+	if (is_limit(parameter) && !resp_is_word(value, now))
+		print_limit(parameter, shared_limit(call), now);
+	return resp_is_word(value, now);
+}
+
 /* Why a parameter does not take this value; false if it does. */
 static bool
 refuse(struct resp_call *call, struct slice name, struct slice value)
 {
 	const struct parameter *parameter = find(name);
-	char now[PARAMETER_BYTES_MAX];
 	int64_t number;
 
 	if (parameter == NULL) {
@@ -310,8 +360,7 @@ refuse(struct resp_call *call, struct slice name, struct slice value)
 		    TEXT_SHOWN(name, 128));
 		return true;
 	}
-	print_value(call, parameter, now);
-	if (resp_is_word(value, now))
+	if (has_value(call, parameter, value))
 		return false;
 	if (parameter->set == NULL) {
 		resp_write_error(call->out,
@@ -351,13 +400,28 @@ resp_part_configure(struct resp_server *server, const struct slice *arguments,
 	}
 }
 
+static enum answer
+store_parameters(struct resp_call *call)
+{
+	enum answer answer = resp_config_store(call);
+	struct resp *resp = resp_of(call);
+
+	if (answer == ANSWER_QUEUED && stored_parameters_set_limit(call) &&
+	    usage_page_quota_of(page_of(call), call->database) !=
+		SHARED_LIMIT) {
+		resp->has_set_shared_limit = true;
+		resp->shared_limit_database = call->database;
+	}
+	return answer;
+}
+
 enum answer
 resp_run_config_set(struct resp_call *call)
 {
 	if (call->count % 2 != 0)
 		return resp_refuse(call, RESP_ERROR_SYNTAX);
 	if (stored_parameters_are_set(call))
-		return resp_config_store(call);
+		return store_parameters(call);
 	for (uint32_t i = 2; i + 1 < call->count; i += 2)
 		if (refuse(call, call->arguments[i], call->arguments[i + 1]))
 			return ANSWER_REPLIED;

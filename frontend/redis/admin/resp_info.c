@@ -111,15 +111,16 @@ write_clients(struct telling *telling)
 static void
 write_memory(struct telling *telling)
 {
-	const struct usage_quota *shared =
-	    &resp_of(telling->call)
-		 ->tcp->front->usage.page->quotas[SHARED_LIMIT];
-	struct slice policy = eviction_policy_name(shared->policy);
-	uint64_t limit = shared->limit_bytes;
+	const struct resp_call *call = telling->call;
+	const struct usage_page *page = resp_of(call)->tcp->front->usage.page;
+	struct size_limit limit = usage_page_limit_of(page, call->database);
+	struct slice policy = eviction_policy_name(limit.policy);
 	uint64_t memory = telling->figures->usage[METRIC_USAGE_MEMORY];
 	uint64_t peak = telling->figures->usage[METRIC_USAGE_PEAK];
 	/* Health checks compare this figure with maxmemory. */
-	uint64_t used = limit > 0 ? shared->bytes : memory;
+	uint64_t used = limit.bytes > 0
+	    ? page->quotas[usage_page_quota_of(page, call->database)].bytes
+	    : memory;
 	uint64_t resident = telling->figures->usage[METRIC_USAGE_RESIDENT];
 
 	size_lines(telling, "used_memory", used);
@@ -129,7 +130,7 @@ write_memory(struct telling *telling)
 	    (uint64_t)sysconf(_SC_PHYS_PAGES) *
 		(uint64_t)sysconf(_SC_PAGESIZE));
 	fixed(telling, "used_memory_lua:0\r\n");
-	size_lines(telling, "maxmemory", limit);
+	size_lines(telling, "maxmemory", limit.bytes);
 	buffer_printf(&telling->text,
 	    "maxmemory_policy:%.*s\r\nmem_fragmentation_ratio:%.2f\r\n",
 	    (int)policy.size, (const char *)policy.data,
