@@ -268,14 +268,28 @@ complete(
 	    &call->task->whole, err);
 }
 
+/* Returns the key if the request counts as a use of it, or else nothing. */
+static inline struct slice
+key_if_used(const struct frame_request *request, struct slice key)
+{
+	return request->opcode == FRAME_OPCODE_STAT ||
+		(request->flags & (FRAME_KEYS_ONLY | FRAME_NO_TOUCH)) != 0
+	    ? SLICE_EMPTY
+	    : key;
+}
+
 /* Finds a key's entry, with its tag as the sequence. */
 static inline enum status
 look_up(const struct frame_call *call, struct slice key, struct tcp_entry *out,
     bool *found, struct error *err)
 {
-	if (tcp_store_look_up(call->store, call->request->database, key, out,
-		found, err) != STATUS_OK)
+	const struct tcp_store *store = call->store;
+
+	if (store->ask(store->context, call->request->database, key, out, found,
+		err) != STATUS_OK)
 		return err->code;
+	LOOKUPS_ADD(store->lookups, call->request->database,
+	    key_if_used(call->request, key), *found);
 	if (*found && UNLIKELY(out->type == VALUE_HASH) && call->tags != NULL)
 		return entity_tags_read(
 		    call->tags, &out->value, &out->sequence, err);

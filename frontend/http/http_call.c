@@ -375,6 +375,13 @@ http_call_find(struct http_call *call, struct request *request)
 
 /* Running */
 
+/* Returns the key if the request counts as a use of it, or else nothing. */
+static struct slice
+key_if_used(const struct http_call *call, struct slice key)
+{
+	return http_request_only_inspects(call->http) ? SLICE_EMPTY : key;
+}
+
 static enum status
 look_up(struct http_call *call, struct slice key, struct entry *out,
     bool *found, struct error *err)
@@ -388,7 +395,8 @@ look_up(struct http_call *call, struct slice key, struct entry *out,
 	    entity_tags_read(&tools->tags, &out->value, &out->sequence, err) !=
 		STATUS_OK)
 		return err->code;
-	lookups_add(tools->lookups, call->target.database, key, *found);
+	LOOKUPS_ADD(tools->lookups, call->target.database,
+	    key_if_used(call, key), *found);
 	return STATUS_OK;
 }
 

@@ -121,6 +121,13 @@ http_request_declines_redirects(const struct http_request *request)
 	return has_accept_parameter(request, "redirect=none");
 }
 
+bool
+http_request_only_inspects(const struct http_request *request)
+{
+	return request->verb == HTTP_VERB_HEAD ||
+	    has_accept_parameter(request, "touch=none");
+}
+
 /* Without the port that the scheme has by itself. */
 static struct slice
 site_of(struct slice authority, const char *port)

@@ -83,6 +83,12 @@ bool http_request_has_login_form(const struct http_request *request);
  */
 bool http_request_declines_redirects(const struct http_request *request);
 
+/*
+ * Returns true if a read is no use of its keys, for eviction: a HEAD, or one
+ * with "Accept: application/json; touch=none", as the console sends.
+ */
+bool http_request_only_inspects(const struct http_request *request);
+
 /* A page of another site is behind the request, as far as a browser tells. */
 bool http_request_is_foreign(const struct http_request *request);
 

@@ -227,8 +227,21 @@ redis_export_read(struct redis_export *export, unsigned database,
 	    .database = (uint8_t)database,
 	    .list = keys,
 	    .count = count};
+	enum status status;
 
-	return failover_call(&export->node.nodes, &request, out, err);
+	if (!export->lacks_no_touch) {
+		struct frame_request inspection = request;
+
+		inspection.flags |= FRAME_NO_TOUCH;
+		status =
+		    failover_call(&export->node.nodes, &inspection, out, err);
+		if (status != STATUS_INVALID)
+			return status;
+	}
+	/* A node of a release before 0.6.0 refuses that flag. */
+	status = failover_call(&export->node.nodes, &request, out, err);
+	export->lacks_no_touch |= status == STATUS_OK;
+	return status;
 }
 
 void

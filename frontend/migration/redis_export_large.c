@@ -64,6 +64,10 @@ redis_export_large_begin(struct redis_export *export,
 	if (node_link_open(&export->node.nodes.options, &large->node, err) !=
 	    STATUS_OK)
 		return err->code;
+	/* The export also works for a user who may not send this. */
+	redis_client_send_line(large->node, "CLIENT NO-TOUCH ON");
+	if (redis_client_receive(large->node, &reply, err) != STATUS_OK)
+		return err->code;
 	redis_client_send_line(large->node, "CLIENT CONSISTENCY quorum");
 	redis_client_send_line(large->node, "SELECT %u", key->database);
 	redis_client_send_on(large->node, key->key, "TYPE @");

@@ -73,6 +73,9 @@
 /* From the last key to the first. */
 #define FRAME_REVERSE 0x08u
 
+/* Of MULTI_GET: the read is no use of the keys, for eviction. */
+#define FRAME_NO_TOUCH 0x08u
+
 /*
  * Of GET, MULTI_GET and SCAN: values that are no strings are wanted, too. The
  * highest byte of an entry's sequence is then the value's type.

@@ -71,6 +71,14 @@ read_may_fail(const struct resp_call *call)
 		(!names_fit(call) || repeats_field(call)));
 }
 
+/* storaged counts a read of elements in a batch as a use of its key. */
+static bool
+would_touch_in_batch(const struct resp_call *call)
+{
+	return call->session->is_no_touch && call->server->has_scripts &&
+	    resp_value_type(call->command) != VALUE_STRING;
+}
+
 static bool
 needs_worker(const struct resp_call *call)
 {
@@ -81,7 +89,7 @@ needs_worker(const struct resp_call *call)
 	if (command->kind == KIND_PUBLISH)
 		return argument_bytes(call) > MESSAGE_BYTES_MAX;
 	if (is_keyed_read(command))
-		return read_may_fail(call);
+		return read_may_fail(call) || would_touch_in_batch(call);
 	return command->class == REQUEST_WRITE && resp_may_be_bulk(call) &&
 	    resp_is_bulk(call, (struct bulk_conditions){0});
 }

@@ -533,7 +533,7 @@ note_result(const struct session *session, const struct pending_write *write,
 		(void)resp_count_error(server, stat, ROW_FAILED, out, mark);
 	} else if (UNLIKELY(pending->form == PENDING_OLD)) {
 		/* The old value, or null. */
-		lookups_add(&session->front->tally.lookups,
+		LOOKUPS_ADD(&session->front->tally.lookups,
 		    resp->client.database, SLICE_EMPTY,
 		    out->data[out->start + mark] == '$' &&
 			out->data[out->start + mark + 1] != '-');

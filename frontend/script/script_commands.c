@@ -70,6 +70,7 @@ script_commands_begin(
 {
 	commands->client = client;
 	commands->session.database = client->database;
+	commands->session.is_no_touch = client->is_no_touch;
 }
 
 void

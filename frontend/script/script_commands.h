@@ -48,6 +48,7 @@ struct script_client {
 	bool only_reads;
 	bool is_multi; /* the commands are not called by Lua */
 	bool is_resp3; /* for replies to commands; redis.setresp() changes it */
+	bool is_no_touch; /* CLIENT NO-TOUCH */
 	struct script_slots slots;
 	/* Notes for the frontend are appended to these: script_message.h. */
 	struct buffer *refusals;

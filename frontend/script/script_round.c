@@ -157,6 +157,7 @@ take_client(struct script_round *round, const struct script_request *request,
 
 	*client = (struct script_client){.database = request->database,
 	    .is_resp3 = request->is_resp3,
+	    .is_no_touch = script_request_is_no_touch(request),
 	    .slots.table = resp_slots_if_spread(&round->store),
 	    .slots.refuses_cross_slot =
 		script_request_refuses_cross_slot(request),

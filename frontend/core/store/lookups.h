@@ -1,6 +1,6 @@
 /*
  * lookups - the hits and misses of the clients' single-key lookups, in all and
- * by database, and the keys that they find in evicting databases.
+ * by database, and the keys that they use in evicting databases.
  *
  * Part of a front's tally (tally.h). Scans and the lookups of writes are not
  * counted. Successive lookups in a database that does not evict only add to the
@@ -45,22 +45,27 @@ struct lookups {
 void lookups_init(struct lookups *lookups, const struct usage_reader *usage,
     struct access_log *log);
 
-/* The part of lookups_add() that most lookups skip. */
+/* The part of LOOKUPS_ADD() that most lookups skip. */
 void lookups_note(
     struct lookups *lookups, unsigned database, struct slice key, bool found);
 
-/* `lookups` is NULL where nothing is counted. `key` is empty if not known. */
-static inline void
-lookups_add(
-    struct lookups *lookups, unsigned database, struct slice key, bool found)
-{
-	if (lookups == NULL)
-		return;
-	if (UNLIKELY(database != lookups->plain_database))
-		lookups_note(lookups, database, key, found);
-	lookups->totals.hits += found;
-	lookups->totals.misses += !found;
-}
+/*
+ * Counts a lookup. `counter` is NULL where nothing is counted. `used_key` is
+ * empty if the key is not known, or was only inspected. This is a macro so that
+ * lookups in a database that does not evict never evaluate `used_key`.
+ */
+#define LOOKUPS_ADD(counter, database, used_key, found)                     \
+	do {                                                                \
+		struct lookups *into = (counter);                           \
+		bool is_hit = (found);                                      \
+                                                                            \
+		if (into == NULL)                                           \
+			break;                                              \
+		if (UNLIKELY((database) != into->plain_database))           \
+			lookups_note(into, (database), (used_key), is_hit); \
+		into->totals.hits += is_hit;                                \
+		into->totals.misses += !is_hit;                             \
+	} while (0)
 
 /* Adds lookups that another worker has made, and counted by database. */
 void lookups_add_totals(struct lookups *lookups, struct lookup_counts counts);

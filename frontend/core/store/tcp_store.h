@@ -114,19 +114,6 @@ struct tcp_store {
 	struct lookups *lookups;
 };
 
-/* As ask(), for a client, who wants to know of this key. */
-static inline enum status
-tcp_store_look_up(const struct tcp_store *store, unsigned database,
-    struct slice key, struct tcp_entry *out, bool *found, struct error *err)
-{
-	enum status status =
-	    store->ask(store->context, database, key, out, found, err);
-
-	if (LIKELY(status == STATUS_OK))
-		lookups_add(store->lookups, database, key, *found);
-	return status;
-}
-
 /* Whether what the key has is in memory: else it comes, for who runs again. */
 static inline bool
 tcp_store_has(

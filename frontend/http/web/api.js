@@ -56,8 +56,8 @@ async function errorOf(response) {
  * @param {RequestInit} options
  */
 async function request(path, options) {
-	const headers =
-		{Accept: "application/json; login=form; redirect=none", ...credentials};
+	const headers = {...credentials,
+		Accept: "application/json; login=form; redirect=none; touch=none"};
 	const response = await fetch(path, {...options, headers}).catch(() => {
 		throw new ApiError(0, "The node did not respond.");
 	});

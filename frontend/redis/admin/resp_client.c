@@ -72,7 +72,7 @@ print_flags(
 		out[size++] = 'U';
 	if (resp != NULL && resp->is_kept)
 		out[size++] = 'e';
-	if (resp != NULL && resp->is_traceless)
+	if (resp != NULL && resp->client.is_no_touch)
 		out[size++] = 'T';
 	if (size == 0)
 		out[size++] = 'N';
@@ -420,8 +420,7 @@ resp_run_reset(struct resp_call *call)
 	if (call->identity->session != NULL) {
 		struct resp *resp = resp_of(call);
 
-		resp->is_kept = resp->is_traceless = false;
-		resp->has_set_shared_limit = false;
+		resp->is_kept = resp->has_set_shared_limit = false;
 		monitor_end(resp);
 		resp_messages_end(resp);
 		tracker_end(resp);

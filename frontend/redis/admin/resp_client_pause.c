@@ -1,7 +1,4 @@
-/*
- * CLIENT PAUSE and UNPAUSE, and NO-EVICT and NO-TOUCH, which have no effect on
- * this server.
- */
+/* CLIENT PAUSE and UNPAUSE, and the switches NO-EVICT and NO-TOUCH. */
 #include "frontend/redis/admin/resp_client_pause.h"
 
 #include "common/codec/decimal.h"
@@ -133,7 +130,7 @@ take_switch(struct resp_call *call, bool *is_on)
 	return ANSWER_REPLIED;
 }
 
-/* These only set a flag: no client is evicted, and every read is a use. */
+/* This only sets a flag, because no client is evicted. */
 enum answer
 resp_run_client_no_evict(struct resp_call *call)
 {
@@ -143,5 +140,5 @@ resp_run_client_no_evict(struct resp_call *call)
 enum answer
 resp_run_client_no_touch(struct resp_call *call)
 {
-	return take_switch(call, &resp_of(call)->is_traceless);
+	return take_switch(call, &call->session->is_no_touch);
 }

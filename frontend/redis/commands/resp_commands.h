@@ -60,6 +60,7 @@ struct resp_session {
 	bool is_sentinel; /* it is connected to the Sentinel port */
 	bool is_cluster; /* it is served as by a Redis Cluster: */
 	bool is_readonly; /* its reads need not go to who leads */
+	bool is_no_touch; /* CLIENT NO-TOUCH */
 	uint8_t database; /* that was selected */
 	enum consistency consistency; /* of its reads */
 	enum resp_muting muting;

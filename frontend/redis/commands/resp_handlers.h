@@ -52,6 +52,10 @@ bool resp_check_value(struct resp_call *call, struct slice value);
 bool resp_look_up(
     struct resp_call *call, uint32_t index, struct tcp_entry *out, bool *found);
 
+/* Counts a lookup that the call has made in another way. */
+void
+resp_count_lookup(const struct resp_call *call, struct slice key, bool found);
+
 /*
  * What is to be returned after that: the command runs again, if it has to wait,
  * for the disk or, where the client's last writes were looked at in place of

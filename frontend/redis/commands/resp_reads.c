@@ -19,6 +19,25 @@ resp_unread(struct resp_call *call)
 						      : ANSWER_WAITS;
 }
 
+/* Returns the key if the call counts as a use of it, or else nothing. */
+static inline struct slice
+key_if_used(const struct resp_call *call, struct slice key)
+{
+	uint64_t flags = call->command->flags;
+	bool is_use = UNLIKELY(call->session->is_no_touch)
+	    ? (flags & CMD_TOUCHES) != 0
+	    : (flags & CMD_INSPECTS) == 0;
+
+	return LIKELY(is_use) ? key : SLICE_EMPTY;
+}
+
+void
+resp_count_lookup(const struct resp_call *call, struct slice key, bool found)
+{
+	LOOKUPS_ADD(call->store->lookups, call->database,
+	    key_if_used(call, key), found);
+}
+
 /*
  * Reads from the batch in which the client's last writes stand. Where it does
  * not say what the key has, nothing is written, and the read will run anew.
@@ -34,7 +53,7 @@ look_up_written(
 		return false;
 	*found = command.op == COMMAND_PUT;
 	*out = (struct tcp_entry){.value = command.value};
-	lookups_add(call->store->lookups, call->database, command.key, *found);
+	resp_count_lookup(call, command.key, *found);
 	return true;
 }
 
@@ -60,9 +79,13 @@ resp_look_up(
 		return look_up_invalid(call, index, out, found);
 	if (UNLIKELY(call->batch != NULL))
 		return look_up_written(call, index, out, found);
-	if (LIKELY(tcp_store_look_up(store, call->database,
-		       call->arguments[index], out, found, &err) == STATUS_OK))
+	if (LIKELY(
+		store->ask(store->context, call->database,
+		    call->arguments[index], out, found, &err) == STATUS_OK)) {
+		LOOKUPS_ADD(store->lookups, call->database,
+		    key_if_used(call, call->arguments[index]), *found);
 		return true;
+	}
 	if (err.code == STATUS_COLD)
 		call->cold = index;
 	else

@@ -322,11 +322,13 @@ look_up(struct resp_call *call, struct sorting *sorting, struct slice pattern,
 	    fill_in(&sorting->key, pattern, (size_t)(at - pattern.data), word);
 	if (key.size == 0 || key.size > call->server->key_bytes_max)
 		return STATUS_OK;
-	if (tcp_store_look_up(call->store, call->database, key, &entry, &found,
-		err) != STATUS_OK ||
-	    (found && field.size == 0 &&
-		value_complete_string(
-		    call->store, &entry, &call->task->whole, err) != STATUS_OK))
+	if (call->store->ask(call->store->context, call->database, key, &entry,
+		&found, err) != STATUS_OK)
+		return err->code;
+	resp_count_lookup(call, key, found);
+	if (found && field.size == 0 &&
+	    value_complete_string(
+		call->store, &entry, &call->task->whole, err) != STATUS_OK)
 		return err->code;
 	if (!found ||
 	    entry.type != (field.size > 0 ? VALUE_HASH : VALUE_STRING))

@@ -74,8 +74,12 @@ enum resp_flag {
 #define CMD_BULK_BY_VALUE CMD_BIT(40) /* if the value is large */
 #define CMD_BULK_BY_ARGUMENTS CMD_BIT(41) /* if it names many members */
 
+/* Whether a read is a use of its keys, for eviction. By default it is. */
+#define CMD_INSPECTS CMD_BIT(42) /* never */
+#define CMD_TOUCHES CMD_BIT(43) /* even after CLIENT NO-TOUCH */
+
 /* The number of unused flags, which are the highest. resp_table.c checks it. */
-#define CMD_FREE_FLAGS 22
+#define CMD_FREE_FLAGS 20
 
 /* Commands that code outside their handlers must recognize. */
 enum resp_kind {

@@ -72,7 +72,6 @@ struct resp {
 	uint64_t spent_ns; /* on it, if it is timed */
 	bool is_replying; /* to an EXEC, whose commands are run for that */
 	bool is_kept; /* CLIENT NO-EVICT */
-	bool is_traceless; /* CLIENT NO-TOUCH */
 	/* By CONFIG SET, in this database, which has a limit of its own. */
 	bool has_set_shared_limit;
 	uint8_t shared_limit_database;
