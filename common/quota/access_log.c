@@ -8,6 +8,16 @@
 #include "common/quota/shared_file.h"
 
 struct access_log *
+access_log_create(void)
+{
+	void *log = mmap(NULL, sizeof(struct access_log),
+	    PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+	CHECK(log != MAP_FAILED);
+	return log;
+}
+
+struct access_log *
 access_log_open(const char *runtime_directory)
 {
 	char path[PATH_BYTES_MAX];
@@ -18,10 +28,7 @@ access_log_open(const char *runtime_directory)
 	if (shared_file_map(path, sizeof(struct access_log), SHARED_FILE_WRITE,
 		&file, &ignored) == STATUS_OK)
 		return file.bytes;
-	file.bytes = mmap(NULL, sizeof(struct access_log),
-	    PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-	CHECK(file.bytes != MAP_FAILED);
-	return file.bytes;
+	return access_log_create();
 }
 
 void

@@ -2,7 +2,7 @@
  * access_log - which keys of evicting databases were used recently, and the
  * hits and misses of all databases, in memory that a node's workers share.
  *
- * The keys are a ring of hashes with many writers and one reader, the evictor.
+ * The keys are a ring of hashes with many writers. The evictor consumes it.
  * The ring is only a hint. A reader that falls behind loses hashes, and one
  * that overtakes a writer misses that writer's hashes.
  *
@@ -37,7 +37,9 @@ struct access_log {
 	_Atomic uint8_t holds_caches;
 	_Alignas(64) _Atomic uint64_t end; /* hashes that were ever added */
 	_Alignas(64) _Atomic uint32_t hashes[ACCESS_LOG_HASHES];
-	struct disk_signals disk; /* last, since release 0.4.0 lacks it */
+	/* The remaining fields are last, since earlier releases lack them. */
+	struct disk_signals disk;
+	_Atomic uint64_t history_locator; /* of the uses: shared_segment.h */
 };
 
 /*
@@ -45,6 +47,9 @@ struct access_log {
  * result is a private log, and this worker's accesses are not counted.
  */
 struct access_log *access_log_open(const char *runtime_directory);
+
+/* Returns an empty log that no other worker shares. */
+struct access_log *access_log_create(void);
 
 /* Accepts NULL. */
 void access_log_close(struct access_log *log);

@@ -24,6 +24,7 @@
 #include "common/worker/worker.h"
 #include "frontend/core/bus.h"
 #include "frontend/core/eviction/evictor.h"
+#include "frontend/core/eviction/use_history.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/session/chunk_upgrade.h"
@@ -202,7 +203,9 @@ quotas_open(struct front *front)
 	usage_reader_init(&front->usage, directory);
 	front->access_log = access_log_open(directory);
 	front->write_quota = write_quota_create(front, on_quota_room);
-	lookups_init(&front->tally.lookups, &front->usage, front->access_log);
+	lookups_init(&front->tally.lookups, &front->usage, front->access_log,
+	    use_history_open(front->access_log, directory,
+		settings_has(front->settings, "janitor")));
 }
 
 /* Opens the components that reads and writes depend on. */
@@ -550,6 +553,7 @@ on_close(void *context)
 	collector_close(front->collector);
 	evictor_close(front->evictor);
 	write_quota_close(front->write_quota);
+	use_history_close(front->tally.lookups.history);
 	access_log_close(front->access_log);
 	usage_reader_deinit(&front->usage);
 	collection_version_close(front->collection_version);

@@ -7,6 +7,8 @@ $(call library,frontend/core,\
     eviction/disk_report.c eviction/disk_votes.c eviction/node_report.c \
     eviction/report_exchange.c eviction/victim_sweep.c \
     eviction/quota_keys.c eviction/rank_sample.c eviction/read_times.c \
+    eviction/deadline_feed.c eviction/frequent_keys.c \
+    eviction/lasting_ranges.c eviction/lasting_run.c eviction/use_history.c \
     expiry/expiries.c expiry/expiry_index.c expiry/expiry_rebuild.c \
     expiry/event_classes.c \
     messaging/message_audit.c messaging/messages.c \
@@ -34,6 +36,7 @@ $(call library,frontend/core,\
 $(call unit_tests,frontend/core,\
     auth/test_guesses auth/test_hash_slots auth/test_passwords collector/test_sweep_schedule \
     eviction/test_rank_sample eviction/test_read_times \
+    eviction/test_lasting_ranges \
     expiry/test_expiry_index expiry/test_event_classes \
     messaging/test_message_audit \
     messaging/test_messages session/test_reservations store/test_reads \

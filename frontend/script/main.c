@@ -25,6 +25,7 @@
 #include "common/quota/usage_page.h"
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
+#include "frontend/core/eviction/use_history.h"
 #include "frontend/core/session/collection_version.h"
 #include "frontend/core/store/write_status.h"
 #include "frontend/redis/commands/cursor_cache.h"
@@ -238,6 +239,7 @@ open_store(struct script_worker *scripts, const struct settings *settings)
 	    .cache_bytes = settings_u64(settings, "cache_bytes"),
 	    .goes_by_store_clock = settings_has(settings, "replicated"),
 	};
+	struct access_log *log;
 	struct tcp_store store;
 
 	scripts->view = view_reader_create(&options);
@@ -246,8 +248,9 @@ open_store(struct script_worker *scripts, const struct settings *settings)
 	scripts->cursors = cursor_cache_open(options.runtime_directory);
 	scripts->reader.keys.view = scripts->view;
 	usage_reader_init(&scripts->usage, options.runtime_directory);
-	lookups_init(&scripts->lookups, &scripts->usage,
-	    access_log_open(options.runtime_directory));
+	log = access_log_open(options.runtime_directory);
+	lookups_init(&scripts->lookups, &scripts->usage, log,
+	    use_history_open(log, options.runtime_directory, false));
 	store = tcp_reader_store(&scripts->reader);
 	store.lookups = &scripts->lookups;
 	if (settings_has(settings, "number_format"))
@@ -307,6 +310,7 @@ on_close(void *context)
 	key_reader_deinit(&scripts->reader.keys);
 	write_status_close(scripts->write_status);
 	cursor_cache_close(scripts->cursors);
+	use_history_close(scripts->lookups.history);
 	access_log_close(scripts->lookups.log);
 	usage_reader_deinit(&scripts->usage);
 	view_reader_close(scripts->view);

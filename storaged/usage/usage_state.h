@@ -46,6 +46,7 @@ struct prefetch_cursor {
 struct use_cursor {
 	struct batch_cursor commands;
 	uint64_t sequence; /* of the last command that was taken */
+	bool is_reclaim; /* that command deletes expired fields */
 	bool is_on; /* the batch can use keys without writing them */
 };
 
@@ -103,7 +104,7 @@ void usage_follow_disk(struct usage *usage);
  */
 bool usage_signal_disk(struct usage *usage);
 
-/* A write to a key that exists is a use of that key, as a read is. */
+/* A client's write to a key that exists is a use of it, as a read is. */
 void usage_note_use(struct usage *usage, unsigned database, struct slice key);
 
 /*

@@ -3,6 +3,7 @@
 
 #include "common/base/arena.h"
 #include "common/codec/checksum.h"
+#include "common/types/elements.h"
 #include "storaged/tree/tree.h"
 
 void
@@ -81,8 +82,10 @@ usage_note_commands(struct usage *usage, uint64_t written_sequence)
 	while (cursor->sequence < written_sequence &&
 	    batch_cursor_next(&cursor->commands, &command, &is_group_end)) {
 		note_sources(usage, &command);
+		cursor->is_reclaim = command.op == COMMAND_ELEMENTS &&
+		    elements_mutation_op(command.value) == ELEMENTS_RECLAIM;
 		if (++cursor->sequence < written_sequence &&
-		    uses_its_key(&command))
+		    !cursor->is_reclaim && uses_its_key(&command))
 			note_if_present(usage, command.database, command.key);
 	}
 }

@@ -111,7 +111,8 @@ count_write(struct usage *usage, unsigned database, const struct entry *entry,
 	else if (found)
 		size_tracker_count(tracker, entry->key, parts,
 		    key_parts_split(key, &old, parts), -1);
-	if (is_put && found && quota->eviction != EVICT_NOTHING)
+	if (is_put && found && quota->eviction != EVICT_NOTHING &&
+	    !usage->uses.is_reclaim)
 		usage_note_use(usage, database, key);
 }
 

@@ -2,13 +2,15 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
-#include "common/base/memory_budget.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
+#include "common/os/clock.h"
 #include "common/quota/access_log.h"
+#include "common/worker/settings.h"
+#include "frontend/core/eviction/deadline_feed.h"
 #include "frontend/core/eviction/limit_guard.h"
-#include "frontend/core/eviction/read_times.h"
 #include "frontend/core/eviction/report_exchange.h"
+#include "frontend/core/eviction/use_history.h"
 #include "frontend/core/eviction/victim_sweep.h"
 #include "frontend/core/messaging/messages.h"
 #include "frontend/core/session/session.h"
@@ -32,7 +34,7 @@
 /* Few hashes wait this long, so that they are sent together. */
 #define GATHER_MS 10
 
-/* The leader records reads at least this often, which dates them. */
+/* Uses and writes are recorded at least this often, which dates them. */
 #define RECORD_MS 100
 
 /* Between looks at which quotas have their reads recorded. */
@@ -41,14 +43,24 @@
 /* A lease can lapse briefly. After a longer gap, too many reads are unknown. */
 #define LEADER_GAP_MS 2000
 
-#define READ_TIMES_BYTES_MAX (256u << 20)
+/* A follower that has not heard the leader for this long lacks its uses. */
+#define LEADER_SILENCE_MS 5000
+
+/*
+ * Following the feed slows every write a little. It pays if a volatile quota
+ * has this many lasting keys for each key with a deadline, and in all.
+ */
+#define LASTING_RATIO_MIN 3
+#define LASTING_KEYS_MIN 1024
 
 /* The thread owns this while a round runs. */
 struct eviction_round {
-	struct access_log *log;
-	uint64_t log_position;
-	struct read_times reads;
-	uint64_t key_count; /* of all evicting databases */
+	struct use_history *history;
+	bool records; /* this evictor has the history's lease */
+	struct use_recording recording;
+	struct deadline_feed deadlines;
+	bool follows_deadlines;
+	uint64_t shards_version; /* for which the lasting ranges were found */
 	struct victim_sweep sweeps[SIZE_LIMIT_COUNT];
 	/* The versions (limit_guard.h) that the usage page is known to show. */
 	uint64_t shown_versions[SIZE_LIMIT_COUNT];
@@ -70,31 +82,16 @@ struct evictor {
 	uint64_t tracked_sequences[SIZE_LIMIT_COUNT];
 	uint64_t tracked_ms; /* 0: `tracked_sequences` are not set yet */
 	uint64_t led_ms; /* 0: this node does not lead, and did not just now */
+	uint64_t started_ms;
 	uint64_t active_ms;
 	uint64_t swept_ms;
-	uint64_t drained_ms; /* when hashes were last sent or recorded */
+	uint64_t sequence; /* the store's, at `tracked_ms` */
+	uint64_t recorded_ms;
+	uint64_t sent_ms; /* when hashes were last sent */
+	uint64_t sent_position; /* in the access log */
 };
 
 /* On the evictor's thread */
-
-static void
-record_reads(struct eviction_round *round)
-{
-	uint32_t hashes[1024];
-	size_t count = 1;
-
-	read_times_grow(&round->reads, round->key_count,
-	    memory_budget(BUDGET_READ_TIMES, READ_TIMES_BYTES_MAX));
-	if (round->log->end == round->log_position)
-		return;
-	read_times_begin_epoch(&round->reads, round->order.sequence);
-	for (size_t total = 0; count > 0 && total < ACCESS_LOG_HASHES;
-	     total += count) {
-		count = access_log_read(round->log, &round->log_position,
-		    hashes, sizeof(hashes) / sizeof(hashes[0]));
-		read_times_add(&round->reads, hashes, count);
-	}
-}
 
 /*
  * The round was planned from the usage page, which can be older than the limit
@@ -115,8 +112,13 @@ choose_writes(struct eviction_round *round)
 		return false;
 	if (round->version != round->shown_versions[round->quota])
 		return true;
+	/* The keys of a slot that has moved here appear without a write. */
+	if (round->shards_version !=
+	    view_reader_shards_version(keys->reader->view))
+		lasting_ranges_deinit(&round->deadlines.ranges);
+	round->shards_version = view_reader_shards_version(keys->reader->view);
 	has_keys = victim_sweep_run(&round->sweeps[round->quota], &round->order,
-	    &round->reads, &round->writes);
+	    use_history_reads(round->history), &round->writes);
 	if (round->writes.end.group_count == 1)
 		batch_builder_reset(&round->writes);
 	return has_keys;
@@ -128,7 +130,16 @@ run_round(struct executor_job *job)
 	struct evictor *evictor = job->context;
 	struct eviction_round *round = &evictor->round;
 
-	record_reads(round);
+	if (round->records)
+		use_history_record(round->history, &round->recording,
+		    clock_monotonic_ms(&clock_system));
+	if (round->follows_deadlines) {
+		struct lasting_ranges *lasting = deadline_feed_follow(
+		    &round->deadlines, round->order.sequence);
+
+		if (round->order.keys.needs_deadline)
+			round->order.keys.lasting = lasting;
+	}
 	if (round->order.excess_bytes > 0)
 		round->has_failed = !choose_writes(round);
 }
@@ -216,7 +227,6 @@ choose_quota(struct evictor *evictor)
 	struct eviction_round *round = &evictor->round;
 	struct sweep_order *order = &round->order;
 
-	order->excess_bytes = 0;
 	for (unsigned i = 0; i <= database_count && order->excess_bytes == 0;
 	     i++) {
 		round->quota = next_quota(round->quota, database_count);
@@ -236,21 +246,54 @@ plan_round(struct evictor *evictor)
 	order->keys = (struct quota_keys){.reader = &evictor->job.keys};
 	order->policy = page->quotas[round->quota].policy;
 	order->tracked_sequence = evictor->tracked_sequences[round->quota];
-	order->key_count = 0;
-	round->key_count = 0;
+	order->eligible_count = 0;
+	round->recording.sequence = order->sequence;
+	round->recording.key_count = 0;
+	round->recording.counts_uses = false;
 	for (unsigned i = 0; i < page->database_count; i++) {
 		const struct usage_database *database = &page->databases[i];
 		enum eviction eviction = database->eviction;
 
 		if (eviction == EVICT_NOTHING)
 			continue;
-		round->key_count += database->keys;
+		round->recording.key_count += database->keys;
+		round->recording.counts_uses |=
+		    key_rank_ranking(page->quotas[database->quota].policy) ==
+		    RANKING_LFU;
 		if (database->quota != round->quota || database->bytes == 0)
 			continue;
-		order->key_count += database->keys;
+		order->keys.key_count += database->keys;
+		order->eligible_count += eviction == EVICT_EXPIRING
+		    ? database->expiring_keys
+		    : database->keys;
 		order->keys.has_database[i] = true;
 		order->keys.needs_deadline |= eviction == EVICT_EXPIRING;
 	}
+}
+
+/* Returns true if a volatile database near its limit has mostly lasting keys. */
+static bool
+has_lasting_keys(const struct usage_page *page)
+{
+	uint64_t lasting[SIZE_LIMIT_COUNT] = {0};
+	uint64_t expiring[SIZE_LIMIT_COUNT] = {0};
+
+	for (unsigned i = 0; i < page->database_count; i++) {
+		const struct usage_database *database = &page->databases[i];
+		uint64_t count = database->expiring_keys;
+
+		if (database->eviction != EVICT_EXPIRING)
+			continue;
+		lasting[database->quota] += u64_excess(database->keys, count);
+		expiring[database->quota] += count;
+	}
+	for (unsigned i = 0; i < SIZE_LIMIT_COUNT; i++)
+		if (lasting[i] >= u64_max(LASTING_KEYS_MIN,
+				      LASTING_RATIO_MIN * expiring[i]) &&
+		    page->quotas[i].bytes >=
+			page->quotas[i].target_bytes / 4 * 3)
+			return true;
+	return false;
 }
 
 static bool
@@ -279,7 +322,7 @@ start_round(struct evictor *evictor, uint64_t now_ms)
 		evictor->swept_ms = now_ms;
 		periodic_job_open_reader(&evictor->job);
 	}
-	evictor->drained_ms = now_ms;
+	evictor->recorded_ms = now_ms;
 	batch_builder_reset(&round->writes);
 	periodic_job_run_round(&evictor->job);
 	return true;
@@ -298,39 +341,64 @@ evictor_receive(struct evictor *evictor, const struct message *message)
 
 /* Every node */
 
+static void
+send_reports(struct evictor *evictor, bool leads, uint64_t now_ms)
+{
+	struct lease_voters voters = reads_voters(evictor->front->reads);
+	uint64_t end = evictor->front->access_log->end;
+	bool has_many;
+	bool sends_hashes;
+
+	/* The evictor with the lease sends them. */
+	if (!evictor->round.records)
+		evictor->sent_position = end;
+	has_many = end - evictor->sent_position >= REPORT_HASHES_MAX / 2;
+	sends_hashes = has_many ||
+	    (end != evictor->sent_position &&
+		now_ms - evictor->sent_ms >= GATHER_MS);
+	/* Eviction depends on a follower's reports, so it sends them promptly. */
+	if (has_many || (sends_hashes && !leads))
+		evictor->active_ms = now_ms;
+	if (sends_hashes)
+		evictor->sent_ms = now_ms;
+	report_exchange_step(&evictor->exchange, &voters,
+	    sends_hashes ? &evictor->sent_position : NULL, now_ms);
+}
+
+static bool
+is_recording_due(struct evictor *evictor, uint64_t now_ms)
+{
+	const struct eviction_round *round = &evictor->round;
+	uint64_t backlog =
+	    use_history_backlog(round->history, &round->recording);
+
+	if (!round->records)
+		return false;
+	if (backlog >= ACCESS_LOG_HASHES / 4) {
+		evictor->active_ms = now_ms;
+		return true;
+	}
+	return now_ms - evictor->recorded_ms >= RECORD_MS &&
+	    (backlog > 0 ||
+		!use_history_has_dated(round->history, evictor->sequence));
+}
+
 /* Returns true if a round has started, which then restarts the timer. */
 static bool
 do_due_work(struct evictor *evictor, bool leads, uint64_t now_ms)
 {
-	uint64_t count =
-	    evictor->front->access_log->end - evictor->round.log_position;
-	bool has_many =
-	    count >= (leads ? ACCESS_LOG_HASHES / 4 : REPORT_HASHES_MAX / 2);
-	bool has_hashes = has_many ||
-	    (count > 0 &&
-		now_ms - evictor->drained_ms >=
-		    (leads ? RECORD_MS : GATHER_MS));
-	bool sends_hashes = has_hashes && !leads;
+	bool must_record = is_recording_due(evictor, now_ms);
 
-	if (has_many || sends_hashes)
-		evictor->active_ms = now_ms;
-	if (sends_hashes)
-		evictor->drained_ms = now_ms;
-	if (evictor->front->reads != NULL) {
-		struct lease_voters voters =
-		    reads_voters(evictor->front->reads);
-
-		report_exchange_step(&evictor->exchange, &voters,
-		    sends_hashes ? &evictor->round.log_position : NULL, now_ms);
-	}
-	return leads && (choose_quota(evictor) || has_hashes) &&
+	if (evictor->front->reads != NULL)
+		send_reports(evictor, leads, now_ms);
+	evictor->round.order.excess_bytes = 0;
+	return ((leads && choose_quota(evictor)) || must_record) &&
 	    start_round(evictor, now_ms);
 }
 
 static void
-forget_reads(struct eviction_round *round)
+forget_sweeps(struct eviction_round *round)
 {
-	read_times_deinit(&round->reads);
 	for (unsigned i = 0; i < SIZE_LIMIT_COUNT; i++)
 		victim_sweep_deinit(&round->sweeps[i]);
 }
@@ -339,14 +407,11 @@ static void
 follow_leadership(struct evictor *evictor, bool leads, uint64_t now_ms)
 {
 	if (leads) {
-		/* The ring still has this node's own latest reads. */
-		if (evictor->led_ms == 0)
-			evictor->round.log_position = 0;
 		evictor->led_ms = now_ms;
 	} else if (evictor->led_ms != 0 &&
 	    now_ms - evictor->led_ms >= LEADER_GAP_MS) {
 		evictor->led_ms = 0;
-		forget_reads(&evictor->round);
+		forget_sweeps(&evictor->round);
 	}
 }
 
@@ -368,6 +433,37 @@ track_quotas(struct evictor *evictor, uint64_t now_ms)
 		if (!is_tracked[i])
 			evictor->tracked_sequences[i] = sequence;
 	evictor->tracked_ms = now_ms;
+	evictor->sequence = sequence;
+}
+
+/* Tells the history which databases have all their uses reported here. */
+static void
+track_databases(struct evictor *evictor, bool leads, uint64_t now_ms)
+{
+	const struct usage_page *page = evictor->front->usage.page;
+	uint64_t heard_ms = evictor->exchange.leader_heard_ms;
+	/* A new worker gives the leader time for its first report. */
+	bool hears_all = leads ||
+	    now_ms - u64_max(heard_ms, evictor->started_ms) < LEADER_SILENCE_MS;
+
+	for (unsigned i = 0; i < page->database_count; i++)
+		use_history_track(evictor->round.history, i,
+		    hears_all && page->databases[i].eviction != EVICT_NOTHING,
+		    now_ms);
+}
+
+static void
+track(struct evictor *evictor, bool leads, uint64_t now_ms)
+{
+	struct eviction_round *round = &evictor->round;
+
+	track_quotas(evictor, now_ms);
+	if (round->records)
+		track_databases(evictor, leads, now_ms);
+	round->follows_deadlines = evictor->led_ms != 0 &&
+	    has_lasting_keys(evictor->front->usage.page);
+	if (!round->follows_deadlines)
+		deadline_feed_stop(&round->deadlines);
 }
 
 static void
@@ -381,16 +477,22 @@ on_timer(void *context)
 	    is_on && (front->reads == NULL || reads_leads(front->reads));
 
 	/* The worker that replaces this one has an evictor too. */
-	if (front->stage != FRONT_SERVES)
+	if (front->stage != FRONT_SERVES) {
+		use_history_release(evictor->round.history);
 		return;
+	}
+	evictor->round.records =
+	    use_history_claim(evictor->round.history, now_ms);
 	if (front->access_log->is_leader != leads)
 		front->access_log->is_leader = leads;
 	follow_leadership(evictor, leads, now_ms);
 	if (now_ms - evictor->tracked_ms >= TRACK_MS)
-		track_quotas(evictor, now_ms);
+		track(evictor, leads, now_ms);
 	if (now_ms - evictor->swept_ms >= READER_IDLE_MS)
 		periodic_job_close_reader(&evictor->job);
 	if (!is_on) {
+		if (evictor->round.records)
+			use_history_clear(evictor->round.history);
 		front->access_log->holds_caches = false;
 		front->access_log->disk.agreed_cap_bytes = 0;
 		loop_timer_start(evictor->job.timer, OFF_MS);
@@ -416,7 +518,13 @@ evictor_start(struct front *front)
 
 	evictor->waiter.on_result = on_result;
 	evictor->front = front;
-	evictor->round.log = front->access_log;
+	evictor->started_ms = loop_now_ms(front->loop);
+	evictor->sent_position = front->access_log->end;
+	evictor->round.history = front->tally.lookups.history;
+	evictor->round.recording.received = access_log_create();
+	deadline_feed_init(&evictor->round.deadlines,
+	    settings_string(front->settings, "runtime_dir"));
+	evictor->exchange.received = evictor->round.recording.received;
 	evictor->exchange.usage = &front->usage;
 	evictor->exchange.log = front->access_log;
 	evictor->exchange.park_ms = front->limits.park_ms;
@@ -436,7 +544,10 @@ evictor_close(struct evictor *evictor)
 	if (evictor == NULL)
 		return;
 	periodic_job_deinit(&evictor->job);
-	forget_reads(&evictor->round);
+	use_history_release(evictor->round.history);
+	deadline_feed_stop(&evictor->round.deadlines);
+	forget_sweeps(&evictor->round);
+	access_log_close(evictor->exchange.received);
 	batch_builder_deinit(&evictor->round.writes);
 	mem_free(evictor);
 }

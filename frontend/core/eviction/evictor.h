@@ -1,12 +1,12 @@
 /*
  * evictor - keeps evicting databases at their size (common/quota/README.md).
  *
- * One worker of each node has an evictor. On the leader it records the reads in
- * the access log, and deletes victims (victim_sweep.h) with ordinary writes. On
- * a follower it sends the access log to the leader (report_exchange.h).
+ * One worker of each node has an evictor. It records the uses of keys
+ * (use_history.h), and exchanges them with the other members
+ * (report_exchange.h). On the leader it also deletes victims (victim_sweep.h)
+ * with ordinary writes.
  *
- * Failure    Failed rounds are retried. The times of reads are lost with the
- *            worker or the leadership, which only costs some hits.
+ * Failure    Failed rounds are retried. A lost use only costs some hits.
  * Threads    The loop's thread writes. Another thread reads the store.
  */
 #ifndef FRONTEND_CORE_EVICTION_EVICTOR_H

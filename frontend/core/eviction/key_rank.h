@@ -1,6 +1,6 @@
 /*
  * key_rank - the order in which an eviction policy gives up keys. The key with
- * the lowest rank goes first. A rank never depends on the key's name.
+ * the lowest rank goes first. A rank never depends on the order of names.
  *
  * Threads  Pure.
  */
@@ -10,14 +10,27 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct read_times;
+#include "frontend/core/eviction/read_times.h"
 
 enum ranking {
 	RANKING_LRU, /* by the later of the last write and the last read */
-	RANKING_LFU, /* as LRU, but keys that are read repeatedly go last */
+	RANKING_LFU, /* as LRU, but protected keys go last, by their scores */
 	RANKING_LRM, /* by the last write */
 	RANKING_TTL, /* by the deadline */
 	RANKING_RANDOM, /* all keys have the same rank */
+};
+
+/*
+ * LFU grades the keys. The grade 0 is that of a key without a known use that is
+ * protected by lot. The others stand for the levels of read_times.h.
+ */
+#define GRADE_OF_LEVEL(level) ((level) + 1)
+#define GRADE_COUNT (GRADE_OF_LEVEL(READ_LEVEL_MAX) + 1)
+
+/* The keys that LFU does not protect (frequent_keys.h). */
+struct frequency_rules {
+	uint64_t stale_sequences[GRADE_COUNT]; /* last used before these */
+	uint32_t unprotected_score; /* with at most this score */
 };
 
 struct rank_rules {
@@ -28,8 +41,7 @@ struct rank_rules {
 	 * that were not used since have the same rank.
 	 */
 	uint64_t unknown_sequence;
-	/* LFU: a key last read before this sequence is not frequent. */
-	uint64_t frequent_sequence;
+	struct frequency_rules frequency;
 };
 
 struct ranked_key {
@@ -40,7 +52,7 @@ struct ranked_key {
 
 /* The fields are compared in this order. */
 struct key_rank {
-	bool is_frequent;
+	uint32_t score; /* 0 unless LFU protects the key */
 	uint64_t time; /* a sequence or a deadline */
 	uint32_t read_epoch; /* 0 if `time` is not that of a read */
 };
@@ -59,8 +71,8 @@ key_rank_of(const struct rank_rules *rules, const struct ranked_key *key);
 static inline int
 key_rank_compare(const struct key_rank *a, const struct key_rank *b)
 {
-	if (a->is_frequent != b->is_frequent)
-		return a->is_frequent ? 1 : -1;
+	if (a->score != b->score)
+		return a->score > b->score ? 1 : -1;
 	if (a->time != b->time)
 		return a->time > b->time ? 1 : -1;
 	return (a->read_epoch > b->read_epoch) -

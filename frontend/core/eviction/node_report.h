@@ -4,10 +4,11 @@
  *
  *     u8   bit 0: the node's disk is low, so writes to caches should wait
  *          bit 1: bit 0 and the targets are the cluster's decision instead
+ *          bit 2: the sender leads, and reports the uses of keys there
  *     u32  how many targets follow
  *          each: u8 the number of a limit, and u64 the size to which the
  *          node's short disk confines it
- *          then, up to the end: u32 access_hash() of each key that was read
+ *          then, up to the end: u32 access_hash() of each key that was used
  *
  * Threads  Pure.
  */
@@ -26,6 +27,7 @@
 struct node_report {
 	bool is_disk_low;
 	bool is_decision;
+	bool is_from_leader;
 	uint64_t target_bytes[SIZE_LIMIT_COUNT]; /* 0: the limit itself */
 	size_t hash_count;
 	uint32_t hashes[REPORT_HASHES_MAX];

@@ -4,9 +4,13 @@
 #include "common/lsm/view/view_sample.h"
 #include "common/lsm/view/view_scan.h"
 #include "common/quota/key_size.h"
+#include "frontend/core/eviction/lasting_run.h"
 #include "frontend/core/store/key_reader.h"
 
 #define STEPS_MAX 65536u
+
+/* Each of them also inspects a few dozen keys. */
+#define SKIPS_MAX 512u
 
 struct visit {
 	const struct quota_keys *keys;
@@ -14,6 +18,7 @@ struct visit {
 	struct key_spaces spaces;
 	unsigned database; /* of the current entry */
 	struct quota_draws *draws; /* NULL in a walk */
+	struct lasting_run *run; /* NULL unless lasting keys are skipped */
 	bool is_stopped;
 };
 
@@ -32,15 +37,19 @@ visit_entry(void *context, const struct entry *entry)
 		visit->draws->keys++;
 		visit->draws->bytes += key.bytes;
 	}
-	if (key.deadline_ms != 0 || !visit->keys->needs_deadline)
-		visit->is_stopped =
-		    !visit->visitor->on_key(visit->visitor->context, &key);
+	if (key.deadline_ms == 0 && visit->keys->needs_deadline)
+		return visit->run == NULL ||
+		    lasting_run_add(visit->run, key.name);
+	if (visit->run != NULL)
+		lasting_run_end(visit->run);
+	visit->is_stopped =
+	    !visit->visitor->on_key(visit->visitor->context, &key);
 	return !visit->is_stopped;
 }
 
 /* Returns true if the cursor has left its database. */
 static bool
-walk_database(struct visit *visit, struct quota_cursor *cursor)
+scan_database(struct visit *visit, struct quota_cursor *cursor)
 {
 	struct key_reader *reader = visit->keys->reader;
 	const struct key_range rest = {.start = buffer_slice(&cursor->key)};
@@ -60,6 +69,30 @@ walk_database(struct visit *visit, struct quota_cursor *cursor)
 		    key_reader_strip(
 			reader, cursor->database, view_scan_resume_key(scan)));
 	view_scan_close(scan);
+	return is_end;
+}
+
+/* As scan_database(), but skips the known ranges of lasting keys. */
+static bool
+walk_database(struct visit *visit, struct quota_cursor *cursor)
+{
+	const struct quota_keys *keys = visit->keys;
+	struct lasting_run run;
+	bool is_end = false;
+
+	if (keys->lasting == NULL)
+		return scan_database(visit, cursor);
+	lasting_run_init(&run, keys->lasting, keys->key_count, cursor->database,
+	    buffer_slice(&cursor->key));
+	visit->run = &run;
+	(void)lasting_run_skip(&run, &cursor->key);
+	for (unsigned i = 0; i < SKIPS_MAX; i++) {
+		is_end = scan_database(visit, cursor);
+		if (is_end || !lasting_run_skip(&run, &cursor->key))
+			break;
+	}
+	visit->run = NULL;
+	lasting_run_deinit(&run);
 	return is_end;
 }
 

@@ -15,11 +15,15 @@
 #include "common/quota/size_limit.h"
 
 struct key_reader;
+struct lasting_ranges;
 
 struct quota_keys {
 	struct key_reader *reader; /* borrowed; the owner refreshes it */
 	bool has_database[SHARED_LIMIT];
 	bool needs_deadline; /* only such keys may be evicted */
+	/* Borrowed, or NULL. A walk skips these ranges, and updates them. */
+	struct lasting_ranges *lasting;
+	uint64_t key_count; /* of the quota; an estimate */
 };
 
 /* Borrowed for one call. A read of `name` can end that call (bus_guard.h). */

@@ -5,12 +5,6 @@
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
 
-struct rank_item {
-	struct ranked_key key;
-	uint64_t bytes; /* of the keys that it stands for */
-	struct key_rank rank; /* as of the last sort */
-};
-
 void
 rank_sample_clear(struct rank_sample *sample)
 {
@@ -140,7 +134,8 @@ struct rank_threshold
 rank_sample_threshold(
     const struct rank_sample *sample, double share, double needed_share)
 {
-	struct rank_threshold threshold = {{true, UINT64_MAX, UINT32_MAX}, 1};
+	struct rank_threshold threshold = {
+	    {UINT32_MAX, UINT64_MAX, UINT32_MAX}, 1};
 	struct rank_group group;
 	double below = 0;
 	size_t start = 0;

@@ -17,6 +17,12 @@
 
 #define RANK_SAMPLE_ITEMS_MAX 512u
 
+struct rank_item {
+	struct ranked_key key;
+	uint64_t bytes; /* of the keys that it stands for */
+	struct key_rank rank; /* as of the last sort */
+};
+
 /* Zeroed: empty. */
 struct rank_sample {
 	struct rank_item *items;

@@ -1,194 +1,435 @@
 #include "frontend/core/eviction/read_times.h"
 
-#include <string.h>
+#include <stdatomic.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/attributes.h"
-#include "common/base/mem.h"
 
 #define BUCKET_ENTRIES 4u
 #define ENTRIES_PER_KEY 2u
 
-/* An entry's tag and the number of its bucket then hold the whole hash. */
+/*
+ * An entry is a tag, an epoch, and the level minus 1. It is free if it is 0.
+ * Its tag and the number of its bucket hold the whole hash.
+ */
 #define TAG_SHIFT 16
+#define TAG_MASK 0xffff0000u
+#define EPOCH_SHIFT 4
 #define BUCKETS_MIN (1u << TAG_SHIFT)
 
-/* Merging keeps at most 64 * (1 + ln(epochs ever begun)) of them. */
-#define EPOCHS_MAX 8192u
-#define AGE_ERROR_DIVISOR 64
+#define EPOCHS_MAX 4096u
 
-/* A stamp is twice the epoch, plus this bit. The stamp 0 marks a free entry. */
-#define STAMP_REPEATED 1u
+/*
+ * A merged epoch spans at most these parts of its age, in epochs and in time.
+ * So a merge keeps under 3,500 epochs, even of a billion over a year.
+ */
+#define SERIAL_ERROR_DIVISOR 64
+#define TIME_ERROR_DIVISOR 32
 
-struct read_entry {
-	uint16_t tag;
-	uint16_t stamp;
-};
+#define LOAD(field) atomic_load_explicit(&(field), memory_order_acquire)
+#define STORE(field, value) \
+	atomic_store_explicit(&(field), value, memory_order_release)
 
 struct read_bucket {
-	struct read_entry entries[BUCKET_ENTRIES];
+	_Atomic uint32_t entries[BUCKET_ENTRIES];
 };
 
 struct read_epoch {
-	uint64_t sequence;
-	uint64_t serial; /* counts all epochs, including merged ones */
+	_Atomic uint64_t sequence;
+	_Atomic uint64_t time_ms;
+	_Atomic uint64_t serial; /* counts all epochs, including merged ones */
 };
 
-static void
-double_table(struct read_times *times)
+struct epoch_list {
+	_Atomic uint32_t last; /* 0 before the first epoch */
+	struct read_epoch epochs[EPOCHS_MAX];
+};
+
+/*
+ * A merge fills the other list, and renumbers the buckets in order. `merge` is
+ * the number of finished merges times 2^32, plus the buckets that the current
+ * one has begun. So a reader can tell to which list an entry refers.
+ */
+struct read_table {
+	_Atomic uint64_t merge;
+	_Atomic uint64_t origin_ms; /* from which half-lives count */
+	_Atomic uint32_t doublings;
+	struct epoch_list lists[2];
+	_Alignas(16) struct read_bucket buckets[];
+};
+
+_Static_assert(sizeof(struct read_table) <= READ_TIMES_BYTES(0), "it fits");
+_Static_assert(READ_LEVEL_MAX == 1u << EPOCH_SHIFT, "levels fill their bits");
+
+static inline uint32_t
+epoch_of(uint32_t entry)
 {
-	size_t count = times->bucket_count;
-	struct read_bucket *buckets =
-	    mem_resize(times->buckets, 2 * count * sizeof(*buckets));
+	return (entry >> EPOCH_SHIFT) % EPOCHS_MAX;
+}
 
-	memset(buckets + count, 0, count * sizeof(*buckets));
-	for (size_t i = 0; i < count; i++) {
-		for (unsigned j = 0; j < BUCKET_ENTRIES; j++) {
-			struct read_entry *entry = &buckets[i].entries[j];
+static inline uint32_t
+bucket_count(const struct read_table *table)
+{
+	return BUCKETS_MIN << LOAD(table->doublings);
+}
 
-			if ((entry->tag & (count >> TAG_SHIFT)) == 0)
-				continue;
-			buckets[count + i].entries[j] = *entry;
-			*entry = (struct read_entry){0};
-		}
+static inline struct epoch_list *
+current_list(struct read_table *table)
+{
+	return &table->lists[(LOAD(table->merge) >> 32) % 2];
+}
+
+static uint64_t
+half_lives_at(const struct read_table *table, const struct read_epoch *epoch)
+{
+	return u64_excess(LOAD(epoch->time_ms), LOAD(table->origin_ms)) /
+	    READ_HALF_LIFE_MS;
+}
+
+static unsigned
+decayed_level(const struct read_table *table, const struct epoch_list *list,
+    uint32_t entry)
+{
+	uint64_t half_lives =
+	    u64_excess(half_lives_at(table, &list->epochs[LOAD(list->last)]),
+		half_lives_at(table, &list->epochs[epoch_of(entry)]));
+
+	return (unsigned)u64_excess(entry % READ_LEVEL_MAX + 1, half_lives);
+}
+
+/* Size */
+
+/* Readers find each entry in its old bucket until they see the new size. */
+static void
+double_table(struct read_table *table)
+{
+	uint32_t count = bucket_count(table);
+	_Atomic uint32_t *lower = table->buckets[0].entries;
+	size_t total = (size_t)count * BUCKET_ENTRIES;
+
+	for (size_t i = 0; i < total; i++) {
+		uint32_t entry = LOAD(lower[i]);
+
+		STORE(lower[total + i], (entry & count) != 0 ? entry : 0);
 	}
-	times->buckets = buckets;
-	times->bucket_count = 2 * count;
+	STORE(table->doublings, (uint32_t)__builtin_ctz(count) - TAG_SHIFT + 1);
+	for (size_t i = 0; i < total; i++)
+		if ((LOAD(lower[i]) & count) != 0)
+			STORE(lower[i], 0);
 }
 
 void
 read_times_grow(struct read_times *times, uint64_t key_count, size_t bytes_max)
 {
 	uint64_t wanted = key_count * ENTRIES_PER_KEY / BUCKET_ENTRIES;
+	uint64_t count_max =
+	    u64_min(bytes_max, times->size - READ_TIMES_BYTES(0)) /
+	    sizeof(struct read_bucket);
 
-	if (times->bucket_count == 0) {
-		times->bucket_count = BUCKETS_MIN;
-		times->buckets =
-		    mem_new_array(BUCKETS_MIN, sizeof(*times->buckets));
-		times->epochs =
-		    mem_new_array(EPOCHS_MAX, sizeof(*times->epochs));
-	}
-	while (times->bucket_count < wanted &&
-	    2 * times->bucket_count * sizeof(*times->buckets) <= bytes_max)
-		double_table(times);
+	while (bucket_count(times->table) < u64_min(wanted, count_max / 2 + 1))
+		double_table(times->table);
 }
 
 void
-read_times_deinit(struct read_times *times)
+read_times_clear(struct read_times *times)
 {
-	mem_free(times->buckets);
-	mem_free(times->epochs);
-	*times = (struct read_times){0};
+	struct read_table *table = times->table;
+
+	STORE(table->doublings, 0);
+	for (uint32_t i = 0; i < BUCKETS_MIN; i++)
+		for (unsigned j = 0; j < BUCKET_ENTRIES; j++)
+			STORE(table->buckets[i].entries[j], 0);
+	STORE(table->lists[0].last, 0);
+	STORE(table->merge, 0);
+}
+
+/* Epochs */
+
+bool
+read_times_is_intact(const struct read_times *times)
+{
+	return (uint32_t)LOAD(times->table->merge) == 0;
 }
 
 static void
-renumber_stamps(struct read_times *times, const uint16_t *new_epochs)
+renumber_entries(struct read_table *table, const uint16_t *new_epochs)
 {
-	for (size_t i = 0; i < times->bucket_count; i++) {
-		for (unsigned j = 0; j < BUCKET_ENTRIES; j++) {
-			uint16_t *stamp = &times->buckets[i].entries[j].stamp;
+	uint64_t merge_count = LOAD(table->merge) >> 32;
+	uint32_t count = bucket_count(table);
 
-			*stamp = (uint16_t)(2u * new_epochs[*stamp / 2] +
-			    (*stamp & STAMP_REPEATED));
+	for (uint32_t i = 0; i < count; i++) {
+		STORE(table->merge, (merge_count << 32) + i + 1);
+		for (unsigned j = 0; j < BUCKET_ENTRIES; j++) {
+			uint32_t entry = LOAD(table->buckets[i].entries[j]);
+
+			STORE(table->buckets[i].entries[j],
+			    (entry & (TAG_MASK | (READ_LEVEL_MAX - 1))) |
+				(uint32_t)new_epochs[epoch_of(entry)]
+				    << EPOCH_SHIFT);
 		}
 	}
+	STORE(table->merge, (merge_count + 1) << 32);
 }
 
-/* Merges each run of epochs that is short for its age into its last epoch. */
 static void
-merge_epochs(struct read_times *times)
+set_epoch(struct read_epoch *epoch, uint64_t sequence, uint64_t time_ms,
+    uint64_t serial)
 {
-	struct read_epoch *epochs = times->epochs;
-	uint64_t now = epochs[times->epoch].serial;
+	STORE(epoch->sequence, sequence);
+	STORE(epoch->time_ms, time_ms);
+	STORE(epoch->serial, serial);
+}
+
+/* Returns true if the epochs after `before`, up to `last`, may become one. */
+static bool
+is_short_run(const struct read_epoch *before, const struct read_epoch *last,
+    const struct read_epoch *now)
+{
+	return last->serial - before->serial <=
+	    (now->serial - last->serial) / SERIAL_ERROR_DIVISOR &&
+	    last->time_ms - before->time_ms <=
+	    (now->time_ms - last->time_ms) / TIME_ERROR_DIVISOR;
+}
+
+/* Merges each short run of epochs into its last epoch. */
+static void
+merge_epochs(struct read_table *table)
+{
+	const struct epoch_list *old = current_list(table);
+	struct epoch_list *merged = &table->lists[old == table->lists];
 	uint16_t new_epochs[EPOCHS_MAX] = {0};
 	uint16_t count = 1;
 
-	for (uint32_t i = 1; i <= times->epoch; i++) {
+	for (uint32_t i = 1; i < EPOCHS_MAX; i++) {
+		const struct read_epoch *epoch = &old->epochs[i];
+
 		if (i > 1 &&
-		    epochs[i].serial - epochs[count - 1].serial >
-			(now - epochs[i].serial) / AGE_ERROR_DIVISOR)
+		    !is_short_run(&merged->epochs[count - 1], epoch,
+			&old->epochs[EPOCHS_MAX - 1]))
 			count++;
-		epochs[count] = epochs[i];
+		set_epoch(&merged->epochs[count], epoch->sequence,
+		    epoch->time_ms, epoch->serial);
 		new_epochs[i] = count;
 	}
-	times->epoch = count;
-	renumber_stamps(times, new_epochs);
+	STORE(merged->last, count);
+	renumber_entries(table, new_epochs);
 }
 
 void
-read_times_begin_epoch(struct read_times *times, uint64_t sequence)
+read_times_begin_epoch(
+    struct read_times *times, uint64_t sequence, uint64_t time_ms)
 {
-	uint64_t serial = times->epochs[times->epoch].serial + 1;
+	struct read_table *table = times->table;
+	struct epoch_list *list;
+	uint32_t last;
 
-	if (times->epoch == EPOCHS_MAX - 1)
-		merge_epochs(times);
-	times->epochs[++times->epoch] = (struct read_epoch){sequence, serial};
+	if (LOAD(current_list(table)->last) == EPOCHS_MAX - 1)
+		merge_epochs(table);
+	list = current_list(table);
+	/* Two evictors can overlap in a reload, so do not rely on the merge. */
+	last = (uint32_t)u64_min(LOAD(list->last), EPOCHS_MAX - 2);
+	if (last == 0)
+		STORE(table->origin_ms, time_ms);
+	set_epoch(&list->epochs[last + 1], sequence, time_ms,
+	    LOAD(list->epochs[last].serial) + 1);
+	STORE(list->last, last + 1);
 }
 
-static inline struct read_bucket *
-find_bucket(const struct read_times *times, uint32_t hash)
+/* Returns the first epoch that has reached both, or the one after the last. */
+static uint32_t
+search_epochs(
+    const struct epoch_list *list, uint64_t sequence, uint64_t time_ms)
 {
-	return &times->buckets[hash & (times->bucket_count - 1)];
+	uint32_t low = 1;
+	uint32_t high = LOAD(list->last) + 1;
+
+	while (low < high) {
+		uint32_t middle = low + (high - low) / 2;
+		const struct read_epoch *epoch = &list->epochs[middle];
+
+		if (LOAD(epoch->sequence) >= sequence &&
+		    LOAD(epoch->time_ms) >= time_ms)
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	return low;
 }
 
-/* A free entry matches the tag 0. */
-static inline struct read_entry *
-find_entry(struct read_bucket *bucket, uint32_t hash)
+/* Writing entries */
+
+/* Sets *entry as well. A free entry matches the tag 0. */
+static inline _Atomic uint32_t *
+find_slot(struct read_bucket *bucket, uint32_t hash, uint32_t *entry)
 {
 #pragma GCC unroll 4
-	for (unsigned i = 0; i < BUCKET_ENTRIES; i++)
-		if (bucket->entries[i].tag == hash >> TAG_SHIFT)
+	for (unsigned i = 0; i < BUCKET_ENTRIES; i++) {
+		*entry = LOAD(bucket->entries[i]);
+		if (((*entry ^ hash) & TAG_MASK) == 0)
 			return &bucket->entries[i];
+	}
 	return NULL;
 }
 
-static void
-replace_oldest(struct read_bucket *bucket, uint32_t hash, uint16_t stamp)
+static _Atomic uint32_t *
+oldest_slot(struct read_bucket *bucket)
 {
-	struct read_entry *oldest = &bucket->entries[0];
+	_Atomic uint32_t *oldest = &bucket->entries[0];
 
 	for (unsigned i = 1; i < BUCKET_ENTRIES; i++)
-		if (bucket->entries[i].stamp < oldest->stamp)
+		if ((uint16_t)LOAD(bucket->entries[i]) <
+		    (uint16_t)LOAD(*oldest))
 			oldest = &bucket->entries[i];
-	*oldest = (struct read_entry){(uint16_t)(hash >> TAG_SHIFT), stamp};
+	return oldest;
 }
 
 void
 read_times_add(struct read_times *times, const uint32_t *hashes, size_t count)
 {
-	uint16_t stamp = (uint16_t)(2 * times->epoch);
+	struct read_bucket *buckets = times->table->buckets;
+	uint32_t mask = bucket_count(times->table) - 1;
+	uint32_t stamp = LOAD(current_list(times->table)->last) << EPOCH_SHIFT;
 
 #pragma GCC unroll 4
 	for (size_t i = 0; i < count; i++) {
-		struct read_bucket *bucket = find_bucket(times, hashes[i]);
-		struct read_entry *entry = find_entry(bucket, hashes[i]);
+		uint32_t hash = hashes[i];
+		uint32_t entry;
+		_Atomic uint32_t *slot =
+		    find_slot(&buckets[hash & mask], hash, &entry);
 
-		if (LIKELY(entry != NULL))
-			entry->stamp = stamp | STAMP_REPEATED;
-		else
-			replace_oldest(bucket, hashes[i], stamp);
+		if (UNLIKELY(slot == NULL))
+			slot = oldest_slot(&buckets[hash & mask]);
+		STORE(*slot, (hash & TAG_MASK) | stamp);
 	}
+}
+
+/* A use raises the level n with the probability 2^(1-n). */
+static inline unsigned
+raise_level(unsigned level, uint32_t *random)
+{
+	*random = *random * 1664525u + 1013904223u;
+	return level +
+	    (level < READ_LEVEL_MAX && (uint64_t)*random << level >> 33 == 0);
+}
+
+void
+read_times_count(struct read_times *times, const uint32_t *hashes, size_t count)
+{
+	struct read_table *table = times->table;
+	const struct epoch_list *list = current_list(table);
+	uint32_t mask = bucket_count(table) - 1;
+	uint32_t epoch = LOAD(list->last);
+	/* The levels from this epoch on have not fallen yet. */
+	uint32_t fresh_epoch = search_epochs(list, 0,
+	    LOAD(table->origin_ms) +
+		half_lives_at(table, &list->epochs[epoch]) * READ_HALF_LIFE_MS);
+	uint32_t random = times->random;
+
+	for (size_t i = 0; i < count; i++) {
+		uint32_t hash = hashes[i];
+		struct read_bucket *bucket = &table->buckets[hash & mask];
+		uint32_t entry;
+		_Atomic uint32_t *slot = find_slot(bucket, hash, &entry);
+		unsigned level = 0;
+
+		if (UNLIKELY(slot == NULL))
+			slot = oldest_slot(bucket);
+		else if (LIKELY(epoch_of(entry) >= fresh_epoch))
+			level = entry % READ_LEVEL_MAX + 1;
+		else if (entry != 0)
+			level = decayed_level(table, list, entry);
+		STORE(*slot,
+		    (hash & TAG_MASK) | epoch << EPOCH_SHIFT |
+			(raise_level(level, &random) - 1));
+	}
+	times->random = random;
+}
+
+void
+read_times_forget(struct read_times *times, uint32_t hash)
+{
+	struct read_table *table = times->table;
+	uint32_t entry;
+	_Atomic uint32_t *slot = find_slot(
+	    &table->buckets[hash & (bucket_count(table) - 1)], hash, &entry);
+
+	if (slot != NULL)
+		STORE(*slot, 0);
+}
+
+/* Reading entries */
+
+struct found_entry {
+	uint32_t entry; /* 0: none */
+	bool is_own; /* else it is the oldest of the key's bucket */
+	const struct epoch_list *list;
+};
+
+/* Returns an even number unless the bucket is being renumbered. */
+static uint64_t
+bucket_version(uint64_t merge, uint32_t number)
+{
+	uint32_t begun = (uint32_t)merge;
+
+	return 2 * (merge >> 32) + (begun > number) + (begun > number + 1);
+}
+
+static struct found_entry
+find_entry(struct read_table *table, uint32_t hash)
+{
+	struct found_entry found;
+	uint64_t version;
+	uint32_t number;
+	uint32_t count;
+
+	do {
+		count = bucket_count(table);
+		number = hash & (count - 1);
+		version = bucket_version(LOAD(table->merge), number);
+		found.is_own = find_slot(&table->buckets[number], hash,
+				   &found.entry) != NULL;
+		if (!found.is_own)
+			found.entry =
+			    LOAD(*oldest_slot(&table->buckets[number]));
+	} while (count != bucket_count(table) ||
+	    version != bucket_version(LOAD(table->merge), number));
+	found.list = &table->lists[version / 2 % 2];
+	/* Its epoch can refer to either list, so assume the latest. */
+	if (version % 2 != 0 && found.entry != 0)
+		found.entry = found.entry % READ_LEVEL_MAX |
+		    LOAD(found.list->last) << EPOCH_SHIFT;
+	return found;
 }
 
 bool
 read_times_find(
     const struct read_times *times, uint32_t hash, struct last_read *out)
 {
-	const struct read_entry *entry =
-	    find_entry(find_bucket(times, hash), hash);
+	struct found_entry found = find_entry(times->table, hash);
 
-	if (entry == NULL || entry->stamp == 0)
+	if (!found.is_own || found.entry == 0)
 		return false;
-	out->epoch = entry->stamp / 2u;
-	out->sequence = times->epochs[out->epoch].sequence;
-	out->is_repeated = (entry->stamp & STAMP_REPEATED) != 0;
+	out->epoch = epoch_of(found.entry);
+	out->sequence = LOAD(found.list->epochs[out->epoch].sequence);
+	out->time_ms = LOAD(found.list->epochs[out->epoch].time_ms);
+	out->level = decayed_level(times->table, found.list, found.entry);
 	return true;
 }
 
-void
-read_times_forget(struct read_times *times, uint32_t hash)
+uint64_t
+read_times_read_by(const struct read_times *times, uint32_t hash)
 {
-	struct read_entry *entry = find_entry(find_bucket(times, hash), hash);
+	struct found_entry found = find_entry(times->table, hash);
 
-	if (entry != NULL)
-		*entry = (struct read_entry){0};
+	return LOAD(found.list->epochs[epoch_of(found.entry)].time_ms);
+}
+
+uint64_t
+read_times_written_by(const struct read_times *times, uint64_t sequence)
+{
+	const struct epoch_list *list = current_list(times->table);
+	uint32_t epoch = search_epochs(list, sequence, 0);
+
+	return epoch <= LOAD(list->last) ? LOAD(list->epochs[epoch].time_ms)
+					 : UINT64_MAX;
 }

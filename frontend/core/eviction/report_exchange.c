@@ -20,10 +20,12 @@ static void
 publish(
     struct report_exchange *exchange, const char *channel, struct buffer *text)
 {
+	exchange->is_sending = true;
 	exchange->publish(exchange->context,
 	    &(struct message){.is_sharded = true,
 		.channel = slice_of_string(channel),
 		.text = buffer_slice(text)});
+	exchange->is_sending = false;
 	buffer_deinit(text);
 }
 
@@ -96,6 +98,7 @@ send_node_report(
 	struct buffer text = {0};
 
 	report->is_decision = true;
+	report->is_from_leader = exchange->log->is_leader;
 	report->is_disk_low = exchange->log->holds_caches;
 	report->hash_count = log_position == NULL
 	    ? 0
@@ -107,7 +110,8 @@ send_node_report(
 		return;
 	exchange->node_sent_ms = now_ms;
 	if (!list_targets(exchange->usage->page, report) &&
-	    !report->is_disk_low && report->hash_count == 0)
+	    !report->is_disk_low && !report->is_from_leader &&
+	    report->hash_count == 0)
 		return;
 	node_report_encode(report, &text);
 	publish(exchange, NODE_CHANNEL, &text);
@@ -171,7 +175,9 @@ report_exchange_receive(struct report_exchange *exchange,
 		return;
 	if (!report->is_decision)
 		note_old_disk(exchange, report, now_ms);
-	if (exchange->log->is_leader)
+	if (report->is_from_leader)
+		exchange->leader_heard_ms = now_ms;
+	if (report->hash_count > 0 && !exchange->is_sending)
 		access_log_add(
-		    exchange->log, report->hashes, report->hash_count);
+		    exchange->received, report->hashes, report->hash_count);
 }

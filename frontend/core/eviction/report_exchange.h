@@ -2,9 +2,9 @@
  * report_exchange - sends this node's reports to the other members, and acts on
  * theirs.
  *
- * The leader adds the keys that followers have read (node_report.h) to its
- * access log. Every member counts the reports about disks (disk_votes.h), and
- * passes the decision to its own workers (common/quota/disk_signals.h).
+ * Every member collects the keys that the others have used (node_report.h). It
+ * also counts the reports about disks (disk_votes.h), and passes the decision
+ * to its own workers (common/quota/disk_signals.h).
  *
  * Members of release 0.4.0 report their disks in the node report, without an
  * id. Together they count as one voter. They follow any node report, so the
@@ -26,6 +26,7 @@ struct report_exchange {
 	/* Set by the owner, and borrowed. All other fields start as zeroes. */
 	const struct usage_reader *usage;
 	struct access_log *log;
+	struct access_log *received; /* gets the uses on other members */
 	uint64_t park_ms;
 	/* Delivers a message to all members, including this one. */
 	void (*publish)(void *context, const struct message *message);
@@ -35,6 +36,9 @@ struct report_exchange {
 	struct disk_report sent; /* the last one */
 	uint64_t disk_sent_ms;
 	uint64_t node_sent_ms;
+	bool is_sending; /* a message that arrives now is this node's own */
+	/* Of the leader's last report. Leaders before 0.6.0 send no uses. */
+	uint64_t leader_heard_ms;
 	/* The disks of the members of release 0.4.0: */
 	uint64_t old_cap_bytes;
 	uint64_t old_cap_expires_ms;

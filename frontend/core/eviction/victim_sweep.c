@@ -7,6 +7,7 @@
 #include "common/command/event_label.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/quota/access_log.h"
+#include "frontend/core/eviction/frequent_keys.h"
 #include "frontend/core/eviction/read_times.h"
 #include "frontend/core/store/key_reader.h"
 
@@ -23,8 +24,8 @@
 #define EXCESS_SHARE 0.75
 /* The oldest keys, which rank alike if their reads are unknown. */
 #define UNKNOWN_SHARE 0.75
-/* LFU protects at most this share, so that new keys can become frequent. */
-#define FREQUENT_SHARE 0.5
+/* LFU takes its victims from at most this share of the unprotected bytes. */
+#define UNPROTECTED_VICTIM_SHARE 0.6
 /* This part of the victims' share sets the standard for the rest of it. */
 #define BEST_VICTIMS_DIVISOR 8
 
@@ -38,6 +39,8 @@
 #define DRAWS_MAX 8192u
 /* With more than one draw for this many keys, a census is cheaper. */
 #define KEYS_PER_DRAW 8
+/* The same for the eligible keys, since a census skips most of the others. */
+#define ELIGIBLE_KEYS_PER_DRAW 2
 /* Keys are drawn again after this share of the eligible bytes is evicted. */
 #define REDRAW_DIVISOR 20
 
@@ -52,7 +55,6 @@ struct sweep_run {
 	struct victim_sweep *sweep;
 	struct read_times *reads;
 	struct batch_builder *writes;
-	struct rank_rules rules;
 	struct rank_threshold threshold;
 	struct buffer name; /* of the current victim */
 	unsigned group_count; /* victims in the open group */
@@ -93,7 +95,7 @@ has_typical_sizes(
     const struct quota_draws *draws, const struct sweep_order *order)
 {
 	double ratio = (double)draws->bytes / (double)draws->keys *
-	    (double)order->key_count / (double)order->bytes;
+	    (double)order->keys.key_count / (double)order->bytes;
 
 	return ratio > 0.5 && ratio < 2;
 }
@@ -105,9 +107,15 @@ draw_sample(struct victim_sweep *sweep, const struct sweep_order *order)
 	struct rank_sample *sample = &sweep->sample;
 	const struct quota_visitor visitor = {add_drawn_key, sample};
 	struct quota_draws draws = {.serial = sweep->draw_serial};
-	unsigned count =
-	    (unsigned)u64_min(order->key_count / KEYS_PER_DRAW, DRAWS_MAX);
+	unsigned count = (unsigned)u64_min(
+	    u64_min(order->keys.key_count / KEYS_PER_DRAW,
+		order->eligible_count / ELIGIBLE_KEYS_PER_DRAW),
+	    DRAWS_MAX);
 
+	/* Draws would find too few deadlines among the lasting keys. */
+	if (u64_max(count, FIRST_DRAWS) * order->eligible_count <
+	    SAMPLE_KEYS_MIN * order->keys.key_count)
+		return false;
 	quota_keys_draw(&order->keys, FIRST_DRAWS, &draws, &visitor);
 	if (sample->count < SAMPLE_KEYS && count > FIRST_DRAWS &&
 	    sample->count * count / FIRST_DRAWS >= SAMPLE_KEYS_MIN)
@@ -115,7 +123,7 @@ draw_sample(struct victim_sweep *sweep, const struct sweep_order *order)
 		    &order->keys, count - FIRST_DRAWS, &draws, &visitor);
 	sweep->draw_serial = draws.serial;
 	if (sample->count < SAMPLE_KEYS_MIN ||
-	    (order->key_count <= SIZE_CENSUS_KEYS_MAX &&
+	    (order->keys.key_count <= SIZE_CENSUS_KEYS_MAX &&
 		!has_typical_sizes(&draws, order)))
 		return false;
 	sweep->eligible_bytes = (uint64_t)((double)order->bytes *
@@ -129,7 +137,7 @@ is_cheap_to_renew(
 {
 	return sweep->sample_state == SAMPLE_DRAWN ||
 	    (sweep->sample_state == SAMPLE_FROM_CENSUS &&
-		order->key_count <= SHORT_CENSUS_KEYS_MAX);
+		order->eligible_count <= SHORT_CENSUS_KEYS_MAX);
 }
 
 /* Returns false while a census is incomplete. */
@@ -183,24 +191,24 @@ count_turnover(struct victim_sweep *sweep, const struct sweep_order *order,
 	if (sweep->turnover_bytes < sweep->eligible_bytes)
 		return;
 	sweep->turnover_bytes = 0;
-	sweep->rules.frequent_sequence = sweep->turnover_sequence;
+	sweep->recent_sequence = sweep->turnover_sequence;
 	sweep->turnover_sequence = order->sequence;
 }
 
-/* Sorts the sample, and returns the rules by which it is sorted. */
-static struct rank_rules
+/* Sorts the sample, and returns the share of it that supplies the victims. */
+static double
 sort_sample(struct victim_sweep *sweep)
 {
-	struct rank_rules rules = sweep->rules;
-	struct key_rank boundary;
+	double share;
 
-	rank_sample_sort(&sweep->sample, &rules);
-	boundary = rank_sample_quantile(&sweep->sample, 1 - FREQUENT_SHARE);
-	if (boundary.is_frequent) {
-		rules.frequent_sequence = boundary.time + 1;
-		rank_sample_sort(&sweep->sample, &rules);
+	if (sweep->rules.ranking != RANKING_LFU) {
+		rank_sample_sort(&sweep->sample, &sweep->rules);
+		return VICTIM_SHARE;
 	}
-	return rules;
+	share = UNPROTECTED_VICTIM_SHARE *
+	    frequent_keys_choose(
+		&sweep->sample, &sweep->rules, sweep->recent_sequence);
+	return share < VICTIM_SHARE ? share : VICTIM_SHARE;
 }
 
 /*
@@ -218,7 +226,7 @@ stop_at_gap(const struct victim_sweep *sweep, const struct sweep_order *order,
 	    ? u64_excess(best.time, sweep->run_ms)
 	    : u64_excess(order->sequence, best.time) / 2;
 
-	if (threshold->rank.is_frequent ||
+	if (threshold->rank.score > 0 ||
 	    threshold->rank.time - best.time <= distance)
 		return *threshold;
 	return (struct rank_threshold){
@@ -227,7 +235,7 @@ stop_at_gap(const struct victim_sweep *sweep, const struct sweep_order *order,
 
 static struct rank_threshold
 find_threshold(const struct victim_sweep *sweep,
-    const struct sweep_order *order, uint64_t wanted_bytes)
+    const struct sweep_order *order, uint64_t wanted_bytes, double victim_share)
 {
 	/* The sample still has the keys that were evicted since. */
 	double needed_share = (double)(wanted_bytes + sweep->freed_bytes) /
@@ -235,8 +243,8 @@ find_threshold(const struct victim_sweep *sweep,
 	double share = needed_share * EXCESS_SHARE;
 	struct rank_threshold threshold;
 
-	if (share < VICTIM_SHARE)
-		share = VICTIM_SHARE;
+	if (share < victim_share)
+		share = victim_share;
 	/* Clients can use all keys faster than the cursor reaches them. */
 	for (unsigned i = 1; i < sweep->barren_laps && share <= 1; i++)
 		share *= 2;
@@ -283,7 +291,7 @@ static bool
 consider_key(void *context, const struct quota_key *key)
 {
 	struct sweep_run *run = context;
-	const struct rank_rules *rules = &run->rules;
+	const struct rank_rules *rules = &run->sweep->rules;
 	struct ranked_key ranked = {key->sequence, key->deadline_ms, 0};
 	struct key_rank rank = key_rank_unread(rules, &ranked);
 
@@ -373,8 +381,8 @@ victim_sweep_run(struct victim_sweep *sweep, const struct sweep_order *order,
 	if (sweep->tracked_sequence != order->tracked_sequence)
 		reset_rules(sweep, order);
 	run.wanted_bytes = find_wanted_bytes(sweep, order);
-	run.rules = sort_sample(sweep);
-	run.threshold = find_threshold(sweep, order, run.wanted_bytes);
+	run.threshold =
+	    find_threshold(sweep, order, run.wanted_bytes, sort_sample(sweep));
 	is_lap_end = quota_keys_walk(&order->keys, &sweep->cursor, &visitor);
 	end_group(&run);
 	buffer_deinit(&run.name);

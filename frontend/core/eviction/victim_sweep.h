@@ -41,6 +41,7 @@ struct victim_sweep {
 
 	struct rank_rules rules;
 	uint64_t tracked_sequence; /* that the rules were made for */
+	uint64_t recent_sequence; /* at which the previous turnover began */
 	uint64_t turnover_sequence; /* at which the current turnover began */
 	uint64_t turnover_bytes; /* freed since then */
 };
@@ -50,8 +51,8 @@ struct sweep_order {
 	unsigned policy;
 	uint64_t sequence; /* the store's current one */
 	uint64_t tracked_sequence; /* reads are known from here on */
-	uint64_t key_count; /* of the quota, as `bytes` */
-	uint64_t bytes;
+	uint64_t eligible_count; /* of keys.key_count */
+	uint64_t bytes; /* of the quota */
 	uint64_t excess_bytes; /* to free */
 };
 

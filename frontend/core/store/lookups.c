@@ -3,19 +3,23 @@
 #include <limits.h>
 
 #include "common/codec/checksum.h"
+#include "common/os/clock.h"
 #include "common/quota/access_log.h"
 #include "common/quota/usage_page.h"
+#include "frontend/core/eviction/key_rank.h"
+#include "frontend/core/eviction/use_history.h"
 
 #define NO_DATABASE UINT_MAX
 
 void
 lookups_init(struct lookups *lookups, const struct usage_reader *usage,
-    struct access_log *log)
+    struct access_log *log, struct use_history *history)
 {
 	*lookups = (struct lookups){.plain_database = NO_DATABASE,
 	    .evicting_database = NO_DATABASE,
 	    .usage = usage,
-	    .log = log};
+	    .log = log,
+	    .history = history};
 }
 
 static void
@@ -81,6 +85,27 @@ lookups_add_totals(struct lookups *lookups, struct lookup_counts counts)
 	lookups->totals.hits += counts.hits;
 	lookups->totals.misses += counts.misses;
 	lookups->attributed = lookups->totals;
+}
+
+struct lookup_history
+lookups_find_history(struct lookups *lookups, unsigned database,
+    struct slice key, uint64_t sequence)
+{
+	enum ranking ranking;
+	struct known_use use;
+
+	if (lookups == NULL ||
+	    lookups->usage->page->databases[database].eviction == EVICT_NOTHING)
+		return (struct lookup_history){0};
+	ranking = key_rank_ranking(
+	    usage_page_limit_of(lookups->usage->page, database).policy);
+	lookups_flush_keys(lookups);
+	use = use_history_find(lookups->history, database,
+	    access_hash(database, hash64(key)), sequence,
+	    clock_monotonic_ms(&clock_system));
+	return (struct lookup_history){.has_level = ranking == RANKING_LFU,
+	    .level = use.level,
+	    .idle_ms = ranking == RANKING_LRM ? use.unwritten_ms : use.idle_ms};
 }
 
 void

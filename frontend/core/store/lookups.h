@@ -21,6 +21,7 @@
 
 struct access_log;
 struct usage_reader;
+struct use_history;
 
 struct lookup_counts {
 	uint64_t hits;
@@ -34,8 +35,9 @@ struct lookups {
 	unsigned evicting_database; /* `database` if it does */
 	unsigned database; /* of the totals beyond `attributed` */
 	struct lookup_counts attributed;
-	const struct usage_reader *usage; /* borrowed, as the log */
+	const struct usage_reader *usage; /* borrowed, as the next two */
 	struct access_log *log;
+	struct use_history *history;
 	/* Not in the log yet: */
 	unsigned hash_count;
 	uint32_t hashes[LOOKUP_HASHES_MAX];
@@ -43,7 +45,7 @@ struct lookups {
 };
 
 void lookups_init(struct lookups *lookups, const struct usage_reader *usage,
-    struct access_log *log);
+    struct access_log *log, struct use_history *history);
 
 /* The part of LOOKUPS_ADD() that most lookups skip. */
 void lookups_note(
@@ -69,6 +71,17 @@ void lookups_note(
 
 /* Adds lookups that another worker has made, and counted by database. */
 void lookups_add_totals(struct lookups *lookups, struct lookup_counts counts);
+
+/* What eviction knows about a key. */
+struct lookup_history {
+	bool has_level; /* the database evicts by frequency */
+	unsigned level; /* read_times.h */
+	uint64_t idle_ms; /* a lower bound; 0 if the database does not evict */
+};
+
+/* `sequence` is that of the key's last write. Accepts NULL for `lookups`. */
+struct lookup_history lookups_find_history(struct lookups *lookups,
+    unsigned database, struct slice key, uint64_t sequence);
 
 /* Hands the keys to the log. Call after some requests, if a database evicts. */
 void lookups_flush_keys(struct lookups *lookups);

@@ -255,6 +255,9 @@ resp_run_lcs(struct resp_call *call)
 
 /* OBJECT and MEMORY */
 
+/* Redis's counter starts at this value. */
+#define NEW_KEY_FREQUENCY 5
+
 /*
  * Looks up the key of a subcommand. Returns false after writing the reply, or
  * if resp_look_up() does: the caller then returns resp_unread().
@@ -350,6 +353,15 @@ resp_run_object_encoding(struct resp_call *call)
 	return ANSWER_REPLIED;
 }
 
+static struct lookup_history
+history_of(const struct resp_call *call, const struct tcp_entry *entry)
+{
+	/* The client's own write has no sequence while it is in the batch. */
+	return lookups_find_history(call->store->lookups, call->database,
+	    call->arguments[2],
+	    entry->sequence != 0 ? entry->sequence : UINT64_MAX);
+}
+
 enum answer
 resp_run_object_idletime(struct resp_call *call)
 {
@@ -357,17 +369,25 @@ resp_run_object_idletime(struct resp_call *call)
 
 	if (!look_at(call, &entry))
 		return resp_unread(call);
-	resp_write_integer(call->out, 0);
+	resp_write_integer(
+	    call->out, (int64_t)(history_of(call, &entry).idle_ms / 1000));
 	return ANSWER_REPLIED;
 }
 
 enum answer
 resp_run_object_freq(struct resp_call *call)
 {
+	struct lookup_history history;
 	struct tcp_entry entry;
 
 	if (!look_at(call, &entry))
 		return resp_unread(call);
+	history = history_of(call, &entry);
+	if (history.has_level) {
+		resp_write_integer(
+		    call->out, NEW_KEY_FREQUENCY + history.level);
+		return ANSWER_REPLIED;
+	}
 	return resp_refuse(call,
 	    "ERR An LFU maxmemory policy is not selected, access frequency not "
 	    "tracked. Please note that when switching between policies at "
