@@ -15,6 +15,7 @@
 #include "frontend/protocol/frame.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
+#include "frontend/tcp/task_snapshot.h"
 #include "frontend/tcp/tcp_ahead.h"
 #include "frontend/tcp/tcp_shared.h"
 #include "frontend/write_client/write_client.h"
@@ -194,6 +195,34 @@ route_call(struct session *session, struct request *request)
 	return answer;
 }
 
+static __attribute__((noinline)) enum answer
+run_multi_get(struct frame_call *call)
+{
+	enum answer answer;
+
+	call->tags->reader = task_snapshot_enter(call->task, call->front);
+	answer = frame_call_run(call);
+	call->tags->reader = call->front->reader;
+	return task_snapshot_leave(
+	    call->task, call->front, SNAPSHOT_READ, answer);
+}
+
+static inline enum answer
+run_call(struct session *session, struct frame_call *call)
+{
+	struct frames *frames = session->protocol_state;
+
+	switch (frames->request.opcode) {
+	case FRAME_OPCODE_MULTI_GET:
+		return run_multi_get(call);
+	case FRAME_OPCODE_WATCH:
+		return frame_watch_begin(
+		    session, &frames->request, &frames->watch, call->out);
+	default:
+		return frame_call_run(call);
+	}
+}
+
 static enum answer
 frame_answer(struct session *session, struct request *request)
 {
@@ -242,10 +271,7 @@ frame_answer(struct session *session, struct request *request)
 		tcp_update(tcp);
 	else if (UNLIKELY(frames->request.opcode == FRAME_OPCODE_EXPORT))
 		return frame_snapshot_send(session, &frames->request, request);
-	answer = frames->request.opcode == FRAME_OPCODE_WATCH
-	    ? frame_watch_begin(
-		  session, &frames->request, &frames->watch, request->out)
-	    : frame_call_run(&call);
+	answer = run_call(session, &call);
 	if (answer == ANSWER_QUEUED) {
 		memcpy(request->write.note, &pending, sizeof(pending));
 		if (UNLIKELY(pending.returns_old))

@@ -25,7 +25,7 @@ $(call library,frontend/redis,\
     commands/resp_commands.c commands/resp_conditional.c \
     commands/resp_connection.c \
     commands/resp_deferred.c commands/resp_key_listing.c \
-    commands/resp_multi_get.c commands/resp_ranges.c \
+    commands/resp_long_read.c commands/resp_multi_get.c commands/resp_ranges.c \
     commands/resp_elements.c commands/resp_queue.c commands/resp_results.c \
     commands/resp_geo.c commands/resp_geo_search.c \
     commands/resp_field_options.c commands/resp_fields.c \

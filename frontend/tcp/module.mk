@@ -1,6 +1,6 @@
 $(call library,frontend/tcp,count_cache.c delivery_budget.c delivery_size.c \
     key_counter.c \
-    resp_selection.c small_edits.c tcp_ahead.c tcp_call.c \
+    resp_selection.c small_edits.c task_snapshot.c tcp_ahead.c tcp_call.c \
     tcp_copies.c tcp_shared.c,\
     common/base common/codec common/os common/command common/lsm/view\
     common/ipc common/metrics common/loop common/net common/worker frontend/protocol\

@@ -2,6 +2,7 @@
 
 #include "common/lsm/view/view_largest.h"
 #include "frontend/tcp/resp_selection.h"
+#include "frontend/tcp/task_snapshot.h"
 
 void
 tcp_task_deinit(struct tcp_task *task)
@@ -12,5 +13,6 @@ tcp_task_deinit(struct tcp_task *task)
 	arena_deinit(&task->memory);
 	resp_selection_close(task->selection);
 	view_largest_close(task->largest);
+	task_snapshot_close(task->snapshot);
 	memset(task, 0, sizeof(*task));
 }

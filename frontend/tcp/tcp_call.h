@@ -23,6 +23,7 @@ struct resp_list_search;
 struct resp_scan;
 struct resp_selection;
 struct settings;
+struct snapshot;
 struct tcp_store;
 struct view_largest;
 
@@ -44,6 +45,7 @@ struct tcp_task {
 	struct resp_scan *scan; /* likewise */
 	struct resp_selection *selection;
 	struct view_largest *largest;
+	struct snapshot *snapshot; /* that its runs read: task_snapshot.h */
 };
 
 /*

@@ -5,6 +5,7 @@
 #include "common/base/memory_budget.h"
 #include "common/lsm/view/view_description.h"
 #include "common/lsm/view/view_reader.h"
+#include "common/types/hash_fields.h"
 #include "frontend/core/store/key_reader.h"
 
 struct snapshots {
@@ -63,7 +64,19 @@ snapshot_deinit(struct snapshot *snapshot)
 	buffer_deinit(&snapshot->key);
 }
 
-/* Returns the sequence of the snapshot's key; 0 if it cannot be found. */
+void
+snapshot_assign(struct snapshot *snapshot, const struct snapshot *other)
+{
+	CHECK(buffer_size(&snapshot->key) == 0);
+	view_reader_close(snapshot->reader);
+	snapshot->reader = view_reader_pin(other->reader);
+	snapshot->kind = other->kind;
+}
+
+/*
+ * Returns the sequence of the snapshot's key. Returns 0 if it cannot be found,
+ * or has an expired field: expiry changes a hash without a new sequence.
+ */
 static uint64_t
 find_sequence(const struct snapshot *snapshot, struct view_reader *reader)
 {
@@ -75,7 +88,12 @@ find_sequence(const struct snapshot *snapshot, struct view_reader *reader)
 	    buffer_slice(&snapshot->key), &entry, &found, &ignored);
 
 	key_reader_deinit(&keys);
-	return status == STATUS_OK && found ? entry.sequence : 0;
+	if (status != STATUS_OK || !found)
+		return 0;
+	return hash_has_deadlines(entry.type, entry.value) &&
+		hash_first_deadline(entry.value) <= view_reader_now_ms(reader)
+	    ? 0
+	    : entry.sequence;
 }
 
 /*
@@ -152,8 +170,10 @@ find_pinned(const struct snapshot *snapshot, const struct view_description *now,
 static bool
 has_full_kind(const struct snapshots *snapshots)
 {
-	return snapshots->is_full[SNAPSHOT_REPLY] ||
-	    snapshots->is_full[SNAPSHOT_EXPORT];
+	for (unsigned i = 0; i < SNAPSHOT_KIND_COUNT; i++)
+		if (snapshots->is_full[i])
+			return true;
+	return false;
 }
 
 void
@@ -198,7 +218,8 @@ snapshots_release_pinned(struct snapshots *snapshots)
 		struct pinned pinned = {0};
 
 		find_pinned(snapshot, now, &pinned);
-		if (pinned.count > 0 && snapshots->is_full[snapshot->kind])
+		if (pinned.count > 0 && snapshots->is_full[snapshot->kind] &&
+		    snapshot->release_soon != NULL)
 			snapshot->release_soon(snapshot);
 	}
 }

@@ -1,6 +1,6 @@
 /*
  * snapshots - states of the store that a frontend keeps readable while it sends
- * large replies.
+ * large replies, or runs long reads.
  *
  * Like a RocksDB snapshot, one of these shows the store at a fixed sequence.
  * Unlike RocksDB, `storaged` does not know about it: the snapshot just keeps
@@ -13,8 +13,9 @@
  * SNAPSHOT_MEMTABLES_MAX flushed memtables are pinned, or more bytes than
  * BUDGET_PINNED_MEMTABLES, the frontend starts no further reply from a
  * snapshot, and has the replies that pin them end without waiting for their
- * clients. Exports are counted apart from other replies: an export can pin that
- * many alone, and may take an hour to end.
+ * clients. Each kind of snapshot is counted apart, so that none waits for a
+ * kind that lives much longer: an export can pin that many alone, and may take
+ * an hour to end.
  *
  * Ownership  All snapshots are closed before the set, and the set before the
  *            reader.
@@ -41,6 +42,8 @@ struct view_reader;
 enum snapshot_kind {
 	SNAPSHOT_REPLY,
 	SNAPSHOT_EXPORT,
+	SNAPSHOT_READ, /* a running read of bounded length, such as MGET */
+	SNAPSHOT_SCAN, /* a running read of all keys, such as KEYS */
 	SNAPSHOT_KIND_COUNT,
 };
 
@@ -48,7 +51,10 @@ struct snapshot {
 	enum snapshot_kind kind;
 	/* Replaced when the snapshot moves, so do not keep the pointer. */
 	struct view_reader *reader;
-	/* Asks the owner to finish, but not within this call. */
+	/*
+	 * Asks the owner to finish, but not within this call. NULL if the owner
+	 * waits for no client.
+	 */
 	void (*release_soon)(struct snapshot *snapshot);
 	/* Only the set uses these fields. */
 	struct snapshots *set;
@@ -70,6 +76,9 @@ void snapshots_close(struct snapshots *snapshots);
 void snapshot_init(struct snapshot *snapshot, struct snapshots *snapshots,
     unsigned database, struct slice key);
 void snapshot_deinit(struct snapshot *snapshot);
+
+/* Gives a snapshot without a key the state and the kind of `other`. */
+void snapshot_assign(struct snapshot *snapshot, const struct snapshot *other);
 
 /*
  * Moves the snapshots of unchanged keys to the current view, and counts the

@@ -8,6 +8,7 @@
 #include "frontend/core/worker/front_shard.h"
 #include "frontend/redis/cluster/cluster_replies.h"
 #include "frontend/redis/cluster/cluster_topology.h"
+#include "frontend/redis/commands/resp_long_read.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
 
@@ -64,7 +65,7 @@ visit_slot(struct resp_call *call, struct slot_visit *visit)
 }
 
 static enum answer
-count_keys(struct resp_call *call)
+step_count(struct resp_call *call)
 {
 	struct slot_visit visit = {.count_max = UINT64_MAX};
 
@@ -76,7 +77,13 @@ count_keys(struct resp_call *call)
 }
 
 static enum answer
-get_keys(struct resp_call *call)
+count_keys(struct resp_call *call)
+{
+	return resp_long_read_run(call, SNAPSHOT_SCAN, step_count);
+}
+
+static enum answer
+step_get(struct resp_call *call)
 {
 	struct slot_visit visit = {.are_told = true};
 	int64_t count;
@@ -88,6 +95,12 @@ get_keys(struct resp_call *call)
 		return resp_refuse(call, "ERR Invalid slot or number of keys");
 	visit.count_max = (uint64_t)count;
 	return visit_slot(call, &visit);
+}
+
+static enum answer
+get_keys(struct resp_call *call)
+{
+	return resp_long_read_run(call, SNAPSHOT_SCAN, step_get);
 }
 
 static enum answer

@@ -51,6 +51,7 @@ resp_deferred_finish(
 		tcp_task_deinit(call->task);
 	while ((part = TAILQ_FIRST(&deferred->parts)) != NULL) {
 		remove_part(deferred, part);
+		part->source.snapshot.kind = SNAPSHOT_REPLY;
 		if (is_sent)
 			reply_source_send(&part->source, part->offset);
 		else
@@ -111,6 +112,13 @@ resp_defer(struct resp_call *call, const struct resp_part_options *options)
 
 	reply_source_init(
 	    &part->source, deferred->session, call->database, options->key);
+	/*
+	 * The rest of a long read continues on its snapshot. It keeps that kind
+	 * until it is sent, or the memtables that it has already pinned could
+	 * make it start over again and again.
+	 */
+	if (call->task->snapshot != NULL)
+		snapshot_assign(&part->source.snapshot, call->task->snapshot);
 	part->source.step = step_part;
 	part->source.free = free_part;
 	part->step = options->step;

@@ -1,11 +1,13 @@
 /*
- * KEYS. The command scans in bounded steps and gathers the matches. If they
- * become too many, it starts over on a snapshot (resp_deferred.h): one pass
- * counts the matches for the array header, and a second pass sends them.
+ * KEYS. The command scans a snapshot in bounded steps and gathers the matches.
+ * If they become too many, it starts over as a deferred reply
+ * (resp_deferred.h): one pass counts the matches for the array header, and a
+ * second pass sends them.
  */
 #include "common/codec/glob.h"
 #include "frontend/redis/commands/resp_deferred.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/resp_long_read.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/core/store/tcp_store.h"
 
@@ -92,8 +94,8 @@ step_keys(struct resp_part *part, const struct tcp_store *store,
 	return STATUS_OK;
 }
 
-enum answer
-resp_run_keys(struct resp_call *call)
+static enum answer
+gather_keys(struct resp_call *call)
 {
 	struct slice pattern = call->arguments[1];
 	struct tcp_task *task = call->task;
@@ -126,4 +128,10 @@ resp_run_keys(struct resp_call *call)
 		return ANSWER_AGAIN;
 	(void)resp_defer(call, &options);
 	return ANSWER_REPLIED;
+}
+
+enum answer
+resp_run_keys(struct resp_call *call)
+{
+	return resp_long_read_run(call, SNAPSHOT_SCAN, gather_keys);
 }

@@ -4,6 +4,7 @@
 #include "common/lsm/view/view_scan.h"
 #include "common/os/random.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/resp_long_read.h"
 #include "frontend/redis/commands/resp_multi_get.h"
 #include "frontend/redis/commands/resp_string.h"
 #include "frontend/redis/protocol/resp_writer.h"
@@ -217,12 +218,11 @@ run_begin(struct resp_call *call)
 }
 
 /*
- * MGET and EXISTS go over their keys in runs of TCP_STEPS_MAX; a run reads
- * one state of the store. The reply is gathered aside, since it may still
- * turn into an error.
+ * MGET and EXISTS go over their keys in runs of TCP_STEPS_MAX. The reply is
+ * gathered aside, since it may still turn into an error.
  */
-enum answer
-resp_run_mget(struct resp_call *call)
+static enum answer
+step_mget(struct resp_call *call)
 {
 	struct tcp_task *task = call->task;
 	struct buffer *gathered = &task->gathered;
@@ -262,7 +262,13 @@ resp_run_mget(struct resp_call *call)
 }
 
 enum answer
-resp_run_exists(struct resp_call *call)
+resp_run_mget(struct resp_call *call)
+{
+	return resp_long_read_run(call, SNAPSHOT_READ, step_mget);
+}
+
+static enum answer
+step_exists(struct resp_call *call)
 {
 	struct tcp_task *task = call->task;
 	uint32_t end = run_begin(call);
@@ -283,6 +289,12 @@ resp_run_exists(struct resp_call *call)
 		return ANSWER_AGAIN;
 	resp_write_integer(call->out, (int64_t)task->count);
 	return ANSWER_REPLIED;
+}
+
+enum answer
+resp_run_exists(struct resp_call *call)
+{
+	return resp_long_read_run(call, SNAPSHOT_READ, step_exists);
 }
 
 enum status
@@ -314,8 +326,8 @@ resp_scan_prefix(struct resp_call *call, struct slice prefix,
 /* DBSIZE is exact up to this many keys. */
 #define DBSIZE_EXACT_MAX 1000000u
 
-enum answer
-resp_run_dbsize(struct resp_call *call)
+static enum answer
+step_dbsize(struct resp_call *call)
 {
 	struct key_count count;
 	struct error err;
@@ -328,6 +340,12 @@ resp_run_dbsize(struct resp_call *call)
 		return resp_reply_failure(call, &err);
 	resp_write_integer(call->out, (int64_t)count.keys);
 	return ANSWER_REPLIED;
+}
+
+enum answer
+resp_run_dbsize(struct resp_call *call)
+{
+	return resp_long_read_run(call, SNAPSHOT_READ, step_dbsize);
 }
 
 /*

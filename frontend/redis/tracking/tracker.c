@@ -640,7 +640,9 @@ tracker_answered(struct resp *resp, struct request *request, enum answer answer)
 	struct resp_pending pending;
 	bool was_long = tracker->is_long;
 
-	tracker->is_long = answer == ANSWER_AGAIN;
+	/* A read that waits for the disk may already have its snapshot. */
+	tracker->is_long = answer == ANSWER_AGAIN ||
+	    (answer == ANSWER_WAITS && resp->task.snapshot != NULL);
 	tracker->is_late =
 	    answer == ANSWER_QUEUED || answer == ANSWER_SUBMITTED;
 	tracker->is_at_hand = tracker_keeps(tracker) && reads(resp) &&
