@@ -124,6 +124,7 @@ close_control(struct child *child)
 	if (child->control_fd >= 0)
 		close(child->control_fd);
 	child->control_fd = -1;
+	child->delayed_stop_ms = 0;
 }
 
 static void
@@ -145,6 +146,7 @@ child_start(struct child *child, const struct spawn_options *options,
 	if (child->started_ms != 0)
 		child->restarts++;
 	child->started_ms = child->heard_ms = now_ms;
+	child->takes_stop_notice = false;
 	if (spawn_start(options, &child->pid, &child->control_fd, err) !=
 	    STATUS_OK) {
 		/* A child that could not exec is reaped as nobody's. */
@@ -170,6 +172,12 @@ child_start(struct child *child, const struct spawn_options *options,
 }
 
 static bool
+is_flag_set(const struct control_message *message)
+{
+	return message->payload.size > 0 && message->payload.data[0] == 1;
+}
+
+static bool
 on_message(
     struct child *child, const struct control_message *message, uint64_t now_ms)
 {
@@ -180,12 +188,16 @@ on_message(
 			return false;
 		child_move(child, CHILD_READY);
 		child->ready_ms = now_ms;
+		child->takes_stop_notice = is_flag_set(message);
 		note(child, now_ms);
 		log_event(LOG_INFO, "worker_ready", "worker=%s ms=%" PRIu64,
 		    child->plan->name, now_ms - child->started_ms);
 		return true;
 	case CONTROL_HEARTBEAT:
 	case CONTROL_STATUS_REPLY:
+		return false;
+	case CONTROL_STOP_DELAY:
+		child->delayed_stop_ms = is_flag_set(message) ? now_ms : 0;
 		return false;
 	case CONTROL_RESTART:
 		child->asks_restart = true;

@@ -59,6 +59,8 @@ struct child {
 	pid_t pid; /* 0 unless it runs */
 	int control_fd; /* -1 unless it runs and listens */
 	bool is_again; /* STOPPING, to be started again */
+	bool takes_stop_notice; /* its process supports STOP_SOON */
+	uint64_t delayed_stop_ms; /* of its report; 0: it delays no stop */
 	/* Who sees to it resets these. */
 	bool asks_restart;
 	bool asks_node_restart; /* of all workers */

@@ -13,6 +13,7 @@
 #include "supervisor/named_files.h"
 #include "supervisor/reexec.h"
 #include "supervisor/runtime_directory.h"
+#include "supervisor/stop_notice.h"
 
 /* Descriptors besides connections, with as many workers as there can be. */
 #define FDS_BESIDE_CONNECTIONS 512
@@ -82,6 +83,9 @@ supervisor_stop(struct supervisor *supervisor, int exit_code)
 {
 	if (supervisor->state == SUPERVISOR_STOPPING)
 		return;
+	supervisor->is_stop_announced = supervisor->state == SUPERVISOR_SERVING;
+	if (supervisor->is_stop_announced)
+		stop_notice_send(supervisor);
 	supervisor->state = SUPERVISOR_STOPPING;
 	supervisor->exit_code = exit_code;
 	supervisor->kill_ms = supervisor_kill_deadline_ms(supervisor);
@@ -98,6 +102,33 @@ supervisor_stop(struct supervisor *supervisor, int exit_code)
 	(void)reexec_cancel(supervisor->reexec);
 	notify_enter(&supervisor->notify, NOTIFY_STOPPING, "stopping");
 	log_event(LOG_INFO, "stopping", "exit_code=%d", exit_code);
+}
+
+/* A frontend that waits for a transaction is not hung, and gets more time. */
+static void
+postpone_kills(struct supervisor *supervisor)
+{
+	uint64_t before_ms = supervisor->kill_soon_ms;
+
+	supervisor->kill_soon_ms = u64_max(
+	    before_ms, u64_min(supervisor->kill_ms, node_now() + SOON_MS));
+	for (size_t i = 0; i < supervisor->process_count; i++) {
+		struct child *child = &supervisor->children[i];
+
+		if (child->state == CHILD_STOPPING &&
+		    child->due_ms == before_ms)
+			child->due_ms = supervisor->kill_soon_ms;
+	}
+}
+
+bool
+supervisor_delay_stop(struct supervisor *supervisor)
+{
+	if (supervisor->is_killing || stop_notice_delay_end_ms(supervisor) == 0)
+		supervisor->is_stop_announced = false;
+	else
+		postpone_kills(supervisor);
+	return supervisor->is_stop_announced;
 }
 
 void

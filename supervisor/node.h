@@ -67,6 +67,7 @@ struct supervisor {
 	uint64_t alive_due_ms; /* when to ping the service manager next */
 	uint64_t kill_ms; /* STOPPING: when patience ends */
 	uint64_t kill_soon_ms; /* the same for workers without data */
+	bool is_stop_announced; /* STOPPING, but all workers still serve */
 	unsigned stop_step;
 	bool is_killing; /* a second signal, or patience has ended */
 	int exit_code;
@@ -103,6 +104,12 @@ void supervisor_start_child(struct supervisor *supervisor, struct child *child);
 
 /* Begins an orderly end. `exit_code` is what the server ends with. */
 void supervisor_stop(struct supervisor *supervisor, int exit_code);
+
+/*
+ * Returns true while the announced stop waits for a client of a frontend. Call
+ * before each step of the stop.
+ */
+bool supervisor_delay_stop(struct supervisor *supervisor);
 
 /* The node failed to start: exit, or return to the previous program. */
 void supervisor_give_up(

@@ -317,6 +317,7 @@ supervisor_run(struct supervisor *supervisor)
 			reload_without_client(supervisor);
 		timeout_ms = timers_run(supervisor);
 		if (supervisor->state == SUPERVISOR_STOPPING &&
+		    !supervisor_delay_stop(supervisor) &&
 		    advance_stop(supervisor))
 			break;
 		turn(supervisor, timeout_ms);

@@ -8,6 +8,7 @@
 #include "config/config.h"
 #include "supervisor/node.h"
 #include "supervisor/reexec.h"
+#include "supervisor/stop_notice.h"
 
 /* Coming later than this to what is due means that we were suspended. */
 #define ABSENCE_MS 500
@@ -123,6 +124,9 @@ timers_run(struct supervisor *supervisor)
 		else if (supervisor->kill_ms < next_ms)
 			next_ms = supervisor->kill_ms;
 	}
+	if (supervisor->is_stop_announced)
+		next_ms =
+		    u64_min(next_ms, stop_notice_delay_end_ms(supervisor));
 	now_ms = node_now();
 	return next_ms > now_ms ? (int)(next_ms - now_ms) : 0;
 }

@@ -51,6 +51,14 @@ cipher_take(struct stream *stream, struct slice bytes)
 	return false;
 }
 
+bool
+stream_awaits_encrypted(const struct stream *stream)
+{
+	return stream->cipher != NULL &&
+	    (!stream->is_ready ||
+		stream->net->options.cipher->is_in_record(stream->cipher));
+}
+
 struct buffer *
 cipher_output(struct stream *stream)
 {

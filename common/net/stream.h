@@ -60,6 +60,8 @@ struct stream_cipher {
 	struct tls_session *(*begin)(void *context, uint8_t first);
 	/* Whether both sides have agreed. */
 	bool (*is_ready)(const struct tls_session *session);
+	/* Returns true if only a part of the last record has arrived. */
+	bool (*is_in_record)(const struct tls_session *session);
 	/* Whether the other side has said that it sends no more. */
 	bool (*has_ended)(const struct tls_session *session);
 	/*
@@ -298,6 +300,9 @@ uint64_t stream_active_ms(const struct stream *stream);
 bool stream_is_public(const struct stream *stream);
 
 bool stream_is_encrypted(const struct stream *stream);
+
+/* Returns true in the middle of a handshake, or of an encrypted record. */
+bool stream_awaits_encrypted(const struct stream *stream);
 
 /* Writes the name that the peer's certificate has, or "". */
 void stream_certified_name(const struct stream *stream, char *out, size_t size);

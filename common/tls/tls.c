@@ -6,12 +6,15 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/tls/credentials.h"
 
 /* What one record of TLS holds. */
 #define RECORD_BYTES_MAX (16 * 1024)
+/* Its header ends with the size of the body, in two big-endian bytes. */
+#define RECORD_HEADER_BYTES 5
 
 /*
  * Files that were refused are tried again after so many looks: their time may
@@ -45,6 +48,9 @@ struct tls_session {
 	SSL *ssl;
 	BIO *input; /* both are the ssl's, and in memory */
 	BIO *output;
+	/* Of the record that is arriving: */
+	unsigned header_bytes; /* that have arrived; 0 once it is complete */
+	uint16_t missing_bytes; /* of its body */
 };
 
 static void
@@ -304,6 +310,36 @@ tls_session_is_ready(const struct tls_session *session)
 }
 
 bool
+tls_session_is_in_record(const struct tls_session *session)
+{
+	return session->header_bytes > 0;
+}
+
+/* SSL_has_pending() misses a record of which exactly the header has arrived. */
+static void
+follow_records(struct tls_session *session, struct slice bytes)
+{
+	for (size_t i = 0; i < bytes.size;) {
+		if (session->header_bytes < RECORD_HEADER_BYTES) {
+			session->header_bytes++;
+			/* The earlier bytes of the header are shifted out. */
+			session->missing_bytes =
+			    (uint16_t)(session->missing_bytes << 8 |
+				bytes.data[i++]);
+		} else {
+			size_t size =
+			    u64_min(session->missing_bytes, bytes.size - i);
+
+			session->missing_bytes -= (uint16_t)size;
+			i += size;
+		}
+		if (session->header_bytes == RECORD_HEADER_BYTES &&
+		    session->missing_bytes == 0)
+			session->header_bytes = 0;
+	}
+}
+
+bool
 tls_session_has_ended(const struct tls_session *session)
 {
 	return (SSL_get_shutdown(session->ssl) & SSL_RECEIVED_SHUTDOWN) != 0;
@@ -324,6 +360,7 @@ tls_session_decrypt(struct tls_session *session, struct slice bytes,
 	int got;
 
 	CHECK(bytes.size <= INT_MAX);
+	follow_records(session, bytes);
 	CHECK(BIO_write(session->input, bytes.data, (int)bytes.size) ==
 	    (int)bytes.size);
 	ERR_clear_error();

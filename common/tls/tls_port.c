@@ -52,6 +52,7 @@ name(const struct tls_session *session, char *out, size_t size)
 static const struct stream_cipher cipher = {
     .begin = begin,
     .is_ready = tls_session_is_ready,
+    .is_in_record = tls_session_is_in_record,
     .has_ended = tls_session_has_ended,
     .decrypt = decrypt,
     .encrypt = encrypt,

@@ -12,6 +12,7 @@
 #include <sysexits.h>
 #include <unistd.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/mem_release.h"
@@ -61,6 +62,7 @@ struct worker {
 	struct loop_timer *stop_limit;
 	enum worker_state state;
 	bool shows_metrics; /* or has tried to */
+	uint64_t announced_ms; /* when STOP_SOON arrived; 0: it has not */
 	int exit_code;
 };
 
@@ -314,7 +316,9 @@ worker_ready(struct worker *worker)
 	if (!sandbox_is_for_start(worker->settings))
 		sandbox_enter(worker->settings);
 	log_event(LOG_INFO, "ready", "%s", "");
-	control_send(worker, CONTROL_READY, SLICE_EMPTY);
+	control_send(worker, CONTROL_READY,
+	    worker->job->on_stop_soon != NULL ? slice_of("\1", 1)
+					      : SLICE_EMPTY);
 	if (worker->job->prefaults)
 		loop_timer_start(worker->prefault, PREFAULT_LOOK_MS);
 }
@@ -345,6 +349,18 @@ void
 worker_move_checkpoint(struct worker *worker, const char *target)
 {
 	control_send(worker, CONTROL_MOVE_CHECKPOINT, slice_of_string(target));
+}
+
+void
+worker_delay_stop(struct worker *worker, bool delays)
+{
+	uint8_t byte = delays;
+	struct error ignored;
+
+	/* The next report replaces one that a busy supervisor has missed. */
+	if (worker->announced_ms != 0)
+		(void)!control_message_send(CONTROL_FD, CONTROL_STOP_DELAY,
+		    slice_of(&byte, 1), &ignored);
 }
 
 void
@@ -403,6 +419,18 @@ on_prefault(void *context)
 	    mem_prefault() ? PREFAULT_LOOK_MS : PREFAULT_STEP_MS);
 }
 
+/* A delay of the stop counts, so that the workers after this one have time. */
+static uint64_t
+stop_limit_ms(const struct worker *worker)
+{
+	uint64_t ms = settings_u64(worker->settings, "stop_ms");
+
+	if (worker->announced_ms == 0)
+		return ms;
+	return ms -
+	    u64_min(loop_now_ms(worker->loop) - worker->announced_ms, ms / 2);
+}
+
 static void
 stop_start(struct worker *worker)
 {
@@ -410,8 +438,7 @@ stop_start(struct worker *worker)
 		return;
 	worker_move(worker, WORKER_STOPPING);
 	log_event(LOG_INFO, "stopping", "%s", "");
-	loop_timer_start(
-	    worker->stop_limit, settings_u64(worker->settings, "stop_ms"));
+	loop_timer_start(worker->stop_limit, stop_limit_ms(worker));
 	if (worker->job->on_stop != NULL)
 		worker->job->on_stop(worker->context, worker);
 	else
@@ -470,6 +497,11 @@ on_control(void *context, unsigned ready)
 	switch (message.type) {
 	case CONTROL_STOP:
 		stop_start(worker);
+		break;
+	case CONTROL_STOP_SOON:
+		worker->announced_ms = loop_now_ms(worker->loop);
+		if (worker->job->on_stop_soon != NULL)
+			worker->job->on_stop_soon(worker->context);
 		break;
 	case CONTROL_STATUS:
 		if (worker->job->on_status != NULL)

@@ -41,6 +41,11 @@ struct worker_job {
 	 * does all that there is to do.
 	 */
 	void (*on_stop)(void *context, struct worker *worker);
+	/*
+	 * The whole node is about to stop: call worker_delay_stop() several
+	 * times a second from now on. NULL: the worker never delays a stop.
+	 */
+	void (*on_stop_soon)(void *context);
 	/* Appends a JSON object that tells how it is. NULL: nobody asks. */
 	void (*on_status)(void *context, struct buffer *json);
 	/* Takes down what on_start built, also half of it. */
@@ -79,6 +84,12 @@ bool worker_ask_node(struct worker *worker);
 
 /* Asks the supervisor to move the staged checkpoint to `target`. */
 void worker_move_checkpoint(struct worker *worker, const char *target);
+
+/*
+ * Tells the supervisor whether a client needs the node to keep serving. Does
+ * nothing before on_stop_soon().
+ */
+void worker_delay_stop(struct worker *worker, bool delays);
 
 /* The job has finished: the loop ends. */
 void worker_stopped(struct worker *worker);

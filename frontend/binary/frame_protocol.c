@@ -456,6 +456,16 @@ frame_on_room(struct session *session)
 	frame_watch_resume(frames->watch);
 }
 
+static bool
+frame_is_new(const struct session *session)
+{
+	const struct frames *frames = session->protocol_state;
+
+	/* The opcode is 0 until a request has been decoded. */
+	return frames->request.opcode == 0 ||
+	    frames->request.opcode == FRAME_OPCODE_AUTH;
+}
+
 const struct session_protocol binary_protocol = {
     .metric = METRIC_PROTOCOL_BINARY,
     .logs_in_once = true,
@@ -468,5 +478,6 @@ const struct session_protocol binary_protocol = {
     .refuse = frame_refuse,
     .ask_ahead = frame_ask_ahead,
     .describe = frame_describe,
+    .is_new = frame_is_new,
     .on_room = frame_on_room,
 };

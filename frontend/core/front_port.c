@@ -38,6 +38,7 @@
 #include "frontend/core/session/refusals.h"
 #include "frontend/core/session/reply_source.h"
 #include "frontend/core/session/session_requests.h"
+#include "frontend/core/session/session_stop.h"
 #include "frontend/core/session/trace.h"
 #include "frontend/core/watch/watch.h"
 #include "frontend/core/store/snapshots.h"
@@ -53,8 +54,10 @@
 /* Connections on the operator's socket that are always accepted. */
 #define OPERATORS 8
 
-/* How often a front that drains checks whether it is done. */
+/* How often a front that stops checks its sessions. */
 #define END_CHECK_MS 5
+/* The same while the stop is only announced, and all clients are served. */
+#define ANNOUNCED_CHECK_MS 20
 
 /*
  * A spare worker accepts connections once the others have this many each. From
@@ -447,6 +450,15 @@ on_start(void *context, struct worker *worker, struct error *err)
 	    err, STATUS_INVALID, "no frontend has the role \"%s\"", name);
 }
 
+static void
+on_stop_soon(void *context)
+{
+	struct front *front = ((struct job *)context)->front;
+
+	session_stop_begin(front, true);
+	on_end_check(front);
+}
+
 /*
  * Starts draining: finishes pending requests, then reports the worker stopped.
  */
@@ -455,6 +467,7 @@ on_stop(void *context, struct worker *worker)
 {
 	struct front *front = ((struct job *)context)->front;
 
+	session_stop_begin(front, false);
 	front->stage = FRONT_STOPS;
 	front_pause(front, FRONT_PAUSES_NONE, 0);
 	listeners_close(front);
@@ -475,24 +488,27 @@ on_drain(void *context)
 		loop_timer_start(front->drain_timer, DRAIN_REST_MS);
 	front->stage =
 	    front->stage == FRONT_STOPS ? FRONT_ENDS_IDLE : FRONT_ENDS_ALL;
-	if (front->stage == FRONT_ENDS_ALL)
-		identities_refuse(front->identities);
-	session_drain(front);
+	on_end_check(front);
 }
 
 static void
 on_end_check(void *context)
 {
 	struct front *front = context;
+	struct spared_sessions spared = session_stop_sweep(front);
 
-	if (front->stage >= FRONT_ENDS_IDLE)
-		session_drain(front);
-	if (net_stream_count(front->net) == 0 &&
+	worker_delay_stop(front->worker, spared.delay_stop);
+	/* A spared client may still have to log in. */
+	if (front->stage == FRONT_ENDS_ALL && !spared.exist)
+		identities_refuse(front->identities);
+	if (front->stage != FRONT_SERVES && net_stream_count(front->net) == 0 &&
 	    (front->role->has_no_store ||
 		write_client_is_idle(front->write_client)))
 		worker_stopped(front->worker);
 	else
-		loop_timer_start(front->end_timer, END_CHECK_MS);
+		loop_timer_start(front->end_timer,
+		    front->stage == FRONT_SERVES ? ANNOUNCED_CHECK_MS
+						 : END_CHECK_MS);
 }
 
 static void
@@ -659,6 +675,7 @@ front_main(const struct front_role *const *roles)
 	static const struct worker_job worker_job = {
 	    .on_start = on_start,
 	    .on_stop = on_stop,
+	    .on_stop_soon = on_stop_soon,
 	    .on_close = on_close,
 	    .prefaults = true,
 	};

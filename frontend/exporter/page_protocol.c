@@ -47,6 +47,7 @@ struct connection {
 	enum http_assembled assembled; /* last */
 	uint64_t began_ms; /* when the request began to come; 0: none has */
 	size_t size; /* of the last request, in the input */
+	bool has_had_request;
 	bool is_held; /* that request waits for a password check */
 	struct buffer credentials; /* of the user that has logged in */
 };
@@ -184,7 +185,7 @@ reply_start(const struct session *session, struct buffer *out, bool closes)
 static enum answer
 answer(struct session *session, struct request *request)
 {
-	const struct connection *connection = session->protocol_state;
+	struct connection *connection = session->protocol_state;
 	struct pages *pages = session->front->context;
 	const struct http_request *asked =
 	    http_assembler_request(connection->assembler);
@@ -202,6 +203,7 @@ answer(struct session *session, struct request *request)
 
 	if (access == ANSWER_WAITS)
 		return ANSWER_WAITS;
+	connection->has_had_request = true;
 	if (page == NULL) {
 		http_reply_problem(&reply, &problem);
 	} else {
@@ -226,6 +228,14 @@ refuse(struct session *session, enum status status, const char *why,
 	http_reply_problem(&reply, &problem);
 }
 
+static bool
+is_new(const struct session *session)
+{
+	const struct connection *connection = session->protocol_state;
+
+	return !connection->has_had_request;
+}
+
 static const struct session_protocol page_protocol = {
     .metric = METRIC_PROTOCOL_HTTP,
     .open = connection_open,
@@ -234,6 +244,7 @@ static const struct session_protocol page_protocol = {
     .answer = answer,
     .refuse = refuse,
     .keep = keep,
+    .is_new = is_new,
 };
 
 /* The role */

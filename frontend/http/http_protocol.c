@@ -59,6 +59,7 @@ struct http {
 	struct http_assembler *assembler;
 	enum http_assembled assembled; /* last, of so many bytes of the input */
 	size_t size;
+	bool has_had_request;
 	bool is_held; /* it had to wait, and is still in the input */
 	bool invites; /* the client waits for a word before it sends the rest */
 	bool is_head_routed; /* it was tried to redirect before the body */
@@ -151,6 +152,7 @@ on_taken(struct session *session)
 	struct http *http = session->protocol_state;
 
 	http_assembler_drop_body(http->assembler);
+	http->has_had_request = true;
 	http->call.ops = NULL;
 	http->attempt_bytes = 0;
 }
@@ -215,7 +217,7 @@ http_parse(struct session *session, struct request *request)
 	} else {
 		is_found = http_call_find(call, request);
 	}
-	if (call->http->body.size > 0)
+	if (call->http->body.size > 0 || !http->has_had_request)
 		request->on_taken = on_taken;
 	if (!is_found) {
 		request->class = REQUEST_REFUSED;
@@ -465,6 +467,14 @@ http_spool_request(struct session *session, size_t expected_bytes)
 	    http->assembler, session->front->spool, expected_bytes);
 }
 
+static bool
+http_is_new(const struct session *session)
+{
+	const struct http *http = session->protocol_state;
+
+	return !http->has_had_request;
+}
+
 static const struct session_protocol http_protocol = {
     .metric = METRIC_PROTOCOL_HTTP,
     .keeps_pace = true,
@@ -478,6 +488,7 @@ static const struct session_protocol http_protocol = {
     .keep = http_keep,
     .spool_request = http_spool_request,
     .describe = http_describe,
+    .is_new = http_is_new,
     .on_room = http_on_room,
     .on_finish = http_on_finish,
 };

@@ -23,6 +23,7 @@
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/resp_exec.h"
 #include "frontend/redis/resp_route.h"
+#include "frontend/redis/resp_stop.h"
 #include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/sentinel/sentinel_gate.h"
 #include "frontend/redis/server/cursor_writer.h"
@@ -783,6 +784,8 @@ resp_on_room(struct session *session)
 		.describe = resp_describe, .on_room = resp_on_room,         \
 		.describe_call = resp_describe_call,                        \
 		.on_gone = waiters_on_gone, .resubmit = resp_exec_resubmit, \
+		.is_new = resp_stop_is_new,                                 \
+		.is_in_transaction = resp_stop_is_in_transaction,           \
 	}
 
 const struct session_protocol redis_protocol =

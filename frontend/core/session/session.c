@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/base/memory_budget.h"
 #include "frontend/core/session/session_private.h"
+#include "frontend/core/session/session_stop.h"
 
 /* The queued events are counted again after this many new bytes. */
 #define EVENTS_CHECK_BYTES (1u << 20)
@@ -36,44 +37,12 @@ session_ends(const struct session *session)
 
 	if (!session_is_idle(session))
 		return false;
-	return stage == FRONT_ENDS_ALL || session->has_ended ||
-	    (stage == FRONT_ENDS_IDLE && !session->has_part &&
-		stream_input(session->stream).size == 0);
-}
-
-/*
- * Returns true if the client's next request may be unread or on its way. After
- * a close, the client could not tell whether that request has run.
- */
-static bool
-expects_request(const struct session *session)
-{
-	struct stream *stream = session->stream;
-
-	return session_is_idle(session) && session->rest != SESSION_LISTENING &&
-	    !stream_is_ending(stream) &&
-	    (stream_is_delivering(stream) ||
-		!stream_input_is_stalled(
-		    stream, session->front->role->late_ms));
-}
-
-void
-session_drain(struct front *front)
-{
-	struct session *session;
-
-	TAILQ_FOREACH(session, &front->sessions, link) {
-		if (front->stage == FRONT_ENDS_ALL || !expects_request(session))
-			session_finish_idle(session);
-		if (session->is_parked && session->stream != NULL &&
-		    !stream_is_delivering(session->stream))
-			stream_close(session->stream);
-		/* Its event may never come, or its client never read it. */
-		if (front->stage == FRONT_ENDS_ALL &&
-		    session->rest == SESSION_LISTENING &&
-		    session->stream != NULL && session->writes.count == 0)
-			stream_close(session->stream);
-	}
+	if (LIKELY(stage < FRONT_ENDS_IDLE) || session->has_ended)
+		return session->has_ended;
+	return (stage == FRONT_ENDS_ALL ||
+		   (!session->has_part &&
+		       stream_input(session->stream).size == 0)) &&
+	    !session_stop_spares(session);
 }
 
 static bool

@@ -160,6 +160,18 @@ struct session_protocol {
 	 */
 	bool (*spool_request)(struct session *session, size_t expected_bytes);
 
+	/*
+	 * Returns true until the client has had a request other than those that
+	 * set up a connection, such as its login (session_stop.h).
+	 */
+	bool (*is_new)(const struct session *session);
+
+	/*
+	 * Returns true if later requests depend on earlier ones, as after WATCH
+	 * or MULTI. NULL if the protocol has no such requests.
+	 */
+	bool (*is_in_transaction)(const struct session *session);
+
 	/* The client has read all events: see session_push(). */
 	void (*on_room)(struct session *session);
 
@@ -244,6 +256,7 @@ struct session {
 	/* For trace.h: the request that waits, by its place, and since when. */
 	uint64_t held_place;
 	uint64_t held_ns;
+	uint64_t spared_since_ms; /* session_stop.h; 0: it is not spared */
 	TAILQ_HEAD(traced_writes, traced_write) traced;
 	TAILQ_ENTRY(session) link;
 	TAILQ_ENTRY(session) busy_link;
@@ -263,12 +276,6 @@ bool session_ends(const struct session *session);
 
 /* Nothing that it has asked for is left to do. */
 bool session_is_idle(const struct session *session);
-
-/*
- * Closes the idle and blocked sessions that the front's stage allows. It spares
- * those that were just active or are still reading, so it must be repeated.
- */
-void session_drain(struct front *front);
 
 /* What it waited for may be there: its request is looked at again. */
 void session_wake(struct session *session);

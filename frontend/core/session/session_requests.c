@@ -12,6 +12,7 @@
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_private.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/core/session/session_stop.h"
 #include "frontend/core/session/trace.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/store/write_status.h"
@@ -576,8 +577,8 @@ on_data(struct stream *stream, void *context)
 	tally_flush(
 	    &front->tally, session->protocol->metric, loop_now_ns(front->loop));
 	session_set_silence(session);
-	if (UNLIKELY(front->stage >= FRONT_ENDS_IDLE))
-		session_finish_idle(session);
+	if (UNLIKELY(front->stop.has_begun))
+		session_stop_on_input(session);
 }
 
 static void

@@ -134,6 +134,14 @@ enum front_stage {
 	FRONT_ENDS_ALL, /* ... and those in the middle of a request */
 };
 
+/* For session_stop.c. */
+struct front_stop {
+	bool has_begun; /* also while it is only announced */
+	uint64_t begun_ms;
+	uint64_t total_ms; /* for how long sessions are spared from then on */
+	uint64_t session_ms; /* and for how long one of them */
+};
+
 /* Whose requests wait, each including the one before it. */
 enum front_pause {
 	FRONT_PAUSES_NONE,
@@ -151,6 +159,7 @@ struct front {
 	const struct front_role *role;
 	void *context; /* what role->open() returned */
 	enum front_stage stage;
+	struct front_stop stop;
 	struct view_reader *reader; /* NULL, as what follows: has_no_store */
 	struct cold_reads *cold;
 	struct snapshots *snapshots; /* of large replies */

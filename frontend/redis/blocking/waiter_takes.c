@@ -13,6 +13,7 @@
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/core/session/session_stop.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/session/trace.h"
 #include "frontend/redis/commands/resp_results.h"
@@ -721,7 +722,8 @@ go_on(struct waiter *waiter)
 	}
 	release_reply(waiter);
 	session->is_parked = true;
-	if (session->front->stage >= FRONT_ENDS_IDLE)
+	if (session->front->stage >= FRONT_ENDS_IDLE &&
+	    !session_stop_spares(session))
 		stream_close(session->stream);
 	note_keys(waiter);
 }

@@ -40,6 +40,13 @@ is_ready(const struct tls_session *session)
 	return session->taken >= 2;
 }
 
+/* Each byte is a record. */
+static bool
+is_in_record(const struct tls_session *session)
+{
+	return false;
+}
+
 static bool
 has_ended(const struct tls_session *session)
 {
@@ -94,8 +101,8 @@ end(struct tls_session *session)
 	free(session);
 }
 
-static const struct stream_cipher cipher = {
-    begin, is_ready, has_ended, decrypt, encrypt, name, finish, end};
+static const struct stream_cipher cipher = {begin, is_ready, is_in_record,
+    has_ended, decrypt, encrypt, name, finish, end};
 
 /* Echoes its input; 'q' closes the connection after the preceding bytes. */
 static void

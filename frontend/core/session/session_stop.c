@@ -1,0 +1,175 @@
+#include "frontend/core/session/session_stop.h"
+
+#include "common/base/arithmetic.h"
+#include "common/log/log.h"
+#include "common/worker/settings.h"
+#include "frontend/core/session/session_memory.h"
+#include "frontend/core/session/session_private.h"
+
+/* The part of `stop_ms` that is left for closing and exiting. */
+#define EXIT_MS 500u
+
+/*
+ * A session that delays an announced stop is closed this much earlier. The
+ * transactions that other clients have open at that moment need the time.
+ */
+#define OTHERS_MS 2000u
+
+/* A shorter transaction or handshake can finish while the worker drains. */
+#define DELAY_AFTER_MS 500u
+
+void
+session_stop_begin(struct front *front, bool is_announced)
+{
+	uint64_t stop_ms = settings_u64(front->settings, "stop_ms");
+	uint64_t total_ms = stop_ms - u64_min(EXIT_MS, stop_ms / 4);
+
+	if (front->stop.has_begun)
+		return;
+	front->stop = (struct front_stop){
+	    .has_begun = true,
+	    .begun_ms = loop_now_ms(front->loop),
+	    .total_ms = total_ms,
+	    .session_ms = is_announced
+		? total_ms - u64_min(OTHERS_MS, stop_ms / 4)
+		: total_ms,
+	};
+}
+
+static bool
+is_in_transaction(const struct session *session)
+{
+	return session->protocol != NULL &&
+	    session->protocol->is_in_transaction != NULL &&
+	    session->protocol->is_in_transaction(session);
+}
+
+/* A new connection that stays silent is idle, as in a client's pool. */
+static bool
+is_new(const struct session *session)
+{
+	return (session->protocol == NULL ||
+		   session->protocol->is_new(session)) &&
+	    !stream_input_is_stalled(
+		session->stream, session_stall_ms(session));
+}
+
+static bool
+needs_sparing(const struct session *session)
+{
+	return session->stream != NULL && !stream_is_ending(session->stream) &&
+	    !session->has_ended &&
+	    (is_in_transaction(session) ||
+		stream_awaits_encrypted(session->stream) || is_new(session));
+}
+
+static bool
+has_time(const struct session *session)
+{
+	const struct front_stop *stop = &session->front->stop;
+	uint64_t now_ms = loop_now_ms(session->front->loop);
+
+	return now_ms < stop->begun_ms + stop->total_ms &&
+	    (session->spared_since_ms == 0 ||
+		now_ms < session->spared_since_ms + stop->session_ms);
+}
+
+bool
+session_stop_spares(const struct session *session)
+{
+	return session->front->stop.has_begun && has_time(session) &&
+	    needs_sparing(session);
+}
+
+void
+session_stop_on_input(struct session *session)
+{
+	/* The next transaction may begin before the next sweep. */
+	if (!needs_sparing(session))
+		session->spared_since_ms = 0;
+	session_finish_idle(session);
+}
+
+/*
+ * Returns true if the client's next request may be unread or on its way. After
+ * a close, the client could not tell whether that request has run.
+ */
+static bool
+expects_request(const struct session *session)
+{
+	struct stream *stream = session->stream;
+
+	return session_is_idle(session) && session->rest != SESSION_LISTENING &&
+	    !stream_is_ending(stream) &&
+	    (stream_is_delivering(stream) ||
+		!stream_input_is_stalled(
+		    stream, session->front->role->late_ms));
+}
+
+/* Closes an idle or blocked session, unless it was just active. */
+static void
+drain_session(struct session *session)
+{
+	bool ends_all = session->front->stage == FRONT_ENDS_ALL;
+
+	if (ends_all || !expects_request(session))
+		session_finish_idle(session);
+	if (session->is_parked && session->stream != NULL &&
+	    !stream_is_delivering(session->stream))
+		stream_close(session->stream);
+	/* Its event may never come, or its client never read it. */
+	if (ends_all && session->rest == SESSION_LISTENING &&
+	    session->stream != NULL && session->writes.count == 0)
+		stream_close(session->stream);
+}
+
+/*
+ * Closes a session whose time is over. There is no time left to wait until the
+ * client closes its side. Returns true if that has ended a transaction.
+ */
+static bool
+close_overdue(struct session *session)
+{
+	if ((!session_is_idle(session) && !session->is_parked) ||
+	    stream_is_delivering(session->stream))
+		return false;
+	stream_close(session->stream);
+	return is_in_transaction(session);
+}
+
+struct spared_sessions
+session_stop_sweep(struct front *front)
+{
+	uint64_t now_ms = loop_now_ms(front->loop);
+	/* Sessions that were open at the start may already be old. */
+	uint64_t delay_after_ms =
+	    u64_min(DELAY_AFTER_MS, now_ms - front->stop.begun_ms);
+	struct spared_sessions spared = {0};
+	struct session *session;
+	unsigned closed_count = 0;
+
+	TAILQ_FOREACH(session, &front->sessions, link) {
+		if (!needs_sparing(session)) {
+			session->spared_since_ms = 0;
+		} else if (!has_time(session)) {
+			closed_count += close_overdue(session);
+			continue;
+		} else {
+			if (session->spared_since_ms == 0)
+				session->spared_since_ms = now_ms;
+			spared.exist = true;
+			spared.delay_stop |=
+			    now_ms - session->spared_since_ms >= delay_after_ms;
+			continue;
+		}
+		if (front->stage >= FRONT_ENDS_IDLE)
+			drain_session(session);
+	}
+	if (closed_count > 0)
+		log_event(LOG_WARN, "transactions_closed",
+		    "count=%u text=\"these clients were still in WATCH or "
+		    "MULTI when the worker had to stop; a larger "
+		    "supervisor.stop_timeout gives them more time\"",
+		    closed_count);
+	return spared;
+}

@@ -1,0 +1,28 @@
+#include "frontend/redis/resp_stop.h"
+
+#include <string.h>
+
+#include "frontend/redis/server/resp_state.h"
+
+/* Libraries send these commands before they hand a connection to their user. */
+bool
+resp_stop_is_new(const struct session *session)
+{
+	const struct resp *resp = session->protocol_state;
+	const struct resp_command *command = resp->call.command;
+
+	if (command == NULL)
+		return resp->stat == NULL;
+	return (command->flags & CMD_LOGS_IN) != 0 ||
+	    command->kind == KIND_SELECT ||
+	    strcmp(command->name, "setinfo") == 0 ||
+	    strcmp(command->name, "setname") == 0;
+}
+
+bool
+resp_stop_is_in_transaction(const struct session *session)
+{
+	const struct resp *resp = session->protocol_state;
+
+	return resp->client.is_watching || resp->client.transaction != NULL;
+}
