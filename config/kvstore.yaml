@@ -122,6 +122,10 @@ tcp:
   # yes: the Sentinel port names addresses to clients that have not logged in.
   # SENTINEL FAILOVER and all data still need a login.
   sentinel_anonymous: no
+  # A node without a majority closes a connection to its Sentinel port, so that
+  # the client asks another node. query: at a query for addresses; hello: also at
+  # HELLO 3, for Lettuce; ping: also at PING and AUTH, which fails health checks.
+  sentinel_closes_at: hello
   # A UNIX socket for local clients, with the same protocols as addr, such as
   # /run/kvstore-clients/kvstore.sock. If it is set, addr may be off. Flag
   # -tcp-socket, KVSTORE_TCP_SOCKET.

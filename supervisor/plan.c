@@ -565,6 +565,9 @@ add_redis(struct draft *draft)
 		add_text(draft, "sentinel_master", CONFIG_TCP_SENTINEL_MASTER);
 		if (is(draft, CONFIG_TCP_SENTINEL_ANONYMOUS, "yes"))
 			add_u64(draft, "sentinel_anonymous", 1);
+		if (!is(draft, CONFIG_TCP_SENTINEL_CLOSES_AT, "hello"))
+			add_text(draft, "sentinel_closes_at",
+			    CONFIG_TCP_SENTINEL_CLOSES_AT);
 	}
 	plan_addresses_add_sentinel(
 	    draft->config, draft->facts, draft->settings);

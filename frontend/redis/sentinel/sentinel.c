@@ -39,6 +39,7 @@ sentinel_create(struct tcp_shared *tcp)
 	sentinel->sentinels = cluster_map_create(front, "sentinel_addr");
 	sentinel->allows_anonymous =
 	    settings_has(front->settings, "sentinel_anonymous");
+	sentinel->gate = sentinel_gate_read_setting(front->settings);
 	/* A node that serves its data alone has no leader, but is a master. */
 	if (settings_has(front->settings, "sentinel_replicas") &&
 	    front->reads != NULL)

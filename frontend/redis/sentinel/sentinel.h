@@ -16,6 +16,7 @@
 #include "frontend/redis/sentinel/isolation.h"
 #include "frontend/redis/sentinel/sentinel_events.h"
 #include "frontend/redis/sentinel/sentinel_failover.h"
+#include "frontend/redis/sentinel/sentinel_gate.h"
 
 struct buffer;
 struct resp;
@@ -26,6 +27,7 @@ struct sentinel {
 	struct tcp_shared *tcp;
 	const char *master_name;
 	bool allows_anonymous; /* tcp.sentinel_anonymous */
+	enum sentinel_gate gate;
 	struct cluster_map *masters; /* the regular ports of the nodes */
 	struct cluster_map *sentinels; /* their Sentinel ports */
 	struct sentinel_events events;

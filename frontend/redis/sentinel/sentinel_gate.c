@@ -2,21 +2,71 @@
 
 #include <string.h>
 
+#include "common/worker/settings.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/server/resp_state.h"
 
 /* Operators can use the others, such as INFO and CKQUORUM, without a leader. */
 static bool
-is_discovery(const struct resp_command *command)
+is_query(const struct resp_command *command)
 {
-	static const char *const names[] = {"hello", "auth", "ping",
-	    "subscribe", "psubscribe", "get-master-addr-by-name", "master",
-	    "masters", "replicas", "slaves", "sentinels"};
+	static const char *const names[] = {"subscribe", "psubscribe",
+	    "get-master-addr-by-name", "master", "masters", "replicas",
+	    "slaves", "sentinels"};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (strcmp(command->name, names[i]) == 0)
 			return true;
 	return false;
+}
+
+/* Health checks send these, and so do libraries when they connect. */
+static bool
+is_greeting(const struct resp_command *command)
+{
+	return (command->flags & CMD_LOGS_IN) != 0 ||
+	    strcmp(command->name, "ping") == 0;
+}
+
+/*
+ * Lettuce begins with HELLO 3 by default. With RESP2 it begins like a health
+ * check, but recent releases also wait for the reply to their CLIENT SETINFO.
+ */
+static bool
+may_be_lettuce(const struct resp_call *call)
+{
+	if (call->command->kind == KIND_HELLO)
+		return call->count > 1 && resp_is_word(call->arguments[1], "3");
+	return strcmp(call->command->name, "setinfo") == 0 &&
+	    resp_is_word(call->arguments[2], "lib-name") &&
+	    slice_starts_with(call->arguments[3], slice_of_string("Lettuce"));
+}
+
+static bool
+needs_leader(const struct resp *resp)
+{
+	enum sentinel_gate gate = resp->tcp->sentinel->gate;
+	const struct resp_command *command = resp->call.command;
+
+	/* A denied login runs again: another node may have added the user. */
+	if ((command->flags & CMD_LOGS_IN) != 0 &&
+	    resp->session->identity.is_current)
+		return true;
+	return is_query(command) ||
+	    (gate >= GATE_HELLO && may_be_lettuce(&resp->call)) ||
+	    (gate == GATE_PING && is_greeting(command));
+}
+
+enum sentinel_gate
+sentinel_gate_read_setting(const struct settings *settings)
+{
+	if (!settings_has(settings, "sentinel_closes_at"))
+		return GATE_HELLO;
+	return strcmp(
+		   settings_string(settings, "sentinel_closes_at"), "ping") == 0
+	    ? GATE_PING
+	    : GATE_QUERY;
 }
 
 enum read_verdict
@@ -25,7 +75,9 @@ sentinel_gate_confirm_leader(struct resp *resp, struct request *request)
 	enum read_verdict verdict;
 	struct error ignored;
 
-	if (!is_discovery(resp->call.command))
+	/* A denial must not wait for a majority either. */
+	request->needs_no_majority |= is_greeting(resp->call.command);
+	if (!needs_leader(resp))
 		return READ_GOES;
 	request->needs_no_majority = true;
 	verdict = session_may_read(resp->session, request, &ignored);

@@ -3,8 +3,9 @@
  *
  * A node that cannot confirm a leader must look like a Sentinel that is down:
  * a closed connection is the only outcome after which every client tries the
- * next Sentinel. That includes the handshake, because some clients keep the
- * first Sentinel that completes it.
+ * next Sentinel. Lettuce keeps the first Sentinel that completes its handshake,
+ * but a health check must pass on a node that is alive. Both may send the same
+ * commands, so tcp.sentinel_closes_at decides how early the connection closes.
  *
  * Threads  All on the loop's thread.
  */
@@ -17,6 +18,16 @@
 
 struct request;
 struct resp;
+struct settings;
+
+/* The values of tcp.sentinel_closes_at. Each includes those before it. */
+enum sentinel_gate {
+	GATE_QUERY, /* queries for addresses, and subscriptions */
+	GATE_HELLO, /* the commands that reveal Lettuce's handshake */
+	GATE_PING, /* every PING, AUTH and HELLO */
+};
+
+enum sentinel_gate sentinel_gate_read_setting(const struct settings *settings);
 
 /*
  * Makes a command that clients send during discovery wait for a read barrier.

@@ -21,6 +21,7 @@ SENTINELS = ("SENTINEL", "SENTINELS", NAME)
 HELLO = ("HELLO", "3")
 PING = ("PING",)
 SETINFO = ("CLIENT", "SETINFO", "LIB-NAME", "library")
+LETTUCE_SETINFO = ("CLIENT", "SETINFO", "lib-name", "Lettuce")
 SETNAME = ("CLIENT", "SETNAME", "application")
 
 # The outcomes of a Sentinel that does not name the master.
@@ -124,13 +125,16 @@ class Dialogue:
 CONNECTION_FAILURES = (HANDSHAKE_CLOSED, CLOSED)
 DIALOGUES = (
     # Lettuce keeps the first Sentinel that completes the handshake.
-    Dialogue("Lettuce", (HELLO + ("SETNAME", "application"), SETINFO),
+    Dialogue("Lettuce", (HELLO + ("SETNAME", "application"), LETTUCE_SETINFO),
              GET_MASTER, (HANDSHAKE_CLOSED,)),
-    Dialogue("Lettuce with RESP2", (PING, SETINFO, SETNAME), MASTER,
+    Dialogue("Lettuce without a library name", (HELLO,), GET_MASTER,
              (HANDSHAKE_CLOSED,)),
-    # Redisson shuts down after a null reply.
+    Dialogue("Lettuce with RESP2", (PING, SETNAME, LETTUCE_SETINFO), MASTER,
+             (HANDSHAKE_CLOSED,)),
+    # Redisson shuts down after a null reply. After a close, its query times
+    # out, which it treats like an error.
     Dialogue("Redisson", (SETNAME, PING), GET_MASTER,
-             (HANDSHAKE_CLOSED, ERROR), SLAVES),
+             (*CONNECTION_FAILURES, ERROR), SLAVES),
     Dialogue("Jedis", (SETINFO,), GET_MASTER, ANY_FAILURE),
     # redis-rs takes the first list, even an empty one.
     Dialogue("redis-rs", (SETINFO,), MASTERS, (*CONNECTION_FAILURES, ERROR),
