@@ -48,7 +48,10 @@ role_change_poll(const struct sentinel *sentinel)
 		if (resp == NULL || resp->reported_role != stale ||
 		    !depends_on_role(resp))
 			continue;
-		if (session_is_idle(session))
+		/* It would reconnect, and commit half of its transaction. */
+		if (session->protocol->is_in_transaction(session))
+			tcp->resp->reported_roles |= stale;
+		else if (session_is_idle(session))
 			stream_finish(session->stream);
 		else if (awaits_only_barrier(session))
 			stream_close(session->stream);
