@@ -1,0 +1,117 @@
+"""Keyspace events, messages, invalidations and watches.
+
+A connected subscriber gets each event once and in order. It may be disconnected
+instead, which only interrupts the step.
+"""
+
+from soak.client import Client
+from soak.link import Interrupted
+from soak.world import World
+from support.clients.http_client import HttpError
+from support.clients.http_watch import Watch
+
+
+class Listener(Client):
+    pause_s = 0.1
+
+    def __init__(self, world: World, seed: int, name: str,
+                 **options: object) -> None:
+        super().__init__(world, seed, name)
+        self.listener = self.connect(may_drop=True, **options)
+
+    def needs_subscription(self) -> bool:
+        """A new subscriber connects to the shard of the writer."""
+        if self.listener.client is not None:
+            return False
+        self.link.call("EXISTS", self.tag)
+        self.listener.shard = self.link.shard
+        return True
+
+
+class KeyspaceEvents(Listener):
+    def prepare(self) -> None:
+        for shard in self.world.shards:
+            shard.client().call("CONFIG", "SET", "notify-keyspace-events", "KA")
+
+    def step(self) -> None:
+        if self.needs_subscription():
+            # An interrupted step may still cause events, under its own prefix.
+            self.prefix = self.new_key() + ":"
+            self.listener.call("PSUBSCRIBE", "__keyspace@0__:%s*" % self.prefix)
+        key = self.prefix + str(self.step_count)
+        self.link.call("EVAL", "redis.call('HSET', KEYS[1], 'f', 1)", 1, key)
+        self.link.transaction(("DEL", key), ("RPUSH", key, "job"))
+        self.link.call("PEXPIRE", key, 200)
+        for event in b"hset", b"del", b"rpush", b"expire", b"expired":
+            message = self.listener.next()
+            assert message[2:] == [b"__keyspace@0__:" + key.encode(), event], (
+                message, key, event)
+
+
+class Messages(Listener):
+    """A subscriber can read the write that preceded a message."""
+
+    def step(self) -> None:
+        if self.needs_subscription():
+            self.channel = self.new_key()
+            self.listener.call("SUBSCRIBE", self.channel)
+        self.serial += 1
+        text = b"%d" % self.serial
+        self.link.transaction(("SET", self.channel, text, "EX", 600),
+                              ("PUBLISH", self.channel, text))
+        self.link.call("PUBLISH", self.channel, "end")
+        received = {self.listener.next()[2] for _ in range(2)}
+        assert received == {text, b"end"}, received
+        assert self.link.call("GET", self.channel) == text
+
+
+class Tracking(Listener):
+    """A write invalidates the key that another client has read."""
+
+    def step(self) -> None:
+        if self.needs_subscription():
+            self.listener.call("HELLO", 3)
+            self.listener.call("CLIENT", "TRACKING", "ON")
+        key = self.new_key()
+        self.listener.send(("GET", key))
+        has_invalidation = False
+        while (reply := self.listener.next()) is not None:
+            assert reply[0] == b"invalidate", reply
+        self.link.call("SET", key, 1, "EX", 5)
+        while not has_invalidation:
+            kind, keys = self.listener.next()
+            assert kind == b"invalidate", kind
+            has_invalidation = keys is None or key.encode() in keys
+
+
+class Watcher(Listener):
+    """An HTTP watch reports each change, or a gap."""
+
+    def __init__(self, world: World, seed: int, name: str) -> None:
+        super().__init__(world, seed, name, port="http", kind=self.open_watch)
+
+    def open_watch(self, address: tuple, **_: object) -> Watch:
+        self.prefix = self.new_key() + ":"
+        try:
+            return Watch(address, self.prefix)
+        except HttpError as error:
+            assert error.status in (307, 503), error
+            raise Interrupted(error) from error
+
+    def step(self) -> None:
+        if self.needs_subscription():
+            self.listener.use(Watch.next)
+        key = self.prefix + str(self.step_count)
+        self.link.call("SET", key, "value")
+        self.link.call("DEL", key)
+        for expected in "put", "delete":
+            change, = self.listener.use(lambda watch: watch.changes(1))
+            if change["event"] == "gap":
+                raise Interrupted("a gap")
+            assert (change["event"], change["key"]) == (expected, key), change
+
+
+def create(world: World, seed: int) -> list[Client]:
+    return [KeyspaceEvents(world, seed, "keyspace-events"),
+            Messages(world, seed, "messages"),
+            Tracking(world, seed, "tracking"), Watcher(world, seed, "watch")]
