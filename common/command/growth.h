@@ -80,10 +80,10 @@ growth_is_list_move(const struct command *command, const struct command *next);
 bool growth_is_purge(const struct command *command);
 
 /*
- * Returns a command without effect. It declares that its group only writes what
- * a removal leaves of a collection, or checks a queue for stalled jobs, which
- * counts as draining at any size. Its key is that of a staged value, so clients
- * cannot send it.
+ * Returns a command without effect. It declares that its group drains at any
+ * size: it writes what a removal leaves of a collection, checks a queue for
+ * stalled jobs, or has earned credit in its frontend. Its key is that of a
+ * staged value, so clients cannot send it.
  */
 struct command growth_removal_marker(void);
 bool growth_is_removal_marker(const struct command *command);

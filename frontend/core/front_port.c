@@ -205,7 +205,8 @@ quotas_open(struct front *front)
 
 	usage_reader_init(&front->usage, directory);
 	front->access_log = access_log_open(directory);
-	front->write_quota = write_quota_create(front, on_quota_room);
+	front->write_quota =
+	    write_quota_create(front, directory, on_quota_room);
 	lookups_init(&front->tally.lookups, &front->usage, front->access_log,
 	    use_history_open(front->access_log, directory,
 		settings_has(front->settings, "janitor")));

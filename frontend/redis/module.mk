@@ -1,6 +1,6 @@
 $(call library,frontend/redis,\
     resp_exec.c resp_preflight.c resp_protocol.c resp_route.c resp_stop.c resp_worker.c \
-    resp_prefix_delete.c commands/resp_prefix.c \
+    resp_drain.c resp_prefix_delete.c commands/resp_prefix.c \
     admin/resp_acl_log.c admin/resp_client.c admin/resp_client_pause.c \
     admin/resp_config.c admin/resp_config_store.c \
     admin/resp_info.c admin/resp_largest.c \
@@ -48,7 +48,7 @@ $(call library,frontend/redis,\
     pubsub/notifier.c pubsub/resp_messages.c pubsub/subscribers.c \
     script_client/resp_script.c script_client/script_call.c \
     script_client/script_client.c script_client/script_commit.c \
-    script_client/script_gate.c \
+    script_client/script_admission.c script_client/script_gate.c \
     script_client/script_stats.c script_client/script_system_writes.c \
     script_client/staging.c script_client/value_builder.c \
     sentinel/isolation.c sentinel/resp_sentinel.c sentinel/sentinel.c \

@@ -15,6 +15,7 @@
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/commands/resp_watch.h"
 #include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/redis/resp_drain.h"
 #include "frontend/redis/resp_preflight.h"
 #include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/server/cursor_writer.h"
@@ -351,7 +352,8 @@ send_batch(struct resp *resp, struct request *request)
 	}
 	if (resp_transaction_route(client->transaction, false) != ROUTE_WRITE ||
 	    !(can_join ? batch_builder_join(batch, &request->begun)
-		       : must_fit || is_whole_unjoined(front, batch)))
+		       : must_fit || is_whole_unjoined(front, batch)) ||
+	    resp_drain_needs_worker(resp, request))
 		return offload(resp, request);
 	copies = estimate(resp, request);
 	if (prefers_worker(resp, &copies, must_fit))

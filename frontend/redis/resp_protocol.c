@@ -21,6 +21,7 @@
 #include "frontend/redis/commands/script_text.h"
 #include "frontend/redis/commands/write_intent.h"
 #include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/redis/resp_drain.h"
 #include "frontend/redis/resp_exec.h"
 #include "frontend/redis/resp_route.h"
 #include "frontend/redis/resp_stop.h"
@@ -561,9 +562,9 @@ resp_reply(struct session *session, const struct pending_write *write,
 	else if (UNLIKELY(pending.form == PENDING_SCRIPT) &&
 	    result->outcome == WRITE_EVALUATED)
 		reply_to_script(session->protocol_state, result, out);
-	else if (UNLIKELY(pending.form == PENDING_WAITED) &&
+	else if (UNLIKELY(pending.form >= PENDING_POPPED) &&
 	    result->outcome == WRITE_EVALUATED)
-		waiters_write_reply(resp->waited, out);
+		resp_drain_reply(resp, &pending, result, out);
 	else if (LIKELY(result->outcome == WRITE_EVALUATED))
 		resp_pending_reply(&pending, &result->group, &cursor, out);
 	else
@@ -784,7 +785,7 @@ resp_on_room(struct session *session)
 		.describe = resp_describe, .on_room = resp_on_room,         \
 		.describe_call = resp_describe_call,                        \
 		.on_gone = waiters_on_gone, .resubmit = resp_exec_resubmit, \
-		.is_new = resp_stop_is_new,                                 \
+		.is_new = resp_stop_is_new, .reroute = resp_drain_reroute,  \
 		.is_in_transaction = resp_stop_is_in_transaction,           \
 	}
 

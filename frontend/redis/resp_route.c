@@ -72,11 +72,17 @@ suits_worker(const struct resp *resp, const struct request *request)
 /*
  * Returns true if a write should share the commit of the scripts that probably
  * follow it. They are expected if the client's last pipeline had a script after
- * a write. The whole pipeline then needs one sync instead of two.
+ * a write. The whole pipeline then needs one sync instead of two. A rerouted
+ * write sets that flag too, so that other writes test only one.
  */
 static bool
 precedes_scripts(struct resp *resp, const struct request *request)
 {
+	if (resp->scripts.is_rerouted) {
+		resp->scripts.is_rerouted = resp->scripts.are_expected = false;
+		return resp->is_in_multi ||
+		    resp_is_for_scripts(resp->call.command);
+	}
 	if (request->size == request->input.size ||
 	    !suits_worker(resp, request))
 		return false;

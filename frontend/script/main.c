@@ -173,7 +173,7 @@ run_scripts(struct script_worker *scripts, struct ipc_request *request,
 	script_round_set_shortage(scripts->round,
 	    write_status_is_short(
 		scripts->write_status, clock_monotonic_ms(&clock_system)),
-	    scripts->usage.page->has_closed_quota);
+	    scripts->usage.page);
 	script_round_set_features(scripts->round, read_features(scripts->view));
 	script_watchdog_start();
 	is_done = script_round_run(scripts->round, payload,

@@ -39,6 +39,7 @@
 
 struct batch_builder;
 struct overlay;
+struct script_change;
 
 struct overlay *overlay_create(const struct tcp_store *snapshot);
 void overlay_close(struct overlay *overlay);
@@ -98,6 +99,16 @@ void overlay_set_features(struct overlay *overlay, uint32_t features);
 
 /* Returns true if the current script would have used that feature. */
 bool overlay_wants_chunks(const struct overlay *overlay);
+
+/* Returns how much the current script has taken from sorted sets. */
+uint64_t overlay_taken_bytes(const struct overlay *overlay);
+
+/*
+ * Measures the writes of the first script after overlay_reset(). Returns false
+ * if there are none, or if they span databases.
+ */
+bool overlay_measure(
+    struct overlay *overlay, bool publishes, struct script_change *out);
 
 /* Ends the round. Must precede overlay_commit(). */
 void overlay_end(struct overlay *overlay);

@@ -101,6 +101,7 @@ struct overlay {
 	bool chunks_strings;
 	bool is_apply_v2;
 	bool wants_chunks; /* overlay_wants_chunks() */
+	uint64_t taken_bytes; /* overlay_taken_bytes() */
 	/* Keys */
 	struct arena names;
 	struct overlay_key *keys;

@@ -354,6 +354,28 @@ log_pop_as_removal(const struct group *group, const struct reply *reply)
 	return true;
 }
 
+/* A ZREM carries the members that it takes, and a ZPOPMIN returns them. */
+static void
+count_taken(const struct group *group, const struct reply *reply)
+{
+	struct batch_cursor cursor = cursor_of(group->commands);
+	struct command command;
+	bool group_end;
+
+	CHECK(batch_cursor_next(&cursor, &command, &group_end));
+	if (command.op == COMMAND_ELEMENTS &&
+	    elements_list_type(command.value) == VALUE_SORTED_SET &&
+	    growth_is_removal(&command))
+		group->overlay->taken_bytes +=
+		    command.value.size + reply->bytes.size;
+}
+
+uint64_t
+overlay_taken_bytes(const struct overlay *overlay)
+{
+	return overlay->taken_bytes;
+}
+
 static void
 log_group(const struct group *group, enum event_label label,
     const struct reply *reply)
@@ -361,6 +383,7 @@ log_group(const struct group *group, enum event_label label,
 	const struct group_traits traits = traits_of(group);
 
 	update_keys(group, &traits);
+	count_taken(group, reply);
 	if (group->overlay->is_disk_short &&
 	    growth_of_commands(cursor_of(group->commands),
 		group->overlay->now_ms) > GROWTH_NONE)

@@ -10,7 +10,9 @@
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
 #include "common/ipc/message.h"
+#include "common/ipc/script_change.h"
 #include "common/ipc/script_message.h"
+#include "common/quota/usage_page.h"
 #include "frontend/access/user.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_slots.h"
@@ -86,6 +88,7 @@ struct script_round {
 	bool has_discarded; /* the overlay has writes that are not committed */
 	bool is_continued; /* it sees the writes of the previous round */
 	bool is_disk_short;
+	bool has_limits;
 	volatile sig_atomic_t is_slow;
 	volatile sig_atomic_t is_stopped;
 };
@@ -455,9 +458,34 @@ run_multi(struct script_round *round, const struct script_request *multi,
 	return true;
 }
 
+/*
+ * Only a request that runs alone is measured. The frontend runs a refused one
+ * again in that way.
+ */
+static void
+note_change(struct script_round *round, const struct script_request *request,
+    bool is_last)
+{
+	uint64_t taken_bytes = overlay_taken_bytes(round->overlay);
+	struct script_change change;
+
+	if (taken_bytes > 0)
+		script_taken_add(&round->refusals, taken_bytes);
+	if (!is_last || round->count > 0 || round->is_continued ||
+	    !(round->is_disk_short || round->has_limits) ||
+	    !overlay_measure(
+		round->overlay, buffer_size(&round->published) > 0, &change))
+		return;
+	/* A script can remove a job and record it in one step. */
+	if (!request->is_multi)
+		change.shape = SHAPE_OTHER;
+	script_change_add(&round->refusals, &change);
+}
+
 /* Runs the next request. Returns false if it was aborted. */
 static bool
-run_next(struct script_round *round, const struct script_request *request)
+run_next(struct script_round *round, const struct script_request *request,
+    bool is_last)
 {
 	struct outcome *outcome = &round->outcomes[round->count];
 	struct slice arguments = request->arguments;
@@ -500,6 +528,8 @@ run_next(struct script_round *round, const struct script_request *request)
 	if (overlay_wants_chunks(round->overlay))
 		script_refusal_add(&round->refusals,
 		    &(struct script_refusal){.access = SCRIPT_WANTS_CHUNKS});
+	if (goes_on)
+		note_change(round, request, is_last);
 	outcome->is_done = true;
 	outcome->names.end = buffer_size(&round->new_names);
 	outcome->reply.end = buffer_size(&round->replies);
@@ -685,13 +715,14 @@ conclude(struct script_round *round, uint32_t total, bool has_ended,
 }
 
 void
-script_round_set_shortage(
-    struct script_round *round, bool is_disk_short, bool has_closed_quota)
+script_round_set_shortage(struct script_round *round, bool is_disk_short,
+    const struct usage_page *usage)
 {
 	round->is_disk_short = is_disk_short;
+	round->has_limits = usage->has_limits;
 	/* A size limit admits by the same rules as a short disk. */
 	overlay_set_disk_short(
-	    round->overlay, is_disk_short || has_closed_quota);
+	    round->overlay, is_disk_short || usage->has_closed_quota);
 }
 
 void
@@ -745,7 +776,8 @@ script_round_run(struct script_round *round, struct slice scripts, bool goes_on,
 		    (!has_ended && round->is_slow == 0 &&
 			buffer_size(&round->replies) < REPLIES_BYTES_MAX &&
 			!script_watchdog_is_late()))
-			has_ended = !run_next(round, &request);
+			has_ended =
+			    !run_next(round, &request, scripts.size == 0);
 		else
 			round->outcomes[total].is_done = false;
 	conclude(round, total, has_ended, reply);

@@ -21,6 +21,7 @@ struct cursor_cache;
 struct script_round;
 struct tcp_server;
 struct tcp_store;
+struct usage_page;
 
 struct script_round *script_round_create(
     const struct tcp_store *store, const struct tcp_server *server);
@@ -35,8 +36,8 @@ bool script_round_run(struct script_round *round, struct slice scripts,
     bool goes_on, uint64_t now_ms, struct buffer *reply);
 
 /* Applies to the rounds that follow: overlay_set_disk_short(). */
-void script_round_set_shortage(
-    struct script_round *round, bool is_disk_short, bool has_closed_quota);
+void script_round_set_shortage(struct script_round *round, bool is_disk_short,
+    const struct usage_page *usage);
 
 /* Sets the format features of the store, for the rounds that follow. */
 void script_round_set_features(struct script_round *round, uint32_t features);

@@ -1,6 +1,7 @@
 #include "storaged/usage/quota_policy.h"
 
 #include "common/base/arithmetic.h"
+#include "common/quota/allowance.h"
 
 /*
  * Writes in flight may exceed a limit by these shares of it. No worker has more
@@ -8,11 +9,6 @@
  */
 #define EVICTING_SLACK_DIVISOR 20
 #define REFUSING_SLACK_DIVISOR 64
-
-/* The allowance of a full quota, and the share of it in flight per worker. */
-#define ALLOWANCE_DIVISOR 8
-#define ALLOWANCE_BYTES_MIN (512u << 10)
-#define ALLOWANCE_FLIGHT_DIVISOR 8
 
 static uint64_t
 find_room(uint64_t bytes, uint64_t limit, unsigned slack_divisor)
@@ -94,12 +90,10 @@ static uint64_t
 find_allowance_room(const struct quota_facts *facts, uint64_t full_bytes)
 {
 	uint64_t start = u64_max(full_bytes, facts->limit_bytes);
-	uint64_t allowance = u64_max(
-	    facts->limit_bytes / ALLOWANCE_DIVISOR, ALLOWANCE_BYTES_MIN);
 	uint64_t used = full_bytes > 0 ? u64_excess(facts->bytes, start) : 0;
 
-	return u64_min(
-	    allowance / ALLOWANCE_FLIGHT_DIVISOR, u64_excess(allowance, used));
+	return u64_min(allowance_flight_bytes(facts->limit_bytes),
+	    u64_excess(allowance_bytes(facts->limit_bytes), used));
 }
 
 struct quota_verdict

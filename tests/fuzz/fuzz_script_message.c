@@ -1,5 +1,7 @@
 /* The payloads of SCRIPT. A request that decodes encodes to the same bytes. */
 #include "common/codec/append.h"
+#include "common/command/key_space.h"
+#include "common/ipc/script_change.h"
 #include "common/ipc/script_counts.h"
 #include "common/ipc/script_message.h"
 #include "frontend/redis/commands/scan_cursor.h"
@@ -51,6 +53,16 @@ decode_cursor(struct slice bytes)
 
 /* The first byte says to how many scripts. */
 static void
+decode_change(struct slice notes)
+{
+	struct script_change change;
+
+	if (script_change_find(notes, &change))
+		CHECK(change.database < SYSTEM_DATABASE);
+	(void)script_taken_find(notes);
+}
+
+static void
 take_reply(struct slice input)
 {
 	struct script_result result;
@@ -87,6 +99,7 @@ take_reply(struct slice input)
 		while (script_cursor_take(&notes, &batch))
 			decode_cursor(batch);
 		(void)script_notes_find_build(of_one, &batch);
+		decode_change(of_one);
 		decode_names(result.new_names, count % 2 == 0);
 		while (script_refusal_take(&of_one, &refusal))
 			continue;
@@ -103,5 +116,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	take_request(slice_of(data, size));
 	take_reply(slice_of(data, size));
 	decode_cursor(slice_of(data, size));
+	decode_change(slice_of(data, size));
 	return 0;
 }

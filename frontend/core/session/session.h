@@ -103,6 +103,13 @@ struct session_protocol {
 	/* Answers it, now that it has what it needs. */
 	enum answer (*answer)(struct session *session, struct request *request);
 
+	/*
+	 * A full database or a short disk refuses the groups of the request.
+	 * Returns true if its next run is evaluated first, which may show that
+	 * it drains a queue (drain_credit.h). NULL if the protocol cannot.
+	 */
+	bool (*reroute)(struct session *session, const struct request *request);
+
 	/* Writes that what it needs is not to be had: it was not applied. */
 	void (*fail)(struct session *session, struct request *request,
 	    const struct error *err);

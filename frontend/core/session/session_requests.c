@@ -12,6 +12,7 @@
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_private.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/core/session/session_shortage.h"
 #include "frontend/core/session/session_stop.h"
 #include "frontend/core/session/trace.h"
 #include "frontend/core/session/write_quota.h"
@@ -272,6 +273,9 @@ static __attribute__((noinline)) bool
 not_admitted(struct session *session, struct request *request,
     enum admission admission, const struct error *err)
 {
+	if (admission == WRITE_REFUSED && err->code != STATUS_BUSY &&
+	    session_reroute(session, request))
+		return true;
 	batch_builder_rewind(request->batch, &request->begun);
 	if (admission == WRITE_HELD)
 		return rerun_request(session, request);
@@ -280,21 +284,6 @@ not_admitted(struct session *session, struct request *request,
 		request->is_last = request->is_pause = false;
 	session->protocol->fail(session, request, err);
 	return answered(session, request, ANSWER_REPLIED);
-}
-
-/* Returns false if the disk is short, and the write only seems to drain. */
-static bool
-suits_disk(
-    struct front *front, const struct request *request, struct error *err)
-{
-	return request->batch->end.command_count -
-		request->begun.command_count ==
-	    1 ||
-	    LIKELY(!write_status_is_short(
-		front->write_status, loop_now_ms(front->loop))) ||
-	    write_quota_check_removals(front->write_quota,
-		batch_builder_since(request->batch, &request->begun),
-		err) == STATUS_OK;
 }
 
 /* Sends the groups that the request has become. */
@@ -315,9 +304,10 @@ submit(struct session *session, struct request *request)
 			batch_builder_rewind(request->batch, &request->begun);
 			return await(session, request, ANSWER_WAITS);
 		}
-		if (UNLIKELY(!suits_disk(front, request, &err)))
-			return not_admitted(
-			    session, request, WRITE_REFUSED, &err);
+		if (UNLIKELY(write_quota_is_disk_short(front->write_quota)) &&
+		    !session_suits_disk(session, request, &err))
+			return err.code == STATUS_OK ||
+			    not_admitted(session, request, WRITE_REFUSED, &err);
 	}
 	if (UNLIKELY(request->old_bytes > 0 || session->replies.is_granted) &&
 	    !session_expects(session, request->old_bytes)) {

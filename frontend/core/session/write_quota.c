@@ -9,7 +9,10 @@
 #include "common/loop/loop.h"
 #include "common/os/clock.h"
 #include "common/quota/access_log.h"
+#include "common/quota/allowance.h"
 #include "common/quota/usage_page.h"
+#include "frontend/core/session/drain_credit.h"
+#include "frontend/core/session/pop_ledger.h"
 #include "frontend/core/store/key_reader.h"
 #include "frontend/core/store/queue_probe.h"
 #include "frontend/core/store/write_effect.h"
@@ -73,6 +76,9 @@ struct write_quota {
 	void (*on_room)(struct front *front);
 	struct loop_timer *poll;
 	struct key_reader keys;
+	struct pop_ledger *pops;
+	bool is_disk_short;
+	uint64_t disk_checked_ms;
 	struct quota_writes writes[SIZE_LIMIT_COUNT];
 	struct demand demands[SIZE_LIMIT_COUNT]; /* of the current request */
 };
@@ -492,13 +498,29 @@ find_drain_room(struct write_quota *quota, const struct demand *demand)
 }
 
 static enum admission
+admit_to_allowance(struct write_quota *quota,
+    const struct quota_request *request, const struct demand *demand)
+{
+	uint64_t room_bytes = find_drain_room(quota, demand);
+
+	if (room_bytes == 0 || is_too_large(request, demand, room_bytes))
+		return hold_or_refuse(quota, request, demand);
+	return has_room(quota, demand->number, room_bytes)
+	    ? WRITE_ADMITTED
+	    : hold_drain(quota, demand->number);
+}
+
+static enum admission
 admit_to_closed(struct write_quota *quota, const struct quota_request *request,
     struct demand *demand)
 {
 	enum growth growth = find_growth(quota, request, demand->number);
 	bool drains = growth == GROWTH_DRAINS;
-	uint64_t room_bytes;
 
+	/* A producer must not pass with the removals of a consumer. */
+	if (growth > GROWTH_NONE && request->origin == ORIGIN_SCRIPTS &&
+	    find_published(quota, demand->number)->state == QUOTA_FULL)
+		return refuse(quota, request, demand);
 	if (growth <= GROWTH_NONE)
 		demand->effect = (struct write_effect){0};
 	else if (request->has_condition ||
@@ -509,16 +531,7 @@ admit_to_closed(struct write_quota *quota, const struct quota_request *request,
 		return WRITE_ADMITTED;
 	if (!drains)
 		return hold_or_refuse(quota, request, demand);
-	/* A producer must not pass with the removals of a consumer. */
-	if (request->origin == ORIGIN_SCRIPTS &&
-	    find_published(quota, demand->number)->state == QUOTA_FULL)
-		return refuse(quota, request, demand);
-	room_bytes = find_drain_room(quota, demand);
-	if (room_bytes == 0 || is_too_large(request, demand, room_bytes))
-		return hold_or_refuse(quota, request, demand);
-	return has_room(quota, demand->number, room_bytes)
-	    ? WRITE_ADMITTED
-	    : hold_drain(quota, demand->number);
+	return admit_to_allowance(quota, request, demand);
 }
 
 enum admission
@@ -543,7 +556,86 @@ write_quota_admit(struct write_quota *quota, struct batch_cursor commands,
 	return WRITE_ADMITTED;
 }
 
+/* Evaluated writes */
+
+/*
+ * Other applications can send writes that look like pushes, claims and records.
+ * So these leave the end of the allowance to the writes that remove.
+ */
+static bool
+has_credit(
+    struct write_quota *quota, const struct drain_write *write, unsigned number)
+{
+	const struct usage_quota *published = find_published(quota, number);
+
+	return drain_credit_covers(write) ||
+	    (published->room_bytes >=
+		    allowance_flight_bytes(published->limit_bytes) &&
+		drain_credit_pay(quota->pops, write, false));
+}
+
+static enum admission
+admit_evaluated(struct write_quota *quota, const struct quota_request *request,
+    const struct drain_write *write, const struct demand *demand)
+{
+	/* The commit fails if a key that makes room has changed. */
+	if (demand->effect.bytes == 0)
+		return WRITE_ADMITTED;
+	if (!is_open(quota, demand->number) &&
+	    has_credit(quota, write, demand->number))
+		return admit_to_allowance(quota, request, demand);
+	/* The quota can open at any time, also while the credit is checked. */
+	if (!is_open(quota, demand->number))
+		return hold_or_refuse(quota, request, demand);
+	return is_too_large(request, demand, find_free_bytes(quota, demand))
+	    ? refuse(quota, request, demand)
+	    : WRITE_ADMITTED;
+}
+
+enum admission
+write_quota_admit_evaluated(struct write_quota *quota,
+    const struct drain_write *write, struct error *err)
+{
+	struct quota_request request = {
+	    .commands = write->commands, .origin = ORIGIN_SCRIPT, .err = err};
+	struct demand *demand = quota->demands;
+	enum admission admission;
+
+	find_demands(quota, &request);
+	if (request.demand_count == 0)
+		return WRITE_ADMITTED;
+	/* The largest command decides how far the request may pass a limit. */
+	if (is_coarse(&request, demand, 0))
+		estimate_demand(quota, &request, demand, true);
+	demand->effect.bytes =
+	    u64_excess(write->change.grown_bytes, write->change.freed_bytes);
+	admission = admit_evaluated(quota, &request, write, demand);
+	if (admission == WRITE_ADMITTED)
+		count_admitted(quota, demand, ORIGIN_SCRIPT);
+	return admission;
+}
+
+void
+write_quota_note_pop(
+    struct write_quota *quota, unsigned database, uint64_t bytes)
+{
+	pop_ledger_add(quota->pops, database, bytes);
+}
+
 /* A short disk */
+
+bool
+write_quota_is_disk_short(struct write_quota *quota)
+{
+	uint64_t now_ms = loop_now_ms(quota->front->loop);
+
+	if (now_ms != quota->disk_checked_ms) {
+		quota->disk_checked_ms = now_ms;
+		quota->is_disk_short =
+		    write_status_is_short(quota->front->write_status, now_ms);
+	}
+	return quota->is_disk_short;
+}
 
 static struct growth_count
 count_disk_growth(struct batch_cursor commands)
@@ -559,41 +651,35 @@ count_disk_growth(struct batch_cursor commands)
 }
 
 bool
-write_quota_mark_stalled_check(struct write_quota *quota,
-    const struct batch *commit, struct batch_builder *out)
+write_quota_needs_marker(struct write_quota *quota,
+    struct batch_cursor commands, const struct drain_write *write)
 {
-	const struct command marker = growth_removal_marker();
-	struct batch_cursor commands = batch_cursor_at_start(commit);
-	struct front *front = quota->front;
-	struct growth_count count;
+	struct growth_count count = count_disk_growth(commands);
 
-	if (LIKELY(!write_status_is_short(
-		front->write_status, loop_now_ms(front->loop))))
-		return true;
-	count = count_disk_growth(commands);
 	if (growth_of_count(&count) != GROWTH_ADDS)
-		return true;
+		return false;
 	/* The reader must be as new as the snapshot of the script. */
-	front->is_fresh = false;
-	return find_growth_beside_stalled_check(quota, commands, &count) ==
+	quota->front->is_fresh = false;
+	return find_growth_beside_stalled_check(quota, commands, &count) !=
 	    GROWTH_ADDS ||
-	    batch_builder_add(out, &marker);
+	    (write != NULL &&
+		(drain_credit_covers(write) ||
+		    drain_credit_pay(quota->pops, write, true)));
 }
 
-enum status
-write_quota_check_removals(
-    struct write_quota *quota, struct batch_cursor commands, struct error *err)
+enum disk_verdict
+write_quota_check_disk(struct write_quota *quota, struct batch_cursor commands)
 {
 	const struct growth_count count = count_disk_growth(commands);
+	enum growth growth = growth_of_count(&count);
 
-	if (growth_of_count(&count) != GROWTH_DRAINS ||
-	    do_removals_allow(
-		quota, commands, SIZE_LIMIT_COUNT, count.added_bytes))
-		return STATUS_OK;
-	return error_set(err, STATUS_NO_SPACE,
-	    "disk space is low, and the removals of this write find nothing to "
-	    "make room for what it adds; delete keys or free space on the "
-	    "disk");
+	if (growth == GROWTH_ADDS)
+		return DISK_REFUSES;
+	return growth != GROWTH_DRAINS ||
+		do_removals_allow(
+		    quota, commands, SIZE_LIMIT_COUNT, count.added_bytes)
+	    ? DISK_ADMITS
+	    : DISK_IS_MISLED;
 }
 
 /* Waking held writes */
@@ -638,12 +724,14 @@ on_poll(void *context)
 }
 
 struct write_quota *
-write_quota_create(struct front *front, void (*on_room)(struct front *front))
+write_quota_create(struct front *front, const char *runtime_directory,
+    void (*on_room)(struct front *front))
 {
 	struct write_quota *quota = mem_new(sizeof(*quota));
 
 	quota->front = front;
 	quota->on_room = on_room;
+	quota->pops = pop_ledger_open(runtime_directory);
 	quota->poll = loop_timer_create(front->loop, on_poll, quota);
 	return quota;
 }
@@ -655,5 +743,6 @@ write_quota_close(struct write_quota *quota)
 		return;
 	loop_timer_close(quota->poll);
 	key_reader_deinit(&quota->keys);
+	pop_ledger_close(quota->pops);
 	mem_free(quota);
 }

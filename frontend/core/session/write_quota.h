@@ -5,7 +5,7 @@
  * A write that cannot grow the data always passes. The published sizes lack the
  * writes in flight, so those are counted here, each with the most that it can
  * add. A full database admits only deadline changes and the writes that drain a
- * queue (common/command/growth.h), within its allowance.
+ * queue (common/command/growth.h, drain_credit.h), within its allowance.
  *
  * Failure    A write that has waited for limits.park_timeout is refused.
  * Threads    All on the loop's thread.
@@ -16,6 +16,7 @@
 #include "common/base/status.h"
 #include "common/command/batch.h"
 
+struct drain_write;
 struct front;
 struct write_quota;
 
@@ -38,8 +39,8 @@ enum write_origin {
 	ORIGIN_SCRIPTS,
 };
 
-struct write_quota *
-write_quota_create(struct front *front, void (*on_room)(struct front *front));
+struct write_quota *write_quota_create(struct front *front,
+    const char *runtime_directory, void (*on_room)(struct front *front));
 
 /* Accepts NULL. */
 void write_quota_close(struct write_quota *quota);
@@ -51,18 +52,33 @@ void write_quota_close(struct write_quota *quota);
 enum admission write_quota_admit(struct write_quota *quota,
     struct batch_cursor commands, enum write_origin origin, struct error *err);
 
-/*
- * Call while the disk is short. The store admits additions beside any removal,
- * so this refuses those of a client whose removals find nothing: NO_SPACE.
- */
-enum status write_quota_check_removals(struct write_quota *quota,
-    struct batch_cursor commands, struct error *err) MUST_CHECK;
+/* Checks a commit again that write_quota_admit() has refused as OVER_QUOTA. */
+enum admission write_quota_admit_evaluated(struct write_quota *quota,
+    const struct drain_write *write, struct error *err);
+
+/* Notes that a pop has returned so many bytes to a client. */
+void write_quota_note_pop(
+    struct write_quota *quota, unsigned database, uint64_t bytes);
+
+/* A cheaper write_status_is_short(), which may be a millisecond old. */
+bool write_quota_is_disk_short(struct write_quota *quota);
+
+/* What a short disk does with a request, by its commands. */
+enum disk_verdict {
+	DISK_ADMITS,
+	DISK_REFUSES,
+	/* It would admit additions beside removals that find nothing. */
+	DISK_IS_MISLED,
+};
+
+enum disk_verdict
+write_quota_check_disk(struct write_quota *quota, struct batch_cursor commands);
 
 /*
- * Adds the marker by which a short disk admits a script's commit, if that is a
- * queue's check for stalled jobs. Returns false if the batch has no room.
+ * Returns true if a script's commit drains a queue, but a short disk admits it
+ * only with growth_removal_marker(). `write` is NULL if it was not measured.
  */
-bool write_quota_mark_stalled_check(struct write_quota *quota,
-    const struct batch *commit, struct batch_builder *out) MUST_CHECK;
+bool write_quota_needs_marker(struct write_quota *quota,
+    struct batch_cursor commands, const struct drain_write *write);
 
 #endif

@@ -102,6 +102,12 @@ resp_transaction_has_local_commands(const struct resp_transaction *transaction)
 	return transaction->has_frontend_steps;
 }
 
+bool
+resp_transaction_publishes(const struct resp_transaction *transaction)
+{
+	return transaction->publishes;
+}
+
 /* Queueing */
 
 bool

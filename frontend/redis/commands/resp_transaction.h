@@ -75,6 +75,8 @@ enum resp_route resp_transaction_route(
 bool
 resp_transaction_has_local_commands(const struct resp_transaction *transaction);
 
+bool resp_transaction_publishes(const struct resp_transaction *transaction);
+
 /* Calls `on_call` for each queued command, with a copy of `call`. */
 void resp_transaction_show(struct resp_transaction *transaction,
     const struct resp_call *call,

@@ -5,6 +5,7 @@
 #include "common/codec/append.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
+#include "common/ipc/script_change.h"
 #include "common/ipc/script_message.h"
 #include "common/loop/loop.h"
 #include "frontend/core/worker/front.h"
@@ -72,6 +73,7 @@ script_call_new(struct script_call_pool *pool, struct resp *resp,
 	call->pool = pool;
 	call->ticket = TICKET_NONE;
 	call->resp = resp;
+	call->is_lua = !script->is_multi;
 	call->slot = session_next_slot(resp->session);
 	resp->scripts.taken++;
 	call->due_ms = loop_now_ms(front->loop) + front->limits.park_ms;
@@ -200,6 +202,8 @@ script_call_deliver(struct script_call *call, const struct write_result *result)
 		result->group.result == GROUP_APPLIED
 	    ? buffer_slice(&call->notes)
 	    : SLICE_EMPTY;
+	if (call->is_lua)
+		scripts->taken_bytes = script_taken_find(scripts->notes);
 	publish(call);
 	script_stats_add(resp->tcp, scripts->notes);
 	/* This call may free the session. */

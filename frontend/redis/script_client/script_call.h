@@ -1,7 +1,7 @@
 /*
  * script_call - a script that a session waits for.
  *
- * Private to script_client.c and script_commit.c.
+ * Private to this directory.
  */
 #ifndef FRONTEND_REDIS_SCRIPT_CLIENT_SCRIPT_CALL_H
 #define FRONTEND_REDIS_SCRIPT_CLIENT_SCRIPT_CALL_H
@@ -44,6 +44,8 @@ struct script_call {
 	const struct batch_builder *system_writes; /* of a MULTI, or NULL */
 	enum consistency consistency; /* of its reads; never the default */
 	bool skips_texts; /* the disk had no room for them */
+	bool is_lua; /* and not a MULTI or a single command */
+	bool is_paid; /* struct drain_write */
 	bool runs_alone;
 	bool is_slow; /* it was slow in some attempt */
 	unsigned defeats; /* conflicts with other writers */

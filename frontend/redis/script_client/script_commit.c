@@ -15,7 +15,6 @@
 #include "frontend/core/session/chunk_upgrade.h"
 #include "frontend/core/session/commits.h"
 #include "frontend/core/session/collection_version.h"
-#include "frontend/core/session/write_quota.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/refusals.h"
@@ -24,6 +23,7 @@
 #include "frontend/core/store/write_status.h"
 #include "frontend/redis/bulk/staged_value.h"
 #include "frontend/redis/commands/function_catalog.h"
+#include "frontend/redis/script_client/script_admission.h"
 #include "frontend/redis/script_client/script_gate.h"
 #include "frontend/redis/script_client/script_stats.h"
 #include "frontend/redis/script_client/script_system_writes.h"
@@ -264,8 +264,7 @@ reserve(struct script_set *set)
 /*
  * Whether the store refused a group that several scripts share. The scripts
  * then run separately, so that only the one that caused the error gets it.
- * A single script is also retried once: its database may have become full after
- * it ran, and only then is its commit encoded to show what it removes. After
+ * A single script is also retried once, by script_admission_may_retry(). After
  * MOVED, the next run finds out whether the script had declared the key.
  */
 static bool
@@ -274,7 +273,8 @@ separate(struct script_set *set, const struct write_result *result)
 	struct script_call *call = TAILQ_FIRST(&set->calls);
 	enum status cause =
 	    result->outcome == WRITE_NOT_APPLIED ? result->status : STATUS_OK;
-	bool is_new = cause == STATUS_OVER_QUOTA || cause == STATUS_MOVED;
+	bool is_new =
+	    script_admission_may_retry(call, cause) || cause == STATUS_MOVED;
 	bool is_refused = result->outcome == WRITE_EVALUATED
 	    ? result->group.result != GROUP_APPLIED
 	    : cause == STATUS_CORRUPT || is_new;
@@ -453,23 +453,7 @@ add_group(struct batch_builder *batch, const void *source)
 	TAILQ_FOREACH(call, &set->calls, link)
 		if (!script_system_writes_add(call, batch))
 			return false;
-	return write_quota_mark_stalled_check(
-	    set->commits->front->write_quota, commands, batch);
-}
-
-static enum admission
-admit(const struct script_set *set, struct batch_cursor commands,
-    struct error *err)
-{
-	struct front *front = set->commits->front;
-	bool is_alone = TAILQ_NEXT(TAILQ_FIRST(&set->calls), link) == NULL;
-
-	if (!front->usage.page->has_limits)
-		return WRITE_ADMITTED;
-	/* The reader must be as new as the snapshot of the scripts. */
-	front->is_fresh = false;
-	return write_quota_admit(front->write_quota, commands,
-	    is_alone ? ORIGIN_SCRIPT : ORIGIN_SCRIPTS, err);
+	return script_admission_mark(&set->calls, commands, batch);
 }
 
 static void
@@ -507,8 +491,8 @@ submit_commands(
 		return status;
 	/* Other writes may have taken the room while values were staged. */
 	if (set->staging != NULL)
-		admission = admit(
-		    set, batch_builder_since(draft.batch, &draft.begun), err);
+		admission = script_admission_check(&set->calls,
+		    batch_builder_since(draft.batch, &draft.begun), err);
 	if (admission != WRITE_ADMITTED) {
 		batch_builder_rewind(draft.batch, &draft.begun);
 		hold_or_refuse(set, admission, err);
@@ -551,7 +535,8 @@ submit(struct script_set *set, struct slice bytes, struct error *err)
 	if (is_held(set, &commands))
 		admission = WRITE_HELD;
 	else if (commands.command_count > 0)
-		admission = admit(set, batch_cursor_at_start(&commands), err);
+		admission = script_admission_check(
+		    &set->calls, batch_cursor_at_start(&commands), err);
 	if (admission != WRITE_ADMITTED) {
 		hold_or_refuse(set, admission, err);
 		return STATUS_OK;

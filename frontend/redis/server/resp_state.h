@@ -25,6 +25,8 @@ struct resp_scripts {
 	uint32_t taken;
 	uint32_t answered;
 	bool are_expected; /* behind the next writes */
+	bool is_rerouted; /* the next write: resp_drain_reroute() */
+	uint64_t taken_bytes; /* from sorted sets, by the last Lua script */
 	struct script_call *last; /* that waits, and others behind it */
 	struct script_call *slow; /* what comes behind it waits for it */
 	struct slice reply; /* to the one that is answered */

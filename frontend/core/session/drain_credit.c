@@ -1,0 +1,128 @@
+#include "frontend/core/session/drain_credit.h"
+
+#include "common/base/arithmetic.h"
+#include "common/command/growth.h"
+#include "common/os/clock.h"
+#include "common/types/elements.h"
+#include "common/types/group_change.h"
+#include "frontend/core/session/pop_ledger.h"
+#include "frontend/core/store/queue_probe.h"
+
+/* BullMQ and RQ write an event or a state for each due job that they move. */
+#define BYTES_PER_ELEMENT 1024u
+
+/* A job may grow by this share and these bytes when it is encoded again. */
+#define JOB_GROWTH_DIVISOR 8
+#define JOB_GROWTH_BYTES 128u
+
+#define RECORD_BYTES_MAX 4096u
+
+static bool
+is_mutation_of(const struct command *command, enum value_type type)
+{
+	return command->op == COMMAND_ELEMENTS &&
+	    elements_list_type(command->value) == type;
+}
+
+static bool
+may_be_in_record(const struct command *command)
+{
+	return is_mutation_of(command, VALUE_HASH) ||
+	    is_mutation_of(command, VALUE_SET) ||
+	    is_mutation_of(command, VALUE_SORTED_SET) ||
+	    command->op == COMMAND_EXPIRE ||
+	    (command->op == COMMAND_PUT && command->expiry_ms != 0);
+}
+
+bool
+drain_credit_is_possible(struct batch_cursor commands, uint64_t taken_bytes)
+{
+	uint64_t now_ms = clock_wall_ms(&clock_system);
+	bool is_small = commands.end - commands.next <= 2 * RECORD_BYTES_MAX;
+	bool has_sorted_set = false;
+	bool has_hash = false;
+	bool has_other = false;
+	struct group_change delivery;
+	struct command command;
+	bool group_end;
+
+	while (batch_cursor_next(&commands, &command, &group_end)) {
+		if (command.op == COMMAND_CHECK)
+			continue;
+		if (!command_adds(&command, now_ms) &&
+		    !queue_probe_open_delivery(&command, &delivery))
+			return true;
+		has_sorted_set |= is_mutation_of(&command, VALUE_SORTED_SET);
+		has_hash |= is_mutation_of(&command, VALUE_HASH);
+		has_other |= !may_be_in_record(&command);
+	}
+	return taken_bytes > 0 ||
+	    (!has_other && (is_small || (has_hash && has_sorted_set)));
+}
+
+bool
+drain_credit_covers(const struct drain_write *write)
+{
+	const struct script_change *change = &write->change;
+	struct batch_cursor commands = write->commands;
+	uint64_t removal_count = 0;
+	struct command command;
+	uint64_t credit;
+	bool group_end;
+
+	while (batch_cursor_next(&commands, &command, &group_end))
+		removal_count += growth_is_removal(&command);
+	/* A commit of final values has no such commands. */
+	if (removal_count == 0 && change->removed_count > 0)
+		removal_count = 1;
+	credit = change->freed_bytes +
+	    change->freed_bytes / JOB_GROWTH_DIVISOR +
+	    change->removed_count * BYTES_PER_ELEMENT +
+	    removal_count * GROWTH_BYTES_PER_REMOVAL;
+	return credit > 0 && change->grown_bytes <= credit;
+}
+
+/* Returns the least size of a job that can have grown to `bytes`. */
+static uint64_t
+least_job_bytes(uint64_t bytes)
+{
+	return u64_max(1,
+	    u64_excess(bytes, JOB_GROWTH_BYTES) * JOB_GROWTH_DIVISOR /
+		(JOB_GROWTH_DIVISOR + 1));
+}
+
+static bool
+pay_for_shape(
+    struct pop_ledger *ledger, const struct drain_write *write, bool stores_all)
+{
+	const struct script_change *change = &write->change;
+	uint64_t job_bytes = least_job_bytes(change->grown_bytes);
+	uint64_t record_bytes = stores_all
+	    ? (uint64_t)(write->commands.end - write->commands.next)
+	    : change->grown_bytes;
+
+	switch (change->shape) {
+	case SHAPE_PUSH:
+		if (job_bytes > *write->taken_bytes)
+			return false;
+		*write->taken_bytes = 0;
+		return true;
+	case SHAPE_CLAIM:
+		return pop_ledger_redeem(ledger, change->database, job_bytes);
+	case SHAPE_RECORD:
+		return change->grown_bytes <= RECORD_BYTES_MAX &&
+		    pop_ledger_spend(ledger, change->database, record_bytes);
+	case SHAPE_OTHER:
+		break;
+	}
+	return false;
+}
+
+bool
+drain_credit_pay(
+    struct pop_ledger *ledger, const struct drain_write *write, bool stores_all)
+{
+	if (!*write->is_paid)
+		*write->is_paid = pay_for_shape(ledger, write, stores_all);
+	return *write->is_paid;
+}

@@ -1,0 +1,72 @@
+#include "frontend/redis/script_client/script_admission.h"
+
+#include "common/command/growth.h"
+#include "common/loop/loop.h"
+#include "frontend/core/session/drain_credit.h"
+#include "frontend/core/store/write_status.h"
+#include "frontend/core/worker/front.h"
+#include "frontend/redis/server/resp_state.h"
+
+/* Returns false unless there is one call, and its worker has measured it. */
+static bool
+find_drain_write(const struct script_calls *calls, struct batch_cursor commands,
+    struct drain_write *out)
+{
+	struct script_call *call = TAILQ_FIRST(calls);
+
+	*out = (struct drain_write){.commands = commands,
+	    .taken_bytes = &call->resp->scripts.taken_bytes,
+	    .is_paid = &call->is_paid};
+	return TAILQ_NEXT(call, link) == NULL &&
+	    script_change_find(buffer_slice(&call->notes), &out->change);
+}
+
+enum admission
+script_admission_check(const struct script_calls *calls,
+    struct batch_cursor commands, struct error *err)
+{
+	const struct script_call *first = TAILQ_FIRST(calls);
+	struct front *front = first->resp->tcp->front;
+	struct drain_write write;
+	enum admission admission;
+
+	if (!front->usage.page->has_limits)
+		return WRITE_ADMITTED;
+	/* The reader must be as new as the snapshot of the scripts. */
+	front->is_fresh = false;
+	admission = write_quota_admit(front->write_quota, commands,
+	    TAILQ_NEXT(first, link) == NULL ? ORIGIN_SCRIPT : ORIGIN_SCRIPTS,
+	    err);
+	if (admission == WRITE_REFUSED && err->code == STATUS_OVER_QUOTA &&
+	    find_drain_write(calls, commands, &write))
+		return write_quota_admit_evaluated(
+		    front->write_quota, &write, err);
+	return admission;
+}
+
+bool
+script_admission_mark(const struct script_calls *calls,
+    const struct batch *commit, struct batch_builder *out)
+{
+	const struct command marker = growth_removal_marker();
+	struct batch_cursor commands = batch_cursor_at_start(commit);
+	struct front *front = TAILQ_FIRST(calls)->resp->tcp->front;
+	struct drain_write write;
+
+	return LIKELY(!write_status_is_short(
+		   front->write_status, loop_now_ms(front->loop))) ||
+	    !write_quota_needs_marker(front->write_quota, commands,
+		find_drain_write(calls, commands, &write) ? &write : NULL) ||
+	    batch_builder_add(out, &marker);
+}
+
+bool
+script_admission_may_retry(const struct script_call *call, enum status cause)
+{
+	struct script_change change;
+
+	/* The database or the disk may have become full after the call ran. */
+	return cause == STATUS_OVER_QUOTA ||
+	    (cause == STATUS_NO_SPACE &&
+		!script_change_find(buffer_slice(&call->notes), &change));
+}
