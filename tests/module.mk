@@ -333,12 +333,18 @@ test-resharding: deps-shard-clients deps-upgrade ## grow and shrink a deployment
 	@KVSTORE_BUILD=$(BUILD) JOBS=1000 ./tests/clients/test_split_queues
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/shards/test_restore_moves
 
-test-queues: deps-queues ## test job queues while nodes are killed (installs them)
+.PHONY: queue-libraries test-full-queues
+queue-libraries: deps-queues
 	@$(MAKE) --no-print-directory -j$$(nproc) programs
 	@mkdir -p $(BUILD)/queues
 	@cp tests/queues/package.json $(BUILD)/queues
 	@npm install --prefix $(BUILD)/queues --no-audit --no-fund --silent
+
+test-queues: queue-libraries ## test job queues while nodes are killed (installs them)
 	@KVSTORE_BUILD=$(BUILD) ./tests/queues/test_queues
+
+test-full-queues: queue-libraries ## drain job queues at a quota and on a short disk
+	@KVSTORE_BUILD=$(BUILD) ./tests/queues/test_full_queues
 
 test-moving: deps-moving ## export and import a million keys while processes are killed
 	@$(MAKE) --no-print-directory -j$$(nproc) programs

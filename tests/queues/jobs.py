@@ -62,7 +62,7 @@ def share(worker, workers, do):
             insist(number, lambda: do(number, text))
 
 
-def work(number, text):
+def work(number, text, padding=b""):
     """Processes a job in a worker."""
     digest = hashlib.md5(text.encode()).hexdigest()
     say("done." + os.environ["QUEUE_WORKER"],

@@ -86,6 +86,9 @@ class Run:
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 preexec_fn=die_with_parent, start_new_session=True)
 
+    def start_producer(self) -> None:
+        self.producer = self.start(self.framework.produce, "producer")
+
     def supervise(self):
         """Starts the workers that have ended, as a service manager does."""
         for i, worker in enumerate(self.workers):
@@ -154,8 +157,8 @@ class Run:
         called all the while with how many are done."""
         began = time.monotonic()
         last = began + max(0, self.last_due - time.time())
-        if self.framework.produce:
-            self.producer = self.start(self.framework.produce, "producer")
+        if self.framework.produce and self.producer is None:
+            self.start_producer()
         done = 0
         restarted = began
         while time.monotonic() - last < SILENCE_S:
