@@ -37,6 +37,8 @@ struct pace {
 	uint64_t bytes_before_round;
 	uint64_t least_round_bytes; /* 0: no round has ended */
 	unsigned stalled_count;
+	uint64_t
+	    final_start; /* of the round that has every write; 0: not known */
 	bool is_round_short;
 	bool is_held;
 	uint64_t hold_began_ms;
@@ -53,6 +55,7 @@ struct move_driver {
 	struct move_status target;
 	struct buffer target_bytes;
 	uint64_t asked_ms;
+	enum move_phase asked_phase; /* of this shard, at that time */
 	uint64_t retry_ms; /* the last delay; 0 after a success */
 	uint64_t delay_ms; /* before the next action */
 	/* The current action: */
@@ -282,12 +285,72 @@ copy(struct move_driver *driver, struct view_reader *reader, struct error *err)
 	    : send_piece(driver, reader, err);
 }
 
+static enum status
+ask_target(struct move_driver *driver)
+{
+	driver->kind = MOVE_ASK;
+	driver->asked_ms = driver->now_ms;
+	driver->asked_phase = driver->own.state.phase;
+	return STATUS_OK;
+}
+
+/* Reads the round that would follow the target's, up to its first entry. */
+static enum status
+find_unsent(struct move_driver *driver, struct view_reader *reader,
+    bool *has_unsent, struct error *err)
+{
+	struct move_step step = driver->step;
+	struct buffer key = {0};
+	enum status status;
+
+	step.kind = SLOTS_PIECE;
+	step.before = driver->target.cursor;
+	do {
+		status = move_round_read(
+		    &driver->round, reader, driver->piece_bytes, &step, err);
+		buffer_replace(&key, step.after.key);
+		step.before = step.after;
+		step.before.key = buffer_slice(&key);
+		*has_unsent = step.entries.size > 0;
+	} while (status == STATUS_OK && !*has_unsent && step.after.is_in_round);
+	buffer_deinit(&key);
+	return status;
+}
+
+/*
+ * R23: a target whose volume was rolled back lacks the last round. Its import
+ * is dropped, so that the keys stay here for `kvctl shard rejoin`.
+ */
+static enum status
+acquire_if_complete(
+    struct move_driver *driver, struct view_reader *reader, struct error *err)
+{
+	const struct move_status *target = &driver->target;
+	bool has_unsent = target->state.phase != MOVE_IMPORTING ||
+	    !move_id_equal(&target->state.id, &driver->own.state.id) ||
+	    !move_cursor_is_complete(&target->cursor);
+
+	if (!has_unsent && target->cursor.start == driver->pace.final_start)
+		return choose(driver, MOVE_SEND, SLOTS_ACQUIRE);
+	/* Another leader may have sent more since the target was asked. */
+	if (driver->asked_phase != MOVE_RELEASED)
+		return ask_target(driver);
+	if (!has_unsent &&
+	    find_unsent(driver, reader, &has_unsent, err) != STATUS_OK)
+		return err->code;
+	if (!has_unsent)
+		driver->pace.final_start = target->cursor.start;
+	return choose(
+	    driver, MOVE_SEND, has_unsent ? SLOTS_DROP : SLOTS_ACQUIRE);
+}
+
 /* If a rejoin has closed the import instead, only this shard has the keys. */
 static enum status
-hand_over(struct move_driver *driver)
+hand_over(
+    struct move_driver *driver, struct view_reader *reader, struct error *err)
 {
 	if (!is_closed_at_target(driver))
-		return choose(driver, MOVE_SEND, SLOTS_ACQUIRE);
+		return acquire_if_complete(driver, reader, err);
 	return driver->target.closed.is_acquired
 	    ? choose(driver, MOVE_SUBMIT, SLOTS_DONE)
 	    : wait_at(driver,
@@ -320,13 +383,10 @@ decide(
 	if (state->phase == MOVE_EXPORTING &&
 	    driver->pace.cause != MOVE_CAUSE_NONE)
 		return cancel(driver, driver->pace.cause);
-	if (!driver->has_target) {
-		driver->kind = MOVE_ASK;
-		driver->asked_ms = driver->now_ms;
-		return STATUS_OK;
-	}
+	if (!driver->has_target)
+		return ask_target(driver);
 	if (state->phase == MOVE_RELEASED)
-		return hand_over(driver);
+		return hand_over(driver, reader, err);
 	if (state->phase == MOVE_EXPORTING)
 		return copy(driver, reader, err);
 	return is_closed_at_target(driver)
@@ -448,6 +508,8 @@ move_driver_on_outcome(struct move_driver *driver, enum move_outcome outcome)
 	driver->retry_ms = 0;
 	if (driver->kind == MOVE_SEND)
 		predict_target(driver);
+	if (driver->kind == MOVE_SUBMIT && driver->step.kind == SLOTS_RELEASE)
+		pace->final_start = driver->step.start;
 	if (driver->kind == MOVE_HOLD) {
 		pace->is_held = true;
 		pace->hold_began_ms = driver->now_ms;

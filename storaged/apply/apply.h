@@ -96,7 +96,7 @@ uint64_t apply_shards_sequence(const struct apply *apply);
 /* Likewise for the last batch that may have changed which slots are served. */
 uint64_t apply_reassigned_sequence(const struct apply *apply);
 
-/* Finds the sequence of the EXPORT whose slots are being copied; 0: none. */
+/* Finds the sequence of the EXPORT that awaits its ACQUIRE; 0: none. */
 enum status
 apply_find_export(struct apply *apply, const struct apply_store *store,
     uint64_t *sequence, struct error *err) MUST_CHECK;

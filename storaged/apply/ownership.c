@@ -59,7 +59,7 @@ ownership_find_export(
 	    STATUS_OK)
 		return err->code;
 	*sequence = is_present && move_state_decode(&entry.value, &state) &&
-		state.phase == MOVE_EXPORTING
+		(state.phase == MOVE_EXPORTING || state.phase == MOVE_RELEASED)
 	    ? state.id.sequence
 	    : 0;
 	return STATUS_OK;

@@ -38,7 +38,7 @@ void ownership_deinit(struct ownership *ownership);
 enum status ownership_load(
     const struct evaluation *evaluation, struct error *err) MUST_CHECK;
 
-/* Finds the sequence of the EXPORT whose slots are being copied; 0: none. */
+/* Finds the sequence of the EXPORT that awaits its ACQUIRE; 0: none. */
 enum status ownership_find_export(const struct evaluation *evaluation,
     uint64_t *sequence, struct error *err) MUST_CHECK;
 
