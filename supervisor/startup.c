@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "common/base/check.h"
+#include "common/ipc/start_gate.h"
 #include "common/log/log.h"
 #include "common/os/processors.h"
 #include "common/os/usable_memory.h"
@@ -78,6 +79,13 @@ open_directories(struct supervisor *supervisor, struct error *err)
 	if (runtime_directory_open(&options, &supervisor->runtime, err) !=
 		STATUS_OK ||
 	    data_directory_note_runtime(supervisor->data,
+		runtime_directory_path(supervisor->runtime), err) != STATUS_OK)
+		return err->code;
+	/* A program that takes over in a reload continues with the same data. */
+	if (supervisor->reexec->left == NULL &&
+	    strcmp(config_text(supervisor->config, CONFIG_SHARDS_ENABLED),
+		"yes") == 0 &&
+	    start_gate_create(
 		runtime_directory_path(supervisor->runtime), err) != STATUS_OK)
 		return err->code;
 	if (!runtime_directory_is_tmpfs(supervisor->runtime))

@@ -4,7 +4,8 @@ ENGINE_SUPPORT := tests/support/engine/engine_driver.c tests/support/engine/kv_m
     tests/support/engine/manual_clock.c tests/support/engine/store_folders.c
 $(call test_program,model/test_engine_model,storaged,$(ENGINE_SUPPORT))
 MOVE_SUPPORT := tests/support/move/move_world.c tests/support/move/move_contents.c \
-    tests/support/move/move_writes.c tests/support/engine/manual_clock.c \
+    tests/support/move/move_snapshots.c tests/support/move/move_writes.c \
+    tests/support/engine/manual_clock.c \
     tests/support/engine/store_folders.c
 $(call test_program,model/test_move_model,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
 $(call test_program,model/test_move_rules,storaged common/move tests/support/apply,$(MOVE_SUPPORT))

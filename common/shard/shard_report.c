@@ -12,6 +12,7 @@
 #define IS_LEADER 0x08u
 #define HAS_KEYS 0x10u
 #define HAS_OTHER_KEYS 0x20u
+#define IS_STARTING 0x40u
 
 void
 shard_report_deinit(struct shard_report *report)
@@ -40,7 +41,8 @@ shard_report_encode(const struct shard_report *report, struct buffer *out)
 		(report->is_cluster ? IS_CLUSTER : 0) |
 		(report->is_leader ? IS_LEADER : 0) |
 		(report->has_keys ? HAS_KEYS : 0) |
-		(report->has_other_keys ? HAS_OTHER_KEYS : 0));
+		(report->has_other_keys ? HAS_OTHER_KEYS : 0) |
+		(report->is_starting ? IS_STARTING : 0));
 	u64_append(out, report->instance_id);
 	varint_append(out, report->table_sequence);
 	varint_append(out, report->map_version);
@@ -75,6 +77,7 @@ decode_header(struct slice *input, struct shard_report *out)
 	out->is_leader = (flags & IS_LEADER) != 0;
 	out->has_keys = (flags & HAS_KEYS) != 0;
 	out->has_other_keys = (flags & HAS_OTHER_KEYS) != 0;
+	out->is_starting = (flags & IS_STARTING) != 0;
 	memcpy(out->known.bits, known.data, known.size);
 	memcpy(out->user, user.data, user.size);
 	out->self = (size_t)self;

@@ -20,6 +20,7 @@ struct shard_set {
 struct shard_report {
 	bool is_enabled; /* the node has shards.enabled */
 	bool serves_keys; /* false: it waits for `init` or `rejoin` */
+	bool is_starting; /* it has joined, but has not asked the others yet */
 	bool is_cluster;
 	bool is_leader; /* or a single node */
 	/* Only with FRAME_WITH_EMPTINESS: */
@@ -39,6 +40,19 @@ static inline void
 shard_set_add(struct shard_set *set, unsigned shard)
 {
 	set->bits[shard / 8] |= (uint8_t)(1u << shard % 8);
+}
+
+static inline void
+shard_set_remove(struct shard_set *set, unsigned shard)
+{
+	set->bits[shard / 8] &= (uint8_t) ~(1u << shard % 8);
+}
+
+static inline void
+shard_set_join(struct shard_set *set, const struct shard_set *other)
+{
+	for (size_t i = 0; i < sizeof(set->bits); i++)
+		set->bits[i] |= other->bits[i];
 }
 
 static inline bool

@@ -109,6 +109,7 @@ describe_node(struct session *session, struct shard_report *report)
 	report->instance_id = front_shard_instance_id(front);
 	report->serves_keys = !report->is_enabled ||
 	    (table != NULL && table->instance_id == report->instance_id);
+	report->is_starting = report->serves_keys && front->shard->is_starting;
 	report->is_cluster = front->reads != NULL;
 	report->is_leader = front->reads == NULL || reads_leads(front->reads);
 	report->map_version = view_reader_shards_version(front->reader);
@@ -124,11 +125,22 @@ describe_node(struct session *session, struct shard_report *report)
 		&report->info);
 }
 
+/* The table must be as new as the state of the start gate. */
+static const struct shard_map *
+read_map(struct front *front)
+{
+	struct error ignored;
+
+	(void)front_shard_is_starting(front);
+	(void)!front_refresh(front, &ignored);
+	return front_shard_map(front);
+}
+
 static enum answer
 answer_shard(struct session *session, const struct frame_call *call)
 {
 	const struct frame_request *request = call->request;
-	const struct shard_map *map = front_shard_map(session->front);
+	const struct shard_map *map = read_map(session->front);
 	struct shard_report report = {0};
 	struct buffer bytes = {0};
 	struct tcp_entry entry;
@@ -295,6 +307,10 @@ check_step(struct front *front, const struct frame_call *call)
 		return refuse_request(call, FRAME_STATUS_UNAVAILABLE,
 		    "the store has not joined a deployment, or the node lacks "
 		    "shards.enabled");
+	if (front->shard->is_starting)
+		return refuse_request(call, FRAME_STATUS_UNAVAILABLE,
+		    "the node has just started, and has not checked its slots "
+		    "with the other shards yet");
 	return ANSWER_DONE;
 }
 
@@ -312,6 +328,11 @@ writes_shard_state(const struct frame_request *write, bool has_table)
 	struct slice moves = slice_of_string(MOVE_KEY_PREFIX);
 	struct slice key = slice_of_string(SLOTS_KEY);
 
+	/* A source that has lost its latest moves would repeat their ids. */
+	if (write->opcode == FRAME_OPCODE_DELETE &&
+	    slice_starts_with(
+		write->key, slice_of_string(MOVE_CLOSED_KEY_PREFIX)))
+		return false;
 	if (write->opcode != FRAME_OPCODE_DELETE_RANGE)
 		return write->opcode != FRAME_OPCODE_CHECK &&
 		    (slice_equal(write->key, key) ||
@@ -332,6 +353,7 @@ check_write(struct front *front, const struct frame_call *call)
 	struct error ignored;
 	bool is_refused;
 
+	(void)front_shard_is_starting(front);
 	(void)!front_refresh(front, &ignored);
 	table = view_reader_slots(front->reader);
 	if (request->opcode == FRAME_OPCODE_SLOTS)

@@ -5,6 +5,7 @@
 #include "common/base/buffer.h"
 #include "common/codec/json_text.h"
 #include "common/lsm/view/view_reader.h"
+#include "frontend/core/session/routing.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/worker/front_shard.h"
 #include "frontend/http/http_problem.h"
@@ -54,7 +55,7 @@ http_shards_append(struct buffer *body, struct session *session)
 		buffer_printf(body, "{\"shard\":null,\"shards\":[");
 	else
 		buffer_printf(body, "{\"shard\":%u,\"shards\":[", own->shard);
-	for (size_t i = 0; i < map->count; i++) {
+	for (size_t i = 0; routing_may_redirect(front) && i < map->count; i++) {
 		const struct shard_info *info = &map->shards[i];
 
 		buffer_printf(body,

@@ -8,8 +8,8 @@
  *             During a move, the write sink on RUNTIME/sink-0.sock.
  *             The TCP ports of the other shards, as an ordinary user.
  * Privileges  It may connect to other hosts (common/worker/sandbox.h).
- * Files       It reads a password, a CA and the store. It writes its metrics
- *             and RUNTIME/sharder.stall.
+ * Files       It reads a password, a CA and the store. It writes its metrics,
+ *             RUNTIME/sharder.stall and RUNTIME/start-gate.
  * Signals     SIGTERM requests a restart; SIGINT and SIGHUP are ignored.
  * Exit codes  sysexits: 0 after STOP. It first forwards the queued messages,
  *             for up to STOP_MS.
@@ -18,8 +18,10 @@
 #include <unistd.h>
 
 #include "common/base/arithmetic.h"
+#include "common/ipc/start_gate.h"
 #include "common/loop/loop.h"
 #include "common/move/move_stall.h"
+#include "common/os/file.h"
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
 #include "frontend/sharder/inbox.h"
@@ -32,6 +34,7 @@
 struct sharder {
 	struct worker *worker;
 	struct sharder_state *state;
+	struct file *gate; /* NULL: it was open at the start */
 	struct inbox *inbox;
 	struct map_keeper *keeper;
 	struct loop_timer *stop_timer;
@@ -77,13 +80,16 @@ on_start(void *context, struct worker *worker, struct error *err)
 	sharder->state = sharder_state_create();
 	sharder->stop_timer = loop_timer_create(loop, on_stop_timer, sharder);
 	if (inbox_create(loop, settings_string(settings, "runtime_dir"),
-		sharder->state, &sharder->inbox, err) != STATUS_OK)
+		sharder->state, &sharder->inbox, err) != STATUS_OK ||
+	    start_gate_take(settings_string(settings, "runtime_dir"),
+		&sharder->gate, err) != STATUS_OK)
 		return err->code;
 	sharder_state_set_stall_file(sharder->state,
 	    move_stall_create_file(settings_string(settings, "runtime_dir")));
 	/* This enters the sandbox, which only later threads inherit. */
 	worker_ready(worker);
-	sharder->keeper = map_keeper_start(sharder->state, settings);
+	sharder->keeper =
+	    map_keeper_start(sharder->state, settings, sharder->gate);
 	return STATUS_OK;
 }
 
@@ -101,6 +107,7 @@ on_close(void *context)
 	if (sharder->keeper != NULL)
 		map_keeper_close(sharder->keeper);
 	inbox_close(sharder->inbox);
+	file_close(sharder->gate);
 	loop_timer_close(sharder->stop_timer);
 	sharder_state_close(sharder->state);
 }

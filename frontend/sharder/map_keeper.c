@@ -8,8 +8,6 @@
 #include "common/base/mem.h"
 #include "common/command/system_keys.h"
 #include "common/log/log.h"
-#include "common/os/path.h"
-#include "common/worker/settings.h"
 #include "frontend/client/client.h"
 #include "frontend/client/moment.h"
 #include "frontend/client/shard_call.h"
@@ -17,19 +15,24 @@
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 #include "frontend/sharder/move_runner.h"
+#include "frontend/sharder/owner_check.h"
 #include "frontend/sharder/row_update.h"
 #include "frontend/sharder/shard_link.h"
+#include "frontend/sharder/shard_peer.h"
 #include "frontend/sharder/sharder_state.h"
 
 /* A worker that starts or restarts is not worth a warning. */
 #define GRACE_MS 10000u
 #define LOG_INTERVAL_MS 60000u
+/* Clients wait for a node that starts, unless it has failed for GRACE_MS. */
+#define START_POLL_MS 25u
 
 struct map_keeper {
 	pthread_t thread;
 	atomic_bool has_ended;
 	struct sharder_state *state;
 	const struct settings *settings;
+	struct owner_check *check;
 	struct client *client; /* NULL: not connected */
 	struct shard_report report; /* of this node */
 	bool has_rows; /* they are those of report.map_version */
@@ -171,6 +174,7 @@ start_runner(struct map_keeper *keeper, struct error *err)
 		keeper->runner = NULL;
 	}
 	if (keeper->runner != NULL || !report->is_leader ||
+	    owner_check_is_starting(keeper->check) ||
 	    get_own_shard(report) == 0 ||
 	    report->table_sequence == keeper->idle_sequence)
 		return STATUS_OK;
@@ -195,8 +199,12 @@ propose_own_row(struct map_keeper *keeper)
 	struct shard_info old;
 	struct error ignored;
 
-	/* The replicator's report may lag behind an election. */
-	if (!wanted.nodes[report->self].is_leader)
+	/*
+	 * The replicator's report may lag behind an election. And a copy must
+	 * keep the addresses of its original until it has been checked.
+	 */
+	if (!wanted.nodes[report->self].is_leader ||
+	    owner_check_is_starting(keeper->check))
 		return;
 	if (shard_info_decode(buffer_slice(&stored->bytes), &old, &ignored) ==
 	    STATUS_OK) {
@@ -259,64 +267,21 @@ write_rows(struct map_keeper *keeper, struct error *err)
 	return read_node(keeper, err);
 }
 
-/*
- * Takes this instance's id out of its slot table if another instance has
- * rejoined in its place. All its nodes then refuse keys, also after a restart.
- */
-static enum status
-fence_if_replaced(struct map_keeper *keeper, struct error *err)
-{
-	const struct shard_report *report = &keeper->report;
-	const struct slot_table *old = report->info.table;
-	struct recorded_instance latest =
-	    sharder_state_latest_instance(keeper->state);
-	struct frame_request request = {.opcode = FRAME_OPCODE_SLOTS,
-	    .flags = FRAME_IF_SEQUENCE,
-	    .sequence = report->table_sequence};
-	struct buffer bytes = {0};
-	struct frame_reply reply;
-	struct slot_table *table;
-	enum status status;
-
-	if (!report->is_leader || get_own_shard(report) == 0 ||
-	    latest.generation <= report->info.generation ||
-	    latest.id == report->instance_id)
-		return STATUS_OK;
-	table = slot_table_create(
-	    old->deployment_id, old->shard, INSTANCE_REPLACED);
-	for (size_t i = 0; i < old->range_count; i++)
-		slot_table_set(table, &old->ranges[i]);
-	slot_table_encode(table, &bytes);
-	slot_table_close(table);
-	request.value = buffer_slice(&bytes);
-	status = client_call(keeper->client, &request, &reply, err);
-	buffer_deinit(&bytes);
-	if (status != STATUS_OK)
-		return status;
-	log_event(LOG_ERROR, "shard_replaced", "shard=%u recorded_by=%u",
-	    old->shard, latest.recorded_by);
-	return read_node(keeper, err);
-}
-
 /* The thread */
 
 static enum status
 update_map(struct map_keeper *keeper, struct error *err)
 {
-	char path[PATH_BYTES_MAX];
-	const struct client_options options = {.endpoint = path};
-
 	if (keeper->client == NULL) {
-		path_join(path,
-		    settings_string(keeper->settings, "runtime_dir"),
-		    "tcp-0.sock");
 		keeper->has_rows = false;
-		if (client_open(&options, &keeper->client, err) != STATUS_OK)
+		if (shard_peer_open_own(
+			keeper->settings, &keeper->client, err) != STATUS_OK)
 			return err->code;
 	}
 	if (read_node(keeper, err) != STATUS_OK ||
-	    fence_if_replaced(keeper, err) != STATUS_OK ||
 	    start_links(keeper, err) != STATUS_OK ||
+	    owner_check_run(keeper->check, keeper->client, &keeper->report,
+		&keeper->removed, err) != STATUS_OK ||
 	    start_runner(keeper, err) != STATUS_OK)
 		return err->code;
 	sharder_state_trim(keeper->state);
@@ -336,6 +301,15 @@ note_failure(struct map_keeper *keeper, const struct error *err)
 		    err->text);
 }
 
+static uint64_t
+next_turn_ms(const struct map_keeper *keeper)
+{
+	return owner_check_is_starting(keeper->check) &&
+		moment_ms() < keeper->succeeded_ms + GRACE_MS
+	    ? moment_ms() + START_POLL_MS
+	    : sharder_state_next_poll_ms();
+}
+
 static void *
 run_keeper(void *context)
 {
@@ -347,10 +321,11 @@ run_keeper(void *context)
 			keeper->succeeded_ms = moment_ms();
 		else
 			note_failure(keeper, &err);
-	} while (sharder_state_sleep(keeper->state));
+	} while (sharder_state_sleep(keeper->state, next_turn_ms(keeper)));
 	for (unsigned i = 1; i <= SHARD_NUMBER_MAX; i++)
 		shard_link_close(keeper->links[i]);
 	(void)move_runner_close(keeper->runner);
+	owner_check_close(keeper->check);
 	client_close(keeper->client);
 	shard_report_deinit(&keeper->report);
 	clear_rows(keeper);
@@ -359,12 +334,14 @@ run_keeper(void *context)
 }
 
 struct map_keeper *
-map_keeper_start(struct sharder_state *state, const struct settings *settings)
+map_keeper_start(struct sharder_state *state, const struct settings *settings,
+    struct file *gate)
 {
 	struct map_keeper *keeper = mem_new(sizeof(*keeper));
 
 	keeper->state = state;
 	keeper->settings = settings;
+	keeper->check = owner_check_create(state, settings, gate);
 	keeper->succeeded_ms = moment_ms();
 	keeper->log_limiter.interval_ms = LOG_INTERVAL_MS;
 	CHECK(pthread_create(&keeper->thread, NULL, run_keeper, keeper) == 0);

@@ -247,6 +247,9 @@ perform(struct move_runner *runner)
 	} else if (action->kind == MOVE_ASK) {
 		ask_target(runner);
 	} else if (action->kind == MOVE_SEND) {
+		move_target_note_sequence(&runner->target, action,
+		    view_reader_slots(runner->reader)->shard,
+		    view_reader_sequence(runner->reader));
 		on_outcome(runner,
 		    move_target_send(&runner->target, action, &err), &err);
 	} else if (action->kind == MOVE_HOLD || !would_lose_owner(runner)) {
@@ -259,7 +262,7 @@ perform(struct move_runner *runner)
 	}
 }
 
-/* R19. The table changes when another instance replaces this one. */
+/* R19. The table changes when the shard is fenced. */
 static bool
 has_joined(const struct move_runner *runner)
 {

@@ -6,11 +6,15 @@
 #include "common/codec/decimal.h"
 #include "common/move/move_round.h"
 #include "frontend/client/client.h"
+#include "frontend/client/moment.h"
 #include "frontend/client/shard_call.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/sharder/row_update.h"
+#include "frontend/sharder/shard_contact.h"
 #include "frontend/sharder/sharder_state.h"
+
+#define NOTE_INTERVAL_MS 1000u
 
 void
 move_target_disconnect(struct move_target *target)
@@ -82,6 +86,9 @@ connect_to_shard(struct move_target *target, unsigned shard, struct error *err)
 	if (row == NULL)
 		error_set(err, STATUS_UNAVAILABLE,
 		    "the map has no row for shard %u", shard);
+	else if (!sharder_state_is_permitted(target->state, shard))
+		error_set(err, STATUS_UNAVAILABLE,
+		    "shard %u has not answered since this node started", shard);
 	else if (!connect_to_row(target, row, err))
 		move_target_disconnect(target);
 	shard_map_deinit(&map);
@@ -99,6 +106,24 @@ move_target_ask(struct move_target *target, const struct move_action *action,
 		return STATUS_OK;
 	move_target_disconnect(target);
 	return err->code;
+}
+
+void
+move_target_note_sequence(struct move_target *target,
+    const struct move_action *action, unsigned own_shard, uint64_t sequence)
+{
+	struct move_step step;
+
+	if (action->command.delta != SLOTS_PIECE || action->is_held ||
+	    sequence == target->noted_sequence ||
+	    moment_ms() < target->next_note_ms || target->peer.client == NULL ||
+	    !move_step_decode(&action->command, &step) ||
+	    sequence == step.after.start)
+		return;
+	shard_contact_note_sequence(
+	    &target->peer, own_shard, &step.id, sequence);
+	target->noted_sequence = sequence;
+	target->next_note_ms = moment_ms() + NOTE_INTERVAL_MS;
 }
 
 enum move_outcome

@@ -21,6 +21,8 @@ struct move_target {
 	unsigned shard; /* of the peer */
 	size_t piece_bytes; /* that fit its requests; 0 before a connection */
 	size_t next_address;
+	uint64_t noted_sequence; /* by move_target_note_sequence() */
+	uint64_t next_note_ms;
 };
 
 void move_target_disconnect(struct move_target *target);
@@ -29,6 +31,13 @@ void move_target_disconnect(struct move_target *target);
 enum status
 move_target_ask(struct move_target *target, const struct move_action *action,
     struct slice *out, struct error *err) MUST_CHECK;
+
+/*
+ * Call before a MOVE_SEND, with the store's sequence. Tells it to the target of
+ * a piece, at most once a second, and never while clients wait for a hold.
+ */
+void move_target_note_sequence(struct move_target *target,
+    const struct move_action *action, unsigned own_shard, uint64_t sequence);
 
 /* Performs a MOVE_SEND. `err` describes any outcome other than MOVE_APPLIED. */
 enum move_outcome move_target_send(struct move_target *target,

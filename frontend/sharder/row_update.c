@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "common/shard/shard_fence.h"
+
 /* Returns true if `a` has some slot with a higher epoch than `b` has it. */
 static bool
 has_higher_epoch(const struct slot_table *a, const struct slot_table *b)
@@ -51,6 +53,10 @@ check_identity(const struct slot_table *known,
 		error_set(err, STATUS_CONFLICT,
 		    "another instance of the shard has replaced the node's");
 		return SHARD_MISMATCH;
+	}
+	if (shard_fence_of(table) != FENCE_NONE) {
+		shard_fence_explain(table, STATUS_CONFLICT, err);
+		return SHARD_NOT_JOINED;
 	}
 	if (table->instance_id != report->instance_id) {
 		error_set(err, STATUS_CONFLICT,

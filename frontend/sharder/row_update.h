@@ -9,6 +9,7 @@
 /*
  * Returns SHARD_REACHED if the report is from the shard of `row`, and is at
  * least as recent. Otherwise err->text says what is wrong with the node.
+ * SHARD_UNREACHABLE means that it belongs to the shard, but lags.
  */
 enum shard_problem row_update_check(const struct shard_info *row,
     const struct shard_report *report, struct error *err);

@@ -12,6 +12,7 @@
 #include "common/os/clock.h"
 #include "frontend/client/moment.h"
 #include "frontend/sharder/row_update.h"
+#include "frontend/sharder/shard_contact.h"
 #include "frontend/sharder/shard_peer.h"
 #include "frontend/sharder/sharder_state.h"
 
@@ -108,18 +109,45 @@ disconnect_peer(struct shard_link *link)
 	link->may_forward = false;
 }
 
+/* A map that may be stale is read again by the next poll. */
+static void
+pass_on_map(struct shard_link *link, bool is_current)
+{
+	struct shard_answer answer = {.is_current = is_current};
+
+	if (!shard_contact_read_answer(
+		&link->peer, &link->report, link->work.own_shard, &answer))
+		return;
+	sharder_state_post_answer(link->state, link->shard, &answer);
+	/* A node that starts wins no tie, but may win it afterwards. */
+	if (is_current && link->work.is_leader && !link->report.is_starting)
+		link->read_map_version = link->report.map_version;
+}
+
 static enum shard_problem
 fetch_report(struct shard_link *link, bool with_map, struct error *err)
 {
 	enum shard_problem problem;
+	bool is_current;
 
 	shard_report_deinit(&link->report);
 	problem =
 	    shard_peer_describe(&link->peer, with_map, &link->report, err);
-	if (problem == SHARD_REACHED)
-		problem = row_update_check(&link->row, &link->report, err);
-	if (problem == SHARD_REACHED && row_update_has_leader(&link->report))
+	if (problem != SHARD_REACHED)
+		return problem;
+	problem = row_update_check(&link->row, &link->report, err);
+	is_current =
+	    problem == SHARD_REACHED && row_update_has_leader(&link->report);
+	if (is_current)
 		link->leave_ms = moment_ms() + LEADERLESS_MS;
+	if (problem != SHARD_REACHED && problem != SHARD_UNREACHABLE)
+		return problem;
+	if (with_map)
+		pass_on_map(link, is_current);
+	if (link->work.is_leader && link->work.is_permitted &&
+	    !shard_set_has(&link->report.known, link->work.own_shard))
+		shard_contact_introduce(
+		    &link->peer, &link->report, link->state);
 	return problem;
 }
 
@@ -149,7 +177,7 @@ try_address(struct shard_link *link, struct slice address, struct error *err)
 	problem =
 	    shard_peer_connect(&link->peer, link->settings, link->address, err);
 	if (problem == SHARD_REACHED)
-		problem = fetch_report(link, link->work.is_leader, err);
+		problem = fetch_report(link, true, err);
 	link->leave_ms = moment_ms() + LEADERLESS_MS;
 	if (problem == SHARD_REACHED)
 		return problem;
@@ -244,6 +272,9 @@ propose_row(struct shard_link *link)
 	const struct shard_info *row = &link->row;
 	struct shard_info wanted = *row; /* borrows */
 
+	/* A node that is starting may yet turn out to be a copy. */
+	if (link->report.is_starting)
+		return;
 	if (row_update_has_leader(&link->report)) {
 		row_update_keep_addresses(row, &link->report.info);
 		wanted.table = link->report.info.table;
@@ -278,24 +309,8 @@ knows_other_shards(const struct shard_link *link)
 static bool
 needs_map(const struct shard_link *link)
 {
-	return link->work.is_leader &&
-	    (link->report.map_version != link->read_map_version ||
-		knows_other_shards(link));
-}
-
-static void
-note_own_instance(struct shard_link *link)
-{
-	const struct shard_info *row =
-	    shard_map_find(&link->report.map, link->work.own_shard);
-
-	if (link->report.map.count > 0)
-		link->read_map_version = link->report.map_version;
-	if (row != NULL)
-		sharder_state_note_instance(link->state,
-		    &(struct recorded_instance){.id = row->table->instance_id,
-			.generation = row->generation,
-			.recorded_by = link->shard});
+	return link->report.map_version != link->read_map_version ||
+	    knows_other_shards(link);
 }
 
 static void
@@ -321,6 +336,7 @@ poll_shard(struct shard_link *link)
 {
 	bool may_retry = moment_ms() >= link->retry_ms;
 	struct error ignored;
+	bool is_failing;
 
 	if (link->peer.client != NULL &&
 	    (fetch_report(link, needs_map(link), &ignored) != SHARD_REACHED ||
@@ -334,9 +350,13 @@ poll_shard(struct shard_link *link)
 	    (link->peer.client != NULL || connect_peer(link)) &&
 	    !prepare_forwarding(link))
 		delay_retry(link);
+	is_failing = !row_update_has_leader(&link->report);
+	sharder_state_set_failing(link->state, link->shard, is_failing);
+	/* The owner check forgets what such a shard has said. */
+	if (is_failing)
+		link->read_map_version = 0;
 	if (!link->work.is_leader)
 		return;
-	note_own_instance(link);
 	propose_unknown_shards(link);
 	propose_row(link);
 }
@@ -404,6 +424,8 @@ run_link(void *context)
 		if (!link->work.is_wanted)
 			break;
 		reload_row(link);
+		if (!link->work.is_leader)
+			link->read_map_version = 0;
 		if (moment_ms() >= poll_ms) {
 			/* A follower only finds out whether it can connect. */
 			if (link->work.is_leader || poll_ms == 0 ||

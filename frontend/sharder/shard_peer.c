@@ -6,6 +6,7 @@
 #include "common/codec/integer.h"
 #include "common/command/command.h"
 #include "common/os/file.h"
+#include "common/os/path.h"
 #include "common/worker/settings.h"
 #include "frontend/access/secret_line.h"
 #include "frontend/client/client.h"
@@ -23,12 +24,19 @@
 #define SILENCE_MS 1000u
 #define PASSWORD_FILE_BYTES_MAX 4096u
 
+bool
+shard_peer_is_address(struct slice address)
+{
+	/* The client would take a path for a socket of this host. */
+	return address.size > 0 && address.size < SHARD_ADDRESS_BYTES &&
+	    address.data[0] != '/';
+}
+
 static void
 add_address(struct shard_addresses *addresses, struct slice address)
 {
-	/* The client would take a path for a socket of this host. */
-	if (address.size == 0 || address.size >= SHARD_ADDRESS_BYTES ||
-	    address.data[0] == '/' || addresses->count == SHARD_ADDRESSES_MAX)
+	if (!shard_peer_is_address(address) ||
+	    addresses->count == SHARD_ADDRESSES_MAX)
 		return;
 	for (size_t i = 0; i < addresses->count; i++)
 		if (slice_equal(addresses->list[i], address))
@@ -114,6 +122,17 @@ log_in(
 	if (problem == SHARD_LOGIN_REFUSED)
 		error_wrap(err, "login as %s (shards.user)", user);
 	return problem;
+}
+
+enum status
+shard_peer_open_own(
+    const struct settings *settings, struct client **out, struct error *err)
+{
+	char path[PATH_BYTES_MAX];
+
+	path_join(path, settings_string(settings, "runtime_dir"), "tcp-0.sock");
+	return client_open(
+	    &(struct client_options){.endpoint = path}, out, err);
 }
 
 enum shard_problem

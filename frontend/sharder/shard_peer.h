@@ -31,9 +31,16 @@ struct shard_addresses {
 	size_t count;
 };
 
+/* Returns false for a text that must not be dialled, such as a path. */
+bool shard_peer_is_address(struct slice address);
+
 /* The leader comes first, and the operator's contact addresses last. */
 void shard_peer_list_addresses(
     const struct shard_info *row, struct shard_addresses *out);
+
+/* Connects to this node instead, at the operator's socket. */
+enum status shard_peer_open_own(const struct settings *settings,
+    struct client **out, struct error *err) MUST_CHECK;
 
 /* Connects and logs in, as the worker's settings say. */
 enum shard_problem shard_peer_connect(struct shard_peer *peer,

@@ -16,18 +16,22 @@
 struct shard_state {
 	struct stored_row row; /* no bytes: the shard gets no link */
 	struct stored_row proposal;
+	struct shard_answer answer;
 	struct message_cursor cursor;
 };
 
 struct sharder_state {
 	pthread_mutex_t mutex;
 	pthread_cond_t changed; /* for links */
-	pthread_cond_t stopped; /* for the map keeper */
+	pthread_cond_t woken; /* for the map keeper */
+	bool is_keeper_woken;
 	bool is_stopping;
 	bool is_leader;
 	unsigned own_shard;
-	struct recorded_instance latest_instance;
+	struct stored_row own_row;
 	struct shard_set known;
+	struct shard_set failing;
+	struct shard_set permitted;
 	struct message_queue queue;
 	struct message_cursor trim_limit;
 	size_t large_bytes;
@@ -67,7 +71,7 @@ sharder_state_create(void)
 	CHECK(pthread_condattr_init(&attributes) == 0);
 	CHECK(pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0);
 	CHECK(pthread_cond_init(&state->changed, &attributes) == 0);
-	CHECK(pthread_cond_init(&state->stopped, &attributes) == 0);
+	CHECK(pthread_cond_init(&state->woken, &attributes) == 0);
 	CHECK(pthread_condattr_destroy(&attributes) == 0);
 	return state;
 }
@@ -79,10 +83,12 @@ sharder_state_close(struct sharder_state *state)
 	for (unsigned i = 0; i <= SHARD_NUMBER_MAX; i++) {
 		buffer_deinit(&state->shards[i].row.bytes);
 		buffer_deinit(&state->shards[i].proposal.bytes);
+		buffer_deinit(&state->shards[i].answer.report);
 	}
+	buffer_deinit(&state->own_row.bytes);
 	message_queue_deinit(&state->queue);
 	CHECK(pthread_cond_destroy(&state->changed) == 0);
-	CHECK(pthread_cond_destroy(&state->stopped) == 0);
+	CHECK(pthread_cond_destroy(&state->woken) == 0);
 	CHECK(pthread_mutex_destroy(&state->mutex) == 0);
 	mem_free(state);
 }
@@ -99,7 +105,7 @@ sharder_state_stop(struct sharder_state *state)
 	lock_state(state);
 	state->is_stopping = true;
 	unlock_state(state);
-	CHECK(pthread_cond_broadcast(&state->stopped) == 0);
+	CHECK(pthread_cond_broadcast(&state->woken) == 0);
 	sharder_state_wake(state);
 }
 
@@ -119,16 +125,25 @@ sharder_state_push(
 	unlock_state(state);
 }
 
-bool
-sharder_state_sleep(struct sharder_state *state)
+void
+sharder_state_wake_keeper(struct sharder_state *state)
 {
-	uint64_t until_ms = sharder_state_next_poll_ms();
+	lock_state(state);
+	state->is_keeper_woken = true;
+	unlock_state(state);
+	CHECK(pthread_cond_broadcast(&state->woken) == 0);
+}
+
+bool
+sharder_state_sleep(struct sharder_state *state, uint64_t until_ms)
+{
 	bool is_stopping;
 
 	lock_state(state);
-	while (
-	    !state->is_stopping && wait_until(state, &state->stopped, until_ms))
+	while (!state->is_stopping && !state->is_keeper_woken &&
+	    wait_until(state, &state->woken, until_ms))
 		continue;
+	state->is_keeper_woken = false;
 	is_stopping = state->is_stopping;
 	unlock_state(state);
 	return !is_stopping;
@@ -165,6 +180,7 @@ sharder_state_set_rows(struct sharder_state *state, unsigned own,
 	lock_state(state);
 	state->own_shard = own;
 	state->known = (struct shard_set){0};
+	copy_row(&state->own_row, own == 0 ? &none : &rows[own]);
 	for (unsigned i = 1; i <= SHARD_NUMBER_MAX; i++) {
 		struct shard_state *shard = &state->shards[i];
 
@@ -179,15 +195,56 @@ sharder_state_set_rows(struct sharder_state *state, unsigned own,
 	unlock_state(state);
 }
 
-struct recorded_instance
-sharder_state_latest_instance(struct sharder_state *state)
+static void
+move_answer(struct shard_answer *to, struct shard_answer *from)
 {
-	struct recorded_instance instance;
+	if (buffer_size(&from->report) == 0)
+		return;
+	buffer_deinit(&to->report);
+	*to = *from;
+	*from = (struct shard_answer){0};
+}
+
+void
+sharder_state_take_answer(
+    struct sharder_state *state, unsigned shard, struct shard_answer *answer)
+{
+	lock_state(state);
+	move_answer(answer, &state->shards[shard].answer);
+	unlock_state(state);
+}
+
+struct shard_set
+sharder_state_failing(struct sharder_state *state)
+{
+	struct shard_set failing;
 
 	lock_state(state);
-	instance = state->latest_instance;
+	failing = state->failing;
 	unlock_state(state);
-	return instance;
+	return failing;
+}
+
+bool
+sharder_state_is_permitted(struct sharder_state *state, unsigned shard)
+{
+	bool is_permitted;
+
+	lock_state(state);
+	is_permitted = shard_set_has(&state->permitted, shard);
+	unlock_state(state);
+	return is_permitted;
+}
+
+void
+sharder_state_permit(struct sharder_state *state, unsigned shard)
+{
+	if (sharder_state_is_permitted(state, shard))
+		return;
+	lock_state(state);
+	shard_set_add(&state->permitted, shard);
+	unlock_state(state);
+	sharder_state_wake(state);
 }
 
 bool
@@ -256,6 +313,13 @@ sharder_state_copy_map(struct sharder_state *state, struct shard_map *out)
 	unlock_state(state);
 }
 
+static bool
+has_messages(const struct sharder_state *state, unsigned shard)
+{
+	return shard_set_has(&state->permitted, shard) &&
+	    state->shards[shard].cursor.count < state->queue.end.count;
+}
+
 void
 sharder_state_await(struct sharder_state *state, unsigned number,
     uint64_t until_ms, bool wakes_for_messages, struct link_work *work)
@@ -264,11 +328,11 @@ sharder_state_await(struct sharder_state *state, unsigned number,
 
 	lock_state(state);
 	while (!state->is_stopping && has_row(shard) &&
-	    !(wakes_for_messages &&
-		shard->cursor.count < state->queue.end.count) &&
+	    !(wakes_for_messages && has_messages(state, number)) &&
 	    wait_until(state, &state->changed, until_ms))
 		continue;
-	work->has_messages = shard->cursor.count < state->queue.end.count;
+	work->is_permitted = shard_set_has(&state->permitted, number);
+	work->has_messages = has_messages(state, number);
 	work->is_wanted =
 	    has_row(shard) && (!state->is_stopping || work->has_messages);
 	work->is_leader = state->is_leader && !state->is_stopping;
@@ -294,12 +358,32 @@ sharder_state_propose(struct sharder_state *state, const struct shard_info *row,
 }
 
 void
-sharder_state_note_instance(
-    struct sharder_state *state, const struct recorded_instance *instance)
+sharder_state_post_answer(
+    struct sharder_state *state, unsigned shard, struct shard_answer *answer)
 {
 	lock_state(state);
-	if (instance->generation > state->latest_instance.generation)
-		state->latest_instance = *instance;
+	move_answer(&state->shards[shard].answer, answer);
+	unlock_state(state);
+	sharder_state_wake_keeper(state);
+}
+
+void
+sharder_state_set_failing(
+    struct sharder_state *state, unsigned shard, bool is_failing)
+{
+	lock_state(state);
+	if (is_failing)
+		shard_set_add(&state->failing, shard);
+	else
+		shard_set_remove(&state->failing, shard);
+	unlock_state(state);
+}
+
+void
+sharder_state_copy_own_row(struct sharder_state *state, struct buffer *out)
+{
+	lock_state(state);
+	buffer_append_slice(out, buffer_slice(&state->own_row.bytes));
 	unlock_state(state);
 }
 

@@ -10,6 +10,7 @@
 #ifndef FRONTEND_SHARDER_SHARDER_STATE_H
 #define FRONTEND_SHARDER_SHARDER_STATE_H
 
+#include "common/shard/move_state.h"
 #include "common/shard/shard_report.h"
 #include "frontend/sharder/message_queue.h"
 
@@ -31,17 +32,20 @@ struct message_batch {
 	uint64_t count;
 };
 
-/* An instance of this shard, as the map of another shard names it. */
-struct recorded_instance {
-	uint64_t id;
-	uint64_t generation;
-	unsigned recorded_by; /* the other shard */
+/* What another shard has said, for the owner check. Zeroed: nothing. */
+struct shard_answer {
+	struct buffer report; /* its map has at most the row for this shard */
+	bool is_current; /* the node has a leader, and does not lag */
+	/* Of its open import, as in struct fence_witness: */
+	struct move_id import_id;
+	uint64_t read_sequence;
 };
 
 /* The next tasks of a link. */
 struct link_work {
 	bool is_wanted; /* false: the link ends */
 	bool is_leader; /* this node leads, so the link refreshes the row */
+	bool is_permitted; /* the link may send more than questions */
 	bool has_messages;
 	unsigned own_shard;
 	struct shard_set known; /* the shards that have a row, and this one */
@@ -67,8 +71,11 @@ void sharder_state_wake(struct sharder_state *state);
 
 /* -- For the map keeper. -- */
 
-/* Sleeps until the next poll. Returns false if the sharder stops. */
-bool sharder_state_sleep(struct sharder_state *state);
+/* Ends the map keeper's sleep. */
+void sharder_state_wake_keeper(struct sharder_state *state);
+
+/* Sleeps until that time, or a wakeup. Returns false if the sharder stops. */
+bool sharder_state_sleep(struct sharder_state *state, uint64_t until_ms);
 
 void sharder_state_set_leader(struct sharder_state *state, bool is_leader);
 
@@ -76,9 +83,15 @@ void sharder_state_set_leader(struct sharder_state *state, bool is_leader);
 void sharder_state_set_rows(struct sharder_state *state, unsigned own,
     const struct stored_row rows[SHARD_NUMBER_MAX + 1]);
 
-/* Returns the noted instance with the highest generation; zeroed if none. */
-struct recorded_instance
-sharder_state_latest_instance(struct sharder_state *state);
+/* If the shard has a new answer, frees *answer and replaces it by that. */
+void sharder_state_take_answer(
+    struct sharder_state *state, unsigned shard, struct shard_answer *answer);
+
+/* Returns the shards whose last poll found no node with a leader. */
+struct shard_set sharder_state_failing(struct sharder_state *state);
+
+/* Lets messages and moves go to a shard. They wait until then. */
+void sharder_state_permit(struct sharder_state *state, unsigned shard);
 
 /* Moves the proposed row of a shard to *out; returns false without one. */
 bool sharder_state_take_proposal(
@@ -101,6 +114,8 @@ struct file *sharder_state_stall_file(const struct sharder_state *state);
 /* Returns true if this node leads a joined shard, and is not stopping. */
 bool sharder_state_leads(struct sharder_state *state);
 
+bool sharder_state_is_permitted(struct sharder_state *state, unsigned shard);
+
 /* Adds the rows of the other shards to a map. */
 void sharder_state_copy_map(struct sharder_state *state, struct shard_map *out);
 
@@ -108,7 +123,7 @@ void sharder_state_copy_map(struct sharder_state *state, struct shard_map *out);
 
 /*
  * Updates *work. It first waits until `until_ms`, unless the link must end,
- * or `wakes_for_messages` is set and there are some.
+ * or `wakes_for_messages` is set and there are some that it may send.
  */
 void sharder_state_await(struct sharder_state *state, unsigned shard,
     uint64_t until_ms, bool wakes_for_messages, struct link_work *work);
@@ -120,8 +135,16 @@ void sharder_state_await(struct sharder_state *state, unsigned shard,
 void sharder_state_propose(struct sharder_state *state,
     const struct shard_info *row, uint64_t sequence);
 
-void sharder_state_note_instance(
-    struct sharder_state *state, const struct recorded_instance *instance);
+/* Takes what *answer owns, and wakes the map keeper. */
+void sharder_state_post_answer(
+    struct sharder_state *state, unsigned shard, struct shard_answer *answer);
+
+void sharder_state_set_failing(
+    struct sharder_state *state, unsigned shard, bool is_failing);
+
+/* Appends the stored row of this shard, if it has one. */
+void
+sharder_state_copy_own_row(struct sharder_state *state, struct buffer *out);
 
 /* Takes the next messages for a shard, which are never handed out again. */
 void sharder_state_take_batch(

@@ -3,6 +3,10 @@
  * lost, late and doubled steps, stale leaders, restarts, compaction and skewed
  * clocks. The owner always has what a store without shards has.
  *
+ * Each run also takes a snapshot of one shard, starts a copy from it, and may
+ * end with a rollback to it. The slots never get a second owner, and the owner
+ * check never fences a shard that is current.
+ *
  * MOVE_SEEDS is the number of runs, and MOVE_FIRST_SEED the seed of the first.
  */
 #include <inttypes.h>
@@ -13,12 +17,13 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/types/large.h"
 #include "tests/support/move/move_contents.h"
-#include "tests/support/move/move_world.h"
+#include "tests/support/move/move_snapshots.h"
 #include "tests/support/suite.h"
 
 #define SEEDS_DEFAULT 60
 #define EVENT_COUNT 600u
 #define LATE_STEPS_MAX 16u
+#define ROLLBACK_ACTIONS 400u
 
 struct run {
 	struct world world;
@@ -30,6 +35,11 @@ struct run {
 	struct move_driver *stale_driver;
 	struct world_shard *last_owner;
 	unsigned write_percent;
+	struct world_shard *saved_shard; /* NULL before its snapshot */
+	struct snapshot snapshot;
+	bool has_served; /* that shard, at or after its snapshot */
+	bool has_flushed; /* likewise */
+	struct fence_witness witnesses[2]; /* what each shard has said last */
 };
 
 static struct {
@@ -37,6 +47,9 @@ static struct {
 	unsigned long long cancels;
 	unsigned long long late_steps;
 	unsigned long long holds;
+	unsigned long long outdated_copies;
+	unsigned long long fenced_rollbacks;
+	unsigned long long target_rollbacks;
 } totals;
 
 static bool
@@ -193,7 +206,10 @@ run_fault(struct run *run)
 	} else if (choice < 97) {
 		world_restart(world, any_shard(run));
 	} else if (choice < 98) {
-		(void)world_flush(world, any_shard(run));
+		struct world_shard *shard = any_shard(run);
+
+		run->has_flushed |= shard == run->saved_shard;
+		(void)world_flush(world, shard);
 	} else {
 		(void)shard_cancel(any_shard(run));
 	}
@@ -226,16 +242,102 @@ check_garbage(struct world *world, struct world_shard *shard)
 	    0);
 }
 
+/* An answer may be old when it is judged. */
+static void
+check_owner(struct run *run)
+{
+	struct world_shard *shard = any_shard(run);
+	struct fence_witness *witness = &run->witnesses[shard->number - 1];
+
+	if (witness->table == NULL || one_in(run, 4)) {
+		witness_deinit(witness);
+		*witness = shard_testify(shard);
+	}
+	CU_ASSERT_EQUAL(shard_judge(shard->other, witness), FENCE_NONE);
+}
+
+static void
+take_snapshot(struct run *run)
+{
+	end_stale_leader(run);
+	run->saved_shard = any_shard(run);
+	snapshot_take(&run->snapshot, &run->world, run->saved_shard);
+	run->has_served = shard_serves(run->saved_shard);
+}
+
+/*
+ * Even if its original is down, a copy does not serve beside the other shard.
+ * And it can be fenced at any stage of a move.
+ */
+static void
+start_copy(struct run *run)
+{
+	static struct world_shard copy;
+	enum shard_fence fence;
+
+	snapshot_start_copy(
+	    &run->snapshot, &run->world, run->saved_shard, &copy);
+	fence = shard_ask_other(&copy);
+	totals.outdated_copies += fence != FENCE_NONE;
+	CU_ASSERT_TRUE(fence != FENCE_NONE || !shard_serves(&copy) ||
+	    !shard_serves(copy.other));
+	shard_apply_fence(&copy, FENCE_COPY);
+	CU_ASSERT_FALSE(shard_serves(&copy));
+	world_close_shard(&copy);
+}
+
+/*
+ * A shard that has only imported since its snapshot loses no acknowledged
+ * write: an owner has them all, or the source keeps them for the operator.
+ */
+static void
+roll_back(struct run *run)
+{
+	struct world_shard *shard = run->saved_shard;
+	struct world *world = &run->world;
+	enum shard_fence fence;
+
+	snapshot_roll_back(&run->snapshot, world, shard);
+	fence = shard_ask_other(shard);
+	if (fence != FENCE_NONE) {
+		shard_apply_fence(shard, fence);
+		totals.fenced_rollbacks++;
+	}
+	/* R19: a fenced shard neither sends nor takes a step. */
+	for (unsigned i = 0; fence == FENCE_NONE && i < ROLLBACK_ACTIONS; i++) {
+		struct world_shard *next = any_shard(run);
+		const struct move_action action = world_next(world, next);
+
+		world_perform(world, next, next->driver, &action);
+		CU_ASSERT_FALSE(
+		    shard_serves(shard) && shard_serves(shard->other));
+	}
+	CU_ASSERT_FALSE(shard_serves(shard) && shard_serves(shard->other));
+	if (run->has_served || run->has_flushed)
+		return;
+	totals.target_rollbacks++;
+	CU_ASSERT_TRUE(world_owner(world) != NULL ||
+	    shard_state(shard->other) == SLOTS_RELEASED);
+	world_check(world);
+}
+
 static void
 run_events(struct run *run)
 {
 	struct world *world = &run->world;
+	/* Often it is recent, so that the same move is still open at the end. */
+	unsigned snapshot_event = EVENT_COUNT - 1 -
+	    (unsigned)rng_below(&run->rng, one_in(run, 2) ? 40 : EVENT_COUNT);
 
 	for (unsigned i = 0; i < EVENT_COUNT && world->mismatch_count == 0;
 	     i++) {
 		uint64_t choice = rng_below(&run->rng, 100);
 		struct world_shard *owner;
 
+		if (i == snapshot_event)
+			take_snapshot(run);
+		if (one_in(run, 4))
+			check_owner(run);
 		if (choice < run->write_percent)
 			run_client(run);
 		else if (choice < 80)
@@ -243,6 +345,7 @@ run_events(struct run *run)
 		else
 			run_fault(run);
 		owner = world_owner(world);
+		run->has_served |= owner != NULL && owner == run->saved_shard;
 		if (owner != NULL && owner != run->last_owner) {
 			run->last_owner = owner;
 			totals.moves++;
@@ -273,9 +376,19 @@ run_seed(uint64_t seed)
 	}
 	run_events(&run);
 	end_stale_leader(&run);
-	world_settle(world);
-	if (world_owner(world) != NULL)
-		check_garbage(world, world_owner(world)->other);
+	if (run.saved_shard != NULL)
+		start_copy(&run);
+	if (run.saved_shard != NULL && one_in(&run, 2)) {
+		roll_back(&run);
+	} else {
+		world_settle(world);
+		if (world_owner(world) != NULL)
+			check_garbage(world, world_owner(world)->other);
+	}
+	if (run.saved_shard != NULL)
+		snapshot_deinit(&run.snapshot);
+	for (size_t i = 0; i < 2; i++)
+		witness_deinit(&run.witnesses[i]);
 	for (size_t i = 0; i < LATE_STEPS_MAX; i++)
 		saved_step_deinit(&run.late[i]);
 	world_close(world);
@@ -306,8 +419,13 @@ the_owner_always_has_what_the_model_has(void)
 	suite_count(totals.moves, "moves of slots, none wrong");
 	printf("%llu DROPs, %llu holds, %llu late steps\n", totals.cancels,
 	    totals.holds, totals.late_steps);
+	printf("%llu outdated copies, %llu fenced rollbacks, %llu of targets\n",
+	    totals.outdated_copies, totals.fenced_rollbacks,
+	    totals.target_rollbacks);
 	CU_ASSERT_TRUE(count < SEEDS_DEFAULT ||
-	    (totals.moves > count && totals.cancels > 0 && totals.holds > 0));
+	    (totals.moves > count && totals.cancels > 0 && totals.holds > 0 &&
+		totals.outdated_copies > 0 && totals.fenced_rollbacks > 0 &&
+		totals.target_rollbacks > 0));
 }
 
 int

@@ -8,7 +8,7 @@
 #include "common/lsm/view/view_scan.h"
 #include "common/types/elements.h"
 #include "tests/support/move/move_contents.h"
-#include "tests/support/move/move_world.h"
+#include "tests/support/move/move_snapshots.h"
 #include "tests/support/suite.h"
 
 #define PIECE_BYTES 1024
@@ -476,6 +476,50 @@ r21_a_hash_whose_fields_have_expired_is_moved_and_purged(void)
 	finish(target);
 }
 
+static void
+r22_a_source_that_has_lost_what_it_sent_is_outdated(void)
+{
+	struct snapshot snapshot;
+
+	start(0, KIND_STRING);
+	move_until(SLOTS_RELEASE);
+	snapshot_take(&snapshot, &world, source);
+	CU_ASSERT_EQUAL(shard_ask_other(source), FENCE_NONE);
+	fill(KIND_STRING, KEY, 1);
+	world_run_until(&world, source, SLOTS_RELEASE, NULL);
+	snapshot_roll_back(&snapshot, &world, source);
+	CU_ASSERT_EQUAL(shard_ask_other(source), FENCE_OUTDATED);
+	snapshot_deinit(&snapshot);
+	saved_step_deinit(&saved);
+	world_close(&world);
+}
+
+/* The last round has only a deletion, and the source forgets its start. */
+static void
+r23_a_target_that_has_lost_a_round_does_not_acquire(void)
+{
+	struct snapshot snapshot;
+
+	start(0, KIND_STRING);
+	move_until(SLOTS_RELEASE);
+	snapshot_take(&snapshot, &world, target);
+	write_one(COMMAND_DELETE, KEY);
+	world_run_until(&world, source, SLOTS_ACQUIRE, NULL);
+	snapshot_roll_back(&snapshot, &world, target);
+	world_restart(&world, source);
+	compact_source();
+	for (int i = 0; i < 12; i++) {
+		const struct move_action action = world_next(&world, source);
+
+		world_perform(&world, source, source->driver, &action);
+	}
+	CU_ASSERT_EQUAL(shard_state(source), SLOTS_RELEASED);
+	CU_ASSERT_EQUAL(shard_state(target), SLOTS_PURGING);
+	snapshot_deinit(&snapshot);
+	saved_step_deinit(&saved);
+	world_close(&world);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -509,6 +553,8 @@ main(int argc, char **argv)
 	    SUITE_CASE(r17_a_late_purge_neither_deletes_nor_ends_a_later_one),
 	    SUITE_CASE(
 		r21_a_hash_whose_fields_have_expired_is_moved_and_purged),
+	    SUITE_CASE(r22_a_source_that_has_lost_what_it_sent_is_outdated),
+	    SUITE_CASE(r23_a_target_that_has_lost_a_round_does_not_acquire),
 	};
 
 	return suite_run("move_rules", cases, SUITE_COUNT(cases), argc, argv);

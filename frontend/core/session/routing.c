@@ -2,6 +2,7 @@
 
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
+#include "common/shard/shard_fence.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/session/session_reads.h"
 #include "frontend/core/store/reads.h"
@@ -11,6 +12,15 @@
 #define WAIT_POLL_MS 2u
 #define WAIT_WAKE_MS 100u
 
+static inline bool
+is_instance(const struct front_shard *shard, const struct slot_table *table,
+    uint64_t instance_id)
+{
+	return table == NULL
+	    ? !shard->is_enabled
+	    : table->instance_id == instance_id || !shard->is_enabled;
+}
+
 /*
  * Returns true if the store may serve keys. A restored or empty store may have
  * missed a change of owner, and must not serve until it has joined.
@@ -18,9 +28,7 @@
 static inline bool
 has_joined(const struct front_shard *shard, const struct slot_table *table)
 {
-	return table == NULL
-	    ? !shard->is_enabled
-	    : table->instance_id == shard->instance_id || !shard->is_enabled;
+	return is_instance(shard, table, shard->instance_id);
 }
 
 bool
@@ -28,6 +36,13 @@ routing_has_joined(struct front *front)
 {
 	(void)front_shard_instance_id(front);
 	return has_joined(front->shard, view_reader_slots(front->reader));
+}
+
+bool
+routing_may_redirect(struct front *front)
+{
+	/* A node that does not know its cluster yet cannot tell. */
+	return front_shard_instance_id(front) == 0 || routing_has_joined(front);
 }
 
 static inline bool
@@ -72,11 +87,8 @@ refuse_unjoined(const struct slot_table *table, struct error *err)
 		    "shards.enabled is set, but this store is not a shard: run "
 		    "'kvctl shard init' for a new deployment, or restore the "
 		    "shard's backup and run 'kvctl shard rejoin'");
-	else if (table->instance_id == INSTANCE_REPLACED)
-		error_set(err, STATUS_UNAVAILABLE,
-		    "another instance of shard %u has rejoined in the place of "
-		    "this one, which serves no keys; see 'kvctl shard status'",
-		    table->shard);
+	else if (shard_fence_of(table) != FENCE_NONE)
+		shard_fence_explain(table, STATUS_UNAVAILABLE, err);
 	else
 		error_set(err, STATUS_UNAVAILABLE,
 		    "shard %u was restored or recovered, and serves no keys "
@@ -103,10 +115,12 @@ on_wait_timer(void *context)
 {
 	struct front *front = context;
 	struct front_shard *shard = front->shard;
+	bool was_starting = shard->is_starting;
 	struct error ignored;
 
 	front->is_fresh = false;
-	if (front_refresh(front, &ignored) == STATUS_OK &&
+	if (front_shard_is_starting(front) == was_starting &&
+	    front_refresh(front, &ignored) == STATUS_OK &&
 	    view_reader_shards_version(front->reader) == shard->wait_version &&
 	    loop_now_ms(front->loop) < shard->wake_ms) {
 		loop_timer_start(shard->wait_timer, WAIT_POLL_MS);
@@ -171,17 +185,48 @@ route_foreign(struct session *session, const struct request *request, int slot,
 	return ROUTING_REFUSED;
 }
 
+/*
+ * A node without a majority cannot be checked. It still serves the reads that
+ * accept stale data, and redirects.
+ */
+static enum routing_verdict
+await_gate(
+    struct session *session, const struct request *request, struct error *err)
+{
+	if (request->class != REQUEST_WRITE &&
+	    reads_is_isolated(session->front->reads))
+		return ROUTING_HERE;
+	if (wait_for_owner(session, request))
+		return ROUTING_WAITS;
+	error_set(err, STATUS_UNAVAILABLE,
+	    "this node has just started, and has not checked with the other "
+	    "shards that it owns its slots; repeat the request");
+	return ROUTING_REFUSED;
+}
+
+enum routing_verdict
+routing_await_start(
+    struct session *session, const struct request *request, struct error *err)
+{
+	return front_shard_is_starting(session->front)
+	    ? await_gate(session, request, err)
+	    : ROUTING_HERE;
+}
+
 /* A refusal rests on the current table, not on the last one that was read. */
 static __attribute__((noinline)) enum routing_verdict
 check_again(struct session *session, const struct request *request, int slot,
     struct error *err)
 {
 	struct front *front = session->front;
+	bool is_starting = front_shard_is_starting(front);
 	const struct slot_table *table;
+	enum routing_verdict start;
 
 	(void)front_shard_instance_id(front);
 	/* A node that has just started may not have applied its table yet. */
-	if (!has_joined(front->shard, view_reader_slots(front->reader))) {
+	if (is_starting ||
+	    !has_joined(front->shard, view_reader_slots(front->reader))) {
 		enum read_verdict verdict =
 		    session_may_read(session, request, err);
 
@@ -194,6 +239,10 @@ check_again(struct session *session, const struct request *request, int slot,
 	table = view_reader_slots(front->reader);
 	if (!has_joined(front->shard, table))
 		return refuse_unjoined(table, err);
+	if (!is_starting)
+		front->shard->serving_id = front->shard->instance_id;
+	else if ((start = await_gate(session, request, err)) != ROUTING_HERE)
+		return start;
 	if (serves(table, slot))
 		return ROUTING_HERE;
 	return slot >= 0 && slot < KEY_SLOTS
@@ -206,7 +255,8 @@ routing_is_here(const struct front *front, int slot)
 {
 	const struct slot_table *table = view_reader_slots(front->reader);
 
-	return (has_joined(front->shard, table) && serves(table, slot)) ||
+	return (is_instance(front->shard, table, front->shard->serving_id) &&
+		   serves(table, slot)) ||
 	    slot == SLOT_NONE;
 }
 

@@ -7,7 +7,8 @@
  * that costs a late redirect at worst (common/shard/README.md).
  *
  * A request waits while a move hands its slot over to this shard, for at most
- * limits.park_timeout. It also waits briefly if the map has no owner.
+ * limits.park_timeout. It also waits briefly if the map has no owner, and
+ * after a start of the node, until the sharder has asked the other shards.
  */
 #ifndef FRONTEND_CORE_SESSION_ROUTING_H
 #define FRONTEND_CORE_SESSION_ROUTING_H
@@ -36,6 +37,16 @@ enum routing_verdict {
  */
 enum routing_verdict routing_check(struct session *session,
     const struct request *request, int slot, struct error *err);
+
+/* Like routing_check(), for a request that lists the addresses of shards. */
+enum routing_verdict routing_await_start(
+    struct session *session, const struct request *request, struct error *err);
+
+/*
+ * Returns false if the store may be an outdated copy, which must not lead
+ * clients to the other shards.
+ */
+bool routing_may_redirect(struct front *front);
 
 /* The fast path of routing_check(). If it returns false, call that. */
 bool routing_is_here(const struct front *front, int slot);

@@ -1,6 +1,7 @@
 #include "frontend/core/worker/front_shard.h"
 
 #include "common/base/mem.h"
+#include "common/ipc/start_gate.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/metrics/metrics.h"
@@ -24,6 +25,7 @@ front_shard_open(struct front *front)
 {
 	front->shard = mem_new(sizeof(*front->shard));
 	front->shard->is_enabled = settings_has(front->settings, "shards");
+	front->shard->is_starting = front->shard->is_enabled;
 	if (settings_has(front->settings, "instance_id"))
 		front->shard->instance_id =
 		    settings_u64(front->settings, "instance_id");
@@ -50,12 +52,34 @@ front_shard_update(struct front *front)
 	    view_reader_slots(front->reader) != NULL;
 }
 
+bool
+front_shard_is_starting(struct front *front)
+{
+	struct front_shard *shard = front->shard;
+	uint64_t now_ms = loop_now_ms(front->loop);
+
+	if (!shard->is_starting || shard->gate_read_ms == now_ms)
+		return shard->is_starting;
+	shard->gate_read_ms = now_ms;
+	shard->is_starting = start_gate_is_closed(
+	    settings_string(front->settings, "runtime_dir"));
+	if (shard->is_starting)
+		return true;
+	/* The sharder may have fenced the shard before it opened the gate. */
+	front->is_fresh = false;
+	return false;
+}
+
 uint64_t
 front_shard_instance_id(struct front *front)
 {
+	struct front_shard *shard = front->shard;
+
 	if (front->reads != NULL)
-		front->shard->instance_id = reads_history(front->reads);
-	return front->shard->instance_id;
+		shard->instance_id = reads_history(front->reads);
+	if (shard->serving_id != shard->instance_id)
+		shard->serving_id = 0;
+	return shard->instance_id;
 }
 
 const struct shard_map *

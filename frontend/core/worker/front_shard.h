@@ -18,6 +18,9 @@ struct own_nodes;
 struct front_shard {
 	bool is_enabled; /* shards.enabled */
 	uint64_t instance_id; /* 0 until it is known */
+	bool is_starting; /* the start gate was closed when it was last read */
+	uint64_t gate_read_ms; /* by the loop's clock */
+	uint64_t serving_id; /* instance_id, once routing has passed the gate */
 	struct stored_map stored;
 	struct own_nodes *nodes;
 	/* For requests that wait for the owner of their slot (routing.c): */
@@ -38,6 +41,12 @@ void front_shard_update(struct front *front);
 
 /* Returns the id of this cluster or single node; 0 if it is not known yet. */
 uint64_t front_shard_instance_id(struct front *front);
+
+/*
+ * Returns true while the node has yet to check that it owns its slots
+ * (common/ipc/start_gate.h). Refresh the reader afterwards.
+ */
+bool front_shard_is_starting(struct front *front);
 
 /*
  * Returns the map as of the reader's last refresh, or the previous map if the

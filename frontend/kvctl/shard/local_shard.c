@@ -1,5 +1,6 @@
 #include "frontend/kvctl/shard/local_shard.h"
 
+#include "common/shard/shard_fence.h"
 #include "frontend/client/client.h"
 #include "frontend/client/shard_call.h"
 #include "frontend/kvctl/cli/kvctl.h"
@@ -48,21 +49,21 @@ local_shard_examine(const struct kvctl *kvctl, json_t *faults, json_t *notes)
 {
 	const struct slot_table *table;
 	struct shard_report report;
+	struct error cause;
 	bool has_others;
 
 	read_report(kvctl, &report);
 	table = report.info.table;
+	if (shard_fence_of(table) != FENCE_NONE)
+		shard_fence_explain(table, STATUS_CONFLICT, &cause);
 	has_others = table != NULL && !table->is_whole;
 	if (table == NULL && report.is_enabled)
 		json_array_append_new(faults,
 		    json_string("shards.enabled is set, but the store is not a "
 				"shard, and serves no keys: run kvctl shard "
 				"init, or see kvctl shard rejoin --help"));
-	else if (table != NULL && table->instance_id == INSTANCE_REPLACED)
-		json_array_append_new(faults,
-		    json_sprintf("another instance of shard %u has rejoined in "
-				 "the place of this one: stop its nodes",
-			table->shard));
+	else if (shard_fence_of(table) != FENCE_NONE)
+		json_array_append_new(faults, json_string(cause.text));
 	else if (table != NULL && (has_others || report.is_enabled) &&
 	    report.instance_id != 0 && report.instance_id != table->instance_id)
 		json_array_append_new(faults,

@@ -3,6 +3,7 @@
 #include "common/shard/move_step.h"
 #include "frontend/kvctl/shard/rejoin_slots.h"
 #include "frontend/kvctl/shard/shard_writes.h"
+#include "frontend/protocol/frame_reply.h"
 
 #define READINGS_MAX 50
 
@@ -80,4 +81,44 @@ rejoin_moves_end(struct deployment *deployment, unsigned number)
 		    state->source, state->target);
 	}
 	return rejoin_moves_read(deployment);
+}
+
+/* Every EXPORT that a store knows is at or before the sequence of its table. */
+static enum status
+forget_lost_move(const struct shard_link *link, struct slice key,
+    uint64_t table_sequence, struct error *err)
+{
+	struct move_closed closed;
+	struct frame_entry entry;
+
+	if (shard_read_entry(link, key, &entry, err) != STATUS_OK)
+		return err->code;
+	return move_closed_decode(&entry.value, &closed) &&
+		closed.sequence > table_sequence
+	    ? shard_write_entry(link, key, SLICE_EMPTY, err)
+	    : STATUS_OK;
+}
+
+void
+rejoin_moves_forget_lost(
+    const struct deployment *deployment, const struct shard_link *own)
+{
+	struct buffer key = {0};
+	struct error err;
+
+	move_closed_key(own->report.instance_id, &key);
+	for (size_t i = 0; i < deployment->count; i++) {
+		const struct shard_link *link = &deployment->shards[i];
+
+		if (link != own && link->state != SHARD_DOWN &&
+		    forget_lost_move(link, buffer_slice(&key),
+			own->report.table_sequence, &err) != STATUS_OK)
+			(void)kvctl_say(EXIT_DONE,
+			    "note: shard %u may cancel moves from shard %u "
+			    "until "
+			    "it runs 0.6.0 or later, and rejoin has run again "
+			    "(%s)",
+			    link->number, own->number, err.text);
+	}
+	buffer_deinit(&key);
 }

@@ -21,4 +21,12 @@ enum exit_code rejoin_moves_read(struct deployment *deployment);
  */
 enum exit_code rejoin_moves_end(struct deployment *deployment, unsigned number);
 
+/*
+ * Deletes the other shards' records of moves that a rolled-back `own` has lost.
+ * They would take its next moves for those, and refuse them. Prints a note if
+ * that fails.
+ */
+void rejoin_moves_forget_lost(
+    const struct deployment *deployment, const struct shard_link *own);
+
 #endif

@@ -1,6 +1,7 @@
 #include "frontend/kvctl/shard/rejoin_slots.h"
 
 #include "common/base/arithmetic.h"
+#include "common/shard/shard_fence.h"
 
 struct decision {
 	const struct deployment *deployment;
@@ -277,6 +278,8 @@ rejoin_slots_count_newer(
 {
 	const struct decision decision = {
 	    .deployment = deployment, .own = own, .old = own->info.table};
+	bool has_served = own->state == SHARD_UP ||
+	    shard_fence_of(own->info.table) == FENCE_OVERLAPPED;
 	unsigned count = 0;
 
 	if (decision.old == NULL || rejoin_slots_are_moving(deployment, own))
@@ -287,8 +290,7 @@ rejoin_slots_count_newer(
 		if (old == NULL || is_partial(old->state) ||
 		    decide_slot(&decision, slot).state != SLOTS_PURGING)
 			continue;
-		count += (own->state == SHARD_UP &&
-			     slot_state_is_served(old->state)) ||
+		count += (has_served && slot_state_is_served(old->state)) ||
 		    old->epoch >= find_history(&decision, slot).served_epoch;
 	}
 	return count;

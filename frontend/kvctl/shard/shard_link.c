@@ -6,8 +6,10 @@
 
 #include "common/base/text.h"
 #include "common/base/word.h"
+#include "common/shard/shard_fence.h"
 #include "frontend/client/failover.h"
 #include "frontend/client/moment.h"
+#include "frontend/client/store_mark.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
@@ -19,7 +21,7 @@
 #define POLL_US 50000
 
 static enum status
-ask_report(struct node_client *node, unsigned flags, struct frame_reply *reply,
+ask_once(struct node_client *node, unsigned flags, struct frame_reply *reply,
     struct shard_report *out, struct error *err)
 {
 	const struct frame_request request = {
@@ -40,6 +42,41 @@ ask_report(struct node_client *node, unsigned flags, struct frame_reply *reply,
 				   : status;
 }
 
+static bool
+has_leader(const struct shard_info *info)
+{
+	for (size_t i = 0; i < info->node_count; i++)
+		if (info->nodes[i].is_leader)
+			return true;
+	return false;
+}
+
+/*
+ * A node that has just started may yet turn out to be a copy, whose map leads
+ * to the live shards. Without a leader it cannot find out, and counts as down.
+ */
+static enum status
+ask_report(struct node_client *node, unsigned flags, struct frame_reply *reply,
+    struct shard_report *out, struct error *err)
+{
+	uint64_t end_ms =
+	    moment_ms() + node_client_failover(node)->options.timeout_ms;
+
+	while (ask_once(node, flags, reply, out, err) == STATUS_OK) {
+		if (!out->is_starting ||
+		    ((flags & FRAME_CONSISTENCY_LOCAL) != 0 &&
+			!has_leader(&out->info)))
+			return STATUS_OK;
+		shard_report_deinit(out);
+		if (moment_ms() >= end_ms)
+			return error_set(err, STATUS_UNAVAILABLE,
+			    "the node has just started, and has not checked "
+			    "its slots with the other shards yet");
+		usleep(POLL_US);
+	}
+	return err->code;
+}
+
 static void
 set_state(struct shard_link *link)
 {
@@ -54,6 +91,9 @@ set_state(struct shard_link *link)
 		error_set(&link->failure, STATUS_CONFLICT,
 		    "another instance has rejoined in the place of this one: "
 		    "stop its nodes");
+	else if (shard_fence_of(table) != FENCE_NONE &&
+	    (report->is_enabled || !table->is_whole))
+		shard_fence_explain(table, STATUS_CONFLICT, &link->failure);
 	else if (table == NULL && report->is_enabled)
 		error_set(&link->failure, STATUS_CONFLICT,
 		    "shards.enabled is set, but the store is not a shard, and "
@@ -143,8 +183,6 @@ shard_link_read_move(
 static bool
 are_members_known(const struct shard_info *info)
 {
-	bool has_leader = false;
-
 	for (size_t i = 0; i < info->node_count; i++) {
 		const struct shard_node *node = &info->nodes[i];
 
@@ -152,9 +190,8 @@ are_members_known(const struct shard_info *info)
 		if (!node->is_up || !node->knows_shards ||
 		    !shard_node_is_described(node))
 			return false;
-		has_leader |= node->is_leader;
 	}
-	return has_leader;
+	return has_leader(info);
 }
 
 enum status
@@ -333,7 +370,7 @@ shard_link_probe(const struct kvctl *kvctl, const char *address,
 	enum status status;
 
 	begin_search(node, kvctl);
-	status = ask_report(node,
+	status = ask_once(node,
 	    FRAME_WITH_MAP | frame_consistency_flag(CONSISTENCY_LOCAL), &reply,
 	    out, err);
 	/* The text of a failure is empty unless a node has sent it. */
@@ -341,6 +378,29 @@ shard_link_probe(const struct kvctl *kvctl, const char *address,
 		status = err->code = STATUS_BUSY;
 	node_client_close(node);
 	return status;
+}
+
+enum status
+shard_link_compare(const struct shard_link *link, const struct kvctl *kvctl,
+    const char *address, bool *is_same, struct error *err)
+{
+	struct frame_request request;
+	struct frame_reply reply;
+	struct node_client *node;
+	struct store_mark mark;
+	enum status status;
+
+	store_mark_init(&mark);
+	request = store_mark_write(&mark);
+	if (shard_link_call(link, &request, &reply, err) != STATUS_OK)
+		return err->code;
+	node = node_client_create_other(kvctl, address);
+	begin_search(node, kvctl);
+	request = store_mark_read(&mark);
+	status = node_client_call(node, &request, &reply, err);
+	node_client_close(node);
+	*is_same = status == STATUS_OK;
+	return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 enum status

@@ -85,6 +85,14 @@ enum status shard_link_read_move(struct shard_link *link,
 enum status shard_link_probe(const struct kvctl *kvctl, const char *address,
     struct shard_report *out, struct error *err) MUST_CHECK;
 
+/*
+ * Finds out whether the node at an address belongs to the link's store, and not
+ * to a copy of it. That needs a write, and a leader at both.
+ */
+enum status
+shard_link_compare(const struct shard_link *link, const struct kvctl *kvctl,
+    const char *address, bool *is_same, struct error *err) MUST_CHECK;
+
 /* Like node_client_call(), but waits while the node is busy. */
 enum status shard_link_call(const struct shard_link *link,
     const struct frame_request *request, struct frame_reply *out,

@@ -5,6 +5,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/text.h"
+#include "common/shard/shard_fence.h"
 #include "frontend/kvctl/shard/rejoin_moves.h"
 #include "frontend/kvctl/shard/rejoin_slots.h"
 #include "frontend/kvctl/shard/shard_addresses.h"
@@ -145,35 +146,34 @@ check_other_shards(const struct rejoin *rejoin)
 	    "moved, and see --lost in kvctl shard rejoin --help");
 }
 
-/* Returns the TCP address that a single node has stored for itself. */
-static const char *
-find_stored_address(const struct shard_report *report, unsigned number)
-{
-	const struct shard_info *row = shard_map_find(&report->map, number);
-
-	return row != NULL && row->node_count > 0
-	    ? row->nodes[0].addresses[SHARD_PORT_TCP]
-	    : "";
-}
-
-/* A copied data directory keeps its instance id, but stores another address. */
+/*
+ * A copied data directory keeps its instance id. A node that cannot tell may be
+ * a member of this cluster that is cut off, unless this store is a known copy.
+ */
 static bool
-is_clone(const struct rejoin *rejoin, const struct shard_report *report)
+is_clone(const struct rejoin *rejoin, const char *address,
+    const struct shard_report *report)
 {
-	return !report->is_cluster &&
-	    strcmp(find_stored_address(report, rejoin->number),
-		find_stored_address(&rejoin->own->report, rejoin->number)) != 0;
+	struct error ignored;
+	bool is_same;
+
+	if (shard_fence_of(report->info.table) == FENCE_COPY)
+		return false;
+	if (shard_link_compare(rejoin->own, rejoin->kvctl, address, &is_same,
+		&ignored) == STATUS_OK)
+		return !is_same;
+	return shard_fence_of(rejoin->own->info.table) == FENCE_COPY;
 }
 
 /* Another restored copy is harmless, unless it has begun to rejoin. */
 static bool
-is_old_instance(const struct rejoin *rejoin, const struct shard_report *report,
-    const struct slot_table *recorded)
+is_old_instance(const struct rejoin *rejoin, const char *address,
+    const struct shard_report *report, const struct slot_table *recorded)
 {
 	const struct slot_table *table = report->info.table;
 
 	if (report->instance_id == rejoin->own->report.instance_id)
-		return is_clone(rejoin, report);
+		return is_clone(rejoin, address, report);
 	if (report->instance_id == recorded->instance_id)
 		return true;
 	return table != NULL && table->shard == recorded->shard &&
@@ -191,8 +191,8 @@ check_old_address(const struct rejoin *rejoin, const char *address,
 	struct error err;
 	enum status status =
 	    shard_link_probe(rejoin->kvctl, address, &report, &err);
-	bool is_old =
-	    status == STATUS_OK && is_old_instance(rejoin, &report, recorded);
+	bool is_old = status == STATUS_OK &&
+	    is_old_instance(rejoin, address, &report, recorded);
 
 	shard_report_deinit(&report);
 	if (is_old)
@@ -224,8 +224,10 @@ check_old_instance(const struct rejoin *rejoin)
 		struct buffer untried = {0};
 		struct slice rest;
 
+		/* A cluster that serves has found no original at these. */
 		if (row == NULL ||
 		    (rejoin->own->report.is_cluster &&
+			rejoin->own->state == SHARD_UP &&
 			row->table->instance_id ==
 			    rejoin->own->report.instance_id))
 			continue;
@@ -311,6 +313,7 @@ end_moves(struct rejoin *rejoin)
 	if (own->state != SHARD_UP &&
 	    rejoin_moves_end(deployment, rejoin->number) != EXIT_DONE)
 		return fail_unfinished(own, NULL);
+	rejoin_moves_forget_lost(deployment, own);
 	return check_other_shards(rejoin);
 }
 

@@ -5,6 +5,8 @@
 #include "common/shard/slot_table.h"
 #include "common/worker/settings.h"
 #include "frontend/core/session/identity.h"
+#include "frontend/core/session/routing.h"
+#include "frontend/core/worker/front_shard.h"
 #include "frontend/redis/cluster/cluster_map.h"
 #include "frontend/redis/commands/resp_access.h"
 #include "frontend/redis/commands/resp_slots.h"
@@ -56,10 +58,14 @@ cluster_route(struct resp *resp, struct buffer *out)
 {
 	const struct cluster_map_node *leader =
 	    cluster_map_leader(resp->tcp->cluster);
+	struct front *front = resp->tcp->front;
 	const struct slot_table *table;
 	int slot;
 
 	if (leader == NULL || !is_for_leader(resp))
+		return false;
+	/* The leader of a copy may announce the name of the original. */
+	if (front_shard_is_starting(front) || !routing_may_redirect(front))
 		return false;
 	slot = resp_slot_of(&resp->call);
 	table = resp_slots_if_spread(resp->call.store);

@@ -133,15 +133,18 @@ static void
 load_topology(struct resp *resp, struct cluster_topology *topology)
 {
 	struct front *front = resp->tcp->front;
+	static const struct shard_map no_shards;
+	const struct shard_map *map = NULL;
 	const struct slot_table *table;
 	struct error ignored;
 
 	(void)!front_refresh(front, &ignored);
 	cluster_map_refresh(resp->tcp->cluster, resp->session);
 	table = view_reader_slots(front->reader);
-	cluster_topology_init(topology, resp->tcp->cluster,
-	    table != NULL || front->shard->is_enabled ? front_shard_map(front)
-						      : NULL,
+	if (table != NULL || front->shard->is_enabled)
+		map = routing_may_redirect(front) ? front_shard_map(front)
+						  : &no_shards;
+	cluster_topology_init(topology, resp->tcp->cluster, map,
 	    table != NULL ? table->shard : 0);
 	topology->is_down = !routing_has_joined(front);
 }

@@ -6,6 +6,7 @@
 #include "common/os/host.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/worker/front_shard.h"
+#include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_slots.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/commands/resp_watch.h"
@@ -83,6 +84,19 @@ check_watched(struct resp *resp, struct request *request, int slot)
 	return verdict;
 }
 
+/* CLUSTER SLOTS and its relatives lead clients to the other shards. */
+static enum routing_verdict
+check_started(struct resp *resp, struct request *request)
+{
+	struct error err;
+	enum routing_verdict verdict =
+	    routing_await_start(resp->session, request, &err);
+
+	return verdict == ROUTING_REFUSED
+	    ? refuse_request(resp, request, &err, NULL)
+	    : verdict;
+}
+
 static __attribute__((noinline)) enum routing_verdict
 route_command(struct resp *resp, struct request *request)
 {
@@ -98,6 +112,8 @@ route_command(struct resp *resp, struct request *request)
 		call.database =
 		    resp_transaction_database(resp->client.transaction);
 	slot = resp_shard_slot(&call);
+	if (slot == SLOT_NONE && call.command->run == resp_run_cluster)
+		return check_started(resp, request);
 	verdict = check_slot(resp, request, slot,
 	    slot == SLOT_EVERY ? RESP_ERROR_EVERY_SHARD
 			       : RESP_ERROR_CROSS_SLOT);

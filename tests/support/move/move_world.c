@@ -6,6 +6,7 @@
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/lsm/view/view_reader.h"
+#include "common/shard/shard_fence.h"
 #include "common/types/field_change.h"
 #include "common/types/large.h"
 #include "tests/support/move/move_contents.h"
@@ -124,8 +125,8 @@ shard_open_reader(const struct world_shard *shard)
 	return reader;
 }
 
-static void
-start(const struct world *world, struct world_shard *shard)
+void
+world_start(const struct world *world, struct world_shard *shard)
 {
 	MUST(engine_open(&shard->options, &shard->engine, &err));
 	shard->reader = shard_open_reader(shard);
@@ -133,12 +134,29 @@ start(const struct world *world, struct world_shard *shard)
 	shard->hold_end_ms = 0;
 }
 
-static void
-stop(struct world_shard *shard)
+void
+shard_stop(struct world_shard *shard)
 {
 	move_driver_close(shard->driver);
 	view_reader_close(shard->reader);
 	MUST(engine_close(shard->engine, &err));
+}
+
+enum group_result
+shard_assign(struct world_shard *shard, const struct slot_table *table)
+{
+	struct buffer bytes = {0};
+	struct command command = {.op = COMMAND_SLOTS,
+	    .database = SYSTEM_DATABASE,
+	    .key = slice_of_string(SLOTS_KEY),
+	    .delta = SLOTS_ASSIGN};
+	enum group_result result;
+
+	slot_table_encode(table, &bytes);
+	command.value = buffer_slice(&bytes);
+	result = shard_submit(shard, &command, 1).result;
+	buffer_deinit(&bytes);
+	return result;
 }
 
 static void
@@ -148,11 +166,6 @@ assign_slots(struct world_shard *shard)
 	struct slot_table *table =
 	    slot_table_create(deployment, shard->number, 100 + shard->number);
 	struct slot_set slots = {0};
-	struct buffer bytes = {0};
-	struct command command = {.op = COMMAND_SLOTS,
-	    .database = SYSTEM_DATABASE,
-	    .key = slice_of_string(SLOTS_KEY),
-	    .delta = SLOTS_ASSIGN};
 
 	if (shard->number == 1) {
 		slot_set_add(&slots, 0, 10999);
@@ -161,11 +174,8 @@ assign_slots(struct world_shard *shard)
 		slot_set_add(&slots, 11000, 11999);
 	}
 	slot_table_change(table, &slots, SLOTS_SERVED, 1);
-	slot_table_encode(table, &bytes);
-	command.value = buffer_slice(&bytes);
-	CHECK(shard_submit(shard, &command, 1).result == GROUP_APPLIED);
+	CHECK(shard_assign(shard, table) == GROUP_APPLIED);
 	slot_table_close(table);
-	buffer_deinit(&bytes);
 }
 
 static void
@@ -195,7 +205,7 @@ open_shard(struct world *world, unsigned index, int64_t skew_ms)
 	    .disk_reserve_bytes = 1,
 	    .sync = ENGINE_SYNC_NEVER,
 	    .without_threads = true};
-	start(world, shard);
+	world_start(world, shard);
 	send_batch(shard, &(struct batch_builder){0});
 	assign_slots(shard);
 }
@@ -215,16 +225,19 @@ world_open(struct world *world, int64_t skew_ms, size_t piece_bytes)
 }
 
 void
+world_close_shard(struct world_shard *shard)
+{
+	shard_stop(shard);
+	store_folders_deinit(&shard->folders);
+	buffer_deinit(&shard->reply);
+	buffer_deinit(&shard->status_bytes);
+}
+
+void
 world_close(struct world *world)
 {
-	for (int i = 0; i < 2; i++) {
-		struct world_shard *shard = &world->shards[i];
-
-		stop(shard);
-		store_folders_deinit(&shard->folders);
-		buffer_deinit(&shard->reply);
-		buffer_deinit(&shard->status_bytes);
-	}
+	for (int i = 0; i < 2; i++)
+		world_close_shard(&world->shards[i]);
 	apply_fixture_deinit(&world->model);
 }
 
@@ -247,8 +260,8 @@ world_advance(struct world *world, uint64_t ms)
 void
 world_restart(struct world *world, struct world_shard *shard)
 {
-	stop(shard);
-	start(world, shard);
+	shard_stop(shard);
+	world_start(world, shard);
 }
 
 void
@@ -283,13 +296,20 @@ shard_state(const struct world_shard *shard)
 	return slot_table_state(view_reader_slots(shard->reader), MOVING_SLOT);
 }
 
+bool
+shard_serves(const struct world_shard *shard)
+{
+	return slot_state_is_served(shard_state(shard)) &&
+	    shard_fence_of(view_reader_slots(shard->reader)) == FENCE_NONE;
+}
+
 struct world_shard *
 world_owner(struct world *world)
 {
 	struct world_shard *owner = NULL;
 
 	for (int i = 0; i < 2; i++) {
-		if (!slot_state_is_served(shard_state(&world->shards[i])))
+		if (!shard_serves(&world->shards[i]))
 			continue;
 		CU_ASSERT_PTR_NULL(owner);
 		owner = &world->shards[i];

@@ -55,12 +55,16 @@ struct saved_step {
 /* The clock of shard 2 is ahead by `skew_ms`. */
 void world_open(struct world *world, int64_t skew_ms, size_t piece_bytes);
 void world_close(struct world *world);
+void world_close_shard(struct world_shard *shard);
 
 uint64_t world_now_ms(const struct world *world);
 void world_advance(struct world *world, uint64_t ms);
 
 /* Returns another reader of the shard, which has been refreshed once. */
 struct view_reader *shard_open_reader(const struct world_shard *shard);
+
+void shard_stop(struct world_shard *shard);
+void world_start(const struct world *world, struct world_shard *shard);
 
 /* Also replaces its driver, and ends its hold. */
 void world_restart(struct world *world, struct world_shard *shard);
@@ -72,6 +76,10 @@ void shard_compact(struct world_shard *shard);
 struct reply_group shard_submit(
     struct world_shard *shard, const struct command *commands, size_t count);
 
+/* Stores a slot table, as an operator does. */
+enum group_result
+shard_assign(struct world_shard *shard, const struct slot_table *table);
+
 /* Returns 0 if the step is applied, or else the reason. */
 uint8_t shard_submit_step(struct world_shard *shard, const struct move_step *);
 
@@ -80,6 +88,9 @@ struct move_status shard_status(struct world_shard *shard);
 
 /* Returns the state of the moving slots. */
 enum slot_state shard_state(const struct world_shard *shard);
+
+/* Returns true if it serves the moving slots, and is not fenced. */
+bool shard_serves(const struct world_shard *shard);
 
 /* Returns the shard that serves the moving slots, or NULL. */
 struct world_shard *world_owner(struct world *world);
