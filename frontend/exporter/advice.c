@@ -225,6 +225,8 @@ advise_on_shards(struct buffer *out, const struct node_state *node)
 {
 	const struct shard_view *view = &node->shards;
 	unsigned unowned = shard_view_unowned_slots(view);
+	unsigned contested = shard_view_contested_slots(view);
+	struct error cause;
 
 	if (view->wait == SHARD_WAITS_INIT)
 		advise(out, true, "shards", "kvctl shard init ADDRESS...",
@@ -232,16 +234,15 @@ advise_on_shards(struct buffer *out, const struct node_state *node)
 		    "lost its data, restore its backup and run kvctl shard "
 		    "rejoin; for a new deployment, run");
 	if (view->wait == SHARD_WAITS_REJOIN &&
-	    view->table->instance_id == INSTANCE_REPLACED)
-		advise(out, true, "shards", SHARD_STATUS,
-		    "another instance of shard %u has rejoined in the place of "
-		    "this one, which serves no keys: stop its nodes",
-		    view->table->shard);
-	else if (view->wait == SHARD_WAITS_REJOIN)
+	    shard_fence_of(view->table) != FENCE_NONE) {
+		shard_fence_explain(view->table, STATUS_UNAVAILABLE, &cause);
+		advise(out, true, "shards", SHARD_STATUS, "%s", cause.text);
+	} else if (view->wait == SHARD_WAITS_REJOIN) {
 		advise(out, true, "shards", "kvctl shard rejoin",
 		    "shard %u was restored or recovered, and serves no keys "
 		    "until it has rejoined",
 		    view->table->shard);
+	}
 	if (view->table == NULL || view->wait != SHARD_WAITS_NOT)
 		return;
 	if (!view->is_enabled && !view->table->is_whole)
@@ -257,6 +258,11 @@ advise_on_shards(struct buffer *out, const struct node_state *node)
 		advise(out, false, "move", SHARD_STATUS,
 		    "this shard cannot continue its move: %s",
 		    view->stall.cause);
+	if (contested > 0)
+		advise(out, true, "slots", SHARD_STATUS,
+		    "%u of %d are served by two shards: run kvctl shard rejoin "
+		    "on the outdated one",
+		    contested, KEY_SLOTS);
 	if (!view->is_map_frozen)
 		advise_on_other_shards(out, view);
 }

@@ -196,6 +196,22 @@ groups:
     annotations:
       summary: "{{ $value }} slots have no owner in a map of {{ $labels.job }},
         so requests for their keys fail: see kvctl shard status"
+  # The sum finds shards that cannot reach each other. It takes the least number
+  # of each shard, because a follower may lag behind a move.
+  - alert: KvstoreSlotsHaveTwoOwners
+    expr: max by (deployment_id) (
+        (kvstore_shard_contested_slots > 0
+            or kvstore_shard_fenced{reason="overlapped"} > 0)
+          * on (job, instance) group_left (deployment_id) kvstore_shard_info)
+      or sum by (deployment_id) (min by (deployment_id, shard_number) (
+        (kvstore_shard_slots unless on (job, instance) kvstore_shard_waiting > 0)
+          * on (job, instance) group_left (deployment_id, shard_number)
+          kvstore_shard_info)) > 16384
+    for: 1m
+    labels: {severity: page}
+    annotations:
+      summary: "two shards of deployment {{ $labels.deployment_id }} have served
+        the same slots, and one of them is outdated: see kvctl shard status"
   # One alert for each unreachable shard, however many shards report it.
   - alert: KvstoreShardUnreachable
     expr: max by (deployment_id, peer_shard) (

@@ -63,6 +63,24 @@ append_waiting(struct buffer *out, const struct shard_view *view)
 	}
 }
 
+static void
+append_fenced(struct buffer *out, const struct slot_table *table)
+{
+	static const char name[] = "kvstore_shard_fenced";
+
+	exposition_family(out, name, EXPOSITION_GAUGE,
+	    "Whether the shard has stopped serving keys for this reason.");
+	for (enum shard_fence fence = FENCE_REPLACED; fence < FENCE_COUNT;
+	     fence++) {
+		struct exposition_labels labels = {0};
+
+		exposition_label_add(
+		    &labels, "reason", shard_fence_name(fence));
+		exposition_number(
+		    out, name, &labels, shard_fence_of(table) == fence);
+	}
+}
+
 /* The label "shard" is taken: it numbers the storaged workers of a node. */
 static void
 append_info(struct buffer *out, const struct slot_table *table)
@@ -138,6 +156,10 @@ shard_report_append_metrics(
 	append_gauge(out, "kvstore_shard_unowned_slots",
 	    shard_view_unowned_slots(view),
 	    "Hash slots that have no owner in this shard's map.");
+	append_gauge(out, "kvstore_shard_contested_slots",
+	    shard_view_contested_slots(view),
+	    "Hash slots that two shards in this shard's map serve.");
+	append_fenced(out, view->table);
 	append_move_slots(out, &view->move);
 	if (!view->is_map_frozen)
 		append_row_ages(out, view, now_ms);

@@ -47,3 +47,28 @@ shard_view_unowned_slots(const struct shard_view *view)
 	}
 	return count;
 }
+
+/* The row of a move's source lags behind the handover, so exports do not count. */
+unsigned
+shard_view_contested_slots(const struct shard_view *view)
+{
+	struct slot_set claimed = {0};
+	struct slot_set contested = {0};
+
+	if (view->table == NULL || view->is_map_frozen)
+		return 0;
+	for (size_t i = 0; i < view->map->count; i++) {
+		const struct shard_info *row = &view->map->shards[i];
+		struct slot_set served;
+
+		if (row->problem != SHARD_REACHED)
+			continue;
+		slot_table_collect(row->table, SLOTS_SERVED, &served);
+		for (size_t k = 0; k < KEY_SLOTS / 64; k++) {
+			contested.words[k] |=
+			    claimed.words[k] & served.words[k];
+			claimed.words[k] |= served.words[k];
+		}
+	}
+	return slot_set_count(&contested);
+}

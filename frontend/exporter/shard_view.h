@@ -7,6 +7,7 @@
 #include <stdbool.h>
 
 #include "common/move/move_status.h"
+#include "common/shard/shard_fence.h"
 #include "common/shard/shard_map.h"
 
 /* The `kvctl shard` command without which the store serves no keys. */
@@ -59,5 +60,8 @@ unsigned shard_view_served_slots(const struct shard_view *view);
 
 /* Returns the number of hash slots that no shard of the map serves. */
 unsigned shard_view_unowned_slots(const struct shard_view *view);
+
+/* Returns the number of hash slots that two reachable shards of the map serve. */
+unsigned shard_view_contested_slots(const struct shard_view *view);
 
 #endif
