@@ -12,8 +12,9 @@ from support.clients.resp_client import RespClient, RespError, encode
 from support.nodes.node import PATIENCE, Node
 
 # The errors that a move or a fault can cause, and that apply nothing.
-NOT_APPLIED = ("MOVED ", "TRYAGAIN ", "LOADING ", "CLUSTERDOWN ", "EXECABORT ",
+NOT_APPLIED = ("MOVED ", "TRYAGAIN ", "LOADING ", "CLUSTERDOWN ",
                "ERR not applied: the script's worker has died")
+ABORTED = "EXECABORT Transaction discarded because of: "
 BINARY_NOT_APPLIED = ("moved", "busy", "unavailable")
 
 
@@ -139,14 +140,17 @@ class Link:
 
     def transaction(self, *commands: Sequence) -> list | None:
         replies = self.pipeline(("MULTI",), *commands, ("EXEC",))
-        for reply in replies[:-1]:
-            if isinstance(reply, RespError):
-                raise reply
+        if is_error(replies[-1], "EXECABORT "):
+            for reply in replies:
+                accept(reply)
         return accept(replies[-1])
 
 
 def is_error(reply: Any, *codes: str) -> bool:
-    return isinstance(reply, RespError) and str(reply).startswith(codes)
+    """Also finds the code in the cause of an aborted transaction."""
+    return isinstance(reply, RespError) and (
+        str(reply).startswith(codes) or
+        str(reply).removeprefix(ABORTED).startswith(codes))
 
 
 def classify(reply: Any) -> Any:

@@ -12,6 +12,9 @@ from support.nodes.deployment import key_slot
 from support.nodes.kvctl import kvctl, kvctl_text
 from support.nodes.node import Node
 
+# On a busy machine a move may cancel itself for this reason.
+TOO_SLOW = "the slots change faster than they can be copied"
+
 
 class Operator(Client):
     pause_s = 1
@@ -19,7 +22,7 @@ class Operator(Client):
 
     def check_result(self, done: subprocess.CompletedProcess) -> None:
         if done.returncode != 0:
-            assert self.world.has_faults, done
+            assert self.world.has_faults or TOO_SLOW in done.stderr, done
             raise Interrupted(done.stderr)
 
 
