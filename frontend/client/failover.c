@@ -39,7 +39,8 @@
 /* What redirects have revealed. Shard 0 stands for the client's endpoints. */
 struct failover_routes {
 	uint8_t owners[SLOT_OTHER_DATABASES + 1];
-	/* Only their endpoints, own_client and has_failed are used. */
+	struct node_identity origin; /* of the node that redirected last */
+	/* Only their endpoints, own_client, reached and has_failed are used. */
 	struct failover *shards[SHARD_NUMBER_MAX + 1];
 	unsigned last_probed;
 };
@@ -107,8 +108,10 @@ copy_endpoints(struct failover *to, const struct failover *from)
 void
 failover_init_like(struct failover *failover, const struct failover *other)
 {
-	*failover = (struct failover){
-	    .options = other->options, .is_pinned = other->is_pinned};
+	*failover = (struct failover){.options = other->options,
+	    .expected = other->expected,
+	    .is_bound = other->is_bound,
+	    .is_pinned = other->is_pinned};
 	copy_endpoints(failover, other);
 	if (other->routes == NULL)
 		return;
@@ -140,6 +143,7 @@ disconnect_nodes(struct failover *failover, struct failover *nodes)
 		failover->client = NULL;
 	client_close(nodes->own_client);
 	nodes->own_client = NULL;
+	nodes->reached = (struct node_identity){0};
 }
 
 static void
@@ -171,6 +175,7 @@ failover_deinit(struct failover *failover)
 		mem_free(nodes);
 	}
 	mem_free(failover->routes);
+	buffer_deinit(&failover->redirect);
 }
 
 void
@@ -260,6 +265,112 @@ is_unreachable(const struct frame_reply *reply)
 	    reply->failure.outcome == FRAME_OUTCOME_NOT_APPLIED;
 }
 
+/* Identity */
+
+static bool
+is_local(const struct frame_request *request)
+{
+	struct frame_slots slots;
+	int slot;
+
+	if (request == NULL ||
+	    (!request->is_local && request->opcode != FRAME_OPCODE_BATCH))
+		return false;
+	for (slots = frame_slots_begin(request);
+	     frame_slots_next(&slots, &slot);)
+		if (slot == SLOT_LOCAL)
+			return true;
+	return false;
+}
+
+static enum status
+check_own_node(
+    const struct failover *failover, bool needs_same_shard, struct error *err)
+{
+	return node_identity_check(&failover->expected, &failover->reached,
+	    (struct identity_rule){.needs_same_shard = needs_same_shard,
+		.needs_same_store = failover->is_bound},
+	    err);
+}
+
+bool
+failover_has_own_shard(const struct failover *failover)
+{
+	struct error ignored;
+
+	return failover->expected.is_known && failover->reached.is_known &&
+	    check_own_node(failover, true, &ignored) == STATUS_OK;
+}
+
+/* Asks the connected node who it is, once for each connection. */
+static enum status
+identify(const struct call *call, struct failover *nodes)
+{
+	struct frame_reply reply;
+
+	if (nodes->reached.is_known)
+		return STATUS_OK;
+	client_set_timeout(nodes->own_client, reply_timeout_ms(call, nodes));
+	if (node_identity_ask(nodes->own_client, &nodes->reached, &reply,
+		call->err) == STATUS_OK)
+		return STATUS_OK;
+	*call->out = (struct frame_reply){
+	    .opcode = reply.opcode, .failure = reply.failure};
+	return call->err->code;
+}
+
+/* Also follows a store that becomes a shard, and a shard that rejoins. */
+static void
+learn_identity(struct failover *failover)
+{
+	bool lacks_table =
+	    failover->reached.shard == 0 && failover->expected.shard != 0;
+
+	if (!failover->expected.is_known ||
+	    (!lacks_table && failover_has_own_shard(failover)))
+		failover->expected = failover->reached;
+}
+
+/* Fails as if the connected node were unreachable, if it is the wrong one. */
+static enum status
+check_node(const struct call *call, struct failover *nodes)
+{
+	struct failover *failover = call->failover;
+	bool needs_same_shard = failover->is_pinned || is_local(call->request);
+	enum status status;
+
+	if (nodes == failover && !needs_same_shard && !failover->is_bound)
+		return STATUS_OK;
+	if (identify(call, nodes) != STATUS_OK)
+		return call->err->code;
+	if (nodes == failover) {
+		learn_identity(failover);
+		status = check_own_node(failover, needs_same_shard, call->err);
+	} else {
+		status = node_identity_check(&failover->routes->origin,
+		    &nodes->reached, (struct identity_rule){0}, call->err);
+	}
+	if (status == STATUS_OK)
+		return STATUS_OK;
+	disconnect_nodes(failover, nodes);
+	call->out->failure.status = FRAME_STATUS_UNAVAILABLE;
+	return error_wrap(call->err, "%s", failover->options.endpoint);
+}
+
+/* The addresses in a redirect are valid only in its sender's deployment. */
+static enum status
+identify_redirect(const struct call *call, struct failover *nodes)
+{
+	struct buffer *text = &call->failover->redirect;
+
+	buffer_replace(text, call->out->failure.text);
+	call->out->failure.text = buffer_slice(text);
+	return identify(call, nodes) == STATUS_OK ? STATUS_MOVED
+						  : call->err->code;
+}
+
+/* Calls */
+
 /* Sends the request, if there is one, to the current endpoint of `nodes`. */
 static enum status
 call_node(const struct call *call, struct failover *nodes)
@@ -274,6 +385,8 @@ call_node(const struct call *call, struct failover *nodes)
 		disconnect_nodes(failover, nodes);
 	if (nodes->own_client == NULL)
 		status = connect_client(call, nodes);
+	if (status == STATUS_OK)
+		status = check_node(call, nodes);
 	failover->client = nodes->own_client;
 	if (status == STATUS_OK && call->request != NULL) {
 		client_set_timeout(
@@ -282,6 +395,8 @@ call_node(const struct call *call, struct failover *nodes)
 		    failover->client, call->request, call->out, call->err);
 		failover->has_answered |= !is_unreachable(call->out);
 	}
+	if (status == STATUS_MOVED)
+		status = identify_redirect(call, nodes);
 	nodes->has_failed =
 	    is_unreachable(call->out) || status == STATUS_UNKNOWN;
 	/* A shard's node that hangs must not get the next write too. */
@@ -418,6 +533,7 @@ record_redirect(
 		return false;
 	if (failover->routes == NULL)
 		failover->routes = mem_new(sizeof(*failover->routes));
+	failover->routes->origin = find_nodes(failover, *shard)->reached;
 	memset(&failover->routes->owners[redirect.first], (int)redirect.shard,
 	    (size_t)(redirect.last - redirect.first) + 1);
 	set_addresses(failover, redirect.shard, redirect.addresses);

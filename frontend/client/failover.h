@@ -10,6 +10,16 @@
  * a shard is unreachable, it asks the others for that shard's addresses.
  * Requests without a slot, such as local ones, go to the client's endpoints.
  *
+ * The client checks whom a connection has reached (node_identity.h) before it
+ * sends a request that the wrong node would apply without a complaint:
+ *
+ *   - A local request, and any request of a pinned client, goes only to the
+ *     shard that got the first one.
+ *   - An address from a redirect must belong to the deployment that sent it.
+ *   - A bound client uses only the store or deployment that it reached first.
+ *
+ * Any other node counts as unreachable.
+ *
  * Failure    As in client.h. The reply's `failure` has details, also for a
  *            failed connection attempt, where its opcode is 0.
  * Ownership  The strings of the options are borrowed, and so are replies until
@@ -18,7 +28,9 @@
 #ifndef FRONTEND_CLIENT_FAILOVER_H
 #define FRONTEND_CLIENT_FAILOVER_H
 
+#include "common/base/buffer.h"
 #include "frontend/client/client.h"
+#include "frontend/client/node_identity.h"
 
 struct failover_routes;
 
@@ -31,6 +43,10 @@ struct failover {
 	struct client *client;
 	struct client *own_client; /* to one of `endpoints`; or NULL */
 	struct failover_routes *routes; /* NULL until the first redirect */
+	struct node_identity reached; /* by own_client */
+	struct node_identity expected; /* of `endpoints` */
+	struct buffer redirect; /* the text of the last one */
+	bool is_bound; /* for work of several requests, on one store */
 	bool is_pinned; /* a call returns STATUS_MOVED instead of following */
 	bool has_failed; /* the last attempt at one of `endpoints` */
 	bool has_answered; /* any node, ever: it is worth while to wait */
@@ -42,7 +58,7 @@ struct failover {
  * fill in: `timeout_ms` is for a whole call.
  */
 void failover_init(struct failover *failover, const char *endpoints);
-/* With the endpoints, the options and the known shards of another one. */
+/* With the endpoints, options, identity and known shards of another one. */
 void
 failover_init_like(struct failover *failover, const struct failover *other);
 void failover_deinit(struct failover *failover);
@@ -52,6 +68,13 @@ void failover_disconnect(struct failover *failover);
 
 /* The same, beginning with the next endpoint. */
 void failover_leave(struct failover *failover);
+
+/* Makes the next node that is checked the expected one. */
+static inline void
+failover_forget_identity(struct failover *failover)
+{
+	failover->expected = (struct node_identity){0};
+}
 
 /* Without a request (NULL) it only connects, if it is not. */
 enum status
@@ -67,6 +90,9 @@ unsigned failover_find_shard(
 
 /* Returns the connection for such a number, or NULL if there is none. */
 struct client *failover_shard_client(struct failover *failover, unsigned shard);
+
+/* Returns true if the connection for 0 may be given a local request. */
+bool failover_has_own_shard(const struct failover *failover);
 
 /* Reports that the node at that connection has failed, and disconnects. */
 void failover_leave_shard(struct failover *failover, unsigned shard);

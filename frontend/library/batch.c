@@ -339,8 +339,12 @@ send_request(struct pipeline *pipeline, size_t index)
 		item->result.index = index;
 		return true;
 	}
-	/* Its keys may be in flight on another connection to the same shard. */
-	if (request.is_local && nodes->routes != NULL)
+	/*
+	 * Its keys may be in flight on another connection to the same shard, or
+	 * the connection may have reached another shard.
+	 */
+	if (request.is_local &&
+	    (nodes->routes != NULL || !failover_has_own_shard(nodes)))
 		return false;
 	item->client = find_client(pipeline, shard);
 	if (item->client == NULL)

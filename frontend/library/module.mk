@@ -9,11 +9,12 @@ LIBKVSTORE := $(BUILD)/lib/libkvstore
 LIBKVSTORE_SOURCES := \
     $(patsubst %,common/base/%.c,arena buffer check mem memory_budget \
 	spill status) \
-    common/codec/key_slot.c common/shard/slot.c \
+    common/codec/integer.c common/codec/key_slot.c common/command/key_space.c \
+    $(patsubst %,common/shard/%.c,shard_info shard_map shard_report slot slot_set slot_table) \
     $(patsubst %,common/os/%.c,clock host) \
     $(patsubst %,common/tls/%.c,credentials tls) \
     $(patsubst %,frontend/protocol/%.c,consistency frame frame_event frame_export frame_reply frame_request frame_slots) \
-    $(patsubst %,frontend/client/%.c,client connection event_reader failover) \
+    $(patsubst %,frontend/client/%.c,client connection event_reader failover node_identity) \
     $(patsubst %,frontend/library/%.c,batch calls cursor request store watch)
 LIBKVSTORE_OBJECTS := $(LIBKVSTORE_SOURCES:%.c=$(BUILD)/lib/%.o)
 OBJECTS += $(LIBKVSTORE_OBJECTS)

@@ -296,7 +296,7 @@ node_client_create_other(const struct kvctl *kvctl, const char *endpoints)
 	node->kvctl = (*kvctl->node)->kvctl;
 	node->is_told = true;
 	failover_init(&node->nodes, endpoints);
-	node->nodes.is_pinned = true;
+	node->nodes.is_bound = node->nodes.is_pinned = true;
 	node->nodes.options = (*kvctl->node)->nodes.options;
 	node->nodes.options.timeout_ms = kvctl->timeout_ms;
 	return node;

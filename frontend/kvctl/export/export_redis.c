@@ -263,6 +263,8 @@ export_redis_run(const struct kvctl *kvctl)
 		    "an export to a running Redis needs a single shard; export "
 		    "an RDB file instead, with kvctl export FILE.rdb");
 	if (code == EXIT_DONE) {
+		/* It outlives a restore, and tracks the history by itself. */
+		node_client_nodes(kvctl)->is_bound = false;
 		options.nodes = node_client_nodes(kvctl);
 		run.export = redis_export_create(&options);
 		code = work(&run);

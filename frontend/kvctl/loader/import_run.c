@@ -222,6 +222,8 @@ import_open_writer(const struct kvctl *kvctl, struct node_writer *writer)
 	if (*kvctl->node != NULL) {
 		failover_init_like(
 		    &writer->link.nodes, node_client_nodes(kvctl));
+		/* An import with a mark in the store outlives a restore. */
+		writer->link.nodes.is_bound &= !writer->link.is_patient;
 		failover_disconnect(node_client_nodes(kvctl));
 	}
 	return code;

@@ -237,6 +237,7 @@ shard_link_open_addressed(
 
 	link->node = *kvctl->node;
 	link->is_addressed = true;
+	node_client_failover(link->node)->is_bound = true;
 	/* A store that is not sharded does not wait for its leader here. */
 	status = read_report(link, CONSISTENCY_LOCAL, 0, err);
 	if (status == STATUS_VERSION) {
@@ -347,6 +348,7 @@ shard_link_find(struct shard_link *link, const struct kvctl *kvctl,
 			    "--secret-file");
 		error_wrap(err, "%s", nodes->options.endpoint);
 		failover_leave(nodes);
+		failover_forget_identity(nodes);
 	}
 	node_client_close(node);
 }

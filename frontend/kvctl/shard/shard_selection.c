@@ -3,6 +3,7 @@
 #include "common/base/mem.h"
 #include "common/shard/shard_fence.h"
 #include "common/shard/slot.h"
+#include "frontend/client/failover.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/shard/deployment.h"
@@ -88,6 +89,7 @@ shard_selection_open(const struct kvctl *kvctl, bool has_all_databases,
 	if (code != EXIT_DONE)
 		return code;
 	if (!deployment->is_sharded) {
+		node_client_nodes(kvctl)->is_bound = true;
 		select_addressed(kvctl, out);
 		return EXIT_DONE;
 	}
