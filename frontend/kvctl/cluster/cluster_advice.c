@@ -366,6 +366,32 @@ advise_on_certificates(
 	}
 }
 
+/* A member is described once it has announced its TCP port. */
+static void
+advise_on_shards(const json_t *members, struct buffer *out)
+{
+	const json_t *enabled = NULL;
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(members, i, member)
+	{
+		if (field_is_true(member, "shards_enabled"))
+			enabled = member;
+	}
+	json_array_foreach(members, i, member)
+	{
+		if (enabled != NULL && !field_is(member, "tcp_addr", "") &&
+		    !field_is_true(member, "shards_enabled"))
+			buffer_printf(out,
+			    "%s lacks shards.enabled, which %s has, so slots "
+			    "cannot move while it leads: set it, and restart "
+			    "the node\n",
+			    field_text(member, "name"),
+			    field_text(enabled, "name"));
+	}
+}
+
 void
 cluster_advice(const json_t *status, long long now_s, struct buffer *out)
 {
@@ -411,6 +437,7 @@ cluster_advice(const json_t *status, long long now_s, struct buffer *out)
 	else
 		advise_on_growth(status, out);
 	advise_on_data(members, out);
+	advise_on_shards(members, out);
 	if (field_is(status, "store", "away"))
 		buffer_printf(out,
 		    "storaged on %s is down: run kvctl worker list on that "

@@ -95,7 +95,9 @@ kvctl_cluster_recover(const struct kvctl *kvctl)
 		       "new, empty data directories, and run kvctl cluster add "
 		       "NODE --voter here. Keep\n"
 		       "their old directories until you are sure that you need "
-		       "nothing from them.\n",
+		       "nothing from them.\n"
+		       "A shard serves no keys until kvctl shard rejoin has "
+		       "run.\n",
 		    remains.replica.name);
 	} else {
 		print_remains(&remains);

@@ -14,6 +14,7 @@
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/connect/sink.h"
+#include "frontend/kvctl/shard/local_shard.h"
 #include "replicator/bootstrap/own_data.h"
 
 /* How often a node is looked for that has just been started. */
@@ -365,5 +366,6 @@ kvctl_cluster_found(const struct kvctl *kvctl)
 		       "nodes with kvctl cluster add NODE --voter\n",
 		    field_text(status, "node"));
 	json_decref(status);
+	local_shard_note_faults(kvctl);
 	return EXIT_DONE;
 }

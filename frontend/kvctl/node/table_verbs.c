@@ -15,6 +15,7 @@
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/connect/sink.h"
+#include "frontend/kvctl/shard/local_shard.h"
 #include "storaged/backup/backup_check.h"
 
 /* The store is busy only while it installs a new table. */
@@ -129,6 +130,7 @@ kvctl_checkpoint(const struct kvctl *kvctl)
 	else
 		output_json(json_incref(made));
 	json_decref(made);
+	local_shard_note_backup(kvctl);
 	/* It is kept, since kvctl db repair can save most of it. */
 	if (backup_check(target, BACKUP_CHECK_ALL, &err) != STATUS_OK)
 		return kvctl_say(EXIT_DAMAGED,

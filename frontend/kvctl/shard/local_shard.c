@@ -87,6 +87,24 @@ local_shard_examine(const struct kvctl *kvctl, json_t *faults, json_t *notes)
 }
 
 void
+local_shard_note_faults(const struct kvctl *kvctl)
+{
+	json_t *faults = json_array();
+	json_t *notes = json_array();
+	const json_t *fault;
+	size_t i;
+
+	local_shard_examine(kvctl, faults, notes);
+	json_array_foreach(faults, i, fault)
+	{
+		(void)kvctl_say(
+		    EXIT_DONE, "note: %s", json_string_value(fault));
+	}
+	json_decref(faults);
+	json_decref(notes);
+}
+
+void
 local_shard_note_backup(const struct kvctl *kvctl)
 {
 	const struct slot_table *table;

@@ -1,6 +1,6 @@
 /*
- * local_shard - what kvctl doctor and kvctl backup say about a node of this
- * host that belongs to a sharded deployment.
+ * local_shard - what the verbs for this host's node say about it, if it belongs
+ * to a sharded deployment.
  *
  * The node is asked through the socket of its own system user, which needs no
  * login. If that fails, there is nothing to say.
@@ -15,6 +15,9 @@ struct kvctl;
 /* Appends strings to the two arrays. */
 void
 local_shard_examine(const struct kvctl *kvctl, json_t *faults, json_t *notes);
+
+/* Prints each fault that local_shard_examine() finds as a note. */
+void local_shard_note_faults(const struct kvctl *kvctl);
 
 /* Prints a note if the node's backups cover only one of several shards. */
 void local_shard_note_backup(const struct kvctl *kvctl);
