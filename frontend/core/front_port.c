@@ -24,7 +24,7 @@
 #include "common/worker/worker.h"
 #include "frontend/core/bus.h"
 #include "frontend/core/eviction/evictor.h"
-#include "frontend/core/eviction/use_history.h"
+#include "frontend/core/uses/use_history.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/session/chunk_upgrade.h"

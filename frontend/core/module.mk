@@ -6,9 +6,9 @@ $(call library,frontend/core,\
     eviction/evictor.c eviction/key_rank.c eviction/limit_guard.c \
     eviction/disk_report.c eviction/disk_votes.c eviction/node_report.c \
     eviction/report_exchange.c eviction/victim_sweep.c \
-    eviction/quota_keys.c eviction/rank_sample.c eviction/read_times.c \
+    eviction/quota_keys.c eviction/rank_sample.c \
     eviction/deadline_feed.c eviction/frequent_keys.c \
-    eviction/lasting_ranges.c eviction/lasting_run.c eviction/use_history.c \
+    eviction/lasting_ranges.c eviction/lasting_run.c \
     expiry/expiries.c expiry/expiry_index.c expiry/expiry_rebuild.c \
     expiry/event_classes.c \
     messaging/message_audit.c messaging/messages.c \
@@ -28,6 +28,7 @@ $(call library,frontend/core,\
     store/tcp_reader.c store/value_chunks.c store/value_view.c \
     store/lookups.c store/snapshots.c store/write_status.c \
     trace/trace_sampler.c trace/trace_words.c \
+    uses/read_times.c uses/use_history.c \
     watch/feed_waiter.c watch/watch.c watch/watch_cause.c watch/watch_cursor.c \
     worker/client_limits.c worker/cpu_time.c worker/front.c worker/front_shard.c \
     worker/memory_quota.c worker/own_nodes.c worker/periodic_job.c worker/tally.c,\
@@ -37,7 +38,7 @@ $(call library,frontend/core,\
     frontend/access,)
 $(call unit_tests,frontend/core,\
     auth/test_guesses auth/test_hash_slots auth/test_passwords collector/test_sweep_schedule \
-    eviction/test_rank_sample eviction/test_read_times \
+    eviction/test_rank_sample uses/test_read_times \
     eviction/test_lasting_ranges \
     expiry/test_expiry_index expiry/test_event_classes \
     messaging/test_message_audit \

@@ -375,28 +375,19 @@ http_call_find(struct http_call *call, struct request *request)
 
 /* Running */
 
-/* Returns the key if the request counts as a use of it, or else nothing. */
-static struct slice
-key_if_used(const struct http_call *call, struct slice key)
-{
-	return http_request_only_inspects(call->http) ? SLICE_EMPTY : key;
-}
-
 static enum status
 look_up(struct http_call *call, struct slice key, struct entry *out,
     bool *found, struct error *err)
 {
-	struct http_tools *tools = call->tools;
-
-	if (key_reader_ask(&tools->keys, call->target.database, key, out, found,
-		err) != STATUS_OK)
+	if (key_reader_ask(&call->tools->keys, call->target.database, key, out,
+		found, err) != STATUS_OK)
 		return err->code;
 	if (*found && UNLIKELY(out->type == VALUE_HASH) &&
-	    entity_tags_read(&tools->tags, &out->value, &out->sequence, err) !=
-		STATUS_OK)
+	    entity_tags_read(&call->tools->tags, &out->value, &out->sequence,
+		err) != STATUS_OK)
 		return err->code;
-	LOOKUPS_ADD(tools->lookups, call->target.database,
-	    key_if_used(call, key), *found);
+	LOOKUPS_ADD(call->tools->lookups, call->target.database,
+	    http_request_only_inspects(call->http) ? SLICE_EMPTY : key, *found);
 	return STATUS_OK;
 }
 

@@ -25,7 +25,7 @@
 #include "common/quota/usage_page.h"
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
-#include "frontend/core/eviction/use_history.h"
+#include "frontend/core/uses/use_history.h"
 #include "frontend/core/session/collection_version.h"
 #include "frontend/core/store/write_status.h"
 #include "frontend/redis/commands/cursor_cache.h"

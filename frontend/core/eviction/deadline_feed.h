@@ -32,7 +32,7 @@ deadline_feed_init(struct deadline_feed *feed, const char *runtime_directory);
 struct lasting_ranges *
 deadline_feed_follow(struct deadline_feed *feed, uint64_t sequence);
 
-/* Forgets the ranges. storaged stops writing the feed if nobody else reads it. */
+/* Forgets the ranges. storaged stops a feed that has no other reader. */
 void deadline_feed_stop(struct deadline_feed *feed);
 
 #endif

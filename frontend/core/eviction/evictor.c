@@ -10,7 +10,7 @@
 #include "frontend/core/eviction/deadline_feed.h"
 #include "frontend/core/eviction/limit_guard.h"
 #include "frontend/core/eviction/report_exchange.h"
-#include "frontend/core/eviction/use_history.h"
+#include "frontend/core/uses/use_history.h"
 #include "frontend/core/eviction/victim_sweep.h"
 #include "frontend/core/messaging/messages.h"
 #include "frontend/core/session/session.h"
@@ -43,7 +43,7 @@
 /* A lease can lapse briefly. After a longer gap, too many reads are unknown. */
 #define LEADER_GAP_MS 2000
 
-/* A follower that has not heard the leader for this long lacks its uses. */
+/* After this long without the leader's report, a follower lacks its uses. */
 #define LEADER_SILENCE_MS 5000
 
 /*
@@ -258,7 +258,7 @@ plan_round(struct evictor *evictor)
 			continue;
 		round->recording.key_count += database->keys;
 		round->recording.counts_uses |=
-		    key_rank_ranking(page->quotas[database->quota].policy) ==
+		    ranking_of_policy(page->quotas[database->quota].policy) ==
 		    RANKING_LFU;
 		if (database->quota != round->quota || database->bytes == 0)
 			continue;
@@ -271,7 +271,7 @@ plan_round(struct evictor *evictor)
 	}
 }
 
-/* Returns true if a volatile database near its limit has mostly lasting keys. */
+/* Returns true if a volatile quota near its limit has mostly lasting keys. */
 static bool
 has_lasting_keys(const struct usage_page *page)
 {
@@ -356,7 +356,7 @@ send_reports(struct evictor *evictor, bool leads, uint64_t now_ms)
 	sends_hashes = has_many ||
 	    (end != evictor->sent_position &&
 		now_ms - evictor->sent_ms >= GATHER_MS);
-	/* Eviction depends on a follower's reports, so it sends them promptly. */
+	/* A follower reports promptly, since eviction depends on it. */
 	if (has_many || (sends_hashes && !leads))
 		evictor->active_ms = now_ms;
 	if (sends_hashes)
@@ -436,7 +436,7 @@ track_quotas(struct evictor *evictor, uint64_t now_ms)
 	evictor->sequence = sequence;
 }
 
-/* Tells the history which databases have all their uses reported here. */
+/* Records in the history which databases have all their uses reported here. */
 static void
 track_databases(struct evictor *evictor, bool leads, uint64_t now_ms)
 {

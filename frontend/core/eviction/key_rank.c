@@ -1,30 +1,11 @@
 #include "frontend/core/eviction/key_rank.h"
 
 #include "common/base/arithmetic.h"
-#include "common/base/text.h"
-#include "common/quota/size_limit.h"
 
 /* One in this many keys without a known use gets the grade 0. */
 #define LOTTERY_DIVISOR 4
 
 #define SCORE_GRADE_SHIFT 16
-
-enum ranking
-key_rank_ranking(unsigned policy)
-{
-	static const char *const suffixes[] = {[RANKING_LRU] = "lru",
-	    [RANKING_LFU] = "lfu",
-	    [RANKING_LRM] = "lrm",
-	    [RANKING_TTL] = "ttl"};
-	struct slice name = eviction_policy_name(policy);
-	struct slice prefix;
-
-	(void)text_cut(&name, '-', &prefix);
-	for (unsigned i = 0; i < sizeof(suffixes) / sizeof(suffixes[0]); i++)
-		if (slice_equal(name, slice_of_string(suffixes[i])))
-			return (enum ranking)i;
-	return RANKING_RANDOM;
-}
 
 struct key_rank
 key_rank_unread(const struct rank_rules *rules, const struct ranked_key *key)

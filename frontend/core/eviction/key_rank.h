@@ -10,15 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "frontend/core/eviction/read_times.h"
-
-enum ranking {
-	RANKING_LRU, /* by the later of the last write and the last read */
-	RANKING_LFU, /* as LRU, but protected keys go last, by their scores */
-	RANKING_LRM, /* by the last write */
-	RANKING_TTL, /* by the deadline */
-	RANKING_RANDOM, /* all keys have the same rank */
-};
+#include "common/quota/ranking.h"
+#include "frontend/core/uses/read_times.h"
 
 /*
  * LFU grades the keys. The grade 0 is that of a key without a known use that is
@@ -56,9 +49,6 @@ struct key_rank {
 	uint64_t time; /* a sequence or a deadline */
 	uint32_t read_epoch; /* 0 if `time` is not that of a read */
 };
-
-/* `policy` is the number of an evicting policy (size_limit.h). */
-enum ranking key_rank_ranking(unsigned policy);
 
 /* Returns a lower bound of the rank, which ignores key->hash and any read. */
 struct key_rank

@@ -1,7 +1,7 @@
 /*
  * lasting_run - follows a walk through one database for runs of keys without a
  * deadline. It stores each long run as a lasting range (lasting_ranges.h), and
- * tells the walk when it has entered a known one.
+ * detects when the walk has entered a known one.
  *
  * A run is only looked at every few dozen keys, so short runs cost little.
  *
@@ -33,7 +33,7 @@ void lasting_run_init(struct lasting_run *run, struct lasting_ranges *ranges,
 /* Also ends the current run. */
 void lasting_run_deinit(struct lasting_run *run);
 
-/* The next key has no deadline. Returns false if the walk can skip from here. */
+/* The next key has no deadline. Returns false if the walk can now skip. */
 bool lasting_run_add(struct lasting_run *run, struct slice key);
 
 /* The next key has a deadline. */

@@ -8,7 +8,7 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/quota/access_log.h"
 #include "frontend/core/eviction/frequent_keys.h"
-#include "frontend/core/eviction/read_times.h"
+#include "frontend/core/uses/read_times.h"
 #include "frontend/core/store/key_reader.h"
 
 /* storaged applies the deletions of a run in a few milliseconds. */
@@ -361,7 +361,7 @@ victim_sweep_run(struct victim_sweep *sweep, const struct sweep_order *order,
 	struct sweep_run run = {
 	    .sweep = sweep, .reads = reads, .writes = writes};
 	const struct quota_visitor visitor = {consider_key, &run};
-	enum ranking ranking = key_rank_ranking(order->policy);
+	enum ranking ranking = ranking_of_policy(order->policy);
 	uint64_t now_ms = view_reader_now_ms(order->keys.reader->view);
 	bool is_lap_end;
 

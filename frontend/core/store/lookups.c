@@ -5,9 +5,9 @@
 #include "common/codec/checksum.h"
 #include "common/os/clock.h"
 #include "common/quota/access_log.h"
+#include "common/quota/ranking.h"
 #include "common/quota/usage_page.h"
-#include "frontend/core/eviction/key_rank.h"
-#include "frontend/core/eviction/use_history.h"
+#include "frontend/core/uses/use_history.h"
 
 #define NO_DATABASE UINT_MAX
 
@@ -97,7 +97,7 @@ lookups_find_history(struct lookups *lookups, unsigned database,
 	if (lookups == NULL ||
 	    lookups->usage->page->databases[database].eviction == EVICT_NOTHING)
 		return (struct lookup_history){0};
-	ranking = key_rank_ranking(
+	ranking = ranking_of_policy(
 	    usage_page_limit_of(lookups->usage->page, database).policy);
 	lookups_flush_keys(lookups);
 	use = use_history_find(lookups->history, database,

@@ -11,8 +11,8 @@
  *            thread while the loop calls only use_history_find(). All times are
  *            monotonic.
  */
-#ifndef FRONTEND_CORE_EVICTION_USE_HISTORY_H
-#define FRONTEND_CORE_EVICTION_USE_HISTORY_H
+#ifndef FRONTEND_CORE_USES_USE_HISTORY_H
+#define FRONTEND_CORE_USES_USE_HISTORY_H
 
 #include <stdbool.h>
 #include <stdint.h>

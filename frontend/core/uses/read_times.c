@@ -1,4 +1,4 @@
-#include "frontend/core/eviction/read_times.h"
+#include "frontend/core/uses/read_times.h"
 
 #include <stdatomic.h>
 

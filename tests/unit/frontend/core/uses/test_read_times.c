@@ -1,5 +1,5 @@
 #include "common/base/mem.h"
-#include "frontend/core/eviction/read_times.h"
+#include "frontend/core/uses/read_times.h"
 #include "tests/support/suite.h"
 
 #define MIB ((size_t)1 << 20)

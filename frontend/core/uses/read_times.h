@@ -13,8 +13,8 @@
  * Threads  One thread writes. Any thread or process may call the functions that
  *          take a const table, and none of them waits.
  */
-#ifndef FRONTEND_CORE_EVICTION_READ_TIMES_H
-#define FRONTEND_CORE_EVICTION_READ_TIMES_H
+#ifndef FRONTEND_CORE_USES_READ_TIMES_H
+#define FRONTEND_CORE_USES_READ_TIMES_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -23,7 +23,7 @@
 #define READ_LEVEL_MAX 16u
 #define READ_HALF_LIFE_MS (5 * 60 * 1000)
 
-/* The memory for a table whose entries take `bytes`, which is at least 1 MiB. */
+/* The memory for a table whose entries take `bytes`, at least 1 MiB. */
 #define READ_TIMES_BYTES(bytes) ((size_t)(bytes) + (256u << 10))
 
 struct read_times {
@@ -77,7 +77,7 @@ bool read_times_find(
  */
 uint64_t read_times_read_by(const struct read_times *times, uint32_t hash);
 
-/* Returns the first known time with that sequence in the store, or UINT64_MAX. */
+/* Returns the first known time after that write, or UINT64_MAX. */
 uint64_t
 read_times_written_by(const struct read_times *times, uint64_t sequence);
 

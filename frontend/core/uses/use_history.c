@@ -1,4 +1,4 @@
-#include "frontend/core/eviction/use_history.h"
+#include "frontend/core/uses/use_history.h"
 
 #include <sys/mman.h>
 
@@ -12,7 +12,7 @@
 #include "common/os/random.h"
 #include "common/quota/access_log.h"
 #include "common/quota/shared_segment.h"
-#include "frontend/core/eviction/read_times.h"
+#include "frontend/core/uses/read_times.h"
 
 #define ENTRIES_BYTES_MIN (1u << 20)
 #define ENTRIES_BYTES_MAX (256u << 20)
@@ -32,7 +32,7 @@
 /* A release that changes this or the table needs another locator. */
 struct history_header {
 	uint64_t token; /* shared_segment.h */
-	_Atomic uint64_t writer; /* holds the lease; 0: nobody */
+	_Atomic uint64_t writer; /* holds the lease; 0: none */
 	_Atomic uint64_t renewed_ms;
 	_Atomic uint64_t log_position; /* the table has the uses up to here */
 	_Atomic uint64_t epoch_ms; /* of the last epoch; 0: there is none */
