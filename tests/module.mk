@@ -396,6 +396,7 @@ test-upgrade: deps-upgrade ## upgrade from each release and roll back, under loa
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_released_clients_on_shards
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_large_removals
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_leaked_space
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_queue_credit
 
 test-year: deps-upgrade ## simulate a year of operation, starting from release 0.1.0
 	@$(MAKE) --no-print-directory -j$$(nproc) programs
