@@ -27,7 +27,7 @@ struct pop_ledger;
 struct pop_ledger *pop_ledger_open(const char *runtime_directory);
 void pop_ledger_close(struct pop_ledger *ledger);
 
-/* Notes that a client has popped so many bytes. */
+/* Records a pop of this size. */
 void
 pop_ledger_add(struct pop_ledger *ledger, unsigned database, uint64_t bytes);
 

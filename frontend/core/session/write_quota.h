@@ -56,14 +56,14 @@ enum admission write_quota_admit(struct write_quota *quota,
 enum admission write_quota_admit_evaluated(struct write_quota *quota,
     const struct drain_write *write, struct error *err);
 
-/* Notes that a pop has returned so many bytes to a client. */
+/* Records the size of the reply to a pop that has found something. */
 void write_quota_note_pop(
     struct write_quota *quota, unsigned database, uint64_t bytes);
 
 /* A cheaper write_status_is_short(), which may be a millisecond old. */
 bool write_quota_is_disk_short(struct write_quota *quota);
 
-/* What a short disk does with a request, by its commands. */
+/* The decision of a short disk on a request, by its commands alone. */
 enum disk_verdict {
 	DISK_ADMITS,
 	DISK_REFUSES,
