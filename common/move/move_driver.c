@@ -157,8 +157,11 @@ send_piece(
 {
 	struct pace *pace = &driver->pace;
 	struct move_step *step = &driver->step;
-	/* Clients wait during a hold, so the limit does not apply. */
-	uint64_t rate = pace->is_held ? 0 : driver->own.state.bytes_per_s;
+	/* Clients wait during a hold or a handover, so no limit applies. */
+	uint64_t rate =
+	    pace->is_held || driver->own.state.phase == MOVE_RELEASED
+	    ? 0
+	    : driver->own.state.bytes_per_s;
 	uint64_t now_us = driver->now_ms * 1000;
 	size_t bytes_max = driver->piece_bytes;
 
@@ -318,30 +321,33 @@ find_unsent(struct move_driver *driver, struct view_reader *reader,
 }
 
 /*
- * R23: a target whose volume was rolled back lacks the last round. Its import
- * is dropped, so that the keys stay here for `kvctl shard rejoin`.
+ * R23: a target whose volume was rolled back gets the rounds that it has lost.
+ * If it has lost the import, the keys stay here for `kvctl shard rejoin`.
  */
 static enum status
 acquire_if_complete(
     struct move_driver *driver, struct view_reader *reader, struct error *err)
 {
 	const struct move_status *target = &driver->target;
-	bool has_unsent = target->state.phase != MOVE_IMPORTING ||
-	    !move_id_equal(&target->state.id, &driver->own.state.id) ||
-	    !move_cursor_is_complete(&target->cursor);
+	bool is_importing = target->state.phase == MOVE_IMPORTING &&
+	    move_id_equal(&target->state.id, &driver->own.state.id);
+	bool has_unsent = !move_cursor_is_complete(&target->cursor);
 
-	if (!has_unsent && target->cursor.start == driver->pace.final_start)
+	if (is_importing && !has_unsent &&
+	    target->cursor.start == driver->pace.final_start)
 		return choose(driver, MOVE_SEND, SLOTS_ACQUIRE);
 	/* Another leader may have sent more since the target was asked. */
 	if (driver->asked_phase != MOVE_RELEASED)
 		return ask_target(driver);
+	if (!is_importing)
+		return choose(driver, MOVE_SEND, SLOTS_DROP);
 	if (!has_unsent &&
 	    find_unsent(driver, reader, &has_unsent, err) != STATUS_OK)
 		return err->code;
-	if (!has_unsent)
-		driver->pace.final_start = target->cursor.start;
-	return choose(
-	    driver, MOVE_SEND, has_unsent ? SLOTS_DROP : SLOTS_ACQUIRE);
+	if (has_unsent)
+		return send_piece(driver, reader, err);
+	driver->pace.final_start = target->cursor.start;
+	return choose(driver, MOVE_SEND, SLOTS_ACQUIRE);
 }
 
 /* If a rejoin has closed the import instead, only this shard has the keys. */

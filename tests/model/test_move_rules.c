@@ -496,7 +496,7 @@ r22_a_source_that_has_lost_what_it_sent_is_outdated(void)
 
 /* The last round has only a deletion, and the source forgets its start. */
 static void
-r23_a_target_that_has_lost_a_round_does_not_acquire(void)
+r23_a_target_that_has_lost_a_round_gets_it_again(void)
 {
 	struct snapshot snapshot;
 
@@ -508,13 +508,26 @@ r23_a_target_that_has_lost_a_round_does_not_acquire(void)
 	snapshot_roll_back(&snapshot, &world, target);
 	world_restart(&world, source);
 	compact_source();
+	snapshot_deinit(&snapshot);
+	finish(target);
+}
+
+static void
+r23_a_source_keeps_its_keys_if_the_target_has_lost_the_import(void)
+{
+	struct snapshot snapshot;
+
+	start(0, KIND_STRING);
+	snapshot_take(&snapshot, &world, target);
+	move_until(SLOTS_ACQUIRE);
+	snapshot_roll_back(&snapshot, &world, target);
 	for (int i = 0; i < 12; i++) {
 		const struct move_action action = world_next(&world, source);
 
 		world_perform(&world, source, source->driver, &action);
 	}
 	CU_ASSERT_EQUAL(shard_state(source), SLOTS_RELEASED);
-	CU_ASSERT_EQUAL(shard_state(target), SLOTS_PURGING);
+	CU_ASSERT_NOT_EQUAL(shard_status(target).closed.sequence, 0);
 	snapshot_deinit(&snapshot);
 	saved_step_deinit(&saved);
 	world_close(&world);
@@ -554,7 +567,9 @@ main(int argc, char **argv)
 	    SUITE_CASE(
 		r21_a_hash_whose_fields_have_expired_is_moved_and_purged),
 	    SUITE_CASE(r22_a_source_that_has_lost_what_it_sent_is_outdated),
-	    SUITE_CASE(r23_a_target_that_has_lost_a_round_does_not_acquire),
+	    SUITE_CASE(r23_a_target_that_has_lost_a_round_gets_it_again),
+	    SUITE_CASE(
+		r23_a_source_keeps_its_keys_if_the_target_has_lost_the_import),
 	};
 
 	return suite_run("move_rules", cases, SUITE_COUNT(cases), argc, argv);
