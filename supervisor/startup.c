@@ -81,7 +81,7 @@ open_directories(struct supervisor *supervisor, struct error *err)
 	    data_directory_note_runtime(supervisor->data,
 		runtime_directory_path(supervisor->runtime), err) != STATUS_OK)
 		return err->code;
-	/* A program that takes over in a reload continues with the same data. */
+	/* After a reload, the new program continues with the same data. */
 	if (supervisor->reexec->left == NULL &&
 	    strcmp(config_text(supervisor->config, CONFIG_SHARDS_ENABLED),
 		"yes") == 0 &&

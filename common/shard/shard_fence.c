@@ -69,7 +69,7 @@ loses_tie(
 	    any_overlap(subject->table, witness->table, has_same_epoch);
 }
 
-/* Later rounds would skip the subject's new writes, as if they had been sent. */
+/* Later rounds would skip the subject's new writes as already sent. */
 static bool
 is_behind_import(
     const struct fence_subject *subject, const struct fence_witness *witness)

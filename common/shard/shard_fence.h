@@ -44,7 +44,7 @@ struct fence_witness {
 enum shard_fence shard_fence_judge(
     const struct fence_subject *subject, const struct fence_witness *witness);
 
-/* Returns true if `newer` proves a later owner of a slot that `table` serves. */
+/* Returns true if `newer` proves a later owner of a served slot of `table`. */
 bool shard_fence_is_superseded(
     const struct slot_table *table, const struct slot_table *newer);
 
@@ -58,7 +58,7 @@ enum shard_fence shard_fence_of(const struct slot_table *table);
 /* Returns a word such as "outdated". */
 const char *shard_fence_name(enum shard_fence fence);
 
-/* Sets `code`, and a message with the cause of the table's fence and the remedy. */
+/* Sets `code`, and a message with the cause of the fence and its remedy. */
 enum status shard_fence_explain(
     const struct slot_table *table, enum status code, struct error *err);
 

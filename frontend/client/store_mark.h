@@ -1,5 +1,5 @@
 /*
- * store_mark - tells a node of the same store from a node of a copy of it.
+ * store_mark - distinguishes a store from a copy of it.
  *
  * A copy of a data directory has all the ids of the original. But a key that is
  * written to one store, the mark, can be read only at that store's nodes. That

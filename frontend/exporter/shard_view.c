@@ -48,7 +48,7 @@ shard_view_unowned_slots(const struct shard_view *view)
 	return count;
 }
 
-/* The row of a move's source lags behind the handover, so exports do not count. */
+/* Exports do not count, because a source's row lags behind the handover. */
 unsigned
 shard_view_contested_slots(const struct shard_view *view)
 {

@@ -61,7 +61,7 @@ unsigned shard_view_served_slots(const struct shard_view *view);
 /* Returns the number of hash slots that no shard of the map serves. */
 unsigned shard_view_unowned_slots(const struct shard_view *view);
 
-/* Returns the number of hash slots that two reachable shards of the map serve. */
+/* Returns the number of hash slots that two reachable shards serve. */
 unsigned shard_view_contested_slots(const struct shard_view *view);
 
 #endif

@@ -33,7 +33,7 @@ move_target_ask(struct move_target *target, const struct move_action *action,
     struct slice *out, struct error *err) MUST_CHECK;
 
 /*
- * Call before a MOVE_SEND, with the store's sequence. Tells it to the target of
+ * Call before a MOVE_SEND, with the store's sequence. Sends it to the target of
  * a piece, at most once a second, and never while clients wait for a hold.
  */
 void move_target_note_sequence(struct move_target *target,

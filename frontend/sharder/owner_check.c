@@ -28,7 +28,7 @@ struct owner_check {
 	const struct settings *settings;
 	struct file *gate; /* NULL: it is open */
 	struct copy_search *copies;
-	/* When the starting node's store was current; 0: it has not been yet. */
+	/* When the starting node's store became current; 0: not yet. */
 	uint64_t began_ms;
 	uint64_t first_sequence; /* of a single node's store, at that time */
 	struct shard_answer answers[SHARD_NUMBER_MAX + 1]; /* not judged yet */
@@ -191,7 +191,7 @@ find_fence(struct owner_check *check, const struct fence_witness *witness,
 	*out = FENCE_NONE;
 	if (!has_joined(own))
 		return STATUS_OK;
-	/* Until its first answer, the witness has got no round since the start. */
+	/* No piece is sent between the start and the first answer. */
 	if (!shard_set_has(&check->judged, witness->table->shard))
 		subject.sequence = check->first_sequence;
 	if (subject.sequence == 0 && witness->read_sequence != 0 &&
@@ -281,7 +281,7 @@ forget_answers(struct owner_check *check)
 
 /* The gate */
 
-/* Counts the shards that have not answered. Returns true if it waits for one. */
+/* Counts the shards that have not answered. Returns true to keep waiting. */
 static bool
 awaits_shards(const struct owner_check *check, const struct shard_set *removed,
     unsigned *silent_count)

@@ -325,7 +325,7 @@ static void
 run_events(struct run *run)
 {
 	struct world *world = &run->world;
-	/* Often it is recent, so that the same move is still open at the end. */
+	/* A late snapshot often has the move that is open at the end. */
 	unsigned snapshot_event = EVENT_COUNT - 1 -
 	    (unsigned)rng_below(&run->rng, one_in(run, 2) ? 40 : EVENT_COUNT);
 

@@ -26,7 +26,7 @@ void snapshot_roll_back(const struct snapshot *snapshot, struct world *world,
 void snapshot_start_copy(const struct snapshot *snapshot, struct world *world,
     const struct world_shard *original, struct world_shard *out);
 
-/* Returns what the shard tells another now. Close its table. */
+/* Returns the shard's current answer. Free it with witness_deinit(). */
 struct fence_witness shard_testify(struct world_shard *shard);
 void witness_deinit(struct fence_witness *witness);
 

@@ -52,7 +52,7 @@ only_a_later_owner_supersedes_a_served_slot(void)
 }
 
 static void
-a_tie_is_lost_by_the_shard_that_starts_or_else_by_the_higher_number(void)
+the_starting_shard_or_else_the_higher_number_loses_a_tie(void)
 {
 	struct slot_table *tables[] = {
 	    make_table(1, SLOTS_SERVED, 1), make_table(2, SLOTS_SERVED, 1)};
@@ -131,7 +131,7 @@ main(int argc, char **argv)
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(only_a_later_owner_supersedes_a_served_slot),
 	    SUITE_CASE(
-		a_tie_is_lost_by_the_shard_that_starts_or_else_by_the_higher_number),
+		the_starting_shard_or_else_the_higher_number_loses_a_tie),
 	    SUITE_CASE(
 		the_row_for_a_shard_shows_its_successor_or_its_later_self),
 	    SUITE_CASE(each_fence_has_its_stored_id),
