@@ -152,7 +152,10 @@ session_stop_sweep(struct front *front)
 		if (!needs_sparing(session)) {
 			session->spared_since_ms = 0;
 		} else if (!has_time(session)) {
-			closed_count += close_overdue(session);
+			/* The exporter serves new clients until the end. */
+			if (session->spared_since_ms != 0 ||
+			    front->stage >= FRONT_ENDS_IDLE)
+				closed_count += close_overdue(session);
 			continue;
 		} else {
 			if (session->spared_since_ms == 0)
