@@ -155,7 +155,7 @@ run_each_apart(struct resp_call *call, const struct value_view *value,
 	uint32_t next = 2;
 
 	for (; next < call->count &&
-	     !resp_multi_get_defers(call, next, buffer_size(&replies));
+	     !resp_multi_get_defers_fields(call, next, buffer_size(&replies));
 	     next++) {
 		struct element element;
 		bool found;

@@ -10,6 +10,9 @@
 /* Replies of a few megabytes are common, and are not worth a snapshot. */
 #define GATHERED_BYTES_MIN (4u << 20)
 
+/* More lookups at once would stall the worker's other clients. */
+#define FIELDS_AT_ONCE_MAX (8 * TCP_STEPS_MAX)
+
 /* The part's arguments are the names that remain, each with its size. */
 struct names_part {
 	struct resp_part part; /* first */
@@ -22,6 +25,14 @@ resp_multi_get_defers(
 {
 	return bytes > GATHERED_BYTES_MIN && first < call->count &&
 	    resp_can_defer(call);
+}
+
+bool
+resp_multi_get_defers_fields(
+    const struct resp_call *call, uint32_t first, size_t bytes)
+{
+	return (first > FIELDS_AT_ONCE_MAX && resp_can_defer(call)) ||
+	    resp_multi_get_defers(call, first, bytes);
 }
 
 static enum status

@@ -22,6 +22,10 @@ typedef void resp_field_writer(
 bool resp_multi_get_defers(
     const struct resp_call *call, uint32_t first, size_t bytes);
 
+/* The same for the fields of one value, which are also deferred if many. */
+bool resp_multi_get_defers_fields(
+    const struct resp_call *call, uint32_t first, size_t bytes);
+
 /* Ends MGET with the task's gathered reply, and the keys from `first` on. */
 enum answer resp_defer_strings(struct resp_call *call, uint32_t first);
 

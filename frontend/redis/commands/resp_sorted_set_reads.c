@@ -5,12 +5,12 @@
 #include "frontend/redis/protocol/resp_writer.h"
 
 static void
-write_score(struct resp_call *call, double score, bool found)
+write_score(struct buffer *out, unsigned protocol, const struct slice *value)
 {
-	if (found)
-		resp_write_double(call->out, resp_protocol(call), score);
+	if (value != NULL)
+		resp_write_double(out, protocol, score_load(*value));
 	else
-		resp_write_null(call->out, resp_protocol(call));
+		resp_write_null(out, protocol);
 }
 
 enum answer
@@ -34,21 +34,17 @@ resp_run_zscore(struct resp_call *call)
 	if (!resp_open_ordered(call, 1, VALUE_SORTED_SET, &set) ||
 	    !resp_find_score(call, 1, &set, call->arguments[2], &score, &found))
 		return resp_unread(call);
-	write_score(call, score, found);
+	if (found)
+		resp_write_double(call->out, resp_protocol(call), score);
+	else
+		resp_write_null(call->out, resp_protocol(call));
 	return ANSWER_REPLIED;
 }
 
 enum answer
 resp_run_zmscore(struct resp_call *call)
 {
-	const struct resp_score *scores = resp_find_scores(call);
-
-	if (scores == NULL)
-		return resp_unread(call);
-	resp_write_array(call->out, call->count - 2);
-	for (uint32_t i = 0; i < call->count - 2; i++)
-		write_score(call, scores[i].score, scores[i].found);
-	return ANSWER_REPLIED;
+	return resp_run_each(call, VALUE_SORTED_SET, write_score);
 }
 
 static enum answer
