@@ -54,7 +54,7 @@ node_identity_ask(struct client *client, struct node_identity *out,
 	struct node_identity identity;
 	struct shard_report report;
 
-	/* A release before 0.5.0 has no shards, and does not name its cluster. */
+	/* Before 0.5.0, a node has no shards, and names no cluster. */
 	*out = (struct node_identity){
 	    .is_known = reply->failure.status == FRAME_STATUS_UNKNOWN_OPCODE};
 	if (out->is_known)

@@ -36,7 +36,7 @@ struct node_identity {
 	char store_id[NODE_STORE_ID_BYTES]; /* empty if it is sharded */
 };
 
-/* What a request needs of the node that gets it. */
+/* The conditions on the node that receives a request. */
 struct identity_rule {
 	/* If not, any shard of the deployment will do: it redirects. */
 	bool needs_same_shard;

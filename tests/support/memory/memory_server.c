@@ -13,6 +13,8 @@
 #include "common/base/buffer.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "frontend/protocol/frame_format.h"
+#include "frontend/protocol/frame_request.h"
 #include "tests/support/memory/memory_door.h"
 
 #define PEERS_MAX 16
@@ -90,7 +92,9 @@ serve(struct memory_server *server, struct peer *peer)
 		hang_up(peer);
 		return;
 	}
-	peer->is_served = true;
+	/* A client may first ask a new connection whom it has reached. */
+	peer->is_served = size <= FRAME_OPCODE_OFFSET ||
+	    bytes[FRAME_OPCODE_OFFSET] != FRAME_OPCODE_SHARD;
 	if (mode == MEMORY_SERVER_DOUBTS)
 		memory_door_fail_writes(peer->door, true);
 	if (mode == MEMORY_SERVER_BABBLES)
