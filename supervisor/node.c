@@ -85,7 +85,8 @@ supervisor_stop(struct supervisor *supervisor, int exit_code)
 		return;
 	supervisor->is_stop_announced = supervisor->state == SUPERVISOR_SERVING;
 	if (supervisor->is_stop_announced)
-		stop_notice_send(supervisor);
+		stop_notice_send(supervisor->children,
+		    supervisor->process_count, node_now());
 	supervisor->state = SUPERVISOR_STOPPING;
 	supervisor->exit_code = exit_code;
 	supervisor->kill_ms = supervisor_kill_deadline_ms(supervisor);
@@ -124,7 +125,9 @@ postpone_kills(struct supervisor *supervisor)
 bool
 supervisor_delay_stop(struct supervisor *supervisor)
 {
-	if (supervisor->is_killing || stop_notice_delay_end_ms(supervisor) == 0)
+	if (supervisor->is_killing ||
+	    stop_notice_delay_end_ms(supervisor->children,
+		supervisor->process_count, node_now()) == 0)
 		supervisor->is_stop_announced = false;
 	else
 		postpone_kills(supervisor);

@@ -10,18 +10,19 @@
 #ifndef SUPERVISOR_STOP_NOTICE_H
 #define SUPERVISOR_STOP_NOTICE_H
 
-#include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
-struct supervisor;
+struct child;
 
 /* Sends STOP_SOON to each running worker that supports it. */
-void stop_notice_send(struct supervisor *supervisor);
+void stop_notice_send(struct child *children, size_t count, uint64_t now_ms);
 
 /*
  * Returns the time until which the latest reports delay the stop; 0 if they do
  * not. A worker that hangs delays it only briefly.
  */
-uint64_t stop_notice_delay_end_ms(const struct supervisor *supervisor);
+uint64_t stop_notice_delay_end_ms(
+    const struct child *children, size_t count, uint64_t now_ms);
 
 #endif

@@ -125,8 +125,9 @@ timers_run(struct supervisor *supervisor)
 			next_ms = supervisor->kill_ms;
 	}
 	if (supervisor->is_stop_announced)
-		next_ms =
-		    u64_min(next_ms, stop_notice_delay_end_ms(supervisor));
+		next_ms = u64_min(next_ms,
+		    stop_notice_delay_end_ms(supervisor->children,
+			supervisor->process_count, node_now()));
 	now_ms = node_now();
 	return next_ms > now_ms ? (int)(next_ms - now_ms) : 0;
 }

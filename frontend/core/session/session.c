@@ -5,7 +5,6 @@
 #include "common/base/mem.h"
 #include "common/base/memory_budget.h"
 #include "frontend/core/session/session_private.h"
-#include "frontend/core/session/session_stop.h"
 
 /* The queued events are counted again after this many new bytes. */
 #define EVENTS_CHECK_BYTES (1u << 20)
@@ -28,21 +27,6 @@ session_is_idle(const struct session *session)
 {
 	return session->stream != NULL && session->writes.count == 0 &&
 	    session->state == session->rest;
-}
-
-bool
-session_ends(const struct session *session)
-{
-	enum front_stage stage = session->front->stage;
-
-	if (!session_is_idle(session))
-		return false;
-	if (LIKELY(stage < FRONT_ENDS_IDLE) || session->has_ended)
-		return session->has_ended;
-	return (stage == FRONT_ENDS_ALL ||
-		   (!session->has_part &&
-		       stream_input(session->stream).size == 0)) &&
-	    !session_stop_spares(session);
 }
 
 static bool

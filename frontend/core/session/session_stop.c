@@ -81,6 +81,21 @@ session_stop_spares(const struct session *session)
 	    needs_sparing(session);
 }
 
+bool
+session_ends(const struct session *session)
+{
+	enum front_stage stage = session->front->stage;
+
+	if (!session_is_idle(session))
+		return false;
+	if (LIKELY(stage < FRONT_ENDS_IDLE) || session->has_ended)
+		return session->has_ended;
+	return (stage == FRONT_ENDS_ALL ||
+		   (!session->has_part &&
+		       stream_input(session->stream).size == 0)) &&
+	    !session_stop_spares(session);
+}
+
 void
 session_stop_on_input(struct session *session)
 {

@@ -1,5 +1,7 @@
 #include "frontend/redis/sentinel/sentinel.h"
 
+#include <string.h>
+
 #include "common/base/mem.h"
 #include "common/loop/loop.h"
 #include "common/worker/settings.h"
@@ -23,6 +25,17 @@ on_timer(void *context)
 	loop_timer_start(sentinel->timer, POLL_MS);
 }
 
+static enum sentinel_gate
+read_gate(const struct settings *settings)
+{
+	if (!settings_has(settings, "sentinel_closes_at"))
+		return GATE_HELLO;
+	return strcmp(
+		   settings_string(settings, "sentinel_closes_at"), "ping") == 0
+	    ? GATE_PING
+	    : GATE_QUERY;
+}
+
 struct sentinel *
 sentinel_create(struct tcp_shared *tcp)
 {
@@ -39,7 +52,7 @@ sentinel_create(struct tcp_shared *tcp)
 	sentinel->sentinels = cluster_map_create(front, "sentinel_addr");
 	sentinel->allows_anonymous =
 	    settings_has(front->settings, "sentinel_anonymous");
-	sentinel->gate = sentinel_gate_read_setting(front->settings);
+	sentinel->gate = read_gate(front->settings);
 	/* A node that serves its data alone has no leader, but is a master. */
 	if (settings_has(front->settings, "sentinel_replicas") &&
 	    front->reads != NULL)

@@ -16,12 +16,18 @@
 #include "frontend/redis/sentinel/isolation.h"
 #include "frontend/redis/sentinel/sentinel_events.h"
 #include "frontend/redis/sentinel/sentinel_failover.h"
-#include "frontend/redis/sentinel/sentinel_gate.h"
 
 struct buffer;
 struct resp;
 struct resp_call;
 struct tcp_shared;
+
+/* The values of tcp.sentinel_closes_at. Each includes those before it. */
+enum sentinel_gate {
+	GATE_QUERY, /* queries for addresses, and subscriptions */
+	GATE_HELLO, /* the commands that reveal Lettuce's handshake */
+	GATE_PING, /* every PING, AUTH and HELLO */
+};
 
 struct sentinel {
 	struct tcp_shared *tcp;

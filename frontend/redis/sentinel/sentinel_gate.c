@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "common/worker/settings.h"
 #include "frontend/core/session/session_reads.h"
 #include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/server/resp_state.h"
@@ -56,17 +55,6 @@ needs_leader(const struct resp *resp)
 	return is_query(command) ||
 	    (gate >= GATE_HELLO && may_be_lettuce(&resp->call)) ||
 	    (gate == GATE_PING && is_greeting(command));
-}
-
-enum sentinel_gate
-sentinel_gate_read_setting(const struct settings *settings)
-{
-	if (!settings_has(settings, "sentinel_closes_at"))
-		return GATE_HELLO;
-	return strcmp(
-		   settings_string(settings, "sentinel_closes_at"), "ping") == 0
-	    ? GATE_PING
-	    : GATE_QUERY;
 }
 
 enum read_verdict

@@ -18,16 +18,6 @@
 
 struct request;
 struct resp;
-struct settings;
-
-/* The values of tcp.sentinel_closes_at. Each includes those before it. */
-enum sentinel_gate {
-	GATE_QUERY, /* queries for addresses, and subscriptions */
-	GATE_HELLO, /* the commands that reveal Lettuce's handshake */
-	GATE_PING, /* every PING, AUTH and HELLO */
-};
-
-enum sentinel_gate sentinel_gate_read_setting(const struct settings *settings);
 
 /*
  * Makes a command that clients send during discovery wait for a read barrier.
