@@ -266,6 +266,7 @@ test-mixed: deps-upgrade ## test clusters that mix earlier releases with this on
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_shards
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_apply_version
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_shard_format
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_release_0_5
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_passwords
 
 test-shards: deps-test ## run the tests of shards at their full size
@@ -391,12 +392,14 @@ test-compare: deps-upgrade ## compare stored bytes with BASELINE, a release or g
 test-upgrade: deps-upgrade ## upgrade from each release and roll back, under load
 	@$(MAKE) --no-print-directory -j$$(nproc) programs $(COMPARE_PROGRAMS)
 	@KVSTORE_BUILD=$(BUILD) BASELINE=0.4.0 ./tests/compare/test_same_entries
+	@KVSTORE_BUILD=$(BUILD) BASELINE=0.5.0 ./tests/compare/test_same_entries
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_upgrade
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_released_kvctl
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_released_clients_on_shards
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_large_removals
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_leaked_space
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_queue_credit
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_size_limits
 
 test-year: deps-upgrade ## simulate a year of operation, starting from release 0.1.0
 	@$(MAKE) --no-print-directory -j$$(nproc) programs

@@ -1,5 +1,6 @@
 """The programs of earlier releases, and clusters that mix releases."""
 
+import functools
 import os
 import shutil
 import subprocess
@@ -17,6 +18,7 @@ SMALL_DISK = {"data": DISK_BYTES}
 NOT_REPORTED = "has not reported its release yet|has not been heard yet"
 
 
+@functools.cache
 def released(release):
     """The directory with the programs of a release, which are built once."""
     return subprocess.run(
@@ -46,10 +48,11 @@ def kvctl(node, *words, program=KVCTL):
 class MixedNodes(Cluster):
     """A cluster whose members compare digests of their stores all the time."""
 
-    def __init__(self, test, settings="", audit_rate="8MiB", **options):
+    def __init__(self, test, settings="", audit_rate="8MiB",
+                 write_timeout="5s", **options):
         super().__init__(test, settings=SETTINGS.replace(
-            "{", "{audit_interval: 200ms, audit_rate: %s, " % audit_rate) +
-            settings, **options)
+            "{", "{audit_interval: 200ms, audit_rate: %s, write_timeout: %s, "
+            % (audit_rate, write_timeout)) + settings, **options)
 
     def make_another(self, programs):
         """A further node, which is neither started nor a member yet."""
