@@ -30,7 +30,7 @@
  */
 #define CHARGED_BYTES_MAX (BATCH_EXPANSION_BYTES_MAX - (512u << 10))
 
-/* About the most that the store charges for the rebuilds that are not staged. */
+/* About the most that the store charges for rebuilds that are not staged. */
 #define UNSTAGED_BYTES_MAX (8u << 20)
 
 /* A larger replay is merged unless the commands themselves are wanted. */

@@ -20,8 +20,8 @@
 /* A smaller value is applied in one step. */
 #define STAGED_BYTES_MIN (256u << 10)
 /*
- * If the smaller collections of a group have more in total, they are staged too,
- * unless they are inline. Otherwise they could exceed the store's limit on
+ * If the smaller collections of a group have more in total, they are staged
+ * too, unless they are inline. Otherwise they could exceed the store's limit on
  * rewritten bytes, which counts a new collection two to four times.
  */
 #define UNSTAGED_BYTES_MAX (2u << 20)
@@ -53,8 +53,8 @@ struct staging {
 
 /*
  * A run is a REPLACE and the PUTs after it, which build one value. If `first`
- * begins a run of at least `bytes_min`, consumes the rest of the run and returns
- * true.
+ * begins a run of at least `bytes_min`, consumes the rest of the run and
+ * returns true.
  */
 static bool
 take_run(
