@@ -8,7 +8,7 @@ from soak.world import CACHE_DATABASE, LIMIT_BYTES, QUOTA_DATABASE, World
 
 PAGE_BYTES = 8000
 PAGES = 4 * LIMIT_BYTES // PAGE_BYTES
-JOB_BYTES = 2000
+JOB_BYTES = 20000
 TAKE = """
     local job = redis.call('LPOP', KEYS[1])
     redis.call('ZADD', KEYS[2], 0, job)
