@@ -6,6 +6,7 @@ an exit in a node's log can be matched with its cause.
 """
 
 import collections
+import os
 import re
 import signal
 import sys
@@ -43,6 +44,9 @@ def is_intended(found: re.Match) -> bool:
     code = int(found["code"])
     if code == 0:
         return is_stop or signal.SIGTERM in sent
+    if is_stop:
+        # A client of the test, such as one that does not read, delayed it.
+        return code == os.EX_TEMPFAIL
     # A refused start is no crash, and the node reports it as not ready.
     return code in REFUSALS and found["was_ready"] == "no"
 
