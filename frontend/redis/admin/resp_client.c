@@ -420,7 +420,7 @@ resp_run_reset(struct resp_call *call)
 	if (call->identity->session != NULL) {
 		struct resp *resp = resp_of(call);
 
-		resp->is_kept = resp->has_set_shared_limit = false;
+		resp->is_kept = false;
 		monitor_end(resp);
 		resp_messages_end(resp);
 		tracker_end(resp);

@@ -250,21 +250,6 @@ shared_limit(const struct resp_call *call)
 	return (struct size_limit){shared->limit_bytes, shared->policy};
 }
 
-/*
- * CONFIG SET changes the shared limit, also in a database that has its own. A
- * client that verifies its change there must read back what it has set.
- */
-static struct size_limit
-visible_limit(const struct resp_call *call)
-{
-	const struct resp *resp = resp_of(call);
-
-	return resp->has_set_shared_limit &&
-		resp->shared_limit_database == call->database
-	    ? shared_limit(call)
-	    : usage_page_limit_of(page_of(call), call->database);
-}
-
 static void
 print_value(struct resp_call *call, const struct parameter *parameter,
     char out[PARAMETER_BYTES_MAX])
@@ -272,7 +257,8 @@ print_value(struct resp_call *call, const struct parameter *parameter,
 	if (parameter->print != NULL)
 		parameter->print(resp_server_of(call), out);
 	else if (is_limit(parameter))
-		print_limit(parameter, visible_limit(call), out);
+		print_limit(parameter,
+		    usage_page_limit_of(page_of(call), call->database), out);
 	else if (call->session->is_cluster &&
 	    strcmp(parameter->name, CLUSTER_ENABLED_NAME) == 0)
 		snprintf(out, PARAMETER_BYTES_MAX, "yes");
@@ -400,28 +386,13 @@ resp_part_configure(struct resp_server *server, const struct slice *arguments,
 	}
 }
 
-static enum answer
-store_parameters(struct resp_call *call)
-{
-	enum answer answer = resp_config_store(call);
-	struct resp *resp = resp_of(call);
-
-	if (answer == ANSWER_QUEUED && stored_parameters_set_limit(call) &&
-	    usage_page_quota_of(page_of(call), call->database) !=
-		SHARED_LIMIT) {
-		resp->has_set_shared_limit = true;
-		resp->shared_limit_database = call->database;
-	}
-	return answer;
-}
-
 enum answer
 resp_run_config_set(struct resp_call *call)
 {
 	if (call->count % 2 != 0)
 		return resp_refuse(call, RESP_ERROR_SYNTAX);
 	if (stored_parameters_are_set(call))
-		return store_parameters(call);
+		return resp_config_store(call);
 	for (uint32_t i = 2; i + 1 < call->count; i += 2)
 		if (refuse(call, call->arguments[i], call->arguments[i + 1]))
 			return ANSWER_REPLIED;

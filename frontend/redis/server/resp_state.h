@@ -74,9 +74,6 @@ struct resp {
 	uint64_t spent_ns; /* on it, if it is timed */
 	bool is_replying; /* to an EXEC, whose commands are run for that */
 	bool is_kept; /* CLIENT NO-EVICT */
-	/* By CONFIG SET, in this database, which has a limit of its own. */
-	bool has_set_shared_limit;
-	uint8_t shared_limit_database;
 	uint8_t reported_role; /* the last one, of node_role.h; 0: none */
 	struct bus_question *question; /* of the command at hand */
 	struct cursor_write *cursor_write; /* for which a SCAN waits */
