@@ -1,6 +1,7 @@
 #include "frontend/core/uses/use_history.h"
 
 #include <sys/mman.h>
+#include <sys/resource.h>
 
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
@@ -16,6 +17,7 @@
 
 #define ENTRIES_BYTES_MIN (1u << 20)
 #define ENTRIES_BYTES_MAX (256u << 20)
+#define ADDRESS_SPACE_DIVISOR 64
 
 /* The table follows at this offset, which is a multiple of any page size. */
 #define HEADER_BYTES (64u << 10)
@@ -53,6 +55,23 @@ memory_bytes(size_t entries_bytes)
 	return HEADER_BYTES + READ_TIMES_BYTES(entries_bytes);
 }
 
+/*
+ * Every worker maps the whole table, also without a cache. That takes no
+ * memory, but under `ulimit -v` it must leave room for the requests.
+ */
+static size_t
+find_entries_bytes(void)
+{
+	size_t bytes = ENTRIES_BYTES_MAX;
+	struct rlimit limit;
+
+	CHECK(getrlimit(RLIMIT_AS, &limit) == 0);
+	while (bytes > ENTRIES_BYTES_MIN &&
+	    bytes > limit.rlim_cur / ADDRESS_SPACE_DIVISOR)
+		bytes /= 2;
+	return bytes;
+}
+
 /* A strict overcommit policy can refuse the full size, as for the segment. */
 static void *
 map_unshared(size_t *entries_bytes)
@@ -73,7 +92,7 @@ use_history_open(
     struct access_log *log, const char *runtime_directory, bool is_writer)
 {
 	struct use_history *history = mem_new(sizeof(*history));
-	size_t entries_bytes = ENTRIES_BYTES_MAX;
+	size_t entries_bytes = find_entries_bytes();
 	const struct shared_segment_options options = {
 	    .locator = &log->history_locator,
 	    .token = hash64(slice_of_string(runtime_directory)),
