@@ -16,6 +16,7 @@
 struct space_room {
 	enum space_state state;
 	uint64_t drain_bytes; /* for GROWTH_DRAINS, past the soft limit */
+	uint64_t drain_reserve_bytes; /* space_drain_reserve_bytes() */
 	uint64_t collect_bytes; /* for GROWTH_COLLECTS, past the hard limit */
 	bool is_for_compaction; /* one is at work, and needs all that is left */
 };

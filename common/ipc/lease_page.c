@@ -27,6 +27,7 @@ struct lease_page {
 	_Atomic uint64_t voter_count;
 	_Atomic uint64_t down_voter_count;
 	_Atomic uint64_t quorum_size;
+	_Atomic uint64_t quorum_drain_bytes;
 };
 
 _Static_assert(sizeof(_Atomic uint64_t) == 8, "layout");
@@ -175,6 +176,19 @@ lease_page_set_refusal(
 {
 	atomic_store_explicit(
 	    &lease_page->refusal, refusal, memory_order_relaxed);
+}
+
+uint64_t
+lease_page_drain_bytes(const struct lease_page *lease_page)
+{
+	return lease_page->quorum_drain_bytes;
+}
+
+void
+lease_page_set_drain_bytes(struct lease_page *lease_page, uint64_t bytes)
+{
+	atomic_store_explicit(
+	    &lease_page->quorum_drain_bytes, bytes, memory_order_release);
 }
 
 bool

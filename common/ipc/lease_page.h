@@ -83,6 +83,13 @@ void lease_page_set_refusal(
     struct lease_page *lease_page, enum lease_refusal refusal);
 
 /*
+ * With LEASE_REFUSAL_NO_SPACE: the room that a quorum has for writes that drain
+ * a queue. This node's own room may be less.
+ */
+uint64_t lease_page_drain_bytes(const struct lease_page *lease_page);
+void lease_page_set_drain_bytes(struct lease_page *lease_page, uint64_t bytes);
+
+/*
  * Whether every member is known to understand the stored cursors of SCAN. An
  * older release leaves false.
  */

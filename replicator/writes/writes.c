@@ -722,6 +722,8 @@ publish_refusal(const struct writes *writes, bool has_leader)
 
 	if (writes->admission.space != SPACE_OK)
 		refusal = LEASE_REFUSAL_NO_SPACE;
+	lease_page_set_drain_bytes(
+	    writes->options.lease_page, writes->admission.quorum_drain_bytes);
 	lease_page_set_refusal(writes->options.lease_page, refusal);
 	lease_page_allow_cursors(writes->options.lease_page,
 	    members_read_stored_cursors(writes->options.replicator));

@@ -99,6 +99,13 @@ space_drain_bytes(
 }
 
 uint64_t
+space_drain_reserve_bytes(const struct space_limits *limits)
+{
+	return u64_min(space_drain_bytes(limits, limits->soft_bytes, 0) / 4,
+	    limits->hard_bytes / 2);
+}
+
+uint64_t
 space_collect_bytes(
     const struct space_limits *limits, uint64_t left_bytes, uint64_t owed_bytes)
 {

@@ -64,6 +64,12 @@ uint64_t space_hard_floor(const struct space_limits *limits);
 uint64_t space_drain_bytes(const struct space_limits *limits,
     uint64_t left_bytes, uint64_t owed_bytes);
 
+/*
+ * Returns how many of those are kept from the writes that only follow a removal
+ * (frontend/core/session/drain_credit.h).
+ */
+uint64_t space_drain_reserve_bytes(const struct space_limits *limits);
+
 /* Returns how many bytes the collector's writes may still use. */
 uint64_t space_collect_bytes(const struct space_limits *limits,
     uint64_t left_bytes, uint64_t owed_bytes);

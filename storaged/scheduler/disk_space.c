@@ -623,6 +623,7 @@ disk_space_room(const struct disk_space *space)
 {
 	return (struct space_room){.state = space->state,
 	    .drain_bytes = space->drain_bytes,
+	    .drain_reserve_bytes = space_drain_reserve_bytes(&space->limits),
 	    .collect_bytes = space->collect_bytes,
 	    .is_for_compaction = space->is_for_compaction};
 }

@@ -248,6 +248,8 @@ control_load_status(const struct control *control, struct control_status *out)
 	out->space.state =
 	    space <= SPACE_HARD ? (enum space_state)space : SPACE_HARD;
 	out->space.drain_bytes = atomic_load(&block->drain_bytes);
+	out->space.drain_reserve_bytes =
+	    atomic_load(&block->drain_reserve_bytes);
 	out->space.collect_bytes = atomic_load(&block->collect_bytes);
 	out->space.is_for_compaction =
 	    atomic_load(&block->is_space_for_compaction) != 0;
@@ -265,6 +267,8 @@ control_set_space(struct control *control, struct space_room room)
 {
 	atomic_store(&control->block->space, room.state);
 	atomic_store(&control->block->drain_bytes, room.drain_bytes);
+	atomic_store(
+	    &control->block->drain_reserve_bytes, room.drain_reserve_bytes);
 	atomic_store(&control->block->collect_bytes, room.collect_bytes);
 	atomic_store(
 	    &control->block->is_space_for_compaction, room.is_for_compaction);

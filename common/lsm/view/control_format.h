@@ -54,9 +54,10 @@ struct control_block {
 	_Atomic uint64_t features; /* 0 from a storaged before 0.5.0 */
 	_Atomic uint64_t is_space_for_compaction;
 	_Atomic uint64_t shards_sequence; /* control_publish_shards() */
+	_Atomic uint64_t drain_reserve_bytes;
 };
 
-_Static_assert(sizeof(struct control_block) == 208, "layout");
+_Static_assert(sizeof(struct control_block) == 216, "layout");
 _Static_assert(sizeof(_Atomic uint64_t) == 8, "layout");
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
+#include "common/base/space_room.h"
 #include "common/command/growth.h"
 #include "common/command/growth_bound.h"
 #include "common/loop/loop.h"
@@ -650,6 +651,19 @@ count_disk_growth(struct batch_cursor commands)
 	return count;
 }
 
+/* Pushes, claims and records leave a reserve to the writes that remove. */
+static bool
+has_disk_credit(struct write_quota *quota, const struct drain_write *write)
+{
+	uint64_t bytes = (uint64_t)(write->commands.end - write->commands.next);
+
+	return drain_credit_covers(write) ||
+	    (SPACE_BYTES_PER_BYTE * bytes <=
+		    write_status_spare_bytes(quota->front->write_status,
+			loop_now_ms(quota->front->loop)) &&
+		drain_credit_pay(quota->pops, write, true));
+}
+
 bool
 write_quota_needs_marker(struct write_quota *quota,
     struct batch_cursor commands, const struct drain_write *write)
@@ -662,9 +676,7 @@ write_quota_needs_marker(struct write_quota *quota,
 	quota->front->is_fresh = false;
 	return find_growth_beside_stalled_check(quota, commands, &count) !=
 	    GROWTH_ADDS ||
-	    (write != NULL &&
-		(drain_credit_covers(write) ||
-		    drain_credit_pay(quota->pops, write, true)));
+	    (write != NULL && has_disk_credit(quota, write));
 }
 
 enum disk_verdict

@@ -1,5 +1,6 @@
 #include "frontend/core/store/write_status.h"
 
+#include "common/base/arithmetic.h"
 #include "common/base/mem.h"
 #include "common/command/features.h"
 #include "common/ipc/lease_page.h"
@@ -58,6 +59,19 @@ write_status_is_short(struct write_status *status, uint64_t now_ms)
 		return find_cluster_refusal(status) == LEASE_REFUSAL_NO_SPACE;
 	return control_monitor_read(status->store, now_ms).space.state !=
 	    SPACE_OK;
+}
+
+uint64_t
+write_status_spare_bytes(struct write_status *status, uint64_t now_ms)
+{
+	struct space_room room =
+	    control_monitor_read(status->store, now_ms).space;
+	uint64_t bytes = room.drain_bytes;
+
+	if (status->is_replicated && open_lease_page(status))
+		bytes =
+		    u64_min(bytes, lease_page_drain_bytes(status->lease_page));
+	return u64_excess(bytes, room.drain_reserve_bytes);
 }
 
 bool

@@ -27,6 +27,9 @@ void write_status_close(struct write_status *status);
  */
 bool write_status_is_short(struct write_status *status, uint64_t now_ms);
 
+/* Returns a short disk's room for draining a queue, without its reserve. */
+uint64_t write_status_spare_bytes(struct write_status *status, uint64_t now_ms);
+
 /* Returns true if writes that add are refused for any reason. */
 bool write_status_refuses(struct write_status *status, uint64_t now_ms);
 
