@@ -54,6 +54,7 @@ struct usage_quota {
 	_Atomic uint8_t policy;
 	_Atomic uint8_t state; /* enum quota_state */
 	_Atomic uint8_t may_evict;
+	_Atomic uint8_t refuses_follow_ups; /* 0 before release 0.6.0 */
 };
 
 struct usage_page {

@@ -86,14 +86,20 @@ follow_full_size(const struct quota_facts *facts)
  * The allowance begins at the full size and not at the limit, so that a queue
  * also drains after its limit was set far below its size.
  */
-static uint64_t
-find_allowance_room(const struct quota_facts *facts, uint64_t full_bytes)
+static void
+check_allowance(const struct quota_facts *facts, struct quota_verdict *verdict)
 {
-	uint64_t start = u64_max(full_bytes, facts->limit_bytes);
-	uint64_t used = full_bytes > 0 ? u64_excess(facts->bytes, start) : 0;
+	uint64_t start = u64_max(verdict->full_bytes, facts->limit_bytes);
+	uint64_t used =
+	    verdict->full_bytes > 0 ? u64_excess(facts->bytes, start) : 0;
+	uint64_t allowance = allowance_bytes(facts->limit_bytes);
+	uint64_t flight = allowance_flight_bytes(facts->limit_bytes);
 
-	return u64_min(allowance_flight_bytes(facts->limit_bytes),
-	    u64_excess(allowance_bytes(facts->limit_bytes), used));
+	verdict->follow_up_bytes =
+	    u64_min(facts->follow_up_bytes, u64_min(used, allowance));
+	verdict->refuses_follow_ups = used + flight > allowance;
+	verdict->room_bytes = u64_min(
+	    flight, u64_excess(allowance + verdict->follow_up_bytes, used));
 }
 
 struct quota_verdict
@@ -103,7 +109,6 @@ quota_check(const struct quota_facts *facts)
 
 	verdict.full_bytes = follow_full_size(facts);
 	if (verdict.state != QUOTA_OPEN)
-		verdict.room_bytes =
-		    find_allowance_room(facts, verdict.full_bytes);
+		check_allowance(facts, &verdict);
 	return verdict;
 }

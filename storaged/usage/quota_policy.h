@@ -7,6 +7,10 @@
  * its limit. Deadline changes and the writes that drain a queue then have an
  * allowance, which only a smaller size renews.
  *
+ * Any application can send writes that look like the follow-ups of a pop
+ * (common/command/follow_up.h). So they pass only while the quota has grown by
+ * less than 7/8 of the allowance, and other writes get their bytes back.
+ *
  * A database whose size is still unknown may be full already. So it grows only
  * by that slack, and writes then wait for the scan.
  *
@@ -32,6 +36,7 @@ struct quota_facts {
 	uint64_t limit_bytes;
 	uint64_t bytes;
 	uint64_t full_bytes; /* of the previous verdict */
+	uint64_t follow_up_bytes; /* of that verdict, and of later writes */
 	/* Added to databases whose existing data a scan is still counting. */
 	uint64_t unmeasured_growth;
 	enum size_accuracy accuracy;
@@ -46,6 +51,9 @@ struct quota_verdict {
 	uint64_t room_bytes; /* usage_page.h */
 	/* The least size since the limit was reached; 0 below the limit. */
 	uint64_t full_bytes;
+	/* The most of the growth since then that follow-ups can have caused. */
+	uint64_t follow_up_bytes;
+	bool refuses_follow_ups;
 	bool may_evict;
 };
 

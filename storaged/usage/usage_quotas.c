@@ -74,7 +74,8 @@ set_quota(struct usage *usage, unsigned number)
 	if (published->limit_bytes != limit->bytes)
 		quota->full_bytes = 0;
 	if (quota->eviction == EVICT_NOTHING)
-		*quota = (struct quota){.full_bytes = quota->full_bytes};
+		*quota = (struct quota){.full_bytes = quota->full_bytes,
+		    .follow_up_bytes = quota->follow_up_bytes};
 	quota->eviction = limit->bytes > 0 ? eviction_of_policy(limit->policy)
 					   : EVICT_NOTHING;
 	/* The evictor must not pair the new limit with the old size. */
@@ -169,6 +170,7 @@ publish_quota(struct usage *usage, unsigned number, bool waits_for_disk)
 	    .limit_bytes = usage->limits.limits[number].bytes,
 	    .bytes = quota->bytes,
 	    .full_bytes = quota->full_bytes,
+	    .follow_up_bytes = quota->follow_up_bytes,
 	    .unmeasured_growth = quota->unmeasured_growth,
 	    .accuracy = quota->accuracy,
 	    .has_evictable_keys = quota->has_evictable_keys,
@@ -184,7 +186,9 @@ publish_quota(struct usage *usage, unsigned number, bool waits_for_disk)
 		return false;
 	verdict = quota_check(&facts);
 	quota->full_bytes = verdict.full_bytes;
+	quota->follow_up_bytes = verdict.follow_up_bytes;
 	PUBLISH(published->bytes, quota->bytes);
+	PUBLISH(published->refuses_follow_ups, verdict.refuses_follow_ups);
 	PUBLISH(published->target_bytes, verdict.target_bytes);
 	PUBLISH(published->room_bytes, verdict.room_bytes);
 	PUBLISH(published->state, (uint8_t)verdict.state);

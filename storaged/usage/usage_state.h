@@ -26,6 +26,7 @@ struct quota {
 	bool has_evictable_keys;
 	enum size_accuracy accuracy;
 	uint64_t full_bytes; /* quota_policy.h */
+	uint64_t follow_up_bytes; /* likewise */
 };
 
 /* The position in the current batch up to which labels were looked for. */

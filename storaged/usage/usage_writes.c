@@ -3,10 +3,37 @@
 
 #include "common/base/arena.h"
 #include "common/codec/checksum.h"
+#include "common/command/follow_up.h"
 #include "common/command/system_keys.h"
 #include "common/lsm/view/view.h"
 #include "storaged/tree/tree.h"
 #include "storaged/usage/key_parts.h"
+
+static bool
+is_limited(const struct usage *usage, int database)
+{
+	return database >= 0 && database < (int)usage->database_count &&
+	    usage->trackers[database].is_limited;
+}
+
+static void
+count_follow_ups(struct usage *usage, const struct batch *batch)
+{
+	struct batch_cursor commands = batch_cursor_at_start(batch);
+	struct follow_up follow_up;
+	struct command command;
+	bool is_group_end;
+
+	while (batch_cursor_next(&commands, &command, &is_group_end))
+		if (follow_up_decode(&command, &follow_up) &&
+		    is_limited(usage, (int)follow_up.database)) {
+			unsigned number = size_limits_number(
+			    &usage->limits, follow_up.database);
+
+			usage->quotas[number].follow_up_bytes +=
+			    follow_up.bytes;
+		}
+}
 
 void
 usage_begin_batch(
@@ -23,13 +50,8 @@ usage_begin_batch(
 	    .sequence = first_sequence,
 	    .is_on =
 		batch->reads && usage->has_eviction && usage->log->is_leader};
-}
-
-static bool
-is_limited(const struct usage *usage, int database)
-{
-	return database >= 0 && database < (int)usage->database_count &&
-	    usage->trackers[database].is_limited;
+	if (UNLIKELY(usage->page->has_closed_quota))
+		count_follow_ups(usage, batch);
 }
 
 /*

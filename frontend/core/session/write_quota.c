@@ -10,7 +10,6 @@
 #include "common/loop/loop.h"
 #include "common/os/clock.h"
 #include "common/quota/access_log.h"
-#include "common/quota/allowance.h"
 #include "common/quota/usage_page.h"
 #include "frontend/core/session/drain_credit.h"
 #include "frontend/core/session/pop_ledger.h"
@@ -559,19 +558,12 @@ write_quota_admit(struct write_quota *quota, struct batch_cursor commands,
 
 /* Evaluated writes */
 
-/*
- * Other applications can send writes that look like pushes, claims and records.
- * So these leave the end of the allowance to the writes that remove.
- */
 static bool
 has_credit(
     struct write_quota *quota, const struct drain_write *write, unsigned number)
 {
-	const struct usage_quota *published = find_published(quota, number);
-
 	return drain_credit_covers(write) ||
-	    (published->room_bytes >=
-		    allowance_flight_bytes(published->limit_bytes) &&
+	    (!find_published(quota, number)->refuses_follow_ups &&
 		drain_credit_pay(quota->pops, write, false));
 }
 

@@ -1,5 +1,7 @@
 #include "frontend/redis/script_client/script_admission.h"
 
+#include "common/base/arithmetic.h"
+#include "common/command/follow_up.h"
 #include "common/command/growth.h"
 #include "common/loop/loop.h"
 #include "frontend/core/session/drain_credit.h"
@@ -44,6 +46,22 @@ script_admission_check(const struct script_calls *calls,
 	return admission;
 }
 
+static bool
+mark_follow_up(const struct script_call *call, struct batch_builder *out)
+{
+	struct script_change change;
+	uint64_t bytes;
+
+	if (LIKELY(!call->is_paid) ||
+	    !call->resp->tcp->front->usage.page->has_closed_quota ||
+	    !script_change_find(buffer_slice(&call->notes), &change))
+		return true;
+	bytes = u64_excess(change.grown_bytes, change.freed_bytes);
+	return follow_up_add(out,
+	    (struct follow_up){
+		change.database, (uint32_t)u64_min(bytes, UINT32_MAX)});
+}
+
 bool
 script_admission_mark(const struct script_calls *calls,
     const struct batch *commit, struct batch_builder *out)
@@ -53,6 +71,8 @@ script_admission_mark(const struct script_calls *calls,
 	struct front *front = TAILQ_FIRST(calls)->resp->tcp->front;
 	struct drain_write write;
 
+	if (!mark_follow_up(TAILQ_FIRST(calls), out))
+		return false;
 	return LIKELY(!write_status_is_short(
 		   front->write_status, loop_now_ms(front->loop))) ||
 	    !write_quota_needs_marker(front->write_quota, commands,
