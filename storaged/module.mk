@@ -14,7 +14,7 @@ $(call library,storaged,engine.c recovery.c options/shard_config.c options/space
     tree/expired_keys.c tree/quarantine.c tree/removal.c tree/tree.c \
     tree/release_queue.c \
     tree/memtable_pool.c tree/tree_manifest.c tree/tree_spare.c \
-    usage/cold_writes.c usage/key_parts.c usage/live_size.c \
+    usage/cold_writes.c usage/live_size.c \
     usage/disk_pressure.c usage/quota_policy.c usage/size_scan.c usage/usage_disk.c \
     usage/size_tracker.c usage/usage.c usage/usage_quotas.c usage/usage_uses.c \
     usage/usage_writes.c,\
@@ -28,6 +28,6 @@ $(call unit_tests,storaged,clock/test_leap_file compaction/test_pick \
     manifest/test_manifest scheduler/test_admission options/test_space \
     scheduler/test_task tree/test_release_queue \
     tree/test_quarantine tree/test_tree \
-    usage/test_cold_writes usage/test_key_parts usage/test_live_size \
+    usage/test_cold_writes usage/test_live_size \
     usage/test_disk_pressure usage/test_quota_policy usage/test_size_tracker)
 $(call unit_tests,storaged,test_golden test_golden_ordered,tests/support/apply)

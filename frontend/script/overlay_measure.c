@@ -4,6 +4,7 @@
  */
 #include "common/base/arithmetic.h"
 #include "common/ipc/script_change.h"
+#include "common/quota/key_parts.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/script/overlay_private.h"
 
@@ -27,6 +28,7 @@ enum key_kind {
 struct key_extent {
 	unsigned kind;
 	uint64_t bytes;
+	uint64_t expired_bytes; /* the part of them in expired fields */
 	uint64_t element_count; /* if it is one of QUEUE_KINDS */
 };
 
@@ -65,6 +67,9 @@ read_extent(const struct overlay *overlay, const struct overlay_key *key,
 		return false;
 	out->kind = kind_of(&view);
 	out->bytes = key->name.size + view.bytes;
+	out->expired_bytes = u64_min(view.bytes,
+	    key_parts_expired_bytes(
+		entry->type, entry->value, overlay->shown_ms));
 	out->element_count = (out->kind & QUEUE_KINDS) != 0 ? view.count : 0;
 	return true;
 }
@@ -116,6 +121,9 @@ add_key(struct overlay *overlay, struct overlay_key *key, struct measure *sum)
 	if (after.kind == KEY_EXPIRING_STRING && key->is_checked &&
 	    before.kind == 0)
 		after.kind = KEY_LOCK;
+	/* Expired fields free nothing. In a large hash they are an estimate. */
+	before.bytes -= before.expired_bytes;
+	after.bytes -= u64_min(after.expired_bytes, before.expired_bytes);
 	change->database = key->database;
 	change->grown_bytes += u64_excess(after.bytes, before.bytes);
 	change->freed_bytes += u64_excess(before.bytes, after.bytes);

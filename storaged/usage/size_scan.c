@@ -3,7 +3,7 @@
 #include "common/base/arena.h"
 #include "common/lsm/view/view_scan.h"
 #include "common/os/clock.h"
-#include "storaged/usage/key_parts.h"
+#include "common/quota/key_parts.h"
 
 /* Entries between two looks at the clock. */
 #define STEPS_MAX 8192u

@@ -7,7 +7,7 @@
 #include "common/command/system_keys.h"
 #include "common/lsm/view/view.h"
 #include "storaged/tree/tree.h"
-#include "storaged/usage/key_parts.h"
+#include "common/quota/key_parts.h"
 
 static bool
 is_limited(const struct usage *usage, int database)

@@ -5,6 +5,8 @@
 #include "common/codec/hash_table.h"
 #include "common/command/growth.h"
 #include "common/command/growth_bound.h"
+#include "common/lsm/view/view_reader.h"
+#include "common/quota/key_parts.h"
 #include "common/quota/key_size.h"
 #include "common/quota/usage_page.h"
 #include "common/types/elements.h"
@@ -79,6 +81,8 @@ read_state(struct estimate *estimate, unsigned database, struct slice key,
 	estimate->will_conflict |=
 	    state->sequence != 0 && state->sequence < entry.sequence;
 	if (state->is_checked || estimate->query->trusts_sizes) {
+		bytes -= key_parts_expired_bytes(entry.type, entry.value,
+		    view_reader_now_ms(estimate->keys->view));
 		state->bytes = bytes;
 		state->counted_bytes = (int64_t)bytes;
 	}

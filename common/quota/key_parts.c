@@ -1,4 +1,4 @@
-#include "storaged/usage/key_parts.h"
+#include "common/quota/key_parts.h"
 
 #include "common/base/arithmetic.h"
 #include "common/quota/key_size.h"
@@ -150,4 +150,22 @@ key_parts_split(struct slice name, const struct entry *entry,
 	for (size_t i = 0; entry->deadline_ms != 0 && i < split.count; i++)
 		out[i].size.expiring_bytes = out[i].size.bytes;
 	return split.count;
+}
+
+uint64_t
+key_parts_expired_bytes(
+    enum value_type type, struct slice value, uint64_t now_ms)
+{
+	struct size_part parts[KEY_PARTS_MAX];
+	uint64_t bytes = 0;
+	size_t count;
+
+	if (!hash_has_deadlines(type, value))
+		return 0;
+	count = key_parts_split(slice_of_string(""),
+	    &(struct entry){.type = type, .value = value}, parts);
+	for (size_t i = 0; i < count; i++)
+		if (parts[i].deadline_ms != 0 && parts[i].deadline_ms <= now_ms)
+			bytes += (uint64_t)parts[i].size.bytes;
+	return bytes;
 }

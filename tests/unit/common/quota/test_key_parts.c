@@ -1,6 +1,6 @@
 #include "common/quota/key_size.h"
 #include "common/types/hash_fields.h"
-#include "storaged/usage/key_parts.h"
+#include "common/quota/key_parts.h"
 #include "tests/support/suite.h"
 
 #define NAME slice_of_string("key")

@@ -8,13 +8,13 @@
  *
  * Threads  Pure.
  */
-#ifndef STORAGED_USAGE_KEY_PARTS_H
-#define STORAGED_USAGE_KEY_PARTS_H
+#ifndef COMMON_QUOTA_KEY_PARTS_H
+#define COMMON_QUOTA_KEY_PARTS_H
 
 #include <stddef.h>
 
 #include "common/lsm/record/entry.h"
-#include "storaged/usage/live_size.h"
+#include "common/quota/size_part.h"
 
 /* More than the fields of an inline hash, or the items of a root. */
 #define KEY_PARTS_MAX 256
@@ -22,5 +22,9 @@
 /* `name` is the key without the prefix of its database. Returns the count. */
 size_t key_parts_split(struct slice name, const struct entry *entry,
     struct size_part out[KEY_PARTS_MAX]);
+
+/* Returns the bytes of a value's expired fields, which no quota counts. */
+uint64_t key_parts_expired_bytes(
+    enum value_type type, struct slice value, uint64_t now_ms);
 
 #endif
