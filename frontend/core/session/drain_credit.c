@@ -91,24 +91,40 @@ least_job_bytes(uint64_t bytes)
 		(JOB_GROWTH_DIVISOR + 1));
 }
 
+/*
+ * A producer's write can have the shape of a claim. If it used up a pop, the
+ * claim of that job would be refused, and the job lost.
+ */
+static bool
+pay_for_claim(struct pop_ledger *ledger, const struct drain_write *write)
+{
+	uint64_t bytes = write->change.grown_bytes;
+	const struct job_claim claim = {.database = write->change.database,
+	    .bytes = bytes,
+	    .least_bytes = least_job_bytes(bytes),
+	    .most_bytes = bytes + bytes / JOB_GROWTH_DIVISOR + JOB_GROWTH_BYTES,
+	    .print = job_print_of_claim(write->request)};
+
+	return pop_ledger_redeem(ledger, &claim);
+}
+
 static bool
 pay_for_shape(
     struct pop_ledger *ledger, const struct drain_write *write, bool stores_all)
 {
 	const struct script_change *change = &write->change;
-	uint64_t job_bytes = least_job_bytes(change->grown_bytes);
 	uint64_t record_bytes = stores_all
 	    ? (uint64_t)(write->commands.end - write->commands.next)
 	    : change->grown_bytes;
 
 	switch (change->shape) {
 	case SHAPE_PUSH:
-		if (job_bytes > *write->taken_bytes)
+		if (least_job_bytes(change->grown_bytes) > *write->taken_bytes)
 			return false;
 		*write->taken_bytes = 0;
 		return true;
 	case SHAPE_CLAIM:
-		return pop_ledger_redeem(ledger, change->database, job_bytes);
+		return pay_for_claim(ledger, write);
 	case SHAPE_RECORD:
 		return change->grown_bytes <= RECORD_BYTES_MAX &&
 		    pop_ledger_spend(ledger, change->database, record_bytes);

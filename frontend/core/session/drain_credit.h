@@ -27,6 +27,7 @@ struct pop_ledger;
 struct drain_write {
 	struct batch_cursor commands;
 	struct script_change change;
+	struct slice request; /* contains the arguments of its commands */
 	uint64_t *taken_bytes; /* by the client's last script; a push uses it */
 	bool *is_paid; /* so that a retry after a conflict does not pay again */
 };

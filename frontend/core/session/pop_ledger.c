@@ -16,6 +16,7 @@
 struct pop_ledger {
 	_Atomic uint64_t pop_count;
 	_Atomic uint64_t pops[POP_LEDGER_POPS]; /* a ring; 0: used up */
+	_Atomic uint64_t prints[POP_LEDGER_POPS][JOB_PRINT_LIMBS];
 	_Atomic uint64_t spent_bytes[SYSTEM_DATABASE];
 };
 
@@ -26,7 +27,7 @@ pop_ledger_open(const char *runtime_directory)
 	struct shared_file file;
 	struct error ignored;
 
-	path_join(path, runtime_directory, "pops.1");
+	path_join(path, runtime_directory, "pops.2");
 	if (shared_file_map(path, sizeof(struct pop_ledger), SHARED_FILE_WRITE,
 		&file, &ignored) == STATUS_OK)
 		return file.bytes;
@@ -43,13 +44,17 @@ pop_ledger_close(struct pop_ledger *ledger)
 }
 
 void
-pop_ledger_add(struct pop_ledger *ledger, unsigned database, uint64_t bytes)
+pop_ledger_add(struct pop_ledger *ledger, unsigned database, uint64_t bytes,
+    const struct job_print *print)
 {
 	_Atomic uint64_t *spent = &ledger->spent_bytes[database];
 	uint64_t before = *spent;
+	uint64_t index = ledger->pop_count++ % POP_LEDGER_POPS;
 
-	atomic_store_explicit(
-	    &ledger->pops[ledger->pop_count++ % POP_LEDGER_POPS],
+	for (unsigned i = 0; i < JOB_PRINT_LIMBS; i++)
+		atomic_store_explicit(&ledger->prints[index][i], print->bits[i],
+		    memory_order_relaxed);
+	atomic_store_explicit(&ledger->pops[index],
 	    bytes << DATABASE_BITS | database, memory_order_release);
 	while (before > 0 &&
 	    !atomic_compare_exchange_weak(
@@ -57,25 +62,48 @@ pop_ledger_add(struct pop_ledger *ledger, unsigned database, uint64_t bytes)
 		continue;
 }
 
+/* Compares by words, and then by size. UINT64_MAX: it is another job. */
+static uint64_t
+find_distance(const struct pop_ledger *ledger, unsigned index, uint64_t pop,
+    const struct job_claim *claim)
+{
+	uint64_t bytes = pop >> DATABASE_BITS;
+	struct job_print print;
+	unsigned missing_count;
+
+	if (pop == 0 || (uint8_t)pop != claim->database ||
+	    bytes < claim->least_bytes || bytes > claim->most_bytes)
+		return UINT64_MAX;
+	for (unsigned i = 0; i < JOB_PRINT_LIMBS; i++)
+		print.bits[i] = ledger->prints[index][i];
+	if (!job_print_contains(&claim->print, &print, &missing_count))
+		return UINT64_MAX;
+	return missing_count * claim->most_bytes +
+	    u64_excess(bytes, claim->bytes) + u64_excess(claim->bytes, bytes);
+}
+
 bool
-pop_ledger_redeem(struct pop_ledger *ledger, unsigned database, uint64_t bytes)
+pop_ledger_redeem(struct pop_ledger *ledger, const struct job_claim *claim)
 {
 	for (;;) {
 		_Atomic uint64_t *found = NULL;
-		uint64_t smallest = UINT64_MAX;
+		uint64_t nearest = UINT64_MAX;
+		uint64_t found_pop = 0;
 
 		for (unsigned i = 0; i < POP_LEDGER_POPS; i++) {
 			uint64_t pop = ledger->pops[i];
+			uint64_t distance =
+			    find_distance(ledger, i, pop, claim);
 
-			if (pop != 0 && (uint8_t)pop == database &&
-			    pop >> DATABASE_BITS >= bytes && pop < smallest) {
-				smallest = pop;
+			if (distance < nearest) {
+				nearest = distance;
+				found_pop = pop;
 				found = &ledger->pops[i];
 			}
 		}
 		if (found == NULL)
 			return false;
-		if (atomic_compare_exchange_strong(found, &smallest, 0))
+		if (atomic_compare_exchange_strong(found, &found_pop, 0))
 			return true;
 	}
 }

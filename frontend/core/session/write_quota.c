@@ -610,9 +610,15 @@ write_quota_admit_evaluated(struct write_quota *quota,
 
 void
 write_quota_note_pop(
-    struct write_quota *quota, unsigned database, uint64_t bytes)
+    struct write_quota *quota, unsigned database, struct slice reply)
 {
-	pop_ledger_add(quota->pops, database, bytes);
+	struct job_print print = {0};
+
+	/* Other pops are rarely claimed, and must stay fast. */
+	if (quota->front->usage.page->has_closed_quota ||
+	    write_quota_is_disk_short(quota))
+		print = job_print_of_pop(reply);
+	pop_ledger_add(quota->pops, database, reply.size, &print);
 }
 
 /* A short disk */

@@ -56,9 +56,9 @@ enum admission write_quota_admit(struct write_quota *quota,
 enum admission write_quota_admit_evaluated(struct write_quota *quota,
     const struct drain_write *write, struct error *err);
 
-/* Records the size of the reply to a pop that has found something. */
+/* Records the reply to a pop that has found something. */
 void write_quota_note_pop(
-    struct write_quota *quota, unsigned database, uint64_t bytes);
+    struct write_quota *quota, unsigned database, struct slice reply);
 
 /* A cheaper write_status_is_short(), which may be a millisecond old. */
 bool write_quota_is_disk_short(struct write_quota *quota);

@@ -17,6 +17,7 @@ find_drain_write(const struct script_calls *calls, struct batch_cursor commands,
 	struct script_call *call = TAILQ_FIRST(calls);
 
 	*out = (struct drain_write){.commands = commands,
+	    .request = buffer_slice(&call->request),
 	    .taken_bytes = &call->resp->scripts.taken_bytes,
 	    .is_paid = &call->is_paid};
 	return TAILQ_NEXT(call, link) == NULL &&
