@@ -565,6 +565,23 @@ reexec_prepare(
 		close(client);
 }
 
+void
+reexec_leave_closed_gate(const struct reexec *reexec)
+{
+	static const char line[] = "start_gate=closed\n";
+
+	/* On a return to the previous program, the file already has it. */
+	if (reexec->next >= 0 && reexec->left == NULL)
+		CHECK(write(reexec->file, line, sizeof(line) - 1) ==
+		    sizeof(line) - 1);
+}
+
+bool
+reexec_needs_gate(const struct reexec *reexec)
+{
+	return reexec->left == NULL || has(reexec, "start_gate");
+}
+
 bool
 reexec_return(struct reexec *reexec, const char *reason)
 {

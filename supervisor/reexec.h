@@ -94,6 +94,15 @@ enum status reexec_check_config(const struct supervisor *supervisor, int next,
 void reexec_prepare(
     struct supervisor *supervisor, int next, int client, struct slice answer);
 
+/*
+ * If a new program is due, tells it that the start gate is still closed. The
+ * gate does not survive the exec, because the runtime directory is removed.
+ */
+void reexec_leave_closed_gate(const struct reexec *reexec);
+
+/* Returns true after a plain start, and after reexec_leave_closed_gate(). */
+bool reexec_needs_gate(const struct reexec *reexec);
+
 /* Returns to the previous program, if any, once the workers have exited. */
 bool reexec_return(struct reexec *reexec, const char *reason);
 

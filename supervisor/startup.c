@@ -81,8 +81,7 @@ open_directories(struct supervisor *supervisor, struct error *err)
 	    data_directory_note_runtime(supervisor->data,
 		runtime_directory_path(supervisor->runtime), err) != STATUS_OK)
 		return err->code;
-	/* After a reload, the new program continues with the same data. */
-	if (supervisor->reexec->left == NULL &&
+	if (reexec_needs_gate(supervisor->reexec) &&
 	    strcmp(config_text(supervisor->config, CONFIG_SHARDS_ENABLED),
 		"yes") == 0 &&
 	    start_gate_create(
@@ -338,6 +337,9 @@ void
 supervisor_close(struct supervisor *supervisor)
 {
 	reap_all(supervisor);
+	if (supervisor->runtime != NULL &&
+	    start_gate_is_closed(runtime_directory_path(supervisor->runtime)))
+		reexec_leave_closed_gate(supervisor->reexec);
 	for (size_t i = 0; i < supervisor->process_count; i++)
 		child_deinit(&supervisor->children[i]);
 	for (size_t i = 0; i < PLAN_WORKERS_MAX; i++) {
