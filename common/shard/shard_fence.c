@@ -157,8 +157,9 @@ shard_fence_explain(
 	if (fence == FENCE_REPLACED)
 		return error_set(err, code,
 		    "another instance of shard %u has rejoined in the place of "
-		    "this one, which serves no keys; see 'kvctl shard status', "
-		    "and stop its nodes",
+		    "this one, which serves no keys: stop its nodes, or, if "
+		    "the other instance is permanently gone, run 'kvctl shard "
+		    "rejoin' here",
 		    table->shard);
 	if (fence == FENCE_COPY)
 		return error_set(err, code,

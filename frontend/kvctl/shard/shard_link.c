@@ -87,12 +87,9 @@ set_state(struct shard_link *link)
 	link->state = table != NULL && table->instance_id == INSTANCE_REPLACED
 	    ? SHARD_REPLACED
 	    : SHARD_WAITING;
-	if (link->state == SHARD_REPLACED)
-		error_set(&link->failure, STATUS_CONFLICT,
-		    "another instance has rejoined in the place of this one: "
-		    "stop its nodes");
-	else if (shard_fence_of(table) != FENCE_NONE &&
-	    (report->is_enabled || !table->is_whole))
+	if (link->state == SHARD_REPLACED ||
+	    (shard_fence_of(table) != FENCE_NONE &&
+		(report->is_enabled || !table->is_whole)))
 		shard_fence_explain(table, STATUS_CONFLICT, &link->failure);
 	else if (table == NULL && report->is_enabled)
 		error_set(&link->failure, STATUS_CONFLICT,

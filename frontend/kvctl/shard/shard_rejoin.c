@@ -244,6 +244,30 @@ check_old_instance(const struct rejoin *rejoin)
 	return code;
 }
 
+/*
+ * Data from before the first `shard add` knows no shard that could report a
+ * move. Only the operator can tell whether there is one.
+ */
+static enum exit_code
+check_only_shard(const struct rejoin *rejoin)
+{
+	const struct shard_link *own = rejoin->own;
+
+	if (rejoin->deployment.count > 1 || own->state == SHARD_UP ||
+	    arguments_has(rejoin->kvctl->arguments, OPTION_YES))
+		return EXIT_DONE;
+	if (shard_fence_of(own->info.table) == FENCE_COPY)
+		return kvctl_say(EXIT_REFUSED,
+		    "this copy knows no other shard, but its original may have "
+		    "moved slots to one: run kvctl shard rejoin ADDRESS with "
+		    "the address of another shard, or, if there is none, add "
+		    "--yes");
+	/* Scripts for 0.5.0 rejoin a restored only shard without --yes. */
+	return kvctl_say(EXIT_DONE,
+	    "note: this store knows no other shard; if one was added after its "
+	    "backup, run kvctl shard rejoin ADDRESS with that shard's address");
+}
+
 /* Returns a generation above that of every other instance in any map. */
 static uint64_t
 decide_generation(const struct rejoin *rejoin)
@@ -332,6 +356,35 @@ write_rows(const struct rejoin *rejoin, const struct shard_info *row)
 	return EXIT_DONE;
 }
 
+/*
+ * A snapshot that serves slots of a shard which it does not know would continue
+ * to accept writes for them. With that shard's row, its sharder fences it.
+ */
+static void
+introduce_new_owners(const struct rejoin *rejoin)
+{
+	const struct shard_link *own = rejoin->own;
+	struct error err;
+
+	for (size_t i = 0; i < rejoin->deployment.count; i++) {
+		const struct shard_link *link = &rejoin->deployment.shards[i];
+
+		if (!is_other(rejoin, link) || link->state != SHARD_UP ||
+		    shard_map_find(&own->report.map, link->number) != NULL ||
+		    !shard_fence_is_superseded(
+			own->info.table, link->info.table))
+			continue;
+		if (shard_write_row(own, &link->info, &err) != STATUS_OK)
+			(void)shard_link_fail(own, &err);
+		else
+			(void)kvctl_say(EXIT_DONE,
+			    "note: shard %u is outdated, and now knows shard "
+			    "%u; it stops serving keys when it reaches that "
+			    "shard",
+			    own->number, link->number);
+	}
+}
+
 /* After cluster recover, or at a shard that is up, no backup has these keys. */
 static enum exit_code
 check_newer_keys(const struct rejoin *rejoin)
@@ -341,6 +394,8 @@ check_newer_keys(const struct rejoin *rejoin)
 
 	if (count == 0 || arguments_has(rejoin->kvctl->arguments, OPTION_YES))
 		return EXIT_DONE;
+	if (rejoin->own->state == SHARD_UP)
+		introduce_new_owners(rejoin);
 	return kvctl_say(EXIT_REFUSED,
 	    "another shard has %u slots of shard %u, and may lack some of its "
 	    "writes; rejoin deletes their keys in shard %u, so back it up "
@@ -428,6 +483,8 @@ check_rejoin(struct rejoin *rejoin)
 		code = check_other_shards(rejoin);
 	if (code == EXIT_DONE)
 		code = check_old_instance(rejoin);
+	if (code == EXIT_DONE)
+		code = check_only_shard(rejoin);
 	if (code == EXIT_DONE)
 		code = check_own_addresses(rejoin);
 	if (code == EXIT_DONE)
