@@ -346,6 +346,7 @@ check_node(const struct call *call, struct failover *nodes)
 	if (nodes == failover) {
 		learn_identity(failover);
 		status = check_own_node(failover, needs_same_shard, call->err);
+		failover->mismatch.code = STATUS_OK;
 	} else {
 		status = node_identity_check(&failover->routes->origin,
 		    &nodes->reached, (struct identity_rule){0}, call->err);
@@ -354,7 +355,10 @@ check_node(const struct call *call, struct failover *nodes)
 		return STATUS_OK;
 	disconnect_nodes(failover, nodes);
 	call->out->failure.status = FRAME_STATUS_UNAVAILABLE;
-	return error_wrap(call->err, "%s", failover->options.endpoint);
+	error_wrap(call->err, "%s", failover->options.endpoint);
+	if (nodes == failover)
+		failover->mismatch = *call->err;
+	return status;
 }
 
 /* The addresses in a redirect are valid only in its sender's deployment. */
@@ -646,4 +650,21 @@ failover_call(struct failover *failover, const struct frame_request *request,
 			hops = 0;
 		}
 	}
+}
+
+enum status
+failover_identify(struct failover *failover, struct error *err)
+{
+	struct frame_reply reply;
+
+	if (!failover->reached.is_known &&
+	    failover_call(failover, NULL, &reply, err) != STATUS_OK)
+		return err->code;
+	if (!failover->reached.is_known &&
+	    node_identity_ask(failover->own_client, &failover->reached, &reply,
+		err) != STATUS_OK)
+		return err->code;
+	if (!failover->expected.is_known)
+		failover->expected = failover->reached;
+	return STATUS_OK;
 }

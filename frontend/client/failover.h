@@ -45,6 +45,8 @@ struct failover {
 	struct failover_routes *routes; /* NULL until the first redirect */
 	struct node_identity reached; /* by own_client */
 	struct node_identity expected; /* of `endpoints` */
+	/* Why a node was the wrong one; OK once the right one is back. */
+	struct error mismatch;
 	struct buffer redirect; /* the text of the last one */
 	bool is_bound; /* for work of several requests, on one store */
 	bool is_pinned; /* a call returns STATUS_MOVED instead of following */
@@ -80,6 +82,10 @@ failover_forget_identity(struct failover *failover)
 enum status
 failover_call(struct failover *failover, const struct frame_request *request,
     struct frame_reply *out, struct error *err) MUST_CHECK;
+
+/* Connects if necessary, and fills in `reached`, and `expected` if unknown. */
+enum status
+failover_identify(struct failover *failover, struct error *err) MUST_CHECK;
 
 /*
  * For pipelines: returns the number of the shard to which failover_call() would

@@ -1,7 +1,11 @@
 #include "frontend/client/node_identity.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "common/base/buffer.h"
+#include "common/base/text.h"
 #include "common/shard/shard_report.h"
 #include "frontend/client/client.h"
 #include "frontend/protocol/frame_format.h"
@@ -81,16 +85,24 @@ is_same_instance(const struct node_identity *a, const struct node_identity *b)
 	return a->instance_id != 0 && a->instance_id == b->instance_id;
 }
 
+bool
+node_identity_has_same_data(
+    const struct node_identity *known, const struct node_identity *found)
+{
+	/* In 0.5.0, `kvctl cluster found` gives the store a new instance. */
+	bool is_converted = !known->is_cluster && found->is_cluster &&
+	    known->store_id[0] != '\0' &&
+	    strcmp(known->store_id, found->store_id) == 0;
+
+	return known->instance_id == 0 || found->instance_id == 0 ||
+	    is_same_instance(known, found) || is_converted;
+}
+
 static enum status
 check_unsharded(const struct node_identity *known,
     const struct node_identity *found, struct error *err)
 {
-	/* `kvctl cluster found` gives a single node's store a new instance. */
-	bool is_converted = !known->is_cluster && found->is_cluster &&
-	    strcmp(known->store_id, found->store_id) == 0;
-
-	if (known->instance_id == 0 || found->instance_id == 0 ||
-	    is_same_instance(known, found) || is_converted)
+	if (node_identity_has_same_data(known, found))
 		return STATUS_OK;
 	return error_set(err, STATUS_UNAVAILABLE,
 	    "the node belongs to another store than the one that answered "
@@ -141,4 +153,46 @@ node_identity_check(const struct node_identity *known,
 		    "the node belongs to shard %u, not to shard %u",
 		    found->shard, known->shard);
 	return check_instance(known, found, rule.needs_same_shard, err);
+}
+
+void
+node_identity_format(const struct node_identity *identity, struct buffer *out)
+{
+	buffer_printf(out,
+	    "instance %016" PRIx64 " cluster %d sharded %d shard %u of ",
+	    identity->instance_id, identity->is_cluster, identity->is_sharded,
+	    identity->shard);
+	for (size_t i = 0; i < DEPLOYMENT_ID_BYTES; i++)
+		buffer_printf(out, "%02x", identity->deployment_id[i]);
+	buffer_printf(out, " store %s\n",
+	    identity->store_id[0] != '\0' ? identity->store_id : "-");
+}
+
+bool
+node_identity_parse(const char *text, struct node_identity *out)
+{
+	struct node_identity identity = {.is_known = true};
+	char deployment[2 * DEPLOYMENT_ID_BYTES + 1] = "";
+	char is_cluster;
+	char is_sharded;
+
+	if (sscanf(text,
+		"instance %16" SCNx64
+		" cluster %c sharded %c shard %3u of %32s store %32s",
+		&identity.instance_id, &is_cluster, &is_sharded,
+		&identity.shard, deployment, identity.store_id) != 6)
+		return false;
+	for (size_t i = 0; i < DEPLOYMENT_ID_BYTES; i++) {
+		int byte = text_hex_byte(slice_of(&deployment[2 * i], 2));
+
+		if (byte < 0)
+			return false;
+		identity.deployment_id[i] = (uint8_t)byte;
+	}
+	identity.is_cluster = is_cluster == '1';
+	identity.is_sharded = is_sharded == '1';
+	if (strcmp(identity.store_id, "-") == 0)
+		identity.store_id[0] = '\0';
+	*out = identity;
+	return true;
 }

@@ -16,7 +16,9 @@
 
 #define NODE_DEPLOYMENT_ID_BYTES 16
 #define NODE_STORE_ID_BYTES 33
+#define NODE_IDENTITY_LINE_BYTES 160
 
+struct buffer;
 struct client;
 struct frame_reply;
 
@@ -55,5 +57,22 @@ enum status node_identity_ask(struct client *client, struct node_identity *out,
 enum status node_identity_check(const struct node_identity *known,
     const struct node_identity *found, struct identity_rule rule,
     struct error *err) MUST_CHECK;
+
+/*
+ * Returns false if `found` may lack writes that `known` has acknowledged. Unlike
+ * node_identity_check(), it rejects a shard that has rejoined after a restore.
+ */
+bool node_identity_has_same_data(
+    const struct node_identity *known, const struct node_identity *found);
+
+/*
+ * Appends one line, for work that another process resumes. It has what the
+ * checks need of `known`, except for `needs_same_shard`.
+ */
+void
+node_identity_format(const struct node_identity *identity, struct buffer *out);
+
+/* Reads such a line. Returns false, and leaves *out, if `text` is none. */
+bool node_identity_parse(const char *text, struct node_identity *out);
 
 #endif

@@ -49,18 +49,24 @@ node_link_open(const struct client_options *options, struct redis_client **out,
 bool
 node_link_retry(struct node_link *link, struct error *err)
 {
+	bool has_mismatch = link->nodes.mismatch.code != STATUS_OK;
+
 	/* Replies may still be due. */
 	disconnect(&link->client);
 	if (!failover_is_passing(err->code))
 		return false;
+	/* Waiting an hour would hide that another store answers. */
+	if (has_mismatch && link->is_patient)
+		error_copy(err, &link->nodes.mismatch);
 	if (link->nodes.endpoint_count > 1 && err->code != STATUS_BUSY)
 		failover_leave(&link->nodes);
 	if (link->backoff.delay_ms == 0 && link->report != NULL)
 		link->report("waiting for the node: %s", err->text);
 	return (link->may_retry == NULL || link->may_retry(link->context)) &&
 	    backoff_wait(&link->backoff,
-		link->is_patient ? BACKOFF_LONG_MS
-				 : link->nodes.options.timeout_ms,
+		link->is_patient && !has_mismatch
+		    ? BACKOFF_LONG_MS
+		    : link->nodes.options.timeout_ms,
 		err);
 }
 

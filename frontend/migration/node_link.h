@@ -20,7 +20,8 @@ struct redis_reply;
 struct node_link {
 	struct failover nodes; /* owned */
 	enum consistency consistency; /* of reads in the Redis protocol */
-	bool is_patient; /* retries for an hour, not for the nodes' timeout */
+	/* Retries for an hour, unless a node of the wrong store answers. */
+	bool is_patient;
 	/* Prints a line, such as the one that begins an outage. */
 	void (*report)(const char *format, ...) PRINTF_LIKE(1, 2);
 	bool (*may_retry)(void *context);

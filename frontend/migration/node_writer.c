@@ -517,6 +517,24 @@ run_transaction(
 	return transaction->failed_count > 0 ? STATUS_INVALID : STATUS_OK;
 }
 
+/* Fails with the reason why the node's mark is not the writer's. */
+static enum status
+explain_mark(struct node_writer *writer, struct slice mark, struct error *err)
+{
+	const struct failover *nodes = &writer->link.nodes;
+
+	if (!node_identity_has_same_data(&nodes->expected, &nodes->reached))
+		return error_set(err, STATUS_SHUTDOWN,
+		    "%.60s belongs to another store than the import's, or that "
+		    "store was restored or recovered; run the import again "
+		    "with only its endpoints",
+		    nodes->options.endpoint);
+	return error_set(err, STATUS_SHUTDOWN, "%s",
+	    mark.size > 0 ? "another kvctl is running the same import"
+			  : "the key with the import's progress was deleted; "
+			    "--replace copies all keys again");
+}
+
 /* A transaction without a mark adopts the node's, and writes it back. */
 static enum status
 try_commit(void *context, struct redis_client *client, struct error *err)
@@ -526,6 +544,8 @@ try_commit(void *context, struct redis_client *client, struct error *err)
 	struct transaction *transaction = commit->transaction;
 	const struct redis_reply *mark;
 
+	if (failover_identify(&writer->link.nodes, err) != STATUS_OK)
+		return err->code;
 	while (!transaction->is_committed) {
 		if (redis_server_watch(client, (unsigned)writer->mark_database,
 			slice_of_string(writer->mark_key), &mark,
@@ -540,17 +560,28 @@ try_commit(void *context, struct redis_client *client, struct error *err)
 			transaction->is_committed = true;
 		} else if (!slice_equal(
 			       mark->text, buffer_slice(&writer->mark_text))) {
-			return error_set(err, STATUS_SHUTDOWN, "%s",
-			    mark->text.size > 0
-				? "another kvctl is running the same import"
-				: "the key with the import's progress was "
-				  "deleted; --replace copies all keys again");
+			return explain_mark(writer, mark->text, err);
 		}
 		if (!transaction->is_committed &&
 		    run_transaction(commit, client, err) != STATUS_OK)
 			return err->code;
 	}
 	return STATUS_OK;
+}
+
+/*
+ * After the copy, each transaction checks the mark, so the import outlives a
+ * recovery that has kept it. Nothing but the identity protects the copy.
+ */
+static void
+accept_mark(struct node_writer *writer, const struct import_mark *mark)
+{
+	struct failover *nodes = &writer->link.nodes;
+
+	writer->mark = *mark;
+	nodes->is_bound = mark->phase == IMPORT_COPYING;
+	if (nodes->reached.is_known)
+		nodes->expected = nodes->reached;
 }
 
 enum status
@@ -576,7 +607,7 @@ node_writer_commit(struct node_writer *writer, struct transaction *transaction,
 		buffer_replace(
 		    &writer->mark_text, buffer_slice(&commit.mark_text));
 		if (mark != NULL)
-			writer->mark = *mark;
+			accept_mark(writer, mark);
 	}
 	buffer_deinit(&commit.mark_text);
 	/* The mark itself may have been evicted. */

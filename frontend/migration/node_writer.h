@@ -89,7 +89,7 @@ struct transaction {
 
 /*
  * Returns INVALID if the node refuses the transaction, or if some commands of a
- * committed one fail. Returns SHUTDOWN if another client has changed the mark.
+ * committed one fail. Returns SHUTDOWN if the node has another mark, or none.
  */
 enum status node_writer_commit(struct node_writer *writer,
     struct transaction *transaction, struct error *err) MUST_CHECK;

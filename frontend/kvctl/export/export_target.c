@@ -12,6 +12,7 @@
 #include "common/codec/integer.h"
 #include "common/command/limits.h"
 #include "common/os/file.h"
+#include "frontend/client/node_identity.h"
 
 /* Enough for a key in which every byte is escaped. */
 #define LINE_HEAD_BYTES (6 * KEY_BYTES_MAX + 64)
@@ -103,6 +104,8 @@ export_target_open(struct export_target *target, const char *path,
 	    snprintf(target->gap_flag, PATH_BYTES_MAX, "%s.part.gap",
 		target->path) >= PATH_BYTES_MAX ||
 	    snprintf(target->scope, PATH_BYTES_MAX, "%s.part.scope",
+		target->path) >= PATH_BYTES_MAX ||
+	    snprintf(target->store, PATH_BYTES_MAX, "%s.part.store",
 		target->path) >= PATH_BYTES_MAX)
 		return error_set(err, STATUS_INVALID, "the path is too long");
 	return open_part(target, last_line, err);
@@ -131,6 +134,33 @@ export_target_bind(
 	return status;
 }
 
+enum status
+export_target_bind_store(struct export_target *target,
+    struct node_identity *store, struct error *err)
+{
+	struct file_system *fs = file_system_real();
+	struct buffer line = {0};
+	enum status status = STATUS_NOT_FOUND;
+
+	if (target->size_bytes > 0)
+		status = file_read_whole(
+		    fs, target->store, NODE_IDENTITY_LINE_BYTES, &line, err);
+	if (status == STATUS_NOT_FOUND) {
+		node_identity_format(store, &line);
+		status =
+		    file_replace(fs, target->store, buffer_slice(&line), err);
+	} else if (status == STATUS_OK) {
+		buffer_append_byte(&line, 0);
+		if (!node_identity_parse(
+			(const char *)buffer_slice(&line).data, store))
+			status = error_set(err, STATUS_INVALID,
+			    "%s is not valid; omit --continue to start over",
+			    target->store);
+	}
+	buffer_deinit(&line);
+	return status;
+}
+
 void
 export_target_discard(const struct export_target *target)
 {
@@ -139,6 +169,7 @@ export_target_discard(const struct export_target *target)
 	(void)unlink(target->part);
 	(void)unlink(target->gap_flag);
 	(void)unlink(target->scope);
+	(void)unlink(target->store);
 }
 
 enum status
@@ -177,6 +208,7 @@ export_target_complete(struct export_target *target, struct error *err)
 	if (file_sync(target->file, err) != STATUS_OK)
 		return err->code;
 	(void)unlink(target->scope);
+	(void)unlink(target->store);
 	if (path_rename(fs, target->part, target->path, err) != STATUS_OK ||
 	    directory_sync(fs, folder, err) != STATUS_OK)
 		return err->code;

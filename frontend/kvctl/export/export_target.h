@@ -15,6 +15,8 @@
 #include "common/os/path.h"
 #include "frontend/kvctl/export/export_pipe.h"
 
+struct node_identity;
+
 /* Initially zeroed. */
 struct export_target {
 	struct file *file; /* FILE.part; NULL: stdout, or in its place */
@@ -25,6 +27,8 @@ struct export_target {
 	/* Exists while FILE.part lacks a value, for a later --continue. */
 	char gap_flag[PATH_BYTES_MAX];
 	char scope[PATH_BYTES_MAX]; /* see export_target_bind() */
+	/* Not in `scope`, whose size release 0.5.0 checks. */
+	char store[PATH_BYTES_MAX];
 };
 
 /*
@@ -43,6 +47,13 @@ void export_target_deinit(struct export_target *target);
  */
 enum status export_target_bind(struct export_target *target, struct slice scope,
     struct error *err) MUST_CHECK;
+
+/*
+ * If FILE.part has lines, replaces *store with the store that they came from.
+ * Records *store if it has none, or if a release before 0.6.0 wrote them.
+ */
+enum status export_target_bind_store(struct export_target *target,
+    struct node_identity *store, struct error *err) MUST_CHECK;
 
 /* Removes FILE.part, so that it cannot be resumed. */
 void export_target_discard(const struct export_target *target);

@@ -8,6 +8,7 @@
 
 #include "common/codec/append.h"
 #include "common/shard/slot_table.h"
+#include "frontend/client/failover.h"
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/amount_text.h"
 #include "frontend/kvctl/cli/arguments.h"
@@ -111,6 +112,40 @@ bind_scope(struct export *export, struct error *err)
 	return status == STATUS_NOT_FOUND || status == STATUS_CONFLICT
 	    ? refuse_part(export, err)
 	    : status;
+}
+
+/* The rest of the keys must come from the same store as the file's lines. */
+static enum status
+bind_store(struct export *export, struct error *err)
+{
+	const struct selected_shard *shard = &export->shards.shards[0];
+	struct export_target *target = &export->writer.target;
+	const struct node_identity *found =
+	    &node_client_nodes(&shard->kvctl)->expected;
+	struct node_identity known = *found;
+	bool is_same;
+
+	/* The slot tables in the scope identify several shards. */
+	if (target->file == NULL || export->shards.count > 1)
+		return STATUS_OK;
+	if (export_target_bind_store(target, &known, err) != STATUS_OK) {
+		export->writer.is_unwritable = target->size_bytes == 0;
+		return err->code;
+	}
+	/* An export that follows redirects may begin at any shard. */
+	is_same = shard->number != 0
+	    ? node_identity_has_same_data(&known, found)
+	    : target->size_bytes == 0 ||
+		node_identity_check(&known, found,
+		    (struct identity_rule){.needs_same_store = true},
+		    err) == STATUS_OK;
+	if (is_same)
+		return STATUS_OK;
+	return error_set(err, STATUS_INVALID,
+	    "%s.part is from another store, or this one was restored or "
+	    "recovered since; resume with an --endpoint of that store, or omit "
+	    "--continue to start over",
+	    export->path);
 }
 
 static void
@@ -227,12 +262,18 @@ run(struct export *export)
 		    &export->shards);
 	if (code != EXIT_DONE)
 		return code;
+	if (failover_identify(
+		node_client_nodes(&export->shards.shards[0].kvctl), &err) !=
+	    STATUS_OK)
+		return kvctl_fail(&err);
 	status = export_target_open(&export->writer.target, export->path,
 	    continues ? &last_line : NULL, &err);
 	if (status == STATUS_OK)
 		status = take_up(export, &last_line, &err);
 	if (status == STATUS_OK && !export->writer.is_rdb)
 		status = bind_scope(export, &err);
+	if (status == STATUS_OK && !export->writer.is_rdb)
+		status = bind_store(export, &err);
 	buffer_deinit(&last_line);
 	if (status != STATUS_OK)
 		return export->writer.is_unwritable

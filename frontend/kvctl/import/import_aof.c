@@ -289,6 +289,8 @@ finish(struct aof_import *import, struct error *err)
 	const struct redis_reply *reply;
 	struct redis_databases used;
 
+	/* The mark does not protect these writes from another store. */
+	pass.link->nodes.is_bound = true;
 	if (node_writer_flush(&import->writer, err) != STATUS_OK ||
 	    node_link_run(&import->writer.link, read_databases, &used, err) !=
 		STATUS_OK)

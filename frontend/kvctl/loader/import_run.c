@@ -29,13 +29,15 @@
 #define NO_DATABASE (-1)
 #define PART 0 /* number of a write that has not all of an entry */
 
-/* How far a file has been imported: the one line of FILE.position. */
+/* How far a file has been imported: the contents of FILE.position. */
 struct position {
 	uint64_t done; /* entries from the beginning on */
 	uint64_t started_ms; /* from when times to live count */
 	/* The file, as it was then. */
 	uint64_t size_bytes;
 	uint64_t time_ns;
+	/* The second line, which releases before 0.6.0 omit and ignore. */
+	struct node_identity store;
 };
 
 #define FORM \
@@ -127,9 +129,10 @@ take_position(struct import *import, struct error *err)
 	struct position *position = &import->position;
 	struct position kept = {0};
 	char shard[sizeof(".shard-4294967295")] = "";
+	char store[NODE_IDENTITY_LINE_BYTES];
 	struct stat info;
 	FILE *file;
-	int count;
+	bool is_valid;
 
 	position->started_ms = clock_wall_ms(&clock_system);
 	if (strcmp(path, "-") != 0 && stat(path, &info) == 0 &&
@@ -150,10 +153,12 @@ take_position(struct import *import, struct error *err)
 					: NULL;
 	if (file == NULL)
 		return STATUS_OK;
-	count = fscanf(file, SCAN_FORM, &kept.done, &kept.started_ms,
-	    &kept.size_bytes, &kept.time_ns);
+	is_valid = fscanf(file, SCAN_FORM "\n", &kept.done, &kept.started_ms,
+		       &kept.size_bytes, &kept.time_ns) == 4 &&
+	    (fgets(store, sizeof(store), file) == NULL ||
+		node_identity_parse(store, &kept.store));
 	fclose(file);
-	if (count != 4)
+	if (!is_valid)
 		return error_set(err, STATUS_INVALID,
 		    "%s is not a valid import position; remove it",
 		    import->position_path);
@@ -165,6 +170,25 @@ take_position(struct import *import, struct error *err)
 		    path);
 	*position = kept;
 	import->counts->skipped = position->done;
+	return STATUS_OK;
+}
+
+/* The entries before the position are only in the store that it names. */
+static enum status
+bind_position(struct import *import, struct error *err)
+{
+	const struct node_identity *store =
+	    &import->options->writer->link.nodes.expected;
+
+	if (!node_identity_has_same_data(&import->position.store, store))
+		return error_set(err, STATUS_INVALID,
+		    "the interrupted import wrote to another store, or this "
+		    "one was restored or recovered since; resume it with an "
+		    "--endpoint of that store, or remove %s to import all "
+		    "entries here",
+		    import->position_path);
+	if (store->instance_id != 0 && !import->options->is_dry_run)
+		import->position.store = *store;
 	return STATUS_OK;
 }
 
@@ -181,6 +205,8 @@ keep_position(const struct import *import)
 
 	buffer_printf(&text, FORM "\n", position->done, position->started_ms,
 	    position->size_bytes, position->time_ns);
+	if (position->store.is_known)
+		node_identity_format(&position->store, &text);
 	if (import->position_path[0] != '\0')
 		(void)!file_put(file_system_real(), import->position_path,
 		    buffer_slice(&text), &ignored);
@@ -222,8 +248,6 @@ import_open_writer(const struct kvctl *kvctl, struct node_writer *writer)
 	if (*kvctl->node != NULL) {
 		failover_init_like(
 		    &writer->link.nodes, node_client_nodes(kvctl));
-		/* An import with a mark in the store outlives a restore. */
-		writer->link.nodes.is_bound &= !writer->link.is_patient;
 		failover_disconnect(node_client_nodes(kvctl));
 	}
 	return code;
@@ -563,6 +587,8 @@ run(struct import *import)
 	}
 	if (code != EXIT_DONE)
 		return code;
+	if (options->writer != NULL && bind_position(import, &err) != STATUS_OK)
+		return kvctl_refuse(&err);
 	status = take_all(import, &err);
 	return finish(import, status, &err);
 }

@@ -3,6 +3,7 @@
  *
  * FILE.position records the progress, so that an interrupted import can resume,
  * also after a signal. The last writes are then repeated, with the same result.
+ * It also names the store, and the import resumes on no other.
  *
  * Invalid entries, and the reasons for waiting, are reported on stderr.
  */
