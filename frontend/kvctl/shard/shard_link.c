@@ -88,7 +88,7 @@ set_state(struct shard_link *link)
 	    ? SHARD_REPLACED
 	    : SHARD_WAITING;
 	if (link->state == SHARD_REPLACED ||
-	    (shard_fence_of(table) != FENCE_NONE &&
+	    (table != NULL && shard_fence_of(table) != FENCE_NONE &&
 		(report->is_enabled || !table->is_whole)))
 		shard_fence_explain(table, STATUS_CONFLICT, &link->failure);
 	else if (table == NULL && report->is_enabled)
