@@ -9,7 +9,7 @@ import time
 
 from support.nodes.cluster_nodes import SETTINGS, Cluster
 from nemesis.networks import HubNetwork, NamespaceNetwork
-from support.nodes.node import BUILD, KVCTL, PATIENCE, Node, alive
+from support.nodes.node import KVCTL, PATIENCE, Node, alive
 
 DATA_BYTES = 512 << 20  # of a node whose disk may run full
 ROLES = ("tcp", "http")
