@@ -9,6 +9,7 @@
 # The tests of the suite "alone" count as slow, and run last, one at a time.
 #
 # Each test is a process of its own; its output is shown only if it fails.
+# Its line has its duration, and the CPU time of all its processes.
 # The last line counts them, and the exit code follows from that count.
 # STALL names programs that sleep at random (tests/support/nodes/stalls.c).
 set -u
@@ -106,14 +107,16 @@ run_one() { # PROGRAM[:CASE]
 	[ -z "${STALL:-}" ] ||
 	    preload=LD_PRELOAD=$(realpath "$build/tests/support/nodes/stalls.so")
 	started=$(date +%s)
-	if $wrapper timeout -k 5 900 env ${preload:+"$preload"} "$program" \
-	    $verbose ${only:+"${only#:}"} >"$log" 2>&1; then
+	if $wrapper tests/cpu_time.py "$log.cpu" timeout -k 5 900 \
+	    env ${preload:+"$preload"} "$program" $verbose \
+	    ${only:+"${only#:}"} >"$log" 2>&1; then
 		result=PASS
 		rm -rf "$TEST_NODE_LOGS"
 	else
 		result=FAIL
 	fi
-	line="$result $1 ($(($(date +%s) - started)) s)"
+	line="$result $1 ($(($(date +%s) - started)) s, CPU $(cat "$log.cpu") s)"
+	rm -f "$log.cpu"
 	echo "$line" >>"$logs/results"
 	# One write, so that the reports of parallel tests do not mix.
 	printf '%s\n' "$(
@@ -123,6 +126,14 @@ run_one() { # PROGRAM[:CASE]
 		[ ! -d "$TEST_NODE_LOGS" ] ||
 		    echo "    The logs of its nodes are in $TEST_NODE_LOGS."
 	)"
+}
+
+report_cpu_time() {
+	sort -k 6,6nr "$logs/results" | awk '
+	    NR == 1 { print "Most CPU time:" }
+	    NR <= 10 { printf "%7.1f s %s\n", $6, $2 }
+	    { total += $6 }
+	    END { printf "%7.1f s in total\n", total }'
 }
 
 case ${1:-} in
@@ -148,6 +159,7 @@ for test in $(echo "$tests" | awk '$1 == "alone" { print $2 }'); do
 done
 passed=$(grep -c ^PASS "$logs/results")
 failed=$(($(echo "$tests" | grep -c .) - passed))
+report_cpu_time
 grep ^FAIL "$logs/results"
 echo "The tests took $(($(date +%s) - begun)) s."
 echo "$passed passed, $failed failed"
