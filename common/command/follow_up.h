@@ -1,7 +1,8 @@
 /*
  * follow_up - the marker by which a commit declares that a full quota has
  * admitted it only as the follow-up of a pop, and how much it adds. So every
- * node can keep those bytes out of the allowance (storaged/usage/quota_policy.h).
+ * node can keep those bytes out of the allowance
+ * (storaged/usage/quota_policy.h).
  *
  * The marker is an unconditional CHECK, which has no effect in any release. Its
  * key has the form of a staged value's, so clients cannot send it.

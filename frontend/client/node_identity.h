@@ -59,8 +59,9 @@ enum status node_identity_check(const struct node_identity *known,
     struct error *err) MUST_CHECK;
 
 /*
- * Returns false if `found` may lack writes that `known` has acknowledged. Unlike
- * node_identity_check(), it rejects a shard that has rejoined after a restore.
+ * Returns false if `found` may lack writes that `known` has acknowledged.
+ * Unlike node_identity_check(), it rejects a shard that has rejoined after a
+ * restore.
  */
 bool node_identity_has_same_data(
     const struct node_identity *known, const struct node_identity *found);
