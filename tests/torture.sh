@@ -7,7 +7,7 @@
 # follows from that.
 set -u
 BUILD=$1
-export BUILD KVSTORE_BUILD="$BUILD"
+export BUILD KVSTORE_BUILD="$BUILD" REAL_TIME=1
 shift
 logs=$BUILD/torture-logs
 alone=

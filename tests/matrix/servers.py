@@ -20,13 +20,12 @@ encode_cached = functools.lru_cache(maxsize=8192)(encode)
 
 # A busy machine must cause neither an election nor a timeout.
 SETTINGS = """
-limits: {park_timeout: 60s}
 scripts: {timeout: 20s}
 tcp: {workers: %d}
 """
 NODE_SETTINGS = "journal: {sync: never}\n"
 CLUSTER_SETTINGS = """
-cluster: {election_timeout: %dms, heartbeat: 100ms, write_timeout: 60s}
+cluster: {election_timeout: %dms, heartbeat: 100ms}
 """ % (3000 * SLOWNESS)
 
 

@@ -22,6 +22,7 @@ import time
 from unittest import TestCase
 
 from support.nodes.parent_death import LIBC, die_with_parent
+from support.nodes.timeouts import timeout_variables
 from support.nodes.worker_exits import check_exits
 
 BUILD = os.path.abspath(os.environ.get("KVSTORE_BUILD", "build/release"))
@@ -216,11 +217,9 @@ class Node:
         os.close(fd)
 
     def environment(self):
-        variables = dict(self.variables)
         with open(self.config, errors="replace") as config:
-            is_patient = "park_timeout" in config.read()
-        if SLOWNESS > 1 and not is_patient:
-            variables["KVSTORE_LIMITS_PARK_TIMEOUT"] = "%ds" % (10 * SLOWNESS)
+            variables = timeout_variables(config.read(), SLOWNESS)
+        variables.update(self.variables)
         if HAS_CLOCK and os.path.exists(self.clock):
             variables.update(LD_PRELOAD=CLOCK, JUMPING_CLOCK=self.clock)
         return variables

@@ -17,16 +17,11 @@ from support.nodes.moves import Cause, Step
 from support.nodes.node import state_of
 from support.nodes.step_gate import start_behind_gate
 
-SETTINGS = """
-limits: {park_timeout: 10m}
-supervisor: {heartbeat_timeout: 1h}
-"""
-
 
 class SharedMoveCase(unittest.TestCase):
     @classmethod
     def setUpClass(cls) -> None:
-        deployment = Deployment(cls, 2, SETTINGS)
+        deployment = Deployment(cls, 2)
         cls.gate = start_behind_gate(deployment)
         cls.source, cls.target = deployment.shards
         cls.node = cls.source.nodes[0]
