@@ -121,7 +121,7 @@ $(call test_program,support/lua/lua_chunks,frontend/script/lua,)
 # Nor this: it gives a stopped node compressed tables, or old ones.
 $(call test_program,support/formats/rewrite_tables,storaged,)
 
-# Loaded into programs to move their wall clock, stall them or slow their disk.
+# Loaded into programs to move their clocks, stall them or slow their disk.
 PRELOADED := $(BUILD)/tests/support/nodes/jumping_clock.so \
     $(BUILD)/tests/support/nodes/stalls.so \
     $(BUILD)/tests/support/disk/cold_disk.so
@@ -129,7 +129,12 @@ TEST_PROGRAMS += $(PRELOADED)
 $(PRELOADED): $(BUILD)/%.so: %.c
 	@mkdir -p $(@D)
 	$(SAY) LINK $@
-	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) -fPIC -shared -o $@ $<
+	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize=%,$(CFLAGS)) -fPIC -shared \
+	    -o $@ $<
+
+# What a test needs to start nodes.
+.PHONY: node-programs
+node-programs: programs $(PRELOADED)
 
 # Paths of tests, or of directories with tests. Only these are built and run,
 # with the helper programs that scripts start. The value is not taken from the
@@ -144,7 +149,7 @@ SELECTED = $(call list_tests,$(or $(TESTS),quick))
 SELECTED_SLOW = $(filter-out $(call list_tests,quick),$(SELECTED))
 test: #! run the quick tests (MODE=asan or tsan; TESTS=paths)
 	@./tests/support/deps.sh $(if $(SELECTED_SLOW),all,test)
-	@$(MAKE) $(QUIET) -j$$(nproc) programs $(TEST_HELPERS) \
+	@$(MAKE) $(QUIET) -j$$(nproc) node-programs $(TEST_HELPERS) \
 	    $(filter $(BUILD)/%,$(SELECTED))
 	@./tests/run.sh $(BUILD) $(or $(TESTS),quick)
 
@@ -152,7 +157,7 @@ test: #! run the quick tests (MODE=asan or tsan; TESTS=paths)
 export NEWER_SERVERS ?= $(CURDIR)/build/servers
 test-newer: deps-test ## compare newer commands with Redis 8.8 and Valkey 9.1 (installs them)
 	@./tests/support/newer_servers.sh $(NEWER_SERVERS)
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) COMMANDS=$${COMMANDS:-200000} \
 	    ./tests/system/redis/test_newer_commands -v
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/migration/test_import_sources -v
@@ -162,20 +167,20 @@ export S3_SERVERS ?= $(NEWER_SERVERS)/s3
 .PHONY: test-s3
 test-s3: deps-s3 ## test backups in MinIO, SeaweedFS and rclone (installs them)
 	@./tests/support/s3_servers.sh $(S3_SERVERS)
-	@$(MAKE) $(QUIET) -j$$(nproc) programs
+	@$(MAKE) $(QUIET) -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) S3_STORE_MB=$${S3_STORE_MB:-300} \
 	    ./tests/system/backup/test_bucket_servers -v
 
 .PHONY: test-bucket-archive
 test-bucket-archive: deps-s3 ## test kvctl backup follow under kills, outages and lost disks
 	@./tests/support/s3_servers.sh $(S3_SERVERS)
-	@$(MAKE) $(QUIET) -j$$(nproc) programs
+	@$(MAKE) $(QUIET) -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) ./tests/torture/test_bucket_archive -v
 
 # Tests that call `make install` run in parallel, so they must find everything
 # built, including the programs that write the manual pages.
 test-all: deps-all ## run the quick and slow tests (SKIP_QUICK=1: only the slow)
-	@$(MAKE) $(QUIET) -j$$(nproc) programs unit-tests test-programs \
+	@$(MAKE) $(QUIET) -j$$(nproc) node-programs unit-tests test-programs \
 	    fuzz-targets $(MANUAL_PROGRAMS)
 	@./tests/support/newer_servers.sh $(NEWER_SERVERS) || true
 	@./tests/run.sh $(BUILD) slow $(if $(filter 1,$(SKIP_QUICK)),,quick)
@@ -186,14 +191,14 @@ unit: ## run only the unit tests, without installing anything
 
 # Ports have as many by themselves on machines with 4 and with 16 processors.
 test-workers: deps-all ## test processes and nodes with 2 and 8 workers per port
-	@$(MAKE) --no-print-directory -j$$(nproc) programs test-programs \
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs test-programs \
 	    $(MANUAL_PROGRAMS)
 	@for count in 2 8; do KVSTORE_HTTP_WORKERS=$$count \
 	    KVSTORE_TCP_WORKERS=$$count ./tests/run.sh $(BUILD) component system \
 	    || exit; done
 
 torture: deps-torture ## run the long stress tests under sanitizers (PROOFS=names)
-	@$(MAKE) --no-print-directory -j$$(nproc) MODE=asan programs \
+	@$(MAKE) --no-print-directory -j$$(nproc) MODE=asan node-programs \
 	    test-programs
 	@./tests/torture.sh build/asan $(PROOFS)
 
@@ -202,11 +207,11 @@ torture-ext4: deps-ext4 ## simulate 100 power failures on ext4 (needs root)
 	@KVSTORE_BUILD=$(BUILD) $(BUILD)/tests/torture/ext4_cuts 100
 
 torture-kill: deps-node ## kill each worker 50 times under load
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) KILLS=50 ./tests/system/processes/test_kill_workers
 
 torture-renew: deps-node ## upgrade the programs 20 times under 200 clients
-	@$(MAKE) --no-print-directory -j$$(nproc) programs \
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs \
 	    $(BUILD)/tests/support/nodes/fake_worker
 	@KVSTORE_BUILD=$(BUILD) RENEWALS=20 CLIENTS=200 KILLS=100 LONGEST_S=1 \
 	    ./tests/system/processes/test_binary_reload
@@ -225,18 +230,18 @@ torture-move: deps-unit ## simulate moves of slots (MOVE_SEEDS=, MOVE_FIRST_SEED
 	@MOVE_DAMAGES=5000 $(BUILD)/tests/model/test_move_pieces
 
 torture-cluster: deps-torn ## inject faults into clusters (RUNS=, SECONDS=, SEED=, JOBS=)
-	@$(MAKE) --no-print-directory -j$$(nproc) programs \
-	    $(BUILD)/tests/linear/check_history $(PRELOADED)
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs \
+	    $(BUILD)/tests/linear/check_history
 	@KVSTORE_BUILD=$(BUILD) ./tests/nemesis/torture_cluster.py
 
 .PHONY: torture-torn-moves test-move-load
 torture-torn-moves: deps-torn ## move slots between two clusters with faults (MOVES=, SEED=)
-	@$(MAKE) --no-print-directory -j$$(nproc) programs \
-	    $(BUILD)/tests/linear/check_history $(PRELOADED)
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs \
+	    $(BUILD)/tests/linear/check_history
 	@KVSTORE_BUILD=$(BUILD) ./tests/nemesis/torn_moves.py
 
 test-move-load: deps-test ## move slots under load and through failovers, at full size
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) ELEMENTS=50000 ./tests/system/shards/test_move
 	@KVSTORE_BUILD=$(BUILD) ALL_STEPS=1 ./tests/system/shards/test_move_failover
 	@KVSTORE_BUILD=$(BUILD) ELEMENTS=300000 MEGABYTES=50 \
@@ -245,15 +250,15 @@ test-move-load: deps-test ## move slots under load and through failovers, at ful
 	    MEGABYTES=60 ./tests/system/shards/test_move_limits
 
 torture-leaders: deps-torn ## kill leaders while a follower is lagging (DEATHS=)
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) ./tests/nemesis/lost_leaders.py
 
 test-manual: deps-manual ## run the docs' examples that are slow or need root and systemd
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@./tests/run.sh $(BUILD) manual
 
 test-mixed: deps-upgrade ## test clusters that mix earlier releases with this one
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_mixed_cluster
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_types
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_all_types
@@ -270,7 +275,7 @@ test-mixed: deps-upgrade ## test clusters that mix earlier releases with this on
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_passwords
 
 test-shards: deps-test ## run the tests of shards at their full size
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) MEGABYTES=400 ./tests/system/shards/test_capacity
 	@KVSTORE_BUILD=$(BUILD) SHARDS=10 \
 	    ./tests/system/shards/test_features_messages
@@ -285,7 +290,7 @@ test-shards: deps-test ## run the tests of shards at their full size
 
 test-page: ## test the console and other pages in Chromium (installs it)
 	@./tests/support/deps.sh page
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/console/test_console_modules
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/console/test_console_page
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/shards/test_features_console
@@ -297,7 +302,7 @@ test-page: ## test the console and other pages in Chromium (installs it)
 # Debian has the source of Go's packages, which are built without modules.
 CLIENTS := $(BUILD)/clients
 test-clients: deps-clients ## test Redis clients and frameworks (installs them)
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@mkdir -p $(CLIENTS)
 	@cp tests/clients/package.json $(CLIENTS)
 	@npm install --prefix $(CLIENTS) --no-audit --no-fund --silent
@@ -323,12 +328,12 @@ deps-shard-clients: deps-clients
 
 .PHONY: test-shard-clients
 test-shard-clients: deps-shard-clients ## test cluster clients on shards (installs them)
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_shard_clients
 
 .PHONY: test-resharding
 test-resharding: deps-shard-clients deps-upgrade ## grow and shrink a deployment under clients and job queues
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) KEYS=200000 \
 	    LIBRARIES="redis-py ioredis node-redis" \
 	    ./tests/system/shards/test_grow_and_shrink
@@ -337,7 +342,7 @@ test-resharding: deps-shard-clients deps-upgrade ## grow and shrink a deployment
 
 .PHONY: queue-libraries test-full-queues
 queue-libraries: deps-queues
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@mkdir -p $(BUILD)/queues
 	@cp tests/queues/package.json $(BUILD)/queues
 	@npm install --prefix $(BUILD)/queues --no-audit --no-fund --silent
@@ -349,7 +354,7 @@ test-full-queues: queue-libraries ## drain job queues at a quota and on a short 
 	@KVSTORE_BUILD=$(BUILD) ./tests/queues/test_full_queues
 
 test-moving: deps-moving ## export and import a million keys while processes are killed
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) KEYS=1000000 ./tests/system/migration/test_export_import
 	@KVSTORE_BUILD=$(BUILD) ELEMENTS=200000 KILLS=20 COMMANDS=100000 ./tests/system/migration/test_rdb_import
 	@KVSTORE_BUILD=$(BUILD) SECONDS=180 ./tests/system/migration/test_redis_export
@@ -361,7 +366,7 @@ test-moving: deps-moving ## export and import a million keys while processes are
 # Not part of torture: sanitizers cannot run under a memory limit, and they
 # distort CPU time.
 test-large: deps-test ## run the tests of memory and cost at their full size
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) ELEMENTS=300000 ./tests/system/limits/test_large_collections
 	@KVSTORE_BUILD=$(BUILD) KEYS=1000000 \
 	    ./tests/system/eviction/test_expired_data -k Deadlines -k Restarts
@@ -377,20 +382,20 @@ test-large: deps-test ## run the tests of memory and cost at their full size
 	    ./tests/system/migration/test_export_large
 
 test-caches: deps-test ## compare the hit ratios of full-size caches with Redis's
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) CACHE_KEYS=20000 ALL_VARIANTS=1 CACHE_MIB=2560 \
 	    ./tests/system/eviction/test_hit_ratio
 
 COMPARE_PROGRAMS := $(addprefix $(BUILD)/tests/compare/,random_log replay_log)
 test-compare: deps-upgrade ## compare stored bytes with BASELINE, a release or git revision
-	@$(MAKE) --no-print-directory -j$$(nproc) programs $(COMPARE_PROGRAMS)
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs $(COMPARE_PROGRAMS)
 	@KVSTORE_BUILD=$(BUILD) COMMANDS=$${COMMANDS:-500000} \
 	    ./tests/compare/test_same_entries
 	@KVSTORE_BUILD=$(BUILD) COMMANDS=$${COMMANDS:-500000} \
 	    ./tests/compare/test_same_replies
 
 test-upgrade: deps-upgrade ## upgrade from each release and roll back, under load
-	@$(MAKE) --no-print-directory -j$$(nproc) programs $(COMPARE_PROGRAMS)
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs $(COMPARE_PROGRAMS)
 	@KVSTORE_BUILD=$(BUILD) BASELINE=0.4.0 ./tests/compare/test_same_entries
 	@KVSTORE_BUILD=$(BUILD) BASELINE=0.5.0 ./tests/compare/test_same_entries
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_upgrade
@@ -402,7 +407,7 @@ test-upgrade: deps-upgrade ## upgrade from each release and roll back, under loa
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_size_limits
 
 test-year: deps-upgrade ## simulate a year of operation, starting from release 0.1.0
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@first=$$(./tests/support/nodes/released.sh) && KVSTORE_BUILD=$(BUILD) \
 	    FIRST_PROGRAMS=$$first WRITES=10000 BACKUP_S=60 \
 	    ./tests/system/processes/test_node_lifecycle
@@ -444,7 +449,7 @@ $(call bench_program,bench_engine,storaged peers,$(patsubst \
 bench-programs: $(BENCH_PROGRAMS)
 
 bench: deps-bench ## compare a node with Redis and nginx, then run bench-peers
-	@$(MAKE) --no-print-directory -j$$(nproc) programs bench-programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs bench-programs
 	@./tests/bench/bench_servers.py $(BUILD)
 	@$(MAKE) --no-print-directory bench-peers
 
@@ -468,7 +473,7 @@ bench-engine: deps-engine ## compare the storage engine with others: ratios and 
 
 bench-cluster: ## compare three nodes with etcd and one node: ratios and goals
 	@./tests/support/deps.sh cluster
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@./tests/bench/bench_cluster.py $(BUILD) $(BENCH_CLUSTER)
 
 bench-shards: deps-test ## compare the CPU time of a SET on 1, 2 and 4 shards, and on Valkey
@@ -482,7 +487,7 @@ bench-move: deps-test ## move half of 2 M keys under load, beside Valkey's atomi
 	@./tests/bench/bench_move.py $(BUILD) $(BENCH_MOVE)
 
 bench-puts: deps-bench ## break down the time of a cluster's puts by process
-	@$(MAKE) --no-print-directory -j$$(nproc) programs
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@./tests/bench/bench_puts.py $(BUILD) $(BENCH_PUTS)
 
 bench-latency: ## measure put latency second by second, with charts

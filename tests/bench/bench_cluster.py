@@ -263,7 +263,7 @@ def run_rounds(cleanups, nodes, folder):
             for connections, depth in PUTS]
     # Compactions of the puts would take the CPUs from the first reads.
     for each in (*nodes.nodes, node):
-        each.wait_for_compactions()
+        each.settle()
     reads = [measure_reads(connections, depth, sides(depth))
              for connections, depth in READS]
     print("\n%-21s %9s %6s  %-8s %9s %6s %8s %6s" % (

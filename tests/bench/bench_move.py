@@ -97,7 +97,7 @@ class Kvstore:
 
     def settle(self) -> None:
         for node in self.nodes:
-            node.wait_for_compactions()
+            node.settle()
 
     def begin(self) -> None:
         self.leader = self.source.leader()

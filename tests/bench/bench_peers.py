@@ -217,7 +217,7 @@ def new_server(name: str, builds: Builds) -> Iterator[tuple[Server, int]]:
 def wait_until_idle(server: Server) -> float:
     """Returns the server's CPU time once its background work has ended."""
     if isinstance(server, Node):
-        server.wait_for_compactions()
+        server.settle()
     deadline = time.monotonic() + 30
     before = cpu_seconds(server.pids())
     while True:

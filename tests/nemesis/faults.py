@@ -10,7 +10,7 @@ import subprocess
 import sys
 
 from support.disk.disk_damage import flip_byte, largest_table
-from support.nodes.node import HAS_CLOCK, PATIENCE
+from support.nodes.node import PATIENCE
 
 CLOCK_JUMP_S = 3600
 STALL = os.path.join(os.path.dirname(__file__), "stall.py")
@@ -218,8 +218,7 @@ def faults_of(cluster):
     for name in cluster.network.FAULTS:
         if name != "hold":
             faults.append(getattr(sys.modules[__name__], name))
-    if HAS_CLOCK:
-        faults.append(jump_clock)
+    faults.append(jump_clock)
     if cluster.has_namespaces:
         faults.append(fill_disk)
     return {fault.__name__: fault for fault in faults}

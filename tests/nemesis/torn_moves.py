@@ -30,7 +30,7 @@ from support.clients.binary_client import Failure
 from support.nodes import moves
 from support.nodes.cluster_nodes import SETTINGS
 from support.nodes.moves import Cause, Phase
-from support.nodes.node import BUILD, HAS_CLOCK, PATIENCE
+from support.nodes.node import BUILD, PATIENCE
 from support.nodes.step_gate import POINTS, Point, StepGate
 
 MOVES = int(os.environ.get("MOVES") or 30)
@@ -164,7 +164,7 @@ class MoveRound(Round):
         victim, other = (source, target) if kills_source else (target, source)
         fault = self.random.choice(
             [*INNER_FAULTS, *[self.part_shards] * 3,
-             *[self.skew_clocks] * 3 * HAS_CLOCK])
+             *[self.skew_clocks] * 3])
         self.say("slots %s leave shard %d; at %s the %s dies; %s" % (
             HALVES[half], self.owners[half] + 1, point or "the purge",
             "source" if kills_source else "target", fault.__name__))

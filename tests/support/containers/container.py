@@ -17,9 +17,9 @@ import tempfile
 import time
 import unittest
 
-from support.nodes.node import (
-    BUILD, LIBC, PATIENCE, die_with_parent, pause_polling)
+from support.nodes.node import BUILD, LIBC, PATIENCE, die_with_parent
 from support.nodes.worker_exits import check_exits
+from support.polling import pause_polling
 from support.preconditions import require_program
 
 CLONE_NEWNET = 0x40000000

@@ -14,16 +14,17 @@ import os
 import shutil
 import signal
 import socket
-import struct
 import subprocess
 import tempfile
 import termios
 import time
 from unittest import TestCase
 
+from support.nodes.node_clock import WALL, write_offset
 from support.nodes.parent_death import LIBC, die_with_parent
-from support.nodes.timeouts import timeout_variables
+from support.nodes.timeouts import IS_REAL_TIME, timeout_variables
 from support.nodes.worker_exits import check_exits
+from support.polling import pause_polling
 
 BUILD = os.path.abspath(os.environ.get("KVSTORE_BUILD", "build/release"))
 PROGRAMS = os.path.join(BUILD, "bin")
@@ -36,13 +37,11 @@ KVCTL = os.path.join(PROGRAMS, "kvctl")
 SHM = "/dev/shm" if (os.access("/dev/shm", os.W_OK) and
                      shutil.disk_usage("/dev/shm").total >= 512 << 20) else None
 
-# Loaded into servers, it makes their clocks jump. Sanitizers want to be loaded
-# first, too.
+# Libraries that are preloaded into servers.
 CLOCK = os.path.join(BUILD, "tests/support/nodes/jumping_clock.so")
-# Also preloaded, and so only where HAS_CLOCK is true.
 STALLS = os.path.join(BUILD, "tests/support/nodes/stalls.so")
-HAS_CLOCK = os.path.basename(BUILD) not in ("asan", "tsan")
 
+IS_SANITIZED = os.path.basename(BUILD) in ("asan", "tsan")
 FINDS_LEAKS = os.path.basename(BUILD) == "asan"
 
 # Set by tests/packages/emulate.py.
@@ -60,6 +59,19 @@ COMPLAINTS = ("AddressSanitizer", "LeakSanitizer", "ThreadSanitizer",
 CLONE_NEWNS = 0x20000
 CLONE_NEWUSER = 0x10000000
 MS_REC_PRIVATE = 0x4000 | 0x40000
+
+
+def add_variables(variables: dict[str, str],
+                  more: dict[str, str]) -> dict[str, str]:
+    """Returns an environment with both, and with the libraries of both."""
+    joined = {**variables, **more}
+    if "LD_PRELOAD" in more:
+        joined["LD_PRELOAD"] = " ".join(
+            [*variables.get("LD_PRELOAD", "").split(), more["LD_PRELOAD"]])
+        # AddressSanitizer refuses to start unless it is the first library.
+        joined["ASAN_OPTIONS"] = "verify_asan_link_order=0:" + joined.get(
+            "ASAN_OPTIONS", "")
+    return joined
 
 
 def state_of(pid):
@@ -110,12 +122,6 @@ def still_listens(address, inodes):
             if any(line.split()[9] in inodes for line in table):
                 return True
     return False
-
-
-def pause_polling(started: float) -> None:
-    """Sleeps between two checks of a wait that began at this monotonic time.
-    A check may start a program, so a long wait checks less often."""
-    time.sleep(min(max(0.01, (time.monotonic() - started) / 10), 0.1))
 
 
 def enter_mounts(mounts):
@@ -184,6 +190,9 @@ class Node:
             os.makedirs(folder, exist_ok=True)
         self.holder = None
         self.clock = os.path.join(self.folder, "clock")
+        # `make programs` does not build the library, which few tests need.
+        if not IS_REAL_TIME and os.path.exists(CLOCK):
+            self.set_clock(0)
         # Who says how many workers there are has as many (tests/README.md).
         self.variables = {
             name: value for name, value in SETTINGS.items()
@@ -209,19 +218,18 @@ class Node:
         die_with_parent()
 
     def set_clock(self, ahead_s):
-        """Its wall clock jumps, unless it started before this was first
-        called; the monotonic one goes on."""
-        # Never shorter than what servers look at.
-        fd = os.open(self.clock, os.O_WRONLY | os.O_CREAT, 0o644)
-        os.write(fd, struct.pack("=q", ahead_s))
-        os.close(fd)
+        """Makes its wall clock jump; the monotonic one continues. A test that
+        runs in real time must first call this before the start."""
+        assert os.path.exists(CLOCK), "run make node-programs first"
+        write_offset(self.clock, WALL, ahead_s)
 
     def environment(self):
         with open(self.config, errors="replace") as config:
             variables = timeout_variables(config.read(), SLOWNESS)
         variables.update(self.variables)
-        if HAS_CLOCK and os.path.exists(self.clock):
-            variables.update(LD_PRELOAD=CLOCK, JUMPING_CLOCK=self.clock)
+        if os.path.exists(self.clock):
+            variables = add_variables(
+                variables, {"LD_PRELOAD": CLOCK, "JUMPING_CLOCK": self.clock})
         return variables
 
     def prepare(self):
@@ -242,7 +250,7 @@ class Node:
              *self.flags, *flags],
             stdout=subprocess.PIPE, stderr=self.errors, text=True,
             preexec_fn=self.prepare,
-            env=dict(self.environment(), **(env or {})))
+            env=add_variables(self.environment(), env or {}))
         if wait:
             self.wait_for(lambda: self.state() == "ready")
         return self
@@ -333,14 +341,19 @@ class Node:
     def pids(self):
         return [w["pid"] for w in self.ask("worker list")["workers"]]
 
+    def processes(self) -> set[int]:
+        """The server and all its children, without asking the server."""
+        server = self.process.pid
+        try:
+            with open("/proc/%d/task/%d/children" % (server, server)) as file:
+                return {server, *map(int, file.read().split())}
+        except (FileNotFoundError, ProcessLookupError):
+            return set()
+
     def is_settled(self):
         """Ready, and no former process of a worker takes connections."""
-        server = self.process.pid
-        if self.state() != "ready":
-            return False
-        with open("/proc/%d/task/%d/children" % (server, server)) as file:
-            children = set(map(int, file.read().split()))
-        return children - {self.relay()} == set(self.pids())
+        return self.state() == "ready" and self.processes() - {
+            self.process.pid, self.relay()} == set(self.pids())
 
     def address(self, role):
         """(host, port) of the door of this role: http, tcp, exporter; of
@@ -367,7 +380,7 @@ class Node:
             preexec_fn=self.prepare, timeout=PATIENCE).stdout
         return json.loads(status)["store"]["compacting"]
 
-    def wait_for_compactions(self) -> None:
+    def settle(self) -> None:
         """Returns when no flush or compaction is running or due. The active
         memtable is not flushed. A store that has not flushed for 10 seconds
         may start further compactions."""

@@ -1,8 +1,9 @@
 """The timeouts by which a node declares a failure.
 
 In the tests of the gate they are so long that none fires, however busy the
-machine is. All other tests and the benchmarks run in real time, with the
-default timeouts. REAL_TIME=1 does the same for the tests of the gate.
+machine is. A test that wants one advances the node's clock (node_clock.py).
+All other tests and the benchmarks run in real time, with the default timeouts.
+REAL_TIME=1 does the same for the tests of the gate.
 """
 
 import os
