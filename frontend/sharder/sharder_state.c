@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <time.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/memory_budget.h"
@@ -51,13 +52,22 @@ unlock_state(struct sharder_state *state)
 	CHECK(pthread_mutex_unlock(&state->mutex) == 0);
 }
 
-/* Returns false at the deadline. */
+/*
+ * Returns false at the deadline. That is a moment_ms(), which includes the time
+ * for which the machine was suspended, unlike the condition's clock.
+ */
 static bool
 wait_until(struct sharder_state *state, pthread_cond_t *cond, uint64_t until_ms)
 {
-	const struct timespec until = {.tv_sec = (time_t)(until_ms / 1000),
-	    .tv_nsec = (long)(until_ms % 1000 * 1000000)};
+	uint64_t left_ms = u64_excess(until_ms, moment_ms());
+	struct timespec until;
+	uint64_t end_ms;
 
+	CHECK(clock_gettime(CLOCK_MONOTONIC, &until) == 0);
+	end_ms = (uint64_t)until.tv_nsec / 1000000 + left_ms;
+	until.tv_sec += (time_t)(end_ms / 1000);
+	until.tv_nsec =
+	    (long)(end_ms % 1000 * 1000000) + until.tv_nsec % 1000000;
 	return pthread_cond_timedwait(cond, &state->mutex, &until) == 0;
 }
 
