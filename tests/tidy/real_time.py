@@ -1,0 +1,78 @@
+#!/usr/bin/python3
+"""Prints where a system test depends on real time. Run by tests/tidy/tidy.sh.
+
+That is a sleep, or a failure timeout of its own. tests/tidy/real_time_uses has
+the exceptions, and an exception that nothing needs is reported too.
+"""
+
+import ast
+import glob
+import os
+import re
+from collections.abc import Iterator
+
+USES = "tests/tidy/real_time_uses"
+# The timeouts of tests/support/nodes/timeouts.py, as a setting or a variable.
+TIMEOUT = re.compile(r"(park|write|stop|request|heartbeat)_timeout(: |$)",
+                     re.IGNORECASE)
+SLEEP_ADVICE = "sleeps; wait for a condition or a point, or move the clock"
+TIMEOUT_ADVICE = "sets a failure timeout; use node_clock.expiring()"
+
+
+def advice_for(node: ast.AST) -> str | None:
+    if isinstance(node, ast.Call) and \
+            ast.unparse(node.func) in ("time.sleep", "sleep"):
+        return SLEEP_ADVICE
+    if isinstance(node, ast.Constant) and isinstance(node.value, str):
+        found = TIMEOUT.search(node.value)
+        # The dotted name alone is the argument of expiring().
+        if found and (found[2] or node.value.startswith("KVSTORE_")):
+            return TIMEOUT_ADVICE
+    return None
+
+
+def find_uses(node: ast.AST, function: str) -> Iterator[tuple[str, int, str]]:
+    """Yields the outermost function, the line and the advice of each use."""
+    if isinstance(node, ast.FunctionDef) and function == "-":
+        function = node.name
+    if advice := advice_for(node):
+        yield function, node.lineno, advice
+    for child in ast.iter_child_nodes(node):
+        yield from find_uses(child, function)
+
+
+def read_exceptions() -> dict[tuple[str, str], int]:
+    exceptions = {}
+    with open(USES) as file:
+        for number, line in enumerate(file, 1):
+            words = line.split()
+            if not words or line.startswith("#"):
+                continue
+            if len(words) < 3:
+                print("%s:%d: needs a test, a function and a reason" % (
+                    USES, number))
+            else:
+                exceptions["tests/system/" + words[0], words[1]] = number
+    return exceptions
+
+
+def main() -> None:
+    exceptions = read_exceptions()
+    needed = set()
+    for path in sorted(glob.glob("tests/system/**", recursive=True)):
+        if not os.path.isfile(path):
+            continue
+        with open(path, "rb") as file:
+            text = file.read()
+        if not path.endswith(".py") and b"python" not in text[:20]:
+            continue
+        for function, line, advice in find_uses(ast.parse(text), "-"):
+            needed.add((path, function))
+            if (path, function) not in exceptions:
+                print("%s:%d: %s %s" % (path, line, function, advice))
+    for use in exceptions.keys() - needed:
+        print("%s:%d: nothing needs this exception" % (USES, exceptions[use]))
+
+
+if __name__ == "__main__":
+    main()
