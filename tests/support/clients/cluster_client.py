@@ -121,10 +121,13 @@ class ClusterClient:
 
 
 class Repeater:
-    """Calls work(0), work(1)... in a thread, for the length of a `with`."""
+    """Calls work(0), work(1)... in a thread, for the length of a `with`.
+    It pauses for `pause_s` between the calls."""
 
-    def __init__(self, work: Callable[[int], None]) -> None:
+    def __init__(self, work: Callable[[int], None], pause_s: float = 0) -> None:
         self.work = work
+        self.pause_s = pause_s
+        self.stopping = threading.Event()
         self.count = 0
         self.last: int | None = None
         self.failure: Exception | None = None
@@ -133,6 +136,7 @@ class Repeater:
     def run(self) -> None:
         try:
             while self.last is None or self.count <= self.last:
+                self.stopping.wait(self.pause_s)
                 self.work(self.count)
                 self.count += 1
         except Exception as error:
@@ -147,6 +151,7 @@ class Repeater:
     def __exit__(self, *_: Any) -> None:
         """One more call begins after this point."""
         self.last = self.count + 1
+        self.stopping.set()
         self.thread.join()
         if self.failure is not None:
             raise self.failure
