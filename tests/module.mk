@@ -121,9 +121,11 @@ $(call test_program,support/lua/lua_chunks,frontend/script/lua,)
 # Nor this: it gives a stopped node compressed tables, or old ones.
 $(call test_program,support/formats/rewrite_tables,storaged,)
 
-# Loaded into programs to move their clocks, stall them or slow their disk.
+# Loaded into programs to move their clocks, stall or hold them, or slow their
+# disk.
 PRELOADED := $(BUILD)/tests/support/nodes/jumping_clock.so \
     $(BUILD)/tests/support/nodes/stalls.so \
+    $(BUILD)/tests/support/nodes/sync_points.so \
     $(BUILD)/tests/support/disk/cold_disk.so
 TEST_PROGRAMS += $(PRELOADED)
 $(PRELOADED): $(BUILD)/%.so: %.c

@@ -10,6 +10,7 @@
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/sync_point.h"
 #include "common/log/log.h"
 #include "common/net/net_private.h"
 #include "common/os/clock.h"
@@ -224,6 +225,7 @@ stream_sweep(struct stream *stream, uint64_t now_ms)
 		return;
 	}
 	if (stream->state == STREAM_LINGERING) {
+		sync_point("linger_check");
 		if (!stream_is_delivering(stream) &&
 		    stream_silence_ms(stream) >= LINGER_MS)
 			stream_end(stream, STREAM_END_OURS);
@@ -461,6 +463,7 @@ stream_send_bytes(struct stream *stream, struct slice bytes)
 	stream->is_write_awaited = sent < (ssize_t)bytes.size;
 	if (sent <= 0)
 		return 0;
+	sync_point("sent");
 	stream->net->sent_bytes += (uint64_t)sent;
 	stream->sent_bytes += (uint64_t)sent;
 	stream->active_ms = loop_now_ms(stream->net->loop);

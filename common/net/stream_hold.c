@@ -2,6 +2,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
+#include "common/base/sync_point.h"
 #include "common/net/net_private.h"
 
 /*
@@ -35,7 +36,8 @@ stream_hold_output(struct stream *stream)
 	stream->held_bytes = bytes;
 	stream->held_until_ns = loop_now_ns(net->loop) + STREAM_HOLD_NS;
 	TAILQ_INSERT_TAIL(&net->held, stream, held_link);
-	if (!loop_timer_is_running(net->hold_timer))
+	if (!loop_timer_is_running(net->hold_timer) &&
+	    !sync_point_skips("hold_timer"))
 		loop_timer_start_ns(net->hold_timer, STREAM_HOLD_NS);
 }
 

@@ -9,6 +9,7 @@
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/sync_point.h"
 #include "common/command/limits.h"
 #include "common/ipc/damage_reporter.h"
 #include "common/loop/loop.h"
@@ -485,7 +486,8 @@ on_drain(void *context)
 {
 	struct front *front = context;
 
-	if (front->stage == FRONT_STOPS)
+	sync_point("drain");
+	if (front->stage == FRONT_STOPS && !sync_point_skips("final_drain"))
 		loop_timer_start(front->drain_timer, DRAIN_REST_MS);
 	front->stage =
 	    front->stage == FRONT_STOPS ? FRONT_ENDS_IDLE : FRONT_ENDS_ALL;

@@ -7,6 +7,7 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/memory_budget.h"
+#include "common/base/sync_point.h"
 #include "common/command/batch.h"
 #include "common/ipc/ipc_server.h"
 #include "common/ipc/script_batch.h"
@@ -758,7 +759,8 @@ on_tick(void *context)
 	}
 	writes->is_refused = false;
 	if (proposals_count(writes->proposals) == 0 &&
-	    time_ms >= proposals_last_ms(writes->proposals) + IDLE_TICK_MS)
+	    time_ms >= proposals_last_ms(writes->proposals) + IDLE_TICK_MS &&
+	    !sync_point_skips("idle_tick"))
 		ticks_propose(writes->ticks);
 	for (unsigned i = 0; i < PROPOSALS_MAX &&
 	     replicator_is_awaited(writes->options.replicator);

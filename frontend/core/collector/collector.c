@@ -5,6 +5,7 @@
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/sync_point.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/metrics/metrics.h"
@@ -274,7 +275,8 @@ on_timer(void *context)
 
 	if (front->stage == FRONT_SERVES && !collector->is_writing &&
 	    (front->reads == NULL || reads_leads(front->reads)) &&
-	    view_reader_spaces(front->reader).mark_bytes > 0) {
+	    view_reader_spaces(front->reader).mark_bytes > 0 &&
+	    !sync_point_skips("collector_round")) {
 		start_round(collector);
 		return;
 	}

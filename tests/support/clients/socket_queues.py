@@ -28,13 +28,18 @@ def wait_until_idle(node: Node) -> None:
         node.wait_for(lambda: state_of(pid) not in ("R", "D"))
 
 
+def wait_until_delivered(node: Node, client: socket.socket) -> None:
+    """Returns when all that the client sent has reached the node's socket."""
+    node.wait_for(
+        lambda: fcntl.ioctl(client, termios.TIOCOUTQ, bytes(4)) == bytes(4))
+
+
 def wait_until_read(node: Node, *clients: socket.socket) -> None:
     """Returns when the node has read all that the clients sent, and each worker
     has been idle since."""
     for client in clients:
-        node.wait_for(
-            lambda: fcntl.ioctl(client, termios.TIOCOUTQ, bytes(4)) == bytes(4)
-            and _server_end(client)[0] == 0)
+        wait_until_delivered(node, client)
+        node.wait_for(lambda: _server_end(client)[0] == 0)
     wait_until_idle(node)
 
 

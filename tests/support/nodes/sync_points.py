@@ -1,0 +1,81 @@
+"""Holds the processes of a node at the named points of the programs
+(common/base/sync_point.h), or has them skip a step."""
+
+import contextlib
+import ctypes
+import mmap
+import os
+from collections.abc import Iterator
+
+from support.nodes.node import BUILD, Node, add_variables, alive
+
+LIBRARY = os.path.join(BUILD, "tests/support/nodes/sync_points.so")
+
+# As in sync_points.c.
+RULES_MAX = 64
+NONE, HOLD, SKIP = range(3)
+
+
+class Rule(ctypes.Structure):
+    _fields_ = [("name", ctypes.c_char * 32), ("pid", ctypes.c_int32),
+                ("action", ctypes.c_uint32), ("arrival_count", ctypes.c_uint32),
+                ("release_count", ctypes.c_uint32)]
+
+
+class HeldPoint:
+    def __init__(self, node: Node, rule: Rule) -> None:
+        self.node = node
+        self.rule = rule
+
+    def is_reached(self) -> bool:
+        return self.rule.arrival_count > self.rule.release_count
+
+    def wait(self) -> None:
+        """Returns when the process is held at the point."""
+        self.node.wait_for(
+            lambda: self.is_reached() or not alive(self.rule.pid))
+        assert self.is_reached(), "the process exited before %s:\n%s" % (
+            self.rule.name.decode(), self.node.log())
+
+    def step(self) -> None:
+        """Releases the process, and returns when it is held there again."""
+        self.rule.release_count += 1
+        self.wait()
+
+
+class SyncPoints:
+    """Create it before the node starts."""
+
+    def __init__(self, node: Node) -> None:
+        assert os.path.exists(LIBRARY), "run make node-programs first"
+        path = os.path.join(node.folder, "sync-points")
+        table = Rule * RULES_MAX
+        with open(path, "w+b") as file:
+            file.truncate(ctypes.sizeof(table))
+            self.unused = list(table.from_buffer(mmap.mmap(file.fileno(), 0)))
+        self.node = node
+        node.variables = add_variables(
+            node.variables, {"LD_PRELOAD": LIBRARY, "SYNC_POINTS": path})
+
+    @contextlib.contextmanager
+    def _rule(self, name: str, pid: int, action: int) -> Iterator[Rule]:
+        rule = self.unused.pop()
+        rule.name = name.encode()
+        rule.pid = pid
+        rule.action = action
+        try:
+            yield rule
+        finally:
+            rule.action = NONE
+
+    @contextlib.contextmanager
+    def held(self, name: str, pid: int) -> Iterator[HeldPoint]:
+        """If the process reaches the point, it stays until the block ends."""
+        with self._rule(name, pid, HOLD) as rule:
+            yield HeldPoint(self.node, rule)
+
+    @contextlib.contextmanager
+    def skipped(self, name: str) -> Iterator[None]:
+        """Within the block, all processes skip what the point guards."""
+        with self._rule(name, 0, SKIP):
+            yield
