@@ -9,6 +9,7 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/os/path.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/connect/control.h"
 #include "frontend/kvctl/cli/field.h"
 
@@ -30,11 +31,13 @@ connect_to(nng_socket socket, const char *path, uint64_t timeout_ms,
     nng_dialer *dialer, struct error *err)
 {
 	char url[PATH_BYTES_MAX + sizeof("ipc://")];
+	uint64_t end_ms = moment_ms() + timeout_ms;
 	uint64_t waited_ms = 0;
 
 	snprintf(url, sizeof(url), "ipc://%s", path);
 	while (nng_dial(socket, url, dialer, 0) != 0) {
-		if (waited_ms >= timeout_ms)
+		/* Each attempt takes 10 s if the listening process hangs. */
+		if (waited_ms >= CONNECT_MS || moment_ms() >= end_ms)
 			return error_set(err, STATUS_UNAVAILABLE,
 			    "no node responds (is it running? use --data-dir "
 			    "to specify its data directory)");
@@ -149,8 +152,7 @@ ask(const char *path, uint64_t timeout_ms, nng_msg *request, bool may_ask_again,
 			  RECONNECT_NEVER_MS) == 0 &&
 		    nng_pipe_notify(
 			socket, NNG_PIPE_EV_REM_POST, on_gone, aio) == 0);
-	status = connect_to(socket, path,
-	    timeout_ms < CONNECT_MS ? timeout_ms : CONNECT_MS, &dialer, err);
+	status = connect_to(socket, path, timeout_ms, &dialer, err);
 	if (status == STATUS_OK) {
 		status = exchange(socket, aio, request, answer, err);
 		nng_dialer_close(dialer);
