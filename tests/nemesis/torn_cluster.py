@@ -5,7 +5,9 @@ import os
 import shutil
 import signal
 import subprocess
+import tempfile
 import time
+from pathlib import Path
 
 from support.nodes.cluster_nodes import SETTINGS, Cluster
 from nemesis.networks import HubNetwork, NamespaceNetwork
@@ -96,11 +98,16 @@ class TornCluster(Cluster):
             time.sleep(0.1)
 
     def flush(self, place):
-        """Whether what the node holds is in tables now."""
+        """Whether what the node holds is in tables now. The replicator may be
+        paused, so kvctl gets a directory in which the sink is storaged."""
         node = self.nodes[place]
-        return subprocess.run(
-            [KVCTL, "flush", "--data-dir", node.data, "--timeout", "10s"],
-            capture_output=True, preexec_fn=node.prepare).returncode == 0
+        runtime = node.ask("status")["runtime_dir"]
+        with tempfile.TemporaryDirectory(dir=node.folder) as folder:
+            Path(folder, "runtime").write_text(folder + "\n")
+            Path(folder, "sink-0.sock").symlink_to(runtime + "/storaged-0.sock")
+            return subprocess.run(
+                [KVCTL, "flush", "--data-dir", folder, "--timeout", "10s"],
+                capture_output=True, preexec_fn=node.prepare).returncode == 0
 
     def replace(self, place):
         """Starts a wiped node, and makes it a member in its own place."""
