@@ -121,6 +121,14 @@ expects_request(const struct session *session)
 		    stream, session->front->role->late_ms));
 }
 
+/* Returns true if output is waiting, and the socket has not refused it. */
+static bool
+is_about_to_send(struct stream *stream)
+{
+	return stream_output_waiting(stream) > 0 &&
+	    !stream_output_is_stalled(stream, 0);
+}
+
 /* Closes an idle or blocked session, unless it was just active. */
 static void
 drain_session(struct session *session)
@@ -134,7 +142,8 @@ drain_session(struct session *session)
 		stream_close(session->stream);
 	/* Its event may never come, or its client never read it. */
 	if (ends_all && session->rest == SESSION_LISTENING &&
-	    session->stream != NULL && session->writes.count == 0)
+	    session->stream != NULL && session->writes.count == 0 &&
+	    !is_about_to_send(session->stream))
 		stream_close(session->stream);
 }
 
