@@ -22,6 +22,7 @@ from unittest import TestCase
 
 from support.nodes.node_clock import WALL, write_offset
 from support.nodes.parent_death import LIBC, die_with_parent
+from support.nodes.store_status import store_status
 from support.nodes.timeouts import IS_REAL_TIME, timeout_variables
 from support.nodes.worker_exits import check_exits
 from support.polling import pause_polling
@@ -318,12 +319,15 @@ class Node:
         with contextlib.suppress(OSError):
             check_exits(self.log(), self.expected_exits)
 
-    def ask(self, line):
+    def runtime_path(self, name: str) -> str:
+        """The path by which we see a file of its runtime directory."""
         with open(self.inside(os.path.join(self.data, "runtime"))) as file:
-            path = os.path.join(file.read().rstrip("\n"), "control.sock")
+            return self.inside(os.path.join(file.read().rstrip("\n"), name))
+
+    def ask(self, line):
         with socket.socket(socket.AF_UNIX) as connection:
             connection.settimeout(PATIENCE)
-            connection.connect(self.inside(path))
+            connection.connect(self.runtime_path("control.sock"))
             connection.sendall(line.encode() + b"\n")
             with connection.makefile() as answer:
                 return json.loads(answer.readline())
@@ -373,17 +377,17 @@ class Node:
             pause_polling(started)
 
     def is_compacting(self) -> bool:
-        """Whether a flush or a compaction is running or due."""
-        status = subprocess.run(
-            [os.path.join(self.programs, "kvctl"), "--data-dir", self.data,
-             "status", "-o", "json"], stdout=subprocess.PIPE,
-            preexec_fn=self.prepare, timeout=PATIENCE).stdout
-        return json.loads(status)["store"]["compacting"]
+        """Whether a flush or a compaction is running or due. A store that is
+        restarting may have one."""
+        status = store_status(self.runtime_path("sink-0.sock"), PATIENCE)
+        return status is None or status["compacting"]
 
     def settle(self) -> None:
         """Returns when no flush or compaction is running or due. The active
         memtable is not flushed. A store that has not flushed for 10 seconds
-        may start further compactions."""
+        may start further compactions. It does not wait for work that a timer
+        paces: collecting removed values, closing removed tables, and the next
+        scan of sizes."""
         self.wait_for(lambda: not self.is_compacting(), 6 * PATIENCE)
 
     def wait(self):
