@@ -7,6 +7,7 @@
 # archive with all of them. For Docker's older image store, which cannot choose,
 # it also has a manifest.json with the first one. IMAGE_PREFIX replaces
 # "localhost" in the image's name. packaging/README.md explains the names.
+# Tests save time with a lower IMAGE_GZIP_LEVEL than 9.
 #
 #   -r  the image is kvstore:redis, a drop-in replacement for Redis's image
 #   -s  also write a separate Docker archive for each architecture: for
@@ -77,7 +78,7 @@ add_image() { # PROGRAMS
 	"$here/root.sh" ${is_redis:+-r} "$1" "$root"
 	pack "$root" . >"$work/layer"
 	content=$(sha256sum <"$work/layer" | cut -d ' ' -f 1)
-	gzip -n -9 "$work/layer"
+	gzip -n -"${IMAGE_GZIP_LEVEL:-9}" "$work/layer"
 	layer=$(add "$work/layer.gz")
 	cat >"$work/config" <<END
 {
