@@ -95,10 +95,17 @@ endif
 # These tests spend their time in the libraries, and compile faster this way.
 $(foreach f,unit component fuzz,build/release/tests/$(f)/%.o): CFLAGS += -O1
 
+# ccache fails without a directory that it can write, as in a package builder
+# that has no home. CCACHE= turns it off.
+ifeq ($(origin CCACHE),undefined)
+export CCACHE := $(shell { folder=$$(ccache --get-config cache_dir) && \
+    mkdir -p "$$folder" && test -w "$$folder" && echo ccache; } 2>/dev/null)
+endif
+
 $(BUILD)/%.o: %.c
 	@mkdir -p $(@D)
 	$(SAY) CC $<
-	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
+	$(Q)$(CCACHE) $(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
 
 $(BUILD)/%.a:
 	@mkdir -p $(@D)

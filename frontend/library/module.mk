@@ -23,7 +23,7 @@ LIBKVSTORE_MAP := frontend/library/kvstore.map
 $(BUILD)/lib/%.o: %.c
 	@mkdir -p $(@D)
 	$(SAY) CC $< for libkvstore
-	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) -fPIC -MMD -MP -c -o $@ $<
+	$(Q)$(CCACHE) $(CC) $(CPPFLAGS) $(CFLAGS) -fPIC -MMD -MP -c -o $@ $<
 
 $(LIBKVSTORE).so: $(LIBKVSTORE_OBJECTS) $(LIBKVSTORE_MAP)
 	$(SAY) LINK $@

@@ -47,5 +47,5 @@ fi
 # It installs what it needs, and this build does not. Nothing of what this one
 # was asked for is for that one.
 env -u MAKEFLAGS -u MAKEOVERRIDES make -s -C "$folder/$release" MODE=release \
-    $target >&2
+    CC="${CCACHE:-} ${CC:-cc}" CCACHE= $target >&2
 echo "$folder/$release/build/release/bin"
