@@ -13,7 +13,7 @@ from support.nodes.node import PATIENCE
 from support.values.caches import OOM, reply, run_all, transact
 from support.values.long_strings import INLINE_MAX
 
-# AllTypes and the clients of test_upgrade use the databases 0, 1 and 3.
+# AllTypes and the clients of upgrade_case.py use the databases 0, 1 and 3.
 DATABASE = 5
 CACHE = 6
 QUOTA = 7
