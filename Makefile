@@ -62,8 +62,8 @@ include systemd/module.mk
 include packaging/module.mk
 include tests/module.mk
 
-.PHONY: help build run run-cluster run-shards test test-all unit bench tidy lint fmt deps install \
-    clean
+.PHONY: help help-all build run run-cluster run-shards test test-all unit bench \
+    tidy lint fmt deps install clean
 run: deps-run build #! build, and start a node on ./data (ARGS="-http-addr :8081")
 	@exec ./bin/server -data-dir ./data $(ARGS)
 
@@ -79,18 +79,25 @@ build: deps-build #! build bin/server, bin/kvctl and the workers
 programs: $(PROGRAMS)
 	@ln -sfn $(BUILD)/bin bin
 
-# The targets that users need are marked by #!, and come first. The name of any
-# other target selects its heading.
-help: ## list the targets
-	@awk -F ':[^#]*#[#!] ' '/^[a-z0-9-]+:[^#]*#[#!] / { \
-	    group = /#! / ? 1 : /^(test|unit)/ ? 3 : /^(torture|fuzz)/ ? 4 : \
-		/^bench/ ? 5 : 2; \
-	    rows[group] = rows[group] sprintf("  %-16s %s\n", $$1, $$2) } \
-	    END { count = split("Getting started,Development,Tests," \
-		"Stress tests and fuzzing,Benchmarks", headings, ","); \
+# The everyday targets are marked by #!, and the others by ##. A target's name
+# selects its heading.
+help: MARK = !
+help-all: MARK = [\#!]
+help: #! list the everyday targets
+help-all: #! list all targets
+help help-all:
+	@awk -F ':[^#]*#[#!] ' '/^[a-z0-9-]+:[^#]*#$(MARK) / { \
+	    group = /^(run|build|install|image|deb|tarball)/ ? 1 : \
+		/^(test|gate|test-release):/ ? 2 : /^(test|unit)/ ? 4 : \
+		/^(torture|fuzz)/ ? 5 : /^bench/ ? 6 : 3; \
+	    rows[group] = rows[group] sprintf("  %-19s %s\n", $$1, $$2) } \
+	    END { count = split("Getting started,The three levels of tests," \
+		"Development,Other tests,Stress tests and fuzzing,Benchmarks", \
+		headings, ","); \
 	    for (i = 1; i <= count; i++) \
-		printf "%s%s:\n%s", (i > 1 ? "\n" : ""), headings[i], \
-		    rows[i] }' $(filter Makefile %.mk,$(MAKEFILE_LIST))
+		if (rows[i] != "") \
+			printf "%s%s:\n%s", (i > 1 ? "\n" : ""), headings[i], \
+			    rows[i] }' $(filter Makefile %.mk,$(MAKEFILE_LIST))
 
 deps: ## install what test-all, tidy and lint need (with apt)
 	@./tests/support/deps.sh all tidy lint
@@ -98,17 +105,17 @@ deps: ## install what test-all, tidy and lint need (with apt)
 deps-%:
 	@./tests/support/deps.sh $*
 
-fmt: deps-fmt ## format every source file
+fmt: deps-fmt #! format every source file
 	@clang-format -i $$(git ls-files --cached --others \
 	    --exclude-standard '*.c' '*.h')
 
-tidy: deps-tidy ## check layering, size limits, headers and formatting
+tidy: deps-tidy #! check layering, size limits, headers and formatting
 	@./tests/tidy/tidy.sh
 
-lint: deps-lint ## run static analysis on new and changed code
+lint: deps-lint #! run static analysis on new and changed code
 	@./tests/tidy/lint.sh
 
-clean: ## remove the build output; ./data and build/libraft are kept
+clean: #! remove the build output; ./data and build/libraft are kept
 	rm -rf bin
 	[ ! -d build ] || find build/ -mindepth 1 -maxdepth 1 ! -name libraft \
 	    -exec rm -rf {} +

@@ -155,6 +155,16 @@ test: #! run the quick tests (MODE=asan or tsan; TESTS=paths)
 	    $(filter $(BUILD)/%,$(SELECTED))
 	@./tests/run.sh $(BUILD) $(or $(TESTS),quick)
 
+.PHONY: gate test-release suite-times
+gate: #! run what every change must pass: test-all, tidy and lint
+	@./.ci/run
+
+test-release: #! run all that a release needs beyond the gate (hours; needs root)
+	@./tests/release.sh
+
+suite-times: ## write the durations of the last run into tests/suite.txt
+	@./tests/run.sh $(BUILD) --times
+
 # Without these servers, test-all reports the comparison as not run.
 export NEWER_SERVERS ?= $(CURDIR)/build/servers
 test-newer: deps-test ## compare newer commands with Redis 8.8 and Valkey 9.1 (installs them)
@@ -185,6 +195,7 @@ test-all: deps-all ## run the quick and slow tests (SKIP_QUICK=1: only the slow)
 	@$(MAKE) $(QUIET) -j$$(nproc) node-programs unit-tests test-programs \
 	    fuzz-targets $(MANUAL_PROGRAMS)
 	@./tests/support/newer_servers.sh $(NEWER_SERVERS) || true
+	@./tests/support/nodes/released.sh 0.5.0 >/dev/null || true
 	@./tests/run.sh $(BUILD) slow $(if $(filter 1,$(SKIP_QUICK)),,quick)
 
 unit: ## run only the unit tests, without installing anything

@@ -2,10 +2,12 @@
 # Runs the tests of one build, in parallel and the longest first:
 #
 #   run.sh BUILD [--list] [SELECTION]...
+#   run.sh BUILD --times
 #
 # A selection is "quick" or "slow" (see tests/suite.txt), a directory below
 # tests/ such as "unit" or "tests/system/redis", or the path of one test. The
 # default is the quick and the slow tests. --list prints the tests instead.
+# --times writes the durations of the last run into tests/suite.txt.
 # The tests of the suite "alone" count as slow, and run last, one at a time.
 #
 # Each test is a process of its own; its output is shown only if it fails.
@@ -136,7 +138,26 @@ report_cpu_time() {
 	    END { printf "%7.1f s in total\n", total }'
 }
 
+update_times() {
+	updated=$(awk -v build="$build/" '
+	    FILENAME != "tests/suite.txt" {
+		if (index($2, build) == 1)
+			$2 = substr($2, length(build) + 1)
+		if ($1 == "PASS")
+			seconds[$2] = substr($3, 2)
+		next
+	    }
+	    { test = "tests/" $3 (NF == 4 ? ":" $4 : "") }
+	    test in seconds { sub(/^ *[0-9]+/, sprintf("%3d", seconds[test])) }
+	    { print }' "$logs/results" tests/suite.txt) &&
+		printf '%s\n' "$updated" >tests/suite.txt
+}
+
 case ${1:-} in
+--times)
+	update_times
+	exit
+	;;
 --one)
 	run_one "$2"
 	exit 0
