@@ -20,7 +20,7 @@ import termios
 import time
 from unittest import TestCase
 
-from support.nodes.node_clock import WALL, write_offset
+from support.nodes.node_clock import WALL, outlast_clients, write_offset
 from support.nodes.parent_death import LIBC, die_with_parent
 from support.nodes.store_status import store_status
 from support.nodes.timeouts import IS_REAL_TIME, timeout_variables
@@ -398,6 +398,8 @@ class Node:
 
     def end(self):
         self.process.send_signal(signal.SIGTERM)
+        if not IS_REAL_TIME and os.path.exists(self.clock):
+            outlast_clients(self)
         return self.wait()
 
     def end_clean(self):

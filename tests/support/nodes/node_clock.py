@@ -4,6 +4,7 @@ import contextlib
 import os
 import signal
 import struct
+import subprocess
 import threading
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
@@ -16,6 +17,8 @@ if TYPE_CHECKING:
 OFFSET = struct.Struct("=q")
 WALL, MONOTONIC = 0, OFFSET.size
 FIRST_PAUSE_S = 0.05
+STOP_S = SECONDS["supervisor.stop_timeout"]
+STOP_STEP_S = STOP_S // 20
 
 
 def write_offset(path: str, position: int, seconds: int) -> None:
@@ -36,6 +39,30 @@ def advance(node: "Node", seconds: int) -> None:
     for pid in node.processes():
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, signal.SIGURG)
+
+
+def serves_clients(pid: int) -> bool:
+    try:
+        with open("/proc/%d/cmdline" % pid, "rb") as file:
+            program = file.read().split(b"\0")[0]
+    except OSError:
+        return False
+    return program.endswith((b"frontend", b"exporter"))
+
+
+def outlast_clients(node: "Node") -> None:
+    """Advances the clock of a stopping node while a port is still open.
+
+    A stop spares a connection that the test has left silent, in a transaction
+    or unread, for up to 3/4 of the stop's timeout. The other workers stop
+    afterwards, and their time does not advance."""
+    for _ in range(STOP_S * 3 // 4 // STOP_STEP_S + 1):
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            node.process.wait(1)
+        if node.process.returncode is not None or not any(
+                map(serves_clients, node.processes())):
+            return
+        advance(node, STOP_STEP_S)
 
 
 @contextlib.contextmanager
