@@ -5,6 +5,7 @@ import collections
 import contextlib
 import fnmatch
 import functools
+import os
 import time
 import unittest
 from dataclasses import dataclass
@@ -26,6 +27,7 @@ from support.redis import references
 ALWAYS_FAILS = {"object|freq"}
 BATCH_CELLS = 50
 TEXT_MAX = 300
+ALL_SIZES = os.environ.get("ALL_SIZES") == "1"
 
 
 @dataclass(frozen=True)
@@ -35,6 +37,12 @@ class Slice:
     context: str
     sizes: tuple = ("inline", "over", "large")
     wrong_sizes: tuple = ("inline",)
+
+
+def small_slice(context):
+    """A context without `large` values, which take half of the time. Like them,
+    `over` values are not stored inline."""
+    return Slice(context) if ALL_SIZES else Slice(context, ("inline", "over"))
 
 
 def values_of(example, part):

@@ -15,6 +15,8 @@ SPARE_DATABASE = 9
 SEPARATOR = b"$9\r\nseparator\r\n"
 RADIX_TREE = re.compile(rb"(radix-tree-(?:keys|nodes)\r\n:)\d+")
 GENERATED_ID = re.compile(rb"\$15\r\n\d{13}-0")
+GROUPS_FIELD = b"$6\r\ngroups\r\n"
+TIME = re.compile(rb":\d{13}\r\n")
 
 # `contents` is the reply that shows the value; for a hash or set, its sorted
 # elements.
@@ -38,9 +40,13 @@ def normalize_stream(reply, order=list):
     return GENERATED_ID.sub(b"$5\r\nnow-0", RADIX_TREE.sub(rb"\g<1>0", reply))
 
 
+@functools.lru_cache(maxsize=128)
 def normalize(kind, reply):
     if kind == "stream":
-        return normalize_stream(reply)
+        # Without their times, the groups recur even if the entries differ.
+        entries, name, groups = reply.rpartition(GROUPS_FIELD)
+        return normalize_stream(entries + name) + normalize_stream(
+            TIME.sub(b":0\r\n", groups))
     if kind not in ("hash", "set") or not reply.startswith(b"*"):
         return reply
     words = reply.split(b"\r\n")[2::2]

@@ -19,19 +19,26 @@ class Connection:
         self.socket.close()
 
     def reply(self):
-        line = self.input.readline()
-        kind, text = line[:1], line[1:-2]
-        if not line.endswith(b"\r\n"):
-            raise ConnectionResetError("closed behind %r" % line)
-        if kind in b"$=" and text != b"-1":
-            data = self.input.read(int(text) + 2)
-            if len(data) < int(text) + 2:
-                raise ConnectionResetError("closed in a text")
-            return line + data
-        if kind in b"*~%>" and text != b"-1":
-            count = int(text) * (2 if kind == b"%" else 1)
-            return line + b"".join([self.reply() for _ in range(count)])
-        return line
+        read_line, read = self.input.readline, self.input.read
+        parts = []
+        left = 1
+        while left > 0:
+            left -= 1
+            line = read_line()
+            if line[-2:] != b"\r\n":
+                raise ConnectionResetError("closed behind %r" % line)
+            parts.append(line)
+            kind = line[0]
+            if kind not in b"$=*~%>" or (size := int(line[1:])) < 0:
+                continue
+            if kind in b"$=":
+                data = read(size + 2)
+                if len(data) < size + 2:
+                    raise ConnectionResetError("closed in a text")
+                parts.append(data)
+            else:
+                left += 2 * size if kind in b"%" else size
+        return b"".join(parts)
 
     def ask(self, data, count):
         """Sends the data, and returns `count` replies."""
