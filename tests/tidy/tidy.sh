@@ -1,7 +1,7 @@
 #!/bin/sh
 # Checks what a script can check of the house style: layers, circles, lengths of
 # files, functions and lines, headers that compile alone, banned calls, formatting,
-# and test cases that no target runs.
+# test cases that no target runs, and sleeps in system tests.
 # Prints one line for each finding; the exit code is 0 when there is none.
 set -u
 cd "$(dirname "$0")/../.." || exit
@@ -66,6 +66,7 @@ allowed[room] ~ / -encodings / &&
 ' tests/tidy/layers $sources >>"$findings"
 tests/tidy/circles.py >>"$findings"
 tests/tidy/unrun.py >>"$findings" 2>&1
+tests/tidy/real_time.py >>"$findings" 2>&1
 
 awk '
 function width(line,    i, columns) {
