@@ -393,6 +393,18 @@ test-large: deps-test ## run the tests of memory and cost at their full size
 	@KVSTORE_BUILD=$(BUILD) COLLECTION_MB=300 ELEMENT_BYTES=600 \
 	    PENDING_COUNT=2000000 \
 	    ./tests/system/migration/test_export_large
+	@KVSTORE_BUILD=$(BUILD) ALL_SIZES=1 ./tests/matrix/test_matrix
+	@KVSTORE_BUILD=$(BUILD) ALL_SIZES=1 ./tests/matrix/test_matrix_extended
+	@KVSTORE_BUILD=$(BUILD) ALL_VARIANTS=1 SCALE=4 \
+	    ./tests/system/limits/test_memory_limit
+	@KVSTORE_BUILD=$(BUILD) ALL_VARIANTS=1 \
+	    ./tests/system/eviction/test_queue_credit
+	@KVSTORE_BUILD=$(BUILD) CLUSTER_WRITES=200000 \
+	    ./tests/system/scripts/test_large_transactions ThreeNodes
+	@KVSTORE_BUILD=$(BUILD) ALL_PACKAGES=1 \
+	    ./tests/system/data/test_package_database
+	@KVSTORE_BUILD=$(BUILD) BUSY_PROCESS=1 REAL_TIME=1 \
+	    ./tests/system/eviction/test_small_disk -k busy_process
 
 test-caches: deps-test ## compare the hit ratios of full-size caches with Redis's
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
