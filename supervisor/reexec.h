@@ -95,8 +95,8 @@ void reexec_prepare(
     struct supervisor *supervisor, int next, int client, struct slice answer);
 
 /*
- * If a new program is due, tells it that the start gate is still closed. The
- * gate does not survive the exec, because the runtime directory is removed.
+ * Before an exec, records in the handover file that the start gate is closed.
+ * The gate does not survive the exec, because the runtime directory is removed.
  */
 void reexec_leave_closed_gate(const struct reexec *reexec);
 
