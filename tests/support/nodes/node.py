@@ -38,9 +38,8 @@ KVCTL = os.path.join(PROGRAMS, "kvctl")
 SHM = "/dev/shm" if (os.access("/dev/shm", os.W_OK) and
                      shutil.disk_usage("/dev/shm").total >= 512 << 20) else None
 
-# Libraries that are preloaded into servers.
+# Preloaded into servers, so that a test can move their clocks.
 CLOCK = os.path.join(BUILD, "tests/support/nodes/jumping_clock.so")
-STALLS = os.path.join(BUILD, "tests/support/nodes/stalls.so")
 
 IS_SANITIZED = os.path.basename(BUILD) in ("asan", "tsan")
 FINDS_LEAKS = os.path.basename(BUILD) == "asan"
