@@ -95,7 +95,7 @@ void reexec_prepare(
     struct supervisor *supervisor, int next, int client, struct slice answer);
 
 /*
- * Before an exec, records in the handover file that the start gate is closed.
+ * Before an exec, records in the in-memory file that the start gate is closed.
  * The gate does not survive the exec, because the runtime directory is removed.
  */
 void reexec_leave_closed_gate(const struct reexec *reexec);
