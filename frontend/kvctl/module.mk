@@ -7,6 +7,7 @@ $(call library,frontend/kvctl,\
     bucket/bucket_upload.c \
     bucket/bucket_archive.c bucket/bucket_timelines.c bucket/timeline_state.c \
     backup/follow_verb.c bucket/archive_spool.c bucket/timeline_upload.c \
+    backup/follow_backup.c \
     cli/amount_text.c cli/arguments.c cli/kvctl.c cli/output.c cli/progress.c \
     cli/secret_file.c cli/switch_answer.c cli/time_text.c cli/verbs.c \
     cluster/cluster.c cluster/cluster_advice.c cluster/cluster_drain.c \

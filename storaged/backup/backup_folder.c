@@ -15,6 +15,7 @@
 #include "common/os/owner.h"
 #include "common/os/owner_files.h"
 #include "common/store/store_layout.h"
+#include "common/store/store_mark.h"
 #include "storaged/backup/backup_order.h"
 #include "common/os/file_tree.h"
 
@@ -56,6 +57,7 @@ read_backup(const char *folder, const char *name, struct backup *out)
 	path_join(identity, path, STORE_IDENTITY_NAME);
 	out->owner = stat(path, &info) == 0 ? info.st_uid : 0;
 	out->is_closed = access(identity, R_OK) != 0 && errno == EACCES;
+	out->is_stale = store_has(path, BACKUP_STALE_NAME);
 	if (store_identity_read(path, out->store_id, &ignored) != STATUS_OK)
 		memset(out->store_id, 0, STORE_ID_BYTES);
 }
@@ -101,6 +103,20 @@ backup_list_newest(
 	return NULL;
 }
 
+const struct backup *
+backup_list_current(
+    const struct backup_list *list, const uint8_t store_id[STORE_ID_BYTES])
+{
+	for (size_t i = list->count; i > 0; i--) {
+		const struct backup *backup = &list->backups[i - 1];
+
+		if (!backup->is_stale &&
+		    (store_id == NULL || is_of(backup, store_id)))
+			return backup;
+	}
+	return backup_list_newest(list, store_id);
+}
+
 bool
 backup_list_is_of_one(const struct backup_list *list)
 {
@@ -126,7 +142,8 @@ backup_list_keeps(
 
 	for (const struct backup *other = backup + 1;
 	     other < list->backups + list->count; other++)
-		newer += backup->is_closed || is_of(other, backup->store_id);
+		newer += (backup->is_stale || !other->is_stale) &&
+		    (backup->is_closed || is_of(other, backup->store_id));
 	return newer < keep;
 }
 

@@ -21,6 +21,12 @@
 /* The maximum length of the directory's path. */
 #define BACKUP_FOLDER_BYTES_MAX (PATH_BYTES_MAX - 200)
 
+/*
+ * An empty file in a stale backup: one that was made without a leader's
+ * confirmation, and so may lack writes that were acknowledged before its time.
+ */
+#define BACKUP_STALE_NAME "stale"
+
 /* The name of one that is made now. */
 void backup_name(uint64_t now_ms, char out[BACKUP_NAME_BYTES]);
 bool backup_is_name(const char *name);
@@ -32,6 +38,7 @@ struct backup {
 	/* Zeroes: its identity is damaged, or it is closed to us. */
 	uint8_t store_id[STORE_ID_BYTES];
 	bool is_closed; /* we may not read it */
+	bool is_stale;
 	uid_t owner;
 };
 
@@ -49,12 +56,16 @@ void backup_list_deinit(struct backup_list *list);
 const struct backup *backup_list_newest(
     const struct backup_list *list, const uint8_t store_id[STORE_ID_BYTES]);
 
+/* Like backup_list_newest(), but returns a stale one only if all are stale. */
+const struct backup *backup_list_current(
+    const struct backup_list *list, const uint8_t store_id[STORE_ID_BYTES]);
+
 /* Whether those that can be read are of one store. */
 bool backup_list_is_of_one(const struct backup_list *list);
 
 /*
  * Whether it is among the `keep` newest of its store; if it is closed to us,
- * of all.
+ * of all. A stale backup displaces only other stale ones.
  */
 bool backup_list_keeps(
     const struct backup_list *list, const struct backup *backup, uint64_t keep);

@@ -6,11 +6,8 @@
  * sidecar has exited gets no traffic. Backups run in a child process, so that a
  * long one does not delay the archive.
  */
-#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
-#include <string.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -18,16 +15,12 @@
 #include "common/os/clock.h"
 #include "common/os/time_note.h"
 #include "config/value.h"
-#include "frontend/kvctl/backup/backup_bucket.h"
-#include "frontend/kvctl/backup/backup_source.h"
+#include "frontend/kvctl/backup/follow_backup.h"
 #include "frontend/kvctl/bucket/archive_spool.h"
 #include "frontend/kvctl/bucket/bucket_catalog.h"
-#include "frontend/kvctl/bucket/bucket_prune.h"
-#include "frontend/kvctl/bucket/bucket_timelines.h"
 #include "frontend/kvctl/cli/field.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/connect/control.h"
-#include "frontend/kvctl/shard/local_shard.h"
 #include "frontend/s3/s3_client.h"
 #include "frontend/s3/s3_credentials.h"
 
@@ -35,7 +28,6 @@
 #define EVERY_MS_MIN 1000
 #define POLL_MS 500
 #define NODE_TIMEOUT_MS 2000
-#define CHECKPOINT_TIMEOUT_MS ((uint64_t)3600 * 1000)
 #define RETRY_MS_MIN 1000
 #define UPLOAD_RETRY_MS_MAX 8000
 #define BACKUP_RETRY_MS_MAX ((uint64_t)3600 * 1000)
@@ -44,8 +36,6 @@
 #define STOP_MS 10000
 /* A backup that is dated further ahead was made with a wrong clock. */
 #define FUTURE_S_MAX 60
-/* A timeline that was uploaded this recently has a running node. */
-#define ACTIVE_S 300
 
 /* An activity that is retried, and whose failure is reported only at times. */
 struct activity {
@@ -61,8 +51,7 @@ struct follower {
 	struct s3_client *client; /* NULL: there are no credentials yet */
 	uint64_t every_ms;
 	uint64_t linger_ms;
-	uint64_t keep; /* 0: all */
-	uint64_t bytes_per_s; /* of a backup; 0: no limit */
+	struct follow_backup job;
 	char data_directory[PATH_BYTES_MAX]; /* empty: not known yet */
 	struct archive_spool *spool; /* NULL: not open yet */
 	bool knows_newest;
@@ -184,103 +173,11 @@ upload_archive(struct follower *follower)
 }
 
 static enum status
-create_backup(const struct follower *follower, struct error *err)
-{
-	struct kvctl patient = *follower->kvctl;
-	struct backup_source source;
-	enum status status;
-
-	patient.timeout_ms = CHECKPOINT_TIMEOUT_MS;
-	if (backup_source_open(&patient, &source, err) != STATUS_OK)
-		return err->code;
-	local_shard_note_backup(&patient);
-	status = backup_bucket_create(
-	    follower->kvctl, &source, follower->bytes_per_s, err);
-	if (status == STATUS_OK)
-		status = backup_source_note(&source, err);
-	backup_source_close(&source);
-	return status;
-}
-
-/*
- * A restored copy has its source's store id. If both follow into one prefix,
- * each would count and delete the other's backups.
- */
-static enum status
-find_other_node(const struct follower *follower, struct s3_client *client,
-    bool *is_found, struct error *err)
-{
-	uint64_t since_s = clock_wall_ms(&clock_system) / 1000 - ACTIVE_S;
-	size_t own_count = time_note_read(follower->data_directory,
-			       ARCHIVE_UPLOADED_NAME) > since_s;
-	size_t active_count = 0;
-	struct bucket_timelines list;
-
-	if (bucket_timelines_read(client,
-		archive_spool_store_id(follower->spool), &list,
-		err) != STATUS_OK)
-		return err->code;
-	for (size_t i = 0; i < list.count; i++)
-		active_count += timeline_state_archived_s(
-				    &list.timelines[i].state) > since_s;
-	bucket_timelines_deinit(&list);
-	*is_found = active_count > own_count;
-	return STATUS_OK;
-}
-
-static enum status
-prune_backups(const struct follower *follower, struct error *err)
-{
-	const struct kvctl *kvctl = follower->kvctl;
-	struct s3_client *client;
-	bool is_shared = false;
-	enum status status;
-
-	if (follower->keep == 0)
-		return STATUS_OK;
-	if (s3_client_open(kvctl->words[0], kvctl->timeout_ms, &client, err) !=
-	    STATUS_OK)
-		return err->code;
-	/* A signal may end the process here: it has nothing to clean up. */
-	(void)signal(SIGTERM, SIG_DFL);
-	status = find_other_node(follower, client, &is_shared, err);
-	if (is_shared)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: not pruning, because another copy of this store "
-		    "has recently uploaded to %s; give each running node its "
-		    "own prefix",
-		    s3_client_url(client));
-	else if (status == STATUS_OK)
-		status = bucket_prune_store(client,
-		    archive_spool_store_id(follower->spool), follower->keep,
-		    kvctl->is_json, err);
-	s3_client_close(client);
-	return status;
-}
-
-/* The parent has no other thread between requests, so it can fork. */
-static enum status
 start_backup(struct follower *follower, struct error *err)
 {
-	pid_t parent = getpid();
-	pid_t child;
-
-	(void)fflush(stdout);
-	child = fork();
-	if (child < 0)
-		return error_set_errno(err, errno, "fork");
-	follower->child = child;
-	if (child > 0)
-		return STATUS_OK;
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
-		_exit(EXIT_REFUSED);
-	/* The spool's lock and the bucket's connections are the parent's. */
-	closefrom(STDERR_FILENO + 1);
-	(void)setvbuf(stdout, NULL, _IOLBF, 0);
-	if (create_backup(follower, err) == STATUS_OK &&
-	    prune_backups(follower, err) == STATUS_OK)
-		_exit(EXIT_DONE);
-	_exit(kvctl_refuse(err));
+	follower->job.data_directory = follower->data_directory;
+	follower->job.store_id = archive_spool_store_id(follower->spool);
+	return follow_backup_start(&follower->job, &follower->child, err);
 }
 
 static void
@@ -296,7 +193,7 @@ reap_backup(struct follower *follower)
 	follower->knows_newest = false;
 	if (result == 0) {
 		(void)record_result(&follower->backup, STATUS_OK, NULL);
-		if (follower->spool != NULL && follower->keep > 0)
+		if (follower->spool != NULL && follower->job.keep > 0)
 			archive_spool_reload(follower->spool);
 		return;
 	}
@@ -434,12 +331,12 @@ parse_options(const struct kvctl *kvctl, struct follower *out)
 		return kvctl_misuse(kvctl,
 		    "--linger takes a duration, such as 30s, not %.60s",
 		    linger);
-	if (arguments_number(kvctl->arguments, OPTION_KEEP, &out->keep, &err) !=
-		STATUS_OK ||
-	    arguments_number(kvctl->arguments, OPTION_RATE, &out->bytes_per_s,
-		&err) != STATUS_OK)
+	if (arguments_number(kvctl->arguments, OPTION_KEEP, &out->job.keep,
+		&err) != STATUS_OK ||
+	    arguments_number(kvctl->arguments, OPTION_RATE,
+		&out->job.bytes_per_s, &err) != STATUS_OK)
 		return kvctl_misuse(kvctl, "%s", err.text);
-	if (arguments_has(kvctl->arguments, OPTION_KEEP) && out->keep == 0)
+	if (arguments_has(kvctl->arguments, OPTION_KEEP) && out->job.keep == 0)
 		return kvctl_misuse(kvctl, "--keep must be at least 1");
 	return EXIT_DONE;
 }
@@ -458,6 +355,7 @@ kvctl_backup_follow(const struct kvctl *kvctl)
 {
 	struct follower follower = {
 	    .kvctl = kvctl,
+	    .job.kvctl = kvctl,
 	    .every_ms = EVERY_MS_DEFAULT,
 	    .node.name = "contacting the node",
 	    .opening.name = "opening the data directory",
