@@ -1,4 +1,4 @@
-$(call library,frontend/s3,s3_client.c s3_credentials.c s3_listing.c \
+$(call library,frontend/s3,s3_client.c s3_content.c s3_credentials.c s3_listing.c \
     s3_location.c s3_payload.c s3_refusal.c s3_request.c s3_response.c \
     s3_sign.c s3_xml.c,common/base common/codec common/os common/tls \
     frontend/client,-lcrypto -lexpat -lhttp_parser)
