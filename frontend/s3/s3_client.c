@@ -17,8 +17,8 @@
 #define ATTEMPTS_DEFAULT 8
 #define ATTEMPTS_MAX 1000
 #define PAGE_BYTES_MAX ((size_t)16 << 20)
-/* A page has up to 1,000 objects. */
 #define PAGES_MAX 20000
+#define PAGE_OBJECTS_MAX 1000
 #define PATH_TEXT_BYTES 2048
 
 struct s3_client {
@@ -65,7 +65,8 @@ s3_client_open(const char *url, uint64_t timeout_ms, struct s3_client **out,
 	client->channel = (struct s3_channel){.location = location,
 	    .ca_file = s3_variable("AWS_CA_BUNDLE"),
 	    .timeout_ms = timeout_ms,
-	    .attempts_max = (unsigned)attempts};
+	    .attempts_max = (unsigned)attempts,
+	    .is_patient = attempts_text == NULL};
 	snprintf(client->url, sizeof(client->url), S3_SCHEME "%s/%s",
 	    location.bucket, location.prefix);
 	client->url[strlen(client->url) - 1] = '\0';
@@ -85,6 +86,12 @@ const char *
 s3_client_url(const struct s3_client *client)
 {
 	return client->url;
+}
+
+void
+s3_client_limit_retries(struct s3_client *client)
+{
+	client->channel.is_patient = false;
 }
 
 struct s3_observer
@@ -118,42 +125,84 @@ request_object(struct s3_client *client, const char *key,
 		  err, "%s %s/%s", request->head.method, client->url, key);
 }
 
+/* Without a buffer, the object must have exactly the sink's maximum size. */
+static enum status
+get_object(struct s3_client *client, const char *key, struct s3_sink *sink,
+    struct error *err)
+{
+	struct s3_request request = {.head.method = "GET", .sink = sink};
+
+	sink->is_resumable = true;
+	if (request_object(client, key, &request, err) != STATUS_OK)
+		return err->code == STATUS_CONFLICT
+		    ? (err->code = STATUS_INVALID)
+		    : err->code;
+	if (sink->buffer != NULL || sink->size == sink->size_max)
+		return STATUS_OK;
+	error_set(err, STATUS_CORRUPT,
+	    "the object has %" PRIu64 " bytes instead of %" PRIu64, sink->size,
+	    sink->size_max);
+	return error_wrap(err, "GET %s/%s", client->url, key);
+}
+
 enum status
 s3_put(struct s3_client *client, const char *key,
     const struct s3_payload *payload, struct error *err)
 {
 	struct s3_request request = {.head.method = "PUT", .payload = payload};
+	struct s3_sink stored = {
+	    .expected = payload, .size_max = payload->size};
+	enum status status = request_object(client, key, &request, err);
+	struct error reading;
 
-	return request_object(client, key, &request, err);
+	if (status != STATUS_CONFLICT)
+		return status;
+	/*
+	 * A bucket that forbids overwrites also refuses the retry of a PUT
+	 * whose reply was lost. Its code may be a plain AccessDenied.
+	 */
+	status = get_object(client, key, &stored, &reading);
+	if (status == STATUS_OK)
+		return STATUS_OK;
+	if (status == STATUS_CORRUPT)
+		return STATUS_CONFLICT;
+	if (status == STATUS_NOT_FOUND || status == STATUS_INVALID)
+		return err->code = STATUS_INVALID;
+	return error_copy(err, &reading);
 }
 
 enum status
 s3_get(struct s3_client *client, const char *key, size_t size_max,
     struct buffer *out, struct error *err)
 {
-	struct s3_request request = {
-	    .head.method = "GET", .buffer = out, .size_max = size_max};
+	struct s3_sink sink = {.buffer = out, .size_max = size_max};
 
-	return request_object(client, key, &request, err);
+	s3_sink_rewind(&sink);
+	return get_object(client, key, &sink, err);
 }
 
 enum status
 s3_get_file(struct s3_client *client, const char *key, struct file *file,
     uint64_t offset, uint64_t size, struct error *err)
 {
-	struct s3_request request = {.head.method = "GET",
-	    .file = file,
-	    .offset = offset,
-	    .size_max = size};
+	const struct s3_download download = {
+	    .file = file, .offset = offset, .size = size};
 
-	if (request_object(client, key, &request, err) != STATUS_OK)
-		return err->code;
-	if (request.size == size)
-		return STATUS_OK;
-	error_set(err, STATUS_CORRUPT,
-	    "the object has %" PRIu64 " bytes instead of %" PRIu64,
-	    request.size, size);
-	return error_wrap(err, "GET %s/%s", client->url, key);
+	return s3_get_rest(client, key, &download, err);
+}
+
+enum status
+s3_get_rest(struct s3_client *client, const char *key,
+    const struct s3_download *download, struct error *err)
+{
+	/* The last byte is always requested, which checks the object's size. */
+	struct s3_sink sink = {.file = download->file,
+	    .offset = download->offset,
+	    .size_max = download->size,
+	    .size = u64_min(
+		download->present_bytes, u64_excess(download->size, 1))};
+
+	return get_object(client, key, &sink, err);
 }
 
 enum status
@@ -165,73 +214,115 @@ s3_delete(struct s3_client *client, const char *key, struct error *err)
 	return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-/* `token` names the page, and is replaced with that of the next page. */
+/* A listing in progress. Its keys include the client's prefix. */
+struct pager {
+	const struct s3_list_range *range;
+	char prefix[PATH_TEXT_BYTES];
+	char after[PATH_TEXT_BYTES];
+	char token[S3_XML_TEXT_BYTES_MAX]; /* of the next page; "": none */
+};
+
 static enum status
-list_page(struct s3_client *client, const char *prefix, enum s3_depth depth,
-    char token[S3_XML_TEXT_BYTES_MAX], struct s3_listing *out,
+list_page(struct s3_client *client, struct pager *pager, struct s3_listing *out,
     struct error *err)
 {
 	const char *path = client->channel.location.path;
+	size_t count_max = pager->range->count_max;
 	char next[S3_XML_TEXT_BYTES_MAX] = "";
+	char count_text[24];
 	struct buffer body = {0};
+	struct s3_sink sink = {.buffer = &body, .size_max = PAGE_BYTES_MAX};
 	struct s3_request request = {
 	    .head = {.method = "GET",
 		.path = path[0] != '\0' ? path : "/",
-		.query = {{"list-type", "2"}, {"prefix", prefix}}},
-	    .buffer = &body,
-	    .size_max = PAGE_BYTES_MAX};
+		.query = {{"list-type", "2"}, {"prefix", pager->prefix}}},
+	    .sink = &sink};
 	struct s3_field *field = &request.head.query[2];
 	enum status status;
 
-	if (depth == S3_ONE_LEVEL)
+	snprintf(count_text, sizeof(count_text), "%zu", count_max);
+	if (count_max > 0 && count_max < PAGE_OBJECTS_MAX)
+		*field++ = (struct s3_field){"max-keys", count_text};
+	if (pager->range->depth == S3_ONE_LEVEL)
 		*field++ = (struct s3_field){"delimiter", "/"};
-	if (token[0] != '\0')
-		*field = (struct s3_field){"continuation-token", token};
+	if (pager->token[0] != '\0')
+		*field = (struct s3_field){"continuation-token", pager->token};
+	else if (pager->range->after != NULL)
+		*field = (struct s3_field){"start-after", pager->after};
 	status = s3_request_run(&client->channel, &request, err);
 	if (status == STATUS_OK)
-		status =
-		    s3_xml_page(buffer_slice(&body), prefix, out, next, err);
+		status = s3_xml_page(
+		    buffer_slice(&body), pager->prefix, out, next, err);
 	buffer_deinit(&body);
-	if (status == STATUS_OK && next[0] != '\0' && strcmp(next, token) == 0)
+	if (status == STATUS_OK && next[0] != '\0' &&
+	    strcmp(next, pager->token) == 0)
 		status = error_set(err, STATUS_INVALID,
 		    "the server repeats a page of the listing");
-	memcpy(token, next, sizeof(next));
+	memcpy(pager->token, next, sizeof(next));
 	if (out->now_s == 0)
 		out->now_s = request.date_s;
 	return status;
+}
+
+static enum status
+list_pages(struct s3_client *client, struct pager *pager,
+    struct s3_listing *out, struct error *err)
+{
+	const struct s3_list_range *range = pager->range;
+	const char *after = range->after != NULL ? range->after : "";
+	size_t count_max = range->count_max > 0 ? range->count_max : SIZE_MAX;
+
+	for (size_t pages = 0; pages < PAGES_MAX; pages++) {
+		if (list_page(client, pager, out, err) != STATUS_OK)
+			return err->code;
+		if (pager->token[0] != '\0' && out->count < count_max)
+			continue;
+		/* Some servers ignore start-after or max-keys. */
+		s3_listing_sort(out);
+		s3_listing_narrow(out, after, count_max);
+		if (pager->token[0] == '\0' || out->count == count_max) {
+			out->has_more |= pager->token[0] != '\0';
+			return STATUS_OK;
+		}
+	}
+	return error_set(err, STATUS_INVALID,
+	    "the listing has more than %d pages", PAGES_MAX);
+}
+
+enum status
+s3_list_range(struct s3_client *client, const char *prefix,
+    const struct s3_list_range *range, struct s3_listing *out,
+    struct error *err)
+{
+	const char *root = client->channel.location.prefix;
+	struct pager pager = {.range = range};
+	enum status status;
+
+	*out = (struct s3_listing){0};
+	snprintf(pager.prefix, sizeof(pager.prefix), "%s%s", root, prefix);
+	snprintf(pager.after, sizeof(pager.after), "%s%s%s", root, prefix,
+	    range->after != NULL ? range->after : "");
+	status = list_pages(client, &pager, out, err);
+	if (status == STATUS_OK)
+		return STATUS_OK;
+	s3_listing_deinit(out);
+	if (status == STATUS_NOT_FOUND)
+		error_set(err, STATUS_INVALID,
+		    "the server took the bucket's name for an object's; remove "
+		    "the bucket from the host or path of AWS_ENDPOINT_URL");
+	/* Callers would take these codes for a damaged or locked object. */
+	if (status == STATUS_CORRUPT || status == STATUS_CONFLICT)
+		err->code = STATUS_INVALID;
+	return error_wrap(err, "list %s/%s", client->url, prefix);
 }
 
 enum status
 s3_list(struct s3_client *client, const char *prefix, enum s3_depth depth,
     struct s3_listing *out, struct error *err)
 {
-	char token[S3_XML_TEXT_BYTES_MAX] = "";
-	char whole[PATH_TEXT_BYTES];
-	enum status status;
-	size_t pages = 0;
+	const struct s3_list_range range = {.depth = depth};
 
-	*out = (struct s3_listing){0};
-	snprintf(whole, sizeof(whole), "%s%s", client->channel.location.prefix,
-	    prefix);
-	do
-		status = pages++ < PAGES_MAX
-		    ? list_page(client, whole, depth, token, out, err)
-		    : error_set(err, STATUS_INVALID,
-			  "the listing has more than %d pages", PAGES_MAX);
-	while (status == STATUS_OK && token[0] != '\0');
-	if (status == STATUS_OK) {
-		s3_listing_sort(out);
-		return STATUS_OK;
-	}
-	s3_listing_deinit(out);
-	if (status == STATUS_NOT_FOUND)
-		error_set(err, STATUS_INVALID,
-		    "the server took the bucket's name for an object's; remove "
-		    "the bucket from the host or path of AWS_ENDPOINT_URL");
-	/* Callers would take this code for a damaged object. */
-	if (status == STATUS_CORRUPT)
-		err->code = STATUS_INVALID;
-	return error_wrap(err, "list %s/%s", client->url, prefix);
+	return s3_list_range(client, prefix, &range, out, err);
 }
 
 /* The state that the threads of s3_parallel() share. */
@@ -309,6 +400,7 @@ s3_parallel(struct s3_client *client, size_t count, s3_job *job, void *context,
 		started++;
 	(void)run_jobs(&workers[0]);
 	client->channel.connection = workers[0].client.channel.connection;
+	client->channel.has_succeeded = workers[0].client.channel.has_succeeded;
 	for (size_t i = 1; i < started; i++) {
 		pthread_join(workers[i].thread, NULL);
 		s3_channel_disconnect(&workers[i].client.channel);

@@ -4,12 +4,15 @@
  * Keys are relative to PREFIX. The endpoint, region and credentials come from
  * the AWS_* variables; credentials are read again for each request. Timeouts,
  * lost connections, 429 and 5xx are retried with backoff, AWS_MAX_ATTEMPTS
- * times in all.
+ * times in all. Without that variable, throttling is retried for two minutes,
+ * and so is an outage of a server that has answered before. A download
+ * continues where it was cut off, and its progress resets the attempts.
  *
  * Failure  NOT_FOUND: the object does not exist. UNAVAILABLE or TIMEOUT: all
  *          attempts failed, and a PUT or DELETE may have been applied. INVALID:
  *          a wrong key, bucket, region or clock, or another refusal. SHUTDOWN:
- *          the observer cancelled the request. No message contains a secret.
+ *          the observer cancelled the request. CONFLICT: see s3_put() and
+ *          s3_delete(). No message contains a secret.
  * Threads  A client belongs to one thread. s3_parallel() starts threads, and
  *          joins them before it returns.
  */
@@ -47,6 +50,9 @@ void s3_client_close(struct s3_client *client);
 /* Returns "s3://BUCKET/PREFIX", without a final slash. */
 const char *s3_client_url(const struct s3_client *client);
 
+/* Gives up after about 10 s of an outage, for a caller that retries itself. */
+void s3_client_limit_retries(struct s3_client *client);
+
 /*
  * Receives the number of body bytes just uploaded, or downloaded to a file. It
  * is also called with 0 several times a second while a request waits. It may
@@ -62,6 +68,10 @@ struct s3_observer {
 struct s3_observer
 s3_client_observe(struct s3_client *client, struct s3_observer observer);
 
+/*
+ * CONFLICT: the key holds other bytes, and the server refuses to replace them.
+ * If it refuses, and the key holds exactly these bytes, the call succeeds.
+ */
 enum status s3_put(struct s3_client *client, const char *key,
     const struct s3_payload *payload, struct error *err) MUST_CHECK;
 
@@ -77,7 +87,24 @@ enum status
 s3_get_file(struct s3_client *client, const char *key, struct file *file,
     uint64_t offset, uint64_t size, struct error *err) MUST_CHECK;
 
-/* An object that does not exist counts as deleted. */
+struct s3_download {
+	struct file *file;
+	uint64_t offset; /* of the object's first byte in the file */
+	uint64_t size; /* of the object */
+	uint64_t present_bytes; /* how many of them the file has already */
+};
+
+/*
+ * Like s3_get_file(), but requests only the bytes that the file lacks. The
+ * caller checks the result's hash, because the object may have been replaced.
+ */
+enum status s3_get_rest(struct s3_client *client, const char *key,
+    const struct s3_download *download, struct error *err) MUST_CHECK;
+
+/*
+ * An object that does not exist counts as deleted. CONFLICT: a lock or a policy
+ * forbids the deletion.
+ */
 enum status s3_delete(
     struct s3_client *client, const char *key, struct error *err) MUST_CHECK;
 
@@ -92,6 +119,18 @@ enum s3_depth {
  */
 enum status s3_list(struct s3_client *client, const char *prefix,
     enum s3_depth depth, struct s3_listing *out, struct error *err) MUST_CHECK;
+
+struct s3_list_range {
+	enum s3_depth depth;
+	const char
+	    *after; /* only greater keys, without the prefix; NULL: all */
+	size_t count_max; /* only the first ones; 0: all */
+};
+
+/* Like s3_list(), but requests only a part of the listing. */
+enum status s3_list_range(struct s3_client *client, const char *prefix,
+    const struct s3_list_range *range, struct s3_listing *out,
+    struct error *err) MUST_CHECK;
 
 /* Runs in any thread, and may use only the client that it is given. */
 typedef enum status s3_job(

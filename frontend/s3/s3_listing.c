@@ -2,9 +2,18 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "common/base/array.h"
 #include "common/base/mem.h"
+
+/* Amazon's GLACIER_IR and Google's ARCHIVE can be read at once. */
+bool
+s3_object_is_cold(const struct s3_object *object)
+{
+	return strcasecmp(object->storage_class, "GLACIER") == 0 ||
+	    strcasecmp(object->storage_class, "DEEP_ARCHIVE") == 0;
+}
 
 void
 s3_listing_add(struct s3_listing *listing, const char *key, uint64_t size,
@@ -13,7 +22,7 @@ s3_listing_add(struct s3_listing *listing, const char *key, uint64_t size,
 	listing->objects = array_grow(
 	    listing->objects, listing->count, sizeof(*listing->objects));
 	listing->objects[listing->count++] =
-	    (struct s3_object){mem_dup_string(key), size, modified_s};
+	    (struct s3_object){mem_dup_string(key), size, modified_s, ""};
 }
 
 static int
@@ -42,6 +51,25 @@ s3_listing_sort(struct s3_listing *listing)
 			mem_free(objects[i].key);
 		else
 			objects[kept++] = objects[i];
+	listing->count = kept;
+}
+
+void
+s3_listing_narrow(
+    struct s3_listing *listing, const char *after, size_t count_max)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < listing->count; i++) {
+		struct s3_object *object = &listing->objects[i];
+		bool is_after = strcmp(object->key, after) > 0;
+
+		listing->has_more |= is_after && kept == count_max;
+		if (is_after && kept < count_max)
+			listing->objects[kept++] = *object;
+		else
+			mem_free(object->key);
+	}
 	listing->count = kept;
 }
 

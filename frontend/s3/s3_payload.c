@@ -1,9 +1,12 @@
 #include "frontend/s3/s3_payload.h"
 
+#include <string.h>
+
 #include <openssl/evp.h>
 #include <openssl/sha.h>
 
 #include "common/base/check.h"
+#include "common/os/file.h"
 #include "common/os/file_copy.h"
 
 struct hashes {
@@ -83,6 +86,26 @@ s3_payload_of_file(struct file *file, uint64_t offset, uint64_t size,
 	    (struct s3_payload){.file = file, .offset = offset, .size = size};
 	finish_hashes(&hashes, out->sha256, out->md5);
 	return status;
+}
+
+enum status
+s3_payload_read(const struct s3_payload *payload, uint64_t offset, size_t size,
+    struct buffer *out, struct error *err)
+{
+	uint8_t *piece = buffer_reserve(out, size);
+	size_t got = size;
+
+	if (payload->file == NULL)
+		memcpy(piece, payload->bytes + offset, size);
+	else if (file_read_at(payload->file, payload->offset + offset, piece,
+		     size, &got, err) != STATUS_OK)
+		return err->code;
+	if (got < size)
+		return error_set(err, STATUS_CORRUPT,
+		    "%s was truncated during the upload",
+		    file_path(payload->file));
+	buffer_commit(out, size);
+	return STATUS_OK;
 }
 
 void

@@ -9,7 +9,7 @@
 
 #include <stdint.h>
 
-#include "common/base/slice.h"
+#include "common/base/buffer.h"
 #include "common/base/status.h"
 
 /* A SHA-256 in lower-case hexadecimal, with its NUL. */
@@ -32,6 +32,10 @@ void s3_payload_of_bytes(struct slice bytes, struct s3_payload *out);
 /* Reads `size` bytes at `offset`. STATUS_CORRUPT if the file is too short. */
 enum status s3_payload_of_file(struct file *file, uint64_t offset,
     uint64_t size, struct s3_payload *out, struct error *err) MUST_CHECK;
+
+/* Appends `size` bytes from `offset` on. STATUS_CORRUPT as above. */
+enum status s3_payload_read(const struct s3_payload *payload, uint64_t offset,
+    size_t size, struct buffer *out, struct error *err) MUST_CHECK;
 
 /* Computes only the SHA-256. */
 void s3_sha256_of_bytes(struct slice bytes, char out[S3_SHA256_TEXT_BYTES]);

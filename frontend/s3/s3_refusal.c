@@ -98,11 +98,12 @@ explain_credentials(const struct refusal *refusal,
 		    "AWS_SESSION_TOKEN in %s",
 		    refusal->body.code, source);
 	if (has_code(refusal, "AccessDenied"))
-		return error_set(err, STATUS_INVALID,
+		return error_set(err, STATUS_CONFLICT,
 		    "access denied; check that the access key in %s may list, "
 		    "read, write and delete objects under this prefix",
 		    source);
-	return quote_server(refusal, STATUS_INVALID, err);
+	/* Each provider has its own codes for a locked object. */
+	return quote_server(refusal, STATUS_CONFLICT, err);
 }
 
 static void

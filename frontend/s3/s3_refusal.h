@@ -16,7 +16,8 @@ struct s3_response;
 
 /*
  * Returns STATUS_UNAVAILABLE if a retry may succeed, STATUS_NOT_FOUND for a
- * missing object, and otherwise STATUS_INVALID. `now_s` is this host's clock.
+ * missing object, STATUS_CONFLICT if a policy or a lock may forbid the request,
+ * and otherwise STATUS_INVALID. `now_s` is this host's clock.
  */
 enum status s3_refusal_explain(const struct s3_response *response,
     const struct s3_location *location,

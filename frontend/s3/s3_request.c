@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "common/base/arithmetic.h"
+#include "common/base/text.h"
 #include "common/codec/base64.h"
-#include "common/os/file.h"
 #include "common/os/random.h"
 #include "common/tls/tls.h"
 #include "frontend/client/connection.h"
@@ -25,6 +25,9 @@
 #define OBSERVE_MS 100
 #define BACKOFF_MS_FIRST 100
 #define BACKOFF_MS_MAX 10000
+/* How long a patient channel retries. Throttling often lasts a minute. */
+#define PATIENCE_MS 120000
+#define RESTARTS_MAX 3
 
 struct attempt {
 	struct s3_channel *channel;
@@ -34,6 +37,7 @@ struct attempt {
 	struct buffer output;
 	struct buffer input;
 	uint64_t unsent; /* bytes of the payload that are not yet in `output` */
+	bool is_delivering; /* the body is known to be no error */
 };
 
 void
@@ -74,9 +78,11 @@ static void
 write_head(struct attempt *attempt)
 {
 	const struct s3_payload *payload = attempt->request->payload;
+	const struct s3_sink *sink = attempt->request->sink;
 	struct s3_head head = attempt->request->head;
 	char empty_sha256[S3_SHA256_TEXT_BYTES];
 	char length[24];
+	char range[32];
 	struct buffer md5 = {0};
 
 	head.host = attempt->channel->location.host;
@@ -96,6 +102,11 @@ write_head(struct attempt *attempt)
 		head.payload_sha256 = payload->sha256;
 		attempt->unsent = payload->size;
 	}
+	if (sink != NULL && sink->size > 0) {
+		snprintf(
+		    range, sizeof(range), "bytes=%" PRIu64 "-", sink->size);
+		head.headers[0] = (struct s3_field){"range", range};
+	}
 	s3_sign(&head, &attempt->credentials, &attempt->output);
 	buffer_deinit(&md5);
 }
@@ -105,42 +116,44 @@ static enum status
 queue_payload(struct attempt *attempt, struct error *err)
 {
 	const struct s3_payload *payload = attempt->request->payload;
-	uint64_t offset = payload->size - attempt->unsent;
 	size_t size = u64_min(attempt->unsent, SEND_BYTES);
-	uint8_t *piece = buffer_reserve(&attempt->output, size);
-	size_t got = size;
 
-	if (payload->file == NULL)
-		memcpy(piece, payload->bytes + offset, size);
-	else if (file_read_at(payload->file, payload->offset + offset, piece,
-		     size, &got, err) != STATUS_OK)
+	if (s3_payload_read(payload, payload->size - attempt->unsent, size,
+		&attempt->output, err) != STATUS_OK)
 		return err->code;
-	if (got < size)
-		return error_set(err, STATUS_CORRUPT,
-		    "%s was truncated during the upload",
-		    file_path(payload->file));
-	buffer_commit(&attempt->output, size);
 	attempt->unsent -= size;
 	return observe(attempt->channel, size, err);
 }
 
 /* Some servers report an error in the body of a reply with status 200. */
 static bool
+may_be_error(const struct attempt *attempt)
+{
+	const struct s3_response *response = &attempt->response;
+	const struct s3_sink *sink = attempt->request->sink;
+	struct slice body = buffer_slice(&response->body);
+	struct slice text = s3_trim(body);
+
+	if (attempt->is_delivering || response->has_range ||
+	    body.size > ERROR_BYTES_MAX)
+		return false;
+	/* An object of the expected size may have any content. */
+	if (sink != NULL && sink->buffer == NULL && body.size == sink->size_max)
+		return false;
+	return text.size == 0 || text.data[0] == '<';
+}
+
+static bool
 is_refused(const struct attempt *attempt)
 {
 	const struct s3_response *response = &attempt->response;
-	const struct s3_request *request = attempt->request;
-	struct slice body = buffer_slice(&response->body);
 	struct s3_xml_error error;
 
 	if (!s3_response_is_success(response))
 		return response->status != 0;
-	/* An object of the expected size may have any content. */
-	if (!response->is_complete || request->size > 0 ||
-	    body.size > ERROR_BYTES_MAX ||
-	    (request->file != NULL && body.size == request->size_max))
+	if (!response->is_complete || !may_be_error(attempt))
 		return false;
-	s3_xml_error(body, &error);
+	s3_xml_error(buffer_slice(&response->body), &error);
 	return error.code[0] != '\0';
 }
 
@@ -148,34 +161,30 @@ is_refused(const struct attempt *attempt)
 static enum status
 deliver_body(struct attempt *attempt, struct error *err)
 {
-	struct s3_request *request = attempt->request;
-	struct slice bytes = buffer_slice(&attempt->response.body);
+	struct s3_response *response = &attempt->response;
+	struct s3_sink *sink = attempt->request->sink;
+	struct slice bytes = buffer_slice(&response->body);
 
-	if (is_refused(attempt) ||
-	    (request->buffer == NULL && request->file == NULL))
+	if (sink == NULL || response->status == 0 || is_refused(attempt))
 		return bytes.size <= OTHER_BODY_BYTES_MAX
 		    ? STATUS_OK
 		    : error_set(err, STATUS_UNAVAILABLE,
 			  "the server's reply is too large");
-	if (attempt->response.is_compressed)
+	if (response->is_compressed)
 		return error_set(err, STATUS_INVALID,
 		    "the reply is compressed, although the request forbade it; "
 		    "turn off compression in the server or its proxy");
-	if (!attempt->response.is_complete && request->size == 0 &&
-	    bytes.size <= ERROR_BYTES_MAX)
+	if (!response->is_complete && may_be_error(attempt))
 		return STATUS_OK;
-	if (bytes.size > request->size_max - request->size)
-		return error_set(err, STATUS_CORRUPT,
-		    "the object has more than %" PRIu64 " bytes",
-		    request->size_max);
-	if (request->file == NULL)
-		buffer_append_slice(request->buffer, bytes);
-	else if (file_write_at(request->file, request->offset + request->size,
-		     bytes, err) != STATUS_OK ||
-	    observe(attempt->channel, bytes.size, err) != STATUS_OK)
+	if (!attempt->is_delivering &&
+	    s3_sink_start(sink, response, err) != STATUS_OK)
 		return err->code;
-	request->size += bytes.size;
-	buffer_consume(&attempt->response.body, bytes.size);
+	attempt->is_delivering = true;
+	if (s3_sink_write(sink, bytes, err) != STATUS_OK ||
+	    (sink->file != NULL &&
+		observe(attempt->channel, bytes.size, err) != STATUS_OK))
+		return err->code;
+	buffer_consume(&response->body, bytes.size);
 	return STATUS_OK;
 }
 
@@ -203,23 +212,28 @@ static enum status
 advance_reply(struct attempt *attempt, struct error *err)
 {
 	struct s3_response *response = &attempt->response;
-	const struct s3_request *request = attempt->request;
-	enum status status = move_bytes(attempt, err);
+	const struct s3_sink *sink = attempt->request->sink;
+	struct error lost;
+	enum status status = move_bytes(attempt, &lost);
 
 	if (status != STATUS_OK && status != STATUS_UNAVAILABLE)
-		return status;
+		return error_copy(err, &lost);
 	if (s3_response_feed(response, buffer_slice(&attempt->input), err) !=
-	    STATUS_OK)
+		STATUS_OK ||
+	    deliver_body(attempt, err) != STATUS_OK)
 		return err->code;
 	buffer_consume(&attempt->input, buffer_size(&attempt->input));
 	if (status == STATUS_OK)
 		return STATUS_OK;
 	response->keeps_alive = false;
 	/* A short object without a length was cut off, and is not damaged. */
-	if (request->file == NULL ||
-	    request->size + buffer_size(&response->body) >= request->size_max)
+	if (sink == NULL || sink->buffer != NULL ||
+	    (attempt->is_delivering
+		    ? sink->size
+		    : buffer_size(&response->body)) >= sink->size_max)
 		s3_response_end(response);
-	return response->is_complete ? STATUS_OK : status;
+	return response->is_complete ? deliver_body(attempt, err)
+				     : error_copy(err, &lost);
 }
 
 /* A server may refuse a request before it has read the whole payload. */
@@ -227,16 +241,19 @@ static enum status
 exchange(struct attempt *attempt, struct error *err)
 {
 	struct s3_response *response = &attempt->response;
+	const struct s3_sink *sink = attempt->request->sink;
 
 	write_head(attempt);
 	while (!response->is_complete) {
 		if (attempt->unsent > 0 && buffer_size(&attempt->output) == 0 &&
 		    queue_payload(attempt, err) != STATUS_OK)
 			return err->code;
-		if (advance_reply(attempt, err) != STATUS_OK ||
-		    deliver_body(attempt, err) != STATUS_OK)
+		if (advance_reply(attempt, err) != STATUS_OK)
 			return err->code;
 	}
+	if (attempt->is_delivering && sink->size < sink->object_size)
+		return error_set(err, STATUS_UNAVAILABLE,
+		    "the reply ends before the object does");
 	if (attempt->unsent == 0 && buffer_size(&attempt->output) == 0)
 		return STATUS_OK;
 	return error_set(err, STATUS_UNAVAILABLE,
@@ -256,16 +273,38 @@ have_changed(const struct s3_credentials *used)
 }
 
 static enum status
+explain_refusal(const struct attempt *attempt, struct error *err)
+{
+	struct s3_request *request = attempt->request;
+	unsigned code = attempt->response.status;
+
+	if (code == HTTP_STATUS_RANGE_NOT_SATISFIABLE &&
+	    request->sink != NULL && request->sink->size > 0) {
+		s3_sink_rewind(request->sink);
+		return error_set(err, STATUS_UNAVAILABLE,
+		    "the object is shorter than the part that has arrived");
+	}
+	request->is_throttled = code == HTTP_STATUS_TOO_MANY_REQUESTS ||
+	    code == HTTP_STATUS_SERVICE_UNAVAILABLE;
+	return s3_refusal_explain(&attempt->response,
+	    &attempt->channel->location, &attempt->credentials,
+	    clock_wall_ms(&clock_system) / 1000, err);
+}
+
+static enum status
 run_attempt(
     struct s3_channel *channel, struct s3_request *request, struct error *err)
 {
 	struct attempt attempt = {.channel = channel, .request = request};
 	struct s3_response *response = &attempt.response;
+	struct s3_sink *sink = request->sink;
 	enum status status;
 
-	request->size = 0;
-	if (request->buffer != NULL)
-		buffer_clear(request->buffer, SIZE_MAX);
+	request->is_throttled = false;
+	/* A reply can be cut after the last byte, and no range is empty. */
+	if (sink != NULL &&
+	    (!sink->is_resumable || sink->size == sink->size_max))
+		s3_sink_rewind(sink);
 	if (observe(channel, 0, err) != STATUS_OK)
 		return err->code;
 	/* They were valid at the start, so their file is being rewritten. */
@@ -278,10 +317,10 @@ run_attempt(
 	if (status != STATUS_OK || !response->keeps_alive)
 		s3_channel_disconnect(channel);
 	if (status != STATUS_SHUTDOWN && is_refused(&attempt))
-		status = s3_refusal_explain(response, &channel->location,
-		    &attempt.credentials, clock_wall_ms(&clock_system) / 1000,
-		    err);
-	if (status == STATUS_INVALID && have_changed(&attempt.credentials))
+		status = explain_refusal(&attempt, err);
+	channel->has_succeeded |= s3_response_is_success(response);
+	if ((status == STATUS_INVALID || status == STATUS_CONFLICT) &&
+	    have_changed(&attempt.credentials))
 		err->code = status = STATUS_UNAVAILABLE;
 	request->date_s = response->date_s;
 	s3_response_deinit(response);
@@ -290,15 +329,21 @@ run_attempt(
 	return status;
 }
 
-/* Waits for a random 50 to 100 % of the delay. */
+/*
+ * Waits for a random 50 to 100 % of a delay that doubles with each failure. The
+ * time since the failed attempt started counts as part of it.
+ */
 static enum status
-back_off(const struct s3_channel *channel, uint64_t delay_ms, struct error *err)
+back_off(const struct s3_channel *channel, unsigned failures,
+    uint64_t started_ms, struct error *err)
 {
+	uint64_t delay_ms = u64_min(BACKOFF_MS_MAX,
+	    (uint64_t)BACKOFF_MS_FIRST << u64_min(failures - 1, 16));
 	uint64_t jitter;
 	uint64_t end_ms;
 
 	random_fill(&jitter, sizeof(jitter));
-	end_ms = moment_ms() + delay_ms - jitter % (delay_ms / 2);
+	end_ms = started_ms + delay_ms - jitter % (delay_ms / 2);
 	for (uint64_t now_ms = moment_ms(); now_ms < end_ms;
 	     now_ms = moment_ms()) {
 		if (observe(channel, 0, err) != STATUS_OK)
@@ -308,25 +353,60 @@ back_off(const struct s3_channel *channel, uint64_t delay_ms, struct error *err)
 	return STATUS_OK;
 }
 
+/* The failures since a request last made progress. */
+struct failures {
+	unsigned count;
+	uint64_t first_ms;
+	bool is_throttled; /* any of them */
+};
+
+/* A server that has never answered is more likely mistyped than down. */
+static bool
+may_retry(const struct s3_channel *channel, const struct failures *failures)
+{
+	return failures->count < channel->attempts_max ||
+	    (channel->is_patient &&
+		(failures->is_throttled || channel->has_succeeded) &&
+		moment_ms() < failures->first_ms + PATIENCE_MS);
+}
+
 enum status
 s3_request_run(
     struct s3_channel *channel, struct s3_request *request, struct error *err)
 {
-	uint64_t delay_ms = BACKOFF_MS_FIRST;
+	const struct s3_sink *sink = request->sink;
+	/* Only a new maximum is progress, since a server may ignore Range. */
+	uint64_t reached = sink != NULL ? sink->size : 0;
+	struct failures failures = {0};
+	unsigned restarts = 0;
 
-	for (unsigned attempts = 1;; attempts++) {
+	for (;;) {
+		uint64_t started_ms = moment_ms();
 		enum status status = run_attempt(channel, request, err);
 
 		if (status != STATUS_UNAVAILABLE && status != STATUS_TIMEOUT)
 			return status;
-		if (attempts >= channel->attempts_max)
-			return attempts == 1
-			    ? status
-			    : error_wrap(err, "after %u attempts", attempts);
 		/* A new connection may reach a healthier server. */
 		s3_channel_disconnect(channel);
-		if (back_off(channel, delay_ms, err) != STATUS_OK)
+		if (sink != NULL && sink->is_resumable &&
+		    sink->size > reached) {
+			reached = sink->size;
+			failures = (struct failures){0};
+			continue;
+		}
+		/* The object was replaced, and its download starts again. */
+		if (reached > 0 && sink->size == 0 && restarts++ < RESTARTS_MAX)
+			reached = 0;
+		if (failures.count++ == 0)
+			failures.first_ms = moment_ms();
+		failures.is_throttled |= request->is_throttled;
+		if (!may_retry(channel, &failures))
+			return failures.count == 1
+			    ? status
+			    : error_wrap(
+				  err, "after %u attempts", failures.count);
+		if (back_off(channel, failures.count, started_ms, err) !=
+		    STATUS_OK)
 			return err->code;
-		delay_ms = u64_min(2 * delay_ms, BACKOFF_MS_MAX);
 	}
 }

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "common/base/text.h"
+#include "common/codec/decimal.h"
 #include "frontend/s3/s3_xml.h"
 
 void
@@ -45,6 +46,26 @@ is_compression(struct slice encoding)
 	return text_starts_with_any(encoding, names);
 }
 
+/* Decodes "bytes FIRST-LAST/SIZE". */
+static void
+parse_range(struct s3_response *response, struct slice value)
+{
+	struct slice first_text;
+	struct slice last_text;
+	int64_t first;
+	int64_t size;
+
+	if (!text_take(&value, "bytes ") ||
+	    !text_cut(&value, '-', &first_text) ||
+	    !text_cut(&value, '/', &last_text) ||
+	    !decimal_parse(first_text, &first) ||
+	    !decimal_parse(value, &size) || first >= size)
+		return;
+	response->has_range = true;
+	response->range_first = (uint64_t)first;
+	response->object_size = (uint64_t)size;
+}
+
 static void
 finish_header(struct s3_response *response)
 {
@@ -57,6 +78,10 @@ finish_header(struct s3_response *response)
 	else if (strcasecmp(name, "x-amz-bucket-region") == 0)
 		s3_copy_printable(
 		    response->region, sizeof(response->region), value);
+	else if (strcasecmp(name, "etag") == 0)
+		text_copy(response->version, sizeof(response->version), value);
+	else if (strcasecmp(name, "content-range") == 0)
+		parse_range(response, value);
 	else if (strcasecmp(name, "content-encoding") == 0)
 		response->is_compressed = is_compression(value);
 	buffer_clear(&response->name, SIZE_MAX);
@@ -92,6 +117,8 @@ on_headers_complete(http_parser *parser)
 	struct s3_response *response = parser->data;
 
 	finish_header(response);
+	if (!response->has_range && (parser->flags & F_CONTENTLENGTH) != 0)
+		response->object_size = parser->content_length;
 	/* An interim response, such as 100 Continue, precedes the real one. */
 	if (parser->status_code / 100 != 1)
 		response->status = parser->status_code;

@@ -14,10 +14,17 @@
 #include "common/base/buffer.h"
 #include "common/base/status.h"
 
+#define S3_VERSION_BYTES_MAX 128
+
 struct s3_response {
 	unsigned status; /* 0 until the headers are complete */
 	uint64_t date_s; /* the server's clock; 0: unknown */
 	char region[64]; /* x-amz-bucket-region, printable; "": none */
+	char version[S3_VERSION_BYTES_MAX]; /* the ETag; "": none */
+	/* By Content-Range, or else by Content-Length; 0: unknown. */
+	uint64_t object_size;
+	uint64_t range_first; /* the body's offset in the object */
+	bool has_range;
 	struct buffer body; /* the caller consumes or limits it */
 	bool is_compressed; /* by its Content-Encoding */
 	bool is_complete;

@@ -11,7 +11,7 @@
 
 #include "common/base/buffer.h"
 
-#define S3_FIELDS_MAX 5
+#define S3_FIELDS_MAX 8
 
 struct s3_credentials;
 

@@ -152,6 +152,7 @@ struct page {
 	char key[S3_XML_TEXT_BYTES_MAX];
 	int64_t size; /* -1: not seen */
 	uint64_t modified_s;
+	char storage_class[sizeof(((struct s3_object *)NULL)->storage_class)];
 };
 
 /* Returns 0 for a time that is not like 2009-10-12T17:50:30.000Z. */
@@ -178,9 +179,15 @@ add_object(struct page *page, const char *key)
 	    strncmp(key, page->prefix, skipped) != 0)
 		return false;
 	/* Some tools create an empty object for the directory itself. */
-	if (key[skipped] != '\0')
-		s3_listing_add(page->listing, key + skipped,
-		    (uint64_t)page->size, page->modified_s);
+	if (key[skipped] != '\0') {
+		struct s3_listing *listing = page->listing;
+
+		s3_listing_add(listing, key + skipped, (uint64_t)page->size,
+		    page->modified_s);
+		memcpy(listing->objects[listing->count - 1].storage_class,
+		    page->storage_class, sizeof(page->storage_class));
+	}
+	page->storage_class[0] = '\0';
 	page->key[0] = '\0';
 	page->size = -1;
 	page->modified_s = 0;
@@ -210,6 +217,9 @@ on_page_element(void *context, const char *path, const char *text)
 		memcpy(page->key, text, strlen(text) + 1);
 	else if (strcmp(path, "/Contents/LastModified") == 0)
 		page->modified_s = parse_time(text);
+	else if (strcmp(path, "/Contents/StorageClass") == 0)
+		s3_copy_printable(page->storage_class,
+		    sizeof(page->storage_class), slice_of_string(text));
 	else if (strcmp(path, "/IsTruncated") == 0)
 		page->is_truncated = strcmp(text, "false") != 0;
 	else if (strcmp(path, "/NextContinuationToken") == 0)

@@ -147,6 +147,7 @@ open_client(struct follower *follower, struct error *err)
 	if (s3_client_open(kvctl->words[0], kvctl->timeout_ms,
 		&follower->client, err) != STATUS_OK)
 		return err->code;
+	s3_client_limit_retries(follower->client);
 	(void)s3_client_observe(
 	    follower->client, (struct s3_observer){is_in_time, follower});
 	return STATUS_OK;

@@ -86,12 +86,16 @@ class Handler(http.server.BaseHTTPRequestHandler):
         size = int(self.headers.get("content-length", 0))
         if self.command == "PUT":
             mock.has_seen_put = True
-        body = self.rfile.read(size)
+        limit = mock.cut_uploads_after
+        body = self.rfile.read(size if limit is None else min(size, limit))
         path, _, query = self.path.partition("?")
         bucket, _, key = unquote(path)[1:].partition("/")
         method = self.command if key else "LIST"
         parameters = dict(parse_qsl(query))
-        fault = mock.fault(method, key or parameters.get("prefix", ""))
+        self.subject = method, key or parameters.get("prefix", "")
+        if method == "PUT":
+            mock.transfers.append((*self.subject, len(body)))
+        fault = mock.fault(*self.subject)
         if fault == "stall":
             self.rfile.read()
         if fault in ("cut", "stall") or len(body) < size:
@@ -109,11 +113,29 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.close_connection = True
             if not content:
                 return
-        self.reply(status, content, fault == "lost")
+        headers = {}
+        if (method, status) == ("GET", 200) and not isinstance(fault, tuple):
+            status, content = self.select_range(content, headers)
+        self.reply(status, content, headers, fault == "lost")
 
-    def reply(self, status: int, content: bytes, is_cut: bool) -> None:
+    def select_range(self, content: bytes, headers: dict[str, str]) -> Reply:
+        headers["ETag"] = '"%s"' % hashlib.md5(content).hexdigest()
+        asked = re.fullmatch(r"bytes=(\d+)-", self.headers.get("range", ""))
+        if not asked or not self.server.mock.honours_range:
+            return 200, content
+        first = int(asked[1])
+        if first >= len(content):
+            return error(416, "InvalidRange")
+        headers["Content-Range"] = "bytes %d-%d/%d" % (
+            first, len(content) - 1, len(content))
+        return 206, content[first:]
+
+    def reply(self, status: int, content: bytes, headers: dict[str, str],
+              is_cut: bool) -> None:
         mock = self.server.mock
         self.send_response(status)
+        for header in headers.items():
+            self.send_header(*header)
         if content and mock.compresses(self.headers["accept-encoding"]):
             content = gzip.compress(content)
             self.send_header("Content-Encoding", "gzip")
@@ -128,7 +150,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
         else:
             self.send_header("Content-Length", str(len(content)))
         self.end_headers()
-        self.wfile.write(content[:len(content) // 2] if is_cut else content)
+        sent = content[:len(content) // 2] if is_cut else content
+        if self.subject[0] == "GET" and status < 300:
+            sent = sent[:mock.cut_downloads_after]
+        self.close_connection |= len(sent) < len(content)
+        if self.command != "PUT":
+            mock.transfers.append((*self.subject, len(sent)))
+        self.wfile.write(sent)
 
     do_GET = do_PUT = do_DELETE = serve
 
@@ -143,6 +171,14 @@ class MockS3(Bucket):
     ahead_s   how far the server's clock is ahead
     framing   what ends a reply: "length", "chunked" or "close"
     compresses  called with each Accept-Encoding; true compresses the reply
+    transfers  (method, key, bytes of the body) of each request that got a
+               reply, and of each PUT
+    is_write_once    refuses a PUT over an existing object
+    refuses_deletes  refuses a DELETE of an existing object
+    cut_downloads_after, cut_uploads_after
+                     closes the connection after so many bytes of an object
+    honours_range    if false, a GET always returns the whole object
+    storage_classes  by key; an object in GLACIER cannot be read
     """
 
     def __init__(self, test: unittest.TestCase, tls: bool = False) -> None:
@@ -157,6 +193,13 @@ class MockS3(Bucket):
         self.framing = "length"
         self.compresses: Callable[[str | None], bool] = lambda accepted: False
         self.page_size = 1000
+        self.transfers: list[tuple[str, str, int]] = []
+        self.is_write_once = False
+        self.refuses_deletes = False
+        self.cut_downloads_after: int | None = None
+        self.cut_uploads_after: int | None = None
+        self.honours_range = True
+        self.storage_classes: dict[str, str] = {}
         self.lock = threading.Lock()
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         server.mock = self
@@ -177,13 +220,29 @@ class MockS3(Bucket):
     def now(self) -> float:
         return time.time() + self.ahead_s
 
+    def count(self, method: str, part: str = "") -> int:
+        """Returns the number of transfers whose key contains `part`."""
+        return len(self.sizes_moved(method, part))
+
+    def bytes_moved(self, method: str, part: str = "") -> int:
+        return sum(self.sizes_moved(method, part))
+
+    def sizes_moved(self, method: str, part: str) -> list[int]:
+        return [size for each, key, size in self.transfers
+                if each == method and part in key]
+
     def apply(self, method: str, key: str, parameters: dict[str, str],
               body: bytes) -> Reply:
         with self.lock:
             self.requests.append((method, key or parameters.get("prefix", "")))
             if method == "LIST":
                 return 200, self.list_page(parameters).encode()
+            if key in self.objects and (
+                    method == "PUT" and self.is_write_once or
+                    method == "DELETE" and self.refuses_deletes):
+                return error(403, "RetentionPolicyNotMet")
             if method == "PUT":
+                self.storage_classes.pop(key, None)
                 self.objects[key] = body
                 self.modified[key] = self.now()
                 return 200, b""
@@ -192,15 +251,18 @@ class MockS3(Bucket):
                 return 204, b""
             if key not in self.objects:
                 return error(404, "NoSuchKey")
+            if self.storage_classes.get(key) == "GLACIER":
+                return error(403, "InvalidObjectState")
             return 200, self.objects[key]
 
     def list_page(self, parameters: dict[str, str]) -> str:
         prefix = parameters.get("prefix", "")
         after = base64.b64decode(
             parameters.get("continuation-token", "")).decode()
+        start = parameters.get("start-after", "")
         items = {}
         for key in self.objects:
-            if not key.startswith(prefix):
+            if not key.startswith(prefix) or key <= start:
                 continue
             first, slash, _ = key[len(prefix):].partition("/")
             if slash and "delimiter" in parameters:
@@ -210,13 +272,15 @@ class MockS3(Bucket):
             else:
                 items[key] = (
                     "<Contents><Key>%s</Key><LastModified>%s</LastModified>"
-                    "<Size>%d</Size></Contents>" % (
+                    "<Size>%d</Size><StorageClass>%s</StorageClass></Contents>"
+                    % (
                         escape(key), time.strftime(
                             "%Y-%m-%dT%H:%M:%S.000Z",
                             time.gmtime(self.modified.get(key, self.now()))),
-                        len(self.objects[key])))
+                        len(self.objects[key]),
+                        self.storage_classes.get(key, "STANDARD")))
         keys = sorted(key for key in items if key > after)
-        page = keys[:self.page_size]
+        page = keys[:min(self.page_size, int(parameters.get("max-keys", 1000)))]
         end = "<IsTruncated>false</IsTruncated>"
         if len(keys) > len(page):
             end = ("<IsTruncated>true</IsTruncated><NextContinuationToken>%s"

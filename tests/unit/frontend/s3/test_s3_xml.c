@@ -31,6 +31,33 @@ a_page_has_objects_directories_and_a_token(void)
 }
 
 static void
+a_listing_has_storage_classes_and_can_be_narrowed(void)
+{
+	static const char body[] =
+	    "<ListBucketResult><Contents><Key>a</Key><Size>1</Size></Contents>"
+	    "<Contents><StorageClass>GLACIER</StorageClass><Key>b</Key>"
+	    "<Size>1</Size></Contents><Contents><Key>c</Key><Size>1</Size>"
+	    "</Contents><Contents><Key>d</Key><Size>1</Size><StorageClass>"
+	    "GLACIER_IR</StorageClass></Contents></ListBucketResult>";
+	struct s3_listing listing = {0};
+	char next[S3_XML_TEXT_BYTES_MAX];
+	struct error err;
+
+	CU_ASSERT_EQUAL(
+	    s3_xml_page(slice_of_string(body), "", &listing, next, &err),
+	    STATUS_OK);
+	s3_listing_narrow(&listing, "a", 3);
+	CU_ASSERT_EQUAL_FATAL(listing.count, 3);
+	CU_ASSERT(!listing.has_more);
+	for (size_t i = 0; i < listing.count; i++)
+		CU_ASSERT(s3_object_is_cold(&listing.objects[i]) == (i == 0));
+	s3_listing_narrow(&listing, "b", 1);
+	CU_ASSERT(listing.count == 1 && listing.has_more);
+	CU_ASSERT_STRING_EQUAL(listing.objects[0].key, "c");
+	s3_listing_deinit(&listing);
+}
+
+static void
 white_space_and_control_characters_do_not_spoil_a_page(void)
 {
 	static const char body[] = "\n <?xml version=\"1.0\"?>" PAGE(
@@ -79,6 +106,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(a_page_has_objects_directories_and_a_token),
+	    SUITE_CASE(a_listing_has_storage_classes_and_can_be_narrowed),
 	    SUITE_CASE(white_space_and_control_characters_do_not_spoil_a_page),
 	    SUITE_CASE(an_incomplete_or_foreign_page_is_refused),
 	};
