@@ -393,6 +393,8 @@ test-large: deps-test ## run the tests of memory and cost at their full size
 	@KVSTORE_BUILD=$(BUILD) COLLECTION_MB=300 ELEMENT_BYTES=600 \
 	    PENDING_COUNT=2000000 \
 	    ./tests/system/migration/test_export_large
+	@KVSTORE_BUILD=$(BUILD) STORE_MB=200 ARCHIVE_MB=2000 SHM_MB=64 HEAP_MB=256 \
+	    ./tests/system/backup/test_restore_limits LongArchive
 	@KVSTORE_BUILD=$(BUILD) ALL_SIZES=1 ./tests/matrix/test_matrix
 	@KVSTORE_BUILD=$(BUILD) ALL_SIZES=1 ./tests/matrix/test_matrix_extended
 	@KVSTORE_BUILD=$(BUILD) ALL_VARIANTS=1 SCALE=4 \

@@ -46,7 +46,7 @@ store_check_restored(const char *directory, struct error *err)
 	return !store_has(directory, STORE_RESTORING_NAME)
 	    ? STATUS_OK
 	    : error_set(err, STATUS_CORRUPT,
-		  "%.150s contains an incomplete restore: remove it, and "
-		  "restore again",
+		  "%.150s contains an incomplete restore: run kvctl backup "
+		  "restore again to complete it",
 		  directory);
 }

@@ -23,6 +23,17 @@
 #define NAME_DIGITS "dddd-dd-ddTdd-dd-ddZ"
 #define DRAFT_SUFFIX ".partial"
 
+enum status
+backup_folder_check_path(const char *path, struct error *err)
+{
+	size_t size = strlen(path);
+
+	if (size == 0 || size > BACKUP_FOLDER_BYTES_MAX)
+		return error_set(err, STATUS_INVALID,
+		    "\"%.100s\": the path is empty or too long", path);
+	return STATUS_OK;
+}
+
 void
 backup_name(uint64_t now_ms, char out[BACKUP_NAME_BYTES])
 {

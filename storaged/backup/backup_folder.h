@@ -27,6 +27,10 @@
  */
 #define BACKUP_STALE_NAME "stale"
 
+/* STATUS_INVALID if the path is empty, or longer than that. */
+enum status
+backup_folder_check_path(const char *path, struct error *err) MUST_CHECK;
+
 /* The name of one that is made now. */
 void backup_name(uint64_t now_ms, char out[BACKUP_NAME_BYTES]);
 bool backup_is_name(const char *name);

@@ -118,7 +118,7 @@ read_identity(struct data_folder *folder, struct error *err)
 
 	if (status == STATUS_OK)
 		return STATUS_OK;
-	if (status == STATUS_VERSION)
+	if (status == STATUS_VERSION || status == STATUS_BUSY)
 		return error_wrap(err, "%.100s", folder->path);
 	/* A folder with a shard in it was a store's. */
 	if (!path_exists(folder->shard_directory))
@@ -174,14 +174,17 @@ data_folder_open(const char *path, struct data_folder **out, struct error *err)
 }
 
 bool
-data_folder_is_foreign(const struct error *found, struct error *err)
+data_folder_is_obstacle(const struct error *found, struct error *err)
 {
-	if (found->code != STATUS_VERSION)
+	if (found->code != STATUS_VERSION && found->code != STATUS_NO_SPACE &&
+	    found->code != STATUS_BUSY)
 		return false;
 	error_copy(err, found);
-	error_wrap(err,
-	    "the data is not damaged, but is from another release: use that "
-	    "release's kvctl");
+	error_wrap(err, "%s",
+	    found->code == STATUS_VERSION
+		? "the data is not damaged, but is from another release: use "
+		  "that release's kvctl"
+		: "too little space, memory or open files to read the data");
 	return true;
 }
 
@@ -231,6 +234,7 @@ data_folder_on_record(void *context, uint64_t first_sequence, uint64_t count,
 		read->last_sequence, &batch, err) != STATUS_OK)
 		return err->code;
 	read->last_sequence += count;
+	read->bytes += payload.size;
 	read->features |= batch.features;
 	return STATUS_OK;
 }

@@ -70,10 +70,11 @@ enum status data_folder_open(
     const char *path, struct data_folder **out, struct error *err) MUST_CHECK;
 
 /*
- * True if `found` tells of a format that only other releases read: no damage,
- * and nothing that this program could judge or mend. `err` then says so.
+ * Returns true if `found` is not damage, but keeps this program from judging
+ * the data: a format that only other releases read, or a lack of space, memory
+ * or descriptors. `err` then says so.
  */
-bool data_folder_is_foreign(const struct error *found, struct error *err);
+bool data_folder_is_obstacle(const struct error *found, struct error *err);
 
 /* NULL is allowed. */
 void data_folder_close(struct data_folder *folder);
@@ -89,6 +90,7 @@ enum status data_folder_open_table(const struct data_folder *folder,
 /* How far a journal was read. */
 struct records_read {
 	uint64_t last_sequence;
+	uint64_t bytes;
 	uint32_t features; /* of the store and its batches */
 };
 

@@ -22,6 +22,9 @@
 #include "storaged/manifest/manifest.h"
 #include "storaged/tree/quarantine.h"
 
+/* The longest journal that DB_CHECK_BOUNDED_REPLAY applies. */
+#define REPLAY_BYTES_MAX ((uint64_t)4 << 20)
+
 struct check {
 	struct data_folder *folder;
 	const char *shard; /* the name of its folder */
@@ -33,7 +36,7 @@ struct check {
 	struct records_read read; /* with all up to the recovery point */
 	uint64_t manifest_number;
 	uint64_t bytes_done;
-	struct error foreign; /* of another release's format, if it met one */
+	struct error obstacle; /* see data_folder_is_obstacle() */
 };
 
 static void find(struct check *check, bool is_damage, const char *format, ...)
@@ -61,7 +64,7 @@ find_error(struct check *check, const struct error *err)
 {
 	const char *place = strstr(err->text, check->folder->path);
 
-	if (!data_folder_is_foreign(err, &check->foreign))
+	if (!data_folder_is_obstacle(err, &check->obstacle))
 		find(check, true, "%s",
 		    place == NULL ? err->text
 				  : data_folder_short(check->folder, place));
@@ -70,8 +73,8 @@ find_error(struct check *check, const struct error *err)
 static void
 find_log_error(struct check *check, const struct error *err)
 {
-	check->report->is_log_damaged = true;
 	find_error(check, err);
+	check->report->is_log_damaged = check->obstacle.code == STATUS_OK;
 }
 
 static void
@@ -284,6 +287,19 @@ check_slots(
 	return STATUS_OK;
 }
 
+static enum status
+open_store(struct check *check, struct offline_store **out, struct error *err)
+{
+	bool is_bounded = check->options->depth == DB_CHECK_BOUNDED_REPLAY;
+	enum status status = is_bounded && check->read.bytes > REPLAY_BYTES_MAX
+	    ? STATUS_NO_SPACE
+	    : offline_store_open(check->folder, NULL, out, err);
+
+	return status == STATUS_NO_SPACE && is_bounded
+	    ? offline_store_open(check->folder, &check->catalog, out, err)
+	    : status;
+}
+
 /* What only shows when all files are read as one store. */
 static void
 check_store(struct check *check)
@@ -295,7 +311,7 @@ check_store(struct check *check)
 	if (check->folder->log == NULL &&
 	    (check->read.features & (FEATURE_BUCKETS | FEATURE_SHARDS)) == 0)
 		return;
-	status = offline_store_open(check->folder, NULL, &store, &err);
+	status = open_store(check, &store, &err);
 	if (status == STATUS_OK &&
 	    offline_store_check_log(store, &err) != STATUS_OK)
 		find_log_error(check, &err);
@@ -415,16 +431,20 @@ db_check_run(struct data_folder *folder, const struct db_check_options *options,
 	if (folder->identity.code != STATUS_OK)
 		find(&check, true, "store: %s", folder->identity.text);
 	check_manifest(&check);
+	/* Without the manifest, every table would be reported. */
+	if (check.obstacle.code != STATUS_OK)
+		return error_copy(err, &check.obstacle);
 	check_tables(&check);
 	/* Without a manifest there is no point from which to read it. */
 	if (check.has_catalog || check.is_new)
 		check_journal(&check);
-	if (out->damage_count == 0 && check.foreign.code == STATUS_OK)
+	if (out->damage_count == 0 && check.obstacle.code == STATUS_OK)
 		check_store(&check);
 	else
 		check_log(&check);
 	status = check_names(&check, err);
 	catalog_deinit(&check.catalog);
-	return check.foreign.code != STATUS_OK ? error_copy(err, &check.foreign)
-					       : status;
+	return check.obstacle.code != STATUS_OK
+	    ? error_copy(err, &check.obstacle)
+	    : status;
 }

@@ -12,8 +12,8 @@
  * (worth knowing: a torn tail that a crash left, files that nobody names).
  *
  * Failure  Only what keeps it from looking, such as a folder that cannot be
- *          listed, or another release's format (STATUS_VERSION); damage is an
- *          answer.
+ *          listed, another release's format (STATUS_VERSION), or a lack of
+ *          space, memory or descriptors; damage is an answer.
  * Threads  That of the caller; SIGBUS is taken over (common/os/bus_guard).
  */
 #ifndef STORAGED_INSPECT_DB_CHECK_H
@@ -27,7 +27,17 @@
 
 struct data_folder;
 
+enum db_check_depth {
+	DB_CHECK_WHOLE,
+	/*
+	 * Reads all of the journal, but applies it only if it is short and
+	 * there is room. Otherwise large values are counted in the tables.
+	 */
+	DB_CHECK_BOUNDED_REPLAY,
+};
+
 struct db_check_options {
+	enum db_check_depth depth;
 	/*
 	 * `text` begins with the file, relative to the data directory, or names
 	 * a key.

@@ -123,7 +123,7 @@ find_intact_manifest(struct repair *repair, struct error *err)
 			break;
 		}
 		catalog_deinit(&repair->catalog);
-		(void)data_folder_is_foreign(&found, err);
+		(void)data_folder_is_obstacle(&found, err);
 	}
 	number_list_deinit(&manifests);
 	return err->code;
@@ -156,7 +156,7 @@ find_manifest(struct repair *repair, struct error *err)
 		error_set(&found, status, "%s/current: missing",
 		    data_folder_short(folder, folder->shard_directory));
 	}
-	if (data_folder_is_foreign(&found, err))
+	if (data_folder_is_obstacle(&found, err))
 		return err->code;
 	if (status == STATUS_IO)
 		return error_copy(err, &found);

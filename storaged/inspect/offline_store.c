@@ -27,6 +27,8 @@
 #include "storaged/manifest/manifest.h"
 
 #define CAPACITY_BYTES_FIRST ((size_t)8 << 20)
+/* Larger memtables are files on disk, whose pages the kernel can evict. */
+#define CAPACITY_BYTES_IN_MEMORY_MAX ((size_t)16 << 20)
 #define CAPACITY_BYTES_MAX ((size_t)1 << 30)
 
 struct offline_store {
@@ -84,22 +86,54 @@ renew_view(struct offline_store *store, struct error *err)
 	return err->code;
 }
 
-/* Makes a folder in memory, where there is one, else with passing files. */
+/* Creates a memtable whose file has no name, and so goes with the process. */
 static enum status
-make_folder(char path[PATH_BYTES_MAX], struct error *err)
+create_memtable_in(const char *parent, const struct memtable_options *options,
+    struct memtable_writer **out, struct error *err)
 {
-	const char *temporary = getenv("TMPDIR");
+	char folder[PATH_BYTES_MAX];
+	char path[PATH_BYTES_MAX];
+	enum status status;
 
-	if (access("/dev/shm", W_OK | X_OK) == 0)
-		temporary = "/dev/shm";
-	snprintf(path, PATH_BYTES_MAX, "%.900s/kvctl-XXXXXX",
-	    temporary != NULL && temporary[0] != '\0' ? temporary : "/tmp");
-	if (mkdtemp(path) == NULL)
-		return error_set_errno(err, errno, "create directory %s", path);
-	return STATUS_OK;
+	snprintf(folder, sizeof(folder), "%.900s/kvctl-XXXXXX", parent);
+	if (mkdtemp(folder) == NULL)
+		return error_set_errno(
+		    err, errno, "create directory %s", folder);
+	path_join(path, folder, "memtable");
+	status =
+	    memtable_writer_create(file_system_real(), path, options, out, err);
+	(void)unlink(path);
+	(void)rmdir(folder);
+	return status;
 }
 
-/* A memtable whose file has no name any more: it goes with the process. */
+/* Every failure is STATUS_NO_SPACE: it says nothing about the store. */
+static enum status
+create_memtable(const struct memtable_options *options,
+    struct memtable_writer **out, struct error *err)
+{
+	bool is_small = options->capacity_bytes <= CAPACITY_BYTES_IN_MEMORY_MAX;
+	const char *chosen = getenv("TMPDIR");
+	bool is_chosen = chosen != NULL && chosen[0] != '\0';
+	struct error ignored;
+
+	/* A container may have no writable disk, but a large /dev/shm. */
+	if ((is_small &&
+		create_memtable_in("/dev/shm", options, out, &ignored) ==
+		    STATUS_OK) ||
+	    create_memtable_in(is_chosen ? chosen : "/var/tmp", options, out,
+		err) == STATUS_OK ||
+	    (!is_chosen &&
+		create_memtable_in("/tmp", options, out, &ignored) ==
+		    STATUS_OK) ||
+	    (!is_small &&
+		create_memtable_in("/dev/shm", options, out, &ignored) ==
+		    STATUS_OK))
+		return STATUS_OK;
+	err->code = STATUS_NO_SPACE;
+	return error_wrap(err, "no room (set TMPDIR)");
+}
+
 static enum status
 add_memtable(struct offline_store *store, size_t need, struct error *err)
 {
@@ -109,24 +143,14 @@ add_memtable(struct offline_store *store, size_t need, struct error *err)
 	    .first_sequence = store->sequence + 1,
 	    .capacity_bytes = store->capacity_bytes,
 	};
-	struct memtable_writer *made;
-	char folder[PATH_BYTES_MAX];
-	char path[PATH_BYTES_MAX];
-	enum status status;
+	struct memtable_writer *made = NULL;
 
 	if (options.capacity_bytes < need)
 		options.capacity_bytes = need;
 	if (store->capacity_bytes < CAPACITY_BYTES_MAX)
 		store->capacity_bytes *= 2;
-	if (make_folder(folder, err) != STATUS_OK)
+	if (create_memtable(&options, &made, err) != STATUS_OK)
 		return err->code;
-	path_join(path, folder, "memtable");
-	status = memtable_writer_create(
-	    file_system_real(), path, &options, &made, err);
-	(void)unlink(path);
-	(void)rmdir(folder);
-	if (status != STATUS_OK)
-		return status;
 	store->memtables = mem_resize(store->memtables,
 	    (store->memtable_count + 1) * sizeof(struct memtable_writer *));
 	store->memtables[store->memtable_count++] = made;

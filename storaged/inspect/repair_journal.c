@@ -81,7 +81,7 @@ repair_read_journal(struct repair *repair, struct error *err)
 		&recovery, &repair->journal_damage) != STATUS_OK;
 	if (!repair->journal_is_damaged)
 		return STATUS_OK;
-	if (data_folder_is_foreign(&repair->journal_damage, err))
+	if (data_folder_is_obstacle(&repair->journal_damage, err))
 		return err->code;
 	repair->doubts_slots = true;
 	repair_say(repair, DB_REPAIR_DAMAGE, "%s", repair->journal_damage.text);
@@ -431,7 +431,7 @@ repair_find_point(struct repair *repair, struct error *err)
 		survey.point = survey.after;
 		if (journal_read(&options, survey.after, on_surveyed, &survey,
 			&recovery, &ended) != STATUS_OK &&
-		    data_folder_is_foreign(&ended, err)) {
+		    data_folder_is_obstacle(&ended, err)) {
 			name_table_deinit(&survey.writers);
 			return err->code;
 		}

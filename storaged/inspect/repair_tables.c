@@ -234,7 +234,7 @@ judge_table(void *context, const struct table_file *table, bool *keep,
 		    "table %016" PRIx64 ": does not match the manifest",
 		    number);
 	}
-	if (data_folder_is_foreign(&found, err))
+	if (data_folder_is_obstacle(&found, err))
 		return err->code;
 	repair_say(repair, DB_REPAIR_DAMAGE, "%s", found.text);
 	if (salvage(repair, number, table, instead, err) != STATUS_OK)
@@ -303,7 +303,7 @@ gather_table(struct repair *repair, uint64_t number, struct error *err)
 		    summary.has_entry_checksums;
 		table = table_file_create(&summary, COMPRESSION_NONE, 1);
 		table_reader_close(reader);
-	} else if (data_folder_is_foreign(&found, err)) {
+	} else if (data_folder_is_obstacle(&found, err)) {
 		return err->code;
 	} else if (found.code == STATUS_INVALID) {
 		repair_say(repair, DB_REPAIR_DAMAGE, "%s", found.text);

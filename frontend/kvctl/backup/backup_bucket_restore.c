@@ -8,6 +8,7 @@
 #include "common/os/clock.h"
 #include "common/os/file_tree.h"
 #include "frontend/kvctl/backup/backup_archive.h"
+#include "frontend/kvctl/backup/restore_target.h"
 #include "frontend/kvctl/bucket/bucket_archive.h"
 #include "frontend/kvctl/bucket/bucket_download.h"
 #include "frontend/kvctl/bucket/bucket_meter.h"
@@ -15,9 +16,6 @@
 #include "frontend/kvctl/cli/temporary_file.h"
 #include "frontend/kvctl/cli/time_text.h"
 #include "storaged/archive/archive_folder.h"
-
-/* Inside the target, because a container may have no other writable disk. */
-#define SCRATCH_NAME "download"
 
 /* A directory of backups without tables, and a command line that names it. */
 struct scratch {
@@ -108,7 +106,7 @@ roll_forward(struct scratch *scratch, const struct bucket_index *index,
 
 	/* "10m ago" must not move while the archive is downloaded. */
 	time_text_format(until_ms, until);
-	path_join(scratch->path, scratch->words[1], SCRATCH_NAME);
+	path_join(scratch->path, scratch->words[1], RESTORE_DOWNLOAD_NAME);
 	status = directory_create(file_system_real(), scratch->path, 0700, err);
 	if (status == STATUS_OK)
 		status = add_backup(scratch, index, err);
@@ -158,6 +156,8 @@ backup_bucket_restore(
 	init_scratch(&scratch, kvctl, selection.client);
 	scratch.bytes_per_s = bytes_per_s;
 	status = bucket_selection_find(&selection, until_ms, &at, err);
+	if (status == STATUS_OK)
+		status = restore_target_sweep(kvctl->words[1], NULL, NULL, err);
 	if (status == STATUS_OK && until != NULL)
 		status = roll_forward(
 		    &scratch, &selection.catalog.indexes[at], until_ms, err);

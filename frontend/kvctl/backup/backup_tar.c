@@ -10,6 +10,7 @@
 
 #include "common/os/file_tree.h"
 #include "common/os/owner.h"
+#include "frontend/kvctl/backup/restore_target.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/temporary_file.h"
 #include "storaged/backup/backup_unpack.h"
@@ -39,7 +40,8 @@ unpack_into(const char *parent, struct backup_unpack *unpack,
 	if (isatty(unpack->fd))
 		return error_set(err, STATUS_INVALID,
 		    "refusing to read a tar archive from a terminal");
-	snprintf(out->directory, PATH_BYTES_MAX, "%s/tar-XXXXXX", parent);
+	snprintf(out->directory, PATH_BYTES_MAX,
+	    "%s/" RESTORE_TAR_PREFIX "XXXXXX", parent);
 	if (mkdtemp(out->directory) == NULL)
 		return error_set_errno(
 		    err, errno, "cannot create a directory in %.200s", parent);

@@ -1,21 +1,17 @@
-/* The kvctl verbs that create, manage and use copies of a store. */
+/* The kvctl verbs that create, list and prune backups. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/os/file_tree.h"
 #include "common/os/owner.h"
-#include "common/store/store_layout.h"
-#include "common/store/store_mark.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/backup/backup_archive.h"
 #include "frontend/kvctl/backup/backup_bucket.h"
 #include "frontend/kvctl/backup/backup_bucket_restore.h"
 #include "frontend/kvctl/backup/backup_report.h"
 #include "frontend/kvctl/backup/backup_source.h"
-#include "frontend/kvctl/backup/backup_tar.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/shard/local_shard.h"
 #include "frontend/s3/s3_client.h"
@@ -24,17 +20,6 @@
 #include "storaged/backup/backup_folder.h"
 #include "storaged/backup/backup_order.h"
 #include "storaged/backup/backup_stream.h"
-
-static enum status
-check_path(const char *path, struct error *err)
-{
-	size_t size = strlen(path);
-
-	if (size == 0 || size > BACKUP_FOLDER_BYTES_MAX)
-		return error_set(err, STATUS_INVALID,
-		    "\"%.100s\": the path is empty or too long", path);
-	return STATUS_OK;
-}
 
 /* Copies the checkpoint into a draft, which is to have the name. */
 static enum status
@@ -157,7 +142,7 @@ kvctl_backup_create(const struct kvctl *kvctl)
 		return kvctl_say(EXIT_MISUSED,
 		    "refusing to write a tar archive to a terminal; use kvctl "
 		    "backup create - > store.tar");
-	if (check_path(kvctl->words[0], &err) != STATUS_OK ||
+	if (backup_folder_check_path(kvctl->words[0], &err) != STATUS_OK ||
 	    arguments_number(kvctl->arguments, OPTION_RATE, &pace.bytes_per_s,
 		&err) != STATUS_OK)
 		return kvctl_refuse(&err);
@@ -205,7 +190,7 @@ kvctl_backup_list(const struct kvctl *kvctl)
 {
 	struct backup_list list;
 	struct error err;
-	enum status status = check_path(kvctl->words[0], &err);
+	enum status status = backup_folder_check_path(kvctl->words[0], &err);
 
 	if (s3_is_url(kvctl->words[0]))
 		return backup_bucket_list(kvctl);
@@ -222,85 +207,6 @@ kvctl_backup_list(const struct kvctl *kvctl)
 		status = backup_archive_print(kvctl, &list, &err);
 	backup_list_deinit(&list);
 	return status == STATUS_OK ? EXIT_DONE : kvctl_refuse(&err);
-}
-
-/* The backup that a path names: itself, or the newest in a folder. */
-static enum status
-find_backup(const char *path, char out[PATH_BYTES_MAX], struct error *err)
-{
-	struct backup_list list;
-	const struct backup *newest;
-
-	if (check_path(path, err) != STATUS_OK)
-		return err->code;
-	if (store_has(path, STORE_IDENTITY_NAME)) {
-		snprintf(out, PATH_BYTES_MAX, "%s", path);
-		return STATUS_OK;
-	}
-	if (backup_list_read(path, &list, err) != STATUS_OK)
-		return err->code;
-	newest = backup_list_newest(&list, NULL);
-	if (newest == NULL)
-		error_set(err, STATUS_NOT_FOUND,
-		    "%s is not a backup and contains no backup", path);
-	else if (newest->is_closed)
-		(void)backup_refuse_closed(path, newest, err);
-	else if (!backup_list_is_of_one(&list))
-		error_set(err, STATUS_INVALID,
-		    "%s has backups of several stores; specify one backup (see "
-		    "kvctl backup list)",
-		    path);
-	else
-		err->code = STATUS_OK;
-	if (err->code == STATUS_OK)
-		path_join(out, path, newest->name);
-	backup_list_deinit(&list);
-	return err->code;
-}
-
-static enum exit_code
-check_store(const struct kvctl *kvctl, const char *path)
-{
-	struct kvctl check = *kvctl;
-
-	check.words = &path;
-	check.word_count = 1;
-	return kvctl_db_check(&check);
-}
-
-static enum exit_code
-verify_tar(const struct kvctl *kvctl)
-{
-	char path[PATH_BYTES_MAX];
-	struct backup_tar tar;
-	enum exit_code code;
-	struct error err;
-
-	if (backup_tar_unpack(kvctl->words[0], NULL, (struct pace){0}, &tar,
-		&err) != STATUS_OK)
-		return err.code == STATUS_CORRUPT
-		    ? kvctl_say(EXIT_DAMAGED, "%s", err.text)
-		    : kvctl_refuse(&err);
-	code = find_backup(tar.backup, path, &err) == STATUS_OK
-	    ? check_store(kvctl, path)
-	    : kvctl_refuse(&err);
-	backup_tar_remove(&tar);
-	return code;
-}
-
-enum exit_code
-kvctl_backup_verify(const struct kvctl *kvctl)
-{
-	char path[PATH_BYTES_MAX];
-	struct error err;
-
-	if (s3_is_url(kvctl->words[0]))
-		return backup_bucket_verify(kvctl);
-	if (backup_tar_is(kvctl->words[0]))
-		return verify_tar(kvctl);
-	if (find_backup(kvctl->words[0], path, &err) != STATUS_OK)
-		return kvctl_refuse(&err);
-	return check_store(kvctl, path);
 }
 
 /* Whether older backups of its store go, and `backup` is the newest. */
@@ -391,7 +297,7 @@ kvctl_backup_prune(const struct kvctl *kvctl)
 		    "keep, at least 1");
 	if (s3_is_url(folder))
 		return backup_bucket_prune(kvctl, keep);
-	if (check_path(folder, &err) != STATUS_OK ||
+	if (backup_folder_check_path(folder, &err) != STATUS_OK ||
 	    backup_folder_give(folder, &err) != STATUS_OK ||
 	    backup_drafts_clear(folder, &err) != STATUS_OK ||
 	    backup_list_read(folder, &list, &err) != STATUS_OK)
@@ -403,147 +309,6 @@ kvctl_backup_prune(const struct kvctl *kvctl)
 	if (status != STATUS_OK)
 		return kvctl_refuse(&err);
 	return has_left ? EXIT_REFUSED : EXIT_DONE;
-}
-
-/* Ignores lost+found, which a new volume has. */
-static enum status
-count_names(const char *folder, size_t *count, struct error *err)
-{
-	struct name_list names;
-
-	*count = 0;
-	if (name_list_read(folder, &names, err) != STATUS_OK)
-		return err->code;
-	*count = names.count;
-	for (size_t i = 0; i < names.count; i++)
-		*count -= strcmp(names.names[i], "lost+found") == 0;
-	name_list_deinit(&names);
-	return STATUS_OK;
-}
-
-/* Whether it may be filled: nothing is there, or an empty folder. */
-static enum status
-check_empty(const char *path, struct error *err)
-{
-	enum status status;
-	size_t count;
-
-	if (check_path(path, err) != STATUS_OK)
-		return err->code;
-	if (!path_exists(path))
-		return STATUS_OK;
-	if (count_names(path, &count, err) != STATUS_OK)
-		return err->code;
-	status = store_check_restored(path, err);
-	if (status == STATUS_OK && count > 0)
-		status = error_set(err, STATUS_CONFLICT,
-		    "%s is not empty; restore into a new directory, and keep "
-		    "this one until you are sure that you do not need it",
-		    path);
-	return status;
-}
-
-/* A restore has failed, maybe before there was anything but the mark. */
-static void
-tell_rest(const char *target)
-{
-	struct error ignored;
-	size_t count;
-
-	if (count_names(target, &count, &ignored) == STATUS_OK && count <= 1)
-		(void)!store_mark_remove(
-		    file_system_real(), target, STORE_RESTORING_NAME, &ignored);
-	else if (check_empty(target, &ignored) != STATUS_OK)
-		(void)kvctl_refuse(&ignored);
-}
-
-/* A server runs as the owner of its data. */
-static void
-note_root(const char *target)
-{
-	struct stat info;
-
-	if (geteuid() == 0 && stat(target, &info) == 0 && info.st_uid == 0)
-		fprintf(stderr,
-		    "kvctl: note: %s is owned by root, so a "
-		    "server started on it runs as root; to run it as another "
-		    "user: chown -R USER: %s\n",
-		    target, target);
-}
-
-/* Copies a backup to the target, with the archived writes for --until. */
-static enum status
-restore_directory(const struct kvctl *kvctl, struct pace pace,
-    bool links_tables, struct error *err)
-{
-	char path[PATH_BYTES_MAX];
-	struct backup_copy copy = {.from = path,
-	    .to = kvctl->words[1],
-	    .base = links_tables ? path : NULL,
-	    .pace = pace};
-
-	if ((arguments_has(kvctl->arguments, OPTION_UNTIL)
-		    ? backup_archive_restore(kvctl, path, err)
-		    : find_backup(kvctl->words[0], path, err)) != STATUS_OK)
-		return err->code;
-	return backup_copy_run(&copy, err);
-}
-
-static enum status
-fill_target(const struct kvctl *kvctl, struct pace pace, struct error *err)
-{
-	struct kvctl unpacked = *kvctl;
-	struct backup_tar tar;
-	const char *words[] = {tar.backup, kvctl->words[1]};
-	enum status status;
-
-	if (s3_is_url(kvctl->words[0]))
-		return backup_bucket_restore(kvctl, pace.bytes_per_s, err);
-	if (!backup_tar_is(kvctl->words[0]))
-		return restore_directory(kvctl, pace, false, err);
-	if (backup_tar_unpack(kvctl->words[0], words[1], pace, &tar, err) !=
-	    STATUS_OK)
-		return err->code;
-	unpacked.words = words;
-	status = restore_directory(&unpacked, pace, true, err);
-	backup_tar_remove(&tar);
-	return status;
-}
-
-enum exit_code
-kvctl_backup_restore(const struct kvctl *kvctl)
-{
-	const char *source = kvctl->words[0];
-	const char *target = kvctl->words[1];
-	struct file_system *fs = file_system_real();
-	bool is_path = !s3_is_url(source) && strcmp(source, "-") != 0;
-	bool has_moment = arguments_has(kvctl->arguments, OPTION_UNTIL);
-	char path[PATH_BYTES_MAX];
-	struct pace pace = {0};
-	struct error err;
-
-	if (!has_moment && arguments_has(kvctl->arguments, OPTION_ARCHIVE))
-		return kvctl_say(EXIT_MISUSED, "--archive requires --until");
-	if (arguments_number(kvctl->arguments, OPTION_RATE, &pace.bytes_per_s,
-		&err) != STATUS_OK ||
-	    check_path(source, &err) != STATUS_OK ||
-	    check_empty(target, &err) != STATUS_OK ||
-	    (!has_moment && is_path && !backup_tar_is(source) &&
-		find_backup(source, path, &err) != STATUS_OK))
-		return kvctl_refuse(&err);
-	if (directory_create(fs, target, 0750, &err) != STATUS_OK ||
-	    store_mark_set(fs, target, STORE_RESTORING_NAME, &err) !=
-		STATUS_OK ||
-	    owner_give(target, is_path ? source : NULL, &err) != STATUS_OK ||
-	    fill_target(kvctl, pace, &err) != STATUS_OK ||
-	    backup_order_forget(target, &err) != STATUS_OK ||
-	    store_mark_remove(fs, target, STORE_RESTORING_NAME, &err) !=
-		STATUS_OK) {
-		tell_rest(target);
-		return kvctl_refuse(&err);
-	}
-	note_root(target);
-	return check_store(kvctl, target);
 }
 
 enum exit_code

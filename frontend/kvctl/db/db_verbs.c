@@ -1,4 +1,6 @@
 /* The verbs of kvctl that read a data directory by themselves. */
+#include "frontend/kvctl/db/db_verbs.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -68,12 +70,12 @@ on_progress(void *context, uint64_t done, uint64_t total)
 }
 
 static void
-print_report(const struct kvctl *kvctl, const struct db_check_report *report)
+print_report(const char *path, const struct db_check_report *report)
 {
 	printf("%s: %s: %zu tables, %" PRIu64 " bytes, %" PRIu64
 	       " entries up to sequence %" PRIu64 "; %" PRIu64
 	       " batches in the journal up to %" PRIu64 "\n",
-	    kvctl->words[0], report->damage_count == 0 ? "sound" : "damaged",
+	    path, report->damage_count == 0 ? "sound" : "damaged",
 	    report->table_count, report->table_bytes, report->entry_count,
 	    report->recovery_sequence, report->record_count,
 	    report->last_sequence);
@@ -81,7 +83,7 @@ print_report(const struct kvctl *kvctl, const struct db_check_report *report)
 		puts(LOG_ADVICE);
 	else if (report->damage_count > 0)
 		printf("run kvctl db repair %s to see what can be recovered\n",
-		    kvctl->words[0]);
+		    path);
 }
 
 static void
@@ -103,10 +105,12 @@ print_report_json(const struct db_check_report *report, json_t *findings)
 }
 
 enum exit_code
-kvctl_db_check(const struct kvctl *kvctl)
+db_verbs_check(
+    const struct kvctl *kvctl, const char *path, enum db_check_depth depth)
 {
 	struct output output = {0};
 	struct db_check_options options = {
+	    .depth = depth,
 	    .on_finding = on_finding,
 	    .on_progress = on_progress,
 	    .context = &output,
@@ -117,7 +121,7 @@ kvctl_db_check(const struct kvctl *kvctl)
 	struct error err;
 	enum status status;
 
-	if (data_folder_open(kvctl->words[0], &folder, &err) != STATUS_OK)
+	if (data_folder_open(path, &folder, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
 	if (kvctl->is_json)
 		output.findings = json_array();
@@ -132,8 +136,14 @@ kvctl_db_check(const struct kvctl *kvctl)
 	if (kvctl->is_json)
 		print_report_json(&report, output.findings);
 	else
-		print_report(kvctl, &report);
+		print_report(path, &report);
 	return report.damage_count == 0 ? EXIT_DONE : EXIT_DAMAGED;
+}
+
+enum exit_code
+kvctl_db_check(const struct kvctl *kvctl)
+{
+	return db_verbs_check(kvctl, kvctl->words[0], DB_CHECK_WHOLE);
 }
 
 static const char *const repair_words[] = {
