@@ -1,5 +1,8 @@
 $(call library,frontend/s3,s3_client.c s3_content.c s3_credentials.c s3_listing.c \
     s3_location.c s3_payload.c s3_refusal.c s3_request.c s3_response.c \
+    s3_decryption.c s3_encryption.c s3_object.c \
+    age/age_cipher.c age/age_header.c age/age_key.c age/age_stream.c \
     s3_sign.c s3_sink.c s3_xml.c,common/base common/codec common/os common/tls \
     frontend/client,-lcrypto -lexpat -lhttp_parser)
 $(call unit_tests,frontend/s3,test_s3_location test_s3_sign test_s3_xml)
+$(call unit_tests,frontend/s3,age/test_age_key age/test_age_stream)

@@ -11,7 +11,9 @@
 #include "common/base/mem.h"
 #include "common/codec/decimal.h"
 #include "frontend/s3/s3_credentials.h"
+#include "frontend/s3/s3_encryption.h"
 #include "frontend/s3/s3_request.h"
+#include "frontend/s3/s3_stored.h"
 #include "frontend/s3/s3_xml.h"
 
 #define ATTEMPTS_DEFAULT 8
@@ -23,6 +25,7 @@
 
 struct s3_client {
 	struct s3_channel channel;
+	struct s3_encryption *encryption;
 	char url[sizeof(S3_SCHEME) + S3_BUCKET_BYTES_MAX + S3_PREFIX_BYTES_MAX];
 };
 
@@ -70,6 +73,10 @@ s3_client_open(const char *url, uint64_t timeout_ms, struct s3_client **out,
 	snprintf(client->url, sizeof(client->url), S3_SCHEME "%s/%s",
 	    location.bucket, location.prefix);
 	client->url[strlen(client->url) - 1] = '\0';
+	if (s3_encryption_open(&client->encryption, err) != STATUS_OK) {
+		s3_client_close(client);
+		return err->code;
+	}
 	*out = client;
 	return STATUS_OK;
 }
@@ -77,8 +84,10 @@ s3_client_open(const char *url, uint64_t timeout_ms, struct s3_client **out,
 void
 s3_client_close(struct s3_client *client)
 {
-	if (client != NULL)
-		s3_channel_disconnect(&client->channel);
+	if (client == NULL)
+		return;
+	s3_channel_disconnect(&client->channel);
+	s3_encryption_close(client->encryption);
 	mem_free(client);
 }
 
@@ -86,6 +95,12 @@ const char *
 s3_client_url(const struct s3_client *client)
 {
 	return client->url;
+}
+
+struct s3_encryption *
+s3_client_encryption(const struct s3_client *client)
+{
+	return client->encryption;
 }
 
 void
@@ -125,84 +140,26 @@ request_object(struct s3_client *client, const char *key,
 		  err, "%s %s/%s", request->head.method, client->url, key);
 }
 
-/* Without a buffer, the object must have exactly the sink's maximum size. */
-static enum status
-get_object(struct s3_client *client, const char *key, struct s3_sink *sink,
-    struct error *err)
-{
-	struct s3_request request = {.head.method = "GET", .sink = sink};
-
-	sink->is_resumable = true;
-	if (request_object(client, key, &request, err) != STATUS_OK)
-		return err->code == STATUS_CONFLICT
-		    ? (err->code = STATUS_INVALID)
-		    : err->code;
-	if (sink->buffer != NULL || sink->size == sink->size_max)
-		return STATUS_OK;
-	error_set(err, STATUS_CORRUPT,
-	    "the object has %" PRIu64 " bytes instead of %" PRIu64, sink->size,
-	    sink->size_max);
-	return error_wrap(err, "GET %s/%s", client->url, key);
-}
-
 enum status
-s3_put(struct s3_client *client, const char *key,
+s3_put_stored(struct s3_client *client, const char *key,
     const struct s3_payload *payload, struct error *err)
 {
 	struct s3_request request = {.head.method = "PUT", .payload = payload};
-	struct s3_sink stored = {
-	    .expected = payload, .size_max = payload->size};
-	enum status status = request_object(client, key, &request, err);
-	struct error reading;
 
-	if (status != STATUS_CONFLICT)
-		return status;
-	/*
-	 * A bucket that forbids overwrites also refuses the retry of a PUT
-	 * whose reply was lost. Its code may be a plain AccessDenied.
-	 */
-	status = get_object(client, key, &stored, &reading);
-	if (status == STATUS_OK)
-		return STATUS_OK;
-	if (status == STATUS_CORRUPT)
-		return STATUS_CONFLICT;
-	if (status == STATUS_NOT_FOUND || status == STATUS_INVALID)
-		return err->code = STATUS_INVALID;
-	return error_copy(err, &reading);
+	return request_object(client, key, &request, err);
 }
 
 enum status
-s3_get(struct s3_client *client, const char *key, size_t size_max,
-    struct buffer *out, struct error *err)
+s3_get_stored(struct s3_client *client, const char *key, struct s3_sink *sink,
+    struct error *err)
 {
-	struct s3_sink sink = {.buffer = out, .size_max = size_max};
+	struct s3_request request = {.head.method = "GET", .sink = sink};
+	enum status status;
 
-	s3_sink_rewind(&sink);
-	return get_object(client, key, &sink, err);
-}
-
-enum status
-s3_get_file(struct s3_client *client, const char *key, struct file *file,
-    uint64_t offset, uint64_t size, struct error *err)
-{
-	const struct s3_download download = {
-	    .file = file, .offset = offset, .size = size};
-
-	return s3_get_rest(client, key, &download, err);
-}
-
-enum status
-s3_get_rest(struct s3_client *client, const char *key,
-    const struct s3_download *download, struct error *err)
-{
-	/* The last byte is always requested, which checks the object's size. */
-	struct s3_sink sink = {.file = download->file,
-	    .offset = download->offset,
-	    .size_max = download->size,
-	    .size = u64_min(
-		download->present_bytes, u64_excess(download->size, 1))};
-
-	return get_object(client, key, &sink, err);
+	sink->is_resumable = true;
+	status = request_object(client, key, &request, err);
+	return status == STATUS_CONFLICT ? (err->code = STATUS_INVALID)
+					 : status;
 }
 
 enum status

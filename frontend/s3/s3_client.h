@@ -8,11 +8,16 @@
  * and so is an outage of a server that has answered before. A download
  * continues where it was cut off, and its progress resets the attempts.
  *
+ * With a key (s3_encryption.h), objects are encrypted and decrypted on the way.
+ * All sizes are those of the content, except in listings (s3_content.h).
+ *
  * Failure  NOT_FOUND: the object does not exist. UNAVAILABLE or TIMEOUT: all
  *          attempts failed, and a PUT or DELETE may have been applied. INVALID:
  *          a wrong key, bucket, region or clock, or another refusal. SHUTDOWN:
  *          the observer cancelled the request. CONFLICT: see s3_put() and
- *          s3_delete(). No message contains a secret.
+ *          s3_delete(). VERSION: the object needs a key that the client lacks,
+ *          or is unencrypted although the client has a key. No message contains
+ *          a secret.
  * Threads  A client belongs to one thread. s3_parallel() starts threads, and
  *          joins them before it returns.
  */

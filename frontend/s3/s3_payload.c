@@ -5,9 +5,12 @@
 #include <openssl/evp.h>
 #include <openssl/sha.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/os/file.h"
 #include "common/os/file_copy.h"
+
+#define PIECE_BYTES (64u << 10)
 
 struct hashes {
 	EVP_MD_CTX *sha256;
@@ -89,12 +92,39 @@ s3_payload_of_file(struct file *file, uint64_t offset, uint64_t size,
 }
 
 enum status
+s3_payload_of_source(s3_payload_source *source, void *context, uint64_t size,
+    struct s3_payload *out, struct error *err)
+{
+	struct hashes hashes = {
+	    begin_hash(EVP_sha256()), begin_hash(EVP_md5())};
+	enum status status = STATUS_OK;
+	struct buffer piece = {0};
+
+	for (uint64_t at = 0; at < size && status == STATUS_OK;
+	     at += PIECE_BYTES) {
+		buffer_clear(&piece, SIZE_MAX);
+		status = source(
+		    context, at, u64_min(size - at, PIECE_BYTES), &piece, err);
+		(void)hash_piece(&hashes, at, buffer_slice(&piece), NULL);
+	}
+	buffer_deinit(&piece);
+	*out = (struct s3_payload){
+	    .source = source, .context = context, .size = size};
+	finish_hashes(&hashes, out->sha256, out->md5);
+	return status;
+}
+
+enum status
 s3_payload_read(const struct s3_payload *payload, uint64_t offset, size_t size,
     struct buffer *out, struct error *err)
 {
-	uint8_t *piece = buffer_reserve(out, size);
 	size_t got = size;
+	uint8_t *piece;
 
+	if (payload->source != NULL)
+		return payload->source(
+		    payload->context, offset, size, out, err);
+	piece = buffer_reserve(out, size);
 	if (payload->file == NULL)
 		memcpy(piece, payload->bytes + offset, size);
 	else if (file_read_at(payload->file, payload->offset + offset, piece,

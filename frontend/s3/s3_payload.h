@@ -18,7 +18,13 @@
 
 struct file;
 
+/* Appends `size` bytes from `offset` on, the same ones at each call. */
+typedef enum status s3_payload_source(void *context, uint64_t offset,
+    size_t size, struct buffer *out, struct error *err);
+
 struct s3_payload {
+	s3_payload_source *source; /* if set, it replaces `bytes` and `file` */
+	void *context;
 	const uint8_t *bytes; /* used if `file` is NULL */
 	struct file *file;
 	uint64_t offset; /* in the file */
@@ -31,6 +37,10 @@ void s3_payload_of_bytes(struct slice bytes, struct s3_payload *out);
 
 /* Reads `size` bytes at `offset`. STATUS_CORRUPT if the file is too short. */
 enum status s3_payload_of_file(struct file *file, uint64_t offset,
+    uint64_t size, struct s3_payload *out, struct error *err) MUST_CHECK;
+
+/* Reads all bytes once, for the hashes. */
+enum status s3_payload_of_source(s3_payload_source *source, void *context,
     uint64_t size, struct s3_payload *out, struct error *err) MUST_CHECK;
 
 /* Appends `size` bytes from `offset` on. STATUS_CORRUPT as above. */

@@ -67,11 +67,13 @@ s3_sink_write(struct s3_sink *sink, struct slice bytes, struct error *err)
 
 	if (bytes.size == 0)
 		return STATUS_OK;
-	if (bytes.size > sink->size_max - sink->size)
+	if (sink->filter == NULL && bytes.size > sink->size_max - sink->size)
 		return error_set(err, STATUS_CORRUPT,
 		    "the object has more than %" PRIu64 " bytes",
 		    sink->size_max);
-	if (sink->buffer != NULL)
+	if (sink->filter != NULL)
+		status = sink->filter(sink->context, sink->size, bytes, err);
+	else if (sink->buffer != NULL)
 		buffer_append_slice(sink->buffer, bytes);
 	else if (sink->file != NULL)
 		status = file_write_at(

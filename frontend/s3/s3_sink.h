@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/os/file_copy.h"
 #include "frontend/s3/s3_payload.h"
 #include "frontend/s3/s3_response.h"
 
@@ -21,6 +22,9 @@ struct s3_sink {
 	struct buffer *buffer;
 	struct file *file;
 	const struct s3_payload *expected; /* the body is compared with it */
+	/* If set, it receives the bytes instead. At offset 0 they start again. */
+	file_on_piece *filter;
+	void *context;
 	uint64_t offset; /* of the object's first byte in the file */
 	uint64_t size_max; /* without a buffer, the expected size */
 	bool is_resumable; /* false for a listing, which has no ranges */

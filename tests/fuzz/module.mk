@@ -7,6 +7,8 @@ $(call library,tests/fuzz,batch_repair.c fuzz.c entry_program.c import_pieces.c 
     common/lsm/table frontend/protocol tests/support)
 
 $(call fuzz_target,adopt_message,common/ipc)
+$(call fuzz_target,age_file,frontend/s3)
+$(call fuzz_target,age_keys,frontend/s3)
 $(call fuzz_target,apply,storaged/apply tests/support/apply)
 $(call fuzz_target,apply_message,common/ipc)
 $(call fuzz_target,apply_state,storaged/apply)
