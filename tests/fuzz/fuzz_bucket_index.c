@@ -24,7 +24,14 @@ check_index(struct slice bytes)
 
 		CHECK(path[0] != '/' && strncmp(path, "../", 3) != 0 &&
 		    strstr(path, "/../") == NULL);
-		CHECK(bucket_index_has(&again, index.files[i].sha256));
+		for (size_t k = 0; k < index.files[i].part_count; k++) {
+			char name[BUCKET_PART_NAME_BYTES];
+
+			bucket_part_name(
+			    &index.files[i], &index.files[i].parts[k], name);
+			CHECK(bucket_part_is_name(name));
+			CHECK(bucket_index_has(&again, name));
+		}
 	}
 	buffer_deinit(&encoded);
 	bucket_index_deinit(&index);

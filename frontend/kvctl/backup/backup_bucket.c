@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "common/os/file.h"
+#include "frontend/kvctl/backup/backup_options.h"
 #include "frontend/kvctl/backup/backup_report.h"
 #include "frontend/kvctl/backup/backup_source.h"
 #include "frontend/kvctl/bucket/bucket_archive.h"
@@ -29,6 +30,9 @@ backup_bucket_create(const struct kvctl *kvctl,
 	    s3_client_open(kvctl->words[0], kvctl->timeout_ms, &client, err);
 
 	kvctl_catch_signals();
+	if (status == STATUS_OK)
+		status = backup_options_part_size(
+		    kvctl->arguments, &upload.part_bytes, err);
 	if (status == STATUS_OK)
 		status = bucket_upload_run(client, &upload, err);
 	if (status == STATUS_OK) {
@@ -86,7 +90,8 @@ backup_bucket_list(const struct kvctl *kvctl)
 }
 
 enum exit_code
-backup_bucket_prune(const struct kvctl *kvctl, uint64_t keep)
+backup_bucket_prune(
+    const struct kvctl *kvctl, const struct backup_retention *retention)
 {
 	struct bucket_selection selection = {0};
 	const struct backup_list *list = &selection.catalog.list;
@@ -104,7 +109,7 @@ backup_bucket_prune(const struct kvctl *kvctl, uint64_t keep)
 		const uint8_t *store_id = list->backups[i].store_id;
 
 		if (&list->backups[i] == backup_list_newest(list, store_id) &&
-		    bucket_prune_store(selection.client, store_id, keep,
+		    bucket_prune_store(selection.client, store_id, retention,
 			kvctl->is_json, &err) != STATUS_OK)
 			code = kvctl_refuse(&err);
 	}
@@ -194,6 +199,8 @@ backup_bucket_verify(const struct kvctl *kvctl)
 		return kvctl_refuse(&err);
 	findings = json_array();
 	status = bucket_selection_find(&selection, UINT64_MAX, &at, &err);
+	if (status == STATUS_OK && selection.name[0] == '\0')
+		backup_report_default(&selection.catalog.list);
 	status = status == STATUS_OK
 	    ? verify_objects(selection.client, &selection.catalog.indexes[at],
 		  findings, &err)

@@ -9,6 +9,7 @@
 
 #include "frontend/kvctl/cli/kvctl.h"
 
+struct backup_retention;
 struct backup_source;
 
 /* A signal cancels the upload, so that the caller removes the checkpoint. */
@@ -18,6 +19,7 @@ enum status backup_bucket_create(const struct kvctl *kvctl,
 
 enum exit_code backup_bucket_list(const struct kvctl *kvctl);
 enum exit_code backup_bucket_verify(const struct kvctl *kvctl);
-enum exit_code backup_bucket_prune(const struct kvctl *kvctl, uint64_t keep);
+enum exit_code backup_bucket_prune(
+    const struct kvctl *kvctl, const struct backup_retention *retention);
 
 #endif

@@ -8,6 +8,7 @@
 #include "common/os/clock.h"
 #include "common/os/file_tree.h"
 #include "frontend/kvctl/backup/backup_archive.h"
+#include "frontend/kvctl/backup/backup_report.h"
 #include "frontend/kvctl/backup/restore_target.h"
 #include "frontend/kvctl/bucket/bucket_archive.h"
 #include "frontend/kvctl/bucket/bucket_download.h"
@@ -57,8 +58,11 @@ add_backup(const struct scratch *scratch, const struct bucket_index *index,
 	char path[PATH_BYTES_MAX];
 
 	path_join(path, scratch->path, index->position.name);
-	return bucket_download_backup(
-	    scratch->client, index, BUCKET_DOWNLOAD_NO_TABLES, path, err);
+	return bucket_download_backup(scratch->client,
+	    &(struct bucket_download){.index = index,
+		.scope = BUCKET_DOWNLOAD_NO_TABLES,
+		.directory = path},
+	    err);
 }
 
 /* Downloads the bucket's archive, unless --archive names a local one. */
@@ -106,7 +110,6 @@ roll_forward(struct scratch *scratch, const struct bucket_index *index,
 
 	/* "10m ago" must not move while the archive is downloaded. */
 	time_text_format(until_ms, until);
-	path_join(scratch->path, scratch->words[1], RESTORE_DOWNLOAD_NAME);
 	status = directory_create(file_system_real(), scratch->path, 0700, err);
 	if (status == STATUS_OK)
 		status = add_backup(scratch, index, err);
@@ -117,7 +120,7 @@ roll_forward(struct scratch *scratch, const struct bucket_index *index,
 	if (status == STATUS_OK)
 		status = backup_archive_restore(&scratch->kvctl, backup, err);
 	scratch->arguments.options[OPTION_UNTIL] = NULL;
-	return remove_scratch(scratch, status, err);
+	return status;
 }
 
 static enum status
@@ -130,10 +133,37 @@ download_tables(const struct scratch *scratch, const struct bucket_index *index,
 	enum status status;
 
 	bucket_meter_start(&meter, scratch->client);
-	status = bucket_download_backup(scratch->client, index,
-	    BUCKET_DOWNLOAD_ALL, scratch->words[1], err);
+	status = bucket_download_backup(scratch->client,
+	    &(struct bucket_download){.index = index,
+		.scope = BUCKET_DOWNLOAD_ALL,
+		.directory = scratch->words[1],
+		.meter = &meter},
+	    err);
 	bucket_meter_stop(&meter);
 	return status;
+}
+
+/* Keeps the tables and the archive that an interrupted restore downloaded. */
+static enum restore_entry
+judge_leftover(const void *context, const char *name, bool is_directory)
+{
+	const struct bucket_index *index = context;
+	const struct bucket_file *files =
+	    is_directory ? index->directories : index->files;
+	size_t count =
+	    is_directory ? index->directory_count : index->file_count;
+
+	if (is_directory && strcmp(name, RESTORE_DOWNLOAD_NAME) == 0)
+		return RESTORE_DESCEND;
+	if (is_directory &&
+	    strcmp(name, RESTORE_DOWNLOAD_NAME "/" ARCHIVE_NAME) == 0)
+		return RESTORE_KEEP;
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(files[i].path, name) == 0)
+			return is_directory                   ? RESTORE_DESCEND
+			    : bucket_file_is_table(&files[i]) ? RESTORE_KEEP
+							      : RESTORE_REMOVE;
+	return RESTORE_REMOVE;
 }
 
 enum status
@@ -155,9 +185,13 @@ backup_bucket_restore(
 		return err->code;
 	init_scratch(&scratch, kvctl, selection.client);
 	scratch.bytes_per_s = bytes_per_s;
+	path_join(scratch.path, kvctl->words[1], RESTORE_DOWNLOAD_NAME);
 	status = bucket_selection_find(&selection, until_ms, &at, err);
+	if (status == STATUS_OK && until == NULL && selection.name[0] == '\0')
+		backup_report_default(&selection.catalog.list);
 	if (status == STATUS_OK)
-		status = restore_target_sweep(kvctl->words[1], NULL, NULL, err);
+		status = restore_target_sweep(kvctl->words[1], judge_leftover,
+		    &selection.catalog.indexes[at], err);
 	if (status == STATUS_OK && until != NULL)
 		status = roll_forward(
 		    &scratch, &selection.catalog.indexes[at], until_ms, err);
@@ -165,7 +199,9 @@ backup_bucket_restore(
 		status = download_tables(
 		    &scratch, &selection.catalog.indexes[at], err);
 	bucket_selection_close(&selection);
-	return status;
+	/* After a failure, the next run continues with the archive in it. */
+	return status == STATUS_OK ? file_tree_remove(scratch.path, err)
+				   : status;
 }
 
 /* The log resumes at a later backup after a gap, so it needs all manifests. */

@@ -12,7 +12,7 @@
 
 #include "frontend/kvctl/cli/kvctl.h"
 
-/* Fills the directory that the second word names, which exists and is empty. */
+/* Fills the directory that the second word names: an open restore_target. */
 enum status backup_bucket_restore(const struct kvctl *kvctl,
     uint64_t bytes_per_s, struct error *err) MUST_CHECK;
 

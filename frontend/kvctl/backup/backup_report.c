@@ -50,3 +50,16 @@ backup_report_row(const struct kvctl *kvctl, const struct backup *backup,
 		    backup->name, store, size->table_count, size->bytes,
 		    size->own_bytes);
 }
+
+void
+backup_report_default(const struct backup_list *list)
+{
+	const struct backup *newest = backup_list_newest(list, NULL);
+	const struct backup *current = backup_list_current(list, NULL);
+
+	if (newest != current)
+		(void)kvctl_say(EXIT_DONE,
+		    "note: using %s, because the newer backup %s was made "
+		    "without a leader; name that one to use it",
+		    current->name, newest->name);
+}

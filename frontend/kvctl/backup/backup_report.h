@@ -22,4 +22,7 @@ void backup_report_heading(
 void backup_report_row(const struct kvctl *kvctl, const struct backup *backup,
     const struct backup_size *size);
 
+/* Notes that a stale backup is newer than the one that is used by default. */
+void backup_report_default(const struct backup_list *list);
+
 #endif

@@ -5,11 +5,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/os/clock.h"
 #include "common/os/owner.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/backup/backup_archive.h"
 #include "frontend/kvctl/backup/backup_bucket.h"
 #include "frontend/kvctl/backup/backup_bucket_restore.h"
+#include "frontend/kvctl/backup/backup_options.h"
 #include "frontend/kvctl/backup/backup_report.h"
 #include "frontend/kvctl/backup/backup_source.h"
 #include "frontend/kvctl/cli/kvctl.h"
@@ -209,28 +211,42 @@ kvctl_backup_list(const struct kvctl *kvctl)
 	return status == STATUS_OK ? EXIT_DONE : kvctl_refuse(&err);
 }
 
+/* The time is read once, so that the check and the removal agree. */
+struct policy {
+	struct backup_retention retention;
+	uint64_t now_s;
+};
+
+static bool
+is_kept(const struct backup_list *list, const struct backup *backup,
+    const struct policy *policy)
+{
+	return backup_retention_keeps(
+	    &policy->retention, list, backup, policy->now_s);
+}
+
 /* Whether older backups of its store go, and `backup` is the newest. */
 static bool
-replaces_others(
-    const struct backup_list *list, const struct backup *backup, uint64_t keep)
+replaces_others(const struct backup_list *list, const struct backup *backup,
+    const struct policy *policy)
 {
 	if (backup->is_closed ||
-	    backup != backup_list_newest(list, backup->store_id))
+	    backup != backup_list_current(list, backup->store_id))
 		return false;
 	for (const struct backup *older = list->backups; older < backup;
 	     older++)
 		if (!older->is_closed &&
 		    memcmp(older->store_id, backup->store_id, STORE_ID_BYTES) ==
 			0 &&
-		    !backup_list_keeps(list, older, keep))
+		    !is_kept(list, older, policy))
 			return true;
 	return false;
 }
 
 /* An older backup may be the last intact one. */
 static enum status
-check_newest(const char *folder, const struct backup_list *list, uint64_t keep,
-    struct error *err)
+check_newest(const char *folder, const struct backup_list *list,
+    const struct policy *policy, struct error *err)
 {
 	static const uint8_t unknown_store[STORE_ID_BYTES];
 
@@ -241,7 +257,7 @@ check_newest(const char *folder, const struct backup_list *list, uint64_t keep,
 		path_join(path, folder, backup->name);
 		if (memcmp(backup->store_id, unknown_store, STORE_ID_BYTES) !=
 			0 &&
-		    replaces_others(list, backup, keep) &&
+		    replaces_others(list, backup, policy) &&
 		    backup_check(path, BACKUP_CHECK_ALL, err) != STATUS_OK)
 			return error_wrap(err,
 			    "nothing was removed, because the newest backup "
@@ -253,15 +269,15 @@ check_newest(const char *folder, const struct backup_list *list, uint64_t keep,
 /* Those that root has made and that are closed to us are left, and named. */
 static enum status
 prune_backups(const struct kvctl *kvctl, const struct backup_list *list,
-    uint64_t keep, bool *has_left, struct error *err)
+    const struct policy *policy, bool *has_left, struct error *err)
 {
 	*has_left = false;
-	if (check_newest(kvctl->words[0], list, keep, err) != STATUS_OK)
+	if (check_newest(kvctl->words[0], list, policy, err) != STATUS_OK)
 		return err->code;
 	for (size_t i = 0; i < list->count; i++) {
 		const struct backup *backup = &list->backups[i];
 
-		if (backup_list_keeps(list, backup, keep))
+		if (is_kept(list, backup, policy))
 			continue;
 		if (backup->is_closed) {
 			/* Other nodes' users may have theirs there. */
@@ -286,23 +302,24 @@ kvctl_backup_prune(const struct kvctl *kvctl)
 	struct backup_list list;
 	struct error err;
 	enum status status;
-	uint64_t keep = 0;
+	struct policy policy = {.now_s = clock_wall_ms(&clock_system) / 1000};
 	bool has_left;
 
-	if (arguments_number(kvctl->arguments, OPTION_KEEP, &keep, &err) !=
-		STATUS_OK ||
-	    keep == 0)
+	if (backup_options_retention(
+		kvctl->arguments, &policy.retention, &err) != STATUS_OK)
+		return kvctl_misuse(kvctl, "%s", err.text);
+	if (policy.retention.count == 0 && policy.retention.period_s == 0)
 		return kvctl_say(EXIT_MISUSED,
-		    "--keep N is required: the number of newest backups to "
-		    "keep, at least 1");
+		    "--keep N or --keep-for TIME is required: the number of "
+		    "newest backups to keep, or a duration such as 14d");
 	if (s3_is_url(folder))
-		return backup_bucket_prune(kvctl, keep);
+		return backup_bucket_prune(kvctl, &policy.retention);
 	if (backup_folder_check_path(folder, &err) != STATUS_OK ||
 	    backup_folder_give(folder, &err) != STATUS_OK ||
 	    backup_drafts_clear(folder, &err) != STATUS_OK ||
 	    backup_list_read(folder, &list, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
-	status = prune_backups(kvctl, &list, keep, &has_left, &err);
+	status = prune_backups(kvctl, &list, &policy, &has_left, &err);
 	backup_list_deinit(&list);
 	if (status == STATUS_OK)
 		status = backup_archive_prune(kvctl, &err);

@@ -73,7 +73,7 @@ prune_backups(const struct follow_backup *job, struct error *err)
 	bool is_shared = false;
 	enum status status;
 
-	if (job->keep == 0)
+	if (job->retention.count == 0 && job->retention.period_s == 0)
 		return STATUS_OK;
 	if (s3_client_open(kvctl->words[0], kvctl->timeout_ms, &client, err) !=
 	    STATUS_OK)
@@ -88,8 +88,8 @@ prune_backups(const struct follow_backup *job, struct error *err)
 		    "own prefix",
 		    s3_client_url(client));
 	else if (status == STATUS_OK)
-		status = bucket_prune_store(
-		    client, job->store_id, job->keep, kvctl->is_json, err);
+		status = bucket_prune_store(client, job->store_id,
+		    &job->retention, kvctl->is_json, err);
 	s3_client_close(client);
 	return status;
 }

@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "common/base/status.h"
+#include "storaged/backup/backup_retention.h"
 
 struct kvctl;
 
@@ -18,7 +19,7 @@ struct follow_backup {
 	const struct kvctl *kvctl;
 	const char *data_directory;
 	const uint8_t *store_id;
-	uint64_t keep; /* 0: all */
+	struct backup_retention retention; /* zeroed: all are kept */
 	uint64_t bytes_per_s; /* 0: no limit */
 };
 

@@ -15,6 +15,7 @@
 #include "common/os/clock.h"
 #include "common/os/time_note.h"
 #include "config/value.h"
+#include "frontend/kvctl/backup/backup_options.h"
 #include "frontend/kvctl/backup/follow_backup.h"
 #include "frontend/kvctl/bucket/archive_spool.h"
 #include "frontend/kvctl/bucket/bucket_catalog.h"
@@ -194,7 +195,7 @@ reap_backup(struct follower *follower)
 	follower->knows_newest = false;
 	if (result == 0) {
 		(void)record_result(&follower->backup, STATUS_OK, NULL);
-		if (follower->spool != NULL && follower->job.keep > 0)
+		if (follower->spool != NULL)
 			archive_spool_reload(follower->spool);
 		return;
 	}
@@ -332,13 +333,14 @@ parse_options(const struct kvctl *kvctl, struct follower *out)
 		return kvctl_misuse(kvctl,
 		    "--linger takes a duration, such as 30s, not %.60s",
 		    linger);
-	if (arguments_number(kvctl->arguments, OPTION_KEEP, &out->job.keep,
-		&err) != STATUS_OK ||
+	if (backup_options_retention(
+		kvctl->arguments, &out->job.retention, &err) != STATUS_OK ||
+	    backup_options_part_size(kvctl->arguments, &(uint64_t){0}, &err) !=
+		STATUS_OK ||
 	    arguments_number(kvctl->arguments, OPTION_RATE,
 		&out->job.bytes_per_s, &err) != STATUS_OK)
 		return kvctl_misuse(kvctl, "%s", err.text);
-	if (arguments_has(kvctl->arguments, OPTION_KEEP) && out->job.keep == 0)
-		return kvctl_misuse(kvctl, "--keep must be at least 1");
+	backup_retention_schedule(&out->job.retention, out->every_ms / 1000);
 	return EXIT_DONE;
 }
 

@@ -10,6 +10,7 @@
 #include "frontend/kvctl/backup/backup_archive.h"
 #include "frontend/kvctl/backup/backup_bucket.h"
 #include "frontend/kvctl/backup/backup_bucket_restore.h"
+#include "frontend/kvctl/backup/backup_report.h"
 #include "frontend/kvctl/backup/backup_tar.h"
 #include "frontend/kvctl/backup/restore_target.h"
 #include "frontend/kvctl/cli/arguments.h"
@@ -35,7 +36,7 @@ find_backup(const char *path, char out[PATH_BYTES_MAX], struct error *err)
 	}
 	if (backup_list_read(path, &list, err) != STATUS_OK)
 		return err->code;
-	newest = backup_list_newest(&list, NULL);
+	newest = backup_list_current(&list, NULL);
 	if (newest == NULL)
 		error_set(err, STATUS_NOT_FOUND,
 		    "%s is not a backup and contains no backup", path);
@@ -48,8 +49,10 @@ find_backup(const char *path, char out[PATH_BYTES_MAX], struct error *err)
 		    path);
 	else
 		err->code = STATUS_OK;
-	if (err->code == STATUS_OK)
+	if (err->code == STATUS_OK) {
 		path_join(out, path, newest->name);
+		backup_report_default(&list);
+	}
 	backup_list_deinit(&list);
 	return err->code;
 }
@@ -164,6 +167,9 @@ kvctl_backup_restore(const struct kvctl *kvctl)
 	const char *source = kvctl->words[0];
 	bool is_path = !s3_is_url(source) && strcmp(source, "-") != 0;
 	bool has_moment = arguments_has(kvctl->arguments, OPTION_UNTIL);
+	bool is_chosen = !has_moment && is_path && !backup_tar_is(source);
+	const char *words[] = {source, kvctl->words[1]};
+	struct kvctl chosen = *kvctl;
 	struct restore_target target = {.path = kvctl->words[1]};
 	char path[PATH_BYTES_MAX];
 	struct pace pace = {0};
@@ -175,14 +181,18 @@ kvctl_backup_restore(const struct kvctl *kvctl)
 		&err) != STATUS_OK ||
 	    backup_folder_check_path(source, &err) != STATUS_OK ||
 	    backup_folder_check_path(target.path, &err) != STATUS_OK ||
-	    (!has_moment && is_path && !backup_tar_is(source) &&
-		find_backup(source, path, &err) != STATUS_OK) ||
+	    (is_chosen && find_backup(source, path, &err) != STATUS_OK) ||
 	    restore_target_open(&target, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
+	if (is_chosen)
+		words[0] = path;
+	chosen.words = words;
 	if (owner_give(target.path, is_path ? source : NULL, &err) !=
 		STATUS_OK ||
-	    fill_target(kvctl, pace, &err) != STATUS_OK ||
+	    fill_target(&chosen, pace, &err) != STATUS_OK ||
 	    backup_order_forget(target.path, &err) != STATUS_OK ||
+	    store_mark_remove(file_system_real(), target.path,
+		BACKUP_STALE_NAME, &err) != STATUS_OK ||
 	    restore_target_finish(&target, &err) != STATUS_OK) {
 		if (restore_target_abandon(&target))
 			(void)kvctl_say(EXIT_REFUSED,

@@ -192,7 +192,7 @@ bucket_catalog_deinit(struct bucket_catalog *catalog)
 }
 
 static bool
-is_shared(const struct bucket_catalog *catalog, size_t at, const char *sha256)
+is_shared(const struct bucket_catalog *catalog, size_t at, const char *name)
 {
 	const struct backup *backups = catalog->list.backups;
 
@@ -200,7 +200,7 @@ is_shared(const struct bucket_catalog *catalog, size_t at, const char *sha256)
 		if (i != at &&
 		    memcmp(backups[i].store_id, backups[at].store_id,
 			STORE_ID_BYTES) == 0 &&
-		    bucket_index_has(&catalog->indexes[i], sha256))
+		    bucket_index_has(&catalog->indexes[i], name))
 			return true;
 	return false;
 }
@@ -211,9 +211,17 @@ bucket_catalog_measure(const struct bucket_catalog *catalog, size_t at)
 	const struct bucket_index *index = &catalog->indexes[at];
 	struct backup_size size = bucket_index_measure(index);
 
-	for (size_t i = 0; i < index->file_count; i++)
-		if (!is_shared(catalog, at, index->files[i].sha256))
-			size.own_bytes += index->files[i].size;
+	for (size_t i = 0; i < index->file_count; i++) {
+		const struct bucket_file *file = &index->files[i];
+
+		for (size_t k = 0; k < file->part_count; k++) {
+			char name[BUCKET_PART_NAME_BYTES];
+
+			bucket_part_name(file, &file->parts[k], name);
+			if (!is_shared(catalog, at, name))
+				size.own_bytes += file->parts[k].size;
+		}
+	}
 	return size;
 }
 
@@ -231,17 +239,9 @@ enum status
 bucket_catalog_check_files(const struct bucket_index *index,
     const struct s3_listing *files, struct error *err)
 {
-	for (size_t i = 0; i < index->file_count; i++) {
-		const struct bucket_file *file = &index->files[i];
-		const struct s3_object *object =
-		    s3_listing_find(files, file->sha256);
-
-		if (object == NULL || object->size != file->size)
-			return error_set(err, STATUS_CORRUPT,
-			    "%s: object " BUCKET_FILES "%s %s", file->path,
-			    file->sha256,
-			    object == NULL ? "is missing"
-					   : "has the wrong size");
-	}
+	for (size_t i = 0; i < index->file_count; i++)
+		if (bucket_parts_check(&index->files[i], files, err) !=
+		    STATUS_OK)
+			return err->code;
 	return STATUS_OK;
 }

@@ -36,15 +36,12 @@ void bucket_catalog_deinit(struct bucket_catalog *catalog);
 struct backup_size
 bucket_catalog_measure(const struct bucket_catalog *catalog, size_t at);
 
-/* Lists a store's files/. The keys of the listing are hashes. */
+/* Lists a store's files/. The keys of the listing are names of parts. */
 enum status
 bucket_catalog_list_files(struct s3_client *client, const uint8_t *store_id,
     struct s3_listing *out, struct error *err) MUST_CHECK;
 
-/*
- * STATUS_CORRUPT, naming the object, if the listing lacks a file of the index,
- * or shows another size.
- */
+/* bucket_parts_check() for every file of the index. */
 enum status bucket_catalog_check_files(const struct bucket_index *index,
     const struct s3_listing *files, struct error *err) MUST_CHECK;
 

@@ -11,6 +11,7 @@
 #include "common/base/status.h"
 #include "frontend/kvctl/bucket/bucket_index.h"
 
+struct bucket_meter;
 struct file;
 struct s3_client;
 
@@ -19,13 +20,20 @@ enum bucket_download_scope {
 	BUCKET_DOWNLOAD_NO_TABLES, /* enough to read the manifest */
 };
 
+struct bucket_download {
+	const struct bucket_index *index;
+	enum bucket_download_scope scope;
+	const char *directory;
+	struct bucket_meter *meter; /* learns what is present; may be NULL */
+};
+
 /*
  * Fills a directory, which is created if necessary, and syncs it. The identity
- * comes last, so that a failure leaves no store.
+ * comes last, so that a failure leaves no store. A file that exists is taken
+ * for an interrupted download, and replaced if its hash then proves wrong.
  */
 enum status bucket_download_backup(struct s3_client *client,
-    const struct bucket_index *index, enum bucket_download_scope scope,
-    const char *directory, struct error *err) MUST_CHECK;
+    struct bucket_download *download, struct error *err) MUST_CHECK;
 
 /* Writes one file of the index to the start of `to`, without a sync. */
 enum status bucket_download_file(struct s3_client *client,

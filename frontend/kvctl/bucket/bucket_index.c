@@ -79,6 +79,33 @@ append_json(const char *bytes, size_t size, void *buffer)
 	return 0;
 }
 
+static bool
+needs_version_2(const struct bucket_file *file)
+{
+	return !bucket_parts_is_plain(file) ||
+	    strcmp(file->name, file->sha256) != 0;
+}
+
+static json_t *
+encode_file(const struct bucket_file *file)
+{
+	json_t *object = json_pack("{s:s, s:I, s:s}", "path", file->path,
+	    "size", (json_int_t)file->size, "sha256", file->sha256);
+	json_t *parts;
+
+	if (strcmp(file->name, file->sha256) != 0)
+		json_object_set_new(object, "name", json_string(file->name));
+	if (bucket_parts_is_plain(file))
+		return object;
+	parts = json_array();
+	for (size_t i = 0; i < file->part_count; i++)
+		json_array_append_new(parts,
+		    json_pack("[I, I]", (json_int_t)file->parts[i].size,
+			(json_int_t)file->parts[i].copy));
+	json_object_set_new(object, "parts", parts);
+	return object;
+}
+
 void
 bucket_index_encode(const struct bucket_index *index, struct buffer *out)
 {
@@ -87,20 +114,21 @@ bucket_index_encode(const struct bucket_index *index, struct buffer *out)
 	json_t *files = json_array();
 	char store[BUCKET_STORE_TEXT_BYTES];
 	struct buffer text = {0};
+	int version = 1;
 	json_t *backup;
 
 	for (size_t i = 0; i < index->directory_count; i++)
 		json_array_append_new(
 		    directories, json_string(index->directories[i].path));
-	for (size_t i = 0; i < index->file_count; i++)
-		json_array_append_new(files,
-		    json_pack("{s:s, s:I, s:s}", "path", index->files[i].path,
-			"size", (json_int_t)index->files[i].size, "sha256",
-			index->files[i].sha256));
+	for (size_t i = 0; i < index->file_count; i++) {
+		json_array_append_new(files, encode_file(&index->files[i]));
+		if (needs_version_2(&index->files[i]) && !index->has_version_1)
+			version = 2;
+	}
 	s3_hex(position->store_id, STORE_ID_BYTES, store);
 	backup = json_pack("{s:i, s:s, s:s, s:I, s:I, s:I, s:I, s:o, s:o}",
-	    "version", BUCKET_INDEX_VERSION, "name", position->name, "store_id",
-	    store, "order", (json_int_t)index->order, "sequence",
+	    "version", version, "name", position->name, "store_id", store,
+	    "order", (json_int_t)index->order, "sequence",
 	    (json_int_t)position->sequence, "clock_ms",
 	    (json_int_t)position->clock_ms, "applied_index",
 	    (json_int_t)position->applied_index, "directories", directories,
@@ -140,6 +168,56 @@ decode_number(const json_t *object, const char *name, uint64_t *out)
 }
 
 static bool
+decode_parts(const json_t *parts, struct bucket_file *file)
+{
+	struct bucket_part part = {.size = file->size};
+
+	if (parts == NULL) {
+		bucket_parts_add(file, &part);
+		return true;
+	}
+	for (size_t i = 0; i < json_array_size(parts); i++) {
+		const json_t *size =
+		    json_array_get(json_array_get(parts, i), 0);
+		const json_t *copy =
+		    json_array_get(json_array_get(parts, i), 1);
+
+		part.size = (uint64_t)json_integer_value(size);
+		part.copy = (uint64_t)json_integer_value(copy);
+		if (!json_is_integer(size) || !json_is_integer(copy) ||
+		    part.size > file->size - part.offset ||
+		    (part.size == 0 && file->size > 0) || part.copy > INT64_MAX)
+			return false;
+		bucket_parts_add(file, &part);
+		part.offset += part.size;
+	}
+	return file->part_count > 0 && part.offset == file->size;
+}
+
+static bool
+decode_file(const json_t *object, struct bucket_index *out)
+{
+	const char *sha256 = field_text(object, "sha256");
+	const char *name = json_object_get(object, "name") != NULL
+	    ? field_text(object, "name")
+	    : sha256;
+	struct bucket_file *file;
+	struct error ignored;
+	uint64_t size;
+
+	if (!bucket_is_hex(sha256, HASH_DIGITS) ||
+	    !bucket_is_hex(name, HASH_DIGITS) ||
+	    !decode_number(object, "size", &size) ||
+	    bucket_index_add_file(
+		out, field_text(object, "path"), size, &ignored) != STATUS_OK)
+		return false;
+	file = &out->files[out->file_count - 1];
+	memcpy(file->sha256, sha256, S3_SHA256_TEXT_BYTES);
+	memcpy(file->name, name, S3_SHA256_TEXT_BYTES);
+	return decode_parts(json_object_get(object, "parts"), file);
+}
+
+static bool
 decode_paths(const json_t *backup, struct bucket_index *out)
 {
 	const json_t *directories = json_object_get(backup, "directories");
@@ -158,15 +236,9 @@ decode_paths(const json_t *backup, struct bucket_index *out)
 	}
 	for (size_t i = 0; i < json_array_size(files); i++) {
 		const json_t *file = json_array_get(files, i);
-		const char *sha256 = field_text(file, "sha256");
-		uint64_t size;
 
-		if (!bucket_is_hex(sha256, HASH_DIGITS) ||
-		    !decode_number(file, "size", &size) ||
-		    bucket_index_add_file(out, field_text(file, "path"), size,
-			&ignored) != STATUS_OK)
+		if (!decode_file(file, out))
 			return false;
-		memcpy(out->files[i].sha256, sha256, S3_SHA256_TEXT_BYTES);
 		has_identity |= field_is(file, "path", STORE_IDENTITY_NAME);
 	}
 	return has_identity;
@@ -179,8 +251,8 @@ decode_backup(const json_t *backup, struct bucket_index *out)
 	const char *name = field_text(backup, "name");
 
 	text_copy(position->name, BACKUP_NAME_BYTES, slice_of_string(name));
-	return field_number(backup, "version") == BUCKET_INDEX_VERSION &&
-	    backup_is_name(name) &&
+	out->has_version_1 = field_number(backup, "version") == 1;
+	return field_number(backup, "version") >= 1 && backup_is_name(name) &&
 	    bucket_parse_store(
 		field_text(backup, "store_id"), position->store_id) &&
 	    decode_number(backup, "order", &out->order) &&
@@ -190,16 +262,18 @@ decode_backup(const json_t *backup, struct bucket_index *out)
 	    decode_paths(backup, out);
 }
 
+/* Ignores what follows the file's name in the name of a part. */
 static int
-compare_hash(const void *sha256, const void *file)
+compare_name(const void *name, const void *file)
 {
-	return strcmp(sha256, ((const struct bucket_file *)file)->sha256);
+	return strncmp(
+	    name, ((const struct bucket_file *)file)->name, HASH_DIGITS);
 }
 
 static int
 compare_files(const void *one, const void *other)
 {
-	return compare_hash(((const struct bucket_file *)one)->sha256, other);
+	return compare_name(((const struct bucket_file *)one)->name, other);
 }
 
 enum status
@@ -226,11 +300,24 @@ bucket_index_decode(
 }
 
 bool
-bucket_index_has(const struct bucket_index *index, const char *sha256)
+bucket_index_has(const struct bucket_index *index, const char *name)
 {
-	return index->file_count > 0 &&
-	    bsearch(sha256, index->files, index->file_count,
-		sizeof(*index->files), compare_hash) != NULL;
+	const struct bucket_file *file = index->file_count == 0
+	    ? NULL
+	    : bsearch(name, index->files, index->file_count,
+		  sizeof(*index->files), compare_name);
+
+	if (file == NULL)
+		return false;
+	/* Files with the same content may be divided differently. */
+	while (file > index->files && compare_name(name, file - 1) == 0)
+		file--;
+	for (; file < index->files + index->file_count &&
+	     compare_name(name, file) == 0;
+	     file++)
+		if (bucket_parts_has(file, name))
+			return true;
+	return false;
 }
 
 bool
@@ -254,6 +341,8 @@ bucket_index_measure(const struct bucket_index *index)
 void
 bucket_index_deinit(struct bucket_index *index)
 {
+	for (size_t i = 0; i < index->file_count; i++)
+		mem_free(index->files[i].parts);
 	mem_free(index->files);
 	mem_free(index->directories);
 	*index = (struct bucket_index){0};

@@ -13,23 +13,18 @@
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
-#include "frontend/s3/s3_payload.h"
+#include "frontend/kvctl/bucket/bucket_parts.h"
 #include "storaged/archive/archive_list.h"
 
-#define BUCKET_INDEX_VERSION 1
+#define BUCKET_INDEX_VERSION 2
 #define BUCKET_INDEX_BYTES_MAX ((size_t)64 << 20)
-#define BUCKET_PATH_BYTES_MAX 100
-
-struct bucket_file {
-	char path[BUCKET_PATH_BYTES_MAX]; /* relative to the data directory */
-	char sha256[S3_SHA256_TEXT_BYTES];
-	uint64_t size;
-};
 
 struct bucket_index {
 	struct archive_backup position;
 	uint64_t order; /* as in struct backup */
-	struct bucket_file *files; /* sorted by hash, once it is decoded */
+	/* If false, it is encoded with the lowest version that it needs. */
+	bool has_version_1;
+	struct bucket_file *files; /* sorted by name, once it is decoded */
 	size_t file_count;
 	struct bucket_file *directories; /* only paths; parents come first */
 	size_t directory_count;
@@ -50,8 +45,8 @@ void bucket_index_seal(struct slice backup, struct buffer *out);
 enum status bucket_index_decode(
     struct slice bytes, struct bucket_index *out, struct error *err) MUST_CHECK;
 
-/* Returns true if a decoded index has a file with this hash. */
-bool bucket_index_has(const struct bucket_index *index, const char *sha256);
+/* Returns true if a decoded index needs the object of that name in files/. */
+bool bucket_index_has(const struct bucket_index *index, const char *name);
 
 bool bucket_file_is_table(const struct bucket_file *file);
 

@@ -2,7 +2,8 @@
 
 #include <stdio.h>
 
-#include "common/base/arithmetic.h"
+#include "common/base/mem.h"
+#include "common/os/clock.h"
 #include "frontend/kvctl/bucket/bucket_archive.h"
 #include "frontend/kvctl/bucket/bucket_catalog.h"
 #include "frontend/kvctl/bucket/bucket_layout.h"
@@ -14,19 +15,22 @@ struct prune_run {
 	const uint8_t *store_id;
 	bool is_quiet;
 	struct bucket_catalog before;
-	size_t removed_count; /* the first backups of `before` */
+	bool *is_removed; /* for each backup of `before` */
+	size_t removed_count;
 	struct bucket_catalog after;
 	struct s3_listing files;
+	bool *is_deleted; /* for each of `files` */
 };
 
 /* The files of an unreadable index are unknown, and so cannot be spared. */
 static enum status
-check_readable(
-    const struct bucket_catalog *catalog, size_t first, struct error *err)
+check_readable(const struct bucket_catalog *catalog, const bool *is_removed,
+    struct error *err)
 {
 	for (size_t i = 0; i < catalog->list.count; i++)
 		if (catalog->errors[i].code == STATUS_VERSION ||
-		    (i >= first && catalog->errors[i].code != STATUS_OK))
+		    ((is_removed == NULL || !is_removed[i]) &&
+			catalog->errors[i].code != STATUS_OK))
 			return error_copy(err, &catalog->errors[i]);
 	return STATUS_OK;
 }
@@ -35,7 +39,7 @@ static enum status
 check_kept(struct s3_client *client, struct prune_run *run, struct error *err)
 {
 	const struct bucket_catalog *catalog = &run->before;
-	enum status status = check_readable(catalog, run->removed_count, err);
+	enum status status = check_readable(catalog, run->is_removed, err);
 
 	if (status != STATUS_OK)
 		return error_wrap(err, "nothing was removed");
@@ -45,8 +49,9 @@ check_kept(struct s3_client *client, struct prune_run *run, struct error *err)
 	    bucket_catalog_list_files(client, run->store_id, &run->files, err);
 	if (status == STATUS_OK &&
 	    bucket_catalog_check_files(
-		&catalog->indexes[catalog->list.count - 1], &run->files, err) !=
-		STATUS_OK)
+		&catalog->indexes[backup_list_current(&catalog->list, NULL) -
+		    catalog->list.backups],
+		&run->files, err) != STATUS_OK)
 		status = error_wrap(err,
 		    "nothing was removed, because the newest backup is "
 		    "incomplete");
@@ -58,10 +63,12 @@ static enum status
 delete_indexes(
     struct s3_client *client, const struct prune_run *run, struct error *err)
 {
-	for (size_t i = 0; i < run->removed_count; i++) {
+	for (size_t i = 0; i < run->before.list.count; i++) {
 		const char *name = run->before.list.backups[i].name;
 		char key[S3_KEY_BYTES_MAX];
 
+		if (!run->is_removed[i])
+			continue;
 		bucket_key(key, run->store_id, BUCKET_BACKUPS, name);
 		if (s3_delete(client, key, err) != STATUS_OK)
 			return err->code;
@@ -74,14 +81,15 @@ delete_indexes(
 static bool
 is_unused(const struct prune_run *run, const struct s3_object *object)
 {
-	if (!bucket_is_hex(object->key, S3_SHA256_TEXT_BYTES - 1))
+	if (!bucket_part_is_name(object->key))
 		return false;
 	for (size_t i = 0; i < run->after.list.count; i++)
 		if (bucket_index_has(&run->after.indexes[i], object->key))
 			return false;
 	/* An object that is newer than its index was uploaded again. */
-	for (size_t i = 0; i < run->removed_count; i++)
-		if (bucket_index_has(&run->before.indexes[i], object->key) &&
+	for (size_t i = 0; i < run->before.list.count; i++)
+		if (run->is_removed[i] &&
+		    bucket_index_has(&run->before.indexes[i], object->key) &&
 		    object->modified_s <= run->before.uploaded_s[i])
 			return true;
 	return object->modified_s != 0 &&
@@ -96,7 +104,8 @@ delete_job(
 	const struct s3_object *object = &run->files.objects[at];
 	char key[S3_KEY_BYTES_MAX];
 
-	if (!is_unused(run, object))
+	run->is_deleted[at] = is_unused(run, object);
+	if (!run->is_deleted[at])
 		return STATUS_OK;
 	bucket_key(key, run->store_id, BUCKET_FILES, object->key);
 	return s3_delete(client, key, err);
@@ -105,13 +114,10 @@ delete_job(
 static bool
 uses_deleted_file(const struct prune_run *run, const struct bucket_index *index)
 {
-	for (size_t i = 0; i < index->file_count; i++) {
-		const struct s3_object *object =
-		    s3_listing_find(&run->files, index->files[i].sha256);
-
-		if (object != NULL && is_unused(run, object))
+	for (size_t i = 0; i < run->files.count; i++)
+		if (run->is_deleted[i] &&
+		    bucket_index_has(index, run->files.objects[i].key))
 			return true;
-	}
 	return false;
 }
 
@@ -171,23 +177,39 @@ delete_files(struct s3_client *client, struct prune_run *run, struct error *err)
 		client, run->store_id, &run->files, err) != STATUS_OK ||
 	    bucket_catalog_read(client, run->store_id, &run->after, err) !=
 		STATUS_OK ||
-	    check_readable(&run->after, 0, err) != STATUS_OK ||
-	    s3_parallel(client, run->files.count, delete_job, run, err) !=
-		STATUS_OK)
+	    check_readable(&run->after, NULL, err) != STATUS_OK)
+		return err->code;
+	run->is_deleted = mem_new_array(run->files.count, sizeof(bool));
+	if (s3_parallel(client, run->files.count, delete_job, run, err) !=
+	    STATUS_OK)
 		return err->code;
 	return check_late_backups(client, run, err);
 }
 
+static void
+choose_backups(struct prune_run *run, const struct backup_retention *retention)
+{
+	const struct backup_list *list = &run->before.list;
+	uint64_t now_s = clock_wall_ms(&clock_system) / 1000;
+
+	run->is_removed = mem_new_array(list->count, sizeof(bool));
+	for (size_t i = 0; i < list->count; i++) {
+		run->is_removed[i] = !backup_retention_keeps(
+		    retention, list, &list->backups[i], now_s);
+		run->removed_count += run->is_removed[i];
+	}
+}
+
 enum status
 bucket_prune_store(struct s3_client *client, const uint8_t *store_id,
-    uint64_t keep, bool is_quiet, struct error *err)
+    const struct backup_retention *retention, bool is_quiet, struct error *err)
 {
 	struct prune_run run = {.store_id = store_id, .is_quiet = is_quiet};
 	enum status status =
 	    bucket_catalog_read(client, store_id, &run.before, err);
 	size_t segments = 0;
 
-	run.removed_count = u64_excess(run.before.list.count, keep);
+	choose_backups(&run, retention);
 	if (status == STATUS_OK)
 		status = check_kept(client, &run, err);
 	if (status == STATUS_OK)
@@ -199,6 +221,8 @@ bucket_prune_store(struct s3_client *client, const uint8_t *store_id,
 		    client, &run.after, store_id, &segments, err);
 	if (segments > 0 && !is_quiet)
 		printf("removed %zu archive segments\n", segments);
+	mem_free(run.is_removed);
+	mem_free(run.is_deleted);
 	s3_listing_deinit(&run.files);
 	bucket_catalog_deinit(&run.before);
 	bucket_catalog_deinit(&run.after);

@@ -11,16 +11,17 @@
 #include <stdint.h>
 
 #include "common/base/status.h"
+#include "storaged/backup/backup_retention.h"
 
 struct s3_client;
 
 /*
- * Keeps the `keep` newest backups. Deletes nothing if the newest lacks an
+ * Deletes the backups that the retention does not keep. Deletes nothing if the newest lacks an
  * object, or if a kept index is unreadable. Prints what it removes, unless
  * `is_quiet`.
  */
-enum status
-bucket_prune_store(struct s3_client *client, const uint8_t *store_id,
-    uint64_t keep, bool is_quiet, struct error *err) MUST_CHECK;
+enum status bucket_prune_store(struct s3_client *client,
+    const uint8_t *store_id, const struct backup_retention *retention,
+    bool is_quiet, struct error *err) MUST_CHECK;
 
 #endif

@@ -157,6 +157,11 @@ bucket_selection_find(const struct bucket_selection *selection,
 
 	if (check_one_store(selection, &oldest, err) != STATUS_OK)
 		return err->code;
+	if (until_ms == UINT64_MAX && selection->name[0] == '\0') {
+		*at = (size_t)(backup_list_current(&catalog->list, NULL) -
+		    catalog->list.backups);
+		return error_copy(err, &catalog->errors[*at]);
+	}
 	for (*at = catalog->list.count - 1; *at > oldest; (*at)--) {
 		/* An unreadable index has no clock, but its name is a time. */
 		uint64_t clock_ms = catalog->errors[*at].code == STATUS_OK

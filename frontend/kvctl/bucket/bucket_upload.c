@@ -11,18 +11,24 @@
 #include "frontend/kvctl/bucket/bucket_layout.h"
 #include "frontend/kvctl/bucket/bucket_meter.h"
 #include "frontend/kvctl/cli/kvctl.h"
+#include "frontend/s3/s3_content.h"
 #include "storaged/archive/archive_restore.h"
 #include "storaged/backup/backup_check.h"
 #include "storaged/backup/backup_order.h"
 
 /* Each conflict means that another node has stored its backup. */
 #define NAME_ATTEMPTS 9
+/* Each conflict means that a locked object has the part's key. */
+#define COPY_ATTEMPTS 9
+#define PART_BYTES_DEFAULT ((uint64_t)8 << 20)
+/* For a proxy that ends every connection after a megabyte or more. */
+#define PART_BYTES_SMALL ((uint64_t)512 << 10)
 
 struct upload_run {
 	const char *checkpoint;
 	struct bucket_index index;
-	/* The listed objects that need no upload. */
-	struct s3_listing reusable;
+	struct s3_listing stored; /* of files/ */
+	_Atomic uint64_t part_bytes;
 	struct bucket_meter meter;
 	_Atomic uint64_t uploaded_bytes;
 };
@@ -77,9 +83,10 @@ is_taken(const struct backup_list *list, const char *name)
 
 /* If the name is taken, the backup is named after the next free second. */
 static void
-name_backup(const struct backup_list *list, uint64_t made_ms,
+name_backup(const struct bucket_catalog *catalog, uint64_t made_ms,
     struct bucket_index *index)
 {
+	const struct backup_list *list = &catalog->list;
 	char *name = index->position.name;
 
 	do {
@@ -87,64 +94,86 @@ name_backup(const struct backup_list *list, uint64_t made_ms,
 		made_ms += 1000;
 	} while (is_taken(list, name));
 	index->order = backup_order_next(name, list);
-}
-
-/* prune keeps the newest index's files, but may be deleting any other. */
-static enum status
-find_reusable(struct s3_client *client, const struct bucket_index *newest,
-    struct s3_listing *out, struct error *err)
-{
-	struct s3_listing files;
-
-	if (bucket_catalog_list_files(
-		client, newest->position.store_id, &files, err) != STATUS_OK)
-		return err->code;
-	for (size_t i = 0; i < files.count; i++) {
-		const struct s3_object *object = &files.objects[i];
-
-		if (bucket_index_has(newest, object->key))
-			s3_listing_add(out, object->key, object->size, 0);
-	}
-	s3_listing_deinit(&files);
-	return STATUS_OK;
+	/*
+	 * 0.5.0 orders an index of version 2 by its name. After a wrong clock
+	 * it would then restore an older backup as the newest.
+	 */
+	index->has_version_1 = false;
+	for (size_t i = 0; i < list->count; i++)
+		index->has_version_1 |= catalog->indexes[i].has_version_1 &&
+		    list->backups[i].order >= backup_order_name_time(name);
 }
 
 static enum status
 read_bucket(struct s3_client *client, struct upload_run *run, uint64_t made_ms,
     struct error *err)
 {
+	const uint8_t *store_id = run->index.position.store_id;
 	struct bucket_catalog catalog;
-	enum status status = bucket_catalog_read(
-	    client, run->index.position.store_id, &catalog, err);
 
-	if (status != STATUS_OK)
-		return status;
-	name_backup(&catalog.list, made_ms, &run->index);
-	if (catalog.list.count > 0)
-		status = find_reusable(client,
-		    &catalog.indexes[catalog.list.count - 1], &run->reusable,
-		    err);
+	if (bucket_catalog_read(client, store_id, &catalog, err) != STATUS_OK)
+		return err->code;
+	name_backup(&catalog, made_ms, &run->index);
 	bucket_catalog_deinit(&catalog);
-	return status;
+	return bucket_catalog_list_files(client, store_id, &run->stored, err);
 }
 
-/* Hashes the file only if some reusable object has its size. */
 static enum status
-try_reuse(const struct s3_listing *reusable, struct file *from,
-    struct bucket_file *file, bool *is_reused, struct error *err)
+upload_part(const struct upload_run *run, struct s3_client *client,
+    struct file *from, const struct bucket_file *file, struct bucket_part *part,
+    struct error *err)
 {
-	const struct s3_object *object = NULL;
+	struct s3_payload payload;
 
-	*is_reused = false;
-	for (size_t i = 0; i < reusable->count && object == NULL; i++)
-		if (reusable->objects[i].size == file->size)
-			object = &reusable->objects[i];
-	if (object == NULL)
-		return STATUS_OK;
-	if (s3_sha256_of_file(from, file->size, file->sha256, err) != STATUS_OK)
+	if (s3_payload_of_file(from, part->offset, part->size, &payload, err) !=
+	    STATUS_OK)
 		return err->code;
-	object = s3_listing_find(reusable, file->sha256);
-	*is_reused = object != NULL && object->size == file->size;
+	for (int attempt = 1;; attempt++, part->copy++) {
+		char key[S3_KEY_BYTES_MAX];
+		enum status status;
+
+		bucket_part_key(key, run->index.position.store_id, file, part);
+		status = s3_put(client, key, &payload, err);
+		if (status != STATUS_CONFLICT || attempt == COPY_ATTEMPTS)
+			return status;
+	}
+}
+
+static enum status
+store_parts(struct upload_run *run, struct s3_client *client, struct file *from,
+    struct bucket_file *file, struct error *err)
+{
+	uint64_t offset = 0;
+
+	file->part_count = 0;
+	while (offset < file->size || file->part_count == 0) {
+		struct bucket_part part;
+		bool is_stored = bucket_parts_pick(file, &run->stored, offset,
+		    atomic_load(&run->part_bytes), &part);
+		enum status status = is_stored
+		    ? STATUS_OK
+		    : upload_part(run, client, from, file, &part, err);
+
+		if ((status == STATUS_UNAVAILABLE ||
+			status == STATUS_TIMEOUT) &&
+		    part.size > PART_BYTES_SMALL) {
+			if (atomic_exchange(&run->part_bytes,
+				PART_BYTES_SMALL) != PART_BYTES_SMALL)
+				(void)kvctl_say(EXIT_DONE,
+				    "note: %s; continuing with --part-size "
+				    "512KiB",
+				    err->text);
+			continue;
+		}
+		if (status != STATUS_OK)
+			return status;
+		if (is_stored)
+			bucket_meter_skip(&run->meter, part.size);
+		else
+			atomic_fetch_add(&run->uploaded_bytes, part.size);
+		bucket_parts_add(file, &part);
+		offset += part.size;
+	}
 	return STATUS_OK;
 }
 
@@ -152,28 +181,14 @@ static enum status
 store_file(struct upload_run *run, struct s3_client *client, struct file *from,
     struct bucket_file *file, struct error *err)
 {
-	char key[S3_KEY_BYTES_MAX];
-	struct s3_payload payload;
-	bool is_reused;
-
-	if (try_reuse(&run->reusable, from, file, &is_reused, err) != STATUS_OK)
-		return err->code;
-	if (!is_reused &&
-	    s3_payload_of_file(from, 0, file->size, &payload, err) != STATUS_OK)
+	if (s3_sha256_of_file(from, file->size, file->sha256, err) != STATUS_OK)
 		return err->code;
 	/* After the hash, so that the hash is that of an intact table. */
 	if (bucket_file_is_table(file) &&
 	    backup_check_table(run->checkpoint, file->path, err) != STATUS_OK)
 		return err->code;
-	if (is_reused) {
-		bucket_meter_skip(&run->meter, file->size);
-		return STATUS_OK;
-	}
-	memcpy(file->sha256, payload.sha256, S3_SHA256_TEXT_BYTES);
-	bucket_key(
-	    key, run->index.position.store_id, BUCKET_FILES, file->sha256);
-	atomic_fetch_add(&run->uploaded_bytes, file->size);
-	return s3_put(client, key, &payload, err);
+	s3_content_name(client, file->sha256, file->name);
+	return store_parts(run, client, from, file, err);
 }
 
 static enum status
@@ -206,8 +221,8 @@ check_objects(struct s3_client *client, const struct bucket_index *index,
 
 	if (status == STATUS_OK &&
 	    bucket_catalog_check_files(index, &files, err) != STATUS_OK)
-		status = error_wrap(err,
-		    "the bucket lost an object during the backup; try again");
+		status = error_wrap(
+		    err, "an uploaded object was lost or archived; try again");
 	s3_listing_deinit(&files);
 	return status;
 }
@@ -217,25 +232,23 @@ replace_job(
     void *context, struct s3_client *client, size_t at, struct error *err)
 {
 	struct upload_run *run = context;
-	const struct bucket_file *file = &run->index.files[at];
-	const struct s3_object *object =
-	    s3_listing_find(&run->reusable, file->sha256);
 
-	return object != NULL && object->size == file->size
+	return bucket_parts_check(&run->index.files[at], &run->stored, err) ==
+		STATUS_OK
 	    ? STATUS_OK
 	    : upload_job(run, client, at, err);
 }
 
-/* After another node's backup, prune may have deleted the reused files. */
+/* A concurrent prune may have deleted objects that were to be reused. */
 static enum status
 replace_lost_files(
     struct s3_client *client, struct upload_run *run, struct error *err)
 {
-	s3_listing_deinit(&run->reusable);
+	s3_listing_deinit(&run->stored);
 	if (bucket_catalog_list_files(client, run->index.position.store_id,
-		&run->reusable, err) != STATUS_OK)
+		&run->stored, err) != STATUS_OK)
 		return err->code;
-	if (bucket_catalog_check_files(&run->index, &run->reusable, err) ==
+	if (bucket_catalog_check_files(&run->index, &run->stored, err) ==
 	    STATUS_OK)
 		return STATUS_OK;
 	if (s3_parallel(client, run->index.file_count, replace_job, run, err) !=
@@ -255,7 +268,7 @@ rename_if_taken(struct s3_client *client, struct bucket_index *index,
 		client, index->position.store_id, &catalog, err) != STATUS_OK)
 		return err->code;
 	if (is_taken(&catalog.list, index->position.name))
-		name_backup(&catalog.list, made_ms, index);
+		name_backup(&catalog, made_ms, index);
 	bucket_catalog_deinit(&catalog);
 	return STATUS_OK;
 }
@@ -319,6 +332,8 @@ bucket_upload_run(
     struct s3_client *client, struct bucket_upload *upload, struct error *err)
 {
 	struct upload_run run = {.checkpoint = upload->checkpoint,
+	    .part_bytes = upload->part_bytes != 0 ? upload->part_bytes
+						  : PART_BYTES_DEFAULT,
 	    .meter = {
 		.verb = "uploading", .pace.bytes_per_s = upload->bytes_per_s}};
 	enum status status = describe_checkpoint(&run, err);
@@ -337,7 +352,7 @@ bucket_upload_run(
 		status = commit_index(client, &run.index, upload, err);
 	bucket_meter_stop(&run.meter);
 	upload->size.own_bytes = atomic_load(&run.uploaded_bytes);
-	s3_listing_deinit(&run.reusable);
+	s3_listing_deinit(&run.stored);
 	bucket_index_deinit(&run.index);
 	return status;
 }

@@ -3,7 +3,7 @@
  *
  * Durability  On STATUS_OK the bucket has the index and all of its files. A
  *             failure leaves at most files that no index names, or a complete
- *             backup whose reply was lost.
+ *             backup whose reply was lost. The next upload reuses them.
  */
 #ifndef FRONTEND_KVCTL_BUCKET_BUCKET_UPLOAD_H
 #define FRONTEND_KVCTL_BUCKET_BUCKET_UPLOAD_H
@@ -18,6 +18,7 @@ struct bucket_upload {
 	const char *checkpoint;
 	uint64_t made_ms;
 	uint64_t bytes_per_s; /* 0: no limit */
+	uint64_t part_bytes; /* the largest new object; 0: the default */
 	/* Filled in. */
 	char key[S3_KEY_BYTES_MAX]; /* of the index */
 	struct backup_size size; /* own_bytes were uploaded */
