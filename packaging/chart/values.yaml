@@ -154,6 +154,8 @@ backup:
   schedule: ""
   # The number of backups that are kept, in a bucket or on the claim.
   keep: 14
+  # Also keeps what restores any moment of this period, such as "14d".
+  keepFor: ""
   # Any image that has kubectl on its PATH.
   kubectlImage: ""
   # For the sidecar, and for the CronJob's kubectl.

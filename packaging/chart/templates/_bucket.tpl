@@ -13,6 +13,9 @@ args:
   - {{ printf "%s/$(POD_NAME)" (trimSuffix "/" $bucket.url) | quote }}
   - {{ printf "--every=%s" ($bucket.every | default "24h") | quote }}
   - --keep={{ int .Values.backup.keep }}
+  {{- with .Values.backup.keepFor }}
+  - --keep-for={{ . }}
+  {{- end }}
   # SIGTERM arrives while the node still drains, and accepts writes.
   - --linger=30s
   {{- if .Values.maintenance }}

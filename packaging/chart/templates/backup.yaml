@@ -40,7 +40,8 @@ spec:
             - name: prune
               image: {{ $image | quote }}
               command: [kubectl, exec, {{ $name }}-0, --container=kvstore, --,
-                kvctl, backup, prune, /backups/{{ $name }}, --keep={{ int .Values.backup.keep }}]
+                kvctl, backup, prune, /backups/{{ $name }}, --keep={{ int .Values.backup.keep }}
+                {{- with .Values.backup.keepFor }}, --keep-for={{ . }}{{ end }}]
               resources:
                 {{- $resources | nindent 16 }}
               securityContext:
