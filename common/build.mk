@@ -95,6 +95,12 @@ endif
 # These tests spend their time in the libraries, and compile faster this way.
 $(foreach f,unit component fuzz,build/release/tests/$(f)/%.o): CFLAGS += -O1
 
+# Hundreds of test programs are linked, and gold takes a third of the time.
+# The product's programs keep the system's default linker.
+TEST_LINKER := $(shell $(CC) -fuse-ld=gold -Wl,--version >/dev/null 2>&1 && \
+    echo -fuse-ld=gold)
+build/release/tests/%: LDFLAGS += $(TEST_LINKER)
+
 # ccache fails without a directory that it can write, as in a package builder
 # that has no home. CCACHE= turns it off.
 ifeq ($(origin CCACHE),undefined)
