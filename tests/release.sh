@@ -1,9 +1,9 @@
 #!/bin/sh
 # Runs what a release needs beyond the gate: release.sh [TARGET]...
 #
-# The default is the quick tests under both sanitizers, and every test, torture
-# and fuzz target of `make help-all`, so that a new one cannot be forgotten. A
-# failure does not end the run. The last line counts the results.
+# The default is the quick and the heavy tests under both sanitizers, and every
+# test, torture and fuzz target of `make help-all`, so that a new one cannot be
+# forgotten. A failure does not end the run. The last line counts the results.
 set -u
 cd "$(dirname "$0")/.." || exit
 logs=build/release-logs
@@ -24,12 +24,13 @@ failed=0
 entries=${*:-$(list_targets)}
 for entry in $entries; do
 	case $entry in
-	*:*) mode=${entry#*:} ;;
-	*) mode=release ;;
+	*:*) mode=${entry#*:} tests="quick heavy" ;;
+	*) mode=release tests= ;;
 	esac
 	log=$logs/$entry.log
 	started=$(date +%s)
-	if make "${entry%:*}" MODE="$mode" >"$log" 2>&1 </dev/null; then
+	if make "${entry%:*}" MODE="$mode" ${tests:+TESTS="$tests"} \
+	    >"$log" 2>&1 </dev/null; then
 		passed=$((passed + 1))
 		echo "PASS $entry ($(($(date +%s) - started)) s)"
 	else

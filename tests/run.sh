@@ -4,11 +4,11 @@
 #   run.sh BUILD [--list] [SELECTION]...
 #   run.sh BUILD --times
 #
-# A selection is "quick" or "slow" (see tests/suite.txt), a directory below
-# tests/ such as "unit" or "tests/system/redis", or the path of one test. The
-# default is the quick and the slow tests. --list prints the tests instead.
+# A selection is "quick", "slow" or "heavy" (see tests/suite.txt), a directory
+# below tests/ such as "unit" or "tests/system/redis", or the path of one test.
+# The default is the quick and the slow tests. --list prints the tests instead.
 # --times writes the durations of the last run into tests/suite.txt.
-# The tests of the suite "alone" count as slow, and run last, one at a time.
+# The suites "heavy" and "alone" count as slow. "alone" runs last, serially.
 #
 # Each test is a process of its own; its output is shown only if it fails.
 # Its line has its duration, and the CPU time of all its processes.
@@ -58,8 +58,8 @@ select_tests() {
 	for selection; do
 		path=${selection#./}
 		path=tests/${path#tests/}
-		if [ "$selection" = quick ]; then
-			find_suite | grep " quick "
+		if [ "$selection" = quick ] || [ "$selection" = heavy ]; then
+			find_suite | grep " $selection "
 		elif [ "$selection" = slow ]; then
 			find_suite | grep -v " quick "
 		elif [ -x "$path" ]; then

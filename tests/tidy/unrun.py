@@ -165,7 +165,8 @@ def check_suite(modules: Modules) -> Iterator[str]:
         _, suite, name, *cases = line.split()
         path = "tests/" + name
         listed |= {(path, case) for case in cases}
-        if suite not in (("alone",) if cases else ("quick", "slow", "alone")):
+        if suite not in (("alone",) if cases else
+                         ("quick", "slow", "heavy", "alone")):
             yield "%s:%d: invalid suite %s" % (SUITE, number, suite)
         if not os.path.exists(path) and not os.path.exists(path + ".c"):
             yield "%s:%d: %s does not exist" % (SUITE, number, path)
