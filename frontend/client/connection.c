@@ -2,8 +2,6 @@
 
 #include <errno.h>
 #include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,6 +14,7 @@
 #include "common/base/mem.h"
 #include "common/os/host.h"
 #include "common/tls/tls.h"
+#include "frontend/client/dial.h"
 #include "frontend/client/moment.h"
 
 #define ENDPOINT_BYTES_MAX 300
@@ -57,42 +56,10 @@ wait_for(int fd, short events, uint64_t deadline_ns)
 	}
 }
 
-/* Connects a new socket to one address; -1 and errno if that fails. */
-static int
-connect_to(const struct addrinfo *address, uint64_t deadline_ns)
-{
-	int fd = socket(
-	    address->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	int error = 0;
-	socklen_t size = sizeof(error);
-	int one = 1;
-
-	if (fd < 0)
-		return -1;
-	if (connect(fd, address->ai_addr, address->ai_addrlen) != 0) {
-		error = errno;
-		if (error == EINPROGRESS) {
-			if (wait_for(fd, POLLOUT, deadline_ns) == 0)
-				error = ETIMEDOUT;
-			else if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &error,
-				     &size) != 0)
-				error = errno;
-		}
-	}
-	if (error != 0) {
-		close(fd);
-		errno = error;
-		return -1;
-	}
-	/* Requests are whole when they are sent; waiting gains nothing. */
-	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
-	return fd;
-}
-
 /* Connects to the first address that answers; *fd stays -1 with errno. */
 static enum status
-connect_to_host(
-    const char *endpoint, uint64_t deadline_ns, int *fd, struct error *err)
+connect_to_host(const char *endpoint, unsigned first, uint64_t deadline_ns,
+    int *fd, struct error *err)
 {
 	struct addrinfo hints = {
 	    .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
@@ -112,9 +79,7 @@ connect_to_host(
 		    "endpoint %s: %s", endpoint,
 		    failed == EAI_SERVICE ? "the port is not a number"
 					  : gai_strerror(failed));
-	for (struct addrinfo *at = addresses; at != NULL && *fd < 0;
-	     at = at->ai_next)
-		*fd = connect_to(at, deadline_ns);
+	*fd = dial(addresses, first, deadline_ns);
 	failed = errno;
 	freeaddrinfo(addresses);
 	errno = failed;
@@ -134,14 +99,13 @@ connect_to_path(
 		return error_set(err, STATUS_INVALID,
 		    "%.200s: too long for a UNIX socket", path);
 	memcpy(address.sun_path, path, strlen(path) + 1);
-	*fd = connect_to(&at, deadline_ns);
+	*fd = dial(&at, 0, deadline_ns);
 	return STATUS_OK;
 }
 
-/* Begins TLS, if it is wanted, and returns when both sides have agreed. */
-static enum status
-agree(struct connection *connection, const struct tls_files *files,
-    uint64_t deadline_ns, struct error *err)
+enum status
+connection_start_tls(struct connection *connection, const char *endpoint,
+    const struct tls_files *files, uint64_t deadline_ns, struct error *err)
 {
 	struct buffer none = {0};
 	char host[ENDPOINT_BYTES_MAX];
@@ -150,7 +114,7 @@ agree(struct connection *connection, const struct tls_files *files,
 
 	if (status != STATUS_OK)
 		return status;
-	CHECK(host_split(connection->endpoint, host, sizeof(host), &port));
+	CHECK(host_split(endpoint, host, sizeof(host), &port));
 	connection->session = tls_session_create(
 	    connection->tls, host[0] != '\0' ? host : "localhost");
 	/* The first word is ours. */
@@ -165,15 +129,13 @@ agree(struct connection *connection, const struct tls_files *files,
 }
 
 enum status
-connection_open(const char *endpoint, const struct tls_files *tls,
-    uint64_t timeout_ms, struct connection **out, struct error *err)
+connection_open_plain(const char *endpoint, unsigned first_address,
+    uint64_t deadline_ns, struct connection **out, struct error *err)
 {
-	uint64_t deadline_ns = moment_ns_after(timeout_ms);
-	bool is_path = endpoint[0] == '/';
 	int fd = -1;
-	enum status status = is_path
+	enum status status = endpoint[0] == '/'
 	    ? connect_to_path(endpoint, deadline_ns, &fd, err)
-	    : connect_to_host(endpoint, deadline_ns, &fd, err);
+	    : connect_to_host(endpoint, first_address, deadline_ns, &fd, err);
 
 	*out = NULL;
 	if (status != STATUS_OK)
@@ -184,9 +146,20 @@ connection_open(const char *endpoint, const struct tls_files *tls,
 	*out = mem_new(sizeof(**out));
 	(*out)->fd = fd;
 	snprintf((*out)->endpoint, sizeof((*out)->endpoint), "%s", endpoint);
-	if (tls == NULL || is_path)
-		return STATUS_OK;
-	status = agree(*out, tls, deadline_ns, err);
+	return STATUS_OK;
+}
+
+enum status
+connection_open(const char *endpoint, const struct tls_files *tls,
+    uint64_t timeout_ms, struct connection **out, struct error *err)
+{
+	uint64_t deadline_ns = moment_ns_after(timeout_ms);
+	enum status status =
+	    connection_open_plain(endpoint, 0, deadline_ns, out, err);
+
+	if (status != STATUS_OK || tls == NULL || endpoint[0] == '/')
+		return status;
+	status = connection_start_tls(*out, endpoint, tls, deadline_ns, err);
 	if (status != STATUS_OK) {
 		connection_close(*out);
 		*out = NULL;

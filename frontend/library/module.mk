@@ -14,7 +14,7 @@ LIBKVSTORE_SOURCES := \
     $(patsubst %,common/os/%.c,clock host) \
     $(patsubst %,common/tls/%.c,credentials tls) \
     $(patsubst %,frontend/protocol/%.c,consistency frame frame_event frame_export frame_reply frame_request frame_slots) \
-    $(patsubst %,frontend/client/%.c,client connection event_reader failover node_identity) \
+    $(patsubst %,frontend/client/%.c,client connection dial event_reader failover node_identity) \
     $(patsubst %,frontend/library/%.c,batch calls cursor request store watch)
 LIBKVSTORE_OBJECTS := $(LIBKVSTORE_SOURCES:%.c=$(BUILD)/lib/%.o)
 OBJECTS += $(LIBKVSTORE_OBJECTS)

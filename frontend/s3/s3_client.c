@@ -9,15 +9,13 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
-#include "common/codec/decimal.h"
-#include "frontend/s3/s3_credentials.h"
 #include "frontend/s3/s3_encryption.h"
+#include "frontend/s3/s3_provider.h"
 #include "frontend/s3/s3_request.h"
 #include "frontend/s3/s3_stored.h"
+#include "frontend/s3/s3_text.h"
 #include "frontend/s3/s3_xml.h"
 
-#define ATTEMPTS_DEFAULT 8
-#define ATTEMPTS_MAX 1000
 #define PAGE_BYTES_MAX ((size_t)16 << 20)
 #define PAGES_MAX 20000
 #define PAGE_OBJECTS_MAX 1000
@@ -35,43 +33,23 @@ s3_is_url(const char *text)
 	return strncasecmp(text, "s3:", strlen("s3:")) == 0;
 }
 
-static const char *
-first_variable(const char *name, const char *fallback)
-{
-	return s3_variable(s3_variable(name) != NULL ? name : fallback);
-}
-
 enum status
 s3_client_open(const char *url, uint64_t timeout_ms, struct s3_client **out,
     struct error *err)
 {
-	const char *attempts_text = s3_variable("AWS_MAX_ATTEMPTS");
-	int64_t attempts = ATTEMPTS_DEFAULT;
-	struct s3_credentials credentials;
-	struct s3_location location;
+	struct s3_settings settings;
 	struct s3_client *client;
 
 	*out = NULL;
-	if (s3_location_parse(url,
-		first_variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"),
-		first_variable("AWS_REGION", "AWS_DEFAULT_REGION"), &location,
-		err) != STATUS_OK ||
-	    s3_credentials_read(&credentials, err) != STATUS_OK)
+	if (s3_settings_read(url, &settings, err) != STATUS_OK)
 		return err->code;
-	if (attempts_text != NULL &&
-	    (!decimal_parse(slice_of_string(attempts_text), &attempts) ||
-		attempts < 1 || attempts > ATTEMPTS_MAX))
-		return error_set(err, STATUS_INVALID,
-		    "AWS_MAX_ATTEMPTS must be a number from 1 to %d",
-		    ATTEMPTS_MAX);
 	client = mem_new(sizeof(*client));
-	client->channel = (struct s3_channel){.location = location,
-	    .ca_file = s3_variable("AWS_CA_BUNDLE"),
-	    .timeout_ms = timeout_ms,
-	    .attempts_max = (unsigned)attempts,
-	    .is_patient = attempts_text == NULL};
+	client->channel = (struct s3_channel){.settings = settings,
+	    .provider = s3_provider_create(&settings),
+	    .link = {.ca_file = s3_variable("AWS_CA_BUNDLE"),
+		.timeout_ms = timeout_ms}};
 	snprintf(client->url, sizeof(client->url), S3_SCHEME "%s/%s",
-	    location.bucket, location.prefix);
+	    settings.location.bucket, settings.location.prefix);
 	client->url[strlen(client->url) - 1] = '\0';
 	if (s3_encryption_open(&client->encryption, err) != STATUS_OK) {
 		s3_client_close(client);
@@ -86,7 +64,8 @@ s3_client_close(struct s3_client *client)
 {
 	if (client == NULL)
 		return;
-	s3_channel_disconnect(&client->channel);
+	s3_link_disconnect(&client->channel.link);
+	s3_provider_close(client->channel.provider);
 	s3_encryption_close(client->encryption);
 	mem_free(client);
 }
@@ -106,15 +85,15 @@ s3_client_encryption(const struct s3_client *client)
 void
 s3_client_limit_retries(struct s3_client *client)
 {
-	client->channel.is_patient = false;
+	client->channel.settings.is_patient = false;
 }
 
 struct s3_observer
 s3_client_observe(struct s3_client *client, struct s3_observer observer)
 {
-	struct s3_observer previous = client->channel.observer;
+	struct s3_observer previous = client->channel.link.observer;
 
-	client->channel.observer = observer;
+	client->channel.link.observer = observer;
 	return previous;
 }
 
@@ -122,7 +101,7 @@ static enum status
 request_object(struct s3_client *client, const char *key,
     struct s3_request *request, struct error *err)
 {
-	const struct s3_location *location = &client->channel.location;
+	const struct s3_location *location = &client->channel.settings.location;
 	char path[PATH_TEXT_BYTES];
 	enum status status;
 
@@ -183,7 +162,7 @@ static enum status
 list_page(struct s3_client *client, struct pager *pager, struct s3_listing *out,
     struct error *err)
 {
-	const char *path = client->channel.location.path;
+	const char *path = client->channel.settings.location.path;
 	size_t count_max = pager->range->count_max;
 	char next[S3_XML_TEXT_BYTES_MAX] = "";
 	char count_text[24];
@@ -251,7 +230,7 @@ s3_list_range(struct s3_client *client, const char *prefix,
     const struct s3_list_range *range, struct s3_listing *out,
     struct error *err)
 {
-	const char *root = client->channel.location.prefix;
+	const char *root = client->channel.settings.location.prefix;
 	struct pager pager = {.range = range};
 	enum status status;
 
@@ -333,7 +312,7 @@ enum status
 s3_parallel(struct s3_client *client, size_t count, s3_job *job, void *context,
     struct error *err)
 {
-	struct pool pool = {.observer = client->channel.observer,
+	struct pool pool = {.observer = client->channel.link.observer,
 	    .job = job,
 	    .context = context,
 	    .count = count,
@@ -342,13 +321,13 @@ s3_parallel(struct s3_client *client, size_t count, s3_job *job, void *context,
 	size_t started = 1;
 
 	for (size_t i = 0; i < S3_CONNECTIONS; i++) {
-		struct s3_channel *channel = &workers[i].client.channel;
+		struct s3_link *link = &workers[i].client.channel.link;
 
 		workers[i] =
 		    (struct pool_worker){.pool = &pool, .client = *client};
-		channel->observer = (struct s3_observer){on_pool_bytes, &pool};
+		link->observer = (struct s3_observer){on_pool_bytes, &pool};
 		if (i > 0)
-			channel->connection = NULL;
+			link->connection = NULL;
 	}
 	/* The caller is the first worker, so threads are optional. */
 	while (started < u64_min(count, S3_CONNECTIONS) &&
@@ -356,11 +335,11 @@ s3_parallel(struct s3_client *client, size_t count, s3_job *job, void *context,
 		&workers[started]) == 0)
 		started++;
 	(void)run_jobs(&workers[0]);
-	client->channel.connection = workers[0].client.channel.connection;
-	client->channel.has_succeeded = workers[0].client.channel.has_succeeded;
+	client->channel = workers[0].client.channel;
+	client->channel.link.observer = pool.observer;
 	for (size_t i = 1; i < started; i++) {
 		pthread_join(workers[i].thread, NULL);
-		s3_channel_disconnect(&workers[i].client.channel);
+		s3_link_disconnect(&workers[i].client.channel.link);
 	}
 	return atomic_load(&pool.has_failed) ? err->code : STATUS_OK;
 }

@@ -2,7 +2,7 @@
  * s3_client - a blocking client for the objects under s3://BUCKET/PREFIX.
  *
  * Keys are relative to PREFIX. The endpoint, region and credentials come from
- * the AWS_* variables; credentials are read again for each request. Timeouts,
+ * the environment (s3_settings.h), and credentials are renewed. Timeouts,
  * lost connections, 429 and 5xx are retried with backoff, AWS_MAX_ATTEMPTS
  * times in all. Without that variable, throttling is retried for two minutes,
  * and so is an outage of a server that has answered before. A download
@@ -31,6 +31,7 @@
 #include "common/base/buffer.h"
 #include "common/base/status.h"
 #include "frontend/s3/s3_listing.h"
+#include "frontend/s3/s3_observer.h"
 #include "frontend/s3/s3_payload.h"
 
 #define S3_CONNECTIONS 4
@@ -43,7 +44,8 @@ struct s3_client;
 bool s3_is_url(const char *text);
 
 /*
- * Checks the URL and the environment, but does not connect. An attempt fails
+ * Checks the URL and the environment, but neither connects nor reads
+ * credentials. An attempt fails
  * when no byte has moved for `timeout_ms`.
  */
 enum status s3_client_open(const char *url, uint64_t timeout_ms,
@@ -57,17 +59,6 @@ const char *s3_client_url(const struct s3_client *client);
 
 /* Gives up after about 10 s of an outage, for a caller that retries itself. */
 void s3_client_limit_retries(struct s3_client *client);
-
-/*
- * Receives the number of body bytes just uploaded, or downloaded to a file. It
- * is also called with 0 several times a second while a request waits. It may
- * sleep to limit the rate, and returns false to cancel the request. During
- * s3_parallel() several threads call it at once.
- */
-struct s3_observer {
-	bool (*on_bytes)(void *context, uint64_t bytes); /* may be NULL */
-	void *context;
-};
 
 /* Installs an observer, and returns the previous one. */
 struct s3_observer

@@ -1,201 +1,147 @@
 #include "frontend/s3/s3_credentials.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
+
+#include <jansson.h>
 
 #include "common/base/arithmetic.h"
-#include "common/base/buffer.h"
 #include "common/base/text.h"
-#include "common/os/file.h"
-#include "common/os/path.h"
+#include "frontend/s3/s3_text.h"
 
-#define FILE_BYTES_MAX ((size_t)1 << 20)
-/* A shorter match with a secret is taken for a coincidence. */
-#define MATCH_BYTES 12
-
-static const char *const names[] = {
+const char *const s3_key_variables[S3_KEY_PARTS] = {
     "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"};
-#define NAME_COUNT (sizeof(names) / sizeof(names[0]))
 
-const char *
-s3_variable(const char *name)
-{
-	const char *value = getenv(name);
-
-	return value != NULL && value[0] != '\0' ? value : NULL;
-}
-
-struct slice
-s3_trim(struct slice value)
-{
-	while (value.size > 0 && isspace(value.data[0]))
-		value = text_behind(value, 1);
-	while (value.size > 0 && isspace(value.data[value.size - 1]))
-		value.size--;
-	return value;
-}
-
-/* Sets the field that names[index] stands for. */
 static enum status
-set_field(struct s3_credentials *out, size_t index, struct slice value,
+set_part(char *out, size_t size, struct slice value, const char *name,
     struct error *err)
 {
-	char *const fields[] = {out->access_key, out->secret_key, out->token};
+	value = s3_trim(value);
+	if (!s3_is_token(value))
+		return error_set(err, STATUS_INVALID,
+		    "%s contains a space or an unprintable character", name);
+	if (value.size >= size)
+		return error_set(err, STATUS_INVALID,
+		    "%s is longer than %zu bytes", name, size - 1);
+	text_copy(out, size, value);
+	return STATUS_OK;
+}
+
+enum status
+s3_credentials_set(struct s3_credentials *out,
+    const struct slice values[S3_KEY_PARTS],
+    const char *const names[S3_KEY_PARTS], struct error *err)
+{
+	char *const parts[] = {out->access_key, out->secret_key, out->token};
 	const size_t sizes[] = {sizeof(out->access_key),
 	    sizeof(out->secret_key), sizeof(out->token)};
 
-	value = s3_trim(value);
-	for (size_t i = 0; i < value.size; i++)
-		if (value.data[i] <= ' ' || value.data[i] > '~')
-			return error_set(err, STATUS_INVALID,
-			    "%s contains a space or an unprintable character",
-			    names[index]);
-	if (value.size >= sizes[index])
-		return error_set(err, STATUS_INVALID,
-		    "%s is longer than %zu bytes", names[index],
-		    sizes[index] - 1);
-	text_copy(fields[index], sizes[index], value);
-	return STATUS_OK;
-}
-
-static enum status
-check_complete(const struct s3_credentials *credentials, struct error *err)
-{
-	if (credentials->access_key[0] != '\0' &&
-	    credentials->secret_key[0] != '\0')
-		return STATUS_OK;
-	return error_set(err, STATUS_INVALID, "%s is not set",
-	    names[credentials->access_key[0] != '\0']);
-}
-
-/* Removes a comment after the value, and quotes around it. */
-static struct slice
-bare_value(struct slice value)
-{
-	value = text_trim(value);
-	for (size_t i = 1; i < value.size; i++)
-		if (isblank(value.data[i - 1]) &&
-		    (value.data[i] == '#' || value.data[i] == ';'))
-			value = text_trim(slice_of(value.data, i));
-	if (value.size >= 2 && value.data[0] == value.data[value.size - 1] &&
-	    (value.data[0] == '"' || value.data[0] == '\''))
-		return slice_of(value.data + 1, value.size - 2);
-	return value;
-}
-
-static enum status
-parse_setting(struct slice line, struct s3_credentials *out, struct error *err)
-{
-	for (size_t i = 0; i < NAME_COUNT; i++) {
-		size_t size = strlen(names[i]);
-		struct slice rest;
-
-		if (line.size < size ||
-		    strncasecmp(names[i], (const char *)line.data, size) != 0)
-			continue;
-		rest = text_trim(text_behind(line, size));
-		if (text_take(&rest, "=") || text_take(&rest, ":"))
-			return set_field(out, i, bare_value(rest), err);
+	for (size_t i = 0; i < S3_KEY_PARTS; i++) {
+		if (set_part(parts[i], sizes[i], values[i], names[i], err) !=
+		    STATUS_OK)
+			return err->code;
+		if (parts[i][0] == '\0' && parts[i] != out->token)
+			return error_set(
+			    err, STATUS_INVALID, "%s is not set", names[i]);
 	}
 	return STATUS_OK;
 }
 
 enum status
-s3_credentials_parse(struct slice text, const char *profile,
+s3_credentials_set_expiry(struct s3_credentials *out, const char *time,
+    uint64_t now_s, struct error *err)
+{
+	uint64_t end_s = s3_parse_time(time);
+
+	if (end_s == 0)
+		return error_set(err, STATUS_INVALID,
+		    "Expiration is not a time like 2026-12-21T03:00:00Z");
+	out->expires = true;
+	out->lifetime_s = u64_excess(end_s, now_s);
+	return STATUS_OK;
+}
+
+static const char *
+member_text(const json_t *object, const char *name)
+{
+	const char *text = json_string_value(json_object_get(object, name));
+
+	return text != NULL ? text : "";
+}
+
+static enum status
+decode_bearer(const json_t *root, struct s3_credentials *out, struct error *err)
+{
+	json_int_t lifetime_s =
+	    json_integer_value(json_object_get(root, "expires_in"));
+
+	if (set_part(out->token, sizeof(out->token),
+		slice_of_string(member_text(root, "access_token")),
+		"access_token", err) != STATUS_OK)
+		return err->code;
+	if (out->token[0] == '\0')
+		return error_set(
+		    err, STATUS_INVALID, "access_token is not set");
+	out->expires = true;
+	out->lifetime_s = lifetime_s > 0 ? (uint64_t)lifetime_s : 0;
+	return STATUS_OK;
+}
+
+static enum status
+decode_keys(const json_t *root, enum s3_json_kind kind, uint64_t now_s,
     struct s3_credentials *out, struct error *err)
 {
-	bool is_inside = false;
-	bool is_found = false;
+	const char *const names[] = {"AccessKeyId", "SecretAccessKey",
+	    kind == S3_JSON_PROCESS ? "SessionToken" : "Token"};
+	const json_t *expiry = json_object_get(root, "Expiration");
+	struct slice values[S3_KEY_PARTS];
 
-	*out = (struct s3_credentials){.is_from_file = true};
-	(void)text_take(&text, "\ufeff");
-	while (text.size > 0) {
-		struct slice line;
-		struct slice name;
-
-		(void)text_cut_line(&text, &line);
-		line = text_trim(line);
-		if (text_take(&line, "[")) {
-			is_inside = text_cut(&line, ']', &name) &&
-			    slice_equal(text_trim(name),
-				s3_trim(slice_of_string(profile)));
-			is_found |= is_inside;
-		} else if (is_inside &&
-		    parse_setting(line, out, err) != STATUS_OK) {
-			return err->code;
-		}
-	}
-	return is_found ? check_complete(out, err)
-			: error_set(err, STATUS_INVALID,
-			      "there is no profile [%.60s]", profile);
-}
-
-static enum status
-read_file(struct s3_credentials *out, struct error *err)
-{
-	const char *path = s3_variable("AWS_SHARED_CREDENTIALS_FILE");
-	const char *profile = s3_variable("AWS_PROFILE");
-	const char *home = s3_variable("HOME");
-	char in_home[PATH_BYTES_MAX];
-	struct buffer text = {0};
-	enum status status;
-
-	if (path == NULL) {
-		snprintf(in_home, sizeof(in_home), "%.900s/.aws/credentials",
-		    home != NULL ? home : "");
-		path = in_home;
-	}
-	status = file_read_whole(
-	    file_system_real(), path, FILE_BYTES_MAX, &text, err);
-	if (status == STATUS_OK &&
-	    s3_credentials_parse(buffer_slice(&text),
-		profile != NULL ? profile : "default", out, err) != STATUS_OK)
-		status = error_wrap(err, "%s", path);
-	buffer_forget(&text);
-	snprintf(out->source, sizeof(out->source), "%.99s", path);
-	if (status == STATUS_OK)
-		return STATUS_OK;
-	err->code = STATUS_INVALID;
-	return error_wrap(err,
-	    "no S3 credentials; set AWS_ACCESS_KEY_ID and "
-	    "AWS_SECRET_ACCESS_KEY, or provide a credentials file");
+	if (kind == S3_JSON_PROCESS &&
+	    json_integer_value(json_object_get(root, "Version")) != 1)
+		return error_set(err, STATUS_INVALID, "Version must be 1");
+	for (size_t i = 0; i < S3_KEY_PARTS; i++)
+		values[i] = slice_of_string(member_text(root, names[i]));
+	if (s3_credentials_set(out, values, names, err) != STATUS_OK)
+		return err->code;
+	return expiry == NULL || json_is_null(expiry)
+	    ? STATUS_OK
+	    : s3_credentials_set_expiry(
+		  out, member_text(root, "Expiration"), now_s, err);
 }
 
 enum status
-s3_credentials_read(struct s3_credentials *out, struct error *err)
+s3_credentials_decode(struct slice json, enum s3_json_kind kind, uint64_t now_s,
+    struct s3_credentials *out, struct error *err)
 {
-	if (s3_variable(names[0]) == NULL && s3_variable(names[1]) == NULL)
-		return read_file(out, err);
-	*out = (struct s3_credentials){.source = "the environment"};
-	for (size_t i = 0; i < NAME_COUNT; i++) {
-		const char *value = s3_variable(names[i]);
+	enum status status;
+	json_t *root;
 
-		if (value != NULL &&
-		    set_field(out, i, slice_of_string(value), err) != STATUS_OK)
-			return err->code;
-	}
-	return check_complete(out, err);
-}
-
-static bool
-appears_in(const char *secret, const char *text)
-{
-	size_t size = strlen(secret);
-	size_t part = u64_min(size, MATCH_BYTES);
-
-	for (size_t i = 0; part > 0 && i + part <= size; i++)
-		if (memmem(text, strlen(text), secret + i, part) != NULL)
-			return true;
-	return false;
+	(void)text_take(&json, "\ufeff");
+	/* The parser's own message would quote the text. */
+	root = json_loadb((const char *)json.data, json.size, 0, NULL);
+	if (!json_is_object(root))
+		status = error_set(err, STATUS_INVALID,
+		    "the credentials are not a JSON object");
+	else if (kind == S3_JSON_BEARER)
+		status = decode_bearer(root, out, err);
+	else
+		status = decode_keys(root, kind, now_s, out, err);
+	json_decref(root);
+	return status;
 }
 
 bool
-s3_credentials_appear_in(
-    const struct s3_credentials *credentials, const char *text)
+s3_credentials_equal(
+    const struct s3_credentials *one, const struct s3_credentials *other)
 {
-	return appears_in(credentials->access_key, text) ||
-	    appears_in(credentials->secret_key, text) ||
-	    appears_in(credentials->token, text);
+	return strcmp(one->access_key, other->access_key) == 0 &&
+	    strcmp(one->secret_key, other->secret_key) == 0 &&
+	    strcmp(one->token, other->token) == 0;
+}
+
+void
+s3_credentials_redact(const struct s3_credentials *credentials, char *text)
+{
+	s3_redact(text, slice_of_string(credentials->token));
+	s3_redact(text, slice_of_string(credentials->secret_key));
+	s3_redact(text, slice_of_string(credentials->access_key));
 }

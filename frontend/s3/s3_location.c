@@ -4,20 +4,7 @@
 #include <string.h>
 
 #include "common/base/text.h"
-#include "common/codec/decimal.h"
-#include "frontend/s3/s3_credentials.h"
-
-#define NAME_CHARACTERS \
-	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
-
-static bool
-is_word(struct slice text, const char *characters, size_t size_max)
-{
-	for (size_t i = 0; i < text.size; i++)
-		if (strchr(characters, text.data[i]) == NULL)
-			return false;
-	return text.size > 0 && text.size < size_max;
-}
+#include "frontend/s3/s3_text.h"
 
 static struct slice
 trim_slashes(struct slice text)
@@ -52,7 +39,7 @@ parse_url(const char *url, struct s3_location *out, struct error *err)
 
 	if (text_take(&rest, S3_SCHEME))
 		(void)text_cut(&rest, '/', &bucket);
-	if (!is_word(bucket, NAME_CHARACTERS, sizeof(out->bucket)) ||
+	if (!s3_is_word(bucket, S3_NAME_CHARACTERS, sizeof(out->bucket)) ||
 	    !is_plain_path(bucket))
 		return error_set(err, STATUS_INVALID,
 		    "invalid bucket name: use s3://BUCKET/PREFIX, where BUCKET "
@@ -77,48 +64,14 @@ parse_url(const char *url, struct s3_location *out, struct error *err)
 	return STATUS_OK;
 }
 
-/* Sets the host and the endpoint from "name", "name:port" or "[::1]:port". */
-static bool
-parse_authority(struct slice authority, struct s3_location *out)
-{
-	int64_t default_port = out->is_tls ? 443 : 80;
-	int64_t port = default_port;
-	struct slice rest = authority;
-	struct slice name;
-	bool has_port;
-
-	if (text_take(&rest, "[")) {
-		if (!text_cut(&rest, ']', &name) ||
-		    !is_word(name, "0123456789abcdefABCDEF:.", 64))
-			return false;
-		name = slice_of(authority.data, name.size + 2);
-		has_port = text_take(&rest, ":");
-	} else {
-		has_port = text_cut(&rest, ':', &name);
-		if (!is_word(name, NAME_CHARACTERS, 255) || name.data[0] == '.')
-			return false;
-	}
-	if (has_port ? !decimal_parse(rest, &port) || port < 1 || port > 65535
-		     : rest.size > 0)
-		return false;
-	snprintf(out->endpoint, sizeof(out->endpoint), "%.*s:%d",
-	    TEXT_SHOWN(name, 255), (int)port);
-	text_copy(out->host, sizeof(out->host),
-	    port == default_port ? name : authority);
-	return true;
-}
-
 static enum status
 parse_endpoint(const char *endpoint, struct s3_location *out, struct error *err)
 {
-	struct slice rest = trim_slashes(s3_trim(slice_of_string(endpoint)));
-	struct slice authority = SLICE_EMPTY;
+	struct slice rest;
 
-	out->is_tls = text_take(&rest, "https://");
-	if (out->is_tls || text_take(&rest, "http://"))
-		(void)text_cut(&rest, '/', &authority);
-	if (!parse_authority(authority, out) ||
-	    (rest.size > 0 && !is_word(rest, NAME_CHARACTERS "/", 254)))
+	if (!s3_server_parse(trim_slashes(s3_trim(slice_of_string(endpoint))),
+		&out->server, &rest) ||
+	    (rest.size > 0 && !s3_is_word(rest, S3_NAME_CHARACTERS "/", 254)))
 		return error_set(err, STATUS_INVALID,
 		    "invalid AWS_ENDPOINT_URL: use https://HOST[:PORT] or "
 		    "http://HOST[:PORT], without a user name or password");
@@ -127,17 +80,26 @@ parse_endpoint(const char *endpoint, struct s3_location *out, struct error *err)
 	return STATUS_OK;
 }
 
+const char *
+s3_location_aws_domain(const char *region)
+{
+	return strncmp(region, "cn-", 3) == 0 ? "amazonaws.com.cn"
+					      : "amazonaws.com";
+}
+
 /* AWS's certificate does not cover a bucket name that has a dot. */
 static void
 address_aws(struct s3_location *out)
 {
+	struct s3_server *server = &out->server;
 	bool is_in_host = strpbrk(out->bucket, "._") == NULL;
 
-	out->is_tls = true;
-	snprintf(out->host, sizeof(out->host), "%s%ss3.%s.amazonaws.com%s",
+	server->is_tls = true;
+	snprintf(server->host, sizeof(server->host), "%s%ss3.%s.%s",
 	    is_in_host ? out->bucket : "", is_in_host ? "." : "", out->region,
-	    strncmp(out->region, "cn-", 3) == 0 ? ".cn" : "");
-	snprintf(out->endpoint, sizeof(out->endpoint), "%s:443", out->host);
+	    s3_location_aws_domain(out->region));
+	snprintf(
+	    server->endpoint, sizeof(server->endpoint), "%s:443", server->host);
 	if (!is_in_host)
 		snprintf(out->path, sizeof(out->path), "/%s", out->bucket);
 }
@@ -152,9 +114,10 @@ s3_location_parse(const char *url, const char *endpoint, const char *region,
 	*out = (struct s3_location){0};
 	if (parse_url(url, out, err) != STATUS_OK)
 		return err->code;
-	if (!is_word(name, NAME_CHARACTERS, sizeof(out->region)))
+	if (!s3_is_word(name, S3_NAME_CHARACTERS, sizeof(out->region)))
 		return error_set(err, STATUS_INVALID,
-		    "invalid AWS_REGION: use a name such as eu-west-1");
+		    "invalid AWS_REGION, or region in the profile: use a name "
+		    "such as eu-west-1");
 	text_copy(out->region, sizeof(out->region), name);
 	if (endpoint != NULL)
 		return parse_endpoint(endpoint, out, err);

@@ -8,25 +8,20 @@
 #ifndef FRONTEND_S3_S3_LOCATION_H
 #define FRONTEND_S3_S3_LOCATION_H
 
-#include <stdbool.h>
-
-#include "common/base/status.h"
+#include "frontend/s3/s3_server.h"
 
 #define S3_SCHEME "s3://"
 #define S3_BUCKET_BYTES_MAX 64
 #define S3_PREFIX_BYTES_MAX 512
 #define S3_REGION_BYTES_MAX 64
-#define S3_HOST_BYTES_MAX 262
 
 struct s3_location {
 	char bucket[S3_BUCKET_BYTES_MAX];
 	char prefix[S3_PREFIX_BYTES_MAX]; /* "", or ends with "/" */
 	char region[S3_REGION_BYTES_MAX];
-	char host[S3_HOST_BYTES_MAX]; /* the Host header */
-	char endpoint[S3_HOST_BYTES_MAX + 8]; /* host:port */
+	struct s3_server server;
 	/* The bucket's path, without a final slash; "" if the host names it. */
 	char path[256 + S3_BUCKET_BYTES_MAX];
-	bool is_tls;
 };
 
 /*
@@ -35,5 +30,8 @@ struct s3_location {
  */
 enum status s3_location_parse(const char *url, const char *endpoint,
     const char *region, struct s3_location *out, struct error *err) MUST_CHECK;
+
+/* Returns the domain of AWS's services in a region. */
+const char *s3_location_aws_domain(const char *region);
 
 #endif

@@ -6,7 +6,7 @@
 
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
-#include "frontend/s3/s3_xml.h"
+#include "frontend/s3/s3_text.h"
 
 void
 s3_response_init(struct s3_response *response)
@@ -78,6 +78,8 @@ finish_header(struct s3_response *response)
 	else if (strcasecmp(name, "x-amz-bucket-region") == 0)
 		s3_copy_printable(
 		    response->region, sizeof(response->region), value);
+	else if (strcasecmp(name, "x-amz-server-side-encryption") == 0)
+		text_copy(response->sse, sizeof(response->sse), value);
 	else if (strcasecmp(name, "etag") == 0)
 		text_copy(response->version, sizeof(response->version), value);
 	else if (strcasecmp(name, "content-range") == 0)

@@ -20,6 +20,7 @@ struct s3_response {
 	unsigned status; /* 0 until the headers are complete */
 	uint64_t date_s; /* the server's clock; 0: unknown */
 	char region[64]; /* x-amz-bucket-region, printable; "": none */
+	char sse[16]; /* x-amz-server-side-encryption; "": none */
 	char version[S3_VERSION_BYTES_MAX]; /* the ETag; "": none */
 	/* By Content-Range, or else by Content-Length; 0: unknown. */
 	uint64_t object_size;

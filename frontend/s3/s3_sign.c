@@ -11,13 +11,27 @@
 #include "common/base/check.h"
 #include "frontend/s3/s3_credentials.h"
 #include "frontend/s3/s3_payload.h"
+#include "frontend/s3/s3_server.h"
+#include "frontend/s3/s3_text.h"
 
-#define ALGORITHM "AWS4-HMAC-SHA256"
-#define UNRESERVED \
-	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~"
 #define ADDED_HEADERS_MAX 4
 
+/* The names in which Google's variant of the signature differs. */
+struct dialect {
+	const char *version;
+	const char *service;
+	const char *terminator;
+	const char *hash_header;
+	const char *date_header;
+};
+
+static const struct dialect amazon = {
+    "AWS4", "s3", "aws4_request", "x-amz-content-sha256", "x-amz-date"};
+static const struct dialect google = {"GOOG4", "storage", "goog4_request",
+    "x-goog-content-sha256", "x-goog-date"};
+
 struct signing {
+	const struct dialect *dialect; /* NULL: a bearer token replaces it */
 	const struct s3_head *head;
 	struct s3_field headers[S3_FIELDS_MAX + ADDED_HEADERS_MAX]; /* sorted */
 	size_t header_count;
@@ -27,16 +41,6 @@ struct signing {
 	struct buffer query; /* encoded and sorted */
 	struct buffer names; /* of the headers */
 };
-
-static void
-percent_encode(struct buffer *out, const char *text, const char *kept)
-{
-	for (; *text != '\0'; text++)
-		if (strchr(kept, *text) != NULL)
-			buffer_append_byte(out, (uint8_t)*text);
-		else
-			buffer_printf(out, "%%%02X", (uint8_t)*text);
-}
 
 static int
 compare_fields(const void *one, const void *other)
@@ -65,22 +69,27 @@ encode_query(struct signing *signing)
 	for (size_t i = 0; i < count; i++) {
 		buffer_printf(
 		    &signing->query, "%s%s=", i > 0 ? "&" : "", fields[i].name);
-		percent_encode(&signing->query, fields[i].value, UNRESERVED);
+		s3_percent_encode(
+		    &signing->query, slice_of_string(fields[i].value), "");
 	}
 }
 
 static void
 collect_headers(struct signing *signing, const char *token)
 {
+	const struct dialect *dialect = signing->dialect;
 	const struct s3_head *head = signing->head;
 	struct s3_field *headers = signing->headers;
 	size_t count = copy_fields(headers, head->headers);
 
-	headers[count++] = (struct s3_field){"host", head->host};
-	headers[count++] =
-	    (struct s3_field){"x-amz-content-sha256", head->payload_sha256};
-	headers[count++] = (struct s3_field){"x-amz-date", signing->time};
-	if (token[0] != '\0')
+	headers[count++] = (struct s3_field){"host", head->server->host};
+	if (dialect != NULL) {
+		headers[count++] = (struct s3_field){
+		    dialect->hash_header, head->payload_sha256};
+		headers[count++] =
+		    (struct s3_field){dialect->date_header, signing->time};
+	}
+	if (dialect != NULL && token[0] != '\0')
 		headers[count++] =
 		    (struct s3_field){"x-amz-security-token", token};
 	qsort(headers, count, sizeof(*headers), compare_fields);
@@ -127,27 +136,28 @@ static void
 append_authorization(const struct signing *signing,
     const struct s3_credentials *credentials, struct buffer *out)
 {
+	const struct dialect *dialect = signing->dialect;
 	struct buffer key = {0};
 	char hash[S3_SHA256_TEXT_BYTES];
 	char scope[128];
 	char text[256];
 
-	snprintf(scope, sizeof(scope), "%s/%.64s/s3/aws4_request",
-	    signing->date, signing->head->region);
+	snprintf(scope, sizeof(scope), "%s/%.64s/%s/%s", signing->date,
+	    signing->head->region, dialect->service, dialect->terminator);
 	hash_canonical_request(signing, hash);
-	snprintf(text, sizeof(text), ALGORITHM "\n%s\n%s\n%s", signing->time,
-	    scope, hash);
-	buffer_printf(&key, "AWS4%s", credentials->secret_key);
+	snprintf(text, sizeof(text), "%s-HMAC-SHA256\n%s\n%s\n%s",
+	    dialect->version, signing->time, scope, hash);
+	buffer_printf(&key, "%s%s", dialect->version, credentials->secret_key);
 	chain_hmac(&key, signing->date);
 	chain_hmac(&key, signing->head->region);
-	chain_hmac(&key, "s3");
-	chain_hmac(&key, "aws4_request");
+	chain_hmac(&key, dialect->service);
+	chain_hmac(&key, dialect->terminator);
 	chain_hmac(&key, text);
 	s3_hex(buffer_slice(&key).data, SHA256_DIGEST_LENGTH, hash);
 	buffer_forget(&key);
 	buffer_printf(out,
-	    "authorization: " ALGORITHM " Credential=%s/%s, SignedHeaders=",
-	    credentials->access_key, scope);
+	    "authorization: %s-HMAC-SHA256 Credential=%s/%s, SignedHeaders=",
+	    dialect->version, credentials->access_key, scope);
 	buffer_append_slice(out, buffer_slice(&signing->names));
 	buffer_printf(out, ", Signature=%s\r\n", hash);
 }
@@ -158,27 +168,35 @@ s3_sign(const struct s3_head *head, const struct s3_credentials *credentials,
 {
 	struct signing signing = {.head = head};
 	time_t time_s = (time_t)head->time_s;
+	struct buffer target = {0};
 	struct tm tm;
 
+	if (credentials->access_key[0] != '\0')
+		signing.dialect = head->is_google ? &google : &amazon;
 	CHECK(gmtime_r(&time_s, &tm) != NULL);
 	CHECK(strftime(signing.time, sizeof(signing.time), "%Y%m%dT%H%M%SZ",
 		  &tm) != 0);
 	memcpy(signing.date, signing.time, sizeof(signing.date) - 1);
-	percent_encode(&signing.path, head->path, UNRESERVED "/");
+	s3_percent_encode(&signing.path, slice_of_string(head->path), "/");
 	encode_query(&signing);
 	collect_headers(&signing, credentials->token);
-	buffer_printf(out, "%s ", head->method);
-	buffer_append_slice(out, buffer_slice(&signing.path));
+	buffer_append_slice(&target, buffer_slice(&signing.path));
 	if (buffer_size(&signing.query) > 0)
-		buffer_append_byte(out, '?');
-	buffer_append_slice(out, buffer_slice(&signing.query));
-	buffer_printf(out, " HTTP/1.1\r\n");
+		buffer_append_byte(&target, '?');
+	buffer_append_slice(&target, buffer_slice(&signing.query));
+	s3_server_start_request(
+	    head->server, head->method, buffer_slice(&target), out);
 	for (size_t i = 0; i < signing.header_count; i++)
 		buffer_printf(out, "%s: %s\r\n", signing.headers[i].name,
 		    signing.headers[i].value);
-	append_authorization(&signing, credentials, out);
+	if (signing.dialect != NULL)
+		append_authorization(&signing, credentials, out);
+	else
+		buffer_printf(
+		    out, "authorization: Bearer %s\r\n", credentials->token);
 	/* Not signed, because proxies rewrite this header. */
 	buffer_printf(out, "accept-encoding: identity\r\n\r\n");
+	buffer_deinit(&target);
 	buffer_deinit(&signing.path);
 	buffer_deinit(&signing.query);
 	buffer_deinit(&signing.names);

@@ -5,15 +5,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include <expat.h>
 
-#include "common/base/arithmetic.h"
 #include "common/base/buffer.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
+#include "frontend/s3/s3_text.h"
 
 /* Calls on_element() at the end of each element, with its path and text. */
 struct walk {
@@ -21,7 +20,7 @@ struct walk {
 	bool (*on_element)(void *context, const char *path, const char *text);
 	void *context;
 	char path[256]; /* such as "/Error/Code" */
-	char text[S3_XML_TEXT_BYTES_MAX];
+	char text[S3_TOKEN_BYTES_MAX]; /* the longest is a session token */
 	size_t text_size;
 	bool has_failed;
 };
@@ -155,21 +154,6 @@ struct page {
 	char storage_class[sizeof(((struct s3_object *)NULL)->storage_class)];
 };
 
-/* Returns 0 for a time that is not like 2009-10-12T17:50:30.000Z. */
-static uint64_t
-parse_time(const char *text)
-{
-	struct tm tm = {0};
-	const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &tm);
-
-	if (rest == NULL || tm.tm_year < 70)
-		return 0;
-	rest += strspn(rest, ".0123456789");
-	return strcmp(rest, "Z") == 0 || strcmp(rest, "+00:00") == 0
-	    ? (uint64_t)timegm(&tm)
-	    : 0;
-}
-
 static bool
 add_object(struct page *page, const char *key)
 {
@@ -200,7 +184,8 @@ on_page_element(void *context, const char *path, const char *text)
 	static const char root[] = "/ListBucketResult";
 	struct page *page = context;
 
-	if (strncmp(path, root, strlen(root)) != 0)
+	if (strncmp(path, root, strlen(root)) != 0 ||
+	    strlen(text) >= S3_XML_TEXT_BYTES_MAX)
 		return false;
 	path += strlen(root);
 	if (strcmp(path, "/Contents/Size") == 0)
@@ -216,7 +201,7 @@ on_page_element(void *context, const char *path, const char *text)
 	else if (strcmp(path, "/Contents/Key") == 0)
 		memcpy(page->key, text, strlen(text) + 1);
 	else if (strcmp(path, "/Contents/LastModified") == 0)
-		page->modified_s = parse_time(text);
+		page->modified_s = s3_parse_time(text);
 	else if (strcmp(path, "/Contents/StorageClass") == 0)
 		s3_copy_printable(page->storage_class,
 		    sizeof(page->storage_class), slice_of_string(text));
@@ -249,27 +234,30 @@ s3_xml_page(struct slice body, const char *prefix, struct s3_listing *listing,
 	return STATUS_OK;
 }
 
-void
-s3_copy_printable(char *out, size_t size, struct slice text)
-{
-	text_copy(out, size, text);
-	for (size_t i = 0; i < u64_min(text.size, size - 1); i++)
-		if (text.data[i] < ' ' || text.data[i] > '~')
-			out[i] = '?';
-}
-
 static bool
 on_error_element(void *context, const char *path, const char *text)
 {
 	struct s3_xml_error *out = context;
 	struct slice value = slice_of_string(text);
+	struct slice name = slice_of_string(path);
+	size_t used = strlen(out->message);
 
+	/* STS wraps the error. */
+	(void)text_take(&name, "/ErrorResponse");
+	path = (const char *)name.data;
 	if (strcmp(path, "/Error/Code") == 0)
 		s3_copy_printable(out->code, sizeof(out->code), value);
-	else if (strcmp(path, "/Error/Message") == 0)
-		s3_copy_printable(out->message, sizeof(out->message), value);
 	else if (strcmp(path, "/Error/Region") == 0)
 		s3_copy_printable(out->region, sizeof(out->region), value);
+	/* Google's message is a fixed phrase, and its details have the cause. */
+	if ((strcmp(path, "/Error/Message") != 0 &&
+		strcmp(path, "/Error/Details") != 0) ||
+	    used + 2 >= sizeof(out->message))
+		return true;
+	if (used > 0)
+		out->message[used++] = ' ';
+	s3_copy_printable(
+	    out->message + used, sizeof(out->message) - used, value);
 	return true;
 }
 
@@ -280,4 +268,51 @@ s3_xml_error(struct slice body, struct s3_xml_error *out)
 
 	*out = (struct s3_xml_error){0};
 	(void)walk_document(&walk, body);
+}
+
+static const char *const credential_names[] = {
+    "AccessKeyId", "SecretAccessKey", "SessionToken", "Expiration"};
+#define CREDENTIAL_NAMES (sizeof(credential_names) / sizeof(*credential_names))
+
+static bool
+on_credential_element(void *context, const char *path, const char *text)
+{
+	struct buffer *values = context;
+	struct slice name = slice_of_string(path);
+
+	if (!text_take(&name,
+		"/AssumeRoleWithWebIdentityResponse"
+		"/AssumeRoleWithWebIdentityResult/Credentials/"))
+		return true;
+	for (size_t i = 0; i < CREDENTIAL_NAMES; i++)
+		if (slice_equal(name, slice_of_string(credential_names[i])))
+			buffer_replace(&values[i], slice_of_string(text));
+	return true;
+}
+
+enum status
+s3_xml_credentials(struct slice body, uint64_t now_s,
+    struct s3_credentials *out, struct error *err)
+{
+	struct buffer values[CREDENTIAL_NAMES] = {0};
+	struct walk walk = {
+	    .on_element = on_credential_element, .context = values};
+	bool is_valid = walk_document(&walk, body);
+	struct slice parts[S3_KEY_PARTS];
+	char expiry[64];
+	enum status status;
+
+	for (size_t i = 0; i < S3_KEY_PARTS; i++)
+		parts[i] = buffer_slice(&values[i]);
+	text_copy(expiry, sizeof(expiry),
+	    s3_trim(buffer_slice(&values[S3_KEY_PARTS])));
+	status = is_valid && parts[0].size > 0
+	    ? s3_credentials_set(out, parts, credential_names, err)
+	    : error_set(err, STATUS_INVALID,
+		  "the reply is not one of STS; check AWS_ENDPOINT_URL_STS");
+	for (size_t i = 0; i < CREDENTIAL_NAMES; i++)
+		buffer_forget(&values[i]);
+	return status == STATUS_OK
+	    ? s3_credentials_set_expiry(out, expiry, now_s, err)
+	    : status;
 }

@@ -1,5 +1,5 @@
 /*
- * s3_xml - decodes the XML bodies of S3: a page of a listing, and an error.
+ * s3_xml - decodes XML bodies: a listing's page, an error, and STS's reply.
  *
  * Threads  Pure.
  */
@@ -8,6 +8,7 @@
 
 #include "common/base/slice.h"
 #include "common/base/status.h"
+#include "frontend/s3/s3_credentials.h"
 #include "frontend/s3/s3_listing.h"
 
 #define S3_XML_TEXT_BYTES_MAX 4096
@@ -24,14 +25,15 @@ s3_xml_page(struct slice body, const char *prefix, struct s3_listing *listing,
 /* Printable ASCII, possibly truncated; "" for a missing element. */
 struct s3_xml_error {
 	char code[48];
-	char message[120];
+	char message[768];
 	char region[64];
 };
 
 /* Accepts any body, such as a proxy's HTML page. */
 void s3_xml_error(struct slice body, struct s3_xml_error *out);
 
-/* Copies text from the server, with "?" for each unprintable byte. */
-void s3_copy_printable(char *out, size_t size, struct slice text);
+/* Decodes the reply to AssumeRoleWithWebIdentity; else STATUS_INVALID. */
+enum status s3_xml_credentials(struct slice body, uint64_t now_s,
+    struct s3_credentials *out, struct error *err) MUST_CHECK;
 
 #endif

@@ -31,6 +31,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static const struct s3_location location = {.region = "us-east-1"};
 	struct s3_response whole;
 	struct s3_response pieces;
+	bool is_unauthenticated;
 	struct error err;
 
 	decode(slice_of(data, size), SIZE_MAX, &whole);
@@ -41,7 +42,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		    buffer_slice(&whole.body), buffer_slice(&pieces.body)));
 	}
 	CHECK(s3_refusal_explain(&whole, &location, &credentials, 1369353600,
-		  &err) != STATUS_OK);
+		  &is_unauthenticated, &err) != STATUS_OK);
 	for (const char *at = err.text; *at != '\0'; at++)
 		CHECK(*at >= ' ' && *at <= '~');
 	s3_response_deinit(&whole);

@@ -1,9 +1,11 @@
-/* A credentials file, URL, endpoint or region cannot break a header's line. */
+/* No file, URL, proxy, command or issuer's reply can break a header's line. */
 #include <string.h>
 
 #include "common/base/text.h"
 #include "frontend/s3/s3_credentials.h"
 #include "frontend/s3/s3_location.h"
+#include "frontend/s3/s3_process.h"
+#include "frontend/s3/s3_profile.h"
 #include "tests/fuzz/fuzz.h"
 
 static void
@@ -12,21 +14,56 @@ check_header_value(const char *value)
 	CHECK(strpbrk(value, "\r\n ") == NULL);
 }
 
+static void
+check_credentials(enum status status, const struct s3_credentials *credentials)
+{
+	if (status != STATUS_OK)
+		return;
+	check_header_value(credentials->access_key);
+	check_header_value(credentials->token);
+}
+
+static void
+decode_profile(struct slice input, enum s3_profile_kind kind)
+{
+	struct s3_profile profile = {.name = slice_of_string("default")};
+	struct s3_credentials credentials = {0};
+	struct slice values[S3_KEY_PARTS];
+	struct buffer words = {0};
+	struct error err;
+
+	buffer_append_slice(&profile.files[kind].text, input);
+	for (size_t i = 0; i < S3_KEY_PARTS; i++)
+		values[i] = s3_profile_bare(
+		    s3_profile_line(&profile, kind, s3_key_variables[i]));
+	check_credentials(
+	    s3_credentials_set(&credentials, values, s3_key_variables, &err),
+	    &credentials);
+	(void)s3_process_split(
+	    s3_profile_line(&profile, kind, "credential_process"), &words);
+	CHECK(words.end == 0 || words.data[words.end - 1] == '\0');
+	buffer_deinit(&words);
+	s3_profile_deinit(&profile);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct slice input = slice_of(data, size);
-	struct s3_credentials credentials;
 	struct s3_location location;
-	char words[3][1024];
+	char words[5][1024];
 	struct error err;
 
-	if (s3_credentials_parse(input, "default", &credentials, &err) ==
-	    STATUS_OK) {
-		check_header_value(credentials.access_key);
-		check_header_value(credentials.token);
+	decode_profile(input, S3_CREDENTIALS_FILE);
+	decode_profile(input, S3_CONFIG_FILE);
+	for (enum s3_json_kind kind = 0; kind <= S3_JSON_BEARER; kind++) {
+		struct s3_credentials credentials = {0};
+
+		check_credentials(
+		    s3_credentials_decode(input, kind, 0, &credentials, &err),
+		    &credentials);
 	}
-	for (size_t i = 0; i < 3; i++) {
+	for (size_t i = 0; i < 5; i++) {
 		struct slice word;
 
 		(void)text_cut(&input, '|', &word);
@@ -34,8 +71,14 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	if (s3_location_parse(words[0], words[1][0] != '\0' ? words[1] : NULL,
 		words[2], &location, &err) == STATUS_OK) {
-		check_header_value(location.host);
+		check_header_value(location.server.host);
 		check_header_value(location.region);
+		(void)s3_server_is_listed(&location.server, words[3]);
+		if (s3_server_set_proxy(&location.server, words[4], &err) ==
+		    STATUS_OK) {
+			check_header_value(location.server.proxy);
+			check_header_value(location.server.proxy_login);
+		}
 	}
 	return 0;
 }

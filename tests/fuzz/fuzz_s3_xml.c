@@ -8,6 +8,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	char next[S3_XML_TEXT_BYTES_MAX];
 	struct s3_listing listing = {0};
 	struct s3_xml_error refusal;
+	struct s3_credentials credentials;
 	struct error err;
 
 	(void)!s3_xml_page(slice_of(data, size), "p/", &listing, next, &err);
@@ -17,5 +18,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		    &listing.objects[i]);
 	s3_listing_deinit(&listing);
 	s3_xml_error(slice_of(data, size), &refusal);
+	(void)!s3_xml_credentials(slice_of(data, size), 0, &credentials, &err);
 	return 0;
 }

@@ -23,7 +23,6 @@
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/connect/control.h"
 #include "frontend/s3/s3_client.h"
-#include "frontend/s3/s3_credentials.h"
 
 #define EVERY_MS_DEFAULT ((uint64_t)24 * 3600 * 1000)
 #define EVERY_MS_MIN 1000
@@ -344,15 +343,6 @@ parse_options(const struct kvctl *kvctl, struct follower *out)
 	return EXIT_DONE;
 }
 
-static bool
-has_credentials(void)
-{
-	struct s3_credentials credentials;
-	struct error ignored;
-
-	return s3_credentials_read(&credentials, &ignored) == STATUS_OK;
-}
-
 enum exit_code
 kvctl_backup_follow(const struct kvctl *kvctl)
 {
@@ -372,7 +362,7 @@ kvctl_backup_follow(const struct kvctl *kvctl)
 	if (code != EXIT_DONE)
 		return code;
 	/* A credentials file may be corrected later; a URL cannot. */
-	if (has_credentials() && open_client(&follower, &err) != STATUS_OK)
+	if (open_client(&follower, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
 	/* The archive of a node that is down can be uploaded too. */
 	if (kvctl->data_dir != NULL)

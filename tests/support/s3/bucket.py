@@ -15,6 +15,7 @@ ACCESS_KEY = "kvstore-test-key"
 SECRET_KEY = "kvstore/test+secret-0123456789"
 REGION = "eu-test-1"
 BUCKET = "backups"
+CLOUD_VARIABLES = "AWS_", "KVCTL_BACKUP_INSTANCE_ROLE", "KVCTL_BACKUP_SSE"
 
 
 class Bucket:
@@ -22,22 +23,25 @@ class Bucket:
 
     port: int
     ca_file: str | None = None
+    settings: dict[str, str | None] = {}  # changes to every environment()
 
     def url(self, prefix: str = "shop") -> str:
         return "s3://%s/%s" % (BUCKET, prefix)
 
     def environment(self, **changes: str | None) -> dict[str, str]:
-        """Returns the environment for kvctl, without the caller's own AWS
-        settings. A value of None removes a variable."""
+        """Returns the environment for kvctl, without the caller's own cloud
+        and proxy settings. A value of None removes a variable."""
         values = {
             **{name: value for name, value in os.environ.items()
-               if not name.startswith("AWS_")},
+               if not name.startswith(CLOUD_VARIABLES) and
+               not name.lower().endswith("_proxy")},
             "AWS_ENDPOINT_URL": "%s://127.0.0.1:%d" % (
                 "https" if self.ca_file else "http", self.port),
             "AWS_ACCESS_KEY_ID": ACCESS_KEY,
             "AWS_SECRET_ACCESS_KEY": SECRET_KEY,
             "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
-            "AWS_REGION": REGION, "AWS_CA_BUNDLE": self.ca_file, **changes}
+            "AWS_CONFIG_FILE": os.devnull, "AWS_REGION": REGION,
+            "AWS_CA_BUNDLE": self.ca_file, **self.settings, **changes}
         assert values["AWS_ENDPOINT_URL"], "kvctl would connect to AWS"
         return {name: value for name, value in values.items()
                 if value is not None}

@@ -9,6 +9,7 @@ import email.utils
 import gzip
 import hashlib
 import http.server
+import math
 import re
 import socket
 import ssl
@@ -22,6 +23,7 @@ from xml.sax.saxutils import escape
 
 from support.nodes.authority import Authority
 from support.s3.bucket import ACCESS_KEY, BUCKET, REGION, SECRET_KEY, Bucket
+from support.s3.loopback import QuietHandler
 from support.s3.signature import signature
 
 Reply = tuple[int, bytes]
@@ -37,13 +39,7 @@ def error(status: int, code: str, more: str = "") -> Reply:
                     % (code, more)).encode()
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
-
-    def log_message(self, *arguments: object) -> None:
-        pass
-
+class Handler(QuietHandler):
     def handle(self) -> None:
         with contextlib.suppress(OSError):
             super().handle()
@@ -54,35 +50,67 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def date_time_string(self, timestamp: float | None = None) -> str:
         return email.utils.formatdate(self.server.mock.now(), usegmt=True)
 
-    def check(self, body: bytes) -> Reply | None:
-        """Returns the refusal, if the request is not properly signed."""
+    def check_token(self, token: str | None, status: int) -> Reply | None:
+        mock = self.server.mock
+        if self.arrived_s < mock.token_ends.get(token, math.inf):
+            return None
+        return error(status, "ExpiredToken")
+
+    def check_signature(self, body: bytes, family: str) -> Reply | None:
         mock = self.server.mock
         key, region, names, signed = re.fullmatch(
-            r"AWS4-HMAC-SHA256 Credential=(.*)/\d{8}/(.*)/s3/aws4_request, ?"
-            r"SignedHeaders=(.*), ?Signature=(.*)",
-            self.headers["authorization"]).groups()
+            r"(?:AWS|GOOG)4-HMAC-SHA256 Credential=(.*)/\d{8}/(.*)/"
+            r"(?:s3/aws|storage/goog)4_request, ?SignedHeaders=(.*), ?"
+            r"Signature=(.*)", self.headers["authorization"]).groups()
         headers = {name: self.headers[name] for name in names.split(";")}
-        sent = datetime.strptime(headers["x-amz-date"], "%Y%m%dT%H%M%S%z")
-        md5 = base64.b64encode(hashlib.md5(body).digest()).decode()
+        token = headers.get("x-amz-security-token")
+        sent = datetime.strptime(headers[family + "date"], "%Y%m%dT%H%M%S%z")
         if key not in mock.secrets:
             return error(403, "InvalidAccessKeyId")
-        if headers.get("x-amz-security-token") != mock.token:
+        if token != mock.tokens.get(key, mock.token):
             return error(400, "InvalidToken")
         if region != REGION:
             return error(400, "AuthorizationHeaderMalformed",
                          "<Region>%s</Region>" % REGION)
-        if abs(sent.timestamp() - mock.now()) > 900:
+        if abs(sent.timestamp() - self.arrived_s) > 900:
             return error(403, "RequestTimeTooSkewed")
-        if signed != signature(mock.secrets[key], region, self.command,
-                               self.path, headers):
+        if any(name.startswith(family) and name not in headers
+               for name in self.headers) or signed != signature(
+                   mock.secrets[key], region, self.command, self.path, headers):
             return error(403, "SignatureDoesNotMatch")
-        if (headers["x-amz-content-sha256"] != hashlib.sha256(body).hexdigest()
-                or self.headers.get("content-md5", md5) != md5):
+        if headers[family + "content-sha256"] != hashlib.sha256(
+                body).hexdigest():
             return error(400, "BadDigest")
-        return None
+        return self.check_token(token, 400)
+
+    def check(self, body: bytes) -> Reply | None:
+        """Returns the refusal, if the request is not properly authorized."""
+        scheme, _, token = self.headers["authorization"].partition(" ")
+        family, other = (("x-amz-", "x-goog-") if scheme.startswith("AWS")
+                         else ("x-goog-", "x-amz-"))
+        md5 = base64.b64encode(hashlib.md5(body).digest()).decode()
+        if any(name.startswith(other) for name in self.headers):
+            return error(400, "ExcessHeaderValues")
+        if self.headers.get("content-md5", md5) != md5:
+            return error(400, "BadDigest")
+        if scheme != "Bearer":
+            return self.check_signature(body, family)
+        if token not in self.server.mock.token_ends:
+            return error(401, "AuthenticationRequired")
+        return self.check_token(token, 401)
+
+    def encrypt(self, key: str) -> dict[str, str]:
+        """Notes the headers of server-side encryption, and confirms them."""
+        mock = self.server.mock
+        mock.encryption[key] = {
+            name: value for name, value in self.headers.items()
+            if "encryption" in name and mock.has_kms}
+        return mock.encryption[key]
 
     def serve(self) -> None:
         mock = self.server.mock
+        self.arrived_s = mock.now()
+        mock.header_names.update(self.headers)
         size = int(self.headers.get("content-length", 0))
         if self.command == "PUT":
             mock.has_seen_put = True
@@ -113,7 +141,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.close_connection = True
             if not content:
                 return
-        headers = {}
+        headers = self.encrypt(key) if (method, status) == ("PUT", 200) else {}
         if (method, status) == ("GET", 200) and not isinstance(fault, tuple):
             status, content = self.select_range(content, headers)
         self.reply(status, content, headers, fault == "lost")
@@ -179,6 +207,11 @@ class MockS3(Bucket):
                      closes the connection after so many bytes of an object
     honours_range    if false, a GET always returns the whole object
     storage_classes  by key; an object in GLACIER cannot be read
+    tokens, token_ends   the session token of an issued key, and when each
+                     token expires (issuer.py)
+    encryption       by key, the headers of server-side encryption
+    has_kms          if false, those headers are ignored
+    header_names     of all requests
     """
 
     def __init__(self, test: unittest.TestCase, tls: bool = False) -> None:
@@ -188,6 +221,11 @@ class MockS3(Bucket):
         self.fault: Callable[[str, str], Fault] = lambda method, key: None
         self.secrets = {ACCESS_KEY: SECRET_KEY}
         self.token: str | None = None
+        self.tokens: dict[str, str] = {}
+        self.token_ends: dict[str, int] = {}
+        self.encryption: dict[str, dict[str, str]] = {}
+        self.has_kms = True
+        self.header_names: set[str] = set()
         self.ahead_s = 0
         self.has_seen_put = False  # even one whose body has not arrived
         self.framing = "length"

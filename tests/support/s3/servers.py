@@ -4,7 +4,9 @@
 Their update checks and telemetry are turned off.
 """
 
+import base64
 import contextlib
+import hashlib
 import http.client
 import json
 import os
@@ -18,6 +20,7 @@ from support.nodes.authority import Authority
 from support.nodes.node import PATIENCE, die_with_parent
 from support.nodes.ports import free_port
 from support.s3.bucket import ACCESS_KEY, REGION, SECRET_KEY, Bucket
+from support.s3.openid import AUDIENCE, OpenIdProvider, encode
 
 PROGRAMS = os.path.join(
     os.path.abspath(os.environ.get("S3_SERVERS", "build/servers/s3")), "bin")
@@ -98,6 +101,33 @@ class MinioWithTls(Minio):
             shutil.copy(authority.path("localhost", kind),
                         os.path.join(self.directory, name))
         return super().configure()
+
+
+class MinioWithSts(Minio):
+    """environment() has no keys, but a web identity for MinIO's own STS. The
+    server also has a KMS with the key "shop"."""
+
+    def configure(self) -> list[str]:
+        self.provider = OpenIdProvider(self.test, self.directory)
+        self.write_token()
+        self.variables.update(
+            MINIO_IDENTITY_OPENID_CONFIG_URL=self.provider.url +
+            "/.well-known/openid-configuration",
+            MINIO_IDENTITY_OPENID_CLIENT_ID=AUDIENCE,
+            MINIO_IDENTITY_OPENID_ROLE_POLICY="readwrite",
+            MINIO_KMS_SECRET_KEY="shop:" + base64.b64encode(
+                os.urandom(32)).decode())
+        self.settings = {
+            "AWS_ACCESS_KEY_ID": None, "AWS_SECRET_ACCESS_KEY": None,
+            "AWS_WEB_IDENTITY_TOKEN_FILE": self.token_file,
+            "AWS_ROLE_ARN": "arn:minio:iam:%s::role/%s" % (
+                REGION, encode(hashlib.sha1(AUDIENCE.encode()).digest()))}
+        return super().configure()
+
+    def write_token(self, audience: str = AUDIENCE) -> None:
+        self.token_file = os.path.join(self.directory, "token")
+        with open(self.token_file, "w") as file:
+            file.write(self.provider.token(audience))
 
 
 class SeaweedFs(Server):

@@ -7,7 +7,12 @@ from urllib.parse import parse_qsl, quote, unquote
 
 def signature(secret: str, region: str, method: str, target: str,
               headers: dict[str, str]) -> str:
-    """`headers` are the signed headers, with lower-case names."""
+    """`headers` are the signed headers, with lower-case names. They also
+    show whether the signature is in Google's dialect."""
+    version, service, family = (
+        ("GOOG4", "storage", "x-goog-") if "x-goog-date" in headers
+        else ("AWS4", "s3", "x-amz-"))
+    date = headers[family + "date"]
     path, _, query = target.partition("?")
     pairs = sorted((quote(name, safe=""), quote(value, safe=""))
                    for name, value in parse_qsl(query, True))
@@ -15,12 +20,11 @@ def signature(secret: str, region: str, method: str, target: str,
     request = "\n".join([
         method, quote(unquote(path)), "&".join(map("=".join, pairs)),
         *("%s:%s" % (name, headers[name]) for name in names), "",
-        ";".join(names), headers["x-amz-content-sha256"]])
-    scope = [headers["x-amz-date"][:8], region, "s3", "aws4_request"]
-    text = "\n".join(["AWS4-HMAC-SHA256", headers["x-amz-date"],
-                      "/".join(scope),
+        ";".join(names), headers[family + "content-sha256"]])
+    scope = [date[:8], region, service, version.lower() + "_request"]
+    text = "\n".join([version + "-HMAC-SHA256", date, "/".join(scope),
                       hashlib.sha256(request.encode()).hexdigest()])
-    key = ("AWS4" + secret).encode()
+    key = (version + secret).encode()
     for part in (*scope, text):
         key = hmac.digest(key, part.encode(), "sha256")
     return key.hex()

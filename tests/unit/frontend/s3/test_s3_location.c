@@ -15,8 +15,8 @@ describe(const char *url, const char *endpoint, const char *region)
 		snprintf(text, sizeof(text), "%s", err.text);
 	else
 		snprintf(text, sizeof(text), "%s %s %s %s|%s",
-		    at.is_tls ? "https" : "http", at.endpoint, at.host, at.path,
-		    at.prefix);
+		    at.server.is_tls ? "https" : "http", at.server.endpoint,
+		    at.server.host, at.path, at.prefix);
 	return text;
 }
 

@@ -7,6 +7,7 @@
 
 #include "frontend/s3/s3_credentials.h"
 #include "frontend/s3/s3_payload.h"
+#include "frontend/s3/s3_server.h"
 #include "frontend/s3/s3_sign.h"
 #include "tests/support/suite.h"
 
@@ -17,6 +18,8 @@ static bool
 signs_with(
     struct s3_head *head, const char *body, const char *token, const char *text)
 {
+	static const struct s3_server server = {
+	    .host = "examplebucket.s3.amazonaws.com"};
 	struct s3_credentials credentials = {
 	    .access_key = "AKIAIOSFODNN7EXAMPLE",
 	    .secret_key = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"};
@@ -26,7 +29,7 @@ signs_with(
 
 	snprintf(credentials.token, sizeof(credentials.token), "%s", token);
 	s3_payload_of_bytes(slice_of_string(body), &payload);
-	head->host = "examplebucket.s3.amazonaws.com";
+	head->server = &server;
 	head->region = "us-east-1";
 	head->time_s = EXAMPLE_TIME_S;
 	head->payload_sha256 = payload.sha256;
