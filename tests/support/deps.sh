@@ -28,11 +28,11 @@ test="$run $node redis-server"
 # g++ and pkg-config build programs that use libkvstore. zsh and fish complete
 # kvctl commands. git lists the sources. The examples of the manual use jq.
 # gpg signs a mock apt archive. python3-jsonschema checks the OpenAPI file.
-# valgrind counts instructions.
+# valgrind counts instructions. age decrypts backups.
 all="$test $image python3-xxhash python3-redis python3-yaml prometheus
     bsdextrautils e2fsprogs openssl nginx-light haproxy varnish nutcracker g++
     pkg-config zsh fish iproute2 jq git gpg gpg-agent python3-jsonschema
-    valgrind"
+    valgrind age"
 # qemu-user is unpacked too, since its package would change binfmt_misc.
 emulated="$test $image python3-redis python3-xxhash python3-yaml iproute2"
 # For newer_servers.sh, where Debian's version is recent enough.

@@ -62,6 +62,16 @@ open_stores(
 	    "the URL names one backup; use s3://BUCKET/PREFIX");
 }
 
+/* Without its key, a prefix must not look like an empty one. */
+static enum status
+check_any_readable(const struct bucket_catalog *catalog, struct error *err)
+{
+	for (size_t i = 0; i < catalog->list.count; i++)
+		if (error_copy(err, &catalog->errors[i]) != STATUS_VERSION)
+			return STATUS_OK;
+	return catalog->list.count > 0 ? STATUS_VERSION : STATUS_OK;
+}
+
 enum exit_code
 backup_bucket_list(const struct kvctl *kvctl)
 {
@@ -72,6 +82,10 @@ backup_bucket_list(const struct kvctl *kvctl)
 
 	if (open_stores(kvctl, &selection, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
+	if (check_any_readable(catalog, &err) != STATUS_OK) {
+		bucket_selection_close(&selection);
+		return kvctl_refuse(&err);
+	}
 	backup_report_heading(kvctl, &catalog->list);
 	for (size_t i = 0; i < catalog->list.count; i++) {
 		struct backup_size size = bucket_catalog_measure(catalog, i);

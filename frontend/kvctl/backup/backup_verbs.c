@@ -12,6 +12,7 @@
 #include "frontend/kvctl/backup/backup_bucket.h"
 #include "frontend/kvctl/backup/backup_bucket_restore.h"
 #include "frontend/kvctl/backup/backup_options.h"
+#include "frontend/kvctl/backup/backup_keys.h"
 #include "frontend/kvctl/backup/backup_report.h"
 #include "frontend/kvctl/backup/backup_source.h"
 #include "frontend/kvctl/cli/kvctl.h"
@@ -194,6 +195,8 @@ kvctl_backup_list(const struct kvctl *kvctl)
 	struct error err;
 	enum status status = backup_folder_check_path(kvctl->words[0], &err);
 
+	if (arguments_has(kvctl->arguments, OPTION_KEYS))
+		return backup_keys_list(kvctl);
 	if (s3_is_url(kvctl->words[0]))
 		return backup_bucket_list(kvctl);
 	if (status != STATUS_OK ||

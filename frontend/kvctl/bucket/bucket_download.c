@@ -36,7 +36,8 @@ fetch_part(const struct transfer *transfer, const struct bucket_part *part,
 		return status;
 	return error_set(err, STATUS_CORRUPT, "%s: object %s %s",
 	    transfer->file->path, key,
-	    status == STATUS_NOT_FOUND ? "is missing" : "has the wrong size");
+	    status == STATUS_NOT_FOUND ? "is missing"
+				       : "has the wrong size or is altered");
 }
 
 /* Parts are fetched in order, so the file's length is the progress. */

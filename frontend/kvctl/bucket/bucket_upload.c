@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/base/arithmetic.h"
 #include "common/os/file.h"
 #include "common/os/file_tree.h"
 #include "frontend/kvctl/bucket/bucket_catalog.h"
@@ -81,14 +82,35 @@ is_taken(const struct backup_list *list, const char *name)
 	return false;
 }
 
+/* Returns true if the backup was made with other keys, or with none. */
+static bool
+has_other_keys(const struct s3_client *client, const struct bucket_index *index)
+{
+	char name[S3_SHA256_TEXT_BYTES];
+
+	if (index->file_count == 0)
+		return false;
+	s3_content_name(client, index->files[0].sha256, name);
+	return strcmp(name, index->files[0].name) != 0;
+}
+
 /* If the name is taken, the backup is named after the next free second. */
 static void
-name_backup(const struct bucket_catalog *catalog, uint64_t made_ms,
+name_backup(const struct s3_client *client,
+    const struct bucket_catalog *catalog, uint64_t made_ms,
     struct bucket_index *index)
 {
 	const struct backup_list *list = &catalog->list;
 	char *name = index->position.name;
 
+	/*
+	 * A reader that lacks the new key orders this backup by its name. After
+	 * a wrong clock it would then restore an older backup as the newest.
+	 */
+	if (list->count > 0 &&
+	    has_other_keys(client, &catalog->indexes[list->count - 1]))
+		made_ms = u64_max(
+		    made_ms, (list->backups[list->count - 1].order + 1) * 1000);
 	do {
 		backup_name(made_ms, name);
 		made_ms += 1000;
@@ -113,7 +135,7 @@ read_bucket(struct s3_client *client, struct upload_run *run, uint64_t made_ms,
 
 	if (bucket_catalog_read(client, store_id, &catalog, err) != STATUS_OK)
 		return err->code;
-	name_backup(&catalog, made_ms, &run->index);
+	name_backup(client, &catalog, made_ms, &run->index);
 	bucket_catalog_deinit(&catalog);
 	return bucket_catalog_list_files(client, store_id, &run->stored, err);
 }
@@ -268,7 +290,7 @@ rename_if_taken(struct s3_client *client, struct bucket_index *index,
 		client, index->position.store_id, &catalog, err) != STATUS_OK)
 		return err->code;
 	if (is_taken(&catalog.list, index->position.name))
-		name_backup(&catalog, made_ms, index);
+		name_backup(client, &catalog, made_ms, index);
 	bucket_catalog_deinit(&catalog);
 	return STATUS_OK;
 }

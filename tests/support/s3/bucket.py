@@ -15,7 +15,7 @@ ACCESS_KEY = "kvstore-test-key"
 SECRET_KEY = "kvstore/test+secret-0123456789"
 REGION = "eu-test-1"
 BUCKET = "backups"
-CLOUD_VARIABLES = "AWS_", "KVCTL_BACKUP_INSTANCE_ROLE", "KVCTL_BACKUP_SSE"
+CLOUD_VARIABLES = "AWS_", "KVCTL_BACKUP_"
 
 
 class Bucket:
