@@ -8,6 +8,11 @@ $(call library,frontend/kvctl,\
     bucket/bucket_meter.c bucket/bucket_prune.c bucket/bucket_selection.c \
     bucket/bucket_upload.c \
     bucket/bucket_archive.c bucket/bucket_timelines.c bucket/timeline_state.c \
+    bucket/archive_piece.c bucket/bucket_history.c bucket/piece_builder.c \
+    bucket/piece_chain.c bucket/record_summary.c bucket/segment_cursor.c \
+    bucket/segment_image.c bucket/timeline_download.c bucket/timeline_match.c \
+    bucket/timeline_objects.c bucket/timeline_prune.c bucket/timeline_rebuild.c \
+    bucket/timeline_scan.c bucket/timeline_segments.c \
     backup/follow_verb.c bucket/archive_spool.c bucket/timeline_upload.c \
     backup/follow_backup.c \
     cli/amount_text.c cli/arguments.c cli/kvctl.c cli/output.c cli/progress.c \
@@ -52,6 +57,7 @@ $(call library,frontend/kvctl,\
 $(call program,kvctl,frontend/kvctl,main.c,frontend/kvctl)
 $(call unit_tests,frontend/kvctl,\
     bucket/test_bucket_index bucket/test_timeline_state \
+    bucket/test_archive_piece bucket/test_piece_chain \
     cli/test_output cli/test_time_text cluster/test_cluster_advice \
     connect/test_client_config data/test_watch_verb \
     formats/test_import_rdb formats/test_import_reader \

@@ -1,30 +1,33 @@
 /*
- * The state of a timeline in a bucket, as it is and with the right hash. A
- * state that decodes is encoded to bytes that decode again.
+ * The state of a timeline in the first layout, as it is and with the right
+ * hash. The segments of a state that decodes can be linked.
  */
-#include "frontend/kvctl/bucket/timeline_state.h"
-#include "storaged/archive/archive_list.h"
+#include "frontend/kvctl/bucket/piece_chain.h"
+#include "frontend/kvctl/bucket/timeline_segments.h"
 #include "tests/fuzz/fuzz.h"
 
 static void
 decode_state(struct slice bytes)
 {
-	const struct archive_backup backup = {.sequence = bytes.size};
-	struct timeline_state state;
-	struct timeline_state again;
-	struct buffer encoded = {0};
+	struct timeline_segments segments = {0};
+	struct timeline_state *state = &segments.state;
+	struct piece_chain chain = {0};
 	struct error err;
 
-	if (timeline_state_decode(bytes, &state, &err) != STATUS_OK)
+	if (timeline_state_decode(bytes, state, &err) != STATUS_OK)
 		return;
-	CHECK(timeline_state_first_needed(&state, &backup) < state.count);
-	CHECK(timeline_state_encode(&state, &encoded, &err) == STATUS_OK);
-	CHECK(timeline_state_decode(buffer_slice(&encoded), &again, &err) ==
-	    STATUS_OK);
-	CHECK(again.count == state.count);
-	timeline_state_deinit(&again);
-	timeline_state_deinit(&state);
-	buffer_deinit(&encoded);
+	CHECK(timeline_state_first_needed(state, bytes.size) < state->count);
+	for (size_t i = 0; i < state->count; i++) {
+		struct archive_piece piece =
+		    timeline_segments_piece(&segments, i);
+
+		piece_chain_add(&chain, &piece);
+	}
+	piece_chain_sort(&chain);
+	piece_chain_link(&chain, bytes.size);
+	CHECK(chain.last != CHAIN_NONE || piece_chain_find_break(&chain) == 0);
+	piece_chain_deinit(&chain);
+	timeline_segments_deinit(&segments);
 }
 
 int

@@ -12,6 +12,7 @@
 #include "frontend/kvctl/backup/restore_target.h"
 #include "frontend/kvctl/bucket/bucket_archive.h"
 #include "frontend/kvctl/bucket/bucket_download.h"
+#include "frontend/kvctl/bucket/bucket_history.h"
 #include "frontend/kvctl/bucket/bucket_meter.h"
 #include "frontend/kvctl/bucket/bucket_selection.h"
 #include "frontend/kvctl/cli/temporary_file.h"
@@ -189,6 +190,9 @@ backup_bucket_restore(
 	status = bucket_selection_find(&selection, until_ms, &at, err);
 	if (status == STATUS_OK && until == NULL && selection.name[0] == '\0')
 		backup_report_default(&selection.catalog.list);
+	if (status == STATUS_OK)
+		status = bucket_history_choose(&selection, until_ms,
+		    kvctl->arguments->options[OPTION_ARCHIVE], &at, err);
 	if (status == STATUS_OK)
 		status = restore_target_sweep(kvctl->words[1], judge_leftover,
 		    &selection.catalog.indexes[at], err);

@@ -58,8 +58,7 @@ find_other_node(const struct follow_backup *job, struct s3_client *client,
 	    STATUS_OK)
 		return err->code;
 	for (size_t i = 0; i < list.count; i++)
-		active_count += timeline_state_archived_s(
-				    &list.timelines[i].state) > since_s;
+		active_count += list.timelines[i].head.archived_s > since_s;
 	bucket_timelines_deinit(&list);
 	*is_found = active_count > own_count;
 	return STATUS_OK;

@@ -194,8 +194,6 @@ reap_backup(struct follower *follower)
 	follower->knows_newest = false;
 	if (result == 0) {
 		(void)record_result(&follower->backup, STATUS_OK, NULL);
-		if (follower->spool != NULL)
-			archive_spool_reload(follower->spool);
 		return;
 	}
 	(void)record_result(&follower->backup,

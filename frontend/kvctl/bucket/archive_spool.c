@@ -105,13 +105,6 @@ archive_spool_store_id(const struct archive_spool *spool)
 	return spool->store_id;
 }
 
-void
-archive_spool_reload(struct archive_spool *spool)
-{
-	for (size_t i = 0; i < spool->count; i++)
-		timeline_upload_reload(spool->timelines[i].upload);
-}
-
 static void
 note_uploaded(struct archive_spool *spool, uint64_t time_s)
 {
@@ -140,8 +133,7 @@ take_upload(struct archive_spool *spool, const char *path)
 	if (timeline_writer_read(path, &writer, &ignored) != STATUS_OK ||
 	    memcmp(writer.store_id, spool->store_id, STORE_ID_BYTES) != 0)
 		return NULL;
-	return timeline_upload_create(
-	    path, spool->data_directory, spool->store_id);
+	return timeline_upload_create(path, spool->data_directory, &writer);
 }
 
 /* The node's journal names its timeline, and thereby the archive. */

@@ -34,13 +34,10 @@ enum status
 archive_spool_scan(struct archive_spool *spool, struct error *err) MUST_CHECK;
 
 /*
- * Uploads a few segments of each timeline, and sets *has_more if some are left.
+ * Uploads a few pieces of each timeline, and sets *has_more if some are left.
  * Does nothing if the node has no archive. May be repeated after a failure.
  */
 enum status archive_spool_upload(struct archive_spool *spool,
     struct s3_client *client, bool *has_more, struct error *err) MUST_CHECK;
-
-/* Call after the bucket was pruned. */
-void archive_spool_reload(struct archive_spool *spool);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * bucket_archive - reads and prunes the archive that `kvctl backup follow` has
+ * bucket_archive - reads the archive that `kvctl backup follow` has
  * uploaded (FORMAT.md).
  *
  * Failure  A missing or altered object is STATUS_CORRUPT, and is named.
@@ -22,14 +22,14 @@ struct bucket_archive_request {
 	uint64_t until_ms; /* UINT64_MAX: to the end of the archive */
 	/* The value of --archive, ending with a timeline's name; or NULL. */
 	const char *timeline;
-	/* Also fill the timelines that do not continue `from`. */
+	/* Also download the other timelines, and what follows a hole. */
 	bool is_for_log;
-	const char *directory; /* exists, and is empty */
+	const char *directory; /* exists; an earlier download is resumed */
 };
 
 /*
  * Rebuilds a local archive with the writes from the backup to `until_ms`.
- * NOT_FOUND: the bucket has no archive of the backup's store.
+ * NOT_FOUND: no timeline continues the backup. CORRUPT: a write is lost.
  */
 enum status bucket_archive_download(struct s3_client *client,
     const struct bucket_archive_request *request, struct error *err) MUST_CHECK;
@@ -38,16 +38,23 @@ enum status bucket_archive_download(struct s3_client *client,
 enum status bucket_archive_verify(struct s3_client *client,
     const struct archive_backup *from, struct error *err) MUST_CHECK;
 
-/* Prints the time ranges that can be restored. Downloads no segment. */
+/* Prints the time ranges that can be restored. Uses listings. */
 enum status bucket_archive_print(struct s3_client *client,
     const struct bucket_catalog *catalog, struct error *err) MUST_CHECK;
 
+/* How far a backup can be rolled forward. */
+struct bucket_reach {
+	uint64_t end_ms; /* 0: no archive continues the backup */
+	/* CORRUPT if the bucket has, or had, writes that cannot be reached. */
+	struct error problem;
+};
+
 /*
- * Deletes the part of one store's archive that none of its backups in the
- * catalog needs, and sets *count to the number of segments.
+ * Needs a few listings for each timeline, and one for every 1,000 pieces since
+ * the backup. Does not notice an altered piece.
  */
-enum status bucket_archive_prune(struct s3_client *client,
-    const struct bucket_catalog *catalog, const uint8_t *store_id,
-    size_t *count, struct error *err) MUST_CHECK;
+enum status bucket_archive_reach(struct s3_client *client,
+    const struct archive_backup *from, struct bucket_reach *out,
+    struct error *err) MUST_CHECK;
 
 #endif

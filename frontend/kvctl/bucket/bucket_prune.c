@@ -4,9 +4,9 @@
 
 #include "common/base/mem.h"
 #include "common/os/clock.h"
-#include "frontend/kvctl/bucket/bucket_archive.h"
 #include "frontend/kvctl/bucket/bucket_catalog.h"
 #include "frontend/kvctl/bucket/bucket_layout.h"
+#include "frontend/kvctl/bucket/timeline_prune.h"
 
 /* A file that no index names may belong to an upload in progress. */
 #define ORPHAN_AGE_S (7 * 24 * 3600)
@@ -217,7 +217,7 @@ bucket_prune_store(struct s3_client *client, const uint8_t *store_id,
 	if (status == STATUS_OK)
 		status = delete_files(client, &run, err);
 	if (status == STATUS_OK && run.after.list.count > 0)
-		status = bucket_archive_prune(
+		status = timeline_prune_store(
 		    client, &run.after, store_id, &segments, err);
 	if (segments > 0 && !is_quiet)
 		printf("removed %zu archive segments\n", segments);

@@ -1,48 +1,56 @@
 #include "frontend/kvctl/bucket/bucket_timelines.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "common/base/mem.h"
-#include "common/base/number_list.h"
 #include "frontend/kvctl/bucket/bucket_layout.h"
+#include "frontend/kvctl/bucket/record_summary.h"
 #include "storaged/archive/archive_list.h"
+#include "storaged/backup/backup_order.h"
+
+static void
+raise_head(struct bucket_timeline *timeline, const struct archive_piece *piece)
+{
+	if (piece->kind != PIECE_NONE &&
+	    (timeline->head.kind == PIECE_NONE ||
+		archive_piece_compare(piece, &timeline->head) > 0))
+		timeline->head = *piece;
+}
 
 static enum status
-read_state(const struct bucket_timelines *list,
-    struct bucket_timeline *timeline, struct error *err)
+read_timeline(struct bucket_timeline *timeline, struct error *err)
 {
-	char key[S3_KEY_BYTES_MAX];
-	struct buffer bytes = {0};
-	enum status status;
+	struct timeline_segments *segments = &timeline->segments;
+	struct timeline_end end;
 
-	timeline_state_key(
-	    key, list->store_id, timeline->name, TIMELINE_STATE_NAME);
-	status =
-	    s3_get(list->client, key, TIMELINE_STATE_BYTES_MAX, &bytes, err);
-	if (status == STATUS_NOT_FOUND)
-		status = error_set(err, STATUS_CORRUPT, "%s is missing", key);
-	else if (status == STATUS_OK &&
-	    timeline_state_decode(
-		buffer_slice(&bytes), &timeline->state, err) != STATUS_OK)
-		status = error_wrap(err, "%s", key);
-	buffer_deinit(&bytes);
-	if (status != STATUS_CORRUPT)
-		return status;
-	(void)error_copy(&timeline->damage, err);
-	return STATUS_OK;
+	if (timeline_read_end(&timeline->place, &end, err) != STATUS_OK ||
+	    timeline_segments_read(&timeline->place, segments, err) !=
+		STATUS_OK)
+		return err->code;
+	raise_head(timeline, &end.piece);
+	raise_head(timeline, &end.mark);
+	if (segments->state.count > 0) {
+		struct archive_piece last = timeline_segments_piece(
+		    segments, segments->state.count - 1);
+
+		raise_head(timeline, &last);
+	}
+	return timeline->head.kind == PIECE_NONE
+	    ? timeline_segments_list(&timeline->place, segments, err)
+	    : STATUS_OK;
 }
 
 enum status
 bucket_timelines_read(struct s3_client *client, const uint8_t *store_id,
     struct bucket_timelines *out, struct error *err)
 {
+	struct timeline_place place = {.client = client};
 	char prefix[S3_KEY_BYTES_MAX];
 	struct s3_listing listing;
 	enum status status = STATUS_OK;
 
-	*out = (struct bucket_timelines){.client = client};
-	memcpy(out->store_id, store_id, STORE_ID_BYTES);
+	*out = (struct bucket_timelines){0};
+	memcpy(place.store_id, store_id, STORE_ID_BYTES);
 	bucket_key(prefix, store_id, BUCKET_ARCHIVE, "");
 	if (s3_list(client, prefix, S3_ONE_LEVEL, &listing, err) != STATUS_OK)
 		return err->code;
@@ -54,20 +62,18 @@ bucket_timelines_read(struct s3_client *client, const uint8_t *store_id,
 
 		if (strlen(key) != BACKUP_NAME_BYTES)
 			continue;
-		memcpy(timeline->name, key, BACKUP_NAME_BYTES - 1);
-		if (!backup_is_name(timeline->name))
+		memcpy(place.name, key, BACKUP_NAME_BYTES - 1);
+		if (!backup_is_name(place.name) ||
+		    strcmp(place.name, TIMELINE_FENCE_NAME) == 0)
 			continue;
-		out->count++;
-		status = read_state(out, timeline, err);
+		*timeline = (struct bucket_timeline){.place = place};
+		status = read_timeline(timeline, err);
 		/* Some servers list a directory whose objects are deleted. */
-		if (status == STATUS_OK && timeline->state.count == 0)
-			status = bucket_timelines_list(out, timeline, err);
-		if (timeline->state.count == 0 &&
-		    timeline->objects.count == 0) {
-			s3_listing_deinit(&timeline->objects);
-			*timeline = (struct bucket_timeline){0};
-			out->count--;
-		}
+		if (timeline->head.kind == PIECE_NONE &&
+		    timeline->segments.damage.code == STATUS_OK)
+			timeline_segments_deinit(&timeline->segments);
+		else
+			out->count++;
 	}
 	s3_listing_deinit(&listing);
 	if (status != STATUS_OK)
@@ -78,138 +84,70 @@ bucket_timelines_read(struct s3_client *client, const uint8_t *store_id,
 void
 bucket_timelines_deinit(struct bucket_timelines *list)
 {
-	for (size_t i = 0; i < list->count; i++) {
-		timeline_state_deinit(&list->timelines[i].state);
-		s3_listing_deinit(&list->timelines[i].objects);
-	}
+	for (size_t i = 0; i < list->count; i++)
+		timeline_segments_deinit(&list->timelines[i].segments);
 	mem_free(list->timelines);
 	*list = (struct bucket_timelines){0};
 }
 
-struct bucket_timeline *
-bucket_timelines_find(
-    const struct bucket_timelines *list, const struct archive_backup *backup)
-{
-	for (size_t i = list->count; i-- > 0;)
-		if (i == 0 ||
-		    strcmp(list->timelines[i].name, backup->name) <= 0)
-			return &list->timelines[i];
-	return NULL;
-}
-
 enum status
-bucket_timelines_list(const struct bucket_timelines *list,
-    struct bucket_timeline *timeline, struct error *err)
+bucket_timelines_find_named(const struct bucket_timelines *list,
+    const char *path, struct bucket_timeline **out, struct error *err)
 {
-	char prefix[S3_KEY_BYTES_MAX];
+	const char *slash = strrchr(path, '/');
 
-	if (timeline->objects.count > 0)
-		return STATUS_OK;
-	timeline_state_key(prefix, list->store_id, timeline->name, "");
-	s3_listing_deinit(&timeline->objects);
-	return s3_list(
-	    list->client, prefix, S3_RECURSIVE, &timeline->objects, err);
-}
-
-struct download {
-	const struct bucket_timelines *list;
-	const struct bucket_timeline *timeline;
-	const struct uploaded_segment *segment;
-	struct file *file; /* the jobs write disjoint ranges */
-	struct number_list offsets; /* of each chunk, and of the end */
-};
-
-static void
-chunk_key(const struct download *download, uint64_t offset,
-    char out[S3_KEY_BYTES_MAX])
-{
-	char name[CHUNK_NAME_BYTES];
-
-	timeline_state_chunk_name(download->segment, offset, name);
-	timeline_state_key(
-	    out, download->list->store_id, download->timeline->name, name);
-}
-
-/* Each chunk's size gives the name of the next one. */
-static enum status
-find_chunks(struct download *download, struct error *err)
-{
-	uint64_t bytes = download->segment->bytes;
-
-	for (uint64_t offset = 0; offset < bytes;) {
-		const struct s3_object *object;
-		char key[S3_KEY_BYTES_MAX];
-
-		chunk_key(download, offset, key);
-		object = s3_listing_find(
-		    &download->timeline->objects, strrchr(key, '/') + 1);
-		if (object == NULL)
-			return error_set(err, STATUS_CORRUPT, "%s is missing%s",
-			    key,
-			    offset > 0 ? ", or the object before it was altered"
-				       : "");
-		if (object->size == 0 || object->size > bytes - offset)
-			return error_set(
-			    err, STATUS_CORRUPT, "%s has the wrong size", key);
-		number_list_add(&download->offsets, offset);
-		offset += object->size;
+	for (size_t i = 0; i < list->count; i++) {
+		*out = &list->timelines[i];
+		if (strcmp(slash != NULL ? slash + 1 : path,
+			(*out)->place.name) == 0)
+			return STATUS_OK;
 	}
-	number_list_add(&download->offsets, bytes);
-	return STATUS_OK;
+	*out = NULL;
+	return error_set(err, STATUS_NOT_FOUND,
+	    "--archive: the bucket has no timeline %.60s", path);
 }
 
-static enum status
-download_chunk(
-    void *context, struct s3_client *client, size_t index, struct error *err)
+uint64_t
+bucket_timeline_begin_s(const struct bucket_timeline *timeline)
 {
-	const struct download *download = context;
-	const uint64_t *offsets = download->offsets.numbers + index;
-	char key[S3_KEY_BYTES_MAX];
-	enum status status;
-
-	chunk_key(download, offsets[0], key);
-	status = s3_get_file(client, key, download->file, offsets[0],
-	    offsets[1] - offsets[0], err);
-	return status == STATUS_NOT_FOUND
-	    ? error_set(err, STATUS_CORRUPT, "%s is missing", key)
-	    : status;
+	return backup_order_name_time(timeline->place.name);
 }
 
-static enum status
-download_chunks(struct download *download, struct error *err)
+uint64_t
+bucket_timeline_position(
+    const struct bucket_timeline *timeline, const struct archive_backup *backup)
 {
-	const struct uploaded_segment *segment = download->segment;
-	char sha256[S3_SHA256_TEXT_BYTES];
-	char key[S3_KEY_BYTES_MAX];
-
-	if (find_chunks(download, err) != STATUS_OK ||
-	    s3_parallel(download->list->client, download->offsets.count - 1,
-		download_chunk, download, err) != STATUS_OK ||
-	    s3_sha256_of_file(download->file, segment->bytes, sha256, err) !=
-		STATUS_OK)
-		return err->code;
-	if (strcmp(sha256, segment->sha256) == 0)
-		return STATUS_OK;
-	chunk_key(download, 0, key);
-	return error_set(err, STATUS_CORRUPT,
-	    "%s%s was altered: the SHA-256 is wrong", key,
-	    download->offsets.count > 2 ? " or a later object of its segment"
-					: "");
+	return timeline->head.is_log ? backup->applied_index : backup->sequence;
 }
 
 enum status
-bucket_timelines_download(const struct bucket_timelines *list,
-    const struct bucket_timeline *timeline, size_t index, struct file *file,
+bucket_timeline_get(struct bucket_timeline *timeline,
+    const struct archive_piece *piece, struct piece_content *out,
     struct error *err)
 {
-	struct download download = {
-	    .list = list,
-	    .timeline = timeline,
-	    .segment = &timeline->state.segments[index],
-	    .file = file,
-	};
-	enum status status = download_chunks(&download, err);
+	return piece->kind == PIECE_SEGMENT
+	    ? timeline_segments_get(
+		  &timeline->place, &timeline->segments, piece, out, err)
+	    : timeline_get_piece(&timeline->place, piece, out, err);
+}
 
-	number_list_deinit(&download.offsets);
-	return status;
+/* The first layout does not record it, so its last segments are searched. */
+enum status
+bucket_timeline_last_write(
+    struct bucket_timeline *timeline, uint64_t *out_ms, struct error *err)
+{
+	struct piece_content content = {0};
+	enum status status = STATUS_OK;
+
+	*out_ms = timeline->head.last_write_ms;
+	for (size_t i = timeline->segments.state.count;
+	     i-- > 0 && *out_ms == 0 && status == STATUS_OK;) {
+		struct archive_piece piece =
+		    timeline_segments_piece(&timeline->segments, i);
+
+		status = bucket_timeline_get(timeline, &piece, &content, err);
+		*out_ms = record_find_last_write(content.segment, piece.is_log);
+	}
+	buffer_deinit(&content.bytes);
+	return status == STATUS_CORRUPT ? STATUS_OK : status;
 }

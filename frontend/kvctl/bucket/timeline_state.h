@@ -1,6 +1,6 @@
 /*
- * timeline_state - the object "state" of a timeline in a bucket, which lists
- * the uploaded segments (FORMAT.md).
+ * timeline_state - decodes the object "state" of a timeline, which lists the
+ * segments that release 0.5.0 has uploaded (FORMAT.md).
  *
  * Ownership  A state owns its buffers and segments. A zeroed state is empty.
  */
@@ -14,15 +14,13 @@
 #include "common/base/buffer.h"
 #include "common/base/status.h"
 #include "common/journal/journal_copy.h"
-#include "frontend/s3/s3_client.h"
+#include "frontend/s3/s3_payload.h"
 
 #define TIMELINE_STATE_NAME "state"
 #define TIMELINE_STATE_BYTES_MAX ((size_t)256 << 20)
 /* 16 hexadecimal digits, and a dot or the NUL. */
 #define CHUNK_FIELD_BYTES ((size_t)17)
 #define CHUNK_NAME_BYTES (3 * CHUNK_FIELD_BYTES)
-
-struct archive_backup;
 
 struct uploaded_segment {
 	uint64_t number;
@@ -45,10 +43,6 @@ struct timeline_state {
 	size_t count;
 };
 
-/* Appends the JSON. INVALID: a small file is not UTF-8. */
-enum status timeline_state_encode(const struct timeline_state *state,
-    struct buffer *out, struct error *err) MUST_CHECK;
-
 /*
  * A decoded state has at least one segment. After CORRUPT or VERSION, `out` is
  * empty.
@@ -58,16 +52,9 @@ enum status timeline_state_decode(struct slice bytes,
 
 void timeline_state_deinit(struct timeline_state *state);
 
-/* Returns the time up to which the segments have every write; 0: unknown. */
-uint64_t timeline_state_archived_s(const struct timeline_state *state);
-
-/* Returns the backup's position, in the unit of uploaded_segment.first. */
-uint64_t timeline_state_position(
-    const struct timeline_state *state, const struct archive_backup *backup);
-
-/* Returns the index of the first segment that `backup` needs. */
+/* Returns the index of the first segment that a backup at `position` needs. */
 size_t timeline_state_first_needed(
-    const struct timeline_state *state, const struct archive_backup *backup);
+    const struct timeline_state *state, uint64_t position);
 
 /* Writes the name of the object that holds the segment from `offset` on. */
 void timeline_state_chunk_name(const struct uploaded_segment *segment,
@@ -76,9 +63,5 @@ void timeline_state_chunk_name(const struct uploaded_segment *segment,
 /* Returns false if the name is not that of a chunk. */
 bool timeline_state_parse_chunk(
     const char *name, uint64_t *number, uint64_t *generation);
-
-/* Writes the key of an object of a timeline; "" gives the timeline's prefix. */
-void timeline_state_key(char out[S3_KEY_BYTES_MAX], const uint8_t *store_id,
-    const char *timeline, const char *name);
 
 #endif

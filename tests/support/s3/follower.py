@@ -22,6 +22,8 @@ KEYS = 2000
 KEYS_PER_BATCH = 20
 VALUE_BYTES = 1000
 BATCHES_PER_SEGMENT = 55
+# The end of the key that makes release 0.5.0 refuse an archive.
+FENCE = "/archive/1970-01-01T00-00-00Z/state"
 SMALL = """
 memory: {max_mem_size: 1MiB}
 journal: {segment_size: 1MiB}
@@ -209,10 +211,16 @@ class Follower:
         return output if code else target
 
     def archive_objects(self) -> list[str]:
-        return sorted(key for key in self.bucket.sizes() if "/archive/" in key)
+        return sorted(key for key in self.bucket.sizes()
+                      if "/archive/" in key and not key.endswith(FENCE))
+
+    def pieces(self) -> list[str]:
+        """Returns the keys of the objects with records, oldest first."""
+        return [key for key in self.archive_objects() if "/pieces/" in key]
 
     def timelines(self) -> list[str]:
-        return sorted({key.split("/")[-2] for key in self.archive_objects()})
+        return sorted({key.partition("/archive/")[2].partition("/")[0]
+                       for key in self.archive_objects()})
 
     def spooled_segments(self) -> list[str]:
         return [name for _, _, names in os.walk(spool(self.node))
