@@ -3,9 +3,10 @@
  *
  * Job         Copies new records every few seconds, so that `kvctl backup
  *             restore --until` can apply them to a backup.
- * Peers       Only the supervisor, over descriptor 3; the archiver reads the
- *             journal's files. Their writer never waits, and retains uncopied
- *             segments up to a limit (journal_kept.h).
+ * Peers       The supervisor, over descriptor 3; in a cluster the replicator,
+ *             for read barriers. The archiver reads the journal's files. Their
+ *             writer never waits, and retains uncopied segments up to a limit
+ *             (journal_kept.h).
  * Privileges  Those of storaged, and write access to the archive's parent
  *             directory (common/worker/sandbox.h).
  * Files       DATA/shard-0/journal or DATA/log/journal; the archive;
@@ -25,8 +26,10 @@
 #include "common/os/clock.h"
 #include "common/os/path.h"
 #include "common/os/time_note.h"
+#include "common/store/store_layout.h"
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
+#include "storaged/archive/archive_barrier.h"
 #include "storaged/archive/spool_limit.h"
 #include "storaged/archive/timeline.h"
 #include "storaged/archive/timeline_gaps.h"
@@ -48,6 +51,9 @@
  */
 #define LOOK_MS 100
 
+/* A member's round follows its read barrier, but waits only this long. */
+#define BARRIER_WAIT_MS 1000
+
 struct archiver {
 	struct worker *worker;
 	const char *journal;
@@ -58,6 +64,7 @@ struct archiver {
 	struct executor *executor; /* a disk that hangs holds up its thread */
 	struct loop_watch *watch;
 	struct loop_timer *timer;
+	struct archive_barrier *barrier; /* NULL: the node is standalone */
 	uint64_t next_ms; /* of the next round, at the latest */
 	struct executor_job job;
 	bool is_running;
@@ -75,6 +82,7 @@ struct archiver {
 	struct timeline timeline;
 	uint64_t gap_s; /* which the timeline has */
 	uint64_t begun_ms;
+	uint64_t complete_ms; /* the journal has every write up to it; or 0 */
 	uint64_t copied_bytes;
 	uint64_t missing_before;
 	size_t dropped_count; /* of segments that waited for a bucket */
@@ -195,9 +203,10 @@ run(struct executor_job *job)
 		archiver->dropped_count += spool_limit_enforce(
 		    &archiver->timeline.options, archiver->backlog_bytes);
 	}
-	if (status == STATUS_OK && !copied.has_more)
+	if (status == STATUS_OK && !copied.has_more &&
+	    archiver->complete_ms > 0)
 		status = timeline_mark_archived(
-		    &archiver->timeline, archiver->begun_ms / 1000, err);
+		    &archiver->timeline, archiver->complete_ms / 1000, err);
 	err->code = status;
 }
 
@@ -257,6 +266,12 @@ begin(struct archiver *archiver)
 	archiver->is_running = true;
 	archiver->is_last = archiver->is_stopping;
 	archiver->begun_ms = clock_wall_ms(&clock_system);
+	archiver->complete_ms = archiver->begun_ms;
+	if (archiver->barrier != NULL) {
+		archiver->complete_ms =
+		    archive_barrier_passed_ms(archiver->barrier);
+		archiver->next_ms += BARRIER_WAIT_MS;
+	}
 	archiver->copied_bytes = 0;
 	archiver->missing_before = 0;
 	archiver->dropped_count = 0;
@@ -279,6 +294,9 @@ on_look(void *context)
 	struct archiver *archiver = context;
 
 	if (loop_now_ms(worker_loop(archiver->worker)) >= archiver->next_ms ||
+	    (archiver->barrier != NULL &&
+		archive_barrier_passed_ms(archiver->barrier) !=
+		    archiver->complete_ms) ||
 	    (archiver->copy != NULL && journal_copy_is_due(archiver->copy)))
 		begin(archiver);
 	else
@@ -296,12 +314,12 @@ on_done(struct executor_job *job)
 	if (archiver->error.code == STATUS_BUSY)
 		archiver->next_ms =
 		    loop_now_ms(worker_loop(archiver->worker)) + WATCH_MS;
-	if (archiver->error.code == STATUS_OK) {
-		time_note_write(file_system_real(), archiver->data_directory,
-		    ARCHIVED_NAME, archiver->begun_ms / 1000);
-	} else {
+	if (archiver->error.code != STATUS_OK) {
 		journal_copy_close(archiver->copy);
 		archiver->copy = NULL;
+	} else if (archiver->complete_ms > 0) {
+		time_note_write(file_system_real(), archiver->data_directory,
+		    ARCHIVED_NAME, archiver->complete_ms / 1000);
 	}
 	if (archiver->is_last)
 		worker_stopped(archiver->worker);
@@ -364,6 +382,11 @@ on_start(void *context, struct worker *worker, struct error *err)
 	archiver->around = look_around(archiver);
 	if (init_timeline(archiver, settings, err) != STATUS_OK)
 		return err->code;
+	if (path_ends_with(archiver->journal, "/" STORE_LOG_JOURNAL) &&
+	    archive_barrier_create(loop,
+		settings_string(settings, "runtime_dir"), archiver->interval_ms,
+		&archiver->barrier, err) != STATUS_OK)
+		return err->code;
 	note_start(archiver->data_directory, archiver->interval_ms / 1000);
 	archiver->job = (struct executor_job){.name = "archive",
 	    .run = run,
@@ -394,6 +417,7 @@ on_close(void *context)
 {
 	struct archiver *archiver = context;
 
+	archive_barrier_close(archiver->barrier);
 	loop_watch_close(archiver->watch);
 	loop_timer_close(archiver->timer);
 	executor_close(archiver->executor);

@@ -3,7 +3,7 @@ $(call library,storaged/archive,archive_clock.c archive_folder.c archive_list.c 
     timeline_writer.c,storaged storaged/backup storaged/inspect\
     common/base common/executor common/codec common/os common/store common/command\
     common/shard common/journal,)
-$(call program,archiver,storaged/archive,main.c,\
-    storaged/archive common/worker)
+$(call program,archiver,storaged/archive,main.c archive_barrier.c,\
+    storaged/archive common/ipc common/worker)
 $(call unit_tests,storaged/archive,test_archive_clock test_archive_folder \
     test_archive_list test_archive_read test_archive_restore test_timeline)
