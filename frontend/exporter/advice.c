@@ -162,6 +162,29 @@ advise_on_certificate(struct buffer *out, const struct node_state *node,
 }
 
 static void
+advise_on_backups(struct buffer *out, const struct node_state *node)
+{
+	const struct backup_target_list *list = &node->backup_targets;
+
+	if (node->backup_s != 0 &&
+	    node->backup_s + BACKUP_S < node->now_ms / 1000)
+		advise(out, false, "backup", "systemctl status kvstore-backup",
+		    "the last successful backup is days old");
+	for (size_t i = 0; i < list->count; i++) {
+		const struct backup_target *target = &list->targets[i];
+		char problem[BACKUP_TARGET_PROBLEM_BYTES];
+
+		backup_target_problem(target, node->now_ms / 1000, problem);
+		if (problem[0] != '\0')
+			advise(out, false, target->name,
+			    target->is_followed
+				? "journalctl -u kvstore-backup-follow"
+				: "kvctl doctor",
+			    "%s", problem);
+	}
+}
+
+static void
 advise_on_data(struct buffer *out, const struct node_state *node)
 {
 	uint64_t damaged =
@@ -175,10 +198,7 @@ advise_on_data(struct buffer *out, const struct node_state *node)
 	    NS_PER_SECOND)
 		advise(out, true, "disk", "dmesg",
 		    "not responding to writes of the replicated log");
-	if (node->backup_s != 0 &&
-	    node->backup_s + BACKUP_S < node->now_ms / 1000)
-		advise(out, false, "backup", "systemctl status kvstore-backup",
-		    "the last successful backup is days old");
+	advise_on_backups(out, node);
 	if (worker_metrics_sum(node, METRIC_CLOCK_ERROR, 0, 0) > 0)
 		advise(out, false, "clock", "timedatectl",
 		    "differs from the other nodes: check time synchronization");

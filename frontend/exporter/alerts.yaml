@@ -143,6 +143,36 @@ groups:
     annotations:
       summary: "the last successful backup of {{ $labels.instance }} is days
         old: check the backup job (systemctl status kvstore-backup)"
+  # Each directory and bucket is a target, until kvctl backup forget retires it.
+  # If a first backup takes longer than 10 minutes, this fires until it ends.
+  - alert: KvstoreBackupTargetEmpty
+    expr: kvstore_backup_target_restorable_timestamp_seconds == 0
+    for: 10m
+    labels: {severity: page}
+    annotations:
+      summary: "{{ $labels.target }} can restore nothing of
+        {{ $labels.instance }}: see kvctl doctor"
+  - alert: KvstoreBackupTargetOld
+    expr: 0 < kvstore_backup_target_overdue_timestamp_seconds < time()
+    labels: {severity: ticket}
+    annotations:
+      summary: "the next backup of {{ $labels.instance }} in
+        {{ $labels.target }} is overdue: see kvctl doctor"
+  - alert: KvstoreBackupStepFails
+    expr: kvstore_backup_target_failing > 0
+    for: 10m
+    labels: {severity: ticket}
+    annotations:
+      summary: "the last {{ $labels.step }} of {{ $labels.target }} failed on
+        {{ $labels.instance }}: see kvctl doctor"
+  - alert: KvstoreBackupFollowDown
+    expr: kvstore_backup_follow_up == 0 or (kvstore_backup_follow_up and
+      0 < kvstore_backup_target_checked_timestamp_seconds < time() - 900)
+    for: 5m
+    labels: {severity: ticket}
+    annotations:
+      summary: "kvctl backup follow on {{ $labels.instance }} has stopped, or
+        cannot check {{ $labels.target }}: see its log"
   # With kvctl backup follow, this is the age of the last upload to the bucket.
   # If backup.archive_interval is minutes long, add it to the 300 seconds.
   - alert: KvstoreArchiveBehind

@@ -1,5 +1,6 @@
 #include "frontend/exporter/metrics_page.h"
 
+#include "frontend/exporter/backup_metrics.h"
 #include "frontend/exporter/database_metrics.h"
 #include "frontend/exporter/exposition.h"
 #include "frontend/exporter/group_stats.h"
@@ -60,6 +61,8 @@ node_append(struct buffer *out, const struct node_state *node)
 	    "Unix time since which point-in-time recovery needs a new backup, "
 	    "because the archive does not continue from any older one; 0: no "
 	    "backup is needed.");
+
+	backup_metrics_append(out, &node->backup_targets);
 
 	exposition_family(out, "kvstore_ready", EXPOSITION_GAUGE,
 	    "Whether each check of /readyz passes.");

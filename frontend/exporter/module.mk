@@ -1,4 +1,4 @@
-$(call library,frontend/exporter,advice.c cluster_view.c \
+$(call library,frontend/exporter,advice.c backup_metrics.c cluster_view.c \
     database_metrics.c exposition.c \
     group_monitor.c group_stats.c stream_search.c \
     health.c history.c import_report.c metrics_page.c node_probe.c page.c page_protocol.c process_usage.c \
@@ -6,7 +6,7 @@ $(call library,frontend/exporter,advice.c cluster_view.c \
     status_page.c status_report.c worker_metrics.c,\
     common/base common/loop common/lsm/view common/metrics common/net \
     common/executor common/ipc common/shard common/move common/types frontend/core storaged/apply \
-    common/os common/revision common/tls frontend/access frontend/http,-ljansson -lm)
+    common/os common/store common/revision common/tls frontend/access frontend/http,-ljansson -lm)
 $(call program,exporter,frontend/exporter,main.c,\
     frontend/exporter common/worker)
 $(call unit_tests,frontend/exporter,test_cluster_view test_exposition \

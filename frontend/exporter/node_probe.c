@@ -13,6 +13,7 @@
 #include "common/os/time_note.h"
 #include "common/quota/access_log.h"
 #include "common/quota/usage_page.h"
+#include "common/store/backup_status.h"
 #include "common/store/store_layout.h"
 #include "frontend/exporter/history.h"
 #include "frontend/exporter/shard_source.h"
@@ -183,7 +184,9 @@ node_probe_look(struct node_probe *probe)
 	state->now_ms = clock_wall_ms(probe->options.clock);
 	state->backup_s =
 	    time_note_read(probe->options.data_directory, BACKUP_NOTE_NAME);
-	archive_state_read(probe->options.data_directory, &state->archive);
+	backup_target_list_deinit(&state->backup_targets);
+	backup_status_read(probe->options.data_directory,
+	    &state->backup_targets, &state->archive);
 	cluster_view_read(probe->options.runtime_directory, state->now_ms,
 	    &probe->cluster, &state->cluster);
 	process_usage_read(probe->options.server_pid, &state->server);
@@ -227,6 +230,7 @@ node_probe_close(struct node_probe *probe)
 	usage_reader_deinit(&probe->usage);
 	for (size_t i = 0; i < probe->state.worker_count; i++)
 		metrics_segment_close(probe->workers[i].segment);
+	backup_target_list_deinit(&probe->state.backup_targets);
 	history_close(probe->history);
 	buffer_deinit(&probe->cluster);
 	mem_free(probe->workers);

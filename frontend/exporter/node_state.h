@@ -15,6 +15,7 @@
 #include "common/metrics/metrics_segment.h"
 #include "common/os/archive_state.h"
 #include "common/quota/database_figures.h"
+#include "common/store/backup_target_file.h"
 #include "frontend/exporter/cluster_view.h"
 #include "frontend/exporter/process_usage.h"
 #include "frontend/exporter/shard_view.h"
@@ -51,6 +52,7 @@ struct node_state {
 	uint64_t now_ms; /* since 1970 */
 	uint64_t certificate_end_s; /* since 1970; 0: clients see none */
 	uint64_t backup_s; /* when the last was made, since 1970; 0: never */
+	struct backup_target_list backup_targets; /* the probe's */
 	struct archive_state archive; /* if the node has one */
 	struct cluster_view cluster; /* if it is in one */
 	struct process_usage server;

@@ -8,6 +8,7 @@
 #include "common/metrics/metrics_format.h"
 #include "common/metrics/metrics_rows.h"
 #include "common/revision/revision.h"
+#include "common/store/backup_status.h"
 #include "frontend/exporter/advice.h"
 #include "frontend/exporter/health.h"
 #include "frontend/exporter/history.h"
@@ -80,6 +81,9 @@ backup_append(struct buffer *out, const struct node_state *node)
 	if (health_has_role(node, ROLE_ARCHIVER))
 		json_member_number(out, "archived_s",
 		    archive_state_complete_s(&node->archive));
+	buffer_printf(out, ",\"targets\":");
+	backup_status_append_targets(
+	    out, &node->backup_targets, node->now_ms / 1000);
 	buffer_append_byte(out, '}');
 }
 

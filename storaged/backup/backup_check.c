@@ -7,6 +7,8 @@
 #include "common/lsm/table/table_reader.h"
 #include "common/os/bus_guard.h"
 #include "common/store/store_files.h"
+#include "common/store/store_identity.h"
+#include "common/store/store_layout.h"
 #include "storaged/inspect/data_folder.h"
 #include "storaged/manifest/catalog.h"
 #include "storaged/manifest/manifest.h"
@@ -68,6 +70,36 @@ backup_check(const char *path, enum backup_check_scope scope, struct error *err)
 		status = check_tables(folder, &catalog, scope, err);
 	catalog_deinit(&catalog);
 	data_folder_close(folder);
+	return status;
+}
+
+enum status
+backup_check_present(const char *path, struct error *err)
+{
+	uint8_t store_id[STORE_ID_BYTES];
+	struct catalog_cursor cursor = {0};
+	struct catalog catalog = {0};
+	const struct table_file *table;
+	char tables[PATH_BYTES_MAX];
+	enum status status = store_identity_read(path, store_id, err);
+
+	if (status == STATUS_OK)
+		status = manifest_read_store(path, store_id, &catalog, err);
+	store_path(tables, path, STORE_ONLY_SHARD, STORE_TABLES);
+	while (status == STATUS_OK &&
+	    (table = catalog_next(&catalog, &cursor)) != NULL) {
+		char file[PATH_BYTES_MAX];
+		struct stat info;
+
+		store_file_path(
+		    file, tables, STORE_TABLE, table->summary.number);
+		if (stat(file, &info) != 0)
+			status = error_set_errno(err, errno, "%s", file);
+		else if ((uint64_t)info.st_size != table->summary.size_bytes)
+			status = error_set(
+			    err, STATUS_CORRUPT, "%s has the wrong size", file);
+	}
+	catalog_deinit(&catalog);
 	return status;
 }
 

@@ -19,6 +19,13 @@ enum backup_check_scope {
 enum status backup_check(const char *path, enum backup_check_scope scope,
     struct error *err) MUST_CHECK;
 
+/*
+ * Checks the identity, the manifest, and that each table has its size. Unlike
+ * backup_check(), it takes no lock, and so disturbs no other user.
+ */
+enum status
+backup_check_present(const char *path, struct error *err) MUST_CHECK;
+
 /* Reads all of one table. `name` is its path relative to the backup. */
 enum status backup_check_table(
     const char *path, const char *name, struct error *err) MUST_CHECK;

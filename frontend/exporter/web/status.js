@@ -37,11 +37,13 @@
  *     limit_bytes: number, target_bytes: number, is_shared: boolean,
  *     is_full: boolean, policy: string, hits: number, misses: number,
  *     evicted_keys: number}} Database
+ * @typedef {{target: string, restorable_s: number, checked_s: number,
+ *     problem: string}} Target
  * @typedef {{is_ready: boolean, node: string, version: string,
  *     commit: string, store_id: string, now_ms: number, advice: Advice[],
  *     workers: Worker[], store: Store, databases: Database[],
  *     commands: Command[], imports: Import[],
- *     backup: {last_s: number, archived_s?: number},
+ *     backup: {last_s: number, archived_s?: number, targets: Target[]},
  *     is_in_cluster: boolean, cluster: Cluster | null,
  *     deployment: Deployment | null, history: History}} Status
  *
@@ -576,6 +578,20 @@ function describeStore(now) {
 		[make("dt", "", name), make("dd", "", value)]);
 }
 
+/**
+ * @param {Target} target
+ * @param {number} nowS
+ */
+function describeTarget(target, nowS) {
+	/** @param {number} timeS */
+	const age = (timeS) => duration(Math.max(1, nowS - timeS)) + " ago";
+	const claim = target.restorable_s === 0 ? ""
+		: ` Restores up to ${age(target.restorable_s)}, ` +
+			`checked ${age(target.checked_s)}.`;
+	return make("p", "", make("code", "", target.target), claim,
+		make("b", "", target.problem && ` Problem: ${target.problem}.`));
+}
+
 /** @param {Status} now */
 function describeBackup(now) {
 	const {last_s: lastS, archived_s: archivedS} = now.backup;
@@ -585,6 +601,7 @@ function describeBackup(now) {
 			make("code", "", "kvctl backup create DIR"), " creates one.")
 		: make("p", "", "The last successful backup was made " +
 			duration(nowS - lastS) + " ago.")];
+	lines.push(...now.backup.targets.map((each) => describeTarget(each, nowS)));
 	lines.push(archivedS === undefined
 		? make("p", "note", "Set ", make("code", "", "backup.archive"),
 			" to archive every write, for point-in-time recovery.")

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "common/os/file.h"
 #include "frontend/kvctl/backup/backup_options.h"
@@ -37,8 +38,9 @@ backup_bucket_create(const struct kvctl *kvctl,
 		status = bucket_upload_run(client, &upload, err);
 	if (status == STATUS_OK) {
 		path_join(url, s3_client_url(client), upload.key);
-		backup_report_created(kvctl, url, upload.size.table_count,
-		    upload.size.bytes, upload.size.own_bytes);
+		backup_report_created(kvctl, source, url,
+		    upload.size.table_count, upload.size.bytes,
+		    upload.size.own_bytes);
 	}
 	s3_client_close(client);
 	return status;
@@ -72,32 +74,58 @@ check_any_readable(const struct bucket_catalog *catalog, struct error *err)
 	return catalog->list.count > 0 ? STATUS_VERSION : STATUS_OK;
 }
 
+static enum status
+print_backups(const struct kvctl *kvctl, struct bucket_selection *selection,
+    struct error *err)
+{
+	struct bucket_catalog *catalog = &selection->catalog;
+	const uint8_t *listed_store = NULL;
+	struct s3_listing files = {0};
+
+	backup_report_heading(kvctl, &catalog->list);
+	for (size_t i = 0; i < catalog->list.count; i++) {
+		const struct backup *backup = &catalog->list.backups[i];
+		struct backup_size size = bucket_catalog_measure(catalog, i);
+		struct error *loss = &catalog->errors[i];
+
+		if (loss->code != STATUS_OK) {
+			(void)kvctl_say(EXIT_DONE, "note: %s", loss->text);
+			continue;
+		}
+		if (listed_store == NULL ||
+		    memcmp(listed_store, backup->store_id, STORE_ID_BYTES) !=
+			0) {
+			s3_listing_deinit(&files);
+			listed_store = backup->store_id;
+			if (bucket_catalog_list_files(selection->client,
+				listed_store, &files, err) != STATUS_OK)
+				return err->code;
+		}
+		/* With the error in the catalog, no time range starts here. */
+		backup_report_row(kvctl, backup, &size,
+		    bucket_catalog_check_files(
+			&catalog->indexes[i], &files, loss) == STATUS_OK
+			? NULL
+			: loss);
+	}
+	s3_listing_deinit(&files);
+	return STATUS_OK;
+}
+
 enum exit_code
 backup_bucket_list(const struct kvctl *kvctl)
 {
 	struct bucket_selection selection = {0};
 	const struct bucket_catalog *catalog = &selection.catalog;
-	enum status status = STATUS_OK;
+	enum status status;
 	struct error err;
 
 	if (open_stores(kvctl, &selection, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
-	if (check_any_readable(catalog, &err) != STATUS_OK) {
-		bucket_selection_close(&selection);
-		return kvctl_refuse(&err);
-	}
-	backup_report_heading(kvctl, &catalog->list);
-	for (size_t i = 0; i < catalog->list.count; i++) {
-		struct backup_size size = bucket_catalog_measure(catalog, i);
-
-		if (catalog->errors[i].code == STATUS_OK)
-			backup_report_row(
-			    kvctl, &catalog->list.backups[i], &size);
-		else
-			(void)kvctl_say(
-			    EXIT_DONE, "note: %s", catalog->errors[i].text);
-	}
-	if (!kvctl->is_json)
+	status = check_any_readable(catalog, &err);
+	if (status == STATUS_OK)
+		status = print_backups(kvctl, &selection, &err);
+	if (status == STATUS_OK && !kvctl->is_json)
 		status = bucket_archive_print(selection.client, catalog, &err);
 	bucket_selection_close(&selection);
 	return status == STATUS_OK ? EXIT_DONE : kvctl_refuse(&err);
@@ -220,6 +248,8 @@ backup_bucket_verify(const struct kvctl *kvctl)
 		  findings, &err)
 	    : collect_damage(status, &err, findings);
 	if (status == STATUS_OK) {
+		if (selection.catalog.list.backups[at].is_stale)
+			backup_report_stale();
 		print_verdict(kvctl, selection.client,
 		    &selection.catalog.indexes[at], findings);
 		code =

@@ -11,18 +11,26 @@
 struct backup;
 struct backup_list;
 struct backup_size;
+struct backup_source;
+struct error;
 struct kvctl;
 
-void backup_report_created(const struct kvctl *kvctl, const char *path,
-    size_t tables, uint64_t bytes, uint64_t copied_bytes);
+void backup_report_created(const struct kvctl *kvctl,
+    const struct backup_source *source, const char *path, size_t tables,
+    uint64_t bytes, uint64_t copied_bytes);
 
 /* Prints the heading, unless the list is empty or the output is JSON. */
 void backup_report_heading(
     const struct kvctl *kvctl, const struct backup_list *list);
+
+/* `loss` is NULL if the backup has all of its files. */
 void backup_report_row(const struct kvctl *kvctl, const struct backup *backup,
-    const struct backup_size *size);
+    const struct backup_size *size, const struct error *loss);
 
 /* Notes that a stale backup is newer than the one that is used by default. */
 void backup_report_default(const struct backup_list *list);
+
+/* Warns that the backup that is verified or restored is stale. */
+void backup_report_stale(void);
 
 #endif

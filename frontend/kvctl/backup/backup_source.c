@@ -11,6 +11,8 @@
 
 #include "common/os/clock.h"
 #include "common/os/file_tree.h"
+#include "common/os/owner.h"
+#include "common/store/store_mark.h"
 #include "frontend/kvctl/connect/control.h"
 #include "frontend/kvctl/cli/field.h"
 #include "frontend/kvctl/cli/kvctl.h"
@@ -20,8 +22,8 @@
 #define NOTE_NAME "backup"
 #define CHECKPOINT_NAME "backup.checkpoint"
 
-static enum status
-find_data(
+enum status
+backup_source_find_data(
     const struct kvctl *kvctl, char out[PATH_BYTES_MAX], struct error *err)
 {
 	json_t *node;
@@ -64,22 +66,53 @@ open_note(const char *data, int *out, struct error *err)
 	return err->code;
 }
 
+static enum status
+mark_stale(const struct backup_source *source, struct error *err)
+{
+	char path[PATH_BYTES_MAX];
+
+	path_join(path, source->checkpoint, BACKUP_STALE_NAME);
+	if (store_mark_set(file_system_real(), source->checkpoint,
+		BACKUP_STALE_NAME, err) != STATUS_OK)
+		return err->code;
+	return owner_give(path, NULL, err);
+}
+
+static enum status
+make_checkpoint(
+    const struct kvctl *kvctl, struct backup_source *source, struct error *err)
+{
+	struct error reason;
+
+	source->made_ms = clock_wall_ms(&clock_system);
+	source->staleness = (struct error){0};
+	if (sink_pass_read_barrier(kvctl, &reason) != STATUS_OK)
+		error_set(&source->staleness, STATUS_NOT_LEADER,
+		    "it is stale, and may lack acknowledged writes: %.150s",
+		    reason.text);
+	if (backup_source_is_stale(source) && source->refuses_stale)
+		return error_copy(err, &source->staleness);
+	if (file_tree_remove(source->checkpoint, err) != STATUS_OK ||
+	    sink_ask(kvctl, source->checkpoint_timeout_ms, IPC_CHECKPOINT,
+		slice_of_string(source->checkpoint), NULL, err) != STATUS_OK)
+		return err->code;
+	if (!backup_source_is_stale(source) ||
+	    mark_stale(source, err) == STATUS_OK)
+		return STATUS_OK;
+	(void)!file_tree_remove(source->checkpoint, &reason);
+	return err->code;
+}
+
 enum status
 backup_source_open(
-    const struct kvctl *kvctl, struct backup_source *out, struct error *err)
+    const struct kvctl *kvctl, struct backup_source *source, struct error *err)
 {
-	char data[PATH_BYTES_MAX];
-
-	if (find_data(kvctl, data, err) != STATUS_OK ||
-	    open_note(data, &out->note, err) != STATUS_OK)
+	if (open_note(source->data_directory, &source->note, err) != STATUS_OK)
 		return err->code;
-	path_join(out->checkpoint, data, CHECKPOINT_NAME);
-	out->made_ms = clock_wall_ms(&clock_system);
-	if (file_tree_remove(out->checkpoint, err) == STATUS_OK &&
-	    sink_ask(kvctl, kvctl->timeout_ms, IPC_CHECKPOINT,
-		slice_of_string(out->checkpoint), NULL, err) == STATUS_OK)
+	path_join(source->checkpoint, source->data_directory, CHECKPOINT_NAME);
+	if (make_checkpoint(kvctl, source, err) == STATUS_OK)
 		return STATUS_OK;
-	close(out->note);
+	close(source->note);
 	return err->code;
 }
 
@@ -91,6 +124,12 @@ backup_source_note(const struct backup_source *source, struct error *err)
 	int size = snprintf(
 	    text, sizeof(text), "%012" PRIu64 "\n", source->made_ms / 1000);
 
+	if (backup_source_is_stale(source)) {
+		(void)kvctl_say(EXIT_DONE,
+		    "warning: the backup was made, but %s",
+		    source->staleness.text);
+		return STATUS_OK;
+	}
 	if (pwrite(source->note, text, (size_t)size, 0) != size ||
 	    fdatasync(source->note) != 0)
 		return error_set_errno(err, errno,

@@ -7,6 +7,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/owner.h"
+#include "frontend/kvctl/backup/backup_tracking.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/backup/backup_archive.h"
 #include "frontend/kvctl/backup/backup_bucket.h"
@@ -105,8 +106,8 @@ create_in_folder(const struct kvctl *kvctl, const struct backup_source *source,
 	}
 	if (backup_draft_finish(&draft, err) != STATUS_OK)
 		return err->code;
-	backup_report_created(kvctl, draft.target, copy.table_count, copy.bytes,
-	    copy.copied_bytes);
+	backup_report_created(kvctl, source, draft.target, copy.table_count,
+	    copy.bytes, copy.copied_bytes);
 	return STATUS_OK;
 }
 
@@ -132,12 +133,42 @@ create_as_stream(const struct backup_source *source, const struct pace *pace,
 	return STATUS_OK;
 }
 
+static enum status
+create_backup(const struct kvctl *kvctl, const char *data_directory,
+    const struct pace *pace, struct backup_target_file *record,
+    struct error *err)
+{
+	struct backup_source source = {.data_directory = data_directory,
+	    .checkpoint_timeout_ms = kvctl->timeout_ms};
+	enum status status;
+
+	if (backup_source_open(kvctl, &source, err) != STATUS_OK)
+		return err->code;
+	local_shard_note_backup(kvctl);
+	if (strcmp(kvctl->words[0], "-") == 0)
+		status = create_as_stream(&source, pace, err);
+	else if (s3_is_url(kvctl->words[0]))
+		status = backup_bucket_create(
+		    kvctl, &source, pace->bytes_per_s, err);
+	else
+		status = create_in_folder(kvctl, &source, pace, err);
+	if (status == STATUS_OK) {
+		backup_tracking_record_backup(record, &source);
+		status = backup_source_note(&source, err);
+	}
+	backup_source_close(&source);
+	return status;
+}
+
 enum exit_code
 kvctl_backup_create(const struct kvctl *kvctl)
 {
 	bool is_stream = strcmp(kvctl->words[0], "-") == 0;
-	struct backup_source source;
+	struct backup_target_file *record = NULL;
+	char target[BACKUP_TARGET_NAME_BYTES];
+	char data_directory[PATH_BYTES_MAX];
 	struct pace pace = {0};
+	uint64_t every_ms = 0;
 	struct error err;
 	enum status status;
 
@@ -145,23 +176,24 @@ kvctl_backup_create(const struct kvctl *kvctl)
 		return kvctl_say(EXIT_MISUSED,
 		    "refusing to write a tar archive to a terminal; use kvctl "
 		    "backup create - > store.tar");
+	if (backup_tracking_parse_every(kvctl, &every_ms, &err) != STATUS_OK)
+		return kvctl_misuse(kvctl, "%s", err.text);
 	if (backup_folder_check_path(kvctl->words[0], &err) != STATUS_OK ||
 	    arguments_number(kvctl->arguments, OPTION_RATE, &pace.bytes_per_s,
-		&err) != STATUS_OK)
+		&err) != STATUS_OK ||
+	    backup_source_find_data(kvctl, data_directory, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
-	if (backup_source_open(kvctl, &source, &err) != STATUS_OK)
-		return kvctl_refuse(&err);
-	local_shard_note_backup(kvctl);
-	if (is_stream)
-		status = create_as_stream(&source, &pace, &err);
-	else if (s3_is_url(kvctl->words[0]))
-		status = backup_bucket_create(
-		    kvctl, &source, pace.bytes_per_s, &err);
-	else
-		status = create_in_folder(kvctl, &source, &pace, &err);
-	if (status == STATUS_OK)
-		status = backup_source_note(&source, &err);
-	backup_source_close(&source);
+	if (!is_stream && !arguments_has(kvctl->arguments, OPTION_UNTRACKED)) {
+		if (backup_tracking_name(kvctl->words[0], target, &err) !=
+		    STATUS_OK)
+			return kvctl_refuse(&err);
+		record = backup_tracking_open(
+		    data_directory, target, every_ms / 1000);
+	}
+	status = create_backup(kvctl, data_directory, &pace, record, &err);
+	if (status != STATUS_OK)
+		backup_tracking_record_failure(record, data_directory, &err);
+	backup_target_file_close(record);
 	return status == STATUS_OK ? EXIT_DONE : kvctl_refuse(&err);
 }
 
@@ -171,11 +203,13 @@ print_backup(
 {
 	char path[PATH_BYTES_MAX];
 	struct backup_size size;
+	struct error loss;
 
 	path_join(path, kvctl->words[0], backup->name);
 	if (backup_measure(path, &size, err) != STATUS_OK)
 		return err->code;
-	backup_report_row(kvctl, backup, &size);
+	backup_report_row(kvctl, backup, &size,
+	    backup_check_present(path, &loss) == STATUS_OK ? NULL : &loss);
 	return STATUS_OK;
 }
 

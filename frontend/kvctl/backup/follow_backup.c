@@ -3,7 +3,9 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/os/archive_state.h"
@@ -11,6 +13,7 @@
 #include "common/os/time_note.h"
 #include "frontend/kvctl/backup/backup_bucket.h"
 #include "frontend/kvctl/backup/backup_source.h"
+#include "frontend/kvctl/backup/backup_tracking.h"
 #include "frontend/kvctl/bucket/bucket_prune.h"
 #include "frontend/kvctl/bucket/bucket_timelines.h"
 #include "frontend/kvctl/cli/kvctl.h"
@@ -21,23 +24,33 @@
 /* A timeline that was uploaded this recently has a running node. */
 #define ACTIVE_S 300
 
-static enum status
-create_backup(const struct follow_backup *job, struct error *err)
+/* The parent records a failure, but a success must not wait for it. */
+static void
+create_backup(const struct follow_backup *job, struct follow_outcome *out)
 {
-	struct kvctl patient = *job->kvctl;
-	struct backup_source source;
-	enum status status;
+	struct backup_source source = {
+	    .data_directory = job->data_directory,
+	    .checkpoint_timeout_ms = CHECKPOINT_TIMEOUT_MS,
+	    .refuses_stale = job->refuses_stale,
+	};
+	struct backup_target_file *file;
+	struct error err;
 
-	patient.timeout_ms = CHECKPOINT_TIMEOUT_MS;
-	if (backup_source_open(&patient, &source, err) != STATUS_OK)
-		return err->code;
-	local_shard_note_backup(&patient);
-	status =
-	    backup_bucket_create(job->kvctl, &source, job->bytes_per_s, err);
-	if (status == STATUS_OK)
-		status = backup_source_note(&source, err);
+	if (backup_source_open(job->kvctl, &source, &out->backup) != STATUS_OK)
+		return;
+	local_shard_note_backup(job->kvctl);
+	if (backup_bucket_create(job->kvctl, &source, job->bytes_per_s,
+		&out->backup) == STATUS_OK) {
+		file =
+		    backup_tracking_open(job->data_directory, job->target, 0);
+		backup_tracking_record_backup(file, &source);
+		backup_target_file_close(file);
+		out->backup = backup_source_note(&source, &err) == STATUS_OK
+		    ? source.staleness
+		    : err;
+		out->is_made = true;
+	}
 	backup_source_close(&source);
-	return status;
 }
 
 /*
@@ -72,7 +85,7 @@ prune_backups(const struct follow_backup *job, struct error *err)
 	bool is_shared = false;
 	enum status status;
 
-	if (job->retention.count == 0 && job->retention.period_s == 0)
+	if (!follow_backup_prunes(job))
 		return STATUS_OK;
 	if (s3_client_open(kvctl->words[0], kvctl->timeout_ms, &client, err) !=
 	    STATUS_OK)
@@ -93,27 +106,61 @@ prune_backups(const struct follow_backup *job, struct error *err)
 	return status;
 }
 
-enum status
-follow_backup_start(
-    const struct follow_backup *job, pid_t *out, struct error *err)
+static _Noreturn void
+run_child(
+    const struct follow_backup *job, pid_t parent, struct follow_outcome *out)
 {
-	pid_t parent = getpid();
-	pid_t child;
+	struct error err;
 
-	(void)fflush(stdout);
-	child = fork();
-	if (child < 0)
-		return error_set_errno(err, errno, "fork");
-	*out = child;
-	if (child > 0)
-		return STATUS_OK;
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
 		_exit(EXIT_REFUSED);
-	/* The spool's lock and the bucket's connections are the parent's. */
+	/* The locks and the bucket's connections are the parent's. */
 	closefrom(STDERR_FILENO + 1);
 	(void)setvbuf(stdout, NULL, _IOLBF, 0);
-	if (create_backup(job, err) == STATUS_OK &&
-	    prune_backups(job, err) == STATUS_OK)
-		_exit(EXIT_DONE);
-	_exit(kvctl_refuse(err));
+	create_backup(job, out);
+	if (out->is_made && prune_backups(job, &err) != STATUS_OK)
+		out->prune = err;
+	_exit(EXIT_DONE);
+}
+
+enum status
+follow_backup_start(const struct follow_backup *job, struct follow_child *child,
+    struct error *err)
+{
+	struct follow_outcome *outcome = mmap(NULL, sizeof(*outcome),
+	    PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	pid_t parent = getpid();
+	pid_t pid;
+
+	if (outcome == MAP_FAILED)
+		return error_set_errno(err, errno, "mmap");
+	(void)fflush(stdout);
+	pid = fork();
+	if (pid == 0)
+		run_child(job, parent, outcome);
+	if (pid < 0) {
+		error_set_errno(err, errno, "fork");
+		(void)munmap(outcome, sizeof(*outcome));
+		return err->code;
+	}
+	*child = (struct follow_child){pid, outcome};
+	return STATUS_OK;
+}
+
+bool
+follow_backup_reap(struct follow_child *child, struct follow_outcome *out)
+{
+	int result = 0;
+
+	if (child->pid == 0 || waitpid(child->pid, &result, WNOHANG) == 0)
+		return false;
+	*out = *child->outcome;
+	(void)munmap(child->outcome, sizeof(*out));
+	*child = (struct follow_child){0};
+	if (result != 0)
+		error_set(out->is_made ? &out->prune : &out->backup,
+		    STATUS_UNKNOWN, "its process ended with %s %d",
+		    WIFEXITED(result) ? "exit code" : "signal",
+		    WIFEXITED(result) ? WEXITSTATUS(result) : WTERMSIG(result));
+	return true;
 }

@@ -58,6 +58,14 @@ find_backup(const char *path, char out[PATH_BYTES_MAX], struct error *err)
 }
 
 static enum exit_code
+verify_directory(const struct kvctl *kvctl, const char *path)
+{
+	if (store_has(path, BACKUP_STALE_NAME))
+		backup_report_stale();
+	return db_verbs_check(kvctl, path, DB_CHECK_WHOLE);
+}
+
+static enum exit_code
 verify_tar(const struct kvctl *kvctl)
 {
 	char path[PATH_BYTES_MAX];
@@ -71,7 +79,7 @@ verify_tar(const struct kvctl *kvctl)
 		    ? kvctl_say(EXIT_DAMAGED, "%s", err.text)
 		    : kvctl_refuse(&err);
 	code = find_backup(tar.backup, path, &err) == STATUS_OK
-	    ? db_verbs_check(kvctl, path, DB_CHECK_WHOLE)
+	    ? verify_directory(kvctl, path)
 	    : kvctl_refuse(&err);
 	backup_tar_remove(&tar);
 	return code;
@@ -89,7 +97,7 @@ kvctl_backup_verify(const struct kvctl *kvctl)
 		return verify_tar(kvctl);
 	if (find_backup(kvctl->words[0], path, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
-	return db_verbs_check(kvctl, path, DB_CHECK_WHOLE);
+	return verify_directory(kvctl, path);
 }
 
 /* A server runs as the owner of its data. */
@@ -148,6 +156,19 @@ fill_target(const struct kvctl *kvctl, struct pace pace, struct error *err)
 	return status;
 }
 
+/* With --until, the archive decides which writes are restored. */
+static enum status
+remove_stale_mark(const struct kvctl *kvctl, struct error *err)
+{
+	const char *target = kvctl->words[1];
+
+	if (store_has(target, BACKUP_STALE_NAME) &&
+	    !arguments_has(kvctl->arguments, OPTION_UNTIL))
+		backup_report_stale();
+	return store_mark_remove(
+	    file_system_real(), target, BACKUP_STALE_NAME, err);
+}
+
 static enum exit_code
 check_target(const struct kvctl *kvctl, const char *target)
 {
@@ -191,8 +212,7 @@ kvctl_backup_restore(const struct kvctl *kvctl)
 		STATUS_OK ||
 	    fill_target(&chosen, pace, &err) != STATUS_OK ||
 	    backup_order_forget(target.path, &err) != STATUS_OK ||
-	    store_mark_remove(file_system_real(), target.path,
-		BACKUP_STALE_NAME, &err) != STATUS_OK ||
+	    remove_stale_mark(kvctl, &err) != STATUS_OK ||
 	    restore_target_finish(&target, &err) != STATUS_OK) {
 		if (restore_target_abandon(&target))
 			(void)kvctl_say(EXIT_REFUSED,

@@ -10,6 +10,7 @@
 #include "common/base/mem.h"
 #include "common/os/path.h"
 #include "frontend/client/moment.h"
+#include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/connect/control.h"
 #include "frontend/kvctl/cli/field.h"
 
@@ -202,4 +203,15 @@ sink_ask(const struct kvctl *kvctl, uint64_t timeout_ms, enum ipc_type type,
 	/* Those two can be asked again, whatever became of them. */
 	return ask(path, timeout_ms, message_new(type, payload),
 	    type == IPC_STATUS || type == IPC_CLUSTER, answer, err);
+}
+
+enum status
+sink_pass_read_barrier(const struct kvctl *kvctl, struct error *err)
+{
+	static const uint8_t all_acknowledged[8];
+	enum status status = sink_ask(kvctl, kvctl->timeout_ms, IPC_READ,
+	    slice_of(all_acknowledged, sizeof(all_acknowledged)), NULL, err);
+
+	/* A standalone node has every write, and refuses the request. */
+	return status == STATUS_INVALID ? STATUS_OK : status;
 }

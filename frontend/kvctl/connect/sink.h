@@ -25,4 +25,11 @@ enum status
 sink_ask(const struct kvctl *kvctl, uint64_t timeout_ms, enum ipc_type type,
     struct slice payload, json_t **answer, struct error *err) MUST_CHECK;
 
+/*
+ * Returns OK once the node has applied every write that was acknowledged before
+ * the call, by any member of its cluster.
+ */
+enum status
+sink_pass_read_barrier(const struct kvctl *kvctl, struct error *err) MUST_CHECK;
+
 #endif

@@ -19,6 +19,7 @@
 #include "common/os/landlock.h"
 #include "common/os/path.h"
 #include "common/os/process_rank.h"
+#include "frontend/kvctl/backup/backup_tracking.h"
 #include "frontend/kvctl/connect/control.h"
 #include "frontend/kvctl/cli/field.h"
 #include "frontend/kvctl/cli/kvctl.h"
@@ -232,6 +233,27 @@ look_at_folder(struct doctor *doctor, const char *path)
 }
 
 static void
+look_at_backup_targets(struct doctor *doctor, const json_t *targets)
+{
+	size_t count = json_array_size(doctor->faults);
+	const json_t *target;
+	size_t i;
+
+	json_array_foreach(targets, i, target)
+	{
+		if (field_text(target, "problem")[0] != '\0')
+			json_array_append_new(doctor->faults,
+			    json_sprintf("backups in %s: %s",
+				field_text(target, "target"),
+				field_text(target, "problem")));
+	}
+	if (json_array_size(doctor->faults) > count)
+		add(doctor->notes,
+		    "to retire a directory or bucket that gets no more "
+		    "backups, run: kvctl backup forget TARGET");
+}
+
+static void
 look_at_node(struct doctor *doctor, const struct kvctl *kvctl, json_t *answer)
 {
 	const char *trouble = kvctl_node_trouble(kvctl, answer);
@@ -263,6 +285,8 @@ look_at_node(struct doctor *doctor, const struct kvctl *kvctl, json_t *answer)
 		    "to go back to that release, run: kvctl upgrade-format");
 	if (archive[0] != '\0')
 		add(doctor->faults, "archive: %s", archive);
+	look_at_backup_targets(
+	    doctor, json_object_get(answer, "backup_targets"));
 	local_shard_examine(kvctl, doctor->faults, doctor->notes);
 	look_at_folder(doctor, field_text(answer, "data_dir"));
 	look_at(doctor, "server", "", (pid_t)field_number(answer, "pid"));
@@ -378,6 +402,8 @@ kvctl_doctor(const struct kvctl *kvctl)
 
 	look_at_kernel(&doctor);
 	if (control_ask(kvctl, "status", &answer, &err) == STATUS_OK) {
+		backup_tracking_check_directories(
+		    field_text(answer, "data_dir"));
 		look_at_node(&doctor, kvctl, answer);
 		if (json_array_size(doctor.faults) > 0)
 			code = EXIT_REFUSED;

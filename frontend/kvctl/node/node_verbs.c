@@ -4,8 +4,8 @@
 
 #include <jansson.h>
 
-#include "common/os/archive_state.h"
 #include "common/os/clock.h"
+#include "common/store/backup_status.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/cluster/cluster.h"
 #include "frontend/kvctl/cluster/cluster_advice.h"
@@ -120,17 +120,27 @@ has_worker(const json_t *answer, const char *role)
 }
 
 static void
-look_at_archive(json_t *answer)
+look_at_backups(json_t *answer)
 {
+	uint64_t now_ms = clock_wall_ms(&clock_system);
+	struct backup_target_list targets;
 	struct archive_state state;
+	struct buffer text = {0};
 	char time[TIME_TEXT_BYTES];
 
-	archive_state_read(field_text(answer, "data_dir"), &state);
+	backup_status_read(field_text(answer, "data_dir"), &targets, &state);
+	backup_status_append_targets(&text, &targets, now_ms / 1000);
+	json_object_set_new(answer, "backup_targets",
+	    json_loadb((const char *)text.data, text.end, 0, NULL));
+	buffer_deinit(&text);
+	backup_target_list_deinit(&targets);
+	if (!has_worker(answer, "archiver"))
+		return;
 	time_text_format(archive_state_complete_s(&state) * 1000, time);
 	json_object_set_new(answer, "archive",
 	    json_pack("{s:s, s:b, s:s}", "complete_to", time, "uploaded",
 		state.uploaded_s > 0, "trouble",
-		archive_state_trouble(&state, clock_wall_ms(&clock_system))));
+		archive_state_trouble(&state, now_ms)));
 }
 
 /* Returns NULL if the replicator does not reply. */
@@ -155,8 +165,7 @@ look_closer(const struct kvctl *kvctl, json_t *answer)
 	json_t *cluster = NULL;
 	size_t which = 0;
 
-	if (has_worker(answer, "archiver"))
-		look_at_archive(answer);
+	look_at_backups(answer);
 	while (which < WRITES && strcmp(writes[which].word, word) != 0)
 		which++;
 	if (has_worker(answer, "replicator") &&
@@ -244,11 +253,30 @@ print_archive(const json_t *archive)
 }
 
 static void
+print_backup_target(const json_t *target)
+{
+	uint64_t restorable_s = (uint64_t)field_number(target, "restorable_s");
+	char restorable[TIME_TEXT_BYTES];
+	char checked[TIME_TEXT_BYTES];
+
+	time_text_format(restorable_s * 1000, restorable);
+	time_text_format(
+	    (uint64_t)field_number(target, "checked_s") * 1000, checked);
+	if (restorable_s > 0)
+		printf("backup     %s restores up to %s, checked %s\n",
+		    field_text(target, "target"), restorable, checked);
+	if (field_text(target, "problem")[0] != '\0')
+		printf("BACKUP     %s: %s\n", field_text(target, "target"),
+		    field_text(target, "problem"));
+}
+
+static void
 print_status(const json_t *answer, const char *writes_text)
 {
 	const json_t *archive = json_object_get(answer, "archive");
 	const json_t *store = json_object_get(answer, "store");
 	const json_t *listener;
+	const json_t *target;
 	const json_t *warning;
 	size_t i;
 
@@ -269,6 +297,8 @@ print_status(const json_t *answer, const char *writes_text)
 		print_store(store);
 	if (archive != NULL)
 		print_archive(archive);
+	json_array_foreach(json_object_get(answer, "backup_targets"), i, target)
+	    print_backup_target(target);
 	limit_print_databases(json_object_get(store, "databases"));
 	putchar('\n');
 	print_workers(answer);

@@ -113,11 +113,14 @@ kvctl_checkpoint(const struct kvctl *kvctl)
 {
 	char target[PATH_BYTES_MAX];
 	struct error err;
+	struct error staleness;
 	json_t *made = NULL;
+	bool is_current;
 	enum exit_code code = resolve(kvctl->words[0], target);
 
 	if (code != EXIT_DONE)
 		return code;
+	is_current = sink_pass_read_barrier(kvctl, &staleness) == STATUS_OK;
 	if (make_checkpoint(kvctl, target, &made, &err) != STATUS_OK) {
 		json_decref(made);
 		return kvctl_fail(&err);
@@ -130,6 +133,10 @@ kvctl_checkpoint(const struct kvctl *kvctl)
 	else
 		output_json(json_incref(made));
 	json_decref(made);
+	if (!is_current)
+		(void)kvctl_say(EXIT_DONE,
+		    "warning: the checkpoint may lack acknowledged writes: %s",
+		    staleness.text);
 	local_shard_note_backup(kvctl);
 	/* It is kept, since kvctl db repair can save most of it. */
 	if (backup_check(target, BACKUP_CHECK_ALL, &err) != STATUS_OK)
