@@ -85,6 +85,8 @@ struct archiver {
 	uint64_t complete_ms; /* the journal has every write up to it; or 0 */
 	uint64_t copied_bytes;
 	uint64_t missing_before;
+	uint64_t missing_count; /* of segments; UINT64_MAX: not counted yet */
+	bool has_lost_segment;
 	size_t dropped_count; /* of segments that waited for a bucket */
 	struct error error;
 };
@@ -146,6 +148,8 @@ open_copy(struct archiver *archiver, struct error *err)
 		if (status != STATUS_OK)
 			return status;
 	}
+	if (timeline->reason != NULL)
+		archiver->missing_count = UINT64_MAX;
 	archiver->copy = journal_copy_create(
 	    file_system_real(), archiver->journal, timeline->path);
 	return STATUS_OK;
@@ -187,6 +191,22 @@ copy_step(
 	return note_gap(archiver, archiver->begun_ms / 1000 + 1, err);
 }
 
+/* A segment that someone has removed is a gap too. */
+static enum status
+find_lost_segment(struct archiver *archiver, struct error *err)
+{
+	uint64_t count = timeline_gaps_count_missing(archiver->timeline.path);
+
+	if (count > archiver->missing_count && archiver->missing_before == 0) {
+		if (note_gap(archiver, clock_wall_ms(&clock_system) / 1000 + 1,
+			err) != STATUS_OK)
+			return err->code;
+		archiver->has_lost_segment = true;
+	}
+	archiver->missing_count = count;
+	return STATUS_OK;
+}
+
 /* Copies what there is, or until the node stops. */
 static void
 run(struct executor_job *job)
@@ -203,6 +223,8 @@ run(struct executor_job *job)
 		archiver->dropped_count += spool_limit_enforce(
 		    &archiver->timeline.options, archiver->backlog_bytes);
 	}
+	if (status == STATUS_OK)
+		status = find_lost_segment(archiver, err);
 	if (status == STATUS_OK && !copied.has_more &&
 	    archiver->complete_ms > 0)
 		status = timeline_mark_archived(
@@ -221,6 +243,11 @@ tell(struct archiver *archiver)
 		    " text=\"earlier journal segments were dropped before they "
 		    "were archived: create a backup\"",
 		    archiver->missing_before);
+	if (archiver->has_lost_segment)
+		log_event(LOG_ERROR, "archive_gap",
+		    "timeline=\"%s\" text=\"a segment was removed from the "
+		    "archive: create a backup\"",
+		    archiver->timeline.path);
 	if (archiver->dropped_count > 0)
 		log_event(LOG_ERROR, "archive_spool_full",
 		    "dropped=%zu text=\"the segments that wait for the bucket "
@@ -274,6 +301,7 @@ begin(struct archiver *archiver)
 	}
 	archiver->copied_bytes = 0;
 	archiver->missing_before = 0;
+	archiver->has_lost_segment = false;
 	archiver->dropped_count = 0;
 	archiver->error = (struct error){0};
 	/* A node that is in no cluster yet has no log. */
@@ -380,6 +408,7 @@ on_start(void *context, struct worker *worker, struct error *err)
 	    ? settings_u64(settings, "archive_backlog_bytes")
 	    : UINT64_MAX;
 	archiver->around = look_around(archiver);
+	archiver->missing_count = UINT64_MAX;
 	if (init_timeline(archiver, settings, err) != STATUS_OK)
 		return err->code;
 	if (path_ends_with(archiver->journal, "/" STORE_LOG_JOURNAL) &&

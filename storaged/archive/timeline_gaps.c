@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/os/path.h"
 #include "common/os/small_file.h"
+#include "common/store/store_files.h"
 
 /* Some 80,000 of them. */
 #define FILE_BYTES_MAX ((size_t)1 << 20)
@@ -72,4 +74,29 @@ timeline_gaps_find_in(struct slice content, uint64_t backup_s)
 	gap_s = find_after(&text, backup_s);
 	buffer_deinit(&text);
 	return gap_s;
+}
+
+uint64_t
+timeline_gaps_count_missing(const char *timeline)
+{
+	struct number_list segments;
+	struct error ignored;
+	uint64_t count = 0;
+
+	if (store_files_read(timeline, STORE_SEGMENT, &segments, &ignored) !=
+	    STATUS_OK)
+		return 0;
+	for (size_t i = 1; i < segments.count; i++) {
+		uint64_t before = segments.numbers[i - 1];
+		char path[PATH_BYTES_MAX];
+
+		if (segments.numbers[i] == before + 1)
+			continue;
+		/* A prune during the listing removes the older one first. */
+		store_file_path(path, timeline, STORE_SEGMENT, before);
+		if (path_exists(path))
+			count += segments.numbers[i] - before - 1;
+	}
+	number_list_deinit(&segments);
+	return count;
 }

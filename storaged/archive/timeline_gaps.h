@@ -28,4 +28,7 @@ uint64_t timeline_gaps_find(const char *timeline, uint64_t backup_s);
 /* Like timeline_gaps_find(), given the content of the file. */
 uint64_t timeline_gaps_find_in(struct slice content, uint64_t backup_s);
 
+/* Returns the number of segments that are missing between two others. */
+uint64_t timeline_gaps_count_missing(const char *timeline);
+
 #endif

@@ -21,6 +21,7 @@
 #include "storaged/archive/archive_restore.h"
 #include "storaged/archive/timeline.h"
 #include "storaged/archive/timeline_gaps.h"
+#include "storaged/backup/backup_check.h"
 #include "storaged/backup/backup_folder.h"
 #include "common/store/store_mark.h"
 
@@ -279,6 +280,7 @@ struct range {
 	struct archive_backup first;
 	struct archive_backup last;
 	uint64_t printed_ms; /* the end of the one before */
+	bool is_gap_printed; /* the last line says that one follows */
 };
 
 static enum status
@@ -312,11 +314,44 @@ print_range(const char *folder, struct range *range)
 	if (status == STATUS_OK)
 		end_ms = range->timeline->complete_ms;
 	time_text_format(end_ms, end);
-	if (end_ms >= range->first_ms && end_ms != range->printed_ms)
+	if (end_ms >= range->first_ms && end_ms != range->printed_ms) {
 		printf("any moment from %s to %s\n", range->first.name, end);
+		range->is_gap_printed = false;
+	}
 	range->printed_ms = end_ms;
-	if (status != STATUS_OK)
+	if (status != STATUS_OK && !range->is_gap_printed)
 		printf("a gap follows: later times need a later backup\n");
+	range->is_gap_printed |= status != STATUS_OK;
+}
+
+/* A segment may be missing without a recorded gap, if someone removed it. */
+static bool
+lacks_segments(const struct archive_timeline *timeline,
+    const struct archive_backup *backup)
+{
+	return timeline_gaps_count_missing(timeline->path) > 0 ||
+	    (memcmp(timeline->origin.owner, backup->store_id, STORE_ID_BYTES) ==
+		    0 &&
+		timeline->origin.first_sequence > backup->sequence + 1);
+}
+
+/* Reads the archive from this backup on, unless the last range covers it. */
+static void
+print_by_reading(const char *folder, struct range *range,
+    const struct archive_timeline *timeline,
+    const struct archive_backup *backup, uint64_t made_s)
+{
+	print_range(folder, range);
+	range->timeline = NULL;
+	if (backup->clock_ms < range->printed_ms &&
+	    made_s * 1000 <= range->printed_ms)
+		return;
+	range->timeline = timeline;
+	range->gap_s = made_s;
+	range->first = range->last = *backup;
+	range->first_ms = made_s * 1000;
+	print_range(folder, range);
+	range->timeline = NULL;
 }
 
 static void
@@ -329,16 +364,24 @@ print_ranges(const char *folder, const struct backup_list *list,
 		const struct archive_timeline *timeline;
 		struct archive_backup backup;
 		struct error ignored;
+		char path[PATH_BYTES_MAX];
 		uint64_t made_s = list->backups[i].made_s;
 		uint64_t gap_s;
 
+		path_join(path, folder, list->backups[i].name);
 		if (made_s == 0 ||
+		    backup_check_present(path, &ignored) != STATUS_OK ||
 		    archive_backup_read(folder, list->backups[i].name, &backup,
 			&ignored) != STATUS_OK)
 			continue;
 		timeline = archive_list_find(archive, &backup);
 		if (timeline == NULL)
 			continue;
+		if (lacks_segments(timeline, &backup)) {
+			print_by_reading(
+			    folder, &range, timeline, &backup, made_s);
+			continue;
+		}
 		gap_s = timeline_gaps_find(timeline->path, made_s);
 		if (timeline != range.timeline || gap_s != range.gap_s) {
 			print_range(folder, &range);
