@@ -84,6 +84,8 @@ test-chart: deps-chart build ## test the Helm chart in Kubernetes (installs it; 
 	    KVSTORE_KUBERNETES=$(KUBERNETES_TOOLS)/bin ./tests/packages/test_chart
 	@KVSTORE_BUILD=$(BUILD) KVSTORE_KUBERNETES=$(KUBERNETES_TOOLS)/bin \
 	    ./tests/packages/test_chart_shards
+	@KVSTORE_BUILD=$(BUILD) KVSTORE_KUBERNETES=$(KUBERNETES_TOOLS)/bin \
+	    ./tests/packages/test_chart_bucket
 
 test-image: deps-images image ## test the image: reproducibility, container tools, schemas
 	$(install_schemas)

@@ -13,11 +13,14 @@
  * Exit codes  kvctl.h; `kvctl --help` prints them.
  */
 #include "common/log/streams.h"
+#include "frontend/kvctl/backup/follow_persist.h"
 #include "frontend/kvctl/cli/kvctl.h"
 
 int
 main(int argc, char **argv)
 {
 	streams_open();
+	if (follow_persist_is_wanted(argc, argv))
+		return follow_persist_run(kvctl_run, argc, argv);
 	return kvctl_run(argc, argv);
 }

@@ -13,6 +13,7 @@ $(call library,frontend/kvctl,\
     bucket/segment_image.c bucket/timeline_download.c bucket/timeline_match.c \
     bucket/timeline_objects.c bucket/timeline_prune.c bucket/timeline_rebuild.c \
     bucket/timeline_scan.c bucket/timeline_segments.c \
+    backup/follow_persist.c \
     backup/follow_verb.c bucket/archive_spool.c bucket/timeline_upload.c \
     backup/backup_tracking.c backup/follow_activity.c backup/follow_backup.c \
     backup/follow_check.c backup/follow_schedule.c \

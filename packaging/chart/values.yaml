@@ -97,6 +97,17 @@ resources:
   limits:
     memory: 1Gi
 
+# The pods' service account, through which EKS and GKE grant access to a bucket.
+serviceAccount:
+  create: false
+  # Empty: the StatefulSet's name if it is created, else the namespace's default.
+  name: ""
+  # Of a created account: eks.amazonaws.com/role-arn, for example, or
+  # iam.gke.io/gcp-service-account.
+  annotations: {}
+
+podAnnotations: {}
+
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532
@@ -139,7 +150,10 @@ backup:
     # s3://BUCKET/PREFIX, to which each pod adds its name. Empty: no sidecar.
     url: ""
     # A Secret with the key "credentials", in the format of ~/.aws/credentials.
+    # Empty: the service account gives the access.
     existingSecret: ""
+    # "google" for GKE's Workload Identity, or "aws" for the host's role.
+    instanceRole: ""
     # Such as https://minio.storage:9000. Empty: Amazon S3.
     endpoint: ""
     region: ""
@@ -147,6 +161,28 @@ backup:
     caKey: ""
     # The time between backups.
     every: 24h
+    # Server-side encryption: AES256, aws:kms, aws:kms:dsse or google:kms.
+    sse:
+      type: ""
+      keyName: ""
+    # Encryption before the upload.
+    encryption:
+      # A Secret with the key "key.txt", as age-keygen writes it.
+      secretName: ""
+      # Further public keys, each of which can restore the backups.
+      recipients: []
+      # Also reads the objects from before the encryption.
+      allowUnencrypted: false
+    # Further variables: AWS_*, GCE_*, KVCTL_BACKUP_*, and those of a proxy.
+    env: {}
+    # A Secret whose entries become variables, such as a proxy with its password.
+    envSecret: ""
+    # Further options of kvctl backup follow, such as --rate=50MB.
+    args: []
+    # Each NAME is mounted at /run/backup/NAME, and has one of "secret: NAME",
+    # "configMap: NAME" and "tokenAudience: AUDIENCE". The last gives the file
+    # "token", a web identity of the service account.
+    volumes: {}
   # A PersistentVolumeClaim that every pod mounts at /backups. With more than one
   # pod it must be ReadWriteMany.
   existingClaim: ""

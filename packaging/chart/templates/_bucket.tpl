@@ -24,27 +24,29 @@ args:
   {{- else }}
   - --data-dir=/data
   {{- end }}
+  {{- range $bucket.args }}
+  - {{ . | quote }}
+  {{- end }}
 env:
   - name: POD_NAME
     valueFrom:
       fieldRef:
         fieldPath: metadata.name
-  - name: AWS_SHARED_CREDENTIALS_FILE
-    value: /run/secrets/bucket/credentials
-  {{- with $bucket.endpoint }}
-  - name: AWS_ENDPOINT_URL
-    value: {{ . | quote }}
+  # A pod whose sidecar has exited gets no traffic.
+  - name: KVCTL_FOLLOW_PERSIST
+    value: "true"
+  {{- range $variable, $value := include "kvstore.bucketVariables" . | fromYaml }}
+  - name: {{ $variable }}
+    value: {{ $value | quote }}
   {{- end }}
-  {{- with $bucket.region }}
-  - name: AWS_REGION
-    value: {{ . | quote }}
-  {{- end }}
-  {{- with $bucket.caKey }}
-  - name: AWS_CA_BUNDLE
-    value: {{ printf "/run/secrets/bucket/%s" . | quote }}
-  {{- end }}
+{{- with $bucket.envSecret }}
+envFrom:
+  - secretRef:
+      name: {{ . | quote }}
+      optional: true
+{{- end }}
 resources:
-  {{- .Values.backup.resources | default .Values.resources | include "kvstore.resources" | nindent 2 }}
+  {{- .Values.backup.resources | default .Values.resources | include "kvstore.bucketResources" | nindent 2 }}
 securityContext:
   {{- include "kvstore.containerSecurity" . | nindent 2 }}
 volumeMounts:
@@ -53,19 +55,116 @@ volumeMounts:
   # The node's sockets are there.
   - name: memtables
     mountPath: /dev/shm
+  {{- if $bucket.existingSecret }}
   - name: bucket
     mountPath: /run/secrets/bucket
     readOnly: true
+  {{- end }}
+  {{- if ($bucket.encryption).secretName }}
+  - name: bucket-key
+    mountPath: /run/secrets/bucket-key
+    readOnly: true
+  {{- end }}
+  {{- range $name, $_ := $bucket.volumes }}
+  - name: backup-{{ $name }}
+    mountPath: /run/backup/{{ $name }}
+    readOnly: true
+  {{- end }}
   # kvctl backup verify and kvctl backup log download to this directory.
   - name: scratch
     mountPath: /tmp
 {{- end -}}
 
+{{/* The sidecar's settings, as a map. Those of backup.bucket.env win. */}}
+{{- define "kvstore.bucketVariables" -}}
+{{- $bucket := .Values.backup.bucket -}}
+{{- $encryption := $bucket.encryption | default dict -}}
+{{- $sse := $bucket.sse | default dict -}}
+{{- if and $bucket.caKey (not $bucket.existingSecret) -}}
+{{- fail "backup.bucket.caKey needs backup.bucket.existingSecret" -}}
+{{- end -}}
+{{- if and (or $encryption.recipients $encryption.allowUnencrypted) (not $encryption.secretName) -}}
+{{- fail "backup.bucket.encryption needs its secretName" -}}
+{{- end -}}
+{{- if or (and $sse.keyName (not (contains "kms" ($sse.type | default "")))) (and (eq ($sse.type | default "") "google:kms") (not $sse.keyName)) -}}
+{{- fail "backup.bucket.sse.keyName needs a type with kms, and google:kms needs a keyName" -}}
+{{- end -}}
+{{- $variables := dict -}}
+{{- range $name, $value := dict
+    "AWS_SHARED_CREDENTIALS_FILE" (and $bucket.existingSecret "/run/secrets/bucket/credentials")
+    "AWS_ENDPOINT_URL" $bucket.endpoint
+    "AWS_REGION" $bucket.region
+    "AWS_CA_BUNDLE" (and $bucket.caKey (printf "/run/secrets/bucket/%s" $bucket.caKey))
+    "KVCTL_BACKUP_INSTANCE_ROLE" $bucket.instanceRole
+    "KVCTL_BACKUP_SSE" $sse.type
+    "KVCTL_BACKUP_SSE_KEY_NAME" $sse.keyName
+    "KVCTL_BACKUP_KEY_FILE" (and $encryption.secretName "/run/secrets/bucket-key/key.txt")
+    "KVCTL_BACKUP_RECIPIENTS" (join "," ($encryption.recipients | default list))
+    "KVCTL_BACKUP_ALLOW_UNENCRYPTED" (and $encryption.allowUnencrypted "true") -}}
+  {{- if $value -}}
+    {{- $_ := set $variables $name $value -}}
+  {{- end -}}
+{{- end -}}
+{{- range $name, $value := $bucket.env -}}
+  {{- $_ := set $variables $name (kindIs "float64" $value | ternary (toJson $value) (toString $value)) -}}
+{{- end -}}
+{{- toYaml $variables -}}
+{{- end -}}
+
+{{/* A quantity of memory, such as 64Mi, in bytes. */}}
+{{- define "kvstore.bytes" -}}
+{{- $text := toString . -}}
+{{- $unit := regexFind "[a-zA-Z]*$" $text -}}
+{{- $factors := dict "" 1 "m" 0.001 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
+{{- mulf (trimSuffix $unit $text) (get $factors $unit | default 0) | int64 -}}
+{{- end -}}
+
+{{/* A sidecar that cannot start, as with 256m for 256Mi, makes its pod unready. */}}
+{{- define "kvstore.bucketResources" -}}
+{{- with (.limits).memory -}}
+  {{- $limit := include "kvstore.bytes" . | int64 -}}
+  {{- if lt $limit (max 16777216 (include "kvstore.bytes" (($.requests).memory | default 0))) -}}
+    {{- fail (printf "backup.resources.limits.memory is %v; it must be at least 16Mi, and at least the request" .) -}}
+  {{- end -}}
+{{- end -}}
+{{- include "kvstore.resources" . -}}
+{{- end -}}
+
+{{/*
+All are optional, because a missing one would keep the pod from starting. The
+sidecar reports a missing file, and uses it as soon as it appears.
+*/}}
 {{- define "kvstore.bucketVolumes" -}}
-- name: bucket
-  secret:
-    secretName: {{ required "backup.bucket.url needs backup.bucket.existingSecret" .Values.backup.bucket.existingSecret | quote }}
-    defaultMode: 288 # 0440
+{{- $bucket := .Values.backup.bucket -}}
+{{- range $name, $secret := dict "bucket" $bucket.existingSecret "bucket-key" ($bucket.encryption).secretName }}
+{{- if $secret }}
+- name: {{ $name }}
+  {{- include "kvstore.optionalSecret" $secret | nindent 2 }}
+{{- end }}
+{{- end }}
+{{- range $name, $source := $bucket.volumes }}
+- name: backup-{{ $name }}
+  {{- if $source.secret }}
+  {{- include "kvstore.optionalSecret" $source.secret | nindent 2 }}
+  {{- else if $source.configMap }}
+  configMap:
+    name: {{ $source.configMap | quote }}
+    optional: true
+  {{- else }}
+  projected:
+    sources:
+      - serviceAccountToken:
+          audience: {{ $source.tokenAudience | quote }}
+          path: token
+  {{- end }}
+{{- end }}
 - name: scratch
   emptyDir: {}
+{{- end -}}
+
+{{- define "kvstore.optionalSecret" -}}
+secret:
+  secretName: {{ . | quote }}
+  defaultMode: 288 # 0440
+  optional: true
 {{- end -}}

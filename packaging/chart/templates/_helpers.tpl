@@ -23,6 +23,12 @@
 {{- $name -}}
 {{- end -}}
 
+{{/* Empty for the namespace's default account. */}}
+{{- define "kvstore.serviceAccountName" -}}
+{{- $account := .Values.serviceAccount | default dict -}}
+{{- $account.name | default (and $account.create (include "kvstore.name" .)) | default "" -}}
+{{- end -}}
+
 {{- define "kvstore.image" -}}
 {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
 {{- end -}}

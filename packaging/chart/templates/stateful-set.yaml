@@ -1,7 +1,12 @@
 {{- $name := include "kvstore.name" . }}
 {{- $pod := include "kvstore.podSpec" . }}
+{{- $annotations := .Values.podAnnotations | default dict | deepCopy }}
+{{- if and (.Values.backup.bucket).url (include "kvstore.serviceAccountName" .) }}
+{{- /* EKS would also mount its token where the node's frontends can read it. */}}
+{{- $annotations = merge $annotations (dict "eks.amazonaws.com/skip-containers" "kvstore") }}
+{{- end }}
 {{- /* A changed password restarts the nodes, which then report it. */}}
-{{- $checksum := list .Release.Namespace .Values.auth.password (fromYaml $pod) | toJson | sha256sum }}
+{{- $checksum := concat (list .Release.Namespace .Values.auth.password (fromYaml $pod)) (list $annotations | compact) | toJson | sha256sum }}
 {{- $strategy := .Values.updateStrategy | default "RollingUpdate" }}
 {{- if and (eq $strategy "RollingUpdate") (not .Values.maintenance) }}
 {{- include "kvstore.checkRollout" (list . $checksum) }}
@@ -36,7 +41,7 @@ spec:
         {{- include "kvstore.shardLabel" . | nindent 8 }}
         {{- end }}
       annotations:
-        checksum/pod: {{ $checksum | quote }}
+        {{- set $annotations "checksum/pod" $checksum | toYaml | nindent 8 }}
     spec:
       {{- $pod | trim | nindent 6 }}
   volumeClaimTemplates:
@@ -61,6 +66,9 @@ spec:
 {{- $isHttps := and (include "kvstore.requiresTls" .) (not .Values.maintenance) }}
 {{- $scheme := empty $isHttps | ternary "HTTP" "HTTPS" }}
 {{ include "kvstore.podFields" . }}
+{{- with include "kvstore.serviceAccountName" . }}
+serviceAccountName: {{ . | quote }}
+{{- end }}
 automountServiceAccountToken: false
 # 10 s to drain, and 20 s for supervisor.stop_timeout.
 terminationGracePeriodSeconds: 40
@@ -256,7 +264,7 @@ volumes:
       defaultMode: 288 # 0440
   {{- end }}
   {{- if $hasBucket }}
-  {{- include "kvstore.bucketVolumes" . | nindent 2 }}
+  {{- include "kvstore.bucketVolumes" . | trim | nindent 2 }}
   {{- end }}
   {{- with .Values.backup.existingClaim }}
   - name: backups

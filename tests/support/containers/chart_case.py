@@ -22,6 +22,7 @@ TOOLS = os.path.abspath(os.environ.pop("KVSTORE_KUBERNETES"))
 CHART = "packaging/chart"
 RELEASED_MANIFEST = "tests/packages/released_kubernetes.yaml"
 CHART_KINDS = ("statefulsets,services,configmaps,secrets,networkpolicies,pdb,"
+               "serviceaccounts,"
                "validatingadmissionpolicies,validatingadmissionpolicybindings")
 PASSWORD = "change-me"
 

@@ -174,7 +174,8 @@ class Pod:
         """Writes the current content of ConfigMaps and Secrets."""
         for volume in self.spec["volumes"]:
             if "secret" in volume:
-                name, mode = take(volume["secret"], "secretName", "defaultMode")
+                name, mode, _ = take(
+                    volume["secret"], "secretName", "defaultMode", "optional")
                 path, decode = "secrets/" + name, base64.b64decode
             elif "configMap" in volume:
                 name, mode = take(volume["configMap"], "name", "defaultMode")
