@@ -28,8 +28,8 @@ enum status connection_open(const char *endpoint, const struct tls_files *tls,
 
 /*
  * The two steps of connection_open(), for a caller that asks a proxy for a
- * tunnel between them. `first_address` is as in dial(). The server's certificate
- * must be for the host of `endpoint`.
+ * tunnel between them. `first_address` is as in dial(). The server's
+ * certificate must be for the host of `endpoint`.
  */
 enum status connection_open_plain(const char *endpoint, unsigned first_address,
     uint64_t deadline_ns, struct connection **out,

@@ -15,7 +15,7 @@ struct addrinfo;
 
 /*
  * Starts with address number `first`, modulo their count. Returns a
- * non-blocking socket, or -1 and errno. `deadline_ns` is on the monotonic clock.
+ * non-blocking socket, or -1 and errno. The deadline is on the monotonic clock.
  */
 int
 dial(const struct addrinfo *addresses, unsigned first, uint64_t deadline_ns);

@@ -10,7 +10,7 @@
 
 /*
  * Accepts the XML of S3 and STS, and the JSON of credential services. Any other
- * body, such as a proxy's HTML page, has no code, and its words are the message.
+ * body, such as a proxy's HTML page, has no code; its words are the message.
  */
 void s3_error_decode(struct slice body, struct s3_xml_error *out);
 

@@ -124,7 +124,7 @@ explain_refusal(const struct call *call, struct error *err)
 	    body.code[0] != '\0' ? ": " : "", body.message);
 	s3_redact(text, buffer_slice(&call->secret));
 	s3_redact(text, slice_of_string(call->server.proxy_login));
-	/* On ECS, the path is all that a caller needs to get the credentials. */
+	/* On ECS, whoever knows the path can get the credentials. */
 	if (buffer_size(&call->path) > 1)
 		s3_redact(text, buffer_slice(&call->path));
 	s3_shorten(text, QUOTED_BYTES_MAX);

@@ -4,8 +4,8 @@
  * Each function makes one attempt. Only STS is reached through a proxy.
  *
  * Failure  UNAVAILABLE or TIMEOUT: a retry may succeed. BUSY: the service
- *          throttles. INVALID: a wrong setting, or a refusal, with the service's
- *          own text. No message contains a token.
+ *          throttles. INVALID: a wrong setting, or a refusal, with the
+ *          service's own text. No message contains a token.
  * Threads  Any.
  */
 #ifndef FRONTEND_S3_S3_ISSUERS_H

@@ -1,5 +1,5 @@
 /*
- * s3_provider - the current credentials of a client, renewed before they expire.
+ * s3_provider - a client's current credentials, renewed before they expire.
  *
  * Keys from variables and files are read again for each request. Issued
  * credentials are renewed after half their lifetime, but at most 15 minutes

@@ -39,8 +39,8 @@ struct s3_head {
 
 /*
  * Appends the request line, the headers and the empty line. Adds host,
- * x-amz-content-sha256, x-amz-date, the session token and authorization. A bearer
- * token needs no signature, and none of the x-amz headers.
+ * x-amz-content-sha256, x-amz-date, the session token and authorization. A
+ * bearer token needs no signature, and none of the x-amz headers.
  */
 void s3_sign(const struct s3_head *head,
     const struct s3_credentials *credentials, struct buffer *out);

@@ -124,7 +124,7 @@ check_profile(struct lookup *lookup, struct error *err)
 		    TEXT_SHOWN(profile->name, 40),
 		    profile->files[S3_CREDENTIALS_FILE].path,
 		    profile->files[S3_CONFIG_FILE].path);
-	/* Tools for single sign-on write their command beside these settings. */
+	/* Tools for single sign-on put their command beside these settings. */
 	if (profile_value(lookup, "credential_process").size > 0 &&
 	    profile_value(lookup, "role_arn").size == 0)
 		return STATUS_NOT_FOUND;
@@ -184,8 +184,8 @@ read_container(struct lookup *lookup, struct error *err)
 
 /*
  * The order is that of AWS's SDKs, with two exceptions. An instance's role is
- * only used on request, and so comes first. Keys in the credentials file precede
- * a web identity, which EKS may add to a pod that has used those keys so far.
+ * only used on request, and so comes first. Keys in the credentials file
+ * precede a web identity, which EKS may add to a pod that has used those keys.
  */
 static const struct s3_source sources[] = {{read_instance}, {read_variables},
     {read_credentials_file}, {check_profile}, {read_web_identity},

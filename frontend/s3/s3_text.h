@@ -25,7 +25,7 @@ struct slice s3_trimmed_variable(const char *name);
 /* Removes surrounding white space, such as a Kubernetes secret's line feed. */
 struct slice s3_trim(struct slice value);
 
-/* Returns true for printable ASCII without spaces, which is safe in a header. */
+/* Returns true for printable ASCII without spaces, as a header needs it. */
 bool s3_is_token(struct slice value);
 
 /* Appends a small file in UTF-8 or UTF-16 as UTF-8, without a BOM. */

@@ -249,7 +249,7 @@ on_error_element(void *context, const char *path, const char *text)
 		s3_copy_printable(out->code, sizeof(out->code), value);
 	else if (strcmp(path, "/Error/Region") == 0)
 		s3_copy_printable(out->region, sizeof(out->region), value);
-	/* Google's message is a fixed phrase, and its details have the cause. */
+	/* Google's message is a fixed phrase; its details have the cause. */
 	if ((strcmp(path, "/Error/Message") != 0 &&
 		strcmp(path, "/Error/Details") != 0) ||
 	    used + 2 >= sizeof(out->message))
