@@ -2,6 +2,10 @@
 
 import socket
 
+# The sizes of short strings, by their first line. The tests receive millions,
+# and this lookup halves the time for each.
+BULK_SIZES = {b"$%d\r\n" % size: size for size in range(1024)}
+
 
 class RespError(Exception):
     pass
@@ -58,25 +62,21 @@ class RespClient:
     def receive(self):
         """The next reply; an error in it is returned, not raised."""
         line = self.input.readline()
+        if line in BULK_SIZES:
+            return self._read_bulk(BULK_SIZES[line])
         if not line.endswith(b"\r\n"):
             raise ConnectionResetError("closed by the server")
         kind, text = line[:1], line[1:-2]
-        if kind in b"$=":
+        if kind in (b"$", b"="):
             size = int(text)
-            if size < 0:
-                return None
-            data = self.input.read(size + 2)
-            if len(data) < size + 2:
-                raise ConnectionResetError("closed by the server")
-            assert data.endswith(b"\r\n")
-            return data[:-2]
+            return None if size < 0 else self._read_bulk(size)
         if kind == b"+":
             return text
         if kind == b":":
             return int(text)
         if kind == b"-":
             return RespError(text.decode())
-        if kind in b"*~>":
+        if kind in (b"*", b"~", b">"):
             count = int(text)
             return None if count < 0 else [
                 self.receive() for _ in range(count)]
@@ -89,6 +89,14 @@ class RespClient:
         if kind == b",":
             return float(text)
         raise AssertionError("no RESP: %r" % line)
+
+    def _read_bulk(self, size):
+        read = self.input.read
+        data, end = read(size), read(2)
+        if end != b"\r\n":
+            assert len(end) < 2, "no CRLF after a string: %r" % end
+            raise ConnectionResetError("closed by the server")
+        return data
 
     def call(self, *arguments):
         self.socket.sendall(encode(arguments))

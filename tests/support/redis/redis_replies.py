@@ -6,7 +6,7 @@ import re
 from support.nodes.node import PATIENCE
 from support.redis import references
 from support.redis.redis_grammar import calls_of
-from support.clients.resp_client import connect, encode
+from support.clients.resp_client import BULK_SIZES, connect, encode
 
 
 class Connection:
@@ -25,19 +25,21 @@ class Connection:
         while left > 0:
             left -= 1
             line = read_line()
-            if line[-2:] != b"\r\n":
-                raise ConnectionResetError("closed behind %r" % line)
             parts.append(line)
-            kind = line[0]
-            if kind not in b"$=*~%>" or (size := int(line[1:])) < 0:
-                continue
-            if kind in b"$=":
-                data = read(size + 2)
-                if len(data) < size + 2:
-                    raise ConnectionResetError("closed in a text")
-                parts.append(data)
-            else:
-                left += 2 * size if kind in b"%" else size
+            size = BULK_SIZES.get(line)
+            if size is None:
+                if line[-2:] != b"\r\n":
+                    raise ConnectionResetError("closed behind %r" % line)
+                kind = line[0]
+                if kind not in b"$=*~%>" or (size := int(line[1:])) < 0:
+                    continue
+                if kind not in b"$=":
+                    left += 2 * size if kind in b"%" else size
+                    continue
+            data = read(size + 2)
+            if len(data) < size + 2:
+                raise ConnectionResetError("closed in a text")
+            parts.append(data)
         return b"".join(parts)
 
     def ask(self, data, count):
@@ -118,7 +120,8 @@ def parts_of(reply):
     line = reply[:at]
     at += 2
     parts = []
-    while line[:1] in b"*~%>" and at < len(reply):
+    is_aggregate = line[:1] in b"*~%>"
+    while is_aggregate and at < len(reply):
         end = end_of(reply, at)
         parts.append(reply[at:end])
         at = end
@@ -135,6 +138,10 @@ def end_of(data, at):
     while left > 0:
         left -= 1
         start, at = at, data.index(b"\r\n", at) + 2
+        size = BULK_SIZES.get(data[start:at])
+        if size is not None:
+            at += size + 2
+            continue
         kind = data[start]
         if kind in b"$=*~%>" and (size := int(data[start + 1:at])) >= 0:
             if kind in b"$=":
