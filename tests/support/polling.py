@@ -10,7 +10,7 @@ T = TypeVar("T")
 def pause_polling(started: float) -> None:
     """Sleeps between two checks of a wait that began at this monotonic time.
     A check may start a program, so a long wait checks less often."""
-    time.sleep(min(max(0.01, (time.monotonic() - started) / 10), 0.1))
+    time.sleep(min(max(0.01, (time.monotonic() - started) / 4), 0.1))
 
 
 def poll_until(condition: Callable[[], T], patience_s: float,

@@ -86,7 +86,8 @@ class Cluster:
                 return leader
             assert time.monotonic() < deadline, "nobody leads:\n" + "\n".join(
                 node.log()[-4000:] for node in self.running())
-            time.sleep(0.02)
+            # Each check scrapes every node, and an election takes a second.
+            time.sleep(0.1)
 
     # A subclass may have to enter the node's network first.
     metric = staticmethod(metric)
