@@ -397,6 +397,7 @@ test-large: deps-test ## run the tests of memory and cost at their full size
 	    ./tests/system/backup/test_restore_limits LongArchive
 	@KVSTORE_BUILD=$(BUILD) ALL_SIZES=1 ./tests/matrix/test_matrix
 	@KVSTORE_BUILD=$(BUILD) ALL_SIZES=1 ./tests/matrix/test_matrix_extended
+	@KVSTORE_BUILD=$(BUILD) ALL_SIZES=1 ./tests/matrix/test_repetition
 	@KVSTORE_BUILD=$(BUILD) ALL_VARIANTS=1 SCALE=4 \
 	    ./tests/system/limits/test_memory_limit
 	@KVSTORE_BUILD=$(BUILD) ALL_VARIANTS=1 \
