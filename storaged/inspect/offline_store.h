@@ -2,10 +2,10 @@
  * offline_store - a store read without a server and without changing it.
  *
  * The tables are read in place; the journal behind the recovery point is
- * applied into memtables, as recovery does. Only the first 24 MiB of them are in
- * /dev/shm, and the rest in $TMPDIR. So it shows what a
- * server that starts now would show. If the data folder has a replicated log,
- * its entries after the recovery point are applied in the same way.
+ * applied into memtables, as recovery does. So it shows what a server that
+ * starts now would show. If the data folder has a replicated log, its entries
+ * after the recovery point are applied in the same way. The first 24 MiB of
+ * memtables are in /dev/shm, and the rest in $TMPDIR.
  *
  * Failure    STATUS_CORRUPT, naming file and offset, where a server would not
  *            start; db_check tells more. STATUS_NO_SPACE: the memtables do not

@@ -72,10 +72,12 @@ lock_mark(struct restore_target *target, struct error *err)
 	struct file_system *fs = file_system_real();
 	char mark[PATH_BYTES_MAX];
 
+	/* NFS locks only a file that is open for writing. */
 	path_join(mark, target->path, STORE_RESTORING_NAME);
-	if ((path_exists(mark) ? file_open(fs, mark, &target->mark, err)
-			       : file_create_new(fs, mark, &target->mark,
-				     err)) != STATUS_OK)
+	if ((path_exists(mark)
+		    ? file_open_writable(fs, mark, &target->mark, err)
+		    : file_create_new(fs, mark, &target->mark, err)) !=
+	    STATUS_OK)
 		return err->code;
 	/* The lock's last holder may have finished, and removed the mark. */
 	if (file_lock(target->mark, err) != STATUS_OK ||

@@ -16,9 +16,9 @@
 struct s3_client;
 
 /*
- * Deletes the backups that the retention does not keep. Deletes nothing if the newest lacks an
- * object, or if a kept index is unreadable. Prints what it removes, unless
- * `is_quiet`.
+ * Deletes the backups that the retention does not keep. Deletes nothing if the
+ * newest lacks an object, or if a kept index is unreadable. Prints what it
+ * removes, unless `is_quiet`.
  */
 enum status bucket_prune_store(struct s3_client *client,
     const uint8_t *store_id, const struct backup_retention *retention,

@@ -28,8 +28,9 @@ void bucket_selection_close(struct bucket_selection *selection);
 
 /*
  * Sets *at to the catalog's position of the named backup, or else of the newest
- * that has only writes from before `until_ms`; with UINT64_MAX, the newest that is not stale. Fails if the backups are of
- * several stores, or if that backup's index is unreadable.
+ * that has only writes from before `until_ms`; with UINT64_MAX, of the newest
+ * that is not stale. Fails if the backups are of several stores, or if that
+ * backup's index is unreadable.
  */
 enum status bucket_selection_find(const struct bucket_selection *selection,
     uint64_t until_ms, size_t *at, struct error *err) MUST_CHECK;

@@ -5,6 +5,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/array.h"
+#include "common/base/mem.h"
 #include "frontend/kvctl/bucket/bucket_layout.h"
 #include "frontend/kvctl/bucket/timeline_state.h"
 #include "frontend/s3/s3_encryption.h"
@@ -185,6 +186,14 @@ timeline_get_piece(const struct timeline_place *place,
 	enum status status;
 
 	out->segment = SLICE_EMPTY;
+	/* A buffer that grows by doubling needs up to three times the size. */
+	if (piece->stored_bytes > out->bytes.capacity &&
+	    piece->stored_bytes <= ARCHIVE_PIECE_BYTES_MAX) {
+		buffer_deinit(&out->bytes);
+		out->bytes = (struct buffer){
+		    .data = mem_resize(NULL, piece->stored_bytes),
+		    .capacity = piece->stored_bytes};
+	}
 	timeline_piece_key(place, piece, key);
 	status = s3_get(
 	    place->client, key, ARCHIVE_PIECE_BYTES_MAX, &out->bytes, err);

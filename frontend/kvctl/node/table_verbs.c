@@ -139,11 +139,15 @@ kvctl_checkpoint(const struct kvctl *kvctl)
 		    staleness.text);
 	local_shard_note_backup(kvctl);
 	/* It is kept, since kvctl db repair can save most of it. */
-	if (backup_check(target, BACKUP_CHECK_ALL, &err) != STATUS_OK)
-		return kvctl_say(EXIT_DAMAGED,
-		    "the checkpoint was created, but failed verification: %s",
+	if (backup_check(target, BACKUP_CHECK_ALL, &err) == STATUS_OK)
+		return EXIT_DONE;
+	if (err.code == STATUS_BUSY || err.code == STATUS_NO_SPACE)
+		return kvctl_say(EXIT_REFUSED,
+		    "the checkpoint was created, but not verified: %s",
 		    err.text);
-	return EXIT_DONE;
+	return kvctl_say(EXIT_DAMAGED,
+	    "the checkpoint was created, but failed verification: %s",
+	    err.text);
 }
 
 static enum exit_code
