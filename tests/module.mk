@@ -433,6 +433,7 @@ test-upgrade: deps-upgrade ## upgrade from each release and roll back, under loa
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_leaked_space
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_queue_credit
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_size_limits
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_bucket_layouts
 
 test-year: deps-upgrade ## simulate a year of operation, starting from release 0.1.0
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs

@@ -219,16 +219,21 @@ stop_at_noted_gap(const struct timeline_scan *scan,
     const struct archive_backup *backup, struct bucket_reach *reach)
 {
 	const struct piece_chain *chain = &scan->chain;
-	uint64_t gap_s = timeline_gaps_find_in(
-	    buffer_slice(&scan->timeline->segments.state.gaps),
-	    backup_order_name_time(backup->name));
+	struct slice gaps = buffer_slice(&scan->timeline->segments.state.gaps);
+	uint64_t gap_s =
+	    timeline_gaps_find_in(gaps, backup_order_name_time(backup->name));
 	uint64_t end_s = 0;
 
 	for (size_t i = 0; i < chain->count && scan->has_segments; i++) {
-		const struct archive_piece *piece = &chain->links[i].piece;
+		const struct chain_link *link = &chain->links[i];
+		const struct archive_piece *piece = &link->piece;
 
-		if (!chain->links[i].is_reached || piece->kind != PIECE_SEGMENT)
+		if (!link->is_reached || piece->kind != PIECE_SEGMENT)
 			continue;
+		/* After a downgrade, 0.5.0 notes a gap where the pieces are. */
+		if (link->parent != CHAIN_NONE && piece->previous_id == 0 &&
+		    chain->links[link->parent].piece.kind != PIECE_SEGMENT)
+			gap_s = timeline_gaps_find_in(gaps, gap_s);
 		if (piece->archived_s >= gap_s) {
 			reach->end_ms = end_s * 1000;
 			error_set(&reach->problem, STATUS_CORRUPT,

@@ -138,8 +138,10 @@ class Follower:
     """Runs `kvctl backup follow` for a node, and the verbs on its bucket."""
 
     def __init__(self, test: unittest.TestCase, node: Node, bucket: Bucket,
-                 *options: str, **variables: str | None) -> None:
+                 *options: str, program: str = KVCTL,
+                 **variables: str | None) -> None:
         self.test = test
+        self.program = program
         self.node = node
         self.bucket = bucket
         self.options = options
@@ -151,8 +153,9 @@ class Follower:
     def start(self) -> None:
         with open(self.log_path, "a") as log:
             self.process = subprocess.Popen(
-                [KVCTL, "backup", "follow", self.bucket.url(), "--data-dir",
-                 self.node.data, *self.options], stdout=log, stderr=log,
+                [self.program, "backup", "follow", self.bucket.url(),
+                 "--data-dir", self.node.data, *self.options],
+                stdout=log, stderr=log,
                 env=self.bucket.environment(**self.variables),
                 preexec_fn=die_with_parent)
 
