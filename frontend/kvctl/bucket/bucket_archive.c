@@ -231,7 +231,7 @@ stop_at_noted_gap(const struct timeline_scan *scan,
 		if (!link->is_reached || piece->kind != PIECE_SEGMENT)
 			continue;
 		/* After a downgrade, 0.5.0 notes a gap where the pieces are. */
-		if (link->parent != CHAIN_NONE && piece->previous_id == 0 &&
+		if (link->parent != CHAIN_NONE &&
 		    chain->links[link->parent].piece.kind != PIECE_SEGMENT)
 			gap_s = timeline_gaps_find_in(gaps, gap_s);
 		if (piece->archived_s >= gap_s) {

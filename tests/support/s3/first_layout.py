@@ -58,12 +58,14 @@ def upload(bucket: MockS3, node: Node) -> None:
     writer = read(timeline, "writer").decode()
     prefix = "shop/%s/archive/%s/" % (writer.split()[2], name)
     stored = bucket.objects.get(prefix + "state")
-    rows = {row[0]: row
-            for row in stored and json.loads(stored[65:])["segments"] or ()}
+    state = json.loads(stored[65:]) if stored else {"segments": [], "gaps": ""}
+    rows = {row[0]: row for row in state["segments"]}
     local = {int(each[:16], 16): os.path.join(timeline, each)
              for each in sorted(os.listdir(timeline)) if each.endswith(".log")}
     generation = time.time_ns() // 1000000
     archived_s = rows[max(rows)][4] if rows else 0
+    if rows and min(local) > max(rows):
+        state["gaps"] += read(timeline, "archived").decode()
     for number in [each for each in local if each >= max(rows, default=0)]:
         segment = read(local[number])
         first, = struct.unpack_from("<Q", segment, 40)
@@ -77,8 +79,8 @@ def upload(bucket: MockS3, node: Node) -> None:
             else number > 1 and number - 1 not in local,
             hashlib.sha256(segment).hexdigest(), *last_record(segment, first)]
     rows[max(rows)][4] = int(read(timeline, "archived"))
-    text = json.dumps({"version": 1, "log": False, "writer": writer, "gaps": "",
-                       "segments": list(rows.values())}).encode()
+    text = json.dumps(state | {"version": 1, "log": False, "writer": writer,
+                               "segments": list(rows.values())}).encode()
     bucket.objects[prefix + "state"] = b"%s\n%s" % (
         hashlib.sha256(text).hexdigest().encode(), text)
     for number in list(local)[:-SEGMENTS_KEPT]:
