@@ -29,7 +29,7 @@ enum piece_kind {
 	PIECE_MARK, /* no records: only a later time for the piece before it */
 };
 
-/* What a listing tells about a piece. */
+/* The fields of a piece's name, and its listed size. */
 struct archive_piece {
 	enum piece_kind kind;
 	bool is_log;

@@ -213,7 +213,7 @@ bucket_archive_verify(struct s3_client *client,
 	return status;
 }
 
-/* Only a time tells of entries that a log in the first layout has skipped. */
+/* The first layout records only the time at which a log skipped entries. */
 static void
 stop_at_noted_gap(const struct timeline_scan *scan,
     const struct archive_backup *backup, struct bucket_reach *reach)

@@ -13,7 +13,7 @@ struct archive_backup;
 
 struct bucket_timeline {
 	struct timeline_place place;
-	/* The newest piece, mark or segment. PIECE_NONE: see segments.damage. */
+	/* Its newest object. PIECE_NONE: see segments.damage. */
 	struct archive_piece head;
 	struct timeline_segments segments;
 };

@@ -36,7 +36,7 @@ piece_chain_sort(struct piece_chain *chain)
 		    compare_links);
 }
 
-/* The first layout tells neither all sequences nor all positions of a log. */
+/* The first layout lacks some sequences and positions of a log. */
 static bool
 can_follow(
     const struct archive_piece *piece, const struct archive_piece *before)

@@ -52,7 +52,7 @@ open_segment(struct segment_cursor *cursor, uint64_t number, struct error *err)
 	return status;
 }
 
-/* A segment is complete once the next one is listed, so the list comes first. */
+/* Lists first, because a segment is complete once the next one is listed. */
 enum status
 segment_cursor_refresh(struct segment_cursor *cursor, struct error *err)
 {

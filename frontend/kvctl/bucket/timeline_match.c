@@ -24,7 +24,7 @@ is_earlier(
 	return strcmp(timeline->place.name, backup->name) <= 0;
 }
 
-/* Not every entry of a log has a stamp, so a difference proves nothing there. */
+/* Not every entry has a stamp, so in a log a difference proves nothing. */
 static enum match
 compare_records(
     struct slice segment, bool is_log, uint64_t position, uint64_t clock_ms)
