@@ -73,12 +73,21 @@ class BackupCase(NodeCase):
     def index_key(self, created: dict) -> str:
         return created["backup"].removeprefix("s3://%s/" % BUCKET)
 
+    def parts_of(self, created: dict) -> dict[str, list[str]]:
+        """Returns the keys of the objects for each path of the backup."""
+        key, keys = self.index_key(created), {}
+        for file in json.loads(self.bucket.get(key))["backup"]["files"]:
+            name = "%s/files/%s" % (key.rsplit("/", 2)[0], file["sha256"])
+            parts = file.get("parts", [])
+            offsets = itertools.accumulate((size for size, _ in parts),
+                                           initial=0)
+            keys[file["path"]] = ["%s.%d.%d.%d" % (name, offset, *part) for
+                                  offset, part in zip(offsets, parts)] or [name]
+        return keys
+
     def files_of(self, created: dict) -> dict[str, str]:
-        """Returns the object's key for each path of the backup."""
-        key = self.index_key(created)
-        return {file["path"]: "%s/files/%s" % (key.rsplit("/", 2)[0],
-                                               file["sha256"])
-                for file in json.loads(self.bucket.get(key))["backup"]["files"]}
+        """Returns the first object's key for each path of the backup."""
+        return {path: keys[0] for path, keys in self.parts_of(created).items()}
 
     def tables_of(self, created: dict) -> dict[str, str]:
         return {path: key for path, key in self.files_of(created).items()
@@ -108,7 +117,10 @@ class BackupCase(NodeCase):
         intact = self.bucket.get(key)
         altered = bytearray(intact)
         altered[len(intact) // 2] ^= 1
-        for body, problem in ((bytes(altered), "does not match its checksum"),
+        mismatch = "does not match its checksum"
+        if len(self.parts_of(created)[path]) > 1:
+            mismatch = "or a later part " + mismatch
+        for body, problem in ((bytes(altered), mismatch),
                               (intact[:-1], "has the wrong size"),
                               (intact + b"x", "has the wrong size"),
                               (None, "is missing")):
