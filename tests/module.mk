@@ -188,6 +188,8 @@ test-bucket-archive: deps-s3 ## test kvctl backup follow under kills, outages an
 	@./tests/support/s3_servers.sh $(S3_SERVERS)
 	@$(MAKE) $(QUIET) -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) ./tests/torture/test_bucket_archive -v
+	@KVSTORE_BUILD=$(BUILD) DRILL_SECONDS=$${DRILL_SECONDS:-130} \
+	    ./tests/system/backup/test_bucket_drill -v
 
 # Tests that call `make install` run in parallel, so they must find everything
 # built, including the programs that write the manual pages.

@@ -5,6 +5,7 @@
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
 #include "frontend/kvctl/bucket/bucket_layout.h"
+#include "frontend/kvctl/bucket/timeline_objects.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/cli/time_text.h"
 #include "frontend/s3/s3_decryption.h"
@@ -36,7 +37,7 @@ has_data(const char *key)
 	/* The object that stops release 0.5.0 is constant, and unencrypted. */
 	return size == sizeof(store) - 1 && bucket_is_hex(store, size) &&
 	    key[size] == '/' && key[strlen(key) - 1] != '/' &&
-	    strstr(key, "/" BUCKET_ARCHIVE "1970-") == NULL;
+	    strstr(key, "/" BUCKET_ARCHIVE TIMELINE_FENCE_NAME "/") == NULL;
 }
 
 static enum status

@@ -43,10 +43,10 @@ class OpenIdProvider:
         return subprocess.run(["openssl", *words], input=text.encode(),
                               capture_output=True, check=True).stdout
 
-    def token(self, audience: str = AUDIENCE) -> str:
+    def token(self, audience: str, lifetime_s: int) -> str:
         text = ".".join(encode(json.dumps(part).encode()) for part in (
             {"alg": "RS256", "kid": "1", "typ": "JWT"},
             {"iss": self.url, "sub": "shop-0", "aud": audience,
-             "exp": int(time.time()) + 3600}))
+             "exp": int(time.time()) + lifetime_s}))
         return text + "." + encode(
             self.openssl("dgst", "-sha256", "-sign", self.key, text=text))

@@ -21,6 +21,7 @@ class FaultyProxy:
     """Runs from its construction until the end of the test.
 
     fault_share  the probability of a fault for each piece that a client sends
+    kinds        the faults to choose from
     is_down      while true, every connection is closed
     faults       how often each fault was injected
     """
@@ -31,6 +32,7 @@ class FaultyProxy:
         self.bucket = bucket
         self.random = random.Random(seed)
         self.fault_share = 0.0
+        self.kinds: tuple[str, ...] = FAULTS
         self.is_down = False
         self.faults: Counter[str] = Counter()
         self.listener = socket.create_server((host, 0))
@@ -72,7 +74,7 @@ class FaultyProxy:
         while (piece := client.recv(1 << 20)) and not self.is_down:
             fault = None
             if self.random.random() < self.fault_share:
-                fault = self.random.choice(FAULTS)
+                fault = self.random.choice(self.kinds)
                 self.faults[fault] += 1
             if fault == "503":
                 client.sendall(UNAVAILABLE)

@@ -124,10 +124,12 @@ class MinioWithSts(Minio):
                 REGION, encode(hashlib.sha1(AUDIENCE.encode()).digest()))}
         return super().configure()
 
-    def write_token(self, audience: str = AUDIENCE) -> None:
+    def write_token(self, audience: str = AUDIENCE,
+                    lifetime_s: int = 3600) -> None:
         self.token_file = os.path.join(self.directory, "token")
-        with open(self.token_file, "w") as file:
-            file.write(self.provider.token(audience))
+        with open(self.token_file + ".new", "w") as file:
+            file.write(self.provider.token(audience, lifetime_s))
+        os.rename(file.name, self.token_file)
 
 
 class SeaweedFs(Server):
