@@ -22,7 +22,7 @@ s3_content_name(const struct s3_client *client, const char *sha256,
 	s3_hex(mac, sizeof(mac), out);
 }
 
-/* A listing does not show whether an object is encrypted, or to how many keys. */
+/* A listing does not show how many recipients an object has, if any. */
 bool
 s3_object_has_size(const struct s3_object *object, uint64_t size)
 {

@@ -95,7 +95,7 @@ static enum status
 choose_form(struct download *download, struct error *err)
 {
 	struct slice start = buffer_slice(&download->start);
-	/* A part of a table may begin with a value that is itself an age file. */
+	/* A part of a table may begin with a value that is an age file. */
 	bool has_plain_size = download->stored.file != NULL &&
 	    download->stored.object_size == download->size_max;
 
@@ -206,7 +206,7 @@ run(struct s3_client *client, struct download *download, struct error *err)
 
 /*
  * Skips the content that an earlier process has downloaded. With a key that
- * takes a request for the header, and an encrypted chunk is read from its start.
+ * takes a request for the header, and a chunk is read from its start.
  */
 static enum status
 skip_present(struct s3_client *client, struct download *download,

@@ -1,6 +1,5 @@
 /*
- * s3_encryption - a client's keys, from the KVCTL_BACKUP_* variables, and the
- * markers that tie a prefix to them (FORMAT.md).
+ * s3_encryption - a client's keys, from the KVCTL_BACKUP_* variables.
  *
  * Failure  STATUS_INVALID. No message contains a secret.
  * Threads  The threads of s3_parallel() share one struct s3_encryption.
@@ -12,12 +11,10 @@
 #include <stdatomic.h>
 
 #include "frontend/s3/age/age_key.h"
-#include "frontend/s3/s3_client.h"
 
 #define S3_KEY_FILE_VARIABLE "KVCTL_BACKUP_KEY_FILE"
 #define S3_RECIPIENTS_VARIABLE "KVCTL_BACKUP_RECIPIENTS"
 #define S3_UNENCRYPTED_VARIABLE "KVCTL_BACKUP_ALLOW_UNENCRYPTED"
-#define S3_MARKERS "encryption/"
 
 struct s3_encryption {
 	struct age_identities identities; /* none: encryption is off */
@@ -26,7 +23,7 @@ struct s3_encryption {
 	bool allows_unencrypted;
 	atomic_bool has_noted_unencrypted;
 	pthread_mutex_t lock;
-	uint64_t next_check_ms; /* of the markers; protected by `lock` */
+	uint64_t next_check_ms; /* of s3_marker_check(); protected by `lock` */
 };
 
 enum status
@@ -40,12 +37,5 @@ s3_encryption_is_on(const struct s3_encryption *encryption)
 {
 	return encryption->identities.count > 0;
 }
-
-/*
- * Call before a PUT. Fails if the prefix is encrypted, and the client has none
- * of its keys. Marks the prefix as encrypted if the client has a key.
- */
-enum status s3_encryption_check_prefix(
-    struct s3_client *client, struct error *err) MUST_CHECK;
 
 #endif

@@ -10,12 +10,8 @@
 
 #include "frontend/s3/s3_client.h"
 
-/*
- * s3_put() without the check of the prefix. Only an object with fixed content
- * may be stored unencrypted by a client that has a key.
- */
-enum status s3_object_put(struct s3_client *client, const char *key,
-    const struct s3_payload *payload, bool is_encrypted,
-    struct error *err) MUST_CHECK;
+/* s3_put() for constant content that a reader without a key must see. */
+enum status s3_put_unencrypted(struct s3_client *client, const char *key,
+    const struct s3_payload *payload, struct error *err) MUST_CHECK;
 
 #endif

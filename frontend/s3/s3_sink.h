@@ -22,7 +22,7 @@ struct s3_sink {
 	struct buffer *buffer;
 	struct file *file;
 	const struct s3_payload *expected; /* the body is compared with it */
-	/* If set, it receives the bytes instead. At offset 0 they start again. */
+	/* If set, it receives the bytes instead; offset 0 starts again. */
 	file_on_piece *filter;
 	void *context;
 	uint64_t offset; /* of the object's first byte in the file */

@@ -1,14 +1,15 @@
 /*
  * s3_stored - PUT and GET of an object's bytes as the bucket stores them. Only
- * the layer that encrypts uses these (s3_object.c).
+ * the layer that encrypts uses these. s3_client.c has them.
  *
  * Failure  As in s3_client.h.
  */
 #ifndef FRONTEND_S3_S3_STORED_H
 #define FRONTEND_S3_S3_STORED_H
 
-#include "frontend/s3/s3_client.h"
 #include "frontend/s3/s3_sink.h"
+
+struct s3_client;
 
 /* Borrowed until s3_client_close(). */
 struct s3_encryption *s3_client_encryption(const struct s3_client *client);

@@ -8,7 +8,6 @@
 #include "common/base/mem.h"
 #include "frontend/kvctl/bucket/bucket_layout.h"
 #include "frontend/kvctl/bucket/timeline_state.h"
-#include "frontend/s3/s3_encryption.h"
 #include "frontend/s3/s3_object.h"
 
 #define PAGE_COUNT_MIN 4
@@ -249,10 +248,7 @@ timeline_put_fence(const struct timeline_place *place, struct error *err)
 	    slice_of_string("{\"version\":2}"), SLICE_EMPTY, &bytes);
 	s3_payload_of_bytes(buffer_slice(&bytes), &payload);
 	/* Release 0.5.0 must be able to read it, so it is never encrypted. */
-	status = s3_encryption_check_prefix(place->client, err);
-	if (status == STATUS_OK)
-		status =
-		    s3_object_put(place->client, key, &payload, false, err);
+	status = s3_put_unencrypted(place->client, key, &payload, err);
 	buffer_deinit(&bytes);
 	return status;
 }

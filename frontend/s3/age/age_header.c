@@ -31,7 +31,7 @@ append_key_line(struct buffer *out, const uint8_t key[AGE_KEY_BYTES])
 	out->data[out->end - 1] = '\n'; /* in place of the one "=" */
 }
 
-/* Sender and recipient pass their own secret key, and the other's public key. */
+/* Each side passes its own secret key, and the other's public key. */
 static bool
 derive_wrap_key(const uint8_t *secret, const uint8_t *peer,
     const uint8_t *share, const uint8_t *recipient, uint8_t out[AGE_KEY_BYTES])

@@ -19,7 +19,7 @@ struct age_header {
 	uint8_t payload_key[AGE_KEY_BYTES];
 };
 
-/* Appends a header with a new, random file key. Needs at least one recipient. */
+/* Appends a header with a new, random file key. Needs a recipient. */
 void age_header_encode(const struct age_recipients *recipients,
     struct buffer *out, uint8_t payload_key[AGE_KEY_BYTES]);
 
