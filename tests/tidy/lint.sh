@@ -80,8 +80,12 @@ xargs -r shellcheck --format=gcc --severity=warning --exclude=SC2154 \
     <"$work/shell" \
     >>"$work/findings" || true
 # Tests say where the modules are before they import them.
-xargs -r flake8 --max-line-length=80 --extend-ignore=E402 <"$work/python" \
-    >>"$work/findings" || true
+flake8='flake8 --max-line-length=80 --extend-ignore=E402'
+tests/tidy/unjudged.py "$cache" "$flake8 $(flake8 --version)" <"$work/python" \
+    >"$work/unjudged"
+if cut -d ' ' -f 2- "$work/unjudged" | xargs -r $flake8 >>"$work/findings"; then
+	while read -r key _; do : >"$cache/$key"; done <"$work/unjudged"
+fi
 
 # Types stand in comments, so that browsers take the files as they are.
 tsc --project tests/tidy/tsconfig.json >>"$work/findings" || true

@@ -1,11 +1,11 @@
 #!/usr/bin/python3
-"""Lists the C files that clang-tidy has not checked in their current state.
+"""Lists the files that a linter has not checked in their current state.
 
     unjudged.py CACHE CHECKS <FILES
 
 prints a line "KEY FILE" for each. A key is derived from the checks, the file,
-and all project headers that it includes, directly or not. If the file passes,
-the caller creates an empty file CACHE/KEY.
+and all project headers that a C file includes, directly or not. If the file
+passes, the caller creates an empty file CACHE/KEY.
 """
 
 import functools
