@@ -219,9 +219,8 @@ follow_check_store(const struct follow_check *check,
 	target->checked_s = now_s;
 	target->backup_s = check->backup_s;
 	target->restorable_s = check->restorable_s;
-	/* The backups are older than the record, as after an upgrade. */
-	if (target->made_s == 0)
-		target->made_s = check->backup_s;
+	/* An older kvctl has made it, or it is named after a later second. */
+	target->made_s = u64_max(target->made_s, check->backup_s);
 	if (!check->is_broken)
 		target->broken_s = 0;
 	else if (target->broken_s == 0)

@@ -253,7 +253,7 @@ kvctl_backup_follow(const struct kvctl *kvctl)
 	code = parse_options(kvctl, &follower);
 	if (code != EXIT_DONE)
 		return code;
-	/* Any other wrong setting is retried, and shown in the node's status. */
+	/* Any other wrong setting is retried, and shown in the status. */
 	if (backup_tracking_name(kvctl->words[0], schedule->job.target, &err) !=
 	    STATUS_OK)
 		return kvctl_refuse(&err);

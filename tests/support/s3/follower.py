@@ -179,6 +179,12 @@ class Follower:
             self.test.assertLess(time.monotonic(), deadline, self.log()[-5000:])
             time.sleep(0.05)
 
+    def children(self) -> list[str]:
+        """Returns the id of the process that is making a backup, if any."""
+        with open("/proc/{0}/task/{0}/children".format(
+                self.process.pid)) as file:
+            return file.read().split()
+
     def note(self, name: str) -> int:
         """Returns a time that is noted in the data directory, or 0."""
         with contextlib.suppress(FileNotFoundError), \

@@ -35,9 +35,12 @@ a_record_has_its_golden_bytes_and_detects_damage(void)
 	struct error err;
 
 	target.broken_s = NOW_S - 6;
-	strcpy(target.failures[BACKUP_STEP_BACKUP], "one");
-	strcpy(target.failures[BACKUP_STEP_CHECK], "two");
-	strcpy(target.failures[BACKUP_STEP_PRUNE], "three");
+	backup_target_set_result(
+	    &target, BACKUP_STEP_BACKUP, &(struct error){.text = "one"});
+	backup_target_set_result(
+	    &target, BACKUP_STEP_CHECK, &(struct error){.text = "two"});
+	backup_target_set_result(
+	    &target, BACKUP_STEP_PRUNE, &(struct error){.text = "three"});
 	backup_target_encode(&target, bytes);
 	golden_compare("backup-target", slice);
 	ASSERT_OK(backup_target_decode(slice, &target, &err), &err);
