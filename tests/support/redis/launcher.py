@@ -14,6 +14,7 @@ from support.nodes.node import (BUILD, COMPLAINTS, KVCTL, PATIENCE, SERVER,
                                 die_with_parent)
 from support.nodes.ports import free_port
 from support.nodes.worker_exits import check_exits
+from support.polling import pause_polling
 from support.redis import redis_server
 
 LAUNCHER = os.path.abspath(os.path.join(BUILD, "packaging/redis/redis-server"))
@@ -55,11 +56,11 @@ class Launcher(unittest.TestCase):
             return file.read()
 
     def wait_for(self, condition):
-        deadline = time.monotonic() + PATIENCE
+        started = time.monotonic()
         while not condition():
             self.assertIsNone(self.process.poll(), self.log())
-            self.assertLess(time.monotonic(), deadline, self.log())
-            time.sleep(0.01)
+            self.assertLess(time.monotonic(), started + PATIENCE, self.log())
+            pause_polling(started)
 
     def ping(self):
         """The first word of the reply; None without one."""
