@@ -116,13 +116,15 @@ class PodCase(unittest.TestCase):
         self.assertEqual(process.returncode, code, line + "\n" + text)
         return text
 
-    def follow(self, recipe, **replacements):
+    def follow(self, recipe, has_backup=True, **replacements):
+        """tests/system/docs/test_restore_recipes runs each verification."""
         replacements = {"REGISTRY/": "", "PASSWORD": PASSWORD,
                         "kubernetes.yaml": RELEASED_MANIFEST, **replacements}
         for _, line, _ in recipe.commands():
             for old, new in replacements.items():
                 line = line.replace(old, new)
-            self.command(line)
+            if has_backup or "kvctl backup verify" not in line:
+                self.command(line)
 
     def pod_ids(self):
         return {pod.uid for pod in self.kubelet.pods.values()}

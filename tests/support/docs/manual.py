@@ -19,6 +19,7 @@ PAGES = ["README.md", *sorted(glob.glob("docs/*.md", root_dir=ROOT))]
 BLOCK = re.compile(
     r"(?:^<!-- ([\w-]+)(?:: \w+)? -->\n|(?<=\n\n))"
     r"(?:```(\w*)\n(.*?)^```$|((?:\n*    [^\n]+\n)+))", re.M | re.S)
+TIME = r"\d{4}-\d\d-\d\dT[\d:.-]+Z"
 
 
 class Example:
@@ -39,10 +40,24 @@ class Example:
             typed = re.match(r"(\w*)\$ (.*)", line)
             if typed or (line and not is_typed):
                 host, command = typed.groups() if typed else ("", line)
-                found.append((host, re.sub(r"\s+# .*", "", command), []))
+                # Callers stop at a failure, as a final "&&" does.
+                found.append(
+                    (host, re.sub(r"( &&)?(\s+# .*)?$", "", command), []))
             elif line:
                 found[-1][2].append(line)
         return found
+
+    def pattern(self, **names: str) -> str:
+        """Returns a regular expression for printed lines, in which times may
+        differ, "..." is any text, and each of `names` is its own pattern."""
+        parts = re.split("(%s)" % "|".join(
+            [TIME, r" ?\.\.\. ?", *map(re.escape, names)]), self.text)
+        parts[::2] = map(re.escape, parts[::2])
+        parts[1::2] = [
+            names.get(part) or (".*" if "..." in part else
+                                re.sub(r"\d", r"\\d", re.escape(part)))
+            for part in parts[1::2]]
+        return "(?m)^" + "".join(parts)
 
 
 def examples(page):
