@@ -75,14 +75,6 @@ enum status s3_put(struct s3_client *client, const char *key,
 enum status s3_get(struct s3_client *client, const char *key, size_t size_max,
     struct buffer *out, struct error *err) MUST_CHECK;
 
-/*
- * Writes the object to the file at `offset`, without a sync. CORRUPT: the
- * object does not have exactly `size` bytes.
- */
-enum status
-s3_get_file(struct s3_client *client, const char *key, struct file *file,
-    uint64_t offset, uint64_t size, struct error *err) MUST_CHECK;
-
 struct s3_download {
 	struct file *file;
 	uint64_t offset; /* of the object's first byte in the file */
@@ -91,8 +83,9 @@ struct s3_download {
 };
 
 /*
- * Like s3_get_file(), but requests only the bytes that the file lacks. The
+ * Writes the bytes of the object that the file lacks, without a sync. The
  * caller checks the result's hash, because the object may have been replaced.
+ * CORRUPT: the object does not have exactly `size` bytes.
  */
 enum status s3_get_rest(struct s3_client *client, const char *key,
     const struct s3_download *download, struct error *err) MUST_CHECK;

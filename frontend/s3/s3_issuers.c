@@ -43,8 +43,7 @@ set_url(
 	    !s3_is_token(path))
 		return error_set(err, STATUS_INVALID,
 		    "invalid %s: use http://HOST[:PORT] or "
-		    "https://HOST[:PORT], "
-		    "without a user name or password",
+		    "https://HOST[:PORT], without a user name or password",
 		    variable);
 	buffer_append_byte(&call->path, '/');
 	buffer_append_slice(&call->path, path);
@@ -124,7 +123,7 @@ explain_refusal(const struct call *call, struct error *err)
 	    body.code[0] != '\0' ? ": " : "", body.message);
 	s3_redact(text, buffer_slice(&call->secret));
 	s3_redact(text, slice_of_string(call->server.proxy_login));
-	/* On ECS, whoever knows the path can get the credentials. */
+	/* On ECS, the path is enough to get the credentials. */
 	if (buffer_size(&call->path) > 1)
 		s3_redact(text, buffer_slice(&call->path));
 	s3_shorten(text, QUOTED_BYTES_MAX);

@@ -14,7 +14,7 @@
 #include "frontend/s3/s3_response.h"
 #include "frontend/s3/s3_server.h"
 
-/* Whoever waits calls the observer this often. */
+/* A waiting thread calls the observer this often. */
 #define S3_OBSERVE_MS 100
 
 struct s3_link {

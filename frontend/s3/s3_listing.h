@@ -21,7 +21,7 @@ struct s3_listing {
 	struct s3_object *objects;
 	size_t count;
 	uint64_t now_s; /* the server's clock during the listing; 0: unknown */
-	bool has_more; /* the listing was cut at its maximum, and may go on */
+	bool has_more; /* the maximum was reached, so more may follow */
 };
 
 /* Returns true if the object's storage class cannot be read at once. */

@@ -37,16 +37,6 @@ s3_get(struct s3_client *client, const char *key, size_t size_max,
 }
 
 enum status
-s3_get_file(struct s3_client *client, const char *key, struct file *file,
-    uint64_t offset, uint64_t size, struct error *err)
-{
-	const struct s3_download download = {
-	    .file = file, .offset = offset, .size = size};
-
-	return s3_get_rest(client, key, &download, err);
-}
-
-enum status
 s3_get_rest(struct s3_client *client, const char *key,
     const struct s3_download *download, struct error *err)
 {

@@ -114,7 +114,7 @@ explain_credentials(const struct refusal *refusal,
     const struct s3_credentials *credentials, struct error *err)
 {
 	const char *source = credentials->source;
-	/* Whoever renews them may be a moment late. */
+	/* The program that renews them may be a moment late. */
 	enum status code = credentials->origin != S3_FROM_VARIABLES &&
 		has_code(refusal, "ExpiredToken")
 	    ? STATUS_UNAVAILABLE

@@ -50,8 +50,7 @@ read_sse(struct s3_sse *out, struct error *err)
 	if (key.size > 0 && !is_aws_kms && !out->is_google)
 		return error_set(err, STATUS_INVALID,
 		    "KVCTL_BACKUP_SSE_KEY_NAME needs KVCTL_BACKUP_SSE=aws:kms "
-		    "or "
-		    "google:kms");
+		    "or google:kms");
 	if (!s3_is_token(key) || key.size >= sizeof(out->key) ||
 	    (out->is_google && key.size == 0))
 		return error_set(err, STATUS_INVALID,

@@ -8,8 +8,8 @@
  * memtables are in /dev/shm, and the rest in $TMPDIR.
  *
  * Failure    STATUS_CORRUPT, naming file and offset, where a server would not
- *            start; db_check tells more. STATUS_NO_SPACE: the memtables do not
- *            fit.
+ *            start; db_check gives details. STATUS_NO_SPACE: the memtables do
+ *            not fit.
  * Ownership  Borrows the data folder.
  * Threads    That of the caller; SIGBUS is taken over.
  */

@@ -17,8 +17,7 @@
 
 struct key_scan {
 	struct s3_listing listing;
-	size_t
-	    *keys; /* of each object, as s3_decryption_find_key() sets them */
+	size_t *keys; /* of each object, from s3_decryption_find_key() */
 };
 
 struct key_use {

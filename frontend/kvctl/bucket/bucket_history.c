@@ -123,10 +123,9 @@ check_stray_backup(const struct choice *choice, struct error *err)
 		if (!is_continued)
 			return error_set(err, STATUS_CONFLICT,
 			    "backup %s is from another node than this "
-			    "timeline; "
-			    "choose one, with a backup's name at the end of "
-			    "the "
-			    "URL, or with --until TIME --archive TIMELINE",
+			    "timeline; choose one, with a backup's name at the "
+			    "end of the URL, or with --until TIME --archive "
+			    "TIMELINE",
 			    backup->name);
 	}
 	return STATUS_OK;

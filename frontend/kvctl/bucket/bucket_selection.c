@@ -137,8 +137,7 @@ check_one_store(
 			return error_set(err, STATUS_INVALID,
 			    "%.100s has backups of several stores; append the "
 			    "name of one backup, or a store_id from kvctl "
-			    "backup "
-			    "list -o json",
+			    "backup list -o json",
 			    selection->url);
 	}
 	return first != NULL
