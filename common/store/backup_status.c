@@ -54,8 +54,9 @@ backup_status_append_targets(struct buffer *out,
 		char problem[BACKUP_TARGET_PROBLEM_BYTES];
 
 		backup_target_problem(target, now_s, problem);
-		buffer_printf(out, "%s{\"followed\":%s", i > 0 ? "," : "",
-		    target->is_followed ? "true" : "false");
+		buffer_printf(out, "%s{\"followed\":%s,\"scheduled\":%s",
+		    i > 0 ? "," : "", target->is_followed ? "true" : "false",
+		    target->every_s > 0 ? "true" : "false");
 		json_member_text(out, "target", target->name);
 		json_member_number(out, "backup_s", target->backup_s);
 		json_member_number(out, "restorable_s", target->restorable_s);

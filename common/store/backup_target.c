@@ -97,7 +97,9 @@ backup_target_set_result(struct backup_target *target, enum backup_step step,
 uint64_t
 backup_target_overdue_s(const struct backup_target *target)
 {
-	uint64_t every_s = u64_min(target->every_s, EVERY_S_MAX);
+	uint64_t every_s = target->every_s > 0
+	    ? u64_min(target->every_s, EVERY_S_MAX)
+	    : BACKUP_TARGET_EVERY_S_DEFAULT;
 
 	if (target->backup_s == 0)
 		return 0;

@@ -20,6 +20,9 @@
 #define BACKUP_TARGET_NAME_BYTES 1024
 #define BACKUP_TARGET_PROBLEM_BYTES (ERROR_TEXT_BYTES_MAX + 64)
 
+/* The time between backups that is expected unless one is declared. */
+#define BACKUP_TARGET_EVERY_S_DEFAULT 86400
+
 /* A follow that has not checked its bucket for this long hangs. */
 #define BACKUP_TARGET_UNCHECKED_S 900
 
@@ -33,7 +36,7 @@ enum backup_step {
 struct backup_target {
 	char name[BACKUP_TARGET_NAME_BYTES]; /* a URL, or an absolute path */
 	bool is_followed; /* by kvctl backup follow, now or earlier */
-	uint64_t every_s; /* the expected time between backups */
+	uint64_t every_s; /* the declared time between backups; 0: none */
 	uint64_t made_s; /* of the last backup that was not stale; 0: none */
 	/* Identifies the root directory under which `name` was resolved. */
 	uint64_t root_id;

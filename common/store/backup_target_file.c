@@ -127,6 +127,8 @@ read_listed(const char *data_directory, const char *file_name,
 	}
 	if (status != STATUS_OK) {
 		snprintf(out->name, sizeof(out->name), "%s", file_name);
+		/* It may have been the record of scheduled backups. */
+		out->every_s = BACKUP_TARGET_EVERY_S_DEFAULT;
 		backup_target_set_result(out, BACKUP_STEP_CHECK, &err);
 	}
 	return status != STATUS_NOT_FOUND;

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <jansson.h>
@@ -10,6 +11,8 @@
 #include "common/os/clock.h"
 #include "common/store/store_identity.h"
 #include "common/store/store_layout.h"
+#include "frontend/kvctl/bucket/record_summary.h"
+#include "frontend/kvctl/bucket/segment_cursor.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/output.h"
@@ -272,6 +275,66 @@ backup_archive_restore(
 	return STATUS_OK;
 }
 
+static enum status
+stop_at_write(void *context, uint64_t first_sequence, const struct batch *batch,
+    struct error *err)
+{
+	uint64_t *write_ms = context;
+
+	if (batch->kind != BATCH_WRITES)
+		return STATUS_OK;
+	*write_ms = batch->stamp_ms;
+	return error_set(err, STATUS_SHUTDOWN, "one write is enough");
+}
+
+/* Returns the time of the first archived write after the backup; 0: none. */
+static uint64_t
+find_next_write(const char *path, const char *name)
+{
+	struct archive_source source = {.decode_entry = decode_entry};
+	const struct archive_timeline *timeline;
+	char folder[PATH_BYTES_MAX];
+	char archive[PATH_BYTES_MAX];
+	struct archive_backup backup;
+	struct archive_list list;
+	struct error ignored;
+	uint64_t write_ms = 0;
+
+	path_around(folder, path);
+	path_join(archive, folder, ARCHIVE_NAME);
+	if (archive_backup_read(folder, name, &backup, &ignored) != STATUS_OK ||
+	    archive_list_read(archive, &list, &ignored) != STATUS_OK)
+		return 0;
+	timeline = archive_list_find(&list, &backup);
+	if (timeline != NULL) {
+		source.timeline = timeline->path;
+		source.store_id = backup.store_id;
+		(void)!archive_read_on(
+		    path, &source, stop_at_write, &write_ms, &ignored);
+	}
+	archive_list_deinit(&list);
+	return write_ms;
+}
+
+void
+backup_archive_note_newer(const char *backup)
+{
+	char *path = realpath(backup, NULL);
+	char first[TIME_TEXT_BYTES];
+	uint64_t write_ms = 0;
+
+	if (path != NULL && strlen(path) <= BACKUP_FOLDER_BYTES_MAX &&
+	    backup_is_name(strrchr(path, '/') + 1))
+		write_ms = find_next_write(path, strrchr(path, '/') + 1);
+	free(path);
+	time_text_format(write_ms, first);
+	if (write_ms > 0)
+		(void)kvctl_say(EXIT_DONE,
+		    "note: the archive has newer writes, from %s on, which "
+		    "this restore leaves out; --until now includes them",
+		    first);
+}
+
 /* Backups that can be rolled forward to the same end; the first one counts. */
 struct range {
 	const struct archive_timeline *timeline; /* NULL: there is none yet */
@@ -324,15 +387,37 @@ print_range(const char *folder, struct range *range)
 	range->is_gap_printed |= status != STATUS_OK;
 }
 
+/* Returns the index of the first entry in a member's timeline; 0: unknown. */
+static uint64_t
+read_first_index(const struct archive_timeline *timeline)
+{
+	struct segment_cursor cursor = {.directory = timeline->path};
+	struct segment_record record;
+	struct error ignored;
+	uint64_t index = 0;
+
+	if (segment_cursor_refresh(&cursor, &ignored) == STATUS_OK &&
+	    cursor.numbers.count > 0 &&
+	    segment_cursor_rewind(&cursor, &ignored) == STATUS_OK &&
+	    segment_cursor_peek(&cursor, &record, &ignored) == STATUS_OK &&
+	    record.payload.size > 0)
+		index = record_summarize(&record, true).first_position;
+	segment_cursor_deinit(&cursor);
+	return index;
+}
+
 /* A segment may be missing without a recorded gap, if someone removed it. */
 static bool
 lacks_segments(const struct archive_timeline *timeline,
     const struct archive_backup *backup)
 {
-	return timeline_gaps_count_missing(timeline->path) > 0 ||
-	    (memcmp(timeline->origin.owner, backup->store_id, STORE_ID_BYTES) ==
-		    0 &&
-		timeline->origin.first_sequence > backup->sequence + 1);
+	const struct archive_origin *origin = &timeline->origin;
+
+	if (timeline_gaps_count_missing(timeline->path) > 0)
+		return true;
+	return memcmp(origin->owner, backup->store_id, STORE_ID_BYTES) == 0
+	    ? origin->first_sequence > backup->sequence + 1
+	    : read_first_index(timeline) > backup->applied_index + 1;
 }
 
 /* Reads the archive from this backup on, unless the last range covers it. */

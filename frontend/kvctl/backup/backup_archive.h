@@ -17,6 +17,9 @@ struct backup_list;
 enum status backup_archive_restore(const struct kvctl *kvctl,
     char backup[PATH_BYTES_MAX], struct error *err) MUST_CHECK;
 
+/* Prints a note if the archive beside a backup has later writes. */
+void backup_archive_note_newer(const char *backup);
+
 /* Prints from when to when each moment can be restored; nothing without one. */
 enum status backup_archive_print(const struct kvctl *kvctl,
     const struct backup_list *list, struct error *err) MUST_CHECK;

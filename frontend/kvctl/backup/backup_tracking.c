@@ -18,7 +18,6 @@
 #include "storaged/backup/backup_check.h"
 #include "storaged/backup/backup_folder.h"
 
-#define EVERY_S_DEFAULT 86400
 #define EVERY_MS_MIN 1000
 /* A job that names a new directory each day must not flood the metrics. */
 #define TARGETS_MAX 32
@@ -163,18 +162,14 @@ backup_tracking_open(
 	target->root_id = read_root_id();
 	if (every_s > 0)
 		target->every_s = every_s;
-	if (target->every_s == 0)
-		target->every_s = EVERY_S_DEFAULT;
 	commit_record(file);
 	return file;
 }
 
 struct backup_target_file *
-backup_tracking_follow(
-    const char *data_directory, const char *name, uint64_t every_s)
+backup_tracking_follow(const char *data_directory, const char *name)
 {
 	struct backup_target_file *file;
-	struct backup_target *target;
 	struct error err;
 
 	if (backup_target_file_open(data_directory, name, &file, &err) !=
@@ -184,10 +179,6 @@ backup_tracking_follow(
 		backup_target_file_close(file);
 		return NULL;
 	}
-	target = backup_target_file_begin(file);
-	target->is_followed = true;
-	target->every_s = every_s;
-	commit_record(file);
 	return file;
 }
 

@@ -31,9 +31,9 @@ enum status backup_tracking_name(const char *word,
 struct backup_target_file *backup_tracking_open(
     const char *data_directory, const char *name, uint64_t every_s);
 
-/* The same for kvctl backup follow, which is running until it closes it. */
-struct backup_target_file *backup_tracking_follow(
-    const char *data_directory, const char *name, uint64_t every_s);
+/* Opens the file of a follow, which counts as running until it is closed. */
+struct backup_target_file *
+backup_tracking_follow(const char *data_directory, const char *name);
 
 /* The following two accept NULL for the file. */
 void backup_tracking_record_backup(

@@ -17,8 +17,14 @@
 static struct backup_target *
 begin_record(struct follow_schedule *schedule)
 {
-	return schedule->file != NULL ? backup_target_file_begin(schedule->file)
-				      : &schedule->unstored;
+	struct backup_target *target = schedule->file != NULL
+	    ? backup_target_file_begin(schedule->file)
+	    : &schedule->unstored;
+
+	/* Each time, because a corrupt record is replaced by an empty one. */
+	target->is_followed = true;
+	target->every_s = schedule->every_ms / 1000;
+	return target;
 }
 
 /* If the record cannot be written, it ages, which raises an alert. */
@@ -60,8 +66,10 @@ follow_schedule_deinit(struct follow_schedule *schedule)
 static void
 open_record(struct follow_schedule *schedule)
 {
-	schedule->file = backup_tracking_follow(schedule->job.data_directory,
-	    schedule->job.target, schedule->every_ms / 1000);
+	schedule->file = backup_tracking_follow(
+	    schedule->job.data_directory, schedule->job.target);
+	(void)begin_record(schedule);
+	commit_record(schedule);
 	/* The operator may have turned off a prune that the key cannot do. */
 	if (!follow_backup_prunes(&schedule->job))
 		record_step(schedule, BACKUP_STEP_PRUNE, &(struct error){0});

@@ -22,7 +22,7 @@
 #include "frontend/s3/s3_client.h"
 #include "storaged/backup/backup_folder.h"
 
-#define EVERY_MS_DEFAULT ((uint64_t)24 * 3600 * 1000)
+#define EVERY_MS_DEFAULT ((uint64_t)BACKUP_TARGET_EVERY_S_DEFAULT * 1000)
 #define CHECK_EVERY_MS_DEFAULT 60000
 #define CHECK_EVERY_MS_MIN 1000
 #define CHECK_EVERY_MS_MAX ((uint64_t)24 * 3600 * 1000)

@@ -205,8 +205,10 @@ kvctl_backup_restore(const struct kvctl *kvctl)
 	    (is_chosen && find_backup(source, path, &err) != STATUS_OK) ||
 	    restore_target_open(&target, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
-	if (is_chosen)
+	if (is_chosen) {
 		words[0] = path;
+		backup_archive_note_newer(path);
+	}
 	chosen.words = words;
 	if (owner_give(target.path, is_path ? source : NULL, &err) !=
 		STATUS_OK ||

@@ -232,22 +232,28 @@ look_at_folder(struct doctor *doctor, const char *path)
 		    path);
 }
 
+/* A target without a schedule may be a one-off copy that was moved away. */
 static void
 look_at_backup_targets(struct doctor *doctor, const json_t *targets)
 {
-	size_t count = json_array_size(doctor->faults);
+	bool has_problem = false;
 	const json_t *target;
 	size_t i;
 
 	json_array_foreach(targets, i, target)
 	{
-		if (field_text(target, "problem")[0] != '\0')
-			json_array_append_new(doctor->faults,
-			    json_sprintf("backups in %s: %s",
-				field_text(target, "target"),
-				field_text(target, "problem")));
+		const char *problem = field_text(target, "problem");
+		bool is_scheduled = field_is_true(target, "scheduled");
+
+		if (problem[0] == '\0')
+			continue;
+		has_problem = true;
+		json_array_append_new(
+		    is_scheduled ? doctor->faults : doctor->notes,
+		    json_sprintf("backups in %s: %s",
+			field_text(target, "target"), problem));
 	}
-	if (json_array_size(doctor->faults) > count)
+	if (has_problem)
 		add(doctor->notes,
 		    "to retire a directory or bucket that gets no more "
 		    "backups, run: kvctl backup forget TARGET");

@@ -40,11 +40,15 @@ def problems(node: Node) -> dict[str, str]:
                 for each in targets if each["problem"]}
 
     doctor = kvctl(node, "doctor", "-o", "json")
-    found = dict(fault.removeprefix("backups in ").split(": ", 1)
-                 for fault in json.loads(doctor.stdout)["faults"]
-                 if fault.startswith("backups in "))
-    assert not found or doctor.returncode == 2, doctor
+    faults, notes = (dict(line.removeprefix("backups in ").split(": ", 1)
+                          for line in json.loads(doctor.stdout)[kind]
+                          if line.startswith("backups in "))
+                     for kind in ("faults", "notes"))
+    found = faults | notes
+    assert not faults or doctor.returncode == 2, doctor
     status = json.loads(kvctl(node, "status", "-o", "json").stdout)
+    assert faults == by_target([each for each in status["backup_targets"]
+                                if each["scheduled"]]), (status, faults)
     assert by_target(status["backup_targets"]) == found, (status, found)
     page = status_page(node)
     assert by_target(page["backup"]["targets"]) == found, (page, found)
