@@ -13,7 +13,8 @@ PLACES := s,@PREFIX@,$(PREFIX),g;s,@SYSCONFDIR@,$(SYSCONFDIR),g
 DOCUMENTS := README.md LICENSE $(wildcard docs/*.md docs/*.png) \
     storaged/FORMAT.md supervisor/FORMAT.md common/command/FORMAT.md \
     common/command/TIME.md replicator/FORMAT.md replicator/PROTOCOL.md \
-    frontend/tcp/PROTOCOL.md frontend/kvctl/bucket/FORMAT.md
+    frontend/tcp/PROTOCOL.md frontend/kvctl/bucket/FORMAT.md \
+    frontend/s3/FORMAT.md
 
 install: build #! install programs and units (DESTDIR, PREFIX=/usr)
 	@$(MAKE) --no-print-directory install-built

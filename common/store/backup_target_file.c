@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/array.h"
@@ -14,6 +13,7 @@
 #include "common/codec/checksum.h"
 #include "common/os/file.h"
 #include "common/os/file_tree.h"
+#include "common/os/owner.h"
 #include "common/os/path.h"
 
 #define PREFIX "backup-target."
@@ -188,7 +188,7 @@ backup_target_file_open(const char *data_directory, const char *name,
     struct backup_target_file **out, struct error *err)
 {
 	struct backup_target_file *file = mem_new(sizeof(*file));
-	struct stat info;
+	struct error ignored;
 
 	*out = NULL;
 	snprintf(file->name, sizeof(file->name), "%s", name);
@@ -198,9 +198,8 @@ backup_target_file_open(const char *data_directory, const char *name,
 	if (file->fd < 0 && errno == EEXIST)
 		file->fd = open(file->path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
 	/* The exporter runs as the owner of the data directory. */
-	else if (file->fd >= 0 && geteuid() == 0 &&
-	    stat(data_directory, &info) == 0)
-		(void)!fchown(file->fd, info.st_uid, info.st_gid);
+	else if (file->fd >= 0)
+		(void)!owner_give(file->path, NULL, &ignored);
 	if (file->fd < 0) {
 		error_set_errno(err, errno, "%s", file->path);
 		mem_free(file);
