@@ -6,6 +6,7 @@ $(call library,frontend/kvctl,\
     backup/backup_options.c bucket/bucket_parts.c backup/restore_target.c backup/restore_verbs.c \
     bucket/bucket_catalog.c bucket/bucket_download.c bucket/bucket_index.c \
     bucket/bucket_meter.c bucket/bucket_prune.c bucket/bucket_selection.c \
+    bucket/damage_flag.c \
     bucket/bucket_upload.c \
     bucket/bucket_archive.c bucket/bucket_timelines.c bucket/timeline_state.c \
     bucket/archive_piece.c bucket/bucket_history.c bucket/piece_builder.c \

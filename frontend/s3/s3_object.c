@@ -37,6 +37,19 @@ s3_get(struct s3_client *client, const char *key, size_t size_max,
 }
 
 enum status
+s3_compare(struct s3_client *client, const char *key,
+    const struct s3_payload *payload, struct error *err)
+{
+	struct s3_sink sink = {.expected = payload, .size_max = payload->size};
+
+	if (s3_decryption_get(client, key, &sink, err) != STATUS_OK)
+		return err->code;
+	return sink.size == payload->size
+	    ? STATUS_OK
+	    : error_set(err, STATUS_CORRUPT, "%.200s is too short", key);
+}
+
+enum status
 s3_get_rest(struct s3_client *client, const char *key,
     const struct s3_download *download, struct error *err)
 {

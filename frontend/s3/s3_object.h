@@ -14,4 +14,8 @@
 enum status s3_put_unencrypted(struct s3_client *client, const char *key,
     const struct s3_payload *payload, struct error *err) MUST_CHECK;
 
+/* Downloads an object, but stores nothing. CORRUPT: it has other content. */
+enum status s3_compare(struct s3_client *client, const char *key,
+    const struct s3_payload *payload, struct error *err) MUST_CHECK;
+
 #endif

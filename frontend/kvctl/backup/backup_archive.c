@@ -11,6 +11,7 @@
 #include "common/os/clock.h"
 #include "common/store/store_identity.h"
 #include "common/store/store_layout.h"
+#include "frontend/kvctl/backup/backup_report.h"
 #include "frontend/kvctl/bucket/record_summary.h"
 #include "frontend/kvctl/bucket/segment_cursor.h"
 #include "frontend/kvctl/cli/arguments.h"
@@ -180,6 +181,38 @@ find_timeline(const char *archive, const struct archive_backup *backup,
 	return err->code;
 }
 
+/*
+ * If the backup is incomplete, moves to the last complete one before it,
+ * provided that its timeline goes past the incomplete one.
+ */
+static void
+pass_incomplete(const char *folder, const char *archive, uint64_t until_ms,
+    struct archive_backup *backup)
+{
+	struct archive_backup earlier = *backup;
+	struct archive_timeline timeline;
+	char path[PATH_BYTES_MAX];
+	struct error loss, ignored;
+
+	path_join(path, folder, backup->name);
+	if (backup_check_present(path, &loss) == STATUS_OK)
+		return;
+	do {
+		if (find_backup(folder, folder, earlier.clock_ms, UINT64_MAX,
+			&earlier, &ignored) != STATUS_OK)
+			return;
+		path_join(path, folder, earlier.name);
+	} while (
+	    memcmp(earlier.store_id, backup->store_id, STORE_ID_BYTES) != 0 ||
+	    backup_check_present(path, &ignored) != STATUS_OK);
+	if (find_timeline(archive, &earlier, until_ms, &timeline, &ignored) !=
+		STATUS_OK ||
+	    !is_written_after(&timeline, backup->name))
+		return;
+	backup_report_earlier(earlier.name, backup->name, &loss);
+	*backup = earlier;
+}
+
 static void
 print_restored(const struct kvctl *kvctl, const char *backup,
     const struct archive_restore *restore)
@@ -262,9 +295,12 @@ backup_archive_restore(
 		archive_complete(kvctl->data_dir, err) != STATUS_OK) ||
 	    find_archive(kvctl, folder, archive, err) != STATUS_OK ||
 	    find_backup(path, folder, restore.until_ms, now_ms, &point, err) !=
-		STATUS_OK ||
-	    find_timeline(archive, &point, restore.until_ms, &timeline, err) !=
 		STATUS_OK)
+		return err->code;
+	if (strcmp(path, folder) == 0)
+		pass_incomplete(folder, archive, restore.until_ms, &point);
+	if (find_timeline(archive, &point, restore.until_ms, &timeline, err) !=
+	    STATUS_OK)
 		return err->code;
 	path_join(backup, folder, point.name);
 	restore.source.timeline = timeline.path;

@@ -10,17 +10,19 @@
 #include "frontend/kvctl/backup/backup_source.h"
 #include "frontend/kvctl/bucket/bucket_archive.h"
 #include "frontend/kvctl/bucket/bucket_download.h"
+#include "frontend/kvctl/bucket/bucket_history.h"
 #include "frontend/kvctl/bucket/bucket_layout.h"
 #include "frontend/kvctl/bucket/bucket_meter.h"
 #include "frontend/kvctl/bucket/bucket_prune.h"
 #include "frontend/kvctl/bucket/bucket_selection.h"
 #include "frontend/kvctl/bucket/bucket_upload.h"
+#include "frontend/kvctl/bucket/damage_flag.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/cli/temporary_file.h"
 
 enum status
-backup_bucket_create(const struct kvctl *kvctl,
-    const struct backup_source *source, uint64_t bytes_per_s, struct error *err)
+backup_bucket_create(const struct kvctl *kvctl, struct backup_source *source,
+    uint64_t bytes_per_s, struct error *err)
 {
 	struct bucket_upload upload = {.checkpoint = source->checkpoint,
 	    .made_ms = source->made_ms,
@@ -37,6 +39,7 @@ backup_bucket_create(const struct kvctl *kvctl,
 	if (status == STATUS_OK)
 		status = bucket_upload_run(client, &upload, err);
 	if (status == STATUS_OK) {
+		source->named_s = upload.named_s;
 		path_join(url, s3_client_url(client), upload.key);
 		backup_report_created(kvctl, source, url,
 		    upload.size.table_count, upload.size.bytes,
@@ -171,23 +174,63 @@ collect_damage(enum status status, const struct error *err, json_t *findings)
 	return STATUS_OK;
 }
 
+/* A hash covers a whole file, so all of its parts share the finding. */
+static void
+set_flags(struct s3_client *client, const struct bucket_index *index,
+    const struct bucket_file *file, const struct s3_listing *files,
+    bool is_altered)
+{
+	for (size_t i = 0; i < file->part_count; i++) {
+		const struct bucket_part *part = &file->parts[i];
+		char key[S3_KEY_BYTES_MAX];
+
+		bucket_part_flag_key(key, index->position.store_id, file, part);
+		if (bucket_part_is_flagged(file, part, files) != is_altered)
+			damage_flag_set(client, key, is_altered);
+	}
+}
+
 /* A matching hash proves that a table is the one that create has verified. */
+static enum status
+verify_files(struct s3_client *client, const struct bucket_index *index,
+    struct file *scratch, json_t *findings, struct error *err)
+{
+	struct s3_listing files;
+	enum status status = bucket_catalog_list_files(
+	    client, index->position.store_id, &files, err);
+
+	for (size_t i = 0; i < index->file_count && status == STATUS_OK; i++) {
+		const struct bucket_file *file = &index->files[i];
+		struct error ignored;
+
+		status =
+		    bucket_download_file(client, index, file, scratch, err);
+		/* A loss that the listing shows needs no flag. */
+		if (status == STATUS_OK ||
+		    (status == STATUS_CORRUPT &&
+			bucket_parts_check(file, &files, &ignored) ==
+			    STATUS_OK))
+			set_flags(
+			    client, index, file, &files, status != STATUS_OK);
+		status = collect_damage(status, err, findings);
+	}
+	s3_listing_deinit(&files);
+	return status;
+}
+
 static enum status
 verify_objects(struct s3_client *client, const struct bucket_index *index,
     json_t *findings, struct error *err)
 {
 	struct bucket_meter meter = {.verb = "verifying",
 	    .total_bytes = bucket_index_measure(index).bytes};
-	enum status status = STATUS_OK;
 	struct file *scratch = NULL;
+	enum status status;
 
 	if (temporary_file_create(&scratch, err) != STATUS_OK)
 		return err->code;
 	bucket_meter_start(&meter, client);
-	for (size_t i = 0; i < index->file_count && status == STATUS_OK; i++)
-		status = collect_damage(bucket_download_file(client, index,
-					    &index->files[i], scratch, err),
-		    err, findings);
+	status = verify_files(client, index, scratch, findings, err);
 	bucket_meter_stop(&meter);
 	file_close(scratch);
 	if (status != STATUS_OK)
@@ -241,8 +284,10 @@ backup_bucket_verify(const struct kvctl *kvctl)
 		return kvctl_refuse(&err);
 	findings = json_array();
 	status = bucket_selection_find(&selection, UINT64_MAX, &at, &err);
-	if (status == STATUS_OK && selection.name[0] == '\0')
+	if (status == STATUS_OK && selection.name[0] == '\0') {
 		backup_report_default(&selection.catalog.list);
+		bucket_history_note_fork(&selection, at);
+	}
 	status = status == STATUS_OK
 	    ? verify_objects(selection.client, &selection.catalog.indexes[at],
 		  findings, &err)

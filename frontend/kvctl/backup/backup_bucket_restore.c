@@ -167,6 +167,44 @@ judge_leftover(const void *context, const char *name, bool is_directory)
 	return RESTORE_REMOVE;
 }
 
+/*
+ * If the backup `*at` is incomplete, moves to the last complete one before it,
+ * provided that the archive has the writes between the two.
+ */
+static enum status
+pass_incomplete(
+    const struct bucket_selection *selection, size_t *at, struct error *err)
+{
+	const struct bucket_catalog *catalog = &selection->catalog;
+	const struct backup *backups = catalog->list.backups;
+	struct bucket_reach reach = {0};
+	struct error loss, ignored;
+	struct s3_listing files;
+	size_t i = *at;
+
+	if (bucket_catalog_list_files(selection->client, backups[i].store_id,
+		&files, err) != STATUS_OK)
+		return err->code;
+	while (i != SIZE_MAX &&
+	    (catalog->errors[i].code != STATUS_OK ||
+		bucket_catalog_check_files(&catalog->indexes[i], &files,
+		    i == *at ? &loss : &ignored) != STATUS_OK))
+		i--;
+	s3_listing_deinit(&files);
+	if (i == *at || i == SIZE_MAX)
+		return STATUS_OK;
+	if (bucket_archive_reach(selection->client,
+		&catalog->indexes[i].position, &reach, err) != STATUS_OK)
+		return err->code;
+	if (reach.end_ms >= backups[*at].made_s * 1000 &&
+	    reach.problem.code == STATUS_OK) {
+		backup_report_earlier(
+		    backups[i].name, backups[*at].name, &loss);
+		*at = i;
+	}
+	return STATUS_OK;
+}
+
 enum status
 backup_bucket_restore(
     const struct kvctl *kvctl, uint64_t bytes_per_s, struct error *err)
@@ -190,6 +228,9 @@ backup_bucket_restore(
 	status = bucket_selection_find(&selection, until_ms, &at, err);
 	if (status == STATUS_OK && until == NULL && selection.name[0] == '\0')
 		backup_report_default(&selection.catalog.list);
+	if (status == STATUS_OK && until != NULL && selection.name[0] == '\0' &&
+	    at > 0)
+		status = pass_incomplete(&selection, &at, err);
 	if (status == STATUS_OK)
 		status = bucket_history_choose(&selection, until_ms,
 		    kvctl->arguments->options[OPTION_ARCHIVE], &at, err);

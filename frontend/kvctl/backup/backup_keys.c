@@ -36,6 +36,7 @@ has_data(const char *key)
 	/* The object that stops release 0.5.0 is constant, and unencrypted. */
 	return size == sizeof(store) - 1 && bucket_is_hex(store, size) &&
 	    key[size] == '/' && key[strlen(key) - 1] != '/' &&
+	    bucket_flagged_length(key) == 0 &&
 	    strstr(key, "/" BUCKET_ARCHIVE TIMELINE_FENCE_NAME "/") == NULL;
 }
 

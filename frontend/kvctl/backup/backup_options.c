@@ -1,5 +1,7 @@
 #include "frontend/kvctl/backup/backup_options.h"
 
+#include <string.h>
+
 #include "config/value.h"
 #include "frontend/kvctl/cli/arguments.h"
 
@@ -25,6 +27,10 @@ backup_options_retention(const struct arguments *arguments,
 		return error_set(err, STATUS_INVALID,
 		    "--keep-for takes a duration, such as 14d, not %.60s",
 		    period);
+	/* Units ignore case, so a month would be taken for a minute. */
+	if (period != NULL && strchr(period, 'M') != NULL)
+		return error_set(err, STATUS_INVALID,
+		    "--keep-for has no unit for months; use days, such as 30d");
 	out->period_s = period_ms / 1000 + (period_ms % 1000 != 0);
 	return STATUS_OK;
 }

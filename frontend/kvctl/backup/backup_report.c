@@ -74,6 +74,15 @@ backup_report_default(const struct backup_list *list)
 }
 
 void
+backup_report_earlier(
+    const char *earlier, const char *skipped, const struct error *loss)
+{
+	(void)kvctl_say(EXIT_DONE,
+	    "note: starting from backup %s, because %s cannot be restored: %s",
+	    earlier, skipped, loss->text);
+}
+
+void
 backup_report_stale(void)
 {
 	(void)kvctl_say(EXIT_DONE,

@@ -33,4 +33,8 @@ void backup_report_default(const struct backup_list *list);
 /* Warns that the backup that is verified or restored is stale. */
 void backup_report_stale(void);
 
+/* Says that --until starts from an earlier backup than the last before it. */
+void backup_report_earlier(
+    const char *earlier, const char *skipped, const struct error *loss);
+
 #endif

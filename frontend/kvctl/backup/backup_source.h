@@ -28,6 +28,7 @@ struct backup_source {
 	/* Filled in. */
 	char checkpoint[PATH_BYTES_MAX]; /* a data directory */
 	uint64_t made_ms; /* since 1970 */
+	uint64_t named_s; /* by an upload: the time in the backup's name */
 	struct error staleness; /* STATUS_NOT_LEADER and the reason, or OK */
 	int note; /* DATA/backup, locked */
 };

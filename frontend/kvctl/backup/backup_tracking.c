@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/arithmetic.h"
 #include "common/os/archive_state.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
@@ -195,8 +196,9 @@ backup_tracking_record_backup(
 		backup_target_set_result(
 		    target, BACKUP_STEP_BACKUP, &source->staleness);
 	} else {
-		target->made_s = source->made_ms / 1000;
-		target->backup_s = target->restorable_s = target->made_s;
+		target->backup_s = target->restorable_s =
+		    source->made_ms / 1000;
+		target->made_s = u64_max(target->backup_s, source->named_s);
 		target->checked_s = now_s();
 		target->broken_s = 0;
 		backup_target_set_result(target, BACKUP_STEP_BACKUP, NULL);

@@ -49,6 +49,8 @@ create_backup(const struct follow_backup *job, struct follow_outcome *out)
 		    ? source.staleness
 		    : err;
 		out->is_made = true;
+		out->current_s =
+		    backup_source_is_stale(&source) ? 0 : source.named_s;
 	}
 	backup_source_close(&source);
 }

@@ -35,6 +35,7 @@ follow_backup_prunes(const struct follow_backup *job)
 
 struct follow_outcome {
 	bool is_made; /* if `backup` is STATUS_NOT_LEADER, a stale one */
+	uint64_t current_s; /* the time in its name; 0: not made, or stale */
 	struct error backup;
 	struct error prune; /* only if `is_made` */
 };

@@ -20,6 +20,16 @@ is_lost(const struct follow_check *check)
 	return check->loss.code != STATUS_OK;
 }
 
+/*
+ * A backup from after the node's last one may be that of a restored copy, which
+ * has the same store id but other writes.
+ */
+static bool
+may_be_own(const struct follow_check *check, const struct backup *backup)
+{
+	return check->made_s == 0 || backup->made_s <= check->made_s;
+}
+
 static void
 choose_backup(struct follow_check *check, struct bucket_catalog *catalog,
     const struct s3_listing *files)
@@ -30,13 +40,14 @@ choose_backup(struct follow_check *check, struct bucket_catalog *catalog,
 
 		if (backup->is_stale && check->stale_s == 0)
 			check->stale_s = backup->made_s;
-		if (backup->is_stale)
+		if (backup->is_stale || !may_be_own(check, backup))
 			continue;
 		if (problem.code == STATUS_OK &&
 		    bucket_catalog_check_files(
 			&catalog->indexes[i], files, &problem) == STATUS_OK) {
 			check->backup_s = backup->made_s;
 			check->watched = catalog->indexes[i];
+			check->index_bytes = catalog->stored_bytes[i];
 			catalog->indexes[i] = (struct bucket_index){0};
 			return;
 		}
@@ -115,12 +126,15 @@ probe_index(const struct follow_check *check, struct s3_client *client,
     bool *is_present, struct error *err)
 {
 	const char *name = check->watched.position.name;
+	const struct s3_object *index;
 	struct s3_listing listing;
 
 	if (list_from(check, client, BUCKET_BACKUPS, name, 1, &listing, err) !=
 	    STATUS_OK)
 		return err->code;
-	*is_present = s3_listing_find(&listing, name) != NULL;
+	index = s3_listing_find(&listing, name);
+	*is_present = index != NULL && index->size == check->index_bytes &&
+	    !s3_object_is_cold(index);
 	s3_listing_deinit(&listing);
 	return STATUS_OK;
 }
@@ -219,8 +233,9 @@ follow_check_store(const struct follow_check *check,
 	target->checked_s = now_s;
 	target->backup_s = check->backup_s;
 	target->restorable_s = check->restorable_s;
-	/* An older kvctl has made it, or it is named after a later second. */
-	target->made_s = u64_max(target->made_s, check->backup_s);
+	/* The backups are older than the record, as after an upgrade. */
+	if (target->made_s == 0)
+		target->made_s = check->backup_s;
 	if (!check->is_broken)
 		target->broken_s = 0;
 	else if (target->broken_s == 0)

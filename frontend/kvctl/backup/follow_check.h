@@ -2,13 +2,13 @@
  * follow_check - finds out what a bucket can restore, and records that for the
  * node's status.
  *
- * A scan reads all indexes, and chooses the newest backup that is complete and
- * not stale. Later checks list only that backup and the archive that follows
- * it, so their cost does not grow with the history. They scan again after a
- * loss.
+ * A scan reads all indexes, and chooses this node's newest backup that is
+ * complete and not stale. Later checks list only that backup and the archive
+ * that follows it, so their cost does not grow with the history. They scan
+ * again after a loss.
  *
  * Limits  No object is downloaded, so one that is altered but keeps its size is
- *         found only by kvctl backup verify.
+ *         noticed only after kvctl backup verify has flagged it.
  */
 #ifndef FRONTEND_KVCTL_BACKUP_FOLLOW_CHECK_H
 #define FRONTEND_KVCTL_BACKUP_FOLLOW_CHECK_H
@@ -32,6 +32,7 @@ struct follow_check {
 	uint64_t made_s; /* of the last backup that the bucket has received */
 	bool is_broken;
 	struct bucket_index watched;
+	uint64_t index_bytes; /* the stored size of its index */
 	size_t next_file;
 };
 

@@ -106,6 +106,11 @@ follow_schedule_reap(struct follow_schedule *schedule)
 
 	if (!follow_backup_reap(&schedule->child, &outcome))
 		return;
+	/* The child cannot reach a record that is unstored, or was deleted. */
+	if (outcome.current_s > 0) {
+		begin_record(schedule)->made_s = outcome.current_s;
+		commit_record(schedule);
+	}
 	record_backup(schedule, &outcome.backup);
 	/* A failed upload may have stored its index too. */
 	if (outcome.is_made || outcome.backup.code != STATUS_NOT_LEADER) {

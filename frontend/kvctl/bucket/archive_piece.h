@@ -29,7 +29,7 @@ enum piece_kind {
 	PIECE_MARK, /* no records: only a later time for the piece before it */
 };
 
-/* The fields of a piece's name, and its listed size. */
+/* The fields of a piece's name, and what else a listing shows. */
 struct archive_piece {
 	enum piece_kind kind;
 	bool is_log;
@@ -46,6 +46,8 @@ struct archive_piece {
 	uint64_t previous_id; /* 0: the timeline begins, or a gap precedes */
 	uint64_t id; /* random; of a segment, its number */
 	uint64_t stored_bytes; /* only an estimate of the content's size */
+	bool is_cold; /* it may have to be retrieved before it can be read */
+	bool is_flagged; /* it has a damage flag */
 };
 
 struct piece_content {

@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/os/file_tree.h"
 #include "frontend/kvctl/bucket/bucket_catalog.h"
+#include "frontend/kvctl/bucket/damage_flag.h"
 #include "frontend/kvctl/bucket/timeline_download.h"
 #include "frontend/kvctl/bucket/timeline_match.h"
 #include "frontend/kvctl/bucket/timeline_scan.h"
@@ -169,26 +170,53 @@ check_listed(const struct timeline_scan *scan, struct error *err)
 }
 
 static enum status
-fail_if_damaged(void *context, size_t index,
-    const struct piece_content *content, const struct error *damage,
-    struct error *err)
+record_finding(void *context, size_t index, const struct piece_content *content,
+    const struct error *damage, struct error *err)
 {
+	const struct timeline_scan *scan = context;
+	const struct timeline_place *place = &scan->timeline->place;
+	const struct archive_piece *piece = &scan->chain.links[index].piece;
+	char key[S3_KEY_BYTES_MAX];
+
+	if (piece->kind == PIECE_RECORDS &&
+	    piece->is_flagged != (damage != NULL)) {
+		timeline_flag_key(place, piece, key);
+		damage_flag_set(place->client, key, damage != NULL);
+	}
 	return damage != NULL ? error_copy(err, damage) : STATUS_OK;
 }
 
 static enum status
-verify_pieces(const struct timeline_scan *scan, struct error *err)
+verify_pieces(struct timeline_scan *scan, struct error *err)
 {
 	size_t count = scan->chain.count;
 	size_t *indexes = mem_new_array(count + 1, sizeof(*indexes));
 	enum status status;
+	struct error loss;
 
 	for (size_t i = 0; i < count; i++)
 		indexes[i] = i;
 	status = timeline_scan_fetch(
-	    scan, indexes, count, fail_if_damaged, NULL, err);
+	    scan, indexes, count, record_finding, scan, err);
 	mem_free(indexes);
+	/* Only now, so that a missing piece leaves no outdated flag. */
+	if ((status == STATUS_OK || status == STATUS_CORRUPT) &&
+	    check_listed(scan, &loss) != STATUS_OK)
+		return error_copy(err, &loss);
 	return status;
+}
+
+static void
+note_gap(const struct timeline_scan *scan)
+{
+	size_t broken = piece_chain_find_break(&scan->chain);
+	struct error gap;
+
+	if (broken != CHAIN_NONE && !timeline_scan_explain(scan, broken, &gap))
+		(void)kvctl_say(EXIT_DONE,
+		    "note: this backup cannot be rolled forward to the last "
+		    "uploaded write: %s",
+		    gap.text);
 }
 
 enum status
@@ -205,9 +233,10 @@ bucket_archive_verify(struct s3_client *client,
 		status = timeline_match_find(&list, from, &timeline, err);
 	if (status == STATUS_OK && timeline != NULL &&
 	    (scan_all(&scan, timeline, from, err) != STATUS_OK ||
-		check_listed(&scan, err) != STATUS_OK ||
 		verify_pieces(&scan, err) != STATUS_OK))
 		status = err->code;
+	if (status == STATUS_OK && timeline != NULL)
+		note_gap(&scan);
 	timeline_scan_deinit(&scan);
 	bucket_timelines_deinit(&list);
 	return status;
@@ -260,6 +289,7 @@ find_reach(const struct bucket_timelines *list, struct timeline_scan *scan,
 		return STATUS_OK;
 	if (scan_all(scan, timeline, backup, err) != STATUS_OK)
 		return err->code;
+	timeline_scan_trust_listing(scan);
 	out->end_ms = piece_chain_end_ms(&scan->chain);
 	broken = piece_chain_find_break(&scan->chain);
 	if (timeline->head.kind == PIECE_NONE)

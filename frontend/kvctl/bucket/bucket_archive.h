@@ -34,7 +34,10 @@ struct bucket_archive_request {
 enum status bucket_archive_download(struct s3_client *client,
     const struct bucket_archive_request *request, struct error *err) MUST_CHECK;
 
-/* Reads and checks the archive that follows the backup, if there is any. */
+/*
+ * Reads and checks the archive that follows the backup, if there is any, and
+ * updates its damage flags.
+ */
 enum status bucket_archive_verify(struct s3_client *client,
     const struct archive_backup *from, struct error *err) MUST_CHECK;
 
@@ -51,7 +54,7 @@ struct bucket_reach {
 
 /*
  * Needs a few listings for each timeline, and one for every 1,000 pieces since
- * the backup. Does not notice an altered piece.
+ * the backup. Notices an altered piece only by its damage flag.
  */
 enum status bucket_archive_reach(struct s3_client *client,
     const struct archive_backup *from, struct bucket_reach *out,

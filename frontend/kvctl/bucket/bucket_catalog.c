@@ -13,6 +13,8 @@ struct entry {
 	struct bucket_index index;
 	struct error error;
 	uint64_t uploaded_s;
+	uint64_t stored_bytes;
+	bool is_cold;
 };
 
 struct entries {
@@ -39,7 +41,9 @@ list_store(struct s3_client *client, const uint8_t *store_id,
 		found->entries =
 		    array_grow(found->entries, found->count, sizeof(*entry));
 		entry = &found->entries[found->count++];
-		*entry = (struct entry){.uploaded_s = object->modified_s};
+		*entry = (struct entry){.uploaded_s = object->modified_s,
+		    .stored_bytes = object->size,
+		    .is_cold = s3_object_is_cold(object)};
 		memcpy(entry->backup.name, object->key, BACKUP_NAME_BYTES);
 		memcpy(entry->backup.store_id, store_id, STORE_ID_BYTES);
 		entry->backup.made_s = backup_order_name_time(object->key);
@@ -115,7 +119,8 @@ read_entry(
 	    status == STATUS_OK ? entry->index.order : backup->made_s;
 	backup->is_stale = is_stale(&entry->index);
 	if (status != STATUS_CORRUPT && status != STATUS_VERSION &&
-	    status != STATUS_NOT_FOUND)
+	    status != STATUS_NOT_FOUND &&
+	    !(status == STATUS_INVALID && entry->is_cold))
 		return status;
 	(void)error_copy(&entry->error, err);
 	memcpy(entry->index.position.name, backup->name, BACKUP_NAME_BYTES);
@@ -144,6 +149,7 @@ fill_catalog(struct entries *found, struct bucket_catalog *out)
 	    .indexes = mem_new_array(room, sizeof(*out->indexes)),
 	    .errors = mem_new_array(room, sizeof(*out->errors)),
 	    .uploaded_s = mem_new_array(room, sizeof(*out->uploaded_s)),
+	    .stored_bytes = mem_new_array(room, sizeof(*out->stored_bytes)),
 	};
 	for (size_t i = 0; i < found->count; i++) {
 		const struct entry *entry = &found->entries[i];
@@ -156,6 +162,7 @@ fill_catalog(struct entries *found, struct bucket_catalog *out)
 		out->indexes[at] = entry->index;
 		out->errors[at] = entry->error;
 		out->uploaded_s[at] = entry->uploaded_s;
+		out->stored_bytes[at] = entry->stored_bytes;
 		out->list.count++;
 	}
 }
@@ -188,6 +195,7 @@ bucket_catalog_deinit(struct bucket_catalog *catalog)
 	mem_free(catalog->indexes);
 	mem_free(catalog->errors);
 	mem_free(catalog->uploaded_s);
+	mem_free(catalog->stored_bytes);
 	*catalog = (struct bucket_catalog){0};
 }
 

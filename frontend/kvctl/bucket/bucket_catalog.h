@@ -23,6 +23,7 @@ struct bucket_catalog {
 	struct bucket_index *indexes;
 	struct error *errors; /* OK, or why the index is unreadable */
 	uint64_t *uploaded_s; /* by the server's clock; 0: unknown */
+	uint64_t *stored_bytes; /* of the index */
 };
 
 /* Reads the backups of one store, or of all stores if `store_id` is NULL. */

@@ -261,3 +261,53 @@ bucket_history_choose(const struct bucket_selection *selection,
 	    err->text);
 	return STATUS_OK;
 }
+
+void
+bucket_history_note_fork(const struct bucket_selection *selection, size_t at)
+{
+	struct choice choice = {
+	    .catalog = &selection->catalog, .until_ms = UINT64_MAX, .at = at};
+	const struct archive_backup *backup =
+	    &selection->catalog.indexes[at].position;
+	struct error err;
+
+	if (bucket_timelines_read(selection->client, backup->store_id,
+		&choice.list, &err) == STATUS_OK &&
+	    timeline_match_find(&choice.list, backup, &choice.own, &err) ==
+		STATUS_OK &&
+	    check_unambiguous(&choice, &err) == STATUS_CONFLICT)
+		(void)kvctl_say(
+		    EXIT_DONE, "note: a restore needs a choice: %s", err.text);
+	bucket_timelines_deinit(&choice.list);
+}
+
+enum status
+bucket_history_spare(struct s3_client *client,
+    const struct bucket_catalog *catalog, bool *is_removed, struct error *err)
+{
+	const struct backup *newest = backup_list_current(&catalog->list, NULL);
+	struct choice choice = {.catalog = catalog,
+	    .until_ms = UINT64_MAX,
+	    .at = catalog->list.count - 1};
+	enum status status =
+	    bucket_timelines_read(client, newest->store_id, &choice.list, err);
+
+	for (size_t i = 0; i < choice.list.count && status == STATUS_OK; i++) {
+		struct bucket_timeline *timeline = &choice.list.timelines[i];
+		bool is_found = false;
+		size_t at = 0;
+
+		if (timeline->head.archived_s > newest->made_s)
+			status =
+			    find_backup(&choice, timeline, &at, &is_found, err);
+		if (status != STATUS_OK || !is_found || !is_removed[at])
+			continue;
+		is_removed[at] = false;
+		(void)kvctl_say(EXIT_DONE,
+		    "note: keeping %s for timeline %s, because the newer "
+		    "backups are from another node",
+		    catalog->list.backups[at].name, timeline->place.name);
+	}
+	bucket_timelines_deinit(&choice.list);
+	return status;
+}

@@ -17,6 +17,8 @@
 #define BUCKET_FILES "files/"
 #define BUCKET_BACKUPS "backups/"
 #define BUCKET_ARCHIVE "archive/"
+/* Ends the key of a damage flag (damage_flag.h). */
+#define BUCKET_DAMAGED ".damaged"
 
 #define BUCKET_STORE_TEXT_BYTES (2 * STORE_ID_BYTES + 1)
 
@@ -30,6 +32,17 @@ bucket_key(char out[S3_KEY_BYTES_MAX], const uint8_t store_id[STORE_ID_BYTES],
 	s3_hex(store_id, STORE_ID_BYTES, store);
 	CHECK(snprintf(out, S3_KEY_BYTES_MAX, "%s/%s%s", store, directory,
 		  name) < S3_KEY_BYTES_MAX);
+}
+
+/* Returns the length of a flag's key without its suffix; 0 for other keys. */
+static inline size_t
+bucket_flagged_length(const char *key)
+{
+	const char *suffix = strrchr(key, '.');
+
+	return suffix != NULL && strcmp(suffix, BUCKET_DAMAGED) == 0
+	    ? (size_t)(suffix - key)
+	    : 0;
 }
 
 /* Returns true if the text has exactly `count` lower-case hex digits. */

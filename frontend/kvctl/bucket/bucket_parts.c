@@ -12,6 +12,7 @@
 #include "frontend/s3/s3_content.h"
 
 #define NAME_DIGITS (S3_SHA256_TEXT_BYTES - 1)
+#define FLAG_NAME_BYTES (BUCKET_PART_NAME_BYTES + sizeof(BUCKET_DAMAGED))
 
 void
 bucket_parts_add(struct bucket_file *file, const struct bucket_part *part)
@@ -52,6 +53,36 @@ bucket_part_key(char out[S3_KEY_BYTES_MAX], const uint8_t *store_id,
 
 	bucket_part_name(file, part, name);
 	bucket_key(out, store_id, BUCKET_FILES, name);
+}
+
+static void
+name_flag(const struct bucket_file *file, const struct bucket_part *part,
+    char out[FLAG_NAME_BYTES])
+{
+	char name[BUCKET_PART_NAME_BYTES];
+
+	bucket_part_name(file, part, name);
+	snprintf(out, FLAG_NAME_BYTES, "%s" BUCKET_DAMAGED, name);
+}
+
+void
+bucket_part_flag_key(char out[S3_KEY_BYTES_MAX], const uint8_t *store_id,
+    const struct bucket_file *file, const struct bucket_part *part)
+{
+	char name[FLAG_NAME_BYTES];
+
+	name_flag(file, part, name);
+	bucket_key(out, store_id, BUCKET_FILES, name);
+}
+
+bool
+bucket_part_is_flagged(const struct bucket_file *file,
+    const struct bucket_part *part, const struct s3_listing *listing)
+{
+	char name[FLAG_NAME_BYTES];
+
+	name_flag(file, part, name);
+	return s3_listing_find(listing, name) != NULL;
 }
 
 /* Parses what follows the file's name. `file_size` is that of a plain part. */
@@ -157,25 +188,31 @@ bucket_parts_pick(const struct bucket_file *file,
 	const struct s3_object *object;
 	uint64_t end = file->size;
 	bool is_found = false;
+	bool is_stored = false;
 
 	for (size_t i = find_first(listing, file->name); i < listing->count &&
 	     strncmp(listing->objects[i].key, file->name, NAME_DIGITS) == 0;
 	     i++) {
 		struct bucket_part part;
+		bool is_intact;
 
 		if (!parse_name(file, listing->objects[i].key, &part) ||
 		    !is_usable(&listing->objects[i], &part))
 			continue;
+		is_intact = !bucket_part_is_flagged(file, &part, listing);
 		if (part.offset > offset)
 			end = u64_min(end, part.offset);
 		if (part.offset == offset &&
-		    (!is_found || part.size > out->size)) {
+		    (!is_found ||
+			(is_intact != is_stored ? is_intact
+						: part.size > out->size))) {
 			*out = part;
+			is_stored = is_intact;
 			is_found = true;
 		}
 	}
 	if (is_found)
-		return true;
+		return is_stored;
 	*out = (struct bucket_part){
 	    .offset = offset, .size = u64_min(end - offset, size_max)};
 	/* Older backups need an archived object, and it may be locked. */
@@ -195,15 +232,17 @@ bucket_parts_check(const struct bucket_file *file,
 		    find_object(file, part, listing);
 		char name[BUCKET_PART_NAME_BYTES];
 		bool is_cold = object != NULL && s3_object_is_cold(object);
+		bool is_listed = is_usable(object, part);
 
-		if (is_usable(object, part))
+		if (is_listed && !bucket_part_is_flagged(file, part, listing))
 			continue;
 		bucket_part_name(file, part, name);
 		return error_set(err, STATUS_CORRUPT,
 		    "%s: object " BUCKET_FILES "%s %s%s", file->path, name,
-		    object == NULL ? "is missing"
-			: is_cold  ? "is in the storage class "
-				   : "has the wrong size",
+		    object == NULL  ? "is missing"
+			: is_listed ? "was found damaged by verify"
+			: is_cold   ? "is in the storage class "
+				    : "has the wrong size",
 		    is_cold ? object->storage_class : "");
 	}
 	return STATUS_OK;

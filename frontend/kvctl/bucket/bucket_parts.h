@@ -47,6 +47,14 @@ void bucket_part_name(const struct bucket_file *file,
 void bucket_part_key(char out[S3_KEY_BYTES_MAX], const uint8_t *store_id,
     const struct bucket_file *file, const struct bucket_part *part);
 
+/* Writes the key of the part's damage flag. */
+void bucket_part_flag_key(char out[S3_KEY_BYTES_MAX], const uint8_t *store_id,
+    const struct bucket_file *file, const struct bucket_part *part);
+
+/* Returns true if the listing of files/ has the part's damage flag. */
+bool bucket_part_is_flagged(const struct bucket_file *file,
+    const struct bucket_part *part, const struct s3_listing *listing);
+
 /* Returns true if the name within files/ has the form of a part's name. */
 bool bucket_part_is_name(const char *name);
 
@@ -55,8 +63,8 @@ bool bucket_parts_has(const struct bucket_file *file, const char *name);
 
 /*
  * Chooses the part at `offset`, given a listing of files/. Returns true if the
- * bucket has it. Otherwise it has at most `size_max` bytes, and ends where a
- * part that the bucket has begins.
+ * bucket has it. Otherwise it is a flagged part, or has at most `size_max`
+ * bytes and ends where a part that the bucket has begins.
  */
 bool bucket_parts_pick(const struct bucket_file *file,
     const struct s3_listing *listing, uint64_t offset, uint64_t size_max,
@@ -64,7 +72,7 @@ bool bucket_parts_pick(const struct bucket_file *file,
 
 /*
  * STATUS_CORRUPT, naming the object, unless the listing shows that every part
- * can be downloaded.
+ * can be downloaded, and has no damage flag.
  */
 enum status bucket_parts_check(const struct bucket_file *file,
     const struct s3_listing *listing, struct error *err) MUST_CHECK;

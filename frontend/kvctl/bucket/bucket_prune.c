@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/os/clock.h"
 #include "frontend/kvctl/bucket/bucket_catalog.h"
+#include "frontend/kvctl/bucket/bucket_history.h"
 #include "frontend/kvctl/bucket/bucket_layout.h"
 #include "frontend/kvctl/bucket/timeline_prune.h"
 
@@ -81,15 +82,21 @@ delete_indexes(
 static bool
 is_unused(const struct prune_run *run, const struct s3_object *object)
 {
-	if (!bucket_part_is_name(object->key))
+	size_t flagged = bucket_flagged_length(object->key);
+	char name[S3_KEY_BYTES_MAX];
+
+	/* A damage flag is needed as long as its part is. */
+	text_copy(name, sizeof(name),
+	    slice_of(object->key, flagged > 0 ? flagged : strlen(object->key)));
+	if (!bucket_part_is_name(name))
 		return false;
 	for (size_t i = 0; i < run->after.list.count; i++)
-		if (bucket_index_has(&run->after.indexes[i], object->key))
+		if (bucket_index_has(&run->after.indexes[i], name))
 			return false;
 	/* An object that is newer than its index was uploaded again. */
 	for (size_t i = 0; i < run->before.list.count; i++)
 		if (run->is_removed[i] &&
-		    bucket_index_has(&run->before.indexes[i], object->key) &&
+		    bucket_index_has(&run->before.indexes[i], name) &&
 		    object->modified_s <= run->before.uploaded_s[i])
 			return true;
 	return object->modified_s != 0 &&
@@ -212,6 +219,9 @@ bucket_prune_store(struct s3_client *client, const uint8_t *store_id,
 	choose_backups(&run, retention);
 	if (status == STATUS_OK)
 		status = check_kept(client, &run, err);
+	if (status == STATUS_OK && run.removed_count > 0)
+		status = bucket_history_spare(
+		    client, &run.before, run.is_removed, err);
 	if (status == STATUS_OK)
 		status = delete_indexes(client, &run, err);
 	if (status == STATUS_OK)

@@ -13,6 +13,7 @@
 #include "frontend/kvctl/bucket/bucket_meter.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/s3/s3_content.h"
+#include "frontend/s3/s3_object.h"
 #include "storaged/archive/archive_restore.h"
 #include "storaged/backup/backup_check.h"
 #include "storaged/backup/backup_order.h"
@@ -141,9 +142,8 @@ read_bucket(struct s3_client *client, struct upload_run *run, uint64_t made_ms,
 }
 
 static enum status
-upload_part(const struct upload_run *run, struct s3_client *client,
-    struct file *from, const struct bucket_file *file, struct bucket_part *part,
-    struct error *err)
+upload_part(struct upload_run *run, struct s3_client *client, struct file *from,
+    const struct bucket_file *file, struct bucket_part *part, struct error *err)
 {
 	struct s3_payload payload;
 
@@ -152,10 +152,25 @@ upload_part(const struct upload_run *run, struct s3_client *client,
 		return err->code;
 	for (int attempt = 1;; attempt++, part->copy++) {
 		char key[S3_KEY_BYTES_MAX];
-		enum status status;
+		bool is_flagged =
+		    bucket_part_is_flagged(file, part, &run->stored);
+		enum status status = STATUS_OK;
 
 		bucket_part_key(key, run->index.position.store_id, file, part);
-		status = s3_put(client, key, &payload, err);
+		/* All parts of a file are flagged, but few are altered. */
+		if (!is_flagged ||
+		    s3_compare(client, key, &payload, err) != STATUS_OK) {
+			status = s3_put(client, key, &payload, err);
+			if (status == STATUS_OK)
+				atomic_fetch_add(
+				    &run->uploaded_bytes, part->size);
+		}
+		/* The older backups with this part are repaired too. */
+		if (status == STATUS_OK && is_flagged) {
+			bucket_part_flag_key(
+			    key, run->index.position.store_id, file, part);
+			status = s3_delete(client, key, err);
+		}
 		if (status != STATUS_CONFLICT || attempt == COPY_ATTEMPTS)
 			return status;
 	}
@@ -191,8 +206,6 @@ store_parts(struct upload_run *run, struct s3_client *client, struct file *from,
 			return status;
 		if (is_stored)
 			bucket_meter_skip(&run->meter, part.size);
-		else
-			atomic_fetch_add(&run->uploaded_bytes, part.size);
 		bucket_parts_add(file, &part);
 		offset += part.size;
 	}
@@ -373,6 +386,7 @@ bucket_upload_run(
 	if (status == STATUS_OK)
 		status = commit_index(client, &run.index, upload, err);
 	bucket_meter_stop(&run.meter);
+	upload->named_s = backup_order_name_time(run.index.position.name);
 	upload->size.own_bytes = atomic_load(&run.uploaded_bytes);
 	s3_listing_deinit(&run.stored);
 	bucket_index_deinit(&run.index);

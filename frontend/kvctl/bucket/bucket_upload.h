@@ -21,6 +21,7 @@ struct bucket_upload {
 	uint64_t part_bytes; /* the largest new object; 0: the default */
 	/* Filled in. */
 	char key[S3_KEY_BYTES_MAX]; /* of the index */
+	uint64_t named_s; /* the time in its name, which may be after made_ms */
 	struct backup_size size; /* own_bytes were uploaded */
 };
 

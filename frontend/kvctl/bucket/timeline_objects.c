@@ -43,6 +43,28 @@ timeline_piece_key(const struct timeline_place *place,
 }
 
 void
+timeline_flag_key(const struct timeline_place *place,
+    const struct archive_piece *piece, char out[S3_KEY_BYTES_MAX])
+{
+	char name[ARCHIVE_PIECE_NAME_BYTES];
+	char path[S3_KEY_BYTES_MAX];
+
+	archive_piece_name(piece, name);
+	*strrchr(name, '.') = '\0';
+	snprintf(path, sizeof(path), "%s%s" BUCKET_DAMAGED,
+	    directory_of(piece->kind), name);
+	timeline_key(place, path, out);
+}
+
+static bool
+is_flag_of(const char *key, const char *piece_name)
+{
+	size_t length = bucket_flagged_length(key);
+
+	return length > 0 && strncmp(key, piece_name, length + 1) == 0;
+}
+
+void
 piece_list_add(struct piece_list *list, const struct archive_piece *piece)
 {
 	list->pieces = array_grow(list->pieces, list->count, sizeof(*piece));
@@ -80,6 +102,9 @@ timeline_list_page(const struct timeline_place *place,
 		if (!archive_piece_parse_name(object->key, pages->kind, &piece))
 			continue;
 		piece.stored_bytes = object->size;
+		piece.is_cold = s3_object_is_cold(object);
+		piece.is_flagged = is_flag_of(
+		    i > 0 ? object[-1].key : pages->after, object->key);
 		piece_list_add(out, &piece);
 	}
 	pages->page_count = range.count_max;

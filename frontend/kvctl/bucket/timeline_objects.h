@@ -32,6 +32,10 @@ void timeline_key(const struct timeline_place *place, const char *name,
 void timeline_piece_key(const struct timeline_place *place,
     const struct archive_piece *piece, char out[S3_KEY_BYTES_MAX]);
 
+/* Writes the key of the piece's damage flag, which is listed just before it. */
+void timeline_flag_key(const struct timeline_place *place,
+    const struct archive_piece *piece, char out[S3_KEY_BYTES_MAX]);
+
 struct piece_list {
 	struct archive_piece *pieces;
 	size_t count;

@@ -55,9 +55,13 @@ delete_piece(
     void *context, struct s3_client *client, size_t index, struct error *err)
 {
 	const struct deletion *deletion = context;
+	const struct archive_piece *piece = &deletion->pieces[index];
 	char key[S3_KEY_BYTES_MAX];
 
-	timeline_piece_key(deletion->place, &deletion->pieces[index], key);
+	timeline_flag_key(deletion->place, piece, key);
+	if (piece->is_flagged && s3_delete(client, key, err) != STATUS_OK)
+		return err->code;
+	timeline_piece_key(deletion->place, piece, key);
 	return s3_delete(client, key, err);
 }
 

@@ -133,6 +133,20 @@ timeline_scan_check_segments(struct timeline_scan *scan, struct error *err)
 	return STATUS_OK;
 }
 
+void
+timeline_scan_trust_listing(struct timeline_scan *scan)
+{
+	for (size_t i = 0; i < scan->chain.count; i++) {
+		struct chain_link *link = &scan->chain.links[i];
+
+		if (link->piece.kind == PIECE_RECORDS)
+			link->is_damaged =
+			    (link->piece.is_cold || link->piece.is_flagged) &&
+			    link->piece.last_position > scan->position;
+	}
+	piece_chain_link(&scan->chain, scan->position);
+}
+
 /* The node may have been idle after the last piece that is reached. */
 enum status
 timeline_scan_end_before_break(
@@ -170,6 +184,14 @@ timeline_scan_explain(
 		return true;
 	}
 	timeline_key(&timeline->place, "", prefix);
+	if (piece->kind == PIECE_RECORDS &&
+	    scan->chain.links[index].is_damaged) {
+		error_set(out, STATUS_CORRUPT, "%spieces/*.%" PRIx64 ".%c %s",
+		    prefix, piece->id, piece->is_log ? 'l' : 'j',
+		    piece->is_flagged ? "was found damaged by verify"
+				      : "is in cold storage");
+		return true;
+	}
 	if (piece->previous_id == 0 || piece->kind == PIECE_SEGMENT) {
 		error_set(out, STATUS_CORRUPT,
 		    "%s has a gap: the writes before position %" PRIu64

@@ -34,6 +34,12 @@ enum status timeline_scan_complete(
 enum status timeline_scan_check_segments(
     struct timeline_scan *scan, struct error *err) MUST_CHECK;
 
+/*
+ * Marks the pieces after the position as damaged that are cold or flagged. A
+ * download must not call it, because it may be able to read them.
+ */
+void timeline_scan_trust_listing(struct timeline_scan *scan);
+
 /* Finds the latest --until that a chain with a break serves; 0: none. */
 enum status timeline_scan_end_before_break(const struct timeline_scan *scan,
     uint64_t *out_ms, struct error *err) MUST_CHECK;

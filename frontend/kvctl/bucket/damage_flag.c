@@ -1,0 +1,19 @@
+#include "frontend/kvctl/bucket/damage_flag.h"
+
+#include "frontend/kvctl/cli/kvctl.h"
+#include "frontend/s3/s3_upload.h"
+
+void
+damage_flag_set(struct s3_client *client, const char *key, bool is_set)
+{
+	struct s3_payload empty;
+	struct error err;
+
+	s3_payload_of_bytes(SLICE_EMPTY, &empty);
+	/* With a key, s3_put() would mark the prefix as encrypted. */
+	if ((is_set ? s3_upload_run(client, key, &empty, false, &err)
+		    : s3_delete(client, key, &err)) != STATUS_OK)
+		(void)kvctl_say(EXIT_DONE,
+		    "note: cannot record the finding in the bucket: %s",
+		    err.text);
+}
