@@ -11,8 +11,9 @@ logs=build/release-logs
 # The gate includes test-all, and torture includes torture-ext4. test-upgrade
 # runs test-compare with the releases.
 list_targets() {
+	help=$(make --no-print-directory help-all) || return
 	echo test:asan test:tsan
-	make --no-print-directory help-all | awk '
+	echo "$help" | awk '
 	    $1 ~ /^(test-|torture|fuzz$)/ &&
 	    $1 !~ /^(test-(release|all|compare)|torture-ext4)$/ { print $1 }'
 }
@@ -21,7 +22,7 @@ rm -rf $logs
 mkdir -p $logs
 passed=0
 failed=0
-entries=${*:-$(list_targets)}
+entries=${*:-$(list_targets)} || exit
 for entry in $entries; do
 	case $entry in
 	*:*) mode=${entry#*:} tests="quick heavy" ;;
