@@ -424,6 +424,12 @@ engine_busy(const struct engine *engine)
 	return scheduler_is_busy(engine->scheduler);
 }
 
+bool
+engine_is_counting(const struct engine *engine)
+{
+	return engine->usage != NULL && usage_is_counting(engine->usage);
+}
+
 enum status
 engine_settle(struct engine *engine, struct error *err)
 {

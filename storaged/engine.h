@@ -132,6 +132,9 @@ enum status engine_flush(struct engine *engine, struct error *err) MUST_CHECK;
 /* True while a flush or compaction is under way or due. */
 bool engine_busy(const struct engine *engine);
 
+/* True while the sizes of databases are being counted. */
+bool engine_is_counting(const struct engine *engine);
+
 /* Flushes, then compacts until nothing is due. UNAVAILABLE as above. */
 enum status engine_settle(struct engine *engine, struct error *err) MUST_CHECK;
 

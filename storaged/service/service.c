@@ -632,13 +632,14 @@ add_status(struct service *service, struct buffer *json)
 	    ",\"table_bytes\":%" PRIu64 ",\"compaction_debt_bytes\":%" PRIu64
 	    ",\"disk_free_bytes\":%" PRIu64 ",\"disk_reserve_bytes\":%" PRIu64
 	    ",\"disk_state\":\"%s\",\"writes\":\"%s\",\"writers\":%zu"
-	    ",\"compacting\":%s,\"levels\":[",
+	    ",\"compacting\":%s,\"counting\":%s,\"levels\":[",
 	    status.sequence, status.recovery_sequence, status.store_clock_ms,
 	    status.memtable_count, status.memtable_bytes, status.table_count,
 	    status.table_bytes, status.compaction_debt_bytes,
 	    status.disk_free_bytes, status.disk_reserve_bytes,
 	    status.disk_state, writes[status.write_state], status.writer_count,
-	    engine_busy(service->engine) ? "true" : "false");
+	    engine_busy(service->engine) ? "true" : "false",
+	    engine_is_counting(service->engine) ? "true" : "false");
 	for (unsigned i = 0; i < ENGINE_LEVEL_COUNT; i++)
 		buffer_printf(json, "%s{\"tables\":%zu,\"bytes\":%" PRIu64 "}",
 		    i == 0 ? "" : ",", status.levels[i].tables,

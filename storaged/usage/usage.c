@@ -133,6 +133,21 @@ usage_is_due(const struct usage *usage)
 	return usage->is_due;
 }
 
+bool
+usage_is_counting(const struct usage *usage)
+{
+	for (unsigned i = 0; i < usage->database_count; i++) {
+		const struct size_tracker *tracker = &usage->trackers[i];
+
+		if (tracker->is_limited &&
+		    (tracker->pass.is_under_way ||
+			tracker->accuracy == SIZE_PENDING ||
+			tracker->accuracy == SIZE_AWAITED))
+			return true;
+	}
+	return usage->is_scanning;
+}
+
 void
 usage_step(struct usage *usage, uint64_t now_ms)
 {

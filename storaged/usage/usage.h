@@ -64,6 +64,9 @@ bool usage_publish(
 /* Returns true if usage_step() should not wait for the next tick. */
 bool usage_is_due(const struct usage *usage);
 
+/* Returns true while a scan runs, or a size limit waits for one. */
+bool usage_is_counting(const struct usage *usage);
+
 /* Starts the scans that are due, and follows the free disk space. */
 void usage_step(struct usage *usage, uint64_t now_ms);
 
