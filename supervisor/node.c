@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/base/arithmetic.h"
+#include "common/base/failure_timeout.h"
 #include "common/log/log.h"
 #include "common/os/host.h"
 #include "config/config.h"
@@ -22,7 +23,7 @@
  * While a new program waits, so do clients: how long workers without data may
  * take to end, and how long all of a program that has failed.
  */
-#define SOON_MS 3000
+#define SOON_MS failure_timeout(SILENCE_OF_WORKER, 3000)
 #define FAILED_MS 1000
 
 struct plan *

@@ -14,6 +14,8 @@
 # Its line has its duration, and the CPU time of all its processes.
 # The last line counts them, and the exit code follows from that count.
 # STALL names programs that sleep at random (tests/support/nodes/stalls.c).
+# PAUSE=1 stops a process once in each test (nodes/random_pause.py there).
+# Neither applies to the suite "alone".
 set -u
 build=$1
 shift
@@ -108,6 +110,10 @@ run_one() { # PROGRAM[:CASE]
 	preload=
 	[ -z "${STALL:-}" ] ||
 	    preload=LD_PRELOAD=$(realpath "$build/tests/support/nodes/stalls.so")
+	if [ -n "${PAUSE:-}" ]; then
+		PAUSE_WITHIN=$(find_tests "$program" | awk '{ print $1; exit }')
+		export PAUSE_WITHIN
+	fi
 	started=$(date +%s)
 	if $wrapper tests/cpu_time.py "$log.cpu" timeout -k 5 900 \
 	    env ${preload:+"$preload"} "$program" $verbose \
@@ -125,6 +131,7 @@ run_one() { # PROGRAM[:CASE]
 		echo "$line"
 		report_skips "$log"
 		[ $result = PASS ] || report_failure "$log"
+		[ $result = PASS ] || grep -a '^PAUSE_AT=' "$log"
 		[ ! -d "$TEST_NODE_LOGS" ] ||
 		    echo "    The logs of its nodes are in $TEST_NODE_LOGS."
 	)"
@@ -176,7 +183,7 @@ tests=$(select_tests "$@")
 echo "$tests" | awk '$1 != "alone" { print $2 }' |
     TEST_IN_PARALLEL=1 tests/schedule.py "$0" "$build" --one
 for test in $(echo "$tests" | awk '$1 == "alone" { print $2 }'); do
-	"$0" "$build" --one "$test" </dev/null
+	STALL= PAUSE= "$0" "$build" --one "$test" </dev/null
 done
 passed=$(grep -c ^PASS "$logs/results")
 failed=$(($(echo "$tests" | grep -c .) - passed))

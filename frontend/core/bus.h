@@ -36,9 +36,10 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
+#include "common/base/failure_timeout.h"
 #include "common/base/slice.h"
 
-#define BUS_WAIT_MS 1000u
+#define BUS_WAIT_MS failure_timeout(SILENCE_OF_WORKER, 1000)
 #define BUS_LOOK_MS 1000u
 #define BUS_QUESTIONS_MAX 16u
 

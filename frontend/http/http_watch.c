@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "common/base/buffer.h"
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/base/word.h"
 #include "common/codec/decimal.h"
@@ -24,7 +25,7 @@
 #define EVENTS_MAX 1000u
 
 /* One without an end begins in this time, or not at all. */
-#define BEGIN_MS 5000
+#define BEGIN_MS failure_timeout(SILENCE_OF_WORKER, 5000)
 
 /* "000003f8\r\n": the size of a chunk, which is known last. */
 #define CHUNK_HEAD_BYTES 10u

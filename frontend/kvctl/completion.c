@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "frontend/kvctl/cluster/cluster.h"
 #include "frontend/kvctl/connect/control.h"
@@ -94,7 +95,7 @@ static const struct {
 } scripts[] = {{"bash", bash}, {"zsh", zsh}, {"fish", fish}};
 
 /* The longest acceptable delay after a keystroke. */
-#define PATIENCE_MS 1000
+#define PATIENCE_MS failure_timeout(SILENCE_OF_WORKER, 1000)
 
 struct line {
 	struct kvctl node; /* the one that the line is about */

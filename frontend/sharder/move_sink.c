@@ -1,5 +1,6 @@
 #include "frontend/sharder/move_sink.h"
 
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
 #include "common/ipc/ipc_client.h"
@@ -7,7 +8,7 @@
 #include "common/os/path.h"
 #include "frontend/write_client/write_submit.h"
 
-#define WAIT_MS 5000u
+#define WAIT_MS failure_timeout(SILENCE_OF_WORKER, 5000)
 /* Steps are submitted one at a time, and one is taken whatever its size. */
 #define WAITING_BYTES_MAX ((size_t)1 << 20)
 

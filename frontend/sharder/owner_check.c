@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/ipc/start_gate.h"
 #include "common/log/log.h"
@@ -20,7 +21,7 @@
 /* A start waits this long for a shard that is down: it may be starting too. */
 #define DOWN_WAIT_MS 1500u
 /* And this long for one that neither answers nor fails. */
-#define SILENT_WAIT_MS 4000u
+#define SILENT_WAIT_MS failure_timeout(SILENCE_OF_SHARD, 4000)
 #define CACHE_BYTES ((size_t)1 << 16)
 
 struct owner_check {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/buffer.h"
+#include "common/base/failure_timeout.h"
 #include "common/codec/integer.h"
 #include "common/command/command.h"
 #include "common/os/file.h"
@@ -16,8 +17,8 @@
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 
-#define CONNECT_MS 2000u
-#define REPLY_MS 3000u
+#define CONNECT_MS failure_timeout(SILENCE_OF_SHARD, 2000)
+#define REPLY_MS failure_timeout(SILENCE_OF_SHARD, 3000)
 /* A large message gets another millisecond for each of these. */
 #define BYTES_PER_MS 4096u
 /* After this much silence, a connection is tested before it gets messages. */

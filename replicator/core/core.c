@@ -621,6 +621,12 @@ core_close(struct core *core)
 	mem_free(core);
 }
 
+void
+core_restart_election_timer(struct core *core, uint64_t now_ms)
+{
+	core->raft.election_timer_start = now_ms;
+}
+
 enum status
 core_timeout(struct core *core, uint64_t now_ms, struct error *err)
 {

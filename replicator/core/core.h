@@ -137,6 +137,9 @@ uint64_t core_deadline_ms(const struct core *core);
 /* How often it is to be heard of as it leads, from now on. */
 void core_set_heartbeat(struct core *core, unsigned heartbeat_ms);
 
+/* The election timeout counts from now. Call core_timeout() next. */
+void core_restart_election_timer(struct core *core, uint64_t now_ms);
+
 enum status
 core_timeout(struct core *core, uint64_t now_ms, struct error *err) MUST_CHECK;
 

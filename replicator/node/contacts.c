@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "common/base/check.h"
+#include "common/base/failure_timeout.h"
 #include "common/codec/sealed.h"
 #include "common/os/file.h"
 #include "common/os/small_file.h"
@@ -21,7 +22,7 @@
 /* Silent for so many ticks, it is tried at its other address. */
 #define SILENT_TICKS_MAX 12
 /* Who says HELLO four times a second, and has not for so long, is away. */
-#define HELLO_MS_MAX 3000
+#define HELLO_MS_MAX failure_timeout(SILENCE_OF_MEMBER, 3000)
 /* Who asks to join does so as often, and has gone when it does not. */
 #define STRANGER_MS 1000
 

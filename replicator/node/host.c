@@ -4,6 +4,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
+#include "common/base/failure_timeout.h"
 #include "common/ipc/lease_page.h"
 #include "common/os/random.h"
 #include "replicator/node/replicator_private.h"
@@ -426,13 +427,55 @@ host_listen(struct replicator *replicator)
 	return leader;
 }
 
+static bool
+is_majority_up(struct replicator *replicator)
+{
+	struct replicator_member member;
+	size_t up_count = 0;
+
+	for (size_t i = 0; replicator_member(replicator, i, &member); i++)
+		up_count += member.server->role == SERVER_VOTER && member.is_up;
+	return 2 * up_count >
+	    configuration_voter_count(core_configuration(replicator->core));
+}
+
+/* A former leader that still runs sends no heartbeats, but it sends HELLOs. */
+static bool
+is_leader_stalled(const struct replicator *replicator, uint64_t now_ms)
+{
+	size_t number =
+	    contacts_find(replicator, core_leader(replicator->core));
+
+	return number != TRANSPORT_PEERS_MAX &&
+	    contacts_is_up(replicator, number) &&
+	    replicator->contacts[number].hello_ms + BOOTSTRAP_TICK_MS < now_ms;
+}
+
+/*
+ * The election timeout also paces the rounds of an election, so a test does not
+ * stretch it. It only never ends a term while the members count as up.
+ */
+static bool
+test_keeps_leader(struct replicator *replicator, uint64_t now_ms)
+{
+	if (!failure_timeout_is_stretched(SILENCE_OF_MEMBER))
+		return false;
+	return core_state(replicator->core) == CORE_LEADER
+	    ? is_majority_up(replicator)
+	    : is_leader_stalled(replicator, now_ms);
+}
+
 enum status
 host_timeout(struct replicator *replicator, struct error *err)
 {
+	uint64_t now_ms;
+
 	if (!elections_time_out(&replicator->elections))
 		return STATUS_OK;
-	return core_timeout(
-	    replicator->core, replicator_now_ms(replicator), err);
+	now_ms = replicator_now_ms(replicator);
+	if (test_keeps_leader(replicator, now_ms))
+		core_restart_election_timer(replicator->core, now_ms);
+	return core_timeout(replicator->core, now_ms, err);
 }
 
 static void

@@ -21,10 +21,11 @@
 
 #include <stdint.h>
 
+#include "common/base/failure_timeout.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
 
-#define RELAY_SILENCE_MS 2500u
+#define RELAY_SILENCE_MS failure_timeout(SILENCE_OF_MEMBER, 2500)
 #define RELAY_WAITING_BYTES_MAX ((size_t)16 << 20)
 
 struct applier;

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
@@ -16,12 +17,12 @@
  * They ask at each tick whether this node is there. Who brings nothing in so
  * many is gone.
  */
-#define SILENT_TICKS_MAX 20
+#define SILENT_TICKS_MAX failure_timeout(SILENCE_OF_MEMBER, 20)
 #define INBOUND_MAX 64
 /* What waits to be answered to one of them. */
 #define ANSWERS_MAX 16
 /* One that is silent for longer carries nothing to a member. */
-#define QUIET_TICKS_MAX 4
+#define QUIET_TICKS_MAX failure_timeout(SILENCE_OF_MEMBER, 4)
 
 struct inbound {
 	struct transport *transport;
@@ -153,7 +154,7 @@ tick(struct inbound *inbound)
 	if (bytes != inbound->noted_bytes)
 		inbound->silent_ticks = 0;
 	inbound->noted_bytes = bytes;
-	if (inbound->silent_ticks == SILENT_TICKS_MAX) {
+	if (inbound->silent_ticks >= SILENT_TICKS_MAX) {
 		connection_close(inbound->connection);
 		inbound_free(inbound);
 		return;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/base/check.h"
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
 #include "common/log/log.h"
@@ -24,9 +25,9 @@
  * So is a connection with no sign of life between as many ticks. Ticks are
  * counted, not time: a process that was stopped itself blames nobody.
  */
-#define SILENT_TICKS_MAX 4
+#define SILENT_TICKS_MAX failure_timeout(SILENCE_OF_MEMBER, 4)
 /* With that for what is large its bytes are lost, which take longer to send. */
-#define SECOND_SILENT_TICKS_MAX 20
+#define SECOND_SILENT_TICKS_MAX failure_timeout(SILENCE_OF_MEMBER, 20)
 
 #define RETRY_MS_MIN 5
 #define RETRY_MS_MAX 100
@@ -398,9 +399,9 @@ watch_silence(struct outbound *outbound)
 	if (bytes != outbound->noted_bytes)
 		outbound->silent_ticks = 0;
 	outbound->noted_bytes = bytes;
-	if (outbound->silent_ticks++ ==
-	    (outbound->is_second ? SECOND_SILENT_TICKS_MAX
-				 : SILENT_TICKS_MAX)) {
+	if (outbound->silent_ticks++ >= (outbound->is_second
+						? SECOND_SILENT_TICKS_MAX
+						: SILENT_TICKS_MAX)) {
 		outbound_disconnect(outbound);
 		outbound_lost(outbound, "silent");
 	} else {

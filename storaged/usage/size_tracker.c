@@ -1,12 +1,13 @@
 #include "storaged/usage/size_tracker.h"
 
 #include "common/base/arithmetic.h"
+#include "common/base/failure_timeout.h"
 
 /* Writes wait this long for the first scan under a new limit. */
-#define PENDING_MS 200
+#define PENDING_MS failure_timeout(SILENCE_OF_WORKER, 200)
 
 /* Eviction waits this long for the scan of a size that may be too large. */
-#define AWAITED_MS 3000
+#define AWAITED_MS failure_timeout(SILENCE_OF_WORKER, 3000)
 
 /* A smaller step back of the store's time revives too little to matter. */
 #define STEP_BACK_MS 1000

@@ -6,7 +6,7 @@ import re
 
 from support.clients.resp_client import RespClient, encode
 from support.nodes.cluster_nodes import Cluster
-from support.nodes.node import PATIENCE, SLOWNESS, Node
+from support.nodes.node import PATIENCE, Node
 from support.redis import redis_server, references
 from support.redis.redis_replies import Connection
 from support.values.typed_values import takes_large
@@ -24,9 +24,6 @@ scripts: {timeout: 20s}
 tcp: {workers: %d}
 """
 NODE_SETTINGS = "journal: {sync: never}\n"
-CLUSTER_SETTINGS = """
-cluster: {election_timeout: %dms, heartbeat: 100ms}
-""" % (3000 * SLOWNESS)
 
 
 def redis_version(test):
@@ -93,7 +90,7 @@ class Deployment:
         redis_server.match_number_format()
         if name == "follower":
             self.cluster = Cluster(
-                test, 2, SETTINGS % workers + CLUSTER_SETTINGS).start()
+                test, 2, SETTINGS % workers).start()
             self.nodes = self.cluster.nodes
             leader = self.cluster.wait_for_leader()
             self.node = next(node for node in self.nodes if node is not leader)

@@ -12,6 +12,7 @@ from pathlib import Path
 from support.nodes.cluster_nodes import SETTINGS, Cluster
 from nemesis.networks import HubNetwork, NamespaceNetwork
 from support.nodes.node import KVCTL, PATIENCE, Node, alive
+from support.nodes.node_clock import detecting_silence
 
 DATA_BYTES = 512 << 20  # of a node whose disk may run full
 ROLES = ("tcp", "http")
@@ -45,6 +46,7 @@ class TornCluster(Cluster):
             "-replication-addr", self.network.listens_at(place), *flags],
             mounts={"data": DATA_BYTES} if self.has_namespaces else None)
         node.set_clock(0)
+        self.test.enterContext(detecting_silence("member", node))
         return node
 
     def start(self):

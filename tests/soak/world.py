@@ -8,7 +8,6 @@ import time
 from collections.abc import Sequence
 from unittest import TestCase
 
-from support.nodes.cluster_nodes import STEADY
 from support.nodes.deployment import Deployment
 from support.nodes.kvctl import kvctl_text
 from support.nodes.metrics import metric
@@ -39,7 +38,7 @@ class World:
         self.is_sharded = len(sizes) > 1
         self.is_replicated = max(sizes) > 1
         self.deployment = Deployment(
-            test, sizes, SETTINGS + (STEADY if self.is_replicated else ""),
+            test, sizes, SETTINGS,
             enabled=self.is_sharded)
         self.shards = self.deployment.shards
         self.nodes = [node for shard in self.shards for node in shard.nodes]

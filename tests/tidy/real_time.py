@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """Prints where a system test depends on real time. Run by tests/tidy/tidy.sh.
 
-That is a sleep, or a failure timeout of its own. tests/tidy/real_time_uses has
-the exceptions, and an exception that nothing needs is reported too.
+That is a sleep, or a failure timeout of its own. The suite "alone" is exempt.
+tests/tidy/real_time_uses has the other exceptions, and an exception that
+nothing needs is reported too.
 """
 
 import ast
@@ -13,8 +14,9 @@ from collections.abc import Iterator
 
 USES = "tests/tidy/real_time_uses"
 # The timeouts of tests/support/nodes/timeouts.py, as a setting or a variable.
-TIMEOUT = re.compile(r"(park|write|stop|request|heartbeat)_timeout(: |$)",
-                     re.IGNORECASE)
+TIMEOUT = re.compile(
+    r"(election|park|write|stop|request|heartbeat)_timeout(: |$)",
+    re.IGNORECASE)
 SLEEP_ADVICE = "sleeps; wait for a condition or a point, or move the clock"
 TIMEOUT_ADVICE = "sets a failure timeout; use node_clock.expiring()"
 
@@ -33,6 +35,8 @@ def advice_for(node: ast.AST) -> str | None:
 
 def find_uses(node: ast.AST, function: str) -> Iterator[tuple[str, int, str]]:
     """Yields the outermost function, the line and the advice of each use."""
+    if "runs_alone" in map(ast.unparse, getattr(node, "decorator_list", ())):
+        return
     if isinstance(node, ast.FunctionDef) and function == "-":
         function = node.name
     if advice := advice_for(node):
@@ -56,11 +60,18 @@ def read_exceptions() -> dict[tuple[str, str], int]:
     return exceptions
 
 
+def list_tests_that_run_alone() -> set[str]:
+    with open("tests/suite.txt") as file:
+        return {"tests/" + words[2] for words in map(str.split, file)
+                if len(words) == 3 and words[1] == "alone"}
+
+
 def main() -> None:
     exceptions = read_exceptions()
+    exempt = list_tests_that_run_alone()
     needed = set()
     for path in sorted(glob.glob("tests/system/**", recursive=True)):
-        if not os.path.isfile(path):
+        if path in exempt or not os.path.isfile(path):
             continue
         with open(path, "rb") as file:
             text = file.read()

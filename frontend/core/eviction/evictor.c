@@ -1,6 +1,7 @@
 #include "frontend/core/eviction/evictor.h"
 
 #include "common/base/arithmetic.h"
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
@@ -44,7 +45,7 @@
 #define LEADER_GAP_MS 2000
 
 /* After this long without the leader's report, a follower lacks its uses. */
-#define LEADER_SILENCE_MS 5000
+#define LEADER_SILENCE_MS failure_timeout(SILENCE_OF_MEMBER, 5000)
 
 /*
  * Following the feed slows every write a little. It pays if a volatile quota

@@ -4,6 +4,7 @@
 
 #include <jansson.h>
 
+#include "common/base/failure_timeout.h"
 #include "common/os/clock.h"
 #include "common/store/backup_status.h"
 #include "frontend/kvctl/cli/arguments.h"
@@ -18,7 +19,7 @@
 #include "frontend/kvctl/node/limit_verbs.h"
 
 #define REQUEST_BYTES_MAX 256
-#define STORE_TIMEOUT_MS 2000
+#define STORE_TIMEOUT_MS failure_timeout(SILENCE_OF_WORKER, 2000)
 /* Former workers may take their time to end, and new ones to start. */
 #define RELOAD_TIMEOUT_MS 120000
 

@@ -1,5 +1,6 @@
 #include "frontend/kvctl/shard/local_shard.h"
 
+#include "common/base/failure_timeout.h"
 #include "common/shard/shard_fence.h"
 #include "frontend/client/client.h"
 #include "frontend/client/shard_call.h"
@@ -8,7 +9,7 @@
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_request.h"
 
-#define TIMEOUT_MS 5000
+#define TIMEOUT_MS failure_timeout(SILENCE_OF_WORKER, 5000)
 
 /* Leaves *out zeroed after a failure. */
 static void

@@ -1,13 +1,14 @@
 #include "frontend/kvctl/shard/shard_figures.h"
 
 #include "common/base/arithmetic.h"
+#include "common/base/failure_timeout.h"
 #include "common/codec/decimal.h"
 #include "frontend/client/failover.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 
-#define NODE_TIMEOUT_MS 5000
+#define NODE_TIMEOUT_MS failure_timeout(SILENCE_OF_SHARD, 5000)
 
 static uint64_t
 find_number(const struct frame_reply *reply, const char *name, uint64_t absent)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/buffer.h"
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
@@ -25,7 +26,7 @@
 /*
  * The store starts its change feed on demand. SUBSCRIBE waits this long for it.
  */
-#define AWAIT_MS 3000u
+#define AWAIT_MS failure_timeout(SILENCE_OF_WORKER, 3000)
 
 /* Until the parameter is read again after a failure. */
 #define RETRY_MS 100u

@@ -2,6 +2,7 @@
 
 #include <sys/queue.h>
 
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/command/batch.h"
 #include "common/ipc/script_message.h"
@@ -15,7 +16,7 @@
 #include "frontend/write_client/write_submit.h"
 
 /* A SCAN waits at most this long, and notices a lost leader at each poll. */
-#define TIMEOUT_MS 5000
+#define TIMEOUT_MS failure_timeout(SILENCE_OF_WORKER, 5000)
 #define POLL_MS 100
 
 /* After a failed write cursors only go to the cache for this long. */

@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/loop/loop.h"
 #include "common/metrics/metrics.h"
@@ -23,7 +24,7 @@
 
 #define SECOND_MS 1000
 /* A worker that has published nothing for this long is considered hung. */
-#define SILENT_MS 3000
+#define SILENT_MS failure_timeout(SILENCE_OF_WORKER, 3000)
 
 /* The counters, by their names in INFO with a '#' prefix. */
 static const struct {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/arithmetic.h"
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/codec/append.h"
@@ -31,11 +32,11 @@
 
 #define TICK_MS 1000u
 /* How long CLIENT TRACKING ON waits for the change feed to start. */
-#define BEGIN_MS 3000u
+#define BEGIN_MS failure_timeout(SILENCE_OF_WORKER, 3000)
 /* After the feed has failed, CLIENT TRACKING ON fails at once for this long. */
 #define FAILED_MS 1000u
 /* If the feed is silent for this long, client caches may be stale. */
-#define SILENCE_MS 5000u
+#define SILENCE_MS failure_timeout(SILENCE_OF_WORKER, 5000)
 /* How long the feed stays open after the last client has stopped tracking. */
 #define UNUSED_MS 10000u
 

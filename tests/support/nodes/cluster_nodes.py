@@ -12,14 +12,13 @@ import time
 
 from support.nodes.metrics import metric
 from support.nodes.node import KVCTL, PATIENCE, SLOWNESS, Node
+from support.nodes.node_clock import detecting_silence
 
 REPLICATION_PORT = 10000
 # Elections are for slow builds, and for machines that have much else to do.
 SETTINGS = """
 cluster: {election_timeout: %dms, heartbeat: %dms}
 """ % (500 * SLOWNESS, 50 * SLOWNESS)
-# Only the faults of a test change the leader, also on a busy machine.
-STEADY = "cluster: {election_timeout: %dms}\n" % (1500 * SLOWNESS)
 
 
 class Cluster:
@@ -77,6 +76,11 @@ class Cluster:
         """The node that says that it leads; None if none does, or several."""
         leaders = [node for node in self.running() if self.leads(node)]
         return leaders[0] if len(leaders) == 1 else None
+
+    def detecting_silence(self):
+        """Returns a context in which a silent member counts as down, and a
+        silent leader is replaced."""
+        return detecting_silence("member", *self.nodes)
 
     def wait_for_leader(self, other_than=None, patience=PATIENCE):
         deadline = time.monotonic() + patience

@@ -5,6 +5,7 @@ are environment variables, so a test's own settings may have any section.
 """
 
 import binascii
+import contextlib
 import itertools
 import os
 import ssl
@@ -18,6 +19,7 @@ from support.nodes.authority import Authority
 from support.nodes.cluster_nodes import SETTINGS, Cluster
 from support.nodes.kvctl import kvctl, kvctl_text
 from support.nodes.node import Node
+from support.nodes.node_clock import detecting_silence
 from support.nodes.ports import free_port
 
 SLOTS = 16384
@@ -194,6 +196,14 @@ class Deployment:
         if init:
             self.init()
         return self
+
+    @contextlib.contextmanager
+    def detecting_silence(self) -> Iterator[None]:
+        """Within the block, a silent member or shard counts as down."""
+        nodes = [node for shard in self.shards for node in shard.nodes]
+        with detecting_silence("member", *nodes), \
+                detecting_silence("shard", *nodes):
+            yield
 
     def init(self) -> None:
         self.kvctl_text("shard", "init",

@@ -6,6 +6,9 @@
  * at any time. Processes that die share no lock with others, so none can keep
  * it. After it has advanced the monotonic clock, the test sends SIGURG, which
  * wakes the event loops.
+ *
+ * It also stretches the fixed timeouts of common/base/failure_timeout.h.
+ * /dev/zero as the file gives a program only that.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -22,6 +25,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/base/failure_timeout.h"
+
+/* As timeouts.py stretches the write timeout, so that their order holds. */
+#define STRETCH 48
+
 /* A process creates its loops before it accepts connections. */
 #define TIMER_FDS_MAX 1024
 
@@ -29,6 +37,8 @@
 struct offsets {
 	_Atomic int64_t wall_s;
 	_Atomic int64_t monotonic_s; /* CLOCK_BOOTTIME, as common/os/clock.c */
+	/* The test's waits for each kind of timeout. Any ends the stretch. */
+	_Atomic int64_t wait_counts[SILENCE_KINDS];
 };
 
 static int (*real_gettime)(clockid_t clock, struct timespec *time);
@@ -72,6 +82,12 @@ static void __attribute__((constructor)) prepare(void)
 	real_gettime = (int (*)(clockid_t, struct timespec *))dlsym(
 	    RTLD_NEXT, "clock_gettime");
 	offsets = page;
+}
+
+unsigned
+failure_timeout_hook(enum silence kind)
+{
+	return offsets->wait_counts[kind] > 0 ? 1 : STRETCH;
 }
 
 int

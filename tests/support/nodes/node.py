@@ -22,6 +22,7 @@ from unittest import TestCase
 
 from support.nodes.node_clock import WALL, outlast_clients, write_offset
 from support.nodes.parent_death import LIBC, die_with_parent
+from support.nodes.random_pause import RandomPause
 from support.nodes.store_status import store_status
 from support.nodes.timeouts import IS_REAL_TIME, timeout_variables
 from support.nodes.worker_exits import check_exits
@@ -29,6 +30,11 @@ from support.polling import pause_polling
 
 BUILD = os.path.abspath(os.environ.get("KVSTORE_BUILD", "build/release"))
 PROGRAMS = os.path.join(BUILD, "bin")
+
+running_nodes: "set[Node]" = set()
+RandomPause(lambda: {pid for node in running_nodes.copy()
+                     for pid in node.processes()}).start_if_requested()
+
 # Of any other variable so called a server would say that it is no setting.
 SETTINGS = {name: value for name, value in os.environ.items()
             if name != "KVSTORE_BUILD"}
@@ -251,6 +257,7 @@ class Node:
             stdout=subprocess.PIPE, stderr=self.errors, text=True,
             preexec_fn=self.prepare,
             env=add_variables(self.environment(), env or {}))
+        running_nodes.add(self)
         if wait:
             self.wait_for(lambda: self.state() == "ready")
         return self
@@ -375,22 +382,24 @@ class Node:
                                      (self.process.poll(), self.log()))
             pause_polling(started)
 
-    def is_compacting(self) -> bool:
-        """Whether a flush or a compaction is running or due. A store that is
-        restarting may have one."""
+    def has_pending_work(self) -> bool:
+        """A store that is restarting may have some. Release 0.5.0 does not
+        report whether it counts."""
         status = store_status(self.runtime_path("sink-0.sock"), PATIENCE)
-        return status is None or status["compacting"]
+        return status is None or status["compacting"] or status.get(
+            "counting", False)
 
     def settle(self) -> None:
-        """Returns when no flush or compaction is running or due. The active
-        memtable is not flushed. A store that has not flushed for 10 seconds
-        may start further compactions. It does not wait for work that a timer
-        paces: collecting removed values, closing removed tables, and the next
-        scan of sizes."""
-        self.wait_for(lambda: not self.is_compacting(), 6 * PATIENCE)
+        """Returns when no flush, compaction or count of sizes is running or
+        due. The active memtable is not flushed. A store that has not flushed
+        for 10 seconds may start further compactions. It does not wait for work
+        that a timer paces: collecting removed values, closing removed tables,
+        and the next periodic count."""
+        self.wait_for(lambda: not self.has_pending_work(), 6 * PATIENCE)
 
     def wait(self):
         code = self.process.wait(PATIENCE)
+        running_nodes.discard(self)
         self.process.stdout.close()
         self.errors.close()
         return code
@@ -432,6 +441,7 @@ class Node:
 
     def kill(self):
         """SIGKILL to the server, which none of its workers outlives."""
+        running_nodes.discard(self)
         if self.process is None:
             return
         if self.process.poll() is None:

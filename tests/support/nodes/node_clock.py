@@ -9,23 +9,33 @@ import threading
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from support.nodes.timeouts import IS_REAL_TIME, SECONDS
+from support.nodes.timeouts import IS_REAL_TIME, SECONDS, SILENCES
 
 if TYPE_CHECKING:
     from support.nodes.node import Node
 
 OFFSET = struct.Struct("=q")
-WALL, MONOTONIC = 0, OFFSET.size
+# The members of struct offsets.
+WALL, MONOTONIC, WAIT_COUNTS = (i * OFFSET.size for i in range(3))
+CLOCK_BYTES = WAIT_COUNTS + len(SILENCES) * OFFSET.size
 FIRST_PAUSE_S = 0.05
 STOP_S = SECONDS["supervisor.stop_timeout"]
 STOP_STEP_S = STOP_S // 20
 
+offset_lock = threading.Lock()
+
 
 def write_offset(path: str, position: int, seconds: int) -> None:
     fd = os.open(path, os.O_WRONLY | os.O_CREAT, 0o644)
-    os.ftruncate(fd, 2 * OFFSET.size)
+    os.ftruncate(fd, CLOCK_BYTES)
     os.pwrite(fd, OFFSET.pack(seconds), position)
     os.close(fd)
+
+
+def add_to_offset(path: str, position: int, amount: int) -> None:
+    with offset_lock, open(path, "rb") as file:
+        value, = OFFSET.unpack_from(file.read(), position)
+        write_offset(path, position, value + amount)
 
 
 def advance(node: "Node", seconds: int) -> None:
@@ -33,9 +43,7 @@ def advance(node: "Node", seconds: int) -> None:
     The wall clock, and with it the deadlines of keys, is not affected."""
     assert not IS_REAL_TIME, "the clock cannot be advanced in real time"
     assert os.path.exists(node.clock), "run make node-programs first"
-    with open(node.clock, "rb") as file:
-        ahead_s, = OFFSET.unpack_from(file.read(), MONOTONIC)
-    write_offset(node.clock, MONOTONIC, ahead_s + seconds)
+    add_to_offset(node.clock, MONOTONIC, seconds)
     for pid in node.processes():
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, signal.SIGURG)
@@ -91,3 +99,23 @@ def expiring(timeout: str, *nodes: "Node") -> Iterator[None]:
     finally:
         has_ended.set()
         thread.join()
+
+
+@contextlib.contextmanager
+def detecting_silence(kind: str, *nodes: "Node") -> Iterator[None]:
+    """Within the block, the nodes take a silent "worker", "member" or "shard"
+    for failed after the product's own timeouts. A silent leader is replaced:
+
+        with detecting_silence("member", *cluster.nodes):
+            cluster.wait_for_leader(other_than=paused)
+
+    A wait that began before the block may keep its stretched timeout."""
+    position = WAIT_COUNTS + SILENCES.index(kind) * OFFSET.size
+    paths = [] if IS_REAL_TIME else [node.clock for node in nodes]
+    for path in paths:
+        add_to_offset(path, position, 1)
+    try:
+        yield
+    finally:
+        for path in paths:
+            add_to_offset(path, position, -1)

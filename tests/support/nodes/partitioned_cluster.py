@@ -44,7 +44,9 @@ class PartitionedCluster(Cluster):
             return False
 
     def isolate(self, node):
-        """Drops all packets between the node and its peers."""
+        """Drops all packets between the node and its peers. From now on, all
+        nodes detect silent members."""
+        self.test.enterContext(self.detecting_silence())
         place = self.nodes.index(node)
         for peer in set(range(NODES)) - {place}:
             self.network.hold(place, peer)

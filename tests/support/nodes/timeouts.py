@@ -21,6 +21,9 @@ SECONDS = {
     "limits.request_timeout": 1800,
     "supervisor.heartbeat_timeout": 3600,
 }
+# The kinds of fixed timeouts, as in common/base/failure_timeout.h. The clock's
+# library stretches them, except within node_clock.detecting_silence().
+SILENCES = ("worker", "member", "shard")
 
 
 def timeout_variables(settings: str, slowness: int) -> dict[str, str]:
