@@ -9,6 +9,8 @@
 #include "common/store/store_files.h"
 #include "common/store/store_identity.h"
 #include "common/store/store_layout.h"
+#include "common/store/store_mark.h"
+#include "storaged/backup/backup_damage.h"
 #include "storaged/inspect/data_folder.h"
 #include "storaged/manifest/catalog.h"
 #include "storaged/manifest/manifest.h"
@@ -100,6 +102,9 @@ backup_check_present(const char *path, struct error *err)
 			    err, STATUS_CORRUPT, "%s has the wrong size", file);
 	}
 	catalog_deinit(&catalog);
+	if (status == STATUS_OK && store_has(path, BACKUP_DAMAGED_NAME))
+		return error_set(err, STATUS_CORRUPT,
+		    "%.180s was found damaged by kvctl backup verify", path);
 	return status;
 }
 

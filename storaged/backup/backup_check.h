@@ -20,8 +20,9 @@ enum status backup_check(const char *path, enum backup_check_scope scope,
     struct error *err) MUST_CHECK;
 
 /*
- * Checks the identity, the manifest, and that each table has its size. Unlike
- * backup_check(), it takes no lock, and so disturbs no other user.
+ * Checks the identity, the manifest, that each table has its size, and that the
+ * backup is not marked as damaged. Unlike backup_check(), it takes no lock, and
+ * so disturbs no other user.
  */
 enum status
 backup_check_present(const char *path, struct error *err) MUST_CHECK;

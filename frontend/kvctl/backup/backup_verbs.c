@@ -295,7 +295,8 @@ check_newest(const char *folder, const struct backup_list *list,
 		if (memcmp(backup->store_id, unknown_store, STORE_ID_BYTES) !=
 			0 &&
 		    replaces_others(list, backup, policy) &&
-		    backup_check(path, BACKUP_CHECK_ALL, err) != STATUS_OK)
+		    (backup_check(path, BACKUP_CHECK_ALL, err) != STATUS_OK ||
+			backup_check_present(path, err) != STATUS_OK))
 			return error_wrap(err,
 			    "nothing was removed, because the newest backup "
 			    "failed verification");

@@ -18,6 +18,7 @@
 #include "frontend/kvctl/db/db_verbs.h"
 #include "frontend/s3/s3_client.h"
 #include "storaged/backup/backup_copy.h"
+#include "storaged/backup/backup_damage.h"
 #include "storaged/backup/backup_folder.h"
 #include "storaged/backup/backup_order.h"
 
@@ -89,6 +90,7 @@ enum exit_code
 kvctl_backup_verify(const struct kvctl *kvctl)
 {
 	char path[PATH_BYTES_MAX];
+	enum exit_code code;
 	struct error err;
 
 	if (s3_is_url(kvctl->words[0]))
@@ -97,7 +99,12 @@ kvctl_backup_verify(const struct kvctl *kvctl)
 		return verify_tar(kvctl);
 	if (find_backup(kvctl->words[0], path, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
-	return verify_directory(kvctl, path);
+	code = verify_directory(kvctl, path);
+	if ((code == EXIT_DONE || code == EXIT_DAMAGED) &&
+	    backup_damage_record(path, code == EXIT_DAMAGED, &err) != STATUS_OK)
+		(void)kvctl_say(
+		    EXIT_DONE, "note: cannot record the finding: %s", err.text);
+	return code;
 }
 
 /* A server runs as the owner of its data. */
@@ -215,6 +222,8 @@ kvctl_backup_restore(const struct kvctl *kvctl)
 	    fill_target(&chosen, pace, &err) != STATUS_OK ||
 	    backup_order_forget(target.path, &err) != STATUS_OK ||
 	    remove_stale_mark(kvctl, &err) != STATUS_OK ||
+	    store_mark_remove(file_system_real(), target.path,
+		BACKUP_DAMAGED_NAME, &err) != STATUS_OK ||
 	    restore_target_finish(&target, &err) != STATUS_OK) {
 		if (restore_target_abandon(&target))
 			(void)kvctl_say(EXIT_REFUSED,
