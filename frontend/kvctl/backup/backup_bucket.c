@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/os/file.h"
+#include "frontend/kvctl/backup/backup_bucket_restore.h"
 #include "frontend/kvctl/backup/backup_options.h"
 #include "frontend/kvctl/backup/backup_report.h"
 #include "frontend/kvctl/backup/backup_source.h"
@@ -220,7 +221,7 @@ verify_files(struct s3_client *client, const struct bucket_index *index,
 
 static enum status
 verify_objects(struct s3_client *client, const struct bucket_index *index,
-    json_t *findings, struct error *err)
+    bool reads_archive, json_t *findings, struct error *err)
 {
 	struct bucket_meter meter = {.verb = "verifying",
 	    .total_bytes = bucket_index_measure(index).bytes};
@@ -233,7 +234,7 @@ verify_objects(struct s3_client *client, const struct bucket_index *index,
 	status = verify_files(client, index, scratch, findings, err);
 	bucket_meter_stop(&meter);
 	file_close(scratch);
-	if (status != STATUS_OK)
+	if (status != STATUS_OK || !reads_archive)
 		return status;
 	meter = (struct bucket_meter){.verb = "verifying the archive"};
 	bucket_meter_start(&meter, client);
@@ -272,6 +273,7 @@ print_verdict(const struct kvctl *kvctl, struct s3_client *client,
 enum exit_code
 backup_bucket_verify(const struct kvctl *kvctl)
 {
+	bool has_moment = arguments_has(kvctl->arguments, OPTION_UNTIL);
 	struct bucket_selection selection;
 	enum exit_code code;
 	enum status status;
@@ -283,15 +285,19 @@ backup_bucket_verify(const struct kvctl *kvctl)
 		&selection, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
 	findings = json_array();
-	status = bucket_selection_find(&selection, UINT64_MAX, &at, &err);
-	if (status == STATUS_OK && selection.name[0] == '\0') {
+	status = has_moment
+	    ? backup_bucket_try_restore(kvctl, &selection, &at, &err)
+	    : bucket_selection_find(&selection, UINT64_MAX, &at, &err);
+	if (status == STATUS_OK && !has_moment && selection.name[0] == '\0') {
 		backup_report_default(&selection.catalog.list);
 		bucket_history_note_fork(&selection, at);
 	}
-	status = status == STATUS_OK
-	    ? verify_objects(selection.client, &selection.catalog.indexes[at],
-		  findings, &err)
-	    : collect_damage(status, &err, findings);
+	if (status == STATUS_OK)
+		status = verify_objects(selection.client,
+		    &selection.catalog.indexes[at], !has_moment, findings,
+		    &err);
+	else if (!has_moment)
+		status = collect_damage(status, &err, findings);
 	if (status == STATUS_OK) {
 		if (selection.catalog.list.backups[at].is_stale)
 			backup_report_stale();

@@ -1,8 +1,5 @@
 #include "frontend/kvctl/backup/backup_bucket_restore.h"
 
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/os/clock.h"
@@ -205,41 +202,62 @@ pass_incomplete(
 	return STATUS_OK;
 }
 
+/* Chooses the backup, and with --until writes the journal that follows it. */
+static enum status
+prepare_target(struct scratch *scratch, struct bucket_selection *selection,
+    uint64_t until_ms, size_t *at, struct error *err)
+{
+	bool has_moment = arguments_has(&scratch->arguments, OPTION_UNTIL);
+	bool is_named = selection->name[0] != '\0';
+	const struct bucket_index *index;
+
+	path_join(scratch->path, scratch->words[1], RESTORE_DOWNLOAD_NAME);
+	if (bucket_selection_find(selection, until_ms, at, err) != STATUS_OK)
+		return err->code;
+	if (!has_moment && !is_named)
+		backup_report_default(&selection->catalog.list);
+	if ((has_moment && !is_named && *at > 0 &&
+		pass_incomplete(selection, at, err) != STATUS_OK) ||
+	    bucket_history_choose(selection, until_ms,
+		scratch->arguments.options[OPTION_ARCHIVE], at,
+		err) != STATUS_OK)
+		return err->code;
+	index = &selection->catalog.indexes[*at];
+	if (restore_target_sweep(
+		scratch->words[1], judge_leftover, index, err) != STATUS_OK)
+		return err->code;
+	return has_moment ? roll_forward(scratch, index, until_ms, err)
+			  : STATUS_OK;
+}
+
+static enum status
+parse_until(const struct kvctl *kvctl, uint64_t *until_ms, struct error *err)
+{
+	const char *until = kvctl->arguments->options[OPTION_UNTIL];
+
+	*until_ms = UINT64_MAX;
+	return until != NULL ? time_text_parse(until,
+				   clock_wall_ms(&clock_system), until_ms, err)
+			     : STATUS_OK;
+}
+
 enum status
 backup_bucket_restore(
     const struct kvctl *kvctl, uint64_t bytes_per_s, struct error *err)
 {
-	const char *until = kvctl->arguments->options[OPTION_UNTIL];
 	struct bucket_selection selection;
-	uint64_t until_ms = UINT64_MAX;
 	struct scratch scratch;
 	enum status status;
+	uint64_t until_ms;
 	size_t at = 0;
 
-	if ((until != NULL &&
-		time_text_parse(until, clock_wall_ms(&clock_system), &until_ms,
-		    err) != STATUS_OK) ||
+	if (parse_until(kvctl, &until_ms, err) != STATUS_OK ||
 	    bucket_selection_open(kvctl->words[0], kvctl->timeout_ms,
 		&selection, err) != STATUS_OK)
 		return err->code;
 	init_scratch(&scratch, kvctl, selection.client);
 	scratch.bytes_per_s = bytes_per_s;
-	path_join(scratch.path, kvctl->words[1], RESTORE_DOWNLOAD_NAME);
-	status = bucket_selection_find(&selection, until_ms, &at, err);
-	if (status == STATUS_OK && until == NULL && selection.name[0] == '\0')
-		backup_report_default(&selection.catalog.list);
-	if (status == STATUS_OK && until != NULL && selection.name[0] == '\0' &&
-	    at > 0)
-		status = pass_incomplete(&selection, &at, err);
-	if (status == STATUS_OK)
-		status = bucket_history_choose(&selection, until_ms,
-		    kvctl->arguments->options[OPTION_ARCHIVE], &at, err);
-	if (status == STATUS_OK)
-		status = restore_target_sweep(kvctl->words[1], judge_leftover,
-		    &selection.catalog.indexes[at], err);
-	if (status == STATUS_OK && until != NULL)
-		status = roll_forward(
-		    &scratch, &selection.catalog.indexes[at], until_ms, err);
+	status = prepare_target(&scratch, &selection, until_ms, &at, err);
 	if (status == STATUS_OK)
 		status = download_tables(
 		    &scratch, &selection.catalog.indexes[at], err);
@@ -247,6 +265,19 @@ backup_bucket_restore(
 	/* After a failure, the next run continues with the archive in it. */
 	return status == STATUS_OK ? file_tree_remove(scratch.path, err)
 				   : status;
+}
+
+enum status
+backup_bucket_try_restore(const struct kvctl *kvctl,
+    struct bucket_selection *selection, size_t *at, struct error *err)
+{
+	struct scratch scratch;
+	uint64_t until_ms;
+
+	init_scratch(&scratch, kvctl, selection->client);
+	return parse_until(kvctl, &until_ms, err) == STATUS_OK
+	    ? prepare_target(&scratch, selection, until_ms, at, err)
+	    : err->code;
 }
 
 /* The log resumes at a later backup after a gap, so it needs all manifests. */
@@ -287,12 +318,8 @@ backup_bucket_log(const struct kvctl *kvctl)
 	init_scratch(&scratch, kvctl, selection.client);
 	kvctl_catch_signals();
 	status = bucket_selection_find(&selection, UINT64_MAX, &at, &err);
-	snprintf(scratch.path, sizeof(scratch.path), "%.500s/kvctl-XXXXXX",
-	    temporary_directory());
-	if (status == STATUS_OK && mkdtemp(scratch.path) == NULL)
-		status = error_set_errno(&err, errno,
-		    "cannot create a directory in %.150s (set TMPDIR)",
-		    temporary_directory());
+	if (status == STATUS_OK)
+		status = temporary_directory_create(scratch.path, &err);
 	if (status == STATUS_OK) {
 		status = download_for_log(&scratch, &selection.catalog,
 		    selection.catalog.list.backups[at].store_id, &err);

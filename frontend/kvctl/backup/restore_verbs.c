@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/os/file_tree.h"
 #include "common/os/owner.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
@@ -15,6 +16,7 @@
 #include "frontend/kvctl/backup/restore_target.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/cli/kvctl.h"
+#include "frontend/kvctl/cli/temporary_file.h"
 #include "frontend/kvctl/db/db_verbs.h"
 #include "frontend/s3/s3_client.h"
 #include "storaged/backup/backup_copy.h"
@@ -58,6 +60,16 @@ find_backup(const char *path, char out[PATH_BYTES_MAX], struct error *err)
 	return err->code;
 }
 
+/* With --until, also writes the archived writes to the second word. */
+static enum status
+choose_backup(
+    const struct kvctl *kvctl, char out[PATH_BYTES_MAX], struct error *err)
+{
+	return arguments_has(kvctl->arguments, OPTION_UNTIL)
+	    ? backup_archive_restore(kvctl, out, err)
+	    : find_backup(kvctl->words[0], out, err);
+}
+
 static enum exit_code
 verify_directory(const struct kvctl *kvctl, const char *path)
 {
@@ -86,8 +98,8 @@ verify_tar(const struct kvctl *kvctl)
 	return code;
 }
 
-enum exit_code
-kvctl_backup_verify(const struct kvctl *kvctl)
+static enum exit_code
+verify_source(const struct kvctl *kvctl)
 {
 	char path[PATH_BYTES_MAX];
 	enum exit_code code;
@@ -97,7 +109,8 @@ kvctl_backup_verify(const struct kvctl *kvctl)
 		return backup_bucket_verify(kvctl);
 	if (backup_tar_is(kvctl->words[0]))
 		return verify_tar(kvctl);
-	if (find_backup(kvctl->words[0], path, &err) != STATUS_OK)
+	if (backup_folder_check_path(kvctl->words[0], &err) != STATUS_OK ||
+	    choose_backup(kvctl, path, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
 	code = verify_directory(kvctl, path);
 	if ((code == EXIT_DONE || code == EXIT_DAMAGED) &&
@@ -105,6 +118,41 @@ kvctl_backup_verify(const struct kvctl *kvctl)
 		(void)kvctl_say(
 		    EXIT_DONE, "note: cannot record the finding: %s", err.text);
 	return code;
+}
+
+/* Runs the restore's own steps, so that both refuse the same moments. */
+static enum exit_code
+verify_moment(const struct kvctl *kvctl)
+{
+	char target[PATH_BYTES_MAX];
+	const char *words[] = {kvctl->words[0], target};
+	struct kvctl trial = *kvctl;
+	enum exit_code code;
+	struct error err;
+
+	trial.words = words;
+	trial.word_count = 2;
+	trial.data_dir = NULL;
+	kvctl_catch_signals();
+	if (temporary_directory_create(target, &err) != STATUS_OK)
+		return kvctl_refuse(&err);
+	code = verify_source(&trial);
+	if (file_tree_remove(target, &err) != STATUS_OK)
+		(void)kvctl_say(EXIT_DONE, "note: %s", err.text);
+	return code;
+}
+
+enum exit_code
+kvctl_backup_verify(const struct kvctl *kvctl)
+{
+	if (!arguments_has(kvctl->arguments, OPTION_UNTIL))
+		return arguments_has(kvctl->arguments, OPTION_ARCHIVE)
+		    ? kvctl_say(EXIT_MISUSED, "--archive requires --until")
+		    : verify_source(kvctl);
+	if (!s3_is_url(kvctl->words[0]) && backup_tar_is(kvctl->words[0]))
+		return kvctl_say(EXIT_MISUSED,
+		    "--until needs a directory or a bucket, not a tar archive");
+	return verify_moment(kvctl);
 }
 
 /* A server runs as the owner of its data. */
@@ -132,9 +180,7 @@ restore_directory(const struct kvctl *kvctl, struct pace pace,
 	    .base = links_tables ? path : NULL,
 	    .pace = pace};
 
-	if ((arguments_has(kvctl->arguments, OPTION_UNTIL)
-		    ? backup_archive_restore(kvctl, path, err)
-		    : find_backup(kvctl->words[0], path, err)) != STATUS_OK)
+	if (choose_backup(kvctl, path, err) != STATUS_OK)
 		return err->code;
 	return backup_copy_run(&copy, err);
 }

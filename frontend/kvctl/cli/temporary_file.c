@@ -24,6 +24,18 @@ temporary_directory(void)
 }
 
 enum status
+temporary_directory_create(char out[PATH_BYTES_MAX], struct error *err)
+{
+	snprintf(
+	    out, PATH_BYTES_MAX, "%.500s/kvctl-XXXXXX", temporary_directory());
+	return mkdtemp(out) != NULL
+	    ? STATUS_OK
+	    : error_set_errno(err, errno,
+		  "cannot create a directory in %.150s (set TMPDIR)",
+		  temporary_directory());
+}
+
+enum status
 temporary_file_create(struct file **out, struct error *err)
 {
 	char path[PATH_BYTES_MAX];
