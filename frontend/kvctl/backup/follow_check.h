@@ -7,7 +7,7 @@
  * that follows it, so their cost does not grow with the history. They scan
  * again after a loss.
  *
- * Limits  No object is downloaded, so one that is altered but keeps its size is
+ * Limits  No object is read whole, so one that is altered but keeps its size is
  *         noticed only after kvctl backup verify has flagged it.
  */
 #ifndef FRONTEND_KVCTL_BACKUP_FOLLOW_CHECK_H

@@ -13,6 +13,9 @@
 #include "frontend/kvctl/bucket/timeline_scan.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/time_text.h"
+#include "frontend/s3/s3_decryption.h"
+#include "frontend/s3/s3_encryption.h"
+#include "frontend/s3/s3_stored.h"
 #include "storaged/archive/timeline_gaps.h"
 #include "storaged/backup/backup_order.h"
 
@@ -274,6 +277,44 @@ stop_at_noted_gap(const struct timeline_scan *scan,
 	}
 }
 
+/*
+ * After a rotation, the first piece that a restore reads may be older than the
+ * backup, and so need an older key. Reads only its header.
+ */
+static enum status
+stop_at_missing_key(const struct timeline_scan *scan,
+    struct bucket_reach *reach, struct error *err)
+{
+	const struct timeline_place *place = &scan->timeline->place;
+	const struct archive_piece *piece;
+	char key[S3_KEY_BYTES_MAX];
+	size_t first = scan->chain.last;
+	enum status status;
+	size_t identity;
+
+	if (first == CHAIN_NONE ||
+	    !s3_encryption_is_on(s3_client_encryption(place->client)))
+		return STATUS_OK;
+	while (scan->chain.links[first].parent != CHAIN_NONE)
+		first = scan->chain.links[first].parent;
+	piece = &scan->chain.links[first].piece;
+	if (piece->kind != PIECE_RECORDS || piece->is_cold)
+		return STATUS_OK;
+	timeline_piece_key(place, piece, key);
+	status = s3_decryption_find_key(place->client, key, &identity, err);
+	if (status == STATUS_OK && identity == S3_KEY_UNKNOWN) {
+		reach->end_ms = 0;
+		error_set(&reach->problem, STATUS_VERSION,
+		    "piece %llx of timeline %s needs a key that is not "
+		    "in " S3_KEY_FILE_VARIABLE,
+		    (unsigned long long)piece->id, place->name);
+	}
+	/* A prune may have removed it, and damage is for verify to flag. */
+	return status == STATUS_NOT_FOUND || status == STATUS_CORRUPT
+	    ? STATUS_OK
+	    : status;
+}
+
 static enum status
 find_reach(const struct bucket_timelines *list, struct timeline_scan *scan,
     const struct archive_backup *backup, struct bucket_reach *out,
@@ -301,7 +342,7 @@ find_reach(const struct bucket_timelines *list, struct timeline_scan *scan,
 			return err->code;
 	}
 	stop_at_noted_gap(scan, backup, out);
-	return STATUS_OK;
+	return stop_at_missing_key(scan, out, err);
 }
 
 enum status
@@ -333,11 +374,12 @@ print_range(const struct backup *backup, const struct timeline_scan *scan,
     const struct bucket_reach *reach, struct printed_range *printed)
 {
 	char end[TIME_TEXT_BYTES];
-	struct error loss;
+	struct error loss = reach->problem;
 
 	if (reach->problem.code != STATUS_OK &&
 	    strcmp(reach->problem.text, printed->reach.problem.text) != 0 &&
-	    check_listed(scan, &loss) != STATUS_OK)
+	    (loss.code == STATUS_VERSION ||
+		check_listed(scan, &loss) != STATUS_OK))
 		(void)kvctl_say(EXIT_DONE, "note: %s", loss.text);
 	printed->reach.problem = reach->problem;
 	if (reach->end_ms < backup->made_s * 1000 || reach->end_ms == 0 ||

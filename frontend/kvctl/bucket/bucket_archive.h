@@ -48,13 +48,17 @@ enum status bucket_archive_print(struct s3_client *client,
 /* How far a backup can be rolled forward. */
 struct bucket_reach {
 	uint64_t end_ms; /* 0: no archive continues the backup */
-	/* CORRUPT if the bucket has, or had, writes that cannot be reached. */
+	/*
+	 * CORRUPT if the bucket has, or had, writes that cannot be reached.
+	 * VERSION if the client lacks the key of the first piece.
+	 */
 	struct error problem;
 };
 
 /*
  * Needs a few listings for each timeline, and one for every 1,000 pieces since
- * the backup. Notices an altered piece only by its damage flag.
+ * the backup. Notices an altered piece only by its damage flag. With
+ * encryption, it also reads the header of one piece.
  */
 enum status bucket_archive_reach(struct s3_client *client,
     const struct archive_backup *from, struct bucket_reach *out,
