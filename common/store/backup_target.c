@@ -10,6 +10,10 @@
 #define MAGIC "kvtarget"
 #define VERSION 1
 #define FLAG_FOLLOWED 1u
+#define FLAG_REPEATED 2u
+#define REPEATED_AFTER_S 86400
+/* Smaller corrections of the clock only delay the alert by as much. */
+#define FUTURE_S_MAX 3600
 /* A century: longer intervals could overflow the sums of times. */
 #define EVERY_S_MAX ((uint64_t)36500 * 86400)
 /* With a short interval, a backup may take longer than the interval. */
@@ -25,6 +29,7 @@ enum {
 	AT_BACKUP = 48,
 	AT_RESTORABLE = 56,
 	AT_BROKEN = 64,
+	AT_FIRST = 72,
 	AT_NAME = 128,
 	AT_FAILURES = AT_NAME + BACKUP_TARGET_NAME_BYTES,
 	FAILURE_BYTES = 256,
@@ -40,7 +45,9 @@ backup_target_encode(
 	memset(out, 0, BACKUP_TARGET_BYTES);
 	memcpy(out, MAGIC, AT_VERSION);
 	u32_store(out + AT_VERSION, VERSION);
-	u32_store(out + AT_FLAGS, target->is_followed ? FLAG_FOLLOWED : 0);
+	u32_store(out + AT_FLAGS,
+	    (target->is_followed ? FLAG_FOLLOWED : 0) |
+		(target->is_repeated ? FLAG_REPEATED : 0));
 	u64_store(out + AT_EVERY, target->every_s);
 	u64_store(out + AT_MADE, target->made_s);
 	u64_store(out + AT_ROOT, target->root_id);
@@ -48,6 +55,7 @@ backup_target_encode(
 	u64_store(out + AT_BACKUP, target->backup_s);
 	u64_store(out + AT_RESTORABLE, target->restorable_s);
 	u64_store(out + AT_BROKEN, target->broken_s);
+	u64_store(out + AT_FIRST, target->first_s);
 	memcpy(out + AT_NAME, target->name, strlen(target->name));
 	for (size_t i = 0; i < BACKUP_STEP_COUNT; i++)
 		memcpy(out + AT_FAILURES + i * FAILURE_BYTES,
@@ -71,6 +79,8 @@ backup_target_decode(
 		return error_set(err, STATUS_VERSION,
 		    "the target's record was written by a newer release");
 	out->is_followed = (u32_load(data + AT_FLAGS) & FLAG_FOLLOWED) != 0;
+	out->is_repeated = (u32_load(data + AT_FLAGS) & FLAG_REPEATED) != 0;
+	out->first_s = u64_load(data + AT_FIRST);
 	out->every_s = u64_load(data + AT_EVERY);
 	out->made_s = u64_load(data + AT_MADE);
 	out->root_id = u64_load(data + AT_ROOT);
@@ -92,6 +102,20 @@ backup_target_set_result(struct backup_target *target, enum backup_step step,
 {
 	snprintf(target->failures[step], sizeof(target->failures[step]), "%s",
 	    err != NULL ? err->text : "");
+}
+
+void
+backup_target_note_attempt(struct backup_target *target, uint64_t now_s)
+{
+	if (target->first_s == 0 || target->first_s > now_s)
+		target->first_s = now_s;
+	target->is_repeated |= now_s - target->first_s >= REPEATED_AFTER_S;
+}
+
+bool
+backup_target_is_recurring(const struct backup_target *target)
+{
+	return target->every_s > 0 || target->is_repeated;
 }
 
 uint64_t
@@ -132,6 +156,8 @@ backup_target_problem(const struct backup_target *target, uint64_t now_s,
 		reason = check;
 	} else if (now_s > backup_target_overdue_s(target)) {
 		problem = "the next backup is overdue";
+	} else if (target->backup_s > now_s + FUTURE_S_MAX) {
+		problem = "the newest backup is dated in the future";
 	} else if (target->is_followed &&
 	    now_s > target->checked_s + BACKUP_TARGET_UNCHECKED_S) {
 		problem = "kvctl backup follow has stopped checking the bucket";

@@ -37,6 +37,8 @@ struct backup_target {
 	char name[BACKUP_TARGET_NAME_BYTES]; /* a URL, or an absolute path */
 	bool is_followed; /* by kvctl backup follow, now or earlier */
 	uint64_t every_s; /* the declared time between backups; 0: none */
+	uint64_t first_s; /* when kvctl backup create first tried it */
+	bool is_repeated; /* it tried again, at least a day later */
 	uint64_t made_s; /* of the last backup that was not stale; 0: none */
 	/* Identifies the root directory under which `name` was resolved. */
 	uint64_t root_id;
@@ -61,6 +63,15 @@ enum status backup_target_decode(struct slice bytes, struct backup_target *out,
 /* Records the result of a step. `err` is NULL after a success. */
 void backup_target_set_result(struct backup_target *target,
     enum backup_step step, const struct error *err);
+
+/* Records that kvctl backup create begins a backup. */
+void backup_target_note_attempt(struct backup_target *target, uint64_t now_s);
+
+/*
+ * Returns true if a job relies on the target, whether or not it says so. That
+ * excludes a mistyped path, a one-off copy, and a new directory for each day.
+ */
+bool backup_target_is_recurring(const struct backup_target *target);
 
 /* Returns the time from which the newest backup is too old; 0 without one. */
 uint64_t backup_target_overdue_s(const struct backup_target *target);

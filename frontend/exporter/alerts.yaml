@@ -147,17 +147,20 @@ groups:
   # If a first backup takes longer than 10 minutes, this fires until it ends.
   - alert: KvstoreBackupTargetEmpty
     expr: kvstore_backup_target_restorable_timestamp_seconds == 0
+      unless kvstore_backup_target_recurring == 0
     for: 10m
     labels: {severity: page}
     annotations:
       summary: "{{ $labels.target }} can restore nothing of
         {{ $labels.instance }}: see kvctl doctor"
   - alert: KvstoreBackupTargetOld
-    expr: 0 < kvstore_backup_target_overdue_timestamp_seconds < time()
+    expr: 0 < kvstore_backup_target_overdue_timestamp_seconds < time() or
+      kvstore_backup_target_last_timestamp_seconds > time() + 3600
     labels: {severity: ticket}
     annotations:
       summary: "the next backup of {{ $labels.instance }} in
-        {{ $labels.target }} is overdue: see kvctl doctor"
+        {{ $labels.target }} is overdue, or the last is dated in the future:
+        see kvctl doctor"
   - alert: KvstoreBackupStepFails
     expr: kvstore_backup_target_failing > 0
     for: 10m

@@ -75,6 +75,23 @@ append_failures(struct buffer *out, const struct backup_target_list *targets)
 }
 
 static void
+append_recurrence(struct buffer *out, const struct backup_target_list *targets)
+{
+	static const char name[] = "kvstore_backup_target_recurring";
+
+	exposition_family(out, name, EXPOSITION_GAUGE,
+	    "Whether the target has a schedule, or backups to it were "
+	    "attempted a day or more apart.");
+	for (size_t i = 0; i < targets->count; i++) {
+		const struct backup_target *target = &targets->targets[i];
+		struct exposition_labels labels = labels_of(target);
+
+		exposition_number(
+		    out, name, &labels, backup_target_is_recurring(target));
+	}
+}
+
+static void
 append_followers(struct buffer *out, const struct backup_target_list *targets)
 {
 	static const char name[] = "kvstore_backup_follow_up";
@@ -100,5 +117,6 @@ backup_metrics_append(
 		return;
 	append_times(out, targets);
 	append_failures(out, targets);
+	append_recurrence(out, targets);
 	append_followers(out, targets);
 }

@@ -161,6 +161,7 @@ backup_tracking_open(
 	}
 	target = backup_target_file_begin(file);
 	target->root_id = read_root_id();
+	backup_target_note_attempt(target, now_s());
 	if (every_s > 0)
 		target->every_s = every_s;
 	commit_record(file);
