@@ -291,7 +291,7 @@ read_get(void *context, unsigned database, struct slice key,
 	struct memory_store *store = context;
 	struct arena memory = {0};
 	struct slice stored;
-	size_t place;
+	size_t place = 0;
 
 	*found = key_space_place(
 	    apply_spaces(store->apply), database, key, &memory, &stored);

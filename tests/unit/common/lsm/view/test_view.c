@@ -576,7 +576,7 @@ reads_do_not_pass_all_range_tombstones(void)
 	struct view_reader *reader;
 	struct scratch scratch;
 	struct error err;
-	char bounds[2][8];
+	char bounds[2][16];
 
 	scratch_init(&scratch);
 	mini_open(store, scratch.path);
