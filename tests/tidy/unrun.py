@@ -153,11 +153,12 @@ def check_skips(path: str, module: ast.Module, recipes: str) -> Iterator[str]:
 
 
 def check_suite(modules: Modules) -> Iterator[str]:
-    """A case with @runs_alone runs only through its line in suite.txt."""
-    marked = {(path, "%s.%s" % (node.name, case.name))
+    """A case or class with @runs_alone runs only through suite.txt."""
+    marked = {(path, node.name + ("" if part is node else "." + part.name))
               for path, module in modules.items()
-              for node in classes_of(module) for case in cases_of(node)
-              if "runs_alone" in map(ast.unparse, case.decorator_list)}
+              for node in classes_of(module)
+              for part in (node, *cases_of(node))
+              if "runs_alone" in map(ast.unparse, part.decorator_list)}
     listed = set()
     for number, line in enumerate(read(SUITE).splitlines(), 1):
         if not line or line.startswith("#"):
