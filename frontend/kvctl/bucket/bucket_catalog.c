@@ -89,15 +89,6 @@ decode_entry(struct slice bytes, struct entry *entry, struct error *err)
 	    err, STATUS_CORRUPT, "the index belongs to another backup");
 }
 
-static bool
-is_stale(const struct bucket_index *index)
-{
-	for (size_t i = 0; i < index->file_count; i++)
-		if (strcmp(index->files[i].path, BACKUP_STALE_NAME) == 0)
-			return true;
-	return false;
-}
-
 /* An unreadable index does not keep the other backups from being used. */
 static enum status
 read_entry(
@@ -117,7 +108,7 @@ read_entry(
 	buffer_deinit(&bytes);
 	backup->order =
 	    status == STATUS_OK ? entry->index.order : backup->made_s;
-	backup->is_stale = is_stale(&entry->index);
+	backup->is_stale = bucket_index_is_stale(&entry->index);
 	if (status != STATUS_CORRUPT && status != STATUS_VERSION &&
 	    status != STATUS_NOT_FOUND &&
 	    !(status == STATUS_INVALID && entry->is_cold))

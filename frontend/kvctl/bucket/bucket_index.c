@@ -9,6 +9,7 @@
 #include "common/store/store_layout.h"
 #include "frontend/kvctl/bucket/bucket_layout.h"
 #include "frontend/kvctl/cli/field.h"
+#include "storaged/backup/backup_folder.h"
 
 #define ENVELOPE_START "{\"sha256\":\""
 #define ENVELOPE_MIDDLE "\",\"backup\":"
@@ -106,6 +107,15 @@ encode_file(const struct bucket_file *file)
 	return object;
 }
 
+bool
+bucket_index_is_stale(const struct bucket_index *index)
+{
+	for (size_t i = 0; i < index->file_count; i++)
+		if (strcmp(index->files[i].path, BACKUP_STALE_NAME) == 0)
+			return true;
+	return false;
+}
+
 void
 bucket_index_encode(const struct bucket_index *index, struct buffer *out)
 {
@@ -114,7 +124,8 @@ bucket_index_encode(const struct bucket_index *index, struct buffer *out)
 	json_t *files = json_array();
 	char store[BUCKET_STORE_TEXT_BYTES];
 	struct buffer text = {0};
-	int version = 1;
+	/* 0.5.0 would take a stale backup for the newest, and keep only it. */
+	int version = bucket_index_is_stale(index) ? 2 : 1;
 	json_t *backup;
 
 	for (size_t i = 0; i < index->directory_count; i++)

@@ -48,6 +48,8 @@ enum status bucket_index_decode(
 /* Returns true if a decoded index needs the object of that name in files/. */
 bool bucket_index_has(const struct bucket_index *index, const char *name);
 
+bool bucket_index_is_stale(const struct bucket_index *index);
+
 bool bucket_file_is_table(const struct bucket_file *file);
 
 /* Counts the tables and the bytes. Sets own_bytes to 0. */
