@@ -183,7 +183,7 @@ tests=$(select_tests "$@")
 echo "$tests" | awk '$1 != "alone" { print $2 }' |
     TEST_IN_PARALLEL=1 tests/schedule.py "$0" "$build" --one
 for test in $(echo "$tests" | awk '$1 == "alone" { print $2 }'); do
-	STALL= PAUSE= "$0" "$build" --one "$test" </dev/null
+	STALL='' PAUSE='' "$0" "$build" --one "$test" </dev/null
 done
 passed=$(grep -c ^PASS "$logs/results")
 failed=$(($(echo "$tests" | grep -c .) - passed))
