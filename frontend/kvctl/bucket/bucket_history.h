@@ -1,6 +1,6 @@
 /*
  * bucket_history - chooses the history that a restore from a bucket follows,
- * and tells the user which writes it leaves out. Protects each from a prune.
+ * and names the writes that it leaves out. A prune spares every history.
  *
  * Two copies of a store that upload to one prefix have a timeline each. Nothing
  * in the bucket says which of them is the real one, so the user must choose.
