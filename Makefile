@@ -44,12 +44,13 @@ MODULES := common/base common/revision common/executor common/log \
     common/worker common/tls config supervisor storaged/apply storaged \
     storaged/inspect storaged/backup storaged/archive storaged/service \
     frontend frontend/write_client frontend/access frontend/core frontend/protocol frontend/client \
-    frontend/library frontend/s3 \
-    frontend/exporter frontend/http frontend/tcp \
+    frontend/client/library frontend/kvctl/s3 \
+    frontend/workers/exporter frontend/http \
     frontend/binary frontend/redis/protocol frontend/redis/table frontend/redis \
-    frontend/script/lua frontend/script frontend/saver frontend/sharder \
+    frontend/workers/script/lua frontend/workers/script \
+    frontend/workers/saver frontend/workers/sharder \
     replicator/protocol replicator/log replicator/bootstrap \
-    frontend/migration frontend/kvctl packaging/redis replicator/transport \
+    frontend/kvctl/migration frontend/kvctl packaging/redis replicator/transport \
     replicator/core replicator/node replicator/audit replicator/writes \
     replicator/apply replicator/reads replicator/pubsub replicator/snapshots replicator/repair \
     replicator/membership replicator/service \

@@ -21,8 +21,8 @@
 #include "frontend/redis/pubsub/resp_messages.h"
 #include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/server/resp_server.h"
-#include "frontend/tcp/count_cache.h"
-#include "frontend/tcp/tcp_shared.h"
+#include "frontend/redis/commands/count_cache.h"
+#include "frontend/core/call/tcp_shared.h"
 
 /* Replies that one turn makes for a client, if there are others. */
 #define OUTPUT_BYTES_HIGH (1u << 20)

@@ -13,8 +13,8 @@ PLACES := s,@PREFIX@,$(PREFIX),g;s,@SYSCONFDIR@,$(SYSCONFDIR),g
 DOCUMENTS := README.md LICENSE $(wildcard docs/*.md docs/*.png) \
     storaged/FORMAT.md supervisor/FORMAT.md common/command/FORMAT.md \
     common/command/TIME.md replicator/FORMAT.md replicator/PROTOCOL.md \
-    frontend/tcp/PROTOCOL.md frontend/kvctl/bucket/FORMAT.md \
-    frontend/s3/FORMAT.md
+    frontend/binary/PROTOCOL.md frontend/kvctl/bucket/FORMAT.md \
+    frontend/kvctl/s3/FORMAT.md
 
 install: build #! install programs and units (DESTDIR, PREFIX=/usr)
 	@$(MAKE) --no-print-directory install-built
@@ -60,7 +60,10 @@ install-built: install-library $$(MANUAL_PROGRAMS)
 	@for document in $(DOCUMENTS); do \
 	    install -D -m 644 $$document $(INSTALL_DOC)/$$document; \
 	done
-	@install -m 644 frontend/exporter/alerts.yaml \
+	@# Releases up to 0.5.0 installed the specification at this path.
+	@install -d $(INSTALL_DOC)/frontend/tcp
+	@ln -sfn ../binary/PROTOCOL.md $(INSTALL_DOC)/frontend/tcp/PROTOCOL.md
+	@install -m 644 frontend/workers/exporter/alerts.yaml \
 	    $(INSTALL_DOC)/frontend-exporter-alerts.yaml
-	@install -m 644 frontend/exporter/dashboard.json \
+	@install -m 644 frontend/workers/exporter/dashboard.json \
 	    $(INSTALL_DOC)/frontend-exporter-dashboard.json

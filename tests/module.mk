@@ -116,7 +116,7 @@ $(call test_program,component/test_plain_nng,common/worker tests/support/ipc,\
 $(call test_program,support/nodes/fake_worker,common/worker common/os,)
 
 # Nor this: the libraries of scripts, for tests/system/scripts/test_redis_lua.
-$(call test_program,support/lua/lua_chunks,frontend/script/lua,)
+$(call test_program,support/lua/lua_chunks,frontend/workers/script/lua,)
 
 # Nor this: it gives a stopped node compressed tables, or old ones.
 $(call test_program,support/formats/rewrite_tables,storaged,)

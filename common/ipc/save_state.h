@@ -1,6 +1,6 @@
 /*
  * save_state - what the frontends and the saver share: the saver's socket, the
- * requests on it, and the state of the last save. frontend/saver/FORMAT.md has
+ * requests on it, and the state of the last save. frontend/workers/saver/FORMAT.md has
  * the bytes.
  */
 #ifndef COMMON_IPC_SAVE_STATE_H

@@ -16,7 +16,7 @@
 #include "common/base/buffer.h"
 #include "common/base/status.h"
 #include "frontend/access/rights.h"
-#include "frontend/tcp/tcp_call.h"
+#include "frontend/core/call/tcp_call.h"
 
 struct batch_builder;
 struct command;

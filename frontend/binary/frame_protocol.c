@@ -15,9 +15,9 @@
 #include "frontend/protocol/frame.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
-#include "frontend/tcp/task_snapshot.h"
-#include "frontend/tcp/tcp_ahead.h"
-#include "frontend/tcp/tcp_shared.h"
+#include "frontend/core/call/task_snapshot.h"
+#include "frontend/core/call/tcp_ahead.h"
+#include "frontend/core/call/tcp_shared.h"
 #include "frontend/write_client/write_client.h"
 
 /* When a client that was turned away may try again. */

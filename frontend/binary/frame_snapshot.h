@@ -1,6 +1,6 @@
 /*
  * frame_snapshot - answers EXPORT: sends a range of keys, with values of any
- * size, from one snapshot (frontend/tcp/PROTOCOL.md, "Exporting").
+ * size, from one snapshot (frontend/binary/PROTOCOL.md, "Exporting").
  *
  * The replies are produced as the client reads them, within the budgets of
  * frontend/core/session/reply_source.h.

@@ -1,6 +1,8 @@
 $(call library,frontend/core,\
     bus.c first_user.c front_memory.c front_port.c \
     auth/digest_set.c auth/guesses.c auth/hash_slots.c auth/passwords.c \
+    call/resp_selection.c call/task_snapshot.c call/tcp_ahead.c \
+    call/tcp_call.c call/tcp_copies.c call/tcp_shared.c \
     collector/field_scan.c \
     collector/garbage_scan.c collector/collector.c collector/sweep_schedule.c \
     eviction/evictor.c eviction/key_rank.c eviction/limit_guard.c \
@@ -38,6 +40,7 @@ $(call library,frontend/core,\
     frontend/access,)
 $(call unit_tests,frontend/core,\
     auth/test_guesses auth/test_hash_slots auth/test_passwords collector/test_sweep_schedule \
+    call/test_resp_selection call/test_tcp_ahead \
     eviction/test_rank_sample uses/test_read_times \
     eviction/test_lasting_ranges \
     expiry/test_expiry_index expiry/test_event_classes \
@@ -46,4 +49,5 @@ $(call unit_tests,frontend/core,\
     store/test_tcp_reader \
     trace/test_trace_sampler trace/test_trace_words \
     watch/test_watch worker/test_client_limits worker/test_memory_quota)
+$(call unit_tests,frontend/core,call/test_tcp_copies,tests/support/memory)
 $(call unit_tests,frontend/core,test_bus,tests/support/loop)

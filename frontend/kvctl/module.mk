@@ -56,7 +56,7 @@ $(call library,frontend/kvctl,\
     trace/follow.c trace/top_counts.c trace/top_model.c trace/top_report.c \
     trace/top_verb.c trace/trace_line.c trace/trace_verb.c,common/base common/revision common/log\
     common/shard common/move common/codec common/os common/loop common/ipc config\
-    frontend/access frontend/client frontend/protocol frontend/redis/protocol frontend/migration frontend/s3 storaged/inspect storaged/backup storaged/archive replicator/bootstrap,-ljansson -lnng -l:liblua5.1.a -lm)
+    frontend/access frontend/client frontend/protocol frontend/redis/protocol frontend/kvctl/migration frontend/kvctl/s3 storaged/inspect storaged/backup storaged/archive replicator/bootstrap,-ljansson -lnng -l:liblua5.1.a -lm)
 $(call program,kvctl,frontend/kvctl,main.c,frontend/kvctl)
 $(call unit_tests,frontend/kvctl,\
     bucket/test_bucket_index bucket/test_timeline_state \

@@ -2,7 +2,7 @@
  * frame - the unit of the binary protocol: a header of 16 bytes and a payload.
  *
  * Works on bytes alone, for the server and for the client. The layout is
- * specified in frontend/tcp/PROTOCOL.md; frame_format.h has the numbers.
+ * specified in frontend/binary/PROTOCOL.md; frame_format.h has the numbers.
  *
  * Ownership  A taken frame borrows its payload from the input.
  * Limits     A payload over the caller's limit is refused by its header, so

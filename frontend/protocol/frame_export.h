@@ -1,7 +1,7 @@
 /*
  * frame_export - the items in the replies to EXPORT.
  *
- * Layout: frontend/tcp/PROTOCOL.md, "Exporting".
+ * Layout: frontend/binary/PROTOCOL.md, "Exporting".
  *
  * Ownership  A decoded item borrows its slices from the frame.
  */

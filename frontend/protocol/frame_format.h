@@ -1,7 +1,7 @@
 /*
  * frame_format - numbers of the binary protocol, for both of its ends.
  *
- * The prose is frontend/tcp/PROTOCOL.md; a change here is a change there.
+ * The prose is frontend/binary/PROTOCOL.md; a change here is a change there.
  * All integers are little-endian.
  */
 #ifndef FRONTEND_PROTOCOL_FRAME_FORMAT_H

@@ -2,7 +2,7 @@
  * frame_reply - the payload of each reply of the binary protocol.
  *
  * The server writes replies straight into its output; the client gets them as
- * one struct. Layout: frontend/tcp/PROTOCOL.md.
+ * one struct. Layout: frontend/binary/PROTOCOL.md.
  *
  * Ownership  A decoded reply borrows every slice from the frame.
  */

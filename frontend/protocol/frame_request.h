@@ -2,7 +2,7 @@
  * frame_request - the payload of each request of the binary protocol.
  *
  * The same struct goes in when a client encodes and comes out when a server
- * decodes; which fields an operation has is in frontend/tcp/PROTOCOL.md.
+ * decodes; which fields an operation has is in frontend/binary/PROTOCOL.md.
  *
  * Failure    A request that breaks a rule gets a frame_status for its reply
  *            and a text; the stream of frames goes on behind it.

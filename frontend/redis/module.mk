@@ -1,6 +1,6 @@
 $(call library,frontend/redis,\
     resp_exec.c resp_preflight.c resp_protocol.c resp_route.c resp_stop.c resp_worker.c \
-    resp_drain.c resp_prefix_delete.c commands/resp_prefix.c \
+    resp_drain.c resp_prefix_delete.c small_edits.c commands/resp_prefix.c \
     admin/resp_acl_log.c admin/resp_client.c admin/resp_client_pause.c \
     admin/resp_config.c admin/resp_config_store.c \
     admin/resp_info.c admin/resp_largest.c \
@@ -17,6 +17,8 @@ $(call library,frontend/redis,\
     cluster/cluster_map.c cluster/cluster_replies.c cluster/cluster_route.c \
     cluster/cluster_topology.c cluster/node_role.c cluster/resp_cluster.c \
     cluster/shard_route.c \
+    commands/count_cache.c commands/key_counter.c \
+    commands/delivery_budget.c commands/delivery_size.c \
     commands/function_catalog.c commands/resp_functions.c \
     commands/geo.c commands/resp_access.c \
     commands/resp_acl.c commands/resp_algebra.c commands/resp_bits.c \
@@ -60,11 +62,11 @@ $(call library,frontend/redis,\
     server/resp_server_stats.c server/slowlog.c \
     tracking/invalidation_targets.c tracking/resp_tracking.c tracking/tracked_keys.c \
     tracking/tracker.c,\
-    common/revision frontend/tcp frontend/redis/protocol frontend/redis/table,-ljansson)
+    common/revision frontend/core frontend/redis/protocol frontend/redis/table,-ljansson)
 $(call unit_tests,frontend/redis,\
     blocking/test_wait_table blocking/test_wait_turns \
     cluster/test_cluster_map cluster/test_cluster_replies \
-    commands/test_cursor_cache \
+    commands/test_cursor_cache commands/test_key_counter \
     commands/test_resp_slots commands/test_script_header \
     pubsub/test_subscribers \
     server/test_resp_server_figures tracking/test_tracked_keys)
@@ -72,6 +74,7 @@ $(call unit_tests,frontend/redis,\
     commands/test_resp_combined commands/test_resp_commands \
     commands/test_resp_elements commands/test_resp_geo \
     commands/test_resp_sorted_sets commands/test_resp_streams \
-    commands/test_resp_scan commands/test_resp_transaction,tests/support/memory)
+    commands/test_resp_scan commands/test_resp_transaction \
+    test_small_edits,tests/support/memory)
 $(call unit_tests,frontend/redis,\
     blocking/test_returns,tests/support/sink)

@@ -21,7 +21,7 @@
 #include "frontend/redis/server/cursor_writer.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
-#include "frontend/tcp/small_edits.h"
+#include "frontend/redis/small_edits.h"
 #include "frontend/write_client/write_client.h"
 
 /*

@@ -14,8 +14,8 @@
 #include "frontend/redis/resp_prefix_delete.h"
 #include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/server/resp_state.h"
-#include "frontend/tcp/delivery_budget.h"
-#include "frontend/tcp/tcp_ahead.h"
+#include "frontend/redis/commands/delivery_budget.h"
+#include "frontend/core/call/tcp_ahead.h"
 
 /* A larger MULTI goes to a script worker only if it needs one. */
 #define MULTI_BYTES_SMALL (256u << 10)

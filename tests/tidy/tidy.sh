@@ -43,13 +43,14 @@ allowed[room] ~ / -encodings / &&
 /^#include "/ {
 	split($0, quoted, "\"")
 	path = quoted[2]
-	if (index(path, room "/") == 1)
-		next
 	count = split(allowed[room], may, " ")
-	ok = 0
+	ok = index(path, room "/") == 1
 	for (i = 1; i <= count; i++)
 		if (index(path, may[i] "/") == 1)
 			ok = 1
+	if (room ~ /^frontend/ && room !~ /^frontend\/(workers|client|kvctl)/)
+		ok = ok && path !~ /^(storaged|replicator)\// &&
+		    path !~ /^frontend\/(workers|client|kvctl)\//
 	if (!ok)
 		print FILENAME ":" FNR ": " room " may not include " path
 }

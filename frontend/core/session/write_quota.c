@@ -401,7 +401,7 @@ hold_drain(struct write_quota *quota, unsigned number)
 
 /*
  * Returns true if the request adds too much for `room_bytes`. The size of its
- * deliveries has another limit (frontend/tcp/delivery_budget.h).
+ * deliveries has another limit (frontend/redis/commands/delivery_budget.h).
  */
 static bool
 is_too_large(const struct quota_request *request, const struct demand *demand,

@@ -8,9 +8,9 @@
 #include "frontend/kvctl/bucket/timeline_objects.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/cli/time_text.h"
-#include "frontend/s3/s3_decryption.h"
-#include "frontend/s3/s3_encryption.h"
-#include "frontend/s3/s3_stored.h"
+#include "frontend/kvctl/s3/s3_decryption.h"
+#include "frontend/kvctl/s3/s3_encryption.h"
+#include "frontend/kvctl/s3/s3_stored.h"
 
 #define NOT_COUNTED (S3_KEY_UNKNOWN + 1)
 #define KEY_COLUMNS (AGE_RECIPIENT_TEXT_BYTES - 1)

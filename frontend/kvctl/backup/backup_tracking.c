@@ -14,8 +14,8 @@
 #include "config/value.h"
 #include "frontend/kvctl/backup/backup_source.h"
 #include "frontend/kvctl/cli/kvctl.h"
-#include "frontend/s3/s3_client.h"
-#include "frontend/s3/s3_location.h"
+#include "frontend/kvctl/s3/s3_client.h"
+#include "frontend/kvctl/s3/s3_location.h"
 #include "storaged/backup/backup_check.h"
 #include "storaged/backup/backup_folder.h"
 

@@ -18,7 +18,7 @@
 #include "frontend/kvctl/backup/backup_source.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/shard/local_shard.h"
-#include "frontend/s3/s3_client.h"
+#include "frontend/kvctl/s3/s3_client.h"
 #include "storaged/backup/backup_check.h"
 #include "storaged/backup/backup_copy.h"
 #include "storaged/backup/backup_folder.h"

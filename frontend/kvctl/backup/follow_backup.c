@@ -18,7 +18,7 @@
 #include "frontend/kvctl/bucket/bucket_timelines.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/shard/local_shard.h"
-#include "frontend/s3/s3_client.h"
+#include "frontend/kvctl/s3/s3_client.h"
 
 #define CHECKPOINT_TIMEOUT_MS ((uint64_t)3600 * 1000)
 /* A timeline that was uploaded this recently has a running node. */

@@ -19,7 +19,7 @@
 #include "frontend/kvctl/cli/field.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/connect/control.h"
-#include "frontend/s3/s3_client.h"
+#include "frontend/kvctl/s3/s3_client.h"
 #include "storaged/backup/backup_folder.h"
 
 #define EVERY_MS_DEFAULT ((uint64_t)BACKUP_TARGET_EVERY_S_DEFAULT * 1000)

@@ -18,7 +18,7 @@
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/temporary_file.h"
 #include "frontend/kvctl/db/db_verbs.h"
-#include "frontend/s3/s3_client.h"
+#include "frontend/kvctl/s3/s3_client.h"
 #include "storaged/backup/backup_copy.h"
 #include "storaged/backup/backup_damage.h"
 #include "storaged/backup/backup_folder.h"

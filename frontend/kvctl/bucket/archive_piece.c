@@ -7,8 +7,8 @@
 
 #include "frontend/kvctl/bucket/segment_image.h"
 #include "frontend/kvctl/cli/field.h"
-#include "frontend/s3/s3_payload.h"
-#include "frontend/s3/s3_text.h"
+#include "frontend/kvctl/s3/s3_payload.h"
+#include "frontend/kvctl/s3/s3_text.h"
 
 #define VERSION 2
 #define HASH_LINE_BYTES S3_SHA256_TEXT_BYTES

@@ -13,9 +13,9 @@
 #include "frontend/kvctl/bucket/timeline_scan.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/time_text.h"
-#include "frontend/s3/s3_decryption.h"
-#include "frontend/s3/s3_encryption.h"
-#include "frontend/s3/s3_stored.h"
+#include "frontend/kvctl/s3/s3_decryption.h"
+#include "frontend/kvctl/s3/s3_encryption.h"
+#include "frontend/kvctl/s3/s3_stored.h"
 #include "storaged/archive/timeline_gaps.h"
 #include "storaged/backup/backup_order.h"
 

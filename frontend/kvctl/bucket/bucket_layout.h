@@ -12,7 +12,7 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/store/store_identity.h"
-#include "frontend/s3/s3_client.h"
+#include "frontend/kvctl/s3/s3_client.h"
 
 #define BUCKET_FILES "files/"
 #define BUCKET_BACKUPS "backups/"

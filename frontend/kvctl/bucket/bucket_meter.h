@@ -13,7 +13,7 @@
 #include <pthread.h>
 #include <stdint.h>
 
-#include "frontend/s3/s3_client.h"
+#include "frontend/kvctl/s3/s3_client.h"
 #include "storaged/backup/pace.h"
 
 struct bucket_meter {

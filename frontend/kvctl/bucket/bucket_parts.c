@@ -9,7 +9,7 @@
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
 #include "frontend/kvctl/bucket/bucket_layout.h"
-#include "frontend/s3/s3_content.h"
+#include "frontend/kvctl/s3/s3_content.h"
 
 #define NAME_DIGITS (S3_SHA256_TEXT_BYTES - 1)
 #define FLAG_NAME_BYTES (BUCKET_PART_NAME_BYTES + sizeof(BUCKET_DAMAGED))

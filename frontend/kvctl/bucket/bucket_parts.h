@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "frontend/s3/s3_client.h"
+#include "frontend/kvctl/s3/s3_client.h"
 
 #define BUCKET_PATH_BYTES_MAX 100
 /* A file's name, and three numbers of up to 20 digits, each after a dot. */

@@ -5,7 +5,7 @@
 #include "common/base/mem.h"
 #include "common/os/clock.h"
 #include "frontend/kvctl/bucket/bucket_layout.h"
-#include "frontend/s3/s3_location.h"
+#include "frontend/kvctl/s3/s3_location.h"
 
 /* Returns the last part of the URL's path; "" if the URL has only a bucket. */
 static char *

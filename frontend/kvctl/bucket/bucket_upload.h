@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "common/base/status.h"
-#include "frontend/s3/s3_client.h"
+#include "frontend/kvctl/s3/s3_client.h"
 #include "storaged/backup/backup_folder.h"
 
 struct bucket_upload {

@@ -1,7 +1,7 @@
 #include "frontend/kvctl/bucket/damage_flag.h"
 
 #include "frontend/kvctl/cli/kvctl.h"
-#include "frontend/s3/s3_upload.h"
+#include "frontend/kvctl/s3/s3_upload.h"
 
 void
 damage_flag_set(struct s3_client *client, const char *key, bool is_set)

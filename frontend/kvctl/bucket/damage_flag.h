@@ -10,7 +10,7 @@
 
 #include <stdbool.h>
 
-#include "frontend/s3/s3_client.h"
+#include "frontend/kvctl/s3/s3_client.h"
 
 /* Writes or deletes the flag `key`. A failure is printed as a note. */
 void damage_flag_set(struct s3_client *client, const char *key, bool is_set);

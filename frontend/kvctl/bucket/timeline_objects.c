@@ -8,7 +8,7 @@
 #include "common/base/mem.h"
 #include "frontend/kvctl/bucket/bucket_layout.h"
 #include "frontend/kvctl/bucket/timeline_state.h"
-#include "frontend/s3/s3_object.h"
+#include "frontend/kvctl/s3/s3_object.h"
 
 #define PAGE_COUNT_MIN 4
 #define PAGE_COUNT_MAX 1000

@@ -12,7 +12,7 @@
 #define FRONTEND_KVCTL_BUCKET_TIMELINE_OBJECTS_H
 
 #include "frontend/kvctl/bucket/archive_piece.h"
-#include "frontend/s3/s3_client.h"
+#include "frontend/kvctl/s3/s3_client.h"
 #include "storaged/backup/backup_folder.h"
 
 /* Holds only the object that makes release 0.5.0 refuse the archive. */

@@ -5,7 +5,7 @@
 
 #include "common/base/mem.h"
 #include "common/base/number_list.h"
-#include "frontend/s3/s3_text.h"
+#include "frontend/kvctl/s3/s3_text.h"
 
 /* Sorts before the state, and after all chunks, marks and pieces. */
 #define BEFORE_STATE "s"

@@ -14,7 +14,7 @@
 #include "common/base/buffer.h"
 #include "common/base/status.h"
 #include "common/journal/journal_copy.h"
-#include "frontend/s3/s3_payload.h"
+#include "frontend/kvctl/s3/s3_payload.h"
 
 #define TIMELINE_STATE_NAME "state"
 #define TIMELINE_STATE_BYTES_MAX ((size_t)256 << 20)

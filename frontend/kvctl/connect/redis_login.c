@@ -5,7 +5,7 @@
 
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/cli/secret_file.h"
-#include "frontend/migration/redis_address.h"
+#include "frontend/kvctl/migration/redis_address.h"
 
 /* The password of a file, or of the environment if the URL has none. */
 static enum status

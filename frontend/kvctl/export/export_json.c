@@ -6,7 +6,7 @@
 #include "common/types/json/elements_json.h"
 #include "common/types/json/type_json.h"
 #include "frontend/kvctl/formats/import_json.h"
-#include "frontend/migration/function_libraries.h"
+#include "frontend/kvctl/migration/function_libraries.h"
 #include "frontend/protocol/frame_export.h"
 
 enum pass {

@@ -17,9 +17,9 @@
 #include "frontend/kvctl/connect/redis_login.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/shard/shard_selection.h"
-#include "frontend/migration/redis_address.h"
-#include "frontend/migration/redis_export.h"
-#include "frontend/migration/redis_source.h"
+#include "frontend/kvctl/migration/redis_address.h"
+#include "frontend/kvctl/migration/redis_export.h"
+#include "frontend/kvctl/migration/redis_source.h"
 
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"

@@ -9,8 +9,8 @@
 #include <stdint.h>
 
 #include "frontend/kvctl/cli/kvctl.h"
-#include "frontend/migration/backoff.h"
-#include "frontend/migration/redis_export.h"
+#include "frontend/kvctl/migration/backoff.h"
+#include "frontend/kvctl/migration/redis_export.h"
 
 struct redis_address;
 

@@ -8,8 +8,8 @@
 #include "frontend/kvctl/export/export_writer.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/shard/shard_selection.h"
-#include "frontend/migration/function_libraries.h"
-#include "frontend/migration/node_link.h"
+#include "frontend/kvctl/migration/function_libraries.h"
+#include "frontend/kvctl/migration/node_link.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 

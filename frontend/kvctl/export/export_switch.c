@@ -11,9 +11,9 @@
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/switch_answer.h"
 #include "frontend/kvctl/loader/import_run.h"
-#include "frontend/migration/redis_client.h"
-#include "frontend/migration/redis_source.h"
-#include "frontend/migration/write_gate.h"
+#include "frontend/kvctl/migration/redis_client.h"
+#include "frontend/kvctl/migration/redis_source.h"
+#include "frontend/kvctl/migration/write_gate.h"
 
 /* Time limit for the final catch-up; then clients resume, and it is retried. */
 #define REST_MS 5000

@@ -22,7 +22,7 @@
 #include "frontend/kvctl/formats/import_json.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/shard/shard_selection.h"
-#include "frontend/migration/redis_address.h"
+#include "frontend/kvctl/migration/redis_address.h"
 #include "frontend/redis/protocol/type_rdb.h"
 
 /* The default of Redis's setting `databases`. */

@@ -4,7 +4,7 @@
 #include "common/os/file.h"
 #include "frontend/kvctl/export/export_libraries.h"
 #include "frontend/kvctl/loader/import_run.h"
-#include "frontend/migration/function_libraries.h"
+#include "frontend/kvctl/migration/function_libraries.h"
 #include "frontend/redis/protocol/crc64.h"
 
 #define KEY_SHOWN_BYTES 60

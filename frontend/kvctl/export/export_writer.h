@@ -9,7 +9,7 @@
 
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/export/export_json.h"
-#include "frontend/migration/export_rdb.h"
+#include "frontend/redis/protocol/export_rdb.h"
 #include "frontend/kvctl/export/export_target.h"
 #include "frontend/protocol/frame_export.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "frontend/kvctl/cli/output.h"
-#include "frontend/migration/key_range.h"
+#include "frontend/kvctl/migration/key_range.h"
 
 #define OTHER_MODULES "others"
 

@@ -8,7 +8,7 @@
 #include "common/base/text.h"
 #include "common/command/limits.h"
 #include "common/types/elements.h"
-#include "frontend/migration/deadline.h"
+#include "frontend/kvctl/migration/deadline.h"
 #include "frontend/protocol/frame_request.h"
 
 /* Of one write of a large value. */

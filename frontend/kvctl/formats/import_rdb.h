@@ -19,7 +19,7 @@ struct import_rdb;
 struct import_rdb_options {
 	/*
 	 * Hash fields that have expired by then are left out. With 0 their
-	 * deadlines are held instead (frontend/migration/deadline.h).
+	 * deadlines are held instead (frontend/kvctl/migration/deadline.h).
 	 */
 	uint64_t now_ms;
 	bool is_at_once; /* each value is one write, as a condition needs */

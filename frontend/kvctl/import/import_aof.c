@@ -13,14 +13,14 @@
 #include "frontend/kvctl/formats/import_contents.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/cli/progress.h"
-#include "frontend/migration/function_libraries.h"
-#include "frontend/migration/deadline.h"
-#include "frontend/migration/deadline_pass.h"
-#include "frontend/migration/import_mark.h"
-#include "frontend/migration/node_writer.h"
-#include "frontend/migration/redis_client.h"
-#include "frontend/migration/redis_server.h"
-#include "frontend/migration/stream_applier.h"
+#include "frontend/kvctl/migration/function_libraries.h"
+#include "frontend/kvctl/migration/deadline.h"
+#include "frontend/kvctl/migration/deadline_pass.h"
+#include "frontend/kvctl/migration/import_mark.h"
+#include "frontend/kvctl/migration/node_writer.h"
+#include "frontend/kvctl/migration/redis_client.h"
+#include "frontend/kvctl/migration/redis_server.h"
+#include "frontend/kvctl/migration/stream_applier.h"
 
 /* Bytes at the start of the first file that identify an AOF. */
 #define FINGERPRINT_BYTES 4096

@@ -14,9 +14,9 @@
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/connect/redis_login.h"
 #include "frontend/kvctl/live/source_check.h"
-#include "frontend/migration/deadline.h"
-#include "frontend/migration/redis_reply.h"
-#include "frontend/migration/replica_link.h"
+#include "frontend/kvctl/migration/deadline.h"
+#include "frontend/kvctl/migration/redis_reply.h"
+#include "frontend/kvctl/migration/replica_link.h"
 
 /* The interval at which a Redis Cluster is checked for resharding. */
 #define LAYOUT_CHECK_MS 2000

@@ -14,9 +14,9 @@
 #include "frontend/kvctl/connect/redis_login.h"
 #include "frontend/kvctl/live/spool_directory.h"
 #include "frontend/kvctl/loader/import_run.h"
-#include "frontend/migration/key_range.h"
-#include "frontend/migration/redis_address.h"
-#include "frontend/migration/redis_scan.h"
+#include "frontend/kvctl/migration/key_range.h"
+#include "frontend/kvctl/migration/redis_address.h"
+#include "frontend/kvctl/migration/redis_scan.h"
 
 static void
 show(void *context, const struct redis_scan_counts *counts)

@@ -17,8 +17,8 @@
 #include "frontend/kvctl/import/import_scan.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/shard/shard_selection.h"
-#include "frontend/migration/node_writer.h"
-#include "frontend/migration/redis_address.h"
+#include "frontend/kvctl/migration/node_writer.h"
+#include "frontend/kvctl/migration/redis_address.h"
 
 #define ERRORS_MAX_DEFAULT 10
 

@@ -14,9 +14,9 @@
 #include "common/codec/checksum.h"
 #include "frontend/kvctl/live/live_compare_chunks.h"
 #include "frontend/kvctl/live/live_import.h"
-#include "frontend/migration/redis_client.h"
-#include "frontend/migration/redis_connect.h"
-#include "frontend/migration/redis_server.h"
+#include "frontend/kvctl/migration/redis_client.h"
+#include "frontend/kvctl/migration/redis_connect.h"
+#include "frontend/kvctl/migration/redis_server.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 

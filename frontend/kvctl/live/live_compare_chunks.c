@@ -5,9 +5,9 @@
 
 #include "common/os/clock.h"
 #include "frontend/kvctl/cli/output.h"
-#include "frontend/migration/deadline.h"
-#include "frontend/migration/redis_client.h"
-#include "frontend/migration/redis_server.h"
+#include "frontend/kvctl/migration/deadline.h"
+#include "frontend/kvctl/migration/redis_client.h"
+#include "frontend/kvctl/migration/redis_server.h"
 
 #define STEP_MS 200
 #define CHUNK_KEYS 200u

@@ -6,7 +6,7 @@
 #define FRONTEND_KVCTL_LIVE_LIVE_COMPARE_CHUNKS_H
 
 #include "frontend/kvctl/live/live_import.h"
-#include "frontend/migration/value_digest.h"
+#include "frontend/kvctl/migration/value_digest.h"
 
 /* The source's memory for the keys that are read in one MULTI. */
 #define CHUNK_BYTES (8u << 20)

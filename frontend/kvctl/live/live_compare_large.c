@@ -13,8 +13,8 @@
 #include "common/codec/append.h"
 #include "common/codec/checksum.h"
 #include "frontend/kvctl/live/live_compare_chunks.h"
-#include "frontend/migration/deadline.h"
-#include "frontend/migration/redis_client.h"
+#include "frontend/kvctl/migration/deadline.h"
+#include "frontend/kvctl/migration/redis_client.h"
 
 /* The size that a piece aims at, and the size at which it is read again. */
 #define PIECE_BYTES (1u << 20)

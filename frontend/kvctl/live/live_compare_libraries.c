@@ -2,9 +2,9 @@
 #include "frontend/kvctl/live/live_compare_chunks.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/loader/import_run.h"
-#include "frontend/migration/function_libraries.h"
-#include "frontend/migration/redis_client.h"
-#include "frontend/migration/redis_server.h"
+#include "frontend/kvctl/migration/function_libraries.h"
+#include "frontend/kvctl/migration/redis_client.h"
+#include "frontend/kvctl/migration/redis_server.h"
 
 struct lists {
 	struct function_libraries source;

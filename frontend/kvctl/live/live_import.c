@@ -2,9 +2,9 @@
 
 #include "common/os/clock.h"
 #include "frontend/kvctl/cli/arguments.h"
-#include "frontend/migration/deadline.h"
-#include "frontend/migration/deadline_pass.h"
-#include "frontend/migration/replica_link.h"
+#include "frontend/kvctl/migration/deadline.h"
+#include "frontend/kvctl/migration/deadline_pass.h"
+#include "frontend/kvctl/migration/replica_link.h"
 
 #define TURN_MS 200
 #define IDLE_MS 20

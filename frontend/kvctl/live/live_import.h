@@ -2,7 +2,7 @@
  * live_import - migrates a running Redis while it is in use: first a full copy,
  * then its changes, and finally its clients.
  *
- * Received data is buffered in a spool (frontend/migration/spool.h), and the
+ * Received data is buffered in a spool (frontend/kvctl/migration/spool.h), and the
  * node stores a mark of what has been written to it. The import can therefore
  * be stopped at any time, and the same command resumes it.
  */
@@ -18,13 +18,13 @@
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/loader/import_run.h"
-#include "frontend/migration/cluster_layout.h"
-#include "frontend/migration/node_writer.h"
-#include "frontend/migration/redis_address.h"
-#include "frontend/migration/redis_source.h"
-#include "frontend/migration/spool_reader.h"
-#include "frontend/migration/stream_applier.h"
-#include "frontend/migration/write_gate.h"
+#include "frontend/kvctl/migration/cluster_layout.h"
+#include "frontend/kvctl/migration/node_writer.h"
+#include "frontend/kvctl/migration/redis_address.h"
+#include "frontend/kvctl/migration/redis_source.h"
+#include "frontend/kvctl/migration/spool_reader.h"
+#include "frontend/kvctl/migration/stream_applier.h"
+#include "frontend/kvctl/migration/write_gate.h"
 #include "storaged/backup/pace.h"
 
 struct live_group;

@@ -7,7 +7,7 @@
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/cli/output.h"
-#include "frontend/migration/replica_link.h"
+#include "frontend/kvctl/migration/replica_link.h"
 
 /* In a terminal's current line; else a line now and then. */
 #define SHOW_MS 200

@@ -10,8 +10,8 @@
 #include "frontend/kvctl/formats/import_contents.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/live/live_import.h"
-#include "frontend/migration/deadline.h"
-#include "frontend/migration/function_libraries.h"
+#include "frontend/kvctl/migration/deadline.h"
+#include "frontend/kvctl/migration/function_libraries.h"
 #include "frontend/protocol/frame_reply.h"
 
 #define DATABASE_LIST_BYTES 100

@@ -17,11 +17,11 @@
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/live/source_check.h"
 #include "frontend/kvctl/cli/switch_answer.h"
-#include "frontend/migration/deadline.h"
-#include "frontend/migration/redis_connect.h"
-#include "frontend/migration/redis_export.h"
-#include "frontend/migration/replica_link.h"
-#include "frontend/migration/write_gate.h"
+#include "frontend/kvctl/migration/deadline.h"
+#include "frontend/kvctl/migration/redis_connect.h"
+#include "frontend/kvctl/migration/redis_export.h"
+#include "frontend/kvctl/migration/replica_link.h"
+#include "frontend/kvctl/migration/write_gate.h"
 
 /*
  * Deadlines beyond this horizon get their real values before the cutover, so

@@ -7,10 +7,10 @@
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/cli/output.h"
-#include "frontend/migration/redis_reply.h"
-#include "frontend/migration/redis_source.h"
-#include "frontend/migration/replica_link.h"
-#include "frontend/migration/spool.h"
+#include "frontend/kvctl/migration/redis_reply.h"
+#include "frontend/kvctl/migration/redis_source.h"
+#include "frontend/kvctl/migration/replica_link.h"
+#include "frontend/kvctl/migration/spool.h"
 
 #define TURN_MS 200
 

@@ -1,8 +1,8 @@
 #include "frontend/kvctl/live/source_check.h"
 
 #include "frontend/kvctl/loader/import_run.h"
-#include "frontend/migration/redis_address.h"
-#include "frontend/migration/redis_source.h"
+#include "frontend/kvctl/migration/redis_address.h"
+#include "frontend/kvctl/migration/redis_source.h"
 
 /* A full cache may give up this share of maxmemory to the backlog. */
 #define EVICTED_PERCENT_MAX 1

@@ -18,9 +18,9 @@
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/shard/shard_selection.h"
-#include "frontend/migration/function_libraries.h"
-#include "frontend/migration/node_command.h"
-#include "frontend/migration/node_writer.h"
+#include "frontend/kvctl/migration/function_libraries.h"
+#include "frontend/kvctl/migration/node_command.h"
+#include "frontend/kvctl/migration/node_writer.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_request.h"
 

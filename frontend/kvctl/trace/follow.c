@@ -8,8 +8,8 @@
 #include "frontend/client/failover.h"
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/connect/node_client.h"
-#include "frontend/migration/node_link.h"
-#include "frontend/migration/redis_server.h"
+#include "frontend/kvctl/migration/node_link.h"
+#include "frontend/kvctl/migration/redis_server.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 

@@ -19,7 +19,7 @@
 #include "common/base/status.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/trace/trace_line.h"
-#include "frontend/migration/redis_client.h"
+#include "frontend/kvctl/migration/redis_client.h"
 
 struct follow;
 

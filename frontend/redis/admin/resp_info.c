@@ -21,7 +21,7 @@
 #include "frontend/redis/server/resp_server_figures.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/write_client/write_client.h"
-#include "frontend/tcp/key_counter.h"
+#include "frontend/redis/commands/key_counter.h"
 
 /* Any client may send INFO on connecting, so exact counting is bounded. */
 #define KEYS_EXACT_MAX 16384u

@@ -23,7 +23,7 @@
 #include "frontend/redis/blocking/waiter_claims.h"
 #include "frontend/redis/blocking/waiters_private.h"
 #include "frontend/redis/blocking/wakeup_barrier.h"
-#include "frontend/tcp/delivery_budget.h"
+#include "frontend/redis/commands/delivery_budget.h"
 #include "frontend/write_client/write_submit.h"
 
 /* Delay before retrying a pop that the store cannot accept now. */

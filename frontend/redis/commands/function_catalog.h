@@ -8,7 +8,7 @@
  * worker has already compiled the library. Every change rewrites the catalog,
  * so concurrent changes conflict on that key, and one of them is retried.
  *
- * The catalog's bytes are specified in frontend/script/README.md.
+ * The catalog's bytes are specified in frontend/workers/script/README.md.
  *
  * Ownership  Decoded records borrow the bytes of the catalog.
  */

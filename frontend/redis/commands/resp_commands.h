@@ -21,7 +21,7 @@
 #include "common/base/slice.h"
 #include "common/base/status.h"
 #include "frontend/protocol/consistency.h"
-#include "frontend/tcp/tcp_call.h"
+#include "frontend/core/call/tcp_call.h"
 
 #define RESP_REPLY_BYTES_MAX (64u << 20)
 

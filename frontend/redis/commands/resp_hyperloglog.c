@@ -8,7 +8,7 @@
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_call.h"
+#include "frontend/core/call/tcp_call.h"
 #include "frontend/core/store/tcp_store.h"
 
 /*

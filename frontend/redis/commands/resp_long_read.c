@@ -2,7 +2,7 @@
 
 #include "frontend/core/session/session.h"
 #include "frontend/redis/commands/resp_deferred.h"
-#include "frontend/tcp/task_snapshot.h"
+#include "frontend/core/call/task_snapshot.h"
 
 enum answer
 resp_long_read_run(struct resp_call *call, enum snapshot_kind kind,

@@ -1,6 +1,6 @@
 /*
  * resp_long_read - runs a Redis command that may take several runs on one
- * snapshot (frontend/tcp/task_snapshot.h).
+ * snapshot (frontend/core/call/task_snapshot.h).
  */
 #ifndef FRONTEND_REDIS_COMMANDS_RESP_LONG_READ_H
 #define FRONTEND_REDIS_COMMANDS_RESP_LONG_READ_H

@@ -8,7 +8,7 @@
 #include "frontend/redis/commands/resp_multi_get.h"
 #include "frontend/redis/commands/resp_string.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/key_counter.h"
+#include "frontend/redis/commands/key_counter.h"
 #include "frontend/core/store/tcp_store.h"
 
 enum answer

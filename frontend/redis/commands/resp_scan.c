@@ -37,7 +37,7 @@
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/scan_cursor.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/resp_selection.h"
+#include "frontend/core/call/resp_selection.h"
 #include "frontend/core/store/tcp_store.h"
 
 #define COUNT_DEFAULT 10

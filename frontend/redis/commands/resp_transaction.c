@@ -16,7 +16,7 @@
 #include "frontend/redis/commands/stored_parameters.h"
 #include "frontend/redis/commands/write_intent.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/tcp/tcp_call.h"
+#include "frontend/core/call/tcp_call.h"
 
 /*
  * The reads of one EXEC may take this many runs of TCP_STEPS_MAX. They cannot

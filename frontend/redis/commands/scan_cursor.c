@@ -8,7 +8,7 @@
 #include "common/command/key_space.h"
 #include "common/command/system_keys.h"
 #include "frontend/redis/commands/cursor_cache.h"
-#include "frontend/tcp/resp_selection.h"
+#include "frontend/core/call/resp_selection.h"
 #include "frontend/core/store/tcp_store.h"
 
 #define NUMBER_MIN (UINT64_C(1) << RESP_POSITION_BITS)

@@ -14,7 +14,7 @@
 #include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
-#include "frontend/tcp/tcp_shared.h"
+#include "frontend/core/call/tcp_shared.h"
 #include "frontend/core/store/tcp_store.h"
 
 enum answer

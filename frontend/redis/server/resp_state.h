@@ -9,7 +9,7 @@
 #include "frontend/redis/commands/resp_deferred.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/protocol/resp_parser.h"
-#include "frontend/tcp/tcp_shared.h"
+#include "frontend/core/call/tcp_shared.h"
 
 struct bus_question;
 struct cursor_write;

@@ -1,4 +1,4 @@
-"""A client of the binary protocol, written from frontend/tcp/PROTOCOL.md."""
+"""A client of the binary protocol, written from frontend/binary/PROTOCOL.md."""
 
 import collections
 import struct

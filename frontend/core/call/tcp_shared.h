@@ -1,0 +1,80 @@
+/*
+ * tcp_shared - the state shared by all sessions of the role `tcp`, in any
+ * protocol.
+ */
+#ifndef FRONTEND_CORE_CALL_TCP_SHARED_H
+#define FRONTEND_CORE_CALL_TCP_SHARED_H
+
+#include "frontend/core/worker/front.h"
+#include "frontend/core/session/session.h"
+#include "frontend/protocol/frame_request.h"
+#include "frontend/core/call/tcp_call.h"
+#include "frontend/core/call/tcp_copies.h"
+#include "frontend/core/store/tcp_reader.h"
+
+extern const struct session_protocol binary_protocol;
+extern const struct session_protocol redis_protocol;
+extern const struct session_protocol redis_cluster_protocol;
+extern const struct session_protocol redis_sentinel_protocol;
+/* For clients that subscribe or use CLIENT TRACKING, on either port. */
+extern const struct session_protocol redis_listener_protocol;
+
+struct client_memory;
+struct cluster_map;
+struct cursor_writer;
+struct resp_server;
+struct script_client;
+struct sentinel;
+struct trackers;
+struct waiters;
+
+/* The state shared by all sessions. */
+struct tcp_shared {
+	struct front *front;
+	struct tcp_server server;
+	struct tcp_reader reader;
+	struct tcp_store store;
+	struct frame_limits frame_limits;
+	char run_id[41];
+	struct resp_server *resp; /* what clients of the Redis protocol share */
+	struct trackers *trackers; /* clients that get invalidations */
+	struct waiters *waiters; /* blocked clients */
+	struct client_memory *client_memory;
+	struct cursor_writer *cursor_writer;
+	struct script_client *scripts;
+	struct cluster_map *cluster;
+	struct sentinel *sentinel; /* NULL: there is no Sentinel port */
+};
+
+/* Makes `server` current. */
+void tcp_update(struct tcp_shared *tcp);
+
+/* The reply is an error: by the read that failed if one did. */
+void tcp_set_error(struct tcp_shared *tcp, struct request *request);
+
+/*
+ * Prefetches the key of the current GET, and of the GETs that follow it in the
+ * input, whose keys `find` extracts (tcp_ahead.h). The session's *ahead counts
+ * them.
+ */
+void tcp_look_ahead(struct tcp_shared *tcp, unsigned database, uint32_t *ahead,
+    const struct request *request,
+    size_t (*find)(struct slice input, struct slice *keys));
+
+/*
+ * Estimates what the groups of the request return and rewrite. STATUS_COLD: the
+ * disk has to read first.
+ */
+enum status tcp_estimate(struct tcp_shared *tcp, const struct request *request,
+    struct tcp_copies *out, struct error *err) MUST_CHECK;
+
+/* Estimates the old values that they return; 0 if that is not known. */
+size_t tcp_old_bytes(struct tcp_shared *tcp, const struct request *request);
+
+/*
+ * Estimates the bytes that the pops of one group return, by the average size of
+ * the elements. Returns 0 if they are few, or not known.
+ */
+size_t tcp_popped_bytes(struct tcp_shared *tcp, struct batch_cursor commands);
+
+#endif

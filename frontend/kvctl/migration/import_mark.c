@@ -1,0 +1,99 @@
+#include "frontend/kvctl/migration/import_mark.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/base/text.h"
+#include "frontend/client/failover.h"
+#include "frontend/protocol/frame_format.h"
+#include "frontend/protocol/frame_request.h"
+
+#define HOLDS_FIELDS " fields"
+
+static const char *const words[] = {"copying", "following", "switched"};
+
+bool
+import_mark_is_of(
+    const struct import_mark *mark, const char *id, const char *previous_id)
+{
+	const char *own = mark->id[0] != '\0' ? mark->id : mark->copy.id;
+
+	return own[0] != '\0' &&
+	    (strcmp(own, id) == 0 || strcmp(own, previous_id) == 0);
+}
+
+void
+import_mark_write(const struct import_mark *mark, struct buffer *out)
+{
+	buffer_printf(out,
+	    "kvctl import 1: %s %s %" PRIu64 " %s %" PRIu64 " %d %" PRIu64,
+	    words[mark->phase], mark->copy.id[0] != '\0' ? mark->copy.id : "-",
+	    mark->copy.offset, mark->id[0] != '\0' ? mark->id : "-",
+	    mark->position, mark->database, mark->horizon_ms);
+	/* Earlier releases ignore what follows their last field. */
+	if (mark->holds_fields)
+		buffer_printf(out, HOLDS_FIELDS);
+	if (mark->failed_count > 0)
+		buffer_printf(out, " failed %" PRIu32 " %s", mark->failed_count,
+		    mark->failed_command);
+}
+
+static void
+take_id(const char *text, char out[REPLICATION_ID_BYTES + 1])
+{
+	snprintf(out, REPLICATION_ID_BYTES + 1, "%s",
+	    strcmp(text, "-") == 0 ? "" : text);
+}
+
+bool
+import_mark_read(struct slice text, struct import_mark *out)
+{
+	char line[IMPORT_MARK_BYTES_MAX];
+	char word[12];
+	char copy[REPLICATION_ID_BYTES + 1];
+	char id[REPLICATION_ID_BYTES + 1];
+	const char *rest;
+	int size = 0;
+
+	if (text.size >= sizeof(line))
+		return false;
+	text_copy(line, sizeof(line), text);
+	out->failed_count = 0;
+	out->failed_command[0] = '\0';
+	if (sscanf(line,
+		"kvctl import 1: %11s %40s %" SCNu64 " %40s %" SCNu64
+		" %d %" SCNu64 "%n",
+		word, copy, &out->copy.offset, id, &out->position,
+		&out->database, &out->horizon_ms, &size) < 7)
+		return false;
+	rest = line + size;
+	out->holds_fields =
+	    strncmp(rest, HOLDS_FIELDS, strlen(HOLDS_FIELDS)) == 0;
+	if (out->holds_fields)
+		rest += strlen(HOLDS_FIELDS);
+	(void)sscanf(rest, " failed %" SCNu32 " %90[^\n]", &out->failed_count,
+	    out->failed_command);
+	take_id(copy, out->copy.id);
+	take_id(id, out->id);
+	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+		if (strcmp(word, words[i]) == 0) {
+			out->phase = (enum import_phase)i;
+			return true;
+		}
+	return false;
+}
+
+enum status
+import_mark_list(struct failover *nodes, unsigned database,
+    struct frame_reply *out, struct error *err)
+{
+	const struct frame_request request = {.opcode = FRAME_OPCODE_SCAN,
+	    .flags = FRAME_WITH_TYPES | FRAME_CONSISTENCY_QUORUM,
+	    .database = (uint8_t)database,
+	    .start = slice_of_string(IMPORT_MARK_PREFIX),
+	    .end = slice_of_string(IMPORT_MARK_PREFIX "\xff"),
+	    .count_max = FRAME_SCAN_COUNT_MAX};
+
+	return failover_call(nodes, &request, out, err);
+}

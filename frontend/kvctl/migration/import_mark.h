@@ -1,0 +1,65 @@
+/*
+ * import_mark - how far an import has come, as the node has it: in a key that
+ * is written in one transaction with what was imported.
+ */
+#ifndef FRONTEND_KVCTL_MIGRATION_IMPORT_MARK_H
+#define FRONTEND_KVCTL_MIGRATION_IMPORT_MARK_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/base/buffer.h"
+#include "common/base/slice.h"
+#include "frontend/kvctl/migration/spool.h"
+
+struct failover;
+struct frame_reply;
+
+/* All such keys begin so, and are of no source. */
+#define IMPORT_MARK_PREFIX "kvctl:import:"
+#define IMPORT_MARK_BYTES_MAX 300
+#define IMPORT_MARK_COMMAND_BYTES 91
+
+enum import_phase {
+	IMPORT_COPYING, /* the copy is not all there */
+	IMPORT_FOLLOWING,
+	IMPORT_SWITCHED, /* nothing is taken from the source any more */
+	/* These two are never written. */
+	IMPORT_NONE, /* there is no mark */
+	IMPORT_FOREIGN, /* what is there is none of this release's */
+};
+
+struct import_mark {
+	enum import_phase phase;
+	struct copy_name copy;
+	/* The stream is applied up to here, where this database is selected. */
+	char id[REPLICATION_ID_BYTES + 1];
+	uint64_t position;
+	int database;
+	/* Sooner deadlines are held (deadline.h). */
+	uint64_t horizon_ms;
+	bool holds_fields; /* some hash field may have a held deadline */
+	/*
+	 * Commands before `position` that failed and stopped the import, and
+	 * the first of them. The import does not resume until the user accepts
+	 * their loss.
+	 */
+	uint32_t failed_count;
+	char failed_command[IMPORT_MARK_COMMAND_BYTES];
+};
+
+/* Returns true if the mark's replication id is one of a source's two. */
+bool import_mark_is_of(
+    const struct import_mark *mark, const char *id, const char *previous_id);
+
+/* Appends its text. */
+void import_mark_write(const struct import_mark *mark, struct buffer *out);
+
+/* Returns false if the text is not a mark. */
+bool import_mark_read(struct slice text, struct import_mark *out);
+
+/* Reads the keys of a node's database that may be marks, with their values. */
+enum status import_mark_list(struct failover *nodes, unsigned database,
+    struct frame_reply *out, struct error *err) MUST_CHECK;
+
+#endif

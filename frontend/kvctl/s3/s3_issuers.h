@@ -1,0 +1,44 @@
+/*
+ * s3_issuers - the HTTP services that issue temporary credentials.
+ *
+ * Each function makes one attempt. Only STS is reached through a proxy.
+ *
+ * Failure  UNAVAILABLE or TIMEOUT: a retry may succeed. BUSY: the service
+ *          throttles. INVALID: a wrong setting, or a refusal, with the
+ *          service's own text. No message contains a token.
+ * Threads  Any.
+ */
+#ifndef FRONTEND_KVCTL_S3_S3_ISSUERS_H
+#define FRONTEND_KVCTL_S3_S3_ISSUERS_H
+
+#include "frontend/kvctl/s3/s3_credentials.h"
+#include "frontend/kvctl/s3/s3_link.h"
+
+struct s3_web_identity {
+	struct slice token_file;
+	struct slice role; /* empty: the server derives it from the token */
+	struct slice session; /* empty: a default name */
+	const char *region;
+};
+
+/* Calls STS's AssumeRoleWithWebIdentity with the file's current token. */
+enum status s3_issuers_web_identity(const struct s3_web_identity *identity,
+    const struct s3_link *link, struct s3_credentials *out,
+    struct error *err) MUST_CHECK;
+
+/* Returns true if the token of a container's role may be sent to the server. */
+bool s3_issuers_is_container_agent(const struct s3_server *server);
+
+/* Asks the agent of ECS or EKS Pod Identity. NOT_FOUND: none is configured. */
+enum status s3_issuers_container(const struct s3_link *link,
+    struct s3_credentials *out, struct error *err) MUST_CHECK;
+
+/* Asks EC2's metadata service, with IMDSv2. */
+enum status s3_issuers_aws_instance(const struct s3_link *link,
+    struct s3_credentials *out, struct error *err) MUST_CHECK;
+
+/* Asks Google's metadata server for a bearer token. */
+enum status s3_issuers_google_instance(const struct s3_link *link,
+    struct s3_credentials *out, struct error *err) MUST_CHECK;
+
+#endif

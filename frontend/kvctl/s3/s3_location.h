@@ -1,0 +1,37 @@
+/*
+ * s3_location - the server, bucket and prefix that an s3:// URL refers to.
+ *
+ * Failure  STATUS_INVALID. A message does not quote a rejected URL, because it
+ *          may contain a password.
+ * Threads  Pure.
+ */
+#ifndef FRONTEND_KVCTL_S3_S3_LOCATION_H
+#define FRONTEND_KVCTL_S3_S3_LOCATION_H
+
+#include "frontend/kvctl/s3/s3_server.h"
+
+#define S3_SCHEME "s3://"
+#define S3_BUCKET_BYTES_MAX 64
+#define S3_PREFIX_BYTES_MAX 512
+#define S3_REGION_BYTES_MAX 64
+
+struct s3_location {
+	char bucket[S3_BUCKET_BYTES_MAX];
+	char prefix[S3_PREFIX_BYTES_MAX]; /* "", or ends with "/" */
+	char region[S3_REGION_BYTES_MAX];
+	struct s3_server server;
+	/* The bucket's path, without a final slash; "" if the host names it. */
+	char path[256 + S3_BUCKET_BYTES_MAX];
+};
+
+/*
+ * `endpoint` is an http:// or https:// URL, and selects path-style addresses.
+ * NULL stands for AWS. A NULL `region` stands for us-east-1.
+ */
+enum status s3_location_parse(const char *url, const char *endpoint,
+    const char *region, struct s3_location *out, struct error *err) MUST_CHECK;
+
+/* Returns the domain of AWS's services in a region. */
+const char *s3_location_aws_domain(const char *region);
+
+#endif

@@ -1,0 +1,21 @@
+/*
+ * s3_object - the content of objects, on top of their stored bytes. It
+ * implements s3_put() and the s3_get() family of s3_client.h, which encrypt and
+ * decrypt if the client has a key.
+ *
+ * Failure  As in s3_client.h.
+ */
+#ifndef FRONTEND_KVCTL_S3_S3_OBJECT_H
+#define FRONTEND_KVCTL_S3_S3_OBJECT_H
+
+#include "frontend/kvctl/s3/s3_client.h"
+
+/* s3_put() for constant content that a reader without a key must see. */
+enum status s3_put_unencrypted(struct s3_client *client, const char *key,
+    const struct s3_payload *payload, struct error *err) MUST_CHECK;
+
+/* Downloads an object, but stores nothing. CORRUPT: it has other content. */
+enum status s3_compare(struct s3_client *client, const char *key,
+    const struct s3_payload *payload, struct error *err) MUST_CHECK;
+
+#endif

@@ -1,0 +1,86 @@
+#include "frontend/redis/commands/count_cache.h"
+
+#include "common/base/mem.h"
+#include "common/command/key_space.h"
+#include "common/lsm/view/view_reader.h"
+
+#define DRIFT_DIVISOR 64
+#define EXPIRING_AGE_MS_MAX 100
+
+struct cached_count {
+	struct store_version version;
+	struct key_count count;
+	bool is_present;
+	bool is_exact;
+};
+
+struct count_cache {
+	struct view_reader *reader;
+	struct cached_count databases[SYSTEM_DATABASE + 1];
+};
+
+struct count_cache *
+count_cache_create(struct view_reader *reader)
+{
+	struct count_cache *cache = mem_new(sizeof(*cache));
+
+	cache->reader = reader;
+	return cache;
+}
+
+void
+count_cache_close(struct count_cache *cache)
+{
+	mem_free(cache);
+}
+
+struct store_version
+count_cache_version(const struct count_cache *cache)
+{
+	if (cache == NULL)
+		return (struct store_version){0};
+	return (struct store_version){
+	    .sequence = view_reader_sequence(cache->reader),
+	    .view = view_reader_adopted_count(cache->reader),
+	    .range_sequence = view_reader_newest_range(cache->reader),
+	    .now_ms = view_reader_now_ms(cache->reader),
+	};
+}
+
+void
+count_cache_add(struct count_cache *cache, unsigned database,
+    const struct store_version *version, const struct key_count *count,
+    bool is_exact)
+{
+	if (cache != NULL)
+		cache->databases[database] =
+		    (struct cached_count){.version = *version,
+			.count = *count,
+			.is_present = true,
+			.is_exact = is_exact};
+}
+
+bool
+count_cache_find(const struct count_cache *cache, unsigned database,
+    const struct store_version *now, struct key_count *out, bool *is_exact)
+{
+	const struct cached_count *cached;
+	uint64_t writes;
+	bool may_expire;
+
+	if (cache == NULL || !cache->databases[database].is_present)
+		return false;
+	cached = &cache->databases[database];
+	writes = now->sequence - cached->version.sequence;
+	may_expire =
+	    cached->count.expiring > 0 || cached->count.has_field_deadlines;
+	if (now->view != cached->version.view ||
+	    now->range_sequence != cached->version.range_sequence ||
+	    writes > cached->count.keys / DRIFT_DIVISOR ||
+	    (may_expire &&
+		now->now_ms - cached->version.now_ms > EXPIRING_AGE_MS_MAX))
+		return false;
+	*out = cached->count;
+	*is_exact = cached->is_exact && writes == 0 && !may_expire;
+	return true;
+}

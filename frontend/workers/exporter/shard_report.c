@@ -1,0 +1,255 @@
+#include "frontend/workers/exporter/shard_report.h"
+
+#include <stdio.h>
+
+#include "common/codec/json_text.h"
+#include "frontend/workers/exporter/exposition.h"
+
+#define NS_PER_MS UINT64_C(1000000)
+#define DEPLOYMENT_TEXT_BYTES (2 * DEPLOYMENT_ID_BYTES + 1)
+#define NUMBER_TEXT_BYTES 12
+
+static const char *const stage_names[] = {
+    [SHARD_MOVE_EXPORTING] = "exporting",
+    [SHARD_MOVE_RELEASED] = "released",
+    [SHARD_MOVE_CANCELLED] = "cancelled",
+    [SHARD_MOVE_IMPORTING] = "importing",
+    [SHARD_MOVE_PURGING] = "purging",
+};
+
+static void
+format_deployment(
+    const struct slot_table *table, char text[DEPLOYMENT_TEXT_BYTES])
+{
+	for (size_t i = 0; i < DEPLOYMENT_ID_BYTES; i++)
+		snprintf(text + 2 * i, 3, "%02x", table->deployment_id[i]);
+}
+
+/* Returns 0 while the sharder can refresh the row. */
+static uint64_t
+row_age_ms(const struct shard_info *row, uint64_t now_ms)
+{
+	if (row->problem == SHARD_REACHED || row->problem_since_ms > now_ms)
+		return 0;
+	return now_ms - row->problem_since_ms;
+}
+
+static void
+append_gauge(
+    struct buffer *out, const char *name, uint64_t value, const char *help)
+{
+	const struct exposition_labels none = {0};
+
+	exposition_family(out, name, EXPOSITION_GAUGE, help);
+	exposition_number(out, name, &none, value);
+}
+
+static void
+append_waiting(struct buffer *out, const struct shard_view *view)
+{
+	static const char name[] = "kvstore_shard_waiting";
+	static const char *const commands[] = {
+	    [SHARD_WAITS_INIT] = "init", [SHARD_WAITS_REJOIN] = "rejoin"};
+
+	exposition_family(out, name, EXPOSITION_GAUGE,
+	    "Whether the store serves no keys until this kvctl shard command "
+	    "has run.");
+	for (enum shard_wait wait = SHARD_WAITS_INIT;
+	     wait <= SHARD_WAITS_REJOIN; wait++) {
+		struct exposition_labels labels = {0};
+
+		exposition_label_add(&labels, "command", commands[wait]);
+		exposition_number(out, name, &labels, view->wait == wait);
+	}
+}
+
+static void
+append_fenced(struct buffer *out, const struct slot_table *table)
+{
+	static const char name[] = "kvstore_shard_fenced";
+
+	exposition_family(out, name, EXPOSITION_GAUGE,
+	    "Whether the shard has stopped serving keys for this reason.");
+	for (enum shard_fence fence = FENCE_REPLACED; fence < FENCE_COUNT;
+	     fence++) {
+		struct exposition_labels labels = {0};
+
+		exposition_label_add(
+		    &labels, "reason", shard_fence_name(fence));
+		exposition_number(
+		    out, name, &labels, shard_fence_of(table) == fence);
+	}
+}
+
+/* The label "shard" is taken: it numbers the storaged workers of a node. */
+static void
+append_info(struct buffer *out, const struct slot_table *table)
+{
+	static const char name[] = "kvstore_shard_info";
+	struct exposition_labels labels = {0};
+	char deployment[DEPLOYMENT_TEXT_BYTES];
+	char number[NUMBER_TEXT_BYTES];
+
+	format_deployment(table, deployment);
+	snprintf(number, sizeof(number), "%u", table->shard);
+	exposition_label_add(&labels, "deployment_id", deployment);
+	exposition_label_add(&labels, "shard_number", number);
+	exposition_family(out, name, EXPOSITION_GAUGE,
+	    "Always 1; the labels identify the deployment and this shard.");
+	exposition_number(out, name, &labels, 1);
+}
+
+static void
+append_row_ages(
+    struct buffer *out, const struct shard_view *view, uint64_t now_ms)
+{
+	static const char name[] = "kvstore_shard_row_age_seconds";
+
+	exposition_family(out, name, EXPOSITION_GAUGE,
+	    "Time for which this shard has failed to refresh the slots and "
+	    "addresses of another shard; 0: they are current.");
+	for (size_t i = 0; i < view->map->count; i++) {
+		const struct shard_info *row = &view->map->shards[i];
+		struct exposition_labels labels = {0};
+		char number[NUMBER_TEXT_BYTES];
+
+		if (row->table->shard == view->table->shard)
+			continue;
+		snprintf(number, sizeof(number), "%u", row->table->shard);
+		exposition_label_add(&labels, "peer_shard", number);
+		exposition_seconds(
+		    out, name, &labels, row_age_ms(row, now_ms) * NS_PER_MS);
+	}
+}
+
+static void
+append_move_slots(struct buffer *out, const struct shard_move *move)
+{
+	static const char name[] = "kvstore_move_slots";
+
+	exposition_family(out, name, EXPOSITION_GAUGE,
+	    "Hash slots in this shard's open move, by its stage here.");
+	for (enum shard_move_stage stage = SHARD_MOVE_EXPORTING;
+	     stage <= SHARD_MOVE_PURGING; stage++) {
+		struct exposition_labels labels = {0};
+
+		exposition_label_add(&labels, "stage", stage_names[stage]);
+		exposition_number(out, name, &labels,
+		    move->stage == stage ? move->slot_count : 0);
+	}
+}
+
+void
+shard_report_append_metrics(
+    struct buffer *out, const struct shard_view *view, uint64_t now_ms)
+{
+	if (!shard_view_is_sharded(view))
+		return;
+	append_waiting(out, view);
+	append_gauge(out, "kvstore_shard_slots", shard_view_served_slots(view),
+	    "Hash slots that this shard serves.");
+	if (view->table == NULL)
+		return;
+	append_info(out, view->table);
+	append_gauge(out, "kvstore_shard_map_shards", view->map->count,
+	    "Shards in this shard's map, including itself.");
+	append_gauge(out, "kvstore_shard_unowned_slots",
+	    shard_view_unowned_slots(view),
+	    "Hash slots that have no owner in this shard's map.");
+	append_gauge(out, "kvstore_shard_contested_slots",
+	    shard_view_contested_slots(view),
+	    "Hash slots that two shards in this shard's map serve.");
+	append_fenced(out, view->table);
+	append_move_slots(out, &view->move);
+	if (!view->is_map_frozen)
+		append_row_ages(out, view, now_ms);
+}
+
+static void
+append_ranges(struct buffer *out, const struct slot_table *table)
+{
+	const char *comma = "";
+
+	buffer_printf(out, ",\"ranges\":[");
+	for (size_t i = 0; i < table->range_count; i++) {
+		const struct slot_range *range = &table->ranges[i];
+
+		if (!slot_state_is_served(range->state))
+			continue;
+		buffer_printf(
+		    out, "%s[%u,%u]", comma, range->first, range->last);
+		comma = ",";
+	}
+	buffer_append_byte(out, ']');
+}
+
+static void
+append_nodes(struct buffer *out, const struct shard_info *info)
+{
+	buffer_printf(out, ",\"nodes\":[");
+	for (size_t i = 0; i < info->node_count; i++) {
+		const struct shard_node *node = &info->nodes[i];
+
+		buffer_printf(out, "%s{\"up\":%s,\"is_leader\":%s",
+		    i == 0 ? "" : ",", node->is_up ? "true" : "false",
+		    node->is_leader ? "true" : "false");
+		json_member_text(out, "name", node->name);
+		json_member_text(
+		    out, "status_addr", node->addresses[SHARD_PORT_STATUS]);
+		buffer_append_byte(out, '}');
+	}
+	buffer_append_byte(out, ']');
+}
+
+static void
+append_shard(struct buffer *out, const struct shard_info *info, uint64_t now_ms)
+{
+	buffer_printf(out, "{\"number\":%u", info->table->shard);
+	json_member_number(out, "slots", info->table->served_count);
+	append_ranges(out, info->table);
+	append_nodes(out, info);
+	json_member_number(out, "age_ms", row_age_ms(info, now_ms));
+	if (info->problem != SHARD_REACHED)
+		json_member_text(
+		    out, "problem", shard_problem_name(info->problem));
+	buffer_append_byte(out, '}');
+}
+
+static void
+append_move(struct buffer *out, const struct shard_move *move)
+{
+	buffer_printf(out, ",\"move\":{\"slots\":%u", move->slot_count);
+	json_member_text(out, "stage", stage_names[move->stage]);
+	json_member_number(out, "peer", move->peer);
+	json_member_number(out, "keys", move->key_count);
+	json_member_number(out, "bytes", move->bytes);
+	buffer_append_byte(out, '}');
+}
+
+void
+shard_report_append_json(
+    struct buffer *out, const struct shard_view *view, uint64_t now_ms)
+{
+	char deployment[DEPLOYMENT_TEXT_BYTES];
+
+	if (view->table == NULL) {
+		buffer_printf(out, "null");
+		return;
+	}
+	format_deployment(view->table, deployment);
+	buffer_printf(out,
+	    "{\"number\":%u,\"is_waiting\":%s,\"is_map_frozen\":%s",
+	    view->table->shard,
+	    view->wait != SHARD_WAITS_NOT ? "true" : "false",
+	    view->is_map_frozen ? "true" : "false");
+	json_member_text(out, "id", deployment);
+	if (view->move.stage != SHARD_MOVE_NONE)
+		append_move(out, &view->move);
+	buffer_printf(out, ",\"shards\":[");
+	for (size_t i = 0; i < view->map->count; i++) {
+		if (i > 0)
+			buffer_append_byte(out, ',');
+		append_shard(out, &view->map->shards[i], now_ms);
+	}
+	buffer_printf(out, "]}");
+}

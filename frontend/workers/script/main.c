@@ -1,0 +1,330 @@
+/*
+ * script - runs the scripts of Redis clients.
+ *
+ * Job         Receives scripts from frontends, runs them on the current store,
+ *             and replies with their writes. It writes nothing itself: the
+ *             frontend does, on the condition that the data that the script
+ *             read is unchanged.
+ * Peers       The supervisor over descriptor 3; frontends on its socket.
+ * Privileges  Reads the data and the runtime directory; cannot write a file,
+ *             connect to a socket or start a program (common/worker/sandbox.h).
+ * Signals     SIGTERM requests a restart; SIGINT and SIGHUP are ignored.
+ * Exit codes  sysexits: 0 after STOP; 75 a script did not end at its limit.
+ */
+#include <stdio.h>
+
+#include "common/base/mem_release.h"
+#include "common/codec/integer.h"
+#include "common/ipc/ipc_server.h"
+#include "common/ipc/script_message.h"
+#include "common/loop/loop.h"
+#include "common/lsm/view/view_reader.h"
+#include "common/os/clock.h"
+#include "common/os/path.h"
+#include "common/quota/access_log.h"
+#include "common/quota/usage_page.h"
+#include "common/worker/settings.h"
+#include "common/worker/worker.h"
+#include "frontend/core/uses/use_history.h"
+#include "frontend/core/session/collection_version.h"
+#include "frontend/core/store/write_status.h"
+#include "frontend/redis/commands/cursor_cache.h"
+#include "frontend/redis/protocol/resp_number.h"
+#include "frontend/workers/script/script_round.h"
+#include "frontend/workers/script/script_watchdog.h"
+#include "frontend/core/call/tcp_call.h"
+#include "frontend/core/store/tcp_reader.h"
+#include "storaged/apply/store_format.h"
+
+#define TICK_MS 1000
+#define KEEP_BYTES_MAX (1u << 20)
+
+/* Of a slow script, until its frontend asks. */
+struct late_reply {
+	uint64_t round;
+	struct buffer bytes;
+};
+#define LATE_REPLIES_MAX 16
+
+struct script_worker {
+	struct view_reader *view;
+	struct write_status *write_status;
+	struct cursor_cache *cursors; /* may be NULL */
+	struct tcp_reader reader;
+	struct tcp_server server;
+	struct script_round *round;
+	struct ipc_server *ipc;
+	struct loop_timer *tick;
+	struct ipc_request *request; /* whose scripts run */
+	struct buffer reply;
+	struct late_reply late[LATE_REPLIES_MAX];
+	unsigned late_count; /* of all; the next one replaces the oldest */
+	uint64_t last_round; /* by its number */
+	struct usage_reader usage;
+	struct lookups lookups;
+	bool has_reported; /* a damaged table, since the last tick */
+};
+
+/* Callbacks of the watchdog */
+
+static void
+on_slow(void *context)
+{
+	struct script_worker *scripts = context;
+	uint8_t number[4];
+
+	u32_store(number, script_round_mark_slow(scripts->round));
+	ipc_request_reply_early(
+	    scripts->request, STATUS_BUSY, slice_of(number, sizeof(number)));
+}
+
+static bool
+is_wanted(void *context)
+{
+	const struct script_worker *scripts = context;
+
+	return !ipc_request_is_orphan(scripts->request);
+}
+
+static void
+on_limit(void *context)
+{
+	const struct script_worker *scripts = context;
+
+	script_round_stop(scripts->round);
+}
+
+/* Requests */
+
+static void
+late_keep(struct script_worker *scripts, uint64_t round)
+{
+	struct late_reply *late =
+	    &scripts->late[scripts->late_count++ % LATE_REPLIES_MAX];
+
+	buffer_deinit(&late->bytes);
+	*late = (struct late_reply){round, scripts->reply};
+	scripts->reply = (struct buffer){0};
+}
+
+/* Gives what has come of a slow script. */
+static void
+late_give(
+    struct script_worker *scripts, struct ipc_request *request, uint64_t round)
+{
+	for (unsigned i = 0; i < LATE_REPLIES_MAX; i++) {
+		struct late_reply *late = &scripts->late[i];
+
+		if (late->round != round || buffer_size(&late->bytes) == 0)
+			continue;
+		ipc_request_reply(
+		    request, STATUS_OK, buffer_slice(&late->bytes));
+		buffer_deinit(&late->bytes);
+		return;
+	}
+	ipc_request_reply(request, STATUS_NOT_FOUND,
+	    slice_of_string("no such script has run on this worker"));
+}
+
+/* Names a table in which a read has failed in the reply to `count` scripts. */
+static void
+report_damage(struct script_worker *scripts, uint32_t count)
+{
+	uint64_t table;
+
+	if (scripts->reader.failure == STATUS_OK || scripts->has_reported)
+		return;
+	table = view_reader_take_damaged(scripts->view);
+	scripts->has_reported = table != 0;
+	if (table != 0)
+		script_reply_add_damage(&scripts->reply, count, table);
+	else
+		scripts->reader.failure = STATUS_OK;
+}
+
+/* If they cannot be read, scripts edit strings without chunks. */
+static uint32_t
+read_features(struct view_reader *view)
+{
+	struct store_format format = {0};
+	struct error ignored;
+	struct slice value;
+
+	if (collection_version_read_format(view, &value, &ignored) == STATUS_OK)
+		store_format_learn(&format, value);
+	return format.features;
+}
+
+static void
+run_scripts(struct script_worker *scripts, struct ipc_request *request,
+    uint64_t round, struct slice payload, uint32_t count)
+{
+	bool is_awaited;
+	bool is_done;
+	struct error err;
+
+	if (view_reader_refresh(scripts->view, &err) != STATUS_OK) {
+		ipc_request_reply(request, err.code, slice_of_string(err.text));
+		return;
+	}
+	scripts->request = request;
+	script_round_set_cursors(scripts->round, scripts->cursors,
+	    write_status_allows_cursors(scripts->write_status));
+	script_round_set_shortage(scripts->round,
+	    write_status_is_short(
+		scripts->write_status, clock_monotonic_ms(&clock_system)),
+	    scripts->usage.page);
+	script_round_set_features(scripts->round, read_features(scripts->view));
+	script_watchdog_start();
+	is_done = script_round_run(scripts->round, payload,
+	    round == scripts->last_round, view_reader_now_ms(scripts->view),
+	    &scripts->reply);
+	scripts->last_round = round;
+	script_watchdog_stop();
+	lookups_flush_keys(&scripts->lookups);
+	report_damage(scripts, is_done ? count : 1);
+	is_awaited = !is_done && is_wanted(scripts);
+	ipc_request_reply(request, STATUS_OK, buffer_slice(&scripts->reply));
+	if (is_awaited)
+		late_keep(scripts, round);
+	buffer_clear(&scripts->reply, KEEP_BYTES_MAX);
+	/* Another worker may get the next command, and need the memory. */
+	if (!is_done)
+		mem_release_unused();
+}
+
+static void
+on_request(void *context, struct ipc_request *request, enum ipc_type type,
+    struct slice payload)
+{
+	struct script_worker *scripts = context;
+	uint64_t round;
+	uint32_t count;
+	struct error err;
+
+	if (type != IPC_SCRIPT || !u64_take(&payload, &round))
+		ipc_request_reply(request, STATUS_INVALID,
+		    slice_of_string("this worker only runs scripts"));
+	else if (script_request_check(payload, &count, &err) != STATUS_OK)
+		ipc_request_reply(request, err.code, slice_of_string(err.text));
+	else if (count == 0)
+		late_give(scripts, request, round);
+	else
+		run_scripts(scripts, request, round, payload, count);
+}
+
+/* The worker */
+
+/* A view that is not current any more keeps its files. */
+static void
+on_tick(void *context)
+{
+	struct script_worker *scripts = context;
+	struct error ignored;
+
+	scripts->has_reported = false;
+	usage_reader_refresh(&scripts->usage);
+	lookups_flush_counts(&scripts->lookups);
+	(void)!view_reader_idle_refresh(scripts->view, &ignored);
+	loop_timer_start(scripts->tick, TICK_MS);
+}
+
+static void
+open_store(struct script_worker *scripts, const struct settings *settings)
+{
+	struct view_reader_options options = {
+	    .runtime_directory = settings_string(settings, "runtime_dir"),
+	    .data_directory = settings_string(settings, "data_dir"),
+	    .clock = &clock_system,
+	    .cache_bytes = settings_u64(settings, "cache_bytes"),
+	    .goes_by_store_clock = settings_has(settings, "replicated"),
+	};
+	struct access_log *log;
+	struct tcp_store store;
+
+	scripts->view = view_reader_create(&options);
+	scripts->write_status = write_status_create(
+	    options.runtime_directory, options.goes_by_store_clock);
+	scripts->cursors = cursor_cache_open(options.runtime_directory);
+	scripts->reader.keys.view = scripts->view;
+	usage_reader_init(&scripts->usage, options.runtime_directory);
+	log = access_log_open(options.runtime_directory);
+	lookups_init(&scripts->lookups, &scripts->usage, log,
+	    use_history_open(log, options.runtime_directory, false));
+	store = tcp_reader_store(&scripts->reader);
+	store.lookups = &scripts->lookups;
+	if (settings_has(settings, "number_format"))
+		resp_number_set_format(
+		    settings_string(settings, "number_format"));
+	scripts->server = (struct tcp_server){
+	    .settings = settings,
+	    .databases = (unsigned)settings_u64(settings, "databases"),
+	    .key_bytes_max = settings_u64(settings, "key_bytes_max"),
+	    .value_bytes_max = settings_u64(settings, "value_bytes_max"),
+	    .payload_bytes_max = settings_u64(settings, "batch_bytes_max"),
+	};
+	scripts->round = script_round_create(&store, &scripts->server);
+}
+
+static enum status
+on_start(void *context, struct worker *worker, struct error *err)
+{
+	struct script_worker *scripts = context;
+	const struct settings *settings = worker_settings(worker);
+	char path[PATH_BYTES_MAX];
+	struct ipc_server_options ipc = {
+	    .path = path, .on_request = on_request, .context = scripts};
+	struct script_watchdog_options watchdog = {
+	    .limit_ms = settings_u64(settings, "script_timeout_ms"),
+	    .on_slow = on_slow,
+	    .is_wanted = is_wanted,
+	    .on_limit = on_limit,
+	    .context = scripts};
+
+	open_store(scripts, settings);
+	script_watchdog_open(&watchdog);
+	snprintf(path, sizeof(path), "%s/%s.sock",
+	    settings_string(settings, "runtime_dir"),
+	    settings_string(settings, "name"));
+	if (ipc_server_create(worker_loop(worker), &ipc, &scripts->ipc, err) !=
+	    STATUS_OK)
+		return err->code;
+	scripts->tick =
+	    loop_timer_create(worker_loop(worker), on_tick, scripts);
+	on_tick(scripts);
+	worker_ready(worker);
+	return STATUS_OK;
+}
+
+/* Frontends rerun their pending scripts elsewhere, so nothing is lost. */
+static void
+on_close(void *context)
+{
+	struct script_worker *scripts = context;
+
+	ipc_server_close(scripts->ipc);
+	for (unsigned i = 0; i < LATE_REPLIES_MAX; i++)
+		buffer_deinit(&scripts->late[i].bytes);
+	loop_timer_close(scripts->tick);
+	script_round_close(scripts->round);
+	key_reader_deinit(&scripts->reader.keys);
+	write_status_close(scripts->write_status);
+	cursor_cache_close(scripts->cursors);
+	use_history_close(scripts->lookups.history);
+	access_log_close(scripts->lookups.log);
+	usage_reader_deinit(&scripts->usage);
+	view_reader_close(scripts->view);
+	buffer_deinit(&scripts->reply);
+}
+
+int
+main(void)
+{
+	static const struct worker_job job = {
+	    .on_start = on_start,
+	    .on_close = on_close,
+	};
+	struct script_worker scripts = {0};
+
+	return worker_main(&job, &scripts);
+}

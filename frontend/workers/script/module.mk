@@ -1,0 +1,15 @@
+$(call library,frontend/workers/script,call_stats.c command_events.c\
+    function_cache.c function_library.c interpreter.c lua_reply.c\
+    mutation_writer.c net_change.c net_delta.c overlay.c overlay_commit.c\
+    overlay_edit.c overlay_index.c overlay_log.c overlay_measure.c\
+    overlay_reads.c overlay_time.c overlay_unchecked.c overlay_values.c overlay_write.c\
+    redis_library.c script_cache.c script_commands.c\
+    script_cursors.c script_round.c script_slots.c script_watchdog.c,\
+    common/base common/log common/codec common/os common/command common/ipc\
+    common/lsm/record storaged/apply frontend/access frontend/redis\
+    frontend/workers/script/lua,-lcrypto)
+$(call program,script,frontend/workers/script,main.c,\
+    frontend/workers/script common/lsm/view common/loop common/worker)
+$(call unit_tests,frontend/workers/script,test_overlay_commit test_overlay_values\
+    test_script_round,\
+    tests/support/memory)

@@ -1,0 +1,111 @@
+/*
+ * The values of the overlay's written keys. The overlay copies a string. A
+ * collection, with its nodes and buckets, stays in the write set, where the
+ * next command edits it (storaged/apply/held_value.h). Reads and commits borrow
+ * it from there. It is copied only if it has to outlast the write set.
+ */
+#include "common/base/arithmetic.h"
+#include "common/base/mem.h"
+#include "common/types/large.h"
+#include "frontend/workers/script/overlay_private.h"
+#include "storaged/apply/write_set.h"
+
+/* Returns the bytes of a large value that any commit has to carry. */
+static size_t
+large_commit_bytes(const struct large *large)
+{
+	return large->version >= OVERLAY_SEQUENCE_MIN &&
+		large->type != VALUE_CHUNKED_STRING
+	    ? large->bytes
+	    : 0;
+}
+
+/* Updates what the key records about its new value. */
+static void
+describe_value(
+    struct overlay *overlay, struct overlay_key *key, enum value_type type)
+{
+	struct slice value = overlay_key_value(key);
+	const struct large *head =
+	    key->is_held ? held_value_head(key->slot) : NULL;
+	size_t bytes = value.size;
+	struct large decoded;
+
+	key->type = (uint8_t)type;
+	if (overlay_key_is_part(key))
+		return;
+	key->is_large =
+	    head != NULL || (type != VALUE_STRING && large_version(value) != 0);
+	if (head != NULL)
+		bytes = large_commit_bytes(head);
+	else if (key->is_large)
+		bytes = large_open(value, &decoded)
+		    ? large_commit_bytes(&decoded)
+		    : 0;
+	overlay->commit_bytes -= key->commit_bytes;
+	key->commit_bytes = (uint32_t)u64_min(bytes, UINT32_MAX);
+	overlay->commit_bytes += key->commit_bytes;
+}
+
+static void
+free_value(struct overlay *overlay, struct overlay_key *key)
+{
+	if (!key->is_held)
+		mem_free(key->value);
+	overlay->value_bytes -= key->value_size;
+	key->value_size = 0;
+}
+
+static void
+copy_value(struct overlay *overlay, struct overlay_key *key, struct slice value)
+{
+	if (value.size == key->value_size && value.size > 0) {
+		memcpy(key->value, value.data, value.size);
+		return;
+	}
+	free_value(overlay, key);
+	key->is_held = false;
+	key->value = value.size > 0 ? mem_dup(value.data, value.size) : NULL;
+	key->value_size = (uint32_t)value.size;
+	overlay->value_bytes += value.size;
+}
+
+void
+overlay_set_value(struct overlay *overlay, struct overlay_key *key,
+    enum value_type type, struct slice value)
+{
+	copy_value(overlay, key, value);
+	describe_value(overlay, key, type);
+}
+
+void
+overlay_hold_value(struct overlay *overlay, struct overlay_key *key,
+    enum value_type type, struct slot *slot)
+{
+	uint32_t index = (uint32_t)(key - overlay->keys);
+
+	if (!key->was_held)
+		buffer_append(&overlay->held_keys, &index, sizeof(index));
+	free_value(overlay, key);
+	key->is_held = key->was_held = true;
+	key->slot = slot;
+	describe_value(overlay, key, type);
+}
+
+void
+overlay_copy_held(struct overlay *overlay)
+{
+	const uint32_t *indexes = (const void *)overlay->held_keys.data;
+	size_t count = buffer_size(&overlay->held_keys) / sizeof(*indexes);
+
+	for (size_t i = 0; i < count; i++) {
+		struct overlay_key *key = &overlay->keys[indexes[i]];
+
+		key->was_held = false;
+		overlay_encode(overlay, key);
+		if (key->is_held)
+			copy_value(overlay, key, overlay_key_value(key));
+	}
+	buffer_clear(&overlay->held_keys, SIZE_MAX);
+	write_set_reset(overlay->writes, 0);
+}

@@ -1,0 +1,236 @@
+#include "frontend/workers/sharder/shard_peer.h"
+
+#include <string.h>
+
+#include "common/base/buffer.h"
+#include "common/base/failure_timeout.h"
+#include "common/codec/integer.h"
+#include "common/command/command.h"
+#include "common/os/file.h"
+#include "common/os/path.h"
+#include "common/worker/settings.h"
+#include "frontend/access/secret_line.h"
+#include "frontend/client/client.h"
+#include "frontend/client/moment.h"
+#include "frontend/client/shard_call.h"
+#include "frontend/protocol/frame_format.h"
+#include "frontend/protocol/frame_reply.h"
+#include "frontend/protocol/frame_request.h"
+
+#define CONNECT_MS failure_timeout(SILENCE_OF_SHARD, 2000)
+#define REPLY_MS failure_timeout(SILENCE_OF_SHARD, 3000)
+/* A large message gets another millisecond for each of these. */
+#define BYTES_PER_MS 4096u
+/* After this much silence, a connection is tested before it gets messages. */
+#define SILENCE_MS 1000u
+#define PASSWORD_FILE_BYTES_MAX 4096u
+
+bool
+shard_peer_is_address(struct slice address)
+{
+	/* The client would take a path for a socket of this host. */
+	return address.size > 0 && address.size < SHARD_ADDRESS_BYTES &&
+	    address.data[0] != '/';
+}
+
+static void
+add_address(struct shard_addresses *addresses, struct slice address)
+{
+	if (!shard_peer_is_address(address) ||
+	    addresses->count == SHARD_ADDRESSES_MAX)
+		return;
+	for (size_t i = 0; i < addresses->count; i++)
+		if (slice_equal(addresses->list[i], address))
+			return;
+	addresses->list[addresses->count++] = address;
+}
+
+void
+shard_peer_list_addresses(
+    const struct shard_info *row, struct shard_addresses *out)
+{
+	const struct shard_node *best =
+	    shard_info_choose_node(row, SHARD_PORT_TCP);
+
+	out->count = 0;
+	if (best != NULL)
+		add_address(
+		    out, slice_of_string(best->addresses[SHARD_PORT_TCP]));
+	for (size_t i = 0; i < row->node_count; i++)
+		add_address(out,
+		    slice_of_string(row->nodes[i].addresses[SHARD_PORT_TCP]));
+	for (const char *rest = row->contact; *rest != '\0';) {
+		size_t size = strcspn(rest, ",");
+
+		add_address(out, slice_of(rest, size));
+		rest += size + (rest[size] == ',');
+	}
+}
+
+/* TLS has no status, but the client's and the server's messages name it. */
+static enum shard_problem
+classify_failure(const struct error *err)
+{
+	if (strstr(err->text, "TLS") != NULL)
+		return SHARD_TLS_FAILED;
+	if (err->code == STATUS_VERSION || err->code == STATUS_CORRUPT)
+		return SHARD_MISMATCH;
+	return err->code == STATUS_INVALID ? SHARD_LOGIN_REFUSED
+					   : SHARD_UNREACHABLE;
+}
+
+/* The file is read for each login, so a new password needs no reload. */
+static enum status
+read_password(
+    const struct settings *settings, struct buffer *out, struct error *err)
+{
+	struct buffer file = {0};
+	enum status status;
+	const char *path;
+
+	if (settings_has(settings, "password")) {
+		buffer_append_slice(out,
+		    slice_of_string(settings_string(settings, "password")));
+		return STATUS_OK;
+	}
+	path = settings_string(settings, "password_file");
+	status = file_read_whole(
+	    file_system_real(), path, PASSWORD_FILE_BYTES_MAX, &file, err);
+	if (status == STATUS_OK)
+		status = secret_line_take(path, buffer_slice(&file), out, err);
+	buffer_forget(&file);
+	return status;
+}
+
+static enum shard_problem
+log_in(
+    struct client *client, const struct settings *settings, struct error *err)
+{
+	const char *user = settings_string(settings, "shards_user");
+	enum shard_problem problem = SHARD_LOGIN_REFUSED;
+	struct buffer password = {0};
+	struct frame_reply reply;
+
+	if (read_password(settings, &password, err) == STATUS_OK) {
+		buffer_append_byte(&password, '\0');
+		problem = client_log_in(client, user,
+			      (const char *)buffer_slice(&password).data,
+			      &reply, err) == STATUS_OK
+		    ? SHARD_REACHED
+		    : classify_failure(err);
+	}
+	buffer_forget(&password);
+	if (problem == SHARD_LOGIN_REFUSED)
+		error_wrap(err, "login as %s (shards.user)", user);
+	return problem;
+}
+
+enum status
+shard_peer_open_own(
+    const struct settings *settings, struct client **out, struct error *err)
+{
+	char path[PATH_BYTES_MAX];
+
+	path_join(path, settings_string(settings, "runtime_dir"), "tcp-0.sock");
+	return client_open(
+	    &(struct client_options){.endpoint = path}, out, err);
+}
+
+enum shard_problem
+shard_peer_connect(struct shard_peer *peer, const struct settings *settings,
+    const char *address, struct error *err)
+{
+	const struct client_options options = {.endpoint = address,
+	    .connect_timeout_ms = CONNECT_MS,
+	    .timeout_ms = REPLY_MS,
+	    .tls_authority = settings_has(settings, "tls_authority")
+		? settings_string(settings, "tls_authority")
+		: NULL};
+	enum shard_problem problem;
+
+	if (client_open(&options, &peer->client, err) != STATUS_OK) {
+		problem = classify_failure(err);
+		/* The CA file or the address is invalid; there was no login. */
+		if (problem == SHARD_LOGIN_REFUSED)
+			problem = options.tls_authority != NULL
+			    ? SHARD_TLS_FAILED
+			    : SHARD_UNREACHABLE;
+		if (problem == SHARD_TLS_FAILED)
+			error_wrap(err, "shards.tls_authority");
+		return problem;
+	}
+	return settings_has(settings, "shards_user")
+	    ? log_in(peer->client, settings, err)
+	    : SHARD_REACHED;
+}
+
+void
+shard_peer_disconnect(struct shard_peer *peer)
+{
+	client_close(peer->client);
+	*peer = (struct shard_peer){0};
+}
+
+enum shard_problem
+shard_peer_describe(struct shard_peer *peer, bool with_map,
+    struct shard_report *out, struct error *err)
+{
+	uint8_t flags =
+	    FRAME_CONSISTENCY_LOCAL | (with_map ? FRAME_WITH_MAP : 0);
+
+	return shard_call(peer->client, flags, out, err) == STATUS_OK
+	    ? SHARD_REACHED
+	    : classify_failure(err);
+}
+
+enum shard_problem
+shard_peer_prepare(struct shard_peer *peer, struct error *err)
+{
+	if (peer->replied_ms != 0 &&
+	    moment_ms() < peer->replied_ms + SILENCE_MS &&
+	    client_is_connected(peer->client))
+		return SHARD_REACHED;
+	return shard_peer_publish(peer, SLICE_EMPTY, err);
+}
+
+enum shard_problem
+shard_peer_publish(
+    struct shard_peer *peer, struct slice messages, struct error *err)
+{
+	uint64_t timeout_ms = REPLY_MS + messages.size / BYTES_PER_MS;
+	struct frame_request request = {
+	    .opcode = FRAME_OPCODE_PUBLISH, .value = messages};
+	struct frame_reply reply;
+	enum status status;
+
+	/* The moment at which this call gives up, by the node's own clock. */
+	if (messages.size > 0)
+		request.sequence = peer->clock_ms +
+		    (moment_ms() - peer->replied_ms) + timeout_ms;
+	client_set_timeout(peer->client, timeout_ms);
+	status = client_call(peer->client, &request, &reply, err);
+	client_set_timeout(peer->client, REPLY_MS);
+	if (status != STATUS_OK)
+		return reply.failure.status == FRAME_STATUS_TOO_LARGE
+		    ? SHARD_UNREACHABLE
+		    : classify_failure(err);
+	if (!u64_take(&reply.bytes, &peer->clock_ms)) {
+		error_set(err, STATUS_CORRUPT, "malformed reply to publish");
+		return SHARD_MISMATCH;
+	}
+	peer->replied_ms = moment_ms();
+	return SHARD_REACHED;
+}
+
+enum status
+shard_peer_send_step(
+    struct shard_peer *peer, const struct command *step, struct error *err)
+{
+	enum status status;
+
+	client_set_timeout(
+	    peer->client, REPLY_MS + step->value.size / BYTES_PER_MS);
+	status = shard_call_step(peer->client, step, err);
+	client_set_timeout(peer->client, REPLY_MS);
+	return status;
+}
