@@ -449,11 +449,19 @@ fuzz: deps-fuzz ## fuzz each decoder (FUZZ=names selects targets)
 	    fuzz-targets
 	@./tests/fuzz/run.sh build/fuzz $(FUZZ_SECONDS) $(FUZZ)
 
+fuzz-minimize: deps-fuzz ## add what `make fuzz` found to the corpus, and minimize it
+	@$(MAKE) --no-print-directory -j$$(nproc) MODE=fuzz CC=clang \
+	    fuzz-targets
+	@./tests/fuzz/minimize.sh build/fuzz $(FUZZ)
+
 fuzz-seeds: deps-unit ## regenerate the seeds in tests/fuzz/corpus
 	@$(MAKE) --no-print-directory -j$$(nproc) \
 	    $(BUILD)/tests/fuzz/seeds
-	@rm -f tests/fuzz/corpus/*/seed-*
-	@$(BUILD)/tests/fuzz/seeds tests/fuzz/corpus
+	@rm -rf $(BUILD)/fuzz-seeds
+	@./tests/fuzz/corpus.py unpack $(BUILD)/fuzz-seeds
+	@rm -f $(BUILD)/fuzz-seeds/*/seed-*
+	@$(BUILD)/tests/fuzz/seeds $(BUILD)/fuzz-seeds
+	@./tests/fuzz/corpus.py pack $(BUILD)/fuzz-seeds
 
 unit-tests: $(UNIT_TESTS)
 

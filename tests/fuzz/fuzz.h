@@ -7,7 +7,7 @@
  * does not hold; what each one checks stands on its top.
  *
  * `make fuzz` links targets with libFuzzer; all other builds link them with
- * replay.c, which runs them over the files of tests/fuzz/corpus.
+ * replay.c, which runs them over the inputs in tests/fuzz/corpus (corpus.py).
  *
  * Ownership  What is taken of an input borrows from it.
  * Threads    One.

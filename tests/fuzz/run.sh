@@ -2,13 +2,15 @@
 # Runs the fuzz targets of one build: run.sh BUILD SECONDS [TARGET]...
 # Two at a time, each for so many seconds over the kept corpus and what earlier
 # runs found. What makes one fail stays in BUILD/fuzz-findings, named after the
-# target; the exit code is 0 when there is none.
+# target; the exit code is 0 when there is none. corpus.py adds such a file to
+# the corpus.
 set -u
 build=$1
 seconds=$2
 shift 2
 findings=$build/fuzz-findings
 found=$build/fuzz-corpus
+kept=$build/fuzz-kept
 logs=$build/fuzz-logs
 
 run_one() {
@@ -18,7 +20,7 @@ run_one() {
 	if "$build/tests/fuzz/fuzz_$name" -max_total_time="$seconds" \
 	    -timeout=20 -rss_limit_mb=2048 -max_len=8192 \
 	    -artifact_prefix="$findings/$name-" "$found/$name" \
-	    "tests/fuzz/corpus/$name" >"$log" 2>&1; then
+	    "$kept/$name" >"$log" 2>&1; then
 		echo "PASS $name: $(tail -n 1 "$log")"
 	else
 		echo "FAIL $name"
@@ -34,6 +36,8 @@ case ${1:-} in
 esac
 mkdir -p "$findings" "$found" "$logs"
 targets=${*:-$(ls tests/fuzz/fuzz_*.c | sed 's/.*fuzz_//; s/\.c$//')}
+rm -rf "$kept"
+tests/fuzz/corpus.py unpack "$kept" $targets || exit 1
 printf '%s\n' $targets |
     xargs -P 2 -I{} "$0" "$build" "$seconds" --one {} | tee "$logs/results"
 failed=$(grep -c ^FAIL "$logs/results")
