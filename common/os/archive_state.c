@@ -24,14 +24,25 @@ archive_state_complete_s(const struct archive_state *state)
 	return state->uploaded_s > 0 ? state->uploaded_s : state->archived_s;
 }
 
+static bool
+is_behind(const struct archive_state *state, uint64_t done_s, uint64_t now_ms)
+{
+	return done_s + state->interval_s + BEHIND_S_MAX < now_ms / 1000;
+}
+
+bool
+archive_state_awaits_upload(const struct archive_state *state, uint64_t now_ms)
+{
+	return !is_behind(state, state->archived_s, now_ms) &&
+	    is_behind(state, archive_state_complete_s(state), now_ms);
+}
+
 const char *
 archive_state_trouble(const struct archive_state *state, uint64_t now_ms)
 {
-	if (state->archived_s + state->interval_s + BEHIND_S_MAX <
-	    now_ms / 1000)
+	if (is_behind(state, state->archived_s, now_ms))
 		return "behind: see the log for the reason (archive_behind)";
-	if (archive_state_complete_s(state) + state->interval_s + BEHIND_S_MAX <
-	    now_ms / 1000)
+	if (archive_state_awaits_upload(state, now_ms))
 		return "the upload to the bucket is behind: see the log of "
 		       "kvctl backup follow";
 	if (state->gap_s > 0)

@@ -5,6 +5,7 @@
 #ifndef COMMON_OS_ARCHIVE_STATE_H
 #define COMMON_OS_ARCHIVE_STATE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Notes in the data directory (time_note.h). */
@@ -36,6 +37,10 @@ void archive_state_read(const char *data_directory, struct archive_state *out);
  * uploaded is only a spool, so the bucket counts.
  */
 uint64_t archive_state_complete_s(const struct archive_state *state);
+
+/* Returns true if the archive is current, but its upload is behind. */
+bool
+archive_state_awaits_upload(const struct archive_state *state, uint64_t now_ms);
 
 /* Returns a problem that needs an operator's attention; empty if none. */
 const char *

@@ -46,24 +46,23 @@ advise(struct buffer *out, bool is_severe, const char *about,
 	buffer_append_byte(out, '}');
 }
 
-/* Some reasons end with what is to be typed: "...: kvctl cluster status". */
 static void
 advise_on_check(struct buffer *out, const struct health_check *check)
 {
-	const char *command = strstr(check->reason, ": kvctl ");
-	size_t size = command == NULL ? strlen(check->reason)
-				      : (size_t)(command - check->reason);
-
-	if (command != NULL)
-		command += strlen(": ");
-	else if (strcmp(check->name, "archive") == 0)
-		command = strstr(check->reason, "backup follow") != NULL
-		    ? "journalctl -u kvstore-backup-follow"
-		    : READ_LOG;
-	else
-		command = "kvctl doctor";
-	advise(out, !check->passes, check->name, command, "%.*s", (int)size,
+	advise(out, !check->passes, check->name,
+	    check->command != NULL ? check->command : "kvctl doctor", "%s",
 	    check->reason);
+}
+
+static void
+advise_on_archive(struct buffer *out, const struct node_state *node,
+    const struct health_check *check)
+{
+	advise(out, false, check->name,
+	    archive_state_awaits_upload(&node->archive, node->now_ms)
+		? "journalctl -u kvstore-backup-follow"
+		: READ_LOG,
+	    "%s", check->reason);
 }
 
 /* Gives the advice in words; the page shows the numbers next to it. */
@@ -113,6 +112,8 @@ advise_on_health(struct buffer *out, const struct node_state *node)
 			advise_on_writes(out, node, check);
 		else if (strcmp(check->name, "members") == 0)
 			advise_on_members(out, &node->cluster);
+		else if (strcmp(check->name, "archive") == 0)
+			advise_on_archive(out, node, check);
 		else
 			advise_on_check(out, check);
 	}

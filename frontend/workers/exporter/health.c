@@ -10,6 +10,8 @@
 
 #define NS_PER_MS UINT64_C(1000000)
 
+#define CLUSTER_STATUS "kvctl cluster status"
+
 static struct health_check *
 check_add(struct health *health, const char *name)
 {
@@ -190,9 +192,9 @@ judge_cluster(const struct node_state *node, struct health_check *check)
 {
 	check->passes = health_has_leader(node);
 	check->warns = has_certificate_ended(node);
+	check->command = check->passes ? NULL : CLUSTER_STATUS;
 	snprintf(check->reason, sizeof(check->reason), "%s%s",
-	    check->passes ? "a leader is known"
-			  : "no leader is known: kvctl cluster status",
+	    check->passes ? "a leader is known" : "no leader is known",
 	    check->warns ? "; this node's certificate has expired, so its "
 			   "peers reject it: renew the file"
 			 : "");
@@ -210,16 +212,17 @@ judge_members(const struct cluster_view *cluster, struct health_check *check)
 
 	check->passes = !cluster->awaits_promotion;
 	check->warns = cluster->up_count < cluster->peer_count;
-	if (cluster->report.size == 0)
+	if (cluster->report.size == 0) {
 		snprintf(reason, size,
 		    "unknown: this node's replicator has not reported yet");
-	else if (cluster->awaits_promotion)
-		snprintf(reason, size,
-		    "this node is not a voter: kvctl cluster status");
+		return;
+	}
+	check->command = !check->passes || check->warns ? CLUSTER_STATUS : NULL;
+	if (cluster->awaits_promotion)
+		snprintf(reason, size, "this node is not a voter");
 	else if (check->warns)
 		snprintf(reason, size,
-		    "%zu of %zu peers are reachable, %s is not: kvctl cluster "
-		    "status",
+		    "%zu of %zu peers are reachable, %s is not",
 		    cluster->up_count, cluster->peer_count, cluster->away);
 	else
 		snprintf(reason, size, "%zu of %zu peers are reachable",
@@ -234,8 +237,8 @@ judge_data(const struct node_state *node, struct health_check *check)
 	    worker_metrics_sum(node, METRIC_REPLICA_WRONG, 0, 0) == 0;
 	snprintf(check->reason, sizeof(check->reason), "%s",
 	    check->passes ? "no known difference from the other nodes"
-			  : "this node's data differs from the majority: kvctl "
-			    "cluster status");
+			  : "this node's data differs from the majority");
+	check->command = check->passes ? NULL : CLUSTER_STATUS;
 }
 
 /* Adds a warning for the first problem with size limits, if there is one. */
@@ -309,7 +312,8 @@ check_catch_up(const struct cluster_view *cluster, struct health_check *check)
 	check->passes = !cluster->is_catching_up;
 	snprintf(check->reason, sizeof(check->reason), "%s",
 	    check->passes ? "this node has caught up"
-			  : "this node is catching up: kvctl cluster status");
+			  : "this node is catching up");
+	check->command = check->passes ? NULL : CLUSTER_STATUS;
 }
 
 void
@@ -336,9 +340,15 @@ void
 health_append(struct buffer *out, const struct health *health)
 {
 	buffer_printf(out, health->is_ready ? "ready\n" : "not ready\n");
-	for (size_t i = 0; i < health->check_count; i++)
-		buffer_printf(out, "[%c] %s: %s\n", mark_of(&health->checks[i]),
-		    health->checks[i].name, health->checks[i].reason);
+	for (size_t i = 0; i < health->check_count; i++) {
+		const struct health_check *check = &health->checks[i];
+
+		buffer_printf(out, "[%c] %s: %s", mark_of(check), check->name,
+		    check->reason);
+		if (check->command != NULL)
+			buffer_printf(out, ": %s", check->command);
+		buffer_append_byte(out, '\n');
+	}
 }
 
 void

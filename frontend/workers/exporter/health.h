@@ -34,6 +34,7 @@ struct health_check {
 	bool passes;
 	bool warns; /* also where it passes */
 	char reason[HEALTH_REASON_BYTES_MAX]; /* how it is, in words */
+	const char *command; /* shows more about the problem; or NULL */
 };
 
 struct health {
