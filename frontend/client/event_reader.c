@@ -31,17 +31,6 @@ event_reader_deinit(struct event_reader *reader)
 	buffer_deinit(&reader->place);
 }
 
-/* Whether it is of a release without watches, or without such ones. */
-static bool
-is_older(const struct frame_request *request, const struct frame_reply *reply,
-    const struct error *err)
-{
-	return reply->failure.status == FRAME_STATUS_UNKNOWN_OPCODE ||
-	    (reply->failure.status == FRAME_STATUS_INVALID &&
-		request->flags != 0 &&
-		strstr(err->text, "has no such flag") != NULL);
-}
-
 /* Asks each node until one knows what is asked: others may be older. */
 static enum status
 ask(struct failover *nodes, const struct frame_request *request,
@@ -50,7 +39,7 @@ ask(struct failover *nodes, const struct frame_request *request,
 	for (size_t left = nodes->endpoint_count; left > 0; left--) {
 		if (failover_call(nodes, request, reply, err) == STATUS_OK)
 			return STATUS_OK;
-		if (!is_older(request, reply, err))
+		if (reply->failure.status != FRAME_STATUS_UNKNOWN_OPCODE)
 			return err->code;
 		failover_leave(nodes);
 	}

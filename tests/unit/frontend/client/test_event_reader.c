@@ -190,34 +190,6 @@ a_node_that_cannot_tell_is_named_so(void)
 	fixture_deinit(&fixture);
 }
 
-/* As releases answer that know watches, but not these flags. */
-static bool
-run_older(struct memory_watch *watch, const struct frame_request *request,
-    struct buffer *out)
-{
-	struct frame_failure failure = {.status = FRAME_STATUS_INVALID,
-	    .text = slice_of_string("flags 0x01: watch has no such flag")};
-
-	(void)watch;
-	CU_ASSERT_EQUAL(request->flags, FRAME_KEYS_ONLY);
-	frame_reply_failure(out, FRAME_OPCODE_WATCH, request->id, &failure);
-	return true;
-}
-
-static void
-neither_can_one_without_these_flags(void)
-{
-	struct memory_watch watch = {run_older};
-	struct frame_event event;
-	struct fixture fixture;
-	struct error err;
-
-	fixture_init(&fixture, &watch);
-	fixture.reader.flags = FRAME_KEYS_ONLY;
-	CU_ASSERT_EQUAL(next(&fixture, &event, &err), STATUS_VERSION);
-	fixture_deinit(&fixture);
-}
-
 static void
 an_older_node_is_left_for_a_newer_one(void)
 {
@@ -271,7 +243,6 @@ main(int argc, char **argv)
 	    SUITE_CASE(events_come_in_whatever_pieces),
 	    SUITE_CASE(a_refusal_is_told_whenever_it_comes),
 	    SUITE_CASE(a_node_that_cannot_tell_is_named_so),
-	    SUITE_CASE(neither_can_one_without_these_flags),
 	    SUITE_CASE(an_older_node_is_left_for_a_newer_one),
 	    SUITE_CASE(nobody_there_is_not_nothing_new),
 	};
