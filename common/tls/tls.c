@@ -51,6 +51,7 @@ struct tls_session {
 	/* Of the record that is arriving: */
 	unsigned header_bytes; /* that have arrived; 0 once it is complete */
 	uint16_t missing_bytes; /* of its body */
+	bool has_failed;
 };
 
 static void
@@ -276,13 +277,14 @@ static const char *const advice[] = {
 };
 
 static enum status
-session_failed(const struct tls_session *session, struct error *err)
+session_failed(struct tls_session *session, struct error *err)
 {
 	long verified = SSL_get_verify_result(session->ssl);
 	const char *reason = verified != X509_V_OK
 	    ? X509_verify_cert_error_string(verified)
 	    : ERR_reason_error_string(ERR_peek_error());
 
+	session->has_failed = true;
 	return error_set(err, STATUS_IO, "%s; %s", advice[session->use],
 	    reason == NULL ? "unknown reason" : reason);
 }
@@ -337,6 +339,12 @@ follow_records(struct tls_session *session, struct slice bytes)
 		    session->missing_bytes == 0)
 			session->header_bytes = 0;
 	}
+}
+
+bool
+tls_session_has_failed(const struct tls_session *session)
+{
+	return session != NULL && session->has_failed;
 }
 
 bool

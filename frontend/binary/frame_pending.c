@@ -42,6 +42,8 @@ frame_pending_fail(const struct frame_pending *pending, const struct error *err,
 {
 	struct frame_failure failure = {
 	    .status = frame_pending_status(err->code),
+	    .detail = err->code == STATUS_OVER_QUOTA ? FRAME_DETAIL_OVER_QUOTA
+						     : FRAME_DETAIL_NONE,
 	    .outcome =
 		is_unknown ? FRAME_OUTCOME_UNKNOWN : FRAME_OUTCOME_NOT_APPLIED,
 	    .retry_after_ms = retry_after_ms,

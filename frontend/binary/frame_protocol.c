@@ -382,6 +382,8 @@ frame_refuse(struct session *session, enum status status, const char *why,
 	struct error err;
 	size_t wanted;
 
+	if (front_misses_tls(session->front, session->stream))
+		failure.detail = FRAME_DETAIL_TLS_REQUIRED;
 	/* Only its header matters: the reply names the request if it can. */
 	(void)frame_take(
 	    &input, FRAME_MAGIC_REQUEST, SIZE_MAX, &frame, &wanted, &err);

@@ -32,6 +32,7 @@ struct client {
 	struct flight last; /* whose reply was received last */
 	struct error failure; /* OK while the connection is good */
 	bool is_refused; /* that is why: nothing without a reply was applied */
+	bool lacks_tls; /* the server has said that it requires TLS */
 	enum frame_status refusal; /* what it has said then; else UNAVAILABLE */
 };
 
@@ -90,6 +91,22 @@ client_connect(const struct client_options *options, struct connection **out,
 	    out, err);
 }
 
+struct client *
+client_create(
+    struct connection *connection, const struct client_options *options)
+{
+	struct client *client = mem_new(sizeof(*client));
+
+	client->connection = connection;
+	client->timeout_ms = options->timeout_ms != 0
+	    ? options->timeout_ms
+	    : CLIENT_TIMEOUT_MS_DEFAULT;
+	client->database = options->database;
+	client->next_id = 1;
+	client->refusal = FRAME_STATUS_UNAVAILABLE;
+	return client;
+}
+
 enum status
 client_open(const struct client_options *options, struct client **out,
     struct error *err)
@@ -102,14 +119,7 @@ client_open(const struct client_options *options, struct client **out,
 	*out = NULL;
 	if (status != STATUS_OK)
 		return status;
-	client = mem_new(sizeof(*client));
-	client->connection = connection;
-	client->timeout_ms = options->timeout_ms != 0
-	    ? options->timeout_ms
-	    : CLIENT_TIMEOUT_MS_DEFAULT;
-	client->database = options->database;
-	client->next_id = 1;
-	client->refusal = FRAME_STATUS_UNAVAILABLE;
+	client = client_create(connection, options);
 	if (options->secret != NULL)
 		status = client_log_in(
 		    client, options->user, options->secret, &reply, err);
@@ -136,6 +146,13 @@ bool
 client_is_refused(const struct client *client)
 {
 	return client->is_refused;
+}
+
+bool
+client_has_tls_failed(const struct client *client)
+{
+	return client->lacks_tls ||
+	    connection_has_tls_failed(client->connection);
 }
 
 void
@@ -343,6 +360,7 @@ take_reply(
 		return taken;
 	if (frame_reply_decode(&frame, out, err) != STATUS_OK)
 		return FRAME_BROKEN;
+	client->lacks_tls |= out->failure.detail == FRAME_DETAIL_TLS_REQUIRED;
 	/* The refusal of a request that was not understood repeats its bits. */
 	out->opcode &= (uint8_t)~FRAME_LOCAL;
 	if (out->id != due->id || out->opcode != due->opcode) {

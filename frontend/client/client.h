@@ -68,6 +68,13 @@ struct client_options {
 enum status client_open(const struct client_options *options,
     struct client **out, struct error *err) MUST_CHECK;
 
+/* Takes an open connection, and does not log in. */
+struct client *client_create(
+    struct connection *connection, const struct client_options *options);
+
+/* Returns true if TLS has failed, or the server requires it and got none. */
+bool client_has_tls_failed(const struct client *client);
+
 /* Just the connection, for who speaks another protocol there. */
 enum status client_connect(const struct client_options *options,
     struct connection **out, struct error *err) MUST_CHECK;

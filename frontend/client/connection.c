@@ -167,6 +167,12 @@ connection_open(const char *endpoint, const struct tls_files *tls,
 	return status;
 }
 
+bool
+connection_has_tls_failed(const struct connection *connection)
+{
+	return tls_session_has_failed(connection->session);
+}
+
 void
 connection_close(struct connection *connection)
 {

@@ -38,6 +38,9 @@ enum status connection_start_tls(struct connection *connection,
     const char *endpoint, const struct tls_files *files, uint64_t deadline_ns,
     struct error *err) MUST_CHECK;
 
+/* Returns true if a failure was one of TLS, and not of the network. */
+bool connection_has_tls_failed(const struct connection *connection);
+
 /* NULL is allowed. */
 void connection_close(struct connection *connection);
 

@@ -1,12 +1,31 @@
 #include "frontend/protocol/frame_reply.h"
 
+#include <string.h>
+
 #include "common/base/check.h"
+#include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/codec/integer.h"
 #include "frontend/protocol/frame_event.h"
 #include "frontend/protocol/frame_export.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_request.h"
+
+/*
+ * A detail is sent as a prefix of the text, because released clients refuse a
+ * longer payload, and would not know what to do after a new status.
+ */
+static const struct {
+	enum frame_status status;
+	const char *prefix;
+	const char *old_phrase; /* servers up to 0.5.0 send no prefix */
+} details[FRAME_DETAIL_COUNT] = {
+    [FRAME_DETAIL_NONE] = {.prefix = ""},
+    [FRAME_DETAIL_OVER_QUOTA] = {FRAME_STATUS_NO_SPACE,
+	"over_quota: ", "can be evicted"},
+    [FRAME_DETAIL_TLS_REQUIRED] = {FRAME_STATUS_FORBIDDEN,
+	"tls_required: ", "this port requires TLS"},
+};
 
 static void
 append_entry(struct buffer *out, const struct frame_entry *entry)
@@ -36,6 +55,7 @@ void
 frame_reply_failure(struct buffer *out, uint8_t opcode, uint64_t id,
     const struct frame_failure *failure)
 {
+	struct slice prefix = slice_of_string(details[failure->detail].prefix);
 	size_t mark = frame_begin(
 	    out, FRAME_MAGIC_REPLY, opcode, (uint8_t)failure->status, id);
 
@@ -43,7 +63,9 @@ frame_reply_failure(struct buffer *out, uint8_t opcode, uint64_t id,
 	buffer_append_byte(out, failure->outcome);
 	u32_append(out, failure->retry_after_ms);
 	u32_append(out, failure->index);
-	sized_append(out, failure->text);
+	u32_append(out, (uint32_t)(prefix.size + failure->text.size));
+	buffer_append_slice(out, prefix);
+	buffer_append_slice(out, failure->text);
 	frame_end(out, mark);
 }
 
@@ -339,6 +361,22 @@ take_success(struct slice *payload, struct frame_reply *out)
 	}
 }
 
+/* Returns the detail, and removes its prefix from `text`. */
+static enum frame_detail
+decode_detail(enum frame_status status, struct slice *text)
+{
+	for (unsigned i = FRAME_DETAIL_NONE + 1; i < FRAME_DETAIL_COUNT; i++) {
+		const char *phrase = details[i].old_phrase;
+
+		if (details[i].status == status &&
+		    (text_take(text, details[i].prefix) ||
+			memmem(text->data, text->size, phrase,
+			    strlen(phrase)) != NULL))
+			return (enum frame_detail)i;
+	}
+	return FRAME_DETAIL_NONE;
+}
+
 enum status
 frame_reply_decode(
     const struct frame *frame, struct frame_reply *out, struct error *err)
@@ -363,5 +401,8 @@ frame_reply_decode(
 	if (!ok || payload.size != 0)
 		return error_set(err, STATUS_CORRUPT, "malformed reply to %s",
 		    frame_opcode_name(frame->opcode));
+	if (failure->text.size > 0)
+		failure->detail =
+		    decode_detail(failure->status, &failure->text);
 	return STATUS_OK;
 }

@@ -19,9 +19,18 @@
 
 struct frame_event;
 
+/* Distinguishes causes that share a status. */
+enum frame_detail {
+	FRAME_DETAIL_NONE,
+	FRAME_DETAIL_OVER_QUOTA, /* no_space: a size limit, not the disk */
+	FRAME_DETAIL_TLS_REQUIRED, /* forbidden: the connection lacks TLS */
+	FRAME_DETAIL_COUNT,
+};
+
 /* What a status other than OK comes with. */
 struct frame_failure {
 	enum frame_status status;
+	enum frame_detail detail;
 	uint8_t outcome; /* FRAME_OUTCOME_... */
 	uint32_t retry_after_ms; /* 0: trying again does not help by itself */
 	uint32_t index; /* command of a BATCH at fault */

@@ -155,9 +155,10 @@ describe_troubles(
 	     i++) {
 		const struct hello *hello =
 		    replicator_peer_hello(replicator, i);
+		const char *kind;
 
 		buffer_clear(&text, SIZE_MAX);
-		replicator_trouble(replicator, i, &text);
+		kind = replicator_trouble(replicator, i, &text);
 		/* The members file may have dropped it since the start. */
 		if (buffer_size(&text) == 0 ||
 		    (parts->listed != NULL &&
@@ -167,6 +168,7 @@ describe_troubles(
 		json_text_append(json, slice_of_string(name));
 		buffer_printf(json, ",\"text\":");
 		json_text_append(json, buffer_slice(&text));
+		json_member_text(json, "kind", kind);
 		/* Data that are to be in no cluster with those here. */
 		if (hello != NULL && hello->data != 0 && own_data != 0 &&
 		    hello->data != own_data)

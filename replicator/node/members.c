@@ -181,7 +181,7 @@ replicator_peer_hello(const struct replicator *replicator, size_t peer)
 	return link.is_up ? bootstrap_peer(replicator->bootstrap, peer) : NULL;
 }
 
-void
+const char *
 replicator_trouble(
     const struct replicator *replicator, size_t peer, struct buffer *out)
 {
@@ -193,10 +193,13 @@ replicator_trouble(
 		    "is unreachable from this node, which uses the peer's "
 		    "inbound connections instead: %s",
 		    link.failure);
-		return;
+		return "other";
 	}
 	bootstrap_trouble(replicator->bootstrap, peer, out);
-	if (bootstrap_peer(replicator->bootstrap, peer) == NULL &&
-	    link.failure[0] != '\0')
-		buffer_printf(out, ": %s", link.failure);
+	if (bootstrap_peer(replicator->bootstrap, peer) != NULL)
+		return "other";
+	if (link.failure[0] == '\0')
+		return "silent";
+	buffer_printf(out, ": %s", link.failure);
+	return link.has_tls_failed ? "tls" : "other";
 }

@@ -370,9 +370,10 @@ replicator_peer_hello(const struct replicator *replicator, size_t peer);
 
 /*
  * Appends what is wrong with a listed peer, of it ("has not answered");
- * nothing if it is well.
+ * nothing if it is well. Returns its kind, for programs: "tls", "silent" if no
+ * cause is known, or "other".
  */
-void replicator_trouble(
+const char *replicator_trouble(
     const struct replicator *replicator, size_t peer, struct buffer *out);
 
 /*

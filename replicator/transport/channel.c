@@ -166,6 +166,12 @@ channel_is_blocked(const struct channel *channel)
 }
 
 bool
+channel_has_tls_failed(const struct channel *channel)
+{
+	return tls_session_has_failed(channel->session);
+}
+
+bool
 channel_is_with(const struct channel *channel, const char *name)
 {
 	return channel->session == NULL ||

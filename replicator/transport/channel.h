@@ -44,6 +44,8 @@ enum status channel_receive(struct channel *channel, struct buffer *input,
 enum status channel_send(struct channel *channel, struct slice bytes,
     size_t *taken, struct error *err) MUST_CHECK;
 
+bool channel_has_tls_failed(const struct channel *channel);
+
 /* tls_session_is_with(); true without TLS, where nobody can tell. */
 bool channel_is_with(const struct channel *channel, const char *name);
 

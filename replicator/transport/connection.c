@@ -301,6 +301,12 @@ connection_widen(struct connection *connection, size_t queue_messages_max)
 }
 
 bool
+connection_failed_in_tls(const struct connection *connection)
+{
+	return channel_has_tls_failed(connection->channel);
+}
+
+bool
 connection_is_with(const struct connection *connection, const char *name)
 {
 	return channel_is_with(connection->channel, name);

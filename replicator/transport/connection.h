@@ -55,6 +55,9 @@ void connection_widen(struct connection *connection, size_t queue_messages_max);
 /* With TLS: whether the other side has shown a certificate for this name. */
 bool connection_is_with(const struct connection *connection, const char *name);
 
+/* For on_closed: whether the failure was one of TLS. */
+bool connection_failed_in_tls(const struct connection *connection);
+
 /* Ends it without on_closed. */
 void connection_close(struct connection *connection);
 

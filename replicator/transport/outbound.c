@@ -84,6 +84,7 @@ struct outbound {
 	bool has_moved; /* since the last dialing */
 	bool is_clear; /* dialed without TLS, where the peer may speak so */
 	char failure[ERROR_TEXT_BYTES_MAX]; /* why it was lost last */
+	bool has_tls_failed; /* and whether that was a failure of TLS */
 	unsigned silent_ticks; /* since it last gave a sign of life */
 	uint64_t noted_bytes; /* what had come at the last tick */
 	/* Links; what went over former connections, or was dropped. */
@@ -131,7 +132,7 @@ tell_link(struct outbound *outbound, bool is_up)
  * removed it when this returns.
  */
 static void
-outbound_lost(struct outbound *outbound, const char *reason)
+outbound_lost(struct outbound *outbound, const char *reason, bool is_tls)
 {
 	struct transport *transport = outbound->transport;
 	bool was_up = outbound->state == OUTBOUND_UP;
@@ -144,6 +145,7 @@ outbound_lost(struct outbound *outbound, const char *reason)
 		    "peer=%s address=%s reason=\"%s\" suppressed=%" PRIu64,
 		    outbound->name, outbound->address, reason, suppressed);
 	snprintf(outbound->failure, sizeof(outbound->failure), "%s", reason);
+	outbound->has_tls_failed = is_tls;
 	/* Who has not answered may speak the other way. */
 	outbound->is_clear = transport->may_be_clear &&
 	    outbound->state == OUTBOUND_ASKING && !outbound->is_clear;
@@ -202,7 +204,8 @@ on_closed(
 	if (reason->code != STATUS_IO)
 		outbound->transport->counts.malformed++;
 	outbound_let_go(outbound);
-	outbound_lost(outbound, reason->text);
+	outbound_lost(
+	    outbound, reason->text, connection_failed_in_tls(connection));
 }
 
 /*
@@ -226,6 +229,7 @@ on_pong(struct outbound *outbound, const struct envelope *envelope,
 	uint64_t suppressed;
 
 	outbound->answering_id = envelope->sender;
+	outbound->has_tls_failed = false;
 	if (outbound->id != 0 && envelope->sender != outbound->id)
 		snprintf(outbound->failure, sizeof(outbound->failure),
 		    "a different server answers at this address");
@@ -283,7 +287,7 @@ on_connected(void *context, unsigned ready)
 	CHECK(getsockopt(fd, SOL_SOCKET, SO_ERROR, &errnum, &size) == 0);
 	if (errnum != 0) {
 		close(fd);
-		outbound_lost(outbound, strerror(errnum));
+		outbound_lost(outbound, strerror(errnum), false);
 		return;
 	}
 	loop_timer_stop(outbound->retry);
@@ -330,7 +334,7 @@ on_found(void *context, const struct addrinfo *found, const char *failure)
 	unsigned count = 0;
 
 	if (found == NULL) {
-		outbound_lost(outbound, failure);
+		outbound_lost(outbound, failure, false);
 		return;
 	}
 	for (address = found; address != NULL; address = address->ai_next)
@@ -340,7 +344,7 @@ on_found(void *context, const struct addrinfo *found, const char *failure)
 		address = address->ai_next;
 	outbound->fd = connect_to(address);
 	if (outbound->fd < 0) {
-		outbound_lost(outbound, strerror(errno));
+		outbound_lost(outbound, strerror(errno), false);
 		return;
 	}
 	outbound->watch = loop_watch_create(
@@ -359,7 +363,8 @@ on_retry(void *context)
 		outbound_disconnect(outbound);
 		outbound_lost(outbound,
 		    outbound->has_moved ? "the peer's address has changed"
-					: strerror(ETIMEDOUT));
+					: strerror(ETIMEDOUT),
+		    false);
 		return;
 	}
 	outbound->has_moved = false;
@@ -403,7 +408,7 @@ watch_silence(struct outbound *outbound)
 						? SECOND_SILENT_TICKS_MAX
 						: SILENT_TICKS_MAX)) {
 		outbound_disconnect(outbound);
-		outbound_lost(outbound, "silent");
+		outbound_lost(outbound, "silent", false);
 	} else {
 		outbound_ping(outbound);
 	}
@@ -575,6 +580,7 @@ outbound_status(
 	    .is_up = is_answered(outbound) || outbound->is_reached_back,
 	    .is_dialed = is_answered(outbound),
 	    .failure = outbound->failure,
+	    .has_tls_failed = outbound->has_tls_failed,
 	    .round_trip_ns = outbound->round_trip_ns,
 	};
 	add_counts(outbound, out);

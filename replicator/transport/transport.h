@@ -63,6 +63,7 @@ struct transport_peer_status {
 	bool is_up; /* and no other server answers in its place */
 	bool is_dialed; /* else it is up by the connections that it dialed */
 	const char *failure; /* of the last dialing; "": none. Borrowed */
+	bool has_tls_failed; /* that failure was one of TLS */
 	uint64_t round_trip_ns; /* the last one measured; 0: none */
 	uint64_t links; /* how often its connections came up */
 	uint64_t sent;

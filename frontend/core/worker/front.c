@@ -56,6 +56,13 @@ log_refused_host(struct front *front, const struct stream *stream)
 	    front->role->host_refusal);
 }
 
+bool
+front_misses_tls(const struct front *front, const struct stream *stream)
+{
+	return front->needs_tls && stream_is_public(stream) &&
+	    !stream_is_encrypted(stream) && !front_refuses(front, stream);
+}
+
 const char *
 front_refusal(struct front *front, const struct stream *stream)
 {
@@ -63,10 +70,7 @@ front_refusal(struct front *front, const struct stream *stream)
 		log_refused_host(front, stream);
 		return front->role->host_refusal;
 	}
-	if (front->needs_tls && stream_is_public(stream) &&
-	    !stream_is_encrypted(stream))
-		return FRONT_TLS_REFUSAL;
-	return NULL;
+	return front_misses_tls(front, stream) ? FRONT_TLS_REFUSAL : NULL;
 }
 
 static enum status

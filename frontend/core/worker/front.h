@@ -257,6 +257,9 @@ void front_limit_other_hosts(struct front *front);
  */
 bool front_refuses(const struct front *front, const struct stream *stream);
 
+/* Returns true if the connection is refused only because it lacks TLS. */
+bool front_misses_tls(const struct front *front, const struct stream *stream);
+
 /*
  * Why the connection may not be here, now that its first byte has come: one
  * sentence. NULL: it may. A refused host is logged.

@@ -251,13 +251,13 @@ receive_replies(struct client *client, size_t count, struct error *err)
 	struct error other;
 
 	*err = (struct error){STATUS_OK, ""};
-	for (; count > 0; count--)
-		(void)!client_receive(
-		    client, &reply, err->code == STATUS_OK ? err : &other);
-	/* The protocol has one status for a full disk and a full quota. */
-	if (err->code == STATUS_NO_SPACE &&
-	    strstr(err->text, "can be evicted") != NULL)
-		err->code = STATUS_OVER_QUOTA;
+	for (; count > 0; count--) {
+		struct error *first = err->code == STATUS_OK ? err : &other;
+
+		if (client_receive(client, &reply, first) != STATUS_OK &&
+		    reply.failure.detail == FRAME_DETAIL_OVER_QUOTA)
+			first->code = STATUS_OVER_QUOTA;
+	}
 	return err->code;
 }
 

@@ -8,9 +8,11 @@
 #include "common/command/command.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
+#include "common/tls/tls.h"
 #include "common/worker/settings.h"
 #include "frontend/access/secret_line.h"
 #include "frontend/client/client.h"
+#include "frontend/client/connection.h"
 #include "frontend/client/moment.h"
 #include "frontend/client/shard_call.h"
 #include "frontend/protocol/frame_format.h"
@@ -67,11 +69,10 @@ shard_peer_list_addresses(
 	}
 }
 
-/* TLS has no status, but the client's and the server's messages name it. */
 static enum shard_problem
-classify_failure(const struct error *err)
+classify_failure(const struct client *client, const struct error *err)
 {
-	if (strstr(err->text, "TLS") != NULL)
+	if (client_has_tls_failed(client))
 		return SHARD_TLS_FAILED;
 	if (err->code == STATUS_VERSION || err->code == STATUS_CORRUPT)
 		return SHARD_MISMATCH;
@@ -117,7 +118,7 @@ log_in(
 			      (const char *)buffer_slice(&password).data,
 			      &reply, err) == STATUS_OK
 		    ? SHARD_REACHED
-		    : classify_failure(err);
+		    : classify_failure(client, err);
 	}
 	buffer_forget(&password);
 	if (problem == SHARD_LOGIN_REFUSED)
@@ -136,29 +137,47 @@ shard_peer_open_own(
 	    &(struct client_options){.endpoint = path}, out, err);
 }
 
+/* An empty `authority` stands for the system's CAs. */
+static enum shard_problem
+start_tls(struct connection *connection, const char *address,
+    const char *authority, uint64_t deadline_ns, struct error *err)
+{
+	const struct tls_files files = {.use = TLS_CLIENT,
+	    .authority = authority[0] != '\0' ? authority : NULL};
+	enum status status =
+	    connection_start_tls(connection, address, &files, deadline_ns, err);
+
+	if (status == STATUS_OK)
+		return SHARD_REACHED;
+	/* The peer may have stalled or stopped during the handshake. */
+	if ((status == STATUS_TIMEOUT || status == STATUS_UNAVAILABLE) &&
+	    !connection_has_tls_failed(connection))
+		return SHARD_UNREACHABLE;
+	error_wrap(err, "shards.tls_authority");
+	return SHARD_TLS_FAILED;
+}
+
 enum shard_problem
 shard_peer_connect(struct shard_peer *peer, const struct settings *settings,
     const char *address, struct error *err)
 {
-	const struct client_options options = {.endpoint = address,
-	    .connect_timeout_ms = CONNECT_MS,
-	    .timeout_ms = REPLY_MS,
-	    .tls_authority = settings_has(settings, "tls_authority")
-		? settings_string(settings, "tls_authority")
-		: NULL};
-	enum shard_problem problem;
+	uint64_t deadline_ns = moment_ns_after(CONNECT_MS);
+	enum shard_problem problem = SHARD_REACHED;
+	struct connection *connection;
 
-	if (client_open(&options, &peer->client, err) != STATUS_OK) {
-		problem = classify_failure(err);
-		/* The CA file or the address is invalid; there was no login. */
-		if (problem == SHARD_LOGIN_REFUSED)
-			problem = options.tls_authority != NULL
-			    ? SHARD_TLS_FAILED
-			    : SHARD_UNREACHABLE;
-		if (problem == SHARD_TLS_FAILED)
-			error_wrap(err, "shards.tls_authority");
+	if (connection_open_plain(address, 0, deadline_ns, &connection, err) !=
+	    STATUS_OK)
+		return SHARD_UNREACHABLE;
+	if (settings_has(settings, "tls_authority"))
+		problem = start_tls(connection, address,
+		    settings_string(settings, "tls_authority"), deadline_ns,
+		    err);
+	if (problem != SHARD_REACHED) {
+		connection_close(connection);
 		return problem;
 	}
+	peer->client = client_create(
+	    connection, &(struct client_options){.timeout_ms = REPLY_MS});
 	return settings_has(settings, "shards_user")
 	    ? log_in(peer->client, settings, err)
 	    : SHARD_REACHED;
@@ -180,7 +199,7 @@ shard_peer_describe(struct shard_peer *peer, bool with_map,
 
 	return shard_call(peer->client, flags, out, err) == STATUS_OK
 	    ? SHARD_REACHED
-	    : classify_failure(err);
+	    : classify_failure(peer->client, err);
 }
 
 enum shard_problem
@@ -213,7 +232,7 @@ shard_peer_publish(
 	if (status != STATUS_OK)
 		return reply.failure.status == FRAME_STATUS_TOO_LARGE
 		    ? SHARD_UNREACHABLE
-		    : classify_failure(err);
+		    : classify_failure(peer->client, err);
 	if (!u64_take(&reply.bytes, &peer->clock_ms)) {
 		error_set(err, STATUS_CORRUPT, "malformed reply to publish");
 		return SHARD_MISMATCH;

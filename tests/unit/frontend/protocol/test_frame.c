@@ -107,6 +107,60 @@ put_and_its_reply_have_the_specified_bytes(void)
 }
 
 static void
+a_detail_does_not_depend_on_the_wording(void)
+{
+	static const struct {
+		enum frame_status status;
+		enum frame_detail sent;
+		const char *text;
+		enum frame_detail received;
+	} cases[] = {
+	    {FRAME_STATUS_NO_SPACE, FRAME_DETAIL_OVER_QUOTA, "any words",
+		FRAME_DETAIL_OVER_QUOTA},
+	    {FRAME_STATUS_FORBIDDEN, FRAME_DETAIL_TLS_REQUIRED, "",
+		FRAME_DETAIL_TLS_REQUIRED},
+	    {FRAME_STATUS_NO_SPACE, FRAME_DETAIL_NONE, "disk space is low",
+		FRAME_DETAIL_NONE},
+	    {FRAME_STATUS_FORBIDDEN, FRAME_DETAIL_NONE, "no user named TLS",
+		FRAME_DETAIL_NONE},
+	    {FRAME_STATUS_INVALID, FRAME_DETAIL_NONE, "over_quota: a key",
+		FRAME_DETAIL_NONE},
+	    /* As 0.5.0 replies: */
+	    {FRAME_STATUS_NO_SPACE, FRAME_DETAIL_NONE,
+		"database 0 has reached its size limit of 1 bytes, and no key "
+		"can be evicted",
+		FRAME_DETAIL_OVER_QUOTA},
+	    {FRAME_STATUS_FORBIDDEN, FRAME_DETAIL_NONE,
+		"this port requires TLS: connect with https://",
+		FRAME_DETAIL_TLS_REQUIRED},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct buffer out = {0};
+		struct frame_reply reply;
+		struct frame frame;
+		struct slice input;
+		struct error err;
+		size_t wanted;
+
+		frame_reply_failure(&out, FRAME_OPCODE_PUT, 1,
+		    &(struct frame_failure){.status = cases[i].status,
+			.detail = cases[i].sent,
+			.text = text(cases[i].text)});
+		input = buffer_slice(&out);
+		CU_ASSERT_EQUAL_FATAL(frame_take(&input, FRAME_MAGIC_REPLY,
+					  SIZE_MAX, &frame, &wanted, &err),
+		    FRAME_TAKEN);
+		CU_ASSERT_EQUAL_FATAL(
+		    frame_reply_decode(&frame, &reply, &err), STATUS_OK);
+		CU_ASSERT_EQUAL(reply.failure.detail, cases[i].received);
+		CU_ASSERT_TRUE(
+		    slice_equal(reply.failure.text, text(cases[i].text)));
+		buffer_deinit(&out);
+	}
+}
+
+static void
 batches_come_back_as_they_went(void)
 {
 	struct buffer list = {0};
@@ -443,6 +497,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(put_and_its_reply_have_the_specified_bytes),
+	    SUITE_CASE(a_detail_does_not_depend_on_the_wording),
 	    SUITE_CASE(batches_come_back_as_they_went),
 	    SUITE_CASE(requests_come_back_as_they_went),
 	    SUITE_CASE(half_frames_wait_for_the_rest),

@@ -300,6 +300,23 @@ what_a_node_says_of_its_peers_is_told_once(void)
 }
 
 static void
+the_kind_of_a_trouble_overrides_its_text(void)
+{
+	json_t *status = make_status("leader", "a", "a+ b+ c+ d- e-");
+	json_t *members = json_object_get(status, "members");
+
+	json_object_set_new(status, "troubles",
+	    json_pack("[{s:s,s:s,s:s},{s:s,s:s,s:s}]", "peer", "d", "kind",
+		"silent", "text", "says no TLS or other word", "peer", "e",
+		"kind", "tls", "text", "has not answered"));
+	CU_ASSERT_FALSE(
+	    cluster_is_refused(status, json_array_get(members, 3), NOW_S));
+	CU_ASSERT_TRUE(
+	    cluster_is_refused(status, json_array_get(members, 4), NOW_S));
+	json_decref(status);
+}
+
+static void
 a_node_that_waits_for_others_says_so(void)
 {
 	json_t *status = make_status("forming", "", "");
@@ -379,6 +396,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(who_holds_other_data_is_named),
 	    SUITE_CASE(who_heals_is_named),
 	    SUITE_CASE(what_a_node_says_of_its_peers_is_told_once),
+	    SUITE_CASE(the_kind_of_a_trouble_overrides_its_text),
 	    SUITE_CASE(a_node_that_waits_for_others_says_so),
 	    SUITE_CASE(who_could_join_or_vote_is_named),
 	    SUITE_CASE(differences_from_the_members_file_are_named),
