@@ -204,7 +204,7 @@ add_key(struct piece *piece, const struct entry *stored, struct error *err)
 	cursor->key_count++;
 	buffer_replace(&piece->round->key, entry.key);
 	buffer_append_byte(&piece->round->key, 0);
-	if (entry.type != VALUE_STRING)
+	if (value_type_has_header(entry.type))
 		cursor->version = large_version(entry.value);
 	if (cursor->version == 0)
 		return STATUS_OK;

@@ -16,7 +16,7 @@ key_size(struct slice key, enum value_type type, struct slice value)
 {
 	struct large large;
 
-	if (type == VALUE_STRING || !large_open(value, &large))
+	if (!value_type_has_header(type) || !large_open(value, &large))
 		return key.size + value.size;
 	/* EXPIRE detaches a string, and must not change its size. */
 	return key.size + large.bytes + (large.is_detached ? 0 : value.size);

@@ -183,7 +183,7 @@ move_entry_decode(struct slice *input, struct move_entry *out)
 	if (!decode_name(input, is_part, out))
 		return false;
 	if (out->is_tombstone)
-		return out->type == VALUE_STRING;
+		return !value_type_has_header(out->type);
 	return value_type_stored(out->type) == out->type &&
 	    (is_part || varint_take(input, &out->deadline_ms)) &&
 	    out->deadline_ms <= TIME_MS_MAX &&

@@ -100,7 +100,7 @@ large_fields_are_expired(const struct large *large, uint64_t now_ms)
 static inline bool
 large_has_buckets(enum value_type type)
 {
-	return type_layout(type)->bucket_type != VALUE_STRING;
+	return value_type_is_collection(type_layout(type)->bucket_type);
 }
 
 /* Returns true if the type has both a tree and buckets that index it. */

@@ -140,10 +140,35 @@ value_type_visible(enum value_type type)
 	return type == VALUE_CHUNKED_STRING ? VALUE_STRING : type;
 }
 
+/* Returns true for a string, inline or chunked. */
 static inline bool
 value_type_is_string(enum value_type type)
 {
 	return type == VALUE_STRING || type == VALUE_CHUNKED_STRING;
+}
+
+/* Returns true if string commands can use the entry's value as it is. */
+static inline bool
+value_type_is_inline_string(enum value_type type)
+{
+	return type == VALUE_STRING;
+}
+
+/*
+ * Returns true if the first byte of the value has its type and form. Only such
+ * a value can be metadata, with parts under other keys (large.h).
+ */
+static inline bool
+value_type_has_header(enum value_type type)
+{
+	return type != VALUE_STRING;
+}
+
+/* Returns true for a value without elements, which is sent in one piece. */
+static inline bool
+value_type_is_bytes(enum value_type type)
+{
+	return value_type_is_string(type);
 }
 
 /* Returns the type of the entries whose elements have this encoding. */

@@ -596,7 +596,7 @@ run_scan(struct frame_call *call)
 	if (page.list.count == 0 && page.failure.code != STATUS_OK &&
 	    page.failure.code != STATUS_COLD)
 		return fail(call, &page.failure);
-	if (page.type != VALUE_STRING)
+	if (!value_type_is_string(page.type))
 		return refuse_type(call, page.type, 0);
 	if (page.list.count == 0 && !is_end)
 		return ANSWER_AGAIN;

@@ -168,7 +168,7 @@ visit_entry(void *visitor, const struct tcp_entry *found)
 	struct step *step = visitor;
 	struct tcp_entry entry = *found;
 	bool is_full = step->bytes >= REPLY_CHUNK_BYTES;
-	size_t size = entry.type == VALUE_STRING
+	size_t size = !value_type_has_header(entry.type)
 	    ? entry.value.size
 	    : value_size(step->store, &entry);
 	bool is_large = !value_type_is_string(entry.type) &&

@@ -122,7 +122,7 @@ open_value(struct http_call *call, struct entry *entry,
 	if (query->route == HTTP_PAGE_ELEMENTS &&
 	    rights_check_type(&call->types, entry->type, err) != STATUS_OK)
 		return err->code;
-	if (entry->type != VALUE_STRING)
+	if (value_type_has_header(entry->type))
 		entry->value = arena_dup(&value->memory, entry->value);
 	if (!value_view_open_entry(&tools->keys, entry, &value->view))
 		return error_set(err, STATUS_CORRUPT,

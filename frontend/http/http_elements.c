@@ -198,7 +198,7 @@ http_elements_append(struct buffer *body, struct value_tree *value,
 	    append_stream_members(body, value, err) != STATUS_OK)
 		return err->code;
 	buffer_printf(body, ",\"elements\":[");
-	return view->type == VALUE_STRING
+	return value_type_is_bytes(view->type)
 	    ? STATUS_OK
 	    : element_walk_run(value, &walk, bounds, err);
 }

@@ -150,7 +150,8 @@ entry_add(struct http_list *list, struct slice key, const struct entry *entry,
 	value_json_append_text(body, "key", key);
 	buffer_printf(body, ",\"etag\":\"%" PRIu64 "\"", entry->sequence);
 	if (list->has_values &&
-	    (entry->type == VALUE_STRING || entry->value.size > 0)) {
+	    (value_type_is_inline_string(entry->type) ||
+		entry->value.size > 0)) {
 		buffer_append_byte(body, ',');
 		value_json_append(body, entry->type, entry->value);
 	} else if (!value_type_is_string(entry->type)) {

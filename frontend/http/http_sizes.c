@@ -126,7 +126,7 @@ http_sizes_append(struct http_sizes *sizes, struct buffer *body)
 		value_json_append_text(body, "key", buffer_slice(&key->name));
 		buffer_printf(body, ",\"type\":\"%s\",\"bytes\":%" PRIu64,
 		    value_type_name(key->type), key->bytes);
-		if (key->type != VALUE_STRING)
+		if (value_type_is_collection(key->type))
 			buffer_printf(body, ",\"count\":%" PRIu64, key->count);
 		buffer_append_byte(body, '}');
 	}

@@ -172,7 +172,7 @@ print_value(struct buffer *out, const struct change *change)
 	uint8_t *to;
 
 	if (!change->has_value) {
-		if (change->type != VALUE_STRING) {
+		if (!value_type_is_string(change->type)) {
 			add(out, ",\"type\":\"");
 			add(out, value_type_name(change->type));
 			buffer_append_byte(out, '"');

@@ -76,7 +76,7 @@ static bool
 would_touch_in_batch(const struct resp_call *call)
 {
 	return call->session->is_no_touch && call->server->has_scripts &&
-	    resp_value_type(call->command) != VALUE_STRING;
+	    value_type_is_collection(resp_value_type(call->command));
 }
 
 static bool

@@ -27,9 +27,9 @@ has_small_value(const struct tcp_store *store, const struct command *command)
 	if (entry.value.size > SMALL_EDITS_VALUE_BYTES_MAX)
 		return false;
 	/* A view of a string that is not inline is that of its chunks. */
-	return entry.type == VALUE_STRING ||
+	return !value_type_has_header(entry.type) ||
 	    (value_view_open(store, &entry, &view) &&
-		view.type != VALUE_STRING &&
+		value_type_is_collection(view.type) &&
 		view.bytes <= SMALL_EDITS_VALUE_BYTES_MAX);
 }
 

@@ -110,7 +110,7 @@ add_item(struct reader *reader, uint64_t *sum)
 	/* A stream also exists without entries. */
 	if (file->value.type == VALUE_STREAM)
 		*sum += seed;
-	return file->value.type == VALUE_STRING
+	return value_type_is_bytes(file->value.type)
 	    ? add_string(reader, seed, sum)
 	    : add_elements(reader, seed, sum);
 }

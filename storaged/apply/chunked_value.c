@@ -116,7 +116,7 @@ chunked_value_must_detach(const struct step *step)
 	    (is_renewal ? STRING_INLINE_BYTES_MAX : FIRST_REWRITE_BYTES_MAX))
 		return false;
 	/* FLUSHALL deletes all chunks, but not the keys of the system. */
-	return step->entry.type == VALUE_STRING &&
+	return value_type_is_inline_string(step->entry.type) &&
 	    step->evaluation->is_apply_v2 && step->evaluation->chunks_strings &&
 	    command->database != SYSTEM_DATABASE && (!is_copy || step->is_move);
 }
@@ -316,7 +316,7 @@ chunked_value_edit(
     struct step *step, enum group_result *result, struct error *err)
 {
 	struct editor editor = {.step = step,
-	    .is_inline = step->entry.type == VALUE_STRING,
+	    .is_inline = value_type_is_inline_string(step->entry.type),
 	    .large.bytes = step->entry.value.size,
 	    .result = GROUP_APPLIED};
 	size_t size;

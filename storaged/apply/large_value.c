@@ -96,7 +96,7 @@ find_owner(const struct step *step, uint64_t version, struct owner *out,
 	if (step_find(evaluation, arena_dup(step->memory, entry.value), &entry,
 		&present, err) != STATUS_OK)
 		return err->code;
-	if (present && entry.type != VALUE_STRING &&
+	if (present && value_type_has_header(entry.type) &&
 	    large_open(entry.value, &large) && large.version == version)
 		*out = (struct owner){.has_version = true,
 		    .is_detached = large.is_detached,

@@ -94,7 +94,7 @@ is_well_formed(const struct move_entry *entry)
 	struct packed packed;
 	struct large large;
 
-	if (entry->type == VALUE_STRING)
+	if (!value_type_has_header(entry->type))
 		return true;
 	if (large_open(entry->value, &large))
 		return large.type == entry->type && large.version != 0 &&
@@ -152,7 +152,7 @@ find_old_value(struct writer *writer, struct error *err)
 	if (step_find_hashed(step->evaluation, step->command.key, step->hash,
 		&old, &is_present, &lasts, err) != STATUS_OK)
 		return err->code;
-	if (is_present && old.type != VALUE_STRING) {
+	if (is_present && value_type_has_header(old.type)) {
 		step->version = large_version(old.value);
 		step->field_due_ms = field_due_ms(old.type, old.value);
 	}
@@ -179,7 +179,7 @@ write_key(struct writer *writer, const struct move_entry *in, struct error *err)
 	step->command.key = entry.key;
 	step->hash = hash64(entry.key);
 	if (find_old_value(writer, err) != STATUS_OK ||
-	    (in->type != VALUE_STRING &&
+	    (value_type_has_header(in->type) &&
 		rebase(writer, &entry.value, err) != STATUS_OK))
 		return err->code;
 	large_value_leave(step);

@@ -255,7 +255,7 @@ rewrite(const struct step *step, uint64_t deadline_ms)
 		return GROUP_APPLIED;
 	}
 	/* A collection in the write set lasts until it is written again. */
-	if (!step->lasts || step->entry.type != VALUE_STRING)
+	if (!step->lasts || value_type_has_header(step->entry.type))
 		value = write_set_dup(step->evaluation->writes, value);
 	step_write_value(step, step->entry.type, value, deadline_ms);
 	return GROUP_APPLIED;
@@ -296,7 +296,7 @@ evaluate_increment(struct step *step)
 	int64_t number = 0;
 
 	if (step->present &&
-	    (step->entry.type != VALUE_STRING ||
+	    (!value_type_is_inline_string(step->entry.type) ||
 		!decimal_parse(step->entry.value, &number)))
 		return GROUP_NOT_INTEGER;
 	if (__builtin_add_overflow(number, step->command.delta, &number))
@@ -409,7 +409,7 @@ evaluate_copy(struct step *step, enum group_result *result, struct error *err)
 	if (look_up(&source, err) != STATUS_OK)
 		return err->code;
 	*result = source.present ? GROUP_APPLIED : GROUP_CONDITION_FAILED;
-	if (source.present && source.entry.type != VALUE_STRING &&
+	if (source.present && value_type_has_header(source.entry.type) &&
 	    large_open(source.entry.value, &large) &&
 	    take_large(step, &source, &large, result, err) != STATUS_OK)
 		return err->code;
@@ -452,7 +452,7 @@ evaluate_edit(struct step *step, enum group_result *result, struct error *err)
 {
 	const struct command *command = &step->command;
 	size_t size = command_result_bytes(command, step->entry.value.size);
-	bool is_inline = step->entry.type == VALUE_STRING;
+	bool is_inline = value_type_is_inline_string(step->entry.type);
 
 	if (command_edits_bytes(command) &&
 	    (!is_inline ||
@@ -526,7 +526,7 @@ combine(struct step *step, struct buffer *combined, enum group_result *result,
 			if (*result != GROUP_APPLIED)
 				return STATUS_OK;
 		}
-		*result = source.entry.type != VALUE_STRING
+		*result = !value_type_is_inline_string(source.entry.type)
 		    ? refuse_type(step, &source.entry)
 		    : step_expand(step, source.entry.value.size);
 		if (*result != GROUP_APPLIED)

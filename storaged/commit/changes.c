@@ -225,7 +225,7 @@ changes_put(struct changes *changes, const struct entry *entry)
 	change.key = changes->command.key;
 	change.has_value = entry->kind == ENTRY_PUT &&
 	    entry->value.size <= CHANGE_VALUE_BYTES_MAX &&
-	    (entry->type == VALUE_STRING ||
+	    (!value_type_has_header(entry->type) ||
 		(entry->value.size > 0 && !large_open(entry->value, &large) &&
 		    !hash_has_deadlines(entry->type, entry->value)));
 	tell(changes, &change);

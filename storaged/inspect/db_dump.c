@@ -127,7 +127,7 @@ show_entry(struct dump *dump, const struct entry *entry)
 	if (!dump->options->raw && entry->type == VALUE_CHUNKED_STRING)
 		dump->ended = gather_string(dump, &shown, &memory,
 				  &dump->elements.failure) != STATUS_OK;
-	else if (!dump->options->raw && entry->type != VALUE_STRING &&
+	else if (!dump->options->raw && value_type_has_header(entry->type) &&
 	    large_open(entry->value, &dump->elements.large))
 		shown.elements = &dump->elements;
 	else if (!dump->options->raw &&

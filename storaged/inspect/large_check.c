@@ -223,7 +223,7 @@ on_entry(void *context, const struct entry *entry)
 
 	if (check_schedule(check, &found, &check->failure) != STATUS_OK)
 		return false;
-	if (entry->type == VALUE_STRING ||
+	if (!value_type_has_header(entry->type) ||
 	    !large_open(entry->value, &found.head))
 		return true;
 	number_list_add(&check->owned, found.head.version);

@@ -370,7 +370,8 @@ memtable_writer_add(
 	CHECK(entry->key.size <= MEMTABLE_KEY_BYTES_MAX);
 	CHECK(entry->value.size <= MEMTABLE_VALUE_BYTES_MAX);
 	CHECK(entry->kind == ENTRY_PUT ||
-	    (entry->kind == ENTRY_TOMBSTONE && entry->type == VALUE_STRING));
+	    (entry->kind == ENTRY_TOMBSTONE &&
+		!value_type_has_header(entry->type)));
 	CHECK_SLOW(hash == hash64(entry->key));
 	sequence_take(writer, entry->sequence);
 	node = node_find(

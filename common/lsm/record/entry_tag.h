@@ -57,7 +57,7 @@ entry_tag_take(uint64_t tag, struct entry *out)
 	return out->sequence > 0 &&
 	    (flags & (ENTRY_TAG_KIND | ENTRY_TAG_RESERVED)) ==
 	    ENTRY_TAG_TYPED &&
-	    out->type != VALUE_STRING && out->type <= VALUE_TYPE_MAX;
+	    value_type_has_header(out->type) && out->type <= VALUE_TYPE_MAX;
 }
 
 #endif

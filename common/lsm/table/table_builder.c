@@ -499,7 +499,7 @@ note_entry(struct table_builder *builder, const struct entry *entry)
 	memcpy(builder->last_key, entry->key.data, entry->key.size);
 	builder->last_key_size = entry->key.size;
 	table_summary_note_sequence(summary, entry->sequence);
-	builder->footer.has_types |= entry->type != VALUE_STRING;
+	builder->footer.has_types |= value_type_has_header(entry->type);
 	if (entry->kind == ENTRY_TOMBSTONE)
 		summary->tombstone_count++;
 	else if (entry->deadline_ms != 0)

@@ -226,7 +226,7 @@ visit_hit(void *context, struct error *err)
 	struct entry entry = sampler->entry;
 
 	entry.value = sampler->value;
-	if (entry.type != VALUE_STRING && entry.unverified_in != NULL &&
+	if (value_type_has_header(entry.type) && entry.unverified_in != NULL &&
 	    table_reader_verify_value(entry.unverified_in, entry.value, err) !=
 		STATUS_OK)
 		return err->code;

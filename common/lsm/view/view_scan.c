@@ -373,7 +373,8 @@ count(struct scan_call *call, const struct entry *entry)
 static enum status
 visit(struct scan_call *call, const struct entry *entry, struct error *err)
 {
-	if (entry->type != VALUE_STRING && entry->unverified_in != NULL &&
+	if (value_type_has_header(entry->type) &&
+	    entry->unverified_in != NULL &&
 	    table_reader_verify_value(
 		entry->unverified_in, entry->value, err) != STATUS_OK)
 		return err->code;

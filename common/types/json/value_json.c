@@ -100,7 +100,7 @@ value_json_append(struct buffer *out, enum value_type type, struct slice value)
 	struct value_json_writer writer;
 	struct packed packed;
 
-	if (type == VALUE_STRING) {
+	if (value_type_is_inline_string(type)) {
 		value_json_append_text(out, "value", value);
 		return;
 	}

@@ -48,10 +48,10 @@ measure(struct tcp_size *size, const struct tcp_store *store,
 	struct value_view view;
 
 	size->bytes = entry->value.size;
-	if (entry->type == VALUE_STRING ||
+	if (!value_type_has_header(entry->type) ||
 	    !value_view_open(store, entry, &view))
 		return;
-	if (view.type == VALUE_STRING) {
+	if (value_type_is_bytes(view.type)) {
 		size->is_detached = value_view_is_detached(&view);
 		size->is_chunked = !size->is_detached;
 		size->bytes = (size_t)view.bytes;

@@ -186,7 +186,8 @@ check_owner(struct garbage_scan *scan, uint64_t version, enum verdict *out,
 		err) != STATUS_OK)
 		return err->code;
 	if (lookup != LOOKUP_FOUND || entry.kind != ENTRY_PUT ||
-	    entry.type == VALUE_STRING || large_version(entry.value) != version)
+	    !value_type_has_header(entry.type) ||
+	    large_version(entry.value) != version)
 		return STATUS_OK;
 	*deadline_ms = entry.deadline_ms;
 	*out = entry_is_expired(&entry, view_reader_now_ms(view))

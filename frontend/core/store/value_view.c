@@ -60,12 +60,12 @@ decode(const struct tcp_entry *entry, struct value_view *out)
 	out->is_large = false;
 	out->has_deadlines = false;
 	out->value = entry->value;
-	out->count = type == VALUE_STRING;
-	out->bytes = type == VALUE_STRING ? entry->value.size : 0;
+	out->count = value_type_is_inline_string(type);
+	out->bytes = value_type_is_inline_string(type) ? entry->value.size : 0;
 	out->packed = (struct packed){.type = out->type};
 	out->shown_ms = 0;
 	out->buckets.now_ms = 0;
-	if (type == VALUE_STRING)
+	if (!value_type_has_header(type))
 		return true;
 	/* Only metadata has further bits in its first byte. */
 	if (entry->value.size > 0 && entry->value.data[0] <= VALUE_HEAD_TYPE) {
@@ -133,7 +133,7 @@ bool
 value_view_open_copy(const struct tcp_store *store,
     const struct tcp_entry *entry, struct value_view *out)
 {
-	bool is_open = decode(entry, out) && out->type != VALUE_STRING;
+	bool is_open = decode(entry, out) && !value_type_is_bytes(out->type);
 
 	out->buckets.context = (void *)(uintptr_t)store;
 	out->buckets.get = ask_store;
@@ -416,7 +416,7 @@ enum status
 value_view_gather(struct value_view *view, size_t bytes_max,
     bool keeps_deadlines, struct buffer *memory, struct error *err)
 {
-	bool is_string = view->type == VALUE_STRING;
+	bool is_string = value_type_is_bytes(view->type);
 
 	/* Only the metadata of a string can be unreadable. */
 	if (is_string && view->count == 0)
@@ -455,7 +455,7 @@ value_complete(const struct tcp_store *store, struct tcp_entry *entry,
 {
 	struct value_view view;
 
-	if (entry->type == VALUE_STRING || entry->value.size == 0)
+	if (!value_type_has_header(entry->type) || entry->value.size == 0)
 		return STATUS_OK;
 	(void)value_view_open(store, entry, &view);
 	if (value_view_borrow(&view, err) != STATUS_OK ||
@@ -473,7 +473,7 @@ value_complete_entry(struct key_reader *keys, struct entry *entry,
 {
 	struct value_view view;
 
-	if (entry->type == VALUE_STRING || entry->value.size == 0)
+	if (!value_type_has_header(entry->type) || entry->value.size == 0)
 		return STATUS_OK;
 	(void)value_view_open_entry(keys, entry, &view);
 	if (value_view_borrow(&view, err) != STATUS_OK ||

@@ -137,7 +137,7 @@ output_set_value(json_t *object, enum value_type type, struct slice value)
 	struct buffer text = {0};
 	json_t *members;
 
-	if (type == VALUE_STRING) {
+	if (value_type_is_inline_string(type)) {
 		output_set(object, "value", value);
 		return;
 	}
@@ -152,7 +152,7 @@ output_set_value(json_t *object, enum value_type type, struct slice value)
 struct slice
 output_value(enum value_type type, struct slice value, struct buffer *memory)
 {
-	if (type == VALUE_STRING)
+	if (value_type_is_inline_string(type))
 		return value;
 	buffer_append_byte(memory, '{');
 	value_json_append(memory, type, value);

@@ -86,7 +86,8 @@ set_value(json_t *object, const struct db_dump_entry *entry)
 		output_set(object, "end", entry->value);
 	if (entry->kind != DB_DUMP_PUT)
 		return;
-	if (entry->type != VALUE_STRING && large_open(entry->value, &large))
+	if (value_type_has_header(entry->type) &&
+	    large_open(entry->value, &large))
 		set_head(object, &large);
 	else
 		output_set_value(object, entry->type, entry->value);

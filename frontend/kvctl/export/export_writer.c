@@ -116,7 +116,7 @@ add_value(struct export_writer *writer, const struct frame_export_item *item,
 	writer->progress.keys++;
 	if (!writer->is_rdb)
 		export_json_add_value(item, &writer->output);
-	else if (item->type == VALUE_STRING)
+	else if (value_type_is_inline_string(item->type))
 		export_rdb_add_string(&writer->rdb, item, &writer->output);
 	else
 		return add_rdb_collection(writer, item, err);

@@ -307,7 +307,7 @@ take_command(struct import_commands *commands, struct import_text *text,
 	    import_rows_take(&commands->rows, out))
 		return import_check(out, err) == STATUS_OK ? IMPORT_ITEM
 							   : IMPORT_WRONG;
-	return import_rows_type(parser->arguments[0]) != VALUE_STRING
+	return value_type_is_collection(import_rows_type(parser->arguments[0]))
 	    ? take_row(commands, text, err)
 	    : take_single(commands, text, out, err);
 }

@@ -215,10 +215,10 @@ take_value(struct import_rdb *rdb, struct error *err)
 		return IMPORT_ITEM;
 	error_set(err, STATUS_INVALID,
 	    "%s has %" PRIu64 " bytes; the limit is %u",
-	    file->value.type == VALUE_STRING ? "the value" : "an element",
+	    value_type_is_bytes(file->value.type) ? "the value" : "an element",
 	    file->rdb.large_bytes,
-	    file->value.type == VALUE_STRING ? VALUE_BYTES_MAX
-					     : ELEMENT_BYTES_MAX);
+	    value_type_is_bytes(file->value.type) ? VALUE_BYTES_MAX
+						  : ELEMENT_BYTES_MAX);
 	return IMPORT_WRONG;
 }
 
@@ -227,8 +227,9 @@ make_request(const struct import_rdb *rdb)
 {
 	const struct rdb_file *file = &rdb->file;
 	struct frame_request request = {
-	    .opcode = file->value.type == VALUE_STRING ? FRAME_OPCODE_PUT
-						       : FRAME_OPCODE_ELEMENTS,
+	    .opcode = value_type_is_bytes(file->value.type)
+		? FRAME_OPCODE_PUT
+		: FRAME_OPCODE_ELEMENTS,
 	    .database = (uint8_t)file->database,
 	    .key = buffer_slice(&file->key),
 	    .value = buffer_slice(&rdb->value)};

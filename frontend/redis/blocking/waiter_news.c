@@ -39,7 +39,8 @@ hear(struct waiters *waiters, const struct watch_event *event)
 	/* The loss of a stream ends the wait of its consumers. */
 	if (key == NULL ||
 	    (!wait_key_has_consumers(key) &&
-		(change->kind != CHANGE_PUT || change->type == VALUE_STRING)))
+		(change->kind != CHANGE_PUT ||
+		    !value_type_is_collection(change->type))))
 		return;
 	key->has_news = true;
 	wait_table_note(&waiters->table, key);

@@ -82,7 +82,7 @@ waiters_key_is_ready(struct waiters *waiters, const struct wait_key *key)
 	struct error ignored;
 
 	return read_contents(waiters, key, &contents, &ignored) == STATUS_OK &&
-	    contents.type != VALUE_STRING &&
+	    value_type_is_collection(contents.type) &&
 	    (contents.sequence != key->served_sequence || key->sent > 0 ||
 		key->is_stalled);
 }
@@ -286,7 +286,7 @@ take_for_first(struct wait_key *key, enum value_type type, uint64_t count)
 {
 	struct blocked_key_link *place;
 
-	if (type == VALUE_STRING || type_layout(type)->has_records)
+	if (!value_type_is_collection(type) || type_layout(type)->has_records)
 		return true;
 	TAILQ_FOREACH(place, &key->places, link) {
 		struct waiter *waiter = place->waiter;

@@ -84,7 +84,7 @@ recipe_encode(const struct recipe *recipe, struct buffer *out)
 static bool
 is_collection_type(uint8_t type)
 {
-	return type != VALUE_STRING && type <= VALUE_TYPE_MAX;
+	return value_type_has_header(type) && type <= VALUE_TYPE_MAX;
 }
 
 static bool

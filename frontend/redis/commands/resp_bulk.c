@@ -255,7 +255,7 @@ peek_collection(
 	    store->ask(store->context, call->database, key, &entry, &found,
 		&ignored) == STATUS_OK &&
 	    found && !value_type_is_string(entry.type) &&
-	    (type == VALUE_STRING || entry.type == type)) {
+	    (!value_type_is_collection(type) || entry.type == type)) {
 		entry.key = key;
 		entry.value = arena_dup(memory, entry.value);
 		if (value_view_open_copy(store, &entry, out))

@@ -123,7 +123,7 @@ resp_run_delex(struct resp_call *call)
 		return delete_if(call, found);
 	if (!resp_string_complete(call, 1, &entry))
 		return ANSWER_REPLIED;
-	if (entry.type != VALUE_STRING)
+	if (!value_type_is_string(entry.type))
 		return resp_refuse(call,
 		    "ERR Key should be of string type if conditions are "
 		    "specified");

@@ -239,12 +239,13 @@ step_mget(struct resp_call *call)
 
 		prepare(call, i, end);
 		if (!resp_look_up(call, i, &entry, &found) ||
-		    (found && UNLIKELY(entry.type != VALUE_STRING) &&
+		    (found &&
+			UNLIKELY(!value_type_is_inline_string(entry.type)) &&
 			!resp_string_complete(call, i, &entry))) {
 			gathered->end = gathered->start + mark;
 			return resp_unread(call);
 		}
-		if (found && entry.type == VALUE_STRING)
+		if (found && value_type_is_inline_string(entry.type))
 			resp_write_bulk(gathered, entry.value);
 		else
 			resp_write_null(gathered, resp_protocol(call));

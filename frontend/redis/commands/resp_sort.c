@@ -331,7 +331,8 @@ look_up(struct resp_call *call, struct sorting *sorting, struct slice pattern,
 		call->store, &entry, &call->task->whole, err) != STATUS_OK)
 		return err->code;
 	if (!found ||
-	    entry.type != (field.size > 0 ? VALUE_HASH : VALUE_STRING))
+	    (field.size > 0 ? entry.type != VALUE_HASH
+			    : !value_type_is_string(entry.type)))
 		return STATUS_OK;
 	*out = entry.value;
 	if (field.size > 0 &&

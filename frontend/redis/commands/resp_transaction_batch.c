@@ -28,7 +28,7 @@ is_existence_check(const struct resp_command *command)
 static bool
 has_elements(const struct resp_command *command)
 {
-	return resp_value_type(command) != VALUE_STRING;
+	return value_type_is_collection(resp_value_type(command));
 }
 
 bool

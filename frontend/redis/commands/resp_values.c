@@ -232,7 +232,7 @@ resp_run_lcs(struct resp_call *call)
 	if (!resp_look_up(call, 1, &entry, &found) ||
 	    (found && !resp_string_complete(call, 1, &entry)))
 		return resp_unread(call);
-	are_strings = !found || entry.type == VALUE_STRING;
+	are_strings = !found || value_type_is_string(entry.type);
 	/* The value is borrowed only until the next lookup. */
 	if (found)
 		buffer_append_slice(&first, entry.value);
@@ -240,7 +240,8 @@ resp_run_lcs(struct resp_call *call)
 	if (resp_look_up(call, 2, &entry, &found) &&
 	    (!found || resp_string_complete(call, 2, &entry))) {
 		lcs.b = found ? entry.value : SLICE_EMPTY;
-		if (!are_strings || (found && entry.type != VALUE_STRING))
+		if (!are_strings ||
+		    (found && !value_type_is_string(entry.type)))
 			resp_write_error(call->out,
 			    "ERR The specified keys must contain string "
 			    "values");
@@ -330,7 +331,7 @@ encoding_of(const struct resp_call *call, const struct tcp_entry *entry)
 	int64_t number;
 
 	(void)value_view_open(call->store, entry, &view);
-	if (view.type != VALUE_STRING)
+	if (!value_type_is_bytes(view.type))
 		return encoding_of_elements(&view);
 	if (view.is_large)
 		return "raw";
@@ -569,7 +570,7 @@ resp_run_restore(struct resp_call *call)
 	if (!take_dump(call, is_deadline, &command, &type, &value, &err)) {
 		answer = refuse_restore(
 		    call, (command.flags & COMMAND_IF_ABSENT) == 0, &err);
-	} else if (type == VALUE_STRING) {
+	} else if (value_type_is_bytes(type)) {
 		answer = resp_queue(call, &command, 1);
 	} else {
 		answer = resp_queue_whole(

@@ -375,7 +375,7 @@ rdb_value_next(struct rdb_value *value, struct rdb *rdb, size_t list_bytes_max,
 	bool is_first = value->lists++ == 0;
 	enum rdb_found found;
 
-	if (value->type == VALUE_STRING) {
+	if (value_type_is_bytes(value->type)) {
 		value->is_over = true;
 		return rdb_take_string(rdb, value->bytes_max, list);
 	}
@@ -422,7 +422,7 @@ rdb_value_skip(struct rdb_value *value, struct rdb *rdb)
 {
 	enum rdb_found found = value->is_over ? RDB_END : RDB_ITEM;
 
-	if (value->type == VALUE_STRING)
+	if (value_type_is_bytes(value->type))
 		return value->is_over || rdb_skip_string(rdb);
 	if (value->lists == 0 && !take_head(value, rdb))
 		return false;

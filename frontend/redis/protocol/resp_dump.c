@@ -26,7 +26,7 @@ append_value(enum value_type type, struct slice value, uint8_t version_max,
 {
 	struct packed packed = {.type = type};
 
-	if (type == VALUE_STRING) {
+	if (value_type_is_inline_string(type)) {
 		buffer_append_byte(out, RDB_STRING);
 		rdb_append_string(out, value);
 		return RDB_VERSION_2_6;

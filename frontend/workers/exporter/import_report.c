@@ -67,7 +67,7 @@ import_report_append(
 		if (view_scan_read(scan, &limits, &page, &ignored) != STATUS_OK)
 			page.count = 0;
 		for (size_t k = 0; k < page.count; k++)
-			if (page.entries[k].type == VALUE_STRING &&
+			if (value_type_is_inline_string(page.entries[k].type) &&
 			    append_mark(out, comma, i, page.entries[k].value))
 				comma = ",";
 		view_scan_close(scan);

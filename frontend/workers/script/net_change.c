@@ -112,7 +112,7 @@ net_change_add_value(const struct overlay_key *key, struct command command,
 	command.op = key->is_present ? COMMAND_PUT : COMMAND_DELETE;
 	if (key->is_present)
 		command.value = overlay_key_value(key);
-	if (key->is_present && key->type != VALUE_STRING) {
+	if (key->is_present && value_type_is_collection(key->type)) {
 		has_room = elements_replace(&mutation, command.value);
 		command.op = COMMAND_ELEMENTS;
 		command.value = buffer_slice(&mutation);

@@ -17,7 +17,8 @@ overlay_can_edit(const struct overlay *overlay, const struct command *command)
 	    command->value.size == 0)
 		return false;
 	key = overlay_find(overlay, command->database, command->key);
-	return key != NULL && key->is_dirty && key->type == VALUE_STRING &&
+	return key != NULL && key->is_dirty &&
+	    value_type_is_inline_string(key->type) &&
 	    key->value_size >= LONG_STRING_BYTES &&
 	    command_result_bytes(command, key->value_size) <= VALUE_BYTES_MAX;
 }

@@ -53,8 +53,8 @@ kind_of(const struct value_view *view)
 		return KEY_SORTED_SET;
 	if (view->type == VALUE_HASH)
 		return expires ? KEY_EXPIRING_HASH : KEY_HASH;
-	return view->type == VALUE_STRING && expires ? KEY_EXPIRING_STRING
-						     : KEY_OTHER;
+	return value_type_is_string(view->type) && expires ? KEY_EXPIRING_STRING
+							   : KEY_OTHER;
 }
 
 static bool

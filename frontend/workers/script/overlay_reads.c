@@ -74,7 +74,7 @@ overlay_get_used(struct overlay *overlay, struct overlay_key *key,
 		found, err) != STATUS_OK)
 		return err->code;
 	key->is_checked = true;
-	key->was_large = *found && out->type != VALUE_STRING &&
+	key->was_large = *found && value_type_has_header(out->type) &&
 	    large_version(out->value) != 0;
 	key->sequence = *found ? out->sequence : 0;
 	key->deadline_ms = *found ? out->deadline_ms : 0;

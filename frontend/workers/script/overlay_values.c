@@ -34,8 +34,8 @@ describe_value(
 	key->type = (uint8_t)type;
 	if (overlay_key_is_part(key))
 		return;
-	key->is_large =
-	    head != NULL || (type != VALUE_STRING && large_version(value) != 0);
+	key->is_large = head != NULL ||
+	    (value_type_has_header(type) && large_version(value) != 0);
 	if (head != NULL)
 		bytes = large_commit_bytes(head);
 	else if (key->is_large)

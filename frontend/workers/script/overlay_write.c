@@ -169,7 +169,7 @@ note_write(
 	overlay->has_large |= group->has_large;
 	if (hash_has_deadlines(entry->type, entry->value))
 		overlay->has_field_deadlines = true;
-	overlay->has_long_string |= entry->type == VALUE_STRING &&
+	overlay->has_long_string |= value_type_is_inline_string(entry->type) &&
 	    entry->value.size >= LONG_STRING_BYTES;
 	overlay_index_add(overlay, key);
 	if (!overlay_key_is_part(key))
