@@ -14,7 +14,8 @@ sizes_take(struct slice *rest, enum value_type type, uint64_t *member_size,
 
 	*member_size = layout->member_bytes;
 	*value_size = layout->value_bytes;
-	return (layout->member_bytes > 0 || varint_take(rest, member_size)) &&
+	return value_type_is_collection(type) &&
+	    (!layout->has_member_size || varint_take(rest, member_size)) &&
 	    (!layout->has_value_size || varint_take(rest, value_size));
 }
 
@@ -91,7 +92,7 @@ element_size(enum value_type type, const struct element *element)
 	const struct type_layout *layout = type_layout(type);
 	size_t size = element->member.size;
 
-	if (layout->member_bytes == 0)
+	if (layout->has_member_size)
 		size += varint_size(element->member.size);
 	if (layout->has_value_size)
 		size += varint_size(element->value.size);
@@ -105,7 +106,7 @@ element_store(
 	const struct type_layout *layout = type_layout(type);
 	size_t size = 0;
 
-	if (layout->member_bytes == 0)
+	if (layout->has_member_size)
 		size += varint_store(bytes, element->member.size);
 	if (layout->has_value_size)
 		size += varint_store(bytes + size, element->value.size);

@@ -149,15 +149,15 @@ element_take(struct slice *elements, enum value_type type, struct element *out)
 {
 	const struct type_layout *layout = type_layout(type);
 	const uint8_t *bytes = elements->data;
-	size_t head =
-	    (size_t)(layout->member_bytes == 0) + layout->has_value_size;
+	size_t head = (size_t)layout->has_member_size + layout->has_value_size;
 	size_t member_size = layout->member_bytes;
 	size_t value_size = layout->value_bytes;
 	size_t size;
 
-	if (elements->size < head || (bytes[0] | bytes[head - 1]) >= 0x80)
+	/* `head` is 0 for a type without elements, which the slow path refuses. */
+	if (head - 1 >= elements->size || (bytes[0] | bytes[head - 1]) >= 0x80)
 		return element_take_copy(elements, type, out);
-	if (member_size == 0)
+	if (layout->has_member_size)
 		member_size = bytes[0];
 	if (layout->has_value_size)
 		value_size = bytes[head - 1];

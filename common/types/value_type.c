@@ -2,18 +2,25 @@
 
 #include "common/base/word.h"
 
+/* The types that clients see. */
+static const char *const names[VALUE_TYPE_MAX + 1] = {[VALUE_STRING] = "string",
+#define TYPE(type, number, module, name) [number] = (name),
+    COLLECTION_TYPES(TYPE)
+#include "common/types/opaque_types.def"
+#undef TYPE
+};
+
+bool
+value_type_is_visible(enum value_type type)
+{
+	return type <= VALUE_TYPE_MAX && names[type] != NULL;
+}
+
 const char *
 value_type_name(enum value_type type)
 {
-	static const char *const names[] = {
-#define TYPE(type, number, module, name) [type] = (name),
-	    ELEMENT_ENCODINGS(TYPE)
-#undef TYPE
-	};
-
-	if (value_type_is_string(type))
-		return "string";
-	return value_type_is_collection(type) ? names[type] : "unknown";
+	type = value_type_visible(value_type_stored(type));
+	return value_type_is_visible(type) ? names[type] : "unknown";
 }
 
 bool

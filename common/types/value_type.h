@@ -1,10 +1,13 @@
 /*
  * value_type - the types of values, and the storage layout of each.
  *
- * A value is a string or a collection. Each layer has one table of operations
- * for each collection type (README.md, "One module for each type"), and generic
- * code calls through it. The layout is plain data in this header, so that the
- * compiler can specialize the loops that decode elements.
+ * A value is a string, a collection, or opaque. Each layer has one table of
+ * operations for each collection type (README.md, "One module for each type"),
+ * and generic code calls through it. The layout is plain data in this header,
+ * so that the compiler can specialize the loops that decode elements.
+ *
+ * An opaque value is bytes with a type number. Storage never parses it, and
+ * needs no row for its type. opaque_types.def lists the types that clients see.
  *
  * Clients see types. An encoding is another way to store values of a type, and
  * has its own layout. Both are stored in the same fields of entries, values and
@@ -42,23 +45,24 @@ enum value_type {
 	VALUE_STRING = 0,
 	/* An encoding of strings, whose entry is metadata: chunked_string.h. */
 	VALUE_CHUNKED_STRING = 7,
+	/* The numbers from here to VALUE_TYPE_MAX are opaque types. */
+	VALUE_OPAQUE_MIN = 8,
 #define TYPE(type, number, ...) type = (number),
 	ELEMENT_ENCODINGS(TYPE)
 #undef TYPE
 };
 
-/* Sets of numbers, with a bit for each. */
+/* A set of numbers, with a bit for each. */
 #define VALUE_BIT(type, ...) | 1u << (type)
-#define VALUE_TYPES (1u << VALUE_STRING COLLECTION_TYPES(VALUE_BIT))
 #define VALUE_ELEMENT_ENCODINGS (0u ELEMENT_ENCODINGS(VALUE_BIT))
 
-/* The highest number that this release knows. */
-#define VALUE_TYPE_MAX 7u
+/* The highest number that this release stores. */
+#define VALUE_TYPE_MAX 13u
 _Static_assert(
     VALUE_TYPE_MAX < 16 && VALUE_ELEMENT_ENCODINGS >> VALUE_TYPE_MAX <= 1,
     "VALUE_TYPE_MAX must cover all rows, and fit the header of a mutation");
 
-/* The bits of a collection's first byte that hold its encoding. */
+/* The bits of a value's header that hold its encoding. */
 #define VALUE_HEAD_TYPE 0x1fu
 
 #define SCORE_BYTES 8u
@@ -73,8 +77,9 @@ enum tree_key {
 
 struct type_layout {
 	/* An element is a member and a value. At least one size is stored. */
-	uint8_t member_bytes; /* 0: the size is stored */
-	uint8_t value_bytes; /* if the size is fixed */
+	uint8_t member_bytes; /* if the size is fixed */
+	uint8_t value_bytes; /* likewise */
+	bool has_member_size; /* the size of the member is stored */
 	bool has_value_size; /* the size of the value is stored */
 	/* The element encoding of its buckets (large.h); STRING: none. */
 	enum value_type bucket_type;
@@ -90,18 +95,25 @@ struct type_layout {
 	bool is_sequence;
 };
 
-/* Accepts any number. An unknown type has the element encoding of a set. */
+/*
+ * Accepts any number. The layout is zeroed unless the type is a collection, and
+ * element_take() then refuses all bytes.
+ */
 static inline const struct type_layout *
 type_layout(enum value_type type)
 {
 	static const struct type_layout layouts[VALUE_TYPE_MAX + 2] = {
-	    [VALUE_HASH] = {.has_value_size = true, .bucket_type = VALUE_HASH},
-	    [VALUE_SET] = {.bucket_type = VALUE_SET},
-	    [VALUE_SORTED_SET] = {.value_bytes = SCORE_BYTES,
+	    [VALUE_HASH] = {.has_member_size = true,
+		.has_value_size = true,
+		.bucket_type = VALUE_HASH},
+	    [VALUE_SET] = {.has_member_size = true, .bucket_type = VALUE_SET},
+	    [VALUE_SORTED_SET] = {.has_member_size = true,
+		.value_bytes = SCORE_BYTES,
 		.bucket_type = VALUE_HASH,
 		.has_tree = true,
 		.tree_key = TREE_KEY_ELEMENT},
-	    [VALUE_LIST] = {.has_tree = true,
+	    [VALUE_LIST] = {.has_member_size = true,
+		.has_tree = true,
 		.has_ends = true,
 		.is_sequence = true},
 	    [VALUE_STREAM] = {.member_bytes = STREAM_ID_BYTES,
@@ -111,18 +123,12 @@ type_layout(enum value_type type)
 		.has_trailer = true,
 		.has_records = true,
 		.is_sequence = true},
-	    [VALUE_TIMED_HASH] = {.has_value_size = true,
+	    [VALUE_TIMED_HASH] = {.has_member_size = true,
+		.has_value_size = true,
 		.bucket_type = VALUE_HASH},
 	};
 
 	return &layouts[type <= VALUE_TYPE_MAX ? type : VALUE_TYPE_MAX + 1];
-}
-
-/* Returns false for encodings, and for the types of a later release. */
-static inline bool
-value_type_is_visible(enum value_type type)
-{
-	return type <= VALUE_TYPE_MAX && (VALUE_TYPES >> type & 1) != 0;
 }
 
 /* Returns true for a known encoding of elements, and so for a collection. */
@@ -164,11 +170,17 @@ value_type_has_header(enum value_type type)
 	return type != VALUE_STRING;
 }
 
+static inline bool
+value_type_is_opaque(enum value_type type)
+{
+	return type >= VALUE_OPAQUE_MIN && type <= VALUE_TYPE_MAX;
+}
+
 /* Returns true for a value without elements, which is sent in one piece. */
 static inline bool
 value_type_is_bytes(enum value_type type)
 {
-	return value_type_is_string(type);
+	return value_type_is_string(type) || value_type_is_opaque(type);
 }
 
 /* Returns the type of the entries whose elements have this encoding. */
@@ -183,6 +195,9 @@ value_type_is_ordered(enum value_type type)
 {
 	return type_layout(type)->has_tree;
 }
+
+/* Returns false for encodings, and for the types of a later release. */
+bool value_type_is_visible(enum value_type type);
 
 /* Accepts any number. An encoding has the name of its type. */
 const char *value_type_name(enum value_type type);

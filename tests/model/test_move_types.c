@@ -84,7 +84,9 @@ a_value_is_its_entry_and_its_parts_and_they_change_together(void)
 		types |= large_types;
 	}
 	/* A new type needs a kind in move_writes.h. */
-	CU_ASSERT_EQUAL(types, VALUE_TYPES | 1u << VALUE_CHUNKED_STRING);
+	CU_ASSERT_EQUAL(types,
+	    1u << VALUE_STRING |
+		1u << VALUE_CHUNKED_STRING COLLECTION_TYPES(VALUE_BIT));
 }
 
 int

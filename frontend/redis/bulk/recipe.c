@@ -82,12 +82,6 @@ recipe_encode(const struct recipe *recipe, struct buffer *out)
 }
 
 static bool
-is_collection_type(uint8_t type)
-{
-	return value_type_has_header(type) && type <= VALUE_TYPE_MAX;
-}
-
-static bool
 decode_input(
     struct slice *bytes, const struct tcp_store *store, struct set_input *out)
 {
@@ -96,7 +90,7 @@ decode_input(
 	uint8_t is_large;
 	uint8_t type;
 
-	if (!u8_take(bytes, &type) || !is_collection_type(type) ||
+	if (!u8_take(bytes, &type) || !value_type_is_collection(type) ||
 	    !u8_take(bytes, &is_large) ||
 	    !bytes_take(bytes, SCORE_BYTES, &weight) ||
 	    !sized_take(bytes, &entry.value))

@@ -92,6 +92,9 @@ an_encoding_has_the_name_of_its_type(void)
 	for (enum value_type number = 0; number <= VALUE_TYPE_MAX; number++) {
 		enum value_type type;
 
+		if (value_type_is_opaque(number) &&
+		    !value_type_is_visible(number))
+			continue;
 		CU_ASSERT_TRUE_FATAL(value_type_find(
 		    slice_of_string(value_type_name(number)), &type));
 		CU_ASSERT_EQUAL(
@@ -99,6 +102,19 @@ an_encoding_has_the_name_of_its_type(void)
 		CU_ASSERT_EQUAL(value_type_is_visible(number), type == number);
 	}
 	CU_ASSERT_STRING_EQUAL(value_type_name(VALUE_TYPE_MAX + 1), "unknown");
+}
+
+/* These bytes are an element of a set, and of a list. */
+static void
+only_collections_have_elements(void)
+{
+	for (enum value_type type = 0; type <= UINT8_MAX; type++) {
+		struct slice bytes = slice_of_string("\1a");
+		struct element element;
+
+		CU_ASSERT_EQUAL(element_take(&bytes, type, &element),
+		    type == VALUE_SET || type == VALUE_LIST);
+	}
 }
 
 int
@@ -109,6 +125,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(every_operation_bounds_its_growth),
 	    SUITE_CASE(every_collection_can_be_built_and_read),
 	    SUITE_CASE(an_encoding_has_the_name_of_its_type),
+	    SUITE_CASE(only_collections_have_elements),
 	};
 
 	return suite_run(
