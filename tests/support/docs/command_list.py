@@ -3,7 +3,8 @@
 
 The commands come from the server's command table. A command links to each
 section of the page whose "Applies to" paragraph names it, or names its
-container (ACL for ACL LOG). Run this file to update the page;
+container (ACL for ACL LOG). The commands of a group that have the same links
+share a row. Run this file to update the page;
 tests/component/test_command_list checks that it is up to date.
 """
 
@@ -16,7 +17,7 @@ ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)),
 PAGE = os.path.join(ROOT, "docs", "commands.md")
 
 # The generated text starts after this line, and extends to the end of the page.
-HEADER = "| command | group | differences |\n"
+HEADER = "| group | commands | differences |\n"
 
 # The preprocessor expands the table's own macros into these rows.
 TABLE = """
@@ -69,10 +70,14 @@ def generate(page):
     prose = page[:page.index(HEADER)]
     groups, missing = read_table()
     links = find_differences(prose, groups)
+    rows = {}
+    for command in sorted(groups):
+        rows.setdefault((groups[command], ", ".join(links[command])),
+                        []).append("`%s`" % command)
     lines = ["|---|---|---|"]
-    for command in sorted(groups, key=lambda name: (groups[name], name)):
-        lines.append("| `%s` | %s | %s |" %
-                     (command, groups[command], ", ".join(links[command])))
+    for (group, differences), commands in sorted(rows.items()):
+        lines.append("| %s | %s | %s |" %
+                     (group, ", ".join(commands), differences))
     lines += ["", "These commands of Redis 7.0 are not implemented:", "",
               ", ".join("`%s`" % command for command in missing) + "."]
     return prose + HEADER + "\n".join(lines) + "\n"

@@ -17,27 +17,33 @@ PAGES = ["README.md", *sorted(glob.glob("docs/*.md", root_dir=ROOT))]
 
 # A fence, in which a blank line is nothing special, or indented lines.
 BLOCK = re.compile(
-    r"(?:^<!-- ([\w-]+)(?:: \w+)? -->\n|(?<=\n\n))"
+    r"(?:^<!-- ([\w-]+)(?:: ([\w-]+))? -->\n|(?<=\n\n))"
     r"(?:```(\w*)\n(.*?)^```$|((?:\n*    [^\n]+\n)+))", re.M | re.S)
 TIME = r"\d{4}-\d\d-\d\dT[\d:.-]+Z"
 
 
 class Example:
-    """`name` is None if it has none, `language` that of its fence, or ""."""
+    """`name` is None if it has none, `language` that of its fence, or "".
+    `setup` follows the name in its marker: `<!-- transcript: users -->`."""
 
     def __init__(self, page, match, text):
         self.page = page
         self.name = match[1]
-        self.language = match[2] or ""
-        self.text = match[3] or re.sub("^    ", "", match[4], flags=re.M)
+        self.setup = match[2] or "local"
+        self.language = match[3] or ""
+        self.text = match[4] or re.sub("^    ", "", match[5], flags=re.M)
         self.line = text.count("\n", 0, match.start()) + 1
 
     def commands(self):
-        """[(who types it or "", the command, the lines that it prints)]"""
+        """[(who types it or "", the command, the lines that it prints)]
+
+        A Redis command is typed by its prompt, such as ">" or "A>".
+        """
         found = []
-        is_typed = re.search(r"^\w*\$ ", self.text, re.M)
+        is_typed = re.search(r"^(\w*\$|[A-Z]?>) ", self.text, re.M)
         for line in re.sub(r"\\\n\s*", "", self.text).splitlines():
-            typed = re.match(r"(\w*)\$ (.*)", line)
+            typed = (re.match(r"(\w*)\$ (.*)", line) or
+                     re.match(r"([A-Z]?>) (.*)", line))
             if typed or (line and not is_typed):
                 host, command = typed.groups() if typed else ("", line)
                 # Callers stop at a failure, as a final "&&" does.
