@@ -6,6 +6,7 @@ import re
 import subprocess
 import termios
 
+from support.nodes.kvctl import stretch_timeouts
 from support.nodes.node import PATIENCE, PROGRAMS, Node
 from support.preconditions import open_terminal, require_program
 
@@ -53,12 +54,12 @@ class Shell:
             for index, node in enumerate(nodes)
             for listener in node.ask("status")["listeners"]
             if listener["role"] in PORTS}
-        self.environment = {
+        self.environment = stretch_timeouts({
             **{name: value
                for name, value in (environment or os.environ).items()
                if not name.startswith(("KVSTORE_", "XDG_"))},
             "HOME": self.folder, "PATH": PROGRAMS + ":" + os.environ["PATH"],
-            "KVSTORE_ENDPOINT": "127.0.0.1:" + self.ports["9090"]}
+            "KVSTORE_ENDPOINT": "127.0.0.1:" + self.ports["9090"]})
 
     def redis_address(self) -> tuple[str, int]:
         return "127.0.0.1", int(self.ports["9090"])
