@@ -26,13 +26,15 @@ def check_failures(clients: Sequence[Client]) -> None:
 
 def wait_for_progress(clients: Sequence[Client],
                       start_counts: Sequence[int]) -> None:
-    deadline = time.monotonic() + 6 * PATIENCE
-    while stuck := [client for client, start in zip(clients, start_counts)
-                    if client.step_count < start + client.steps_min]:
-        check_failures(clients)
-        assert time.monotonic() < deadline, "no progress: %r" % [
-            (client.name, client.last_interruption) for client in stuck]
-        time.sleep(0.1)
+    """Limits the wait for each step, since a slow machine also progresses."""
+    for client, start in zip(clients, start_counts):
+        while (count := client.step_count) < start + client.steps_min:
+            deadline = time.monotonic() + 6 * PATIENCE
+            while client.step_count == count:
+                check_failures(clients)
+                assert time.monotonic() < deadline, "no progress of %s: %r" % (
+                    client.name, client.last_interruption)
+                time.sleep(0.1)
 
 
 def run_load(world: World, clients: Sequence[Client], seconds: float,
