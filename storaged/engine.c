@@ -100,8 +100,6 @@ open_parts(struct engine *engine, struct error *err)
 		STATUS_OK)
 		return err->code;
 	store_clock_begin(engine->clock, commit_point(engine->commit));
-	control_set_table_format(tree_control(engine->tree),
-	    tree_catalog(engine->tree)->writes_entry_checksums);
 	return STATUS_OK;
 }
 
@@ -491,27 +489,6 @@ engine_reserve_numbers(
 	if (engine->failure.code != STATUS_OK)
 		return error_copy(err, &engine->failure);
 	return tree_reserve_numbers(engine->tree, count, first, err);
-}
-
-enum status
-engine_upgrade_format(struct engine *engine, struct error *err)
-{
-	enum status status;
-
-	if (engine->failure.code != STATUS_OK)
-		return error_copy(err, &engine->failure);
-	if (tree_catalog(engine->tree)->writes_entry_checksums)
-		return STATUS_OK;
-	status = tree_enable_entry_checksums(engine->tree, err);
-	if (status == STATUS_BUSY || status == STATUS_NO_SPACE)
-		return status;
-	if (status != STATUS_OK)
-		return fail(engine, err);
-	control_set_table_format(tree_control(engine->tree), true);
-	log_event(LOG_INFO, "table_format_upgraded", "shard=%u old_tables=%zu",
-	    engine->config.options.shard,
-	    catalog_old_table_count(tree_catalog(engine->tree)));
-	return STATUS_OK;
 }
 
 void

@@ -171,14 +171,6 @@ bool engine_checkpoint_take(
 enum status engine_reserve_numbers(struct engine *engine, uint64_t count,
     uint64_t *first, struct error *err) MUST_CHECK;
 
-/*
- * Has the store write tables with entry checksums from now on, and rewrite its
- * other tables in the background. Releases before 0.4.0 cannot open it then.
- * After BUSY or NO_SPACE nothing has changed, and the engine goes on.
- */
-enum status
-engine_upgrade_format(struct engine *engine, struct error *err) MUST_CHECK;
-
 /* Has table `number` verified soon: a reader has found damage in it. */
 void engine_suspect_table(struct engine *engine, uint64_t number);
 

@@ -96,9 +96,7 @@ recovery_begin_store(const struct shard_config *config,
     struct error *err)
 {
 	const struct engine_options *options = &config->options;
-	/* A replica follows its cluster: replicator/apply/table_format.h. */
-	const struct catalog empty = {
-	    .writes_entry_checksums = !options->replicated};
+	const struct catalog empty = {0};
 
 	if (files->is_new &&
 	    manifest_create(options->fs, config->directory, options->store_id,

@@ -289,6 +289,11 @@ test-mixed: deps-upgrade ## test clusters that mix earlier releases with this on
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_release_0_5
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_passwords
 
+test-floor: deps-upgrade ## raise the stores and clusters of every release to the floor
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs test-programs
+	@KVSTORE_BUILD=$(BUILD) RELEASES="0.1.0 0.2.0 0.3.0 0.4.0 0.5.0" \
+	    ./tests/system/storage/test_floor
+
 test-shards: deps-test ## run the tests of shards at their full size
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) MEGABYTES=400 ./tests/system/shards/test_capacity

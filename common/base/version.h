@@ -4,9 +4,27 @@
 #ifndef COMMON_BASE_VERSION_H
 #define COMMON_BASE_VERSION_H
 
+#include <stdbool.h>
+#include <string.h>
+
 #define KVSTORE_VERSION "0.6.0"
+
+/* The oldest release that this one shares a cluster with, or rolls back to. */
+#define VERSION_PREVIOUS "0.5.0"
+
+/* A format that completes a sentence about a node, given its release. */
+#define VERSION_TOO_OLD_TEXT                                               \
+	"runs %s, which cannot share a cluster with " KVSTORE_VERSION ": " \
+	"install " VERSION_PREVIOUS " on it first"
 
 /* The first release, which does not always say so. */
 #define VERSION_FIRST "0.1.0"
+
+/* Returns false for "", which stands for a release that is not known. */
+static inline bool
+version_is_too_old(const char *release)
+{
+	return release[0] != '\0' && strverscmp(release, VERSION_PREVIOUS) < 0;
+}
 
 #endif

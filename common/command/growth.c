@@ -1,5 +1,6 @@
 #include "common/command/growth.h"
 
+#include "common/command/format_floor.h"
 #include "common/command/key_space.h"
 #include "common/command/system_keys.h"
 #include "common/types/elements.h"
@@ -152,6 +153,11 @@ growth_count_add(
 {
 	const struct command *last = &count->last;
 
+	/* All other writes wait for the floor, also the collector's. */
+	if (format_floor_has_command(command)) {
+		count->has_gc_command = true;
+		return;
+	}
 	if (is_collect(command) || growth_is_purge(command))
 		count->has_gc_command = true;
 	else

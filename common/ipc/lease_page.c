@@ -97,7 +97,6 @@ lease_page_create(
 	path_join(path, folder, "standing");
 	if (open_page(path, true, out, err) == STATUS_OK) {
 		lease_page_update(*out, 0, 0);
-		lease_page_allow_cursors(*out, false);
 		return STATUS_OK;
 	}
 	if (err->code != STATUS_NOT_FOUND && err->code != STATUS_CORRUPT &&

@@ -1,3 +1,3 @@
-$(call library,replicator/apply,applier.c new_cluster.c store_requests.c table_format.c,common/base\
-    common/log common/command common/loop common/ipc replicator/node\
+$(call library,replicator/apply,applier.c cluster_floor.c store_requests.c,common/base\
+    common/log common/command common/loop common/ipc common/worker replicator/node\
     replicator/audit replicator/writes,)

@@ -139,12 +139,9 @@ say(struct bootstrap *bootstrap, size_t to, enum envelope_kind kind)
 	buffer_clear(&bootstrap->body, SIZE_MAX);
 }
 
-/*
- * `question`: the envelope and body of what this answers; NULL if nothing.
- * `software`: the receiver's, as hello_encode() has it.
- */
+/* `question`: the envelope and body of what this answers; NULL if nothing. */
 static void
-say_hello(struct bootstrap *bootstrap, size_t to, const char *software,
+say_hello(struct bootstrap *bootstrap, size_t to,
     const struct envelope *envelope, const struct hello *question)
 {
 	struct hello hello = bootstrap->own;
@@ -155,7 +152,7 @@ say_hello(struct bootstrap *bootstrap, size_t to, const char *software,
 	} else {
 		hello.known_index = 0;
 	}
-	hello_encode(&hello, software, &bootstrap->body);
+	hello_encode(&hello, &bootstrap->body);
 	say(bootstrap, to, ENVELOPE_HELLO);
 }
 
@@ -163,21 +160,13 @@ void
 bootstrap_greet_peers(struct bootstrap *bootstrap)
 {
 	for (size_t i = 0; i < bootstrap->peer_count; i++)
-		say_hello(bootstrap, i,
-		    bootstrap->peers[i].state.hello.software, NULL, NULL);
+		say_hello(bootstrap, i, NULL, NULL);
 }
 
 void
-bootstrap_greet(struct bootstrap *bootstrap, size_t peer, const char *software)
+bootstrap_greet(struct bootstrap *bootstrap, size_t peer)
 {
-	say_hello(bootstrap, peer, software, NULL, NULL);
-}
-
-void
-bootstrap_link_changed(struct bootstrap *bootstrap, size_t peer)
-{
-	CHECK(peer < bootstrap->peer_count);
-	bootstrap->peers[peer].state.hello.software[0] = '\0';
+	say_hello(bootstrap, peer, NULL, NULL);
 }
 
 void
@@ -242,6 +231,7 @@ is_ready(const struct bootstrap *bootstrap, const struct peer_state *state)
 	    state->envelope.sender != 0 &&
 	    state->envelope.sender != bootstrap->replica.id &&
 	    state->other_name[0] == '\0' &&
+	    !version_is_too_old(state->hello.software) &&
 	    state->hello.echo_incarnation == bootstrap->incarnation &&
 	    state->hello.echo + FRESH_TICKS >= bootstrap->own.number &&
 	    settings_agree(bootstrap, state) &&
@@ -436,10 +426,13 @@ on_hello(struct bootstrap *bootstrap, size_t peer,
 	 * Only what was answered over our own connection counts: that is
 	 * where the charter goes, and another node may use the same name.
 	 */
-	if (peer == BOOTSTRAP_NO_PEER)
-		say_hello(bootstrap, peer, hello.software, envelope, &hello);
-	else
+	if (peer != BOOTSTRAP_NO_PEER)
 		note_hello(bootstrap, peer, envelope, &hello);
+	/* Without an answer, it cannot form a cluster with this node. */
+	if (version_is_too_old(hello.software))
+		return STATUS_OK;
+	if (peer == BOOTSTRAP_NO_PEER)
+		say_hello(bootstrap, peer, envelope, &hello);
 	if (bootstrap->replica.is_formed) {
 		tell_cluster(bootstrap, peer, envelope, &hello);
 		return STATUS_OK;
@@ -613,6 +606,8 @@ bootstrap_trouble(
 	CHECK(peer < bootstrap->peer_count);
 	if (!state->is_heard)
 		buffer_printf(out, "has not answered");
+	else if (version_is_too_old(state->hello.software))
+		buffer_printf(out, VERSION_TOO_OLD_TEXT, state->hello.software);
 	else if (node_name_equal(state->other_name, bootstrap->replica.name))
 		buffer_printf(out,
 		    "is named %s, like this node; give one of the two another "

@@ -102,15 +102,8 @@ struct hello *bootstrap_own_hello(struct bootstrap *bootstrap);
 /* Says HELLO to every listed peer. */
 void bootstrap_greet_peers(struct bootstrap *bootstrap);
 
-/*
- * Says HELLO to a peer that was not listed: send() gets its number as it is.
- * `software` is what it said in its own, "" before that.
- */
-void
-bootstrap_greet(struct bootstrap *bootstrap, size_t peer, const char *software);
-
-/* Who answers next as this listed peer may be of another release. */
-void bootstrap_link_changed(struct bootstrap *bootstrap, size_t peer);
+/* Says HELLO to a peer that was not listed: send() gets its number as it is. */
+void bootstrap_greet(struct bootstrap *bootstrap, size_t peer);
 
 /*
  * Takes a HELLO, CHARTER, ADMIT or REFUSE, whatever cluster its envelope names.

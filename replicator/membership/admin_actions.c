@@ -1,7 +1,7 @@
 #include "replicator/membership/admin_actions.h"
 
 #include "common/worker/worker.h"
-#include "replicator/apply/table_format.h"
+#include "common/base/version.h"
 #include "replicator/membership/member_change.h"
 #include "replicator/membership/node_status.h"
 #include "replicator/writes/writes.h"
@@ -82,15 +82,18 @@ check_release(const struct admin_actions *actions,
     const struct cluster_request *request, struct error *err)
 {
 	const struct stranger *stranger;
-	bool has_checksums = table_format_is_upgraded(actions->replicator);
 
 	for (size_t i = 0;
 	     (stranger = replicator_stranger(actions->replicator, i)) != NULL;
 	     i++) {
-		if (stranger->id == request->id &&
-		    ((writes_features(actions->writes) & ~stranger->features) !=
-			    0 ||
-			(has_checksums && !stranger->reads_entry_checksums)))
+		if (stranger->id != request->id)
+			continue;
+		if (version_is_too_old(stranger->software))
+			return error_set(err, STATUS_CONFLICT,
+			    "%s " VERSION_TOO_OLD_TEXT, request->name,
+			    stranger->software);
+		if ((writes_features(actions->writes) &
+			~hello_release_features(stranger->software)) != 0)
 			return error_set(err, STATUS_CONFLICT,
 			    "%s runs an older release, which cannot apply this "
 			    "cluster's data: upgrade it to this release first",

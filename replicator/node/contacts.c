@@ -443,10 +443,7 @@ note_stranger(struct replicator *replicator, const struct envelope *envelope,
 	place->heard_ms = now_ms;
 	place->data = hello->data;
 	place->written_ms = hello->written_ms;
-	/* The first HELLO to a node has no features, but names the release. */
-	if (!hello_release_features(hello->software, &place->features))
-		place->features = FEATURES_KNOWN;
-	place->reads_entry_checksums = hello_reads_entry_checksums(hello);
+	memcpy(place->software, hello->software, sizeof(place->software));
 	memcpy(place->name, hello->name, sizeof(place->name));
 	/* An answer to us says less than what it says by itself. */
 	if (address[0] != '\0')
@@ -611,6 +608,7 @@ contacts_on_hello(
 		contact->differs = false;
 		contact->compared_index = 0;
 	}
+	releases_admit(contact, &hello);
 	contact->incarnation = envelope->incarnation;
 	note_disk(replicator, contact, &hello);
 	complete_client_addresses(&hello, &contact->hello, message->host);
@@ -712,9 +710,7 @@ contacts_greet(struct replicator *replicator)
 		const struct contact *contact = &replicator->contacts[i];
 
 		if (contact->is_used && contact->listed[0] == '\0')
-			bootstrap_greet(replicator->bootstrap, i,
-			    contact->hello_ms == 0 ? ""
-						   : contact->hello.software);
+			bootstrap_greet(replicator->bootstrap, i);
 	}
 }
 

@@ -1,5 +1,6 @@
 /* members - what this node knows of the members, itself among them. */
 #include "common/base/check.h"
+#include "common/base/version.h"
 #include "replicator/node/agreed_clock.h"
 #include "replicator/node/replicator_private.h"
 
@@ -51,6 +52,8 @@ replicator_member(
 		out->incarnation = replicator->incarnation;
 		out->hello = replicator_own_hello(replicator);
 		out->features = hello_features(out->hello);
+		/* Its storaged may be older than this program. */
+		out->is_too_old = version_is_too_old(out->hello->software);
 		return true;
 	}
 	out->match_index = core_match_index(replicator->core, out->server->id);
@@ -65,6 +68,9 @@ replicator_member(
 		/* Of one whose disk is an older copy nothing can be had. */
 		out->is_up = contacts_is_up(replicator, peer) &&
 		    replicator->contacts[peer].hello.lost_index == 0;
+		out->is_too_old =
+		    out->is_up && replicator->contacts[peer].is_too_old;
+		out->is_up &= !out->is_too_old;
 		out->hello = &replicator->contacts[peer].hello;
 		out->incarnation = replicator->contacts[peer].incarnation;
 	}

@@ -240,6 +240,9 @@ take_message(struct replicator *replicator,
 	size_t peer = message->peer;
 	bool is_listed;
 
+	if (message->envelope->kind != ENVELOPE_HELLO &&
+	    releases_refuse(replicator, message->envelope->sender))
+		return STATUS_OK;
 	switch (message->envelope->kind) {
 	case ENVELOPE_FRAME:
 		return !replicator_takes_part(replicator)
@@ -311,8 +314,6 @@ on_link(void *context, size_t peer, bool is_up)
 	    contact->name);
 	/* Who answers there next may be another. */
 	contact->hello_ms = 0;
-	if (contact->listed[0] != '\0')
-		bootstrap_link_changed(replicator->bootstrap, peer);
 }
 
 /* Says what is wrong with a peer when that is not what it said last. */
@@ -354,21 +355,19 @@ void
 replicator_note_release(struct replicator *replicator, const char *release)
 {
 	struct hello *own = bootstrap_own_hello(replicator->bootstrap);
-	uint32_t features;
 
 	/* The storaged is of a later release: the replicator is the older. */
-	if (!hello_release_features(release, &features)) {
+	if (strverscmp(release, KVSTORE_VERSION) > 0)
 		release = KVSTORE_VERSION;
-		features = FEATURES_KNOWN;
-	}
-	hello_set_features(own, features);
+	hello_set_features(own, hello_release_features(release));
 	memcpy(own->software, release, strlen(release) + 1);
 }
 
 void
-replicator_note_format(struct replicator *replicator, enum store_format format)
+replicator_note_floor(struct replicator *replicator)
 {
-	bootstrap_own_hello(replicator->bootstrap)->store_format = format;
+	bootstrap_own_hello(replicator->bootstrap)->store_format =
+	    STORE_FORMAT_CHECKSUMS;
 }
 
 void

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "common/base/version.h"
 #include "common/codec/append.h"
 #include "common/codec/sealed.h"
 #include "common/os/file.h"
@@ -48,6 +49,27 @@ releases_note(
 		else
 			server_set_remove(takers, id);
 	}
+}
+
+void
+releases_admit(struct contact *contact, const struct hello *hello)
+{
+	bool is_too_old = version_is_too_old(hello->software);
+
+	if (is_too_old && !contact->is_too_old)
+		log_event(LOG_ERROR, "member_too_old",
+		    "peer=%s text=\"%s " VERSION_TOO_OLD_TEXT "\"",
+		    contact->name, contact->name, hello->software);
+	contact->is_too_old = is_too_old;
+}
+
+bool
+releases_refuse(const struct replicator *replicator, uint64_t id)
+{
+	size_t number = contacts_find(replicator, id);
+
+	return number < TRANSPORT_PEERS_MAX &&
+	    replicator->contacts[number].is_too_old;
 }
 
 uint32_t

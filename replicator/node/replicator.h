@@ -189,6 +189,8 @@ struct replicator_member {
 	uint32_t features; /* that it is known to support */
 	uint64_t incarnation;
 	bool is_up; /* this one, or it answers and is who it is taken for */
+	bool
+	    is_too_old; /* it would be up, but runs a release that is refused */
 	bool has_peer; /* there is an address for it, and this is valid: */
 	struct transport_peer_status link;
 };
@@ -201,8 +203,7 @@ struct stranger {
 	uint64_t heard_ms;
 	uint64_t data; /* as in its HELLO */
 	uint64_t written_ms;
-	uint32_t features; /* that it supports */
-	bool reads_entry_checksums;
+	char software[HELLO_SOFTWARE_BYTES_MAX + 1];
 	bool was_member; /* false: the node is in no cluster */
 	char name[NODE_NAME_BYTES_MAX + 1];
 	char address[HELLO_ADDRESS_BYTES_MAX + 1];
@@ -291,9 +292,8 @@ bool replicator_is_awaited(const struct replicator *replicator);
 void
 replicator_note_release(struct replicator *replicator, const char *release);
 
-/* Which tables the store writes; all members learn it. */
-void
-replicator_note_format(struct replicator *replicator, enum store_format format);
+/* The log has reached the floor; members of 0.5.0 then upgrade their tables. */
+void replicator_note_floor(struct replicator *replicator);
 
 /* What the disk allows, as who applies the entries says. */
 void

@@ -32,6 +32,7 @@ struct contact {
 	uint64_t waits_until_ms; /* for what is committed; see host_tell() */
 	uint64_t hello_ms; /* when its last HELLO came; 0: never */
 	struct hello hello; /* and what it said; zeroes before that */
+	bool is_too_old; /* by that HELLO: nothing else is accepted from it */
 	bool has_answered; /* a HELLO of this incarnation */
 	uint64_t held_index; /* the greatest that it ever said */
 	bool differs; /* its log from this one's: see divergence.c */
@@ -195,6 +196,10 @@ void memory_recall(struct replicator *replicator);
 /* releases.c: what a server has said of itself, and of others. */
 void releases_note(
     struct replicator *replicator, uint64_t id, const struct hello *hello);
+/* Records whether the sender of this HELLO runs a release that is too old. */
+void releases_admit(struct contact *contact, const struct hello *hello);
+/* Returns true if the server's last HELLO named such a release. */
+bool releases_refuse(const struct replicator *replicator, uint64_t id);
 /*
  * Returns the features that the server is known to support. `hello` is its last
  * HELLO, or zeroes.

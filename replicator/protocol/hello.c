@@ -5,40 +5,15 @@
 
 #include "common/base/version.h"
 #include "common/codec/append.h"
+#include "common/command/format_floor.h"
 
-static const struct {
-	const char *name;
-	uint32_t features;
-	bool reads_entry_checksums;
-} releases[] = {
-    {VERSION_FIRST, 0, false},
-    {"0.2.0", FEATURE_SPACES, false},
-    {"0.3.0", FEATURES_NUMBERED, false},
-    {"0.4.0", (FEATURE_CHUNKED_STRINGS << 1) - 1, true},
-    {"0.5.0", (FEATURE_SHARDS << 1) - 1, true},
-    {KVSTORE_VERSION, FEATURES_KNOWN, true},
-};
-
-bool
-hello_release_features(const char *release, uint32_t *out)
+uint32_t
+hello_release_features(const char *release)
 {
-	*out = 0;
-	for (size_t i = 0; i < sizeof(releases) / sizeof(releases[0]); i++) {
-		if (strcmp(release, releases[i].name) == 0) {
-			*out = releases[i].features;
-			return true;
-		}
-	}
-	return false;
-}
-
-bool
-hello_lacks_feature(const struct hello *hello, uint32_t feature)
-{
-	uint32_t features;
-
-	return hello_release_features(hello->software, &features) &&
-	    (features & feature) == 0;
+	if (version_is_too_old(release))
+		return 0;
+	return strcmp(release, VERSION_PREVIOUS) == 0 ? FEATURES_PREVIOUS
+						      : FEATURES_KNOWN;
 }
 
 void
@@ -51,26 +26,12 @@ hello_set_features(struct hello *hello, uint32_t features)
 uint32_t
 hello_features(const struct hello *hello)
 {
-	if (hello->software[0] == '\0' ||
-	    strcmp(hello->software, VERSION_FIRST) == 0)
+	if (hello->batch_version == 0)
 		return 0;
-	/* 0.2.0 sends no version. */
-	if (hello->batch_version <= 2)
-		return FEATURE_SPACES | hello->later_features;
 	return hello->later_features |
 	    (hello->batch_version < FEATURE_SET_VERSION
 		    ? features_of_version((unsigned)hello->batch_version)
 		    : FEATURES_NUMBERED);
-}
-
-bool
-hello_reads_entry_checksums(const struct hello *hello)
-{
-	for (size_t i = 0; i < sizeof(releases) / sizeof(releases[0]); i++)
-		if (strcmp(hello->software, releases[i].name) == 0)
-			return releases[i].reads_entry_checksums;
-	/* A release that this one does not know is a later one. */
-	return hello->software[0] != '\0';
 }
 
 bool
@@ -159,8 +120,7 @@ encode_optional_fields(const struct hello *hello, struct buffer *out)
 }
 
 void
-hello_encode(
-    const struct hello *hello, const char *software, struct buffer *out)
+hello_encode(const struct hello *hello, struct buffer *out)
 {
 	u64_append(out, hello->number);
 	u64_append(out, hello->echo);
@@ -178,8 +138,6 @@ hello_encode(
 	sized_append(out, slice_of_string(hello->address));
 	sized_append(out, slice_of_string(hello->software));
 	name_set_encode(&hello->names, out);
-	if (software[0] == '\0' || strcmp(software, VERSION_FIRST) == 0)
-		return;
 	u64_append(out, hello->certificate_end_s);
 	u64_append(out, hello->data);
 	u64_append(out, hello->written_ms);
@@ -328,8 +286,7 @@ hello_decode(struct slice body, struct hello *out, struct error *err)
 	    name_set_take(&body, &out->names) && later_take(body, out)) {
 		out->space = (enum space_state)space;
 		out->health = (enum store_health)health;
-		out->is_partial =
-		    body.size == 0 && strcmp(out->software, VERSION_FIRST) != 0;
+		out->is_partial = body.size == 0;
 		return STATUS_OK;
 	}
 	return error_set(err, STATUS_CORRUPT, "malformed HELLO");

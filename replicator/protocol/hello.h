@@ -41,13 +41,11 @@ enum store_health {
 	STORE_HEALING = 3, /* it copies another member's */
 };
 
-/* Which tables a node's store writes: replicator/apply/table_format.h. */
-enum store_format {
-	STORE_FORMAT_UNKNOWN = 0,
-	STORE_FORMAT_OLD = 1, /* without entry checksums */
-	STORE_FORMAT_UNDECIDED = 2, /* the same, in a cluster that is forming */
-	STORE_FORMAT_CHECKSUMS = 3,
-};
+/*
+ * A member of 0.5.0 that hears this format from another begins to write tables
+ * with entry checksums, which are part of the floor.
+ */
+#define STORE_FORMAT_CHECKSUMS 3
 
 /* An entry of a log. */
 struct log_mark {
@@ -129,9 +127,8 @@ struct hello {
 	uint64_t diverged_index;
 	/* Where clients in Redis Cluster mode reach it; "": nowhere. */
 	char cluster_address[HELLO_ADDRESS_BYTES_MAX + 1];
-	uint64_t batch_version; /* its numbered features; 0: as software */
-	uint64_t
-	    store_format; /* enum store_format, or a later release's value */
+	uint64_t batch_version; /* its numbered features; 0: not sent */
+	uint64_t store_format; /* STORE_FORMAT_CHECKSUMS once at the floor */
 	uint64_t drain_room; /* 1 more than hello_drain_bytes(); 0: not sent */
 	uint32_t
 	    later_features; /* that it supports, and that have no version */
@@ -152,8 +149,8 @@ struct hello {
 	char http_address[HELLO_ADDRESS_BYTES_MAX + 1];
 	bool has_shards_enabled; /* sent only with those */
 	/*
-	 * Set by decoding: the sender did not know our release yet, so it left
-	 * out its ports and all else that 0.1.0 cannot read.
+	 * Set by decoding: the sender runs 0.5.0, which leaves out all that
+	 * follows `names` until it knows the receiver's release.
 	 */
 	bool is_partial;
 };
@@ -175,25 +172,13 @@ void hello_set_shard_addresses(
 /* The sender's room for writes that drain a queue; UINT64_MAX if unknown. */
 uint64_t hello_drain_bytes(const struct hello *hello);
 
-/*
- * Appends the body as `software` takes it, which is what the receiver called
- * itself; "": not known yet. 0.1.0 refuses one that is longer than its own; who
- * came later passes over what it does not know.
- */
-void hello_encode(
-    const struct hello *hello, const char *software, struct buffer *out);
+void hello_encode(const struct hello *hello, struct buffer *out);
 
-/* Returns false if this release does not know the other one. */
-bool hello_release_features(const char *release, uint32_t *out);
-
-/* Returns true if the sender's release is known, and lacks the feature. */
-bool hello_lacks_feature(const struct hello *hello, uint32_t feature);
+/* Returns the features that a release supports; none if it is too old. */
+uint32_t hello_release_features(const char *release);
 
 /* Sets the format features that the sender supports. */
 void hello_set_features(struct hello *hello, uint32_t features);
-
-/* Returns true if its release reads tables with entry checksums. */
-bool hello_reads_entry_checksums(const struct hello *hello);
 
 /* Returns the features that the sender supports; 0 before its first HELLO. */
 uint32_t hello_features(const struct hello *hello);

@@ -26,9 +26,6 @@
 /* Limits the subscriptions sent to another node; one more may exceed it. */
 #define TABLE_BYTES_MAX ((size_t)32 << 20)
 
-/* Releases without this feature do not know the pub/sub messages either. */
-#define RELAY_FEATURE FEATURE_HASHES
-
 struct worker {
 	struct relay *relay;
 	struct stream *stream;
@@ -93,7 +90,6 @@ send_to(struct relay *relay, const struct pubsub_message *message, uint64_t to)
 		/* The receiver counts unsent events as lost. */
 		if (!member->is_self && member->is_up &&
 		    (to == 0 || to == member->server->id) &&
-		    (hello_features(member->hello) & RELAY_FEATURE) != 0 &&
 		    member->link.queued_bytes < RELAY_WAITING_BYTES_MAX)
 			replicator_send(replicator, member->server->id,
 			    ENVELOPE_PUBSUB, buffer_slice(&relay->body));

@@ -38,8 +38,8 @@
 #include "common/worker/worker.h"
 #include "config/peers.h"
 #include "replicator/apply/applier.h"
+#include "replicator/apply/cluster_floor.h"
 #include "replicator/apply/store_requests.h"
-#include "replicator/apply/table_format.h"
 #include "replicator/membership/admin_requests.h"
 #include "replicator/membership/members_file.h"
 #include "replicator/membership/node_status.h"
@@ -101,7 +101,7 @@ struct service {
 	struct audit *audit;
 	struct repair *repair;
 	struct relay *relay;
-	struct table_format *format;
+	struct cluster_floor *floor;
 	struct node_status *status;
 };
 
@@ -124,9 +124,6 @@ on_request(void *context, struct ipc_request *request, enum ipc_type type,
 		reads_add(service->reads, request, payload);
 		break;
 	case IPC_FORMAT:
-		table_format_add(service->format, request, payload,
-		    writes_features(service->writes));
-		break;
 	case IPC_STATUS:
 	case IPC_DAMAGE:
 		store_requests_pass(service->quick, request, type, payload);
@@ -475,6 +472,20 @@ start_reconciler(struct service *service)
 	return reconciler_create(worker_loop(service->worker), &options);
 }
 
+static struct cluster_floor *
+start_floor(struct service *service)
+{
+	struct cluster_floor_options options = {
+	    .worker = service->worker,
+	    .replicator = service->replicator,
+	    .applier = service->applier,
+	    .writes = service->writes,
+	    .sink = text(service, "sink"),
+	};
+
+	return cluster_floor_create(&options);
+}
+
 static enum status
 serve(
     struct service *service, const struct apply_state *state, struct error *err)
@@ -529,8 +540,6 @@ serve(
 	if (start_snapshots(service, state->store_id, err) != STATUS_OK)
 		return err->code;
 	service->repair = start_repair(service);
-	service->format = table_format_create(loop, service->replicator,
-	    service->quick, server.path, state->sequence == 0);
 	start_admin(service);
 	if (service->members_file != NULL)
 		service->reconciler = start_reconciler(service);
@@ -595,7 +604,7 @@ start_serving(struct service *service)
 	enum status status = serve(service, &service->found, &err);
 
 	if (status == STATUS_OK)
-		worker_ready(service->worker);
+		service->floor = start_floor(service);
 	else if (status == STATUS_NO_SPACE && service->replicator == NULL)
 		wait_for_space(service, &err);
 	else
@@ -693,7 +702,7 @@ on_close(void *context)
 	reconciler_close(service->reconciler);
 	store_requests_close(service->slow);
 	store_requests_close(service->quick);
-	table_format_close(service->format);
+	cluster_floor_close(service->floor);
 	repair_close(service->repair);
 	snapshots_stop(&service->snapshots);
 	applier_close(service->applier);

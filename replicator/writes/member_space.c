@@ -1,6 +1,7 @@
 #include "replicator/writes/member_space.h"
 
 #include "common/ipc/lease_page.h"
+#include "common/ipc/lease_page.h"
 #include "common/os/clock.h"
 #include "replicator/node/replicator.h"
 #include "replicator/writes/admission.h"
@@ -46,4 +47,19 @@ member_space_judge(const struct writes_options *options, size_t quorum,
 		admission_can_spare_self(members, count, quorum));
 	admission_judge(admission, members, count, quorum,
 	    clock_monotonic_ms(options->clock));
+}
+
+void
+member_space_publish(const struct writes_options *options,
+    const struct admission *admission, bool has_leader)
+{
+	enum lease_refusal refusal =
+	    has_leader ? LEASE_REFUSAL_NONE : LEASE_REFUSAL_NO_LEADER;
+
+	if (admission->space != SPACE_OK)
+		refusal = LEASE_REFUSAL_NO_SPACE;
+	lease_page_set_drain_bytes(
+	    options->lease_page, admission->quorum_drain_bytes);
+	lease_page_set_refusal(options->lease_page, refusal);
+	lease_page_allow_cursors(options->lease_page, true);
 }

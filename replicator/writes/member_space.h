@@ -5,6 +5,7 @@
 #ifndef REPLICATOR_WRITES_MEMBER_SPACE_H
 #define REPLICATOR_WRITES_MEMBER_SPACE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct admission;
@@ -13,5 +14,9 @@ struct writes_options;
 /* Also publishes the voters on the lease page, and may pause the log. */
 void member_space_judge(const struct writes_options *options, size_t quorum,
     struct admission *admission);
+
+/* Shows the frontends which writes would be refused, and why. */
+void member_space_publish(const struct writes_options *options,
+    const struct admission *admission, bool has_leader);
 
 #endif

@@ -1,6 +1,7 @@
 #include "replicator/writes/members.h"
 
-#include "common/command/features.h"
+#include "common/base/version.h"
+#include "common/command/format_floor.h"
 #include "replicator/node/replicator.h"
 #include "replicator/protocol/hello.h"
 
@@ -9,12 +10,10 @@ refuse(
     const struct replicator_member *member, uint32_t missing, struct error *err)
 {
 	const char *software = member->hello->software;
-	uint32_t of_release;
 
 	/* A node reports its features once its storaged is up. */
 	if (software[0] == '\0' ||
-	    (hello_release_features(software, &of_release) &&
-		(missing & ~of_release) == 0))
+	    (missing & ~hello_release_features(software)) == 0)
 		return error_set(err, STATUS_VERSION,
 		    "%s need a newer release on every node, and %s has "
 		    "not reported its release yet",
@@ -25,33 +24,32 @@ refuse(
 }
 
 enum status
-members_check(
-    struct replicator *replicator, uint32_t features, struct error *err)
+members_check(struct replicator *replicator, uint32_t used, uint32_t needed,
+    struct error *err)
 {
+	uint32_t features = needed & ~(used | FEATURES_FLOOR);
 	struct replicator_member member;
 
-	for (size_t i = 0; replicator_member(replicator, i, &member); i++)
+	if (!format_floor_is_in(used) &&
+	    members_check_releases(replicator, err) != STATUS_OK)
+		return err->code;
+	for (size_t i = 0;
+	     features != 0 && replicator_member(replicator, i, &member); i++)
 		if ((features & ~member.features) != 0)
 			return refuse(
 			    &member, features & ~member.features, err);
 	return STATUS_OK;
 }
 
-/*
- * Stored cursors and entry checksums came with the same release. Once a cluster
- * writes those checksums, a member that is down cannot be older either.
- */
-bool
-members_read_stored_cursors(struct replicator *replicator)
+enum status
+members_check_releases(struct replicator *replicator, struct error *err)
 {
 	struct replicator_member member;
-	bool all_do = true;
-	size_t count = 0;
 
-	for (; replicator_member(replicator, count, &member); count++) {
-		if (member.hello->store_format >= STORE_FORMAT_CHECKSUMS)
-			return true;
-		all_do = all_do && hello_reads_entry_checksums(member.hello);
-	}
-	return all_do && count > 0;
+	for (size_t i = 0; replicator_member(replicator, i, &member); i++)
+		if (member.is_too_old)
+			return error_set(err, STATUS_VERSION,
+			    "%s " VERSION_TOO_OLD_TEXT, member.server->name,
+			    member.hello->software);
+	return STATUS_OK;
 }

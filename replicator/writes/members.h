@@ -5,21 +5,22 @@
 #ifndef REPLICATOR_WRITES_MEMBERS_H
 #define REPLICATOR_WRITES_MEMBERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/base/status.h"
 
 struct replicator;
 
-/* VERSION names a member that is not known to support one of the features. */
-enum status members_check(struct replicator *replicator, uint32_t features,
-    struct error *err) MUST_CHECK;
-
 /*
- * Returns true if every member is known to understand the stored cursors of
- * SCAN. An older release would end an iteration early at such a cursor.
+ * Checks a write that needs some features, in a log that has used others.
+ * VERSION names a member that keeps the log below the floor, or is not known to
+ * support a feature above it.
  */
-bool members_read_stored_cursors(struct replicator *replicator);
+enum status members_check(struct replicator *replicator, uint32_t used,
+    uint32_t needed, struct error *err) MUST_CHECK;
+
+/* VERSION names a member that is up, with a release that is too old. */
+enum status members_check_releases(
+    struct replicator *replicator, struct error *err) MUST_CHECK;
 
 #endif

@@ -9,9 +9,9 @@
 #include "common/base/memory_budget.h"
 #include "common/base/sync_point.h"
 #include "common/command/batch.h"
+#include "common/command/format_floor.h"
 #include "common/ipc/ipc_server.h"
 #include "common/ipc/script_batch.h"
-#include "common/ipc/lease_page.h"
 #include "common/ipc/write_hold.h"
 #include "common/loop/loop.h"
 #include "common/os/clock.h"
@@ -57,7 +57,7 @@
  */
 enum write_state {
 	WRITE_WAITING,
-	WRITE_HELD, /* another node's, until the hold of a move ends */
+	WRITE_HELD, /* until must_wait() is false */
 	WRITE_RUNNING, /* its scripts do, here: it is to be PROPOSED then */
 	WRITE_PROPOSED,
 	WRITE_FORWARDED,
@@ -112,7 +112,7 @@ struct writes {
 
 static void on_tick(void *context);
 static void work_run(void *context);
-static void on_hold_end(void *context);
+static void release_held(void *context);
 static void
 on_proposal_done(void *context, struct proposal *proposal, enum status status);
 
@@ -152,7 +152,7 @@ writes_create(struct loop *loop, const struct writes_options *options)
 	writes->options.scripts.on_change = wake;
 	writes->options.scripts.context = writes;
 	writes->scripts = scripts_create(loop, &writes->options.scripts);
-	writes->hold = write_hold_create(loop, on_hold_end, writes);
+	writes->hold = write_hold_create(loop, release_held, writes);
 	TAILQ_INIT(&writes->all);
 	TAILQ_INIT(&writes->free);
 	for (size_t i = 0; i < IPC_REQUESTS_MAX; i++)
@@ -195,6 +195,16 @@ run_scripts(
 	writes->options.on_await(writes->options.context);
 }
 
+/* The batch that raises the cluster is the only write that may go before it. */
+static bool
+must_wait(const struct writes *writes, const struct batch *batch)
+{
+	return write_hold_delays(writes->hold, batch) ||
+	    (!format_floor_is_in(writes->options.features) &&
+		batch->kind == BATCH_WRITES &&
+		!format_floor_is_in(batch->features));
+}
+
 static void
 insert(struct writes *writes, struct write *write, const struct batch *batch,
     struct slice bytes)
@@ -205,7 +215,7 @@ insert(struct writes *writes, struct write *write, const struct batch *batch,
 	writes->bytes[WRITE_WAITING] += bytes.size;
 	TAILQ_INSERT_TAIL(&writes->all, write, link);
 	write->may_set_deadlines = deadlines_may_be_in(batch);
-	if (UNLIKELY(write_hold_delays(writes->hold, batch)))
+	if (UNLIKELY(must_wait(writes, batch)))
 		move(writes, write, WRITE_HELD);
 	else
 		run_scripts(writes, write, batch);
@@ -258,7 +268,6 @@ answer(struct writes *writes, struct write *write, enum status status,
 static enum status
 check(struct writes *writes, const struct batch *batch, struct error *err)
 {
-	uint32_t first_used = batch->features & ~writes->options.features;
 	struct replicator_status status;
 
 	replicator_status(writes->options.replicator, &status);
@@ -270,9 +279,9 @@ check(struct writes *writes, const struct batch *batch, struct error *err)
 	if (batch->kind == BATCH_TICK)
 		return error_set(err, STATUS_INVALID,
 		    "tick batches are reserved for the replicator");
-	if (first_used != 0 &&
-	    members_check(writes->options.replicator, first_used, err) !=
-		STATUS_OK)
+	if (batch->kind == BATCH_WRITES &&
+	    members_check(writes->options.replicator, writes->options.features,
+		batch->features, err) != STATUS_OK)
 		return err->code;
 	if (writes->admission.space != SPACE_OK)
 		writes->admission.room =
@@ -376,8 +385,12 @@ writes_on_skipped(struct writes *writes)
 void
 writes_on_applied(struct writes *writes, uint64_t stamp_ms, uint32_t features)
 {
+	bool is_first_use = (features & ~writes->options.features) != 0;
+
 	proposals_follow(writes->proposals, stamp_ms);
 	writes->options.features |= features;
+	if (UNLIKELY(is_first_use))
+		release_held(writes);
 }
 
 void
@@ -464,10 +477,10 @@ forget(struct writes *writes, enum write_state state)
 	}
 }
 
-/* The hold of a move */
+/* Writes that wait for the floor, or for the end of the hold of a move */
 
 static void
-on_hold_end(void *context)
+release_held(void *context)
 {
 	struct writes *writes = context;
 	struct error ignored;
@@ -475,11 +488,12 @@ on_hold_end(void *context)
 	struct batch batch;
 
 	TAILQ_FOREACH(write, &writes->all, link) {
-		if (write->state != WRITE_HELD)
+		if (write->state != WRITE_HELD ||
+		    batch_decode(write->batch, &batch, &ignored) != STATUS_OK ||
+		    must_wait(writes, &batch))
 			continue;
 		move(writes, write, WRITE_WAITING);
-		if (batch_decode(write->batch, &batch, &ignored) == STATUS_OK)
-			run_scripts(writes, write, &batch);
+		run_scripts(writes, write, &batch);
 	}
 	wake(writes);
 }
@@ -716,21 +730,6 @@ writes_on_role(struct writes *writes)
 /* Time */
 
 static void
-publish_refusal(const struct writes *writes, bool has_leader)
-{
-	enum lease_refusal refusal =
-	    has_leader ? LEASE_REFUSAL_NONE : LEASE_REFUSAL_NO_LEADER;
-
-	if (writes->admission.space != SPACE_OK)
-		refusal = LEASE_REFUSAL_NO_SPACE;
-	lease_page_set_drain_bytes(
-	    writes->options.lease_page, writes->admission.quorum_drain_bytes);
-	lease_page_set_refusal(writes->options.lease_page, refusal);
-	lease_page_allow_cursors(writes->options.lease_page,
-	    members_read_stored_cursors(writes->options.replicator));
-}
-
-static void
 on_tick(void *context)
 {
 	struct writes *writes = context;
@@ -744,7 +743,8 @@ on_tick(void *context)
 	is_leaderless = time_ms >= writes->led_ms + writes->options.wait_ms;
 	member_space_judge(
 	    &writes->options, status.quorum_size, &writes->admission);
-	publish_refusal(writes, status.leader != 0 && !status.is_removed);
+	member_space_publish(&writes->options, &writes->admission,
+	    status.leader != 0 && !status.is_removed);
 	for (size_t i = 0; i < IPC_REQUESTS_MAX; i++) {
 		struct write *write = &writes->places[i];
 

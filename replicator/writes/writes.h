@@ -15,8 +15,9 @@
  *
  * Where scripts wait that lose to other writers (scripts.h), they run first.
  *
- * One of a later version than the first is refused with VERSION until every
- * member is known to take that. Once the log has such a one all have to.
+ * Writes wait until the log has the floor (common/command/format_floor.h). The
+ * first use of a feature above it is refused with VERSION until every member is
+ * known to support it.
  *
  * Failure    A write that has no answer in time is told NOT_LEADER if it
  *            surely is in no log and never will be, at once where nobody has

@@ -145,8 +145,6 @@ prepare(struct taking *taking, struct error *err)
 	    take_tables(taking, err) != STATUS_OK)
 		return err->code;
 	taking->next.number_ceiling = taking->old.number_ceiling;
-	taking->next.writes_entry_checksums |=
-	    taking->old.writes_entry_checksums;
 	return STATUS_OK;
 }
 

@@ -219,19 +219,6 @@ bootstrap_init(
 	};
 }
 
-bool
-bootstrap_has_data(const struct engine_options *options)
-{
-	struct bootstrap bootstrap;
-	struct error ignored;
-	bool found;
-
-	bootstrap_init(&bootstrap, options);
-	found = look(&bootstrap, &ignored) == STATUS_OK && has_data(&bootstrap);
-	catalog_deinit(&bootstrap.catalog);
-	return found;
-}
-
 enum status
 bootstrap_prepare(const struct engine_options *options, struct error *err)
 {

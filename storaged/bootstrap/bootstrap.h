@@ -21,8 +21,6 @@
 #ifndef STORAGED_BOOTSTRAP_BOOTSTRAP_H
 #define STORAGED_BOOTSTRAP_BOOTSTRAP_H
 
-#include <stdbool.h>
-
 #include "common/base/status.h"
 
 struct engine_options;
@@ -36,11 +34,5 @@ struct engine_options;
  */
 enum status bootstrap_prepare(
     const struct engine_options *options, struct error *err) MUST_CHECK;
-
-/*
- * Returns true if a standalone store has tables, or a client's write in its
- * journal. Returns false if the store does not exist or cannot be opened.
- */
-bool bootstrap_has_data(const struct engine_options *options);
 
 #endif

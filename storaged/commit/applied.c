@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/command/batch.h"
+#include "common/command/format_floor.h"
 #include "common/command/key_space.h"
 #include "common/journal/journal.h"
 #include "common/lsm/view/control.h"
@@ -420,10 +421,9 @@ commit_apply(struct commit *commit, const struct batch *batch,
 	point->clock_ms = apply_clock_ms(commit->apply);
 	store_clock_note(commit->clock, batch, point, before_ms);
 	/*
-	 * The first release takes such a batch in a journal for damage, and
-	 * the recovery point that comes with a flush for what it is. A store
-	 * that gets APPLY_V2 without SHARDS already has a manifest which that
-	 * release refuses.
+	 * After a flush the manifest lists a new feature, so a release that
+	 * lacks it refuses the store before it replays anything. The floor is
+	 * exempt, or every new store would begin with a table.
 	 */
 	if (commit_features(commit) != features &&
 	    (commit_features(commit) & ~features &
@@ -479,8 +479,7 @@ publish_spaces(struct commit *commit)
 	control_publish_spaces(tree_control(commit->tree),
 	    key_spaces_encode(apply_spaces(commit->apply)));
 	control_set_features(tree_control(commit->tree),
-	    apply_features(commit->apply) |
-		commit->config->options.first_features);
+	    apply_features(commit->apply) | FEATURES_FLOOR);
 	/* The tables may hold changes that readers have not seen. */
 	if (UNLIKELY((apply_features(commit->apply) & FEATURE_SHARDS) != 0))
 		control_publish_shards(tree_control(commit->tree),

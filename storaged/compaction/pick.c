@@ -362,7 +362,7 @@ pick_old_format(
 	struct catalog_cursor cursor = {0};
 	struct table_file *table;
 
-	while (catalog->writes_entry_checksums && pick.kind == PICK_NOTHING &&
+	while (pick.kind == PICK_NOTHING &&
 	    (table = catalog_next(catalog, &cursor)) != NULL) {
 		if (table->summary.has_entry_checksums || table->damaged)
 			continue;

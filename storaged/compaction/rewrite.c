@@ -102,7 +102,6 @@ begin_table(struct rewrite *rewrite, struct error *err)
 	    .compression = options->compression,
 	    .block_bytes = options->block_bytes,
 	    .clock_ms = options->clock_ms,
-	    .omits_entry_checksums = options->omits_entry_checksums,
 	};
 
 	if (rewrite->builder != NULL)

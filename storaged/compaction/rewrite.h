@@ -50,7 +50,6 @@ struct rewrite_options {
 	_Atomic uint64_t *next_number;
 	enum compression compression;
 	size_t block_bytes;
-	bool omits_entry_checksums; /* as table_builder.h has it */
 	uint64_t table_bytes_max; /* a new table is begun behind this */
 	unsigned level; /* of the tables made */
 	uint64_t clock_ms; /* of the recovery point */

@@ -394,7 +394,6 @@ make_table(struct correction *correction, enum compression compression,
 	    .number = atomic_fetch_add(&repair->next_number, 1),
 	    .store_id = repair->folder->store_id,
 	    .compression = compression,
-	    .omits_entry_checksums = !repair->catalog.writes_entry_checksums,
 	};
 	struct table_summary summary;
 	char path[PATH_BYTES_MAX];

@@ -135,7 +135,6 @@ salvage(struct repair *repair, uint64_t number, const struct table_file *known,
 	    .number = atomic_fetch_add(&repair->next_number, 1),
 	    .store_id = repair->folder->store_id,
 	    .compression = compression,
-	    .omits_entry_checksums = !repair->catalog.writes_entry_checksums,
 	};
 	struct table_salvage_options salvage_options = {
 	    .path = path,
@@ -254,7 +253,6 @@ repair_sift_tables(struct repair *repair, repair_judge *judge, void *context,
 
 	repair->catalog = (struct catalog){.recovery = old.recovery,
 	    .number_ceiling = old.number_ceiling,
-	    .writes_entry_checksums = old.writes_entry_checksums,
 	    .was_open = old.was_open};
 	while ((table = catalog_next(&old, &cursor)) != NULL) {
 		struct table_file *instead = NULL;
@@ -298,9 +296,6 @@ gather_table(struct repair *repair, uint64_t number, struct error *err)
 	if (data_folder_open_table(
 		repair->folder, number, NULL, &reader, &found) == STATUS_OK) {
 		table_summary_copy(&summary, table_reader_summary(reader));
-		/* The format of the store is lost with its manifest. */
-		repair->catalog.writes_entry_checksums |=
-		    summary.has_entry_checksums;
 		table = table_file_create(&summary, COMPRESSION_NONE, 1);
 		table_reader_close(reader);
 	} else if (data_folder_is_obstacle(&found, err)) {
@@ -339,7 +334,6 @@ merge_level(struct repair *repair, struct level *level,
 	    .shard_directory = repair->folder->shard_directory,
 	    .store_id = repair->folder->store_id,
 	    .next_number = &repair->next_number,
-	    .omits_entry_checksums = !repair->catalog.writes_entry_checksums,
 	    .table_bytes_max = TABLE_BYTES_MAX,
 	    .level = 1,
 	};

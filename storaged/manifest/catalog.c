@@ -56,7 +56,6 @@ catalog_copy(struct catalog *into, const struct catalog *from)
 	buffer_append_slice(
 	    &into->recovery.writers, buffer_slice(&from->recovery.writers));
 	into->number_ceiling = from->number_ceiling;
-	into->writes_entry_checksums = from->writes_entry_checksums;
 }
 
 /* True if `a` stands before `b`: by age on level 0, by key below. */

@@ -43,11 +43,6 @@ struct catalog {
 	struct level levels[LEVEL_COUNT];
 	struct recovery_point recovery;
 	uint64_t number_ceiling; /* no file has had this number or more */
-	/*
-	 * New tables get format version 3, which releases before 0.4.0 cannot
-	 * read. Once set, it stays set.
-	 */
-	bool writes_entry_checksums;
 	bool was_open; /* an engine wrote to the manifest that it is from */
 	/*
 	 * Where the manifest that it was read from ends in what is no whole

@@ -43,13 +43,11 @@ struct manifest {
 
 static void
 header_encode(uint8_t header[MANIFEST_HEADER_BYTES], const uint8_t *store_id,
-    uint64_t number, const struct catalog *catalog)
+    uint64_t number)
 {
 	memset(header, 0, MANIFEST_HEADER_BYTES);
 	u64_store(header, MANIFEST_MAGIC);
-	u32_store(header + 8,
-	    catalog->writes_entry_checksums ? MANIFEST_FORMAT_VERSION
-					    : MANIFEST_FORMAT_VERSION_MIN);
+	u32_store(header + 8, MANIFEST_FORMAT_VERSION);
 	u64_store(header + 16, number);
 	memcpy(header + 24, store_id, MANIFEST_STORE_ID_BYTES);
 	u64_store(
@@ -153,8 +151,6 @@ replay_all(struct slice content, const uint8_t *store_id, uint64_t number,
 		    "truncated header of %zu bytes", content.size);
 	if (header_verify(content.data, store_id, number, err) != STATUS_OK)
 		return err->code;
-	catalog->writes_entry_checksums =
-	    u32_load(content.data + 8) > MANIFEST_FORMAT_VERSION_MIN;
 	input.data += MANIFEST_HEADER_BYTES;
 	input.size -= MANIFEST_HEADER_BYTES;
 	while (input.size > 0 && !torn) {
@@ -406,7 +402,7 @@ prepare(struct manifest *manifest, const struct catalog *catalog,
 
 	store_file_path(
 	    path, manifest->directory, STORE_MANIFEST, manifest->number);
-	header_encode(header, manifest->store_id, manifest->number, catalog);
+	header_encode(header, manifest->store_id, manifest->number);
 	/*
 	 * An earlier incarnation may have left a file of that number, and
 	 * ended because a sync of the folder failed: such a name is seen, and

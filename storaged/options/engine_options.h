@@ -65,8 +65,6 @@ struct engine_options {
 	 * of one checkpoint keep the same tables until they are in a cluster.
 	 */
 	bool keeps_tables;
-	/* Format features that the store gets with its first write. */
-	uint32_t first_features;
 };
 
 #endif

@@ -18,7 +18,6 @@ struct engine_status {
 	uint64_t memtable_bytes;
 	size_t memtable_count;
 	uint64_t table_bytes;
-	bool writes_entry_checksums;
 	size_t old_table_count; /* without entry checksums */
 	size_t table_count;
 	struct {

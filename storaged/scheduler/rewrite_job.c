@@ -19,8 +19,6 @@ rewrite_job_prepare(
 	    .next_number = tree_next_number(job->tree),
 	    .compression = options->compression[level],
 	    .block_bytes = options->block_bytes,
-	    .omits_entry_checksums =
-		!tree_catalog(job->tree)->writes_entry_checksums,
 	    .table_bytes_max =
 		level == 0 ? UINT64_MAX : options->table_bytes_max,
 	    .level = level,

@@ -777,7 +777,6 @@ scheduler_status(const struct scheduler *scheduler, struct engine_status *out)
 		tree_frozen_count(tree) + (tree_active_stats(tree) != NULL),
 	    .table_bytes = catalog_bytes(catalog),
 	    .table_count = catalog_table_count(catalog),
-	    .writes_entry_checksums = catalog->writes_entry_checksums,
 	    .old_table_count = catalog_old_table_count(catalog),
 	    .compaction_debt_bytes =
 		compaction_debt_bytes(catalog, &scheduler->pick),

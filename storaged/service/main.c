@@ -19,7 +19,7 @@
  *     STATE              log_feed_state
  *     ADOPT              adopt
  *     DAMAGE             suspect_table
- *     FORMAT             answer_format
+ *     FORMAT             on_request
  *     FLUSH, COMPACT     flush
  *     CHECKPOINT         checkpoint_request.h
  */

@@ -8,7 +8,6 @@
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
 #include "common/codec/json_text.h"
-#include "common/command/batch.h"
 #include "common/command/features.h"
 #include "common/ipc/adopt_message.h"
 #include "common/ipc/ipc_server.h"
@@ -27,7 +26,7 @@
 #include "storaged/manifest/shard_files.h"
 #include "storaged/service/checkpoint_request.h"
 #include "storaged/service/log_feed.h"
-#include "storaged/service/new_store.h"
+#include "storaged/service/store_floor.h"
 
 #define TICK_MS 100
 
@@ -55,7 +54,7 @@ struct service {
 	} waiting[WAITING_MAX];
 	size_t waiting_count;
 	struct checkpoint_request checkpoint;
-	struct new_store new_store;
+	struct store_floor floor; /* zeroed if `replicated` */
 	bool replicated; /* writes come as APPLY, not as WRITE */
 	uint8_t store_id[16];
 };
@@ -70,43 +69,6 @@ reply_error(struct ipc_request *request, const struct error *err)
 	ipc_request_reply(request, err->code, slice_of_string(err->text));
 }
 
-/*
- * Release 0.4.0 would take the journal record of a jump of sequences for a torn
- * tail, and drop it. An earlier record with APPLY_V2 makes it refuse the store.
- */
-static bool
-needs_upgrade_for_shards(const struct service *service, size_t count)
-{
-	struct engine_log_state state;
-
-	engine_log_state(service->engine, &state);
-	if (LIKELY((state.features & FEATURE_APPLY_V2) != 0))
-		return false;
-	for (size_t i = 0; i < count; i++) {
-		struct slice bytes = slice_of(service->requests[i].batch,
-		    service->requests[i].batch_size);
-		struct batch_origin origin;
-		struct error ignored;
-
-		if (batch_decode_origin(bytes, &origin, &ignored) ==
-			STATUS_OK &&
-		    (batch_features(bytes) & FEATURE_SHARDS) != 0)
-			return true;
-	}
-	return false;
-}
-
-static enum status
-write_standalone(struct service *service, size_t count, struct error *err)
-{
-	if ((service->new_store.awaits_write ||
-		needs_upgrade_for_shards(service, count)) &&
-	    new_store_upgrade(&service->new_store, service->engine,
-		service->requests, count, err) != STATUS_OK)
-		return err->code;
-	return engine_write(service->engine, service->requests, count, err);
-}
-
 static void
 write_group(struct service *service)
 {
@@ -117,7 +79,8 @@ write_group(struct service *service)
 	if (count == 0)
 		return;
 	if (!service->replicated &&
-	    write_standalone(service, count, &err) != STATUS_OK) {
+	    store_floor_write(&service->floor, service->engine,
+		service->requests, count, &err) != STATUS_OK) {
 		worker_fail(service->worker, &err);
 		return;
 	}
@@ -371,29 +334,6 @@ suspect_table(
 }
 
 static void
-answer_format(
-    struct service *service, struct ipc_request *request, struct slice payload)
-{
-	bool upgrades =
-	    payload.size == 1 && payload.data[0] != IPC_FORMAT_QUERY;
-	struct engine_status store;
-	struct error err;
-	enum status status =
-	    upgrades ? engine_upgrade_format(service->engine, &err) : STATUS_OK;
-	uint8_t reply;
-
-	if (status == STATUS_BUSY || status == STATUS_NO_SPACE) {
-		reply_error(request, &err);
-	} else if (status != STATUS_OK) {
-		worker_fail(service->worker, &err);
-	} else {
-		engine_status(service->engine, &store);
-		reply = store.writes_entry_checksums;
-		ipc_request_reply(request, STATUS_OK, slice_of(&reply, 1));
-	}
-}
-
-static void
 on_request(void *context, struct ipc_request *request, enum ipc_type type,
     struct slice payload)
 {
@@ -451,7 +391,7 @@ on_request(void *context, struct ipc_request *request, enum ipc_type type,
 		suspect_table(service, request, payload);
 		break;
 	case IPC_FORMAT:
-		answer_format(service, request, payload);
+		ipc_request_reply(request, STATUS_OK, slice_of("\1", 1));
 		break;
 	case IPC_HELLO:
 		/* The server answers this one itself. */
@@ -566,11 +506,12 @@ start(struct service *service, const struct engine_options *options,
 	    .on_turn_end = on_turn_end,
 	    .context = service,
 	};
-	struct engine_options completed = *options;
 
-	if (new_store_init(&service->new_store, &completed, err) != STATUS_OK ||
-	    open_engine(service, &completed, err) != STATUS_OK)
+	if (open_engine(service, options, err) != STATUS_OK)
 		return err->code;
+	if (!service->replicated)
+		service->floor = store_floor_make(
+		    service->engine, options->runtime_directory);
 	service->tick = loop_timer_create(loop, on_tick, service);
 	service->delay = loop_timer_create(loop, on_delay, service);
 	service->hold = write_hold_create(loop, NULL, NULL);
@@ -605,8 +546,7 @@ apply_version(const struct service *service)
 	struct engine_log_state state;
 
 	engine_log_state(service->engine, &state);
-	return service->new_store.awaits_write ||
-		(state.features & FEATURE_APPLY_V2) != 0
+	return service->floor.is_due || (state.features & FEATURE_APPLY_V2) != 0
 	    ? 2
 	    : 1;
 }
@@ -646,13 +586,11 @@ add_status(struct service *service, struct buffer *json)
 		    status.levels[i].bytes);
 	buffer_printf(json,
 	    "],\"apply_version\":%d"
-	    ",\"entry_checksums\":%s,\"old_format_tables\":%zu"
+	    ",\"entry_checksums\":true,\"old_format_tables\":%zu"
 	    ",\"scrub\":{\"rounds\":%" PRIu64 ",\"round_bytes\":%" PRIu64
 	    ",\"done_bytes\":%" PRIu64 ",\"errors\":%" PRIu64
 	    ",\"damaged_tables\":%zu,\"damage\":",
-	    apply_version(service),
-	    status.writes_entry_checksums ? "true" : "false",
-	    status.old_table_count, status.scrub.rounds,
+	    apply_version(service), status.old_table_count, status.scrub.rounds,
 	    status.scrub.round_bytes, status.scrub.done_bytes,
 	    status.scrub.error_count, status.scrub.damaged_tables);
 	json_text_append(json, slice_of_string(status.scrub.damage));

@@ -72,13 +72,6 @@ _Atomic uint64_t *tree_next_number(struct tree *tree);
 enum status tree_reserve_numbers(struct tree *tree, uint64_t count,
     uint64_t *first, struct error *err) MUST_CHECK;
 
-/*
- * Sets `writes_entry_checksums` of the catalog, durably. After BUSY or NO_SPACE
- * nothing has changed; after any other failure the manifest cannot be trusted.
- */
-enum status
-tree_enable_entry_checksums(struct tree *tree, struct error *err) MUST_CHECK;
-
 /* As view_take_damaged(), for the lookups of this process. */
 uint64_t tree_take_damaged(struct tree *tree);
 

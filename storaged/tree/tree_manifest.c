@@ -42,24 +42,3 @@ tree_renew_manifest(struct tree *tree, struct error *err)
 	    ? STATUS_OK
 	    : error_wrap(err, "manifest");
 }
-
-enum status
-tree_enable_entry_checksums(struct tree *tree, struct error *err)
-{
-	enum status status;
-
-	if (tree->catalog.writes_entry_checksums)
-		return STATUS_OK;
-	pthread_mutex_lock(&tree->manifest_lock);
-	if (tree->recorded_count > 0) {
-		status = error_set(err, STATUS_BUSY,
-		    "a flush or compaction is finishing; try again");
-	} else {
-		/* The header of the new manifest records the change. */
-		tree->catalog.writes_entry_checksums = true;
-		status = manifest_renew(tree->manifest, &tree->catalog, err);
-		tree->catalog.writes_entry_checksums = status == STATUS_OK;
-	}
-	pthread_mutex_unlock(&tree->manifest_lock);
-	return status;
-}

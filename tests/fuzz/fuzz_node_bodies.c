@@ -13,6 +13,7 @@
 #include "replicator/protocol/refusal.h"
 #include "replicator/protocol/roster.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/support/formats/hello_size.h"
 
 static void
 compare(struct buffer *again, struct slice input, enum envelope_kind kind)
@@ -62,7 +63,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct error err;
 
 	if (hello_decode(input, &hello, &err) == STATUS_OK) {
-		hello_encode(&hello, "0.1.0", &again);
+		hello_encode(&hello, &again);
+		again.end = again.start + hello_required_size(&hello);
 		CHECK(slice_starts_with(input, buffer_slice(&again)));
 		buffer_clear(&again, SIZE_MAX);
 	}

@@ -14,6 +14,7 @@
 #include "replicator/snapshots/adopted_file.h"
 #include "replicator/snapshots/listing.h"
 #include "tests/fuzz/seeds.h"
+#include "tests/support/formats/hello_size.h"
 
 static const struct envelope sample = {.cluster_id = "0123456789abcdef",
     .sender = 0x1122334455667788,
@@ -84,11 +85,12 @@ seed_bodies(void)
 		buffer_clear(&body, SIZE_MAX);
 	}
 	charter_names(&replica.charter, &hello.names);
-	hello_encode(&hello, "0.1.0", &body);
+	hello_encode(&hello, &body);
+	body.end = body.start + hello_required_size(&hello);
 	seed_write("node_bodies", buffer_slice(&body));
 	buffer_clear(&body, SIZE_MAX);
 	hello.certificate_end_s = 1924992000;
-	hello_encode(&hello, "0.2.0", &body);
+	hello_encode(&hello, &body);
 	seed_write("node_bodies", buffer_slice(&body));
 	buffer_clear(&body, SIZE_MAX);
 	charter_encode(&replica.charter, &body);

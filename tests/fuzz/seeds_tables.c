@@ -11,6 +11,7 @@
 #include "tests/fuzz/entry_program.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/seeds.h"
+#include "tests/support/formats/old_table.h"
 #include "tests/support/formats/table_sample.h"
 
 static void
@@ -46,10 +47,11 @@ seed_table(
 	char path[PATH_BYTES_MAX];
 	struct error err;
 
-	options.omits_entry_checksums = cached;
 	path_join(path, fuzz_folder(), "table");
 	CHECK(sample_build(sample, file_system_real(), path, &options, &summary,
 		  &err) == STATUS_OK);
+	if (cached)
+		old_table_convert(path, &options, &summary);
 	CHECK(file_read_whole(file_system_real(), path, 1 << 20, &content,
 		  &err) == STATUS_OK);
 	seed_append_number(&seed, 1, cached);

@@ -46,7 +46,7 @@ void
 point_index_fill(uint8_t *lines, uint64_t line_count, uint32_t salt,
     const uint64_t *hashes, const uint32_t *locators, size_t count)
 {
-	unsigned slot_count = TABLE_LINE_SLOTS - (salt != 0 ? 1u : 0u);
+	unsigned slot_count = TABLE_LINE_SLOTS - 1;
 
 	CHECK(line_count * slot_count >= count);
 	CHECK(line_count <= UINT32_MAX);
@@ -59,7 +59,7 @@ point_index_fill(uint8_t *lines, uint64_t line_count, uint32_t salt,
 			    1);
 		add(lines, line_count, slot_count, hashes[i], locators[i]);
 	}
-	for (uint64_t i = 0; salt != 0 && i < line_count; i++) {
+	for (uint64_t i = 0; i < line_count; i++) {
 		uint8_t *line = lines + i * TABLE_LINE_BYTES;
 
 		u32_store(line + TABLE_LINE_CHECKSUM_OFFSET,

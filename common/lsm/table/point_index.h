@@ -24,8 +24,8 @@
 uint64_t point_index_line_count(size_t count, unsigned load);
 
 /*
- * Fills `lines`, which are zeroes, with one slot for each of `count` keys. With
- * a `salt` that is not 0, each line gets a checksum in place of its last slot.
+ * Fills `lines`, which are zeroes, with one slot for each of `count` keys. Each
+ * line gets a checksum in place of its last slot.
  */
 void point_index_fill(uint8_t *lines, uint64_t line_count, uint32_t salt,
     const uint64_t *hashes, const uint32_t *locators, size_t count);

@@ -105,11 +105,14 @@ salt_of(const struct table_options *options)
 	    1;
 }
 
+/*
+ * Entries of an index line on average. Where blocks are compressed, space is
+ * what the store is after: lines are fuller, and more keys lie in the next one.
+ */
 static unsigned
 line_load(const struct table_builder *builder)
 {
-	return table_line_load(builder->footer.position_bits,
-	    builder->summary.has_entry_checksums);
+	return builder->footer.position_bits == 0 ? 7 : 9;
 }
 
 enum status
@@ -146,9 +149,8 @@ table_builder_create(struct file_system *fs, const char *path,
 	builder->positions = mem_new_array(
 	    block_bytes / TABLE_ENTRY_HEADER_BYTES + 1, sizeof(uint16_t));
 	builder->summary.number = options->number;
-	builder->summary.has_entry_checksums = !options->omits_entry_checksums;
-	builder->footer.salt =
-	    options->omits_entry_checksums ? 0 : salt_of(options);
+	builder->summary.has_entry_checksums = true;
+	builder->footer.salt = salt_of(options);
 	*out = builder;
 	return STATUS_OK;
 }
@@ -187,8 +189,7 @@ table_builder_add(
     struct table_builder *builder, const struct entry *entry, struct error *err)
 {
 	struct slice last = slice_of(builder->last_key, builder->last_key_size);
-	bool has_checksum = builder->summary.has_entry_checksums;
-	size_t size = block_entry_size(entry, has_checksum);
+	size_t size = block_entry_size(entry, true);
 	size_t position;
 
 	CHECK(!builder->is_finished);
@@ -212,8 +213,7 @@ table_builder_add(
 		position = 0;
 	}
 	note_place(builder, entry->key, position);
-	block_entry_write(
-	    buffer_reserve(&builder->out, size), entry, has_checksum);
+	block_entry_write(buffer_reserve(&builder->out, size), entry, true);
 	buffer_commit(&builder->out, size);
 	note_entry(builder, entry);
 	return STATUS_OK;
@@ -440,8 +440,7 @@ finish_block(struct table_builder *builder, struct error *err)
 	raw_size = builder->out.end - builder->block_start;
 	compress_block(builder, raw_size);
 	stored_size = builder->out.end - builder->block_start;
-	if (builder->summary.has_entry_checksums)
-		seal_block(builder, (uint32_t)stored_size, (uint32_t)raw_size);
+	seal_block(builder, (uint32_t)stored_size, (uint32_t)raw_size);
 
 	place = buffer_reserve(&builder->block_table, TABLE_BLOCK_RECORD_BYTES);
 	u64_store(place, builder->written + builder->block_start);
@@ -485,7 +484,7 @@ note_deadline(struct table_builder *builder, const struct entry *entry)
 		builder->deadlines =
 		    deadline_gatherer_create(builder->clock_ms);
 	deadline_gatherer_add(builder->deadlines, entry->deadline_ms,
-	    block_entry_size(entry, builder->summary.has_entry_checksums));
+	    block_entry_size(entry, true));
 }
 
 /* Takes an entry into the summary. */
@@ -499,7 +498,6 @@ note_entry(struct table_builder *builder, const struct entry *entry)
 	memcpy(builder->last_key, entry->key.data, entry->key.size);
 	builder->last_key_size = entry->key.size;
 	table_summary_note_sequence(summary, entry->sequence);
-	builder->footer.has_types |= value_type_has_header(entry->type);
 	if (entry->kind == ENTRY_TOMBSTONE)
 		summary->tombstone_count++;
 	else if (entry->deadline_ms != 0)

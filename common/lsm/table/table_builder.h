@@ -40,7 +40,6 @@ struct table_options {
 	enum compression compression;
 	size_t block_bytes; /* before compression; 0: the default */
 	uint64_t clock_ms; /* about now: where deadlines are told apart best */
-	bool omits_entry_checksums; /* version 1 or 2, for older releases */
 };
 
 /*

@@ -59,7 +59,7 @@ table_tail_decode(const struct table_footer *footer, struct slice tail,
 	return STATUS_OK;
 }
 
-/* The oldest one that can hold the table. */
+/* A table of an older version keeps it when it is renumbered. */
 static uint32_t
 version_of(const struct table_footer *footer)
 {

@@ -73,16 +73,6 @@ table_block_array_size(size_t count)
 /* In version 3 the last slot is empty, and its locator is the checksum. */
 #define TABLE_LINE_CHECKSUM_OFFSET 60
 
-/*
- * Entries of a line on average. Where blocks are compressed, space is what the
- * store is after: lines are fuller, and more keys lie in the next one.
- */
-static inline unsigned
-table_line_load(uint32_t position_bits, bool has_checksum)
-{
-	return (position_bits == 0 ? 8u : 10u) - (has_checksum ? 1u : 0u);
-}
-
 /* A range tombstone: sequence, two sizes; then start and end. */
 #define TABLE_RANGE_HEADER_BYTES 16
 

@@ -279,16 +279,6 @@ look_at_node(struct doctor *doctor, const struct kvctl *kvctl, json_t *answer)
 	if (field_number(scrub, "damaged_tables") > 0)
 		add(doctor->faults, "%lld tables are damaged: see kvctl status",
 		    field_number(scrub, "damaged_tables"));
-	if (json_is_false(json_object_get(store, "entry_checksums")))
-		add(doctor->notes,
-		    "the store has the table format of releases before 0.4.0, "
-		    "which is slower to read; when you no longer need to go "
-		    "back to one of them, run: kvctl upgrade-format");
-	else if (field_number(store, "apply_version") == 1)
-		add(doctor->notes,
-		    "the store applies writes as release 0.4.0 does, which "
-		    "limits very large transactions; when you no longer need "
-		    "to go back to that release, run: kvctl upgrade-format");
 	if (archive[0] != '\0')
 		add(doctor->faults, "archive: %s", archive);
 	look_at_backup_targets(

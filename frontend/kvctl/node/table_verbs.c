@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/command/apply_upgrade.h"
+#include "common/command/format_floor.h"
 #include "common/command/key_space.h"
 #include "common/os/path.h"
 #include "common/os/random.h"
@@ -190,7 +190,7 @@ kvctl_compact(const struct kvctl *kvctl)
 	return code;
 }
 
-/* In a cluster this fails unless all members are up and run this release. */
+/* Only a node of 0.5.0 may still write old tables. It checks its members. */
 static enum status
 upgrade_tables(const struct kvctl *kvctl, struct error *err)
 {
@@ -229,9 +229,8 @@ upgrade_apply(const struct kvctl *kvctl, struct error *err)
 	uint64_t writer;
 
 	random_fill(&writer, sizeof(writer));
-	for (unsigned i = 0;
-	     i < APPLY_UPGRADE_STEP_COUNT && status == STATUS_OK; i++) {
-		apply_upgrade_encode(i, writer, &batch);
+	for (unsigned i = 0; i < FLOOR_STEP_COUNT && status == STATUS_OK; i++) {
+		format_floor_encode(i, writer, &batch);
 		status = sink_ask(kvctl, kvctl->timeout_ms, IPC_WRITE,
 		    buffer_slice(&batch), NULL, err);
 	}

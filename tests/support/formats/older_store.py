@@ -1,14 +1,30 @@
-"""Stores and clusters that apply writes as release 0.4.0 does, although this
-release made them: they lack the feature APPLY_V2 until `kvctl upgrade-format`.
+"""Stores and clusters below the floor (common/command/format_floor.h).
+
+Release 0.5.0 makes them, as if it had taken them over from 0.4.0.
 """
 
+import contextlib
 import json
 import os
 import subprocess
+import unittest
 from contextlib import closing
 
 from support.clients.resp_client import RespClient
 from support.nodes.node import KVCTL, PATIENCE
+from upgrade.releases import released
+
+PREVIOUS = "0.5.0"
+
+
+def programs_of(release):
+    """Skips the test in a checkout that lacks the release."""
+    try:
+        return released(release)
+    except subprocess.CalledProcessError as error:
+        if error.returncode != os.EX_UNAVAILABLE:
+            raise
+        raise unittest.SkipTest("this checkout lacks release " + release)
 
 
 def kvctl(node, *words):
@@ -23,21 +39,29 @@ def apply_version(node):
 
 
 def wait_for_apply_v2(nodes):
-    """A new cluster gets the feature soon after its first election."""
+    """A cluster reaches the floor soon after its first election."""
     for node in nodes:
         node.wait_for(lambda node=node: apply_version(node) == 2)
 
 
-def make_older_store(node):
-    """Call before the first start of a standalone node."""
+def make_older_store(node, release=PREVIOUS):
+    """Call before the first start of a standalone node. The node keeps the
+    programs of that release."""
+    node.programs = programs_of(release)
     node.start()
     node.end_clean()
-    os.remove(node.inside(os.path.join(node.data, "unwritten")))
+    # This file tells 0.5.0 that it has created the store.
+    with contextlib.suppress(FileNotFoundError):
+        os.remove(node.inside(os.path.join(node.data, "unwritten")))
     return node
 
 
-def start_older_cluster(cluster):
-    """Replaces `cluster.start()`. The cluster grows from an older store."""
+def start_older_cluster(cluster, release=PREVIOUS):
+    """Replaces `cluster.start()`. The nodes keep running that release."""
+    for node in cluster.nodes:
+        node.programs = programs_of(release)
+    if release != PREVIOUS:
+        return cluster.start()
     first = cluster.nodes[0]
     flags, first.flags = first.flags, []
     make_older_store(first).start()

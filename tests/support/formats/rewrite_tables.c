@@ -3,8 +3,8 @@
  *
  *	rewrite_tables DATA_DIRECTORY none|lz4|zstd old|new
  *
- * A node compresses only levels that a small store never reaches, and a new
- * store never has the old table format. Tests get both from here.
+ * A node compresses only levels that a small store never reaches, and never
+ * writes the old table format. Tests get both from here.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +17,7 @@
 #include "common/store/store_layout.h"
 #include "storaged/compaction/compaction.h"
 #include "storaged/manifest/manifest.h"
+#include "tests/support/formats/old_table.h"
 
 static void
 must(enum status status, const struct error *err)
@@ -30,7 +31,7 @@ must(enum status status, const struct error *err)
 /* Adds the rewritten table to `into`, and removes the old file. */
 static void
 rewrite_table(struct rewrite_options *options, struct table_file *table,
-    struct catalog *into)
+    bool is_old, struct catalog *into)
 {
 	struct older_tables older = {.any_key = true};
 	struct rewrite_result result;
@@ -40,8 +41,17 @@ rewrite_table(struct rewrite_options *options, struct table_file *table,
 	options->level = table->level;
 	must(compaction_run(options, &table, 1, &older, NULL, &result, &err),
 	    &err);
-	for (size_t i = 0; i < result.count; i++)
+	for (size_t i = 0; i < result.count; i++) {
+		struct table_summary *summary = &result.tables[i]->summary;
+		const struct table_options built = {.number = summary->number,
+		    .store_id = options->store_id,
+		    .compression = options->compression};
+
+		store_table_path(path, options->shard_directory, built.number);
+		if (is_old)
+			old_table_convert(path, &built, summary);
 		catalog_add(into, result.tables[i]);
+	}
 	result.count = 0;
 	rewrite_result_deinit(&result);
 	store_table_path(path, options->shard_directory, table->summary.number);
@@ -68,16 +78,15 @@ main(int argc, char **argv)
 
 	CHECK(argc == 4);
 	CHECK(compression_find(argv[2], &options.compression));
-	options.omits_entry_checksums = strcmp(argv[3], "old") == 0;
 	store_path(shard, argv[1], STORE_ONLY_SHARD, "");
 	must(store_identity_read(argv[1], store_id, &err), &err);
 	must(manifest_read(options.fs, shard, store_id, &old, &manifest, &err),
 	    &err);
 	atomic_init(&next_number, old.number_ceiling);
-	next = (struct catalog){.recovery = old.recovery,
-	    .writes_entry_checksums = !options.omits_entry_checksums};
+	next = (struct catalog){.recovery = old.recovery};
 	while ((table = catalog_next(&old, &cursor)) != NULL)
-		rewrite_table(&options, table, &next);
+		rewrite_table(
+		    &options, table, strcmp(argv[3], "old") == 0, &next);
 	next.number_ceiling = atomic_load(&next_number);
 	must(manifest_create(
 		 options.fs, shard, store_id, manifest + 1, &next, &err),

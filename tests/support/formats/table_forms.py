@@ -33,5 +33,5 @@ def table_versions(node):
 
 def rewrite_tables(node, compression="none", is_old=False):
     """Of a stopped node. `is_old`: as a release before 0.4.0 leaves them."""
-    subprocess.run([REWRITE_TABLES, node.data, compression,
+    subprocess.run([REWRITE_TABLES, node.inside(node.data), compression,
                     "old" if is_old else "new"], check=True)

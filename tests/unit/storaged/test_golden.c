@@ -537,7 +537,14 @@ manifest_and_current(void)
 	manifest_close(manifest);
 	read_file(scratch_path(&scratch, "manifest-0000000000000001"), &bytes);
 	/* Space may be reserved behind the records. */
-	golden_compare("manifest", buffer_slice(&bytes));
+	golden_compare("manifest-2", buffer_slice(&bytes));
+	/* Version 1 differs only in its header, and is still read. */
+	buffer_clear(&bytes, SIZE_MAX);
+	read_file(GOLDEN "manifest", &bytes);
+	ASSERT_OK(file_put(file_system_real(),
+		      scratch_path(&scratch, "manifest-0000000000000001"),
+		      buffer_slice(&bytes), &err),
+	    &err);
 	buffer_clear(&bytes, SIZE_MAX);
 	read_file(scratch_path(&scratch, "current"), &bytes);
 	golden_compare("current", buffer_slice(&bytes));

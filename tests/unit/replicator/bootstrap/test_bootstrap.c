@@ -124,7 +124,7 @@ hear(struct stage *stage, size_t peer, uint64_t sender, const char *cluster,
 	struct error err;
 
 	memcpy(envelope.cluster_id, cluster, strlen(cluster));
-	hello_encode(hello, "", &body);
+	hello_encode(hello, &body);
 	stage->said_count = 0;
 	ASSERT_OK(bootstrap_receive(stage->bootstrap, peer, &envelope,
 		      buffer_slice(&body), &rejected, &err),
@@ -426,35 +426,25 @@ failed_write_and_foreign_disk_end_it(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "belongs to node a"));
 }
 
-/* Released nodes refuse a HELLO with what came later. */
 static void
-a_hello_has_what_its_receiver_takes(void)
+no_cluster_forms_with_a_release_that_is_too_old(void)
 {
 	struct stage stage = {0};
-	struct hello old = hello_of("b", "ab");
-	struct hello new = old;
+	struct hello b = hello_of("b", "ab");
 	struct error err;
 
-	snprintf(old.software, sizeof(old.software), "0.1.0");
-	snprintf(new.software, sizeof(new.software), "0.2.0");
+	snprintf(b.software, sizeof(b.software), "0.4.0");
 	ASSERT_OK(stage_start(&stage, "a", "b:1", &err), &err);
-	bootstrap_own_hello(stage.bootstrap)->certificate_end_s = 7;
-	/* As long as nobody has answered, it may be any. */
 	tick(&stage);
-	CU_ASSERT_EQUAL(stage.said[0].hello.certificate_end_s, 0);
-	hear(&stage, BOOTSTRAP_NO_PEER, 22, "", &new);
-	CU_ASSERT_EQUAL(stage.said[0].hello.certificate_end_s, 7);
-	hear(&stage, BOOTSTRAP_NO_PEER, 22, "", &old);
-	CU_ASSERT_EQUAL(stage.said[0].hello.certificate_end_s, 0);
-	hear(&stage, 0, 22, "", &new);
+	hear(&stage, BOOTSTRAP_NO_PEER, 22, "", &b);
+	CU_ASSERT_EQUAL(stage.said_count, 0);
+	hear(&stage, 0, 22, "", &b);
 	tick(&stage);
-	CU_ASSERT_EQUAL(stage.said[0].hello.certificate_end_s, 7);
-	/* It may come back as a release from before. */
-	bootstrap_link_changed(stage.bootstrap, 0);
-	tick(&stage);
-	CU_ASSERT_EQUAL(stage.said[0].hello.certificate_end_s, 0);
-	bootstrap_greet(stage.bootstrap, 5, "0.2.0");
-	CU_ASSERT_EQUAL(stage.said[1].hello.certificate_end_s, 7);
+	CU_ASSERT_FALSE(stage.disk.is_formed);
+	CU_ASSERT_TRUE(trouble_has(&stage, 0, "install 0.5.0 on it first"));
+	snprintf(b.software, sizeof(b.software), "0.5.0");
+	hear(&stage, 0, 22, "", &b);
+	CU_ASSERT_TRUE(stage.disk.is_formed);
 	bootstrap_close(stage.bootstrap);
 }
 
@@ -478,7 +468,6 @@ a_node_with_data_forms_no_cluster_with_others(void)
 	CU_ASSERT_EQUAL(stage.said[0].hello.names.count, 1);
 	b.data = 3;
 	b.written_ms = 2 * 86400000;
-	snprintf(b.software, sizeof(b.software), "0.2.0");
 	hear(&stage, BOOTSTRAP_NO_PEER, 22, "", &b);
 	CU_ASSERT_NOT_EQUAL(stage.said[0].hello.data, 0);
 	CU_ASSERT_EQUAL(stage.said[0].hello.written_ms, place.clock_ms);
@@ -562,7 +551,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(charter_is_taken_by_the_disk_that_it_names),
 	    SUITE_CASE(stranger_is_told_why),
 	    SUITE_CASE(a_node_is_taken_into_a_cluster_by_its_id),
-	    SUITE_CASE(a_hello_has_what_its_receiver_takes),
+	    SUITE_CASE(no_cluster_forms_with_a_release_that_is_too_old),
 	    SUITE_CASE(a_node_with_data_forms_no_cluster_with_others),
 	    SUITE_CASE(asked_to_it_founds_a_cluster_alone),
 	    SUITE_CASE(only_a_copy_of_what_a_cluster_was_founded_with_joins_it),

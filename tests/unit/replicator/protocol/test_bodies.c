@@ -11,6 +11,7 @@
 #include "replicator/protocol/read_message.h"
 #include "replicator/protocol/refusal.h"
 #include "replicator/protocol/roster.h"
+#include "tests/support/formats/hello_size.h"
 #include "tests/support/suite.h"
 
 static void
@@ -155,7 +156,9 @@ sizes_must_fit(void)
 	struct charter charter = sample_charter();
 	struct buffer bodies[3] = {{0}, {0}, {0}};
 
-	hello_encode(&hello, "0.1.0", &bodies[0]);
+	hello_encode(&hello, &bodies[0]);
+	/* What follows the names is optional. */
+	bodies[0].end = hello_required_size(&hello);
 	charter_encode(&charter, &bodies[1]);
 	refusal_encode(REFUSAL_WRONG_SERVER, &bodies[2]);
 	for (int i = 0; i < 3; i++) {

@@ -79,7 +79,7 @@ hello_is_as_agreed(void)
 	struct buffer body = {0};
 	struct error err;
 
-	hello_encode(&hello, "0.2.0", &body);
+	hello_encode(&hello, &body);
 	CU_ASSERT_TRUE(slice_equal(buffer_slice(&body),
 	    slice_of(golden_hello, sizeof(golden_hello) - 1)));
 	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
@@ -142,9 +142,9 @@ the_first_hello_is_taken(void)
 	CU_ASSERT_EQUAL(out.takers[1].count, 0);
 	CU_ASSERT_EQUAL(out.takers[2].count, 0);
 	CU_ASSERT_EQUAL(out.takers[3].count, 0);
-	CU_ASSERT_EQUAL(hello_features(&out), FEATURE_SPACES);
+	CU_ASSERT_EQUAL(hello_features(&out), 0);
 	CU_ASSERT_STRING_EQUAL(out.cluster_address, "");
-	CU_ASSERT_EQUAL(out.store_format, STORE_FORMAT_UNKNOWN);
+	CU_ASSERT_EQUAL(out.store_format, 0);
 	CU_ASSERT_EQUAL(hello_drain_bytes(&out), UINT64_MAX);
 }
 
@@ -154,17 +154,20 @@ each_release_has_its_features(void)
 	static const struct {
 		const char *name;
 		uint32_t features;
-	} releases[] = {{"0.1.0", 0}, {"0.2.0", 1}, {"0.3.0", 15},
-	    {"0.4.0", 255}, {"0.5.0", 1023}, {KVSTORE_VERSION, FEATURES_KNOWN}};
-	uint32_t features;
+		bool is_too_old;
+	} releases[] = {{"0.1.0", 0, true}, {"0.4.0", 0, true},
+	    {"0.4.12", 0, true}, {"0.5.0", 1023, false},
+	    {KVSTORE_VERSION, FEATURES_KNOWN, false},
+	    {"0.10.0", FEATURES_KNOWN, false},
+	    {"99.0.0", FEATURES_KNOWN, false}};
 
 	for (size_t i = 0; i < SUITE_COUNT(releases); i++) {
-		CU_ASSERT_TRUE(
-		    hello_release_features(releases[i].name, &features));
-		CU_ASSERT_EQUAL(features, releases[i].features);
+		CU_ASSERT_EQUAL(hello_release_features(releases[i].name),
+		    releases[i].features);
+		CU_ASSERT_EQUAL(version_is_too_old(releases[i].name),
+		    releases[i].is_too_old);
 	}
-	CU_ASSERT_FALSE(hello_release_features("99.0.0", &features));
-	CU_ASSERT_FALSE(hello_release_features("", &features));
+	CU_ASSERT_FALSE(version_is_too_old(""));
 }
 
 static void
@@ -181,7 +184,7 @@ load_follows_the_client_addresses(void)
 
 	hello_set_client_addresses(&hello, "h:7000", NULL, NULL, "h:2112");
 	hello.load = (struct client_load){true, {1, 2, 3, 4, 5}};
-	hello_encode(&hello, "0.3.0", &body);
+	hello_encode(&hello, &body);
 	CU_ASSERT_TRUE(slice_starts_with(buffer_slice(&body),
 	    slice_of(golden_hello, sizeof(golden_hello) - 1)));
 	CU_ASSERT_EQUAL(memcmp(body.data + body.end - (sizeof(tail) - 1), tail,
@@ -213,7 +216,7 @@ the_replica_role_follows_the_load(void)
 
 	hello.load = (struct client_load){true, {1, 2, 3, 4, 5}};
 	hello.reports_replica = true;
-	hello_encode(&hello, "0.4.0", &body);
+	hello_encode(&hello, &body);
 	CU_ASSERT_EQUAL(memcmp(body.data + body.end - 16, tail, 16), 0);
 	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
 	CU_ASSERT_TRUE(out.reports_replica);
@@ -235,7 +238,7 @@ limit_digests_follow_the_replica_role(void)
 
 	hello.load = (struct client_load){true, {1, 2, 3, 4, 5}};
 	hello.limits = (struct limit_digests){7, 9};
-	hello_encode(&hello, "0.4.0", &body);
+	hello_encode(&hello, &body);
 	CU_ASSERT_EQUAL(memcmp(body.data + body.end - 24, tail, 24), 0);
 	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
 	CU_ASSERT_FALSE(out.reports_replica);
@@ -265,7 +268,7 @@ sentinel_addresses_follow_the_later_features(void)
 	struct error err;
 
 	hello_set_client_addresses(&hello, "h:7000", "h:26379", "h:9090", NULL);
-	hello_encode(&hello, "0.3.0", &body);
+	hello_encode(&hello, &body);
 	CU_ASSERT_TRUE(slice_starts_with(buffer_slice(&body),
 	    slice_of(golden_hello, sizeof(golden_hello) - 1)));
 	CU_ASSERT_EQUAL(memcmp(body.data + body.end - (sizeof(tail) - 1), tail,
@@ -293,7 +296,7 @@ later_features_are_announced_one_by_one(void)
 	struct error err;
 
 	hello_set_features(&hello, features);
-	hello_encode(&hello, "0.3.0", &body);
+	hello_encode(&hello, &body);
 	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
 	CU_ASSERT_EQUAL(hello_features(&out), features);
 	/* 0.3.0 reads only this field. */
@@ -313,30 +316,22 @@ later_features_are_announced_one_by_one(void)
 	buffer_deinit(&body);
 }
 
-/* A peer of unknown release is sent the shorter HELLO of 0.1.0. */
+/* To a peer of unknown release, 0.5.0 sends a HELLO that ends after `names`. */
 static void
 a_hello_may_grow(void)
 {
 	struct hello hello = sample_hello();
-	struct buffer released = {0};
 	struct buffer body = {0};
 	struct hello out;
 	struct error err;
 
-	hello_encode(&hello, "0.1.0", &released);
-	hello_encode(&hello, "", &body);
-	CU_ASSERT_TRUE(
-	    slice_equal(buffer_slice(&released), buffer_slice(&body)));
-	ASSERT_OK(hello_decode(buffer_slice(&released), &out, &err), &err);
+	ASSERT_OK(hello_decode(slice_of(golden_hello, 112), &out, &err), &err);
+	CU_ASSERT_EQUAL(out.names.count, 2);
 	CU_ASSERT_EQUAL(out.certificate_end_s, 0);
 	CU_ASSERT_EQUAL(out.data, 0);
 	CU_ASSERT_TRUE(out.is_partial);
-	memcpy(out.software, "0.1.0", sizeof("0.1.0"));
 	CU_ASSERT_EQUAL(hello_features(&out), 0);
-	buffer_clear(&body, SIZE_MAX);
-	hello_encode(&hello, "0.2.0", &body);
-	CU_ASSERT_TRUE(
-	    slice_starts_with(buffer_slice(&body), buffer_slice(&released)));
+	hello_encode(&hello, &body);
 	/* Empty optional fields, then the fields of a future release. */
 	u64_append(&body, 0);
 	u64_append(&body, 0);
@@ -346,7 +341,6 @@ a_hello_may_grow(void)
 	buffer_append_slice(&body, slice_of_string("and more"));
 	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
 	CU_ASSERT_EQUAL(out.certificate_end_s, 6);
-	buffer_deinit(&released);
 	buffer_deinit(&body);
 }
 
@@ -362,7 +356,7 @@ hello_ends_with_the_ports_for_shards(void)
 	hello_set_shard_addresses(&hello, "h:1", "h:2");
 	hello.has_shards_enabled = true;
 	hello.load.is_known = true;
-	hello_encode(&hello, "0.4.0", &body);
+	hello_encode(&hello, &body);
 	CU_ASSERT_EQUAL(memcmp(body.data + body.end - (sizeof(tail) - 1), tail,
 			    sizeof(tail) - 1),
 	    0);

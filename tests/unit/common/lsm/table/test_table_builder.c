@@ -11,6 +11,7 @@
 #include "tests/support/golden.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
+#include "tests/support/formats/old_table.h"
 #include "tests/support/formats/table_sample.h"
 
 /* Builds with call number `call` failing; returns how many there were. */
@@ -265,12 +266,14 @@ check_written(const struct sample *sample, bool is_old, const char *name)
 	struct scratch scratch;
 	struct error err;
 
-	options.omits_entry_checksums = is_old;
 	scratch_init(&scratch);
 	ASSERT_OK(
 	    sample_build(sample, file_system_real(),
 		scratch_path(&scratch, "table"), &options, &summary, &err),
 	    &err);
+	if (is_old)
+		old_table_convert(
+		    scratch_path(&scratch, "table"), &options, &summary);
 	read_file(scratch_path(&scratch, "table"), &written);
 	golden_compare(name, buffer_slice(&written));
 	table_summary_deinit(&summary);

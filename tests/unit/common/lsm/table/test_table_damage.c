@@ -18,6 +18,7 @@
 #include "common/os/file.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
+#include "tests/support/formats/old_table.h"
 #include "tests/support/formats/table_sample.h"
 
 struct subject {
@@ -43,13 +44,15 @@ build(struct subject *subject, enum compression compression)
 	struct table_options options = sample_options(compression, 512);
 	struct error err;
 
-	options.omits_entry_checksums = subject->is_old;
 	table_summary_deinit(&subject->summary);
 	ASSERT_OK(
 	    path_remove(file_system_real(), path_of(subject), &err), &err);
 	ASSERT_OK(sample_build(&subject->sample, file_system_real(),
 		      path_of(subject), &options, &subject->summary, &err),
 	    &err);
+	if (subject->is_old)
+		old_table_convert(
+		    path_of(subject), &options, &subject->summary);
 	if (subject->fd >= 0)
 		close(subject->fd);
 	subject->fd = open(path_of(subject), O_RDWR);

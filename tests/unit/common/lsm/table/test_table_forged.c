@@ -16,6 +16,7 @@
 #include "common/os/file.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
+#include "tests/support/formats/old_table.h"
 #include "tests/support/formats/table_sample.h"
 
 #define FOOTER_CHECKSUM_OFFSET 184
@@ -183,11 +184,12 @@ forged_tables_crash_no_reader(void)
 		struct buffer original = {0};
 		struct error err;
 
-		options.omits_entry_checksums = kind % 2 != 0;
 		ASSERT_OK(path_remove(file_system_real(), path, &err), &err);
 		ASSERT_OK(sample_build(&sample, file_system_real(), path,
 			      &options, &summary, &err),
 		    &err);
+		if (kind % 2 != 0)
+			old_table_convert(path, &options, &summary);
 		ASSERT_OK(file_read_whole(file_system_real(), path, 1 << 20,
 			      &original, &err),
 		    &err);

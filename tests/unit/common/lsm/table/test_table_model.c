@@ -13,6 +13,7 @@
 #include "common/os/file_system.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
+#include "tests/support/formats/old_table.h"
 #include "tests/support/formats/table_sample.h"
 
 #ifdef KVSTORE_CHECK_SLOW
@@ -281,11 +282,12 @@ check_one(
 	struct sample sample;
 	struct error err;
 
-	options.omits_entry_checksums = rng_below(rng, 3) == 0;
 	sample_init_random(&sample, rng, 1000, 50000);
 	ASSERT_OK(sample_build(&sample, file_system_real(), path, &options,
 		      &summary, &err),
 	    &err);
+	if (rng_below(rng, 3) == 0)
+		old_table_convert(path, &options, &summary);
 	check_summary(&summary, &sample, rng);
 	if (rng_below(rng, 2) == 0)
 		forget_pages(path);

@@ -7,6 +7,7 @@
 #include "common/os/file.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
+#include "tests/support/formats/old_table.h"
 #include "tests/support/formats/table_sample.h"
 
 #define SIZE_MAX_READ ((size_t)64 << 20)
@@ -33,11 +34,12 @@ build(const struct sample *sample, const char *path, uint64_t number,
 	struct error err;
 
 	options.number = number;
-	options.omits_entry_checksums = is_old;
 	options.store_id = store_id;
 	ASSERT_OK(sample_build(sample, file_system_real(), path, &options,
 		      &summary, &err),
 	    &err);
+	if (is_old)
+		old_table_convert(path, &options, &summary);
 	table_summary_deinit(&summary);
 }
 

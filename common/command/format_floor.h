@@ -1,0 +1,50 @@
+/*
+ * format_floor - the format features that every store has before this release
+ * applies a client's write to it.
+ *
+ * The previous release can read all of the floor, so raising a store prevents
+ * neither a rollback to that release nor a cluster with it. Frontends assume
+ * the floor, and the write sink provides it: storaged/service/store_floor.h, or
+ * replicator/apply/cluster_floor.h.
+ *
+ * A store is raised by ordinary batches, so a crash leaves it either raised or
+ * unchanged, and all replicas change their rules at the same log entry.
+ */
+#ifndef COMMON_COMMAND_FORMAT_FLOOR_H
+#define COMMON_COMMAND_FORMAT_FLOOR_H
+
+#include "common/base/buffer.h"
+#include "common/command/features.h"
+
+struct command;
+
+#define FEATURES_FLOOR \
+	(FEATURES_NUMBERED | FEATURE_CHUNKED_STRINGS | FEATURE_APPLY_V2)
+
+/* All that VERSION_PREVIOUS (common/base/version.h) can read. */
+#define FEATURES_PREVIOUS ((2u << FEATURE_BIT_SHARDS) - 1)
+
+static inline bool
+format_floor_is_in(uint32_t features)
+{
+	return (features & FEATURES_FLOOR) == FEATURES_FLOOR;
+}
+
+/* The batches that raise a store, in the order in which they are sent. */
+enum floor_step {
+	FLOOR_REGISTRATION,
+	FLOOR_WRITE,
+	FLOOR_STEP_COUNT
+};
+
+/*
+ * Replaces the contents of `out` with the batch of this step. `writer` is a
+ * random number, and the same for both steps.
+ */
+void
+format_floor_encode(enum floor_step step, uint64_t writer, struct buffer *out);
+
+/* Returns true for the commands of FLOOR_WRITE, which store no data. */
+bool format_floor_has_command(const struct command *command);
+
+#endif

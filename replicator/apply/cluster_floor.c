@@ -1,0 +1,171 @@
+#include "replicator/apply/cluster_floor.h"
+
+#include "common/base/mem.h"
+#include "common/command/format_floor.h"
+#include "common/loop/loop.h"
+#include "common/os/random.h"
+#include "common/worker/worker.h"
+#include "replicator/apply/applier.h"
+#include "replicator/apply/store_requests.h"
+#include "replicator/node/replicator.h"
+#include "replicator/writes/members.h"
+#include "replicator/writes/writes.h"
+
+#define TICK_MS 20
+
+/*
+ * Members send four HELLOs a second, so one that is silent for this long is
+ * down. Ticks are counted, because this process may be the one that stalls.
+ */
+#define SILENCE_TICKS (1500 / TICK_MS)
+
+struct cluster_floor {
+	struct cluster_floor_options options;
+	struct loop_timer *timer;
+	unsigned member_ticks; /* since it is a member, up to SILENCE_TICKS */
+	bool has_started;
+	uint64_t replay_index; /* committed when a leader was first known */
+	struct store_requests *sink; /* NULL before and after the raise */
+	struct store_call call;
+	struct buffer batch; /* the payload of the call */
+	enum floor_step step;
+	uint64_t writer;
+};
+
+static void
+report_ready(struct cluster_floor *floor)
+{
+	if (!floor->has_started)
+		worker_ready(floor->options.worker);
+	floor->has_started = true;
+}
+
+/* Returns true if a member may be up, with a release that is not known. */
+static bool
+awaits_hello(const struct cluster_floor *floor)
+{
+	struct replicator_member member;
+
+	for (size_t i = 0;
+	     replicator_member(floor->options.replicator, i, &member); i++) {
+		bool is_unreachable = member.has_peer && !member.link.is_up &&
+		    member.link.failure[0] != '\0';
+
+		if (member.hello->software[0] == '\0' && !is_unreachable)
+			return floor->member_ticks < SILENCE_TICKS;
+	}
+	return false;
+}
+
+static bool
+has_applied(const struct cluster_floor *floor, uint64_t index)
+{
+	return applier_applied_index(floor->options.applier) >= index;
+}
+
+/* After a start, the floor may be in the part of the log that is replayed. */
+static bool
+has_caught_up(struct cluster_floor *floor)
+{
+	struct replicator_status status;
+
+	replicator_status(floor->options.replicator, &status);
+	if (status.leader != 0 && floor->replay_index == 0)
+		floor->replay_index = status.commit_index;
+	return floor->replay_index != 0 &&
+	    has_applied(floor, floor->replay_index);
+}
+
+static void
+on_reply(void *context, enum status status, struct slice reply)
+{
+	struct cluster_floor *floor = context;
+	bool is_registered =
+	    status == STATUS_OK && floor->step == FLOOR_REGISTRATION;
+
+	floor->step = is_registered ? FLOOR_WRITE : FLOOR_REGISTRATION;
+	loop_timer_start(floor->timer, status == STATUS_OK ? 0 : TICK_MS);
+}
+
+static void
+send_step(struct cluster_floor *floor)
+{
+	struct error ignored;
+
+	if (floor->sink == NULL &&
+	    store_requests_create(worker_loop(floor->options.worker),
+		floor->options.sink, &floor->sink, &ignored) != STATUS_OK)
+		return;
+	loop_timer_stop(floor->timer);
+	format_floor_encode(floor->step, floor->writer, &floor->batch);
+	floor->call = (struct store_call){.type = IPC_WRITE,
+	    .payload = buffer_slice(&floor->batch),
+	    .waits = true,
+	    .on_done = on_reply,
+	    .context = floor};
+	store_requests_call(floor->sink, &floor->call);
+}
+
+static void
+advance(struct cluster_floor *floor)
+{
+	struct replicator *replicator = floor->options.replicator;
+	struct error err;
+
+	if (replicator_configuration(replicator) == NULL) {
+		report_ready(floor);
+		return;
+	}
+	floor->member_ticks += floor->member_ticks < SILENCE_TICKS;
+	if (members_check_releases(replicator, &err) != STATUS_OK) {
+		/* The log may yet show that the others have raised it. */
+		if (!floor->has_started &&
+		    floor->member_ticks == SILENCE_TICKS &&
+		    has_applied(floor, replicator_recovered_index(replicator)))
+			worker_fail(floor->options.worker, &err);
+	} else if (!awaits_hello(floor)) {
+		report_ready(floor);
+		if (has_caught_up(floor))
+			send_step(floor);
+	}
+}
+
+static void
+on_tick(void *context)
+{
+	struct cluster_floor *floor = context;
+
+	if (!format_floor_is_in(writes_features(floor->options.writes))) {
+		loop_timer_start(floor->timer, TICK_MS);
+		advance(floor);
+		return;
+	}
+	report_ready(floor);
+	replicator_note_floor(floor->options.replicator);
+	store_requests_close(floor->sink);
+	floor->sink = NULL;
+}
+
+struct cluster_floor *
+cluster_floor_create(const struct cluster_floor_options *options)
+{
+	struct cluster_floor *floor = mem_new(sizeof(*floor));
+
+	floor->options = *options;
+	random_fill(&floor->writer, sizeof(floor->writer));
+	floor->timer =
+	    loop_timer_create(worker_loop(options->worker), on_tick, floor);
+	loop_timer_start(floor->timer, 0);
+	return floor;
+}
+
+void
+cluster_floor_close(struct cluster_floor *floor)
+{
+	if (floor == NULL)
+		return;
+	store_requests_close(floor->sink);
+	loop_timer_close(floor->timer);
+	buffer_deinit(&floor->batch);
+	mem_free(floor);
+}

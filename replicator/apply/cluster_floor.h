@@ -1,0 +1,45 @@
+/*
+ * cluster_floor - raises a cluster, new or old, to the floor
+ * (common/command/format_floor.h) as soon as it has a leader.
+ *
+ * The batches go to this node's own sink, like those of a frontend, so a leader
+ * of the previous release can commit them. Meanwhile the sink holds the
+ * frontends' writes (replicator/writes/writes.h).
+ *
+ * The cluster is not raised while a member that is up runs a release that
+ * cannot read the floor. A member that is down does not count, whatever it ran
+ * last: it needs a release that can, before it takes part again.
+ *
+ * Failure  A refused step is retried until the log has the floor.
+ * Threads  The loop's thread.
+ */
+#ifndef REPLICATOR_APPLY_CLUSTER_FLOOR_H
+#define REPLICATOR_APPLY_CLUSTER_FLOOR_H
+
+struct applier;
+struct cluster_floor;
+struct replicator;
+struct worker;
+struct writes;
+
+/* All are borrowed. */
+struct cluster_floor_options {
+	struct worker *worker;
+	struct replicator *replicator;
+	struct applier *applier;
+	struct writes *writes;
+	const char *sink; /* the path of the node's socket for writes */
+};
+
+/*
+ * Also concludes the worker's start. Below the floor that waits for the other
+ * members' releases, and fails with VERSION if one is too old. So a reload
+ * returns to the old release instead of leaving a node that takes no writes.
+ */
+struct cluster_floor *
+cluster_floor_create(const struct cluster_floor_options *options);
+
+/* Accepts NULL. */
+void cluster_floor_close(struct cluster_floor *floor);
+
+#endif
