@@ -11,37 +11,67 @@
 #include "frontend/core/uses/read_times.h"
 #include "frontend/core/store/key_reader.h"
 
-/* storaged applies the deletions of a run in a few milliseconds. */
+/*
+ * The constants below are design choices; none was measured on its own.
+ * tests/system/eviction/test_hit_ratio and test_victims check them together.
+ */
+
+/* Clients' writes wait while storaged applies the deletions of a run. */
 #define VICTIMS_MAX 4096u
 #define WRITES_BYTES_MAX (256u << 10)
 
-/* A group shares its label, and is spared if one of its keys has changed. */
+/*
+ * A group shares its label, and is spared if one of its keys has changed. So
+ * larger groups save bytes in the log, but fail more often.
+ */
 #define GROUP_VICTIMS_MAX 32u
 
-/* The share of the eligible bytes whose ranks are low enough for eviction. */
+/*
+ * The share of the eligible bytes whose ranks are low enough for eviction, as
+ * docs/caches.md promises. The cursor then visits about four keys per victim.
+ */
 #define VICTIM_SHARE 0.25
 /* Of a larger excess a lap takes this much, since the sample is not exact. */
 #define EXCESS_SHARE 0.75
-/* The oldest keys, which rank alike if their reads are unknown. */
+/* The oldest keys, which rank alike after a restart: see reset_rules(). */
 #define UNKNOWN_SHARE 0.75
-/* LFU takes its victims from at most this share of the unprotected bytes. */
+/*
+ * LFU takes its victims from at most this share of the unprotected bytes. The
+ * rest are the newest keys, which need time to get their first hit.
+ */
 #define UNPROTECTED_VICTIM_SHARE 0.6
-/* This part of the victims' share sets the standard for the rest of it. */
+/*
+ * This part of the victims' share sets the standard for the rest of it: a 32nd
+ * of the cache, or 8 keys of a full sample. See stop_at_gap().
+ */
 #define BEST_VICTIMS_DIVISOR 8
 
-/* A run frees the smaller of these shares beyond the excess. */
+/*
+ * A run frees the smaller of these shares beyond the excess, so that the next
+ * write needs no further run. The first keeps a full cache above 98 %. The
+ * second keeps a volatile policy from taking all of a few keys with deadlines.
+ */
 #define MARGIN_OF_TARGET_DIVISOR 64
 #define MARGIN_OF_ELIGIBLE_DIVISOR 8
 
+/* The standard error of a quartile is then 2.7 % of the keys, or 5.4 %. */
 #define SAMPLE_KEYS 256u
 #define SAMPLE_KEYS_MIN 64u
+/*
+ * A draw may hit a tombstone, an old version or a key of another quota. The
+ * first draws fill the sample if half of them are eligible, and the most if one
+ * in 32 is.
+ */
 #define FIRST_DRAWS 512u
 #define DRAWS_MAX 8192u
 /* With more than one draw for this many keys, a census is cheaper. */
 #define KEYS_PER_DRAW 8
 /* The same for the eligible keys, since a census skips most of the others. */
 #define ELIGIBLE_KEYS_PER_DRAW 2
-/* Keys are drawn again after this share of the eligible bytes is evicted. */
+/*
+ * Keys are drawn again after this share of the eligible bytes is evicted: a
+ * fifth of VICTIM_SHARE, so that most keys below the threshold still exist.
+ */
 #define REDRAW_DIVISOR 20
 
 /* With more keys, a census for the sake of their sizes would delay writers. */
@@ -117,6 +147,7 @@ draw_sample(struct victim_sweep *sweep, const struct sweep_order *order)
 	    SAMPLE_KEYS_MIN * order->keys.key_count)
 		return false;
 	quota_keys_draw(&order->keys, FIRST_DRAWS, &draws, &visitor);
+	/* Among many tombstones, even all further draws would find too few. */
 	if (sample->count < SAMPLE_KEYS && count > FIRST_DRAWS &&
 	    sample->count * count / FIRST_DRAWS >= SAMPLE_KEYS_MIN)
 		quota_keys_draw(
@@ -131,6 +162,7 @@ draw_sample(struct victim_sweep *sweep, const struct sweep_order *order)
 	return true;
 }
 
+/* Writers wait for a census, so a long one is kept until the lap ends. */
 static bool
 is_cheap_to_renew(
     const struct victim_sweep *sweep, const struct sweep_order *order)
@@ -183,6 +215,7 @@ reset_rules(struct victim_sweep *sweep, const struct sweep_order *order)
 	sweep->tracked_sequence = order->tracked_sequence;
 }
 
+/* A turnover replaces the whole cache. LFU measures disuse in turnovers. */
 static void
 count_turnover(struct victim_sweep *sweep, const struct sweep_order *order,
     uint64_t freed_bytes)
@@ -226,6 +259,7 @@ stop_at_gap(const struct victim_sweep *sweep, const struct sweep_order *order,
 	    ? u64_excess(best.time, sweep->run_ms)
 	    : u64_excess(order->sequence, best.time) / 2;
 
+	/* Keys that LFU protects rank by score, so their times show no gap. */
 	if (threshold->rank.score > 0 ||
 	    threshold->rank.time - best.time <= distance)
 		return *threshold;
@@ -243,9 +277,13 @@ find_threshold(const struct victim_sweep *sweep,
 	double share = needed_share * EXCESS_SHARE;
 	struct rank_threshold threshold;
 
+	/* The share exceeds a quarter after a limit was lowered far. */
 	if (share < victim_share)
 		share = victim_share;
-	/* Clients can use all keys faster than the cursor reaches them. */
+	/*
+	 * Clients can use all keys faster than the cursor reaches them. One
+	 * barren lap does not show that: it may have had an outdated sample.
+	 */
 	for (unsigned i = 1; i < sweep->barren_laps && share <= 1; i++)
 		share *= 2;
 	threshold = rank_sample_threshold(&sweep->sample, share, needed_share);
@@ -303,6 +341,7 @@ consider_key(void *context, const struct quota_key *key)
 	if (!rank_sample_passes(&run->sweep->sample, &run->threshold, &rank))
 		return true;
 	add_victim(run, key);
+	/* The table of uses is bounded, and live keys need its entries. */
 	read_times_forget(run->reads, ranked.hash);
 	return run->freed_bytes < run->wanted_bytes &&
 	    run->victim_count < VICTIMS_MAX &&
@@ -316,6 +355,7 @@ is_sample_used_up(const struct sweep_run *run, const struct sweep_order *order)
 	bool has_turned_over =
 	    sweep->freed_bytes >= sweep->eligible_bytes / REDRAW_DIVISOR;
 
+	/* A run without a victim may have had an unlucky draw. */
 	if (sweep->sample_state == SAMPLE_DRAWN)
 		return has_turned_over || run->victim_count == 0;
 	/* Only by deadline can new keys rank below the sampled ones. */
@@ -365,6 +405,7 @@ victim_sweep_run(struct victim_sweep *sweep, const struct sweep_order *order,
 	uint64_t now_ms = view_reader_now_ms(order->keys.reader->view);
 	bool is_lap_end;
 
+	/* A new policy may have other eligible keys. */
 	if ((ranking != sweep->rules.ranking ||
 		now_ms - sweep->run_ms >= SAMPLE_IDLE_MS) &&
 	    is_cheap_to_renew(sweep, order))
@@ -373,11 +414,13 @@ victim_sweep_run(struct victim_sweep *sweep, const struct sweep_order *order,
 	sweep->run_ms = now_ms;
 	if (!prepare_sample(sweep, order))
 		return true;
+	/* A census has found no key, as when none has a deadline. */
 	if (sweep->sample.count == 0) {
 		sweep->sample_state = SAMPLE_MISSING;
 		return false;
 	}
 	sweep->rules.reads = reads;
+	/* Uses count anew after a restart, a new limit or a new leader. */
 	if (sweep->tracked_sequence != order->tracked_sequence)
 		reset_rules(sweep, order);
 	run.wanted_bytes = find_wanted_bytes(sweep, order);

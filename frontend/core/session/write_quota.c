@@ -20,20 +20,30 @@
 #include "frontend/core/worker/front.h"
 #include "frontend/write_client/write_client.h"
 
-/* How often held writes look at the page. */
+/* These constants were chosen, not measured. docs/caches.md promises some. */
+
+/* storaged sends no message when it makes room, so held writes poll. */
 #define POLL_MS 1
 
-/* One request may pass a limit by this much, or by its largest command. */
+/*
+ * One request may pass a limit by this much, or by its largest command.
+ * Otherwise a database just below its limit would refuse writes, but never be
+ * reported as full.
+ */
 #define REQUEST_EXCESS_BYTES (1u << 20)
 
-/* A bound up to this much, or this share of the room, is not worth a lookup. */
+/*
+ * A lookup blocks the loop. A bound up to this much, or this share of the room,
+ * is not worth one: it still lets many writes be in flight.
+ */
 #define COARSE_BYTES_MAX 4096u
 #define COARSE_ROOM_DIVISOR 64
 
 /*
  * Writes that were in flight when the database became full, or one large
  * delivery, can use up its allowance. Consumers then continue on a reserve of
- * this worker.
+ * this worker. It has room for at least 16 small writes, such as an XACK with
+ * the next delivery.
  */
 #define RESERVE_BYTES (64u << 10)
 #define RESERVE_REQUEST_BYTES_MAX 4096u
@@ -127,6 +137,7 @@ has_room(struct write_quota *quota, unsigned number, uint64_t room_bytes)
 {
 	const struct quota_writes *writes = &quota->writes[number];
 
+	/* Answered batches are forgotten only when their bytes matter. */
 	return LIKELY(
 		   writes->newest.bytes + writes->older.bytes < room_bytes) ||
 	    find_flight(quota, number).bytes < room_bytes;
@@ -142,6 +153,7 @@ count_admitted(struct write_quota *quota, const struct demand *demand,
 	    .has_rename = demand->effect.has_rename,
 	    .has_script = origin >= ORIGIN_SCRIPT && demand->effect.bytes > 0};
 
+	/* Batches are answered in order, so the earlier ones share a sum. */
 	if (UNLIKELY(added.batch != writes->newest.batch)) {
 		forget_if_answered(quota, &writes->older);
 		add_flight(&writes->older, &writes->newest);
@@ -205,7 +217,10 @@ refresh_reader(struct write_quota *quota)
 	return front_refresh(quota->front, &ignored) == STATUS_OK;
 }
 
-/* Replaces the bounds by what the stored data allows. */
+/*
+ * Replaces the bounds by what the stored data allows. A rename in flight takes
+ * a value away, so overwriting the key that still shows it would free nothing.
+ */
 static void
 estimate_demand(struct write_quota *quota, const struct quota_request *request,
     struct demand *demand, bool trusts_sizes)
@@ -222,7 +237,10 @@ estimate_demand(struct write_quota *quota, const struct quota_request *request,
 	demand->effect = write_effect_estimate(&quota->keys, &query);
 }
 
-/* Returns true if a bound is far above the bytes that the request carries. */
+/*
+ * Returns true if a bound is far above the bytes that the request carries, as
+ * that of a COPY, or of a SETBIT at a high offset in an existing string.
+ */
 static bool
 is_coarse(const struct quota_request *request, const struct demand *demand,
     uint64_t room_bytes)
@@ -232,11 +250,13 @@ is_coarse(const struct quota_request *request, const struct demand *demand,
 	uint64_t bytes = demand->effect.bytes;
 
 	return bytes > 2 * carried + COARSE_BYTES_MAX &&
-	    (bytes > room_bytes / COARSE_ROOM_DIVISOR ||
-		bytes >= GROWTH_UNBOUNDED);
+	    bytes > room_bytes / COARSE_ROOM_DIVISOR;
 }
 
-/* Sums up the commands under a quota. A rebuild after removals adds nothing. */
+/*
+ * Sums up the commands under a quota. A rebuild after removals adds nothing.
+ * Nor do EXPIRE and ZADD XX, which take disk space, but have the bound 0.
+ */
 static struct growth_count
 count_growth(const struct write_quota *quota, struct batch_cursor commands,
     unsigned number)
@@ -307,6 +327,10 @@ find_growth(struct write_quota *quota, const struct quota_request *request,
 	if (growth == GROWTH_ADDS && request->origin == ORIGIN_SCRIPT)
 		return find_growth_beside_stalled_check(
 		    quota, request->commands, &count);
+	/*
+	 * A producer could add an LPOP of an empty list to each write. A script
+	 * commits only the removals that have found something.
+	 */
 	return growth == GROWTH_DRAINS && request->origin < ORIGIN_SCRIPT &&
 		!do_removals_allow(
 		    quota, request->commands, number, count.added_bytes)
@@ -321,6 +345,7 @@ is_open(const struct write_quota *quota, unsigned number)
 {
 	const struct usage_quota *published = find_published(quota, number);
 
+	/* Caches also wait for the short disks of other members. */
 	return LIKELY(published->state == QUOTA_OPEN) &&
 	    !(UNLIKELY(quota->front->access_log->holds_caches) &&
 		published->may_evict);
@@ -370,6 +395,7 @@ hold(struct write_quota *quota, const struct quota_request *request,
 	if (writes->held_since_ms == 0)
 		writes->held_since_ms = loop_now_ms(quota->front->loop);
 	writes->has_held = true;
+	/* A pipeline is also retried after its own replies. */
 	writes->has_queue |= request->origin == ORIGIN_CLIENT;
 	if (!loop_timer_is_running(quota->poll))
 		loop_timer_start(quota->poll, POLL_MS);
@@ -382,6 +408,7 @@ hold_or_refuse(struct write_quota *quota, const struct quota_request *request,
 {
 	if (find_published(quota, demand->number)->state != QUOTA_FULL)
 		return hold(quota, request, demand);
+	/* The wait has ended, so the next one gets the whole timeout. */
 	quota->writes[demand->number].held_since_ms = 0;
 	return refuse(quota, request, demand);
 }
@@ -412,6 +439,7 @@ is_too_large(const struct quota_request *request, const struct demand *demand,
 	    u64_min(u64_max(effect->largest_bytes, REQUEST_EXCESS_BYTES),
 		VALUE_BYTES_MAX + KEY_BYTES_MAX);
 
+	/* Refused together, they run separately, each with its own excess. */
 	if (request->origin == ORIGIN_SCRIPTS)
 		excess = 0;
 	return u64_excess(effect->bytes, effect->delivered_bytes) >
@@ -461,9 +489,11 @@ admit_to_open(struct write_quota *quota, const struct quota_request *request,
 		return hold(quota, request, demand);
 	writes->held_since_ms = 0;
 	writes->reserve_end = 0;
+	/* A small write is within the excess, which shared commits lack. */
 	if (LIKELY(demand->effect.bytes <= COARSE_BYTES_MAX &&
 		request->origin != ORIGIN_SCRIPTS))
 		return WRITE_ADMITTED;
+	/* An MSET that seems too large may only replace existing values. */
 	if (is_coarse(request, demand, room_bytes) ||
 	    is_too_large(request, demand, find_free_bytes(quota, demand)))
 		estimate_demand(quota, request, demand, true);
@@ -492,6 +522,7 @@ find_drain_room(struct write_quota *quota, const struct demand *demand)
 	}
 	if (demand->effect.bytes > RESERVE_REQUEST_BYTES_MAX)
 		return 0;
+	/* After consumers have freed data, the reserve begins lower. */
 	if (*end == 0 || *end > bytes + RESERVE_BYTES)
 		*end = bytes + RESERVE_BYTES;
 	return u64_excess(*end, bytes);
@@ -521,12 +552,17 @@ admit_to_closed(struct write_quota *quota, const struct quota_request *request,
 	if (growth > GROWTH_NONE && request->origin == ORIGIN_SCRIPTS &&
 	    find_published(quota, demand->number)->state == QUOTA_FULL)
 		return refuse(quota, request, demand);
+	/*
+	 * Three kinds may add less than their bounds: a script that overwrites
+	 * what it has read, a RENAME, and a delivery with a high COUNT.
+	 */
 	if (growth <= GROWTH_NONE)
 		demand->effect = (struct write_effect){0};
 	else if (request->has_condition ||
 	    demand->effect.bytes >= GROWTH_UNBOUNDED ||
 	    (drains && is_coarse(request, demand, 0)))
 		estimate_demand(quota, request, demand, false);
+	/* The source of a COPY may be absent now, and exist when it applies. */
 	if (demand->effect.bytes == 0 && !demand->effect.has_open_source)
 		return WRITE_ADMITTED;
 	if (!drains)
@@ -591,6 +627,7 @@ write_quota_admit_evaluated(struct write_quota *quota,
 {
 	struct quota_request request = {
 	    .commands = write->commands, .origin = ORIGIN_SCRIPT, .err = err};
+	/* A worker measures only a request that writes to one database. */
 	struct demand *demand = quota->demands;
 	enum admission admission;
 
@@ -700,6 +737,10 @@ is_decided(struct write_quota *quota, unsigned number)
 {
 	const struct usage_quota *published = find_published(quota, number);
 
+	/*
+	 * The limit is 0 if it was lifted meanwhile. A held drain waits for
+	 * replies, which change no state, so it is retried at each poll.
+	 */
 	if (published->limit_bytes > 0 && published->state != QUOTA_FULL &&
 	    !(is_open(quota, number) &&
 		has_room(quota, number, published->room_bytes)))
