@@ -32,6 +32,7 @@
 #define ADDS COMMAND_ADDS
 #define NEWER COMMAND_NEWER
 #define TYPED COMMAND_TYPED
+#define PUTS COMMAND_PUTS
 #define EDITS                                                    \
 	(HAS_VALUE | HAS_DELTA | READS | COPIES | ADDS | NEWER | \
 	    COMMAND_CHANGES)
@@ -79,7 +80,7 @@ check_any(const struct command *command, struct error *err)
 {
 	uint32_t flags = command->flags;
 
-	if ((unsigned)command->op >= sizeof(command_traits) ||
+	if ((unsigned)command->op > COMMAND_EXTENSION ||
 	    command_traits[command->op] == 0)
 		return error_set(err, STATUS_INVALID, "unknown operation %d",
 		    (int)command->op);
@@ -158,13 +159,27 @@ check_slots(const struct command *command, struct error *err)
 }
 
 static enum status
+check_extension(const struct command *command, struct error *err)
+{
+	if (command->delta != EXTENSION_PUT_SAME_TYPE &&
+	    command->delta != EXTENSION_PUT_ANY_TYPE)
+		return error_set(err, STATUS_INVALID,
+		    "unknown extension %" PRId64, command->delta);
+	if (command->value.size == 0 ||
+	    features_of_type(command_put_type(command)) == 0)
+		return error_set(err, STATUS_INVALID,
+		    "the value does not begin with a known opaque type");
+	return STATUS_OK;
+}
+
+static enum status
 check_sizes(const struct command *command, struct error *err)
 {
 	bool is_range = command->op == COMMAND_DELETE_RANGE;
 	bool has_second_key = is_range || command->op == COMMAND_COPY;
 	bool changes = command_is(command->op, COMMAND_CHANGES);
 	bool is_slots = command->op == COMMAND_SLOTS;
-	bool has_value = command->op == COMMAND_PUT || changes;
+	bool has_value = command_is(command->op, COMMAND_PUTS) || changes;
 	size_t value_bytes_max = has_value ? VALUE_BYTES_MAX
 	    : is_slots                     ? SLOTS_VALUE_BYTES_MAX
 	    : has_second_key               ? KEY_BYTES_MAX
@@ -186,6 +201,8 @@ check_sizes(const struct command *command, struct error *err)
 		return error_set(err, STATUS_INVALID, "an empty range");
 	if (is_slots)
 		return check_slots(command, err);
+	if (command->op == COMMAND_EXTENSION)
+		return check_extension(command, err);
 	return changes ? check_edit(command, err) : STATUS_OK;
 }
 

@@ -24,6 +24,7 @@
 #include "common/base/status.h"
 #include "common/command/features.h"
 #include "common/command/key_space.h"
+#include "common/types/value_type.h"
 
 /* operations.def says what each does. */
 enum command_op {
@@ -43,7 +44,8 @@ enum command_trait {
 	COMMAND_HAS_KEYS = 0x40, /* others than `key`, or bounds */
 	COMMAND_HAS_SOURCE = 0x80, /* the database of such a key */
 	COMMAND_NEWER = 0x100, /* the first release does not know it */
-	COMMAND_TYPED = 0x200, /* it is for values that are no strings */
+	COMMAND_TYPED = 0x200, /* it is for collections */
+	COMMAND_PUTS = 0x400, /* stores the whole value that it carries */
 };
 
 /* By operation, 0 for numbers that are none. */
@@ -75,6 +77,13 @@ enum command_slots_step {
 	SLOTS_PURGE = 8,
 	SLOTS_CANCEL = 9,
 	SLOTS_DROP = 10,
+};
+
+/* What EXTENSION does; these numbers are part of the encoding. */
+enum command_extension {
+	/* Fails with WRONG_TYPE if the key has a value of another type. */
+	EXTENSION_PUT_SAME_TYPE = 1,
+	EXTENSION_PUT_ANY_TYPE = 2,
 };
 
 /* These bits are part of the encoding: FORMAT.md, "Batch". */
@@ -123,7 +132,7 @@ struct command {
 	struct slice value;
 	uint64_t sequence; /* COMMAND_IF_SEQUENCE */
 	int64_t expiry_ms; /* may be negative: then it is past */
-	int64_t delta; /* INCREMENT, OVERWRITE, COMBINE, ELEMENTS, SLOTS */
+	int64_t delta; /* with the trait COMMAND_HAS_DELTA */
 };
 
 /*
@@ -179,6 +188,15 @@ command_imports(const struct command *command)
 	    (command->delta == SLOTS_IMPORT || command->delta == SLOTS_PIECE);
 }
 
+/* Returns the type that a valid command with the trait COMMAND_PUTS stores. */
+static inline enum value_type
+command_put_type(const struct command *command)
+{
+	return command->op == COMMAND_PUT
+	    ? VALUE_STRING
+	    : (enum value_type)command->value.data[0];
+}
+
 /* Implements command_features() for a string command in SYSTEM_DATABASE. */
 uint32_t command_system_features(const struct command *command);
 
@@ -192,6 +210,10 @@ command_features(const struct command *command)
 		return 0;
 	if (command_is(command->op, COMMAND_TYPED))
 		return features_of_delta((unsigned)command->delta);
+	/* A detached value is collected like a large collection. */
+	if (command->op == COMMAND_EXTENSION)
+		return FEATURES_NUMBERED |
+		    features_of_type(command_put_type(command));
 	return command->database == SYSTEM_DATABASE
 	    ? command_system_features(command)
 	    : FEATURE_SPACES;

@@ -4,6 +4,21 @@
 
 _Static_assert(FEATURE_COUNT < 32, "a set has 32 bits");
 
+uint32_t
+features_of_type(unsigned number)
+{
+	switch (number) {
+#define FEATURE(name, writes)
+#define TYPE_FEATURE(name, number, writes) \
+	case number:                       \
+		return FEATURE_##name;
+#include "common/command/features.def"
+#undef FEATURE
+	default:
+		return 0;
+	}
+}
+
 enum status
 features_check_listed(uint32_t features, struct error *err)
 {

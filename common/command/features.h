@@ -84,6 +84,9 @@ features_rules(uint32_t features)
 	    : (features & FEATURE_HASHES) != 0;
 }
 
+/* Returns the feature of an opaque type; 0 if this release lacks the type. */
+uint32_t features_of_type(unsigned number);
+
 /*
  * Checks a set that was written out. VERSION: this release lacks a feature,
  * which the error names. INVALID: the set has a version number of its own, or

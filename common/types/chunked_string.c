@@ -13,7 +13,7 @@ chunked_string_open(
 {
 	struct large large;
 
-	if (!large_open(metadata, &large) || large.type != VALUE_CHUNKED_STRING)
+	if (!large_open(metadata, &large) || !value_type_is_bytes(large.type))
 		return error_set(
 		    err, STATUS_CORRUPT, "the metadata of a string is corrupt");
 	out->version = large.version;

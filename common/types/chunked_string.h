@@ -8,6 +8,7 @@
  *
  * A detached string has all its bytes in one chunk. EXPIRE and RENAME rewrite
  * only its metadata, and GET needs one more lookup than for an inline string.
+ * These functions also read a detached opaque value (opaque.h).
  *
  * Threads  Pure.
  */

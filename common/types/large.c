@@ -106,7 +106,7 @@ take_deadlines(struct slice value, struct large *out)
 	    deadlines->first_ms <= deadlines->last_ms;
 }
 
-/* The last byte of the metadata of a detached string. */
+/* The last byte of the metadata of a detached value. */
 #define DETACHED_MARK 1u
 
 /* Decodes the metadata of a chunked string, after its first byte. */
@@ -153,6 +153,8 @@ large_open(struct slice value, struct large *out)
 	out->type = (enum value_type)(head & HEAD_TYPE);
 	if (out->type == VALUE_CHUNKED_STRING)
 		return decode_string(value, out);
+	if (value_type_is_opaque(out->type))
+		return decode_string(value, out) && out->is_detached;
 	if (!value_type_is_collection(out->type) ||
 	    !u64_take(&value, &out->version) ||
 	    (large_has_buckets(out->type) && !u64_take(&value, &out->seed)) ||
@@ -302,7 +304,7 @@ large_packed_size(const struct large *large)
 {
 	size_t size = (size_t)large->bytes;
 
-	if (large->type == VALUE_CHUNKED_STRING)
+	if (value_type_is_bytes(large->type))
 		return size;
 	/* `bytes` counts the buckets, where each score has a size byte. */
 	if (large_has_index(large->type))

@@ -10,6 +10,7 @@
 #include "common/command/limits.h"
 #include "common/types/chunked_string.h"
 #include "common/types/elements.h"
+#include "common/types/opaque.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/large_entries.h"
 #include "storaged/apply/large_value.h"
@@ -97,7 +98,7 @@ write_metadata(
 {
 	uint8_t metadata[LARGE_HEAD_BYTES_MAX];
 
-	step_write_value(step, VALUE_CHUNKED_STRING,
+	step_write_value(step, large->type,
 	    write_set_dup(
 		step->evaluation->writes, large_head(large, metadata)),
 	    deadline_ms);
@@ -116,7 +117,8 @@ chunked_value_must_detach(const struct step *step)
 	    (is_renewal ? STRING_INLINE_BYTES_MAX : FIRST_REWRITE_BYTES_MAX))
 		return false;
 	/* FLUSHALL deletes all chunks, but not the keys of the system. */
-	return value_type_is_inline_string(step->entry.type) &&
+	return (value_type_is_inline_string(step->entry.type) ||
+		   opaque_is_inline(step->entry.type, step->entry.value)) &&
 	    step->evaluation->is_apply_v2 && step->evaluation->chunks_strings &&
 	    command->database != SYSTEM_DATABASE && (!is_copy || step->is_move);
 }
@@ -124,7 +126,9 @@ chunked_value_must_detach(const struct step *step)
 void
 chunked_value_detach(const struct step *step, uint64_t deadline_ms)
 {
-	const struct large large = {.type = VALUE_CHUNKED_STRING,
+	const enum value_type type = step->entry.type;
+	const struct large large = {
+	    .type = value_type_is_opaque(type) ? type : VALUE_CHUNKED_STRING,
 	    .is_detached = true,
 	    .version = step->sequence,
 	    .count = 1,

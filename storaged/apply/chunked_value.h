@@ -1,6 +1,6 @@
 /*
  * chunked_value - applies commands to long strings that are stored in chunks
- * (common/types/chunked_string.h).
+ * (common/types/chunked_string.h), and detaches strings and opaque values.
  *
  * Private to storaged/apply.
  */
@@ -17,12 +17,12 @@ enum status chunked_value_edit(
     struct step *step, enum group_result *result, struct error *err) MUST_CHECK;
 
 /*
- * Returns true if an EXPIRE, PERSIST or COPY is to detach the string in
+ * Returns true if an EXPIRE, PERSIST or COPY is to detach the value in
  * step->entry, instead of rewriting it inline.
  */
 bool chunked_value_must_detach(const struct step *step);
 
-/* Writes the inline string in step->entry to the command's key, detached. */
+/* Writes the inline value in step->entry to the command's key, detached. */
 void chunked_value_detach(const struct step *step, uint64_t deadline_ms);
 
 /*

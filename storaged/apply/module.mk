@@ -13,7 +13,7 @@ $(call library,storaged/apply,\
 $(call unit_tests,storaged/apply,\
     test_chunked_value test_group_references \
     test_apply test_apply_limits test_commands test_groups test_list_value \
-    test_in_place test_node_pool test_ownership \
+    test_in_place test_node_pool test_opaque_value test_ownership \
     test_look_ahead test_released_results test_replay \
     test_sorted_set_value test_store_format test_streams \
     test_timed_hash test_transactions test_types test_write_set \

@@ -5,6 +5,7 @@
 #include "common/codec/integer.h"
 #include "common/types/elements.h"
 #include "common/types/hash_fields.h"
+#include "common/types/opaque.h"
 #include "storaged/apply/field_schedule.h"
 #include "storaged/apply/large_entries.h"
 #include "storaged/apply/large_value.h"
@@ -94,7 +95,8 @@ is_well_formed(const struct move_entry *entry)
 	struct packed packed;
 	struct large large;
 
-	if (!value_type_has_header(entry->type))
+	if (!value_type_has_header(entry->type) ||
+	    opaque_is_inline(entry->type, entry->value))
 		return true;
 	if (large_open(entry->value, &large))
 		return large.type == entry->type && large.version != 0 &&

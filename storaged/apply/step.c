@@ -12,6 +12,7 @@
 #include "common/types/chunked_string.h"
 #include "common/types/elements.h"
 #include "common/types/hash_fields.h"
+#include "common/types/opaque.h"
 #include "storaged/apply/apply.h"
 #include "storaged/apply/chunked_value.h"
 #include "storaged/apply/deadline_index.h"
@@ -268,6 +269,8 @@ evaluate_put(struct step *step)
 	struct entry entry =
 	    entry_of_put(&step->command, step->sequence, evaluation->now_ms);
 
+	if (entry.kind == ENTRY_PUT)
+		entry.type = command_put_type(&step->command);
 	if ((step->command.flags & COMMAND_KEEP_DEADLINE) != 0 && step->present)
 		entry.deadline_ms = step->entry.deadline_ms;
 	large_value_leave(step);
@@ -361,9 +364,26 @@ evaluate_persist(struct step *step)
 	return rewrite(step, 0);
 }
 
+/* A damaged chunk must not become an entry whose value has another type. */
+static enum status
+take_opaque(struct step *step, struct step *source, enum group_result *result,
+    struct error *err)
+{
+	source->lasts = false;
+	if (chunked_value_gather(step, step->memory, &source->entry.value,
+		result, err) != STATUS_OK)
+		return err->code;
+	if (!opaque_is_inline(source->entry.type, source->entry.value)) {
+		step->reply =
+		    (struct reply_command){.reason = ELEMENTS_UNKNOWN_FORM};
+		*result = GROUP_REFUSED;
+	}
+	return STATUS_OK;
+}
+
 /*
  * The source of a COPY is large. Two keys cannot share its elements, so only a
- * move is allowed. The copy of a chunked string is inline.
+ * move is allowed. The copy of a chunked string or an opaque value is inline.
  */
 static enum status
 take_large(struct step *step, struct step *source, const struct large *large,
@@ -378,6 +398,8 @@ take_large(struct step *step, struct step *source, const struct large *large,
 		    write_set_memory(step->evaluation->writes),
 		    &source->entry.value, result, err);
 	}
+	if (!step->is_move && value_type_is_opaque(large->type))
+		return take_opaque(step, source, result, err);
 	if (!step->is_move) {
 		step->reply = (struct reply_command){.reason = ELEMENTS_LARGE};
 		*result = GROUP_REFUSED;
@@ -614,12 +636,22 @@ takes_any_type(const struct command *command)
 		command->op == COMMAND_ELEMENTS);
 }
 
+static bool
+is_put_on_other_type(const struct step *step)
+{
+	return step->command.op == COMMAND_EXTENSION &&
+	    step->command.delta == EXTENSION_PUT_SAME_TYPE && step->present &&
+	    step->entry.type != command_put_type(&step->command);
+}
+
 /* Evaluates a command whose key has been looked up. */
 static enum group_result
 evaluate_command(struct step *step)
 {
 	if (UNLIKELY(step->entry.type != VALUE_STRING) &&
 	    !takes_any_type(&step->command) && !is_chunked(&step->entry))
+		return refuse_type(step, &step->entry);
+	if (UNLIKELY(is_put_on_other_type(step)))
 		return refuse_type(step, &step->entry);
 	if ((step->command.flags & COMMAND_RETURN_OLD) != 0 && step->present) {
 		step->reply.has_old = true;
@@ -629,6 +661,7 @@ evaluate_command(struct step *step)
 		return GROUP_CONDITION_FAILED;
 	switch (step->command.op) {
 	case COMMAND_PUT:
+	case COMMAND_EXTENSION:
 		return evaluate_put(step);
 	case COMMAND_DELETE:
 		return evaluate_delete(step);

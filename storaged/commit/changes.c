@@ -101,7 +101,7 @@ variant_of(const struct changes *changes)
 	if (command->op == COMMAND_OVERWRITE &&
 	    command->delta == COMMAND_AT_END)
 		return CHANGE_AT_END;
-	if (command->op == COMMAND_PUT &&
+	if (command_is(command->op, COMMAND_PUTS) &&
 	    (command->flags &
 		(COMMAND_EXPIRY_RELATIVE | COMMAND_EXPIRY_ABSOLUTE)) != 0)
 		return CHANGE_WITH_DEADLINE;

@@ -91,7 +91,7 @@ get_chunk(void *context, struct slice key, struct slice *value, bool *found,
 	return STATUS_OK;
 }
 
-/* Replaces the metadata of a chunked string by its bytes. */
+/* Replaces the metadata of a string or an opaque value by its bytes. */
 static enum status
 gather_string(struct dump *dump, struct db_dump_entry *shown,
     struct arena *memory, struct error *err)
@@ -102,9 +102,17 @@ gather_string(struct dump *dump, struct db_dump_entry *shown,
 	if (chunked_string_open(shown->value, &string, err) != STATUS_OK)
 		return err->code;
 	bytes = arena_new(memory, string.size);
-	shown->type = VALUE_STRING;
+	shown->type = value_type_visible(shown->type);
 	shown->value = slice_of(bytes, string.size);
 	return chunked_string_read(&string, 0, string.size, bytes, err);
+}
+
+static bool
+has_chunks(const struct entry *entry)
+{
+	return entry->type == VALUE_CHUNKED_STRING ||
+	    (value_type_is_opaque(entry->type) &&
+		large_version(entry->value) != 0);
 }
 
 static void
@@ -124,7 +132,7 @@ show_entry(struct dump *dump, const struct entry *entry)
 	struct arena memory = {0};
 	struct packed fields;
 
-	if (!dump->options->raw && entry->type == VALUE_CHUNKED_STRING)
+	if (!dump->options->raw && has_chunks(entry))
 		dump->ended = gather_string(dump, &shown, &memory,
 				  &dump->elements.failure) != STATUS_OK;
 	else if (!dump->options->raw && value_type_has_header(entry->type) &&

@@ -164,7 +164,7 @@ count_elements(const struct large_check *check, struct large_finding *found,
 {
 	if (value_type_is_ordered(found->head.type))
 		return count_tree(check, found, err);
-	if (found->head.type == VALUE_CHUNKED_STRING)
+	if (value_type_is_bytes(found->head.type))
 		return count_chunks(check, found, err);
 	found->has_deadlines = large_has_deadlines(&found->head);
 	if (offline_store_buckets(check->store, &found->head, count_bucket,
@@ -372,14 +372,16 @@ large_check_run(const struct offline_store *store,
 static void
 fault_text(const struct large_finding *finding, char *out, size_t size)
 {
-	const char *type = value_type_name(finding->head.type);
+	const char *type = value_type_is_opaque(finding->head.type)
+	    ? "value"
+	    : value_type_name(finding->head.type);
 
 	switch (finding->fault) {
 	case LARGE_ELEMENTS:
 		if (finding->head.is_detached) {
 			snprintf(out, size,
-			    "a string of %" PRIu64 " bytes, which are missing",
-			    finding->head.bytes);
+			    "a %s of %" PRIu64 " bytes, which are missing",
+			    type, finding->head.bytes);
 			return;
 		}
 		if (finding->head.type == VALUE_CHUNKED_STRING) {

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/base/mem.h"
 #include "common/codec/integer.h"
 #include "common/command/batch.h"
 #include "common/command/batch_format.h"
@@ -37,6 +38,12 @@ pass_command(struct slice *input, uint32_t *features)
 	    !bytes_take(input, key_size, &data) ||
 	    !bytes_take(input, value_size, &data))
 		return false;
+	/* The features of an opaque value follow from its first byte. */
+	if (op == COMMAND_EXTENSION) {
+		if (data.size == 0)
+			return false;
+		command.value = data;
+	}
 	set = (uint32_t)flags << COMMAND_FLAGS_SHIFT;
 	if ((set & COMMAND_IF_SEQUENCE) != 0 && !varint_take(input, &number))
 		return false;
@@ -50,26 +57,46 @@ pass_command(struct slice *input, uint32_t *features)
 	    (op != COMMAND_COPY || u8_take(input, &database));
 }
 
-void
-batch_repair(uint8_t *bytes, size_t size)
+/* Returns the features that the commands need, or 0 if one is cut short. */
+static uint32_t
+end_last_group(uint8_t *commands, size_t size)
 {
-	struct slice input = slice_of(bytes + BATCH_REPAIR_HEADER_BYTES,
-	    size - BATCH_REPAIR_HEADER_BYTES);
-	uint8_t *number = bytes + BATCH_OFFSET_NUMBER;
+	struct slice input = slice_of(commands, size);
 	uint8_t *last = NULL;
 	uint32_t features = 0;
 
-	bytes[BATCH_OFFSET_HEAD] =
-	    BATCH_VERSION_MIN | (unsigned)BATCH_WRITES << BATCH_HEAD_KIND_SHIFT;
-	bytes[BATCH_OFFSET_WRITER] |= 1;
-	*number = (uint8_t)(*number % 127 + 1);
 	while (input.size > 0) {
-		last = bytes + (input.data - bytes);
+		last = commands + (input.data - commands);
 		if (!pass_command(&input, &features))
-			return;
+			return 0;
 	}
-	bytes[BATCH_OFFSET_HEAD] +=
-	    (uint8_t)(features_version(features) - BATCH_VERSION_MIN);
 	if (last != NULL)
 		*last |= COMMAND_HEAD_GROUP_END;
+	return features;
+}
+
+uint8_t *
+batch_repair(struct slice input, size_t *size)
+{
+	const size_t start = BATCH_REPAIR_HEADER_BYTES;
+	uint32_t features;
+	uint8_t *bytes;
+
+	*size = input.size > start ? input.size : start;
+	bytes = mem_new(*size);
+	if (input.size > 0)
+		memcpy(bytes, input.data, input.size);
+	features = end_last_group(bytes + start, *size - start);
+	bytes[BATCH_OFFSET_HEAD] = (uint8_t)(features_version(features) |
+	    (unsigned)BATCH_WRITES << BATCH_HEAD_KIND_SHIFT);
+	bytes[BATCH_OFFSET_WRITER] |= 1;
+	bytes[BATCH_OFFSET_NUMBER] =
+	    (uint8_t)(bytes[BATCH_OFFSET_NUMBER] % 127 + 1);
+	if (features_version(features) != FEATURE_SET_VERSION)
+		return bytes;
+	bytes = mem_resize(bytes, *size + sizeof(features));
+	memmove(bytes + start + sizeof(features), bytes + start, *size - start);
+	u32_store(bytes + start, features);
+	*size += sizeof(features);
+	return bytes;
 }

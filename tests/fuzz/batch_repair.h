@@ -8,10 +8,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/base/slice.h"
+
 /* Of a batch of a writer, and one byte for its number. */
 #define BATCH_REPAIR_HEADER_BYTES 16u
 
-/* `size` is at least BATCH_REPAIR_HEADER_BYTES. */
-void batch_repair(uint8_t *bytes, size_t size);
+/*
+ * `input` is a header without a set of features, and commands. Returns a copy
+ * for mem_free(), with that set if the commands need one.
+ */
+uint8_t *batch_repair(struct slice input, size_t *size);
 
 #endif

@@ -77,17 +77,11 @@ static uint8_t *
 take_batch(struct slice *input, uint64_t *number, size_t *size)
 {
 	struct slice bytes = fuzz_take_bytes(input, BATCH_BYTES_TAKEN);
-	uint8_t *copy = mem_new(BATCH_REPAIR_HEADER_BYTES + bytes.size);
+	uint8_t *copy = batch_repair(bytes, size);
 	struct batch batch;
 	struct error err;
 
-	*size = BATCH_REPAIR_HEADER_BYTES;
-	if (bytes.size > *size)
-		*size = bytes.size;
-	if (bytes.size > 0)
-		memcpy(copy, bytes.data, bytes.size);
 	memset(copy + BATCH_OFFSET_WRITER, 0, WRITER_ID_BYTES);
-	batch_repair(copy, *size);
 	copy[BATCH_OFFSET_WRITER] = WRITER;
 	copy[BATCH_OFFSET_NUMBER] = (uint8_t)*number;
 	if (*number == 0) {

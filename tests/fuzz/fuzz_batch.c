@@ -79,8 +79,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	decode(slice_of(data, size));
 	if (size < BATCH_REPAIR_HEADER_BYTES)
 		return 0;
-	bytes = fuzz_copy(slice_of(data, size));
-	batch_repair(bytes, size);
+	bytes = batch_repair(slice_of(data, size), &size);
 	decode(slice_of(bytes, size));
 	mem_free(bytes);
 	return 0;

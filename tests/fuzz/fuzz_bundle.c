@@ -50,8 +50,7 @@ add_batch(struct bundle_builder *builder, struct slice bytes)
 
 	if (bytes.size < BATCH_REPAIR_HEADER_BYTES)
 		return;
-	copy = fuzz_copy(bytes);
-	batch_repair(copy, bytes.size);
+	copy = batch_repair(bytes, &bytes.size);
 	if (batch_decode(slice_of(copy, bytes.size), &batch, &err) ==
 		STATUS_OK &&
 	    batch.kind != BATCH_TICK)

@@ -11,6 +11,8 @@
 #include "tests/fuzz/seeds.h"
 #include "tests/support/apply/apply_fixture.h"
 #include "tests/support/values/random_command.h"
+#include "tests/support/values/plain_opaque.h"
+#include "tests/fuzz/batch_repair.h"
 
 #define BATCH_BYTES_TAKEN 600 /* as fuzz_apply.c has it */
 #define BATCHES 14
@@ -37,7 +39,7 @@ static void
 build(struct batch_builder *builder, struct rng *rng, struct arena *arena)
 {
 	const struct random_command_options options = {
-	    6, 12, 5000, 60, 3, true, true};
+	    6, 12, 5000, 60, 3, true, .has_order = true};
 	size_t groups = 1 + rng_below(rng, 4);
 
 	batch_builder_reset(builder);
@@ -107,6 +109,49 @@ write_transactions(void)
 		seed_write(
 		    "batch", batch_builder_finish(&builder, &origin, 80));
 	}
+	batch_builder_deinit(&builder);
+}
+
+/* Both ways to store an opaque value, and other commands on it. */
+static void
+write_opaque(void)
+{
+	static const uint8_t value[] = {PLAIN_OPAQUE, 'v'};
+	const struct batch_origin origin = {.writer = {1}, .number = 1};
+	const struct slice key = slice_of_string("k");
+	const struct command commands[] = {
+	    {.op = COMMAND_EXTENSION,
+		.key = key,
+		.value = slice_of(value, sizeof(value)),
+		.delta = EXTENSION_PUT_ANY_TYPE},
+	    {.op = COMMAND_EXTENSION,
+		.flags = COMMAND_IF_PRESENT | COMMAND_EXPIRY_RELATIVE,
+		.key = key,
+		.value = slice_of(value, 1),
+		.expiry_ms = 100,
+		.delta = EXTENSION_PUT_SAME_TYPE},
+	    {.op = COMMAND_COPY, .key = slice_of_string("c"), .value = key},
+	    {.op = COMMAND_INCREMENT, .key = key}};
+	struct batch_builder builder = {0};
+	struct buffer input = {0};
+	struct buffer series = {0};
+	struct batch batch;
+	struct error err;
+
+	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
+		CHECK(batch_builder_add(&builder, &commands[i]));
+		batch_builder_end_group(&builder);
+	}
+	CHECK(batch_decode(batch_builder_finish(&builder, &origin, 80), &batch,
+		  &err) == STATUS_OK);
+	seed_write("batch", batch.bytes);
+	/* batch_repair() adds the set of features. */
+	buffer_append(&input, batch.bytes.data, BATCH_REPAIR_HEADER_BYTES);
+	buffer_append_slice(&input, batch.commands);
+	seed_append_bytes(&series, BATCH_BYTES_TAKEN, buffer_slice(&input));
+	seed_write("apply", buffer_slice(&series));
+	buffer_deinit(&series);
+	buffer_deinit(&input);
 	batch_builder_deinit(&builder);
 }
 
@@ -200,6 +245,7 @@ seeds_commands(void)
 	write_batch_kinds();
 	write_failures();
 	write_transactions();
+	write_opaque();
 	for (uint64_t seed = 1; seed <= 3; seed++) {
 		struct buffer series = {0};
 

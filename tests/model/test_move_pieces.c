@@ -263,6 +263,31 @@ commands_refuse_a_detached_string_that_lacks_bytes(void)
 	sample_deinit(&sample);
 }
 
+static void
+a_copy_refuses_a_damaged_opaque_value(void)
+{
+	const struct command copy = {.op = COMMAND_COPY,
+	    .key = slice_of_string(moving_keys[1]),
+	    .value = slice_of_string(KEY)};
+	struct sample sample;
+
+	sample_init(&sample, KIND_OPAQUE, 1);
+	for (int damage = 0; damage < 3; damage++) {
+		struct move_entry chunk = sample.entries[1];
+		uint8_t *bytes = mem_dup(chunk.value.data, chunk.value.size);
+		struct apply_fixture target;
+
+		bytes[0] ^= damage == 1;
+		chunk.value = slice_of(bytes, chunk.value.size - (damage == 2));
+		CU_ASSERT_TRUE(move(&target, &sample, 1, &chunk));
+		CU_ASSERT_EQUAL(submit(&target, &copy),
+		    damage == 0 ? GROUP_APPLIED : GROUP_REFUSED);
+		apply_fixture_deinit(&target);
+		mem_free(bytes);
+	}
+	sample_deinit(&sample);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -271,6 +296,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_value_of_another_type_than_its_entry_is_refused),
 	    SUITE_CASE(metadata_without_room_to_grow_is_refused),
 	    SUITE_CASE(commands_refuse_a_detached_string_that_lacks_bytes),
+	    SUITE_CASE(a_copy_refuses_a_damaged_opaque_value),
 	};
 
 	log_open("test", LOG_ERROR);

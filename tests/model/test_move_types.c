@@ -6,6 +6,7 @@
 #include "tests/support/move/move_contents.h"
 #include "tests/support/move/move_writes.h"
 #include "tests/support/suite.h"
+#include "tests/support/values/plain_opaque.h"
 
 #define CHANGE_COUNT 300u
 
@@ -85,7 +86,7 @@ a_value_is_its_entry_and_its_parts_and_they_change_together(void)
 	}
 	/* A new type needs a kind in move_writes.h. */
 	CU_ASSERT_EQUAL(types,
-	    1u << VALUE_STRING |
+	    1u << VALUE_STRING | 1u << PLAIN_OPAQUE |
 		1u << VALUE_CHUNKED_STRING COLLECTION_TYPES(VALUE_BIT));
 }
 

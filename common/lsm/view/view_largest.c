@@ -186,7 +186,7 @@ find_entry(const struct view_largest *largest, struct slice key,
 }
 
 /*
- * Replaces a key of ELEMENTS_DATABASE by that of the detached string whose
+ * Replaces a key of ELEMENTS_DATABASE by that of the detached value whose
  * chunk it is, or else by an empty one.
  */
 static enum status
@@ -215,7 +215,7 @@ find_string_key(
 	stored = arena_dup(&largest->memory, entry.value);
 	if (find_entry(largest, stored, &entry, err) != STATUS_OK)
 		return err->code;
-	if (entry.type == VALUE_CHUNKED_STRING &&
+	if (value_type_has_header(entry.type) &&
 	    large_open(entry.value, &large) && large.is_detached &&
 	    large.version == version)
 		*key = stored;

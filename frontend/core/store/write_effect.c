@@ -208,7 +208,8 @@ replaces_value(const struct command *command)
 {
 	if (command->op == COMMAND_ELEMENTS)
 		return elements_mutation_op(command->value) == ELEMENTS_REPLACE;
-	return command->op == COMMAND_PUT || command->op == COMMAND_DELETE;
+	return command_is(command->op, COMMAND_PUTS) ||
+	    command->op == COMMAND_DELETE;
 }
 
 static void

@@ -8,6 +8,7 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/lsm/view/view_scan.h"
 #include "tests/support/values/random_elements.h"
+#include "tests/support/values/plain_opaque.h"
 
 #define START_MS 1700000000000u
 
@@ -192,6 +193,11 @@ random_command(struct engine_driver *driver, struct words *words)
 		    words->value, rng_below(rng, DRIVER_VALUE_BYTES_MAX));
 		for (size_t i = 0; i < command.value.size; i++)
 			words->value[i] = (uint8_t)rng_below(rng, 7);
+		if (driver->has_types && dice == 39 && command.value.size > 0) {
+			command.op = COMMAND_EXTENSION;
+			command.delta = EXTENSION_PUT_ANY_TYPE;
+			words->value[0] = PLAIN_OPAQUE;
+		}
 		if (dice < 12)
 			random_expiry(rng, &command);
 	} else if (dice < 76) {

@@ -35,7 +35,7 @@ struct engine_driver {
 	uint8_t writer[16];
 	uint64_t number; /* of the last batch */
 	bool has_databases; /* commands are for several from now on */
-	bool has_types; /* and some for sets and hashes */
+	bool has_types; /* and some for collections and opaque values */
 	unsigned focus; /* the keys written to at present: first and count */
 	unsigned focus_count;
 	struct rng rng;

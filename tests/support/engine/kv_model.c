@@ -260,6 +260,10 @@ apply_placed(
 		put(model, command->key, VALUE_STRING, command->value,
 		    deadline_of(command, now_ms));
 		break;
+	case COMMAND_EXTENSION:
+		put(model, command->key, command->value.data[0], command->value,
+		    deadline_of(command, now_ms));
+		break;
 	case COMMAND_DELETE:
 		remove_key(model, command->key);
 		break;

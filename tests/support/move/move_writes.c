@@ -7,6 +7,7 @@
 #include "common/types/field_change.h"
 #include "common/types/group_change.h"
 #include "common/types/stream_groups.h"
+#include "tests/support/values/plain_opaque.h"
 
 #define STRING_BYTES 20000u
 #define NAME_BYTES 40
@@ -156,6 +157,21 @@ fill_string(struct write_group *group, enum sample_kind kind, const char *key,
 	}
 }
 
+static void
+put_opaque(
+    struct write_group *group, const char *key, size_t size, unsigned number)
+{
+	struct command *command = write_add(group, COMMAND_EXTENSION, key);
+	uint8_t *bytes = arena_new(&group->memory, size);
+
+	memset(bytes, (int)number, size);
+	bytes[0] = PLAIN_OPAQUE;
+	command->value = slice_of(bytes, size);
+	command->delta = EXTENSION_PUT_SAME_TYPE;
+	write_expire(group, key, 3000000);
+	write_expire(group, key, 4000000);
+}
+
 void
 write_fill(struct write_group *group, enum sample_kind kind, const char *key,
     unsigned first, unsigned count)
@@ -163,6 +179,10 @@ write_fill(struct write_group *group, enum sample_kind kind, const char *key,
 	enum value_type type = types[kind];
 	struct buffer bytes = {0};
 
+	if (kind == KIND_OPAQUE) {
+		put_opaque(group, key, STRING_BYTES, first);
+		return;
+	}
 	if (type == VALUE_STRING) {
 		fill_string(group, kind, key, first);
 		return;
@@ -222,7 +242,16 @@ write_change(struct write_group *group, enum sample_kind kind, const char *key,
 	uint64_t choice = rng_below(rng, 5);
 	struct buffer bytes = {0};
 
-	if (types[kind] == VALUE_STRING) {
+	if (kind == KIND_OPAQUE && choice < 2) {
+		/* The copy reads a detached value, and is inline. */
+		struct command *copy = write_add(group, COMMAND_COPY, key);
+
+		copy->source_database = copy->database;
+		copy->value = copy->key;
+	} else if (kind == KIND_OPAQUE) {
+		put_opaque(
+		    group, key, choice == 2 ? count : STRING_BYTES, first);
+	} else if (types[kind] == VALUE_STRING) {
 		struct command *command =
 		    write_add(group, COMMAND_OVERWRITE, key);
 

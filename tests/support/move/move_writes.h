@@ -10,6 +10,7 @@ enum sample_kind {
 	KIND_STRING,
 	KIND_CHUNKED,
 	KIND_DETACHED,
+	KIND_OPAQUE, /* detached at first; a change may leave it inline */
 	KIND_HASH,
 	KIND_TIMED_HASH, /* all its fields expire after FIELD_LIFETIME_MS */
 	KIND_SET,

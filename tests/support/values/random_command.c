@@ -6,6 +6,7 @@
 #include "common/codec/decimal.h"
 #include "common/types/elements.h"
 #include "tests/support/values/random_elements.h"
+#include "tests/support/values/plain_opaque.h"
 
 static bool
 one_in(struct rng *rng, uint64_t count)
@@ -115,6 +116,25 @@ fill_range(struct rng *rng, struct arena *arena, struct command *command,
 	command->key = order < 0 ? command->key : other;
 }
 
+static void
+fill_opaque(struct rng *rng, struct arena *arena, struct command *command,
+    const struct random_command_options *options)
+{
+	size_t size = 1 + rng_below(rng, options->value_bytes_max + 1);
+	uint8_t *bytes = arena_new(arena, size);
+
+	bytes[0] = PLAIN_OPAQUE;
+	for (size_t i = 1; i < size; i++)
+		bytes[i] = (uint8_t)rng_below(rng, 256);
+	command->value = slice_of(bytes, size);
+	command->delta =
+	    one_in(rng, 2) ? EXTENSION_PUT_SAME_TYPE : EXTENSION_PUT_ANY_TYPE;
+	if (one_in(rng, 4))
+		add_expiry(rng, command, options->now_ms);
+	else if (one_in(rng, 4))
+		command->flags |= COMMAND_KEEP_DEADLINE;
+}
+
 static enum command_op
 random_op(struct rng *rng, const struct random_command_options *options)
 {
@@ -122,6 +142,8 @@ random_op(struct rng *rng, const struct random_command_options *options)
 		return COMMAND_DELETE_RANGE;
 	if (options->has_types && one_in(rng, 4))
 		return COMMAND_ELEMENTS;
+	if (options->has_opaque && one_in(rng, 8))
+		return COMMAND_EXTENSION;
 	if (options->databases > 1 && one_in(rng, 12))
 		return one_in(rng, 2) ? COMMAND_COPY : COMMAND_CHECK;
 	return (enum command_op)(COMMAND_PUT + rng_below(rng, 5));
@@ -153,6 +175,9 @@ random_command(struct rng *rng, struct arena *arena,
 			command.flags |= COMMAND_KEEP_DEADLINE;
 		if (one_in(rng, 4))
 			command.flags |= COMMAND_RETURN_OLD;
+		break;
+	case COMMAND_EXTENSION:
+		fill_opaque(rng, arena, &command, options);
 		break;
 	case COMMAND_DELETE:
 	case COMMAND_CHECK:

@@ -23,6 +23,7 @@ struct random_command_options {
 	/* Of which the keys are; up to 1: number 0, and nothing is copied. */
 	unsigned databases;
 	bool has_types;
+	bool has_opaque;
 	bool has_order;
 	/* lists and sorted sets, too */ /* some are for sets and hashes */
 };

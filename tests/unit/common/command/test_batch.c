@@ -149,6 +149,7 @@ build_random(struct rng *rng, struct arena *arena,
 	    .now_ms = 1700000000000,
 	    .sequence_max = 1000000,
 	    .has_types = true,
+	    .has_opaque = true,
 	    .has_order = true,
 	};
 	size_t count = 0;

@@ -56,6 +56,7 @@ add_commands(struct rng *rng, struct batch_builder *builder, uint64_t now_ms)
 	    .value_bytes_max = 200,
 	    .now_ms = now_ms,
 	    .has_types = true,
+	    .has_opaque = true,
 	    .has_order = true};
 	size_t count = 1 + (size_t)rng_below(rng, 30);
 	struct arena arena = {0};
