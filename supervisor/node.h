@@ -55,7 +55,7 @@ struct supervisor {
 	struct node_resources resources; /* as the plan has them */
 	enum plan_standing standing; /* as the plan has it */
 	bool is_bootstrapping; /* frontends are not aware of the cluster yet */
-	/* In plan order, followed by the slots for draining processes. */
+	/* In plan order, followed by the entries for draining processes. */
 	struct child children[2 * PLAN_WORKERS_MAX];
 	size_t child_count;
 	size_t process_count; /* with the latter */

@@ -9,43 +9,43 @@
 void
 hash_table_deinit(struct hash_table *table)
 {
-	mem_free(table->slots);
+	mem_free(table->cells);
 	*table = (struct hash_table){0};
 }
 
 static uint64_t *
-slot_at(const struct hash_table *table, size_t index)
+cell_at(const struct hash_table *table, size_t index)
 {
-	return table->slots +
+	return table->cells +
 	    (index & (table->capacity - 1)) *
 	    (table->entry_bytes / sizeof(uint64_t));
 }
 
-/* The hash 0 marks a free slot, so it is stored as 1. */
+/* The hash 0 marks a free cell, so it is stored as 1. */
 static uint64_t
 nonzero(uint64_t hash)
 {
 	return hash != 0 ? hash : 1;
 }
 
-/* Returns the slot that has the hash, or the free one where it belongs. */
+/* Returns the cell that has the hash, or the free one where it belongs. */
 static uint64_t *
 probe(const struct hash_table *table, uint64_t hash)
 {
 	for (size_t index = hash;; index++) {
-		uint64_t *slot = slot_at(table, index);
+		uint64_t *cell = cell_at(table, index);
 
-		if (*slot == 0 || *slot == hash)
-			return slot;
+		if (*cell == 0 || *cell == hash)
+			return cell;
 	}
 }
 
 void *
 hash_table_find(const struct hash_table *table, uint64_t hash)
 {
-	uint64_t *slot = table->count > 0 ? probe(table, nonzero(hash)) : NULL;
+	uint64_t *cell = table->count > 0 ? probe(table, nonzero(hash)) : NULL;
 
-	return slot != NULL && *slot != 0 ? slot : NULL;
+	return cell != NULL && *cell != 0 ? cell : NULL;
 }
 
 static void
@@ -55,25 +55,25 @@ grow(struct hash_table *table, size_t entry_bytes)
 
 	table->entry_bytes = entry_bytes;
 	table->capacity = old.capacity > 0 ? 2 * old.capacity : CAPACITY_MIN;
-	table->slots = mem_new_array(table->capacity, entry_bytes);
+	table->cells = mem_new_array(table->capacity, entry_bytes);
 	for (size_t i = 0; i < old.capacity; i++) {
-		const uint64_t *slot = slot_at(&old, i);
+		const uint64_t *cell = cell_at(&old, i);
 
-		if (*slot != 0)
-			memcpy(probe(table, *slot), slot, entry_bytes);
+		if (*cell != 0)
+			memcpy(probe(table, *cell), cell, entry_bytes);
 	}
-	mem_free(old.slots);
+	mem_free(old.cells);
 }
 
 void *
 hash_table_add(struct hash_table *table, uint64_t hash, size_t entry_bytes)
 {
-	uint64_t *slot;
+	uint64_t *cell;
 
 	if (2 * table->count >= table->capacity)
 		grow(table, entry_bytes);
-	slot = probe(table, nonzero(hash));
-	table->count += *slot == 0;
-	*slot = nonzero(hash);
-	return slot;
+	cell = probe(table, nonzero(hash));
+	table->count += *cell == 0;
+	*cell = nonzero(hash);
+	return cell;
 }

@@ -14,7 +14,7 @@
 
 /* A zeroed table is empty. */
 struct hash_table {
-	uint64_t *slots; /* open addressing; at least half of them are free */
+	uint64_t *cells; /* open addressing; at least half of them are free */
 	size_t entry_bytes;
 	size_t capacity; /* a power of two, or 0 */
 	size_t count;

@@ -73,8 +73,7 @@ group_hit_limit(enum group_result result, uint8_t reason, bool is_overwrite)
 		return reason == ELEMENTS_TOO_LARGE ||
 		    reason == ELEMENTS_UNKNOWN_FORM ||
 		    reason == ELEMENTS_TOO_MANY || reason == ELEMENTS_LARGE ||
-		    reason == ELEMENTS_FOREIGN_KEY ||
-		    reason == ELEMENTS_HANDOVER;
+		    reason == SHARD_FOREIGN_KEY || reason == SHARD_HANDOVER;
 	default:
 		return false;
 	}

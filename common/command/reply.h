@@ -40,6 +40,15 @@ enum group_result {
 	GROUP_REPLY_FULL = 8,
 };
 
+/* Why a shard has refused a command of any operation: FORMAT.md, "Shards". */
+enum shard_refusal {
+	SHARD_FOREIGN_KEY = 14,
+	SHARD_WRONG_SLOT_TABLE = 15,
+	SHARD_STALE_STEP = 16, /* a step of a move is late or early */
+	/* A range deletion meets an import that may be about to end. */
+	SHARD_HANDOVER = 17,
+};
+
 /* What one command did. */
 struct reply_command {
 	bool affected; /* PUT, INCREMENT, DELETE_RANGE: always */
@@ -58,7 +67,10 @@ struct reply_group {
 	uint32_t failed; /* which command failed, from 0 */
 	/* Of its first command; the next one's is one greater, and so on. */
 	uint64_t sequence;
-	/* WRONG_TYPE: enum value_type; REFUSED: enum elements_reason; else 0 */
+	/*
+	 * WRONG_TYPE: enum value_type; REFUSED: enum elements_reason or enum
+	 * shard_refusal; else 0
+	 */
 	uint8_t reason;
 };
 

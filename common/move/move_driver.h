@@ -48,10 +48,10 @@ struct move_action {
 
 enum move_outcome {
 	MOVE_APPLIED,
-	/* ELEMENTS_STALE_STEP, no answer, or any other transient failure. */
+	/* SHARD_STALE_STEP, no answer, or any other transient failure. */
 	MOVE_RETRY,
 	MOVE_FULL, /* a disk or a size limit refuses the write */
-	/* ELEMENTS_WRONG_SLOT_TABLE, or a format feature is not supported. */
+	/* SHARD_WRONG_SLOT_TABLE, or a format feature is not supported. */
 	MOVE_REFUSED,
 };
 

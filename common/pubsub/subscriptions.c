@@ -9,7 +9,7 @@ struct entry {
 	uint64_t counts[SUBSCRIBERS];
 };
 
-/* An entry, its slots in a name_table, and the allocator's header. */
+/* An entry, its cells in a name_table, and the allocator's header. */
 #define ENTRY_BYTES (sizeof(struct entry) + 48)
 
 struct subscriptions {

@@ -38,7 +38,7 @@ access_log_close(struct access_log *log)
 		file_unmap(log, sizeof(*log));
 }
 
-/* Limits `count` to the slots from `position` to the end of the ring. */
+/* Limits `count` to the cells from `position` to the end of the ring. */
 static size_t
 contiguous_count(uint64_t position, size_t count)
 {
@@ -53,14 +53,14 @@ access_log_add(struct access_log *log, const uint32_t *hashes, size_t count)
 	uint64_t position = atomic_fetch_add(&log->end, count);
 
 	while (count > 0) {
-		_Atomic uint32_t *slots =
+		_Atomic uint32_t *cells =
 		    &log->hashes[position % ACCESS_LOG_HASHES];
 		size_t part = contiguous_count(position, count);
 
 #pragma GCC unroll 8
 		for (size_t i = 0; i < part; i++)
 			atomic_store_explicit(
-			    &slots[i], hashes[i], memory_order_relaxed);
+			    &cells[i], hashes[i], memory_order_relaxed);
 		position += part;
 		hashes += part;
 		count -= part;
@@ -77,12 +77,12 @@ access_log_read(struct access_log *log, uint64_t *position, uint32_t *hashes,
 	    : *position;
 	size_t count = contiguous_count(
 	    start, end - start < count_max ? end - start : count_max);
-	_Atomic uint32_t *slots = &log->hashes[start % ACCESS_LOG_HASHES];
+	_Atomic uint32_t *cells = &log->hashes[start % ACCESS_LOG_HASHES];
 
 #pragma GCC unroll 8
 	for (size_t i = 0; i < count; i++)
 		hashes[i] =
-		    atomic_load_explicit(&slots[i], memory_order_relaxed);
+		    atomic_load_explicit(&cells[i], memory_order_relaxed);
 	*position = start + count;
 	return count;
 }

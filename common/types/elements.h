@@ -104,7 +104,7 @@ enum elements_result {
 	ELEMENTS_REFUSED, /* with an enum elements_reason */
 };
 
-/* Why a mutation was refused. */
+/* Why a mutation was refused. enum shard_refusal has the numbers 14 to 17. */
 enum elements_reason {
 	ELEMENTS_ABSENT = 1, /* TAKE */
 	ELEMENTS_NOT_INTEGER = 2,
@@ -119,13 +119,6 @@ enum elements_reason {
 	ELEMENTS_ID_TOO_SMALL = 11, /* a stream has later entries */
 	ELEMENTS_NO_ID = 12, /* the stream has used the greatest id */
 	ELEMENTS_ADDED_TOO_FEW = 13, /* the stream has more entries */
-	/* Of any operation: common/command/FORMAT.md, "Shards". */
-	ELEMENTS_FOREIGN_KEY = 14,
-	ELEMENTS_WRONG_SLOT_TABLE = 15,
-	/* A step of a move is late or early. */
-	ELEMENTS_STALE_STEP = 16,
-	/* A range deletion meets an import that may be about to end. */
-	ELEMENTS_HANDOVER = 17,
 };
 
 /* Begins a mutation of a hash or a set. */

@@ -125,11 +125,11 @@ explain_refusal(unsigned reason, struct frame_failure *failure)
 		failure->status = FRAME_STATUS_BUSY;
 		failure->retry_after_ms = LARGE_RETRY_MS;
 		failure->text = slice_of_string(LARGE_REFUSED_TEXT);
-	} else if (reason == ELEMENTS_STALE_STEP) {
+	} else if (reason == SHARD_STALE_STEP) {
 		failure->status = FRAME_STATUS_CONDITION_FAILED;
 		failure->text = slice_of_string(
 		    "the step does not follow from the state of the move");
-	} else if (reason == ELEMENTS_WRONG_SLOT_TABLE) {
+	} else if (reason == SHARD_WRONG_SLOT_TABLE) {
 		failure->text = slice_of_string(
 		    "the request does not fit this shard's slot table");
 	}

@@ -1,6 +1,6 @@
 $(call library,frontend/core,\
     bus.c first_user.c front_memory.c front_port.c \
-    auth/digest_set.c auth/guesses.c auth/hash_slots.c auth/passwords.c \
+    auth/digest_set.c auth/guesses.c auth/hash_permits.c auth/passwords.c \
     call/resp_selection.c call/task_snapshot.c call/tcp_ahead.c \
     call/tcp_call.c call/tcp_copies.c call/tcp_shared.c \
     collector/field_scan.c \
@@ -39,7 +39,7 @@ $(call library,frontend/core,\
     common/ipc common/pubsub common/feed common/quota common/executor frontend/write_client frontend/protocol\
     frontend/access,)
 $(call unit_tests,frontend/core,\
-    auth/test_guesses auth/test_hash_slots auth/test_passwords collector/test_sweep_schedule \
+    auth/test_guesses auth/test_hash_permits auth/test_passwords collector/test_sweep_schedule \
     call/test_resp_selection call/test_tcp_ahead \
     eviction/test_rank_sample uses/test_read_times \
     eviction/test_lasting_ranges \

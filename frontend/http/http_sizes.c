@@ -51,16 +51,16 @@ static void
 rank_key(struct http_sizes *sizes, struct slice key, struct value_tree *value,
     uint64_t bytes)
 {
-	struct sized *slot = &sizes->keys[HTTP_SIZES_KEYS_MAX - 1];
+	struct sized *target = &sizes->keys[HTTP_SIZES_KEYS_MAX - 1];
 	struct buffer name;
 
-	if (bytes <= slot->bytes)
+	if (bytes <= target->bytes)
 		return;
-	buffer_replace(&slot->name, key);
-	name = slot->name;
-	for (; slot > sizes->keys && slot[-1].bytes < bytes; slot--)
-		*slot = slot[-1];
-	*slot = (struct sized){.name = name,
+	buffer_replace(&target->name, key);
+	name = target->name;
+	for (; target > sizes->keys && target[-1].bytes < bytes; target--)
+		*target = target[-1];
+	*target = (struct sized){.name = name,
 	    .type = value->view.type,
 	    .bytes = bytes,
 	    .count = element_walk_count(value)};

@@ -101,7 +101,7 @@ http_sweep_start(struct http_sweep *sweep, struct session *session,
     struct key_reader *reader)
 {
 	prefix_delete_start(
-	    sweep->deletion, session, reader, session_fill_slot);
+	    sweep->deletion, session, reader, session_fill_reply);
 }
 
 void

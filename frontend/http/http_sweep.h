@@ -6,7 +6,7 @@
  *     find -> http_sweep_create
  *     read -> http_sweep_count (dry_run=true), else ANSWER_WRITES
  *     write -> http_sweep_start -> a group, its result, the next group ...
- *          -> session_fill_slot -> http_sweep_reply
+ *          -> session_fill_reply -> http_sweep_reply
  *
  * Failure    The sweep stops at the first group that is not applied. The
  *            response then reports how many keys were deleted.

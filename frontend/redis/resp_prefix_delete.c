@@ -24,8 +24,8 @@ write_reply(
 }
 
 static void
-on_done(
-    struct session *session, uint32_t slot, const struct write_result *result)
+on_done(struct session *session, uint32_t reply_number,
+    const struct write_result *result)
 {
 	static const struct write_result replied = {.outcome = WRITE_EVALUATED};
 	struct resp *resp = session->protocol_state;
@@ -37,7 +37,8 @@ on_done(
 	resp->waited = &reply;
 	write_reply(count, result, &reply);
 	/* A failure before the first deletion is that of any other write. */
-	session_fill_slot(session, slot, count > 0 ? &replied : result);
+	session_fill_reply(
+	    session, reply_number, count > 0 ? &replied : result);
 	buffer_deinit(&reply);
 	prefix_delete_close(deletion);
 }

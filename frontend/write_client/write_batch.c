@@ -239,8 +239,8 @@ static inline bool
 is_slot_refusal(const struct reply_group *group)
 {
 	return group->result == GROUP_REFUSED &&
-	    (group->reason == ELEMENTS_FOREIGN_KEY ||
-		group->reason == ELEMENTS_HANDOVER);
+	    (group->reason == SHARD_FOREIGN_KEY ||
+		group->reason == SHARD_HANDOVER);
 }
 
 /* Finds the commands that the store has refused, in ascending order. */
@@ -269,7 +269,7 @@ translate_refusal(struct refusal_search *search,
 		has_effect |= group.result == GROUP_APPLIED;
 		if (refused == 0 && is_slot_refusal(&group)) {
 			refused = group.sequence + group.failed;
-			is_handover = group.reason == ELEMENTS_HANDOVER;
+			is_handover = group.reason == SHARD_HANDOVER;
 		}
 	}
 	if (has_effect)

@@ -9,7 +9,7 @@
 #include "replicator/log/snapshot_file.h"
 
 /* The journal record that holds an entry. */
-struct entry_slot {
+struct entry_cell {
 	uint64_t sequence;
 	uint64_t term;
 };
@@ -21,8 +21,8 @@ struct log_reader {
 	uint64_t after_sequence; /* the log begins after this record */
 	uint64_t last_sequence;
 	struct log_summary summary;
-	struct entry_slot *slots; /* from summary.first_index on */
-	size_t slot_capacity;
+	struct entry_cell *cells; /* from summary.first_index on */
+	size_t cell_capacity;
 };
 
 struct replay {
@@ -40,7 +40,7 @@ index_record(void *context, uint64_t sequence, uint64_t count,
 	struct log_summary *summary = &reader->summary;
 	struct log_entry entry;
 	uint64_t index;
-	size_t slot;
+	size_t cell;
 
 	if (entry_record_decode(payload, &index, &entry, err) != STATUS_OK)
 		return err->code;
@@ -53,10 +53,10 @@ index_record(void *context, uint64_t sequence, uint64_t count,
 	if (entry.term > reader->vote.term)
 		return error_set(err, STATUS_CORRUPT,
 		    "entry %" PRIu64 " has a later term than the vote", index);
-	slot = (size_t)(index - summary->first_index);
-	reader->slots = array_reserve(reader->slots, slot,
-	    &reader->slot_capacity, 1024, sizeof(*reader->slots));
-	reader->slots[slot] = (struct entry_slot){sequence, entry.term};
+	cell = (size_t)(index - summary->first_index);
+	reader->cells = array_reserve(reader->cells, cell,
+	    &reader->cell_capacity, 1024, sizeof(*reader->cells));
+	reader->cells[cell] = (struct entry_cell){sequence, entry.term};
 	reader->last_sequence = sequence;
 	summary->last_index = index;
 	return STATUS_OK;
@@ -128,7 +128,7 @@ log_reader_term(const struct log_reader *reader, uint64_t index)
 
 	return index < summary->first_index || index > summary->last_index
 	    ? 0
-	    : reader->slots[index - summary->first_index].term;
+	    : reader->cells[index - summary->first_index].term;
 }
 
 static enum status
@@ -142,7 +142,7 @@ replay_record(void *context, uint64_t sequence, uint64_t count,
 	uint64_t index = replay->index + 1;
 
 	if (index > summary->last_index ||
-	    reader->slots[index - summary->first_index].sequence != sequence)
+	    reader->cells[index - summary->first_index].sequence != sequence)
 		return STATUS_OK;
 	if (entry_record_decode(payload, &index, &entry, err) != STATUS_OK ||
 	    replay->on_entry(replay->context, index, &entry, err) != STATUS_OK)
@@ -175,6 +175,6 @@ log_reader_close(struct log_reader *reader)
 {
 	if (reader == NULL)
 		return;
-	mem_free(reader->slots);
+	mem_free(reader->cells);
 	mem_free(reader);
 }

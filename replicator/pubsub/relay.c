@@ -37,7 +37,7 @@ struct worker {
 /* Another node. */
 struct remote {
 	struct relay *relay;
-	uint64_t id; /* 0: there is none in this slot */
+	uint64_t id; /* 0: there is none in this entry */
 	uint64_t received_ms;
 	uint64_t requested_ms; /* for its subscriptions */
 	uint64_t run; /* the run that the subscription table is from */
@@ -390,7 +390,7 @@ remote_end(struct remote *remote)
 	*remote = (struct remote){0};
 }
 
-/* Each member has a slot. The longest-silent node is not a member any more. */
+/* Each member has an entry. The longest-silent node is no longer a member. */
 static struct remote *
 remote_of(struct relay *relay, uint64_t id)
 {

@@ -6,23 +6,23 @@
 #include "common/types/hash_fields.h"
 
 static uint64_t
-bit_of(uint64_t slot)
+bit_of(uint64_t period)
 {
-	return UINT64_C(1) << slot % 64;
+	return UINT64_C(1) << period % 64;
 }
 
 static uint64_t *
-word_of(struct deadlines *deadlines, uint64_t slot)
+word_of(struct deadlines *deadlines, uint64_t period)
 {
-	return &deadlines->slots[slot % DEADLINE_SLOTS / 64];
+	return &deadlines->periods[period % DEADLINE_PERIODS / 64];
 }
 
 static void
-set(struct deadlines *deadlines, uint64_t slot)
+set(struct deadlines *deadlines, uint64_t period)
 {
-	*word_of(deadlines, slot) |= bit_of(slot);
-	if (deadlines->next == 0 || slot < deadlines->next)
-		deadlines->next = slot;
+	*word_of(deadlines, period) |= bit_of(period);
+	if (deadlines->next == 0 || period < deadlines->next)
+		deadlines->next = period;
 }
 
 /* The time at which a batch is noted. */
@@ -37,10 +37,11 @@ note_deadline(struct deadlines *deadlines, const struct note_time *time,
 {
 	uint64_t ttl_ms = deadline_ms - time->wall_ms;
 
-	/* The batch may be stamped up to a slot later. */
+	/* The batch may be stamped up to a period later. */
 	if (deadline_ms > time->wall_ms &&
-	    ttl_ms < (DEADLINE_SLOTS - 4) * DEADLINE_SLOT_MS)
-		set(deadlines, (time->now_ms + ttl_ms) / DEADLINE_SLOT_MS + 2);
+	    ttl_ms < (DEADLINE_PERIODS - 4) * DEADLINE_PERIOD_MS)
+		set(deadlines,
+		    (time->now_ms + ttl_ms) / DEADLINE_PERIOD_MS + 2);
 }
 
 static void
@@ -126,22 +127,22 @@ uint64_t
 deadlines_next_ms(const struct deadlines *deadlines)
 {
 	return deadlines->next == 0 ? UINT64_MAX
-				    : deadlines->next * DEADLINE_SLOT_MS;
+				    : deadlines->next * DEADLINE_PERIOD_MS;
 }
 
-/* Returns the first set slot after those that have passed; 0 if none. */
+/* Returns the first set period after those that have passed; 0 if none. */
 static uint64_t
 find_next(struct deadlines *deadlines)
 {
-	for (uint64_t i = 1; i <= DEADLINE_SLOTS; i++) {
-		uint64_t slot = deadlines->passed + i;
-		uint64_t word = *word_of(deadlines, slot);
+	for (uint64_t i = 1; i <= DEADLINE_PERIODS; i++) {
+		uint64_t period = deadlines->passed + i;
+		uint64_t word = *word_of(deadlines, period);
 
-		if ((word & bit_of(slot)) != 0)
-			return slot;
+		if ((word & bit_of(period)) != 0)
+			return period;
 		/* The rest of a word at once. */
 		if (word == 0)
-			i += 63 - slot % 64;
+			i += 63 - period % 64;
 	}
 	return 0;
 }
@@ -149,15 +150,16 @@ find_next(struct deadlines *deadlines)
 void
 deadlines_pass(struct deadlines *deadlines, uint64_t now_ms)
 {
-	uint64_t passed = now_ms / DEADLINE_SLOT_MS;
+	uint64_t passed = now_ms / DEADLINE_PERIOD_MS;
 
 	if (deadlines->next == 0 || passed < deadlines->next) {
 		deadlines->passed = passed;
 		return;
 	}
-	for (uint64_t slot = deadlines->next;
-	     slot <= passed && slot < deadlines->next + DEADLINE_SLOTS; slot++)
-		*word_of(deadlines, slot) &= ~bit_of(slot);
+	for (uint64_t period = deadlines->next;
+	     period <= passed && period < deadlines->next + DEADLINE_PERIODS;
+	     period++)
+		*word_of(deadlines, period) &= ~bit_of(period);
 	deadlines->passed = passed;
 	deadlines->next = find_next(deadlines);
 }

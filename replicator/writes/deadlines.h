@@ -3,8 +3,8 @@
  * have given a deadline, for ticks.h.
  *
  * Threads  Pure.
- * Limits   The resolution is DEADLINE_SLOT_MS. Deadlines more than
- *          DEADLINE_SLOTS slots away, nearly a day, matter less and are not
+ * Limits   The resolution is DEADLINE_PERIOD_MS. Deadlines more than
+ *          DEADLINE_PERIODS periods away, nearly a day, matter less and are not
  *          tracked.
  */
 #ifndef REPLICATOR_WRITES_DEADLINES_H
@@ -13,23 +13,23 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define DEADLINE_SLOT_MS 10u
-#define DEADLINE_SLOTS (1u << 23)
+#define DEADLINE_PERIOD_MS 10u
+#define DEADLINE_PERIODS (1u << 23)
 
 struct batch;
 
 /* Zeroed: none. */
 struct deadlines {
-	uint64_t passed; /* the last slot that is over */
+	uint64_t passed; /* the last period that is over */
 	uint64_t next; /* the first one that is set; 0: none is */
-	uint64_t slots[DEADLINE_SLOTS / 64]; /* a bit of each, in turn */
+	uint64_t periods[DEADLINE_PERIODS / 64]; /* a bit of each, in turn */
 };
 
 /* Returns false if the batch surely sets no deadline. */
 bool deadlines_may_be_in(const struct batch *batch);
 
 /*
- * Notes those that `batch` sets, if it is stamped within a slot from now.
+ * Notes those that `batch` sets, if it is stamped within a period from now.
  * `now_ms` is monotonic, `wall_ms` since 1970.
  */
 void deadlines_note(struct deadlines *deadlines, const struct batch *batch,

@@ -13,7 +13,7 @@
 struct batch;
 struct entry;
 struct range_tombstone;
-struct slot;
+struct cell;
 
 /* What a batch writes; the bytes are those of keys, values and bounds. */
 struct apply_need {
@@ -76,7 +76,7 @@ struct apply_store {
 	 * batch has one group, and only the store resets the write set.
 	 */
 	void (*hold)(
-	    void *context, const struct entry *entry, struct slot *slot);
+	    void *context, const struct entry *entry, struct cell *cell);
 	/* pass() may get inline collections without their bytes too. */
 	bool ignores_passed_values;
 };

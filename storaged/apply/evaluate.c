@@ -182,7 +182,7 @@ emit_plain(const struct evaluation *evaluation, const struct command *command,
 static __attribute__((noinline)) void
 refuse_foreign(struct reply_builder *builder)
 {
-	const struct reply_command refusal = {.reason = ELEMENTS_FOREIGN_KEY};
+	const struct reply_command refusal = {.reason = SHARD_FOREIGN_KEY};
 
 	reply_builder_fail_group(builder, GROUP_REFUSED, 0, &refusal);
 	reply_builder_end_group(builder);
@@ -300,7 +300,7 @@ is_owned(struct state *state, struct step *step, enum group_result *result)
 {
 	/* The rest of its group or transaction would use an outdated table. */
 	if (UNLIKELY(state->has_move_step)) {
-		step->reply.reason = ELEMENTS_WRONG_SLOT_TABLE;
+		step->reply.reason = SHARD_WRONG_SLOT_TABLE;
 		*result = GROUP_REFUSED;
 		return false;
 	}
@@ -331,7 +331,7 @@ take_step(struct state *state, struct batch_cursor *cursor, struct step *step,
 	step->present = step->lasts = false;
 	step->entry = (struct entry){0};
 	step->head = NULL;
-	step->slot = NULL;
+	step->cell = NULL;
 	step->taken = &state->taken;
 	step->reply = (struct reply_command){0};
 	step->is_move = is_move(&step->command, *cursor, next->is_group_end);

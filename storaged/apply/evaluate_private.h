@@ -22,7 +22,7 @@
 #include "storaged/apply/evaluation.h"
 
 struct open_head;
-struct slot;
+struct cell;
 
 /* Bytes of values written that the batch does not carry. */
 struct expansion {
@@ -64,7 +64,7 @@ struct step {
 	struct entry entry; /* if present; else zeroes */
 	/* If not NULL, the value is this, and `entry` may lack its bytes. */
 	struct open_head *head;
-	struct slot *slot; /* if not NULL, it has the value: inline_value.h */
+	struct cell *cell; /* if not NULL, it has the value: inline_value.h */
 	uint64_t version; /* of the large value that it had; 0: none */
 	/* The earliest field deadline of its hash, even if that has expired. */
 	uint64_t field_due_ms;

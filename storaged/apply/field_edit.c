@@ -11,19 +11,19 @@ refuse(const struct field_edit *edit, uint8_t reason)
 }
 
 static void
-store(struct field_slot *slot, struct slice value, uint64_t deadline_ms)
+store(struct field_state *state, struct slice value, uint64_t deadline_ms)
 {
-	slot->field.value = value;
-	slot->field.deadline_ms = deadline_ms;
-	slot->is_stored = true;
-	slot->is_changed = true;
+	state->field.value = value;
+	state->field.deadline_ms = deadline_ms;
+	state->is_stored = true;
+	state->is_changed = true;
 }
 
 static void
-delete_field(struct field_slot *slot)
+delete_field(struct field_state *state)
 {
-	slot->is_stored = false;
-	slot->is_changed = true;
+	state->is_stored = false;
+	state->is_changed = true;
 }
 
 /* No deadline counts as later than any. */
@@ -41,10 +41,10 @@ meets_condition(unsigned flags, uint64_t old_ms, uint64_t new_ms)
 
 /* Changes the deadline of a live field as the flags say. */
 static enum field_result
-set_deadline(const struct field_edit *edit, struct field_slot *slot)
+set_deadline(const struct field_edit *edit, struct field_state *state)
 {
 	const struct field_change *change = &edit->change;
-	uint64_t old_ms = slot->field.deadline_ms;
+	uint64_t old_ms = state->field.deadline_ms;
 	uint64_t new_ms = 0;
 
 	if (change->flags == 0)
@@ -56,18 +56,18 @@ set_deadline(const struct field_edit *edit, struct field_slot *slot)
 		if (!meets_condition(change->flags, old_ms, new_ms))
 			return FIELD_UNCHANGED;
 		if (new_ms <= edit->now_ms) {
-			delete_field(slot);
+			delete_field(state);
 			return FIELD_DELETED;
 		}
 	}
-	store(slot, slot->field.value, new_ms);
+	store(state, state->field.value, new_ms);
 	return FIELD_CHANGED;
 }
 
 /* HINCRBY and HINCRBYFLOAT run on a hash that has only this field. */
 static enum group_result
 add_number(const struct field_edit *edit, struct field_request *request,
-    struct field_slot *slot, bool is_live)
+    struct field_state *state, bool is_live)
 {
 	struct arena *memory = edit->step->memory;
 	struct elements_edit sum;
@@ -75,49 +75,49 @@ add_number(const struct field_edit *edit, struct field_request *request,
 	struct slice old;
 
 	if (is_live)
-		hash_field_append(&row, VALUE_HASH, &slot->field);
+		hash_field_append(&row, VALUE_HASH, &state->field);
 	old = packed_make(VALUE_HASH, is_live, buffer_slice(&row), memory);
 	buffer_deinit(&row);
 	if (elements_apply_any(edit->step->command.value, VALUE_HASH,
 		is_live ? &old : NULL, memory, &sum) != ELEMENTS_APPLIED)
 		return refuse(edit, sum.reason);
 	request->value = sum.reply;
-	store(slot, sum.reply, is_live ? slot->field.deadline_ms : 0);
+	store(state, sum.reply, is_live ? state->field.deadline_ms : 0);
 	return GROUP_APPLIED;
 }
 
 /* A field may be named many times, so each copy counts as expansion. */
 static enum group_result
 read_value(const struct field_edit *edit, struct field_request *request,
-    struct field_slot *slot)
+    struct field_state *state)
 {
 	enum group_result result =
-	    step_expand(edit->step, slot->field.value.size);
+	    step_expand(edit->step, state->field.value.size);
 
 	if (result != GROUP_APPLIED)
 		return result;
-	request->value = arena_dup(edit->step->memory, slot->field.value);
-	request->result = set_deadline(edit, slot);
+	request->value = arena_dup(edit->step->memory, state->field.value);
+	request->result = set_deadline(edit, state);
 	return GROUP_APPLIED;
 }
 
 /* The operations that do nothing to an absent field. */
 static enum group_result
 apply_to_live(const struct field_edit *edit, struct field_request *request,
-    struct field_slot *slot)
+    struct field_state *state)
 {
 	switch (edit->change.op) {
 	case ELEMENTS_REMOVE:
 	case ELEMENTS_TAKE:
-		delete_field(slot);
+		delete_field(state);
 		request->result = FIELD_CHANGED;
 		break;
 	case ELEMENTS_EXPIRE_FIELDS:
-		request->result = set_deadline(edit, slot);
+		request->result = set_deadline(edit, state);
 		break;
 	case ELEMENTS_READ:
 	case ELEMENTS_GET_FIELDS:
-		return read_value(edit, request, slot);
+		return read_value(edit, request, state);
 	default:
 		break;
 	}
@@ -126,12 +126,12 @@ apply_to_live(const struct field_edit *edit, struct field_request *request,
 
 enum group_result
 field_edit_apply(const struct field_edit *edit, struct field_request *request,
-    struct field_slot *slot)
+    struct field_state *state)
 {
 	const struct hash_field *named = &request->named;
 	enum elements_op op = edit->change.op;
-	bool is_live = slot->is_stored &&
-	    !hash_field_is_expired(&slot->field, edit->now_ms);
+	bool is_live = state->is_stored &&
+	    !hash_field_is_expired(&state->field, edit->now_ms);
 
 	request->result = FIELD_ABSENT;
 	switch (op) {
@@ -140,28 +140,28 @@ field_edit_apply(const struct field_edit *edit, struct field_request *request,
 	case ELEMENTS_REPLACE:
 		request->result = is_live ? FIELD_UNCHANGED : FIELD_CHANGED;
 		if (!is_live || op != ELEMENTS_PUT_NEW)
-			store(slot, named->value, named->deadline_ms);
+			store(state, named->value, named->deadline_ms);
 		return GROUP_APPLIED;
 	case ELEMENTS_SET_FIELDS:
-		store(
-		    slot, named->value, is_live ? slot->field.deadline_ms : 0);
-		(void)set_deadline(edit, slot);
+		store(state, named->value,
+		    is_live ? state->field.deadline_ms : 0);
+		(void)set_deadline(edit, state);
 		return GROUP_APPLIED;
 	case ELEMENTS_ADD:
 	case ELEMENTS_ADD_FLOAT:
-		return add_number(edit, request, slot, is_live);
+		return add_number(edit, request, state, is_live);
 	case ELEMENTS_REQUIRE_FIELDS:
 		return is_live == (edit->change.flags == FIELD_IF_SOME)
 		    ? GROUP_APPLIED
 		    : refuse(edit, ELEMENTS_ABSENT);
 	case ELEMENTS_RECLAIM:
-		if (slot->is_stored && !is_live)
-			delete_field(slot);
+		if (state->is_stored && !is_live)
+			delete_field(state);
 		return GROUP_APPLIED;
 	default:
 		if (op == ELEMENTS_TAKE && !is_live)
 			return refuse(edit, ELEMENTS_ABSENT);
-		return is_live ? apply_to_live(edit, request, slot)
+		return is_live ? apply_to_live(edit, request, state)
 			       : GROUP_APPLIED;
 	}
 }

@@ -22,7 +22,7 @@ struct field_request {
 };
 
 /* A field of the hash. */
-struct field_slot {
+struct field_state {
 	struct hash_field field;
 	bool is_stored; /* it may have expired */
 	bool is_changed;
@@ -36,7 +36,7 @@ struct field_edit {
 
 /* Returns APPLIED, or why the group fails. */
 enum group_result field_edit_apply(const struct field_edit *edit,
-    struct field_request *request, struct field_slot *slot);
+    struct field_request *request, struct field_state *state);
 
 /* Sets the step's reply, from requests in the order of the mutation. */
 void field_edit_reply(const struct field_edit *edit,

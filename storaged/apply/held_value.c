@@ -4,23 +4,23 @@
 #include "storaged/apply/write_set_private.h"
 
 struct slice
-held_value_bytes(const struct slot *slot)
+held_value_bytes(const struct cell *cell)
 {
-	return node_buffer_slice(&slot->state.value);
+	return node_buffer_slice(&cell->state.value);
 }
 
 const struct large *
-held_value_head(const struct slot *slot)
+held_value_head(const struct cell *cell)
 {
-	return slot->state.needs_encoding ? slot_head(slot) : NULL;
+	return cell->state.needs_encoding ? cell_head(cell) : NULL;
 }
 
 void
-held_value_encode(struct write_set *set, struct slot *slot)
+held_value_encode(struct write_set *set, struct cell *cell)
 {
-	if (!slot->state.needs_encoding)
+	if (!cell->state.needs_encoding)
 		return;
-	slot_encode(set, slot);
+	cell_encode(set, cell);
 	write_set_commit(set);
 }
 
@@ -28,8 +28,8 @@ static void
 emit_write(
     const struct write *write, bool is_last, const struct apply_store *store)
 {
-	struct slot *slot = write->slot;
-	struct slot_state *state = &slot->state;
+	struct cell *cell = write->cell;
+	struct cell_state *state = &cell->state;
 	bool was_held = state->is_held;
 	struct entry entry;
 
@@ -39,14 +39,14 @@ emit_write(
 	if (is_last)
 		state->write = NO_WRITE;
 	/* Nothing but its bytes changes in a node or a bucket. */
-	if (was_held && state->is_held && slot->version != 0)
+	if (was_held && state->is_held && cell->version != 0)
 		return;
 	write_to_entry(
 	    write, slice_of(write->value, write->value_size), &entry);
 	if (state->is_held)
-		store->hold(store->context, &entry, slot);
+		store->hold(store->context, &entry, cell);
 	else
-		store->put(store->context, &entry, slot->hash);
+		store->put(store->context, &entry, cell->hash);
 }
 
 void
@@ -57,10 +57,10 @@ held_values_emit(struct write_set *set, const struct apply_store *store)
 	for (size_t i = 0; i < set->count; i++) {
 		const struct write *write = &set->writes[i];
 
-		if (write->slot == NULL)
+		if (write->cell == NULL)
 			store->delete_range(store->context, range++);
 		else if (!write->is_passed)
-			emit_write(write, write->slot->state.write == i, store);
+			emit_write(write, write->cell->state.write == i, store);
 	}
 	set->count = set->kept = 0;
 	write_set_commit(set);

@@ -20,17 +20,17 @@
 
 struct apply_store;
 struct large;
-struct slot;
+struct cell;
 struct write_set;
 
 /* Returns the value, which is empty if it is metadata that is not encoded. */
-struct slice held_value_bytes(const struct slot *slot);
+struct slice held_value_bytes(const struct cell *cell);
 
 /* Returns such metadata, and NULL for any other value. */
-const struct large *held_value_head(const struct slot *slot);
+const struct large *held_value_head(const struct cell *cell);
 
 /* Encodes such metadata. Must not be called during a batch. */
-void held_value_encode(struct write_set *set, struct slot *slot);
+void held_value_encode(struct write_set *set, struct cell *cell);
 
 /* Commits the writes of a finished set, and gives them to the store. */
 void held_values_emit(struct write_set *set, const struct apply_store *store);

@@ -7,16 +7,16 @@ struct slice
 inline_value_edit(const struct step *step, const struct row_edit *edit)
 {
 	struct write_set *set = step->evaluation->writes;
-	struct slot *slot = step->slot;
+	struct cell *cell = step->cell;
 	struct packed old;
 
-	if (slot == NULL ||
-	    !packed_open(node_buffer_slice(&slot->state.value), &old) ||
+	if (cell == NULL ||
+	    !packed_open(node_buffer_slice(&cell->state.value), &old) ||
 	    old.elements.data != edit->row.data)
 		return row_edit_copy(edit, step->memory);
-	slot_save(set, slot);
+	cell_save(set, cell);
 	/* The write of the key corrects the count. */
-	return node_pool_edit(&set->pool, &slot->state.value,
+	return node_pool_edit(&set->pool, &cell->state.value,
 	    row_header_packed(old.type, old.count), edit);
 }
 
@@ -54,23 +54,23 @@ inline_value_write(const struct step *step, const struct inline_value *value,
     uint64_t deadline_ms)
 {
 	struct write_set *set = step->evaluation->writes;
-	struct slot *slot = step->slot;
+	struct cell *cell = step->cell;
 	struct row_header header;
 
 	if (keeps_versions(step->evaluation->store, value->encoding)) {
 		write_copy(step, value, deadline_ms);
 		return;
 	}
-	if (slot == NULL)
-		slot = slot_find_or_add(set, step->command.key, step->hash);
-	slot_describe(slot, slot_write(set, slot, step->sequence), ENTRY_PUT,
+	if (cell == NULL)
+		cell = cell_find_or_add(set, step->command.key, step->hash);
+	cell_describe(cell, cell_write(set, cell, step->sequence), ENTRY_PUT,
 	    value_type_stored(value->encoding), deadline_ms);
 	header = row_header_packed(value->encoding, value->count);
 	/* Most keys are written once, and need no room to grow. */
-	if (step->slot == NULL)
+	if (step->cell == NULL)
 		(void)node_pool_rewrite(
-		    &set->pool, &slot->state.value, header, value->edit, 0);
+		    &set->pool, &cell->state.value, header, value->edit, 0);
 	else
 		(void)node_pool_edit(
-		    &set->pool, &slot->state.value, header, value->edit);
+		    &set->pool, &cell->state.value, header, value->edit);
 }

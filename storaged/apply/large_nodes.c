@@ -59,26 +59,26 @@ key_of(const struct evaluation *evaluation, struct part_id part,
 	return (struct apply_key){stored, hash64(stored), evaluation->now_ms};
 }
 
-static inline struct slot *
+static inline struct cell *
 find_cached(struct write_set *set, struct part_id part)
 {
-	struct slot *slot = *part_cache_entry(set, part.version, part.number);
+	struct cell *cell = *part_cache_entry(set, part.version, part.number);
 
-	return slot != NULL && slot->number == part.number &&
-		slot->version == part.version
-	    ? slot
+	return cell != NULL && cell->number == part.number &&
+		cell->version == part.version
+	    ? cell
 	    : NULL;
 }
 
-static struct slot *
-add_to_cache(struct write_set *set, struct slot *slot, struct part_id part)
+static struct cell *
+add_to_cache(struct write_set *set, struct cell *cell, struct part_id part)
 {
 	/* Only damaged metadata has that version. */
 	if (part.version == 0)
-		return slot;
-	slot->version = part.version;
-	slot->number = part.number;
-	return *part_cache_entry(set, part.version, part.number) = slot;
+		return cell;
+	cell->version = part.version;
+	cell->number = part.number;
+	return *part_cache_entry(set, part.version, part.number) = cell;
 }
 
 static bool
@@ -94,7 +94,7 @@ load(const struct evaluation *evaluation, struct part_id part,
 	const struct apply_store *store = evaluation->store;
 	struct write_set *set = evaluation->writes;
 	struct entry entry;
-	struct slot *slot;
+	struct cell *cell;
 
 	if (store->get(store->context, key, &entry, &out->is_present, err) !=
 	    STATUS_OK)
@@ -104,18 +104,18 @@ load(const struct evaluation *evaluation, struct part_id part,
 	    out->value.size + SPARE_BYTES < NODE_UNITS_MAX * NODE_UNIT_BYTES;
 	if (!out->lasts)
 		return STATUS_OK;
-	slot = add_to_cache(set, slot_add(set, key->key, key->hash), part);
-	slot->state.is_present = out->is_present;
-	node_pool_set(&set->pool, &slot->state.value, out->value, SPARE_BYTES);
-	out->value = node_buffer_slice(&slot->state.value);
+	cell = add_to_cache(set, cell_add(set, key->key, key->hash), part);
+	cell->state.is_present = out->is_present;
+	node_pool_set(&set->pool, &cell->state.value, out->value, SPARE_BYTES);
+	out->value = node_buffer_slice(&cell->state.value);
 	return STATUS_OK;
 }
 
 static inline struct found_part
-found_in(const struct slot *slot)
+found_in(const struct cell *cell)
 {
-	return (struct found_part){node_buffer_slice(&slot->state.value),
-	    slot->state.is_present, true};
+	return (struct found_part){node_buffer_slice(&cell->state.value),
+	    cell->state.is_present, true};
 }
 
 static __attribute__((noinline)) enum status
@@ -125,12 +125,12 @@ look_up_by_key(const struct evaluation *evaluation, struct part_id part,
 	struct write_set *set = evaluation->writes;
 	uint8_t bytes[PART_KEY_BYTES_MAX];
 	const struct apply_key key = key_of(evaluation, part, bytes);
-	struct slot *slot = slot_find(set, key.key, key.hash);
+	struct cell *cell = cell_find(set, key.key, key.hash);
 
-	if (set->range_count > 0 && slot_cover(set, slot, key.key) != 0)
+	if (set->range_count > 0 && cell_cover(set, cell, key.key) != 0)
 		*out = (struct found_part){.lasts = true};
-	else if (slot != NULL)
-		*out = found_in(add_to_cache(set, slot, part));
+	else if (cell != NULL)
+		*out = found_in(add_to_cache(set, cell, part));
 	else
 		return load(evaluation, part, &key, out, err);
 	return STATUS_OK;
@@ -140,15 +140,15 @@ static inline enum status
 look_up(const struct evaluation *evaluation, struct part_id part,
     struct found_part *out, struct error *err)
 {
-	const struct slot *slot = find_cached(evaluation->writes, part);
+	const struct cell *cell = find_cached(evaluation->writes, part);
 
 	/* A batch can search the same loaded parts for a long time. */
 	if (++evaluation->writes->part_read_count % READS_PER_REPORT == 0 &&
 	    evaluation->store->report_progress != NULL)
 		evaluation->store->report_progress();
-	if (slot == NULL || UNLIKELY(evaluation->writes->range_count > 0))
+	if (cell == NULL || UNLIKELY(evaluation->writes->range_count > 0))
 		return look_up_by_key(evaluation, part, out, err);
-	*out = found_in(slot);
+	*out = found_in(cell);
 	return STATUS_OK;
 }
 
@@ -180,14 +180,14 @@ large_parts_load(const struct evaluation *evaluation,
 	CHECK(count <= PARTS_LOAD_MAX);
 	for (size_t i = 0; i < count; i++) {
 		struct apply_key *key = &keys[missing_count];
-		struct slot *slot;
+		struct cell *cell;
 
 		if (find_cached(set, parts[i]) != NULL)
 			continue;
 		*key = key_of(evaluation, parts[i], bytes[missing_count]);
-		slot = slot_find(set, key->key, key->hash);
-		if (slot != NULL)
-			(void)add_to_cache(set, slot, parts[i]);
+		cell = cell_find(set, key->key, key->hash);
+		if (cell != NULL)
+			(void)add_to_cache(set, cell, parts[i]);
 		else
 			missing[missing_count++] = parts[i];
 	}
@@ -195,7 +195,7 @@ large_parts_load(const struct evaluation *evaluation,
 		store->look_ahead(store->context, keys, missing_count);
 	/* The list may have a part twice. */
 	for (size_t i = 0; i < missing_count && has_room(set); i++)
-		if (slot_find(set, keys[i].key, keys[i].hash) == NULL &&
+		if (cell_find(set, keys[i].key, keys[i].hash) == NULL &&
 		    load(evaluation, missing[i], &keys[i], &found, &ignored) !=
 			STATUS_OK)
 			return;
@@ -204,72 +204,72 @@ large_parts_load(const struct evaluation *evaluation,
 struct slice
 large_part_peek(const struct evaluation *evaluation, struct part_id part)
 {
-	const struct slot *slot = find_cached(evaluation->writes, part);
+	const struct cell *cell = find_cached(evaluation->writes, part);
 
-	return slot != NULL ? found_in(slot).value : SLICE_EMPTY;
+	return cell != NULL ? found_in(cell).value : SLICE_EMPTY;
 }
 
 /* Writing parts */
 
-static __attribute__((noinline)) struct slot *
-slot_by_key(const struct evaluation *evaluation, struct part_id part)
+static __attribute__((noinline)) struct cell *
+cell_by_key(const struct evaluation *evaluation, struct part_id part)
 {
 	struct write_set *set = evaluation->writes;
 	uint8_t bytes[PART_KEY_BYTES_MAX];
 	const struct apply_key key = key_of(evaluation, part, bytes);
 
 	return add_to_cache(
-	    set, slot_find_or_add(set, key.key, key.hash), part);
+	    set, cell_find_or_add(set, key.key, key.hash), part);
 }
 
-static inline struct slot *
-slot_of(const struct step *step, struct part_id part)
+static inline struct cell *
+cell_of(const struct step *step, struct part_id part)
 {
-	struct slot *slot = find_cached(step->evaluation->writes, part);
+	struct cell *cell = find_cached(step->evaluation->writes, part);
 
-	return slot != NULL ? slot : slot_by_key(step->evaluation, part);
+	return cell != NULL ? cell : cell_by_key(step->evaluation, part);
 }
 
 static inline struct slice
-edit_slot(const struct step *step, struct slot *slot, enum value_type type,
+edit_cell(const struct step *step, struct cell *cell, enum value_type type,
     struct row_header header, const struct row_edit *edit)
 {
 	struct write_set *set = step->evaluation->writes;
 
-	slot_describe(
-	    slot, slot_write(set, slot, step->sequence), ENTRY_PUT, type, 0);
-	return node_pool_edit(&set->pool, &slot->state.value, header, edit);
+	cell_describe(
+	    cell, cell_write(set, cell, step->sequence), ENTRY_PUT, type, 0);
+	return node_pool_edit(&set->pool, &cell->state.value, header, edit);
 }
 
 static void
-replace_slot(const struct step *step, struct slot *slot, enum entry_kind kind,
+replace_cell(const struct step *step, struct cell *cell, enum entry_kind kind,
     enum value_type type, struct slice value)
 {
 	struct write_set *set = step->evaluation->writes;
 
-	slot_describe(
-	    slot, slot_write(set, slot, step->sequence), kind, type, 0);
-	node_pool_set(&set->pool, &slot->state.value, value, 0);
+	cell_describe(
+	    cell, cell_write(set, cell, step->sequence), kind, type, 0);
+	node_pool_set(&set->pool, &cell->state.value, value, 0);
 }
 
 void
 large_part_edit(const struct step *step, struct part_id part,
     enum value_type type, struct row_header header, const struct row_edit *edit)
 {
-	(void)edit_slot(step, slot_of(step, part), type, header, edit);
+	(void)edit_cell(step, cell_of(step, part), type, header, edit);
 }
 
 void
 large_part_put(const struct step *step, struct part_id part,
     enum value_type type, struct slice value)
 {
-	replace_slot(step, slot_of(step, part), ENTRY_PUT, type, value);
+	replace_cell(step, cell_of(step, part), ENTRY_PUT, type, value);
 }
 
 void
 large_part_delete(const struct step *step, struct part_id part)
 {
-	replace_slot(step, slot_of(step, part), ENTRY_TOMBSTONE, VALUE_STRING,
+	replace_cell(step, cell_of(step, part), ENTRY_TOMBSTONE, VALUE_STRING,
 	    SLICE_EMPTY);
 }
 
@@ -315,15 +315,15 @@ hold_node(void *context, uint32_t number, struct slice *out, struct error *err)
 	return STATUS_OK;
 }
 
-/* Returns the slot of a node that gets this size, and charges the bytes. */
-static inline struct slot *
+/* Returns the cell of a node that gets this size, and charges the bytes. */
+static inline struct cell *
 charge_node(struct large_nodes *nodes, uint32_t number, size_t size)
 {
 	const struct step *step = nodes->step;
 	const struct write *writes = step->evaluation->writes->writes;
-	struct slot *slot =
-	    slot_of(step, part_of_node(nodes->large->version, number));
-	const struct slot_state *state = &slot->state;
+	struct cell *cell =
+	    cell_of(step, part_of_node(nodes->large->version, number));
+	const struct cell_state *state = &cell->state;
 
 	nodes->has_written = true;
 	nodes->has_oversize |= size > VALUE_BYTES_MAX;
@@ -332,7 +332,7 @@ charge_node(struct large_nodes *nodes, uint32_t number, size_t size)
 		size = size > state->value.size ? size - state->value.size : 0;
 	if (nodes->result != NULL && *nodes->result == GROUP_APPLIED)
 		*nodes->result = step_expand(step, size);
-	return slot;
+	return cell;
 }
 
 static struct slice
@@ -341,7 +341,7 @@ edit_node(void *context, uint32_t number, struct row_header header,
 {
 	struct large_nodes *nodes = context;
 
-	return edit_slot(nodes->step,
+	return edit_cell(nodes->step,
 	    charge_node(nodes, number, header.size + row_edit_size(edit)),
 	    nodes->type, header, edit);
 }
@@ -361,7 +361,7 @@ put_node(void *context, uint32_t number, struct slice node)
 {
 	struct large_nodes *nodes = context;
 
-	replace_slot(nodes->step, charge_node(nodes, number, node.size),
+	replace_cell(nodes->step, charge_node(nodes, number, node.size),
 	    ENTRY_PUT, nodes->type, node);
 }
 
@@ -394,10 +394,10 @@ large_nodes_measure(const struct large_nodes *nodes)
 	uint8_t *head =
 	    arena_new(step->memory, large_head_bytes_max(nodes->large));
 
-	for (const struct slot *slot = step->evaluation->writes->newest;
-	     slot != NULL; slot = slot->older)
-		if (slot->version == nodes->large->version &&
-		    slot->state.value.size > VALUE_BYTES_MAX)
+	for (const struct cell *cell = step->evaluation->writes->newest;
+	     cell != NULL; cell = cell->older)
+		if (cell->version == nodes->large->version &&
+		    cell->state.value.size > VALUE_BYTES_MAX)
 			return false;
 	return large_head(nodes->large, head).size <= VALUE_BYTES_MAX;
 }

@@ -9,7 +9,7 @@
 
 /* Each step below sets a reason in the reply if its group must fail. */
 static enum status
-refuse(const struct move_shard *shard, enum elements_reason reason)
+refuse(const struct move_shard *shard, enum shard_refusal reason)
 {
 	shard->step->reply.reason = (uint8_t)reason;
 	return STATUS_OK;
@@ -76,11 +76,11 @@ export_slots(struct move_shard *shard, const struct move_step *step)
 	uint64_t epoch;
 
 	if (is_busy(shard))
-		return refuse(shard, ELEMENTS_STALE_STEP);
+		return refuse(shard, SHARD_STALE_STEP);
 	if (step->target == table->shard ||
 	    !all_have(table, &step->slots, SLOTS_SERVED, &epoch) ||
 	    epoch == UINT64_MAX)
-		return refuse(shard, ELEMENTS_WRONG_SLOT_TABLE);
+		return refuse(shard, SHARD_WRONG_SLOT_TABLE);
 	shard->state = (struct move_state){
 	    .id = {table->instance_id, shard->step->sequence},
 	    .source = table->shard,
@@ -103,13 +103,13 @@ release(
 	struct entry written;
 
 	if (!is_in(shard, MOVE_EXPORTING, step))
-		return refuse(shard, ELEMENTS_STALE_STEP);
+		return refuse(shard, SHARD_STALE_STEP);
 	if (move_entry_find(shard->step, slice_of_string(MOVE_WRITTEN_KEY),
 		&written, err) != STATUS_OK)
 		return err->code;
 	/* R4. */
 	if (written.sequence == 0 || written.sequence > step->start)
-		return refuse(shard, ELEMENTS_STALE_STEP);
+		return refuse(shard, SHARD_STALE_STEP);
 	shard->state.released_ms = shard->step->evaluation->now_ms;
 	shard->table->successor = shard->state.target;
 	enter(shard, MOVE_RELEASED);
@@ -130,7 +130,7 @@ cancel(struct move_shard *shard, const struct move_step *step)
 {
 	/* R5. */
 	if (!is_in(shard, MOVE_EXPORTING, step))
-		return refuse(shard, ELEMENTS_STALE_STEP);
+		return refuse(shard, SHARD_STALE_STEP);
 	cancel_export(shard, step->cause);
 	return STATUS_OK;
 }
@@ -141,7 +141,7 @@ finish(struct move_shard *shard, const struct move_step *step)
 	if (is_in(shard, MOVE_RELEASED, step))
 		change_slots(shard, SLOTS_PURGING, 0);
 	else if (!is_in(shard, MOVE_CANCELLED, step))
-		return refuse(shard, ELEMENTS_STALE_STEP);
+		return refuse(shard, SHARD_STALE_STEP);
 	enter(shard, MOVE_NONE);
 	return STATUS_OK;
 }
@@ -210,10 +210,10 @@ import_slots(
 	if (find_closed(shard, &step->id, &is_closed, err) != STATUS_OK)
 		return err->code;
 	if (is_closed || is_busy(shard))
-		return refuse(shard, ELEMENTS_STALE_STEP);
+		return refuse(shard, SHARD_STALE_STEP);
 	if (step->target != shard->table->shard ||
 	    !all_have(shard->table, &step->slots, SLOTS_ABSENT, &epoch))
-		return refuse(shard, ELEMENTS_WRONG_SLOT_TABLE);
+		return refuse(shard, SHARD_WRONG_SLOT_TABLE);
 	shard->state = (struct move_state){.id = step->id,
 	    .source = step->source,
 	    .target = step->target,
@@ -235,7 +235,7 @@ write_entries(struct move_shard *shard, const struct move_step *step,
 	    STATUS_OK)
 		return err->code;
 	shard->cursor = step->after;
-	return is_valid ? STATUS_OK : refuse(shard, ELEMENTS_WRONG_SLOT_TABLE);
+	return is_valid ? STATUS_OK : refuse(shard, SHARD_WRONG_SLOT_TABLE);
 }
 
 static enum status
@@ -247,7 +247,7 @@ import_piece(
 	/* R8. */
 	if (!is_in(shard, MOVE_IMPORTING, step) ||
 	    !move_cursor_equal(&shard->cursor, &step->before))
-		return refuse(shard, ELEMENTS_STALE_STEP);
+		return refuse(shard, SHARD_STALE_STEP);
 	if (is_complete != move_cursor_is_complete(&shard->cursor))
 		change_slots(
 		    shard, is_complete ? SLOTS_IMPORTED : SLOTS_IMPORTING, 0);
@@ -264,7 +264,7 @@ acquire(struct move_shard *shard, const struct move_step *step)
 	if (!is_in(shard, MOVE_IMPORTING, step) ||
 	    !move_cursor_is_complete(&shard->cursor) ||
 	    shard->step->evaluation->now_ms < step->released_ms)
-		return refuse(shard, ELEMENTS_STALE_STEP);
+		return refuse(shard, SHARD_STALE_STEP);
 	shard->state.released_ms = step->released_ms;
 	close_import(shard, true);
 	change_slots(shard, SLOTS_SERVED, shard->state.epoch);
@@ -297,7 +297,7 @@ purge(struct move_shard *shard, const struct move_step *step, struct error *err)
 	if (!slot_table_has(shard->table, SLOTS_PURGING) ||
 	    step->id.sequence != shard->table_sequence ||
 	    !move_cursor_equal(&shard->cursor, &step->before))
-		return refuse(shard, ELEMENTS_STALE_STEP);
+		return refuse(shard, SHARD_STALE_STEP);
 	slot_table_collect(shard->table, SLOTS_PURGING, &slots);
 	if (write_entries(shard, step, &slots, err) != STATUS_OK)
 		return err->code;
@@ -355,7 +355,7 @@ assign(struct move_shard *shard)
 		STATUS_OK ||
 	    !may_replace(shard->table, table)) {
 		slot_table_close(table);
-		return refuse(shard, ELEMENTS_WRONG_SLOT_TABLE);
+		return refuse(shard, SHARD_WRONG_SLOT_TABLE);
 	}
 	slot_table_close(shard->table);
 	shard->table = table;
@@ -382,7 +382,7 @@ dispatch(struct move_shard *shard, struct error *err)
 		return assign(shard);
 	if (shard->table == NULL || shard->table->shard == 0 ||
 	    !move_step_decode(command, &step))
-		return refuse(shard, ELEMENTS_WRONG_SLOT_TABLE);
+		return refuse(shard, SHARD_WRONG_SLOT_TABLE);
 	switch (step.kind) {
 	case SLOTS_EXPORT:
 		return export_slots(shard, &step);
@@ -419,7 +419,7 @@ end_by_range(struct move_shard *shard, struct error *err)
 		return STATUS_OK;
 	/* R6. */
 	if (move_cursor_is_complete(&shard->cursor))
-		return refuse(shard, ELEMENTS_HANDOVER);
+		return refuse(shard, SHARD_HANDOVER);
 	drop_import(shard);
 	return STATUS_OK;
 }

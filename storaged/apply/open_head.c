@@ -11,22 +11,22 @@ save(struct write_set *set, struct open_head *head)
 }
 
 void
-slot_encode(struct write_set *set, struct slot *slot)
+cell_encode(struct write_set *set, struct cell *cell)
 {
-	const struct large *large = &slot->state.head->large;
-	struct node_buffer *value = &slot->state.value;
+	const struct large *large = &cell->state.head->large;
+	struct node_buffer *value = &cell->state.value;
 	uint8_t *bytes;
 
-	slot_save(set, slot);
+	cell_save(set, cell);
 	bytes = node_pool_new(&set->pool, large_head_bytes_max(large), value);
 	value->size = (uint32_t)large_head(large, bytes).size;
-	slot->state.needs_encoding = false;
+	cell->state.needs_encoding = false;
 }
 
 const struct large *
-slot_head(const struct slot *slot)
+cell_head(const struct cell *cell)
 {
-	return &slot->state.head->large;
+	return &cell->state.head->large;
 }
 
 struct slice
@@ -76,15 +76,15 @@ is_consistent(const struct large *large)
 }
 
 static struct open_head *
-head_of(struct write_set *set, struct slot *slot)
+head_of(struct write_set *set, struct cell *cell)
 {
-	struct open_head *head = slot->state.head;
+	struct open_head *head = cell->state.head;
 
 	if (head != NULL) {
 		save(set, head);
 		return head;
 	}
-	head = slot->state.head = arena_new(&set->pool.memory, sizeof(*head));
+	head = cell->state.head = arena_new(&set->pool.memory, sizeof(*head));
 	memset(head->rows, 0, sizeof(head->rows));
 	head->epoch = set->pool.epoch;
 	return head;
@@ -95,13 +95,13 @@ open_head_write(
     const struct step *step, const struct large *large, uint64_t deadline_ms)
 {
 	struct write_set *set = step->evaluation->writes;
-	struct slot *slot = step->head != NULL
-	    ? step->head->slot
-	    : slot_find_or_add(set, step->command.key, step->hash);
-	struct write *write = slot_write(set, slot, step->sequence);
-	struct open_head *head = head_of(set, slot);
+	struct cell *cell = step->head != NULL
+	    ? step->head->cell
+	    : cell_find_or_add(set, step->command.key, step->hash);
+	struct write *write = cell_write(set, cell, step->sequence);
+	struct open_head *head = head_of(set, cell);
 
-	head->slot = slot;
+	head->cell = cell;
 	head->large = *large;
 	/* A hash forgets its tree with its last deadline. */
 	if (large->type == VALUE_HASH && !large_has_deadlines(large))
@@ -109,10 +109,10 @@ open_head_write(
 	adopt_row(set, &head->rows[TREE_ROW_ROOT], &head->large.root);
 	adopt_row(set, &head->rows[TREE_ROW_FIRST], &head->large.first.row);
 	adopt_row(set, &head->rows[TREE_ROW_LAST], &head->large.last.row);
-	slot_describe(slot, write, ENTRY_PUT, large->type, deadline_ms);
-	node_pool_borrow(&set->pool, &slot->state.value, SLICE_EMPTY);
-	slot->state.needs_encoding = true;
-	slot->state.is_open = is_consistent(large);
-	if (!slot->state.is_open)
-		slot_encode(set, slot);
+	cell_describe(cell, write, ENTRY_PUT, large->type, deadline_ms);
+	node_pool_borrow(&set->pool, &cell->state.value, SLICE_EMPTY);
+	cell->state.needs_encoding = true;
+	cell->state.is_open = is_consistent(large);
+	if (!cell->state.is_open)
+		cell_encode(set, cell);
 }

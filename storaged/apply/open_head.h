@@ -16,12 +16,12 @@
 #include "storaged/apply/evaluate_private.h"
 #include "storaged/apply/node_pool.h"
 
-struct slot;
+struct cell;
 
 struct open_head {
 	struct large large; /* its rows are those below */
 	struct node_buffer rows[TREE_ROWS];
-	struct slot *slot;
+	struct cell *cell;
 	uint32_t epoch;
 };
 

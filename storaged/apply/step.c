@@ -102,7 +102,7 @@ check_fields(struct step *step)
 	step->present = false;
 	step->entry = (struct entry){0};
 	step->head = NULL;
-	step->slot = NULL;
+	step->cell = NULL;
 }
 
 /* Returns true if the command needs a large value only in its decoded form. */
@@ -140,8 +140,8 @@ look_up(struct step *step, struct error *err)
 	if (step->entry.type == VALUE_STRING)
 		return STATUS_OK;
 	step->head = open.head;
-	step->slot = open.slot;
-	step->lasts |= open.slot != NULL;
+	step->cell = open.cell;
+	step->lasts |= open.cell != NULL;
 	step->version = step->head != NULL ? step->head->large.version
 					   : large_version(step->entry.value);
 	if (UNLIKELY(step->head != NULL

@@ -56,6 +56,6 @@ step_is_owned(struct step *step, enum group_result *result)
 	}
 	*result = unschedule(step, table) ? GROUP_APPLIED : GROUP_REFUSED;
 	if (*result == GROUP_REFUSED)
-		step->reply.reason = ELEMENTS_FOREIGN_KEY;
+		step->reply.reason = SHARD_FOREIGN_KEY;
 	return false;
 }

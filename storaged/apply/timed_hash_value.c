@@ -3,7 +3,7 @@
  * deadlines (common/types/hash_fields.h).
  *
  * The inline value, or each bucket that the mutation touches, is decoded into a
- * table of slots. The named fields are edited there in the order of the
+ * table of states. The named fields are edited there in the order of the
  * mutation (field_edit.h), and those that have changed are encoded as one edit.
  * The whole table is encoded if it gets its first deadline or loses its last. A
  * large hash also updates its tree (deadline_index.h). When its last deadline
@@ -33,7 +33,7 @@ struct hash {
 	struct slice value; /* of the key, even if all fields have expired */
 	uint64_t deadline_ms; /* of the key, after the command */
 	struct buffer requests; /* an array of struct field_request */
-	struct arena scratch; /* of one table of slots */
+	struct arena scratch; /* of one table of states */
 	struct buffer encoded; /* its changed fields */
 	bool is_large;
 	struct bucket_change buckets;
@@ -42,10 +42,10 @@ struct hash {
 };
 
 /* The fields of an inline value or a bucket, while they are edited. */
-struct slots {
+struct field_states {
 	struct members names;
-	struct field_slot *all;
-	struct field_slot *before; /* the first `old_count` of them */
+	struct field_state *all;
+	struct field_state *before; /* the first `old_count` of them */
 	uint32_t old_count;
 	struct packed old;
 	bool is_changed;
@@ -115,11 +115,11 @@ sort_requests(
 		qsort(requests, count, sizeof(*requests), compare_requests);
 }
 
-/* Slots */
+/* States */
 
 static bool
-decode_slots(
-    struct hash *hash, struct slice value, uint32_t more, struct slots *out)
+decode_states(struct hash *hash, struct slice value, uint32_t more,
+    struct field_states *out)
 {
 	struct packed fields = {.type = VALUE_HASH};
 	struct hash_field field;
@@ -129,7 +129,7 @@ decode_slots(
 	    (!packed_open(value, &fields) ||
 		value_type_stored(fields.type) != VALUE_HASH))
 		return false;
-	*out = (struct slots){.old_count = fields.count, .old = fields};
+	*out = (struct field_states){.old_count = fields.count, .old = fields};
 	members_init(&out->names, &hash->scratch, fields.count + more);
 	out->all = arena_new(&hash->scratch,
 	    (2 * (size_t)fields.count + more + 1) * sizeof(*out->all));
@@ -140,7 +140,7 @@ decode_slots(
 		(void)members_add(&out->names, field.name, &is_new);
 		if (!is_new)
 			return false;
-		out->all[i] = (struct field_slot){field, true, false};
+		out->all[i] = (struct field_state){field, true, false};
 		out->before[i] = out->all[i];
 	}
 	return true;
@@ -148,112 +148,113 @@ decode_slots(
 
 /* Returns the offset of a field in the old elements, or of their end. */
 static size_t
-old_offset(const struct slots *slots, uint32_t number)
+old_offset(const struct field_states *states, uint32_t number)
 {
 	struct slice previous;
 
-	number = (uint32_t)u64_min(number, slots->old_count);
+	number = (uint32_t)u64_min(number, states->old_count);
 	if (number == 0)
 		return 0;
-	previous = slots->before[number - 1].field.value;
-	return (size_t)(previous.data - slots->old.elements.data) +
+	previous = states->before[number - 1].field.value;
+	return (size_t)(previous.data - states->old.elements.data) +
 	    previous.size;
 }
 
-/* Sets the result of the slots. */
+/* Sets the result of the states. */
 static void
-encode_slots(struct hash *hash, struct slots *slots)
+encode_states(struct hash *hash, struct field_states *states)
 {
-	struct inline_value *value = &slots->value;
-	uint32_t first = slots->names.count;
+	struct inline_value *value = &states->value;
+	uint32_t first = states->names.count;
 	uint64_t due_ms = UINT64_MAX;
 	uint32_t end = 0;
 
-	for (uint32_t i = 0; i < slots->names.count; i++) {
-		const struct field_slot *slot = &slots->all[i];
+	for (uint32_t i = 0; i < states->names.count; i++) {
+		const struct field_state *state = &states->all[i];
 
-		if (slot->is_changed) {
+		if (state->is_changed) {
 			first = (uint32_t)u64_min(first, i);
 			end = i + 1;
 		}
-		value->count += slot->is_stored;
-		if (slot->is_stored && slot->field.deadline_ms != 0)
-			due_ms = u64_min(due_ms, slot->field.deadline_ms);
+		value->count += state->is_stored;
+		if (state->is_stored && state->field.deadline_ms != 0)
+			due_ms = u64_min(due_ms, state->field.deadline_ms);
 	}
-	slots->first_deadline_ms = due_ms == UINT64_MAX ? 0 : due_ms;
+	states->first_deadline_ms = due_ms == UINT64_MAX ? 0 : due_ms;
 	value->encoding = due_ms == UINT64_MAX ? VALUE_HASH : VALUE_TIMED_HASH;
-	value->edit = &slots->edit;
-	slots->edit.row = slots->old.elements;
+	value->edit = &states->edit;
+	states->edit.row = states->old.elements;
 	/* A damaged value may have bytes after its last field. */
-	if (value->encoding != slots->old.type ||
-	    old_offset(slots, slots->old_count) != slots->edit.row.size) {
+	if (value->encoding != states->old.type ||
+	    old_offset(states, states->old_count) != states->edit.row.size) {
 		first = 0;
-		end = slots->names.count;
-		slots->edit.removed = slots->edit.row.size;
+		end = states->names.count;
+		states->edit.removed = states->edit.row.size;
 	} else {
-		slots->edit.offset = old_offset(slots, first);
-		slots->edit.removed =
-		    old_offset(slots, end) - slots->edit.offset;
+		states->edit.offset = old_offset(states, first);
+		states->edit.removed =
+		    old_offset(states, end) - states->edit.offset;
 	}
 	buffer_clear(&hash->encoded, SIZE_MAX);
 	for (uint32_t i = first; i < end; i++)
-		if (slots->all[i].is_stored)
+		if (states->all[i].is_stored)
 			hash_field_append(&hash->encoded, value->encoding,
-			    &slots->all[i].field);
-	slots->edit.inserted = buffer_slice(&hash->encoded);
+			    &states->all[i].field);
+	states->edit.inserted = buffer_slice(&hash->encoded);
 }
 
-/* Applies the requests, and sets the result of the slots if they change. */
+/* Applies the requests, and sets the result of the states if they change. */
 static void
-edit_slots(struct hash *hash, struct slice value,
-    struct field_request *requests, uint32_t count, struct slots *slots)
+edit_states(struct hash *hash, struct slice value,
+    struct field_request *requests, uint32_t count, struct field_states *states)
 {
 	arena_clear(&hash->scratch);
-	if (!decode_slots(hash, value, count, slots)) {
+	if (!decode_states(hash, value, count, states)) {
 		refuse(hash, ELEMENTS_UNKNOWN_FORM);
 		return;
 	}
 	for (uint32_t i = 0; i < count && hash->result == GROUP_APPLIED; i++) {
 		struct slice name = requests[i].named.name;
 		bool is_new;
-		struct field_slot *slot =
-		    &slots->all[members_add(&slots->names, name, &is_new)];
+		struct field_state *state =
+		    &states->all[members_add(&states->names, name, &is_new)];
 
 		if (is_new)
-			*slot = (struct field_slot){.field.name = name};
+			*state = (struct field_state){.field.name = name};
 		hash->result =
-		    field_edit_apply(&hash->edit, &requests[i], slot);
-		slots->is_changed |= slot->is_changed;
+		    field_edit_apply(&hash->edit, &requests[i], state);
+		states->is_changed |= state->is_changed;
 	}
 	if (hash->result != GROUP_APPLIED)
 		return;
-	if (slots->is_changed)
-		encode_slots(hash, slots);
+	if (states->is_changed)
+		encode_states(hash, states);
 	hash->result = step_expand(hash->step,
-	    slots->is_changed ? inline_value_size(&slots->value) : value.size);
+	    states->is_changed ? inline_value_size(&states->value)
+			       : value.size);
 }
 
 /* Large hashes */
 
 /* `bytes` counts a field without its deadline. */
 static size_t
-counted_bytes(const struct field_slot *slot)
+counted_bytes(const struct field_state *state)
 {
-	const struct element element = {slot->field.name, slot->field.value};
+	const struct element element = {state->field.name, state->field.value};
 
-	return slot->is_stored ? element_size(VALUE_HASH, &element) : 0;
+	return state->is_stored ? element_size(VALUE_HASH, &element) : 0;
 }
 
 static void
-account_slots(struct hash *hash, const struct slots *slots)
+account_states(struct hash *hash, const struct field_states *states)
 {
-	static const struct field_slot absent;
+	static const struct field_state absent;
 	struct large *large = &hash->buckets.large;
 
-	for (uint32_t i = 0; i < slots->names.count; i++) {
-		const struct field_slot *after = &slots->all[i];
-		const struct field_slot *before =
-		    i < slots->old_count ? &slots->before[i] : &absent;
+	for (uint32_t i = 0; i < states->names.count; i++) {
+		const struct field_state *after = &states->all[i];
+		const struct field_state *before =
+		    i < states->old_count ? &states->before[i] : &absent;
 
 		large->count += (uint64_t)after->is_stored - before->is_stored;
 		large->bytes += counted_bytes(after) - counted_bytes(before);
@@ -268,21 +269,21 @@ static enum status
 edit_bucket(struct hash *hash, struct field_request *requests, uint32_t count,
     bool *is_done, struct error *err)
 {
-	struct slots slots = {0};
+	struct field_states states = {0};
 	struct slice old;
 
 	*is_done = true;
 	if (large_buckets_read(&hash->buckets, requests->bucket, &old, err) !=
 	    STATUS_OK)
 		return err->code;
-	edit_slots(hash, old, requests, count, &slots);
-	if (hash->result != GROUP_APPLIED || !slots.is_changed)
+	edit_states(hash, old, requests, count, &states);
+	if (hash->result != GROUP_APPLIED || !states.is_changed)
 		return STATUS_OK;
-	if (inline_value_size(&slots.value) <= VALUE_BYTES_MAX) {
+	if (inline_value_size(&states.value) <= VALUE_BYTES_MAX) {
 		hash->is_changed = true;
-		account_slots(hash, &slots);
+		account_states(hash, &states);
 		large_buckets_edit(
-		    &hash->buckets, requests->bucket, &slots.value);
+		    &hash->buckets, requests->bucket, &states.value);
 		return STATUS_OK;
 	}
 	refuse(hash, ELEMENTS_TOO_LARGE);
@@ -412,23 +413,23 @@ change_inline(struct hash *hash, struct error *err)
 	struct step *step = hash->step;
 	uint32_t count;
 	struct field_request *requests = requests_of(hash, &count);
-	struct slots slots = {0};
+	struct field_states states = {0};
 
-	edit_slots(hash, hash->value, requests, count, &slots);
+	edit_states(hash, hash->value, requests, count, &states);
 	if (hash->result != GROUP_APPLIED)
 		return STATUS_OK;
 	field_edit_reply(&hash->edit, requests, count);
-	hash->is_changed |= slots.is_changed;
+	hash->is_changed |= states.is_changed;
 	if (!hash->is_changed)
 		return STATUS_OK;
-	if (inline_value_size(&slots.value) > SMALL_BYTES_MAX)
-		return convert_to_buckets(hash, &slots.value, err);
-	if (slots.value.count == 0) {
+	if (inline_value_size(&states.value) > SMALL_BYTES_MAX)
+		return convert_to_buckets(hash, &states.value, err);
+	if (states.value.count == 0) {
 		step_write_tombstone(step);
 		return STATUS_OK;
 	}
-	reschedule(step, slots.first_deadline_ms);
-	inline_value_write(step, &slots.value, hash->deadline_ms);
+	reschedule(step, states.first_deadline_ms);
+	inline_value_write(step, &states.value, hash->deadline_ms);
 	return STATUS_OK;
 }
 
@@ -547,7 +548,7 @@ open_hash(struct hash *hash, struct error *err)
 	if (!is_stored || entry.type != VALUE_HASH)
 		return STATUS_OK;
 	/* Later lookups invalidate the borrowed value. */
-	hash->value = step->slot != NULL ? entry.value
+	hash->value = step->cell != NULL ? entry.value
 					 : arena_dup(step->memory, entry.value);
 	/* To a client, a write to an expired hash creates a new key. */
 	if (step->present || hash->edit.change.op == ELEMENTS_RECLAIM ||

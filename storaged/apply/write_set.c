@@ -11,34 +11,34 @@
 #define BUCKETS_MIN 16u
 
 #define BLOCK_BYTES 2048u
-#define BLOCK_SLOTS_MIN 8u
+#define BLOCK_CELLS_MIN 8u
 
 /* The most that the previous batch may suggest for the next one. */
-#define SLOTS_PER_COMMAND_MAX 16u
+#define CELLS_PER_COMMAND_MAX 16u
 
 /* So many writes are told to the store before the first of them is put. */
 #define WRITES_AHEAD 64u
 
-/* Slots */
+/* Cells */
 
-struct slot *
-slot_find(const struct write_set *set, struct slice key, uint64_t hash)
+struct cell *
+cell_find(const struct write_set *set, struct slice key, uint64_t hash)
 {
-	struct slot *slot = set->buckets[hash & set->bucket_mask];
+	struct cell *cell = set->buckets[hash & set->bucket_mask];
 
-	while (slot != NULL &&
-	    (slot->hash != hash || !slice_equal(slot_key(slot), key)))
-		slot = slot->next;
-	return slot;
+	while (cell != NULL &&
+	    (cell->hash != hash || !slice_equal(cell_key(cell), key)))
+		cell = cell->next;
+	return cell;
 }
 
 static void
-link_slot(struct write_set *set, struct slot *slot)
+link_cell(struct write_set *set, struct cell *cell)
 {
-	struct slot **bucket = &set->buckets[slot->hash & set->bucket_mask];
+	struct cell **bucket = &set->buckets[cell->hash & set->bucket_mask];
 
-	slot->next = *bucket;
-	*bucket = slot;
+	cell->next = *bucket;
+	*bucket = cell;
 }
 
 /* `count` is a power of two. */
@@ -47,28 +47,28 @@ rehash(struct write_set *set, size_t count)
 {
 	if (count > set->bucket_capacity) {
 		mem_free(set->buckets);
-		set->buckets = mem_resize(NULL, count * sizeof(struct slot *));
+		set->buckets = mem_resize(NULL, count * sizeof(struct cell *));
 		set->bucket_capacity = count;
 	}
 	set->bucket_mask = count - 1;
-	memset(set->buckets, 0, count * sizeof(struct slot *));
-	for (struct slot *slot = set->newest; slot != NULL; slot = slot->older)
-		link_slot(set, slot);
+	memset(set->buckets, 0, count * sizeof(struct cell *));
+	for (struct cell *cell = set->newest; cell != NULL; cell = cell->older)
+		link_cell(set, cell);
 }
 
-static struct slot *
-allocate_slot(struct write_set *set, size_t key_size)
+static struct cell *
+allocate_cell(struct write_set *set, size_t key_size)
 {
-	const size_t unit = _Alignof(struct slot);
-	size_t size = (sizeof(struct slot) + key_size + unit - 1) & ~(unit - 1);
-	struct slot_block *block = &set->block;
+	const size_t unit = _Alignof(struct cell);
+	size_t size = (sizeof(struct cell) + key_size + unit - 1) & ~(unit - 1);
+	struct cell_block *block = &set->block;
 
 	if (size > block->size) {
 		/* A small batch takes no more than it needs. */
-		if (set->slot_count < BLOCK_SLOTS_MIN ||
-		    size > BLOCK_BYTES / BLOCK_SLOTS_MIN)
+		if (set->cell_count < BLOCK_CELLS_MIN ||
+		    size > BLOCK_BYTES / BLOCK_CELLS_MIN)
 			return arena_new(&set->pool.memory, size);
-		*block = (struct slot_block){
+		*block = (struct cell_block){
 		    arena_new(&set->pool.memory, BLOCK_BYTES), BLOCK_BYTES};
 	}
 	block->size -= size;
@@ -76,55 +76,55 @@ allocate_slot(struct write_set *set, size_t key_size)
 	return (void *)(block->next - size);
 }
 
-struct slot *
-slot_add(struct write_set *set, struct slice key, uint64_t hash)
+struct cell *
+cell_add(struct write_set *set, struct slice key, uint64_t hash)
 {
-	struct slot *slot = allocate_slot(set, key.size);
+	struct cell *cell = allocate_cell(set, key.size);
 
-	if (UNLIKELY(2 * set->slot_count > set->bucket_mask))
+	if (UNLIKELY(2 * set->cell_count > set->bucket_mask))
 		rehash(set, 2 * (set->bucket_mask + 1));
-	slot->state =
-	    (struct slot_state){.write = NO_WRITE, .epoch = set->pool.epoch};
-	slot->hash = hash;
-	slot->version = 0;
-	slot->key_size = (uint32_t)key.size;
-	slot->older = set->newest;
-	set->newest = slot;
-	set->slot_count++;
-	link_slot(set, slot);
+	cell->state =
+	    (struct cell_state){.write = NO_WRITE, .epoch = set->pool.epoch};
+	cell->hash = hash;
+	cell->version = 0;
+	cell->key_size = (uint32_t)key.size;
+	cell->older = set->newest;
+	set->newest = cell;
+	set->cell_count++;
+	link_cell(set, cell);
 	if (key.size > 0)
-		memcpy(slot->key, key.data, key.size);
-	return slot;
+		memcpy(cell->key, key.data, key.size);
+	return cell;
 }
 
 static void
-uncache(struct write_set *set, const struct slot *slot)
+uncache(struct write_set *set, const struct cell *cell)
 {
-	if (slot->version != 0)
-		*part_cache_entry(set, slot->version, slot->number) = NULL;
+	if (cell->version != 0)
+		*part_cache_entry(set, cell->version, cell->number) = NULL;
 }
 
 static void
-remove_newest_slot(struct write_set *set)
+remove_newest_cell(struct write_set *set)
 {
-	struct slot *slot = set->newest;
-	struct slot **link = &set->buckets[slot->hash & set->bucket_mask];
+	struct cell *cell = set->newest;
+	struct cell **link = &set->buckets[cell->hash & set->bucket_mask];
 
-	while (*link != slot)
+	while (*link != cell)
 		link = &(*link)->next;
-	*link = slot->next;
-	uncache(set, slot);
-	set->newest = slot->older;
-	set->slot_count--;
+	*link = cell->next;
+	uncache(set, cell);
+	set->newest = cell->older;
+	set->cell_count--;
 }
 
 uint64_t
-slot_cover(
-    const struct write_set *set, const struct slot *slot, struct slice key)
+cell_cover(
+    const struct write_set *set, const struct cell *cell, struct slice key)
 {
-	uint64_t written = slot == NULL || slot->state.write == NO_WRITE
+	uint64_t written = cell == NULL || cell->state.write == NO_WRITE
 	    ? 0
-	    : set->writes[slot->state.write].sequence;
+	    : set->writes[cell->state.write].sequence;
 
 	for (size_t i = set->range_count;
 	     i > 0 && set->ranges[i - 1].sequence >= written; i--)
@@ -134,16 +134,16 @@ slot_cover(
 }
 
 void
-slot_keep_version(struct write_set *set, struct slot *slot)
+cell_keep_version(struct write_set *set, struct cell *cell)
 {
-	struct write *last = &set->writes[slot->state.write];
+	struct write *last = &set->writes[cell->state.write];
 
-	if (slot->state.needs_encoding)
-		slot_encode(set, slot);
+	if (cell->state.needs_encoding)
+		cell_encode(set, cell);
 	last->is_passed = false;
-	last->value = slot->state.value.data;
-	last->value_size = slot->state.value.size;
-	slot->state.value.capacity = 0;
+	last->value = cell->state.value.data;
+	last->value_size = cell->state.value.size;
+	cell->state.value.capacity = 0;
 }
 
 /* The set */
@@ -181,12 +181,12 @@ write_set_close(struct write_set *set)
 static void
 clear_part_cache(struct write_set *set)
 {
-	if (set->slot_count > WRITES_MIN) {
+	if (set->cell_count > WRITES_MIN) {
 		memset(set->parts, 0, sizeof(set->parts));
 		return;
 	}
-	for (struct slot *slot = set->newest; slot != NULL; slot = slot->older)
-		uncache(set, slot);
+	for (struct cell *cell = set->newest; cell != NULL; cell = cell->older)
+		uncache(set, cell);
 }
 
 void
@@ -194,20 +194,20 @@ write_set_reset(struct write_set *set, size_t write_count_max)
 {
 	size_t bucket_count = BUCKETS_MIN;
 
-	if (set->slot_count > 0)
-		set->last_slot_count = set->slot_count;
+	if (set->cell_count > 0)
+		set->last_cell_count = set->cell_count;
 	/* Commands on large values use several entries, batch after batch. */
-	if (write_count_max < set->last_slot_count &&
-	    set->last_slot_count <= write_count_max * SLOTS_PER_COMMAND_MAX &&
-	    set->last_slot_count <= KEEP_WRITES_MAX)
-		write_count_max = set->last_slot_count;
+	if (write_count_max < set->last_cell_count &&
+	    set->last_cell_count <= write_count_max * CELLS_PER_COMMAND_MAX &&
+	    set->last_cell_count <= KEEP_WRITES_MAX)
+		write_count_max = set->last_cell_count;
 	if (set->prefix_size > 0)
 		clear_part_cache(set);
 	node_pool_reset(&set->pool);
 	set->count = set->kept = set->range_count = 0;
-	set->slot_count = set->prefix_size = 0;
+	set->cell_count = set->prefix_size = 0;
 	set->newest = NULL;
-	set->block = (struct slot_block){0};
+	set->block = (struct cell_block){0};
 	set->group = (struct write_mark){0};
 	if (set->capacity > KEEP_WRITES_MAX ||
 	    set->bucket_capacity > 2 * KEEP_WRITES_MAX)
@@ -228,26 +228,26 @@ write_set_grow(struct write_set *set)
 void
 write_set_add(struct write_set *set, const struct entry *entry, uint64_t hash)
 {
-	struct slot *slot = slot_find_or_add(set, entry->key, hash);
+	struct cell *cell = cell_find_or_add(set, entry->key, hash);
 
-	slot_save(set, slot);
-	if (slot->state.write != NO_WRITE)
-		slot_keep_version(set, slot);
-	slot->state.write = (uint32_t)set->count;
-	slot_describe(slot, write_set_append(set, slot, entry->sequence),
+	cell_save(set, cell);
+	if (cell->state.write != NO_WRITE)
+		cell_keep_version(set, cell);
+	cell->state.write = (uint32_t)set->count;
+	cell_describe(cell, write_set_append(set, cell, entry->sequence),
 	    entry->kind, entry->type, entry->deadline_ms);
-	node_pool_borrow(&set->pool, &slot->state.value, entry->value);
+	node_pool_borrow(&set->pool, &cell->state.value, entry->value);
 }
 
 /* Adds the write, and returns the buffer that is to get its value. */
 static struct node_buffer *
 put(struct write_set *set, const struct entry *entry, uint64_t hash)
 {
-	struct slot *slot = slot_find_or_add(set, entry->key, hash);
+	struct cell *cell = cell_find_or_add(set, entry->key, hash);
 
-	slot_describe(slot, slot_write(set, slot, entry->sequence), entry->kind,
+	cell_describe(cell, cell_write(set, cell, entry->sequence), entry->kind,
 	    entry->type, entry->deadline_ms);
-	return &slot->state.value;
+	return &cell->state.value;
 }
 
 void
@@ -302,30 +302,30 @@ enum lookup
 write_set_find_open(struct write_set *set, struct slice key, uint64_t hash,
     struct entry *out, struct open_value *open)
 {
-	struct slot *slot = slot_find(set, key, hash);
+	struct cell *cell = cell_find(set, key, hash);
 	uint64_t covered =
-	    UNLIKELY(set->range_count > 0) ? slot_cover(set, slot, key) : 0;
+	    UNLIKELY(set->range_count > 0) ? cell_cover(set, cell, key) : 0;
 
 	if (covered != 0) {
 		*out = (struct entry){
 		    .key = key, .sequence = covered, .kind = ENTRY_TOMBSTONE};
 		return LOOKUP_FOUND;
 	}
-	if (slot == NULL)
+	if (cell == NULL)
 		return LOOKUP_ABSENT;
 	/* A kept version is encoded before the command edits its rows. */
-	if (slot->state.needs_encoding &&
-	    (open == NULL || slot_is_kept(set, slot)))
-		slot_encode(set, slot);
-	if (open != NULL && slot->state.is_open)
-		open->head = slot->state.head;
-	else if (open != NULL && slot->state.value.capacity > 0 &&
-	    !slot_is_kept(set, slot))
-		open->slot = slot;
-	if (slot->state.write == NO_WRITE)
+	if (cell->state.needs_encoding &&
+	    (open == NULL || cell_is_kept(set, cell)))
+		cell_encode(set, cell);
+	if (open != NULL && cell->state.is_open)
+		open->head = cell->state.head;
+	else if (open != NULL && cell->state.value.capacity > 0 &&
+	    !cell_is_kept(set, cell))
+		open->cell = cell;
+	if (cell->state.write == NO_WRITE)
 		return LOOKUP_ABSENT;
-	write_to_entry(&set->writes[slot->state.write],
-	    node_buffer_slice(&slot->state.value), out);
+	write_to_entry(&set->writes[cell->state.write],
+	    node_buffer_slice(&cell->state.value), out);
 	return LOOKUP_FOUND;
 }
 
@@ -358,12 +358,12 @@ write_set_commit(struct write_set *set)
 	node_pool_commit(&set->pool);
 }
 
-/* The pool's undo log restores the slots that remain. */
+/* The pool's undo log restores the cells that remain. */
 static void
 return_to(struct write_set *set, struct write_mark mark)
 {
 	while (set->newest != mark.newest)
-		remove_newest_slot(set);
+		remove_newest_cell(set);
 	set->count = mark.count;
 	set->block = mark.block;
 	set->range_count = mark.range_count;
@@ -413,24 +413,24 @@ write_set_finish(struct write_set *set, bool encodes_heads)
 		    set->ranges[i].start.size + set->ranges[i].end.size;
 	for (size_t i = 0; i < set->count; i++) {
 		struct write *write = &set->writes[i];
-		struct slot *slot = write->slot;
+		struct cell *cell = write->cell;
 
-		if (slot == NULL)
+		if (cell == NULL)
 			continue;
-		if (slot->state.write == i) {
-			if (slot->state.needs_encoding && encodes_heads)
-				slot_encode(set, slot);
-			else if (slot->state.needs_encoding)
+		if (cell->state.write == i) {
+			if (cell->state.needs_encoding && encodes_heads)
+				cell_encode(set, cell);
+			else if (cell->state.needs_encoding)
 				need.bytes +=
-				    large_head_bytes_max(slot_head(slot));
+				    large_head_bytes_max(cell_head(cell));
 			write->is_passed = false;
-			write->value = slot->state.value.data;
-			write->value_size = slot->state.value.size;
+			write->value = cell->state.value.data;
+			write->value_size = cell->state.value.size;
 		}
 		if (write->is_passed)
 			continue;
 		need.entries++;
-		need.bytes += slot->key_size + write->value_size;
+		need.bytes += cell->key_size + write->value_size;
 	}
 	return need;
 }
@@ -444,9 +444,9 @@ put_ahead(
 	size_t count = 0;
 
 	for (; first < set->count && count < WRITES_AHEAD; first++)
-		if (set->writes[first].slot != NULL &&
+		if (set->writes[first].cell != NULL &&
 		    !set->writes[first].is_passed)
-			hashes[count++] = set->writes[first].slot->hash;
+			hashes[count++] = set->writes[first].cell->hash;
 	if (count > 1)
 		store->put_ahead(store->context, hashes, count);
 	return first;
@@ -465,13 +465,13 @@ write_set_emit(struct write_set *set, const struct apply_store *store)
 
 		if (i == ahead)
 			ahead = put_ahead(set, i, store);
-		if (write->slot == NULL) {
+		if (write->cell == NULL) {
 			store->delete_range(store->context, range++);
 		} else if (!write->is_passed) {
 			write_to_entry(write,
 			    slice_of(write->value, write->value_size), &entry);
-			store->put(store->context, &entry, write->slot->hash);
-		} else if (write->slot->version == 0 && store->pass != NULL) {
+			store->put(store->context, &entry, write->cell->hash);
+		} else if (write->cell->version == 0 && store->pass != NULL) {
 			write_to_entry(write,
 			    slice_of(write->value, write->value_size), &entry);
 			store->pass(store->context, &entry);

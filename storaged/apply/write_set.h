@@ -30,7 +30,7 @@ struct apply_need;
 struct arena;
 struct apply_store;
 struct open_head;
-struct slot;
+struct cell;
 
 struct write_set;
 
@@ -80,7 +80,7 @@ enum lookup write_set_find(
 /* A value that can be edited in place. At least one member is NULL. */
 struct open_value {
 	struct open_head *head;
-	struct slot *slot; /* with the encoded value */
+	struct cell *cell; /* with the encoded value */
 };
 
 /*

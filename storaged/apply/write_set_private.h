@@ -2,7 +2,7 @@
  * write_set_private - the state that write_set.c shares with open_head.c,
  * large_nodes.c, inline_value.c and held_value.c.
  *
- * Each key has one slot, with its current version. The list of writes has the
+ * Each key has one cell, with its current version. The list of writes has the
  * order and the sequences of all versions, and the values of the earlier ones
  * that still have a reader.
  */
@@ -20,8 +20,8 @@
 struct large;
 struct open_head;
 
-/* The part of a slot that an undo restores. */
-struct slot_state {
+/* The part of a cell that an undo restores. */
+struct cell_state {
 	struct node_buffer value;
 	struct open_head *head; /* or NULL */
 	uint32_t write; /* the newest; NO_WRITE: this is the store's version */
@@ -32,11 +32,11 @@ struct slot_state {
 	bool is_held; /* the store refers to it: held_value.h */
 };
 
-struct slot {
-	struct slot_state state;
+struct cell {
+	struct cell_state state;
 	uint64_t hash;
-	struct slot *next; /* in its hash bucket */
-	struct slot *older; /* the slot that was created before it */
+	struct cell *next; /* in its hash bucket */
+	struct cell *older; /* the cell that was created before it */
 	/* Of a node or a bucket in the cache of parts: large_bucket_key(). */
 	uint64_t version; /* 0: it has not been there */
 	uint32_t number;
@@ -45,7 +45,7 @@ struct slot {
 };
 
 struct write {
-	struct slot *slot; /* NULL: a range */
+	struct cell *cell; /* NULL: a range */
 	const uint8_t *value; /* set when a later write supersedes it */
 	uint64_t sequence;
 	uint64_t deadline_ms;
@@ -55,8 +55,8 @@ struct write {
 	bool is_passed; /* once superseded: it does not go to the store */
 };
 
-/* Free memory for slots, which are adjacent to save cache misses. */
-struct slot_block {
+/* Free memory for cells, which are adjacent to save cache misses. */
+struct cell_block {
 	uint8_t *next;
 	size_t size;
 };
@@ -65,8 +65,8 @@ struct slot_block {
 struct write_mark {
 	size_t count;
 	size_t range_count;
-	struct slot *newest;
-	struct slot_block block;
+	struct cell *newest;
+	struct cell_block block;
 };
 
 struct write_set {
@@ -76,13 +76,13 @@ struct write_set {
 	size_t count;
 	size_t capacity;
 	size_t kept; /* writes before this number go to the store */
-	struct slot **buckets;
+	struct cell **buckets;
 	size_t bucket_mask;
 	size_t bucket_capacity;
-	struct slot *newest;
-	struct slot_block block;
-	size_t slot_count;
-	size_t last_slot_count; /* of the last batch that had any */
+	struct cell *newest;
+	struct cell_block block;
+	size_t cell_count;
+	size_t last_cell_count; /* of the last batch that had any */
 	struct write_mark group;
 	struct write_mark transaction;
 	size_t range_count;
@@ -91,17 +91,17 @@ struct write_set {
 	size_t prefix_size;
 	uint8_t prefix[KEY_MARK_BYTES_MAX + 1];
 	unsigned part_read_count;
-	/* Finds the slots of recent parts without building their keys. */
-	struct slot *parts[1u << PART_CACHE_BITS];
+	/* Finds the cells of recent parts without building their keys. */
+	struct cell *parts[1u << PART_CACHE_BITS];
 };
 
 static inline struct slice
-slot_key(const struct slot *slot)
+cell_key(const struct cell *cell)
 {
-	return slice_of(slot->key, slot->key_size);
+	return slice_of(cell->key, cell->key_size);
 }
 
-static inline struct slot **
+static inline struct cell **
 part_cache_entry(struct write_set *set, uint64_t version, uint32_t number)
 {
 	const uint64_t golden_ratio = UINT64_C(0x9e3779b97f4a7c15);
@@ -110,77 +110,77 @@ part_cache_entry(struct write_set *set, uint64_t version, uint32_t number)
 	    (64U - PART_CACHE_BITS)];
 }
 
-/* Returns NULL if the key has no slot. */
-struct slot *
-slot_find(const struct write_set *set, struct slice key, uint64_t hash);
+/* Returns NULL if the key has no cell. */
+struct cell *
+cell_find(const struct write_set *set, struct slice key, uint64_t hash);
 
-/* Adds a slot without a value, for a key that has none. */
-struct slot *slot_add(struct write_set *set, struct slice key, uint64_t hash);
+/* Adds a cell without a value, for a key that has none. */
+struct cell *cell_add(struct write_set *set, struct slice key, uint64_t hash);
 
-static inline struct slot *
-slot_find_or_add(struct write_set *set, struct slice key, uint64_t hash)
+static inline struct cell *
+cell_find_or_add(struct write_set *set, struct slice key, uint64_t hash)
 {
-	struct slot *slot = slot_find(set, key, hash);
+	struct cell *cell = cell_find(set, key, hash);
 
-	return slot != NULL ? slot : slot_add(set, key, hash);
+	return cell != NULL ? cell : cell_add(set, key, hash);
 }
 
 /*
  * Returns the sequence of the newest range that deletes the key after its last
- * write, or 0. `slot` may be NULL.
+ * write, or 0. `cell` may be NULL.
  */
-uint64_t slot_cover(
-    const struct write_set *set, const struct slot *slot, struct slice key);
+uint64_t cell_cover(
+    const struct write_set *set, const struct cell *cell, struct slice key);
 
-/* Returns true if the slot's version goes to the store, whatever follows. */
+/* Returns true if the cell's version goes to the store, whatever follows. */
 static inline bool
-slot_is_kept(const struct write_set *set, const struct slot *slot)
+cell_is_kept(const struct write_set *set, const struct cell *cell)
 {
-	return slot->state.write < set->kept;
+	return cell->state.write < set->kept;
 }
 
 static inline void
-slot_save(struct write_set *set, struct slot *slot)
+cell_save(struct write_set *set, struct cell *cell)
 {
 	node_pool_save(
-	    &set->pool, &slot->state, sizeof(slot->state), &slot->state.epoch);
+	    &set->pool, &cell->state, sizeof(cell->state), &cell->state.epoch);
 }
 
-/* Gives a slot that needs it the encoding of its head. */
-void slot_encode(struct write_set *set, struct slot *slot);
+/* Gives a cell that needs it the encoding of its head. */
+void cell_encode(struct write_set *set, struct cell *cell);
 
-/* Returns the decoded metadata of a slot that has a head. */
-const struct large *slot_head(const struct slot *slot);
+/* Returns the decoded metadata of a cell that has a head. */
+const struct large *cell_head(const struct cell *cell);
 
-/* Leaves the value to the slot's last write, which goes to the store. */
-void slot_keep_version(struct write_set *set, struct slot *slot);
+/* Leaves the value to the cell's last write, which goes to the store. */
+void cell_keep_version(struct write_set *set, struct cell *cell);
 
 void write_set_grow(struct write_set *set);
 
 static inline struct write *
-write_set_append(struct write_set *set, struct slot *slot, uint64_t sequence)
+write_set_append(struct write_set *set, struct cell *cell, uint64_t sequence)
 {
 	struct write *write;
 
 	if (UNLIKELY(set->count == set->capacity))
 		write_set_grow(set);
 	write = &set->writes[set->count++];
-	write->slot = slot;
+	write->cell = cell;
 	write->sequence = sequence;
 	return write;
 }
 
 /*
- * Returns the write of a command that changes the slot. It takes the place of
+ * Returns the write of a command that changes the cell. It takes the place of
  * the last one, unless that is kept. The caller then sets the rest of the
  * write, and edits or replaces the value.
  */
 static inline struct write *
-slot_write(struct write_set *set, struct slot *slot, uint64_t sequence)
+cell_write(struct write_set *set, struct cell *cell, uint64_t sequence)
 {
-	struct slot_state *state = &slot->state;
+	struct cell_state *state = &cell->state;
 
-	slot_save(set, slot);
+	cell_save(set, cell);
 	if (state->write != NO_WRITE) {
 		struct write *last = &set->writes[state->write];
 
@@ -190,17 +190,17 @@ slot_write(struct write_set *set, struct slot *slot, uint64_t sequence)
 		last->value = state->value.data;
 		last->value_size =
 		    state->value.capacity == 0 ? state->value.size : 0;
-		if (UNLIKELY(slot_is_kept(set, slot)))
-			slot_keep_version(set, slot);
+		if (UNLIKELY(cell_is_kept(set, cell)))
+			cell_keep_version(set, cell);
 	}
 	state->write = (uint32_t)set->count;
-	return write_set_append(set, slot, sequence);
+	return write_set_append(set, cell, sequence);
 }
 
 static inline void
 write_to_entry(const struct write *write, struct slice value, struct entry *out)
 {
-	*out = (struct entry){.key = slot_key(write->slot),
+	*out = (struct entry){.key = cell_key(write->cell),
 	    .value = value,
 	    .sequence = write->sequence,
 	    .deadline_ms = write->deadline_ms,
@@ -208,16 +208,16 @@ write_to_entry(const struct write *write, struct slice value, struct entry *out)
 	    .type = (enum value_type)write->type};
 }
 
-/* Describes the version that the slot's write has left. */
+/* Describes the version that the cell's write has left. */
 static inline void
-slot_describe(struct slot *slot, struct write *write, enum entry_kind kind,
+cell_describe(struct cell *cell, struct write *write, enum entry_kind kind,
     enum value_type type, uint64_t deadline_ms)
 {
 	write->kind = (uint8_t)kind;
 	write->type = (uint8_t)type;
 	write->deadline_ms = deadline_ms;
-	slot->state.is_present = kind == ENTRY_PUT;
-	slot->state.is_open = slot->state.needs_encoding = false;
+	cell->state.is_present = kind == ENTRY_PUT;
+	cell->state.is_open = cell->state.needs_encoding = false;
 }
 
 #endif

@@ -1,9 +1,9 @@
 /*
  * live_size - a sum of sizes, from which each part drops out at its deadline.
  *
- * The parts are in a hierarchical timing wheel, whose slots hold only sums.
+ * The parts are in a hierarchical timing wheel, whose bins hold only sums.
  * A part goes into the finest level that reaches its deadline, and stays there.
- * A whole slot stops counting at its earliest deadline. So a part never counts
+ * A whole bin stops counting at its earliest deadline. So a part never counts
  * after its deadline, and stops early by less than 1/127 of the time that it
  * had left when it was added. Deadlines over 17 years ahead count as none.
  *
@@ -21,8 +21,8 @@
 
 struct live_size {
 	uint64_t time_ms;
-	struct database_size sum; /* of all slots, and the parts without one */
-	struct deadline_slot *levels[LIVE_SIZE_LEVELS];
+	struct database_size sum; /* of all bins, and the parts without one */
+	struct deadline_bin *levels[LIVE_SIZE_LEVELS];
 	unsigned level_end; /* no level from this one on is allocated */
 };
 
@@ -46,7 +46,7 @@ struct database_size live_size_get(const struct live_size *live);
 
 /*
  * Returns the bytes that may stop counting over a second early, now or soon.
- * Adding these parts again would put them into finer slots.
+ * Adding these parts again would put them into finer bins.
  */
 uint64_t live_size_coarse_bytes(const struct live_size *live);
 

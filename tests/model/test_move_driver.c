@@ -360,7 +360,7 @@ an_assigned_table_ends_the_export(void)
 	start(0, 0);
 	(void)copy();
 	CU_ASSERT_EQUAL(
-	    assign(source, SLOTS_EXPORTING), ELEMENTS_WRONG_SLOT_TABLE);
+	    assign(source, SLOTS_EXPORTING), SHARD_WRONG_SLOT_TABLE);
 	CU_ASSERT_EQUAL(assign(source, SLOTS_SERVED), 0);
 	finish(MOVE_CAUSE_OPERATOR);
 }
@@ -370,8 +370,7 @@ the_source_keeps_keys_that_the_target_has_not_acquired(void)
 {
 	start(0, 0);
 	world_run_until(&world, source, SLOTS_ACQUIRE, NULL);
-	CU_ASSERT_EQUAL(
-	    assign(target, SLOTS_ABSENT), ELEMENTS_WRONG_SLOT_TABLE);
+	CU_ASSERT_EQUAL(assign(target, SLOTS_ABSENT), SHARD_WRONG_SLOT_TABLE);
 	CU_ASSERT_EQUAL(assign(target, SLOTS_PURGING), 0);
 	for (int i = 0; i < 20; i++) {
 		const struct move_action action = world_next(&world, source);

@@ -76,7 +76,7 @@ finish(const struct world_shard *owner)
 static void
 expect_stale(void)
 {
-	CU_ASSERT_EQUAL(saved_step_deliver(&saved), ELEMENTS_STALE_STEP);
+	CU_ASSERT_EQUAL(saved_step_deliver(&saved), SHARD_STALE_STEP);
 }
 
 static void
@@ -119,7 +119,7 @@ r5_released_slots_are_not_taken_back(void)
 {
 	start(0, KIND_STRING);
 	move_until(SLOTS_ACQUIRE);
-	CU_ASSERT_EQUAL(shard_cancel(source), ELEMENTS_STALE_STEP);
+	CU_ASSERT_EQUAL(shard_cancel(source), SHARD_STALE_STEP);
 	CU_ASSERT_EQUAL(saved_step_deliver(&saved), 0);
 	finish(target);
 }
@@ -129,7 +129,7 @@ r6_the_target_keeps_a_complete_import(void)
 {
 	start(0, KIND_STRING);
 	move_until(SLOTS_RELEASE);
-	CU_ASSERT_EQUAL(world_flush(&world, target), ELEMENTS_HANDOVER);
+	CU_ASSERT_EQUAL(world_flush(&world, target), SHARD_HANDOVER);
 	CU_ASSERT_EQUAL(saved_step_deliver(&saved), 0);
 	finish(target);
 }
@@ -443,7 +443,7 @@ r17_slots_are_imported_only_after_their_purge(void)
 	step.id = status.state.id;
 	step.epoch = status.state.epoch;
 	step.slots = status.state.slots;
-	CU_ASSERT_EQUAL(shard_submit_step(source, &step), ELEMENTS_STALE_STEP);
+	CU_ASSERT_EQUAL(shard_submit_step(source, &step), SHARD_STALE_STEP);
 	finish(source);
 }
 

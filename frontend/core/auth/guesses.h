@@ -23,7 +23,7 @@
 struct guess {
 	uint64_t network; /* stream_network() */
 	uint64_t last_ms;
-	uint32_t count; /* 0: the slot is unused */
+	uint32_t count; /* 0: the entry is unused */
 };
 
 /* Zeroed: none. */

@@ -12,10 +12,10 @@
 #include "frontend/access/user_change.h"
 #include "frontend/core/auth/digest_set.h"
 #include "frontend/core/auth/guesses.h"
-#include "frontend/core/auth/hash_slots.h"
+#include "frontend/core/auth/hash_permits.h"
 
-/* A task without a slot then waits again, unless the worker is stopping. */
-#define SLOT_WAIT_MS 2000u
+/* A task without a permit then waits again, unless the worker is stopping. */
+#define PERMIT_WAIT_MS 2000u
 
 /* Each lane hashes one password at a time. */
 enum lane {
@@ -45,7 +45,7 @@ struct password_task {
 	struct buffer question; /* as encode() makes it */
 	bool is_login;
 	bool is_duplicate; /* of a login that was pending when it came */
-	bool has_hashed; /* false if its thread got no slot */
+	bool has_hashed; /* false if its thread got no permit */
 	uint64_t network;
 	uint64_t asked_ms;
 	struct buffer out;
@@ -59,7 +59,7 @@ struct passwords {
 	TAILQ_HEAD(, password_task) waiting; /* the oldest first */
 	unsigned waiting_count; /* without duplicates */
 	struct password_task *running[LANE_COUNT]; /* NULL: none */
-	struct hash_slots slots[LANE_COUNT];
+	struct hash_permits permits[LANE_COUNT];
 	struct secret_limits limits;
 	bool is_stopping;
 	unsigned slowed_count; /* that were picked */
@@ -81,7 +81,7 @@ passwords_create(struct loop *loop, const char *directory, unsigned hashes,
 	passwords->timer = loop_timer_create(loop, run_next, passwords);
 	TAILQ_INIT(&passwords->waiting);
 	for (int i = 0; i < LANE_COUNT; i++)
-		hash_slots_open(&passwords->slots[i], directory, hashes);
+		hash_permits_open(&passwords->permits[i], directory, hashes);
 	return passwords;
 }
 
@@ -116,7 +116,7 @@ passwords_close(struct passwords *passwords)
 	executor_close(passwords->executor);
 	for (int i = 0; i < LANE_COUNT; i++) {
 		task_free(passwords->running[i]);
-		hash_slots_close(&passwords->slots[i]);
+		hash_permits_close(&passwords->permits[i]);
 	}
 	while (!TAILQ_EMPTY(&passwords->waiting))
 		task_free(TAILQ_FIRST(&passwords->waiting));
@@ -217,21 +217,22 @@ static void
 task_run(struct executor_job *job)
 {
 	struct password_task *task = job->context;
-	const struct hash_slots *slots = &task->passwords->slots[task->lane];
+	const struct hash_permits *permits =
+	    &task->passwords->permits[task->lane];
 	const struct secret_limits *limits = &task->passwords->limits;
 	struct slice secrets;
 	struct slice asked;
 
 	decode(&task->question, &secrets, &asked);
-	task->has_hashed = hash_slots_acquire(
-	    slots, secret_exceeds_new_hash(secrets, limits), SLOT_WAIT_MS);
+	task->has_hashed = hash_permits_acquire(
+	    permits, secret_exceeds_new_hash(secrets, limits), PERMIT_WAIT_MS);
 	if (!task->has_hashed)
 		return;
 	if (task->is_login)
 		find_secret(secrets, asked, limits, &task->out);
 	else
 		user_hash(secrets, asked, limits, &task->out);
-	hash_slots_release(slots);
+	hash_permits_release(permits);
 }
 
 /* Scheduling */

@@ -10,8 +10,8 @@
  * Threads    All on the loop's thread, except the hashing itself.
  * Ownership  The caller owns its password_request, and may release it at any
  *            time.
- * Limits     Two hashes run at a time, if the node has slots for them
- *            (hash_slots.h). PASSWORDS_WAITING_MAX different requests wait.
+ * Limits     Two hashes run at a time, if the node has permits for them
+ *            (hash_permits.h). PASSWORDS_WAITING_MAX different requests wait.
  *            When the queue is full, the oldest request from a throttled
  *            network is refused.
  */

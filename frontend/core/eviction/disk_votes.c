@@ -13,19 +13,19 @@ void
 disk_votes_add(
     struct disk_votes *votes, const struct disk_report *report, uint64_t now_ms)
 {
-	struct disk_vote *slot = &votes->votes[0];
+	struct disk_vote *target = &votes->votes[0];
 
 	for (size_t i = 0; i < DISK_VOTES_MAX; i++) {
 		struct disk_vote *vote = &votes->votes[i];
 
 		if (vote->report.voter_id == report->voter_id) {
-			slot = vote;
+			target = vote;
 			break;
 		}
-		if (vote->expires_ms < slot->expires_ms)
-			slot = vote;
+		if (vote->expires_ms < target->expires_ms)
+			target = vote;
 	}
-	*slot = (struct disk_vote){*report, now_ms + DISK_VOTE_LIFE_MS};
+	*target = (struct disk_vote){*report, now_ms + DISK_VOTE_LIFE_MS};
 }
 
 /* Counts the voters that have no room for more than `cap_bytes`. */

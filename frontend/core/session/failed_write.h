@@ -12,8 +12,8 @@ struct session;
 struct write_result;
 
 /*
- * Returns true if the write gets another attempt, and keeps its slot. Otherwise
- * notes whether the reads that were answered from it are invalid.
+ * Returns true if the write gets another attempt, and keeps its reply pending.
+ * Otherwise notes whether the reads that were answered from it are invalid.
  */
 bool
 failed_write_handle(struct session *session, const struct write_result *result);

@@ -31,8 +31,8 @@ struct identities {
 	struct passwords *passwords;
 	struct secret_limits limits;
 	/*
-	 * Cache of recent users, indexed by the hash of the name. Slots may be
-	 * NULL.
+	 * Cache of recent users, indexed by the hash of the name. Entries may
+	 * be NULL.
 	 */
 	struct known_user *recent[IDENTITY_KNOWN_MAX];
 	bool awaits_first; /* the first user, named in the settings */

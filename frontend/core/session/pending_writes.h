@@ -1,9 +1,9 @@
 /*
- * pending_writes - the reply slots of one session, oldest first.
+ * pending_writes - the pending replies of one session, oldest first.
  *
- * A request that cannot be answered at once takes the next slot. Slots are
+ * A request that cannot be answered at once gets a pending reply. These are
  * numbered, and are filled strictly in that order. A reply that is ready while
- * earlier slots are open is stored with the newest slot, and sent after it.
+ * earlier ones are pending is stored with the newest, and sent after it.
  */
 #ifndef FRONTEND_CORE_SESSION_PENDING_WRITES_H
 #define FRONTEND_CORE_SESSION_PENDING_WRITES_H
@@ -20,7 +20,8 @@ struct pending_writes {
 	uint32_t capacity; /* a power of two, or 0 */
 	uint32_t first;
 	uint32_t count;
-	uint32_t oldest_slot; /* the number of the first one; it wraps around */
+	uint32_t
+	    oldest_reply; /* the number of the first one; it wraps around */
 	struct buffer replies; /* to reads: size and bytes of each */
 };
 
@@ -65,7 +66,7 @@ pending_writes_pop(struct pending_writes *writes)
 
 	CHECK(writes->count > 0);
 	writes->first = (writes->first + 1) & (writes->capacity - 1);
-	writes->oldest_slot++;
+	writes->oldest_reply++;
 	if (--writes->count == 0)
 		pending_writes_shrink(writes);
 	return write;

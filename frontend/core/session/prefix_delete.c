@@ -30,15 +30,15 @@ struct prefix_delete {
 	struct buffer start; /* of the next page */
 	struct buffer end;
 	uint8_t database;
-	int hash_slot; /* of the prefix: common/shard/slot.h */
+	int slot; /* of the prefix: common/shard/slot.h */
 	bool is_last; /* the last page was read */
 	uint64_t count;
 	/* Once started: */
-	uint32_t slot; /* of the reply */
+	uint32_t reply_number;
 	struct session *session;
 	struct key_reader *reader;
 	struct slot_table *slots; /* at the start; retained, or NULL */
-	void (*on_done)(struct session *session, uint32_t slot,
+	void (*on_done)(struct session *session, uint32_t reply_number,
 	    const struct write_result *result);
 	struct loop_timer *timer; /* sends the next group */
 	struct cold_wait cold; /* for the disk read of the next page */
@@ -54,7 +54,7 @@ prefix_delete_create(uint8_t database, struct slice prefix)
 	struct prefix_delete *deletion = mem_new(sizeof(*deletion));
 
 	deletion->database = database;
-	deletion->hash_slot = slot_of_prefix(database, prefix);
+	deletion->slot = slot_of_prefix(database, prefix);
 	buffer_append_slice(&deletion->start, prefix);
 	buffer_append_prefix_end(&deletion->end, prefix);
 	return deletion;
@@ -163,7 +163,7 @@ advance(struct prefix_delete *deletion)
 		if (deletion->due < GROUPS_MAX)
 			loop_timer_start(deletion->timer, 0);
 	} else if (deletion->due == 0) {
-		deletion->on_done(deletion->session, deletion->slot,
+		deletion->on_done(deletion->session, deletion->reply_number,
 		    &(struct write_result){.outcome = deletion->outcome,
 			.status = deletion->failure.code,
 			.reason = deletion->failure.text});
@@ -241,7 +241,7 @@ has_same_slots(
 		return true;
 	if (old == NULL || now == NULL)
 		return old == NULL && now->is_whole;
-	return slot_table_same_owner(old, now, deletion->hash_slot);
+	return slot_table_same_owner(old, now, deletion->slot);
 }
 
 /* Deletes the next page of the current keys. */
@@ -328,14 +328,14 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 void
 prefix_delete_start(struct prefix_delete *deletion, struct session *session,
     struct key_reader *reader,
-    void (*on_done)(struct session *session, uint32_t slot,
+    void (*on_done)(struct session *session, uint32_t reply_number,
 	const struct write_result *result))
 {
 	deletion->on_done = on_done;
 	deletion->waiter.on_result = on_result;
 	deletion->cold.on_read = on_read;
 	deletion->session = session;
-	deletion->slot = session_next_slot(session);
+	deletion->reply_number = session_next_reply(session);
 	deletion->reader = reader;
 	deletion->slots =
 	    slot_table_retain(view_reader_slots(session->front->reader));

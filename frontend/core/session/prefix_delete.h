@@ -46,11 +46,11 @@ enum status prefix_delete_count_page(struct prefix_delete *deletion,
 
 /*
  * Deletes the keys in later loop iterations, as a request of the session that
- * is answered with ANSWER_SUBMITTED. on_done() must fill the slot.
+ * is answered with ANSWER_SUBMITTED. on_done() must fill the reply.
  */
 void prefix_delete_start(struct prefix_delete *deletion,
     struct session *session, struct key_reader *reader,
-    void (*on_done)(struct session *session, uint32_t slot,
+    void (*on_done)(struct session *session, uint32_t reply_number,
 	const struct write_result *result));
 
 #endif

@@ -125,7 +125,7 @@ struct session_protocol {
 	/*
 	 * The store has refused a batched write as too large, and no later
 	 * request has run. Returns true, with a new note, if the protocol has
-	 * submitted it elsewhere and will fill its slot. May be NULL.
+	 * submitted it elsewhere and will fill its reply. May be NULL.
 	 */
 	bool (*resubmit)(struct session *session, struct pending_write *write);
 

@@ -337,7 +337,7 @@ submit(struct session *session, struct request *request)
 }
 
 /*
- * Reserves the reply slot of a request that runs elsewhere, such as a script.
+ * Reserves the reply of a request that runs elsewhere, such as a script.
  */
 static bool
 submitted(struct session *session, struct request *request)
@@ -692,7 +692,7 @@ reply_to_reads(struct session *session, unsigned count, struct buffer *out)
 }
 
 static inline __attribute__((always_inline)) void
-fill_oldest_slot(struct session *session, const struct write_result *result,
+fill_oldest_reply(struct session *session, const struct write_result *result,
     bool is_submitted)
 {
 	struct front *front = session->front;
@@ -722,18 +722,18 @@ fill_oldest_slot(struct session *session, const struct write_result *result,
 }
 
 void
-session_fill_slot(
-    struct session *session, uint32_t slot, const struct write_result *result)
+session_fill_reply(struct session *session, uint32_t reply_number,
+    const struct write_result *result)
 {
-	CHECK(session_slot_is_due(session, slot));
-	fill_oldest_slot(session, result, true);
+	CHECK(session_reply_is_due(session, reply_number));
+	fill_oldest_reply(session, result, true);
 }
 
 void
 session_on_batch_result(
     struct write_waiter *waiter, const struct write_result *result)
 {
-	fill_oldest_slot((struct session *)waiter, result, false);
+	fill_oldest_reply((struct session *)waiter, result, false);
 }
 
 /* All sessions */

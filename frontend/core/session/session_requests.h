@@ -9,31 +9,31 @@
 
 /*
  * The session owns the order of its replies (pending_writes.h). A protocol that
- * answers SUBMITTED keeps the number of the request's slot, and has to present
- * it with the result. Filling any other slot, or one out of turn, is a bug that
- * fails a CHECK instead of sending a reply to the wrong request.
+ * answers SUBMITTED keeps the number of the request's reply, and has to present
+ * it with the result. Filling any other reply, or one out of turn, is a bug
+ * that fails a CHECK instead of sending a reply to the wrong request.
  */
 
-/* Returns the slot that the current request takes if it is submitted. */
+/* Returns the number that the current request gets if it is submitted. */
 static inline uint32_t
-session_next_slot(const struct session *session)
+session_next_reply(const struct session *session)
 {
-	return session->writes.oldest_slot + session->writes.count;
+	return session->writes.oldest_reply + session->writes.count;
 }
 
 /* Returns true if all earlier requests have their replies. */
 static inline bool
-session_slot_is_due(const struct session *session, uint32_t slot)
+session_reply_is_due(const struct session *session, uint32_t reply_number)
 {
-	return slot == session->writes.oldest_slot;
+	return reply_number == session->writes.oldest_reply;
 }
 
-/* Sends the reply for a slot that is due. The session may be freed. */
-void session_fill_slot(
-    struct session *session, uint32_t slot, const struct write_result *result);
+/* Sends a reply that is due. The session may be freed. */
+void session_fill_reply(struct session *session, uint32_t reply_number,
+    const struct write_result *result);
 
 /*
- * The write client's callback: fills the oldest slot, that of a batched write.
+ * The write client's callback: fills the oldest reply, that of a batched write.
  */
 void session_on_batch_result(
     struct write_waiter *waiter, const struct write_result *result);

@@ -19,7 +19,7 @@
 
 struct follower {
 	struct trace *trace;
-	struct stream *stream; /* NULL if the slot is unused */
+	struct stream *stream; /* NULL if the entry is unused */
 	uint64_t since_ns;
 	uint64_t lost;
 	bool is_plain;
@@ -44,7 +44,7 @@ static void print_worker(const struct front *front, struct buffer *line);
 struct trace {
 	struct front *front;
 	unsigned count;
-	unsigned places; /* one past the last slot in use */
+	unsigned places; /* one past the last entry in use */
 	struct follower followers[TRACE_FOLLOWERS_MAX];
 	uint64_t last_ns; /* up to when the worker was busy with others */
 	uint64_t now_ns; /* when the current request finished */
@@ -286,7 +286,7 @@ show(struct trace *trace, const struct shares *shares, uint64_t begun_ns,
 		struct follower *follower = &trace->followers[i];
 		struct buffer *line = &trace->line;
 
-		/* The slot may have been reused by a newer follower. */
+		/* The entry may have been reused by a newer follower. */
 		if (shares->of[i] == 0 || follower->stream == NULL ||
 		    follower->is_plain || follower->since_ns > begun_ns ||
 		    elapsed_us < follower->slower_us)

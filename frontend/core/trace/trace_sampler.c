@@ -25,23 +25,23 @@ draw(struct trace_sampler *sampler)
 void
 trace_sampler_step(struct trace_sampler *sampler, uint64_t now_ms)
 {
-	uint64_t slot = now_ms / SAMPLER_SLOT_MS;
+	uint64_t period = now_ms / SAMPLER_PERIOD_MS;
 
-	if (slot != sampler->slot) {
-		uint64_t interval = slot == sampler->slot + 1
-		    ? sampler->requests / SAMPLER_PER_SLOT + 1
+	if (period != sampler->period) {
+		uint64_t interval = period == sampler->period + 1
+		    ? sampler->requests / SAMPLER_PER_PERIOD + 1
 		    : 1;
 
 		sampler->interval =
 		    interval < INTERVAL_MAX ? (uint32_t)interval : INTERVAL_MAX;
-		sampler->slot = slot;
+		sampler->period = period;
 		sampler->requests = 0;
 		sampler->taken = 0;
-	} else if (sampler->taken >= 2 * SAMPLER_PER_SLOT) {
+	} else if (sampler->taken >= 2 * SAMPLER_PER_PERIOD) {
 		/* Many more than before. */
 		if (sampler->interval < INTERVAL_MAX)
 			sampler->interval *= 2;
-		sampler->taken = SAMPLER_PER_SLOT;
+		sampler->taken = SAMPLER_PER_PERIOD;
 	}
 	sampler->taken++;
 	sampler->requests += sampler->step;

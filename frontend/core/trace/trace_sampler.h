@@ -3,9 +3,10 @@
  * the number of requests that it represents.
  *
  * At a low rate, every request is a sample. At a higher rate, about
- * SAMPLER_PER_SLOT are sampled in each slot of SAMPLER_SLOT_MS, based on the
- * rate of the previous slot. If that yields too many, the sampling rate is
- * halved, repeatedly if needed. The weights add up to the number of requests.
+ * SAMPLER_PER_PERIOD are sampled in each period of SAMPLER_PERIOD_MS, based on
+ * the rate of the previous period. If that yields too many, the sampling rate
+ * is halved, repeatedly if needed. The weights add up to the number of
+ * requests.
  */
 #ifndef FRONTEND_CORE_TRACE_TRACE_SAMPLER_H
 #define FRONTEND_CORE_TRACE_TRACE_SAMPLER_H
@@ -13,16 +14,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define SAMPLER_SLOT_MS 100u
-#define SAMPLER_PER_SLOT 100u
+#define SAMPLER_PERIOD_MS 100u
+#define SAMPLER_PER_PERIOD 100u
 
 struct trace_sampler {
 	uint32_t left; /* requests up to the next sample, that one included */
 	uint32_t step; /* the weight of that sample */
 	uint32_t interval; /* the average weight */
 	uint32_t taken; /* samples since it was last changed */
-	uint64_t requests; /* in this slot */
-	uint64_t slot;
+	uint64_t requests; /* in this period */
+	uint64_t period;
 	uint64_t random;
 };
 

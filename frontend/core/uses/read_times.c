@@ -260,7 +260,7 @@ search_epochs(
 
 /* Sets *entry as well. A free entry matches the tag 0. */
 static inline _Atomic uint32_t *
-find_slot(struct read_bucket *bucket, uint32_t hash, uint32_t *entry)
+find_cell(struct read_bucket *bucket, uint32_t hash, uint32_t *entry)
 {
 #pragma GCC unroll 4
 	for (unsigned i = 0; i < BUCKET_ENTRIES; i++) {
@@ -272,7 +272,7 @@ find_slot(struct read_bucket *bucket, uint32_t hash, uint32_t *entry)
 }
 
 static _Atomic uint32_t *
-oldest_slot(struct read_bucket *bucket)
+oldest_cell(struct read_bucket *bucket)
 {
 	_Atomic uint32_t *oldest = &bucket->entries[0];
 
@@ -294,12 +294,12 @@ read_times_add(struct read_times *times, const uint32_t *hashes, size_t count)
 	for (size_t i = 0; i < count; i++) {
 		uint32_t hash = hashes[i];
 		uint32_t entry;
-		_Atomic uint32_t *slot =
-		    find_slot(&buckets[hash & mask], hash, &entry);
+		_Atomic uint32_t *cell =
+		    find_cell(&buckets[hash & mask], hash, &entry);
 
-		if (UNLIKELY(slot == NULL))
-			slot = oldest_slot(&buckets[hash & mask]);
-		STORE(*slot, (hash & TAG_MASK) | stamp);
+		if (UNLIKELY(cell == NULL))
+			cell = oldest_cell(&buckets[hash & mask]);
+		STORE(*cell, (hash & TAG_MASK) | stamp);
 	}
 }
 
@@ -329,16 +329,16 @@ read_times_count(struct read_times *times, const uint32_t *hashes, size_t count)
 		uint32_t hash = hashes[i];
 		struct read_bucket *bucket = &table->buckets[hash & mask];
 		uint32_t entry;
-		_Atomic uint32_t *slot = find_slot(bucket, hash, &entry);
+		_Atomic uint32_t *cell = find_cell(bucket, hash, &entry);
 		unsigned level = 0;
 
-		if (UNLIKELY(slot == NULL))
-			slot = oldest_slot(bucket);
+		if (UNLIKELY(cell == NULL))
+			cell = oldest_cell(bucket);
 		else if (LIKELY(epoch_of(entry) >= fresh_epoch))
 			level = entry % READ_LEVEL_MAX + 1;
 		else if (entry != 0)
 			level = decayed_level(table, list, entry);
-		STORE(*slot,
+		STORE(*cell,
 		    (hash & TAG_MASK) | epoch << EPOCH_SHIFT |
 			(raise_level(level, &random) - 1));
 	}
@@ -350,11 +350,11 @@ read_times_forget(struct read_times *times, uint32_t hash)
 {
 	struct read_table *table = times->table;
 	uint32_t entry;
-	_Atomic uint32_t *slot = find_slot(
+	_Atomic uint32_t *cell = find_cell(
 	    &table->buckets[hash & (bucket_count(table) - 1)], hash, &entry);
 
-	if (slot != NULL)
-		STORE(*slot, 0);
+	if (cell != NULL)
+		STORE(*cell, 0);
 }
 
 /* Reading entries */
@@ -386,11 +386,11 @@ find_entry(struct read_table *table, uint32_t hash)
 		count = bucket_count(table);
 		number = hash & (count - 1);
 		version = bucket_version(LOAD(table->merge), number);
-		found.is_own = find_slot(&table->buckets[number], hash,
+		found.is_own = find_cell(&table->buckets[number], hash,
 				   &found.entry) != NULL;
 		if (!found.is_own)
 			found.entry =
-			    LOAD(*oldest_slot(&table->buckets[number]));
+			    LOAD(*oldest_cell(&table->buckets[number]));
 	} while (count != bucket_count(table) ||
 	    version != bucket_version(LOAD(table->merge), number));
 	found.list = &table->lists[version / 2 % 2];

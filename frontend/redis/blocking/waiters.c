@@ -207,7 +207,7 @@ waiter_answer(struct waiter *waiter)
 	if (waiter->state != WAITER_ANSWERED)
 		uncharge(waiter);
 	resp->waited = &waiter->reply;
-	session_fill_slot(session, waiter->slot, &judged);
+	session_fill_reply(session, waiter->reply_number, &judged);
 	if (waiter->state != WAITER_ANSWERED)
 		waiter_free(waiter);
 }
@@ -372,7 +372,7 @@ waiter_create(struct resp_call *call, uint64_t timeout_ms)
 	waiter->write.on_result = waiter_on_result;
 	waiter->waiters = waiters;
 	waiter->resp = resp;
-	waiter->slot = session_next_slot(resp->session);
+	waiter->reply_number = session_next_reply(resp->session);
 	waiter->since_ms = loop_now_ms(waiters->front->loop);
 	waiter->begun_ns = loop_now_ns(waiters->front->loop);
 	waiter->timer =

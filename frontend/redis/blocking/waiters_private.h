@@ -63,7 +63,7 @@ struct waiter {
 	struct write_waiter write; /* first */
 	struct waiters *waiters;
 	struct resp *resp;
-	uint32_t slot; /* of its reply */
+	uint32_t reply_number;
 	enum waiter_state state;
 	enum waiter_end end;
 	bool is_due; /* in `due`: new, disconnected, or may have entries */

@@ -10,11 +10,11 @@
 #include "common/quota/shared_file.h"
 #include "frontend/redis/commands/scan_cursor.h"
 
-/* A cursor is in one of PROBES consecutive slots, starting at its id. */
-#define SLOTS 32768u
+/* A cursor is in one of PROBES consecutive cells, starting at its id. */
+#define CELLS 32768u
 #define PROBES 8u
 
-/* A slot has an entry's end in the ring, and its size in the lower bits. */
+/* A cell has an entry's end in the ring, and its size in the lower bits. */
 #define SIZE_BITS 18
 #define ENTRY_BYTES_MAX ((1u << SIZE_BITS) - 1)
 
@@ -23,7 +23,7 @@ _Static_assert(ENTRY_BYTES_MAX < CURSOR_CACHE_BYTES, "an entry fits the ring");
 /* An entry is the result of scan_cursor_encode(), sealed with a checksum. */
 struct cursor_ring {
 	_Atomic uint64_t end; /* counts all bytes that were ever added */
-	_Atomic uint64_t slots[SLOTS];
+	_Atomic uint64_t cells[CELLS];
 	uint8_t bytes[CURSOR_CACHE_BYTES];
 };
 
@@ -68,7 +68,7 @@ contiguous_size(size_t offset, size_t size)
 	return size < room ? size : room;
 }
 
-/* Writes the entry to the ring, and returns the value for its slot. */
+/* Writes the entry to the ring, and returns the value for its cell. */
 static uint64_t
 write_entry(struct cursor_ring *ring, struct slice entry)
 {
@@ -81,7 +81,7 @@ write_entry(struct cursor_ring *ring, struct slice entry)
 	return (start + entry.size) << SIZE_BITS | entry.size;
 }
 
-/* Puts the value into the slot with the oldest entry among those of `id`. */
+/* Puts the value into the cell with the oldest entry among those of `id`. */
 static void
 index_entry(struct cursor_ring *ring, uint64_t id, uint64_t value)
 {
@@ -89,14 +89,14 @@ index_entry(struct cursor_ring *ring, uint64_t id, uint64_t value)
 	uint64_t expected;
 
 	do {
-		oldest = &ring->slots[id % SLOTS];
+		oldest = &ring->cells[id % CELLS];
 		expected = *oldest;
 		for (unsigned i = 1; i < PROBES; i++) {
-			_Atomic uint64_t *slot = &ring->slots[(id + i) % SLOTS];
-			uint64_t other = *slot;
+			_Atomic uint64_t *cell = &ring->cells[(id + i) % CELLS];
+			uint64_t other = *cell;
 
 			if (other < expected) {
-				oldest = slot;
+				oldest = cell;
 				expected = other;
 			}
 		}
@@ -118,13 +118,13 @@ cursor_cache_add(struct cursor_cache *cache, const struct scan_cursor *cursor)
 	return true;
 }
 
-/* Returns false if the slot is empty, or its entry has been overwritten. */
+/* Returns false if the cell is empty, or its entry has been overwritten. */
 static bool
-read_entry(struct cursor_cache *cache, uint64_t slot, struct scan_cursor *out)
+read_entry(struct cursor_cache *cache, uint64_t cell, struct scan_cursor *out)
 {
 	const struct cursor_ring *ring = cache->file.bytes;
-	size_t size = slot & ENTRY_BYTES_MAX;
-	size_t offset = ((slot >> SIZE_BITS) - size) % CURSOR_CACHE_BYTES;
+	size_t size = cell & ENTRY_BYTES_MAX;
+	size_t offset = ((cell >> SIZE_BITS) - size) % CURSOR_CACHE_BYTES;
 	size_t part = contiguous_size(offset, size);
 	struct slice entry;
 
@@ -146,7 +146,7 @@ cursor_cache_find(struct cursor_cache *cache, struct scan_cursor *out)
 		struct scan_cursor cursor;
 
 		if (read_entry(
-			cache, ring->slots[(out->id + i) % SLOTS], &cursor) &&
+			cache, ring->cells[(out->id + i) % CELLS], &cursor) &&
 		    cursor.id == out->id && cursor.database == out->database) {
 			*out = cursor;
 			return true;

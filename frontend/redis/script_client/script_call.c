@@ -74,7 +74,7 @@ script_call_new(struct script_call_pool *pool, struct resp *resp,
 	call->ticket = TICKET_NONE;
 	call->resp = resp;
 	call->is_lua = !script->is_multi;
-	call->slot = session_next_slot(resp->session);
+	call->reply_number = session_next_reply(resp->session);
 	resp->scripts.taken++;
 	call->due_ms = loop_now_ms(front->loop) + front->limits.park_ms;
 	return call;
@@ -134,7 +134,7 @@ script_call_pool_deinit(struct script_call_pool *pool)
 bool
 script_call_is_oldest(const struct script_call *call)
 {
-	return session_slot_is_due(call->resp->session, call->slot);
+	return session_reply_is_due(call->resp->session, call->reply_number);
 }
 
 /* Publishes the script's messages, now that its writes have committed. */
@@ -207,7 +207,7 @@ script_call_deliver(struct script_call *call, const struct write_result *result)
 	publish(call);
 	script_stats_add(resp->tcp, scripts->notes);
 	/* This call may free the session. */
-	session_fill_slot(resp->session, call->slot, result);
+	session_fill_reply(resp->session, call->reply_number, result);
 	script_call_free(call);
 }
 

@@ -33,7 +33,7 @@ struct script_call {
 	TAILQ_ENTRY(script_call) link;
 	struct script_call_pool *pool;
 	struct resp *resp;
-	uint32_t slot; /* of its reply in the session */
+	uint32_t reply_number; /* in the session */
 	uint64_t number; /* in order of submission */
 	struct buffer request; /* encoded */
 	struct buffer reply;

@@ -367,7 +367,7 @@ script_client_resubmit_multi(struct resp *resp,
 
 	if (call == NULL)
 		return false;
-	call->slot = resp->session->writes.oldest_slot;
+	call->reply_number = resp->session->writes.oldest_reply;
 	call->system_writes = system_writes;
 	call->consistency = script_gate_consistency(resp, true);
 	call->runs_alone = true;

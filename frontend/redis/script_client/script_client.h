@@ -60,7 +60,7 @@ enum answer script_client_submit_multi(struct resp *resp,
 
 /*
  * Like script_client_submit_multi(), for a MULTI that already has the session's
- * only slot. Returns false if the user's permissions cannot be read.
+ * only pending reply. Returns false if the user's permissions cannot be read.
  */
 bool script_client_resubmit_multi(struct resp *resp,
     const struct script_request *multi,

@@ -65,7 +65,8 @@ script_gate_is_held(const struct script_call *call)
 {
 	const struct script_call *slow = call->resp->scripts.slow;
 
-	return (slow != NULL && (int32_t)(call->slot - slow->slot) >= 0) ||
+	return (slow != NULL &&
+		   (int32_t)(call->reply_number - slow->reply_number) >= 0) ||
 	    has_backlog(call);
 }
 
@@ -134,7 +135,7 @@ is_in_order(const struct script_call *call, const struct script_calls *round)
 
 	return script_call_is_oldest(call) ||
 	    (previous != NULL && previous->resp == call->resp &&
-		previous->slot + 1 == call->slot);
+		previous->reply_number + 1 == call->reply_number);
 }
 
 bool

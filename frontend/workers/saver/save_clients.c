@@ -13,7 +13,7 @@
 
 struct save_client {
 	struct save_clients *clients;
-	struct loop_watch *watch; /* NULL: the slot is free */
+	struct loop_watch *watch; /* NULL: the entry is free */
 	int fd;
 	uint8_t kind; /* enum save_kind; 0: not received yet */
 	bool is_served; /* by the running save */
@@ -27,7 +27,7 @@ struct save_clients {
 	bool is_running;
 	bool is_background; /* the running save */
 	bool is_scheduled; /* the next one */
-	struct save_client slots[SAVE_CLIENTS_MAX];
+	struct save_client all[SAVE_CLIENTS_MAX];
 };
 
 static void
@@ -53,7 +53,7 @@ has_request(const struct save_clients *clients)
 	bool is_wanted = clients->is_scheduled;
 
 	for (size_t i = 0; i < SAVE_CLIENTS_MAX; i++)
-		is_wanted |= clients->slots[i].kind != 0;
+		is_wanted |= clients->all[i].kind != 0;
 	return is_wanted;
 }
 
@@ -106,7 +106,7 @@ on_connection(void *context, unsigned ready)
 	struct save_clients *clients = context;
 
 	for (size_t i = 0; i < SAVE_CLIENTS_MAX; i++) {
-		struct save_client *client = &clients->slots[i];
+		struct save_client *client = &clients->all[i];
 
 		if (client->watch != NULL)
 			continue;
@@ -150,8 +150,8 @@ save_clients_close(struct save_clients *clients)
 	if (clients == NULL)
 		return;
 	for (size_t i = 0; i < SAVE_CLIENTS_MAX; i++)
-		if (clients->slots[i].watch != NULL)
-			close_client(&clients->slots[i]);
+		if (clients->all[i].watch != NULL)
+			close_client(&clients->all[i]);
 	loop_task_cancel(clients->loop, clients->start);
 	loop_watch_close(clients->watch);
 	close(clients->listener);
@@ -165,7 +165,7 @@ save_clients_note_start(struct save_clients *clients)
 	clients->is_background = clients->is_scheduled;
 	clients->is_scheduled = false;
 	for (size_t i = 0; i < SAVE_CLIENTS_MAX; i++) {
-		struct save_client *client = &clients->slots[i];
+		struct save_client *client = &clients->all[i];
 
 		client->is_served = client->kind != 0;
 		if (client->kind != SAVE_BACKGROUND)
@@ -185,7 +185,7 @@ save_clients_note_end(struct save_clients *clients, const struct error *result)
 		    "-ERR the RDB file was not saved: %.*s\r\n",
 		    (int)strcspn(result->text, "\r\n"), result->text);
 	for (size_t i = 0; i < SAVE_CLIENTS_MAX; i++) {
-		struct save_client *client = &clients->slots[i];
+		struct save_client *client = &clients->all[i];
 
 		if (clients->is_running ? client->is_served : client->kind != 0)
 			reply_and_close(client, line);

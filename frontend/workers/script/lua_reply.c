@@ -12,8 +12,8 @@
 #include "common/codec/decimal.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
-/* Slots of the stack that one value takes on the way. */
-#define SLOTS 6
+/* Positions of the stack that one value takes on the way. */
+#define STACK_POSITIONS 6
 
 /* The maximum nesting depth of the tables that a script returns. */
 #define DEPTH_MAX 1000
@@ -113,7 +113,7 @@ push_next(lua_State *lua, struct slice *reply)
 	struct slice line = text_behind(take_line(reply), 1);
 	int64_t number = 0;
 
-	luaL_checkstack(lua, SLOTS, "a reply");
+	luaL_checkstack(lua, STACK_POSITIONS, "a reply");
 	if (kind == ':' || kind == '$' || kind == '*' || kind == '%' ||
 	    kind == '~' || kind == '=')
 		CHECK(decimal_parse(line, &number));
@@ -342,7 +342,7 @@ static void
 take_value(lua_State *lua, const struct lua_reply_form *form, unsigned depth,
     struct buffer *out)
 {
-	if (depth == DEPTH_MAX || !lua_checkstack(lua, SLOTS))
+	if (depth == DEPTH_MAX || !lua_checkstack(lua, STACK_POSITIONS))
 		luaL_error(lua, "reached lua stack limit");
 	switch (lua_type(lua, -1)) {
 	case LUA_TSTRING:

@@ -41,7 +41,7 @@ struct overlay_key {
 	struct slice name;
 	union {
 		uint8_t *value; /* owned; if is_present */
-		struct slot *slot; /* if is_held */
+		struct cell *cell; /* if is_held */
 	};
 	uint64_t sequence; /* in the snapshot, if is_checked; 0: absent */
 	uint64_t deadline_ms;
@@ -139,7 +139,7 @@ struct overlay {
 static inline struct slice
 overlay_key_value(const struct overlay_key *key)
 {
-	return key->is_held ? held_value_bytes(key->slot)
+	return key->is_held ? held_value_bytes(key->cell)
 			    : slice_of(key->value, key->value_size);
 }
 
@@ -215,14 +215,14 @@ void overlay_set_value(struct overlay *overlay, struct overlay_key *key,
 
 /* Replaces the key's value with a reference to the write set. */
 void overlay_hold_value(struct overlay *overlay, struct overlay_key *key,
-    enum value_type type, struct slot *slot);
+    enum value_type type, struct cell *cell);
 
 /* Prepares overlay_key_value(). Must not be called during an evaluation. */
 static inline void
 overlay_encode(const struct overlay *overlay, const struct overlay_key *key)
 {
 	if (key->is_held)
-		held_value_encode(overlay->writes, key->slot);
+		held_value_encode(overlay->writes, key->cell);
 }
 
 /* Copies all held values, and empties the write set. */

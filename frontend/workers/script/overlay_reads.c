@@ -23,7 +23,7 @@ read_written(const struct overlay *overlay, const struct overlay_key *key,
 	    .value = overlay_key_value(key),
 	    .deadline_ms = key->deadline_ms};
 	const struct large *head =
-	    key->is_held ? held_value_head(key->slot) : NULL;
+	    key->is_held ? held_value_head(key->cell) : NULL;
 	bool expires = key->deadline_ms != 0;
 
 	*out = (struct tcp_entry){.key = key->name,

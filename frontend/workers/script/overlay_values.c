@@ -27,7 +27,7 @@ describe_value(
 {
 	struct slice value = overlay_key_value(key);
 	const struct large *head =
-	    key->is_held ? held_value_head(key->slot) : NULL;
+	    key->is_held ? held_value_head(key->cell) : NULL;
 	size_t bytes = value.size;
 	struct large decoded;
 
@@ -80,7 +80,7 @@ overlay_set_value(struct overlay *overlay, struct overlay_key *key,
 
 void
 overlay_hold_value(struct overlay *overlay, struct overlay_key *key,
-    enum value_type type, struct slot *slot)
+    enum value_type type, struct cell *cell)
 {
 	uint32_t index = (uint32_t)(key - overlay->keys);
 
@@ -88,7 +88,7 @@ overlay_hold_value(struct overlay *overlay, struct overlay_key *key,
 		buffer_append(&overlay->held_keys, &index, sizeof(index));
 	free_value(overlay, key);
 	key->is_held = key->was_held = true;
-	key->slot = slot;
+	key->cell = cell;
 	describe_value(overlay, key, type);
 }
 

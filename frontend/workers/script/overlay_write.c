@@ -190,13 +190,13 @@ apply_put(void *context, const struct entry *entry, uint64_t hash)
 }
 
 static void
-apply_hold(void *context, const struct entry *entry, struct slot *slot)
+apply_hold(void *context, const struct entry *entry, struct cell *cell)
 {
 	struct group *group = context;
 	struct overlay_key *key = use_stored_key(group->overlay, entry->key);
-	const struct large *head = held_value_head(slot);
+	const struct large *head = held_value_head(cell);
 
-	overlay_hold_value(group->overlay, key, entry->type, slot);
+	overlay_hold_value(group->overlay, key, entry->type, cell);
 	if (head != NULL && large_has_deadlines(head))
 		group->overlay->has_field_deadlines = true;
 	note_write(group, key, entry);

@@ -486,7 +486,7 @@ world_export(struct world *world, uint64_t bytes_per_s)
 {
 	struct world_shard *owner = world_owner(world);
 
-	return owner == NULL ? ELEMENTS_STALE_STEP
+	return owner == NULL ? SHARD_STALE_STEP
 			     : shard_submit_step(owner,
 				   &(struct move_step){.kind = SLOTS_EXPORT,
 				       .target = owner->other->number,
@@ -543,9 +543,9 @@ world_perform(struct world *world, struct world_shard *shard,
 		break;
 	}
 	move_driver_on_outcome(driver,
-	    reason == 0                         ? MOVE_APPLIED
-		: reason == ELEMENTS_STALE_STEP ? MOVE_RETRY
-						: MOVE_REFUSED);
+	    reason == 0                      ? MOVE_APPLIED
+		: reason == SHARD_STALE_STEP ? MOVE_RETRY
+					     : MOVE_REFUSED);
 }
 
 void
@@ -563,7 +563,7 @@ uint8_t
 saved_step_deliver(const struct saved_step *saved)
 {
 	return saved->receiver == NULL
-	    ? ELEMENTS_WRONG_SLOT_TABLE
+	    ? SHARD_WRONG_SLOT_TABLE
 	    : shard_submit(saved->receiver, &saved->command, 1).reason;
 }
 

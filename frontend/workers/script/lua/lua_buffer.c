@@ -9,7 +9,7 @@ void
 lua_buffer_init(struct lua_buffer *buffer, lua_State *lua)
 {
 	lua_pushnil(lua);
-	*buffer = (struct lua_buffer){.lua = lua, .slot = lua_gettop(lua)};
+	*buffer = (struct lua_buffer){.lua = lua, .position = lua_gettop(lua)};
 }
 
 /* The old bytes are left to the garbage collector. */
@@ -21,7 +21,7 @@ grow(struct lua_buffer *buffer, size_t more)
 
 	if (buffer->size > 0)
 		memcpy(data, buffer->data, buffer->size);
-	lua_replace(buffer->lua, buffer->slot);
+	lua_replace(buffer->lua, buffer->position);
 	buffer->data = data;
 	buffer->capacity = capacity;
 }

@@ -2,7 +2,7 @@
  * lua_buffer - bytes that grow in the memory of a Lua state, for a function
  * that uses the stack between two of them, which luaL_Buffer forbids.
  *
- * Ownership  A slot of the stack holds the bytes, so they go when the function
+ * Ownership  A stack position holds the bytes, so they go when the function
  *            returns or raises an error.
  */
 #ifndef FRONTEND_WORKERS_SCRIPT_LUA_LUA_BUFFER_H
@@ -14,16 +14,16 @@ struct lua_State;
 
 struct lua_buffer {
 	struct lua_State *lua;
-	int slot;
+	int position;
 	char *data; /* NULL while there is no room */
 	size_t size;
 	size_t capacity;
 };
 
-/* Makes an empty one, and pushes its slot, which must stay where it is. */
+/* Makes an empty one, and pushes its position, which must stay where it is. */
 void lua_buffer_init(struct lua_buffer *buffer, struct lua_State *lua);
 
-/* Appends, or raises an error. Needs a free slot on the stack. */
+/* Appends, or raises an error. Needs a free position on the stack. */
 void
 lua_buffer_append(struct lua_buffer *buffer, const void *bytes, size_t size);
 

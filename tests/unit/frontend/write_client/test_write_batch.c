@@ -108,7 +108,7 @@ groups_taken_together_are_never_parted(void)
 /* What owners are told: for each group its result's number and sequence. */
 static char told[200];
 
-static uint8_t refusal_reason = ELEMENTS_FOREIGN_KEY;
+static uint8_t refusal_reason = SHARD_FOREIGN_KEY;
 
 static void
 on_result(void *context, void *owner, const struct write_result *result)
@@ -284,7 +284,7 @@ static void
 a_refused_group_may_be_longer_than_the_one_sent(void)
 {
 	static const struct reply_command foreign = {
-	    .reason = ELEMENTS_FOREIGN_KEY};
+	    .reason = SHARD_FOREIGN_KEY};
 	struct write_batch *batch = write_batch_create();
 	struct reply_builder builder;
 	struct buffer bytes = {0};
@@ -314,9 +314,9 @@ a_write_that_meets_a_handover_may_be_retried(void)
 
 	take_keys(batch, 0, "a");
 	take_keys(batch, 1, "b");
-	refusal_reason = ELEMENTS_HANDOVER;
+	refusal_reason = SHARD_HANDOVER;
 	write_batch_close(answer(batch, 10, 2, results));
-	refusal_reason = ELEMENTS_FOREIGN_KEY;
+	refusal_reason = SHARD_FOREIGN_KEY;
 	CU_ASSERT_STRING_EQUAL(told, "0: busy\n1: 0@11\n");
 }
 

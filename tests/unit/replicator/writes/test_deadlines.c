@@ -9,7 +9,7 @@
 #include "tests/support/suite.h"
 
 #define WALL_MS 1800000000000
-#define FAR_MS ((uint64_t)DEADLINE_SLOTS * DEADLINE_SLOT_MS)
+#define FAR_MS ((uint64_t)DEADLINE_PERIODS * DEADLINE_PERIOD_MS)
 
 static void
 note_command(
@@ -61,8 +61,8 @@ expect_soon_after(const struct deadlines *deadlines, uint64_t end_ms)
 {
 	uint64_t next_ms = deadlines_next_ms(deadlines);
 
-	CU_ASSERT_TRUE(next_ms >= end_ms + DEADLINE_SLOT_MS);
-	CU_ASSERT_TRUE(next_ms <= end_ms + 2 * DEADLINE_SLOT_MS);
+	CU_ASSERT_TRUE(next_ms >= end_ms + DEADLINE_PERIOD_MS);
+	CU_ASSERT_TRUE(next_ms <= end_ms + 2 * DEADLINE_PERIOD_MS);
 }
 
 static void

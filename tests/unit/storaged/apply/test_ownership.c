@@ -96,7 +96,7 @@ a_batch_of_plain_puts_loses_only_its_foreign_groups(void)
 	add_group(put(0, OWN));
 	add_group(put(3, FOREIGN));
 	apply_fixture_send(&fixture);
-	expect_next(GROUP_REFUSED, ELEMENTS_FOREIGN_KEY);
+	expect_next(GROUP_REFUSED, SHARD_FOREIGN_KEY);
 	expect_next(GROUP_APPLIED, 0);
 	expect_next(GROUP_APPLIED, 0);
 	CU_ASSERT_TRUE(exists(OWN));
@@ -111,7 +111,7 @@ a_foreign_put_undoes_its_group(void)
 
 	start();
 	apply_fixture_add(&fixture, &own);
-	expect(put(0, FOREIGN), ELEMENTS_FOREIGN_KEY);
+	expect(put(0, FOREIGN), SHARD_FOREIGN_KEY);
 	CU_ASSERT_FALSE(exists(OWN));
 	finish();
 }
@@ -125,14 +125,14 @@ sources_must_be_served_too(void)
 	struct buffer list = {0};
 
 	start();
-	expect(command, ELEMENTS_FOREIGN_KEY);
+	expect(command, SHARD_FOREIGN_KEY);
 	varint_sized_append(&list, slice_of_string(OWN));
 	command.op = COMMAND_COMBINE;
 	command.value = buffer_slice(&list);
 	expect(command, 0);
 	varint_sized_append(&list, slice_of_string(FOREIGN));
 	command.value = buffer_slice(&list);
-	expect(command, ELEMENTS_FOREIGN_KEY);
+	expect(command, SHARD_FOREIGN_KEY);
 	buffer_deinit(&list);
 	finish();
 }
@@ -147,7 +147,7 @@ a_foreign_key_aborts_its_transaction(void)
 	    batch_builder_join(&fixture.builder, &(struct batch_mark){0}));
 	apply_fixture_send(&fixture);
 	expect_next(GROUP_CONDITION_FAILED, 0);
-	expect_next(GROUP_REFUSED, ELEMENTS_FOREIGN_KEY);
+	expect_next(GROUP_REFUSED, SHARD_FOREIGN_KEY);
 	CU_ASSERT_FALSE(exists(OWN));
 	finish();
 }
@@ -163,8 +163,8 @@ a_new_table_ends_its_batch(void)
 	expect_next(GROUP_APPLIED, 0);
 	expect_next(GROUP_APPLIED, 0);
 	expect_next(GROUP_REPLY_FULL, 0);
-	expect(put(0, FOREIGN), ELEMENTS_FOREIGN_KEY);
-	expect(put(3, OWN), ELEMENTS_FOREIGN_KEY);
+	expect(put(0, FOREIGN), SHARD_FOREIGN_KEY);
+	expect(put(3, OWN), SHARD_FOREIGN_KEY);
 	expect(assign(2, KEY_SLOTS - 1), 0);
 	expect(put(0, FOREIGN), 0);
 	finish();
@@ -176,11 +176,11 @@ a_shard_keeps_its_number(void)
 	struct command truncated;
 
 	start();
-	expect(assign(2, KEY_SLOTS - 1), ELEMENTS_WRONG_SLOT_TABLE);
+	expect(assign(2, KEY_SLOTS - 1), SHARD_WRONG_SLOT_TABLE);
 	truncated = assign(1, KEY_SLOTS - 1);
 	truncated.value.size--;
-	expect(truncated, ELEMENTS_WRONG_SLOT_TABLE);
-	expect(put(0, FOREIGN), ELEMENTS_FOREIGN_KEY);
+	expect(truncated, SHARD_WRONG_SLOT_TABLE);
+	expect(put(0, FOREIGN), SHARD_FOREIGN_KEY);
 	finish();
 }
 
@@ -203,9 +203,9 @@ the_cached_table_follows_every_write_of_its_entry(void)
 {
 	start();
 	restart();
-	expect(put(0, FOREIGN), ELEMENTS_FOREIGN_KEY);
+	expect(put(0, FOREIGN), SHARD_FOREIGN_KEY);
 	expect(put(SYSTEM_DATABASE, SLOTS_KEY), 0);
-	expect(put(0, OWN), ELEMENTS_FOREIGN_KEY);
+	expect(put(0, OWN), SHARD_FOREIGN_KEY);
 	expect((struct command){.op = COMMAND_DELETE_RANGE,
 		   .database = SYSTEM_DATABASE},
 	    0);
@@ -221,7 +221,7 @@ deleting_everything_keeps_the_table(void)
 	expect((struct command){.op = COMMAND_DELETE_RANGE}, 0);
 	CU_ASSERT_FALSE(exists(OWN));
 	restart();
-	expect(put(0, FOREIGN), ELEMENTS_FOREIGN_KEY);
+	expect(put(0, FOREIGN), SHARD_FOREIGN_KEY);
 	finish();
 }
 
@@ -233,7 +233,7 @@ the_encodings_are_those_of_the_golden_file(void)
 
 	start();
 	buffer_append_slice(&transcript, buffer_slice(&fixture.batch_bytes));
-	expect(put(0, FOREIGN), ELEMENTS_FOREIGN_KEY);
+	expect(put(0, FOREIGN), SHARD_FOREIGN_KEY);
 	buffer_append_slice(&transcript, fixture.reply.bytes);
 	apply_encode(fixture.apply, &transcript);
 	golden_compare("batch-shards", buffer_slice(&transcript));

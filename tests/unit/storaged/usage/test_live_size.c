@@ -41,7 +41,7 @@ a_single_deadline_is_exact_at_any_distance(void)
 }
 
 static void
-past_and_very_far_deadlines_need_no_slot(void)
+past_and_very_far_deadlines_need_no_bin(void)
 {
 	struct live_size live = {.time_ms = START_MS};
 
@@ -138,7 +138,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(a_single_deadline_is_exact_at_any_distance),
-	    SUITE_CASE(past_and_very_far_deadlines_need_no_slot),
+	    SUITE_CASE(past_and_very_far_deadlines_need_no_bin),
 	    SUITE_CASE(changing_deadlines_never_count_late_and_hardly_early),
 	    SUITE_CASE(a_removal_cancels_its_part_after_a_merge),
 	};

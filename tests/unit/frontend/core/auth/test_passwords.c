@@ -4,7 +4,7 @@
 #include "common/codec/append.h"
 #include "common/loop/loop.h"
 #include "frontend/access/secret.h"
-#include "frontend/core/auth/hash_slots.h"
+#include "frontend/core/auth/hash_permits.h"
 #include "frontend/core/auth/passwords.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
@@ -146,27 +146,27 @@ stop_loop(void *loop)
 }
 
 static void
-a_login_waits_until_another_worker_frees_the_slot(void)
+a_login_waits_until_another_worker_frees_the_permit(void)
 {
 	struct stage stage = {.loop = loop_create()};
 	struct loop_timer *timer =
 	    loop_timer_create(stage.loop, stop_loop, stage.loop);
 	struct asker *login = add(&stage, "geheim", 1);
-	struct hash_slots other;
+	struct hash_permits other;
 	struct scratch scratch;
 	bool unused;
 
 	scratch_init(&scratch);
-	hash_slots_open(&other, scratch.path, 1);
-	CU_ASSERT_TRUE_FATAL(hash_slots_acquire(&other, false, 0));
+	hash_permits_open(&other, scratch.path, 1);
+	CU_ASSERT_TRUE_FATAL(hash_permits_acquire(&other, false, 0));
 	stage.passwords =
 	    passwords_create(stage.loop, scratch.path, 1, &SECRET_NO_LIMITS);
 	CU_ASSERT_EQUAL(ask(login, &unused), PASSWORDS_WAIT);
-	/* Longer than the thread waits for a slot at a time. */
+	/* Longer than the thread waits for a permit at a time. */
 	loop_timer_start(timer, 2500);
 	loop_run(stage.loop);
 	CU_ASSERT_EQUAL_FATAL(stage.told_count, 0);
-	hash_slots_close(&other);
+	hash_permits_close(&other);
 	await(&stage, 1);
 	check(login, true);
 	passwords_close(stage.passwords);
@@ -180,7 +180,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(what_was_hashed_once_is_known),
-	    SUITE_CASE(a_login_waits_until_another_worker_frees_the_slot),
+	    SUITE_CASE(a_login_waits_until_another_worker_frees_the_permit),
 	};
 
 	return suite_run("passwords", cases, SUITE_COUNT(cases), argc, argv);

@@ -6,16 +6,16 @@ struct outcome {
 	uint64_t requests; /* that they stand for */
 };
 
-/* Samples `per_slot` requests in each of `slots` slots. */
+/* Samples `per_period` requests in each of `periods` periods. */
 static struct outcome
-run(struct trace_sampler *sampler, unsigned slots, unsigned per_slot)
+run(struct trace_sampler *sampler, unsigned periods, unsigned per_period)
 {
 	struct outcome outcome = {0};
 
-	for (unsigned slot = 0; slot < slots; slot++) {
-		for (unsigned i = 0; i < per_slot; i++) {
+	for (unsigned period = 0; period < periods; period++) {
+		for (unsigned i = 0; i < per_period; i++) {
 			uint32_t share = trace_sampler_take(
-			    sampler, (slot + 10) * SAMPLER_SLOT_MS);
+			    sampler, (period + 10) * SAMPLER_PERIOD_MS);
 
 			outcome.samples += share > 0;
 			outcome.requests += share;
@@ -31,8 +31,8 @@ all_of_few_are_taken(void)
 	struct outcome outcome;
 
 	trace_sampler_init(&sampler, 1);
-	outcome = run(&sampler, 20, SAMPLER_PER_SLOT - 1);
-	CU_ASSERT_EQUAL(outcome.samples, 20 * (SAMPLER_PER_SLOT - 1));
+	outcome = run(&sampler, 20, SAMPLER_PER_PERIOD - 1);
+	CU_ASSERT_EQUAL(outcome.samples, 20 * (SAMPLER_PER_PERIOD - 1));
 	CU_ASSERT_EQUAL(outcome.requests, outcome.samples);
 }
 
@@ -44,8 +44,8 @@ samples_of_many_are_few_and_stand_for_all(void)
 
 	trace_sampler_init(&sampler, 1);
 	outcome = run(&sampler, 20, 20000);
-	CU_ASSERT(outcome.samples > 20 * SAMPLER_PER_SLOT / 2);
-	CU_ASSERT(outcome.samples < 2 * 20 * SAMPLER_PER_SLOT);
+	CU_ASSERT(outcome.samples > 20 * SAMPLER_PER_PERIOD / 2);
+	CU_ASSERT(outcome.samples < 2 * 20 * SAMPLER_PER_PERIOD);
 	/* Except for those after the last sample. */
 	CU_ASSERT(outcome.requests <= 400000);
 	CU_ASSERT(outcome.requests > 399000);
@@ -61,7 +61,7 @@ no_pattern_hides_from_them(void)
 	trace_sampler_init(&sampler, 1);
 	for (unsigned i = 0; i < 1000000; i++) {
 		uint32_t share =
-		    trace_sampler_take(&sampler, i / 20000 * SAMPLER_SLOT_MS);
+		    trace_sampler_take(&sampler, i / 20000 * SAMPLER_PERIOD_MS);
 
 		if (i % 2 == 0)
 			even += share;
