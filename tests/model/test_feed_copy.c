@@ -48,7 +48,10 @@ copy_put(struct stage *stage, const struct change *change)
 	    .expiry_ms = (int64_t)change->deadline_ms};
 
 	CU_ASSERT_TRUE_FATAL(change->has_value);
-	if (change->type != VALUE_STRING) {
+	if (value_type_is_opaque(change->type)) {
+		put.op = COMMAND_EXTENSION;
+		put.delta = EXTENSION_PUT_ANY_TYPE;
+	} else if (change->type != VALUE_STRING) {
 		buffer_clear(&stage->list, SIZE_MAX);
 		CU_ASSERT_TRUE_FATAL(
 		    elements_replace(&stage->list, change->value));
