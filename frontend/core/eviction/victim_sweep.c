@@ -420,7 +420,7 @@ victim_sweep_run(struct victim_sweep *sweep, const struct sweep_order *order,
 		return false;
 	}
 	sweep->rules.reads = reads;
-	/* Uses count anew after a restart, a new limit or a new leader. */
+	/* Known uses begin again at a restart, a new limit or leader. */
 	if (sweep->tracked_sequence != order->tracked_sequence)
 		reset_rules(sweep, order);
 	run.wanted_bytes = find_wanted_bytes(sweep, order);
