@@ -125,9 +125,10 @@ $(call test_program,support/formats/rewrite_tables,storaged,)
 # Nor this: it writes an opaque value to a running node.
 $(call test_program,support/formats/put_opaque,common/command tests/support/ipc,)
 
-# Loaded into programs to move their clocks, stall or hold them, or slow their
-# disk.
+# Loaded into programs to move their clocks, stall or hold them, slow their
+# disk, or speed up their password hashes.
 PRELOADED := $(BUILD)/tests/support/nodes/jumping_clock.so \
+    $(BUILD)/tests/support/nodes/cheap_scrypt.so \
     $(BUILD)/tests/support/nodes/stalls.so \
     $(BUILD)/tests/support/nodes/sync_points.so \
     $(BUILD)/tests/support/disk/cold_disk.so
