@@ -118,6 +118,7 @@ lint: deps-lint #! run static analysis on new and changed code
 
 clean: #! remove the build output; ./data and build/libraft are kept
 	rm -rf bin
+	find tests -name __pycache__ -prune -exec rm -rf {} +
 	[ ! -d build ] || find build/ -mindepth 1 -maxdepth 1 ! -name libraft \
 	    -exec rm -rf {} +
 

@@ -179,6 +179,8 @@ esac
 mkdir -p "$logs"
 : >"$logs/results"
 begun=$(date +%s)
+# Tests write no bytecode, so each would compile these modules again.
+/usr/bin/python3 -m compileall -qq tests/support tests/matrix tests/soak
 tests=$(select_tests "$@")
 echo "$tests" | awk '$1 != "alone" { print $2 }' |
     TEST_IN_PARALLEL=1 tests/schedule.py "$0" "$build" --one
