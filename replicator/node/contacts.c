@@ -20,7 +20,7 @@
 /* How often members are told of each other, in ticks. */
 #define ROSTER_TICKS 4
 /* Silent for so many ticks, it is tried at its other address. */
-#define SILENT_TICKS_MAX 12
+#define SILENT_TICKS_MAX failure_timeout(SILENCE_OF_MEMBER, 12)
 /* Who says HELLO four times a second, and has not for so long, is away. */
 #define HELLO_MS_MAX failure_timeout(SILENCE_OF_MEMBER, 3000)
 /* Who asks to join does so as often, and has gone when it does not. */
