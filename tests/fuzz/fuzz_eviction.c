@@ -37,12 +37,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	node_report_encode(&first, &again);
 	CHECK(node_report_decode(buffer_slice(&again), &second));
-	CHECK(first.is_disk_low == second.is_disk_low &&
-	    first.is_decision == second.is_decision &&
-	    first.is_from_leader == second.is_from_leader &&
+	CHECK(first.is_from_leader == second.is_from_leader &&
 	    first.hash_count == second.hash_count);
-	CHECK(memcmp(first.target_bytes, second.target_bytes,
-		  sizeof(first.target_bytes)) == 0);
 	CHECK(memcmp(first.hashes, second.hashes,
 		  first.hash_count * sizeof(first.hashes[0])) == 0);
 	buffer_deinit(&again);

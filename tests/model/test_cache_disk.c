@@ -5,7 +5,6 @@
  * A disk has 32 MiB, and a memtable 1 MiB. Writes are refused at about 3.5 MiB
  * of free space beside the reserve file, and deletes at 2 MiB.
  */
-#include "frontend/core/messaging/messages.h"
 #include "tests/support/disk/cache_world.h"
 #include "tests/support/suite.h"
 
@@ -266,37 +265,20 @@ only_a_majority_of_short_disks_shrinks_the_cache(void)
 	}
 }
 
-/* Runs while a member of release 0.4.0 reports room for `bytes` of cache. */
+/* Release 0.5.0 adds the cluster's decision to the uses that it reports. */
 static void
-run_beside_old_member(struct cache_world *world, uint64_t bytes)
+a_report_of_release_0_5_yields_its_uses(void)
 {
+	static const uint8_t bytes[] = {3, 1, 0, 0, 0, /* flags, one item */
+	    1, 0, 0, 16, 0, 0, 0, 0, 0, /* 1 MiB for database 1 */
+	    7, 0, 0, 0};
 	static struct node_report report;
-	struct buffer text = {0};
 
-	report.target_bytes[1] = bytes;
-	node_report_encode(&report, &text);
-	for (int i = 0; i < WORLD_PARK_MS / 500; i++) {
-		world->members[0].exchange.publish(world,
-		    &(struct message){.is_sharded = true,
-			.channel =
-			    slice_of_string(MESSAGES_OWN_PREFIX "caches"),
-			.text = buffer_slice(&text)});
-		cache_world_run(world, 500);
-	}
-	buffer_deinit(&text);
-}
-
-static void
-a_member_of_an_older_release_has_one_vote(void)
-{
-	struct cache_world *world = open_filled(3);
-
-	run_beside_old_member(world, MIB);
-	CU_ASSERT_EQUAL(world->clients[1].evicted_bytes, 0);
-	cache_world_fill_disk(&world->members[0], TIGHT_BYTES);
-	run_beside_old_member(world, MIB);
-	assert_shrunk(world);
-	cache_world_close(world);
+	CU_ASSERT_TRUE(
+	    node_report_decode(slice_of(bytes, sizeof(bytes)), &report));
+	CU_ASSERT_FALSE(report.is_from_leader);
+	CU_ASSERT_EQUAL(report.hash_count, 1);
+	CU_ASSERT_EQUAL(report.hashes[0], 7);
 }
 
 int
@@ -314,7 +296,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_cache_whose_tables_are_in_a_backup_keeps_its_keys),
 	    SUITE_CASE(a_stalled_follower_falls_behind),
 	    SUITE_CASE(only_a_majority_of_short_disks_shrinks_the_cache),
-	    SUITE_CASE(a_member_of_an_older_release_has_one_vote),
+	    SUITE_CASE(a_report_of_release_0_5_yields_its_uses),
 	};
 
 	return suite_run("cache_disk", cases, SUITE_COUNT(cases), argc, argv);

@@ -526,7 +526,6 @@ evictor_start(struct front *front)
 	deadline_feed_init(&evictor->round.deadlines,
 	    settings_string(front->settings, "runtime_dir"));
 	evictor->exchange.received = evictor->round.recording.received;
-	evictor->exchange.usage = &front->usage;
 	evictor->exchange.log = front->access_log;
 	evictor->exchange.park_ms = front->limits.park_ms;
 	evictor->exchange.publish = publish_report;

@@ -2,12 +2,10 @@
  * node_report - a message from one node's evictor to the other evictors. It
  * may be lost. All integers are little-endian.
  *
- *     u8   bit 0: the node's disk is low, so writes to caches should wait
- *          bit 1: bit 0 and the targets are the cluster's decision instead
- *          bit 2: the sender leads, and reports the uses of keys there
- *     u32  how many targets follow
- *          each: u8 the number of a limit, and u64 the size to which the
- *          node's short disk confines it
+ *     u8   bit 2: the sender leads, and reports the uses of keys there;
+ *          the other bits are ignored
+ *     u32  how many items of 9 bytes follow, which are ignored; only release
+ *          0.5.0 sends any
  *          then, up to the end: u32 access_hash() of each key that was used
  *
  * Threads  Pure.
@@ -20,15 +18,11 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
-#include "common/quota/size_limit.h"
 
 #define REPORT_HASHES_MAX 8192u
 
 struct node_report {
-	bool is_disk_low;
-	bool is_decision;
 	bool is_from_leader;
-	uint64_t target_bytes[SIZE_LIMIT_COUNT]; /* 0: the limit itself */
 	size_t hash_count;
 	uint32_t hashes[REPORT_HASHES_MAX];
 };

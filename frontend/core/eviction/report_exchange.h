@@ -6,10 +6,6 @@
  * also counts the reports about disks (disk_votes.h), and passes the decision
  * to its own workers (common/quota/disk_signals.h).
  *
- * Members of release 0.4.0 report their disks in the node report, without an
- * id. Together they count as one voter. They follow any node report, so the
- * other members send them the decision in place of their own disk.
- *
  * Threads    All on the loop's thread.
  */
 #ifndef FRONTEND_CORE_EVICTION_REPORT_EXCHANGE_H
@@ -20,11 +16,9 @@
 
 struct access_log;
 struct message;
-struct usage_reader;
 
 struct report_exchange {
 	/* Set by the owner, and borrowed. All other fields start as zeroes. */
-	const struct usage_reader *usage;
 	struct access_log *log;
 	struct access_log *received; /* gets the uses on other members */
 	uint64_t park_ms;
@@ -39,10 +33,6 @@ struct report_exchange {
 	bool is_sending; /* a message that arrives now is this node's own */
 	/* Of the leader's last report. Leaders before 0.6.0 send no uses. */
 	uint64_t leader_heard_ms;
-	/* The disks of the members of release 0.4.0: */
-	uint64_t old_cap_bytes;
-	uint64_t old_cap_expires_ms;
-	uint64_t old_wait_expires_ms;
 	struct node_report outgoing;
 	struct node_report incoming;
 };

@@ -330,7 +330,6 @@ open_member(
 	options.fs = small_disk_table(member->disk);
 	ASSERT_OK(engine_open(&options, &member->engine, &err), &err);
 	usage_reader_init(&member->usage, member->folders.runtime);
-	member->exchange.usage = &member->usage;
 	member->exchange.log = access_log_open(member->folders.runtime);
 	member->exchange.park_ms = WORLD_PARK_MS;
 	member->exchange.publish = deliver;
