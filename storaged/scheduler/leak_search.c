@@ -2,8 +2,10 @@
 
 #include "common/base/array.h"
 #include "common/base/mem.h"
+#include "common/command/features.h"
 #include "common/executor/executor.h"
 #include "common/log/log.h"
+#include "common/lsm/view/control.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/lsm/view/view_scan.h"
 #include "common/os/clock.h"
@@ -12,10 +14,6 @@
 #include "storaged/options/lanes.h"
 #include "storaged/options/shard_config.h"
 #include "storaged/tree/tree.h"
-
-#define PAUSE_MS_MIN 10000u
-#define PAUSE_MS_MAX (24u * 60 * 60 * 1000)
-#define PAUSE_FACTOR 8u
 
 /* One job occupies its lane, and keeps its tables, for this long. */
 #define JOB_MS_MAX 200u
@@ -28,8 +26,7 @@ struct leak_search {
 	struct tree *tree; /* borrowed, as the next one */
 	struct executor *executor;
 	bool is_running;
-	uint64_t next_ms; /* when the next search begins */
-	uint64_t pause_ms;
+	bool is_replicated;
 	struct leaks published;
 	/* The job owns the rest while it runs. */
 	struct leaks found;
@@ -130,24 +127,27 @@ on_job_done(struct executor_job *job)
 	struct leak_search *search = job->context;
 
 	search->is_running = false;
-	if (!search->is_complete)
-		return;
-	search->next_ms =
-	    clock_monotonic_ms(search->reader.clock) + search->pause_ms;
-	search->pause_ms = search->pause_ms < PAUSE_MS_MAX / PAUSE_FACTOR
-	    ? search->pause_ms * PAUSE_FACTOR
-	    : PAUSE_MS_MAX;
-	search->next_version = 0;
+}
+
+/* The entries that release 0.4.0 has logged all precede that feature. */
+static bool
+may_replay_leaks(const struct leak_search *search)
+{
+	struct control_status status;
+
+	control_load_status(tree_control(search->tree), &status);
+	return search->is_replicated &&
+	    (status.features & FEATURE_APPLY_V2) == 0;
 }
 
 uint64_t
-leak_search_step(struct leak_search *search, uint64_t now_ms)
+leak_search_step(struct leak_search *search)
 {
 	if (search->is_running)
 		return 0;
 	if (search->is_complete && search->found.count > 0)
 		return search->sequence;
-	if (now_ms >= search->next_ms) {
+	if (!search->is_complete && !may_replay_leaks(search)) {
 		search->is_running = true;
 		executor_submit(search->executor, LANE_SIDE, &search->job);
 	}
@@ -161,7 +161,6 @@ leak_search_publish(struct leak_search *search)
 	struct catalog_cursor cursor = {0};
 	struct table_file *table;
 
-	leaks_deinit(&search->published);
 	search->published = search->found;
 	search->found = (struct leaks){0};
 	while ((table = catalog_next(catalog, &cursor)) != NULL)
@@ -191,7 +190,7 @@ leak_search_create(const struct shard_config *config, struct tree *tree,
 	    .cache_bytes = CACHE_BYTES};
 	search->tree = tree;
 	search->executor = executor;
-	search->pause_ms = PAUSE_MS_MIN;
+	search->is_replicated = options->replicated;
 	return search;
 }
 

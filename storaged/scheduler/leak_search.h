@@ -2,9 +2,8 @@
  * leak_search - finds leaked buckets (compaction/leaks.h), and marks the tables
  * that hold them for a rewrite.
  *
- * A search reads the first entry of each large value. One runs at the start.
- * Further ones follow at growing intervals, because a leader that runs release
- * 0.4.0 leaks on every replica.
+ * The search reads the first entry of each large value. It runs once after the
+ * store is opened, in a replica as soon as the log of release 0.4.0 is applied.
  *
  * Failure  A search that cannot read the store ends with what it has found.
  * Threads  The engine's thread; reading takes place on the side lane.
@@ -28,16 +27,13 @@ struct leak_search *leak_search_create(const struct shard_config *config,
 void leak_search_close(struct leak_search *search);
 
 /*
- * Continues the search if that is due; `now_ms` is monotonic. Returns 0, or if
- * a search has found leaks, the last sequence that it has seen. Until tables
- * hold that write, recovery may apply commands that read the buckets.
+ * Continues the search. Returns 0, or if it has found leaks, the last sequence
+ * that it has seen. Until tables hold that write, recovery may apply commands
+ * that read the buckets.
  */
-uint64_t leak_search_step(struct leak_search *search, uint64_t now_ms);
+uint64_t leak_search_step(struct leak_search *search);
 
-/*
- * Marks the tables, and returns the leaks that were found. They are borrowed
- * until the next call, so no compaction may run during a call.
- */
+/* Marks the tables, and returns the leaks, which are borrowed until the close. */
 const struct leaks *leak_search_publish(struct leak_search *search);
 
 #endif

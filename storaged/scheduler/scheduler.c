@@ -276,7 +276,7 @@ static void
 step_leak_search(struct scheduler *scheduler)
 {
 	struct leak_search *search = scheduler->leak_search;
-	uint64_t sequence = leak_search_step(search, scheduler->group.now_ms);
+	uint64_t sequence = leak_search_step(search);
 
 	if (sequence > scheduler->wanted_sequence)
 		scheduler->wanted_sequence = sequence;
