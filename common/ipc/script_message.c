@@ -109,12 +109,6 @@ script_request_forbid_builds(struct buffer *request)
 	u32_store(client, u32_load(client) & ~ALLOWS_BUILDS);
 }
 
-void
-script_request_extend(uint8_t *request)
-{
-	request[0] |= IS_EXTENDED;
-}
-
 /* Whether a MULTI is whole, and has a command at least in each place. */
 static bool
 is_multi(struct slice text)

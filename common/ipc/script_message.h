@@ -28,8 +28,7 @@
  *
  * Bit 128 marks an extended MULTI, which may contain SELECT, HELLO, SCRIPT
  * LOAD, EXISTS and FLUSH, and the CLUSTER commands on the keys of a slot.
- * Releases before 0.4.0 would run those wrongly, and refuse the bit. Any
- * request may therefore set it to keep the whole message from them. A script
+ * Releases before 0.4.0 would run those wrongly, and refuse the bit. A script
  * with the bits 1, 16 and 128 is an FCALL: its text is the name of a function.
  *
  * The reply contains, for each script in the same order:
@@ -187,9 +186,6 @@ bool script_request_is_no_touch(const struct script_request *request);
 
 /* Forbids SCRIPT_BUILD in an encoded script, which must then run alone. */
 void script_request_forbid_builds(struct buffer *request);
-
-/* Makes releases before 0.4.0 refuse a message with this encoded request. */
-void script_request_extend(uint8_t *request);
 
 void script_name_add(
     struct buffer *names, bool is_multi, const struct script_name *name);

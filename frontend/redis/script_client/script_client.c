@@ -519,9 +519,6 @@ send_to_leader(struct script_client *client)
 	TAILQ_INIT(&calls);
 	if (gather(client, &calls, SELECT_FOR_LEADER) == 0)
 		return;
-	/* An older leader lacks some commands. It must refuse the message. */
-	script_request_extend(
-	    client->message.data + client->message.start + sizeof(number));
 	scripts = buffer_slice(&client->message);
 	(void)u64_take(&scripts, &number);
 	script_commit_by_leader(&client->commits, &calls, scripts);

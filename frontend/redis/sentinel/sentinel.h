@@ -2,10 +2,10 @@
  * sentinel - the state of the Sentinel port in one frontend worker.
  *
  * The master is the Raft leader, at its regular port. If the leader announces
- * no address, because it runs an older release or has no Sentinel port, this
- * node names itself and forwards the writes. A timer follows the replicator's
- * report, publishes the events, and disconnects clients from a node that is
- * isolated or has changed its role.
+ * no address, because it has no Sentinel port, this node names itself and
+ * forwards the writes. A timer follows the replicator's report, publishes the
+ * events, and disconnects clients from a node that is isolated or has changed
+ * its role.
  *
  * Ownership  The worker's shared state is borrowed.
  * Threads    All on the loop's thread.

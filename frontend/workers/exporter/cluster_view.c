@@ -25,7 +25,7 @@ is_fresh(const char *path, uint64_t now_ms)
 	    now_ms;
 }
 
-/* A peer of an earlier release reports no load, and adds nothing. */
+/* A peer that has just started reports no load, and adds nothing. */
 static void
 add_load(const json_t *load, struct peer_load *sum)
 {

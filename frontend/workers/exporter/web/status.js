@@ -386,8 +386,7 @@ function describeMembers(now) {
 		: "Only the leader reports the lag of other members.";
 	return [table(heads, [...rows, total]),
 		...(up.every((member) => member.load) ? [] : [make("p", "note",
-			"The totals omit nodes that have just started, or that run an ",
-			"earlier release.")]),
+			"The totals omit nodes that have just started.")]),
 		...cluster.strangers.map((stranger) => make("p", "note",
 			stranger.name + " is waiting to join: ",
 			make("code", "", "kvctl cluster add " + stranger.name))),
