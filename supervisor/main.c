@@ -49,6 +49,7 @@
 #include "config/drop_ins.h"
 #include "supervisor/named_files.h"
 #include "supervisor/reexec.h"
+#include "supervisor/release_change.h"
 #include "supervisor/supervisor.h"
 
 /* How long what is printed before the node runs may wait for a reader. */
@@ -177,6 +178,9 @@ main(int argc, char **argv)
 	reexec_open(&reexec, argc, argv);
 	config_init(&config);
 	exit_code = reexec_load(&reexec, &config, &arguments, &err);
+	if (exit_code == EXIT_SUCCESS &&
+	    release_change_check_source(&reexec, &config, &err) != STATUS_OK)
+		exit_code = EX_CONFIG;
 	if (exit_code != EXIT_SUCCESS) {
 		fail(exit_code, &err);
 		(void)reexec_return(&reexec, err.text);

@@ -32,12 +32,10 @@
 #define VARIABLE "KVSTORE_REEXEC"
 #define FILE_BYTES_MAX (1 << 20)
 #define NAME_BYTES_MAX 64
-/* How long the new program may take to judge the configuration. */
-#define JUDGE_MS 10000
+/* How long the new program may take to answer a query. */
+#define QUERY_MS 10000
 /* How much longer than its workers the server process may be silent. */
 #define SILENCE_S 5
-/* The start of a configuration check's output. Older programs lack it. */
-#define CHANGES ",\"wait\":["
 
 /* The signals that indicate a crash or a hang of the new program. */
 static const int fatal[] = {
@@ -117,8 +115,8 @@ reexec_close(struct reexec *reexec)
 	mem_free(reexec->environment);
 }
 
-static bool
-has(const struct reexec *reexec, const char *key)
+bool
+reexec_has(const struct reexec *reexec, const char *key)
 {
 	return reexec->left != NULL && settings_has(reexec->left, key);
 }
@@ -135,7 +133,7 @@ read_settings(const struct reexec *reexec, struct config *out)
 
 		snprintf(key, sizeof(key), "config.%s", path);
 		/* One of a newer release may have a word that is unknown. */
-		if (has(reexec, key))
+		if (reexec_has(reexec, key))
 			(void)!config_set(out, (enum config_key)i,
 			    settings_string(reexec->left, key),
 			    CONFIG_FROM_FILE, "the previous server", &ignored);
@@ -150,7 +148,7 @@ reexec_load(struct reexec *reexec, struct config *config,
 	struct config before;
 	int exit_code;
 
-	if (has(reexec, "reason")) {
+	if (reexec_has(reexec, "reason")) {
 		config_deinit(config);
 		read_settings(reexec, config);
 		*arguments = (struct arguments){.action = ARGUMENTS_RUN};
@@ -176,7 +174,7 @@ get_left(const struct reexec *reexec, size_t i, int *fd, const char **name)
 	char key[NAME_BYTES_MAX];
 
 	snprintf(key, sizeof(key), "fd_%zu", i);
-	if (!has(reexec, key))
+	if (!reexec_has(reexec, key))
 		return false;
 	*fd = (int)settings_u64(reexec->left, key);
 	snprintf(key, sizeof(key), "fd_%zu_name", i);
@@ -229,7 +227,7 @@ reexec_take_programs(const struct reexec *reexec, struct programs *programs)
 	const char *name;
 	int fd;
 
-	if (!has(reexec, "reason"))
+	if (!reexec_has(reexec, "reason"))
 		return false;
 	snprintf(programs->folder, sizeof(programs->folder), "%s",
 	    settings_string(reexec->left, "program_folder"));
@@ -243,7 +241,7 @@ reexec_take_programs(const struct reexec *reexec, struct programs *programs)
 bool
 reexec_is_on_trial(const struct reexec *reexec)
 {
-	return reexec->left != NULL && !has(reexec, "reason") &&
+	return reexec->left != NULL && !reexec_has(reexec, "reason") &&
 	    reexec->next < 0;
 }
 
@@ -326,7 +324,7 @@ answer(const struct reexec *reexec)
 	struct buffer text = {0};
 	char reason[300];
 
-	if (has(reexec, "reason")) {
+	if (reexec_has(reexec, "reason")) {
 		snprintf(reason, sizeof(reason),
 		    "the new server failed to start, and the previous one "
 		    "keeps running: %s",
@@ -391,38 +389,33 @@ leave_settings(struct buffer *text, const struct config *config)
 	}
 }
 
-/* In the process that judges. */
+/* In the process that is asked. */
 static void
-judge(const struct supervisor *supervisor, int next, int out, int complaints)
+execute_query(const struct supervisor *supervisor, int next, char **arguments,
+    char **environment, int out, int complaints)
 {
-	const struct reexec *reexec = supervisor->reexec;
 	char path[PATH_BYTES_MAX];
-	size_t count = (size_t)reexec->argument_count;
-	char **arguments;
 	sigset_t none;
 
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 	read_right_pass_on();
 	sigemptyset(&none);
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
-	arguments = mem_new((count + 2) * sizeof(char *));
-	memcpy(arguments, reexec->arguments, count * sizeof(char *));
-	arguments[count] = "-check-config";
 	path_join(path, supervisor->programs.folder, PROGRAM_SERVER);
 	if (dup2(out, STDOUT_FILENO) >= 0 &&
 	    dup2(complaints, STDERR_FILENO) >= 0)
-		program_execute(next, path, arguments, reexec->environment);
+		program_execute(next, path, arguments, environment);
 	dprintf(complaints, "%s\n", strerror(errno));
 	_exit(EX_OSFILE);
 }
 
 /* Waits until it has ended; false if it had to be killed. */
 static bool
-await_config_check(pid_t pid, int *status)
+await_query(pid_t pid, int *status)
 {
 	static const struct timespec pause = {0, 1000000};
 
-	for (int left_ms = JUDGE_MS; waitpid(pid, status, WNOHANG) == 0;
+	for (int left_ms = QUERY_MS; waitpid(pid, status, WNOHANG) == 0;
 	     left_ms--) {
 		if (left_ms == 0) {
 			(void)kill(pid, SIGKILL);
@@ -466,45 +459,65 @@ complain(int complaints, int status, struct error *err)
 	return err->code;
 }
 
-enum status
-reexec_check_config(const struct supervisor *supervisor, int next,
-    struct buffer *changes, struct error *err)
+/* Runs `next` to its end, and appends its output. */
+static enum status
+query(const struct supervisor *supervisor, int next, char **arguments,
+    char **environment, struct buffer *said, struct error *err)
 {
 	struct buffer text = {0};
-	struct buffer said = {0};
 	int out = make_file(&text);
 	int complaints = make_file(&text);
 	enum status result = STATUS_OK;
 	int status = 0;
-	pid_t pid;
+	pid_t pid = fork();
 
-	leave_settings(&text, supervisor->config);
-	name_file(supervisor->reexec, make_file(&text));
-	pid = fork();
 	if (pid == 0)
-		judge(supervisor, next, out, complaints);
+		execute_query(
+		    supervisor, next, arguments, environment, out, complaints);
 	if (pid < 0)
 		result = error_set_errno(err, errno, "fork");
-	else if (!await_config_check(pid, &status))
+	else if (!await_query(pid, &status))
 		result = error_set(err, STATUS_INVALID,
 		    "the installed server does not respond");
 	else if (status != 0)
 		result = complain(complaints, status, err);
-	read_whole(out, &said);
-	if (result == STATUS_OK &&
-	    (buffer_size(&said) < sizeof(CHANGES) ||
-		memcmp(said.data, CHANGES, sizeof(CHANGES) - 1) != 0))
-		result = error_set(err, STATUS_VERSION,
-		    "the installed server is a release that cannot replace a "
-		    "running server");
-	if (result == STATUS_OK)
-		buffer_append_slice(changes, buffer_slice(&said));
-	buffer_deinit(&said);
-	close(supervisor->reexec->file);
-	name_file(supervisor->reexec, -1);
+	read_whole(out, &text);
+	buffer_append_slice(said, buffer_slice(&text));
+	buffer_deinit(&text);
 	close(out);
 	close(complaints);
 	return result;
+}
+
+enum status
+reexec_check_config(const struct supervisor *supervisor, int next,
+    struct buffer *changes, struct error *err)
+{
+	struct reexec *reexec = supervisor->reexec;
+	size_t count = (size_t)reexec->argument_count;
+	char **arguments = mem_new((count + 2) * sizeof(char *));
+	struct buffer text = {0};
+	enum status status;
+
+	memcpy(arguments, reexec->arguments, count * sizeof(char *));
+	arguments[count] = "-check-config";
+	leave_settings(&text, supervisor->config);
+	name_file(reexec, make_file(&text));
+	status = query(
+	    supervisor, next, arguments, reexec->environment, changes, err);
+	close(reexec->file);
+	name_file(reexec, -1);
+	mem_free(arguments);
+	return status;
+}
+
+enum status
+reexec_ask_version(const struct supervisor *supervisor, int next,
+    struct buffer *out, struct error *err)
+{
+	char *arguments[] = {PROGRAM_SERVER, "-version", NULL};
+
+	return query(supervisor, next, arguments, environ, out, err);
 }
 
 /* The duplicate stays open across the exec. */
@@ -579,7 +592,7 @@ reexec_leave_closed_gate(const struct reexec *reexec)
 bool
 reexec_needs_gate(const struct reexec *reexec)
 {
-	return reexec->left == NULL || has(reexec, "start_gate");
+	return reexec->left == NULL || reexec_has(reexec, "start_gate");
 }
 
 bool
@@ -609,14 +622,17 @@ reexec_cancel(struct reexec *reexec)
 void
 reexec_run(struct reexec *reexec)
 {
-	static const char reason[] = "reason=it cannot be executed\n";
+	const char *reason = reexec->refusal;
 
 	if (reexec->next < 0)
 		return;
-	program_execute(
-	    reexec->next, reexec->path, reexec->arguments, reexec->environment);
+	if (reason == NULL) {
+		program_execute(reexec->next, reexec->path, reexec->arguments,
+		    reexec->environment);
+		reason = "it cannot be executed";
+	}
 	if (reexec->left == NULL)
-		(void)!write(reexec->file, reason, sizeof(reason) - 1);
+		dprintf(reexec->file, "reason=%s\n", reason);
 	program_execute(open("/proc/self/exe", O_PATH | O_CLOEXEC), "",
 	    reexec->arguments, reexec->environment);
 }

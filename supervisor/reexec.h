@@ -40,6 +40,8 @@ struct reexec {
 	struct buffer changes; /* the output of a dry run */
 	int next; /* to be executed when all workers have ended; -1: none */
 	char path[PATH_BYTES_MAX]; /* where that lay; "" if no longer there */
+	bool is_rollback; /* the installed server is the previous release's */
+	const char *refusal; /* why `next` must not be executed; NULL: it may */
 };
 
 /* Takes what the program before this one has left, if there was one. */
@@ -52,6 +54,9 @@ void reexec_close(struct reexec *reexec);
  */
 int reexec_load(struct reexec *reexec, struct config *config,
     struct arguments *arguments, struct error *err);
+
+/* Returns true if the program before this one has left that key. */
+bool reexec_has(const struct reexec *reexec, const char *key);
 
 /* A copy of a descriptor that was left; -1 if there is none. */
 int reexec_take(const struct reexec *reexec, const char *name);
@@ -81,10 +86,14 @@ bool reexec_settle(struct reexec *reexec);
 
 /*
  * Has the program `next`, borrowed, judge the configuration, and appends what
- * would follow. VERSION: it is too old to take another one's place.
+ * would follow.
  */
 enum status reexec_check_config(const struct supervisor *supervisor, int next,
     struct buffer *changes, struct error *err) MUST_CHECK;
+
+/* Appends what `next -version` prints. */
+enum status reexec_ask_version(const struct supervisor *supervisor, int next,
+    struct buffer *out, struct error *err) MUST_CHECK;
 
 /*
  * Saves the state that `next` needs to continue, and the reply that it must

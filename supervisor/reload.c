@@ -19,6 +19,7 @@
 #include "supervisor/named_files.h"
 #include "supervisor/node.h"
 #include "supervisor/reexec.h"
+#include "supervisor/release_change.h"
 
 struct reload {
 	struct supervisor *supervisor;
@@ -141,6 +142,18 @@ check_files(struct supervisor *supervisor, struct error *err)
 	return status;
 }
 
+static enum status
+check_next(struct supervisor *supervisor, int next, struct buffer *changes,
+    struct error *err)
+{
+	if (release_change_check_target(supervisor, next, err) != STATUS_OK)
+		return err->code;
+	if (is_irreplaceable(supervisor))
+		return error_set(err, STATUS_VERSION,
+		    "the new server must be started by root");
+	return reexec_check_config(supervisor, next, changes, err);
+}
+
 /*
  * Continues with the new server program in this process. Returns VERSION, and
  * does nothing, if that is not possible.
@@ -153,16 +166,13 @@ renew(struct supervisor *supervisor, bool is_dry, struct buffer *answer,
 	char path[PATH_BYTES_MAX];
 	int next;
 
-	if (is_irreplaceable(supervisor))
-		return error_set(err, STATUS_VERSION,
-		    "the new server must be started by root");
 	path_join(path, supervisor->programs.folder, PROGRAM_SERVER);
 	next = open(path, O_PATH | O_CLOEXEC);
 	if (next < 0)
 		return error_set_errno(err, errno, "open %.200s", path);
 	buffer_printf(
 	    &text, "{\"ok\":true,\"dry_run\":%s", is_dry ? "true" : "false");
-	if (reexec_check_config(supervisor, next, &text, err) != STATUS_OK) {
+	if (check_next(supervisor, next, &text, err) != STATUS_OK) {
 		close(next);
 		buffer_deinit(&text);
 		return err->code;

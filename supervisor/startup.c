@@ -25,6 +25,7 @@
 #include "supervisor/control_socket.h"
 #include "supervisor/data_directory.h"
 #include "supervisor/reexec.h"
+#include "supervisor/release_change.h"
 #include "supervisor/requests.h"
 #include "supervisor/runtime_directory.h"
 #include "supervisor/socket_file.h"
@@ -79,7 +80,9 @@ open_directories(struct supervisor *supervisor, struct error *err)
 	if (runtime_directory_open(&options, &supervisor->runtime, err) !=
 		STATUS_OK ||
 	    data_directory_note_runtime(supervisor->data,
-		runtime_directory_path(supervisor->runtime), err) != STATUS_OK)
+		runtime_directory_path(supervisor->runtime),
+		err) != STATUS_OK ||
+	    release_change_begin_trial(supervisor, err) != STATUS_OK)
 		return err->code;
 	if (reexec_needs_gate(supervisor->reexec) &&
 	    strcmp(config_text(supervisor->config, CONFIG_SHARDS_ENABLED),
@@ -337,6 +340,7 @@ void
 supervisor_close(struct supervisor *supervisor)
 {
 	reap_all(supervisor);
+	release_change_confirm_target(supervisor);
 	if (supervisor->runtime != NULL &&
 	    start_gate_is_closed(runtime_directory_path(supervisor->runtime)))
 		reexec_leave_closed_gate(supervisor->reexec);

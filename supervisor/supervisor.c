@@ -18,6 +18,7 @@
 #include "supervisor/data_directory.h"
 #include "supervisor/notify.h"
 #include "supervisor/reexec.h"
+#include "supervisor/release_change.h"
 #include "supervisor/reload.h"
 #include "supervisor/report.h"
 #include "supervisor/runtime_watch.h"
@@ -161,10 +162,13 @@ static void
 announce_ready(struct supervisor *supervisor)
 {
 	struct buffer text = {0};
+	bool is_reload;
 
 	notify_enter(
 	    &supervisor->notify, NOTIFY_READY, "all workers are ready");
-	if (reexec_settle(supervisor->reexec) || notify_is_wanted())
+	is_reload = reexec_settle(supervisor->reexec);
+	release_change_end_trial(supervisor);
+	if (is_reload || notify_is_wanted())
 		return;
 	report_banner(supervisor, &text);
 	log_relay_print(&supervisor->log, buffer_slice(&text));

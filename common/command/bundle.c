@@ -70,11 +70,8 @@ bundle_origins_features(struct bundle_origins origins)
 	uint32_t features = 0;
 	struct slice bytes;
 
-	while (origins.rest.size > 0) {
-		CHECK(
-		    varint_sized_take(&origins.rest, &bytes) && bytes.size > 0);
+	while (varint_sized_take(&origins.rest, &bytes))
 		features |= batch_features(bytes);
-	}
 	return features;
 }
 

@@ -71,6 +71,21 @@ check_cut(struct replicator *replicator, uint64_t index, struct error *err)
 }
 
 static enum status
+check_entry(const struct replicator *replicator, uint64_t index,
+    const struct log_entry *entry, struct error *err)
+{
+	const struct replicator_handlers *handlers =
+	    &replicator->options.handlers;
+
+	if (entry->kind == LOG_ENTRY_COMMANDS &&
+	    handlers->check_entry != NULL &&
+	    handlers->check_entry(handlers->context, entry->data, err) !=
+		STATUS_OK)
+		return error_wrap(err, "log: entry %" PRIu64, index);
+	return STATUS_OK;
+}
+
+static enum status
 append(void *context, uint64_t index, const struct log_entry *entries,
     size_t count, struct error *err)
 {
@@ -78,6 +93,10 @@ append(void *context, uint64_t index, const struct log_entry *entries,
 
 	if (check_cut(replicator, index, err) != STATUS_OK)
 		return err->code;
+	for (size_t i = 0; i < count; i++)
+		if (check_entry(replicator, index + i, &entries[i], err) !=
+		    STATUS_OK)
+			return err->code;
 	if (replicator->recovered_index >= index)
 		replicator->recovered_index = index - 1;
 	divergence_on_append(replicator, index);
@@ -291,6 +310,23 @@ open_log(struct replicator *replicator, struct error *err)
 }
 
 static enum status
+check_unapplied(struct replicator *replicator, struct error *err)
+{
+	struct entry_log *log = replicator->log;
+	struct log_entry entry;
+
+	for (uint64_t index = u64_max(replicator->options.applied_index + 1,
+		 entry_log_first_index(log));
+	     index <= entry_log_last_index(log); index++) {
+		if (entry_log_entry(log, index, &entry, err) != STATUS_OK ||
+		    check_entry(replicator, index, &entry, err) != STATUS_OK)
+			return err->code;
+		entry_log_give_back(log);
+	}
+	return STATUS_OK;
+}
+
+static enum status
 start_core(struct replicator *replicator, struct error *err)
 {
 	const struct cluster_settings *settings = &replicator->options.settings;
@@ -373,7 +409,8 @@ start_hints(struct replicator *replicator)
 enum status
 host_start(struct replicator *replicator, struct error *err)
 {
-	if (open_log(replicator, err) != STATUS_OK)
+	if (open_log(replicator, err) != STATUS_OK ||
+	    check_unapplied(replicator, err) != STATUS_OK)
 		return err->code;
 	divergence_begin(replicator);
 	start_hints(replicator);

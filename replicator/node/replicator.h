@@ -76,6 +76,13 @@ struct replicator_handlers {
 	 * again until they are. Or NULL.
 	 */
 	void (*on_diverged)(void *context, uint64_t index);
+	/*
+	 * Sees the commands of each entry before the log takes it, and during
+	 * the start those after `applied_index`. A failure ends the node. Or
+	 * NULL.
+	 */
+	enum status (*check_entry)(
+	    void *context, struct slice commands, struct error *err);
 };
 
 struct replicator_options {

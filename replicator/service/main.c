@@ -39,6 +39,7 @@
 #include "config/peers.h"
 #include "replicator/apply/applier.h"
 #include "replicator/apply/cluster_floor.h"
+#include "replicator/apply/log_features.h"
 #include "replicator/apply/store_requests.h"
 #include "replicator/membership/admin_requests.h"
 #include "replicator/membership/members_file.h"
@@ -81,6 +82,7 @@ struct service {
 	struct tls_files tls;
 	uint64_t disk_bytes; /* of all */
 	struct applier *applier;
+	struct log_features log_features;
 	struct store_requests *slow; /* FLUSH, COMPACT, CHECKPOINT */
 	struct store_call flush; /* of a store that is to be put aside */
 	bool is_flushing;
@@ -277,6 +279,14 @@ on_diverged(void *context, uint64_t index)
 	store_requests_call(service->slow, &service->flush);
 }
 
+static enum status
+check_entry(void *context, struct slice commands, struct error *err)
+{
+	struct service *service = context;
+
+	return log_features_add(&service->log_features, commands, err);
+}
+
 /* Start */
 
 static const char *
@@ -378,7 +388,7 @@ start_node(struct service *service, uint64_t applied_index, struct error *err)
 	    .read_timeout_ms = timeout_ms,
 	    .lease_page = service->lease_page,
 	    .handlers = {on_change, on_message, on_behind, on_failure, service,
-		on_diverged},
+		on_diverged, check_entry},
 	};
 
 	return replicator_create(
@@ -662,6 +672,7 @@ on_start(void *context, struct worker *worker, struct error *err)
 
 	service->worker = worker;
 	service->settings = worker_settings(worker);
+	service->log_features.runtime_directory = text(service, "runtime_dir");
 	applier.path = text(service, "storaged");
 	if (read_settings(service, err) != STATUS_OK ||
 	    store_requests_create(loop, applier.path, &service->slow, err) !=

@@ -4,13 +4,17 @@ import functools
 import os
 import shutil
 import subprocess
+import unittest
 from contextlib import closing
 
 from support.nodes.cluster_nodes import SETTINGS, Cluster
 from support.nodes.node import KVCTL, PATIENCE
+from support.nodes.store_status import store_status
 from support.clients.resp_client import RespClient, RespError
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+RELEASES = ("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0")
+PREVIOUS = RELEASES[-1]
 # A leader keeps an eighth of its disk in the log for a member that is down.
 DISK_BYTES = 256 << 20
 SMALL_DISK = {"data": DISK_BYTES}
@@ -24,6 +28,15 @@ def released(release):
     return subprocess.run(
         [os.path.join(HERE, "../support/nodes/released.sh"), release],
         text=True, stdout=subprocess.PIPE, check=True).stdout.strip()
+
+
+def released_or_skip(release):
+    try:
+        return released(release)
+    except subprocess.CalledProcessError as error:
+        if error.returncode != os.EX_UNAVAILABLE:
+            raise
+        raise unittest.SkipTest("this checkout lacks release " + release)
 
 
 def install(node, programs):
@@ -43,6 +56,12 @@ def kvctl(node, *words, program=KVCTL):
     return subprocess.run(
         [program, *words, *where], text=True, capture_output=True,
         preexec_fn=node.prepare, timeout=9 * PATIENCE)
+
+
+def has_floor(node):
+    """Returns true if the store reports the format that all stores get."""
+    status = store_status(node.runtime_path("sink-0.sock"), PATIENCE) or {}
+    return status.get("apply_version") == 2 and status["entry_checksums"]
 
 
 class MixedNodes(Cluster):

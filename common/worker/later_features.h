@@ -1,0 +1,14 @@
+/*
+ * later_features - the empty file by which a replicator tells its server that
+ * the log has an entry which the previous release cannot apply.
+ *
+ * That release would report that it is ready, and fail only at the entry. So
+ * the server refuses a reload into it (supervisor/release_change.h).
+ */
+#ifndef COMMON_WORKER_LATER_FEATURES_H
+#define COMMON_WORKER_LATER_FEATURES_H
+
+/* In the runtime directory. */
+#define LATER_FEATURES_NAME "later-features"
+
+#endif
