@@ -112,6 +112,9 @@ bool kvctl_is_interrupted(void);
  */
 const char *kvctl_node_trouble(const struct kvctl *kvctl, json_t *status);
 
+/* Describes what an upgrade of the node does for good, or returns NULL. */
+const char *kvctl_irreversible_step(const struct kvctl *kvctl);
+
 /* A function for each verb. */
 #define VERB(word, second, function, ...) \
 	enum exit_code function(const struct kvctl *kvctl);

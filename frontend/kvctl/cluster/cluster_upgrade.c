@@ -16,12 +16,6 @@
 
 #define MEMBERS_MAX 16
 
-/* How a node runs. */
-struct look {
-	bool is_current; /* what is installed there */
-	bool has_old_server; /* of 0.1.0, which starts newer workers */
-};
-
 /* Whether the cluster serves on without another node */
 
 /*
@@ -138,9 +132,9 @@ is_understood(const char *version)
 	return strtol(theirs + 1, NULL, 10) <= strtol(ours + 1, NULL, 10) + 1;
 }
 
-/* Refuses what could not end well. */
+/* Refuses what could not end well. Current: it runs what is installed. */
 static enum status
-look_at(const struct kvctl *kvctl, const json_t *member, struct look *look,
+look_at(const struct kvctl *kvctl, const json_t *member, bool *is_current,
     struct error *err)
 {
 	const char *name = field_text(member, "name");
@@ -149,28 +143,25 @@ look_at(const struct kvctl *kvctl, const json_t *member, struct look *look,
 	json_t *node;
 	const json_t *reload;
 
-	*look = (struct look){.is_current = is_ours};
+	if (version_is_too_old(version))
+		return error_set(err, STATUS_CONFLICT,
+		    "%s " VERSION_TOO_OLD_TEXT, name, version);
 	if (!is_understood(version))
 		return error_set(err, STATUS_CONFLICT,
 		    "%s runs %s, which " KVSTORE_VERSION
 		    " does not support: use the newer kvctl",
 		    name, version);
 	node = cluster_ask_node(kvctl, member, err);
-	if (node == NULL && err->code != STATUS_VERSION)
+	if (node == NULL)
 		return err->code;
 	err->code = STATUS_OK;
-	if (node == NULL) {
-		look->has_old_server = is_ours;
-		return STATUS_OK;
-	}
 	reload = json_object_get(node, "reload");
-	look->is_current =
-	    json_array_size(json_object_get(reload, "workers")) == 0;
+	*is_current = json_array_size(json_object_get(reload, "workers")) == 0;
 	if (!field_is_true(reload, "ok"))
 		(void)error_set(err, STATUS_CONFLICT,
 		    "the configuration of %s is invalid: %s", name,
 		    field_text(reload, "error"));
-	else if (look->is_current && !is_ours)
+	else if (*is_current && !is_ours)
 		(void)error_set(err, STATUS_CONFLICT,
 		    "%s runs %s, and has no other version installed: "
 		    "install " KVSTORE_VERSION,
@@ -253,26 +244,23 @@ renew(const struct kvctl *kvctl, const char *name, struct error *err)
 
 /* Prints the actual or planned action, with the old and new versions. */
 static void
-print_node(const struct kvctl *kvctl, const char *name, const struct look *look,
+print_node(const struct kvctl *kvctl, const char *name, bool is_current,
     const char *before, const char *version)
 {
-	const char *what = look->is_current ? "is already up to date"
+	const char *what = is_current ? "is already up to date"
 	    : arguments_has(kvctl->arguments, OPTION_DRY_RUN)
 	    ? "would be restarted"
 	    : "was restarted";
 
 	if (kvctl->is_json) {
-		output_json(json_pack("{s:s,s:b,s:s,s:s}", "name", name,
-		    "restarted", !look->is_current, "before", before, "version",
-		    version));
+		output_json(
+		    json_pack("{s:s,s:b,s:s,s:s}", "name", name, "restarted",
+			!is_current, "before", before, "version", version));
 		return;
 	}
 	printf("%s %s, and runs %s", name, what, version);
 	if (strcmp(before, version) != 0)
 		printf(" instead of %s", before);
-	if (look->has_old_server)
-		printf("; to restart its server process too, run systemctl "
-		       "restart kvstore on that node");
 	printf("\n");
 	(void)fflush(stdout);
 }
@@ -283,23 +271,23 @@ take_turn(const struct kvctl *kvctl, const json_t *member, bool is_upgrade,
 {
 	const char *name = field_text(member, "name");
 	json_t *after = renew(kvctl, name, err);
-	struct look look = {.is_current = true};
+	bool is_current = true;
 	const json_t *renewed;
 
 	if (after == NULL)
 		return err->code;
 	renewed = cluster_find(json_object_get(after, "members"), name);
 	err->code = STATUS_OK;
-	if (is_upgrade && look_at(kvctl, renewed, &look, err) == STATUS_OK &&
-	    !look.is_current)
+	if (is_upgrade &&
+	    look_at(kvctl, renewed, &is_current, err) == STATUS_OK &&
+	    !is_current)
 		(void)error_set(err, STATUS_CONFLICT,
 		    "%s still runs its old programs: run kvctl reload on that "
 		    "node to see why, and check that " KVSTORE_VERSION
 		    " is installed there",
 		    name);
-	look.is_current = false; /* before */
 	if (err->code == STATUS_OK)
-		print_node(kvctl, name, &look, field_text(member, "version"),
+		print_node(kvctl, name, false, field_text(member, "version"),
 		    field_text(renewed, "version"));
 	json_decref(after);
 	return err->code;
@@ -310,7 +298,8 @@ run(const struct kvctl *kvctl, bool is_upgrade)
 {
 	bool is_dry = arguments_has(kvctl->arguments, OPTION_DRY_RUN);
 	const json_t *members[MEMBERS_MAX];
-	struct look looks[MEMBERS_MAX] = {0};
+	bool is_current[MEMBERS_MAX] = {false};
+	const char *step;
 	struct error err;
 	json_t *status = await_all(kvctl, NULL, &err);
 	enum status result = STATUS_OK;
@@ -320,17 +309,22 @@ run(const struct kvctl *kvctl, bool is_upgrade)
 		return kvctl_fail(&err);
 	count = list_members(status, members);
 	for (size_t i = 0; is_upgrade && result == STATUS_OK && i < count; i++)
-		result = look_at(kvctl, members[i], &looks[i], &err);
+		result = look_at(kvctl, members[i], &is_current[i], &err);
 	for (size_t i = 0; result == STATUS_OK && i < count; i++) {
 		const char *version = field_text(members[i], "version");
 
-		if (is_dry || looks[i].is_current)
+		if (is_dry || is_current[i])
 			print_node(kvctl, field_text(members[i], "name"),
-			    &looks[i], version, version);
+			    is_current[i], version, version);
 		else
 			result = take_turn(kvctl, members[i], is_upgrade, &err);
 	}
 	json_decref(status);
+	step = is_dry && is_upgrade && result == STATUS_OK
+	    ? kvctl_irreversible_step(kvctl)
+	    : NULL;
+	if (step != NULL)
+		kvctl_say(EXIT_DONE, "cannot be undone: %s", step);
 	return result == STATUS_OK ? EXIT_DONE : kvctl_fail(&err);
 }
 

@@ -5,6 +5,7 @@
 #include <jansson.h>
 
 #include "common/base/failure_timeout.h"
+#include "common/base/version.h"
 #include "common/os/clock.h"
 #include "common/store/backup_status.h"
 #include "frontend/kvctl/cli/arguments.h"
@@ -393,6 +394,41 @@ has_item(const json_t *answer, const char *name, const char *wanted)
 	return false;
 }
 
+/*
+ * The running server may be too old to know. Like `cluster upgrade`, this takes
+ * the installed release to be that of kvctl.
+ */
+const char *
+kvctl_irreversible_step(const struct kvctl *kvctl)
+{
+	struct error ignored;
+	json_t *status;
+	bool raises;
+
+	if (control_ask(kvctl, "status", &status, &ignored) != STATUS_OK)
+		return NULL;
+	(void)ask_store(kvctl, status);
+	raises = !field_is(status, "version", KVSTORE_VERSION) &&
+	    field_number(json_object_get(status, "store"), "apply_version") < 2;
+	json_decref(status);
+	return raises ? "release " KVSTORE_VERSION
+			" raises the store's format, "
+			"which releases before " VERSION_PREVIOUS " cannot open"
+		      : NULL;
+}
+
+static void
+add_irreversible(const struct kvctl *kvctl, json_t *answer)
+{
+	const char *step = has_item(answer, "workers", "storaged-0")
+	    ? kvctl_irreversible_step(kvctl)
+	    : NULL;
+
+	if (step != NULL)
+		json_object_set_new(
+		    answer, "irreversible", json_pack("[s]", step));
+}
+
 enum exit_code
 kvctl_reload(const struct kvctl *kvctl)
 {
@@ -408,6 +444,8 @@ kvctl_reload(const struct kvctl *kvctl)
 		return code;
 	if (has_item(answer, "changed", "auth.access"))
 		kvctl_user_note(kvctl);
+	if (is_dry)
+		add_irreversible(kvctl, answer);
 	if (kvctl->is_json) {
 		print_json(answer);
 		return code;
@@ -416,6 +454,7 @@ kvctl_reload(const struct kvctl *kvctl)
 	print_list(answer, "wait", "changed, pending a restart of the server:");
 	print_list(
 	    answer, "workers", is_dry ? "would be restarted:" : "restarted:");
+	print_list(answer, "irreversible", "cannot be undone:");
 	if (json_array_size(json_object_get(answer, "changed")) == 0 &&
 	    json_array_size(json_object_get(answer, "wait")) == 0 &&
 	    json_array_size(json_object_get(answer, "workers")) == 0)
