@@ -110,7 +110,7 @@ tcp_open(struct front *front, struct net_options *options)
 	    .value_bytes_max = limits->value_bytes_max,
 	    .payload_bytes_max = payload_limit(limits),
 	};
-	tcp->reader.keys.view = front->reader;
+	tcp->reader.view = front->reader;
 	tcp->store = tcp_reader_store(&tcp->reader);
 	tcp->store.counts = count_cache_create(front->reader);
 	tcp->store.lookups = &front->tally.lookups;
@@ -151,7 +151,7 @@ tcp_close(void *context)
 	messages_close(tcp->front->messages);
 	resp_worker_close(tcp->resp);
 	count_cache_close(tcp->store.counts);
-	key_reader_deinit(&tcp->reader.keys);
+	key_reader_deinit(&tcp->reader);
 	mem_free(tcp);
 }
 

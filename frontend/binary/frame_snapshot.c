@@ -278,7 +278,7 @@ run_step(struct reply_source *source, struct buffer *out, bool *is_end,
     struct error *err)
 {
 	struct export_source *export = (struct export_source *)source;
-	struct tcp_reader reader = {.keys.view = source->snapshot.reader};
+	struct key_reader reader = {.view = source->snapshot.reader};
 	const struct tcp_store store = tcp_reader_store(&reader);
 	struct step step = {.export = export, .store = &store};
 	size_t mark = buffer_size(out);
@@ -293,7 +293,7 @@ run_step(struct reply_source *source, struct buffer *out, bool *is_end,
 		out->end = out->start + mark;
 	buffer_deinit(&step.value);
 	buffer_deinit(&step.rest);
-	key_reader_deinit(&reader.keys);
+	key_reader_deinit(&reader);
 	if (status == STATUS_OK || status == STATUS_COLD)
 		return status;
 	append_failure(export, err, out);

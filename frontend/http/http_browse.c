@@ -108,13 +108,13 @@ fail_read(
 
 /* Opens a copy of the key's value, which stays valid across lookups. */
 static enum status
-open_value(struct http_call *call, struct entry *entry,
+open_value(struct http_call *call, struct tcp_entry *entry,
     struct value_tree *value, bool *found, struct error *err)
 {
 	const struct http_page_query *query = &call->browse->query;
 	struct http_tools *tools = call->tools;
 
-	if (key_reader_ask(&tools->keys, query->database, query->key, entry,
+	if (tools->store.ask(&tools->keys, query->database, query->key, entry,
 		found, err) != STATUS_OK)
 		return err->code;
 	if (!*found)
@@ -124,7 +124,7 @@ open_value(struct http_call *call, struct entry *entry,
 		return err->code;
 	if (value_type_has_header(entry->type))
 		entry->value = arena_dup(&value->memory, entry->value);
-	if (!value_view_open_entry(&tools->keys, entry, &value->view))
+	if (!value_view_open(&tools->store, entry, &value->view))
 		return error_set(err, STATUS_CORRUPT,
 		    "the value is damaged, or written by a later release");
 	return entry->type == VALUE_HASH
@@ -142,7 +142,7 @@ reply_page(struct http_call *call, struct request *request,
 	struct buffer *body = &call->tools->aside;
 	bool is_elements = query->route == HTTP_PAGE_ELEMENTS;
 	enum status status;
-	struct entry entry;
+	struct tcp_entry entry;
 	struct error err;
 	bool found = false;
 
@@ -161,7 +161,7 @@ reply_page(struct http_call *call, struct request *request,
 	}
 	buffer_clear(body, HTTP_PAGE_BYTES);
 	buffer_printf(body, "{\"etag\":\"%" PRIu64 "\"", entry.sequence);
-	http_reply_ttl(body, &entry, now_ms);
+	http_reply_ttl(body, entry.ttl_ms);
 	status = is_elements
 	    ? http_elements_append(body, value, query, bounds, &err)
 	    : http_groups_append(&(struct http_groups_page){body,

@@ -376,11 +376,11 @@ http_call_find(struct http_call *call, struct request *request)
 /* Running */
 
 static enum status
-look_up(struct http_call *call, struct slice key, struct entry *out,
+look_up(struct http_call *call, struct slice key, struct tcp_entry *out,
     bool *found, struct error *err)
 {
-	if (key_reader_ask(&call->tools->keys, call->target.database, key, out,
-		found, err) != STATUS_OK)
+	if (call->tools->store.ask(&call->tools->keys, call->target.database,
+		key, out, found, err) != STATUS_OK)
 		return err->code;
 	if (*found && UNLIKELY(out->type == VALUE_HASH) &&
 	    entity_tags_read(&call->tools->tags, &out->value, &out->sequence,
@@ -406,7 +406,8 @@ unread(struct http_call *call, struct request *request, const struct error *err)
  * or there is none, or none yet.
  */
 static enum answer
-find_field(struct http_call *call, struct request *request, struct entry *entry)
+find_field(
+    struct http_call *call, struct request *request, struct tcp_entry *entry)
 {
 	struct value_view hash;
 	struct element field;
@@ -419,7 +420,7 @@ find_field(struct http_call *call, struct request *request, struct entry *entry)
 		    value_type_name(entry->type));
 		return reply_problem(call, request);
 	}
-	if (!value_view_open_entry(&call->tools->keys, entry, &hash)) {
+	if (!value_view_open(&call->tools->store, entry, &hash)) {
 		(void)error_set(&err, STATUS_CORRUPT,
 		    "the hash is damaged, or written by a later release");
 		return unread(call, request, &err);
@@ -440,15 +441,14 @@ find_field(struct http_call *call, struct request *request, struct entry *entry)
 /* Responds with a hash or set, all of which may not be here yet. */
 static enum answer
 reply_elements(
-    struct http_call *call, struct request *request, struct entry *entry)
+    struct http_call *call, struct request *request, struct tcp_entry *entry)
 {
 	struct http_tools *tools = call->tools;
 	struct error err;
 
-	if (value_complete_entry(&tools->keys, entry, HTTP_ELEMENTS_BYTES_MAX,
+	if (value_complete(&tools->store, entry, HTTP_ELEMENTS_BYTES_MAX, true,
 		&tools->whole, &err) == STATUS_OK) {
-		http_reply_entry(&call->reply, entry,
-		    view_reader_shown_ms(tools->keys.view));
+		http_reply_entry(&call->reply, entry);
 		buffer_clear(&tools->whole, HTTP_LIST_BYTES_MAX);
 		return ANSWER_REPLIED;
 	}
@@ -464,7 +464,7 @@ run_get(struct http_call *call, struct request *request)
 {
 	enum answer answer = ANSWER_DONE;
 	struct value_view view;
-	struct entry entry;
+	struct tcp_entry entry;
 	struct error err;
 	bool found;
 
@@ -495,7 +495,7 @@ run_get(struct http_call *call, struct request *request)
 	case HTTP_VERDICT_FAILED:
 		return reply_problem(call, request);
 	case HTTP_VERDICT_NOT_MODIFIED:
-		if (value_view_open_entry(&call->tools->keys, &entry, &view) &&
+		if (value_view_open(&call->tools->store, &entry, &view) &&
 		    value_view_has_expired(&view))
 			break;
 		http_reply_empty(&call->reply, 304, entry.sequence);
@@ -505,8 +505,7 @@ run_get(struct http_call *call, struct request *request)
 	}
 	if (UNLIKELY(entry.type != VALUE_STRING))
 		return reply_elements(call, request, &entry);
-	http_reply_entry(
-	    &call->reply, &entry, view_reader_shown_ms(call->tools->keys.view));
+	http_reply_entry(&call->reply, &entry);
 	return ANSWER_REPLIED;
 }
 
@@ -581,22 +580,23 @@ run_write(struct http_call *call, struct request *request)
 
 /* Finds the whole value that is to be shown, if the reply has room for it. */
 static enum status
-complete(struct http_tools *tools, struct entry *entry, bool *is_omitted,
+complete(struct http_tools *tools, struct tcp_entry *entry, bool *is_omitted,
     struct error *err)
 {
 	size_t taken = buffer_size(&tools->aside) - strlen(RESULTS_START);
-	size_t size = value_size_entry(&tools->keys, entry);
+	size_t size = value_size(&tools->store, entry);
 
 	*is_omitted = size > 0 && taken + size > VALUES_BYTES_MAX;
-	return *is_omitted ? STATUS_OK
-			   : value_complete_entry(&tools->keys, entry,
-				 HTTP_ELEMENTS_BYTES_MAX, &tools->whole, err);
+	return *is_omitted
+	    ? STATUS_OK
+	    : value_complete(&tools->store, entry, HTTP_ELEMENTS_BYTES_MAX,
+		  true, &tools->whole, err);
 }
 
 /* One result of a list of reads. */
 static void
 write_found(struct http_tools *tools, struct slice key,
-    const struct entry *entry, bool is_omitted)
+    const struct tcp_entry *entry, bool is_omitted)
 {
 	struct buffer *body = &tools->aside;
 
@@ -614,7 +614,7 @@ write_found(struct http_tools *tools, struct slice key,
 		buffer_append_byte(body, ',');
 		value_json_append(body, entry->type, entry->value);
 	}
-	http_reply_ttl(body, entry, view_reader_shown_ms(tools->keys.view));
+	http_reply_ttl(body, entry->ttl_ms);
 	buffer_append_byte(body, '}');
 }
 
@@ -627,22 +627,22 @@ ask_ahead(struct http_call *call, size_t next)
 	size_t left = VALUES_BYTES_MAX;
 
 	for (; next < batch->count; next++) {
-		struct entry entry;
+		struct tcp_entry entry;
 		struct error ignored;
 		size_t size;
 		bool found;
 
-		if (key_reader_ask(&tools->keys, call->target.database,
+		if (tools->store.ask(&tools->keys, call->target.database,
 			batch->keys[next], &entry, &found,
 			&ignored) != STATUS_OK ||
 		    !found)
 			continue;
-		size = value_size_entry(&tools->keys, &entry);
+		size = value_size(&tools->store, &entry);
 		if (size > left)
 			return;
 		left -= size;
-		(void)!value_complete_entry(&tools->keys, &entry,
-		    HTTP_ELEMENTS_BYTES_MAX, &tools->whole, &ignored);
+		(void)!value_complete(&tools->store, &entry,
+		    HTTP_ELEMENTS_BYTES_MAX, true, &tools->whole, &ignored);
 	}
 }
 
@@ -653,7 +653,7 @@ run_one_read(struct http_call *call, size_t index, struct error *err)
 	struct http_tools *tools = call->tools;
 	struct slice key = call->batch.keys[index];
 	bool is_omitted = false;
-	struct entry entry;
+	struct tcp_entry entry;
 	bool found;
 
 	if (look_up(call, key, &entry, &found, err) != STATUS_OK)

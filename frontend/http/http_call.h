@@ -23,6 +23,7 @@
 #include "frontend/http/http_reply.h"
 #include "frontend/http/http_request.h"
 #include "frontend/http/http_target.h"
+#include "frontend/core/store/tcp_reader.h"
 
 struct http_browse;
 struct http_list;
@@ -34,6 +35,7 @@ struct session;
 /* What all calls share. */
 struct http_tools {
 	struct key_reader keys;
+	struct tcp_store store; /* reads through `keys` */
 	struct entity_tags tags;
 	struct lookups *lookups; /* where they are counted, or NULL */
 	struct http_limits limits;

@@ -10,6 +10,7 @@
 #include "frontend/access/rights.h"
 #include "frontend/core/store/key_reader.h"
 #include "frontend/core/store/value_view.h"
+#include "frontend/core/store/tcp_reader.h"
 #include "frontend/http/http_consistency.h"
 #include "frontend/http/http_reply.h"
 #include "frontend/http/http_request.h"
@@ -139,8 +140,8 @@ http_list_range(const struct http_list *list)
 }
 
 static void
-entry_add(struct http_list *list, struct slice key, const struct entry *entry,
-    uint64_t now_ms)
+entry_add(
+    struct http_list *list, struct slice key, const struct tcp_entry *entry)
 {
 	struct buffer *body = &list->body;
 
@@ -158,7 +159,7 @@ entry_add(struct http_list *list, struct slice key, const struct entry *entry,
 		buffer_printf(
 		    body, ",\"type\":\"%s\"", value_type_name(entry->type));
 	}
-	http_reply_ttl(body, entry, now_ms);
+	http_reply_ttl(body, entry->ttl_ms);
 	buffer_append_byte(body, '}');
 	list->bytes += entry->key.size + entry->value.size;
 }
@@ -208,19 +209,20 @@ enum taking {
  */
 static enum taking
 entry_take(struct http_list *list, struct key_reader *reader, struct slice key,
-    struct entry entry, struct error *err)
+    struct tcp_entry entry, struct error *err)
 {
-	size_t size = value_size_entry(reader, &entry);
+	const struct tcp_store store = tcp_reader_store(reader);
+	size_t size = value_size(&store, &entry);
 
 	if (size > HTTP_ELEMENTS_BYTES_MAX)
 		entry.value = SLICE_EMPTY;
 	else if (list->count > 0 &&
 	    list->bytes + entry.key.size + size > HTTP_LIST_BYTES_MAX)
 		return TAKES_NO_MORE;
-	else if (value_complete_entry(reader, &entry, HTTP_ELEMENTS_BYTES_MAX,
+	else if (value_complete(&store, &entry, HTTP_ELEMENTS_BYTES_MAX, true,
 		     &list->whole, err) != STATUS_OK)
 		return err->code == STATUS_COLD ? TAKES_LATER : TAKES_FAILED;
-	entry_add(list, key, &entry, view_reader_shown_ms(reader->view));
+	entry_add(list, key, &entry);
 	buffer_clear(&list->last, KEY_BYTES_MAX);
 	buffer_append_slice(&list->last, key);
 	return TAKES;
@@ -231,18 +233,20 @@ static void
 ask_ahead(struct http_list *list, struct key_reader *reader,
     const struct view_scan_page *page, size_t next)
 {
+	const struct tcp_store store = tcp_reader_store(reader);
 	size_t left = HTTP_LIST_BYTES_MAX;
 
 	for (; next < page->count; next++) {
-		struct entry entry = page->entries[next];
-		size_t size = value_size_entry(reader, &entry);
+		struct tcp_entry entry =
+		    tcp_reader_entry(reader, &page->entries[next]);
+		size_t size = value_size(&store, &entry);
 		struct error ignored;
 
 		if (size > left)
 			return;
 		left -= size;
-		(void)!value_complete_entry(reader, &entry,
-		    HTTP_ELEMENTS_BYTES_MAX, &list->whole, &ignored);
+		(void)!value_complete(&store, &entry, HTTP_ELEMENTS_BYTES_MAX,
+		    true, &list->whole, &ignored);
 	}
 }
 
@@ -272,7 +276,8 @@ page_take(struct http_list *list, const struct view_scan_page *page,
 	for (size_t i = 0; i < page->count && taking == TAKES; i++) {
 		key = key_reader_strip(
 		    reader, list->database, page->entries[i].key);
-		taking = entry_take(list, reader, key, page->entries[i], err);
+		taking = entry_take(list, reader, key,
+		    tcp_reader_entry(reader, &page->entries[i]), err);
 		if (taking == TAKES_LATER)
 			ask_ahead(list, reader, page, i + 1);
 	}

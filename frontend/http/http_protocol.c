@@ -521,6 +521,7 @@ role_open(struct front *front, struct net_options *options)
 	shared->hosts = http_hosts_open(front->settings);
 	shared->tools = (struct http_tools){
 	    .keys = {.view = front->reader},
+	    .store = tcp_reader_store(&shared->tools.keys),
 	    .tags = {.loop = front->loop,
 		.reader = front->reader,
 		.write_status = front->write_status},

@@ -93,16 +93,11 @@ put_length(uint8_t *to, size_t size)
 	return PUT(to, "\r\n\r\n");
 }
 
-/* What remains of the entry's time, as text; returns its size, 0: for ever. */
+/* Writes a time to live, and returns its size. It is empty for 0: no end. */
 static size_t
-ttl_write(const struct entry *entry, uint64_t now_ms, char *text)
+ttl_write(uint64_t ttl_ms, char *text)
 {
-	if (entry->deadline_ms == 0)
-		return 0;
-	/* A reader shows an entry only before its deadline. */
-	return http_ttl_write(
-	    entry->deadline_ms > now_ms ? entry->deadline_ms - now_ms : 1,
-	    text);
+	return ttl_ms == 0 ? 0 : http_ttl_write(ttl_ms, text);
 }
 
 /* ,"ttl":1.5 */
@@ -116,14 +111,13 @@ put_ttl(uint8_t *to, const char *ttl, size_t size)
 }
 
 static void
-reply_raw(
-    const struct http_reply *reply, const struct entry *entry, uint64_t now_ms)
+reply_raw(const struct http_reply *reply, const struct tcp_entry *entry)
 {
 	size_t body = reply->is_head ? 0 : entry->value.size;
 	uint8_t *start = buffer_reserve(reply->out, HEAD_BYTES_MAX + body);
 	uint8_t *to = put_start(start, reply, 200);
 	char ttl[HTTP_TTL_BYTES_MAX];
-	size_t ttl_size = ttl_write(entry, now_ms, ttl);
+	size_t ttl_size = ttl_write(entry->ttl_ms, ttl);
 
 	to = PUT(to, "Content-Type: application/octet-stream\r\n" ENTRY_FIELDS);
 	to = put_tag(to, reply, entry->sequence);
@@ -147,12 +141,11 @@ reply_raw(
 
 /* The value as text, or in base64 where it is no UTF-8. */
 static void
-reply_json(
-    const struct http_reply *reply, const struct entry *entry, uint64_t now_ms)
+reply_json(const struct http_reply *reply, const struct tcp_entry *entry)
 {
 	struct buffer *out = reply->out;
 	char ttl[HTTP_TTL_BYTES_MAX];
-	size_t ttl_size = ttl_write(entry, now_ms, ttl);
+	size_t ttl_size = ttl_write(entry->ttl_ms, ttl);
 	size_t size;
 	bool is_text = json_text_measure(entry->value, &size);
 	size_t body;
@@ -217,8 +210,7 @@ append(const struct http_reply *reply, const char *lines)
 
 /* A hash or set, whose elements are its value. */
 static void
-reply_elements(
-    const struct http_reply *reply, const struct entry *entry, uint64_t now_ms)
+reply_elements(const struct http_reply *reply, const struct tcp_entry *entry)
 {
 	struct buffer body = {0};
 	uint8_t *start;
@@ -226,7 +218,7 @@ reply_elements(
 
 	buffer_append_byte(&body, '{');
 	value_json_append(&body, entry->type, entry->value);
-	http_reply_ttl(&body, entry, now_ms);
+	http_reply_ttl(&body, entry->ttl_ms);
 	buffer_append(&body, ENTRY_TAIL, sizeof(ENTRY_TAIL) - 1);
 	start = buffer_reserve(reply->out, HEAD_BYTES_MAX);
 	to = put_start(start, reply, 200);
@@ -238,15 +230,14 @@ reply_elements(
 }
 
 void
-http_reply_entry(
-    const struct http_reply *reply, const struct entry *entry, uint64_t now_ms)
+http_reply_entry(const struct http_reply *reply, const struct tcp_entry *entry)
 {
 	if (UNLIKELY(entry->type != VALUE_STRING))
-		reply_elements(reply, entry, now_ms);
+		reply_elements(reply, entry);
 	else if (reply->is_raw)
-		reply_raw(reply, entry, now_ms);
+		reply_raw(reply, entry);
 	else
-		reply_json(reply, entry, now_ms);
+		reply_json(reply, entry);
 }
 
 void
@@ -456,10 +447,10 @@ http_reply_continue(struct buffer *out)
 }
 
 void
-http_reply_ttl(struct buffer *out, const struct entry *entry, uint64_t now_ms)
+http_reply_ttl(struct buffer *out, uint64_t ttl_ms)
 {
 	char ttl[HTTP_TTL_BYTES_MAX];
-	size_t size = ttl_write(entry, now_ms, ttl);
+	size_t size = ttl_write(ttl_ms, ttl);
 
 	if (size == 0)
 		return;

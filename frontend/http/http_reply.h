@@ -11,7 +11,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
-#include "common/lsm/record/entry.h"
+#include "frontend/core/store/tcp_store.h"
 
 struct http_date;
 struct http_problem;
@@ -34,8 +34,8 @@ struct http_reply {
  * 200 with a live entry: {"value":"...","ttl":1.5}, as value_json.h has it; or
  * the bare value, if it is a string.
  */
-void http_reply_entry(
-    const struct http_reply *reply, const struct entry *entry, uint64_t now_ms);
+void
+http_reply_entry(const struct http_reply *reply, const struct tcp_entry *entry);
 
 /* 201, 204 or 304, which have no body; a sequence of 0 is no tag. */
 void http_reply_empty(
@@ -75,8 +75,7 @@ void http_reply_problem(
 /* The interim response that lets a client send its body. */
 void http_reply_continue(struct buffer *out);
 
-/* ,"ttl":1.5 if the entry has a deadline. */
-void
-http_reply_ttl(struct buffer *out, const struct entry *entry, uint64_t now_ms);
+/* ,"ttl":1.5 unless `ttl_ms` is 0. */
+void http_reply_ttl(struct buffer *out, uint64_t ttl_ms);
 
 #endif

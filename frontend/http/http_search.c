@@ -13,6 +13,7 @@
 #include "frontend/http/http_page.h"
 #include "frontend/http/http_reply.h"
 #include "frontend/http/http_sizes.h"
+#include "frontend/core/store/tcp_reader.h"
 
 /* Matching a key can cost its size times that of the pattern. */
 #define TURN_MATCH_COST_MAX (4u << 20)
@@ -110,7 +111,7 @@ append_match(struct turn *turn, struct slice key, const struct entry *entry)
 	buffer_printf(body, search->matches++ > 0 ? ",{" : "{");
 	value_json_append_text(body, "key", key);
 	buffer_printf(body, ",\"type\":\"%s\"", value_type_name(entry->type));
-	http_reply_ttl(body, entry, view_reader_shown_ms(turn->reader->view));
+	http_reply_ttl(body, tcp_reader_entry(turn->reader, entry).ttl_ms);
 	buffer_append_byte(body, '}');
 	search->is_full = search->matches == search->query->limit ||
 	    buffer_size(body) >= HTTP_PAGE_BYTES;

@@ -8,6 +8,7 @@
 #include "common/types/json/value_json.h"
 #include "frontend/core/store/element_walk.h"
 #include "frontend/http/http_page.h"
+#include "frontend/core/store/tcp_reader.h"
 
 #define SEPARATOR ':'
 
@@ -103,11 +104,13 @@ bool
 http_sizes_add(struct http_sizes *sizes, struct key_reader *reader,
     struct slice key, const struct entry *entry)
 {
+	const struct tcp_store store = tcp_reader_store(reader);
+	const struct tcp_entry found = tcp_reader_entry(reader, entry);
 	struct value_tree value;
 	uint64_t bytes;
 
 	/* An unreadable value counts as empty. */
-	(void)value_view_open_entry(reader, entry, &value.view);
+	(void)value_view_open(&store, &found, &value.view);
 	bytes = key.size + value.view.bytes;
 	rank_key(sizes, key, &value, bytes);
 	add_to_prefix(sizes, key, bytes);

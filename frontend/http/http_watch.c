@@ -192,14 +192,15 @@ static void
 print_put(const struct http_watch *watch, const struct change *change,
     struct buffer *out)
 {
-	const struct entry entry = {.deadline_ms = change->deadline_ms};
+	uint64_t now_ms = view_reader_shown_ms(watch->session->front->reader);
 
 	add(out, "{\"event\":\"put\",");
 	value_json_append_text(out, "key", change->key);
 	print_value(out, change);
-	if (entry.deadline_ms != 0)
-		http_reply_ttl(out, &entry,
-		    view_reader_shown_ms(watch->session->front->reader));
+	if (change->deadline_ms != 0)
+		http_reply_ttl(out,
+		    change->deadline_ms > now_ms ? change->deadline_ms - now_ms
+						 : 1);
 }
 
 static void

@@ -66,7 +66,7 @@ resp_prefix_delete_start(struct resp *resp, struct request *request)
 	resp->prefix_delete =
 	    prefix_delete_create(call->database, call->arguments[1]);
 	prefix_delete_start(
-	    resp->prefix_delete, session, &resp->tcp->reader.keys, on_done);
+	    resp->prefix_delete, session, &resp->tcp->reader, on_done);
 	*call->pending = (struct resp_pending){.form = PENDING_WAITED};
 	request->is_last = request->is_pause = true;
 	return ANSWER_SUBMITTED;

@@ -11,9 +11,9 @@ task_snapshot_enter(const struct tcp_task *task, struct front *front)
 
 	if (task->snapshot != NULL) {
 		cold_reads_share(front->cold, task->snapshot->reader);
-		tcp->reader.keys.view = task->snapshot->reader;
+		tcp->reader.view = task->snapshot->reader;
 	}
-	return tcp->reader.keys.view;
+	return tcp->reader.view;
 }
 
 enum answer
@@ -22,7 +22,7 @@ task_snapshot_leave(struct tcp_task *task, struct front *front,
 {
 	struct tcp_shared *tcp = front->context;
 
-	tcp->reader.keys.view = front->reader;
+	tcp->reader.view = front->reader;
 	if (answer != ANSWER_AGAIN || task->snapshot != NULL)
 		return answer;
 	snapshots_update(front->snapshots);

@@ -109,17 +109,17 @@ tcp_popped_bytes(struct tcp_shared *tcp, struct batch_cursor commands)
 	/* Of several keys only one is popped from. */
 	while (batch_cursor_next(&commands, &command, &is_end)) {
 		uint64_t count = count_popped(&command);
-		struct entry entry;
+		struct tcp_entry entry;
 		struct value_view view;
 		uint64_t bytes;
 		bool found;
 
 		if (count == 0 ||
-		    key_reader_ask(&tcp->reader.keys, command.database,
-			command.key, &entry, &found, &ignored) != STATUS_OK ||
+		    tcp->store.ask(&tcp->reader, command.database, command.key,
+			&entry, &found, &ignored) != STATUS_OK ||
 		    !found || value_type_is_string(entry.type))
 			continue;
-		(void)value_view_open_entry(&tcp->reader.keys, &entry, &view);
+		(void)value_view_open(&tcp->store, &entry, &view);
 		if (!view.is_large)
 			bytes = entry.value.size;
 		else

@@ -32,7 +32,7 @@ struct waiters;
 struct tcp_shared {
 	struct front *front;
 	struct tcp_server server;
-	struct tcp_reader reader;
+	struct key_reader reader;
 	struct tcp_store store;
 	struct frame_limits frame_limits;
 	char run_id[41];

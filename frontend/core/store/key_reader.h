@@ -26,6 +26,8 @@ struct view_scan;
 struct key_reader {
 	struct view_reader *view; /* borrowed */
 	struct arena memory; /* for the stored keys of the current call */
+	/* Of the last read through tcp_reader_store() that failed; OK: none. */
+	enum status failure;
 };
 
 void key_reader_deinit(struct key_reader *reader);

@@ -7,6 +7,7 @@
 #include "common/types/stream_groups.h"
 #include "frontend/core/store/key_reader.h"
 #include "frontend/core/store/value_view.h"
+#include "frontend/core/store/tcp_reader.h"
 
 /* The key and value by which one worker claims a check for stalled jobs. */
 #define LEASE_BYTES_MAX 256u
@@ -35,21 +36,22 @@ has_named_member(const struct value_view *view, struct slice mutation)
 static bool
 finds_in_set(struct key_reader *keys, const struct command *command)
 {
+	const struct tcp_store store = tcp_reader_store(keys);
 	struct arena memory = {0};
 	struct value_view view;
+	struct tcp_entry entry;
 	struct error ignored;
-	struct entry entry;
 	uint64_t seed;
 	bool found;
 
-	if (key_reader_get(keys, command->database, command->key, &entry,
-		&found, &ignored) != STATUS_OK ||
+	if (store.get(keys, command->database, command->key, &entry, &found,
+		&ignored) != STATUS_OK ||
 	    !found || entry.type != VALUE_SET)
 		return false;
 	if (elements_mutation_op(command->value) == ELEMENTS_POP)
 		return elements_popped(command->value, &seed) > 0;
 	entry.value = arena_dup(&memory, entry.value);
-	found = value_view_open_entry(keys, &entry, &view);
+	found = value_view_open(&store, &entry, &view);
 	value_view_block(&view);
 	found = found && has_named_member(&view, command->value);
 	arena_deinit(&memory);

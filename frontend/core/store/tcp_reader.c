@@ -6,8 +6,8 @@
 /* What one run of a scan copies at most, but for one entry. */
 #define PAGE_BYTES_MAX (16u << 20)
 
-static struct tcp_entry
-entry_of(struct view_reader *reader, const struct entry *entry)
+inline struct tcp_entry
+tcp_reader_entry(const struct key_reader *reader, const struct entry *entry)
 {
 	struct tcp_entry out = {.key = entry->key,
 	    .value = entry->value,
@@ -15,7 +15,7 @@ entry_of(struct view_reader *reader, const struct entry *entry)
 	    .type = entry->type};
 
 	if (UNLIKELY(entry->deadline_ms != 0)) {
-		uint64_t now_ms = view_reader_shown_ms(reader);
+		uint64_t now_ms = view_reader_shown_ms(reader->view);
 
 		out.deadline_ms = entry->deadline_ms;
 		out.ttl_ms = entry->deadline_ms > now_ms
@@ -26,7 +26,7 @@ entry_of(struct view_reader *reader, const struct entry *entry)
 }
 
 static enum status
-failed(struct tcp_reader *reader, const struct error *err)
+failed(struct key_reader *reader, const struct error *err)
 {
 	if (err->code != STATUS_COLD)
 		reader->failure = err->code;
@@ -37,14 +37,14 @@ static enum status
 reader_get(void *context, unsigned database, struct slice key,
     struct tcp_entry *out, bool *found, struct error *err)
 {
-	struct tcp_reader *reader = context;
+	struct key_reader *reader = context;
 	struct entry entry;
 
-	if (key_reader_get(&reader->keys, database, key, &entry, found, err) !=
+	if (key_reader_get(reader, database, key, &entry, found, err) !=
 	    STATUS_OK)
 		return failed(reader, err);
 	if (*found)
-		*out = entry_of(reader->keys.view, &entry);
+		*out = tcp_reader_entry(reader, &entry);
 	return STATUS_OK;
 }
 
@@ -52,14 +52,14 @@ static enum status
 reader_ask(void *context, unsigned database, struct slice key,
     struct tcp_entry *out, bool *found, struct error *err)
 {
-	struct tcp_reader *reader = context;
+	struct key_reader *reader = context;
 	struct entry entry;
 
-	if (UNLIKELY(key_reader_ask(&reader->keys, database, key, &entry, found,
+	if (UNLIKELY(key_reader_ask(reader, database, key, &entry, found,
 			 err) != STATUS_OK))
 		return failed(reader, err);
 	if (LIKELY(*found))
-		*out = entry_of(reader->keys.view, &entry);
+		*out = tcp_reader_entry(reader, &entry);
 	return STATUS_OK;
 }
 
@@ -67,19 +67,18 @@ static void
 reader_prefetch(
     void *context, unsigned database, const struct slice *keys, size_t count)
 {
-	struct tcp_reader *reader = context;
+	struct key_reader *reader = context;
 
-	key_reader_prefetch(&reader->keys, database, keys, count);
+	key_reader_prefetch(reader, database, keys, count);
 }
 
 /* Where another scan goes on behind this one. */
 static void
-append_resume(const struct tcp_reader *reader, unsigned database,
+append_resume(const struct key_reader *reader, unsigned database,
     const struct view_scan *scan, struct buffer *resume)
 {
 	buffer_append_slice(resume,
-	    key_reader_strip(
-		&reader->keys, database, view_scan_resume_key(scan)));
+	    key_reader_strip(reader, database, view_scan_resume_key(scan)));
 }
 
 static enum status
@@ -87,7 +86,7 @@ reader_scan(void *context, const struct tcp_range *range,
     void (*on_entry)(void *visitor, const struct tcp_entry *entry),
     void *visitor, struct buffer *resume, bool *is_end, struct error *err)
 {
-	struct tcp_reader *reader = context;
+	struct key_reader *reader = context;
 	struct view_scan_limits limits = {
 	    .entries_max = range->entries_max,
 	    .bytes_max = range->bytes_max < PAGE_BYTES_MAX ? range->bytes_max
@@ -99,8 +98,8 @@ reader_scan(void *context, const struct tcp_range *range,
 	struct view_scan_page page;
 	struct view_scan *scan;
 
-	if (key_reader_scan(
-		&reader->keys, range->database, &keys, &scan, err) != STATUS_OK)
+	if (key_reader_scan(reader, range->database, &keys, &scan, err) !=
+	    STATUS_OK)
 		return failed(reader, err);
 	if (range->is_reverse)
 		view_scan_reverse(scan);
@@ -110,10 +109,10 @@ reader_scan(void *context, const struct tcp_range *range,
 	}
 	for (size_t i = 0; i < page.count; i++) {
 		struct tcp_entry entry =
-		    entry_of(reader->keys.view, &page.entries[i]);
+		    tcp_reader_entry(reader, &page.entries[i]);
 
 		entry.key =
-		    key_reader_strip(&reader->keys, range->database, entry.key);
+		    key_reader_strip(reader, range->database, entry.key);
 		on_entry(visitor, &entry);
 	}
 	*is_end = page.is_end;
@@ -128,12 +127,12 @@ reader_count(void *context, const struct tcp_range *range,
     struct key_count *count, struct buffer *resume, bool *is_end,
     struct error *err)
 {
-	struct tcp_reader *reader = context;
+	struct key_reader *reader = context;
 	struct key_range keys = {range->start, range->end};
 	struct view_scan *scan;
 
-	if (key_reader_scan(
-		&reader->keys, range->database, &keys, &scan, err) != STATUS_OK)
+	if (key_reader_scan(reader, range->database, &keys, &scan, err) !=
+	    STATUS_OK)
 		return failed(reader, err);
 	if (view_scan_count(scan, range->steps_max, count, is_end, err) !=
 	    STATUS_OK) {
@@ -149,39 +148,39 @@ reader_count(void *context, const struct tcp_range *range,
 static void
 reader_random_place(void *context, unsigned database, struct buffer *out)
 {
-	struct tcp_reader *reader = context;
+	struct key_reader *reader = context;
 
-	key_reader_random_place(&reader->keys, database, out);
+	key_reader_random_place(reader, database, out);
 }
 
 static void
 reader_estimate(void *context, unsigned database, size_t count,
     struct key_estimate *estimate)
 {
-	struct tcp_reader *reader = context;
+	struct key_reader *reader = context;
 
-	key_reader_estimate(&reader->keys, database, count, estimate);
+	key_reader_estimate(reader, database, count, estimate);
 }
 
 static struct tcp_time
 reader_time(void *context)
 {
-	const struct tcp_reader *reader = context;
+	const struct key_reader *reader = context;
 
-	return (struct tcp_time){view_reader_now_ms(reader->keys.view),
-	    view_reader_shown_ms(reader->keys.view)};
+	return (struct tcp_time){view_reader_now_ms(reader->view),
+	    view_reader_shown_ms(reader->view)};
 }
 
 static const struct slot_table *
 reader_slots(void *context)
 {
-	const struct tcp_reader *reader = context;
+	const struct key_reader *reader = context;
 
-	return view_reader_slots(reader->keys.view);
+	return view_reader_slots(reader->view);
 }
 
 struct tcp_store
-tcp_reader_store(struct tcp_reader *reader)
+tcp_reader_store(struct key_reader *reader)
 {
 	return (struct tcp_store){
 	    .context = reader,

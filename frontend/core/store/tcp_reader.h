@@ -1,5 +1,5 @@
 /*
- * tcp_reader - the store as struct tcp_store shows it, over a view_reader.
+ * tcp_reader - the store as struct tcp_store shows it, over a key_reader.
  *
  * The owner refreshes the view_reader (view_reader.h says when).
  */
@@ -9,12 +9,11 @@
 #include "frontend/core/store/key_reader.h"
 #include "frontend/core/store/tcp_store.h"
 
-struct tcp_reader {
-	struct key_reader keys;
-	enum status failure; /* of the last read that failed; OK: none did */
-};
-
 /* The table; `reader` is its context. */
-struct tcp_store tcp_reader_store(struct tcp_reader *reader);
+struct tcp_store tcp_reader_store(struct key_reader *reader);
+
+/* Converts an entry that `reader` has returned. */
+struct tcp_entry
+tcp_reader_entry(const struct key_reader *reader, const struct entry *entry);
 
 #endif

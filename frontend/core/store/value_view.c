@@ -2,11 +2,10 @@
 
 #include <inttypes.h>
 
-#include "common/lsm/view/view_reader.h"
 #include "common/types/chunked_string.h"
 #include "common/types/hash_fields.h"
 #include "common/types/json/type_json.h"
-#include "frontend/core/store/key_reader.h"
+#include "frontend/core/store/tcp_reader.h"
 
 /* Opening */
 
@@ -31,18 +30,6 @@ block_on_store(void *context, struct slice key, struct slice *value,
 
 	blocking.ask = blocking.get;
 	return ask_store(&blocking, key, value, found, err);
-}
-
-static enum status
-block_on_reader(void *keys, struct slice key, struct slice *value, bool *found,
-    struct error *err)
-{
-	struct entry entry = {0};
-	enum status status =
-	    key_reader_get(keys, ELEMENTS_DATABASE, key, &entry, found, err);
-
-	*value = entry.value;
-	return status;
 }
 
 /* Sets all but the source and the time. `large` is set only if it is large. */
@@ -111,25 +98,6 @@ value_view_open(const struct tcp_store *store, const struct tcp_entry *entry,
 }
 
 bool
-value_view_open_entry(
-    struct key_reader *keys, const struct entry *entry, struct value_view *out)
-{
-	bool is_open = decode(&(struct tcp_entry){.value = entry->value,
-				  .sequence = entry->sequence,
-				  .deadline_ms = entry->deadline_ms,
-				  .type = entry->type},
-	    out);
-
-	out->buckets.context = keys;
-	out->buckets.get = key_reader_get_elements;
-	if (UNLIKELY(out->has_deadlines))
-		set_time(out,
-		    (struct tcp_time){view_reader_now_ms(keys->view),
-			view_reader_shown_ms(keys->view)});
-	return is_open;
-}
-
-bool
 value_view_open_copy(const struct tcp_store *store,
     const struct tcp_entry *entry, struct value_view *out)
 {
@@ -162,8 +130,7 @@ value_view_of_elements(
 void
 value_view_block(struct value_view *view)
 {
-	view->buckets.get =
-	    view->buckets.get == ask_store ? block_on_store : block_on_reader;
+	view->buckets.get = block_on_store;
 }
 
 struct packed
@@ -356,17 +323,20 @@ enum status
 value_tree_load(struct key_reader *keys, unsigned database, struct slice key,
     struct value_tree *out, struct error *err)
 {
-	struct entry entry;
+	struct tcp_store store = tcp_reader_store(keys);
+	struct tcp_entry entry;
+	struct tcp_store *kept;
 	bool found;
 
 	*out = (struct value_tree){0};
-	if (key_reader_get(keys, database, key, &entry, &found, err) !=
-	    STATUS_OK)
+	if (store.get(keys, database, key, &entry, &found, err) != STATUS_OK)
 		return err->code;
 	if (!found || !value_type_is_ordered(entry.type))
 		return STATUS_OK;
 	entry.value = arena_dup(&out->memory, entry.value);
-	if (!value_view_open_entry(keys, &entry, &out->view))
+	kept = arena_new(&out->memory, sizeof(*kept));
+	*kept = store;
+	if (!value_view_open(kept, &entry, &out->view))
 		return error_set(err, STATUS_CORRUPT, "the value is corrupt");
 	value_view_block(&out->view);
 	(void)value_tree_open(out);
@@ -468,23 +438,6 @@ value_complete(const struct tcp_store *store, struct tcp_entry *entry,
 }
 
 enum status
-value_complete_entry(struct key_reader *keys, struct entry *entry,
-    size_t bytes_max, struct buffer *memory, struct error *err)
-{
-	struct value_view view;
-
-	if (!value_type_has_header(entry->type) || entry->value.size == 0)
-		return STATUS_OK;
-	(void)value_view_open_entry(keys, entry, &view);
-	if (value_view_borrow(&view, err) != STATUS_OK ||
-	    value_view_gather(&view, bytes_max, true, memory, err) != STATUS_OK)
-		return err->code;
-	entry->type = view.type;
-	entry->value = view.value;
-	return STATUS_OK;
-}
-
-enum status
 value_complete_string(const struct tcp_store *store, struct tcp_entry *entry,
     struct buffer *memory, struct error *err)
 {
@@ -499,15 +452,6 @@ value_size(const struct tcp_store *store, const struct tcp_entry *entry)
 	struct value_view view;
 
 	(void)value_view_open(store, entry, &view);
-	return value_view_size(&view);
-}
-
-size_t
-value_size_entry(struct key_reader *keys, const struct entry *entry)
-{
-	struct value_view view;
-
-	(void)value_view_open_entry(keys, entry, &view);
 	return value_view_size(&view);
 }
 

@@ -32,7 +32,6 @@
 	"hashes and sets of over 65536 bytes need a newer release on every " \
 	"node"
 
-struct entry;
 struct key_reader;
 
 struct value_view {
@@ -67,10 +66,6 @@ value_view_empty(enum value_type type)
  */
 bool value_view_open(const struct tcp_store *store,
     const struct tcp_entry *entry, struct value_view *out);
-
-/* The same, for an entry that a key_reader has returned. */
-bool value_view_open_entry(
-    struct key_reader *keys, const struct entry *entry, struct value_view *out);
 
 /*
  * Opens a collection in order to copy it. The view includes expired fields,
@@ -204,18 +199,13 @@ enum status value_complete(const struct tcp_store *store,
     struct tcp_entry *entry, size_t bytes_max, bool keeps_deadlines,
     struct buffer *memory, struct error *err) MUST_CHECK;
 
-/* The same, for an entry of a key_reader. It keeps deadlines. */
-enum status value_complete_entry(struct key_reader *keys, struct entry *entry,
-    size_t bytes_max, struct buffer *memory, struct error *err) MUST_CHECK;
-
 /* The same, but it leaves a collection as it is. */
 enum status
 value_complete_string(const struct tcp_store *store, struct tcp_entry *entry,
     struct buffer *memory, struct error *err) MUST_CHECK;
 
-/* Both return value_view_size() of an entry. */
+/* Returns value_view_size() of an entry. */
 size_t value_size(const struct tcp_store *store, const struct tcp_entry *entry);
-size_t value_size_entry(struct key_reader *keys, const struct entry *entry);
 
 /* Field deadlines */
 

@@ -18,6 +18,7 @@
 #include "frontend/access/rights.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/store/value_view.h"
+#include "frontend/core/store/tcp_reader.h"
 #include "frontend/core/watch/feed_waiter.h"
 #include "frontend/core/watch/watch_scope.h"
 #include "frontend/core/worker/front.h"
@@ -479,14 +480,15 @@ static enum status
 read_value(struct watcher *watcher, struct change *change, struct error *err)
 {
 	struct watch *watch = watcher->watch;
+	const struct tcp_store store = tcp_reader_store(&watch->keys);
 	struct value_view view;
-	struct entry entry;
+	struct tcp_entry entry;
 	bool found;
 
 	if (show(watch->front, change->sequence, err) != STATUS_OK)
 		return err->code;
 	/* A gap follows the changes of a key whose slot was released. */
-	if (key_reader_ask(&watch->keys, change->database, change->key, &entry,
+	if (store.ask(&watch->keys, change->database, change->key, &entry,
 		&found, err) != STATUS_OK &&
 	    err->code != STATUS_MOVED)
 		return err->code;
@@ -495,7 +497,7 @@ read_value(struct watcher *watcher, struct change *change, struct error *err)
 	if (change->variant == CHANGE_ELEMENTS_ONLY)
 		change->deadline_ms = entry.deadline_ms;
 	buffer_clear(&watch->value, VALUE_BYTES_KEPT);
-	(void)value_view_open_entry(&watch->keys, &entry, &view);
+	(void)value_view_open(&store, &entry, &view);
 	if (value_view_size(&view) > WATCH_VALUE_BYTES_MAX)
 		return STATUS_OK;
 	if (!view.is_large && !view.has_deadlines)

@@ -10,6 +10,7 @@
 #include "frontend/core/session/commits.h"
 #include "frontend/core/session/collection_version.h"
 #include "frontend/core/store/value_view.h"
+#include "frontend/core/store/tcp_reader.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_reads.h"
@@ -58,17 +59,18 @@ static enum status
 read_contents(struct waiters *waiters, const struct wait_key *key,
     struct key_contents *out, struct error *err)
 {
+	const struct tcp_store store = tcp_reader_store(&waiters->keys);
 	struct value_view view;
-	struct entry entry;
+	struct tcp_entry entry;
 	bool found;
 
 	*out = (struct key_contents){.type = VALUE_STRING};
-	if (key_reader_get(&waiters->keys, key->named.space, key->named.name,
-		&entry, &found, err) != STATUS_OK)
+	if (store.get(&waiters->keys, key->named.space, key->named.name, &entry,
+		&found, err) != STATUS_OK)
 		return err->code;
 	if (!found)
 		return STATUS_OK;
-	(void)value_view_open_entry(&waiters->keys, &entry, &view);
+	(void)value_view_open(&store, &entry, &view);
 	out->type = view.type;
 	out->sequence = view.sequence;
 	out->count = view.count;

@@ -85,11 +85,11 @@ step_part(struct reply_source *source, struct buffer *out, bool *is_end,
     struct error *err)
 {
 	struct resp_part *part = (struct resp_part *)source;
-	struct tcp_reader reader = {.keys.view = source->snapshot.reader};
+	struct key_reader reader = {.view = source->snapshot.reader};
 	const struct tcp_store store = tcp_reader_store(&reader);
 	enum status status = part->step(part, &store, out, is_end, err);
 
-	key_reader_deinit(&reader.keys);
+	key_reader_deinit(&reader);
 	return status;
 }
 

@@ -202,7 +202,7 @@ enum status
 store_dump_write(
     struct view_reader *snapshot, struct dump_file *file, struct error *err)
 {
-	struct tcp_reader reader = {.keys.view = snapshot};
+	struct key_reader reader = {.view = snapshot};
 	struct store_dump dump = {.store = tcp_reader_store(&reader),
 	    .file = file,
 	    .rdb.dialect =
@@ -212,6 +212,6 @@ store_dump_write(
 	export_rdb_deinit(&dump.rdb);
 	buffer_deinit(&dump.value);
 	buffer_deinit(&dump.out);
-	key_reader_deinit(&reader.keys);
+	key_reader_deinit(&reader);
 	return status;
 }

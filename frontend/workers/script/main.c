@@ -50,7 +50,7 @@ struct script_worker {
 	struct view_reader *view;
 	struct write_status *write_status;
 	struct cursor_cache *cursors; /* may be NULL */
-	struct tcp_reader reader;
+	struct key_reader reader;
 	struct tcp_server server;
 	struct script_round *round;
 	struct ipc_server *ipc;
@@ -246,7 +246,7 @@ open_store(struct script_worker *scripts, const struct settings *settings)
 	scripts->write_status = write_status_create(
 	    options.runtime_directory, options.goes_by_store_clock);
 	scripts->cursors = cursor_cache_open(options.runtime_directory);
-	scripts->reader.keys.view = scripts->view;
+	scripts->reader.view = scripts->view;
 	usage_reader_init(&scripts->usage, options.runtime_directory);
 	log = access_log_open(options.runtime_directory);
 	lookups_init(&scripts->lookups, &scripts->usage, log,
@@ -307,7 +307,7 @@ on_close(void *context)
 		buffer_deinit(&scripts->late[i].bytes);
 	loop_timer_close(scripts->tick);
 	script_round_close(scripts->round);
-	key_reader_deinit(&scripts->reader.keys);
+	key_reader_deinit(&scripts->reader);
 	write_status_close(scripts->write_status);
 	cursor_cache_close(scripts->cursors);
 	use_history_close(scripts->lookups.history);

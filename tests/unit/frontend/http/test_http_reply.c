@@ -14,7 +14,6 @@
 	"Content-Type: application/problem+json\r\n" \
 	"Cache-Control: no-store\r\n"
 #define DATE_MS 784111777999u
-#define NOW_MS 1000000u
 
 static struct http_date date;
 
@@ -73,20 +72,19 @@ an_entry_is_a_json_object(void)
 {
 	struct buffer out = {0};
 	struct http_reply reply = reply_to(&out);
-	struct entry entry = {.kind = ENTRY_PUT,
-	    .sequence = 42,
-	    .value = slice_of_string("say \"hi\"\n")};
+	struct tcp_entry entry = {
+	    .sequence = 42, .value = slice_of_string("say \"hi\"\n")};
 
-	http_reply_entry(&reply, &entry, NOW_MS);
+	http_reply_entry(&reply, &entry);
 	expect_text(&out,
 	    "HTTP/1.1 200 OK\r\n" DATE
 	    "Content-Type: application/json\r\n" FRESH
 	    "ETag: \"42\"\r\nContent-Length: 25\r\n\r\n"
 	    "{\"value\":\"say \\\"hi\\\"\\n\"}\n");
-	entry.deadline_ms = NOW_MS + 1500;
+	entry.ttl_ms = 1500;
 	entry.value = SLICE_EMPTY;
 	reply.is_old = true;
-	http_reply_entry(&reply, &entry, NOW_MS);
+	http_reply_entry(&reply, &entry);
 	expect_text(&out,
 	    "HTTP/1.1 200 OK\r\n" DATE "Connection: keep-alive\r\n"
 	    "Content-Type: application/json\r\n" FRESH
@@ -100,14 +98,13 @@ a_value_that_is_no_utf8_is_base64(void)
 	for (int is_head = 0; is_head < 2; is_head++) {
 		struct buffer out = {0};
 		struct http_reply reply = reply_to(&out);
-		struct entry entry = {.kind = ENTRY_PUT,
-		    .sequence = 7,
-		    .deadline_ms = NOW_MS + 60000,
+		struct tcp_entry entry = {.sequence = 7,
+		    .ttl_ms = 60000,
 		    .value = slice_of("\xff\0x", 3)};
 
 		reply.is_head = is_head;
 		reply.closes = true;
-		http_reply_entry(&reply, &entry, NOW_MS);
+		http_reply_entry(&reply, &entry);
 		expect_text(&out,
 		    is_head ? "HTTP/1.1 200 OK\r\n" DATE "Connection: close\r\n"
 			      "Content-Type: application/json\r\n" FRESH
@@ -131,15 +128,14 @@ lengths_are_right_for_any_value(void)
 			    'a', '"', 0xff, 1, 0xc3, '\n'};
 			struct buffer out = {0};
 			struct http_reply reply = reply_to(&out);
-			struct entry entry = {.kind = ENTRY_PUT,
-			    .sequence = UINT64_MAX / 2,
-			    .deadline_ms = kind < 6 ? 0 : NOW_MS + 1,
+			struct tcp_entry entry = {.sequence = UINT64_MAX / 2,
+			    .ttl_ms = kind < 6 ? 0 : 1,
 			    .value = slice_of(bytes, size)};
 			const char *length;
 			const char *body;
 
 			memset(bytes, fills[kind % 6], sizeof(bytes));
-			http_reply_entry(&reply, &entry, NOW_MS);
+			http_reply_entry(&reply, &entry);
 			buffer_append_byte(&out, '\0');
 			length =
 			    strstr((char *)out.data, "Content-Length: ") + 16;
@@ -155,10 +151,8 @@ bare_values_are_as_they_are(void)
 {
 	struct buffer out = {0};
 	struct http_reply reply = reply_to(&out);
-	struct entry entry = {.kind = ENTRY_PUT,
-	    .sequence = 9,
-	    .deadline_ms = NOW_MS + 1,
-	    .value = slice_of("\xff\0x", 3)};
+	struct tcp_entry entry = {
+	    .sequence = 9, .ttl_ms = 1, .value = slice_of("\xff\0x", 3)};
 	static const char text[] =
 	    "HTTP/1.1 200 OK\r\n" DATE
 	    "Content-Type: application/octet-stream\r\n" FRESH
@@ -166,10 +160,10 @@ bare_values_are_as_they_are(void)
 	    "\xff\0x";
 
 	reply.is_raw = true;
-	http_reply_entry(&reply, &entry, NOW_MS);
+	http_reply_entry(&reply, &entry);
 	expect(&out, slice_of(text, sizeof(text) - 1));
 	reply.is_head = true;
-	http_reply_entry(&reply, &entry, NOW_MS);
+	http_reply_entry(&reply, &entry);
 	expect(&out, slice_of(text, sizeof(text) - 4));
 }
 

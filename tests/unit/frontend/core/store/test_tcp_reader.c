@@ -11,7 +11,7 @@
 struct fixture {
 	struct scratch scratch;
 	struct mini_store mini;
-	struct tcp_reader reader;
+	struct key_reader reader;
 	struct tcp_store store;
 };
 
@@ -22,15 +22,15 @@ fixture_init(struct fixture *fixture)
 	mini_open(&fixture->mini, fixture->scratch.path);
 	/* It is ahead of the node's clock, and so the one that counts. */
 	fixture->mini.clock_ms = NOW_MS;
-	fixture->reader = (struct tcp_reader){
-	    .keys = {.view = mini_reader(&fixture->mini, &clock_system)}};
+	fixture->reader = (struct key_reader){
+	    .view = mini_reader(&fixture->mini, &clock_system)};
 	fixture->store = tcp_reader_store(&fixture->reader);
 }
 
 static void
 fixture_deinit(struct fixture *fixture)
 {
-	view_reader_close(fixture->reader.keys.view);
+	view_reader_close(fixture->reader.view);
 	mini_close(&fixture->mini);
 	scratch_deinit(&fixture->scratch);
 }
@@ -42,7 +42,7 @@ refresh(struct fixture *fixture)
 
 	mini_publish_view(&fixture->mini);
 	mini_publish_sequence(&fixture->mini);
-	ASSERT_OK(view_reader_refresh(fixture->reader.keys.view, &err), &err);
+	ASSERT_OK(view_reader_refresh(fixture->reader.view, &err), &err);
 }
 
 static bool

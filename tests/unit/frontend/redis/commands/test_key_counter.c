@@ -22,7 +22,7 @@
 struct fixture {
 	struct scratch scratch;
 	struct mini_store mini;
-	struct tcp_reader reader;
+	struct key_reader reader;
 	struct tcp_store store;
 	unsigned runs; /* of the last count */
 };
@@ -38,9 +38,9 @@ fixture_create(enum compression compression)
 	fixture->mini.table_entries = KEYS / 7;
 	fixture->mini.clock_ms = NOW_MS;
 	mini_publish_view(&fixture->mini);
-	fixture->reader.keys.view = mini_reader(&fixture->mini, &clock_system);
+	fixture->reader.view = mini_reader(&fixture->mini, &clock_system);
 	fixture->store = tcp_reader_store(&fixture->reader);
-	fixture->store.counts = count_cache_create(fixture->reader.keys.view);
+	fixture->store.counts = count_cache_create(fixture->reader.view);
 	return fixture;
 }
 
@@ -48,8 +48,8 @@ static void
 fixture_close(struct fixture *fixture)
 {
 	count_cache_close(fixture->store.counts);
-	key_reader_deinit(&fixture->reader.keys);
-	view_reader_close(fixture->reader.keys.view);
+	key_reader_deinit(&fixture->reader);
+	view_reader_close(fixture->reader.view);
 	mini_close(&fixture->mini);
 	scratch_deinit(&fixture->scratch);
 	mem_free(fixture);
@@ -92,7 +92,7 @@ count_keys(struct fixture *fixture, uint64_t exact_max)
 	struct error err;
 
 	mini_publish_sequence(&fixture->mini);
-	ASSERT_OK(view_reader_refresh(fixture->reader.keys.view, &err), &err);
+	ASSERT_OK(view_reader_refresh(fixture->reader.view, &err), &err);
 	for (fixture->runs = 0; status == STATUS_BUSY; fixture->runs++)
 		status = key_counter_run(
 		    &fixture->store, 0, &task, exact_max, &count, &err);
