@@ -5,7 +5,7 @@ $(call library,common/types,\
     ordered_change.c packed.c set.c sorted_set.c stream.c tree.c tree_drop.c \
     tree_ends.c tree_splice.c value_parts.c value_type.c \
     group_change.c group_table.c stream_encoding.c stream_groups.c \
-    mutation_growth.c tree_cut.c tree_path.c tree_record.c \
+    mutation_growth.c value_module.c tree_cut.c tree_path.c tree_record.c \
     json/stream_groups_json.c \
     json/element_json.c json/elements_json.c json/hash_json.c json/list_json.c \
     json/set_json.c json/sorted_set_json.c json/stream_json.c \

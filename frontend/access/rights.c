@@ -6,6 +6,7 @@
 #include "common/command/key_space.h"
 #include "common/types/elements.h"
 #include "common/types/type_encoding.h"
+#include "common/types/value_module.h"
 #include "frontend/access/user.h"
 
 const char *
@@ -42,35 +43,49 @@ rights_on_system(const struct user *user)
 static const char *
 read_command(enum value_type type)
 {
-	return value_type_is_string(type)
-	    ? "get"
-	    : mutation_command_find(type, ELEMENTS_READ, 0)->name;
+	if (value_type_is_collection(type))
+		return mutation_command_find(type, ELEMENTS_READ, 0)->name;
+	return value_module(type) != NULL ? value_module(type)->read_command
+					  : "get";
 }
 
-static bool
-may_read_type(const struct user *user, enum value_type type)
+/* A command that reads whole values, and their types, with a bit for each. */
+struct type_reader {
+	int command;
+	unsigned types;
+};
+
+/* Returns the distinct commands. A row without types ends them. */
+static const struct type_reader *
+type_readers(void)
 {
 	/* Finding a command by its name is too slow to repeat for each read. */
-	static int numbers[VALUE_TYPE_MAX + 1];
-	static bool has_numbers;
+	static struct type_reader readers[VALUE_TYPE_MAX + 2];
+	bool is_filled = readers[0].types != 0;
 
-	for (unsigned i = 0; !has_numbers && i <= VALUE_TYPE_MAX; i++)
-		numbers[i] = command_set_find(
-		    slice_of_string(read_command((enum value_type)i)));
-	has_numbers = true;
-	return command_set_has(&user->commands, (unsigned)numbers[type]);
+	for (enum value_type i = 0; !is_filled && i <= VALUE_TYPE_MAX; i++) {
+		int command =
+		    command_set_find(slice_of_string(read_command(i)));
+		struct type_reader *reader = readers;
+
+		while (reader->types != 0 && reader->command != command)
+			reader++;
+		*reader =
+		    (struct type_reader){command, reader->types | 1u << i};
+	}
+	return readers;
 }
 
 struct type_filter
 rights_type_filter(const struct user *user, unsigned database)
 {
+	const struct type_reader *reader = type_readers();
 	struct type_filter filter = {0};
 
-	if (database == SYSTEM_DATABASE)
-		return filter;
-	for (unsigned i = 0; i <= VALUE_TYPE_MAX; i++)
-		if (!may_read_type(user, (enum value_type)i))
-			filter.hidden |= 1u << i;
+	for (; database != SYSTEM_DATABASE && reader->types != 0; reader++)
+		if (!command_set_has(
+			&user->commands, (unsigned)reader->command))
+			filter.hidden |= reader->types;
 	return filter;
 }
 
@@ -102,12 +117,12 @@ check_read(const struct user *user, bool has_command, unsigned database,
 enum access
 rights_read(const struct user *user, unsigned database, struct slice key)
 {
-	bool has_command = false;
+	const struct type_reader *reader = type_readers();
 
-	for (unsigned i = 0; !has_command && i <= VALUE_TYPE_MAX; i++)
-		has_command = value_type_is_visible(i) &&
-		    may_read_type(user, (enum value_type)i);
-	return check_read(user, has_command, database, key);
+	while (reader->types != 0 &&
+	    !command_set_has(&user->commands, (unsigned)reader->command))
+		reader++;
+	return check_read(user, reader->types != 0, database, key);
 }
 
 enum access

@@ -15,6 +15,7 @@
 #include "frontend/binary/frame_figures.h"
 #include "frontend/binary/frame_pending.h"
 #include "frontend/binary/frame_route.h"
+#include "frontend/binary/frame_values.h"
 #include "frontend/core/store/entity_tags.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/protocol/frame_format.h"
@@ -642,6 +643,10 @@ frame_call_command(const struct frame_request *request, uint8_t database)
 	switch (request->opcode) {
 	case FRAME_OPCODE_PUT:
 		command.op = COMMAND_PUT;
+		if (UNLIKELY(request->flags & FRAME_OPAQUE)) {
+			command.op = COMMAND_EXTENSION;
+			command.delta = EXTENSION_PUT_ANY_TYPE;
+		}
 		command.value = request->value;
 		set_expiry(request, &command);
 		break;
@@ -734,32 +739,14 @@ add_commands(struct frame_call *call)
 	return true;
 }
 
-/* Which list of elements makes no sense; false: all do. */
-static bool
-find_nonsense(const struct frame_request *request, uint32_t *index)
-{
-	struct slice list = request->list;
-	struct frame_request item;
-
-	if (request->opcode == FRAME_OPCODE_ELEMENTS)
-		return !elements_check(request->value);
-	for (; request->opcode == FRAME_OPCODE_BATCH &&
-	     frame_list_next_command(&list, &item);
-	     (*index)++)
-		if (item.opcode == FRAME_OPCODE_ELEMENTS &&
-		    !elements_check(item.value))
-			return true;
-	return false;
-}
-
 static enum answer
 run_write(struct frame_call *call)
 {
 	uint32_t index = 0;
+	struct error err;
 
-	if (find_nonsense(call->request, &index))
-		return refuse(call, FRAME_STATUS_INVALID, index,
-		    "the list of elements is malformed");
+	if (frame_values_check(call->request, &index, &err) != STATUS_OK)
+		return refuse(call, FRAME_STATUS_INVALID, index, err.text);
 	*call->pending = (struct frame_pending){
 	    .id = call->request->id, .opcode = (uint8_t)call->request->opcode};
 	if (!add_commands(call)) {

@@ -171,7 +171,7 @@ visit_entry(void *visitor, const struct tcp_entry *found)
 	size_t size = !value_type_has_header(entry.type)
 	    ? entry.value.size
 	    : value_size(step->store, &entry);
-	bool is_large = !value_type_is_string(entry.type) &&
+	bool is_large = value_type_is_collection(entry.type) &&
 	    size > FRAME_EXPORT_WHOLE_BYTES_MAX;
 	struct error ignored;
 

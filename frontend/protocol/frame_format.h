@@ -56,6 +56,8 @@
 #define FRAME_RETURN_OLD 0x10u
 /* Of PUT and EXPIRE: the ttl field is milliseconds since 1970. */
 #define FRAME_TTL_IS_DEADLINE 0x20u
+/* Of PUT: the value is an inline opaque value (common/types/opaque.h). */
+#define FRAME_OPAQUE 0x40u
 
 /* Flags of EXPIRE: conditions on the deadline that the entry has. */
 #define FRAME_IF_NO_TTL 0x01u

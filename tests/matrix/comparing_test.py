@@ -129,11 +129,14 @@ class ComparingTest(unittest.TestCase):
         for deployment_name, parts in by_deployment.items():
             deployment = Deployment(self, deployment_name)
             examples = self.select_examples(deployment)
-            with contextlib.closing(Driver(deployment.addresses)) as driver:
+            with contextlib.closing(self.new_driver(deployment)) as driver:
                 for part in parts:
                     self.run_slice(deployment, driver, examples, part)
             deployment.end()
         self.report(name)
+
+    def new_driver(self, deployment):
+        return Driver(deployment.addresses)
 
     def select_examples(self, deployment):
         with contextlib.closing(RespClient(deployment.addresses[0])) as client:

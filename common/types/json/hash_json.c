@@ -170,6 +170,7 @@ read_deadlines(const json_t *deadlines, bool is_b64, struct buffer *mutation,
 	"?field="
 
 const struct type_json hash_json = {
+    .append = type_json_append_collection,
     .brackets = "{}",
     .is_text = field_is_text,
     .append_element = append_field,
@@ -182,6 +183,7 @@ const struct type_json hash_json = {
 };
 
 const struct type_json timed_hash_json = {
+    .append = type_json_append_collection,
     .brackets = "{}",
     .is_text = timed_field_is_text,
     .append_element = append_timed_field,

@@ -11,6 +11,7 @@ read_set(json_t *json, bool is_b64, struct buffer *mutation, struct error *err)
 }
 
 const struct type_json set_json = {
+    .append = type_json_append_collection,
     .brackets = "[]",
     .is_text = element_json_member_is_text,
     .append_element = element_json_append_member,

@@ -114,6 +114,7 @@ read_sorted_set(
 }
 
 const struct type_json sorted_set_json = {
+    .append = type_json_append_collection,
     .brackets = "[]",
     .is_text = element_json_member_is_text,
     .append_element = append_member,

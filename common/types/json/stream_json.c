@@ -266,6 +266,7 @@ read_state(
 }
 
 const struct type_json stream_json = {
+    .append = type_json_append_collection,
     .brackets = "[]",
     .is_text = entry_is_text,
     .append_element = append_entry,

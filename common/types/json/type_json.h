@@ -1,5 +1,5 @@
 /*
- * type_json - the table of operations of each collection type for JSON.
+ * type_json - the table of operations of each type for JSON.
  *
  * HTTP, `kvctl export`, `kvctl import` and `kvctl db dump` share one JSON form
  * (value_json.h). A collection is written element by element, so that a large
@@ -19,6 +19,10 @@
 #include "common/types/value_type.h"
 
 struct type_json {
+	/* Appends the member for an inline value that value_is_known(). */
+	void (*append)(struct buffer *out, struct slice value);
+
+	/* The rest is for collections. */
 	const char *brackets; /* "{}" or "[]" */
 	/* Returns true if the element can be written without base64. */
 	bool (*is_text)(const struct element *element);
@@ -51,17 +55,10 @@ struct type_json {
 ELEMENT_ENCODINGS(TYPE)
 #undef TYPE
 
-/* An unknown type is treated as a set, as in type_layout(). */
-static inline const struct type_json *
-type_json(enum value_type type)
-{
-	static const struct type_json *const tables[] = {
-#define TYPE(type, number, module, name) [type] = &module##_json,
-	    ELEMENT_ENCODINGS(TYPE)
-#undef TYPE
-	};
+/* Returns NULL if this release does not know the type. */
+const struct type_json *type_json(enum value_type type);
 
-	return value_type_is_collection(type) ? tables[type] : &set_json;
-}
+/* The append() of all collections. */
+void type_json_append_collection(struct buffer *out, struct slice value);
 
 #endif

@@ -2,11 +2,14 @@
 
 #include <string.h>
 
+#include "common/base/check.h"
 #include "common/types/json/element_json.h"
 #include "common/types/json/type_json.h"
+#include "common/types/opaque.h"
 #include "common/types/packed.h"
 #include "common/types/tree_record.h"
 #include "common/types/type_encoding.h"
+#include "common/types/value_module.h"
 
 void
 value_json_append_text(struct buffer *out, const char *name, struct slice bytes)
@@ -95,21 +98,57 @@ value_json_finish(struct value_json_writer *writer, struct buffer *out)
 }
 
 void
-value_json_append(struct buffer *out, enum value_type type, struct slice value)
+type_json_append_collection(struct buffer *out, struct slice value)
 {
 	struct value_json_writer writer;
 	struct packed packed;
 
-	if (value_type_is_inline_string(type)) {
-		value_json_append_text(out, "value", value);
-		return;
-	}
-	if (!packed_open(value, &packed) ||
-	    value_type_stored(packed.type) != type) {
-		buffer_printf(out, "\"type\":\"unknown\"");
-		return;
-	}
-	writer = value_json_begin(out, type, value_json_is_text(packed));
+	CHECK(packed_open(value, &packed));
+	writer = value_json_begin(
+	    out, value_type_stored(packed.type), value_json_is_text(packed));
 	value_json_add(&writer, out, packed);
 	value_json_finish(&writer, out);
+}
+
+static void
+append_string(struct buffer *out, struct slice value)
+{
+	value_json_append_text(out, "value", value);
+}
+
+static void
+append_opaque(struct buffer *out, struct slice value)
+{
+	enum value_type type;
+	struct slice payload;
+
+	CHECK(opaque_open(value, &type, &payload));
+	buffer_printf(out, "\"%s\":", value_module(type)->json_member);
+	value_module(type)->append_json(out, payload);
+}
+
+const struct type_json *
+type_json(enum value_type type)
+{
+	static const struct type_json string = {.append = append_string};
+	static const struct type_json opaque = {.append = append_opaque};
+	static const struct type_json *const tables[VALUE_TYPE_MAX + 1] = {
+	    [VALUE_STRING] = &string,
+#define TYPE(type, number, module, name) [type] = &module##_json,
+	    ELEMENT_ENCODINGS(TYPE)
+#undef TYPE
+	};
+
+	if (value_module(type) != NULL)
+		return &opaque;
+	return type <= VALUE_TYPE_MAX ? tables[type] : NULL;
+}
+
+void
+value_json_append(struct buffer *out, enum value_type type, struct slice value)
+{
+	if (value_is_known(type, value))
+		type_json(type)->append(out, value);
+	else
+		buffer_printf(out, "\"type\":\"unknown\"");
 }

@@ -8,6 +8,7 @@
  *     "zset":[{"member":"text","score":1.5}]  a sorted set, the least first
  *
  *     "stream":[...]           a stream: stream_json.c
+ *     "member":...             an opaque value, as its module writes it
  *
  * An infinite score is the text "inf" or "-inf", which JSON has no number for.
  * Where not all of it is UTF-8, or a field has a zero byte, the name ends in

@@ -53,7 +53,7 @@ measure(struct tcp_size *size, const struct tcp_store *store,
 		return;
 	if (value_type_is_bytes(view.type)) {
 		size->is_detached = value_view_is_detached(&view);
-		size->is_chunked = !size->is_detached;
+		size->is_chunked = view.is_large && !size->is_detached;
 		size->bytes = (size_t)view.bytes;
 		return;
 	}
@@ -192,7 +192,7 @@ static enum status
 add(struct estimate *copies, const struct tcp_store *store,
     const struct command *command, struct error *err)
 {
-	bool is_put = command->op == COMMAND_PUT;
+	bool is_put = command_is(command->op, COMMAND_PUTS);
 	struct tcp_size *size;
 	size_t bytes = 0;
 

@@ -117,7 +117,7 @@ tcp_popped_bytes(struct tcp_shared *tcp, struct batch_cursor commands)
 		if (count == 0 ||
 		    tcp->store.ask(&tcp->reader, command.database, command.key,
 			&entry, &found, &ignored) != STATUS_OK ||
-		    !found || value_type_is_string(entry.type))
+		    !found || !value_type_is_collection(entry.type))
 			continue;
 		(void)value_view_open(&tcp->store, &entry, &view);
 		if (!view.is_large)

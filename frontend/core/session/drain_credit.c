@@ -31,7 +31,7 @@ may_be_in_record(const struct command *command)
 	    is_mutation_of(command, VALUE_SET) ||
 	    is_mutation_of(command, VALUE_SORTED_SET) ||
 	    command->op == COMMAND_EXPIRE ||
-	    (command->op == COMMAND_PUT && command->expiry_ms != 0);
+	    (command_is(command->op, COMMAND_PUTS) && command->expiry_ms != 0);
 }
 
 bool

@@ -178,7 +178,7 @@ buckets_gather(
 {
 	const struct chunked_string string = buckets_string(buckets);
 
-	return buckets->large.type == VALUE_CHUNKED_STRING
+	return value_type_is_bytes(buckets->large.type)
 	    ? chunked_string_append(&string, out, err)
 	    : gather_collection(buckets, out, err);
 }

@@ -240,7 +240,7 @@ prefetch_used_chunks(
 	}
 }
 
-/* Prefetches a key. Returns true, and opens it, if it is a chunked string. */
+/* Prefetches a key. Returns true, and opens it, if its value has chunks. */
 static bool
 prefetch_key(struct cold_reads *cold, unsigned database, struct slice key,
     struct chunked_string *string)
@@ -253,7 +253,8 @@ prefetch_key(struct cold_reads *cold, unsigned database, struct slice key,
 	string->get = key_reader_get_elements;
 	return key_reader_ask(&cold->keys, database, key, &entry, &found,
 		   &ignored) == STATUS_OK &&
-	    found && entry.type == VALUE_CHUNKED_STRING &&
+	    found && value_type_has_header(entry.type) &&
+	    value_type_is_bytes(entry.type) &&
 	    chunked_string_open(entry.value, string, &ignored) == STATUS_OK;
 }
 

@@ -274,7 +274,7 @@ add_to_stalled_check(struct stalled_check *check, const struct command *command)
 		check->database = command->database;
 	check->spans_databases |= command->database != check->database;
 	check->read_count += command->op == COMMAND_CHECK;
-	if (command->op == COMMAND_PUT && command->expiry_ms != 0 &&
+	if (command_is(command->op, COMMAND_PUTS) && command->expiry_ms != 0 &&
 	    check->lease.key.size == 0)
 		check->lease = *command;
 	if (command->op != COMMAND_ELEMENTS ||

@@ -5,6 +5,7 @@
 #include "common/types/chunked_string.h"
 #include "common/types/hash_fields.h"
 #include "common/types/json/type_json.h"
+#include "common/types/opaque.h"
 #include "frontend/core/store/tcp_reader.h"
 
 /* Opening */
@@ -37,6 +38,8 @@ static inline bool
 decode(const struct tcp_entry *entry, struct value_view *out)
 {
 	enum value_type type = value_type_stored(entry->type);
+	bool is_whole = !value_type_has_header(type) ||
+	    opaque_is_inline(type, entry->value);
 	struct large *large = &out->buckets.large;
 	struct packed packed;
 
@@ -47,12 +50,12 @@ decode(const struct tcp_entry *entry, struct value_view *out)
 	out->is_large = false;
 	out->has_deadlines = false;
 	out->value = entry->value;
-	out->count = value_type_is_inline_string(type);
-	out->bytes = value_type_is_inline_string(type) ? entry->value.size : 0;
+	out->count = is_whole;
+	out->bytes = is_whole ? entry->value.size : 0;
 	out->packed = (struct packed){.type = out->type};
 	out->shown_ms = 0;
 	out->buckets.now_ms = 0;
-	if (!value_type_has_header(type))
+	if (is_whole)
 		return true;
 	/* Only metadata has further bits in its first byte. */
 	if (entry->value.size > 0 && entry->value.data[0] <= VALUE_HEAD_TYPE) {
@@ -66,7 +69,7 @@ decode(const struct tcp_entry *entry, struct value_view *out)
 		if (!large_open(entry->value, large) || large->type != type)
 			return false;
 		out->is_large = true;
-		out->count = type == VALUE_CHUNKED_STRING ? 1 : large->count;
+		out->count = value_type_is_bytes(type) ? 1 : large->count;
 		out->bytes = large->bytes;
 	}
 	out->has_deadlines = hash_has_deadlines(type, entry->value);
@@ -386,15 +389,16 @@ enum status
 value_view_gather(struct value_view *view, size_t bytes_max,
     bool keeps_deadlines, struct buffer *memory, struct error *err)
 {
-	bool is_string = value_type_is_bytes(view->type);
+	bool is_bytes = value_type_is_bytes(view->type);
 
-	/* Only the metadata of a string can be unreadable. */
-	if (is_string && view->count == 0)
-		return error_set(
-		    err, STATUS_CORRUPT, "the metadata of a string is corrupt");
+	/* Such a value has a count of 1, unless it could not be opened. */
+	if (is_bytes && view->count == 0)
+		return error_set(err, STATUS_CORRUPT,
+		    "the metadata of a %s is corrupt",
+		    value_type_name(view->type));
 	if (!view->is_large && !view->has_deadlines)
 		return STATUS_OK;
-	if (view->is_large && !is_string && view->bytes > bytes_max)
+	if (view->is_large && !is_bytes && view->bytes > bytes_max)
 		return error_set(err, STATUS_LIMITED,
 		    "the %s has %" PRIu64 " bytes in %" PRIu64
 		    " elements, but a whole value is returned only up to %zu "
@@ -409,7 +413,7 @@ value_view_gather(struct value_view *view, size_t bytes_max,
 		return err->code;
 	view->is_large = false;
 	view->value = buffer_slice(memory);
-	if (is_string)
+	if (is_bytes)
 		return STATUS_OK;
 	view->packed = value_result_elements(view->value);
 	view->has_deadlines = view->packed.type == VALUE_TIMED_HASH;

@@ -42,8 +42,8 @@ struct value_view {
 	bool is_large;
 	bool has_deadlines; /* a hash in which some field has one */
 	struct slice value; /* as stored; empty if the key is absent */
-	uint64_t count; /* of elements: see value_view_count(). A string is 1 */
-	uint64_t bytes; /* of all stored elements, or of the string */
+	uint64_t count; /* of elements: see value_view_count(). Else 1 */
+	uint64_t bytes; /* of all stored elements, or of the inline value */
 	/* Unless it is large. Read a hash by pages, to skip expired fields. */
 	struct packed packed;
 	/* Private: */
@@ -164,7 +164,7 @@ void value_tree_close(struct value_tree *value);
 
 /* Gathering */
 
-/* Returns true for a string whose bytes are in one entry beside its key. */
+/* Returns true for a value whose bytes are in one entry beside its key. */
 static inline bool
 value_view_is_detached(const struct value_view *view)
 {
@@ -172,7 +172,7 @@ value_view_is_detached(const struct value_view *view)
 }
 
 /*
- * Makes the view of a detached string that of an inline one, whose bytes are
+ * Makes the view of a detached value that of an inline one, whose bytes are
  * borrowed until the next lookup. Leaves any other view as it is.
  */
 enum status
@@ -193,13 +193,14 @@ enum status value_view_gather(struct value_view *view, size_t bytes_max,
 
 /*
  * Gathers an entry's value in place. An entry without a value, from a scan of
- * keys only, stays as it is. A string may be borrowed until the next lookup.
+ * keys only, stays as it is. A detached value is borrowed until the next
+ * lookup.
  */
 enum status value_complete(const struct tcp_store *store,
     struct tcp_entry *entry, size_t bytes_max, bool keeps_deadlines,
     struct buffer *memory, struct error *err) MUST_CHECK;
 
-/* The same, but it leaves a collection as it is. */
+/* The same, but it leaves any other value than a string as it is. */
 enum status
 value_complete_string(const struct tcp_store *store, struct tcp_entry *entry,
     struct buffer *memory, struct error *err) MUST_CHECK;

@@ -8,7 +8,7 @@ const char *
 watch_cause(const struct change *change)
 {
 	/* A later storaged may know others. */
-	if (change->op > COMMAND_ELEMENTS || command_traits[change->op] == 0)
+	if (change->op > COMMAND_EXTENSION || command_traits[change->op] == 0)
 		return "unknown";
 	if (change->label == EVENT_LABEL_EVICTED)
 		return "evicted";

@@ -137,6 +137,7 @@ output_set_value(json_t *object, enum value_type type, struct slice value)
 	struct buffer text = {0};
 	json_t *members;
 
+	/* Listings have millions of strings, which need not be parsed again. */
 	if (value_type_is_inline_string(type)) {
 		output_set(object, "value", value);
 		return;

@@ -56,7 +56,9 @@ record_left_out(struct export_scan *scan, const struct frame_entry *skipped,
 	kvctl_say_bytes(NODE_SCAN_SKIPPED_TEXT, skipped->key);
 	(void)kvctl_say(EXIT_REFUSED,
 	    "to get this %s, upgrade the node, or read %s",
-	    value_type_name(type), type_json(type)->read_hint);
+	    value_type_name(type),
+	    value_type_is_collection(type) ? type_json(type)->read_hint
+					   : "it with the Redis command DUMP");
 	scan->source->left_out++;
 	if (writer->target.file == NULL ||
 	    file_replace(file_system_real(), writer->target.gap_flag,

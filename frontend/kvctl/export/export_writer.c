@@ -2,6 +2,7 @@
 
 #include "common/base/text.h"
 #include "common/os/file.h"
+#include "common/types/value_module.h"
 #include "frontend/kvctl/export/export_libraries.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/migration/function_libraries.h"
@@ -90,36 +91,16 @@ refuse_type(const struct frame_export_item *item, struct error *err)
 }
 
 static enum status
-add_rdb_collection(struct export_writer *writer,
-    const struct frame_export_item *item, struct error *err)
-{
-	struct frame_export_item encoded = *item;
-	struct packed packed;
-
-	if (!packed_open(item->value, &packed) ||
-	    value_type_stored(packed.type) != item->type)
-		return refuse_type(item, err);
-	encoded.type = (uint8_t)packed.type;
-	export_rdb_survey(&writer->rdb, packed);
-	if (export_rdb_begin_key(
-		&writer->rdb, &encoded, &writer->output, err) != STATUS_OK)
-		return err->code;
-	export_rdb_add(&writer->rdb, packed, &writer->output);
-	export_rdb_end_key(&writer->rdb, packed.type, &writer->output);
-	return STATUS_OK;
-}
-
-static enum status
 add_value(struct export_writer *writer, const struct frame_export_item *item,
     struct error *err)
 {
+	if (!value_is_known((enum value_type)item->type, item->value))
+		return refuse_type(item, err);
 	writer->progress.keys++;
-	if (!writer->is_rdb)
-		export_json_add_value(item, &writer->output);
-	else if (value_type_is_inline_string(item->type))
-		export_rdb_add_string(&writer->rdb, item, &writer->output);
-	else
-		return add_rdb_collection(writer, item, err);
+	if (writer->is_rdb)
+		return export_rdb_add_value(
+		    &writer->rdb, item, &writer->output, err);
+	export_json_add_value(item, &writer->output);
 	return STATUS_OK;
 }
 

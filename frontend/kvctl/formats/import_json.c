@@ -3,7 +3,10 @@
 #include "common/base/text.h"
 #include "common/codec/json_text.h"
 #include "common/types/json/elements_json.h"
+#include "common/types/opaque.h"
+#include "common/types/value_module.h"
 #include "frontend/kvctl/formats/json_token.h"
+#include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_request.h"
 
 #define BYTES_SEEN_MAX (64u << 10)
@@ -105,6 +108,16 @@ inside(struct slice name)
 	return slice_of(name.data + 1, name.size - 2);
 }
 
+/* The member of an opaque type counts as IMPORT_ELEMENTS. */
+static enum import_field
+find_field(struct slice name)
+{
+	enum value_type type;
+
+	return value_module_find(name, &type) ? IMPORT_ELEMENTS
+					      : import_field_find(name);
+}
+
 /* Explains how to import a value that is not a string but has nested values. */
 static enum status
 check_values(const struct import_json *json, struct error *err)
@@ -115,7 +128,7 @@ check_values(const struct import_json *json, struct error *err)
 		bool is_list = json->tokens[i].data[0] == '[';
 
 		if ((!is_list && json->tokens[i].data[0] != '{') ||
-		    (!json->in_map && elements_json_find(name) != NULL))
+		    (!json->in_map && find_field(name) == IMPORT_ELEMENTS))
 			continue;
 		first = text_behind(first, import_blanks(first));
 		if (slice_equal(name, slice_of_string("kvs")) ||
@@ -213,8 +226,7 @@ has(const struct import_json *json, enum import_field first,
     enum import_field last)
 {
 	for (unsigned i = 0; i < json->count; i += 2) {
-		enum import_field found =
-		    import_field_find(inside(json->tokens[i]));
+		enum import_field found = find_field(inside(json->tokens[i]));
 
 		if (found >= first && found <= last)
 			return true;
@@ -265,6 +277,21 @@ read_elements(struct import_json *json, const struct json_member *member,
 	return status;
 }
 
+static enum status
+read_opaque(struct import_json *json, enum value_type type, struct slice token,
+    struct frame_request *out, struct error *err)
+{
+	struct buffer *value = &json->entry.value;
+
+	buffer_clear(value, SIZE_MAX);
+	opaque_begin(value, type);
+	if (value_module(type)->read_json(token, value, err) != STATUS_OK)
+		return err->code;
+	out->flags |= FRAME_OPAQUE;
+	out->value = buffer_slice(value);
+	return STATUS_OK;
+}
+
 /* Adds the value of the member whose name is at `index` to the write. */
 static enum status
 read_member(struct import_json *json, enum import_field field, unsigned index,
@@ -272,8 +299,11 @@ read_member(struct import_json *json, enum import_field field, unsigned index,
 {
 	struct slice name = inside(json->tokens[index]);
 	struct slice token = json->tokens[index + 1];
+	enum value_type type;
 	struct slice text;
 
+	if (field == IMPORT_ELEMENTS && value_module_find(name, &type))
+		return read_opaque(json, type, token, out, err);
 	if (field == IMPORT_ELEMENTS && json->parts.has_more)
 		return STATUS_OK;
 	if (field == IMPORT_ELEMENTS)
@@ -290,7 +320,7 @@ read_entry(
 {
 	for (unsigned i = 0; i + 1 < json->count; i += 2) {
 		struct slice name = inside(json->tokens[i]);
-		enum import_field field = import_field_find(name);
+		enum import_field field = find_field(name);
 
 		if (slice_equal(name, slice_of_string("create_revision")))
 			return error_set(err, STATUS_INVALID, OF_ETCD);
@@ -328,7 +358,7 @@ find_large(const struct import_json *json, struct json_collection *out)
 	for (unsigned i = 0; i + 1 < json->count; i += 2) {
 		struct slice name = inside(json->tokens[i]);
 		struct slice token = json->tokens[i + 1];
-		enum import_field field = import_field_find(name);
+		enum import_field field = find_field(name);
 		const struct json_member *member = elements_json_find(name);
 
 		if (field < IMPORT_VALUE || field > IMPORT_ELEMENTS)

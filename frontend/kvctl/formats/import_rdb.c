@@ -9,6 +9,7 @@
 #include "common/command/limits.h"
 #include "common/types/elements.h"
 #include "frontend/kvctl/migration/deadline.h"
+#include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_request.h"
 
 /* Of one write of a large value. */
@@ -230,6 +231,7 @@ make_request(const struct import_rdb *rdb)
 	    .opcode = value_type_is_bytes(file->value.type)
 		? FRAME_OPCODE_PUT
 		: FRAME_OPCODE_ELEMENTS,
+	    .flags = value_type_is_opaque(file->value.type) ? FRAME_OPAQUE : 0,
 	    .database = (uint8_t)file->database,
 	    .key = buffer_slice(&file->key),
 	    .value = buffer_slice(&rdb->value)};

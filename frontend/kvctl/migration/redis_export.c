@@ -6,6 +6,7 @@
 #include "common/base/mem.h"
 #include "common/os/random.h"
 #include "common/types/hash_fields.h"
+#include "common/types/value_module.h"
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/migration/redis_export_private.h"
 #include "frontend/protocol/frame_format.h"
@@ -262,6 +263,12 @@ put_value(struct redis_export *export, const struct changed_key *key,
 	if (entry->state == FRAME_KEY_ABSENT) {
 		redis_target_delete(&export->target, key->key);
 		export->figures.deleted++;
+		return;
+	}
+	if (!value_is_known((enum value_type)entry->type, entry->value)) {
+		redis_export_refuse(export, database, key->key,
+		    slice_of_string(
+			"this release of kvctl does not know its type"));
 		return;
 	}
 	if (hash_has_deadlines((enum value_type)entry->type, entry->value) &&

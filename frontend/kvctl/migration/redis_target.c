@@ -127,7 +127,8 @@ redis_target_put(struct redis_target *target, struct slice key,
 	struct hash_field field;
 
 	buffer_clear(&target->dump, PUSH_BYTES);
-	resp_dump_encode_for(target->rdb_version, type, value, &target->dump);
+	CHECK(
+	    resp_dump_encode(target->rdb_version, type, value, &target->dump));
 	redis_client_send_with(queue_as(target, key),
 	    WORDS(key, buffer_slice(&target->dump)),
 	    "RESTORE @ %" PRIu64 " @ REPLACE %s",

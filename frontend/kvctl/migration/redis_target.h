@@ -60,7 +60,7 @@ enum status redis_target_select(struct redis_target *target, unsigned database,
 /* Adds a command to the transaction. The caller queues it on the result. */
 struct redis_client *redis_target_queue(struct redis_target *target);
 
-/* Has the key have this value; a list as common/types/packed.h has it. */
+/* Stores an inline value, for which value_is_known() must hold. */
 void redis_target_put(struct redis_target *target, struct slice key,
     enum value_type type, struct slice value, uint64_t deadline_ms);
 void redis_target_delete(struct redis_target *target, struct slice key);

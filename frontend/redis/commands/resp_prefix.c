@@ -12,6 +12,7 @@
 #include "common/codec/append.h"
 #include "common/command/batch.h"
 #include "common/base/mem.h"
+#include "common/types/value_module.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/redis/commands/resp_prefix.h"
 #include "frontend/redis/commands/resp_handlers.h"
@@ -216,14 +217,15 @@ scan_keys(struct resp_call *call, const struct list_options *options,
 	return status;
 }
 
-/* Appends the reply of the command that reads the whole collection. */
+/* Appends the reply of the command that reads the whole value. */
 static enum list_step
-append_collection(
-    struct resp_call *call, struct slice key, enum value_type type)
+append_reply(struct resp_call *call, struct slice key, enum value_type type)
 {
+	const struct value_module *module = value_module(type);
 	const char *const *words = type_resp(type)->read_all;
 	struct slice arguments[TYPE_READ_WORDS_MAX + 1] = {
-	    slice_of_string(words[0]), key};
+	    slice_of_string(module != NULL ? module->read_command : words[0]),
+	    key};
 	struct tcp_task task = {0};
 	struct resp_call read = *call;
 	enum answer answer;
@@ -271,8 +273,9 @@ append_entry(struct resp_call *call, const struct list_options *options,
 	struct buffer *out = &task->gathered;
 	size_t value_bytes =
 	    options->has_values ? value_size(call->store, entry) : 0;
-	bool is_omitted = value_type_is_collection(entry->type) &&
-	    value_bytes > COLLECTION_BYTES_MAX;
+	bool is_omitted = !value_type_is_string(entry->type) &&
+	    (value_bytes > COLLECTION_BYTES_MAX ||
+		!value_type_is_visible(entry->type));
 
 	if (task->count == (uint64_t)options->limit ||
 	    (task->count > 0 &&
@@ -288,8 +291,8 @@ append_entry(struct resp_call *call, const struct list_options *options,
 		return LIST_CONTINUES;
 	if (is_omitted)
 		resp_write_null(out, resp_protocol(call));
-	else if (value_type_is_collection(entry->type))
-		return append_collection(call, key, entry->type);
+	else if (!value_type_is_string(entry->type))
+		return append_reply(call, key, entry->type);
 	else
 		return append_string(call, *entry);
 	return LIST_CONTINUES;

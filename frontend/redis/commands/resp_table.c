@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/types/value_module.h"
 #include "frontend/redis/commands/resp_handlers.h"
 
 /* The route column of a row: its route, class and form. */

@@ -36,6 +36,9 @@ resp_transaction_has_result(const struct resp_call *read)
 {
 	const struct resp_command *command = read->command;
 
+	/* storaged returns no opaque value to a read in a batch. */
+	if (value_type_is_opaque(resp_value_type(command)))
+		return false;
 	if (!has_elements(command))
 		return command->container == NULL &&
 		    (command->flags &

@@ -311,7 +311,7 @@ accepts_all(const struct compact_encoding *encoding, struct value_page page)
 }
 
 static const char *
-encoding_of_elements(const struct value_view *view)
+encoding_in_table(const struct value_view *view)
 {
 	const struct type_resp *type = type_resp(view->packed.type);
 
@@ -331,10 +331,8 @@ encoding_of(const struct resp_call *call, const struct tcp_entry *entry)
 	int64_t number;
 
 	(void)value_view_open(call->store, entry, &view);
-	if (!value_type_is_bytes(view.type))
-		return encoding_of_elements(&view);
-	if (view.is_large)
-		return "raw";
+	if (!value_type_is_inline_string(entry->type))
+		return encoding_in_table(&view);
 	if (decimal_parse(entry->value, &number))
 		return "int";
 	return entry->value.size <= EMBEDDED_BYTES_MAX ? "embstr" : "raw";
@@ -456,7 +454,9 @@ resp_run_dump(struct resp_call *call)
 		resp_write_null(call->out, resp_protocol(call));
 		return ANSWER_REPLIED;
 	}
-	resp_dump_encode(entry.type, entry.value, &dump);
+	if (!resp_dump_encode(
+		RESP_DUMP_ANY_VERSION, entry.type, entry.value, &dump))
+		return resp_refuse_limit(call, RESP_ERROR_DAMAGED);
 	buffer_deinit(&call->task->whole);
 	resp_write_bulk(call->out, buffer_slice(&dump));
 	buffer_deinit(&dump);
@@ -531,6 +531,10 @@ take_dump(struct resp_call *call, bool is_deadline, struct command *command,
 		type, value, err) != STATUS_OK)
 		return false;
 	command->value = buffer_slice(value);
+	if (value_type_is_opaque(*type)) {
+		command->op = COMMAND_EXTENSION;
+		command->delta = EXTENSION_PUT_ANY_TYPE;
+	}
 	return true;
 }
 

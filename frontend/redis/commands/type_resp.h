@@ -1,6 +1,6 @@
 /*
- * type_resp - the table of each collection type for the Redis commands that
- * accept any type.
+ * type_resp - the table of each type for the Redis commands that accept any
+ * type.
  *
  * The file with the commands of a type defines its table. OBJECT ENCODING
  * reports the encoding that Redis would choose with its default settings,
@@ -28,7 +28,7 @@ struct compact_encoding {
 #define TYPE_COMPACT_ENCODINGS_MAX 2
 
 struct type_resp {
-	/* The command that reads a whole value, without its key: KV.LIST. */
+	/* The command that reads a collection, without its key: KV.LIST. */
 	const char *read_all[TYPE_READ_WORDS_MAX];
 	const char *encoding;
 	/* The first that accepts a value takes precedence over `encoding`. */
@@ -40,18 +40,18 @@ struct type_resp {
 ELEMENT_ENCODINGS(TYPE)
 #undef TYPE
 
-/* Accepts any number. */
+/* Takes the type of an entry. Strings and opaque values share a row. */
 static inline const struct type_resp *
 type_resp(enum value_type type)
 {
-	static const struct type_resp unknown = {.encoding = "hashtable"};
+	static const struct type_resp bytes = {.encoding = "raw"};
 	static const struct type_resp *const tables[] = {
 #define TYPE(type, number, module, name) [type] = &module##_resp,
 	    ELEMENT_ENCODINGS(TYPE)
 #undef TYPE
 	};
 
-	return value_type_is_collection(type) ? tables[type] : &unknown;
+	return value_type_is_collection(type) ? tables[type] : &bytes;
 }
 
 /* The default of hash-, set- and zset-max-listpack-value. */

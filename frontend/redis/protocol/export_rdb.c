@@ -68,15 +68,6 @@ append_key(struct export_rdb *rdb, const struct frame_export_item *item,
 }
 
 void
-export_rdb_add_string(struct export_rdb *rdb,
-    const struct frame_export_item *item, struct buffer *out)
-{
-	buffer_append_byte(&rdb->head, RDB_STRING);
-	append_key(rdb, item, out);
-	rdb_append_string(out, item->value);
-}
-
-void
 export_rdb_survey(struct export_rdb *rdb, struct packed part)
 {
 	uint64_t first_ms = part.type == VALUE_TIMED_HASH
@@ -94,7 +85,7 @@ export_rdb_survey(struct export_rdb *rdb, struct packed part)
 		rdb->count++;
 }
 
-/* Returns the RDB version that the collection needs. */
+/* Returns the RDB version that the value needs. */
 static uint8_t
 encode_head(struct export_rdb *rdb, enum value_type type)
 {
@@ -109,7 +100,8 @@ encode_head(struct export_rdb *rdb, enum value_type type)
 		buffer_append_byte(&rdb->head, RDB_HASH_TIMED);
 		u64_append(&rdb->head, rdb->first_deadline_ms);
 	}
-	rdb_append_size(&rdb->head, rdb->count);
+	if (value_type_is_collection(type))
+		rdb_append_size(&rdb->head, rdb->count);
 	return rdb->first_deadline_ms == 0 ? type_rdb(type)->version
 					   : RDB_VERSION_7_4;
 }
@@ -148,7 +140,7 @@ export_rdb_add(struct export_rdb *rdb, struct packed part, struct buffer *out)
 	if (part.type == VALUE_STREAM)
 		dump_stream_writer_add(&rdb->stream, part, out);
 	else if (rdb->first_deadline_ms == 0)
-		type_rdb_append_elements(part, out);
+		type_rdb(part.type)->append_part(part, out);
 	else if (rdb->dialect == RDB_FOR_VALKEY)
 		append_valkey_fields(part, out);
 	else
@@ -163,6 +155,27 @@ export_rdb_end_key(
 		(void)dump_stream_writer_finish(
 		    &rdb->stream, RDB_VERSION_7_4, &rdb->scratch, out);
 	rdb->count = rdb->first_deadline_ms = 0;
+}
+
+enum status
+export_rdb_add_value(struct export_rdb *rdb,
+    const struct frame_export_item *item, struct buffer *out, struct error *err)
+{
+	struct frame_export_item encoded = *item;
+	struct packed packed;
+
+	if (!type_rdb_open((enum value_type)item->type, item->value, &packed))
+		return error_set(err, STATUS_INVALID,
+		    "the key %.*s of database %u is damaged, or has a type "
+		    "that this release does not know",
+		    TEXT_SHOWN(item->key, KEY_SHOWN_BYTES), item->database);
+	encoded.type = (uint8_t)packed.type;
+	export_rdb_survey(rdb, packed);
+	if (export_rdb_begin_key(rdb, &encoded, out, err) != STATUS_OK)
+		return err->code;
+	export_rdb_add(rdb, packed, out);
+	export_rdb_end_key(rdb, packed.type, out);
+	return STATUS_OK;
 }
 
 /* The CRC is linear: it changes by the CRC of the files' difference. */

@@ -48,8 +48,14 @@ void export_rdb_begin(
 
 void export_rdb_add_library(
     struct export_rdb *rdb, struct slice code, struct buffer *out);
-void export_rdb_add_string(struct export_rdb *rdb,
-    const struct frame_export_item *item, struct buffer *out);
+
+/*
+ * Appends a key with an inline value of any type. Returns INVALID unless
+ * value_is_known(), or as export_rdb_begin_key() does.
+ */
+enum status export_rdb_add_value(struct export_rdb *rdb,
+    const struct frame_export_item *item, struct buffer *out,
+    struct error *err) MUST_CHECK;
 
 void export_rdb_survey(struct export_rdb *rdb, struct packed part);
 

@@ -31,16 +31,6 @@ enum opcode {
 	OPCODE_END = 255,
 };
 
-/* How a module marks what it writes, so that others can pass over it. */
-enum module_part {
-	PART_END = 0,
-	PART_SIGNED = 1,
-	PART_UNSIGNED = 2,
-	PART_FLOAT = 3,
-	PART_DOUBLE = 4,
-	PART_STRING = 5,
-};
-
 /* Of a remark that is kept. */
 #define REMARK_BYTES_MAX 64
 #define STORE_ID_FIELD "kvstore-id"
@@ -123,46 +113,12 @@ begin(struct rdb_file *file, struct error *err)
 	return STATUS_OK;
 }
 
-/* Says which module it is: 54 bits, 6 for a letter. */
-static void
-set_module(struct rdb_file *file, uint64_t id)
-{
-	static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-				      "abcdefghijklmnopqrstuvwxyz0123456789-_";
-
-	for (int i = 0; i < RDB_MODULE_NAME_BYTES - 1; i++)
-		file->module[i] = letters[id >> (58 - 6 * i) & 0x3f];
-}
-
-/* Passes over what a module has written. */
-static bool
-skip_module(struct rdb *rdb)
-{
-	struct slice skipped;
-	uint64_t number;
-	uint64_t part;
-
-	while (rdb_take_size(rdb, &part)) {
-		if (part == PART_END)
-			return true;
-		if (part > PART_STRING)
-			return false;
-		if (part == PART_STRING ? !rdb_skip_string(rdb)
-			: part >= PART_FLOAT
-			? !rdb_take_bytes(
-			      rdb, part == PART_FLOAT ? 4 : 8, &skipped)
-			: !rdb_take_size(rdb, &number))
-			return false;
-	}
-	return false;
-}
-
 static bool
 skip_module_data(struct rdb_file *file)
 {
 	file->module_data++;
 	/* The module's ID, and whether the data precedes the keys. */
-	return rdb_skip_sizes(&file->rdb, 3) && skip_module(&file->rdb);
+	return rdb_skip_sizes(&file->rdb, 3) && rdb_module_skip(&file->rdb);
 }
 
 static bool
@@ -176,7 +132,7 @@ skip_key_data(struct rdb_file *file)
 		file->key_data++;
 		is_right =
 		    rdb_take_bytes(&file->rdb, sizeof(uint32_t), &whose) &&
-		    skip_module(&file->rdb);
+		    rdb_module_skip(&file->rdb);
 	}
 	return is_right;
 }
@@ -316,9 +272,13 @@ take_key(struct rdb_file *file, uint8_t type, struct error *err)
 	rdb->large_bytes = 0;
 	if (type != RDB_MODULE)
 		return STATUS_OK;
-	if (!rdb_take_size(rdb, &id) || !skip_module(rdb))
+	if (!rdb_take_size(rdb, &id))
 		return rdb_file_fail(file, err);
-	set_module(file, id);
+	if (rdb_value_begin_module(&file->value, id))
+		return STATUS_OK;
+	if (!rdb_module_skip(rdb))
+		return rdb_file_fail(file, err);
+	rdb_module_name(id, file->module);
 	file->value.is_over = true;
 	return STATUS_OK;
 }

@@ -18,11 +18,10 @@
 #include "common/base/status.h"
 #include "frontend/redis/protocol/rdb.h"
 #include "frontend/redis/protocol/rdb_input.h"
+#include "frontend/redis/protocol/rdb_module.h"
 #include "frontend/redis/protocol/rdb_value.h"
 
 #define RDB_MAGIC_BYTES 9
-
-#define RDB_MODULE_NAME_BYTES 10 /* with the NUL */
 
 /*
  * Zeroed except for the source of input.read and the limits: `key_bytes_max`,
@@ -45,7 +44,7 @@ struct rdb_file {
 	struct buffer key;
 	uint64_t key_bytes; /* of one that is too large, and left out */
 	uint64_t deadline_ms; /* 0: none */
-	/* The module that owns the value, if any. Such a value is skipped. */
+	/* The module of a value that we cannot read, and have skipped. */
 	char module[RDB_MODULE_NAME_BYTES];
 	uint64_t key_data; /* items of metadata that modules keep with it */
 	struct rdb_value value;

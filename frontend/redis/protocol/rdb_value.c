@@ -9,6 +9,7 @@
 #include "common/types/hash_fields.h"
 #include "common/types/ordered_change.h"
 #include "common/types/sorted_set.h"
+#include "frontend/redis/protocol/rdb_module.h"
 #include "frontend/redis/protocol/rdb_types.h"
 #include "frontend/redis/protocol/type_rdb.h"
 
@@ -106,6 +107,19 @@ rdb_value_begin(struct rdb_value *value, uint8_t number)
 	    .form = &forms[i],
 	    .bytes = value->bytes,
 	    .stream.form = stream_form(number)};
+	return true;
+}
+
+bool
+rdb_value_begin_module(struct rdb_value *value, uint64_t id)
+{
+	enum value_type type;
+
+	if (!rdb_module_find(id, &type) || !rdb_value_begin(value, RDB_STRING))
+		return false;
+	value->type = type;
+	value->form = NULL;
+	value->module_id = id;
 	return true;
 }
 
@@ -377,7 +391,10 @@ rdb_value_next(struct rdb_value *value, struct rdb *rdb, size_t list_bytes_max,
 
 	if (value_type_is_bytes(value->type)) {
 		value->is_over = true;
-		return rdb_take_string(rdb, value->bytes_max, list);
+		return value_type_is_opaque(value->type)
+		    ? rdb_module_take(
+			  rdb, value->module_id, value->bytes_max, list)
+		    : rdb_take_string(rdb, value->bytes_max, list);
 	}
 	if (value->is_ended) {
 		stream_state_restore(&value->stream.state, list);
@@ -422,7 +439,9 @@ rdb_value_skip(struct rdb_value *value, struct rdb *rdb)
 {
 	enum rdb_found found = value->is_over ? RDB_END : RDB_ITEM;
 
-	if (value_type_is_bytes(value->type))
+	if (value_type_is_opaque(value->type))
+		return value->is_over || rdb_module_skip(rdb);
+	if (value_type_is_string(value->type))
 		return value->is_over || rdb_skip_string(rdb);
 	if (value->lists == 0 && !take_head(value, rdb))
 		return false;

@@ -2,8 +2,8 @@
  * rdb_value - reads a value in RDB format, as in a file or a DUMP: any encoding
  * that Redis has written since 1.2, and Valkey up to 9.
  *
- * The result is a string, or a sequence of mutations (elements.h) that build
- * the value. So a value may be larger than memory.
+ * The result is a string, an inline opaque value, or a sequence of mutations
+ * (elements.h) that build a collection. So a value may be larger than memory.
  *
  * Failure    Malformed input is corruption.
  * Ownership  One struct, zeroed except for its limits, reads any number of
@@ -35,7 +35,8 @@ struct rdb_value {
 	uint64_t timed_fields; /* fields with a deadline, so far */
 
 	/* Its own. */
-	const struct rdb_form *form;
+	const struct rdb_form *form; /* NULL for an opaque value */
+	uint64_t module_id;
 	uint64_t left; /* elements, or packs, that were not begun */
 	uint64_t first_ms; /* from when times of fields count */
 	struct buffer bytes; /* of the current pack or element */
@@ -59,8 +60,11 @@ void rdb_value_deinit(struct rdb_value *value);
 /* Begins one whose type has this number; false: there is no such type. */
 bool rdb_value_begin(struct rdb_value *value, uint8_t number);
 
+/* The same for RDB_MODULE, whose value begins with this ID. */
+bool rdb_value_begin_module(struct rdb_value *value, uint64_t id);
+
 /*
- * Appends the string, or the next mutation, which has at most `list_bytes_max`
+ * Appends the value, or the next mutation, which has at most `list_bytes_max`
  * unless it has a single element. Returns false on malformed input. If an
  * element exceeded `bytes_max`, rdb->large_bytes is set, and the value is
  * incomplete.

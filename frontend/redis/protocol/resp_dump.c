@@ -19,28 +19,6 @@
 
 /* Writing */
 
-/* Appends the type and the value, and returns the version that they need. */
-static uint8_t
-append_value(enum value_type type, struct slice value, uint8_t version_max,
-    struct buffer *out)
-{
-	struct packed packed = {.type = type};
-
-	if (value_type_is_inline_string(type)) {
-		buffer_append_byte(out, RDB_STRING);
-		rdb_append_string(out, value);
-		return RDB_VERSION_2_6;
-	}
-	(void)packed_open(value, &packed);
-	return type_rdb(packed.type)->append(packed, version_max, out);
-}
-
-void
-resp_dump_encode(enum value_type type, struct slice value, struct buffer *out)
-{
-	resp_dump_encode_for(UINT8_MAX, type, value, out);
-}
-
 /* Ends the dump that begins at `start` with its version and checksum. */
 static void
 append_footer(uint8_t version, size_t start, struct buffer *out)
@@ -52,13 +30,18 @@ append_footer(uint8_t version, size_t start, struct buffer *out)
 	    out->data + out->start + start, buffer_size(out) - start);
 }
 
-void
-resp_dump_encode_for(uint8_t version_max, enum value_type type,
-    struct slice value, struct buffer *out)
+bool
+resp_dump_encode(uint8_t version_max, enum value_type type, struct slice value,
+    struct buffer *out)
 {
 	size_t start = buffer_size(out);
+	struct packed packed;
 
-	append_footer(append_value(type, value, version_max, out), start, out);
+	if (!type_rdb_open(type, value, &packed))
+		return false;
+	append_footer(type_rdb(packed.type)->append(packed, version_max, out),
+	    start, out);
+	return true;
 }
 
 void
@@ -77,6 +60,7 @@ decode(struct slice dump, struct rdb_value *value, struct buffer *out,
 {
 	struct rdb rdb = {.rest = dump};
 	struct slice number;
+	uint64_t module_id;
 	bool is_right;
 
 	if (dump.size < FOOTER_BYTES ||
@@ -87,7 +71,10 @@ decode(struct slice dump, struct rdb_value *value, struct buffer *out,
 	rdb.rest.size -= FOOTER_BYTES;
 	if (!rdb_take_bytes(&rdb, 1, &number))
 		return error_set(err, STATUS_INVALID, "Bad data format");
-	if (!rdb_value_begin(value, number.data[0]))
+	if (number.data[0] == RDB_MODULE
+		? !rdb_take_size(&rdb, &module_id) ||
+		    !rdb_value_begin_module(value, module_id)
+		: !rdb_value_begin(value, number.data[0]))
 		return error_set(err, STATUS_INVALID,
 		    "Bad data format: unsupported value type");
 	is_right = rdb_value_next(value, &rdb, ELEMENTS_TOGETHER_MAX, out);

@@ -15,20 +15,22 @@
 #include "common/base/status.h"
 #include "common/types/value_type.h"
 
-void
-resp_dump_encode(enum value_type type, struct slice value, struct buffer *out);
+#define RESP_DUMP_ANY_VERSION UINT8_MAX
 
-/* Omits the metadata that a reader of RDB `version_max` would refuse. */
-void resp_dump_encode_for(uint8_t version_max, enum value_type type,
+/*
+ * Omits the metadata that a reader of RDB `version_max` would refuse. Returns
+ * false, and appends nothing, unless value_is_known().
+ */
+bool resp_dump_encode(uint8_t version_max, enum value_type type,
     struct slice value, struct buffer *out);
 
 /* Makes the checksum of a dump of `size` bytes, more than it takes, right. */
 void resp_dump_sign(uint8_t *dump, size_t size);
 
 /*
- * Appends a string, of at most `bytes_max`; of another type the list that makes
- * such a value: elements.h. Else the text of the error is what Redis says, or
- * says that there is more. LIMITED: Redis would take the value.
+ * Appends a string or an inline opaque value, of at most `bytes_max`, or the
+ * mutation that makes a collection (elements.h). The text of an error is that
+ * of Redis. LIMITED: Redis would take the value, but it is too large.
  */
 enum status resp_dump_decode(struct slice dump, size_t bytes_max,
     enum value_type *type, struct buffer *out, struct error *err) MUST_CHECK;

@@ -1,11 +1,14 @@
 /*
- * type_rdb - the table of operations of each collection type for RDB files and
- * DUMP payloads.
+ * type_rdb - the table of operations of each type for RDB files and DUMP
+ * payloads.
  *
  * Redis refuses a payload of a newer RDB version than its own, and accepts all
  * older ones. So each value is written in the oldest form that preserves it.
- * Streams are in dump_stream.c. The other types are a count and the elements,
- * and share type_rdb.c. rdb_value.c lists the many forms that are only read.
+ * Streams are in dump_stream.c. The other types share type_rdb.c. rdb_value.c
+ * lists the many forms that are only read.
+ *
+ * A string or an opaque value is passed as a struct packed with a count of 0,
+ * whose `elements` are the whole inline value.
  */
 #ifndef FRONTEND_REDIS_PROTOCOL_TYPE_RDB_H
 #define FRONTEND_REDIS_PROTOCOL_TYPE_RDB_H
@@ -19,7 +22,7 @@
 
 /* RDB versions, by the release of Redis that introduced them. */
 #define RDB_VERSION_2_6 6
-#define RDB_VERSION_4_0 8 /* binary scores */
+#define RDB_VERSION_4_0 8 /* binary scores, and modules */
 #define RDB_VERSION_5_0 9 /* streams */
 #define RDB_VERSION_7_0 10 /* counters of deleted stream entries */
 #define RDB_VERSION_7_2 11 /* the active-time of consumers */
@@ -39,18 +42,18 @@ struct type_rdb {
 	 */
 	uint8_t (*append)(
 	    struct packed value, uint8_t version_max, struct buffer *out);
+	/*
+	 * Appends a part of a value, after its type and its count, and without
+	 * deadlines. NULL for a stream.
+	 */
+	void (*append_part)(struct packed part, struct buffer *out);
 	/* The oldest form that is written. */
 	enum rdb_type number;
 	uint8_t version;
 	enum rdb_element_value element_value;
 };
 
-/*
- * These append some elements of a value, after its type and its count. The
- * first takes any type but a stream, and omits deadlines. The second is for
- * RDB_HASH_TIMED, whose earliest deadline is `first_ms`.
- */
-void type_rdb_append_elements(struct packed part, struct buffer *out);
+/* Like append_part(), for RDB_HASH_TIMED with this earliest deadline. */
 void type_rdb_append_timed_fields(
     struct packed part, uint64_t first_ms, struct buffer *out);
 
@@ -59,17 +62,11 @@ void type_rdb_append_timed_fields(
 ELEMENT_ENCODINGS(TYPE)
 #undef TYPE
 
-/* An unknown type is treated as a list, so it is written without elements. */
-static inline const struct type_rdb *
-type_rdb(enum value_type type)
-{
-	static const struct type_rdb *const tables[] = {
-#define TYPE(type, number, module, name) [type] = &module##_rdb,
-	    ELEMENT_ENCODINGS(TYPE)
-#undef TYPE
-	};
+/* The type must be one that type_rdb_open() or rdb_value.h has returned. */
+const struct type_rdb *type_rdb(enum value_type type);
 
-	return value_type_is_collection(type) ? tables[type] : &list_rdb;
-}
+/* Opens an inline value for its table. Returns false unless it is known. */
+bool
+type_rdb_open(enum value_type type, struct slice value, struct packed *out);
 
 #endif

@@ -170,7 +170,7 @@ notify_put(struct notifier *notifier, const struct change *change)
 	if (change->op == COMMAND_ELEMENTS) {
 		notify_elements(notifier, change);
 	} else if (change->op == COMMAND_EXPIRE ||
-	    change->op == COMMAND_PERSIST) {
+	    change->op == COMMAND_PERSIST || change->op == COMMAND_EXTENSION) {
 		tell(notifier, EVENT_CLASS_GENERIC, watch_cause(change),
 		    change->database, change->key);
 	} else {

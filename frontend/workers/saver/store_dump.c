@@ -124,13 +124,17 @@ write_key(
 	    .key = found->key};
 	struct tcp_entry entry = *found;
 
-	if (!value_type_is_string(entry.type))
+	/* A collection may not fit in memory. */
+	if (value_type_is_collection(entry.type))
 		return write_collection(dump, found, &item, err);
-	if (value_complete_string(&dump->store, &entry, &dump->value, err) !=
+	if (value_complete(&dump->store, &entry, SIZE_MAX, false, &dump->value,
+		err) != STATUS_OK)
+		return err->code;
+	item.type = (uint8_t)entry.type;
+	item.value = entry.value;
+	if (export_rdb_add_value(&dump->rdb, &item, &dump->out, err) !=
 	    STATUS_OK)
 		return err->code;
-	item.value = entry.value;
-	export_rdb_add_string(&dump->rdb, &item, &dump->out);
 	return flush_if_full(dump, err);
 }
 

@@ -84,7 +84,7 @@ net_change_plan(struct overlay *overlay, const struct overlay_key *key,
 		    "the metadata of a collection is corrupt");
 	out->form = NET_REBUILD;
 	out->cost_bytes = out->after.large.bytes;
-	if (key->type == VALUE_CHUNKED_STRING)
+	if (value_type_is_bytes(key->type))
 		return STATUS_OK;
 	if (open_before(out, &is_same, err) != STATUS_OK)
 		return err->code;
@@ -117,6 +117,10 @@ net_change_add_value(const struct overlay_key *key, struct command command,
 		command.op = COMMAND_ELEMENTS;
 		command.value = buffer_slice(&mutation);
 		command.delta = elements_rules(command.value);
+	}
+	if (key->is_present && value_type_is_opaque(key->type)) {
+		command.op = COMMAND_EXTENSION;
+		command.delta = EXTENSION_PUT_ANY_TYPE;
 	}
 	if (key->is_present && key->deadline_ms != 0) {
 		command.flags |= COMMAND_EXPIRY_ABSOLUTE;
@@ -214,16 +218,16 @@ add_collection(const struct net_change *change, struct batch_builder *out,
 	return error_set(err, STATUS_INVALID, OVERLAY_ERROR_BATCH);
 }
 
-/* Writes a chunked string whole. Its next edit splits it again. */
+/* Writes a value with chunks whole. The next edit of a string splits it. */
 static enum status
-add_string(const struct net_change *change, struct command command,
+add_bytes(const struct net_change *change, struct command command,
     struct batch_builder *out, struct error *err)
 {
 	struct overlay_key key = *change->key;
 	struct buffer whole = {0};
 	enum status status = buckets_gather(&change->after, &whole, err);
 
-	key.type = VALUE_STRING;
+	key.type = (uint8_t)value_type_visible(key.type);
 	key.is_held = false;
 	key.value = whole.data;
 	key.value_size = (uint32_t)buffer_size(&whole);
@@ -242,8 +246,8 @@ net_change_add(const struct net_change *change, struct batch_builder *out,
 	    .database = (uint8_t)key->database, .key = key->name};
 
 	if (change->form != NET_VALUE)
-		return key->type == VALUE_CHUNKED_STRING
-		    ? add_string(change, command, out, err)
+		return value_type_is_bytes(key->type)
+		    ? add_bytes(change, command, out, err)
 		    : add_collection(change, out, err);
 	if (!overlay_key_is_changed(key) ||
 	    net_change_add_value(key, command, out))

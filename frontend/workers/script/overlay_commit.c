@@ -188,7 +188,7 @@ struct candidate {
 	uint64_t rewritten_bytes; /* by the replay */
 	uint64_t net_bytes;
 	uint64_t rebuild_bytes;
-	uint64_t chunked_bytes; /* of chunked strings */
+	uint64_t chunked_bytes; /* of values with chunks */
 	unsigned group_count;
 	bool has_large;
 };
@@ -206,7 +206,7 @@ add_to_candidate(const struct commit *commit, const struct overlay_key *key,
 	candidate->net_bytes += change.cost_bytes;
 	if (change.form == NET_REBUILD)
 		candidate->rebuild_bytes += change.cost_bytes;
-	if (key->type == VALUE_CHUNKED_STRING)
+	if (key->is_large && value_type_is_bytes(key->type))
 		candidate->chunked_bytes += change.cost_bytes;
 	if (key->group_count > candidate->group_count)
 		candidate->group_count = key->group_count;

@@ -15,7 +15,7 @@ static size_t
 large_commit_bytes(const struct large *large)
 {
 	return large->version >= OVERLAY_SEQUENCE_MIN &&
-		large->type != VALUE_CHUNKED_STRING
+		value_type_is_collection(large->type)
 	    ? large->bytes
 	    : 0;
 }

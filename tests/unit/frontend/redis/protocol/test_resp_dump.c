@@ -171,7 +171,8 @@ strings_are_dumped_for_every_redis(void)
 		struct buffer wanted = as_version(dumped[i].dump, 6);
 		struct buffer dump = {0};
 
-		resp_dump_encode(VALUE_STRING, dumped[i].value, &dump);
+		resp_dump_encode(RESP_DUMP_ANY_VERSION, VALUE_STRING,
+		    dumped[i].value, &dump);
 		if (!dumped[i].is_packed)
 			CU_ASSERT_TRUE(slice_equal(
 			    buffer_slice(&dump), buffer_slice(&wanted)));
@@ -230,7 +231,8 @@ what_is_written_comes_back(void)
 		struct buffer back = {0};
 		struct error err;
 
-		resp_dump_encode(VALUE_STRING, value, &dump);
+		resp_dump_encode(
+		    RESP_DUMP_ANY_VERSION, VALUE_STRING, value, &dump);
 		ASSERT_OK(resp_dump_decode(buffer_slice(&dump), sizes[i], &type,
 			      &back, &err),
 		    &err);
@@ -418,7 +420,8 @@ elements_are_read_and_written(void)
 			CU_ASSERT_TRUE(slice_equal(buffer_slice(&text),
 			    slice_of_string(typed[i].elements)));
 			buffer_clear(&dump, SIZE_MAX);
-			resp_dump_encode(type, value, &dump);
+			resp_dump_encode(
+			    RESP_DUMP_ANY_VERSION, type, value, &dump);
 			buffer_deinit(&list);
 			buffer_deinit(&text);
 		}
@@ -439,8 +442,8 @@ encode_again(struct slice dump, uint8_t *number, uint8_t *version)
 
 	ASSERT_OK(
 	    resp_dump_decode(dump, VALUE_BYTES_MAX, &type, &list, &err), &err);
-	resp_dump_encode(
-	    type, listed_value(buffer_slice(&list), &memory), &again);
+	resp_dump_encode(RESP_DUMP_ANY_VERSION, type,
+	    listed_value(buffer_slice(&list), &memory), &again);
 	*number = buffer_slice(&again).data[0];
 	*version = again.data[again.end - VERSION_BYTES_BEHIND];
 	buffer_deinit(&again);

@@ -1,0 +1,128 @@
+#include "frontend/redis/protocol/rdb_module.h"
+
+#include <string.h>
+
+#include "common/base/check.h"
+#include "common/types/opaque.h"
+#include "common/types/value_module.h"
+
+/* An ID has 6 bits for each letter of the name, and then the encoding. */
+#define LETTER_BITS 6
+#define ENCODING_BITS 10
+#define ENCODING_MASK ((1u << ENCODING_BITS) - 1)
+
+static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+			      "abcdefghijklmnopqrstuvwxyz0123456789-_";
+
+/* How a module marks what it writes, so that others can pass over it. */
+enum module_part {
+	PART_END = 0,
+	PART_SIGNED = 1,
+	PART_UNSIGNED = 2,
+	PART_FLOAT = 3,
+	PART_DOUBLE = 4,
+	PART_STRING = 5,
+};
+
+void
+rdb_module_name(uint64_t id, char out[RDB_MODULE_NAME_BYTES])
+{
+	for (int i = 0; i < RDB_MODULE_NAME_BYTES - 1; i++, id <<= LETTER_BITS)
+		out[i] = letters[id >> (64 - LETTER_BITS)];
+	out[RDB_MODULE_NAME_BYTES - 1] = '\0';
+}
+
+/* Returns the ID with which the values of a module are written. */
+static uint64_t
+id_of(enum value_type type)
+{
+	const char *name = value_type_name(type);
+	uint64_t id = 0;
+
+	CHECK(strspn(name, letters) == RDB_MODULE_NAME_BYTES - 1);
+	for (; *name != '\0'; name++)
+		id = id << LETTER_BITS |
+		    (uint64_t)(strchr(letters, *name) - letters);
+	return id << ENCODING_BITS | value_module(type)->rdb_encoding;
+}
+
+bool
+rdb_module_find(uint64_t id, enum value_type *out)
+{
+	for (*out = VALUE_OPAQUE_MIN; *out <= VALUE_TYPE_MAX; (*out)++) {
+		const struct value_module *module = value_module(*out);
+
+		if (module != NULL &&
+		    id - id_of(*out) <=
+			module->rdb_encoding_max - module->rdb_encoding)
+			return true;
+	}
+	return false;
+}
+
+void
+rdb_module_append(struct buffer *out, struct slice value)
+{
+	enum value_type type;
+	struct slice payload;
+
+	CHECK(opaque_open(value, &type, &payload));
+	rdb_append_size(out, id_of(type));
+	rdb_append_size(out, PART_STRING);
+	rdb_append_bytes(out, payload);
+	rdb_append_size(out, PART_END);
+}
+
+static bool
+take_part(struct rdb *rdb, enum module_part expected)
+{
+	uint64_t part;
+
+	return rdb_take_size(rdb, &part) && part == expected;
+}
+
+bool
+rdb_module_take(
+    struct rdb *rdb, uint64_t id, size_t bytes_max, struct buffer *out)
+{
+	size_t start = buffer_size(out);
+	struct buffer saved = {0};
+	enum value_type type;
+	struct error ignored;
+	bool is_valid = rdb_module_find(id, &type) &&
+	    take_part(rdb, PART_STRING) &&
+	    rdb_take_string(rdb, bytes_max, &saved) && take_part(rdb, PART_END);
+
+	if (is_valid && rdb->large_bytes == 0) {
+		opaque_begin(out, type);
+		is_valid =
+		    value_module(type)->read_rdb(id & ENCODING_MASK,
+			buffer_slice(&saved), out, &ignored) == STATUS_OK;
+	}
+	if (buffer_size(out) - start > bytes_max)
+		rdb->large_bytes = buffer_size(out) - start;
+	buffer_deinit(&saved);
+	return is_valid;
+}
+
+bool
+rdb_module_skip(struct rdb *rdb)
+{
+	struct slice skipped;
+	uint64_t number;
+	uint64_t part;
+
+	while (rdb_take_size(rdb, &part)) {
+		if (part == PART_END)
+			return true;
+		if (part > PART_STRING)
+			return false;
+		if (part == PART_STRING ? !rdb_skip_string(rdb)
+			: part >= PART_FLOAT
+			? !rdb_take_bytes(
+			      rdb, part == PART_FLOAT ? 4 : 8, &skipped)
+			: !rdb_take_size(rdb, &number))
+			return false;
+	}
+	return false;
+}
