@@ -424,9 +424,6 @@ count_added(struct batch_mark *end, const struct command *command)
 	end->copy_count += command_copies(command);
 	end->features |= command_features(command);
 	end->read_count += command_reads(command);
-	end->unbounded_count += command_is(command->op, COMMAND_CHANGES) ||
-	    command->op == COMMAND_COPY ||
-	    command->key.size > DATABASE_KEY_BYTES_MAX;
 }
 
 /* Room for any header is made with the first command, and filled last. */
@@ -672,13 +669,6 @@ batch_builder_is_answerable(const struct batch_builder *builder)
 		(VALUE_BYTES_MAX + RESULT_BYTES_MAX) +
 	    (size_t)builder->end.command_count * RESULT_BYTES_MAX <=
 	    REPLY_BYTES_MAX - RESULT_BYTES_MAX;
-}
-
-bool
-batch_builder_is_bounded(const struct batch_builder *builder)
-{
-	return builder->end.unbounded_count == 0 &&
-	    batch_builder_is_answerable(builder);
 }
 
 void

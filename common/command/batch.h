@@ -113,8 +113,6 @@ struct batch_mark {
 	uint32_t copy_count; /* commands that command_copies() */
 	uint32_t features; /* the union of command_features() */
 	uint32_t read_count; /* commands that command_reads() */
-	/* Commands that the stored data can make exceed a limit. */
-	uint32_t unbounded_count;
 };
 
 /* Builds batches one after the other in the same memory. Zeroed: empty. */
@@ -181,12 +179,6 @@ bool batch_builder_find(const struct batch_builder *builder, unsigned database,
  * no command returns or rewrites more than one value of the largest size.
  */
 bool batch_builder_is_answerable(const struct batch_builder *builder);
-
-/*
- * Returns true if no group can exceed the limits on replies, keys, values
- * and rewritten bytes, whatever the store holds.
- */
-bool batch_builder_is_bounded(const struct batch_builder *builder);
 
 /* As batch_builder_add(), but does not validate the command a second time. */
 bool batch_builder_add_valid(

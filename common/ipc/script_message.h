@@ -151,12 +151,6 @@ struct script_called {
 /* The same for a request to build a collection. */
 #define SCRIPT_BUILD 252
 
-/*
- * The same, without bytes, if the script has edited a long string and the store
- * lacks FEATURE_CHUNKED_STRINGS.
- */
-#define SCRIPT_WANTS_CHUNKS 249
-
 struct script_result {
 	enum script_outcome outcome;
 	uint32_t set;

@@ -27,8 +27,8 @@
  * The versions of the collection format, called rules. A store uses the highest
  * that a mutation has requested. Version 1 has only inline hashes and sets.
  * Version 2 moves values over SMALL_BYTES_MAX into buckets (large.h). Version 3
- * adds the ordered types (ordered_change.h). Frontends request it before their
- * first mutation (frontend/core/session/collection_version.h).
+ * adds the ordered types (ordered_change.h). A store has it before its first
+ * write (common/command/format_floor.h).
  */
 #define ELEMENTS_RULES 1
 #define LARGE_RULES 2

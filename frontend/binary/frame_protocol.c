@@ -42,9 +42,7 @@ frame_open(struct session *session)
 	struct frames *frames = mem_new(sizeof(*frames));
 
 	frames->tcp = session->front->context;
-	frames->tags = (struct entity_tags){.loop = session->front->loop,
-	    .reader = session->front->reader,
-	    .write_status = session->front->write_status};
+	frames->tags = (struct entity_tags){.reader = session->front->reader};
 	return frames;
 }
 

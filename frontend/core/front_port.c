@@ -28,8 +28,6 @@
 #include "frontend/core/uses/use_history.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/store/cold_reads.h"
-#include "frontend/core/session/chunk_upgrade.h"
-#include "frontend/core/session/collection_version.h"
 #include "frontend/core/expiry/expiries.h"
 #include "frontend/core/first_user.h"
 #include "frontend/core/front_memory.h"
@@ -224,8 +222,6 @@ store_open(struct front *front, struct error *err)
 	if (write_client_open(front, err) != STATUS_OK ||
 	    reads_open(front, err) != STATUS_OK)
 		return err->code;
-	front->collection_version = collection_version_create(front);
-	front->chunk_upgrade = chunk_upgrade_create(front);
 	if (settings_has(front->settings, "janitor")) {
 		front->collector = collector_start(front);
 		front->expiries = expiries_start(front);
@@ -575,8 +571,6 @@ on_close(void *context)
 	use_history_close(front->tally.lookups.history);
 	access_log_close(front->access_log);
 	usage_reader_deinit(&front->usage);
-	collection_version_close(front->collection_version);
-	chunk_upgrade_close(front->chunk_upgrade);
 	reads_close(front->reads);
 	identities_close(front->identities);
 	tally_deinit(&front->tally);

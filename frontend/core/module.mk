@@ -14,8 +14,8 @@ $(call library,frontend/core,\
     expiry/expiries.c expiry/expiry_index.c expiry/expiry_rebuild.c \
     expiry/event_classes.c \
     messaging/message_audit.c messaging/messages.c \
-    session/chunk_upgrade.c session/failed_write.c \
-    session/collection_version.c session/identity.c session/pending_writes.c \
+    session/failed_write.c \
+    session/identity.c session/pending_writes.c \
     session/prefix_delete.c session/routing.c \
     session/refusals.c session/reply_source.c session/reservations.c \
     session/session.c \

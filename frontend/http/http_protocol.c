@@ -522,9 +522,7 @@ role_open(struct front *front, struct net_options *options)
 	shared->tools = (struct http_tools){
 	    .keys = {.view = front->reader},
 	    .store = tcp_reader_store(&shared->tools.keys),
-	    .tags = {.loop = front->loop,
-		.reader = front->reader,
-		.write_status = front->write_status},
+	    .tags = {.reader = front->reader},
 	    .lookups = &front->tally.lookups,
 	    .limits = {.hosts = shared->hosts,
 		.databases = limits->databases,

@@ -5,11 +5,8 @@
 #include "common/base/arithmetic.h"
 #include "common/command/limits.h"
 #include "common/ipc/script_message.h"
-#include "common/loop/loop.h"
-#include "common/lsm/view/view_reader.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/worker/front.h"
-#include "frontend/core/store/write_status.h"
 #include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/resp_slots.h"
 #include "frontend/redis/commands/resp_transaction.h"
@@ -232,33 +229,6 @@ resp_exec_resubmit(struct session *session, struct pending_write *write)
 
 /* The write route */
 
-/*
- * Returns true if the groups of the transaction cannot hit a limit, so that a
- * store without FEATURE_APPLY_V2 applies all of them together.
- */
-static bool
-is_whole_unjoined(const struct front *front, const struct batch_builder *batch)
-{
-	/* A store whose keys leave no room for databases refuses those. */
-	return batch_builder_is_bounded(batch) &&
-	    (batch->end.features == 0 ||
-		view_reader_spaces(front->reader).mark_bytes > 0);
-}
-
-/*
- * Returns true if the transaction is unbounded, and both it and the store have
- * the format of release 0.1.0. A script worker's commit has a later format,
- * which a member of that release refuses, and which ends a rollback to it. So
- * the estimate decides whether the transaction fits into a batch.
- */
-static bool
-needs_estimate(const struct front *front, const struct batch_builder *batch)
-{
-	return batch->end.features == 0 &&
-	    view_reader_spaces(front->reader).mark_bytes == 0 &&
-	    !batch_builder_is_bounded(batch);
-}
-
 /* Returns zeroes for a small transaction, and if a lookup fails. */
 static struct tcp_copies
 estimate(struct resp *resp, const struct request *request)
@@ -282,17 +252,10 @@ estimate(struct resp *resp, const struct request *request)
 	return copies;
 }
 
-/*
- * Returns true if the encoded transaction is cheaper in a script worker or, if
- * `must_fit`, may be too large for a batch.
- */
+/* Returns true if the encoded transaction is cheaper in a script worker. */
 static bool
-prefers_worker(
-    const struct resp *resp, const struct tcp_copies *copies, bool must_fit)
+prefers_worker(const struct resp *resp, const struct tcp_copies *copies)
 {
-	if (must_fit)
-		return copies->returned > REWRITTEN_BYTES_BATCHED_MAX ||
-		    copies->rewritten > REWRITTEN_BYTES_BATCHED_MAX;
 	return resp->tcp->server.has_scripts &&
 	    (copies->reads_chunks ||
 		copies->rewritten > REWRITTEN_BYTES_BATCHED_MAX);
@@ -315,17 +278,9 @@ send_batch(struct resp *resp, struct request *request)
 {
 	const struct resp_session *client = &resp->client;
 	struct batch_builder *batch = request->batch;
-	struct front *front = resp->tcp->front;
-	bool can_join = write_status_has_apply_v2(
-	    front->write_status, loop_now_ms(front->loop));
 	struct tcp_copies copies;
 	struct error err;
-	bool must_fit;
 
-	/* The features of other groups would pass for those of this one. */
-	if (!can_join && request->begun.features != 0 &&
-	    view_reader_spaces(front->reader).mark_bytes == 0)
-		return ANSWER_FULL;
 	if (resp_transaction_encode(client->transaction, &resp->call,
 		client->is_watching ? client->watches : NULL,
 		&err) != STATUS_OK) {
@@ -341,22 +296,12 @@ send_batch(struct resp *resp, struct request *request)
 		batch_builder_rewind(batch, &request->begun);
 		return ANSWER_READS;
 	}
-	must_fit = !can_join && needs_estimate(front, batch);
-	/* The estimate covers neither other groups nor unanswered writes. */
-	if (must_fit &&
-	    (request->begun.group_count > 0 ||
-		resp->session->writes.count > 0)) {
-		batch_builder_rewind(batch, &request->begun);
-		return request->begun.group_count > 0 ? ANSWER_FULL
-						      : ANSWER_WAITS;
-	}
 	if (resp_transaction_route(client->transaction, false) != ROUTE_WRITE ||
-	    !(can_join ? batch_builder_join(batch, &request->begun)
-		       : must_fit || is_whole_unjoined(front, batch)) ||
+	    !batch_builder_join(batch, &request->begun) ||
 	    resp_drain_needs_worker(resp, request))
 		return offload(resp, request);
 	copies = estimate(resp, request);
-	if (prefers_worker(resp, &copies, must_fit))
+	if (prefers_worker(resp, &copies))
 		return offload(resp, request);
 	request->old_bytes = u64_min(copies.returned, REPLY_BYTES_MAX);
 	*resp->call.pending = (struct resp_pending){0};

@@ -104,9 +104,8 @@ struct write_client *write_client_sibling(struct write_client *client);
  *
  * Groups that are committed together stay in one batch, so that all are judged
  * or none, and no reader sees only some of them; their results come together.
- * That holds if they are joined (batch_builder_join()), or if the batch is
- * batch_builder_is_bounded() after them. Otherwise the last of them may follow
- * in the next batch.
+ * That holds if they are joined (batch_builder_join()). Otherwise the last of
+ * them may follow in the next batch.
  */
 enum status write_client_begin(struct write_client *client,
     struct batch_builder **out, struct error *err) MUST_CHECK;

@@ -2,8 +2,7 @@
  * tcp_copies - estimates the stored bytes that commands return or rewrite.
  *
  * The estimate reserves reply memory, and chooses the better route for a MULTI.
- * The store enforces its limits when it applies. Only a store in the format of
- * release 0.1.0 depends on the estimate (frontend/redis/resp_exec.c).
+ * The store enforces its limits when it applies.
  */
 #ifndef FRONTEND_CORE_CALL_TCP_COPIES_H
 #define FRONTEND_CORE_CALL_TCP_COPIES_H

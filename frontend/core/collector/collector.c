@@ -15,7 +15,6 @@
 #include "frontend/core/collector/field_scan.h"
 #include "frontend/core/worker/cpu_time.h"
 #include "frontend/core/session/commits.h"
-#include "frontend/core/session/collection_version.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/collector/garbage_scan.h"
 #include "frontend/core/store/reads.h"
@@ -29,8 +28,6 @@
 #define BUSY_MS 2
 #define RANGE_MS 10
 #define IDLE_MS 1000
-/* Delay before retrying a refused upgrade of the collection format. */
-#define REFUSED_MS 5000
 
 /*
  * A due time is the time of a write, which becomes visible a moment later. So
@@ -49,7 +46,7 @@ struct collector_work {
 	struct garbage_pass field_sweep; /* the second half of a sweep */
 	struct sweep_schedule schedule;
 	struct garbage_round round;
-	unsigned rules;
+	bool has_view; /* the last round could read the store */
 	bool is_disk_short;
 	bool was_sweep; /* the last round; the two passes take turns */
 };
@@ -137,11 +134,9 @@ run_round(struct executor_job *job)
 	struct sweep_facts facts;
 	struct error ignored;
 
-	work->rules = 0;
-	if (garbage_scan_refresh(work->scan, &view, &ignored) != STATUS_OK)
-		return;
-	work->rules = view.rules;
-	if (view.rules <= ELEMENTS_RULES)
+	work->has_view =
+	    garbage_scan_refresh(work->scan, &view, &ignored) == STATUS_OK;
+	if (!work->has_view)
 		return;
 	facts =
 	    (struct sweep_facts){.now_ms = clock_monotonic_ms(&clock_system),
@@ -166,7 +161,7 @@ run_round(struct executor_job *job)
 static uint64_t
 pause_ms(const struct collector_work *work)
 {
-	if (work->rules <= ELEMENTS_RULES ||
+	if (!work->has_view ||
 	    (!work->was_sweep && !is_under_way(&work->due) &&
 		!is_sweeping(work) && !is_under_way(&work->fields) &&
 		work->round.field_count == 0))
@@ -188,8 +183,7 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 		return;
 	}
 	sweep_schedule_repeat(&work->schedule);
-	loop_timer_start(collector->job.timer,
-	    work->rules == ELEMENTS_RULES ? REFUSED_MS : IDLE_MS);
+	loop_timer_start(collector->job.timer, IDLE_MS);
 }
 
 /*
@@ -235,10 +229,7 @@ on_round_done(struct executor_job *job)
 		return;
 	if (collector->front->has_reservations && work->round.field_count > 0)
 		skip_reserved_keys(collector->front, &work->round);
-	if (work->rules == ELEMENTS_RULES) {
-		collector->is_writing = collection_version_ask(
-		    collector->front, &collector->waiter);
-	} else if (work->round.writes.end.group_count > 0) {
+	if (work->round.writes.end.group_count > 0) {
 		collector->is_writing =
 		    write_submit_batch(collector->front->write_client,
 			&work->round.writes, &collector->waiter);

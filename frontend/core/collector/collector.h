@@ -12,9 +12,6 @@
  * Both also reclaim the expired fields of hashes (field_scan.h), except those
  * of a key that a transaction has reserved (reservations.h).
  *
- * The collector also retries the format upgrade that large values need, if it
- * was refused at first (collection_version.h).
- *
  * Failure    Failed steps are retried.
  * Threads    The loop's thread writes. Another thread reads the store, and
  *            waits for the disk.

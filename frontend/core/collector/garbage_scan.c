@@ -15,7 +15,6 @@
 #include "common/shard/slot_table.h"
 #include "common/types/elements.h"
 #include "common/types/large.h"
-#include "frontend/core/session/collection_version.h"
 #include "frontend/core/store/key_reader.h"
 
 /* A round ends at the first of these limits. */
@@ -113,8 +112,7 @@ garbage_scan_refresh(
 	struct view_reader *view = scan->keys->view;
 	uint64_t now_ms = clock_monotonic_ms(&clock_system);
 
-	if (view_reader_idle_refresh(view, err) != STATUS_OK ||
-	    collection_version_find(view, &out->rules, err) != STATUS_OK)
+	if (view_reader_idle_refresh(view, err) != STATUS_OK)
 		return err->code;
 	out->now_ms = view_reader_now_ms(view);
 	/* Each entry of a replicated log takes a sequence, even a tick. */

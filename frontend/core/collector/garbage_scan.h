@@ -24,7 +24,6 @@ struct key_reader;
 
 /* The state of the store that the next rounds read. */
 struct garbage_view {
-	unsigned rules; /* collection_version_find() */
 	uint64_t now_ms;
 	/* Hash fields up to this deadline may be destroyed: TIME.md. */
 	uint64_t cutoff_ms;

@@ -5,8 +5,6 @@
 #include "common/net/stream.h"
 #include "common/shard/slot_table.h"
 #include "frontend/core/store/cold_reads.h"
-#include "frontend/core/session/chunk_upgrade.h"
-#include "frontend/core/session/collection_version.h"
 #include "frontend/core/session/session.h"
 #include "frontend/write_client/write_client.h"
 
@@ -27,14 +25,6 @@ session_is_prepared(struct session *session, const struct request *request)
 	struct front *front = session->front;
 	struct error ignored;
 
-	if ((request->batch->end.features & FEATURE_HASHES) != 0 &&
-	    !collection_version_settle(front->collection_version))
-		return false;
-	if (request->batch->end.copy_count > request->begun.copy_count &&
-	    chunk_upgrade_is_check_due(front->chunk_upgrade) &&
-	    front_refresh(front, &ignored) == STATUS_OK)
-		chunk_upgrade_check(
-		    front->chunk_upgrade, request->batch, &request->begun);
 	return !cold_reads_ask_now(front->cold) ||
 	    front_refresh(front, &ignored) != STATUS_OK ||
 	    cold_reads_have(front->cold,

@@ -15,8 +15,7 @@ struct session;
 
 /*
  * Returns true if the write can be sent now: the old values it depends on are
- * in memory, and the collection format version is settled. Otherwise starts the
- * prefetch or the version request, and returns false.
+ * in memory. Otherwise starts to read them, and returns false.
  */
 bool
 session_is_prepared(struct session *session, const struct request *request);

@@ -5,7 +5,6 @@
 #include "common/command/limits.h"
 #include "common/loop/loop.h"
 #include "common/net/stream_hold.h"
-#include "frontend/core/session/chunk_upgrade.h"
 #include "frontend/core/session/commits.h"
 #include "frontend/core/session/failed_write.h"
 #include "frontend/core/session/session_limits.h"
@@ -323,9 +322,6 @@ submit(struct session *session, struct request *request)
 		if (admission != WRITE_ADMITTED)
 			return not_admitted(session, request, admission, &err);
 	}
-	if (chunk_upgrade_is_long_request(request->batch, &request->begun))
-		chunk_upgrade_check_puts(
-		    front->chunk_upgrade, request->batch, &request->begun);
 	write->arrived_ns = session_arrival_ns(session);
 	write->operation = (uint8_t)request->operation;
 	if (UNLIKELY(front->trace != NULL))

@@ -1,12 +1,10 @@
 #include "frontend/core/store/entity_tags.h"
 
 #include "common/command/command.h"
-#include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/types/hash_fields.h"
 #include "frontend/core/store/buckets.h"
 #include "frontend/core/store/key_reader.h"
-#include "frontend/core/store/write_status.h"
 
 void
 entity_tags_deinit(struct entity_tags *tags)
@@ -14,11 +12,19 @@ entity_tags_deinit(struct entity_tags *tags)
 	buffer_deinit(&tags->value);
 }
 
+/*
+ * A store whose keys leave no room for the mark of key_space.h has only
+ * strings, and compares only sequences. A view from before a store's first
+ * write also lacks the mark.
+ */
 static bool
-store_compares_tags(const struct entity_tags *tags)
+may_have_hashes(struct view_reader *reader)
 {
-	return write_status_has_apply_v2(
-	    tags->write_status, loop_now_ms(tags->loop));
+	struct error ignored;
+
+	return view_reader_spaces(reader).mark_bytes > 0 ||
+	    (view_reader_refresh(reader, &ignored) == STATUS_OK &&
+		view_reader_spaces(reader).mark_bytes > 0);
 }
 
 enum status
@@ -36,7 +42,7 @@ entity_tags_read(struct entity_tags *tags, struct slice *value,
 	if (!hash_has_deadlines(VALUE_HASH, *value))
 		return STATUS_OK;
 	now_ms = view_reader_now_ms(keys.view);
-	if (hash_first_deadline(*value) > now_ms || !store_compares_tags(tags))
+	if (hash_first_deadline(*value) > now_ms)
 		return STATUS_OK;
 	if (large_open(*value, &buckets.large)) {
 		buffer_clear(&tags->value, 0);
@@ -56,6 +62,6 @@ entity_tags_require(const struct entity_tags *tags, struct command *command)
 	/* No key has so large a tag, and none has the sequence 0. */
 	if (command->sequence >= SEQUENCE_IS_TAG)
 		command->sequence = 0;
-	else if (store_compares_tags(tags))
+	else if (may_have_hashes(tags->reader))
 		command->sequence |= SEQUENCE_IS_TAG;
 }

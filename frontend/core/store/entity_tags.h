@@ -3,8 +3,7 @@
  * depend on an earlier read.
  *
  * A tag is the sequence of the key's last write. A hash changes without a write
- * when a field expires, and then has another tag: hash_tag(). That needs
- * FEATURE_APPLY_V2. Without it, every tag is a sequence.
+ * when a field expires, and then has another tag: hash_tag().
  *
  * Failure    That of key_reader_ask().
  * Threads    All on the loop's thread.
@@ -18,14 +17,10 @@
 #include "common/base/status.h"
 
 struct command;
-struct loop;
 struct view_reader;
-struct write_status;
 
 struct entity_tags {
-	struct loop *loop;
 	struct view_reader *reader;
-	struct write_status *write_status;
 	struct buffer value; /* the copy that entity_tags_read() has made */
 };
 

@@ -2,7 +2,6 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
-#include "common/command/features.h"
 #include "common/ipc/lease_page.h"
 #include "common/lsm/view/control_monitor.h"
 
@@ -89,29 +88,4 @@ write_status_refuses(struct write_status *status, uint64_t now_ms)
 	return status->is_replicated
 	    ? find_cluster_refusal(status) != LEASE_REFUSAL_NONE
 	    : state == CONTROL_WRITES_DELETES_ONLY;
-}
-
-bool
-write_status_allows_cursors(struct write_status *status)
-{
-	return !status->is_replicated ||
-	    (open_lease_page(status) &&
-		lease_page_allows_cursors(status->lease_page));
-}
-
-bool
-write_status_admits_chunks(struct write_status *status, uint64_t now_ms)
-{
-	return control_monitor_read(status->store, now_ms)
-		   .has_new_table_format &&
-	    (control_monitor_read(status->store, now_ms).features &
-		FEATURE_CHUNKED_STRINGS) == 0 &&
-	    !write_status_refuses(status, now_ms);
-}
-
-bool
-write_status_has_apply_v2(struct write_status *status, uint64_t now_ms)
-{
-	return (control_monitor_read(status->store, now_ms).features &
-		   FEATURE_APPLY_V2) != 0;
 }

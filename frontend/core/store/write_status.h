@@ -33,20 +33,4 @@ uint64_t write_status_spare_bytes(struct write_status *status, uint64_t now_ms);
 /* Returns true if writes that add are refused for any reason. */
 bool write_status_refuses(struct write_status *status, uint64_t now_ms);
 
-/*
- * Returns true if SCAN may issue a stored cursor: every node that a client can
- * send the cursor to understands it.
- */
-bool write_status_allows_cursors(struct write_status *status);
-
-/*
- * Returns true if FEATURE_CHUNKED_STRINGS is missing and may be added: writes
- * are admitted, and the table format already rules out the releases that lack
- * the feature.
- */
-bool write_status_admits_chunks(struct write_status *status, uint64_t now_ms);
-
-/* Returns true if the store has FEATURE_APPLY_V2, or is new and will get it. */
-bool write_status_has_apply_v2(struct write_status *status, uint64_t now_ms);
-
 #endif

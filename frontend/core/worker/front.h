@@ -34,10 +34,8 @@
 
 struct access_log;
 struct bus;
-struct chunk_upgrade;
 struct cold_reads;
 struct connection_share;
-struct collection_version;
 struct evictor;
 struct expiries;
 struct first_user;
@@ -165,8 +163,6 @@ struct front {
 	struct snapshots *snapshots; /* of large replies */
 	struct identities *identities;
 	struct first_user *first_user; /* NULL: he is not ours to make */
-	struct collection_version *collection_version;
-	struct chunk_upgrade *chunk_upgrade;
 	struct expiries *expiries; /* NULL: likewise */
 	struct collector *collector; /* NULL: in another worker */
 	struct evictor

@@ -8,7 +8,6 @@
 #include "common/types/elements.h"
 #include "common/types/ordered_change.h"
 #include "frontend/core/session/commits.h"
-#include "frontend/core/session/collection_version.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/core/store/tcp_reader.h"
 #include "frontend/core/worker/front.h"
@@ -147,9 +146,7 @@ is_prepared(struct waiter *waiter, struct batch_builder *batch,
 
 	if (session_is_prepared(waiter->resp->session, &request))
 		return true;
-	if (!collection_version_settle(waiters->front->collection_version))
-		retry_later(waiters);
-	else if (!cold_wait_is_on(&waiters->cold) &&
+	if (!cold_wait_is_on(&waiters->cold) &&
 	    !cold_reads_await(
 		waiters->front->cold, &waiters->cold, waiters->sent))
 		return true;

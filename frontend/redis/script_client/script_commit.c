@@ -11,10 +11,7 @@
 #include "common/ipc/script_batch.h"
 #include "common/ipc/script_message.h"
 #include "common/loop/loop.h"
-#include "common/types/elements.h"
-#include "frontend/core/session/chunk_upgrade.h"
 #include "frontend/core/session/commits.h"
-#include "frontend/core/session/collection_version.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/refusals.h"
@@ -81,23 +78,6 @@ has_lost(const struct write_result *result)
 {
 	return result->outcome == WRITE_EVALUATED &&
 	    result->group.result == GROUP_CONDITION_FAILED;
-}
-
-/*
- * Returns true if the group failed as the store's first large value. The
- * upgrade of the collection format is then requested, so a retry can succeed.
- */
-static bool
-came_early(const struct script_set *set, const struct write_result *result)
-{
-	const struct reply_group *group = &result->group;
-
-	/* In the older format, each command rewrites the whole value. */
-	return result->outcome == WRITE_EVALUATED &&
-	    (group->result == GROUP_TOO_LARGE ||
-		(group->result == GROUP_REFUSED &&
-		    group->reason == ELEMENTS_TOO_LARGE)) &&
-	    !collection_version_settle(set->commits->front->collection_version);
 }
 
 static void
@@ -313,8 +293,8 @@ conclude(struct script_set *set, const struct write_result *result)
 {
 	if (has_lost(result) && reserve(set) && send_barrier(set, on_barrier))
 		return;
-	if (has_lost(result) || came_early(set, result) ||
-	    separate(set, result) || drop_texts(set, result))
+	if (has_lost(result) || separate(set, result) ||
+	    drop_texts(set, result))
 		run_again(set, has_lost(result));
 	else
 		script_calls_deliver(&set->calls, result);
@@ -413,16 +393,6 @@ note_refusals(const struct script_call *call, struct slice refusals)
 			refusals_note(identity, (enum access)refusal.access,
 			    REFUSED_IN_SCRIPT, refusal.object,
 			    slice_of_string(identity_name(identity)));
-}
-
-static void
-check_chunk_request(const struct script_commits *commits, struct slice notes)
-{
-	struct script_refusal note;
-
-	while (script_refusal_take(&notes, &note))
-		if (note.access == SCRIPT_WANTS_CHUNKS)
-			chunk_upgrade_request(commits->front->chunk_upgrade);
 }
 
 struct set_write {
@@ -664,7 +634,6 @@ take_apart(struct script_commits *commits, struct script_calls *calls,
 		notes = script_refusals_decode(&refusals);
 		if (TAILQ_EMPTY(&sorting.again))
 			note_refusals(call, notes);
-		check_chunk_request(commits, notes);
 		buffer_clear(&call->notes, SIZE_MAX);
 		mem_release_move(&call->notes, notes);
 		sort_call(&sorting, call, &result);

@@ -9,7 +9,6 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/os/random.h"
 #include "common/types/elements.h"
-#include "frontend/core/session/collection_version.h"
 #include "frontend/core/session/reservations.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/store/cold_reads.h"
@@ -350,8 +349,7 @@ can_continue(const struct value_builder *builder)
 {
 	struct front *front = builder->front;
 
-	return collection_version_settle(front->collection_version) &&
-	    view_reader_sequence(front->reader) >= builder->sequence &&
+	return view_reader_sequence(front->reader) >= builder->sequence &&
 	    (write_client_admit_step(front->write_client) ||
 		!write_client_is_open(front->write_client));
 }

@@ -51,9 +51,8 @@ admits_cursors(const struct cursor_writer *writer)
 {
 	const struct front *front = writer->tcp->front;
 
-	return write_status_allows_cursors(front->write_status) &&
-	    !write_status_refuses(
-		front->write_status, loop_now_ms(front->loop));
+	return !write_status_refuses(
+	    front->write_status, loop_now_ms(front->loop));
 }
 
 static bool
@@ -72,9 +71,8 @@ is_writable(void *context, const struct resp_call *call)
 {
 	const struct cursor_writer *writer = context;
 
-	if (writer->cache == NULL)
-		return resp_may_wait(resp_of(call)) && can_write(writer);
-	return write_status_allows_cursors(writer->tcp->front->write_status);
+	return writer->cache != NULL ||
+	    (resp_may_wait(resp_of(call)) && can_write(writer));
 }
 
 static enum status

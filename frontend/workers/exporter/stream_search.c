@@ -6,7 +6,6 @@
 #include "common/lsm/view/view_scan.h"
 #include "common/os/clock.h"
 #include "common/shard/slot_table.h"
-#include "frontend/core/session/collection_version.h"
 #include "frontend/core/store/key_reader.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/workers/exporter/group_stats.h"
@@ -133,15 +132,23 @@ restart_search(struct stream_search *search)
 	search->next_pass_ms = 0;
 }
 
+/* The store's last key lists its features. */
 static enum status
 find_features(struct view_reader *view, uint32_t *out, struct error *err)
 {
+	const struct key_spaces spaces = view_reader_spaces(view);
+	enum lookup found = LOOKUP_ABSENT;
 	struct store_format format = {0};
-	struct slice value;
+	uint8_t key[LAST_KEY_BYTES_MAX];
+	struct entry entry;
 
-	if (collection_version_read_format(view, &value, err) != STATUS_OK)
+	if (spaces.mark_bytes > 0 &&
+	    view_reader_get(view,
+		slice_of(key, key_spaces_last_key(&spaces, key)), &entry,
+		&found, err) != STATUS_OK)
 		return err->code;
-	store_format_learn(&format, value);
+	if (found == LOOKUP_FOUND)
+		store_format_learn(&format, entry.value);
 	*out = format.features;
 	return STATUS_OK;
 }

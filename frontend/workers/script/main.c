@@ -26,7 +26,6 @@
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
 #include "frontend/core/uses/use_history.h"
-#include "frontend/core/session/collection_version.h"
 #include "frontend/core/store/write_status.h"
 #include "frontend/redis/commands/cursor_cache.h"
 #include "frontend/redis/protocol/resp_number.h"
@@ -34,7 +33,6 @@
 #include "frontend/workers/script/script_watchdog.h"
 #include "frontend/core/call/tcp_call.h"
 #include "frontend/core/store/tcp_reader.h"
-#include "storaged/apply/store_format.h"
 
 #define TICK_MS 1000
 #define KEEP_BYTES_MAX (1u << 20)
@@ -142,19 +140,6 @@ report_damage(struct script_worker *scripts, uint32_t count)
 		scripts->reader.failure = STATUS_OK;
 }
 
-/* If they cannot be read, scripts edit strings without chunks. */
-static uint32_t
-read_features(struct view_reader *view)
-{
-	struct store_format format = {0};
-	struct error ignored;
-	struct slice value;
-
-	if (collection_version_read_format(view, &value, &ignored) == STATUS_OK)
-		store_format_learn(&format, value);
-	return format.features;
-}
-
 static void
 run_scripts(struct script_worker *scripts, struct ipc_request *request,
     uint64_t round, struct slice payload, uint32_t count)
@@ -168,13 +153,11 @@ run_scripts(struct script_worker *scripts, struct ipc_request *request,
 		return;
 	}
 	scripts->request = request;
-	script_round_set_cursors(scripts->round, scripts->cursors,
-	    write_status_allows_cursors(scripts->write_status));
+	script_round_set_cursors(scripts->round, scripts->cursors);
 	script_round_set_shortage(scripts->round,
 	    write_status_is_short(
 		scripts->write_status, clock_monotonic_ms(&clock_system)),
 	    scripts->usage.page);
-	script_round_set_features(scripts->round, read_features(scripts->view));
 	script_watchdog_start();
 	is_done = script_round_run(scripts->round, payload,
 	    round == scripts->last_round, view_reader_now_ms(scripts->view),

@@ -213,19 +213,6 @@ overlay_set_disk_short(struct overlay *overlay, bool is_short)
 	overlay->is_disk_short = is_short;
 }
 
-void
-overlay_set_features(struct overlay *overlay, uint32_t features)
-{
-	overlay->chunks_strings = (features & FEATURE_CHUNKED_STRINGS) != 0;
-	overlay->is_apply_v2 = (features & FEATURE_APPLY_V2) != 0;
-}
-
-bool
-overlay_wants_chunks(const struct overlay *overlay)
-{
-	return overlay->wants_chunks;
-}
-
 /* Sets */
 
 uint32_t
@@ -267,7 +254,6 @@ overlay_begin(struct overlay *overlay, uint32_t client)
 	overlay->sets[script] = script;
 	overlay->keeps_commands[script] = false;
 	overlay->clients[script] = client;
-	overlay->wants_chunks = false;
 	overlay->taken_bytes = 0;
 	/* The client's last script is usually the previous one. */
 	for (uint32_t i = script; i > 0; i--)

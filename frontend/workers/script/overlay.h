@@ -94,12 +94,6 @@ enum status overlay_write(struct overlay *overlay,
  */
 void overlay_set_disk_short(struct overlay *overlay, bool is_short);
 
-/* Sets the format features of the snapshot, by which writes are evaluated. */
-void overlay_set_features(struct overlay *overlay, uint32_t features);
-
-/* Returns true if the current script would have used that feature. */
-bool overlay_wants_chunks(const struct overlay *overlay);
-
 /* Returns how much the current script has taken from sorted sets. */
 uint64_t overlay_taken_bytes(const struct overlay *overlay);
 

@@ -98,9 +98,6 @@ struct overlay {
 	bool is_disk_short;
 	bool has_additions; /* more than removals; known on a short disk */
 	bool has_events;
-	bool chunks_strings;
-	bool is_apply_v2;
-	bool wants_chunks; /* overlay_wants_chunks() */
 	uint64_t taken_bytes; /* overlay_taken_bytes() */
 	/* Keys */
 	struct arena names;

@@ -415,26 +415,6 @@ edit_in_place(struct group *group)
 }
 
 /*
- * Returns true if the group has edited a long string, and left it inline. With
- * FEATURE_APPLY_V2 any write counts, because EXPIRE could detach the string.
- */
-static bool
-edits_long_string(const struct group *group)
-{
-	struct batch_cursor cursor = cursor_of(group->commands);
-	const struct overlay_key *key;
-	struct command command;
-	bool group_end;
-
-	CHECK(batch_cursor_next(&cursor, &command, &group_end));
-	if (!command_edits_bytes(&command) && !group->overlay->is_apply_v2)
-		return false;
-	key = overlay_find(group->overlay, command.database, command.key);
-	return key != NULL &&
-	    overlay_key_value(key).size > STRING_INLINE_BYTES_MAX;
-}
-
-/*
  * The evaluation keeps every version of a node that the group writes, so it may
  * need many times the memory of its result. Returns 0 for no limit.
  */
@@ -469,8 +449,8 @@ evaluate_group(struct group *group, struct reply *out, struct error *err)
 	    .store = &store,
 	    .spaces = &spaces,
 	    .rules = ELEMENTS_RULES_MAX,
-	    .chunks_strings = overlay->chunks_strings,
-	    .is_apply_v2 = overlay->is_apply_v2,
+	    .chunks_strings = true,
+	    .is_apply_v2 = true,
 	    .seed = SEED,
 	    .writes = overlay->writes,
 	    .memory_bytes_max = evaluation_bytes_max(group),
@@ -569,7 +549,5 @@ overlay_write(struct overlay *overlay, const struct batch_builder *builder,
 	note_unwritten_keys(&group);
 	if (group.written_count + range_count > 0)
 		log_group(&group, label, out);
-	if (overlay->has_long_string && !overlay->chunks_strings)
-		overlay->wants_chunks |= edits_long_string(&group);
 	return check_commit_size(overlay, err);
 }

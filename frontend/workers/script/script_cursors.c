@@ -14,7 +14,6 @@ struct script_cursors {
 	const struct tcp_store *snapshot;
 	struct buffer *notes;
 	struct cursor_cache *cache; /* borrowed; may be NULL */
-	bool are_allowed;
 	struct scan_cursor *created; /* by the current request */
 	size_t count;
 	size_t capacity;
@@ -26,8 +25,7 @@ can_save(void *context, const struct resp_call *call)
 {
 	const struct script_cursors *cursors = context;
 
-	return cursors->are_allowed &&
-	    buffer_size(cursors->notes) < NOTES_BYTES_MAX;
+	return buffer_size(cursors->notes) < NOTES_BYTES_MAX;
 }
 
 static enum status
@@ -98,11 +96,10 @@ script_cursors_close(struct script_cursors *cursors)
 }
 
 void
-script_cursors_configure(struct script_cursors *cursors,
-    struct cursor_cache *cache, bool are_allowed)
+script_cursors_set_cache(
+    struct script_cursors *cursors, struct cursor_cache *cache)
 {
 	cursors->cache = cache;
-	cursors->are_allowed = are_allowed;
 }
 
 const struct scan_cursor_store *

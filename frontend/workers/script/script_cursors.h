@@ -27,12 +27,9 @@ script_cursors_create(const struct tcp_store *store, struct buffer *notes);
 /* Accepts NULL. */
 void script_cursors_close(struct script_cursors *cursors);
 
-/*
- * Sets the node's cache, which is borrowed and may be NULL, and whether SCAN
- * may issue stored cursors.
- */
-void script_cursors_configure(struct script_cursors *cursors,
-    struct cursor_cache *cache, bool are_allowed);
+/* Sets the node's cache, which is borrowed and may be NULL. */
+void script_cursors_set_cache(
+    struct script_cursors *cursors, struct cursor_cache *cache);
 
 /* Forgets the last request's cursors, and returns the store for the next. */
 const struct scan_cursor_store *

@@ -525,9 +525,6 @@ run_next(struct script_round *round, const struct script_request *request,
 	    text_behind(buffer_slice(&round->replies), outcome->reply.begin),
 	    request->is_command ? NULL : &round->called);
 	script_commands_note_build(round->commands, &round->refusals);
-	if (overlay_wants_chunks(round->overlay))
-		script_refusal_add(&round->refusals,
-		    &(struct script_refusal){.access = SCRIPT_WANTS_CHUNKS});
 	if (goes_on)
 		note_change(round, request, is_last);
 	outcome->is_done = true;
@@ -726,16 +723,9 @@ script_round_set_shortage(struct script_round *round, bool is_disk_short,
 }
 
 void
-script_round_set_features(struct script_round *round, uint32_t features)
+script_round_set_cursors(struct script_round *round, struct cursor_cache *cache)
 {
-	overlay_set_features(round->overlay, features);
-}
-
-void
-script_round_set_cursors(
-    struct script_round *round, struct cursor_cache *cache, bool are_allowed)
-{
-	script_cursors_configure(round->cursors, cache, are_allowed);
+	script_cursors_set_cache(round->cursors, cache);
 }
 
 static void

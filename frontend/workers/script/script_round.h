@@ -39,12 +39,9 @@ bool script_round_run(struct script_round *round, struct slice scripts,
 void script_round_set_shortage(struct script_round *round, bool is_disk_short,
     const struct usage_page *usage);
 
-/* Sets the format features of the store, for the rounds that follow. */
-void script_round_set_features(struct script_round *round, uint32_t features);
-
-/* See script_cursors_configure(). */
+/* See script_cursors_set_cache(). */
 void script_round_set_cursors(
-    struct script_round *round, struct cursor_cache *cache, bool are_allowed);
+    struct script_round *round, struct cursor_cache *cache);
 
 /* For a signal handler: marks the current script slow; returns its number. */
 uint32_t script_round_mark_slow(struct script_round *round);
