@@ -273,7 +273,8 @@ frame_answer(struct session *session, struct request *request)
 	if (answer == ANSWER_QUEUED) {
 		memcpy(request->write.note, &pending, sizeof(pending));
 		if (UNLIKELY(pending.returns_old))
-			request->old_bytes = tcp_old_bytes(tcp, request);
+			request->old_bytes =
+			    tcp_estimate(tcp, request).returned;
 	} else if (answer == ANSWER_REPLIED) {
 		note_failure(tcp, request);
 	} else if (UNLIKELY(answer == ANSWER_DENIED)) {

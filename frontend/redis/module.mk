@@ -9,7 +9,7 @@ $(call library,frontend/redis,\
     admin/resp_server_admin.c admin/resp_slowlog.c \
     blocking/resp_blocking.c blocking/returns.c blocking/wait_table.c \
     blocking/wait_turns.c blocking/waiter_news.c blocking/waiter_takes.c \
-    blocking/waiter_claims.c \
+    blocking/pop_size.c blocking/waiter_claims.c \
     blocking/waiter_groups.c \
     blocking/waiters.c blocking/wakeup_barrier.c \
     bulk/recipe.c bulk/recipe_steps.c \
@@ -41,7 +41,7 @@ $(call library,frontend/redis,\
     commands/resp_sorted_set_writes.c commands/resp_stream_info.c \
     commands/resp_stream_writes.c commands/resp_streams.c \
     commands/resp_string.c commands/write_intent.c \
-    commands/resp_table.c commands/resp_transaction.c \
+    commands/multi_route.c commands/resp_table.c commands/resp_transaction.c \
     commands/resp_transaction_batch.c commands/resp_transaction_worker.c \
     commands/resp_values.c \
     commands/resp_watch.c commands/resp_whole.c commands/resp_writes.c \
@@ -67,7 +67,7 @@ $(call unit_tests,frontend/redis,\
     blocking/test_wait_table blocking/test_wait_turns \
     cluster/test_cluster_map cluster/test_cluster_replies \
     commands/test_cursor_cache commands/test_key_counter \
-    commands/test_resp_slots commands/test_script_header \
+    commands/test_multi_route commands/test_resp_slots commands/test_script_header \
     pubsub/test_subscribers \
     server/test_resp_server_figures tracking/test_tracked_keys)
 $(call unit_tests,frontend/redis,\

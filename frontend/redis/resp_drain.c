@@ -40,7 +40,7 @@ resp_drain_reroute(struct session *session, const struct request *request)
  * So it misses the SETEX and PUBLISH by which Celery stores a result.
  */
 bool
-resp_drain_needs_worker(struct resp *resp, const struct request *request)
+resp_drain_is_possible(struct resp *resp, const struct request *request)
 {
 	return resp_transaction_publishes(resp->client.transaction) &&
 	    request->batch->end.read_count == request->begun.read_count &&

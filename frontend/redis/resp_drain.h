@@ -16,7 +16,7 @@ struct write_result;
 bool resp_drain_reroute(struct session *session, const struct request *request);
 
 /* Returns true if an encoded MULTI needs a worker to pass a short disk. */
-bool resp_drain_needs_worker(struct resp *resp, const struct request *request);
+bool resp_drain_is_possible(struct resp *resp, const struct request *request);
 
 /* Writes the reply of a pop, blocking or not, and notes what it has found. */
 void

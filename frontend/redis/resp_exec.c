@@ -5,8 +5,10 @@
 #include "common/base/arithmetic.h"
 #include "common/command/limits.h"
 #include "common/ipc/script_message.h"
+#include "common/log/log.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/worker/front.h"
+#include "frontend/redis/commands/multi_route.h"
 #include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/resp_slots.h"
 #include "frontend/redis/commands/resp_transaction.h"
@@ -22,19 +24,13 @@
 #include "frontend/write_client/write_client.h"
 
 /*
- * A transaction that is estimated to rewrite more runs in a script worker,
- * which commits only the net change of its busiest keys.
- */
-#define REWRITTEN_BYTES_BATCHED_MAX (BATCH_EXPANSION_BYTES_MAX / 4 * 3)
-
-/*
  * The estimate can be several times too low, as for new collections. So from
  * this size on the client's next request waits for the result, which keeps a
  * second attempt in a script worker possible.
  */
 #define PIPELINED_BYTES_MAX (BATCH_EXPANSION_BYTES_MAX / 8)
 
-_Static_assert(SMALL_EDITS_REWRITTEN_BYTES_MAX <= REWRITTEN_BYTES_BATCHED_MAX,
+_Static_assert(SMALL_EDITS_REWRITTEN_BYTES_MAX <= MULTI_REWRITTEN_BYTES_MAX,
     "a small transaction needs no estimate");
 
 bool
@@ -53,8 +49,9 @@ resp_exec_class(const struct resp_call *call)
 {
 	if (call->command->kind != KIND_EXEC)
 		return REQUEST_LOCAL;
-	return resp_transaction_route(call->session->transaction, false) ==
-		ROUTE_READ
+	return multi_route_choose(
+		   resp_transaction_facts(call->session->transaction))
+		    .route == ROUTE_READ
 	    ? REQUEST_READ
 	    : REQUEST_WRITE;
 }
@@ -145,8 +142,8 @@ check_owner(struct resp *resp, struct error *err)
 	return check.status;
 }
 
-enum answer
-resp_exec_read(struct resp *resp, struct request *request)
+static enum answer
+run_read(struct resp *resp, struct request *request, struct multi_facts *facts)
 {
 	struct resp_session *client = &resp->client;
 	struct cold_reads *cold = resp->tcp->front->cold;
@@ -154,13 +151,12 @@ resp_exec_read(struct resp *resp, struct request *request)
 	bool holds = true;
 	struct error err;
 
-	resp->is_sent = false;
 	if (!has_keys_in_memory(resp))
 		return ANSWER_WAITS;
 	if (check_owner(resp, &err) != STATUS_OK)
 		return refuse_exec(request, &err);
-	/* A SCAN may have to store its cursor, which needs a commit. */
-	if (resp->tcp->server.has_scripts && cursor_writer_needs_worker(resp))
+	facts->stores_cursor = cursor_writer_would_store(resp);
+	if (multi_route_choose(facts).route != ROUTE_READ)
 		return ANSWER_WRITES;
 	/* The commands must not be retried, so any further disk read blocks. */
 	cold_reads_let_wait(cold, true);
@@ -178,15 +174,14 @@ resp_exec_read(struct resp *resp, struct request *request)
 
 /* The transaction route */
 
-enum answer
-resp_exec_in_worker(struct resp *resp, struct request *request)
+static enum answer
+run_in_worker(struct resp *resp, struct request *request, const char *reason)
 {
 	const struct resp_session *client = &resp->client;
 	const struct batch_builder *system_writes;
 	struct script_request multi;
 	enum answer answer;
 
-	resp->is_sent = false;
 	resp->scripts.are_expected |=
 	    resp->tcp->server.has_scripts && resp->session->writes.count > 0;
 	/* A script worker should not wait for the disk. */
@@ -198,8 +193,10 @@ resp_exec_in_worker(struct resp *resp, struct request *request)
 		multi.arguments = resp_watches_encoded(
 		    client->watches, &multi.argument_count);
 	answer = script_client_submit_multi(resp, &multi, system_writes);
-	if (answer == ANSWER_SUBMITTED)
-		hand_over(resp, request, false);
+	if (answer != ANSWER_SUBMITTED)
+		return answer;
+	log_event(LOG_DEBUG, "multi_in_worker", "reason=%s", reason);
+	hand_over(resp, request, false);
 	return answer;
 }
 
@@ -229,80 +226,77 @@ resp_exec_resubmit(struct session *session, struct pending_write *write)
 
 /* The write route */
 
-/* Returns zeroes for a small transaction, and if a lookup fails. */
+/* Returns zeroes for a small transaction. */
 static struct tcp_copies
 estimate(struct resp *resp, const struct request *request)
 {
-	struct tcp_copies copies = {0};
-	struct error ignored;
-
 	if (request->batch->end.copy_count == request->begun.copy_count ||
 	    small_edits_match(
 		batch_builder_since(request->batch, &request->begun),
 		&resp->tcp->store))
-		return copies;
-	/*
-	 * The session waits for values on the disk, and then retries EXEC. The
-	 * store reports any other failure.
-	 */
-	if (tcp_estimate(resp->tcp, request, &copies, &ignored) != STATUS_OK) {
-		resp->tcp->reader.failure = STATUS_OK;
 		return (struct tcp_copies){0};
-	}
-	return copies;
+	return tcp_estimate(resp->tcp, request);
 }
 
-/* Returns true if the encoded transaction is cheaper in a script worker. */
-static bool
-prefers_worker(const struct resp *resp, const struct tcp_copies *copies)
-{
-	return resp->tcp->server.has_scripts &&
-	    (copies->reads_chunks ||
-		copies->rewritten > REWRITTEN_BYTES_BATCHED_MAX);
-}
-
-/* Takes the encoded transaction out of the batch, for a script worker. */
-static enum answer
-offload(struct resp *resp, struct request *request)
-{
-	batch_builder_rewind(request->batch, &request->begun);
-	request->old_bytes = 0;
-	/* Without workers, only a batch of its own can help. */
-	if (!resp->tcp->server.has_scripts && request->begun.group_count > 0)
-		return ANSWER_FULL;
-	return resp_exec_in_worker(resp, request);
-}
-
-static enum answer
-send_batch(struct resp *resp, struct request *request)
+/* Joins the encoded groups, and adds the facts that they show. */
+static struct tcp_copies
+inspect_batch(
+    struct resp *resp, struct request *request, struct multi_facts *facts)
 {
 	const struct resp_session *client = &resp->client;
 	struct batch_builder *batch = request->batch;
+	struct tcp_copies copies = estimate(resp, request);
+
+	/* The first group only checks the watched keys. */
+	facts->has_no_valid_write =
+	    batch->end.group_count - request->begun.group_count ==
+	    client->is_watching;
+	facts->has_invalid_mutation =
+	    resp_transaction_facts(client->transaction)->has_invalid_mutation;
+	facts->lacks_room_to_join = !batch_builder_join(batch, &request->begun);
+	facts->may_drain_queue = resp_drain_is_possible(resp, request);
+	facts->reads_chunks = copies.reads_chunks;
+	facts->rewritten_bytes = copies.rewritten;
+	return copies;
+}
+
+/* Takes the encoded transaction out of the batch, for another route. */
+static enum answer
+leave_batch(
+    struct resp *resp, struct request *request, struct multi_route chosen)
+{
+	batch_builder_rewind(request->batch, &request->begun);
+	request->old_bytes = 0;
+	if (chosen.route == ROUTE_READ)
+		return ANSWER_READS;
+	/* Without workers, only a batch of its own can help. */
+	if (!resp->tcp->server.has_scripts && request->begun.group_count > 0)
+		return ANSWER_FULL;
+	return run_in_worker(resp, request, chosen.reason);
+}
+
+static enum answer
+run_in_batch(
+    struct resp *resp, struct request *request, struct multi_facts *facts)
+{
+	const struct resp_session *client = &resp->client;
+	struct multi_route chosen;
 	struct tcp_copies copies;
 	struct error err;
 
 	if (resp_transaction_encode(client->transaction, &resp->call,
 		client->is_watching ? client->watches : NULL,
 		&err) != STATUS_OK) {
-		batch_builder_rewind(batch, &request->begun);
+		batch_builder_rewind(request->batch, &request->begun);
 		/* It may fit into a batch of its own. */
 		return request->begun.group_count > 0
 		    ? ANSWER_FULL
 		    : refuse_exec(request, &err);
 	}
-	/* Every write had invalid arguments, so only reads are left. */
-	if (batch->end.group_count - request->begun.group_count ==
-	    client->is_watching) {
-		batch_builder_rewind(batch, &request->begun);
-		return ANSWER_READS;
-	}
-	if (resp_transaction_route(client->transaction, false) != ROUTE_WRITE ||
-	    !batch_builder_join(batch, &request->begun) ||
-	    resp_drain_needs_worker(resp, request))
-		return offload(resp, request);
-	copies = estimate(resp, request);
-	if (prefers_worker(resp, &copies))
-		return offload(resp, request);
+	copies = inspect_batch(resp, request, facts);
+	chosen = multi_route_choose(facts);
+	if (chosen.route != ROUTE_WRITE)
+		return leave_batch(resp, request, chosen);
 	request->old_bytes = u64_min(copies.returned, REPLY_BYTES_MAX);
 	*resp->call.pending = (struct resp_pending){0};
 	hand_over(resp, request,
@@ -310,18 +304,38 @@ send_batch(struct resp *resp, struct request *request)
 	return ANSWER_QUEUED;
 }
 
+/* Choosing the route */
+
 enum answer
-resp_exec_write(struct resp *resp, struct request *request)
+resp_exec_run(struct resp *resp, struct request *request, bool is_among_scripts)
 {
+	struct resp_transaction *transaction = resp->client.transaction;
+	struct multi_facts facts = *resp_transaction_facts(transaction);
+	struct multi_route chosen;
 	struct error err;
 
 	resp->is_sent = false;
-	if (front_refresh(resp->tcp->front, &err) != STATUS_OK)
-		return refuse_exec(request, &err);
-	return resp_preflight_needs_worker(
-		   resp->client.transaction, &resp->call)
-	    ? resp_exec_in_worker(resp, request)
-	    : send_batch(resp, request);
+	facts.has_workers = resp->tcp->server.has_scripts;
+	facts.is_among_scripts = is_among_scripts;
+	/*
+	 * After ANSWER_READS or ANSWER_WRITES, EXEC runs again in the other
+	 * class. That class then stands for the fact that caused the change.
+	 */
+	if (request->class == REQUEST_READ) {
+		facts.has_no_valid_write = facts.writes;
+		return run_read(resp, request, &facts);
+	}
+	facts.stores_cursor = !facts.writes;
+	chosen = multi_route_choose(&facts);
+	if (chosen.route == ROUTE_WRITE) {
+		if (front_refresh(resp->tcp->front, &err) != STATUS_OK)
+			return refuse_exec(request, &err);
+		resp_preflight_inspect(transaction, &resp->call, &facts);
+		chosen = multi_route_choose(&facts);
+	}
+	return chosen.route == ROUTE_WRITE
+	    ? run_in_batch(resp, request, &facts)
+	    : run_in_worker(resp, request, chosen.reason);
 }
 
 /* The reply */

@@ -28,12 +28,11 @@ enum request_class resp_exec_class(const struct resp_call *call);
 enum answer resp_exec_queue(struct resp *resp, struct request *request);
 
 /*
- * EXEC on the read route, the write route and the transaction route. The write
- * route passes a transaction on to a worker if a batch could split it.
+ * Runs EXEC on the route that multi_route.h chooses. `is_among_scripts` is the
+ * fact of that name.
  */
-enum answer resp_exec_read(struct resp *resp, struct request *request);
-enum answer resp_exec_write(struct resp *resp, struct request *request);
-enum answer resp_exec_in_worker(struct resp *resp, struct request *request);
+enum answer resp_exec_run(
+    struct resp *resp, struct request *request, bool is_among_scripts);
 
 /*
  * The protocol's resubmit(): passes a transaction that the store has refused as

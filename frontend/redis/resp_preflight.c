@@ -3,6 +3,7 @@
 #include "common/base/arena.h"
 #include "common/types/elements.h"
 #include "common/types/members.h"
+#include "frontend/redis/commands/multi_route.h"
 #include "frontend/redis/commands/resp_bulk.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/pubsub/resp_messages.h"
@@ -71,43 +72,30 @@ read_may_fail(const struct resp_call *call)
 		(!names_fit(call) || repeats_field(call)));
 }
 
-/* storaged counts a read of elements in a batch as a use of its key. */
-static bool
-would_touch_in_batch(const struct resp_call *call)
-{
-	return call->session->is_no_touch && call->server->has_scripts &&
-	    value_type_is_collection(resp_value_type(call->command));
-}
-
-static bool
-needs_worker(const struct resp_call *call)
+static void
+inspect_command(void *context, const struct resp_call *call)
 {
 	const struct resp_command *command = call->command;
+	struct multi_facts *facts = context;
 
-	if (depends_on_size(call))
-		return true;
-	if (command->kind == KIND_PUBLISH)
-		return argument_bytes(call) > MESSAGE_BYTES_MAX;
-	if (is_keyed_read(command))
-		return read_may_fail(call) || would_touch_in_batch(call);
-	return command->class == REQUEST_WRITE && resp_may_be_bulk(call) &&
-	    resp_is_bulk(call, (struct bulk_conditions){0});
+	if (depends_on_size(call)) {
+		facts->reply_may_fail = true;
+	} else if (command->kind == KIND_PUBLISH) {
+		facts->reply_may_fail |=
+		    argument_bytes(call) > MESSAGE_BYTES_MAX;
+	} else if (is_keyed_read(command)) {
+		facts->reply_may_fail |= read_may_fail(call);
+		facts->reads_without_touch |= call->session->is_no_touch &&
+		    value_type_is_collection(resp_value_type(command));
+	} else if (command->class == REQUEST_WRITE && resp_may_be_bulk(call)) {
+		facts->has_bulk_write |=
+		    resp_is_bulk(call, (struct bulk_conditions){0});
+	}
 }
 
-static void
-check_command(void *context, const struct resp_call *call)
+void
+resp_preflight_inspect(struct resp_transaction *transaction,
+    const struct resp_call *exec, struct multi_facts *facts)
 {
-	bool *has_found = context;
-
-	*has_found = *has_found || needs_worker(call);
-}
-
-bool
-resp_preflight_needs_worker(
-    struct resp_transaction *transaction, const struct resp_call *exec)
-{
-	bool has_found = false;
-
-	resp_transaction_show(transaction, exec, check_command, &has_found);
-	return has_found;
+	resp_transaction_show(transaction, exec, inspect_command, facts);
 }

@@ -12,6 +12,7 @@
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/prefix_delete.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/redis/blocking/pop_size.h"
 #include "frontend/redis/cluster/cluster_route.h"
 #include "frontend/redis/cluster/shard_route.h"
 #include "frontend/redis/commands/resp_access.h"
@@ -427,13 +428,6 @@ resp_ask_ahead(struct session *session, const struct request *request)
 	resp_parser_deinit(&parser);
 }
 
-/* These forms follow one another. */
-static inline bool
-is_pop(enum pending_form form)
-{
-	return form >= PENDING_POPPED && form <= PENDING_TAKEN_ONE;
-}
-
 static enum answer
 resp_answer(struct session *session, struct request *request)
 {
@@ -461,9 +455,10 @@ resp_answer(struct session *session, struct request *request)
 		pending.row = (uint16_t)(stat - server->stats.rows);
 		memcpy(request->write.note, &pending, sizeof(pending));
 		if (UNLIKELY(pending.form == PENDING_OLD))
-			request->old_bytes = tcp_old_bytes(resp->tcp, request);
-		else if (UNLIKELY(is_pop(pending.form)))
-			request->old_bytes = tcp_popped_bytes(resp->tcp,
+			request->old_bytes =
+			    tcp_estimate(resp->tcp, request).returned;
+		else if (UNLIKELY(pop_size_applies(pending.form)))
+			request->old_bytes = pop_size_estimate(resp->tcp,
 			    batch_builder_since(
 				request->batch, &request->begun));
 		return answer;

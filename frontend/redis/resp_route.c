@@ -120,6 +120,16 @@ is_unbounded(struct resp *resp)
 	return UNLIKELY(resp_may_be_bulk(call)) && is_bulk_write(resp);
 }
 
+/* Returns true if a write must follow scripts, or should precede them. */
+static inline bool
+is_among_scripts(struct resp *resp, const struct request *request)
+{
+	return UNLIKELY(resp_has_pending_transactions(resp)) ||
+	    (UNLIKELY(resp->scripts.are_expected) &&
+		precedes_scripts(resp, request));
+}
+
+/* For a command outside a MULTI. */
 static inline enum resp_route
 choose_route(struct resp *resp, const struct request *request)
 {
@@ -128,16 +138,7 @@ choose_route(struct resp *resp, const struct request *request)
 	if (request->class != REQUEST_WRITE)
 		return (enum resp_route)request->class;
 	if (UNLIKELY((command->flags & CMD_SCRIPT) != 0) ||
-	    UNLIKELY(resp_has_pending_transactions(resp)) ||
-	    (UNLIKELY(resp->scripts.are_expected) &&
-		precedes_scripts(resp, request)))
-		return ROUTE_TRANSACTION;
-	if (UNLIKELY(resp->is_in_multi))
-		return resp_transaction_route(resp->client.transaction,
-			   resp->tcp->server.has_scripts) == ROUTE_WRITE
-		    ? ROUTE_WRITE
-		    : ROUTE_TRANSACTION;
-	if (is_unbounded(resp))
+	    is_among_scripts(resp, request) || is_unbounded(resp))
 		return ROUTE_TRANSACTION;
 	/* A local command can be a write, as CONFIG SET sometimes is. */
 	return UNLIKELY(command->route == ROUTE_TRANSACTION) ? ROUTE_TRANSACTION
@@ -183,7 +184,7 @@ limit_deliveries(struct resp *resp, struct request *request)
 
 /*
  * The routes. Every request that touches data enters through one of these three
- * functions, so a check that applies to a whole route belongs at its top.
+ * functions, except an EXEC.
  */
 
 static inline enum answer
@@ -191,8 +192,6 @@ run_read(struct resp *resp, struct request *request)
 {
 	struct resp_call *call = &resp->call;
 
-	if (UNLIKELY(resp->is_in_multi))
-		return resp_exec_read(resp, request);
 	if ((call->command->flags & CMD_PREFETCHES) != 0)
 		tcp_look_ahead(resp->tcp, call->database, &resp->ahead, request,
 		    tcp_ahead_resp);
@@ -202,9 +201,7 @@ run_read(struct resp *resp, struct request *request)
 static inline enum answer
 run_write(struct resp *resp, struct request *request)
 {
-	enum answer answer = UNLIKELY(resp->is_in_multi)
-	    ? resp_exec_write(resp, request)
-	    : resp_call_run(&resp->call);
+	enum answer answer = resp_call_run(&resp->call);
 
 	return answer == ANSWER_QUEUED && UNLIKELY(may_deliver(resp, request))
 	    ? limit_deliveries(resp, request)
@@ -216,8 +213,6 @@ run_transaction(struct resp *resp, struct request *request)
 {
 	struct resp_call *call = &resp->call;
 
-	if (resp->is_in_multi)
-		return resp_exec_in_worker(resp, request);
 	/* Only inside a transaction must a prefix be deleted atomically. */
 	if (call->command->keys[0].form == SPEC_PREFIX &&
 	    call->command->route == ROUTE_TRANSACTION &&
@@ -227,6 +222,20 @@ run_transaction(struct resp *resp, struct request *request)
 		return resp_run_as_transaction(call);
 	resp->scripts.are_expected |= resp->session->writes.count > 0;
 	return resp_call_run(call);
+}
+
+static __attribute__((noinline)) enum answer
+run_in_multi(struct resp *resp, struct request *request)
+{
+	enum answer answer;
+
+	if (request->class == REQUEST_LOCAL)
+		return resp_exec_queue(resp, request);
+	answer = resp_exec_run(resp, request,
+	    request->class == REQUEST_WRITE && is_among_scripts(resp, request));
+	return answer == ANSWER_QUEUED && may_deliver(resp, request)
+	    ? limit_deliveries(resp, request)
+	    : answer;
 }
 
 enum answer
@@ -256,6 +265,8 @@ resp_route(struct resp *resp, struct request *request)
 	if (UNLIKELY(resp_has_pending_transactions(resp)) &&
 	    !request->is_certain && !suits_worker(resp, request))
 		return ANSWER_WAITS;
+	if (UNLIKELY(resp->is_in_multi))
+		return run_in_multi(resp, request);
 	switch (choose_route(resp, request)) {
 	case ROUTE_READ:
 		return run_read(resp, request);
@@ -266,6 +277,5 @@ resp_route(struct resp *resp, struct request *request)
 	case ROUTE_LOCAL:
 		break;
 	}
-	return UNLIKELY(resp->is_in_multi) ? resp_exec_queue(resp, request)
-					   : resp_call_run(&resp->call);
+	return resp_call_run(&resp->call);
 }

@@ -15,8 +15,8 @@
  * all towards the transaction route: the work turns out to be unbounded, the
  * command is pipelined with scripts and can share their commit, or a full store
  * refuses a write that may drain a queue (resp_drain.h). A MULTI takes one
- * route as a whole (resp_exec.h). Other commands, such as PING or CLIENT, run
- * in the frontend at once.
+ * route as a whole (commands/multi_route.h). Other commands, such as PING or
+ * CLIENT, run in the frontend at once.
  */
 #ifndef FRONTEND_REDIS_RESP_ROUTE_H
 #define FRONTEND_REDIS_RESP_ROUTE_H

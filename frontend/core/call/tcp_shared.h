@@ -61,20 +61,8 @@ void tcp_look_ahead(struct tcp_shared *tcp, unsigned database, uint32_t *ahead,
     const struct request *request,
     size_t (*find)(struct slice input, struct slice *keys));
 
-/*
- * Estimates what the groups of the request return and rewrite. STATUS_COLD: the
- * disk has to read first.
- */
-enum status tcp_estimate(struct tcp_shared *tcp, const struct request *request,
-    struct tcp_copies *out, struct error *err) MUST_CHECK;
-
-/* Estimates the old values that they return; 0 if that is not known. */
-size_t tcp_old_bytes(struct tcp_shared *tcp, const struct request *request);
-
-/*
- * Estimates the bytes that the pops of one group return, by the average size of
- * the elements. Returns 0 if they are few, or not known.
- */
-size_t tcp_popped_bytes(struct tcp_shared *tcp, struct batch_cursor commands);
+/* Estimates what the request returns and rewrites; zeroes if a lookup fails. */
+struct tcp_copies
+tcp_estimate(struct tcp_shared *tcp, const struct request *request);
 
 #endif

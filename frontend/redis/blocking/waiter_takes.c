@@ -20,6 +20,7 @@
 #include "frontend/redis/commands/resp_streams.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
+#include "frontend/redis/blocking/pop_size.h"
 #include "frontend/redis/blocking/waiter_claims.h"
 #include "frontend/redis/blocking/waiters_private.h"
 #include "frontend/redis/blocking/wakeup_barrier.h"
@@ -201,7 +202,8 @@ limit_reply(const struct waiter *waiter, struct batch_builder *batch,
 	struct error ignored;
 
 	if (!waiter->is_consumer)
-		return tcp_popped_bytes(tcp, batch_builder_since(batch, begun));
+		return pop_size_estimate(
+		    tcp, batch_builder_since(batch, begun));
 	if (front_refresh(tcp->front, &ignored) == STATUS_OK)
 		delivery_budget_apply_blocking(
 		    &budget, &tcp->store, batch, begun);

@@ -83,17 +83,10 @@ resp_transaction_is_broken(const struct resp_transaction *transaction)
 	return transaction->is_broken;
 }
 
-enum resp_route
-resp_transaction_route(
-    const struct resp_transaction *transaction, bool has_workers)
+const struct multi_facts *
+resp_transaction_facts(const struct resp_transaction *transaction)
 {
-	if (!transaction->writes)
-		return ROUTE_READ;
-	/* A batch cannot return all keys, or copy a large collection. */
-	return transaction->needs_worker || transaction->scans_keys ||
-		(transaction->copies && has_workers)
-	    ? ROUTE_TRANSACTION
-	    : ROUTE_WRITE;
+	return &transaction->facts;
 }
 
 bool
@@ -246,17 +239,18 @@ classify(struct resp_transaction *transaction, const struct resp_call *call)
 	const struct resp_command *command = call->command;
 	uint64_t flags = command->flags;
 	bool is_local = transaction_step_is_local(call);
+	struct multi_facts *facts = &transaction->facts;
 
-	transaction->needs_worker |= command->route == ROUTE_TRANSACTION ||
+	facts->has_worker_command |= command->route == ROUTE_TRANSACTION ||
 	    (flags & CMD_SCRIPT_CACHE) != 0 ||
 	    (call->count > 3 && resp_options_need_worker(call));
-	transaction->writes |= transaction->needs_worker ||
+	facts->writes |= facts->has_worker_command ||
 	    (transaction_step_writes(call) && !write_intent_is_read_form(call));
 	transaction->has_write_intent |= write_intent_exists(call);
-	transaction->scans_keys |= !is_local && command->route == ROUTE_READ &&
+	facts->scans_keys |= !is_local && command->route == ROUTE_READ &&
 	    (flags &
 		(CMD_LISTS | CMD_COUNTS | CMD_ALL_KEYS | CMD_SCANS_SLOT)) != 0;
-	transaction->copies |= command->kind == KIND_COPY;
+	facts->copies |= command->kind == KIND_COPY;
 	transaction->publishes |= command->kind == KIND_PUBLISH;
 	transaction->has_frontend_steps |= is_local;
 	transaction->has_extended_steps |= (flags & CMD_SCRIPT_CACHE) != 0 ||

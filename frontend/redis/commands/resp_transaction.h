@@ -2,12 +2,11 @@
  * resp_transaction - the commands between MULTI and EXEC.
  *
  * Commands are checked and copied as they arrive. EXEC runs all of them on one
- * route (frontend/redis/resp_route.h):
+ * route, which multi_route.h chooses:
  *
  *   read         if none writes. All handlers run on one snapshot.
  *   write        as one batch: resp_transaction_batch.c.
- *   transaction  in a script worker, if a command needs that route or could
- *                fail at a limit that Redis lacks: resp_transaction_worker.c.
+ *   transaction  in a script worker: resp_transaction_worker.c.
  *
  * Local commands, such as INFO, CLIENT and SELECT, touch no data. On every
  * route they run in the frontend, in order, while the reply to EXEC is built.
@@ -32,6 +31,7 @@
 #include "frontend/core/worker/request.h"
 #include "frontend/redis/commands/resp_table.h"
 
+struct multi_facts;
 struct reply_cursor;
 struct reply_group;
 struct resp_call;
@@ -61,12 +61,9 @@ bool resp_transaction_is_broken(const struct resp_transaction *transaction);
 void resp_transaction_queue(
     struct resp_transaction *transaction, struct resp_call *call);
 
-/*
- * Returns the route that the queued commands need. The caller may still move a
- * transaction from the write route to a worker.
- */
-enum resp_route resp_transaction_route(
-    const struct resp_transaction *transaction, bool has_workers);
+/* Returns what the queued commands, and their last encoding, have shown. */
+const struct multi_facts *
+resp_transaction_facts(const struct resp_transaction *transaction);
 
 /*
  * Local commands may change the connection's settings. If there are any, the
@@ -111,7 +108,7 @@ bool resp_transaction_has_result(const struct resp_call *read);
  * Adds the groups, possibly none, to call->batch. With `watches` the first
  * group checks the watched keys, and the others depend on it. Returns INVALID
  * if the batch is full or a command hits a limit; the caller then rewinds it.
- * The encoding may change resp_transaction_route().
+ * The encoding may add to resp_transaction_facts().
  */
 enum status resp_transaction_encode(struct resp_transaction *transaction,
     const struct resp_call *call, const struct resp_watches *watches,

@@ -124,8 +124,7 @@ add_step(struct resp_transaction *transaction, struct step *step,
 	} else if (answer == ANSWER_READS) {
 		step->form = STEP_RUN;
 		has_room = add_reads(call);
-		/* The error of an invalid write may depend on any element. */
-		transaction->needs_worker |=
+		transaction->facts.has_invalid_mutation |=
 		    call->command->class == REQUEST_WRITE &&
 		    has_elements(call->command);
 	} else if (answer == ANSWER_REPLIED) {

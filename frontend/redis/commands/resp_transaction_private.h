@@ -6,6 +6,7 @@
 #define FRONTEND_REDIS_COMMANDS_RESP_TRANSACTION_PRIVATE_H
 
 #include "common/command/reply.h"
+#include "frontend/redis/commands/multi_route.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/core/store/tcp_store.h"
@@ -51,11 +52,8 @@ struct resp_transaction {
 	bool is_broken;
 
 	/* Properties of the queued commands: */
-	bool writes;
+	struct multi_facts facts;
 	bool has_write_intent; /* write_intent.h */
-	bool needs_worker;
-	bool scans_keys;
-	bool copies;
 	bool publishes;
 	bool has_frontend_steps;
 	bool has_extended_steps; /* script_request.is_extended */

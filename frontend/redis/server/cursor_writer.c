@@ -234,7 +234,7 @@ check_command(void *needs_cursor, const struct resp_call *call)
 }
 
 bool
-cursor_writer_needs_worker(struct resp *resp)
+cursor_writer_would_store(struct resp *resp)
 {
 	bool needs_cursor = false;
 

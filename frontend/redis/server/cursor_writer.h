@@ -35,7 +35,7 @@ cursor_writer_store(const struct cursor_writer *writer);
  * worker, so that its SCAN can store a cursor. In the frontend a transaction
  * cannot wait, and its cursors only go to the cache.
  */
-bool cursor_writer_needs_worker(struct resp *resp);
+bool cursor_writer_would_store(struct resp *resp);
 
 /* Detaches a closing connection from the write that it waits for. */
 void cursor_writer_forget(struct resp *resp);

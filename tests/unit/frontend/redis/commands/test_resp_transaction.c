@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "common/base/check.h"
+#include "frontend/redis/commands/multi_route.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_table.h"
 #include "frontend/redis/commands/resp_transaction.h"
@@ -27,6 +28,12 @@ struct fixture {
 	struct slice words[WORDS_MAX];
 	struct buffer out;
 };
+
+static enum resp_route
+route_of(const struct resp_transaction *transaction)
+{
+	return multi_route_choose(resp_transaction_facts(transaction)).route;
+}
 
 static void
 fixture_init(struct fixture *fixture)
@@ -123,7 +130,7 @@ execute(struct fixture *fixture)
 	struct reply reply;
 	struct error err;
 
-	if (resp_transaction_route(transaction, false) == ROUTE_WRITE)
+	if (route_of(transaction) == ROUTE_WRITE)
 		ASSERT_OK(
 		    resp_transaction_encode(transaction, &call, NULL, &err),
 		    &err);
@@ -305,8 +312,7 @@ reads_alone_are_answered_from_the_store(void)
 	queue_all(&fixture, writes, 2);
 	(void)execute(&fixture);
 	queue_all(&fixture, reads, 4);
-	CU_ASSERT_EQUAL(
-	    resp_transaction_route(fixture.transaction, true), ROUTE_READ);
+	CU_ASSERT_EQUAL(route_of(fixture.transaction), ROUTE_READ);
 	CU_ASSERT_STRING_EQUAL(execute(&fixture),
 	    "*4\r\n:10\r\n:2\r\n*1\r\n$1\r\nb\r\n*2\r\n$1\r\n1\r\n$1\r\n2\r\n");
 	fixture_deinit(&fixture);
@@ -370,9 +376,7 @@ the_commands_determine_the_route(void)
 
 		fixture_init(&fixture);
 		queue_all(&fixture, commands, 2);
-		CU_ASSERT_EQUAL(
-		    resp_transaction_route(fixture.transaction, true),
-		    rows[i].route);
+		CU_ASSERT_EQUAL(route_of(fixture.transaction), rows[i].route);
 		fixture_deinit(&fixture);
 	}
 }
