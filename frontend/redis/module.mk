@@ -10,7 +10,7 @@ $(call library,frontend/redis,\
     blocking/resp_blocking.c blocking/returns.c blocking/wait_table.c \
     blocking/wait_turns.c blocking/waiter_news.c blocking/waiter_takes.c \
     blocking/pop_size.c blocking/waiter_claims.c \
-    blocking/waiter_groups.c \
+    blocking/waiter_groups.c blocking/waiter_results.c \
     blocking/waiters.c blocking/wakeup_barrier.c \
     bulk/recipe.c bulk/recipe_steps.c \
     bulk/set_algebra.c bulk/staged_value.c \

@@ -1,8 +1,6 @@
 /* Pops elements for blocked clients. */
 #include "common/base/check.h"
-#include "common/codec/integer.h"
 #include "common/command/batch.h"
-#include "common/command/reply.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/net/stream.h"
 #include "common/types/elements.h"
@@ -13,7 +11,6 @@
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_reads.h"
-#include "frontend/core/session/session_stop.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/session/trace.h"
 #include "frontend/redis/commands/resp_results.h"
@@ -33,16 +30,16 @@
 /* Pushes served per commit. The change feed reports any further ones. */
 #define PUSHED_MAX 64u
 
-static void
-note_keys(struct waiter *waiter)
+void
+waiter_note_keys(struct waiter *waiter)
 {
 	for (uint32_t i = 0; i < waiter->place_count; i++)
 		wait_table_note(&waiter->waiters->table, waiter->places[i].key);
 	waiters_run_soon(waiter->waiters);
 }
 
-static void
-retry_later(struct waiters *waiters)
+void
+waiters_retry_later(struct waiters *waiters)
 {
 	if (!loop_timer_is_running(waiters->retry))
 		loop_timer_start(waiters->retry, RETRY_MS);
@@ -89,9 +86,8 @@ waiters_key_is_ready(struct waiters *waiters, const struct wait_key *key)
 		key->is_stalled);
 }
 
-/* Returns the destination of a BLMOVE if clients are blocked on it, or NULL. */
-static struct wait_key *
-find_chained_key(const struct waiter *waiter)
+struct wait_key *
+waiter_find_chained_key(const struct waiter *waiter)
 {
 	const struct wait_key *destination = waiter->destination.key;
 
@@ -155,9 +151,8 @@ is_prepared(struct waiter *waiter, struct batch_builder *batch,
 	return false;
 }
 
-/* Releases the memory reserved for a large reply that will not be sent. */
-static void
-release_reply(struct waiter *waiter)
+void
+waiter_release_reply(struct waiter *waiter)
 {
 	if (waiter->reply_bytes > 0)
 		session_replies_release(waiter->resp->session);
@@ -172,7 +167,7 @@ static bool
 reserve_reply(struct waiter *waiter, size_t bytes)
 {
 	if (bytes <= LARGE_REPLY_BYTES) {
-		release_reply(waiter);
+		waiter_release_reply(waiter);
 		return true;
 	}
 	waiter->reply_bytes = bytes;
@@ -181,7 +176,7 @@ reserve_reply(struct waiter *waiter, size_t bytes)
 	buffer_clear(&waiter->reply, 4096);
 	for (uint32_t i = 0; i < waiter->place_count; i++)
 		wait_table_note(&waiter->waiters->table, waiter->places[i].key);
-	retry_later(waiter->waiters);
+	waiters_retry_later(waiter->waiters);
 	return false;
 }
 
@@ -225,7 +220,7 @@ is_admitted(struct waiter *waiter, const struct write_draft *draft)
 	if (admission == WRITE_ADMITTED)
 		return true;
 	batch_builder_rewind(draft->batch, &draft->begun);
-	retry_later(waiter->waiters);
+	waiters_retry_later(waiter->waiters);
 	if (admission == WRITE_REFUSED && err.code == STATUS_OVER_QUOTA) {
 		resp_pending_fail(&err, false, &waiter->reply);
 		waiter->end = WAITER_DENIED;
@@ -248,7 +243,7 @@ waiter_send(struct waiter *waiter, struct blocked_key_link *place)
 		return false;
 	if (write_submit_draft(client, add_group, place, &draft, &ignored) !=
 	    STATUS_OK) {
-		retry_later(waiters);
+		waiters_retry_later(waiters);
 		return false;
 	}
 	awaits_memory = waiter_awaits_memory(waiter, place->key);
@@ -261,7 +256,7 @@ waiter_send(struct waiter *waiter, struct blocked_key_link *place)
 	place->key->has_reservations |= waiter->reply_bytes > 0;
 	if (!is_reserved) {
 		batch_builder_rewind(draft.batch, &draft.begun);
-		retry_later(waiters);
+		waiters_retry_later(waiters);
 		return false;
 	}
 	if (!is_prepared(waiter, draft.batch, &draft.begun) ||
@@ -269,7 +264,7 @@ waiter_send(struct waiter *waiter, struct blocked_key_link *place)
 		return false;
 	(void)write_client_commit(client, &waiter->write);
 	waiters->sent++;
-	waiters->chained_count += find_chained_key(waiter) != NULL;
+	waiters->chained_count += waiter_find_chained_key(waiter) != NULL;
 	waiter->state = WAITER_SENT;
 	waiter->aimed = place;
 	waiter->begun_ns = loop_now_ns(waiters->front->loop);
@@ -327,7 +322,7 @@ visit_clients(struct wait_key *key, enum value_type type, uint64_t count)
 		if (waiter->state == WAITER_WAITS &&
 		    (count == 0 || type != waiter->type ||
 			(waiter->is_consumer && !waiter->wants_reply)))
-			release_reply(waiter);
+			waiter_release_reply(waiter);
 		waiter->wants_reply = false;
 		key->has_reservations |= waiter->reply_bytes > 0;
 	}
@@ -346,7 +341,7 @@ serve(struct waiters *waiters, struct wait_key *key)
 		if (err.code == STATUS_MOVED)
 			waiters_fail_key(key, &err);
 		else
-			retry_later(waiters);
+			waiters_retry_later(waiters);
 		return;
 	}
 	type = contents.type;
@@ -446,9 +441,8 @@ waiters_on_commit(
 		wakeup_barrier_arm(resp_state(writer));
 }
 
-/* Nothing was available, so the client now really blocks. */
-static void
-stay(struct waiter *waiter)
+void
+waiter_block(struct waiter *waiter)
 {
 	if (!waiter->has_waited)
 		trace_blocked(waiter->resp->session);
@@ -487,11 +481,11 @@ look_first(struct waiter *waiter)
 			return;
 		}
 	}
-	note_keys(waiter);
+	waiter_note_keys(waiter);
 	if (has_some)
 		waiter_set_undecided(waiter, true);
 	else
-		stay(waiter);
+		waiter_block(waiter);
 }
 
 /* Blocks the new clients whose keys were served, and had no element left. */
@@ -512,7 +506,7 @@ block_passed_over(struct waiters *waiters)
 		waiter_set_undecided(waiter, false);
 		if (waiter->state == WAITER_WAITS &&
 		    waiter->end == WAITER_STAYS)
-			stay(waiter);
+			waiter_block(waiter);
 	}
 }
 
@@ -557,9 +551,9 @@ arrive(struct waiter *waiter)
 		look_first(waiter);
 		return;
 	}
-	note_keys(waiter);
+	waiter_note_keys(waiter);
 	if (verdict != READ_GOES || !waiter_groups_look_first(waiter))
-		stay(waiter);
+		waiter_block(waiter);
 }
 
 /*
@@ -596,12 +590,12 @@ read_again(struct waiter *waiter)
 		if (reserve_reply(waiter, reply.size))
 			waiter_answer(waiter);
 		else
-			stay(waiter);
+			waiter_block(waiter);
 		return;
 	}
-	release_reply(waiter);
+	waiter_release_reply(waiter);
 	buffer_clear(&waiter->reply, 4096);
-	stay(waiter);
+	waiter_block(waiter);
 }
 
 static void
@@ -634,7 +628,7 @@ waiters_run(void *context)
 	/* The changes may be newer than the reader's last refresh. */
 	front->is_fresh = false;
 	if (front_refresh(front, &ignored) != STATUS_OK) {
-		retry_later(waiters);
+		waiters_retry_later(waiters);
 		wakeup_barrier_release(waiters, false);
 		return;
 	}
@@ -651,148 +645,4 @@ waiters_run(void *context)
 	block_passed_over(waiters);
 	run_waiters(waiters);
 	wakeup_barrier_release(waiters, has_chained);
-}
-
-/* Results */
-
-enum judgement {
-	TAKES_SOME,
-	TAKES_NOTHING,
-	MEETS_OTHERS, /* a source key has the wrong type */
-	FAILS,
-};
-
-/* Classifies the result of a pop, and sets *taken to the popped elements. */
-static enum judgement
-judge(const struct waiter *waiter, const struct write_result *result,
-    struct slice *taken)
-{
-	struct reply_cursor cursor = result->commands;
-	struct reply_command command;
-
-	switch (result->group.result) {
-	case GROUP_APPLIED:
-		while (reply_cursor_next_command(&cursor, &command))
-			if (command.old.size > 0) {
-				*taken = command.old;
-				return TAKES_SOME;
-			}
-		return TAKES_NOTHING;
-	case GROUP_REFUSED:
-		return result->group.reason == ELEMENTS_ABSENT ? TAKES_NOTHING
-							       : FAILS;
-	case GROUP_WRONG_TYPE:
-		return !waiter->is_consumer &&
-			result->group.failed < waiter->place_count
-		    ? MEETS_OTHERS
-		    : FAILS;
-	default:
-		return FAILS;
-	}
-}
-
-/* Records the popped elements, so that the pop can be undone. */
-static void
-keep(struct waiter *waiter, const struct reply_group *group, struct slice taken)
-{
-	if (resp_session_mutes(&waiter->resp->client))
-		return;
-	if (waiter->pending.form == PENDING_MOVED) {
-		/* A rotation within one list is a single command. */
-		if (waiter->command_count > 1)
-			waiter->moved = group->sequence + 1;
-		return;
-	}
-	waiter->borrows_taken = taken.size > VALUE_BYTES_MAX;
-	if (!waiter->borrows_taken)
-		taken = arena_dup(&waiter->memory, taken);
-	CHECK(varint_sized_take(&taken, &waiter->taken_from));
-	waiter->taken = value_result_elements(taken);
-	CHECK(waiter->taken.count > 0);
-}
-
-/* Keeps the client blocked, unless its wait ended during the pop. */
-static void
-go_on(struct waiter *waiter)
-{
-	struct session *session = waiter->resp->session;
-
-	if (waiter->end != WAITER_STAYS) {
-		waiter_answer_nothing(waiter);
-		return;
-	}
-	release_reply(waiter);
-	session->is_parked = true;
-	if (session->front->stage >= FRONT_ENDS_IDLE &&
-	    !session_stop_spares(session))
-		stream_close(session->stream);
-	note_keys(waiter);
-}
-
-/* Returns true if the failure is transient, so that a retry may succeed. */
-static bool
-is_passing(enum status status)
-{
-	return status == STATUS_UNAVAILABLE || status == STATUS_TIMEOUT ||
-	    status == STATUS_BUSY || status == STATUS_LIMITED ||
-	    status == STATUS_NOT_LEADER || status == STATUS_NO_SPACE;
-}
-
-/* A pop has completed. After a BLMOVE, its destination may be ready. */
-static void
-count_result(struct waiter *waiter)
-{
-	struct waiters *waiters = waiter->waiters;
-	struct wait_key *chained = find_chained_key(waiter);
-
-	waiter->aimed->key->sent--;
-	waiters->completed++;
-	if (chained != NULL) {
-		wait_table_note(&waiters->table, chained);
-		waiters->has_chained = true;
-	}
-	waiters_run_soon(waiters);
-}
-
-void
-waiter_on_result(struct write_waiter *write, const struct write_result *result)
-{
-	struct waiter *waiter = (struct waiter *)write;
-	struct reply_cursor cursor = result->commands;
-	enum judgement judgement = FAILS;
-	struct slice taken;
-	struct error err;
-
-	count_result(waiter);
-	waiter->state = WAITER_WAITS;
-	if (result->outcome == WRITE_EVALUATED)
-		judgement = judge(waiter, result, &taken);
-	if (judgement == TAKES_NOTHING || judgement == MEETS_OTHERS) {
-		waiter->may_have_wrong_type |= judgement == MEETS_OTHERS;
-		/* Another worker was faster, which may call for a claim. */
-		waiter->aimed->key->has_news = true;
-		if (waiter->end == WAITER_STAYS)
-			stay(waiter);
-		go_on(waiter);
-		return;
-	}
-	if (result->outcome == WRITE_NOT_APPLIED &&
-	    is_passing(result->status)) {
-		retry_later(waiter->waiters);
-		go_on(waiter);
-		return;
-	}
-	if (judgement == TAKES_SOME && !waiter->is_consumer)
-		keep(waiter, &result->group, taken);
-	/* There may be more, for others. */
-	wait_table_note(&waiter->waiters->table, waiter->aimed->key);
-	if (result->outcome == WRITE_EVALUATED) {
-		resp_pending_reply(
-		    &waiter->pending, &result->group, &cursor, &waiter->reply);
-	} else {
-		error_set(&err, result->status, "%s", result->reason);
-		resp_pending_fail(
-		    &err, result->outcome == WRITE_UNKNOWN, &waiter->reply);
-	}
-	waiter_answer(waiter);
 }

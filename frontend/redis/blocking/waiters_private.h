@@ -209,7 +209,22 @@ void waiters_on_commit(
 /* Returns true if the key has a value that was not served, or is being now. */
 bool waiters_key_is_ready(struct waiters *waiters, const struct wait_key *key);
 
-/* Handles the result of a blocked client's pop. */
+/* Queues all keys of the client to be checked. */
+void waiter_note_keys(struct waiter *waiter);
+
+/* Schedules waiters_run() after a pop could not be sent or applied. */
+void waiters_retry_later(struct waiters *waiters);
+
+/* Nothing was available, so the client now really blocks. */
+void waiter_block(struct waiter *waiter);
+
+/* Releases the memory reserved for a large reply that will not be sent. */
+void waiter_release_reply(struct waiter *waiter);
+
+/* Returns the destination of a BLMOVE if clients are blocked on it, or NULL. */
+struct wait_key *waiter_find_chained_key(const struct waiter *waiter);
+
+/* waiter_results.c: handles the result of a blocked client's pop. */
 void
 waiter_on_result(struct write_waiter *write, const struct write_result *result);
 
