@@ -35,9 +35,14 @@ judge(const struct waiter *waiter, const struct write_result *result,
 			}
 		return TAKES_NOTHING;
 	case GROUP_REFUSED:
+		/* The source of a BLMOVE was empty. */
 		return result->group.reason == ELEMENTS_ABSENT ? TAKES_NOTHING
 							       : FAILS;
 	case GROUP_WRONG_TYPE:
+		/*
+		 * A wrong type of BLMOVE's destination, or of a consumer's
+		 * stream, ends the wait, as in Redis.
+		 */
 		return !waiter->is_consumer &&
 			result->group.failed < waiter->place_count
 		    ? MEETS_OTHERS
@@ -51,6 +56,7 @@ judge(const struct waiter *waiter, const struct write_result *result,
 static void
 keep(struct waiter *waiter, const struct reply_group *group, struct slice taken)
 {
+	/* After CLIENT REPLY OFF, a reply that is not sent is no loss. */
 	if (resp_session_mutes(&waiter->resp->client))
 		return;
 	if (waiter->pending.form == PENDING_MOVED) {
@@ -59,6 +65,7 @@ keep(struct waiter *waiter, const struct reply_group *group, struct slice taken)
 			waiter->moved = group->sequence + 1;
 		return;
 	}
+	/* A copy of a BLMPOP of 60 MB could exhaust the worker's memory. */
 	waiter->borrows_taken = taken.size > VALUE_BYTES_MAX;
 	if (!waiter->borrows_taken)
 		taken = arena_dup(&waiter->memory, taken);
@@ -79,6 +86,7 @@ go_on(struct waiter *waiter)
 	}
 	waiter_release_reply(waiter);
 	session->is_parked = true;
+	/* A stopping worker passed over this client while its pop was sent. */
 	if (session->front->stage >= FRONT_ENDS_IDLE &&
 	    !session_stop_spares(session))
 		stream_close(session->stream);
@@ -127,17 +135,20 @@ waiter_on_result(struct write_waiter *write, const struct write_result *result)
 		waiter->may_have_wrong_type |= judgement == MEETS_OTHERS;
 		/* Another worker was faster, which may call for a claim. */
 		waiter->aimed->key->has_news = true;
+		/* A new client that saw an element has not blocked yet. */
 		if (waiter->end == WAITER_STAYS)
 			waiter_block(waiter);
 		go_on(waiter);
 		return;
 	}
+	/* A blocked client outlasts an election or a short disk. */
 	if (result->outcome == WRITE_NOT_APPLIED &&
 	    is_passing(result->status)) {
 		waiters_retry_later(waiter->waiters);
 		go_on(waiter);
 		return;
 	}
+	/* A delivery stays pending in its group, so it needs no undo. */
 	if (judgement == TAKES_SOME && !waiter->is_consumer)
 		keep(waiter, &result->group, taken);
 	/* There may be more, for others. */

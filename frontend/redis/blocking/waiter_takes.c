@@ -24,11 +24,22 @@
 #include "frontend/redis/commands/delivery_budget.h"
 #include "frontend/write_client/write_submit.h"
 
-/* Delay before retrying a pop that the store cannot accept now. */
+/*
+ * Delay before retrying a pop that cannot be sent or applied now. No event
+ * announces a new leader, or free memory or space, so this polls. The number is
+ * not measured: it is short beside an election, and does not spin.
+ */
 #define RETRY_MS 20u
 
-/* Pushes served per commit. The change feed reports any further ones. */
+/*
+ * Pushes served per commit; the change feed reports any further ones. Pops can
+ * be appended only after the walk over the batch, so the pushes are first noted
+ * on the stack. The number only bounds that array.
+ */
 #define PUSHED_MAX 64u
+
+/* A client may stay blocked for hours, so it keeps at most a page. */
+#define REPLY_KEPT_BYTES 4096u
 
 void
 waiter_note_keys(struct waiter *waiter)
@@ -80,6 +91,11 @@ waiters_key_is_ready(struct waiters *waiters, const struct wait_key *key)
 	struct key_contents contents;
 	struct error ignored;
 
+	/*
+	 * A stream stays non-empty, so only a new sequence is news. A pop that
+	 * is in flight or postponed must still precede the writer's next
+	 * command.
+	 */
 	return read_contents(waiters, key, &contents, &ignored) == STATUS_OK &&
 	    value_type_is_collection(contents.type) &&
 	    (contents.sequence != key->served_sequence || key->sent > 0 ||
@@ -143,6 +159,10 @@ is_prepared(struct waiter *waiter, struct batch_builder *batch,
 
 	if (session_is_prepared(waiter->resp->session, &request))
 		return true;
+	/*
+	 * Pages that are evicted again and again must not starve the client:
+	 * after a few waits, storaged reads them itself.
+	 */
 	if (!cold_wait_is_on(&waiters->cold) &&
 	    !cold_reads_await(
 		waiters->front->cold, &waiters->cold, waiters->sent))
@@ -173,7 +193,8 @@ reserve_reply(struct waiter *waiter, size_t bytes)
 	waiter->reply_bytes = bytes;
 	if (session_reserve_reply(waiter->resp->session, bytes))
 		return true;
-	buffer_clear(&waiter->reply, 4096);
+	buffer_clear(&waiter->reply, REPLY_KEPT_BYTES);
+	/* Not waiter_note_keys(), which would spin until memory is free. */
 	for (uint32_t i = 0; i < waiter->place_count; i++)
 		wait_table_note(&waiter->waiters->table, waiter->places[i].key);
 	waiters_retry_later(waiter->waiters);
@@ -213,6 +234,7 @@ is_admitted(struct waiter *waiter, const struct write_draft *draft)
 	enum admission admission = WRITE_ADMITTED;
 	struct error err;
 
+	/* The push of a BLMOVE and the records of a delivery add data. */
 	if (front->usage.page->has_limits)
 		admission = write_quota_admit(front->write_quota,
 		    batch_builder_since(draft->batch, &draft->begun),
@@ -221,6 +243,7 @@ is_admitted(struct waiter *waiter, const struct write_draft *draft)
 		return true;
 	batch_builder_rewind(draft->batch, &draft->begun);
 	waiters_retry_later(waiter->waiters);
+	/* Waiting cannot make room in a full database, so reply OOM. */
 	if (admission == WRITE_REFUSED && err.code == STATUS_OVER_QUOTA) {
 		resp_pending_fail(&err, false, &waiter->reply);
 		waiter->end = WAITER_DENIED;
@@ -246,6 +269,10 @@ waiter_send(struct waiter *waiter, struct blocked_key_link *place)
 		waiters_retry_later(waiters);
 		return false;
 	}
+	/*
+	 * Measuring the reply at each retry would copy a huge entry each time.
+	 * commits_must_wait() is true while a script has reserved the key.
+	 */
 	awaits_memory = waiter_awaits_memory(waiter, place->key);
 	waiter->claimed = place->key;
 	is_reserved = !awaits_memory &&
@@ -282,6 +309,7 @@ take_for_first(struct wait_key *key, enum value_type type, uint64_t count)
 {
 	struct blocked_key_link *place;
 
+	/* Nothing is popped from a stream: waiter_groups.c serves consumers. */
 	if (!value_type_is_collection(type) || type_layout(type)->has_records)
 		return true;
 	TAILQ_FOREACH(place, &key->places, link) {
@@ -289,6 +317,11 @@ take_for_first(struct wait_key *key, enum value_type type, uint64_t count)
 
 		if (count == 0)
 			break;
+		/*
+		 * A new client must first check its keys for a wrong type, and
+		 * one that has timed out or disconnected is also due. BLPOP and
+		 * BZPOPMIN may share a key.
+		 */
 		if (waiter->state != WAITER_WAITS || waiter->is_due ||
 		    waiter->is_early || waiter->reads || waiter->is_consumer ||
 		    waiter->type != type)
@@ -313,12 +346,17 @@ visit_clients(struct wait_key *key, enum value_type type, uint64_t count)
 	TAILQ_FOREACH(place, &key->places, link) {
 		struct waiter *waiter = place->waiter;
 
+		/* If the stream is gone, XREAD runs only to free its memory. */
 		if (waiter->reads &&
 		    (type == resp_value_type(waiter->call.command) ||
 			waiter->reply_bytes > 0))
 			waiter_note(waiter);
 		if (waiter->claimed != key)
 			continue;
+		/*
+		 * Deliveries do not empty a stream. That a consumer did not ask
+		 * for memory again shows that its entries are gone.
+		 */
 		if (waiter->state == WAITER_WAITS &&
 		    (count == 0 || type != waiter->type ||
 			(waiter->is_consumer && !waiter->wants_reply)))
@@ -338,6 +376,7 @@ serve(struct waiters *waiters, struct wait_key *key)
 	uint64_t count;
 
 	if (read_contents(waiters, key, &contents, &err) != STATUS_OK) {
+		/* The key's slot has moved, so no push will arrive here. */
 		if (err.code == STATUS_MOVED)
 			waiters_fail_key(key, &err);
 		else
@@ -346,9 +385,11 @@ serve(struct waiters *waiters, struct wait_key *key)
 	}
 	type = contents.type;
 	count = contents.count;
+	/* A client of another worker has waited much longer. */
 	if (waiter_claims_defer(waiters, key, NULL, count))
 		return;
 	key->served_sequence = contents.sequence;
+	/* The reader still shows the elements of the pops in flight. */
 	count = count > key->sent ? count - key->sent : 0;
 	key->is_stalled = !take_for_first(key, type, count) ||
 	    !waiter_groups_serve(waiters, key, 0);
@@ -374,6 +415,7 @@ brought(const struct command *command, enum value_type *type)
 	*type = change.type;
 	while (element_take(&change.elements, change.type, &element))
 		count++;
+	/* The push of an LMOVE names no element: it takes the popped one. */
 	return count > 0 ? count : 1;
 }
 
@@ -394,6 +436,7 @@ serve_push(struct waiters *waiters, const struct push *push)
 	    : take_for_first(key, push->type,
 		  waiter_claims_share(waiters, key, NULL, push->count));
 
+	/* XREAD is a read, and sees the entry only after the commit. */
 	return is_served && key->reader_count == 0;
 }
 
@@ -422,6 +465,11 @@ waiters_on_commit(
 		if (push->key == NULL)
 			continue;
 		push->count = brought(&command, &push->type);
+		/*
+		 * Some clients are served only after the commit: RENAME and
+		 * COPY bring an unknown number of elements, and XGROUP SETID
+		 * or DESTROY may end a consumer's wait.
+		 */
 		if (is_large && wait_key_has_consumers(push->key))
 			is_served = false;
 		else if (push->count > 0)
@@ -435,6 +483,10 @@ waiters_on_commit(
 	}
 	for (unsigned i = 0; i < count; i++)
 		is_served &= serve_push(waiters, &pushes[i]);
+	/*
+	 * A BLMOVE that was just sent may wake the clients of its destination.
+	 * Only a Redis client has a next command that could overtake them.
+	 */
 	if ((!is_served || count == PUSHED_MAX ||
 		waiters->chained_count != chained_count) &&
 	    writer != NULL && resp_state(writer) != NULL)
@@ -447,6 +499,11 @@ waiter_block(struct waiter *waiter)
 	if (!waiter->has_waited)
 		trace_blocked(waiter->resp->session);
 	waiter->has_waited = true;
+	/*
+	 * A client may send BLPOP and close its sending half, and is answered
+	 * if an element is there. Once it waits, that close means that it is
+	 * gone, and an element popped for it would be lost.
+	 */
 	stream_end_with_peer(waiter->resp->session->stream);
 }
 
@@ -527,6 +584,7 @@ may_look(struct waiter *waiter)
 	if (front->reads == NULL)
 		return READ_GOES;
 	verdict = reads_judge(front->reads, &waiter->permit, &wish, &ignored);
+	/* The barrier's index may have been applied since the last refresh. */
 	if (verdict == READ_GOES &&
 	    view_reader_applied_index(front->reader) < waiter->permit.index &&
 	    view_reader_refresh(front->reader, &ignored) != STATUS_OK)
@@ -545,6 +603,10 @@ arrive(struct waiter *waiter)
 	waiter->is_early = verdict == READ_WAITS;
 	if (waiter->is_early)
 		return;
+	/*
+	 * A short timeout starts only now, or a lagging follower would answer
+	 * nil for an element that was acknowledged.
+	 */
 	if (waiter->timeout_ms > 0 && waiter->timeout_ms < FIRST_LOOK_MS)
 		loop_timer_start(waiter->timer, waiter->timeout_ms);
 	if (verdict == READ_GOES && !waiter->is_consumer) {
@@ -578,6 +640,7 @@ read_again(struct waiter *waiter)
 	call.task = &task;
 	call.out = &waiter->reply;
 	call.may_move = false;
+	/* The session cannot retry this command, so a disk read blocks. */
 	cold_reads_let_wait(cold, true);
 	CHECK(resp_take_stream_read(&call, &read));
 	news = resp_find_stream_news(&call, &read, &found);
@@ -594,7 +657,7 @@ read_again(struct waiter *waiter)
 		return;
 	}
 	waiter_release_reply(waiter);
-	buffer_clear(&waiter->reply, 4096);
+	buffer_clear(&waiter->reply, REPLY_KEPT_BYTES);
 	waiter_block(waiter);
 }
 
@@ -643,6 +706,9 @@ waiters_run(void *context)
 	}
 	waiter_groups_send_new(waiters);
 	block_passed_over(waiters);
+	/*
+	 * serve() has queued the XREAD clients, and those that it has failed.
+	 */
 	run_waiters(waiters);
 	wakeup_barrier_release(waiters, has_chained);
 }

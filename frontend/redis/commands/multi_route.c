@@ -27,7 +27,7 @@ find_need_for_worker(const struct multi_facts *facts)
 	return NULL;
 }
 
-/* Returns why a worker does better, or NULL. A node without one uses a batch. */
+/* Returns why a worker does better, or NULL. Without one, a batch will do. */
 static const char *
 find_gain_from_worker(const struct multi_facts *facts)
 {

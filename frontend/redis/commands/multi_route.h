@@ -20,8 +20,7 @@
 struct multi_facts {
 	/* From the queued commands: */
 	bool writes;
-	bool
-	    has_worker_command; /* one that needs a worker outside a MULTI too */
+	bool has_worker_command; /* such as EVAL or PFADD */
 	bool scans_keys; /* KEYS, SCAN, DBSIZE or RANDOMKEY */
 	bool copies;
 

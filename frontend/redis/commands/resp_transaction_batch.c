@@ -50,8 +50,8 @@ resp_transaction_has_result(const struct resp_call *read)
 
 /*
  * Returns the read of a key. The empty key's group only keeps its position.
- * A shard may not own that group's key unless it is in the system database, which
- * a store without the mark of key_space.h lacks.
+ * A shard may not own that group's key unless it is in the system database,
+ * which a store without the mark of key_space.h lacks.
  */
 static struct command
 read_of_key(const struct resp_call *call, struct slice key, struct slice list)

@@ -30,21 +30,28 @@
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/write_client/write_submit.h"
 
-/* A group of this size reserves its keys after its first conflict. */
+/*
+ * A group of this size reserves its keys after its first conflict: the more it
+ * has read, the less likely a plain retry wins against a steady writer. Both
+ * numbers are round guesses, not measured; a wrong one costs one more run.
+ */
 #define HEAVY_COMMANDS 512U
 #define HEAVY_BYTES (256U << 10U)
 
 /*
  * A script that still conflicts after this many reservations is racing with
- * writers that ignore them. It then stops reserving, so that it no longer
- * delays others.
+ * writers that they do not stop, such as those of a node that the broadcast
+ * does not reach. It then stops reserving, so that it no longer delays others.
+ * One is not enough, because another node's write may already be in flight.
+ * The number itself is a guess.
  */
 #define RESERVATIONS_MAX 4U
 
 /*
  * Keys are reserved for twice the duration of the failed attempt, plus this
- * margin: the node may stall that long, except for the worker that renews the
- * lease.
+ * margin for the barrier and a wait for a worker. Without that end, a node
+ * whose storaged hangs would stop the writes of others, since its frontend
+ * still renews the lease. The margin is a guess at a short stall.
  */
 #define RESERVED_MS_MIN 300U
 
@@ -86,6 +93,9 @@ run_again(struct script_set *set, bool is_defeat)
 	struct script_call *call;
 
 	TAILQ_FOREACH(call, &set->calls, link) {
+		/*
+		 * This ends step_aside(): the session may send scripts again.
+		 */
 		if (call->resp->scripts.slow == call)
 			call->resp->scripts.slow = NULL;
 		call->defeats += is_defeat;
@@ -124,8 +134,8 @@ step_aside(struct script_set *set)
 
 /*
  * Returns true if the set should reserve its keys after its next conflict. A
- * light set first tries the leader, which is cheaper; without a cluster it
- * conflicts twice.
+ * light set conflicts twice before that. In a cluster it then tries the leader,
+ * which is cheaper, and reserves only if that fails too.
  */
 static bool
 is_to_reserve(const struct script_set *set, const struct batch *commands)
@@ -148,7 +158,7 @@ is_held(const struct script_set *set, const struct batch *commands)
 	const struct script_call *call;
 	uint64_t oldest = TICKET_NONE;
 
-	if (LIKELY(!front->has_reservations) || commands->command_count == 0)
+	if (LIKELY(!front->has_reservations))
 		return false;
 	TAILQ_FOREACH(call, &set->calls, link)
 		if (call->ticket < oldest)
@@ -225,11 +235,13 @@ reserve(struct script_set *set)
 	struct script_call *first = TAILQ_FIRST(&set->calls);
 	uint64_t took_ms = loop_now_ms(front->loop) - first->sent_ms;
 
+	/* The keys were collected only if is_to_reserve(). */
 	if (buffer_size(&set->keys) == 0)
 		return false;
 	if (first->reserved == RESERVATIONS_MAX) {
 		reservations_end(reservations, first->ticket);
 		first->ticket = TICKET_NONE;
+		/* The leader holds back all writers, so try it again. */
 		first->stays = false;
 		return false;
 	}
@@ -242,10 +254,13 @@ reserve(struct script_set *set)
 /* Results */
 
 /*
- * Whether the store refused a group that several scripts share. The scripts
- * then run separately, so that only the one that caused the error gets it.
- * A single script is also retried once, by script_admission_may_retry(). After
- * MOVED, the next run finds out whether the script had declared the key.
+ * Returns true if the store refused a group that several scripts share. The
+ * scripts then run separately, so that only the one that caused the error gets
+ * it, as when one of them met corrupt data.
+ *
+ * A single script is also retried once if the store has changed since it ran.
+ * After a database has become full, the next run shows what the script removes.
+ * After MOVED, it finds out whether the script had declared the key.
  */
 static bool
 separate(struct script_set *set, const struct write_result *result)
@@ -291,6 +306,7 @@ drop_texts(struct script_set *set, const struct write_result *result)
 static void
 conclude(struct script_set *set, const struct write_result *result)
 {
+	/* A retry at once would lose to the writes that are in flight. */
 	if (has_lost(result) && reserve(set) && send_barrier(set, on_barrier))
 		return;
 	if (has_lost(result) || separate(set, result) ||
@@ -309,6 +325,7 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 	count_result(set->commits);
 	if (set->is_listed)
 		TAILQ_REMOVE(&set->commits->done, set, link);
+	/* A script that needed no commit does not fail with its texts. */
 	conclude(set, set->is_done ? &done : result);
 }
 
@@ -318,6 +335,7 @@ would_write_wait(const struct front *front)
 {
 	uint64_t now_ms = loop_now_ms(front->loop);
 
+	/* A short disk refuses at once; a missing leader makes writes wait. */
 	return reads_is_isolated(front->reads) ||
 	    (write_status_refuses(front->write_status, now_ms) &&
 		!write_status_is_short(front->write_status, now_ms));
@@ -373,6 +391,7 @@ sort_call(struct sorting *sorting, struct script_call *call,
 	buffer_clear(&call->reply, SIZE_MAX);
 	mem_release_move(&call->reply, result->reply);
 	buffer_replace(&call->new_names, result->new_names);
+	/* See drop_texts(). SCRIPT LOAD has to store its text, or fail. */
 	if (call->skips_texts && !script_system_writes_are_required(call))
 		buffer_clear(&call->new_names, SIZE_MAX);
 	TAILQ_INSERT_TAIL(&set_find(sorting, result->set)->calls, call, link);
@@ -380,6 +399,7 @@ sort_call(struct sorting *sorting, struct script_call *call,
 
 /*
  * Records the script's ACL denials, but not again on a retry after a conflict.
+ * The same list carries other notes, such as cursors, under other numbers.
  */
 static void
 note_refusals(const struct script_call *call, struct slice refusals)
@@ -412,9 +432,11 @@ add_group(struct batch_builder *batch, const void *source)
 	struct command command;
 	bool group_end;
 
-	while (commands->command_count > 0 &&
-	    batch_cursor_next(&cursor, &command, &group_end))
-		/* Workers may write only client data and libraries. */
+	while (batch_cursor_next(&cursor, &command, &group_end))
+		/*
+		 * A worker runs clients' code, so it may write only their data
+		 * and libraries, and never users or settings.
+		 */
 		if ((command.database >= set->commits->databases &&
 			!staged_key_is_target(&command) &&
 			!command_is_on_functions(&command)) ||
@@ -432,6 +454,7 @@ hold_or_refuse(
 {
 	struct write_result refusal;
 
+	/* A reservation or an eviction may take long; other sessions go on. */
 	if (admission == WRITE_HELD) {
 		step_aside(set);
 		TAILQ_INSERT_TAIL(&set->commits->held, set, link);
@@ -502,6 +525,7 @@ submit(struct script_set *set, struct slice bytes, struct error *err)
 
 	if (bytes.size > 0 && batch_decode(bytes, &commands, err) != STATUS_OK)
 		return err->code;
+	/* SCRIPT LOAD has no commands, and its text counts towards no quota. */
 	if (is_held(set, &commands))
 		admission = WRITE_HELD;
 	else if (commands.command_count > 0)
@@ -511,7 +535,7 @@ submit(struct script_set *set, struct slice bytes, struct error *err)
 		hold_or_refuse(set, admission, err);
 		return STATUS_OK;
 	}
-	if (commands.command_count > 0 && is_to_reserve(set, &commands))
+	if (is_to_reserve(set, &commands))
 		reservation_keys_add(
 		    &set->keys, batch_cursor_at_start(&commands));
 	if (!staging_helps(&commands))
@@ -571,6 +595,7 @@ finish_set(struct script_set *set, bool has_texts, bool has_cursors)
 
 	TAILQ_FOREACH(call, &set->calls, link)
 		is_local |= call->consistency == CONSISTENCY_LOCAL;
+	/* A client that reads locally expects a reply without a majority. */
 	if (has_texts && is_local && would_write_wait(set->commits->front))
 		has_texts = false;
 	set->is_done = true;
@@ -595,11 +620,13 @@ settle_set(struct script_set *set, struct slice batch)
 	bool has_cursors;
 	struct error err;
 
+	/* On a lagging follower, a DEL may have found nothing to delete. */
 	if (!writes && !set->is_done && upgrade_local_writers(set)) {
 		run_again(set, false);
 		set_free(set);
 		return;
 	}
+	/* A large COPY or SUNIONSTORE has aborted until its result is built. */
 	if (!writes &&
 	    value_builder_start(&set->commits->builders, &set->calls)) {
 		set_free(set);
@@ -610,6 +637,7 @@ settle_set(struct script_set *set, struct slice batch)
 		has_texts |= script_system_writes_exist(call);
 	}
 	has_cursors = save_cursors(set);
+	/* If the leader has run the scripts, only their texts are left. */
 	if (!writes || set->is_done) {
 		finish_set(set, has_texts, has_cursors);
 	} else if (submit(set, batch, &err) != STATUS_OK) {
@@ -632,6 +660,10 @@ take_apart(struct script_commits *commits, struct script_calls *calls,
 		TAILQ_REMOVE(calls, call, link);
 		script_result_take(&reply, &result);
 		notes = script_refusals_decode(&refusals);
+		/*
+		 * A script after an unfinished one runs again, and reports
+		 * then.
+		 */
 		if (TAILQ_EMPTY(&sorting.again))
 			note_refusals(call, notes);
 		buffer_clear(&call->notes, SIZE_MAX);
@@ -700,6 +732,10 @@ on_leaders_result(
 	TAILQ_FOREACH(call, &set->calls, link)
 		count++;
 	count_result(commits);
+	/*
+	 * A leader that has no outcome in time appends the group as it was
+	 * sent, and that fails without any effect.
+	 */
 	if (result->outcome == WRITE_NOT_APPLIED ||
 	    (result->outcome == WRITE_EVALUATED &&
 		script_batch_is_untouched(&result->group)))

@@ -31,9 +31,9 @@ const struct scan_cursor_store *
 cursor_writer_store(const struct cursor_writer *writer);
 
 /*
- * Returns true if the connection's read-only MULTI should run in a script
- * worker, so that its SCAN can store a cursor. In the frontend a transaction
- * cannot wait, and its cursors only go to the cache.
+ * Returns true if the connection's read-only MULTI has a SCAN whose cursor can
+ * be stored. That takes a script worker: in the frontend a transaction cannot
+ * wait, and its cursors only go to the cache.
  */
 bool cursor_writer_would_store(struct resp *resp);
 
