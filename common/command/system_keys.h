@@ -61,8 +61,6 @@
 /* An OVERWRITE enables the format feature of that name: FORMAT.md. */
 #define CHUNKED_STRINGS_KEY "chunked-strings"
 #define APPLY_V2_KEY "apply-v2"
-/* A READ carries the version of the collection rules: collection_version.h. */
-#define COLLECTION_VERSION_KEY "rules"
 /* A CHECK or a read only takes a position in a batch. */
 #define PLACEHOLDER_KEY "placeholder"
 /* A COLLECT deletes the entries of a large value: garbage_scan.h. */

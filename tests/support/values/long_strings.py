@@ -1,9 +1,5 @@
 """Strings that are stored in chunks, and random commands on them."""
 
-import time
-
-from support.nodes.node import PATIENCE
-
 CHUNK = 2048
 INLINE_MAX = 16384
 KEYS = ("a", "b", "c")
@@ -16,14 +12,9 @@ def is_chunked(client, key):
 
 
 def make_chunked(client, key, value):
-    """A store may need a moment before it accepts its first chunks."""
-    deadline = time.monotonic() + PATIENCE
     client.call("SET", key, value[:1])
     client.call("APPEND", key, value[1:])
-    while not is_chunked(client, key):
-        assert time.monotonic() < deadline, key
-        time.sleep(0.01)
-        client.call("APPEND", key, "")
+    assert is_chunked(client, key), key
 
 
 def position(rng):
