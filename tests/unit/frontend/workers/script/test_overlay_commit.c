@@ -72,9 +72,14 @@ set_up(struct fixture *fixture, bool has_events)
 	    .database = SYSTEM_DATABASE,
 	    .key = slice_of_string(CHANGE_EVENT_CLASSES_KEY),
 	    .value = slice_of_string(has_events ? "KA" : "")};
+	const struct command chunks = command_enable_chunks();
+	const struct command apply_v2 = command_enable_apply_v2();
 	struct tcp_store reads;
 
 	*fixture = (struct fixture){.store = memory_store_create()};
+	/* A worker evaluates by the rules of the floor. */
+	write_command(fixture, &chunks);
+	write_command(fixture, &apply_v2);
 	memory_store_set_now(fixture->store, NOW_MS);
 	write_command(fixture, &events);
 	reads = memory_store_reads(fixture->store);
@@ -236,8 +241,9 @@ add_random_step(struct buffer *text, struct rng *rng)
 	"c('xadd', 'x', '*', 'f', i) end "
 
 /* With this the script's set is merged even if events are enabled. */
-#define BALLAST \
-	"for i = 1, 60 do c('append', 'b', ('x'):rep(4e4)) end c('del', 'b') "
+#define BALLAST                                                               \
+	"local v = ('x'):rep(1024):rep(1024) for i = 1, 50 do c('set', 'b', " \
+	"v) end c('del', 'b') "
 
 /* With this the log is dropped. */
 #define LOG_OVERFLOW                                                          \
