@@ -21,7 +21,7 @@ struct lease_page {
 	_Atomic uint64_t lease_ms;
 	_Atomic uint64_t history;
 	_Atomic uint64_t refusal;
-	_Atomic uint64_t allows_cursors;
+	uint64_t unused; /* release 0.5.0 has a flag here */
 	_Atomic uint64_t is_isolated;
 	_Atomic uint64_t voter_id;
 	_Atomic uint64_t voter_count;
@@ -188,20 +188,6 @@ lease_page_set_drain_bytes(struct lease_page *lease_page, uint64_t bytes)
 {
 	atomic_store_explicit(
 	    &lease_page->quorum_drain_bytes, bytes, memory_order_release);
-}
-
-bool
-lease_page_allows_cursors(const struct lease_page *lease_page)
-{
-	return atomic_load_explicit(
-		   &lease_page->allows_cursors, memory_order_relaxed) != 0;
-}
-
-void
-lease_page_allow_cursors(struct lease_page *lease_page, bool allows)
-{
-	atomic_store_explicit(
-	    &lease_page->allows_cursors, allows, memory_order_relaxed);
 }
 
 bool

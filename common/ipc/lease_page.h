@@ -90,13 +90,6 @@ uint64_t lease_page_drain_bytes(const struct lease_page *lease_page);
 void lease_page_set_drain_bytes(struct lease_page *lease_page, uint64_t bytes);
 
 /*
- * Whether every member is known to understand the stored cursors of SCAN. An
- * older release leaves false.
- */
-bool lease_page_allows_cursors(const struct lease_page *lease_page);
-void lease_page_allow_cursors(struct lease_page *lease_page, bool allows);
-
-/*
  * Whether this node has had no leader for longer than an election takes, and so
  * is cut off from the majority. An older release leaves false.
  */

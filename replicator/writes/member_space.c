@@ -61,5 +61,4 @@ member_space_publish(const struct writes_options *options,
 	lease_page_set_drain_bytes(
 	    options->lease_page, admission->quorum_drain_bytes);
 	lease_page_set_refusal(options->lease_page, refusal);
-	lease_page_allow_cursors(options->lease_page, true);
 }

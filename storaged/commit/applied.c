@@ -8,7 +8,6 @@
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/command/batch.h"
-#include "common/command/format_floor.h"
 #include "common/command/key_space.h"
 #include "common/journal/journal.h"
 #include "common/lsm/view/control.h"
@@ -478,8 +477,8 @@ publish_spaces(struct commit *commit)
 {
 	control_publish_spaces(tree_control(commit->tree),
 	    key_spaces_encode(apply_spaces(commit->apply)));
-	control_set_features(tree_control(commit->tree),
-	    apply_features(commit->apply) | FEATURES_FLOOR);
+	control_set_features(
+	    tree_control(commit->tree), apply_features(commit->apply));
 	/* The tables may hold changes that readers have not seen. */
 	if (UNLIKELY((apply_features(commit->apply) & FEATURE_SHARDS) != 0))
 		control_publish_shards(tree_control(commit->tree),

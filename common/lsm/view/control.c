@@ -257,8 +257,6 @@ control_load_status(const struct control *control, struct control_status *out)
 	out->expiry.expired_ms = atomic_load(&block->expired_ms);
 	out->expiry.held_sequence = atomic_load(&block->held_sequence);
 	out->expiry.held_ms = atomic_load(&block->held_ms);
-	out->has_new_table_format =
-	    atomic_load(&block->has_new_table_format) != 0;
 	out->features = (uint32_t)atomic_load(&block->features);
 }
 
@@ -280,12 +278,6 @@ control_set_expiry(struct control *control, const struct control_expiry *expiry)
 	atomic_store(&control->block->held_ms, expiry->held_ms);
 	atomic_store(&control->block->held_sequence, expiry->held_sequence);
 	atomic_store(&control->block->expired_ms, expiry->expired_ms);
-}
-
-void
-control_set_table_format(struct control *control, bool is_new)
-{
-	atomic_store(&control->block->has_new_table_format, is_new);
 }
 
 void

@@ -149,7 +149,6 @@ struct control_status {
 	enum control_write_state write_state;
 	struct space_room space;
 	struct control_expiry expiry; /* of a store that is not replicated */
-	bool has_new_table_format; /* releases before 0.4.0 refuse the store */
 	uint32_t features; /* that the store has used: features.h */
 };
 
@@ -160,7 +159,6 @@ control_load_status(const struct control *control, struct control_status *out);
 void control_set_space(struct control *control, struct space_room room);
 void control_set_expiry(
     struct control *control, const struct control_expiry *expiry);
-void control_set_table_format(struct control *control, bool is_new);
 void control_set_features(struct control *control, uint32_t features);
 
 #endif

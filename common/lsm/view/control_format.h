@@ -50,7 +50,7 @@ struct control_block {
 	_Atomic uint64_t held_sequence;
 	_Atomic uint64_t held_ms;
 	_Atomic uint64_t collect_bytes;
-	_Atomic uint64_t has_new_table_format;
+	uint64_t unused_table_format; /* release 0.5.0 has a flag here */
 	_Atomic uint64_t features; /* 0 from a storaged before 0.5.0 */
 	_Atomic uint64_t is_space_for_compaction;
 	_Atomic uint64_t shards_sequence; /* control_publish_shards() */
