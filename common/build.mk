@@ -6,7 +6,7 @@
 #   $(call bench_program,NAME OF tests/bench/NAME.c,FOLDERS,MORE SOURCES)
 #   $(call test_program,NAME OF tests/NAME.c,FOLDERS,MORE SOURCES)
 #   $(call mortal_worker,NAME OF A PROGRAM,FOLDER WITH ITS main.c)
-#   $(call fuzz_target,NAME OF tests/fuzz/fuzz_NAME.c,FOLDERS)
+#   $(call fuzz_target,NAME OF tests/fuzz/fuzz_NAME.c,FOLDERS,MORE SOURCES)
 #
 # A program is linked with the transitive closure of the folders it uses, in
 # layer order, so that nobody lists a library twice. Shared libraries that no
@@ -81,7 +81,7 @@ mortal_worker = $(eval $(mortal_worker_rule))
 
 define fuzz_target_rule
 FUZZ_TARGETS += $(BUILD)/tests/fuzz/fuzz_$(1)
-$(call link_rule,$(BUILD)/tests/fuzz/fuzz_$(1),$(BUILD)/tests/fuzz/fuzz_$(1).o $(addprefix $(BUILD)/,$(FUZZ_MAIN:.c=.o)),$(2) tests/fuzz)
+$(call link_rule,$(BUILD)/tests/fuzz/fuzz_$(1),$(BUILD)/tests/fuzz/fuzz_$(1).o $(addprefix $(BUILD)/,$(FUZZ_MAIN:.c=.o) $(3:.c=.o)),$(2) tests/fuzz)
 $(if $(FUZZ_MAIN),,$(BUILD)/tests/fuzz/fuzz_$(1): LDFLAGS += -fsanitize=fuzzer)
 endef
 fuzz_target = $(eval $(fuzz_target_rule))
