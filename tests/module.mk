@@ -288,22 +288,12 @@ test-manual: deps-manual ## run the docs' examples that are slow or need root an
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@./tests/run.sh $(BUILD) manual
 
-test-mixed: deps-upgrade ## test clusters that mix earlier releases with this one
+test-mixed: deps-upgrade ## test clusters that mix the previous release with this one
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_mixed_cluster
-	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_types
-	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_all_types
-	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_table_format
-	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_scan
-	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_functions
-	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_field_expiry
-	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_long_strings
-	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_sentinel
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_queue_credit
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_shards
-	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_apply_version
-	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_shard_format
-	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_release_0_5
-	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_passwords
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_old_members
 
 test-floor: deps-upgrade ## raise the stores and clusters of every release to the floor
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs test-programs
@@ -448,16 +438,19 @@ test-compare: deps-upgrade ## compare stored bytes with BASELINE, a release or g
 	@KVSTORE_BUILD=$(BUILD) COMMANDS=$${COMMANDS:-500000} \
 	    ./tests/compare/test_same_replies
 
-test-upgrade: deps-upgrade ## upgrade from each release and roll back, under load
-	@$(MAKE) --no-print-directory -j$$(nproc) node-programs $(COMPARE_PROGRAMS)
+test-upgrade: deps-upgrade ## upgrade from each release, and roll back to the previous one
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs $(COMPARE_PROGRAMS) \
+	    $(BUILD)/tests/support/nodes/fake_worker
 	@KVSTORE_BUILD=$(BUILD) BASELINE=0.4.0 ./tests/compare/test_same_entries
 	@KVSTORE_BUILD=$(BUILD) BASELINE=0.5.0 ./tests/compare/test_same_entries
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_upgrade
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_old_data
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_failed_reload
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_released_kvctl
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_released_clients_on_shards
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_large_removals
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_leaked_space
-	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_queue_credit
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_passwords
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_size_limits
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_bucket_layouts
 

@@ -1,5 +1,6 @@
-"""Replaces a release by this build, restores it, and replaces it again, while
-clients keep working, each with a model of its acknowledged writes."""
+"""Replaces a release by this build while clients keep working, each with a
+model of its acknowledged writes. Then it rolls back to the previous release,
+and upgrades again."""
 
 import os
 import random
@@ -10,7 +11,7 @@ import unittest
 from collections.abc import Callable
 
 from later_features import LaterFeatures
-from releases import install, released
+from releases import PREVIOUS, install, released
 from support.clients.resp_client import RespClient, RespError
 from support.nodes.node import PATIENCE, PROGRAMS, Node
 from support.values.all_types import AllTypes
@@ -59,6 +60,7 @@ class Client(threading.Thread):
         self.model = {}  # what each key may hold
         self.keys = ["%d:%d" % (number, i) for i in range(KEYS)]
         self.acknowledged = self.unknown = 0
+        self.counts_begun = self.counts_done = 0
         self.connection = self.error = None
         self.is_ending = False
 
@@ -93,12 +95,31 @@ class Client(threading.Thread):
         self.model[key] = {value}
         self.acknowledged += 1
 
+    def count(self):
+        """Both counters change in one transaction, so they are always equal."""
+        keys = ["%d:%s" % (self.number, name) for name in ("first", "second")]
+        self.call("MULTI")
+        for key in keys:
+            self.call("INCR", key)
+        self.counts_begun += 1
+        first, second = self.call("EXEC")
+        if isinstance(first, RespError):
+            raise first
+        self.counts_done += 1
+        if first != second or not (
+                self.counts_done <= first <= self.counts_begun):
+            self.error = "counters %r and %r after %d of %d transactions" % (
+                first, second, self.counts_done, self.counts_begun)
+
     def step(self):
         place = self.random.randrange(KEYS)
         key = self.keys[place]
         try:
-            if self.random.random() < 0.5:
+            kind = self.random.random()
+            if kind < 0.4:
                 self.check(key, self.call("GET", key))
+            elif kind < 0.6:
+                self.count()
             else:
                 self.write(place)
         except (OSError, ValueError, KeyError, RespError):
@@ -164,7 +185,7 @@ class UpgradeCase(unittest.TestCase):
         node = Node(self, SETTINGS)
         install(node, released(self.old))
         self.begin([node.start()])
-        for version in NEW, self.old, NEW:
+        for version in NEW, PREVIOUS, NEW:
             self.go_on()
             install(node, programs_of(version))
             replace(node)
