@@ -13,7 +13,6 @@
 #include <sys/stat.h>
 
 #include "common/base/mem.h"
-#include "common/codec/checksum.h"
 #include "common/journal/journal_format.h"
 #include "common/journal/journal_directory.h"
 #include "common/journal/journal_kept.h"
@@ -339,41 +338,4 @@ journal_copy_is_due(const struct journal_copy *copy)
 
 	store_file_path(path, copy->journal, STORE_SEGMENT, copy->number + 1);
 	return path_exists(path);
-}
-
-enum status
-journal_copy_mark(struct file *segment, uint64_t size_max,
-    uint64_t sequence_max, struct journal_mark *out, struct error *err)
-{
-	uint8_t bytes[JOURNAL_SEGMENT_HEADER_BYTES] = {0};
-	struct journal_segment_header header;
-	struct journal_reader reader = {0};
-	uint64_t end = sizeof(bytes);
-	struct journal_found found;
-	struct journal_base base;
-	enum status status;
-	size_t got;
-
-	if (file_read_at(segment, 0, bytes, sizeof(bytes), &got, err) !=
-	    STATUS_OK)
-		return err->code;
-	if (!journal_segment_header_decode(bytes, &header, &base.seed))
-		return error_set(err, STATUS_CORRUPT, "%s has no intact header",
-		    file_path(segment));
-	base.first_sequence = header.first_sequence;
-	*out = (struct journal_mark){.sequence = header.first_sequence - 1};
-	status = journal_reader_init(&reader, segment, &base, err);
-	while (status == STATUS_OK) {
-		status = journal_reader_at(&reader, end, &found, err);
-		if (status != STATUS_OK || found.place != JOURNAL_PLACE_INTACT)
-			break;
-		end += journal_record_bytes(&found.record);
-		if (end > size_max ||
-		    journal_record_last(&found.record) > sequence_max)
-			break;
-		out->sequence = journal_record_last(&found.record);
-		out->checksum = checksum32(found.payload, 0);
-	}
-	journal_reader_deinit(&reader);
-	return status;
 }

@@ -68,13 +68,4 @@ struct journal_mark {
 	uint32_t checksum; /* of its payload */
 };
 
-/*
- * Finds the last record of a segment that ends within `size_max` bytes and at
- * or before `sequence_max`. If there is none, the mark has the sequence before
- * the segment, and checksum 0. STATUS_CORRUPT if the header is damaged.
- */
-enum status journal_copy_mark(struct file *segment, uint64_t size_max,
-    uint64_t sequence_max, struct journal_mark *out,
-    struct error *err) MUST_CHECK;
-
 #endif

@@ -424,18 +424,6 @@ deployment_find(const struct deployment *deployment, unsigned number)
 }
 
 struct shard_link *
-deployment_owner(const struct deployment *deployment, int slot)
-{
-	const struct shard_info *owner;
-
-	if (!deployment->is_sharded)
-		return &deployment->shards[0];
-	owner = shard_map_owner(&deployment->map, slot);
-	return owner != NULL ? deployment_find(deployment, owner->table->shard)
-			     : NULL;
-}
-
-struct shard_link *
 deployment_addressed(const struct deployment *deployment)
 {
 	struct shard_link *link = deployment->shards;

@@ -78,11 +78,9 @@ bool deployment_has_same_slots(
 struct kvctl
 deployment_kvctl(const struct kvctl *kvctl, struct shard_link *link);
 
-/* These return NULL if there is no such shard. */
+/* Returns NULL if there is no such shard. */
 struct shard_link *
 deployment_find(const struct deployment *deployment, unsigned number);
-struct shard_link *
-deployment_owner(const struct deployment *deployment, int slot);
 
 /* Returns the link whose `node` is *kvctl->node. */
 struct shard_link *deployment_addressed(const struct deployment *deployment);
