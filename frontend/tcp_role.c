@@ -88,9 +88,7 @@ tcp_open(struct front *front, struct net_options *options)
 	for (size_t i = 0; i < sizeof(id); i++)
 		snprintf(tcp->run_id + 2 * i, 3, "%02x", id[i]);
 	tcp->front = front;
-	if (settings_has(settings, "number_format"))
-		resp_number_set_format(
-		    settings_string(settings, "number_format"));
+	resp_number_set_format(settings_string(settings, "number_format"));
 	tcp->server = (struct tcp_server){
 	    .settings = settings,
 	    .version = KVSTORE_VERSION,
@@ -101,11 +99,9 @@ tcp_open(struct front *front, struct net_options *options)
 	    .tcp_port = listening_port(settings),
 	    .connections_max = limits->connections_max,
 	    .databases = limits->databases,
-	    .refuses_cross_slot = settings_has(settings, "cross_slot") &&
+	    .refuses_cross_slot =
 		strcmp(settings_string(settings, "cross_slot"), "refuse") == 0,
-	    .has_scripts = script_client_count_workers(settings) > 0,
-	    .has_lua = settings_has(settings, "scripts") &&
-		settings_u64(settings, "scripts") > 0,
+	    .has_lua = settings_u64(settings, "scripts") > 0,
 	    .key_bytes_max = limits->key_bytes_max,
 	    .value_bytes_max = limits->value_bytes_max,
 	    .payload_bytes_max = payload_limit(limits),

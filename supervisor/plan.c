@@ -308,6 +308,7 @@ add_worker(struct draft *draft, enum worker_role role, unsigned index)
 	else
 		snprintf(worker->name, sizeof(worker->name), "%s-%u",
 		    roles[role].name, index);
+	settings_add(settings, "server_version", "%s", KVSTORE_VERSION);
 	settings_add(settings, "name", "%s", worker->name);
 	settings_add(settings, "role", "%s", roles[role].name);
 	settings_add(settings, "node_id", "%s", facts->node_id);
@@ -360,7 +361,6 @@ add_storaged(struct draft *draft)
 	add_text(draft, "compression", CONFIG_COMPRESSION);
 	add_number(draft, "scrub_bytes_per_s", CONFIG_SCRUB_RATE);
 	add_number(draft, "scrub_interval_ms", CONFIG_SCRUB_INTERVAL);
-	settings_add(draft->settings, "moves_checkpoints", "yes");
 	add_u64(draft, "feed_bytes", draft->memory.history_bytes);
 	add_number(draft, "disk_soft_bytes", CONFIG_DISK_SOFT_LIMIT);
 	add_number(draft, "disk_hard_bytes", CONFIG_DISK_HARD_LIMIT);
@@ -397,7 +397,6 @@ add_replicator(struct draft *draft)
 	add_worker(draft, WORKER_REPLICATOR, 0);
 	add_socket(draft, "sink", is_alone ? "replicator-0" : "sink-0");
 	add_socket(draft, "storaged", is_alone ? "sink-0" : "storaged-0");
-	settings_add(draft->settings, "server_version", "%s", KVSTORE_VERSION);
 	add_text(draft, "replication_addr", CONFIG_REPLICATION_ADDR);
 	plan_addresses_add_sentinel(
 	    draft->config, draft->facts, draft->settings);
@@ -626,32 +625,6 @@ add_frontends(struct draft *draft, enum worker_role role)
 	}
 }
 
-/*
- * Those of release 0.1.0 come first, and `segments` counts them alone: its
- * exporter ends where there are more roles than it knows.
- */
-static void
-add_segments(struct draft *draft)
-{
-	size_t count = 0;
-
-	for (int is_newer = 0; is_newer < 2; is_newer++) {
-		for (unsigned i = 0; i < draft->plan->worker_count; i++) {
-			enum worker_role role = draft->plan->workers[i].role;
-			char key[32];
-
-			if ((role == WORKER_ARCHIVER || role == WORKER_SAVER ||
-				role == WORKER_SHARDER ||
-				role == WORKER_SCRIPT) != is_newer)
-				continue;
-			snprintf(key, sizeof(key), "segment_%zu_fd", count++);
-			add_fd(draft, key, PLAN_FD_METRICS, i);
-		}
-		settings_add(draft->settings,
-		    is_newer ? "all_segments" : "segments", "%zu", count);
-	}
-}
-
 static void
 add_exporter(struct draft *draft)
 {
@@ -666,26 +639,31 @@ add_exporter(struct draft *draft)
 	add_password_limits(draft);
 	add_first_user(draft, 0);
 	add_shard(draft);
-	add_segments(draft);
 }
 
 /*
- * A tcp worker reads the metrics of all tcp workers, for INFO. The replicator
- * also reads those of the http workers, to report the node's load.
+ * The exporter reads the metrics of all workers. A tcp worker reads those of all
+ * tcp workers, for INFO. The replicator also reads those of the http workers, to
+ * report the node's load.
  */
+static bool
+reads_metrics(enum worker_role reader, enum worker_role role)
+{
+	return reader == WORKER_EXPORTER || role == WORKER_TCP ||
+	    (reader == WORKER_REPLICATOR && role == WORKER_HTTP);
+}
+
 static void
-add_frontend_segments(struct draft *draft, struct worker_plan *worker)
+add_segments(struct draft *draft, struct worker_plan *worker)
 {
 	size_t count = 0;
 
 	draft->worker = worker;
 	draft->settings = &worker->settings;
 	for (unsigned i = 0; i < draft->plan->worker_count; i++) {
-		enum worker_role role = draft->plan->workers[i].role;
 		char key[32];
 
-		if (role != WORKER_TCP &&
-		    (role != WORKER_HTTP || worker->role != WORKER_REPLICATOR))
+		if (!reads_metrics(worker->role, draft->plan->workers[i].role))
 			continue;
 		snprintf(key, sizeof(key), "segment_%zu_fd", count++);
 		add_fd(draft, key, PLAN_FD_METRICS, i);
@@ -710,11 +688,12 @@ plan_create(const struct config *config, const struct plan_facts *facts)
 	add_scripts(&draft);
 	add_frontends(&draft, WORKER_HTTP);
 	add_frontends(&draft, WORKER_TCP);
+	add_exporter(&draft);
 	for (unsigned i = 0; i < plan->worker_count; i++)
 		if (plan->workers[i].role == WORKER_TCP ||
-		    plan->workers[i].role == WORKER_REPLICATOR)
-			add_frontend_segments(&draft, &plan->workers[i]);
-	add_exporter(&draft);
+		    plan->workers[i].role == WORKER_REPLICATOR ||
+		    plan->workers[i].role == WORKER_EXPORTER)
+			add_segments(&draft, &plan->workers[i]);
 	return plan;
 }
 

@@ -17,9 +17,6 @@
 	"runs %s, which cannot share a cluster with " KVSTORE_VERSION ": " \
 	"install " VERSION_PREVIOUS " on it first"
 
-/* The first release, which does not always say so. */
-#define VERSION_FIRST "0.1.0"
-
 /* Returns false for "", which stands for a release that is not known. */
 static inline bool
 version_is_too_old(const char *release)

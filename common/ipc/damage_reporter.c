@@ -25,7 +25,6 @@ on_ready(void *context, uint64_t incarnation)
 	    reporter->client, IPC_DAMAGE, slice_of(payload, sizeof(payload)));
 }
 
-/* A store of an older release refuses the report, and relies on its scrub. */
 static void
 on_reply(void *context, enum status status, struct slice payload)
 {

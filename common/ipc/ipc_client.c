@@ -18,28 +18,22 @@
 /*
  *          connected          HELLO answered        ipc_client_send()
  *   LOST ----------> GREETING --------------> READY ----------------> BUSY
- *    ^                 |    \                   ^                      |
- *    |                 |     +--> REFUSED       +------- reply --------+
- *    +------ lost -----+------------+-----------+----------------------+
- *
- * In REFUSED the versions differ: nothing is sent until the server is another.
+ *    ^                 |                      |  ^                   |
+ *    |                 |                      |  +------ reply ------+
+ *    +------ lost -----+----------------------+----------------------+
  */
 enum client_state {
 	CLIENT_LOST,
 	CLIENT_GREETING,
-	CLIENT_REFUSED,
 	CLIENT_READY,
 	CLIENT_BUSY,
 };
 
-static const char *const state_names[] = {
-    "lost", "greeting", "refused", "ready", "busy"};
+static const char *const state_names[] = {"lost", "greeting", "ready", "busy"};
 
-static const bool moves[5][5] = {
+static const bool moves[4][4] = {
     [CLIENT_LOST] = {[CLIENT_GREETING] = true},
-    [CLIENT_GREETING] =
-	{[CLIENT_LOST] = true, [CLIENT_REFUSED] = true, [CLIENT_READY] = true},
-    [CLIENT_REFUSED] = {[CLIENT_LOST] = true},
+    [CLIENT_GREETING] = {[CLIENT_LOST] = true, [CLIENT_READY] = true},
     [CLIENT_READY] = {[CLIENT_LOST] = true, [CLIENT_BUSY] = true},
     [CLIENT_BUSY] = {[CLIENT_LOST] = true, [CLIENT_READY] = true},
 };
@@ -54,7 +48,6 @@ struct ipc_client {
 	enum client_state state;
 	enum ipc_type type; /* of the request in flight */
 	uint32_t number; /* of the same */
-	char release[64]; /* the server's */
 	struct log_limiter limiter;
 };
 
@@ -147,12 +140,6 @@ request_send(
 	    slice_of(header, sizeof(header)), payload);
 }
 
-const char *
-ipc_client_release(const struct ipc_client *client)
-{
-	return client->release;
-}
-
 void
 ipc_client_send(
     struct ipc_client *client, enum ipc_type type, struct slice payload)
@@ -208,33 +195,16 @@ on_open(void *context)
 static void
 on_greeted(struct ipc_client *client, const struct ipc_message *message)
 {
-	struct slice release = message->payload;
-
-	if (release.size < 8 || release.size >= sizeof(client->release)) {
+	if (message->payload.size < 8) {
 		connection_break(client, "invalid handshake");
 		return;
 	}
-	release = slice_of(release.data + 8, release.size - 8);
-	if (release.size == 0)
-		release = slice_of_string(VERSION_FIRST);
-	memcpy(client->release, release.data, release.size);
-	client->release[release.size] = '\0';
 	client_move(client, CLIENT_READY);
 	client->options.on_ready(
 	    client->options.context, u64_load(message->payload.data));
 }
 
-static void
-version_refused(struct ipc_client *client, const char *reason)
-{
-	log_event(LOG_ERROR, "ipc_version_refused", "reason=\"%s\"", reason);
-	client_move(client, CLIENT_REFUSED);
-}
-
-/*
- * A server of an older release refuses what it does not know as if it were a
- * greeting. Nothing has been done then.
- */
+/* The server refuses a request as if it were a greeting, and does nothing. */
 static bool
 is_refusal(const struct ipc_message *message)
 {
@@ -265,9 +235,7 @@ on_message(void *context, uint32_t number, struct buffer *body)
 		status = error_set(&err, message.status, "refused: %.*s",
 		    (int)message.payload.size,
 		    (const char *)message.payload.data);
-	if (is_greeting && status == STATUS_VERSION)
-		version_refused(client, err.text);
-	else if (status != STATUS_OK)
+	if (status != STATUS_OK)
 		connection_break(client, err.text);
 	else if (is_greeting)
 		on_greeted(client, &message);

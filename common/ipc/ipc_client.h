@@ -51,9 +51,6 @@ ipc_client_create(struct loop *loop, const struct ipc_client_options *options,
 /* Connected, and no request in flight. */
 bool ipc_client_is_ready(const struct ipc_client *client);
 
-/* Of the server that answered last, as KVSTORE_VERSION; "": none yet. */
-const char *ipc_client_release(const struct ipc_client *client);
-
 /* Sends a request; the client must be ready. */
 void ipc_client_send(
     struct ipc_client *client, enum ipc_type type, struct slice payload);

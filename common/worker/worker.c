@@ -17,6 +17,7 @@
 #include "common/base/mem.h"
 #include "common/base/mem_release.h"
 #include "common/base/memory_budget.h"
+#include "common/base/version.h"
 #include "common/base/spill.h"
 #include "common/log/log.h"
 #include "common/log/streams.h"
@@ -141,6 +142,13 @@ settings_receive(struct worker *worker, struct error *err)
 	status = settings_parse(message.payload, &worker->settings, err);
 	if (status != STATUS_OK)
 		return status;
+	/* The server of 0.1.0 restarts a worker from whatever is installed. */
+	if (!settings_has(worker->settings, "server_version") ||
+	    strcmp(settings_string(worker->settings, "server_version"),
+		KVSTORE_VERSION) != 0)
+		return error_set(err, STATUS_VERSION,
+		    "the server is not of release " KVSTORE_VERSION
+		    ": install all programs, and restart the node");
 	if (fcntl(CONTROL_FD, F_SETFL, O_NONBLOCK) != 0)
 		return error_set_errno(err, errno, "fcntl");
 	return STATUS_OK;
@@ -179,10 +187,7 @@ has_former_process(int metrics_fd)
 	return noted.up && noted.pid != (uint32_t)getpid();
 }
 
-/*
- * What is counted is shown to the exporter. The server may be of another build
- * than we are, and have segments that we do not know: we serve all the same.
- */
+/* Shows the counters to the exporter. The worker serves even if that fails. */
 static void
 metrics_show(struct worker *worker)
 {
@@ -335,14 +340,10 @@ worker_restart_node(struct worker *worker)
 	control_send(worker, CONTROL_RESTART_NODE, SLICE_EMPTY);
 }
 
-bool
+void
 worker_ask_node(struct worker *worker)
 {
-	bool knows = settings_has(worker->settings, "server_version");
-
-	if (knows)
-		control_send(worker, CONTROL_ASK_NODE_STATUS, SLICE_EMPTY);
-	return knows;
+	control_send(worker, CONTROL_ASK_NODE_STATUS, SLICE_EMPTY);
 }
 
 void

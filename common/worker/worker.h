@@ -78,9 +78,9 @@ void worker_restart_node(struct worker *worker);
 
 /*
  * Asks the supervisor how the node is, and what a reload would do; on_node()
- * gets the answer. False: it is of release 0.1.0, and knows no such question.
+ * gets the answer.
  */
-bool worker_ask_node(struct worker *worker);
+void worker_ask_node(struct worker *worker);
 
 /* Asks the supervisor to move the staged checkpoint to `target`. */
 void worker_move_checkpoint(struct worker *worker, const char *target);

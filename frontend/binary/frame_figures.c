@@ -43,9 +43,7 @@ find_room(const char *data_directory, const struct usage_page *usage)
 static uint64_t
 count_cross_slot(const struct settings *settings)
 {
-	uint64_t worker_count = settings_has(settings, "segments")
-	    ? settings_u64(settings, "segments")
-	    : 1;
+	uint64_t worker_count = settings_u64(settings, "segments");
 	uint64_t count = 0;
 
 	for (unsigned i = 0; i < worker_count; i++) {

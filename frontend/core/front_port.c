@@ -86,10 +86,7 @@ limits_take(struct front *front)
 	uint64_t park_ms = number(settings, "park_timeout_ms");
 
 	front->limits = (struct front_limits){
-	    /* A supervisor of the first release has only one database. */
-	    .databases = settings_has(settings, "databases")
-		? (unsigned)settings_u64(settings, "databases")
-		: 1,
+	    .databases = (unsigned)number(settings, "databases"),
 	    .key_bytes_max = number(settings, "key_bytes_max"),
 	    .value_bytes_max = number(settings, "value_bytes_max"),
 	    .batch_bytes_max = number(settings, "batch_bytes_max"),

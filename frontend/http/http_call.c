@@ -4,7 +4,6 @@
 
 #include "common/base/mem.h"
 #include "common/base/word.h"
-#include "common/lsm/view/view_reader.h"
 #include "common/types/json/value_json.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/core/worker/tally.h"

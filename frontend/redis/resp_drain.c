@@ -15,10 +15,9 @@
 static bool
 may_earn_credit(const struct resp *resp, const struct request *request)
 {
-	return resp->tcp->server.has_scripts &&
-	    drain_credit_is_possible(
-		batch_builder_since(request->batch, &request->begun),
-		resp->scripts.taken_bytes);
+	return drain_credit_is_possible(
+	    batch_builder_since(request->batch, &request->begun),
+	    resp->scripts.taken_bytes);
 }
 
 bool

@@ -182,8 +182,7 @@ run_in_worker(struct resp *resp, struct request *request, const char *reason)
 	struct script_request multi;
 	enum answer answer;
 
-	resp->scripts.are_expected |=
-	    resp->tcp->server.has_scripts && resp->session->writes.count > 0;
+	resp->scripts.are_expected |= resp->session->writes.count > 0;
 	/* A script worker should not wait for the disk. */
 	if (!has_keys_in_memory(resp))
 		return ANSWER_WAITS;
@@ -209,7 +208,7 @@ resp_exec_resubmit(struct session *session, struct pending_write *write)
 	struct resp_pending pending;
 
 	memcpy(&pending, write->note, sizeof(pending));
-	if (pending.transaction == NULL || !resp->tcp->server.has_scripts)
+	if (pending.transaction == NULL)
 		return false;
 	system_writes =
 	    resp_transaction_request(pending.transaction, &resp->call, &multi);
@@ -269,9 +268,6 @@ leave_batch(
 	request->old_bytes = 0;
 	if (chosen.route == ROUTE_READ)
 		return ANSWER_READS;
-	/* Without workers, only a batch of its own can help. */
-	if (!resp->tcp->server.has_scripts && request->begun.group_count > 0)
-		return ANSWER_FULL;
 	return run_in_worker(resp, request, chosen.reason);
 }
 
@@ -315,7 +311,6 @@ resp_exec_run(struct resp *resp, struct request *request, bool is_among_scripts)
 	struct error err;
 
 	resp->is_sent = false;
-	facts.has_workers = resp->tcp->server.has_scripts;
 	facts.is_among_scripts = is_among_scripts;
 	/*
 	 * After ANSWER_READS or ANSWER_WRITES, EXEC runs again in the other

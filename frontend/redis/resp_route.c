@@ -100,8 +100,7 @@ is_bulk_write(struct resp *resp)
 		front->write_status, loop_now_ms(front->loop))};
 	struct error ignored;
 
-	return resp->tcp->server.has_scripts &&
-	    front_refresh(front, &ignored) == STATUS_OK &&
+	return front_refresh(front, &ignored) == STATUS_OK &&
 	    resp_is_bulk(&resp->call, conditions);
 }
 

@@ -146,8 +146,6 @@ applier_begin(struct applier *applier, struct replicator *replicator,
 	applier->writes = writes;
 	applier->applied_index = applied_index;
 	replicator_note_store(replicator, &applier->found);
-	replicator_note_release(
-	    replicator, ipc_client_release(applier->client));
 	applier_wake(applier);
 }
 
@@ -398,8 +396,6 @@ on_state(struct applier *applier, struct slice payload, struct error *err)
 		applier->options.on_state(applier->options.context, &state);
 		return STATUS_OK;
 	}
-	replicator_note_release(
-	    applier->replicator, ipc_client_release(applier->client));
 	log_event(LOG_INFO, "storaged_is_back",
 	    "applied=%" PRIu64 " answered=%" PRIu64, state.applied_index,
 	    applier->applied_index);

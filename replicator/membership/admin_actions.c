@@ -8,18 +8,16 @@
 
 /* Each answer of the supervisor is given once: the next one is newer. */
 static enum status
-tell_node(struct admin_actions *actions, const struct cluster_request *request,
-    struct buffer *reply, struct error *err)
+tell_node(
+    struct admin_actions *actions, struct buffer *reply, struct error *err)
 {
 	if (buffer_size(&actions->node) > 0) {
 		buffer_append_slice(reply, buffer_slice(&actions->node));
 		buffer_clear(&actions->node, SIZE_MAX);
 		return STATUS_OK;
 	}
-	if (!actions->is_asking && !worker_ask_node(actions->worker))
-		return error_set(err, STATUS_VERSION,
-		    "the server process of %s runs release 0.1.0",
-		    request->name);
+	if (!actions->is_asking)
+		worker_ask_node(actions->worker);
 	actions->is_asking = true;
 	return error_set(err, STATUS_BUSY, "its server has not answered yet");
 }
@@ -178,7 +176,7 @@ admin_actions_do(struct admin_actions *actions,
 	case CLUSTER_RESTART:
 		return restart(actions, &status, request, err);
 	case CLUSTER_NODE:
-		return tell_node(actions, request, reply, err);
+		return tell_node(actions, reply, err);
 	case CLUSTER_TRANSFER:
 		return transfer(actions->replicator, &status, request, err);
 	default:

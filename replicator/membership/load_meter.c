@@ -25,9 +25,7 @@ struct load_meter *
 load_meter_open(const struct settings *settings)
 {
 	struct load_meter *meter = mem_new(sizeof(*meter));
-	size_t count = settings_has(settings, "segments")
-	    ? (size_t)settings_u64(settings, "segments")
-	    : 0;
+	size_t count = (size_t)settings_u64(settings, "segments");
 
 	meter->runtime_directory = settings_string(settings, "runtime_dir");
 	meter->segments = mem_new_array(count + 1, sizeof(*meter->segments));
@@ -36,7 +34,6 @@ load_meter_open(const struct settings *settings)
 		char key[32];
 
 		snprintf(key, sizeof(key), "segment_%zu_fd", i);
-		/* A segment of another build may be unreadable. */
 		if (metrics_segment_open((int)settings_u64(settings, key),
 			false, &meter->segments[meter->segment_count],
 			&ignored) == STATUS_OK)

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/base/check.h"
-#include "common/base/version.h"
 #include "common/codec/integer.h"
 #include "common/ipc/lease_page.h"
 #include "common/os/random.h"
@@ -339,6 +338,8 @@ replicator_note_store(
     struct replicator *replicator, const struct store_position *place)
 {
 	bootstrap_note_store(replicator->bootstrap, place);
+	hello_set_features(
+	    bootstrap_own_hello(replicator->bootstrap), FEATURES_KNOWN);
 }
 
 void
@@ -349,18 +350,6 @@ replicator_note_health(
 
 	own->health = health;
 	own->turn = turn;
-}
-
-void
-replicator_note_release(struct replicator *replicator, const char *release)
-{
-	struct hello *own = bootstrap_own_hello(replicator->bootstrap);
-
-	/* The storaged is of a later release: the replicator is the older. */
-	if (strverscmp(release, KVSTORE_VERSION) > 0)
-		release = KVSTORE_VERSION;
-	hello_set_features(own, hello_release_features(release));
-	memcpy(own->software, release, strlen(release) + 1);
 }
 
 void

@@ -284,7 +284,8 @@ void replicator_note_durable(struct replicator *replicator, uint64_t index);
 
 /*
  * Where who applies the entries is, at the start: a server that is in no
- * cluster yet may have data that are from before.
+ * cluster yet may have data that are from before. From then on, the node
+ * announces its features.
  */
 void replicator_note_store(
     struct replicator *replicator, const struct store_position *place);
@@ -294,10 +295,6 @@ void replicator_note_store(
  * can begin only behind what it has to give up.
  */
 bool replicator_is_awaited(const struct replicator *replicator);
-
-/* The release of who applies the entries: what it lacks, the node lacks. */
-void
-replicator_note_release(struct replicator *replicator, const char *release);
 
 /* The log has reached the floor; members of 0.5.0 then upgrade their tables. */
 void replicator_note_floor(struct replicator *replicator);

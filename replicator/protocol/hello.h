@@ -91,8 +91,7 @@ struct hello {
 	uint64_t wall_ms; /* its clock, as the round of HELLOs began */
 	char name[NODE_NAME_BYTES_MAX + 1];
 	char address[HELLO_ADDRESS_BYTES_MAX + 1]; /* where it listens */
-	/* Its release, or that of its storaged if that one is older. */
-	char software[HELLO_SOFTWARE_BYTES_MAX + 1];
+	char software[HELLO_SOFTWARE_BYTES_MAX + 1]; /* its release */
 	struct name_set names; /* it is to form a cluster of; its own too */
 	/* Here 0.1.0 ends. */
 	uint64_t certificate_end_s; /* since 1970; 0: it has none */

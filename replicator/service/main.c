@@ -360,8 +360,7 @@ start_node(struct service *service, uint64_t applied_index, struct error *err)
 	    .reports_replica =
 		settings_has(service->settings, "sentinel_replicas"),
 	    .tls = service->tls.certificate[0] == '\0' ? NULL : &service->tls,
-	    .may_be_clear = settings_has(service->settings, "tls_required") &&
-		strcmp(text(service, "tls_required"), "no") == 0,
+	    .may_be_clear = strcmp(text(service, "tls_required"), "no") == 0,
 	    .settings =
 		{
 		    .election_timeout_ms =

@@ -404,9 +404,7 @@ on_start(void *context, struct worker *worker, struct error *err)
 	archiver->data_directory = settings_string(settings, "data_dir");
 	archiver->interval_ms = settings_u64(settings, "archive_interval_ms");
 	archiver->backlog_bytes =
-	    settings_has(settings, "archive_backlog_bytes")
-	    ? settings_u64(settings, "archive_backlog_bytes")
-	    : UINT64_MAX;
+	    settings_u64(settings, "archive_backlog_bytes");
 	archiver->around = look_around(archiver);
 	archiver->missing_count = UINT64_MAX;
 	if (init_timeline(archiver, settings, err) != STATUS_OK)

@@ -38,9 +38,7 @@ needs_move(const struct checkpoint_request *checkpoint)
 	struct stat from;
 	struct stat to;
 
-	if (!settings_has(
-		worker_settings(checkpoint->worker), "moves_checkpoints") ||
-	    target[0] != '/' || target[strlen(target) - 1] == '/' ||
+	if (target[0] != '/' || target[strlen(target) - 1] == '/' ||
 	    (strncmp(target, data, size) == 0 && target[size] == '/'))
 		return false;
 	path_around(parent, target);

@@ -27,7 +27,6 @@
 #include <string.h>
 
 #include "common/base/check.h"
-#include "common/command/key_space.h"
 #include "common/log/log.h"
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
@@ -90,10 +89,7 @@ on_start(void *context, struct worker *worker, struct error *err)
 		settings_u64(settings, "journal_sync_interval_ms"),
 	    .scrub_bytes_per_s = settings_u64(settings, "scrub_bytes_per_s"),
 	    .scrub_interval_ms = settings_u64(settings, "scrub_interval_ms"),
-	    /* A supervisor of an earlier release knows of none. */
-	    .feed_bytes = settings_has(settings, "feed_bytes")
-		? (size_t)settings_u64(settings, "feed_bytes")
-		: 0,
+	    .feed_bytes = (size_t)settings_u64(settings, "feed_bytes"),
 	    .disk_soft_bytes = settings_u64(settings, "disk_soft_bytes"),
 	    .disk_hard_bytes = settings_u64(settings, "disk_hard_bytes"),
 	    .disk_reserve_bytes = settings_u64(settings, "disk_reserve_bytes"),
@@ -101,12 +97,8 @@ on_start(void *context, struct worker *worker, struct error *err)
 		settings_has(settings, "archive_backlog_bytes")
 		? settings_u64(settings, "archive_backlog_bytes")
 		: 0,
-	    .size_limits = settings_has(settings, "size_limits")
-		? settings_string(settings, "size_limits")
-		: "",
-	    .database_count = settings_has(settings, "databases")
-		? (unsigned)settings_u64(settings, "databases")
-		: SYSTEM_DATABASE,
+	    .size_limits = settings_string(settings, "size_limits"),
+	    .database_count = (unsigned)settings_u64(settings, "databases"),
 	    .replicated = settings_has(settings, "replicated"),
 	};
 

@@ -83,8 +83,7 @@ struct tcp_server {
 	unsigned connections_max;
 	unsigned databases; /* how many may be selected */
 	bool refuses_cross_slot; /* limits.cross_slot */
-	bool has_scripts; /* script workers serve the transaction route */
-	bool has_lua; /* and they may run scripts */
+	bool has_lua; /* the script workers may run scripts */
 	size_t key_bytes_max;
 	size_t value_bytes_max;
 	size_t payload_bytes_max;

@@ -1,8 +1,6 @@
 #include "frontend/core/call/tcp_shared.h"
 
-#include "common/lsm/view/view_reader.h"
 #include "frontend/core/worker/front.h"
-#include "frontend/core/call/tcp_ahead.h"
 
 void
 tcp_update(struct tcp_shared *tcp)

@@ -43,8 +43,7 @@ struct identities {
 struct secret_limits
 identities_hash_limits(const struct settings *settings)
 {
-	/* A supervisor of an earlier release sets no limits. */
-	if (settings == NULL || !settings_has(settings, "password_bytes_max"))
+	if (settings == NULL)
 		return secret_limits_in_process(SECRET_NO_LIMITS);
 	return secret_limits_in_process((struct secret_limits){
 	    .is_small = strcmp(settings_string(settings, "password_cost"),
@@ -62,9 +61,7 @@ identities_create(struct front *front)
 	identities->limits = identities_hash_limits(front->settings);
 	identities->passwords = passwords_create(front->loop,
 	    settings_string(front->settings, "runtime_dir"),
-	    settings_has(front->settings, "password_hashes")
-		? (unsigned)settings_u64(front->settings, "password_hashes")
-		: 0,
+	    (unsigned)settings_u64(front->settings, "password_hashes"),
 	    &identities->limits);
 	identities->everything = user_create_default();
 	identities->awaits_first = settings_has(front->settings, "first_user");

@@ -1,6 +1,6 @@
 #include "frontend/redis/commands/multi_route.h"
 
-/* Returns why a batch cannot give the right result, or NULL. */
+/* Returns why a batch would give a wrong or a costly result, or NULL. */
 static const char *
 find_need_for_worker(const struct multi_facts *facts)
 {
@@ -24,13 +24,6 @@ find_need_for_worker(const struct multi_facts *facts)
 	/* Groups that are not joined could be applied in parts. */
 	if (facts->lacks_room_to_join)
 		return "no_room_to_join";
-	return NULL;
-}
-
-/* Returns why a worker does better, or NULL. Without one, a batch will do. */
-static const char *
-find_gain_from_worker(const struct multi_facts *facts)
-{
 	/* A batch refuses to copy a large collection. */
 	if (facts->copies)
 		return "copies";
@@ -55,15 +48,13 @@ multi_route_choose(const struct multi_facts *facts)
 	const char *reason;
 
 	/* A read cannot wait for the commit of its cursor; a worker can. */
-	if (facts->stores_cursor && facts->has_workers)
+	if (facts->stores_cursor)
 		return (struct multi_route){ROUTE_TRANSACTION, "stores_cursor"};
 	if (!facts->writes)
 		return (struct multi_route){ROUTE_READ, "no_write"};
 	if (facts->has_no_valid_write)
 		return (struct multi_route){ROUTE_READ, "no_valid_write"};
 	reason = find_need_for_worker(facts);
-	if (reason == NULL && facts->has_workers)
-		reason = find_gain_from_worker(facts);
 	if (reason != NULL)
 		return (struct multi_route){ROUTE_TRANSACTION, reason};
 	return (struct multi_route){ROUTE_WRITE, "fits_batch"};

@@ -25,7 +25,6 @@ struct multi_facts {
 	bool copies;
 
 	/* From the node and the connection, at EXEC: */
-	bool has_workers;
 	bool stores_cursor; /* a SCAN in a MULTI without writes */
 	bool is_among_scripts; /* in its client's pipeline */
 

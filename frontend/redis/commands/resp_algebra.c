@@ -168,8 +168,7 @@ parse_set_command(struct resp_call *call, struct algebra_command *out)
 static bool
 check_cost(struct resp_call *call, uint64_t cost)
 {
-	if (cost <= LOCAL_COST_MAX || !call->may_move ||
-	    !call->server->has_scripts)
+	if (cost <= LOCAL_COST_MAX || !call->may_move)
 		return true;
 	call->moves = true;
 	return false;

@@ -54,8 +54,7 @@ complete(struct resp_call *call, uint32_t index, struct tcp_entry *entry)
 
 	(void)value_view_open(call->store, entry, &view);
 	bytes = view.is_large ? view.bytes : 0;
-	if (bytes > HERE_BYTES_MAX && call->may_move &&
-	    call->server->has_scripts) {
+	if (bytes > HERE_BYTES_MAX && call->may_move) {
 		call->moves = true;
 		return false;
 	}

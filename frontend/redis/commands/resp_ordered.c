@@ -88,7 +88,7 @@ resp_may_read(
 {
 	const struct value_view *view = &value->view;
 
-	if (!view->is_large || !call->may_move || !call->server->has_scripts ||
+	if (!view->is_large || !call->may_move ||
 	    (double)view->bytes / (double)view->count * (double)count <=
 		HERE_BYTES_MAX)
 		return true;

@@ -375,7 +375,7 @@ write_listing(struct resp_call *call, const struct resp_listing *listing,
 	if (status == STATUS_OK && step->cursor->wanted > 0) {
 		if (resp_can_defer(call)) {
 			defer_cursor(call, listing->index, step->cursor);
-		} else if (call->may_move && call->server->has_scripts) {
+		} else if (call->may_move) {
 			resp_take_back(call, listing->mark);
 			call->moves = true;
 			return false;

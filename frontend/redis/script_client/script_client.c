@@ -17,7 +17,6 @@
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/commands/write_intent.h"
-#include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/script_client/script_commit.h"
 #include "frontend/redis/script_client/script_gate.h"
 #include "frontend/redis/server/resp_state.h"
@@ -157,23 +156,11 @@ runner_connect(struct runner *runner)
 		    err.text);
 }
 
-unsigned
-script_client_count_workers(const struct settings *settings)
-{
-	/* An earlier supervisor starts workers only for Lua, or none at all. */
-	const char *name = settings_has(settings, "script_workers")
-	    ? "script_workers"
-	    : "scripts";
-
-	return settings_has(settings, name)
-	    ? (unsigned)settings_u64(settings, name)
-	    : 0;
-}
-
 static void
 runners_open(struct script_client *client, const struct settings *settings)
 {
-	client->runner_count = script_client_count_workers(settings);
+	client->runner_count =
+	    (unsigned)settings_u64(settings, "script_workers");
 	client->runners =
 	    mem_new_array(client->runner_count + 1, sizeof(struct runner));
 	for (unsigned i = 0; i < client->runner_count; i++) {
@@ -306,12 +293,6 @@ submit_call(struct resp *resp, struct script_request *request,
 	struct script_call *call;
 	struct error err;
 
-	if (!resp->tcp->server.has_scripts) {
-		resp_write_error(resp->call.out,
-		    "ERR not applied: this needs a script worker, and the "
-		    "supervisor has started none; restart the server");
-		return ANSWER_REPLIED;
-	}
 	/* Writes in front come first, and scripts of which some were sent. */
 	if (resp->session->writes.count > due ||
 	    (due > 0 && scripts->last == NULL) || !has_keys(resp) ||

@@ -28,13 +28,9 @@
 
 struct resp;
 struct script_client;
-struct settings;
 struct tcp_shared;
 
-/* Returns the number of script workers that the supervisor has started. */
-unsigned script_client_count_workers(const struct settings *settings);
-
-/* For as many workers as the settings say; there may be none. */
+/* For as many workers as the settings say. */
 struct script_client *script_client_create(struct tcp_shared *tcp);
 
 /* NULL is allowed. */

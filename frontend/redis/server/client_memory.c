@@ -7,9 +7,6 @@
 #include "frontend/core/messaging/messages.h"
 #include "frontend/redis/server/resp_state.h"
 
-/* For a server of a release that lacks the setting. */
-#define BYTES_MAX_DEFAULT ((size_t)256 << 20)
-
 /* A name is stored twice. This is for its list links and table entries. */
 #define NAME_OVERHEAD_BYTES 320u
 
@@ -22,9 +19,7 @@ client_memory_init(
 	struct rlimit limit;
 
 	memory->bytes = 0;
-	memory->bytes_max = settings_has(settings, "client_memory_bytes")
-	    ? settings_u64(settings, "client_memory_bytes")
-	    : BYTES_MAX_DEFAULT;
+	memory->bytes_max = settings_u64(settings, "client_memory_bytes");
 	if (getrlimit(RLIMIT_DATA, &limit) == 0 &&
 	    limit.rlim_cur / 4 < memory->bytes_max)
 		memory->bytes_max = limit.rlim_cur / 4;

@@ -143,23 +143,17 @@ resp_figures_open(struct front *front)
 {
 	struct resp_usage_stats *figures = mem_new(sizeof(*figures));
 	const struct settings *settings = front->settings;
-	/*
-	 * An earlier release's supervisor passes only the worker's own segment.
-	 */
-	bool has_all = settings_has(settings, "segments");
-	size_t count = has_all ? (size_t)settings_u64(settings, "segments") : 1;
+	size_t count = (size_t)settings_u64(settings, "segments");
 
 	figures->front = front;
-	figures->segments = mem_new_array(count, sizeof(*figures->segments));
+	figures->segments =
+	    mem_new_array(count + 1, sizeof(*figures->segments));
 	for (size_t i = 0; i < count; i++) {
-		char key[32] = "metrics_fd";
+		char key[32];
 		struct error err;
 
-		if (has_all)
-			snprintf(key, sizeof(key), "segment_%zu_fd", i);
-		/* A segment of another build cannot be read. */
-		if (settings_has(settings, key) &&
-		    metrics_segment_open((int)settings_u64(settings, key),
+		snprintf(key, sizeof(key), "segment_%zu_fd", i);
+		if (metrics_segment_open((int)settings_u64(settings, key),
 			false, &figures->segments[figures->segment_count],
 			&err) == STATUS_OK)
 			figures->segment_count++;

@@ -32,10 +32,7 @@ struct node_probe {
 	struct node_state state;
 };
 
-/*
- * A server of another build may have segments that this one cannot read: their
- * workers are then not told of, and all else is.
- */
+/* Workers whose segments cannot be read are left out. */
 static void
 segments_open(
     struct node_probe *probe, const struct node_probe_options *options)

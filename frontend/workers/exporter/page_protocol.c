@@ -259,9 +259,7 @@ groups_open(struct front *front)
 {
 	const struct settings *settings = front->settings;
 	const char *access = settings_string(settings, "access");
-	const char *detail = settings_has(settings, "consumer_groups")
-	    ? settings_string(settings, "consumer_groups")
-	    : "auto";
+	const char *detail = settings_string(settings, "consumer_groups");
 	bool are_keys_public = strcmp(access, "open") == 0 ||
 	    (strcmp(access, "local") == 0 && !front->is_open_to_all);
 
@@ -275,10 +273,7 @@ groups_open(struct front *front)
 static struct node_probe *
 probe_open(const struct settings *settings, const struct group_monitor *groups)
 {
-	/* A server of 0.1.0 has no other ones. */
-	size_t count = (size_t)settings_u64(settings,
-	    settings_has(settings, "all_segments") ? "all_segments"
-						   : "segments");
+	size_t count = (size_t)settings_u64(settings, "segments");
 	int *fds = mem_new_array(count + 1, sizeof(*fds));
 	struct node_probe_options options = {
 	    .node_id = settings_string(settings, "node_id"),
@@ -329,11 +324,8 @@ pages_open(struct front *front, struct net_options *options)
 {
 	const struct settings *settings = front->settings;
 	struct pages *pages = mem_new(sizeof(*pages));
-	const char *access = "auth";
+	const char *access = settings_string(settings, "metrics_access");
 
-	/* A server of an earlier release does not say. */
-	if (settings_has(settings, "metrics_access"))
-		access = settings_string(settings, "metrics_access");
 	if (strcmp(access, "auth") != 0)
 		front->is_open_to_all = strcmp(access, "local") != 0;
 	else if (strcmp(settings_string(settings, "access"), "users") == 0 &&

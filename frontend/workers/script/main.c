@@ -236,9 +236,7 @@ open_store(struct script_worker *scripts, const struct settings *settings)
 	    use_history_open(log, options.runtime_directory, false));
 	store = tcp_reader_store(&scripts->reader);
 	store.lookups = &scripts->lookups;
-	if (settings_has(settings, "number_format"))
-		resp_number_set_format(
-		    settings_string(settings, "number_format"));
+	resp_number_set_format(settings_string(settings, "number_format"));
 	scripts->server = (struct tcp_server){
 	    .settings = settings,
 	    .databases = (unsigned)settings_u64(settings, "databases"),

@@ -7,7 +7,6 @@
 #include "common/base/mem.h"
 #include "common/command/growth.h"
 #include "common/lsm/record/entry.h"
-#include "common/types/chunked_string.h"
 #include "common/types/elements.h"
 #include "common/types/hash_fields.h"
 #include "common/types/large.h"

@@ -61,6 +61,8 @@ replica_launch_replicator(
 	settings_add(&text, "tls_certificate", "%s", "");
 	settings_add(&text, "tls_key", "%s", "");
 	settings_add(&text, "tls_authority", "%s", "");
+	settings_add(&text, "tls_required", "yes");
+	settings_add(&text, "segments", "0");
 	worker_process_start(&node->replicator, "replicator", &text);
 	buffer_deinit(&text);
 }
@@ -97,6 +99,16 @@ replica_start_frontend(
 	settings_add(&text, "park_bytes_max", "1000000");
 	settings_add(&text, "park_timeout_ms", "%u", wait_ms);
 	settings_add(&text, "read_consistency", "%s", consistency);
+	settings_add(&text, "databases", "1");
+	settings_add(&text, "segments", "0");
+	settings_add(&text, "scripts", "0");
+	settings_add(&text, "script_workers", "0");
+	settings_add(&text, "cross_slot", "allow");
+	settings_add(&text, "number_format", "shortest");
+	settings_add(&text, "client_memory_bytes", "1000000");
+	settings_add(&text, "password_hashes", "1");
+	settings_add(&text, "password_bytes_max", "67108864");
+	settings_add(&text, "password_cost", "standard");
 	node->frontend.listener = node->listener;
 	worker_process_start(&node->frontend, "frontend", &text);
 	worker_process_await_ready(&node->frontend);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/base/check.h"
+#include "common/base/version.h"
 #include "common/codec/checksum.h"
 #include "common/worker/control_message.h"
 #include "common/worker/settings.h"
@@ -50,6 +51,7 @@ worker_process_start(struct worker_process *process, const char *program,
 	struct error err;
 	int ends[2];
 
+	settings_add(settings, "server_version", KVSTORE_VERSION);
 	settings_add(settings, "name", "%s", program);
 	settings_add(settings, "log_level", "error");
 	settings_add(settings, "heartbeat_ms", "5000");
@@ -176,6 +178,8 @@ worker_settings_storaged(struct buffer *settings,
 	settings_add(settings, "scrub_bytes_per_s", "0");
 	settings_add(settings, "scrub_interval_ms", "0");
 	settings_add(settings, "feed_bytes", "1048576");
+	settings_add(settings, "size_limits", "%s", "");
+	settings_add(settings, "databases", "255");
 	settings_add(settings, "disk_hard_bytes", "1");
 	settings_add(settings, "disk_reserve_bytes", "1");
 	if (is_replicated)

@@ -129,7 +129,6 @@ settings_name_each_descriptor_by_its_place(void)
 	struct plan *plan = plan_of("64", "64", "16", ":2112");
 	const struct worker_plan *exporter =
 	    &plan->workers[plan->worker_count - 1];
-	size_t older = plan->worker_count - 16;
 	struct settings *settings;
 	struct error err;
 
@@ -138,9 +137,7 @@ settings_name_each_descriptor_by_its_place(void)
 	ASSERT_OK(
 	    settings_parse(buffer_slice(&exporter->settings), &settings, &err),
 	    &err);
-	CU_ASSERT_EQUAL(
-	    settings_u64(settings, "all_segments"), plan->worker_count);
-	CU_ASSERT_EQUAL(settings_u64(settings, "segments"), older);
+	CU_ASSERT_EQUAL(settings_u64(settings, "segments"), plan->worker_count);
 	for (unsigned i = 0; i < plan->worker_count; i++) {
 		char key[32];
 		uint64_t place;
@@ -149,11 +146,7 @@ settings_name_each_descriptor_by_its_place(void)
 		place = settings_u64(settings, key) - CONTROL_FD - 1;
 		CU_ASSERT_TRUE_FATAL(place < exporter->fd_count);
 		CU_ASSERT_EQUAL(exporter->fds[place].kind, PLAN_FD_METRICS);
-		/* Behind storaged stand those that run scripts: here last. */
-		CU_ASSERT_EQUAL(exporter->fds[place].which,
-		    i == 0          ? 0
-			: i < older ? i + 16
-				    : i - older + 1);
+		CU_ASSERT_EQUAL(exporter->fds[place].which, i);
 	}
 	settings_close(settings);
 	for (unsigned i = 0; i < plan->worker_count; i++) {
@@ -374,75 +367,6 @@ a_node_with_data_goes_on_alone(void)
 	config_deinit(&config);
 }
 
-static bool
-is_number(const char *text)
-{
-	return *text != '\0' && text[strspn(text, "0123456789")] == '\0';
-}
-
-/* `line` is a setting that the worker, being older, cannot do without. */
-static void
-expect_setting(struct plan *plan, unsigned worker, char *line)
-{
-	char *value = strchr(line, '=');
-
-	CU_ASSERT_PTR_NOT_NULL_FATAL(value);
-	*value++ = '\0';
-	CU_ASSERT_EQUAL(
-	    is_number(value), is_number(setting_of(plan, worker, line)));
-}
-
-/* A file has the settings of each worker in turn, with empty lines between. */
-static void
-expect_settings(struct plan *plan, const char *path)
-{
-	struct buffer golden = {0};
-	struct error err;
-	unsigned worker = 0;
-	char *next;
-
-	ASSERT_OK(
-	    file_read_whole(file_system_real(), path, 1 << 16, &golden, &err),
-	    &err);
-	buffer_append_byte(&golden, '\0');
-	next = (char *)golden.data;
-	while (worker < plan->worker_count) {
-		char *line;
-
-		/* Release 0.1.0 had no script workers. */
-		if (plan->workers[worker].role == WORKER_SCRIPT)
-			worker++;
-		line = strsep(&next, "\n");
-		CU_ASSERT_PTR_NOT_NULL_FATAL(next);
-		if (*line == '\0')
-			worker++;
-		else
-			expect_setting(plan, worker, line);
-	}
-	CU_ASSERT_STRING_EQUAL(next, "");
-	buffer_deinit(&golden);
-}
-
-/* Programs may be replaced by older ones while the server runs. */
-static void
-workers_of_release_0_1_0_find_all_that_they_need(void)
-{
-	struct config config;
-	struct plan *plan;
-
-	config_init(&config);
-	set(&config, CONFIG_SCRIPT_WORKERS, "0");
-	plan = plan_create(&config, &facts);
-	expect_settings(plan, "tests/golden/settings.txt");
-	plan_close(plan);
-	set(&config, CONFIG_REPLICATION_ADDR, ":10001");
-	set(&config, CONFIG_PEERS, "b:10002");
-	plan = plan_create(&config, &facts);
-	expect_settings(plan, "tests/golden/settings-cluster.txt");
-	plan_close(plan);
-	config_deinit(&config);
-}
-
 static void
 an_archive_has_a_worker_that_copies_the_journal(void)
 {
@@ -636,7 +560,6 @@ main(int argc, char **argv)
 	    SUITE_CASE(in_a_cluster_the_replicator_has_the_sink),
 	    SUITE_CASE(one_script_worker_remains_without_lua),
 	    SUITE_CASE(a_node_with_data_goes_on_alone),
-	    SUITE_CASE(workers_of_release_0_1_0_find_all_that_they_need),
 	    SUITE_CASE(an_archive_has_a_worker_that_copies_the_journal),
 	    SUITE_CASE(a_file_that_the_workers_may_not_read_is_a_descriptor),
 	    SUITE_CASE(one_worker_makes_the_first_user),

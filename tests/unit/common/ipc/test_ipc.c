@@ -11,7 +11,6 @@
 
 #include "common/base/buffer.h"
 #include "common/base/check.h"
-#include "common/base/version.h"
 #include "common/ipc/ipc_client.h"
 #include "common/ipc/ipc_server.h"
 #include "common/ipc/ipc_socket.h"
@@ -22,8 +21,7 @@
 
 #define CLIENTS 16
 #define MOMENT_MS 50
-#define FEW 6 /* moments */
-#define MANY 200
+#define MANY 200 /* moments */
 
 /*
  * nng counts references with atomics of its own, which the thread sanitizer
@@ -83,8 +81,6 @@ payloads_of_every_size_come_back(void)
 	asking_init(&asking, loop, scratch_path(&scratch, "socket"));
 	asking_await(&asking);
 	CU_ASSERT_EQUAL_FATAL(asking.ready, 1);
-	CU_ASSERT_STRING_EQUAL(
-	    ipc_client_release(asking.client), KVSTORE_VERSION);
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
 		buffer_clear(&payload, SIZE_MAX);
 		memset(buffer_reserve(&payload, sizes[i]), (int)i, sizes[i]);
@@ -580,13 +576,13 @@ client_is_never_ready_with_a_server_that_makes_no_sense(void)
 {
 	uint8_t bytes[IPC_HEADER_BYTES + 8] = {0};
 
+	/* It tries again, with a new connection each time. */
 	ipc_header_encode(bytes, IPC_HELLO, STATUS_VERSION, 0);
-	CU_ASSERT_EQUAL(
-	    greetings_answered_with(bytes, IPC_HEADER_BYTES, FEW), 1);
+	CU_ASSERT_TRUE(
+	    greetings_answered_with(bytes, IPC_HEADER_BYTES, MANY) > 1);
 	bytes[4]++;
-	CU_ASSERT_EQUAL(
-	    greetings_answered_with(bytes, IPC_HEADER_BYTES, FEW), 1);
-	/* These are tried again, with a new connection each. */
+	CU_ASSERT_TRUE(
+	    greetings_answered_with(bytes, IPC_HEADER_BYTES, MANY) > 1);
 	ipc_header_encode(bytes, IPC_HELLO, STATUS_OK, 0);
 	CU_ASSERT_TRUE(
 	    greetings_answered_with(bytes, IPC_HEADER_BYTES, MANY) > 1);

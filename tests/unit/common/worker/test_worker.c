@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/base/check.h"
+#include "common/base/version.h"
 #include "common/loop/loop.h"
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_segment.h"
@@ -127,6 +128,11 @@ child_start(const char *behaviour, int metrics)
 	int ends[2];
 
 	CHECK(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == 0);
+	if (strcmp(behaviour, "server_without_release") != 0)
+		settings_add(&text, "server_version", "%s",
+		    strcmp(behaviour, "previous_server") == 0
+			? VERSION_PREVIOUS
+			: KVSTORE_VERSION);
 	settings_add(&text, "name", "test-0");
 	settings_add(&text, "log_level", "warn");
 	settings_add(&text, "heartbeat_ms", "10");
@@ -201,6 +207,24 @@ worker_gets_ready_beats_and_stops_when_told(void)
 	child_await(&child, CONTROL_HEARTBEAT);
 	child_tell(&child, CONTROL_STATUS);
 	CU_ASSERT_EQUAL(child_exit_code(&child), EX_OK);
+}
+
+static void
+worker_refuses_a_server_of_another_release(void)
+{
+	static const char *const servers[] = {
+	    "server_without_release", "previous_server"};
+
+	for (size_t i = 0; i < SUITE_COUNT(servers); i++) {
+		struct child child = child_start(servers[i], -1);
+		struct pollfd ended = {child.control, POLLIN, 0};
+		char byte;
+
+		/* It ends before its first message. */
+		CU_ASSERT_EQUAL_FATAL(poll(&ended, 1, PATIENCE_MS), 1);
+		CU_ASSERT_EQUAL_FATAL(read(child.control, &byte, 1), 0);
+		CU_ASSERT_EQUAL(child_exit_code(&child), EX_CONFIG);
+	}
 }
 
 static void
@@ -336,6 +360,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(worker_gets_ready_beats_and_stops_when_told),
+	    SUITE_CASE(worker_refuses_a_server_of_another_release),
 	    SUITE_CASE(worker_tells_its_status),
 	    SUITE_CASE(worker_leaves_its_end_to_the_supervisor),
 	    SUITE_CASE(stopping_has_its_limit),

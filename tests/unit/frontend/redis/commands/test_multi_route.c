@@ -5,9 +5,9 @@
 
 #include "tests/support/suite.h"
 
-#define WRITES(...)                                              \
-	{                                                        \
-		.writes = true, .has_workers = true, __VA_ARGS__ \
+#define WRITES(...)                         \
+	{                                   \
+		.writes = true, __VA_ARGS__ \
 	}
 #define TOO_MUCH (MULTI_REWRITTEN_BYTES_MAX + 1)
 
@@ -16,39 +16,25 @@ static const struct row {
 	struct multi_facts facts;
 	const char *reason;
 	enum resp_route route;
-	enum resp_route without_workers;
 } rows[] = {
-    {{.has_workers = true, .stores_cursor = true}, "stores_cursor",
-	ROUTE_TRANSACTION, ROUTE_READ},
-    {{.has_workers = true, .scans_keys = true, .is_among_scripts = true},
-	"no_write", ROUTE_READ, ROUTE_READ},
+    {{.stores_cursor = true}, "stores_cursor", ROUTE_TRANSACTION},
+    {{.scans_keys = true, .is_among_scripts = true}, "no_write", ROUTE_READ},
     {WRITES(.has_no_valid_write = true, .has_invalid_mutation = true),
-	"no_valid_write", ROUTE_READ, ROUTE_READ},
-    {WRITES(.is_among_scripts = true), "among_scripts", ROUTE_TRANSACTION,
-	ROUTE_TRANSACTION},
-    {WRITES(.has_worker_command = true), "worker_command", ROUTE_TRANSACTION,
-	ROUTE_TRANSACTION},
-    {WRITES(.scans_keys = true), "scans_keys", ROUTE_TRANSACTION,
-	ROUTE_TRANSACTION},
-    {WRITES(.reply_may_fail = true), "reply_may_fail", ROUTE_TRANSACTION,
-	ROUTE_TRANSACTION},
-    {WRITES(.has_bulk_write = true), "bulk_write", ROUTE_TRANSACTION,
-	ROUTE_TRANSACTION},
+	"no_valid_write", ROUTE_READ},
+    {WRITES(.is_among_scripts = true), "among_scripts", ROUTE_TRANSACTION},
+    {WRITES(.has_worker_command = true), "worker_command", ROUTE_TRANSACTION},
+    {WRITES(.scans_keys = true), "scans_keys", ROUTE_TRANSACTION},
+    {WRITES(.reply_may_fail = true), "reply_may_fail", ROUTE_TRANSACTION},
+    {WRITES(.has_bulk_write = true), "bulk_write", ROUTE_TRANSACTION},
     {WRITES(.has_invalid_mutation = true), "invalid_mutation",
-	ROUTE_TRANSACTION, ROUTE_TRANSACTION},
-    {WRITES(.lacks_room_to_join = true), "no_room_to_join", ROUTE_TRANSACTION,
 	ROUTE_TRANSACTION},
-    {WRITES(.copies = true), "copies", ROUTE_TRANSACTION, ROUTE_WRITE},
-    {WRITES(.reads_without_touch = true), "no_touch", ROUTE_TRANSACTION,
-	ROUTE_WRITE},
-    {WRITES(.may_drain_queue = true), "may_drain_queue", ROUTE_TRANSACTION,
-	ROUTE_WRITE},
-    {WRITES(.reads_chunks = true), "reads_chunks", ROUTE_TRANSACTION,
-	ROUTE_WRITE},
-    {WRITES(.rewritten_bytes = TOO_MUCH), "rewrites_much", ROUTE_TRANSACTION,
-	ROUTE_WRITE},
-    {WRITES(.rewritten_bytes = TOO_MUCH - 1), "fits_batch", ROUTE_WRITE,
-	ROUTE_WRITE},
+    {WRITES(.lacks_room_to_join = true), "no_room_to_join", ROUTE_TRANSACTION},
+    {WRITES(.copies = true), "copies", ROUTE_TRANSACTION},
+    {WRITES(.reads_without_touch = true), "no_touch", ROUTE_TRANSACTION},
+    {WRITES(.may_drain_queue = true), "may_drain_queue", ROUTE_TRANSACTION},
+    {WRITES(.reads_chunks = true), "reads_chunks", ROUTE_TRANSACTION},
+    {WRITES(.rewritten_bytes = TOO_MUCH), "rewrites_much", ROUTE_TRANSACTION},
+    {WRITES(.rewritten_bytes = TOO_MUCH - 1), "fits_batch", ROUTE_WRITE},
 };
 
 static void
@@ -60,9 +46,6 @@ each_fact_has_its_route_and_reason(void)
 
 		CU_ASSERT_EQUAL(chosen.route, rows[i].route);
 		CU_ASSERT_STRING_EQUAL(chosen.reason, rows[i].reason);
-		facts.has_workers = false;
-		CU_ASSERT_EQUAL(
-		    multi_route_choose(&facts).route, rows[i].without_workers);
 	}
 }
 
