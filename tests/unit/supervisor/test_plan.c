@@ -51,7 +51,7 @@ workers_follow_the_configuration_storaged_first(void)
 	static const char *const names[] = {
 	    "storaged-0", "script-0", "http-0", "http-1", "tcp-0", "exporter"};
 	static const char *const programs[] = {"storaged", "script", "frontend",
-	    "frontend", "frontend", "workers", "exporter"};
+	    "frontend", "frontend", "exporter"};
 	struct plan *plan = plan_of("2", "1", "1", ":2112");
 
 	CU_ASSERT_EQUAL_FATAL(plan->worker_count, SUITE_COUNT(names));
