@@ -22,9 +22,8 @@
  *            not awaited again until it has replied. So a hung worker costs
  *            that delay once, and a late one is back as soon as it answers. A
  *            worker that has just exited has no clients, and does not count as
- *            missing. One of release 0.2.0, which has no bus socket, does. A
- *            request for events is connected to new or restarted workers within
- *            BUS_LOOK_MS.
+ *            missing. A request for events is connected to new or restarted
+ *            workers within BUS_LOOK_MS.
  * Ownership  The sender closes its request, at any time except in on_event.
  * Threads    All on the loop's thread.
  * Limits     BUS_QUESTIONS_MAX requests may wait for answers.

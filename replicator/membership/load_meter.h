@@ -16,7 +16,7 @@ struct load_meter *load_meter_open(const struct settings *settings);
 
 /*
  * Measures again if a second has passed. The load is unknown during the first
- * second, and under the server of an earlier release, which passes no segments.
+ * second.
  */
 const struct client_load *
 load_meter_read(struct load_meter *meter, uint64_t now_ms);

@@ -142,7 +142,7 @@ refresh_members(struct own_nodes *nodes)
 	buffer_deinit(&report);
 }
 
-/* A supervisor of an earlier release passes fewer settings. */
+/* Returns "" for a setting that is absent, such as a port that is off. */
 static const char *
 get_setting(const struct settings *settings, const char *key)
 {
