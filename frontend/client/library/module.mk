@@ -54,7 +54,7 @@ install-library: deps-build #! install the C library (DESTDIR, PREFIX, LIBDIR)
 	    $(LIBKVSTORE).so.$(LIBKVSTORE_MAJOR) $(DESTDIR)$(LIBDIR)
 	@ln -sfn libkvstore.so.$(LIBKVSTORE_MAJOR) \
 	    $(DESTDIR)$(LIBDIR)/libkvstore.so
-	@version=$$(sed -n 's/.* KVSTORE_VERSION "\(.*\)"/\1/p' \
+	@version=$$(sed -n 's/^#define KVSTORE_VERSION "\(.*\)"/\1/p' \
 	    common/base/version.h) && \
 	    sed "s,@PREFIX@,$(PREFIX),;s,@LIBDIR@,$(LIBDIR),;s,@VERSION@,$$version," \
 	    frontend/client/library/kvstore.pc.in \
