@@ -11,9 +11,6 @@
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 
-/* When a client may try a large value again: soon the store takes it. */
-#define LARGE_RETRY_MS 500
-
 enum frame_status
 frame_pending_status(enum status status)
 {
@@ -122,8 +119,7 @@ static void
 explain_refusal(unsigned reason, struct frame_failure *failure)
 {
 	if (reason == ELEMENTS_TOO_LARGE) {
-		failure->status = FRAME_STATUS_BUSY;
-		failure->retry_after_ms = LARGE_RETRY_MS;
+		failure->status = FRAME_STATUS_TOO_LARGE;
 		failure->text = slice_of_string(LARGE_REFUSED_TEXT);
 	} else if (reason == SHARD_STALE_STEP) {
 		failure->status = FRAME_STATUS_CONDITION_FAILED;

@@ -44,7 +44,7 @@ rejected_group_problem(struct http_problem *problem,
 		break;
 	case GROUP_REFUSED:
 		if (group->reason == ELEMENTS_TOO_LARGE)
-			http_problem_set(problem, 503, LARGE_REFUSED_TEXT);
+			http_problem_set(problem, 413, LARGE_REFUSED_TEXT);
 		else
 			http_problem_set(problem, 500,
 			    "the value%s is damaged, or written by a later "

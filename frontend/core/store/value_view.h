@@ -27,10 +27,8 @@
 #include "frontend/core/store/buckets.h"
 #include "frontend/core/store/tcp_store.h"
 
-/* The message for ELEMENTS_TOO_LARGE, for a client that may retry. */
-#define LARGE_REFUSED_TEXT                                                   \
-	"hashes and sets of over 65536 bytes need a newer release on every " \
-	"node"
+/* ELEMENTS_TOO_LARGE: too many elements in all, or with colliding hashes. */
+#define LARGE_REFUSED_TEXT "the collection has no room for these elements"
 
 struct key_reader;
 

@@ -281,10 +281,7 @@ write_reason(
 			: "ERR increment or decrement would overflow");
 		return;
 	case ELEMENTS_TOO_LARGE:
-		resp_write_error(out,
-		    "ERR not applied: a hash or set may have at most %u bytes "
-		    "until all nodes run a newer release",
-		    PACKED_BYTES_MAX);
+		resp_write_error(out, "ERR not applied: " LARGE_REFUSED_TEXT);
 		return;
 	case ELEMENTS_TOO_MANY:
 		resp_write_error(out,
