@@ -394,6 +394,10 @@ has_item(const json_t *answer, const char *name, const char *wanted)
 	return false;
 }
 
+#define RAISE_TEXT                                                \
+	"release " KVSTORE_VERSION " raises the store's format, " \
+	"which releases before " VERSION_PREVIOUS " cannot open"
+
 /*
  * The running server may be too old to know. Like `cluster upgrade`, this takes
  * the installed release to be that of kvctl.
@@ -403,18 +407,20 @@ kvctl_irreversible_step(const struct kvctl *kvctl)
 {
 	struct error ignored;
 	json_t *status;
-	bool raises;
+	const json_t *store;
+	const char *step = NULL;
 
 	if (control_ask(kvctl, "status", &status, &ignored) != STATUS_OK)
 		return NULL;
 	(void)ask_store(kvctl, status);
-	raises = !field_is(status, "version", KVSTORE_VERSION) &&
-	    field_number(json_object_get(status, "store"), "apply_version") < 2;
+	store = json_object_get(status, "store");
+	if (!field_is(status, "version", KVSTORE_VERSION) &&
+	    field_number(store, "apply_version") < 2)
+		step = store != NULL
+		    ? RAISE_TEXT
+		    : "possibly, since the store does not reply: " RAISE_TEXT;
 	json_decref(status);
-	return raises ? "release " KVSTORE_VERSION
-			" raises the store's format, "
-			"which releases before " VERSION_PREVIOUS " cannot open"
-		      : NULL;
+	return step;
 }
 
 static void
