@@ -25,6 +25,7 @@ catalog_sample_add(struct catalog *catalog, unsigned level, const char *first,
 	numbers.sequence_min = last_number + 1;
 	numbers.sequence_max = last_number + 1;
 	numbers.entry_count = SAMPLE_TABLE_ENTRIES;
+	numbers.has_entry_checksums = true;
 	buffer_append_slice(&numbers.first_key, slice_of_string(first));
 	buffer_append_slice(&numbers.last_key, slice_of_string(last));
 	table = table_file_create(&numbers, COMPRESSION_NONE, level);
