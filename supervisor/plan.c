@@ -642,9 +642,9 @@ add_exporter(struct draft *draft)
 }
 
 /*
- * The exporter reads the metrics of all workers. A tcp worker reads those of all
- * tcp workers, for INFO. The replicator also reads those of the http workers, to
- * report the node's load.
+ * The exporter reads the metrics of all workers. A tcp worker reads those of
+ * all tcp workers, for INFO. The replicator also reads those of the http
+ * workers, to report the node's load.
  */
 static bool
 reads_metrics(enum worker_role reader, enum worker_role role)

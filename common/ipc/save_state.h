@@ -1,7 +1,7 @@
 /*
  * save_state - what the frontends and the saver share: the saver's socket, the
- * requests on it, and the state of the last save. frontend/workers/saver/FORMAT.md has
- * the bytes.
+ * requests on it, and the state of the last save.
+ * frontend/workers/saver/FORMAT.md has the bytes.
  */
 #ifndef COMMON_IPC_SAVE_STATE_H
 #define COMMON_IPC_SAVE_STATE_H

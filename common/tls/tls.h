@@ -86,7 +86,7 @@ bool tls_session_is_ready(const struct tls_session *session);
 /* Returns true if only a part of the last record has arrived. */
 bool tls_session_is_in_record(const struct tls_session *session);
 
-/* Returns true if TLS itself has failed, as with a certificate. Accepts NULL. */
+/* Returns true if TLS itself failed, as with a certificate. Accepts NULL. */
 bool tls_session_has_failed(const struct tls_session *session);
 
 /* Whether the other side has said that nothing more comes (close_notify). */

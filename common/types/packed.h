@@ -154,7 +154,7 @@ element_take(struct slice *elements, enum value_type type, struct element *out)
 	size_t value_size = layout->value_bytes;
 	size_t size;
 
-	/* `head` is 0 for a type without elements, which the slow path refuses. */
+	/* `head` is 0 for a type without elements; the slow path refuses it. */
 	if (head - 1 >= elements->size || (bytes[0] | bytes[head - 1]) >= 0x80)
 		return element_take_copy(elements, type, out);
 	if (layout->has_member_size)

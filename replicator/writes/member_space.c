@@ -1,7 +1,6 @@
 #include "replicator/writes/member_space.h"
 
 #include "common/ipc/lease_page.h"
-#include "common/ipc/lease_page.h"
 #include "common/os/clock.h"
 #include "replicator/node/replicator.h"
 #include "replicator/writes/admission.h"

@@ -33,7 +33,7 @@ void leak_search_close(struct leak_search *search);
  */
 uint64_t leak_search_step(struct leak_search *search);
 
-/* Marks the tables, and returns the leaks, which are borrowed until the close. */
+/* Marks the tables. Returns the leaks, which are borrowed until the close. */
 const struct leaks *leak_search_publish(struct leak_search *search);
 
 #endif

@@ -30,7 +30,12 @@ try_others(struct slice input)
 	struct fetch_message fetch;
 	struct piece_message piece;
 	struct pubsub_message pubsub;
+	struct read_message read;
 
+	if (read_message_decode(input, &read)) {
+		read_message_encode(&read, &again);
+		compare(&again, input, ENVELOPE_READ);
+	}
 	if (fetch_message_decode(input, &fetch)) {
 		fetch_message_encode(&fetch, &again);
 		compare(&again, input, ENVELOPE_FETCH);
@@ -53,7 +58,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct buffer again = {0};
 	struct charter charter;
 	struct hello hello;
-	struct read_message read;
 	struct digest_message digest;
 	struct managed managed;
 	struct roster roster;
@@ -89,10 +93,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		CHECK(refusal_text(refusal)[0] != '?');
 		refusal_encode(refusal, &again);
 		compare(&again, input, ENVELOPE_REFUSE);
-	}
-	if (read_message_decode(input, &read)) {
-		read_message_encode(&read, &again);
-		compare(&again, input, ENVELOPE_READ);
 	}
 	if (digest_message_decode(input, &digest, &err) == STATUS_OK) {
 		digest_message_encode(&digest, &again);

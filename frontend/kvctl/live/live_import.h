@@ -2,9 +2,9 @@
  * live_import - migrates a running Redis while it is in use: first a full copy,
  * then its changes, and finally its clients.
  *
- * Received data is buffered in a spool (frontend/kvctl/migration/spool.h), and the
- * node stores a mark of what has been written to it. The import can therefore
- * be stopped at any time, and the same command resumes it.
+ * Received data is buffered in a spool (frontend/kvctl/migration/spool.h), and
+ * the node stores a mark of what has been written to it. The import can
+ * therefore be stopped at any time, and the same command resumes it.
  */
 #ifndef FRONTEND_KVCTL_LIVE_LIVE_IMPORT_H
 #define FRONTEND_KVCTL_LIVE_LIVE_IMPORT_H

@@ -46,7 +46,7 @@ struct import_options {
 	const struct selected_shard *shard;
 	bool skips_libraries; /* another shard provides them */
 
-	/* The source still expires the keys (frontend/kvctl/migration/deadline.h). */
+	/* The source still expires the keys (../migration/deadline.h). */
 	bool holds_deadlines;
 
 	void *context;

@@ -2,10 +2,10 @@
  * resp_save - SAVE, BGSAVE, LASTSAVE and BGREWRITEAOF, and their figures in
  * INFO.
  *
- * With `backup.rdb_file` the saver writes that file (frontend/workers/saver). Without
- * it the commands are refused. Many backup jobs ignore an error reply and poll
- * LASTSAVE or INFO instead, so LASTSAVE changes only with the file, and INFO
- * reports a refusal as a failed save.
+ * With `backup.rdb_file` the saver writes that file (frontend/workers/saver).
+ * Without it the commands are refused. Many backup jobs ignore an error reply
+ * and poll LASTSAVE or INFO instead, so LASTSAVE changes only with the file,
+ * and INFO reports a refusal as a failed save.
  */
 #ifndef FRONTEND_REDIS_ADMIN_RESP_SAVE_H
 #define FRONTEND_REDIS_ADMIN_RESP_SAVE_H

@@ -66,7 +66,7 @@ scattered_bytes(const struct value_view *view, struct mutation_size size)
 	if (view->type == VALUE_STREAM)
 		return size.count * REWRITES_PER_ID *
 		    (view->is_large ? (levels + 1) * TREE_NODE_BYTES_MAX : 0);
-	if (!large_has_buckets(view->type))
+	if (!value_type_is_collection(type_layout(view->type)->bucket_type))
 		return REWRITES_PER_PUSH * size.bytes;
 	if (levels < TREE_LEVELS_MIN)
 		levels = TREE_LEVELS_MIN;

@@ -64,8 +64,11 @@ main(int argc, char **argv)
 	struct batch_origin origin = {0};
 	struct asking asking;
 	struct loop *loop;
+	size_t size;
 
-	CHECK(argc == 4 && atoi(argv[3]) > 0);
+	CHECK(argc == 4);
+	size = strtoul(argv[3], NULL, 10);
+	CHECK(size > 0);
 	loop = loop_create();
 	asking_init(&asking, loop, argv[1]);
 	asking.patience_ms = PATIENCE_MS;
@@ -73,7 +76,7 @@ main(int argc, char **argv)
 	random_fill(origin.writer, sizeof(origin.writer));
 	send_batch(&asking, &builder, &origin);
 	origin.number = 1;
-	add_commands(&builder, slice_of_string(argv[2]), (size_t)atoi(argv[3]));
+	add_commands(&builder, slice_of_string(argv[2]), size);
 	send_batch(&asking, &builder, &origin);
 	batch_builder_deinit(&builder);
 	asking_deinit(&asking);
