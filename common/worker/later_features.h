@@ -1,5 +1,5 @@
 /*
- * later_features - the empty file by which a replicator tells its server that
+ * later_features - an empty file that a replicator creates for its server when
  * the log has an entry which the previous release cannot apply.
  *
  * That release would report that it is ready, and fail only at the entry. So

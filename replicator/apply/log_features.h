@@ -18,8 +18,8 @@ struct log_features {
 };
 
 /*
- * Takes an entry of commands. VERSION: this release cannot apply it. Tells the
- * server if the previous release cannot.
+ * Takes an entry of commands. VERSION: this release cannot apply it. Notifies
+ * the server if the previous release cannot.
  */
 enum status log_features_add(
     struct log_features *log, struct slice entry, struct error *err) MUST_CHECK;

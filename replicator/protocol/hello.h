@@ -42,8 +42,8 @@ enum store_health {
 };
 
 /*
- * A member of 0.5.0 that hears this format from another begins to write tables
- * with entry checksums, which are part of the floor.
+ * A member of 0.5.0 that receives this format in a HELLO begins to write
+ * tables with entry checksums, which are part of the floor.
  */
 #define STORE_FORMAT_CHECKSUMS 3
 

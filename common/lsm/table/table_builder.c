@@ -106,8 +106,8 @@ salt_of(const struct table_options *options)
 }
 
 /*
- * Entries of an index line on average. Where blocks are compressed, space is
- * what the store is after: lines are fuller, and more keys lie in the next one.
+ * Entries of an index line on average. With compressed blocks, space matters
+ * most: lines are fuller, and more keys overflow into the next line.
  */
 static unsigned
 line_load(const struct table_builder *builder)

@@ -112,7 +112,7 @@ bool kvctl_is_interrupted(void);
  */
 const char *kvctl_node_trouble(const struct kvctl *kvctl, json_t *status);
 
-/* Describes what an upgrade of the node does for good, or returns NULL. */
+/* Describes the irreversible step of an upgrade, or returns NULL. */
 const char *kvctl_irreversible_step(const struct kvctl *kvctl);
 
 /* A function for each verb. */

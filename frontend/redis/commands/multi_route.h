@@ -3,7 +3,7 @@
  *
  * The facts become known in stages, each of which costs more than the one
  * before. A fact that is not known yet is zero. EXEC asks after each stage, and
- * goes on to the next only while the answer is the write route.
+ * continues only while the result is the write route.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_MULTI_ROUTE_H
 #define FRONTEND_REDIS_COMMANDS_MULTI_ROUTE_H

@@ -454,7 +454,7 @@ hold_or_refuse(
 {
 	struct write_result refusal;
 
-	/* A reservation or an eviction may take long; other sessions go on. */
+	/* A long reservation or eviction must not block other sessions. */
 	if (admission == WRITE_HELD) {
 		step_aside(set);
 		TAILQ_INSERT_TAIL(&set->commits->held, set, link);
