@@ -142,7 +142,8 @@ PRELOADED := $(BUILD)/tests/support/nodes/jumping_clock.so \
     $(BUILD)/tests/support/nodes/cheap_scrypt.so \
     $(BUILD)/tests/support/nodes/stalls.so \
     $(BUILD)/tests/support/nodes/sync_points.so \
-    $(BUILD)/tests/support/disk/cold_disk.so
+    $(BUILD)/tests/support/disk/cold_disk.so \
+    $(BUILD)/tests/support/disk/slow_sync.so
 TEST_PROGRAMS += $(PRELOADED)
 $(PRELOADED): $(BUILD)/%.so: %.c
 	@mkdir -p $(@D)
@@ -507,12 +508,19 @@ bench-programs: $(BENCH_PROGRAMS)
 bench: deps-bench ## compare a node with Redis and nginx, then run bench-peers
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs bench-programs
 	@./tests/bench/bench_servers.py $(BUILD)
-	@$(MAKE) --no-print-directory bench-peers
+	@$(MAKE) --no-print-directory bench-peers ROUNDS=$(or $(ROUNDS),3)
 
+PEER_CLIENTS := $(BUILD)/tests/bench/bench_pipelines \
+    $(BUILD)/tests/support/disk/slow_sync.so
 bench-peers: deps-test ## compare with Redis 8.8, Valkey 9.1 and Kvrocks, if installed
 	@$(MAKE) --no-print-directory build
-	@$(MAKE) --no-print-directory $(BUILD)/tests/bench/bench_pipelines
-	@./tests/bench/bench_peers.py $(BUILD) $(or $(ROUNDS),3) $(BENCH_PEERS)
+	@$(MAKE) $(QUIET) $(PEER_CLIENTS)
+	@./tests/bench/bench_peers.py $(BUILD) $(or $(ROUNDS),7) $(BENCH_PEERS)
+
+.PHONY: test-bench-peers
+test-bench-peers: bench-peers-deps build ## test that bench-peers refuses invalid runs
+	@$(MAKE) $(QUIET) $(PEER_CLIENTS)
+	@KVSTORE_BUILD=$(BUILD) ./tests/bench/test_peers
 
 bench-peers-deps: deps-bullmq ## install those three servers, and BullMQ
 	@./tests/support/newer_servers.sh $(NEWER_SERVERS) kvrocks

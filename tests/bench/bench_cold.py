@@ -24,6 +24,7 @@ KEYS = int(sys.argv.pop(2)) if len(sys.argv) > 2 else 1000000
 from bench_servers import BUILD, Node
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
+from peers.cold_data import drop_pages
 from support.clients.resp_client import RespClient
 
 CLIENTS = 50
@@ -65,15 +66,6 @@ def settle(folder):
         time.sleep(SETTLED_S)
         before, names = names, sorted(
             name for _, _, files in os.walk(folder) for name in files)
-
-
-def drop_pages(folder):
-    """Drops the cached pages of files that are not mapped."""
-    for path, _, names in os.walk(folder):
-        for name in names:
-            with open(os.path.join(path, name), "rb") as file:
-                os.fsync(file.fileno())
-                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def load(port, clients, requests, command):

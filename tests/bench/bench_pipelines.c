@@ -2,7 +2,7 @@
  * bench_pipelines - repeats a sequence of Redis commands over many connections.
  * redis-benchmark can repeat only a single command.
  *
- *     bench_pipelines [-k KEYS] [-s SEED] [-r RATE]
+ *     bench_pipelines [-k KEYS] [-s SEED] [-r RATE] [-l]
  *         PORT CONNECTIONS DEPTH UNITS COMMANDS
  *
  * A unit is the contents of COMMANDS: words separated by blanks, commands by
@@ -11,9 +11,9 @@
  * connection sends DEPTH units at once, then awaits their replies. Prints the
  * units per second. An error reply ends the program.
  *
- * With RATE, pipelines are due at that many a second, and the program prints
- * the 99.9th percentile of their latency in milliseconds. Latency counts from
- * the due time, so it includes the wait for a free connection.
+ * With -l it also prints the 99.9th percentile of the pipelines' latency, in
+ * milliseconds. With RATE, pipelines are due at that many a second. Latency
+ * then counts from the due time, so it includes the wait for a free connection.
  */
 #include <arpa/inet.h>
 #include <inttypes.h>
@@ -44,7 +44,7 @@ struct client {
 	size_t skip; /* bytes of a string that are still to come */
 	char line[32]; /* the head of the next reply, so far */
 	size_t line_size;
-	uint64_t due_ns; /* of the pipeline in flight, at a fixed rate */
+	uint64_t due_ns; /* of the pipeline in flight */
 };
 
 struct unit {
@@ -201,11 +201,12 @@ struct load {
 	unsigned keys;
 	struct rng rng;
 	struct buffer output;
+	bool prints_latency;
+	uint64_t *latencies_ns;
+	size_t latency_count;
 	/* At a fixed rate: */
 	uint64_t interval_ns; /* 0: as fast as the server replies */
 	uint64_t due_ns; /* of the next pipeline */
-	uint64_t *latencies_ns;
-	size_t latency_count;
 };
 
 static bool
@@ -227,6 +228,8 @@ go_on(struct load *load, struct client *client)
 			return false;
 		client->due_ns = load->due_ns;
 		load->due_ns += load->interval_ns;
+	} else if (load->prints_latency) {
+		client->due_ns = now_ns();
 	}
 	buffer_clear(&load->output, SIZE_MAX);
 	for (unsigned i = 0; i < load->depth; i++)
@@ -280,7 +283,7 @@ run(struct load *load)
 			got = recv(client->fd, input, sizeof(input), 0);
 			CHECK(got > 0);
 			take_bytes(client, input, (size_t)got);
-			if (load->interval_ns > 0 && !is_busy(client))
+			if (load->prints_latency && !is_busy(client))
 				load->latencies_ns[load->latency_count++] =
 				    now_ns() - client->due_ns;
 		}
@@ -317,7 +320,11 @@ parse_options(struct load *load, int argc, char **argv)
 {
 	int option;
 
-	while ((option = getopt(argc, argv, "k:s:r:")) != -1) {
+	while ((option = getopt(argc, argv, "k:s:r:l")) != -1) {
+		if (option == 'l') {
+			load->prints_latency = true;
+			continue;
+		}
 		CHECK(option != '?' && number_at(optarg) > 0);
 		if (option == 'k')
 			load->keys = number_at(optarg);
@@ -342,7 +349,7 @@ main(int argc, char **argv)
 	load.depth = number_at(argv[3]);
 	units = load.units_left = number_at(argv[4]);
 	load.unit = unit_parse(argv[5]);
-	if (load.interval_ns > 0)
+	if (load.prints_latency)
 		load.latencies_ns = mem_new_array(units, sizeof(uint64_t));
 	load.clients = mem_new_array(load.connections, sizeof(struct client));
 	load.polled = mem_new_array(load.connections, sizeof(struct pollfd));
@@ -353,11 +360,9 @@ main(int argc, char **argv)
 	}
 	begun_ns = load.due_ns = now_ns();
 	run(&load);
-	if (load.interval_ns > 0)
+	printf("%.0f\n", (double)units * 1e9 / (double)(now_ns() - begun_ns));
+	if (load.prints_latency)
 		printf("%.3f\n", p999_ms(&load));
-	else
-		printf("%.0f\n",
-		    (double)units * 1e9 / (double)(now_ns() - begun_ns));
 	for (unsigned i = 0; i < load.connections; i++)
 		close(load.clients[i].fd);
 	mem_free(load.clients);

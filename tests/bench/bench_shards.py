@@ -25,9 +25,10 @@ from typing import NamedTuple
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
-from bench_peers import SERVERS, VALUE, Server, wait_until_idle
 from bench_servers import BUILD, CORES, HALF, ROUNDS
-from load import Peer, free_port
+from load import Peer, cpu_until_idle, free_port
+from peers.rows import VALUE
+from peers.servers import SERVERS
 from support.clients.resp_client import RespClient, encode
 from support.nodes.deployment import SLOTS, Deployment, key_slot
 from support.nodes.metrics import metric
@@ -39,12 +40,20 @@ GROWTH_MAX = 1.15
 BATCH_TOLERANCE = 0.05
 OK = b"+OK\r\n"
 
+Server = Node | Peer
 Ports = dict[Server, int]  # in the order of the slots
 
 
 class Result(NamedTuple):
     cpu_us: float  # of all servers, for one SET
     sets_per_sync: float  # 0 for Valkey, which does not count its syncs
+
+
+def wait_until_idle(server: Server) -> float:
+    """Returns the server's CPU time once its background work has ended."""
+    if isinstance(server, Node):
+        server.settle()
+    return cpu_until_idle(server.pids())
 
 
 def divide_slots(count: int) -> list[range]:

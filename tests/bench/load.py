@@ -29,24 +29,38 @@ def wait_for_port(port):
 
 
 def cpu_seconds(pids):
+    """Includes the children that have ended, such as an AOF rewrite."""
     total = 0
     for pid in pids:
         try:
             with open("/proc/%d/stat" % pid) as stat:
                 fields = stat.read().rsplit(")", 1)[1].split()
-            total += int(fields[11]) + int(fields[12])
+            total += sum(map(int, fields[11:15]))
         except FileNotFoundError:
             pass
     return total / TICKS
 
 
+def cpu_until_idle(pids):
+    """Returns the CPU time of the processes once it has stopped growing."""
+    deadline = time.monotonic() + 30
+    before = cpu_seconds(pids)
+    while True:
+        time.sleep(0.1)
+        now = cpu_seconds(pids)
+        if now - before < 1.5 / TICKS or time.monotonic() > deadline:
+            return now
+        before = now
+
+
 class Peer:
     """A server of another project on a port of its own."""
 
-    def __init__(self, arguments, port):
+    def __init__(self, arguments, port, variables=None):
         self.port = port
-        self.process = subprocess.Popen(arguments, stdout=subprocess.DEVNULL,
-                                        stderr=subprocess.DEVNULL)
+        self.process = subprocess.Popen(
+            arguments, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+            env={**os.environ, **(variables or {})})
         wait_for_port(port)
 
     def pids(self):

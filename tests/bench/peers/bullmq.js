@@ -1,4 +1,4 @@
-// bench_bullmq.js PORT JOBS CONCURRENCY: adds empty jobs with 200 bytes of data
+// bullmq.js PORT JOBS CONCURRENCY: adds empty jobs with 200 bytes of data
 // to a queue, processes them in one worker, and prints the jobs done per second.
 "use strict";
 const {Queue, Worker} = require("bullmq");

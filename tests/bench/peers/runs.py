@@ -1,0 +1,69 @@
+"""Measures one run of a row on one server, and checks that it was valid."""
+
+import os
+from typing import NamedTuple
+
+from load import cpu_seconds
+from peers.cold_data import (check_disk_reads, check_not_resident,
+                             disk_read_bytes)
+from peers.rows import (CONNECTIONS, DEPTH, InvalidRun, Row, Run, check_data,
+                        send_fill)
+from peers.servers import Server
+
+
+class Result(NamedTuple):
+    rate: float  # operations per second
+    p999_ms: float | None
+    cpu_us: float  # for each operation
+    memory_mib: float  # when idle after the run
+    work: dict[str, int]
+
+
+def store_data(server: Server, requests: list[bytes]) -> None:
+    """Leaves the server idle, with no flush or rewrite to make up for."""
+    send_fill(server.port, requests)
+    server.checkpoint()
+    server.wait_until_idle()
+
+
+def check_syncs(server: Server, syncs: int, operations: int) -> None:
+    """A sync can cover at most the operations that are in flight."""
+    least = -(-operations // (CONNECTIONS * DEPTH)) \
+        if server.syncs_each_write else 0
+    if server.setup.sync_library and syncs < least:
+        raise InvalidRun("%d syncs were delayed, and %d operations need %d"
+                         % (syncs, operations, least))
+
+
+def measure_run(row: Row, server: Server, run: Run) -> Result:
+    os.sync()  # Writeback of the fill or of the last server would delay syncs.
+    pids = server.pids()
+    work_before = server.count_work()
+    cpu_before = server.wait_until_idle()
+    if row.is_cold:
+        check_not_resident(server.tables())
+    syncs, read_bytes = server.delayed_syncs(), disk_read_bytes(pids)
+
+    rate, p999_ms = row.measure(run)
+
+    cpu_at_end = cpu_seconds(pids)
+    if row.is_cold:
+        check_disk_reads(disk_read_bytes(pids) - read_bytes, run.count)
+    if row.writes:
+        check_syncs(server, server.delayed_syncs() - syncs, run.count)
+        server.flush()
+    cpu = server.wait_until_idle()
+    # Under sustained load, the work that is left would take time from clients.
+    if row.writes and not row.is_latency:
+        rate = run.count / (run.count / rate + cpu - cpu_at_end)
+    work = {name: count - work_before[name]
+            for name, count in server.count_work().items()}
+    if row.writes and work.get("flushes") == 0:
+        raise InvalidRun("the run has no flush")
+    if server.pids() != pids:
+        raise InvalidRun("a process of the server was replaced")
+    server.check_setup()
+    memory_mib = server.memory_bytes() / (1 << 20)
+    check_data(row, run)
+    return Result(rate, p999_ms, (cpu - cpu_before) / run.count * 1e6,
+                  memory_mib, work)
