@@ -4,6 +4,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/command/key_space.h"
 #include "common/executor/executor.h"
 #include "common/journal/journal.h"
 #include "common/log/log.h"
@@ -12,6 +13,8 @@
 #include "common/metrics/metrics.h"
 #include "common/os/bus_guard.h"
 #include "common/store/store_files.h"
+#include "common/store/store_layout.h"
+#include "common/store/store_mark.h"
 #include "storaged/adoption/adoption.h"
 #include "storaged/checkpoint/checkpoint.h"
 #include "storaged/clock/store_clock.h"
@@ -195,6 +198,23 @@ engine_apply(struct engine *engine, const struct engine_entry *entry,
 		STATUS_OK
 	    ? STATUS_OK
 	    : fail(engine, err);
+}
+
+bool
+engine_is_new(const struct engine *engine)
+{
+	struct buffer key = {0};
+	struct error ignored;
+	bool is_new = commit_features(engine->commit) == 0 &&
+	    store_has(
+		engine->config.options.data_directory, STORE_CREATED_NAME) &&
+	    tree_find_from(engine->tree, &(struct key_range){0},
+		commit_point(engine->commit)->sequence, 0, &key,
+		&ignored) == STATUS_OK &&
+	    buffer_size(&key) == 0;
+
+	buffer_deinit(&key);
+	return is_new;
 }
 
 void

@@ -95,6 +95,12 @@ struct engine_log_state {
 void engine_log_state(const struct engine *engine, struct engine_log_state *);
 
 /*
+ * Returns true if this release has created the store, and it has neither a format
+ * feature nor a key. It may then start with the newest rules.
+ */
+bool engine_is_new(const struct engine *engine);
+
+/*
  * Does what is due: takes in finished flushes and compactions and begins new
  * ones, syncs, ticks the store clock, watches the disk. To be called when
  * engine_descriptor() is readable and every 100 ms or so.

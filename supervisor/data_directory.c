@@ -40,7 +40,7 @@ check_is_ours_or_empty(void *context, const char *name, struct error *err)
 {
 	static const char *const ours[] = {STORE_LOCK_NAME, "runtime",
 	    "runtime.new", "store.new", STORE_UNUSED_NAME, STORE_INSTANCE_NAME,
-	    "lost+found"};
+	    STORE_CREATED_NAME, "lost+found"};
 	const char *path = context;
 
 	for (size_t i = 0; i < sizeof(ours) / sizeof(ours[0]); i++) {
@@ -174,7 +174,9 @@ identity_create(struct data_directory *directory, struct error *err)
 	(void)unlink(path);
 	/* Before the identity, which without it tells of a store. */
 	if (store_mark_set(file_system_real(), directory->path,
-		STORE_UNUSED_NAME, err) != STATUS_OK)
+		STORE_UNUSED_NAME, err) != STATUS_OK ||
+	    store_mark_set(file_system_real(), directory->path,
+		STORE_CREATED_NAME, err) != STATUS_OK)
 		return err->code;
 	random_fill(directory->store_id, sizeof(directory->store_id));
 	return store_identity_write(

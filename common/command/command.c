@@ -256,6 +256,14 @@ command_enable_apply_v2(void)
 	    .key = slice_of_string(APPLY_V2_KEY)};
 }
 
+struct command
+command_enable_apply_v3(void)
+{
+	return (struct command){.op = COMMAND_OVERWRITE,
+	    .database = SYSTEM_DATABASE,
+	    .key = slice_of_string(APPLY_V3_KEY)};
+}
+
 static bool
 is_same_switch(const struct command *command, struct command enable)
 {
@@ -273,6 +281,8 @@ command_system_features(const struct command *command)
 		return FEATURES_NUMBERED | FEATURE_CHUNKED_STRINGS;
 	if (is_same_switch(command, command_enable_apply_v2()))
 		return FEATURE_SPACES | FEATURE_APPLY_V2;
+	if (is_same_switch(command, command_enable_apply_v3()))
+		return FEATURE_SPACES | FEATURE_APPLY_V2 | FEATURE_APPLY_V3;
 	if (command->op == COMMAND_SLOTS)
 		return slots_features(command);
 	return FEATURE_SPACES;

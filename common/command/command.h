@@ -177,6 +177,9 @@ struct command command_enable_chunks(void);
 /* Returns a command that writes nothing, and only adds FEATURE_APPLY_V2. */
 struct command command_enable_apply_v2(void);
 
+/* Returns a command that writes nothing, and only adds FEATURE_APPLY_V3. */
+struct command command_enable_apply_v3(void);
+
 /*
  * Returns true for the steps of a move that bring data into a store. Their
  * value begins with the format features of that data.

@@ -9,10 +9,13 @@ _Static_assert((FEATURES_FLOOR & ~FEATURES_PREVIOUS) == 0,
     "the previous release must be able to read the floor");
 
 void
-format_floor_encode(enum floor_step step, uint64_t writer, struct buffer *out)
+format_floor_encode(enum floor_step step, uint64_t writer,
+    bool adds_newest_rules, struct buffer *out)
 {
 	const struct command chunks = command_enable_chunks();
-	const struct command apply_v2 = command_enable_apply_v2();
+	const struct command rules = adds_newest_rules
+	    ? command_enable_apply_v3()
+	    : command_enable_apply_v2();
 	struct batch_origin origin = {0};
 	struct batch_builder builder = {0};
 
@@ -21,7 +24,7 @@ format_floor_encode(enum floor_step step, uint64_t writer, struct buffer *out)
 	if (step == FLOOR_WRITE) {
 		origin.number = 1;
 		CHECK(batch_builder_add(&builder, &chunks));
-		CHECK(batch_builder_add(&builder, &apply_v2));
+		CHECK(batch_builder_add(&builder, &rules));
 		batch_builder_end_group(&builder);
 	}
 	buffer_replace(out, batch_builder_finish(&builder, &origin, 0));
@@ -34,5 +37,6 @@ format_floor_has_command(const struct command *command)
 	return command->op == COMMAND_OVERWRITE &&
 	    command->database == SYSTEM_DATABASE && command->value.size == 0 &&
 	    (slice_equal(command->key, command_enable_chunks().key) ||
-		slice_equal(command->key, command_enable_apply_v2().key));
+		slice_equal(command->key, command_enable_apply_v2().key) ||
+		slice_equal(command->key, command_enable_apply_v3().key));
 }

@@ -9,6 +9,9 @@
  *
  * A store is raised by ordinary batches, so a crash leaves it either raised or
  * unchanged, and all replicas change their rules at the same log entry.
+ *
+ * The same batches can add FEATURES_NEWEST_RULES, which rule out the previous
+ * release. They do for a new store, and for `kvctl upgrade-format`.
  */
 #ifndef COMMON_COMMAND_FORMAT_FLOOR_H
 #define COMMON_COMMAND_FORMAT_FLOOR_H
@@ -20,6 +23,9 @@ struct command;
 
 #define FEATURES_FLOOR \
 	(FEATURES_NUMBERED | FEATURE_CHUNKED_STRINGS | FEATURE_APPLY_V2)
+
+/* The changed rules above the floor. */
+#define FEATURES_NEWEST_RULES FEATURE_APPLY_V3
 
 /* All that VERSION_PREVIOUS (common/base/version.h) can read. */
 #define FEATURES_PREVIOUS ((2u << FEATURE_BIT_SHARDS) - 1)
@@ -41,8 +47,8 @@ enum floor_step {
  * Replaces the contents of `out` with the batch of this step. `writer` is a
  * random number, and the same for both steps.
  */
-void
-format_floor_encode(enum floor_step step, uint64_t writer, struct buffer *out);
+void format_floor_encode(enum floor_step step, uint64_t writer,
+    bool adds_newest_rules, struct buffer *out);
 
 /* Returns true for the commands of FLOOR_WRITE, which store no data. */
 bool format_floor_has_command(const struct command *command);

@@ -61,6 +61,7 @@
 /* An OVERWRITE enables the format feature of that name: FORMAT.md. */
 #define CHUNKED_STRINGS_KEY "chunked-strings"
 #define APPLY_V2_KEY "apply-v2"
+#define APPLY_V3_KEY "apply-v3"
 /* A CHECK or a read only takes a position in a batch. */
 #define PLACEHOLDER_KEY "placeholder"
 /* A COLLECT deletes the entries of a large value: garbage_scan.h. */

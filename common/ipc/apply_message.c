@@ -275,7 +275,10 @@ apply_reply_next_answer(
 	    sized_take(&reply->answers, content);
 }
 
-/* Bit 0 is left free. */
+#define STATE_IS_LIVE UINT64_C(1)
+#define STATE_IS_NEW (UINT64_C(1) << 4)
+
+/* Leaves the bits of the flags free. */
 static uint64_t
 encode_features(uint32_t features)
 {
@@ -292,7 +295,7 @@ decode_features(uint64_t bits, uint32_t *out, struct error *err)
 
 	*out = version < FEATURE_SET_VERSION ? features_of_version(version)
 					     : (uint32_t)(bits >> 32);
-	if (encode_features(*out) >> 1 != bits >> 1)
+	if (encode_features(*out) != bits)
 		return error_set(
 		    err, STATUS_INVALID, "STATE: inconsistent fields");
 	if (version == FEATURE_SET_VERSION &&
@@ -308,7 +311,9 @@ apply_state_encode(
 	const uint64_t fields[] = {state->applied_index, state->applied_term,
 	    state->applied_batches, state->durable_index, state->durable_term,
 	    state->sequence, state->store_clock_ms,
-	    (uint64_t)state->is_live | encode_features(state->features),
+	    (state->is_live ? STATE_IS_LIVE : 0) |
+		(state->is_new ? STATE_IS_NEW : 0) |
+		encode_features(state->features),
 	    state->disk_floor_bytes};
 
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
@@ -333,9 +338,11 @@ apply_state_decode(
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
 		CHECK(u64_take(&bytes, fields[i]));
 	memcpy(out->store_id, bytes.data, APPLY_STORE_ID_BYTES);
-	out->is_live = (bits & 1) != 0;
+	out->is_live = (bits & STATE_IS_LIVE) != 0;
+	out->is_new = (bits & STATE_IS_NEW) != 0;
 	if (out->durable_index > out->applied_index)
 		return error_set(
 		    err, STATUS_INVALID, "STATE: inconsistent fields");
-	return decode_features(bits, &out->features, err);
+	return decode_features(
+	    bits & ~(STATE_IS_LIVE | STATE_IS_NEW), &out->features, err);
 }

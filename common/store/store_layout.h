@@ -17,6 +17,8 @@
 #define STORE_INSTANCE_NAME "instance" /* supervisor/FORMAT.md */
 #define STORE_RESTORING_NAME "restoring" /* until it has all its parts */
 #define STORE_UNUSED_NAME "unused" /* until the store was first opened */
+/* If this file exists, the first write enables the rules of this release. */
+#define STORE_CREATED_NAME "created-by-0.6"
 #define STORE_EXPORTED_NAME "exported" /* packaging/redis/FORMAT.md */
 #define REPLICA_FILE_NAME "replica" /* of a node that may be in a cluster */
 /* If this file exists, the node is turned into a one-node cluster. */

@@ -21,6 +21,9 @@
 
 #define HASH_BITS 32u
 
+/* One varint of the metadata has both counts of buckets. */
+#define SPARSE_SHIFT 32u
+
 /* Decodes the first and the last elements of a list. */
 static bool
 take_ends(struct slice *value, struct large *out)
@@ -141,6 +144,16 @@ large_version(struct slice value)
 	    : 0;
 }
 
+static bool
+is_sparse_end_valid(const struct large *large)
+{
+	uint64_t end = large_sparse_end(large);
+
+	return large->type == VALUE_HASH &&
+	    (large->sparse_buckets == BUCKETS_MAX ||
+		large_bucket(large->buckets, (uint32_t)end) == end);
+}
+
 bool
 large_open(struct slice value, struct large *out)
 {
@@ -167,7 +180,10 @@ large_open(struct slice value, struct large *out)
 		!take_deadlines(value, out)))
 		return false;
 	out->buckets = (uint32_t)buckets;
-	return out->count > 0 && buckets > 0 && buckets <= BUCKETS_MAX;
+	out->sparse_buckets = (uint32_t)(buckets >> SPARSE_SHIFT);
+	return out->count > 0 && out->buckets > 0 &&
+	    out->buckets <= BUCKETS_MAX &&
+	    (LIKELY(out->sparse_buckets == 0) || is_sparse_end_valid(out));
 }
 
 static size_t
@@ -253,7 +269,9 @@ large_head(const struct large *large, uint8_t *bytes)
 	if (large->is_detached)
 		bytes[size++] = DETACHED_MARK;
 	if (large_has_buckets(large->type))
-		size += varint_store(bytes + size, large->buckets);
+		size += varint_store(bytes + size,
+		    (uint64_t)large->sparse_buckets << SPARSE_SHIFT |
+			large->buckets);
 	if (value_type_is_ordered(large->type))
 		return slice_of(bytes, size + store_tree(bytes + size, large));
 	if (large_has_deadlines(large)) {

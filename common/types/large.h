@@ -12,6 +12,10 @@
  * have a tree, whose root is in the metadata: tree.h. A long string may have
  * chunks instead of buckets: chunked_string.h.
  *
+ * A hash with long values is sparse: its buckets are so narrow that nearly every
+ * field has an entry of its own, and a scan finds the next one. While a hash is
+ * converted, only the hashes below a boundary are sparse.
+ *
  * Bytes and keys: FORMAT.md, "Large values". The entries are stored in
  * ELEMENTS_DATABASE (common/command/key_space.h).
  *
@@ -66,6 +70,7 @@ struct large {
 	/* Types with buckets: */
 	uint64_t seed; /* of the hashes */
 	uint32_t buckets; /* from 1 to BUCKETS_MAX */
+	uint32_t sparse_buckets; /* of a hash: see large_sparse_end() */
 	/* Types with a tree: */
 	uint64_t next; /* struct tree */
 	uint32_t level;
@@ -143,12 +148,41 @@ large_deadline_tree(const struct large *large, const struct tree_nodes *nodes);
 /* Returns the target number of buckets for a value of this size. */
 uint32_t large_buckets(uint64_t count, uint64_t bytes);
 
-/* A bucket's number is the lowest hash in its range. */
 uint32_t large_hash(uint64_t seed, struct slice member);
+
+/* Linear hashing alone. A bucket's number is the lowest hash in its range. */
 uint32_t large_bucket(uint32_t buckets, uint32_t hash);
 
 /* Returns the number of the next bucket; 2^32 after the last. */
 uint64_t large_bucket_end(uint32_t buckets, uint32_t bucket);
+
+/* The hashes in a sparse bucket. Odd numbers are left to tree nodes. */
+#define SPARSE_BUCKET_HASHES 2u
+
+/*
+ * Returns the hash before which the buckets are sparse, from 0 to 2^32. It is a
+ * boundary of linear hashing, which applies from there on.
+ */
+static inline uint64_t
+large_sparse_end(const struct large *large)
+{
+	return (uint64_t)large->sparse_buckets * SPARSE_BUCKET_HASHES;
+}
+
+/* Returns the bucket in which the value stores a hash. */
+static inline uint32_t
+large_bucket_at(const struct large *large, uint32_t hash)
+{
+	return hash < large_sparse_end(large)
+	    ? hash - hash % SPARSE_BUCKET_HASHES
+	    : large_bucket(large->buckets, hash);
+}
+
+static inline uint32_t
+large_bucket_of(const struct large *large, struct slice member)
+{
+	return large_bucket_at(large, large_hash(large->seed, member));
+}
 
 /* The two buckets that the last split produced. `buckets` is at least 2. */
 struct halves {

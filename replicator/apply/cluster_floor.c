@@ -2,6 +2,7 @@
 
 #include "common/base/mem.h"
 #include "common/command/format_floor.h"
+#include "common/ipc/apply_message.h"
 #include "common/loop/loop.h"
 #include "common/os/random.h"
 #include "common/worker/worker.h"
@@ -26,6 +27,7 @@ struct cluster_floor {
 	bool has_started;
 	uint64_t replay_index; /* committed when a leader was first known */
 	struct store_requests *sink; /* NULL before and after the raise */
+	struct store_requests *store; /* likewise */
 	struct store_call call;
 	struct buffer batch; /* the payload of the call */
 	enum floor_step step;
@@ -40,7 +42,10 @@ report_ready(struct cluster_floor *floor)
 	floor->has_started = true;
 }
 
-/* Returns true if a member may be up, with a release that is not known. */
+/*
+ * Returns true if a member may be up, and its features are not known. They
+ * follow its release, once its storaged is up.
+ */
 static bool
 awaits_hello(const struct cluster_floor *floor)
 {
@@ -51,7 +56,9 @@ awaits_hello(const struct cluster_floor *floor)
 		bool is_unreachable = member.has_peer && !member.link.is_up &&
 		    member.link.failure[0] != '\0';
 
-		if (member.hello->software[0] == '\0' && !is_unreachable)
+		if ((member.hello->software[0] == '\0' ||
+			member.features == 0) &&
+		    !is_unreachable)
 			return floor->member_ticks < SILENCE_TICKS;
 	}
 	return false;
@@ -88,7 +95,7 @@ on_reply(void *context, enum status status, struct slice reply)
 }
 
 static void
-send_step(struct cluster_floor *floor)
+send_step(struct cluster_floor *floor, bool adds_newest_rules)
 {
 	struct error ignored;
 
@@ -97,13 +104,60 @@ send_step(struct cluster_floor *floor)
 		floor->options.sink, &floor->sink, &ignored) != STATUS_OK)
 		return;
 	loop_timer_stop(floor->timer);
-	format_floor_encode(floor->step, floor->writer, &floor->batch);
+	format_floor_encode(
+	    floor->step, floor->writer, adds_newest_rules, &floor->batch);
 	floor->call = (struct store_call){.type = IPC_WRITE,
 	    .payload = buffer_slice(&floor->batch),
 	    .waits = true,
 	    .on_done = on_reply,
 	    .context = floor};
 	store_requests_call(floor->sink, &floor->call);
+}
+
+static void
+on_state(void *context, enum status status, struct slice reply)
+{
+	struct cluster_floor *floor = context;
+	struct apply_state state;
+	struct error ignored;
+
+	loop_timer_start(floor->timer, TICK_MS);
+	if (status == STATUS_OK &&
+	    apply_state_decode(reply, &state, &ignored) == STATUS_OK)
+		send_step(floor, state.is_new);
+}
+
+/* On the leader, asks the store whether it is new, and then sends the step. */
+static void
+ask_if_new(struct cluster_floor *floor)
+{
+	struct replicator_status status;
+	struct error ignored;
+
+	replicator_status(floor->options.replicator, &status);
+	if (status.leader != status.id ||
+	    !has_applied(floor, status.last_index))
+		return;
+	if (floor->store == NULL &&
+	    store_requests_create(worker_loop(floor->options.worker),
+		floor->options.store, &floor->store, &ignored) != STATUS_OK)
+		return;
+	loop_timer_stop(floor->timer);
+	floor->call = (struct store_call){.type = IPC_STATE,
+	    .waits = true,
+	    .on_done = on_state,
+	    .context = floor};
+	store_requests_call(floor->store, &floor->call);
+}
+
+static bool
+may_get_newest_rules(const struct cluster_floor *floor)
+{
+	struct error ignored;
+
+	return writes_features(floor->options.writes) == 0 &&
+	    members_check(floor->options.replicator, 0, FEATURES_NEWEST_RULES,
+		&ignored) == STATUS_OK;
 }
 
 static void
@@ -125,8 +179,12 @@ advance(struct cluster_floor *floor)
 			worker_fail(floor->options.worker, &err);
 	} else if (!awaits_hello(floor)) {
 		report_ready(floor);
-		if (has_caught_up(floor))
-			send_step(floor);
+		if (!has_caught_up(floor))
+			return;
+		if (may_get_newest_rules(floor))
+			ask_if_new(floor);
+		else
+			send_step(floor, false);
 	}
 }
 
@@ -143,7 +201,9 @@ on_tick(void *context)
 	report_ready(floor);
 	replicator_note_floor(floor->options.replicator);
 	store_requests_close(floor->sink);
+	store_requests_close(floor->store);
 	floor->sink = NULL;
+	floor->store = NULL;
 }
 
 struct cluster_floor *
@@ -165,6 +225,7 @@ cluster_floor_close(struct cluster_floor *floor)
 	if (floor == NULL)
 		return;
 	store_requests_close(floor->sink);
+	store_requests_close(floor->store);
 	loop_timer_close(floor->timer);
 	buffer_deinit(&floor->batch);
 	mem_free(floor);

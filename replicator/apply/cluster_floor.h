@@ -10,6 +10,10 @@
  * cannot read the floor. A member that is down does not count, whatever it ran
  * last: it needs a release that can, before it takes part again.
  *
+ * A new cluster also gets the newest rules, if all members support them. Only
+ * the leader can tell that nothing was ever written, so the others leave such a
+ * cluster to it.
+ *
  * Failure  A refused step is retried until the log has the floor.
  * Threads  The loop's thread.
  */
@@ -29,6 +33,7 @@ struct cluster_floor_options {
 	struct applier *applier;
 	struct writes *writes;
 	const char *sink; /* the path of the node's socket for writes */
+	const char *store; /* the path of storaged's socket */
 };
 
 /*

@@ -490,6 +490,7 @@ start_floor(struct service *service)
 	    .applier = service->applier,
 	    .writes = service->writes,
 	    .sink = text(service, "sink"),
+	    .store = text(service, "storaged"),
 	};
 
 	return cluster_floor_create(&options);

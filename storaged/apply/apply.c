@@ -156,7 +156,8 @@ find_mark(const struct apply_store *store, uint64_t now_ms, size_t *mark_bytes,
 	do {
 		buffer_clear(&key, SIZE_MAX);
 		status = store->find_from(store->context,
-		    slice_of(mark, *mark_bytes), now_ms, &key, err);
+		    slice_of(mark, *mark_bytes), SLICE_EMPTY, now_ms, &key,
+		    err);
 		if (buffer_size(&key) > 0)
 			*mark_bytes = key_mark_size(buffer_slice(&key)) + 1;
 	} while (status == STATUS_OK && buffer_size(&key) > 0 &&
@@ -229,6 +230,8 @@ apply_writes(struct apply *apply, const struct batch *batch,
 	    (apply->format.features & FEATURE_CHUNKED_STRINGS) != 0;
 	evaluation.is_apply_v2 =
 	    (apply->format.features & FEATURE_APPLY_V2) != 0;
+	evaluation.is_apply_v3 =
+	    (apply->format.features & FEATURE_APPLY_V3) != 0;
 	evaluation.seed = u64_load(apply->format.seed);
 	if (UNLIKELY((apply->format.features & FEATURE_SHARDS) != 0))
 		evaluation.ownership = &apply->ownership;

@@ -39,9 +39,13 @@ struct apply_store {
 	 */
 	enum status (*get)(void *context, const struct apply_key *key,
 	    struct entry *out, bool *found, struct error *err);
-	/* Appends the first live key from `start` on to `key`, or nothing. */
+	/*
+	 * Appends the first live key from `start` on to `key`, or nothing. It is
+	 * before `end`, unless that is empty. NULL in overlays.
+	 */
 	enum status (*find_from)(void *context, struct slice start,
-	    uint64_t now_ms, struct buffer *key, struct error *err);
+	    struct slice end, uint64_t now_ms, struct buffer *key,
+	    struct error *err);
 	/*
 	 * Called once before the first write of a batch, if it has any, with
 	 * all that it writes: the place to begin a new memtable.

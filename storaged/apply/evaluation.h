@@ -23,6 +23,7 @@ struct evaluation {
 	unsigned rules; /* for values that are no strings */
 	bool chunks_strings; /* the store has FEATURE_CHUNKED_STRINGS */
 	bool is_apply_v2; /* the store has FEATURE_APPLY_V2 */
+	bool is_apply_v3; /* it has FEATURE_APPLY_V3; false in overlays */
 	struct ownership *ownership; /* NULL without FEATURE_SHARDS */
 	uint64_t seed; /* of new large ones */
 	struct slice last_key; /* to be written first; or empty */

@@ -118,8 +118,8 @@ change_one(struct bucket_change *change, struct slice mutation,
 
 	CHECK(packed_next(&named, &element));
 	for (;;) {
-		uint32_t bucket = large_bucket(change->large.buckets,
-		    large_hash(change->large.seed, element.member));
+		uint32_t bucket =
+		    large_bucket_of(&change->large, element.member);
 
 		if (large_buckets_change_one(change, bucket, mutation, &edit,
 			result, err) != STATUS_OK)

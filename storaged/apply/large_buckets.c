@@ -351,9 +351,8 @@ large_buckets_sort(
 	    change->step->memory, (*count + (size_t)1) * sizeof(*sorted));
 	for (uint32_t i = 0; packed_next(&rest, &element); i++)
 		sorted[i] = (struct bucket_element){
-		    large_bucket(change->large.buckets,
-			large_hash(change->large.seed, element.member)),
-		    i, element};
+		    large_bucket_of(&change->large, element.member), i,
+		    element};
 	qsort(sorted, *count, sizeof(*sorted), compare_sorted);
 	return sorted;
 }
@@ -471,8 +470,7 @@ find_only_bucket(
 
 	if (!packed_next(&named, &element) || named.elements.size > 0)
 		return false;
-	*bucket = large_bucket(change->large.buckets,
-	    large_hash(change->large.seed, element.member));
+	*bucket = large_bucket_of(&change->large, element.member);
 	return true;
 }
 

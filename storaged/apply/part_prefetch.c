@@ -41,8 +41,7 @@ struct pops {
 static struct part_id
 bucket_of(const struct large *large, struct slice member)
 {
-	return (struct part_id){large->version,
-	    large_bucket(large->buckets, large_hash(large->seed, member))};
+	return (struct part_id){large->version, large_bucket_of(large, member)};
 }
 
 /* Pops */

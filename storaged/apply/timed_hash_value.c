@@ -109,8 +109,7 @@ sort_requests(
 	for (uint32_t i = 0; i < count; i++)
 		requests[i].bucket = large == NULL
 		    ? 0
-		    : large_bucket(large->buckets,
-			  large_hash(large->seed, requests[i].named.name));
+		    : large_bucket_of(large, requests[i].named.name);
 	if (count > 1)
 		qsort(requests, count, sizeof(*requests), compare_requests);
 }

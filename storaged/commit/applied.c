@@ -43,13 +43,13 @@ store_get(void *context, const struct apply_key *key, struct entry *out,
 }
 
 static enum status
-store_find_from(void *context, struct slice start, uint64_t now_ms,
-    struct buffer *key, struct error *err)
+store_find_from(void *context, struct slice start, struct slice end,
+    uint64_t now_ms, struct buffer *key, struct error *err)
 {
 	struct commit *commit = context;
 
-	return tree_find_from(
-	    commit->tree, start, commit->point.sequence, now_ms, key, err);
+	return tree_find_from(commit->tree, &(struct key_range){start, end},
+	    commit->point.sequence, now_ms, key, err);
 }
 
 void
@@ -421,8 +421,8 @@ commit_apply(struct commit *commit, const struct batch *batch,
 	store_clock_note(commit->clock, batch, point, before_ms);
 	/*
 	 * After a flush the manifest lists a new feature, so a release that
-	 * lacks it refuses the store before it replays anything. The floor is
-	 * exempt, or every new store would begin with a table.
+	 * lacks it refuses the store before it replays anything. The batch that
+	 * adds the floor is exempt, or every new store would begin with a table.
 	 */
 	if (commit_features(commit) != features &&
 	    (commit_features(commit) & ~features &

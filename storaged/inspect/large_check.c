@@ -36,8 +36,7 @@ bool
 large_belongs(
     const struct large *large, uint32_t bucket, const struct element *element)
 {
-	return large_bucket(large->buckets,
-		   large_hash(large->seed, element->member)) == bucket;
+	return large_bucket_of(large, element->member) == bucket;
 }
 
 static bool

@@ -176,12 +176,14 @@ store_get(void *context, const struct apply_key *key, struct entry *out,
 }
 
 static enum status
-store_find_from(void *context, struct slice start, uint64_t now_ms,
-    struct buffer *key, struct error *err)
+store_find_from(void *context, struct slice start, struct slice end,
+    uint64_t now_ms, struct buffer *key, struct error *err)
 {
 	struct offline_store *store = context;
-	struct view_scan_options options = {
-	    .start = start, .sequence_max = store->sequence, .now_ms = now_ms};
+	struct view_scan_options options = {.start = start,
+	    .end = end,
+	    .sequence_max = store->sequence,
+	    .now_ms = now_ms};
 
 	return view_scan_first(store->view, &options, key, err);
 }

@@ -64,6 +64,7 @@ log_feed_state(const struct engine *engine, const uint8_t store_id[16],
 	    .sequence = from.sequence,
 	    .store_clock_ms = from.store_clock_ms,
 	    .is_live = from.is_live,
+	    .is_new = engine_is_new(engine),
 	    .features = from.features,
 	    .disk_floor_bytes = from.disk_floor_bytes,
 	};

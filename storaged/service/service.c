@@ -546,9 +546,11 @@ apply_version(const struct service *service)
 	struct engine_log_state state;
 
 	engine_log_state(service->engine, &state);
-	return service->floor.is_due || (state.features & FEATURE_APPLY_V2) != 0
-	    ? 2
-	    : 1;
+	if (service->floor.is_due)
+		return service->floor.is_new ? 3 : 2;
+	if ((state.features & FEATURE_APPLY_V3) != 0)
+		return 3;
+	return (state.features & FEATURE_APPLY_V2) != 0 ? 2 : 1;
 }
 
 /* Appends a JSON object that tells how the store is. */
@@ -585,7 +587,7 @@ add_status(struct service *service, struct buffer *json)
 		    i == 0 ? "" : ",", status.levels[i].tables,
 		    status.levels[i].bytes);
 	buffer_printf(json,
-	    "],\"apply_version\":%d"
+	    "],\"apply_version\":%d,\"apply_version_max\":3"
 	    ",\"entry_checksums\":true,\"old_format_tables\":%zu"
 	    ",\"scrub\":{\"rounds\":%" PRIu64 ",\"round_bytes\":%" PRIu64
 	    ",\"done_bytes\":%" PRIu64 ",\"errors\":%" PRIu64

@@ -13,7 +13,8 @@ store_floor_make(const struct engine *engine, const char *runtime_directory)
 
 	engine_log_state(engine, &state);
 	return (struct store_floor){.runtime_directory = runtime_directory,
-	    .is_due = !format_floor_is_in(state.features)};
+	    .is_due = !format_floor_is_in(state.features),
+	    .is_new = engine_is_new(engine)};
 }
 
 /* Frontends register when they start, which is no reason to raise the store. */
@@ -45,7 +46,7 @@ raise_store(struct store_floor *floor, struct engine *engine,
 	}
 	random_fill(&writer, sizeof(writer));
 	for (unsigned i = 0; i < FLOOR_STEP_COUNT; i++) {
-		format_floor_encode(i, writer, &batches[i]);
+		format_floor_encode(i, writer, floor->is_new, &batches[i]);
 		steps[i].batch = batches[i].data + batches[i].start;
 		steps[i].batch_size = buffer_size(&batches[i]);
 	}

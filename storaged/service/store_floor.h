@@ -22,6 +22,7 @@ struct engine_request;
 struct store_floor {
 	const char *runtime_directory;
 	bool is_due; /* the next write raises the store */
+	bool is_new; /* it then gets the newest rules too */
 };
 
 /* Borrows `runtime_directory`. */

@@ -706,11 +706,13 @@ tree_prefetch_values(
 }
 
 enum status
-tree_find_from(struct tree *tree, struct slice start, uint64_t sequence,
-    uint64_t now_ms, struct buffer *key, struct error *err)
+tree_find_from(struct tree *tree, const struct key_range *range,
+    uint64_t sequence, uint64_t now_ms, struct buffer *key, struct error *err)
 {
-	struct view_scan_options options = {
-	    .start = start, .sequence_max = sequence, .now_ms = now_ms};
+	struct view_scan_options options = {.start = range->start,
+	    .end = range->end,
+	    .sequence_max = sequence,
+	    .now_ms = now_ms};
 
 	return view_scan_first(tree->view, &options, key, err);
 }

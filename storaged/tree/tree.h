@@ -36,6 +36,7 @@
 
 struct apply_need;
 struct executor;
+struct key_range;
 struct removal;
 struct shard_config;
 struct tree;
@@ -157,10 +158,10 @@ void tree_prefetch(
 void tree_prefetch_values(
     struct tree *tree, const struct memtable_query *queries, size_t count);
 
-/* Appends the first live key from `start` on to `key`, or nothing. */
-enum status
-tree_find_from(struct tree *tree, struct slice start, uint64_t sequence,
-    uint64_t now_ms, struct buffer *key, struct error *err) MUST_CHECK;
+/* Appends the first live key of the range to `key`, or nothing. */
+enum status tree_find_from(struct tree *tree, const struct key_range *range,
+    uint64_t sequence, uint64_t now_ms, struct buffer *key,
+    struct error *err) MUST_CHECK;
 
 /* Lets readers see everything up to `sequence`. */
 void

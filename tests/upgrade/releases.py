@@ -61,7 +61,7 @@ def kvctl(node, *words, program=KVCTL):
 def has_floor(node):
     """Returns true if the store reports the format that all stores get."""
     status = store_status(node.runtime_path("sink-0.sock"), PATIENCE) or {}
-    return status.get("apply_version") == 2 and status["entry_checksums"]
+    return status.get("apply_version", 1) >= 2 and status["entry_checksums"]
 
 
 class MixedNodes(Cluster):

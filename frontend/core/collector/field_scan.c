@@ -33,8 +33,8 @@ add_expired(void *context, uint64_t rank, const struct element *field)
 
 	if (score_load(field->value) > (double)expired->cutoff_ms)
 		return false;
-	expired->buckets[expired->count++] = large_bucket(
-	    large->buckets, large_hash(large->seed, field->member));
+	expired->buckets[expired->count++] =
+	    large_bucket_of(large, field->member);
 	return expired->count < RECLAIM_FIELDS_MAX &&
 	    expired->count * (large->bytes / large->count) < RECLAIM_BYTES_MAX;
 }

@@ -203,10 +203,8 @@ open_candidates(const struct value_view *view, struct slice member,
 		*out = (struct packed){
 		    view->type, (uint32_t)view->count, large->root};
 	else
-		return buckets_open(&view->buckets,
-		    large_bucket(
-			large->buckets, large_hash(large->seed, member)),
-		    out, err);
+		return buckets_open(
+		    &view->buckets, large_bucket_of(large, member), out, err);
 	return STATUS_OK;
 }
 

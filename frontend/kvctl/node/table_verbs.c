@@ -206,40 +206,50 @@ upgrade_tables(const struct kvctl *kvctl, struct error *err)
 	}
 }
 
-/* *version is 0 if the node runs a release before 0.5.0. */
+/* The versions of the write rules. */
+struct apply_versions {
+	long long used; /* 0 if the node runs a release before 0.5.0 */
+	long long newest; /* that the node's release has */
+};
+
 static enum status
-read_apply_version(
-    const struct kvctl *kvctl, long long *version, struct error *err)
+read_apply_versions(
+    const struct kvctl *kvctl, struct apply_versions *out, struct error *err)
 {
 	json_t *store;
 	enum status status = sink_ask(
 	    kvctl, kvctl->timeout_ms, IPC_STATUS, SLICE_EMPTY, &store, err);
 
-	*version = field_number(store, "apply_version");
+	out->used = field_number(store, "apply_version");
+	out->newest = field_number(store, "apply_version_max");
+	/* Release 0.5.0 does not report it. */
+	if (out->newest == 0)
+		out->newest = 2;
 	json_decref(store);
 	return status;
 }
 
 static enum status
-upgrade_apply(const struct kvctl *kvctl, struct error *err)
+upgrade_apply(
+    const struct kvctl *kvctl, bool adds_newest_rules, struct error *err)
 {
 	struct buffer batch = {0};
 	enum status status = STATUS_OK;
-	long long version;
+	struct apply_versions versions;
 	uint64_t writer;
 
 	random_fill(&writer, sizeof(writer));
 	for (unsigned i = 0; i < FLOOR_STEP_COUNT && status == STATUS_OK; i++) {
-		format_floor_encode(i, writer, &batch);
+		format_floor_encode(i, writer, adds_newest_rules, &batch);
 		status = sink_ask(kvctl, kvctl->timeout_ms, IPC_WRITE,
 		    buffer_slice(&batch), NULL, err);
 	}
 	buffer_deinit(&batch);
 	if (status != STATUS_OK ||
-	    read_apply_version(kvctl, &version, err) != STATUS_OK)
+	    read_apply_versions(kvctl, &versions, err) != STATUS_OK)
 		return error_wrap(
 		    err, "the upgrade may be incomplete, and can be repeated");
-	if (version < 2)
+	if (versions.used < 2)
 		return error_set(err, STATUS_INVALID,
 		    "only the table format was upgraded, because a key starts "
 		    "with %u or more bytes of 0xff; rename that key",
@@ -250,17 +260,18 @@ upgrade_apply(const struct kvctl *kvctl, struct error *err)
 enum exit_code
 kvctl_upgrade_format(const struct kvctl *kvctl)
 {
+	struct apply_versions versions;
 	struct error err;
-	long long version;
 
-	if (read_apply_version(kvctl, &version, &err) != STATUS_OK)
+	if (read_apply_versions(kvctl, &versions, &err) != STATUS_OK)
 		return kvctl_fail(&err);
-	if (version == 0)
+	if (versions.used == 0)
 		return kvctl_say(EXIT_REFUSED,
 		    "the node must run 0.5.0 or later; to upgrade the format "
 		    "of an earlier release, use that release's kvctl");
 	if (upgrade_tables(kvctl, &err) != STATUS_OK ||
-	    (version < 2 && upgrade_apply(kvctl, &err) != STATUS_OK))
+	    (versions.used < versions.newest &&
+		upgrade_apply(kvctl, versions.newest > 2, &err) != STATUS_OK))
 		return kvctl_fail(&err);
 	return EXIT_DONE;
 }

@@ -158,8 +158,8 @@ find_moved(struct comparison *comparison, struct slice member,
 	struct packed bucket;
 
 	if (copy_bucket(comparison, &comparison->to,
-		large_bucket(large->buckets, large_hash(large->seed, member)),
-		&comparison->other_bucket, &bucket) != STATUS_OK)
+		large_bucket_of(large, member), &comparison->other_bucket,
+		&bucket) != STATUS_OK)
 		return comparison->err->code;
 	*found = packed_find(&bucket, member, out);
 	return STATUS_OK;

@@ -76,8 +76,8 @@ on_get(void *context, const struct apply_key *key, struct entry *out,
 }
 
 static enum status
-on_find_from(void *context, struct slice start, uint64_t now_ms,
-    struct buffer *key, struct error *err)
+on_find_from(void *context, struct slice start, struct slice end,
+    uint64_t now_ms, struct buffer *key, struct error *err)
 {
 	return STATUS_OK;
 }

@@ -97,8 +97,8 @@ on_get(void *context, const struct apply_key *key, struct entry *out,
 }
 
 static enum status
-on_find_from(void *context, struct slice start, uint64_t now_ms,
-    struct buffer *key, struct error *err)
+on_find_from(void *context, struct slice start, struct slice end,
+    uint64_t now_ms, struct buffer *key, struct error *err)
 {
 	struct map_store *map = context;
 	struct slice first = SLICE_EMPTY;
@@ -110,6 +110,7 @@ on_find_from(void *context, struct slice start, uint64_t now_ms,
 		struct slice found = buffer_slice(&map->records[i].key);
 
 		if (slice_compare(found, start) >= 0 &&
+		    (end.size == 0 || slice_compare(found, end) < 0) &&
 		    (first.size == 0 || slice_compare(found, first) < 0) &&
 		    map_store_find(map, found, now_ms, &entry))
 			first = found;

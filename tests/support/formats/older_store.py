@@ -41,7 +41,7 @@ def apply_version(node):
 def wait_for_apply_v2(nodes):
     """A cluster reaches the floor soon after its first election."""
     for node in nodes:
-        node.wait_for(lambda node=node: apply_version(node) == 2)
+        node.wait_for(lambda node=node: apply_version(node) >= 2)
 
 
 def make_older_store(node, release=PREVIOUS):
@@ -54,6 +54,25 @@ def make_older_store(node, release=PREVIOUS):
     with contextlib.suppress(FileNotFoundError):
         os.remove(node.inside(os.path.join(node.data, "unwritten")))
     return node
+
+
+def make_upgraded_store(node):
+    """Call before the first start of a standalone node. The previous release
+    creates the store, so that it can also open it later."""
+    programs = node.programs
+    make_older_store(node).programs = programs
+    return node
+
+
+def start_upgraded_cluster(cluster):
+    """Replaces `cluster.start()`, like make_upgraded_store()."""
+    last = cluster.nodes[-1]
+    programs, last.programs = last.programs, programs_of(PREVIOUS)
+    wait_for_apply_v2(cluster.start().nodes)
+    last.end_clean()
+    last.programs = programs
+    last.start()
+    return cluster
 
 
 def start_older_cluster(cluster, release=PREVIOUS):

@@ -112,8 +112,8 @@ apply_get(void *context, const struct apply_key *key, struct entry *out,
 }
 
 static enum status
-apply_find_from(void *context, struct slice start, uint64_t now_ms,
-    struct buffer *key, struct error *err)
+apply_find_from(void *context, struct slice start, struct slice end,
+    uint64_t now_ms, struct buffer *key, struct error *err)
 {
 	struct memory_store *store = context;
 	size_t place = place_of(store, start);
@@ -122,7 +122,9 @@ apply_find_from(void *context, struct slice start, uint64_t now_ms,
 	while (place < store->count &&
 	    entry_is_expired(&store->entries[place], now_ms))
 		place++;
-	if (place < store->count)
+	if (place < store->count &&
+	    (end.size == 0 ||
+		slice_compare(store->entries[place].key, end) < 0))
 		buffer_append_slice(key, store->entries[place].key);
 	return STATUS_OK;
 }
