@@ -92,10 +92,15 @@ class Benchmark:
     @contextlib.contextmanager
     def stored_data(self, name: str, requests: list[bytes]) -> Iterator[str]:
         """Yields the data directory of a server that has stopped."""
-        with self.new_server(name) as server:
-            with server.start():
-                store_data(server, requests)
-            yield server.data
+        with new_directory() as directory:
+            with self.new_server(name) as server:
+                with server.start():
+                    store_data(server, requests)
+                # kvstore merges level 0 when it starts, which reads the tables.
+                with server.start():
+                    server.wait_until_idle()
+                data = shutil.move(server.data, directory)
+            yield data
 
     def measure_row(self, row: Row) -> Rounds:
         size = max(1, int(row.size * self.options.scale))
