@@ -58,7 +58,7 @@ struct apply_store {
 	 */
 	enum status (*keep)(
 	    void *context, const struct batch *batch, struct error *err);
-	/* Announces the keys that are about to be looked up. Or NULL. */
+	/* Announces the next lookups. It may make some itself. Or NULL. */
 	void (*look_ahead)(
 	    void *context, const struct apply_key *keys, size_t count);
 	/* Announces the hashes of keys that are about to be put. Or NULL. */

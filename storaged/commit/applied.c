@@ -194,8 +194,10 @@ store_look_ahead(void *context, const struct apply_key *keys, size_t count)
 	if (count > VIEW_PREFETCH_MAX)
 		count = VIEW_PREFETCH_MAX;
 	for (size_t i = 0; i < count; i++)
-		queries[i] = (struct memtable_query){
-		    .key = keys[i].key, .hash = keys[i].hash};
+		queries[i] = (struct memtable_query){.key = keys[i].key,
+		    .hash = keys[i].hash,
+		    .sequence_max = UINT64_MAX};
+	tree_read_ahead(commit->tree, queries, count);
 	tree_prefetch(commit->tree, queries, count);
 	/* A rewritten node or bucket lies apart from its key. */
 	if (key_space_database(apply_spaces(commit->apply), keys->key) ==

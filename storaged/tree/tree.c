@@ -692,6 +692,13 @@ tree_get_resident(struct tree *tree, const struct memtable_query *query,
 }
 
 void
+tree_read_ahead(
+    struct tree *tree, const struct memtable_query *queries, size_t count)
+{
+	view_read_ahead(&tree->read_ahead, tree->view, queries, count);
+}
+
+void
 tree_prefetch(
     struct tree *tree, const struct memtable_query *queries, size_t count)
 {

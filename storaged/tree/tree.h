@@ -151,6 +151,10 @@ enum status tree_get_resident(struct tree *tree,
     const struct memtable_query *query, uint64_t now_ms, struct entry *out,
     bool *found, struct error *err) MUST_CHECK;
 
+/* Reads the cold data of these keys together: view_read_ahead(). */
+void tree_read_ahead(
+    struct tree *tree, const struct memtable_query *queries, size_t count);
+
 /* Has the memory come that finding these keys touches: view_prefetch(). */
 void tree_prefetch(
     struct tree *tree, const struct memtable_query *queries, size_t count);

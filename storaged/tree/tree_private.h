@@ -9,6 +9,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "common/lsm/view/view_read_ahead.h"
 #include "common/os/path.h"
 #include "storaged/manifest/manifest.h"
 #include "storaged/tree/memtable_pool.h"
@@ -42,6 +43,7 @@ struct tree {
 	struct quarantine quarantine;
 	struct block_cache *cache;
 	struct view *view; /* what this process itself reads in */
+	struct view_read_ahead read_ahead;
 	struct view_publisher *publisher;
 	bool live; /* readers have a view of this incarnation */
 	uint64_t first_sequence; /* of the active memtable */

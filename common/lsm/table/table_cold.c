@@ -58,6 +58,8 @@ add_miss(struct table_reader *reader, struct table_misses *misses,
 		table_misses_add(misses, reader->file,
 		    sums + start / TABLE_PIECE_BYTES * TABLE_CHECKSUM_BYTES,
 		    table_piece_count(size) * TABLE_CHECKSUM_BYTES);
+	else
+		misses->has_index_page = true;
 }
 
 /* Reads ahead, forwards or backwards, if a miss continues the run. */

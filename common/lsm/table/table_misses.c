@@ -130,16 +130,23 @@ read_miss(struct table_miss *miss, struct error *err)
 	return bus_guard_run(fill_page_cache, miss, err);
 }
 
+void
+table_misses_request(const struct table_misses *misses)
+{
+	const struct table_miss *miss;
+
+	STAILQ_FOREACH(miss, &misses->list, link)
+		(void)posix_fadvise(file_descriptor(miss->file->file),
+		    (off_t)miss->offset, (off_t)miss->size_bytes,
+		    POSIX_FADV_WILLNEED);
+}
+
 enum status
 table_misses_read(const struct table_misses *misses, struct error *err)
 {
 	struct table_miss *miss;
 
-	/* The disk is asked for all of them before the first wait. */
-	STAILQ_FOREACH(miss, &misses->list, link)
-		(void)posix_fadvise(file_descriptor(miss->file->file),
-		    (off_t)miss->offset, (off_t)miss->size_bytes,
-		    POSIX_FADV_WILLNEED);
+	table_misses_request(misses);
 	STAILQ_FOREACH(miss, &misses->list, link)
 		if (read_miss(miss, err) != STATUS_OK)
 			return err->code;

@@ -53,6 +53,8 @@ struct table_misses {
 	bool is_new; /* set with each miss; its user resets it */
 	/* Set likewise by a scan that has gone on before it came to them. */
 	bool has_moved;
+	/* Set likewise by a miss in an index: the entry may be cold as well. */
+	bool has_index_page;
 	/* How many more times to skip preparing keys, which would block. */
 	unsigned skip_prefetch_count;
 };
@@ -65,6 +67,9 @@ void table_misses_add(struct table_misses *misses, struct table_file *file,
 
 /* Moves all misses to the end of `into`. */
 void table_misses_move(struct table_misses *misses, struct table_misses *into);
+
+/* Asks the disk for all of them, and does not wait. */
+void table_misses_request(const struct table_misses *misses);
 
 /* Reads them into the page cache. Needs bus_guard_install() before it. */
 enum status table_misses_read(

@@ -8,6 +8,10 @@
  * in memory for all, until many other reads evict it. Reads through a mapping
  * take no time, and neither does the end of a file, which is read when it is
  * opened.
+ *
+ * Two counters of 64 bits follow the duration. The first counts storaged's
+ * requests to read missing data ahead. The second counts its bursts of such
+ * requests: a burst ends when storaged waits for a read.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -25,6 +29,8 @@
 
 #define PAGE_BYTES 4096u
 #define END_BYTES 8192
+/* A request for data comes with one for its checksums, which is not counted. */
+#define CHECKSUMS_BYTES_MAX 64
 #define MAPPINGS_MAX 4096u
 #define PAGES_MAX 65536u
 
@@ -37,15 +43,19 @@ struct mapping {
 /* The file, which all have mapped. */
 struct disk {
 	_Atomic int64_t delay_us;
+	_Atomic uint64_t request_count;
+	_Atomic uint64_t burst_count;
 	_Atomic uint64_t pages[PAGES_MAX]; /* that are in memory */
 };
 
 static void *(*real_mmap)(void *, size_t, int, int, int, off_t);
 static ssize_t (*real_pread)(int, void *, size_t, off_t);
 static int (*real_mincore)(void *, size_t, unsigned char *);
+static int (*real_fadvise)(int, off_t, off_t, int);
 static struct disk *disk; /* NULL: this process has another one */
 static struct mapping mappings[MAPPINGS_MAX];
 static atomic_uint mapping_count;
+static atomic_bool is_in_burst;
 
 static bool
 reads_tables(const char *program)
@@ -66,6 +76,8 @@ static void __attribute__((constructor)) prepare(void)
 	    (ssize_t(*)(int, void *, size_t, off_t))dlsym(RTLD_NEXT, "pread");
 	real_mincore = (int (*)(void *, size_t, unsigned char *))dlsym(
 	    RTLD_NEXT, "mincore");
+	real_fadvise =
+	    (int (*)(int, off_t, off_t, int))dlsym(RTLD_NEXT, "posix_fadvise");
 	if (fd >= 0 && ftruncate(fd, sizeof(*disk)) == 0)
 		file = real_mmap(NULL, sizeof(*disk), PROT_READ | PROT_WRITE,
 		    MAP_SHARED, fd, 0);
@@ -144,6 +156,21 @@ mincore(void *address, size_t size, unsigned char *present)
 	return 0;
 }
 
+int
+posix_fadvise(int fd, off_t offset, off_t size, int advice)
+{
+	struct stat status;
+
+	if (advice == POSIX_FADV_WILLNEED &&
+	    strcmp(program_invocation_short_name, "storaged") == 0 &&
+	    fstat(fd, &status) == 0 && size > CHECKSUMS_BYTES_MAX &&
+	    !is_in_memory(status.st_ino, (uint64_t)offset / PAGE_BYTES)) {
+		disk->request_count++;
+		disk->burst_count += !atomic_exchange(&is_in_burst, true);
+	}
+	return real_fadvise(fd, offset, size, advice);
+}
+
 static void
 sleep_us(int64_t time_us)
 {
@@ -168,6 +195,7 @@ pread(int fd, void *bytes, size_t size, off_t offset)
 		for (uint64_t i = page; i < end; i++)
 			is_there &= is_in_memory(status.st_ino, i);
 	if (!is_there) {
+		is_in_burst = false;
 		while (disk->delay_us < 0)
 			sleep_us(1000);
 		sleep_us(disk->delay_us);
