@@ -11,6 +11,7 @@
 #include "common/lsm/record/entry.h"
 #include "common/types/elements.h"
 #include "storaged/apply/apply.h"
+#include "storaged/apply/deferred_edits.h"
 #include "storaged/apply/evaluate_private.h"
 #include "storaged/apply/held_value.h"
 #include "storaged/apply/ownership.h"
@@ -23,6 +24,9 @@
 #define RESULT_HEAD_BYTES_MAX \
 	(REPLY_HEADER_BYTES + GROUP_HEAD_BYTES_MAX + 4 * VARINT_BYTES_MAX)
 
+/* A shorter run of puts gains nothing from deferring. Part of the format. */
+#define UNDEFERRED_PUTS 4u
+
 /* What is kept while a batch that reads is evaluated. */
 struct state {
 	const struct evaluation *evaluation;
@@ -34,6 +38,8 @@ struct state {
 	bool has_move_step;
 	struct look_ahead *ahead;
 	struct taken taken;
+	struct deferred_edits deferred;
+	bool is_deferring;
 	struct arena *memory; /* of a step */
 };
 
@@ -106,6 +112,7 @@ evaluate_reading(const struct evaluation *evaluation, struct buffer *reply,
 	};
 	enum status status;
 
+	ahead.deferred = &state.deferred;
 	look_ahead_forget(&ahead);
 	if (store->hold == NULL)
 		write_set_reset(evaluation->writes, batch->command_count + 1);
@@ -333,6 +340,7 @@ take_step(struct state *state, struct batch_cursor *cursor, struct step *step,
 	step->head = NULL;
 	step->cell = NULL;
 	step->taken = &state->taken;
+	step->deferred = state->is_deferring ? &state->deferred : NULL;
 	step->reply = (struct reply_command){0};
 	step->is_move = is_move(&step->command, *cursor, next->is_group_end);
 	step->clears_all = is_for_all(&step->command);
@@ -463,6 +471,28 @@ struct transaction {
 	size_t reply_bytes;
 };
 
+static struct transaction
+begin_transaction(
+    struct state *state, struct batch_cursor cursor, uint32_t group_count)
+{
+	write_set_begin_transaction(state->evaluation->writes);
+	return (struct transaction){.cursor = cursor,
+	    .group_count = group_count,
+	    .sequence = state->sequence,
+	    .answered_count = state->reply.answered_count,
+	    .reply_bytes = reply_builder_bytes(&state->reply)};
+}
+
+/* Discards the writes and the replies of a transaction. */
+static void
+undo_transaction(struct state *state, const struct transaction *transaction)
+{
+	write_set_abort_transaction(state->evaluation->writes);
+	reply_builder_rewind(&state->reply, transaction->answered_count,
+	    transaction->reply_bytes);
+	look_ahead_forget(state->ahead);
+}
+
 /*
  * Replies that group number `culprit` of an aborted transaction has failed with
  * `cause`, and the others by a condition. Returns the position after the last.
@@ -503,9 +533,7 @@ abort_transaction(struct state *state, const struct transaction *transaction,
 	size_t reply_bytes = transaction->reply_bytes +
 	    (size_t)transaction->group_count * GROUP_HEAD_BYTES_MAX;
 
-	write_set_abort_transaction(state->evaluation->writes);
-	reply_builder_rewind(&state->reply, transaction->answered_count,
-	    transaction->reply_bytes);
+	undo_transaction(state, transaction);
 	if (reply_bytes > REPLY_BYTES_MAX)
 		failure->result = GROUP_REPLY_FULL;
 	else if (failure->result == GROUP_REPLY_FULL &&
@@ -513,7 +541,6 @@ abort_transaction(struct state *state, const struct transaction *transaction,
 		failure->result = GROUP_TOO_LARGE;
 	if (failure->result != GROUP_REPLY_FULL)
 		*cursor = reply_aborted(state, transaction, culprit, failure);
-	look_ahead_forget(state->ahead);
 }
 
 /* Evaluates joined groups: FORMAT.md of common/command, "Transactions". */
@@ -521,13 +548,9 @@ static __attribute__((noinline)) enum status
 evaluate_transaction(struct state *state, struct batch_cursor *cursor,
     uint32_t group_count, struct failure *failure, struct error *err)
 {
-	const struct transaction transaction = {.cursor = *cursor,
-	    .group_count = group_count,
-	    .sequence = state->sequence,
-	    .answered_count = state->reply.answered_count,
-	    .reply_bytes = reply_builder_bytes(&state->reply)};
+	const struct transaction transaction =
+	    begin_transaction(state, *cursor, group_count);
 
-	write_set_begin_transaction(state->evaluation->writes);
 	for (uint32_t i = 0; i < group_count; i++) {
 		if (evaluate_group(state, cursor, failure, err) != STATUS_OK)
 			return err->code;
@@ -541,12 +564,138 @@ evaluate_transaction(struct state *state, struct batch_cursor *cursor,
 	return STATUS_OK;
 }
 
+/* Runs of puts: deferred_edits.h */
+
+/* Returns the next command if it is a group that may be part of a run. */
+static inline const struct command *
+peek_put(struct state *state, struct batch_cursor cursor)
+{
+	const struct decoded_command *next = look_ahead_peek(
+	    state->ahead, state->evaluation, cursor, state->memory);
+
+	return next->command.op == COMMAND_ELEMENTS && next->is_group_end &&
+		deferred_edits_accept(&next->command)
+	    ? &next->command
+	    : NULL;
+}
+
+static bool
+run_continues(struct state *state, const struct command *first,
+    struct batch_cursor cursor, const struct failure *last)
+{
+	const struct command *next;
+
+	if (last->result != GROUP_APPLIED || cursor.next == cursor.end)
+		return false;
+	next = peek_put(state, cursor);
+	return next != NULL && next->database == first->database &&
+	    slice_equal(next->key, first->key) &&
+	    batch_cursor_transaction_size(cursor) == 1;
+}
+
+/* Applies the edits as a part of the last command that changed the set. */
+static enum status
+apply_deferred(struct state *state, const struct command *first,
+    enum group_result *result, struct error *err)
+{
+	struct step step = {.evaluation = state->evaluation,
+	    .expansion = &state->expansion,
+	    .memory = state->memory,
+	    .command = *first,
+	    .sequence = state->deferred.sequence,
+	    .taken = &state->taken,
+	    .deferred = &state->deferred};
+
+	state->deferred.are_due = true;
+	CHECK(locate(state->evaluation, &step.command));
+	if (step_evaluate(&step, result, err) != STATUS_OK)
+		return err->code;
+	if (*result == GROUP_APPLIED)
+		write_set_commit(state->evaluation->writes);
+	else
+		write_set_undo(state->evaluation->writes);
+	return STATUS_OK;
+}
+
+/* Counts the groups. *result is APPLIED if they and their edits all were. */
+static enum status
+try_deferring(struct state *state, const struct command *first,
+    struct batch_cursor *cursor, uint32_t *group_count,
+    enum group_result *result, struct error *err)
+{
+	struct failure failure;
+
+	do {
+		if (evaluate_group(state, cursor, &failure, err) != STATUS_OK)
+			return err->code;
+		++*group_count;
+	} while (!deferred_edits_are_full(&state->deferred) &&
+	    run_continues(state, first, *cursor, &failure));
+	*result = failure.result;
+	return *result == GROUP_APPLIED && state->deferred.version != 0
+	    ? apply_deferred(state, first, result, err)
+	    : STATUS_OK;
+}
+
+/*
+ * The edits can hit a limit or a damaged node after their commands have been
+ * answered. The commands are then evaluated again one by one, which finds those
+ * that fail.
+ */
+static enum status
+evaluate_deferring(struct state *state, const struct command *first,
+    struct batch_cursor *cursor, struct failure *failure, struct error *err)
+{
+	struct transaction run = begin_transaction(state, *cursor, 0);
+	const struct expansion expansion = state->expansion;
+	enum group_result result = GROUP_APPLIED;
+	enum status status;
+
+	state->is_deferring = true;
+	status =
+	    try_deferring(state, first, cursor, &run.group_count, &result, err);
+	state->is_deferring = false;
+	deferred_edits_deinit(&state->deferred);
+	if (status != STATUS_OK)
+		return status;
+	if (result == GROUP_APPLIED) {
+		write_set_end_transaction(state->evaluation->writes);
+		return STATUS_OK;
+	}
+	undo_transaction(state, &run);
+	state->expansion = expansion;
+	state->sequence = run.sequence;
+	*cursor = run.cursor;
+	while (run.group_count-- > 0 && failure->result != GROUP_REPLY_FULL)
+		if (evaluate_group(state, cursor, failure, err) != STATUS_OK)
+			return err->code;
+	return STATUS_OK;
+}
+
+static __attribute__((noinline)) enum status
+evaluate_run(struct state *state, struct batch_cursor *cursor,
+    struct failure *failure, struct error *err)
+{
+	const struct command first = *peek_put(state, *cursor);
+
+	for (uint32_t i = 0; i < UNDEFERRED_PUTS; i++) {
+		if (evaluate_group(state, cursor, failure, err) != STATUS_OK)
+			return err->code;
+		if (!run_continues(state, &first, *cursor, failure))
+			return STATUS_OK;
+	}
+	return evaluate_deferring(state, &first, cursor, failure, err);
+}
+
 /* Evaluates the groups of the batch, up to the first that has no room. */
 static enum status
 evaluate_groups(struct state *state, struct error *err)
 {
 	const struct batch *batch = state->evaluation->batch;
 	bool may_join = (batch->features & FEATURE_APPLY_V2) != 0;
+	/* A store that holds values commits the write set itself. */
+	bool may_defer = state->evaluation->is_apply_v3 &&
+	    state->evaluation->store->hold == NULL;
 	struct batch_cursor cursor = batch_cursor_at_start(batch);
 	struct failure failure = {0};
 	enum status status = STATUS_OK;
@@ -556,10 +705,13 @@ evaluate_groups(struct state *state, struct error *err)
 		uint32_t count =
 		    may_join ? batch_cursor_transaction_size(cursor) : 1;
 
-		status = count == 1
-		    ? evaluate_group(state, &cursor, &failure, err)
-		    : evaluate_transaction(
-			  state, &cursor, count, &failure, err);
+		if (count > 1)
+			status = evaluate_transaction(
+			    state, &cursor, count, &failure, err);
+		else if (may_defer && peek_put(state, cursor) != NULL)
+			status = evaluate_run(state, &cursor, &failure, err);
+		else
+			status = evaluate_group(state, &cursor, &failure, err);
 	}
 	return status;
 }

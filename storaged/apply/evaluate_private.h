@@ -21,6 +21,7 @@
 #include "common/lsm/record/entry.h"
 #include "storaged/apply/evaluation.h"
 
+struct deferred_edits;
 struct open_head;
 struct cell;
 
@@ -69,6 +70,7 @@ struct step {
 	/* The earliest field deadline of its hash, even if that has expired. */
 	uint64_t field_due_ms;
 	struct taken *taken;
+	struct deferred_edits *deferred; /* NULL outside a run of puts */
 	struct reply_command reply;
 };
 
@@ -94,6 +96,7 @@ struct decoded_command {
 };
 
 struct look_ahead {
+	const struct deferred_edits *deferred;
 	uint32_t count;
 	uint32_t taken;
 	struct decoded_command commands[COMMANDS_AHEAD];
@@ -110,14 +113,22 @@ void
 look_ahead_fill(struct look_ahead *ahead, const struct evaluation *evaluation,
     struct batch_cursor cursor, struct arena *memory);
 
-/* Consumes the next command, which is borrowed until the next call. */
+/* Returns the next command, which is borrowed until the next one is read. */
+static inline const struct decoded_command *
+look_ahead_peek(struct look_ahead *ahead, const struct evaluation *evaluation,
+    struct batch_cursor cursor, struct arena *memory)
+{
+	if (ahead->taken == ahead->count)
+		look_ahead_fill(ahead, evaluation, cursor, memory);
+	return &ahead->commands[ahead->taken];
+}
+
+/* The same, and consumes the command. */
 static inline const struct decoded_command *
 look_ahead_take(struct look_ahead *ahead, const struct evaluation *evaluation,
     struct batch_cursor *cursor, struct arena *memory)
 {
-	if (ahead->taken == ahead->count)
-		look_ahead_fill(ahead, evaluation, *cursor, memory);
-	cursor->next = ahead->commands[ahead->taken].end;
+	cursor->next = look_ahead_peek(ahead, evaluation, *cursor, memory)->end;
 	return &ahead->commands[ahead->taken++];
 }
 

@@ -8,6 +8,7 @@
 #include "common/command/key_space.h"
 #include "common/command/read.h"
 #include "storaged/apply/apply_store.h"
+#include "storaged/apply/deferred_edits.h"
 #include "storaged/apply/evaluate_private.h"
 #include "storaged/apply/open_head.h"
 #include "storaged/apply/part_prefetch.h"
@@ -68,7 +69,9 @@ prefetch(const struct look_ahead *ahead, const struct evaluation *evaluation,
 		}
 		if (is_mutation && large != NULL && part_prefetch_pays(large))
 			mutations[mutation_count++] =
-			    (struct prefetched_mutation){large, command->value};
+			    (struct prefetched_mutation){large, command->value,
+				large->version == ahead->deferred->version &&
+				    deferred_edits_accept(command)};
 	}
 	if (key_count > 1)
 		store->look_ahead(store->context, keys, key_count);

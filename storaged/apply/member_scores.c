@@ -257,13 +257,6 @@ overwrite_score(const struct ordered *value, const struct bucket_change *hash,
 	return STATUS_OK;
 }
 
-static bool
-is_changed(const struct member_score *member)
-{
-	return member->is_there != member->was_there ||
-	    (member->is_there && member->score != member->old);
-}
-
 static enum status
 write_buckets(struct ordered *value, struct bucket_change *hash,
     const struct member_scores *scores, struct error *err)
@@ -278,7 +271,7 @@ write_buckets(struct ordered *value, struct bucket_change *hash,
 
 		for (; i < count && sorted[i]->bucket == sorted[first]->bucket;
 		     i++)
-			changes |= is_changed(sorted[i]);
+			changes |= member_score_is_changed(sorted[i]);
 		if (!changes)
 			continue;
 		ordered_expand(value, BUCKET_BYTES);

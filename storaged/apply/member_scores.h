@@ -25,6 +25,13 @@ struct member_score {
 	uint32_t offset; /* of the stored score in its elements; 0: unknown */
 };
 
+static inline bool
+member_score_is_changed(const struct member_score *member)
+{
+	return member->is_there != member->was_there ||
+	    (member->is_there && member->score != member->old);
+}
+
 /* Members, each once, by their numbers in the table. */
 struct member_scores {
 	struct members members;

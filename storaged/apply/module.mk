@@ -1,6 +1,6 @@
 $(call library,storaged/apply,\
     group_acks.c group_deliveries.c group_value.c group_work.c record_edits.c \
-    chunked_value.c group_filter.c \
+    chunked_value.c deferred_edits.c group_filter.c sorted_set_edits.c \
     apply.c edits.c evaluate.c deadline_index.c field_edit.c field_schedule.c \
     timed_hash_value.c hash_value.c large_buckets.c large_entries.c \
     large_value.c list_search.c list_value.c look_ahead.c member_scores.c \
@@ -11,7 +11,7 @@ $(call library,storaged/apply,\
     undo_log.c store_format.c stream_value.c write_set.c writers.c,\
     common/base common/codec common/types common/command common/shard common/lsm/record,)
 $(call unit_tests,storaged/apply,\
-    test_chunked_value test_group_references \
+    test_chunked_value test_deferred_edits test_group_references \
     test_apply test_apply_limits test_commands test_groups test_list_value \
     test_in_place test_node_pool test_opaque_value test_ownership \
     test_look_ahead test_released_results test_replay \

@@ -9,9 +9,6 @@
 /* Members that are larger on average cost more to read twice than it saves. */
 #define POPPED_BYTES_MAX 256
 
-/* A descent searches each node again, which pays only in a set this large. */
-#define DESCENT_BUCKETS_MIN 8192u
-
 /* The first element that a mutation names, and its bucket. */
 struct target {
 	const struct prefetched_mutation *source;
@@ -127,8 +124,7 @@ plan_descents(const struct evaluation *evaluation, const struct target *target,
 	size_t count = 0;
 	double score;
 
-	if (!large_has_index(large->type) ||
-	    large->buckets < DESCENT_BUCKETS_MIN ||
+	if (!part_prefetch_descends(large) || target->source->is_deferred ||
 	    elements_list_type(mutation) != large->type)
 		return 0;
 	score = score_load(target->element.value);
@@ -158,6 +154,17 @@ choose_node(struct descent *descent, struct part_id *out)
 	return true;
 }
 
+/* Returns the children of an inner node, or nothing if it is not loaded. */
+static struct slice
+peek_children(const struct evaluation *evaluation, struct part_id node)
+{
+	struct slice row = large_part_peek(evaluation, node);
+	struct slice header;
+
+	return bytes_take(&row, TREE_NODE_HEAD_BYTES, &header) ? row
+							       : SLICE_EMPTY;
+}
+
 /* Takes up to PARTS_LOAD_MAX searches to their leaves. */
 static void
 descend(
@@ -173,12 +180,9 @@ descend(
 				descents[left++] = descents[i];
 		large_parts_load(evaluation, nodes, left);
 		for (size_t i = 0; i < left; i++) {
-			struct slice header;
-
 			descents[i].level--;
-			descents[i].row = large_part_peek(evaluation, nodes[i]);
-			if (!bytes_take(&descents[i].row, TREE_NODE_HEAD_BYTES,
-				&header))
+			descents[i].row = peek_children(evaluation, nodes[i]);
+			if (descents[i].row.size == 0)
 				descents[i].level = 0;
 		}
 		count = left;
@@ -197,6 +201,41 @@ load_paths(const struct evaluation *evaluation, const struct target *targets,
 	for (size_t i = 0; i < all; i += PARTS_LOAD_MAX)
 		descend(
 		    evaluation, descents + i, u64_min(all - i, PARTS_LOAD_MAX));
+}
+
+/* Neighbours share most of their nodes, and continue each other's search. */
+void
+part_prefetch_leaves(const struct evaluation *evaluation, uint64_t version,
+    const struct tree *tree, const struct element *const *elements,
+    size_t count)
+{
+	struct slice rows[PARTS_LOAD_MAX] = {tree->root};
+	size_t row_numbers[PARTS_LOAD_MAX] = {0}; /* of the elements */
+	struct part_id nodes[PARTS_LOAD_MAX];
+
+	for (uint32_t level = tree->level; level > 0; level--) {
+		struct tree_step step = {0};
+		size_t node_count = 0;
+
+		for (size_t i = 0; i < count; i++) {
+			const struct slice row = rows[row_numbers[i]];
+			const uint8_t *previous;
+
+			if (row.data != step.row.data)
+				step = (struct tree_step){.row = row};
+			previous = step.chosen.data;
+			if (row.size == 0 ||
+			    !tree_step_choose(&step, elements[i]))
+				return;
+			if (step.chosen.data != previous)
+				nodes[node_count++] = part_of_node(
+				    version, tree_step_number(&step));
+			row_numbers[i] = node_count - 1;
+		}
+		large_parts_load(evaluation, nodes, node_count);
+		for (size_t i = 0; i < node_count && level > 1; i++)
+			rows[i] = peek_children(evaluation, nodes[i]);
+	}
 }
 
 /* As elements_named(), without validating the mutation again. */

@@ -9,14 +9,19 @@
 #define STORAGED_APPLY_PART_PREFETCH_H
 
 #include "common/types/large.h"
+#include "common/types/tree.h"
 #include "storaged/apply/evaluate_private.h"
 
 /* A collection with fewer buckets stays in the processor's caches. */
 #define PREFETCH_BUCKETS_MIN 256u
 
+/* A descent searches each node again, which pays only in a set this large. */
+#define DESCENT_BUCKETS_MIN 8192u
+
 struct prefetched_mutation {
 	const struct large *large;
 	struct slice mutation;
+	bool is_deferred; /* it needs only its bucket: deferred_edits.h */
 };
 
 static inline bool
@@ -25,8 +30,20 @@ part_prefetch_pays(const struct large *large)
 	return large->buckets >= PREFETCH_BUCKETS_MIN;
 }
 
+static inline bool
+part_prefetch_descends(const struct large *large)
+{
+	return large_has_index(large->type) &&
+	    large->buckets >= DESCENT_BUCKETS_MIN;
+}
+
 /* `count` is at most PARTS_LOAD_MAX. */
 void part_prefetch(const struct evaluation *evaluation,
     const struct prefetched_mutation *mutations, size_t count);
+
+/* Loads the paths to as many ascending elements of a sorted set. */
+void part_prefetch_leaves(const struct evaluation *evaluation, uint64_t version,
+    const struct tree *tree, const struct element *const *elements,
+    size_t count);
 
 #endif

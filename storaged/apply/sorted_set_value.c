@@ -2,20 +2,21 @@
  * Applies mutations to sorted sets.
  *
  * The new scores are computed first, from the buckets that map members to
- * scores. Then the tree is changed, with one splice for each affected leaf.
+ * scores. Then the tree is changed (sorted_set_edits.h), unless a run of
+ * commands defers that (deferred_edits.h).
  */
 #include <math.h>
-#include <stdlib.h>
 
 #include "common/base/check.h"
 #include "common/codec/append.h"
 #include "common/types/sorted_set.h"
-#include "common/types/tree_path.h"
+#include "storaged/apply/deferred_edits.h"
 #include "storaged/apply/large_entries.h"
 #include "storaged/apply/member_scores.h"
 #include "storaged/apply/ordered_value.h"
 #include "storaged/apply/removed_elements.h"
 #include "storaged/apply/score_range.h"
+#include "storaged/apply/sorted_set_edits.h"
 #include "storaged/apply/type_apply.h"
 
 static bool
@@ -24,193 +25,15 @@ has(const struct ordered *value, enum sorted_set_flag flag)
 	return (value->change.flags & flag) != 0;
 }
 
-/* Changing the tree */
-
-/* An element to insert or remove. */
-struct edit {
-	struct element element;
-	bool comes;
-};
-
-struct edits {
-	struct edit *list;
-	uint32_t count;
-	uint8_t *scores; /* in the order in which the edits were added */
-};
-
-static void
-add_edit(struct edits *edits, struct slice member, double score, bool comes)
-{
-	uint8_t *bytes = edits->scores + (size_t)edits->count * SCORE_BYTES;
-
-	score_store(bytes, score);
-	edits->list[edits->count++] =
-	    (struct edit){{member, slice_of(bytes, SCORE_BYTES)}, comes};
-}
-
-static int
-compare_edits(const void *a, const void *b)
-{
-	const struct edit *x = a;
-	const struct edit *y = b;
-
-	return sorted_set_compare(&x->element, &y->element);
-}
-
-static struct edits
-edits_of(struct ordered *value, const struct member_scores *scores)
-{
-	uint32_t count = scores->members.count;
-	size_t edits_max = 2 * (size_t)count;
-	struct edits edits = {
-	    .list = arena_new(value->step->memory,
-		edits_max * (sizeof(struct edit) + SCORE_BYTES))};
-
-	edits.scores = (uint8_t *)(edits.list + edits_max);
-	for (uint32_t i = 0; i < count; i++) {
-		const struct member_score *member = &scores->list[i];
-
-		if (member->was_there && member->is_there &&
-		    member->old == member->score)
-			continue;
-		if (member->was_there)
-			add_edit(&edits, member->member, member->old, false);
-		if (member->is_there)
-			add_edit(&edits, member->member, member->score, true);
-	}
-	/* One new score makes two edits, for which qsort() is slow. */
-	if (edits.count == 2 && compare_edits(edits.list, edits.list + 1) > 0) {
-		const struct edit first = edits.list[0];
-
-		edits.list[0] = edits.list[1];
-		edits.list[1] = first;
-	} else if (edits.count > 2) {
-		qsort(edits.list, edits.count, sizeof(*edits.list),
-		    compare_edits);
-	}
-	return edits;
-}
-
-/* A leaf while edits are merged into it. */
-struct merge {
-	struct slice rest; /* the old elements that are not merged yet */
-	uint64_t rank; /* of the first of them */
-	uint8_t *end; /* of the bytes that replace the merged ones */
-};
-
-/* Consumes and returns the old elements that sort before `element`. */
-static struct slice
-pass_before(struct merge *merge, const struct element *element)
-{
-	const struct slice all = merge->rest;
-
-	merge->rank += tree_leaf_skip(&merge->rest, element);
-	return slice_of(all.data, all.size - merge->rest.size);
-}
-
-/* Returns false if an element that is to be removed is not the next one. */
-static bool
-merge_edit(struct merge *merge, const struct edit *edit)
-{
-	struct element old;
-
-	if (edit->comes) {
-		merge->end +=
-		    element_store(merge->end, VALUE_SORTED_SET, &edit->element);
-		return true;
-	}
-	merge->rank++;
-	return element_take(&merge->rest, VALUE_SORTED_SET, &old) &&
-	    sorted_set_compare(&old, &edit->element) == 0;
-}
-
-/*
- * Applies edits that belong to the leaf of a path, as one splice from the first
- * of them to the last.
- */
-static enum status
-edit_leaf(struct ordered *value, struct tree_path *path, struct edits edits,
-    struct error *err)
-{
-	struct merge merge = {.rest = path->leaf, .rank = path->first};
-	struct leaf_splice splice = {.edit.row = path->leaf};
-	struct row_edit *edit = &splice.edit;
-	size_t capacity = edits.count > 1 ? path->leaf.size : 0;
-	int64_t growth = 0;
-
-	for (uint32_t i = 0; i < edits.count; i++)
-		capacity += VARINT_BYTES_MAX + SCORE_BYTES +
-		    edits.list[i].element.member.size;
-	edit->inserted.data = merge.end =
-	    arena_new(value->step->memory, capacity);
-	edit->offset = pass_before(&merge, &edits.list->element).size;
-	splice.from = merge.rank;
-	for (uint32_t i = 0; i < edits.count; i++) {
-		struct slice kept = i == 0
-		    ? SLICE_EMPTY
-		    : pass_before(&merge, &edits.list[i].element);
-
-		if (kept.size > 0)
-			merge.end = mempcpy(merge.end, kept.data, kept.size);
-		if (!merge_edit(&merge, &edits.list[i]))
-			return error_set(err, STATUS_CORRUPT,
-			    "a member of the sorted set is not in its tree");
-		growth += edits.list[i].comes ? 1 : -1;
-	}
-	splice.removed = merge.rank - splice.from;
-	splice.inserted = splice.removed + (uint64_t)growth;
-	edit->removed = path->leaf.size - edit->offset - merge.rest.size;
-	edit->inserted.size = (size_t)(merge.end - edit->inserted.data);
-	return ordered_splice_leaf(value, path, &splice, err);
-}
-
-/* Returns the leading edits that belong to the leaf of the first one. */
-static struct edits
-edits_in_leaf(struct edits edits, const struct tree_path *path)
-{
-	uint32_t count = 1;
-
-	while (count < edits.count &&
-	    (!path->has_limit ||
-		sorted_set_compare(&edits.list[count].element, &path->limit) <
-		    0))
-		count++;
-	return (struct edits){.list = edits.list, .count = count};
-}
-
-static enum status
-apply_edits(struct ordered *value, struct edits edits, struct error *err)
-{
-	const struct arena_mark mark = arena_mark(value->step->memory);
-	struct tree_path path;
-
-	path.is_resumable = false;
-	while (edits.count > 0 && value->result == GROUP_APPLIED) {
-		struct edits run;
-
-		if (tree_path_find(&value->tree, &edits.list->element, &path,
-			err) != STATUS_OK)
-			return err->code;
-		run = edits_in_leaf(edits, &path);
-		if (edit_leaf(value, &path, run, err) != STATUS_OK)
-			return err->code;
-		edits.list += run.count;
-		edits.count -= run.count;
-		if (edits.count > 0 && ordered_reclaim(value, &mark))
-			path.is_resumable = false;
-	}
-	return STATUS_OK;
-}
-
 static enum status
 change_scores(struct ordered *value, const struct member_scores *scores,
     struct error *err)
 {
-	struct edits edits = edits_of(value, scores);
+	struct sorted_edits edits = sorted_edits_of(value, scores);
 
 	if (edits.count == 0)
 		return STATUS_OK;
-	return apply_edits(value, edits, err) != STATUS_OK
+	return sorted_edits_apply(value, edits, err) != STATUS_OK
 	    ? err->code
 	    : member_scores_write(value, scores, err);
 }
@@ -292,7 +115,10 @@ put(struct ordered *value, struct error *err)
 		ordered_reply_number(value,
 		    result.added +
 			(has(value, ZSET_COUNT_CHANGED) ? result.updated : 0));
-	return change_scores(value, &scores, err);
+	/* Without inner nodes, the scores are read from the tree. */
+	return value->step->deferred != NULL && value->tree.level > 0
+	    ? deferred_edits_add(value, &scores, err)
+	    : change_scores(value, &scores, err);
 }
 
 static enum status
@@ -393,6 +219,10 @@ cut(struct ordered *value, struct error *err)
 static enum status
 run_operation(struct ordered *value, struct error *err)
 {
+	const struct deferred_edits *deferred = value->step->deferred;
+
+	if (deferred != NULL && deferred->are_due)
+		return deferred_edits_apply(value, err);
 	switch (value->change.op) {
 	case ORDERED_PUT:
 		return put(value, err);

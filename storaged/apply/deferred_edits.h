@@ -1,0 +1,44 @@
+/*
+ * deferred_edits - the tree edits of consecutive commands that put members into
+ * one sorted set: common/types/FORMAT.md, "Runs of puts".
+ *
+ * Private to storaged/apply. The reply to such a command depends only on the
+ * buckets. So its edits of the tree wait until the run ends. All are then
+ * applied in order, which searches and writes each node once. Until then the
+ * metadata counts elements that the tree lacks, and no other command may run.
+ *
+ * Ownership  Members are borrowed from the batch.
+ */
+#ifndef STORAGED_APPLY_DEFERRED_EDITS_H
+#define STORAGED_APPLY_DEFERRED_EDITS_H
+
+#include "storaged/apply/member_scores.h"
+#include "storaged/apply/ordered_value.h"
+
+/* Zeroed: empty. */
+struct deferred_edits {
+	struct buffer list;
+	uint64_t version; /* of the sorted set; 0: the list is empty */
+	uint64_t sequence; /* of the last command that has added to it */
+	uint64_t added_count; /* of new members */
+	uint64_t added_bytes;
+	bool are_due; /* the step applies them, and ignores its own members */
+};
+
+/* Returns true if the command may be part of a run. */
+bool deferred_edits_accept(const struct command *command);
+
+/* Returns true if the run must end. */
+bool deferred_edits_are_full(const struct deferred_edits *edits);
+
+/* Writes the new scores to the buckets, and adds to the step's list. */
+enum status deferred_edits_add(struct ordered *value,
+    const struct member_scores *scores, struct error *err) MUST_CHECK;
+
+/* Applies the step's list to the tree. */
+enum status
+deferred_edits_apply(struct ordered *value, struct error *err) MUST_CHECK;
+
+void deferred_edits_deinit(struct deferred_edits *edits);
+
+#endif
