@@ -6,7 +6,7 @@
  * keep their connections for hours. Each process therefore publishes its
  * connection count in a page of shared memory, and briefly delays accepting
  * while another process has fewer (listener_options.leave_ms). A hung or dead
- * process delays a client by no more than that.
+ * process delays a client by no more than that, unless all others are full.
  *
  * A spare process starts with a nonzero count: it gets connections once each of
  * the others has reached that count.

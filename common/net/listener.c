@@ -77,6 +77,15 @@ accept_failed(struct listener *listener, int errnum)
 		    (unsigned long long)suppressed);
 }
 
+static bool
+is_full(const struct listener *listener)
+{
+	const struct net *net = listener->net;
+
+	return net->stream_count >=
+	    net->options.connections_max + listener->options.connections_kept;
+}
+
 /*
  * Why there is no room for the connection behind `fd`; NULL: there is. The
  * kernel gives the lowest number that is free, so that `fd` tells how many
@@ -87,10 +96,9 @@ no_room(const struct listener *listener, int fd)
 {
 	const struct net *net = listener->net;
 	const struct listener_options *options = &listener->options;
-	unsigned kept = options->connections_kept;
-	bool has_descriptor = fd < net->fd_end + (int)kept;
+	bool has_descriptor = fd < net->fd_end + (int)options->connections_kept;
 
-	if (net->stream_count >= net->options.connections_max + kept &&
+	if (is_full(listener) &&
 	    !(has_descriptor && options->make_room != NULL &&
 		options->make_room(options->context)))
 		return "limits.connections is reached";
@@ -120,12 +128,16 @@ refuse(struct listener *listener, int fd, const char *reason)
 	close(fd);
 }
 
-/* Whether the next connection is left to others, who have not had a chance. */
+/*
+ * Returns true if the next connection is left to other processes. They get one
+ * chance, unless this one is full and would refuse the client.
+ */
 static bool
 leaves(struct listener *listener)
 {
 	const struct listener_options *options = &listener->options;
-	unsigned ms = options->leave_ms != NULL && !listener->was_left
+	unsigned ms = options->leave_ms != NULL &&
+		(!listener->was_left || is_full(listener))
 	    ? options->leave_ms(options->context)
 	    : 0;
 

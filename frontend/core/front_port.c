@@ -231,16 +231,9 @@ static unsigned
 leave_ms(void *context)
 {
 	struct front *front = context;
-	unsigned count = net_stream_count(front->net);
-	unsigned ms = connection_share_leave_ms(front->share, count);
 
-	/*
-	 * A full worker would refuse the client, so it waits longer than the
-	 * others.
-	 */
-	return ms > 0 && count >= front->limits.connections_max
-	    ? 2 * CONNECTION_SHARE_LEAVE_MS_MAX
-	    : ms;
+	return connection_share_leave_ms(
+	    front->share, net_stream_count(front->net));
 }
 
 /* One less than the limit, so that a full worker leaves the next to a spare. */
