@@ -6,7 +6,7 @@ import glob
 import socket
 import termios
 
-from support.nodes.node import Node, state_of
+from support.nodes.node import Node, is_idle
 
 ZERO_WINDOW_TIMER = "04"
 
@@ -23,9 +23,9 @@ def _server_end(client: socket.socket) -> tuple[int, str]:
 
 
 def wait_until_idle(node: Node) -> None:
-    """Returns when the main thread of each worker has been asleep."""
+    """Returns when the main thread of each worker has been idle."""
     for pid in node.pids():
-        node.wait_for(lambda: state_of(pid) not in ("R", "D"))
+        node.wait_for(lambda: is_idle(pid))
 
 
 def wait_until_delivered(node: Node, client: socket.socket) -> None:

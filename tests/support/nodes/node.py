@@ -32,8 +32,9 @@ BUILD = os.path.abspath(os.environ.get("KVSTORE_BUILD", "build/release"))
 PROGRAMS = os.path.join(BUILD, "bin")
 
 running_nodes: "set[Node]" = set()
-RandomPause(lambda: {pid for node in running_nodes.copy()
-                     for pid in node.processes()}).start_if_requested()
+random_pause = RandomPause(lambda: {pid for node in running_nodes.copy()
+                                    for pid in node.processes()})
+random_pause.start_if_requested()
 
 # Of any other variable so called a server would say that it is no setting.
 SETTINGS = {name: value for name, value in os.environ.items()
@@ -87,6 +88,21 @@ def state_of(pid):
             return stat.read().rsplit(")", 1)[1].split()[0]
     except (FileNotFoundError, ProcessLookupError):
         return None
+
+
+def is_idle(pid: int) -> bool:
+    """Returns True if the main thread waits for events, has exited, or was
+    stopped by the test. STALL and PAUSE put it to sleep amid its work."""
+    try:
+        with open("/proc/%d/wchan" % pid) as file:
+            state, function = state_of(pid), file.read()
+    except (FileNotFoundError, ProcessLookupError):
+        return True
+    if state == "T":
+        return not random_pause.holds(pid)
+    # A stall may have ended between the two reads.
+    return state in ("Z", None) or (
+        state == "S" and "nanosleep" not in function and state_of(pid) == "S")
 
 
 def alive(pid):

@@ -32,6 +32,7 @@ class RandomPause:
         self.lock = threading.Lock()
         self.stopped_by_test: set[int] = set()
         self.has_paused = False
+        self.paused_pid = 0
 
     def note_signal(self, event: str, arguments: tuple) -> None:
         if event != "os.kill":
@@ -43,6 +44,11 @@ class RandomPause:
             elif number == signal.SIGCONT:
                 self.stopped_by_test.discard(pid)
 
+    def holds(self, pid: int) -> bool:
+        """Returns True if the process continues when the pause ends."""
+        with self.lock:
+            return pid == self.paused_pid and pid not in self.stopped_by_test
+
     def candidates(self, wanted: str) -> Iterator[tuple[int, str]]:
         for pid in self.list_processes() - self.stopped_by_test:
             with contextlib.suppress(OSError):  # it has exited
@@ -53,6 +59,7 @@ class RandomPause:
     def pause(self, pid: int, description: str) -> None:
         """Uses a descriptor, as the id may be reused during the pause."""
         with open(os.pidfd_open(pid), "rb", buffering=0) as process:
+            self.paused_pid = pid
             signal.pidfd_send_signal(process.fileno(), signal.SIGSTOP)
             self.has_paused = True
             print('\nPAUSE_AT="%s" pid=%d time=%s' % (

@@ -14,7 +14,7 @@ from support.nodes import moves
 from support.nodes.connections import connect
 from support.nodes.deployment import Deployment, key_slot
 from support.nodes.moves import Cause, Step
-from support.nodes.node import state_of
+from support.nodes.node import is_idle, state_of
 from support.nodes.step_gate import start_behind_gate
 
 
@@ -87,7 +87,7 @@ class SharedMoveCase(unittest.TestCase):
     def suspend(self, name: str) -> None:
         """Stops a worker of the source, once it is idle."""
         pid = self.node.worker(name)["pid"]
-        self.node.wait_for(lambda: state_of(pid) == "S")
+        self.node.wait_for(lambda: is_idle(pid))
         self.stopped[name] = pid
         os.kill(pid, signal.SIGSTOP)
         self.node.wait_for(lambda: state_of(pid) == "T")
