@@ -9,6 +9,7 @@
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
 #include "common/command/system_keys.h"
+#include "common/lsm/view/view_reader.h"
 #include "common/quota/usage_page.h"
 #include "common/types/elements.h"
 #include "common/worker/settings.h"
@@ -18,6 +19,7 @@
 #include "frontend/binary/frame_values.h"
 #include "frontend/core/store/entity_tags.h"
 #include "frontend/core/store/value_view.h"
+#include "frontend/core/worker/front.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
@@ -146,6 +148,8 @@ add_shard_figures(struct frame_reply_list *list, const struct frame_call *call)
 		add_number(list, "database_0_room_bytes", figures.room_bytes);
 	add_number(list, "backup_time", figures.backup_s);
 	add_number(list, "cross_slot_total", figures.cross_slot_count);
+	add_number(
+	    list, "format_features", view_reader_features(call->front->reader));
 }
 
 static enum answer

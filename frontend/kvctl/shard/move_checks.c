@@ -1,6 +1,7 @@
 #include "frontend/kvctl/shard/move_checks.h"
 
 #include "common/base/arithmetic.h"
+#include "common/command/format_floor.h"
 #include "frontend/kvctl/cli/amount_text.h"
 #include "frontend/kvctl/shard/shard_figures.h"
 #include "frontend/kvctl/shard/shard_settings.h"
@@ -115,6 +116,28 @@ check_settings(const struct shard_link *source, const struct shard_link *target)
 	return code;
 }
 
+/* The move would bring the source's rules, and rule out a rollback unasked. */
+static enum exit_code
+check_rules(const struct shard_link *source, const struct shard_link *target)
+{
+	uint32_t source_features;
+	uint32_t target_features;
+	struct error err;
+
+	if (shard_figures_read_features(source, &source_features, &err) !=
+	    STATUS_OK)
+		return shard_link_fail(source, &err);
+	if (shard_figures_read_features(target, &target_features, &err) !=
+	    STATUS_OK)
+		return shard_link_fail(target, &err);
+	if ((source_features & ~target_features & FEATURES_NEWEST_RULES) == 0)
+		return EXIT_DONE;
+	return kvctl_say(EXIT_REFUSED,
+	    "shard %u has a newer format than shard %u: upgrade all nodes of "
+	    "shard %u, and run kvctl upgrade-format on one of them",
+	    source->number, target->number, target->number);
+}
+
 static enum exit_code
 check_old_keys(const struct shard_link *target, const struct slot_set *slots)
 {
@@ -167,6 +190,8 @@ check_move(const struct deployment *deployment, const struct planned_move *move)
 		code = check_previous_move(deployment, target);
 	if (code == EXIT_DONE)
 		code = check_connection(source, target);
+	if (code == EXIT_DONE)
+		code = check_rules(source, target);
 	if (code == EXIT_DONE)
 		code = check_settings(source, target);
 	return code == EXIT_DONE ? check_old_keys(target, &move->slots) : code;

@@ -60,6 +60,19 @@ shard_figures_read(const struct shard_link *link, const struct kvctl *kvctl)
 	return figures;
 }
 
+enum status
+shard_figures_read_features(
+    const struct shard_link *link, uint32_t *out, struct error *err)
+{
+	const struct frame_request request = {.opcode = FRAME_OPCODE_INFO};
+	struct frame_reply reply;
+
+	if (node_client_call(link->node, &request, &reply, err) != STATUS_OK)
+		return err->code;
+	*out = (uint32_t)find_number(&reply, "format_features", 0);
+	return STATUS_OK;
+}
+
 struct shard_size
 shard_figures_read_size(const struct shard_link *link)
 {
