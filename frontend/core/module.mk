@@ -28,7 +28,7 @@ $(call library,frontend/core,\
     store/element_walk.c store/queue_probe.c store/write_effect.c \
     store/key_reader.c store/reads.c store/stored_map.c \
     store/tcp_reader.c store/value_chunks.c store/value_view.c \
-    store/lookups.c store/snapshots.c store/write_status.c \
+    store/lookups.c store/snapshots.c store/sparse_scan.c store/write_status.c \
     trace/trace_sampler.c trace/trace_words.c \
     uses/read_times.c uses/use_history.c \
     watch/feed_waiter.c watch/watch.c watch/watch_cause.c watch/watch_cursor.c \

@@ -14,12 +14,14 @@
 #include "common/base/rng.h"
 #include "common/command/key_space.h"
 #include "common/types/elements.h"
+#include "storaged/apply/bucket_search.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/inline_value.h"
 #include "storaged/apply/large_buckets.h"
 #include "storaged/apply/large_entries.h"
 #include "storaged/apply/large_value.h"
 #include "storaged/apply/open_head.h"
+#include "storaged/apply/sparse_hash.h"
 #include "storaged/apply/type_apply.h"
 
 /* This many consecutive empty buckets mean that elements were lost. */
@@ -171,6 +173,65 @@ pop_one(struct bucket_change *change, struct rng *rng,
 	return status;
 }
 
+/* Pops from the buckets that the search finds, until the reply has `count`. */
+static enum status
+pop_found(struct bucket_change *change, struct bucket_search *search,
+    uint32_t count, struct bucket_replies *replies, enum group_result *result,
+    struct error *err)
+{
+	const struct arena_mark mark = arena_mark(change->step->memory);
+	struct buffer mutation = {0};
+	enum status status = STATUS_OK;
+
+	while (status == STATUS_OK && *result == GROUP_APPLIED &&
+	    replies->element_count < count) {
+		struct elements_edit edit;
+		uint64_t bucket;
+
+		status = bucket_search_next(search, &bucket, err);
+		if (status != STATUS_OK || bucket == search->end)
+			break;
+		buffer_clear(&mutation, SIZE_MAX);
+		elements_pop(&mutation, change->large.type,
+		    count - replies->element_count, bucket);
+		status = large_buckets_change_one(change, (uint32_t)bucket,
+		    buffer_slice(&mutation), &edit, result, err);
+		if (status == STATUS_OK && *result == GROUP_APPLIED)
+			large_buckets_reply(replies, true, edit.reply);
+		arena_rewind(change->step->memory, &mark);
+	}
+	buffer_deinit(&mutation);
+	return status;
+}
+
+/* Pops the fields of a sparse hash that follow `hash`, and wraps around. */
+static enum status
+pop_sparse(struct bucket_change *change, uint32_t hash, uint32_t count,
+    struct bucket_replies *replies, enum group_result *result,
+    struct error *err)
+{
+	uint32_t first = large_bucket_at(&change->large, hash);
+	const uint64_t ranges[2][2] = {{first, UINT64_C(1) << 32}, {0, first}};
+	enum status status = STATUS_OK;
+
+	for (int i = 0;
+	     i < 2 && status == STATUS_OK && replies->element_count < count;
+	     i++) {
+		struct bucket_search search;
+
+		bucket_search_init(
+		    &search, change, ranges[i][0], ranges[i][1], 0);
+		status =
+		    pop_found(change, &search, count, replies, result, err);
+		bucket_search_deinit(&search);
+	}
+	if (*result == GROUP_APPLIED && replies->element_count < count) {
+		change->step->reply.reason = ELEMENTS_UNKNOWN_FORM;
+		*result = GROUP_REFUSED;
+	}
+	return status;
+}
+
 static enum status
 pop(struct bucket_change *change, struct slice mutation,
     enum group_result *result, struct error *err)
@@ -191,11 +252,16 @@ pop(struct bucket_change *change, struct slice mutation,
 		*result = GROUP_REFUSED;
 		return STATUS_OK;
 	}
-	for (; left > 0 && status == STATUS_OK && *result == GROUP_APPLIED;
-	     left--) {
-		status = pop_one(change, &rng, &replies, result, err);
-		arena_rewind(change->step->memory, &mark);
-	}
+	if (change->large.sparse_buckets > 0)
+		status = pop_sparse(change, (uint32_t)(rng_next(&rng) >> 32),
+		    (uint32_t)left, &replies, result, err);
+	else
+		for (; left > 0 && status == STATUS_OK &&
+		     *result == GROUP_APPLIED;
+		     left--) {
+			status = pop_one(change, &rng, &replies, result, err);
+			arena_rewind(change->step->memory, &mark);
+		}
 	change->step->reply.affected = replies.element_count > 0;
 	change->step->reply.old = large_buckets_finish(change, &replies, true);
 	buffer_deinit(&replies.elements);
@@ -248,7 +314,8 @@ change_bucketed(
 	if (*result != GROUP_APPLIED || !step->reply.affected)
 		return STATUS_OK;
 	if (change->large.count > 0) {
-		if (large_buckets_fit(change, err) != STATUS_OK)
+		if (sparse_hash_convert(change, err) != STATUS_OK ||
+		    large_buckets_fit(change, err) != STATUS_OK)
 			return err->code;
 		open_head_write(step, &change->large, deadline_ms);
 		return STATUS_OK;

@@ -96,18 +96,17 @@ bucket_row_finish(
 	    row->bytes, row->size, change->large.type, row->count);
 }
 
-/* Encodes half of a bucket. It keeps the timed encoding only if it needs it. */
-static struct slice
-finish_half(const struct bucket_change *change, enum value_type encoding,
+struct slice
+bucket_row_encode(const struct bucket_change *change, enum value_type encoding,
     const struct bucket_row *row)
 {
-	const struct packed half = {
+	const struct packed bucket = {
 	    encoding, row->count, slice_of(row->bytes, row->size)};
 
 	if (encoding == VALUE_TIMED_HASH &&
-	    hash_fields_next_deadline(half, 0) == 0)
+	    hash_fields_next_deadline(bucket, 0) == 0)
 		return hash_fields_convert(
-		    half, VALUE_HASH, 0, change->step->memory);
+		    bucket, VALUE_HASH, 0, change->step->memory);
 	return packed_finish(row->bytes, row->size, encoding, row->count);
 }
 
@@ -123,6 +122,8 @@ halve(struct bucket_change *change, struct error *err)
 	struct bucket_row rows[2];
 
 	change->large.buckets = buckets;
+	if (halves.first < large_sparse_end(&change->large))
+		return STATUS_OK;
 	if (large_buckets_read(change, halves.first, &value, err) != STATUS_OK)
 		return err->code;
 	rest = open_bucket(change, value);
@@ -138,9 +139,9 @@ halve(struct bucket_change *change, struct error *err)
 	if (rows[1].count == 0)
 		return STATUS_OK;
 	large_buckets_write(change, halves.first,
-	    finish_half(change, rest.type, &rows[0]), true);
+	    bucket_row_encode(change, rest.type, &rows[0]), true);
 	large_buckets_write(change, halves.second,
-	    finish_half(change, rest.type, &rows[1]), false);
+	    bucket_row_encode(change, rest.type, &rows[1]), false);
 	return STATUS_OK;
 }
 
@@ -155,6 +156,53 @@ large_buckets_double(struct bucket_change *change, struct error *err)
 			return err->code;
 		arena_rewind(change->step->memory, &mark);
 	}
+	return STATUS_OK;
+}
+
+/* Writes the elements to new buckets, which are in the range of hashes. */
+static void
+write_new(const struct bucket_change *change, struct packed value,
+    uint64_t start, uint64_t end)
+{
+	uint32_t count;
+	const struct bucket_element *sorted =
+	    large_buckets_sort(change, value, &count);
+
+	for (uint32_t i = 0; i < count;) {
+		uint32_t bucket = sorted[i].bucket;
+		struct bucket_row row;
+		size_t size = 0;
+		uint32_t next = i;
+
+		for (; next < count && sorted[next].bucket == bucket; next++)
+			size += element_size(value.type, &sorted[next].element);
+		row = bucket_row_begin(change, size);
+		for (; i < next; i++)
+			bucket_row_add(change, &row, &sorted[i].element);
+		/* The strays of a damaged bucket must not replace another. */
+		if (bucket >= start && bucket < end)
+			large_buckets_write(change, bucket,
+			    bucket_row_encode(change, value.type, &row), false);
+	}
+}
+
+enum status
+large_buckets_scatter(
+    struct bucket_change *change, size_t *size, struct error *err)
+{
+	uint32_t bucket = (uint32_t)large_sparse_end(&change->large);
+	uint64_t end = large_bucket_end(change->large.buckets, bucket);
+	struct slice value;
+
+	if (large_buckets_read(change, bucket, &value, err) != STATUS_OK)
+		return err->code;
+	*size = value.size;
+	change->large.sparse_buckets = (uint32_t)(end / SPARSE_BUCKET_HASHES);
+	if (value.size == 0)
+		return STATUS_OK;
+	value = arena_dup(change->step->memory, value);
+	large_buckets_write(change, bucket, SLICE_EMPTY, true);
+	write_new(change, open_bucket(change, value), bucket, end);
 	return STATUS_OK;
 }
 
@@ -182,8 +230,17 @@ join(struct bucket_change *change, bool *is_joined, struct error *err)
 	struct slice values[2] = {0};
 	enum value_type encoding;
 	struct bucket_row row;
+	size_t size;
 
 	*is_joined = true;
+	/* The sparse buckets must end at a boundary of the others. */
+	if (halves.second == large_sparse_end(&change->large) &&
+	    large_buckets_scatter(change, &size, err) != STATUS_OK)
+		return err->code;
+	if (halves.second < large_sparse_end(&change->large)) {
+		change->large.buckets--;
+		return STATUS_OK;
+	}
 	if (large_buckets_read(change, halves.second, &values[1], err) !=
 	    STATUS_OK)
 		return err->code;
@@ -216,27 +273,10 @@ join(struct bucket_change *change, bool *is_joined, struct error *err)
 void
 large_buckets_make(struct bucket_change *change, struct packed value)
 {
-	const struct bucket_element *sorted;
-	uint32_t count;
-
 	change->large.count = value.count;
 	change->large.bytes = value.elements.size;
 	change->large.buckets = large_buckets(value.count, value.elements.size);
-	sorted = large_buckets_sort(change, value, &count);
-	for (uint32_t i = 0; i < count;) {
-		uint32_t bucket = sorted[i].bucket;
-		struct bucket_row row;
-		size_t size = 0;
-		uint32_t end = i;
-
-		for (; end < count && sorted[end].bucket == bucket; end++)
-			size += element_size(value.type, &sorted[end].element);
-		row = bucket_row_begin(change, size);
-		for (; i < end; i++)
-			bucket_row_add(change, &row, &sorted[i].element);
-		large_buckets_write(
-		    change, bucket, bucket_row_finish(change, &row), false);
-	}
+	write_new(change, value, 0, UINT64_MAX);
 }
 
 enum status
@@ -247,6 +287,8 @@ large_buckets_fit(struct bucket_change *change, struct error *err)
 	struct arena_mark mark;
 	bool is_joined = true;
 
+	if (change->large.sparse_buckets > 0 && wanted < SPARSE_WANTED_MIN)
+		wanted = SPARSE_WANTED_MIN;
 	if (change->large.buckets >= wanted &&
 	    change->large.buckets / 4 <= wanted)
 		return STATUS_OK;

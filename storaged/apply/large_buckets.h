@@ -14,6 +14,14 @@
 #include "storaged/apply/evaluate_private.h"
 #include "storaged/apply/inline_value.h"
 
+/*
+ * A hash becomes sparse from this many buckets on, and dense again when it
+ * needs fewer than SPARSE_WANTED_MIN. Until it is dense, it keeps the former
+ * number, so that each bucket covers few tombstones. Part of the format.
+ */
+#define SPARSE_BUCKETS_MIN 1024u
+#define SPARSE_WANTED_MIN (SPARSE_BUCKETS_MIN / 4)
+
 /* A value that is being changed. */
 struct bucket_change {
 	struct step *step;
@@ -33,6 +41,10 @@ bucket_row_begin(const struct bucket_change *change, size_t size_max);
 void bucket_row_add(const struct bucket_change *change, struct bucket_row *row,
     const struct element *element);
 void bucket_row_add_all(struct bucket_row *row, const struct packed *elements);
+
+/* Encodes a bucket. It keeps the timed encoding only if it needs it. */
+struct slice bucket_row_encode(const struct bucket_change *change,
+    enum value_type encoding, const struct bucket_row *row);
 
 /* An element of a list, and where it belongs. */
 struct bucket_element {
@@ -73,6 +85,10 @@ bool large_buckets_are_full(
     const struct bucket_change *change, enum group_result result);
 enum status large_buckets_double(
     struct bucket_change *change, struct error *err) MUST_CHECK;
+
+/* Makes the bucket at large_sparse_end() sparse. *size is what it had. */
+enum status large_buckets_scatter(
+    struct bucket_change *change, size_t *size, struct error *err) MUST_CHECK;
 
 /* PUT, REMOVE and READ of any elements, bucket by bucket. */
 enum status large_buckets_change(struct bucket_change *change,

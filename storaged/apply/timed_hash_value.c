@@ -24,6 +24,7 @@
 #include "storaged/apply/large_entries.h"
 #include "storaged/apply/large_value.h"
 #include "storaged/apply/open_head.h"
+#include "storaged/apply/sparse_hash.h"
 #include "storaged/apply/type_apply.h"
 
 struct hash {
@@ -355,7 +356,8 @@ write_large(struct hash *hash, struct error *err)
 		return err->code;
 	if (hash->result != GROUP_APPLIED)
 		return STATUS_OK;
-	if (large_buckets_fit(&hash->buckets, err) != STATUS_OK)
+	if (sparse_hash_convert(&hash->buckets, err) != STATUS_OK ||
+	    large_buckets_fit(&hash->buckets, err) != STATUS_OK)
 		return err->code;
 	if (!large_nodes_fit(&hash->index.tree))
 		hash->result = GROUP_TOO_LARGE;

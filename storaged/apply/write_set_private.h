@@ -1,6 +1,6 @@
 /*
  * write_set_private - the state that write_set.c shares with open_head.c,
- * large_nodes.c, inline_value.c and held_value.c.
+ * large_nodes.c, bucket_search.c, inline_value.c and held_value.c.
  *
  * Each key has one cell, with its current version. The list of writes has the
  * order and the sequences of all versions, and the values of the earlier ones

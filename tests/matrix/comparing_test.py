@@ -73,6 +73,8 @@ def can_create(value):
 def is_meaningful(cell):
     if not can_create(cell.value):
         return False
+    if cell.context.deployment == "cold" and cell.value.is_missing:
+        return False
     if cell.context.base == "blocked_retyped":
         return cell.value.size == "inline" and \
             cell.value.stored_as != blocking_kind(cell)
@@ -136,7 +138,7 @@ class ComparingTest(unittest.TestCase):
         self.report(name)
 
     def new_driver(self, deployment):
-        return Driver(deployment.addresses)
+        return Driver(deployment.addresses, deployment.after_setup)
 
     def select_examples(self, deployment):
         with contextlib.closing(RespClient(deployment.addresses[0])) as client:

@@ -40,9 +40,11 @@ class Outcome:
 
 class Driver:
     """The connections for setup and state, commands, events and blocked clients
-    each go to another of the `addresses`, if there are several."""
+    each go to another of the `addresses`, if there are several. `after_setup`
+    is called when the keys of some cells have their values."""
 
-    def __init__(self, addresses):
+    def __init__(self, addresses, after_setup=lambda: None):
+        self.after_setup = after_setup
         observer, self.address, subscriber, blocked = (addresses * 4)[:4]
         self.observer = Client(observer)
         self.clients = {protocol: Client(self.address, protocol)
@@ -80,7 +82,7 @@ class Driver:
             return [("RESTORE", key, 1,
                      self.dump_of(Value("over", value.kind)))]
         return [("RESTORE", key, value.deadline_ms, self.dump_of(value),
-                 "REPLACE", "ABSTTL")]
+                 "REPLACE", "ABSTTL"), *value.completion(key)]
 
     def setup_of(self, cell):
         requests = [request for role, value in cell.initial.items()
@@ -104,6 +106,7 @@ class Driver:
             resets = []
             self.blocked.block(cells, blocked_clients.commands_before_setup)
         self.observer.prepare(resets + requests + START)
+        self.after_setup()
         self.await_expiry([cell.key("K") for cell in cells
                            if cell.value.size == "expired"])
         if cells[0].context.has_blocked_clients:

@@ -6,7 +6,8 @@ import re
 
 from support.clients.resp_client import RespClient, encode
 from support.nodes.cluster_nodes import Cluster
-from support.nodes.node import PATIENCE, Node
+from support.nodes.kvctl import kvctl_text
+from support.nodes.node import BUILD, PATIENCE, Node
 from support.redis import redis_server, references
 from support.redis.redis_replies import Connection
 from support.values.typed_values import takes_large
@@ -24,6 +25,7 @@ scripts: {timeout: 20s}
 tcp: {workers: %d}
 """
 NODE_SETTINGS = "journal: {sync: never}\n"
+COLD_DISK = os.path.join(BUILD, "tests/support/disk/cold_disk.so")
 
 
 def redis_version(test):
@@ -87,6 +89,7 @@ class Deployment:
     def __init__(self, test, name):
         workers = 4 if name == "workers" else 1
         self.cluster = None
+        self.is_cold = name == "cold"
         redis_server.match_number_format()
         if name == "follower":
             self.cluster = Cluster(
@@ -95,8 +98,8 @@ class Deployment:
             leader = self.cluster.wait_for_leader()
             self.node = next(node for node in self.nodes if node is not leader)
         else:
-            self.node = Node(test, SETTINGS % workers + NODE_SETTINGS).start()
-            self.nodes = [self.node]
+            self.node = Node(test, SETTINGS % workers + NODE_SETTINGS)
+            self.nodes = [self.node.start(env=self.disk_variables())]
         self.addresses = [self.node.address("tcp")]
         if workers > 1:
             self.addresses = worker_addresses(self.node, workers)
@@ -104,6 +107,19 @@ class Deployment:
         self.node.wait_for(lambda: takes_large(client))
         client.close()
         self.pids = self.worker_pids()
+
+    def disk_variables(self):
+        """On the simulated disk, a new table is not in memory."""
+        if not self.is_cold:
+            return {}
+        disk = os.path.join(self.node.folder, "disk")
+        with open(disk, "wb") as file:
+            file.write(bytes(8))
+        return {"LD_PRELOAD": COLD_DISK, "COLD_DISK": disk}
+
+    def after_setup(self):
+        if self.is_cold:
+            kvctl_text(self.node, "flush")
 
     def worker_pids(self):
         return [pid for node in self.nodes for pid in node.pids()]

@@ -4,6 +4,8 @@ import functools
 import itertools
 from dataclasses import dataclass
 
+from support.values.sparse_hashes import conversion
+
 # The types of Redis, and kinds of values that are stored as one of them. All
 # members of "lex" have the same score. "timed" is a hash in which the fields at
 # odd positions have deadlines. "groups" is a stream with consumer groups.
@@ -13,7 +15,8 @@ STORED_AS = {"hll": "string", "geo": "zset", "lex": "zset", "timed": "hash",
 
 # `full` is the largest value that is stored inline, and `over` has one byte
 # more. The elements of `huge` exceed what a frontend returns in one step.
-SIZES = ("inline", "full", "over", "large", "huge")
+# Only a hash can be `sparse`.
+SIZES = ("inline", "full", "over", "large", "huge", "sparse")
 DEADLINE_MS = 4102444800000
 
 # From common/types/FORMAT.md: the bytes that the elements of an inline value
@@ -122,7 +125,8 @@ class Value:
             names = members_at_limit(self.stored_as, self.size == "over")
         else:
             names = members(*{"inline": (5, 0), "large": (700, 16),
-                              "huge": (600, 500)}[self.size])
+                              "huge": (600, 500),
+                              "sparse": (1100, 250)}[self.size])
         return list(enumerate(names, 1))
 
     def creation(self, key):
@@ -143,6 +147,10 @@ class Value:
             return [("SET", key, text[:1]), ("APPEND", key, text[1:])]
         return [("SET", key, text)]
 
+    def completion(self, key):
+        """The commands that give a restored value its final form."""
+        return conversion(key) if self.size == "sparse" else []
+
     def write(self, key):
         """A write that keeps the type of the value, or the key missing."""
         if self.is_missing:
@@ -160,7 +168,9 @@ def values_for(kinds, sizes, wrong_sizes):
     own = ["zset" if kind == "lex" else kind for kind in kinds]
     if "hash" in kinds:
         kinds = [*kinds, "timed"]
-    return [Value("absent", kinds[0]), Value("expired", kinds[0]),
-            *(Value(size, kind) for kind in kinds for size in sizes),
-            *(Value(size, kind) for kind in BASIC_TYPES if kind not in own
-              for size in wrong_sizes)]
+    values = [Value("absent", kinds[0]), Value("expired", kinds[0]),
+              *(Value(size, kind) for kind in kinds for size in sizes),
+              *(Value(size, kind) for kind in BASIC_TYPES if kind not in own
+                for size in wrong_sizes)]
+    return [value for value in values
+            if value.size != "sparse" or value.stored_as == "hash"]

@@ -144,8 +144,10 @@ large_bytes(const struct tcp_size *size, struct slice list, uint64_t named)
 	uint64_t bytes =
 	    2 * (list.size + taken * (size->elements_bytes / count));
 	uint64_t pieces = named + taken + (named + taken == 0);
-	uint64_t all =
-	    size->elements_bytes + buckets * 2 * PACKED_HEAD_BYTES_MAX;
+	/* In a sparse hash each field has a bucket. */
+	uint64_t all = size->elements_bytes +
+	    (type == VALUE_HASH ? u64_max(buckets, named) : buckets) * 2 *
+		PACKED_HEAD_BYTES_MAX;
 
 	/* Each bucket is written once. */
 	if (large_has_buckets(type))

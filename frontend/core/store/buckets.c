@@ -2,6 +2,7 @@
 
 #include "common/codec/integer.h"
 #include "common/types/hash_fields.h"
+#include "frontend/core/store/sparse_scan.h"
 
 /* Elements being collected, after the space reserved for their header. */
 struct gathering {
@@ -34,12 +35,34 @@ buckets_open(const struct buckets *buckets, uint32_t bucket, struct packed *out,
 	return STATUS_OK;
 }
 
-void
-buckets_prefetch(const struct buckets *buckets, uint64_t bucket)
+enum status
+buckets_read_page(const struct buckets *buckets,
+    const struct page_request *request, struct bucket_page *out,
+    struct error *err)
 {
+	uint32_t bucket;
+
+	if (request->cursor < large_sparse_end(&buckets->large))
+		return sparse_scan_page(buckets, request, out, err);
+	bucket = large_bucket(buckets->large.buckets, request->cursor);
+	out->next = request->is_reverse
+	    ? bucket
+	    : large_bucket_end(buckets->large.buckets, bucket);
+	out->lookups = 1;
+	return buckets_open(buckets, bucket, &out->elements, err);
+}
+
+void
+buckets_prefetch(const struct buckets *buckets, uint32_t cursor)
+{
+	uint64_t bucket = large_bucket(buckets->large.buckets, cursor);
 	struct packed packed;
 	struct error ignored;
 
+	if (cursor < large_sparse_end(&buckets->large)) {
+		sparse_scan_prefetch(buckets, cursor);
+		return;
+	}
 	for (unsigned i = 0; i < ASK_MAX && bucket <= UINT32_MAX; i++) {
 		bucket =
 		    large_bucket_end(buckets->large.buckets, (uint32_t)bucket);
@@ -100,27 +123,30 @@ static enum status
 gather_buckets(const struct buckets *buckets, struct gathering *gathering,
     struct error *err)
 {
-	const struct large *large = &buckets->large;
+	struct buffer memory = {0};
+	struct page_request request = {.count_max = PAGE_FIELDS_MAX,
+	    .bytes_max = PAGE_FIELD_BYTES_MAX,
+	    .memory = &memory};
+	struct bucket_page page = {0};
+	enum status status = STATUS_OK;
 
-	for (uint64_t at = 0; at <= UINT32_MAX;
-	     at = large_bucket_end(large->buckets, (uint32_t)at)) {
-		struct packed packed;
-
-		if (buckets_open(buckets, (uint32_t)at, &packed, err) !=
-		    STATUS_OK) {
-			if (err->code == STATUS_COLD)
-				buckets_prefetch(buckets, at);
-			return err->code;
-		}
-		if (large_has_deadlines(large)) {
+	while (page.next <= UINT32_MAX) {
+		request.cursor = (uint32_t)page.next;
+		status = buckets_read_page(buckets, &request, &page, err);
+		if (status != STATUS_OK)
+			break;
+		if (large_has_deadlines(&buckets->large)) {
 			gathering->count += hash_fields_append(gathering->out,
-			    gathering->type, packed, buckets->now_ms);
+			    gathering->type, page.elements, buckets->now_ms);
 			continue;
 		}
-		buffer_append_slice(gathering->out, packed.elements);
-		gathering->count += packed.count;
+		buffer_append_slice(gathering->out, page.elements.elements);
+		gathering->count += page.elements.count;
 	}
-	return STATUS_OK;
+	if (status == STATUS_COLD)
+		buckets_prefetch(buckets, request.cursor);
+	buffer_deinit(&memory);
+	return status;
 }
 
 /* Reserves room for the header, which is known last. */

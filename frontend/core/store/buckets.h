@@ -21,12 +21,15 @@
 #include "common/types/large.h"
 #include "common/types/packed.h"
 
+struct tcp_store;
+
 struct buckets {
 	struct large large;
 	void *context;
 	/* Finds what a key of ELEMENTS_DATABASE has. */
 	enum status (*get)(void *context, struct slice key, struct slice *value,
 	    bool *found, struct error *err);
+	const struct tcp_store *store; /* for the pages of a sparse hash */
 	/* Fields that have expired at this time are absent; 0: none is. */
 	uint64_t now_ms;
 	/* A hash with deadlines is gathered as a VALUE_TIMED_HASH. */
@@ -37,8 +40,32 @@ struct buckets {
 enum status buckets_open(const struct buckets *buckets, uint32_t bucket,
     struct packed *out, struct error *err) MUST_CHECK;
 
-/* After STATUS_COLD: requests the buckets after `bucket` from the disk too. */
-void buckets_prefetch(const struct buckets *buckets, uint64_t bucket);
+/* Limits for callers that read many pages. */
+#define PAGE_FIELDS_MAX 128u
+#define PAGE_FIELD_BYTES_MAX (32u << 10)
+
+/* A page is one bucket, or a run of sparse ones. */
+struct page_request {
+	uint32_t cursor; /* a hash that is in the page */
+	bool is_reverse; /* a run ends with the cursor, instead of beginning */
+	/* Only for a run. It has about this much at most, and may be empty. */
+	uint32_t count_max; /* at least 1 */
+	size_t bytes_max;
+	struct buffer *memory; /* its elements replace the contents */
+};
+
+struct bucket_page {
+	struct packed elements;
+	uint64_t next; /* the hash after the page; in reverse, its first */
+	uint32_t lookups; /* its cost, apart from that of its elements */
+};
+
+enum status buckets_read_page(const struct buckets *buckets,
+    const struct page_request *request, struct bucket_page *out,
+    struct error *err) MUST_CHECK;
+
+/* After STATUS_COLD: requests the pages after the cursor from the disk too. */
+void buckets_prefetch(const struct buckets *buckets, uint32_t cursor);
 
 /* The get() of struct tree_nodes, with the buckets as its context. */
 enum status buckets_get_node(void *context, uint32_t number, struct slice *node,

@@ -366,28 +366,29 @@ walk_buckets(struct walker *walker, struct error *err)
 {
 	const struct value_view *view = &walker->value->view;
 	bool is_reverse = walker->walk->is_reverse;
+	struct buffer memory = {0};
+	struct page_request request = {.is_reverse = is_reverse,
+	    .count_max = PAGE_FIELDS_MAX,
+	    .bytes_max = PAGE_FIELD_BYTES_MAX,
+	    .memory = &memory};
+	enum status status = STATUS_OK;
 	struct value_page page;
 
 	while (walker->boundary != (is_reverse ? 0 : VALUE_CURSOR_END) &&
-	    walker->steps++ < ELEMENT_WALK_STEPS_MAX) {
-		uint32_t hash = (uint32_t)(walker->boundary - is_reverse);
-
-		if (value_view_page(view, hash, &page, err) != STATUS_OK) {
-			if (err->code == STATUS_COLD && !is_reverse)
-				value_view_prefetch(view, hash);
-			return err->code;
-		}
+	    walker->steps < ELEMENT_WALK_STEPS_MAX) {
+		request.cursor = (uint32_t)(walker->boundary - is_reverse);
+		status = value_view_page(view, &request, &page, err);
+		if (status != STATUS_OK)
+			break;
+		walker->steps += page.lookups;
 		if (!visit_bucket(walker, page.rest))
 			break;
-		if (!is_reverse)
-			walker->boundary = page.next;
-		else if (view->is_large)
-			walker->boundary =
-			    large_bucket(view->buckets.large.buckets, hash);
-		else
-			walker->boundary = 0;
+		walker->boundary = page.next;
 	}
-	return STATUS_OK;
+	if (status == STATUS_COLD && !is_reverse)
+		value_view_prefetch(view, request.cursor);
+	buffer_deinit(&memory);
+	return status;
 }
 
 /* Finds the boundary at which the walk starts, from 0 to `end`. */

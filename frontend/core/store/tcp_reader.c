@@ -1,5 +1,6 @@
 #include "frontend/core/store/tcp_reader.h"
 
+#include "common/lsm/table/table_misses.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/lsm/view/view_scan.h"
 
@@ -81,6 +82,35 @@ append_resume(const struct key_reader *reader, unsigned database,
 	    key_reader_strip(reader, database, view_scan_resume_key(scan)));
 }
 
+/*
+ * The readers of a sparse hash may start over after a wait for the disk, like
+ * those of lookups. So their scan fails where it is cold, and is no progress.
+ */
+static enum status
+read_elements(struct key_reader *reader, struct view_scan *scan,
+    const struct view_scan_limits *limits, struct view_scan_page *out,
+    struct error *err)
+{
+	struct table_misses *misses = view_reader_defer(reader->view, NULL);
+	enum status status;
+	bool had_moved;
+	bool was_new;
+
+	(void)view_reader_defer(reader->view, misses);
+	if (misses == NULL)
+		return view_scan_read(scan, limits, out, err);
+	had_moved = misses->has_moved;
+	was_new = misses->is_new;
+	misses->is_new = false;
+	status = view_scan_read(scan, limits, out, err);
+	if (status == STATUS_OK && misses->is_new && !out->is_end)
+		status =
+		    error_set(err, STATUS_COLD, "the data is not in memory");
+	misses->has_moved = had_moved;
+	misses->is_new |= was_new;
+	return status;
+}
+
 static enum status
 reader_scan(void *context, const struct tcp_range *range,
     void (*on_entry)(void *visitor, const struct tcp_entry *entry),
@@ -103,7 +133,9 @@ reader_scan(void *context, const struct tcp_range *range,
 		return failed(reader, err);
 	if (range->is_reverse)
 		view_scan_reverse(scan);
-	if (view_scan_read(scan, &limits, &page, err) != STATUS_OK) {
+	if ((range->database == ELEMENTS_DATABASE
+		    ? read_elements(reader, scan, &limits, &page, err)
+		    : view_scan_read(scan, &limits, &page, err)) != STATUS_OK) {
 		view_scan_close(scan);
 		return failed(reader, err);
 	}

@@ -1,5 +1,6 @@
 #include "frontend/core/store/value_chunks.h"
 
+#include "common/base/arithmetic.h"
 #include "common/types/hash_fields.h"
 
 struct chunk_writer {
@@ -72,30 +73,37 @@ static enum status
 read_buckets(const struct buckets *buckets, struct collection_cursor *cursor,
     uint32_t count_max, struct buffer *chunk, struct error *err)
 {
+	struct buffer memory = {0};
+	enum status status = STATUS_OK;
 	uint64_t hash = cursor->next;
 	uint64_t count = 0;
 
 	while (hash < cursor->end && count < count_max &&
 	    buffer_size(chunk) < CHUNK_BYTES) {
-		struct packed bucket;
+		const struct page_request request = {.cursor = (uint32_t)hash,
+		    .count_max = (uint32_t)(count_max - count),
+		    .bytes_max = CHUNK_BYTES - buffer_size(chunk),
+		    .memory = &memory};
+		struct bucket_page page;
 
-		if (buckets_open(buckets, (uint32_t)hash, &bucket, err) !=
-		    STATUS_OK) {
-			if (err->code == STATUS_COLD)
-				buckets_prefetch(buckets, hash);
-			return err->code;
-		}
+		status = buckets_read_page(buckets, &request, &page, err);
+		if (status != STATUS_OK)
+			break;
 		if (large_has_deadlines(&buckets->large))
 			(void)hash_fields_append(
-			    chunk, VALUE_TIMED_HASH, bucket, 0);
+			    chunk, VALUE_TIMED_HASH, page.elements, 0);
 		else
-			buffer_append_slice(chunk, bucket.elements);
+			buffer_append_slice(chunk, page.elements.elements);
 		/* An empty bucket costs a lookup too. */
-		count += bucket.count > 0 ? bucket.count : 1;
-		hash = large_bucket_end(buckets->large.buckets, (uint32_t)hash);
+		count += u64_max(page.elements.count, page.lookups);
+		hash = page.next;
 	}
-	cursor->next = hash;
-	return STATUS_OK;
+	if (status == STATUS_COLD)
+		buckets_prefetch(buckets, (uint32_t)hash);
+	if (status == STATUS_OK)
+		cursor->next = hash;
+	buffer_deinit(&memory);
+	return status;
 }
 
 enum status

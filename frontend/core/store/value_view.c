@@ -2,10 +2,12 @@
 
 #include <inttypes.h>
 
+#include "common/base/arithmetic.h"
 #include "common/types/chunked_string.h"
 #include "common/types/hash_fields.h"
 #include "common/types/json/type_json.h"
 #include "common/types/opaque.h"
+#include "frontend/core/store/sparse_scan.h"
 #include "frontend/core/store/tcp_reader.h"
 
 /* Opening */
@@ -95,6 +97,7 @@ value_view_open(const struct tcp_store *store, const struct tcp_entry *entry,
 
 	out->buckets.context = (void *)(uintptr_t)store;
 	out->buckets.get = ask_store;
+	out->buckets.store = store;
 	if (UNLIKELY(out->has_deadlines))
 		set_time(out, store->time(store->context));
 	return is_open;
@@ -108,6 +111,7 @@ value_view_open_copy(const struct tcp_store *store,
 
 	out->buckets.context = (void *)(uintptr_t)store;
 	out->buckets.get = ask_store;
+	out->buckets.store = store;
 	if (out->has_deadlines)
 		out->type = VALUE_TIMED_HASH;
 	return is_open || entry->value.size == 0;
@@ -245,6 +249,70 @@ pick_in_page(struct value_page page, struct rng *rng, struct element *out)
 /* Empty buckets that a random pick passes over. */
 #define PICK_PAGES_MAX 2048u
 
+/* Draws from a sparse hash, before a pick takes the next field instead. */
+#define PICK_DRAWS_MAX 64u
+
+static enum status
+pick_in_bucket(const struct value_view *view, uint32_t bucket, struct rng *rng,
+    struct element *out, bool *found, struct error *err)
+{
+	struct value_page page = {.view = view};
+
+	if (buckets_open(&view->buckets, bucket, &page.rest, err) != STATUS_OK)
+		return err->code;
+	*found = pick_in_page(page, rng, out);
+	return STATUS_OK;
+}
+
+/* Picks from the first page with a live field. It wraps around at most once. */
+static enum status
+pick_next(const struct value_view *view, uint32_t hash, struct rng *rng,
+    struct element *out, bool *found, struct error *err)
+{
+	struct buffer memory = {0};
+	struct page_request request = {.count_max = PAGE_FIELDS_MAX,
+	    .bytes_max = PAGE_FIELD_BYTES_MAX,
+	    .memory = &memory};
+	enum status status = STATUS_OK;
+	struct value_page page;
+
+	for (uint64_t at = hash; at < hash + VALUE_CURSOR_END && !*found;
+	     at += page.next - request.cursor) {
+		request.cursor = (uint32_t)at;
+		status = value_view_page(view, &request, &page, err);
+		if (status != STATUS_OK)
+			break;
+		*found = pick_in_page(page, rng, out);
+	}
+	/* The field must not be borrowed from the page. */
+	if (*found && request.cursor < large_sparse_end(&view->buckets.large))
+		status = value_view_find(view, out->member, out, found, err);
+	buffer_deinit(&memory);
+	return status;
+}
+
+/*
+ * The next field after a random hash would favour those that follow a wide gap.
+ * So the sparse buckets are drawn by rejection sampling.
+ */
+static enum status
+pick_sparse(const struct value_view *view, uint32_t hash, struct rng *rng,
+    struct element *out, bool *found, struct error *err)
+{
+	uint64_t end = large_sparse_end(&view->buckets.large);
+	uint32_t bucket;
+
+	for (unsigned i = 0; i < PICK_DRAWS_MAX && hash < end && !*found; i++) {
+		if (sparse_scan_draw(&view->buckets, rng, &bucket, found,
+			err) != STATUS_OK ||
+		    (*found &&
+			pick_in_bucket(view, bucket, rng, out, found, err) !=
+			    STATUS_OK))
+			return err->code;
+	}
+	return *found ? STATUS_OK : pick_next(view, hash, rng, out, found, err);
+}
+
 enum status
 value_view_pick(const struct value_view *view, struct rng *rng,
     struct element *out, bool *found, struct error *err)
@@ -252,14 +320,19 @@ value_view_pick(const struct value_view *view, struct rng *rng,
 	struct value_page page = {.next = rng_next(rng) >> 32};
 	uint32_t pages_max = 1;
 
+	*found = false;
+	if (view->is_large && view->buckets.large.sparse_buckets > 0)
+		return pick_sparse(
+		    view, (uint32_t)page.next, rng, out, found, err);
 	/* Any number of buckets may have only expired fields. */
 	if (view->is_large)
 		pages_max = view->has_deadlines ? view->buckets.large.buckets
 						: PICK_PAGES_MAX;
-	*found = false;
 	for (uint32_t i = 0; i < pages_max && !*found; i++) {
-		if (value_view_page(view, (uint32_t)page.next, &page, err) !=
-		    STATUS_OK)
+		const struct page_request request = {
+		    .cursor = (uint32_t)page.next};
+
+		if (value_view_page(view, &request, &page, err) != STATUS_OK)
 			return err->code;
 		*found = pick_in_page(page, rng, out);
 	}
@@ -275,17 +348,19 @@ value_view_cursor(const struct value_view *view, struct slice member)
 }
 
 enum status
-value_view_page(const struct value_view *view, uint32_t cursor,
-    struct value_page *out, struct error *err)
+value_view_page(const struct value_view *view,
+    const struct page_request *request, struct value_page *out,
+    struct error *err)
 {
-	uint32_t bucket;
+	struct bucket_page page = {
+	    view->packed, request->is_reverse ? 0 : VALUE_CURSOR_END, 1};
 
-	*out = value_view_only_page(view);
-	if (!view->is_large)
-		return STATUS_OK;
-	bucket = large_bucket(view->buckets.large.buckets, cursor);
-	out->next = large_bucket_end(view->buckets.large.buckets, bucket);
-	return buckets_open(&view->buckets, bucket, &out->rest, err);
+	if (view->is_large &&
+	    buckets_read_page(&view->buckets, request, &page, err) != STATUS_OK)
+		return err->code;
+	*out = (struct value_page){
+	    view, page.elements, page.next, page.lookups, 0};
+	return STATUS_OK;
 }
 
 bool
@@ -553,14 +628,25 @@ value_view_visit_expiring(const struct value_view *view, uint64_t after_ms,
 
 /* Planning writes */
 
+/* A sparse bucket has about one field. */
+static uint32_t
+count_buckets(const struct large *large)
+{
+	uint64_t sparse = large->sparse_buckets;
+
+	return (uint32_t)((sparse * u64_min(large->count, BUCKETS_MAX) +
+			      (BUCKETS_MAX - sparse) * large->buckets) /
+	    BUCKETS_MAX);
+}
+
 struct value_shape
 value_view_shape(const struct value_view *view)
 {
 	const struct large *large = &view->buckets.large;
 
-	return view->is_large
-	    ? (struct value_shape){large->buckets, large->level, large->next}
-	    : (struct value_shape){0};
+	return view->is_large ? (struct value_shape){count_buckets(large),
+				    large->level, large->next}
+			      : (struct value_shape){0};
 }
 
 struct list_hints

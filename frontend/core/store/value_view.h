@@ -77,7 +77,7 @@ bool value_view_open_copy(const struct tcp_store *store,
 bool value_view_of_elements(
     enum value_type type, struct slice elements, struct value_view *out);
 
-/* Makes the view block on the disk, for a caller that cannot retry. */
+/* Makes lookups block on the disk, for a caller that cannot retry. */
 void value_view_block(struct value_view *view);
 
 /* Opens the elements that a write has returned; none if they are malformed. */
@@ -108,11 +108,12 @@ enum status value_view_pick(const struct value_view *view, struct rng *rng,
 /* A cursor is a hash of members. It begins at 0, and ends here. */
 #define VALUE_CURSOR_END ((uint64_t)UINT32_MAX + 1)
 
-/* One bucket, or all of an inline value. */
+/* One bucket, a run of sparse ones, or all of an inline value. */
 struct value_page {
 	const struct value_view *view;
 	struct packed rest; /* its count includes expired fields */
-	uint64_t next; /* the cursor of the following page */
+	uint64_t next; /* as in struct bucket_page */
+	uint32_t lookups; /* likewise */
 	uint32_t
 	    from; /* if the caller sets it, members before it are skipped */
 };
@@ -120,15 +121,16 @@ struct value_page {
 /* Returns the cursor at which a large value has, or would have, the member. */
 uint32_t value_view_cursor(const struct value_view *view, struct slice member);
 
-/* Opens the page that contains the cursor. */
-enum status value_view_page(const struct value_view *view, uint32_t cursor,
-    struct value_page *out, struct error *err) MUST_CHECK;
+/* Opens a page. Only a hash needs the request's limits and memory. */
+enum status value_view_page(const struct value_view *view,
+    const struct page_request *request, struct value_page *out,
+    struct error *err) MUST_CHECK;
 
 /* Returns the only page of a value that is not large. */
 static inline struct value_page
 value_view_only_page(const struct value_view *view)
 {
-	return (struct value_page){view, view->packed, VALUE_CURSOR_END, 0};
+	return (struct value_page){view, view->packed, VALUE_CURSOR_END, 1, 0};
 }
 
 /* Returns false at the end of the page. */
@@ -242,7 +244,7 @@ value_view_visit_expiring(const struct value_view *view, uint64_t after_ms,
 
 /* How a large value is spread over entries. Zeroes for an inline one. */
 struct value_shape {
-	uint32_t bucket_count;
+	uint32_t bucket_count; /* an estimate, if some are sparse */
 	uint32_t levels; /* of its tree, below the root */
 	uint64_t node_count; /* allocated so far */
 };

@@ -71,6 +71,9 @@ set_head(json_t *object, const struct large *large)
 	output_set_number(head, "bytes", large->bytes);
 	if (large_has_buckets(large->type))
 		output_set_number(head, "buckets", large->buckets);
+	if (large->sparse_buckets > 0)
+		output_set_number(
+		    head, "sparse_below", large_sparse_end(large));
 	if (value_type_is_ordered(large->type))
 		output_set_number(head, "levels", large->level + 1u);
 	snprintf(name, sizeof(name), "large_%s", value_type_name(large->type));

@@ -92,7 +92,9 @@ draw_member(struct picker *picker, struct members *drawn, struct arena *memory,
 	struct value_page page;
 	bool is_new;
 
-	if (value_view_page(picker->set, cursor, &page, err) != STATUS_OK)
+	if (value_view_page(picker->set,
+		&(struct page_request){.cursor = cursor}, &page,
+		err) != STATUS_OK)
 		return err->code;
 	if (page.rest.count == 0)
 		return STATUS_OK;

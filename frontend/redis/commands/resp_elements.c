@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/rng.h"
 #include "common/codec/glob.h"
 #include "common/os/random.h"
@@ -248,6 +249,7 @@ struct scan_page {
 	struct scan_options options;
 	unsigned parts;
 	struct buffer shown; /* elements, as the reply has them */
+	struct buffer stored; /* the memory of struct page_request */
 	size_t count;
 };
 
@@ -273,20 +275,27 @@ static bool
 scan_pages(
     struct scan_page *page, const struct value_view *value, uint64_t *cursor)
 {
+	uint64_t wanted = (uint64_t)page->options.count;
 	uint64_t seen = 0;
 	struct error err;
 
-	for (unsigned i = 0; i < TCP_STEPS_MAX && *cursor <= UINT32_MAX &&
-	     seen < (uint64_t)page->options.count;
-	     i++) {
+	for (unsigned lookups = 0; lookups < TCP_STEPS_MAX &&
+	     *cursor <= UINT32_MAX && seen < wanted;) {
+		const struct page_request request = {
+		    .cursor = (uint32_t)*cursor,
+		    .count_max =
+			(uint32_t)u64_min(wanted - seen, PAGE_FIELDS_MAX),
+		    .bytes_max = PAGE_FIELD_BYTES_MAX,
+		    .memory = &page->stored};
 		struct value_page stored;
 		struct element element;
 
-		if (value_view_page(value, (uint32_t)*cursor, &stored, &err) !=
+		if (value_view_page(value, &request, &stored, &err) !=
 		    STATUS_OK)
 			return resp_ordered_fail(page->call, 1, &err);
 		stored.from = (uint32_t)*cursor;
 		seen += stored.rest.count;
+		lookups += stored.lookups;
 		while (value_page_next(&stored, &element))
 			scan_element(page, &element);
 		*cursor = stored.next;
@@ -331,6 +340,7 @@ resp_scan_elements(struct resp_call *call, enum value_type type, unsigned parts)
 	if (is_read)
 		write_page(&page, cursor > UINT32_MAX ? 0 : cursor);
 	buffer_deinit(&page.shown);
+	buffer_deinit(&page.stored);
 	return is_read ? ANSWER_REPLIED : resp_unread(call);
 }
 

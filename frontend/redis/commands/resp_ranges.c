@@ -1,5 +1,6 @@
 #include "frontend/redis/commands/resp_ranges.h"
 
+#include "common/base/arithmetic.h"
 #include "common/base/rng.h"
 #include "common/os/random.h"
 #include "frontend/core/store/value_view.h"
@@ -208,24 +209,30 @@ static enum status
 step_sample(struct step *step, struct error *err)
 {
 	struct cursor *cursor = step->cursor;
+	struct buffer memory = {0};
+	struct page_request request = {
+	    .count_max = PAGE_FIELDS_MAX, .memory = &memory};
+	enum status status = STATUS_OK;
 
 	while (cursor->wanted > 0 && step->budget_bytes > 0) {
-		uint32_t number = (uint32_t)cursor->bucket;
 		struct value_page page;
 
-		if (cursor->bucket > UINT32_MAX)
-			return resp_fail_lost(err);
-		if (value_view_page(step->view, number, &page, err) !=
-		    STATUS_OK) {
-			if (err->code == STATUS_COLD)
-				value_view_prefetch(step->view, number);
-			return err->code;
-		}
+		request.cursor = (uint32_t)cursor->bucket;
+		request.bytes_max =
+		    u64_min(step->budget_bytes, PAGE_FIELD_BYTES_MAX);
+		status = cursor->bucket > UINT32_MAX
+		    ? resp_fail_lost(err)
+		    : value_view_page(step->view, &request, &page, err);
+		if (status != STATUS_OK)
+			break;
 		sample_page(step, &page);
-		charge(step, BUCKET_COST_BYTES);
+		charge(step, (size_t)page.lookups * BUCKET_COST_BYTES);
 		cursor->bucket = page.next;
 	}
-	return STATUS_OK;
+	if (status == STATUS_COLD)
+		value_view_prefetch(step->view, request.cursor);
+	buffer_deinit(&memory);
+	return status;
 }
 
 static enum status

@@ -135,6 +135,8 @@ static enum status
 add_rebuild(const struct net_change *change, struct mutation_writer *writer,
     struct error *err)
 {
+	const struct tcp_store store = overlay_reads(change->overlay);
+	struct buckets after = change->after;
 	struct buffer whole = {0};
 	struct buffer piece = {0};
 	struct value_parts parts;
@@ -145,7 +147,8 @@ add_rebuild(const struct net_change *change, struct mutation_writer *writer,
 		batch_builder_commands_bytes(writer->out) >
 	    BATCH_BYTES_MAX)
 		return error_set(err, STATUS_INVALID, OVERLAY_ERROR_BATCH);
-	status = buckets_gather(&change->after, &whole, err);
+	after.store = &store;
+	status = buckets_gather(&after, &whole, err);
 	if (status == STATUS_OK && !packed_open(buffer_slice(&whole), &packed))
 		status = error_set(err, STATUS_CORRUPT,
 		    "the elements of a collection are missing");

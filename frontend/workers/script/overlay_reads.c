@@ -151,7 +151,9 @@ read_page(struct page *page, const struct tcp_range *range,
 	const struct tcp_store *snapshot = &page->overlay->snapshot;
 	struct key_range covered = {range->start, range->end};
 
-	overlay_join_all(page->overlay);
+	/* Parts need no record, as in get_part(). */
+	if (page->database != ELEMENTS_DATABASE)
+		overlay_join_all(page->overlay);
 	if (snapshot->scan(snapshot->context, range, on_snapshot_entry, page,
 		resume, is_end, err) != STATUS_OK)
 		return err->code;

@@ -1,0 +1,29 @@
+/*
+ * sparse_scan - reads the sparse buckets of a hash (common/types/large.h) by
+ * scans of the store. Only for buckets.c and value_view.c.
+ *
+ * Failure  As in buckets.h. A scan of ELEMENTS_DATABASE fails with STATUS_COLD
+ *          where a scan of keys would end its page.
+ * Limits   Each scan passes a bounded number of tombstones and tree nodes.
+ */
+#ifndef FRONTEND_CORE_STORE_SPARSE_SCAN_H
+#define FRONTEND_CORE_STORE_SPARSE_SCAN_H
+
+#include "frontend/core/store/buckets.h"
+
+/* As buckets_read_page(), for a cursor before large_sparse_end(). */
+enum status sparse_scan_page(const struct buckets *buckets,
+    const struct page_request *request, struct bucket_page *out,
+    struct error *err) MUST_CHECK;
+
+/* Requests the next few MiB after the cursor from the disk. */
+void sparse_scan_prefetch(const struct buckets *buckets, uint32_t cursor);
+
+/*
+ * Tries once to draw a sparse bucket that has an entry, each with the same
+ * probability. About two in five tries set *found.
+ */
+enum status sparse_scan_draw(const struct buckets *buckets, struct rng *rng,
+    uint32_t *out, bool *found, struct error *err) MUST_CHECK;
+
+#endif

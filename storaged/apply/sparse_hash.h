@@ -1,0 +1,21 @@
+/*
+ * sparse_hash - converts a large hash to sparse buckets and back, a few buckets
+ * with each command (common/types/FORMAT.md, "Sparse hashes").
+ *
+ * Private to storaged/apply. In a sparse hash a write copies no other field,
+ * and no bucket is split. That pays while values are long. A hash that has lost
+ * most of its fields goes back, so that readers need not pass their tombstones.
+ */
+#ifndef STORAGED_APPLY_SPARSE_HASH_H
+#define STORAGED_APPLY_SPARSE_HASH_H
+
+#include "storaged/apply/large_buckets.h"
+
+/*
+ * Call after a command has changed a hash that still has fields, and before
+ * large_buckets_fit(). Does nothing without FEATURE_APPLY_V3.
+ */
+enum status
+sparse_hash_convert(struct bucket_change *change, struct error *err) MUST_CHECK;
+
+#endif
