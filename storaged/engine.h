@@ -95,8 +95,8 @@ struct engine_log_state {
 void engine_log_state(const struct engine *engine, struct engine_log_state *);
 
 /*
- * Returns true if this release has created the store, and it has neither a format
- * feature nor a key. It may then start with the newest rules.
+ * Returns true if this release has created the store, and it has neither a
+ * format feature nor a key. It may then start with the newest rules.
  */
 bool engine_is_new(const struct engine *engine);
 

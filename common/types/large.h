@@ -12,9 +12,9 @@
  * have a tree, whose root is in the metadata: tree.h. A long string may have
  * chunks instead of buckets: chunked_string.h.
  *
- * A hash with long values is sparse: its buckets are so narrow that nearly every
- * field has an entry of its own, and a scan finds the next one. While a hash is
- * converted, only the hashes below a boundary are sparse.
+ * A hash with long values is sparse: its buckets are so narrow that nearly
+ * every field has an entry of its own, and a scan finds the next one. While a
+ * hash is converted, only the hashes below a boundary are sparse.
  *
  * Bytes and keys: FORMAT.md, "Large values". The entries are stored in
  * ELEMENTS_DATABASE (common/command/key_space.h).

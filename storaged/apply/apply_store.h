@@ -40,8 +40,8 @@ struct apply_store {
 	enum status (*get)(void *context, const struct apply_key *key,
 	    struct entry *out, bool *found, struct error *err);
 	/*
-	 * Appends the first live key from `start` on to `key`, or nothing. It is
-	 * before `end`, unless that is empty. NULL in overlays.
+	 * Appends the first live key from `start` on to `key`, or nothing. It
+	 * is before `end`, unless that is empty. NULL in overlays.
 	 */
 	enum status (*find_from)(void *context, struct slice start,
 	    struct slice end, uint64_t now_ms, struct buffer *key,

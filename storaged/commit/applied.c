@@ -424,7 +424,7 @@ commit_apply(struct commit *commit, const struct batch *batch,
 	/*
 	 * After a flush the manifest lists a new feature, so a release that
 	 * lacks it refuses the store before it replays anything. The batch that
-	 * adds the floor is exempt, or every new store would begin with a table.
+	 * adds the floor is exempt, or a new store would begin with a table.
 	 */
 	if (commit_features(commit) != features &&
 	    (commit_features(commit) & ~features &
