@@ -103,6 +103,14 @@ enum status value_view_find(const struct value_view *view, struct slice member,
 enum status value_view_pick(const struct value_view *view, struct rng *rng,
     struct element *out, bool *found, struct error *err) MUST_CHECK;
 
+/* Returns true if a pick takes about as long as SLOW_PICK_LOOKUPS lookups. */
+#define SLOW_PICK_LOOKUPS 16u
+static inline bool
+value_view_picks_slowly(const struct value_view *view)
+{
+	return view->is_large && view->buckets.large.sparse_buckets > 0;
+}
+
 /* Iterating by pages: hashes, sets and sorted sets */
 
 /* A cursor is a hash of members. It begins at 0, and ends here. */

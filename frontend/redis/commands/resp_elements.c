@@ -440,6 +440,39 @@ write_any(struct resp_call *call, struct value_page page, uint64_t count,
 	return resp_refuse_limit(call, ERROR_TOO_MANY, RESP_REPLY_BYTES_MAX);
 }
 
+/* More slow picks than this would delay other clients. */
+#define SLOW_PICKS_MAX 256u
+
+/* The elements that follow a picked one, in the order of their hashes. */
+struct picked_run {
+	struct value_page page;
+	struct buffer memory;
+};
+
+/* As pick(), but each pick also yields the rest of its run. */
+static bool
+pick_in_runs(struct resp_call *call, struct picked_run *run, struct rng *rng,
+    struct element *out, bool *found)
+{
+	const struct value_view *value = run->page.view;
+	struct page_request request = {.count_max = SLOW_PICK_LOOKUPS,
+	    .bytes_max = PAGE_FIELD_BYTES_MAX,
+	    .memory = &run->memory};
+	struct error err;
+
+	while (!value_page_next(&run->page, out)) {
+		if (!pick(call, value, rng, out, found))
+			return false;
+		if (!*found)
+			break;
+		request.cursor = value_view_cursor(value, out->member);
+		if (value_view_page(value, &request, &run->page, &err) !=
+		    STATUS_OK)
+			return resp_ordered_fail(call, 1, &err);
+	}
+	return true;
+}
+
 /* Picks `count` distinct elements of a large value, which has many more. */
 static enum answer
 write_picked(struct resp_call *call, const struct value_view *value,
@@ -447,6 +480,9 @@ write_picked(struct resp_call *call, const struct value_view *value,
 {
 	struct rng rng = rng_new();
 	struct buffer *out = call->out;
+	bool takes_runs =
+	    count > SLOW_PICKS_MAX && value_view_picks_slowly(value);
+	struct picked_run run = {.page.view = value};
 	struct buffer picked = {0};
 	struct arena memory = {0};
 	struct members members;
@@ -460,7 +496,9 @@ write_picked(struct resp_call *call, const struct value_view *value,
 		struct element element;
 		bool is_new;
 
-		is_read = pick(call, value, &rng, &element, &found);
+		is_read = takes_runs
+		    ? pick_in_runs(call, &run, &rng, &element, &found)
+		    : pick(call, value, &rng, &element, &found);
 		if (!is_read || !found)
 			break;
 		if (members_find(&members, element.member) != MEMBER_NONE)
@@ -477,6 +515,7 @@ write_picked(struct resp_call *call, const struct value_view *value,
 		write_randoms_header(call, written, parts);
 		buffer_append_slice(out, buffer_slice(&picked));
 	}
+	buffer_deinit(&run.memory);
 	buffer_deinit(&picked);
 	arena_deinit(&memory);
 	return is_read ? ANSWER_REPLIED : resp_unread(call);

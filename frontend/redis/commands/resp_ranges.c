@@ -239,6 +239,8 @@ static enum status
 step_picks(struct step *step, struct error *err)
 {
 	struct cursor *cursor = step->cursor;
+	size_t lookups =
+	    value_view_picks_slowly(step->view) ? SLOW_PICK_LOOKUPS : 1;
 
 	while (cursor->wanted > 0 && step->budget_bytes > 0) {
 		/* After a wait for the disk, the same pick is repeated. */
@@ -253,7 +255,8 @@ step_picks(struct step *step, struct error *err)
 			return resp_fail_lost(err);
 		cursor->rng = rng;
 		write_element(step, &element);
-		charge(step, element_cost(&element) + BUCKET_COST_BYTES);
+		charge(
+		    step, element_cost(&element) + lookups * BUCKET_COST_BYTES);
 	}
 	return STATUS_OK;
 }
