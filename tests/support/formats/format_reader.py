@@ -20,7 +20,8 @@ STRING, HASH, SET = 0, 1, 2
 
 Entry = collections.namedtuple("Entry",
                                "key kind type sequence deadline value")
-Head = collections.namedtuple("Head", "kind version seed count bytes buckets")
+Head = collections.namedtuple(
+    "Head", "kind version seed count bytes buckets sparse_end", defaults=[0])
 Range = collections.namedtuple("Range", "start end sequence")
 Record = collections.namedtuple("Record", "first count payload")
 Command = collections.namedtuple(
@@ -232,6 +233,8 @@ def read_head(data, kind):
     head = Head(kind, fields.u64(), fields.bytes(8), fields.varint(),
                 fields.varint(), fields.varint())
     fields.end()
+    head = head._replace(buckets=head.buckets % (1 << 32),
+                         sparse_end=2 * (head.buckets >> 32))
     need(head.count > 0 and 1 <= head.buckets <= 1 << 31, "large value: head")
     return head
 
@@ -239,6 +242,8 @@ def read_head(data, kind):
 def bucket_of(head, member):
     """The number of the bucket that has the member."""
     value = hash64(member, int.from_bytes(head.seed, "little")) & 0xffffffff
+    if value < head.sparse_end:
+        return value - value % 2
     level = head.buckets.bit_length() - 1
     is_halved = value >> 32 - level < head.buckets - (1 << level)
     rest = 32 - level - is_halved
@@ -266,7 +271,8 @@ def read_large(key, entries, mark):
         # What stands before the elements is their number, and a byte.
         size += len(entries[other].value) - 1 - varint_size(len(elements))
     need((len(found), size) == (head.count, head.bytes), "large value: count")
-    wanted = max(min(size // 256, len(found), 1 << 31), 1)
+    wanted = max(min(size // 256, len(found), 1 << 31),
+                 256 if head.sparse_end else 1)
     need(head.buckets // 4 <= wanted <= head.buckets, "large value: buckets")
     return dict(found) if head.kind == HASH else found
 

@@ -48,6 +48,8 @@ def row_bytes(row, kind):
 class Tree:
     """A large value of a store, whose entries are given by their keys."""
 
+    sparse_end = 0  # for bucket_of()
+
     def __init__(self, entry, entries, mark):
         self.entries, self.kind = entries, entry.type
         self.space = b"\xff" * mark + b"\x02"

@@ -456,6 +456,39 @@ a_command_converts_a_few_buckets(void)
 }
 
 static void
+a_merge_across_the_boundary_moves_it(void)
+{
+	const uint32_t merged_width = BUCKETS_MAX / 1024;
+	uint32_t before;
+
+	begin(false);
+	write_all(LONG_BYTES);
+	enable_rules();
+	while ((before = sparse_buckets()) < BUCKETS_MAX / 4 ||
+	    before % merged_width == 0) {
+		add_change(model, 0, 1, LONG_BYTES);
+		send();
+	}
+	add_change(model, 700, FIELDS, 0);
+	send();
+	CU_ASSERT_EQUAL(sparse_buckets(), before + merged_width / 2);
+	check_all();
+	end();
+}
+
+static void
+new_fields_are_gathered_by_the_command_that_adds_them(void)
+{
+	begin_sparse();
+	add_change(model, 100, FIELDS, 0);
+	send();
+	add_change(model, 100, FIELDS, SHORT_BYTES);
+	send();
+	check_all();
+	end();
+}
+
+static void
 sets_and_short_fields_stay_dense(void)
 {
 	struct buffer mutation = {0};
@@ -491,7 +524,9 @@ a_pop_takes_all_fields_that_its_batch_has_left(void)
 	bool found;
 
 	begin_sparse();
-	add_change(model, 0, 2500, 0);
+	add_change(model, 0, 100, 0);
+	send();
+	add_change(model, 100, 2400, 0);
 	add_change(model, 0, 100, SHORT_BYTES);
 	send_with_pop(FIELDS - 2400);
 	ASSERT_OK(reads.get(reads.context, 0, slice_of_string("h"), &entry,
@@ -588,6 +623,8 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_hash_equals_its_model_through_all_conversions),
 	    SUITE_CASE(a_hash_with_deadlines_equals_its_model_too),
 	    SUITE_CASE(a_command_converts_a_few_buckets),
+	    SUITE_CASE(a_merge_across_the_boundary_moves_it),
+	    SUITE_CASE(new_fields_are_gathered_by_the_command_that_adds_them),
 	    SUITE_CASE(sets_and_short_fields_stay_dense),
 	    SUITE_CASE(a_pop_takes_all_fields_that_its_batch_has_left),
 	    SUITE_CASE(every_field_is_picked_equally_often),
