@@ -12,8 +12,20 @@
 #ifndef STORAGED_APPLY_DEFERRED_EDITS_H
 #define STORAGED_APPLY_DEFERRED_EDITS_H
 
-#include "storaged/apply/member_scores.h"
-#include "storaged/apply/ordered_value.h"
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/base/buffer.h"
+#include "common/base/slice.h"
+
+struct command;
+
+struct deferred_edit {
+	double score;
+	const uint8_t *member;
+	uint32_t member_size;
+	int32_t growth; /* 1 for an insertion, -1 for a removal */
+};
 
 /* Zeroed: empty. */
 struct deferred_edits {
@@ -31,13 +43,15 @@ bool deferred_edits_accept(const struct command *command);
 /* Returns true if the run must end. */
 bool deferred_edits_are_full(const struct deferred_edits *edits);
 
-/* Writes the new scores to the buckets, and adds to the step's list. */
-enum status deferred_edits_add(struct ordered *value,
-    const struct member_scores *scores, struct error *err) MUST_CHECK;
+void deferred_edits_add(struct deferred_edits *edits, struct slice member,
+    double score, int32_t growth);
 
-/* Applies the step's list to the tree. */
-enum status
-deferred_edits_apply(struct ordered *value, struct error *err) MUST_CHECK;
+/*
+ * Sorts the list, and cancels insertions and removals of the same element.
+ * Returns the number of the remaining edits. Call it once.
+ */
+size_t deferred_edits_net(
+    struct deferred_edits *edits, const struct deferred_edit **out);
 
 void deferred_edits_deinit(struct deferred_edits *edits);
 

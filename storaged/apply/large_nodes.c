@@ -191,7 +191,7 @@ large_parts_load(const struct evaluation *evaluation,
 		else
 			missing[missing_count++] = parts[i];
 	}
-	if (missing_count > 1 && store->look_ahead != NULL)
+	if (missing_count > 1)
 		store->look_ahead(store->context, keys, missing_count);
 	/* The list may have a part twice. */
 	for (size_t i = 0; i < missing_count && has_room(set); i++)

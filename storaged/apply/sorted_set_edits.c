@@ -5,43 +5,57 @@
 #include "common/base/arithmetic.h"
 #include "common/types/sorted_set.h"
 #include "common/types/tree_path.h"
+#include "storaged/apply/apply_store.h"
+#include "storaged/apply/deferred_edits.h"
 #include "storaged/apply/part_prefetch.h"
 
-struct sorted_edits
-sorted_edits_new(struct ordered *value, size_t count_max)
+struct edit {
+	struct element element;
+	bool is_insertion;
+};
+
+/* In the order of their elements, and at most one for each. */
+struct edits {
+	struct edit *list;
+	uint32_t count;
+	uint8_t *scores; /* in the order in which the edits were added */
+};
+
+static struct edits
+new_edits(struct ordered *value, size_t count_max)
 {
-	struct sorted_edit *list = arena_new(
+	struct edit *list = arena_new(
 	    value->step->memory, count_max * (sizeof(*list) + SCORE_BYTES));
 
-	return (struct sorted_edits){
+	return (struct edits){
 	    .list = list, .scores = (uint8_t *)(list + count_max)};
 }
 
-void
-sorted_edits_add(struct sorted_edits *edits, struct slice member, double score,
-    bool is_insertion)
+static void
+add_edit(
+    struct edits *edits, struct slice member, double score, bool is_insertion)
 {
 	uint8_t *bytes = edits->scores + (size_t)edits->count * SCORE_BYTES;
 
 	score_store(bytes, score);
-	edits->list[edits->count++] = (struct sorted_edit){
-	    {member, slice_of(bytes, SCORE_BYTES)}, is_insertion};
+	edits->list[edits->count++] =
+	    (struct edit){{member, slice_of(bytes, SCORE_BYTES)}, is_insertion};
 }
 
 static int
 compare_edits(const void *a, const void *b)
 {
-	const struct sorted_edit *x = a;
-	const struct sorted_edit *y = b;
+	const struct edit *x = a;
+	const struct edit *y = b;
 
 	return sorted_set_compare(&x->element, &y->element);
 }
 
-struct sorted_edits
-sorted_edits_of(struct ordered *value, const struct member_scores *scores)
+static struct edits
+edits_of(struct ordered *value, const struct member_scores *scores)
 {
 	uint32_t count = scores->members.count;
-	struct sorted_edits edits = sorted_edits_new(value, 2 * (size_t)count);
+	struct edits edits = new_edits(value, 2 * (size_t)count);
 
 	for (uint32_t i = 0; i < count; i++) {
 		const struct member_score *member = &scores->list[i];
@@ -49,15 +63,13 @@ sorted_edits_of(struct ordered *value, const struct member_scores *scores)
 		if (!member_score_is_changed(member))
 			continue;
 		if (member->was_there)
-			sorted_edits_add(
-			    &edits, member->member, member->old, false);
+			add_edit(&edits, member->member, member->old, false);
 		if (member->is_there)
-			sorted_edits_add(
-			    &edits, member->member, member->score, true);
+			add_edit(&edits, member->member, member->score, true);
 	}
 	/* One new score makes two edits, for which qsort() is slow. */
 	if (edits.count == 2 && compare_edits(edits.list, edits.list + 1) > 0) {
-		const struct sorted_edit first = edits.list[0];
+		const struct edit first = edits.list[0];
 
 		edits.list[0] = edits.list[1];
 		edits.list[1] = first;
@@ -87,7 +99,7 @@ pass_before(struct merge *merge, const struct element *element)
 
 /* Returns false if an element that is to be removed is not the next one. */
 static bool
-merge_edit(struct merge *merge, const struct sorted_edit *edit)
+merge_edit(struct merge *merge, const struct edit *edit)
 {
 	struct element old;
 
@@ -106,8 +118,8 @@ merge_edit(struct merge *merge, const struct sorted_edit *edit)
  * of them to the last.
  */
 static enum status
-edit_leaf(struct ordered *value, struct tree_path *path,
-    struct sorted_edits edits, struct error *err)
+edit_leaf(struct ordered *value, struct tree_path *path, struct edits edits,
+    struct error *err)
 {
 	struct merge merge = {.rest = path->leaf, .rank = path->first};
 	struct leaf_splice splice = {.edit.row = path->leaf};
@@ -142,8 +154,8 @@ edit_leaf(struct ordered *value, struct tree_path *path,
 }
 
 /* Returns the leading edits that belong to the leaf of the first one. */
-static struct sorted_edits
-edits_in_leaf(struct sorted_edits edits, const struct tree_path *path)
+static struct edits
+edits_in_leaf(struct edits edits, const struct tree_path *path)
 {
 	uint32_t count = 1;
 
@@ -152,12 +164,20 @@ edits_in_leaf(struct sorted_edits edits, const struct tree_path *path)
 		sorted_set_compare(&edits.list[count].element, &path->limit) <
 		    0))
 		count++;
-	return (struct sorted_edits){.list = edits.list, .count = count};
+	return (struct edits){.list = edits.list, .count = count};
+}
+
+/* The look-ahead of the batch has prefetched the two edits of one member. */
+static bool
+prefetch_pays(const struct ordered *value, struct edits edits)
+{
+	return edits.count > 2 && part_prefetch_descends(&value->large) &&
+	    value->step->evaluation->store->look_ahead != NULL;
 }
 
 /* Loads the leaves of the first edits. Returns how many edits follow those. */
 static uint32_t
-prefetch(const struct ordered *value, struct sorted_edits edits)
+prefetch(const struct ordered *value, struct edits edits)
 {
 	uint32_t count = (uint32_t)u64_min(edits.count, PARTS_LOAD_MAX);
 	const struct element *elements[PARTS_LOAD_MAX];
@@ -169,21 +189,17 @@ prefetch(const struct ordered *value, struct sorted_edits edits)
 	return edits.count - count;
 }
 
-enum status
-sorted_edits_apply(
-    struct ordered *value, struct sorted_edits edits, struct error *err)
+static enum status
+apply_edits(struct ordered *value, struct edits edits, struct error *err)
 {
 	const struct arena_mark mark = arena_mark(value->step->memory);
-	/* The look-ahead has prefetched the two edits of a single member. */
 	uint32_t unfetched_count =
-	    edits.count > 2 && part_prefetch_descends(&value->large)
-	    ? edits.count
-	    : 0;
+	    prefetch_pays(value, edits) ? edits.count : 0;
 	struct tree_path path;
 
 	path.is_resumable = false;
 	while (edits.count > 0 && value->result == GROUP_APPLIED) {
-		struct sorted_edits run;
+		struct edits run;
 
 		if (edits.count <= unfetched_count)
 			unfetched_count = prefetch(value, edits);
@@ -199,4 +215,75 @@ sorted_edits_apply(
 			path.is_resumable = false;
 	}
 	return STATUS_OK;
+}
+
+enum status
+sorted_edits_write(struct ordered *value, const struct member_scores *scores,
+    struct error *err)
+{
+	struct edits edits = edits_of(value, scores);
+
+	if (edits.count == 0)
+		return STATUS_OK;
+	return apply_edits(value, edits, err) != STATUS_OK
+	    ? err->code
+	    : member_scores_write(value, scores, err);
+}
+
+/* Deferred edits */
+
+/* The buckets are sized by these counts, so they cannot wait. */
+static void
+count_new_member(struct ordered *value, struct slice member)
+{
+	struct deferred_edits *edits = value->step->deferred;
+	size_t size = element_size(
+	    VALUE_SORTED_SET, &(struct element){member, {.size = SCORE_BYTES}});
+
+	edits->added_count++;
+	edits->added_bytes += size;
+	value->tree.count++;
+	value->bytes += size;
+}
+
+enum status
+sorted_edits_defer(struct ordered *value, const struct member_scores *scores,
+    struct error *err)
+{
+	struct deferred_edits *edits = value->step->deferred;
+
+	for (uint32_t i = 0; i < scores->members.count; i++) {
+		const struct member_score *member = &scores->list[i];
+
+		if (!member_score_is_changed(member))
+			continue;
+		if (member->was_there)
+			deferred_edits_add(
+			    edits, member->member, member->old, -1);
+		else
+			count_new_member(value, member->member);
+		deferred_edits_add(edits, member->member, member->score, 1);
+		value->is_changed = true;
+	}
+	if (!value->is_changed)
+		return STATUS_OK;
+	edits->version = value->large.version;
+	edits->sequence = value->step->sequence;
+	return member_scores_write(value, scores, err);
+}
+
+enum status
+sorted_edits_apply_deferred(struct ordered *value, struct error *err)
+{
+	struct deferred_edits *deferred = value->step->deferred;
+	const struct deferred_edit *list;
+	size_t count = deferred_edits_net(deferred, &list);
+	struct edits edits = new_edits(value, count);
+
+	for (size_t i = 0; i < count; i++)
+		add_edit(&edits, slice_of(list[i].member, list[i].member_size),
+		    list[i].score, list[i].growth > 0);
+	value->tree.count -= deferred->added_count;
+	value->bytes -= deferred->added_bytes;
+	return apply_edits(value, edits, err);
 }

@@ -25,19 +25,6 @@ has(const struct ordered *value, enum sorted_set_flag flag)
 	return (value->change.flags & flag) != 0;
 }
 
-static enum status
-change_scores(struct ordered *value, const struct member_scores *scores,
-    struct error *err)
-{
-	struct sorted_edits edits = sorted_edits_of(value, scores);
-
-	if (edits.count == 0)
-		return STATUS_OK;
-	return sorted_edits_apply(value, edits, err) != STATUS_OK
-	    ? err->code
-	    : member_scores_write(value, scores, err);
-}
-
 /* Adding */
 
 /* The results for the members that a PUT names. */
@@ -117,8 +104,8 @@ put(struct ordered *value, struct error *err)
 			(has(value, ZSET_COUNT_CHANGED) ? result.updated : 0));
 	/* Without inner nodes, the scores are read from the tree. */
 	return value->step->deferred != NULL && value->tree.level > 0
-	    ? deferred_edits_add(value, &scores, err)
-	    : change_scores(value, &scores, err);
+	    ? sorted_edits_defer(value, &scores, err)
+	    : sorted_edits_write(value, &scores, err);
 }
 
 static enum status
@@ -145,7 +132,7 @@ remove_members(struct ordered *value, struct error *err)
 		scores.list[i].is_there = false;
 	}
 	ordered_reply_number(value, count);
-	return change_scores(value, &scores, err);
+	return sorted_edits_write(value, &scores, err);
 }
 
 struct range_removal {
@@ -222,7 +209,7 @@ run_operation(struct ordered *value, struct error *err)
 	const struct deferred_edits *deferred = value->step->deferred;
 
 	if (deferred != NULL && deferred->are_due)
-		return deferred_edits_apply(value, err);
+		return sorted_edits_apply_deferred(value, err);
 	switch (value->change.op) {
 	case ORDERED_PUT:
 		return put(value, err);
