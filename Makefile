@@ -17,6 +17,10 @@ endif
 BY_LIBC := -mstringop-strategy=libcall
 FLAGS_release := -O3 -g $(shell $(CC) $(BY_LIBC) -E - </dev/null \
     >/dev/null 2>&1 && echo $(BY_LIBC))
+# The build of the packages, and the one that makes its profile. They get further
+# flags in packaging/profile/module.mk.
+FLAGS_optimized := $(FLAGS_release)
+FLAGS_training := $(filter-out -g,$(FLAGS_release))
 FLAGS_debug := -O0 -g3 -DKVSTORE_CHECK_SLOW
 FLAGS_asan := -O1 -g -DKVSTORE_CHECK_SLOW -fno-omit-frame-pointer \
     -fsanitize=address,undefined -fno-sanitize-recover=all
@@ -27,7 +31,7 @@ FLAGS_fuzz := -O1 -g -DKVSTORE_CHECK_SLOW -fno-omit-frame-pointer \
     -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all \
     -fno-sanitize=pointer-overflow
 ifeq ($(FLAGS_$(MODE)),)
-$(error MODE is $(MODE); it must be release, debug, asan, tsan or fuzz)
+$(error MODE is $(MODE); it must be release, optimized, training, debug, asan, tsan or fuzz)
 endif
 CPPFLAGS += -I. -D_GNU_SOURCE
 CFLAGS += -std=c11 $(FLAGS_$(MODE)) $(WARNINGS) -fstack-protector-strong
@@ -62,6 +66,7 @@ include $(addsuffix /module.mk,$(MODULES))
 include systemd/module.mk
 include packaging/module.mk
 include tests/module.mk
+include packaging/profile/module.mk
 
 .PHONY: help help-all build run run-cluster run-shards test test-all unit bench \
     tidy lint fmt deps install clean

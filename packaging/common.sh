@@ -48,6 +48,11 @@ copy_programs() ( # FROM TO NAME...
 	to=$2
 	shift 2
 	for name; do
+		# The programs of a training build have no sandbox.
+		if grep -q GCOV_PREFIX "$from/$name"; then
+			echo "$from/$name is instrumented, and must not be shipped" >&2
+			exit 1
+		fi
 		"$triplet-strip" -R .note.gnu.build-id -o "$to/$name" \
 		    "$from/$name"
 		chmod 755 "$to/$name"

@@ -2,14 +2,15 @@
 
 include packaging/cross/module.mk
 
+OPTIMIZED := build/optimized
 IMAGE := $(BUILD)/kvstore-image.tar
 REDIS_IMAGE := $(BUILD)/kvstore-redis-image.tar
-IMAGE_PROGRAMS := $(if $(FOR_HOST),$(BUILD)/bin) \
+IMAGE_PROGRAMS := $(if $(FOR_HOST),$(OPTIMIZED)/bin) \
     $(if $(FOR_CROSS),$(CROSS)/release/bin)
 
 .PHONY: image image-programs tarball static-programs test-image test-tarball
 image: check-architectures deps-image #! build the container images for amd64 and arm64, without a container engine
-	@$(if $(FOR_HOST),$(MAKE) $(QUIET) -j$$(nproc) programs image-programs)
+	@$(if $(FOR_HOST),$(MAKE) $(QUIET) optimized)
 	@$(if $(FOR_CROSS),$(MAKE) $(QUIET) cross-programs)
 	@mkdir -p $(BUILD)
 	@packaging/image/build.sh -s $(IMAGE_PROGRAMS) $(IMAGE)
@@ -51,7 +52,8 @@ ifneq ($(FOR_CROSS),)
 	@packaging/tarball/build.sh $(CROSS)/static/bin $(CROSS)
 endif
 ifneq ($(FOR_HOST),)
-	@$(MAKE) $(QUIET) static-programs
+	@$(MAKE) $(QUIET) optimized
+	@$(MAKE) $(QUIET) MODE=optimized static-programs
 	@packaging/tarball/build.sh $(STATIC)/bin build
 endif
 
@@ -87,7 +89,7 @@ test-chart: deps-chart build ## test the Helm chart in Kubernetes (installs it; 
 	@KVSTORE_BUILD=$(BUILD) KVSTORE_KUBERNETES=$(KUBERNETES_TOOLS)/bin \
 	    ./tests/packages/test_chart_bucket
 
-test-image: deps-images image ## test the image: reproducibility, container tools, schemas
+test-image: deps-images build image ## test the image: reproducibility, container tools, schemas
 	$(install_schemas)
 	@KVSTORE_IMAGE=$(IMAGE) KVSTORE_MODULES=$(SCHEMAS) \
 	    ./tests/packages/test_image_tools
@@ -100,7 +102,7 @@ test-redis-image: deps-images deps-image deps-test ## test the image kvstore:red
 	@KVSTORE_BUILD=$(BUILD) SLOW_IMPORT=1 \
 	    ./tests/system/integrations/test_redis_launcher Import
 
-test-tarball: deps-images tarball programs ## test the tarball in an empty root, and on other Debians
+test-tarball: deps-images build tarball ## test the tarball in an empty root, and on other Debians
 	@KVSTORE_BUILD=$(BUILD) \
 	    KVSTORE_TARBALL=$$(ls -t build/kvstore-*.tar.gz | head -n 1) \
 	    ./tests/packages/test_tarball

@@ -522,8 +522,10 @@ test-bench-peers: bench-peers-deps build ## test that bench-peers refuses invali
 	@$(MAKE) $(QUIET) $(PEER_CLIENTS)
 	@KVSTORE_BUILD=$(BUILD) ./tests/bench/test_peers
 
-bench-peers-deps: deps-bullmq ## install those three servers, and BullMQ
+bench-peers-deps: bench-bullmq-deps ## install those three servers, and BullMQ
 	@./tests/support/newer_servers.sh $(NEWER_SERVERS) kvrocks
+
+bench-bullmq-deps: deps-bullmq
 	@mkdir -p $(BUILD)/bench
 	@cp tests/bench/package.json $(BUILD)/bench
 	@npm install --prefix $(BUILD)/bench --no-audit --no-fund --silent

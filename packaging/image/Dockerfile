@@ -10,9 +10,9 @@ WORKDIR /src
 COPY tests/support/*.sh tests/support/
 RUN tests/support/deps.sh image
 COPY . .
-RUN make -j"$(nproc)" image-programs && \
-    packaging/image/root.sh build/release/bin /images/kvstore && \
-    packaging/image/root.sh -r build/release/bin /images/redis
+RUN make -j"$(nproc)" MODE=optimized image-programs profile-coverage && \
+    packaging/image/root.sh build/optimized/bin /images/kvstore && \
+    packaging/image/root.sh -r build/optimized/bin /images/redis
 
 FROM scratch AS redis
 COPY --from=build /images/redis /
