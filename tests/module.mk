@@ -30,6 +30,8 @@ $(call test_program,model/test_no_op_writes,storaged,$(ENGINE_SUPPORT))
 $(call test_program,model/test_delayed_flush,storaged,$(ENGINE_SUPPORT))
 $(call test_program,model/test_memtable_growth,storaged,$(ENGINE_SUPPORT) \
     tests/support/disk/small_disk.c)
+$(call test_program,model/test_memtable_recycling,storaged,$(ENGINE_SUPPORT) \
+    tests/support/disk/small_disk.c)
 $(call test_program,model/test_engine_disk,storaged,$(ENGINE_SUPPORT) \
     tests/support/disk/small_disk.c)
 $(call test_program,model/test_engine_runtime,storaged,$(ENGINE_SUPPORT) \

@@ -33,6 +33,7 @@
 #include "frontend/core/front_memory.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/collector/collector.h"
+#include "frontend/core/store/pin_timer.h"
 #include "frontend/core/store/reads.h"
 #include "frontend/core/session/refusals.h"
 #include "frontend/core/session/reply_source.h"
@@ -124,6 +125,7 @@ reader_open(struct front *front)
 
 	front->reader = view_reader_create(&options);
 	front->cold = cold_reads_create(front->loop, front->reader);
+	front_start_pin_timer(front);
 	front->snapshots = snapshots_create(front->reader);
 	front->write_status = write_status_create(
 	    options.runtime_directory, options.goes_by_store_clock);
@@ -575,6 +577,7 @@ on_close(void *context)
 	snapshots_close(front->snapshots);
 	cold_reads_close(front->cold);
 	damage_reporter_close(front->damage);
+	pin_timer_close(front->pin_timer);
 	view_reader_close(front->reader);
 	buffer_deinit(&front->aside);
 	client_limits_deinit(&front->client_limits);

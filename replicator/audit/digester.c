@@ -94,6 +94,7 @@ run_read(struct executor_job *job)
 		digester->bytes_aim, executor_stop(digester->executor),
 		&answer->range, &answer->error) == STATUS_OK)
 		answer->error = (struct error){0};
+	view_reader_rest(digester->reader);
 	digester->idle_seconds = 0;
 }
 
@@ -129,6 +130,7 @@ run_idle(struct executor_job *job)
 	}
 	/* The next answer says if it still fails then. */
 	(void)!view_reader_idle_refresh(digester->reader, &err);
+	view_reader_rest(digester->reader);
 }
 
 static void

@@ -214,12 +214,22 @@ store_put_ahead(void *context, const uint64_t *hashes, size_t count)
 	tree_prefetch_adding(commit->tree, hashes, count);
 }
 
-/* Returns true if the change feed has already got the entry. */
+/*
+ * Adds an entry whose key is not plain. Returns true if the change feed has
+ * already got it.
+ */
 static bool
-put_system_entry(struct commit *commit, const struct entry *entry)
+put_placed_entry(
+    struct commit *commit, const struct entry *entry, uint64_t hash)
 {
-	if (key_space_database(apply_spaces(commit->apply), entry->key) !=
-	    SYSTEM_DATABASE)
+	int database =
+	    key_space_database(apply_spaces(commit->apply), entry->key);
+
+	if (database == ELEMENTS_DATABASE)
+		tree_add_part(commit->tree, entry, hash);
+	else
+		tree_add(commit->tree, entry, hash);
+	if (database != SYSTEM_DATABASE)
 		return false;
 	if (commit->usage != NULL)
 		usage_put_system(commit->usage, entry->key);
@@ -233,9 +243,9 @@ store_put(void *context, const struct entry *entry, uint64_t hash)
 
 	if (UNLIKELY(commit->counts_writes))
 		usage_put(commit->usage, entry, hash);
-	tree_add(commit->tree, entry, hash);
-	if (UNLIKELY(!key_is_plain(0, entry->key)) &&
-	    put_system_entry(commit, entry))
+	if (LIKELY(key_is_plain(0, entry->key)))
+		tree_add(commit->tree, entry, hash);
+	else if (put_placed_entry(commit, entry, hash))
 		return;
 	if (changes_have_listeners(&commit->changes))
 		changes_put(&commit->changes, entry);
@@ -397,6 +407,7 @@ commit_apply(struct commit *commit, const struct batch *batch,
 	uint64_t before_ms = point->clock_ms;
 	uint32_t features = commit_features(commit);
 
+	tree_recycle(commit->tree, point->sequence);
 	commit_count_expired(
 	    commit, apply_time_ms(commit->apply, batch->stamp_ms));
 	/* Also while the feed is off: a command of the batch may start it. */

@@ -17,6 +17,7 @@
 #define MIB ((uint64_t)1 << 20)
 #define MEMTABLE_BYTES_DEFAULT 10000000
 #define GROWN_MEMTABLE_BYTES_DEFAULT (32 * MIB)
+#define LARGE_MEMTABLE_TIMES 4 /* of a grown one */
 #define HUGE_PAGE_BYTES (2 * MIB)
 #define JOURNAL_SEGMENT_UNIT 4096
 #define JOURNAL_SPARES_MAX 16
@@ -167,17 +168,16 @@ count_affordable(size_t memtable_bytes)
 }
 
 /* Memtables grow only as far as the longest backlog of flushes still fits. */
-static void
-fit_growth(struct engine_options *options, uint64_t room)
+static size_t
+fit_growth(const struct engine_options *options, uint64_t room, size_t wanted)
 {
 	uint64_t bytes = memory_budget(BUDGET_FROZEN_MEMTABLES, room) /
 	    (MEMTABLES_NOT_FROZEN + FROZEN_COUNT_MAX);
 
-	bytes = within(bytes, 0, options->grown_memtable_bytes);
+	bytes = within(bytes, 0, wanted);
 	if (bytes > HUGE_PAGE_BYTES)
 		bytes -= bytes % HUGE_PAGE_BYTES;
-	options->grown_memtable_bytes =
-	    within(bytes, options->memtable_bytes, SIZE_MAX);
+	return within(bytes, options->memtable_bytes, SIZE_MAX);
 }
 
 /* As many find room as it takes to write and flush at once. */
@@ -195,7 +195,13 @@ fit_memtables(struct shard_config *config, struct error *err)
 		options->memtable_bytes = room / MEMTABLES_WANTED;
 	if (options->memtable_bytes < MEMTABLE_CAPACITY_BYTES_MIN)
 		options->memtable_bytes = MEMTABLE_CAPACITY_BYTES_MIN;
-	fit_growth(options, room);
+	options->grown_memtable_bytes =
+	    fit_growth(options, room, options->grown_memtable_bytes);
+	config->large_memtable_bytes =
+	    options->grown_memtable_bytes > options->memtable_bytes
+	    ? fit_growth(options, room,
+		  LARGE_MEMTABLE_TIMES * options->grown_memtable_bytes)
+	    : options->memtable_bytes;
 	count = within(room / options->memtable_bytes, 0,
 	    count_affordable(options->memtable_bytes));
 	config->frozen_count_max =

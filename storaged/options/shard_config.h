@@ -24,6 +24,7 @@ struct shard_config {
 	char runtime_directory[PATH_BYTES_MAX]; /* RUNTIME/shard-N */
 	char journal_directory[PATH_BYTES_MAX];
 	struct journal_options journal;
+	size_t large_memtable_bytes; /* see write_load.h; at least the grown */
 	size_t frozen_count_max; /* memtables that may wait to be flushed */
 };
 

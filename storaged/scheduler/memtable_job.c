@@ -26,6 +26,7 @@ memtable_job_init(struct memtable_job *job, const struct shard_config *config,
 	job->tree = tree;
 	job->space = space;
 	job->load.memtable_bytes = config->options.memtable_bytes;
+	job->load.grown_bytes = config->options.grown_memtable_bytes;
 	task_init(&job->task, group, "memtable", create_spare);
 }
 
@@ -48,15 +49,24 @@ memtable_job_take(struct memtable_job *job, struct error *err)
 	return STATUS_OK;
 }
 
+static bool
+has_headroom(const struct memtable_job *job, size_t memtable_bytes)
+{
+	return !disk_space_is_tight(job->space) &&
+	    disk_space_headroom(job->space) >
+	    (int64_t)(memtable_bytes * HEADROOM_MEMTABLES);
+}
+
 static size_t
 choose_size(const struct memtable_job *job)
 {
 	const struct engine_options *options = &job->config->options;
+	size_t large = job->config->large_memtable_bytes;
 	size_t grown = options->grown_memtable_bytes;
 
-	return job->load.is_heavy && !disk_space_is_tight(job->space) &&
-		disk_space_headroom(job->space) >
-		    (int64_t)(grown * HEADROOM_MEMTABLES)
+	if (job->load.needs_large && has_headroom(job, large))
+		return large;
+	return job->load.is_heavy && has_headroom(job, grown)
 	    ? grown
 	    : options->memtable_bytes;
 }
@@ -86,10 +96,52 @@ memtable_job_step(struct memtable_job *job, struct journal *journal)
 		task_start(&job->task, LANE_FLUSH);
 }
 
+/* A memtable of a fixed size does not recycle, which would defer its flush. */
+void
+memtable_job_note_freeze(
+    struct memtable_job *job, struct write_load_sample *sample)
+{
+	const struct memtable_stats *stats = tree_active_stats(job->tree);
+	const struct engine_options *options = &job->config->options;
+	bool is_live = tree_is_live(job->tree);
+
+	if (stats != NULL) {
+		sample->used_bytes = stats->used_bytes;
+		sample->rewritten_bytes = stats->rewritten_bytes;
+		sample->recyclable_bytes = stats->recyclable_bytes;
+		sample->recycled_bytes = stats->recycled_bytes;
+	}
+	/* A recovery is as fast as the machine, so time says nothing there. */
+	if (!is_live)
+		sample->begun_ms = sample->now_ms;
+	write_load_note_freeze(&job->load, sample);
+	if (!is_live && !job->load.is_rewriting)
+		write_load_end(&job->load);
+	tree_plan_recycling(job->tree,
+	    job->load.is_rewriting &&
+		(is_live ? choose_size(job) : options->grown_memtable_bytes) >
+		    options->memtable_bytes);
+}
+
+/*
+ * On a full disk the memtables stay, so they must hold as much as those before
+ * the crash did, which may have been grown or large ones.
+ */
+void
+memtable_job_plan_recovery(struct memtable_job *job, bool has_flushed)
+{
+	size_t bytes = job->load.needs_large
+	    ? job->config->large_memtable_bytes
+	    : job->config->options.grown_memtable_bytes;
+
+	tree_plan_memtables(
+	    job->tree, has_flushed ? choose_size(job) : bytes, 0);
+}
+
 void
 memtable_job_shrink(struct memtable_job *job)
 {
-	job->load.is_heavy = false;
+	write_load_end(&job->load);
 	plan_memtables(job);
 }
 
@@ -101,5 +153,8 @@ memtable_job_has_grown(const struct memtable_job *job)
 
 	return options->grown_memtable_bytes > options->memtable_bytes &&
 	    active != NULL &&
-	    memtable_writer_has_capacity(active, options->grown_memtable_bytes);
+	    (memtable_writer_has_capacity(
+		 active, options->grown_memtable_bytes) ||
+		memtable_writer_has_capacity(
+		    active, job->config->large_memtable_bytes));
 }

@@ -46,12 +46,22 @@ memtable_job_take(struct memtable_job *job, struct error *err) MUST_CHECK;
 void memtable_job_step(struct memtable_job *job, struct journal *journal);
 
 /*
+ * Call before the active memtable is frozen. Completes `sample` from it, and
+ * decides whether the next one recycles.
+ */
+void memtable_job_note_freeze(
+    struct memtable_job *job, struct write_load_sample *sample);
+
+/* Plans the next memtable of a recovery, after a flush has ended or failed. */
+void memtable_job_plan_recovery(struct memtable_job *job, bool has_flushed);
+
+/*
  * Ends a heavy load, and discards a grown spare. Call this before freezing a
  * memtable that is not full: the next one may stay empty for a long time.
  */
 void memtable_job_shrink(struct memtable_job *job);
 
-/* Returns true if the active memtable is a grown one. */
+/* Returns true if the active memtable is a grown or large one. */
 bool memtable_job_has_grown(const struct memtable_job *job);
 
 #endif

@@ -632,17 +632,14 @@ scheduler_wants_freeze(struct scheduler *scheduler, uint64_t now_ms)
 static void
 note_load(struct scheduler *scheduler, const struct apply_need *need)
 {
-	const struct tree *tree = scheduler->tree;
-	const struct memtable_stats *stats = tree_active_stats(tree);
 	struct write_load_sample sample = {
-	    .used_bytes = stats == NULL ? 0 : stats->used_bytes,
 	    .log_bytes = scheduler->unfrozen.log_bytes,
 	    .begun_ms = scheduler->unfrozen.since_ms,
 	    .now_ms = clock_monotonic_ms(scheduler->config->options.clock),
-	    .is_full = tree_is_live(tree) && need->entries > 0,
+	    .is_full = need->entries > 0,
 	};
 
-	write_load_note_freeze(&scheduler->memtable.load, &sample);
+	memtable_job_note_freeze(&scheduler->memtable, &sample);
 }
 
 enum status
@@ -665,13 +662,12 @@ scheduler_freeze(struct scheduler *scheduler, struct recovery_point *point,
 
 /*
  * Where the disk is full the memtables stay: there was memory for as many
- * before the end, and the store opens. Those may have been grown ones.
+ * before the end, and the store opens.
  */
 enum status
 scheduler_flush_in_recovery(
     struct scheduler *scheduler, bool must, struct error *err)
 {
-	const struct engine_options *options = &scheduler->config->options;
 	struct tree *tree = scheduler->tree;
 	size_t frozen = tree_frozen_count(tree);
 	bool may_wait = !must && frozen < 2 * FROZEN_COUNT_MAX;
@@ -683,10 +679,7 @@ scheduler_flush_in_recovery(
 	    disk_space_is_there(scheduler->space, tree_memtable_bytes(tree)))
 		status = flush_job_run(
 		    &scheduler->flush, &scheduler->pick.hold, err);
-	tree_plan_memtables(tree,
-	    status == STATUS_OK ? options->memtable_bytes
-				: options->grown_memtable_bytes,
-	    0);
+	memtable_job_plan_recovery(&scheduler->memtable, status == STATUS_OK);
 	return status == STATUS_NO_SPACE && may_wait ? STATUS_OK : status;
 }
 

@@ -329,15 +329,18 @@ tree_rotate(struct tree *tree, struct recovery_point *point,
 		tree->spare = NULL;
 		/* It may be older than that of the spare. */
 		(void)take_urgent_number(tree);
-		return renew_view(tree, err);
+	} else {
+		if (tree->spare != NULL)
+			memtable_pool_add(&tree->pool, tree->spare);
+		tree->spare = NULL;
+		if (tree_make_memtable(tree, take_urgent_number(tree),
+			first_sequence, need, &tree->active, err) != STATUS_OK)
+			return err->code;
 	}
-	if (tree->spare != NULL)
-		memtable_pool_add(&tree->pool, tree->spare);
-	tree->spare = NULL;
-	return tree_make_memtable(tree, take_urgent_number(tree),
-		   first_sequence, need, &tree->active, err) == STATUS_OK
-	    ? renew_view(tree, err)
-	    : err->code;
+	/* The variable lets any test run with recycling: tests/README.md. */
+	if (tree->recycles || getenv("RECYCLE_ALWAYS") != NULL)
+		memtable_writer_enable_recycling(tree->active);
+	return renew_view(tree, err);
 }
 
 enum status
@@ -375,6 +378,21 @@ void
 tree_add(struct tree *tree, const struct entry *entry, uint64_t hash)
 {
 	memtable_writer_add(tree->active, entry, hash);
+}
+
+void
+tree_add_part(struct tree *tree, const struct entry *entry, uint64_t hash)
+{
+	memtable_writer_add_part(tree->active, entry, hash);
+}
+
+/* The first readers of this incarnation will see all that it has applied. */
+void
+tree_recycle(struct tree *tree, uint64_t applied)
+{
+	if (tree->active != NULL)
+		memtable_writer_recycle(tree->active,
+		    tree->live ? tree->published_sequence : applied);
 }
 
 void
@@ -663,6 +681,7 @@ void
 tree_publish(struct tree *tree, uint64_t sequence, uint64_t store_clock_ms)
 {
 	tree->store_clock_ms = store_clock_ms;
+	tree->published_sequence = sequence;
 	view_publisher_publish_sequence(
 	    tree->publisher, sequence, store_clock_ms);
 }

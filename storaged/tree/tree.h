@@ -130,12 +130,19 @@ bool tree_reuse_spare(struct tree *tree);
  */
 void tree_plan_memtables(struct tree *tree, size_t bytes, size_t kept_count);
 
+/* Sets whether the memtables that become active from now on recycle parts. */
+void tree_plan_recycling(struct tree *tree, bool recycles);
+
+/* Call between batches: memtable_writer_recycle(). `applied` is a sequence. */
+void tree_recycle(struct tree *tree, uint64_t applied);
+
 /* Has the memory come that adding keys with these hashes touches. */
 void
 tree_prefetch_adding(struct tree *tree, const uint64_t *hashes, size_t count);
 
 /* Adds to the active memtable, in which there is room. */
 void tree_add(struct tree *tree, const struct entry *entry, uint64_t hash);
+void tree_add_part(struct tree *tree, const struct entry *entry, uint64_t hash);
 void tree_add_range(struct tree *tree, const struct range_tombstone *range);
 
 /*

@@ -35,6 +35,7 @@ struct tree {
 	size_t frozen_count;
 	struct memtable_writer *spare;
 	_Atomic size_t memtable_bytes; /* of the next memtables */
+	bool recycles; /* the next memtables do */
 	struct memtable_pool pool;
 	/* In tables by now, and in the view that readers still have. */
 	struct memtable_writer **flushed;
@@ -47,6 +48,7 @@ struct tree {
 	struct view_publisher *publisher;
 	bool live; /* readers have a view of this incarnation */
 	uint64_t first_sequence; /* of the active memtable */
+	uint64_t published_sequence; /* once live */
 	uint64_t store_clock_ms;
 };
 

@@ -102,15 +102,27 @@ tree_reuse_spare(struct tree *tree)
 	return tree->spare != NULL;
 }
 
+/* Returns true if the spare has that size, and the plan a smaller one. */
+static bool
+is_spare_over(const struct tree *tree, size_t bytes)
+{
+	return tree->spare != NULL && tree->memtable_bytes < bytes &&
+	    memtable_writer_has_capacity(tree->spare, bytes);
+}
+
+void
+tree_plan_recycling(struct tree *tree, bool recycles)
+{
+	tree->recycles = recycles;
+}
+
 void
 tree_plan_memtables(struct tree *tree, size_t bytes, size_t kept_count)
 {
-	size_t grown = tree->config->options.grown_memtable_bytes;
-
 	tree->memtable_bytes = bytes;
 	memtable_pool_limit(&tree->pool, bytes, kept_count);
-	if (tree->spare != NULL && bytes < grown &&
-	    memtable_writer_has_capacity(tree->spare, grown)) {
+	if (is_spare_over(tree, tree->config->options.grown_memtable_bytes) ||
+	    is_spare_over(tree, tree->config->large_memtable_bytes)) {
 		memtable_pool_add(&tree->pool, tree->spare);
 		tree->spare = NULL;
 	}

@@ -136,8 +136,8 @@ run_gets(struct bench *bench, const struct memtable_reader *reader,
 		if (figure == MISSING)
 			bytes[KEY_BYTES - 1] = 'x';
 		query.hash = hash64(query.key);
-		CHECK(memtable_reader_get(
-			  reader, &query, &entry, &found, &err) == STATUS_OK);
+		CHECK(memtable_reader_get(reader, &query, NULL, &entry, &found,
+			  &err) == STATUS_OK);
 		CHECK((found == LOOKUP_FOUND) == (figure == GET));
 		if (found == LOOKUP_FOUND && entry.value.size > 0)
 			bench->touched += entry.value.data[0];

@@ -29,6 +29,8 @@ struct fuzz_memtable {
 	char path[PATH_BYTES_MAX];
 	struct memtable_writer *writer;
 	struct entry_program entries;
+	bool recycles; /* all its keys are parts */
+	struct buffer copy;
 	uint64_t touched;
 };
 
@@ -48,7 +50,8 @@ fill(struct fuzz_memtable *memtable)
 		if (!memtable_writer_fits(memtable->writer, 1,
 			entry->key.size + entry->value.size, 0))
 			break;
-		memtable_writer_add(
+		(memtable->recycles ? memtable_writer_add_part
+				    : memtable_writer_add)(
 		    memtable->writer, entry, hash64(entry->key));
 	}
 	entries->count = i;
@@ -71,8 +74,8 @@ get(const struct memtable_reader *reader, const struct entry_program *entries,
 		    slice_equal(entry->key, key))
 			expected = entry;
 	}
-	CHECK(memtable_reader_get(reader, &query, &found, &lookup, &err) ==
-	    STATUS_OK);
+	CHECK(memtable_reader_get(
+		  reader, &query, NULL, &found, &lookup, &err) == STATUS_OK);
 	CHECK((lookup == LOOKUP_FOUND) == (expected != NULL));
 	CHECK(expected == NULL || entry_program_same(expected, &found));
 }
@@ -152,7 +155,8 @@ damage(struct fuzz_memtable *memtable, struct slice *input)
 			    (uint32_t)fuzz_take_number(input, 0, UINT32_MAX);
 	}
 	header->magic = MEMTABLE_MAGIC;
-	header->version = MEMTABLE_VERSION;
+	header->version =
+	    memtable->recycles ? MEMTABLE_VERSION_RECYCLING : MEMTABLE_VERSION;
 	header->number = NUMBER;
 	memcpy(header->store_id, store_id, sizeof(store_id));
 	header->checksum = hash64(
@@ -165,7 +169,10 @@ touch(struct fuzz_memtable *memtable, const struct memtable_reader *reader,
 {
 	const uint8_t *end = reader->base + CAPACITY_BYTES;
 
+	/* The value of a part may be a copy. */
 	CHECK(bytes.size == 0 ||
+	    (memtable->recycles &&
+		bytes.size <= MEMTABLE_RECYCLED_VALUE_BYTES_MAX) ||
 	    (bytes.data >= reader->base && bytes.data <= end &&
 		bytes.size <= (size_t)(end - bytes.data)));
 	memtable->touched += hash64(bytes);
@@ -212,8 +219,8 @@ read_damaged(struct fuzz_memtable *memtable, struct memtable_reader *reader)
 		uint64_t cover;
 
 		memtable_reader_prefetch_node(reader, query.hash);
-		if (memtable_reader_get(
-			reader, &query, &found, &lookup, &err) == STATUS_OK &&
+		if (memtable_reader_get(reader, &query, &memtable->copy, &found,
+			&lookup, &err) == STATUS_OK &&
 		    lookup == LOOKUP_FOUND)
 			touch(memtable, reader, found.value);
 		(void)!memtable_reader_cover(
@@ -249,6 +256,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	path_join(memtable.path, fuzz_folder(), "memtable");
 	CHECK(memtable_writer_create(file_system_real(), memtable.path,
 		  &options, &memtable.writer, &err) == STATUS_OK);
+	memtable.recycles = size % 2 == 1;
+	if (memtable.recycles)
+		memtable_writer_enable_recycling(memtable.writer);
 	fill(&memtable);
 	compare(&memtable);
 	if (patches.size > 0) {
@@ -260,6 +270,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		}
 	}
 	memtable_writer_close(memtable.writer);
+	buffer_deinit(&memtable.copy);
 	entry_program_deinit(&memtable.entries);
 	return 0;
 }

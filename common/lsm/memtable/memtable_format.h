@@ -31,6 +31,11 @@
  *
  * A field marked (shared) changes after it was published, always to a greater
  * offset; all others are written once, before anything leads to them.
+ *
+ * The exception is a *recycling* memtable, which has its own format version.
+ * There the node of a *part* has MEMTABLE_PART in `newest`. A superseded
+ * version of a part may be overwritten by one of any part, so their offsets
+ * have no order.
  */
 #ifndef COMMON_LSM_MEMTABLE_MEMTABLE_FORMAT_H
 #define COMMON_LSM_MEMTABLE_MEMTABLE_FORMAT_H
@@ -45,12 +50,19 @@
 
 #define MEMTABLE_MAGIC UINT64_C(0x6c6261746d656d6b) /* "kmemtabl" */
 #define MEMTABLE_VERSION 1
+#define MEMTABLE_VERSION_RECYCLING 2
 #define MEMTABLE_STORE_ID_BYTES 16
 
 #define MEMTABLE_UNIT_BYTES 8
 #define MEMTABLE_TAIL_COUNT 32
 #define MEMTABLE_RUNS_MAX 48
 #define MEMTABLE_FENCE_EVERY 8
+
+/* No offset has this bit, so only a reader that expects it can follow it. */
+#define MEMTABLE_PART UINT32_C(0x80000000)
+
+/* A version with a larger value is never overwritten. */
+#define MEMTABLE_RECYCLED_VALUE_BYTES_MAX 4096
 
 struct memtable_header {
 	uint64_t magic;
@@ -63,7 +75,9 @@ struct memtable_header {
 	uint32_t bucket_count; /* a power of two */
 	uint32_t unused;
 	uint64_t checksum; /* of all bytes before it */
-	uint8_t unused_line[56];
+	/* (shared) Versions superseded up to here may have been overwritten. */
+	_Atomic uint64_t recycled_sequence;
+	uint8_t unused_line[48];
 	/* Apart from what every insert changes, for readers' caches. */
 	_Atomic uint32_t newest_range; /* (shared) */
 	uint8_t unused_range_line[60];

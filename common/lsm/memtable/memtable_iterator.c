@@ -1,5 +1,6 @@
 #include <inttypes.h>
 
+#include "common/base/buffer.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -44,6 +45,8 @@ struct memtable_iterator {
 	struct iterator base;
 	const struct memtable_reader *map;
 	uint64_t sequence_max;
+	const struct buffer *bound; /* borrowed; NULL: none */
+	struct buffer copy; /* of a part's value */
 	bool is_damaged;
 	uint32_t covered; /* the newest node that the order covers */
 	size_t covered_prefix_size; /* in common to all keys it covers */
@@ -405,6 +408,14 @@ step(struct memtable_iterator *it)
 	return true;
 }
 
+static bool
+is_beyond_bound(const struct memtable_iterator *it, struct slice key)
+{
+	return it->bound != NULL && buffer_size(it->bound) > 0 &&
+	    (slice_compare(key, buffer_slice(it->bound)) < 0) ==
+	    it->base.is_reverse;
+}
+
 /*
  * Shows the first entry, from the top cursor on, that may be seen. Its key
  * must lie behind `last` (empty: there is none): an order that turns round
@@ -418,11 +429,17 @@ show(struct memtable_iterator *it, struct slice last, struct error *err)
 	it->base.valid = false;
 	while (it->cursor_count > 0) {
 		const struct cursor *top = &it->cursors[0];
+		const struct memtable_node *node =
+		    memtable_map_at(it->map, *top->at);
 
-		if (!memtable_map_version(it->map,
-			memtable_map_at(it->map, *top->at), it->sequence_max,
-			&it->base.entry, &visible))
-			return damaged(it, err);
+		if (UNLIKELY(!memtable_map_version(it->map, node,
+			it->sequence_max, &it->base.entry, &visible)) &&
+		    memtable_map_part(it->map, node, it->sequence_max,
+			&it->copy, &it->base.entry, &visible, err) != STATUS_OK)
+			return err->code == STATUS_UNAVAILABLE &&
+				is_beyond_bound(it, top->key)
+			    ? STATUS_OK
+			    : err->code;
 		if (visible && last.size > 0 &&
 		    way_compare(it, top->key, last) <= 0)
 			return damaged(it, err);
@@ -484,6 +501,7 @@ memtable_next(struct iterator *base, struct error *err)
 static void
 memtable_close(struct iterator *base)
 {
+	buffer_deinit(&((struct memtable_iterator *)base)->copy);
 	mem_free(base);
 }
 
@@ -500,6 +518,8 @@ memtable_iterator_create(
 
 	it->base = (struct iterator){.ops = &ops};
 	it->map = reader;
+	it->bound = NULL;
+	it->copy = (struct buffer){0};
 	memtable_iterator_renew(&it->base, sequence_max);
 	return &it->base;
 }
@@ -528,6 +548,12 @@ memtable_iterator_renew(struct iterator *base, uint64_t sequence_max)
 		it->is_damaged = true;
 }
 
+void
+memtable_iterator_bound(struct iterator *base, const struct buffer *bound)
+{
+	((struct memtable_iterator *)base)->bound = bound;
+}
+
 uint64_t
 memtable_iterator_key_count(const struct iterator *base)
 {
@@ -547,6 +573,7 @@ memtable_iterator_sample(struct iterator *base, uint64_t random,
 	struct memtable_iterator *it = (struct memtable_iterator *)base;
 	const struct run_view *run = it->runs;
 	uint64_t count = memtable_iterator_key_count(base);
+	const struct memtable_node *node;
 	uint64_t rank;
 	bool is_visible;
 
@@ -555,11 +582,14 @@ memtable_iterator_sample(struct iterator *base, uint64_t random,
 		return STATUS_OK;
 	for (rank = random % count; rank >= run->count; run++)
 		rank -= run->count;
-	if (!memtable_map_key(it->map, run->nodes[rank], &out->key) ||
-	    !memtable_map_version(it->map,
-		memtable_map_at(it->map, run->nodes[rank]), it->sequence_max,
-		out, &is_visible))
+	if (!memtable_map_key(it->map, run->nodes[rank], &out->key))
 		return damaged(it, err);
+	node = memtable_map_at(it->map, run->nodes[rank]);
+	if (!memtable_map_version(
+		it->map, node, it->sequence_max, out, &is_visible) &&
+	    memtable_map_part(it->map, node, it->sequence_max, &it->copy, out,
+		&is_visible, err) != STATUS_OK)
+		return err->code;
 	if (is_visible)
 		*found = LOOKUP_FOUND;
 	return STATUS_OK;

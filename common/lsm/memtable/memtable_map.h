@@ -11,13 +11,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #include "common/base/attributes.h"
 #include "common/base/slice.h"
+#include "common/base/status.h"
 #include "common/lsm/memtable/memtable_format.h"
 #include "common/lsm/memtable/memtable_writer.h"
 #include "common/lsm/record/entry.h"
 #include "common/lsm/record/entry_tag.h"
+
+struct buffer;
+struct file;
+struct memtable_pin;
 
 struct memtable_reader {
 	const uint8_t *base;
@@ -28,6 +34,11 @@ struct memtable_reader {
 	uint64_t number;
 	const struct memtable_header *header;
 	const _Atomic uint64_t *buckets;
+	bool is_recycling;
+	/* Owned. NULL unless another process may recycle versions. */
+	struct file *file;
+	TAILQ_HEAD(memtable_pins, memtable_pin) pins; /* oldest first */
+	uint64_t locked_sequence; /* UINT64_MAX: the file has no lock */
 };
 
 /* Fills in `map` for a memtable whose header is known to be good. */
@@ -68,6 +79,14 @@ memtable_map_holds(
 	return size <= map->size_bytes - (size_t)(bytes - map->base);
 }
 
+/* The offset of a node's newest version, for a prefetch or for the writer. */
+static inline uint32_t
+memtable_node_newest(const struct memtable_node *node)
+{
+	return atomic_load_explicit(&node->newest, memory_order_relaxed) &
+	    ~MEMTABLE_PART;
+}
+
 /*
  * Prefetches `size` bytes from the newest version of the node at `offset`,
  * which should be in the cache already.
@@ -79,8 +98,7 @@ memtable_map_prefetch_version(
 	const struct memtable_node *node = memtable_map_at(map, offset);
 	const uint8_t *bytes = node == NULL
 	    ? NULL
-	    : memtable_map_at(map,
-		  atomic_load_explicit(&node->newest, memory_order_relaxed));
+	    : memtable_map_at(map, memtable_node_newest(node));
 
 	if (bytes == NULL || !memtable_map_holds(map, bytes, size))
 		return;
@@ -102,9 +120,26 @@ memtable_map_key(
 	return memtable_map_holds(map, node->key, node->key_size);
 }
 
+/* Puts all of a version but its key into *out. */
+static inline bool
+memtable_map_entry(const struct memtable_reader *map, uint64_t tag,
+    const uint8_t *bytes, size_t size, struct entry *out)
+{
+	bool is_valid = entry_tag_take(tag, out);
+
+	out->deadline_ms = 0;
+	if ((tag & ENTRY_TAG_DEADLINE) != 0) {
+		memcpy(&out->deadline_ms, bytes, sizeof(out->deadline_ms));
+		bytes += sizeof(out->deadline_ms);
+	}
+	out->value = slice_of(bytes, size);
+	return is_valid && size <= MEMTABLE_VALUE_BYTES_MAX &&
+	    memtable_map_holds(map, bytes, size);
+}
+
 /*
  * Finds the newest version of `node` up to `sequence_max` and puts all but
- * the key into *out. *found is false when there is none.
+ * the key into *out. *found is false when there is none. Fails for a part too.
  */
 static inline bool
 memtable_map_version(const struct memtable_reader *map,
@@ -114,9 +149,6 @@ memtable_map_version(const struct memtable_reader *map,
 	uint32_t offset =
 	    atomic_load_explicit(&node->newest, memory_order_acquire);
 	const struct memtable_version *version = memtable_map_at(map, offset);
-	const uint8_t *bytes;
-	bool is_valid;
-	size_t size;
 
 	*found = false;
 	if (UNLIKELY(version == NULL))
@@ -133,18 +165,18 @@ memtable_map_version(const struct memtable_reader *map,
 		if (UNLIKELY(version == NULL))
 			return false;
 	}
-	is_valid = entry_tag_take(version->tag, out);
-	out->deadline_ms = 0;
-	bytes = version->bytes;
-	size = version->value_size;
-	if ((version->tag & ENTRY_TAG_DEADLINE) != 0) {
-		memcpy(&out->deadline_ms, bytes, sizeof(out->deadline_ms));
-		bytes += sizeof(out->deadline_ms);
-	}
-	out->value = slice_of(bytes, size);
 	*found = true;
-	return is_valid && size <= MEMTABLE_VALUE_BYTES_MAX &&
-	    memtable_map_holds(map, bytes, size);
+	return memtable_map_entry(
+	    map, version->tag, version->bytes, version->value_size, out);
 }
+
+/*
+ * Call where memtable_map_version() has failed. Does the same for a part, whose
+ * value it may put into `copy`. Any other node is damaged.
+ */
+enum status memtable_map_part(const struct memtable_reader *map,
+    const struct memtable_node *node, uint64_t sequence_max,
+    struct buffer *copy, struct entry *out, bool *found,
+    struct error *err) MUST_CHECK;
 
 #endif

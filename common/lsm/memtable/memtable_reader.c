@@ -17,8 +17,11 @@ static enum status __attribute__((noinline, cold)) damaged(
 	    reader->number, what);
 }
 
-/* Judges the header against the file's size and what the caller expects. */
-static enum status
+/*
+ * Judges the header against the file's size and what the caller expects. GCC
+ * refuses an inlined fence under ThreadSanitizer.
+ */
+static __attribute__((noinline)) enum status
 header_verify(const struct memtable_header *header, uint64_t size_bytes,
     uint64_t number, const uint8_t *store_id, struct error *err)
 {
@@ -28,10 +31,12 @@ header_verify(const struct memtable_header *header, uint64_t size_bytes,
 		return error_set(err, STATUS_CORRUPT, "not a memtable");
 	/* In a reused file, the other fields must be as new as the magic. */
 	atomic_thread_fence(memory_order_acquire);
-	if (header->version != MEMTABLE_VERSION)
+	if (header->version != MEMTABLE_VERSION &&
+	    header->version != MEMTABLE_VERSION_RECYCLING)
 		return error_set(err, STATUS_VERSION,
-		    "format version %" PRIu32 ", this program supports %d",
-		    header->version, MEMTABLE_VERSION);
+		    "format version %" PRIu32
+		    ", this program supports up to %d",
+		    header->version, MEMTABLE_VERSION_RECYCLING);
 	if (header->checksum !=
 	    hash64(
 		slice_of(header, offsetof(struct memtable_header, checksum))))
@@ -68,6 +73,10 @@ memtable_map_init(
 	map->first = (uint32_t)(memtable_round(fixed) / MEMTABLE_UNIT_BYTES);
 	map->span = (uint32_t)(size_bytes / MEMTABLE_UNIT_BYTES) -
 	    MEMTABLE_FIXED_UNITS_MAX + 1 - map->first;
+	map->is_recycling = header->version == MEMTABLE_VERSION_RECYCLING;
+	map->file = NULL;
+	TAILQ_INIT(&map->pins);
+	map->locked_sequence = UINT64_MAX;
 }
 
 enum status
@@ -98,9 +107,12 @@ memtable_reader_open(const char *path, uint64_t number, const uint8_t *store_id,
 		error_wrap(err, "memtable %s", path);
 		goto fail;
 	}
-	file_close(file);
 	*out = mem_new(sizeof(**out));
 	memtable_map_init(*out, base, size_bytes);
+	if ((*out)->is_recycling)
+		(*out)->file = file;
+	else
+		file_close(file);
 	return STATUS_OK;
 fail:
 	file_unmap(base, base == NULL ? 0 : size_bytes);
@@ -113,14 +125,37 @@ memtable_reader_close(struct memtable_reader *reader)
 {
 	if (reader == NULL)
 		return;
+	CHECK(TAILQ_EMPTY(&reader->pins));
 	file_unmap((void *)(uintptr_t)reader->base, reader->size_bytes);
+	file_close(reader->file);
 	mem_free(reader);
+}
+
+bool
+memtable_reader_needs_pins(const struct memtable_reader *reader)
+{
+	return reader->file != NULL;
+}
+
+static __attribute__((noinline)) enum status
+get_part(const struct memtable_reader *reader, const struct memtable_node *node,
+    uint64_t sequence_max, struct buffer *copy, struct entry *out,
+    enum lookup *found, struct error *err)
+{
+	bool is_visible;
+
+	if (memtable_map_part(reader, node, sequence_max, copy, out,
+		&is_visible, err) != STATUS_OK)
+		return err->code;
+	if (is_visible)
+		*found = LOOKUP_FOUND;
+	return STATUS_OK;
 }
 
 enum status
 memtable_reader_get(const struct memtable_reader *reader,
-    const struct memtable_query *query, struct entry *out, enum lookup *found,
-    struct error *err)
+    const struct memtable_query *query, struct buffer *copy, struct entry *out,
+    enum lookup *found, struct error *err)
 {
 	uint32_t hash_high = (uint32_t)(query->hash >> 32);
 	uint32_t offset = memtable_map_head(reader, query->hash);
@@ -146,7 +181,8 @@ memtable_reader_get(const struct memtable_reader *reader,
 	}
 	if (UNLIKELY(!memtable_map_version(
 		reader, node, query->sequence_max, out, &visible)))
-		return damaged(reader, "invalid version chain", err);
+		return get_part(
+		    reader, node, query->sequence_max, copy, out, found, err);
 	if (visible)
 		*found = LOOKUP_FOUND;
 	return STATUS_OK;
@@ -186,8 +222,7 @@ memtable_reader_prefetch_value(
 
 	if (node == NULL || node->hash != (uint32_t)(hash >> 32))
 		return false;
-	version = memtable_map_at(
-	    reader, atomic_load_explicit(&node->newest, memory_order_relaxed));
+	version = memtable_map_at(reader, memtable_node_newest(node));
 	for (size_t i = 0; version != NULL && i < PREFETCHED_VALUE_LINES; i++)
 		__builtin_prefetch(version + i * MEMTABLE_LINE_BYTES);
 	return true;

@@ -23,14 +23,24 @@
  * to the newest one covered, and never more than the writer lets gather. (In
  * the other turn a reader that is held up in between finds any number.)
  *
+ * A recycling memtable does overwrite versions of parts: those that were
+ * superseded at or before the header's `recycled_sequence`, R. A reader at
+ * S >= R never visits one, because it stops at the version that replaced it, or
+ * earlier. Pins keep R from passing S (memtable_pin.h). Independently, a reader
+ * copies a part's value and only then loads R, which the writer raises before
+ * it overwrites anything. If R > S, the read fails. Keys are never overwritten.
+ *
  * Bytes in the mapping are not trusted. Every offset is checked against the
- * bounds of the file and every chain must lead to smaller offsets, so damage
+ * bounds of the file and every chain has a bounded length, so damage
  * ends in STATUS_CORRUPT or a wrong value from inside the file, and neither
  * in a crash nor in an endless loop.
  *
- * Failure    STATUS_CORRUPT where the bytes make no sense.
+ * Failure    STATUS_CORRUPT where the bytes make no sense. STATUS_UNAVAILABLE
+ *            for a part at a sequence that is too old.
  * Ownership  Keys and values that are given out point into the mapping and
- *            stay valid, and the same, until the reader is closed.
+ *            stay valid, and the same, until the reader is closed. But the
+ *            value of a part lasts only until the next call with the same
+ *            buffer or iterator, or the writer's next memtable_writer_recycle().
  * Threads    An open reader may be used by any number of threads; an iterator
  *            belongs to one.
  */
@@ -45,6 +55,7 @@
 #include "common/base/status.h"
 #include "common/lsm/record/entry.h"
 
+struct buffer;
 struct iterator;
 struct memtable_reader;
 struct range_set;
@@ -68,10 +79,16 @@ struct memtable_query {
 	uint64_t sequence_max; /* newer versions are not seen */
 };
 
-/* Finds the newest version that may be seen; a tombstone is LOOKUP_FOUND. */
+/* Returns true if the writer may recycle what this reader has not pinned. */
+bool memtable_reader_needs_pins(const struct memtable_reader *reader);
+
+/*
+ * Finds the newest version that may be seen; a tombstone is LOOKUP_FOUND.
+ * `copy` receives the value of a part. It may be NULL if no pins are needed.
+ */
 enum status memtable_reader_get(const struct memtable_reader *reader,
-    const struct memtable_query *query, struct entry *out, enum lookup *found,
-    struct error *err) MUST_CHECK;
+    const struct memtable_query *query, struct buffer *copy, struct entry *out,
+    enum lookup *found, struct error *err) MUST_CHECK;
 
 /* Lets the cache line come that a get of a key with this hash begins with. */
 void
@@ -115,6 +132,13 @@ struct iterator *memtable_iterator_create(
 
 /* Makes an iterator of memtable_iterator_create() like one created now. */
 void memtable_iterator_renew(struct iterator *it, uint64_t sequence_max);
+
+/*
+ * Declares that the caller stops at the key in `bound`, as a scan does at its
+ * end, or backwards before its start. The iterator then ends at a recycled part
+ * beyond that key, and does not fail. `bound` is borrowed; empty means none.
+ */
+void memtable_iterator_bound(struct iterator *it, const struct buffer *bound);
 
 /* Returns the keys that such an iterator has, including invisible ones. */
 uint64_t memtable_iterator_key_count(const struct iterator *it);

@@ -8,8 +8,10 @@
 #include "common/codec/checksum.h"
 #include "common/lsm/memtable/memtable_deadlines.h"
 #include "common/lsm/memtable/memtable_map.h"
+#include "common/lsm/memtable/memtable_recycler.h"
 #include "common/lsm/memtable/memtable_tiers.h"
 #include "common/os/file.h"
+#include "common/os/file_lock.h"
 #include "common/os/path.h"
 
 #define PAGE_BYTES 4096
@@ -25,6 +27,16 @@
 /* One bucket for so many bytes: about one for each small entry. */
 #define BUCKET_EVERY_BYTES 128
 
+/*
+ * Finding the pins takes system calls, so the writer does it each time that
+ * this fraction of the memtable was superseded.
+ */
+#define RECYCLE_DIVISOR 128
+
+static_assert(
+    MEMTABLE_CAPACITY_BYTES_MAX / MEMTABLE_UNIT_BYTES <= MEMTABLE_PART,
+    "no offset has the bit");
+
 struct memtable_writer {
 	struct file *file; /* owned */
 	bool is_reusable;
@@ -39,6 +51,8 @@ struct memtable_writer {
 	struct memtable_tiers tiers;
 	struct memtable_stats stats;
 	struct memtable_deadlines deadlines;
+	struct memtable_recycler *recycler; /* owned; NULL: not recycling */
+	size_t recycle_at_bytes; /* of stats.rewritten_bytes */
 	struct memtable_reader reader;
 };
 
@@ -53,6 +67,13 @@ bucket_count_for(size_t size_bytes)
 }
 
 static void
+header_seal(struct memtable_header *header)
+{
+	header->checksum = hash64(
+	    slice_of(header, offsetof(struct memtable_header, checksum)));
+}
+
+static void
 header_fill(struct memtable_header *header,
     const struct memtable_options *options, size_t size_bytes)
 {
@@ -64,8 +85,7 @@ header_fill(struct memtable_header *header,
 	header->first_sequence = options->first_sequence;
 	header->capacity_bytes = size_bytes;
 	header->bucket_count = bucket_count_for(size_bytes);
-	header->checksum = hash64(
-	    slice_of(header, offsetof(struct memtable_header, checksum)));
+	header_seal(header);
 }
 
 /* A new file of zeroes at `path`, its space reserved, mapped to write. */
@@ -140,6 +160,39 @@ memtable_writer_create(struct file_system *fs, const char *path,
 	return STATUS_OK;
 }
 
+void
+memtable_writer_enable_recycling(struct memtable_writer *writer)
+{
+	CHECK(writer->stats.version_count == 0 && writer->recycler == NULL);
+	writer->header->version = MEMTABLE_VERSION_RECYCLING;
+	header_seal(writer->header);
+	writer->reader.is_recycling = true;
+	writer->recycler =
+	    memtable_recycler_create(writer->base, writer->size_bytes);
+}
+
+void
+memtable_writer_recycle(struct memtable_writer *writer, uint64_t published)
+{
+	_Atomic uint64_t *recycled = &writer->header->recycled_sequence;
+	uint64_t oldest = published;
+
+	if (writer->recycler == NULL ||
+	    writer->stats.rewritten_bytes <= writer->recycle_at_bytes)
+		return;
+	writer->recycle_at_bytes = writer->stats.rewritten_bytes +
+	    writer->size_bytes / RECYCLE_DIVISOR;
+	/* Either a new pin is found here, or its owner loads `published`. */
+	atomic_thread_fence(memory_order_seq_cst);
+	if (!file_lock_find_first(writer->file, &oldest) ||
+	    oldest <= atomic_load_explicit(recycled, memory_order_relaxed))
+		return;
+	atomic_store_explicit(recycled, oldest, memory_order_relaxed);
+	/* A reader that sees an overwritten byte must see that sequence. */
+	atomic_thread_fence(memory_order_seq_cst);
+	memtable_recycler_free(writer->recycler, oldest);
+}
+
 bool
 memtable_writer_is_reusable(const struct memtable_writer *writer)
 {
@@ -176,6 +229,7 @@ memtable_writer_reuse(struct memtable_writer *writer, struct file_system *fs,
 	atomic_thread_fence(memory_order_seq_cst);
 	memtable_tiers_deinit(&writer->tiers);
 	memtable_deadlines_deinit(&writer->deadlines);
+	memtable_recycler_close(writer->recycler);
 	init_writer(writer, writer->file, writer->base, options);
 	writer->is_reusable = true;
 	return true;
@@ -203,6 +257,7 @@ memtable_writer_close(struct memtable_writer *writer)
 	file_close(writer->file);
 	memtable_tiers_deinit(&writer->tiers);
 	memtable_deadlines_deinit(&writer->deadlines);
+	memtable_recycler_close(writer->recycler);
 	mem_free(writer);
 }
 
@@ -217,6 +272,10 @@ memtable_writer_fits(const struct memtable_writer *writer, size_t entries,
 
 	if (writer->stats.range_count > 0 &&
 	    writer->stats.range_count + ranges > MEMTABLE_RANGES_MAX)
+		return false;
+	if (writer->stats.recycled_bytes >
+		MEMTABLE_RECYCLED_TIMES_MAX * writer->size_bytes &&
+	    entries > 0)
 		return false;
 	/* Each of the terms alone first: no sum of them can overflow then. */
 	if (entries > free_bytes || bytes > free_bytes || ranges > free_bytes)
@@ -282,8 +341,7 @@ deadline_add(struct memtable_writer *writer, const struct memtable_node *node,
 	    .deadline_ms = deadline_ms,
 	    .node = (uint32_t)((size_t)((const uint8_t *)node - writer->base) /
 		MEMTABLE_UNIT_BYTES),
-	    .version =
-		atomic_load_explicit(&node->newest, memory_order_relaxed),
+	    .version = memtable_node_newest(node),
 	};
 
 	memtable_deadlines_add(&writer->deadlines, &deadline);
@@ -293,16 +351,34 @@ deadline_add(struct memtable_writer *writer, const struct memtable_node *node,
 		stats->deadline_max = deadline_ms;
 }
 
-/* Writes a version that leads on to `older`. */
+/* Prefers freed memory. */
 static uint32_t
-version_write(
-    struct memtable_writer *writer, const struct entry *entry, uint32_t older)
+take_part_space(struct memtable_writer *writer, size_t size)
+{
+	uint32_t offset = memtable_recycler_take(writer->recycler, size);
+
+	if (offset != 0) {
+		writer->stats.recycled_bytes += size;
+		return offset;
+	}
+	writer->stats.recyclable_bytes += size;
+	return take_space(writer, size);
+}
+
+/*
+ * Writes a version that leads on to `older`, and returns the node's new word
+ * `newest`. `flag` is MEMTABLE_PART or 0.
+ */
+static inline __attribute__((always_inline)) uint32_t
+version_write(struct memtable_writer *writer, const struct entry *entry,
+    uint32_t older, uint32_t flag)
 {
 	size_t deadline_size =
 	    entry->deadline_ms == 0 ? 0 : sizeof(entry->deadline_ms);
-	uint32_t offset = take_space(writer,
-	    offsetof(struct memtable_version, bytes) + deadline_size +
-		entry->value.size);
+	size_t size = offsetof(struct memtable_version, bytes) + deadline_size +
+	    entry->value.size;
+	uint32_t offset = flag == 0 ? take_space(writer, size)
+				    : take_part_space(writer, size);
 	struct memtable_version *version = at(writer, offset);
 
 	version->tag = entry_tag(entry);
@@ -313,10 +389,33 @@ version_write(
 	if (entry->value.size > 0)
 		memcpy(version->bytes + deadline_size, entry->value.data,
 		    entry->value.size);
-	return offset;
+	return offset | flag;
 }
 
-static struct memtable_node *
+static __attribute__((noinline)) uint32_t
+supersede_part(
+    struct memtable_writer *writer, const struct entry *entry, uint32_t older)
+{
+	memtable_recycler_supersede(writer->recycler, older, entry->sequence);
+	return version_write(writer, entry, older, MEMTABLE_PART);
+}
+
+/* A node keeps the flag with which it was created. */
+static inline void
+node_update(struct memtable_writer *writer, struct memtable_node *node,
+    const struct entry *entry)
+{
+	uint32_t older =
+	    atomic_load_explicit(&node->newest, memory_order_relaxed);
+
+	atomic_store_explicit(&node->newest,
+	    (older & MEMTABLE_PART) == 0
+		? version_write(writer, entry, older, 0)
+		: supersede_part(writer, entry, older & ~MEMTABLE_PART),
+	    memory_order_release);
+}
+
+static inline struct memtable_node *
 node_find(const struct memtable_writer *writer, uint32_t head, struct slice key,
     uint64_t hash)
 {
@@ -332,9 +431,9 @@ node_find(const struct memtable_writer *writer, uint32_t head, struct slice key,
 }
 
 /* Adds a node with one version and makes it known to readers. */
-static struct memtable_node *
+static inline __attribute__((always_inline)) struct memtable_node *
 node_add(struct memtable_writer *writer, const struct entry *entry,
-    uint64_t hash, _Atomic uint64_t *bucket)
+    uint64_t hash, _Atomic uint64_t *bucket, uint32_t flag)
 {
 	uint32_t offset = take_space(
 	    writer, offsetof(struct memtable_node, key) + entry->key.size);
@@ -347,8 +446,8 @@ node_add(struct memtable_writer *writer, const struct entry *entry,
 	node->hash = (uint32_t)(hash >> 32);
 	node->key_size = (uint32_t)entry->key.size;
 	memcpy(node->key, entry->key.data, entry->key.size);
-	atomic_store_explicit(&node->newest, version_write(writer, entry, 0),
-	    memory_order_relaxed);
+	atomic_store_explicit(&node->newest,
+	    version_write(writer, entry, 0, flag), memory_order_relaxed);
 	atomic_store_explicit(bucket, marks | offset, memory_order_release);
 	atomic_store_explicit(
 	    &writer->header->newest_node, offset, memory_order_release);
@@ -358,9 +457,9 @@ node_add(struct memtable_writer *writer, const struct entry *entry,
 	return node;
 }
 
-void
-memtable_writer_add(
-    struct memtable_writer *writer, const struct entry *entry, uint64_t hash)
+static inline __attribute__((always_inline)) void
+add_entry(struct memtable_writer *writer, const struct entry *entry,
+    uint64_t hash, bool is_part)
 {
 	_Atomic uint64_t *bucket =
 	    &writer->buckets[hash & writer->reader.bucket_mask];
@@ -376,18 +475,32 @@ memtable_writer_add(
 	sequence_take(writer, entry->sequence);
 	node = node_find(
 	    writer, memtable_map_head(&writer->reader, hash), entry->key, hash);
-	if (node == NULL)
-		node = node_add(writer, entry, hash, bucket);
-	else
-		atomic_store_explicit(&node->newest,
-		    version_write(writer, entry,
-			atomic_load_explicit(
-			    &node->newest, memory_order_relaxed)),
-		    memory_order_release);
+	if (node == NULL) {
+		node = node_add(writer, entry, hash, bucket,
+		    is_part && writer->recycler != NULL ? MEMTABLE_PART : 0);
+	} else {
+		node_update(writer, node, entry);
+		if (is_part)
+			writer->stats.rewritten_bytes += entry->value.size;
+	}
 	writer->stats.version_count++;
 	writer->stats.tombstone_count += entry->kind == ENTRY_TOMBSTONE;
 	if (entry->deadline_ms != 0)
 		deadline_add(writer, node, entry->deadline_ms);
+}
+
+void
+memtable_writer_add(
+    struct memtable_writer *writer, const struct entry *entry, uint64_t hash)
+{
+	add_entry(writer, entry, hash, false);
+}
+
+void
+memtable_writer_add_part(
+    struct memtable_writer *writer, const struct entry *entry, uint64_t hash)
+{
+	add_entry(writer, entry, hash, true);
 }
 
 bool

@@ -42,6 +42,12 @@ struct range_tombstone;
  */
 #define MEMTABLE_RANGES_MAX 128
 
+/*
+ * A memtable is full once it has recycled this many times its capacity. That
+ * bounds the writes that are replayed after a crash.
+ */
+#define MEMTABLE_RECYCLED_TIMES_MAX 3
+
 struct memtable_options {
 	uint64_t number;
 	const uint8_t *store_id; /* 16 bytes */
@@ -57,6 +63,20 @@ struct memtable_options {
 enum status memtable_writer_create(struct file_system *fs, const char *path,
     const struct memtable_options *options, struct memtable_writer **out,
     struct error *err) MUST_CHECK;
+
+/*
+ * Makes an empty memtable, which no reader has opened yet, a recycling one: the
+ * memory of superseded parts then holds later ones.
+ */
+void memtable_writer_enable_recycling(struct memtable_writer *writer);
+
+/*
+ * Call between two batches. Now and then, frees the versions that no reader can
+ * see any more. A reader without a pin must load `published`, or a later
+ * sequence, when it next reads.
+ */
+void
+memtable_writer_recycle(struct memtable_writer *writer, uint64_t published);
 
 /* Returns false if the system cannot tell when the file has no readers. */
 bool memtable_writer_is_reusable(const struct memtable_writer *writer);
@@ -103,6 +123,13 @@ size_t memtable_capacity_for(size_t entries, size_t bytes, size_t ranges);
 void memtable_writer_add(
     struct memtable_writer *writer, const struct entry *entry, uint64_t hash);
 
+/*
+ * The same for a part of a collection. Readers must not ask for a part at a
+ * sequence before their pin.
+ */
+void memtable_writer_add_part(
+    struct memtable_writer *writer, const struct entry *entry, uint64_t hash);
+
 /* Adds a range tombstone; the same conditions. */
 void memtable_writer_add_range(
     struct memtable_writer *writer, const struct range_tombstone *range);
@@ -123,6 +150,9 @@ struct memtable_reader *memtable_writer_reader(struct memtable_writer *writer);
 struct memtable_stats {
 	size_t used_bytes; /* without the fixed part */
 	size_t free_bytes; /* between entries and order */
+	size_t rewritten_bytes; /* of parts that superseded a version */
+	size_t recycled_bytes; /* of versions that went into freed memory */
+	size_t recyclable_bytes; /* of the used ones */
 	size_t version_count; /* entries added */
 	size_t tombstone_count; /* among them */
 	size_t key_count; /* distinct keys among them */

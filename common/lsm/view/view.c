@@ -64,6 +64,7 @@ view_close(struct view *view)
 	if (view == NULL || --view->owners > 0)
 		return;
 	table_pin_release(&view->pin);
+	buffer_deinit(&view->copy);
 	view_scan_free(view->spare_scan);
 	for (size_t i = 0; i < view->description.memtable_count; i++) {
 		memtable_cover_deinit(&view->covers[i]);
@@ -121,7 +122,8 @@ find_newer_tables(struct table_run run, size_t first, uint64_t since)
 
 struct iterator *
 view_iterator_create(struct view *view, uint64_t since, uint64_t sequence_max,
-    const struct range_set *shadows, struct table_misses *const *misses)
+    const struct range_set *shadows, struct table_misses *const *misses,
+    const struct buffer *bound)
 {
 	size_t capacity =
 	    view->description.memtable_count + view->description.table_count;
@@ -130,9 +132,11 @@ view_iterator_create(struct view *view, uint64_t since, uint64_t sequence_max,
 	struct iterator *merged;
 	size_t count = 0;
 
-	for (size_t i = 0; i < view->description.memtable_count; i++)
-		children[count++] =
+	for (size_t i = 0; i < view->description.memtable_count; i++) {
+		children[count] =
 		    memtable_iterator_create(view->memtables[i], sequence_max);
+		memtable_iterator_bound(children[count++], bound);
+	}
 	for (size_t i = 0; i < view->levels[0].count; i++) {
 		/* The numbers of level 0 are each for a run of its own. */
 		struct table_run one = table_run_of(

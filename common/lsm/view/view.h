@@ -120,15 +120,16 @@ void view_prefetch_values(
  * An iterator over every key in its newest version, tombstones and expired
  * and range-deleted entries included, but for those that table_run.h leaves
  * out for `shadows` (NULL: none). `misses`, or NULL, is for
- * table_iterator_defer(). Closed before the view. Its calls belong inside
+ * table_iterator_defer(), and `bound`, or NULL, for memtable_iterator_bound().
+ * Closed before the view. Its calls belong inside
  * bus_guard_run().
  *
  * Unless `since` is 0, the tables without a later write are left out. Entries
  * up to that sequence may then be outdated, and the iterator cannot be renewed.
  */
-struct iterator *
-view_iterator_create(struct view *view, uint64_t since, uint64_t sequence_max,
-    const struct range_set *shadows, struct table_misses *const *misses);
+struct iterator *view_iterator_create(struct view *view, uint64_t since,
+    uint64_t sequence_max, const struct range_set *shadows,
+    struct table_misses *const *misses, const struct buffer *bound);
 
 /*
  * Makes an iterator of view_iterator_create() like one that is created now with

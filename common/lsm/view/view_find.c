@@ -1,5 +1,7 @@
 #include "common/lsm/view/view.h"
 
+#include "common/base/check.h"
+#include "common/lsm/memtable/memtable_pin.h"
 #include "common/lsm/memtable/memtable_reader.h"
 #include "common/lsm/table/table_misses.h"
 #include "common/lsm/view/view_private.h"
@@ -70,6 +72,20 @@ view_get_resident(struct view *view, const struct memtable_query *query,
 	(void)view_defer(view, before);
 	table_misses_deinit(&misses);
 	return status;
+}
+
+enum status
+view_report_failure(struct table_misses *misses, struct error *err)
+{
+	if (err->code != STATUS_UNAVAILABLE)
+		return err->code;
+	/* A missed pin is harmless, but it is a fault that tests must find. */
+	CHECK_SLOW(memtable_pins_are_disabled());
+	if (misses != NULL) {
+		misses->is_new = true;
+		err->code = STATUS_COLD;
+	}
+	return err->code;
 }
 
 struct table_misses *
@@ -214,9 +230,9 @@ find_guarded(void *context, struct error *err)
 		    memtable_cover_find(&view->covers[i], memtable, query,
 			&cover, err) != STATUS_OK)
 			return err->code;
-		if (memtable_reader_get(memtable, query, out, &found, err) !=
-		    STATUS_OK)
-			return err->code;
+		if (memtable_reader_get(memtable, query, &view->copy, out,
+			&found, err) != STATUS_OK)
+			return view_report_failure(view->pin.misses, err);
 		if (found == LOOKUP_FOUND) {
 			if (out->kind == ENTRY_PUT && out->sequence > cover)
 				request->found = LOOKUP_FOUND;

@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
+#include "common/lsm/memtable/memtable_pin.h"
 #include "common/lsm/record/iterator.h"
 #include "common/lsm/table/table_reader.h"
 #include "common/lsm/view/view.h"
@@ -33,6 +34,7 @@ enum step {
 
 struct view_largest {
 	struct view *view; /* retained */
+	struct memtable_pin memtable_pin;
 	struct key_spaces spaces;
 	struct slot_table *slots; /* retained; NULL: no key is foreign */
 	uint64_t sequence_max;
@@ -57,6 +59,8 @@ view_largest_create(struct view *view, struct key_spaces spaces,
 	struct view_largest *largest = mem_new(sizeof(*largest));
 
 	largest->view = view_retain(view);
+	memtable_pin_take(
+	    &largest->memtable_pin, view_memtable_to_pin(view), sequence_max);
 	largest->spaces = spaces;
 	largest->slots = slot_table_retain(slots);
 	largest->sequence_max = sequence_max;
@@ -75,6 +79,7 @@ view_largest_close(struct view_largest *largest)
 		buffer_deinit(&largest->candidates[i].key);
 	arena_deinit(&largest->memory);
 	slot_table_close(largest->slots);
+	memtable_pin_release(&largest->memtable_pin);
 	view_close(largest->view);
 	mem_free(largest);
 }

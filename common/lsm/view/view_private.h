@@ -9,13 +9,13 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
+#include "common/lsm/memtable/memtable_reader.h"
 #include "common/lsm/record/range_set.h"
 #include "common/lsm/table/table_reader.h"
 #include "common/lsm/view/memtable_cover.h"
 #include "common/lsm/view/table_run.h"
 #include "common/lsm/view/view_description.h"
 
-struct memtable_reader;
 struct view_scan;
 
 /* A reader that several views may have in common. */
@@ -42,6 +42,8 @@ struct view {
 	bool has_ranges; /* `ranges` is not empty */
 	size_t prefetched_count; /* lookups that view_prefetch() has prepared */
 	struct table_pin pin; /* of the last result */
+	struct buffer
+	    copy; /* of the last result, if it is a part in a memtable */
 	/* A closed scan, whose memory the next one uses; NULL: none. */
 	struct view_scan *spare_scan;
 	/* Owners of the readers above; the same order. */
@@ -49,6 +51,22 @@ struct view {
 	struct view_file **table_files;
 	struct view_file **by_number; /* table_files, sorted */
 };
+
+/* Returns the memtable that a reader of the view has to pin, or NULL. */
+static inline struct memtable_reader *
+view_memtable_to_pin(const struct view *view)
+{
+	return view->description.memtable_count > 0 &&
+		memtable_reader_needs_pins(view->memtables[0])
+	    ? view->memtables[0]
+	    : NULL;
+}
+
+/*
+ * Returns the status of a failed read. A caller that defers its reads repeats a
+ * cold one after a refresh, so a part that was recycled is STATUS_COLD for it.
+ */
+enum status view_report_failure(struct table_misses *misses, struct error *err);
 
 /* Frees a scan that was closed. NULL is allowed. */
 void view_scan_free(struct view_scan *scan);

@@ -9,6 +9,7 @@
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/command/system_keys.h"
+#include "common/lsm/memtable/memtable_pin.h"
 #include "common/lsm/record/live_entry.h"
 #include "common/lsm/table/block_cache.h"
 #include "common/lsm/table/table_misses.h"
@@ -17,6 +18,8 @@
 #include "common/lsm/view/view_description.h"
 #include "common/lsm/view/view_largest.h"
 #include "common/lsm/view/view_path.h"
+#include "common/lsm/view/view_private.h"
+#include "common/lsm/view/view_reader_private.h"
 #include "common/lsm/view/view_sample.h"
 #include "common/lsm/view/view_scan.h"
 #include "common/os/bus_guard.h"
@@ -34,30 +37,6 @@
 
 /* Equals no word of a control block, so the next refresh loads the table. */
 #define SHARDS_SEQUENCE_UNKNOWN UINT64_MAX
-
-struct view_reader {
-	struct slot_table *slots; /* first; retained; NULL: there is none */
-	char runtime[PATH_BYTES_MAX];
-	char tables[PATH_BYTES_MAX];
-	unsigned shard;
-	const struct clock *clock; /* borrowed */
-	bool goes_by_store_clock;
-	struct block_cache *cache;
-	struct control *control; /* NULL until there is one */
-	struct view *view; /* kept after a failure, to share with */
-	struct table_misses *misses; /* of lookups; NULL: they wait */
-	uint64_t view_number; /* of `view` under `control`; 0: neither */
-	struct control_state state; /* at the last refresh */
-	uint64_t shards_sequence; /* the word for which `slots` is current */
-	uint64_t shards_version;
-	uint64_t adopted_count;
-	uint64_t now_ms; /* 0: not asked for since the refresh */
-	bool is_fresh; /* the last refresh succeeded */
-	/* The last failure to open a view, and until when it stands. */
-	struct error failure;
-	uint64_t failed_number; /* 0: none */
-	uint64_t retry_ns;
-};
 
 static enum status move_on(struct view_reader *reader, struct error *err);
 static enum status load_slots(struct view_reader *reader, struct error *err);
@@ -102,7 +81,19 @@ view_reader_pin(struct view_reader *reader)
 	pinned->now_ms = now_ms;
 	pinned->control = NULL;
 	pinned->cache = NULL;
+	pinned->pin = (struct memtable_pin){0};
+	memtable_pin_take(
+	    &pinned->pin, reader->to_pin, reader->state.published_sequence);
 	return pinned;
+}
+
+static void
+close_view(struct view_reader *reader)
+{
+	memtable_pin_release(&reader->pin);
+	reader->to_pin = NULL;
+	view_close(reader->view);
+	reader->view = NULL;
 }
 
 void
@@ -111,7 +102,7 @@ view_reader_close(struct view_reader *reader)
 	if (reader == NULL)
 		return;
 	slot_table_close(reader->slots);
-	view_close(reader->view);
+	close_view(reader);
 	control_close(reader->control);
 	block_cache_close(reader->cache);
 	mem_free(reader);
@@ -131,6 +122,8 @@ finish_refresh(struct view_reader *reader, struct error *err)
 enum status
 view_reader_refresh(struct view_reader *reader, struct error *err)
 {
+	if (UNLIKELY(reader->to_pin != NULL))
+		view_reader_hold_pin(reader);
 	/*
 	 * The sequence is loaded before the view number; the header says why.
 	 * A block that cannot be read is looked for again by move_on().
@@ -672,8 +665,7 @@ find_control(struct view_reader *reader, struct error *err)
 		return STATUS_OK;
 	}
 	/* Another block: its numbers have nothing to do with the old ones. */
-	view_close(reader->view);
-	reader->view = NULL;
+	close_view(reader);
 	control_close(reader->control);
 	reader->control = found;
 	reader->view_number = 0;
@@ -740,8 +732,11 @@ adopt(struct view_reader *reader, uint64_t number, struct error *err)
 		return err->code;
 	}
 	view_description_deinit(&description);
-	view_close(reader->view);
+	close_view(reader);
 	reader->view = opened;
+	reader->to_pin = view_memtable_to_pin(opened);
+	if (reader->to_pin != NULL)
+		view_reader_hold_pin(reader);
 	(void)view_defer(opened, reader->misses);
 	reader->view_number = number;
 	reader->adopted_count++;

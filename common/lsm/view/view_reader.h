@@ -43,6 +43,10 @@
  * view at once, and does not just close the old one: most files are shared
  * by both, and closing them would lose what is known of their blocks.
  *
+ * A refresh also pins the active memtable if that recycles the versions of parts
+ * (memtable_pin.h). The pin stays until its owner advances or releases it.
+ * Scans and view_reader_pin() have pins of their own.
+ *
  * Failure    A file that is gone means that the view is no longer current:
  *            the control block is loaded again, a bounded number of times.
  *            What cannot be opened is STATUS_UNAVAILABLE with the reason, for
@@ -120,6 +124,22 @@ enum status view_reader_idle_refresh(
     struct view_reader *reader, struct error *err) MUST_CHECK;
 
 /*
+ * Releases the pin of the refreshes. Call when the reader may be idle for a
+ * while. Until the next refresh, a read of ELEMENTS_DATABASE may fail.
+ */
+void view_reader_rest(struct view_reader *reader);
+
+/*
+ * Moves that pin to the last refresh. If there was none since the previous
+ * call, releases it like view_reader_rest(), and returns false.
+ */
+bool view_reader_advance_pin(struct view_reader *reader);
+
+/* Calls on_pin, unless it is NULL, whenever a refresh takes the pin. */
+void view_reader_on_pin(
+    struct view_reader *reader, void (*on_pin)(void *context), void *context);
+
+/*
  * Looks up one key. LOOKUP_FOUND is a live entry: neither deleted nor
  * expired; *out is borrowed until the next call.
  */
@@ -139,7 +159,10 @@ struct view_horizon {
 /* Returns the horizon of the open view; zeroes if there is none. */
 struct view_horizon view_reader_horizon(const struct view_reader *reader);
 
-/* view_reader_find() as of a write that is not before the horizon. */
+/*
+ * view_reader_find() as of a write that is not before the horizon. Not for
+ * ELEMENTS_DATABASE, whose older versions may be recycled.
+ */
 enum status view_reader_find_at(struct view_reader *reader, struct slice key,
     uint64_t sequence, struct entry *out, enum lookup *found,
     struct error *err) MUST_CHECK;

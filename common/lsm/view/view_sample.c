@@ -108,8 +108,8 @@ check_memtables(struct sampler *sampler, size_t source,
 			&cover, err) != STATUS_OK)
 			return err->code;
 		if (i < source &&
-		    memtable_reader_get(memtable, query, &newer, &found, err) !=
-			STATUS_OK)
+		    memtable_reader_get(memtable, query, &view->copy, &newer,
+			&found, err) != STATUS_OK)
 			return err->code;
 		sampler->is_hit =
 		    found == LOOKUP_ABSENT && sampler->entry.sequence > cover;

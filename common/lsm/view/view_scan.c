@@ -7,6 +7,7 @@
 #include "common/base/attributes.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/lsm/memtable/memtable_pin.h"
 #include "common/lsm/record/iterator.h"
 #include "common/lsm/record/live_entry.h"
 #include "common/lsm/record/range_set.h"
@@ -29,6 +30,7 @@
 
 struct view_scan {
 	struct view *view; /* retained */
+	struct memtable_pin pin;
 	uint64_t since; /* view_scan_since() */
 	uint64_t sequence_max;
 	uint64_t now_ms;
@@ -103,6 +105,8 @@ view_scan_create(struct view *view, const struct view_scan_options *options)
 	}
 	scan->view = view_retain(view);
 	scan->sequence_max = options->sequence_max;
+	memtable_pin_take(
+	    &scan->pin, view_memtable_to_pin(view), options->sequence_max);
 	scan->now_ms = options->now_ms;
 	scan->misses = view->pin.misses;
 	scan->is_end = options->end.size > 0 &&
@@ -169,6 +173,7 @@ view_scan_close(struct view_scan *scan)
 	if (scan == NULL)
 		return;
 	view = scan->view;
+	memtable_pin_release(&scan->pin);
 	slot_table_close(scan->slots);
 	if (scan->it != NULL && !scan->is_failed && scan->since == 0)
 		scan->spare_it = scan->it;
@@ -456,7 +461,8 @@ scan_guarded(void *context, struct error *err)
 		if (scan->at == scan->count) {
 			if (scan_take(scan, limits->entries_max - call->counted,
 				err) != STATUS_OK)
-				return err->code == STATUS_COLD
+				return view_report_failure(scan->misses, err) ==
+					STATUS_COLD
 				    ? stop(scan, steps > 0)
 				    : err->code;
 			scan->is_end = scan->count == 0;
@@ -507,7 +513,7 @@ scan_start(struct view_scan *scan, struct error *err)
 		scan->it = view_iterator_create(scan->view, scan->since,
 		    scan->sequence_max,
 		    range_set_is_empty(&scan->ranges) ? NULL : &scan->ranges,
-		    &scan->misses);
+		    &scan->misses, &scan->bound);
 	}
 	return iterator_seek_way(
 	    scan->it, buffer_slice(&scan->resume), scan->is_reverse, err);

@@ -77,7 +77,7 @@ void view_scan_reverse(struct view_scan *scan);
  * Makes a scan that was just begun show the store as of an earlier write, which
  * must not be before view_reader_horizon(), and judge expiry by an earlier
  * time. It then also shows the entries that have expired since, unless they
- * were compacted.
+ * were compacted. Only the time may be earlier in ELEMENTS_DATABASE.
  */
 void
 view_scan_backdate(struct view_scan *scan, uint64_t sequence, uint64_t now_ms);

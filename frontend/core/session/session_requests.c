@@ -218,6 +218,18 @@ go_on_later(struct session *session, struct request *request)
 	return session_hold(session, SESSION_BUSY);
 }
 
+/* Requests such as LINSERT may read an old state, but it must be pinned. */
+static inline void
+keep_pinned(struct front *front)
+{
+	struct error ignored;
+
+	if (UNLIKELY(front->has_rested)) {
+		front->has_rested = false;
+		(void)!front_refresh(front, &ignored);
+	}
+}
+
 /* Answers a request that writes nothing. Its reply follows all pending ones. */
 static bool
 run_read(struct session *session, struct request *request)
@@ -233,9 +245,10 @@ run_read(struct session *session, struct request *request)
 			trace_answered(session, request);
 		return taken(session, request);
 	}
-	if (request->class == REQUEST_READ &&
-	    UNLIKELY(
-		!session->front->is_fresh || session->front->reads != NULL))
+	if (request->class != REQUEST_READ)
+		keep_pinned(session->front);
+	else if (UNLIKELY(!session->front->is_fresh ||
+		     session->front->reads != NULL))
 		verdict = session_may_read(session, request, &err);
 	if (UNLIKELY(verdict != READ_GOES))
 		return not_seen(session, request, verdict, &err);
@@ -376,6 +389,7 @@ run_write(struct session *session, struct request *request)
 		front->needs_room = true;
 		return session_hold(session, SESSION_WAITING);
 	}
+	keep_pinned(front);
 	for (;;) {
 		enum answer answer;
 

@@ -13,6 +13,7 @@
 #include "common/os/host.h"
 #include "common/os/path.h"
 #include "common/worker/settings.h"
+#include "frontend/core/store/pin_timer.h"
 
 #define HOST_LOG_INTERVAL_MS 10000
 
@@ -130,6 +131,22 @@ front_count_blocked(struct front *front, int change)
 	front->blocked_count += change;
 	metrics_set(METRIC_USAGE, METRIC_USAGE_BLOCKED, 0,
 	    (uint64_t)front->blocked_count);
+}
+
+static void
+on_rest(void *context)
+{
+	struct front *front = context;
+
+	front->is_fresh = false;
+	front->has_rested = true;
+}
+
+void
+front_start_pin_timer(struct front *front)
+{
+	front->pin_timer =
+	    pin_timer_create(front->loop, front->reader, on_rest, front);
 }
 
 enum status

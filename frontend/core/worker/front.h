@@ -50,6 +50,7 @@ struct reservations;
 struct session;
 struct session_protocol;
 struct settings;
+struct pin_timer;
 struct snapshots;
 struct spool_file;
 struct stream;
@@ -160,6 +161,7 @@ struct front {
 	struct front_stop stop;
 	struct view_reader *reader; /* NULL, as what follows: has_no_store */
 	struct cold_reads *cold;
+	struct pin_timer *pin_timer; /* of the reader */
 	struct snapshots *snapshots; /* of large replies */
 	struct identities *identities;
 	struct first_user *first_user; /* NULL: he is not ours to make */
@@ -203,6 +205,7 @@ struct front {
 	size_t event_bytes; /* sent since session_limit_events() added up */
 	struct buffer aside; /* for replies that are lost */
 	bool is_fresh; /* the reader was refreshed for what has come */
+	bool has_rested; /* the reader may lack its pin */
 	bool needs_room; /* some session waits for it, or for reserved keys */
 	bool has_reservations;
 	enum front_pause pause;
@@ -243,6 +246,9 @@ void front_count_blocked(struct front *front, int change);
  * data may change again before that write is applied.
  */
 enum status front_refresh(struct front *front, struct error *err) MUST_CHECK;
+
+/* Call once the reader is open: pin_timer.h. */
+void front_start_pin_timer(struct front *front);
 
 /* Applies auth.other_hosts, after auth.access. */
 void front_limit_other_hosts(struct front *front);

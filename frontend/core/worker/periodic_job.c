@@ -9,10 +9,22 @@
 
 #define READER_CACHE_BYTES (1u << 20)
 
+static void
+run_round(struct executor_job *round)
+{
+	struct periodic_job *job = (struct periodic_job *)round;
+
+	job->run(round);
+	if (job->keys.view != NULL)
+		view_reader_rest(job->keys.view);
+}
+
 void
 periodic_job_start(struct periodic_job *job, const struct front *front,
     void (*on_timer)(void *context), uint64_t delay_ms)
 {
+	job->run = job->round.run;
+	job->round.run = run_round;
 	job->front = front;
 	job->timer =
 	    loop_timer_create(front->loop, on_timer, job->round.context);

@@ -17,9 +17,10 @@ struct front;
 
 struct periodic_job {
 	/* The owner sets these before periodic_job_start(). */
-	struct executor_job round;
+	struct executor_job round; /* first: it is cast back */
 	int nice; /* of the thread, relative to the process */
 
+	void (*run)(struct executor_job *round); /* the owner's round.run */
 	const struct front *front;
 	struct loop_timer *timer;
 	struct key_reader keys; /* has no view while the reader is closed */

@@ -165,6 +165,7 @@ look_at_store(struct node_probe *probe, struct node_store *store)
 	    STATUS_OK)
 		store->key_estimate = view_reader_key_estimate(
 		    probe->reader, SLICE_EMPTY, SLICE_EMPTY);
+	view_reader_rest(probe->reader);
 }
 
 void
@@ -210,6 +211,7 @@ node_probe_refresh(struct node_probe *probe)
 	probe->state.now_ms = clock_wall_ms(probe->options.clock);
 	/* Whoever asks how the node is will be told of a failure. */
 	(void)!view_reader_idle_refresh(probe->reader, &err);
+	view_reader_rest(probe->reader);
 	look_at_workers(probe);
 	cluster_view_read(probe->options.runtime_directory, probe->state.now_ms,
 	    &probe->cluster, &probe->state.cluster);

@@ -315,6 +315,7 @@ logins_open(struct front *front)
 	};
 
 	front->reader = view_reader_create(&options);
+	front_start_pin_timer(front);
 	front->identities = identities_create(front);
 	front->needs_names = front->is_open_to_all = true;
 }

@@ -206,6 +206,7 @@ start_save(void *context)
 		return;
 	}
 	saver->snapshot = view_reader_pin(saver->reader);
+	view_reader_rest(saver->reader);
 	/* A job that has not begun by STOP never runs. */
 	error_set(&saver->result, STATUS_SHUTDOWN, "the server is stopping");
 	executor_submit(saver->executor, 0, &saver->job);
@@ -221,6 +222,7 @@ count_changes(struct saver *saver)
 	if (!save_clients_is_idle(saver->clients) ||
 	    refresh_reader(saver, &ignored) != STATUS_OK)
 		return 0;
+	view_reader_rest(saver->reader);
 	return save_count_changes(&saver->state, saver->dump.path,
 	    view_reader_sequence(saver->reader));
 }

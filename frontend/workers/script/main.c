@@ -32,6 +32,7 @@
 #include "frontend/workers/script/script_round.h"
 #include "frontend/workers/script/script_watchdog.h"
 #include "frontend/core/call/tcp_call.h"
+#include "frontend/core/store/pin_timer.h"
 #include "frontend/core/store/tcp_reader.h"
 
 #define TICK_MS 1000
@@ -46,6 +47,7 @@ struct late_reply {
 
 struct script_worker {
 	struct view_reader *view;
+	struct pin_timer *pin_timer;
 	struct write_status *write_status;
 	struct cursor_cache *cursors; /* may be NULL */
 	struct key_reader reader;
@@ -140,6 +142,20 @@ report_damage(struct script_worker *scripts, uint32_t count)
 		scripts->reader.failure = STATUS_OK;
 }
 
+/*
+ * A read has met a recycled version, and a script may have caught that error.
+ * NOT_FOUND makes the frontend send the scripts again.
+ */
+static void
+discard_round(struct script_worker *scripts, struct ipc_request *request)
+{
+	scripts->reader.failure = STATUS_OK;
+	scripts->last_round = 0;
+	buffer_clear(&scripts->reply, KEEP_BYTES_MAX);
+	ipc_request_reply(request, STATUS_NOT_FOUND,
+	    slice_of_string("the scripts have to run again"));
+}
+
 static void
 run_scripts(struct script_worker *scripts, struct ipc_request *request,
     uint64_t round, struct slice payload, uint32_t count)
@@ -165,6 +181,10 @@ run_scripts(struct script_worker *scripts, struct ipc_request *request,
 	scripts->last_round = round;
 	script_watchdog_stop();
 	lookups_flush_keys(&scripts->lookups);
+	if (scripts->reader.failure == STATUS_UNAVAILABLE) {
+		discard_round(scripts, request);
+		return;
+	}
 	report_damage(scripts, is_done ? count : 1);
 	is_awaited = !is_done && is_wanted(scripts);
 	ipc_request_reply(request, STATUS_OK, buffer_slice(&scripts->reply));
@@ -263,6 +283,8 @@ on_start(void *context, struct worker *worker, struct error *err)
 	    .context = scripts};
 
 	open_store(scripts, settings);
+	scripts->pin_timer =
+	    pin_timer_create(worker_loop(worker), scripts->view, NULL, NULL);
 	script_watchdog_open(&watchdog);
 	snprintf(path, sizeof(path), "%s/%s.sock",
 	    settings_string(settings, "runtime_dir"),
@@ -294,6 +316,7 @@ on_close(void *context)
 	use_history_close(scripts->lookups.history);
 	access_log_close(scripts->lookups.log);
 	usage_reader_deinit(&scripts->usage);
+	pin_timer_close(scripts->pin_timer);
 	view_reader_close(scripts->view);
 	buffer_deinit(&scripts->reply);
 }

@@ -303,6 +303,7 @@ static void
 on_turn(void *context)
 {
 	struct move_runner *runner = context;
+	enum status status;
 	struct error err;
 
 	loop_timer_start(runner->turn, CHECK_MS);
@@ -315,7 +316,9 @@ on_turn(void *context)
 	/* Under a rate limit, the next step may not be due for a long time. */
 	if (moment_ms() >= runner->failed_ms + RECOVERED_MS)
 		end_stall(runner);
-	if (take_turn(runner, &err) == STATUS_OK)
+	status = take_turn(runner, &err);
+	view_reader_rest(runner->reader);
+	if (status == STATUS_OK)
 		return;
 	if (err.code == STATUS_CORRUPT)
 		note_damage(runner, &err);

@@ -166,7 +166,7 @@ greatest_key_and_value_come_back_whole(void)
 	    slice_of(bytes, key_size), hash64(slice_of(bytes, key_size)), 9};
 	add(writer, query.key, slice_of(bytes, value_size), 9);
 	ASSERT_OK(memtable_reader_get(memtable_writer_reader(writer), &query,
-		      &entry, &found, &err),
+		      NULL, &entry, &found, &err),
 	    &err);
 	CU_ASSERT_EQUAL_FATAL(found, LOOKUP_FOUND);
 	CU_ASSERT_TRUE(slice_equal(entry.key, query.key));
@@ -506,7 +506,7 @@ wrong_file_is_refused_at_opening(void)
 	struct memtable_reader *reader;
 	struct error err;
 	const char *path;
-	uint32_t version = MEMTABLE_VERSION + 1;
+	uint32_t version = MEMTABLE_VERSION_RECYCLING + 1;
 	struct file *file;
 
 	scratch_init(&scratch);

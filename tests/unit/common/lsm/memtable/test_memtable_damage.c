@@ -164,8 +164,8 @@ read_all(struct damage *damage, struct memtable_reader *reader,
 		struct memtable_query query = {key, hash64(key), sequence_max};
 		struct entry entry;
 		enum lookup found;
-		enum status status =
-		    memtable_reader_get(reader, &query, &entry, &found, &err);
+		enum status status = memtable_reader_get(
+		    reader, &query, NULL, &entry, &found, &err);
 
 		count_answer(damage, status);
 		if (status == STATUS_OK && found == LOOKUP_FOUND) {

@@ -249,8 +249,8 @@ model_compare(struct model *model, uint64_t sequence_max)
 		struct memtable_query query = {
 		    model->keys[i], hash64(model->keys[i]), sequence_max};
 
-		ASSERT_OK(memtable_reader_get(
-			      model->reader, &query, &entry, &found, &err),
+		ASSERT_OK(memtable_reader_get(model->reader, &query, NULL,
+			      &entry, &found, &err),
 		    &err);
 		CU_ASSERT_EQUAL_FATAL(found == LOOKUP_FOUND, newest[i] != NULL);
 		if (newest[i] != NULL)

@@ -126,8 +126,8 @@ check_get(struct reading *reading, uint64_t number, uint64_t sequence_max)
 	enum lookup found;
 	struct error err;
 
-	if (memtable_reader_get(
-		reading->reader, &query, &entry, &found, &err) != STATUS_OK)
+	if (memtable_reader_get(reading->reader, &query, NULL, &entry, &found,
+		&err) != STATUS_OK)
 		return false;
 	if (found == LOOKUP_ABSENT)
 		return newest_of(number, sequence_max) == 0;

@@ -49,7 +49,7 @@ find_entry(const struct memtable_reader *reader)
 	enum lookup found;
 	struct error err;
 
-	if (memtable_reader_get(reader, &query, &entry, &found, &err) !=
+	if (memtable_reader_get(reader, &query, NULL, &entry, &found, &err) !=
 	    STATUS_OK)
 		return 0;
 	return found == LOOKUP_ABSENT ? 0 : entry.sequence;

@@ -399,7 +399,7 @@ mini_compact(struct mini_store *store, unsigned level)
 	}
 	mini_must(view_open(&description, &sources, &view, &err), &err);
 	mini_must(view_ranges(view, UINT64_MAX, &ranges, &err), &err);
-	it = view_iterator_create(view, 0, UINT64_MAX, NULL, NULL);
+	it = view_iterator_create(view, 0, UINT64_MAX, NULL, NULL, NULL);
 	mini_must(iterator_seek(it, SLICE_EMPTY, &err), &err);
 	store->table_count -= old_count;
 	memmove(store->tables, store->tables + old_count,
