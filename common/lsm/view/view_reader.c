@@ -7,6 +7,7 @@
 #include "common/base/arena.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/sync_point.h"
 #include "common/codec/checksum.h"
 #include "common/command/system_keys.h"
 #include "common/lsm/memtable/memtable_pin.h"
@@ -705,12 +706,11 @@ try_view(struct view_reader *reader, uint64_t number, bool *is_final,
 			remember_failure(reader, number, err);
 		return err->code;
 	}
+	sync_point("view-opened");
 	if (load_state(reader, err) != STATUS_OK)
 		return err->code;
-	/* The view came first here, so the sequence might not be for it. */
-	*is_final = reader->state.incarnation ==
-		view_describe(reader->view)->incarnation ||
-	    current_view(reader) == number;
+	/* The sequence of a newer view may be in a memtable that this lacks. */
+	*is_final = current_view(reader) == number;
 	return STATUS_OK;
 }
 

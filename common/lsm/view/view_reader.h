@@ -24,13 +24,9 @@
  * When the number is another one, the reader opens that view, and loads S
  * only then. Loading S before opening is wrong: while the files are opened
  * the store goes on, and the new view's tables may hold more than S, the
- * older versions being gone. S loaded after the opening may again belong to a
- * view yet newer, and then S covers all of V, whose memtables were all
- * finished before: V is read as a whole, also a state that was current while
- * the request waited. That holds within one incarnation of `storaged`; the
- * memtables of one that died may end in the middle of a batch behind the
- * sequence that it had published, so V and S must be of the same incarnation,
- * or V still be the current view after S was loaded.
+ * older versions being gone. If the view is no longer current after S was
+ * loaded, the reader opens the next one. Otherwise it would report a sequence
+ * and an applied index whose writes it cannot find.
  *
  * A refresh made before the request's bytes had arrived proves nothing for
  * that request: a write may have been acknowledged in between. So: one

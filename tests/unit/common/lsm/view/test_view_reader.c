@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/sync_point.h"
 #include "common/lsm/view/view_scan.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
@@ -66,6 +67,40 @@ refresh(struct view_reader *reader)
 	struct error err;
 
 	ASSERT_OK(view_reader_refresh(reader, &err), &err);
+}
+
+/* Gets a new memtable and a write while a reader opens its view, once. */
+static struct mini_store *overtaking_store;
+
+bool
+sync_point_hook(const char *name)
+{
+	struct mini_store *store = overtaking_store;
+
+	if (store == NULL || strcmp(name, "view-opened") != 0)
+		return false;
+	overtaking_store = NULL;
+	mini_add_memtable(store);
+	mini_publish_view(store);
+	put(store, "a", "2");
+	mini_publish_sequence(store);
+	return false;
+}
+
+static void
+reader_has_all_of_its_sequence_if_a_view_overtakes_it(void)
+{
+	struct fixture *fixture = fixture_create();
+	struct mini_store *store = &fixture->store;
+
+	mini_publish_view(store);
+	put(store, "a", "1");
+	mini_publish_sequence(store);
+	overtaking_store = store;
+	refresh(fixture->reader);
+	CU_ASSERT_EQUAL(view_reader_sequence(fixture->reader), 2);
+	expect(fixture->reader, "a", "2");
+	fixture_close(fixture);
 }
 
 static void
@@ -513,6 +548,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(write_is_visible_once_its_sequence_is_published),
+	    SUITE_CASE(reader_has_all_of_its_sequence_if_a_view_overtakes_it),
 	    SUITE_CASE(adopted_view_reads_on_after_its_files_are_unlinked),
 	    SUITE_CASE(idle_refresh_releases_unlinked_files),
 	    SUITE_CASE(damaged_view_is_unavailable_until_the_next_one),
