@@ -13,7 +13,7 @@
 #define LONG_FIELD_BYTES 64u
 #define SHORT_FIELD_BYTES 32u
 
-/* What a command converts. A bucket counts as at least BUCKET_BYTES. */
+/* The budgets of one command. A bucket costs at least BUCKET_BYTES. */
 #define TO_SPARSE_BYTES 1024u
 #define TO_SPARSE_BYTES_PER_BYTE 2u /* of the mutation, to outpace bulk loads */
 #define TO_DENSE_BYTES 4096u

@@ -9,7 +9,7 @@
 
 #define HASH_END ((uint64_t)UINT32_MAX + 1)
 
-/* What a scan may pass, in addition to the entries that it is to return. */
+/* The entries that a scan may skip, besides those that it returns. */
 #define SKIPPED_STEPS_MAX 256u
 
 /* A lookup takes about as long as this many steps of a scan. */
