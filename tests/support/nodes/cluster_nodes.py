@@ -53,7 +53,7 @@ class Cluster:
             mounts=self.mounts)
 
     def start(self):
-        """Starts all, and returns when a leader takes writes."""
+        """Starts all, and returns when there is a leader."""
         for node in self.nodes:
             node.start(wait=False)
         for node in self.nodes:
