@@ -8,6 +8,7 @@
 #include "common/types/hash_fields.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/large_nodes.h"
+#include "storaged/apply/part_prefetch.h"
 
 /* The most bucket splits that a command may add to separate large elements. */
 #define SPLITS_MAX 4096u
@@ -535,6 +536,8 @@ large_buckets_change(struct bucket_change *change, struct slice list,
 			return STATUS_OK;
 		}
 	} else {
+		part_prefetch_buckets(change->step->evaluation, &change->large,
+		    elements_named(list));
 		status = change_sorted(change, list, &replies, result, err);
 	}
 	reply->old = large_buckets_finish(

@@ -79,10 +79,25 @@ prefetch(const struct look_ahead *ahead, const struct evaluation *evaluation,
 		part_prefetch(evaluation, mutations, mutation_count);
 }
 
+/*
+ * Parts are prefetched only for a collection that the batch has opened. So if
+ * a batch begins with commands on one collection, the first goes alone.
+ */
+static bool
+opens_collection(const struct look_ahead *ahead)
+{
+	const struct command *first = &ahead->commands[0].command;
+
+	return ahead->count == 2 && first->op == COMMAND_ELEMENTS &&
+	    slice_equal(first->key, ahead->commands[1].command.key);
+}
+
 void
 look_ahead_fill(struct look_ahead *ahead, const struct evaluation *evaluation,
     struct batch_cursor cursor, struct arena *memory)
 {
+	bool is_first = ahead->count == 0;
+
 	look_ahead_forget(ahead);
 	do {
 		struct decoded_command *next = &ahead->commands[ahead->count++];
@@ -90,6 +105,10 @@ look_ahead_fill(struct look_ahead *ahead, const struct evaluation *evaluation,
 		CHECK(batch_cursor_next(
 		    &cursor, &next->command, &next->is_group_end));
 		next->end = cursor.next;
+		if (is_first && opens_collection(ahead)) {
+			ahead->count = 1;
+			return;
+		}
 	} while (ahead->count < COMMANDS_AHEAD && cursor.next < cursor.end);
 	if (evaluation->store->look_ahead != NULL)
 		prefetch(ahead, evaluation, memory);

@@ -7,6 +7,7 @@
 #include "storaged/apply/bucket_merge.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/large_nodes.h"
+#include "storaged/apply/part_prefetch.h"
 
 /* Up to this many members of a bucket are searched without the table. */
 #define FEW 4
@@ -160,8 +161,14 @@ member_scores_find(struct ordered *value, struct slice elements,
 	begin(value, elements, out);
 	if (value->was_large)
 		sort(value, out);
-	if (value->tree.level > 0)
+	if (value->tree.level > 0) {
+		if (out->members.count > 1)
+			part_prefetch_buckets(value->step->evaluation,
+			    &value->large,
+			    (struct packed){
+				VALUE_SORTED_SET, UINT32_MAX, elements});
 		return find_in_hash(value, out, err);
+	}
 	note_scores(out,
 	    &(struct packed){VALUE_SORTED_SET, UINT32_MAX, value->tree.root},
 	    NO_BUCKET);

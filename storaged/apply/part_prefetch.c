@@ -4,10 +4,14 @@
 #include "common/types/elements.h"
 #include "common/types/ordered_change.h"
 #include "common/types/tree_path.h"
+#include "storaged/apply/apply_store.h"
 #include "storaged/apply/large_nodes.h"
 
 /* Members that are larger on average cost more to read twice than it saves. */
 #define POPPED_BYTES_MAX 256
+
+/* A write set has no room for the buckets of many more elements. */
+#define NAMED_MAX 4096u
 
 /* The first element that a mutation names, and its bucket. */
 struct target {
@@ -39,6 +43,26 @@ static struct part_id
 bucket_of(const struct large *large, struct slice member)
 {
 	return (struct part_id){large->version, large_bucket_of(large, member)};
+}
+
+void
+part_prefetch_buckets(const struct evaluation *evaluation,
+    const struct large *large, struct packed elements)
+{
+	struct part_id buckets[PARTS_LOAD_MAX];
+	size_t count = PARTS_LOAD_MAX;
+	struct element element;
+
+	if (evaluation->store->look_ahead == NULL || !part_prefetch_pays(large))
+		return;
+	for (size_t done = 0; count == PARTS_LOAD_MAX && done < NAMED_MAX;
+	     done += count) {
+		for (count = 0;
+		     count < PARTS_LOAD_MAX && packed_next(&elements, &element);
+		     count++)
+			buckets[count] = bucket_of(large, element.member);
+		large_parts_load(evaluation, buckets, count);
+	}
 }
 
 /* Pops */

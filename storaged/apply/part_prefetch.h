@@ -41,6 +41,10 @@ part_prefetch_descends(const struct large *large)
 void part_prefetch(const struct evaluation *evaluation,
     const struct prefetched_mutation *mutations, size_t count);
 
+/* Loads the buckets of the first elements that one command names. */
+void part_prefetch_buckets(const struct evaluation *evaluation,
+    const struct large *large, struct packed elements);
+
 /* Loads the paths to as many ascending elements of a sorted set. */
 void part_prefetch_leaves(const struct evaluation *evaluation, uint64_t version,
     const struct tree *tree, const struct element *const *elements,

@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "common/types/elements.h"
 #include "common/types/ordered_change.h"
 #include "common/types/sorted_set.h"
 #include "tests/support/apply/apply_fixture.h"
@@ -118,21 +119,27 @@ add_put(enum value_type type, unsigned first, unsigned count, double score)
 	add_command(&list);
 }
 
-/* Makes a large value, and watches the store from then on. */
 static void
-set_up(enum value_type type)
+watch(void)
 {
 	struct apply_store *store = &fixture.map.store;
 
 	told.count = asked.count = told_puts.count = put.count = 0;
-	apply_fixture_init(&fixture, 1);
-	add_put(type, 0, MEMBERS, 1);
-	apply_fixture_send(&fixture);
 	plain = *store;
 	store->look_ahead = on_look_ahead;
 	store->get = on_get;
 	store->put_ahead = on_put_ahead;
 	store->put = on_put;
+}
+
+/* Makes a large value, and watches the store from then on. */
+static void
+set_up(enum value_type type)
+{
+	apply_fixture_init(&fixture, 1);
+	add_put(type, 0, MEMBERS, 1);
+	apply_fixture_send(&fixture);
+	watch();
 }
 
 static void
@@ -146,14 +153,14 @@ watch_pipeline(enum value_type type)
 }
 
 /*
- * The first 32 commands come before the batch has written the head. A few of
- * the others find their bucket in the write set.
+ * The first command opens the value. A few of the others find their bucket in
+ * the write set.
  */
 static void
 check_told(void)
 {
-	CU_ASSERT_TRUE(told.count <= COMMANDS - 32);
-	CU_ASSERT_TRUE(told.count > (COMMANDS - 32) * 3 / 4);
+	CU_ASSERT_TRUE(told.count <= COMMANDS);
+	CU_ASSERT_TRUE(told.count > COMMANDS * 3 / 4);
 	CU_ASSERT_EQUAL(count_among(&told, &asked), told.count);
 }
 
@@ -161,6 +168,43 @@ static void
 buckets_of_a_sorted_set_are_told(void)
 {
 	watch_pipeline(VALUE_SORTED_SET);
+	check_told();
+}
+
+static void
+buckets_of_one_long_command_are_told(void)
+{
+	set_up(VALUE_SORTED_SET);
+	add_put(VALUE_SORTED_SET, 0, COMMANDS, 2);
+	apply_fixture_send(&fixture);
+	apply_fixture_deinit(&fixture);
+	check_told();
+}
+
+static void
+add_set_members(unsigned count, const char *prefix)
+{
+	struct buffer list = {0};
+	char member[16];
+
+	elements_begin(&list, ELEMENTS_PUT, VALUE_SET);
+	for (unsigned i = 0; i < count; i++) {
+		snprintf(member, sizeof(member), "%s:%u", prefix, i);
+		elements_add(&list, slice_of_string(member), SLICE_EMPTY);
+	}
+	add_command(&list);
+}
+
+static void
+buckets_of_one_long_command_on_a_set_are_told(void)
+{
+	apply_fixture_init(&fixture, 1);
+	add_set_members(2 * MEMBERS, "member");
+	apply_fixture_send(&fixture);
+	watch();
+	add_set_members(COMMANDS, "other");
+	apply_fixture_send(&fixture);
+	apply_fixture_deinit(&fixture);
 	check_told();
 }
 
@@ -206,6 +250,8 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(buckets_of_a_sorted_set_are_told),
+	    SUITE_CASE(buckets_of_one_long_command_are_told),
+	    SUITE_CASE(buckets_of_one_long_command_on_a_set_are_told),
 	    SUITE_CASE(every_database_is_prefetched),
 	    SUITE_CASE(buckets_of_what_is_popped_are_told),
 	    SUITE_CASE(a_list_has_no_buckets),
