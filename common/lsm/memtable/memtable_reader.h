@@ -40,7 +40,7 @@
  * Ownership  Keys and values that are given out point into the mapping and
  *            stay valid, and the same, until the reader is closed. But the
  *            value of a part lasts only until the next call with the same
- *            buffer or iterator, or the writer's next memtable_writer_recycle().
+ *            buffer or iterator, or the next memtable_writer_recycle().
  * Threads    An open reader may be used by any number of threads; an iterator
  *            belongs to one.
  */

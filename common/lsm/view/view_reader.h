@@ -39,7 +39,7 @@
  * view at once, and does not just close the old one: most files are shared
  * by both, and closing them would lose what is known of their blocks.
  *
- * A refresh also pins the active memtable if that recycles the versions of parts
+ * A refresh also pins the active memtable if that recycles versions of parts
  * (memtable_pin.h). The pin stays until its owner advances or releases it.
  * Scans and view_reader_pin() have pins of their own.
  *

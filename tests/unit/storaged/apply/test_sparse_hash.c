@@ -286,9 +286,9 @@ static void
 send_with_pop(uint32_t count)
 {
 	struct buffer mutation = {0};
-	struct reply_command popped;
+	struct reply_command popped = {0};
 	struct reply_cursor cursor;
-	struct reply_group group;
+	struct reply_group group = {0};
 	struct element element;
 	struct packed fields;
 	struct reply reply;
