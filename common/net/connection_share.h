@@ -20,7 +20,7 @@
 
 #define CONNECTION_SHARE_PROCESSES_MAX 64u
 
-/* For no longer does a process leave a connection to others. */
+/* The longest single wait. A full process repeats it while another has room. */
 #define CONNECTION_SHARE_LEAVE_MS_MAX 50u
 
 struct connection_share;
