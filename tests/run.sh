@@ -92,8 +92,12 @@ report_failure() { # LOG
 	grep -av ' \.\.\. ok$' "$1" | tail -n 60 | sed 's/^/    /'
 }
 
+log_of() { # PROGRAM[:CASE]
+	echo "$logs/$(echo "$1" | tr /: _.).log"
+}
+
 run_one() { # PROGRAM[:CASE]
-	log=$logs/$(echo "$1" | tr /: _.).log
+	log=$(log_of "$1")
 	program=${1%:*}
 	only=${1#"$program"}
 	wrapper=
@@ -135,6 +139,15 @@ run_one() { # PROGRAM[:CASE]
 		[ ! -d "$TEST_NODE_LOGS" ] ||
 		    echo "    The logs of its nodes are in $TEST_NODE_LOGS."
 	)"
+}
+
+# Repeats the failures, for readers who have only the end of the output.
+summarize_failures() {
+	grep ^FAIL "$logs/results" | while read -r result test times; do
+		echo "$result $test $times"
+		grep -aE '^(FAIL|ERROR): |^  File .*/test_|^[A-Za-z_.]*(Error|Expired)' \
+		    "$(log_of "$test")" | head -n 8 | cut -c 1-300 | sed 's/^/    /'
+	done
 }
 
 report_cpu_time() {
@@ -190,7 +203,7 @@ done
 passed=$(grep -c ^PASS "$logs/results")
 failed=$(($(echo "$tests" | grep -c .) - passed))
 report_cpu_time
-grep ^FAIL "$logs/results"
+summarize_failures
 echo "The tests took $(($(date +%s) - begun)) s."
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]
