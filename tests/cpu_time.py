@@ -5,6 +5,10 @@
 
 The exit code is the command's. A shell's `times` would miss the workers of a
 killed node, whose parent never waits for them. This program adopts them.
+A process that outlives the command is not counted.
+
+It forwards the signals that end a run, because timeout(1) moves a test out of
+the terminal's process group.
 """
 
 import ctypes
@@ -14,17 +18,24 @@ import signal
 import sys
 
 PR_SET_CHILD_SUBREAPER = 36
+FORWARDED = (signal.SIGHUP, signal.SIGINT, signal.SIGTERM)
 
 
 def main() -> int:
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+    mask = signal.pthread_sigmask(signal.SIG_BLOCK, FORWARDED)
     # Python ignores these two signals, and the command must not inherit that.
     command = os.posix_spawnp(sys.argv[2], sys.argv[2:], os.environ,
+                              setsigmask=mask,
                               setsigdef=(signal.SIGPIPE, signal.SIGXFSZ))
-    signal.signal(signal.SIGINT, signal.SIG_DFL)
+    for number in FORWARDED:
+        if signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
+            signal.signal(number, lambda number, _: os.kill(command, number))
+    signal.pthread_sigmask(signal.SIG_SETMASK, mask)
     pid, status = os.wait()
     while pid != command:
         pid, status = os.wait()
+    signal.pthread_sigmask(signal.SIG_BLOCK, FORWARDED)
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     with open(sys.argv[1], "w") as file:
         print("%.1f" % (usage.ru_utime + usage.ru_stime), file=file)

@@ -20,6 +20,7 @@ set -u
 build=$1
 shift
 logs=$build/test-logs
+timeout_s=900
 export KVSTORE_BUILD="$build"
 # The same commit gives the same run. make torture draws new seeds.
 export TEST_SEED="${TEST_SEED:-1}"
@@ -119,7 +120,7 @@ run_one() { # PROGRAM[:CASE]
 		export PAUSE_WITHIN
 	fi
 	started=$(date +%s)
-	if $wrapper tests/cpu_time.py "$log.cpu" timeout -k 5 900 \
+	if $wrapper tests/cpu_time.py "$log.cpu" timeout -k 30 $timeout_s \
 	    env ${preload:+"$preload"} "$program" $verbose \
 	    ${only:+"${only#:}"} >"$log" 2>&1; then
 		result=PASS

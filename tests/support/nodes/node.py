@@ -18,8 +18,10 @@ import subprocess
 import tempfile
 import termios
 import time
+import weakref
 from unittest import TestCase
 
+from support.nodes.interruption import on_interruption
 from support.nodes.node_clock import WALL, outlast_clients, write_offset
 from support.nodes.parent_death import LIBC, die_with_parent
 from support.nodes.random_pause import RandomPause
@@ -31,6 +33,7 @@ from support.polling import pause_polling
 BUILD = os.path.abspath(os.environ.get("KVSTORE_BUILD", "build/release"))
 PROGRAMS = os.path.join(BUILD, "bin")
 
+all_nodes: "weakref.WeakSet[Node]" = weakref.WeakSet()
 running_nodes: "set[Node]" = set()
 random_pause = RandomPause(lambda: {pid for node in running_nodes.copy()
                                     for pid in node.processes()})
@@ -66,6 +69,18 @@ COMPLAINTS = ("AddressSanitizer", "LeakSanitizer", "ThreadSanitizer",
 CLONE_NEWNS = 0x20000
 CLONE_NEWUSER = 0x10000000
 MS_REC_PRIVATE = 0x4000 | 0x40000
+
+
+def remove_all_nodes() -> None:
+    for node in list(all_nodes):
+        with contextlib.suppress(Exception):  # the others must still go
+            node.kill()
+        shutil.rmtree(node.folder, True)
+
+
+# Set by tests/run.sh. Other programs handle Ctrl-C themselves.
+if "TEST_NODE_LOGS" in os.environ:
+    on_interruption(remove_all_nodes)
 
 
 def add_variables(variables: dict[str, str],
@@ -225,6 +240,7 @@ class Node:
         self.process = None
         self.test = test
         self.expected_exits = set()
+        all_nodes.add(self)
         test.addCleanup(self.check_exits)
         test.addCleanup(self.keep_log)
         test.addCleanup(self.finish)
