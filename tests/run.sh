@@ -97,6 +97,20 @@ log_of() { # PROGRAM[:CASE]
 	echo "$logs/$(echo "$1" | tr /: _.).log"
 }
 
+# Succeeds if the test has passed. Adds a cause that it cannot report itself.
+judge() { # EXIT_CODE LOG
+	if [ "$1" -eq 124 ]; then
+		echo "The test timed out after $timeout_s s." >>"$2"
+	elif [ "$1" -gt 128 ] && signal=$(kill -l "$1" 2>/dev/null); then
+		echo "The test was ended by SIG$signal." >>"$2"
+	elif [ "$1" -eq 0 ] && grep -aq '^Ran 0 tests' "$2" &&
+	    ! grep -aq 'skipped\|NOT RUN: ' "$2"; then
+		echo "unittest found no test case." >>"$2"
+		return 1
+	fi
+	[ "$1" -eq 0 ]
+}
+
 run_one() { # PROGRAM[:CASE]
 	log=$(log_of "$1")
 	program=${1%:*}
@@ -120,9 +134,10 @@ run_one() { # PROGRAM[:CASE]
 		export PAUSE_WITHIN
 	fi
 	started=$(date +%s)
-	if $wrapper tests/cpu_time.py "$log.cpu" timeout -k 30 $timeout_s \
+	$wrapper tests/cpu_time.py "$log.cpu" timeout -k 30 $timeout_s \
 	    env ${preload:+"$preload"} "$program" $verbose \
-	    ${only:+"${only#:}"} >"$log" 2>&1; then
+	    ${only:+"${only#:}"} >"$log" 2>&1
+	if judge $? "$log"; then
 		result=PASS
 		rm -rf "$TEST_NODE_LOGS"
 	else
@@ -135,6 +150,9 @@ run_one() { # PROGRAM[:CASE]
 	printf '%s\n' "$(
 		echo "$line"
 		report_skips "$log"
+		# unittest ignores it, even if it is a failed assertion.
+		! grep -aq 'Exception in thread ' "$log" ||
+		    echo "WARNING: a thread raised an exception; see $log"
 		[ $result = PASS ] || report_failure "$log"
 		[ $result = PASS ] || grep -a '^PAUSE_AT=' "$log"
 		[ ! -d "$TEST_NODE_LOGS" ] ||
@@ -191,15 +209,21 @@ case ${1:-} in
 esac
 
 mkdir -p "$logs"
+# Two runs would count each other's results. The tests do not inherit the lock.
+exec 9<"$logs"
+if ! flock --nonblock 9; then
+	echo "Waiting for another run of the tests in $build."
+	flock 9 || exit
+fi
 : >"$logs/results"
 begun=$(date +%s)
 # Tests write no bytecode, so each would compile these modules again.
 /usr/bin/python3 -m compileall -qq tests/support tests/matrix tests/soak
 tests=$(select_tests "$@")
 echo "$tests" | awk '$1 != "alone" { print $2 }' |
-    TEST_IN_PARALLEL=1 tests/schedule.py "$0" "$build" --one
+    TEST_IN_PARALLEL=1 tests/schedule.py "$0" "$build" --one 9<&-
 for test in $(echo "$tests" | awk '$1 == "alone" { print $2 }'); do
-	STALL='' PAUSE='' "$0" "$build" --one "$test" </dev/null
+	STALL='' PAUSE='' "$0" "$build" --one "$test" </dev/null 9<&-
 done
 passed=$(grep -c ^PASS "$logs/results")
 failed=$(($(echo "$tests" | grep -c .) - passed))
