@@ -20,6 +20,7 @@ set -u
 build=$1
 shift
 logs=$build/test-logs
+stalls=$build/tests/support/nodes/stalls.so
 timeout_s=900
 export KVSTORE_BUILD="$build"
 # The same commit gives the same run. make torture draws new seeds.
@@ -32,6 +33,7 @@ find_tests() {
 	find "$@" -type f -name 'test_*' \( -name '*.c' -o -perm -u+x \) |
 	    awk -v build="$build" '
 	    FILENAME != "-" {
+		sub(/\r$/, "")
 		if (NF == 0 || /^#/)
 			next
 		path = "tests/" $3
@@ -65,12 +67,13 @@ select_tests() {
 			find_suite | grep " $selection "
 		elif [ "$selection" = slow ]; then
 			find_suite | grep -v " quick "
-		elif [ -x "$path" ]; then
+		elif [ -x "$path" ] || [ -f "${path%.c}.c" ]; then
+			[ -x "$path" ] || path=${path%.c}.c
 			find_tests "$path"
 		else
 			echo "0 named $selection"
 		fi
-	done | sort -k 1,1nr -k 3 | cut -d ' ' -f 2,3
+	done | sort -k 1,1nr -k 3 | uniq | cut -d ' ' -f 2,3
 }
 
 # Runs a program in a network of its own, which no other host can reach.
@@ -128,8 +131,8 @@ run_one() { # PROGRAM[:CASE]
 	rm -rf "$TEST_NODE_LOGS"
 	preload=
 	[ -z "${STALL:-}" ] ||
-	    preload=LD_PRELOAD=$(realpath "$build/tests/support/nodes/stalls.so")
-	if [ -n "${PAUSE:-}" ]; then
+	    preload=LD_PRELOAD=$(realpath "$stalls")
+	if [ "${PAUSE:-0}" != 0 ]; then
 		PAUSE_WITHIN=$(find_tests "$program" | awk '{ print $1; exit }')
 		export PAUSE_WITHIN
 	fi
@@ -166,6 +169,20 @@ summarize_failures() {
 		echo "$result $test $times"
 		grep -aE '^(FAIL|ERROR): |^  File .*/test_|^[A-Za-z_.]*(Error|Expired)' \
 		    "$(log_of "$test")" | head -n 8 | cut -c 1-300 | sed 's/^/    /'
+	done
+}
+
+# Without this check, the tests would pass without any stall.
+check_stall() {
+	if [ ! -f "$stalls" ]; then
+		echo "STALL needs $stalls: run make node-programs" >&2
+		exit 64
+	fi
+	for name in $(echo "$STALL" | tr , ' '); do
+		command -v "$name" >/dev/null && continue
+		[ -z "$(find "$build/" -name "$name" ! -type d)" ] || continue
+		echo "STALL: $name is no program in $build or in PATH" >&2
+		exit 64
 	done
 }
 
@@ -208,6 +225,7 @@ case ${1:-} in
 	;;
 esac
 
+[ -z "${STALL:-}" ] || check_stall
 mkdir -p "$logs"
 # Two runs would count each other's results. The tests do not inherit the lock.
 exec 9<"$logs"

@@ -81,12 +81,13 @@ class RandomPause:
                         time.monotonic() - started, program))
             time.sleep(RETRY_S)
 
-    def report_miss(self) -> None:
+    def report_miss(self, wanted: str) -> None:
         if not self.has_paused:
-            print("NOT RUN: the pause, because no node ran after its moment")
+            print("NOT RUN: the pause, because no %s ran after its moment" % (
+                wanted or "node"))
 
     def start_if_requested(self) -> None:
-        if "PAUSE_AT" in os.environ:
+        if os.environ.get("PAUSE_AT"):
             delay, wanted = os.environ.pop("PAUSE_AT").split()
             delay_s = float(delay)
         elif "PAUSE_WITHIN" in os.environ:
@@ -95,6 +96,6 @@ class RandomPause:
         else:
             return
         sys.addaudithook(self.note_signal)
-        atexit.register(self.report_miss)
+        atexit.register(self.report_miss, wanted)
         threading.Thread(target=self.run, args=(delay_s, wanted),
                          daemon=True).start()

@@ -10,7 +10,7 @@ import os
 import re
 import sys
 
-IS_REAL_TIME = "REAL_TIME" in os.environ or not re.search(
+IS_REAL_TIME = (os.environ.get("REAL_TIME") or "0") != "0" or not re.search(
     r"/tests/(component|matrix|system)/", os.path.abspath(sys.argv[0]))
 
 # In the order of their defaults, so that they also fire in that order.
