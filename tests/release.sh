@@ -18,7 +18,7 @@ list_targets() {
 	    $1 !~ /^(test-(release|all|compare)|torture-ext4)$/ { print $1 }'
 }
 
-rm -rf $logs
+[ $# -gt 0 ] || rm -rf $logs
 mkdir -p $logs
 passed=0
 failed=0
