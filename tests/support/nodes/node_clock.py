@@ -83,6 +83,8 @@ def expiring(timeout: str, *nodes: "Node") -> Iterator[None]:
     The test cannot see when the node starts its timer, so the clock advances
     again, at growing intervals, until the block ends. The block must therefore
     contain nothing that has to succeed in time. In real time it only waits."""
+    assert timeout in SECONDS, "the timeouts are " + ", ".join(SECONDS)
+    assert nodes, "name the node whose timeout is to fire"
     has_ended = threading.Event()
 
     def keep_advancing() -> None:

@@ -3,17 +3,34 @@
 
 import contextlib
 import ctypes
+import functools
+import glob
 import mmap
 import os
+import re
 from collections.abc import Iterator
 
 from support.nodes.node import BUILD, Node, add_variables, alive
 
 LIBRARY = os.path.join(BUILD, "tests/support/nodes/sync_points.so")
+ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../.."))
+SOURCES = ("common", "frontend", "replicator", "storaged", "supervisor")
+POINT = re.compile(rb'sync_point(?:_skips)?\(\s*"([^"]+)"')
 
 # As in sync_points.c.
 RULES_MAX = 64
 NONE, HOLD, SKIP = range(3)
+
+
+@functools.cache
+def point_names() -> list[str]:
+    names = set()
+    for folder in SOURCES:
+        for path in glob.glob(folder + "/**/*.[ch]", root_dir=ROOT,
+                              recursive=True):
+            with open(os.path.join(ROOT, path), "rb") as file:
+                names.update(POINT.findall(file.read()))
+    return sorted(name.decode() for name in names)
 
 
 class Rule(ctypes.Structure):
@@ -48,6 +65,9 @@ class SyncPoints:
 
     def __init__(self, node: Node) -> None:
         assert os.path.exists(LIBRARY), "run make node-programs first"
+        assert node.process is None or node.process.poll() is not None, (
+            "create SyncPoints before the node starts")
+        self.names = point_names()
         path = os.path.join(node.folder, "sync-points")
         table = Rule * RULES_MAX
         with open(path, "w+b") as file:
@@ -59,6 +79,7 @@ class SyncPoints:
 
     @contextlib.contextmanager
     def _rule(self, name: str, pid: int, action: int) -> Iterator[Rule]:
+        assert name in self.names, "the points are " + ", ".join(self.names)
         rule = self.unused.pop()
         rule.name = name.encode()
         rule.pid = pid
