@@ -8,7 +8,7 @@ killed node, whose parent never waits for them. This program adopts them.
 A process that outlives the command is not counted.
 
 It forwards the signals that end a run, because timeout(1) moves a test out of
-the terminal's process group.
+the terminal's process group. Each becomes SIGINT, after which a test cleans up.
 """
 
 import ctypes
@@ -30,7 +30,7 @@ def main() -> int:
                               setsigdef=(signal.SIGPIPE, signal.SIGXFSZ))
     for number in FORWARDED:
         if signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
-            signal.signal(number, lambda number, _: os.kill(command, number))
+            signal.signal(number, lambda *_: os.kill(command, signal.SIGINT))
     signal.pthread_sigmask(signal.SIG_SETMASK, mask)
     pid, status = os.wait()
     while pid != command:
