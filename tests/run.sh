@@ -67,11 +67,11 @@ select_tests() {
 			find_suite | grep " $selection "
 		elif [ "$selection" = slow ]; then
 			find_suite | grep -v " quick "
-		elif [ -x "$path" ] || [ -f "${path%.c}.c" ]; then
-			[ -x "$path" ] || path=${path%.c}.c
+		elif [ -x "$path" ]; then
 			find_tests "$path"
 		else
-			echo "0 named $selection"
+			find_tests "${path%.c}.c" 2>/dev/null | grep . ||
+			    echo "0 named $selection"
 		fi
 	done | sort -k 1,1nr -k 3 | uniq | cut -d ' ' -f 2,3
 }
