@@ -14,22 +14,28 @@ from collections.abc import Iterator
 
 USES = "tests/tidy/real_time_uses"
 # The timeouts of tests/support/nodes/timeouts.py, as a setting or a variable.
-TIMEOUT = re.compile(
-    r"(election|park|write|stop|request|heartbeat)_timeout(: |$)",
-    re.IGNORECASE)
+NAME = r"(election|park|write|stop|request|heartbeat)_timeout"
+# The dotted name alone is the argument of expiring().
+TIMEOUT = re.compile(rf"{NAME}: |^{NAME}$|KVSTORE_\w*{NAME}(=|$)",
+                     re.IGNORECASE)
+# Also the waits that nothing can end early.
+SLEEP = re.compile(r"(\w+\.)?sleep\(|(threading\.)?Event\(\)\.wait\(|"
+                   r"(select\.)?select\(\[\], \[\], \[\]")
 SLEEP_ADVICE = "sleeps; wait for a condition or a point, or move the clock"
 TIMEOUT_ADVICE = "sets a failure timeout; use node_clock.expiring()"
 
 
 def advice_for(node: ast.AST) -> str | None:
-    if isinstance(node, ast.Call) and \
-            ast.unparse(node.func) in ("time.sleep", "sleep"):
-        return SLEEP_ADVICE
-    if isinstance(node, ast.Constant) and isinstance(node.value, str):
-        found = TIMEOUT.search(node.value)
-        # The dotted name alone is the argument of expiring().
-        if found and (found[2] or node.value.startswith("KVSTORE_")):
-            return TIMEOUT_ADVICE
+    match node:
+        case ast.alias(name="sleep"):  # its calls may have any name
+            return SLEEP_ADVICE
+        case ast.Call(func=ast.Name(name) | ast.Attribute(attr=name)):
+            if name in ("sleep", "wait", "select") and SLEEP.match(
+                    ast.unparse(node)):
+                return SLEEP_ADVICE
+        case ast.Constant(str(text)) | ast.keyword(str(text)):
+            if TIMEOUT.search(text):
+                return TIMEOUT_ADVICE
     return None
 
 
