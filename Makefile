@@ -131,3 +131,9 @@ clean: #! remove the build output; ./data and build/libraft are kept
 $(OBJECTS): $(UNPACKED_RAFT_H)
 
 -include $(OBJECTS:.o=.d)
+
+# The gate must also see the warnings of files that were compiled before it.
+ifeq ($(WERROR),1)
+.PHONY: check-warnings
+$(MAY_HAVE_WARNINGS): check-warnings
+endif

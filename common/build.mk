@@ -114,6 +114,9 @@ $(BUILD)/%.o: %.c
 	@mkdir -p $(@D)
 	$(SAY) CC $<
 	$(Q)$(CCACHE) $(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
+ifneq ($(WERROR),1)
+	@echo 'MAY_HAVE_WARNINGS += $@' >>$(@:.o=.d)
+endif
 
 $(BUILD)/%.a:
 	@mkdir -p $(@D)
