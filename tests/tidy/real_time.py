@@ -30,8 +30,8 @@ def advice_for(node: ast.AST) -> str | None:
         case ast.alias(name="sleep"):  # its calls may have any name
             return SLEEP_ADVICE
         case ast.Call(func=ast.Name(name) | ast.Attribute(attr=name)):
-            if name in ("sleep", "wait", "select") and SLEEP.match(
-                    ast.unparse(node)):
+            if name == "Timer" or name in ("sleep", "wait", "select") and \
+                    SLEEP.match(ast.unparse(node)):
                 return SLEEP_ADVICE
         case ast.Constant(str(text)) | ast.keyword(str(text)):
             if TIMEOUT.search(text):
