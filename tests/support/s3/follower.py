@@ -134,6 +134,16 @@ class Load:
         return count
 
 
+def is_locked(path: str) -> bool:
+    """Takes no lock itself, since that could make a backup fail."""
+    if not os.path.exists(path):
+        return False
+    info = os.stat(path)
+    with open("/proc/locks") as locks:
+        return " %02x:%02x:%d " % (os.major(info.st_dev), os.minor(info.st_dev),
+                                   info.st_ino) in locks.read()
+
+
 class Follower:
     """Runs `kvctl backup follow` for a node, and the verbs on its bucket."""
 
@@ -200,6 +210,9 @@ class Follower:
         """Returns when a backup can be rolled forward to the present."""
         self.wait_for_upload()
         self.wait_for(lambda: self.note("backup") >= self.note("archive-gap"))
+        # The uploader writes the note before it unlocks it for the next backup.
+        self.wait_for(lambda: not is_locked(
+            os.path.join(self.node.data, "backup")))
 
     def run(self, verb: str, *words: str, code: int = 0) -> str:
         """Returns stdout after a success, and otherwise all output."""
