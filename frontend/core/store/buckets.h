@@ -57,7 +57,7 @@ struct page_request {
 struct bucket_page {
 	struct packed elements;
 	uint64_t next; /* the hash after the page; in reverse, its first */
-	uint32_t lookups; /* its cost, apart from that of its elements */
+	uint32_t lookups; /* its cost, apart from that of its live elements */
 };
 
 enum status buckets_read_page(const struct buckets *buckets,

@@ -15,6 +15,9 @@
 /* A lookup takes about as long as this many steps of a scan. */
 #define STEPS_PER_LOOKUP 8u
 
+/* And as long as reading this many expired fields. */
+#define EXPIRED_PER_LOOKUP 4u
+
 /* A cold scan itself reads 256 KiB ahead in each table. */
 #define PREFETCH_STRIDE_BYTES (192u << 10)
 #define PREFETCH_STRIDES 16u
@@ -25,7 +28,8 @@
  */
 #define DRAW_FIELDS 8u
 #define DRAW_SLOTS 20u
-#define DRAW_STEPS_MAX 2048u
+#define DRAW_STEPS_MAX (DRAW_SLOTS + SKIPPED_STEPS_MAX)
+#define DRAW_LOOKUPS 6u /* the usual cost */
 
 /* The hashes that are left to scan. */
 struct span {
@@ -45,6 +49,8 @@ struct collected {
 	struct packed row; /* its elements are in `memory` */
 	struct buffer *memory;
 	struct buffer pieces;
+	uint64_t now_ms;
+	uint32_t expired_count; /* of buckets with an expired field */
 	bool is_corrupt;
 };
 
@@ -147,6 +153,9 @@ collect_bucket(void *context, const struct tcp_entry *entry)
 		collected->is_corrupt = true;
 		return;
 	}
+	if (bucket.type == VALUE_TIMED_HASH &&
+	    hash_fields_next_deadline(bucket, 0) <= collected->now_ms)
+		collected->expired_count++;
 	piece.count = bucket.count;
 	if (bucket.type == collected->row.type)
 		buffer_append_slice(collected->memory, bucket.elements);
@@ -234,7 +243,8 @@ sparse_scan_page(const struct buckets *buckets,
 	struct span span = span_of_page(large, request, count);
 	struct collected collected = {.memory = request->memory,
 	    .row.type =
-		large_has_deadlines(large) ? VALUE_TIMED_HASH : VALUE_HASH};
+		large_has_deadlines(large) ? VALUE_TIMED_HASH : VALUE_HASH,
+	    .now_ms = buckets->now_ms};
 	enum status status;
 
 	buffer_clear(request->memory, SIZE_MAX);
@@ -248,7 +258,7 @@ sparse_scan_page(const struct buckets *buckets,
 	collected.row.elements = buffer_slice(request->memory);
 	*out = (struct bucket_page){.elements = collected.row,
 	    .next = request->is_reverse ? span.end : span.start,
-	    .lookups = 1};
+	    .lookups = 1 + collected.expired_count / EXPIRED_PER_LOOKUP};
 	/* Tombstones or nodes may have taken all of its steps. */
 	if (2 * (uint64_t)collected.row.count < count)
 		out->lookups += (uint32_t)(limits.steps_max / STEPS_PER_LOOKUP);
@@ -301,8 +311,8 @@ offer_bucket(void *context, const struct tcp_entry *entry)
 }
 
 enum status
-sparse_scan_draw(const struct buckets *buckets, struct rng *rng, uint32_t *out,
-    bool *found, struct error *err)
+sparse_scan_draw(const struct buckets *buckets, struct rng *rng,
+    struct draw *out, struct error *err)
 {
 	static const struct tcp_range limits = {.keys_only = true,
 	    .steps_max = DRAW_STEPS_MAX,
@@ -311,16 +321,21 @@ sparse_scan_draw(const struct buckets *buckets, struct rng *rng, uint32_t *out,
 	const struct large *large = &buckets->large;
 	uint64_t width = width_of(large, DRAW_FIELDS);
 	uint64_t end = large_sparse_end(large);
-	struct span span = {
-	    .start = rng_below(rng, (end + width - 1) / width) * width};
+	uint64_t start = rng_below(rng, (end + width - 1) / width) * width;
+	struct span span = {start, u64_min(start + width, end)};
 	struct drawn drawn = {.rng = rng};
 
-	span.end = u64_min(span.start + width, end);
-	while (span.start < span.end)
-		if (scan_span(buckets, &span, limits, offer_bucket, &drawn,
-			err) != STATUS_OK)
-			return err->code;
-	*out = drawn.bucket;
-	*found = rng_below(rng, DRAW_SLOTS) < drawn.count;
+	if (scan_span(buckets, &span, limits, offer_bucket, &drawn, err) !=
+	    STATUS_OK)
+		return err->code;
+	*out = (struct draw){DRAW_MISSED, drawn.bucket, DRAW_LOOKUPS};
+	if (span.start < span.end) {
+		out->result = DRAW_ABANDONED;
+		out->bucket =
+		    (uint32_t)(start + rng_below(rng, span.end - start));
+		out->lookups += DRAW_STEPS_MAX / STEPS_PER_LOOKUP;
+	} else if (rng_below(rng, DRAW_SLOTS) < drawn.count) {
+		out->result = DRAW_FOUND;
+	}
 	return STATUS_OK;
 }

@@ -19,11 +19,23 @@ enum status sparse_scan_page(const struct buckets *buckets,
 /* Requests the next few MiB after the cursor from the disk. */
 void sparse_scan_prefetch(const struct buckets *buckets, uint32_t cursor);
 
+enum draw_result {
+	DRAW_FOUND, /* in about two of five tries */
+	DRAW_MISSED,
+	DRAW_ABANDONED, /* it has met too many tombstones or nodes */
+};
+
+struct draw {
+	enum draw_result result;
+	uint32_t bucket; /* if abandoned, a random hash near where it tried */
+	uint32_t lookups; /* its cost */
+};
+
 /*
  * Tries once to draw a sparse bucket that has an entry, each with the same
- * probability. About two in five tries set *found.
+ * probability.
  */
 enum status sparse_scan_draw(const struct buckets *buckets, struct rng *rng,
-    uint32_t *out, bool *found, struct error *err) MUST_CHECK;
+    struct draw *out, struct error *err) MUST_CHECK;
 
 #endif

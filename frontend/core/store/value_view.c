@@ -254,20 +254,21 @@ pick_in_page(struct value_page page, struct rng *rng, struct element *out)
 
 static enum status
 pick_in_bucket(const struct value_view *view, uint32_t bucket, struct rng *rng,
-    struct element *out, bool *found, struct error *err)
+    struct value_pick *out, struct error *err)
 {
 	struct value_page page = {.view = view};
 
 	if (buckets_open(&view->buckets, bucket, &page.rest, err) != STATUS_OK)
 		return err->code;
-	*found = pick_in_page(page, rng, out);
+	out->lookups++;
+	out->is_found = pick_in_page(page, rng, &out->element);
 	return STATUS_OK;
 }
 
 /* Picks from the first page with a live field. It wraps around at most once. */
 static enum status
 pick_next(const struct value_view *view, uint32_t hash, struct rng *rng,
-    struct element *out, bool *found, struct error *err)
+    struct value_pick *out, struct error *err)
 {
 	struct buffer memory = {0};
 	struct page_request request = {.count_max = PAGE_FIELDS_MAX,
@@ -276,70 +277,75 @@ pick_next(const struct value_view *view, uint32_t hash, struct rng *rng,
 	enum status status = STATUS_OK;
 	struct value_page page;
 
-	for (uint64_t at = hash; at < hash + VALUE_CURSOR_END && !*found;
+	for (uint64_t at = hash; at < hash + VALUE_CURSOR_END && !out->is_found;
 	     at += page.next - request.cursor) {
 		request.cursor = (uint32_t)at;
 		status = value_view_page(view, &request, &page, err);
 		if (status != STATUS_OK)
 			break;
-		*found = pick_in_page(page, rng, out);
+		out->lookups += page.lookups;
+		out->is_found = pick_in_page(page, rng, &out->element);
 	}
 	/* The field must not be borrowed from the page. */
-	if (*found && request.cursor < large_sparse_end(&view->buckets.large))
-		status = value_view_find(view, out->member, out, found, err);
+	if (out->is_found &&
+	    request.cursor < large_sparse_end(&view->buckets.large))
+		status = value_view_find(view, out->element.member,
+		    &out->element, &out->is_found, err);
 	buffer_deinit(&memory);
 	return status;
 }
 
 /*
  * The next field after a random hash would favour those that follow a wide gap.
- * So the sparse buckets are drawn by rejection sampling.
+ * So the sparse buckets are drawn by rejection sampling. Among many tombstones
+ * that would pass them up to twenty times, so there the bias is accepted.
  */
 static enum status
 pick_sparse(const struct value_view *view, uint32_t hash, struct rng *rng,
-    struct element *out, bool *found, struct error *err)
+    struct value_pick *out, struct error *err)
 {
 	uint64_t end = large_sparse_end(&view->buckets.large);
-	uint32_t bucket;
+	struct draw draw;
 
-	for (unsigned i = 0; i < PICK_DRAWS_MAX && hash < end && !*found; i++) {
-		if (sparse_scan_draw(&view->buckets, rng, &bucket, found,
-			err) != STATUS_OK ||
-		    (*found &&
-			pick_in_bucket(view, bucket, rng, out, found, err) !=
+	for (unsigned i = 0; i < PICK_DRAWS_MAX && hash < end && !out->is_found;
+	     i++) {
+		if (sparse_scan_draw(&view->buckets, rng, &draw, err) !=
+			STATUS_OK ||
+		    (draw.result == DRAW_FOUND &&
+			pick_in_bucket(view, draw.bucket, rng, out, err) !=
 			    STATUS_OK))
 			return err->code;
+		out->lookups += draw.lookups;
+		if (draw.result == DRAW_ABANDONED)
+			return pick_next(view, draw.bucket, rng, out, err);
 	}
-	return *found ? STATUS_OK : pick_next(view, hash, rng, out, found, err);
+	return out->is_found ? STATUS_OK : pick_next(view, hash, rng, out, err);
 }
 
 enum status
 value_view_pick(const struct value_view *view, struct rng *rng,
-    struct element *out, bool *found, struct error *err)
+    struct value_pick *out, struct error *err)
 {
 	struct value_page page = {.next = rng_next(rng) >> 32};
 	uint32_t pages_max = 1;
 
-	*found = false;
+	*out = (struct value_pick){0};
 	if (view->is_large && view->buckets.large.sparse_buckets > 0)
-		return pick_sparse(
-		    view, (uint32_t)page.next, rng, out, found, err);
+		return pick_sparse(view, (uint32_t)page.next, rng, out, err);
 	/* Any number of buckets may have only expired fields. */
 	if (view->is_large)
 		pages_max = view->has_deadlines ? view->buckets.large.buckets
 						: PICK_PAGES_MAX;
-	for (uint32_t i = 0; i < pages_max && !*found; i++) {
+	for (; out->lookups < pages_max && !out->is_found; out->lookups++) {
 		const struct page_request request = {
 		    .cursor = (uint32_t)page.next};
 
 		if (value_view_page(view, &request, &page, err) != STATUS_OK)
 			return err->code;
-		*found = pick_in_page(page, rng, out);
+		out->is_found = pick_in_page(page, rng, &out->element);
 	}
 	return STATUS_OK;
 }
-
-/* Iterating by pages */
 
 uint32_t
 value_view_cursor(const struct value_view *view, struct slice member)

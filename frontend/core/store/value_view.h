@@ -99,11 +99,17 @@ size_t value_view_size(const struct value_view *view);
 enum status value_view_find(const struct value_view *view, struct slice member,
     struct element *out, bool *found, struct error *err) MUST_CHECK;
 
-/* Picks a random member. *found is false if there is none, or many are lost. */
-enum status value_view_pick(const struct value_view *view, struct rng *rng,
-    struct element *out, bool *found, struct error *err) MUST_CHECK;
+struct value_pick {
+	bool is_found; /* false if there is no member, or many are lost */
+	struct element element;
+	uint64_t lookups; /* its cost, which removed and expired fields raise */
+};
 
-/* Returns true if a pick takes about as long as SLOW_PICK_LOOKUPS lookups. */
+/* Picks a random member. */
+enum status value_view_pick(const struct value_view *view, struct rng *rng,
+    struct value_pick *out, struct error *err) MUST_CHECK;
+
+/* Returns true if a pick usually costs about SLOW_PICK_LOOKUPS lookups. */
 #define SLOW_PICK_LOOKUPS 16u
 static inline bool
 value_view_picks_slowly(const struct value_view *view)

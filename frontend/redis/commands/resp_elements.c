@@ -363,10 +363,14 @@ static bool
 pick(struct resp_call *call, const struct value_view *value, struct rng *rng,
     struct element *out, bool *found)
 {
+	struct value_pick picked;
 	struct error err;
 
-	return value_view_pick(value, rng, out, found, &err) == STATUS_OK ||
-	    resp_ordered_fail(call, 1, &err);
+	if (value_view_pick(value, rng, &picked, &err) != STATUS_OK)
+		return resp_ordered_fail(call, 1, &err);
+	*out = picked.element;
+	*found = picked.is_found;
+	return true;
 }
 
 enum answer

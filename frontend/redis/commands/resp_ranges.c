@@ -239,24 +239,21 @@ static enum status
 step_picks(struct step *step, struct error *err)
 {
 	struct cursor *cursor = step->cursor;
-	size_t lookups =
-	    value_view_picks_slowly(step->view) ? SLOW_PICK_LOOKUPS : 1;
 
 	while (cursor->wanted > 0 && step->budget_bytes > 0) {
 		/* After a wait for the disk, the same pick is repeated. */
 		struct rng rng = cursor->rng;
-		struct element element;
-		bool found;
+		struct value_pick pick;
 
-		if (value_view_pick(step->view, &rng, &element, &found, err) !=
-		    STATUS_OK)
+		if (value_view_pick(step->view, &rng, &pick, err) != STATUS_OK)
 			return err->code;
-		if (!found)
+		if (!pick.is_found)
 			return resp_fail_lost(err);
 		cursor->rng = rng;
-		write_element(step, &element);
-		charge(
-		    step, element_cost(&element) + lookups * BUCKET_COST_BYTES);
+		write_element(step, &pick.element);
+		charge(step,
+		    element_cost(&pick.element) +
+			pick.lookups * BUCKET_COST_BYTES);
 	}
 	return STATUS_OK;
 }

@@ -14,6 +14,7 @@
 #define LONG_BYTES 100u
 #define SHORT_BYTES 4u
 #define BATCHES_MAX 3000u
+#define TOMBSTONE_HASHES (1u << 16)
 
 struct field {
 	unsigned size; /* 0: absent */
@@ -31,6 +32,7 @@ static uint64_t now_ms;
 static bool has_deadlines;
 static uint64_t scan_cursor;
 static unsigned scan_count;
+static uint64_t scanned_hashes;
 
 static bool
 is_live(const struct field *field)
@@ -536,6 +538,19 @@ a_pop_takes_all_fields_that_its_batch_has_left(void)
 	end();
 }
 
+/* Returns the number of the field. */
+static unsigned
+pick(const struct value_view *view, uint64_t *lookups)
+{
+	struct value_pick picked;
+	struct error err;
+
+	ASSERT_OK(value_view_pick(view, &rng, &picked, &err), &err);
+	CU_ASSERT_TRUE_FATAL(picked.is_found);
+	*lookups = picked.lookups;
+	return (unsigned)(check_field(&picked.element) - model);
+}
+
 /* A pick of the next field after a random hash would give about 11 * FIELDS. */
 static void
 every_field_is_picked_equally_often(void)
@@ -548,14 +563,9 @@ every_field_is_picked_equally_often(void)
 	begin_sparse();
 	view = open_hash();
 	for (unsigned i = 0; i < mean * FIELDS; i++) {
-		struct element element;
-		struct error err;
-		bool found;
+		uint64_t lookups;
 
-		ASSERT_OK(
-		    value_view_pick(&view, &rng, &element, &found, &err), &err);
-		CU_ASSERT_TRUE_FATAL(found);
-		counts[check_field(&element) - model]++;
+		counts[pick(&view, &lookups)]++;
 	}
 	for (unsigned i = 0; i < FIELDS; i++)
 		squares += (counts[i] - mean) * (counts[i] - mean);
@@ -565,12 +575,10 @@ every_field_is_picked_equally_often(void)
 }
 
 static void
-a_pick_finds_the_only_live_field(void)
+a_pick_finds_the_only_live_field_and_counts_the_others(void)
 {
+	uint64_t all_lookups = 0;
 	struct value_view view;
-	struct element element;
-	struct error err;
-	bool found;
 
 	begin_sparse();
 	has_deadlines = true;
@@ -580,10 +588,66 @@ a_pick_finds_the_only_live_field(void)
 	send();
 	memory_store_set_now(store, now_ms += 200000);
 	view = open_hash();
-	for (int i = 0; i < 10; i++) {
-		ASSERT_OK(
-		    value_view_pick(&view, &rng, &element, &found, &err), &err);
-		CU_ASSERT_TRUE_FATAL(found && check_field(&element) == model);
+	for (int i = 0; i < 100; i++) {
+		uint64_t lookups;
+
+		CU_ASSERT_EQUAL_FATAL(pick(&view, &lookups), 0);
+		all_lookups += lookups;
+	}
+	/* The draws take 400 lookups, and half of the expired fields 500. */
+	CU_ASSERT_TRUE(all_lookups / 100 > 650);
+	end();
+}
+
+/* Scans a store that has a tombstone after every TOMBSTONE_HASHES hashes. */
+static enum status
+scan_tombstones(void *context, const struct tcp_range *range,
+    void (*on_entry)(void *visitor, const struct tcp_entry *entry),
+    void *visitor, struct buffer *resume, bool *is_end, struct error *err)
+{
+	struct tcp_range reached = *range;
+	struct large_key key;
+	enum status status;
+	uint32_t start;
+	uint64_t end;
+
+	CU_ASSERT_TRUE_FATAL(large_bucket_take(range->start, &start));
+	end = start + range->steps_max * (uint64_t)TOMBSTONE_HASHES;
+	key =
+	    large_bucket_key(open_hash().buckets.large.version, (uint32_t)end);
+	if (end <= UINT32_MAX &&
+	    slice_compare(large_key_slice(&key), range->end) < 0)
+		reached.end = large_key_slice(&key);
+	scanned_hashes += end - start;
+	status = memory_store_reads(store).scan(
+	    context, &reached, on_entry, visitor, resume, is_end, err);
+	if (*is_end && reached.end.data != range->end.data) {
+		buffer_append_slice(resume, reached.end);
+		*is_end = false;
+	}
+	return status;
+}
+
+static void
+a_pick_passes_the_tombstones_once_and_counts_them(void)
+{
+	struct value_view view;
+
+	begin_sparse();
+	add_change(model, 3, FIELDS, 0);
+	send();
+	reads.scan = scan_tombstones;
+	view = open_hash();
+	CU_ASSERT_TRUE_FATAL(view.buckets.large.sparse_buckets > 0);
+	for (int i = 0; i < 100; i++) {
+		uint64_t lookups;
+
+		scanned_hashes = 0;
+		(void)pick(&view, &lookups);
+		CU_ASSERT_TRUE_FATAL(
+		    scanned_hashes < VALUE_CURSOR_END * 11 / 10);
+		CU_ASSERT_TRUE_FATAL(
+		    16 * lookups >= scanned_hashes / TOMBSTONE_HASHES);
 	}
 	end();
 }
@@ -628,7 +692,8 @@ main(int argc, char **argv)
 	    SUITE_CASE(sets_and_short_fields_stay_dense),
 	    SUITE_CASE(a_pop_takes_all_fields_that_its_batch_has_left),
 	    SUITE_CASE(every_field_is_picked_equally_often),
-	    SUITE_CASE(a_pick_finds_the_only_live_field),
+	    SUITE_CASE(a_pick_finds_the_only_live_field_and_counts_the_others),
+	    SUITE_CASE(a_pick_passes_the_tombstones_once_and_counts_them),
 	    SUITE_CASE(
 		the_metadata_has_the_boundary_above_the_count_of_buckets),
 	};
