@@ -407,6 +407,13 @@ engine_request_flush(struct engine *engine)
 	return sequence;
 }
 
+bool
+engine_replays_slowly(const struct engine *engine)
+{
+	return tree_is_live(engine->tree) &&
+	    tree_has_recyclable_parts(engine->tree);
+}
+
 static enum status
 check_trouble(const char *trouble, struct error *err)
 {

@@ -129,6 +129,9 @@ uint32_t engine_delay_us(const struct engine *engine);
  */
 uint64_t engine_request_flush(struct engine *engine);
 
+/* Returns true if a flush would take far less time than a replay. */
+bool engine_replays_slowly(const struct engine *engine);
+
 /*
  * Flushes all memtables and returns when that is durable. UNAVAILABLE when it
  * cannot be done at present; the engine goes on and tries again by itself.

@@ -127,6 +127,14 @@ on_checkpoint_moved(void *context, struct slice failure)
 }
 
 static void
+on_stop(void *context, struct worker *worker)
+{
+	struct service **service = context;
+
+	service_stop(*service);
+}
+
+static void
 on_close(void *context)
 {
 	struct service **service = context;
@@ -139,6 +147,7 @@ main(void)
 {
 	static const struct worker_job job = {
 	    .on_start = on_start,
+	    .on_stop = on_stop,
 	    .on_close = on_close,
 	    .on_checkpoint_moved = on_checkpoint_moved,
 	    .prefaults = true,

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
@@ -36,6 +37,11 @@
 /* Requests that wait for tables; they must not take the room of writes. */
 #define WAITING_MAX 8
 
+/* The last flush may take this fraction of the time for a stop. */
+#define STOP_FLUSH_DIVISOR 3
+/* A longer one would save less than it takes. */
+#define STOP_FLUSH_MS_MAX 10000
+
 struct service {
 	struct worker *worker;
 	struct engine *engine;
@@ -53,6 +59,8 @@ struct service {
 		bool settled; /* and nothing be left to compact */
 	} waiting[WAITING_MAX];
 	size_t waiting_count;
+	uint64_t stop_sequence; /* to be in tables before the worker ends */
+	uint64_t stop_by_ms; /* 0: no stop waits for that */
 	struct checkpoint_request checkpoint;
 	struct store_floor floor; /* zeroed if `replicated` */
 	bool replicated; /* writes come as APPLY, not as WRITE */
@@ -176,6 +184,20 @@ answer_waiting(struct service *service, const struct waiting *waiting)
 }
 
 static void
+continue_stop(struct service *service)
+{
+	struct engine_status status;
+
+	engine_status(service->engine, &status);
+	if (status.recovery_sequence < service->stop_sequence &&
+	    status.flush_trouble[0] == '\0' &&
+	    loop_now_ms(worker_loop(service->worker)) < service->stop_by_ms)
+		return;
+	service->stop_by_ms = 0;
+	worker_stopped(service->worker);
+}
+
+static void
 tick(struct service *service)
 {
 	struct error err;
@@ -191,6 +213,8 @@ tick(struct service *service)
 	}
 	service->waiting_count = kept;
 	checkpoint_request_poll(&service->checkpoint, service->engine);
+	if (service->stop_by_ms != 0)
+		continue_stop(service);
 }
 
 static void
@@ -605,6 +629,22 @@ void
 service_on_checkpoint_moved(struct service *service, struct slice failure)
 {
 	checkpoint_request_on_moved(&service->checkpoint, failure);
+}
+
+void
+service_stop(struct service *service)
+{
+	struct worker *worker = service->worker;
+	uint64_t stop_ms = settings_u64(worker_settings(worker), "stop_ms");
+
+	if (!engine_replays_slowly(service->engine)) {
+		worker_stopped(worker);
+		return;
+	}
+	service->stop_sequence = engine_request_flush(service->engine);
+	service->stop_by_ms = loop_now_ms(worker_loop(worker)) +
+	    u64_min(stop_ms / STOP_FLUSH_DIVISOR, STOP_FLUSH_MS_MAX);
+	tick(service);
 }
 
 void

@@ -28,6 +28,12 @@ enum status service_create(struct worker *worker,
 /* Handles the supervisor's reply to worker_move_checkpoint(). */
 void service_on_checkpoint_moved(struct service *service, struct slice failure);
 
+/*
+ * Ends the worker. If the next start would have a long replay, it first
+ * flushes, unless that fails or takes too long.
+ */
+void service_stop(struct service *service);
+
 /* Takes no more requests, and closes the engine. NULL is allowed. */
 void service_close(struct service *service);
 

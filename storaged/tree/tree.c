@@ -627,6 +627,18 @@ frozen_bytes(const struct tree *tree)
 }
 
 bool
+tree_has_recyclable_parts(const struct tree *tree)
+{
+	const struct memtable_stats *stats = tree_active_stats(tree);
+
+	for (size_t i = 0; i < tree->frozen_count; i++)
+		if (memtable_writer_stats(tree->frozen[i].memtable)
+			->recyclable_bytes > 0)
+			return true;
+	return stats != NULL && stats->recyclable_bytes > 0;
+}
+
+bool
 tree_is_backlog_large(const struct tree *tree)
 {
 	const struct shard_config *config = tree->config;

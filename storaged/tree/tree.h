@@ -198,6 +198,9 @@ struct memtable_writer *tree_active(const struct tree *tree);
 /* What it holds; NULL if there is none. */
 const struct memtable_stats *tree_active_stats(const struct tree *tree);
 
+/* Returns true if a recycling memtable has parts that are not flushed. */
+bool tree_has_recyclable_parts(const struct tree *tree);
+
 /*
  * Tables change in two steps. tree_record_...() makes the change durable, which
  * may take as long as the disk likes: any thread may call it. Then
