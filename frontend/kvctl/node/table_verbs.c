@@ -273,5 +273,9 @@ kvctl_upgrade_format(const struct kvctl *kvctl)
 	    (versions.used < versions.newest &&
 		upgrade_apply(kvctl, versions.newest > 2, &err) != STATUS_OK))
 		return kvctl_fail(&err);
+	if (versions.newest == 2)
+		return kvctl_say(EXIT_DONE,
+		    "note: the node runs 0.5.0, so it has only that release's "
+		    "format; upgrade the node, and run the command again");
 	return EXIT_DONE;
 }
