@@ -13,6 +13,7 @@
 #define HEAD_FORM 0x20u
 #define HEAD_FORM_ENDS 0x60u /* a list with its ends in the metadata */
 #define HEAD_FORM_RECORDS 0x80u /* a stream that has had consumer groups */
+#define HEAD_FORM_REMOVALS 0xa0u /* a hash that counts its removed fields */
 
 /* The first byte of a key. */
 #define KEY_DUE 0
@@ -55,6 +56,24 @@ has_records(uint8_t head)
 {
 	return (head & ~HEAD_TYPE) == HEAD_FORM_RECORDS &&
 	    type_layout((enum value_type)(head & HEAD_TYPE))->has_records;
+}
+
+static bool
+has_removals(uint8_t head)
+{
+	return head == (HEAD_FORM_REMOVALS | VALUE_HASH) ||
+	    head == (HEAD_FORM_REMOVALS | VALUE_TIMED_HASH);
+}
+
+static bool
+take_removals(struct slice *value, struct large *out)
+{
+	uint64_t count;
+
+	if (!varint_take(value, &count))
+		return false;
+	out->removed_count = (uint32_t)count;
+	return count > 0 && count <= REMOVED_COUNT_MAX;
 }
 
 /* Decodes the fields of a tree, which follow the common ones. */
@@ -129,7 +148,7 @@ static bool
 is_head(uint8_t head)
 {
 	return (head & ~HEAD_TYPE) == HEAD_FORM || has_ends(head) ||
-	    has_records(head);
+	    has_records(head) || has_removals(head);
 }
 
 uint64_t
@@ -174,6 +193,7 @@ large_open(struct slice value, struct large *out)
 	    !varint_take(&value, &out->count) ||
 	    !varint_take(&value, &out->bytes) ||
 	    (large_has_buckets(out->type) && !varint_take(&value, &buckets)) ||
+	    (has_removals(head) && !take_removals(&value, out)) ||
 	    (value_type_is_ordered(out->type) &&
 		!take_tree(&value, head, out)) ||
 	    ((value.size > 0 || out->type == VALUE_TIMED_HASH) &&
@@ -248,16 +268,22 @@ large_head_bytes_max(const struct large *large)
 	    large->last.row.size + large->root.size;
 }
 
+static unsigned
+form_of(const struct large *large)
+{
+	if (type_layout(large->type)->has_ends)
+		return HEAD_FORM_ENDS;
+	if (large->has_records)
+		return HEAD_FORM_RECORDS;
+	return large->removed_count > 0 ? HEAD_FORM_REMOVALS : HEAD_FORM;
+}
+
 struct slice
 large_head(const struct large *large, uint8_t *bytes)
 {
 	size_t size = 1;
 
-	bytes[0] =
-	    (uint8_t)((type_layout(large->type)->has_ends ? HEAD_FORM_ENDS
-			      : large->has_records        ? HEAD_FORM_RECORDS
-							  : HEAD_FORM) |
-		large->type);
+	bytes[0] = (uint8_t)(form_of(large) | large->type);
 	u64_store(bytes + size, large->version);
 	size += sizeof(uint64_t);
 	if (large_has_buckets(large->type)) {
@@ -272,10 +298,12 @@ large_head(const struct large *large, uint8_t *bytes)
 		size += varint_store(bytes + size,
 		    (uint64_t)large->sparse_buckets << SPARSE_SHIFT |
 			large->buckets);
+	if (large->removed_count > 0)
+		size += varint_store(bytes + size, large->removed_count);
 	if (value_type_is_ordered(large->type))
 		return slice_of(bytes, size + store_tree(bytes + size, large));
 	if (large_has_deadlines(large)) {
-		bytes[0] = HEAD_FORM | VALUE_TIMED_HASH;
+		bytes[0] = (uint8_t)(form_of(large) | VALUE_TIMED_HASH);
 		size += store_deadlines(bytes + size, large);
 	}
 	return slice_of(bytes, size);

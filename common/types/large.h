@@ -36,6 +36,9 @@
 
 #define BUCKETS_MAX ((uint32_t)1 << 31)
 
+/* About as many tombstones as a store keeps until it compacts them. */
+#define REMOVED_COUNT_MAX ((uint32_t)1 << 19)
+
 /*
  * Counters with which a rank in an older state of a list is translated to the
  * current state.
@@ -71,9 +74,10 @@ struct large {
 	uint64_t seed; /* of the hashes */
 	uint32_t buckets; /* from 1 to BUCKETS_MAX */
 	uint32_t sparse_buckets; /* of a hash: see large_sparse_end() */
+	uint32_t removed_count; /* of a hash: up to REMOVED_COUNT_MAX */
 	/* Types with a tree: */
-	uint64_t next; /* struct tree */
 	uint32_t level;
+	uint64_t next; /* struct tree */
 	uint64_t record_count; /* struct tree */
 	bool has_records;
 	struct slice root; /* borrowed from the value, as are the ends */

@@ -337,6 +337,7 @@ apply_mutation(struct step *step, enum group_result *result, struct error *err)
 		return timed_hash_apply.apply(step, result, err);
 	change.step = step;
 	change.splits = 0;
+	change.removed_count = 0;
 	if (step->present && op != ELEMENTS_REPLACE &&
 	    open_head_read(step, &change.large))
 		return change_bucketed(&change, result, err);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/base/arena_mark.h"
+#include "common/base/arithmetic.h"
 #include "common/codec/append.h"
 #include "common/command/limits.h"
 #include "common/types/hash_fields.h"
@@ -360,6 +361,7 @@ large_buckets_change_one(struct bucket_change *change, uint32_t bucket,
 		return STATUS_OK;
 	before = open_bucket(change, old);
 	change->large.count += edit->count - (uint64_t)before.count;
+	change->removed_count += u64_excess(before.count, edit->count);
 	change->large.bytes +=
 	    (edit->count > 0 ? row_edit_size(&edit->change) : 0) -
 	    (uint64_t)before.elements.size;

@@ -27,6 +27,7 @@ struct bucket_change {
 	struct step *step;
 	struct large large;
 	uint32_t splits;
+	uint64_t removed_count; /* of elements, by this command */
 };
 
 /* Elements in a row that become a packed value, in the step's memory. */

@@ -20,6 +20,7 @@ member_scores_hash(const struct ordered *value, struct bucket_change *out)
 {
 	out->step = value->step;
 	out->splits = 0;
+	out->removed_count = 0;
 	out->large = value->large;
 	out->large.type = VALUE_HASH;
 	out->large.count = value->tree.count;

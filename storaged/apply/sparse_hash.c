@@ -13,6 +13,13 @@
 #define LONG_FIELD_BYTES 64u
 #define SHORT_FIELD_BYTES 32u
 
+/*
+ * The removed fields for each live one from which a hash becomes dense, and
+ * stays so. Its readers would spend their time on tombstones.
+ */
+#define REMOVED_TO_DENSE 8u
+#define REMOVED_TO_STAY 4u
+
 /* The budgets of one command. A bucket costs at least BUCKET_BYTES. */
 #define TO_SPARSE_BYTES 1024u
 #define TO_SPARSE_BYTES_PER_BYTE 2u /* of the mutation, to outpace bulk loads */
@@ -148,19 +155,23 @@ make_dense(struct bucket_change *change, struct error *err)
 enum status
 sparse_hash_convert(struct bucket_change *change, struct error *err)
 {
-	const struct large *large = &change->large;
+	struct large *large = &change->large;
 	uint32_t wanted;
 
 	if (large->buckets < SPARSE_BUCKETS_MIN || large->type != VALUE_HASH ||
 	    !change->step->evaluation->is_apply_v3)
 		return STATUS_OK;
+	large->removed_count = (uint32_t)u64_min(
+	    large->removed_count + change->removed_count, REMOVED_COUNT_MAX);
 	wanted = large_buckets(large->count, large->bytes);
 	if (wanted < SPARSE_WANTED_MIN ||
+	    large->removed_count / REMOVED_TO_DENSE >= large->count ||
 	    large->bytes < SHORT_FIELD_BYTES * large->count)
 		return make_dense(change, err);
 	/* A removal may run on a short disk, and should only free space. */
 	if (large->sparse_buckets < BUCKETS_MAX &&
 	    wanted >= SPARSE_BUCKETS_MIN &&
+	    large->removed_count / REMOVED_TO_STAY < large->count &&
 	    large->bytes >= LONG_FIELD_BYTES * large->count &&
 	    elements_add_bytes(change->step->command.value))
 		return make_sparse(change, err);

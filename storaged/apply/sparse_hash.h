@@ -4,7 +4,8 @@
  *
  * Private to storaged/apply. In a sparse hash a write copies no other field,
  * and no bucket is split. That pays while values are long. A hash that has lost
- * most of its fields goes back, so that readers need not pass their tombstones.
+ * or replaced most of its fields goes back, so that readers need not pass their
+ * tombstones.
  */
 #ifndef STORAGED_APPLY_SPARSE_HASH_H
 #define STORAGED_APPLY_SPARSE_HASH_H

@@ -257,6 +257,8 @@ account_states(struct hash *hash, const struct field_states *states)
 		    i < states->old_count ? &states->before[i] : &absent;
 
 		large->count += (uint64_t)after->is_stored - before->is_stored;
+		hash->buckets.removed_count +=
+		    before->is_stored && !after->is_stored;
 		large->bytes += counted_bytes(after) - counted_bytes(before);
 		deadline_index_move(&hash->index, after->field.name,
 		    before->field.deadline_ms,

@@ -224,14 +224,18 @@ def read_packed(data, kind):
 
 def is_large(entry):
     """Whether the value is the head of a large one."""
-    return entry.type != STRING and entry.value[0] >> 5 == 1
+    return entry.type != STRING and entry.value[0] >> 5 in (1, 5)
 
 
 def read_head(data, kind):
     fields = Input(data)
-    need(fields.number(1) == 0x20 | kind, "large value: head")
+    first = fields.number(1)
+    need(first in (0x20 | kind, 0xa0 | HASH), "large value: head")
     head = Head(kind, fields.u64(), fields.bytes(8), fields.varint(),
                 fields.varint(), fields.varint())
+    if first >> 5 == 5:
+        need(kind == HASH and 1 <= fields.varint() <= 1 << 19,
+             "large value: removed fields")
     fields.end()
     head = head._replace(buckets=head.buckets % (1 << 32),
                          sparse_end=2 * (head.buckets >> 32))

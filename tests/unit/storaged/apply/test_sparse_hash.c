@@ -490,6 +490,39 @@ new_fields_are_gathered_by_the_command_that_adds_them(void)
 	end();
 }
 
+/* Deletes and sets all fields but the first 40. */
+static void
+replace_fields(void)
+{
+	for (unsigned i = 40; i < FIELDS; i += 40) {
+		add_change(model, i, 40, 0);
+		send();
+		add_change(model, i, 40, LONG_BYTES);
+		send();
+	}
+}
+
+static void
+a_hash_whose_fields_are_replaced_becomes_dense(void)
+{
+	for (int with_deadlines = 0; with_deadlines < 2; with_deadlines++) {
+		begin_sparse();
+		has_deadlines = with_deadlines;
+		for (unsigned round = 1; round <= 8; round++) {
+			CU_ASSERT_EQUAL(sparse_buckets(), BUCKETS_MAX);
+			replace_fields();
+			CU_ASSERT_EQUAL(open_hash().buckets.large.removed_count,
+			    round * (FIELDS - 40));
+		}
+		replace_fields();
+		CU_ASSERT_EQUAL(sparse_buckets(), 0);
+		write_all(LONG_BYTES);
+		CU_ASSERT_EQUAL(sparse_buckets(), 0);
+		check_all();
+		end();
+	}
+}
+
 static void
 sets_and_short_fields_stay_dense(void)
 {
@@ -680,6 +713,33 @@ the_metadata_has_the_boundary_above_the_count_of_buckets(void)
 	CU_ASSERT_FALSE(large_open(large_head(&large, bytes), &decoded));
 }
 
+static void
+the_metadata_has_the_removed_fields_after_the_buckets(void)
+{
+	static const char golden[] =
+	    "\xa1\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0\3\4\5\x80\x80\x20";
+	struct large large = {.type = VALUE_HASH,
+	    .version = 1,
+	    .seed = 2,
+	    .count = 3,
+	    .bytes = 4,
+	    .buckets = 5,
+	    .removed_count = REMOVED_COUNT_MAX};
+	uint8_t bytes[LARGE_HEAD_BYTES_MAX];
+	struct slice head = large_head(&large, bytes);
+	struct large decoded;
+
+	CU_ASSERT_TRUE(slice_equal(head, slice_of(golden, sizeof(golden) - 1)));
+	CU_ASSERT_TRUE(large_open(head, &decoded) &&
+	    decoded.removed_count == REMOVED_COUNT_MAX);
+	CU_ASSERT_EQUAL(large_version(head), 1);
+	large.type = VALUE_SET;
+	CU_ASSERT_FALSE(large_open(large_head(&large, bytes), &decoded));
+	large.type = VALUE_HASH;
+	large.removed_count++;
+	CU_ASSERT_FALSE(large_open(large_head(&large, bytes), &decoded));
+}
+
 int
 main(int argc, char **argv)
 {
@@ -689,6 +749,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_command_converts_a_few_buckets),
 	    SUITE_CASE(a_merge_across_the_boundary_moves_it),
 	    SUITE_CASE(new_fields_are_gathered_by_the_command_that_adds_them),
+	    SUITE_CASE(a_hash_whose_fields_are_replaced_becomes_dense),
 	    SUITE_CASE(sets_and_short_fields_stay_dense),
 	    SUITE_CASE(a_pop_takes_all_fields_that_its_batch_has_left),
 	    SUITE_CASE(every_field_is_picked_equally_often),
@@ -696,6 +757,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_pick_passes_the_tombstones_once_and_counts_them),
 	    SUITE_CASE(
 		the_metadata_has_the_boundary_above_the_count_of_buckets),
+	    SUITE_CASE(the_metadata_has_the_removed_fields_after_the_buckets),
 	};
 
 	return suite_run("sparse_hash", cases, SUITE_COUNT(cases), argc, argv);
