@@ -14,13 +14,14 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 from unittest import TestCase
 
-from support.clients.resp_client import RespClient
+from support.clients.resp_client import RespClient, RespError
 from support.nodes.authority import Authority
 from support.nodes.cluster_nodes import SETTINGS, Cluster
 from support.nodes.kvctl import kvctl, kvctl_text
-from support.nodes.node import Node
+from support.nodes.node import PATIENCE, Node
 from support.nodes.node_clock import detecting_silence
 from support.nodes.ports import free_port
+from support.polling import poll_until
 
 SLOTS = 16384
 HOST = "127.0.0.1"
@@ -121,7 +122,17 @@ class Shard:
         if deployment.authority_file is not None:
             options["tls"] = ssl.create_default_context(
                 cafile=deployment.authority_file)
-        client = RespClient(self.address(port, node), **options)
+
+        def log_in() -> RespClient | None:
+            try:
+                return RespClient(self.address(port, node), **options)
+            except RespError as error:
+                # A new member has its users only with its first entries.
+                if not str(error).startswith("LOADING"):
+                    raise
+                return None
+
+        client = poll_until(log_in, PATIENCE)
         deployment.test.addCleanup(client.close)
         return client
 
