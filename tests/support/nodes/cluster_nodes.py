@@ -11,7 +11,7 @@ import subprocess
 import time
 
 from support.nodes.metrics import metric
-from support.nodes.node import KVCTL, PATIENCE, SLOWNESS, Node
+from support.nodes.node import KVCTL, PATIENCE, PROGRAMS, SLOWNESS, Node
 from support.nodes.node_clock import detecting_silence
 
 REPLICATION_PORT = 10000
@@ -53,13 +53,23 @@ class Cluster:
             mounts=self.mounts)
 
     def start(self):
-        """Starts all, and returns when there is a leader."""
+        """Starts all, and returns when they take writes."""
         for node in self.nodes:
             node.start(wait=False)
         for node in self.nodes:
             node.wait_for(lambda node=node: node.state() == "ready")
         self.wait_for_leader()
+        self.wait_for_first_entries()
         return self
+
+    def wait_for_first_entries(self) -> None:
+        """A new cluster first writes its format, which needs the leader's
+        store. A test that injects a fault earlier would race with that."""
+        # Older releases write nothing by themselves.
+        if all(node.programs == PROGRAMS for node in self.nodes):
+            for node in self.nodes:
+                node.wait_for(
+                    lambda node=node: self.metric(node, "kvstore_sequence"))
 
     def running(self):
         return [node for node in self.nodes

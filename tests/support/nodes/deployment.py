@@ -101,6 +101,8 @@ class Shard:
         for node in self.nodes:
             node.wait_for(lambda node=node: node.state() == "ready")
         self.leader()
+        if self.cluster is not None:
+            self.cluster.wait_for_first_entries()
 
     def start_node(self, node: Node) -> None:
         node.start()
@@ -127,7 +129,7 @@ class Shard:
             try:
                 return RespClient(self.address(port, node), **options)
             except RespError as error:
-                # A new member has its users only with its first entries.
+                # A new shard creates its first user after its start.
                 if not str(error).startswith("LOADING"):
                     raise
                 return None
