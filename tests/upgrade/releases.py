@@ -9,7 +9,6 @@ from contextlib import closing
 
 from support.nodes.cluster_nodes import SETTINGS, Cluster
 from support.nodes.node import KVCTL, PATIENCE
-from support.nodes.store_status import store_status
 from support.clients.resp_client import RespClient, RespError
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -56,12 +55,6 @@ def kvctl(node, *words, program=KVCTL):
     return subprocess.run(
         [program, *words, *where], text=True, capture_output=True,
         preexec_fn=node.prepare, timeout=9 * PATIENCE)
-
-
-def has_floor(node):
-    """Returns true if the store reports the format that all stores get."""
-    status = store_status(node.runtime_path("sink-0.sock"), PATIENCE) or {}
-    return status.get("apply_version", 1) >= 2 and status["entry_checksums"]
 
 
 class MixedNodes(Cluster):

@@ -13,12 +13,19 @@ import time
 from support.nodes.metrics import metric
 from support.nodes.node import KVCTL, PATIENCE, PROGRAMS, SLOWNESS, Node
 from support.nodes.node_clock import detecting_silence
+from support.nodes.store_status import store_status
 
 REPLICATION_PORT = 10000
 # Elections are for slow builds, and for machines that have much else to do.
 SETTINGS = """
 cluster: {election_timeout: %dms, heartbeat: %dms}
 """ % (500 * SLOWNESS, 50 * SLOWNESS)
+
+
+def has_floor(node):
+    """Returns true if the store reports the format that all stores get."""
+    status = store_status(node.runtime_path("sink-0.sock"), PATIENCE) or {}
+    return status.get("apply_version", 1) >= 2 and status["entry_checksums"]
 
 
 class Cluster:
@@ -59,17 +66,16 @@ class Cluster:
         for node in self.nodes:
             node.wait_for(lambda node=node: node.state() == "ready")
         self.wait_for_leader()
-        self.wait_for_first_entries()
+        self.wait_for_floor()
         return self
 
-    def wait_for_first_entries(self) -> None:
+    def wait_for_floor(self) -> None:
         """A new cluster first writes its format, which needs the leader's
         store. A test that injects a fault earlier would race with that."""
         # Older releases write nothing by themselves.
         if all(node.programs == PROGRAMS for node in self.nodes):
             for node in self.nodes:
-                node.wait_for(
-                    lambda node=node: self.metric(node, "kvstore_sequence"))
+                node.wait_for(lambda node=node: has_floor(node))
 
     def running(self):
         return [node for node in self.nodes

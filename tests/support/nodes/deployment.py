@@ -102,7 +102,7 @@ class Shard:
             node.wait_for(lambda node=node: node.state() == "ready")
         self.leader()
         if self.cluster is not None:
-            self.cluster.wait_for_first_entries()
+            self.cluster.wait_for_floor()
 
     def start_node(self, node: Node) -> None:
         node.start()
