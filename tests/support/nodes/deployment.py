@@ -7,9 +7,9 @@ are environment variables, so a test's own settings may have any section.
 import binascii
 import contextlib
 import itertools
-import os
 import ssl
 import subprocess
+import tempfile
 from collections.abc import Iterator, Sequence
 from typing import Any
 from unittest import TestCase
@@ -226,9 +226,10 @@ class Deployment:
         """Returns kvctl's options for the login and for TLS."""
         options = []
         if self.password is not None:
-            path = os.path.join(self.shards[0].nodes[0].folder, "password")
-            with open(path, "w") as file:
-                os.chmod(path, 0o600)
+            # A new file each time, since a running kvctl may be reading one.
+            descriptor, path = tempfile.mkstemp(
+                prefix="password", dir=self.shards[0].nodes[0].folder)
+            with open(descriptor, "w") as file:
                 file.write(self.password)
             options += ["--user", self.user, "--secret-file", path]
         if self.authority_file is not None:
