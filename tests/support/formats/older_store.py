@@ -38,12 +38,6 @@ def apply_version(node):
     return status["store"]["apply_version"]
 
 
-def wait_for_apply_v2(nodes):
-    """A cluster reaches the floor soon after its first election."""
-    for node in nodes:
-        node.wait_for(lambda node=node: apply_version(node) >= 2)
-
-
 def make_older_store(node, release=PREVIOUS):
     """Call before the first start of a standalone node. The node keeps the
     programs of that release."""
@@ -68,7 +62,7 @@ def start_upgraded_cluster(cluster):
     """Replaces `cluster.start()`, like make_upgraded_store()."""
     last = cluster.nodes[-1]
     programs, last.programs = last.programs, programs_of(PREVIOUS)
-    wait_for_apply_v2(cluster.start().nodes)
+    cluster.start().wait_for_floor()
     last.end_clean()
     last.programs = programs
     last.start()

@@ -65,17 +65,20 @@ class Cluster:
             node.start(wait=False)
         for node in self.nodes:
             node.wait_for(lambda node=node: node.state() == "ready")
-        self.wait_for_leader()
-        self.wait_for_floor()
+        self.wait_until_started()
         return self
+
+    def wait_until_started(self) -> None:
+        self.wait_for_leader()
+        # With an older member, a cluster may never get the floor.
+        if all(node.programs == PROGRAMS for node in self.nodes):
+            self.wait_for_floor()
 
     def wait_for_floor(self) -> None:
         """A new cluster first writes its format, which needs the leader's
         store. A test that injects a fault earlier would race with that."""
-        # Older releases write nothing by themselves.
-        if all(node.programs == PROGRAMS for node in self.nodes):
-            for node in self.nodes:
-                node.wait_for(lambda node=node: has_floor(node))
+        for node in self.nodes:
+            node.wait_for(lambda node=node: has_floor(node))
 
     def running(self):
         return [node for node in self.nodes

@@ -100,9 +100,8 @@ class Shard:
         self.launch()
         for node in self.nodes:
             node.wait_for(lambda node=node: node.state() == "ready")
-        self.leader()
         if self.cluster is not None:
-            self.cluster.wait_for_floor()
+            self.cluster.wait_until_started()
 
     def start_node(self, node: Node) -> None:
         node.start()

@@ -31,7 +31,7 @@ class PartitionedCluster(Cluster):
                 node.start(wait=False)
         for node in self.nodes:
             node.wait_for(lambda node=node: node.state() == "ready")
-        self.wait_for_leader()
+        self.wait_until_started()
         return self
 
     def leads(self, node):
