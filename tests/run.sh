@@ -165,10 +165,13 @@ run_one() { # PROGRAM[:CASE]
 
 # Repeats the failures, for readers who have only the end of the output.
 summarize_failures() {
+	unittest='^(FAIL|ERROR): |^  File .*/test_|^[A-Za-z_.]*(Error|Expired)'
+	cunit=' had failures:$|^ +[0-9]+\. [^ ]+:[0-9]+  - '
 	grep ^FAIL "$logs/results" | while read -r result test times; do
 		echo "$result $test $times"
-		grep -aE '^(FAIL|ERROR): |^  File .*/test_|^[A-Za-z_.]*(Error|Expired)' \
-		    "$(log_of "$test")" | head -n 8 | cut -c 1-300 | sed 's/^/    /'
+		log=$(log_of "$test")
+		{ grep -aE "$unittest|$cunit" "$log" || tail -n 8 "$log"; } |
+		    head -n 8 | cut -c 1-300 | sed 's/^/    /'
 	done
 }
 
