@@ -14,6 +14,7 @@
  */
 #include <inttypes.h>
 
+#include "common/base/failure_timeout.h"
 #include "replicator/node/replicator_private.h"
 #include "replicator/node/transfer_target.h"
 
@@ -129,7 +130,8 @@ find_reason(struct replicator *replicator, unsigned patience_ms)
 		replicator->short_ms = 0;
 	else
 		replicator->short_ms += BOOTSTRAP_TICK_MS;
-	if (own->disk_wait_ms >= patience_ms)
+	if (own->disk_wait_ms >=
+	    failure_timeout(SILENCE_OF_MEMBER, patience_ms))
 		return "the log's disk does not respond";
 	if (own->health != STORE_SOUND)
 		return "the store is damaged or has diverged";

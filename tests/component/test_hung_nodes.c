@@ -112,6 +112,8 @@ leader_whose_disk_hangs_is_replaced(void)
 
 		hanging_disk_set(hung.disks[old->number], true);
 		member_submit_many(old, 5);
+		cluster->awaited = old;
+		cluster_await_failover(cluster, another_leads);
 		commit_without(cluster, old);
 		cluster_await(cluster, all_name_the_disk);
 		/* Nor does it lead again. */
@@ -202,6 +204,7 @@ entry_that_takes_longer_than_an_election_gets_there(void)
 	struct member *old;
 
 	form_over_links(cluster, links);
+	cluster_detect_silence(true);
 	cluster_commit_size(cluster, 1, LARGE_BYTES);
 	/* Nor is a leader that is gone believed in for long. */
 	old = cluster_await_leader(cluster);

@@ -75,7 +75,6 @@ entries_of_all_sizes_are_committed(void)
 	cluster_commit_size(cluster, 1, 7);
 	cluster_await(cluster, cluster_has_applied);
 	cluster_check(cluster);
-	/* On a busy machine another one may lead since. */
 	leader = cluster_await_leader(cluster);
 	for (size_t i = 0; i < 2; i++) {
 		wrong[i].cluster = cluster;
@@ -281,7 +280,7 @@ leader_that_is_cut_off_learns_what_was_replaced(void)
 	for (size_t i = 0; i < 100; i++)
 		orphans[i] = member_submit(old, 100);
 	cluster->awaited = old;
-	cluster_await(cluster, another_leads);
+	cluster_await_failover(cluster, another_leads);
 	member_submit_many(cluster_leader(cluster), 20);
 	cluster_await(cluster, another_leads);
 	cluster_cut(cluster, NULL, false);
@@ -315,7 +314,7 @@ leader_is_replaced_while_a_follower_is_behind(void)
 		cluster_cut(cluster, behind, false);
 		cluster_cut(cluster, old, true);
 		cluster->awaited = old;
-		cluster_await(cluster, another_leads);
+		cluster_await_failover(cluster, another_leads);
 		CU_ASSERT_PTR_NOT_EQUAL(cluster_leader(cluster), behind);
 		member_submit_many(cluster_leader(cluster), 20);
 		cluster_await(cluster, cluster_is_answered);
@@ -373,7 +372,7 @@ reads_see_what_was_acknowledged(void)
 	cluster_cut(cluster, old, true);
 	readers[0] = member_read(old);
 	cluster->awaited = old;
-	cluster_await(cluster, another_leads);
+	cluster_await_failover(cluster, another_leads);
 	readers[1] = member_read(old);
 	cluster_await(cluster, cluster_is_answered);
 	CU_ASSERT_EQUAL(readers[0]->status, STATUS_UNAVAILABLE);
@@ -387,7 +386,6 @@ reads_see_what_was_acknowledged(void)
 	cluster_close(cluster);
 }
 
-/* One whose list is empty hears from the others where they are. */
 /* The first one finds nobody where all are to be. */
 static void
 all_get_another_port_one_after_the_other(void)
@@ -398,6 +396,8 @@ all_get_another_port_one_after_the_other(void)
 	/* They note where the others are once a second. */
 	node_loop_pass(cluster->loop, 2500);
 	cluster_move(cluster);
+	/* A member is tried at its new address once the old one is silent. */
+	cluster_detect_silence(true);
 	for (size_t i = 0; i < MEMBERS; i++) {
 		member_stop(&cluster->members[i]);
 		member_start(&cluster->members[i]);
@@ -408,6 +408,7 @@ all_get_another_port_one_after_the_other(void)
 	cluster_close(cluster);
 }
 
+/* One whose list is empty hears from the others where they are. */
 static void
 member_that_lists_nobody_finds_the_others(void)
 {
@@ -444,6 +445,7 @@ trouble_loses_nothing_that_was_acknowledged(void)
 	size_t acknowledged;
 
 	cluster->submit_timeout_ms = 2000;
+	cluster_detect_silence(true);
 	cluster->loss_percent = 5;
 	cluster->held_bytes_max = 65536;
 	cluster->segment_bytes = (uint64_t)16 << 10;

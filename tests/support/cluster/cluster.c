@@ -7,16 +7,32 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
 #include "tests/support/transport/node.h"
 
 #define DATA_BYTES_MAX 16384
-/* Long: nobody is to lose its place because the machine is busy. */
 #define ELECTION_MS (1000 * SLOWNESS)
 #define HEARTBEAT_MS (50 * SLOWNESS)
 #define PATIENCE_MS (120000 * SLOWNESS)
+#define TIMEOUT_STRETCH 48
+
+/* The product's hook has no context, and a test has one cluster at a time. */
+static bool is_detecting_silence;
+
+unsigned
+failure_timeout_hook(enum silence kind)
+{
+	return is_detecting_silence ? 1 : TIMEOUT_STRETCH;
+}
+
+void
+cluster_detect_silence(bool is_detecting)
+{
+	is_detecting_silence = is_detecting;
+}
 
 uint64_t
 cluster_below(struct cluster *cluster, uint64_t limit)
@@ -261,6 +277,7 @@ cluster_create(void)
 	struct cluster *cluster = mem_new(sizeof(*cluster));
 	struct error err;
 
+	cluster_detect_silence(false);
 	cluster->rng = rng_seeded(suite_seed());
 	cluster->loop = loop_create();
 	cluster->submit_timeout_ms = LONG_MS;
@@ -308,6 +325,14 @@ cluster_await(struct cluster *cluster, bool (*is_done)(void *context))
 {
 	CU_ASSERT_TRUE_FATAL(
 	    node_loop_await(cluster->loop, is_done, cluster, PATIENCE_MS));
+}
+
+void
+cluster_await_failover(struct cluster *cluster, bool (*is_done)(void *context))
+{
+	cluster_detect_silence(true);
+	cluster_await(cluster, is_done);
+	cluster_detect_silence(false);
 }
 
 /* The one that leads and that every node which runs knows; NULL: none. */

@@ -4,6 +4,9 @@
  *
  * Each entry has an id. What a node hands out is checked against what the
  * first one handed out at that index.
+ *
+ * The timeouts for a silent member are stretched unless a test asks for them,
+ * so a busy machine causes no election (common/base/failure_timeout.h).
  */
 #ifndef TESTS_SUPPORT_CLUSTER_CLUSTER_H
 #define TESTS_SUPPORT_CLUSTER_CLUSTER_H
@@ -122,6 +125,13 @@ void folder_wipe(const char *path);
 void cluster_await(struct cluster *cluster, bool (*is_done)(void *context));
 bool cluster_has_applied(void *cluster); /* all that run, all there is */
 bool cluster_is_answered(void *cluster); /* each entry */
+
+/* Whether the timeouts for a silent member have their real length. */
+void cluster_detect_silence(bool is_detecting);
+
+/* Like cluster_await(), and the members detect silence until it returns. */
+void
+cluster_await_failover(struct cluster *cluster, bool (*is_done)(void *context));
 
 /* The one that leads in the latest term; NULL: nobody. */
 struct member *cluster_leader(struct cluster *cluster);
