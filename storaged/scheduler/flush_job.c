@@ -1,6 +1,7 @@
 #include "storaged/scheduler/flush_job.h"
 
 #include "common/base/check.h"
+#include "common/base/sync_point.h"
 #include "common/lsm/record/merge.h"
 #include "common/metrics/metrics.h"
 #include "common/os/clock.h"
@@ -56,6 +57,7 @@ run(struct task *task)
 	struct flush_job *flush = (struct flush_job *)task;
 	const struct rewrite_result *result = &flush->rewrite.result;
 
+	sync_point("flush");
 	task->status = write_table(flush, &task->error);
 	if (task->status == STATUS_OK)
 		rewrite_job_note_recorded(&flush->rewrite,

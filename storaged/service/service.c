@@ -6,6 +6,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
 #include "common/codec/json_text.h"
@@ -40,7 +41,7 @@
 /* The last flush may take this fraction of the time for a stop. */
 #define STOP_FLUSH_DIVISOR 3
 /* A longer one would save less than it takes. */
-#define STOP_FLUSH_MS_MAX 10000
+#define STOP_FLUSH_MS_MAX failure_timeout(SILENCE_OF_WORKER, 10000)
 
 struct service {
 	struct worker *worker;
@@ -641,9 +642,9 @@ service_stop(struct service *service)
 		worker_stopped(worker);
 		return;
 	}
-	service->stop_sequence = engine_request_flush(service->engine);
 	service->stop_by_ms = loop_now_ms(worker_loop(worker)) +
 	    u64_min(stop_ms / STOP_FLUSH_DIVISOR, STOP_FLUSH_MS_MAX);
+	service->stop_sequence = engine_request_flush(service->engine);
 	tick(service);
 }
 
