@@ -162,7 +162,7 @@ node-programs: programs $(PRELOADED)
 # environment.
 TESTS :=
 TEST_HELPERS := $(filter $(BUILD)/tests/support/% $(BUILD)/tests/linear/% \
-    $(REDIS_LAUNCHER),$(TEST_PROGRAMS))
+    $(REDIS_LAUNCHER) %/test_engine_disk %/ext4_cuts,$(TEST_PROGRAMS))
 # Without --silent, make prints a line for each test that is up to date.
 QUIET := --no-print-directory $(if $(Q),--silent)
 list_tests = $(shell ./tests/run.sh $(BUILD) --list $(1))
