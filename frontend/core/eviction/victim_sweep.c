@@ -130,6 +130,17 @@ has_typical_sizes(
 	return ratio > 0.5 && ratio < 2;
 }
 
+/* The rank of such a key would be the threshold, however new the key is. */
+static bool
+has_dominant_key(const struct rank_sample *sample)
+{
+	for (size_t i = 0; i < sample->count; i++)
+		if ((double)sample->items[i].bytes >
+		    VICTIM_SHARE * (double)sample->bytes)
+			return true;
+	return false;
+}
+
 /* Returns false if the draws do not represent the eligible keys. */
 static bool
 draw_sample(struct victim_sweep *sweep, const struct sweep_order *order)
@@ -155,7 +166,8 @@ draw_sample(struct victim_sweep *sweep, const struct sweep_order *order)
 	sweep->draw_serial = draws.serial;
 	if (sample->count < SAMPLE_KEYS_MIN ||
 	    (order->keys.key_count <= SIZE_CENSUS_KEYS_MAX &&
-		!has_typical_sizes(&draws, order)))
+		(!has_typical_sizes(&draws, order) ||
+		    has_dominant_key(sample))))
 		return false;
 	sweep->eligible_bytes = (uint64_t)((double)order->bytes *
 	    (double)sample->bytes / (double)draws.bytes);
