@@ -426,7 +426,8 @@ class Node:
         due. The active memtable is not flushed. A store that has not flushed
         for 10 seconds may start further compactions. It does not wait for work
         that a timer paces: collecting removed values, closing removed tables,
-        and the next periodic count."""
+        and the next periodic count. The files of replaced tables may still
+        exist for a moment."""
         self.wait_for(lambda: not self.has_pending_work(), 6 * PATIENCE)
 
     def wait(self):
