@@ -1,6 +1,7 @@
 #include "storaged/usage/size_scan.h"
 
 #include "common/base/arena.h"
+#include "common/base/failure_timeout.h"
 #include "common/lsm/view/view_scan.h"
 #include "common/os/clock.h"
 #include "common/quota/key_parts.h"
@@ -9,7 +10,7 @@
 #define STEPS_MAX 8192u
 
 /* The time that one run spends on cold writes. */
-#define LOOKUPS_MS 100
+#define LOOKUPS_MS failure_timeout(SILENCE_OF_WORKER, 100)
 
 struct visit {
 	struct key_spaces spaces;
