@@ -161,6 +161,7 @@ node-programs: programs $(PRELOADED)
 # with the helper programs that scripts start. The value is not taken from the
 # environment.
 TESTS :=
+# test_small_disks starts test_engine_disk and ext4_cuts.
 TEST_HELPERS := $(filter $(BUILD)/tests/support/% $(BUILD)/tests/linear/% \
     $(REDIS_LAUNCHER) %/test_engine_disk %/ext4_cuts,$(TEST_PROGRAMS))
 # Without --silent, make prints a line for each test that is up to date.

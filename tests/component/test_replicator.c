@@ -408,7 +408,7 @@ all_get_another_port_one_after_the_other(void)
 	cluster_close(cluster);
 }
 
-/* One whose list is empty hears from the others where they are. */
+/* A member with an empty peer list learns the addresses from its peers. */
 static void
 member_that_lists_nobody_finds_the_others(void)
 {
