@@ -5,7 +5,7 @@
 
 The exit code is the command's. A shell's `times` would miss the workers of a
 killed node, whose parent never waits for them. This program adopts them.
-A process that outlives the command is not counted.
+It kills the processes that outlive the command, and counts them too.
 
 It forwards the signals that end a run, because timeout(1) moves a test out of
 the terminal's process group. Each becomes SIGINT, after which a test cleans up.
@@ -19,6 +19,19 @@ import sys
 
 PR_SET_CHILD_SUBREAPER = 36
 FORWARDED = (signal.SIGHUP, signal.SIGINT, signal.SIGTERM)
+
+
+def kill_orphans() -> None:
+    """The children of a killed process are adopted, and killed in turn."""
+    while True:
+        with open("/proc/self/task/%d/children" % os.getpid()) as file:
+            children = [int(word) for word in file.read().split()]
+        if not children:
+            return
+        for child in children:
+            os.kill(child, signal.SIGKILL)
+        for child in children:
+            os.waitpid(child, 0)
 
 
 def main() -> int:
@@ -36,6 +49,7 @@ def main() -> int:
     while pid != command:
         pid, status = os.wait()
     signal.pthread_sigmask(signal.SIG_BLOCK, FORWARDED)
+    kill_orphans()
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     with open(sys.argv[1], "w") as file:
         print("%.1f" % (usage.ru_utime + usage.ru_stime), file=file)

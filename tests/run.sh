@@ -110,6 +110,10 @@ judge() { # EXIT_CODE LOG
 	    ! grep -aq 'skipped\|NOT RUN: ' "$2"; then
 		echo "unittest found no test case." >>"$2"
 		return 1
+	elif grep -aq 'Exception in thread ' "$2"; then
+		# unittest ignores it, even if it is a failed assertion.
+		echo "A thread raised an exception." >>"$2"
+		return 1
 	fi
 	[ "$1" -eq 0 ]
 }
@@ -153,9 +157,6 @@ run_one() { # PROGRAM[:CASE]
 	printf '%s\n' "$(
 		echo "$line"
 		report_skips "$log"
-		# unittest ignores it, even if it is a failed assertion.
-		! grep -aq 'Exception in thread ' "$log" ||
-		    echo "WARNING: a thread raised an exception; see $log"
 		[ $result = PASS ] || report_failure "$log"
 		[ $result = PASS ] || grep -a '^PAUSE_AT=' "$log"
 		[ ! -d "$TEST_NODE_LOGS" ] ||

@@ -21,6 +21,8 @@ TIMEOUT = re.compile(rf"{NAME}: |^{NAME}$|KVSTORE_\w*{NAME}(=|$)",
 # Also the waits that nothing can end early.
 SLEEP = re.compile(r"(\w+\.)?sleep\(|(threading\.)?Event\(\)\.wait\(|"
                    r"(select\.)?select\(\[\], \[\], \[\]")
+# The program, in a list of arguments or in a shell command.
+SLEEP_PROGRAM = re.compile(r"^sleep$|\bsleep \.?\d")
 SLEEP_ADVICE = "sleeps; wait for a condition or a point, or move the clock"
 TIMEOUT_ADVICE = "sets a failure timeout; use node_clock.expiring()"
 
@@ -36,6 +38,8 @@ def advice_for(node: ast.AST) -> str | None:
         case ast.Constant(str(text)) | ast.keyword(str(text)):
             if TIMEOUT.search(text):
                 return TIMEOUT_ADVICE
+            if SLEEP_PROGRAM.search(text):
+                return SLEEP_ADVICE
     return None
 
 
