@@ -1,5 +1,6 @@
 """Waiting for a condition that no event announces."""
 
+import os
 import time
 from collections.abc import Callable
 from typing import TypeVar
@@ -13,13 +14,19 @@ def pause_polling(started: float) -> None:
     time.sleep(min(max(0.01, (time.monotonic() - started) / 4), 0.1))
 
 
+def is_overdue(started: float, patience_s: float) -> bool:
+    """A wait takes longer by the number of threads that share a processor."""
+    load = os.getloadavg()[0] / len(os.sched_getaffinity(0))
+    return time.monotonic() > started + patience_s * max(1, load)
+
+
 def poll_until(condition: Callable[[], T], patience_s: float,
                explain: Callable[[], str] = lambda: "") -> T:
     """Returns the condition's first true value. The patience only ends a test
     that hangs. For the state of a node, Node.wait_for() also shows its log."""
     started = time.monotonic()
     while not (value := condition()):
-        assert time.monotonic() < started + patience_s, (
+        assert not is_overdue(started, patience_s), (
             "the condition did not become true\n" + explain())
         pause_polling(started)
     return value

@@ -19,7 +19,7 @@ import unittest
 
 from support.nodes.node import BUILD, LIBC, PATIENCE, die_with_parent
 from support.nodes.worker_exits import check_exits
-from support.polling import pause_polling
+from support.polling import is_overdue, pause_polling
 from support.preconditions import require_program
 
 CLONE_NEWNET = 0x40000000
@@ -178,7 +178,7 @@ class Container:
     def wait_for(self, condition, patience=3 * PATIENCE):
         started = time.monotonic()
         while not condition():
-            if (time.monotonic() > started + patience or
+            if (is_overdue(started, patience) or
                     self.process.poll() is not None):
                 raise AssertionError("%s (%s): it did not come about:\n%s" % (
                     self.name, self.process.poll(), self.log()))

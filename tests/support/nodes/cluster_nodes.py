@@ -14,6 +14,7 @@ from support.nodes.metrics import metric
 from support.nodes.node import KVCTL, PATIENCE, PROGRAMS, SLOWNESS, Node
 from support.nodes.node_clock import detecting_silence
 from support.nodes.store_status import store_status
+from support.polling import is_overdue
 
 REPLICATION_PORT = 10000
 # Elections are for slow builds, and for machines that have much else to do.
@@ -102,13 +103,14 @@ class Cluster:
         return detecting_silence("member", *self.nodes)
 
     def wait_for_leader(self, other_than=None, patience=PATIENCE):
-        deadline = time.monotonic() + patience
+        started = time.monotonic()
         while True:
             leader = self.leader()
             if leader is not None and leader is not other_than:
                 return leader
-            assert time.monotonic() < deadline, "nobody leads:\n" + "\n".join(
-                node.log()[-4000:] for node in self.running())
+            assert not is_overdue(started, patience), (
+                "nobody leads:\n" + "\n".join(
+                    node.log()[-4000:] for node in self.running()))
             # Each check scrapes every node, and an election takes a second.
             time.sleep(0.1)
 

@@ -28,7 +28,7 @@ from support.nodes.random_pause import RandomPause
 from support.nodes.store_status import store_status
 from support.nodes.timeouts import IS_REAL_TIME, timeout_variables
 from support.nodes.worker_exits import check_exits
-from support.polling import pause_polling
+from support.polling import is_overdue, pause_polling
 
 BUILD = os.path.abspath(os.environ.get("KVSTORE_BUILD", "build/release"))
 PROGRAMS = os.path.join(BUILD, "bin")
@@ -408,7 +408,7 @@ class Node:
     def wait_for(self, condition, patience=PATIENCE):
         started = time.monotonic()
         while not condition():
-            if time.monotonic() > started + patience or (
+            if is_overdue(started, patience) or (
                     self.process.poll() is not None and not condition()):
                 raise AssertionError("it did not come about; server %s:\n%s" %
                                      (self.process.poll(), self.log()))

@@ -14,7 +14,7 @@ from support.nodes.node import (BUILD, COMPLAINTS, KVCTL, PATIENCE, SERVER,
                                 die_with_parent)
 from support.nodes.ports import free_port
 from support.nodes.worker_exits import check_exits
-from support.polling import pause_polling
+from support.polling import is_overdue, pause_polling
 from support.redis import redis_server
 
 LAUNCHER = os.path.abspath(os.path.join(BUILD, "packaging/redis/redis-server"))
@@ -59,7 +59,7 @@ class Launcher(unittest.TestCase):
         started = time.monotonic()
         while not condition():
             self.assertIsNone(self.process.poll(), self.log())
-            self.assertLess(time.monotonic(), started + PATIENCE, self.log())
+            self.assertFalse(is_overdue(started, PATIENCE), self.log())
             pause_polling(started)
 
     def ping(self):
