@@ -54,7 +54,8 @@ transfer(struct replicator *replicator, const struct replicator_status *status,
 		return error_set(err, STATUS_CONFLICT,
 		    "%s is not a voter, so it cannot become the leader", name);
 	if (!member.is_up)
-		return error_set(err, STATUS_CONFLICT,
+		return error_set(err,
+		    member.is_connecting ? STATUS_BUSY : STATUS_CONFLICT,
 		    "%s does not answer, so it cannot become the leader", name);
 	/* Refused where it is under way: what it comes to is seen later. */
 	if (replicator_transfer(replicator, request->id, err) != STATUS_OK &&

@@ -73,7 +73,9 @@ plan_promote(const struct change_view *view,
 		return settled(view);
 	place = (size_t)(server - next->servers);
 	if (!view->members[place].is_up)
-		return refuse(error_set(err, STATUS_CONFLICT,
+		return refuse(error_set(err,
+		    view->members[place].is_connecting ? STATUS_BUSY
+						       : STATUS_CONFLICT,
 		    "%s does not answer, so it could not vote", server->name));
 	if (!is_up_to_date(view, place))
 		return refuse(error_set(err, STATUS_CONFLICT,
@@ -92,6 +94,7 @@ check_quorum(const struct change_view *view, uint64_t gone, struct error *err)
 	size_t voters = 0;
 	size_t up = 0;
 	size_t ready = 0;
+	bool is_connecting = false;
 
 	for (size_t i = 0; i < view->now.count; i++) {
 		const struct server *server = &view->now.servers[i];
@@ -99,6 +102,7 @@ check_quorum(const struct change_view *view, uint64_t gone, struct error *err)
 		if (server->role != SERVER_VOTER || server->id == gone)
 			continue;
 		voters++;
+		is_connecting |= view->members[i].is_connecting;
 		if (server->id != view->self && !view->members[i].is_up)
 			continue;
 		up++;
@@ -113,7 +117,8 @@ check_quorum(const struct change_view *view, uint64_t gone, struct error *err)
 		    "detect that it has lost entries; add and promote another "
 		    "node first");
 	if (up < voters / 2 + 1)
-		return error_set(err, STATUS_CONFLICT,
+		return error_set(err,
+		    is_connecting ? STATUS_BUSY : STATUS_CONFLICT,
 		    "of the %zu remaining voters, %zu answer, but a "
 		    "quorum needs %zu: start the others first",
 		    voters, up, voters / 2 + 1);

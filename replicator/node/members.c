@@ -68,6 +68,8 @@ replicator_member(
 		/* Of one whose disk is an older copy nothing can be had. */
 		out->is_up = contacts_is_up(replicator, peer) &&
 		    replicator->contacts[peer].hello.lost_index == 0;
+		out->is_connecting =
+		    out->link.is_up && replicator->contacts[peer].hello_ms == 0;
 		out->is_too_old =
 		    out->is_up && replicator->contacts[peer].is_too_old;
 		out->is_up &= !out->is_too_old;

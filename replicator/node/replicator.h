@@ -196,6 +196,7 @@ struct replicator_member {
 	uint32_t features; /* that it is known to support */
 	uint64_t incarnation;
 	bool is_up; /* this one, or it answers and is who it is taken for */
+	bool is_connecting; /* not up yet: the link is, and its HELLO is due */
 	bool
 	    is_too_old; /* it would be up, but runs a release that is refused */
 	bool has_peer; /* there is an address for it, and this is valid: */

@@ -172,6 +172,31 @@ only_who_is_up_to_date_votes(void)
 }
 
 static void
+a_connecting_member_is_waited_for(void)
+{
+	static const struct {
+		const char *members;
+		enum cluster_verb verb;
+	} cases[] = {{"vvvx", CLUSTER_PROMOTE}, {"vdv", CLUSTER_REMOVE},
+	    {"vdv", CLUSTER_DEMOTE}};
+	struct configuration next;
+	struct error err;
+
+	for (size_t i = 0; i < SUITE_COUNT(cases); i++) {
+		struct change_view view = view_of(cases[i].members);
+		size_t count = view.now.count;
+
+		plan(&view, cases[i].verb, count, &next, &err);
+		CU_ASSERT_EQUAL(err.code, STATUS_CONFLICT);
+		for (size_t m = 0; m < count; m++)
+			view.members[m].is_connecting = !view.members[m].is_up;
+		CU_ASSERT_EQUAL(plan(&view, cases[i].verb, count, &next, &err),
+		    CHANGE_REFUSED);
+		CU_ASSERT_EQUAL(err.code, STATUS_BUSY);
+	}
+}
+
+static void
 who_stays_must_be_able_to_agree(void)
 {
 	struct change_view view = view_of("vdv");
@@ -261,6 +286,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(another_disk_of_the_same_name_is_refused),
 	    SUITE_CASE(successor_of_who_is_to_go_is_not_taken_for_gone),
 	    SUITE_CASE(only_who_is_up_to_date_votes),
+	    SUITE_CASE(a_connecting_member_is_waited_for),
 	    SUITE_CASE(who_stays_must_be_able_to_agree),
 	    SUITE_CASE(who_stays_must_have_the_log),
 	    SUITE_CASE(a_leader_hands_over_before_it_goes),
