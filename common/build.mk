@@ -42,7 +42,7 @@ OBJECTS += $(2)
 $(1): $(2) $$$$(call archives,$(3))
 	@mkdir -p $$(@D)
 	$$(SAY) LINK $$@
-	$$(Q)$$(CC) $$(LDFLAGS) -o $$@ $(2) -Wl,--as-needed \
+	$$(Q)$$(CC) $$(LDFLAGS) $$(LTO_FLAGS) -o $$@ $(2) -Wl,--as-needed \
 	    -Wl,--start-group $$(call archives,$(3)) $$(call syslibs,$(3)) \
 	    $$(LDLIBS) -Wl,--end-group -lpthread
 endef

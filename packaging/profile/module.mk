@@ -3,7 +3,8 @@
 # A profile fits one target and one version of gcc.
 COMPILER = $(shell $(CC) -dumpmachine)-gcc-$(shell \
     $(CC) -dumpfullversion 2>/dev/null)
-TRAINED_PROGRAMS := $(addprefix build/training/bin/,storaged frontend script)
+TRAINED := storaged frontend script
+TRAINED_PROGRAMS := $(addprefix build/training/bin/,$(TRAINED))
 
 ifneq ($(filter training optimized,$(MODE)),)
 COMPILER := $(COMPILER)
@@ -37,6 +38,15 @@ $(PROFILED): CFLAGS += -fprofile-use -fprofile-partial-training \
 # not fail a package, and the release build checks the same code.
 $(PROFILED): CFLAGS += -w
 $(PROFILED): CCACHE :=
+
+# The trained programs are also optimized at link time. The objects keep their
+# machine code, so that the other programs link quickly. Without a seed, gcc
+# gives sections random names.
+$(PROFILED): CFLAGS += -flto -ffat-lto-objects -frandom-seed=$<
+LTO_FLAGS := -fno-lto
+ifneq ($(PROFILE),)
+$(addprefix $(PROGRAM_DIRECTORY)/,$(TRAINED)): LTO_FLAGS = $(CFLAGS) -w -flto=auto
+endif
 
 # The stamp is named by the contents, so that any other profile, also an older
 # one or none, recompiles everything.
