@@ -134,6 +134,7 @@ feed_writer_open(const struct feed_writer_options *options, uint64_t sequence,
 	writer->head = atomic_load(&writer->page->end);
 	writer->last = writer->head;
 	writer->sequence = atomic_load(&writer->page->sequence);
+	writer->last_change = atomic_load(&writer->page->last_change);
 	writer->is_live = atomic_load(&writer->page->is_live) != 0;
 	/* Changes applied in between are in tables, and are not replayed. */
 	writer->is_torn = sequence > writer->sequence;
@@ -168,7 +169,7 @@ forget(struct feed_writer *writer, uint64_t sequence)
 	/* Beyond every place that a reader may have. */
 	writer->head += 8;
 	writer->last = writer->head;
-	writer->sequence = sequence;
+	writer->sequence = writer->last_change = sequence;
 	writer->is_torn = false;
 	atomic_store(&page->known_after, sequence);
 	atomic_store(&page->begin, writer->head);

@@ -221,6 +221,22 @@ a_new_incarnation_goes_on_without_a_gap(void)
 }
 
 static void
+a_cursor_finds_the_changes_of_the_last_incarnation(void)
+{
+	struct stage stage = open_stage();
+	struct feed_reader *reader;
+
+	add(&stage, 101, "a", "1");
+	publish(&stage, 101);
+	open_writer(&stage, 101);
+	publish(&stage, 101);
+	reader = follow(&stage, 100);
+	CU_ASSERT_TRUE(is_next(reader, 101, "a"));
+	feed_reader_close(reader);
+	close_stage(&stage);
+}
+
+static void
 sequences_that_come_again_are_another_history(void)
 {
 	struct stage stage = open_stage();
@@ -421,6 +437,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(changes_come_in_order_once_they_are_shown),
 	    SUITE_CASE(it_is_written_only_while_somebody_listens),
 	    SUITE_CASE(a_new_incarnation_goes_on_without_a_gap),
+	    SUITE_CASE(a_cursor_finds_the_changes_of_the_last_incarnation),
 	    SUITE_CASE(sequences_that_come_again_are_another_history),
 	    SUITE_CASE(the_feed_of_another_store_is_replaced),
 	    SUITE_CASE(too_much_at_once_is_a_gap),
