@@ -16,6 +16,7 @@
 #include "frontend/core/session/session.h"
 #include "frontend/redis/cluster/cluster_map.h"
 #include "frontend/redis/protocol/resp_number.h"
+#include "frontend/redis/resp_handover.h"
 #include "frontend/redis/resp_worker.h"
 #include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/pubsub/resp_messages.h"
@@ -76,18 +77,12 @@ on_quota_room(void *context)
 	script_client_on_keys_free(tcp->scripts);
 }
 
-static void *
-tcp_open(struct front *front, struct net_options *options)
+static void
+apply_settings(struct tcp_shared *tcp, struct net_options *options)
 {
-	const struct settings *settings = front->settings;
-	const struct front_limits *limits = &front->limits;
-	struct tcp_shared *tcp = mem_new(sizeof(*tcp));
-	uint8_t id[20];
+	const struct settings *settings = tcp->front->settings;
+	const struct front_limits *limits = &tcp->front->limits;
 
-	random_fill(id, sizeof(id));
-	for (size_t i = 0; i < sizeof(id); i++)
-		snprintf(tcp->run_id + 2 * i, 3, "%02x", id[i]);
-	tcp->front = front;
 	resp_number_set_format(settings_string(settings, "number_format"));
 	tcp->server = (struct tcp_server){
 	    .settings = settings,
@@ -106,23 +101,46 @@ tcp_open(struct front *front, struct net_options *options)
 	    .value_bytes_max = limits->value_bytes_max,
 	    .payload_bytes_max = payload_limit(limits),
 	};
-	tcp->reader.view = front->reader;
-	tcp->store = tcp_reader_store(&tcp->reader);
-	tcp->store.counts = count_cache_create(front->reader);
-	tcp->store.lookups = &front->tally.lookups;
 	tcp->frame_limits = (struct frame_limits){
 	    .databases = limits->databases,
 	    .key_bytes_max = limits->key_bytes_max,
 	    .value_bytes_max = limits->value_bytes_max,
 	};
+	/* A request that began under a higher limit must be able to end. */
+	options->input_bytes_max = u64_max(options->input_bytes_max,
+	    tcp->server.payload_bytes_max + INPUT_BYTES_SLACK);
+}
+
+static void
+tcp_reconfigure(struct front *front, struct net_options *options)
+{
+	struct tcp_shared *tcp = front->context;
+
+	apply_settings(tcp, options);
+	resp_worker_reconfigure(tcp->resp);
+}
+
+static void *
+tcp_open(struct front *front, struct net_options *options)
+{
+	struct tcp_shared *tcp = mem_new(sizeof(*tcp));
+	uint8_t id[20];
+
+	random_fill(id, sizeof(id));
+	for (size_t i = 0; i < sizeof(id); i++)
+		snprintf(tcp->run_id + 2 * i, 3, "%02x", id[i]);
+	tcp->front = front;
+	apply_settings(tcp, options);
+	tcp->reader.view = front->reader;
+	tcp->store = tcp_reader_store(&tcp->reader);
+	tcp->store.counts = count_cache_create(front->reader);
+	tcp->store.lookups = &front->tally.lookups;
 	tcp->resp = resp_worker_open(tcp);
 	front->messages = messages_create(front, resp_on_message, tcp->resp);
 	front->reservations = reservations_create(front, on_keys_free, tcp);
 	tcp->scripts = script_client_create(tcp);
 	tcp->cluster = cluster_map_create(front, "cluster_addr");
 	tcp->sentinel = sentinel_create(tcp);
-	options->input_bytes_max =
-	    tcp->server.payload_bytes_max + INPUT_BYTES_SLACK;
 	options->output_bytes_high = OUTPUT_BYTES_HIGH;
 	options->output_bytes_max = CLIENT_REPLIES_BYTES_MAX;
 	return tcp;
@@ -160,7 +178,10 @@ const struct front_role tcp_role = {
     .host_refusal = FRONT_REFUSAL,
     .late_ms = 30,
     .open = tcp_open,
+    .reconfigure = tcp_reconfigure,
     .on_quota_room = on_quota_room,
     .close = tcp_close,
     .answer = resp_server_answer,
+    .code = resp_code_worker,
+    .is_settled = resp_worker_is_settled,
 };

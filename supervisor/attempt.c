@@ -10,6 +10,7 @@
 #include "config/config.h"
 #include "supervisor/answer.h"
 #include "supervisor/configuration.h"
+#include "supervisor/live_settings.h"
 #include "supervisor/node.h"
 #include "supervisor/reexec.h"
 
@@ -32,10 +33,22 @@ use_config(struct supervisor *supervisor, const struct config *config)
 	}
 }
 
+static void
+change_worker(struct supervisor *supervisor, size_t index)
+{
+	enum worker_change change = supervisor->attempt.changes[index];
+	struct child *child = &supervisor->children[index];
+
+	if (change == WORKER_RECONFIGURED && child->state == CHILD_READY)
+		live_settings_send(supervisor, child);
+	else if (change != WORKER_UNCHANGED)
+		supervisor_restart(supervisor, child);
+}
+
 void
 attempt_begin(struct supervisor *supervisor, struct config *config,
-    struct plan *plan, const bool concerns[PLAN_WORKERS_MAX], int client,
-    struct slice answer)
+    struct plan *plan, const enum worker_change changes[PLAN_WORKERS_MAX],
+    int client, struct slice answer)
 {
 	struct attempt *attempt = &supervisor->attempt;
 
@@ -49,11 +62,9 @@ attempt_begin(struct supervisor *supervisor, struct config *config,
 	use_config(supervisor, config);
 	programs_renew(&supervisor->programs, &attempt->programs);
 	plan_replace(supervisor->plan, plan);
-	memcpy(attempt->concerns, concerns, sizeof(attempt->concerns));
+	memcpy(attempt->changes, changes, sizeof(attempt->changes));
 	for (size_t i = 0; i < supervisor->child_count; i++)
-		if (concerns[i])
-			supervisor_restart(
-			    supervisor, &supervisor->children[i]);
+		change_worker(supervisor, i);
 }
 
 /* The first one counts, and why. */
@@ -73,7 +84,8 @@ note_failure(
 void
 attempt_on_failure(struct supervisor *supervisor, const struct child *child)
 {
-	if (supervisor->attempt.concerns[child - supervisor->children])
+	if (supervisor->attempt.changes[child - supervisor->children] !=
+	    WORKER_UNCHANGED)
 		note_failure(&supervisor->attempt, child, child->last_exit);
 }
 
@@ -87,11 +99,31 @@ look_for_late(struct supervisor *supervisor)
 	for (size_t i = 0; i < supervisor->child_count; i++) {
 		const struct child *child = &supervisor->children[i];
 
-		if (supervisor->attempt.concerns[i] &&
+		if (supervisor->attempt.changes[i] != WORKER_UNCHANGED &&
 		    child->state == CHILD_STARTING &&
 		    now_ms >= child->started_ms + patience_ms)
 			note_failure(&supervisor->attempt, child,
 			    "it was not ready in time");
+	}
+}
+
+static void
+look_for_refusals(struct supervisor *supervisor)
+{
+	struct attempt *attempt = &supervisor->attempt;
+
+	for (size_t i = 0; i < supervisor->child_count; i++) {
+		struct child *child = &supervisor->children[i];
+
+		if (child->settings_refusal[0] != '\0' &&
+		    attempt->state == ATTEMPT_RUNNING &&
+		    attempt->failed == NULL) {
+			attempt->failed = child;
+			snprintf(attempt->reason, sizeof(attempt->reason),
+			    "%s refuses the settings: %s", child->plan->name,
+			    child->settings_refusal);
+		}
+		child->settings_refusal[0] = '\0';
 	}
 }
 
@@ -102,8 +134,9 @@ is_settled(const struct supervisor *supervisor)
 	for (size_t i = 0; i < supervisor->child_count; i++) {
 		const struct child *child = &supervisor->children[i];
 
-		if (supervisor->attempt.concerns[i] &&
+		if (supervisor->attempt.changes[i] != WORKER_UNCHANGED &&
 		    (child->state != CHILD_READY || child->asks_restart ||
+			child->unconfirmed_settings > 0 ||
 			(child->former != NULL &&
 			    child_is_running(child->former))))
 			return false;
@@ -135,13 +168,13 @@ go_back(struct supervisor *supervisor)
 	for (size_t i = 0; i < supervisor->child_count; i++) {
 		struct child *child = &supervisor->children[i];
 
-		if (!attempt->concerns[i])
+		if (attempt->changes[i] == WORKER_UNCHANGED)
 			continue;
 		/* A starting worker has no clients, so do not wait for it. */
 		if (child->state == CHILD_STARTING)
 			child_stop(child, true, now_ms, now_ms);
 		else
-			supervisor_restart(supervisor, child);
+			change_worker(supervisor, i);
 	}
 }
 
@@ -180,15 +213,18 @@ attempt_watch(struct supervisor *supervisor)
 	    supervisor->state != SUPERVISOR_SERVING)
 		return false;
 	look_for_late(supervisor);
+	look_for_refusals(supervisor);
 	if (attempt->state == ATTEMPT_RUNNING && attempt->failed != NULL) {
 		go_back(supervisor);
 		return false;
 	}
 	if (attempt->failed == NULL && !is_settled(supervisor))
 		return false;
-	if (attempt->state == ATTEMPT_RUNNING)
-		log_event(
-		    LOG_INFO, "reloaded", "text=\"the changes are in effect\"");
+	if (attempt->state == ATTEMPT_RUNNING) {
+		supervisor->unapplied = attempt->unapplied;
+		supervisor->password_mark = attempt->password_mark;
+		changes_log(&attempt->unapplied);
+	}
 	reply_to_client(attempt);
 	attempt_deinit(attempt);
 	*attempt = (struct attempt){.client = -1};

@@ -1,9 +1,9 @@
 /*
- * attempt - one reload: changed settings and programs, from the restart of
+ * attempt - one reload: changed settings and programs, from their change in
  * the workers until it is known whether they serve.
  *
  * The client that requested the reload gets its reply at that point. If one
- * worker fails to start, all are rolled back.
+ * worker fails to start, or refuses its settings, all are rolled back.
  *
  *         attempt_begin()           all serve, no old process is left
  *   NONE --------------> RUNNING -------------------------------------> NONE
@@ -17,6 +17,7 @@
 #include <stdbool.h>
 
 #include "common/base/buffer.h"
+#include "supervisor/changes.h"
 #include "supervisor/plan.h"
 #include "supervisor/programs.h"
 
@@ -30,28 +31,38 @@ enum attempt_state {
 	ATTEMPT_ROLLING_BACK,
 };
 
+/* How a reload changes a worker. */
+enum worker_change {
+	WORKER_UNCHANGED,
+	WORKER_RECONFIGURED, /* live_settings.h */
+	WORKER_RESTARTED,
+};
+
 struct attempt {
 	enum attempt_state state;
-	bool concerns[PLAN_WORKERS_MAX]; /* which workers */
+	enum worker_change changes[PLAN_WORKERS_MAX];
+	/* The supervisor's, if all goes well; set before attempt_begin(). */
+	struct unapplied unapplied;
+	uint64_t password_mark;
 	/* The previous state. */
 	const struct config *config;
 	struct config *reloaded; /* as the supervisor's; owned */
 	struct programs programs;
 	int client; /* awaits the reply; -1: none */
 	struct buffer answer; /* if all goes well */
-	char reason[200]; /* why it does not; "" */
+	char reason[400]; /* why it does not; "" */
 	const struct child *failed; /* the worker that failed to start */
 	bool is_asked_again; /* by a signal, meanwhile */
 };
 
 /*
- * Restarts the workers marked in `concerns`, with the current programs and the
+ * Changes the workers as `changes` says, to the current programs and the
  * settings of `plan`, which is derived from `config`. Takes ownership of both,
  * and of `client`, which gets the reply.
  */
 void attempt_begin(struct supervisor *supervisor, struct config *config,
-    struct plan *plan, const bool concerns[PLAN_WORKERS_MAX], int client,
-    struct slice answer);
+    struct plan *plan, const enum worker_change changes[PLAN_WORKERS_MAX],
+    int client, struct slice answer);
 
 /* This worker will not come up, however often it is started. */
 void

@@ -1,5 +1,6 @@
 #include "supervisor/changes.h"
 
+#include "common/log/log.h"
 #include "config/cluster.h"
 #include "config/config.h"
 #include "config/validation.h"
@@ -43,21 +44,54 @@ changes_keep_fixed(const struct config *now, struct config *next,
 }
 
 void
-changes_list(const struct config *now, const struct config *next,
-    const bool waits[CONFIG_KEY_COUNT], bool server_waits, struct buffer *out)
+changes_list_waiting(
+    const struct unapplied *unapplied, const char *name, struct buffer *out)
 {
-	answer_list_begin(out, "wait");
-	if (server_waits)
+	answer_list_begin(out, name);
+	if (unapplied->server_waits)
 		answer_list_add(out, PROGRAM_SERVER);
 	for (int i = 0; i < CONFIG_KEY_COUNT; i++)
-		if (waits[i])
+		if (unapplied->waits[i])
 			answer_list_add(
 			    out, schema_key((enum config_key)i)->path);
 	buffer_append_byte(out, ']');
+}
+
+void
+changes_list(const struct config *now, const struct config *next,
+    const struct unapplied *unapplied, struct buffer *out)
+{
+	enum config_key password = config_is(next, CONFIG_PASSWORD_FILE, "none")
+	    ? CONFIG_PASSWORD
+	    : CONFIG_PASSWORD_FILE;
+
+	changes_list_waiting(unapplied, "wait", out);
+	if (unapplied->has_password) {
+		answer_list_begin(out, "ignored");
+		answer_list_add(out, schema_key(password)->path);
+		buffer_append_byte(out, ']');
+	}
 	answer_list_begin(out, "changed");
 	for (int i = 0; i < CONFIG_KEY_COUNT; i++)
 		if (!config_is_same(now, next, (enum config_key)i))
 			answer_list_add(
 			    out, schema_key((enum config_key)i)->path);
 	buffer_append_byte(out, ']');
+}
+
+void
+changes_log(const struct unapplied *unapplied)
+{
+	log_event(LOG_INFO, "reloaded", "text=\"the changes are in effect\"");
+	for (int i = 0; i < CONFIG_KEY_COUNT; i++)
+		if (unapplied->waits[i])
+			log_event(LOG_WARN, "restart_pending",
+			    "setting=%s text=\"this change takes effect when "
+			    "the server restarts\"",
+			    schema_key((enum config_key)i)->path);
+	if (unapplied->has_password)
+		log_event(LOG_WARN, "password_not_applied",
+		    "text=\"the configured password only creates the first "
+		    "user; to change a user's password, run 'kvctl user set "
+		    "USER resetpass --password-file FILE'\"");
 }

@@ -12,6 +12,14 @@
 
 struct config;
 
+/* The changes that a reload has not applied. */
+struct unapplied {
+	bool waits[CONFIG_KEY_COUNT]; /* until the server restarts */
+	bool server_waits; /* its program does, too */
+	/* The configured password, which only creates the first user. */
+	bool has_password;
+};
+
 /*
  * Marks the settings that are changed in `next`, but cannot change while the
  * server runs: there `next` gets the value that they have `now`. INVALID if
@@ -20,11 +28,15 @@ struct config;
 enum status changes_keep_fixed(const struct config *now, struct config *next,
     bool waits[CONFIG_KEY_COUNT], struct error *err) MUST_CHECK;
 
-/*
- * Appends the members "wait" and "changed" of a JSON object, after others.
- * `server_waits` means that the server's program awaits a restart, too.
- */
+/* Appends the JSON member `name`: what awaits a restart of the server. */
+void changes_list_waiting(
+    const struct unapplied *unapplied, const char *name, struct buffer *out);
+
+/* Appends the members "wait", "ignored" and "changed", after others. */
 void changes_list(const struct config *now, const struct config *next,
-    const bool waits[CONFIG_KEY_COUNT], bool server_waits, struct buffer *out);
+    const struct unapplied *unapplied, struct buffer *out);
+
+/* Logs the end of a reload, which may have had no client to reply to. */
+void changes_log(const struct unapplied *unapplied);
 
 #endif

@@ -12,6 +12,7 @@
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/worker/control_message.h"
+#include "common/worker/settings.h"
 
 #define MOVE(state) (1u << CHILD_##state)
 
@@ -65,6 +66,7 @@ void
 child_deinit(struct child *child)
 {
 	CHECK(!child_is_running(child));
+	handover_end_close(&child->incoming);
 	metrics_segment_close(child->segment);
 	buffer_deinit(&child->received);
 }
@@ -93,6 +95,7 @@ note(const struct child *child, uint64_t now_ms)
 
 	if (child->former != NULL && child_is_running(child->former))
 		return;
+	metrics_segment_note_failures(child->segment, child->failures);
 	metrics_segment_note(child->segment, is_up, (uint32_t)child->pid,
 	    child->restarts,
 	    is_up ? clock_wall_ms(&clock_system) - (now_ms - child->ready_ms)
@@ -100,7 +103,7 @@ note(const struct child *child, uint64_t now_ms)
 }
 
 void
-child_hand_over(struct child *child)
+child_retire_process(struct child *child)
 {
 	struct child *former = child->former;
 
@@ -110,6 +113,7 @@ child_hand_over(struct child *child)
 	former->segment = NULL;
 	former->former = NULL;
 	former->successor = child;
+	former->incoming.is_open = false;
 	child->state = CHILD_STOPPED;
 	child->pid = 0;
 	child->control_fd = -1;
@@ -138,6 +142,21 @@ wait_after_failure(struct child *child, uint64_t ready_ms, uint64_t now_ms)
 	child_move(child, CHILD_WAITING);
 }
 
+static enum status
+send_settings(const struct child *child, struct error *err)
+{
+	struct buffer text = {0};
+	enum status status;
+
+	buffer_append_slice(&text, buffer_slice(&child->plan->settings));
+	if (child->awaits_handover)
+		settings_add(&text, "awaits_handover", "1");
+	status = control_message_send(
+	    child->control_fd, CONTROL_SETTINGS, buffer_slice(&text), err);
+	buffer_forget(&text);
+	return status;
+}
+
 enum status
 child_start(struct child *child, const struct spawn_options *options,
     uint64_t now_ms, struct error *err)
@@ -147,6 +166,8 @@ child_start(struct child *child, const struct spawn_options *options,
 		child->restarts++;
 	child->started_ms = child->heard_ms = now_ms;
 	child->takes_stop_notice = false;
+	child->unconfirmed_settings = 0;
+	child->settings_refusal[0] = '\0';
 	if (spawn_start(options, &child->pid, &child->control_fd, err) !=
 	    STATUS_OK) {
 		/* A child that could not exec is reaped as nobody's. */
@@ -159,8 +180,7 @@ child_start(struct child *child, const struct spawn_options *options,
 	}
 	child_move(child, CHILD_STARTING);
 	note(child, now_ms);
-	if (control_message_send(child->control_fd, CONTROL_SETTINGS,
-		buffer_slice(&child->plan->settings), err) != STATUS_OK) {
+	if (send_settings(child, err) != STATUS_OK) {
 		/* It died at once, or cannot be told anything: reaped later. */
 		log_event(LOG_WARN, "settings_not_sent",
 		    "worker=%s error=\"%s\"", child->plan->name, err->text);
@@ -195,6 +215,13 @@ on_message(
 		return true;
 	case CONTROL_HEARTBEAT:
 	case CONTROL_STATUS_REPLY:
+		return false;
+	case CONTROL_SETTINGS_APPLIED:
+		child->unconfirmed_settings -= child->unconfirmed_settings > 0;
+		snprintf(child->settings_refusal,
+		    sizeof(child->settings_refusal), "%.*s",
+		    (int)message->payload.size,
+		    (const char *)message->payload.data);
 		return false;
 	case CONTROL_STOP_DELAY:
 		child->delayed_stop_ms = is_flag_set(message) ? now_ms : 0;
@@ -276,6 +303,8 @@ enum child_exit
 child_on_exit(struct child *child, int status, uint64_t now_ms)
 {
 	uint64_t ready_ms = ready_for_ms(child, now_ms);
+	struct child *slot =
+	    child->successor != NULL ? child->successor : child;
 	int pid = (int)child->pid;
 
 	describe_exit(child, status);
@@ -285,7 +314,8 @@ child_on_exit(struct child *child, int status, uint64_t now_ms)
 	close_control(child);
 	child->pid = 0;
 	child->ready_ms = 0;
-	note(child->successor != NULL ? child->successor : child, now_ms);
+	slot->failures += child->state != CHILD_STOPPING;
+	note(slot, now_ms);
 	if (child->state == CHILD_STOPPING) {
 		log_event(LOG_INFO, "worker_stopped",
 		    "worker=%s exit=\"%s\" pid=%d", child->plan->name,
@@ -311,6 +341,7 @@ void
 child_stop(
     struct child *child, bool is_again, uint64_t now_ms, uint64_t kill_ms)
 {
+	const struct control_fds fds = control_fds_of_end(&child->outgoing);
 	struct error err;
 
 	switch (child->state) {
@@ -338,9 +369,10 @@ child_stop(
 	child->due_ms = kill_ms;
 	child_move(child, CHILD_STOPPING);
 	if (child->control_fd < 0 ||
-	    control_message_send(child->control_fd, CONTROL_STOP, SLICE_EMPTY,
-		&err) != STATUS_OK)
+	    control_message_send_fds(child->control_fd, CONTROL_STOP,
+		SLICE_EMPTY, &fds, &err) != STATUS_OK)
 		child_kill(child);
+	handover_end_close(&child->outgoing);
 }
 
 void

@@ -15,6 +15,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
+#include "common/handover/handover_channel.h"
 #include "common/os/path.h"
 #include "supervisor/plan.h"
 #include "supervisor/restart_policy.h"
@@ -34,8 +35,8 @@
  *    +------------------------------------------- exit -----+
  *
  * A STARTING child can be stopped too. One that was to be started again goes
- * from STOPPING by STOPPED to STARTING at once. One that hands over goes from
- * READY to STOPPED, its former process from STOPPED to READY.
+ * from STOPPING by STOPPED to STARTING at once. One whose process retires goes
+ * from READY to STOPPED, its former process from STOPPED to READY.
  */
 enum child_state {
 	CHILD_STOPPED,
@@ -52,6 +53,7 @@ enum child_exit {
 };
 
 #define CHILD_EXIT_BYTES_MAX 48
+#define CHILD_REFUSAL_BYTES_MAX 256
 
 struct child {
 	const struct worker_plan *plan;
@@ -61,6 +63,13 @@ struct child {
 	bool is_again; /* STOPPING, to be started again */
 	bool takes_stop_notice; /* its process supports STOP_SOON */
 	uint64_t delayed_stop_ms; /* of its report; 0: it delays no stop */
+	/* For handover.h: */
+	bool awaits_handover; /* its process is still to get ADOPT */
+	struct handover_end incoming; /* for that process, or the next one */
+	struct handover_end outgoing; /* goes with its STOP */
+	/* For live_settings.h: */
+	unsigned unconfirmed_settings; /* that its process was sent */
+	char settings_refusal[CHILD_REFUSAL_BYTES_MAX]; /* of the last; or "" */
 	/* Who sees to it resets these. */
 	bool asks_restart;
 	bool asks_node_restart; /* of all workers */
@@ -73,6 +82,7 @@ struct child {
 	uint64_t ready_ms;
 	uint64_t heard_ms; /* its last sign of life */
 	uint64_t restarts;
+	uint32_t failures; /* exits that the supervisor has not asked for */
 	int exit_code; /* of the last run; -1 where a signal ended it */
 	char last_exit[CHILD_EXIT_BYTES_MAX]; /* "signal 9 (Killed)" */
 	/* Owned; NULL of a former process. */
@@ -104,7 +114,7 @@ bool child_serves(const struct child *child);
  * The process of a READY child becomes the former one, of which there must be
  * none; then the child can be started.
  */
-void child_hand_over(struct child *child);
+void child_retire_process(struct child *child);
 
 /*
  * Starts it from STOPPED or WAITING and gives it its settings. When that

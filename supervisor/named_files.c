@@ -10,6 +10,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/check.h"
+#include "common/codec/checksum.h"
 #include "common/os/file.h"
 #include "common/os/read_right.h"
 #include "common/tls/tls.h"
@@ -77,6 +78,28 @@ named_files_copy(const char *path)
 	    fcntl(fd, F_ADD_SEALS,
 		F_SEAL_WRITE | F_SEAL_GROW | F_SEAL_SHRINK | F_SEAL_SEAL) == 0);
 	return fd;
+}
+
+uint64_t
+named_files_password_mark(const struct config *config)
+{
+	struct buffer text = {0};
+	struct error ignored;
+	uint64_t mark = 0;
+
+	if (config_is(config, CONFIG_PASSWORD_FILE, "none"))
+		return config_is(config, CONFIG_PASSWORD, "none")
+		    ? 0
+		    : hash64(slice_of_string(
+			  config_text(config, CONFIG_PASSWORD)));
+	read_right_use(true);
+	if (file_read_whole(file_system_real(),
+		config_text(config, CONFIG_PASSWORD_FILE), TOKEN_FILE_BYTES_MAX,
+		&text, &ignored) == STATUS_OK)
+		mark = hash64(buffer_slice(&text));
+	read_right_use(false);
+	buffer_forget(&text);
+	return mark;
 }
 
 /* By which a worker reads the file; NULL for "none". */

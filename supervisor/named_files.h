@@ -34,4 +34,7 @@ uint64_t named_files_copied_ns(const char *path);
 /* A copy in memory, for the caller to close; empty if it cannot be read. */
 int named_files_copy(const char *path);
 
+/* Returns a hash of the first user's configured password; 0 without one. */
+uint64_t named_files_password_mark(const struct config *config);
+
 #endif

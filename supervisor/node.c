@@ -11,6 +11,7 @@
 #include "common/os/host.h"
 #include "config/config.h"
 #include "supervisor/data_directory.h"
+#include "supervisor/handover.h"
 #include "supervisor/named_files.h"
 #include "supervisor/reexec.h"
 #include "supervisor/runtime_directory.h"
@@ -87,7 +88,8 @@ supervisor_stop(struct supervisor *supervisor, int exit_code)
 	supervisor->is_stop_announced = supervisor->state == SUPERVISOR_SERVING;
 	if (supervisor->is_stop_announced)
 		stop_notice_send(supervisor->children,
-		    supervisor->process_count, node_now());
+		    supervisor->process_count, handover_spans_exec(supervisor),
+		    node_now());
 	supervisor->state = SUPERVISOR_STOPPING;
 	supervisor->exit_code = exit_code;
 	supervisor->kill_ms = supervisor_kill_deadline_ms(supervisor);
@@ -222,6 +224,7 @@ supervisor_start_child(struct supervisor *supervisor, struct child *child)
 			break;
 		}
 	}
+	child->awaits_handover = handover_is_expected(child);
 	status = child_start(child, &options, node_now(), &err);
 	for (size_t i = 0; i < plan->fd_count; i++)
 		if (plan->fds[i].kind == PLAN_FD_FILE)
@@ -240,6 +243,7 @@ void
 supervisor_restart(struct supervisor *supervisor, struct child *child)
 {
 	if (child->former == NULL || child->state != CHILD_READY) {
+		handover_to_next_start(child);
 		child_stop(child, true, node_now(),
 		    supervisor_kill_deadline_ms(supervisor));
 		return;
@@ -248,7 +252,7 @@ supervisor_restart(struct supervisor *supervisor, struct child *child)
 	child->asks_restart = child_is_running(child->former);
 	if (child->asks_restart)
 		return;
-	child_hand_over(child);
+	child_retire_process(child);
 	supervisor_start_child(supervisor, child);
 }
 

@@ -38,6 +38,8 @@ struct supervisor {
 	const struct config *config;
 	struct config *reloaded; /* the same, if it was read again; owned */
 	struct attempt attempt; /* of what a reload has changed */
+	struct unapplied unapplied; /* by the last reload */
+	uint64_t password_mark; /* named_files_password_mark() */
 	enum supervisor_state state;
 	struct reexec *reexec; /* the program before this one, and after it */
 	struct log_relay log;

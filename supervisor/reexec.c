@@ -144,7 +144,7 @@ int
 reexec_load(struct reexec *reexec, struct config *config,
     struct arguments *arguments, struct error *err)
 {
-	bool waits[CONFIG_KEY_COUNT];
+	struct unapplied *unapplied = &reexec->unapplied;
 	struct config before;
 	int exit_code;
 
@@ -159,8 +159,9 @@ reexec_load(struct reexec *reexec, struct config *config,
 	if (reexec->left == NULL || exit_code != EXIT_SUCCESS)
 		return exit_code;
 	read_settings(reexec, &before);
-	if (changes_keep_fixed(&before, config, waits, err) == STATUS_OK)
-		changes_list(&before, config, waits, false, &reexec->changes);
+	if (changes_keep_fixed(&before, config, unapplied->waits, err) ==
+	    STATUS_OK)
+		changes_list(&before, config, unapplied, &reexec->changes);
 	else
 		exit_code = EX_CONFIG;
 	config_deinit(&before);
@@ -541,21 +542,21 @@ static void
 leave_all(struct buffer *text, const struct supervisor *supervisor, int client)
 {
 	const struct programs *programs = &supervisor->programs;
+	size_t *count = &supervisor->reexec->fd_count;
 	char name[NAME_BYTES_MAX];
-	size_t count = 0;
 
-	leave(text, &count, "client", client);
-	leave(text, &count, "lock", data_directory_lock_fd(supervisor->data));
+	leave(text, count, "client", client);
+	leave(text, count, "lock", data_directory_lock_fd(supervisor->data));
 	for (unsigned i = WORKER_HTTP; i < LISTENER_COUNT; i++) {
 		for (unsigned j = 0; j < LISTEN_FDS; j++) {
 			name_listener((enum worker_role)i, j, name);
-			leave(text, &count, name, supervisor->listeners[i][j]);
+			leave(text, count, name, supervisor->listeners[i][j]);
 		}
 	}
 	for (size_t i = 0; i < programs->count; i++) {
 		snprintf(
 		    name, sizeof(name), "program.%s", programs->list[i].name);
-		leave(text, &count, name, programs->list[i].fd);
+		leave(text, count, name, programs->list[i].fd);
 	}
 	settings_add(text, "program_folder", "%s", programs->folder);
 }
@@ -576,6 +577,16 @@ reexec_prepare(
 	    PROGRAM_SERVER);
 	if (client >= 0)
 		close(client);
+}
+
+void
+reexec_leave(struct reexec *reexec, const char *name, int fd)
+{
+	struct buffer lines = {0};
+
+	leave(&lines, &reexec->fd_count, name, fd);
+	CHECK(write(reexec->file, lines.data, lines.end) == (ssize_t)lines.end);
+	buffer_deinit(&lines);
 }
 
 void

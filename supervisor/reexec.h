@@ -21,6 +21,7 @@
 #include "common/base/buffer.h"
 #include "common/base/status.h"
 #include "common/os/path.h"
+#include "supervisor/changes.h"
 #include "supervisor/listen.h"
 #include "supervisor/plan.h"
 
@@ -36,7 +37,9 @@ struct reexec {
 	char **environment; /* as at the start, preceded by `variable` */
 	char variable[32]; /* says which descriptor is `file` */
 	int file; /* what was left to this program, or is to the next */
+	size_t fd_count; /* that `file` names for the next program */
 	struct settings *left; /* NULL: nothing, or no longer needed */
+	struct unapplied unapplied; /* of the settings that this program read */
 	struct buffer changes; /* the output of a dry run */
 	int next; /* to be executed when all workers have ended; -1: none */
 	char path[PATH_BYTES_MAX]; /* where that lay; "" if no longer there */
@@ -68,6 +71,13 @@ bool reexec_take_listeners(
 /* After a return to the previous program, restores its workers' programs. */
 bool
 reexec_take_programs(const struct reexec *reexec, struct programs *programs);
+
+/* Returns true after an exec, until this program is ready. */
+static inline bool
+reexec_is_pending(const struct reexec *reexec)
+{
+	return reexec->left != NULL;
+}
 
 /* True if a former program waits for this one to get ready. */
 bool reexec_is_on_trial(const struct reexec *reexec);
@@ -102,6 +112,9 @@ enum status reexec_ask_version(const struct supervisor *supervisor, int next,
  */
 void reexec_prepare(
     struct supervisor *supervisor, int next, int client, struct slice answer);
+
+/* After reexec_prepare(), leaves the next program a copy of a descriptor. */
+void reexec_leave(struct reexec *reexec, const char *name, int fd);
 
 /*
  * Before an exec, records in the in-memory file that the start gate is closed.

@@ -16,6 +16,7 @@
 #include "supervisor/changes.h"
 #include "supervisor/configuration.h"
 #include "supervisor/control_socket.h"
+#include "supervisor/live_settings.h"
 #include "supervisor/named_files.h"
 #include "supervisor/node.h"
 #include "supervisor/reexec.h"
@@ -24,9 +25,7 @@
 struct reload {
 	struct supervisor *supervisor;
 	struct config *next;
-	bool
-	    waits[CONFIG_KEY_COUNT]; /* changed, but not until the next start */
-	bool server_waits; /* its program, too */
+	struct unapplied unapplied;
 	struct buffer *answer;
 };
 
@@ -36,9 +35,24 @@ is_same(const struct buffer *a, const struct buffer *b)
 	return slice_equal(buffer_slice(a), buffer_slice(b));
 }
 
-/* Marks the workers to restart, for settings in `plan` or a new program. */
+static enum worker_change
+find_change(const struct supervisor *supervisor, const struct child *child,
+    const struct worker_plan *next)
+{
+	if (programs_is_replaced(&supervisor->programs, child->plan->program))
+		return WORKER_RESTARTED;
+	if (is_same(&child->plan->settings, &next->settings))
+		return WORKER_UNCHANGED;
+	return child->state == CHILD_READY &&
+		live_settings_suffice(child->plan, next)
+	    ? WORKER_RECONFIGURED
+	    : WORKER_RESTARTED;
+}
+
+/* Finds how `plan` or a new program changes each worker, and lists restarts. */
 static void
-list_workers(struct reload *reload, const struct plan *plan, bool concerned[])
+list_workers(struct reload *reload, const struct plan *plan,
+    enum worker_change changes[])
 {
 	const struct supervisor *supervisor = reload->supervisor;
 
@@ -46,11 +60,8 @@ list_workers(struct reload *reload, const struct plan *plan, bool concerned[])
 	for (size_t i = 0; i < supervisor->child_count; i++) {
 		const struct child *child = &supervisor->children[i];
 
-		concerned[i] = !is_same(&child->plan->settings,
-				   &plan->workers[i].settings) ||
-		    programs_is_replaced(
-			&supervisor->programs, child->plan->program);
-		if (concerned[i])
+		changes[i] = find_change(supervisor, child, &plan->workers[i]);
+		if (changes[i] == WORKER_RESTARTED)
 			answer_list_add(reload->answer, child->plan->name);
 	}
 	buffer_append_byte(reload->answer, ']');
@@ -61,24 +72,30 @@ run(struct reload *reload, bool is_dry)
 {
 	struct supervisor *supervisor = reload->supervisor;
 	const struct config *before = supervisor->config;
-	bool concerned[PLAN_WORKERS_MAX] = {false};
+	enum worker_change changes[PLAN_WORKERS_MAX] = {WORKER_UNCHANGED};
+	uint64_t mark = named_files_password_mark(reload->next);
 	struct plan *plan;
 
+	/* A password that is set for the first time does create a user. */
+	reload->unapplied.has_password = mark != 0 &&
+	    supervisor->password_mark != 0 && mark != supervisor->password_mark;
 	buffer_printf(reload->answer, "{\"ok\":true,\"dry_run\":%s",
 	    is_dry ? "true" : "false");
-	changes_list(supervisor->config, reload->next, reload->waits,
-	    reload->server_waits, reload->answer);
+	changes_list(supervisor->config, reload->next, &reload->unapplied,
+	    reload->answer);
 	supervisor->config = reload->next;
 	plan = supervisor_make_plan(supervisor);
 	supervisor->config = before;
-	list_workers(reload, plan, concerned);
+	list_workers(reload, plan, changes);
 	buffer_append_byte(reload->answer, '}');
 	if (is_dry) {
 		plan_close(plan);
 		configuration_close(reload->next);
 		return;
 	}
-	attempt_begin(supervisor, reload->next, plan, concerned,
+	supervisor->attempt.unapplied = reload->unapplied;
+	supervisor->attempt.password_mark = mark;
+	attempt_begin(supervisor, reload->next, plan, changes,
 	    control_socket_take_client(supervisor->control),
 	    buffer_slice(reload->answer));
 }
@@ -97,7 +114,7 @@ read_configuration(struct reload *reload, struct error *err)
 	read_right_use(false);
 	return exit_code == EXIT_SUCCESS &&
 	    changes_keep_fixed(reload->supervisor->config, reload->next,
-		reload->waits, err) == STATUS_OK;
+		reload->unapplied.waits, err) == STATUS_OK;
 }
 
 static enum status
@@ -210,7 +227,7 @@ reload(struct supervisor *supervisor, bool is_dry, bool server_waits,
 {
 	struct reload reload = {.supervisor = supervisor,
 	    .next = mem_new(sizeof(*reload.next)),
-	    .server_waits = server_waits,
+	    .unapplied = {.server_waits = server_waits},
 	    .answer = answer};
 	struct error err;
 

@@ -1,9 +1,9 @@
 /*
  * reload - puts changed settings and changed programs into effect.
  *
- * The configuration is read as at startup. Workers whose settings have changed,
- * or whose program was replaced, are restarted; to clients this looks like
- * `kvctl worker restart`. Settings for the server's own sockets and directories
+ * The configuration is read as at startup. Running workers apply most changes
+ * themselves (live_settings.h). They are restarted for other changes, and if
+ * their program was replaced. Settings for the server's own sockets and directories
  * take effect only when it is restarted, and are reported.
  *
  * Failure  The old configuration stays in force if the new one is invalid,

@@ -117,6 +117,7 @@ answer_status(
 	    out, "runtime_dir", runtime_directory_path(supervisor->runtime));
 	json_member_text(
 	    out, "store_id", data_directory_store_id(supervisor->data));
+	changes_list_waiting(&supervisor->unapplied, "pending_restart", out);
 	append_listeners(out, supervisor);
 	append_workers(out, supervisor);
 	buffer_append_byte(out, '}');

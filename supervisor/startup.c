@@ -24,6 +24,8 @@
 #include "supervisor/configuration.h"
 #include "supervisor/control_socket.h"
 #include "supervisor/data_directory.h"
+#include "supervisor/handover.h"
+#include "supervisor/named_files.h"
 #include "supervisor/reexec.h"
 #include "supervisor/release_change.h"
 #include "supervisor/requests.h"
@@ -279,6 +281,7 @@ supervisor_open(struct supervisor *supervisor, const struct config *config,
 
 	*supervisor = (struct supervisor){.config = config,
 	    .reexec = reexec,
+	    .unapplied = reexec->unapplied,
 	    .signal_fd = -1,
 	    .attempt = {.client = -1},
 	    .runtime_log = {.interval_ms = RUNTIME_LOG_INTERVAL_MS},
@@ -313,6 +316,8 @@ supervisor_open(struct supervisor *supervisor, const struct config *config,
 	    open_children(supervisor, err) != STATUS_OK ||
 	    open_signals(supervisor, err) != STATUS_OK)
 		return err->code;
+	handover_take_left(supervisor);
+	supervisor->password_mark = named_files_password_mark(config);
 	path_join(
 	    path, runtime_directory_path(supervisor->runtime), "control.sock");
 	return control_socket_open(
@@ -341,6 +346,7 @@ supervisor_close(struct supervisor *supervisor)
 {
 	reap_all(supervisor);
 	release_change_confirm_target(supervisor);
+	handover_leave_feed(supervisor);
 	if (supervisor->runtime != NULL &&
 	    start_gate_is_closed(runtime_directory_path(supervisor->runtime)))
 		reexec_leave_closed_gate(supervisor->reexec);

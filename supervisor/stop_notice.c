@@ -8,7 +8,8 @@
 #define REPORT_MS 1000
 
 void
-stop_notice_send(struct child *children, size_t count, uint64_t now_ms)
+stop_notice_send(
+    struct child *children, size_t count, bool has_successors, uint64_t now_ms)
 {
 	for (size_t i = 0; i < count; i++) {
 		struct child *child = &children[i];
@@ -17,7 +18,7 @@ stop_notice_send(struct child *children, size_t count, uint64_t now_ms)
 		/* The notice counts as a delay until the first report. */
 		if (child->takes_stop_notice && child->control_fd >= 0 &&
 		    control_message_send(child->control_fd, CONTROL_STOP_SOON,
-			SLICE_EMPTY, &ignored) == STATUS_OK)
+			slice_of("\1", has_successors), &ignored) == STATUS_OK)
 			child->delayed_stop_ms = now_ms;
 	}
 }

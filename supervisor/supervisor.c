@@ -16,6 +16,7 @@
 #include "supervisor/checkpoint_move.h"
 #include "supervisor/control_socket.h"
 #include "supervisor/data_directory.h"
+#include "supervisor/handover.h"
 #include "supervisor/notify.h"
 #include "supervisor/reexec.h"
 #include "supervisor/release_change.h"
@@ -166,6 +167,8 @@ announce_ready(struct supervisor *supervisor)
 
 	notify_enter(
 	    &supervisor->notify, NOTIFY_READY, "all workers are ready");
+	for (size_t i = 0; i < supervisor->child_count; i++)
+		handover_begin_adoption(&supervisor->children[i]);
 	is_reload = reexec_settle(supervisor->reexec);
 	release_change_end_trial(supervisor);
 	if (is_reload || notify_is_wanted())
@@ -176,7 +179,7 @@ announce_ready(struct supervisor *supervisor)
 }
 
 static void
-on_child_ready(struct supervisor *supervisor, const struct child *child)
+on_child_ready(struct supervisor *supervisor, struct child *child)
 {
 	if (supervisor->is_bootstrapping &&
 	    child->plan->role == WORKER_REPLICATOR) {
@@ -184,9 +187,13 @@ on_child_ready(struct supervisor *supervisor, const struct child *child)
 		/* They go on with their requests until they are replaced. */
 		supervisor_restart_roles(supervisor, WORKER_HTTP, WORKER_TCP);
 	}
-	if (child->former != NULL)
+	if (child->former != NULL) {
+		handover_from_former(child);
 		child_stop(child->former, false, node_now(),
 		    supervisor_kill_deadline_ms(supervisor));
+	}
+	if (!reexec_is_pending(supervisor->reexec))
+		handover_begin_adoption(child);
 	/* The others read what storaged has published. */
 	if (supervisor->state == SUPERVISOR_STARTING &&
 	    child->plan->role == WORKER_STORAGED) {
@@ -224,6 +231,7 @@ advance_stop(struct supervisor *supervisor)
 			if (plan_stop_step(child->plan->role) !=
 			    supervisor->stop_step)
 				continue;
+			handover_to_next_program(supervisor, child);
 			child_stop(child, false, node_now(),
 			    child->plan->role <= WORKER_REPLICATOR
 				? supervisor->kill_ms

@@ -19,7 +19,7 @@
 
 static struct {
 	char process[64];
-	enum log_level least;
+	_Atomic enum log_level least;
 	bool is_journal;
 	_Atomic uint64_t dropped; /* lines nobody was told of */
 } sink = {.process = "kvstore", .least = LOG_INFO};
@@ -53,6 +53,12 @@ log_open(const char *process, enum log_level least)
 	sink.least = least;
 	sink.is_journal = log_is_journal();
 	check_on_failure(on_check_failed);
+}
+
+void
+log_set_level(enum log_level least)
+{
+	sink.least = least;
 }
 
 bool
@@ -191,7 +197,7 @@ log_event(enum log_level level, const char *event, const char *format, ...)
 {
 	va_list arguments;
 
-	if (level < sink.least)
+	if (level < atomic_load_explicit(&sink.least, memory_order_relaxed))
 		return;
 	log_tell_dropped();
 	va_start(arguments, format);

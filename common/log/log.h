@@ -37,6 +37,8 @@ enum log_level {
  */
 void log_open(const char *process, enum log_level least);
 
+void log_set_level(enum log_level least);
+
 /* Finds a level by its word ("info"); false if there is none. */
 bool log_level_find(const char *word, enum log_level *out);
 

@@ -25,6 +25,7 @@ struct metrics_header {
 	uint32_t place;
 	_Atomic uint32_t up;
 	_Atomic uint32_t pid;
+	_Atomic uint32_t failures;
 	_Atomic uint64_t restarts;
 	_Atomic uint64_t started_ms;
 };

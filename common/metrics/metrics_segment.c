@@ -119,6 +119,12 @@ metrics_segment_note(struct metrics_segment *segment, bool up, uint32_t pid,
 }
 
 void
+metrics_segment_note_failures(struct metrics_segment *segment, uint32_t count)
+{
+	segment->layout->header.failures = count;
+}
+
+void
 metrics_segment_worker(
     const struct metrics_segment *segment, struct metrics_worker *out)
 {
@@ -130,6 +136,7 @@ metrics_segment_worker(
 	out->up = header->up != 0;
 	out->pid = header->pid;
 	out->restarts = header->restarts;
+	out->failures = header->failures;
 	out->started_ms = header->started_ms;
 }
 

@@ -35,6 +35,7 @@ struct metrics_worker {
 	bool up;
 	uint32_t pid; /* 0: there is no process */
 	uint64_t restarts;
+	uint32_t failures; /* the exits that were not planned */
 	uint64_t started_ms; /* since 1970; 0: never */
 };
 
@@ -51,6 +52,9 @@ enum status metrics_segment_open(int fd, bool writable,
 /* Notes the state of the worker (the name and place stay). */
 void metrics_segment_note(struct metrics_segment *segment, bool up,
     uint32_t pid, uint64_t restarts, uint64_t started_ms);
+
+void
+metrics_segment_note_failures(struct metrics_segment *segment, uint32_t count);
 
 void metrics_segment_worker(
     const struct metrics_segment *segment, struct metrics_worker *out);

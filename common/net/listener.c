@@ -52,8 +52,16 @@ listener_open(struct net *net, int fd, const struct listener_options *options)
 	 */
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes));
 	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &yes, sizeof(yes));
-	loop_watch_set(listener->watch, LOOP_READ);
+	if (!options->is_deferred)
+		listener_start(listener);
 	return listener;
+}
+
+void
+listener_start(struct listener *listener)
+{
+	if (listener != NULL)
+		loop_watch_set(listener->watch, LOOP_READ);
 }
 
 static void

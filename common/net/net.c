@@ -104,6 +104,19 @@ net_create(struct loop *loop, const struct net_options *options)
 	return net;
 }
 
+const struct net_options *
+net_get_options(const struct net *net)
+{
+	return &net->options;
+}
+
+void
+net_set_options(struct net *net, const struct net_options *options)
+{
+	net->options = *options;
+	loop_timer_start(net->sweep_timer, sweep_interval_ms(net));
+}
+
 unsigned
 net_stream_count(const struct net *net)
 {

@@ -164,6 +164,7 @@ struct listener_options {
 	 * whose place the new connection takes. May be NULL.
 	 */
 	bool (*make_room)(void *context);
+	bool is_deferred; /* connections wait until listener_start() */
 };
 
 /* How many connections there may be at most where so many are wanted. */
@@ -171,6 +172,10 @@ unsigned net_connections_max(unsigned wanted);
 
 /* `options` is copied. */
 struct net *net_create(struct loop *loop, const struct net_options *options);
+
+/* New options also apply to the open streams, except for the cipher. */
+const struct net_options *net_get_options(const struct net *net);
+void net_set_options(struct net *net, const struct net_options *options);
 
 /* Streams that are open. */
 unsigned net_stream_count(const struct net *net);
@@ -191,6 +196,9 @@ void net_close(struct net *net);
  */
 struct listener *
 listener_open(struct net *net, int fd, const struct listener_options *options);
+
+/* Starts accepting, for a deferred listener. NULL is allowed. */
+void listener_start(struct listener *listener);
 
 /* Stops accepting; its streams live on. NULL is allowed. */
 void listener_close(struct listener *listener);

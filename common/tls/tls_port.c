@@ -15,8 +15,10 @@
 static struct tls_session *
 begin(void *context, uint8_t first)
 {
-
-	return first == HANDSHAKE ? tls_session_create(context, NULL) : NULL;
+	/* A reload may have removed the certificate. */
+	return first == HANDSHAKE && context != NULL
+	    ? tls_session_create(context, NULL)
+	    : NULL;
 }
 
 static bool

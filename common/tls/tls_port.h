@@ -18,8 +18,7 @@ struct settings;
 struct tls;
 
 /*
- * Enables TLS for the streams of a net that is yet to be created, with the
- * files that a worker's settings name. If a CA is configured, clients may
+ * Enables TLS in the options of a net, with the files that a worker's settings name. If a CA is configured, clients may
  * present a certificate from it, which names them: stream_certified_name().
  * Pass *out to tls_close() after the net is closed.
  */

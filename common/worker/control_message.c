@@ -2,9 +2,11 @@
 
 #include <errno.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "common/base/check.h"
 #include "common/codec/integer.h"
+#include "common/os/descriptor_passing.h"
 
 #define CONTROL_MAGIC 0x6b63 /* "ck" */
 #define CONTROL_VERSION 1
@@ -89,16 +91,20 @@ enum status
 control_message_send(
     int fd, enum control_type type, struct slice payload, struct error *err)
 {
+	return control_message_send_fds(
+	    fd, type, payload, &(struct control_fds){0}, err);
+}
+
+enum status
+control_message_send_fds(int fd, enum control_type type, struct slice payload,
+    const struct control_fds *fds, struct error *err)
+{
 	struct buffer packet = {0};
-	ssize_t sent;
 	enum status status = STATUS_OK;
 
 	control_message_encode(&packet, type, payload);
-	do {
-		sent = send(fd, packet.data + packet.start,
-		    buffer_size(&packet), MSG_NOSIGNAL);
-	} while (sent < 0 && errno == EINTR);
-	if (sent < 0)
+	if (descriptors_send(fd, buffer_slice(&packet), fds->list, fds->count) <
+	    0)
 		status = socket_failed(err, "control send");
 	buffer_deinit(&packet);
 	return status;
@@ -113,22 +119,66 @@ control_message_try_send(int fd, enum control_type type)
 	(void)send(fd, header, sizeof(header), MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
-enum status
-control_message_receive(int fd, struct buffer *bytes,
-    struct control_message *out, struct error *err)
+/* *count is the room in `fds`, and becomes the number received. */
+static enum status
+receive(
+    int fd, struct buffer *bytes, int *fds, size_t *count, struct error *err)
 {
 	size_t size_max = CONTROL_HEADER_BYTES + CONTROL_PAYLOAD_BYTES_MAX + 1;
 	ssize_t got;
 
 	buffer_clear(bytes, SIZE_MAX);
-	do {
-		got = recv(fd, buffer_reserve(bytes, size_max), size_max, 0);
-	} while (got < 0 && errno == EINTR);
+	got = descriptors_receive(
+	    fd, buffer_reserve(bytes, size_max), size_max, fds, count);
 	if (got < 0)
 		return socket_failed(err, "control receive");
 	if (got == 0)
 		return error_set(err, STATUS_SHUTDOWN,
 		    "control receive: the peer closed the connection");
 	buffer_commit(bytes, (size_t)got);
+	return STATUS_OK;
+}
+
+enum status
+control_message_receive(int fd, struct buffer *bytes,
+    struct control_message *out, struct error *err)
+{
+	size_t count = 0;
+
+	if (receive(fd, bytes, NULL, &count, err) != STATUS_OK)
+		return err->code;
 	return control_message_decode(buffer_slice(bytes), out, err);
+}
+
+enum status
+control_message_receive_fds(int fd, struct buffer *bytes,
+    struct control_message *out, struct control_fds *fds, struct error *err)
+{
+	fds->count = CONTROL_FDS_MAX;
+	if (receive(fd, bytes, fds->list, &fds->count, err) != STATUS_OK)
+		return err->code;
+	return control_message_decode(buffer_slice(bytes), out, err);
+}
+
+void
+control_fds_close(struct control_fds *fds)
+{
+	while (fds->count > 0)
+		close(fds->list[--fds->count]);
+}
+
+struct control_fds
+control_fds_of_end(const struct handover_end *end)
+{
+	return (struct control_fds){
+	    .list = {end->socket, end->file}, .count = end->is_open ? 2 : 0};
+}
+
+struct handover_end
+control_fds_take_end(struct control_fds *fds)
+{
+	if (fds->count != 2)
+		return (struct handover_end){0};
+	fds->count = 0;
+	return (struct handover_end){true, fds->list[0], fds->list[1]};
 }

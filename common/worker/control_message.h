@@ -22,6 +22,7 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
+#include "common/handover/handover_channel.h"
 
 #define CONTROL_FD 3
 #define CONTROL_PAYLOAD_BYTES_MAX (64 * 1024)
@@ -37,6 +38,21 @@ struct control_message {
 	struct slice payload; /* borrowed from the bytes that were decoded */
 };
 
+/* Descriptors that go with a message to a worker. */
+#define CONTROL_FDS_MAX 8
+struct control_fds {
+	int list[CONTROL_FDS_MAX];
+	size_t count;
+};
+
+void control_fds_close(struct control_fds *fds);
+
+/* Borrows the descriptors of `end`; none if it is closed. */
+struct control_fds control_fds_of_end(const struct handover_end *end);
+
+/* Takes the descriptors. The end is closed unless they are those of one. */
+struct handover_end control_fds_take_end(struct control_fds *fds);
+
 /* The word for a type ("HEARTBEAT"), "?" for a number that is none. */
 const char *control_type_name(enum control_type type);
 
@@ -51,6 +67,11 @@ enum status control_message_decode(struct slice packet,
 enum status control_message_send(int fd, enum control_type type,
     struct slice payload, struct error *err) MUST_CHECK;
 
+/* The same, with copies of the descriptors. */
+enum status
+control_message_send_fds(int fd, enum control_type type, struct slice payload,
+    const struct control_fds *fds, struct error *err) MUST_CHECK;
+
 /* Tries to send a message without a payload. It is async-signal-safe. */
 void control_message_try_send(int fd, enum control_type type);
 
@@ -60,5 +81,10 @@ void control_message_try_send(int fd, enum control_type type);
  */
 enum status control_message_receive(int fd, struct buffer *bytes,
     struct control_message *out, struct error *err) MUST_CHECK;
+
+/* The same in a worker, which owns the message's descriptors. */
+enum status control_message_receive_fds(int fd, struct buffer *bytes,
+    struct control_message *out, struct control_fds *fds,
+    struct error *err) MUST_CHECK;
 
 #endif

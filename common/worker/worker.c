@@ -13,12 +13,14 @@
 #include <unistd.h>
 
 #include "common/base/arithmetic.h"
+#include "common/base/array.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/mem_release.h"
 #include "common/base/memory_budget.h"
 #include "common/base/version.h"
 #include "common/base/spill.h"
+#include "common/handover/handover_channel.h"
 #include "common/log/log.h"
 #include "common/log/streams.h"
 #include "common/loop/loop.h"
@@ -54,6 +56,9 @@ struct worker {
 	void *context;
 	struct loop *loop;
 	struct settings *settings;
+	/* Those before each reload; the job may have borrowed their strings. */
+	struct settings **replaced;
+	size_t replaced_count;
 	struct buffer packet; /* the control message at hand */
 	struct loop_watch *control;
 	struct loop_signal *term;
@@ -64,6 +69,7 @@ struct worker {
 	enum worker_state state;
 	bool shows_metrics; /* or has tried to */
 	uint64_t announced_ms; /* when STOP_SOON arrived; 0: it has not */
+	struct handover_end successor;
 	int exit_code;
 };
 
@@ -208,10 +214,18 @@ metrics_show(struct worker *worker)
 		    LOG_WARN, "metrics_not_shown", "reason=\"%s\"", err.text);
 }
 
+static enum log_level
+find_log_level(const struct settings *settings)
+{
+	enum log_level least = LOG_INFO;
+
+	CHECK(log_level_find(settings_string(settings, "log_level"), &least));
+	return least;
+}
+
 static enum status
 worker_open(struct worker *worker, struct error *err)
 {
-	enum log_level least = LOG_INFO;
 	enum status status;
 
 	signals_settle();
@@ -222,9 +236,8 @@ worker_open(struct worker *worker, struct error *err)
 		memory_budget_set_share(
 		    settings_u64(worker->settings, "memory_bytes"));
 	mem_tune();
-	CHECK(log_level_find(
-	    settings_string(worker->settings, "log_level"), &least));
-	log_open(settings_string(worker->settings, "name"), least);
+	log_open(settings_string(worker->settings, "name"),
+	    find_log_level(worker->settings));
 	metrics_show(worker);
 	worker->loop = loop_create();
 	worker->control =
@@ -253,6 +266,7 @@ worker_close(struct worker *worker)
 {
 	if (worker->loop != NULL)
 		worker->job->on_close(worker->context);
+	handover_end_close(&worker->successor);
 	progress_listen(NULL, NULL);
 	loop_watch_close(worker->control);
 	loop_signal_close(worker->term);
@@ -261,6 +275,9 @@ worker_close(struct worker *worker)
 	loop_timer_close(worker->stop_limit);
 	loop_close(worker->loop);
 	settings_close(worker->settings);
+	while (worker->replaced_count > 0)
+		settings_close(worker->replaced[--worker->replaced_count]);
+	mem_free(worker->replaced);
 	buffer_deinit(&worker->packet);
 }
 
@@ -294,6 +311,18 @@ const struct settings *
 worker_settings(struct worker *worker)
 {
 	return worker->settings;
+}
+
+bool
+worker_awaits_handover(const struct worker *worker)
+{
+	return settings_has(worker->settings, "awaits_handover");
+}
+
+struct handover_end *
+worker_successor(struct worker *worker)
+{
+	return &worker->successor;
 }
 
 /*
@@ -479,14 +508,67 @@ status_reply(struct worker *worker)
 	buffer_deinit(&json);
 }
 
+static enum status
+replace_copies(const struct settings *settings, const struct control_fds *fds,
+    struct error *err)
+{
+	char key[32];
+
+	for (size_t i = 0;; i++) {
+		snprintf(key, sizeof(key), "replaced_fd_%zu", i);
+		if (!settings_has(settings, key))
+			return STATUS_OK;
+		if (i == fds->count ||
+		    dup2(fds->list[i], (int)settings_u64(settings, key)) < 0)
+			return error_set(err, STATUS_IO,
+			    "no descriptor is left for the copy of a file");
+	}
+}
+
+static enum status
+apply_settings(struct worker *worker, struct slice text,
+    const struct control_fds *fds, struct error *err)
+{
+	struct settings *next;
+
+	if (settings_parse(text, &next, err) != STATUS_OK)
+		return err->code;
+	if (replace_copies(next, fds, err) != STATUS_OK ||
+	    (worker->job->on_settings != NULL &&
+		worker->job->on_settings(worker->context, next, err) !=
+		    STATUS_OK)) {
+		settings_close(next);
+		return err->code;
+	}
+	worker->replaced =
+	    array_grow(worker->replaced, worker->replaced_count, sizeof(next));
+	worker->replaced[worker->replaced_count++] = worker->settings;
+	worker->settings = next;
+	log_set_level(find_log_level(next));
+	on_heartbeat(worker);
+	return STATUS_OK;
+}
+
+static void
+on_settings(
+    struct worker *worker, struct slice text, const struct control_fds *fds)
+{
+	struct error err;
+	bool is_applied = apply_settings(worker, text, fds, &err) == STATUS_OK;
+
+	control_send(worker, CONTROL_SETTINGS_APPLIED,
+	    is_applied ? SLICE_EMPTY : slice_of_string(err.text));
+}
+
 static void
 on_control(void *context, unsigned ready)
 {
 	struct worker *worker = context;
 	struct control_message message;
+	struct control_fds fds;
 	struct error err;
-	enum status status = control_message_receive(
-	    CONTROL_FD, &worker->packet, &message, &err);
+	enum status status = control_message_receive_fds(
+	    CONTROL_FD, &worker->packet, &message, &fds, &err);
 
 	if (status == STATUS_BUSY)
 		return;
@@ -497,12 +579,22 @@ on_control(void *context, unsigned ready)
 	}
 	switch (message.type) {
 	case CONTROL_STOP:
+		worker->successor = control_fds_take_end(&fds);
 		stop_start(worker);
+		break;
+	case CONTROL_ADOPT:
+		if (worker->job->on_adopt != NULL)
+			worker->job->on_adopt(
+			    worker->context, control_fds_take_end(&fds));
+		break;
+	case CONTROL_SETTINGS:
+		on_settings(worker, message.payload, &fds);
 		break;
 	case CONTROL_STOP_SOON:
 		worker->announced_ms = loop_now_ms(worker->loop);
 		if (worker->job->on_stop_soon != NULL)
-			worker->job->on_stop_soon(worker->context);
+			worker->job->on_stop_soon(
+			    worker->context, message.payload.size > 0);
 		break;
 	case CONTROL_STATUS:
 		if (worker->job->on_status != NULL)
@@ -521,4 +613,5 @@ on_control(void *context, unsigned ready)
 		log_event(LOG_WARN, "control_message_ignored", "type=%s",
 		    control_type_name(message.type));
 	}
+	control_fds_close(&fds);
 }

@@ -24,6 +24,7 @@
 #include "common/base/slice.h"
 #include "common/base/status.h"
 
+struct handover_end;
 struct loop;
 struct settings;
 struct worker;
@@ -45,7 +46,19 @@ struct worker_job {
 	 * The whole node is about to stop: call worker_delay_stop() several
 	 * times a second from now on. NULL: the worker never delays a stop.
 	 */
-	void (*on_stop_soon)(void *context);
+	void (*on_stop_soon)(void *context, bool has_successor);
+	/*
+	 * Follows READY if worker_awaits_handover(). Takes ownership of `end`,
+	 * which is closed if the predecessor passes nothing. May be NULL.
+	 */
+	void (*on_adopt)(void *context, struct handover_end end);
+	/*
+	 * A reload has changed settings that need no restart. They stay valid
+	 * until the worker exits, as do the previous ones. A failure must change
+	 * nothing. NULL: only those of every worker can change.
+	 */
+	enum status (*on_settings)(
+	    void *context, const struct settings *settings, struct error *err);
 	/* Appends a JSON object that tells how it is. NULL: nobody asks. */
 	void (*on_status)(void *context, struct buffer *json);
 	/* Takes down what on_start built, also half of it. */
@@ -63,6 +76,15 @@ int worker_main(const struct worker_job *job, void *context);
 
 struct loop *worker_loop(struct worker *worker);
 const struct settings *worker_settings(struct worker *worker);
+
+/* Returns true if the previous process may pass its connections on. */
+bool worker_awaits_handover(const struct worker *worker);
+
+/*
+ * The channel to the next process. It is open from STOP until after on_close,
+ * if there is a successor. The job may close it earlier.
+ */
+struct handover_end *worker_successor(struct worker *worker);
 
 /* Tells the supervisor that the worker serves. Once. */
 void worker_ready(struct worker *worker);

@@ -118,6 +118,7 @@ frame_parse(struct session *session, struct request *request)
 			    session->front, &frames->request, request);
 		return true;
 	}
+	tcp_task_deinit(&frames->task);
 	failure.text = slice_of_string(err.text);
 	frame_reply_failure(request->out, frame.opcode, frame.id, &failure);
 	request->class = REQUEST_REFUSED;
@@ -467,6 +468,26 @@ frame_is_new(const struct session *session)
 	    frames->request.opcode == FRAME_OPCODE_AUTH;
 }
 
+static struct session_progress
+frame_progress(const struct session *session)
+{
+	const struct frames *frames = session->protocol_state;
+
+	return (struct session_progress){
+	    .is_in_request = tcp_task_has_begun(&frames->task),
+	    .is_in_event = frame_watch_is_in_group(frames->watch),
+	};
+}
+
+/* Not passed, of struct frames: tcp request task tags ahead */
+static void
+frame_code(struct session *session, struct state_coder *coder)
+{
+	struct frames *frames = session->protocol_state;
+
+	frame_watch_code(session, &frames->watch, coder);
+}
+
 const struct session_protocol binary_protocol = {
     .metric = METRIC_PROTOCOL_BINARY,
     .logs_in_once = true,
@@ -480,5 +501,7 @@ const struct session_protocol binary_protocol = {
     .ask_ahead = frame_ask_ahead,
     .describe = frame_describe,
     .is_new = frame_is_new,
+    .progress = frame_progress,
+    .code = frame_code,
     .on_room = frame_on_room,
 };

@@ -1,6 +1,7 @@
 #include "frontend/binary/frame_watch.h"
 
 #include "common/base/mem.h"
+#include "common/handover/state_coder.h"
 #include "common/lsm/view/view_reader.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/worker/front.h"
@@ -195,6 +196,31 @@ frame_watch_resume(struct frame_watch *watch)
 	buffer_deinit(&frame);
 	if (has_more)
 		stream_tell_drained(stream);
+}
+
+bool
+frame_watch_is_in_group(const struct frame_watch *watch)
+{
+	return watch != NULL && watcher_is_in_group(watch->watcher);
+}
+
+void
+frame_watch_code(struct session *session, struct frame_watch **watch,
+    struct state_coder *coder)
+{
+	struct watcher_options callbacks = {.on_event = on_event};
+
+	if (!state_flag(coder, *watch != NULL))
+		return;
+	if (coder->is_decoding) {
+		*watch = mem_new(sizeof(**watch));
+		(*watch)->session = session;
+		session_listen(session, true);
+	}
+	STATE_NUMBER(coder, (*watch)->id, UINT64_MAX);
+	callbacks.context = *watch;
+	(*watch)->watcher =
+	    watcher_code((*watch)->watcher, session, &callbacks, coder);
 }
 
 void

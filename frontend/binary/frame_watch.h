@@ -16,6 +16,7 @@
 struct frame_request;
 struct frame_watch;
 struct session;
+struct state_coder;
 
 /*
  * Answers a WATCH, with the events that are there already. *watch is the one
@@ -27,6 +28,13 @@ frame_watch_begin(struct session *session, const struct frame_request *request,
 
 /* The client has read all that was sent. NULL is allowed, as below. */
 void frame_watch_resume(struct frame_watch *watch);
+
+/* Returns true if the client has had only a part of a group of changes. */
+bool frame_watch_is_in_group(const struct frame_watch *watch);
+
+/* Encodes or decodes the session's watch, or that it has none. */
+void frame_watch_code(struct session *session, struct frame_watch **watch,
+    struct state_coder *coder);
 
 void frame_watch_close(struct frame_watch *watch);
 

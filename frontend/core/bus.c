@@ -387,6 +387,17 @@ bus_question_answers(const struct bus_question *question)
 							 : NULL;
 }
 
+struct slice
+bus_question_arguments(const struct bus_question *question)
+{
+	struct slice text = buffer_slice(&question->text);
+	struct slice words;
+	struct slice word;
+
+	CHECK(sized_take(&text, &words) && sized_take(&words, &word));
+	return words;
+}
+
 void
 bus_question_hold(struct bus_question *question, bool is_held)
 {
@@ -435,7 +446,8 @@ bus_create(struct front *front)
 	const struct listener_options listener = {.on_accept = on_accept,
 	    .context = bus,
 	    .handlers = &asking_handlers,
-	    .connections_kept = CONNECTIONS_KEPT};
+	    .connections_kept = CONNECTIONS_KEPT,
+	    .is_deferred = true};
 	struct error err;
 
 	bus->front = front;
@@ -447,6 +459,12 @@ bus_create(struct front *front)
 	else
 		bus->listener = listener_open(bus->net, bus->fd, &listener);
 	return bus;
+}
+
+void
+bus_start(struct bus *bus)
+{
+	listener_start(bus->listener);
 }
 
 void

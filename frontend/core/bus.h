@@ -62,7 +62,9 @@ struct bus_answers {
 	unsigned missing; /* workers */
 };
 
+/* Requests to this worker wait until bus_start(). */
 struct bus *bus_create(struct front *front);
+void bus_start(struct bus *bus);
 
 /* After all questions were closed. NULL is allowed. */
 void bus_close(struct bus *bus);
@@ -80,6 +82,9 @@ void bus_broadcast(struct bus *bus, const struct bus_request *request);
 /* Returns NULL while answers are pending, or if `question` is NULL. */
 const struct bus_answers *
 bus_question_answers(const struct bus_question *question);
+
+/* Returns the arguments of the request, each sized. */
+struct slice bus_question_arguments(const struct bus_question *question);
 
 /* While the request is held, its events queue at their senders. */
 void bus_question_hold(struct bus_question *question, bool is_held);

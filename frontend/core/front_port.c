@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "common/base/arithmetic.h"
-#include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/sync_point.h"
 #include "common/command/limits.h"
@@ -30,7 +29,10 @@
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/expiry/expiries.h"
 #include "frontend/core/first_user.h"
+#include "frontend/core/front_handover.h"
 #include "frontend/core/front_memory.h"
+#include "frontend/core/front_settings.h"
+#include "frontend/core/messaging/messages.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/collector/collector.h"
 #include "frontend/core/store/pin_timer.h"
@@ -58,6 +60,8 @@
 #define END_CHECK_MS 5
 /* The same while the stop is only announced, and all clients are served. */
 #define ANNOUNCED_CHECK_MS 20
+/* The same while all clients wait for the first batch of a handover. */
+#define FROZEN_CHECK_MS 1
 
 /*
  * A spare worker accepts connections once the others have this many each. From
@@ -72,43 +76,6 @@ static void on_tick(void *context);
 static void on_drain(void *context);
 static void on_end_check(void *context);
 static void on_pause_end(void *context);
-
-/* 0 where the setting is not there. */
-static uint64_t
-number(const struct settings *settings, const char *key)
-{
-	return settings_has(settings, key) ? settings_u64(settings, key) : 0;
-}
-
-static void
-limits_take(struct front *front)
-{
-	const struct settings *settings = front->settings;
-	uint64_t park_ms = number(settings, "park_timeout_ms");
-
-	front->limits = (struct front_limits){
-	    .databases = (unsigned)number(settings, "databases"),
-	    .key_bytes_max = number(settings, "key_bytes_max"),
-	    .value_bytes_max = number(settings, "value_bytes_max"),
-	    .batch_bytes_max = number(settings, "batch_bytes_max"),
-	    .connections_max = net_connections_max(
-		(unsigned)settings_u64(settings, "connections_max")),
-	    .idle_ms = settings_u64(settings, "idle_timeout_ms"),
-	    .request_ms = settings_u64(settings, "request_timeout_ms"),
-	    .park_ms = park_ms > 0 ? park_ms : 1,
-	};
-	/* None of them is there unless it is wanted. */
-	front->client_limits.rates = (struct client_rates){
-	    .connections = number(settings, "address_connections"),
-	    .requests = number(settings, "client_requests"),
-	    .bytes = number(settings, "client_bytes"),
-	};
-	front->needs_names = !front->role->has_no_store &&
-	    strcmp(settings_string(settings, "access"), "users") == 0;
-	front->is_open_to_all = front->needs_names ||
-	    strcmp(settings_string(settings, "access"), "open") == 0;
-	front_limit_other_hosts(front);
-}
 
 static void
 reader_open(struct front *front)
@@ -181,9 +148,7 @@ reads_open(struct front *front, struct error *err)
 
 	if (!settings_has(settings, "read_consistency"))
 		return STATUS_OK;
-	CHECK(consistency_parse(
-	    slice_of_string(settings_string(settings, "read_consistency")),
-	    &options.standard));
+	options.standard = front_read_consistency(front);
 	return reads_create(front->loop, &options, &front->reads, err);
 }
 
@@ -333,18 +298,6 @@ listeners_close(struct front *front)
 }
 
 static enum status
-tls_open_port(struct front *front, struct net_options *net, struct error *err)
-{
-	const struct settings *settings = front->settings;
-
-	if (!settings_has(settings, "tls_certificate"))
-		return STATUS_OK;
-	front->needs_tls =
-	    strcmp(settings_string(settings, "tls_required"), "yes") == 0;
-	return tls_port_open(settings, net, &front->tls, err);
-}
-
-static enum status
 port_open(struct front *front, struct error *err)
 {
 	const struct front_role *role = front->role;
@@ -360,10 +313,11 @@ port_open(struct front *front, struct error *err)
 	    .context = front,
 	    .handlers = &session_handlers,
 	    .refusal = role->refusal,
-	    .make_room = front->needs_names ? session_make_room : NULL,
+	    .make_room = session_make_room,
+	    .is_deferred = true,
 	};
 
-	if (tls_open_port(front, &net, err) != STATUS_OK)
+	if (front_open_tls(front, front->settings, &net, err) != STATUS_OK)
 		return err->code;
 	front->context = role->open(front, &net);
 	front->net = net_create(front->loop, &net);
@@ -373,6 +327,18 @@ port_open(struct front *front, struct error *err)
 	operator_listen(front, &listener);
 	front->bus = bus_create(front);
 	return STATUS_OK;
+}
+
+/* Begins to accept clients, and the requests of the other workers. */
+static void
+start_accepting(struct front *front)
+{
+	for (size_t i = 0; i < FRONT_LISTENERS; i++)
+		listener_start(front->listeners[i]);
+	if (front->role->has_no_store)
+		return;
+	bus_start(front->bus);
+	messages_start(front->messages);
 }
 
 static enum status
@@ -389,9 +355,10 @@ front_open(struct worker *worker, const struct front_role *role,
 	front->refusals = mem_new(sizeof(*front->refusals));
 	front->started_ms = loop_now_ms(front->loop);
 	front->operator_fd = -1;
+	front->is_adopting = worker_awaits_handover(worker);
 	front->refresh_log.interval_ms = 10000;
 	front->abort_log.interval_ms = 10000;
-	limits_take(front);
+	front_read_limits(front);
 	tally_init(&front->tally, front->loop);
 	front_memory_open(front);
 	TAILQ_INIT(&front->sessions);
@@ -415,6 +382,8 @@ front_open(struct worker *worker, const struct front_role *role,
 		    "text=\"auth.access is 'users', but no user exists, so "
 		    "only this host's root and the node's own user have "
 		    "access; create one with 'kvctl user add'\"");
+	if (!front->is_adopting)
+		start_accepting(front);
 	worker_ready(worker);
 	return STATUS_OK;
 }
@@ -440,11 +409,29 @@ on_start(void *context, struct worker *worker, struct error *err)
 	    err, STATUS_INVALID, "no frontend has the role \"%s\"", name);
 }
 
+static enum status
+on_settings(void *context, const struct settings *settings, struct error *err)
+{
+	return front_reconfigure(((struct job *)context)->front, settings, err);
+}
+
 static void
-on_stop_soon(void *context)
+on_adopt(void *context, struct handover_end end)
 {
 	struct front *front = ((struct job *)context)->front;
 
+	front->adoption = adoption_create(front, end, start_accepting);
+}
+
+static void
+on_stop_soon(void *context, bool has_successor)
+{
+	struct front *front = ((struct job *)context)->front;
+
+	/* A worker that is draining after a restart already has a successor. */
+	if (has_successor && !front->role->has_no_store &&
+	    front->stage == FRONT_SERVES)
+		front->passing = FRONT_EXPECTS_SUCCESSOR;
 	session_stop_begin(front, true);
 	on_end_check(front);
 }
@@ -459,8 +446,8 @@ on_stop(void *context, struct worker *worker)
 
 	session_stop_begin(front, false);
 	front->stage = FRONT_STOPS;
-	front_pause(front, FRONT_PAUSES_NONE, 0);
 	listeners_close(front);
+	front_pass_begin(front);
 	loop_timer_start(front->drain_timer, front->role->late_ms);
 	on_end_check(front);
 }
@@ -482,10 +469,20 @@ on_drain(void *context)
 	on_end_check(front);
 }
 
+static uint64_t
+end_check_interval_ms(const struct front *front)
+{
+	if (front->stage == FRONT_SERVES)
+		return ANNOUNCED_CHECK_MS;
+	return front->passing == FRONT_PREPARES_FIRST_BATCH ? FROZEN_CHECK_MS
+							    : END_CHECK_MS;
+}
+
 static void
 on_end_check(void *context)
 {
 	struct front *front = context;
+	bool is_passed = front_pass_step(front);
 	struct spared_sessions spared = session_stop_sweep(front);
 
 	worker_delay_stop(front->worker, spared.delay_stop);
@@ -493,13 +490,14 @@ on_end_check(void *context)
 	if (front->stage == FRONT_ENDS_ALL && !spared.exist)
 		identities_refuse(front->identities);
 	if (front->stage != FRONT_SERVES && net_stream_count(front->net) == 0 &&
+	    is_passed && adoption_is_over(front->adoption) &&
 	    (front->role->has_no_store ||
-		write_client_is_idle(front->write_client)))
+		write_client_is_idle(front->write_client))) {
+		front_pass_finish(front);
 		worker_stopped(front->worker);
-	else
-		loop_timer_start(front->end_timer,
-		    front->stage == FRONT_SERVES ? ANNOUNCED_CHECK_MS
-						 : END_CHECK_MS);
+		return;
+	}
+	loop_timer_start(front->end_timer, end_check_interval_ms(front));
 }
 
 static void
@@ -543,6 +541,7 @@ on_close(void *context)
 
 	if (front == NULL)
 		return;
+	adoption_close(front->adoption);
 	listeners_close(front);
 	if (front->operator_fd >= 0)
 		close(front->operator_fd);
@@ -666,6 +665,8 @@ front_main(const struct front_role *const *roles)
 	    .on_start = on_start,
 	    .on_stop = on_stop,
 	    .on_stop_soon = on_stop_soon,
+	    .on_adopt = on_adopt,
+	    .on_settings = on_settings,
 	    .on_close = on_close,
 	    .prefaults = true,
 	};

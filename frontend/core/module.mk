@@ -1,5 +1,6 @@
 $(call library,frontend/core,\
-    bus.c first_user.c front_memory.c front_port.c \
+    bus.c first_user.c front_adopt.c front_memory.c front_pass.c front_port.c \
+    front_settings.c \
     auth/digest_set.c auth/guesses.c auth/hash_permits.c auth/passwords.c \
     call/resp_selection.c call/task_snapshot.c call/tcp_ahead.c \
     call/tcp_call.c call/tcp_copies.c call/tcp_shared.c \
@@ -13,12 +14,12 @@ $(call library,frontend/core,\
     eviction/lasting_ranges.c eviction/lasting_run.c \
     expiry/expiries.c expiry/expiry_index.c expiry/expiry_rebuild.c \
     expiry/event_classes.c \
-    messaging/message_audit.c messaging/messages.c \
+    messaging/message_audit.c messaging/messages.c messaging/messages_handover.c \
     session/failed_write.c \
     session/identity.c session/pending_writes.c \
     session/prefix_delete.c session/routing.c \
     session/refusals.c session/reply_source.c session/reservations.c \
-    session/session.c \
+    session/session.c session/session_handover.c \
     session/session_accept.c session/session_limits.c session/session_memory.c \
     session/session_reads.c session/session_requests.c \
     session/session_stop.c session/trace.c \
@@ -33,10 +34,11 @@ $(call library,frontend/core,\
     trace/trace_sampler.c trace/trace_words.c \
     uses/read_times.c uses/use_history.c \
     watch/feed_waiter.c watch/watch.c watch/watch_cause.c watch/watch_cursor.c \
+    watch/watch_handover.c \
     worker/client_limits.c worker/cpu_time.c worker/front.c worker/front_shard.c \
     worker/memory_quota.c worker/own_nodes.c worker/periodic_job.c worker/tally.c,\
     common/base common/log common/codec common/types common/command common/shard common/os\
-    common/lsm/table common/lsm/view common/metrics common/loop common/net common/tls common/worker\
+    common/lsm/table common/lsm/view common/metrics common/handover common/loop common/net common/tls common/worker\
     common/ipc common/pubsub common/feed common/quota common/executor frontend/write_client frontend/protocol\
     frontend/access,)
 $(call unit_tests,frontend/core,\

@@ -738,3 +738,27 @@ http_assembler_next(
 		head_keep(assembler);
 	return assembled;
 }
+
+bool
+http_assembler_can_replay(const struct http_assembler *assembler)
+{
+	if (assembler->phase == PHASE_DONE || assembler->phase == PHASE_HEAD)
+		return true;
+	return !assembler->is_skipping && assembler->spooled_body == NULL &&
+	    (assembler->phase == PHASE_SIZED ||
+		(assembler->phase == PHASE_CHUNKED &&
+		    http_chunks_can_replay(&assembler->chunks)));
+}
+
+void
+http_assembler_replay(
+    const struct http_assembler *assembler, struct buffer *out)
+{
+	if (assembler->phase == PHASE_DONE)
+		return;
+	buffer_append_slice(out, buffer_slice(&assembler->head));
+	if (assembler->phase == PHASE_CHUNKED)
+		http_chunks_replay(&assembler->chunks, body_of(assembler), out);
+	else if (assembler->phase == PHASE_SIZED)
+		buffer_append_slice(out, body_of(assembler));
+}

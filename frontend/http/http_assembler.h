@@ -21,6 +21,7 @@
 
 #include <stddef.h>
 
+#include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "frontend/http/http_problem.h"
 #include "frontend/http/http_request.h"
@@ -86,6 +87,13 @@ size_t http_assembler_body_bytes(const struct http_assembler *assembler);
  */
 bool http_assembler_spool(struct http_assembler *assembler,
     struct spool_file *spool, size_t expected_bytes);
+
+/* Returns false if the incomplete request cannot be rebuilt from memory. */
+bool http_assembler_can_replay(const struct http_assembler *assembler);
+
+/* Appends the input that brings a new assembler into the same state. */
+void http_assembler_replay(
+    const struct http_assembler *assembler, struct buffer *out);
 
 /* Frees the body of a request that has been dealt with. */
 void http_assembler_drop_body(struct http_assembler *assembler);

@@ -1,5 +1,7 @@
 #include "frontend/http/http_chunks.h"
 
+#include <inttypes.h>
+
 #include "common/base/text.h"
 #include "frontend/http/http_request.h"
 
@@ -120,4 +122,28 @@ http_chunks_next(
 			return HTTP_CHUNKS_END;
 	}
 	return HTTP_CHUNKS_MORE;
+}
+
+bool
+http_chunks_can_replay(const struct http_chunks *chunks)
+{
+	return chunks->state == CHUNK_SIZE
+	    ? chunks->digits == 0
+	    : chunks->state >= CHUNK_DATA && chunks->state <= CHUNK_DATA_LF;
+}
+
+void
+http_chunks_replay(
+    const struct http_chunks *chunks, struct slice body, struct buffer *out)
+{
+	uint64_t size = body.size + chunks->left;
+
+	if (size == 0)
+		return;
+	buffer_printf(out, "%" PRIx64 "\r\n", size);
+	buffer_append_slice(out, body);
+	if (chunks->state == CHUNK_DATA_LF || chunks->state == CHUNK_SIZE)
+		buffer_append_byte(out, '\r');
+	if (chunks->state == CHUNK_SIZE)
+		buffer_append_byte(out, '\n');
 }

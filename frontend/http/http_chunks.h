@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/base/buffer.h"
 #include "common/base/slice.h"
 
 /* Of one chunk's extensions, and of all trailers together. */
@@ -36,5 +37,12 @@ void http_chunks_start(struct http_chunks *chunks);
 /* Takes what it understands off the front of `input`, up to a piece of data. */
 enum http_chunks_step http_chunks_next(
     struct http_chunks *chunks, struct slice *input, struct slice *data);
+
+/* Returns false within the size line of a chunk, and after the last chunk. */
+bool http_chunks_can_replay(const struct http_chunks *chunks);
+
+/* Appends the input that leads to this state, with `body` as its data. */
+void http_chunks_replay(
+    const struct http_chunks *chunks, struct slice body, struct buffer *out);
 
 #endif

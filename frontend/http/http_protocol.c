@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/codec/integer.h"
+#include "common/handover/state_coder.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/os/clock.h"
 #include "frontend/core/eviction/evictor.h"
@@ -135,7 +136,8 @@ prepare(struct session *session, struct request *request)
 	/* After STOP, what was asked already is the last that is answered. */
 	request->is_last = !parsed->keeps_alive ||
 	    (front->stage != FRONT_SERVES &&
-		request->input.size == request->size);
+		request->input.size == request->size &&
+		!session_is_passable(session));
 	http->began_ms = 0; /* the next one has its own time */
 	http->call.reply = (struct http_reply){
 	    .out = request->out,
@@ -475,6 +477,59 @@ http_is_new(const struct session *session)
 	return !http->has_had_request;
 }
 
+static struct session_progress
+http_progress(const struct session *session)
+{
+	const struct http *http = session->protocol_state;
+
+	return (struct session_progress){
+	    .is_in_request = http->is_held ||
+		(session->has_part &&
+		    !http_assembler_can_replay(http->assembler)),
+	    .is_in_event = http_watch_is_in_group(http->call.watch),
+	};
+}
+
+/* Passes the part of a request that the assembler has taken from the input. */
+static void
+code_partial_request(struct session *session, struct state_coder *coder)
+{
+	struct http *http = session->protocol_state;
+	struct buffer replay = {0};
+	struct slice part;
+	size_t consumed;
+
+	if (session->has_part)
+		http_assembler_replay(http->assembler, &replay);
+	part = state_bytes(coder, buffer_slice(&replay), SIZE_MAX);
+	if (coder->is_decoding && part.size > 0) {
+		session->has_part = state_require(coder,
+		    http_assembler_next(http->assembler, part, &consumed) ==
+			HTTP_ASSEMBLED_MORE);
+		/* The previous worker has sent "100 Continue". */
+		(void)http_assembler_takes_continue(http->assembler);
+	}
+	buffer_deinit(&replay);
+}
+
+/*
+ * Not passed, of struct http:
+ *   set up again         shared
+ *   of a single request  assembled size is_held invites is_head_routed
+ *                        routes_head began_ms targets attempt_bytes
+ */
+static void
+http_code(struct session *session, struct state_coder *coder)
+{
+	struct http *http = session->protocol_state;
+
+	http->has_had_request = state_flag(coder, http->has_had_request);
+	state_buffer(coder, &http->credentials, HTTP_FIELDS_BYTES_MAX);
+	code_partial_request(session, coder);
+	http_watch_code(session, &http->call.watch, coder);
+	http_trace_code(&http->call, coder);
+}
+
 static const struct session_protocol http_protocol = {
     .metric = METRIC_PROTOCOL_HTTP,
     .keeps_pace = true,
@@ -489,6 +544,8 @@ static const struct session_protocol http_protocol = {
     .spool_request = http_spool_request,
     .describe = http_describe,
     .is_new = http_is_new,
+    .progress = http_progress,
+    .code = http_code,
     .on_room = http_on_room,
     .on_finish = http_on_finish,
 };
@@ -509,27 +566,41 @@ on_keys_free(void *context)
 	session_on_room(context);
 }
 
+static void
+apply_settings(struct http_shared *shared)
+{
+	const struct front_limits *limits = &shared->front->limits;
+
+	http_hosts_close(shared->hosts);
+	shared->hosts = http_hosts_open(shared->front->settings);
+	shared->tools.limits = (struct http_limits){.hosts = shared->hosts,
+	    .databases = limits->databases,
+	    .key_bytes_max = limits->key_bytes_max,
+	    .value_bytes_max = limits->value_bytes_max,
+	    .batch_bytes_max = limits->batch_bytes_max};
+}
+
+static void
+role_reconfigure(struct front *front, struct net_options *options)
+{
+	apply_settings(front->context);
+}
+
 static void *
 role_open(struct front *front, struct net_options *options)
 {
-	const struct front_limits *limits = &front->limits;
 	struct http_shared *shared = mem_new(sizeof(*shared));
 
 	shared->front = front;
 	front->messages = messages_create(front, on_message, front);
 	front->reservations = reservations_create(front, on_keys_free, front);
-	shared->hosts = http_hosts_open(front->settings);
 	shared->tools = (struct http_tools){
 	    .keys = {.view = front->reader},
 	    .store = tcp_reader_store(&shared->tools.keys),
 	    .tags = {.reader = front->reader},
 	    .lookups = &front->tally.lookups,
-	    .limits = {.hosts = shared->hosts,
-		.databases = limits->databases,
-		.key_bytes_max = limits->key_bytes_max,
-		.value_bytes_max = limits->value_bytes_max,
-		.batch_bytes_max = limits->batch_bytes_max},
 	};
+	apply_settings(shared);
 	options->input_bytes_max = INPUT_BYTES_MAX;
 	options->output_bytes_high = OUTPUT_BYTES_HIGH;
 	return shared;
@@ -570,5 +641,6 @@ const struct front_role http_role = {
     .host_refusal = FRONT_REFUSAL,
     .late_ms = 100,
     .open = role_open,
+    .reconfigure = role_reconfigure,
     .close = role_close,
 };

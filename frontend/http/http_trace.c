@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/word.h"
+#include "common/handover/state_coder.h"
 #include "frontend/access/rights.h"
 #include "frontend/core/bus.h"
 #include "frontend/core/session/session.h"
@@ -144,6 +145,25 @@ http_trace_on_room(struct http_trace *trace)
 {
 	if (trace != NULL && trace->question != NULL)
 		bus_question_hold(trace->question, false);
+}
+
+void
+http_trace_code(struct http_call *call, struct state_coder *coder)
+{
+	struct http_trace *trace;
+
+	if (!state_flag(coder, call->trace != NULL))
+		return;
+	if (coder->is_decoding)
+		call->trace = mem_new(sizeof(*trace));
+	trace = call->trace;
+	trace->is_sampled = state_flag(coder, trace->is_sampled);
+	STATE_NUMBER(coder, trace->slower_us, SLOWER_US_MAX);
+	if (!state_require(coder, call->watch == NULL))
+		return;
+	trace->question = subscribe(trace, call->session);
+	if (state_require(coder, trace->question != NULL))
+		session_listen(call->session, true);
 }
 
 void

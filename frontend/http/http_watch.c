@@ -2,11 +2,13 @@
 
 #include <stdio.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/buffer.h"
 #include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/base/word.h"
 #include "common/codec/decimal.h"
+#include "common/handover/state_coder.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/os/clock.h"
@@ -41,9 +43,11 @@ struct http_watch {
 	bool has_place;
 	struct watch_cursor after;
 	bool is_event_stream;
+	bool is_adopted; /* from the previous worker */
 	bool has_begun; /* an event has been sent */
 	struct http_reply reply;
 	struct http_date date;
+	uint64_t started_ms;
 	struct loop_timer *timer;
 	/* An ordinary response: */
 	unsigned wait_s; /* 0: it is none */
@@ -462,7 +466,9 @@ respond(struct http_watch *watch)
 		return;
 	}
 	if (watch->count == 0) {
-		if (!watcher_place(watch->watcher, &event.place)) {
+		/* A decoded watch has its cursor before the feed is open. */
+		if (!watcher_place(watch->watcher, &event.place) &&
+		    !(watch->is_adopted && event.place.history != 0)) {
 			refuse_unknown(watch);
 			return;
 		}
@@ -525,6 +531,20 @@ http_watch_on_room(struct http_watch *watch)
 		on_event(watch);
 }
 
+static void
+start_response(struct http_watch *watch, struct session *session)
+{
+	struct loop *loop = session->front->loop;
+	uint64_t limit_ms = watch->wait_s > 0 ? watch->wait_s * 1000 : BEGIN_MS;
+
+	watch->session = session;
+	watch->reply.date = &watch->date;
+	watch->timer = loop_timer_create(loop, on_time, watch);
+	loop_timer_start(watch->timer,
+	    u64_excess(watch->started_ms + limit_ms, loop_now_ms(loop)));
+	session_listen(session, true);
+}
+
 void
 http_watch_start(struct http_watch *watch, struct session *session,
     const struct http_reply *reply)
@@ -538,15 +558,11 @@ http_watch_start(struct http_watch *watch, struct session *session,
 	    .context = watch,
 	};
 
-	watch->session = session;
 	watch->reply = *reply;
-	watch->reply.date = &watch->date;
 	watch->reply.closes |= watch->wait_s == 0;
-	watch->timer = loop_timer_create(session->front->loop, on_time, watch);
-	loop_timer_start(
-	    watch->timer, watch->wait_s > 0 ? watch->wait_s * 1000 : BEGIN_MS);
+	watch->started_ms = loop_now_ms(session->front->loop);
 	watch->watcher = watcher_create(session, &options);
-	session_listen(session, true);
+	start_response(watch, session);
 }
 
 void
@@ -556,4 +572,47 @@ http_watch_finish(struct http_watch *watch)
 		return;
 	watch->reply.closes = true;
 	end_response(watch);
+}
+
+bool
+http_watch_is_in_group(const struct http_watch *watch)
+{
+	return is_responding(watch) &&
+	    (watch->count > 0 || watcher_is_in_group(watch->watcher));
+}
+
+/*
+ * Not passed, of struct http_watch:
+ *   the watcher has them  prefix end database is_local consistency has_place
+ *                         after
+ *   set up again          session date timer
+ *   empty between groups  body count is_whole is_denied is_foreign
+ */
+void
+http_watch_code(struct session *session, struct http_watch **place,
+    struct state_coder *coder)
+{
+	struct watcher_options callbacks = {.on_event = on_event};
+	struct http_watch *watch;
+
+	if (!state_flag(coder, is_responding(*place)))
+		return;
+	if (coder->is_decoding)
+		*place = mem_new(sizeof(*watch));
+	callbacks.context = watch = *place;
+	watch->is_event_stream = state_flag(coder, watch->is_event_stream);
+	watch->has_begun = state_flag(coder, watch->has_begun);
+	STATE_NUMBER(coder, watch->wait_s, HTTP_WATCH_SECONDS_MAX);
+	watch->started_ms = state_past(coder, watch->started_ms);
+	watch->reply.is_head = state_flag(coder, watch->reply.is_head);
+	watch->reply.is_old = state_flag(coder, watch->reply.is_old);
+	watch->reply.closes = state_flag(coder, watch->reply.closes);
+	watch->reply.has_lag = state_flag(coder, watch->reply.has_lag);
+	STATE_NUMBER(coder, watch->reply.lag_ms, UINT64_MAX);
+	watch->watcher =
+	    watcher_code(watch->watcher, session, &callbacks, coder);
+	if (!coder->is_decoding)
+		return;
+	watch->is_adopted = true;
+	start_response(watch, session);
 }

@@ -9,8 +9,8 @@
  *                                   all available events, or at the timeout
  *
  * An endless response occupies the whole connection. It ends when the client
- * disconnects or loses the permission to scan the keys, or when the worker
- * exits. The client then reconnects with the last cursor that it received.
+ * disconnects or loses the permission to scan the keys, or when the node stops.
+ * The client then reconnects with the last cursor that it received.
  *
  * Limits  HTTP_WATCH_BYTES_MAX, plus one event, are buffered for a client. An
  *         ordinary response ends at the first group boundary after that many
@@ -34,6 +34,7 @@ struct http_request;
 struct http_target;
 struct http_watch;
 struct session;
+struct state_coder;
 
 /*
  * Takes prefix, after, wait and consistency from the query, and Last-Event-ID;
@@ -58,5 +59,12 @@ void http_watch_on_room(struct http_watch *watch);
 
 /* The connection ends: writes what is left to say. */
 void http_watch_finish(struct http_watch *watch);
+
+/* Returns true if the response has only a part of a group. Accepts NULL. */
+bool http_watch_is_in_group(const struct http_watch *watch);
+
+/* Encodes or decodes the response that is under way, or that there is none. */
+void http_watch_code(struct session *session, struct http_watch **watch,
+    struct state_coder *coder);
 
 #endif

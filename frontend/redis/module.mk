@@ -1,6 +1,6 @@
 $(call library,frontend/redis,\
     resp_exec.c resp_preflight.c resp_protocol.c resp_route.c resp_stop.c resp_worker.c \
-    resp_drain.c resp_prefix_delete.c small_edits.c commands/resp_prefix.c \
+    resp_drain.c resp_handover.c resp_prefix_delete.c small_edits.c commands/resp_prefix.c \
     admin/resp_acl_log.c admin/resp_client.c admin/resp_client_pause.c \
     admin/resp_config.c admin/resp_config_store.c \
     admin/resp_info.c admin/resp_largest.c \
@@ -10,7 +10,7 @@ $(call library,frontend/redis,\
     blocking/resp_blocking.c blocking/returns.c blocking/wait_table.c \
     blocking/wait_turns.c blocking/waiter_news.c blocking/waiter_takes.c \
     blocking/pop_size.c blocking/waiter_claims.c \
-    blocking/waiter_groups.c blocking/waiter_results.c \
+    blocking/waiter_groups.c blocking/waiter_handover.c blocking/waiter_results.c \
     blocking/waiters.c blocking/wakeup_barrier.c \
     bulk/recipe.c bulk/recipe_steps.c \
     bulk/set_algebra.c bulk/staged_value.c \
@@ -61,7 +61,7 @@ $(call library,frontend/redis,\
     server/resp_server.c server/resp_server_figures.c \
     server/resp_server_stats.c server/slowlog.c \
     tracking/invalidation_targets.c tracking/resp_tracking.c tracking/tracked_keys.c \
-    tracking/tracker.c,\
+    tracking/tracker.c tracking/tracker_handover.c,\
     common/revision frontend/core frontend/redis/protocol frontend/redis/table,-ljansson)
 $(call unit_tests,frontend/redis,\
     blocking/test_wait_table blocking/test_wait_turns \

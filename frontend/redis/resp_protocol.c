@@ -24,6 +24,7 @@
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/resp_drain.h"
 #include "frontend/redis/resp_exec.h"
+#include "frontend/redis/resp_handover.h"
 #include "frontend/redis/resp_route.h"
 #include "frontend/redis/resp_stop.h"
 #include "frontend/redis/sentinel/sentinel.h"
@@ -591,7 +592,8 @@ resp_parse_cluster(struct session *session, struct request *request)
 	if (session->front->reads == NULL ||
 	    (request->class != REQUEST_READ &&
 		request->class != REQUEST_WRITE) ||
-	    request->is_long || !cluster_route(resp, request->out))
+	    request->is_long || session_is_replaying(session) ||
+	    !cluster_route(resp, request->out))
 		return true;
 	request->class = REQUEST_REFUSED;
 	finish(resp, request);
@@ -782,6 +784,7 @@ resp_on_room(struct session *session)
 		.on_gone = waiters_on_gone, .resubmit = resp_exec_resubmit, \
 		.is_new = resp_stop_is_new, .reroute = resp_drain_reroute,  \
 		.is_in_transaction = resp_stop_is_in_transaction,           \
+		.progress = resp_progress, .code = resp_code,               \
 	}
 
 const struct session_protocol redis_protocol =

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/mem.h"
 #include "common/worker/settings.h"
 #include "frontend/redis/pubsub/notifier.h"
@@ -45,7 +46,7 @@ resp_worker_open(struct tcp_shared *tcp)
 		server->worker = (unsigned)strtoul(dash + 1, NULL, 10);
 	server->figures = resp_figures_open(front);
 	resp_stats_init(&server->stats);
-	client_memory_init(&server->client_memory, front->settings);
+	client_memory_set_limit(&server->client_memory, front->settings);
 	tcp->client_memory = &server->client_memory;
 	slowlog_init(&server->slowlog);
 	server->subscribers = mem_new(sizeof(*server->subscribers));
@@ -60,6 +61,27 @@ resp_worker_open(struct tcp_shared *tcp)
 	front->tally.on_turn = on_turn;
 	front->tally.context = server;
 	return server;
+}
+
+void
+resp_worker_reconfigure(struct resp_server *server)
+{
+	const struct front *front = server->tcp->front;
+	size_t bytes_max = server->tcp->server.payload_bytes_max;
+	const struct session *session;
+
+	client_memory_set_limit(&server->client_memory, front->settings);
+	TAILQ_FOREACH(session, &front->sessions, link) {
+		struct resp *resp = resp_state(session);
+		struct resp_parser *parser;
+
+		if (resp == NULL)
+			continue;
+		/* A request may be half parsed, so the limit only rises. */
+		parser = &resp->parser;
+		parser->bulk_bytes_max = parser->request_bytes_max =
+		    u64_max(parser->request_bytes_max, bytes_max);
+	}
 }
 
 void

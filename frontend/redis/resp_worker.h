@@ -16,4 +16,7 @@ struct resp_server *resp_worker_open(struct tcp_shared *tcp);
 /* NULL is allowed. */
 void resp_worker_close(struct resp_server *server);
 
+/* Call when the settings of the worker have changed. */
+void resp_worker_reconfigure(struct resp_server *server);
+
 #endif

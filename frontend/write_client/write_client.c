@@ -795,3 +795,9 @@ write_client_close(struct write_client *client)
 	mem_free((void *)(uintptr_t)client->options.path);
 	mem_free(client);
 }
+
+void
+write_client_set_wait(struct write_client *client, uint64_t wait_ms)
+{
+	client->options.wait_ms = wait_ms;
+}

@@ -3,6 +3,7 @@
 #include <stdbool.h>
 
 #include "common/codec/append.h"
+#include "common/handover/state_coder.h"
 
 void
 pubsub_message_encode(const struct pubsub_message *message, struct buffer *out)
@@ -29,6 +30,7 @@ is_whole(const struct pubsub_message *message)
 	return message->index == 0 && message->message_count == 0 &&
 	    message->change_count == 0 &&
 	    (message->step == PUBSUB_TABLE ||
+		(message->step == PUBSUB_RESEND && message->events.size == 0) ||
 		(message->step == PUBSUB_ASK && message->messages == 0 &&
 		    message->changes == 0 && message->events.size == 0));
 }
@@ -49,4 +51,19 @@ pubsub_message_decode(struct slice body, struct pubsub_message *out)
 	out->step = (enum pubsub_step)step;
 	out->events = body;
 	return is_whole(out);
+}
+
+void
+pubsub_message_code(struct pubsub_message *message, struct state_coder *coder)
+{
+	struct buffer encoded = {0};
+	struct slice body;
+
+	if (!coder->is_decoding)
+		pubsub_message_encode(message, &encoded);
+	body = state_bytes(coder, buffer_slice(&encoded), SIZE_MAX);
+	if (coder->is_decoding)
+		(void)state_require(
+		    coder, pubsub_message_decode(body, message));
+	buffer_deinit(&encoded);
 }

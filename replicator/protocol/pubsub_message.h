@@ -17,10 +17,13 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 
+struct state_coder;
+
 enum pubsub_step {
 	PUBSUB_EVENTS = 1, /* messages, and changes of subscriptions */
 	PUBSUB_TABLE = 2, /* all subscriptions of the node */
 	PUBSUB_ASK = 3, /* for these */
+	PUBSUB_RESEND = 4, /* asks for the EVENTS from a place in the run on */
 };
 
 struct pubsub_message {
@@ -42,5 +45,9 @@ pubsub_message_encode(const struct pubsub_message *message, struct buffer *out);
 /* Returns false if the body is malformed. */
 bool
 pubsub_message_decode(struct slice body, struct pubsub_message *out) MUST_CHECK;
+
+/* Encodes or decodes a message in a handover. */
+void
+pubsub_message_code(struct pubsub_message *message, struct state_coder *coder);
 
 #endif

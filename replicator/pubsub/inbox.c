@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/mem.h"
+#include "common/handover/state_coder.h"
 
 struct inbox_item {
 	struct pubsub_message message; /* its events follow the item */
@@ -135,4 +136,29 @@ inbox_take(struct inbox *inbox)
 	inbox->changes += item->message.change_count;
 	inbox->has_table |= item->message.step == PUBSUB_TABLE;
 	drop(inbox, item);
+}
+
+void
+inbox_code(struct inbox *inbox, struct state_coder *coder)
+{
+	const struct inbox_item *item = TAILQ_FIRST(&inbox->items);
+
+	STATE_NUMBER(coder, inbox->run, UINT64_MAX);
+	STATE_NUMBER(coder, inbox->previous_run, UINT64_MAX);
+	STATE_NUMBER(coder, inbox->messages, UINT64_MAX);
+	STATE_NUMBER(coder, inbox->changes, UINT64_MAX);
+	STATE_NUMBER(coder, inbox->lost, UINT64_MAX);
+	inbox->has_table = state_flag(coder, inbox->has_table);
+	while (state_flag(coder, item != NULL)) {
+		struct pubsub_message message = {0};
+
+		if (item != NULL)
+			message = item->message;
+		pubsub_message_code(&message, coder);
+		/* The wait for missing events begins again. */
+		if (item != NULL)
+			item = TAILQ_NEXT(item, link);
+		else if (state_is_restoring(coder))
+			inbox_add(inbox, &message, coder->batch->now_ms);
+	}
 }

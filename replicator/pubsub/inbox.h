@@ -18,10 +18,11 @@
 
 #include "replicator/protocol/pubsub_message.h"
 
-#define INBOX_GAP_MS 500u
+#define INBOX_GAP_MS 2000u
 #define INBOX_BYTES_MAX ((size_t)16 << 20)
 
 struct inbox_item;
+struct state_coder;
 
 struct inbox {
 	uint64_t run; /* of the node that speaks; 0: it has not yet */
@@ -53,5 +54,8 @@ enum inbox_turn inbox_next(
 
 /* The next one is done with. */
 void inbox_take(struct inbox *inbox);
+
+/* Encodes the inbox, or decodes into an empty one. */
+void inbox_code(struct inbox *inbox, struct state_coder *coder);
 
 #endif

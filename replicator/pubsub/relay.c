@@ -5,73 +5,26 @@
 
 #include "common/base/mem.h"
 #include "common/ipc/ipc_socket.h"
-#include "common/loop/loop.h"
 #include "common/metrics/metrics.h"
-#include "common/net/stream.h"
+#include "common/net/stream_handover.h"
 #include "common/os/path.h"
 #include "common/os/random.h"
 #include "common/pubsub/pubsub_event.h"
-#include "replicator/apply/applier.h"
-#include "replicator/node/replicator.h"
-#include "replicator/pubsub/inbox.h"
+#include "replicator/pubsub/relay_private.h"
 
 #define TICK_MS 500
 
 /* For this long after sending, a node announces its event count. */
-#define SIGNS_MS 10000
+#define SIGNS_MS OUTBOX_MS
+
+/* Between two requests for the same missing events. */
+#define RESEND_MS 200
 
 /* Of events that go to other nodes together. */
 #define GATHERED_BYTES_MAX ((size_t)256 << 10)
 
 /* Limits the subscriptions sent to another node; one more may exceed it. */
 #define TABLE_BYTES_MAX ((size_t)32 << 20)
-
-struct worker {
-	struct relay *relay;
-	struct stream *stream;
-	struct subscriptions *subscriptions;
-	bool has_lost_all; /* for pubsub_stream_send() */
-	TAILQ_ENTRY(worker) link;
-};
-
-/* Another node. */
-struct remote {
-	struct relay *relay;
-	uint64_t id; /* 0: there is none in this entry */
-	uint64_t received_ms;
-	uint64_t requested_ms; /* for its subscriptions */
-	uint64_t run; /* the run that the subscription table is from */
-	struct subscriptions *subscriptions;
-	struct inbox inbox;
-	uint64_t lost; /* of inbox.lost, what was reported */
-	struct applied_wait wait; /* for the next message's index */
-	bool waits;
-};
-
-struct relay {
-	struct loop *loop;
-	struct relay_options options;
-	struct net *net;
-	struct listener *listener;
-	int fd;
-	TAILQ_HEAD(, worker) workers;
-	struct remote remotes[CONFIGURATION_SERVERS_MAX];
-	struct subscriptions *subscriptions; /* of all */
-	uint64_t name_count; /* to which workers have subscribed */
-	struct buffer scratch;
-	/* For other nodes; with what was sent before. */
-	struct buffer gathered;
-	struct pubsub_message next;
-	struct loop_task speak;
-	struct buffer body;
-	uint64_t sent_ms;
-	struct loop_timer *tick;
-	/* Makes this node learn the commit index without delay. */
-	struct read_request read;
-	bool is_reading;
-	uint64_t read_ms;
-	bool is_closing;
-};
 
 /* To other nodes */
 
@@ -105,6 +58,7 @@ speak(struct relay *relay)
 	next->index = applier_applied_index(relay->options.applier);
 	next->events = buffer_slice(&relay->gathered);
 	send_to(relay, next, 0);
+	outbox_add(&relay->outbox, next, loop_now_ms(relay->loop));
 	next->messages += next->message_count;
 	next->changes += next->change_count;
 	next->message_count = next->change_count = 0;
@@ -145,6 +99,31 @@ ask(struct remote *remote, uint64_t now_ms)
 		return;
 	remote->requested_ms = now_ms;
 	send_to(relay, &message, remote->id);
+}
+
+static void
+request_resend(struct remote *remote, uint64_t now_ms)
+{
+	const struct inbox *inbox = &remote->inbox;
+	const struct pubsub_message request = {.step = PUBSUB_RESEND,
+	    .run = inbox->run,
+	    .messages = inbox->messages,
+	    .changes = inbox->changes};
+
+	if (now_ms - remote->resend_ms < RESEND_MS)
+		return;
+	remote->resend_ms = now_ms;
+	send_to(remote->relay, &request, remote->id);
+}
+
+/* The receiver ignores the events that it already has. */
+static void
+resend(struct relay *relay, const struct pubsub_message *request, uint64_t to)
+{
+	for (const struct outbox_item *item =
+		 outbox_find(&relay->outbox, request);
+	     item != NULL; item = STAILQ_NEXT(item, link))
+		send_to(relay, &item->message, to);
 }
 
 static void
@@ -238,22 +217,30 @@ on_worker_gone(struct stream *stream, void *context, enum stream_end why)
 	mem_free(worker);
 }
 
-static const struct stream_handlers worker_handlers = {
+const struct stream_handlers relay_worker_handlers = {
     .on_data = on_data, .on_closed = on_worker_gone};
 
-static void *
-on_accept(struct stream *stream, void *context)
+struct worker *
+relay_add_worker(struct relay *relay, struct stream *stream)
 {
-	struct relay *relay = context;
 	struct worker *worker = mem_new(sizeof(*worker));
 
 	worker->relay = relay;
 	worker->stream = stream;
 	worker->subscriptions = subscriptions_create(NULL, NULL);
+	stream_set_context(stream, worker);
 	TAILQ_INSERT_TAIL(&relay->workers, worker, link);
+	return worker;
+}
+
+static void *
+on_accept(struct stream *stream, void *context)
+{
+	struct relay *relay = context;
+
 	pubsub_event_append_all(stream_output(stream), relay->subscriptions,
 	    SUBSCRIBER_CLUSTER, SIZE_MAX);
-	return worker;
+	return relay_add_worker(relay, stream);
 }
 
 /* From other nodes */
@@ -355,9 +342,11 @@ go_on(struct remote *remote)
 	struct relay *relay = remote->relay;
 	uint64_t now_ms = loop_now_ms(relay->loop);
 	const struct pubsub_message *message;
+	enum inbox_turn turn = INBOX_EMPTY;
 
 	while (!remote->waits &&
-	    inbox_next(&remote->inbox, now_ms, &message) == INBOX_READY) {
+	    (turn = inbox_next(&remote->inbox, now_ms, &message)) ==
+		INBOX_READY) {
 		report_gap(remote);
 		if (message->index >
 		    applier_applied_index(relay->options.applier)) {
@@ -367,6 +356,8 @@ go_on(struct remote *remote)
 		take(remote, message);
 		inbox_take(&remote->inbox);
 	}
+	if (turn == INBOX_GAP)
+		request_resend(remote, now_ms);
 }
 
 static void
@@ -390,6 +381,17 @@ remote_end(struct remote *remote)
 	*remote = (struct remote){0};
 }
 
+void
+relay_begin_remote(struct relay *relay, struct remote *remote, uint64_t id)
+{
+	remote->relay = relay;
+	remote->id = id;
+	remote->subscriptions = subscriptions_create(NULL, NULL);
+	remote->wait =
+	    (struct applied_wait){.on_applied = on_applied, .context = remote};
+	inbox_init(&remote->inbox);
+}
+
 /* Each member has an entry. The longest-silent node is no longer a member. */
 static struct remote *
 remote_of(struct relay *relay, uint64_t id)
@@ -405,12 +407,7 @@ remote_of(struct relay *relay, uint64_t id)
 	if (oldest->waits)
 		applier_forget(relay->options.applier, &oldest->wait);
 	remote_end(oldest);
-	oldest->relay = relay;
-	oldest->id = id;
-	oldest->subscriptions = subscriptions_create(NULL, NULL);
-	oldest->wait =
-	    (struct applied_wait){.on_applied = on_applied, .context = oldest};
-	inbox_init(&oldest->inbox);
+	relay_begin_remote(relay, oldest, id);
 	return oldest;
 }
 
@@ -420,8 +417,12 @@ relay_receive(struct relay *relay, uint64_t from, struct slice body)
 	struct pubsub_message message;
 	struct remote *remote;
 
-	if (!pubsub_message_decode(body, &message))
+	if (!relay->has_started || !pubsub_message_decode(body, &message))
 		return;
+	if (message.step == PUBSUB_RESEND) {
+		resend(relay, &message, from);
+		return;
+	}
 	if (message.step == PUBSUB_ASK) {
 		answer(relay, from);
 		return;
@@ -464,6 +465,8 @@ on_tick(void *context)
 
 	if (is_needed)
 		speak(relay);
+	outbox_expire(&relay->outbox, now_ms);
+	is_needed |= relay->outbox.bytes > 0;
 	for (size_t i = 0; i < CONFIGURATION_SERVERS_MAX; i++)
 		is_needed |= look_after(&relay->remotes[i], now_ms);
 	if (is_needed)
@@ -477,7 +480,8 @@ listen_for_workers(struct relay *relay, struct error *err)
 {
 	const struct listener_options options = {.on_accept = on_accept,
 	    .context = relay,
-	    .handlers = &worker_handlers};
+	    .handlers = &relay_worker_handlers,
+	    .is_deferred = true};
 	struct sockaddr_un address;
 	char path[PATH_BYTES_MAX];
 
@@ -500,6 +504,7 @@ relay_create(struct loop *loop, const struct relay_options *options,
 	relay->options = *options;
 	relay->fd = -1;
 	TAILQ_INIT(&relay->workers);
+	outbox_init(&relay->outbox);
 	relay->subscriptions = subscriptions_create(on_count, relay);
 	relay->next.step = PUBSUB_EVENTS;
 	while (relay->next.run == 0)
@@ -511,6 +516,16 @@ relay_create(struct loop *loop, const struct relay_options *options,
 	relay->net = net_create(loop, &pubsub_net);
 	*out = relay;
 	return listen_for_workers(relay, err);
+}
+
+void
+relay_start(struct relay *relay)
+{
+	relay->has_started = true;
+	listener_start(relay->listener);
+	loop_timer_start(relay->tick, 0);
+	if (buffer_size(&relay->gathered) > 0)
+		loop_defer(relay->loop, &relay->speak);
 }
 
 void
@@ -528,6 +543,7 @@ relay_close(struct relay *relay)
 	loop_task_cancel(relay->loop, &relay->speak);
 	loop_timer_close(relay->tick);
 	subscriptions_close(relay->subscriptions);
+	outbox_deinit(&relay->outbox);
 	buffer_deinit(&relay->scratch);
 	buffer_deinit(&relay->gathered);
 	buffer_deinit(&relay->body);

@@ -14,7 +14,7 @@
  * Threads  All on the loop's thread.
  * Limits   Buffers INBOX_BYTES_MAX from each other node,
  *          RELAY_WAITING_BYTES_MAX to each, and PUBSUB_WAITING_BYTES_MAX to
- *          each worker.
+ *          each worker. Keeps OUTBOX_BYTES_MAX for resending.
  */
 #ifndef REPLICATOR_PUBSUB_RELAY_H
 #define REPLICATOR_PUBSUB_RELAY_H
@@ -29,6 +29,7 @@
 #define RELAY_WAITING_BYTES_MAX ((size_t)16 << 20)
 
 struct applier;
+struct handover_end;
 struct loop;
 struct relay;
 struct replicator;
@@ -42,6 +43,15 @@ struct relay_options {
 /* BUSY where another one listens. */
 enum status relay_create(struct loop *loop, const struct relay_options *options,
     struct relay **out, struct error *err) MUST_CHECK;
+
+/* Begins to relay. Call either this, or relay_adopt(). */
+void relay_start(struct relay *relay);
+
+/* Continues where the previous replicator's relay has stopped, if it can. */
+void relay_adopt(struct relay *relay, const struct handover_end *predecessor);
+
+/* Call directly before relay_close(). Accepts NULL, and a closed end. */
+void relay_pass(struct relay *relay, const struct handover_end *successor);
 
 /* A PUBSUB of another member. */
 void relay_receive(struct relay *relay, uint64_t from, struct slice body);

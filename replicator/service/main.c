@@ -26,6 +26,7 @@
 #include "common/base/check.h"
 #include "common/base/memory_budget.h"
 #include "common/ipc/apply_message.h"
+#include "common/handover/handover_channel.h"
 #include "common/ipc/ipc_server.h"
 #include "common/ipc/lease_page.h"
 #include "common/log/log.h"
@@ -556,6 +557,8 @@ serve(
 	relay.replicator = service->replicator;
 	if (relay_create(loop, &relay, &service->relay, err) != STATUS_OK)
 		return err->code;
+	if (!worker_awaits_handover(service->worker))
+		relay_start(service->relay);
 	return ipc_server_create(loop, &server, &service->server, err);
 }
 
@@ -703,6 +706,15 @@ on_node(void *context, struct slice json)
 	admin_requests_on_node(service->admin_requests, json);
 }
 
+static void
+on_adopt(void *context, struct handover_end end)
+{
+	struct service *service = context;
+
+	relay_adopt(service->relay, &end);
+	handover_end_close(&end);
+}
+
 /* Answers nothing more. */
 static void
 on_close(void *context)
@@ -726,6 +738,7 @@ on_close(void *context)
 	writes_close(service->writes);
 	control_monitor_close(service->store_monitor);
 	reads_close(service->reads);
+	relay_pass(service->relay, worker_successor(service->worker));
 	relay_close(service->relay);
 	lease_page_close(service->lease_page);
 	*service = (struct service){0};
@@ -738,6 +751,7 @@ main(void)
 	    .on_start = on_start,
 	    .on_status = on_status,
 	    .on_node = on_node,
+	    .on_adopt = on_adopt,
 	    .on_close = on_close,
 	    .prefaults = true,
 	};

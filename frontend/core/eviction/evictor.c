@@ -527,7 +527,7 @@ evictor_start(struct front *front)
 	    settings_string(front->settings, "runtime_dir"));
 	evictor->exchange.received = evictor->round.recording.received;
 	evictor->exchange.log = front->access_log;
-	evictor->exchange.park_ms = front->limits.park_ms;
+	evictor_reconfigure(evictor);
 	evictor->exchange.publish = publish_report;
 	evictor->exchange.context = front;
 	evictor->job.round = (struct executor_job){.name = "evictor",
@@ -550,4 +550,11 @@ evictor_close(struct evictor *evictor)
 	access_log_close(evictor->exchange.received);
 	batch_builder_deinit(&evictor->round.writes);
 	mem_free(evictor);
+}
+
+void
+evictor_reconfigure(struct evictor *evictor)
+{
+	if (evictor != NULL)
+		evictor->exchange.park_ms = evictor->front->limits.park_ms;
 }

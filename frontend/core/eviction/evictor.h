@@ -26,4 +26,7 @@ void evictor_close(struct evictor *evictor);
 /* Returns true if the message is a node's report. Accepts NULL. */
 bool evictor_receive(struct evictor *evictor, const struct message *message);
 
+/* Call when the limits of the front have changed. Accepts NULL. */
+void evictor_reconfigure(struct evictor *evictor);
+
 #endif

@@ -1,6 +1,7 @@
 #include "frontend/core/messaging/message_audit.h"
 
 #include "common/base/mem.h"
+#include "common/handover/state_coder.h"
 #include "common/pubsub/pubsub_event.h"
 
 struct audited_publisher {
@@ -73,4 +74,26 @@ message_audit_check(struct message_audit *audit,
 	    .has_total = true};
 	return is_lost && subscribed_ms <= now_ms &&
 	    total->last_age_ms <= now_ms - subscribed_ms;
+}
+
+void
+message_audit_code(struct message_audit *audit, struct state_coder *coder)
+{
+	audit->started_ms = state_past(coder, audit->started_ms);
+	STATE_NUMBER(coder, audit->count, AUDIT_PUBLISHERS_MAX);
+	if (coder->is_decoding) {
+		mem_free(audit->publishers);
+		audit->publishers =
+		    mem_new_array(audit->count + 1, sizeof(*audit->publishers));
+	}
+	for (size_t i = 0; i < audit->count; i++) {
+		struct audited_publisher *publisher = &audit->publishers[i];
+
+		STATE_NUMBER(coder, publisher->id, UINT64_MAX);
+		STATE_NUMBER(coder, publisher->received, UINT64_MAX);
+		publisher->seen_ms = state_past(coder, publisher->seen_ms);
+		publisher->has_total = state_flag(coder, publisher->has_total);
+		publisher->is_excused =
+		    state_flag(coder, publisher->is_excused);
+	}
 }

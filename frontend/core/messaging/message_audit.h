@@ -21,6 +21,7 @@
 
 struct audited_publisher;
 struct pubsub_total;
+struct state_coder;
 
 /* Zeroed but for started_ms: no publisher is known. */
 struct message_audit {
@@ -44,5 +45,7 @@ void message_audit_excuse(struct message_audit *audit);
  */
 bool message_audit_check(struct message_audit *audit,
     const struct pubsub_total *total, uint64_t subscribed_ms, uint64_t now_ms);
+
+void message_audit_code(struct message_audit *audit, struct state_coder *coder);
 
 #endif

@@ -2,19 +2,17 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <sys/queue.h>
 
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/loop/loop.h"
 #include "common/metrics/metrics.h"
-#include "common/net/stream.h"
+#include "common/net/stream_handover.h"
 #include "common/os/path.h"
 #include "common/os/random.h"
 #include "common/pubsub/pubsub_event.h"
 #include "common/worker/settings.h"
-#include "frontend/core/worker/front.h"
-#include "frontend/core/messaging/message_audit.h"
+#include "frontend/core/messaging/messages_private.h"
 
 /* Delay before reconnecting to the replicator or another worker. */
 #define LOOK_MS 250
@@ -25,70 +23,17 @@
 /* Events are put together here; more memory is not kept for them. */
 #define SCRATCH_BYTES_MAX (64u << 10)
 
-/* A peer that receives this worker's messages. */
-struct messages_listener {
-	struct messages *messages;
-	struct stream *stream;
-	/* Of the worker; empty: the replicator, for other nodes. */
-	char name[FRONT_WORKER_BYTES_MAX];
-	bool is_http; /* has no subscribers, so gets only internal messages */
-	bool is_sharder; /* gets only the messages for other shards */
-	bool has_lost_all; /* for pubsub_stream_send() */
-	TAILQ_ENTRY(messages_listener) link;
-};
-
-/*
- * A peer that sends messages to this worker: another worker, or the replicator
- * on behalf of other nodes.
- */
-struct peer {
-	struct messages *messages;
-	struct stream *stream;
-	char name[FRONT_WORKER_BYTES_MAX];
-	uint64_t id; /* 0 until the peer has identified itself */
-	enum subscriber whose;
-	struct subscriptions *told;
-	struct messages_listener *listener; /* of the replicator or sharder */
-	TAILQ_ENTRY(peer) link;
-};
-
-struct messages {
-	struct front *front;
-	void (*on_message)(void *context, const struct message *message);
-	void *context;
-	uint64_t id; /* identifies this worker to its peers */
-	struct subscriptions *subscriptions; /* of all */
-	bool forwards; /* to other shards */
-	struct net *net;
-	struct loop_timer *look;
-	struct buffer scratch;
-	TAILQ_HEAD(, messages_listener) listeners;
-	TAILQ_HEAD(, peer) peers;
-	/* The messages of this worker's clients, counted in a cluster: */
-	uint64_t published_count;
-	uint64_t first_published_ms;
-	uint64_t last_published_ms;
-	uint64_t total_sent_ms;
-	struct loop_timer *total;
-	struct message_audit audit; /* of the messages from other nodes */
-	uint64_t subscription_count; /* of this worker's clients */
-	uint64_t
-	    subscribed_ms; /* there have been some since; else UINT64_MAX */
-};
-
 /* Sending */
 
-/* Sends the subscription counts of this worker's clients to all listeners. */
-static void
-on_count(void *context, enum subscription kind, struct slice name,
-    enum subscriber whose, uint64_t count)
+void
+messages_send_count(struct messages *messages, enum subscription kind,
+    struct slice name, uint64_t count)
 {
-	struct messages *messages = context;
 	const struct pubsub_event event = {
 	    .type = PUBSUB_COUNT, .kind = kind, .number = count, .name = name};
 	const struct messages_listener *listener;
 
-	if (whose != SUBSCRIBER_OWN || TAILQ_EMPTY(&messages->listeners))
+	if (TAILQ_EMPTY(&messages->listeners))
 		return;
 	buffer_clear(&messages->scratch, SCRATCH_BYTES_MAX);
 	pubsub_event_append(&messages->scratch, &event);
@@ -98,15 +43,19 @@ on_count(void *context, enum subscription kind, struct slice name,
 			    listener->stream, buffer_slice(&messages->scratch));
 }
 
-/* `name` is empty for the replicator. */
-static struct messages_listener *
-add_listener(
+static void
+on_count(void *context, enum subscription kind, struct slice name,
+    enum subscriber whose, uint64_t count)
+{
+	if (whose == SUBSCRIBER_OWN)
+		messages_send_count(context, kind, name, count);
+}
+
+struct messages_listener *
+messages_add_listener(
     struct messages *messages, struct stream *stream, struct slice name)
 {
-	const struct pubsub_event peer = {
-	    .type = PUBSUB_PEER, .number = messages->id};
 	struct messages_listener *listener = mem_new(sizeof(*listener));
-	struct buffer *out = stream_output(stream);
 
 	listener->messages = messages;
 	listener->stream = stream;
@@ -116,6 +65,20 @@ add_listener(
 	listener->is_sharder =
 	    slice_equal(name, slice_of_string(PUBSUB_SHARDER));
 	TAILQ_INSERT_TAIL(&messages->listeners, listener, link);
+	return listener;
+}
+
+/* Adds a listener, and sends it this worker's id and subscriptions. */
+static struct messages_listener *
+greet_listener(
+    struct messages *messages, struct stream *stream, struct slice name)
+{
+	const struct pubsub_event peer = {
+	    .type = PUBSUB_PEER, .number = messages->id};
+	struct messages_listener *listener =
+	    messages_add_listener(messages, stream, name);
+	struct buffer *out = stream_output(stream);
+
 	pubsub_event_append(out, &peer);
 	if (!listener->is_http && !listener->is_sharder)
 		pubsub_event_append_all(
@@ -228,6 +191,11 @@ messages_publish(struct messages *messages, const struct message *message)
 	struct messages_listener *listener;
 	uint64_t lost = is_cluster && find_replicator(messages) == NULL;
 
+	if (UNLIKELY(messages->is_passed)) {
+		if (!is_internal)
+			messages_add_to_backlog(messages, message);
+		return;
+	}
 	if (is_counted)
 		count_published(messages);
 	if (forwards && !has_sharder(messages))
@@ -258,6 +226,9 @@ messages_notify(struct messages *messages, const char *worker, uint64_t client,
 	struct messages_listener *listener;
 	bool is_heard = false;
 
+	/* A tracking client that is passed later gets a full invalidation. */
+	if (messages->is_passed)
+		return true;
 	buffer_clear(&messages->scratch, SCRATCH_BYTES_MAX);
 	pubsub_event_append(&messages->scratch, &event);
 	TAILQ_FOREACH(listener, &messages->listeners, link)
@@ -366,25 +337,36 @@ on_peer_gone(struct stream *stream, void *context, enum stream_end why)
 	mem_free(peer);
 }
 
-static const struct stream_handlers peer_handlers = {
+const struct stream_handlers messages_peer_handlers = {
     .on_data = on_data, .on_closed = on_peer_gone};
 
-/* Connects to a peer. Returns NULL if it is not listening. */
+struct peer *
+messages_add_peer(struct messages *messages, struct stream *stream)
+{
+	struct peer *peer = mem_new(sizeof(*peer));
+
+	peer->messages = messages;
+	peer->whose = SUBSCRIBER_NODE;
+	peer->told = subscriptions_create(NULL, NULL);
+	peer->stream = stream;
+	stream_set_context(stream, peer);
+	TAILQ_INSERT_TAIL(&messages->peers, peer, link);
+	return peer;
+}
+
+/* Returns NULL if the peer is not listening. */
 static struct peer *
-add_peer(struct messages *messages, const char *name, enum subscriber whose)
+connect_peer(struct messages *messages, const char *name, enum subscriber whose)
 {
 	struct peer *peer;
 	int fd = front_connect(messages->front, name);
 
 	if (fd < 0)
 		return NULL;
-	peer = mem_new(sizeof(*peer));
-	peer->messages = messages;
+	peer = messages_add_peer(messages,
+	    stream_create(messages->net, fd, &messages_peer_handlers, NULL));
 	peer->whose = whose;
-	peer->told = subscriptions_create(NULL, NULL);
 	snprintf(peer->name, sizeof(peer->name), "%s", name);
-	peer->stream = stream_create(messages->net, fd, &peer_handlers, peer);
-	TAILQ_INSERT_TAIL(&messages->peers, peer, link);
 	return peer;
 }
 
@@ -392,7 +374,7 @@ static void
 ask_worker(struct messages *messages, const char *name)
 {
 	const char *own = settings_string(messages->front->settings, "name");
-	struct peer *peer = add_peer(messages, name, SUBSCRIBER_NODE);
+	struct peer *peer = connect_peer(messages, name, SUBSCRIBER_NODE);
 	struct buffer words = {0};
 	uint8_t id[8];
 
@@ -414,9 +396,9 @@ messages_listen(struct messages *messages, struct stream *stream,
 	const struct peer *peer;
 
 	if (count != 2 || words[0].size >= sizeof(listener->name) ||
-	    words[1].size != 8)
+	    words[1].size != 8 || messages->is_passed)
 		return NULL;
-	listener = add_listener(messages, stream, words[0]);
+	listener = greet_listener(messages, stream, words[0]);
 	TAILQ_FOREACH(peer, &messages->peers, link)
 		if (peer->id == u64_load(words[1].data))
 			return listener;
@@ -450,12 +432,12 @@ static void
 connect_relay(struct messages *messages, const char *name,
     enum subscriber whose, const char *listener_name)
 {
-	struct peer *peer = add_peer(messages, name, whose);
+	struct peer *peer = connect_peer(messages, name, whose);
 
 	if (peer == NULL)
 		loop_timer_start(messages->look, LOOK_MS);
 	else
-		peer->listener = add_listener(
+		peer->listener = greet_listener(
 		    messages, peer->stream, slice_of_string(listener_name));
 }
 
@@ -470,6 +452,9 @@ on_look(void *context)
 	const struct front *front = messages->front;
 	struct error ignored;
 
+	if (messages->is_passed)
+		return;
+	schedule_total(messages);
 	(void)!directory_list(settings_string(front->settings, "runtime_dir"),
 	    on_name, messages, &ignored);
 	if (front->reads != NULL && find_replicator(messages) == NULL)
@@ -568,9 +553,13 @@ messages_create(struct front *front,
 	    loop_timer_create(front->loop, on_total_due, messages);
 	messages->audit.started_ms = loop_now_ms(front->loop);
 	messages->subscribed_ms = UINT64_MAX;
-	/* When this worker can be asked itself. */
-	loop_timer_start(messages->look, 0);
 	return messages;
+}
+
+void
+messages_start(struct messages *messages)
+{
+	loop_timer_start(messages->look, 0);
 }
 
 void
@@ -584,5 +573,6 @@ messages_close(struct messages *messages)
 	message_audit_deinit(&messages->audit);
 	subscriptions_close(messages->subscriptions);
 	buffer_deinit(&messages->scratch);
+	buffer_deinit(&messages->backlog);
 	mem_free(messages);
 }

@@ -31,6 +31,7 @@
 
 struct front;
 struct messages_listener;
+struct state_coder;
 struct stream;
 struct messages; /* front->messages, made by the role */
 
@@ -60,6 +61,9 @@ struct message {
 struct messages *messages_create(struct front *front,
     void (*on_message)(void *context, const struct message *message),
     void *context);
+
+/* Connects to the other workers. Call once this worker's bus accepts. */
+void messages_start(struct messages *messages);
 
 /* Call after the bus is closed. Accepts NULL. */
 void messages_close(struct messages *messages);
@@ -99,6 +103,28 @@ size_t messages_remote_bytes(const struct messages *messages);
 
 /* Logs that `count` subscribers were disconnected for a loss, if any. */
 void messages_log_disconnected(unsigned count, const char *reason);
+
+/* -- For the handover. -- */
+
+/*
+ * Encodes or decodes this worker's connections to the others. Decode them after
+ * the subscribers, and before messages_start().
+ */
+void messages_code(struct messages *messages, struct state_coder *coder);
+
+/*
+ * Call after each batch is sent. From the first call on this worker receives no
+ * messages, and those that it publishes go to a backlog for its successor.
+ */
+void messages_mark_passed(struct messages *messages);
+
+bool messages_have_backlog(const struct messages *messages);
+void
+messages_encode_backlog(struct messages *messages, struct state_coder *coder);
+
+/* In the successor. */
+void
+messages_publish_backlog(struct messages *messages, struct state_coder *coder);
 
 /* -- For the bus. -- */
 

@@ -6,6 +6,7 @@
 
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
+#include "common/handover/state_coder.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
@@ -16,6 +17,9 @@
 #include "frontend/core/worker/front.h"
 #include "frontend/core/store/key_reader.h"
 #include "frontend/core/session/session.h"
+
+/* Matches no state of the store, and so forces a lookup. */
+#define SEQUENCE_UNKNOWN UINT64_MAX
 
 /* A user's entry at one sequence number, shared by that user's sessions. */
 struct known_user {
@@ -301,8 +305,10 @@ rights_by_name(struct identity *identity, struct error *err)
 	struct known_user *now = find_user(identities, identity->user,
 	    slice_of_string(identity->user->name), err);
 
-	if (now == NULL)
+	if (now == NULL) {
+		identity->sequence = SEQUENCE_UNKNOWN;
 		return NULL;
+	}
 	identity->changes += now != identity->user;
 	known_release(identity->user);
 	identity->user = now;
@@ -435,6 +441,50 @@ let_in(struct identity *identity, struct known_user *known, size_t secret)
 		identity->secret = mem_new(text.size + 1);
 		memcpy(identity->secret, text.data, text.size);
 	}
+}
+
+static void
+restore_login(struct identity *identity, const struct known_user *passed,
+    struct slice secret)
+{
+	struct error ignored;
+	struct known_user *known = find_user(identity->front->identities, NULL,
+	    slice_of_string(passed->name), &ignored);
+
+	/* The store is not readable now. Keep the name for the next lookup. */
+	if (known == NULL) {
+		known = mem_new(sizeof(*known));
+		memcpy(known->name, passed->name, sizeof(known->name));
+		known->sequence = SEQUENCE_UNKNOWN;
+		known->owners = 1;
+	}
+	identity->user = known;
+	identity->sequence = SEQUENCE_UNKNOWN;
+	identity->changes = known->sequence != passed->sequence;
+	if (secret.size > 0) {
+		identity->secret = mem_new(secret.size + 1);
+		memcpy(identity->secret, secret.data, secret.size);
+	}
+}
+
+void
+identity_code(struct identity *identity, struct state_coder *coder)
+{
+	struct known_user user = {0};
+	struct slice secret = SLICE_EMPTY;
+
+	identity->is_expelled = state_flag(coder, identity->is_expelled);
+	if (!state_flag(coder, identity->user != NULL))
+		return;
+	if (identity->user != NULL)
+		user = *identity->user;
+	if (identity->secret != NULL)
+		secret = slice_of_string(identity->secret);
+	state_text(coder, user.name, sizeof(user.name));
+	STATE_NUMBER(coder, user.sequence, UINT64_MAX);
+	secret = state_bytes(coder, secret, SIZE_MAX);
+	if (state_is_restoring(coder))
+		restore_login(identity, &user, secret);
 }
 
 /* Verifies or hashes on a thread. `user` may be NULL. */

@@ -37,6 +37,7 @@ struct identities;
 struct settings;
 struct known_user;
 struct session;
+struct state_coder;
 
 /* Part of a session. Zero after the first three fields: not logged in. */
 struct identity {
@@ -135,6 +136,12 @@ enum identity_verdict identity_log_in_token(
 
 /* Resets the client to the state of a new connection. */
 void identity_log_out(struct identity *identity);
+
+/*
+ * Encodes or decodes the login. A decoded login is checked against its user
+ * before its first use. `changes` is then 0 only if the user is unchanged.
+ */
+void identity_code(struct identity *identity, struct state_coder *coder);
 
 /* Does user_hash() for a change of some user. */
 enum identity_verdict

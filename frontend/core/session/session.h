@@ -53,6 +53,7 @@
 #include "frontend/core/session/identity.h"
 #include "frontend/core/worker/memory_quota.h"
 #include "frontend/core/session/pending_writes.h"
+#include "frontend/core/session/session_handover.h"
 #include "frontend/core/store/reads.h"
 #include "frontend/core/worker/request.h"
 
@@ -179,6 +180,12 @@ struct session_protocol {
 	 */
 	bool (*is_in_transaction)(const struct session *session);
 
+	/* For session_handover.h. Both are NULL in a role without a store. */
+	struct session_progress (*progress)(const struct session *session);
+
+	/* Encodes the protocol's state, or decodes it into a new session. */
+	void (*code)(struct session *session, struct state_coder *coder);
+
 	/* The client has read all events: see session_push(). */
 	void (*on_room)(struct session *session);
 
@@ -264,6 +271,8 @@ struct session {
 	uint64_t held_place;
 	uint64_t held_ns;
 	uint64_t spared_since_ms; /* session_stop.h; 0: it is not spared */
+	bool is_passed; /* its connection belongs to the successor */
+	uint64_t replay_end; /* session_replay(): an offset in the stream */
 	TAILQ_HEAD(traced_writes, traced_write) traced;
 	TAILQ_ENTRY(session) link;
 	TAILQ_ENTRY(session) busy_link;

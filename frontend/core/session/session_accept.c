@@ -44,12 +44,18 @@ on_password(void *context)
 	session_wake(context);
 }
 
-static struct session *
-accept_stream(struct front *front, struct stream *stream,
+static void
+set_protocol(struct session *session, const struct session_protocol *protocol)
+{
+	session->protocol = protocol;
+	session->protocol_state = protocol->open(session);
+}
+
+struct session *
+session_create(struct front *front, struct stream *stream,
     const struct session_protocol *protocol, bool is_operator)
 {
 	struct session *session = mem_new(sizeof(*session));
-	struct error err;
 
 	session->waiter.on_result = session_on_batch_result;
 	session->front = front;
@@ -65,9 +71,22 @@ accept_stream(struct front *front, struct stream *stream,
 	session_memory_init(session);
 	TAILQ_INSERT_TAIL(&front->sessions, session, link);
 	if (protocol != NULL)
-		session_set_protocol(session, protocol);
+		set_protocol(session, protocol);
 	metrics_move(METRIC_CONNECTIONS, session_metric(session), 0, 1);
 	session_limits_enter(session);
+	return session;
+}
+
+static struct session *
+accept_stream(struct front *front, struct stream *stream,
+    const struct session_protocol *protocol, bool is_operator)
+{
+	struct session *session =
+	    session_create(front, stream, protocol, is_operator);
+	struct error err;
+
+	if (protocol != NULL)
+		metrics_add(METRIC_CONNECTIONS_TOTAL, protocol->metric, 0, 1);
 	/* A client that will be refused gets the timeout of one request. */
 	if (front_refuses(front, stream) || session_is_surplus(session, &err))
 		stream_await(stream, STREAM_AWAITS_REST);
@@ -86,7 +105,8 @@ session_select_protocol(struct session *session)
 	if (session->protocol != NULL)
 		return spoken->metric == session->protocol->metric;
 	metrics_move(METRIC_CONNECTIONS, session_metric(session), 0, -1);
-	session_set_protocol(session, spoken);
+	set_protocol(session, spoken);
+	metrics_add(METRIC_CONNECTIONS_TOTAL, spoken->metric, 0, 1);
 	metrics_move(METRIC_CONNECTIONS, session_metric(session), 0, 1);
 	return true;
 }
@@ -133,6 +153,8 @@ session_make_room(void *context)
 	struct session *session;
 	struct error ignored;
 
+	if (!front->needs_names)
+		return false;
 	TAILQ_FOREACH(session, &front->sessions, link) {
 		if (now_ms - session->accepted_ms < LOGIN_GRACE_MS)
 			break;

@@ -111,14 +111,9 @@ session_metric(const struct session *session)
 					 : METRIC_PROTOCOL_RESP;
 }
 
-static inline void
-session_set_protocol(
-    struct session *session, const struct session_protocol *protocol)
-{
-	session->protocol = protocol;
-	session->protocol_state = protocol->open(session);
-	metrics_add(METRIC_CONNECTIONS_TOTAL, protocol->metric, 0, 1);
-}
+/* `protocol` is NULL if the client's first byte selects it. */
+struct session *session_create(struct front *front, struct stream *stream,
+    const struct session_protocol *protocol, bool is_operator);
 
 /*
  * Selects the protocol from the first byte of input. Returns false if the

@@ -105,7 +105,8 @@ is_moderate(struct session *session, struct request *request)
 
 	if ((request->class != REQUEST_READ &&
 		request->class != REQUEST_WRITE) ||
-	    session_limits_check(session, &err) == STATUS_OK)
+	    session_limits_check(session, &err) == STATUS_OK ||
+	    session_is_replaying(session))
 		return true;
 	/* The error must follow the replies to the pending writes. */
 	if (session->writes.count > 0)
@@ -508,7 +509,10 @@ run_again(struct session *session)
 		request.input = input;
 		CHECK(session->protocol->parse(session, &request));
 	}
-	if (run_read(session, &request))
+	/* A reload may have lowered a limit since the first run. */
+	if (request.class == REQUEST_REFUSED
+		? answered(session, &request, ANSWER_REPLIED)
+		: run_read(session, &request))
 		session_resume(session);
 	tally_flush(
 	    &front->tally, session->protocol->metric, session->arrived_ns);
@@ -556,6 +560,19 @@ take_delayed_requests(struct session *session)
 	return continues;
 }
 
+/* In a handover, leaves the later requests of a session to the successor. */
+static __attribute__((noinline)) void
+take_unless_frozen(struct session *session)
+{
+	struct stream *stream = session->stream;
+
+	while (stream_takes(stream) && !session_is_frozen(session) &&
+	    take_request(session))
+		continue;
+	if (session_is_frozen(session))
+		stream_pause(stream);
+}
+
 static void
 on_data(struct stream *stream, void *context)
 {
@@ -567,7 +584,10 @@ on_data(struct stream *stream, void *context)
 		return;
 	/* New requests must see the current state, so force a refresh. */
 	front->is_fresh = false;
-	if (LIKELY(session->delayed_ns == 0) || take_delayed_requests(session))
+	if (UNLIKELY(front->passing >= FRONT_PREPARES_FIRST_BATCH))
+		take_unless_frozen(session);
+	else if (LIKELY(session->delayed_ns == 0) ||
+	    take_delayed_requests(session))
 		while (stream_takes(stream) && take_request(session))
 			continue;
 	/* A batch returns soon. A script or a blocking command may not. */
@@ -622,8 +642,13 @@ on_closed(struct stream *stream, void *context, enum stream_end why)
 	struct session *session = context;
 	struct front *front = session->front;
 
+	if (UNLIKELY(front->stage != FRONT_SERVES))
+		session_stop_on_closed(session, why);
+	/* The successor sends all output of a session that was passed. */
 	if (session->protocol != NULL && session->protocol->on_gone != NULL)
-		session->protocol->on_gone(session, stream_sent_bytes(stream));
+		session->protocol->on_gone(session,
+		    session->is_passed ? UINT64_MAX
+				       : stream_sent_bytes(stream));
 	session->stream = NULL;
 	session_set_paused(session, false);
 	session_limits_leave(session);

@@ -50,8 +50,8 @@ void *session_accept_operator(struct stream *stream, void *context);
 extern const struct stream_handlers session_handlers;
 
 /*
- * The listener's make_room() if login is required: closes the oldest connection
- * that has had time to log in, and has not.
+ * The listener's make_room(): if login is required, closes the oldest
+ * connection that has had time to log in, and has not.
  */
 bool session_make_room(void *context);
 

@@ -57,6 +57,9 @@ is_new(const struct session *session)
 static bool
 needs_sparing(const struct session *session)
 {
+	/* It stays until it is passed, and does not delay an announced stop. */
+	if (session_is_passable(session))
+		return session->front->stage != FRONT_SERVES;
 	return session->stream != NULL && !stream_is_ending(session->stream) &&
 	    !session->has_ended &&
 	    (is_in_transaction(session) ||
@@ -103,6 +106,16 @@ session_stop_on_input(struct session *session)
 	if (!needs_sparing(session))
 		session->spared_since_ms = 0;
 	session_finish_idle(session);
+}
+
+void
+session_stop_on_closed(struct session *session, enum stream_end why)
+{
+	/* A client that has sent its last request has asked for the close. */
+	session->front->pass.closed += why == STREAM_END_OURS &&
+	    !session->is_passed && !session->has_ended &&
+	    (session->state != SESSION_LAST ||
+		stream_is_encrypted(session->stream));
 }
 
 /*

@@ -1,6 +1,9 @@
 /*
  * session_stop - which sessions a stopping worker closes, and when.
  *
+ * A session that the successor can take is spared until it is passed
+ * (session_handover.h). All others are closed.
+ *
  * A client can reconnect between two requests and lose nothing. The exceptions
  * are *spared*, and served as usual:
  *
@@ -24,6 +27,8 @@
 
 #include <stdbool.h>
 
+#include "common/net/stream.h"
+
 struct front;
 struct session;
 
@@ -40,6 +45,9 @@ bool session_stop_spares(const struct session *session);
 
 /* Call after a session has taken input, once the stop has begun. */
 void session_stop_on_input(struct session *session);
+
+/* Counts a session that has ended after STOP, if the stop has closed it. */
+void session_stop_on_closed(struct session *session, enum stream_end why);
 
 /*
  * Closes the sessions that the front's stage allows, and those whose time for

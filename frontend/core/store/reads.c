@@ -438,3 +438,11 @@ reads_close(struct reads *reads)
 	lease_page_close(reads->lease_page);
 	mem_free(reads);
 }
+
+void
+reads_reconfigure(
+    struct reads *reads, enum consistency standard, uint64_t wait_ms)
+{
+	reads->options.standard = standard;
+	reads->options.wait_ms = wait_ms;
+}

@@ -116,4 +116,8 @@ void reads_release(struct reads *reads, struct read_permit *permit);
 /* NULL is allowed. */
 void reads_close(struct reads *reads);
 
+/* Changes these two options for later reads. */
+void reads_reconfigure(
+    struct reads *reads, enum consistency standard, uint64_t wait_ms);
+
 #endif

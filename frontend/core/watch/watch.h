@@ -26,6 +26,7 @@
 
 struct front;
 struct session;
+struct state_coder;
 struct watch; /* front->watch: opens the feed when the first one asks */
 struct watcher;
 
@@ -114,6 +115,17 @@ bool watcher_next(struct watcher *watcher, struct watch_event *out);
  * if that is not known yet, or if the watcher is within a group.
  */
 bool watcher_place(const struct watcher *watcher, struct watch_cursor *out);
+
+/* Returns true if it has had only a part of a group. Accepts NULL. */
+bool watcher_is_in_group(const struct watcher *watcher);
+
+/*
+ * Encodes a watcher, or decodes one if `watcher` is NULL, and returns it. The
+ * decoded watcher continues after the last complete group. `callbacks` has the
+ * options front, has_system_keys, on_event and context.
+ */
+struct watcher *watcher_code(struct watcher *watcher, struct session *session,
+    const struct watcher_options *callbacks, struct state_coder *coder);
 
 /* For front_port.c: after all sessions. NULL is allowed. */
 void watch_close(struct watch *watch);

@@ -33,6 +33,7 @@
 #include "frontend/core/worker/tally.h"
 
 struct access_log;
+struct adoption;
 struct bus;
 struct cold_reads;
 struct connection_share;
@@ -53,6 +54,7 @@ struct settings;
 struct pin_timer;
 struct snapshots;
 struct spool_file;
+struct state_coder;
 struct stream;
 struct trace;
 struct watch;
@@ -112,6 +114,8 @@ struct front_role {
 	 * Who may come is set already: it may let in others.
 	 */
 	void *(*open)(struct front *front, struct net_options *options);
+	/* Applies new settings, and sets what a client may send. */
+	void (*reconfigure)(struct front *front, struct net_options *options);
 	void (*on_tick)(struct front *front); /* once a second; or NULL */
 	/* Writes that a size limit has held may be retried; or NULL. */
 	void (*on_quota_room)(void *context);
@@ -123,6 +127,10 @@ struct front_role {
 	 */
 	bool (*answer)(void *context, const struct slice *words, uint32_t count,
 	    uint64_t *place, struct buffer *part);
+	/* Passes what its protocols share (front_handover.h); or NULL. */
+	void (*code)(void *context, struct state_coder *coder);
+	/* Returns true if that state can be passed without a loss; or NULL. */
+	bool (*is_settled)(void *context);
 };
 
 /* Each follows the one before it. */
@@ -139,6 +147,23 @@ struct front_stop {
 	uint64_t begun_ms;
 	uint64_t total_ms; /* for how long sessions are spared from then on */
 	uint64_t session_ms; /* and for how long one of them */
+};
+
+/* The progress of a handover to a successor (front_handover.h). */
+enum front_passing {
+	FRONT_KEEPS_SESSIONS, /* there is no successor, as far as is known */
+	FRONT_EXPECTS_SUCCESSOR, /* an upgrade is announced */
+	FRONT_PREPARES_FIRST_BATCH,
+	FRONT_PASSES_REST,
+};
+
+/* For front_pass.c. The counts are of sessions. */
+struct front_pass {
+	uint64_t begun_ms;
+	uint64_t failed_ms; /* since when sending fails; 0: it does not */
+	uint64_t passed;
+	uint64_t closed;
+	uint64_t reported_closed; /* to the successor */
 };
 
 /* Whose requests wait, each including the one before it. */
@@ -159,6 +184,11 @@ struct front {
 	void *context; /* what role->open() returned */
 	enum front_stage stage;
 	struct front_stop stop;
+	enum front_passing passing;
+	struct front_pass pass;
+	bool is_adopting; /* it awaits its predecessor's first batch */
+	struct adoption *adoption; /* NULL before ADOPT */
+	uint64_t inherited_number_max; /* the predecessor's last stream */
 	struct view_reader *reader; /* NULL, as what follows: has_no_store */
 	struct cold_reads *cold;
 	struct pin_timer *pin_timer; /* of the reader */

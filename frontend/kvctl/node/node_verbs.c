@@ -273,6 +273,23 @@ print_backup_target(const json_t *target)
 }
 
 static void
+print_list(const json_t *answer, const char *name, const char *text)
+{
+	const json_t *list = json_object_get(answer, name);
+	const json_t *item;
+	size_t i;
+
+	if (json_array_size(list) == 0)
+		return;
+	printf("%s", text);
+	json_array_foreach(list, i, item)
+	{
+		printf("%s%s", i == 0 ? " " : ", ", json_string_value(item));
+	}
+	putchar('\n');
+}
+
+static void
 print_status(const json_t *answer, const char *writes_text)
 {
 	const json_t *archive = json_object_get(answer, "archive");
@@ -289,6 +306,8 @@ print_status(const json_t *answer, const char *writes_text)
 		printf("writes     %s\n", writes_text);
 	json_array_foreach(json_object_get(answer, "warnings"), i, warning)
 	    printf("WARNING    %s\n", json_string_value(warning));
+	print_list(answer, "pending_restart",
+	    "PENDING    a restart of the server applies:");
 	print_access(answer);
 	printf("data       %s\n", field_text(answer, "data_dir"));
 	printf("runtime    %s\n", field_text(answer, "runtime_dir"));
@@ -361,23 +380,6 @@ kvctl_worker_restart(const struct kvctl *kvctl)
 	else
 		json_decref(answer);
 	return code;
-}
-
-static void
-print_list(const json_t *answer, const char *name, const char *text)
-{
-	const json_t *list = json_object_get(answer, name);
-	const json_t *item;
-	size_t i;
-
-	if (json_array_size(list) == 0)
-		return;
-	printf("%s", text);
-	json_array_foreach(list, i, item)
-	{
-		printf("%s%s", i == 0 ? " " : ", ", json_string_value(item));
-	}
-	putchar('\n');
 }
 
 static bool
@@ -460,9 +462,13 @@ kvctl_reload(const struct kvctl *kvctl)
 	print_list(answer, "wait", "changed, pending a restart of the server:");
 	print_list(
 	    answer, "workers", is_dry ? "would be restarted:" : "restarted:");
+	print_list(answer, "ignored",
+	    "not applied, because it only creates the first user (use 'kvctl "
+	    "user set USER resetpass --password-file FILE'):");
 	print_list(answer, "irreversible", "cannot be undone:");
 	if (json_array_size(json_object_get(answer, "changed")) == 0 &&
 	    json_array_size(json_object_get(answer, "wait")) == 0 &&
+	    json_array_size(json_object_get(answer, "ignored")) == 0 &&
 	    json_array_size(json_object_get(answer, "workers")) == 0)
 		printf("nothing has changed\n");
 	json_decref(answer);

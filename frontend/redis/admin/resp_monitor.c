@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/codec/append.h"
+#include "common/handover/state_coder.h"
 #include "common/ipc/script_message.h"
 #include "frontend/core/bus.h"
 #include "frontend/core/session/identity.h"
@@ -12,6 +13,9 @@
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
+
+/* More than CLIENT TRACE has, without repeating one. */
+#define OPTIONS_MAX 32u
 
 bool
 resp_describe(struct session *session, const struct request *request,
@@ -101,6 +105,40 @@ monitor_end(struct resp *resp)
 	resp_listen(resp);
 }
 
+static struct bus_question *
+ask_for_lines(struct resp *resp, const struct slice *options, uint32_t count)
+{
+	return bus_ask(resp->tcp->front->bus,
+	    &(struct bus_request){.word = "trace",
+		.arguments = options,
+		.count = count,
+		.session = resp->session,
+		.on_event = on_event});
+}
+
+void
+monitor_code(struct resp *resp, struct state_coder *coder)
+{
+	struct slice options[OPTIONS_MAX];
+	struct slice rest = SLICE_EMPTY;
+	uint32_t count = 0;
+
+	if (!state_flag(coder, resp->feed != NULL))
+		return;
+	if (resp->feed != NULL)
+		rest = bus_question_arguments(resp->feed);
+	rest = state_bytes(coder, rest, SIZE_MAX);
+	if (!coder->is_decoding)
+		return;
+	while (count < OPTIONS_MAX && sized_take(&rest, &options[count]))
+		count++;
+	if (!state_require(coder, rest.size == 0))
+		return;
+	resp->feed = ask_for_lines(resp, options, count);
+	resp->is_plain = count == 0;
+	(void)state_require(coder, resp->feed != NULL);
+}
+
 /*
  * MONITOR, CLIENT TRACE: asks all workers for their lines, and begins when all
  * have answered.
@@ -110,11 +148,6 @@ resp_run_monitor(struct resp_call *call)
 {
 	uint32_t count = call->count > 2 ? call->count - 2 : 0;
 	struct resp *resp = resp_of(call);
-	const struct bus_request request = {.word = "trace",
-	    .arguments = count > 0 ? &call->arguments[2] : NULL,
-	    .count = count,
-	    .session = resp->session,
-	    .on_event = on_event};
 	const struct bus_answers *answers;
 	struct slice refusals;
 
@@ -123,7 +156,8 @@ resp_run_monitor(struct resp_call *call)
 		    count == 0 ? "MONITOR" : "CLIENT TRACE");
 	if (resp->question == NULL) {
 		monitor_end(resp);
-		resp->question = bus_ask(resp->tcp->front->bus, &request);
+		resp->question = ask_for_lines(
+		    resp, count > 0 ? &call->arguments[2] : NULL, count);
 	}
 	answers = bus_question_answers(resp->question);
 	if (answers == NULL)

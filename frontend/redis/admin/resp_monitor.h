@@ -16,6 +16,7 @@
 
 struct resp;
 struct session;
+struct state_coder;
 struct trace_words;
 
 /* As struct session_protocol has it. */
@@ -28,5 +29,8 @@ void monitor_resume(struct session *session);
 
 /* Stops tracing. Call while one of the client's requests is running. */
 void monitor_end(struct resp *resp);
+
+/* Encodes or decodes the client's MONITOR. Lines in between are missed. */
+void monitor_code(struct resp *resp, struct state_coder *coder);
 
 #endif

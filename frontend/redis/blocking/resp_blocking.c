@@ -95,6 +95,17 @@ resp_run_bmpop(struct resp_call *call)
 	return take_or_wait(call, resp_run_mpop, 1, call->count, 1);
 }
 
+/* Only a write can block, so a read first runs again as one. */
+static enum answer
+block_read(struct resp_call *call, const struct resp_stream_read *read,
+    const struct resp_stream_entries *news)
+{
+	if (resp_may_write(call))
+		return waiters_enter_read(call, read, news);
+	resp_of(call)->will_wait = true;
+	return ANSWER_WRITES;
+}
+
 enum answer
 resp_run_xread(struct resp_call *call)
 {
@@ -112,6 +123,9 @@ resp_run_xread(struct resp_call *call)
 	/* The read must see the client's pending writes. */
 	if (resp_may_write(call) && resp_of(call)->session->writes.count > 0)
 		return ANSWER_WAITS;
+	/* It has blocked in the previous worker, and so outlasts an error. */
+	if (session_is_replaying(resp_of(call)->session))
+		return block_read(call, &read, NULL);
 	/* On the second pass, to block, it still reads from the store. */
 	reading.batch = NULL;
 	reading.may_move &= !resp_may_write(call);
@@ -120,10 +134,7 @@ resp_run_xread(struct resp_call *call)
 		return resp_unread(&reading);
 	if (found > 0)
 		return resp_write_stream_news(&reading, &read, news, found);
-	if (resp_may_write(call))
-		return waiters_enter_read(call, &read, news);
-	resp_of(call)->will_wait = true;
-	return ANSWER_WRITES;
+	return block_read(call, &read, news);
 }
 
 enum answer

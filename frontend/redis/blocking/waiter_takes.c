@@ -264,8 +264,10 @@ waiter_send(struct waiter *waiter, struct blocked_key_link *place)
 
 	if (!waiter_is_authorized(waiter))
 		return false;
-	if (write_submit_draft(client, add_group, place, &draft, &ignored) !=
-	    STATUS_OK) {
+	/* In a handover, the successor pops for a client that has blocked. */
+	if ((waiter->has_waited && session_is_frozen(waiter->resp->session)) ||
+	    write_submit_draft(client, add_group, place, &draft, &ignored) !=
+		STATUS_OK) {
 		waiters_retry_later(waiters);
 		return false;
 	}
@@ -530,7 +532,7 @@ look_first(struct waiter *waiter)
 			continue;
 		if (contents.type == waiter->type) {
 			has_some = true;
-		} else if (has_some) {
+		} else if (has_some || waiter->has_waited) {
 			waiter->may_have_wrong_type = true;
 		} else {
 			resp_write_error(&waiter->reply, RESP_ERROR_TYPE);

@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdio.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/command/batch.h"
@@ -348,6 +349,26 @@ copy_group(struct waiter *waiter, const struct batch_builder *batch,
 		waiter_groups_enter(waiter);
 }
 
+/* A command that the previous worker has blocked keeps its deadline. */
+static void
+start_waiting(struct waiter *waiter, uint64_t timeout_ms)
+{
+	const struct resp *resp = waiter->resp;
+	struct loop *loop = waiter->waiters->front->loop;
+	uint64_t now_ms = loop_now_ms(loop);
+
+	waiter->has_waited = session_is_replaying(resp->session);
+	waiter->since_ms = waiter->has_waited ? resp->blocked_ms : now_ms;
+	waiter->order = ++waiter->waiters->last_order;
+	waiter->begun_ns = loop_now_ns(loop);
+	waiter->timer = loop_timer_create(loop, on_timeout, waiter);
+	if (timeout_ms == 0)
+		return;
+	waiter->timeout_ms =
+	    u64_max(1, u64_excess(timeout_ms, now_ms - waiter->since_ms));
+	loop_timer_start(waiter->timer, waiter->timeout_ms);
+}
+
 /*
  * Creates a blocked client without keys. If the keys would need too much
  * memory, writes the error and returns NULL.
@@ -373,12 +394,7 @@ waiter_create(struct resp_call *call, uint64_t timeout_ms)
 	waiter->waiters = waiters;
 	waiter->resp = resp;
 	waiter->reply_number = session_next_reply(resp->session);
-	waiter->since_ms = loop_now_ms(waiters->front->loop);
-	waiter->begun_ns = loop_now_ns(waiters->front->loop);
-	waiter->timer =
-	    loop_timer_create(waiters->front->loop, on_timeout, waiter);
-	if (timeout_ms > 0)
-		loop_timer_start(waiter->timer, timeout_ms);
+	start_waiting(waiter, timeout_ms);
 	waiters_follow(waiters);
 	waiter_note(waiter);
 	resp->waiter = waiter;
@@ -414,8 +430,7 @@ waiters_enter(
 	}
 	waiter->pending = *call->pending;
 	waiter->permit.on_settled = on_permit;
-	waiter->timeout_ms = timeout_ms;
-	if (timeout_ms > 0 && timeout_ms < FIRST_LOOK_MS)
+	if (timeout_ms > 0 && waiter->timeout_ms < FIRST_LOOK_MS)
 		loop_timer_start(waiter->timer, FIRST_LOOK_MS);
 	copy_group(waiter, call->batch, mark);
 	(void)copy_call(waiter, call);
@@ -438,10 +453,12 @@ copy_read(struct waiter *waiter, const struct resp_call *call,
 	waiter->places =
 	    arena_new(&waiter->memory, read->streams * sizeof(*waiter->places));
 	for (uint32_t i = 0; i < read->streams; i++) {
-		snprintf(id, sizeof(id), "%" PRIu64 "-%" PRIu64,
-		    news[i].behind.ms, news[i].behind.number);
-		arguments[ids + i] =
-		    arena_dup(&waiter->memory, slice_of_string(id));
+		if (news != NULL) {
+			snprintf(id, sizeof(id), "%" PRIu64 "-%" PRIu64,
+			    news[i].behind.ms, news[i].behind.number);
+			arguments[ids + i] =
+			    arena_dup(&waiter->memory, slice_of_string(id));
+		}
 		wait_table_add(&waiter->waiters->table,
 		    &waiter->places[waiter->place_count++], waiter,
 		    call->database, arguments[read->first + i]);

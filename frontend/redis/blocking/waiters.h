@@ -33,6 +33,8 @@ struct resp;
 struct resp_call;
 struct resp_stream_entries;
 struct resp_stream_read;
+struct session_progress;
+struct state_coder;
 struct waiters;
 
 struct waiters *waiters_create(struct front *front);
@@ -51,7 +53,7 @@ enum answer waiters_enter(
 
 /*
  * Like waiters_enter(), for an XREAD that found nothing. It runs again when
- * there may be new entries.
+ * there may be new entries. `news` is NULL if the arguments have exact IDs.
  */
 enum answer
 waiters_enter_read(struct resp_call *call, const struct resp_stream_read *read,
@@ -71,5 +73,14 @@ void waiters_forget(struct resp *resp);
 
 /* Appends the reply to a blocked client to `out`; it may take the buffer. */
 void waiters_write_reply(struct buffer *reply, struct buffer *out);
+
+/* Sets the fields of `out` that concern a blocked command. */
+void waiters_report(const struct resp *resp, struct session_progress *out);
+
+/*
+ * Encodes the client's blocked command, if it has one. Decoding puts it back
+ * into the input, and it blocks again with its original deadline.
+ */
+void waiters_code(struct resp *resp, struct state_coder *coder);
 
 #endif

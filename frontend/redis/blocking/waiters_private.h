@@ -101,6 +101,7 @@ struct waiter {
 	struct loop_timer *timer;
 	uint64_t timeout_ms; /* 0: none */
 	uint64_t since_ms;
+	uint64_t order; /* of its arrival in this worker, from 1 */
 	uint64_t begun_ns; /* start of the last pop or check */
 	struct buffer reply;
 	uint64_t reply_place; /* offset in the client's output stream */
@@ -140,6 +141,7 @@ struct waiters {
 	bool is_claiming;
 	uint64_t used_ms;
 	uint64_t waiting; /* clients */
+	uint64_t last_order;
 	struct cold_wait cold;
 	uint64_t sent; /* writes */
 	uint64_t completed; /* of those */

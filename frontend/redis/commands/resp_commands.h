@@ -31,6 +31,8 @@
  */
 #define RESP_COLLECTED_BYTES_MAX (2 * RESP_REPLY_BYTES_MAX)
 
+#define CLIENT_NAME_BYTES_MAX 4096u
+
 /* The release of Redis whose replies these are. */
 #define RESP_REDIS_VERSION "7.4.0"
 

@@ -10,7 +10,6 @@
 #include "frontend/redis/protocol/resp_writer.h"
 
 /* Each connection keeps one, and CLIENT LIST and SLOWLOG copy it. */
-#define CLIENT_NAME_BYTES_MAX 4096u
 
 #define ERROR_CLIENT_NAME                                              \
 	"ERR Client names cannot contain spaces, newlines or special " \

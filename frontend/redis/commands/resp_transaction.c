@@ -63,6 +63,12 @@ resp_transaction_bytes(const struct resp_transaction *transaction)
 	return buffer_size(&transaction->queued);
 }
 
+struct slice
+resp_transaction_queued(const struct resp_transaction *transaction)
+{
+	return buffer_slice(&transaction->queued);
+}
+
 uint8_t
 resp_transaction_database(const struct resp_transaction *transaction)
 {

@@ -50,6 +50,10 @@ void resp_transaction_close(struct resp_transaction *transaction);
 /* Returns the size of the queued commands. */
 size_t resp_transaction_bytes(const struct resp_transaction *transaction);
 
+/* Returns them: for each a u32 count, and that many sized arguments. */
+struct slice
+resp_transaction_queued(const struct resp_transaction *transaction);
+
 /* Returns the database of the next command that is queued. */
 uint8_t resp_transaction_database(const struct resp_transaction *transaction);
 

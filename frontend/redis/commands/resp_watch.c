@@ -4,6 +4,8 @@
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/command/key_space.h"
+#include "common/command/limits.h"
+#include "common/handover/state_coder.h"
 #include "common/ipc/script_message.h"
 #include "common/shard/slot.h"
 #include "common/types/field_change.h"
@@ -146,6 +148,16 @@ find_next_field(const struct tcp_store *store, const struct tcp_entry *entry,
 	    &view, now_ms, on_next_field, next, err);
 }
 
+/* The next item is the hash with the first field to expire. */
+static void
+set_deadline(struct resp_watches *watches, uint64_t deadline_ms)
+{
+	watches->deadline_ms = deadline_ms;
+	watches->hash_offset = buffer_size(&watches->items);
+	u64_store(watches->items.data + WATCH_BYTES - sizeof(uint64_t),
+	    SCRIPT_WATCH_DEADLINE | deadline_ms);
+}
+
 static enum status
 add_watch(struct resp_watches *watches, const struct tcp_store *store,
     struct watch watch, struct error *err)
@@ -164,12 +176,8 @@ add_watch(struct resp_watches *watches, const struct tcp_store *store,
 		return err->code;
 	if (next.deadline_ms != 0 &&
 	    (watches->deadline_ms == 0 ||
-		next.deadline_ms < watches->deadline_ms)) {
-		watches->deadline_ms = next.deadline_ms;
-		watches->hash_offset = buffer_size(&watches->items);
-		u64_store(watches->items.data + WATCH_BYTES - sizeof(uint64_t),
-		    SCRIPT_WATCH_DEADLINE | next.deadline_ms);
-	}
+		next.deadline_ms < watches->deadline_ms))
+		set_deadline(watches, next.deadline_ms);
 	watches->count++;
 	append_item(&watches->items, &watch);
 	return STATUS_OK;
@@ -325,4 +333,74 @@ resp_watches_check(const struct resp_watches *watches,
 	if (*has_room)
 		batch_builder_end_group(call->batch);
 	return STATUS_OK;
+}
+
+/* *deadline_ms is 0, except for the hash with the first field to expire. */
+static void
+code_watch(
+    struct watch *watch, uint64_t *deadline_ms, struct state_coder *coder)
+{
+	STATE_NUMBER(coder, watch->database, UINT8_MAX);
+	STATE_NUMBER(coder, watch->sequence, SCRIPT_WATCH_DEADLINE - 1);
+	watch->key = state_bytes(coder, watch->key, KEY_BYTES_MAX);
+	STATE_NUMBER(coder, *deadline_ms, SCRIPT_WATCH_DEADLINE - 1);
+}
+
+static void
+encode_watches(const struct resp_watches *watches, struct state_coder *coder)
+{
+	struct slice rest = key_items(watches);
+	struct watch watch;
+
+	(void)state_number(coder, watches->count, WATCHED_KEYS_MAX);
+	for (uint32_t i = 0; i < watches->count; i++) {
+		bool is_hash = buffer_size(&watches->items) - rest.size ==
+		    watches->hash_offset;
+		uint64_t deadline_ms = is_hash ? watches->deadline_ms : 0;
+
+		CHECK(take(&rest, &watch));
+		code_watch(&watch, &deadline_ms, coder);
+	}
+}
+
+static void
+decode_watches(
+    struct resp_watches *watches, unsigned databases, struct state_coder *coder)
+{
+	uint64_t count = state_number(coder, 0, WATCHED_KEYS_MAX);
+	size_t key_bytes = 0;
+
+	reset_watches(watches);
+	while (watches->count < count) {
+		struct watch watch = {0};
+		uint64_t deadline_ms = 0;
+
+		code_watch(&watch, &deadline_ms, coder);
+		key_bytes += watch.key.size;
+		if (!state_require(coder,
+			watch.database < databases && watch.key.size > 0 &&
+			    key_bytes <= WATCHED_BYTES_MAX))
+			return;
+		if (deadline_ms != 0)
+			set_deadline(watches, deadline_ms);
+		watches->count++;
+		append_item(&watches->items, &watch);
+	}
+}
+
+void
+resp_watches_code(
+    struct resp_session *session, unsigned databases, struct state_coder *coder)
+{
+	if (!state_flag(
+		coder, session->is_watching && session->watches != NULL)) {
+		/* A WATCH that has failed may have left no list. */
+		(void)state_require(
+		    coder, !session->is_watching || session->has_lost_watch);
+	} else if (coder->is_decoding) {
+		session->watches = mem_new(sizeof(*session->watches));
+		decode_watches(session->watches, databases, coder);
+	} else {
+		encode_watches(session->watches, coder);
+	}
 }

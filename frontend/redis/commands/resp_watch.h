@@ -27,6 +27,7 @@
 struct resp_call;
 struct resp_session;
 struct resp_watches;
+struct state_coder;
 struct tcp_store;
 
 /* NULL is allowed. */
@@ -46,5 +47,9 @@ enum status resp_watches_hold(const struct resp_watches *watches,
 /* Adds a group that checks them to call->batch, if that has room. */
 enum status resp_watches_check(const struct resp_watches *watches,
     const struct resp_call *call, bool *has_room, struct error *err) MUST_CHECK;
+
+/* Encodes or decodes the watched keys of a session, if it has any. */
+void resp_watches_code(struct resp_session *session, unsigned databases,
+    struct state_coder *coder);
 
 #endif

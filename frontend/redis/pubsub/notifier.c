@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
 #include "common/command/key_space.h"
+#include "common/handover/state_coder.h"
 #include "common/loop/loop.h"
 #include "common/types/field_change.h"
 #include "common/types/ordered_change.h"
@@ -469,16 +470,56 @@ on_event(void *context)
 		report_gap(notifier); /* there is no feed */
 }
 
-bool
-notifier_is_active(struct notifier *notifier, enum subscription kind,
-    const struct slice *names, uint32_t count)
+static struct watcher_options
+options_of(struct notifier *notifier)
 {
-	const struct watcher_options options = {
+	return (struct watcher_options){
 	    .front = notifier->front,
 	    .has_system_keys = true,
 	    .on_event = on_event,
 	    .context = notifier,
 	};
+}
+
+static void
+await_feed(struct notifier *notifier)
+{
+	notifier->begun_ms = loop_now_ms(notifier->front->loop);
+	loop_timer_start(notifier->next, AWAIT_MS);
+}
+
+bool
+notifier_is_settled(const struct notifier *notifier)
+{
+	return !watcher_is_in_group(notifier->watcher);
+}
+
+void
+notifier_code(struct notifier *notifier, struct state_coder *coder)
+{
+	const struct watcher_options options = options_of(notifier);
+	/* Otherwise the successor's first event reports a gap. */
+	bool continues = notifier->is_live && notifier_is_settled(notifier);
+
+	if (!state_flag(coder, notifier->watcher != NULL) ||
+	    (coder->is_decoding && notifier->watcher != NULL))
+		return;
+	notifier->is_heard = state_flag(coder, notifier->is_heard);
+	continues = state_flag(coder, continues);
+	STATE_NUMBER(coder, notifier->classes, UINT32_MAX);
+	notifier->watcher =
+	    watcher_code(notifier->watcher, NULL, &options, coder);
+	if (!coder->is_decoding)
+		return;
+	notifier->is_live = notifier->has_place = continues;
+	await_feed(notifier);
+}
+
+bool
+notifier_is_active(struct notifier *notifier, enum subscription kind,
+    const struct slice *names, uint32_t count)
+{
+	const struct watcher_options options = options_of(notifier);
 	uint32_t i = 0;
 
 	while (i < count && !is_wanted(kind, names[i]))
@@ -486,9 +527,8 @@ notifier_is_active(struct notifier *notifier, enum subscription kind,
 	if (i == count)
 		return true;
 	if (notifier->watcher == NULL) {
-		notifier->begun_ms = loop_now_ms(options.front->loop);
 		notifier->watcher = watcher_create(NULL, &options);
-		loop_timer_start(notifier->next, AWAIT_MS);
+		await_feed(notifier);
 	}
 	return notifier->is_heard;
 }

@@ -27,6 +27,7 @@
 
 struct front;
 struct notifier;
+struct state_coder;
 
 typedef bool subscription_filter(enum subscription kind, struct slice name);
 
@@ -56,5 +57,11 @@ bool notifier_database(struct slice channel, uint8_t *database);
 /* Records that a client of this worker has subscribed or unsubscribed. */
 void notifier_subscribed(struct notifier *notifier, enum subscription kind,
     struct slice name, bool begins);
+
+/* Returns false while only a part of a group's events has been sent. */
+bool notifier_is_settled(const struct notifier *notifier);
+
+/* Encodes or decodes its place in the feed. Decode it before subscribers. */
+void notifier_code(struct notifier *notifier, struct state_coder *coder);
 
 #endif

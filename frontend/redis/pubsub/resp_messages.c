@@ -1,6 +1,7 @@
 #include "frontend/redis/pubsub/resp_messages.h"
 
 #include "common/codec/glob.h"
+#include "common/handover/state_coder.h"
 #include "common/loop/loop.h"
 #include "frontend/access/command_set.h"
 #include "frontend/core/eviction/evictor.h"
@@ -485,6 +486,52 @@ resp_run_subscribe(struct resp_call *call)
 	}
 	change_protocol(resp);
 	return ANSWER_DONE;
+}
+
+static void
+restore_subscription(struct resp *resp, enum subscription kind,
+    struct slice name, struct state_coder *coder)
+{
+	if (!state_require(coder,
+		(kind != SUBSCRIPTION_PATTERN || glob_is_allowed(name)) &&
+		    (resp->client.is_sentinel ||
+			notifier_is_active(
+			    resp->tcp->resp->notifier, kind, &name, 1))))
+		return;
+	if (resp->subscriber == NULL) {
+		resp->subscriber =
+		    resp_subscriber_create(subscribers_of(resp), resp);
+		/* Its rights are checked before its first message. */
+		resp->subscriber->rights = resp->session->identity.changes - 1;
+	}
+	if (subscribers_add(subscribers_of(resp), resp->subscriber, kind, name))
+		tell_of_subscription(resp, kind, name, true);
+}
+
+void
+resp_messages_code(struct resp *resp, struct state_coder *coder)
+{
+	const struct resp_subscriber *passed = resp->subscriber;
+
+	for (unsigned kind = 0; kind < SUBSCRIPTION_KINDS; kind++) {
+		const struct hearing *hearing = passed != NULL
+		    ? TAILQ_FIRST(&passed->hearings[kind])
+		    : NULL;
+
+		while (state_flag(coder, hearing != NULL)) {
+			struct slice name = state_bytes(coder,
+			    hearing != NULL ? hearing->topic->named.name
+					    : SLICE_EMPTY,
+			    UINT32_MAX);
+
+			if (hearing != NULL)
+				hearing = TAILQ_NEXT(hearing, of_subscriber);
+			else
+				restore_subscription(resp, kind, name, coder);
+		}
+	}
+	if (coder->is_decoding && resp->subscriber != NULL)
+		change_protocol(resp);
 }
 
 static void

@@ -27,6 +27,7 @@ struct front;
 struct resp;
 struct resp_call;
 struct resp_subscriber;
+struct state_coder;
 
 /* The callback for messages_create(). The context is a struct resp_server. */
 void resp_on_message(void *context, const struct message *message);
@@ -53,6 +54,9 @@ bool resp_messages_allow(struct resp_call *call);
 /* How many names have subscribers: on this node, or on any. */
 uint64_t resp_messages_names(
     const struct front *front, enum subscription kind, bool on_all);
+
+/* Encodes or decodes the subscriptions of the client. */
+void resp_messages_code(struct resp *resp, struct state_coder *coder);
 
 /* Ends all subscriptions of the client. */
 void resp_messages_end(struct resp *resp);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/handover/state_coder.h"
 #include "frontend/redis/pubsub/resp_messages.h"
 #include "frontend/redis/pubsub/subscribers.h"
 #include "frontend/redis/sentinel/sentinel.h"
@@ -191,4 +192,34 @@ sentinel_events_publish(struct sentinel *sentinel)
 		publish_replicas(sentinel);
 	if (sentinel->events.has_master)
 		publish_sentinels(sentinel);
+}
+
+/* Has only the fields that events use. */
+static void
+code_node(struct cluster_map_node *node, struct state_coder *coder)
+{
+	state_text(coder, node->id, sizeof(node->id));
+	state_text(coder, node->host, sizeof(node->host));
+	STATE_NUMBER(coder, node->port, UINT16_MAX);
+	STATE_NUMBER(coder, node->server_id, UINT64_MAX);
+	node->is_up = state_flag(coder, node->is_up);
+	node->reports_replica = state_flag(coder, node->reports_replica);
+}
+
+static void
+code_instances(struct sentinel_instances *instances, struct state_coder *coder)
+{
+	STATE_NUMBER(coder, instances->count, CLUSTER_MAP_NODES_MAX);
+	for (size_t i = 0; i < instances->count; i++)
+		code_node(&instances->nodes[i], coder);
+}
+
+void
+sentinel_events_code(struct sentinel_events *events, struct state_coder *coder)
+{
+	events->has_master = state_flag(coder, events->has_master);
+	events->is_master_down = state_flag(coder, events->is_master_down);
+	code_node(&events->master, coder);
+	code_instances(&events->replicas, coder);
+	code_instances(&events->sentinels, coder);
 }

@@ -19,6 +19,7 @@
 #include "frontend/redis/cluster/cluster_map.h"
 
 struct sentinel;
+struct state_coder;
 
 struct sentinel_instances {
 	struct cluster_map_node nodes[CLUSTER_MAP_NODES_MAX];
@@ -36,5 +37,9 @@ struct sentinel_events {
 
 /* Call after the maps of the sentinel were polled. */
 void sentinel_events_publish(struct sentinel *sentinel);
+
+/* Encodes or decodes the state, so that no change goes unreported. */
+void
+sentinel_events_code(struct sentinel_events *events, struct state_coder *coder);
 
 #endif

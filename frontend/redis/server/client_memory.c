@@ -13,12 +13,11 @@
 #define WHAT "subscriptions, tracking prefixes and blocked keys"
 
 void
-client_memory_init(
+client_memory_set_limit(
     struct client_memory *memory, const struct settings *settings)
 {
 	struct rlimit limit;
 
-	memory->bytes = 0;
 	memory->bytes_max = settings_u64(settings, "client_memory_bytes");
 	if (getrlimit(RLIMIT_DATA, &limit) == 0 &&
 	    limit.rlim_cur / 4 < memory->bytes_max)

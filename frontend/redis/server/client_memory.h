@@ -28,7 +28,7 @@ struct client_memory {
 	size_t bytes; /* of all connections */
 };
 
-void client_memory_init(
+void client_memory_set_limit(
     struct client_memory *memory, const struct settings *settings);
 
 /* Returns what a channel, pattern, prefix or key of this size is charged. */

@@ -85,6 +85,7 @@ struct resp {
 	size_t memory_bytes; /* charged by client_memory.h */
 	struct waiter *waiter; /* NULL: he waits for no elements */
 	struct buffer *waited; /* the reply to who did */
+	uint64_t blocked_ms; /* when a replayed command first blocked */
 	bool will_wait; /* the read at hand has found nothing */
 	struct wakeup_barrier barrier;
 	/* For tracker.h: */

@@ -145,6 +145,16 @@ invalidation_targets_forget(
 
 /* Clients of any worker */
 
+void
+invalidation_targets_mark(
+    struct invalidation_targets *targets, struct resp *target)
+{
+	if (!target->is_redirect_target)
+		TAILQ_INSERT_TAIL(&targets->for_others, target, target_link);
+	target->is_redirect_target = true;
+	resp_listen(target);
+}
+
 bool
 invalidation_targets_add(struct invalidation_targets *targets, uint64_t number)
 {
@@ -157,11 +167,7 @@ invalidation_targets_add(struct invalidation_targets *targets, uint64_t number)
 		    stream_is_ending(session->stream) || resp == NULL ||
 		    resp->client.id != number)
 			continue;
-		if (!resp->is_redirect_target)
-			TAILQ_INSERT_TAIL(
-			    &targets->for_others, resp, target_link);
-		resp->is_redirect_target = true;
-		resp_listen(resp);
+		invalidation_targets_mark(targets, resp);
 		return true;
 	}
 	return false;

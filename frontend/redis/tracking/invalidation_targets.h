@@ -45,8 +45,12 @@ void invalidation_targets_deinit(struct invalidation_targets *targets);
 void invalidation_targets_push(struct invalidation_targets *targets,
     struct resp *target, const struct slice *key);
 
+/* Marks a client of this worker as a redirect target. */
+void invalidation_targets_mark(
+    struct invalidation_targets *targets, struct resp *target);
+
 /*
- * Marks a client as a redirect target. Returns false if it is not on this
+ * Does that for the client with this ID. Returns false if it is not on this
  * worker.
  */
 bool

@@ -3,6 +3,8 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/memory_budget.h"
+#include "common/command/limits.h"
+#include "common/handover/state_coder.h"
 
 /* Keys or notes processed in one loop iteration. */
 #define STEPS_MAX 2048
@@ -253,6 +255,34 @@ tracked_keys_note(struct tracked_keys *tracking, struct tracked_client *client,
 	tracking->bytes += sizeof(*note);
 	while (tracking->bytes > tracking->bytes_max)
 		end_key(tracking, TAILQ_FIRST(&tracking->keys));
+}
+
+void
+tracked_keys_code(struct tracked_keys *tracking, struct tracked_client *client,
+    struct state_coder *coder)
+{
+	static const struct tracked_key no_key;
+	const struct key_note *note =
+	    client->notes != NULL ? TAILQ_FIRST(&client->notes->list) : NULL;
+
+	while (state_flag(coder, note != NULL)) {
+		const struct tracked_key *key =
+		    note != NULL ? note->key : &no_key;
+		uint64_t database =
+		    state_number(coder, key->named.space, UINT8_MAX);
+		struct slice name =
+		    state_bytes(coder, key->named.name, KEY_BYTES_MAX);
+		uint64_t deadline_ns =
+		    state_number(coder, key->deadline_ns, UINT64_MAX);
+		uint64_t sequence = state_number(
+		    coder, note != NULL ? note->sequence : 0, UINT64_MAX);
+
+		if (note != NULL)
+			note = TAILQ_NEXT(note, of_client);
+		else if (state_is_restoring(coder))
+			tracked_keys_note(tracking, client, (unsigned)database,
+			    name, sequence, deadline_ns);
+	}
 }
 
 /* Prefixes */

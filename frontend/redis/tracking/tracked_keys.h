@@ -30,6 +30,7 @@
 #define TRACKING_BYTES_MAX ((size_t)64 << 20)
 
 struct key_notes;
+struct state_coder;
 struct tracked_key;
 struct tracked_prefix;
 
@@ -98,6 +99,10 @@ void tracked_keys_forget(
 void tracked_keys_note(struct tracked_keys *tracking,
     struct tracked_client *client, unsigned database, struct slice key,
     uint64_t sequence, uint64_t deadline_ns);
+
+/* Encodes or decodes the keys that the client has read. */
+void tracked_keys_code(struct tracked_keys *tracking,
+    struct tracked_client *client, struct state_coder *coder);
 
 /* Registers a BCAST prefix, which must not overlap the client's others. */
 void tracked_keys_follow(struct tracked_keys *tracking,

@@ -19,7 +19,7 @@
 #include "frontend/core/watch/watch.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/server/client_memory.h"
-#include "frontend/redis/tracking/invalidation_targets.h"
+#include "frontend/redis/tracking/tracker_private.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/core/store/tcp_store.h"
 
@@ -42,23 +42,6 @@
 
 /* A time to live is not counted beyond 35 years. */
 #define TTL_MS_MAX (1ull << 40)
-
-struct trackers {
-	struct invalidation_targets targets;
-	struct front *front;
-	struct tracked_keys table;
-	TAILQ_HEAD(, tracker) all;
-	size_t count;
-	struct watcher *watcher; /* NULL if no client has tracked recently */
-	bool is_live; /* the feed delivers changes */
-	uint64_t begun_ms; /* when the watcher was created */
-	uint64_t heard_ms; /* when the watcher was last up to date */
-	uint64_t used_ms; /* when a client was last tracking */
-	uint64_t failed_ms; /* when the feed was given up; 0: never */
-	struct loop_timer *more; /* continues with further changes */
-	struct loop_timer *tick;
-	uint64_t tick_ns; /* when `tick` fires */
-};
 
 /* An invalidation that is held until the reply with this number is written. */
 struct held_event {
@@ -150,10 +133,11 @@ release(struct tracker *tracker)
 	    u64_excess(tracker->flushed_bytes, released_bytes);
 }
 
-static void
-invalidate_all(struct trackers *trackers, struct tracker *tracker)
+void
+tracker_invalidate_all(struct tracker *tracker)
 {
-	tracked_keys_forget(&trackers->table, &tracker->client);
+	tracked_keys_forget(
+	    &tracker->resp->tcp->trackers->table, &tracker->client);
 	push(tracker, NULL);
 }
 
@@ -257,8 +241,9 @@ take_event(struct trackers *trackers, const struct watch_event *event)
 	struct tracker *tracker;
 
 	trackers->is_live = true;
-	if (event->kind == WATCH_CURSOR)
+	if (event->kind == WATCH_CURSOR && !trackers->has_gap)
 		return;
+	trackers->has_gap = false;
 	if (event->kind == WATCH_CHANGE &&
 	    change->kind != CHANGE_DELETE_RANGE) {
 		tracked_keys_change(&trackers->table, change->database,
@@ -269,7 +254,7 @@ take_event(struct trackers *trackers, const struct watch_event *event)
 	TAILQ_FOREACH(tracker, &trackers->all, link)
 		if (event->kind != WATCH_CHANGE ||
 		    change->sequence > tracker->begun_sequence)
-			invalidate_all(trackers, tracker);
+			tracker_invalidate_all(tracker);
 }
 
 /*
@@ -333,7 +318,7 @@ fail(struct trackers *trackers)
 	TAILQ_FOREACH(tracker, &trackers->all, link) {
 		struct stream *stream = tracker->resp->session->stream;
 
-		invalidate_all(trackers, tracker);
+		tracker_invalidate_all(tracker);
 		if (stream != NULL)
 			stream_close(stream);
 	}
@@ -432,24 +417,37 @@ trackers_close(struct trackers *trackers)
 	mem_free(trackers);
 }
 
+struct watcher_options
+trackers_watcher_options(struct trackers *trackers)
+{
+	return (struct watcher_options){.front = trackers->front,
+	    .on_event = on_changes,
+	    .context = trackers};
+}
+
+void
+trackers_follow(struct trackers *trackers, struct watcher *watcher)
+{
+	trackers->watcher = watcher;
+	trackers->begun_ms = trackers->used_ms =
+	    loop_now_ms(trackers->front->loop);
+	schedule(trackers, 0);
+}
+
 enum trackers_state
 trackers_await(struct trackers *trackers)
 {
 	uint64_t now_ms = loop_now_ms(trackers->front->loop);
-	const struct watcher_options options = {.front = trackers->front,
-	    .on_event = on_changes,
-	    .context = trackers};
+	const struct watcher_options options =
+	    trackers_watcher_options(trackers);
 
 	if (trackers->is_live)
 		return is_cut_off(trackers) ? TRACKERS_FAIL : TRACKERS_BEGIN;
 	if (trackers->failed_ms != 0 &&
 	    now_ms - trackers->failed_ms < FAILED_MS)
 		return TRACKERS_FAIL;
-	if (trackers->watcher == NULL) {
-		trackers->watcher = watcher_create(NULL, &options);
-		trackers->begun_ms = trackers->used_ms = now_ms;
-		schedule(trackers, TICK_MS);
-	}
+	if (trackers->watcher == NULL)
+		trackers_follow(trackers, watcher_create(NULL, &options));
 	return TRACKERS_WAIT;
 }
 
@@ -619,7 +617,7 @@ note_request(struct tracker *tracker)
 	else
 		note_call(&reading, &resp->call);
 	if (reading.count > KEYS_AT_ONCE_MAX)
-		invalidate_all(trackers, tracker);
+		tracker_invalidate_all(tracker);
 	schedule(trackers, TICK_MS);
 }
 
@@ -702,7 +700,7 @@ tracker_catch_up(struct resp *resp)
 	if (!trackers->is_live ||
 	    !consume_feed(trackers, CATCH_UP_CHANGES_MAX, resp->session) ||
 	    !watcher_place(trackers->watcher, &ignored))
-		invalidate_all(trackers, resp->tracker);
+		tracker_invalidate_all(resp->tracker);
 }
 
 void

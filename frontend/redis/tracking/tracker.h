@@ -51,6 +51,7 @@ struct front;
 struct invalidation_targets;
 struct message;
 struct resp;
+struct state_coder;
 struct trackers; /* those of a worker */
 
 /* Which of a client's reads are tracked. */
@@ -139,6 +140,15 @@ void tracker_catch_up(struct resp *resp);
 
 /* Call after that reply. Sends the invalidations that are still held back. */
 void tracker_flush(struct resp *resp);
+
+/* Encodes or decodes the worker's place in the feed, before its clients. */
+void trackers_code(struct trackers *trackers, struct state_coder *coder);
+
+/*
+ * Encodes or decodes a client's tracking, with the keys that it has read. A
+ * client that is passed after the first batch gets an invalidation of all keys.
+ */
+void tracker_code(struct resp *resp, struct state_coder *coder);
 
 struct invalidation_targets *trackers_targets(struct trackers *trackers);
 

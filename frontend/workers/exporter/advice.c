@@ -143,11 +143,11 @@ advise_on_workers(struct buffer *out, const struct node_state *node)
 		if (!worker->up)
 			advise(out, true, worker->name, LIST_WORKERS,
 			    "down; the server will restart it");
-		else if (worker->restarts > RESTARTS_MAX &&
+		else if (worker->failures > RESTARTS_MAX &&
 		    worker->started_ms + RESTART_S * 1000 > node->now_ms)
 			advise(out, false, worker->name, LIST_WORKERS,
-			    "keeps exiting: restarted %" PRIu64 " times",
-			    worker->restarts);
+			    "keeps exiting: restarted %" PRIu32 " times",
+			    worker->failures);
 	}
 }
 

@@ -48,7 +48,7 @@ groups:
       summary: "{{ $labels.instance }} throttles writes, because they arrive
         faster than its disk can compact them"
   - alert: KvstoreWorkersRestart
-    expr: increase(kvstore_worker_restarts_total[1h]) > 3
+    expr: increase(kvstore_worker_failures_total[1h]) > 3
     labels: {severity: ticket}
     annotations:
       summary: "{{ $labels.worker }} of {{ $labels.instance }} keeps restarting"

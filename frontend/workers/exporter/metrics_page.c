@@ -101,6 +101,9 @@ workers_append(struct buffer *out, const struct node_state *node)
 	    {"kvstore_worker_restarts_total",
 		"Times that the worker was restarted.", EXPOSITION_COUNTER,
 		false},
+	    {"kvstore_worker_failures_total",
+		"Times that the worker exited without being asked to.",
+		EXPOSITION_COUNTER, false},
 	    {"kvstore_worker_start_time_seconds",
 		"Unix time at which the worker started; 0 while it is down.",
 		EXPOSITION_GAUGE, true},
@@ -113,7 +116,7 @@ workers_append(struct buffer *out, const struct node_state *node)
 			const struct metrics_worker *worker =
 			    &node->workers[i].worker;
 			const uint64_t values[] = {worker->up, worker->restarts,
-			    worker->started_ms * NS_PER_MS};
+			    worker->failures, worker->started_ms * NS_PER_MS};
 			struct exposition_labels labels = {0};
 
 			exposition_label_add(&labels, "worker", worker->name);

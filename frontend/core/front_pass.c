@@ -1,0 +1,209 @@
+/* The stopping worker's side of front_handover.h. */
+#include "frontend/core/front_handover.h"
+
+#include <inttypes.h>
+
+#include "common/base/array.h"
+#include "common/base/failure_timeout.h"
+#include "common/base/sync_point.h"
+#include "common/loop/loop.h"
+#include "common/net/stream_handover.h"
+#include "common/worker/worker.h"
+#include "frontend/core/front_port.h"
+#include "frontend/core/messaging/messages.h"
+#include "frontend/core/session/session.h"
+#include "frontend/core/session/session_handover.h"
+
+/* How long the first batch waits for the pending writes of subscribers. */
+#define FIRST_BATCH_MS failure_timeout(SILENCE_OF_WORKER, 500)
+
+/* How long a batch is retried, for example while the kernel lacks memory. */
+#define RETRY_MS 2000u
+
+/* Client IDs add this number to a multiple of a larger one. */
+#define STREAM_NUMBER_MAX 999000000000u
+
+void
+front_code_worker(struct front *front, struct state_coder *coder)
+{
+	uint64_t now_ms = loop_now_ms(front->loop);
+	uint64_t number = net_last_number(front->net);
+	enum front_pause pause = front->pause;
+	uint64_t end_ms = front->pause_end_ms;
+
+	STATE_NUMBER(coder, number, STREAM_NUMBER_MAX);
+	STATE_NUMBER(coder, pause, FRONT_PAUSES_ALL);
+	STATE_NUMBER(coder, end_ms, UINT64_MAX);
+	if (state_is_restoring(coder)) {
+		net_set_last_number(front->net, number);
+		front->inherited_number_max = number;
+		if (end_ms > now_ms)
+			front_pause(front, pause, end_ms - now_ms);
+	}
+	if (front->role->code != NULL)
+		front->role->code(front->context, coder);
+}
+
+/* The sessions that are not passable any more are served until they close. */
+static void
+set_passing(struct front *front, enum front_passing passing)
+{
+	struct session *session;
+
+	front->passing = passing;
+	front_pause(front, FRONT_PAUSES_NONE, 0);
+	TAILQ_FOREACH(session, &front->sessions, link)
+		if (session->stream != NULL &&
+		    session->state == session->rest &&
+		    !session_is_passable(session))
+			stream_resume(session->stream);
+}
+
+void
+front_pass_begin(struct front *front)
+{
+	if (!worker_successor(front->worker)->is_open) {
+		set_passing(front, FRONT_KEEPS_SESSIONS);
+		return;
+	}
+	front->passing = FRONT_PREPARES_FIRST_BATCH;
+	front->pass.begun_ms = loop_now_ms(front->loop);
+}
+
+static bool
+awaits_sessions(const struct front *front)
+{
+	const struct session *session;
+
+	if (loop_now_ms(front->loop) >= front->pass.begun_ms + FIRST_BATCH_MS)
+		return false;
+	TAILQ_FOREACH(session, &front->sessions, link)
+		if (session_is_passable(session) &&
+		    session_delays_first_batch(session))
+			return true;
+	return front->role->is_settled != NULL &&
+	    !front->role->is_settled(front->context);
+}
+
+/* A batch that is being built. */
+struct outgoing {
+	struct state_batch batch;
+	struct session **sessions;
+	size_t count;
+};
+
+static void
+add_sessions(struct front *front, struct outgoing *out)
+{
+	struct session *session;
+
+	TAILQ_FOREACH(session, &front->sessions, link) {
+		struct state_coder coder;
+
+		if (!session_is_passable(session) ||
+		    !session_is_settled(session))
+			continue;
+		coder = state_begin_record(&out->batch, RECORD_SESSION);
+		session_encode(session, &coder);
+		state_end_record(&coder);
+		out->sessions =
+		    array_grow(out->sessions, out->count, sizeof(session));
+		out->sessions[out->count++] = session;
+	}
+}
+
+static void
+build_batch(struct front *front, struct outgoing *out)
+{
+	bool is_first = front->passing == FRONT_PREPARES_FIRST_BATCH;
+	uint64_t closed = front->pass.closed - front->pass.reported_closed;
+	struct state_coder coder;
+
+	if (is_first) {
+		coder = state_begin_record(&out->batch, RECORD_WORKER);
+		front_code_worker(front, &coder);
+		state_end_record(&coder);
+	} else if (messages_have_backlog(front->messages)) {
+		/* A client's next message must not overtake these. */
+		coder = state_begin_record(&out->batch, RECORD_PUBLISHED);
+		messages_encode_backlog(front->messages, &coder);
+		state_end_record(&coder);
+	}
+	add_sessions(front, out);
+	if (is_first) {
+		coder = state_begin_record(&out->batch, RECORD_MESSAGING);
+		messages_code(front->messages, &coder);
+		state_end_record(&coder);
+	}
+	if (closed > 0) {
+		coder = state_begin_record(&out->batch, RECORD_CLOSED);
+		(void)state_number(&coder, closed, UINT64_MAX);
+		state_end_record(&coder);
+	}
+}
+
+static void
+commit_batch(struct front *front, const struct outgoing *out)
+{
+	sync_point("handover_sent");
+	messages_mark_passed(front->messages);
+	for (size_t i = 0; i < out->count; i++)
+		session_close_passed(out->sessions[i]);
+	front->pass.passed += out->count;
+	front->pass.reported_closed = front->pass.closed;
+	front->pass.failed_ms = 0;
+	set_passing(front, FRONT_PASSES_REST);
+}
+
+/* Returns true if the batch is to be tried again. */
+static bool
+handle_failure(struct front *front, const struct error *err)
+{
+	uint64_t now_ms = loop_now_ms(front->loop);
+
+	if (front->pass.failed_ms == 0)
+		front->pass.failed_ms = now_ms;
+	if (err->code == STATUS_BUSY &&
+	    now_ms < front->pass.failed_ms + RETRY_MS)
+		return true;
+	log_event(LOG_WARN, "handover_failed", "reason=\"%s\"", err->text);
+	handover_end_close(worker_successor(front->worker));
+	set_passing(front, FRONT_KEEPS_SESSIONS);
+	return false;
+}
+
+bool
+front_pass_step(struct front *front)
+{
+	struct outgoing out = {0};
+	bool is_done = true;
+	struct error err;
+
+	if (front->passing < FRONT_PREPARES_FIRST_BATCH)
+		return true;
+	/* An upgrade may follow a restart, whose first batch is still due. */
+	if (front->passing == FRONT_PREPARES_FIRST_BATCH &&
+	    (front->is_adopting || awaits_sessions(front)))
+		return false;
+	build_batch(front, &out);
+	if (buffer_size(&out.batch.bytes) > 0) {
+		sync_point("handover_send");
+		if (handover_send(worker_successor(front->worker), &out.batch,
+			&err) == STATUS_OK)
+			commit_batch(front, &out);
+		else
+			is_done = !handle_failure(front, &err);
+	}
+	state_batch_deinit(&out.batch);
+	mem_free(out.sessions);
+	return is_done;
+}
+
+void
+front_pass_finish(struct front *front)
+{
+	if (front->pass.passed + front->pass.closed > 0)
+		log_event(LOG_INFO, "connections_drained",
+		    "passed=%" PRIu64 " closed=%" PRIu64, front->pass.passed,
+		    front->pass.closed);
+}

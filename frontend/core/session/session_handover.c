@@ -1,0 +1,227 @@
+/*
+ * Not passed, of struct session:
+ *   set up again   waiter front stream protocol_state state rest address user
+ *                  link traced has_part kept_bytes
+ *   unset once it is settled, or set again by the next request
+ *                  is_paused has_ended writes lost_write is_parked
+ *                  request_claim parser_bytes copy_claim replies permit cold
+ *                  owner_wait_ms owner_wait_end request arrived_ns delayed_ns
+ *                  delayed_end held_place held_ns busy_link
+ *   of the stop    spared_since_ms is_passed
+ */
+#include "frontend/core/session/session_handover.h"
+
+#include "common/handover/state_coder.h"
+#include "common/net/stream_handover.h"
+#include "frontend/core/session/session_memory.h"
+#include "frontend/core/session/session_private.h"
+#include "frontend/core/session/session_requests.h"
+#include "frontend/protocol/frame_format.h"
+
+/* The fields that precede the stream, and select how it is set up. */
+struct session_head {
+	enum metric_protocol protocol; /* COUNT: it has none yet */
+	bool is_operator;
+	uint64_t number;
+	uint64_t blocked_order;
+};
+
+static struct session_progress
+find_progress(const struct session *session)
+{
+	return session->protocol != NULL ? session->protocol->progress(session)
+					 : (struct session_progress){0};
+}
+
+bool
+session_is_passable(const struct session *session)
+{
+	enum front_passing passing = session->front->passing;
+
+	if (passing == FRONT_KEEPS_SESSIONS || session->stream == NULL ||
+	    session->state == SESSION_LAST ||
+	    !stream_is_passable(session->stream))
+		return false;
+	return passing != FRONT_PASSES_REST ||
+	    !find_progress(session).needs_messages;
+}
+
+static bool
+is_in_request(const struct session *session)
+{
+	return session->state == SESSION_BUSY ||
+	    stream_has_spooled_input(session->stream) ||
+	    find_progress(session).is_in_request;
+}
+
+bool
+session_is_frozen(const struct session *session)
+{
+	return session->front->passing >= FRONT_PREPARES_FIRST_BATCH &&
+	    session_is_passable(session) && !is_in_request(session);
+}
+
+bool
+session_is_settled(const struct session *session)
+{
+	struct session_progress progress = find_progress(session);
+
+	return !is_in_request(session) && !progress.is_in_event &&
+	    !stream_has_deferred_output(session->stream) &&
+	    session->writes.count == (progress.is_parked ? 1 : 0);
+}
+
+bool
+session_delays_first_batch(const struct session *session)
+{
+	struct session_progress progress = find_progress(session);
+
+	/* A client that reads or sends slowly could take any time. */
+	return (progress.needs_messages || progress.is_blocked) &&
+	    !stream_has_deferred_output(session->stream) &&
+	    !stream_has_spooled_input(session->stream) &&
+	    !session_is_settled(session);
+}
+
+static void
+code_head(struct session_head *head, struct state_coder *coder)
+{
+	STATE_NUMBER(coder, head->protocol, METRIC_PROTOCOL_COUNT);
+	head->is_operator = state_flag(coder, head->is_operator);
+	STATE_NUMBER(coder, head->number, UINT64_MAX);
+	STATE_NUMBER(coder, head->blocked_order, UINT64_MAX);
+}
+
+static void
+code_session(struct session *session, struct state_coder *coder)
+{
+	session->accepted_ms = state_past(coder, session->accepted_ms);
+	session->is_admitted = state_flag(coder, session->is_admitted);
+	(void)state_require(
+	    coder, session->protocol != NULL || !session->is_admitted);
+	identity_code(&session->identity, coder);
+	if (session->protocol != NULL && !coder->has_failed)
+		session->protocol->code(session, coder);
+}
+
+void
+session_encode(struct session *session, struct state_coder *coder)
+{
+	struct session_head head = {
+	    .protocol = session->protocol != NULL ? session->protocol->metric
+						  : METRIC_PROTOCOL_COUNT,
+	    .is_operator = session->identity.is_operator,
+	    .number = stream_number(session->stream),
+	    .blocked_order = find_progress(session).blocked_order,
+	};
+
+	code_head(&head, coder);
+	stream_encode(session->stream, coder);
+	code_session(session, coder);
+}
+
+void
+session_close_passed(struct session *session)
+{
+	session->is_passed = true;
+	stream_close(session->stream);
+}
+
+/* Returns false if this worker's role lacks the protocol. */
+static bool
+find_protocol(const struct front_role *role, enum metric_protocol wanted,
+    const struct session_protocol **out)
+{
+	*out = role->protocol;
+	if (*out == NULL && wanted == METRIC_PROTOCOL_COUNT)
+		return true;
+	if (*out == NULL)
+		*out = role->protocol_of(wanted == METRIC_PROTOCOL_BINARY
+			? FRAME_MAGIC_REQUEST
+			: '*');
+	return (*out)->metric == wanted;
+}
+
+/* CLIENT LIST and session_make_room() rely on the order of acceptance. */
+static void
+sort_in(struct session *session)
+{
+	struct session_list *all = &session->front->sessions;
+	uint64_t number = stream_number(session->stream);
+	struct session *next = session;
+	struct session *previous;
+
+	while ((previous = TAILQ_PREV(next, session_list, link)) != NULL &&
+	    (previous->stream == NULL ||
+		stream_number(previous->stream) > number))
+		next = previous;
+	if (next == session)
+		return;
+	TAILQ_REMOVE(all, session, link);
+	TAILQ_INSERT_BEFORE(next, session, link);
+}
+
+/* The new settings may refuse a host, or require TLS. */
+static bool
+is_allowed(const struct session *session)
+{
+	const struct front *front = session->front;
+
+	return !(session->identity.is_operator &&
+		   stream_is_public(session->stream)) &&
+	    (!session->is_admitted ||
+		(!front_refuses(front, session->stream) &&
+		    !front_misses_tls(front, session->stream))) &&
+	    (front->is_adopting || !find_progress(session).needs_messages);
+}
+
+struct session *
+session_decode(
+    struct front *front, struct state_coder *coder, uint64_t *blocked_order)
+{
+	const struct session_protocol *protocol;
+	struct session_head head = {0};
+	struct session *session;
+	struct stream *stream;
+
+	code_head(&head, coder);
+	if (!state_require(
+		coder, find_protocol(front->role, head.protocol, &protocol)))
+		return NULL;
+	stream = stream_decode(front->net, coder, &session_handlers);
+	if (stream == NULL)
+		return NULL;
+	if (head.number <= front->inherited_number_max)
+		stream_set_number(stream, head.number);
+	session = session_create(front, stream, protocol, head.is_operator);
+	stream_set_context(stream, session);
+	sort_in(session);
+	session->counted_bytes =
+	    stream_received_bytes(stream) - stream_input(stream).size;
+	code_session(session, coder);
+	if (!state_require(coder, coder->input.size == 0) ||
+	    !is_allowed(session)) {
+		stream_finish(stream);
+		return NULL;
+	}
+	session_set_silence(session);
+	session_reply_count(session);
+	*blocked_order = head.blocked_order;
+	return session;
+}
+
+void
+session_replay(struct session *session, struct slice request)
+{
+	stream_unread(session->stream, request);
+	session->replay_end = session->counted_bytes + request.size;
+}
+
+bool
+session_is_replaying(const struct session *session)
+{
+	return UNLIKELY(session->replay_end != 0) &&
+	    stream_received_bytes(session->stream) -
+		stream_input(session->stream).size <
+	    session->replay_end;
+}

@@ -1,0 +1,61 @@
+"""Restarts, reloads and upgrades of a running node. Each function returns when
+the previous processes have exited."""
+
+import os
+import shutil
+
+from support.nodes.node import PROGRAMS, Node
+
+
+def make_upgradable(node: Node) -> Node:
+    """Gives a node that is not started a directory of programs of its own."""
+    node.programs = os.path.join(node.folder, "bin")
+    shutil.copytree(PROGRAMS, node.programs, copy_function=lambda source, path:
+                    os.symlink(os.path.abspath(source), path))
+    # The server looks for its workers beside its own file.
+    install_other_build(node)
+    return node
+
+
+def begin_restart(node: Node, name: str) -> int:
+    """Returns the id of the previous process, without waiting."""
+    pid = node.worker(name)["pid"]
+    answer = node.ask("worker restart " + name)
+    assert answer["ok"], answer
+    return pid
+
+
+def restart(node: Node, *names: str) -> None:
+    previous = {begin_restart(node, name) for name in names}
+    node.wait_for(lambda: not previous & node.processes() and node.is_settled())
+
+
+def frontends(node: Node) -> list[str]:
+    return [worker["name"] for worker in node.ask("worker list")["workers"]
+            if worker["role"] in ("http", "tcp")]
+
+
+def reload(node: Node, settings: str) -> dict:
+    """Replaces the configuration file, and returns the server's reply."""
+    with open(node.config, "w") as config:
+        config.write(settings)
+    answer = node.ask("reload")
+    assert answer["ok"], answer
+    return answer
+
+
+def install_other_build(node: Node) -> None:
+    """Replaces the server by a file that differs only in its size."""
+    path = os.path.join(node.programs, "server")
+    shutil.copy(path, path + ".new")
+    with open(path + ".new", "ab") as program:
+        program.write(b"\0")
+    os.rename(path + ".new", path)
+
+
+def upgrade(node: Node) -> None:
+    """The node must have been passed to make_upgradable()."""
+    install_other_build(node)
+    answer = node.ask("reload")
+    assert answer["ok"] and answer["workers"][0] == "server", (answer,
+                                                               node.log())
