@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "common/base/check.h"
+#include "common/log/log_pairs.h"
 
-#define LOG_LINE_BYTES_MAX 1024
 /* "2026-03-01T09:30:00.125Z " */
 #define LOG_HEAD_BYTES_MAX 48
 
@@ -131,16 +131,6 @@ write_head(char *out, enum log_level level)
 	return write_time(out, &now);
 }
 
-/* Text from elsewhere makes neither lines of its own nor a terminal beep. */
-static void
-blank_controls(char *text, size_t size)
-{
-	for (size_t i = 0; i < size; i++) {
-		if ((unsigned char)text[i] < ' ' || text[i] == '\x7f')
-			text[i] = ' ';
-	}
-}
-
 /* False if the line does not fit now. */
 static bool
 write_line(enum log_level level, const char *event, const char *format,
@@ -150,21 +140,16 @@ write_line(enum log_level level, const char *event, const char *format,
 	size_t head = write_head(line, level);
 	char *text = line + head;
 	ssize_t written;
-	int used =
-	    snprintf(text, LOG_LINE_BYTES_MAX, "level=%s process=%s event=%s ",
-		levels[level].name, sink.process, event);
+	size_t used = (size_t)snprintf(text, LOG_LINE_BYTES_MAX,
+	    "level=%s process=%s event=%s", levels[level].name, sink.process,
+	    event);
 
-	used += vsnprintf(
-	    text + used, LOG_LINE_BYTES_MAX - (size_t)used, format, arguments);
-	if (used > LOG_LINE_BYTES_MAX - 2)
-		used = LOG_LINE_BYTES_MAX - 2;
-	while (used > 0 && text[used - 1] == ' ')
-		used--;
-	blank_controls(text, (size_t)used);
+	used += log_pairs_format(
+	    text + used, LOG_LINE_BYTES_MAX - 2 - used, format, arguments);
 	text[used++] = '\n';
 	/* One write, so that lines of several processes never mix. */
 	do {
-		written = write(STDERR_FILENO, line, head + (size_t)used);
+		written = write(STDERR_FILENO, line, head + used);
 	} while (written < 0 && errno == EINTR);
 	return written >= 0;
 }

@@ -43,8 +43,8 @@ void log_set_level(enum log_level least);
 bool log_level_find(const char *word, enum log_level *out);
 
 /*
- * Writes one line. `format` makes the key=value pairs and may be "". Lines
- * over 1 KiB are cut. Values that may hold spaces go in quotes: text="%s".
+ * Writes one line, of at most 1 KiB. `format` has every key, and may be "":
+ * an argument can only be part of a value, and is escaped (log_pairs.h).
  */
 void log_event(enum log_level level, const char *event, const char *format, ...)
     PRINTF_LIKE(3, 4);

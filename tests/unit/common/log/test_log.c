@@ -73,6 +73,42 @@ line_begins_with_its_time(void)
 }
 
 static void
+values_cannot_end_their_pair(void)
+{
+	static struct reader reader;
+
+	reader_init(&reader);
+	log_event(LOG_WARN, "some",
+	    "a=\"key %s\" b=%s c=%d d=%.*s e=\"%s\" f=%s", "\"x\" \\", "y z=1",
+	    3, 2, "\"\nq", "", "");
+	CU_ASSERT_STRING_EQUAL(strstr(reader_read(&reader), " a="),
+	    " a=\"key \\\"x\\\" \\\\\" b=\"y z=1\" c=3 d=\"\\\" \" e=\"\" "
+	    "f=\n");
+	reader_deinit(&reader);
+}
+
+static void
+a_truncated_value_keeps_its_closing_quote(void)
+{
+	static struct reader reader;
+	char value[1100];
+
+	reader_init(&reader);
+	memset(value, '\\', sizeof(value));
+	for (int size = 400; size <= (int)sizeof(value); size++) {
+		const char *rest;
+		size_t count;
+
+		log_event(LOG_WARN, "some", "a=\"%.*s\" b=1", size, value);
+		rest = strstr(reader_read(&reader), " a=\"") + 4;
+		count = strspn(rest, "\\");
+		CU_ASSERT_TRUE(count >= 800 && count < 1024 && count % 2 == 0);
+		CU_ASSERT_EQUAL(rest[count], '"');
+	}
+	reader_deinit(&reader);
+}
+
+static void
 journal_is_given_priorities(void)
 {
 	static struct reader reader;
@@ -202,6 +238,8 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(line_begins_with_its_time),
+	    SUITE_CASE(values_cannot_end_their_pair),
+	    SUITE_CASE(a_truncated_value_keeps_its_closing_quote),
 	    SUITE_CASE(journal_is_given_priorities),
 	    SUITE_CASE(lines_that_nobody_takes_are_dropped_and_told_of),
 	    SUITE_CASE(failed_check_is_logged_before_the_process_ends),
