@@ -74,6 +74,7 @@ node_probe_open(const struct node_probe_options *options)
 	    .version = KVSTORE_VERSION,
 	    .node_id = options->node_id,
 	    .store_id = options->store_id,
+	    .http_address = options->http_address,
 	    .workers = probe->workers,
 	    .databases = probe->databases,
 	    .history = probe->history,

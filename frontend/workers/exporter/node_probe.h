@@ -28,6 +28,7 @@ struct node_probe;
 struct node_probe_options {
 	const char *node_id;
 	const char *store_id;
+	const char *http_address; /* NULL: the node has no such port */
 	const char *runtime_directory; /* with shard-0 below it */
 	const char *data_directory;
 	const struct clock *clock;

@@ -49,6 +49,7 @@ struct node_state {
 	const char *version;
 	const char *node_id;
 	const char *store_id;
+	const char *http_address; /* its host may be empty; NULL: no port */
 	uint64_t now_ms; /* since 1970 */
 	uint64_t certificate_end_s; /* since 1970; 0: clients see none */
 	uint64_t backup_s; /* when the last was made, since 1970; 0: never */

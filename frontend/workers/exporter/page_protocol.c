@@ -285,6 +285,9 @@ probe_open(const struct settings *settings, const struct group_monitor *groups)
 	    .segment_fds = fds,
 	    .segment_count = count,
 	    .groups = groups != NULL ? group_monitor_stats(groups) : NULL,
+	    .http_address = settings_has(settings, "http_addr")
+		? settings_string(settings, "http_addr")
+		: NULL,
 	    .has_shards = settings_has(settings, "shards"),
 	    .instance_id = settings_has(settings, "instance_id")
 		? settings_u64(settings, "instance_id")

@@ -13,6 +13,7 @@
 #include "frontend/workers/exporter/health.h"
 #include "frontend/workers/exporter/history.h"
 #include "frontend/workers/exporter/import_report.h"
+#include "frontend/workers/exporter/key_report.h"
 #include "frontend/workers/exporter/shard_report.h"
 #include "frontend/workers/exporter/worker_metrics.h"
 
@@ -156,6 +157,8 @@ status_report_append(
 	json_member_text(out, "version", node->version);
 	json_member_text(out, "commit", revision_commit());
 	json_member_text(out, "store_id", node->store_id);
+	if (node->http_address != NULL)
+		json_member_text(out, "http_addr", node->http_address);
 	json_member_number(out, "now_ms", node->now_ms);
 	buffer_printf(out, ",\"advice\":");
 	advice_append(out, node);
@@ -164,6 +167,8 @@ status_report_append(
 	buffer_printf(out, ",\"databases\":");
 	database_figures_append_json(
 	    out, node->databases, node->database_count);
+	buffer_printf(out, ",\"key_counts\":");
+	key_report_append(out, node->store.view, node->store.database_count);
 	buffer_printf(out, ",\"imports\":");
 	import_report_append(out, node->store.view, node->store.database_count);
 	commands_append(out, node);

@@ -30,19 +30,20 @@
  *     bytes: number}} Move
  * @typedef {{id: string, number: number, is_waiting: boolean,
  *     is_map_frozen: boolean, shards: Shard[], move?: Move}} Deployment
- * @typedef {{verified_s: number, table_keys?: number, memory_entries: number,
- *     memory_bytes: number, tables: number, table_bytes: number,
- *     debt_bytes: number}} Store
- * @typedef {{database: number, bytes?: number, keys?: number,
+ * @typedef {{verified_s: number, memory_bytes: number, tables: number,
+ *     table_bytes: number, debt_bytes: number}} Store
+ * @typedef {{database: number, bytes?: number,
  *     limit_bytes: number, target_bytes: number, is_shared: boolean,
  *     is_full: boolean, policy: string, hits: number, misses: number,
  *     evicted_keys: number}} Database
+ * @typedef {{database: number, keys: number, is_exact: boolean}} KeyCount
  * @typedef {{target: string, restorable_s: number, checked_s: number,
  *     problem: string}} Target
  * @typedef {{is_ready: boolean, node: string, version: string,
  *     commit: string, store_id: string, now_ms: number, advice: Advice[],
  *     workers: Worker[], store: Store, databases: Database[],
- *     commands: Command[], imports: Import[],
+ *     commands: Command[], imports: Import[], key_counts: KeyCount[],
+ *     http_addr?: string,
  *     backup: {last_s: number, archived_s?: number, targets: Target[]},
  *     is_in_cluster: boolean, cluster: Cluster | null,
  *     deployment: Deployment | null, history: History}} Status
@@ -328,19 +329,36 @@ function stateOf(member, leader) {
 }
 
 /**
- * Links to a member's status page, unless this browser cannot reach it.
- * @param {Pick<Member, "name" | "self" | "up" | "status_addr">} member
+ * Returns a link, or the text alone if this browser cannot reach the address.
+ * @param {string} text
+ * @param {string} address
+ * @param {string} path
  */
-function nameOf({name, self, up, status_addr: address = ""}) {
+function linkTo(text, address, path) {
 	const loopback = /^(localhost|127\.[\d.]+|\[::1\])(:|$)/;
+	if (!/^([\w.-]+|\[[\da-f:.]+\]):\d+$/i.test(address) ||
+		(loopback.test(address) && !loopback.test(location.host)))
+		return text;
+	const link = make("a", "", text);
+	link.setAttribute("href", "//" + address + path);
+	return link;
+}
+
+/** @param {Pick<Member, "name" | "self" | "up" | "status_addr">} member */
+function nameOf({name, self, up, status_addr: address = ""}) {
 	if (self)
 		return make("b", "", name);
-	if (!up || !/^([\w.-]+|\[[\da-f:.]+\]):\d+$/i.test(address) ||
-		(loopback.test(address) && !loopback.test(location.host)))
-		return name;
-	const link = make("a", "", name);
-	link.setAttribute("href", "//" + address + "/");
-	return link;
+	return up ? linkTo(name, address, "/") : name;
+}
+
+/** @param {Status} now */
+function describeConsole({http_addr: configured}) {
+	if (configured === undefined)
+		return [];
+	const address = configured.replace(/^(|0\.0\.0\.0|\[::\]):(?=\d+$)/,
+		location.hostname + ":");
+	return [make("p", "note", "To browse and edit keys, open the console: ",
+		linkTo(address + "/-/", address, "/-/"))];
 }
 
 /** @param {Load | undefined} load */
@@ -479,30 +497,45 @@ function describeLimit(database) {
 		words.join(", "));
 }
 
+/**
+ * @param {Status} now
+ * @param {number} number the database
+ */
+function describeKeys(now, number) {
+	const found = now.key_counts.find(({database}) => database === number);
+	return found === undefined ? "0"
+		: (found.is_exact ? "" : "about ") + count(found.keys);
+}
+
 /** @param {Status} now */
 function describeDatabases(now) {
-	if (now.databases.length === 0)
-		return [make("p", "note", "No keys have been counted yet.")];
-	const rows = now.databases.map((database) => [
-		String(database.database), describeLimit(database),
-		database.bytes === undefined ? "–" : bytes(database.bytes),
-		database.keys === undefined ? "–" : count(database.keys),
-		hitRatio(database), count(database.evicted_keys)]);
+	const numbers = new Set([...now.databases, ...now.key_counts]
+		.map(({database}) => database));
+	if (numbers.size === 0)
+		return [make("p", "note", "There are no keys.")];
+	const rows = [...numbers].sort((a, b) => a - b).map((number) => {
+		const database = now.databases.find((each) => each.database === number);
+		const keys = describeKeys(now, number);
+		return database === undefined
+			? [String(number), "none", "–", keys, "–", "0"]
+			: [String(number), describeLimit(database),
+				database.bytes === undefined ? "–" : bytes(database.bytes),
+				keys, hitRatio(database), count(database.evicted_keys)];
+	});
 	return [table(["DB", "Limit", "Size", "Keys", "Hits", "Evicted"], rows),
 		make("p", "note", "Hits are those of this node since its start. ",
-			"Databases without a limit are counted only occasionally.")];
+			"The size of a database without a limit is updated occasionally.")];
 }
 
 /** @param {Status} now */
 function describeImports(now) {
-	const keys = (now.store.table_keys ?? 0) + now.store.memory_entries;
 	return table(["DB", "State", "Progress"], now.imports.map(
 		({database, phase, offset, failed}) => [String(database),
 			failed > 0 ? make("span", "state bad",
 				"stopped, failed commands: " + count(failed))
 				: make("span", "state good", phase === "copying"
 					? "copying the snapshot" : "applying changes"),
-			phase === "copying" ? `about ${count(keys)} keys stored`
+			phase === "copying" ? describeKeys(now, database) + " keys stored"
 				: "at offset " + bytes(offset)]));
 }
 
@@ -563,11 +596,8 @@ function describeStore(now) {
 		: count(number) + " (" + bytes(size) + ")";
 	/** @type {[string, string][]} */
 	const facts = [
-		["Keys in tables (estimate)", store.table_keys === undefined ? "unknown"
-			: count(store.table_keys)],
 		["Tables on disk", amount(store.tables, store.table_bytes)],
-		["Entries in memtables",
-			amount(store.memory_entries, store.memory_bytes)],
+		["Memtables", bytes(store.memory_bytes)],
 		["Compaction backlog", store.debt_bytes === 0 ? "none"
 			: bytes(store.debt_bytes)],
 		["Tables last verified", store.verified_s === 0 ? "not yet"
@@ -648,7 +678,8 @@ function show(now) {
 	else
 		tellVerdict("Healthy", "good");
 	renew(at("advice"), now.advice.map(describeAdvice));
-	renew(at("databases"), describeDatabases(now));
+	renew(at("databases"),
+		[...describeDatabases(now), ...describeConsole(now)]);
 	at("deployment").hidden = !now.deployment;
 	renew(at("shards"),
 		now.deployment ? describeShards(now.deployment, now) : []);
