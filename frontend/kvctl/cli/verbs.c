@@ -97,7 +97,7 @@ const char verb_common_options[] =
     "  --endpoint HOST:PORT  node to connect to, or a comma-separated list\n"
     "                        (the first available node is used; "
     "KVSTORE_ENDPOINT;\n"
-    "                        default: 127.0.0.1:9090)\n"
+    "                        default: 127.0.0.1:9090, else the local node)\n"
     "  --data-dir DIR        use the local node that has this data directory\n"
     "                        (default: ./data, else the installed service)\n"
     "  --user NAME           user to log in as (KVSTORE_USER)\n"

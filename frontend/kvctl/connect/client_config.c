@@ -11,6 +11,7 @@
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/output.h"
+#include "frontend/kvctl/connect/node_client.h"
 
 #define FILE_NAME "kvstore/kvctl.yaml"
 
@@ -327,6 +328,7 @@ print_setting(const struct kvctl *kvctl, const char *name, const char *text,
 enum exit_code
 kvctl_config(const struct kvctl *kvctl)
 {
+	char local[ENDPOINT_BYTES_MAX];
 	struct client_config config;
 	struct error err;
 	enum status status =
@@ -334,8 +336,10 @@ kvctl_config(const struct kvctl *kvctl)
 
 	if (status == STATUS_OK &&
 	    client_config_text(&config, CLIENT_ENDPOINT) == NULL)
-		status = set(&config, CLIENT_ENDPOINT, CLIENT_ENDPOINT_DEFAULT,
-		    "default", &err);
+		status = node_client_find_local(kvctl, local)
+		    ? set(&config, CLIENT_ENDPOINT, local, "local node", &err)
+		    : set(&config, CLIENT_ENDPOINT, CLIENT_ENDPOINT_DEFAULT,
+			  "default", &err);
 	for (size_t i = 0; status == STATUS_OK && i < CLIENT_SETTING_COUNT;
 	     i++) {
 		const char *text =

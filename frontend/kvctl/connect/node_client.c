@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "frontend/client/failover.h"
 #include "frontend/client/moment.h"
@@ -17,7 +18,7 @@
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 
-#define ENDPOINT_BYTES_MAX 320
+#define PROBE_MS failure_timeout(SILENCE_OF_WORKER, 1000)
 #define PAUSE_MS 100
 
 struct node_client {
@@ -55,6 +56,46 @@ find_endpoint(
 	    ? STATUS_OK
 	    : error_set(err, STATUS_UNAVAILABLE,
 		  "the node serves only HTTP: -tcp-addr is off");
+}
+
+/* Returns the part of an endpoint that does not depend on the host's name. */
+static const char *
+port_of(const char *endpoint)
+{
+	const char *port = strrchr(endpoint, ':');
+
+	return endpoint[0] == '/' || port == NULL ? endpoint : port;
+}
+
+/* Sends no secret, because the port may be another program's. */
+static bool
+is_node_at_default(void)
+{
+	const struct client_options options = {
+	    .connect_timeout_ms = PROBE_MS, .timeout_ms = PROBE_MS};
+	const struct frame_request info = {.opcode = FRAME_OPCODE_INFO};
+	struct frame_reply reply = {0};
+	struct client *client;
+	struct error ignored;
+
+	if (client_open(&options, &client, &ignored) != STATUS_OK)
+		return false;
+	(void)!client_call(client, &info, &reply, &ignored);
+	client_close(client);
+	return reply.opcode != 0;
+}
+
+bool
+node_client_find_local(const struct kvctl *kvctl, char out[ENDPOINT_BYTES_MAX])
+{
+	struct kvctl brief = *kvctl;
+	struct error ignored;
+
+	brief.timeout_ms = PROBE_MS;
+	/* Scripts rely on the default, even beside another node's ./data. */
+	return find_endpoint(&brief, out, &ignored) == STATUS_OK &&
+	    strcmp(port_of(out), port_of(CLIENT_ENDPOINT_DEFAULT)) != 0 &&
+	    !is_node_at_default();
 }
 
 /* Like failover_call(), but adds a hint if no node is reachable. */
@@ -147,6 +188,8 @@ take_endpoints(struct node_client *node, struct error *err)
 	if (node->kvctl->data_dir != NULL) {
 		if (find_endpoint(node->kvctl, own, err) != STATUS_OK)
 			return err->code;
+		text = own;
+	} else if (text == NULL && node_client_find_local(node->kvctl, own)) {
 		text = own;
 	}
 	if (text != NULL && strstr(text, "://") != NULL)
@@ -311,15 +354,6 @@ node_client_close(struct node_client *node)
 	buffer_forget(&node->secret);
 	client_config_deinit(&node->config);
 	mem_free(node);
-}
-
-/* Returns the part of an endpoint that does not depend on the host's name. */
-static const char *
-port_of(const char *endpoint)
-{
-	const char *port = strrchr(endpoint, ':');
-
-	return endpoint[0] == '/' || port == NULL ? endpoint : port;
 }
 
 /*

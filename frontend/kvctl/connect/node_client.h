@@ -117,4 +117,13 @@ struct failover *node_client_failover(struct node_client *node);
  */
 struct client *node_client_connection(struct node_client *node);
 
+#define ENDPOINT_BYTES_MAX 320
+
+/*
+ * Returns true if no node serves at the default endpoint, and the node of
+ * ./data or of the service runs on another port. `out` then has its address.
+ */
+bool
+node_client_find_local(const struct kvctl *kvctl, char out[ENDPOINT_BYTES_MAX]);
+
 #endif

@@ -19,7 +19,6 @@
 #include "frontend/kvctl/cli/time_text.h"
 #include "frontend/kvctl/node/limit_verbs.h"
 
-#define REQUEST_BYTES_MAX 256
 #define STORE_TIMEOUT_MS failure_timeout(SILENCE_OF_WORKER, 2000)
 /* Former workers may take their time to end, and new ones to start. */
 #define RELOAD_TIMEOUT_MS 120000
@@ -362,26 +361,6 @@ kvctl_worker_list(const struct kvctl *kvctl)
 	return code;
 }
 
-enum exit_code
-kvctl_worker_restart(const struct kvctl *kvctl)
-{
-	const char *name = kvctl->words[0];
-	char request[REQUEST_BYTES_MAX];
-	json_t *answer;
-	enum exit_code code;
-
-	if (strlen(name) > REQUEST_BYTES_MAX / 2 ||
-	    strpbrk(name, " \r\n") != NULL)
-		return kvctl_say(EXIT_REFUSED, "no such worker");
-	snprintf(request, sizeof(request), "worker restart %s", name);
-	code = ask(kvctl, request, &answer);
-	if (code == EXIT_DONE && kvctl->is_json)
-		print_json(answer);
-	else
-		json_decref(answer);
-	return code;
-}
-
 static bool
 has_item(const json_t *answer, const char *name, const char *wanted)
 {
@@ -462,6 +441,8 @@ kvctl_reload(const struct kvctl *kvctl)
 	print_list(answer, "wait", "changed, pending a restart of the server:");
 	print_list(
 	    answer, "workers", is_dry ? "would be restarted:" : "restarted:");
+	print_list(answer, "reconfigured",
+	    is_dry ? "would be reconfigured:" : "reconfigured:");
 	print_list(answer, "ignored",
 	    "not applied, because it only creates the first user (use 'kvctl "
 	    "user set USER resetpass --password-file FILE'):");
@@ -469,6 +450,7 @@ kvctl_reload(const struct kvctl *kvctl)
 	if (json_array_size(json_object_get(answer, "changed")) == 0 &&
 	    json_array_size(json_object_get(answer, "wait")) == 0 &&
 	    json_array_size(json_object_get(answer, "ignored")) == 0 &&
+	    json_array_size(json_object_get(answer, "reconfigured")) == 0 &&
 	    json_array_size(json_object_get(answer, "workers")) == 0)
 		printf("nothing has changed\n");
 	json_decref(answer);

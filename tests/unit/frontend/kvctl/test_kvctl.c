@@ -558,15 +558,6 @@ run_node(struct fixture *fixture)
 	CU_ASSERT_EQUAL(RUN("status", "--data-dir", directory), EXIT_DONE);
 	supervisor_stop(&supervisor);
 	CU_ASSERT_PTR_NOT_NULL(strstr(fixture->out, "[::]:8080"));
-
-	supervisor_start(&supervisor, &fixture->scratch,
-	    "{\"ok\":true,\"name\":\"http-0\"}\n");
-	CU_ASSERT_EQUAL(RUN("worker", "restart", "http-0", "-o", "json",
-			    "--data-dir", directory),
-	    EXIT_DONE);
-	supervisor_stop(&supervisor);
-	CU_ASSERT_STRING_EQUAL(supervisor.asked, "worker restart http-0\n");
-	EXPECT_OUT("{\"name\":\"http-0\"}\n");
 }
 
 static void
