@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/check.h"
 #include "common/base/nearest.h"
 #include "config/config.h"
 
@@ -130,25 +131,54 @@ arguments_parse(struct config *config, int argc, char **argv,
 	return STATUS_OK;
 }
 
+/* The flags that start a first node, and a first cluster. */
+static const char *const main_flags[] = {"data-dir", "http-addr", "tcp-addr",
+    "metrics-addr", "node-id", "replication-addr", "peers", "quorum-size",
+    NULL};
+
+static bool
+is_main_flag(const char *flag)
+{
+	for (size_t i = 0; main_flags[i] != NULL; i++)
+		if (strcmp(main_flags[i], flag) == 0)
+			return true;
+	return false;
+}
+
+static void
+append_flag(struct buffer *out, enum config_key which)
+{
+	const struct schema_key *key = schema_key(which);
+
+	buffer_printf(
+	    out, "  -%-17s %s (%s)\n", key->flag, key->help, key->fallback);
+}
+
 void
 arguments_help(struct buffer *out)
 {
 	char name[SCHEMA_NAME_BYTES_MAX];
+	enum config_key key;
 
 	buffer_printf(out,
 	    "Usage: server [flag]...\n\n"
-	    "Runs one node of kvstore in the foreground.\n\n");
-	for (size_t i = 0; i < CONFIG_KEY_COUNT; i++) {
-		const struct schema_key *key = schema_key((enum config_key)i);
-
-		if (key->flag[0] == '\0')
-			continue;
-		buffer_printf(out, "  -%-17s %s (%s)\n", key->flag, key->help,
-		    key->fallback);
+	    "Runs one node of kvstore in the foreground. For example, alone or "
+	    "as one of three:\n"
+	    "  server -data-dir ./data -http-addr :8080 -tcp-addr :9090\n"
+	    "  server -node-id a -replication-addr :10001 -peers "
+	    "b:10001,c:10001\n\n"
+	    "Flags, with their defaults:\n");
+	for (size_t i = 0; main_flags[i] != NULL; i++) {
+		CHECK(schema_find_flag(main_flags[i], &key));
+		append_flag(out, key);
 	}
 	buffer_printf(out, "  -%-17s %s\n", "config",
 	    "YAML configuration file, which can set these and all other "
 	    "settings");
+	for (key = 0; key < CONFIG_KEY_COUNT; key++)
+		if (schema_key(key)->flag[0] != '\0' &&
+		    !is_main_flag(schema_key(key)->flag))
+			append_flag(out, key);
 	for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++)
 		buffer_printf(
 		    out, "  -%-17s %s\n", actions[i].name, actions[i].help);
@@ -163,7 +193,4 @@ arguments_help(struct buffer *out)
 		buffer_printf(out, "  %-28s %s\n",
 		    schema_key((enum config_key)i)->path, name);
 	}
-	buffer_printf(out,
-	    "\nExample: server -data-dir ./data -http-addr :8080 -tcp-addr "
-	    ":9090\n");
 }

@@ -40,7 +40,7 @@ change_worker(struct supervisor *supervisor, size_t index)
 	struct child *child = &supervisor->children[index];
 
 	if (change == WORKER_RECONFIGURED && child->state == CHILD_READY)
-		live_settings_send(supervisor, child);
+		live_settings_send(supervisor->config, child);
 	else if (change != WORKER_UNCHANGED)
 		supervisor_restart(supervisor, child);
 }

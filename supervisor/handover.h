@@ -14,12 +14,16 @@
 #include <stdbool.h>
 
 struct child;
-struct supervisor;
+struct handover_end;
 
 /* Returns true if the child's next process may get connections. */
 bool handover_is_expected(const struct child *child);
 
 /* Each of these three precedes the child_stop() of the passing process. */
+
+/* Returns false if the process has nothing to pass, or no channel. */
+bool
+handover_open_channel(struct child *process, struct handover_end *receiver);
 
 /* The child is ready, and its former process is still running. */
 void handover_from_former(struct child *child);
@@ -27,23 +31,7 @@ void handover_from_former(struct child *child);
 /* The child's process exits before the next one starts. */
 void handover_to_next_start(struct child *child);
 
-/* The node stops; this does nothing unless handover_spans_exec(). */
-void
-handover_to_next_program(struct supervisor *supervisor, struct child *process);
-
 /* Sends ADOPT, if the child's process is ready and awaits it. */
 void handover_begin_adoption(struct child *child);
-
-/* Returns true if the node stops for a program that takes connections. */
-bool handover_spans_exec(const struct supervisor *supervisor);
-
-/*
- * Once the workers have exited, leaves the change feed to the next program. The
- * cursors of watchers, subscribers and tracking clients refer to it.
- */
-void handover_leave_feed(struct supervisor *supervisor);
-
-/* Takes the previous program's channels and feed, before any worker starts. */
-void handover_take_left(struct supervisor *supervisor);
 
 #endif

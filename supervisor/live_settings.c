@@ -4,11 +4,13 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "common/log/log.h"
 #include "common/worker/control_message.h"
 #include "common/worker/settings.h"
 #include "config/config.h"
+#include "supervisor/child.h"
 #include "supervisor/named_files.h"
-#include "supervisor/node.h"
+#include "supervisor/plan.h"
 
 /* common/worker/worker.c applies these. */
 static const char *const of_all_workers[] = {
@@ -72,7 +74,7 @@ live_settings_suffice(
 }
 
 void
-live_settings_send(const struct supervisor *supervisor, struct child *child)
+live_settings_send(const struct config *config, struct child *child)
 {
 	const struct worker_plan *plan = child->plan;
 	struct control_fds copies = {0};
@@ -89,8 +91,8 @@ live_settings_send(const struct supervisor *supervisor, struct child *child)
 		CHECK(copies.count < CONTROL_FDS_MAX);
 		snprintf(key, sizeof(key), "replaced_fd_%zu", copies.count);
 		settings_add(&text, key, "%zu", CONTROL_FD + 1 + i);
-		copies.list[copies.count++] = named_files_copy(config_text(
-		    supervisor->config, (enum config_key)plan->fds[i].which));
+		copies.list[copies.count++] = named_files_copy(
+		    config_text(config, (enum config_key)plan->fds[i].which));
 	}
 	child->unconfirmed_settings++;
 	if (control_message_send_fds(child->control_fd, CONTROL_SETTINGS,

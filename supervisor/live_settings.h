@@ -11,7 +11,7 @@
 #include <stdbool.h>
 
 struct child;
-struct supervisor;
+struct config;
 struct worker_plan;
 
 /* Returns true if a running worker can change from one plan to the other. */
@@ -19,7 +19,6 @@ bool live_settings_suffice(
     const struct worker_plan *before, const struct worker_plan *after);
 
 /* Sends a ready child the settings of its plan. It is killed if that fails. */
-void
-live_settings_send(const struct supervisor *supervisor, struct child *child);
+void live_settings_send(const struct config *config, struct child *child);
 
 #endif

@@ -88,8 +88,8 @@ supervisor_stop(struct supervisor *supervisor, int exit_code)
 	supervisor->is_stop_announced = supervisor->state == SUPERVISOR_SERVING;
 	if (supervisor->is_stop_announced)
 		stop_notice_send(supervisor->children,
-		    supervisor->process_count, handover_spans_exec(supervisor),
-		    node_now());
+		    supervisor->process_count,
+		    reexec_passes_connections(supervisor->reexec), node_now());
 	supervisor->state = SUPERVISOR_STOPPING;
 	supervisor->exit_code = exit_code;
 	supervisor->kill_ms = supervisor_kill_deadline_ms(supervisor);

@@ -69,6 +69,7 @@ struct supervisor {
 	uint64_t alive_due_ms; /* when to ping the service manager next */
 	uint64_t kill_ms; /* STOPPING: when patience ends */
 	uint64_t kill_soon_ms; /* the same for workers without data */
+	uint64_t same_signal_until_ms; /* a stop signal is a duplicate */
 	bool is_stop_announced; /* STOPPING, but all workers still serve */
 	unsigned stop_step;
 	bool is_killing; /* a second signal, or patience has ended */

@@ -20,6 +20,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
+#include "common/base/sync_point.h"
 #include "common/os/path.h"
 #include "supervisor/changes.h"
 #include "supervisor/listen.h"
@@ -77,6 +78,15 @@ static inline bool
 reexec_is_pending(const struct reexec *reexec)
 {
 	return reexec->left != NULL;
+}
+
+/* Returns true if the node stops for a program that takes connections. */
+static inline bool
+reexec_passes_connections(const struct reexec *reexec)
+{
+	/* After a failed start, the previous program's channels are unread. */
+	return reexec->next >= 0 && !reexec_is_pending(reexec) &&
+	    !reexec->is_rollback && !sync_point_skips("handover");
 }
 
 /* True if a former program waits for this one to get ready. */

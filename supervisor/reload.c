@@ -49,21 +49,18 @@ find_change(const struct supervisor *supervisor, const struct child *child,
 	    : WORKER_RESTARTED;
 }
 
-/* Finds how `plan` or a new program changes each worker, and lists restarts. */
+/* Appends the member `name`: the workers that have this change. */
 static void
-list_workers(struct reload *reload, const struct plan *plan,
-    enum worker_change changes[])
+list_workers(struct reload *reload, const char *name,
+    const enum worker_change changes[], enum worker_change wanted)
 {
 	const struct supervisor *supervisor = reload->supervisor;
 
-	answer_list_begin(reload->answer, "workers");
-	for (size_t i = 0; i < supervisor->child_count; i++) {
-		const struct child *child = &supervisor->children[i];
-
-		changes[i] = find_change(supervisor, child, &plan->workers[i]);
-		if (changes[i] == WORKER_RESTARTED)
-			answer_list_add(reload->answer, child->plan->name);
-	}
+	answer_list_begin(reload->answer, name);
+	for (size_t i = 0; i < supervisor->child_count; i++)
+		if (changes[i] == wanted)
+			answer_list_add(
+			    reload->answer, supervisor->children[i].plan->name);
 	buffer_append_byte(reload->answer, ']');
 }
 
@@ -86,7 +83,11 @@ run(struct reload *reload, bool is_dry)
 	supervisor->config = reload->next;
 	plan = supervisor_make_plan(supervisor);
 	supervisor->config = before;
-	list_workers(reload, plan, changes);
+	for (size_t i = 0; i < supervisor->child_count; i++)
+		changes[i] = find_change(
+		    supervisor, &supervisor->children[i], &plan->workers[i]);
+	list_workers(reload, "workers", changes, WORKER_RESTARTED);
+	list_workers(reload, "reconfigured", changes, WORKER_RECONFIGURED);
 	buffer_append_byte(reload->answer, '}');
 	if (is_dry) {
 		plan_close(plan);

@@ -3,8 +3,8 @@
  *
  * The configuration is read as at startup. Running workers apply most changes
  * themselves (live_settings.h). They are restarted for other changes, and if
- * their program was replaced. Settings for the server's own sockets and directories
- * take effect only when it is restarted, and are reported.
+ * their program was replaced. Settings for the server's own sockets and
+ * directories take effect only when it is restarted, and are reported.
  *
  * Failure  The old configuration stays in force if the new one is invalid,
  *          names an invalid file, or keeps a worker from starting (attempt.h).

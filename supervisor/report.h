@@ -1,6 +1,5 @@
 /*
- * report - answers what kvctl asks on the control socket, and tells a person
- * at the terminal where the node listens.
+ * report - answers what kvctl asks on the control socket.
  */
 #ifndef SUPERVISOR_REPORT_H
 #define SUPERVISOR_REPORT_H
@@ -18,8 +17,5 @@ void report_on_request(void *context, const char *line, struct buffer *answer);
  * one object.
  */
 void report_to_worker(struct supervisor *supervisor, struct child *asking);
-
-/* Appends where the node listens and what to type next. */
-void report_banner(const struct supervisor *supervisor, struct buffer *out);
 
 #endif

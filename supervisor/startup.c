@@ -24,7 +24,7 @@
 #include "supervisor/configuration.h"
 #include "supervisor/control_socket.h"
 #include "supervisor/data_directory.h"
-#include "supervisor/handover.h"
+#include "supervisor/exec_handover.h"
 #include "supervisor/named_files.h"
 #include "supervisor/reexec.h"
 #include "supervisor/release_change.h"

@@ -13,9 +13,11 @@
 #include "common/base/check.h"
 #include "common/log/log.h"
 #include "config/config.h"
+#include "supervisor/banner.h"
 #include "supervisor/checkpoint_move.h"
 #include "supervisor/control_socket.h"
 #include "supervisor/data_directory.h"
+#include "supervisor/exec_handover.h"
 #include "supervisor/handover.h"
 #include "supervisor/notify.h"
 #include "supervisor/reexec.h"
@@ -29,6 +31,11 @@
 #define START_FAILURES_MAX 5
 /* Sooner where what was there before can go on. */
 #define ATTEMPT_FAILURES_MAX 2
+/*
+ * `make` and `timeout` forward a signal that the process group also gets. A
+ * person takes longer than this to repeat a signal.
+ */
+#define SAME_SIGNAL_MS 250
 
 /*
  * Whether storaged has refused to apply a replicated log because its store was
@@ -69,14 +76,27 @@ is_hopeless(const struct supervisor *supervisor, const struct child *child,
 	    (is_trial ? ATTEMPT_FAILURES_MAX : START_FAILURES_MAX);
 }
 
+/* Returns true if stopping frontends may still need it for their writes. */
+static bool
+is_awaited(const struct supervisor *supervisor, const struct child *child)
+{
+	return child->plan->role <= WORKER_REPLICATOR &&
+	    supervisor->stop_step == plan_stop_step(WORKER_TCP) &&
+	    !supervisor->is_killing;
+}
+
 static void
 on_child_exit(struct supervisor *supervisor, struct child *child, int status)
 {
 	bool is_again = child->is_again;
+	bool was_ready = child->state == CHILD_READY;
 	enum child_exit how = child_on_exit(child, status, node_now());
 
 	if (supervisor->state == SUPERVISOR_STOPPING) {
-		child_stop(child, false, node_now(), node_now());
+		if (was_ready && is_awaited(supervisor, child))
+			supervisor_start_child(supervisor, child);
+		else
+			child_stop(child, false, node_now(), node_now());
 		return;
 	}
 	if (child->successor != NULL)
@@ -126,6 +146,9 @@ reap(struct supervisor *supervisor)
 static void
 on_stop_signal(struct supervisor *supervisor)
 {
+	if (node_now() < supervisor->same_signal_until_ms)
+		return;
+	supervisor->same_signal_until_ms = node_now() + SAME_SIGNAL_MS;
 	if (supervisor->state != SUPERVISOR_STOPPING) {
 		supervisor_stop(supervisor, EXIT_SUCCESS);
 	} else if (reexec_cancel(supervisor->reexec)) {
@@ -173,7 +196,7 @@ announce_ready(struct supervisor *supervisor)
 	release_change_end_trial(supervisor);
 	if (is_reload || notify_is_wanted())
 		return;
-	report_banner(supervisor, &text);
+	banner_append(supervisor, &text);
 	log_relay_print(&supervisor->log, buffer_slice(&text));
 	buffer_deinit(&text);
 }
@@ -334,12 +357,15 @@ supervisor_run(struct supervisor *supervisor)
 			break;
 		turn(supervisor, timeout_ms);
 	}
-	if (supervisor->reexec->next < 0)
-		log_event(LOG_INFO, "stopped", "exit_code=%d%s",
-		    supervisor->exit_code,
-		    supervisor->exit_code > EXIT_FAILURE
-			? " text=\"see the lines with level=error above for "
-			  "the reason\""
-			: "");
+	if (supervisor->reexec->next >= 0)
+		return supervisor->exit_code;
+	if (supervisor->exit_code > EXIT_FAILURE)
+		log_event(LOG_INFO, "stopped",
+		    "exit_code=%d text=\"see the lines with level=error above "
+		    "for the reason\"",
+		    supervisor->exit_code);
+	else
+		log_event(
+		    LOG_INFO, "stopped", "exit_code=%d", supervisor->exit_code);
 	return supervisor->exit_code;
 }

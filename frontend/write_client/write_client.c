@@ -107,55 +107,6 @@ write_client_sibling(struct write_client *client)
 	return client->sibling;
 }
 
-bool
-write_client_is_open(const struct write_client *client)
-{
-	return client->state != CLIENT_AWAY ||
-	    loop_now_ms(client->loop) - client->away_since_ms <
-	    client->options.wait_ms;
-}
-
-static bool
-owes_results(const struct write_client *client)
-{
-	struct write_batch *batch;
-
-	TAILQ_FOREACH(batch, &client->queue, link) {
-		if (!batch->is_reported)
-			return true;
-	}
-	return false;
-}
-
-bool
-write_client_is_idle(const struct write_client *client)
-{
-	return !owes_results(client) &&
-	    (client->sibling == NULL || !owes_results(client->sibling));
-}
-
-bool
-write_client_has_room(struct write_client *client)
-{
-	bool has_room = client->waiting_bytes <= client->options.bytes_max / 2;
-
-	if (!has_room)
-		client->lacks_room = true;
-	return has_room;
-}
-
-bool
-write_client_admit_step(struct write_client *client)
-{
-	if (write_client_has_room(client))
-		return true;
-	if (client->has_extra_step ||
-	    client->waiting_bytes >= client->options.bytes_max)
-		return false;
-	client->has_extra_step = true;
-	return true;
-}
-
 static void
 bytes_move(struct write_client *client, size_t added, size_t removed)
 {
@@ -391,7 +342,8 @@ on_ready(void *context, uint64_t incarnation)
 {
 	struct write_client *client = context;
 
-	log_event(LOG_INFO, "sink_found",
+	/* The first connection is no news, and would follow the banner. */
+	log_event(client->has_lost_sink ? LOG_INFO : LOG_DEBUG, "sink_found",
 	    "away_ms=%" PRIu64 " waiting_bytes=%zu incarnation=%016" PRIx64,
 	    loop_now_ms(client->loop) - client->away_since_ms,
 	    client->waiting_bytes, incarnation);
@@ -408,6 +360,7 @@ on_lost(void *context)
 	    LOG_WARN, "sink_lost", "waiting_bytes=%zu", client->waiting_bytes);
 	loop_timer_stop(client->hold);
 	client->away_since_ms = loop_now_ms(client->loop);
+	client->has_lost_sink = true;
 	client_move(client, CLIENT_AWAY);
 }
 
@@ -486,7 +439,7 @@ on_deadline(void *context)
 	}
 	if (batch != NULL)
 		loop_timer_start(client->deadline, batch->deadline_ms - now_ms);
-	else if (owes_results(client))
+	else if (client_owes_results(client))
 		/* Submitted by the callbacks just now. */
 		loop_timer_start(client->deadline, client->options.wait_ms);
 	room_tell(client);
@@ -794,10 +747,4 @@ write_client_close(struct write_client *client)
 	loop_timer_close(client->gathered);
 	mem_free((void *)(uintptr_t)client->options.path);
 	mem_free(client);
-}
-
-void
-write_client_set_wait(struct write_client *client, uint64_t wait_ms)
-{
-	client->options.wait_ms = wait_ms;
 }

@@ -56,7 +56,11 @@ struct write_client {
 	uint64_t next_number; /* of the next batch that is sent */
 	uint32_t last_place; /* of the newest batch in the queue */
 	uint64_t away_since_ms;
+	bool has_lost_sink; /* at any time */
 	struct error refusal; /* why it holds; OK after an answer */
 };
+
+/* Returns true if a batch of this client, not of its sibling, is unreported. */
+bool client_owes_results(const struct write_client *client);
 
 #endif

@@ -127,6 +127,8 @@ help_names_every_setting(void)
 
 	arguments_help(&help);
 	buffer_append_byte(&help, '\0');
+	CU_ASSERT_TRUE(strstr((char *)help.data, "\n  -quorum-size") <
+	    strstr((char *)help.data, "\n  -max-mem-size"));
 	for (int i = 0; i < CONFIG_KEY_COUNT; i++) {
 		const struct schema_key *key = schema_key((enum config_key)i);
 

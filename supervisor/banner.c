@@ -1,0 +1,181 @@
+#include "supervisor/banner.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/base/version.h"
+#include "config/config.h"
+#include "supervisor/data_directory.h"
+#include "supervisor/node.h"
+
+/* What a person on this machine types to get there. */
+static void
+reachable_name(int fd, char out[LISTEN_TEXT_BYTES_MAX])
+{
+	static const char *const wildcards[] = {"[::]:", "0.0.0.0:"};
+	char address[LISTEN_TEXT_BYTES_MAX];
+
+	listen_name(fd, address);
+	for (size_t i = 0; i < 2; i++) {
+		size_t size = strlen(wildcards[i]);
+
+		if (strncmp(address, wildcards[i], size) != 0)
+			continue;
+		snprintf(out, LISTEN_TEXT_BYTES_MAX, "localhost:%.100s",
+		    address + size);
+		return;
+	}
+	snprintf(out, LISTEN_TEXT_BYTES_MAX, "%s", address);
+}
+
+/* What the examples are typed with: "./bin/" if the server was, too. */
+static struct slice
+program_folder(const struct supervisor *supervisor)
+{
+	const char *program = supervisor->log.arguments[0];
+	const char *slash = strrchr(program, '/');
+
+	return slice_of(
+	    program, slash == NULL ? 0 : (size_t)(slash + 1 - program));
+}
+
+static void
+append_tcp_examples(struct buffer *out, const struct supervisor *supervisor,
+    const char *address)
+{
+	struct slice folder = program_folder(supervisor);
+	const char *port = strrchr(address, ':') + 1;
+	char endpoint[LISTEN_TEXT_BYTES_MAX + 16] = "";
+
+	if (strcmp(address, "localhost:9090") != 0)
+		snprintf(endpoint, sizeof(endpoint), " --endpoint %s", address);
+	buffer_printf(out,
+	    "  %.*skvctl put mykey myvalue%s\n"
+	    "  %.*skvctl get mykey%s\n",
+	    (int)folder.size, (const char *)folder.data, endpoint,
+	    (int)folder.size, (const char *)folder.data, endpoint);
+	buffer_printf(out, "  redis-cli%s%.*s -p %s set a b\n",
+	    strncmp(address, "localhost:", 10) == 0 ? "" : " -h ",
+	    strncmp(address, "localhost:", 10) == 0 ? 0
+						    : (int)(port - 1 - address),
+	    address, port);
+}
+
+/*
+ * Where clients have to log in, or to trust a certificate, by the way that is
+ * open to whoever started the server.
+ */
+static void
+append_own_examples(struct buffer *out, const struct supervisor *supervisor)
+{
+	static const char *const all[] = {"put mykey myvalue", "get mykey",
+	    "user add anna", "token create anna"};
+	struct slice folder = program_folder(supervisor);
+	const struct config *config = attempt_config(supervisor);
+	bool has_users = config_is(config, CONFIG_ACCESS, "users");
+	bool has_password = !config_is(config, CONFIG_PASSWORD, "none") ||
+	    !config_is(config, CONFIG_PASSWORD_FILE, "none");
+
+	for (size_t i = 0; i < (has_users && !has_password ? 4 : 2); i++)
+		buffer_printf(out, "  %.*skvctl %s --data-dir %s\n",
+		    (int)folder.size, (const char *)folder.data, all[i],
+		    data_directory_path(supervisor->data));
+	if (has_users)
+		buffer_printf(out, "Other clients log in as %s.\n",
+		    has_password ? "one of the existing users"
+				 : "anna, with that token");
+}
+
+static bool
+listens_on_network(const struct supervisor *supervisor)
+{
+	for (unsigned which = WORKER_HTTP; which <= WORKER_TCP; which++) {
+		char address[LISTEN_TEXT_BYTES_MAX];
+
+		if (supervisor->listeners[which][0] < 0)
+			continue;
+		listen_name(supervisor->listeners[which][0], address);
+		if (strncmp(address, "127.", 4) != 0 &&
+		    strncmp(address, "[::1]", 5) != 0)
+			return true;
+	}
+	return false;
+}
+
+/* Appends what may keep a client from writing. */
+static void
+append_conditions(struct buffer *out, const struct supervisor *supervisor)
+{
+	const struct config *config = attempt_config(supervisor);
+
+	if (cluster_is_wanted(config) && supervisor->standing != PLAN_ALONE)
+		buffer_printf(out,
+		    "Writes need a quorum of the cluster: see kvctl cluster "
+		    "status.\n");
+	if (config_is(config, CONFIG_SHARDS_ENABLED, "yes"))
+		buffer_printf(out,
+		    "Keys need a shard that owns their slot: see kvctl shard "
+		    "status.\n");
+	if (!listens_on_network(supervisor))
+		buffer_printf(out, "Only this host can connect.\n");
+	else if (config_is(config, CONFIG_ACCESS, "local") &&
+	    !config_is(config, CONFIG_OTHER_HOSTS, "tcp"))
+		buffer_printf(out,
+		    "Other hosts are refused. To let them log in as '%s', set "
+		    "KVSTORE_PASSWORD_FILE to a file with a password.\n",
+		    config_text(config, CONFIG_FIRST_USER));
+}
+
+void
+banner_append(const struct supervisor *supervisor, struct buffer *out)
+{
+	static const struct {
+		unsigned listener;
+		const char *title;
+		bool is_http;
+	} lines[] = {
+	    {WORKER_HTTP, "HTTP", true},
+	    {WORKER_TCP, "Redis and binary", false},
+	    {LISTENER_CLUSTER, "Redis Cluster", false},
+	    {LISTENER_SENTINEL, "Sentinel", false},
+	    {LISTENER_SOCKET, "UNIX socket", false},
+	    {WORKER_EXPORTER, "metrics, status", true},
+	};
+	char names[LISTENER_COUNT][LISTEN_TEXT_BYTES_MAX] = {""};
+	const char *http = names[WORKER_HTTP];
+	const char *tcp = names[WORKER_TCP];
+	const struct config *config = attempt_config(supervisor);
+	bool has_tls = !config_is(config, CONFIG_PORT_TLS_CERTIFICATE, "none");
+	const char *scheme = has_tls ? "https://" : "http://";
+	bool is_simple = !has_tls && !config_is(config, CONFIG_ACCESS, "users");
+
+	buffer_printf(out, "\nkvstore %s serves %s\n", KVSTORE_VERSION,
+	    data_directory_path(supervisor->data));
+	for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+		unsigned which = lines[i].listener;
+
+		if (supervisor->listeners[which][0] < 0)
+			continue;
+		reachable_name(supervisor->listeners[which][0], names[which]);
+		buffer_printf(out, "  %-16s %s%s\n", lines[i].title,
+		    lines[i].is_http ? scheme : "", names[which]);
+		if (which == WORKER_HTTP)
+			buffer_printf(
+			    out, "  %-16s %s%s/-/\n", "console", scheme, http);
+	}
+	if (tcp[0] != '\0' || (is_simple && http[0] != '\0'))
+		buffer_printf(out, "Try, in another shell:\n");
+	if (!is_simple && tcp[0] != '\0')
+		append_own_examples(out, supervisor);
+	if (is_simple && http[0] != '\0')
+		buffer_printf(out,
+		    "  curl -X PUT http://%s/user123 -d "
+		    "'{\"value\": \"hello\", \"ttl\": 3600}'\n"
+		    "  curl http://%s/user123\n",
+		    http, http);
+	if (is_simple && tcp[0] != '\0')
+		append_tcp_examples(out, supervisor, tcp);
+	append_conditions(out, supervisor);
+	buffer_printf(out, "Press Ctrl-C to stop.\n");
+	buffer_append_byte(out, '\n');
+}
