@@ -18,9 +18,10 @@ struct settings;
 struct tls;
 
 /*
- * Enables TLS in the options of a net, with the files that a worker's settings name. If a CA is configured, clients may
- * present a certificate from it, which names them: stream_certified_name().
- * Pass *out to tls_close() after the net is closed.
+ * Enables TLS in the options of a net, with the files that a worker's settings
+ * name. If a CA is configured, clients may present a certificate from it, which
+ * names them: stream_certified_name(). Pass *out to tls_close() after the net
+ * is closed.
  */
 enum status
 tls_port_open(const struct settings *settings, struct net_options *options,

@@ -54,8 +54,8 @@ struct worker_job {
 	void (*on_adopt)(void *context, struct handover_end end);
 	/*
 	 * A reload has changed settings that need no restart. They stay valid
-	 * until the worker exits, as do the previous ones. A failure must change
-	 * nothing. NULL: only those of every worker can change.
+	 * until the worker exits, as do the previous ones. A failure must
+	 * change nothing. NULL: only those of every worker can change.
 	 */
 	enum status (*on_settings)(
 	    void *context, const struct settings *settings, struct error *err);

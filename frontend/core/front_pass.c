@@ -13,6 +13,7 @@
 #include "frontend/core/messaging/messages.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/session/session_handover.h"
+#include "frontend/core/session/session_settling.h"
 
 /* How long the first batch waits for the pending writes of subscribers. */
 #define FIRST_BATCH_MS failure_timeout(SILENCE_OF_WORKER, 500)

@@ -19,7 +19,7 @@ $(call library,frontend/core,\
     session/identity.c session/pending_writes.c \
     session/prefix_delete.c session/routing.c \
     session/refusals.c session/reply_source.c session/reservations.c \
-    session/session.c session/session_handover.c \
+    session/session.c session/session_handover.c session/session_settling.c \
     session/session_accept.c session/session_limits.c session/session_memory.c \
     session/session_reads.c session/session_requests.c \
     session/session_stop.c session/trace.c \

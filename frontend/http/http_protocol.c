@@ -11,6 +11,7 @@
 #include "frontend/core/messaging/messages.h"
 #include "frontend/core/session/reservations.h"
 #include "frontend/core/session/session.h"
+#include "frontend/core/session/session_settling.h"
 #include "frontend/core/trace/trace_words.h"
 #include "frontend/http/http_access.h"
 #include "frontend/http/http_assembler.h"
@@ -515,6 +516,7 @@ code_partial_request(struct session *session, struct state_coder *coder)
 /*
  * Not passed, of struct http:
  *   set up again         shared
+ *   as its input, above  assembler
  *   of a single request  assembled size is_held invites is_head_routed
  *                        routes_head began_ms targets attempt_bytes
  */

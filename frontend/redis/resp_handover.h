@@ -5,7 +5,10 @@
 #ifndef FRONTEND_REDIS_RESP_HANDOVER_H
 #define FRONTEND_REDIS_RESP_HANDOVER_H
 
-#include "frontend/core/session/session_handover.h"
+#include "frontend/core/session/session_progress.h"
+
+struct session;
+struct state_coder;
 
 /* For struct session_protocol. */
 struct session_progress resp_progress(const struct session *session);

@@ -12,6 +12,7 @@
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/prefix_delete.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/core/session/session_settling.h"
 #include "frontend/redis/blocking/pop_size.h"
 #include "frontend/redis/cluster/cluster_route.h"
 #include "frontend/redis/cluster/shard_route.h"

@@ -121,7 +121,7 @@ relay_adopt(struct relay *relay, const struct handover_end *predecessor)
 	struct error ignored;
 	uint8_t type;
 
-	/* The predecessor has exited, so its only batch is there or never comes. */
+	/* The predecessor has exited, so no batch can arrive later. */
 	if (predecessor->is_open &&
 	    handover_receive(predecessor, &batch, &ignored) == STATUS_OK &&
 	    state_next_record(&batch, &type, &coder) && type == RECORD_RELAY) {

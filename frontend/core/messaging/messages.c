@@ -192,8 +192,7 @@ messages_publish(struct messages *messages, const struct message *message)
 	uint64_t lost = is_cluster && find_replicator(messages) == NULL;
 
 	if (UNLIKELY(messages->is_passed)) {
-		if (!is_internal)
-			messages_add_to_backlog(messages, message);
+		messages_add_to_backlog(messages, message);
 		return;
 	}
 	if (is_counted)

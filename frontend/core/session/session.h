@@ -53,7 +53,7 @@
 #include "frontend/core/session/identity.h"
 #include "frontend/core/worker/memory_quota.h"
 #include "frontend/core/session/pending_writes.h"
-#include "frontend/core/session/session_handover.h"
+#include "frontend/core/session/session_progress.h"
 #include "frontend/core/store/reads.h"
 #include "frontend/core/worker/request.h"
 

@@ -169,3 +169,29 @@ session_make_room(void *context)
 	}
 	return false;
 }
+
+void
+session_free(struct session *session)
+{
+	struct front *front = session->front;
+
+	session_abandon_writes(session);
+	TAILQ_REMOVE(&front->sessions, session, link);
+	session->kept_bytes = 0;
+	session_unclaim(session);
+	if (session->protocol != NULL)
+		session->protocol->close(session->protocol_state);
+	trace_forget(session);
+	pending_writes_deinit(&session->writes);
+	identity_deinit(&session->identity);
+	mem_free(session);
+}
+
+void
+session_close_all(struct front *front)
+{
+	struct session *session;
+
+	while ((session = TAILQ_FIRST(&front->sessions)) != NULL)
+		session_free(session);
+}

@@ -16,6 +16,7 @@
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_private.h"
 #include "frontend/core/session/session_requests.h"
+#include "frontend/core/session/session_settling.h"
 #include "frontend/protocol/frame_format.h"
 
 /* The fields that precede the stream, and select how it is set up. */
@@ -25,63 +26,6 @@ struct session_head {
 	uint64_t number;
 	uint64_t blocked_order;
 };
-
-static struct session_progress
-find_progress(const struct session *session)
-{
-	return session->protocol != NULL ? session->protocol->progress(session)
-					 : (struct session_progress){0};
-}
-
-bool
-session_is_passable(const struct session *session)
-{
-	enum front_passing passing = session->front->passing;
-
-	if (passing == FRONT_KEEPS_SESSIONS || session->stream == NULL ||
-	    session->state == SESSION_LAST ||
-	    !stream_is_passable(session->stream))
-		return false;
-	return passing != FRONT_PASSES_REST ||
-	    !find_progress(session).needs_messages;
-}
-
-static bool
-is_in_request(const struct session *session)
-{
-	return session->state == SESSION_BUSY ||
-	    stream_has_spooled_input(session->stream) ||
-	    find_progress(session).is_in_request;
-}
-
-bool
-session_is_frozen(const struct session *session)
-{
-	return session->front->passing >= FRONT_PREPARES_FIRST_BATCH &&
-	    session_is_passable(session) && !is_in_request(session);
-}
-
-bool
-session_is_settled(const struct session *session)
-{
-	struct session_progress progress = find_progress(session);
-
-	return !is_in_request(session) && !progress.is_in_event &&
-	    !stream_has_deferred_output(session->stream) &&
-	    session->writes.count == (progress.is_parked ? 1 : 0);
-}
-
-bool
-session_delays_first_batch(const struct session *session)
-{
-	struct session_progress progress = find_progress(session);
-
-	/* A client that reads or sends slowly could take any time. */
-	return (progress.needs_messages || progress.is_blocked) &&
-	    !stream_has_deferred_output(session->stream) &&
-	    !stream_has_spooled_input(session->stream) &&
-	    !session_is_settled(session);
-}
 
 static void
 code_head(struct session_head *head, struct state_coder *coder)
@@ -112,7 +56,7 @@ session_encode(struct session *session, struct state_coder *coder)
 						  : METRIC_PROTOCOL_COUNT,
 	    .is_operator = session->identity.is_operator,
 	    .number = stream_number(session->stream),
-	    .blocked_order = find_progress(session).blocked_order,
+	    .blocked_order = session_find_progress(session).blocked_order,
 	};
 
 	code_head(&head, coder);
@@ -172,7 +116,8 @@ is_allowed(const struct session *session)
 	    (!session->is_admitted ||
 		(!front_refuses(front, session->stream) &&
 		    !front_misses_tls(front, session->stream))) &&
-	    (front->is_adopting || !find_progress(session).needs_messages);
+	    (front->is_adopting ||
+		!session_find_progress(session).needs_messages);
 }
 
 struct session *
@@ -208,20 +153,4 @@ session_decode(
 	session_reply_count(session);
 	*blocked_order = head.blocked_order;
 	return session;
-}
-
-void
-session_replay(struct session *session, struct slice request)
-{
-	stream_unread(session->stream, request);
-	session->replay_end = session->counted_bytes + request.size;
-}
-
-bool
-session_is_replaying(const struct session *session)
-{
-	return UNLIKELY(session->replay_end != 0) &&
-	    stream_received_bytes(session->stream) -
-		stream_input(session->stream).size <
-	    session->replay_end;
 }

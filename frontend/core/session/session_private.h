@@ -121,4 +121,9 @@ struct session *session_create(struct front *front, struct stream *stream,
  */
 bool session_select_protocol(struct session *session);
 
+/* Gives each pending write an unknown outcome. */
+void session_abandon_writes(struct session *session);
+
+void session_free(struct session *session);
+
 #endif

@@ -11,6 +11,7 @@
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_private.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/core/session/session_settling.h"
 #include "frontend/core/session/session_shortage.h"
 #include "frontend/core/session/session_stop.h"
 #include "frontend/core/session/trace.h"
@@ -610,10 +611,9 @@ on_end(struct stream *stream, void *context)
 	session_finish_idle(session);
 }
 
-static void
-session_free(struct session *session)
+void
+session_abandon_writes(struct session *session)
 {
-	struct front *front = session->front;
 	static const struct write_result lost = {.outcome = WRITE_UNKNOWN,
 	    .status = STATUS_UNKNOWN,
 	    .reason = "the frontend has shut down"};
@@ -625,15 +625,6 @@ session_free(struct session *session)
 		session->protocol->reply(
 		    session, &write, &lost, output_of(session));
 	}
-	TAILQ_REMOVE(&front->sessions, session, link);
-	session->kept_bytes = 0;
-	session_unclaim(session);
-	if (session->protocol != NULL)
-		session->protocol->close(session->protocol_state);
-	trace_forget(session);
-	pending_writes_deinit(&session->writes);
-	identity_deinit(&session->identity);
-	mem_free(session);
 }
 
 static void
@@ -803,13 +794,4 @@ session_end_strangers(struct front *front)
 		    is_unauthenticated(session))
 			(void)turn_away(
 			    session, STATUS_INVALID, "log in first");
-}
-
-void
-session_close_all(struct front *front)
-{
-	struct session *session;
-
-	while ((session = TAILQ_FIRST(&front->sessions)) != NULL)
-		session_free(session);
 }

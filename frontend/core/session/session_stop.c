@@ -5,6 +5,7 @@
 #include "common/worker/settings.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_private.h"
+#include "frontend/core/session/session_settling.h"
 
 /* The part of `stop_ms` that is left for closing and exiting. */
 #define EXIT_MS 500u

@@ -2,7 +2,7 @@
  * session_stop - which sessions a stopping worker closes, and when.
  *
  * A session that the successor can take is spared until it is passed
- * (session_handover.h). All others are closed.
+ * (session_settling.h). All others are closed.
  *
  * A client can reconnect between two requests and lose nothing. The exceptions
  * are *spared*, and served as usual:

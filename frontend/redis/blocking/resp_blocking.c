@@ -9,6 +9,7 @@
 #include "common/command/batch.h"
 #include "common/types/ordered_change.h"
 #include "frontend/core/session/identity.h"
+#include "frontend/core/session/session_settling.h"
 #include "frontend/redis/commands/resp_groups.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_server.h"

@@ -1,5 +1,6 @@
 /* Passes a blocked command to the successor, which runs it again. */
 #include "common/handover/state_coder.h"
+#include "frontend/core/session/session_settling.h"
 #include "frontend/redis/blocking/waiters.h"
 #include "frontend/redis/blocking/waiters_private.h"
 #include "frontend/redis/protocol/resp_writer.h"

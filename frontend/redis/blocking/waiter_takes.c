@@ -11,6 +11,7 @@
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_reads.h"
+#include "frontend/core/session/session_settling.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/session/trace.h"
 #include "frontend/redis/commands/resp_results.h"

@@ -15,6 +15,7 @@
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_requests.h"
+#include "frontend/core/session/session_settling.h"
 #include "frontend/core/watch/watch.h"
 #include "frontend/redis/commands/resp_access.h"
 #include "frontend/redis/commands/resp_streams.h"

@@ -50,7 +50,7 @@ code_prefixes(struct tracker *tracker, struct state_coder *coder)
 	}
 }
 
-/* The worker's watcher may already be past the changes that the client lacks. */
+/* The worker's watcher may be past the changes that the client lacks. */
 static void
 restore_late(struct tracker *tracker, struct state_coder *coder)
 {
