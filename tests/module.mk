@@ -344,6 +344,7 @@ test-clients: deps-clients ## test Redis clients and frameworks (installs them)
 	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_clients
 	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_cluster_clients
 	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_sentinel_clients
+	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_handover_clients
 
 # Debian has no redis-py with sharded pub/sub, and its go-redis 5 has no streams.
 .PHONY: deps-shard-clients

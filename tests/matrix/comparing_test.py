@@ -18,6 +18,7 @@ from matrix.comparison import compare
 from matrix.contexts import Context
 from matrix.driver import Driver
 from matrix.expectations import Expectations
+from matrix.handover_driver import HandoverDriver
 from matrix.servers import Deployment, redis_version, start_redis
 from matrix.values import SIZES, Value, values_for
 from support.clients.resp_client import RespClient
@@ -138,6 +139,8 @@ class ComparingTest(unittest.TestCase):
         self.report(name)
 
     def new_driver(self, deployment):
+        if deployment.name == "handover":
+            return HandoverDriver(deployment)
         return Driver(deployment.addresses, deployment.after_setup)
 
     def select_examples(self, deployment):

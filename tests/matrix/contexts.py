@@ -7,7 +7,7 @@ command (by default "alone"), the protocol (RESP2) and the deployment ("node").
 from dataclasses import dataclass
 
 MULTI, EXEC = ("MULTI",), ("EXEC",)
-DEPLOYMENTS = ("node", "follower", "workers", "cold")
+DEPLOYMENTS = ("node", "follower", "workers", "cold", "handover")
 
 
 def script(call, *words, protocol=2):

@@ -118,14 +118,17 @@ class Driver:
             assert time.monotonic() < deadline, "the keys do not expire"
             time.sleep(0.001)
 
+    def transmit(self, client, requests, closing):
+        client.socket.sendall(b"".join(map(encode, requests + closing)))
+
     def converse(self, requests, protocol):
         """The replies on a new connection, for commands that may change the
         connection, or get more or fewer than one reply. RESET ends its
         subscriptions before the next cell counts them."""
         client = Client(self.address, protocol)
         try:
-            client.socket.sendall(b"".join(map(
-                encode, [*requests, ("ECHO", "end"), ("RESET",), ("QUIT",)])))
+            self.transmit(client, requests, [
+                ("ECHO", "end"), ("RESET",), ("QUIT",)])
             replies = []
             while client.input.peek(1):
                 replies.append(client.reply())

@@ -5,6 +5,7 @@ import os
 import re
 
 from support.clients.resp_client import RespClient, encode
+from support.nodes import handover
 from support.nodes.cluster_nodes import Cluster
 from support.nodes.kvctl import kvctl_text
 from support.nodes.node import BUILD, PATIENCE, Node
@@ -89,7 +90,7 @@ class Deployment:
     def __init__(self, test, name):
         workers = 4 if name == "workers" else 1
         self.cluster = None
-        self.is_cold = name == "cold"
+        self.name = name
         redis_server.match_number_format()
         if name == "follower":
             self.cluster = Cluster(
@@ -110,7 +111,7 @@ class Deployment:
 
     def disk_variables(self):
         """On the simulated disk, a new table is not in memory."""
-        if not self.is_cold:
+        if self.name != "cold":
             return {}
         disk = os.path.join(self.node.folder, "disk")
         with open(disk, "wb") as file:
@@ -118,8 +119,14 @@ class Deployment:
         return {"LD_PRELOAD": COLD_DISK, "COLD_DISK": disk}
 
     def after_setup(self):
-        if self.is_cold:
+        if self.name == "cold":
             kvctl_text(self.node, "flush")
+
+    def hand_over(self):
+        """The next request of each connection goes to a new process."""
+        assert not self.has_lost_a_worker(), "a worker has exited"
+        handover.restart(self.node, "tcp-0")
+        self.pids = self.worker_pids()
 
     def worker_pids(self):
         return [pid for node in self.nodes for pid in node.pids()]

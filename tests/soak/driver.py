@@ -44,8 +44,9 @@ def run_load(world: World, clients: Sequence[Client], seconds: float,
     start_counts = [0] * len(clients)
     end = time.monotonic() + seconds
     while time.monotonic() < end:
-        time.sleep(chance.uniform(0.5, 3) if world.has_faults else 0.1)
+        time.sleep(chance.uniform(0.5, 3))
         check_failures(clients)
+        world.hand_over(chance)
         if world.has_faults:
             faults[world.inject_fault(chance)] += 1
             start_counts = [client.step_count for client in clients]

@@ -8,6 +8,7 @@ import time
 from collections.abc import Sequence
 from unittest import TestCase
 
+from support.nodes import handover
 from support.nodes.deployment import Deployment
 from support.nodes.kvctl import kvctl_text
 from support.nodes.metrics import metric
@@ -54,6 +55,13 @@ class World:
     @staticmethod
     def rdb_file(node: Node) -> str:
         return os.path.join(node.folder, "dump.rdb")
+
+    def hand_over(self, chance: random.Random) -> None:
+        """Restarts some frontends of a node, which no client may notice."""
+        node = chance.choice(self.nodes)
+        names = handover.frontends(node)
+        handover.restart(
+            node, *chance.sample(names, chance.randint(1, len(names))))
 
     def inject_fault(self, chance: random.Random) -> str:
         """Returns the fault's name when the node is ready again."""

@@ -68,6 +68,7 @@ allowed[room] ~ / -encodings / &&
 tests/tidy/circles.py >>"$findings"
 tests/tidy/unrun.py >>"$findings" 2>&1
 tests/tidy/real_time.py >>"$findings" 2>&1
+tests/tidy/unpassed.py >>"$findings" 2>&1
 
 awk '
 function width(line,    i, columns) {

@@ -125,6 +125,8 @@ serve(const struct fake *fake)
 			CONTROL_FD, &bytes, &message, &err) != STATUS_OK)
 			_exit(EX_PROTOCOL);
 		buffer_deinit(&bytes);
+		if (message.type == CONTROL_SETTINGS)
+			say(CONTROL_SETTINGS_APPLIED);
 		if (message.type == CONTROL_STOP &&
 		    word(fake, "stubborn") == NULL)
 			return;

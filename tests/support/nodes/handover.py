@@ -1,8 +1,11 @@
 """Restarts, reloads and upgrades of a running node. Each function returns when
 the previous processes have exited."""
 
+import itertools
 import os
+import random
 import shutil
+from collections.abc import Iterator, Sequence
 
 from support.nodes.node import PROGRAMS, Node
 
@@ -59,3 +62,28 @@ def upgrade(node: Node) -> None:
     answer = node.ask("reload")
     assert answer["ok"] and answer["workers"][0] == "server", (answer,
                                                                node.log())
+
+
+def disturb(nodes: Sequence[Node], settings: str, rounds: int,
+            chance: random.Random) -> Iterator[Node]:
+    """In each round, each node has four restarts, four reloads and an upgrade,
+    in random order. Yields the node after each. `settings` are the nodes', with
+    two TCP workers, and without the sections `limits` and `memory`."""
+    serial = itertools.count(1000)
+    steps = [
+        lambda node: restart(node, "tcp-0"),
+        lambda node: restart(node, "tcp-1", "http-0"),
+        lambda node: restart(node, *frontends(node)),
+        lambda node: restart(node, *(
+            worker["name"] for worker in node.ask("worker list")["workers"]
+            if worker["role"] in ("storaged", "replicator", "script"))),
+        *[lambda node: reload(node, settings + "limits: {connections: %d}" %
+                              next(serial))] * 2,
+        # The size of the cache needs a restart of the frontends.
+        *[lambda node: reload(node, settings + "memory: {cache_size: %d00KiB}" %
+                              next(serial))] * 2,
+        upgrade]
+    for _, node in itertools.product(range(rounds), nodes):
+        for step in chance.sample(steps, len(steps)):
+            step(node)
+            yield node

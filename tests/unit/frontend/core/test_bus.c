@@ -83,6 +83,7 @@ worker_start(struct fixture *fixture, int number)
 	    .context = fixture};
 	TAILQ_INIT(&front->sessions);
 	front->bus = bus_create(front);
+	bus_start(front->bus);
 }
 
 static void

@@ -65,6 +65,8 @@ worker_start(struct fixture *fixture, unsigned number)
 	front->messages =
 	    messages_create(front, on_message, &fixture->heard[number]);
 	front->bus = bus_create(front);
+	bus_start(front->bus);
+	messages_start(front->messages);
 }
 
 static void
