@@ -234,13 +234,23 @@ rights_write(const struct user *user, const struct command *command)
 	return may ? ACCESS_GRANTED : ACCESS_NO_KEY;
 }
 
-/* The ACL commands are not required: other clients never see user changes. */
+/*
+ * Other clients never see user changes. Rules that denied SYNC and REPLCONF
+ * before these were served must keep their meaning.
+ */
+static bool
+is_needed_to_trace(const char *command)
+{
+	return strncmp(command, "acl", 3) != 0 &&
+	    strcmp(command, "sync") != 0 && strcmp(command, "replconf") != 0;
+}
+
 enum access
 rights_trace(const struct user *user)
 {
 	for (unsigned i = 0; i < command_set_served(); i++)
 		if (!command_set_has(&user->commands, i) &&
-		    strncmp(command_set_name(i), "acl", 3) != 0)
+		    is_needed_to_trace(command_set_name(i)))
 			return ACCESS_NO_COMMAND;
 	return user->has_all_keys && user->has_all_databases
 	    ? ACCESS_GRANTED

@@ -6,6 +6,7 @@ $(call library,frontend/redis,\
     admin/resp_info.c admin/resp_largest.c \
     admin/resp_latency.c admin/resp_latency_histogram.c admin/resp_monitor.c \
     admin/resp_save.c admin/save_request.c \
+    admin/file_reply.c admin/resp_launcher.c admin/resp_sync.c \
     admin/resp_server_admin.c admin/resp_slowlog.c \
     blocking/resp_blocking.c blocking/returns.c blocking/wait_table.c \
     blocking/wait_turns.c blocking/waiter_news.c blocking/waiter_takes.c \
@@ -59,7 +60,7 @@ $(call library,frontend/redis,\
     server/client_address.c server/client_memory.c server/latency.c \
     server/cursor_writer.c \
     server/resp_server.c server/resp_server_figures.c \
-    server/resp_server_stats.c server/slowlog.c \
+    server/resp_server_stats.c server/slowlog.c server/tuning.c \
     tracking/invalidation_targets.c tracking/resp_tracking.c tracking/tracked_keys.c \
     tracking/tracker.c tracking/tracker_handover.c,\
     common/revision frontend/core frontend/redis/protocol frontend/redis/table,-ljansson)

@@ -181,6 +181,7 @@ code_parameters(struct resp_server *server, struct state_coder *coder)
 	slowlog->times_all = state_flag(coder, slowlog->times_all);
 	STATE_NUMBER(coder, slowlog->count_max, SLOWLOG_COUNT_LIMIT);
 	STATE_NUMBER(coder, server->latency.threshold_ms, INT64_MAX);
+	tuning_code(&server->tuning, coder);
 	/* The core has decoded CLIENT PAUSE. */
 	resp_server_watch(server);
 }

@@ -94,6 +94,9 @@ def list_examples(client):
     written = read_examples()
     examples = []
     for name, form, categories in sorted(table_rows(client.call("COMMAND"))):
+        # Redis answers it with a file, and then with an endless stream.
+        if name == "sync":
+            continue
         lines = written.pop(name, None)
         if lines is None:
             lines = [default_arguments(name, *form)]

@@ -6,6 +6,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/ipc/launcher.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/ipc/ipc_socket.h"
 #include "common/loop/loop.h"
@@ -41,6 +42,15 @@ front_refuses(const struct front *front, const struct stream *stream)
 		host_local_port(stream_fd(stream)) != front->public_port);
 }
 
+/* The exporter, which has no store, has its own settings for access. */
+static const char *
+host_refusal(const struct front *front)
+{
+	return launcher_is_present() && !front->role->has_no_store
+	    ? FRONT_IMAGE_REFUSAL
+	    : front->role->host_refusal;
+}
+
 static void
 log_refused_host(struct front *front, const struct stream *stream)
 {
@@ -54,7 +64,7 @@ log_refused_host(struct front *front, const struct stream *stream)
 	stream_peer(stream, peer);
 	log_event(LOG_WARN, "host_refused",
 	    "peer=%s suppressed=%" PRIu64 " text=\"%s\"", peer, suppressed,
-	    front->role->host_refusal);
+	    host_refusal(front));
 }
 
 bool
@@ -69,7 +79,7 @@ front_refusal(struct front *front, const struct stream *stream)
 {
 	if (front_refuses(front, stream)) {
 		log_refused_host(front, stream);
-		return front->role->host_refusal;
+		return host_refusal(front);
 	}
 	return front_misses_tls(front, stream) ? FRONT_TLS_REFUSAL : NULL;
 }

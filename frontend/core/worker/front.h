@@ -74,12 +74,19 @@ struct front_limits {
 	uint64_t park_ms; /* until a write has a result at the latest */
 };
 
-/* Why a connection from another host is refused: one sentence. */
-#define FRONT_REFUSAL                                                        \
-	"connections from other hosts are refused; to allow them without a " \
-	"password, set KVSTORE_AUTH_ACCESS=open, or put the lines 'auth:' "  \
-	"and '  access: open' into the server's configuration file; "        \
-	"'access: users' requires a login"
+/* Why a connection from another host is refused. The safest remedy is first. */
+#define FRONT_REFUSAL                                                     \
+	"connections from other hosts are refused; to admit them with a " \
+	"login, set KVSTORE_PASSWORD_FILE; to admit anyone, set "         \
+	"KVSTORE_AUTH_ACCESS=open, or put the lines 'auth:' and "         \
+	"'  access: open' into the server's configuration file"
+
+/* The same in the image kvstore:redis. */
+#define FRONT_IMAGE_REFUSAL                                                   \
+	"connections from other hosts are refused; start the container with " \
+	"REDIS_PASSWORD; without a password, KVSTORE_AUTH_OTHER_HOSTS=tcp "   \
+	"opens the Redis port to anyone, and KVSTORE_AUTH_ACCESS=open all "   \
+	"ports"
 
 #define FRONT_TLS_REFUSAL                                                    \
 	"this port requires TLS: connect with https://, rediss:// or kvctl " \

@@ -29,7 +29,7 @@ check_commands(struct redis_source *source, struct error *err)
 		if (text_take(&line, "cmdstat_") &&
 		    text_cut(&line, ':', &name) &&
 		    (unsigned)command_set_find(name) >= command_set_served() &&
-		    !command_names_have("psync replconf sync", name))
+		    !command_names_have("psync", name))
 			buffer_printf(&names, "%s%.*s",
 			    buffer_size(&names) > 0 ? ", " : "", (int)name.size,
 			    (const char *)name.data);

@@ -1,8 +1,8 @@
 /*
  * CONFIG: Redis's parameters as they apply here. Most are derived from the
- * server's configuration file. The few that control command logs are changed in
- * memory, on all workers, and last until those exit. Others are entries of the
- * store (resp_config_store.h).
+ * server's configuration file. The few that control command logs, and those of
+ * tuning.h, are changed in memory, on all workers, and last until those exit.
+ * Others are entries of the store (resp_config_store.h).
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,6 +11,7 @@
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
 #include "common/codec/glob.h"
+#include "common/ipc/launcher.h"
 #include "common/worker/settings.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/expiry/event_classes.h"
@@ -22,6 +23,8 @@
 #include "frontend/redis/server/resp_state.h"
 
 #define PARAMETER_BYTES_MAX 1024
+#define SET_FAILED \
+	"ERR CONFIG SET failed (possibly related to argument '%s') - "
 #define CLUSTER_ENABLED_NAME "cluster-enabled" /* "yes" at the cluster port */
 
 struct parameter {
@@ -192,7 +195,6 @@ static const struct parameter parameters[] = {
     ALWAYS("io-threads", "1"),
     {"latency-monitor-threshold", print_latency, NULL, set_latency, 0, NULL},
     ALWAYS("latency-tracking", "yes"),
-    ALWAYS("lazyfree-lazy-user-del", "no"),
     PLACED("loglevel", print_loglevel, "log.level"),
     PLACED("maxclients", print_maxclients, "limits.connections"),
     {MAXMEMORY_NAME, NULL, NULL, NULL, 0, NULL},
@@ -271,38 +273,63 @@ print_value(struct resp_call *call, const struct parameter *parameter,
  * the exact name, *name keeps the client's spelling for the reply.
  */
 static bool
-is_wanted(const struct resp_call *call, const struct parameter *parameter,
-    struct slice *name)
+is_wanted(
+    const struct resp_call *call, const char *parameter, struct slice *name)
 {
 	char pattern[64];
 
-	*name = slice_of_string(parameter->name);
+	*name = slice_of_string(parameter);
 	for (uint32_t i = 2; i < call->count; i++) {
 		resp_lower(call->arguments[i], pattern, sizeof(pattern));
 		if (!glob_matches(slice_of_string(pattern), *name))
 			continue;
-		if (resp_is_word(call->arguments[i], parameter->name))
+		if (resp_is_word(call->arguments[i], parameter))
 			*name = call->arguments[i];
 		return true;
 	}
 	return false;
 }
 
+/* Appends the name and value, if wanted. Returns the number of pairs. */
+static size_t
+write_tuning(struct resp_call *call, const struct tuning_parameter *parameter,
+    const char *spelling, struct buffer *pairs)
+{
+	int64_t value = tuning_get(&resp_server_of(call)->tuning, parameter);
+	char digits[DECIMAL_BYTES_MAX];
+	struct slice name;
+
+	if (spelling == NULL || !is_wanted(call, spelling, &name))
+		return 0;
+	resp_write_bulk(pairs, name);
+	if (parameter->type == TUNING_FLAG)
+		resp_write_bulk_string(pairs, value != 0 ? "yes" : "no");
+	else
+		resp_write_bulk(
+		    pairs, slice_of(digits, decimal_format(value, digits)));
+	return 1;
+}
+
 enum answer
 resp_run_config_get(struct resp_call *call)
 {
 	char value[PARAMETER_BYTES_MAX];
+	const struct tuning_parameter *tuning;
 	struct buffer pairs = {0};
 	struct slice name;
 	size_t count = 0;
 
 	for (size_t i = 0; i < PARAMETERS; i++) {
-		if (!is_wanted(call, &parameters[i], &name))
+		if (!is_wanted(call, parameters[i].name, &name))
 			continue;
 		print_value(call, &parameters[i], value);
 		resp_write_bulk(&pairs, name);
 		resp_write_bulk_string(&pairs, value);
 		count++;
+	}
+	for (size_t i = 0; (tuning = tuning_at(i)) != NULL; i++) {
+		count += write_tuning(call, tuning, tuning->name, &pairs);
+		count += write_tuning(call, tuning, tuning->old_name, &pairs);
 	}
 	resp_write_map(call->out, resp_protocol(call), count);
 	buffer_append_slice(call->out, buffer_slice(&pairs));
@@ -332,13 +359,94 @@ has_value(struct resp_call *call, const struct parameter *parameter,
 	return resp_is_word(value, now);
 }
 
+static bool
+parse_tuning(
+    const struct tuning_parameter *parameter, struct slice text, int64_t *out)
+{
+	uint64_t bytes;
+
+	if (parameter->type == TUNING_INTEGER)
+		return decimal_parse(text, out);
+	if (parameter->type == TUNING_FLAG) {
+		*out = resp_is_word(text, "yes");
+		return *out != 0 || resp_is_word(text, "no");
+	}
+	if (!resp_config_parse_memory(text, &bytes))
+		return false;
+	*out = (int64_t)bytes;
+	return true;
+}
+
+/* Returns true after it has written the error. */
+static bool
+refuse_tuning(struct resp_call *call, const struct tuning_parameter *parameter,
+    struct slice text)
+{
+	static const char *const reasons[] = {
+	    [TUNING_FLAG] = "must be 'yes' or 'no'",
+	    [TUNING_INTEGER] = "couldn't be parsed into an integer",
+	    [TUNING_MEMORY] = "must be a memory value",
+	};
+	int64_t value;
+
+	if (!parse_tuning(parameter, text, &value))
+		resp_write_error(call->out, SET_FAILED "argument %s",
+		    parameter->name, reasons[parameter->type]);
+	else if (value < parameter->min || value > parameter->max)
+		resp_write_error(call->out,
+		    SET_FAILED "argument must be between %" PRId64
+			       " and %" PRId64 " inclusive",
+		    parameter->name, parameter->min, parameter->max);
+	else
+		return false;
+	return true;
+}
+
+/* The image kvstore:redis has options and variables, and no YAML file. */
+static const char *
+find_image_option(const struct parameter *parameter)
+{
+	if (parameter->print == print_appendfsync)
+		return "KVSTORE_JOURNAL_SYNC";
+	if (parameter->print == print_value_max)
+		return "KVSTORE_LIMITS_VALUE_SIZE";
+	return parameter->name;
+}
+
+static void
+refuse_fixed(struct resp_call *call, const struct parameter *parameter)
+{
+	const char *option = find_image_option(parameter);
+
+	if (parameter->place == NULL)
+		resp_write_error(call->out, SET_FAILED "%s", parameter->name,
+		    stored_parameters_contain(slice_of_string(parameter->name))
+			? "it is stored for all nodes, so set it in a "
+			  "separate command"
+			: "this server knows only the value that it has");
+	else if (launcher_is_present())
+		resp_write_error(call->out,
+		    SET_FAILED "start the container with %s%s", parameter->name,
+		    option == parameter->name ? "the option --"
+					      : "the variable ",
+		    option);
+	else
+		resp_write_error(call->out,
+		    SET_FAILED
+		    "change it in the server's configuration file: %s",
+		    parameter->name, parameter->place);
+}
+
 /* Why a parameter does not take this value; false if it does. */
 static bool
 refuse(struct resp_call *call, struct slice name, struct slice value)
 {
 	const struct parameter *parameter = find(name);
+	const struct tuning_parameter *tuning = tuning_find(name);
 	int64_t number;
 
+	if (tuning != NULL)
+		return refuse_tuning(call, tuning, value);
 	if (parameter == NULL) {
 		resp_write_error(call->out,
 		    "ERR Unknown option or number of arguments for CONFIG SET "
@@ -349,24 +457,13 @@ refuse(struct resp_call *call, struct slice name, struct slice value)
 	if (has_value(call, parameter, value))
 		return false;
 	if (parameter->set == NULL) {
-		resp_write_error(call->out,
-		    "ERR CONFIG SET failed (possibly related to argument "
-		    "'%s') - %s%s",
-		    parameter->name,
-		    parameter->place != NULL
-			? "change it in the server's configuration file: "
-			: stored_parameters_contain(name)
-			? "it is stored for all nodes, so set it in a "
-			  "separate command"
-			: "this server knows only the value that it has",
-		    parameter->place != NULL ? parameter->place : "");
+		refuse_fixed(call, parameter);
 		return true;
 	}
 	if (decimal_parse(value, &number) && number >= parameter->least)
 		return false;
 	resp_write_error(call->out,
-	    "ERR CONFIG SET failed (possibly related to argument '%s') - "
-	    "argument couldn't be parsed into an integer",
+	    SET_FAILED "argument couldn't be parsed into an integer",
 	    parameter->name);
 	return true;
 }
@@ -378,8 +475,13 @@ resp_part_configure(struct resp_server *server, const struct slice *arguments,
 {
 	for (uint32_t i = 0; i + 1 < count; i += 2) {
 		const struct parameter *parameter = find(arguments[i]);
+		const struct tuning_parameter *tuning =
+		    tuning_find(arguments[i]);
 		int64_t number;
 
+		if (tuning != NULL &&
+		    parse_tuning(tuning, arguments[i + 1], &number))
+			tuning_set(&server->tuning, tuning, number);
 		if (parameter != NULL && parameter->set != NULL &&
 		    decimal_parse(arguments[i + 1], &number))
 			parameter->set(server, number);
@@ -411,6 +513,10 @@ resp_run_config_resetstat(struct resp_call *call)
 enum answer
 resp_run_config_rewrite(struct resp_call *call)
 {
+	if (launcher_is_present())
+		return resp_refuse(call,
+		    "ERR redis.conf is not rewritten: put lasting settings "
+		    "there, or into the container's command");
 	return resp_refuse(call,
 	    "ERR the configuration file is not written by the server: put "
 	    "there what is to last");

@@ -19,9 +19,8 @@ struct parameters {
 	struct size_limit limit;
 };
 
-/* Redis's units: "k" is 1,000 bytes, and "kb" is 1,024. */
-static bool
-parse_memory(struct slice text, uint64_t *out)
+bool
+resp_config_parse_memory(struct slice text, uint64_t *out)
 {
 	static const struct {
 		const char *name;
@@ -65,7 +64,7 @@ parse_parameter(struct resp_call *call, uint32_t index, struct parameters *out)
 
 	if (resp_is_word(name, MAXMEMORY_NAME)) {
 		out->has_bytes = true;
-		return parse_memory(value, &out->limit.bytes) ||
+		return resp_config_parse_memory(value, &out->limit.bytes) ||
 		    refuse_value(call, MAXMEMORY_NAME,
 			"argument must be a memory value");
 	}

@@ -11,4 +11,7 @@ struct resp_call;
 
 enum answer resp_config_store(struct resp_call *call);
 
+/* Accepts Redis's units: "k" is 1,000 bytes, and "kb" is 1,024. */
+bool resp_config_parse_memory(struct slice text, uint64_t *out);
+
 #endif

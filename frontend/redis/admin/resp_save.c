@@ -143,6 +143,41 @@ schedule_save(struct resp_call *call)
 	return ANSWER_REPLIED;
 }
 
+/* Returns the saver's reply; empty while the command must wait. */
+static struct slice
+ask_saver(struct resp *resp, enum save_kind kind)
+{
+	if (resp->save == NULL) {
+		/* The file must have the client's earlier writes. */
+		if (resp->session->writes.count > 0)
+			return SLICE_EMPTY;
+		resp->task.is_started = true;
+		resp->save = save_request_start(resp->session, kind);
+	}
+	return save_request_reply(resp->save);
+}
+
+const char *
+resp_save_file(const struct resp_call *call)
+{
+	return find_file(call->server->settings);
+}
+
+bool
+resp_save_may_wait(const struct resp_call *call)
+{
+	return call->identity->session != NULL && resp_may_wait(resp_of(call));
+}
+
+bool
+resp_save_await(struct resp_call *call, struct slice *reply)
+{
+	*reply = resp_save_file(call) != NULL
+	    ? ask_saver(resp_of(call), SAVE_FOREGROUND)
+	    : slice_of_string(NO_FILE_REPLY);
+	return reply->size > 0;
+}
+
 static enum answer
 request_save(struct resp_call *call, enum save_kind kind)
 {
@@ -156,14 +191,7 @@ request_save(struct resp_call *call, enum save_kind kind)
 	resp = resp_of(call);
 	if (!resp_may_wait(resp))
 		return schedule_save(call);
-	if (resp->save == NULL) {
-		/* The file must have the client's earlier writes. */
-		if (resp->session->writes.count > 0)
-			return ANSWER_WAITS;
-		resp->task.is_started = true;
-		resp->save = save_request_start(resp->session, kind);
-	}
-	reply = save_request_reply(resp->save);
+	reply = ask_saver(resp, kind);
 	if (reply.size == 0)
 		return ANSWER_WAITS;
 	if (slice_equal(reply, slice_of_string(SAVE_DOWN_REPLY)))

@@ -13,6 +13,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/base/slice.h"
+
 struct resp_call;
 
 struct resp_save_status {
@@ -27,5 +29,18 @@ struct resp_save_status {
 };
 
 struct resp_save_status resp_save_status_of(const struct resp_call *call);
+
+/* Returns the path of the RDB file, or NULL if the node writes none. */
+const char *resp_save_file(const struct resp_call *call);
+
+/* Returns false in a transaction, which cannot wait for another process. */
+bool resp_save_may_wait(const struct resp_call *call);
+
+/*
+ * Saves like SAVE, for a call that may wait. Returns false while the command
+ * must answer ANSWER_WAITS. *reply is that of SAVE, and is borrowed until the
+ * command ends.
+ */
+bool resp_save_await(struct resp_call *call, struct slice *reply);
 
 #endif

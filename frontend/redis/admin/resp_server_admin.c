@@ -37,14 +37,6 @@ resp_run_time(struct resp_call *call)
 }
 
 enum answer
-resp_run_shutdown(struct resp_call *call)
-{
-	return resp_refuse(call,
-	    "ERR SHUTDOWN is not supported: run `systemctl stop kvstore` on "
-	    "the host, or send SIGTERM to the process `server`");
-}
-
-enum answer
 resp_run_debug(struct resp_call *call)
 {
 	return resp_refuse(call,

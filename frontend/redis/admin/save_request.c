@@ -8,16 +8,21 @@
 #include "common/base/mem.h"
 #include "common/ipc/ipc_socket.h"
 #include "common/loop/loop.h"
+#include "common/os/descriptor_passing.h"
+#include "common/os/path.h"
 #include "common/worker/settings.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/worker/front.h"
 
 #define CONNECT_INTERVAL_MS 50
 #define CONNECT_ATTEMPTS_MAX 100
+#define LAUNCHER_DOWN_REPLY \
+	"-ERR the process redis-server is down; restart the container\r\n"
 
 struct save_request {
 	struct session *session;
-	enum save_kind kind;
+	bool is_for_launcher;
+	uint8_t kind; /* enum save_kind, or enum launcher_request */
 	unsigned attempt_count;
 	struct loop_timer *timer;
 	int fd; /* -1: not connected */
@@ -27,30 +32,49 @@ struct save_request {
 	char reply[SAVE_REPLY_BYTES_MAX];
 };
 
+static enum status
+find_address(const struct save_request *request, struct sockaddr_un *out,
+    struct error *err)
+{
+	const char *directory =
+	    settings_string(request->session->front->settings, "runtime_dir");
+	char path[PATH_BYTES_MAX];
+
+	if (!request->is_for_launcher)
+		return save_socket_address(directory, out, err);
+	path_join(path, directory, LAUNCHER_SOCKET_NAME);
+	return ipc_socket_address(path, out, err);
+}
+
 /* Returns the connection, or -1. */
 static int
-send_request(const struct session *session, enum save_kind kind)
+send_request(const struct save_request *request)
 {
-	uint8_t byte = (uint8_t)kind;
+	const struct stream *stream = request->session->stream;
+	int client = request->is_for_launcher &&
+		request->kind == LAUNCHER_STOP && stream != NULL
+	    ? stream_fd(stream)
+	    : -1;
 	struct sockaddr_un address;
 	struct error ignored;
 	int fd;
 
-	if (save_socket_address(
-		settings_string(session->front->settings, "runtime_dir"),
-		&address, &ignored) != STATUS_OK)
+	if (find_address(request, &address, &ignored) != STATUS_OK)
 		return -1;
 	fd = ipc_socket_connect(&address);
-	if (fd < 0 || send(fd, &byte, 1, MSG_NOSIGNAL) == 1)
+	if (fd < 0 ||
+	    descriptors_send(
+		fd, slice_of(&request->kind, 1), &client, client >= 0) == 1)
 		return fd;
 	close(fd);
 	return -1;
 }
 
 bool
-save_request_schedule(const struct session *session)
+save_request_schedule(struct session *session)
 {
-	int fd = send_request(session, SAVE_SCHEDULED);
+	int fd = send_request(
+	    &(struct save_request){.session = session, .kind = SAVE_SCHEDULED});
 
 	if (fd >= 0)
 		close(fd);
@@ -63,13 +87,15 @@ finish_request(struct save_request *request)
 {
 	if (request->reply_bytes == 0 ||
 	    request->reply[request->reply_bytes - 1] != '\n')
-		request->reply_bytes = (size_t)snprintf(
-		    request->reply, sizeof(request->reply), SAVE_DOWN_REPLY);
+		request->reply_bytes = (size_t)snprintf(request->reply,
+		    sizeof(request->reply), "%s",
+		    request->is_for_launcher ? LAUNCHER_DOWN_REPLY
+					     : SAVE_DOWN_REPLY);
 	request->is_answered = true;
 	session_wake(request->session);
 }
 
-/* The saver closes the connection after its reply. */
+/* The peer closes the connection after its reply. */
 static void
 on_readable(void *context, unsigned ready)
 {
@@ -86,11 +112,11 @@ on_readable(void *context, unsigned ready)
 }
 
 static void
-connect_to_saver(void *context)
+connect_to_peer(void *context)
 {
 	struct save_request *request = context;
 
-	request->fd = send_request(request->session, request->kind);
+	request->fd = send_request(request);
 	if (request->fd >= 0) {
 		request->watch =
 		    loop_watch_create(request->session->front->loop,
@@ -103,17 +129,36 @@ connect_to_saver(void *context)
 	}
 }
 
-struct save_request *
-save_request_start(struct session *session, enum save_kind kind)
+static struct save_request *
+start_request(struct session *session, bool is_for_launcher, uint8_t kind)
 {
 	struct save_request *request = mem_new(sizeof(*request));
 
 	request->session = session;
+	request->is_for_launcher = is_for_launcher;
 	request->kind = kind;
 	request->timer =
-	    loop_timer_create(session->front->loop, connect_to_saver, request);
-	connect_to_saver(request);
+	    loop_timer_create(session->front->loop, connect_to_peer, request);
+	connect_to_peer(request);
 	return request;
+}
+
+struct save_request *
+save_request_start(struct session *session, enum save_kind kind)
+{
+	return start_request(session, false, (uint8_t)kind);
+}
+
+struct save_request *
+save_request_ask_launcher(struct session *session, enum launcher_request kind)
+{
+	return start_request(session, true, (uint8_t)kind);
+}
+
+bool
+save_request_is_for_launcher(const struct save_request *request)
+{
+	return request->is_for_launcher;
 }
 
 struct slice

@@ -1,7 +1,8 @@
 /*
- * save_request - asks the saver to write the RDB file, and waits for its reply.
+ * save_request - asks the saver to write the RDB file, or the launcher to save
+ * the users or stop the node, and waits for the reply.
  *
- * A saver that is starting is waited for briefly. If it stays away or exits,
+ * A process that is starting is waited for briefly. If it stays away or exits,
  * the reply is an error.
  *
  * Threads  All on the loop's thread.
@@ -12,14 +13,19 @@
 #include <stdbool.h>
 
 #include "common/base/slice.h"
+#include "common/ipc/launcher.h"
 #include "common/ipc/save_state.h"
 
 struct save_request;
 struct session;
 
-/* Wakes the session when the reply has arrived. */
+/* These two wake the session when the reply has arrived. */
 struct save_request *
 save_request_start(struct session *session, enum save_kind kind);
+struct save_request *
+save_request_ask_launcher(struct session *session, enum launcher_request kind);
+
+bool save_request_is_for_launcher(const struct save_request *request);
 
 /* Returns the reply in the Redis protocol; empty while it is pending. */
 struct slice save_request_reply(const struct save_request *request);
@@ -28,7 +34,7 @@ struct slice save_request_reply(const struct save_request *request);
 void save_request_close(struct save_request *request);
 
 /* Sends SAVE_SCHEDULED without waiting. Returns false if the saver is down. */
-bool save_request_schedule(const struct session *session);
+bool save_request_schedule(struct session *session);
 
 #define SAVE_DOWN_REPLY "-ERR the worker that saves is down; try again\r\n"
 

@@ -11,6 +11,7 @@
 #include "common/codec/decimal.h"
 #include "common/command/command.h"
 #include "common/command/key_space.h"
+#include "common/ipc/launcher.h"
 #include "common/loop/loop.h"
 #include "frontend/access/secret.h"
 #include "frontend/access/user_change.h"
@@ -350,7 +351,10 @@ resp_run_acl_setuser(struct resp_call *call)
 		answer = resp_refuse(call,
 		    "ERR not applied: ACLs are not enforced while auth.access "
 		    "is not 'users': every client has full access without a "
-		    "login. Set it in the server's configuration file first");
+		    "login. %s first",
+		    launcher_is_present()
+			? "Start the container with REDIS_PASSWORD"
+			: "Set it in the server's configuration file");
 	if (answer == ANSWER_DONE) {
 		user_encode(user, &value);
 		command.key = user_key(name, memory);

@@ -22,6 +22,7 @@
 #include "common/base/status.h"
 #include "frontend/protocol/consistency.h"
 #include "frontend/core/call/tcp_call.h"
+#include "frontend/redis/protocol/redis_version.h"
 
 #define RESP_REPLY_BYTES_MAX (64u << 20)
 
@@ -32,9 +33,6 @@
 #define RESP_COLLECTED_BYTES_MAX (2 * RESP_REPLY_BYTES_MAX)
 
 #define CLIENT_NAME_BYTES_MAX 4096u
-
-/* The release of Redis whose replies these are. */
-#define RESP_REDIS_VERSION "7.4.0"
 
 struct batch_builder;
 struct identity;

@@ -22,6 +22,7 @@
 #include "frontend/redis/server/latency.h"
 #include "frontend/redis/server/resp_server_stats.h"
 #include "frontend/redis/server/slowlog.h"
+#include "frontend/redis/server/tuning.h"
 
 /* The client IDs of worker N start after N times this number. */
 #define RESP_WORKER_NUMBERS 1000000000000u
@@ -60,6 +61,7 @@ struct resp_server {
 	/* For resp_save.h, since 1970; 0: never. */
 	uint64_t save_refused_ms;
 	uint64_t rewrite_refused_ms;
+	struct tuning tuning;
 };
 
 /* Makes a number of this worker one that no other worker of the node has. */

@@ -94,7 +94,7 @@ struct resp {
 	bool is_redirect_target;
 	bool owes_all; /* there was no room to tell what is stale */
 	TAILQ_ENTRY(resp) target_link;
-	struct save_request *save; /* for which SAVE or BGSAVE waits */
+	struct save_request *save; /* for which the command waits */
 };
 
 /* Whether the command at hand may wait for others: it is none of a MULTI. */

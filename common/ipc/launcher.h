@@ -1,0 +1,28 @@
+/*
+ * launcher - what the frontends know of the redis-server of the image
+ * kvstore:redis, which starts the node and leaves a companion process.
+ * packaging/redis/FORMAT.md describes the requests.
+ */
+#ifndef COMMON_IPC_LAUNCHER_H
+#define COMMON_IPC_LAUNCHER_H
+
+#include <stdbool.h>
+#include <stdlib.h>
+
+#define LAUNCHER_VARIABLE "KV_REDIS_IMAGE"
+#define LAUNCHER_SOCKET_NAME "launcher.sock" /* in the runtime directory */
+
+/* A request is one byte. Its reply is a line of the Redis protocol. */
+enum launcher_request {
+	LAUNCHER_STOP = 'q', /* carries the descriptor of the client */
+	LAUNCHER_SAVE_USERS = 'u',
+};
+
+/* Returns true if the launcher has started this node. */
+static inline bool
+launcher_is_present(void)
+{
+	return getenv(LAUNCHER_VARIABLE) != NULL;
+}
+
+#endif

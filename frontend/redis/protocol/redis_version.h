@@ -1,0 +1,7 @@
+/* redis_version - the release of Redis whose replies this server gives. */
+#ifndef FRONTEND_REDIS_PROTOCOL_REDIS_VERSION_H
+#define FRONTEND_REDIS_PROTOCOL_REDIS_VERSION_H
+
+#define RESP_REDIS_VERSION "7.4.0"
+
+#endif
