@@ -31,7 +31,7 @@ kvstore:x:65532:' >"$root/etc/group"
 echo 'hosts: files dns' >"$root/etc/nsswitch.conf"
 
 applets='[ ash awk basename cat chmod chown cp cut date df dirname du echo env
-    expr false find grep head hostname id kill ln ls mkdir mv nc printf ps pwd rm
+    expr false find grep head hostname id kill ln ls mkdir mv printf ps pwd rm
     sed sh sleep sort stat tail tar tee test timeout touch tr true wc wget whoami
     xargs'
 
@@ -45,7 +45,7 @@ add_redis_programs() {
 	for applet in $applets; do
 		ln -s busybox "$root/bin/$applet"
 	done
-	ln -s ../usr/local/bin/bash "$root/bin/bash"
+	ln -s ../usr/local/bin/bash ../usr/local/bin/nc "$root/bin"
 	ln -s ../../bin/busybox "$root/usr/bin/env"
 	# kvctl looks for a node here.
 	ln -s ../dev/shm/kvstore "$root/run/kvstore"
