@@ -7,8 +7,9 @@
 static void
 log_closed_node(const struct translation *translation, bool may_be_opened)
 {
-	const char *remedy = "set REDIS_PASSWORD, or KVSTORE_AUTH_ACCESS=open "
-			     "to admit them without one";
+	const char *remedy = "set REDIS_PASSWORD. To admit them without one, "
+			     "set KVSTORE_AUTH_OTHER_HOSTS=tcp for the Redis "
+			     "port, or KVSTORE_AUTH_ACCESS=open for all ports";
 
 	if (may_be_opened && translation->is_protected)
 		remedy = "set REDIS_PASSWORD. To admit them without one, set "

@@ -124,7 +124,7 @@ fill_temporary_store(const struct first_import *import, struct error *err)
 static enum status
 set_store_aside(const char *store, struct error *err)
 {
-	struct data_directory *directory;
+	struct data_directory *directory = NULL;
 	char path[PATH_BYTES_MAX];
 	enum status status;
 	unsigned number = 1;
@@ -132,7 +132,8 @@ set_store_aside(const char *store, struct error *err)
 	if (!store_has(store, STORE_IDENTITY_NAME))
 		return STATUS_OK;
 	/* Fails if a server is running on the store. */
-	if (data_directory_open(store, -1, &directory, err) != STATUS_OK)
+	if (data_directory_open(store, -1, &directory, err) != STATUS_OK &&
+	    err->code != STATUS_CORRUPT)
 		return err->code = STATUS_UNAVAILABLE;
 	do
 		snprintf(path, sizeof(path), "%s.replaced-%u", store, number++);

@@ -7,8 +7,9 @@
  * Files       The store is the directory "kvstore" in Redis's `dir`.
  * Signals     SIGTERM and SIGINT stop the preparation; the next start repeats
  *             it.
- * Exit codes  0  stopped by a signal
- *             65 Redis's files cannot be imported without a loss
+ * Exit codes  0  stopped by a signal; with `daemonize yes`, the node serves
+ *             65 Redis's files cannot be imported without a loss, or the
+ *                store is damaged
  *             69 the store cannot be prepared, or a step makes no progress
  *             78 an option or a variable is invalid or refused, or the
  *                operator must choose between versions of the data
@@ -25,13 +26,18 @@
 #include <unistd.h>
 
 #include "common/base/check.h"
+#include "common/base/version.h"
 #include "common/log/log.h"
 #include "common/log/streams.h"
 #include "common/os/path.h"
+#include "common/revision/revision.h"
 #include "common/store/store_layout.h"
+#include "frontend/redis/protocol/redis_version.h"
 #include "packaging/redis/account.h"
 #include "packaging/redis/admission.h"
+#include "packaging/redis/background.h"
 #include "packaging/redis/bitnami.h"
+#include "packaging/redis/companion.h"
 #include "packaging/redis/process.h"
 #include "packaging/redis/stored_settings.h"
 #include "packaging/redis/variables.h"
@@ -163,15 +169,40 @@ prepare(struct translation *translation, const struct users *users,
 		disable_port_if_in_use(config, CONFIG_METRICS_ADDR);
 		variables_export(config);
 		admission_apply(translation, users, &record);
-		account_restore_root();
 	}
 	store_record_deinit(&record);
 	return status;
 }
 
+static const char *
+name_transport(const struct config *config)
+{
+	if (config_address(config, CONFIG_TCP_ADDR).is_off)
+		return "unix";
+	return config_is(config, CONFIG_PORT_TLS_REQUIRED, "yes") ? "tls"
+								  : "tcp";
+}
+
+static enum status
+detach_and_prepare(struct translation *translation, const struct users *users,
+    struct companion_options *companion, struct error *err)
+{
+	if ((translation->is_daemon &&
+		background_enter(translation, companion->arguments,
+		    &companion->ready_fd, err) != STATUS_OK) ||
+	    prepare(translation, users, err) != STATUS_OK)
+		return err->code;
+	companion->transport = name_transport(&translation->config);
+	companion->users = stored_users_describe(users);
+	snprintf(companion->pid_file, sizeof(companion->pid_file), "%s",
+	    translation->pid_file);
+	return STATUS_OK;
+}
+
 static enum status
 translate_and_prepare(const struct directives *directives,
-    struct slice disabled_commands, struct error *err)
+    struct slice disabled_commands, struct companion_options *companion,
+    struct error *err)
 {
 	struct translation translation;
 	struct buffer password = {0};
@@ -184,8 +215,9 @@ translate_and_prepare(const struct directives *directives,
 		err) != STATUS_OK) {
 		status = err->code = STATUS_INVALID;
 	} else {
-		translation_log_ignored(directives);
-		status = prepare(&translation, &users, err);
+		translation_log_ignored(&translation, directives);
+		status =
+		    detach_and_prepare(&translation, &users, companion, err);
 	}
 	users_deinit(&users);
 	translation_deinit(&translation);
@@ -194,7 +226,7 @@ translate_and_prepare(const struct directives *directives,
 }
 
 static enum status
-configure_and_prepare(char *const *arguments, struct error *err)
+configure_and_prepare(struct companion_options *companion, struct error *err)
 {
 	struct buffer disabled_commands = {0};
 	struct directives directives;
@@ -204,15 +236,16 @@ configure_and_prepare(char *const *arguments, struct error *err)
 		return err->code;
 	watchdog_enter("reading the configuration");
 	directives_init(&directives);
-	if (bitnami_load(&directives, arguments, &disabled_commands, err) !=
-	    STATUS_OK)
+	if (bitnami_load(&directives, companion->arguments + 1,
+		&disabled_commands, err) != STATUS_OK)
 		status = err->code = STATUS_INVALID;
 	else
-		status = translate_and_prepare(
-		    &directives, buffer_slice(&disabled_commands), err);
+		status = translate_and_prepare(&directives,
+		    buffer_slice(&disabled_commands), companion, err);
 	buffer_deinit(&disabled_commands);
 	directives_deinit(&directives);
-	return status;
+	/* The passwords have been freed by now. */
+	return status == STATUS_OK ? companion_start(companion, err) : status;
 }
 
 static bool
@@ -226,13 +259,20 @@ is_flag(const char *argument, const char *short_name, const char *long_name)
 int
 main(int argc, char **argv)
 {
+	struct companion_options companion = {
+	    .store = STORE, .ready_fd = -1, .arguments = argv};
 	struct error err;
 
 	streams_open();
 	log_open("redis-server", LOG_INFO);
-	if (is_flag(argv[1], "-v", "--version"))
-		process_exec(
-		    (const char *[]){PROCESS_SERVER, "-version", NULL});
+	if (is_flag(argv[1], "-v", "--version")) {
+		/* Scripts parse Redis's line, to learn which commands exist. */
+		printf("Redis server v=%s sha=00000000:0 malloc=libc bits=%zu "
+		       "build=0 (kvstore %s, commit %s)\n",
+		    RESP_REDIS_VERSION, sizeof(void *) * CHAR_BIT,
+		    KVSTORE_VERSION, revision_commit());
+		return EXIT_SUCCESS;
+	}
 	if (is_flag(argv[1], "-h", "--help")) {
 		puts(
 		    "Usage: redis-server [FILE] [--NAME VALUE]... [-]\n\n"
@@ -240,8 +280,9 @@ main(int argc, char **argv)
 		return EXIT_SUCCESS;
 	}
 	process_exit_on_signals();
-	switch (configure_and_prepare(argv + 1, &err)) {
+	switch (configure_and_prepare(&companion, &err)) {
 	case STATUS_OK:
+		account_restore_root();
 		/* The server's banner gives advice for its own command line. */
 		(void)!freopen("/dev/null", "w", stdout);
 		process_exec(

@@ -14,9 +14,11 @@ static const struct redis_option options[] = {
     {.kind = OPTION_TRANSLATED,
 	.patterns =
 	    "acl-pubsub-default aclfile appenddirname appendfilename "
-	    "appendonly bind databases dbfilename dir loglevel maxclients "
+	    "appendonly bind daemonize databases dbfilename dir loglevel "
+	    "maxclients "
 	    "maxmemory maxmemory-policy notify-keyspace-events port "
-	    "protected-mode requirepass timeout tls-auth-clients tls-cert-file "
+	    "pidfile protected-mode "
+	    "requirepass timeout tls-auth-clients tls-cert-file "
 	    "tls-key-file tls-port tls-protocols unixsocket unixsocketperm "
 	    "user"},
 
@@ -62,13 +64,13 @@ static const struct redis_option options[] = {
 	.patterns =
 	    "*-max-listpack-* *-max-ziplist-* acl* active* always-show-logo "
 	    "array-* availability-zone bind-source-addr client-* cluster-* "
-	    "commandlog-* crash-* daemonize debug-* disable-thp "
+	    "commandlog-* crash-* debug-* disable-thp "
 	    "dual-channel-* dynamic-hz enable-* events-per-io-thread "
 	    "extended-redis-compatibility hash-seed hide-user-data-from-log "
 	    "hll-* hz ignore-warnings import-mode io-threads* jemalloc-* "
 	    "key-* latency-tracking* lazy* lfu-* list-* loading-* "
 	    "locale-collate lookahead lua-* master* max-new-* maxmemory-* "
-	    "min-replicas-* min-slaves-* mptcp oom-* pidfile prefetch-* "
+	    "min-replicas-* min-slaves-* mptcp oom-* prefetch-* "
 	    "primary* proc-title-template propagation-* proto-max-bulk-len "
 	    "rdma-* repl* sanitize-dump-payload set-* shutdown-* slave-* "
 	    "slot-migration-* socket-mark-id stream-* supervised tcp-* tls-* "

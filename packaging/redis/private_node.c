@@ -6,15 +6,16 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <sysexits.h>
 #include <unistd.h>
 
 #include "common/base/text.h"
-#include "common/os/file.h"
 #include "frontend/client/connection.h"
 #include "frontend/client/moment.h"
 #include "frontend/redis/protocol/resp_reply.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "packaging/redis/process.h"
+#include "packaging/redis/server_state.h"
 #include "packaging/redis/watchdog.h"
 
 #define CALL_TIMEOUT_MS 60000
@@ -74,8 +75,9 @@ exec_server(const char *directory, bool is_temporary, const char *notify_socket)
 static enum status
 report_exit(int exit_code, struct error *err)
 {
-	return error_set(
-	    err, STATUS_UNAVAILABLE, "the server exited with %d", exit_code);
+	return error_set(err,
+	    exit_code == EX_DATAERR ? STATUS_CORRUPT : STATUS_UNAVAILABLE,
+	    "the server exited with %d", exit_code);
 }
 
 static enum status
@@ -101,28 +103,6 @@ await_ready(struct private_node *node, int fd, struct error *err)
 	return STATUS_OK;
 }
 
-static enum status
-find_socket(struct private_node *node, const char *directory, struct error *err)
-{
-	char path[PATH_BYTES_MAX];
-	struct buffer note = {0};
-	struct slice rest;
-	struct slice line;
-	enum status status;
-
-	path_join(path, directory, "runtime");
-	status = file_read_whole(
-	    file_system_real(), path, PATH_BYTES_MAX / 2, &note, err);
-	if (status == STATUS_OK) {
-		rest = buffer_slice(&note);
-		(void)text_cut_line(&rest, &line);
-		snprintf(node->socket, sizeof(node->socket), "%.*s/tcp-0.sock",
-		    (int)line.size, (const char *)line.data);
-	}
-	buffer_deinit(&note);
-	return status;
-}
-
 enum status
 private_node_start(struct private_node *node, const char *directory,
     bool is_temporary, struct error *err)
@@ -145,7 +125,9 @@ private_node_start(struct private_node *node, const char *directory,
 	}
 	if (fd >= 0)
 		close(fd);
-	return status == STATUS_OK ? find_socket(node, directory, err) : status;
+	return status == STATUS_OK
+	    ? server_state_find_path(directory, "tcp-0.sock", node->socket, err)
+	    : status;
 }
 
 enum status

@@ -2,8 +2,9 @@
  * private_node - a node that runs only while its store is prepared, and that
  * no client knows the address of.
  *
- * Failure  STATUS_SHUTDOWN: SIGTERM or SIGINT has arrived. A server that fails
- *          has logged its reason.
+ * Failure  STATUS_SHUTDOWN: SIGTERM or SIGINT has arrived.
+ *          STATUS_CORRUPT: the store is damaged.
+ *          A server that fails has logged its reason.
  */
 #ifndef PACKAGING_REDIS_PRIVATE_NODE_H
 #define PACKAGING_REDIS_PRIVATE_NODE_H

@@ -82,6 +82,25 @@ process_fork(pid_t *out, struct error *err)
 }
 
 void
+process_close_others(int first, int second)
+{
+	int last = first > second ? first : second;
+
+	for (int fd = STDERR_FILENO + 1; fd < last; fd++)
+		if (fd != first && fd != second)
+			close(fd);
+	closefrom(last > STDERR_FILENO ? last + 1 : STDERR_FILENO + 1);
+}
+
+void
+process_hide_secrets(char **arguments)
+{
+	while (*++arguments != NULL)
+		explicit_bzero(*arguments, strlen(*arguments));
+	(void)prctl(PR_SET_DUMPABLE, 0L, 0L, 0L, 0L);
+}
+
+void
 process_exec(const char *const *arguments)
 {
 	watchdog_stop();

@@ -32,6 +32,15 @@ enum status process_check_in(struct error *err) MUST_CHECK;
  */
 enum status process_fork(pid_t *out, struct error *err) MUST_CHECK;
 
+/* Closes all descriptors but the standard ones and these, which may be -1. */
+void process_close_others(int first, int second);
+
+/*
+ * For a process that stays: clears the arguments of main(), which may include a
+ * password, and denies other processes access to its memory.
+ */
+void process_hide_secrets(char **arguments);
+
 /* Executes a program in PATH, or logs the failure and exits. */
 _Noreturn void process_exec(const char *const *arguments);
 

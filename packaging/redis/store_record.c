@@ -1,11 +1,14 @@
 #include "packaging/redis/store_record.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
+#include <sys/stat.h>
 
 #include "common/base/text.h"
 #include "common/codec/checksum.h"
 #include "common/os/small_file.h"
 #include "common/store/store_identity.h"
+#include "common/store/store_layout.h"
 
 #define NAME "redis-image"
 #define HEADER "kvstore-redis-image 1\n"
@@ -52,6 +55,10 @@ parse_record(struct slice text, struct store_record *out)
 	    (users.size > 0 && users.data[users.size - 1] != ' '))
 		return false;
 	buffer_append_slice(&out->users, users);
+	/* Release 0.5.0 does not write these lines. */
+	if (!parse_number(&text, "birth ", &out->birth_ns) ||
+	    !parse_number(&text, "\nsaved ", &out->saved_users))
+		out->birth_ns = out->saved_users = 0;
 	return true;
 }
 
@@ -111,6 +118,24 @@ store_record_encode(const struct store_record *record, struct buffer *out)
 	buffer_printf(out, "rules %016" PRIx64 "\nusers ", record->rules);
 	buffer_append_slice(out, buffer_slice(&record->users));
 	buffer_append_byte(out, '\n');
+	if (record->birth_ns != 0 || record->saved_users != 0)
+		buffer_printf(out,
+		    "birth %016" PRIx64 "\nsaved %016" PRIx64 "\n",
+		    record->birth_ns, record->saved_users);
+}
+
+uint64_t
+store_record_find_birth_ns(const char *store)
+{
+	char path[PATH_BYTES_MAX];
+	struct statx info;
+
+	path_join(path, store, STORE_IDENTITY_NAME);
+	if (statx(AT_FDCWD, path, 0, STATX_BTIME, &info) != 0 ||
+	    (info.stx_mask & STATX_BTIME) == 0)
+		return 0;
+	return (uint64_t)info.stx_btime.tv_sec * NS_PER_SECOND +
+	    info.stx_btime.tv_nsec;
 }
 
 enum status
@@ -121,6 +146,8 @@ store_record_write(
 	enum status status;
 
 	record->store = sum_store_id(store, record->store);
+	if (record->birth_ns == 0)
+		record->birth_ns = store_record_find_birth_ns(store);
 	store_record_encode(record, &text);
 	status =
 	    small_file_replace(file_system_real(), store, NAME, &text, err);

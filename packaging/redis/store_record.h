@@ -20,6 +20,8 @@ struct store_record {
 	} sources[SOURCE_KINDS];
 	struct buffer users; /* their names, each followed by a space */
 	uint64_t rules; /* a checksum of their rules; 0: not applied */
+	uint64_t birth_ns; /* store_record_find_birth_ns() of the original */
+	uint64_t saved_users; /* the ACL file's stamp at ACL SAVE; or 0 */
 };
 
 void store_record_deinit(struct store_record *record);
@@ -35,7 +37,13 @@ enum status store_record_read(
 
 void store_record_encode(const struct store_record *record, struct buffer *out);
 
-/* Replaces the file atomically and durably. */
+/*
+ * Returns when the store's identity file came into being, which no copy can
+ * preserve; 0 if the file system does not tell.
+ */
+uint64_t store_record_find_birth_ns(const char *store);
+
+/* Replaces the file atomically and durably. Sets `birth_ns` if it is 0. */
 enum status store_record_write(const char *store, struct store_record *record,
     struct error *err) MUST_CHECK;
 

@@ -1,6 +1,10 @@
 #include "packaging/redis/stored_users.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "common/base/mem.h"
 #include "common/base/text.h"
@@ -81,6 +85,33 @@ remove_former_users(struct private_node *node, const struct users *users,
 	return STATUS_OK;
 }
 
+static enum status
+store_user(struct private_node *node, const struct declared_user *user,
+    bool is_unchanged, struct error *err)
+{
+	enum status status =
+	    stored_users_set(node, user->name, buffer_slice(&user->rules), err);
+
+	if (status == STATUS_OK ||
+	    (status == STATUS_UNAVAILABLE && is_unchanged &&
+		has_passwords(node, user)))
+		return STATUS_OK;
+	return error_wrap(err, "cannot store the user %s", user->name);
+}
+
+/* The password may have changed, although the ACL file has not. */
+static enum status
+keep_saved_users(
+    struct private_node *node, const struct users *users, struct error *err)
+{
+	const struct declared_user *user =
+	    users_find(users, slice_of_string(USERS_DEFAULT));
+
+	return user != NULL && users->has_password
+	    ? store_user(node, user, true, err)
+	    : STATUS_OK;
+}
+
 enum status
 stored_users_apply(struct private_node *node, const struct users *users,
     const char *store, struct store_record *record, struct error *err)
@@ -88,6 +119,13 @@ stored_users_apply(struct private_node *node, const struct users *users,
 	uint64_t rules = sum_rules(users);
 	bool is_unchanged = rules != 0 && rules == record->rules;
 
+	if (record->saved_users != 0) {
+		if (record->saved_users == stored_users_describe(users).stamp)
+			return keep_saved_users(node, users, err);
+		record->saved_users = 0;
+		if (store_record_write(store, record, err) != STATUS_OK)
+			return err->code;
+	}
 	if (remove_former_users(
 		node, users, buffer_slice(&record->users), err) != STATUS_OK)
 		return err->code;
@@ -101,19 +139,56 @@ stored_users_apply(struct private_node *node, const struct users *users,
 		if (store_record_write(store, record, err) != STATUS_OK)
 			return err->code;
 	}
-	for (size_t i = 0; i < users->count; i++) {
-		const struct declared_user *user = &users->all[i];
-		enum status status = stored_users_set(
-		    node, user->name, buffer_slice(&user->rules), err);
-
-		if (status != STATUS_OK &&
-		    !(status == STATUS_UNAVAILABLE && is_unchanged &&
-			has_passwords(node, user)))
-			return error_wrap(
-			    err, "cannot store the user %s", user->name);
-	}
+	for (size_t i = 0; i < users->count; i++)
+		if (store_user(node, &users->all[i], is_unchanged, err) !=
+		    STATUS_OK)
+			return err->code;
 	if (record->rules == rules)
 		return STATUS_OK;
 	record->rules = rules;
 	return store_record_write(store, record, err);
+}
+
+/* An archive of the volume keeps only the seconds of a file's time. */
+struct users_source
+stored_users_describe(const struct users *users)
+{
+	struct users_source source = {.has_user_lines = users->has_user_lines};
+	struct stat info;
+
+	if (users->count > 0)
+		snprintf(source.file, sizeof(source.file), "%s", users->file);
+	if (stat(source.file, &info) == 0) {
+		const int64_t fields[] = {info.st_size, info.st_mtime};
+
+		source.stamp = checksum64(
+		    slice_of(fields, sizeof(fields)), sum_rules(users));
+	}
+	return source;
+}
+
+enum status
+stored_users_save(
+    const struct users_source *source, const char *store, struct error *err)
+{
+	struct store_record record = {0};
+	enum status status;
+
+	if (source->has_user_lines)
+		return error_set(err, STATUS_INVALID,
+		    "each start resets the users of the 'user' lines; change "
+		    "those lines, or move them to an aclfile");
+	if (source->file[0] == '\0')
+		return STATUS_OK;
+	if (access(source->file, W_OK) != 0)
+		return error_set(err, STATUS_INVALID,
+		    "each start resets the users of %.100s (%s); change that "
+		    "file, or make it writable",
+		    source->file, strerror(errno));
+	status = store_record_read(store, &record, err);
+	record.saved_users = source->stamp;
+	if (status == STATUS_OK)
+		status = store_record_write(store, &record, err);
+	store_record_deinit(&record);
+	return status;
 }

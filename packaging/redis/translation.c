@@ -336,6 +336,9 @@ translation_init(struct translation *translation,
 	    .aof_directory_name =
 		get_path(&translator, "appenddirname", "appendonlydir"),
 	    .acl_file = get_path(&translator, "aclfile", ""),
+	    .pid_file = get_path(&translator, "pidfile", ""),
+	    .log_file = get_path(&translator, "logfile", ""),
+	    .is_daemon = is_enabled(&translator, "daemonize", "no"),
 	    .prefers_aof = is_enabled(&translator, "appendonly", "no"),
 	    .is_protected = is_enabled(&translator, "protected-mode", "yes"),
 	    .grants_channels =
@@ -368,7 +371,8 @@ translation_deinit(struct translation *translation)
 }
 
 void
-translation_log_ignored(const struct directives *directives)
+translation_log_ignored(
+    const struct translation *translation, const struct directives *directives)
 {
 	const struct directive *directive;
 	char rules[TEXT_BYTES];
@@ -378,7 +382,10 @@ translation_log_ignored(const struct directives *directives)
 		const struct redis_option *option =
 		    options_find(directive->name);
 
-		if (rules[0] != '\0' && strcmp(directive->name, "save") == 0)
+		if ((rules[0] != '\0' &&
+			strcmp(directive->name, "save") == 0) ||
+		    (translation->is_daemon &&
+			strcmp(directive->name, "logfile") == 0))
 			continue;
 		if (option->kind == OPTION_IGNORED &&
 		    find_last(directives, directive->name) == directive)

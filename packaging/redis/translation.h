@@ -23,6 +23,9 @@ struct translation {
 	const char *aof_name;
 	const char *aof_directory_name;
 	const char *acl_file; /* "" if there is none */
+	const char *pid_file; /* likewise */
+	const char *log_file; /* likewise; only for a daemon */
+	bool is_daemon;
 	bool prefers_aof;
 	bool is_protected; /* false after 'protected-mode no' */
 	bool grants_channels; /* declared users begin with all channels */
@@ -35,6 +38,7 @@ enum status translation_init(struct translation *translation,
 void translation_deinit(struct translation *translation);
 
 /* Logs each ignored option once. Needs a successful translation_init(). */
-void translation_log_ignored(const struct directives *directives);
+void translation_log_ignored(
+    const struct translation *translation, const struct directives *directives);
 
 #endif

@@ -155,9 +155,14 @@ users_load(struct users *users, const struct translation *translation,
     const struct directives *directives, struct slice disabled,
     struct error *err)
 {
+	const struct directive *directive;
 	struct directives file;
 	enum status status;
 
+	users->file = translation->acl_file;
+	users->has_password = translation->password[0] != '\0';
+	TAILQ_FOREACH(directive, &directives->list, link)
+		users->has_user_lines |= strcmp(directive->name, "user") == 0;
 	directives_init(&file);
 	status = read_acl_file(translation, &file, err);
 	users->all = mem_new_array(

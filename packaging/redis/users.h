@@ -26,6 +26,9 @@ struct declared_user {
 struct users {
 	struct declared_user *all;
 	size_t count;
+	const char *file; /* the ACL file, borrowed; "" if there is none */
+	bool has_user_lines;
+	bool has_password; /* for the user "default", outside its rules */
 	struct buffer denials; /* such as "-flushall", each followed by a NUL */
 };
 

@@ -14,6 +14,7 @@
 #include "packaging/redis/loading_port.h"
 #include "packaging/redis/process.h"
 #include "packaging/redis/store_age.h"
+#include "packaging/redis/store_check.h"
 #include "packaging/redis/watchdog.h"
 #include "supervisor/data_directory.h"
 
@@ -27,6 +28,8 @@ struct volume {
 	struct store_record *record;
 	struct source sources[SOURCE_KINDS];
 	enum source_kind preferred; /* by `appendonly` */
+	bool is_imported; /* by this start */
+	uint64_t damaged_store; /* the checksum of its id; or 0 */
 };
 
 /*
@@ -39,7 +42,8 @@ format_choice(
 {
 	snprintf(out, CHOICE_BYTES, "%s:%08" PRIx32, word,
 	    (uint32_t)(volume->sources[SOURCE_RDB].digest +
-		3 * volume->sources[SOURCE_AOF].digest));
+		3 * volume->sources[SOURCE_AOF].digest +
+		volume->damaged_store));
 	return out;
 }
 
@@ -152,6 +156,9 @@ import_source(struct volume *volume, enum source_kind kind, struct error *err)
 	struct first_import import = {
 	    .store = volume->store, .record = volume->record};
 	bool has_both = rdb->path != NULL && aof->path != NULL;
+	/* The replacement of a damaged store admits no more hosts than it. */
+	bool may_be_opened =
+	    volume->damaged_store == 0 || volume->record->may_be_opened;
 	enum status status;
 
 	if (kind == SOURCE_KINDS && !has_both) {
@@ -176,7 +183,8 @@ import_source(struct volume *volume, enum source_kind kind, struct error *err)
 	import.path = volume->sources[kind].path;
 	import.is_aof = kind == SOURCE_AOF;
 	store_record_deinit(volume->record);
-	*volume->record = (struct store_record){.may_be_opened = true};
+	*volume->record = (struct store_record){.may_be_opened = may_be_opened};
+	volume->is_imported = true;
 	store_record_set_sources(volume->record, volume->sources);
 	status = first_import_run(&import, err);
 	if (import.expected_rdb != NULL &&
@@ -316,22 +324,29 @@ keep_store(struct volume *volume)
 }
 
 static enum status
-check_store(struct volume *volume, struct error *err)
+read_files_beside_store(struct volume *volume, struct error *err)
 {
-	const struct store_record *record = volume->record;
-	int64_t created_ns =
-	    record->is_stored ? 0 : store_age_find_start_ns(volume->store);
 	char id_text[FILE_DIGEST_ID_BYTES] = "";
-	bool is_changed[SOURCE_KINDS];
 	uint8_t id[STORE_ID_BYTES];
-	enum source_kind chosen;
 
 	/* The server reports a damaged identity. */
 	if (store_identity_read(volume->store, id, err) == STATUS_OK)
 		for (size_t i = 0; i < sizeof(id); i++)
 			snprintf(id_text + 2 * i, 3, "%02x", id[i]);
-	if (redis_files_read(volume->translation, id_text, !record->is_stored,
-		volume->sources, err) != STATUS_OK)
+	return redis_files_read(volume->translation, id_text,
+	    !volume->record->is_stored, volume->sources, err);
+}
+
+static enum status
+check_store(struct volume *volume, struct error *err)
+{
+	const struct store_record *record = volume->record;
+	int64_t created_ns =
+	    record->is_stored ? 0 : store_age_find_start_ns(volume->store);
+	bool is_changed[SOURCE_KINDS];
+	enum source_kind chosen;
+
+	if (read_files_beside_store(volume, err) != STATUS_OK)
 		return err->code;
 	for (enum source_kind kind = 0; kind < SOURCE_KINDS; kind++)
 		is_changed[kind] = has_new_data(volume, kind, created_ns);
@@ -370,6 +385,122 @@ has_unknown_file(const struct volume *volume)
 	return false;
 }
 
+static enum status
+refuse_damaged_store(const struct volume *volume, struct error *err)
+{
+	const struct source *sources = volume->sources;
+	struct buffer text = {0};
+
+	buffer_printf(&text,
+	    "The store is damaged. To see what a repair can save, run this "
+	    "image on the volume with the command 'kvctl db repair %s'. An "
+	    "import sets the store aside, and loses the writes that the file "
+	    "lacks.",
+	    volume->store);
+	describe_imports(volume,
+	    (const bool[]){sources[SOURCE_RDB].path != NULL,
+		sources[SOURCE_AOF].path != NULL},
+	    &text);
+	log_event(LOG_ERROR, "store_damaged", "text=\"%.*s\"",
+	    (int)buffer_size(&text), (const char *)text.data);
+	buffer_deinit(&text);
+	return error_set(err, STATUS_CORRUPT,
+	    "the store is damaged; repair it, or replace it with "
+	    "KVSTORE_IMPORT, as described above");
+}
+
+/* A file without data counts as the store's own, also if Redis wrote it. */
+static bool
+has_own_dump(const struct volume *volume)
+{
+	const struct source *rdb = &volume->sources[SOURCE_RDB];
+
+	return rdb->path != NULL && rdb->is_own &&
+	    (rdb->digest != 0 ||
+		save_state_read(volume->store, volume->store).save_count > 0);
+}
+
+/*
+ * An original may hold the only copy of its newest writes, and a file of Redis
+ * may be as old as the store. In both cases the operator decides.
+ */
+static enum status
+replace_damaged_store(struct volume *volume, struct error *err)
+{
+	const struct source *rdb = &volume->sources[SOURCE_RDB];
+	enum source_kind chosen;
+
+	volume->damaged_store = volume->record->store;
+	if (read_files_beside_store(volume, err) != STATUS_OK)
+		return err->code;
+	chosen = find_chosen_source(volume);
+	if (chosen != SOURCE_KINDS)
+		return import_source(volume, chosen, err);
+	if (!store_check_is_copy(volume->store, volume->record) ||
+	    !has_own_dump(volume) || is_import_disabled(volume))
+		return refuse_damaged_store(volume, err);
+	log_event(LOG_WARN, "copy_torn",
+	    "file=%s text=\"this volume is a copy, and its store is damaged, "
+	    "as when it is copied during writes; starting from this file, "
+	    "without later writes and without users that were added by "
+	    "command\"",
+	    rdb->path);
+	return import_source(volume, SOURCE_RDB, err);
+}
+
+/* Clients get LOADING during the step. */
+static enum status
+run_loading_step(struct volume *volume,
+    enum status (*step)(struct volume *, struct error *), struct error *err)
+{
+	pid_t loading_port;
+	enum status status;
+
+	if (loading_port_start(
+		&volume->translation->config, &loading_port, err) != STATUS_OK)
+		return err->code;
+	watchdog_enter("reading the volume");
+	status = step(volume, err);
+	if (loading_port > 0)
+		(void)process_stop(loading_port, SIGKILL);
+	return status;
+}
+
+/* A copy that takes writes is the original of those. */
+static void
+record_birth(struct volume *volume)
+{
+	uint64_t birth_ns = store_record_find_birth_ns(volume->store);
+	struct error err;
+
+	if (birth_ns == volume->record->birth_ns)
+		return;
+	volume->record->birth_ns = birth_ns;
+	if (store_record_write(volume->store, volume->record, &err) !=
+	    STATUS_OK)
+		log_event(
+		    LOG_WARN, "files_not_recorded", "reason=\"%s\"", err.text);
+}
+
+/* Without a file that could replace the store, the server reports damage. */
+static enum status
+verify_store(struct volume *volume, struct error *err)
+{
+	bool is_copy = store_check_is_copy(volume->store, volume->record);
+	enum status status = STATUS_OK;
+
+	if (volume->sources[SOURCE_RDB].path != NULL ||
+	    volume->sources[SOURCE_AOF].path != NULL)
+		status = store_check_open(volume->store, is_copy, err);
+	if (status == STATUS_CORRUPT)
+		return run_loading_step(volume, replace_damaged_store, err);
+	/* The server has a more exact exit code for other failures. */
+	if (status == STATUS_SHUTDOWN || (status != STATUS_OK && is_copy))
+		return status;
+	record_birth(volume);
+	return STATUS_OK;
+}
+
 enum status
 volume_prepare(const struct translation *translation, const char *store,
     struct store_record *record, struct error *err)
@@ -378,8 +509,6 @@ volume_prepare(const struct translation *translation, const char *store,
 	    .store = store,
 	    .record = record,
 	    .preferred = translation->prefers_aof ? SOURCE_AOF : SOURCE_RDB};
-	pid_t loading_port;
-	enum status status;
 	bool has_store;
 
 	watchdog_enter("reading the volume");
@@ -388,20 +517,16 @@ volume_prepare(const struct translation *translation, const char *store,
 	    (has_store && store_record_read(store, record, err) != STATUS_OK))
 		return err->code;
 	redis_files_find(translation, volume.sources);
+	if (!has_store)
+		return has_unknown_file(&volume)
+		    ? run_loading_step(&volume, create_store, err)
+		    : create_empty_store(&volume, err);
 	if (!has_unknown_file(&volume)) {
-		if (!has_store)
-			return create_empty_store(&volume, err);
 		log_skipped_files(&volume);
 		if (!record->is_stored)
 			keep_store(&volume);
-		return STATUS_OK;
-	}
-	if (loading_port_start(&translation->config, &loading_port, err) !=
-	    STATUS_OK)
+	} else if (run_loading_step(&volume, check_store, err) != STATUS_OK) {
 		return err->code;
-	status =
-	    has_store ? check_store(&volume, err) : create_store(&volume, err);
-	if (loading_port > 0)
-		(void)process_stop(loading_port, SIGKILL);
-	return status;
+	}
+	return volume.is_imported ? STATUS_OK : verify_store(&volume, err);
 }

@@ -3,6 +3,7 @@
  * AOF's. docs/redis-image.md has the rules.
  *
  * Failure  STATUS_INVALID: the operator must choose; the choices are logged.
+ *          STATUS_CORRUPT: the store is damaged; the remedies are logged.
  *          Others as in first_import.h.
  */
 #ifndef PACKAGING_REDIS_VOLUME_H

@@ -38,15 +38,20 @@ class Launcher(unittest.TestCase):
         if os.path.exists(self.folder + "/log"):
             check_exits(self.log())
 
+    def command(self, *arguments: str) -> list[str]:
+        return [LAUNCHER, *arguments, "--bind", self.address[0], "--port",
+                str(self.address[1]), "--dir", self.volume]
+
+    def environment(self, **variables: str) -> dict[str, str]:
+        return {**os.environ, "PATH": self.folder,
+                "KVSTORE_HTTP_ADDR": "off", "KVSTORE_METRICS_ADDR": "off",
+                "KVSTORE_RUNTIME_DIR": self.folder + "/run", **variables}
+
     def launch(self, *arguments, **variables):
         self.check_exits()
         with open(self.folder + "/log", "w") as log:
             self.process = subprocess.Popen(
-                [LAUNCHER, *arguments, "--bind", self.address[0], "--port",
-                 str(self.address[1]), "--dir", self.volume],
-                env={**os.environ, "PATH": self.folder,
-                     "KVSTORE_HTTP_ADDR": "off", "KVSTORE_METRICS_ADDR": "off",
-                     "KVSTORE_RUNTIME_DIR": self.folder + "/run", **variables},
+                self.command(*arguments), env=self.environment(**variables),
                 stdout=log, stderr=log, preexec_fn=die_with_parent)
         self.addCleanup(self.process.wait)
         self.addCleanup(self.process.terminate)

@@ -35,6 +35,29 @@ golden_record_is_decoded_and_encoded(void)
 }
 
 static void
+optional_lines_are_decoded_and_encoded(void)
+{
+	struct store_record record = {0};
+	struct buffer expected = {0};
+	struct buffer text = {0};
+	struct error err;
+
+	read_golden_record(&expected);
+	buffer_printf(
+	    &expected, "birth 0000000000000102\nsaved 00000000000000ab\n");
+	ASSERT_OK(
+	    store_record_decode(buffer_slice(&expected), &record, &err), &err);
+	CU_ASSERT_EQUAL(record.birth_ns, 0x102);
+	CU_ASSERT_EQUAL(record.saved_users, 0xab);
+	store_record_encode(&record, &text);
+	CU_ASSERT_TRUE(
+	    slice_equal(buffer_slice(&text), buffer_slice(&expected)));
+	store_record_deinit(&record);
+	buffer_deinit(&expected);
+	buffer_deinit(&text);
+}
+
+static void
 truncated_record_is_refused(void)
 {
 	struct buffer golden = {0};
@@ -71,6 +94,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(golden_record_is_decoded_and_encoded),
+	    SUITE_CASE(optional_lines_are_decoded_and_encoded),
 	    SUITE_CASE(truncated_record_is_refused),
 	    SUITE_CASE(digest_of_a_golden_file_is_stable),
 	};
