@@ -3,20 +3,17 @@
 #include <inttypes.h>
 
 #include "common/base/mem.h"
-#include "common/base/word.h"
 #include "common/types/json/value_json.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/core/worker/tally.h"
 #include "frontend/http/http_browse.h"
 #include "frontend/http/http_conditions.h"
-#include "frontend/http/http_consistency.h"
 #include "frontend/http/http_console.h"
 #include "frontend/http/http_list.h"
 #include "frontend/http/http_pending.h"
 #include "frontend/http/http_redirect.h"
 #include "frontend/http/http_sweep.h"
 #include "frontend/http/http_trace.h"
-#include "frontend/http/http_value.h"
 #include "frontend/http/http_watch.h"
 #include "frontend/http/openapi.h"
 #include "frontend/write_client/write_client.h"
@@ -82,297 +79,6 @@ http_call_deinit(struct http_call *call)
 	http_batch_deinit(&call->batch);
 	mem_free(call->ops);
 }
-
-/* Finding */
-
-/* Beside OPTIONS, which all targets have. */
-static const char *const methods[HTTP_RESOURCE_COUNT] = {
-    [HTTP_RESOURCE_KEY] = "GET, HEAD, PUT, DELETE",
-    [HTTP_RESOURCE_KEYS] = "GET, HEAD, DELETE",
-    [HTTP_RESOURCE_BATCH] = "POST",
-    [HTTP_RESOURCE_WATCH] = "GET",
-    [HTTP_RESOURCE_OPENAPI] = "GET, HEAD",
-    [HTTP_RESOURCE_ROOT] = "GET, HEAD",
-    [HTTP_RESOURCE_TRACE] = "GET",
-    [HTTP_RESOURCE_CONSOLE] = "GET, HEAD",
-    [HTTP_RESOURCE_BROWSE] = "GET, HEAD",
-};
-
-static bool
-refuse_method(struct http_call *call)
-{
-	const char *allow = methods[call->target.resource];
-
-	http_problem_set(&call->problem, 405,
-	    "the allowed methods for this target are %s", allow);
-	call->problem.allow = allow;
-	return false;
-}
-
-static bool
-is_read(const struct http_request *http)
-{
-	return http->verb == HTTP_VERB_GET || http->verb == HTTP_VERB_HEAD;
-}
-
-/* Of a request that reads and takes no other parameter. */
-static bool
-take_consistency(struct http_call *call, struct request *request)
-{
-	return call->target.query.size == 0 ||
-	    http_consistency_take(call->target.query, &call->tools->scratch,
-		&request->consistency, &call->problem);
-}
-
-/* False, and the problem is set, if there is a query. */
-static bool
-check_no_query(struct http_call *call)
-{
-	return call->target.query.size == 0 ||
-	    http_problem_set_field(&call->problem, 400, "query",
-		"this request takes no parameters");
-}
-
-/* A page of another site must not write here through somebody's browser. */
-static bool
-check_origin(struct http_call *call)
-{
-	return !http_request_is_foreign(call->http) ||
-	    http_problem_set_field(&call->problem, 403, "Origin",
-		"cross-origin writes are not allowed");
-}
-
-/* A part of a body, or one that is compressed, is not what it would store. */
-static bool
-check_body(struct http_call *call)
-{
-	struct slice encoding = call->http->fields[HTTP_FIELD_CONTENT_ENCODING];
-
-	if (call->http->fields[HTTP_FIELD_CONTENT_RANGE].data != NULL)
-		return http_problem_set_field(&call->problem, 400,
-		    "Content-Range",
-		    "partial writes are not supported: send the whole value, "
-		    "without Content-Range");
-	return encoding.size == 0 || slice_is_word(encoding, "identity") ||
-	    http_problem_set_field(&call->problem, 415, "Content-Encoding",
-		"the body would be stored compressed: send it uncompressed, "
-		"without Content-Encoding");
-}
-
-/* What a PUT or DELETE of a key, or of a field, comes to. */
-static bool
-find_write(struct http_call *call)
-{
-	struct http_tools *tools = call->tools;
-	struct command *command = &call->put.command;
-
-	/* What a write had that never ran. */
-	arena_deinit(&tools->arena);
-	*command = (struct command){.op = COMMAND_DELETE,
-	    .database = call->target.database,
-	    .key = call->target.key};
-	if (!check_origin(call) || !check_body(call) ||
-	    !http_conditions_take(call->http, command, &call->problem))
-		return false;
-	if (call->http->verb == HTTP_VERB_PUT
-		? !http_put_parse(call->http, call->target.query,
-		      &tools->limits, &tools->scratch, &tools->arena,
-		      &call->put, &call->problem)
-		: !check_no_query(call))
-		return false;
-	return call->target.field.data == NULL ||
-	    http_field_take(
-		call->target.field, &tools->arena, command, &call->problem);
-}
-
-static bool
-find_key(struct http_call *call, struct request *request)
-{
-	switch (call->http->verb) {
-	case HTTP_VERB_GET:
-	case HTTP_VERB_HEAD:
-		request->class = REQUEST_READ;
-		request->operation = METRIC_OPERATION_GET;
-		return take_consistency(call, request);
-	case HTTP_VERB_PUT:
-		request->operation = METRIC_OPERATION_PUT;
-		break;
-	case HTTP_VERB_DELETE:
-		request->operation = METRIC_OPERATION_DELETE;
-		break;
-	default:
-		return refuse_method(call);
-	}
-	request->class = REQUEST_WRITE;
-	return find_write(call);
-}
-
-/* Keys that begin alike have no entity tag in common. */
-static bool
-check_unconditional(struct http_call *call)
-{
-	struct command command = {.op = COMMAND_DELETE};
-
-	if (!http_conditions_take(call->http, &command, &call->problem))
-		return false;
-	return command.flags == 0 ||
-	    http_problem_set_field(&call->problem, 400, "If-Match",
-		"a condition applies to one key, not to a prefix");
-}
-
-/* First it is found out what there is, of all that was acknowledged. */
-static bool
-find_sweep(struct http_call *call, struct request *request)
-{
-	request->class = REQUEST_READ;
-	request->consistency = CONSISTENCY_QUORUM;
-	request->operation = METRIC_OPERATION_DELETE_RANGE;
-	if (request->is_long)
-		return true;
-	http_sweep_close(call->sweep);
-	call->sweep =
-	    check_origin(call) && check_body(call) && check_unconditional(call)
-	    ? http_sweep_create(
-		  &call->target, &call->tools->scratch, &call->problem)
-	    : NULL;
-	return call->sweep != NULL;
-}
-
-static bool
-find_keys(struct http_call *call, struct request *request)
-{
-	if (call->http->verb == HTTP_VERB_DELETE)
-		return find_sweep(call, request);
-	if (!is_read(call->http))
-		return refuse_method(call);
-	request->class = REQUEST_READ;
-	request->operation = METRIC_OPERATION_SCAN;
-	/* It goes on with the list that it has begun. */
-	if (request->is_long)
-		return true;
-	http_list_close(call->list);
-	call->list = http_list_create(&call->target, &call->tools->scratch,
-	    &request->consistency, &call->problem);
-	return call->list != NULL;
-}
-
-static bool
-find_batch(struct http_call *call, struct request *request)
-{
-	if (call->http->verb != HTTP_VERB_POST)
-		return refuse_method(call);
-	request->operation = METRIC_OPERATION_BATCH;
-	http_batch_deinit(&call->batch);
-	if (!check_origin(call) || !check_body(call) ||
-	    !take_consistency(call, request) ||
-	    !http_batch_parse(call->http->body, call->target.database,
-		&call->tools->limits, &call->batch, &call->problem))
-		return false;
-	if (call->batch.commands == NULL) {
-		request->class = REQUEST_READ;
-		return true;
-	}
-	request->class = REQUEST_WRITE;
-	return check_no_query(call);
-}
-
-static bool
-find_watch(struct http_call *call, struct request *request)
-{
-	if (call->http->verb != HTTP_VERB_GET)
-		return refuse_method(call);
-	request->class = REQUEST_READ;
-	request->operation = METRIC_OPERATION_OTHER;
-	http_watch_close(call->watch);
-	call->watch = http_watch_create(call->http, &call->target,
-	    &call->tools->scratch, &request->consistency, &call->problem);
-	return call->watch != NULL;
-}
-
-/* Any response ends the connection, so a call has at most one trace. */
-static bool
-find_trace(struct http_call *call, struct request *request)
-{
-	if (call->http->verb != HTTP_VERB_GET)
-		return refuse_method(call);
-	request->class = REQUEST_READ;
-	request->consistency = CONSISTENCY_LOCAL;
-	request->operation = METRIC_OPERATION_OTHER;
-	request->is_last = call->reply.closes = true;
-	if (call->trace == NULL)
-		call->trace = http_trace_create(call);
-	return call->trace != NULL;
-}
-
-/* What the store is not needed for. */
-static bool
-find_local(struct http_call *call, struct request *request)
-{
-	request->class = REQUEST_LOCAL;
-	request->operation = METRIC_OPERATION_OTHER;
-	if (call->http->verb == HTTP_VERB_OPTIONS)
-		return true;
-	return is_read(call->http) ? check_no_query(call) : refuse_method(call);
-}
-
-/*
- * A key that is empty by mistake ends up here, and so does the query of a
- * listing's next page, put behind the address of the node.
- */
-static bool
-find_root(struct http_call *call, struct request *request)
-{
-	if (call->http->verb == HTTP_VERB_PUT ||
-	    call->http->verb == HTTP_VERB_DELETE)
-		return http_problem_set_field(&call->problem, 400, "key",
-		    "the key is empty: a key follows the slash, as in /mykey "
-		    "(/-/openapi.json describes everything)");
-	if (!is_read(call->http) || call->target.query.size == 0)
-		return find_local(call, request);
-	call->target.resource = HTTP_RESOURCE_KEYS;
-	return find_keys(call, request);
-}
-
-bool
-http_call_find(struct http_call *call, struct request *request)
-{
-	struct http_tools *tools = call->tools;
-	struct slice target = call->http->target;
-	bool is_options = call->http->verb == HTTP_VERB_OPTIONS;
-
-	/* It asks for the node as a whole. */
-	if (is_options && slice_equal(target, slice_of("*", 1)))
-		target = slice_of("/", 1);
-	buffer_clear(&tools->scratch, KEY_BYTES_MAX);
-	if (!http_target_parse(target, tools->limits.key_bytes_max,
-		&tools->scratch, &call->target, &call->problem) ||
-	    !http_target_take_place(&call->target, tools->limits.databases,
-		&tools->scratch, &call->problem))
-		return false;
-	if (is_options)
-		return find_local(call, request);
-	switch (call->target.resource) {
-	case HTTP_RESOURCE_KEY:
-		return find_key(call, request);
-	case HTTP_RESOURCE_KEYS:
-		return find_keys(call, request);
-	case HTTP_RESOURCE_BATCH:
-		return find_batch(call, request);
-	case HTTP_RESOURCE_WATCH:
-		return find_watch(call, request);
-	case HTTP_RESOURCE_TRACE:
-		return find_trace(call, request);
-	case HTTP_RESOURCE_BROWSE:
-		return is_read(call->http) ? http_browse_find(call, request)
-					   : refuse_method(call);
-	case HTTP_RESOURCE_ROOT:
-		return find_root(call, request);
-	default:
-		return find_local(call, request);
-	}
-}
-
-/* Running */
 
 static enum status
 look_up(struct http_call *call, struct slice key, struct tcp_entry *out,
@@ -756,8 +462,7 @@ run_local(struct http_call *call, struct request *request)
 	    "{\"keys\":\"-/keys\",\"description\":\"-/openapi.json\"}\n";
 
 	if (call->http->verb == HTTP_VERB_OPTIONS)
-		http_reply_options(
-		    &call->reply, methods[call->target.resource]);
+		http_reply_options(&call->reply, http_call_methods(call));
 	else if (call->target.resource == HTTP_RESOURCE_ROOT)
 		http_reply_body(&call->reply, slice_of_string(root));
 	else if (call->target.resource == HTTP_RESOURCE_OPENAPI)

@@ -67,6 +67,9 @@ struct http_call {
 /* Finds what it needs; false, and the problem is set, if it is wrong. */
 bool http_call_find(struct http_call *call, struct request *request);
 
+/* Returns the methods of the call's target, for the header Allow. */
+const char *http_call_methods(const struct http_call *call);
+
 /*
  * Runs one that was found. ANSWER_DENIED, without a response, means that a
  * value has failed the call's type filter.

@@ -1,4 +1,4 @@
-$(call library,frontend/http,http_access.c http_assembler.c http_batch.c http_call.c\
+$(call library,frontend/http,http_access.c http_assembler.c http_batch.c http_call.c http_call_find.c\
     http_browse.c http_elements.c http_groups.c http_page.c http_search.c http_sizes.c\
     http_chunks.c http_conditions.c http_credentials.c\
     http_consistency.c http_console.c http_date.c http_describe.c\
