@@ -133,6 +133,19 @@ rights_read_by(const struct user *user, const char *command, unsigned database,
 }
 
 enum access
+rights_edit_by(const struct user *user, const char *command, unsigned database,
+    struct slice key)
+{
+	enum access access = rights_read_by(user, command, database, key);
+
+	if (access != ACCESS_GRANTED)
+		return access;
+	return user_may_use(user, database, key, KEY_READ | KEY_WRITE)
+	    ? ACCESS_GRANTED
+	    : ACCESS_NO_KEY;
+}
+
+enum access
 rights_scan(const struct user *user, unsigned database, struct slice start,
     struct slice end)
 {

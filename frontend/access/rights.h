@@ -42,6 +42,13 @@ rights_read(const struct user *user, unsigned database, struct slice key);
 enum access rights_read_by(const struct user *user, const char *command,
     unsigned database, struct slice key);
 
+/*
+ * Checks a write that is equivalent to a command, such as "lset", and whose
+ * result depends on what the key holds.
+ */
+enum access rights_edit_by(const struct user *user, const char *command,
+    unsigned database, struct slice key);
+
 /* The types of values that a user may not read. Zeroed: it may read all. */
 struct type_filter {
 	unsigned hidden; /* a bit for each enum value_type */

@@ -15,7 +15,7 @@ $(call library,frontend/core,\
     expiry/expiries.c expiry/expiry_index.c expiry/expiry_rebuild.c \
     expiry/event_classes.c \
     messaging/message_audit.c messaging/messages.c messaging/messages_handover.c \
-    session/failed_write.c \
+    session/edit_commit.c session/failed_write.c \
     session/identity.c session/pending_writes.c \
     session/prefix_delete.c session/routing.c \
     session/refusals.c session/reply_source.c session/reservations.c \
@@ -26,6 +26,7 @@ $(call library,frontend/core,\
     session/drain_credit.c session/job_print.c session/pop_ledger.c \
     session/session_shortage.c session/write_quota.c \
     store/buckets.c store/cold_reads.c store/entity_tags.c \
+    store/element_edit.c store/list_ref.c \
     store/element_walk.c store/queue_probe.c store/write_effect.c \
     store/key_reader.c store/reads.c store/stored_map.c \
     store/tcp_reader.c store/value_chunks.c store/value_view.c \

@@ -7,6 +7,7 @@
 #include "frontend/http/http_browse.h"
 #include "frontend/http/http_call.h"
 #include "frontend/http/http_credentials.h"
+#include "frontend/http/http_edit.h"
 #include "frontend/http/http_list.h"
 #include "frontend/http/http_sweep.h"
 #include "frontend/http/http_watch.h"
@@ -147,6 +148,9 @@ judge(const struct http_call *call, const struct request *request,
 		return rights_trace(user);
 	case HTTP_RESOURCE_BROWSE:
 		return http_browse_check(call->browse, user, object);
+	case HTTP_RESOURCE_EDIT:
+		*object = http_edit_key(call->edit);
+		return http_edit_check(call->edit, user, &call->types);
 	default:
 		return judge_batch(call, user, object);
 	}

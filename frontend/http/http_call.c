@@ -9,6 +9,7 @@
 #include "frontend/http/http_browse.h"
 #include "frontend/http/http_conditions.h"
 #include "frontend/http/http_console.h"
+#include "frontend/http/http_edit.h"
 #include "frontend/http/http_list.h"
 #include "frontend/http/http_pending.h"
 #include "frontend/http/http_redirect.h"
@@ -72,6 +73,7 @@ void
 http_call_deinit(struct http_call *call)
 {
 	http_browse_close(call->browse);
+	http_edit_close(call->edit);
 	http_list_close(call->list);
 	http_sweep_close(call->sweep);
 	http_watch_close(call->watch);
@@ -445,6 +447,25 @@ run_sweep(
 	return ANSWER_SUBMITTED;
 }
 
+static enum answer
+run_edit(
+    struct http_call *call, struct session *session, struct request *request)
+{
+	const struct http_pending pending = {.is_edit = true,
+	    .is_old = call->reply.is_old,
+	    .closes = call->reply.closes};
+
+	if (request->class == REQUEST_READ)
+		return ANSWER_WRITES;
+	http_edit_start(
+	    call->edit, session, &call->tools->store, &call->tools->tags);
+	memcpy(request->write.note, &pending, sizeof(pending));
+	/* The client's next request waits, since it would replace the edit. */
+	request->is_pause = !request->is_last;
+	request->is_last = true;
+	return ANSWER_SUBMITTED;
+}
+
 /* The connection ends behind the response, and not behind this. */
 static enum answer
 run_watch(
@@ -459,7 +480,8 @@ static enum answer
 run_local(struct http_call *call, struct request *request)
 {
 	static const char root[] =
-	    "{\"keys\":\"-/keys\",\"description\":\"-/openapi.json\"}\n";
+	    "{\"keys\":\"-/keys\",\"description\":\"-/openapi.json\","
+	    "\"console\":\"-/\"}\n";
 
 	if (call->http->verb == HTTP_VERB_OPTIONS)
 		http_reply_options(&call->reply, http_call_methods(call));
@@ -494,6 +516,8 @@ http_call_run(
 		return http_trace_run(call, session, request);
 	case HTTP_RESOURCE_BROWSE:
 		return http_browse_run(call, request);
+	case HTTP_RESOURCE_EDIT:
+		return run_edit(call, session, request);
 	default:
 		return request->class == REQUEST_READ
 		    ? run_reads(call, request)

@@ -26,6 +26,7 @@
 #include "frontend/core/store/tcp_reader.h"
 
 struct http_browse;
+struct http_edit;
 struct http_list;
 struct http_sweep;
 struct http_trace;
@@ -59,6 +60,7 @@ struct http_call {
 	uint8_t *ops; /* http_pending's, until the request is taken */
 	struct http_list *list; /* of keys, as far as it is made; or NULL */
 	struct http_browse *browse; /* of a route with pages, or NULL */
+	struct http_edit *edit; /* of POST /-/edit, or NULL */
 	struct http_sweep *sweep; /* the deletion of a prefix, or NULL */
 	struct http_watch *watch; /* who follows changes, or NULL */
 	struct http_trace *trace; /* of GET /-/trace, or NULL */

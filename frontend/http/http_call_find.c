@@ -4,6 +4,7 @@
 #include "frontend/http/http_call.h"
 #include "frontend/http/http_conditions.h"
 #include "frontend/http/http_consistency.h"
+#include "frontend/http/http_edit.h"
 #include "frontend/http/http_list.h"
 #include "frontend/http/http_sweep.h"
 #include "frontend/http/http_trace.h"
@@ -21,6 +22,7 @@ static const char *const methods[HTTP_RESOURCE_COUNT] = {
     [HTTP_RESOURCE_TRACE] = "GET",
     [HTTP_RESOURCE_CONSOLE] = "GET, HEAD",
     [HTTP_RESOURCE_BROWSE] = "GET, HEAD",
+    [HTTP_RESOURCE_EDIT] = "POST",
 };
 
 const char *
@@ -208,6 +210,23 @@ find_batch(struct http_call *call, struct request *request)
 }
 
 static bool
+find_edit(struct http_call *call, struct request *request)
+{
+	if (call->http->verb != HTTP_VERB_POST)
+		return refuse_method(call);
+	if (!check_origin(call) || !check_body(call) || !check_no_query(call))
+		return false;
+	/* A refusal must not rest on a state that lacks acknowledged writes. */
+	request->class = REQUEST_READ;
+	request->consistency = CONSISTENCY_QUORUM;
+	request->operation = METRIC_OPERATION_BATCH;
+	http_edit_close(call->edit);
+	call->edit = http_edit_create(call->http->body, call->target.database,
+	    call->tools->limits.key_bytes_max, &call->problem);
+	return call->edit != NULL;
+}
+
+static bool
 find_watch(struct http_call *call, struct request *request)
 {
 	if (call->http->verb != HTTP_VERB_GET)
@@ -289,6 +308,8 @@ http_call_find(struct http_call *call, struct request *request)
 		return find_keys(call, request);
 	case HTTP_RESOURCE_BATCH:
 		return find_batch(call, request);
+	case HTTP_RESOURCE_EDIT:
+		return find_edit(call, request);
 	case HTTP_RESOURCE_WATCH:
 		return find_watch(call, request);
 	case HTTP_RESOURCE_TRACE:

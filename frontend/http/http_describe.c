@@ -2,6 +2,7 @@
 
 #include "frontend/core/trace/trace_words.h"
 #include "frontend/http/http_call.h"
+#include "frontend/http/http_edit.h"
 
 bool
 http_describe_call(const struct http_call *call, struct trace_words *words)
@@ -37,6 +38,9 @@ http_describe_call(const struct http_call *call, struct trace_words *words)
 	case HTTP_RESOURCE_BROWSE:
 		trace_words_add_string(words, "scan");
 		trace_words_add(words, call->http->target);
+		return true;
+	case HTTP_RESOURCE_EDIT:
+		http_edit_describe(call->edit, words);
 		return true;
 	case HTTP_RESOURCE_BATCH:
 		trace_words_add_string(

@@ -4,10 +4,12 @@
 #include <string.h>
 
 #include "common/base/arithmetic.h"
+#include "common/base/mem.h"
 #include "common/codec/real.h"
 #include "common/types/json/value_json.h"
 #include "common/types/stream_groups.h"
 #include "frontend/core/store/element_walk.h"
+#include "frontend/core/store/list_ref.h"
 #include "frontend/http/http_page.h"
 
 /* The bytes of a UTF-8 character after its first. */
@@ -21,6 +23,7 @@ struct element_page {
 	const struct value_view *view;
 	const struct http_page_query *query;
 	unsigned count;
+	uint64_t *ranks; /* of the elements, if their refs are wanted */
 	bool is_cut; /* the current element is */
 };
 
@@ -144,6 +147,8 @@ append_element(void *context, const struct walked_element *walked)
 	    !element_contains(
 		page->view->type, &walked->element, query->contains))
 		return true;
+	if (page->ranks != NULL)
+		page->ranks[page->count] = walked->rank;
 	buffer_printf(body, page->count++ > 0 ? ",{" : "{");
 	if (value_type_is_ordered(page->view->type))
 		buffer_printf(body, "\"index\":%" PRIu64 ",", walked->rank);
@@ -177,6 +182,29 @@ append_stream_members(
 	return STATUS_OK;
 }
 
+/* Closes the array of elements, and leaves the array of their refs open. */
+static enum status
+append_refs(const struct element_page *page, const struct value_tree *list,
+    struct error *err)
+{
+	struct list_ref *refs = mem_new_array(page->count + 1, sizeof(*refs));
+	enum status status =
+	    list_refs_make(list, page->ranks, page->count, refs, err);
+	struct buffer encoded = {0};
+
+	buffer_printf(page->body, "],\"refs\":[");
+	for (unsigned i = 0; status == STATUS_OK && i < page->count; i++) {
+		if (i > 0)
+			buffer_append_byte(page->body, ',');
+		buffer_clear(&encoded, SIZE_MAX);
+		list_ref_encode(&refs[i], &encoded);
+		http_page_encode_cursor(page->body, buffer_slice(&encoded));
+	}
+	buffer_deinit(&encoded);
+	mem_free(refs);
+	return status;
+}
+
 enum status
 http_elements_append(struct buffer *body, struct value_tree *value,
     const struct http_page_query *query, struct page_bounds *bounds,
@@ -191,6 +219,7 @@ http_elements_append(struct buffer *body, struct value_tree *value,
 	    .is_reverse = query->is_reverse,
 	    .visit = append_element,
 	    .context = &page};
+	enum status status;
 
 	buffer_printf(body, ",\"type\":\"%s\",\"bytes\":%" PRIu64,
 	    value_type_name(view->type), view->bytes);
@@ -198,7 +227,14 @@ http_elements_append(struct buffer *body, struct value_tree *value,
 	    append_stream_members(body, value, err) != STATUS_OK)
 		return err->code;
 	buffer_printf(body, ",\"elements\":[");
-	return value_type_is_bytes(view->type)
-	    ? STATUS_OK
-	    : element_walk_run(value, &walk, bounds, err);
+	if (value_type_is_bytes(view->type))
+		return STATUS_OK;
+	/* A list's walk ends at once when the page is full. */
+	if (query->has_refs && view->type == VALUE_LIST)
+		page.ranks = mem_new_array(query->limit, sizeof(*page.ranks));
+	status = element_walk_run(value, &walk, bounds, err);
+	if (status == STATUS_OK && page.ranks != NULL)
+		status = append_refs(&page, value, err);
+	mem_free(page.ranks);
+	return status;
 }

@@ -19,7 +19,7 @@ static const struct {
 	const char *parameters; /* each is followed by ", " */
 } routes[HTTP_PAGE_ROUTES] = {
     [HTTP_PAGE_ELEMENTS] = {"-/elements",
-	"key, " PAGING "id, member, contains, cut, "},
+	"key, " PAGING "id, member, contains, cut, refs, "},
     [HTTP_PAGE_GROUPS] = {"-/groups", "key, " PAGING},
     [HTTP_PAGE_CONSUMERS] = {"-/consumers", "key, group, " PAGING},
     [HTTP_PAGE_PENDING] = {"-/pending", "key, group, consumer, " PAGING},
@@ -52,11 +52,9 @@ has_parameter(enum http_page_route route, struct slice name)
 	return false;
 }
 
-static bool
-parse_cursor(struct http_page_query *query, struct slice text,
-    struct http_problem *problem)
+bool
+http_page_decode_cursor(struct slice text, struct buffer *out)
 {
-	struct buffer bytes = {0};
 	bool is_valid = text.size % 2 == 0;
 
 	for (size_t i = 0; is_valid && i < text.size; i += 2) {
@@ -64,8 +62,18 @@ parse_cursor(struct http_page_query *query, struct slice text,
 		int low = http_hex_digit(text.data[i + 1]);
 
 		is_valid = high >= 0 && low >= 0;
-		buffer_append_byte(&bytes, (uint8_t)(high * 16 + low));
+		buffer_append_byte(out, (uint8_t)(high * 16 + low));
 	}
+	return is_valid;
+}
+
+static bool
+parse_cursor(struct http_page_query *query, struct slice text,
+    struct http_problem *problem)
+{
+	struct buffer bytes = {0};
+	bool is_valid = http_page_decode_cursor(text, &bytes);
+
 	query->cursor = arena_dup(&query->memory, buffer_slice(&bytes));
 	buffer_deinit(&bytes);
 	return is_valid ||
@@ -155,6 +163,9 @@ parse_parameter(void *context, const struct http_parameter *parameter,
 	if (slice_is_word(name, "reverse"))
 		return http_switch_take(
 		    value, "reverse", &query->is_reverse, problem);
+	if (slice_is_word(name, "refs"))
+		return http_switch_take(
+		    value, "refs", &query->has_refs, problem);
 	if (slice_is_word(name, "limit"))
 		return http_count_take(value, "limit", "a number",
 		    HTTP_PAGE_COUNT_MAX, &query->limit, problem);
@@ -193,19 +204,27 @@ http_page_parse(struct slice query, struct buffer *scratch,
 }
 
 void
-http_page_append_cursor(
-    struct buffer *body, const char *name, struct slice cursor)
+http_page_encode_cursor(struct buffer *body, struct slice cursor)
 {
 	static const uint8_t digits[] = "0123456789abcdef";
 
-	buffer_printf(
-	    body, ",\"%s\":%s", name, cursor.size > 0 ? "\"" : "null");
+	buffer_append_byte(body, '"');
 	for (size_t i = 0; i < cursor.size; i++) {
 		buffer_append_byte(body, digits[cursor.data[i] >> 4]);
 		buffer_append_byte(body, digits[cursor.data[i] & 15]);
 	}
+	buffer_append_byte(body, '"');
+}
+
+void
+http_page_append_cursor(
+    struct buffer *body, const char *name, struct slice cursor)
+{
+	buffer_printf(body, ",\"%s\":", name);
 	if (cursor.size > 0)
-		buffer_append_byte(body, '"');
+		http_page_encode_cursor(body, cursor);
+	else
+		buffer_printf(body, "null");
 }
 
 void

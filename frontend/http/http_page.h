@@ -56,6 +56,7 @@ struct http_page_query {
 	bool has_id;
 	struct stream_id id;
 	bool is_reverse;
+	bool has_refs;
 	unsigned limit;
 	unsigned cut;
 	struct arena memory; /* of the slices */
@@ -77,6 +78,12 @@ http_page_has_range(enum http_page_route route)
  */
 bool http_page_parse(struct slice query, struct buffer *scratch,
     struct http_page_query *out, struct http_problem *problem);
+
+/* Appends the bytes of a cursor; false if the text is not hexadecimal. */
+bool http_page_decode_cursor(struct slice text, struct buffer *out);
+
+/* Appends "hexadecimal", with its quotes. */
+void http_page_encode_cursor(struct buffer *body, struct slice cursor);
 
 /* Appends ,"name":"hexadecimal", or null for an empty cursor. */
 void http_page_append_cursor(

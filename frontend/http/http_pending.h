@@ -22,6 +22,7 @@ struct http_pending {
 	bool is_raw; /* it was written as a bare value ... */
 	bool is_doubtful; /* ... which looks like the other form */
 	bool is_field; /* of a hash */
+	bool is_edit; /* of POST /-/edit */
 	bool has_target; /* the session keeps it, for a redirect */
 	bool is_old;
 	bool closes;

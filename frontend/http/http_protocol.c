@@ -18,6 +18,7 @@
 #include "frontend/http/http_call.h"
 #include "frontend/http/http_date.h"
 #include "frontend/http/http_describe.h"
+#include "frontend/http/http_edit.h"
 #include "frontend/http/http_hosts.h"
 #include "frontend/http/http_pending.h"
 #include "frontend/http/http_redirect.h"
@@ -400,6 +401,9 @@ http_reply(struct session *session, const struct pending_write *write,
 		CHECK(sized_take(&targets, &target));
 	if (write->operation == METRIC_OPERATION_DELETE_RANGE)
 		http_sweep_reply(http->call.sweep, result, &reply);
+	else if (UNLIKELY(pending.is_edit))
+		http_edit_reply(http->call.edit, &pending, result,
+		    &shared->tools.aside, &reply);
 	else if (UNLIKELY(pending.has_target) &&
 	    result->outcome == WRITE_NOT_APPLIED &&
 	    result->status == STATUS_MOVED)
@@ -439,7 +443,8 @@ http_describe(struct session *session, const struct request *request,
 	    http->call.problem.redirect != NULL)
 		return false;
 	if (request->class == REQUEST_WRITE && !request->is_error &&
-	    http->call.target.resource != HTTP_RESOURCE_KEYS) {
+	    http->call.target.resource != HTTP_RESOURCE_KEYS &&
+	    http->call.target.resource != HTTP_RESOURCE_EDIT) {
 		trace_words_add_written(words, request);
 		return true;
 	}

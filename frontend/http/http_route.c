@@ -6,6 +6,7 @@
 #include "frontend/core/session/session.h"
 #include "frontend/http/http_browse.h"
 #include "frontend/http/http_call.h"
+#include "frontend/http/http_edit.h"
 #include "frontend/http/http_list.h"
 #include "frontend/http/http_sweep.h"
 #include "frontend/http/http_watch.h"
@@ -33,6 +34,8 @@ find_slot(const struct http_call *call)
 		return slot_of_key(target->database, target->key);
 	case HTTP_RESOURCE_BATCH:
 		return find_batch_slot(&call->batch);
+	case HTTP_RESOURCE_EDIT:
+		return slot_of_key(target->database, http_edit_key(call->edit));
 	case HTTP_RESOURCE_KEYS:
 		return http_target_prefix_slot(target,
 		    call->http->verb == HTTP_VERB_DELETE

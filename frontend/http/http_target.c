@@ -94,8 +94,8 @@ find_other(
 	}
 	return http_problem_set(problem, 404,
 	    "/-/ is the console; the other paths under it are kv/{key}, keys, "
-	    "batch, watch, trace, elements, groups, consumers, pending, "
-	    "search, sizes, shards and openapi.json");
+	    "batch, edit, watch, trace, elements, groups, consumers, "
+	    "pending, search, sizes, shards and openapi.json");
 }
 
 /* Finds out what a decoded path names. */
@@ -109,6 +109,7 @@ resource_find(struct slice path, size_t key_bytes_max, struct http_target *out,
 	} others[] = {
 	    {"-/keys", HTTP_RESOURCE_KEYS},
 	    {"-/batch", HTTP_RESOURCE_BATCH},
+	    {"-/edit", HTTP_RESOURCE_EDIT},
 	    {"-/watch", HTTP_RESOURCE_WATCH},
 	    {"-/openapi.json", HTTP_RESOURCE_OPENAPI},
 	    {"-/trace", HTTP_RESOURCE_TRACE},

@@ -23,6 +23,7 @@ enum http_resource {
 	HTTP_RESOURCE_TRACE, /* /-/trace */
 	HTTP_RESOURCE_CONSOLE, /* /-/ and /-/console/{file} */
 	HTTP_RESOURCE_BROWSE, /* the routes of http_page.h */
+	HTTP_RESOURCE_EDIT, /* /-/edit */
 	HTTP_RESOURCE_COUNT
 };
 

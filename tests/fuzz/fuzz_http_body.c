@@ -1,14 +1,15 @@
 /*
- * Bodies of HTTP requests: of POST /-/batch, and of PUT. What is taken keeps
- * the limits and makes commands that a batch takes. The usual JSON of a PUT is
- * read in place, what is unusual by a library: written with an escape, which
- * is unusual, the same document means the same. What a PUT writes to a key can
- * be written to a field, unless it is no string.
+ * Bodies of HTTP requests: of POST /-/batch and /-/edit, and of PUT. What is
+ * taken keeps the limits and makes commands that a batch takes. The usual JSON
+ * of a PUT is read in place, what is unusual by a library: written with an
+ * escape, which is unusual, the same document means the same. What a PUT writes
+ * to a key can be written to a field, unless it is no string.
  */
 #include "common/base/arena.h"
 #include "common/command/command.h"
 #include "frontend/http/http_batch.h"
 #include "frontend/http/http_conditions.h"
+#include "frontend/http/http_edit_body.h"
 #include "frontend/http/http_put.h"
 #include "frontend/http/http_value.h"
 #include "tests/fuzz/fuzz.h"
@@ -54,6 +55,22 @@ parse_batch(struct slice body)
 		check_command(&batch.commands[i]);
 	}
 	http_batch_deinit(&batch);
+}
+
+static void
+parse_edit(struct slice body)
+{
+	struct http_problem problem = {0};
+	struct element_edit edit = {0};
+	struct arena memory = {0};
+
+	if (http_edit_body_parse(
+		body, limits.key_bytes_max, &memory, &edit, &problem))
+		CHECK(
+		    edit.key.size > 0 && edit.key.size <= limits.key_bytes_max);
+	else
+		CHECK(problem.status >= 400 && problem.status < 500);
+	arena_deinit(&memory);
 }
 
 static bool
@@ -157,6 +174,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct slice body = slice_of(data, size);
 
 	parse_batch(body);
+	parse_edit(body);
 	compare_puts(body);
 	take_conditions(body);
 	return 0;

@@ -211,6 +211,15 @@ seed_bodies(void)
 	     "{\"op\":\"increment\",\"key\":\"n\",\"delta\":-5},"
 	     "{\"op\":\"expire\",\"key\":\"c\",\"ttl\":60,\"if_match\":\"*\"},"
 	     "{\"op\":\"persist\",\"key\":\"c\"}]}"),
+	    ("{\"op\":\"remove\",\"key\":\"a\",\"type\":\"list\","
+	     "\"old\":{\"ref\":\"010002030405000000\"}}"),
+	    ("{\"op\":\"replace\",\"key\":\"a\",\"type\":\"zset\",\"old\":{"
+	     "\"member\":\"b\"},\"new\":{\"member\":\"c\",\"score\":\"inf\"}}"),
+	    ("{\"op\":\"add\",\"key\":\"a\",\"type\":\"stream\",\"new\":{"
+	     "\"id\":\"1-0\",\"fields\":[{\"field\":\"b\",\"value\":\"\"}]}}"),
+	    ("{\"op\":\"claim\",\"key\":\"a\",\"type\":\"stream\",\"group\":"
+	     "\"g\",\"old\":{\"id\":\"1-0\",\"consumer\":\"b\",\"deliveries\":"
+	     "1},\"new\":{\"consumer\":\"c\"}}"),
 	    "\"12\"",
 	    "W/\"12\", \"13\" , *",
 	};

@@ -1,6 +1,6 @@
 /*
- * reservations - short advisory locks on keys, which let a script commit after
- * it has conflicted with other writers.
+ * reservations - short advisory locks on keys, which let a script or an edit
+ * (edit_commit.h) commit after it has conflicted with other writers.
  *
  * Correctness does not depend on them: a script's conditions alone ensure that.
  * Writes to a reserved key wait in their frontends, and all other writes
