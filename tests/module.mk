@@ -323,6 +323,7 @@ test-page: ## test the console and other pages in Chromium (installs it)
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/console/test_console_modules
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/console/test_console_page
+	@KVSTORE_BUILD=$(BUILD) ./tests/system/console/test_console_busy
 	@KVSTORE_BUILD=$(BUILD) ./tests/system/shards/test_features_console
 	@KVSTORE_BUILD=$(BUILD) ELEMENTS=1000000 \
 	    ./tests/system/console/test_console_queues

@@ -15,6 +15,7 @@ WEB_FILE(web_activity_js, WEB "activity.js")
 WEB_FILE(web_api_js, WEB "api.js")
 WEB_FILE(web_bytes_js, WEB "bytes.js")
 WEB_FILE(web_changes_js, WEB "changes.js")
+WEB_FILE(web_edits_js, WEB "edits.js")
 WEB_FILE(web_element_view_js, WEB "element_view.js")
 WEB_FILE(web_forms_js, WEB "forms.js")
 WEB_FILE(web_group_view_js, WEB "group_view.js")
@@ -43,6 +44,7 @@ static const struct {
     {"api.js", WEB_JAVASCRIPT, web_api_js},
     {"bytes.js", WEB_JAVASCRIPT, web_bytes_js},
     {"changes.js", WEB_JAVASCRIPT, web_changes_js},
+    {"edits.js", WEB_JAVASCRIPT, web_edits_js},
     {"element_view.js", WEB_JAVASCRIPT, web_element_view_js},
     {"forms.js", WEB_JAVASCRIPT, web_forms_js},
     {"group_view.js", WEB_JAVASCRIPT, web_group_view_js},

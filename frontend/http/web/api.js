@@ -186,7 +186,23 @@ export const write = (db, key, operations) => requestWrite("batch?db=" + db, {
 	method: "POST",
 	body: JSON.stringify({write: operations.map(
 		(operation) => ({...operation, key_b64: btoa(key)}))}),
+}).catch((error) => {
+	throw error.status !== 412 ? error : new ApiError(412,
+		"Nothing was written: another client has created, changed or " +
+		"deleted this key. Reload it first.");
 });
+
+/**
+ * Sends a request to /-/edit.
+ * @type {(db: number, key: Bytes, edit: Json) => Promise<Json>}
+ */
+export const editElement = (db, key, edit) => requestWrite("edit?db=" + db,
+	{method: "POST", body: JSON.stringify({...edit, key_b64: btoa(key)})})
+	.catch((error) => {
+		if ([404, 409, 412].includes(error.status))
+			error.message += " Nothing was written.";
+		throw error;
+	});
 
 /** @type {(db: number, prefix: Bytes) => Promise<number>} */
 export const countPrefix = async (db, prefix) => (await (await request(

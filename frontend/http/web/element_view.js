@@ -1,22 +1,21 @@
 // Shows the elements of a collection page by page, and edits them.
 
-import {ApiError, read, write} from "./api.js";
 import {fromText} from "./bytes.js";
 import {bytes, make, table} from "./common.js";
-import {button, errorMessage, input, openDialog, showShort, timeLeft}
-	from "./forms.js";
+import {addElement, isConflict, removeElement, replaceElement}
+	from "./edits.js";
+import {Confirmation, button, errorMessage, input, openDialog, showShort,
+	timeLeft} from "./forms.js";
 import {Pager} from "./pager.js";
-import {hasField, rowOf, wholeRow} from "./pages.js";
+import {rowOf, wholeElement} from "./pages.js";
 import {EDIT_BYTES_MAX, FORMS, deleteRow, editRow, viewRow}
 	from "./row_dialogs.js";
-import {REWRITE_BYTES_MAX, changeField, changeRow, isEditable, parseEntry}
-	from "./values.js";
 
 /**
  * @typedef {import("./api.js").Json} Json
+ * @typedef {import("./edits.js").Shown} Shown
  * @typedef {import("./key_view.js").View} View
  * @typedef {import("./pages.js").Page} Page
- * @typedef {import("./values.js").Row} Row
  */
 
 const CELL_BYTES = 160;
@@ -24,52 +23,62 @@ const CELL_FIELDS = 8;
 const FILTER_DELAY_MS = 200;
 
 /**
- * Writes one change, if the key is as it was when the page was read.
+ * A field or member whose value has changed is deleted after a confirmation.
  * @param {View} view
- * @param {Json} head of that page
- * @param {{row: Row, index?: number} | undefined} old
- * @param {Row | null} row
+ * @param {string} type
+ * @param {Shown} shown
  */
-async function save({route: {db, key}, signal, reload}, head, old, row) {
-	if (head.type === "hash") {
-		if (row !== null && row[0] !== old?.row[0] &&
-			await hasField({db, key}, row[0], signal))
-			throw new Error("This field already exists.");
-		await write(db, key, changeField(head.etag, old?.row, row));
-	} else {
-		const entry = parseEntry(await read(db, key, signal), Date.now());
-		if (entry === null || entry.etag !== head.etag)
-			throw new ApiError(412, "The key has changed.");
-		const index = old === undefined ? entry.rows.length : old.index ??
-			entry.rows.findIndex(([member]) => member === old.row[0]);
-		await write(db, key, changeRow(entry, index, row, Date.now()));
-	}
-	await reload();
+function confirmRemoval({route: {db, key}, report}, type, shown) {
+	let old = shown;
+	deleteRow(type, shown.row, async () => {
+		try {
+			await removeElement({db, key, type}, old);
+		} catch (error) {
+			if (!isConflict(error))
+				throw error;
+			old = {row: shown.row.slice(0, 1)};
+			throw new Confirmation(/** @type {Error} */ (error).message,
+				"Delete anyway");
+		}
+		await report(`The ${FORMS[type].noun} was deleted.`);
+	});
 }
 
 /**
  * @param {View} view
- * @param {Json} head
+ * @param {string} type
+ * @param {Shown} shown
+ */
+function openEditor({route: {db, key}, report}, type, shown) {
+	editRow(type, shown.row, async (row) => {
+		await replaceElement({db, key, type}, shown, row);
+		await report(`The ${FORMS[type].noun} was saved.`);
+	});
+}
+
+/**
+ * @param {View} view
+ * @param {string} type
  * @param {Json} element
  */
-function rowActions(view, head, element) {
-	const {type} = head;
+function rowActions(view, type, element) {
 	const {route: {db, key}, signal} = view;
-	const {index} = element;
-	const load = () => wholeRow({db, key}, type, element, signal);
-	/** @type {(text: string, open: (row: Row) => void) => HTMLElement} */
-	const action = (text, open) => button(text, () => load().then(open,
+	const load = () => wholeElement({db, key}, type, element, signal);
+	/** @type {(text: string, open: typeof openEditor) => HTMLElement} */
+	const action = (text, open) => button(text, () => load().then(
+		(shown) => open(view, type, shown),
 		(error) => openDialog({title: text, content: [errorMessage(error)]})),
 	"link");
 	const canEdit = type !== "stream" && (element.bytes ?? 0) <= EDIT_BYTES_MAX;
-	return make("span", "", button("View", () => viewRow(type, load()), "link"),
-		...!isEditable(head) ? [] : [
-			canEdit ? action("Edit", (row) => editRow({type, rows: []}, row,
-				(changed) => save(view, head, {row, index}, changed),
-				element.deadline_ms && "Saving removes this field's own TTL."))
-				: "",
-			action("Delete", (row) => deleteRow(type, row,
-				() => save(view, head, {row, index}, null)))]);
+	// A ref or an ID identifies an element without the rest of its content.
+	const remove = type === "list" || type === "stream"
+		? button("Delete", () => confirmRemoval(view, type,
+			{row: rowOf(type, element), ref: element.ref}), "link")
+		: action("Delete", confirmRemoval);
+	return make("span", "",
+		button("View", () => viewRow(type, load().then(({row}) => row)),
+			"link"),
+		canEdit ? action("Edit", openEditor) : "", remove);
 }
 
 /**
@@ -104,21 +113,7 @@ function describePage(view, {head, items}) {
 		items.map((element) => [...describeCells(type, element),
 			...!hasTtls ? []
 				: [element.deadline_ms ? timeLeft(element.deadline_ms) : ""],
-			rowActions(view, head, element)]));
-}
-
-/**
- * @param {View} view
- * @param {Json} head
- */
-function addButton(view, head) {
-	const entry =
-		{type: head.type, rows: [], streamState: {last_id: head.last_id}};
-	return isEditable(head)
-		? button("Add " + FORMS[head.type].noun, () => editRow(entry, undefined,
-			(row) => save(view, head, undefined, row)))
-		: make("span", "note", "Larger than " + bytes(REWRITE_BYTES_MAX) +
-			": edit it with a Redis client.");
+			rowActions(view, type, element)]));
 }
 
 /**
@@ -130,14 +125,16 @@ export function elementView(view, type) {
 	const {route: {db, key}, signal} = view;
 	const filter = input({type: "search", placeholder: "Filter",
 		ariaLabel: "Filter"});
-	const add = make("div");
-	const pager = new Pager({route: "elements", query: {db, key}, signal,
-		emptyText: "No elements.", hasIds: type === "stream",
+	const {noun} = FORMS[type];
+	const add = button("Add " + noun, () => editRow(type, undefined,
+		async (row) => {
+			await addElement({db, key, type}, row);
+			await view.report(`The ${noun} was added.`);
+		}));
+	const pager = new Pager({route: "elements", query: {db, key, refs: true},
+		signal, emptyText: "No elements.", hasIds: type === "stream",
 		describe: (page) => describePage(view, page),
-		onPage: ({head}) => {
-			add.replaceChildren(addButton(view, head));
-			view.onHead(head);
-		}});
+		onPage: ({head}) => view.onHead(head)});
 	let timer = 0;
 	filter.addEventListener("input", () => {
 		clearTimeout(timer);

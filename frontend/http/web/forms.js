@@ -247,6 +247,18 @@ export function bytesField(label, initial, rows) {
 	};
 }
 
+/** Thrown by a dialog's `submit` to ask before it does more than was shown. */
+export class Confirmation extends Error {
+	/**
+	 * @param {string} message
+	 * @param {string} action the new text of the dialog's button
+	 */
+	constructor(message, action) {
+		super(message);
+		this.action = action;
+	}
+}
+
 /**
  * Opens a modal form. It closes when `submit` succeeds. Otherwise it shows the
  * error, and keeps the input. Without an action, it only shows its content.
@@ -262,6 +274,11 @@ export function openDialog({title, content, action, isDestructive, submit}) {
 		make("div", "actions",
 			button(action ? "Cancel" : "Close", () => dialog.close()),
 			action ? confirm : ""));
+	// The second click of a double click must not answer a Confirmation.
+	confirm.addEventListener("click", (event) => {
+		if (event.detail > 1)
+			event.preventDefault();
+	});
 	form.addEventListener("submit", async (event) => {
 		event.preventDefault();
 		confirm.toggleAttribute("disabled", true);
@@ -270,11 +287,12 @@ export function openDialog({title, content, action, isDestructive, submit}) {
 			await submit?.();
 			dialog.close();
 		} catch (error) {
-			problem.append(errorMessage(
-				error instanceof ApiError && error.status === 412
-					? "Nothing was written: another client has created, " +
-						"changed or deleted this key. Reload it first."
-					: error));
+			const message = errorMessage(error);
+			if (error instanceof Confirmation) {
+				message.className = "warning";
+				confirm.textContent = error.action;
+			}
+			problem.append(message);
 		}
 		confirm.toggleAttribute("disabled", false);
 	});

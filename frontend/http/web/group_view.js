@@ -1,9 +1,12 @@
 // Shows the consumer groups of a stream, and the consumers and pending entries
-// of one group.
+// of one group. Acknowledges and claims pending entries.
 
 import {bytesOf} from "./api.js";
+import {fromEscaped} from "./bytes.js";
 import {duration, make, table} from "./common.js";
-import {button, link, number, showShort} from "./forms.js";
+import {settlePending} from "./edits.js";
+import {button, input, labelled, link, number, openDialog, showShort}
+	from "./forms.js";
 import {Pager} from "./pager.js";
 import {streamEntry} from "./pages.js";
 import {viewRow} from "./row_dialogs.js";
@@ -50,16 +53,51 @@ export function groupList({route, signal}) {
 /**
  * @param {View} view
  * @param {Bytes} group
+ * @param {Json} item a pending entry
  */
-function pendingPager({route: {db, key}, signal}, group) {
+function pendingActions({route: {db, key}, report}, group, item) {
+	const describe = () => make("p", "", make("span", "bytes", item.id),
+		" is pending for ", showName(bytesOf(item, "consumer")), ".");
+	const acknowledge = () => openDialog({title: "Acknowledge this entry?",
+		content: [describe(), make("p", "note", "The group will not deliver " +
+			"the entry again. This does not delete it from the stream.")],
+		action: "Acknowledge",
+		submit: async () => {
+			await settlePending({db, key, group}, item);
+			await report(`Entry ${item.id} was acknowledged.`);
+		}});
+	function claim() {
+		const consumer = input({name: "Consumer", required: true});
+		openDialog({title: "Claim this entry", action: "Claim",
+			content: [describe(), labelled("New consumer", consumer),
+				make("p", "note", "The consumer gets the entry when it reads " +
+					"its own pending entries. A consumer that does not exist " +
+					"is created.")],
+			submit: async () => {
+				await settlePending({db, key, group}, item,
+					fromEscaped(consumer.value));
+				await report(`Entry ${item.id} was claimed.`);
+			}});
+	}
+	return make("span", "actions", button("Acknowledge", acknowledge, "link"),
+		button("Claim", claim, "link"));
+}
+
+/**
+ * @param {View} view
+ * @param {Bytes} group
+ */
+function pendingPager(view, group) {
+	const {route: {db, key}, signal} = view;
 	const pager = new Pager({route: "pending", query: {db, key, group}, signal,
 		emptyText: "No entry is pending.",
 		describe: ({items}) => table(
-			["ID", "Consumer", "Delivered", "Deliveries"], items.map((item) => [
+			["ID", "Consumer", "Delivered", "Deliveries", ""],
+			items.map((item) => [
 				button(item.id, () => viewRow("stream",
 					streamEntry({db, key}, item.id, signal)), "link bytes"),
 				showName(bytesOf(item, "consumer")), ago(item.idle_ms),
-				number(item.deliveries)]))});
+				number(item.deliveries), pendingActions(view, group, item)]))});
 	pager.element.classList.add("pending", "figures");
 	return pager;
 }

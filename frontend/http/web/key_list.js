@@ -8,7 +8,7 @@ import {breadcrumbs, button, errorMessage, hrefOf, input, link, listingError,
 	statusLine} from "./forms.js";
 import {searchKeys} from "./pages.js";
 import {openNewKey} from "./row_dialogs.js";
-import {isOneOfSeveralShards} from "./shard_bar.js";
+import {isOneOfSeveralShards, searchScope} from "./shard_bar.js";
 
 /**
  * @typedef {import("./api.js").Listed} Listed
@@ -171,7 +171,8 @@ export function keyList(route, signal) {
 	const forms = [prefixForm(route, "List"), searchForm(route)];
 	// "Delete prefix" would seem to delete only the matches.
 	if (search)
-		return [...forms, breadcrumbs(route), loader,
+		return [...forms, breadcrumbs(route),
+			searchScope(hrefOf({...route, key: ""})), loader,
 			make("div", "scroll", list)];
 	return [...forms,
 		make("div", "row", make("label", "check", groups, "Group by colon"),

@@ -2,12 +2,14 @@
 
 import {ApiError, get, read, write} from "./api.js";
 import {bytes, make, renew} from "./common.js";
+import {isConflict} from "./edits.js";
 import {elementView} from "./element_view.js";
-import {button, errorMessage, link, navigate, number, openDialog, plural,
-	showLong, showShort, showValue, timeLeft} from "./forms.js";
+import {Confirmation, button, errorMessage, link, navigate, number, openDialog,
+	plural, showLong, showShort, showValue, statusLine, timeLeft}
+	from "./forms.js";
 import {groupList, groupView} from "./group_view.js";
 import {EDIT_BYTES_MAX, FORMS, editRow, ttlField} from "./row_dialogs.js";
-import {changeRow, changeTtl, deleteKey, parseEntry} from "./values.js";
+import {changeString, changeTtl, deleteKey, parseEntry} from "./values.js";
 
 /**
  * @typedef {import("./api.js").Json} Json
@@ -17,6 +19,8 @@ import {changeRow, changeTtl, deleteKey, parseEntry} from "./values.js";
  * @property {Route} route
  * @property {AbortSignal} signal
  * @property {() => Promise<void>} reload
+ * @property {(result: string) => Promise<void>} report reloads after a write,
+ *     and shows its result
  * @property {(head: Json) => void} onHead takes a newer state of the key
  *
  * @typedef {{elements: HTMLElement[], load: () => Promise<unknown>,
@@ -35,8 +39,8 @@ function stringView({route: {db, key}, signal, reload}) {
 		if (entry?.type !== "string")
 			return reload();
 		const [row] = entry.rows;
-		const edit = button("Edit", () => editRow(entry, row, (changed) =>
-			write(db, key, changeRow(entry, 0, changed, Date.now()))
+		const edit = button("Edit", () => editRow("string", row, (changed) =>
+			write(db, key, changeString(entry, changed, Date.now()))
 				.then(reload)));
 		if (row[0].length > EDIT_BYTES_MAX) {
 			edit.toggleAttribute("disabled", true);
@@ -77,26 +81,67 @@ const summarize = (head) => [head.type,
 ].join(" · ");
 
 /**
+ * Reads a key's type, size and entity tag. Returns null if it does not exist.
+ * @param {View} view
+ * @returns {Promise<Json | null>}
+ */
+async function readHead({route: {db, key}, signal}) {
+	try {
+		return await get("elements", {db, key, limit: 1, cut: 1}, signal);
+	} catch (error) {
+		if (error instanceof ApiError && error.status === 404)
+			return null;
+		throw error;
+	}
+}
+
+/** @type {(json: Json) => Json} */
+const withDeadline = (json) =>
+	({...json, deadlineMs: json.ttl && Date.now() + json.ttl * 1000});
+
+/**
+ * A key that has changed since it was shown is deleted after a confirmation.
+ * @param {View} view
+ * @param {string} shownTag
+ */
+function confirmDeletion(view, shownTag) {
+	const {route} = view;
+	let etag = shownTag;
+	async function submit() {
+		try {
+			await write(route.db, route.key, deleteKey(etag));
+		} catch (error) {
+			if (!isConflict(error))
+				throw error;
+			const head = await readHead(view);
+			if (head === null)
+				throw new Error("Nothing was deleted: this key no longer " +
+					"exists.");
+			etag = "*";
+			throw new Confirmation("Another client has written this key " +
+				"since it was shown. It is now:\n" +
+				summarize(withDeadline(head)), "Delete anyway");
+		}
+		navigate({...route, key: ""});
+	}
+	openDialog({title: "Delete this key?",
+		content: [make("p", "", showShort(route.key))],
+		action: "Delete", isDestructive: true, submit});
+}
+
+/**
  * @param {View} view
  * @param {() => Json} latest returns the key's state
  */
-const keyActions = ({route, reload}, latest) => [
+const keyActions = (view, latest) => [
 	button("Set TTL", () => {
+		const {route, reload} = view;
 		const ttl = ttlField(latest().deadlineMs);
 		openDialog({title: "Set TTL", content: [ttl.element], action: "Save",
 			submit: () => write(route.db, route.key, changeTtl(ttl.read()))
 				.then(reload)});
 	}),
-	button("Delete key", () => {
-		const operations = deleteKey(latest());
-		openDialog({title: "Delete this key?",
-			content: [make("p", "", showShort(route.key))],
-			action: "Delete", isDestructive: true,
-			submit: async () => {
-				await write(route.db, route.key, operations);
-				navigate({...route, key: ""});
-			}});
-	})];
+	button("Delete key", () => confirmDeletion(view, latest().etag))];
 
 /**
  * @param {Route} route
@@ -106,8 +151,9 @@ function keyBody(route, signal) {
 	const body = make("div", "fields", make("p", "note", "Loading…"));
 	const summary = make("span", "note summary");
 	const tabs = make("div");
+	const result = statusLine();
 	/** @type {View} */
-	const view = {route, signal, reload, onHead};
+	const view = {route, signal, reload, report, onHead};
 	/** @type {Json} */
 	let head = {};
 	/** @type {Content} */
@@ -115,7 +161,7 @@ function keyBody(route, signal) {
 	/** @param {Json} json */
 	function onHead(json) {
 		const isNewType = json.type !== head.type;
-		head = {...json, deadlineMs: json.ttl && Date.now() + json.ttl * 1000};
+		head = withDeadline(json);
 		summary.textContent = summarize(head);
 		renew(tabs, head.type === "stream" ? [streamTabs(route, head)] : []);
 		if (!isNewType)
@@ -126,20 +172,34 @@ function keyBody(route, signal) {
 			...keyActions(view, () => head)), tabs, ...content.elements);
 		return content.load();
 	}
+	/** @param {HTMLElement} reason */
+	function showNoValue(reason) {
+		head = {};
+		body.replaceChildren(
+			make("div", "row", reason, button("Reload", reload)));
+	}
 	async function reload() {
 		try {
-			await (onHead(await get("elements", {db: route.db, key: route.key,
-				limit: 1, cut: 1}, signal)) ?? content.load());
+			const json = await readHead(view);
+			if (json === null)
+				showNoValue(make("p", "note", "This key does not exist."));
+			else
+				await (onHead(json) ?? content.load());
 		} catch (error) {
-			const isAbsent = error instanceof ApiError && error.status === 404;
-			head = {};
-			body.replaceChildren(make("div", "row", isAbsent
-				? make("p", "note", "This key does not exist.")
-				: errorMessage(error), button("Reload", reload)));
+			showNoValue(errorMessage(error));
 		}
 	}
+	/** @param {string} text */
+	async function report(text) {
+		await reload();
+		result.textContent = text;
+	}
+	result.className = "result";
+	// A result must not seem to belong to the user's next action.
+	document.addEventListener("click", () => result.replaceChildren(),
+		{signal});
 	reload();
-	return body;
+	return [body, result];
 }
 
 /**
@@ -154,5 +214,5 @@ export function keyView(route, signal) {
 	const heading = make("h2", "", showLong(route.key, 256, false));
 	back.className = "back";
 	heading.tabIndex = -1;
-	return [back, heading, keyBody(route, signal)];
+	return [back, heading, ...keyBody(route, signal)];
 }

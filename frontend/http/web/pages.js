@@ -26,6 +26,15 @@ const SIZED_ROWS = 20;
 const WHOLE_BYTES = 16 << 20;
 
 /**
+ * Gives each element of a list the ref by which an edit identifies it.
+ * @param {Json} json a response
+ */
+function attachRefs({elements, refs = []}) {
+	for (const [i, ref] of refs.entries())
+		elements[i].ref = ref;
+}
+
+/**
  * Fills one page, in as many requests as a filter needs. Yields the page after
  * each response that leaves it incomplete, and returns the complete page.
  * @param {string} route
@@ -44,6 +53,7 @@ export async function* readPage(route, query, start, signal) {
 		const json = await get(route,
 			{...query, ...start, limit: rows - items.length}, signal);
 		head = head ?? json;
+		attachRefs(json);
 		items = reverse ? [...json[route].reverse(), ...items]
 			: [...items, ...json[route]];
 		const page = {head, items, reached: json.position,
@@ -85,35 +95,22 @@ export function rowOf(type, element) {
  * @param {string} type
  * @param {Json} element
  * @param {AbortSignal} signal
- * @returns {Promise<Row>}
+ * @returns {Promise<import("./edits.js").Shown>}
  */
-export async function wholeRow(query, type, element, signal) {
+export async function wholeElement(query, type, element, signal) {
 	const start = rowOf(type, element);
 	if (element.cursor === undefined)
-		return start;
-	const json = await get("elements",
-		{...query, cursor: element.cursor, limit: 1, cut: WHOLE_BYTES}, signal);
+		return {row: start, ref: element.ref};
+	const json = await get("elements", {...query, cursor: element.cursor,
+		limit: 1, cut: WHOLE_BYTES, refs: true}, signal);
+	attachRefs(json);
 	for (const other of json.elements) {
 		const row = rowOf(type, other);
 		if (start.every((cell, i) => row[i]?.startsWith(cell)))
-			return row;
+			return {row, ref: other.ref};
 	}
 	throw new Error("This element has been changed, moved or removed. " +
 		"Reload the key.");
-}
-
-/**
- * @param {Query} query the database and the key of a hash
- * @param {Bytes} name
- * @param {AbortSignal} signal
- * @returns {Promise<boolean>}
- */
-export async function hasField(query, name, signal) {
-	// A cut name is still longer than this one: a character has up to 4 bytes.
-	const {elements} = await get("elements",
-		{...query, member: name, limit: 1, cut: name.length + 4}, signal);
-	return elements.some(
-		(/** @type {Json} */ element) => bytesOf(element, "field") === name);
 }
 
 /**

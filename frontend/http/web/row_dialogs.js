@@ -4,12 +4,11 @@ import {write} from "./api.js";
 import {make} from "./common.js";
 import {button, bytesField, errorMessage, input, labelled, navigate, openDialog,
 	showShort, showValue} from "./forms.js";
-import {TYPES, changeRow, nextStreamId} from "./values.js";
+import {TYPES, createKey} from "./values.js";
 
 /**
  * @typedef {import("./forms.js").Field} Field
  * @typedef {import("./forms.js").Route} Route
- * @typedef {import("./values.js").Entry} Entry
  * @typedef {import("./values.js").Row} Row
  */
 
@@ -41,20 +40,18 @@ function rowField(label, value) {
 
 /**
  * The fields of one row.
- * @param {Entry} entry
- * @param {Row} [old]
+ * @param {string} type
+ * @param {Row} row the initial content
  */
-function rowForm(entry, old) {
-	const isStream = entry.type === "stream";
-	const row = old ?? (isStream ? [nextStreamId(entry, Date.now())] : []);
-	const fields = FORMS[entry.type].labels.map(
+function rowForm(type, row) {
+	const fields = FORMS[type].labels.map(
 		(label, i) => rowField(label, row[i] ?? ""));
 	const element = make("div", "fields", ...fields.map((f) => f.element));
 	const more = button("Add field", () => {
 		fields.push(rowField("Field", ""), rowField("Value", ""));
 		more.before(...fields.slice(-2).map((field) => field.element));
 	});
-	if (isStream)
+	if (type === "stream")
 		element.append(more);
 	return {element, read: () => fields.map((field) => field.read())};
 }
@@ -75,35 +72,35 @@ export function openNewKey(route) {
 	const type =
 		Object.assign(document.createElement("select"), {name: "Type"});
 	const ttl = ttlField();
-	let form = rowForm({type: TYPES[0], rows: []});
+	let form = rowForm(TYPES[0], []);
 	type.append(...TYPES.map((name) => new Option(name)));
 	type.addEventListener("change", () => {
 		const {element} = form;
-		form = rowForm({type: type.value, rows: []});
+		form = rowForm(type.value,
+			type.value === "stream" ? [Date.now() + "-0"] : []);
 		element.replaceWith(form.element);
 	});
 	openDialog({title: "New key", action: "Create",
 		content: [key.element, labelled("Type", type), form.element,
 			ttl.element],
 		submit: async () => {
-			const [create] = changeRow({type: type.value, rows: []}, 0,
-				form.read(), Date.now());
-			await write(route.db, key.read(), [{...create, ttl: ttl.read()}]);
+			await write(route.db, key.read(),
+				createKey(type.value, form.read(), ttl.read()));
 			navigate({...route, key: key.read()});
 		}});
 }
 
 /**
  * Edits a row, or adds one.
- * @param {Entry} entry
+ * @param {string} type
  * @param {Row | undefined} old
  * @param {(row: Row) => Promise<unknown>} save
  */
-export function editRow(entry, old, save, note = "") {
-	const form = rowForm(entry, old);
-	openDialog({title: (old ? "Edit " : "Add ") + FORMS[entry.type].noun,
-		content: [form.element, note && make("p", "note", note)],
-		action: "Save", submit: () => save(form.read())});
+export function editRow(type, old, save) {
+	const form = rowForm(type, old ?? (type === "stream" ? ["*"] : []));
+	openDialog({title: (old ? "Edit " : "Add ") + FORMS[type].noun,
+		content: [form.element], action: "Save",
+		submit: () => save(form.read())});
 }
 
 /**

@@ -1,4 +1,4 @@
-// The line that names this node's shard, and links to the others' consoles.
+// The lines that name this node's shard, and link to the others' consoles.
 
 import {get} from "./api.js";
 import {at, make} from "./common.js";
@@ -9,19 +9,42 @@ import {shardLink} from "./forms.js";
 /** Returns true if the console shows only a part of a deployment's keys. */
 export const isOneOfSeveralShards = () => !at("shards").hidden;
 
-/** @type {(shard: Json) => Node} */
-const describeShard = ({shard, origin}) => origin === null
-	? make("span", "", String(shard)) : shardLink(origin, String(shard), "");
+/**
+ * This node's shard, and the others, from the latest showShards().
+ * @type {Promise<{own: number | null, others: Json[]}>}
+ */
+let shards = Promise.resolve({own: null, others: []});
+
+/** @type {(others: Json[], fragment: string) => (Node | string)[]} */
+const linksTo = (others, fragment) => others.flatMap(({shard, origin}) =>
+	[" ", origin === null ? make("span", "", String(shard))
+		: shardLink(origin, String(shard), fragment)]);
 
 /** A failure hides the line. The views report it, or ask for a login. */
 export async function showShards() {
-	const map = await get("shards", {}, new AbortController().signal)
-		.catch(() => ({shard: null, shards: []}));
-	/** @type {Json[]} */
-	const others = map.shards.filter(
-		(/** @type {Json} */ {shard}) => shard !== map.shard);
+	shards = get("shards", {}, new AbortController().signal)
+		.catch(() => ({shard: null, shards: []}))
+		.then((map) => ({own: map.shard, others: map.shards.filter(
+			(/** @type {Json} */ {shard}) => shard !== map.shard)}));
+	const {own, others} = await shards;
 	at("shards").hidden = others.length === 0;
 	at("shards").replaceChildren(
-		`This console shows only the keys of shard ${map.shard}. Other shards:`,
-		...others.flatMap((shard) => [" ", describeShard(shard)]));
+		`This console shows only the keys of shard ${own}. Other shards:`,
+		...linksTo(others, ""));
+}
+
+/**
+ * A warning that a search misses the keys of other shards, if there are any.
+ * @param {string} fragment of the search's URL
+ */
+export function searchScope(fragment) {
+	const element = make("p", "warning scope");
+	element.hidden = true;
+	shards.then(({own, others}) => {
+		element.hidden = others.length === 0;
+		element.append(`This search covers only shard ${own}. Repeat it on ` +
+			(others.length > 1 ? "shards" : "shard"),
+		...linksTo(others, fragment), ".");
+	});
+	return element;
 }

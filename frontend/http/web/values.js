@@ -1,4 +1,4 @@
-// Values of all types as rows of bytes, and the writes that change them.
+// Values of all types as rows of bytes, and the writes to a whole key.
 //
 //   string     one row: [value]
 //   hash       [field, value]
@@ -16,15 +16,11 @@ import {fromText} from "./bytes.js";
  * @typedef {object} Entry
  * @property {string} type "omitted" if the value is too large to be read
  * @property {Row[]} rows
- * @property {string} [etag] absent if the key does not exist yet
+ * @property {string} [etag]
  * @property {number} [deadlineMs] by the browser's clock
- * @property {Json} [streamState]
  */
 
 export const TYPES = ["string", "hash", "list", "set", "zset", "stream"];
-
-/** The limit of the HTTP API for a collection that is written as a whole. */
-export const REWRITE_BYTES_MAX = 1 << 18;
 
 /**
  * JavaScript sorts the members of an object whose names are numbers, but the
@@ -83,8 +79,7 @@ export function decodeEntry(json, nowMs) {
 			continue;
 		const decode = name in json ? fromText
 			: (/** @type {string} */ text) => atob(text);
-		return {type, rows: decodeRows(type, value, decode), etag, deadlineMs,
-			streamState: json.stream_state};
+		return {type, rows: decodeRows(type, value, decode), etag, deadlineMs};
 	}
 	return {type: "omitted", rows: [], etag, deadlineMs};
 }
@@ -99,130 +94,45 @@ export function parseEntry(text, nowMs) {
 	return result.found ? decodeEntry(result, nowMs) : null;
 }
 
-/** @type {(type: string, rows: Row[]) => Json} */
-function encodeRows(type, rows) {
-	/** @type {(row: Row) => string[]} */
-	const encode = (row) => row.map((bytes) => btoa(bytes));
+/** @type {(type: string, row: Row) => Json} */
+function encodeValue(type, [first, ...rest]) {
+	const encoded = rest.map((bytes) => btoa(bytes));
 	switch (type) {
 	case "string":
-		return {value_b64: btoa(rows[0][0])};
+		return {value_b64: btoa(first)};
 	case "hash":
-		return {hash_b64: Object.fromEntries(rows.map(encode))};
+		return {hash_b64: {[btoa(first)]: encoded[0]}};
 	case "zset":
-		return {zset_b64: rows.map(
-			([member, score]) => ({member: btoa(member), score}))};
+		return {zset_b64: [{member: btoa(first), score: rest[0]}]};
 	case "stream":
-		return {stream_b64: rows.map(([id, ...fields]) => ({id,
-			pairs: fields.flatMap((_, i) =>
-				i % 2 === 0 ? [encode(fields.slice(i, i + 2))] : [])}))};
+		return {stream_b64: [{id: first, pairs: encoded.flatMap(
+			(_, i) => i % 2 === 0 ? [encoded.slice(i, i + 2)] : [])}]};
 	default:
-		return {[type + "_b64"]: encode(rows.flat())};
+		return {[type + "_b64"]: [btoa(first)]};
 	}
 }
 
 /**
- * The condition that the key is still as it was read.
- * @type {(entry: {etag?: string}) => Json}
+ * Returns the operations that create a key with one row, unless it exists.
+ * @type {(type: string, row: Row, ttl: number | undefined) => Json[]}
  */
-const unchanged = (entry) =>
-	entry.etag === undefined ? {if_none_match: "*"} : {if_match: entry.etag};
-
-/** @type {(id: string) => bigint} */
-function idToNumber(id) {
-	const [ms, sequence] = id.split("-");
-	return BigInt(ms) << 64n | BigInt(sequence);
-}
-
-/** @type {(a: string, b: string) => string} */
-const laterId = (a, b) => idToNumber(a) > idToNumber(b) ? a : b;
+export const createKey = (type, row, ttl) =>
+	[{op: "put", if_none_match: "*", ...encodeValue(type, row), ttl}];
 
 /**
- * Returns the id that XADD would give to a new entry.
- * @param {Entry} entry
- * @param {number} nowMs
+ * Returns the operations that replace a string, and keep its TTL. They fail if
+ * the key has changed since it was read.
+ * @type {(entry: Entry, row: Row, nowMs: number) => Json[]}
  */
-export function nextStreamId(entry, nowMs) {
-	const next = idToNumber(entry.streamState?.last_id ?? "0-0") + 1n;
-	return laterId(`${nowMs}-0`, `${next >> 64n}-${BigInt.asUintN(64, next)}`);
-}
-
-/** @param {unknown} json */
-function checkExact(json) {
-	if (typeof json === "number" && !Number.isSafeInteger(json))
-		throw new Error("A counter of this stream is too large for the " +
-			"console. Use XADD or XDEL.");
-	if (typeof json === "object" && json !== null)
-		Object.values(json).forEach(checkExact);
-}
-
-/**
- * Returns the state of a stream after an entry was added or deleted.
- * @param {Json} state
- * @param {Row | undefined} old
- * @param {Row | null} row
- */
-function nextStreamState(state, old, row) {
-	checkExact(state);
-	if (old !== undefined)
-		return {...state, deleted_id: laterId(state.deleted_id, old[0])};
-	const [id] = /** @type {Row} */ (row);
-	if (!/^\d+-\d+$/.test(id) || idToNumber(id) <= idToNumber(state.last_id))
-		throw new Error("The ID must have the form 1700000000000-0, and be " +
-			`greater than ${state.last_id}.`);
-	return {...state, last_id: id, added: state.added + 1};
-}
-
-/**
- * Returns the operations that change one field, so that a hash may have any
- * size. They fail if the key has changed since it was read.
- * @param {string} etag
- * @param {Row | undefined} old
- * @param {Row | null} row null deletes the field
- * @returns {Json[]}
- */
-export function changeField(etag, old, row) {
-	/** @type {Json[]} */
-	const operations = row === null ? []
-		: [{op: "put", field_b64: btoa(row[0]), value_b64: btoa(row[1])}];
-	if (old !== undefined && old[0] !== row?.[0])
-		operations.push({op: "delete", field_b64: btoa(old[0])});
-	operations[0].if_match = etag;
-	return operations;
-}
-
-/**
- * Returns false if an edit would rewrite more than the node accepts.
- * @param {Json} head a response of /-/elements
- */
-export const isEditable = ({type, bytes}) =>
-	type === "hash" || bytes <= REWRITE_BYTES_MAX;
-
-/**
- * Returns the operations that rewrite a value with one row changed, and keep
- * its TTL. They fail if the key has changed since it was read.
- * @param {Entry} entry
- * @param {number} index the number of rows, to add one
- * @param {Row | null} row null deletes the row
- * @param {number} nowMs
- * @returns {Json[]}
- */
-export function changeRow(entry, index, row, nowMs) {
-	const {type, deadlineMs, streamState} = entry;
-	const old = entry.rows[index];
-	if (row !== null && ["set", "zset"].includes(type) &&
-		entry.rows.some((other, i) => i !== index && other[0] === row[0]))
-		throw new Error("This member already exists.");
-	const rows = entry.rows.slice();
-	rows.splice(index, 1, ...(row === null ? [] : [row]));
-	if (rows.length === 0 && type !== "stream")
-		return deleteKey(entry);
-	return [{op: "put", ...unchanged(entry), ...encodeRows(type, rows),
-		stream_state: streamState && nextStreamState(streamState, old, row),
+export const changeString = ({etag, deadlineMs}, row, nowMs) =>
+	[{op: "put", if_match: etag, ...encodeValue("string", row),
 		ttl: deadlineMs && Math.max(1, Math.round(deadlineMs - nowMs)) / 1000}];
-}
 
-/** @type {(entry: {etag?: string}) => Json[]} */
-export const deleteKey = (entry) => [{op: "delete", ...unchanged(entry)}];
+/**
+ * With the tag "*", the key may have changed, but must still exist.
+ * @type {(etag: string) => Json[]}
+ */
+export const deleteKey = (etag) => [{op: "delete", if_match: etag}];
 
 /**
  * Without a TTL, the key does not expire.
