@@ -212,7 +212,7 @@ frame_watch_code(struct session *session, struct frame_watch **watch,
 
 	if (!state_flag(coder, *watch != NULL))
 		return;
-	if (coder->is_decoding) {
+	if (*watch == NULL) {
 		*watch = mem_new(sizeof(**watch));
 		(*watch)->session = session;
 		session_listen(session, true);

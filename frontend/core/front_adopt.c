@@ -58,7 +58,7 @@ adopt_session(
 
 	out->count += session != NULL;
 	out->refused_count += session == NULL;
-	if (order == 0)
+	if (session == NULL || order == 0)
 		return;
 	out->blocked =
 	    array_grow(out->blocked, out->blocked_count, sizeof(*out->blocked));

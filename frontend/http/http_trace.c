@@ -154,7 +154,7 @@ http_trace_code(struct http_call *call, struct state_coder *coder)
 
 	if (!state_flag(coder, call->trace != NULL))
 		return;
-	if (coder->is_decoding)
+	if (call->trace == NULL)
 		call->trace = mem_new(sizeof(*trace));
 	trace = call->trace;
 	trace->is_sampled = state_flag(coder, trace->is_sampled);
