@@ -151,6 +151,9 @@ send_settings(const struct child *child, struct error *err)
 	buffer_append_slice(&text, buffer_slice(&child->plan->settings));
 	if (child->awaits_handover)
 		settings_add(&text, "awaits_handover", "1");
+	if (child->has_inherited_channel)
+		settings_add(&text, "handover_fd", "%zu",
+		    CONTROL_FD + 1 + child->plan->fd_count);
 	status = control_message_send(
 	    child->control_fd, CONTROL_SETTINGS, buffer_slice(&text), err);
 	buffer_forget(&text);
@@ -341,9 +344,6 @@ void
 child_stop(
     struct child *child, bool is_again, uint64_t now_ms, uint64_t kill_ms)
 {
-	const struct control_fds fds = control_fds_of_end(&child->outgoing);
-	struct error err;
-
 	switch (child->state) {
 	case CHILD_STOPPED:
 		return;
@@ -368,11 +368,29 @@ child_stop(
 	child->is_again = is_again;
 	child->due_ms = kill_ms;
 	child_move(child, CHILD_STOPPING);
-	if (child->control_fd < 0 ||
-	    control_message_send_fds(child->control_fd, CONTROL_STOP,
-		SLICE_EMPTY, &fds, &err) != STATUS_OK)
+	child_send_channel(child, CONTROL_STOP, &child->outgoing);
+}
+
+void
+child_send_channel(
+    struct child *child, enum control_type type, struct handover_end *end)
+{
+	const struct control_fds fds = control_fds_of_end(end);
+	struct error err;
+	bool is_sent = child->control_fd >= 0 &&
+	    control_message_send_fds(
+		child->control_fd, type, SLICE_EMPTY, &fds, &err) == STATUS_OK;
+
+	/* Other handovers may have used up the descriptors allowed in transit. */
+	if (!is_sent && child->control_fd >= 0 && end->is_open) {
+		log_event(LOG_WARN, "handover_failed",
+		    "worker=%s reason=\"%s\"", child->plan->name, err.text);
+		is_sent = control_message_send(child->control_fd, type,
+			      SLICE_EMPTY, &err) == STATUS_OK;
+	}
+	if (!is_sent)
 		child_kill(child);
-	handover_end_close(&child->outgoing);
+	handover_end_close(end);
 }
 
 void

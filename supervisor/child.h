@@ -17,6 +17,7 @@
 #include "common/base/status.h"
 #include "common/handover/handover_channel.h"
 #include "common/os/path.h"
+#include "common/worker/control_message.h"
 #include "supervisor/plan.h"
 #include "supervisor/restart_policy.h"
 #include "supervisor/spawn.h"
@@ -65,6 +66,7 @@ struct child {
 	uint64_t delayed_stop_ms; /* of its report; 0: it delays no stop */
 	/* For handover.h: */
 	bool awaits_handover; /* its process is still to get ADOPT */
+	bool has_inherited_channel; /* it got `incoming` when it started */
 	struct handover_end incoming; /* for that process, or the next one */
 	struct handover_end outgoing; /* goes with its STOP */
 	/* For live_settings.h: */
@@ -142,5 +144,12 @@ void child_stop(
 
 /* Kills the process, if there is one. */
 void child_kill(struct child *child);
+
+/*
+ * Sends STOP or ADOPT with the end of a channel, and closes that end. Kills a
+ * process that cannot be reached.
+ */
+void child_send_channel(
+    struct child *child, enum control_type type, struct handover_end *end);
 
 #endif

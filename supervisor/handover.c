@@ -55,15 +55,10 @@ handover_to_next_start(struct child *child)
 void
 handover_begin_adoption(struct child *child)
 {
-	const struct control_fds fds = control_fds_of_end(&child->incoming);
-	struct error ignored;
-
 	if (!child->awaits_handover || child->state != CHILD_READY)
 		return;
 	child->awaits_handover = false;
-	/* Without this message the process would never serve. */
-	if (control_message_send_fds(child->control_fd, CONTROL_ADOPT,
-		SLICE_EMPTY, &fds, &ignored) != STATUS_OK)
-		child_kill(child);
-	handover_end_close(&child->incoming);
+	if (child->has_inherited_channel)
+		handover_end_close(&child->incoming);
+	child_send_channel(child, CONTROL_ADOPT, &child->incoming);
 }

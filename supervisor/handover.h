@@ -3,7 +3,7 @@
  * its connections on (common/handover/README.md).
  *
  * The supervisor creates the channel and gives each process its end. It never
- * reads from it. The successor gets its end only once it is certain to serve:
+ * reads from it. The successor reads its end only once it is certain to serve:
  * when it is ready, or in an upgrade when the whole node is.
  *
  * Failure  Without a channel a worker closes its connections, as in a shutdown.

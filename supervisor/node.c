@@ -108,9 +108,8 @@ supervisor_stop(struct supervisor *supervisor, int exit_code)
 	log_event(LOG_INFO, "stopping", "exit_code=%d", exit_code);
 }
 
-/* A frontend that waits for a transaction is not hung, and gets more time. */
-static void
-postpone_kills(struct supervisor *supervisor)
+void
+supervisor_postpone_kills(struct supervisor *supervisor)
 {
 	uint64_t before_ms = supervisor->kill_soon_ms;
 
@@ -133,7 +132,7 @@ supervisor_delay_stop(struct supervisor *supervisor)
 		supervisor->process_count, node_now()) == 0)
 		supervisor->is_stop_announced = false;
 	else
-		postpone_kills(supervisor);
+		supervisor_postpone_kills(supervisor);
 	return supervisor->is_stop_announced;
 }
 
@@ -225,6 +224,12 @@ supervisor_start_child(struct supervisor *supervisor, struct child *child)
 		}
 	}
 	child->awaits_handover = handover_is_expected(child);
+	/* With many connections in transit, the kernel would refuse to send it. */
+	child->has_inherited_channel = child->incoming.is_open;
+	if (child->has_inherited_channel) {
+		fds[options.fd_count++] = child->incoming.socket;
+		fds[options.fd_count++] = child->incoming.file;
+	}
 	status = child_start(child, &options, node_now(), &err);
 	for (size_t i = 0; i < plan->fd_count; i++)
 		if (plan->fds[i].kind == PLAN_FD_FILE)

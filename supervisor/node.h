@@ -114,6 +114,9 @@ void supervisor_stop(struct supervisor *supervisor, int exit_code);
  */
 bool supervisor_delay_stop(struct supervisor *supervisor);
 
+/* In an upgrade, restarts the short time in which workers have to stop. */
+void supervisor_postpone_kills(struct supervisor *supervisor);
+
 /* The node failed to start: exit, or return to the previous program. */
 void supervisor_give_up(
     struct supervisor *supervisor, int exit_code, const char *reason);

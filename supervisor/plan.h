@@ -47,7 +47,8 @@ enum worker_role {
  * Lock, metrics, seven listeners and four files, and for the exporter each
  * one's metrics.
  */
-#define PLAN_FDS_MAX (13 + PLAN_WORKERS_MAX)
+/* Includes the two descriptors of a handover channel. */
+#define PLAN_FDS_MAX (15 + PLAN_WORKERS_MAX)
 
 enum plan_fd_kind {
 	PLAN_FD_LOCK,

@@ -130,7 +130,8 @@ answer_restart(
 	struct buffer names = {0};
 
 	if (supervisor->state == SUPERVISOR_STOPPING) {
-		answer_refuse(out, "the server is stopping");
+		answer_refuse(out,
+		    "the server is stopping, or switching to a new program");
 		return;
 	}
 	buffer_printf(

@@ -263,6 +263,7 @@ advance_stop(struct supervisor *supervisor)
 		}
 		if (!is_done)
 			return false;
+		supervisor_postpone_kills(supervisor);
 	}
 	return true;
 }

@@ -204,6 +204,22 @@ spool_buffer_close(struct spool_buffer *buffer)
 	mem_free(buffer);
 }
 
+struct spool_range
+spool_buffer_range(const struct spool_buffer *buffer)
+{
+	if (buffer == NULL)
+		return (struct spool_range){.fd = -1};
+	return (struct spool_range){buffer->spool->fd,
+	    file_offset(buffer, buffer->start), spool_buffer_size(buffer)};
+}
+
+void
+spool_buffer_abandon(struct spool_buffer *buffer)
+{
+	buffer->spool->bytes -= buffer->reserved - buffer->freed;
+	mem_free(buffer);
+}
+
 size_t
 spool_buffer_size(const struct spool_buffer *buffer)
 {

@@ -36,6 +36,13 @@
 struct spool_file;
 struct spool_buffer;
 
+/* Where the bytes of a buffer are. */
+struct spool_range {
+	int fd;
+	uint64_t offset;
+	uint64_t size;
+};
+
 /* Creates the file in `directory`. Call before the sandbox is entered. */
 enum status spool_file_open(const char *directory, struct spool_file **out,
     struct error *err) MUST_CHECK;
@@ -62,6 +69,12 @@ struct spool_buffer *spool_buffer_create_mapped(struct spool_file *spool,
 
 /* Accepts NULL. */
 void spool_buffer_close(struct spool_buffer *buffer);
+
+/* Returns the range of the bytes that are not consumed; empty for NULL. */
+struct spool_range spool_buffer_range(const struct spool_buffer *buffer);
+
+/* Closes a queue whose range another process now owns. It is never reused. */
+void spool_buffer_abandon(struct spool_buffer *buffer);
 
 /* Returns the bytes that are not consumed; 0 for NULL. */
 size_t spool_buffer_size(const struct spool_buffer *buffer);

@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/handover/state_coder.h"
 #include "common/net/net_private.h"
+#include "common/net/spool_handover.h"
 
 /* The operator's connections may use some of the reserved descriptors. */
 #define FDS_BEYOND_END 8
@@ -19,6 +20,7 @@ struct stream_state_record {
 	uint64_t consumed_bytes;
 	uint64_t sent_bytes;
 	struct slice input;
+	struct spool_range spooled; /* precedes `output` */
 	struct slice output;
 };
 
@@ -38,7 +40,7 @@ stream_has_spooled_input(const struct stream *stream)
 bool
 stream_has_deferred_output(const struct stream *stream)
 {
-	return stream_has_sources(stream) || stream->spooled_output != NULL;
+	return stream_has_sources(stream);
 }
 
 static void
@@ -51,6 +53,7 @@ code_record(struct stream_state_record *record, struct state_coder *coder)
 	record->input = state_bytes(coder, record->input, SIZE_MAX);
 	record->output = state_bytes(coder, record->output, SIZE_MAX);
 	record->fd = state_descriptor(coder, record->fd);
+	spool_range_code(&record->spooled, coder);
 }
 
 void
@@ -64,12 +67,25 @@ stream_encode(struct stream *stream, struct state_coder *coder)
 	    .consumed_bytes = stream->received_bytes - input.size,
 	    .sent_bytes = stream->sent_bytes,
 	    .input = input,
+	    .spooled = spool_buffer_range(stream->spooled_output),
 	    .output = buffer_slice(&stream->output),
 	};
 
 	CHECK(stream_is_passable(stream) && !stream_has_spooled_input(stream) &&
 	    !stream_has_deferred_output(stream));
 	code_record(&record, coder);
+}
+
+void
+stream_close_passed(struct stream *stream)
+{
+	if (stream->spooled_output != NULL) {
+		stream->net->spooled_output_bytes -=
+		    spool_buffer_size(stream->spooled_output);
+		spool_buffer_abandon(stream->spooled_output);
+		stream->spooled_output = NULL;
+	}
+	stream_close(stream);
 }
 
 /* Any other descriptor could block the loop, or fail to be watched. */
@@ -96,6 +112,8 @@ stream_decode(struct net *net, struct state_coder *coder,
 		return NULL;
 	if (!state_require(coder, is_usable(net, record.fd))) {
 		close(record.fd);
+		if (record.spooled.size > 0)
+			close(record.spooled.fd);
 		return NULL;
 	}
 	stream = stream_create(net, record.fd, handlers, NULL);
@@ -106,6 +124,8 @@ stream_decode(struct net *net, struct state_coder *coder,
 	stream_unread(stream, record.input);
 	if (record.output.size > 0)
 		buffer_append_slice(&stream->output, record.output);
+	if (record.spooled.size > 0)
+		spool_range_send(stream, &record.spooled);
 	return stream;
 }
 

@@ -2,8 +2,8 @@
  * stream_handover - passes a connection to another process, with its unread
  * input and its unsent output.
  *
- * After the batch is sent, the sender must call stream_close() before the loop
- * continues. That closes only this process's descriptor.
+ * After the batch is sent, the sender must call stream_close_passed() before
+ * the loop continues.
  */
 #ifndef COMMON_NET_STREAM_HANDOVER_H
 #define COMMON_NET_STREAM_HANDOVER_H
@@ -24,11 +24,14 @@ bool stream_is_passable(const struct stream *stream);
 /* Returns true while an incomplete request is in the spool. */
 bool stream_has_spooled_input(const struct stream *stream);
 
-/* Returns true while some output is in the spool, or is not produced yet. */
+/* Returns true while some output is not produced yet: stream_spool_sources(). */
 bool stream_has_deferred_output(const struct stream *stream);
 
 /* The stream must be passable, without spooled input and deferred output. */
 void stream_encode(struct stream *stream, struct state_coder *coder);
+
+/* Closes only this process's descriptor, and keeps the spooled output. */
+void stream_close_passed(struct stream *stream);
 
 /* Returns NULL if the state is invalid. Unread input causes an on_data. */
 struct stream *stream_decode(struct net *net, struct state_coder *coder,

@@ -549,6 +549,18 @@ apply_settings(struct worker *worker, struct slice text,
 	return STATUS_OK;
 }
 
+/* A channel that existed at this process's start is inherited, not sent. */
+static struct handover_end
+take_predecessor(const struct worker *worker, struct control_fds *fds)
+{
+	int fd;
+
+	if (!settings_has(worker->settings, "handover_fd"))
+		return control_fds_take_end(fds);
+	fd = (int)settings_u64(worker->settings, "handover_fd");
+	return (struct handover_end){true, fd, fd + 1};
+}
+
 static void
 on_settings(
     struct worker *worker, struct slice text, const struct control_fds *fds)
@@ -585,7 +597,7 @@ on_control(void *context, unsigned ready)
 	case CONTROL_ADOPT:
 		if (worker->job->on_adopt != NULL)
 			worker->job->on_adopt(
-			    worker->context, control_fds_take_end(&fds));
+			    worker->context, take_predecessor(worker, &fds));
 		break;
 	case CONTROL_SETTINGS:
 		on_settings(worker, message.payload, &fds);

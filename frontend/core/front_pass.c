@@ -21,6 +21,12 @@
 /* How long a batch is retried, for example while the kernel lacks memory. */
 #define RETRY_MS 2000u
 
+/*
+ * The kernel limits the descriptors that a user has in transit. A small batch
+ * fits into one packet, so those before the limit still arrive.
+ */
+#define BATCH_FDS 240u
+
 /* Client IDs add this number to a multiple of a larger one. */
 #define STREAM_NUMBER_MAX 999000000000u
 
@@ -99,10 +105,14 @@ add_sessions(struct front *front, struct outgoing *out)
 	struct session *session;
 
 	TAILQ_FOREACH(session, &front->sessions, link) {
+		bool is_full = out->batch.fd_count >= BATCH_FDS;
 		struct state_coder coder;
 
+		if (is_full && front->passing != FRONT_PREPARES_FIRST_BATCH)
+			break;
 		if (!session_is_passable(session) ||
-		    !session_is_settled(session))
+		    !session_is_settled(session) ||
+		    (is_full && !session_needs_first_batch(session)))
 			continue;
 		coder = state_begin_record(&out->batch, RECORD_SESSION);
 		session_encode(session, &coder);
@@ -114,10 +124,22 @@ add_sessions(struct front *front, struct outgoing *out)
 }
 
 static void
+add_closed_count(const struct front *front, struct state_batch *batch)
+{
+	uint64_t closed = front->pass.closed - front->pass.reported_closed;
+	struct state_coder coder;
+
+	if (closed == 0)
+		return;
+	coder = state_begin_record(batch, RECORD_CLOSED);
+	(void)state_number(&coder, closed, UINT64_MAX);
+	state_end_record(&coder);
+}
+
+static void
 build_batch(struct front *front, struct outgoing *out)
 {
 	bool is_first = front->passing == FRONT_PREPARES_FIRST_BATCH;
-	uint64_t closed = front->pass.closed - front->pass.reported_closed;
 	struct state_coder coder;
 
 	if (is_first) {
@@ -136,11 +158,7 @@ build_batch(struct front *front, struct outgoing *out)
 		messages_code(front->messages, &coder);
 		state_end_record(&coder);
 	}
-	if (closed > 0) {
-		coder = state_begin_record(&out->batch, RECORD_CLOSED);
-		(void)state_number(&coder, closed, UINT64_MAX);
-		state_end_record(&coder);
-	}
+	add_closed_count(front, &out->batch);
 }
 
 static void
@@ -153,32 +171,57 @@ commit_batch(struct front *front, const struct outgoing *out)
 	front->pass.passed += out->count;
 	front->pass.reported_closed = front->pass.closed;
 	front->pass.failed_ms = 0;
-	set_passing(front, FRONT_PASSES_REST);
+	if (front->passing != FRONT_PASSES_REST)
+		set_passing(front, FRONT_PASSES_REST);
 }
 
-/* Returns true if the batch is to be tried again. */
-static bool
+static void
 handle_failure(struct front *front, const struct error *err)
 {
 	uint64_t now_ms = loop_now_ms(front->loop);
 
 	if (front->pass.failed_ms == 0)
 		front->pass.failed_ms = now_ms;
-	if (err->code == STATUS_BUSY &&
+	/* In an upgrade, no successor makes room before this worker exits. */
+	if (err->code == STATUS_BUSY && !front->stop.is_upgrade &&
 	    now_ms < front->pass.failed_ms + RETRY_MS)
-		return true;
+		return;
 	log_event(LOG_WARN, "handover_failed", "reason=\"%s\"", err->text);
-	handover_end_close(worker_successor(front->worker));
-	set_passing(front, FRONT_KEEPS_SESSIONS);
-	return false;
+	/* Batches without descriptors still carry the published messages. */
+	front->pass.is_full = err->code == STATUS_BUSY &&
+	    front->passing == FRONT_PASSES_REST && !front->pass.is_full;
+	set_passing(front,
+	    front->pass.is_full ? FRONT_PASSES_REST : FRONT_KEEPS_SESSIONS);
+}
+
+/* Returns true if another batch may follow. A failure clears *is_done. */
+static bool
+send_batch(struct front *front, bool *is_done)
+{
+	struct outgoing out = {0};
+	bool has_more = false;
+	struct error err;
+
+	build_batch(front, &out);
+	if (buffer_size(&out.batch.bytes) > 0) {
+		sync_point("handover_send");
+		*is_done = handover_send(worker_successor(front->worker),
+			       &out.batch, &err) == STATUS_OK;
+		has_more = *is_done && out.batch.fd_count >= BATCH_FDS;
+		if (*is_done)
+			commit_batch(front, &out);
+		else
+			handle_failure(front, &err);
+	}
+	state_batch_deinit(&out.batch);
+	mem_free(out.sessions);
+	return has_more;
 }
 
 bool
 front_pass_step(struct front *front)
 {
-	struct outgoing out = {0};
 	bool is_done = true;
-	struct error err;
 
 	if (front->passing < FRONT_PREPARES_FIRST_BATCH)
 		return true;
@@ -186,23 +229,23 @@ front_pass_step(struct front *front)
 	if (front->passing == FRONT_PREPARES_FIRST_BATCH &&
 	    (front->is_adopting || awaits_sessions(front)))
 		return false;
-	build_batch(front, &out);
-	if (buffer_size(&out.batch.bytes) > 0) {
-		sync_point("handover_send");
-		if (handover_send(worker_successor(front->worker), &out.batch,
-			&err) == STATUS_OK)
-			commit_batch(front, &out);
-		else
-			is_done = !handle_failure(front, &err);
-	}
-	state_batch_deinit(&out.batch);
-	mem_free(out.sessions);
+	while (send_batch(front, &is_done))
+		continue;
 	return is_done;
 }
 
 void
 front_pass_finish(struct front *front)
 {
+	const struct handover_end *end = worker_successor(front->worker);
+	struct state_batch batch = {0};
+	struct error ignored;
+
+	/* After a failed handover, the successor still counts the closes. */
+	add_closed_count(front, &batch);
+	if (end->is_open && buffer_size(&batch.bytes) > 0)
+		(void)!handover_send(end, &batch, &ignored);
+	state_batch_deinit(&batch);
 	if (front->pass.passed + front->pass.closed > 0)
 		log_event(LOG_INFO, "connections_drained",
 		    "passed=%" PRIu64 " closed=%" PRIu64, front->pass.passed,

@@ -433,6 +433,7 @@ on_stop_soon(void *context, bool has_successor)
 	    front->stage == FRONT_SERVES)
 		front->passing = FRONT_EXPECTS_SUCCESSOR;
 	session_stop_begin(front, true);
+	front->stop.is_upgrade = has_successor;
 	on_end_check(front);
 }
 

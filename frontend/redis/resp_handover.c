@@ -39,6 +39,7 @@ resp_progress(const struct session *session)
 		resp->question != NULL || resp->cursor_write != NULL ||
 		resp->prefix_delete != NULL || resp->save != NULL ||
 		(sentinel != NULL && sentinel->failover.session == session),
+	    .is_slow = resp->scripts.slow != NULL,
 	    .needs_messages =
 		resp->client.is_subscriber || resp->is_redirect_target,
 	};

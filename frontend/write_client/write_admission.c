@@ -1,7 +1,6 @@
-/* Whether a write client takes further writes, and whether it owes results. */
+/* How long writes may wait, whether a step is admitted, and what is owed. */
 #include "frontend/write_client/write_client.h"
 
-#include "common/loop/loop.h"
 #include "frontend/write_client/write_batch.h"
 #include "frontend/write_client/write_client_state.h"
 
@@ -9,14 +8,6 @@ void
 write_client_set_wait(struct write_client *client, uint64_t wait_ms)
 {
 	client->options.wait_ms = wait_ms;
-}
-
-bool
-write_client_is_open(const struct write_client *client)
-{
-	return client->state != CLIENT_AWAY ||
-	    loop_now_ms(client->loop) - client->away_since_ms <
-	    client->options.wait_ms;
 }
 
 bool
@@ -36,16 +27,6 @@ write_client_is_idle(const struct write_client *client)
 {
 	return !client_owes_results(client) &&
 	    (client->sibling == NULL || !client_owes_results(client->sibling));
-}
-
-bool
-write_client_has_room(struct write_client *client)
-{
-	bool has_room = client->waiting_bytes <= client->options.bytes_max / 2;
-
-	if (!has_room)
-		client->lacks_room = true;
-	return has_room;
 }
 
 bool

@@ -107,6 +107,24 @@ write_client_sibling(struct write_client *client)
 	return client->sibling;
 }
 
+bool
+write_client_is_open(const struct write_client *client)
+{
+	return client->state != CLIENT_AWAY ||
+	    loop_now_ms(client->loop) - client->away_since_ms <
+	    client->options.wait_ms;
+}
+
+bool
+write_client_has_room(struct write_client *client)
+{
+	bool has_room = client->waiting_bytes <= client->options.bytes_max / 2;
+
+	if (!has_room)
+		client->lacks_room = true;
+	return has_room;
+}
+
 static void
 bytes_move(struct write_client *client, size_t added, size_t removed)
 {

@@ -21,6 +21,8 @@
 #include "packaging/redis/server_state.h"
 
 #define STATE_POLL_MS 20
+/* A frontend retries its request for several times as long. */
+#define SOCKET_POLL_MS 1000
 #define REQUEST_TIMEOUT_MS 1000
 
 struct companion {
@@ -48,6 +50,25 @@ open_listener(struct companion *companion)
 		log_event(LOG_WARN, "launcher_socket_failed",
 		    "reason=\"%s\" text=\"SHUTDOWN and ACL SAVE will fail\"",
 		    err.text);
+}
+
+/* An upgrade creates the runtime directory anew, without the socket. */
+static void
+reopen_listener(struct companion *companion)
+{
+	const char *store = companion->options->store;
+	char path[PATH_BYTES_MAX];
+	struct error ignored;
+
+	if (companion->listener < 0 ||
+	    server_state_find_path(
+		store, LAUNCHER_SOCKET_NAME, path, &ignored) != STATUS_OK ||
+	    path_exists(path) ||
+	    server_state_ask(store, companion->server) != SERVER_SERVING)
+		return;
+	close(companion->listener);
+	companion->listener = -1;
+	open_listener(companion);
 }
 
 /* As in Redis, the node serves without the file. */
@@ -166,7 +187,7 @@ wait_for_event(struct companion *companion, int signals)
 	struct signalfd_siginfo ignored;
 	int fd;
 
-	(void)poll(watched, 2, watches_state ? STATE_POLL_MS : -1);
+	(void)poll(watched, 2, watches_state ? STATE_POLL_MS : SOCKET_POLL_MS);
 	if (read(signals, &ignored, sizeof(ignored)) > 0)
 		companion->is_stop_wanted = true;
 	if (watched[1].revents != 0 &&
@@ -190,6 +211,8 @@ run_companion(struct companion *companion)
 			stop_server(companion);
 		else if (!companion->is_announced)
 			announce_if_serving(companion);
+		else
+			reopen_listener(companion);
 		wait_for_event(companion, signals);
 	}
 	if (companion->has_pid_file)

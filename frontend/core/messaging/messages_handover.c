@@ -178,9 +178,9 @@ messages_mark_passed(struct messages *messages)
 	messages->has_lost_backlog = false;
 	messages->is_passed = true;
 	TAILQ_FOREACH(listener, &messages->listeners, link)
-		stream_close(listener->stream);
+		stream_close_passed(listener->stream);
 	TAILQ_FOREACH(peer, &messages->peers, link)
-		stream_close(peer->stream);
+		stream_close_passed(peer->stream);
 }
 
 /* The backlog has MESSAGE events, whose number is 1 for a forwarded one. */

@@ -271,6 +271,7 @@ struct session {
 	uint64_t held_place;
 	uint64_t held_ns;
 	uint64_t spared_since_ms; /* session_stop.h; 0: it is not spared */
+	uint64_t slow_since_ms; /* it delays an upgrade; 0: it does not */
 	bool is_passed; /* its connection belongs to the successor */
 	uint64_t replay_end; /* session_replay(): an offset in the stream */
 	TAILQ_HEAD(traced_writes, traced_write) traced;

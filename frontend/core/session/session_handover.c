@@ -1,13 +1,13 @@
 /*
  * Not passed, of struct session:
  *   set up again   waiter front stream protocol_state state rest address user
- *                  link traced has_part kept_bytes
+ *                  link traced has_part kept_bytes replay_end
  *   unset once it is settled, or set again by the next request
  *                  is_paused has_ended writes lost_write is_parked
  *                  request_claim parser_bytes copy_claim replies permit cold
  *                  owner_wait_ms owner_wait_end request arrived_ns delayed_ns
  *                  delayed_end held_place held_ns busy_link
- *   of the stop    spared_since_ms is_passed
+ *   of the stop    spared_since_ms slow_since_ms is_passed
  */
 #include "frontend/core/session/session_handover.h"
 
@@ -68,7 +68,7 @@ void
 session_close_passed(struct session *session)
 {
 	session->is_passed = true;
-	stream_close(session->stream);
+	stream_close_passed(session->stream);
 }
 
 /* Returns false if this worker's role lacks the protocol. */

@@ -11,6 +11,7 @@
 struct session_progress {
 	/* Its request has state that cannot be passed, and must finish here. */
 	bool is_in_request;
+	bool is_slow; /* a pending write may take seconds, as a script can */
 	bool is_in_event; /* it has had a part of a group of changes */
 	bool is_blocked; /* its last pending write is a blocked command */
 	bool is_parked; /* that command waits, and has no write in flight */

@@ -14,8 +14,8 @@ session_is_passable(const struct session *session)
 {
 	enum front_passing passing = session->front->passing;
 
-	if (passing == FRONT_KEEPS_SESSIONS || session->stream == NULL ||
-	    session->state == SESSION_LAST ||
+	if (passing == FRONT_KEEPS_SESSIONS || session->front->pass.is_full ||
+	    session->stream == NULL || session->state == SESSION_LAST ||
 	    !stream_is_passable(session->stream))
 		return false;
 	return passing != FRONT_PASSES_REST ||
@@ -48,13 +48,30 @@ session_is_settled(const struct session *session)
 }
 
 bool
-session_delays_first_batch(const struct session *session)
+session_is_slow(const struct session *session)
+{
+	struct stream *stream = session->stream;
+
+	return stream != NULL &&
+	    (is_in_request(session) || session_find_progress(session).is_slow ||
+		stream_has_deferred_output(stream) ||
+		(!session_is_passable(session) &&
+		    stream_output_is_stalled(stream, 0)));
+}
+
+bool
+session_needs_first_batch(const struct session *session)
 {
 	struct session_progress progress = session_find_progress(session);
 
-	/* A client that reads or sends slowly could take any time. */
-	return (progress.needs_messages || progress.is_blocked) &&
-	    !stream_has_deferred_output(session->stream) &&
+	return progress.needs_messages || progress.is_blocked;
+}
+
+bool
+session_delays_first_batch(const struct session *session)
+{
+	/* A client that sends slowly could take any time. */
+	return session_needs_first_batch(session) &&
 	    !stream_has_spooled_input(session->stream) &&
 	    !session_is_settled(session);
 }

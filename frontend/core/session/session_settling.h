@@ -25,10 +25,13 @@ bool session_is_frozen(const struct session *session);
 /* Returns true if a passable session can be encoded now. */
 bool session_is_settled(const struct session *session);
 
-/*
- * Returns true if the first batch should wait for this passable session. In a
- * later one it would lose messages, or its place among the blocked clients.
- */
+/* Returns true if the session may need seconds to settle, or to be closed. */
+bool session_is_slow(const struct session *session);
+
+/* In a later batch it would lose messages, or its place among the blocked. */
+bool session_needs_first_batch(const struct session *session);
+
+/* Returns true if the first batch should wait for this passable session. */
 bool session_delays_first_batch(const struct session *session);
 
 /* For a protocol that decodes: the request is the first to run, again. */

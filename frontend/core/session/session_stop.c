@@ -2,6 +2,8 @@
 
 #include "common/base/arithmetic.h"
 #include "common/log/log.h"
+#include "common/net/stream_handover.h"
+#include "common/net/stream_spool.h"
 #include "common/worker/settings.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_private.h"
@@ -151,6 +153,11 @@ drain_session(struct session *session)
 
 	if (ends_all || !expects_request(session))
 		session_finish_idle(session);
+	/* An idle client of a pool does not close its side, and all others wait. */
+	if (session->front->stop.is_upgrade && session->stream != NULL &&
+	    stream_is_ending(session->stream) &&
+	    !stream_is_delivering(session->stream))
+		stream_close(session->stream);
 	if (session->is_parked && session->stream != NULL &&
 	    !stream_is_delivering(session->stream))
 		stream_close(session->stream);
@@ -175,6 +182,40 @@ close_overdue(struct session *session)
 	return is_in_transaction(session);
 }
 
+/*
+ * Returns true if an announced upgrade should wait for the session. Other
+ * clients are served meanwhile, but would not be after STOP.
+ */
+static bool
+delays_upgrade(struct session *session, uint64_t now_ms)
+{
+	const struct front_stop *stop = &session->front->stop;
+
+	if (!session_is_slow(session)) {
+		session->slow_since_ms = 0;
+		return false;
+	}
+	if (session->slow_since_ms == 0)
+		session->slow_since_ms = now_ms;
+	if (now_ms >= session->slow_since_ms + stop->session_ms) {
+		session->front->pass.closed++;
+		stream_close(session->stream);
+	}
+	return now_ms < stop->begun_ms + stop->session_ms;
+}
+
+/* The exit would cut off a slow client too, but without counting it. */
+static void
+close_if_late(struct session *session, uint64_t now_ms)
+{
+	const struct front_stop *stop = &session->front->stop;
+
+	if (now_ms >= stop->begun_ms + stop->total_ms &&
+	    session->front->stage >= FRONT_ENDS_IDLE &&
+	    session->stream != NULL && stream_is_delivering(session->stream))
+		stream_close(session->stream);
+}
+
 struct spared_sessions
 session_stop_sweep(struct front *front)
 {
@@ -187,6 +228,13 @@ session_stop_sweep(struct front *front)
 	unsigned closed_count = 0;
 
 	TAILQ_FOREACH(session, &front->sessions, link) {
+		/* A streamed reply can be passed once all of it is spooled. */
+		if (session_is_passable(session) &&
+		    stream_has_deferred_output(session->stream))
+			stream_spool_sources(session->stream);
+		if (front->passing == FRONT_EXPECTS_SUCCESSOR)
+			spared.delay_stop |= delays_upgrade(session, now_ms);
+		close_if_late(session, now_ms);
 		if (!needs_sparing(session)) {
 			session->spared_since_ms = 0;
 		} else if (!has_time(session)) {

@@ -151,6 +151,8 @@ enum front_stage {
 /* For session_stop.c. */
 struct front_stop {
 	bool has_begun; /* also while it is only announced */
+	bool
+	    is_upgrade; /* new clients wait from STOP until this worker exits */
 	uint64_t begun_ms;
 	uint64_t total_ms; /* for how long sessions are spared from then on */
 	uint64_t session_ms; /* and for how long one of them */
@@ -167,6 +169,7 @@ enum front_passing {
 /* For front_pass.c. The counts are of sessions. */
 struct front_pass {
 	uint64_t begun_ms;
+	bool is_full; /* the kernel takes no more descriptors */
 	uint64_t failed_ms; /* since when sending fails; 0: it does not */
 	uint64_t passed;
 	uint64_t closed;
