@@ -8,7 +8,7 @@
 #include "supervisor/data_directory.h"
 #include "supervisor/node.h"
 
-/* What a person on this machine types to get there. */
+/* Writes the address at which a client on this host reaches the socket. */
 static void
 reachable_name(int fd, char out[LISTEN_TEXT_BYTES_MAX])
 {
@@ -28,7 +28,7 @@ reachable_name(int fd, char out[LISTEN_TEXT_BYTES_MAX])
 	snprintf(out, LISTEN_TEXT_BYTES_MAX, "%s", address);
 }
 
-/* What the examples are typed with: "./bin/" if the server was, too. */
+/* Returns the directory by which the server was started, such as "./bin/". */
 static struct slice
 program_folder(const struct supervisor *supervisor)
 {
@@ -62,8 +62,8 @@ append_tcp_examples(struct buffer *out, const struct supervisor *supervisor,
 }
 
 /*
- * Where clients have to log in, or to trust a certificate, by the way that is
- * open to whoever started the server.
+ * If clients need a login or a certificate, the examples use the socket of the
+ * user who started the server.
  */
 static void
 append_own_examples(struct buffer *out, const struct supervisor *supervisor)

@@ -381,7 +381,7 @@ child_send_channel(
 	    control_message_send_fds(
 		child->control_fd, type, SLICE_EMPTY, &fds, &err) == STATUS_OK;
 
-	/* Other handovers may have used up the descriptors allowed in transit. */
+	/* Other handovers may be at the limit of descriptors in transit. */
 	if (!is_sent && child->control_fd >= 0 && end->is_open) {
 		log_event(LOG_WARN, "handover_failed",
 		    "worker=%s reason=\"%s\"", child->plan->name, err.text);

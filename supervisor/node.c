@@ -224,7 +224,7 @@ supervisor_start_child(struct supervisor *supervisor, struct child *child)
 		}
 	}
 	child->awaits_handover = handover_is_expected(child);
-	/* With many connections in transit, the kernel would refuse to send it. */
+	/* With many connections in transit, it could not be sent later. */
 	child->has_inherited_channel = child->incoming.is_open;
 	if (child->has_inherited_channel) {
 		fds[options.fd_count++] = child->incoming.socket;

@@ -24,7 +24,7 @@ bool stream_is_passable(const struct stream *stream);
 /* Returns true while an incomplete request is in the spool. */
 bool stream_has_spooled_input(const struct stream *stream);
 
-/* Returns true while some output is not produced yet: stream_spool_sources(). */
+/* Returns true while some output is not produced yet. */
 bool stream_has_deferred_output(const struct stream *stream);
 
 /* The stream must be passable, without spooled input and deferred output. */

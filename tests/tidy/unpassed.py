@@ -39,7 +39,8 @@ def check(path: str) -> None:
         for field in list_fields(mark[1], path):
             if field not in known:
                 print("%s:%d: %s of struct %s is neither passed nor listed" % (
-                    path, text.count("\n", 0, mark.start()) + 1, field, mark[1]))
+                    path, text.count("\n", 0, mark.start()) + 1, field,
+                    mark[1]))
 
 
 if __name__ == "__main__":

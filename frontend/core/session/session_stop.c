@@ -153,7 +153,7 @@ drain_session(struct session *session)
 
 	if (ends_all || !expects_request(session))
 		session_finish_idle(session);
-	/* An idle client of a pool does not close its side, and all others wait. */
+	/* An idle client does not close its side, and all others would wait. */
 	if (session->front->stop.is_upgrade && session->stream != NULL &&
 	    stream_is_ending(session->stream) &&
 	    !stream_is_delivering(session->stream))

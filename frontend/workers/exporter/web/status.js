@@ -30,8 +30,8 @@
  *     bytes: number}} Move
  * @typedef {{id: string, number: number, is_waiting: boolean,
  *     is_map_frozen: boolean, shards: Shard[], move?: Move}} Deployment
- * @typedef {{verified_s: number, memory_bytes: number, tables: number,
- *     table_bytes: number, debt_bytes: number}} Store
+ * @typedef {{verified_s: number, memory_entries: number, memory_bytes: number,
+ *     tables: number, table_bytes: number, debt_bytes: number}} Store
  * @typedef {{database: number, bytes?: number,
  *     limit_bytes: number, target_bytes: number, is_shared: boolean,
  *     is_full: boolean, policy: string, hits: number, misses: number,
