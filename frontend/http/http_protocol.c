@@ -492,6 +492,7 @@ http_progress(const struct session *session)
 	    .is_in_request = http->is_held ||
 		(session->has_part &&
 		    !http_assembler_can_replay(http->assembler)),
+	    .is_slow = http->call.sweep != NULL && session->writes.count > 0,
 	    .is_in_event = http_watch_is_in_group(http->call.watch),
 	};
 }

@@ -7,6 +7,7 @@
 #include "common/lsm/view/view_reader.h"
 #include "frontend/core/session/commits.h"
 #include "frontend/core/session/session_requests.h"
+#include "frontend/core/session/session_stop.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/write_client/write_submit.h"
@@ -231,7 +232,7 @@ on_timer(void *context)
 	if (commit->session->stream == NULL)
 		fail_commit(
 		    commit, STATUS_UNAVAILABLE, "the client has disconnected");
-	else if (front->stage == FRONT_ENDS_ALL)
+	else if (session_stop_interrupts(commit->session))
 		fail_commit(
 		    commit, STATUS_SHUTDOWN, "this worker is being restarted");
 	else if (!write_client_admit_step(front->write_client) &&

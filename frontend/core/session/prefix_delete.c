@@ -10,6 +10,7 @@
 #include "common/lsm/view/view_scan.h"
 #include "common/shard/slot_table.h"
 #include "frontend/core/session/session_requests.h"
+#include "frontend/core/session/session_stop.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/store/key_reader.h"
 #include "frontend/write_client/write_submit.h"
@@ -294,7 +295,7 @@ on_timer(void *context)
 	if (deletion->session->stream == NULL)
 		record_failure(deletion, WRITE_NOT_APPLIED, STATUS_UNAVAILABLE,
 		    "the client has disconnected");
-	else if (deletion->session->front->stage == FRONT_ENDS_ALL)
+	else if (session_stop_interrupts(deletion->session))
 		record_failure(deletion, WRITE_NOT_APPLIED, STATUS_SHUTDOWN,
 		    "this worker is being restarted");
 	else if (delete_page(deletion, &err) != STATUS_OK)

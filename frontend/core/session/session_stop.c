@@ -88,6 +88,13 @@ session_stop_spares(const struct session *session)
 }
 
 bool
+session_stop_interrupts(const struct session *session)
+{
+	return session->front->stage == FRONT_ENDS_ALL &&
+	    !(session_is_passable(session) && has_time(session));
+}
+
+bool
 session_ends(const struct session *session)
 {
 	enum front_stage stage = session->front->stage;

@@ -44,6 +44,9 @@ void session_stop_begin(struct front *front, bool is_announced);
 /* Returns true if the worker stops, but must not close this session yet. */
 bool session_stop_spares(const struct session *session);
 
+/* Returns true if a request that takes many steps must fail now. */
+bool session_stop_interrupts(const struct session *session);
+
 /* Call after a session has taken input, once the stop has begun. */
 void session_stop_on_input(struct session *session);
 
