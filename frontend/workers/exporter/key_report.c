@@ -10,7 +10,7 @@
 /* If half of the entries are live keys, the standard error is 4 %. */
 #define SAMPLES 512u
 
-/* Returns 0 if the database cannot be read. */
+/* If the database cannot be read, returns 0 and clears *is_exact. */
 static uint64_t
 count_keys(struct key_reader *reader, unsigned database, bool *is_exact)
 {
@@ -27,6 +27,7 @@ count_keys(struct key_reader *reader, unsigned database, bool *is_exact)
 	status = view_scan_count(
 	    scan, COUNTED_ENTRIES_MAX, &count, is_exact, &ignored);
 	view_scan_close(scan);
+	*is_exact = *is_exact && status == STATUS_OK;
 	if (status != STATUS_OK)
 		return 0;
 	if (*is_exact)
@@ -48,7 +49,7 @@ key_report_append(
 		bool is_exact = false;
 		uint64_t keys = count_keys(&reader, i, &is_exact);
 
-		if (keys == 0)
+		if (keys == 0 && is_exact)
 			continue;
 		buffer_printf(out, "%s{\"database\":%u,\"is_exact\":%s", comma,
 		    i, is_exact ? "true" : "false");

@@ -4,7 +4,8 @@
  * A small database is counted, and a larger one is sampled, so the work for a
  * database is bounded.
  *
- * Failure  A database that cannot be read is omitted, like an empty one.
+ * Failure  A database that cannot be read has an inexact count of 0, as has one
+ *          whose keys the samples miss. Only an empty one is omitted.
  */
 #ifndef FRONTEND_WORKERS_EXPORTER_KEY_REPORT_H
 #define FRONTEND_WORKERS_EXPORTER_KEY_REPORT_H

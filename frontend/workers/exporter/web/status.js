@@ -503,8 +503,10 @@ function describeLimit(database) {
  */
 function describeKeys(now, number) {
 	const found = now.key_counts.find(({database}) => database === number);
-	return found === undefined ? "0"
-		: (found.is_exact ? "" : "about ") + count(found.keys);
+	if (found === undefined || found.is_exact)
+		return count(found?.keys ?? 0);
+	// After many deletions, the samples can miss all remaining keys.
+	return found.keys === 0 ? "unknown" : "about " + count(found.keys);
 }
 
 /** @param {Status} now */
