@@ -66,7 +66,7 @@ check_no_query(struct http_call *call)
 		"this request takes no parameters");
 }
 
-/* A page of another site must not write here through somebody's browser. */
+/* Refuses a write that a browser sends for a page of another site. */
 static bool
 check_origin(struct http_call *call)
 {
@@ -92,14 +92,14 @@ check_body(struct http_call *call)
 		"without Content-Encoding");
 }
 
-/* What a PUT or DELETE of a key, or of a field, comes to. */
+/* Builds the command for a PUT or DELETE of a key or a field. */
 static bool
 find_write(struct http_call *call)
 {
 	struct http_tools *tools = call->tools;
 	struct command *command = &call->put.command;
 
-	/* What a write had that never ran. */
+	/* Frees the memory of an earlier write that never ran. */
 	arena_deinit(&tools->arena);
 	*command = (struct command){.op = COMMAND_DELETE,
 	    .database = call->target.database,
@@ -180,7 +180,7 @@ find_keys(struct http_call *call, struct request *request)
 		return refuse_method(call);
 	request->class = REQUEST_READ;
 	request->operation = METRIC_OPERATION_SCAN;
-	/* It goes on with the list that it has begun. */
+	/* A long request continues its current list. */
 	if (request->is_long)
 		return true;
 	http_list_close(call->list);
@@ -254,7 +254,7 @@ find_trace(struct http_call *call, struct request *request)
 	return call->trace != NULL;
 }
 
-/* What the store is not needed for. */
+/* Finds a request that does not need the store. */
 static bool
 find_local(struct http_call *call, struct request *request)
 {

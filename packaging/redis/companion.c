@@ -52,7 +52,7 @@ open_listener(struct companion *companion)
 		    err.text);
 }
 
-/* An upgrade creates the runtime directory anew, without the socket. */
+/* An upgrade recreates the runtime directory, without the socket. */
 static void
 reopen_listener(struct companion *companion)
 {

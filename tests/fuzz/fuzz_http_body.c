@@ -1,9 +1,9 @@
 /*
- * Bodies of HTTP requests: of POST /-/batch and /-/edit, and of PUT. What is
- * taken keeps the limits and makes commands that a batch takes. The usual JSON
- * of a PUT is read in place, what is unusual by a library: written with an
- * escape, which is unusual, the same document means the same. What a PUT writes
- * to a key can be written to a field, unless it is no string.
+ * The bodies of POST /-/batch, POST /-/edit and PUT. An accepted body is within
+ * the limits, and yields commands that a batch accepts. Simple JSON in a PUT is
+ * parsed in place, and other JSON by a library; adding an escape selects the
+ * library, and must not change the result. A string that a PUT can write to a
+ * key can also be written to a field.
  */
 #include "common/base/arena.h"
 #include "common/command/command.h"

@@ -16,7 +16,7 @@
 #define CHUNK_BYTES (128u << 10)
 #define READ_AHEAD_BYTES (2u << 20)
 #define DISK_POLL_MS 1
-/* After so many polls, the pages are probably evicted before their use. */
+/* Beyond this, the kernel probably evicts the pages before they are read. */
 #define DISK_POLLS_MAX 1000
 
 struct file_reply {
