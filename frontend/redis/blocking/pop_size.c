@@ -1,10 +1,14 @@
 #include "frontend/redis/blocking/pop_size.h"
 
+#include <string.h>
+
+#include "common/lsm/view/view_reader.h"
 #include "common/types/elements.h"
 #include "common/types/ordered_change.h"
 #include "frontend/core/call/tcp_shared.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/core/worker/front.h"
+#include "frontend/redis/server/resp_server.h"
 
 /* A pop that returns no more never waits for reply memory. */
 #define POPPED_BYTES_SMALL 4096u
@@ -28,16 +32,16 @@ count_popped(const struct command *command)
 	    : 0;
 }
 
-size_t
-pop_size_estimate(struct tcp_shared *tcp, struct batch_cursor commands)
+/* Clears *is_complete if a key cannot be read, as while it is on the disk. */
+static size_t
+estimate(
+    struct tcp_shared *tcp, struct batch_cursor commands, bool *is_complete)
 {
 	struct command command;
 	struct error ignored;
 	uint64_t most = 0;
 	bool is_end;
 
-	if (front_refresh(tcp->front, &ignored) != STATUS_OK)
-		return 0;
 	/* Of several keys only one is popped from. */
 	while (batch_cursor_next(&commands, &command, &is_end)) {
 		uint64_t count = count_popped(&command);
@@ -46,10 +50,14 @@ pop_size_estimate(struct tcp_shared *tcp, struct batch_cursor commands)
 		uint64_t bytes;
 		bool found;
 
-		if (count == 0 ||
-		    tcp->store.ask(&tcp->reader, command.database, command.key,
-			&entry, &found, &ignored) != STATUS_OK ||
-		    !found || !value_type_is_collection(entry.type))
+		if (count == 0)
+			continue;
+		if (tcp->store.ask(&tcp->reader, command.database, command.key,
+			&entry, &found, &ignored) != STATUS_OK) {
+			*is_complete = false;
+			continue;
+		}
+		if (!found || !value_type_is_collection(entry.type))
 			continue;
 		(void)value_view_open(&tcp->store, &entry, &view);
 		if (!view.is_large)
@@ -63,4 +71,26 @@ pop_size_estimate(struct tcp_shared *tcp, struct batch_cursor commands)
 	if (most <= POPPED_BYTES_SMALL)
 		return 0;
 	return most < REPLY_BYTES_MAX ? most : REPLY_BYTES_MAX;
+}
+
+size_t
+pop_size_estimate(struct tcp_shared *tcp, struct batch_cursor commands)
+{
+	struct pop_size_cache *cache = &tcp->resp->pop_size_cache;
+	size_t size = (size_t)(commands.end - commands.next);
+	bool is_complete = true;
+	struct error ignored;
+	uint64_t sequence;
+
+	if (size == 0 || front_refresh(tcp->front, &ignored) != STATUS_OK)
+		return 0;
+	sequence = view_reader_sequence(tcp->front->reader);
+	if (cache->sequence == sequence && cache->size == size &&
+	    memcmp(cache->commands, commands.next, size) == 0)
+		return cache->estimate;
+	cache->estimate = estimate(tcp, commands, &is_complete);
+	cache->sequence = sequence;
+	cache->size = is_complete && size <= sizeof(cache->commands) ? size : 0;
+	memcpy(cache->commands, commands.next, cache->size);
+	return cache->estimate;
 }

@@ -18,6 +18,7 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "frontend/core/worker/request.h"
+#include "frontend/redis/blocking/pop_size.h"
 #include "frontend/redis/server/client_memory.h"
 #include "frontend/redis/server/latency.h"
 #include "frontend/redis/server/resp_server_stats.h"
@@ -45,6 +46,7 @@ struct resp_server {
 	struct slowlog slowlog;
 	struct latency latency;
 	struct client_memory client_memory;
+	struct pop_size_cache pop_size_cache;
 	/* Every command takes the slow path, to be timed or paused. */
 	bool is_watching;
 	/* The client after which a long answer resumes; 0 if it is complete. */
