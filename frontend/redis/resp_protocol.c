@@ -26,6 +26,7 @@
 #include "frontend/redis/resp_drain.h"
 #include "frontend/redis/resp_exec.h"
 #include "frontend/redis/resp_handover.h"
+#include "frontend/redis/resp_pipeline.h"
 #include "frontend/redis/resp_route.h"
 #include "frontend/redis/resp_stop.h"
 #include "frontend/redis/sentinel/sentinel.h"
@@ -452,6 +453,7 @@ resp_answer(struct session *session, struct request *request)
 	if (UNLIKELY(answer == ANSWER_SUBMITTED) && resp->waiter != NULL)
 		request->is_last = request->is_pause = true;
 	if (answer == ANSWER_QUEUED || answer == ANSWER_SUBMITTED) {
+		resp_pipeline_limit(resp, request, answer);
 		end_command(resp);
 		pending.is_muted = resp_session_mutes(&resp->client);
 		pending.row = (uint16_t)(stat - server->stats.rows);

@@ -1,0 +1,35 @@
+/*
+ * resp_pipeline - limits the arguments that one client puts into a batch.
+ *
+ * The time that storaged needs for a batch depends on its elements, not on its
+ * bytes or commands. A bulk load of ZADDs with many members would otherwise
+ * make a batch that outlasts `limits.park_timeout`, for all writers.
+ */
+#ifndef FRONTEND_REDIS_RESP_PIPELINE_H
+#define FRONTEND_REDIS_RESP_PIPELINE_H
+
+#include "frontend/redis/server/resp_state.h"
+
+#define PIPELINE_ARGUMENTS_MAX 65536u
+
+/* Commands with at most this many are limited by SESSION_WRITES_MAX alone. */
+#define PIPELINE_ARGUMENTS_FEW 5u
+
+/* The slow path of resp_pipeline_limit(). */
+void resp_pipeline_count(struct resp *resp, struct request *request);
+
+/*
+ * At the limit, makes the client wait for the result of this write. A request
+ * that was submitted to a script worker is not in the batch.
+ */
+static inline void
+resp_pipeline_limit(
+    struct resp *resp, struct request *request, enum answer answer)
+{
+	if (UNLIKELY(resp->call.count > PIPELINE_ARGUMENTS_FEW ||
+		resp->batch_arguments > PIPELINE_ARGUMENTS_MAX) &&
+	    answer == ANSWER_QUEUED)
+		resp_pipeline_count(resp, request);
+}
+
+#endif
