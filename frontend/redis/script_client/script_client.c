@@ -88,6 +88,10 @@ struct script_client {
 	uint64_t contended_ms; /* until then scripts go to the leader */
 	struct loop_task work;
 	struct loop_timer *tick;
+	/* For awaits_input(): */
+	bool has_paused_session;
+	bool has_awaited_input;
+	struct loop_timer *next_turn;
 	struct buffer message;
 };
 
@@ -196,6 +200,7 @@ script_client_create(struct tcp_shared *tcp)
 	script_gate_init(&client->gate, tcp->front->reads, on_settled, client);
 	client->work = (struct loop_task){.run = work_run, .context = client};
 	client->tick = loop_timer_create(client->loop, on_tick, client);
+	client->next_turn = loop_timer_create(client->loop, on_settled, client);
 	random_fill(&client->last_round, sizeof(client->last_round));
 	runners_open(client, tcp->front->settings);
 	return client;
@@ -216,6 +221,7 @@ script_client_close(struct script_client *client)
 	script_gate_deinit(&client->gate);
 	loop_task_cancel(client->loop, &client->work);
 	loop_timer_close(client->tick);
+	loop_timer_close(client->next_turn);
 	buffer_deinit(&client->message);
 	mem_free(client->runners);
 	mem_free(client);
@@ -294,8 +300,11 @@ submit_call(struct resp *resp, struct script_request *request,
 	struct error err;
 
 	/* Writes in front come first, and scripts of which some were sent. */
-	if (resp->session->writes.count > due ||
-	    (due > 0 && scripts->last == NULL) || !has_keys(resp) ||
+	if (due > 0 && scripts->last == NULL) {
+		resp->tcp->scripts->has_paused_session = true;
+		return ANSWER_WAITS;
+	}
+	if (resp->session->writes.count > due || !has_keys(resp) ||
 	    !session_claim_copy(resp->session))
 		return ANSWER_WAITS;
 	call = call_create(resp, request, arguments, &err);
@@ -417,6 +426,7 @@ gather(struct script_client *client, struct script_calls *calls,
 
 	if (selection != SELECT_LOCAL)
 		client->settled_ms = loop_now_ms(client->loop);
+	client->has_paused_session = client->has_awaited_input = false;
 	buffer_clear(message, ROUND_BYTES_MAX);
 	u64_append(message, ++client->last_round);
 	for (; call != NULL && count < SCRIPTS_MAX; call = next) {
@@ -516,6 +526,20 @@ fail_overdue(struct script_client *client)
 	fail_oldest(client, loop_now_ms(client->loop), &err);
 }
 
+/*
+ * A session is not read while it waits for a round. So the next round waits for
+ * one turn of the loop, and includes the scripts that have arrived meanwhile.
+ */
+static bool
+awaits_input(struct script_client *client)
+{
+	if (client->has_paused_session && !client->has_awaited_input) {
+		client->has_awaited_input = true;
+		loop_timer_start(client->next_turn, 0);
+	}
+	return loop_timer_is_running(client->next_turn);
+}
+
 static void
 work_run(void *context)
 {
@@ -531,6 +555,8 @@ work_run(void *context)
 			send_round(client, SELECT_LOCAL);
 		return;
 	}
+	if (awaits_input(client))
+		return;
 	/*
 	 * A script that always conflicts is in flight at every tick, so check
 	 * here.
