@@ -1,6 +1,7 @@
 """The servers of bench_peers.py, and the two set-ups in which they run."""
 
 import contextlib
+import glob
 import os
 import re
 import sys
@@ -119,6 +120,14 @@ class Server:
                     pid, cores, self.setup.server_cores))
 
 
+def has_removed_table(pid: int) -> bool:
+    for path in glob.glob("/proc/%d/fd/*" % pid):
+        with contextlib.suppress(FileNotFoundError):
+            if os.readlink(path).endswith(".sst (deleted)"):
+                return True
+    return False
+
+
 class Kvstore(Server):
     def __init__(self, setup: Setup, directory: str, build: str) -> None:
         super().__init__(setup, directory)
@@ -138,6 +147,13 @@ class Kvstore(Server):
     def flush(self) -> None:
         kvctl_text(self.node, "flush", wait=60,
                    program=os.path.join(self.programs, "kvctl"))
+
+    def checkpoint(self) -> None:
+        """Also waits until the replaced tables are freed, which delays syncs
+        if the file system is mounted with `discard`."""
+        self.flush()
+        self.settle()
+        self.node.wait_for(lambda: not any(map(has_removed_table, self.pids())))
 
     def settle(self) -> None:
         self.node.settle()
