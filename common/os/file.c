@@ -117,17 +117,40 @@ file_path(const struct file *file)
  * restores that default.
  *
  * On a stacked file system such as overlayfs, a mapping refers to the
- * underlying file and does not prevent a lease. So only a tmpfs is trusted.
+ * underlying file and does not prevent a lease. So the caller names the type of
+ * file system that it trusts.
  */
-bool
-file_is_unshared(struct file *file)
+static bool
+is_unshared_on(struct file *file, long file_system_type)
 {
 	struct statfs info;
 
-	return fstatfs(file->fd, &info) == 0 && info.f_type == TMPFS_MAGIC &&
+	return fstatfs(file->fd, &info) == 0 &&
+	    info.f_type == file_system_type &&
 	    fcntl(file->fd, F_SETSIG, SIGURG) == 0 &&
 	    fcntl(file->fd, F_SETLEASE, F_WRLCK) == 0 &&
 	    fcntl(file->fd, F_SETLEASE, F_UNLCK) == 0;
+}
+
+bool
+file_is_unshared(struct file *file)
+{
+	return is_unshared_on(file, TMPFS_MAGIC);
+}
+
+void
+file_free_in_steps(struct file *file, uint64_t step_bytes)
+{
+	struct stat info;
+
+	/* A backup may have a link to it, and a reader a mapping. */
+	if (fstat(file->fd, &info) != 0 || info.st_nlink > 0 ||
+	    !is_unshared_on(file, EXT4_SUPER_MAGIC))
+		return;
+	for (off_t size = info.st_size - (off_t)step_bytes; size > 0;
+	     size -= (off_t)step_bytes)
+		if (file->fs->ftruncate(file->fs, file->fd, size) != 0)
+			return;
 }
 
 void

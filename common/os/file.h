@@ -64,6 +64,12 @@ const char *file_path(const struct file *file);
  */
 bool file_is_unshared(struct file *file);
 
+/*
+ * Truncates a writable file in steps, to at most one step, if it is on ext4 and
+ * nothing else refers to it: no name, descriptor or mapping. Signals as above.
+ */
+void file_free_in_steps(struct file *file, uint64_t step_bytes);
+
 /* It was renamed: from now on errors name it so. */
 void file_set_path(struct file *file, const char *path);
 

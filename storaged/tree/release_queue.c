@@ -7,6 +7,9 @@
 #include "common/os/file.h"
 #include "storaged/options/lanes.h"
 
+/* Freeing this much delays a sync by a few milliseconds. */
+#define STEP_BYTES (2u << 20)
+
 void
 release_queue_deinit(struct release_queue *queue)
 {
@@ -23,7 +26,7 @@ release_queue_add(
 	struct file *file;
 
 	if (!queue->is_enabled || queue->count == RELEASE_QUEUE_FILES_MAX ||
-	    file_open(fs, path, &file, &ignored) != STATUS_OK)
+	    file_open_writable(fs, path, &file, &ignored) != STATUS_OK)
 		return;
 	if (file_size(file, &size_bytes, &ignored) != STATUS_OK ||
 	    size_bytes < RELEASE_QUEUE_FILE_BYTES_MIN) {
@@ -42,12 +45,20 @@ close_file(struct executor_job *job)
 }
 
 static void
+free_file(struct executor_job *job)
+{
+	file_free_in_steps(job->context, STEP_BYTES);
+	close_file(job);
+}
+
+static void
 release_oldest(struct release_queue *queue, struct executor *executor)
 {
 	struct executor_job *job = mem_new(sizeof(*job));
 
 	*job = (struct executor_job){.name = "remove",
-	    .run = close_file,
+	    /* A disabled queue has to free the space at once. */
+	    .run = queue->is_enabled ? free_file : close_file,
 	    .context = queue->files[0].file};
 	queue->count--;
 	memmove(queue->files, queue->files + 1,

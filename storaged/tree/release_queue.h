@@ -6,7 +6,8 @@
  * free pages to its host can stall them too. A file is freed when the last
  * process closes it, and a compaction removes many tables at once. So this
  * queue keeps them open until the readers have closed them, and then closes
- * them with pauses, in which the waiting writes catch up.
+ * them with pauses, in which the waiting writes catch up. On ext4 it also frees
+ * each file in steps, so that the delay does not depend on the table's size.
  *
  * Failure  A table that cannot be queued is freed by its last reader.
  * Threads  The engine's thread; files are closed on the executor.

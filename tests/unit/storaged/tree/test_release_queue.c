@@ -1,6 +1,10 @@
 #include "storaged/tree/release_queue.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "common/executor/executor.h"
@@ -17,6 +21,7 @@ struct stage {
 	struct executor *executor;
 	struct release_queue queue;
 	unsigned closed_count;
+	unsigned truncated_count;
 };
 
 static int
@@ -24,6 +29,13 @@ count_close(struct file_system *fs, int fd)
 {
 	((struct stage *)fs)->closed_count++;
 	return close(fd);
+}
+
+static int
+count_truncate(struct file_system *fs, int fd, off_t size)
+{
+	((struct stage *)fs)->truncated_count++;
+	return ftruncate(fd, size);
 }
 
 /* Returns how many files were closed so far. */
@@ -41,6 +53,7 @@ set_up(struct stage *stage)
 
 	*stage = (struct stage){.fs = *file_system_real()};
 	stage->fs.close = count_close;
+	stage->fs.ftruncate = count_truncate;
 	stage->executor = executor_create(nice, LANE_COUNT);
 	scratch_init(&stage->scratch);
 	(void)tick(stage, START_MS);
@@ -99,9 +112,63 @@ a_short_disk_gets_all_space_at_once(void)
 	    &stage, RELEASE_QUEUE_FILES_MAX + 1, RELEASE_QUEUE_FILE_BYTES_MIN);
 	release_queue_disable(&stage.queue, stage.executor);
 	CU_ASSERT_EQUAL(stage.closed_count, RELEASE_QUEUE_FILES_MAX);
+	CU_ASSERT_EQUAL(stage.truncated_count, 0);
 	remove_tables(&stage, 1, RELEASE_QUEUE_FILE_BYTES_MIN);
 	CU_ASSERT_EQUAL(stage.queue.count, 0);
 	tear_down(&stage);
+}
+
+enum sharing {
+	SHARED_BY_NONE,
+	SHARED_BY_LINK,
+	SHARED_BY_MAPPING
+};
+
+/* Returns how often a table of 8 MiB is truncated before it is closed. */
+static unsigned
+count_steps(enum sharing sharing, bool *is_ext4)
+{
+	const size_t size_bytes = 8u << 20;
+	char path[PATH_BYTES_MAX];
+	char backup[PATH_BYTES_MAX];
+	void *mapping = NULL;
+	struct statfs info;
+	struct stage stage;
+	int fd;
+
+	set_up(&stage);
+	/* The usual folder is in a tmpfs. */
+	scratch_deinit(&stage.scratch);
+	path_join(stage.scratch.path, "/var/tmp", "kvstore-test-XXXXXX");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(stage.scratch.path));
+	path_join(path, stage.scratch.path, "table");
+	path_join(backup, stage.scratch.path, "backup");
+	fd = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
+	CU_ASSERT_EQUAL(truncate(path, (off_t)size_bytes), 0);
+	*is_ext4 = fstatfs(fd, &info) == 0 && info.f_type == EXT4_SUPER_MAGIC;
+	if (sharing == SHARED_BY_LINK)
+		CU_ASSERT_EQUAL(link(path, backup), 0);
+	if (sharing == SHARED_BY_MAPPING)
+		mapping = mmap(NULL, size_bytes, PROT_READ, MAP_SHARED, fd, 0);
+	close(fd);
+	release_queue_add(&stage.queue, &stage.fs, path);
+	CU_ASSERT_EQUAL(unlink(path), 0);
+	CU_ASSERT_EQUAL(tick(&stage, START_MS + RELEASE_QUEUE_DELAY_MS), 1);
+	if (mapping != NULL)
+		CU_ASSERT_EQUAL(munmap(mapping, size_bytes), 0);
+	tear_down(&stage);
+	return stage.truncated_count;
+}
+
+static void
+only_an_unshared_table_is_freed_in_steps(void)
+{
+	bool is_ext4;
+	unsigned steps = count_steps(SHARED_BY_NONE, &is_ext4);
+
+	CU_ASSERT_EQUAL(steps, is_ext4 ? 3 : 0);
+	CU_ASSERT_EQUAL(count_steps(SHARED_BY_LINK, &is_ext4), 0);
+	CU_ASSERT_EQUAL(count_steps(SHARED_BY_MAPPING, &is_ext4), 0);
 }
 
 int
@@ -110,6 +177,7 @@ main(int argc, char **argv)
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(large_tables_are_closed_one_at_a_time),
 	    SUITE_CASE(a_short_disk_gets_all_space_at_once),
+	    SUITE_CASE(only_an_unshared_table_is_freed_in_steps),
 	};
 
 	return suite_run(
