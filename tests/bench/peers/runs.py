@@ -1,6 +1,7 @@
 """Measures one run of a row on one server, and checks that it was valid."""
 
 import os
+import time
 from typing import NamedTuple
 
 from load import cpu_seconds
@@ -9,6 +10,10 @@ from peers.cold_data import (check_disk_reads, check_not_resident,
 from peers.rows import (CONNECTIONS, DEPTH, InvalidRun, Row, Run, check_data,
                         send_fill)
 from peers.servers import Server
+
+# A virtual machine may return the pages that the fill has freed to its host.
+# That takes several rounds of 2 s, and each can stall the disk for 0.1 s.
+PAUSE_BEFORE_LATENCY_S = 8
 
 
 class Result(NamedTuple):
@@ -37,6 +42,8 @@ def check_syncs(server: Server, syncs: int, operations: int) -> None:
 
 def measure_run(row: Row, server: Server, run: Run) -> Result:
     os.sync()  # Writeback of the fill or of the last server would delay syncs.
+    if row.is_latency:
+        time.sleep(PAUSE_BEFORE_LATENCY_S * run.count / row.count)
     pids = server.pids()
     work_before = server.count_work()
     cpu_before = server.wait_until_idle()
