@@ -7,14 +7,6 @@
 
 struct tcp_shared;
 
-/* The latest estimate. The consumers of a queue all send the same pop. */
-struct pop_size_cache {
-	uint64_t sequence; /* of the store */
-	size_t estimate;
-	size_t size; /* of `commands` */
-	uint8_t commands[256];
-};
-
 /* The forms of pops follow one another. */
 static inline bool
 pop_size_applies(enum pending_form form)

@@ -18,7 +18,6 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "frontend/core/worker/request.h"
-#include "frontend/redis/blocking/pop_size.h"
 #include "frontend/redis/server/client_memory.h"
 #include "frontend/redis/server/latency.h"
 #include "frontend/redis/server/resp_server_stats.h"
@@ -37,6 +36,14 @@ struct resp_usage_stats;
 struct session;
 struct subscribers;
 struct tcp_shared;
+
+/* The latest result of pop_size_estimate(): consumers repeat the same pop. */
+struct pop_size_cache {
+	uint64_t sequence; /* of the store */
+	size_t estimate;
+	size_t size; /* of `commands` */
+	uint8_t commands[256];
+};
 
 struct resp_server {
 	struct tcp_shared *tcp;
