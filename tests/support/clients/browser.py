@@ -142,9 +142,18 @@ class Page:
         with open(path, "wb") as file:
             file.write(base64.b64decode(image["data"]))
 
+    def is_true(self, script):
+        """A script is aborted if the page follows a link while it runs."""
+        try:
+            return self.run(script)
+        except AssertionError as error:
+            if "Inspected target navigated" not in str(error):
+                raise
+            return False
+
     def wait_for(self, script):
         deadline = time.monotonic() + 2 * PATIENCE
-        while not self.run(script):
+        while not self.is_true(script):
             assert time.monotonic() < deadline, "%s did not come about:\n%s" % (
                 script, self.text())
             time.sleep(0.1)
