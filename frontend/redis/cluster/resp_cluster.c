@@ -8,6 +8,7 @@
 #include "frontend/core/worker/front_shard.h"
 #include "frontend/redis/cluster/cluster_replies.h"
 #include "frontend/redis/cluster/cluster_topology.h"
+#include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_long_read.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
@@ -126,7 +127,8 @@ refuse_change(struct resp_call *call)
 {
 	return resp_refuse(call,
 	    "ERR nodes and slots cannot be changed with CLUSTER commands: use "
-	    "`kvctl cluster` to create and change clusters");
+	    "`kvctl shard` to move slots, and `kvctl cluster` to create and "
+	    "change clusters");
 }
 
 static void
@@ -170,6 +172,7 @@ static const struct {
     {"asking", set_mode, NULL},
     {"countkeysinslot", count_keys, NULL},
     {"getkeysinslot", get_keys, NULL},
+    {"help", resp_run_help, NULL},
     {"info", NULL, cluster_reply_info},
     {"keyslot", tell_slot, NULL},
     {"myid", NULL, cluster_reply_myid},
