@@ -103,6 +103,12 @@ void user_describe_keys(const struct user *user, char end, struct buffer *out);
 void
 user_describe_channels(const struct user *user, char end, struct buffer *out);
 
+/*
+ * Returns true if the users have the same rules, and can have the same secrets.
+ * Salted hashes do not show whether two passwords are equal.
+ */
+bool user_may_equal(const struct user *a, const struct user *b);
+
 /* As it is stored, secrets included. */
 void user_encode(const struct user *user, struct buffer *out);
 enum status user_decode(

@@ -3,6 +3,8 @@
 #include "common/base/arithmetic.h"
 #include "common/command/format_floor.h"
 #include "frontend/kvctl/cli/amount_text.h"
+#include "frontend/kvctl/cli/field.h"
+#include "frontend/kvctl/shard/shard_addresses.h"
 #include "frontend/kvctl/shard/shard_figures.h"
 #include "frontend/kvctl/shard/shard_settings.h"
 
@@ -84,6 +86,27 @@ check_connection(
 	return EXIT_DONE;
 }
 
+/* The same ACL SETUSER on each shard hashes a password with another salt. */
+static void
+drop_equivalent_users(json_t *changes, const struct shard_settings settings[2],
+    const struct shard_link *source, const struct shard_link *target)
+{
+	for (size_t i = json_array_size(changes); i > 0; i--) {
+		const char *name =
+		    field_text(json_array_get(changes, i - 1), "name");
+
+		if (!shard_settings_may_have_same_user(
+			&settings[0], &settings[1], name))
+			continue;
+		(void)kvctl_say(EXIT_DONE,
+		    "warning: user %s has the same rules on shards %u and %u, "
+		    "but its passwords were set separately, and cannot be "
+		    "compared; kvctl shard sync makes them equal",
+		    name, source->number, target->number);
+		json_array_remove(changes, i - 1);
+	}
+}
+
 /* Clients that follow the slots must find their logins and functions. */
 static enum exit_code
 check_settings(const struct shard_link *source, const struct shard_link *target)
@@ -103,6 +126,9 @@ check_settings(const struct shard_link *source, const struct shard_link *target)
 		json_t *changes = shard_settings_compare(
 		    &settings[0], &settings[1], kinds[i]);
 
+		if (kinds[i] == SETTING_USERS)
+			drop_equivalent_users(
+			    changes, settings, source, target);
 		if (json_array_size(changes) > 0)
 			code = kvctl_say(EXIT_REFUSED,
 			    "the %s of shards %u and %u differ; see kvctl "
@@ -174,7 +200,23 @@ check_previous_move(
 }
 
 static enum exit_code
-check_move(const struct deployment *deployment, const struct planned_move *move)
+check_client_ports(const struct kvctl *kvctl, const struct shard_link *source,
+    const struct shard_link *target)
+{
+	struct error err;
+
+	if (shard_addresses_check_redirects(source, target, &err) == STATUS_OK)
+		return EXIT_DONE;
+	if (arguments_has(kvctl->arguments, OPTION_FORCE))
+		return kvctl_say(EXIT_DONE, "warning: %s", err.text);
+	return kvctl_say(EXIT_REFUSED,
+	    "%s; correct that, or add --force if no client uses this port",
+	    err.text);
+}
+
+static enum exit_code
+check_move(const struct kvctl *kvctl, const struct deployment *deployment,
+    const struct planned_move *move)
 {
 	const struct shard_link *source =
 	    deployment_find(deployment, move->source);
@@ -190,6 +232,8 @@ check_move(const struct deployment *deployment, const struct planned_move *move)
 		code = check_previous_move(deployment, target);
 	if (code == EXIT_DONE)
 		code = check_connection(source, target);
+	if (code == EXIT_DONE)
+		code = check_client_ports(kvctl, source, target);
 	if (code == EXIT_DONE)
 		code = check_rules(source, target);
 	if (code == EXIT_DONE)
@@ -244,7 +288,7 @@ move_checks_run(const struct kvctl *kvctl, const struct deployment *deployment,
 		if (plan->moves[i].is_open)
 			check_open_rate(plan, &plan->moves[i]);
 		else
-			code = check_move(deployment, &plan->moves[i]);
+			code = check_move(kvctl, deployment, &plan->moves[i]);
 	for (size_t i = 0; code == EXIT_DONE && i < deployment->count; i++)
 		code = check_room(kvctl, &deployment->shards[i], plan);
 	return code;

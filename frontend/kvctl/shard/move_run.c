@@ -7,6 +7,7 @@
 #include "common/shard/move_step.h"
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/progress.h"
+#include "frontend/kvctl/shard/move_backlog.h"
 #include "frontend/kvctl/shard/move_meter.h"
 #include "frontend/kvctl/shard/move_stalls.h"
 #include "frontend/kvctl/shard/shard_removal.h"
@@ -255,10 +256,25 @@ check_new_owner(const struct run *run)
 	    slot, run->move->target);
 }
 
+static void
+warn_of_backlog(const struct run *run)
+{
+	(void)kvctl_say(EXIT_DONE,
+	    "warning: clients write to these slots about as fast as the move "
+	    "copies them, or faster. The handover will pause the writes of "
+	    "shard %u repeatedly, and may fail; %s",
+	    run->move->source,
+	    run->source->move.state.bytes_per_s > 0
+		? "run kvctl shard cancel, and repeat with a higher --rate"
+		: "move fewer slots at a time, or when there are fewer writes");
+}
+
 static enum exit_code
 watch_move(struct run *run, const struct move_id *id)
 {
 	const struct move_status *source = &run->source->move;
+	struct move_backlog backlog = {0};
+	bool has_warned = false;
 	enum exit_code code;
 
 	while ((code = read_statuses(run)) == EXIT_DONE) {
@@ -279,6 +295,11 @@ watch_move(struct run *run, const struct move_id *id)
 		code = explain_wait(run);
 		if (code != EXIT_DONE)
 			return code;
+		if (!has_warned &&
+		    move_backlog_sample(&backlog, &progress, moment_ms())) {
+			has_warned = true;
+			warn_of_backlog(run);
+		}
 		move_meter_show(&run->meter, run->move, &progress, moment_ms());
 		usleep(POLL_US);
 	}

@@ -5,10 +5,15 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/base/failure_timeout.h"
 #include "common/base/text.h"
 #include "common/os/host.h"
+#include "frontend/client/dial.h"
 #include "frontend/client/failover.h"
+#include "frontend/client/moment.h"
 #include "frontend/kvctl/connect/node_client.h"
+
+#define DIAL_TIMEOUT_MS failure_timeout(SILENCE_OF_SHARD, 3000)
 
 static bool
 list_has(const struct buffer *list, struct slice address)
@@ -291,4 +296,76 @@ shard_addresses_check(
 			code = check_node(
 			    link, kvctl, &link->info.nodes[i], is_remote);
 	return code;
+}
+
+/* Redirects */
+
+static bool
+accepts_connections(const char *address)
+{
+	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+	char host[SHARD_ADDRESS_BYTES];
+	struct addrinfo *found;
+	const char *port;
+	int fd;
+
+	if (!host_split(address, host, sizeof(host), &port) ||
+	    host_find(host, port, &hints, &found) != 0)
+		return false;
+	fd = dial(found, 0, moment_ns_after(DIAL_TIMEOUT_MS));
+	freeaddrinfo(found);
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0;
+}
+
+/*
+ * A firewall may keep kvctl from the clients' ports, and all clients may be on
+ * the shards' host. So the target only has to be as reachable as the source.
+ */
+static enum status
+check_redirect(const struct shard_link *source, const struct shard_link *target,
+    const struct shard_node *node, enum shard_port port, struct error *err)
+{
+	const struct shard_node *origin =
+	    shard_info_choose_node(&source->info, port);
+	const char *setting =
+	    port == SHARD_PORT_CLUSTER ? "tcp.cluster_addr" : "http.addr";
+	const char *address = node->addresses[port];
+
+	if (origin == NULL || !is_usable(origin->addresses[port], false))
+		return STATUS_OK;
+	if (address[0] == '\0')
+		error_set(err, STATUS_INVALID, "it has no %s", setting);
+	else if (!is_usable(address, is_usable(origin->addresses[port], true)))
+		error_set(err, STATUS_INVALID,
+		    "other hosts cannot use its %s, %s", setting, address);
+	else if (!accepts_connections(address) &&
+	    accepts_connections(origin->addresses[port]))
+		error_set(err, STATUS_INVALID,
+		    "its %s, announced as %s, accepts no connection", setting,
+		    address);
+	else
+		return STATUS_OK;
+	return error_wrap(err,
+	    "the clients of shard %u cannot follow their slots to node %s of "
+	    "shard %u",
+	    source->number, node->name, target->number);
+}
+
+enum status
+shard_addresses_check_redirects(const struct shard_link *source,
+    const struct shard_link *target, struct error *err)
+{
+	for (size_t i = 0; i < target->info.node_count; i++) {
+		const struct shard_node *node = &target->info.nodes[i];
+
+		if (node->is_up && shard_node_is_described(node) &&
+		    (check_redirect(source, target, node, SHARD_PORT_CLUSTER,
+			 err) != STATUS_OK ||
+			check_redirect(source, target, node, SHARD_PORT_HTTP,
+			    err) != STATUS_OK))
+			return err->code;
+	}
+	return STATUS_OK;
 }

@@ -40,4 +40,11 @@ void shard_addresses_set_contact(struct shard_link *link, bool is_remote);
 enum exit_code shard_addresses_check(
     const struct shard_link *link, const struct kvctl *kvctl, bool is_remote);
 
+/*
+ * Fails if clients of the source's cluster or HTTP port cannot follow a
+ * redirect to each running node of the target. Connects to those ports.
+ */
+enum status shard_addresses_check_redirects(const struct shard_link *source,
+    const struct shard_link *target, struct error *err) MUST_CHECK;
+
 #endif

@@ -141,10 +141,10 @@ check_table(const struct shard_link *link, const struct slot_table *planned)
 		    "--help",
 		    link->number);
 	return kvctl_say(EXIT_REFUSED,
-	    "shard %u: the store is already shard %u of another deployment. To "
-	    "finish an interrupted init, name the same shards in the same "
-	    "order. For a shard that has lost its data, see kvctl shard rejoin "
-	    "--help",
+	    "shard %u: the store is already shard %u of a deployment. To "
+	    "finish or repeat its init, name the same shards in the same "
+	    "order. For a new shard, see kvctl shard add --help, and for one "
+	    "that has lost its data, kvctl shard rejoin --help",
 	    link->number, table->shard);
 }
 
@@ -199,6 +199,24 @@ is_finished(const struct plan *plan)
 		const struct shard_map *map = &plan->links[i].report.map;
 
 		if (map->count < plan->count || map->shards[0].node_count == 0)
+			return false;
+	}
+	return true;
+}
+
+/* The slots may have moved since, and shards may have joined or left. */
+static bool
+is_repeated(const struct plan *plan)
+{
+	if (!have_one_deployment(plan) || !is_finished(plan) ||
+	    plan->links[0].info.table->shard != 1)
+		return false;
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct shard_link *link = &plan->links[i];
+		const struct slot_table *table = link->info.table;
+
+		if (table->instance_id != link->report.instance_id ||
+		    (i > 0 && table->shard < link[-1].info.table->shard))
 			return false;
 	}
 	return true;
@@ -284,14 +302,19 @@ run_plan(struct plan *plan, json_t *changes)
 
 	if (code != EXIT_DONE)
 		return code;
+	if (is_repeated(plan)) {
+		for (size_t i = 0; i < plan->count; i++)
+			plan->links[i].number =
+			    plan->links[i].info.table->shard;
+		return EXIT_DONE;
+	}
 	is_remote = shard_addresses_are_remote(plan->links, plan->count);
 	shard_addresses_set_contact(&plan->links[0], is_remote);
 	divide_slots(plan);
 	for (size_t i = 0; code == EXIT_DONE && i < plan->count; i++)
 		code = check_table(&plan->links[i], plan->map.shards[i].table);
-	if (code != EXIT_DONE || is_finished(plan))
-		return code;
-	code = check_stores(plan, is_remote);
+	if (code == EXIT_DONE)
+		code = check_stores(plan, is_remote);
 	return code == EXIT_DONE ? write_deployment(plan, changes) : code;
 }
 

@@ -4,6 +4,7 @@
 #include "common/codec/append.h"
 #include "common/command/key_space.h"
 #include "common/command/system_keys.h"
+#include "frontend/access/user.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
@@ -209,17 +210,53 @@ shard_settings_copy(const struct shard_settings *source,
 	return STATUS_OK;
 }
 
-bool
-shard_settings_have_user(
-    const struct shard_settings *settings, const char *name)
+static bool
+find_user(
+    const struct shard_settings *settings, const char *name, struct slice *out)
 {
 	struct slice users = buffer_slice(&settings->entries[SETTING_USERS]);
-	struct slice value;
 	struct slice key;
 
-	while (next_entry(&users, &key, &value))
+	while (next_entry(&users, &key, out))
 		if (text_take(&key, USER_KEY_PREFIX) &&
 		    slice_equal(key, slice_of_string(name)))
 			return true;
 	return false;
+}
+
+bool
+shard_settings_have_user(
+    const struct shard_settings *settings, const char *name)
+{
+	struct slice ignored;
+
+	return find_user(settings, name, &ignored);
+}
+
+/* Returns NULL if there is no such user, or if it is malformed. */
+static struct user *
+decode_user(const struct shard_settings *settings, const char *name)
+{
+	struct error ignored;
+	struct slice value;
+	struct user *user;
+
+	return find_user(settings, name, &value) &&
+		user_decode(value, &user, &ignored) == STATUS_OK
+	    ? user
+	    : NULL;
+}
+
+bool
+shard_settings_may_have_same_user(const struct shard_settings *a,
+    const struct shard_settings *b, const char *name)
+{
+	struct user *first = decode_user(a, name);
+	struct user *second = decode_user(b, name);
+	bool may_equal =
+	    first != NULL && second != NULL && user_may_equal(first, second);
+
+	user_close(first);
+	user_close(second);
+	return may_equal;
 }
