@@ -141,14 +141,19 @@ file_is_unshared(struct file *file)
 void
 file_free_in_steps(struct file *file, uint64_t step_bytes)
 {
+	const off_t step = (off_t)step_bytes;
 	struct stat info;
 
 	/* A backup may have a link to it, and a reader a mapping. */
 	if (fstat(file->fd, &info) != 0 || info.st_nlink > 0 ||
 	    !is_unshared_on(file, EXT4_SUPER_MAGIC))
 		return;
-	for (off_t size = info.st_size - (off_t)step_bytes; size > 0;
-	     size -= (off_t)step_bytes)
+	/*
+	 * After a sendfile(), a socket may still hold pages of the file. A cut
+	 * within a folio would zero the rest of it, so each cut is aligned.
+	 */
+	for (off_t size = (info.st_size - 1) / step * step; size > 0;
+	     size -= step)
 		if (file->fs->ftruncate(file->fs, file->fd, size) != 0)
 			return;
 }

@@ -67,6 +67,7 @@ bool file_is_unshared(struct file *file);
 /*
  * Truncates a writable file in steps, to at most one step, if it is on ext4 and
  * nothing else refers to it: no name, descriptor or mapping. Signals as above.
+ * `step_bytes` must be a multiple of the page cache's largest folio.
  */
 void file_free_in_steps(struct file *file, uint64_t step_bytes);
 

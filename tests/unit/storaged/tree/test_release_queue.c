@@ -35,6 +35,8 @@ static int
 count_truncate(struct file_system *fs, int fd, off_t size)
 {
 	((struct stage *)fs)->truncated_count++;
+	/* Otherwise the kernel zeroes pages that a socket may still hold. */
+	CU_ASSERT_EQUAL(size % (2 << 20), 0);
 	return ftruncate(fd, size);
 }
 
@@ -124,11 +126,11 @@ enum sharing {
 	SHARED_BY_MAPPING
 };
 
-/* Returns how often a table of 8 MiB is truncated before it is closed. */
+/* Returns how often a table of 7 MiB is truncated before it is closed. */
 static unsigned
 count_steps(enum sharing sharing, bool *is_ext4)
 {
-	const size_t size_bytes = 8u << 20;
+	const size_t size_bytes = 7u << 20;
 	char path[PATH_BYTES_MAX];
 	char backup[PATH_BYTES_MAX];
 	void *mapping = NULL;
