@@ -79,7 +79,7 @@ resp_exec_queue(struct resp *resp, struct request *request)
 		resp_transaction_bytes(transaction) + request->size))
 		return ANSWER_WAITS;
 	resp_transaction_queue(transaction, &resp->call);
-	resp->batch_arguments += resp->call.count;
+	resp->queued_arguments += resp->call.count;
 	return ANSWER_DONE;
 }
 

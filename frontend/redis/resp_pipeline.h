@@ -1,5 +1,5 @@
 /*
- * resp_pipeline - limits the arguments that one client puts into a batch.
+ * resp_pipeline - limits the arguments that clients put into a batch.
  *
  * The time that storaged needs for a batch depends on its elements, not on its
  * bytes or commands. A bulk load of ZADDs with many members would otherwise
@@ -19,15 +19,16 @@
 void resp_pipeline_count(struct resp *resp, struct request *request);
 
 /*
- * At the limit, makes the client wait for the result of this write. A request
- * that was submitted to a script worker is not in the batch.
+ * At the limit, makes the client wait for the result of this write, so each
+ * client adds at most one more. A request that was submitted to a script worker
+ * is not in the batch.
  */
 static inline void
 resp_pipeline_limit(
     struct resp *resp, struct request *request, enum answer answer)
 {
 	if (UNLIKELY(resp->call.count > PIPELINE_ARGUMENTS_FEW ||
-		resp->batch_arguments > PIPELINE_ARGUMENTS_MAX) &&
+		resp->queued_arguments > 0) &&
 	    answer == ANSWER_QUEUED)
 		resp_pipeline_count(resp, request);
 }

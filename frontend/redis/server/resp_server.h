@@ -59,6 +59,9 @@ struct resp_server {
 	/* The client after which a long answer resumes; 0 if it is complete. */
 	uint64_t place;
 	struct buffer own; /* answer, in a MULTI */
+	/* For resp_pipeline.h: */
+	uint32_t counted_batch;
+	size_t batch_arguments;
 	/* For resp_messages.h: */
 	struct subscribers *subscribers;
 	struct subscribers *sentinel_subscribers; /* at the Sentinel port */

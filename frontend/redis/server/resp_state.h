@@ -69,9 +69,7 @@ struct resp {
 	uint32_t ahead;
 	uint32_t rights; /* `changes` of its identity, before MULTI */
 	uint32_t queued; /* commands of a MULTI, so far */
-	/* For resp_pipeline.h: */
-	uint32_t counted_batch;
-	size_t batch_arguments;
+	size_t queued_arguments; /* that resp_pipeline.h has not counted */
 	/* For resp_server.h: */
 	struct resp_stat *stat; /* of the command at hand */
 	uint64_t spent_ns; /* on it, if it is timed */
