@@ -303,6 +303,7 @@ ask_all(struct bus_question *question)
 	question->bus->open_count++;
 	question->is_answered = question->was_silent = false;
 	question->answers.missing = 0;
+	buffer_clear(&question->answers.bytes, SIZE_MAX);
 	if (directory_list(settings_string(settings, "runtime_dir"), on_name,
 		question, &err) != STATUS_OK)
 		question->answers.missing++;
@@ -385,6 +386,13 @@ bus_question_answers(const struct bus_question *question)
 {
 	return question != NULL && question->is_answered ? &question->answers
 							 : NULL;
+}
+
+void
+bus_question_repeat(struct bus_question *question, uint64_t delay_ms)
+{
+	CHECK(question->is_answered);
+	loop_timer_start(question->timer, delay_ms);
 }
 
 struct slice

@@ -83,6 +83,12 @@ void bus_broadcast(struct bus *bus, const struct bus_request *request);
 const struct bus_answers *
 bus_question_answers(const struct bus_question *question);
 
+/*
+ * Sends an answered request again after a delay. The old answers stay until
+ * then, and the new ones wake the session.
+ */
+void bus_question_repeat(struct bus_question *question, uint64_t delay_ms);
+
 /* Returns the arguments of the request, each sized. */
 struct slice bus_question_arguments(const struct bus_question *question);
 

@@ -528,6 +528,8 @@ front_pause(struct front *front, enum front_pause pause, uint64_t ms)
 	}
 	if (front->stage != FRONT_SERVES)
 		return;
+	if (front->pause == FRONT_PAUSES_NONE)
+		front->pause_start_ns = loop_now_ns(front->loop);
 	if (front->pause == FRONT_PAUSES_NONE || end_ms > front->pause_end_ms)
 		front->pause_end_ms = end_ms;
 	front->pause = u64_max(front->pause, pause);

@@ -58,6 +58,14 @@ pending_writes_push(
 	    (writes->capacity - 1)] = *write;
 }
 
+/* Returns true if the oldest had arrived by that time. */
+static inline bool
+pending_writes_has_older(const struct pending_writes *writes, uint64_t time_ns)
+{
+	return writes->count > 0 &&
+	    writes->items[writes->first].arrived_ns <= time_ns;
+}
+
 /* Takes the oldest; there is one. */
 static inline struct pending_write
 pending_writes_pop(struct pending_writes *writes)

@@ -249,6 +249,7 @@ struct front {
 	bool needs_room; /* some session waits for it, or for reserved keys */
 	bool has_reservations;
 	enum front_pause pause;
+	uint64_t pause_start_ns;
 	uint64_t pause_end_ms;
 	/* For front_port.c. */
 	struct worker *worker;

@@ -3,6 +3,7 @@
 
 #include "common/codec/decimal.h"
 #include "common/command/key_space.h"
+#include "frontend/core/bus.h"
 #include "frontend/core/front_port.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/commands/resp_transaction.h"
@@ -11,6 +12,11 @@
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
+
+/* How often CLIENT PAUSE asks whether the earlier writes have ended. */
+#define POLL_MS 2u
+/* A shorter pause could end between two polls, and so waits for nothing. */
+#define AWAITED_MS_MIN 10
 
 /* Returns true if the script of an EVAL or EVALSHA has the flag no-writes. */
 static bool
@@ -77,7 +83,28 @@ resp_pause_holds(struct resp *resp)
 	return session_is_paused(resp->session, may_write);
 }
 
-/* Arguments: the milliseconds, and what waits; none: it ends. */
+/*
+ * Later requests only read, and may never cease. A blocked client that waits
+ * for elements has nothing in flight.
+ */
+static bool
+has_earlier_writes(const struct front *front)
+{
+	const struct session *session;
+
+	TAILQ_FOREACH(session, &front->sessions, link)
+		if (pending_writes_has_older(
+			&session->writes, front->pause_start_ns) &&
+		    (session->writes.count > 1 || session->stream == NULL ||
+			!session->protocol->progress(session).is_parked))
+			return true;
+	return false;
+}
+
+/*
+ * Arguments: the milliseconds, and what waits; none: it ends. The answer is not
+ * empty while writes from before the pause are in flight.
+ */
 void
 resp_part_pause(struct resp_server *server, const struct slice *arguments,
     uint32_t count, struct buffer *out)
@@ -93,6 +120,30 @@ resp_part_pause(struct resp_server *server, const struct slice *arguments,
 	else
 		front_pause(front, FRONT_PAUSES_NONE, 0);
 	resp_server_watch(server);
+	if (front->pause != FRONT_PAUSES_NONE && has_earlier_writes(front))
+		buffer_append_byte(out, 1);
+}
+
+/*
+ * As in Redis, the data must not change after the reply. Each repetition
+ * extends the pause, which therefore counts from the reply.
+ */
+static bool
+awaits_earlier_writes(struct resp_call *call, const struct slice words[2])
+{
+	struct slice answers;
+	struct resp *resp;
+
+	if (call->identity->session == NULL || !resp_may_wait(resp_of(call)))
+		return false;
+	resp = resp_of(call);
+	if (!resp_server_ask(call, resp_part_pause, words, 2, &answers))
+		return true;
+	/* CLIENT UNPAUSE may have ended the pause. */
+	if (answers.size == 0 || resp->tcp->front->pause == FRONT_PAUSES_NONE)
+		return false;
+	bus_question_repeat(resp->question, POLL_MS);
+	return true;
 }
 
 enum answer
@@ -110,6 +161,8 @@ resp_run_client_pause(struct resp_call *call)
 	if (!resp_is_word(words[1], "write") && !resp_is_word(words[1], "all"))
 		return resp_refuse(
 		    call, "ERR CLIENT PAUSE mode must be WRITE or ALL");
+	if (ms >= AWAITED_MS_MIN && awaits_earlier_writes(call, words))
+		return ANSWER_WAITS;
 	return resp_server_broadcast(call, resp_part_pause, words, 2);
 }
 
