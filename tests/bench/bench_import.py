@@ -33,7 +33,9 @@ def import_seconds(keys: int, *source: str) -> float:
         start = time.monotonic()
         kvctl_text(node, "import", *source, timeout=600)
         seconds = time.monotonic() - start
-        if (count := call(node.address("tcp")[1], "DBSIZE")) != keys:
+        count = call(node.address("tcp")[1], "DBSIZE")
+        # Above a million keys, DBSIZE is an estimate within 5 %.
+        if abs(count - keys) > (keys // 20 if keys > 1000000 else 0):
             sys.exit("%d of %d keys were imported" % (count, keys))
         return seconds
 
