@@ -10,6 +10,7 @@
 #include "common/base/slice.h"
 #include "common/command/command.h"
 #include "common/command/event_label.h"
+#include "common/command/key_space.h"
 #include "common/command/system_keys.h"
 #include "common/types/elements.h"
 #include "common/types/value_type.h"
@@ -43,6 +44,9 @@ enum change_kind {
  * A write of CHANGE_EVENT_CLASSES_KEY starts the feed, unless its value is
  * empty. The deadline_ms of that change is a lower bound of the future
  * deadlines in the store: UINT64_MAX if there is none, 0 if that is not known.
+ *
+ * The handover of a move hides or reveals keys without writing them. It appears
+ * as a write of SLOTS_KEY, with a value of common/shard/slot_handover.h.
  */
 
 /* Details that the operation alone does not convey. */
@@ -76,5 +80,12 @@ struct change {
 	struct slice key; /* as its user has it */
 	struct slice value; /* packed, but for strings: common/types/packed.h */
 };
+
+static inline bool
+change_is_handover(const struct change *change)
+{
+	return change->database == SYSTEM_DATABASE &&
+	    change->op == COMMAND_SLOTS;
+}
 
 #endif

@@ -20,6 +20,15 @@ slot_set_count(const struct slot_set *set)
 	return count;
 }
 
+bool
+slot_set_overlaps(const struct slot_set *a, const struct slot_set *b)
+{
+	for (size_t i = 0; i < KEY_SLOTS / 64; i++)
+		if ((a->words[i] & b->words[i]) != 0)
+			return true;
+	return false;
+}
+
 /* Returns the first slot from `slot` on that is a member, or that is not. */
 static unsigned
 find(const struct slot_set *set, unsigned slot, bool is_member)

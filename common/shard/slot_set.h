@@ -27,6 +27,8 @@ void slot_set_add(struct slot_set *set, int first, int last);
 
 unsigned slot_set_count(const struct slot_set *set);
 
+bool slot_set_overlaps(const struct slot_set *a, const struct slot_set *b);
+
 void slot_set_encode(const struct slot_set *set, struct buffer *out);
 
 /* Decodes and consumes a set. Returns false if it is malformed or empty. */

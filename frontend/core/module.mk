@@ -13,7 +13,7 @@ $(call library,frontend/core,\
     eviction/deadline_feed.c eviction/frequent_keys.c \
     eviction/lasting_ranges.c eviction/lasting_run.c \
     expiry/expiries.c expiry/expiry_index.c expiry/expiry_rebuild.c \
-    expiry/event_classes.c \
+    expiry/event_classes.c expiry/expiry_moves.c \
     messaging/message_audit.c messaging/messages.c messaging/messages_handover.c \
     session/edit_commit.c session/failed_write.c \
     session/identity.c session/pending_writes.c \

@@ -233,6 +233,7 @@ put_placed_entry(
 		return false;
 	if (commit->usage != NULL)
 		usage_put_system(commit->usage, entry->key);
+	changes_put_handover(&commit->changes, entry, commit->tree);
 	return changes_put_event_classes(&commit->changes, entry, commit->tree);
 }
 

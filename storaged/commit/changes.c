@@ -5,6 +5,8 @@
 #include "common/feed/feed_writer.h"
 #include "common/lsm/record/entry.h"
 #include "common/os/clock.h"
+#include "common/shard/move_state.h"
+#include "common/shard/slot_handover.h"
 #include "common/types/elements.h"
 #include "common/types/field_change.h"
 #include "common/types/hash_fields.h"
@@ -62,6 +64,7 @@ changes_begin(struct changes *changes, const struct batch *batch,
 	changes->is_group_end = false;
 	changes->is_told = true;
 	changes->is_touched = false;
+	changes->has_handover = false;
 }
 
 /* False: it is the store's own matter. */
@@ -267,6 +270,40 @@ changes_put_event_classes(
 }
 
 void
+changes_put_handover(
+    struct changes *changes, const struct entry *entry, const struct tree *tree)
+{
+	const struct command *command = &changes->command;
+	struct slice value = entry->value;
+	struct slot_handover handover;
+	struct move_state state;
+
+	if (!changes_have_listeners(changes) ||
+	    !slice_equal(
+		key_space_strip(changes->spaces, SYSTEM_DATABASE, entry->key),
+		slice_of_string(MOVE_STATE_KEY)) ||
+	    !go_to(changes, entry->sequence) || command->op != COMMAND_SLOTS ||
+	    (command->delta != SLOTS_RELEASE &&
+		command->delta != SLOTS_ACQUIRE) ||
+	    !move_state_decode(&value, &state))
+		return;
+	handover = (struct slot_handover){.step = (uint64_t)command->delta,
+	    .released_ms = state.released_ms,
+	    .next_deadline_ms = tree_least_deadline(tree, state.released_ms),
+	    .slots = state.slots};
+	feed_writer_add(changes->feed,
+	    &(struct change){.sequence = entry->sequence,
+		.kind = CHANGE_PUT,
+		.op = COMMAND_SLOTS,
+		.database = SYSTEM_DATABASE,
+		.has_value = true,
+		.time_ms = changes->now_ms,
+		.key = slice_of_string(SLOTS_KEY),
+		.value = slice_of(&handover, sizeof(handover))});
+	changes->has_handover = true;
+}
+
+void
 changes_delete_range(
     struct changes *changes, const struct range_tombstone *range)
 {
@@ -292,7 +329,7 @@ changes_end(struct changes *changes)
 void
 changes_report_gap(struct changes *changes, uint64_t sequence)
 {
-	if (changes_have_listeners(changes))
+	if (changes_have_listeners(changes) && !changes->has_handover)
 		feed_writer_add_gap(changes->feed, sequence);
 }
 

@@ -43,6 +43,7 @@ struct changes {
 	bool is_group_end;
 	bool is_told; /* what it has written */
 	bool is_touched; /* it has written beside its key */
+	bool has_handover; /* the batch has reported one */
 };
 
 /* Continues after `sequence`, to which the store was recovered. */
@@ -68,12 +69,19 @@ void changes_begin(struct changes *changes, const struct batch *batch,
 bool changes_put_event_classes(struct changes *changes,
     const struct entry *entry, const struct tree *tree);
 
+/* Takes an entry of the system database, and reports a RELEASE or an ACQUIRE. */
+void changes_put_handover(struct changes *changes, const struct entry *entry,
+    const struct tree *tree);
+
 void changes_put(struct changes *changes, const struct entry *entry);
 void changes_delete_range(
     struct changes *changes, const struct range_tombstone *range);
 void changes_end(struct changes *changes);
 
-/* The batch at `sequence` has hidden or revealed keys without writing them. */
+/*
+ * The batch at `sequence` has hidden or revealed keys without writing them.
+ * That is a gap, unless it was reported as a handover.
+ */
 void changes_report_gap(struct changes *changes, uint64_t sequence);
 
 /* Readers of the store see all up to `sequence`. */

@@ -517,7 +517,7 @@ expect_next(struct feed_reader *reader, enum feed_result result)
 }
 
 static void
-the_feed_has_gaps_at_the_handover_and_no_pieces_or_purges(void)
+the_feed_has_the_handover_and_no_pieces_or_purges(void)
 {
 	struct feed_reader *readers[2];
 	struct buffer absent = {0};
@@ -540,9 +540,13 @@ the_feed_has_gaps_at_the_handover_and_no_pieces_or_purges(void)
 	expect_next(readers[1], FEED_NOTHING);
 	world_run_until(&world, source, SLOTS_DONE, NULL);
 	for (int i = 0; i < 2; i++) {
-		expect_next(readers[i], FEED_GAP);
-		feed_reader_close(readers[i]);
-		readers[i] = follow(feeds[i]);
+		struct change change = {0};
+		uint64_t sequence;
+
+		CU_ASSERT_EQUAL(
+		    feed_reader_next(readers[i], &change, &sequence),
+		    FEED_CHANGE);
+		CU_ASSERT_TRUE(change_is_handover(&change) && change.is_last);
 	}
 	world_settle(&world);
 	for (int i = 0; i < 2; i++) {
@@ -575,8 +579,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(the_source_keeps_keys_that_the_target_has_not_acquired),
 	    SUITE_CASE(progress_and_routing_follow_the_steps),
 	    SUITE_CASE(db_check_passes_during_and_after_a_move),
-	    SUITE_CASE(
-		the_feed_has_gaps_at_the_handover_and_no_pieces_or_purges),
+	    SUITE_CASE(the_feed_has_the_handover_and_no_pieces_or_purges),
 	};
 
 	return suite_run("move_driver", cases, SUITE_COUNT(cases), argc, argv);

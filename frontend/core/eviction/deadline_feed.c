@@ -26,7 +26,7 @@ deadline_feed_stop(struct deadline_feed *feed)
 	feed->feed = NULL;
 }
 
-/* Returns false at a gap. */
+/* Returns false at a gap, and at a handover, which reveals keys. */
 static bool
 apply_changes(struct deadline_feed *feed, uint64_t sequence)
 {
@@ -37,6 +37,8 @@ apply_changes(struct deadline_feed *feed, uint64_t sequence)
 
 	do {
 		result = feed_reader_next(feed->reader, &change, &ignored);
+		if (result == FEED_CHANGE && change_is_handover(&change))
+			result = FEED_GAP;
 		if (result != FEED_CHANGE || change.kind != CHANGE_PUT ||
 		    change.deadline_ms == 0)
 			continue;

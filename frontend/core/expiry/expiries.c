@@ -11,6 +11,7 @@
 #include "common/os/random.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/expiry/expiry_index.h"
+#include "frontend/core/expiry/expiry_moves.h"
 #include "frontend/core/expiry/expiry_rebuild.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/expiry/event_classes.h"
@@ -70,7 +71,15 @@ struct expiries {
 	bool is_gathered; /* the next write is ready to be sent */
 	bool is_whole; /* the index has all deadlines: no rebuild runs */
 	struct expiry_rebuild rebuild;
+	struct expiry_moves moves; /* none while the rebuild runs */
 };
+
+/* Returns true if a successor can continue from the cursor without a scan. */
+static bool
+is_complete(const struct expiries *expiries)
+{
+	return expiries->is_whole && expiries->moves.first == NULL;
+}
 
 static void
 run_later(struct expiries *expiries, uint64_t ms)
@@ -96,17 +105,20 @@ follow_key(
 {
 	struct expiry_index *index = &expiries->index;
 	uint64_t new_ms = change->kind == CHANGE_PUT ? change->deadline_ms : 0;
+	struct expiry_rebuild *rebuild = expiries->is_whole
+	    ? expiry_moves_find_rebuild(&expiries->moves, change)
+	    : &expiries->rebuild;
 	bool had_expired = false;
 	uint64_t old_ms;
 
 	if (change->key.size > EXPIRY_KEY_BYTES_MAX ||
 	    change->variant == CHANGE_ELEMENTS_ONLY)
 		return STATUS_OK;
-	if (!expiries->is_whole &&
+	if (rebuild != NULL &&
 	    (refresh_view(expiries->front, change->sequence, err) !=
 		    STATUS_OK ||
-		expiry_rebuild_find_replaced(&expiries->rebuild, change,
-		    &had_expired, err) != STATUS_OK))
+		expiry_rebuild_find_replaced(
+		    rebuild, change, &had_expired, err) != STATUS_OK))
 		return err->code;
 	if (expiry_index_find(index, change->database, change->key, &old_ms,
 		err) != STATUS_OK)
@@ -132,7 +144,7 @@ follow_range(struct expiries *expiries, const struct change *change)
 		expiry_index_forget(&expiries->index, change->database, &range);
 }
 
-/* The event has begun the watcher, and earlier writes are not all indexed. */
+/* The writes before the event are not all indexed. */
 static void
 begin_rebuild(struct expiries *expiries, const struct watch_event *event)
 {
@@ -143,7 +155,7 @@ begin_rebuild(struct expiries *expiries, const struct watch_event *event)
 	    expiries->front->reads == NULL &&
 	    expiries->passed.history != event->place.history;
 
-	expiries->awaits_enabling = !is_stored && event->kind != WATCH_GAP;
+	expiries->awaits_enabling = !is_stored && event->kind == WATCH_CURSOR;
 	if (!expiries->awaits_enabling && !is_restart)
 		expiry_index_announce_gap(&expiries->index);
 	if (expiries->is_whole)
@@ -155,6 +167,7 @@ begin_rebuild(struct expiries *expiries, const struct watch_event *event)
 	/* Do not slow down a worker that has already fallen behind. */
 	rebuild->is_lossy = expiries->has_begun && !expiries->is_whole;
 	expiries->is_whole = false;
+	expiry_moves_clear(&expiries->moves);
 }
 
 /* Events are due from the time of the CONFIG SET that made this change. */
@@ -183,6 +196,12 @@ follow(struct expiries *expiries, struct error *err)
 	expiries->has_begun = true;
 	if (event->kind != WATCH_CHANGE || change->kind == CHANGE_EXPIRED)
 		return STATUS_OK;
+	if (change_is_handover(change)) {
+		if (!expiries->is_whole ||
+		    !expiry_moves_add(&expiries->moves, change))
+			begin_rebuild(expiries, event);
+		return STATUS_OK;
+	}
 	if (change->database == SYSTEM_DATABASE) {
 		if (expiries->awaits_enabling)
 			follow_enabling(expiries, change);
@@ -258,7 +277,8 @@ expire_entry(void *context, const struct entry *entry, struct error *err)
 	/* Else its range was deleted, and perhaps it was written again. */
 	if (deadline_ms == due.deadline_ms) {
 		deadline_ms = 0;
-		if (is_told)
+		if (is_told &&
+		    !expiry_moves_is_released(&expiries->moves, &due))
 			expiry_index_report(index, due.database, due.key);
 	}
 	expiry_index_change(
@@ -318,6 +338,7 @@ stop(struct expiries *expiries)
 	expiries->standby = NULL;
 	expiries->has_event = false;
 	expiries->is_gathered = false;
+	expiry_moves_clear(&expiries->moves);
 }
 
 /* Does nothing: the feed is polled on every tick. */
@@ -426,7 +447,7 @@ finish(struct expiries *expiries)
 	u64_store(expiries->next + PLACE_SEQUENCE, expiries->passed.sequence);
 	memcpy(expiries->next + PLACE_WRITER, expiries->writer,
 	    sizeof(expiries->writer));
-	expiries->next[PLACE_IS_WHOLE] = expiries->is_whole;
+	expiries->next[PLACE_IS_WHOLE] = is_complete(expiries);
 	expiries->is_gathered = true;
 }
 
@@ -444,8 +465,14 @@ search_store(struct expiries *expiries, struct error *err)
 	front->is_fresh = false;
 	if (front_refresh(front, err) != STATUS_OK)
 		return err->code;
-	if (expiries->is_whole)
+	if (is_complete(expiries))
 		return expire_due(expiries, now_ms, err);
+	if (expiries->is_whole)
+		return expire_due(expiries, now_ms, err) != STATUS_OK
+		    ? err->code
+		    : expiry_moves_continue(&expiries->moves,
+			  expiries->passed.sequence, expiries->reported_ms,
+			  err);
 	rebuild->database_count = front->limits.databases;
 	rebuild->followed_sequence = expiries->passed.sequence;
 	/* Tables have no earlier versions: the feed must be followed first. */
@@ -476,7 +503,8 @@ gather(struct expiries *expiries, struct error *err)
 	/* The step that has failed is retried after this write. */
 	if (status != STATUS_OK && expiry_index_is_empty(index))
 		return status;
-	if (!expiry_index_is_empty(index) || expiries->is_whole != was_whole ||
+	if (!expiry_index_is_empty(index) ||
+	    is_complete(expiries) != was_whole ||
 	    expiries->passed.sequence > written + PLACE_AGE_MAX)
 		finish(expiries);
 	return STATUS_OK;
@@ -523,7 +551,8 @@ lead(struct expiries *expiries, struct error *err)
 	if (!expiries->is_gathered && gather(expiries, err) != STATUS_OK)
 		return err->code;
 	is_busy = !expiries->is_gathered &&
-	    (expiries->is_busy || (expiries->has_begun && !expiries->is_whole));
+	    (expiries->is_busy ||
+		(expiries->has_begun && !is_complete(expiries)));
 	if (!expiries->is_gathered || !send(expiries, COMMAND_PUT))
 		run_later(expiries, is_busy ? BUSY_MS : TICK_MS);
 	return STATUS_OK;
@@ -614,6 +643,7 @@ expiries_start(struct front *front)
 	expiries->front = front;
 	expiry_index_init(&expiries->index, front->reader, front->cold);
 	expiries->rebuild.index = &expiries->index;
+	expiries->moves.index = &expiries->index;
 	expiries->cold.on_read = on_read;
 	random_fill(expiries->writer, sizeof(expiries->writer));
 	expiries->timer = loop_timer_create(front->loop, run, expiries);

@@ -17,7 +17,8 @@
  *
  * CONFIG SET makes the feed of every node live, so the leader follows it from
  * that command on, however late it starts. For earlier writes, and after a gap
- * in the feed, it scans the store (expiry_rebuild.h).
+ * in the feed, it scans the store (expiry_rebuild.h). A move of slots is no
+ * gap (expiry_moves.h).
  *
  * Failure    Failed steps are retried. If an expired key may go unreported, a
  *            write of CHANGE_EXPIRY_GAP_KEY disconnects subscribers on all

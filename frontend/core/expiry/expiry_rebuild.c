@@ -2,6 +2,7 @@
 
 #include "common/feed/change.h"
 #include "common/lsm/view/view_reader.h"
+#include "common/shard/slot_set.h"
 #include "frontend/core/expiry/expiry_index.h"
 
 void
@@ -125,6 +126,9 @@ index_entry(void *context, const struct entry *entry, struct error *err)
 	if (entry->deadline_ms == 0 || entry->key.size > EXPIRY_KEY_BYTES_MAX ||
 	    entry->sequence > rebuild->missed_until ||
 	    (is_due && !was_missed(rebuild, entry)))
+		return STATUS_OK;
+	if (rebuild->slots != NULL &&
+	    !slot_set_has(rebuild->slots, key_slot(entry->key)))
 		return STATUS_OK;
 	if (expiry_index_find(index, rebuild->database, entry->key, &known_ms,
 		err) != STATUS_OK)

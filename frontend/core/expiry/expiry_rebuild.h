@@ -23,9 +23,11 @@
 struct change;
 struct expiry;
 struct expiry_index;
+struct slot_set;
 
 struct expiry_rebuild {
 	struct expiry_index *index; /* borrowed */
+	const struct slot_set *slots; /* borrowed; NULL: all keys */
 	/* Writes after the first sequence, up to the second, were missed. */
 	uint64_t missed_after;
 	uint64_t missed_until;

@@ -587,6 +587,12 @@ take_step(struct watcher *watcher, struct watch_event *out)
 	switch (
 	    feed_reader_next(watcher->reader, &watcher->change, &sequence)) {
 	case FEED_CHANGE:
+		/* A copy of the keys is outdated when slots have moved. */
+		if (change_is_handover(&watcher->change) &&
+		    !watcher->has_system_keys) {
+			lose_place(watcher);
+			return STEP_ON;
+		}
 		watcher->has_change = true;
 		return run_change(watcher, out);
 	case FEED_GAP:

@@ -78,7 +78,10 @@ struct watcher_options {
 	 * Values are neither read nor sent, and idle cursors are sent sooner.
 	 */
 	bool keys_only;
-	/* Without a session: also the changes of SYSTEM_DATABASE (change.h). */
+	/*
+	 * Without a session: also the changes of SYSTEM_DATABASE (change.h).
+	 * For other watchers, a handover of slots is a gap.
+	 */
 	bool has_system_keys;
 	struct slice prefix; /* of the watched keys; copied */
 	const struct watch_cursor *after; /* NULL: from now on */

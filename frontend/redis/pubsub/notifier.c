@@ -399,7 +399,8 @@ on_system_change(struct notifier *notifier, const struct change *change)
 	notify_taken(notifier);
 	if (slice_equal(change->key, slice_of_string(EVENT_CLASSES_KEY)))
 		(void)event_classes_parse(change->value, &notifier->classes);
-	else if (event_classes_send(notifier->classes, EVENT_CLASS_EXPIRED))
+	else if (!change_is_handover(change) &&
+	    event_classes_send(notifier->classes, EVENT_CLASS_EXPIRED))
 		notifier->on_loss(notifier->context, wants_expired);
 }
 

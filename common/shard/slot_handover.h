@@ -1,0 +1,20 @@
+/*
+ * slot_handover - the value of the change that reports a RELEASE or an ACQUIRE
+ * (common/feed/change.h). Like the feed, it is in this machine's byte order.
+ */
+#ifndef COMMON_SHARD_SLOT_HANDOVER_H
+#define COMMON_SHARD_SLOT_HANDOVER_H
+
+#include <stdint.h>
+
+#include "common/shard/slot_set.h"
+
+struct slot_handover {
+	uint64_t step; /* SLOTS_RELEASE or SLOTS_ACQUIRE */
+	uint64_t released_ms; /* by the source's clock */
+	/* A lower bound of the store's later deadlines; UINT64_MAX: none. */
+	uint64_t next_deadline_ms;
+	struct slot_set slots;
+};
+
+#endif
