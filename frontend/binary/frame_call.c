@@ -18,6 +18,7 @@
 #include "frontend/binary/frame_route.h"
 #include "frontend/binary/frame_values.h"
 #include "frontend/core/store/entity_tags.h"
+#include "frontend/core/store/import_room.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/protocol/frame_format.h"
@@ -43,6 +44,7 @@ frame_call_class(const struct frame_request *request)
 		return REQUEST_LOCAL;
 	case FRAME_OPCODE_SHARD:
 	case FRAME_OPCODE_MOVE:
+	case FRAME_OPCODE_SIZES:
 	case FRAME_OPCODE_GET:
 	case FRAME_OPCODE_STAT:
 	case FRAME_OPCODE_MULTI_GET:
@@ -143,7 +145,10 @@ add_shard_figures(struct frame_reply_list *list, const struct frame_call *call)
 {
 	const struct frame_figures figures =
 	    frame_figures_read(call->server->settings, call->usage);
+	uint64_t import_bytes = import_room_bytes(call->front);
 
+	if (import_bytes != UINT64_MAX)
+		add_number(list, "import_room_bytes", import_bytes);
 	if (figures.room_bytes != UINT64_MAX)
 		add_number(list, "database_0_room_bytes", figures.room_bytes);
 	add_number(list, "backup_time", figures.backup_s);

@@ -16,7 +16,9 @@
 #include "frontend/core/messaging/messages.h"
 #include "frontend/core/session/routing.h"
 #include "frontend/core/session/session.h"
+#include "frontend/core/store/import_room.h"
 #include "frontend/core/store/reads.h"
+#include "frontend/core/store/slot_census.h"
 #include "frontend/core/store/tcp_store.h"
 #include "frontend/core/worker/front_shard.h"
 #include "frontend/core/worker/own_nodes.h"
@@ -26,6 +28,9 @@
 
 /* The first key after those under MOVE_KEY_PREFIX. */
 #define MOVE_KEYS_END "move0"
+
+/* Of a census in one reply, which must come before the client times out. */
+#define SIZES_PAGES_MAX 64u
 
 /* Bits of task->count. */
 #define FOUND_KEYS 1u
@@ -219,6 +224,37 @@ answer_move(struct front *front, const struct frame_call *call)
 	return answer;
 }
 
+/* SIZES */
+
+static enum answer
+answer_sizes(const struct frame_call *call)
+{
+	struct tcp_task *task = call->task;
+	struct slot_sizes *sizes;
+	struct error err;
+	bool is_end;
+
+	/* A cursor may be the successor of the longest key. */
+	if (call->request->value.size > KEY_BYTES_MAX + 1)
+		return refuse_request(
+		    call, FRAME_STATUS_INVALID, "the cursor is too long");
+	if (!task->is_started)
+		buffer_append_slice(&task->resume, call->request->value);
+	sizes = tcp_task_slot_sizes(task);
+	if (slot_census_step(
+		call->store, &task->resume, sizes, &is_end, &err) != STATUS_OK)
+		return fail_read(call, &err);
+	/* The cursor stays empty while the first page is on the disk. */
+	if (!is_end &&
+	    (++task->next < SIZES_PAGES_MAX || buffer_size(&task->resume) == 0))
+		return ANSWER_AGAIN;
+	slot_sizes_encode(sizes, &task->gathered);
+	buffer_append_slice(&task->gathered, buffer_slice(&task->resume));
+	frame_reply_bytes(call->out, FRAME_OPCODE_SIZES, call->request->id,
+	    buffer_slice(&task->gathered));
+	return ANSWER_REPLIED;
+}
+
 /* PUBLISH */
 
 static enum answer
@@ -311,6 +347,10 @@ check_step(struct front *front, const struct frame_call *call)
 		return refuse_request(call, FRAME_STATUS_UNAVAILABLE,
 		    "the node has just started, and has not checked its slots "
 		    "with the other shards yet");
+	if (step.kind == SLOTS_PIECE &&
+	    !import_room_admits(front, step.entries))
+		return refuse_request(call, FRAME_STATUS_NO_SPACE,
+		    "the remaining room is reserved for this shard's clients");
 	return ANSWER_DONE;
 }
 
@@ -380,6 +420,8 @@ frame_shard_intercept(struct session *session, struct frame_call *call)
 		return answer_shard(session, call);
 	if (opcode == FRAME_OPCODE_MOVE)
 		return answer_move(session->front, call);
+	if (opcode == FRAME_OPCODE_SIZES)
+		return answer_sizes(call);
 	if (opcode == FRAME_OPCODE_PUBLISH)
 		return check_publish(call);
 	return frame_opcode_is_write((uint8_t)opcode)

@@ -45,7 +45,7 @@ $(call library,frontend/kvctl,\
     node/doctor.c node/limit_verbs.c \
     node/node_verbs.c node/worker_restart.c node/table_verbs.c node/user_verbs.c \
     shard/local_shard.c shard/shard_change.c \
-    shard/move_backlog.c \
+    shard/byte_balance.c shard/move_backlog.c shard/move_sizes.c \
     shard/move_cancel.c shard/move_checks.c shard/move_meter.c shard/move_plan.c \
     shard/move_report.c shard/move_run.c shard/move_stalls.c \
     shard/move_verbs.c shard/rejoin_moves.c \
@@ -65,5 +65,6 @@ $(call unit_tests,frontend/kvctl,\
     cli/test_output cli/test_time_text cluster/test_cluster_advice \
     connect/test_client_config data/test_watch_verb \
     formats/test_import_rdb formats/test_import_reader \
+    shard/test_byte_balance \
     shard/test_move_backlog shard/test_move_plan shard/test_rejoin_slots test_keys \
     test_kvctl trace/test_top_counts trace/test_trace_line,tests/support/memory)

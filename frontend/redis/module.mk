@@ -17,7 +17,7 @@ $(call library,frontend/redis,\
     bulk/set_algebra.c bulk/staged_value.c \
     cluster/cluster_map.c cluster/cluster_replies.c cluster/cluster_route.c \
     cluster/cluster_topology.c cluster/node_role.c cluster/resp_cluster.c \
-    cluster/shard_route.c \
+    cluster/shard_route.c cluster/slot_stats.c \
     commands/count_cache.c commands/key_counter.c \
     commands/delivery_budget.c commands/delivery_size.c \
     commands/function_catalog.c commands/resp_functions.c \

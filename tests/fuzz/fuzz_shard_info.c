@@ -1,6 +1,7 @@
 /* A slot table encodes to the same bytes, and a map of a row has every slot. */
 #include "common/shard/shard_message.h"
 #include "common/shard/shard_report.h"
+#include "common/shard/slot_sizes.h"
 #include "tests/fuzz/fuzz.h"
 
 static void
@@ -68,6 +69,15 @@ check_messages(struct slice input)
 		    size - input.size);
 }
 
+static void
+check_sizes(struct slice input)
+{
+	static struct slot_sizes sum;
+	size_t size = input.size;
+
+	CHECK(!slot_sizes_add_encoded(&sum, &input) || input.size < size);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -75,5 +85,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_info(slice_of(data, size));
 	check_report(slice_of(data, size));
 	check_messages(slice_of(data, size));
+	check_sizes(slice_of(data, size));
 	return 0;
 }

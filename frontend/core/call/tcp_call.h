@@ -23,6 +23,7 @@ struct resp_list_search;
 struct resp_scan;
 struct resp_selection;
 struct settings;
+struct slot_sizes;
 struct snapshot;
 struct tcp_store;
 struct view_largest;
@@ -41,7 +42,11 @@ struct tcp_task {
 	struct buffer whole; /* a large value, in one piece */
 	struct arena memory; /* what lasts longer than a look at the store */
 	struct resp_list_search *list_search; /* in that memory */
-	struct key_counter *counter; /* likewise */
+	/* Likewise. Each word of the task costs a GET an instruction. */
+	union {
+		struct key_counter *counter;
+		struct slot_sizes *slot_sizes;
+	};
 	struct resp_scan *scan; /* likewise */
 	struct resp_selection *selection;
 	struct view_largest *largest;
@@ -67,6 +72,9 @@ tcp_task_has_begun(const struct tcp_task *task)
 	}
 	return bits != 0;
 }
+
+/* Returns the sums of a census of slots, which are zero at first. */
+struct slot_sizes *tcp_task_slot_sizes(struct tcp_task *task);
 
 /* To be called when a call with this task is done; the task is zeroed. */
 void tcp_task_deinit(struct tcp_task *task);

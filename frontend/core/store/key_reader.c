@@ -98,6 +98,22 @@ key_reader_get(struct key_reader *reader, unsigned database, struct slice key,
 	return status;
 }
 
+bool
+key_reader_find_imported(
+    struct key_reader *reader, struct slice key, struct entry *out)
+{
+	struct table_misses *misses = view_reader_defer(reader->view, NULL);
+	struct error ignored;
+	enum lookup lookup;
+	bool is_found = place(reader, 0, &key) &&
+	    view_reader_get(reader->view, key, out, &lookup, &ignored) ==
+		STATUS_OK &&
+	    lookup == LOOKUP_FOUND;
+
+	(void)view_reader_defer(reader->view, misses);
+	return is_found;
+}
+
 void
 key_reader_prefetch(struct key_reader *reader, unsigned database,
     const struct slice *keys, size_t count)

@@ -60,6 +60,13 @@ enum status
 key_reader_get(struct key_reader *reader, unsigned database, struct slice key,
     struct entry *out, bool *found, struct error *err) MUST_CHECK;
 
+/*
+ * Finds a key of database 0 even if it is foreign, and blocks on the disk.
+ * Returns false if the key is absent or cannot be read.
+ */
+bool key_reader_find_imported(
+    struct key_reader *reader, struct slice key, struct entry *out);
+
 /* Hints that these keys are looked up next. */
 void key_reader_prefetch(struct key_reader *reader, unsigned database,
     const struct slice *keys, size_t count);

@@ -1,6 +1,5 @@
 #include "frontend/kvctl/shard/move_checks.h"
 
-#include "common/base/arithmetic.h"
 #include "common/command/format_floor.h"
 #include "frontend/kvctl/cli/amount_text.h"
 #include "frontend/kvctl/cli/field.h"
@@ -20,20 +19,24 @@ require_shard(const struct deployment *deployment, unsigned number)
 				       : shard_link_fail(link, &link->failure);
 }
 
+/* Slots must also be able to leave a shard of 0.5.0, or a damaged one. */
 static void
-estimate_move(const struct shard_link *source, struct planned_move *move)
+measure_source(struct move_sizes *sizes, const struct shard_link *source)
 {
-	struct shard_size size = shard_figures_read_size(source);
-	uint64_t count = slot_set_count(&move->slots);
-	uint64_t total = u64_max(source->info.table->served_count, count);
+	struct error err;
 
-	move->bytes = size.bytes * count / total;
-	move->key_count = size.key_count * count / total;
+	if (move_sizes_measure(sizes, source, &err) == STATUS_OK)
+		return;
+	(void)kvctl_say(EXIT_DONE,
+	    "warning: the plan assumes that the slots of shard %u have equal "
+	    "sizes: %s",
+	    source->number, err.text);
+	move_sizes_assume_equal(sizes, source);
 }
 
 enum exit_code
-move_checks_estimate(
-    const struct deployment *deployment, struct move_plan *plan)
+move_checks_estimate(const struct deployment *deployment,
+    struct move_sizes *sizes, struct move_plan *plan)
 {
 	enum exit_code code = EXIT_DONE;
 
@@ -44,9 +47,11 @@ move_checks_estimate(
 		if (code == EXIT_DONE)
 			code = require_shard(deployment, move->target);
 		if (code == EXIT_DONE)
-			estimate_move(
-			    deployment_find(deployment, move->source), move);
+			measure_source(
+			    sizes, deployment_find(deployment, move->source));
 	}
+	for (size_t i = 0; i < plan->count; i++)
+		move_sizes_sum(sizes, &plan->moves[i]);
 	return code;
 }
 
@@ -263,8 +268,8 @@ check_room(const struct kvctl *kvctl, const struct shard_link *target,
 	amount_text_size(room_bytes, room);
 	return kvctl_say(EXIT_REFUSED,
 	    "shard %u would get about %s, but its disk and its size limit "
-	    "leave room for %s; make room, or add --force if these slots are "
-	    "smaller than the average",
+	    "leave room for %s, beside a reserve for its own clients; make "
+	    "room, or add --force to try anyway",
 	    target->number, needed, room);
 }
 

@@ -4,13 +4,14 @@
 
 #include "frontend/kvctl/shard/deployment.h"
 #include "frontend/kvctl/shard/move_plan.h"
+#include "frontend/kvctl/shard/move_sizes.h"
 
 /*
- * Sets the estimates of the moves. They assume that the slots of a shard have
- * equal sizes. Fails, and prints why, if a shard of a move is not up.
+ * Sets the estimates of the moves. Measures the sources that `sizes` lacks.
+ * Fails, and prints why, if a shard of a move is not up.
  */
-enum exit_code move_checks_estimate(
-    const struct deployment *deployment, struct move_plan *plan);
+enum exit_code move_checks_estimate(const struct deployment *deployment,
+    struct move_sizes *sizes, struct move_plan *plan);
 
 /* Changes nothing. Fails, and prints why, if a move should not begin. */
 enum exit_code move_checks_run(const struct kvctl *kvctl,

@@ -5,8 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/mem.h"
 #include "common/shard/move_step.h"
 #include "frontend/kvctl/cli/output.h"
+#include "frontend/kvctl/shard/byte_balance.h"
 #include "frontend/kvctl/shard/move_checks.h"
 #include "frontend/kvctl/shard/move_report.h"
 #include "frontend/kvctl/shard/move_run.h"
@@ -20,6 +22,7 @@ struct job {
 	bool is_dry;
 	struct deployment deployment;
 	struct move_plan plan;
+	struct move_sizes *sizes;
 	struct shard_set members; /* the shards that are up, and not leaving */
 	struct slot_set slots; /* of move */
 	unsigned number; /* the target of move; the shard of remove */
@@ -109,7 +112,7 @@ static enum exit_code
 present_plan(struct job *job)
 {
 	enum exit_code code =
-	    move_checks_estimate(&job->deployment, &job->plan);
+	    move_checks_estimate(&job->deployment, job->sizes, &job->plan);
 
 	if (code != EXIT_DONE)
 		return code;
@@ -148,6 +151,7 @@ run_job(struct job *job, enum exit_code (*run)(struct job *job))
 	if (arguments_number(kvctl->arguments, OPTION_RATE,
 		&job->plan.bytes_per_s, &err) != STATUS_OK)
 		return kvctl_misuse(kvctl, "%s", err.text);
+	job->sizes = mem_new(sizeof(*job->sizes));
 	code = deployment_open_joined(kvctl, &job->deployment);
 	/* Without targets, only the permission is checked. */
 	if (code == EXIT_DONE)
@@ -166,6 +170,7 @@ run_job(struct job *job, enum exit_code (*run)(struct job *job))
 		printf("nothing was changed; to run this plan, %s\n",
 		    describe_way_to_apply(job));
 	move_plan_deinit(&job->plan);
+	mem_free(job->sizes);
 	deployment_deinit(&job->deployment);
 	return code;
 }
@@ -229,14 +234,38 @@ balance_slots(struct job *job)
 	return present_and_run(job);
 }
 
+static enum exit_code
+balance_bytes(struct job *job)
+{
+	enum exit_code code = require_others(job);
+	struct error err;
+
+	for (size_t i = 0; code == EXIT_DONE && i < job->deployment.count;
+	     i++) {
+		const struct shard_link *link = &job->deployment.shards[i];
+
+		if (move_sizes_measure(job->sizes, link, &err) != STATUS_OK)
+			code = shard_link_fail(link, &err);
+	}
+	if (code != EXIT_DONE)
+		return code;
+	byte_balance_plan(&job->plan, &job->members, job->sizes->slots.bytes);
+	return present_and_run(job);
+}
+
 enum exit_code
 kvctl_shard_balance(const struct kvctl *kvctl)
 {
+	const char *by = kvctl->arguments->options[OPTION_BY];
 	struct job job = {.kvctl = kvctl,
 	    .is_dry = !arguments_has(kvctl->arguments, OPTION_APPLY) ||
 		arguments_has(kvctl->arguments, OPTION_DRY_RUN)};
 
-	return run_job(&job, balance_slots);
+	if (by == NULL || strcmp(by, "slots") == 0)
+		return run_job(&job, balance_slots);
+	if (strcmp(by, "bytes") == 0)
+		return run_job(&job, balance_bytes);
+	return kvctl_misuse(kvctl, "--by must be slots or bytes");
 }
 
 /* kvctl shard remove */

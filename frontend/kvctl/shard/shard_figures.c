@@ -31,7 +31,8 @@ add_node(struct shard_figures *figures, struct node_client *node)
 	if (node_client_call(node, &request, &reply, &ignored) != STATUS_OK)
 		return;
 	figures->room_bytes = u64_min(figures->room_bytes,
-	    find_number(&reply, "database_0_room_bytes", UINT64_MAX));
+	    find_number(&reply, "import_room_bytes",
+		find_number(&reply, "database_0_room_bytes", UINT64_MAX)));
 	figures->backup_s =
 	    u64_max(figures->backup_s, find_number(&reply, "backup_time", 0));
 	figures->cross_slot_count += find_number(&reply, "cross_slot_total", 0);

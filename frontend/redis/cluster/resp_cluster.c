@@ -8,6 +8,7 @@
 #include "frontend/core/worker/front_shard.h"
 #include "frontend/redis/cluster/cluster_replies.h"
 #include "frontend/redis/cluster/cluster_topology.h"
+#include "frontend/redis/cluster/slot_stats.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_long_read.h"
 #include "frontend/redis/protocol/resp_writer.h"
@@ -43,16 +44,19 @@ take_key(void *visitor, const struct tcp_entry *entry)
 		resp_write_bulk(&visit->task->gathered, entry->key);
 }
 
-/* Scans all keys, since they are stored in key order and not by slot. */
+/* Unless the slot is foreign, scans all keys: they are not stored by slot. */
 static enum answer
 visit_slot(struct resp_call *call, struct slot_visit *visit)
 {
+	const struct slot_table *table = tcp_store_slots(call->store);
+	bool is_end =
+	    table != NULL && !slot_table_serves(table, (int)visit->slot);
 	struct error err;
-	bool is_end;
 
 	visit->task = call->task;
 	call->task->is_started = true;
-	if (resp_scan_prefix(
+	if (!is_end &&
+	    resp_scan_prefix(
 		call, SLICE_EMPTY, take_key, visit, &is_end, &err) != STATUS_OK)
 		return resp_reply_failure(call, &err);
 	if (!is_end && !is_full(visit))
@@ -182,6 +186,7 @@ static const struct {
     {"replicas", list_replicas, NULL},
     {"shards", NULL, cluster_reply_shards},
     {"slaves", list_replicas, NULL},
+    {"slot-stats", slot_stats_run, NULL},
     {"slots", NULL, cluster_reply_slots},
 };
 

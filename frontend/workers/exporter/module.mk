@@ -2,7 +2,7 @@ $(call library,frontend/workers/exporter,advice.c backup_metrics.c cluster_view.
     database_metrics.c exposition.c \
     group_monitor.c group_stats.c stream_search.c \
     health.c history.c import_report.c key_report.c metrics_page.c node_probe.c page.c page_protocol.c process_usage.c \
-    scrape_token.c shard_report.c shard_source.c shard_view.c \
+    scrape_token.c shard_report.c shard_source.c shard_view.c slot_monitor.c \
     status_page.c status_report.c worker_metrics.c,\
     common/base common/loop common/lsm/view common/metrics common/net \
     common/executor common/ipc common/shard common/move common/types frontend/core storaged/apply \

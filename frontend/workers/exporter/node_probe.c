@@ -79,6 +79,7 @@ node_probe_open(const struct node_probe_options *options)
 	    .databases = probe->databases,
 	    .history = probe->history,
 	    .groups = options->groups,
+	    .slots = options->slots,
 	};
 	probe->shards = (struct shard_source){
 	    .runtime_directory = options->runtime_directory,

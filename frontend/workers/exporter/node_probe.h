@@ -36,6 +36,7 @@ struct node_probe_options {
 	const int *segment_fds; /* of all workers, when it is opened */
 	size_t segment_count;
 	const struct group_stats *groups; /* for node_state; may be NULL */
+	struct slot_monitor *slots; /* likewise */
 	bool has_shards; /* shards.enabled */
 	uint64_t instance_id; /* of a single node; 0: unknown */
 };

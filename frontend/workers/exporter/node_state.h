@@ -22,6 +22,7 @@
 
 struct group_stats;
 struct history;
+struct slot_monitor;
 struct view_reader;
 
 struct node_worker {
@@ -65,6 +66,7 @@ struct node_state {
 	size_t database_count;
 	const struct history *history; /* borrowed */
 	const struct group_stats *groups; /* borrowed; NULL: not measured */
+	struct slot_monitor *slots; /* likewise */
 };
 
 #endif

@@ -15,6 +15,7 @@
 #include "frontend/workers/exporter/node_probe.h"
 #include "frontend/workers/exporter/page.h"
 #include "frontend/workers/exporter/scrape_token.h"
+#include "frontend/workers/exporter/slot_monitor.h"
 #include "frontend/http/http_access.h"
 #include "frontend/http/http_assembler.h"
 #include "frontend/http/http_date.h"
@@ -33,6 +34,7 @@
 struct pages {
 	struct node_probe *probe;
 	struct group_monitor *groups; /* NULL: they are not measured */
+	struct slot_monitor *slots; /* NULL without shards.enabled */
 	struct scrape_token *token; /* NULL: there is none */
 	struct http_hosts *hosts; /* NULL: any name will do */
 	/* No path of ours has a key in it, and no request a body. */
@@ -271,7 +273,8 @@ groups_open(struct front *front)
 }
 
 static struct node_probe *
-probe_open(const struct settings *settings, const struct group_monitor *groups)
+probe_open(const struct settings *settings, const struct group_monitor *groups,
+    struct slot_monitor *slots)
 {
 	size_t count = (size_t)settings_u64(settings, "segments");
 	int *fds = mem_new_array(count + 1, sizeof(*fds));
@@ -285,6 +288,7 @@ probe_open(const struct settings *settings, const struct group_monitor *groups)
 	    .segment_fds = fds,
 	    .segment_count = count,
 	    .groups = groups != NULL ? group_monitor_stats(groups) : NULL,
+	    .slots = slots,
 	    .http_address = settings_has(settings, "http_addr")
 		? settings_string(settings, "http_addr")
 		: NULL,
@@ -341,7 +345,9 @@ pages_open(struct front *front, struct net_options *options)
 	pages->hosts = http_hosts_open(settings);
 	pages->limits.hosts = pages->hosts;
 	pages->groups = groups_open(front);
-	pages->probe = probe_open(settings, pages->groups);
+	if (settings_has(settings, "shards"))
+		pages->slots = slot_monitor_start(front);
+	pages->probe = probe_open(settings, pages->groups, pages->slots);
 	options->input_bytes_max = INPUT_BYTES_MAX;
 	options->output_bytes_high = OUTPUT_BYTES_HIGH;
 	options->stall_ms += STALL_EXTRA_MS;
@@ -357,6 +363,7 @@ pages_close(void *context)
 
 	node_probe_close(pages->probe);
 	group_monitor_close(pages->groups);
+	slot_monitor_close(pages->slots);
 	scrape_token_close(pages->token);
 	http_hosts_close(pages->hosts);
 	buffer_deinit(&pages->page);

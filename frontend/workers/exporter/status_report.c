@@ -15,6 +15,7 @@
 #include "frontend/workers/exporter/import_report.h"
 #include "frontend/workers/exporter/key_report.h"
 #include "frontend/workers/exporter/shard_report.h"
+#include "frontend/workers/exporter/slot_monitor.h"
 #include "frontend/workers/exporter/worker_metrics.h"
 
 #define NS_PER_MS 1000000u
@@ -144,6 +145,26 @@ after_ms(struct slice query)
 	return number;
 }
 
+static void
+largest_slots_append(struct buffer *out, const struct largest_slots *largest)
+{
+	if (largest->count == 0)
+		return;
+	buffer_printf(out, ",\"largest_slots\":{\"slots\":[");
+	for (size_t i = 0; i < largest->count; i++) {
+		const struct large_slot *slot = &largest->slots[i];
+
+		buffer_printf(
+		    out, "%s{\"slot\":%d", i > 0 ? "," : "", slot->slot);
+		json_member_number(out, "keys", slot->keys);
+		json_member_number(out, "bytes", slot->bytes);
+		buffer_append_byte(out, '}');
+	}
+	buffer_append_byte(out, ']');
+	json_member_number(out, "measured_ms", largest->measured_ms);
+	buffer_append_byte(out, '}');
+}
+
 void
 status_report_append(
     struct buffer *out, const struct node_state *node, struct slice query)
@@ -181,6 +202,8 @@ status_report_append(
 		buffer_append_slice(out, node->cluster.report);
 	buffer_printf(out, ",\"deployment\":");
 	shard_report_append_json(out, &node->shards, node->now_ms);
+	if (node->slots != NULL)
+		largest_slots_append(out, slot_monitor_poll(node->slots));
 	buffer_printf(out, ",\"history\":");
 	history_append(out, node->history, after_ms(query));
 	buffer_append_byte(out, '}');

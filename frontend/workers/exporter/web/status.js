@@ -30,6 +30,8 @@
  *     bytes: number}} Move
  * @typedef {{id: string, number: number, is_waiting: boolean,
  *     is_map_frozen: boolean, shards: Shard[], move?: Move}} Deployment
+ * @typedef {{slots: {slot: number, keys: number, bytes: number}[],
+ *     measured_ms: number}} LargestSlots
  * @typedef {{verified_s: number, memory_entries: number, memory_bytes: number,
  *     tables: number, table_bytes: number, debt_bytes: number}} Store
  * @typedef {{database: number, bytes?: number,
@@ -43,7 +45,7 @@
  *     commit: string, store_id: string, now_ms: number, advice: Advice[],
  *     workers: Worker[], store: Store, databases: Database[],
  *     commands: Command[], imports: Import[], key_counts: KeyCount[],
- *     http_addr?: string,
+ *     http_addr?: string, largest_slots?: LargestSlots,
  *     backup: {last_s: number, archived_s?: number, targets: Target[]},
  *     is_in_cluster: boolean, cluster: Cluster | null,
  *     deployment: Deployment | null, history: History}} Status
@@ -459,6 +461,18 @@ function describeMove(move) {
 	}
 }
 
+/** @param {Status} now */
+function describeLargestSlots(now) {
+	if (now.largest_slots === undefined)
+		return [];
+	const {slots, measured_ms: measuredMs} = now.largest_slots;
+	const age = duration(Math.max(now.now_ms - measuredMs, 0) / 1000);
+	const sizes = slots.map((each) => `${each.slot} (${bytes(each.bytes)}, ` +
+		`${count(each.keys)} ${each.keys === 1 ? "key" : "keys"})`);
+	return [make("p", "note",
+		`This shard's largest slots, ${age} ago: ${sizes.join(", ")}.`)];
+}
+
 /** @param {Deployment} deployment @param {Status} now */
 function describeShards(deployment, now) {
 	const rows = deployment.shards.map((shard) => {
@@ -477,6 +491,7 @@ function describeShards(deployment, now) {
 	return [table(["Shard", "State", "Slots", "Leader", "Last read"], rows),
 		...(deployment.move ? [make("p", "note", describeMove(deployment.move),
 			"See ", make("code", "", "kvctl shard status"), ".")] : []),
+		...describeLargestSlots(now),
 		make("p", "note", "The rest of this page shows only shard " +
 			deployment.number + ".")];
 }
