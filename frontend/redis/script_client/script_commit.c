@@ -65,6 +65,7 @@ struct script_set {
 	bool is_listed; /* in the list `done` */
 	struct buffer keys; /* to reserve after a conflict */
 	TAILQ_ENTRY(script_set) link; /* in `held` or `done` */
+	LIST_ENTRY(script_set) all_link;
 };
 
 static const struct write_result done = {.outcome = WRITE_EVALUATED};
@@ -106,6 +107,7 @@ run_again(struct script_set *set, bool is_defeat)
 static void
 set_free(struct script_set *set)
 {
+	LIST_REMOVE(set, all_link);
 	staging_close(set->staging);
 	buffer_deinit(&set->keys);
 	mem_free(set);
@@ -185,11 +187,11 @@ script_commits_resume(struct script_commits *commits)
 void
 script_commits_deinit(struct script_commits *commits)
 {
-	struct script_set *set = TAILQ_FIRST(&commits->held);
+	struct script_set *set = LIST_FIRST(&commits->all);
 
 	value_builders_close(&commits->builders);
 	while (set != NULL) {
-		struct script_set *next = TAILQ_NEXT(set, link);
+		struct script_set *next = LIST_NEXT(set, all_link);
 
 		script_calls_free(&set->calls);
 		set_free(set);
@@ -362,6 +364,7 @@ set_find(struct sorting *sorting, uint32_t number)
 
 		set->waiter.on_result = on_result;
 		set->commits = sorting->commits;
+		LIST_INSERT_HEAD(&set->commits->all, set, all_link);
 		set->is_done = sorting->is_done;
 		TAILQ_INIT(&set->calls);
 		sorting->sets = mem_resize(sorting->sets,
@@ -752,7 +755,7 @@ on_leaders_result(
 		script_calls_deliver(&set->calls, &lost);
 	else
 		take_apart(commits, &set->calls, reply, refusals, true);
-	mem_free(set);
+	set_free(set);
 }
 
 static bool
@@ -776,12 +779,13 @@ script_commit_by_leader(struct script_commits *commits,
 
 	set->waiter.on_result = on_leaders_result;
 	set->commits = commits;
+	LIST_INSERT_HEAD(&commits->all, set, all_link);
 	TAILQ_INIT(&set->calls);
 	TAILQ_CONCAT(&set->calls, calls, link);
 	if (write_submit(client, add_scripts, &scripts, &set->waiter,
 		&ignored) != STATUS_OK) {
 		refuse(set);
-		mem_free(set);
+		set_free(set);
 		return;
 	}
 	commits->due++;

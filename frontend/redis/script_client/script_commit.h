@@ -27,6 +27,7 @@ struct script_commits {
 	/* The last group that was due has its result. */
 	void (*on_settled)(void *context);
 	void *context;
+	LIST_HEAD(, script_set) all;
 	TAILQ_HEAD(, script_set) held; /* by the reservations of others */
 	/* Sets with local reads, which wait only for texts or cursors. */
 	TAILQ_HEAD(, script_set) done;
@@ -56,7 +57,7 @@ void script_commits_resume(struct script_commits *commits);
 /* Replies to the sets in `done` if their writes cannot reach a quorum. */
 void script_commits_release_done(struct script_commits *commits);
 
-/* Frees the scripts that are held back. Their sessions are already closed. */
+/* Frees the held and pending scripts. Their sessions are already closed. */
 void script_commits_deinit(struct script_commits *commits);
 
 #endif
