@@ -14,6 +14,8 @@ struct slot_handover {
 	uint64_t released_ms; /* by the source's clock */
 	/* A lower bound of the store's later deadlines; UINT64_MAX: none. */
 	uint64_t next_deadline_ms;
+	/* The flushes before this step drop no entry with a later deadline. */
+	uint64_t flushed_ms;
 	struct slot_set slots;
 };
 

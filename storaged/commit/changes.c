@@ -269,6 +269,16 @@ changes_put_event_classes(
 	return true;
 }
 
+/* Returns the clock of the latest flush, which may still be to come. */
+static uint64_t
+find_flush_clock(const struct tree *tree)
+{
+	size_t count = tree_frozen_count(tree);
+
+	return count > 0 ? tree_frozen(tree, count - 1)->point.clock_ms
+			 : tree_catalog(tree)->recovery.clock_ms;
+}
+
 void
 changes_put_handover(
     struct changes *changes, const struct entry *entry, const struct tree *tree)
@@ -290,6 +300,7 @@ changes_put_handover(
 	handover = (struct slot_handover){.step = (uint64_t)command->delta,
 	    .released_ms = state.released_ms,
 	    .next_deadline_ms = tree_least_deadline(tree, state.released_ms),
+	    .flushed_ms = find_flush_clock(tree),
 	    .slots = state.slots};
 	feed_writer_add(changes->feed,
 	    &(struct change){.sequence = entry->sequence,

@@ -9,6 +9,7 @@
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/os/random.h"
+#include "common/shard/slot_table.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/expiry/expiry_index.h"
 #include "frontend/core/expiry/expiry_moves.h"
@@ -257,6 +258,33 @@ find_followed_time(struct expiries *expiries, uint64_t *out_ms)
 
 /* Due keys */
 
+/*
+ * A RELEASE that has not been followed yet may be older than the deadline, which
+ * the target then reports. So a report of a moving key must precede RELEASE.
+ */
+static enum status
+guard_against_release(
+    struct expiries *expiries, const struct expiry *due, struct error *err)
+{
+	struct expiry_index *index = &expiries->index;
+	const struct slot_table *table = view_reader_slots(index->keys.view);
+	struct entry entry;
+	bool found;
+
+	if (table == NULL || due->database != 0 || index->requires_slots ||
+	    due->deadline_ms <= expiries->passed_ms ||
+	    slot_table_state(table, key_slot(due->key)) == SLOTS_SERVED ||
+	    expiry_moves_is_released(&expiries->moves, due))
+		return STATUS_OK;
+	if (key_reader_ask(&index->keys, SYSTEM_DATABASE,
+		slice_of_string(SLOTS_KEY), &entry, &found, err) != STATUS_OK)
+		return err->code;
+	if (!found || entry.sequence > expiries->passed.sequence)
+		return error_set(err, STATUS_BUSY, "the slots have changed");
+	expiry_index_require_slots(index, entry.sequence);
+	return STATUS_OK;
+}
+
 static enum status
 expire_entry(void *context, const struct entry *entry, struct error *err)
 {
@@ -268,7 +296,8 @@ expire_entry(void *context, const struct entry *entry, struct error *err)
 
 	if (!expiry_take_due(entry->key, &due))
 		return STATUS_OK;
-	if (expiry_index_find(
+	if (guard_against_release(expiries, &due, err) != STATUS_OK ||
+	    expiry_index_find(
 		index, due.database, due.key, &deadline_ms, err) != STATUS_OK ||
 	    (!expiries->is_whole &&
 		expiry_rebuild_should_report(
@@ -626,12 +655,13 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 	struct expiries *expiries = (struct expiries *)waiter;
 	bool is_applied = result->outcome == WRITE_EVALUATED &&
 	    result->worst == GROUP_APPLIED;
+	uint64_t retry_ms = expiries->index.requires_slots ? IDLE_MS : PAUSE_MS;
 
-	/* Another worker has written the cursor, or the outcome is unknown. */
+	/* The cursor or the slots have changed, or the outcome is unknown. */
 	if (!is_applied)
 		stop(expiries);
 	expiries->is_gathered = false;
-	run_later(expiries, is_applied ? 0 : PAUSE_MS);
+	run_later(expiries, is_applied ? 0 : retry_ms);
 }
 
 struct expiries *

@@ -56,6 +56,7 @@ expiry_index_begin(struct expiry_index *index)
 	batch_builder_reset(&index->batch);
 	index->begun = batch_builder_mark(&index->batch);
 	hash_table_deinit(&index->indexed);
+	index->requires_slots = false;
 	index->has_range = false;
 	index->earliest_ms = UINT64_MAX;
 	begin_part(index);
@@ -254,6 +255,20 @@ expiry_index_report(
 	buffer_append_slice(&index->value, key);
 	add(index, COMMAND_PUT, slice_of_string(CHANGE_EXPIRED_KEY),
 	    buffer_slice(&index->value));
+}
+
+void
+expiry_index_require_slots(struct expiry_index *index, uint64_t sequence)
+{
+	const struct command check = {.op = COMMAND_CHECK,
+	    .flags = COMMAND_IF_SEQUENCE,
+	    .sequence = sequence,
+	    .database = SYSTEM_DATABASE,
+	    .key = slice_of_string(SLOTS_KEY)};
+
+	CHECK(batch_builder_add(&index->batch, &check));
+	batch_builder_end_group(&index->batch);
+	index->requires_slots = true;
 }
 
 void

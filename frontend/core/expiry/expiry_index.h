@@ -47,6 +47,7 @@ struct expiry_index {
 	unsigned part_keys; /* changed by the current part */
 	size_t part_offset; /* of that part in the batch */
 	uint64_t earliest_ms; /* of the deadlines added; UINT64_MAX: none */
+	bool requires_slots;
 	bool has_range; /* nothing may follow in this write */
 	struct buffer key;
 	struct buffer value;
@@ -81,6 +82,9 @@ void expiry_index_change(struct expiry_index *index, unsigned database,
 /* Announces that the key has expired. */
 void expiry_index_report(
     struct expiry_index *index, unsigned database, struct slice key);
+
+/* Makes the write fail unless the slot table still has this sequence. */
+void expiry_index_require_slots(struct expiry_index *index, uint64_t sequence);
 
 /* Announces that some expired keys may go unreported. */
 void expiry_index_announce_gap(struct expiry_index *index);

@@ -60,6 +60,9 @@ expiry_moves_add(struct expiry_moves *moves, const struct change *change)
 	for (; *end != NULL; end = &(*end)->next)
 		if (slot_set_overlaps(&(*end)->handover.slots, &handover.slots))
 			return false;
+	/* Keys may have expired and vanished while the slots had no owner. */
+	if (handover.flushed_ms > handover.released_ms)
+		expiry_index_announce_gap(moves->index);
 	if (handover.next_deadline_ms == UINT64_MAX)
 		return true;
 	*end = mem_new(sizeof(**end));

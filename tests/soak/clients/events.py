@@ -4,11 +4,14 @@ A connected subscriber gets each event once and in order. It may be disconnected
 instead, which only interrupts the step.
 """
 
+import time
+
 from soak.client import Client
 from soak.link import Interrupted
 from soak.world import World
 from support.clients.http_client import HttpError
 from support.clients.http_watch import Watch
+from support.nodes.node import PATIENCE
 
 
 class Listener(Client):
@@ -28,24 +31,54 @@ class Listener(Client):
         return True
 
 
-class KeyspaceEvents(Listener):
+class KeyspaceEvents(Client):
+    """Subscribes at every shard: a key may move before it expires."""
+
+    pause_s = 0.1
+    EVENTS = b"hset", b"del", b"rpush", b"expire", b"expired"
+
+    def __init__(self, world: World, seed: int, name: str) -> None:
+        super().__init__(world, seed, name)
+        self.listeners = [self.connect(may_drop=True) for _ in world.shards]
+
     def prepare(self) -> None:
         for shard in self.world.shards:
             shard.client().call("CONFIG", "SET", "notify-keyspace-events", "KA")
 
+    def subscribe(self) -> None:
+        # An interrupted step may still cause events, under its own prefix.
+        self.prefix = self.new_key() + ":"
+        for number, listener in enumerate(self.listeners):
+            listener.shard = number
+            listener.call("PSUBSCRIBE", "__keyspace@0__:%s*" % self.prefix)
+
+    def receive_events(self) -> list[list[bytes]]:
+        """Returns those of the writer's shard first."""
+        own: list[list[bytes]] = []
+        others: list[list[bytes]] = []
+        deadline = time.monotonic() + 3 * PATIENCE
+        while len(own + others) < len(self.EVENTS):
+            if time.monotonic() > deadline:
+                assert self.world.has_faults, own + others
+                raise Interrupted("an event is missing")
+            time.sleep(self.pause_s)
+            for listener in self.listeners:
+                listener.send(("PING",))
+                events = own if listener.shard == self.link.shard else others
+                events += (message[2:]
+                           for message in iter(listener.next, [b"pong", b""]))
+        return own + others
+
     def step(self) -> None:
-        if self.needs_subscription():
-            # An interrupted step may still cause events, under its own prefix.
-            self.prefix = self.new_key() + ":"
-            self.listener.call("PSUBSCRIBE", "__keyspace@0__:%s*" % self.prefix)
+        if self.listeners[0].client is None:
+            self.subscribe()
         key = self.prefix + str(self.step_count)
         self.link.call("EVAL", "redis.call('HSET', KEYS[1], 'f', 1)", 1, key)
         self.link.transaction(("DEL", key), ("RPUSH", key, "job"))
         self.link.call("PEXPIRE", key, 200)
-        for event in b"hset", b"del", b"rpush", b"expire", b"expired":
-            message = self.listener.next()
-            assert message[2:] == [b"__keyspace@0__:" + key.encode(), event], (
-                message, key, event)
+        events = self.receive_events()
+        assert events == [[b"__keyspace@0__:" + key.encode(), event]
+                          for event in self.EVENTS], (key, events)
 
 
 class Messages(Listener):
