@@ -16,6 +16,7 @@
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/resp_drain.h"
 #include "frontend/redis/resp_preflight.h"
+#include "frontend/redis/resp_pipeline.h"
 #include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/server/cursor_writer.h"
 #include "frontend/redis/server/resp_server.h"
@@ -80,6 +81,7 @@ resp_exec_queue(struct resp *resp, struct request *request)
 		return ANSWER_WAITS;
 	resp_transaction_queue(transaction, &resp->call);
 	resp->queued_arguments += resp->call.count;
+	resp_pipeline_count_range(resp);
 	return ANSWER_DONE;
 }
 

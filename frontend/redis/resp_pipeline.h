@@ -15,6 +15,20 @@
 /* Commands with at most this many are limited by SESSION_WRITES_MAX alone. */
 #define PIPELINE_ARGUMENTS_FEW 5u
 
+/* What the removal of a range counts: it may remove thousands of elements. */
+#define PIPELINE_RANGE_ARGUMENTS 512u
+
+/* Counts the elements that the current command may remove without naming them. */
+static inline void
+resp_pipeline_count_range(struct resp *resp)
+{
+	/* SPOP without a count removes one. */
+	if ((resp->call.command->flags & (CMD_BULK_BY_VALUE | CMD_DENYOOM)) ==
+		CMD_BULK_BY_VALUE &&
+	    resp->call.count > 2)
+		resp->queued_arguments += PIPELINE_RANGE_ARGUMENTS;
+}
+
 /* The slow path of resp_pipeline_limit(). */
 void resp_pipeline_count(struct resp *resp, struct request *request);
 

@@ -11,6 +11,7 @@
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/resp_exec.h"
+#include "frontend/redis/resp_pipeline.h"
 #include "frontend/redis/resp_prefix_delete.h"
 #include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/server/resp_state.h"
@@ -100,6 +101,7 @@ is_bulk_write(struct resp *resp)
 		front->write_status, loop_now_ms(front->loop))};
 	struct error ignored;
 
+	resp_pipeline_count_range(resp);
 	return front_refresh(front, &ignored) == STATUS_OK &&
 	    resp_is_bulk(&resp->call, conditions);
 }
