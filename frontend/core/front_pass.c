@@ -58,7 +58,6 @@ set_passing(struct front *front, enum front_passing passing)
 	struct session *session;
 
 	front->passing = passing;
-	front_pause(front, FRONT_PAUSES_NONE, 0);
 	TAILQ_FOREACH(session, &front->sessions, link)
 		if (session->stream != NULL &&
 		    session->state == session->rest &&

@@ -223,6 +223,20 @@ close_if_late(struct session *session, uint64_t now_ms)
 		stream_close(session->stream);
 }
 
+/* A request that CLIENT PAUSE holds must not run because its worker stops. */
+static void
+refuse_if_paused(struct session *session)
+{
+	if (!session->is_paused || !session_stop_interrupts(session) ||
+	    session->stream == NULL || stream_is_ending(session->stream) ||
+	    session->writes.count > 0)
+		return;
+	session->protocol->refuse(session, STATUS_LIMITED,
+	    "not applied: this worker is stopping during a CLIENT PAUSE",
+	    stream_output(session->stream));
+	stream_finish(session->stream);
+}
+
 struct spared_sessions
 session_stop_sweep(struct front *front)
 {
@@ -242,6 +256,7 @@ session_stop_sweep(struct front *front)
 		if (front->passing == FRONT_EXPECTS_SUCCESSOR)
 			spared.delay_stop |= delays_upgrade(session, now_ms);
 		close_if_late(session, now_ms);
+		refuse_if_paused(session);
 		if (!needs_sparing(session)) {
 			session->spared_since_ms = 0;
 		} else if (!has_time(session)) {

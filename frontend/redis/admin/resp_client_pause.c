@@ -2,9 +2,13 @@
 #include "frontend/redis/admin/resp_client_pause.h"
 
 #include "common/codec/decimal.h"
+#include "common/codec/integer.h"
 #include "common/command/key_space.h"
+#include "common/os/clock.h"
 #include "frontend/core/bus.h"
+#include "frontend/core/front_handover.h"
 #include "frontend/core/front_port.h"
+#include "frontend/core/session/session_settling.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/commands/script_header.h"
@@ -17,6 +21,8 @@
 #define POLL_MS 2u
 /* A shorter pause could end between two polls, and so waits for nothing. */
 #define AWAITED_MS_MIN 10
+/* The arguments of resp_part_pause(). */
+#define PAUSE_WORDS 3u
 
 /* Returns true if the script of an EVAL or EVALSHA has the flag no-writes. */
 static bool
@@ -75,6 +81,9 @@ resp_pause_holds(struct resp *resp)
 	    resp->question != NULL || resp->client.is_sentinel ||
 	    call->command->kind == KIND_CLIENT_UNPAUSE)
 		return false;
+	/* The pause may be waiting for the script that is to be killed. */
+	if (call->command->run == resp_run_script_kill)
+		return false;
 	if (!resp->is_in_multi)
 		check_may_write(&may_write, call);
 	else if (call->command->kind == KIND_EXEC)
@@ -92,6 +101,9 @@ has_earlier_writes(const struct front *front)
 {
 	const struct session *session;
 
+	/* After a restart, the old process finishes the requests that it has. */
+	if (!adoption_is_over(front->adoption))
+		return true;
 	TAILQ_FOREACH(session, &front->sessions, link)
 		if (pending_writes_has_older(
 			&session->writes, front->pause_start_ns) &&
@@ -102,8 +114,9 @@ has_earlier_writes(const struct front *front)
 }
 
 /*
- * Arguments: the milliseconds, and what waits; none: it ends. The answer is not
- * empty while writes from before the pause are in flight.
+ * Arguments: the milliseconds, what waits, and the time of the command; none:
+ * the pause ends. A repeated request does not undo a later CLIENT UNPAUSE. The
+ * answer is not empty while writes from before the pause are in flight.
  */
 void
 resp_part_pause(struct resp_server *server, const struct slice *arguments,
@@ -112,13 +125,16 @@ resp_part_pause(struct resp_server *server, const struct slice *arguments,
 	struct front *front = server->tcp->front;
 	int64_t ms;
 
-	if (count == 2 && decimal_parse(arguments[0], &ms) && ms >= 0)
+	if (count != PAUSE_WORDS || !decimal_parse(arguments[0], &ms) ||
+	    ms < 0 || arguments[2].size != sizeof(uint64_t)) {
+		server->unpaused_ns = clock_monotonic_ns(&clock_system);
+		front_pause(front, FRONT_PAUSES_NONE, 0);
+	} else if (u64_load(arguments[2].data) >= server->unpaused_ns) {
 		front_pause(front,
 		    resp_is_word(arguments[1], "write") ? FRONT_PAUSES_WRITES
 							: FRONT_PAUSES_ALL,
 		    (uint64_t)ms);
-	else
-		front_pause(front, FRONT_PAUSES_NONE, 0);
+	}
 	resp_server_watch(server);
 	if (front->pause != FRONT_PAUSES_NONE && has_earlier_writes(front))
 		buffer_append_byte(out, 1);
@@ -129,7 +145,7 @@ resp_part_pause(struct resp_server *server, const struct slice *arguments,
  * extends the pause, which therefore counts from the reply.
  */
 static bool
-awaits_earlier_writes(struct resp_call *call, const struct slice words[2])
+awaits_earlier_writes(struct resp_call *call, const struct slice *words)
 {
 	struct slice answers;
 	struct resp *resp;
@@ -137,7 +153,8 @@ awaits_earlier_writes(struct resp_call *call, const struct slice words[2])
 	if (call->identity->session == NULL || !resp_may_wait(resp_of(call)))
 		return false;
 	resp = resp_of(call);
-	if (!resp_server_ask(call, resp_part_pause, words, 2, &answers))
+	if (!resp_server_ask(
+		call, resp_part_pause, words, PAUSE_WORDS, &answers))
 		return true;
 	/* CLIENT UNPAUSE may have ended the pause. */
 	if (answers.size == 0 || resp->tcp->front->pause == FRONT_PAUSES_NONE)
@@ -146,10 +163,29 @@ awaits_earlier_writes(struct resp_call *call, const struct slice words[2])
 	return true;
 }
 
+/* The successor waits for this process to end, so the command cannot wait here. */
+static enum answer
+leave_to_successor(struct resp_call *call)
+{
+	struct resp *resp = resp_of(call);
+
+	if (!session_is_passable(resp->session))
+		return resp_refuse(call,
+		    "ERR this worker is stopping, and writes may be in flight: "
+		    "try again");
+	bus_question_close(resp->question);
+	resp->question = NULL;
+	session_set_paused(resp->session, true);
+	return ANSWER_WAITS;
+}
+
 enum answer
 resp_run_client_pause(struct resp_call *call)
 {
-	struct slice words[2] = {call->arguments[2], slice_of_string("all")};
+	const struct session *session = call->identity->session;
+	uint8_t now[sizeof(uint64_t)];
+	struct slice words[PAUSE_WORDS] = {call->arguments[2],
+	    slice_of_string("all"), slice_of(now, sizeof(now))};
 	int64_t ms;
 
 	if (call->count > 4)
@@ -161,9 +197,13 @@ resp_run_client_pause(struct resp_call *call)
 	if (!resp_is_word(words[1], "write") && !resp_is_word(words[1], "all"))
 		return resp_refuse(
 		    call, "ERR CLIENT PAUSE mode must be WRITE or ALL");
+	if (session != NULL && session->front->stage != FRONT_SERVES &&
+	    resp_may_wait(resp_of(call)))
+		return leave_to_successor(call);
+	u64_store(now, clock_monotonic_ns(&clock_system));
 	if (ms >= AWAITED_MS_MIN && awaits_earlier_writes(call, words))
 		return ANSWER_WAITS;
-	return resp_server_broadcast(call, resp_part_pause, words, 2);
+	return resp_server_broadcast(call, resp_part_pause, words, PAUSE_WORDS);
 }
 
 enum answer

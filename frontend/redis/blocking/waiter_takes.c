@@ -265,8 +265,13 @@ waiter_send(struct waiter *waiter, struct blocked_key_link *place)
 
 	if (!waiter_is_authorized(waiter))
 		return false;
-	/* In a handover, the successor pops for a client that has blocked. */
-	if ((waiter->has_waited && session_is_frozen(waiter->resp->session)) ||
+	/*
+	 * A client that has blocked gets its element after a CLIENT PAUSE, and
+	 * in a handover from the successor.
+	 */
+	if ((waiter->has_waited &&
+		(waiters->front->pause != FRONT_PAUSES_NONE ||
+		    session_is_frozen(waiter->resp->session))) ||
 	    write_submit_draft(client, add_group, place, &draft, &ignored) !=
 		STATUS_OK) {
 		waiters_retry_later(waiters);
