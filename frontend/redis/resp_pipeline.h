@@ -15,7 +15,7 @@
 /* Commands with at most this many are limited by SESSION_WRITES_MAX alone. */
 #define PIPELINE_ARGUMENTS_FEW 5u
 
-/* What the removal of a range counts: it may remove thousands of elements. */
+/* The weight of a range removal, which may remove thousands of elements. */
 #define PIPELINE_RANGE_ARGUMENTS 512u
 
 /* Counts the elements that the current command may remove without naming them. */

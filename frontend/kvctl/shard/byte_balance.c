@@ -7,7 +7,7 @@
 
 #define TOLERANCE_DIVISOR 50
 
-/* So many empty slots between two that move also do, to keep ranges whole. */
+/* Empty slots between two that move join them, up to this many in a row. */
 #define EMPTY_RUN_MAX 64
 
 struct balance {
