@@ -69,6 +69,7 @@ struct progress {
 	_Atomic uint64_t sent[WRITERS];
 	_Atomic uint64_t answered[WRITERS];
 	atomic_bool running; /* verified, and writing */
+	atomic_bool has_cut_begun;
 	atomic_bool is_cut;
 	_Atomic uint64_t verified; /* keys */
 };
@@ -310,6 +311,7 @@ write_group(struct load *load, bool registers, bool *late)
 	unsigned count = registers
 	    ? WRITERS
 	    : 1 + (unsigned)rng_below(&load->stage->rng, WRITERS);
+	bool is_binding;
 	bool ok;
 
 	for (unsigned w = 0; w < count; w++) {
@@ -333,8 +335,13 @@ write_group(struct load *load, bool registers, bool *late)
 		};
 	}
 	ok = engine_write(load->engine, requests, count, &err) == STATUS_OK;
+	/*
+	 * ext4 can report success for a sync that the shutdown has aborted. After
+	 * a real power cut, no process is left to send that answer.
+	 */
+	is_binding = !registers && !atomic_load(&progress->has_cut_begun);
 	for (unsigned w = 0; w < count; w++) {
-		if (ok && requests[w].status == STATUS_OK && !registers)
+		if (ok && requests[w].status == STATUS_OK && is_binding)
 			atomic_store(&progress->answered[w], load->numbers[w]);
 		if (ok && requests[w].status == STATUS_OK)
 			*late |= was_cut;
@@ -555,6 +562,7 @@ one_life(struct stage *stage, bool is_last, uint64_t *cuts)
 	pid_t child;
 
 	atomic_store(&stage->progress->running, false);
+	atomic_store(&stage->progress->has_cut_begun, false);
 	atomic_store(&stage->progress->is_cut, false);
 	renew_runtime(stage);
 	(void)rng_next(&stage->rng);
@@ -570,6 +578,7 @@ one_life(struct stage *stage, bool is_last, uint64_t *cuts)
 		int disk = open(stage->mount, O_RDONLY | O_CLOEXEC);
 
 		nap_ms(load_ms);
+		atomic_store(&stage->progress->has_cut_begun, true);
 		must(disk >= 0 && ioctl(disk, FS_IOC_SHUTDOWN_CODE, &flag) == 0,
 		    "FS_IOC_SHUTDOWN");
 		atomic_store(&stage->progress->is_cut, true);
