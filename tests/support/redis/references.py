@@ -27,6 +27,7 @@ INTEGER = r" (0|-?[1-9]\d{0,17})"
 ROWS = [
     ("client", "(no-touch|setinfo)( .*)?", ("8.0", *REDIS_8)),
     ("client", "kill( .*)? maxage .*", REDIS_8),
+    ("cluster", "slot-stats( .*)?", REDIS_8),
     # Redis 7.0 checks the key before it rejects a malformed range.
     ("bitcount", r"\S+(?!%s%s( bit| byte)?$) .*" % (INTEGER, INTEGER), REDIS_8),
     ("bitpos", r"\S+ \S+(?!%s(%s( bit| byte)?)?$) .*" % (INTEGER, INTEGER),
