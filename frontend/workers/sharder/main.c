@@ -93,6 +93,17 @@ on_start(void *context, struct worker *worker, struct error *err)
 	return STATUS_OK;
 }
 
+#ifdef __SANITIZE_THREAD__
+const char *__tsan_default_options(void);
+
+/* on_close() may exit without joining the threads. */
+const char *
+__tsan_default_options(void)
+{
+	return "report_thread_leaks=0";
+}
+#endif
+
 static void
 on_close(void *context)
 {
