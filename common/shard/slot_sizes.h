@@ -1,4 +1,4 @@
-/* slot_sizes - the keys and bytes of each slot. Bytes: FORMAT.md, "Slot sizes". */
+/* slot_sizes - the keys and bytes of each slot. FORMAT.md has the encoding. */
 #ifndef COMMON_SHARD_SLOT_SIZES_H
 #define COMMON_SHARD_SLOT_SIZES_H
 
@@ -18,7 +18,7 @@ struct slot_sizes {
 
 void slot_sizes_encode(const struct slot_sizes *sizes, struct buffer *out);
 
-/* Consumes encoded sizes, and adds them. Returns false if they are malformed. */
+/* Consumes and adds encoded sizes. Returns false if they are malformed. */
 bool slot_sizes_add_encoded(struct slot_sizes *sum, struct slice *input);
 
 /* Sorts slots by a column of their sizes, and equal ones by their number. */

@@ -18,7 +18,7 @@
 #include "frontend/binary/frame_route.h"
 #include "frontend/binary/frame_values.h"
 #include "frontend/core/store/entity_tags.h"
-#include "frontend/core/store/import_room.h"
+#include "frontend/core/session/import_room.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/protocol/frame_format.h"

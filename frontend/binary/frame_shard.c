@@ -16,7 +16,7 @@
 #include "frontend/core/messaging/messages.h"
 #include "frontend/core/session/routing.h"
 #include "frontend/core/session/session.h"
-#include "frontend/core/store/import_room.h"
+#include "frontend/core/session/import_room.h"
 #include "frontend/core/store/reads.h"
 #include "frontend/core/store/slot_census.h"
 #include "frontend/core/store/tcp_store.h"

@@ -30,7 +30,7 @@ $(call library,frontend/core,\
     store/element_walk.c store/queue_probe.c store/write_effect.c \
     store/key_reader.c store/reads.c store/stored_map.c \
     store/tcp_reader.c store/value_chunks.c store/value_view.c \
-    store/import_room.c store/pin_timer.c store/slot_census.c \
+    session/import_room.c store/pin_timer.c store/slot_census.c \
     store/lookups.c store/snapshots.c store/sparse_scan.c store/write_status.c \
     trace/trace_sampler.c trace/trace_words.c \
     uses/read_times.c uses/use_history.c \

@@ -18,7 +18,7 @@
 /* The weight of a range removal, which may remove thousands of elements. */
 #define PIPELINE_RANGE_ARGUMENTS 512u
 
-/* Counts the elements that the current command may remove without naming them. */
+/* Counts the elements that the command may remove without naming them. */
 static inline void
 resp_pipeline_count_range(struct resp *resp)
 {

@@ -69,7 +69,7 @@ void changes_begin(struct changes *changes, const struct batch *batch,
 bool changes_put_event_classes(struct changes *changes,
     const struct entry *entry, const struct tree *tree);
 
-/* Takes an entry of the system database, and reports a RELEASE or an ACQUIRE. */
+/* Takes an entry of the system database, and reports RELEASE or ACQUIRE. */
 void changes_put_handover(struct changes *changes, const struct entry *entry,
     const struct tree *tree);
 

@@ -259,7 +259,7 @@ find_followed_time(struct expiries *expiries, uint64_t *out_ms)
 /* Due keys */
 
 /*
- * A RELEASE that has not been followed yet may be older than the deadline, which
+ * A RELEASE that was not followed yet may be older than the deadline, which
  * the target then reports. So a report of a moving key must precede RELEASE.
  */
 static enum status

@@ -232,7 +232,7 @@ refuse_if_paused(struct session *session)
 	    session->writes.count > 0)
 		return;
 	session->protocol->refuse(session, STATUS_LIMITED,
-	    "not applied: this worker is stopping during a CLIENT PAUSE",
+	    "refused: this worker is stopping during a CLIENT PAUSE",
 	    stream_output(session->stream));
 	stream_finish(session->stream);
 }

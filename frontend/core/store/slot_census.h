@@ -1,5 +1,5 @@
 /*
- * slot_census - measures the slots that a store serves, by a scan of database 0.
+ * slot_census - measures the served slots, by a scan of database 0.
  *
  * Counters for each slot would need the old size of every written key, which is
  * one more lookup for each SET. A census costs nothing until it is requested.

@@ -101,7 +101,7 @@ has_earlier_writes(const struct front *front)
 {
 	const struct session *session;
 
-	/* After a restart, the old process finishes the requests that it has. */
+	/* After a restart, the old process finishes its open requests. */
 	if (!adoption_is_over(front->adoption))
 		return true;
 	TAILQ_FOREACH(session, &front->sessions, link)
@@ -163,7 +163,7 @@ awaits_earlier_writes(struct resp_call *call, const struct slice *words)
 	return true;
 }
 
-/* The successor waits for this process to end, so the command cannot wait here. */
+/* The successor waits for this process to end, so PAUSE cannot wait here. */
 static enum answer
 leave_to_successor(struct resp_call *call)
 {

@@ -1,4 +1,4 @@
-/* slot_stats - CLUSTER SLOT-STATS, with the metrics key-count and memory-bytes. */
+/* slot_stats - CLUSTER SLOT-STATS, with key-count and memory-bytes. */
 #ifndef FRONTEND_REDIS_CLUSTER_SLOT_STATS_H
 #define FRONTEND_REDIS_CLUSTER_SLOT_STATS_H
 

@@ -1,5 +1,5 @@
 /*
- * slot_monitor - finds a shard's largest slots in the background, for the status
+ * slot_monitor - finds a shard's largest slots on a thread, for the status
  * page. A census (frontend/core/store/slot_census.h) advances only while the
  * page is requested, and the pause after it grows with its duration.
  *

@@ -2,8 +2,8 @@
  * import_room - the room that a move of slots may take at its target. A reserve
  * on the disk and under the size limit stays free for the target's own clients.
  */
-#ifndef FRONTEND_CORE_STORE_IMPORT_ROOM_H
-#define FRONTEND_CORE_STORE_IMPORT_ROOM_H
+#ifndef FRONTEND_CORE_SESSION_IMPORT_ROOM_H
+#define FRONTEND_CORE_SESSION_IMPORT_ROOM_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,4 +1,4 @@
-#include "frontend/core/store/import_room.h"
+#include "frontend/core/session/import_room.h"
 
 #include "common/base/arithmetic.h"
 #include "common/os/file_system.h"
