@@ -336,7 +336,7 @@ write_group(struct load *load, bool registers, bool *late)
 	}
 	ok = engine_write(load->engine, requests, count, &err) == STATUS_OK;
 	/*
-	 * ext4 can report success for a sync that the shutdown has aborted. After
+	 * ext4 can report success for a sync that the shutdown aborts. After
 	 * a real power cut, no process is left to send that answer.
 	 */
 	is_binding = !registers && !atomic_load(&progress->has_cut_begun);
