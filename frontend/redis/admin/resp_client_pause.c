@@ -157,7 +157,10 @@ awaits_earlier_writes(struct resp_call *call, const struct slice *words)
 		call, resp_part_pause, words, PAUSE_WORDS, &answers))
 		return true;
 	/* CLIENT UNPAUSE may have ended the pause. */
-	if (answers.size == 0 || resp->tcp->front->pause == FRONT_PAUSES_NONE)
+	if (resp->tcp->front->pause == FRONT_PAUSES_NONE)
+		return false;
+	/* The bus misses this worker while its successor takes the socket. */
+	if (answers.size == 0 && !has_earlier_writes(resp->tcp->front))
 		return false;
 	bus_question_repeat(resp->question, POLL_MS);
 	return true;
