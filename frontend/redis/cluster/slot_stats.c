@@ -1,6 +1,5 @@
 #include "frontend/redis/cluster/slot_stats.h"
 
-#include "common/base/arithmetic.h"
 #include "common/codec/decimal.h"
 #include "common/shard/slot_table.h"
 #include "frontend/core/store/slot_census.h"
@@ -118,7 +117,7 @@ write_reply(struct resp_call *call, const struct query *query,
     const struct slot_sizes *sizes)
 {
 	const struct slot_table *table = tcp_store_slots(call->store);
-	uint16_t slots[KEY_SLOTS];
+	uint16_t slots[KEY_SLOTS] = {0};
 	size_t count = 0;
 
 	for (int slot = query->first; slot <= query->last; slot++)
@@ -128,7 +127,8 @@ write_reply(struct resp_call *call, const struct query *query,
 		slot_sizes_sort(
 		    query->order == BY_KEYS ? sizes->keys : sizes->bytes,
 		    !query->is_ascending, slots, count);
-	count = u64_min(count, (uint64_t)query->limit);
+	if (count > (size_t)query->limit)
+		count = (size_t)query->limit;
 	resp_write_array(call->out, count);
 	for (size_t i = 0; i < count; i++)
 		write_slot(call, sizes, slots[i]);
