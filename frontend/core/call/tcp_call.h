@@ -35,6 +35,7 @@ struct view_largest;
 struct tcp_task {
 	bool is_started;
 	bool is_from_first; /* a search that has begun with the first key */
+	bool has_slot_sizes;
 	uint32_t next;
 	uint64_t count;
 	struct buffer resume;
@@ -72,6 +73,9 @@ tcp_task_has_begun(const struct tcp_task *task)
 	}
 	return bits != 0;
 }
+
+/* Returns false while too many other tasks run a census of slots. */
+bool tcp_task_may_sum_slots(const struct tcp_task *task);
 
 /* Returns the sums of a census of slots, which are zero at first. */
 struct slot_sizes *tcp_task_slot_sizes(struct tcp_task *task);

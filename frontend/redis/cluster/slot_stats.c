@@ -144,6 +144,9 @@ step_stats(struct resp_call *call)
 
 	if (!parse_query(call, &query))
 		return ANSWER_REPLIED;
+	/* A transaction makes all runs at once, so it cannot wait its turn. */
+	if (call->may_move && !tcp_task_may_sum_slots(call->task))
+		return ANSWER_AGAIN;
 	sizes = tcp_task_slot_sizes(call->task);
 	if (slot_census_step(call->store, &call->task->resume, sizes, &is_end,
 		&err) != STATUS_OK)
