@@ -13,11 +13,10 @@
 #include "frontend/kvctl/formats/import_contents.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/cli/progress.h"
-#include "frontend/kvctl/migration/function_libraries.h"
 #include "frontend/kvctl/migration/deadline.h"
 #include "frontend/kvctl/migration/deadline_pass.h"
 #include "frontend/kvctl/migration/import_mark.h"
-#include "frontend/kvctl/migration/node_writer.h"
+#include "frontend/kvctl/migration/target_marks.h"
 #include "frontend/kvctl/migration/redis_client.h"
 #include "frontend/kvctl/migration/redis_server.h"
 #include "frontend/kvctl/migration/stream_applier.h"
@@ -35,7 +34,7 @@ struct aof_import {
 	bool is_truncated; /* the last file ends inside a command or a MULTI */
 	uint64_t errors_max;
 	uint64_t losses_left; /* keys and commands that may still be left out */
-	struct node_writer writer;
+	struct target_set targets;
 	struct stream_applier *applier;
 	struct progress progress;
 
@@ -136,17 +135,18 @@ name_copy(const struct aof_files *files, struct copy_name *out)
 static bool
 is_resumable(const struct aof_import *import, struct copy_name copy)
 {
+	const struct import_mark mark = target_marks_common(&import->targets);
 	const struct aof_files *files = &import->files;
 
 	/*
 	 * Release 0.3.0 wrote no checksum. Its position did not count commands
 	 * in the base of a directory.
 	 */
-	if (import->writer.mark.copy.offset == 0 &&
+	if (mark.copy.offset == 0 &&
 	    (files->count == 1 || !import->base.has_commands))
 		copy.offset = 0;
-	return copy_name_equal(&import->writer.mark.copy, &copy) &&
-	    import->writer.mark.position <= aof_files_size(files);
+	return copy_name_equal(&mark.copy, &copy) &&
+	    target_marks_furthest(&import->targets) <= aof_files_size(files);
 }
 
 static enum status
@@ -164,36 +164,45 @@ begin(struct aof_import *import, struct error *err)
 	bool replaces = arguments_has(arguments, OPTION_REPLACE);
 	bool needs_partial =
 	    import->is_truncated && !arguments_has(arguments, OPTION_PARTIAL);
-	struct redis_databases used;
+	struct target_set *set = &import->targets;
+	bool has_keys = false;
 
 	name_copy(&import->files, &mark.copy);
-	if (node_writer_load_mark(&import->writer, err) != STATUS_OK ||
-	    node_writer_add_targets(&import->writer, 0, DATABASE_MAX, err) !=
-		STATUS_OK)
+	/* For a single store, the user needs no right to CONFIG. */
+	if ((set->is_sharded &&
+		target_set_count_databases(set, err) != STATUS_OK) ||
+	    target_marks_load(set, MARK_KEY, err) != STATUS_OK ||
+	    target_set_declare(set, err) != STATUS_OK ||
+	    target_set_check_shards(set, err) != STATUS_OK)
 		return err->code;
 	if (is_resumable(import, mark.copy))
 		return STATUS_OK;
-	if (node_link_run(&import->writer.link, read_databases, &used, err) !=
-	    STATUS_OK)
-		return err->code;
-	if (used.last >= 0 && !replaces)
+	FOR_EACH_TARGET(target, set) {
+		struct redis_databases used;
+
+		if (node_link_run(&target->writer.link, read_databases, &used,
+			err) != STATUS_OK)
+			return err->code;
+		has_keys |= used.last >= 0;
+	}
+	if (has_keys && !replaces)
 		return error_set(err, STATUS_INVALID,
 		    "the node has keys, which the commands of the AOF would "
 		    "change: --replace deletes them all");
-	if (used.last >= 0 && needs_partial)
+	if (has_keys && needs_partial)
 		return error_set(err, STATUS_INVALID,
 		    "the AOF ends in the middle of a command or a MULTI, so "
 		    "nothing was deleted; add --partial to replace the node's "
 		    "keys with the complete commands");
 	if (import_takes_libraries(import->kvctl) &&
-	    function_libraries_require_none(&import->writer.link,
+	    target_set_require_no_libraries(set,
 		replaces && !needs_partial, err) != STATUS_OK)
 		return needs_partial
 		    ? error_wrap(err,
 			  "the AOF is truncated, so --replace needs --partial")
 		    : err->code;
-	return node_writer_mark(
-	    &import->writer, &mark, used.last >= 0 ? "FLUSHALL" : NULL, err);
+	return has_keys ? target_marks_restart(set, &mark, err)
+			: target_marks_write(set, &mark, err);
 }
 
 /* -- The base -- */
@@ -203,14 +212,14 @@ write_base(struct aof_import *import)
 {
 	const struct import_options options = {
 	    .kvctl = import->kvctl,
-	    .writer = &import->writer,
+	    .targets = &import->targets,
 	    .path = import->files.base,
 	    .errors_max = import->errors_max,
 	    .is_base = true,
 	    .is_known = true,
 	    .holds_deadlines = true,
 	};
-	struct import_mark mark = import->writer.mark;
+	struct import_mark mark = target_marks_common(&import->targets);
 	struct import_counts counts = {.is_whole = true};
 	struct error err;
 
@@ -224,7 +233,7 @@ write_base(struct aof_import *import)
 	mark.phase = IMPORT_FOLLOWING;
 	mark.horizon_ms = DEADLINE_HORIZON_NONE;
 	mark.holds_fields = import->base.has_field_deadlines;
-	return node_writer_mark(&import->writer, &mark, NULL, &err) == STATUS_OK
+	return target_marks_write(&import->targets, &mark, &err) == STATUS_OK
 	    ? EXIT_DONE
 	    : kvctl_fail(&err);
 }
@@ -250,14 +259,13 @@ static enum status
 do_files(struct aof_import *import, struct error *err)
 {
 	const struct stream_applier_options options = {
-	    .writer = &import->writer,
-	    .scope = {.database = -1},
+	    .targets = &import->targets,
 	    .is_aof = true,
 	    .skipped = import->kvctl->arguments->options[OPTION_SKIP],
 	    .losses_left = &import->losses_left};
 	const struct aof_reader reader = {&import->bytes, on_bytes, import};
 	const struct aof_files *files = &import->files;
-	uint64_t done = import->writer.mark.position;
+	uint64_t done = target_marks_common(&import->targets).position;
 
 	import->applier = stream_applier_create(&options);
 	if (stream_applier_review_failures(import->applier, err) != STATUS_OK)
@@ -280,27 +288,32 @@ do_files(struct aof_import *import, struct error *err)
 
 /* -- The end -- */
 
-/* Has keys end at their own time, and removes the mark. */
+/* Has keys end at their own time, and removes the marks. */
 static enum status
 finish(struct aof_import *import, struct error *err)
 {
-	struct deadline_pass pass = {.link = &import->writer.link,
-	    .releases_fields = import->writer.mark.holds_fields};
-	const struct redis_reply *reply;
-	struct redis_databases used;
+	struct target_set *set = &import->targets;
 
-	/* The mark does not protect these writes from another store. */
-	pass.link->nodes.is_bound = true;
-	if (node_writer_flush(&import->writer, err) != STATUS_OK ||
-	    node_link_run(&import->writer.link, read_databases, &used, err) !=
-		STATUS_OK)
+	FOR_EACH_TARGET(target, set) {
+		struct deadline_pass pass = {.link = &target->writer.link,
+		    .first_database = (uint8_t)target->first_database,
+		    .releases_fields = target->writer.mark.holds_fields};
+		struct redis_databases used;
+
+		/* The mark does not protect these writes from another store. */
+		pass.link->nodes.is_bound = true;
+		if (node_writer_flush(&target->writer, err) != STATUS_OK ||
+		    node_link_run(pass.link, read_databases, &used, err) !=
+			STATUS_OK)
+			return err->code;
+		if (used.last > 0 && target->last_database > 0)
+			pass.last_database = (uint8_t)used.last;
+		if (deadline_pass_run(&pass, err) != STATUS_OK)
+			return err->code;
+	}
+	if (target_set_check_shards(set, err) != STATUS_OK)
 		return err->code;
-	pass.last_database = (uint8_t)(used.last < 0 ? 0 : used.last);
-	if (deadline_pass_run(&pass, err) != STATUS_OK)
-		return err->code;
-	return node_link_request(pass.link, 0,
-	    WORDS(slice_of_string("DEL"), slice_of_string(MARK_KEY)), &reply,
-	    err);
+	return target_marks_delete(set, err);
 }
 
 /* Returns DONE if the node has all that the AOF has. */
@@ -316,6 +329,7 @@ report_result(const struct aof_import *import)
 	    progress_seconds(&import->progress));
 	if (left_out[0] != '\0')
 		printf("left out: %s\n", left_out);
+	import_report_split(stream_applier_count(import->applier).split);
 	if (buffer_size(&import->bytes) > 0 ||
 	    stream_applier_count(import->applier).is_in_multi)
 		return kvctl_say(EXIT_REFUSED,
@@ -359,7 +373,7 @@ run(struct aof_import *import)
 		return code;
 	if (begin(import, &err) != STATUS_OK)
 		return kvctl_fail(&err);
-	if (import->writer.mark.phase == IMPORT_COPYING)
+	if (target_marks_common(&import->targets).phase == IMPORT_COPYING)
 		code = write_base(import);
 	if (code != EXIT_DONE)
 		return code;
@@ -407,9 +421,9 @@ enum exit_code
 import_aof(const struct kvctl *kvctl, const char *path)
 {
 	struct aof_import import = {.kvctl = kvctl,
-	    .writer = {.link = {.consistency = CONSISTENCY_QUORUM,
+	    .targets = {.pattern = {.consistency = CONSISTENCY_QUORUM,
 			   .is_patient = true},
-		.mark_key = MARK_KEY},
+		.scope.database = -1},
 	    .progress.started_ms = moment_ms()};
 	/* Options that select entries do not apply to commands. */
 	static const enum option others[] = {OPTION_PREFIX, OPTION_START,
@@ -428,13 +442,13 @@ import_aof(const struct kvctl *kvctl, const char *path)
 	    aof_files_find(path, &import.files, &err) != STATUS_OK)
 		code = kvctl_refuse(&err);
 	if (code == EXIT_DONE)
-		code = import_open_writer(kvctl, &import.writer);
+		code = import_open_targets(kvctl, &import.targets);
 	import.losses_left = import.errors_max;
 	if (code == EXIT_DONE)
 		code = run(&import);
 	stream_applier_close(import.applier);
 	buffer_deinit(&import.bytes);
-	node_writer_discard_evicted(&import.writer);
-	node_writer_deinit(&import.writer);
+	target_marks_discard_evicted(&import.targets);
+	target_set_deinit(&import.targets);
 	return code;
 }

@@ -5,7 +5,6 @@
 #include <stdio.h>
 
 #include "common/base/mem.h"
-#include "common/codec/decimal.h"
 #include "common/command/limits.h"
 #include "common/os/file_system.h"
 
@@ -15,35 +14,10 @@
 #include "frontend/kvctl/connect/redis_login.h"
 #include "frontend/kvctl/live/source_check.h"
 #include "frontend/kvctl/migration/deadline.h"
-#include "frontend/kvctl/migration/redis_reply.h"
 #include "frontend/kvctl/migration/replica_link.h"
 
 /* The interval at which a Redis Cluster is checked for resharding. */
 #define LAYOUT_CHECK_MS 2000
-
-/* -- The node -- */
-
-static enum status
-count_databases(struct live_import *live, struct error *err)
-{
-	const struct redis_reply *reply;
-	const struct slice words[] = {slice_of_string("CONFIG"),
-	    slice_of_string("GET"), slice_of_string("databases")};
-	int64_t count = 0;
-
-	live->last_database = (uint8_t)live->scope.target;
-	if (live->scope.database >= 0)
-		return STATUS_OK;
-	if (node_link_request(&live->writer.link, 0, words, 3, &reply, err) !=
-	    STATUS_OK)
-		return err->code;
-	if (reply->span != 3 || !decimal_parse(reply[2].text, &count) ||
-	    count < 1 || count > 256)
-		return error_set(err, STATUS_VERSION,
-		    "the node does not report its number of databases");
-	live->last_database = (uint8_t)(count - 1);
-	return STATUS_OK;
-}
 
 /* -- The source -- */
 
@@ -74,8 +48,8 @@ restore_source(struct live_import *live, struct error *err)
 
 	if (!facts->refuses_writes)
 		return STATUS_OK;
-	if (live->writer.mark.phase != IMPORT_FOLLOWING ||
-	    live->writer.mark.horizon_ms == DEADLINE_HORIZON_NONE) {
+	if (live_import_mark(live).phase != IMPORT_FOLLOWING ||
+	    live_import_mark(live).horizon_ms == DEADLINE_HORIZON_NONE) {
 		import_print("the source refuses writes since an earlier "
 			     "cutover; %s undoes that",
 		    facts->undo);
@@ -185,8 +159,8 @@ deinit(struct live_group *group)
 		spool_close(live->spool);
 		/* --finish needs the mark to keep what is left. */
 		if (!arguments_has(live->kvctl->arguments, OPTION_FINISH))
-			node_writer_discard_evicted(&live->writer);
-		node_writer_deinit(&live->writer);
+			target_marks_discard_evicted(&live->targets);
+		target_set_deinit(&live->targets);
 		redis_source_deinit(&live->source);
 	}
 	mem_free(group->imports);
@@ -199,43 +173,48 @@ static enum status
 prepare(struct live_import *live, struct error *err)
 {
 	live->losses_left = live->errors_max;
-	live->writer.mark_key = live->mark_key;
-	live->writer.mark_database = live->scope.target;
-	live->writer.link.consistency = CONSISTENCY_QUORUM;
-	live->writer.link.is_patient = true;
-	live->writer.link.may_retry = live_import_may_wait;
-	live->writer.link.context = live;
-	if (live_group_adopt(live, err) != STATUS_OK ||
+	if (target_set_count_databases(&live->targets, err) != STATUS_OK ||
+	    live_group_adopt(live, err) != STATUS_OK ||
 	    spool_open(file_system_real(), live->folder, &live->spool, err) !=
 		STATUS_OK ||
-	    node_writer_load_mark(&live->writer, err) != STATUS_OK)
+	    target_marks_load(&live->targets, live->mark_key, err) != STATUS_OK)
 		return err->code;
-	if (live->writer.mark.phase == IMPORT_FOREIGN)
-		return error_set(err, STATUS_VERSION,
-		    "the node's key %s is not an import position that this "
-		    "release can read",
-		    live->mark_key);
-	return count_databases(live, err);
+	FOR_EACH_TARGET(target, &live->targets)
+		if (target->writer.mark.phase == IMPORT_FOREIGN)
+			return error_set(err, STATUS_VERSION,
+			    "the node's key %s is not an import position that "
+			    "this release can read",
+			    target->writer.mark_key);
+	return STATUS_OK;
 }
 
-static enum status
-add_targets(struct live_import *live, struct error *err)
+static enum exit_code
+open_targets(struct live_import *live)
 {
-	return node_writer_add_targets(&live->writer,
-	    (unsigned)live->scope.target,
-	    live->scope.database < 0 ? DATABASE_MAX
-				     : (unsigned)live->scope.target,
-	    err);
+	struct target_set *set = &live->targets;
+
+	set->scope = live->scope;
+	set->is_other_mark = live_import_is_mark;
+	set->context = live;
+	if (!import_is_check(live->kvctl))
+		set->pattern =
+		    (struct node_link){.consistency = CONSISTENCY_QUORUM,
+			.is_patient = true,
+			.may_retry = live_import_may_wait,
+			.context = live};
+	return import_open_targets(live->kvctl, set);
 }
 
 static enum exit_code
 run_check(struct live_group *group)
 {
 	enum exit_code worst =
-	    import_open_writer(group->imports->kvctl, &group->imports->writer);
+	    open_targets(group->imports);
 	struct error err;
 
-	if (add_targets(group->imports, &err) != STATUS_OK)
+	if (worst != EXIT_DONE)
+		return worst;
+	if (target_set_declare(&group->imports->targets, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 
 	FOR_EACH_IMPORT(live, group) {
@@ -266,12 +245,12 @@ begin(struct live_group *group)
 		enum exit_code code;
 
 		if (survey(live, &err) == STATUS_OK &&
-		    add_targets(live, &err) == STATUS_OK &&
+		    target_set_declare(&live->targets, &err) == STATUS_OK &&
 		    live_import_check_target(live, &err) == STATUS_OK)
 			continue;
 		code = kvctl_fail(&err);
 		if (code == EXIT_UNREACHABLE &&
-		    live->writer.mark.phase != IMPORT_NONE)
+		    live_import_mark(live).phase != IMPORT_NONE)
 			live_import_hint_finish();
 		return code;
 	}
@@ -326,7 +305,7 @@ run(struct live_group *group)
 	if (import_is_check(first->kvctl))
 		return run_check(group);
 	FOR_EACH_IMPORT(live, group)
-		if ((code = import_open_writer(live->kvctl, &live->writer)) !=
+		if ((code = open_targets(live)) !=
 		    EXIT_DONE)
 			return code;
 	if (live_group_save(group, &err) != STATUS_OK)
@@ -334,12 +313,12 @@ run(struct live_group *group)
 	FOR_EACH_IMPORT(live, group) {
 		if (prepare(live, &err) != STATUS_OK)
 			return kvctl_fail(&err);
-		is_switched |= live->writer.mark.phase == IMPORT_SWITCHED;
+		is_switched |= live_import_mark(live).phase == IMPORT_SWITCHED;
 	}
 	if (is_switched)
 		return live_import_finish(group);
 	if (arguments_has(arguments, OPTION_FINISH))
-		return add_targets(group->imports, &err) == STATUS_OK
+		return target_set_declare(&group->imports->targets, &err) == STATUS_OK
 		    ? live_import_finish_alone(group)
 		    : kvctl_fail(&err);
 	code = begin(group);

@@ -17,7 +17,7 @@
 #include "frontend/kvctl/import/import_scan.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/shard/shard_selection.h"
-#include "frontend/kvctl/migration/node_writer.h"
+#include "frontend/kvctl/migration/target_set.h"
 #include "frontend/kvctl/migration/redis_address.h"
 
 #define ERRORS_MAX_DEFAULT 10
@@ -177,16 +177,17 @@ write_file(struct import_options *options, struct import_counts *counts)
 	return code;
 }
 
-/* Refuses several shards before the whole source is read. */
+/* Finds a shard that is down before the whole source is read. */
 static enum exit_code
-check_scan_target(const struct kvctl *kvctl)
+check_scan_target(const struct import_options *options)
 {
+	const struct kvctl *kvctl = options->kvctl;
 	struct error ignored;
 
 	if (arguments_has(kvctl->arguments, OPTION_SHARD))
 		return kvctl_misuse(kvctl, "--shard is for files");
 	return node_client_probe(kvctl, &ignored) == STATUS_OK
-	    ? import_refuse_shards(kvctl)
+	    ? import_open_targets(kvctl, options->targets)
 	    : EXIT_DONE;
 }
 
@@ -195,7 +196,7 @@ import_by_scan(struct import_options *options)
 {
 	struct import_counts counts = {0};
 	struct import_scan scan;
-	enum exit_code code = check_scan_target(options->kvctl);
+	enum exit_code code = check_scan_target(options);
 
 	if (code == EXIT_DONE)
 		code = import_scan_copy(options->kvctl, options->path, &scan);
@@ -263,10 +264,10 @@ kvctl_import(const struct kvctl *kvctl)
 	static const enum option live[] = {OPTION_SWITCH, OPTION_COMPARE,
 	    OPTION_EXEC, OPTION_RATE, OPTION_FINISH, OPTION_COUNT};
 	struct import_contents contents = {0};
-	struct node_writer writer = {0};
+	struct target_set targets = {.scope.database = -1};
 	struct import_options options = {.kvctl = kvctl,
 	    .path = "-",
-	    .writer = &writer,
+	    .targets = &targets,
 	    .contents = &contents};
 	char base[PATH_BYTES_MAX];
 	struct error err;
@@ -293,9 +294,9 @@ kvctl_import(const struct kvctl *kvctl)
 			return import_aof(kvctl, options.path);
 		code = arguments_has(kvctl->arguments, OPTION_SHARD)
 		    ? kvctl_misuse(kvctl, "--shard cannot be used with an AOF")
-		    : import_open_writer(kvctl, &writer);
+		    : import_open_targets(kvctl, &targets);
 		if (code == EXIT_DONE &&
-		    (node_writer_add_targets(&writer, 0, DATABASE_MAX, &err) !=
+		    (target_set_declare(&targets, &err) !=
 			    STATUS_OK ||
 			import_aof_base(kvctl, options.path, base, &err) !=
 			    STATUS_OK))
@@ -307,6 +308,6 @@ kvctl_import(const struct kvctl *kvctl)
 	if (code == EXIT_DONE)
 		code =
 		    is_url ? import_by_scan(&options) : import_file(&options);
-	node_writer_deinit(&writer);
+	target_set_deinit(&targets);
 	return code;
 }

@@ -162,6 +162,21 @@ compare_node(void *context, const struct key_page *page, struct error *err)
 	return compare_page(comparison, keys, count, true, err);
 }
 
+static enum status
+compare_targets(struct comparison *comparison, struct error *err)
+{
+	struct live_import *live = comparison->live;
+
+	FOR_EACH_TARGET(target, &live->targets)
+		if (import_target_has_database(
+			target, (int)comparison->target) &&
+		    node_link_scan(&target->writer.link, comparison->target,
+			&live->scope.keys, compare_node, comparison,
+			err) != STATUS_OK)
+			return err->code;
+	return STATUS_OK;
+}
+
 /* Selects a database of the source; *exists is false if it has fewer. */
 static enum status
 select_database(struct comparison *comparison, int database, bool *exists,
@@ -193,7 +208,7 @@ select_database(struct comparison *comparison, int database, bool *exists,
 static enum status
 check_database_count(struct comparison *comparison, struct error *err)
 {
-	unsigned last = comparison->live->last_database;
+	unsigned last = target_set_last_database(&comparison->live->targets);
 	struct redis_databases used;
 
 	if (redis_server_databases(comparison->source, &used, err) != STATUS_OK)
@@ -212,7 +227,7 @@ compare_databases(
 {
 	struct live_import *live = comparison->live;
 	int first = live->scope.database < 0 ? 0 : live->scope.database;
-	int last = live->scope.database < 0 ? live->last_database : first;
+	int last = live->scope.database < 0 ? (int)target_set_last_database(&live->targets) : first;
 
 	if (live->scope.database < 0 &&
 	    check_database_count(comparison, err) != STATUS_OK)
@@ -226,9 +241,7 @@ compare_databases(
 		if (!exists)
 			break;
 		if (compare_source(comparison, page, err) != STATUS_OK ||
-		    node_link_scan(&live->writer.link, comparison->target,
-			&live->scope.keys, compare_node, comparison,
-			err) != STATUS_OK)
+		    compare_targets(comparison, err) != STATUS_OK)
 			return err->code;
 	}
 	return STATUS_OK;

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "common/os/clock.h"
 #include "frontend/kvctl/cli/output.h"
@@ -218,7 +219,7 @@ compare_chunk(struct chunk *chunk, struct error *err)
 			&is_reached, err) != STATUS_OK ||
 		    (!is_reached && read_source(chunk, err) != STATUS_OK))
 			return err->code;
-	if (node_link_run(&comparison->live->writer.link, read_node, chunk,
+	if (node_link_run(comparison_link(comparison, chunk->keys->key), read_node, chunk,
 		err) != STATUS_OK)
 		return err->code;
 	at = redis_reply_first(chunk->node_reply);
@@ -257,10 +258,21 @@ next_chunk(struct chunk *chunk, const struct compared_key *end)
 		/* A Redis Cluster refuses a MULTI with keys of two slots. */
 		if (bytes > CHUNK_BYTES ||
 		    (chunk->comparison->live->facts.is_in_cluster &&
-			key_slot(key->key) != key_slot(first->key)))
+			key_slot(key->key) != key_slot(first->key)) ||
+		    comparison_link(chunk->comparison, key->key) !=
+			comparison_link(chunk->comparison, first->key))
 			break;
 	}
 	return chunk->count > 0;
+}
+
+static int
+compare_slots(const void *first, const void *second)
+{
+	const struct compared_key *a = first;
+	const struct compared_key *b = second;
+
+	return key_slot(a->key) - key_slot(b->key);
 }
 
 /* All chunks are read first, so the replication lag is awaited only once. */
@@ -270,6 +282,9 @@ comparison_chunks(struct comparison *comparison, struct compared_key *keys,
 {
 	struct chunk chunk = {.comparison = comparison, .keys = keys};
 
+	/* A chunk ends where the shard changes. */
+	if (comparison->live->targets.is_sharded && count > 1)
+		qsort(keys, count, sizeof(*keys), compare_slots);
 	while (next_chunk(&chunk, keys + count))
 		if (read_source(&chunk, err) != STATUS_OK)
 			return err->code;

@@ -39,6 +39,16 @@ struct comparison {
 	uint64_t different;
 };
 
+/* Returns the link to the node or shard that has the key. */
+static inline struct node_link *
+comparison_link(const struct comparison *comparison, struct slice key)
+{
+	struct import_target *target = target_set_find(
+	    &comparison->live->targets, comparison->target, key);
+
+	return &target->writer.link;
+}
+
 /*
  * Executes a MULTI with `queued` commands on the source. *out is the reply to
  * EXEC, which has one more element.

@@ -12,7 +12,7 @@ struct lists {
 };
 
 static enum status
-read_lists(struct comparison *comparison, struct lists *out, struct error *err)
+read_source(struct comparison *comparison, struct lists *out, struct error *err)
 {
 	const struct redis_reply *reply;
 	struct stream_point point;
@@ -35,8 +35,7 @@ read_lists(struct comparison *comparison, struct lists *out, struct error *err)
 		    STATUS_OK)
 			return err->code;
 	}
-	return node_link_run(&comparison->live->writer.link,
-	    function_libraries_read, &out->node, err);
+	return STATUS_OK;
 }
 
 static void
@@ -95,12 +94,18 @@ comparison_libraries(struct comparison *comparison, struct error *err)
 
 	if (!import_takes_libraries(comparison->live->kvctl))
 		return STATUS_OK;
-	status = read_lists(comparison, &lists, err);
-	if (status == STATUS_OK &&
-	    (lists.source.is_hidden || lists.node.is_hidden))
-		status = check_hidden(comparison, err);
-	else if (status == STATUS_OK)
-		compare_lists(comparison, &lists);
+	status = read_source(comparison, &lists, err);
+	FOR_EACH_TARGET(target, &comparison->live->targets) {
+		if (status != STATUS_OK || !target->takes_libraries)
+			continue;
+		status = node_link_run(&target->writer.link,
+		    function_libraries_read, &lists.node, err);
+		if (status == STATUS_OK &&
+		    (lists.source.is_hidden || lists.node.is_hidden))
+			status = check_hidden(comparison, err);
+		else if (status == STATUS_OK)
+			compare_lists(comparison, &lists);
+	}
 	function_libraries_deinit(&lists.source);
 	function_libraries_deinit(&lists.node);
 	return status;

@@ -47,12 +47,12 @@ format_scope(const struct live_import *live, char out[SCOPE_BYTES])
 }
 
 static void
-name_mark(struct live_import *live, const char *name)
+name_mark(const struct live_import *live, const char *name, char *out)
 {
 	char scope[SCOPE_BYTES];
 
 	format_scope(live, scope);
-	snprintf(live->mark_key, sizeof(live->mark_key),
+	snprintf(out, sizeof(live->mark_key),
 	    IMPORT_MARK_PREFIX "%s%s", name, scope);
 }
 
@@ -188,7 +188,7 @@ live_group_discover(struct live_group *group, const struct live_import *pattern,
 		if (group->count > 1)
 			assign_shard(
 			    live, &group->layout.shards[live - group->imports]);
-		name_mark(live, name);
+		name_mark(live, name, live->mark_key);
 	}
 	return STATUS_OK;
 }
@@ -224,6 +224,9 @@ live_group_check_layout(struct live_group *group, struct error *err)
 {
 	struct slice nodes;
 
+	FOR_EACH_IMPORT(live, group)
+		if (target_set_check_shards(&live->targets, err) != STATUS_OK)
+			return err->code;
 	/* The first lookup found the node unreachable, or loading. */
 	if (group->layout.count == 0 && group->imports->facts.is_in_cluster)
 		return error_set(err, STATUS_UNAVAILABLE,
@@ -249,15 +252,15 @@ continues_mark(const struct live_import *live, const struct frame_entry *entry,
     char name[REDIS_ADDRESS_ENDPOINT_BYTES_MAX])
 {
 	struct slice rest = text_behind(entry->key, strlen(IMPORT_MARK_PREFIX));
-	char scope[SCOPE_BYTES];
+	char import[sizeof(live->mark_key)];
+	char key[IMPORT_MARK_KEY_BYTES];
 	struct import_mark mark;
-	size_t size;
 
 	text_copy(name, REDIS_ADDRESS_ENDPOINT_BYTES_MAX, rest);
-	size = strcspn(name, SCOPE_MARKERS);
-	name[size] = '\0';
-	format_scope(live, scope);
-	return slice_equal(text_behind(rest, size), slice_of_string(scope)) &&
+	name[strcspn(name, SCOPE_MARKERS)] = '\0';
+	name_mark(live, name, import);
+	target_marks_key(live->targets.targets, import, key);
+	return slice_equal(entry->key, slice_of_string(key)) &&
 	    import_mark_read(entry->value, &mark) &&
 	    import_mark_is_of(&mark, source->id, source->previous_id);
 }
@@ -266,17 +269,20 @@ enum status
 live_group_adopt(struct live_import *live, struct error *err)
 {
 	char name[REDIS_ADDRESS_ENDPOINT_BYTES_MAX];
+	struct import_target *first = live->targets.targets;
+	char key[IMPORT_MARK_KEY_BYTES];
 	struct source_replication source;
 	struct frame_reply reply;
 	struct frame_entry entry;
 
 	/* The writer of the mark retries, and the survey reports the source. */
-	if (import_mark_list(&live->writer.link.nodes,
-		(unsigned)live->scope.target, &reply, err) != STATUS_OK)
+	if (import_mark_list(&first->writer.link.nodes, first->first_database,
+ live->targets.is_sharded, &reply, err) != STATUS_OK)
 		return failover_is_passing(err->code) ? STATUS_OK : err->code;
+	target_marks_key(first, live->mark_key, key);
 	for (struct slice list = reply.list;
 	     frame_reply_next_entry(&list, &entry);)
-		if (slice_equal(entry.key, slice_of_string(live->mark_key)))
+		if (slice_equal(entry.key, slice_of_string(key)))
 			return STATUS_OK;
 	if (reply.count == 0 ||
 	    redis_source_replication(&live->source, &source, err) != STATUS_OK)
@@ -287,7 +293,7 @@ live_group_adopt(struct live_import *live, struct error *err)
 		import_print("continuing the import from %s, which has the "
 			     "same replication history",
 		    name);
-		name_mark(live, name);
+		name_mark(live, name, live->mark_key);
 		if (live->group->count == 1)
 			name_folder(live->kvctl, name, live->folder);
 		break;

@@ -17,20 +17,17 @@ static void
 enter_stream(struct live_import *live)
 {
 	const struct stream_applier_options options = {
-	    .writer = &live->writer,
-	    .scope = live->scope,
+	    .targets = &live->targets,
 	    .skipped = live->kvctl->arguments->options[OPTION_SKIP],
 	    .skips_libraries = !live_import_takes_libraries(live),
 	    .losses_left = &live->losses_left,
-	    .on_clear = live_import_delete_range,
-	    .context = live,
 	};
+	const struct import_mark mark = live_import_mark(live);
 
 	live->applier = stream_applier_create(&options);
 	live->received_ms = clock_wall_ms(&clock_system);
-	live->dropped = live->writer.mark.position;
-	spool_reader_init(&live->reader, live->spool, &live->writer.mark.copy,
-	    live->writer.mark.position);
+	live->dropped = mark.position;
+	spool_reader_init(&live->reader, live->spool, &mark.copy, mark.position);
 }
 
 void
@@ -44,6 +41,7 @@ live_import_leave_stream(struct live_import *live)
 	    live->applier, left_out, sizeof(left_out));
 	if (left_out[0] != '\0')
 		import_print("commands left out: %s", left_out);
+	import_report_split(stream_applier_count(live->applier).split);
 	stream_applier_close(live->applier);
 	live->applier = NULL;
 	spool_reader_deinit(&live->reader);
@@ -55,6 +53,7 @@ static enum status
 settle(struct live_import *live, struct error *err)
 {
 	for (;;) {
+		const struct import_mark mark = live_import_mark(live);
 		struct replica_state state;
 		struct spool_extent extent;
 		enum status status = STATUS_OK;
@@ -63,9 +62,9 @@ settle(struct live_import *live, struct error *err)
 		if (state.phase == REPLICA_FAILED)
 			return error_copy(err, &state.failure);
 		extent = spool_look(live->spool);
-		if (live->writer.mark.phase == IMPORT_FOLLOWING &&
+		if (mark.phase == IMPORT_FOLLOWING &&
 		    !live->needs_snapshot && extent.id[0] != '\0' &&
-		    copy_name_equal(&live->writer.mark.copy, &extent.copy)) {
+		    copy_name_equal(&mark.copy, &extent.copy)) {
 			enter_stream(live);
 			return STATUS_OK;
 		}
@@ -95,10 +94,10 @@ catch_up(struct live_import *live, uint64_t timeout_ms, struct error *err)
 	stream_applier_set_id(live->applier, extent.id);
 	if (stream_applier_flush(live->applier, err) != STATUS_OK)
 		return err->code;
-	if (live->writer.mark.position - live->dropped >= SPOOL_SEGMENT_BYTES) {
-		live->dropped = live->writer.mark.position;
+	if (live_import_mark(live).position - live->dropped >= SPOOL_SEGMENT_BYTES) {
+		live->dropped = live_import_mark(live).position;
 		if (spool_drop_until(live->spool, &live->reader.copy,
-			live->writer.mark.position, err) != STATUS_OK)
+			live->dropped, err) != STATUS_OK)
 			return err->code;
 	}
 	replica_link_look(live->link, &state);
@@ -190,17 +189,21 @@ enum status
 live_import_pass(
     struct live_import *live, uint64_t horizon_ms, struct error *err)
 {
-	struct deadline_pass pass = {.link = &live->writer.link,
-	    .first_database = (uint8_t)live->scope.target,
-	    .last_database = live->last_database,
-	    .range = live->scope.keys,
-	    .horizon_ms = horizon_ms,
-	    .releases_fields =
-		horizon_ms == 0 && live->writer.mark.holds_fields,
-	    .on_page = live->applier != NULL ? take_pieces : NULL,
-	    .context = live};
+	FOR_EACH_TARGET(target, &live->targets) {
+		struct deadline_pass pass = {.link = &target->writer.link,
+		    .first_database = (uint8_t)target->first_database,
+		    .last_database = (uint8_t)target->last_database,
+		    .range = live->scope.keys,
+		    .horizon_ms = horizon_ms,
+		    .releases_fields =
+			horizon_ms == 0 && target->writer.mark.holds_fields,
+		    .on_page = live->applier != NULL ? take_pieces : NULL,
+		    .context = live};
 
-	return deadline_pass_run(&pass, err);
+		if (deadline_pass_run(&pass, err) != STATUS_OK)
+			return err->code;
+	}
+	return STATUS_OK;
 }
 
 enum status
@@ -210,7 +213,7 @@ live_import_set_horizon(
 	enum status status;
 
 	do {
-		uint64_t before_ms = live->writer.mark.horizon_ms;
+		uint64_t before_ms = live_import_mark(live).horizon_ms;
 
 		/* Until all keys are gone over, the sooner of both is true. */
 		stream_applier_set_horizon(live->applier, horizon_ms,
@@ -228,45 +231,69 @@ live_import_set_horizon(
 
 /* -- The beginning -- */
 
+/* Returns true if the spool has the stream from the first mark to the last. */
+static bool
+spool_covers_marks(const struct live_import *live)
+{
+	const struct import_mark mark = live_import_mark(live);
+	struct spool_extent extent = spool_look(live->spool);
+
+	return extent.id[0] != '\0' &&
+	    copy_name_equal(&mark.copy, &extent.copy) &&
+	    mark.position >= extent.begin &&
+	    target_marks_furthest(&live->targets) <= extent.end;
+}
+
 /* Keeps only what continues the node's mark in the spool. */
 static enum status
 fit_spool(struct live_import *live, struct error *err)
 {
-	const struct import_mark *mark = &live->writer.mark;
+	const struct import_mark mark = live_import_mark(live);
 	struct spool_extent extent = spool_look(live->spool);
 	bool is_same =
-	    extent.id[0] != '\0' && copy_name_equal(&mark->copy, &extent.copy);
+	    extent.id[0] != '\0' && copy_name_equal(&mark.copy, &extent.copy);
 
 	if (live->needs_snapshot)
 		return spool_clear(live->spool, err);
-	if (mark->phase != IMPORT_FOLLOWING)
+	if (mark.phase != IMPORT_FOLLOWING)
 		return is_same && extent.has_copy
 		    ? STATUS_OK
 		    : spool_clear(live->spool, err);
-	if (is_same && mark->position >= extent.begin &&
-	    mark->position <= extent.end)
+	if (spool_covers_marks(live))
 		return STATUS_OK;
 	return spool_resume(
-	    live->spool, &mark->copy, mark->id, mark->position, err);
+	    live->spool, &mark.copy, mark.id, mark.position, err);
 }
 
 /* Returns true if the node's copy must be replaced by a full resync. */
 static bool
 needs_snapshot(const struct live_import *live)
 {
-	const struct import_mark *mark = &live->writer.mark;
+	const struct import_mark mark = live_import_mark(live);
 
-	if (mark->phase != IMPORT_FOLLOWING)
+	if (mark.phase != IMPORT_FOLLOWING)
 		return false;
-	if (mark->failed_count > 0 &&
+	/*
+	 * After a failover, the source may continue from the first mark with
+	 * other writes than those that the other shards already have.
+	 */
+	if (mark.position != target_marks_furthest(&live->targets) &&
+	    !spool_covers_marks(live)) {
+		import_print("the shards are at different offsets, and %s "
+			     "lacks the writes between them; copying all keys "
+			     "again",
+		    live->folder);
+		return true;
+	}
+	if (mark.failed_count > 0 &&
 	    arguments_has(live->kvctl->arguments, OPTION_REPLACE)) {
 		import_print("\"%s\" failed in an earlier run; copying all "
 			     "keys again",
-		    mark->failed_command);
+		    mark.failed_command);
 		return true;
 	}
 	/* Keys may have expired here whose TTL the source has extended. */
-	if (clock_wall_ms(&clock_system) < mark->horizon_ms)
+	if (clock_wall_ms(&clock_system) < mark.horizon_ms)
 		return false;
 	import_print("the interrupted cutover is too old to resume; copying "
 		     "all keys again");
@@ -285,7 +312,7 @@ live_import_begin(struct live_import *live, struct error *err)
 	if (stream_applier_review_failures(live->applier, err) != STATUS_OK)
 		return error_wrap(
 		    err, "cannot resume (--replace copies all keys again)");
-	return live->writer.mark.horizon_ms == DEADLINE_HORIZON_NONE
+	return live_import_mark(live).horizon_ms == DEADLINE_HORIZON_NONE
 	    ? STATUS_OK
 	    : live_import_set_horizon(live, DEADLINE_HORIZON_NONE, err);
 }
@@ -298,10 +325,10 @@ live_import_drain(struct live_import *live, struct error *err)
 	if (fit_spool(live, err) != STATUS_OK)
 		return err->code;
 	extent = spool_look(live->spool);
-	if (live->writer.mark.phase == IMPORT_COPYING && extent.has_copy &&
+	if (live_import_mark(live).phase == IMPORT_COPYING && extent.has_copy &&
 	    live_import_load_snapshot(live, &extent.copy, err) != STATUS_OK)
 		return err->code;
-	if (live->writer.mark.phase != IMPORT_FOLLOWING)
+	if (live_import_mark(live).phase != IMPORT_FOLLOWING)
 		return STATUS_OK;
 	enter_stream(live);
 	if (stream_applier_review_failures(live->applier, err) != STATUS_OK)

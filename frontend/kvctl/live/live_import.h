@@ -19,11 +19,11 @@
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/migration/cluster_layout.h"
-#include "frontend/kvctl/migration/node_writer.h"
 #include "frontend/kvctl/migration/redis_address.h"
 #include "frontend/kvctl/migration/redis_source.h"
 #include "frontend/kvctl/migration/spool_reader.h"
 #include "frontend/kvctl/migration/stream_applier.h"
+#include "frontend/kvctl/migration/target_marks.h"
 #include "frontend/kvctl/migration/write_gate.h"
 #include "storaged/backup/pace.h"
 
@@ -42,10 +42,10 @@ struct live_import {
 	unsigned compared; /* keys per 10,000 to compare once caught up */
 	uint64_t errors_max; /* keys and commands that may be left out */
 	uint64_t losses_left; /* commands that still may */
-	uint8_t last_database; /* of the targets, which begin at scope.target */
+	/* On a shard, target_marks_key() adds a suffix. */
 	char mark_key[REDIS_ADDRESS_ENDPOINT_BYTES_MAX + 100];
 
-	struct node_writer writer;
+	struct target_set targets;
 
 	char folder[PATH_BYTES_MAX];
 	struct spool *spool;
@@ -85,6 +85,12 @@ struct live_group {
 	for (struct live_import *live = (group)->imports; \
 	     live < (group)->imports + (group)->count; live++)
 
+static inline struct import_mark
+live_import_mark(const struct live_import *live)
+{
+	return target_marks_common(&live->targets);
+}
+
 /* -- live_group.c -- */
 
 /*
@@ -108,7 +114,7 @@ void live_group_remove(struct live_group *group);
 enum status
 live_group_adopt(struct live_import *live, struct error *err) MUST_CHECK;
 
-/* Returns INVALID if a master reports that slots have moved or are moving. */
+/* Returns INVALID if slots have moved or are moving, on either side. */
 enum status
 live_group_check_layout(struct live_group *group, struct error *err) MUST_CHECK;
 
@@ -162,8 +168,8 @@ void live_import_leave_stream(struct live_import *live);
 
 /* -- live_snapshot.c -- */
 
-/* Returns true for a mark of the group, or of another key range. */
-bool live_import_is_mark(const struct live_import *live, struct slice key);
+/* Returns true for a mark of this import's group, or of another key range. */
+bool live_import_is_mark(const void *context, struct slice key);
 
 /* Returns true if the source's libraries are imported: not of every shard. */
 bool live_import_takes_libraries(const struct live_import *live);
@@ -184,10 +190,6 @@ enum status live_import_check_target(
  */
 enum status live_import_load_snapshot(struct live_import *live,
     const struct copy_name *copy, struct error *err) MUST_CHECK;
-
-/* Deletes the keys in the scope of the import that `context` points to. */
-enum status
-live_import_delete_range(void *context, struct error *err) MUST_CHECK;
 
 /* -- live_switch.c -- */
 

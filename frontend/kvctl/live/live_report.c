@@ -67,6 +67,7 @@ struct summary {
 	struct live_lag lag;
 	struct replica_state link;
 	uint64_t commands;
+	uint64_t split;
 	uint64_t keys;
 	bool is_copied;
 };
@@ -84,9 +85,13 @@ summarize(const struct live_group *group, struct summary *out)
 			out->lag.ms = lag.ms;
 		out->keys += live->applied.keys;
 		out->is_copied &= live->applier != NULL;
-		if (live->applier != NULL)
-			out->commands +=
-			    stream_applier_count(live->applier).commands;
+		if (live->applier != NULL) {
+			struct stream_counts counts =
+			    stream_applier_count(live->applier);
+
+			out->commands += counts.commands;
+			out->split += counts.split;
+		}
 		if (live->link != NULL && out->link.phase == REPLICA_FOLLOWING)
 			replica_link_look(live->link, &out->link);
 	}
@@ -103,12 +108,12 @@ show_json(const struct summary *sum)
 	    [REPLICA_FAILED] = "failed",
 	};
 
-	output_json(json_pack("{s:s, s:b, s:I, s:f, s:I, s:I, s:I}", "link",
+	output_json(json_pack("{s:s, s:b, s:I, s:f, s:I, s:I, s:I, s:I}", "link",
 	    phases[sum->link.phase], "copied", sum->is_copied, "behind_bytes",
 	    (json_int_t)sum->lag.bytes, "behind_seconds",
 	    (double)sum->lag.ms / 1000, "commands", (json_int_t)sum->commands,
 	    "copy_bytes", (json_int_t)sum->link.copy_bytes, "keys",
-	    (json_int_t)sum->keys));
+	    (json_int_t)sum->keys, "split_transactions", (json_int_t)sum->split));
 }
 
 static void
@@ -123,6 +128,10 @@ show_text(const struct summary *sum)
 		    sum->commands);
 	else
 		buffer_printf(&text, "%" PRIu64 " keys written", sum->keys);
+	if (sum->split > 0)
+		buffer_printf(&text,
+		    ", %" PRIu64 " transactions split between shards",
+		    sum->split);
 	describe_link(&sum->link, &text);
 	fputs(
 	    isatty(STDERR_FILENO) && progress_take_line() ? "\r" : "", stderr);

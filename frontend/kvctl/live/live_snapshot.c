@@ -11,7 +11,6 @@
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/migration/deadline.h"
-#include "frontend/kvctl/migration/function_libraries.h"
 #include "frontend/protocol/frame_reply.h"
 
 #define DATABASE_LIST_BYTES 100
@@ -19,14 +18,15 @@
 /* -- The node's keys -- */
 
 bool
-live_import_is_mark(const struct live_import *live, struct slice key)
+live_import_is_mark(const void *context, struct slice key)
 {
+	const struct live_import *live = context;
 	const char *range = strchr(live->mark_key, '#');
 
 	if (!slice_starts_with(key, slice_of_string(IMPORT_MARK_PREFIX)))
 		return false;
 	FOR_EACH_IMPORT(other, live->group)
-		if (slice_equal(key, slice_of_string(other->mark_key)))
+		if (target_marks_have(&other->targets, key))
 			return true;
 	/* The import of another key range may run at the same time. */
 	return range != NULL &&
@@ -44,41 +44,36 @@ find_key(void *live, const struct key_page *page, struct error *err)
 	return STATUS_OK;
 }
 
+/*
+ * Lists the databases that have keys besides marks, as "0, 3". Covers the
+ * targets whose marks have this phase.
+ */
 static enum status
-delete_keys(void *context, const struct key_page *page, struct error *err)
+list_used_databases(struct live_import *live, enum import_phase phase,
+    char out[DATABASE_LIST_BYTES], struct error *err)
 {
-	struct live_import *live = context;
-	struct slice words[1 + KEY_PAGE_MAX] = {slice_of_string("UNLINK")};
-	const struct redis_reply *reply;
-	size_t count = 1;
-
-	for (size_t i = 0; i < page->count; i++)
-		if (!live_import_is_mark(live, page->entries[i].key))
-			words[count++] = page->entries[i].key;
-	return count == 1 ? STATUS_OK
-			  : node_link_request(&live->writer.link,
-				page->database, words, count, &reply, err);
-}
-
-/* Lists the target databases that have keys besides the mark, as "0, 3". */
-static enum status
-list_used_databases(
-    struct live_import *live, char out[DATABASE_LIST_BYTES], struct error *err)
-{
+	unsigned next = 0; /* several shards have database 0 */
 	size_t used = 0;
 
 	out[0] = '\0';
-	for (unsigned i = (unsigned)live->scope.target;
-	     i <= live->last_database; i++) {
-		enum status status = node_link_scan(&live->writer.link, i,
-		    &live->scope.keys, find_key, live, err);
-
-		if (status != STATUS_OK && status != STATUS_CONFLICT)
-			return status;
-		if (status == STATUS_CONFLICT && used < DATABASE_LIST_BYTES)
+	FOR_EACH_TARGET(target, &live->targets) {
+		if (target->writer.mark.phase != phase ||
+		    target->first_database < next)
+			continue;
+		for (unsigned i = target->first_database;
+		     i <= target->last_database && used < DATABASE_LIST_BYTES;
+		     i++) {
+			if (node_link_scan(&target->writer.link, i,
+				&live->scope.keys, find_key, live,
+				err) == STATUS_OK)
+				continue;
+			if (err->code != STATUS_CONFLICT)
+				return err->code;
 			used += (size_t)snprintf(out + used,
 			    DATABASE_LIST_BYTES - used, "%s%u",
 			    used > 0 ? ", " : "", i);
+			next = i + 1;
+		}
 	}
 	return STATUS_OK;
 }
@@ -107,14 +102,13 @@ live_import_check_target(struct live_import *live, struct error *err)
 {
 	char used[DATABASE_LIST_BYTES];
 
-	if (live->writer.mark.phase != IMPORT_NONE || has_replace(live))
+	if (has_replace(live))
 		return STATUS_OK;
-	if (list_used_databases(live, used, err) != STATUS_OK)
+	if (list_used_databases(live, IMPORT_NONE, used, err) != STATUS_OK)
 		return err->code;
 	if (used[0] == '\0')
-		return live_import_owns_libraries(live)
-		    ? function_libraries_require_none(
-			  &live->writer.link, false, err)
+		return live_import_owns_libraries(live) && live_import_mark(live).phase == IMPORT_NONE
+		    ? target_set_require_no_libraries(&live->targets, false, err)
 		    : STATUS_OK;
 	return error_set(err, STATUS_INVALID,
 	    "the node has keys in database %s, which the import needs empty; "
@@ -135,10 +129,10 @@ check_empty_snapshot(
 {
 	char used[DATABASE_LIST_BYTES];
 
-	if (live->writer.mark.phase != IMPORT_FOLLOWING || has_replace(live) ||
-	    strcmp(copy->id, live->writer.mark.id) == 0)
+	if (live_import_mark(live).phase != IMPORT_FOLLOWING || has_replace(live) ||
+	    strcmp(copy->id, live_import_mark(live).id) == 0)
 		return STATUS_OK;
-	if (list_used_databases(live, used, err) != STATUS_OK)
+	if (list_used_databases(live, IMPORT_FOLLOWING, used, err) != STATUS_OK)
 		return err->code;
 	if (used[0] == '\0')
 		return STATUS_OK;
@@ -148,41 +142,19 @@ check_empty_snapshot(
 	    "deletes them");
 }
 
-enum status
-live_import_delete_range(void *context, struct error *err)
-{
-	struct live_import *live = context;
-
-	for (unsigned i = (unsigned)live->scope.target;
-	     i <= live->last_database; i++)
-		if (node_link_scan(&live->writer.link, i, &live->scope.keys,
-			delete_keys, live, err) != STATUS_OK)
-			return err->code;
-	return STATUS_OK;
-}
-
 /* Deletes the keys in the import's scope, and writes the mark of a snapshot. */
 static enum status
 clear_target(struct live_import *live, const struct copy_name *copy,
     const struct import_contents *contents, struct error *err)
 {
-	const struct import_mark none = {.phase = IMPORT_COPYING,
-	    .holds_fields = live->writer.mark.holds_fields};
 	const struct import_mark mark = {.phase = IMPORT_COPYING,
 	    .copy = *copy,
 	    .holds_fields = contents->has_field_deadlines};
 
-	if (live->writer.mark.copy.id[0] != '\0')
+	if (live_import_mark(live).copy.id[0] != '\0')
 		import_print("the source started a full resync; discarding "
 			     "the previous copy");
-	if (key_range_is_all(&live->scope.keys))
-		return node_writer_mark(&live->writer, &mark,
-		    live->scope.database < 0 ? "FLUSHALL" : "FLUSHDB", err);
-	/* A later run must not resume on a range that is half deleted. */
-	if (node_writer_mark(&live->writer, &none, NULL, err) != STATUS_OK ||
-	    live_import_delete_range(live, err) != STATUS_OK)
-		return err->code;
-	return node_writer_mark(&live->writer, &mark, NULL, err);
+	return target_marks_restart(&live->targets, &mark, err);
 }
 
 /* -- The file -- */
@@ -212,7 +184,7 @@ verify_snapshot(struct live_import *live, struct import_options options,
 	struct import_counts counts;
 
 	options.is_dry_run = true;
-	options.writer = NULL;
+	options.targets = NULL;
 	options.goes_on = false;
 	options.on_progress = on_read;
 	(void)import_run(&options, &counts);
@@ -239,11 +211,11 @@ static enum status
 write_snapshot(struct live_import *live, const struct import_options *options,
     const struct copy_name *copy, struct error *err)
 {
-	struct import_mark mark = live->writer.mark;
+	struct import_mark mark = live_import_mark(live);
 	struct import_counts counts;
 
 	if (live_import_owns_libraries(live) &&
-	    function_libraries_require_none(&live->writer.link, true, err) !=
+	    target_set_require_no_libraries(&live->targets, true, err) !=
 		STATUS_OK)
 		return err->code;
 	live->applied = (struct progress){0};
@@ -260,7 +232,7 @@ write_snapshot(struct live_import *live, const struct import_options *options,
 	mark.database = options->contents->stream_database;
 	mark.horizon_ms = DEADLINE_HORIZON_NONE;
 	mark.holds_fields = options->contents->has_field_deadlines;
-	if (node_writer_mark(&live->writer, &mark, NULL, err) != STATUS_OK)
+	if (target_marks_write(&live->targets, &mark, err) != STATUS_OK)
 		return err->code;
 	live->needs_snapshot = false;
 	return spool_drop_copy(live->spool, copy, err);
@@ -274,7 +246,7 @@ live_import_load_snapshot(
 	struct import_contents contents = {0};
 	const struct import_options options = {
 	    .kvctl = live->kvctl,
-	    .writer = &live->writer,
+	    .targets = &live->targets,
 	    .path = path,
 	    .goes_on = true,
 	    .errors_max = live->errors_max,
@@ -285,8 +257,9 @@ live_import_load_snapshot(
 	    .context = live,
 	    .on_progress = on_written,
 	};
-	bool is_begun = live->writer.mark.phase == IMPORT_COPYING &&
-	    copy_name_equal(&live->writer.mark.copy, copy);
+	const struct import_mark mark = live_import_mark(live);
+	bool is_begun = mark.phase == IMPORT_COPYING &&
+	    copy_name_equal(&mark.copy, copy);
 	struct spool_extent extent;
 
 	spool_copy_path(live->spool, copy, path);

@@ -18,6 +18,7 @@
 #include "frontend/kvctl/live/source_check.h"
 #include "frontend/kvctl/cli/switch_answer.h"
 #include "frontend/kvctl/migration/deadline.h"
+#include "frontend/kvctl/migration/redis_client.h"
 #include "frontend/kvctl/migration/redis_connect.h"
 #include "frontend/kvctl/migration/redis_export.h"
 #include "frontend/kvctl/migration/replica_link.h"
@@ -193,7 +194,7 @@ await_clients(struct live_group *group, struct error *err)
 		if (switch_question_look(&question,
 			kvctl_is_interrupted() ||
 			    clock_wall_ms(&clock_system) + MARGIN_MS >
-				live->writer.mark.horizon_ms,
+				live_import_mark(live).horizon_ms,
 			err) != STATUS_OK)
 			return err->code;
 	} while (!question.is_answered);
@@ -215,13 +216,13 @@ apply_last_writes(struct live_import *live, struct error *err)
 	if (take_rest(live, err) != STATUS_OK ||
 	    stream_applier_flush(live->applier, err) != STATUS_OK)
 		return err->code;
-	return node_writer_flush(&live->writer, err);
+	return target_set_flush(&live->targets, err);
 }
 
 static enum status
 record_decision(struct live_import *live, struct error *err)
 {
-	struct import_mark mark = live->writer.mark;
+	struct import_mark mark = live_import_mark(live);
 
 	live_import_leave_stream(live);
 	/* An interrupted run may have removed this mark already. */
@@ -229,7 +230,7 @@ record_decision(struct live_import *live, struct error *err)
 		return STATUS_OK;
 	mark.phase = IMPORT_SWITCHED;
 	live->is_deciding = true;
-	return node_writer_mark(&live->writer, &mark, NULL, err);
+	return target_marks_write(&live->targets, &mark, err);
 }
 
 /* -- After the decision -- */
@@ -238,14 +239,20 @@ record_decision(struct live_import *live, struct error *err)
 static enum status
 end_import(struct live_import *live, struct error *err)
 {
-	/* The position of the way back was replicated from the source, too. */
-	const struct slice words[] = {slice_of_string("DEL"),
-	    slice_of_string(live->mark_key), slice_of_string(EXPORT_KEY)};
+	const struct slice key = slice_of_string(EXPORT_KEY);
+	unsigned database = (unsigned)live->scope.target;
+	struct import_target *owner =
+	    target_set_find(&live->targets, database, key);
 	const struct redis_reply *reply;
 
-	if (live_import_pass(live, 0, err) != STATUS_OK ||
-	    node_link_request(&live->writer.link, (unsigned)live->scope.target,
-		words, 3, &reply, err) != STATUS_OK)
+	if (live_import_pass(live, 0, err) != STATUS_OK)
+		return err->code;
+	/* The position of the way back was replicated from the source, too. */
+	if (live == live->group->imports &&
+	    node_link_request(&owner->writer.link, database,
+		WORDS(slice_of_string("DEL"), key), &reply, err) != STATUS_OK)
+		return err->code;
+	if (target_marks_delete(&live->targets, err) != STATUS_OK)
 		return err->code;
 	if (spool_remove(live->spool, err) != STATUS_OK)
 		import_print("%s", err->text);
@@ -282,11 +289,14 @@ static enum status
 check_source_is_lost(struct live_import *live, struct error *err)
 {
 	struct source_replication source;
+	bool has_data = false;
 
 	if (redis_source_replication(&live->source, &source, err) != STATUS_OK)
 		return failover_is_passing(err->code) ? STATUS_OK : err->code;
-	if (!import_mark_is_of(
-		&live->writer.mark, source.id, source.previous_id))
+	FOR_EACH_TARGET(target, &live->targets)
+		has_data |= import_mark_is_of(
+		    &target->writer.mark, source.id, source.previous_id);
+	if (!has_data)
 		return STATUS_OK;
 	return error_set(err, STATUS_INVALID,
 	    "%s is running and still has the data, so --finish would lose its "
@@ -302,7 +312,7 @@ live_import_finish_alone(struct live_group *group)
 	struct error err;
 
 	FOR_EACH_IMPORT(live, group)
-		has_mark |= live->writer.mark.phase != IMPORT_NONE;
+		has_mark |= live_import_mark(live).phase != IMPORT_NONE;
 	if (!has_mark)
 		return kvctl_say(EXIT_REFUSED,
 		    "the node has no unfinished import from %s; use the URL "
@@ -312,12 +322,12 @@ live_import_finish_alone(struct live_group *group)
 	    for_all(group, live_import_drain, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	FOR_EACH_IMPORT(live, group) {
-		is_whole &= live->writer.mark.phase == IMPORT_FOLLOWING;
-		if (live->writer.mark.phase == IMPORT_FOLLOWING)
+		is_whole &= live_import_mark(live).phase == IMPORT_FOLLOWING;
+		if (live_import_mark(live).phase == IMPORT_FOLLOWING)
 			import_print("the node has the source's writes up to "
 				     "replication offset %" PRIu64
 				     "; any later ones are lost",
-			    live->writer.mark.position);
+			    stream_applier_count(live->applier).position);
 	}
 	if (is_whole)
 		return live_import_finish(group);
@@ -354,6 +364,7 @@ go_back(struct live_group *group, const struct error *failure)
 	/* After a command that the node refused, apply nothing more. */
 	bool stops = kvctl_is_interrupted() ||
 	    failure->code == STATUS_INVALID ||
+	    failure->code == STATUS_MOVED ||
 	    failure->code == STATUS_OVER_QUOTA;
 	struct error err;
 
@@ -453,8 +464,8 @@ live_import_switch(struct live_group *group)
 	if (for_all(group, begin_cutover, &err) != STATUS_OK)
 		return go_back(group, &err);
 	kvctl_catch_signals();
-	/* An export cannot write to several shards. */
-	if (group->count == 1)
+	/* An export cannot read from or write to several shards. */
+	if (group->count == 1 && !group->imports->targets.is_sharded)
 		prepare_way_back(group->imports);
 	if (stand_still(group, &err) != STATUS_OK ||
 	    await_clients(group, &err) != STATUS_OK ||

@@ -7,7 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/buffer.h"
+#include "common/base/mem.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
@@ -17,10 +19,11 @@
 #include "frontend/kvctl/formats/import_contents.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/progress.h"
+#include "frontend/kvctl/loader/import_targets.h"
 #include "frontend/kvctl/shard/shard_selection.h"
 #include "frontend/kvctl/migration/function_libraries.h"
 #include "frontend/kvctl/migration/node_command.h"
-#include "frontend/kvctl/migration/node_writer.h"
+#include "frontend/kvctl/migration/target_set.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_request.h"
 
@@ -45,6 +48,12 @@ struct position {
 #define SCAN_FORM \
 	"kvctl import 1: %" SCNu64 " done, %" SCNu64 " %" SCNu64 " %" SCNu64
 
+/* Of the entry whose replies a target is receiving. */
+struct entry_result {
+	struct import *import;
+	struct error failure; /* the first of its writes; OK: none */
+};
+
 struct import {
 	const struct import_options *options;
 	struct import_counts *counts;
@@ -61,7 +70,9 @@ struct import {
 	unsigned parts; /* so far */
 	bool is_left_out; /* it is not written */
 	bool has_refusal; /* by the node: the position stays before it */
-	struct error failure; /* the first of its writes; OK: none */
+	struct node_writer *writer; /* that gets it */
+	struct entry_result *results; /* one for each target */
+	uint64_t answered; /* the highest number of an entry with a result */
 	struct progress progress;
 };
 
@@ -97,28 +108,39 @@ report_invalid(struct import *import, uint64_t line, const struct error *err)
 	    line, err->text);
 }
 
+/* After a refusal, --continue would skip that entry and report success. */
+static void
+advance_position(struct import *import)
+{
+	if (!import->has_refusal)
+		import->position.done =
+		    u64_max(import->position.done, import->answered);
+}
+
 static void
 on_answer(
     void *context, uint64_t number, uint64_t line, const struct error *err)
 {
-	struct import *import = context;
+	struct entry_result *result = context;
+	struct import *import = result->import;
 
-	if (import->failure.code == STATUS_OK)
-		import->failure = *err;
+	if (result->failure.code == STATUS_OK)
+		result->failure = *err;
 	if (number == PART)
 		return;
-	if (import->failure.code == STATUS_OK) {
+	if (result->failure.code == STATUS_OK) {
 		import->counts->written++;
-	} else if (import->failure.code == STATUS_CONFLICT) {
+	} else if (result->failure.code == STATUS_CONFLICT) {
 		import->counts->present++;
 	} else {
-		report_invalid(import, line, &import->failure);
+		report_invalid(import, line, &result->failure);
 		import->has_refusal = true;
 	}
-	/* Otherwise --continue would skip that entry and report success. */
-	if (!import->has_refusal)
-		import->position.done = number;
-	import->failure.code = STATUS_OK;
+	result->failure.code = STATUS_OK;
+	import->answered = u64_max(import->answered, number);
+	/* Shards answer in any order: see look_around(). */
+	if (!import->options->targets->is_sharded)
+		advance_position(import);
 }
 
 /* Finds out where to begin. */
@@ -177,18 +199,18 @@ take_position(struct import *import, struct error *err)
 static enum status
 bind_position(struct import *import, struct error *err)
 {
-	const struct node_identity *store =
-	    &import->options->writer->link.nodes.expected;
+	const struct node_identity store =
+	    target_set_identity(import->options->targets);
 
-	if (!node_identity_has_same_data(&import->position.store, store))
+	if (!node_identity_has_same_data(&import->position.store, &store))
 		return error_set(err, STATUS_INVALID,
 		    "the interrupted import wrote to another store, or this "
 		    "one was restored or recovered since; resume it with an "
 		    "--endpoint of that store, or remove %s to import all "
 		    "entries here",
 		    import->position_path);
-	if (store->instance_id != 0 && !import->options->is_dry_run)
-		import->position.store = *store;
+	if (store.instance_id != 0 && !import->options->is_dry_run)
+		import->position.store = store;
 	return STATUS_OK;
 }
 
@@ -221,36 +243,23 @@ import_is_check(const struct kvctl *kvctl)
 }
 
 enum exit_code
-import_refuse_shards(const struct kvctl *kvctl)
-{
-	return shard_selection_refuse(kvctl,
-	    "import a file once for each shard, with --shard N. For an AOF or "
-	    "a running Redis, first save its data as an RDB file");
-}
-
-enum exit_code
-import_open_writer(const struct kvctl *kvctl, struct node_writer *writer)
+import_open_targets(const struct kvctl *kvctl, struct target_set *set)
 {
 	enum exit_code code = EXIT_DONE;
 	struct error err;
 
-	if (writer->link.report != NULL)
+	if (set->count > 0)
 		return code;
-	writer->link.report = import_print;
-	if (!import_is_check(kvctl))
+	set->pattern.report = import_print;
+	if (!import_is_check(kvctl)) {
 		code = node_client_log_in(kvctl);
-	else if (node_client_probe(kvctl, &err) != STATUS_OK)
+	} else if (node_client_probe(kvctl, &err) != STATUS_OK) {
 		import_print("note: the node's size limits are not checked: %s",
 		    err.text);
-	if (*kvctl->node != NULL && code == EXIT_DONE &&
-	    !arguments_has(kvctl->arguments, OPTION_SHARD))
-		code = import_refuse_shards(kvctl);
-	if (*kvctl->node != NULL) {
-		failover_init_like(
-		    &writer->link.nodes, node_client_nodes(kvctl));
-		failover_disconnect(node_client_nodes(kvctl));
+		target_set_add_store(set, NULL);
+		return code;
 	}
-	return code;
+	return code == EXIT_DONE ? import_targets_find(kvctl, set) : code;
 }
 
 /* With --db all goes there, and then it must come from one. */
@@ -354,18 +363,18 @@ static enum status
 send_item(struct import *import, const struct frame_request *request,
     uint64_t number, struct error *err)
 {
+	struct node_writer *writer = import->writer;
+	struct entry_result *result = writer->context;
 	uint64_t line = import->place.line;
 
 	if (import->place.has_more)
 		number = PART;
 	/* Behind the first one it is known whether there may be others. */
-	if (++import->parts == 2 &&
-	    node_writer_flush(import->options->writer, err) != STATUS_OK)
+	if (++import->parts == 2 && node_writer_flush(writer, err) != STATUS_OK)
 		return err->code;
-	if (import->parts == 1 || import->failure.code == STATUS_OK)
-		return node_writer_put(
-		    import->options->writer, request, number, line, err);
-	on_answer(import, number, line, &import->failure);
+	if (import->parts == 1 || result->failure.code == STATUS_OK)
+		return node_writer_put(writer, request, number, line, err);
+	on_answer(result, number, line, &result->failure);
 	return STATUS_OK;
 }
 
@@ -382,10 +391,15 @@ take_item(struct import *import, struct frame_request *request, uint64_t number,
 	}
 	if (import->is_left_out)
 		return STATUS_OK;
-	if (import->options->writer != NULL &&
-	    node_writer_add_targets(import->options->writer, request->database,
-		request->database, err) != STATUS_OK)
-		return err->code;
+	if (import->options->targets != NULL) {
+		struct import_target *target = target_set_find(
+		    import->options->targets, request->database, request->key);
+
+		import->writer = &target->writer;
+		if (node_writer_add_targets(import->writer, request->database,
+			request->database, err) != STATUS_OK)
+			return err->code;
+	}
 	if (import->options->holds_deadlines &&
 	    (request->flags & FRAME_TTL_IS_DEADLINE) != 0)
 		request->ttl_ms =
@@ -404,6 +418,26 @@ import_takes_libraries(const struct kvctl *kvctl)
 		slice_of_string("FUNCTION"));
 }
 
+/* Returns CONFLICT if every shard has kept a library of that name. */
+static enum status
+load_library(
+    const struct import_options *options, struct slice code, struct error *err)
+{
+	struct library_load load = {code, !options->only_absent};
+	enum status result = STATUS_CONFLICT;
+
+	FOR_EACH_TARGET(target, options->targets) {
+		if (!target->takes_libraries)
+			continue;
+		if (node_link_run(&target->writer.link, function_library_load,
+			&load, err) == STATUS_OK)
+			result = STATUS_OK;
+		else if (err->code != STATUS_CONFLICT)
+			return err->code;
+	}
+	return result;
+}
+
 /* Libraries have no number in the position, so every run loads them. */
 static enum status
 take_library(struct import *import, struct slice code, struct error *err)
@@ -418,11 +452,9 @@ take_library(struct import *import, struct slice code, struct error *err)
 		return STATUS_OK;
 	}
 	if (!options->is_dry_run) {
-		if (node_writer_flush(options->writer, err) != STATUS_OK)
+		if (target_set_flush(options->targets, err) != STATUS_OK)
 			return err->code;
-		status = node_link_run(&options->writer->link,
-		    function_library_load,
-		    &(struct library_load){code, !options->only_absent}, err);
+		status = load_library(options, code, err);
 	}
 	import->counts->libraries += status == STATUS_OK;
 	import->counts->present += status == STATUS_CONFLICT;
@@ -436,8 +468,8 @@ take_library(struct import *import, struct slice code, struct error *err)
 }
 
 /* Now and then. */
-static void
-look_around(struct import *import)
+static enum status
+look_around(struct import *import, struct error *err)
 {
 	const struct import_options *options = import->options;
 	uint64_t now_ms = moment_ms();
@@ -447,11 +479,17 @@ look_around(struct import *import)
 		options->on_progress(options->context, &import->progress);
 	else
 		progress_show(&import->progress);
-	if (import->position.done == 0 || import->position.size_bytes == 0 ||
+	if (import->answered == 0 || import->position.size_bytes == 0 ||
 	    now_ms < import->next_keep_ms)
-		return;
+		return STATUS_OK;
 	import->next_keep_ms = now_ms + KEEP_MS;
-	keep_position(import);
+	if (options->targets->is_sharded &&
+	    target_set_flush(options->targets, err) != STATUS_OK)
+		return err->code;
+	advance_position(import);
+	if (import->position.done > 0)
+		keep_position(import);
+	return STATUS_OK;
 }
 
 /* Takes all that the file has; err has why that ended too early. */
@@ -484,11 +522,13 @@ take_all(struct import *import, struct error *err)
 		    (counts->wrong > import->options->errors_max &&
 			!import->options->is_dry_run))
 			break;
-		if (items % ITEMS_PER_LOOK == 0)
-			look_around(import);
+		if (items % ITEMS_PER_LOOK == 0 &&
+		    look_around(import, err) != STATUS_OK)
+			return err->code;
 	}
-	if (import->options->writer != NULL &&
-	    node_writer_flush(import->options->writer, err) != STATUS_OK)
+	if (import->options->targets != NULL &&
+	    (target_set_flush(import->options->targets, err) != STATUS_OK ||
+		target_set_check_shards(import->options->targets, err) != STATUS_OK))
 		return err->code;
 	counts->is_read = true;
 	counts->is_whole = found == IMPORT_NOTHING;
@@ -506,6 +546,17 @@ take_all(struct import *import, struct error *err)
 		? "the rest of the file was not read"
 		: "more entries are invalid than --max-errors allows, so the "
 		  "rest was not read");
+}
+
+void
+import_report_split(uint64_t count)
+{
+	if (count > 0)
+		import_print("warning: %" PRIu64 " transactions or commands "
+			     "of the source spanned shards, and were applied "
+			     "by slot. The shards refuse such requests from "
+			     "clients with CROSSSLOT",
+		    count);
 }
 
 enum exit_code
@@ -549,7 +600,7 @@ finish(struct import *import, enum status status, const struct error *err)
 	counts->seconds = progress_seconds(&import->progress);
 	/* A resumed import would skip the keys that were evicted. */
 	counts->can_resume = !counts->is_read && has_position &&
-	    !import->options->writer->has_eviction;
+	    !target_set_has_eviction(import->options->targets);
 	if (counts->can_resume)
 		keep_position(import);
 	else if (has_position)
@@ -557,6 +608,25 @@ finish(struct import *import, enum status status, const struct error *err)
 	if (status != STATUS_OK)
 		return kvctl_fail(err);
 	return counts->wrong == 0 ? EXIT_DONE : EXIT_REFUSED;
+}
+
+static enum exit_code
+attach_targets(struct import *import)
+{
+	struct target_set *set = import->options->targets;
+	enum exit_code code = import_open_targets(import->options->kvctl, set);
+	struct error err;
+
+	if (code != EXIT_DONE)
+		return code;
+	import->results = mem_new_array(set->count, sizeof(*import->results));
+	for (unsigned i = 0; i < set->count; i++) {
+		import->results[i].import = import;
+		set->targets[i].writer.on_result = on_answer;
+		set->targets[i].writer.context = &import->results[i];
+	}
+	return bind_position(import, &err) == STATUS_OK ? EXIT_DONE
+							: kvctl_refuse(&err);
 }
 
 static enum exit_code
@@ -580,15 +650,10 @@ run(struct import *import)
 	if (import_reader_open(
 		options->path, &reading, &import->reader, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
-	if (options->writer != NULL) {
-		code = import_open_writer(options->kvctl, options->writer);
-		options->writer->on_result = on_answer;
-		options->writer->context = import;
-	}
+	if (options->targets != NULL)
+		code = attach_targets(import);
 	if (code != EXIT_DONE)
 		return code;
-	if (options->writer != NULL && bind_position(import, &err) != STATUS_OK)
-		return kvctl_refuse(&err);
 	status = take_all(import, &err);
 	return finish(import, status, &err);
 }
@@ -603,5 +668,6 @@ import_run(const struct import_options *options, struct import_counts *out)
 	*out = (struct import_counts){0};
 	code = run(&import);
 	import_reader_close(import.reader);
+	mem_free(import.results);
 	return code;
 }

@@ -19,16 +19,16 @@
 
 struct import_contents;
 struct import_scope;
-struct node_writer;
 struct progress;
 struct selected_shard;
+struct target_set;
 
 /* Omitted options are zero. */
 struct import_options {
 	/* The node, --timeout, and which keys and database its options name. */
 	const struct kvctl *kvctl;
-	/* Opened if needed. A trial without a writer needs no node. */
-	struct node_writer *writer;
+	/* Opened if needed. A trial without targets needs no node. */
+	struct target_set *targets;
 	const char *path; /* "-" is standard input */
 	enum import_form form;
 	struct import_csv_options csv;
@@ -79,15 +79,15 @@ bool import_is_check(const struct kvctl *kvctl);
 /* Prints a line to stderr, and escapes what a file or a server has put in. */
 void import_print(const char *format, ...) PRINTF_LIKE(1, 2);
 
-/* Fails with advice if the connected node is one of several shards. */
-enum exit_code import_refuse_shards(const struct kvctl *kvctl);
-
 /*
- * Logs in to the node. --check continues without one, after a note. Several
- * shards need --shard, with which `kvctl` must address that shard.
+ * Logs in to the node, and finds its shards. --check continues without a node,
+ * after a note. With --shard, `kvctl` must address that shard.
  */
 enum exit_code
-import_open_writer(const struct kvctl *kvctl, struct node_writer *writer);
+import_open_targets(const struct kvctl *kvctl, struct target_set *set);
+
+/* Warns of transactions that several shards have shared, if there are any. */
+void import_report_split(uint64_t count);
 
 /* Returns REFUSED if the import lacks something that --skip does not name. */
 enum exit_code import_report_losses(

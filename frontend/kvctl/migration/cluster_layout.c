@@ -62,14 +62,14 @@ parse_slots(struct slice text, struct cluster_shard *shard,
 			    "the reply to CLUSTER NODES is malformed");
 		if (first < shard->first_slot)
 			shard->first_slot = (unsigned)first;
-		for (unsigned slot = (unsigned)first; slot <= last; slot++) {
+		for (int slot = (int)first; slot <= last; slot++) {
 			if (slot_set_has(assigned, slot))
 				return error_set(err, STATUS_INVALID,
-				    "slot %u of the Redis Cluster has two "
+				    "slot %d of the Redis Cluster has two "
 				    "masters",
 				    slot);
-			slot_set_add(assigned, slot);
-			slot_set_add(&shard->slots, slot);
+			slot_set_add(assigned, slot, slot);
+			slot_set_add(&shard->slots, slot, slot);
 		}
 	}
 	return STATUS_OK;
@@ -114,7 +114,7 @@ parse_shards(struct slice nodes, struct cluster_layout *out, struct error *err)
 		list_peers(nodes, &line, shard);
 	}
 	for (unsigned slot = 0; slot < KEY_SLOTS; slot++)
-		if (!slot_set_has(&assigned, slot))
+		if (!slot_set_has(&assigned, (int)slot))
 			return error_set(err, STATUS_INVALID,
 			    "slot %u of the Redis Cluster has no master", slot);
 	return STATUS_OK;

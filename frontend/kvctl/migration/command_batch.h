@@ -15,8 +15,9 @@ struct batch_cut {
 	size_t bytes;
 	uint32_t commands;
 	uint64_t position;
-	int database; /* the source's selected one ... */
-	int selected; /* ... and the one that the commands have selected */
+	int database; /* that the source has selected */
+	int selected; /* the node's database after the commands */
+	uint64_t split_count; /* for the mark */
 };
 
 /* Zeroed: empty, from the beginning on. */
@@ -33,7 +34,7 @@ void command_batch_deinit(struct command_batch *batch);
 void command_batch_add(
     struct command_batch *batch, const struct slice *words, size_t count);
 
-/* Allows a split here. `place` provides the position and the databases. */
+/* Allows a split here. `place` has the fields from `position` on. */
 void
 command_batch_cut(struct command_batch *batch, const struct batch_cut *place);
 

@@ -12,27 +12,29 @@
 #define CURSOR_BYTES 32
 
 /*
- * Both scripts take the hold and one more argument. They return the number of
- * finished keys, and that argument for the next call. A double is exact up to
- * 2^53. This one takes the horizon, and has the rule of deadline_of().
+ * Both scripts take the hold, one more argument, and the keys. Those are not
+ * declared, because a shard would then need them in one slot. The scripts
+ * return the number of finished keys, and that argument for the next call. A
+ * double is exact up to 2^53. This one takes the horizon, and has the rule of
+ * deadline_of().
  */
 static const char key_script[] =
     "local hold, horizon = tonumber(ARGV[1]), tonumber(ARGV[2]) "
-    "for i = 1, #KEYS do "
-    "local now = redis.call('PEXPIRETIME', KEYS[i]) "
+    "for i = 3, #ARGV do "
+    "local now = redis.call('PEXPIRETIME', ARGV[i]) "
     "if now > 0 then "
     "local wanted = now % hold "
     "if wanted < horizon then wanted = wanted + hold end "
     "if wanted ~= now then "
-    "redis.call('PEXPIREAT', KEYS[i], string.format('%.0f', wanted)) "
+    "redis.call('PEXPIREAT', ARGV[i], string.format('%.0f', wanted)) "
     "end end end "
-    "return {#KEYS, ARGV[2]}";
+    "return {#ARGV - 2, ARGV[2]}";
 
 /* Takes the cursor in the first hash, and stops after about 1,000 fields. */
 static const char field_script[] =
     "local hold, cursor, done, seen = tonumber(ARGV[1]), ARGV[2], 0, 0 "
-    "while done < #KEYS and seen < 1000 do "
-    "local key, page = KEYS[done + 1], {'0', {}} "
+    "while done < #ARGV - 2 and seen < 1000 do "
+    "local key, page = ARGV[done + 3], {'0', {}} "
     "if redis.call('TYPE', key).ok == 'hash' then "
     "page = redis.call('HSCAN', key, cursor, 'COUNT', 200, 'NOVALUES') end "
     "for _, field in ipairs(page[2]) do "
@@ -59,10 +61,11 @@ static enum status
 run_script(const struct deadline_pass *pass, const struct key_page *page,
     bool of_fields, struct error *err)
 {
-	struct slice words[3 + SCRIPT_KEYS + 2] = {slice_of_string("EVAL"),
-	    slice_of_string(of_fields ? field_script : key_script)};
-	struct slice *keys = words + 3;
-	char digits[2][DECIMAL_BYTES_MAX];
+	struct slice words[5 + SCRIPT_KEYS] = {slice_of_string("EVAL"),
+	    slice_of_string(of_fields ? field_script : key_script),
+	    slice_of_string("0")};
+	struct slice *keys = words + 5;
+	char digits[DECIMAL_BYTES_MAX];
 	char argument[CURSOR_BYTES] = "";
 	const struct redis_reply *reply;
 	uint64_t horizon_ms = u64_min(pass->horizon_ms, DEADLINE_HOLD_MS);
@@ -75,12 +78,10 @@ run_script(const struct deadline_pass *pass, const struct key_page *page,
 				keys[count++] = page->entries[next].key;
 		if (count == 0)
 			return STATUS_OK;
-		words[2] = slice_of(
-		    digits[0], decimal_format((int64_t)count, digits[0]));
-		keys[count] = slice_of(digits[1],
+		words[3] = slice_of(digits,
 		    decimal_format(of_fields ? FIELD_HOLD_MS : DEADLINE_HOLD_MS,
-			digits[1]));
-		keys[count + 1] = slice_of_string(argument);
+			digits));
+		words[4] = slice_of_string(argument);
 		if (node_link_request(pass->link, page->database, words,
 			count + 5, &reply, err) != STATUS_OK)
 			return error_wrap(

@@ -24,6 +24,33 @@ import_mark_is_of(
 }
 
 void
+import_mark_join(struct import_mark *common, const struct import_mark *other)
+{
+	common->holds_fields |= other->holds_fields;
+	if (common->phase == IMPORT_FOREIGN || other->phase == IMPORT_FOREIGN) {
+		common->phase = IMPORT_FOREIGN;
+	} else if (common->phase == IMPORT_SWITCHED ||
+	    other->phase == IMPORT_SWITCHED) {
+		common->phase = IMPORT_SWITCHED;
+	} else if (common->phase != other->phase ||
+	    !copy_name_equal(&common->copy, &other->copy)) {
+		*common = (struct import_mark){.phase = IMPORT_COPYING,
+		    .holds_fields = common->holds_fields};
+		return;
+	}
+	if (other->position < common->position) {
+		common->position = other->position;
+		common->database = other->database;
+	}
+	if (other->horizon_ms < common->horizon_ms)
+		common->horizon_ms = other->horizon_ms;
+	if (common->failed_count == 0)
+		memcpy(common->failed_command, other->failed_command,
+		    sizeof(common->failed_command));
+	common->failed_count += other->failed_count;
+}
+
+void
 import_mark_write(const struct import_mark *mark, struct buffer *out)
 {
 	buffer_printf(out,
@@ -34,6 +61,8 @@ import_mark_write(const struct import_mark *mark, struct buffer *out)
 	/* Earlier releases ignore what follows their last field. */
 	if (mark->holds_fields)
 		buffer_printf(out, HOLDS_FIELDS);
+	if (mark->split_count > 0)
+		buffer_printf(out, " split %" PRIu64, mark->split_count);
 	if (mark->failed_count > 0)
 		buffer_printf(out, " failed %" PRIu32 " %s", mark->failed_count,
 		    mark->failed_command);
@@ -59,6 +88,7 @@ import_mark_read(struct slice text, struct import_mark *out)
 	if (text.size >= sizeof(line))
 		return false;
 	text_copy(line, sizeof(line), text);
+	out->split_count = 0;
 	out->failed_count = 0;
 	out->failed_command[0] = '\0';
 	if (sscanf(line,
@@ -72,6 +102,8 @@ import_mark_read(struct slice text, struct import_mark *out)
 	    strncmp(rest, HOLDS_FIELDS, strlen(HOLDS_FIELDS)) == 0;
 	if (out->holds_fields)
 		rest += strlen(HOLDS_FIELDS);
+	if (sscanf(rest, " split %" SCNu64 "%n", &out->split_count, &size) == 1)
+		rest += size;
 	(void)sscanf(rest, " failed %" SCNu32 " %90[^\n]", &out->failed_count,
 	    out->failed_command);
 	take_id(copy, out->copy.id);
@@ -85,12 +117,13 @@ import_mark_read(struct slice text, struct import_mark *out)
 }
 
 enum status
-import_mark_list(struct failover *nodes, unsigned database,
+import_mark_list(struct failover *nodes, unsigned database, bool is_shard,
     struct frame_reply *out, struct error *err)
 {
 	const struct frame_request request = {.opcode = FRAME_OPCODE_SCAN,
 	    .flags = FRAME_WITH_TYPES | FRAME_CONSISTENCY_QUORUM,
 	    .database = (uint8_t)database,
+	    .is_local = is_shard && database == 0,
 	    .start = slice_of_string(IMPORT_MARK_PREFIX),
 	    .end = slice_of_string(IMPORT_MARK_PREFIX "\xff"),
 	    .count_max = FRAME_SCAN_COUNT_MAX};

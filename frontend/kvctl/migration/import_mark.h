@@ -17,7 +17,8 @@ struct frame_reply;
 
 /* All such keys begin so, and are of no source. */
 #define IMPORT_MARK_PREFIX "kvctl:import:"
-#define IMPORT_MARK_BYTES_MAX 300
+#define IMPORT_MARK_KEY_BYTES 450
+#define IMPORT_MARK_BYTES_MAX 330
 #define IMPORT_MARK_COMMAND_BYTES 91
 
 enum import_phase {
@@ -39,6 +40,7 @@ struct import_mark {
 	/* Sooner deadlines are held (deadline.h). */
 	uint64_t horizon_ms;
 	bool holds_fields; /* some hash field may have a held deadline */
+	uint64_t split_count; /* transactions that other targets shared */
 	/*
 	 * Commands before `position` that failed and stopped the import, and
 	 * the first of them. The import does not resume until the user accepts
@@ -52,6 +54,13 @@ struct import_mark {
 bool import_mark_is_of(
     const struct import_mark *mark, const char *id, const char *previous_id);
 
+/*
+ * Makes *common a state from which the target of `other` can resume too. If the
+ * two do not continue the same snapshot, that is a copy without a name.
+ */
+void
+import_mark_join(struct import_mark *common, const struct import_mark *other);
+
 /* Appends its text. */
 void import_mark_write(const struct import_mark *mark, struct buffer *out);
 
@@ -60,6 +69,6 @@ bool import_mark_read(struct slice text, struct import_mark *out);
 
 /* Reads the keys of a node's database that may be marks, with their values. */
 enum status import_mark_list(struct failover *nodes, unsigned database,
-    struct frame_reply *out, struct error *err) MUST_CHECK;
+    bool is_shard, struct frame_reply *out, struct error *err) MUST_CHECK;
 
 #endif

@@ -54,6 +54,21 @@ command_find_keys(const struct slice *words, size_t count)
 	return (struct resp_keys){0};
 }
 
+bool
+command_has_one_slot(const struct slice *words, size_t count, struct slice *key)
+{
+	struct resp_keys keys = command_find_keys(words, count);
+	uint32_t i = resp_keys_next(&keys, 0);
+
+	if (i == 0)
+		return true;
+	*key = words[i];
+	while ((i = resp_keys_next(&keys, i)) != 0)
+		if (key_slot(words[i]) != key_slot(*key))
+			return false;
+	return true;
+}
+
 size_t
 key_range_keep(const struct key_range *range, struct slice *words, size_t count,
     size_t step)

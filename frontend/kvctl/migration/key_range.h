@@ -11,24 +11,8 @@
 
 #include "common/base/slice.h"
 #include "common/codec/key_slot.h"
+#include "common/shard/slot_set.h"
 #include "frontend/redis/table/key_spec.h"
-
-/* Hash slots of a Redis Cluster. */
-struct slot_set {
-	uint8_t bits[KEY_SLOTS / 8];
-};
-
-static inline bool
-slot_set_has(const struct slot_set *set, unsigned slot)
-{
-	return set->bits[slot / 8] >> slot % 8 & 1;
-}
-
-static inline void
-slot_set_add(struct slot_set *set, unsigned slot)
-{
-	set->bits[slot / 8] |= (uint8_t)(1u << slot % 8);
-}
 
 /* The keys in [start, end). An empty bound means unbounded. */
 struct key_range {
@@ -50,7 +34,7 @@ key_range_has(const struct key_range *range, struct slice key)
 	return slice_compare(key, range->start) >= 0 &&
 	    (range->end.size == 0 || slice_compare(key, range->end) < 0) &&
 	    (range->slots == NULL ||
-		slot_set_has(range->slots, (unsigned)key_slot(key)));
+		slot_set_has(range->slots, key_slot(key)));
 }
 
 /* Returns true if `names`, such as "XGROUP,XACK" or NULL, includes `name`. */
@@ -58,6 +42,10 @@ bool command_names_have(const char *names, struct slice name);
 
 /* Finds the keys of a command. An unknown command has none. */
 struct resp_keys command_find_keys(const struct slice *words, size_t count);
+
+/* Returns false for keys in several slots. Sets *key to the first, if any. */
+bool command_has_one_slot(
+    const struct slice *words, size_t count, struct slice *key);
 
 enum key_share {
 	KEYS_ALL, /* of the command are in the range; or it has none */

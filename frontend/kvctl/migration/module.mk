@@ -31,9 +31,12 @@ $(call library,frontend/kvctl/migration,\
     spool_piece.c\
     spool_reader.c\
     stream_applier.c\
+    target_marks.c\
+    target_set.c\
+    target_stream.c\
     value_digest.c\
     write_gate.c,\
-    common/base common/codec common/os common/tls common/types frontend/protocol frontend/client frontend/redis/protocol frontend/redis/table,)
+    common/base common/codec common/os common/shard common/tls common/types frontend/protocol frontend/client frontend/redis/protocol frontend/redis/table,)
 $(call unit_tests,frontend/kvctl/migration,\
     test_backoff\
     test_change_set\

@@ -294,3 +294,43 @@ node_command_make(struct node_command *out, const struct import_scope *scope,
 	hold_deadline(out, command->received_ms, horizon_ms);
 	return COMMAND_WRITTEN;
 }
+
+bool
+command_split_init(
+    struct command_split *split, const struct node_command *whole)
+{
+	const struct resp_keys *keys = &split->keys;
+
+	*split = (struct command_split){.whole = whole,
+	    .keys = command_find_keys(whole->words, whole->count)};
+	/* An AOF can have a command with any arguments. */
+	return command_names_have(
+		   "DEL UNLINK MSET MSETNX MSETEX", whole->words[0]) &&
+	    keys->step > 0 && (keys->end - keys->first) % keys->step == 0 &&
+	    keys->first + keys->step + whole->count - keys->end <=
+	    sizeof(split->words) / sizeof(split->words[0]);
+}
+
+/* A source propagates MSETNX, and MSETEX with NX, only if they have written. */
+bool
+command_split_next(struct command_split *split)
+{
+	const struct slice *words = split->whole->words;
+	struct resp_keys *keys = &split->keys;
+
+	if (keys->first >= keys->end)
+		return false;
+	split->key = words[keys->first];
+	split->count = 0;
+	split->words[split->count++] = slice_is_word(words[0], "MSETNX")
+	    ? slice_of_string("MSET")
+	    : words[0];
+	if (slice_is_word(words[0], "MSETEX"))
+		split->words[split->count++] = slice_of_string("1");
+	for (uint32_t i = 0; i < keys->step; i++)
+		split->words[split->count++] = words[keys->first++];
+	for (size_t i = keys->end; i < split->whole->count; i++)
+		if (!slice_is_word(words[i], "NX"))
+			split->words[split->count++] = words[i];
+	return true;
+}

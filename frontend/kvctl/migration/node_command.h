@@ -59,4 +59,20 @@ enum command_use
 node_command_make(struct node_command *out, const struct import_scope *scope,
     int database, uint64_t horizon_ms, const struct stream_command *command);
 
+/* Turns a command such as MSET into one command for each key. */
+struct command_split {
+	struct slice key;
+	struct slice words[8];
+	size_t count;
+	const struct node_command *whole;
+	struct resp_keys keys; /* that remain */
+};
+
+/* Returns false if the command needs all its keys together. */
+bool command_split_init(
+    struct command_split *split, const struct node_command *whole);
+
+/* Sets `key`, `words` and `count`. Returns false after the last key. */
+bool command_split_next(struct command_split *split);
+
 #endif

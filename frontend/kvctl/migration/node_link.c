@@ -60,7 +60,9 @@ node_link_retry(struct node_link *link, struct error *err)
 		error_copy(err, &link->nodes.mismatch);
 	if (link->nodes.endpoint_count > 1 && err->code != STATUS_BUSY)
 		failover_leave(&link->nodes);
-	if (link->backoff.delay_ms == 0 && link->report != NULL)
+	if (link->backoff.delay_ms == 0 && link->shard != 0)
+		link->report("waiting for shard %u: %s", link->shard, err->text);
+	else if (link->backoff.delay_ms == 0 && link->report != NULL)
 		link->report("waiting for the node: %s", err->text);
 	return (link->may_retry == NULL || link->may_retry(link->context)) &&
 	    backoff_wait(&link->backoff,
@@ -83,6 +85,20 @@ node_link_call(struct node_link *link, const struct frame_request *request,
 	return status;
 }
 
+/* An import commits the commands of many slots together with its mark. */
+static enum status
+allow_cross_slot(struct redis_client *client, struct error *err)
+{
+	redis_client_send_line(client, "CLIENT CROSS-SLOT ON");
+	if (redis_server_expect(client, 1, err) == STATUS_OK)
+		return STATUS_OK;
+	return err->code == STATUS_INVALID
+	    ? error_wrap(err,
+		  "this import needs release 0.6.0 or later on all shards, and "
+		  "the right +client|cross-slot")
+	    : err->code;
+}
+
 static enum status
 connect_client(struct node_link *link, struct error *err)
 {
@@ -97,7 +113,9 @@ connect_client(struct node_link *link, struct error *err)
 	options = link->nodes.options;
 	if (link->is_patient)
 		options.timeout_ms = PATIENT_REPLY_MS;
-	if (node_link_open(&options, &link->client, err) != STATUS_OK)
+	if (node_link_open(&options, &link->client, err) != STATUS_OK ||
+	    (link->shard != 0 && link->is_patient &&
+		allow_cross_slot(link->client, err) != STATUS_OK))
 		return err->code;
 	if (link->consistency == CONSISTENCY_DEFAULT)
 		return STATUS_OK;
@@ -168,6 +186,7 @@ node_link_scan(struct node_link *link, unsigned database,
 	    .flags = FRAME_KEYS_ONLY | FRAME_WITH_DEADLINES | FRAME_WITH_TYPES |
 		FRAME_CONSISTENCY_QUORUM,
 	    .database = (uint8_t)database,
+	    .is_local = link->shard != 0 && database == 0,
 	    .start = range->start,
 	    .end = range->end,
 	    .count_max = KEY_PAGE_MAX};

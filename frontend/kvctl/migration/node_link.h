@@ -19,6 +19,7 @@ struct redis_reply;
 /* Zeroed, except for `nodes` and the optional fields after it. */
 struct node_link {
 	struct failover nodes; /* owned */
+	unsigned shard; /* its number, if it is one of several */
 	enum consistency consistency; /* of reads in the Redis protocol */
 	/* Retries for an hour, unless a node of the wrong store answers. */
 	bool is_patient;

@@ -91,10 +91,19 @@ check_eviction(struct node_writer *writer, struct error *err)
 	    (int)number, (int)number);
 }
 
-/* Adds the remedy to the refusal of a full database. */
+/* Adds the remedy to the refusal of a full database, and to a redirect. */
 static enum status
-explain_failure(struct error *err)
+explain_failure(const struct node_writer *writer, struct error *err)
 {
+	if (err->code == STATUS_MOVED && writer->link.shard != 0)
+		return error_set(err, STATUS_MOVED,
+		    "slots of shard %u have moved during the import%s",
+		    writer->link.shard,
+		    writer->mark_key[0] != '\0'
+			? "; --replace copies all keys again"
+			: "");
+	if (writer->link.shard != 0)
+		error_wrap(err, "shard %u", writer->link.shard);
 	if (err->code != STATUS_OVER_QUOTA)
 		return err->code;
 	return error_wrap(err,
@@ -279,7 +288,7 @@ await_node(
 
 	do {
 		if (!node_link_retry(&writer->link, err))
-			return explain_failure(err);
+			return explain_failure(writer, err);
 	} while (failover_is_passing(
 	    failover_call(&writer->link.nodes, &probe, &reply, err)));
 	/* A user that may only write gets a refusal, which also proves that. */
@@ -614,7 +623,7 @@ node_writer_commit(struct node_writer *writer, struct transaction *transaction,
 	if (status == STATUS_SHUTDOWN &&
 	    check_eviction(writer, &other) == STATUS_OVER_QUOTA)
 		return error_copy(err, &other);
-	return status == STATUS_OK ? status : explain_failure(err);
+	return status == STATUS_OK ? status : explain_failure(writer, err);
 }
 
 enum status

@@ -12,6 +12,7 @@
  * only if the previous mark is unchanged. So each is applied exactly once.
  *
  * Failure  OVER_QUOTA: a target database evicts keys, or is full.
+ *          MOVED: the shard no longer has a slot.
  */
 #ifndef FRONTEND_KVCTL_MIGRATION_NODE_WRITER_H
 #define FRONTEND_KVCTL_MIGRATION_NODE_WRITER_H
@@ -23,7 +24,7 @@
 /* Zeroed, except for `link` and the fields up to `context`. */
 struct node_writer {
 	struct node_link link;
-	const char *mark_key; /* borrowed */
+	char mark_key[IMPORT_MARK_KEY_BYTES]; /* empty for a file */
 	int mark_database;
 	/* Gets each entry's result: OK, CONFLICT by a condition, or INVALID. */
 	void (*on_result)(void *context, uint64_t number, uint64_t line,

@@ -95,7 +95,7 @@ parse_cluster_reply(const struct redis_reply *reply, struct redis_address *peer,
 
 	if (cluster_layout_parse(reply->text, &layout, err) != STATUS_OK)
 		return err->code;
-	while (!slot_set_has(&layout.shards[i].slots, peer->slot))
+	while (!slot_set_has(&layout.shards[i].slots, (int)peer->slot))
 		i++;
 	memcpy(
 	    peer->endpoint, layout.shards[i].endpoint, sizeof(peer->endpoint));

@@ -125,7 +125,7 @@ refuse_circle(struct redis_export *export, struct error *err)
 	if (export->options.start == EXPORT_FROM_START)
 		return STATUS_OK;
 	if (import_mark_list(&export->node.nodes,
-		database > 0 ? (unsigned)database : 0, &reply,
+		database > 0 ? (unsigned)database : 0, false, &reply,
 		err) != STATUS_OK)
 		/*
 		 * A user restricted to a prefix sees no marks, and runs no

@@ -9,17 +9,9 @@
 #include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/codec/decimal.h"
-#include "frontend/kvctl/migration/node_writer.h"
-#include "frontend/kvctl/migration/command_batch.h"
-#include "frontend/kvctl/migration/import_mark.h"
+#include "frontend/kvctl/migration/target_marks.h"
+#include "frontend/kvctl/migration/target_stream.h"
 #include "frontend/redis/protocol/resp_parser.h"
-
-/* A batch is written when it has as much. */
-#define BATCH_BYTES (1u << 20)
-#define BATCH_COMMANDS 5000u
-
-/* After this many skipped bytes the mark is written without commands. */
-#define UNMARKED_BYTES (8u << 20)
 
 /* The number of skipped commands that are reported by name. */
 #define LEFT_OUT_MAX 16
@@ -35,53 +27,53 @@ struct left_out {
 
 struct stream_applier {
 	struct stream_applier_options options;
-	const struct import_mark *mark; /* the node's */
-	/* Of the next one: */
-	char id[REPLICATION_ID_BYTES + 1];
-	uint64_t safe_ms;
-	bool is_mark_due; /* though no command waits */
+	struct stream_state state;
+	struct target_stream *streams; /* one for each target */
+	unsigned count;
 	uint64_t horizon_ms;
-	struct command_batch batch;
 	struct node_command made;
 	struct resp_parser parser;
 	uint64_t parsed; /* the position of the next bytes */
 	bool is_in_command; /* of which only a part is parsed */
 	uint64_t stop;
-	/* The source, at this place of the stream. */
+	/* The source, after the last command: */
 	uint64_t position;
 	int database;
-	bool is_in_multi;
-	uint64_t multi_position; /* before it */
-	int batch_database; /* selected after the batch */
-	int known_database; /* the highest that the node is known to have */
-	struct stream_counts counts;
+	/* Of the current command or MULTI: */
+	struct target_stream *first_written; /* or NULL */
+	bool is_split; /* it writes keys of another target too */
+	uint64_t taken;
 	struct left_out left_out[LEFT_OUT_MAX];
 };
 
 struct stream_applier *
 stream_applier_create(const struct stream_applier_options *options)
 {
-	static const struct import_mark none;
-	const struct import_mark *mark =
-	    options->writer != NULL ? &options->writer->mark : &none;
 	struct stream_applier *applier = mem_new(sizeof(*applier));
+	const struct target_set *set = options->targets;
+	struct import_mark mark;
 
 	applier->options = *options;
-	applier->mark = mark;
 	applier->stop = UINT64_MAX;
-	memcpy(applier->id, mark->id, sizeof(applier->id));
-	applier->safe_ms = mark->horizon_ms;
-	applier->horizon_ms = mark->horizon_ms;
-	applier->position = applier->parsed = mark->position;
 	resp_parser_init(
 	    &applier->parser, ARGUMENT_BYTES_MAX, REQUEST_BYTES_MAX);
-	applier->database = mark->database;
-	applier->batch_database = mark->database;
-	applier->batch.start = (struct batch_cut){
-	    .position = mark->position,
-	    .database = mark->database,
-	    .selected = mark->database,
-	};
+	if (set == NULL)
+		return applier;
+	mark = target_marks_common(set);
+	applier->state = (struct stream_state){.position = mark.position,
+	    .database = mark.database,
+	    .losses_left = options->losses_left,
+	    .safe_ms = mark.horizon_ms};
+	memcpy(applier->state.id, mark.id, sizeof(mark.id));
+	applier->horizon_ms = mark.horizon_ms;
+	applier->position = applier->parsed = mark.position;
+	applier->database = mark.database;
+	applier->count = set->count;
+	applier->streams = mem_new_array(set->count, sizeof(*applier->streams));
+	for (unsigned i = 0; i < set->count; i++)
+		target_stream_init(&applier->streams[i], &applier->state,
+		    &set->targets[i],
+		    import_scope_target(&set->scope, mark.database));
 	return applier;
 }
 
@@ -90,7 +82,9 @@ stream_applier_close(struct stream_applier *applier)
 {
 	if (applier == NULL)
 		return;
-	command_batch_deinit(&applier->batch);
+	for (unsigned i = 0; i < applier->count; i++)
+		target_stream_deinit(&applier->streams[i]);
+	mem_free(applier->streams);
 	node_command_deinit(&applier->made);
 	resp_parser_deinit(&applier->parser);
 	mem_free(applier);
@@ -101,14 +95,15 @@ stream_applier_set_horizon(
     struct stream_applier *applier, uint64_t horizon_ms, uint64_t safe_ms)
 {
 	applier->horizon_ms = horizon_ms;
-	applier->safe_ms = safe_ms;
-	applier->is_mark_due = true;
+	applier->state.safe_ms = safe_ms;
+	for (unsigned i = 0; i < applier->count; i++)
+		applier->streams[i].is_mark_due = true;
 }
 
 void
 stream_applier_set_id(struct stream_applier *applier, const char *id)
 {
-	snprintf(applier->id, sizeof(applier->id), "%s", id);
+	snprintf(applier->state.id, sizeof(applier->state.id), "%s", id);
 }
 
 bool
@@ -121,189 +116,36 @@ stream_applier_set_stop(struct stream_applier *applier, uint64_t offset)
 static bool
 is_at_stop(const struct stream_applier *applier)
 {
-	return !applier->is_in_multi && applier->position >= applier->stop;
+	return !applier->state.is_in_multi &&
+	    applier->position >= applier->stop;
 }
 
 struct stream_counts
 stream_applier_count(const struct stream_applier *applier)
 {
-	struct stream_counts counts = applier->counts;
+	struct stream_counts counts = {.position = applier->state.position,
+	    .taken = applier->taken,
+	    .is_at_stop = is_at_stop(applier),
+	    .is_in_multi = applier->state.is_in_multi};
 
-	counts.position = applier->batch.cut_count > 0 || applier->is_in_multi
-	    ? applier->mark->position
-	    : applier->position;
-	counts.is_in_multi = applier->is_in_multi;
-	counts.is_at_stop = is_at_stop(applier);
+	for (unsigned i = 0; i < applier->count; i++) {
+		const struct target_stream *stream = &applier->streams[i];
+		const struct import_mark *mark = &stream->target->writer.mark;
+
+		if (stream->batch.cut_count > 0 &&
+		    mark->position < counts.position)
+			counts.position = mark->position;
+		counts.commands += stream->written;
+		counts.split += mark->split_count;
+	}
 	return counts;
-}
-
-/* Ends a unit that may be written on its own, at this offset of the stream. */
-static void
-cut_at(struct stream_applier *applier, uint64_t position)
-{
-	const struct batch_cut place = {
-	    .position = position,
-	    .database = applier->database,
-	    .selected = applier->batch_database,
-	};
-
-	command_batch_cut(&applier->batch, &place);
-}
-
-/* -- Writing -- */
-
-/* Commits the commands up to a cut. */
-static enum status
-write_part(struct stream_applier *applier, uint32_t cut,
-    struct transaction *out, struct error *err)
-{
-	const struct batch_cut *end = &applier->batch.cuts[cut];
-	struct import_mark mark = *applier->mark;
-	enum status status;
-
-	memcpy(mark.id, applier->id, sizeof(mark.id));
-	mark.horizon_ms = applier->safe_ms;
-	mark.holds_fields |= applier->made.timed.holds_fields;
-	mark.position = end->position;
-	mark.database = end->database;
-	*out = (struct transaction){
-	    .commands =
-		slice_of(buffer_slice(&applier->batch.bytes).data, end->bytes),
-	    .count = end->commands,
-	    .first_database = import_scope_target(
-		&applier->options.scope, applier->batch.start.selected),
-	    .last_database =
-		import_scope_target(&applier->options.scope, end->selected),
-	    .mark = &mark};
-	status = node_writer_commit(applier->options.writer, out, err);
-	out->mark = NULL;
-	if (out->is_committed) {
-		applier->is_mark_due = false;
-		applier->counts.commands += end->commands;
-	}
-	return status;
-}
-
-/* Puts the failed command before the node's error. */
-static void
-describe_refusal(
-    const struct transaction *failed, const char *command, struct error *err)
-{
-	if (!failed->is_committed)
-		error_wrap(err,
-		    "the node refuses \"%s\" (--skip %.*s continues without "
-		    "it)",
-		    command, (int)strcspn(command, " "), command);
-	else if (failed->failed_count == 1)
-		error_wrap(err, "the node refuses \"%s\"", command);
-	else
-		error_wrap(err,
-		    "the node refuses \"%s\" and %" PRIu32 " later commands",
-		    command, failed->failed_count - 1);
-}
-
-/* Returns true if --max-errors allows the loss of `count` commands. */
-static bool
-accepts_loss(const struct stream_applier *applier, uint32_t count,
-    const struct error *err)
-{
-	const struct node_link *link = &applier->options.writer->link;
-
-	if (count > *applier->options.losses_left) {
-		link->report(
-		    "raise --max-errors to continue without such commands");
-		return false;
-	}
-	*applier->options.losses_left -= count;
-	link->report("left out: %s", err->text);
-	return true;
-}
-
-/*
- * The mark is already past these commands, so it must say that they failed.
- * Keeps the refusal in `err`, unless the mark cannot be written.
- */
-static enum status
-record_failures(struct stream_applier *applier, uint32_t count,
-    const char *command, struct error *err)
-{
-	struct import_mark mark = *applier->mark;
-	struct error mark_err;
-
-	if (mark.failed_count == 0)
-		snprintf(mark.failed_command, sizeof(mark.failed_command), "%s",
-		    command);
-	mark.failed_count += count;
-	if (node_writer_mark(applier->options.writer, &mark, NULL, &mark_err) !=
-	    STATUS_OK)
-		return error_wrap(err,
-		    "the next start will not know of this failure (%.60s)",
-		    mark_err.text);
-	return err->code;
-}
-
-/*
- * Moves from the cut of a refused attempt to the last one before the refused
- * command, or halfway back if that is unknown. Returns false if there is none.
- */
-static bool
-cut_before(const struct command_batch *batch, uint32_t index, uint32_t *cut)
-{
-	uint32_t at = index == UINT32_MAX ? (*cut + 1) / 2 : *cut;
-
-	while (at > 0 && batch->cuts[at - 1].commands > index)
-		at--;
-	*cut = at - 1;
-	return at > 0;
-}
-
-/* Writes as much of the batch as goes together, and drops that. */
-static enum status
-write_some(struct stream_applier *applier, struct error *err)
-{
-	struct command_batch *batch = &applier->batch;
-	uint32_t cut = batch->cut_count - 1;
-	char command[IMPORT_MARK_COMMAND_BYTES];
-	struct transaction result;
-	enum status status = write_part(applier, cut, &result, err);
-
-	/* Some commands are refused only together with others. */
-	while (status == STATUS_INVALID && result.failed_count > 0 &&
-	    !result.is_committed &&
-	    cut_before(batch, result.failed_index, &cut))
-		status = write_part(applier, cut, &result, err);
-	if (status == STATUS_OK)
-		command_batch_drop(batch, cut);
-	if (status != STATUS_INVALID || result.failed_count == 0)
-		return status;
-	command_batch_name(batch,
-	    result.failed_index == UINT32_MAX ? 0 : result.failed_index,
-	    command, sizeof(command));
-	describe_refusal(&result, command, err);
-	if (result.is_committed)
-		command_batch_drop(batch, cut);
-	if (!accepts_loss(applier, result.failed_count, err))
-		return result.is_committed
-		    ? record_failures(
-			  applier, result.failed_count, command, err)
-		    : status;
-	if (!result.is_committed)
-		command_batch_drop(batch, 0);
-	applier->is_mark_due = true;
-	return STATUS_OK;
 }
 
 enum status
 stream_applier_flush(struct stream_applier *applier, struct error *err)
 {
-	struct command_batch *batch = &applier->batch;
-
-	if (!applier->is_in_multi && batch->cut_count == 0 &&
-	    (applier->is_mark_due ||
-		applier->position - applier->mark->position > UNMARKED_BYTES))
-		cut_at(applier, applier->position);
-	while (batch->cut_count > 0)
-		if (write_some(applier, err) != STATUS_OK)
+	for (unsigned i = 0; i < applier->count; i++)
+		if (target_stream_flush(&applier->streams[i], err) != STATUS_OK)
 			return err->code;
 	return STATUS_OK;
 }
@@ -355,11 +197,11 @@ is_skipped(const struct stream_applier *applier, struct slice name)
 	    command_names_have(applier->options.skipped, name);
 }
 
-enum status
-stream_applier_review_failures(
-    struct stream_applier *applier, struct error *err)
+static enum status
+review_failures(struct stream_applier *applier,
+    const struct target_stream *stream, struct error *err)
 {
-	struct import_mark mark = *applier->mark;
+	struct import_mark mark = stream->target->writer.mark;
 	struct slice name =
 	    slice_of(mark.failed_command, strcspn(mark.failed_command, " "));
 
@@ -372,102 +214,168 @@ stream_applier_review_failures(
 	    mark.failed_command);
 	if (mark.failed_count == 1 && is_skipped(applier, name))
 		leave_out(applier, name);
-	else if (!accepts_loss(applier, mark.failed_count, err))
+	else if (!target_stream_accepts_loss(stream, mark.failed_count, err))
 		return err->code;
 	mark.failed_count = 0;
-	return node_writer_mark(applier->options.writer, &mark, NULL, err);
+	return node_writer_mark(&stream->target->writer, &mark, NULL, err);
 }
 
-/* How many commands may be parted from what follows. */
-static uint32_t
-cut_commands(const struct command_batch *batch)
+enum status
+stream_applier_review_failures(
+    struct stream_applier *applier, struct error *err)
 {
-	return batch->cut_count > 0 ? batch->cuts[batch->cut_count - 1].commands
-				    : 0;
-}
-
-/*
- * Adds a SELECT. If it is the first command of a source's MULTI, it is cut off
- * before that, because some commands cannot share a transaction with SELECT.
- */
-static void
-select_database(struct stream_applier *applier)
-{
-	struct command_batch *batch = &applier->batch;
-	bool is_first = batch->commands == cut_commands(batch);
-	char number[DECIMAL_BYTES_MAX];
-	const struct slice words[] = {slice_of_string("SELECT"),
-	    slice_of(number,
-		decimal_format(import_scope_target(
-				   &applier->options.scope, applier->database),
-		    number))};
-
-	command_batch_add(batch, words, 2);
-	applier->batch_database = applier->database;
-	if (!applier->is_in_multi)
-		cut_at(applier, applier->position);
-	else if (is_first)
-		cut_at(applier, applier->multi_position);
-}
-
-/*
- * Fails if the node lacks the database of the next command. A SELECT that fails
- * in a transaction would leave the commands after it in the wrong database.
- */
-static enum status
-check_database(struct stream_applier *applier, struct error *err)
-{
-	int database =
-	    import_scope_target(&applier->options.scope, applier->database);
-
-	if (database <= applier->known_database)
-		return STATUS_OK;
-	if (stream_applier_flush(applier, err) != STATUS_OK)
-		return err->code;
-	if (node_link_request(&applier->options.writer->link,
-		(unsigned)database, NULL, 0, NULL, err) != STATUS_OK)
-		return error_wrap(err,
-		    "the source writes to database %d, which the node cannot "
-		    "select (see limits.databases)",
-		    database);
-	applier->known_database = database;
+	for (unsigned i = 0; i < applier->count; i++)
+		if (review_failures(applier, &applier->streams[i], err) !=
+		    STATUS_OK)
+			return err->code;
 	return STATUS_OK;
 }
 
-/* Adds one that changes data, as the node is to get it. */
+/* Returns the node's number for the source's selected database. */
+static int
+node_database(const struct stream_applier *applier)
+{
+	return import_scope_target(
+	    &applier->options.targets->scope, applier->database);
+}
+
+/* Commits the earlier commands, and stops at this one. */
+static enum status
+refuse_command(struct stream_applier *applier, struct slice name,
+    const char *reason, struct error *err)
+{
+	if (stream_applier_flush(applier, err) != STATUS_OK)
+		return err->code;
+	return error_set(err, STATUS_INVALID,
+	    "the source has sent a %.*s that %s (--skip %.*s continues without "
+	    "it)",
+	    TEXT_SHOWN(name, NAME_BYTES_MAX), reason,
+	    TEXT_SHOWN(name, NAME_BYTES_MAX));
+}
+
+/* Adds a command for the target that has the key. */
+static enum status
+add_for_key(struct stream_applier *applier, struct slice key,
+    const struct slice *words, size_t count, struct error *err)
+{
+	const struct target_set *set = applier->options.targets;
+	int database = node_database(applier);
+	const struct import_target *target =
+	    target_set_find(set, (unsigned)database, key);
+	struct target_stream *stream = &applier->streams[target - set->targets];
+
+	if (target_stream_select(stream, database, err) != STATUS_OK)
+		return err->code;
+	target_stream_add(stream, words, count);
+	if (applier->first_written == NULL)
+		applier->first_written = stream;
+	applier->is_split |= stream != applier->first_written;
+	return STATUS_OK;
+}
+
+/* Adds a command whose keys are in several slots, as one for each key. */
+static enum status
+add_by_key(struct stream_applier *applier, struct slice name, struct error *err)
+{
+	struct command_split split;
+
+	if (!command_split_init(&split, &applier->made))
+		return refuse_command(applier, name,
+		    "has keys in several hash slots, which shards refuse; give "
+		    "those keys one {tag}",
+		    err);
+	while (command_split_next(&split))
+		if (add_for_key(applier, split.key, split.words, split.count,
+			err) != STATUS_OK)
+			return err->code;
+	return STATUS_OK;
+}
+
+static enum status
+add_write(struct stream_applier *applier, const struct stream_command *command,
+    struct error *err)
+{
+	const struct node_command *made = &applier->made;
+	struct slice key = SLICE_EMPTY;
+
+	if (applier->options.targets->is_sharded &&
+	    node_database(applier) == 0 &&
+	    !command_has_one_slot(command->words, command->count, &key))
+		return add_by_key(applier, command->words[0], err);
+	if (add_for_key(applier, key, made->words, made->count, err) !=
+	    STATUS_OK)
+		return err->code;
+	return made->next_count > 0
+	    ? add_for_key(applier, key, made->next, made->next_count, err)
+	    : STATUS_OK;
+}
+
+/* On shard 1, FLUSHALL would also empty the shard's other target. */
+static enum status
+add_flush(struct target_stream *stream, int database, struct error *err)
+{
+	const struct slice flush = slice_of_string("FLUSHDB");
+
+	for (int i = (int)stream->target->last_database;
+	     i >= (int)stream->target->first_database; i--) {
+		if (database >= 0 && database != i)
+			continue;
+		if (target_stream_select(stream, i, err) != STATUS_OK)
+			return err->code;
+		target_stream_add(stream, &flush, 1);
+	}
+	return STATUS_OK;
+}
+
+/* Repeating a deletion by keys after a restart is harmless. */
+static enum status
+flush_databases(struct stream_applier *applier, bool is_by_keys,
+    struct error *err)
+{
+	int database = slice_is_word(applier->made.words[0], "FLUSHALL")
+	    ? -1
+	    : node_database(applier);
+	enum status status = stream_applier_flush(applier, err);
+
+	for (unsigned i = 0; status == STATUS_OK && i < applier->count; i++) {
+		struct target_stream *stream = &applier->streams[i];
+
+		if (!is_by_keys)
+			status = add_flush(stream, database, err);
+		else if (!target_stream_is_ahead(stream))
+			status = target_marks_clear(applier->options.targets,
+			    stream->target, database, err);
+	}
+	return status;
+}
+
+/* Adds a command that changes data, as the node is to get it. */
 static enum status
 add_change(struct stream_applier *applier, const struct stream_command *command,
     struct error *err)
 {
+	const struct target_set *set = applier->options.targets;
 	struct node_command *made = &applier->made;
 	struct slice name = command->words[0];
-	enum command_use use = node_command_make(made, &applier->options.scope,
-	    applier->database, applier->horizon_ms, command);
+	enum command_use use = node_command_make(
+	    made, &set->scope, applier->database, applier->horizon_ms, command);
 
+	applier->state.holds_fields = made->timed.holds_fields;
 	if (use == COMMAND_OUTSIDE)
 		return STATUS_OK;
-	if (use != COMMAND_WRITTEN &&
-	    stream_applier_flush(applier, err) != STATUS_OK)
-		return err->code;
-	/* Repeating the deletion after a restart is harmless. */
-	if (use == COMMAND_CLEARS && !applier->is_in_multi)
-		return applier->options.on_clear(applier->options.context, err);
+	if (use == COMMAND_CLEARS && !applier->state.is_in_multi)
+		return flush_databases(applier, true, err);
 	if (use != COMMAND_WRITTEN)
-		return error_set(err, STATUS_INVALID,
-		    "the source has sent a %.*s that also affects keys outside "
-		    "the import (--skip %.*s continues without it)",
-		    TEXT_SHOWN(name, NAME_BYTES_MAX),
-		    TEXT_SHOWN(name, NAME_BYTES_MAX));
-	if (!slice_is_word(name, "FUNCTION")) {
-		if (check_database(applier, err) != STATUS_OK)
-			return err->code;
-		if (applier->batch_database != applier->database)
-			select_database(applier);
-	}
-	command_batch_add(&applier->batch, made->words, made->count);
-	if (made->next_count > 0)
-		command_batch_add(
-		    &applier->batch, made->next, made->next_count);
+		return refuse_command(applier, name,
+		    "also affects keys outside the import", err);
+	if (set->is_sharded && command_names_have("FLUSHALL FLUSHDB", name))
+		return flush_databases(applier, false, err);
+	if (!slice_is_word(name, "FUNCTION"))
+		return add_write(applier, command, err);
+	for (unsigned i = 0; i < applier->count; i++)
+		if (set->targets[i].takes_libraries)
+			target_stream_add(
+			    &applier->streams[i], made->words, made->count);
 	return STATUS_OK;
 }
 
@@ -491,14 +399,12 @@ take(struct stream_applier *applier, const struct stream_command *command,
 {
 	struct slice name = command->words[0];
 
-	if (slice_is_word(name, "MULTI"))
-		applier->multi_position = applier->position;
 	if (slice_is_word(name, "MULTI") || slice_is_word(name, "EXEC")) {
-		applier->is_in_multi = slice_is_word(name, "MULTI");
+		applier->state.is_in_multi = slice_is_word(name, "MULTI");
 		return STATUS_OK;
 	}
 	if (slice_is_word(name, "PING") || slice_is_word(name, "REPLCONF") ||
-	    applier->options.writer == NULL)
+	    applier->options.targets == NULL)
 		return STATUS_OK;
 	if (slice_is_word(name, "SELECT"))
 		return take_select(applier, command, err);
@@ -516,19 +422,24 @@ static enum status
 add(struct stream_applier *applier, const struct stream_command *command,
     struct error *err)
 {
-	struct command_batch *batch = &applier->batch;
+	bool is_full = false;
 
 	if (take(applier, command, err) != STATUS_OK)
 		return err->code;
 	applier->position = command->position;
-	if (applier->is_in_multi)
+	if (applier->state.is_in_multi)
 		return STATUS_OK;
-	if (batch->commands > cut_commands(batch))
-		cut_at(applier, applier->position);
-	if (buffer_size(&batch->bytes) >= BATCH_BYTES ||
-	    batch->commands >= BATCH_COMMANDS)
-		return stream_applier_flush(applier, err);
-	return STATUS_OK;
+	/* One mark counts it, so the sum is exact after a restart too. */
+	if (applier->is_split &&
+	    !target_stream_is_ahead(applier->first_written))
+		applier->first_written->split_count++;
+	applier->first_written = NULL;
+	applier->is_split = false;
+	applier->state.position = applier->position;
+	applier->state.database = applier->database;
+	for (unsigned i = 0; i < applier->count; i++)
+		is_full |= target_stream_end_unit(&applier->streams[i]);
+	return is_full ? stream_applier_flush(applier, err) : STATUS_OK;
 }
 
 enum status
@@ -581,7 +492,7 @@ stream_applier_take(struct stream_applier *applier, struct buffer *bytes,
 			return status;
 		if (applier->is_in_command)
 			break;
-		applier->counts.taken++;
+		applier->taken++;
 	}
 	return STATUS_OK;
 }

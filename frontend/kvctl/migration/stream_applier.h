@@ -2,8 +2,9 @@
  * stream_applier - applies a replication stream or an AOF to a node.
  *
  * Commands are written in batches, each with a mark of its offset
- * (node_writer.h). A MULTI of the source is never split. Commands that change
- * no data, and those that the caller names, are skipped and counted.
+ * (node_writer.h). A MULTI of the source is split only between targets
+ * (target_set.h). Commands that change no data, and those that the caller
+ * names, are skipped and counted.
  *
  * Failure    A command that the node refuses stops the applier. If the node
  *            refused to queue it, only the commands before it are written, and
@@ -21,25 +22,20 @@
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
-#include "frontend/kvctl/migration/node_command.h"
 
-struct node_writer;
 struct stream_applier;
+struct target_set;
 
 struct stream_applier_options {
-	struct node_writer *writer; /* NULL: only checks the syntax */
-	struct import_scope scope;
+	struct target_set *targets; /* NULL: only checks the syntax */
 	const char *skipped; /* names with commas between; NULL: none */
 	bool skips_libraries; /* leaves out FUNCTION */
 	bool is_aof; /* which has annotations such as "#TS:1700000000" */
 	/* Refused commands that may still be skipped, each with its MULTI. */
 	uint64_t *losses_left;
-	/* Deletes all that is imported, where that are not all keys. */
-	enum status (*on_clear)(void *context, struct error *err);
-	void *context;
 };
 
-/* Resumes at the writer's mark. */
+/* Resumes at the targets' marks. */
 struct stream_applier *
 stream_applier_create(const struct stream_applier_options *options);
 
@@ -87,6 +83,7 @@ struct stream_counts {
 	uint64_t position; /* all before it is written */
 	uint64_t commands; /* written */
 	uint64_t taken;
+	uint64_t split; /* MULTIs and commands, since the snapshot */
 	bool is_at_stop;
 	bool is_in_multi; /* EXEC has not come yet */
 };

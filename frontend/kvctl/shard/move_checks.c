@@ -3,9 +3,12 @@
 #include "common/command/format_floor.h"
 #include "frontend/kvctl/cli/amount_text.h"
 #include "frontend/kvctl/cli/field.h"
+#include "frontend/kvctl/connect/node_client.h"
+#include "frontend/kvctl/migration/import_mark.h"
 #include "frontend/kvctl/shard/shard_addresses.h"
 #include "frontend/kvctl/shard/shard_figures.h"
 #include "frontend/kvctl/shard/shard_settings.h"
+#include "frontend/protocol/frame_reply.h"
 
 static enum exit_code
 require_shard(const struct deployment *deployment, unsigned number)
@@ -219,6 +222,30 @@ check_client_ports(const struct kvctl *kvctl, const struct shard_link *source,
 	    err.text);
 }
 
+/* An import's mark is valid only for the slots with which it began. */
+static enum exit_code
+check_import(const struct kvctl *kvctl, const struct shard_link *source)
+{
+	struct frame_reply reply;
+	struct frame_entry entry;
+	struct import_mark mark;
+	struct error err;
+
+	/* An administrator need not have the right to read keys. */
+	if (arguments_has(kvctl->arguments, OPTION_FORCE) ||
+	    import_mark_list(node_client_failover(source->node), 0, true,
+		&reply, &err) != STATUS_OK)
+		return EXIT_DONE;
+	while (frame_reply_next_entry(&reply.list, &entry))
+		if (import_mark_read(entry.value, &mark))
+			return kvctl_say(EXIT_REFUSED,
+			    "shard %u has an unfinished kvctl import, which "
+			    "would have to copy all keys again; end it with "
+			    "--switch or --finish, or add --force",
+			    source->number);
+	return EXIT_DONE;
+}
+
 static enum exit_code
 check_move(const struct kvctl *kvctl, const struct deployment *deployment,
     const struct planned_move *move)
@@ -241,6 +268,8 @@ check_move(const struct kvctl *kvctl, const struct deployment *deployment,
 		code = check_client_ports(kvctl, source, target);
 	if (code == EXIT_DONE)
 		code = check_rules(source, target);
+	if (code == EXIT_DONE)
+		code = check_import(kvctl, source);
 	if (code == EXIT_DONE)
 		code = check_settings(source, target);
 	return code == EXIT_DONE ? check_old_keys(target, &move->slots) : code;

@@ -1,4 +1,4 @@
-/* CLIENT PAUSE and UNPAUSE, and the switches NO-EVICT and NO-TOUCH. */
+/* CLIENT PAUSE and UNPAUSE, and the switches of a connection. */
 #include "frontend/redis/admin/resp_client_pause.h"
 
 #include "common/codec/decimal.h"
@@ -237,4 +237,10 @@ enum answer
 resp_run_client_no_touch(struct resp_call *call)
 {
 	return take_switch(call, &call->session->is_no_touch);
+}
+
+enum answer
+resp_run_client_cross_slot(struct resp_call *call)
+{
+	return take_switch(call, &call->session->allows_cross_slot);
 }

@@ -38,7 +38,11 @@ slot_of_exec(struct resp *resp)
 
 	resp_transaction_show(
 	    resp->client.transaction, &resp->call, join_queued, &slot);
-	return join_watched(&resp->client, slot);
+	slot = join_watched(&resp->client, slot);
+	/* Each command was routed, and the store checks each key again. */
+	return slot == SLOT_SEVERAL && resp->client.allows_cross_slot
+	    ? join_watched(&resp->client, SLOT_LOCAL)
+	    : slot;
 }
 
 static __attribute__((noinline)) enum routing_verdict

@@ -354,6 +354,7 @@ resp_reset_session(struct resp_call *call)
 	session->is_resp3 = false;
 	session->is_readonly = false;
 	session->is_no_touch = false;
+	session->allows_cross_slot = false;
 	session->database = 0;
 	session->consistency = CONSISTENCY_DEFAULT;
 	session->muting = RESP_SPEAKS;

@@ -192,7 +192,8 @@ leaves_slot(struct resp_transaction *transaction, struct resp_call *call)
 {
 	int slot;
 
-	if (transaction->slot == SLOT_SEVERAL)
+	if (transaction->slot == SLOT_SEVERAL ||
+	    call->session->allows_cross_slot)
 		return false;
 	slot = resp_slot_of(call);
 	if (transaction->slot == SLOT_NONE)
