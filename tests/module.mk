@@ -363,6 +363,13 @@ test-shard-clients: deps-shard-clients ## test cluster clients on shards (instal
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_shard_clients
 
+.PHONY: test-moving-shards
+test-moving-shards: bench-peers-deps ## move a Valkey cluster of a million keys live into shards
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
+	@KVSTORE_BUILD=$(BUILD) KEYS=1000000 BULLMQ=$(abspath $(BUILD))/bench/node_modules \
+	    REDIS_SERVER=$(NEWER_SERVERS)/valkey-server \
+	    ./tests/system/migration/test_import_cluster_to_shards
+
 .PHONY: test-resharding
 test-resharding: deps-shard-clients deps-upgrade ## grow and shrink a deployment under clients and job queues
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs

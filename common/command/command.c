@@ -144,6 +144,9 @@ slots_features(const struct command *command)
 
 	if (command_imports(command))
 		(void)u32_take(&value, &imported);
+	/* A cluster must not log it while a member of 0.5.0 cannot apply it. */
+	if (command->delta == SLOTS_CLONE)
+		imported = FEATURE_APPLY_V3;
 	return imported | FEATURE_SPACES | FEATURE_APPLY_V2 | FEATURE_SHARDS;
 }
 
@@ -152,7 +155,7 @@ check_slots(const struct command *command, struct error *err)
 {
 	if (command->database != SYSTEM_DATABASE ||
 	    !slice_equal(command->key, slice_of_string(SLOTS_KEY)) ||
-	    command->delta < SLOTS_ASSIGN || command->delta > SLOTS_DROP)
+	    command->delta < SLOTS_ASSIGN || command->delta > SLOTS_CLONE)
 		return error_set(err, STATUS_INVALID,
 		    "SLOTS has the wrong key, or an unknown step");
 	return features_check_listed(slots_features(command), err);

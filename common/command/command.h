@@ -77,6 +77,7 @@ enum command_slots_step {
 	SLOTS_PURGE = 8,
 	SLOTS_CANCEL = 9,
 	SLOTS_DROP = 10,
+	SLOTS_CLONE = 11, /* encoded like them; replaces the deployment id */
 };
 
 /* What EXTENSION does; these numbers are part of the encoding. */

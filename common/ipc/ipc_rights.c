@@ -16,6 +16,7 @@ ipc_rights_is_common(const struct ipc_message *request)
 	case IPC_SCRIPT:
 	case IPC_DAMAGE:
 	case IPC_HOLD:
+	case IPC_BACKUP:
 		return true;
 	case IPC_CLUSTER:
 		return cluster_request_decode(

@@ -10,6 +10,7 @@
 
 struct write_hold {
 	bool is_on;
+	bool delays_steps;
 	struct ipc_server *server; /* that received the hold */
 	struct loop_timer *lapse;
 	struct ipc_request *request; /* NULL once it is answered */
@@ -62,6 +63,7 @@ write_hold_add(
 		return;
 	}
 	hold->is_on = true;
+	hold->delays_steps = payload.size > 0 && payload.data[0] == 1;
 	hold->server = ipc_request_server(request);
 	hold->request = request;
 	loop_timer_start(hold->lapse, duration_ms);
@@ -71,8 +73,10 @@ write_hold_add(
 bool
 write_hold_delays(const struct write_hold *hold, const struct batch *batch)
 {
-	return hold->is_on && batch->kind != BATCH_REGISTRATION &&
-	    (batch->features & FEATURE_SHARDS) == 0;
+	return hold->is_on &&
+	    (hold->delays_steps ||
+		(batch->kind != BATCH_REGISTRATION &&
+		    (batch->features & FEATURE_SHARDS) == 0));
 }
 
 bool

@@ -1,7 +1,8 @@
 /*
  * write_hold - a write sink's side of the message HOLD. During a hold the sink
  * delays all writes except the steps of a move, so that the last round of that
- * move can end (common/move/README.md, R18).
+ * move can end (common/move/README.md, R18). The hold of a backup delays those
+ * steps too.
  *
  * Failure  A hold lapses by itself. Safety never rests on it.
  * Threads  All on the loop's thread.

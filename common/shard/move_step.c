@@ -2,6 +2,7 @@
 
 #include "common/codec/append.h"
 #include "common/command/limits.h"
+#include "common/shard/slot_table.h"
 
 /* The first byte of an entry. The high bits are its type. */
 #define ENTRY_IS_PART 1u
@@ -37,6 +38,9 @@ encode_arguments(const struct move_step *step, struct buffer *out)
 		break;
 	case SLOTS_CANCEL:
 		buffer_append_byte(out, (uint8_t)step->cause);
+		break;
+	case SLOTS_CLONE:
+		buffer_append_slice(out, step->entries);
 		break;
 	case SLOTS_ASSIGN:
 	case SLOTS_DONE:
@@ -108,6 +112,8 @@ decode_arguments(struct slice *input, struct move_step *out)
 	case SLOTS_DONE:
 	case SLOTS_DROP:
 		return true;
+	case SLOTS_CLONE:
+		return bytes_take(input, DEPLOYMENT_ID_BYTES, &out->entries);
 	case SLOTS_ASSIGN:
 		break;
 	}

@@ -36,7 +36,7 @@ struct move_step {
 	/* PIECE, PURGE: */
 	struct move_cursor before;
 	struct move_cursor after;
-	struct slice entries; /* for move_entry_decode() */
+	struct slice entries; /* for move_entry_decode(); CLONE: the new id */
 };
 
 /* Replaces the contents of `bytes`, from which the command borrows. */

@@ -28,6 +28,8 @@
 #define STORE_INCOMING "incoming" /* a copy that is to be taken over */
 /* A checkpoint that the supervisor is about to move elsewhere. */
 #define STORE_STAGED_CHECKPOINT "checkpoint.staged"
+/* A checkpoint that kvctl shard backup is reading. */
+#define STORE_REMOTE_CHECKPOINT "checkpoint.remote"
 
 /* In the folder of a shard. */
 #define STORE_CURRENT "current"

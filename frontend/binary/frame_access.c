@@ -118,6 +118,7 @@ judge(const struct frame_request *request, const struct user *user,
 					      : rights_on_system(user);
 	case FRAME_OPCODE_PUBLISH:
 	case FRAME_OPCODE_SIZES:
+	case FRAME_OPCODE_BACKUP:
 	case FRAME_OPCODE_SLOTS:
 	case FRAME_OPCODE_STEP:
 		*object = slice_of_string(frame_opcode_name(request->opcode));

@@ -45,6 +45,7 @@ frame_call_class(const struct frame_request *request)
 	case FRAME_OPCODE_SHARD:
 	case FRAME_OPCODE_MOVE:
 	case FRAME_OPCODE_SIZES:
+	case FRAME_OPCODE_BACKUP:
 	case FRAME_OPCODE_GET:
 	case FRAME_OPCODE_STAT:
 	case FRAME_OPCODE_MULTI_GET:

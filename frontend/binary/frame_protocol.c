@@ -3,6 +3,7 @@
 #include "common/command/key_space.h"
 #include "common/command/reply.h"
 #include "frontend/binary/frame_access.h"
+#include "frontend/binary/frame_backup.h"
 #include "frontend/binary/frame_call.h"
 #include "frontend/binary/frame_pending.h"
 #include "frontend/binary/frame_route.h"
@@ -34,6 +35,7 @@ struct frames {
 	struct entity_tags tags;
 	uint32_t ahead;
 	struct frame_watch *watch; /* NULL: he follows nothing */
+	struct frame_backup *backup; /* NULL: no such request is pending */
 };
 
 static void *
@@ -52,6 +54,7 @@ frame_close(void *state)
 	struct frames *frames = state;
 
 	frame_watch_close(frames->watch);
+	frame_backup_close(&frames->backup);
 	tcp_task_deinit(&frames->task);
 	entity_tags_deinit(&frames->tags);
 	mem_free(frames);
@@ -66,6 +69,7 @@ static const uint8_t operations[] = {
     [FRAME_OPCODE_PUBLISH] = METRIC_OPERATION_COUNT,
     [FRAME_OPCODE_MOVE] = METRIC_OPERATION_COUNT,
     [FRAME_OPCODE_SIZES] = METRIC_OPERATION_OTHER,
+    [FRAME_OPCODE_BACKUP] = METRIC_OPERATION_OTHER,
     [FRAME_OPCODE_GET] = METRIC_OPERATION_GET,
     [FRAME_OPCODE_STAT] = METRIC_OPERATION_GET,
     [FRAME_OPCODE_MULTI_GET] = METRIC_OPERATION_GET,
@@ -159,12 +163,12 @@ end_call(struct frames *frames)
 	}
 }
 
-/* Other shards send these all the time, and they change no data. */
+/* Other shards and backups send many of these, and they change no data. */
 static bool
 is_between_shards(enum frame_opcode opcode)
 {
 	return opcode == FRAME_OPCODE_SHARD || opcode == FRAME_OPCODE_PUBLISH ||
-	    opcode == FRAME_OPCODE_MOVE;
+	    opcode == FRAME_OPCODE_MOVE || opcode == FRAME_OPCODE_BACKUP;
 }
 
 /* Returns ANSWER_DONE if the request is still to be answered. */
@@ -172,7 +176,13 @@ static enum answer
 check_access(struct session *session, struct frame_call *call)
 {
 	enum answer answer = frame_access_check(&session->identity, call);
+	struct frames *frames = session->protocol_state;
 
+	if (answer == ANSWER_DONE &&
+	    call->request->opcode == FRAME_OPCODE_BACKUP)
+		return frame_backup_answer(session, call, &frames->backup);
+	/* The user may have lost its rights while such a request waited. */
+	frame_backup_close(&frames->backup);
 	if (answer != ANSWER_DONE || call->request->database != SYSTEM_DATABASE)
 		return answer;
 	return frame_shard_intercept(session, call);
@@ -337,6 +347,7 @@ frame_fail(
 	    .opcode = (uint8_t)frames->request.opcode};
 
 	tcp_task_deinit(&frames->task);
+	frame_backup_close(&frames->backup);
 	request_set_error(request, tally_reason(err->code));
 	if (request->class == REQUEST_WRITE)
 		frame_pending_fail(
@@ -480,7 +491,7 @@ frame_progress(const struct session *session)
 	};
 }
 
-/* Not passed, of struct frames: tcp request task tags ahead */
+/* Not passed, of struct frames: tcp request task tags ahead backup */
 static void
 frame_code(struct session *session, struct state_coder *coder)
 {

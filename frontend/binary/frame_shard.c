@@ -325,6 +325,20 @@ check_slots(const struct slot_table *old, const struct frame_call *call)
 	    "the store is already another shard, or in another deployment");
 }
 
+/* A shard in service would cut itself off from its deployment. */
+static enum answer
+check_clone(struct front *front, const struct frame_call *call)
+{
+	const struct slot_table *table = view_reader_slots(front->reader);
+	uint64_t instance_id = front_shard_instance_id(front);
+
+	return table != NULL && instance_id != 0 &&
+		table->instance_id != instance_id
+	    ? ANSWER_DONE
+	    : refuse_request(call, FRAME_STATUS_FORBIDDEN,
+		  "only a restored shard can join another deployment");
+}
+
 static enum answer
 check_step(struct front *front, const struct frame_call *call)
 {
@@ -338,6 +352,8 @@ check_step(struct front *front, const struct frame_call *call)
 	if (command.delta == SLOTS_ASSIGN || !move_step_decode(&command, &step))
 		return refuse_request(
 		    call, FRAME_STATUS_INVALID, "the step is malformed");
+	if (step.kind == SLOTS_CLONE)
+		return check_clone(front, call);
 	/* R19. The step would also give a store the format of shards. */
 	if (!front->shard->is_enabled || !routing_has_joined(front))
 		return refuse_request(call, FRAME_STATUS_UNAVAILABLE,

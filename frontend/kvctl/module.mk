@@ -1,7 +1,7 @@
 $(call library,frontend/kvctl,\
     completion.c run.c \
     backup/backup_archive.c backup/backup_source.c backup/backup_tar.c backup/backup_verbs.c \
-    backup/backup_keys.c \
+    backup/backup_create.c backup/backup_keys.c \
     backup/backup_bucket.c backup/backup_bucket_restore.c backup/backup_report.c \
     backup/backup_options.c bucket/bucket_parts.c backup/restore_target.c backup/restore_verbs.c \
     bucket/bucket_catalog.c bucket/bucket_download.c bucket/bucket_index.c \
@@ -54,6 +54,11 @@ $(call library,frontend/kvctl,\
     shard/deployment.c shard/shard_addresses.c shard/shard_init.c shard/shard_link.c \
     shard/shard_problems.c shard/shard_rejoin.c shard/shard_settings.c \
     shard/shard_status.c shard/shard_sync.c shard/shard_writes.c shard/shard_selection.c \
+    shard/restored_slots.c shard/shard_assembly.c \
+    shard_backup/archive_choice.c shard_backup/backup_sets.c \
+    shard_backup/checkpoint_mirror.c shard_backup/common_moment.c \
+    shard_backup/remote_store.c shard_backup/restore_plan.c \
+    shard_backup/set_create.c shard_backup/set_prune.c shard_backup/set_restore.c \
     trace/follow.c trace/top_counts.c trace/top_model.c trace/top_report.c \
     trace/top_verb.c trace/trace_line.c trace/trace_verb.c,common/base common/revision common/log\
     common/shard common/move common/codec common/os common/loop common/ipc config\

@@ -337,6 +337,7 @@ take_success(struct slice *payload, struct frame_reply *out)
 	case FRAME_OPCODE_PUBLISH:
 	case FRAME_OPCODE_MOVE:
 	case FRAME_OPCODE_SIZES:
+	case FRAME_OPCODE_BACKUP:
 		return bytes_take(payload, payload->size, &out->bytes);
 	case FRAME_OPCODE_GET:
 		return take_entry(payload, &out->entry);

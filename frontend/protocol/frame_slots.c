@@ -41,6 +41,7 @@ find_slot(struct frame_slots *slots, const struct frame_request *item)
 	case FRAME_OPCODE_PUBLISH:
 	case FRAME_OPCODE_MOVE:
 	case FRAME_OPCODE_SIZES:
+	case FRAME_OPCODE_BACKUP:
 	case FRAME_OPCODE_SLOTS:
 	case FRAME_OPCODE_STEP:
 		return SLOT_NONE;

@@ -61,7 +61,8 @@ code_settings(struct resp *resp, struct state_coder *coder)
 	client->is_cluster = state_flag(coder, client->is_cluster);
 	client->is_readonly = state_flag(coder, client->is_readonly);
 	client->is_no_touch = state_flag(coder, client->is_no_touch);
-	client->allows_cross_slot = state_flag(coder, client->allows_cross_slot);
+	client->allows_cross_slot =
+	    state_flag(coder, client->allows_cross_slot);
 	STATE_NUMBER(coder, client->database, tcp->server.databases - 1);
 	STATE_NUMBER(coder, client->consistency, CONSISTENCY_QUORUM);
 	STATE_NUMBER(coder, client->muting, RESP_IS_SILENT);

@@ -129,6 +129,7 @@ on_request(void *context, struct ipc_request *request, enum ipc_type type,
 	case IPC_FORMAT:
 	case IPC_STATUS:
 	case IPC_DAMAGE:
+	case IPC_BACKUP:
 		store_requests_pass(service->quick, request, type, payload);
 		break;
 	case IPC_FLUSH:

@@ -330,7 +330,7 @@ covers_stored_slots(
 	return true;
 }
 
-/* The deployment and the number of a shard never change. */
+/* A shard's number never changes, and its deployment only by CLONE. */
 static bool
 may_replace(const struct slot_table *old, const struct slot_table *table)
 {
@@ -402,6 +402,11 @@ dispatch(struct move_shard *shard, struct error *err)
 		return cancel(shard, &step);
 	case SLOTS_DROP:
 		return drop(shard, &step, err);
+	case SLOTS_CLONE:
+		memcpy(shard->table->deployment_id, step.entries.data,
+		    DEPLOYMENT_ID_BYTES);
+		move_shard_put_table(shard);
+		break;
 	case SLOTS_ASSIGN:
 		break;
 	}

@@ -11,6 +11,7 @@
 #include "common/os/path.h"
 #include "common/store/store_files.h"
 #include "storaged/backup/backup_stream.h"
+#include "storaged/backup/table_supply.h"
 
 #define FOLDER_MODE 0750
 
@@ -100,6 +101,24 @@ copy_file(struct backup_copy *copy, struct file *from, uint64_t size,
 }
 
 static enum status
+copy_table(struct backup_copy *copy, struct file *from, uint64_t size,
+    const char *name, struct error *err)
+{
+	const struct table_supply *supply = copy->supply;
+	char target[PATH_BYTES_MAX];
+	enum status status;
+
+	if (supply != NULL &&
+	    supply->fetch(supply->context, name, err) != STATUS_OK)
+		return err->code;
+	target_path(copy, name, target);
+	status = copy_file(copy, from, size, target, err);
+	if (supply != NULL)
+		supply->release(supply->context, name);
+	return status;
+}
+
+static enum status
 send_file(struct backup_copy *copy, struct file *from, uint64_t size,
     const char *name, struct error *err)
 {
@@ -137,8 +156,10 @@ on_file(void *context, const char *name, struct error *err)
 			status = copy->check_table(copy->from, name, err);
 	} else if (status == STATUS_OK) {
 		target_path(copy, name, target);
-		if (!is_table || !link_table(copy, path, name, target))
+		if (!is_table)
 			status = copy_file(copy, from, size, target, err);
+		else if (!link_table(copy, path, name, target))
+			status = copy_table(copy, from, size, name, err);
 	}
 	file_close(from);
 	return status;

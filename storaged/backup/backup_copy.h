@@ -15,6 +15,7 @@
 #include "storaged/backup/pace.h"
 
 struct backup_stream;
+struct table_supply;
 
 struct backup_copy {
 	const char *from;
@@ -25,6 +26,7 @@ struct backup_copy {
 	 * same are linked. NULL: there is none.
 	 */
 	const char *base;
+	const struct table_supply *supply; /* of `from`, with `to`; or NULL */
 	struct pace pace; /* of what is copied */
 	/*
 	 * Verifies a table that cannot be read back from a copy: one that is

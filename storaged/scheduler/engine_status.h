@@ -14,6 +14,8 @@
 struct engine_status {
 	uint64_t sequence;
 	uint64_t recovery_sequence;
+	uint64_t frozen_sequence; /* the active memtable begins after it */
+	uint64_t batch_count; /* applied since the start, without ticks */
 	uint64_t store_clock_ms;
 	uint64_t memtable_bytes;
 	size_t memtable_count;

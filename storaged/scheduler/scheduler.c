@@ -85,6 +85,7 @@ struct scheduler {
 		uint64_t still_since_ms; /* ... since then */
 	} unfrozen;
 	uint64_t waiting_bytes; /* expired, until the recovery point moves */
+	uint64_t batch_count; /* as in struct engine_status */
 	uint64_t wanted_sequence; /* in tables */
 	uint64_t flushed_ms; /* of the last flush; monotonic, as the next one */
 	uint64_t next_reclaim_ms;
@@ -543,6 +544,7 @@ scheduler_note_applied(struct scheduler *scheduler, size_t log_bytes)
 		scheduler->unfrozen.since_ms =
 		    clock_monotonic_ms(scheduler->config->options.clock);
 	scheduler->unfrozen.log_bytes += log_bytes;
+	scheduler->batch_count += log_bytes > 0;
 }
 
 void
@@ -765,6 +767,8 @@ scheduler_status(const struct scheduler *scheduler, struct engine_status *out)
 
 	*out = (struct engine_status){
 	    .recovery_sequence = catalog->recovery.sequence,
+	    .frozen_sequence = tree_frozen_sequence(tree),
+	    .batch_count = scheduler->batch_count,
 	    .memtable_bytes = tree_memtable_bytes(tree),
 	    .memtable_count =
 		tree_frozen_count(tree) + (tree_active_stats(tree) != NULL),

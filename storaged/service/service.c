@@ -28,6 +28,7 @@
 #include "storaged/manifest/shard_files.h"
 #include "storaged/service/checkpoint_request.h"
 #include "storaged/service/log_feed.h"
+#include "storaged/service/remote_backup.h"
 #include "storaged/service/store_floor.h"
 
 #define TICK_MS 100
@@ -63,6 +64,7 @@ struct service {
 	uint64_t stop_sequence; /* to be in tables before the worker ends */
 	uint64_t stop_by_ms; /* 0: no stop waits for that */
 	struct checkpoint_request checkpoint;
+	struct remote_backup *backup;
 	struct store_floor floor; /* zeroed if `replicated` */
 	bool replicated; /* writes come as APPLY, not as WRITE */
 	uint8_t store_id[16];
@@ -214,6 +216,7 @@ tick(struct service *service)
 	}
 	service->waiting_count = kept;
 	checkpoint_request_poll(&service->checkpoint, service->engine);
+	remote_backup_poll(service->backup, service->engine);
 	if (service->stop_by_ms != 0)
 		continue_stop(service);
 }
@@ -269,6 +272,7 @@ dismiss_waiting(struct service *service)
 		reply_error(service->waiting[i].request, &err);
 	service->waiting_count = 0;
 	checkpoint_request_abort(&service->checkpoint, &err);
+	remote_backup_abort(service->backup, &err);
 }
 
 /* Has the engine take over what the request, a TAKE, names. */
@@ -359,6 +363,19 @@ suspect_table(
 }
 
 static void
+use_checkpoint(struct service *service, struct ipc_request *request,
+    enum ipc_type type, struct slice payload)
+{
+	if (type == IPC_BACKUP)
+		remote_backup_answer(
+		    service->backup, service->engine, request, payload);
+	else
+		checkpoint_request_begin(
+		    &service->checkpoint, service->engine, request, payload);
+	tick(service);
+}
+
+static void
 on_request(void *context, struct ipc_request *request, enum ipc_type type,
     struct slice payload)
 {
@@ -408,9 +425,8 @@ on_request(void *context, struct ipc_request *request, enum ipc_type type,
 		flush(service, request, type);
 		break;
 	case IPC_CHECKPOINT:
-		checkpoint_request_begin(
-		    &service->checkpoint, service->engine, request, payload);
-		tick(service);
+	case IPC_BACKUP:
+		use_checkpoint(service, request, type, payload);
 		break;
 	case IPC_DAMAGE:
 		suspect_table(service, request, payload);
@@ -554,6 +570,8 @@ service_create(struct worker *worker, const struct engine_options *options,
 	*out = NULL;
 	service->worker = worker;
 	checkpoint_request_init(&service->checkpoint, worker);
+	service->backup = remote_backup_create(worker_loop(worker),
+	    settings_string(worker_settings(worker), "data_dir"));
 	service->replicated = options->replicated;
 	memcpy(service->store_id, options->store_id, sizeof(service->store_id));
 	if (start(service, options, socket_path, err) != STATUS_OK) {
@@ -657,6 +675,7 @@ service_close(struct service *service)
 		return;
 	ipc_server_close(service->server);
 	write_hold_close(service->hold);
+	remote_backup_close(service->backup);
 	loop_timer_close(service->tick);
 	loop_timer_close(service->delay);
 	loop_watch_close(service->watch);

@@ -26,9 +26,9 @@ backup_bucket_create(const struct kvctl *kvctl, struct backup_source *source,
     uint64_t bytes_per_s, struct error *err)
 {
 	struct bucket_upload upload = {.checkpoint = source->checkpoint,
+	    .supply = source->supply,
 	    .made_ms = source->made_ms,
 	    .bytes_per_s = bytes_per_s};
-	char url[PATH_BYTES_MAX];
 	struct s3_client *client;
 	enum status status =
 	    s3_client_open(kvctl->words[0], kvctl->timeout_ms, &client, err);
@@ -41,8 +41,8 @@ backup_bucket_create(const struct kvctl *kvctl, struct backup_source *source,
 		status = bucket_upload_run(client, &upload, err);
 	if (status == STATUS_OK) {
 		source->named_s = upload.named_s;
-		path_join(url, s3_client_url(client), upload.key);
-		backup_report_created(kvctl, source, url,
+		path_join(source->stored, s3_client_url(client), upload.key);
+		backup_report_created(kvctl, source, source->stored,
 		    upload.size.table_count, upload.size.bytes,
 		    upload.size.own_bytes);
 	}

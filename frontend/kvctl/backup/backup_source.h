@@ -19,16 +19,19 @@
 #include "common/os/path.h"
 
 struct kvctl;
+struct table_supply;
 
 struct backup_source {
 	/* Set by the caller. */
 	const char *data_directory;
 	uint64_t checkpoint_timeout_ms;
 	bool refuses_stale; /* fail with STATUS_NOT_LEADER instead */
+	const struct table_supply *supply; /* NULL: the checkpoint is local */
 	/* Filled in. */
 	char checkpoint[PATH_BYTES_MAX]; /* a data directory */
 	uint64_t made_ms; /* since 1970 */
 	uint64_t named_s; /* by an upload: the time in the backup's name */
+	char stored[PATH_BYTES_MAX]; /* the path or URL of the backup */
 	struct error staleness; /* STATUS_NOT_LEADER and the reason, or OK */
 	int note; /* DATA/backup, locked */
 };

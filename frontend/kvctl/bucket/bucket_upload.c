@@ -28,6 +28,7 @@
 
 struct upload_run {
 	const char *checkpoint;
+	const struct table_supply *supply;
 	struct bucket_index index;
 	struct s3_listing stored; /* of files/ */
 	_Atomic uint64_t part_bytes;
@@ -232,17 +233,24 @@ upload_job(
 {
 	struct upload_run *run = context;
 	struct bucket_file *file = &run->index.files[at];
+	const struct table_supply *supply =
+	    bucket_file_is_table(file) ? run->supply : NULL;
 	char path[PATH_BYTES_MAX];
 	struct file *from;
 	enum status status;
 
 	if (kvctl_is_interrupted())
 		return error_set(err, STATUS_SHUTDOWN, "interrupted");
+	if (supply != NULL &&
+	    supply->fetch(supply->context, file->path, err) != STATUS_OK)
+		return err->code;
 	path_join(path, run->checkpoint, file->path);
 	if (file_open(file_system_real(), path, &from, err) != STATUS_OK)
 		return err->code;
 	status = store_file(run, client, from, file, err);
 	file_close(from);
+	if (supply != NULL)
+		supply->release(supply->context, file->path);
 	return status;
 }
 
@@ -367,6 +375,7 @@ bucket_upload_run(
     struct s3_client *client, struct bucket_upload *upload, struct error *err)
 {
 	struct upload_run run = {.checkpoint = upload->checkpoint,
+	    .supply = upload->supply,
 	    .part_bytes = upload->part_bytes != 0 ? upload->part_bytes
 						  : PART_BYTES_DEFAULT,
 	    .meter = {

@@ -195,8 +195,8 @@ begin(struct aof_import *import, struct error *err)
 		    "nothing was deleted; add --partial to replace the node's "
 		    "keys with the complete commands");
 	if (import_takes_libraries(import->kvctl) &&
-	    target_set_require_no_libraries(set,
-		replaces && !needs_partial, err) != STATUS_OK)
+	    target_set_require_no_libraries(
+		set, replaces && !needs_partial, err) != STATUS_OK)
 		return needs_partial
 		    ? error_wrap(err,
 			  "the AOF is truncated, so --replace needs --partial")
@@ -422,7 +422,7 @@ import_aof(const struct kvctl *kvctl, const char *path)
 {
 	struct aof_import import = {.kvctl = kvctl,
 	    .targets = {.pattern = {.consistency = CONSISTENCY_QUORUM,
-			   .is_patient = true},
+			    .is_patient = true},
 		.scope.database = -1},
 	    .progress.started_ms = moment_ms()};
 	/* Options that select entries do not apply to commands. */

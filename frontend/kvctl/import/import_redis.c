@@ -208,8 +208,7 @@ open_targets(struct live_import *live)
 static enum exit_code
 run_check(struct live_group *group)
 {
-	enum exit_code worst =
-	    open_targets(group->imports);
+	enum exit_code worst = open_targets(group->imports);
 	struct error err;
 
 	if (worst != EXIT_DONE)
@@ -305,8 +304,7 @@ run(struct live_group *group)
 	if (import_is_check(first->kvctl))
 		return run_check(group);
 	FOR_EACH_IMPORT(live, group)
-		if ((code = open_targets(live)) !=
-		    EXIT_DONE)
+		if ((code = open_targets(live)) != EXIT_DONE)
 			return code;
 	if (live_group_save(group, &err) != STATUS_OK)
 		return kvctl_fail(&err);
@@ -318,7 +316,8 @@ run(struct live_group *group)
 	if (is_switched)
 		return live_import_finish(group);
 	if (arguments_has(arguments, OPTION_FINISH))
-		return target_set_declare(&group->imports->targets, &err) == STATUS_OK
+		return target_set_declare(&group->imports->targets, &err) ==
+			STATUS_OK
 		    ? live_import_finish_alone(group)
 		    : kvctl_fail(&err);
 	code = begin(group);

@@ -296,8 +296,7 @@ kvctl_import(const struct kvctl *kvctl)
 		    ? kvctl_misuse(kvctl, "--shard cannot be used with an AOF")
 		    : import_open_targets(kvctl, &targets);
 		if (code == EXIT_DONE &&
-		    (target_set_declare(&targets, &err) !=
-			    STATUS_OK ||
+		    (target_set_declare(&targets, &err) != STATUS_OK ||
 			import_aof_base(kvctl, options.path, base, &err) !=
 			    STATUS_OK))
 			code = kvctl_refuse(&err);

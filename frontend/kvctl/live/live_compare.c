@@ -227,7 +227,9 @@ compare_databases(
 {
 	struct live_import *live = comparison->live;
 	int first = live->scope.database < 0 ? 0 : live->scope.database;
-	int last = live->scope.database < 0 ? (int)target_set_last_database(&live->targets) : first;
+	int last = live->scope.database < 0
+	    ? (int)target_set_last_database(&live->targets)
+	    : first;
 
 	if (live->scope.database < 0 &&
 	    check_database_count(comparison, err) != STATUS_OK)

@@ -219,8 +219,8 @@ compare_chunk(struct chunk *chunk, struct error *err)
 			&is_reached, err) != STATUS_OK ||
 		    (!is_reached && read_source(chunk, err) != STATUS_OK))
 			return err->code;
-	if (node_link_run(comparison_link(comparison, chunk->keys->key), read_node, chunk,
-		err) != STATUS_OK)
+	if (node_link_run(comparison_link(comparison, chunk->keys->key),
+		read_node, chunk, err) != STATUS_OK)
 		return err->code;
 	at = redis_reply_first(chunk->node_reply);
 	for (uint32_t i = 0; i < chunk->count; i++) {

@@ -320,8 +320,8 @@ compare_round(struct large_piece *piece, struct error *err)
 			     &is_reached, err) != STATUS_OK)
 			return err->code;
 	}
-	if (node_link_run(comparison_link(piece->comparison, piece->key), read_node,
-		piece, err) != STATUS_OK)
+	if (node_link_run(comparison_link(piece->comparison, piece->key),
+		read_node, piece, err) != STATUS_OK)
 		return err->code;
 	length = redis_reply_first(piece->node_reply);
 	reply = redis_reply_next(length);

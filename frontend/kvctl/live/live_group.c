@@ -52,8 +52,8 @@ name_mark(const struct live_import *live, const char *name, char *out)
 	char scope[SCOPE_BYTES];
 
 	format_scope(live, scope);
-	snprintf(out, sizeof(live->mark_key),
-	    IMPORT_MARK_PREFIX "%s%s", name, scope);
+	snprintf(out, sizeof(live->mark_key), IMPORT_MARK_PREFIX "%s%s", name,
+	    scope);
 }
 
 static void
@@ -277,7 +277,7 @@ live_group_adopt(struct live_import *live, struct error *err)
 
 	/* The writer of the mark retries, and the survey reports the source. */
 	if (import_mark_list(&first->writer.link.nodes, first->first_database,
- live->targets.is_sharded, &reply, err) != STATUS_OK)
+		live->targets.is_sharded, &reply, err) != STATUS_OK)
 		return failover_is_passing(err->code) ? STATUS_OK : err->code;
 	target_marks_key(first, live->mark_key, key);
 	for (struct slice list = reply.list;

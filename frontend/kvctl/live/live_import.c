@@ -27,7 +27,8 @@ enter_stream(struct live_import *live)
 	live->applier = stream_applier_create(&options);
 	live->received_ms = clock_wall_ms(&clock_system);
 	live->dropped = mark.position;
-	spool_reader_init(&live->reader, live->spool, &mark.copy, mark.position);
+	spool_reader_init(
+	    &live->reader, live->spool, &mark.copy, mark.position);
 }
 
 void
@@ -62,8 +63,8 @@ settle(struct live_import *live, struct error *err)
 		if (state.phase == REPLICA_FAILED)
 			return error_copy(err, &state.failure);
 		extent = spool_look(live->spool);
-		if (mark.phase == IMPORT_FOLLOWING &&
-		    !live->needs_snapshot && extent.id[0] != '\0' &&
+		if (mark.phase == IMPORT_FOLLOWING && !live->needs_snapshot &&
+		    extent.id[0] != '\0' &&
 		    copy_name_equal(&mark.copy, &extent.copy)) {
 			enter_stream(live);
 			return STATUS_OK;
@@ -94,7 +95,8 @@ catch_up(struct live_import *live, uint64_t timeout_ms, struct error *err)
 	stream_applier_set_id(live->applier, extent.id);
 	if (stream_applier_flush(live->applier, err) != STATUS_OK)
 		return err->code;
-	if (live_import_mark(live).position - live->dropped >= SPOOL_SEGMENT_BYTES) {
+	if (live_import_mark(live).position - live->dropped >=
+	    SPOOL_SEGMENT_BYTES) {
 		live->dropped = live_import_mark(live).position;
 		if (spool_drop_until(live->spool, &live->reader.copy,
 			live->dropped, err) != STATUS_OK)

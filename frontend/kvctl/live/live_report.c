@@ -108,12 +108,13 @@ show_json(const struct summary *sum)
 	    [REPLICA_FAILED] = "failed",
 	};
 
-	output_json(json_pack("{s:s, s:b, s:I, s:f, s:I, s:I, s:I, s:I}", "link",
-	    phases[sum->link.phase], "copied", sum->is_copied, "behind_bytes",
-	    (json_int_t)sum->lag.bytes, "behind_seconds",
+	output_json(json_pack("{s:s, s:b, s:I, s:f, s:I, s:I, s:I, s:I}",
+	    "link", phases[sum->link.phase], "copied", sum->is_copied,
+	    "behind_bytes", (json_int_t)sum->lag.bytes, "behind_seconds",
 	    (double)sum->lag.ms / 1000, "commands", (json_int_t)sum->commands,
 	    "copy_bytes", (json_int_t)sum->link.copy_bytes, "keys",
-	    (json_int_t)sum->keys, "split_transactions", (json_int_t)sum->split));
+	    (json_int_t)sum->keys, "split_transactions",
+	    (json_int_t)sum->split));
 }
 
 static void

@@ -107,8 +107,10 @@ live_import_check_target(struct live_import *live, struct error *err)
 	if (list_used_databases(live, IMPORT_NONE, used, err) != STATUS_OK)
 		return err->code;
 	if (used[0] == '\0')
-		return live_import_owns_libraries(live) && live_import_mark(live).phase == IMPORT_NONE
-		    ? target_set_require_no_libraries(&live->targets, false, err)
+		return live_import_owns_libraries(live) &&
+			live_import_mark(live).phase == IMPORT_NONE
+		    ? target_set_require_no_libraries(
+			  &live->targets, false, err)
 		    : STATUS_OK;
 	return error_set(err, STATUS_INVALID,
 	    "the node has keys in database %s, which the import needs empty; "
@@ -129,7 +131,8 @@ check_empty_snapshot(
 {
 	char used[DATABASE_LIST_BYTES];
 
-	if (live_import_mark(live).phase != IMPORT_FOLLOWING || has_replace(live) ||
+	if (live_import_mark(live).phase != IMPORT_FOLLOWING ||
+	    has_replace(live) ||
 	    strcmp(copy->id, live_import_mark(live).id) == 0)
 		return STATUS_OK;
 	if (list_used_databases(live, IMPORT_FOLLOWING, used, err) != STATUS_OK)
@@ -258,8 +261,8 @@ live_import_load_snapshot(
 	    .on_progress = on_written,
 	};
 	const struct import_mark mark = live_import_mark(live);
-	bool is_begun = mark.phase == IMPORT_COPYING &&
-	    copy_name_equal(&mark.copy, copy);
+	bool is_begun =
+	    mark.phase == IMPORT_COPYING && copy_name_equal(&mark.copy, copy);
 	struct spool_extent extent;
 
 	spool_copy_path(live->spool, copy, path);

@@ -363,8 +363,7 @@ go_back(struct live_group *group, const struct error *failure)
 	    first->scope.database < 0 ? 0 : (unsigned)first->scope.database;
 	/* After a command that the node refused, apply nothing more. */
 	bool stops = kvctl_is_interrupted() ||
-	    failure->code == STATUS_INVALID ||
-	    failure->code == STATUS_MOVED ||
+	    failure->code == STATUS_INVALID || failure->code == STATUS_MOVED ||
 	    failure->code == STATUS_OVER_QUOTA;
 	struct error err;
 

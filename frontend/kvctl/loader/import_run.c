@@ -528,7 +528,8 @@ take_all(struct import *import, struct error *err)
 	}
 	if (import->options->targets != NULL &&
 	    (target_set_flush(import->options->targets, err) != STATUS_OK ||
-		target_set_check_shards(import->options->targets, err) != STATUS_OK))
+		target_set_check_shards(import->options->targets, err) !=
+		    STATUS_OK))
 		return err->code;
 	counts->is_read = true;
 	counts->is_whole = found == IMPORT_NOTHING;

@@ -79,8 +79,8 @@ run_script(const struct deadline_pass *pass, const struct key_page *page,
 		if (count == 0)
 			return STATUS_OK;
 		words[3] = slice_of(digits,
-		    decimal_format(of_fields ? FIELD_HOLD_MS : DEADLINE_HOLD_MS,
-			digits));
+		    decimal_format(
+			of_fields ? FIELD_HOLD_MS : DEADLINE_HOLD_MS, digits));
 		words[4] = slice_of_string(argument);
 		if (node_link_request(pass->link, page->database, words,
 			count + 5, &reply, err) != STATUS_OK)

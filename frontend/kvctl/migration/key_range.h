@@ -33,8 +33,7 @@ key_range_has(const struct key_range *range, struct slice key)
 {
 	return slice_compare(key, range->start) >= 0 &&
 	    (range->end.size == 0 || slice_compare(key, range->end) < 0) &&
-	    (range->slots == NULL ||
-		slot_set_has(range->slots, key_slot(key)));
+	    (range->slots == NULL || slot_set_has(range->slots, key_slot(key)));
 }
 
 /* Returns true if `names`, such as "XGROUP,XACK" or NULL, includes `name`. */

@@ -61,7 +61,8 @@ node_link_retry(struct node_link *link, struct error *err)
 	if (link->nodes.endpoint_count > 1 && err->code != STATUS_BUSY)
 		failover_leave(&link->nodes);
 	if (link->backoff.delay_ms == 0 && link->shard != 0)
-		link->report("waiting for shard %u: %s", link->shard, err->text);
+		link->report(
+		    "waiting for shard %u: %s", link->shard, err->text);
 	else if (link->backoff.delay_ms == 0 && link->report != NULL)
 		link->report("waiting for the node: %s", err->text);
 	return (link->may_retry == NULL || link->may_retry(link->context)) &&

@@ -329,8 +329,8 @@ add_flush(struct target_stream *stream, int database, struct error *err)
 
 /* Repeating a deletion by keys after a restart is harmless. */
 static enum status
-flush_databases(struct stream_applier *applier, bool is_by_keys,
-    struct error *err)
+flush_databases(
+    struct stream_applier *applier, bool is_by_keys, struct error *err)
 {
 	int database = slice_is_word(applier->made.words[0], "FLUSHALL")
 	    ? -1
@@ -366,8 +366,8 @@ add_change(struct stream_applier *applier, const struct stream_command *command,
 	if (use == COMMAND_CLEARS && !applier->state.is_in_multi)
 		return flush_databases(applier, true, err);
 	if (use != COMMAND_WRITTEN)
-		return refuse_command(applier, name,
-		    "also affects keys outside the import", err);
+		return refuse_command(
+		    applier, name, "also affects keys outside the import", err);
 	if (set->is_sharded && command_names_have("FLUSHALL FLUSHDB", name))
 		return flush_databases(applier, false, err);
 	if (!slice_is_word(name, "FUNCTION"))

@@ -39,9 +39,8 @@ enum status target_marks_restart(struct target_set *set,
     const struct import_mark *mark, struct error *err) MUST_CHECK;
 
 /* Deletes the scope's keys, except marks, in one database or with -1 in all. */
-enum status
-target_marks_clear(const struct target_set *set, struct import_target *target,
-    int database, struct error *err) MUST_CHECK;
+enum status target_marks_clear(const struct target_set *set,
+    struct import_target *target, int database, struct error *err) MUST_CHECK;
 
 enum status
 target_marks_delete(struct target_set *set, struct error *err) MUST_CHECK;

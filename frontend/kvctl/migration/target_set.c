@@ -45,7 +45,8 @@ target_set_add_store(struct target_set *set, const struct failover *nodes)
 
 /* The source of slot 0 also has the libraries, which every shard needs. */
 static bool
-needs_database_0(const struct import_scope *scope, const struct slot_table *table)
+needs_database_0(
+    const struct import_scope *scope, const struct slot_table *table)
 {
 	const struct slot_set *slots = scope->keys.slots;
 

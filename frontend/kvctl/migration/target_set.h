@@ -36,9 +36,10 @@ struct target_set {
 	uint8_t owners[SLOT_OTHER_DATABASES + 1]; /* indexes of `targets` */
 };
 
-#define FOR_EACH_TARGET(target, set)                        \
-	for (struct import_target *target = (set)->targets; \
-	     target != NULL && target < (set)->targets + (set)->count; target++)
+#define FOR_EACH_TARGET(target, set)                                   \
+	for (struct import_target *target = (set)->targets;            \
+	     target != NULL && target < (set)->targets + (set)->count; \
+	     target++)
 
 /* Makes one store the only target. `nodes` is NULL for --check without one. */
 void target_set_add_store(struct target_set *set, const struct failover *nodes);

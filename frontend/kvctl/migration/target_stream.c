@@ -102,8 +102,8 @@ describe_refusal(
 }
 
 bool
-target_stream_accepts_loss(const struct target_stream *stream, uint32_t count,
-    const struct error *err)
+target_stream_accepts_loss(
+    const struct target_stream *stream, uint32_t count, const struct error *err)
 {
 	const struct node_link *link = &stream->target->writer.link;
 
@@ -182,8 +182,7 @@ write_some(struct target_stream *stream, struct error *err)
 		command_batch_drop(batch, cut);
 	if (!target_stream_accepts_loss(stream, result.failed_count, err))
 		return result.is_committed
-		    ? record_failures(
-			  stream, result.failed_count, command, err)
+		    ? record_failures(stream, result.failed_count, command, err)
 		    : status;
 	if (!result.is_committed)
 		command_batch_drop(batch, 0);

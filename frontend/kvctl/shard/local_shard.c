@@ -116,7 +116,7 @@ local_shard_note_backup(const struct kvctl *kvctl)
 	if (table != NULL && !table->is_whole)
 		(void)kvctl_say(EXIT_DONE,
 		    "note: this covers only shard %u, which has %u of %d "
-		    "slots; each other shard needs its own backups",
+		    "slots; kvctl shard backup covers all shards",
 		    table->shard, table->served_count, KEY_SLOTS);
 	shard_report_deinit(&report);
 }

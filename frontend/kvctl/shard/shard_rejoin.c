@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "common/base/arithmetic.h"
-#include "common/base/text.h"
 #include "common/shard/shard_fence.h"
 #include "frontend/kvctl/shard/rejoin_moves.h"
 #include "frontend/kvctl/shard/rejoin_slots.h"
 #include "frontend/kvctl/shard/shard_addresses.h"
+#include "frontend/kvctl/shard/shard_assembly.h"
 #include "frontend/kvctl/shard/shard_removal.h"
 #include "frontend/kvctl/shard/shard_status.h"
 #include "frontend/kvctl/shard/shard_sync.h"
@@ -31,9 +31,6 @@ parse_options(struct rejoin *rejoin)
 	const struct kvctl *kvctl = rejoin->kvctl;
 	const char *empty = kvctl->arguments->options[OPTION_EMPTY];
 	const char *lost = kvctl->arguments->options[OPTION_LOST];
-	struct slice rest = slice_of_string(lost != NULL ? lost : "");
-	struct slice item;
-	unsigned number;
 
 	if (empty != NULL &&
 	    !slot_text_parse_shard(
@@ -43,13 +40,11 @@ parse_options(struct rejoin *rejoin)
 	if (empty != NULL && kvctl->word_count == 0)
 		return kvctl_misuse(
 		    kvctl, "--empty needs the address of another shard");
-	while (rest.size > 0) {
-		(void)text_cut(&rest, ',', &item);
-		if (!slot_text_parse_shard(item, &number))
-			return kvctl_misuse(kvctl,
-			    "--lost takes numbers of shards, such as 3 or 3,4");
-		shard_set_add(&rejoin->lost, number);
-	}
+	if (!slot_text_parse_shards(lost, &rejoin->lost))
+		return kvctl_misuse(
+		    kvctl, "--lost takes numbers of shards, such as 3 or 3,4");
+	if (arguments_has(kvctl->arguments, OPTION_WITHOUT))
+		return kvctl_misuse(kvctl, "--without requires --all");
 	return EXIT_DONE;
 }
 
@@ -499,8 +494,8 @@ check_rejoin(struct rejoin *rejoin)
 	    rejoin->number == 1 ? ", and all databases other than 0," : "");
 }
 
-enum exit_code
-kvctl_shard_rejoin(const struct kvctl *kvctl)
+static enum exit_code
+rejoin_one(const struct kvctl *kvctl)
 {
 	struct rejoin rejoin = {.kvctl = kvctl};
 	enum exit_code code = parse_options(&rejoin);
@@ -523,4 +518,12 @@ kvctl_shard_rejoin(const struct kvctl *kvctl)
 	deployment_deinit(&rejoin.deployment);
 	json_decref(changes);
 	return code;
+}
+
+enum exit_code
+kvctl_shard_rejoin(const struct kvctl *kvctl)
+{
+	return arguments_has(kvctl->arguments, OPTION_ALL)
+	    ? shard_assembly_rejoin(kvctl)
+	    : rejoin_one(kvctl);
 }

@@ -75,3 +75,19 @@ slot_text_parse_shard(struct slice text, unsigned *out)
 	*out = (unsigned)number;
 	return true;
 }
+
+bool
+slot_text_parse_shards(const char *text, struct shard_set *out)
+{
+	struct slice rest = slice_of_string(text != NULL ? text : "");
+	struct slice item;
+	unsigned number;
+
+	while (rest.size > 0) {
+		(void)text_cut(&rest, ',', &item);
+		if (!slot_text_parse_shard(item, &number))
+			return false;
+		shard_set_add(out, number);
+	}
+	return true;
+}

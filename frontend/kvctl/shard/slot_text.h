@@ -2,6 +2,7 @@
 #ifndef FRONTEND_KVCTL_SHARD_SLOT_TEXT_H
 #define FRONTEND_KVCTL_SHARD_SLOT_TEXT_H
 
+#include "common/shard/shard_report.h"
 #include "common/shard/slot_set.h"
 
 /*
@@ -16,5 +17,8 @@ const char *slot_text_format(const struct slot_set *set, struct buffer *memory);
 
 /* Returns false unless the text is the number of a shard. */
 bool slot_text_parse_shard(struct slice text, unsigned *out);
+
+/* Adds numbers such as "3,4" to `out`. `text` may be NULL for none. */
+bool slot_text_parse_shards(const char *text, struct shard_set *out);
 
 #endif

@@ -311,6 +311,7 @@ run_frame(
 	    frame->opcode == FRAME_OPCODE_SHARD ||
 	    frame->opcode == FRAME_OPCODE_MOVE ||
 	    frame->opcode == FRAME_OPCODE_SIZES ||
+	    frame->opcode == FRAME_OPCODE_BACKUP ||
 	    frame->opcode == FRAME_OPCODE_PUBLISH) {
 		failure.status = FRAME_STATUS_UNKNOWN_OPCODE;
 		error_set(&err, STATUS_INVALID, "operation 0x%02x is not known",

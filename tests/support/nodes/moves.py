@@ -14,7 +14,7 @@ from support.nodes.node import PATIENCE, Node
 from support.nodes.shard_reports import take_sized
 from support.nodes.slot_tables import varint
 
-MOVE, SIZES, STEP = 0x06, 0x07, 0x29
+MOVE, SIZES, BACKUP, STEP = 0x06, 0x07, 0x08, 0x29
 Step = IntEnum("Step", "EXPORT IMPORT PIECE RELEASE ACQUIRE DONE PURGE CANCEL "
                "DROP", start=2)
 Phase = IntEnum("Phase", "NONE EXPORTING RELEASED CANCELLED IMPORTING", start=0)

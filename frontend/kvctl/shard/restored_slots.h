@@ -1,0 +1,21 @@
+/*
+ * restored_slots - gives each slot one owner among shards that were all
+ * restored, possibly in the middle of a move.
+ *
+ * The owner is the shard with the latest complete copy. The result is the same
+ * if some shards already have their new tables, so a run can be repeated.
+ */
+#ifndef FRONTEND_KVCTL_SHARD_RESTORED_SLOTS_H
+#define FRONTEND_KVCTL_SHARD_RESTORED_SLOTS_H
+
+#include "common/shard/slot_set.h"
+#include "common/shard/slot_table.h"
+
+/*
+ * Fills each table of `out`, which has no ranges, from the one at the same
+ * position of `old`. Adds the slots without a complete copy to `unowned`.
+ */
+void restored_slots_decide(struct slot_table *const *old,
+    struct slot_table *const *out, size_t count, struct slot_set *unowned);
+
+#endif

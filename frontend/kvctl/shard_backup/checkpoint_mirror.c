@@ -1,0 +1,145 @@
+#include "frontend/kvctl/shard_backup/checkpoint_mirror.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/base/arithmetic.h"
+#include "common/base/text.h"
+#include "common/codec/append.h"
+#include "common/lsm/table/table_format.h"
+#include "common/os/file.h"
+#include "common/os/file_tree.h"
+#include "common/store/store_layout.h"
+#include "frontend/kvctl/cli/temporary_file.h"
+
+static enum status
+fetch_part(struct checkpoint_mirror *mirror, const struct backup_request *read,
+    struct buffer *part, struct error *err)
+{
+	if (kvctl_is_interrupted())
+		return error_set(err, STATUS_SHUTDOWN, "interrupted");
+	if (remote_store_call(mirror->store, *read, part, err) != STATUS_OK)
+		return err->code;
+	if (buffer_size(part) == 0)
+		return error_set(err, STATUS_CORRUPT,
+		    "the node's %s is truncated", read->name);
+	pthread_mutex_lock(&mirror->pace_mutex);
+	pace_keep(&mirror->pace, buffer_size(part));
+	pthread_mutex_unlock(&mirror->pace_mutex);
+	return STATUS_OK;
+}
+
+/* Fetches the bytes of a file from `offset` to `size`. Closes the file. */
+static enum status
+fetch_range(struct checkpoint_mirror *mirror, const char *name,
+    struct file *file, uint64_t offset, uint64_t size, struct error *err)
+{
+	struct backup_request read = {.verb = BACKUP_READ, .number = offset};
+	enum status status = STATUS_OK;
+	struct buffer part = {0};
+
+	snprintf(read.name, sizeof(read.name), "%s", name);
+	while (status == STATUS_OK && read.number < size) {
+		status = fetch_part(mirror, &read, &part, err);
+		if (status == STATUS_OK)
+			status = file_write_at(
+			    file, read.number, buffer_slice(&part), err);
+		read.number += buffer_size(&part);
+	}
+	buffer_deinit(&part);
+	file_close(file);
+	return status;
+}
+
+static enum status
+fetch_table(void *context, const char *name, struct error *err)
+{
+	struct checkpoint_mirror *mirror = context;
+	char path[PATH_BYTES_MAX];
+	struct file *file;
+	struct stat info;
+
+	path_join(path, mirror->path, name);
+	if (stat(path, &info) != 0)
+		return error_set_errno(err, errno, "%s", path);
+	if (file_open_writable(file_system_real(), path, &file, err) !=
+	    STATUS_OK)
+		return err->code;
+	return fetch_range(mirror, name, file, 0, (uint64_t)info.st_size, err);
+}
+
+/* A failure only keeps the space in use. */
+static void
+release_table(void *context, const char *name)
+{
+	const struct checkpoint_mirror *mirror = context;
+	char path[PATH_BYTES_MAX];
+	struct stat info;
+
+	path_join(path, mirror->path, name);
+	if (stat(path, &info) == 0 && truncate(path, 0) == 0)
+		(void)!truncate(path, info.st_size);
+}
+
+static enum status
+add_file(
+    struct checkpoint_mirror *mirror, struct slice *files, struct error *err)
+{
+	char name[BACKUP_FILE_NAME_BYTES];
+	char path[PATH_BYTES_MAX];
+	struct slice listed;
+	struct file *file;
+	uint64_t size;
+
+	if (!u64_take(files, &size) || !sized_take(files, &listed) ||
+	    !backup_request_is_file_name(listed))
+		return error_set(err, STATUS_CORRUPT,
+		    "the node's list of files is malformed");
+	text_copy(name, sizeof(name), listed);
+	path_join(path, mirror->path, name);
+	if (file_create_new(file_system_real(), path, &file, err) != STATUS_OK)
+		return err->code;
+	return fetch_range(mirror, name, file,
+	    path_ends_with(name, ".sst") ? u64_excess(size, TABLE_FOOTER_BYTES)
+					 : 0,
+	    size, err);
+}
+
+enum status
+checkpoint_mirror_open(
+    struct checkpoint_mirror *mirror, struct slice files, struct error *err)
+{
+	static const char *const directories[] = {"", STORE_TABLES};
+	char path[PATH_BYTES_MAX];
+
+	pthread_mutex_init(&mirror->pace_mutex, NULL);
+	mirror->supply =
+	    (struct table_supply){fetch_table, release_table, mirror};
+	if (temporary_directory_create(path, err) != STATUS_OK)
+		return err->code;
+	snprintf(mirror->path, sizeof(mirror->path), "%s", path);
+	for (size_t i = 0; i < 2; i++) {
+		store_path(
+		    path, mirror->path, STORE_ONLY_SHARD, directories[i]);
+		if (directory_create(file_system_real(), path, 0750, err) !=
+		    STATUS_OK)
+			return err->code;
+	}
+	while (files.size > 0)
+		if (add_file(mirror, &files, err) != STATUS_OK)
+			return err->code;
+	return STATUS_OK;
+}
+
+void
+checkpoint_mirror_close(struct checkpoint_mirror *mirror)
+{
+	struct error err;
+
+	if (mirror->path[0] != '\0' &&
+	    file_tree_remove(mirror->path, &err) != STATUS_OK)
+		(void)kvctl_say(EXIT_DONE, "note: %s", err.text);
+	pthread_mutex_destroy(&mirror->pace_mutex);
+}

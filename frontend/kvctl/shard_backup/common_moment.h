@@ -1,0 +1,48 @@
+/*
+ * common_moment - checkpoints of all shards, which are of one instant.
+ * README.md has the steps, and why they suffice.
+ *
+ * Threads  One renews the reservations until common_moment_close().
+ */
+#ifndef FRONTEND_KVCTL_SHARD_BACKUP_COMMON_MOMENT_H
+#define FRONTEND_KVCTL_SHARD_BACKUP_COMMON_MOMENT_H
+
+#include <semaphore.h>
+
+#include "frontend/kvctl/shard/deployment.h"
+#include "frontend/kvctl/shard_backup/remote_store.h"
+
+struct shard_checkpoint {
+	struct remote_store store;
+	struct buffer files; /* the reply to LIST */
+	bool is_reserved;
+	/* Of the step that all shards take at once: */
+	pthread_t thread;
+	bool has_thread;
+	struct backup_request step;
+	struct error result;
+};
+
+struct common_moment {
+	struct deployment deployment;
+	struct shard_checkpoint *shards; /* parallel to the deployment's */
+	uint64_t token;
+	uint64_t time_ms; /* by this host's clock */
+	uint64_t pause_ms; /* for which writes waited, at most */
+	pthread_t renewer;
+	bool has_renewer;
+	sem_t stop;
+};
+
+/* Prints any failure. The caller closes *out in either case. */
+enum exit_code
+common_moment_open(const struct kvctl *kvctl, struct common_moment *out);
+
+/* Tells every node that is up the time of its shard's last backup. */
+void common_moment_record(
+    const struct kvctl *kvctl, const struct common_moment *moment);
+
+/* Removes the checkpoints. */
+void common_moment_close(struct common_moment *moment);
+
+#endif

@@ -1,0 +1,36 @@
+/*
+ * remote_store - the operation `backup` on one node of a shard.
+ *
+ * Threads  Any; requests take turns.
+ */
+#ifndef FRONTEND_KVCTL_SHARD_BACKUP_REMOTE_STORE_H
+#define FRONTEND_KVCTL_SHARD_BACKUP_REMOTE_STORE_H
+
+#include <pthread.h>
+
+#include "common/ipc/backup_request.h"
+#include "frontend/kvctl/shard/shard_link.h"
+
+/* Zeroed: not open. */
+struct remote_store {
+	struct node_client *node;
+	pthread_mutex_t mutex;
+	uint64_t token;
+	uint64_t timeout_ms;
+};
+
+/* Connects at the first request. `member` is a position in link->info.nodes. */
+void remote_store_open(struct remote_store *store, const struct kvctl *kvctl,
+    const struct shard_link *link, size_t member, uint64_t token);
+
+void remote_store_deinit(struct remote_store *store);
+
+/*
+ * Repeats the step while it is pending. Returns CONFLICT for BACKUP_MISSED.
+ * Replaces `out`, unless it is NULL, by the rest of the reply.
+ */
+enum status
+remote_store_call(struct remote_store *store, struct backup_request step,
+    struct buffer *out, struct error *err) MUST_CHECK;
+
+#endif

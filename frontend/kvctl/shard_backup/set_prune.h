@@ -1,0 +1,12 @@
+/* set_prune - removes old backup sets, and the backups that only they need. */
+#ifndef FRONTEND_KVCTL_SHARD_BACKUP_SET_PRUNE_H
+#define FRONTEND_KVCTL_SHARD_BACKUP_SET_PRUNE_H
+
+#include "frontend/kvctl/shard_backup/backup_sets.h"
+#include "storaged/backup/backup_retention.h"
+
+/* There must be a set. Prints what it removes, and any failure. */
+enum exit_code set_prune_run(const struct kvctl *kvctl,
+    const struct backup_sets *sets, const struct backup_retention *retention);
+
+#endif
