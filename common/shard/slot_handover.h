@@ -9,6 +9,12 @@
 
 #include "common/shard/slot_set.h"
 
+/*
+ * For this long after RELEASE, a target that reports ACQUIRE keeps the entries
+ * that expire, so that the scan for their deadlines still finds them.
+ */
+#define HANDOVER_KEEP_MS (UINT64_C(10) * 60 * 1000)
+
 struct slot_handover {
 	uint64_t step; /* SLOTS_RELEASE or SLOTS_ACQUIRE */
 	uint64_t released_ms; /* by the source's clock */

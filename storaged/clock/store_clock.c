@@ -11,6 +11,7 @@
 #include "common/log/log.h"
 #include "common/lsm/view/control.h"
 #include "common/metrics/metrics.h"
+#include "common/shard/slot_handover.h"
 #include "storaged/clock/leap_file.h"
 #include "storaged/options/shard_config.h"
 #include "storaged/scheduler/disk_space.h"
@@ -36,6 +37,9 @@
 #define NOTE_HEAD_BYTES 11
 
 struct store_clock {
+	/* RELEASE of the first and the last recent move to this shard; or 0. */
+	uint64_t first_move_ms;
+	uint64_t last_move_ms;
 	const struct shard_config *config; /* borrowed, as the next two */
 	struct tree *tree;
 	struct scheduler *scheduler;
@@ -156,11 +160,27 @@ set_hold(struct store_clock *clock, uint64_t now_ms)
 {
 	struct hold hold = find_hold(clock, now_ms);
 
-	scheduler_set_hold(clock->scheduler, &hold);
 	control_set_expiry(tree_control(clock->tree),
 	    &(struct control_expiry){.expired_ms = hold.clock_ms_max,
 		.held_sequence = hold.sequence,
 		.held_ms = hold.late_ms});
+	if (now_ms < clock->last_move_ms + HANDOVER_KEEP_MS &&
+	    clock->last_move_ms != 0)
+		hold.clock_ms_max = u64_min(
+		    hold.clock_ms_max != 0 ? hold.clock_ms_max : UINT64_MAX,
+		    u64_max(clock->first_move_ms,
+			u64_excess(now_ms, HANDOVER_KEEP_MS)));
+	scheduler_set_hold(clock->scheduler, &hold);
+}
+
+void
+store_clock_keep_moved(struct store_clock *clock, uint64_t released_ms)
+{
+	if (released_ms == 0)
+		return;
+	if (released_ms >= clock->last_move_ms + HANDOVER_KEEP_MS)
+		clock->first_move_ms = released_ms;
+	clock->last_move_ms = released_ms;
 }
 
 static void

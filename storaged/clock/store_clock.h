@@ -80,4 +80,7 @@ struct lifetime {
 /* Takes the next one off the front of `notes`; false at their end. */
 bool store_clock_next_lifetime(struct slice *notes, struct lifetime *out);
 
+/* Begins HANDOVER_KEEP_MS (slot_handover.h), unless `released_ms` is 0. */
+void store_clock_keep_moved(struct store_clock *clock, uint64_t released_ms);
+
 #endif

@@ -233,7 +233,8 @@ put_placed_entry(
 		return false;
 	if (commit->usage != NULL)
 		usage_put_system(commit->usage, entry->key);
-	changes_put_handover(&commit->changes, entry, commit->tree);
+	store_clock_keep_moved(commit->clock,
+	    changes_put_handover(&commit->changes, entry, commit->tree));
 	return changes_put_event_classes(&commit->changes, entry, commit->tree);
 }
 

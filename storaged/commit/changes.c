@@ -279,7 +279,7 @@ find_flush_clock(const struct tree *tree)
 			 : tree_catalog(tree)->recovery.clock_ms;
 }
 
-void
+uint64_t
 changes_put_handover(
     struct changes *changes, const struct entry *entry, const struct tree *tree)
 {
@@ -296,7 +296,7 @@ changes_put_handover(
 	    (command->delta != SLOTS_RELEASE &&
 		command->delta != SLOTS_ACQUIRE) ||
 	    !move_state_decode(&value, &state))
-		return;
+		return 0;
 	handover = (struct slot_handover){.step = (uint64_t)command->delta,
 	    .released_ms = state.released_ms,
 	    .next_deadline_ms = tree_least_deadline(tree, state.released_ms),
@@ -312,6 +312,7 @@ changes_put_handover(
 		.key = slice_of_string(SLOTS_KEY),
 		.value = slice_of(&handover, sizeof(handover))});
 	changes->has_handover = true;
+	return command->delta == SLOTS_ACQUIRE ? state.released_ms : 0;
 }
 
 void

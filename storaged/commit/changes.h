@@ -69,9 +69,12 @@ void changes_begin(struct changes *changes, const struct batch *batch,
 bool changes_put_event_classes(struct changes *changes,
     const struct entry *entry, const struct tree *tree);
 
-/* Takes an entry of the system database, and reports RELEASE or ACQUIRE. */
-void changes_put_handover(struct changes *changes, const struct entry *entry,
-    const struct tree *tree);
+/*
+ * Takes an entry of the system database, and reports RELEASE or ACQUIRE.
+ * Returns the time of RELEASE if it has reported ACQUIRE, and otherwise 0.
+ */
+uint64_t changes_put_handover(struct changes *changes,
+    const struct entry *entry, const struct tree *tree);
 
 void changes_put(struct changes *changes, const struct entry *entry);
 void changes_delete_range(

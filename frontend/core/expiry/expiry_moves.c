@@ -42,6 +42,7 @@ begin_rebuild(struct expiry_move *move, uint64_t sequence)
 
 	expiry_rebuild_begin(rebuild, sequence, move->handover.released_ms);
 	rebuild->earliest_ms = move->handover.next_deadline_ms;
+	rebuild->kept_until_ms = move->handover.released_ms + HANDOVER_KEEP_MS;
 	rebuild->slots = &move->handover.slots;
 	rebuild->database_count = 1;
 	/* The index has no entry for slots that were foreign. */

@@ -40,11 +40,12 @@ is_scanned(
 static void
 check_for_loss(struct expiry_rebuild *rebuild)
 {
-	struct view_horizon horizon =
-	    view_reader_horizon(rebuild->index->keys.view);
+	struct view_reader *view = rebuild->index->keys.view;
+	struct view_horizon horizon = view_reader_horizon(view);
 
 	rebuild->is_lossy |= horizon.sequence > rebuild->missed_until &&
-	    horizon.time_ms >= rebuild->earliest_ms;
+	    horizon.time_ms >= rebuild->earliest_ms &&
+	    view_reader_now_ms(view) >= rebuild->kept_until_ms;
 }
 
 enum status
@@ -59,6 +60,10 @@ expiry_rebuild_find_replaced(struct expiry_rebuild *rebuild,
 	    is_scanned(rebuild, change->database, change->key))
 		return STATUS_OK;
 	check_for_loss(rebuild);
+	/* A flush of the change may have dropped the entry that it replaced. */
+	rebuild->is_lossy |=
+	    view_reader_horizon(rebuild->index->keys.view).sequence >=
+	    change->sequence;
 	if (rebuild->is_lossy)
 		return STATUS_OK;
 	if (key_reader_find(&rebuild->index->keys, change->database,

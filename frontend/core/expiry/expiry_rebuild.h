@@ -33,6 +33,7 @@ struct expiry_rebuild {
 	uint64_t missed_until;
 	uint64_t since_ms; /* no later deadline of theirs was reported */
 	uint64_t earliest_ms; /* none of those deadlines is before this */
+	uint64_t kept_until_ms; /* until then the store drops none of them */
 	bool is_lossy; /* an expired key may go unreported */
 	bool is_checked; /* the index has no wrong entry */
 	unsigned database;

@@ -31,7 +31,7 @@
 static void
 format_scope(const struct live_import *live, char out[SCOPE_BYTES])
 {
-	const struct key_range *keys = &live->scope.keys;
+	const struct import_range *keys = &live->scope.keys;
 	int size = 0;
 
 	out[0] = '\0';

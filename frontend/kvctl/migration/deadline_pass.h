@@ -17,7 +17,7 @@ struct deadline_pass {
 	struct node_link *link;
 	uint8_t first_database;
 	uint8_t last_database;
-	struct key_range range;
+	struct import_range range;
 	uint64_t horizon_ms;
 	bool releases_fields; /* also restores the deadlines of hash fields */
 	/* Called after each page of keys, unless it is NULL. */

@@ -70,8 +70,8 @@ command_has_one_slot(const struct slice *words, size_t count, struct slice *key)
 }
 
 size_t
-key_range_keep(const struct key_range *range, struct slice *words, size_t count,
-    size_t step)
+key_range_keep(const struct import_range *range, struct slice *words,
+    size_t count, size_t step)
 {
 	size_t kept = 0;
 
@@ -85,7 +85,7 @@ key_range_keep(const struct key_range *range, struct slice *words, size_t count,
 
 enum key_share
 key_range_share(
-    const struct key_range *range, struct slice *words, size_t *word_count)
+    const struct import_range *range, struct slice *words, size_t *word_count)
 {
 	size_t count = *word_count;
 	struct resp_keys keys = command_find_keys(words, count);

@@ -15,21 +15,21 @@
 #include "frontend/redis/table/key_spec.h"
 
 /* The keys in [start, end). An empty bound means unbounded. */
-struct key_range {
+struct import_range {
 	struct slice start;
 	struct slice end;
 	const struct slot_set *slots; /* only keys in these; NULL: in any */
 };
 
 static inline bool
-key_range_is_all(const struct key_range *range)
+key_range_is_all(const struct import_range *range)
 {
 	return range->start.size == 0 && range->end.size == 0 &&
 	    range->slots == NULL;
 }
 
 static inline bool
-key_range_has(const struct key_range *range, struct slice key)
+key_range_has(const struct import_range *range, struct slice key)
 {
 	return slice_compare(key, range->start) >= 0 &&
 	    (range->end.size == 0 || slice_compare(key, range->end) < 0) &&
@@ -55,10 +55,10 @@ enum key_share {
 
 /* For KEYS_SOME, reduces the command in place to the keys of the range. */
 enum key_share key_range_share(
-    const struct key_range *range, struct slice *words, size_t *count);
+    const struct import_range *range, struct slice *words, size_t *count);
 
 /* Each key begins `step` words. Keeps those of the range; returns the count. */
-size_t key_range_keep(const struct key_range *range, struct slice *words,
+size_t key_range_keep(const struct import_range *range, struct slice *words,
     size_t count, size_t step);
 
 #endif

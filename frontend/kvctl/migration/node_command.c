@@ -122,7 +122,7 @@ hold_deadline(
  * written, so NX and XX stay true.
  */
 static enum key_share
-keep_msetex_keys(struct node_command *out, const struct key_range *range)
+keep_msetex_keys(struct node_command *out, const struct import_range *range)
 {
 	struct slice *words = out->words;
 	size_t end = command_find_keys(words, out->count).end;

@@ -16,7 +16,7 @@
 struct import_scope {
 	int database; /* of the source; -1: all */
 	int target; /* where that one goes */
-	struct key_range keys;
+	struct import_range keys;
 };
 
 /* Returns the node's number for a database of the source. */

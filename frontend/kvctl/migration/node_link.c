@@ -178,7 +178,7 @@ node_link_request(struct node_link *link, unsigned database,
 
 enum status
 node_link_scan(struct node_link *link, unsigned database,
-    const struct key_range *range,
+    const struct import_range *range,
     enum status (*on_page)(
 	void *context, const struct key_page *page, struct error *err),
     void *context, struct error *err)

@@ -12,7 +12,7 @@
 #include "frontend/kvctl/migration/backoff.h"
 #include "frontend/protocol/consistency.h"
 
-struct key_range;
+struct import_range;
 struct redis_client;
 struct redis_reply;
 
@@ -70,7 +70,7 @@ struct key_page {
 
 /* Passes the keys of a range to on_page(), which may use the link. */
 enum status node_link_scan(struct node_link *link, unsigned database,
-    const struct key_range *range,
+    const struct import_range *range,
     enum status (*on_page)(
 	void *context, const struct key_page *page, struct error *err),
     void *context, struct error *err) MUST_CHECK;

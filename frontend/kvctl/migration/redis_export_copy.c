@@ -143,7 +143,7 @@ is_swept(const struct redis_export *export, const struct changed_range *range,
 	    redis_export_is_data(key) &&
 	    slice_starts_with(key, export->options.prefix) &&
 	    key_range_has(
-		&(struct key_range){range->start, range->end, NULL}, key);
+		&(struct import_range){range->start, range->end, NULL}, key);
 }
 
 /* Of the keys that the target has those go which the node has not. */

@@ -1,8 +1,10 @@
 #include "frontend/kvctl/shard_backup/backup_sets.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/array.h"
 #include "common/base/mem.h"
@@ -28,10 +30,9 @@ backup_sets_list(const struct backup_sets *sets, const char *directory,
 	*out = (struct name_list){0};
 	if (sets->client == NULL) {
 		path_join(path, sets->root, directory);
-		return name_list_read(path, out, err) == STATUS_OK ||
-			err->code == STATUS_NOT_FOUND
+		return access(path, F_OK) != 0 && errno == ENOENT
 		    ? STATUS_OK
-		    : err->code;
+		    : name_list_read(path, out, err);
 	}
 	snprintf(path, sizeof(path), "%s%s", directory,
 	    directory[0] != '\0' ? "/" : "");
@@ -166,14 +167,13 @@ backup_sets_read(const struct backup_sets *sets, const char *name, json_t **out,
 }
 
 static enum status
-write_file(const char *path, struct slice text, struct error *err)
+write_file(
+    const char *root, const char *path, struct slice text, struct error *err)
 {
 	struct file_system *fs = file_system_real();
 	char directory[PATH_BYTES_MAX];
-	char root[PATH_BYTES_MAX];
 
-	path_around(directory, path);
-	path_around(root, directory);
+	path_join(directory, root, RECORDS);
 	if (directory_create(fs, directory, 0750, err) != STATUS_OK ||
 	    owner_give(directory, NULL, err) != STATUS_OK ||
 	    directory_sync(fs, root, err) != STATUS_OK ||
@@ -195,7 +195,7 @@ backup_sets_add(struct backup_sets *sets, const char *name,
 	s3_payload_of_bytes(slice_of_string(text), &payload);
 	status = sets->client != NULL
 	    ? s3_put(sets->client, path, &payload, err)
-	    : write_file(path, slice_of_string(text), err);
+	    : write_file(sets->root, path, slice_of_string(text), err);
 	free(text);
 	if (status == STATUS_OK)
 		add_name(&sets->list, name);

@@ -36,7 +36,7 @@ commands_are_taken_by_their_keys(void)
 	    {"XNACK t s:1", KEYS_NONE, ""},
 	    {"NOSUCH t", KEYS_ALL, ""},
 	};
-	const struct key_range range = {
+	const struct import_range range = {
 	    slice_of_string("s:"), slice_of_string("s;"), NULL};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
