@@ -22,7 +22,7 @@ target_marks_key(const struct import_target *target, const char *name,
 
 	if (table == NULL)
 		return;
-	/* The path of a socket may have a hash tag, which would fix the slot. */
+	/* A socket's path may have a hash tag, which would fix the slot. */
 	for (char *brace; (brace = strchr(out, '{')) != NULL;)
 		*brace = '(';
 	slots = checksum64(slice_of(table->served, sizeof(table->served)), 0);
@@ -53,7 +53,7 @@ target_marks_common(const struct target_set *set)
 	for (unsigned i = 1; i < set->count; i++) {
 		const struct import_mark *mark = &set->targets[i].writer.mark;
 
-		/* A target without writes keeps the id from before a failover. */
+		/* An idle target keeps the id from before a failover. */
 		if (mark->position > furthest) {
 			furthest = mark->position;
 			memcpy(common.id, mark->id, sizeof(common.id));

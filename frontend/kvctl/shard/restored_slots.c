@@ -61,7 +61,8 @@ decide_epoch(
 
 void
 restored_slots_decide(struct slot_table *const *old,
-    struct slot_table *const *out, size_t count, struct slot_set *unowned)
+    struct slot_table *const *out, size_t count, uint64_t epoch_min,
+    struct slot_set *unowned)
 {
 	for (int slot = 0; slot < KEY_SLOTS; slot++) {
 		size_t owner = find_owner(old, count, slot);
@@ -75,8 +76,8 @@ restored_slots_decide(struct slot_table *const *old,
 				continue;
 			range.state = i == owner ? SLOTS_SERVED : SLOTS_PURGING;
 			if (i == owner)
-				range.epoch =
-				    decide_epoch(old, count, owner, slot);
+				range.epoch = u64_max(epoch_min,
+				    decide_epoch(old, count, owner, slot));
 			slot_table_set(out[i], &range);
 		}
 	}

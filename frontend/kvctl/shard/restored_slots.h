@@ -14,8 +14,10 @@
 /*
  * Fills each table of `out`, which has no ranges, from the one at the same
  * position of `old`. Adds the slots without a complete copy to `unowned`.
+ * Each owner gets at least `epoch_min`.
  */
 void restored_slots_decide(struct slot_table *const *old,
-    struct slot_table *const *out, size_t count, struct slot_set *unowned);
+    struct slot_table *const *out, size_t count, uint64_t epoch_min,
+    struct slot_set *unowned);
 
 #endif

@@ -299,18 +299,13 @@ check_stores(const struct assembly *assembly)
 /* The new map */
 
 /*
- * The backup does not know the instances that rejoined after it. The time is
- * above their generations, so they fence themselves if they run again.
+ * A backup does not know the rejoins and moves that followed it. The time is
+ * above their generations and epochs, so an old node that runs again loses.
  */
 static uint64_t
-decide_generation(const struct assembly *assembly, const struct shard_link *own)
+find_least_count(const struct assembly *assembly)
 {
-	if (assembly->is_clone)
-		return 0;
-	if (has_joined(own))
-		return own->info.generation;
-	return u64_max(
-	    own->info.generation + 1, clock_wall_ms(&clock_system) / 1000);
+	return assembly->is_clone ? 0 : clock_wall_ms(&clock_system) / 1000;
 }
 
 static enum exit_code
@@ -336,6 +331,7 @@ decide_map(struct assembly *assembly)
 	struct deployment *stores = &assembly->stores;
 	struct slot_table *tables[SHARD_NUMBER_MAX] = {0};
 	struct slot_table *old[SHARD_NUMBER_MAX] = {0};
+	uint64_t least = find_least_count(assembly);
 	struct slot_set unowned = {0};
 
 	for (size_t i = 0; i < stores->count; i++) {
@@ -345,16 +341,17 @@ decide_map(struct assembly *assembly)
 		tables[i] = slot_table_create(
 		    assembly->id, link->number, link->report.instance_id);
 	}
-	restored_slots_decide(old, tables, stores->count, &unowned);
+	restored_slots_decide(old, tables, stores->count, least, &unowned);
 	for (size_t i = 0; i < stores->count; i++) {
 		const struct shard_link *link = &stores->shards[i];
 		struct shard_info row;
 
 		shard_info_copy(&link->info, &row);
 		slot_table_close(has_joined(link) ? tables[i] : row.table);
-		if (!has_joined(link))
+		if (!has_joined(link)) {
 			row.table = tables[i];
-		row.generation = decide_generation(assembly, link);
+			row.generation = u64_max(row.generation + 1, least);
+		}
 		shard_map_put(&stores->map, &row);
 	}
 	shard_removal_put(&stores->map, &assembly->left_out);

@@ -67,8 +67,8 @@ list_shards(const struct kvctl *kvctl, const struct backup_sets *sets,
     struct restore_plan *plan, struct error *err)
 {
 	struct shard_set without = {0};
-	struct shard_set found = {0};
 	struct name_list names;
+	unsigned last = 0;
 	unsigned number;
 
 	if (!slot_text_parse_shards(
@@ -81,13 +81,13 @@ list_shards(const struct kvctl *kvctl, const struct backup_sets *sets,
 		struct slice name = slice_of_string(names.names[i]);
 
 		if (text_take(&name, SHARD_DIRECTORY_PREFIX) &&
-		    slot_text_parse_shard(name, &number))
-			shard_set_add(&found, number);
+		    slot_text_parse_shard(name, &number) && number > last)
+			last = number;
 	}
 	name_list_deinit(&names);
-	for (number = 1; number <= SHARD_NUMBER_MAX; number++)
-		if (shard_set_has(&found, number) &&
-		    !shard_set_has(&without, number))
+	/* A shard that has never uploaded has no directory. */
+	for (number = 1; number <= last; number++)
+		if (!shard_set_has(&without, number))
 			add_shard(plan, number);
 	return plan->count > 0 && plan->shards[0].number == 1
 	    ? STATUS_OK
@@ -113,7 +113,7 @@ find_archives(const struct kvctl *kvctl, const struct backup_sets *sets,
 			    "from before that time%s",
 			    shard->number,
 			    shard->number > 1
-				? "; if it was added later, use --without"
+				? "; if it did not exist then, use --without"
 				: "");
 	}
 	return STATUS_OK;

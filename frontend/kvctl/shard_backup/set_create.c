@@ -178,15 +178,16 @@ kvctl_shard_backup(const struct kvctl *kvctl)
 	return code;
 }
 
-static void
+static enum exit_code
 print_set(
     const struct kvctl *kvctl, const struct backup_sets *sets, const char *name)
 {
+	enum exit_code code = EXIT_DONE;
 	struct error err;
 	json_t *record;
 
 	if (backup_sets_read(sets, name, &record, &err) != STATUS_OK) {
-		(void)kvctl_say(EXIT_DONE, "note: %s", err.text);
+		code = kvctl_refuse(&err);
 	} else if (kvctl->is_json) {
 		json_object_set_new(record, "name", json_string(name));
 		output_json(json_incref(record));
@@ -197,6 +198,7 @@ print_set(
 		putchar('\n');
 	}
 	json_decref(record);
+	return code;
 }
 
 enum exit_code
@@ -215,7 +217,9 @@ kvctl_shard_backups(const struct kvctl *kvctl)
 	else if (!kvctl->is_json)
 		printf("%-20s  SHARDS  MOMENT\n", "NAME");
 	for (size_t i = 0; i < sets.list.count; i++)
-		print_set(kvctl, &sets, sets.list.backups[i].name);
+		if (print_set(kvctl, &sets, sets.list.backups[i].name) !=
+		    EXIT_DONE)
+			code = EXIT_REFUSED;
 	backup_sets_close(&sets);
 	return code;
 }
