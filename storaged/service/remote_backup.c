@@ -31,7 +31,7 @@ struct disk_job {
 	char checkpoint[PATH_BYTES_MAX];
 	char data_directory[PATH_BYTES_MAX];
 	struct backup_request step;
-	struct ipc_request *request; /* NULL: nobody waits */
+	struct ipc_request *request; /* NULL: no client waits */
 	struct buffer reply;
 	struct error result;
 };

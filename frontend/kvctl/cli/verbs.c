@@ -317,6 +317,7 @@ static const struct {
     {"persist", "kvctl ttl"},
     {"ping", "kvctl status"},
     {"remove", "kvctl delete"},
+    {"restore", "kvctl backup restore"},
     {"rm", "kvctl delete"},
     {"role", "kvctl user"},
     {"save", "kvctl backup create"},
@@ -327,6 +328,7 @@ static const struct {
     {"stop", "systemctl stop kvstore"},
     {"txn", "redis-cli -p 9090 multi"},
     {"unlink", "kvctl delete"},
+    {"verify", "kvctl backup verify"},
     {"version", "kvctl --version"},
     {"write", "kvctl put"},
 };

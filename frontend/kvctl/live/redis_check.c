@@ -14,30 +14,60 @@
 
 #define TURN_MS 200
 
-static enum status
-check_commands(struct redis_source *source, struct error *err)
+/* Replicated with several keys, and cannot be applied key by key. */
+#define INDIVISIBLE_WRITES                                                \
+	"bitop blmove brpoplpush copy geosearchstore lmove move pfmerge " \
+	"rename renamenx rpoplpush sdiffstore sinterstore smove sort "    \
+	"sunionstore zdiffstore zinterstore zrangestore zunionstore"
+
+static bool
+is_unsupported(struct slice name)
+{
+	return (unsigned)command_set_find(name) >= command_set_served() &&
+	    !command_names_have("psync", name);
+}
+
+static bool
+is_indivisible(struct slice name)
+{
+	return command_names_have(INDIVISIBLE_WRITES, name);
+}
+
+static void
+report_commands(
+    struct slice stats, bool (*matches)(struct slice), const char *heading)
 {
 	struct buffer names = {0};
-	struct slice stats;
 	struct slice line;
 	struct slice name;
 
-	if (redis_source_call(source, err, "INFO commandstats") != STATUS_OK)
-		return err->code;
-	stats = source->reply->text;
 	while (text_cut_line(&stats, &line))
 		if (text_take(&line, "cmdstat_") &&
-		    text_cut(&line, ':', &name) &&
-		    (unsigned)command_set_find(name) >= command_set_served() &&
-		    !command_names_have("psync", name))
+		    text_cut(&line, ':', &name) && matches(name))
 			buffer_printf(&names, "%s%.*s",
 			    buffer_size(&names) > 0 ? ", " : "", (int)name.size,
 			    (const char *)name.data);
 	if (buffer_size(&names) > 0)
-		kvctl_say_bytes("the source's clients have used commands that "
-				"the node does not support: ",
-		    buffer_slice(&names));
+		kvctl_say_bytes(heading, buffer_slice(&names));
 	buffer_deinit(&names);
+}
+
+static enum status
+check_commands(struct live_import *live, struct error *err)
+{
+	struct redis_source *source = &live->source;
+
+	if (redis_source_call(source, err, "INFO commandstats") != STATUS_OK)
+		return err->code;
+	report_commands(source->reply->text, is_unsupported,
+	    "the source's clients have used commands that the node does not "
+	    "support: ");
+	/* A Redis Cluster already keeps each command within one slot. */
+	if (live->targets.is_sharded && live->scope.keys.slots == NULL)
+		report_commands(source->reply->text, is_indivisible,
+		    "the source's clients have used commands that stop an "
+		    "import into shards, unless their keys have one {tag} and "
+		    "one database: ");
 	return STATUS_OK;
 }
 
@@ -106,7 +136,7 @@ redis_check(struct live_import *live)
 	if (spool_open(file_system_real(), path, &spool, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	if (spool_clear(spool, &err) == STATUS_OK &&
-	    check_commands(&live->source, &err) == STATUS_OK &&
+	    check_commands(live, &err) == STATUS_OK &&
 	    take_copy(&live->address, spool, &err) == STATUS_OK) {
 		extent = spool_look(spool);
 		spool_copy_path(spool, &extent.copy, path);

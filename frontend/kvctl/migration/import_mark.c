@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "frontend/client/failover.h"
 #include "frontend/protocol/frame_format.h"
+#include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
 
 #define HOLDS_FIELDS " fields"
@@ -129,4 +130,20 @@ import_mark_list(struct failover *nodes, unsigned database, bool is_shard,
 	    .count_max = FRAME_SCAN_COUNT_MAX};
 
 	return failover_call(nodes, &request, out, err);
+}
+
+bool
+import_mark_exists(struct failover *nodes)
+{
+	struct frame_reply reply;
+	struct frame_entry entry;
+	struct import_mark mark;
+	struct error err;
+
+	if (import_mark_list(nodes, 0, true, &reply, &err) != STATUS_OK)
+		return false;
+	while (frame_reply_next_entry(&reply.list, &entry))
+		if (import_mark_read(entry.value, &mark))
+			return true;
+	return false;
 }

@@ -71,4 +71,10 @@ bool import_mark_read(struct slice text, struct import_mark *out);
 enum status import_mark_list(struct failover *nodes, unsigned database,
     bool is_shard, struct frame_reply *out, struct error *err) MUST_CHECK;
 
+/*
+ * Looks in database 0 of a shard. Also returns false on an error: an
+ * administrator need not have the right to read keys.
+ */
+bool import_mark_exists(struct failover *nodes);
+
 #endif

@@ -539,7 +539,8 @@ explain_mark(struct node_writer *writer, struct slice mark, struct error *err)
 		    "with only its endpoints",
 		    nodes->options.endpoint);
 	return error_set(err, STATUS_SHUTDOWN, "%s",
-	    mark.size > 0 ? "another kvctl is running the same import"
+	    mark.size > 0 ? "another kvctl is running the same import, or "
+			    "the store was restored"
 			  : "the key with the import's progress was deleted; "
 			    "--replace copies all keys again");
 }

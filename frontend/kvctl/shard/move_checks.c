@@ -8,7 +8,6 @@
 #include "frontend/kvctl/shard/shard_addresses.h"
 #include "frontend/kvctl/shard/shard_figures.h"
 #include "frontend/kvctl/shard/shard_settings.h"
-#include "frontend/protocol/frame_reply.h"
 
 static enum exit_code
 require_shard(const struct deployment *deployment, unsigned number)
@@ -226,24 +225,13 @@ check_client_ports(const struct kvctl *kvctl, const struct shard_link *source,
 static enum exit_code
 check_import(const struct kvctl *kvctl, const struct shard_link *source)
 {
-	struct frame_reply reply;
-	struct frame_entry entry;
-	struct import_mark mark;
-	struct error err;
-
-	/* An administrator need not have the right to read keys. */
 	if (arguments_has(kvctl->arguments, OPTION_FORCE) ||
-	    import_mark_list(node_client_failover(source->node), 0, true,
-		&reply, &err) != STATUS_OK)
+	    !import_mark_exists(node_client_failover(source->node)))
 		return EXIT_DONE;
-	while (frame_reply_next_entry(&reply.list, &entry))
-		if (import_mark_read(entry.value, &mark))
-			return kvctl_say(EXIT_REFUSED,
-			    "shard %u has an unfinished kvctl import, which "
-			    "would have to copy all keys again; end it with "
-			    "--switch or --finish, or add --force",
-			    source->number);
-	return EXIT_DONE;
+	return kvctl_say(EXIT_REFUSED,
+	    "shard %u has an unfinished kvctl import, which would have to copy "
+	    "all keys again; end it with --switch or --finish, or add --force",
+	    source->number);
 }
 
 static enum exit_code

@@ -63,10 +63,25 @@ add_name(struct backup_list *list, const char *name)
 }
 
 enum status
+backup_sets_refresh(struct backup_sets *sets, struct error *err)
+{
+	struct name_list names;
+
+	backup_list_deinit(&sets->list);
+	sets->list = (struct backup_list){0};
+	if (backup_sets_list(sets, RECORDS, &names, err) != STATUS_OK)
+		return err->code;
+	for (size_t i = 0; i < names.count; i++)
+		if (backup_is_name(names.names[i]))
+			add_name(&sets->list, names.names[i]);
+	name_list_deinit(&names);
+	return STATUS_OK;
+}
+
+enum status
 backup_sets_open(const char *root, uint64_t timeout_ms, struct backup_sets *out,
     struct error *err)
 {
-	struct name_list names;
 	size_t size;
 
 	*out = (struct backup_sets){0};
@@ -83,13 +98,7 @@ backup_sets_open(const char *root, uint64_t timeout_ms, struct backup_sets *out,
 	    out->client != NULL ? s3_client_url(out->client) : root);
 	while (size > 1 && out->root[size - 1] == '/')
 		out->root[--size] = '\0';
-	if (backup_sets_list(out, RECORDS, &names, err) != STATUS_OK)
-		return err->code;
-	for (size_t i = 0; i < names.count; i++)
-		if (backup_is_name(names.names[i]))
-			add_name(&out->list, names.names[i]);
-	name_list_deinit(&names);
-	return STATUS_OK;
+	return backup_sets_refresh(out, err);
 }
 
 void

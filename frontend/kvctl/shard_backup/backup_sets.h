@@ -22,6 +22,8 @@ struct backup_sets {
 enum status backup_sets_open(const char *root, uint64_t timeout_ms,
     struct backup_sets *out, struct error *err) MUST_CHECK;
 
+enum status
+backup_sets_refresh(struct backup_sets *sets, struct error *err) MUST_CHECK;
 void backup_sets_close(struct backup_sets *sets);
 
 /* Writes "ROOT/shard-N". */

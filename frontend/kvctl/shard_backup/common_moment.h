@@ -38,7 +38,7 @@ struct common_moment {
 enum exit_code
 common_moment_open(const struct kvctl *kvctl, struct common_moment *out);
 
-/* Tells every node that is up the time of its shard's last backup. */
+/* Records the backup's time on every node that is up. */
 void common_moment_record(
     const struct kvctl *kvctl, const struct common_moment *moment);
 

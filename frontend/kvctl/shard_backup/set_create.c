@@ -142,7 +142,10 @@ create_set(struct set_creation *run)
 		return kvctl_refuse(&err);
 	kvctl_catch_signals();
 	code = common_moment_open(run->kvctl, &run->moment);
-	if (code == EXIT_DONE && store_set(run, &err) != STATUS_OK)
+	/* This run may have waited for another, which has added its set. */
+	if (code == EXIT_DONE &&
+	    (backup_sets_refresh(&run->sets, &err) != STATUS_OK ||
+		store_set(run, &err) != STATUS_OK))
 		code = kvctl_refuse(&err);
 	if (code != EXIT_DONE)
 		return kvctl_say(code, "the deployment was not backed up");
