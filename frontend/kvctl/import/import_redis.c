@@ -215,6 +215,10 @@ run_check(struct live_group *group)
 		return worst;
 	if (target_set_declare(&group->imports->targets, &err) != STATUS_OK)
 		return kvctl_fail(&err);
+	FOR_EACH_TARGET(target, &group->imports->targets)
+		if (node_link_check_cross_slot(&target->writer.link, &err) !=
+		    STATUS_OK)
+			return kvctl_fail(&err);
 
 	FOR_EACH_IMPORT(live, group) {
 		enum exit_code code;

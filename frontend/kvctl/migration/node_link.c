@@ -88,8 +88,9 @@ node_link_call(struct node_link *link, const struct frame_request *request,
 
 /* An import commits the commands of many slots together with its mark. */
 static enum status
-allow_cross_slot(struct redis_client *client, struct error *err)
+allow_cross_slot(void *context, struct redis_client *client, struct error *err)
 {
+	(void)context;
 	redis_client_send_line(client, "CLIENT CROSS-SLOT ON");
 	if (redis_server_expect(client, 1, err) == STATUS_OK)
 		return STATUS_OK;
@@ -116,7 +117,7 @@ connect_client(struct node_link *link, struct error *err)
 		options.timeout_ms = PATIENT_REPLY_MS;
 	if (node_link_open(&options, &link->client, err) != STATUS_OK ||
 	    (link->shard != 0 && link->is_patient &&
-		allow_cross_slot(link->client, err) != STATUS_OK))
+		allow_cross_slot(NULL, link->client, err) != STATUS_OK))
 		return err->code;
 	if (link->consistency == CONSISTENCY_DEFAULT)
 		return STATUS_OK;
@@ -144,6 +145,14 @@ node_link_run(struct node_link *link,
 	} while (status != STATUS_OK && node_link_retry(link, err));
 	link->backoff = (struct backoff){0};
 	return status;
+}
+
+enum status
+node_link_check_cross_slot(struct node_link *link, struct error *err)
+{
+	return link->shard != 0
+	    ? node_link_run(link, allow_cross_slot, NULL, err)
+	    : STATUS_OK;
 }
 
 struct request {

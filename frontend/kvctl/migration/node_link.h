@@ -75,4 +75,8 @@ enum status node_link_scan(struct node_link *link, unsigned database,
 	void *context, const struct key_page *page, struct error *err),
     void *context, struct error *err) MUST_CHECK;
 
+/* Fails for a shard that cannot take the batches of a live import. */
+enum status node_link_check_cross_slot(
+    struct node_link *link, struct error *err) MUST_CHECK;
+
 #endif

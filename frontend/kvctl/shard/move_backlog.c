@@ -3,6 +3,14 @@
 #include "common/base/arithmetic.h"
 #include "common/move/move_driver.h"
 
+/* The first round never reaches the end of a queue that grows faster. */
+static bool
+exceeds_plan(const struct move_backlog *backlog, uint64_t bytes)
+{
+	return backlog->round == 1 && backlog->planned_bytes > 0 &&
+	    bytes > 4 * backlog->planned_bytes + (1u << 20);
+}
+
 bool
 move_backlog_sample(struct move_backlog *backlog,
     const struct move_progress *progress, uint64_t now_ms)
@@ -17,9 +25,10 @@ move_backlog_sample(struct move_backlog *backlog,
 	if (progress->round_count == 0)
 		return false;
 	if (progress->round_count == backlog->round)
-		return is_behind;
+		return is_behind || (is_long && exceeds_plan(backlog, bytes));
 	*backlog = (struct move_backlog){.round = progress->round_count,
 	    .start_bytes = progress->round_count > 1 ? progress->bytes : 0,
+	    .planned_bytes = backlog->planned_bytes,
 	    .start_ms = now_ms,
 	    .has_start = is_next,
 	    .previous_bytes =

@@ -11,6 +11,7 @@
 
 /* Zeroed: no sample. */
 struct move_backlog {
+	uint64_t planned_bytes; /* set by the caller; 0: not known */
 	uint64_t round; /* of the last sample */
 	uint64_t start_bytes; /* copied before that round */
 	uint64_t start_ms;

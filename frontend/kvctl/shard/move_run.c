@@ -273,7 +273,7 @@ static enum exit_code
 watch_move(struct run *run, const struct move_id *id)
 {
 	const struct move_status *source = &run->source->move;
-	struct move_backlog backlog = {0};
+	struct move_backlog backlog = {.planned_bytes = run->move->bytes};
 	bool has_warned = false;
 	enum exit_code code;
 

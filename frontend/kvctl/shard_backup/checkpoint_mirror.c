@@ -1,7 +1,10 @@
 #include "frontend/kvctl/shard_backup/checkpoint_mirror.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -13,6 +16,8 @@
 #include "common/os/file_tree.h"
 #include "common/store/store_layout.h"
 #include "frontend/kvctl/cli/temporary_file.h"
+
+#define MIRROR_SUFFIX ".mirror"
 
 static enum status
 fetch_part(struct checkpoint_mirror *mirror, const struct backup_request *read,
@@ -107,6 +112,52 @@ add_file(
 	    size, err);
 }
 
+/* Returns -1 if the directory is in use, or belongs to another user. */
+static int
+lock_directory(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	struct stat info;
+
+	if (fd < 0 ||
+	    (fstat(fd, &info) == 0 && info.st_uid == geteuid() &&
+		flock(fd, LOCK_EX | LOCK_NB) == 0))
+		return fd;
+	close(fd);
+	return -1;
+}
+
+static void
+remove_directory(const char *path, int lock)
+{
+	struct error err;
+
+	if (file_tree_remove(path, &err) != STATUS_OK)
+		(void)kvctl_say(EXIT_DONE, "note: %s", err.text);
+	if (lock >= 0)
+		close(lock);
+}
+
+/* A killed kvctl leaves its mirror, with unencrypted tables. */
+static void
+remove_abandoned(void)
+{
+	char pattern[PATH_BYTES_MAX];
+	glob_t found;
+
+	snprintf(pattern, sizeof(pattern), "%.500s/kvctl-??????" MIRROR_SUFFIX,
+	    temporary_directory());
+	if (glob(pattern, 0, NULL, &found) != 0)
+		return;
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		int lock = lock_directory(found.gl_pathv[i]);
+
+		if (lock >= 0)
+			remove_directory(found.gl_pathv[i], lock);
+	}
+	globfree(&found);
+}
+
 enum status
 checkpoint_mirror_open(
     struct checkpoint_mirror *mirror, struct slice files, struct error *err)
@@ -117,9 +168,15 @@ checkpoint_mirror_open(
 	pthread_mutex_init(&mirror->pace_mutex, NULL);
 	mirror->supply =
 	    (struct table_supply){fetch_table, release_table, mirror};
+	remove_abandoned();
 	if (temporary_directory_create(path, err) != STATUS_OK)
 		return err->code;
-	snprintf(mirror->path, sizeof(mirror->path), "%s", path);
+	/* Only a locked directory gets the suffix. NFS may refuse the lock. */
+	mirror->lock = lock_directory(path);
+	snprintf(
+	    mirror->path, sizeof(mirror->path), "%.600s" MIRROR_SUFFIX, path);
+	if (mirror->lock < 0 || rename(path, mirror->path) != 0)
+		snprintf(mirror->path, sizeof(mirror->path), "%s", path);
 	for (size_t i = 0; i < 2; i++) {
 		store_path(
 		    path, mirror->path, STORE_ONLY_SHARD, directories[i]);
@@ -136,10 +193,7 @@ checkpoint_mirror_open(
 void
 checkpoint_mirror_close(struct checkpoint_mirror *mirror)
 {
-	struct error err;
-
-	if (mirror->path[0] != '\0' &&
-	    file_tree_remove(mirror->path, &err) != STATUS_OK)
-		(void)kvctl_say(EXIT_DONE, "note: %s", err.text);
+	if (mirror->path[0] != '\0')
+		remove_directory(mirror->path, mirror->lock);
 	pthread_mutex_destroy(&mirror->pace_mutex);
 }

@@ -18,6 +18,7 @@ struct checkpoint_mirror {
 	char path[PATH_BYTES_MAX];
 	struct table_supply supply;
 	pthread_mutex_t pace_mutex;
+	int lock; /* of the directory, or -1 */
 };
 
 /* `files` is the reply to LIST. The caller closes the mirror in either case. */

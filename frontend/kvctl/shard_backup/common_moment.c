@@ -58,21 +58,19 @@ step_all(struct common_moment *moment, enum backup_verb verb, uint64_t number,
 
 /* A lost reservation fails the next read of that shard. */
 static void *
-renew_reservations(void *context)
+renew_reservation(void *context)
 {
 	const struct backup_request renew = {.verb = BACKUP_RENEW};
-	struct common_moment *moment = context;
+	struct shard_checkpoint *shard = context;
 	struct timespec next;
 	struct error ignored;
 
 	for (;;) {
 		clock_gettime(CLOCK_MONOTONIC, &next);
 		next.tv_sec += RENEWAL_S;
-		if (sem_clockwait(&moment->stop, CLOCK_MONOTONIC, &next) == 0)
+		if (sem_clockwait(&shard->stop, CLOCK_MONOTONIC, &next) == 0)
 			return NULL;
-		for (size_t i = 0; i < moment->deployment.count; i++)
-			(void)!remote_store_call(
-			    &moment->shards[i].store, renew, NULL, &ignored);
+		(void)!remote_store_call(&shard->store, renew, NULL, &ignored);
 	}
 }
 
@@ -104,13 +102,14 @@ reserve_all(
 		    STATUS_OK)
 			return error_wrap(err, "shard %u", link->number);
 		shard->is_reserved = true;
+		CHECK(sem_init(&shard->stop, 0, 0) == 0);
+		shard->has_renewer = pthread_create(&shard->renewer, NULL,
+					 renew_reservation, shard) == 0;
+		if (!shard->has_renewer)
+			return error_set(
+			    err, STATUS_LIMITED, "cannot start a thread");
 	}
-	CHECK(sem_init(&moment->stop, 0, 0) == 0);
-	moment->has_renewer = pthread_create(&moment->renewer, NULL,
-				  renew_reservations, moment) == 0;
-	return moment->has_renewer
-	    ? STATUS_OK
-	    : error_set(err, STATUS_LIMITED, "cannot start a thread");
+	return STATUS_OK;
 }
 
 /* A shard that was added meanwhile may have received slots. */
@@ -232,18 +231,20 @@ common_moment_close(struct common_moment *moment)
 {
 	struct error ignored;
 
-	if (moment->has_renewer) {
-		sem_post(&moment->stop);
-		pthread_join(moment->renewer, NULL);
-		sem_destroy(&moment->stop);
-	}
 	/* A node that misses this removes its checkpoint after the lease. */
 	if (moment->shards != NULL)
 		(void)step_all(moment, BACKUP_END, 0, &ignored);
 	for (size_t i = 0;
 	     moment->shards != NULL && i < moment->deployment.count; i++) {
-		remote_store_deinit(&moment->shards[i].store);
-		buffer_deinit(&moment->shards[i].files);
+		struct shard_checkpoint *shard = &moment->shards[i];
+
+		if (shard->has_renewer) {
+			sem_post(&shard->stop);
+			pthread_join(shard->renewer, NULL);
+			sem_destroy(&shard->stop);
+		}
+		remote_store_deinit(&shard->store);
+		buffer_deinit(&shard->files);
 	}
 	mem_free(moment->shards);
 	deployment_deinit(&moment->deployment);

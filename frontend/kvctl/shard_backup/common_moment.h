@@ -2,7 +2,8 @@
  * common_moment - checkpoints of all shards, which are of one instant.
  * README.md has the steps, and why they suffice.
  *
- * Threads  One renews the reservations until common_moment_close().
+ * Threads  One for each shard renews its reservation, so that a dead node
+ *          does not delay the others. common_moment_close() ends them.
  */
 #ifndef FRONTEND_KVCTL_SHARD_BACKUP_COMMON_MOMENT_H
 #define FRONTEND_KVCTL_SHARD_BACKUP_COMMON_MOMENT_H
@@ -16,6 +17,9 @@ struct shard_checkpoint {
 	struct remote_store store;
 	struct buffer files; /* the reply to LIST */
 	bool is_reserved;
+	pthread_t renewer;
+	bool has_renewer;
+	sem_t stop;
 	/* Of the step that all shards take at once: */
 	pthread_t thread;
 	bool has_thread;
@@ -29,9 +33,6 @@ struct common_moment {
 	uint64_t token;
 	uint64_t time_ms; /* by this host's clock */
 	uint64_t pause_ms; /* for which writes waited, at most */
-	pthread_t renewer;
-	bool has_renewer;
-	sem_t stop;
 };
 
 /* Prints any failure. The caller closes *out in either case. */

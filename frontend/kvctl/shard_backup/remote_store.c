@@ -24,6 +24,7 @@ remote_store_open(struct remote_store *store, const struct kvctl *kvctl,
 		: known->endpoints[known->endpoint_index]);
 	node_client_failover(store->node)->expected = known->expected;
 	pthread_mutex_init(&store->mutex, NULL);
+	store->silence.code = STATUS_OK;
 	store->token = token;
 	store->timeout_ms = kvctl->timeout_ms;
 }
@@ -43,15 +44,22 @@ static enum status
 call_once(struct remote_store *store, const struct frame_request *request,
     struct buffer *out, struct error *err)
 {
+	/* The retries may end somewhat before the timeout. */
+	uint64_t late_ms = moment_ms() + store->timeout_ms / 2;
 	struct frame_reply reply;
 	uint8_t verdict = BACKUP_MISSED;
 
-	if (node_client_call(store->node, request, &reply, err) != STATUS_OK)
+	if (store->silence.code != STATUS_OK)
+		return error_copy(err, &store->silence);
+	if (node_client_call(store->node, request, &reply, err) != STATUS_OK) {
+		if (reply.failure.text.size == 0 && moment_ms() >= late_ms)
+			store->silence = *err;
 		return reply.failure.status == FRAME_STATUS_UNKNOWN_OPCODE
 		    ? error_set(err, STATUS_VERSION,
 			  "the node runs a release before 0.6.0; upgrade it, "
 			  "or run kvctl backup create on its host")
 		    : err->code;
+	}
 	(void)u8_take(&reply.bytes, &verdict);
 	if (verdict == BACKUP_PENDING)
 		return error_set(err, STATUS_BUSY,

@@ -17,6 +17,8 @@ struct remote_store {
 	pthread_mutex_t mutex;
 	uint64_t token;
 	uint64_t timeout_ms;
+	/* After a timeout without a reply, later requests fail at once. */
+	struct error silence;
 };
 
 /* Connects at the first request. `member` is a position in link->info.nodes. */

@@ -8,11 +8,12 @@
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
 #include "frontend/kvctl/cli/output.h"
+#include "frontend/kvctl/db/db_verbs.h"
 #include "frontend/kvctl/shard/slot_text.h"
 #include "frontend/kvctl/shard_backup/restore_plan.h"
 
 /* Beside a shard's directory, until all shards are restored. */
-#define PROGRESS_SUFFIX ".restored"
+#define PROGRESS_SUFFIX ".source"
 
 struct shard_verb {
 	const struct kvctl *kvctl;
@@ -47,14 +48,14 @@ name_paths(const struct shard_verb *verb, const struct planned_shard *shard,
 	    (int)(PATH_BYTES_MAX - sizeof(PROGRESS_SUFFIX)), target);
 }
 
-/* Skips a shard that an interrupted run has restored to the same moment. */
+/* Only checks a shard that an interrupted run restored to the same moment. */
 static enum exit_code
 restore_once(const struct shard_verb *verb, const struct planned_shard *shard)
 {
 	struct file_system *fs = file_system_real();
 	char progress[PATH_BYTES_MAX];
 	char target[PATH_BYTES_MAX];
-	enum exit_code code = EXIT_DONE;
+	enum exit_code code;
 	struct buffer wanted = {0};
 	struct buffer found = {0};
 	struct error err;
@@ -63,14 +64,19 @@ restore_once(const struct shard_verb *verb, const struct planned_shard *shard)
 	buffer_printf(
 	    &wanted, "%s %s\n", verb->plan.moment, shard->backup.source);
 	if (!store_has(target, STORE_IDENTITY_NAME) ||
-	    file_read_whole(fs, progress, buffer_size(&wanted), &found, &err) !=
-		STATUS_OK ||
-	    !slice_equal(buffer_slice(&found), buffer_slice(&wanted)))
-		code = run_for_shard(verb, shard, target);
-	if (code == EXIT_DONE &&
-	    file_replace(fs, progress, buffer_slice(&wanted), &err) !=
-		STATUS_OK)
-		code = kvctl_refuse(&err);
+	    store_has(target, STORE_RESTORING_NAME))
+		code = file_replace(fs, progress, buffer_slice(&wanted),
+			   &err) == STATUS_OK
+		    ? run_for_shard(verb, shard, target)
+		    : kvctl_refuse(&err);
+	else if (file_read_whole(fs, progress, buffer_size(&wanted), &found,
+		     &err) == STATUS_OK &&
+	    slice_equal(buffer_slice(&found), buffer_slice(&wanted)))
+		code = db_verbs_check(
+		    verb->kvctl, target, DB_CHECK_BOUNDED_REPLAY);
+	else
+		code = kvctl_say(EXIT_REFUSED,
+		    "%s already has a store; move it aside", target);
 	buffer_deinit(&wanted);
 	buffer_deinit(&found);
 	return code;
@@ -194,7 +200,9 @@ run_verb(const struct kvctl *kvctl, const char *target)
 	    !arguments_has(kvctl->arguments, OPTION_UNTIL))
 		return kvctl_misuse(kvctl, "--without requires --until");
 	if (restore_plan_make(kvctl, &verb.plan, &err) != STATUS_OK)
-		code = kvctl_refuse(&err);
+		code = target == NULL && err.code == STATUS_CORRUPT
+		    ? kvctl_say(EXIT_DAMAGED, "%s", err.text)
+		    : kvctl_refuse(&err);
 	else if (verb.only != 0)
 		code = run_for_one(&verb, target);
 	else

@@ -24,6 +24,16 @@ a_round_as_large_as_the_previous_one_is_reported(void)
 }
 
 static void
+a_first_round_far_beyond_the_plan_is_reported(void)
+{
+	struct move_backlog backlog = {.planned_bytes = 1000000};
+
+	CU_ASSERT_FALSE(sample(&backlog, 1, 0, 10000));
+	CU_ASSERT_FALSE(sample(&backlog, 1, 2000000, 20000));
+	CU_ASSERT_TRUE(sample(&backlog, 1, 6000000, 40000));
+}
+
+static void
 shrinking_and_short_rounds_are_not_reported(void)
 {
 	struct move_backlog backlog = {0};
@@ -52,6 +62,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(a_round_as_large_as_the_previous_one_is_reported),
+	    SUITE_CASE(a_first_round_far_beyond_the_plan_is_reported),
 	    SUITE_CASE(shrinking_and_short_rounds_are_not_reported),
 	    SUITE_CASE(a_round_that_was_seen_in_part_is_not_compared),
 	};
