@@ -11,7 +11,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (cluster_layout_parse(slice_of(data, size), &layout, &err) !=
 	    STATUS_OK)
 		return 0;
-	for (unsigned slot = 0; slot < KEY_SLOTS; slot++) {
+	for (int slot = 0; slot < KEY_SLOTS; slot++) {
 		unsigned masters = 0;
 
 		for (unsigned i = 0; i < layout.count; i++)
