@@ -173,7 +173,12 @@ static enum status
 prepare(struct live_import *live, struct error *err)
 {
 	live->losses_left = live->errors_max;
-	if (target_set_count_databases(&live->targets, err) != STATUS_OK ||
+	/*
+	 * With shards, the number of databases decides which marks exist.
+	 * Otherwise the mark comes first: that read reports a missing leader.
+	 */
+	if ((live->targets.is_sharded &&
+		target_set_count_databases(&live->targets, err) != STATUS_OK) ||
 	    live_group_adopt(live, err) != STATUS_OK ||
 	    spool_open(file_system_real(), live->folder, &live->spool, err) !=
 		STATUS_OK ||
@@ -185,7 +190,9 @@ prepare(struct live_import *live, struct error *err)
 			    "the node's key %s is not an import position that "
 			    "this release can read",
 			    target->writer.mark_key);
-	return STATUS_OK;
+	return live->targets.is_sharded
+	    ? STATUS_OK
+	    : target_set_count_databases(&live->targets, err);
 }
 
 static enum exit_code
