@@ -42,7 +42,8 @@ include common/build.mk
 
 # Folders in layer order, lowest first: each may use those before it.
 MODULES := common/base common/revision common/executor common/log \
-    common/codec common/os common/store common/types common/command common/shard \
+    common/codec common/os common/store common/document \
+    common/types common/command common/shard \
     common/lsm/record common/lsm/memtable common/lsm/table common/lsm/view common/move \
     common/journal common/handover common/loop common/net common/metrics common/ipc common/pubsub common/feed common/quota \
     common/worker common/tls config supervisor storaged/apply storaged \

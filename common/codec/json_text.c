@@ -4,6 +4,7 @@
 
 #include "common/base/check.h"
 #include "common/codec/integer.h"
+#include "common/codec/utf8.h"
 
 #define ONES 0x0101010101010101u
 #define TOPS 0x8080808080808080u
@@ -39,37 +40,6 @@ needs_look(uint64_t word)
 	    TOPS;
 }
 
-/* Bytes of the UTF-8 sequence at the front that is not ASCII; 0: none is. */
-static size_t
-sequence_size(const uint8_t *bytes, size_t left)
-{
-	uint8_t first = bytes[0];
-	uint8_t least = 0x80;
-	uint8_t most = 0xbf;
-	size_t size;
-
-	if (first < 0xc2 || first > 0xf4)
-		return 0;
-	size = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-	if (left < size)
-		return 0;
-	/* Neither overlong forms, nor surrogates, nor beyond U+10FFFF. */
-	if (first == 0xe0)
-		least = 0xa0;
-	else if (first == 0xed)
-		most = 0x9f;
-	else if (first == 0xf0)
-		least = 0x90;
-	else if (first == 0xf4)
-		most = 0x8f;
-	if (bytes[1] < least || bytes[1] > most)
-		return 0;
-	for (size_t i = 2; i < size; i++)
-		if ((bytes[i] & 0xc0) != 0x80)
-			return 0;
-	return size;
-}
-
 bool
 json_text_measure(struct slice bytes, size_t *size)
 {
@@ -89,7 +59,7 @@ json_text_measure(struct slice bytes, size_t *size)
 			at++;
 			continue;
 		}
-		sequence = sequence_size(bytes.data + at, bytes.size - at);
+		sequence = utf8_sequence_size(bytes.data + at, bytes.size - at);
 		if (sequence == 0)
 			return false;
 		at += sequence;

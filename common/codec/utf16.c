@@ -3,6 +3,7 @@
 #include <stdint.h>
 
 #include "common/base/text.h"
+#include "common/codec/utf8.h"
 
 #define BYTE_ORDER_MARK 0xfeff
 
@@ -20,23 +21,9 @@ utf16_is(struct slice text)
 static void
 append_character(struct buffer *out, uint32_t code)
 {
-	if (code < 0x80) {
-		buffer_append_byte(out, (uint8_t)code);
-		return;
-	}
-	if (code < 0x800) {
-		buffer_append_byte(out, (uint8_t)(0xc0 | code >> 6));
-	} else {
-		if (code < 0x10000) {
-			buffer_append_byte(out, (uint8_t)(0xe0 | code >> 12));
-		} else {
-			buffer_append_byte(out, (uint8_t)(0xf0 | code >> 18));
-			buffer_append_byte(
-			    out, (uint8_t)(0x80 | (code >> 12 & 0x3f)));
-		}
-		buffer_append_byte(out, (uint8_t)(0x80 | (code >> 6 & 0x3f)));
-	}
-	buffer_append_byte(out, (uint8_t)(0x80 | (code & 0x3f)));
+	uint8_t bytes[UTF8_BYTES_MAX];
+
+	buffer_append(out, bytes, utf8_encode(code, bytes));
 }
 
 void

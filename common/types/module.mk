@@ -6,10 +6,10 @@ $(call library,common/types,\
     tree_ends.c tree_splice.c value_parts.c value_type.c \
     group_change.c group_table.c stream_encoding.c stream_groups.c \
     mutation_growth.c value_module.c tree_cut.c tree_path.c tree_record.c \
-    json/stream_groups_json.c \
+    json/document_module.c json/stream_groups_json.c \
     json/element_json.c json/elements_json.c json/hash_json.c json/list_json.c \
     json/set_json.c json/sorted_set_json.c json/stream_json.c \
-    json/value_json.c,common/base common/codec,\
+    json/value_json.c,common/base common/codec common/document,\
     -ljansson -lm)
 $(call unit_tests,common/types,\
     json/test_elements_json test_elements test_hyperloglog test_large \

@@ -27,6 +27,8 @@
 struct value_module {
 	/* Returns a whole value. A user needs this command to see values. */
 	const char *read_command;
+	/* Stores a whole value. It names the change in watches and events. */
+	const char *write_command;
 	/* Judges a payload that a client has sent as it is. */
 	enum status (*check)(struct slice payload, struct error *err);
 

@@ -154,7 +154,8 @@ tell(struct changes *changes, struct change *change)
 		return;
 	change->label = changes->label;
 	if (changes->label != EVENT_LABEL_NONE &&
-	    changes->label != EVENT_LABEL_EVICTED)
+	    changes->label != EVENT_LABEL_EVICTED &&
+	    changes->label != EVENT_LABEL_JSON_MSET)
 		changes->label = EVENT_LABEL_SILENT;
 	feed_writer_add(changes->feed, change);
 }

@@ -31,8 +31,8 @@ enum event_class {
 	EVENT_CLASS_EVICTED = 0x0200, /* e */
 	EVENT_CLASS_STREAM = 0x0400, /* t */
 	EVENT_CLASS_MISS = 0x0800, /* m: there are none */
-	EVENT_CLASS_MODULE = 0x1000, /* d: likewise */
-	EVENT_CLASS_NEW = 0x2000, /* n: likewise */
+	EVENT_CLASS_MODULE = 0x1000, /* d */
+	EVENT_CLASS_NEW = 0x2000, /* n: there are none */
 };
 
 /* A: all classes except K, E, m and n. */

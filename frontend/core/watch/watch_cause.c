@@ -3,6 +3,7 @@
 
 #include "common/command/command.h"
 #include "common/types/type_encoding.h"
+#include "common/types/value_module.h"
 
 const char *
 watch_cause(const struct change *change)
@@ -12,6 +13,9 @@ watch_cause(const struct change *change)
 		return "unknown";
 	if (change->label == EVENT_LABEL_EVICTED)
 		return "evicted";
+	if (change->op == COMMAND_EXTENSION &&
+	    value_module(change->type) != NULL)
+		return value_module(change->type)->write_command;
 	if (change->op == COMMAND_ELEMENTS)
 		return mutation_command_find(
 		    change->type, change->elements_op, change->elements_flags)

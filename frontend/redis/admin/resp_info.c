@@ -263,8 +263,12 @@ write_cpu(struct telling *telling)
 }
 
 static void
-write_nothing(struct telling *telling)
+write_modules(struct telling *telling)
 {
+	buffer_printf(&telling->text,
+	    "module:name=%s,ver=%d,api=1,filters=0,usedby=[],using=[],options=["
+	    "]\r\n",
+	    RESP_JSON_MODULE, RESP_JSON_VERSION);
 }
 
 static void
@@ -362,7 +366,7 @@ static const struct section {
     {"stats", "Stats", write_stats, false, ALL_PORTS},
     {"replication", "Replication", write_replication, false, DATA_PORTS},
     {"cpu", "CPU", write_cpu, false, ALL_PORTS},
-    {"modules", "Modules", write_nothing, false, DATA_PORTS},
+    {"modules", "Modules", write_modules, false, DATA_PORTS},
     {"commandstats", "Commandstats", write_commands, true, DATA_PORTS},
     {"errorstats", "Errorstats", write_errors, false, DATA_PORTS},
     {"latencystats", "Latencystats", write_latencies, true, DATA_PORTS},

@@ -204,13 +204,6 @@ resp_run_waitaof(struct resp_call *call)
 	return ANSWER_REPLIED;
 }
 
-enum answer
-resp_run_module_list(struct resp_call *call)
-{
-	resp_write_array(call->out, 0);
-	return ANSWER_REPLIED;
-}
-
 /* Memory */
 
 void

@@ -340,8 +340,10 @@ passes(const struct resp_call *call, unsigned number)
 		return true;
 	if (resp_is_word(call->arguments[3], "aclcat"))
 		return command_is_in(number, call->arguments[4]);
-	if (!resp_is_word(call->arguments[3], "pattern"))
-		return false;
+	if (resp_is_word(call->arguments[3], "module"))
+		return slice_equal(call->arguments[4],
+			   slice_of_string(RESP_JSON_MODULE)) &&
+		    strcmp(resp_commands[number].group, "json") == 0;
 	resp_lower(call->arguments[4], pattern, sizeof(pattern));
 	return glob_matches(slice_of_string(pattern),
 	    slice_of_string(command_set_name(number)));

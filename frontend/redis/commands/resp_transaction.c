@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/metrics/metrics.h"
+#include "frontend/redis/commands/document_route.h"
 #include "frontend/redis/commands/resp_conditional.h"
 #include "frontend/redis/commands/resp_slots.h"
 #include "frontend/redis/commands/resp_transaction_private.h"
@@ -250,7 +251,8 @@ classify(struct resp_transaction *transaction, const struct resp_call *call)
 
 	facts->has_worker_command |= command->route == ROUTE_TRANSACTION ||
 	    (flags & CMD_SCRIPT_CACHE) != 0 ||
-	    (call->count > 3 && resp_options_need_worker(call));
+	    (call->count > 3 && resp_options_need_worker(call)) ||
+	    document_route_needs_worker(call);
 	facts->writes |= facts->has_worker_command ||
 	    (transaction_step_writes(call) && !write_intent_is_read_form(call));
 	transaction->has_write_intent |= write_intent_exists(call);

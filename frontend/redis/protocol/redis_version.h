@@ -4,4 +4,8 @@
 
 #define RESP_REDIS_VERSION "7.4.0"
 
+/* The module that has the JSON commands in Redis. Clients look for it. */
+#define RESP_JSON_MODULE "ReJSON"
+#define RESP_JSON_VERSION 20809
+
 #endif

@@ -86,18 +86,31 @@ resp_write_double(struct buffer *out, unsigned protocol, double value)
 	buffer_append(out, "\r\n", 2);
 }
 
+static inline uint8_t *
+reserve_bulk(struct buffer *out, size_t size)
+{
+	uint8_t *start = buffer_reserve(out, LINE_BYTES_MAX + size + 2);
+	uint8_t *to = put_line(start, '$', (int64_t)size);
+
+	to[size] = '\r';
+	to[size + 1] = '\n';
+	buffer_commit(out, (size_t)(to - start) + size + 2);
+	return to;
+}
+
+uint8_t *
+resp_reserve_bulk(struct buffer *out, size_t size)
+{
+	return reserve_bulk(out, size);
+}
+
 void
 resp_write_bulk(struct buffer *out, struct slice bytes)
 {
-	uint8_t *start = buffer_reserve(out, LINE_BYTES_MAX + bytes.size + 2);
-	uint8_t *to = put_line(start, '$', (int64_t)bytes.size);
+	uint8_t *to = reserve_bulk(out, bytes.size);
 
 	if (bytes.size > 0)
 		memcpy(to, bytes.data, bytes.size);
-	to += bytes.size;
-	*to++ = '\r';
-	*to++ = '\n';
-	buffer_commit(out, (size_t)(to - start));
 }
 
 void

@@ -33,6 +33,9 @@ void resp_write_bulk_string(struct buffer *out, const char *text);
 /* Two of them, for a map. */
 void resp_write_pair(struct buffer *out, const char *name, const char *text);
 
+/* Appends a bulk string, and returns its bytes for the caller to fill. */
+uint8_t *resp_reserve_bulk(struct buffer *out, size_t size);
+
 /* Text for people, of which RESP3 says so. */
 void
 resp_write_verbatim(struct buffer *out, unsigned protocol, struct slice text);

@@ -170,8 +170,11 @@ notify_put(struct notifier *notifier, const struct change *change)
 {
 	if (change->op == COMMAND_ELEMENTS) {
 		notify_elements(notifier, change);
+	} else if (change->op == COMMAND_EXTENSION) {
+		tell(notifier, EVENT_CLASS_MODULE, watch_cause(change),
+		    change->database, change->key);
 	} else if (change->op == COMMAND_EXPIRE ||
-	    change->op == COMMAND_PERSIST || change->op == COMMAND_EXTENSION) {
+	    change->op == COMMAND_PERSIST) {
 		tell(notifier, EVENT_CLASS_GENERIC, watch_cause(change),
 		    change->database, change->key);
 	} else {
@@ -273,7 +276,9 @@ send_labeled(struct notifier *notifier, const struct change *change)
 	    event_classes_parse(slice_of(&event->class, 1), &class))
 		tell(notifier, class, event->name, change->database,
 		    change->key);
-	if (is_deleted && change->label != EVENT_LABEL_EVICTED)
+	/* In Redis, these two events take the place of "del". */
+	if (is_deleted && change->label != EVENT_LABEL_EVICTED &&
+	    change->label != EVENT_LABEL_JSON_DEL)
 		tell(notifier, EVENT_CLASS_GENERIC, "del", change->database,
 		    change->key);
 }

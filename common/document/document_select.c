@@ -1,0 +1,215 @@
+#include "common/document/document_select.h"
+
+#include "common/document/document_compare.h"
+
+/* The functions of a walk return false to end it. */
+struct walk {
+	struct document_match root;
+	struct document_budget *budget;
+	document_visitor *visit;
+	void *context;
+};
+
+/* A comparison holds if it does for any pair of its operands' values. */
+struct comparison {
+	const struct walk *walk;
+	const struct path_test *test;
+	const struct document_match *current;
+	struct slice left;
+};
+
+static bool follow(const struct walk *walk, const struct path_segment *segment,
+    const struct document_match *node);
+
+/* Returns true if the visitor has stopped at a value of the operand. */
+static bool
+find_in_operand(struct comparison *comparison,
+    const struct path_operand *operand, document_visitor *visit)
+{
+	struct walk walk = *comparison->walk;
+
+	walk.visit = visit;
+	walk.context = comparison;
+	if (operand->literal.size > 0)
+		return !visit(comparison,
+		    &(struct document_match){.value = operand->literal});
+	return !follow(&walk, operand->segments,
+	    operand->is_from_root ? &walk.root : comparison->current);
+}
+
+static bool
+visit_any(void *context, const struct document_match *match)
+{
+	return false;
+}
+
+static bool
+visit_right(void *context, const struct document_match *match)
+{
+	const struct comparison *comparison = context;
+	struct document_budget *budget = comparison->walk->budget;
+	unsigned orders = comparison->test->orders;
+	struct slice left = comparison->left;
+
+	if (!document_spend(budget, left.size + match->value.size))
+		return false;
+	if (orders == DOCUMENT_EQUAL &&
+	    (document_kind(left) & DOCUMENT_CONTAINER) != 0)
+		return !document_equal(left, match->value, budget);
+	return (document_order(left, match->value) & orders) == 0;
+}
+
+static bool
+visit_left(void *context, const struct document_match *match)
+{
+	struct comparison *comparison = context;
+
+	comparison->left = match->value;
+	return !find_in_operand(
+	    comparison, &comparison->test->right, visit_right);
+}
+
+static bool
+passes(const struct walk *walk, const struct path_test *test,
+    const struct document_match *current)
+{
+	struct comparison comparison = {
+	    .walk = walk, .test = test, .current = current};
+	bool is_or = test->kind == PATH_OR;
+	bool holds = !is_or;
+
+	if (!document_spend(walk->budget, 0))
+		return false;
+	if (test->terms == NULL)
+		holds = find_in_operand(&comparison, &test->left,
+		    test->kind == PATH_EXISTS ? visit_any : visit_left);
+	for (const struct path_test *term = test->terms;
+	     term != NULL && holds != is_or; term = term->next)
+		holds = passes(walk, term, current);
+	return holds != test->is_negated;
+}
+
+/* Returns false after the last item, or if the budget is exhausted. */
+static inline bool
+next_child(const struct walk *walk, struct document_cursor *cursor,
+    struct slice *name, struct document_match *child)
+{
+	struct document_item item;
+
+	if (!document_next(cursor, &item))
+		return false;
+	*name = item.name;
+	child->item = item.name.data;
+	child->value = item.value;
+	return document_spend(walk->budget, item.name.size + item.value.size);
+}
+
+/* As in Redis, an index before the first element selects that element. */
+static bool
+select_elements(const struct walk *walk, const struct path_selector *selector,
+    const struct path_segment *rest, const struct document_match *array)
+{
+	struct document_cursor cursor = document_items(array->value);
+	struct document_match child = {.depth = array->depth + 1};
+	int64_t start = selector->start;
+	int64_t end = selector->end;
+	struct slice name;
+
+	if (start < 0 || end < 0) {
+		int64_t count = document_count(array->value);
+
+		(void)document_spend(walk->budget, array->value.size);
+		start = document_clamp(start, count, count);
+		end = document_clamp(end, count, count);
+	}
+	if (selector->kind == PATH_INDEX)
+		end = start + 1;
+	for (int64_t i = 0; i < end && next_child(walk, &cursor, &name, &child);
+	     i++) {
+		if (i < start)
+			continue;
+		if (!follow(walk, rest, &child))
+			return false;
+		start += selector->step;
+	}
+	return true;
+}
+
+static bool
+select_items(const struct walk *walk, const struct path_selector *selector,
+    const struct path_segment *rest, const struct document_match *node)
+{
+	struct document_cursor cursor = document_items(node->value);
+	struct document_match child = {.depth = node->depth + 1};
+	struct slice name;
+
+	if (selector->kind == PATH_INDEX || selector->kind == PATH_SLICE)
+		return cursor.has_names ||
+		    select_elements(walk, selector, rest, node);
+	if (selector->kind == PATH_NAME) {
+		while (cursor.has_names &&
+		    next_child(walk, &cursor, &name, &child))
+			if (slice_equal(name, selector->name))
+				return follow(walk, rest, &child);
+		return true;
+	}
+	while (next_child(walk, &cursor, &name, &child))
+		if ((selector->kind == PATH_ALL ||
+			passes(walk, selector->filter, &child)) &&
+		    !follow(walk, rest, &child))
+			return false;
+	return true;
+}
+
+static bool
+follow(const struct walk *walk, const struct path_segment *segment,
+    const struct document_match *node)
+{
+	struct document_cursor cursor = document_items(node->value);
+	struct document_match child = {.depth = node->depth + 1};
+	struct slice name;
+
+	if (segment == NULL)
+		return document_spend(walk->budget, node->value.size) &&
+		    walk->visit(walk->context, node);
+	/* Only damaged text is nested more deeply. */
+	if (cursor.at == cursor.end || node->depth == DOCUMENT_DEPTH_MAX)
+		return true;
+	for (const struct path_selector *selector = segment->selectors;
+	     selector != NULL; selector = selector->next)
+		if (!document_spend(walk->budget, 0) ||
+		    !select_items(walk, selector, segment->next, node))
+			return false;
+	while (
+	    segment->is_recursive && next_child(walk, &cursor, &name, &child))
+		if (!follow(walk, segment, &child))
+			return false;
+	return !document_is_exhausted(walk->budget);
+}
+
+void
+document_select(struct slice document, const struct document_path *path,
+    struct document_budget *budget, document_visitor *visit, void *context)
+{
+	const struct walk walk = {
+	    {document, document.data, 0}, budget, visit, context};
+
+	if (document.size > 0)
+		(void)follow(&walk, path->segments, &walk.root);
+}
+
+static bool
+keep_first(void *context, const struct document_match *match)
+{
+	*(struct slice *)context = match->value;
+	return false;
+}
+
+bool
+document_select_first(struct slice document, const struct document_path *path,
+    struct document_budget *budget, struct slice *out)
+{
+	*out = SLICE_EMPTY;
+	document_select(document, path, budget, keep_first, out);
+	return out->size > 0;
+}

@@ -1,0 +1,5 @@
+$(call library,common/document,\
+    document_compact.c document_compare.c document_edit.c document_names.c \
+    document_number.c document_path.c document_print.c document_select.c \
+    document_value.c,common/base common/codec,-lm)
+$(call unit_tests,common/document,test_document_compact test_document_path)
