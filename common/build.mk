@@ -48,8 +48,6 @@ $(1): $(2) $$$$(call archives,$(3))
 endef
 define program_rule
 PROGRAMS += $(PROGRAM_DIRECTORY)/$(1)
-MAINS_$(1) := $(addprefix $(BUILD)/$(2)/,$(3:.c=.o))
-FOLDERS_$(1) := $(4)
 $(call link_rule,$(PROGRAM_DIRECTORY)/$(1),$(addprefix $(BUILD)/$(2)/,$(3:.c=.o)),$(4))
 endef
 program = $(eval $(program_rule))

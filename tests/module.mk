@@ -80,17 +80,6 @@ $(call test_program,component/test_catch_up,common/ipc common/worker \
 $(call mortal_worker,storaged,storaged/service)
 $(call mortal_worker,replicator,replicator/service)
 
-# The programs with one more module: tests/support/values/samples.py.
-SAMPLE := $(BUILD)/tests/support/sample_module
-TEST_PROGRAMS += $(patsubst $(BUILD)/%,$(SAMPLE)/%,$(PROGRAMS))
-$(SAMPLE)/sample_module.o: CPPFLAGS += -iquote tests/support/sample_module
-$(foreach name,frontend kvctl saver script,$(eval $(call link_rule,\
-    $(SAMPLE)/bin/$(name),$(SAMPLE)/sample_module.o $(MAINS_$(name)),\
-    $(FOLDERS_$(name)))))
-$(SAMPLE)/bin/%: $(PROGRAM_DIRECTORY)/%
-	@mkdir -p $(@D)
-	@ln -f $< $@
-
 # A frontend that routes nothing: tests/support/nodes/unrouted.py.
 UNROUTED := $(BUILD)/tests/support/unrouted/frontend
 TEST_PROGRAMS += $(UNROUTED)
@@ -424,9 +413,9 @@ test-large: deps-test ## run the tests of memory and cost at their full size
 	@KVSTORE_BUILD=$(BUILD) ALL_SIZES=1 ./tests/matrix/test_matrix
 	@KVSTORE_BUILD=$(BUILD) ALL_SIZES=1 ./tests/matrix/test_matrix_extended
 	@KVSTORE_BUILD=$(BUILD) ALL_SIZES=1 ./tests/matrix/test_repetition
-	@$(MAKE) $(QUIET) -j$$(nproc) $(filter $(SAMPLE)/%,$(TEST_PROGRAMS))
 	@KVSTORE_BUILD=$(BUILD) ALL_SIZES=1 ./tests/matrix/test_opaque
-	@KVSTORE_BUILD=$(BUILD) SAMPLE_BYTES=8388608 ./tests/system/data/test_modules
+	@KVSTORE_BUILD=$(BUILD) DOCUMENT_BYTES=8388608 \
+	    ./tests/system/data/test_documents_in_tools
 	@KVSTORE_BUILD=$(BUILD) ALL_VARIANTS=1 SCALE=4 \
 	    ./tests/system/limits/test_memory_limit
 	@KVSTORE_BUILD=$(BUILD) ALL_VARIANTS=1 \

@@ -1,10 +1,12 @@
 """Writes RDB files byte by byte, in the formats of Redis releases that the
 tests cannot run."""
 
+import base64
 import struct
 
 CRC_POLYNOMIAL = 0x95ac9329ac4bc9b5
 END = b"\xff"
+MODULE = 7  # the type of a module's value
 
 
 def crc64(data):
@@ -32,6 +34,17 @@ def size(number):
 def text(data):
     """As it is, even if it is a number."""
     return size(len(data)) + data
+
+
+def module_id(name, encoding):
+    """The nine letters of a name have the values that base64 gives them."""
+    letters = base64.urlsafe_b64decode(name + b"AAA")[:8]
+    return size(int.from_bytes(letters, "big") | encoding)
+
+
+def document(saved, encoding=3):
+    """A value of RedisJSON: text, or CBOR in encoding 4."""
+    return module_id(b"ReJSON-RL", encoding) + b"\x05" + text(saved) + b"\x00"
 
 
 def integer(number):
