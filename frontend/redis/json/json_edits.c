@@ -135,7 +135,7 @@ write_result(struct editing *editing, struct slice number)
 	struct document_number result = {0};
 	struct error ignored;
 
-	/* The edit has made the same calculation, and has reported any error. */
+	/* The edit has already reported any error of this calculation. */
 	if (document_calculate(number, edit->operand,
 		edit->operation == DOCUMENT_MULTIPLY, &result,
 		&ignored) != STATUS_OK)
