@@ -210,7 +210,8 @@ write_client_begin(
 		return error_set(err, STATUS_UNAVAILABLE,
 		    "the store is not accepting writes right now");
 	if (UNLIKELY(client->waiting_bytes > 0 &&
-		client->waiting_bytes >= client->options.bytes_max)) {
+		client->waiting_bytes >= client->options.bytes_max) &&
+	    !client->allows_excess) {
 		client->lacks_room = true;
 		return error_set(err, STATUS_BUSY,
 		    "%zu bytes of writes are already queued",
@@ -219,6 +220,12 @@ write_client_begin(
 	client->open = open_batch(client);
 	*out = &client->open->builder;
 	return STATUS_OK;
+}
+
+void
+write_client_allow_excess(struct write_client *client, bool allows)
+{
+	client->allows_excess = allows;
 }
 
 uint32_t

@@ -146,6 +146,9 @@ bool write_client_has_room(struct write_client *client);
  */
 bool write_client_admit_step(struct write_client *client);
 
+/* While this is on, write_client_begin() does not fail with BUSY. */
+void write_client_allow_excess(struct write_client *client, bool allows);
+
 /* Whether groups are taken: the sink is there, or not away for long. */
 bool write_client_is_open(const struct write_client *client);
 

@@ -49,6 +49,7 @@ struct write_client {
 	struct gather gather;
 	struct loop_timer *gathered; /* the next batch has waited long enough */
 	size_t waiting_bytes;
+	bool allows_excess;
 	bool lacks_room; /* reported to the owner */
 	bool has_extra_step; /* was admitted since the room ran out */
 	uint8_t writer[WRITER_ID_BYTES];

@@ -9,6 +9,8 @@
 #include "common/ipc/script_message.h"
 #include "common/loop/loop.h"
 #include "frontend/core/worker/front.h"
+#include "frontend/core/session/identity.h"
+#include "frontend/core/session/refusals.h"
 #include "frontend/core/session/reservations.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/session/trace.h"
@@ -237,4 +239,18 @@ script_calls_fail(struct script_calls *calls, const struct error *err)
 	const struct write_result result = script_call_refusal(err);
 
 	script_calls_deliver(calls, &result);
+}
+
+void
+script_call_note_refusals(const struct script_call *call, struct slice refusals)
+{
+	const struct identity *identity = &call->resp->session->identity;
+	struct script_refusal refusal;
+
+	while (call->defeats == 0 && script_refusal_take(&refusals, &refusal))
+		if (refusal.access > ACCESS_NO_LOGIN &&
+		    refusal.access <= ACCESS_NO_CHANNEL)
+			refusals_note(identity, (enum access)refusal.access,
+			    REFUSED_IN_SCRIPT, refusal.object,
+			    slice_of_string(identity_name(identity)));
 }

@@ -94,4 +94,11 @@ struct write_result script_call_refusal(const struct error *err);
 /* Fails the calls with `err`. They have changed nothing. */
 void script_calls_fail(struct script_calls *calls, const struct error *err);
 
+/*
+ * Records the script's ACL denials, but not again on a retry after a conflict.
+ * The same list carries other notes, such as cursors, under other numbers.
+ */
+void script_call_note_refusals(
+    const struct script_call *call, struct slice refusals);
+
 #endif

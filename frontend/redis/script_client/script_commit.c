@@ -13,8 +13,6 @@
 #include "common/loop/loop.h"
 #include "frontend/core/session/commits.h"
 #include "frontend/core/worker/front.h"
-#include "frontend/core/session/identity.h"
-#include "frontend/core/session/refusals.h"
 #include "frontend/core/session/reservations.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/store/write_status.h"
@@ -400,24 +398,6 @@ sort_call(struct sorting *sorting, struct script_call *call,
 	TAILQ_INSERT_TAIL(&set_find(sorting, result->set)->calls, call, link);
 }
 
-/*
- * Records the script's ACL denials, but not again on a retry after a conflict.
- * The same list carries other notes, such as cursors, under other numbers.
- */
-static void
-note_refusals(const struct script_call *call, struct slice refusals)
-{
-	const struct identity *identity = &call->resp->session->identity;
-	struct script_refusal refusal;
-
-	while (call->defeats == 0 && script_refusal_take(&refusals, &refusal))
-		if (refusal.access > ACCESS_NO_LOGIN &&
-		    refusal.access <= ACCESS_NO_CHANNEL)
-			refusals_note(identity, (enum access)refusal.access,
-			    REFUSED_IN_SCRIPT, refusal.object,
-			    slice_of_string(identity_name(identity)));
-}
-
 struct set_write {
 	const struct script_set *set;
 	const struct batch *commands;
@@ -476,9 +456,19 @@ submit_commands(
 	const struct set_write write = {set, commands};
 	enum admission admission = WRITE_ADMITTED;
 	struct write_draft draft;
-	enum status status = write_submit_draft(
-	    front->write_client, add_group, &write, &draft, err);
+	enum status status;
 
+	/* Its requests have already waited for room in the queue. */
+	write_client_allow_excess(front->write_client, set->commits->due == 0);
+	status = write_submit_draft(
+	    front->write_client, add_group, &write, &draft, err);
+	write_client_allow_excess(front->write_client, false);
+	/* The next round begins when the earlier sets have left the queue. */
+	if (status == STATUS_BUSY && !set->is_done) {
+		run_again(set, false);
+		set_free(set);
+		return STATUS_OK;
+	}
 	if (status == STATUS_INVALID)
 		return error_set(err, status,
 		    "the script's writes exceed the batch size limit of 64 "
@@ -668,7 +658,7 @@ take_apart(struct script_commits *commits, struct script_calls *calls,
 		 * then.
 		 */
 		if (TAILQ_EMPTY(&sorting.again))
-			note_refusals(call, notes);
+			script_call_note_refusals(call, notes);
 		buffer_clear(&call->notes, SIZE_MAX);
 		mem_release_move(&call->notes, notes);
 		sort_call(&sorting, call, &result);
