@@ -87,7 +87,7 @@ peek_word(struct parser *parser, const char *symbols)
 
 /* Fails, and names the next token if that is one of Redis's other operators. */
 static bool
-fail_after_operand(struct parser *parser, const char *reason)
+fail_at_token(struct parser *parser, const char *reason)
 {
 	static const char *const operators[] = {"=~", "+", "-", "*", "/", "%",
 	    "~", "in", "nin", "subsetof", "anyof", "noneof", "sizeof", "size",
@@ -220,7 +220,7 @@ parse_union(struct parser *parser, struct path_selector **link)
 			return false;
 		link = &(*link)->next;
 	} while (take(parser, ","));
-	return take(parser, "]") || fail_after_operand(parser, "expected ']'");
+	return take(parser, "]") || fail_at_token(parser, "expected ']'");
 }
 
 static bool
@@ -285,7 +285,7 @@ parse_operand(struct parser *parser, struct path_operand *out)
 	    slice_starts_with(text_trim(after), slice_of_string("(")))
 		return refuse(parser, "function", word);
 	if (!store_literal(parser, word, &out->literal))
-		return fail(parser, "expected '@', '$' or a literal");
+		return fail_at_token(parser, "expected '@', '$' or a literal");
 	parser->rest = after;
 	return true;
 }
@@ -334,7 +334,7 @@ parse_term(struct parser *parser, struct path_test **out)
 		if (!parse_filter(parser, out))
 			return false;
 		if (!take(parser, ")"))
-			return fail_after_operand(parser, "expected ')'");
+			return fail_at_token(parser, "expected ')'");
 	} else {
 		*out = new_node(parser, sizeof(**out));
 		if (!parse_comparison(parser, *out))
@@ -395,12 +395,18 @@ document_path_parse(struct slice text, struct arena *memory,
 		(void)fail(&parser, "a path has at most 64 KiB");
 		return STATUS_INVALID;
 	}
+	/* Redis reads -$.a as a negation, and not as two legacy names. */
+	if (text_starts_with_any(
+		text, (const char *[]){"(", "-$.", "-$[", NULL})) {
+		(void)fail(&parser, "arithmetic is not supported");
+		return STATUS_INVALID;
+	}
 	if (!out->is_legacy)
 		parser.rest = text_behind(text, 1);
 	if (parse_segment(&parser, &out->segments) &&
 	    parse_segments(&parser, &out->segments->next) &&
 	    (parser.rest.size == 0 ||
-		fail_after_operand(&parser, "expected '.' or '['")))
+		fail_at_token(&parser, "expected '.' or '['")))
 		return STATUS_OK;
 	return STATUS_INVALID;
 }

@@ -2,10 +2,25 @@
 
 #include "common/document/document_compare.h"
 
+#define CONSTANTS_MAX 16U
+
+/* An operand from `$`, which has the same values for every filtered item. */
+struct constant {
+	const struct path_operand *operand;
+	unsigned match_count; /* 0, 1, or 2 for several */
+	struct slice value;
+};
+
+struct constants {
+	struct constant items[CONSTANTS_MAX];
+	unsigned count;
+};
+
 /* The functions of a walk return false to end it. */
 struct walk {
 	struct document_match root;
 	struct document_budget *budget;
+	struct constants *constants;
 	document_visitor *visit;
 	void *context;
 };
@@ -21,18 +36,53 @@ struct comparison {
 static bool follow(const struct walk *walk, const struct path_segment *segment,
     const struct document_match *node);
 
+static bool
+visit_constant(void *context, const struct document_match *match)
+{
+	struct constant *constant = context;
+
+	constant->value = match->value;
+	return ++constant->match_count < 2;
+}
+
+/* Follows the operand's path at its first use. NULL if there are too many. */
+static const struct constant *
+find_constant(struct walk walk, const struct path_operand *operand)
+{
+	struct constants *constants = walk.constants;
+	struct constant *constant;
+
+	for (unsigned i = 0; i < constants->count; i++)
+		if (constants->items[i].operand == operand)
+			return &constants->items[i];
+	if (constants->count == CONSTANTS_MAX)
+		return NULL;
+	constant = &constants->items[constants->count++];
+	*constant = (struct constant){.operand = operand};
+	walk.visit = visit_constant;
+	walk.context = constant;
+	(void)follow(&walk, operand->segments, &walk.root);
+	return constant;
+}
+
 /* Returns true if the visitor has stopped at a value of the operand. */
 static bool
 find_in_operand(struct comparison *comparison,
     const struct path_operand *operand, document_visitor *visit)
 {
 	struct walk walk = *comparison->walk;
+	const struct constant *constant =
+	    operand->is_from_root ? find_constant(walk, operand) : NULL;
 
 	walk.visit = visit;
 	walk.context = comparison;
 	if (operand->literal.size > 0)
 		return !visit(comparison,
 		    &(struct document_match){.value = operand->literal});
+	if (constant != NULL && constant->match_count < 2)
+		return constant->match_count == 1 &&
+		    !visit(comparison,
+			&(struct document_match){.value = constant->value});
 	return !follow(&walk, operand->segments,
 	    operand->is_from_root ? &walk.root : comparison->current);
 }
@@ -177,7 +227,8 @@ follow(const struct walk *walk, const struct path_segment *segment,
 		return true;
 	for (const struct path_selector *selector = segment->selectors;
 	     selector != NULL; selector = selector->next)
-		if (!document_spend(walk->budget, 0) ||
+		if ((selector->next != NULL &&
+			!document_spend(walk->budget, 0)) ||
 		    !select_items(walk, selector, segment->next, node))
 			return false;
 	while (
@@ -191,8 +242,9 @@ void
 document_select(struct slice document, const struct document_path *path,
     struct document_budget *budget, document_visitor *visit, void *context)
 {
+	struct constants constants = {0};
 	const struct walk walk = {
-	    {document, document.data, 0}, budget, visit, context};
+	    {document, document.data, 0}, budget, &constants, visit, context};
 
 	if (document.size > 0)
 		(void)follow(&walk, path->segments, &walk.root);

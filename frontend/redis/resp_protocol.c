@@ -58,6 +58,7 @@ resp_open(struct session *session)
 	resp->session = session;
 	resp_parser_init(&resp->parser, tcp->server.payload_bytes_max,
 	    tcp->server.payload_bytes_max);
+	resp->client.work.loop = session->front->loop;
 	resp->client.id =
 	    resp_server_number(tcp->resp, stream_number(session->stream));
 	resp->call = (struct resp_call){

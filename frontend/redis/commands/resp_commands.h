@@ -22,6 +22,7 @@
 #include "common/base/status.h"
 #include "frontend/protocol/consistency.h"
 #include "frontend/core/call/tcp_call.h"
+#include "frontend/redis/commands/turn_work.h"
 #include "frontend/redis/protocol/redis_version.h"
 
 #define RESP_REPLY_BYTES_MAX (64u << 20)
@@ -70,6 +71,7 @@ struct resp_session {
 	struct resp_watches *watches; /* or NULL */
 	struct resp_transaction *transaction; /* from MULTI to EXEC, or NULL */
 	struct buffer name;
+	struct turn_work work;
 };
 
 /* Whether the reply to the request at hand is not wanted. */

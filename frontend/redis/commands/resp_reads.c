@@ -11,6 +11,10 @@
 #include "frontend/redis/commands/key_counter.h"
 #include "frontend/core/store/tcp_store.h"
 
+/* For resp_have_keys(): its limit in one turn, and what does not count. */
+#define PROBED_BYTES_MAX (32u << 20)
+#define CHEAP_PROBE_BYTES 4096u
+
 enum answer
 resp_unread(struct resp_call *call)
 {
@@ -94,6 +98,31 @@ resp_look_up(
 	return false;
 }
 
+/*
+ * A probe verifies the whole value. So a thousand edits of one large document
+ * would read gigabytes here, and the later keys are assumed to be in memory.
+ */
+static bool
+probe_key(const struct resp_call *call, struct slice key)
+{
+	const struct tcp_store *store = call->store;
+	struct turn_work *work = &call->session->work;
+	struct tcp_entry entry;
+	struct error err;
+	bool found;
+
+	if (work->probed_bytes > PROBED_BYTES_MAX &&
+	    turn_work_update(work)->probed_bytes > 0)
+		return true;
+	if (store->ask(store->context, call->database, key, &entry, &found,
+		&err) != STATUS_OK)
+		return err.code != STATUS_COLD;
+	if (found && entry.value.size > CHEAP_PROBE_BYTES)
+		turn_work_update(work)->probed_bytes +=
+		    (uint32_t)entry.value.size;
+	return true;
+}
+
 bool
 resp_have_keys(const struct resp_call *call)
 {
@@ -102,8 +131,7 @@ resp_have_keys(const struct resp_call *call)
 	bool has_all = true;
 
 	for (uint32_t i = 0; (i = resp_keys_next(&keys, i)) != 0;)
-		has_all &= tcp_store_has(
-		    call->store, call->database, call->arguments[i]);
+		has_all &= probe_key(call, call->arguments[i]);
 	return has_all;
 }
 

@@ -13,7 +13,10 @@
 
 #define STEPS_MAX (1 << 24)
 
-/* Beyond these, a command leaves the frontend for a script worker. */
+/*
+ * Beyond these, a read leaves the frontend for a script worker. The reads of a
+ * pipeline share the steps.
+ */
 #define FRONTEND_STEPS_MAX (1 << 16)
 #define FRONTEND_REPLY_BYTES_MAX (4U << 20)
 
@@ -21,13 +24,12 @@ void
 json_begin(struct json_call *json, struct resp_call *call)
 {
 	size_t mark = buffer_size(call->out);
-	size_t bytes_max = call->may_move
-	    ? FRONTEND_REPLY_BYTES_MAX
-	    : memory_budget(BUDGET_DOCUMENTS, RESP_REPLY_BYTES_MAX);
 
 	*json = (struct json_call){.call = call,
 	    .budget = {call->may_move ? FRONTEND_STEPS_MAX : STEPS_MAX},
-	    .reply = {.out = call->out, .size_max = mark + bytes_max},
+	    .reply = {.out = call->out,
+		.size_max = mark +
+		    memory_budget(BUDGET_DOCUMENTS, RESP_REPLY_BYTES_MAX)},
 	    .mark = mark};
 }
 
@@ -51,6 +53,9 @@ json_end(struct json_call *json)
 
 	arena_deinit(&json->path_memory);
 	buffer_deinit(&json->operand);
+	if (json->has_scanned)
+		call->session->work.path_steps = FRONTEND_STEPS_MAX -
+		    (json->budget.steps > 0 ? (uint32_t)json->budget.steps : 0);
 	if (json->is_queued)
 		return ANSWER_QUEUED;
 	if (json->is_unread && call->command->route == ROUTE_READ)
@@ -203,8 +208,16 @@ json_look_up_or_skip(struct json_call *json, uint32_t index)
 bool
 json_may_scan(struct json_call *json)
 {
-	if (json->call->may_move &&
-	    json->document.size > DOCUMENT_FRONTEND_BYTES_MAX)
+	struct resp_call *call = json->call;
+
+	if (!call->may_move)
+		return true;
+	if (!json->has_scanned)
+		json->budget.steps -=
+		    turn_work_update(&call->session->work)->path_steps;
+	json->has_scanned = true;
+	json->reply.size_max = json->mark + FRONTEND_REPLY_BYTES_MAX;
+	if (json->document.size > DOCUMENT_FRONTEND_BYTES_MAX)
 		json->budget.steps = -1;
 	return json_is_within_limits(json);
 }

@@ -28,6 +28,7 @@ struct json_call {
 	struct slice document; /* borrowed until the next lookup */
 	struct buffer operand; /* the JSON arguments, as stored text */
 	bool is_unread; /* a lookup has failed */
+	bool has_scanned; /* a document, in a frontend */
 	bool is_queued;
 };
 
@@ -60,7 +61,7 @@ bool json_look_up(struct json_call *json, uint32_t index);
 /* The same, but a key of another type counts as absent. */
 bool json_look_up_or_skip(struct json_call *json, uint32_t index);
 
-/* Moves the command to a script worker if the document is too large to scan. */
+/* Precedes a scan of the document, and applies the limits of a frontend. */
 bool json_may_scan(struct json_call *json);
 
 /* These make the output from offset `start` on an array, or a bulk string. */

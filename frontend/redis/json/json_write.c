@@ -41,6 +41,9 @@ json_write_edit(struct json_write *write, struct json_call *json,
 	    edit->operand.size + SPARE_BYTES;
 	struct error err;
 
+	/* A document from before the limit was lowered can still shrink. */
+	if (printer.size_max <= json->document.size)
+		printer.size_max = json->document.size + 1;
 	json_write_deinit(write);
 	document_editor_init(
 	    &write->editor, json->document, edit, &json->budget);

@@ -97,6 +97,9 @@ void overlay_set_disk_short(struct overlay *overlay, bool is_short);
 /* Returns how much the current script has taken from sorted sets. */
 uint64_t overlay_taken_bytes(const struct overlay *overlay);
 
+/* Returns the size of the written values that a commit must carry whole. */
+size_t overlay_commit_bytes(const struct overlay *overlay);
+
 /*
  * Measures the writes of the first script after overlay_reset(). Returns false
  * if there are none, or if they span databases.

@@ -175,3 +175,9 @@ overlay_measure(
 	out->shape = find_shape(&sum, publishes);
 	return sum.key_count > 0;
 }
+
+size_t
+overlay_commit_bytes(const struct overlay *overlay)
+{
+	return overlay->commit_bytes;
+}

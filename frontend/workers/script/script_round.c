@@ -14,6 +14,7 @@
 #include "common/ipc/script_message.h"
 #include "common/quota/usage_page.h"
 #include "frontend/access/user.h"
+#include "frontend/redis/commands/document_route.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_slots.h"
 #include "frontend/redis/commands/resp_staged.h"
@@ -32,6 +33,13 @@
 
 /* After replies of this size, the remaining scripts wait for the next round. */
 #define REPLIES_BYTES_MAX (8u << 20)
+
+/*
+ * The same for written values, which must fit into a frontend's write queue.
+ * Those of the first script do not count, so edits of one large document still
+ * share a commit.
+ */
+#define VALUES_BYTES_MAX (8u << 20)
 
 /*
  * The size of all replies and commits. The rest of a message is for ACL
@@ -328,9 +336,11 @@ run_queued_script(struct script_round *round,
  * gets none here either, so that a MULTI does not fail because of its route.
  */
 static bool
-is_untimed(const struct resp_command *command)
+is_untimed(const struct resp_call *call)
 {
-	return command != NULL &&
+	const struct resp_command *command = call->command;
+
+	return !document_route_needs_worker(call) &&
 	    (command->route == ROUTE_WRITE || (command->flags & CMD_FAST) != 0);
 }
 
@@ -349,7 +359,7 @@ run_queued(struct script_round *round, const struct script_request *multi,
 	enum resp_kind kind = is_valid ? call.command->kind : KIND_OTHER;
 
 	script_watchdog_set_exempt(
-	    !multi->is_command && is_untimed(call.command));
+	    !multi->is_command && is_valid && is_untimed(&call));
 	if ((flags & CMD_SCRIPT) != 0)
 		return run_queued_script(round, multi, client, &call, number);
 	if (kind == KIND_SCRIPT_FLUSH) {
@@ -752,6 +762,7 @@ script_round_run(struct script_round *round, struct slice scripts, bool goes_on,
 {
 	struct script_request request;
 	uint32_t total = 0;
+	size_t first_bytes = 0;
 	bool has_ended = false;
 
 	round->is_slow = 0;
@@ -761,15 +772,20 @@ script_round_run(struct script_round *round, struct slice scripts, bool goes_on,
 		overlay_reset(round->overlay, now_ms);
 	round->has_discarded = false;
 	round->is_continued = goes_on;
-	for (; script_request_next(&scripts, &request); total++)
+	for (; script_request_next(&scripts, &request); total++) {
+		if (total == 1)
+			first_bytes = overlay_commit_bytes(round->overlay);
 		if (total == 0 ||
 		    (!has_ended && round->is_slow == 0 &&
 			buffer_size(&round->replies) < REPLIES_BYTES_MAX &&
+			overlay_commit_bytes(round->overlay) <
+			    first_bytes + VALUES_BYTES_MAX &&
 			!script_watchdog_is_late()))
 			has_ended =
 			    !run_next(round, &request, scripts.size == 0);
 		else
 			round->outcomes[total].is_done = false;
+	}
 	conclude(round, total, has_ended, reply);
 	clear_results(round);
 	return round->is_slow == 0;

@@ -84,6 +84,7 @@ errors_name_the_offset_and_the_feature(void)
 	expect("", "", "offset 0: expected a name, '*' or '['");
 	expect("", "$.a[1", "offset 5: expected ']'");
 	expect("", "$['a\\']", "offset 2: the string has no closing quote");
+	expect("", "-$.a", "offset 0: arithmetic is not supported");
 	expect("", "$[::0]", "offset 5: the step must be positive");
 	expect("", "$[?(@ =~ 'a')]",
 	    "offset 6: the operator '=~' is not supported");
