@@ -12,7 +12,7 @@ EXAMPLES = os.path.join(os.path.dirname(__file__), "examples.txt")
 KINDS_BY_CATEGORY = {
     "@string": "string", "@bitmap": "string", "@hyperloglog": "hll",
     "@hash": "hash", "@set": "set", "@list": "list", "@sortedset": "zset",
-    "@geo": "geo", "@stream": "stream"}
+    "@geo": "geo", "@stream": "stream", "@json": "json"}
 GROUP_COMMANDS = ("xack", "xautoclaim", "xclaim", "xdelex", "xgroup",
                   "xinfo|consumers", "xinfo|groups", "xpending", "xreadgroup")
 # These also run on a stream with consumer groups.

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from matrix.cells import LIBRARY, SCRIPT
 from matrix.servers import NODE_SETTINGS, SETTINGS, Client
-from matrix.values import Value, additions, group_setup
+from matrix.values import DOCUMENT, Value, additions, group_setup
 from support.nodes.node import Node
 from support.redis.redis_replies import text_of
 
@@ -44,6 +44,8 @@ def secret_creation(kind, key, secret):
     same size, and compare alike with the arguments of the examples."""
     if kind == "string":
         return [("SET", key, secret)]
+    if kind == "json":
+        return [("JSON.SET", key, "$", DOCUMENT % (secret, secret))]
     if kind in ("stream", "groups"):
         entries = additions(kind, key, [(n, secret) for n in range(1, 6)])
         return entries + (group_setup(key, 5) if kind == "groups" else [])

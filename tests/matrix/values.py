@@ -32,6 +32,9 @@ CHUNKED_SIZES = ("over", "huge")
 STRING_BYTES = {"full": 16384, "over": 16385, "large": 20000, "huge": 300000}
 HLL_COUNTS = {"inline": 5, "full": 500, "over": 1000, "large": 5000,
               "huge": 20000}
+# A document of the size `over` is detached. A script worker reads a `huge` one.
+DOCUMENT = (b'{"number":%s,"string":"%s","flag":true,"array":[1,2,3,4,5],'
+            b'"object":{"number":2}}')
 
 
 def member(number, width):
@@ -139,6 +142,10 @@ class Value:
         if self.kind == "groups":
             return additions(self.kind, key, self.elements) + \
                 group_setup(key, len(self.elements))
+        if self.kind == "json":
+            text = b"x" * STRING_BYTES.get(self.size, 5)
+            number = b"7" if self.size == "other" else b"1"
+            return [("JSON.SET", key, "$", DOCUMENT % (number, text))]
         if self.kind != "string":
             return additions(self.kind, key, self.elements)
         text = {"inline": b"12345", "other": b"237"}.get(self.size)
@@ -149,6 +156,8 @@ class Value:
 
     def completion(self, key):
         """The commands that give a restored value its final form."""
+        if self.kind == "json" and self.deadline_ms:
+            return [("PEXPIREAT", key, self.deadline_ms)]
         return conversion(key) if self.size == "sparse" else []
 
     def write(self, key):
@@ -157,7 +166,7 @@ class Value:
             return ("DEL", key)
         if self.kind == "string":
             return ("SETRANGE", key, 0, 9)
-        if self.kind == "hll":
+        if self.kind in ("hll", "json"):
             return ("PEXPIREAT", key, DEADLINE_MS)
         return additions(self.kind, key, [(9000, b"9")])[0]
 

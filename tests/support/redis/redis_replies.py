@@ -289,6 +289,7 @@ def difference(outline, ours, theirs):
 READERS = {b"+string\r\n": [b"GET"], b"+hash\r\n": [b"HGETALL"],
            b"+set\r\n": [b"SMEMBERS"], b"+list\r\n": [b"LRANGE", b"0", b"-1"],
            b"+zset\r\n": [b"ZRANGE", b"0", b"-1", b"WITHSCORES"],
+           b"+ReJSON-RL\r\n": [b"JSON.GET"],
            b"+stream\r\n": [b"XINFO", b"STREAM", b"FULL", b"COUNT", b"0"]}
 
 

@@ -12,6 +12,7 @@ import os
 import re
 import shutil
 import subprocess
+from fnmatch import fnmatchcase
 
 PROGRAM = shutil.which(os.environ.get("REDIS_SERVER", "redis-server"))
 
@@ -20,8 +21,9 @@ REDIS_8 = ("8.8",)
 VALKEY = ("valkey",)
 NEWER = REDIS_8 + VALKEY
 
-# Rows of command names, a regular expression for their arguments in lower case,
-# and their references. The first match counts; without one, it is DEBIAN.
+# Rows of command names or patterns, a regular expression for their arguments in
+# lower case, and their references. The first match counts; without one, it is
+# DEBIAN.
 ANY = ".*"
 INTEGER = r" (0|-?[1-9]\d{0,17})"
 ROWS = [
@@ -48,6 +50,8 @@ ROWS = [
     ("sentinel", ANY, ()),
     # Only kvstore has these: tests/system/redis/test_prefix_commands.
     ("kv.list kv.delprefix", ANY, ()),
+    # No packaged server has the JSON module: tests/system/json.
+    ("json.*", ANY, ()),
     # Consumer groups
     ("xack xautoclaim xclaim xgroup xpending xreadgroup", ANY,
      DEBIAN + REDIS_8),
@@ -79,7 +83,8 @@ def current():
 @functools.cache
 def rows_of(name):
     return [(re.compile(pattern), references)
-            for names, pattern, references in ROWS if name in names.split()]
+            for names, pattern, references in ROWS
+            if any(fnmatchcase(name, one) for one in names.split())]
 
 
 def as_word(argument):
@@ -127,7 +132,9 @@ def describes(name):
 
 def report_left_out(names):
     """Prints the line that tests/run.sh shows for commands that were not
-    compared. The newer servers are not expected to cover all."""
+    compared. The newer servers are not expected to cover all. The JSON
+    commands have their own tests."""
+    names = [name for name in names if not name.startswith("json.")]
     if names and current() not in NEWER:
         print("NOT RUN: Redis %s lacks these commands, or options of them "
               "(make test-newer): %s" % (current(), " ".join(sorted(names))),
