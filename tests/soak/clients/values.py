@@ -110,17 +110,21 @@ class Value(Client):
         del self.states[1:]
         self.link.call("UNLINK", old)
 
-    def step(self) -> None:
-        if not self.is_certain or self.chance.random() < 0.03:
-            self.relocate()
-        if self.chance.random() < 0.1:
-            self.link.close()  # to read its own writes at another node
+    def choose_commands(self) -> list:
         commands = [self.states[0].choose(self.chance)
                     for _ in range(self.chance.choice((1, 1, 3, 6)))]
         if self.chance.random() < 0.1:
             commands += self.model.READS
         if self.model.CREATE is None and self.chance.random() < 0.005:
             commands.insert(1, ("DEL", models.KEY))
+        return commands
+
+    def step(self) -> None:
+        if not self.is_certain or self.chance.random() < 0.03:
+            self.relocate()
+        if self.chance.random() < 0.1:
+            self.link.close()  # to read its own writes at another node
+        commands = self.choose_commands()
         context = self.chance.choice((None, None, "MULTI", "EVAL", "FCALL"))
         if context is None:
             self.run_pipelined(commands)
