@@ -347,6 +347,15 @@ deps-shard-clients: deps-clients
 	    --prefix $(abspath $(CLIENTS))/redis-py --override-channels \
 	    --channel conda-forge 'redis-py>=7'
 
+.PHONY: test-json
+test-json: deps-shard-clients ## test JSON with its clients, a model and Kvrocks (installs them)
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
+	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_json_clients
+	@KVSTORE_BUILD=$(BUILD) COMMANDS=100000 ./tests/system/json/test_json_model
+	@KVSTORE_BUILD=$(BUILD) COMMANDS=100000 ./tests/system/json/test_json_kvrocks
+	@KVSTORE_BUILD=$(BUILD) KILLS=20 ./tests/system/json/test_json_failover
+	@KVSTORE_BUILD=$(BUILD) ALL_SIZES=1 ./tests/matrix/test_json_types
+
 .PHONY: test-shard-clients
 test-shard-clients: deps-shard-clients ## test cluster clients on shards (installs them)
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
