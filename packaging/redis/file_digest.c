@@ -55,6 +55,10 @@ add_string(struct reader *reader, uint64_t seed, uint64_t *sum)
 	if (!rdb_value_next(&file->value, &file->rdb, 0, &reader->bytes))
 		return false;
 	text = buffer_slice(&reader->bytes);
+	if (file->value.refusal.code != STATUS_OK) {
+		*sum += mix_number(rdb_file_offset(file) - file->offset, seed);
+		return true;
+	}
 	if (reader->now_ms > 0 &&
 	    slice_starts_with(text, slice_of_string("HYLL")))
 		text = SLICE_EMPTY;

@@ -204,6 +204,10 @@ take_value(struct import_rdb *rdb, struct error *err)
 		file->offset = rdb_file_offset(file);
 		return IMPORT_BROKEN;
 	}
+	if (file->value.refusal.code != STATUS_OK) {
+		error_set(err, STATUS_INVALID, "%s", file->value.refusal.text);
+		return IMPORT_WRONG;
+	}
 	if (file->rdb.large_bytes == 0 && !file->value.is_over &&
 	    rdb->list_bytes_max == WHOLE_BYTES_MAX) {
 		error_set(err, STATUS_INVALID,

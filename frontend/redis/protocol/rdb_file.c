@@ -113,12 +113,18 @@ begin(struct rdb_file *file, struct error *err)
 	return STATUS_OK;
 }
 
+/* The search module may save its counts of indexes even if they are zero. */
 static bool
 skip_module_data(struct rdb_file *file)
 {
-	file->module_data++;
+	bool is_empty;
+
 	/* The module's ID, and whether the data precedes the keys. */
-	return rdb_skip_sizes(&file->rdb, 3) && rdb_module_skip(&file->rdb);
+	if (!rdb_skip_sizes(&file->rdb, 3) ||
+	    !rdb_module_skip_data(&file->rdb, &is_empty))
+		return false;
+	file->module_data += !is_empty;
+	return true;
 }
 
 static bool

@@ -82,22 +82,20 @@ take_part(struct rdb *rdb, enum module_part expected)
 }
 
 bool
-rdb_module_take(
-    struct rdb *rdb, uint64_t id, size_t bytes_max, struct buffer *out)
+rdb_module_take(struct rdb *rdb, uint64_t id, size_t bytes_max,
+    struct buffer *out, struct error *refusal)
 {
 	size_t start = buffer_size(out);
 	struct buffer saved = {0};
 	enum value_type type;
-	struct error ignored;
 	bool is_valid = rdb_module_find(id, &type) &&
 	    take_part(rdb, PART_STRING) &&
 	    rdb_take_string(rdb, bytes_max, &saved) && take_part(rdb, PART_END);
 
 	if (is_valid && rdb->large_bytes == 0) {
 		opaque_begin(out, type);
-		is_valid =
-		    value_module(type)->read_rdb(id & ENCODING_MASK,
-			buffer_slice(&saved), out, &ignored) == STATUS_OK;
+		refusal->code = value_module(type)->read_rdb(
+		    id & ENCODING_MASK, buffer_slice(&saved), out, refusal);
 	}
 	if (buffer_size(out) - start > bytes_max)
 		rdb->large_bytes = buffer_size(out) - start;
@@ -108,10 +106,19 @@ rdb_module_take(
 bool
 rdb_module_skip(struct rdb *rdb)
 {
+	bool is_empty;
+
+	return rdb_module_skip_data(rdb, &is_empty);
+}
+
+bool
+rdb_module_skip_data(struct rdb *rdb, bool *is_empty)
+{
 	struct slice skipped;
-	uint64_t number;
+	uint64_t number = 0;
 	uint64_t part;
 
+	*is_empty = true;
 	while (rdb_take_size(rdb, &part)) {
 		if (part == PART_END)
 			return true;
@@ -123,6 +130,7 @@ rdb_module_skip(struct rdb *rdb)
 			      rdb, part == PART_FLOAT ? 4 : 8, &skipped)
 			: !rdb_take_size(rdb, &number))
 			return false;
+		*is_empty &= part == PART_UNSIGNED && number == 0;
 	}
 	return false;
 }

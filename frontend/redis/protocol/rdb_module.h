@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
+#include "common/base/status.h"
 #include "common/types/value_type.h"
 #include "frontend/redis/protocol/rdb.h"
 
@@ -28,12 +29,16 @@ void rdb_module_append(struct buffer *out, struct slice value);
 /*
  * Reads the parts after an ID that rdb_module_find() accepts, and appends the
  * inline value. One of over `bytes_max` sets rdb->large_bytes, as a string
- * does. Returns false on malformed input.
+ * does. One that its module refuses sets *refusal; the input can be read on in
+ * both cases. Returns false on malformed input.
  */
-bool rdb_module_take(
-    struct rdb *rdb, uint64_t id, size_t bytes_max, struct buffer *out);
+bool rdb_module_take(struct rdb *rdb, uint64_t id, size_t bytes_max,
+    struct buffer *out, struct error *refusal);
 
 /* Skips the parts of any module. Returns false on malformed input. */
 bool rdb_module_skip(struct rdb *rdb);
+
+/* The same. *is_empty says whether all parts, if any, are counts of zero. */
+bool rdb_module_skip_data(struct rdb *rdb, bool *is_empty);
 
 #endif

@@ -392,8 +392,8 @@ rdb_value_next(struct rdb_value *value, struct rdb *rdb, size_t list_bytes_max,
 	if (value_type_is_bytes(value->type)) {
 		value->is_over = true;
 		return value_type_is_opaque(value->type)
-		    ? rdb_module_take(
-			  rdb, value->module_id, value->bytes_max, list)
+		    ? rdb_module_take(rdb, value->module_id, value->bytes_max,
+			  list, &value->refusal)
 		    : rdb_take_string(rdb, value->bytes_max, list);
 	}
 	if (value->is_ended) {

@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
+#include "common/base/status.h"
 #include "common/types/packed.h"
 #include "common/types/value_type.h"
 #include "frontend/redis/protocol/dump_stream.h"
@@ -33,6 +34,7 @@ struct rdb_value {
 	bool is_over; /* all of it was read */
 	bool is_empty; /* and there was nothing: Redis has no such key */
 	uint64_t timed_fields; /* fields with a deadline, so far */
+	struct error refusal; /* why its module refuses it; otherwise OK */
 
 	/* Its own. */
 	const struct rdb_form *form; /* NULL for an opaque value */
@@ -67,7 +69,7 @@ bool rdb_value_begin_module(struct rdb_value *value, uint64_t id);
  * Appends the value, or the next mutation, which has at most `list_bytes_max`
  * unless it has a single element. Returns false on malformed input. If an
  * element exceeded `bytes_max`, rdb->large_bytes is set, and the value is
- * incomplete.
+ * incomplete. So it is if `refusal` is set.
  */
 bool rdb_value_next(struct rdb_value *value, struct rdb *rdb,
     size_t list_bytes_max, struct buffer *list);

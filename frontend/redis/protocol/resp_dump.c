@@ -79,9 +79,13 @@ decode(struct slice dump, struct rdb_value *value, struct buffer *out,
 		    "Bad data format: unsupported value type");
 	is_right = rdb_value_next(value, &rdb, ELEMENTS_TOGETHER_MAX, out);
 	rdb_value_deinit(value);
+	if (value->refusal.code != STATUS_OK)
+		return error_set(err, STATUS_INVALID, "Bad data format: %s",
+		    value->refusal.text);
 	if (rdb.large_bytes > 0 || (is_right && !value->is_over))
 		return error_set(err, STATUS_LIMITED,
-		    "string exceeds maximum allowed size (%zu bytes)",
+		    "%s exceeds maximum allowed size (%zu bytes)",
+		    value_type_is_opaque(value->type) ? "value" : "string",
 		    value->bytes_max);
 	if (!is_right || value->is_empty)
 		return error_set(err, STATUS_INVALID, "Bad data format");
